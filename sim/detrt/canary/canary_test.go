@@ -224,6 +224,7 @@ var neededBy = map[string]string{
 	"crypto":                      "crypto",
 	"portable-hash":               "portable-hash",
 	"identity-hash":               "identity-hash",
+	"identity-free":               "identity-free",
 	"heap-pages":                  "addresses",
 	"heap-objects":                "addresses",
 	"heap-stacks":                 "addresses",

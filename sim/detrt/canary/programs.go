@@ -155,11 +155,23 @@ func identity(out io.Writer) {
 	}
 }
 
-// identityReuse collects garbage between generations of keys, so that addresses are reused.
+// identityReuse collects garbage between generations of keys, so that addresses are reused. Keys
+// that live on must still be found: places in tiny, small and large objects.
 func identityReuse(out io.Writer) {
+	kept := map[*byte]bool{}
 	for range 5 {
 		identity(out)
+		for _, size := range []int{3, 5, 100, 5000, 1 << 20} {
+			object := make([]byte, size)
+			kept[&object[0]] = true
+			kept[&object[size-1]] = true
+		}
 		detrt.Collect()
+		for key := range kept {
+			if !kept[key] {
+				panic("a key has lost its identity")
+			}
+		}
 	}
 }
 
