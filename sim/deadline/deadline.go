@@ -10,10 +10,11 @@ import (
 // Deadline closes a channel at a given time. Its timer runs on the clock of the goroutine that set
 // it. The zero value never expires.
 type Deadline struct {
-	mu    detrt.Mutex
-	timer *time.Timer
-	turn  int // number of calls of In; a timer of an earlier call does nothing
-	over  chan struct{}
+	mu     detrt.Mutex
+	timer  *time.Timer
+	turn   int           // number of calls of In; a timer of an earlier call does nothing
+	over   chan struct{} // nil until a goroutine waits
+	passed bool
 }
 
 // Set sets the time of the deadline. The zero time means never.
@@ -33,22 +34,15 @@ func (d *Deadline) Set(t time.Time) {
 func (d *Deadline) In(left time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.timer != nil {
-		d.timer.Stop()
-		d.timer = nil
-	}
-	d.turn++
-	if d.over != nil && isOver(d.over) {
+	d.stop()
+	if d.passed {
+		d.passed = false
 		d.over = nil
 	}
-	if left == 0 {
-		return
-	}
-	if d.over == nil {
-		d.over = make(chan struct{})
-	}
 	if left < 0 {
-		close(d.over)
+		d.expire()
+	}
+	if left <= 0 {
 		return
 	}
 	turn := d.turn
@@ -56,15 +50,26 @@ func (d *Deadline) In(left time.Duration) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		if d.turn == turn {
-			close(d.over)
+			d.expire()
 		}
 	})
+}
+
+func (d *Deadline) expire() {
+	d.passed = true
+	if d.over != nil {
+		close(d.over)
+	}
 }
 
 // Stop stops the timer of a closed socket.
 func (d *Deadline) Stop() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.stop()
+}
+
+func (d *Deadline) stop() {
 	d.turn++
 	if d.timer != nil {
 		d.timer.Stop()
@@ -78,6 +83,9 @@ func (d *Deadline) Wait() <-chan struct{} {
 	defer d.mu.Unlock()
 	if d.over == nil {
 		d.over = make(chan struct{})
+		if d.passed {
+			close(d.over)
+		}
 	}
 	return d.over
 }
@@ -86,14 +94,5 @@ func (d *Deadline) Wait() <-chan struct{} {
 func (d *Deadline) Passed() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.over != nil && isOver(d.over)
-}
-
-func isOver(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
+	return d.passed
 }

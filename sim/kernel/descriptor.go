@@ -36,7 +36,7 @@ type description struct {
 // descriptor is a file descriptor.
 type descriptor struct {
 	*description
-	closing chan struct{} // closed when the program starts to close it
+	closing bool // the program has started to close it
 	limits  [2]deadline.Deadline
 }
 
@@ -100,7 +100,7 @@ func (d *descriptors) add(x *descriptor) int {
 func (d *descriptors) next() int { return d.first + len(d.later) }
 
 func newDescriptor(d *description) *descriptor {
-	return &descriptor{description: d, closing: make(chan struct{})}
+	return &descriptor{description: d}
 }
 
 // open returns a new descriptor for an object.

@@ -117,7 +117,10 @@ func (s *inet) receive(b []byte) (int, []byte, syscall.Errno) {
 		return n, nil, err
 	}
 	n, from, err := s.Receive(b)
-	return n, s.encode(from), err
+	if err != 0 {
+		return 0, nil, err
+	}
+	return n, s.encode(from), 0
 }
 
 // parse decodes a struct sockaddr_in or sockaddr_in6. The port is in bytes 2 and 3 of both.

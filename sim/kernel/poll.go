@@ -25,7 +25,10 @@ func polled(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			return 0, unix.EPERM // like epoll for files
 		}
 	case detrt.PollUnblock:
-		close(d.closing)
+		d.closing = true
+		for i := range d.limits {
+			d.limits[i].In(-1) // ends all waits
+		}
 	case detrt.PollReset:
 		return d.state(write), 0
 	case detrt.PollWait:
@@ -50,10 +53,8 @@ func limit(write bool) int {
 
 // state returns PollClosing or PollTimeout if a read or a write would fail.
 func (d *descriptor) state(write bool) uintptr {
-	select {
-	case <-d.closing:
+	if d.closing {
 		return detrt.PollClosing
-	default:
 	}
 	if d.limits[limit(write)].Passed() {
 		return detrt.PollTimeout
@@ -73,7 +74,6 @@ func (d *descriptor) wait(write bool) uintptr {
 		}
 		select {
 		case <-wait:
-		case <-d.closing:
 		case <-d.limits[limit(write)].Wait():
 		}
 	}

@@ -124,8 +124,10 @@ func (c *packetConn) tryRead(b []byte) (int, netip.AddrPort, <-chan struct{}, er
 	case len(c.queue) > 0:
 		d := c.queue[0]
 		c.queue[0] = datagram{}
-		if c.queue = c.queue[1:]; len(c.queue) == 0 {
-			c.queue = nil
+		if len(c.queue) == 1 {
+			c.queue = c.queue[:0] // keeps room for the next one
+		} else {
+			c.queue = c.queue[1:]
 		}
 		c.bytes -= len(d.data) + udpHeader
 		return copy(b, d.data), d.from, nil, nil

@@ -1,0 +1,53 @@
+package deadline_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"tribune/sim/deadline"
+)
+
+func closed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+func TestDeadlineAfterAMinute(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		set           []time.Duration
+		woken, passed bool // woken: a wait that began before the first setting
+	}{
+		{"never set", nil, false, false},
+		{"in the past", []time.Duration{-1}, true, true},
+		{"in the past twice", []time.Duration{-1, -1}, true, true},
+		{"expired", []time.Duration{time.Second}, true, true},
+		{"extended", []time.Duration{time.Second, time.Hour}, false, false},
+		{"shortened", []time.Duration{time.Hour, time.Second}, true, true},
+		{"removed", []time.Duration{time.Second, 0}, false, false},
+		{"removed too late", []time.Duration{-1, 0}, true, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var awaited, unseen deadline.Deadline
+			early := awaited.Wait()
+			for _, left := range c.set {
+				awaited.In(left)
+				unseen.In(left)
+			}
+			time.Sleep(time.Minute)
+			if closed(early) != c.woken {
+				t.Errorf("%s: an earlier wait has ended: %t, want %t", c.name, !c.woken, c.woken)
+			}
+			for _, d := range []*deadline.Deadline{&awaited, &unseen} {
+				if passed, ended := d.Passed(), closed(d.Wait()); passed != c.passed || ended != c.passed {
+					t.Errorf("%s: passed %t, a new wait ends %t, want %t", c.name, passed, ended, c.passed)
+				}
+			}
+		})
+	}
+}
