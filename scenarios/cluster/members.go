@@ -10,29 +10,30 @@ import (
 	"tribune/linearizability/spread"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/sim"
 )
 
 // members compares the agents that run with the ones that gossip sees as alive, and measures the
 // time until a dead member is detected.
 type members struct {
 	cluster  *Cluster
-	started  map[string]bool
-	dead     map[string]time.Duration // since when, of members that no server has detected yet
-	detected map[string]bool
+	all      []member
 	times    []time.Duration          // until the detection, by death
 	missed   int                      // deaths that were over before the detection
 	doubts   map[string]time.Duration // the last time at which the member seemed dead, for renamers
 	mistaken string                   // the agent that last saw a live one otherwise
 }
 
+// member is the true state of an agent.
+type member struct {
+	node    *sim.Node
+	running bool          // at the last look
+	dead    bool          // and no server has detected it yet
+	died    time.Duration // if it is dead
+}
+
 func newMembers(c *Cluster) *members {
-	return &members{
-		cluster:  c,
-		started:  map[string]bool{},
-		dead:     map[string]time.Duration{},
-		detected: map[string]bool{},
-		doubts:   map[string]time.Duration{},
-	}
+	return &members{cluster: c, doubts: map[string]time.Duration{}}
 }
 
 func (m *members) result() verdict.Detection {
@@ -42,21 +43,26 @@ func (m *members) result() verdict.Detection {
 // look records deaths, detections and returns.
 func (m *members) look() {
 	c := m.cluster
-	for _, name := range c.Plan.MemberNames() {
-		_, dead := m.dead[name]
-		switch running := c.World.Node(name).Running(); {
-		case running && dead:
+	for _, name := range c.Plan.MemberNames()[len(m.all):] { // the nodes are added after the monitor
+		m.all = append(m.all, member{node: c.World.Node(name)})
+	}
+	undetected := false
+	for i := range m.all {
+		x := &m.all[i]
+		running := x.node.Running()
+		switch {
+		case running && x.dead:
 			m.missed++
-			delete(m.dead, name)
-		case running:
-			m.started[name] = true
-			m.detected[name] = false
-		case m.started[name] && !dead && !m.detected[name]:
-			m.dead[name] = c.World.Now()
+			x.dead = false
+		case !running && x.running:
+			x.dead = true
+			x.died = c.World.Now()
 		}
+		x.running = running
+		undetected = undetected || x.dead
 	}
 	renamers := c.Plan.Scenario.Workload.Groups[spec.Renamers] > 0 // they may take the names of dead members
-	if len(m.dead) == 0 && !renamers {
+	if !undetected && !renamers {
 		return
 	}
 	for _, server := range c.Plan.ServerNames() {
@@ -65,9 +71,9 @@ func (m *members) look() {
 			continue
 		}
 		seen := statuses(a)
-		for _, name := range c.Plan.MemberNames() {
+		for i, name := range c.Plan.MemberNames() {
 			if status, known := seen[name]; known {
-				m.sees(name, status)
+				m.sees(&m.all[i], status)
 				if renamers && status != gossip.StatusAlive {
 					m.doubts[name] = c.World.Now()
 				}
@@ -87,16 +93,14 @@ func (m *members) doubted(name string) bool {
 // sees records the status that a live server gives a member. A member that left in order needs no
 // detection. One that is seen as failed in the moment of its death has died before, and was back
 // only for a short time.
-func (m *members) sees(name string, status int) {
-	since, dead := m.dead[name]
-	if !dead || status == gossip.StatusAlive {
+func (m *members) sees(x *member, status int) {
+	if !x.dead || status == gossip.StatusAlive {
 		return
 	}
-	if took := m.cluster.World.Now() - since; status == gossip.StatusFailed && took > 0 {
+	if took := m.cluster.World.Now() - x.died; status == gossip.StatusFailed && took > 0 {
 		m.times = append(m.times, took)
 	}
-	m.detected[name] = true
-	delete(m.dead, name)
+	x.dead = false
 }
 
 // statuses are the members as an agent sees them.
