@@ -1,7 +1,7 @@
 # Everything here is also plain `go build`, `go run` and `go test`; this file
 # only gives the common lines a name.
 
-.PHONY: all dist test check interop client-suite browser calibrate bench bench-agent bench-report canaries mutants rates prove examples found
+.PHONY: all dist test check interop client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
 
 bin/tribune: FORCE
@@ -73,6 +73,11 @@ found:
 # of an hour on two cores.
 canaries:
 	TRIBUNE_CANARIES=all go test ./sim/detrt/canary -run Needed -timeout 3h
+
+# Runs the same worlds with and without the patches that make serf and memberlist faster
+# (sim/libraries), in three minutes. Run it after a change of the patches or of these libraries.
+libraries:
+	TRIBUNE_LIBRARIES=1 go test -count 1 -timeout 30m -run LibraryPatches -v ./scenarios
 
 mutants:
 	go run ./cmd/simctl mutants

@@ -1,5 +1,6 @@
 // Package libraries has patches of released libraries that make worlds with many nodes cheaper. The
-// patches change no result of a library. Each adds a file to the library, which calls this module.
+// patches change no result of a library, which `make libraries` tests. They add a file to each library, which calls this
+// module.
 //
 // Agents gossip through hashicorp/serf and hashicorp/memberlist. While a large pool starts, every agent hears
 // of every other one dozens of times, and most of the processor time is theirs.

@@ -1,6 +1,13 @@
 package libraries
 
-import "tribune/sim/overlay"
+import (
+	_ "embed"
+
+	"tribune/sim/overlay"
+)
+
+//go:embed memberlist.go.txt
+var memberlistAdded string
 
 const util = "github.com/hashicorp/memberlist/util.go"
 
@@ -9,120 +16,7 @@ var memberlist = []overlay.Patch{{
 	Name: "memberlist",
 	Why:  "the functions that the other patches of this library call",
 	File: "github.com/hashicorp/memberlist/tribune.go",
-	New: `package memberlist
-
-import (
-	"bytes"
-	"slices"
-	"sort"
-
-	"github.com/google/btree"
-	"github.com/hashicorp/go-msgpack/v2/codec"
-
-	"tribune/impl/pack"
-	"tribune/sim/libraries"
-)
-
-var (
-	packNew = pack.New(&codec.MsgpackHandle{})
-	packOld = pack.New(&codec.MsgpackHandle{BasicHandle: codec.BasicHandle{TimeNotBuiltin: true}})
-
-	aliveMessages = libraries.NewShared(func(text []byte) (live alive, err error) {
-		err = packNew.Decode(text, &live)
-		return live, err
-	})
-	metas = libraries.NewShared(func(text []byte) ([]byte, error) { return bytes.Clone(text), nil })
-)
-
-func decodeAlive(text []byte, live *alive) (err error) {
-	*live, err = aliveMessages.Value(text)
-	return err
-}
-
-func sameMeta(meta []byte) []byte {
-	if len(meta) == 0 {
-		return meta
-	}
-	same, _ := metas.Value(meta)
-	return same
-}
-
-// repeats reports that a message says nothing new about a member: it would pass all checks, as the first one did, and
-// then be dropped for its incarnation.
-func (n *nodeState) repeats(a *alive) bool {
-	return a.Incarnation <= n.Incarnation && a.Port == n.Port && bytes.Equal(a.Addr, n.Addr) &&
-		bytes.Equal(a.Meta, n.Meta) && bytes.Equal(a.Vsn, []byte{n.PMin, n.PMax, n.PCur, n.DMin, n.DMax, n.DCur})
-}
-
-// fitting returns the messages that GetBroadcasts would find one by one, until it has to skip one that is too long.
-func (q *TransmitLimitedQueue) fitting(from, to *limitedBroadcast, overhead int) (found []*limitedBroadcast) {
-	free := from.msgLen
-	for _, next := range (*q.tq)[q.tq.place(from):] {
-		size := int64(len(next.b.Message()))
-		if free <= 0 || size > free || !next.Less(to) {
-			break
-		}
-		free -= size + int64(overhead)
-		found = append(found, next)
-	}
-	return found
-}
-
-// ordered has the methods of a btree.BTree that TransmitLimitedQueue calls.
-type ordered []*limitedBroadcast
-
-func (o ordered) place(x *limitedBroadcast) int {
-	return sort.Search(len(o), func(i int) bool { return !o[i].Less(x) })
-}
-
-func (o ordered) at(i int) btree.Item {
-	if i < 0 || i >= len(o) {
-		return nil
-	}
-	return o[i]
-}
-
-func (o ordered) Len() int        { return len(o) }
-func (o ordered) Min() btree.Item { return o.at(0) }
-func (o ordered) Max() btree.Item { return o.at(len(o) - 1) }
-
-func (o ordered) Ascend(f btree.ItemIterator) {
-	for _, x := range o {
-		if !f(x) {
-			return
-		}
-	}
-}
-
-func (o ordered) Descend(f btree.ItemIterator) {
-	for _, x := range slices.Backward(o) {
-		if !f(x) {
-			return
-		}
-	}
-}
-
-func (o *ordered) ReplaceOrInsert(x *limitedBroadcast) btree.Item {
-	i := o.place(x)
-	if i < len(*o) && !x.Less((*o)[i]) {
-		old := (*o)[i]
-		(*o)[i] = x
-		return old
-	}
-	*o = slices.Insert(*o, i, x)
-	return nil
-}
-
-func (o *ordered) Delete(x *limitedBroadcast) btree.Item {
-	i := o.place(x)
-	if i == len(*o) || x.Less((*o)[i]) {
-		return nil
-	}
-	old := (*o)[i]
-	*o = slices.Delete(*o, i, i+1)
-	return old
-}
-`,
+	New:  memberlistAdded,
 }, {
 	Name: "memberlist-decode",
 	Why:  "a new msgpack decoder for each message takes longer than the decoding",
@@ -177,11 +71,11 @@ func (o *ordered) Delete(x *limitedBroadcast) btree.Item {
 	Old:  "	if len(a.Vsn) >= 3 {\n",
 	New:  "	if ok && a.Node != m.config.Name && state.repeats(a) {\n		return\n	}\n	if len(a.Vsn) >= 3 {\n",
 }, {
-	Name: "memberlist-meta",
+	Name: "memberlist-share",
 	Why:  "each agent would keep its own copy of the data of all others",
 	File: "github.com/hashicorp/memberlist/state.go",
-	Old:  "		state.Meta = a.Meta\n",
-	New:  "		state.Meta = sameMeta(a.Meta)\n",
+	Old:  "	var updatesNode bool\n",
+	New:  "	a.share()\n	var updatesNode bool\n",
 }, {
 	Name: "memberlist-compound",
 	Why:  "the buffer would grow several times, and each length be written by reflection",
@@ -207,71 +101,66 @@ func (o *ordered) Delete(x *limitedBroadcast) btree.Item {
 	Old:  "		_ = binary.Write(buf, binary.BigEndian, uint16(len(m)))\n",
 	New:  "		buf.Write(binary.BigEndian.AppendUint16(buf.AvailableBuffer(), uint16(len(m))))\n",
 }, {
+	Name: "memberlist-compound-parts",
+	Why:  "the list of the parts would grow several times",
+	File: util,
+	Old:  "	// Split each message\n",
+	New:  "	parts = slices.Grow(parts, numParts)\n",
+}, {
+	Name:  "memberlist-handoff",
+	Why:   "a linked list would allocate two objects for each received message",
+	File:  "github.com/hashicorp/memberlist/memberlist.go",
+	Old:   "*list.List",
+	New:   "*handoffs",
+	Times: 2,
+}, {
+	Name:  "memberlist-handoff-new",
+	Why:   "see memberlist-handoff",
+	File:  "github.com/hashicorp/memberlist/memberlist.go",
+	Old:   "list.New()",
+	New:   "new(handoffs)",
+	Times: 2,
+}, {
+	Name: "memberlist-handoff-import",
+	Why:  "see memberlist-handoff",
+	File: "github.com/hashicorp/memberlist/memberlist.go",
+	Old:  "	\"container/list\"\n",
+	New:  "",
+}, {
+	Name:  "memberlist-handoff-value",
+	Why:   "see memberlist-handoff",
+	File:  "github.com/hashicorp/memberlist/net.go",
+	Old:   "el.Value.(msgHandoff)",
+	New:   "el.Value",
+	Times: 2,
+}, {
 	Name: "memberlist-queue",
-	Why:  "the search for each message to send would allocate both ends of its range",
-	File: "github.com/hashicorp/memberlist/queue.go",
-	Old: `	minTr, maxTr := q.getTransmitRange()
-	for transmits`,
-	New: `	minTr, maxTr := q.getTransmitRange()
-	greaterOrEqual, lessThan := new(limitedBroadcast), new(limitedBroadcast)
-	for transmits`,
-}, {
-	Name: "memberlist-queue-from",
-	Why:  "see memberlist-queue",
-	File: "github.com/hashicorp/memberlist/queue.go",
-	Old:  "		greaterOrEqual := &limitedBroadcast{\n",
-	New:  "		*greaterOrEqual = limitedBroadcast{\n",
-}, {
-	Name: "memberlist-queue-to",
-	Why:  "see memberlist-queue",
-	File: "github.com/hashicorp/memberlist/queue.go",
-	Old:  "		lessThan := &limitedBroadcast{\n",
-	New:  "		*lessThan = limitedBroadcast{\n",
-}, {
-	Name: "memberlist-queue-tree",
-	Why:  "a sorted list of messages needs a quarter of a tree's time",
+	Why:  "a search in the tree would read many messages; see Queue",
 	File: "github.com/hashicorp/memberlist/queue.go",
 	Old:  "	tq    *btree.BTree // stores *limitedBroadcast as btree.Item\n",
 	New:  "	tq    *ordered\n",
 }, {
 	Name: "memberlist-queue-new",
-	Why:  "see memberlist-queue-tree",
+	Why:  "see memberlist-queue",
 	File: "github.com/hashicorp/memberlist/queue.go",
-	Old:  "		q.tq = btree.New(32)\n",
-	New:  "		q.tq = new(ordered)\n",
+	Old:  "btree.New(32)",
+	New:  "new(ordered)",
 }, {
-	Name: "memberlist-queue-search",
-	Why:  "one search finds most of the messages for a packet, instead of a search for each",
+	Name: "memberlist-queue-put",
+	Why:  "see memberlist-queue",
 	File: "github.com/hashicorp/memberlist/queue.go",
-	Old: `		var keep *limitedBroadcast
-		q.tq.AscendRange(greaterOrEqual, lessThan, func(item btree.Item) bool {
-			cur := item.(*limitedBroadcast)
-			// Check if this is within our limits
-			if int64(len(cur.b.Message())) > free {
-				// If this happens it's a bug in the datastructure or
-				// surrounding use doing something like having len(Message())
-				// change over time. There's enough going on here that it's
-				// probably sane to just skip it and move on for now.
-				return true
-			}
-			keep = cur
-			return false
-		})
-		if keep == nil {
-`,
-	New: `		found := q.fitting(greaterOrEqual, lessThan, overhead)
-		if len(found) == 0 {
-`,
+	Old:  "_ = q.tq.ReplaceOrInsert(cur)",
+	New:  "q.tq.Put(cur.rank(), cur)",
 }, {
-	Name: "memberlist-queue-found",
-	Why:  "see memberlist-queue-search",
+	Name: "memberlist-queue-delete",
+	Why:  "see memberlist-queue",
 	File: "github.com/hashicorp/memberlist/queue.go",
-	Old:  "		msg := keep.b.Message()\n",
-	New:  "		for _, keep := range found {\n		msg := keep.b.Message()\n",
+	Old:  "_ = q.tq.Delete(cur)",
+	New:  "q.tq.Delete(cur.rank())",
 }, {
-	Name: "memberlist-queue-end",
-	Why:  "see memberlist-queue-search",
+	Name: "memberlist-queue-take",
+	Why:  "each message of a packet would take three searches, and two changes of a map",
 	File: "github.com/hashicorp/memberlist/queue.go",
-	Old:  "			reinsert = append(reinsert, keep)\n		}\n",
-	New:  "			reinsert = append(reinsert, keep)\n		}\n		}\n",
+	Old:  "q.RetransmitMult, q.NumNodes())\n",
+	New:  "q.RetransmitMult, q.NumNodes())\n	return q.take(overhead, limit, transmitLimit)\n",
 }}
