@@ -191,7 +191,7 @@ func summarize(events [][]float64, alive int) Series {
 // members have no failure detector either: all members would suspect each other, and a suspicion takes half a kilobyte.
 const serfAtMost = 1000
 
-// largeMemory is the memory limit of a run with a larger pool in bytes.
+// largeMemory is the memory limit of a run in bytes, for a larger pool, or one of that size that is full of suspicions.
 const largeMemory = 9 << 30
 
 // twin reports if the same pool is also measured with serf, to compare both.
@@ -229,7 +229,7 @@ func disseminationCases(quick bool) (cases []Case) {
 		if quick || d.members > 100 {
 			c.Seeds = 3
 		}
-		if d.members > serfAtMost {
+		if d.members > serfAtMost || d.members == serfAtMost && d.loss >= .25 && !d.probeless {
 			c.Memory = largeMemory
 		}
 		cases = append(cases, c)
