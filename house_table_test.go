@@ -186,7 +186,7 @@ var testNeighbours = map[string]string{
 
 	"scenarios": `
 		evaluate evaluate/paper linearizability scenarios/canary scenarios/draw scenarios/format scenarios/runner
-		scenarios/spec scenarios/verdict sim/launch sim/nemesis`,
+		scenarios/spec scenarios/verdict sim/launch sim/libraries sim/nemesis sim/overlay`,
 	"scenarios/cluster":  "scenarios/canary sim/launch",
 	"scenarios/debug":    "impl/consensus scenarios/format sim sim/nemesis sim/simdisk sim/simnet",
 	"scenarios/explain":  "scenarios/draw scenarios/explain scenarios/format",
