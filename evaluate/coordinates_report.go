@@ -39,7 +39,7 @@ func reportCoordinates(r *Results) paper.Section {
 		},
 	}
 	s.Claims = append(serfClaims(r), tribuneClaims(r)...)
-	s.Figures = []paper.Figure{convergenceFigure(r), stepFigure(r)}
+	s.Figures = []paper.Figure{convergenceFigure(r), tailFigure(r), stepFigure(r)}
 	t := paper.Table{Name: "coordinates-errors", Title: "Relative error at the end: median / 90th percentile",
 		Head: []string{"network", "serf", "Tribune", "half and half"}}
 	for _, network := range networks() {
@@ -50,7 +50,7 @@ func reportCoordinates(r *Results) paper.Section {
 		}
 		t.Rows = append(t.Rows, row)
 	}
-	s.Tables = []paper.Table{t}
+	s.Tables = []paper.Table{t, convergenceTable(r)}
 	return s
 }
 
@@ -181,20 +181,65 @@ func band(r *Results, name, x, y string) paper.Line {
 }
 
 func convergenceFigure(r *Results) paper.Figure {
-	f := paper.Figure{
+	return paper.Figure{
 		Name: "coordinates-convergence", Title: "Median relative error over time", X: "cycles (seconds)",
-		Y: "median relative error", LogX: true, LogY: true,
+		Y: "median relative error", LogX: true, LogY: true, Lines: errorLines(r, "median"),
 		Caption: "Bands are 95 % confidence intervals over the seeds. Tribune's members leave serf's curve once 100 " +
 			"probes are known.",
 	}
+}
+
+func tailFigure(r *Results) paper.Figure {
+	return paper.Figure{
+		Name: "coordinates-tail", Title: "90th percentile of the relative error over time", X: "cycles (seconds)",
+		Y: "relative error, 90th percentile", LogX: true, LogY: true, Lines: errorLines(r, "p90"),
+		Caption: "The same runs. A tenth of all pairs of members has a larger error.",
+	}
+}
+
+// errorLines returns a series over time, for both estimators on three networks.
+func errorLines(r *Results, series string) (lines []paper.Line) {
 	for i, network := range []string{"planetlab", "aws", "gcp"} {
 		for _, kind := range []string{"serf", "tribune"} {
-			l := band(r, network+" "+kind, "cycle", "median")
+			l := band(r, network+" "+kind, "cycle", series)
 			l.Name, l.Colour, l.Model = describe(network)+": "+kind, i, kind == "serf"
-			f.Lines = append(f.Lines, l)
+			lines = append(lines, l)
 		}
 	}
-	return f
+	return lines
+}
+
+// convergenceTable has the same goal for all estimators. With goals of their own, the less accurate would seem faster.
+func convergenceTable(r *Results) paper.Table {
+	t := paper.Table{
+		Name:  "coordinates-times",
+		Title: "Convergence time: cycles until the median error stays below 1.25 times serf's final one",
+		Head:  []string{"network", "error", "serf", "Tribune", "half and half"},
+	}
+	for _, network := range networks() {
+		goal := 1.25 * stat.Mean(r.Each(network+" serf", last("median")), nil)
+		row := []string{describe(network), fmt.Sprintf("%.2g", goal)}
+		for _, kind := range []string{" serf", " tribune", " mixed"} {
+			row = append(row, settles(band(r, network+kind, "cycle", "median"), goal))
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return t
+}
+
+// settles names the two measurements between which a line falls below a value for good.
+func settles(l paper.Line, value float64) string {
+	i := len(l.Y)
+	for i > 0 && l.Y[i-1] < value {
+		i--
+	}
+	switch i {
+	case len(l.Y):
+		return fmt.Sprintf("more than %.0f", l.X[i-1])
+	case 0:
+		return fmt.Sprintf("at most %.0f", l.X[0])
+	}
+	return fmt.Sprintf("%.0f to %.0f", l.X[i-1], l.X[i])
 }
 
 func stepFigure(r *Results) paper.Figure {

@@ -21,6 +21,7 @@ type dissemination struct {
 	failed    float64 // share of members that die shortly before
 	relayed   bool    // by memberlist without serf
 	probeless bool    // without a failure detector, and so without messages about suspects; only if relayed
+	doubled   bool    // members send each message twice as often; not if relayed
 }
 
 func (d dissemination) name() string {
@@ -37,7 +38,18 @@ func (d dissemination) name() string {
 	if d.probeless {
 		name += " and probes"
 	}
+	if d.doubled {
+		name += fmt.Sprintf(", retransmit mult %d", d.multiplier())
+	}
 	return name
+}
+
+// multiplier is memberlist's RetransmitMult.
+func (d dissemination) multiplier() int {
+	if d.doubled {
+		return 2 * retransmitMult
+	}
+	return retransmitMult
 }
 
 // dead is the number of members that die.
@@ -83,6 +95,7 @@ func (d dissemination) pool(w *sim.World, heard *arrivals) (pool, error) {
 		c.NodeName = name
 		c.MemberlistConfig = m.settings(name)
 		c.MemberlistConfig.UDPBufferSize = 60_000 // so that members meet quickly; an event fills no packet
+		c.MemberlistConfig.RetransmitMult = d.multiplier()
 		c.Logger = c.MemberlistConfig.Logger
 		events := make(chan serf.Event, 1024)
 		c.EventCh = events
@@ -191,7 +204,7 @@ func summarize(events [][]float64, alive int) Series {
 // members have no failure detector either: all members would suspect each other, and a suspicion takes half a kilobyte.
 const serfAtMost = 1000
 
-// largeMemory is the memory limit of a run in bytes, for a larger pool, or one of that size that is full of suspicions.
+// largeMemory is the memory limit of a run with a larger pool in bytes.
 const largeMemory = 9 << 30
 
 // twin reports if the same pool is also measured with serf, to compare both.
@@ -212,7 +225,9 @@ func disseminations(quick bool) (all []dissemination) {
 		}
 		all = append(all, dissemination{members: n, failed: .25})
 	}
-	return append(all, dissemination{members: 300}, dissemination{members: 1000},
+	return append(all, dissemination{members: 30, loss: .25, doubled: true},
+		dissemination{members: 30, failed: .25, doubled: true},
+		dissemination{members: 300}, dissemination{members: 1000},
 		dissemination{members: 1000, relayed: true}, dissemination{members: 1000, loss: .10, relayed: true},
 		dissemination{members: 1000, loss: .25, relayed: true},
 		dissemination{members: 1000, loss: .25, relayed: true, probeless: true},
@@ -226,10 +241,13 @@ func disseminations(quick bool) (all []dissemination) {
 func disseminationCases(quick bool) (cases []Case) {
 	for _, d := range disseminations(quick) {
 		c := Case{Name: d.name(), Seeds: 10, Usual: eachMember * time.Duration(d.members), Run: d.run}
-		if quick || d.members > 100 {
+		switch {
+		case quick || d.members > 100:
 			c.Seeds = 3
+		case d.members < 100 && d.loss+d.failed > 0:
+			c.Seeds = 200 // an event misses at most one member in 300; ten seeds cannot tell that from one in 1,000
 		}
-		if d.members > serfAtMost || d.members == serfAtMost && d.loss >= .25 && !d.probeless {
+		if d.members > serfAtMost {
 			c.Memory = largeMemory
 		}
 		cases = append(cases, c)

@@ -77,9 +77,11 @@ func findings(all []comparison) []string {
 	texts := []string{fmt.Sprintf("An event reaches 99 %% of %d members in %.2f s, and of %d members in %.2f s.",
 		first.members, time(first), largest.members, time(largest))}
 	for _, c := range all {
-		if reached := stat.Mean(c.results.Each(c.name(), last("reached")), nil); reached < .9 {
-			texts = append(texts, fmt.Sprintf("Of %d members that lose %.0f %% of their packets, it reaches only %.0f %% on average: "+
-				"messages about suspects leave no room for it.", c.members, c.loss*100, reached*100))
+		if c.reached(c.dissemination) < .9 {
+			events := eventCount * len(c.measured("reached"))
+			texts = append(texts, fmt.Sprintf("Once %d members lose %.0f %% of their packets, messages about suspects soon "+
+				"leave no room for events: %d of %d events do not reach half of the members.",
+				c.members, c.loss*100, events-len(c.measured("50")), events))
 		}
 		if took := time(c); c.failed > 0 && took > c.formula(.99) {
 			texts = append(texts, fmt.Sprintf("Where %.0f %% of %d members have just died, it takes %.1f s until 99 %% of the others "+
@@ -99,7 +101,7 @@ type comparison struct {
 // predict spreads events in the exact model.
 func (d dissemination) predict() Series {
 	g := epidemic.Gossip{
-		Members: d.members, Fanout: gossipNodes, Limit: epidemic.Limit(retransmitMult, d.members),
+		Members: d.members, Fanout: gossipNodes, Limit: epidemic.Limit(d.multiplier(), d.members),
 		Loss: d.loss, Failed: d.dead(), Probes: gossipInterval / probeInterval, Helpers: indirectChecks,
 	}
 	if d.probeless {
@@ -126,7 +128,7 @@ func (c comparison) measured(series string) []float64 { return c.results.Pooled(
 
 func (c comparison) claims() (claims []paper.Claim) {
 	expected := stat.Mean(c.model["99"], nil)
-	cause, shown := c.cause()
+	cause, shown := c.crowdedOut()
 	claims = append(claims, paper.Claim{
 		Text: "time until 99 % know an event", Of: c.name(), Source: "exact model of memberlist's gossip",
 		Published: fmt.Sprintf("%.2f s", expected),
@@ -135,6 +137,10 @@ func (c comparison) claims() (claims []paper.Claim) {
 		Explanation: cause, Shown: shown,
 	})
 	if c.loss > 0 || c.failed > 0 {
+		cause, shown := cause, shown
+		if cause == "" {
+			cause, shown = c.diedOut()
+		}
 		claims = append(claims, paper.Claim{
 			Text: "share of members that an event reaches", Of: c.name(), Source: "SWIM (A. Das et al., DSN 2002): all, " +
 				"with high probability", Published: "1",
@@ -155,21 +161,43 @@ func (c comparison) claims() (claims []paper.Claim) {
 	return claims
 }
 
-// cause says why an event may reach fewer members, or later, and if a measurement shows this.
-func (c comparison) cause() (text string, shown bool) {
-	reached := func(d dissemination) float64 { return stat.Mean(c.results.Each(d.name(), last("reached")), nil) }
-	probeless := c.dissemination
-	probeless.probeless = true
-	if c.dissemination != probeless && slices.Contains(disseminations(c.results.Quick), probeless) {
-		share := reached(probeless)
-		time := stat.Mean(c.results.Pooled(probeless.name(), "99"), nil)
-		return "Members suspect those that miss answers to probes, and memberlist's packets carry messages about suspects " +
-			"before events. In the same pool without probes, an event reaches a share of " + fixed(share) +
-			fmt.Sprintf(", and 99 %% within %.2f s", time), share >= reachesAll && time < c.formula(.99)
+// reached is the mean share of the members that an event reached in a case.
+func (c comparison) reached(d dissemination) float64 {
+	return stat.Mean(c.results.Each(d.name(), last("reached")), nil)
+}
+
+// hasControl reports if the study has a control experiment: the same case without one cause.
+func (c comparison) hasControl(d dissemination) bool {
+	return d != c.dissemination && slices.Contains(disseminations(c.results.Quick), d)
+}
+
+// crowdedOut explains late or missing events by the failure detector's messages, and reports if the control experiment
+// shows this. Without one the text is empty.
+func (c comparison) crowdedOut() (text string, shown bool) {
+	control := c.dissemination
+	control.probeless = true
+	if !c.hasControl(control) {
+		return "", false
 	}
-	limited := c.model["reached"][0]
-	return fmt.Sprintf("memberlist sends a message at most %d times, and the model with this limit reaches no more",
-		epidemic.Limit(retransmitMult, c.members)), limited < reachesAll && math.Abs(reached(c.dissemination)-limited) < .001
+	share := c.reached(control)
+	time := stat.Mean(c.results.Pooled(control.name(), "99"), nil)
+	return "A member that misses probes becomes a suspect, and memberlist's packets carry messages about suspects " +
+		"before events. In the same pool without probes, an event reaches a share of " + fixed(share) +
+		fmt.Sprintf(", and 99 %% within %.2f s", time), share >= reachesAll && time < c.formula(.99)
+}
+
+// diedOut is like crowdedOut, but explains missing events by the limited number of messages. The model with this limit
+// must also predict the measured share.
+func (c comparison) diedOut() (text string, shown bool) {
+	control := c.dissemination
+	control.doubled = true
+	if !c.hasControl(control) {
+		return "", false
+	}
+	share := c.reached(control)
+	predicted := math.Abs(c.reached(c.dissemination)-c.model["reached"][0]) < .001
+	return fmt.Sprintf("memberlist sends a message at most %d times. In the same pool with twice this limit, an event "+
+		"reaches a share of %s", epidemic.Limit(retransmitMult, c.members), fixed(share)), predicted && share >= reachesAll
 }
 
 // reachesAll is the share of members from which on an event counts as known to all.

@@ -1,0 +1,46 @@
+package evaluate
+
+import (
+	"testing"
+
+	"tribune/evaluate/paper"
+)
+
+func TestSettles(t *testing.T) {
+	for want, errs := range map[string][]float64{
+		"at most 10":   {1, 1, 1},
+		"10 to 25":     {3, 1, 1},
+		"25 to 50":     {1, 3, 1},
+		"more than 50": {1, 1, 3},
+	} {
+		if got := settles(paper.Line{X: []float64{10, 25, 50}, Y: errs}, 2); got != want {
+			t.Errorf("%v: %q, want %q", errs, got, want)
+		}
+	}
+}
+
+// TestLimitExplainsOnlyMissedMembers has slow events in each case, for which the limit of messages is no excuse.
+func TestLimitExplainsOnlyMissedMembers(t *testing.T) {
+	pool := dissemination{members: 30, failed: .25}
+	control := dissemination{members: 30, failed: .25, doubled: true}
+	model := Series{"reached": {.998}, "99": {.5}}
+	for _, c := range []struct {
+		name             string
+		reached, control float64
+		want             paper.Verdict
+	}{
+		{"enough members", .9985, 1, paper.Holds},
+		{"more messages help", .9975, 1, paper.Explained},
+		{"more messages do not help", .9975, .9975, paper.Differs},
+		{"fewer members than in the model", .996, 1, paper.Differs},
+	} {
+		results := &Results{cases: map[string][]Series{
+			pool.name():    {{"reached": {c.reached}, "99": {5}}},
+			control.name(): {{"reached": {c.control}}},
+		}}
+		claims := comparison{pool, results, model}.claims()
+		if time, share := claims[0].Verdict(), claims[1].Verdict(); time != paper.Differs || share != c.want {
+			t.Errorf("%s: time %v and share %v, want %v and %v", c.name, time, share, paper.Differs, c.want)
+		}
+	}
+}
