@@ -4,17 +4,18 @@ import (
 	"context"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/request"
 )
 
 // Authority forwards requests to the servers' certificate authority.
 type Authority struct{ Client *Client }
 
-// CARoots sends the request to a server: see package server.
-func (a Authority) CARoots(ctx context.Context, o api.QueryOptions) (api.CARootsResponse, error) {
-	return read[api.CARootsResponse](ctx, a.Client, api.MethodCARoots, &o, &o)
+// CARoots lists the root certificates for services.
+func (a Authority) CARoots(ctx context.Context, r api.QueryOptions) (api.CARootsResponse, error) {
+	return request.CARoots().Do(ctx, a.Client, r)
 }
 
-// CASign sends the request to a server: see package server.
+// CASign creates a certificate for a service.
 func (a Authority) CASign(ctx context.Context, r api.CASignRequest) (api.CASignResponse, error) {
-	return read[api.CASignResponse](ctx, a.Client, api.MethodCASign, &r.QueryOptions, &r)
+	return request.CASign().Do(ctx, a.Client, r)
 }

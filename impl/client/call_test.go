@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/request"
 	"tribune/impl/metrics"
 	"tribune/impl/rpc"
 )
@@ -26,7 +27,7 @@ func TestCancelledRequestIsNoFailureOfServer(t *testing.T) {
 		other bool
 	}{{"cancelled request", gone, false}, {"no answer in time", late, true}, {"no server", t.Context(), true}} {
 		before := k.servers.pick()
-		_, err := ask[api.WriteResponse](c.ctx, k, "Register", api.RegisterRequest{}, 0)
+		err := k.send(c.ctx, request.Register().NewCall(&api.RegisterRequest{}, &api.WriteResponse{}))
 		if after := k.servers.pick(); err == nil || (after != before) != c.other {
 			t.Errorf("%s: %v; first %s is asked and then %s", c.about, err, before, after)
 		}

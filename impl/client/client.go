@@ -4,7 +4,6 @@
 //   - client.go starts and stops the parts.
 //   - servers.go keeps the list of servers and chooses one.
 //   - call.go sends a request to a server, and to another one if that fails.
-//   - endpoints.go has the requests, with the same methods as a server.
 package client
 
 import (
@@ -22,6 +21,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/request"
 	"tribune/impl/metrics"
 	"tribune/impl/rpc"
 	"tribune/impl/system"
@@ -52,11 +52,13 @@ type Config struct {
 type RPCConfig struct {
 	Rate    float64       // a second; 0 or less: unlimited
 	Burst   int           // requests allowed at once
-	Timeout time.Duration // for answers other than those of blocking queries; 0: none for writes, readPatience for reads
+	Timeout time.Duration // for answers other than those of blocking queries; 0: none for writes, readTimeout for reads
 }
 
 // Client is a running client agent.
 type Client struct {
+	request.Stubs
+
 	config   Config
 	log      *slog.Logger
 	pool     *gossip.Pool
@@ -67,7 +69,6 @@ type Client struct {
 	failed   metrics.Counter
 	exceeded metrics.Counter
 	held     held
-	requests
 
 	ctx  context.Context // ends when the client closes
 	stop context.CancelFunc
@@ -90,7 +91,7 @@ func New(ctx context.Context, c Config) (*Client, error) {
 		failed: c.Metrics.Counter("client.rpc.failed",
 			"requests that this client agent sent to servers and that failed", nil),
 	}
-	k.requests = requests{k}
+	k.Stubs = request.NewStubs(k)
 	k.ctx, k.stop = context.WithCancel(context.Background())
 	dir := path.Join(c.DataDir, "serf")
 	err := system.MakeDir(dir, 0o700)
@@ -126,7 +127,7 @@ func (k *Client) Limit(c RPCConfig) {
 // watchMembers updates the list of servers from gossip.
 func (k *Client) watchMembers() {
 	for {
-		look(k)
+		k.updateServers()
 		select {
 		case <-k.ctx.Done():
 			return
@@ -135,9 +136,9 @@ func (k *Client) watchMembers() {
 	}
 }
 
-// look reads the current servers from gossip. It closes the connections to failed servers, so that
+// updateServers reads the current servers from gossip. It closes the connections to failed servers, so that
 // their requests end at once: a frozen server would keep them until its connection times out.
-func look(k *Client) {
+func (k *Client) updateServers() {
 	var usable []string
 	for _, s := range k.pool.Servers(k.config.Datacenter) {
 		if s.Status == gossip.StatusAlive {

@@ -4,42 +4,43 @@ import (
 	"context"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/request"
 )
 
 // Operator forwards an operator's requests about the raft group to the servers.
 type Operator struct{ Client *Client }
 
-// RaftConfiguration sends the request to a server: see package server.
-func (a Operator) RaftConfiguration(ctx context.Context, o api.QueryOptions) (api.RaftConfiguration, error) {
-	return read[api.RaftConfiguration](ctx, a.Client, api.MethodRaftConfiguration, &o, &o)
+// RaftConfiguration lists the servers of the raft group.
+func (o Operator) RaftConfiguration(ctx context.Context, r api.QueryOptions) (api.RaftConfiguration, error) {
+	return request.RaftConfiguration().Do(ctx, o.Client, r)
 }
 
-// RemovePeer sends the request to a server: see package server.
-func (a Operator) RemovePeer(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
-	return write[api.WriteResponse](ctx, a.Client, api.MethodRemovePeer, r)
+// RemovePeer removes a server from the raft group. A live one is added again.
+func (o Operator) RemovePeer(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
+	return request.RemovePeer().Do(ctx, o.Client, r)
 }
 
-// TransferLeadership sends the request to a server: see package server.
-func (a Operator) TransferLeadership(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
-	return write[api.WriteResponse](ctx, a.Client, api.MethodTransferLeadership, r)
+// TransferLeadership hands leadership to the named server, or to the one with the longest log.
+func (o Operator) TransferLeadership(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
+	return request.TransferLeadership().Do(ctx, o.Client, r)
 }
 
-// Autopilot sends the request to a server: see package server.
-func (a Operator) Autopilot(ctx context.Context, o api.QueryOptions) (api.AutopilotConfig, error) {
-	return read[api.AutopilotConfig](ctx, a.Client, api.MethodAutopilot, &o, &o)
+// Autopilot returns the settings of autopilot.
+func (o Operator) Autopilot(ctx context.Context, r api.QueryOptions) (api.AutopilotConfig, error) {
+	return request.Autopilot().Do(ctx, o.Client, r)
 }
 
-// SetAutopilot sends the request to a server: see package server.
-func (a Operator) SetAutopilot(ctx context.Context, r api.AutopilotApplyRequest) (api.AutopilotApplyResponse, error) {
-	return write[api.AutopilotApplyResponse](ctx, a.Client, api.MethodSetAutopilot, r)
+// SetAutopilot changes the settings of autopilot.
+func (o Operator) SetAutopilot(ctx context.Context, r api.AutopilotApplyRequest) (api.AutopilotApplyResponse, error) {
+	return request.SetAutopilot().Do(ctx, o.Client, r)
 }
 
-// Health sends the request to a server: see package server.
-func (a Operator) Health(ctx context.Context, o api.QueryOptions) (api.GroupHealth, error) {
-	return read[api.GroupHealth](ctx, a.Client, api.MethodGroupHealth, &o, &o)
+// Health returns the health of the servers in the raft group.
+func (o Operator) Health(ctx context.Context, r api.QueryOptions) (api.GroupHealth, error) {
+	return request.GroupHealth().Do(ctx, o.Client, r)
 }
 
-// Usage sends the request to a server: see package server.
-func (a Operator) Usage(ctx context.Context, o api.QueryOptions) (api.UsageResponse, error) {
-	return read[api.UsageResponse](ctx, a.Client, api.MethodUsage, &o, &o)
+// Usage counts the entries of the catalog.
+func (o Operator) Usage(ctx context.Context, r api.QueryOptions) (api.UsageResponse, error) {
+	return request.Usage().Do(ctx, o.Client, r)
 }

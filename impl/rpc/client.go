@@ -62,6 +62,16 @@ func (c *Client) Keep(addresses []string) error {
 	return errors.Join(errs...)
 }
 
+// Drop ends the connection to one server; its pending requests fail. The next request dials anew.
+func (c *Client) Drop(address string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if conn := c.conns[address]; conn != nil {
+		_ = conn.Close() // fails only if it was closed before
+		delete(c.conns, address)
+	}
+}
+
 func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -102,12 +112,18 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 // set by the server; fault.Unavailable if the request certainly did not reach the server;
 // fault.Unknown if it may have.
 func Call[Answer any](ctx context.Context, c *Client, address, method string, request any) (Answer, error) {
-	var a Answer
+	var resp Answer
+	err := c.Invoke(ctx, address, method, request, &resp)
+	return resp, err
+}
+
+// Invoke is Call with a pointer to the response.
+func (c *Client) Invoke(ctx context.Context, address, method string, request, response any) error {
 	conn, err := c.conn(address)
 	if err != nil {
-		return a, err
+		return err
 	}
 	var to peer.Peer // set once the request has a stream
-	err = conn.Invoke(ctx, "/"+service+"/"+method, request, &a, grpc.Peer(&to))
-	return a, fromWire(err, to.Addr != nil)
+	err = conn.Invoke(ctx, "/"+service+"/"+method, request, response, grpc.Peer(&to))
+	return fromWire(err, to.Addr != nil)
 }

@@ -15,29 +15,23 @@ import (
 	"tribune/impl/store"
 )
 
-// Certificates handles requests for the certificates of services.
-type Certificates struct{ server *Server }
-
-// CARoots lists the root certificates. The leader creates the first one at the first request: a
+// caRoots lists the root certificates. The leader creates the first one at the first request: a
 // cluster without certificates has no key to protect.
-func (h Certificates) CARoots(ctx context.Context, o api.QueryOptions) (api.CARootsResponse, error) {
-	return read(ctx, h.server, api.MethodCARoots, &o, &o,
-		func(opts api.QueryOptions, ended <-chan struct{}) (api.CARootsResponse, error) {
-			if ended != nil {
-				if _, err := h.signer(ctx); err != nil {
-					return api.CARootsResponse{}, err
-				}
-			}
-			var a api.CARootsResponse
-			err := h.server.run(ctx, opts, ended, &a.QueryMeta, func(tx *store.Txn, ws store.WatchSet) (uint64, bool, error) {
-				all, index, err := authority.Read(tx, ws)
-				if err == nil {
-					err = describeRoots(all, &a.CARoots)
-				}
-				return index, len(all) > 0, err
-			})
-			return a, err
-		})
+func (s *Server) caRoots(ctx context.Context, c *call, _ api.QueryOptions) (api.CARootsResponse, error) {
+	if c.ended != nil {
+		if _, err := s.signer(ctx); err != nil {
+			return api.CARootsResponse{}, err
+		}
+	}
+	var resp api.CARootsResponse
+	err := s.run(ctx, c, &resp.QueryMeta, func(tx *store.Txn, ws store.WatchSet) (uint64, bool, error) {
+		all, index, err := authority.Read(tx, ws)
+		if err == nil {
+			err = describeRoots(all, &resp.CARoots)
+		}
+		return index, len(all) > 0, err
+	})
+	return resp, err
 }
 
 // describeRoots returns root certificates without their keys.
@@ -65,34 +59,31 @@ func describeRoots(all []api.CAKey, a *api.CARoots) error {
 	return nil
 }
 
-// CASign creates a certificate for a service.
-func (h Certificates) CASign(ctx context.Context, r api.CASignRequest) (api.CASignResponse, error) {
+// caSign creates a certificate for a service.
+func (s *Server) caSign(ctx context.Context, _ *call, r api.CASignRequest) (api.CASignResponse, error) {
 	if r.Service == "" {
 		return api.CASignResponse{}, fault.New(fault.Invalid, "Missing service name")
 	}
-	return read(ctx, h.server, api.MethodCASign, &r.QueryOptions, &r,
-		func(api.QueryOptions, <-chan struct{}) (api.CASignResponse, error) {
-			root, err := h.signer(ctx)
-			if err != nil {
-				return api.CASignResponse{}, err
-			}
-			name := pki.ServiceURI(root.Domain, h.server.config.Datacenter, r.Service)
-			cert, err := pki.Sign(pki.Pair{Cert: root.Cert, Key: root.Key}, r.CSR, name, time.Now(), api.CALeafTTL)
-			if err != nil {
-				return api.CASignResponse{}, err
-			}
-			c, err := pki.Parse(root.Cert)
-			if err != nil {
-				return api.CASignResponse{}, err
-			}
-			return api.CASignResponse{Cert: cert, RootID: pki.Fingerprint(c), Index: h.server.Raft().Status().Applied}, nil
-		})
+	root, err := s.signer(ctx)
+	if err != nil {
+		return api.CASignResponse{}, err
+	}
+	name := pki.ServiceURI(root.Domain, s.config.Datacenter, r.Service)
+	cert, err := pki.Sign(pki.Pair{Cert: root.Cert, Key: root.Key}, r.CSR, name, time.Now(), api.CALeafTTL)
+	if err != nil {
+		return api.CASignResponse{}, err
+	}
+	c, err := pki.Parse(root.Cert)
+	if err != nil {
+		return api.CASignResponse{}, err
+	}
+	return api.CASignResponse{Cert: cert, RootID: pki.Fingerprint(c), Index: s.Raft().Status().Applied}, nil
 }
 
 // signer returns the signing root. If there is none, or if it would expire before a new
 // certificate, this server creates another one; it must be the leader.
-func (h Certificates) signer(ctx context.Context) (api.CAKey, error) {
-	all, _, err := authority.Read(h.server.fsm.Store().Read(), nil)
+func (s *Server) signer(ctx context.Context) (api.CAKey, error) {
+	all, _, err := authority.Read(s.fsm.Store().Read(), nil)
 	if err != nil {
 		return api.CAKey{}, err
 	}
@@ -105,29 +96,29 @@ func (h Certificates) signer(ctx context.Context) (api.CAKey, error) {
 	} else if c, err := pki.Parse(old.Cert); err != nil || time.Until(c.NotAfter) > api.CALeafTTL {
 		return old, err
 	}
-	if err := h.allKnowCertificates(); err != nil {
+	if err := s.allKnowCertificates(); err != nil {
 		return api.CAKey{}, err
 	}
-	h.server.log.Info("creating a root certificate for services", "cluster", domain)
+	s.log.Info("creating a root certificate for services", "cluster", domain)
 	pair, err := pki.NewRoot(domain, time.Now(), api.CARootTTL)
 	if err != nil {
 		return api.CAKey{}, err
 	}
 	root := api.CAKey{Domain: domain, Cert: pair.Cert, Key: pair.Key}
-	if _, _, err := h.server.commit(ctx, fsm.AuthorityType, api.CAInstallRequest{Root: root,
+	if _, _, err := s.commit(ctx, fsm.AuthorityType, api.CAInstallRequest{Root: root,
 		After: old.CreateIndex}); err != nil {
 		return api.CAKey{}, err
 	}
-	all, _, err = authority.Read(h.server.fsm.Store().Read(), nil) // another request may have been first
+	all, _, err = authority.Read(s.fsm.Store().Read(), nil) // another request may have been first
 	return authority.Active(all), err
 }
 
 // allKnowCertificates returns an error while a server runs a release that would stop at a root
 // certificate in the log.
-func (h Certificates) allKnowCertificates() error {
-	for _, m := range h.server.pool.Members() {
-		if _, ok := gossip.ServerOf(m, h.server.config.Datacenter); ok && m.Status != gossip.StatusLeft &&
-			m.Tags["build"] != h.server.config.Build {
+func (s *Server) allKnowCertificates() error {
+	for _, m := range s.pool.Members() {
+		if _, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Status != gossip.StatusLeft &&
+			m.Tags["build"] != s.config.Build {
 			return fault.New(fault.Internal, "no root certificate yet: the server %s runs release %s; upgrade it first",
 				m.Name, m.Tags["build"])
 		}

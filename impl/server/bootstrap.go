@@ -14,17 +14,13 @@ const (
 	bootstrapWait = time.Second // pause between attempts
 )
 
-// bootstrap creates the first raft group.
+// tryBootstrap creates the first raft group if it is time to. It reports whether the decision is
+// final: this server has a group, or must not create one.
 //
 // The method is Consul's. Once the expected number of servers see each other, and all of them
 // report that they have no group, each writes the same first configuration. If one server already
 // has a group, its leader will add the rest.
-type bootstrap struct{ server *Server }
-
-// try creates the group if it is the right time. It reports if the decision is final: this server
-// has a group, or must not create one.
-func (b bootstrap) try() (settled bool) {
-	s := b.server
+func (s *Server) tryBootstrap() (settled bool) {
 	if s.Raft().HadState() || s.config.BootstrapExpect == 0 && !s.config.Bootstrap {
 		return true
 	}
@@ -44,7 +40,7 @@ func (b bootstrap) try() (settled bool) {
 		return false
 	}
 	for _, other := range others {
-		known, ok := b.knowsGroup(other)
+		known, ok := s.knowsGroup(other)
 		if !ok {
 			return false
 		}
@@ -56,7 +52,7 @@ func (b bootstrap) try() (settled bool) {
 	if !slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == s.Raft().ID() }) {
 		return false // more servers than expected: the founders bootstrap, and add this one
 	}
-	return b.create(group)
+	return s.createGroup(group)
 }
 
 // founders returns the members of the first group: the expected number of servers, with the
@@ -84,21 +80,21 @@ func founders(seen []gossip.Server, self string, expect int) (group []consensus.
 }
 
 // knowsGroup asks a server if it has a raft group; ok is false without an answer.
-func (b bootstrap) knowsGroup(other gossip.Server) (known, ok bool) {
-	group, err := leading(b).GroupOf(b.server.ctx, other.Address)
+func (s *Server) knowsGroup(other gossip.Server) (known, ok bool) {
+	group, err := leading{s}.GroupOf(s.ctx, other.Address)
 	if err != nil {
-		b.server.log.Warn("bootstrap waits: a server does not answer", "server", other.Name, "error", err)
+		s.log.Warn("bootstrap waits: a server does not answer", "server", other.Name, "error", err)
 		return false, false
 	}
 	return len(group) > 0, true
 }
 
-func (b bootstrap) create(group []consensus.Server) (done bool) {
-	if err := b.server.Raft().Bootstrap(group); err != nil {
+func (s *Server) createGroup(group []consensus.Server) (done bool) {
+	if err := s.Raft().Bootstrap(group); err != nil {
 		// A leader may have added this server meanwhile; then there is a group.
-		b.server.log.Warn("bootstrap failed", "error", err)
+		s.log.Warn("bootstrap failed", "error", err)
 		return false
 	}
-	b.server.log.Info("made the first raft group", "servers", len(group))
+	s.log.Info("made the first raft group", "servers", len(group))
 	return true
 }

@@ -22,27 +22,24 @@ const errNoCheckID = "Must provide a check ID or a name"
 // errAnyAddress refuses a service with an unreachable address.
 const errAnyAddress = "Invalid service address"
 
-// Catalog handles requests for the catalog of nodes, services and checks.
-type Catalog struct{ server *Server }
-
-// Register adds to the catalog. An invalid request returns fault.Internal, since Consul's status is
-// 500.
-func (h Catalog) Register(ctx context.Context, r api.RegisterRequest) (api.WriteResponse, error) {
+// prepareRegister validates a registration and sets its defaults. Its errors are of kind
+// fault.Internal, since Consul's status is 500.
+func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 	switch {
 	case r.Node == "":
-		return api.WriteResponse{}, fault.New(fault.Internal, "Must provide node")
+		return fault.New(fault.Internal, "Must provide node")
 	case r.Address == "" && !r.SkipNodeUpdate:
-		return api.WriteResponse{}, fault.New(fault.Internal, "Must provide address if SkipNodeUpdate is not set")
+		return fault.New(fault.Internal, "Must provide address if SkipNodeUpdate is not set")
 	case r.Service != nil && r.Service.Service == "" && r.Service.ID != "":
-		return api.WriteResponse{}, fault.New(fault.Internal, "Must provide service name with ID")
+		return fault.New(fault.Internal, "Must provide service name with ID")
 	case r.Service != nil && r.Service.Service == "":
-		return api.WriteResponse{}, fault.New(fault.Internal,
+		return fault.New(fault.Internal,
 			"Must provide service name (Service.Service) when adding a service")
 	case r.Service != nil && api.AnyAddress(r.Service.Address):
-		return api.WriteResponse{}, fault.New(fault.Internal, errAnyAddress)
+		return fault.New(fault.Internal, errAnyAddress)
 	}
 	if err := checkNodeID(r.ID); err != nil {
-		return api.WriteResponse{}, err
+		return err
 	}
 	checks := append([]api.HealthCheck{}, r.Checks...)
 	if r.Check != nil {
@@ -55,16 +52,21 @@ func (h Catalog) Register(ctx context.Context, r api.RegisterRequest) (api.Write
 			c.CheckID = c.Name
 		}
 		if c.CheckID == "" {
-			return api.WriteResponse{}, fault.New(fault.Internal, errNoCheckID)
+			return fault.New(fault.Internal, errNoCheckID)
 		}
 	}
 	r.Checks = checks
-	r.Datacenter = cmp.Or(r.Datacenter, h.server.config.Datacenter)
-	r.Replace = r.Replace && h.server.replaces()
-	return write(ctx, h.server, api.MethodRegister, r.Datacenter, fsm.RegisterType, r)
+	r.Datacenter = cmp.Or(r.Datacenter, s.config.Datacenter)
+	r.Replace = r.Replace && s.replaces()
+	return nil
 }
 
-// replaces reports if all servers know RegisterRequest.Replace: their state machines must do the same.
+func (s *Server) register(ctx context.Context, _ *call, r api.RegisterRequest) (api.WriteResponse, error) {
+	index, _, err := s.commit(ctx, fsm.RegisterType, r)
+	return api.WriteResponse{Index: index}, err
+}
+
+// replaces reports whether all servers know RegisterRequest.Replace: their state machines must do the same.
 func (s *Server) replaces() bool { return !s.book.old(netip.Addr{}) }
 
 // checkNodeID refuses an ID that is neither empty nor a UUID.
@@ -78,139 +80,122 @@ func checkNodeID(id string) error {
 	return nil
 }
 
-// Deregister removes from the catalog.
-func (h Catalog) Deregister(ctx context.Context, r api.DeregisterRequest) (api.WriteResponse, error) {
+func prepareDeregister(_ *call, r *api.DeregisterRequest) error {
 	if r.Node == "" {
-		return api.WriteResponse{}, fault.New(fault.Internal, "Must provide node")
+		return fault.New(fault.Internal, "Must provide node")
 	}
-	return write(ctx, h.server, api.MethodDeregister, r.Datacenter, fsm.DeregisterType, r)
+	return nil
 }
 
-// write commits a change of the catalog or of sessions.
-func write[Request any](ctx context.Context, s *Server, method, datacenter string, t fsm.Type,
-	r Request) (api.WriteResponse, error) {
-	if err := s.checkDatacenter(datacenter); err != nil {
-		return api.WriteResponse{}, err
-	}
-	e := forwardedRequest{method: method, request: r, again: untouched}
-	return forward(ctx, s, e, func(<-chan struct{}) (api.WriteResponse, error) {
-		index, _, err := s.commit(ctx, t, r)
-		return api.WriteResponse{Index: index}, err
-	})
+func (s *Server) deregister(ctx context.Context, _ *call, r api.DeregisterRequest) (api.WriteResponse, error) {
+	index, _, err := s.commit(ctx, fsm.DeregisterType, r)
+	return api.WriteResponse{Index: index}, err
 }
 
 // list answers a read with any number of items. It applies the request's filter, and sorts the
 // nearest items first.
-func list[Item any](ctx context.Context, s *Server, method string, r api.CatalogRequest,
+func list[Item any](ctx context.Context, s *Server, c *call, r api.CatalogRequest,
 	find func(*store.Txn, store.WatchSet) (uint64, []Item, error)) (api.List[Item], error) {
 	keep, err := filter.By[Item](r.Filter)
 	if err != nil {
 		return api.List[Item]{}, err
 	}
-	return read(ctx, s, method, &r.QueryOptions, &r,
-		func(opts api.QueryOptions, ended <-chan struct{}) (api.List[Item], error) {
-			var a api.List[Item]
-			err := s.run(ctx, opts, ended, &a.QueryMeta, func(tx *store.Txn, ws store.WatchSet) (uint64, bool, error) {
-				index, found, err := find(tx, ws)
-				if err != nil {
-					return 0, false, err
-				}
-				if a.Items, err = keep(found); err == nil {
-					err = sortNear(tx, r.Source, a.Items)
-				}
-				return index, len(found) > 0, err
-			})
-			return a, err
-		})
+	var resp api.List[Item]
+	err = s.run(ctx, c, &resp.QueryMeta, func(tx *store.Txn, ws store.WatchSet) (uint64, bool, error) {
+		index, found, err := find(tx, ws)
+		if err != nil {
+			return 0, false, err
+		}
+		if resp.Items, err = keep(found); err == nil {
+			err = sortNear(tx, r.Source, resp.Items)
+		}
+		return index, len(found) > 0, err
+	})
+	return resp, err
 }
 
-// Nodes lists nodes.
-func (h Catalog) Nodes(ctx context.Context, r api.CatalogRequest) (api.List[api.Node], error) {
-	return list(ctx, h.server, api.MethodNodes, r, func(tx *store.Txn, ws store.WatchSet) (uint64, []api.Node, error) {
+// nodes lists nodes.
+func (s *Server) nodes(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.Node], error) {
+	return list(ctx, s, c, r, func(tx *store.Txn, ws store.WatchSet) (uint64, []api.Node, error) {
 		return catalog.Nodes(tx, ws, r.NodeMeta)
 	})
 }
 
-// Services lists services by name.
-func (h Catalog) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
+// services lists services by name.
+func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (api.ServicesResponse, error) {
 	keep, err := filter.By[api.CatalogService](r.Filter)
 	if err != nil {
 		return api.ServicesResponse{}, err
 	}
-	return read(ctx, h.server, api.MethodServices, &r.QueryOptions, &r,
-		func(opts api.QueryOptions, ended <-chan struct{}) (api.ServicesResponse, error) {
-			var a api.ServicesResponse
-			err := h.server.run(ctx, opts, ended, &a.QueryMeta,
-				func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
-					if r.Filter == "" {
-						index, a.Services, err = catalog.Services(tx, ws, r.NodeMeta)
-						return index, len(a.Services) > 0, err
-					}
-					index, all, err := catalog.AllInstances(tx, ws, r.NodeMeta)
-					if err == nil {
-						all, err = keep(all)
-					}
-					a.Services = catalog.TagsByName(all)
-					return index, len(a.Services) > 0, err
-				})
-			return a, err
+	var resp api.ServicesResponse
+	err = s.run(ctx, c, &resp.QueryMeta,
+		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
+			if r.Filter == "" {
+				index, resp.Services, err = catalog.Services(tx, ws, r.NodeMeta)
+				return index, len(resp.Services) > 0, err
+			}
+			index, all, err := catalog.AllInstances(tx, ws, r.NodeMeta)
+			if err == nil {
+				all, err = keep(all)
+			}
+			resp.Services = catalog.TagsByName(all)
+			return index, len(resp.Services) > 0, err
 		})
+	return resp, err
 }
 
-// ServiceNodes lists the instances of a service.
-func (h Catalog) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.List[api.CatalogService], error) {
-	return list(ctx, h.server, api.MethodServiceNodes, r,
+// serviceNodes lists the instances of a service.
+func (s *Server) serviceNodes(ctx context.Context, c *call,
+	r api.CatalogRequest) (api.List[api.CatalogService], error) {
+	return list(ctx, s, c, r,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.CatalogService, error) {
 			return catalog.Instances(tx, ws, r.Service, r.Tags, r.NodeMeta)
 		})
 }
 
-// NodeServices returns a node, by name or ID, and its services.
-func (h Catalog) NodeServices(ctx context.Context, r api.CatalogRequest) (api.NodeServicesResponse, error) {
+// nodeServices returns a node, by name or ID, and its services.
+func (s *Server) nodeServices(ctx context.Context, c *call, r api.CatalogRequest) (api.NodeServicesResponse, error) {
 	keep, err := filter.By[api.NodeService](r.Filter)
 	if err != nil {
 		return api.NodeServicesResponse{}, err
 	}
-	return read(ctx, h.server, api.MethodNodeServices, &r.QueryOptions, &r,
-		func(opts api.QueryOptions, ended <-chan struct{}) (api.NodeServicesResponse, error) {
-			var a api.NodeServicesResponse
-			err := h.server.run(ctx, opts, ended, &a.QueryMeta,
-				func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
-					name, err := catalog.Named(tx, r.Node)
-					if err != nil {
-						return 0, false, err
-					}
-					index, a.Node, a.Services, err = catalog.Node(tx, ws, name)
-					if err == nil {
-						a.Services, err = keep(a.Services)
-					}
-					return index, a.Node != nil, err
-				})
-			return a, err
+	var resp api.NodeServicesResponse
+	err = s.run(ctx, c, &resp.QueryMeta,
+		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
+			name, err := catalog.Named(tx, r.Node)
+			if err != nil {
+				return 0, false, err
+			}
+			index, resp.Node, resp.Services, err = catalog.Node(tx, ws, name)
+			if err == nil {
+				resp.Services, err = keep(resp.Services)
+			}
+			return index, resp.Node != nil, err
 		})
+	return resp, err
 }
 
-// NodeChecks lists the checks of a node.
-func (h Catalog) NodeChecks(ctx context.Context, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
-	return list(ctx, h.server, api.MethodNodeChecks, r,
+// nodeChecks lists the checks of a node.
+func (s *Server) nodeChecks(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
+	return list(ctx, s, c, r,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.HealthCheck, error) {
 			index, found, err := catalog.ChecksOfNode(tx, ws, r.Node)
 			return effective(tx, r, index, found, err)
 		})
 }
 
-// ServiceChecks lists the checks of the instances of a service.
-func (h Catalog) ServiceChecks(ctx context.Context, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
-	return list(ctx, h.server, api.MethodServiceChecks, r,
+// serviceChecks lists the checks of the instances of a service.
+func (s *Server) serviceChecks(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
+	return list(ctx, s, c, r,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.HealthCheck, error) {
 			index, found, err := catalog.ChecksOfService(tx, ws, r.Service, r.NodeMeta)
 			return effective(tx, r, index, found, err)
 		})
 }
 
-// ChecksInState lists the checks in a state, or in any.
-func (h Catalog) ChecksInState(ctx context.Context, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
-	return list(ctx, h.server, api.MethodChecksInState, r,
+// checksInState lists the checks in a state, or in any.
+func (s *Server) checksInState(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
+	return list(ctx, s, c, r,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.HealthCheck, error) {
 			if !r.Effective {
 				return catalog.ChecksInState(tx, ws, r.State, r.NodeMeta)
@@ -223,9 +208,10 @@ func (h Catalog) ChecksInState(ctx context.Context, r api.CatalogRequest) (api.L
 		})
 }
 
-// HealthOfService lists the instances of a service with their checks.
-func (h Catalog) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
-	a, err := list(ctx, h.server, api.MethodHealthOfService, r,
+// healthOfService lists the instances of a service with their checks.
+func (s *Server) healthOfService(ctx context.Context, c *call,
+	r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
+	resp, err := list(ctx, s, c, r,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.CheckServiceNode, error) {
 			index, found, err := catalog.Health(tx, ws, r.Service, r.Tags, r.NodeMeta, r.Passing)
 			if err != nil || !r.Effective {
@@ -241,9 +227,9 @@ func (h Catalog) HealthOfService(ctx context.Context, r api.CatalogRequest) (api
 			return index, found, nil
 		})
 	if r.Brief {
-		shorten(a.Items)
+		shorten(resp.Items)
 	}
-	return a, err
+	return resp, err
 }
 
 // shorten removes the checks that pass; see CatalogRequest.Brief.

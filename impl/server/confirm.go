@@ -175,6 +175,6 @@ func (s *Server) electorate() (others []consensus.Server, needed int, err error)
 }
 
 // term answers a leader that checks its leadership.
-func (s *Server) term(context.Context, nothing) (vote, error) {
+func (s *Server) term(context.Context, *call, nothing) (vote, error) {
 	return vote{s.Raft().ID(), s.Raft().Status().Term, !s.Raft().CaughtUp()}, nil
 }

@@ -14,30 +14,31 @@ import (
 	"tribune/impl/coordinate"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/request"
 	"tribune/impl/store"
 )
 
-// A server collects coordinates and commits them every placesPeriod, in few commands, since there
+// A server collects coordinates and commits them every coordinatePeriod, in few commands, since there
 // are many and none is urgent (Consul: its defaults).
 const (
-	placesPeriod  = 5 * time.Second
-	placesBatch   = 128 // nodes in a command
-	placesBatches = 5   // commands in a period; further nodes have to send again
+	coordinatePeriod     = 5 * time.Second
+	coordinateBatchSize  = 128 // nodes in a command
+	maxCoordinateBatches = 5   // commands in a period; further nodes have to send again
 )
 
-// places are the received coordinates that are not committed yet.
-type places struct {
+// coordinateQueue holds the received coordinates that are not committed yet.
+type coordinateQueue struct {
 	mu     sync.Mutex
 	latest map[string]api.NodeCoordinate
 	missed int // dropped for lack of space
 }
 
 // add records a coordinate, and replaces an older one of that node.
-func (p *places) add(c api.NodeCoordinate) {
+func (p *coordinateQueue) add(c api.NodeCoordinate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	key := strings.ToLower(c.Node) + "\x00" + c.Segment
-	if _, known := p.latest[key]; !known && len(p.latest) == placesBatch*placesBatches {
+	if _, known := p.latest[key]; !known && len(p.latest) == coordinateBatchSize*maxCoordinateBatches {
 		p.missed++
 		return
 	}
@@ -48,7 +49,7 @@ func (p *places) add(c api.NodeCoordinate) {
 }
 
 // take returns all coordinates, sorted by node, and removes them.
-func (p *places) take() (batches [][]api.NodeCoordinate, missed int) {
+func (p *coordinateQueue) take() (batches [][]api.NodeCoordinate, missed int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var all []api.NodeCoordinate
@@ -61,30 +62,28 @@ func (p *places) take() (batches [][]api.NodeCoordinate, missed int) {
 	missed = p.missed
 	p.latest = nil
 	p.missed = 0
-	return slices.Collect(slices.Chunk(all, placesBatch)), missed
+	return slices.Collect(slices.Chunk(all, coordinateBatchSize)), missed
 }
 
-// Coordinates handles requests for network coordinates.
-type Coordinates struct{ server *Server }
-
 // commitCoordinates commits the received coordinates periodically.
-func (h Coordinates) commitCoordinates() {
-	tick := time.NewTicker(placesPeriod)
+func (s *Server) commitCoordinates() {
+	tick := time.NewTicker(coordinatePeriod)
 	defer tick.Stop()
 	for {
 		select {
-		case <-h.server.ctx.Done():
+		case <-s.ctx.Done():
 			return
 		case <-tick.C:
 		}
-		batches, missed := h.server.places.take()
+		batches, missed := s.coordinates.take()
 		if missed > 0 {
-			h.server.log.Warn("dropped coordinates: too many at once", "dropped", missed)
+			s.log.Warn("dropped coordinates: too many at once", "dropped", missed)
 		}
-		ctx, cancel := context.WithTimeout(h.server.ctx, placesPeriod)
+		ctx, cancel := context.WithTimeout(s.ctx, coordinatePeriod)
 		for _, b := range batches {
-			if _, err := h.locate(ctx, api.CoordinateBatch{Updates: b}); err != nil && h.server.ctx.Err() == nil {
-				h.server.log.Warn("could not store coordinates; the agents will send them again", "coordinates", len(b),
+			_, err := request.CoordinateBatch().Do(ctx, s, api.CoordinateBatch{Updates: b})
+			if err != nil && s.ctx.Err() == nil {
+				s.log.Warn("could not store coordinates; the agents will send them again", "coordinates", len(b),
 					"error", err)
 			}
 		}
@@ -92,62 +91,56 @@ func (h Coordinates) commitCoordinates() {
 	}
 }
 
-// locate commits coordinates.
-func (h Coordinates) locate(ctx context.Context, b api.CoordinateBatch) (api.WriteResponse, error) {
-	return write(ctx, h.server, methodLocate, "", fsm.CoordinateType, b)
+func (s *Server) coordinateBatch(ctx context.Context, _ *call, b api.CoordinateBatch) (api.WriteResponse, error) {
+	index, _, err := s.commit(ctx, fsm.CoordinateType, b)
+	return api.WriteResponse{Index: index}, err
 }
 
-// CoordinateUpdate accepts the coordinate of a node. The index of the answer is zero, since the
+// coordinateUpdate accepts the coordinate of a node. The index of the answer is zero, since the
 // coordinate is committed later. An invalid request returns fault.Internal, since Consul's status
 // is 500.
-func (h Coordinates) CoordinateUpdate(_ context.Context, u api.CoordinateUpdate) (api.WriteResponse, error) {
-	if err := h.server.checkDatacenter(u.Datacenter); err != nil {
-		return api.WriteResponse{}, err
-	}
+func (s *Server) coordinateUpdate(_ context.Context, c *call, u api.CoordinateUpdate) (api.WriteResponse, error) {
 	if u.Node == "" {
 		return api.WriteResponse{}, fault.New(fault.Internal, "Must provide node")
 	}
 	if err := coordinate.Check(u.Coord); err != nil {
 		return api.WriteResponse{}, fault.Wrap(fault.Internal, err)
 	}
-	h.server.places.add(u.NodeCoordinate)
+	s.coordinates.add(u.NodeCoordinate)
 	return api.WriteResponse{}, nil
 }
 
-// CoordinateNodes lists the coordinates of all nodes.
-func (h Coordinates) CoordinateNodes(ctx context.Context,
+// coordinateNodes lists the coordinates of all nodes.
+func (s *Server) coordinateNodes(ctx context.Context, c *call,
 	r api.CoordinateRequest) (api.List[api.NodeCoordinate], error) {
-	return coordinates(ctx, h.server, api.MethodCoordinateNodes, r, coordinate.Nodes)
+	return coordinates(ctx, s, c, coordinate.Nodes)
 }
 
-// CoordinateNode lists the coordinates of a node, at most one.
-func (h Coordinates) CoordinateNode(ctx context.Context,
+// coordinateNode lists the coordinates of a node, at most one.
+func (s *Server) coordinateNode(ctx context.Context, c *call,
 	r api.CoordinateRequest) (api.List[api.NodeCoordinate], error) {
-	return coordinates(ctx, h.server, api.MethodCoordinateNode, r,
+	return coordinates(ctx, s, c,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.NodeCoordinate, error) {
 			return coordinate.Node(tx, ws, r.Node)
 		})
 }
 
-func coordinates(ctx context.Context, s *Server, method string, r api.CoordinateRequest,
+func coordinates(ctx context.Context, s *Server, c *call,
 	find func(*store.Txn, store.WatchSet) (uint64, []api.NodeCoordinate, error)) (api.List[api.NodeCoordinate], error) {
-	return read(ctx, s, method, &r.QueryOptions, &r,
-		func(opts api.QueryOptions, ended <-chan struct{}) (api.List[api.NodeCoordinate], error) {
-			var a api.List[api.NodeCoordinate]
-			err := s.run(ctx, opts, ended, &a.QueryMeta,
-				func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
-					index, a.Items, err = find(tx, ws)
-					return index, len(a.Items) > 0, err
-				})
-			return a, err
+	var resp api.List[api.NodeCoordinate]
+	err := s.run(ctx, c, &resp.QueryMeta,
+		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
+			index, resp.Items, err = find(tx, ws)
+			return index, len(resp.Items) > 0, err
 		})
+	return resp, err
 }
 
-// CoordinateDatacenters lists the coordinates of the servers of each datacenter. There is only this
+// coordinateDatacenters lists the coordinates of the servers of each datacenter. There is only this
 // one, as known to this server.
-func (h Coordinates) CoordinateDatacenters(context.Context, api.QueryOptions) ([]api.DatacenterCoordinates, error) {
-	tx := h.server.fsm.Store().Read()
-	own := api.DatacenterCoordinates{Datacenter: h.server.config.Datacenter, AreaID: api.WANArea,
+func (s *Server) coordinateDatacenters(context.Context, *call, api.QueryOptions) ([]api.DatacenterCoordinates, error) {
+	tx := s.fsm.Store().Read()
+	own := api.DatacenterCoordinates{Datacenter: s.config.Datacenter, AreaID: api.WANArea,
 		Coordinates: []api.NodeCoordinate{}}
 	_, servers, err := catalog.Instances(tx, nil, api.ServerServiceName, nil, nil)
 	if err != nil {
@@ -164,7 +157,7 @@ func (h Coordinates) CoordinateDatacenters(context.Context, api.QueryOptions) ([
 }
 
 // Coordinate returns this agent's coordinate in the gossip pool, nil if unknown.
-func (h Coordinates) Coordinate() *api.Coordinate { return h.server.pool.Coordinate() }
+func (s *Server) Coordinate() *api.Coordinate { return s.pool.Coordinate() }
 
 // sortNear sorts items by the round trip time of their nodes from a source; the source's own node
 // comes first. Nodes without a coordinate come last, and equals keep their order.

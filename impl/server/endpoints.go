@@ -2,93 +2,138 @@ package server
 
 import (
 	"context"
-	"slices"
 
-	"tribune/impl/api"
+	"tribune/impl/consensus"
+	"tribune/impl/internal/request"
 	"tribune/impl/rpc"
 )
 
-// Requests between servers only.
+// Requests among the servers of one raft group.
 const (
-	methodGroup  = "Raft.Group"
-	methodTerm   = "Raft.Term"
-	methodClaim  = "Raft.Claim"
-	methodLocate = "Coordinate.Batch"
-
+	methodGroup    = "Raft.Group"
+	methodTerm     = "Raft.Term"
+	methodClaim    = "Raft.Claim"
 	methodProgress = "Raft.Progress"
 )
 
 // nothing is an empty request.
 type nothing struct{}
 
-// forwarded is the prefix of the name of a request that a server forwards to the leader.
-const forwarded = "Forwarded."
-
-// serve returns the entries for a request: one for agents, which this server may forward to the
-// leader, and one for servers that consider this one the leader.
-func serve[Request, Answer any](name string, f func(context.Context, Request) (Answer, error)) []rpc.Method {
-	return []rpc.Method{rpc.Handle(name, f), rpc.Handle(forwarded+name, asForwarded(f))}
+// peerMethod declares a question that a server asks another one about that server itself.
+func peerMethod[Req, Resp any](name string) request.Method[Req, Resp] {
+	return request.Method[Req, Resp]{Name: name, Kind: request.Read, AnyServer: true, ServersOnly: true}
 }
 
-// requests handles all requests, with one type a feature. Server embeds it, so that their methods
-// are the server's.
-type requests struct {
-	KV
-	Catalog
-	Sessions
-	Transactions
-	Queries
-	Coordinates
-	Certificates
-	Gossip
-	Status
-}
+// table pairs each request with its handler.
+func (s *Server) table() []endpoint {
+	return []endpoint{
+		handle(request.Register(), s.register, s.prepareRegister),
+		handle(request.Deregister(), s.deregister, prepareDeregister),
+		handle(request.Nodes(), s.nodes),
+		handle(request.Services(), s.services),
+		handle(request.ServiceNodes(), s.serviceNodes),
+		handle(request.NodeServices(), s.nodeServices),
+		handle(request.NodeChecks(), s.nodeChecks),
+		handle(request.ServiceChecks(), s.serviceChecks),
+		handle(request.ChecksInState(), s.checksInState),
+		handle(request.HealthOfService(), s.healthOfService),
 
-func newRequests(s *Server) requests {
-	return requests{
-		KV{s}, Catalog{s}, Sessions{s}, Transactions{s}, Queries{s}, Coordinates{s}, Certificates{s}, Gossip{s}, Status{s},
+		handle(request.KVGet(), s.kvGet),
+		handle(request.KVKeys(), s.kvKeys),
+		handle(request.KVApply(), s.kvApply, s.prepareKV),
+		handle(request.TxnApply(), s.txnApply),
+		handle(request.TxnRead(), s.txnRead),
+
+		handle(request.SessionApply(), s.sessionApply, s.prepareSession),
+		handle(request.SessionRead(), s.sessionRead),
+		handle(request.SessionRenew(), s.sessionRenew),
+
+		handle(request.QueryApply(), s.queryApply, prepareQuery),
+		handle(request.QueryRead(), s.queryRead),
+		handle(request.QueryExecute(), s.queryExecute),
+		handle(request.QueryExplain(), s.queryExplain),
+
+		handle(request.CoordinateUpdate(), s.coordinateUpdate),
+		handle(request.CoordinateBatch(), s.coordinateBatch),
+		handle(request.CoordinateNodes(), s.coordinateNodes),
+		handle(request.CoordinateNode(), s.coordinateNode),
+		handle(request.CoordinateDatacenters(), s.coordinateDatacenters),
+
+		handle(request.CARoots(), s.caRoots),
+		handle(request.CASign(), s.caSign),
+
+		handle(request.RaftLeader(), s.raftLeader),
+		handle(request.RaftPeers(), s.raftPeers),
+		handle(request.RaftConfiguration(), s.raftConfiguration),
+		handle(request.RemovePeer(), s.removePeer),
+		handle(request.TransferLeadership(), s.transferLeadership),
+		handle(request.Autopilot(), s.autopilot),
+		handle(request.SetAutopilot(), s.setAutopilot),
+		handle(request.GroupHealth(), s.groupHealth),
+		handle(request.Usage(), s.usage),
+
+		handle(peerMethod[nothing, []consensus.Server](methodGroup), s.group).duringStart(),
+		handle(peerMethod[nothing, vote](methodTerm), s.term).duringStart(),
+		handle(peerMethod[claim, claim](methodClaim), s.claimed).duringStart(),
+		handle(peerMethod[nothing, progress](methodProgress), s.progress).duringStart(),
 	}
 }
 
-// endpoints returns the table of requests that this server answers.
-func (s *Server) endpoints() []rpc.Method {
-	return slices.Concat(
-		serve(api.MethodRegister, s.Register),
-		serve(api.MethodDeregister, s.Deregister),
-		serve(api.MethodNodes, s.Nodes),
-		serve(api.MethodServices, s.Services),
-		serve(api.MethodServiceNodes, s.ServiceNodes),
-		serve(api.MethodNodeServices, s.NodeServices),
-		serve(api.MethodNodeChecks, s.NodeChecks),
-		serve(api.MethodServiceChecks, s.ServiceChecks),
-		serve(api.MethodChecksInState, s.ChecksInState),
-		serve(api.MethodHealthOfService, s.HealthOfService),
-		serve(api.MethodSessionApply, s.SessionApply),
-		serve(api.MethodSessionRead, s.SessionRead),
-		serve(api.MethodSessionRenew, s.SessionRenew),
-		serve(api.MethodKVGet, s.KVGet),
-		serve(api.MethodKVKeys, s.KVKeys),
-		serve(api.MethodKVApply, s.KVApply),
-		serve(api.MethodTxnApply, s.TxnApply),
-		serve(api.MethodTxnRead, s.TxnRead),
-		serve(api.MethodQueryApply, s.QueryApply),
-		serve(api.MethodQueryRead, s.QueryRead),
-		serve(api.MethodQueryExecute, s.QueryExecute),
-		serve(api.MethodQueryExplain, s.QueryExplain),
-		serve(api.MethodCoordinateNodes, s.CoordinateNodes),
-		serve(api.MethodCoordinateNode, s.CoordinateNode),
-		serve(api.MethodCARoots, s.CARoots),
-		serve(api.MethodCASign, s.CASign),
-		s.Operator().endpoints(),
-		[]rpc.Method{
-			rpc.Handle(api.MethodCoordinateUpdate, s.CoordinateUpdate),
-			rpc.Handle(api.MethodCoordinateDatacenters, s.CoordinateDatacenters),
-			rpc.Handle(forwarded+methodLocate, asForwarded(s.locate)),
-			rpc.Handle(api.MethodRaftLeader, s.RaftLeader),
-			rpc.Handle(api.MethodRaftPeers, s.RaftPeers),
-			rpc.Handle(methodGroup, s.group),
-			rpc.Handle(methodTerm, s.term),
-			rpc.Handle(methodClaim, startup{s}.claimed),
-		},
-	)
+// endpoint is a row of the table, with the types of request and response erased.
+type endpoint struct {
+	request.Spec
+	early   bool // served while the server is still starting
+	prepare func(*call) error
+	execute func(context.Context, *call) error
+	expose  func(*Server, origin) rpc.Method
+}
+
+// handle returns a row of the table. The handler runs on the server that the request is routed to.
+// The functions prepare validate and complete the request on each server of its datacenter that it
+// passes, so that an invalid one does not wait for a leader.
+func handle[Req, Resp any](
+	m request.Method[Req, Resp],
+	handler func(context.Context, *call, Req) (Resp, error),
+	prepare ...func(*call, *Req) error,
+) endpoint {
+	e := endpoint{Spec: request.Spec(m)}
+	e.prepare = func(c *call) error {
+		for _, f := range prepare {
+			if err := f(c, c.Request.(*Req)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	e.execute = func(ctx context.Context, c *call) error {
+		resp, err := handler(ctx, c, *c.Request.(*Req))
+		if err == nil { // a retry must not find a partial response
+			*c.Response.(*Resp) = resp
+		}
+		return err
+	}
+	e.expose = func(s *Server, from origin) rpc.Method {
+		return rpc.Handle(from.prefix()+m.Name, func(ctx context.Context, req Req) (Resp, error) {
+			var resp Resp
+			err := s.dispatch(ctx, m.NewCall(&req, &resp), from)
+			return resp, err
+		})
+	}
+	return e
+}
+
+func (e endpoint) duringStart() endpoint {
+	e.early = true
+	return e
+}
+
+// serve starts to answer the requests of the table on the server port.
+func (s *Server) serve() {
+	var methods []rpc.Method
+	s.endpoints = map[string]*endpoint{}
+	for _, e := range s.table() {
+		s.endpoints[e.Name] = &e
+		methods = append(methods, e.expose(s, fromAgent), e.expose(s, fromFollower), e.expose(s, fromRemote))
+	}
+	s.rpc = rpc.Serve(s.port, methods...)
 }

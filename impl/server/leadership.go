@@ -74,7 +74,7 @@ func (t *leadership) now() (term uint64, ended <-chan struct{}) {
 	return t.term, t.ended
 }
 
-// leads reports if the server is the leader and has applied all writes acknowledged before its
+// leads reports whether the server is the leader and has applied all writes acknowledged before its
 // term. It checks raft's state each time: leadership may have been lost, and won again in a later
 // term, before watchLeadership was notified.
 func (s *Server) leads() (ended <-chan struct{}, ok bool) {
@@ -106,7 +106,7 @@ func (s *Server) watchLeadership() {
 				continue
 			}
 			s.log.Info("cluster leadership acquired")
-			s.figures.led.Inc()
+			s.metrics.led.Inc()
 			ctx, cancel := context.WithCancel(s.ctx)
 			retire = cancel
 			before := last

@@ -13,8 +13,8 @@ import (
 	"tribune/impl/store"
 )
 
-// figures are the server's metrics.
-type figures struct {
+// serverMetrics are the server's metrics.
+type serverMetrics struct {
 	answered   map[string]metrics.Times // by the leader, by method
 	queries    metrics.Counter
 	blocking   atomic.Int64
@@ -24,8 +24,8 @@ type figures struct {
 	led        metrics.Counter
 }
 
-func newFigures(r *metrics.Registry) *figures {
-	f := &figures{
+func newServerMetrics(r *metrics.Registry) *serverMetrics {
+	f := &serverMetrics{
 		answered: map[string]metrics.Times{},
 		queries:  r.Counter("rpc.query", "reads that this server answered", nil),
 		consistent: r.Times("rpc.consistentRead",
@@ -52,7 +52,7 @@ func newFigures(r *metrics.Registry) *figures {
 }
 
 // took records the leader's time for a request, for selected methods.
-func (f *figures) took(method string, begun time.Time) {
+func (f *serverMetrics) took(method string, begun time.Time) {
 	if t, kept := f.answered[method]; kept {
 		t.Took(time.Since(begun))
 	}
@@ -61,12 +61,12 @@ func (f *figures) took(method string, begun time.Time) {
 // confirmed is confirm, and records its time.
 func (s *Server) confirmed(ctx context.Context, ended <-chan struct{}) error {
 	begun := time.Now()
-	defer func() { s.figures.consistent.Took(time.Since(begun)) }()
+	defer func() { s.metrics.consistent.Took(time.Since(begun)) }()
 	return s.confirm(ctx, ended)
 }
 
 // measure adds the gauges, which read the server's state.
-func (f *figures) measure(s *Server) {
+func (f *serverMetrics) measure(s *Server) {
 	r := s.config.Metrics
 	r.Gauge("server.isLeader", "1 if this server leads, else 0", nil, func() float64 {
 		if _, leads := s.leads(); leads {

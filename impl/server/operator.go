@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -17,26 +16,6 @@ import (
 	"tribune/impl/store"
 )
 
-// Operator lists and changes the raft group for an operator (Consul API: Operator).
-type Operator struct{ server *Server }
-
-// Operator returns the server's implementation of the operator's requests.
-func (s *Server) Operator() Operator { return Operator{s} }
-
-// endpoints returns its part of the table.
-func (o Operator) endpoints() []rpc.Method {
-	return slices.Concat(
-		serve(api.MethodRaftConfiguration, o.RaftConfiguration),
-		serve(api.MethodRemovePeer, o.RemovePeer),
-		serve(api.MethodTransferLeadership, o.TransferLeadership),
-		serve(api.MethodAutopilot, o.Autopilot),
-		serve(api.MethodSetAutopilot, o.SetAutopilot),
-		serve(api.MethodGroupHealth, o.Health),
-		serve(api.MethodUsage, o.Usage),
-		[]rpc.Method{rpc.Handle(methodProgress, o.progress)},
-	)
-}
-
 // progress is the position of a server's log.
 type progress struct {
 	ID       string
@@ -44,22 +23,22 @@ type progress struct {
 	LastTerm uint64 // of the last entry
 	Last     uint64 // index of the last entry
 	Contact  time.Duration
-	Ran      time.Time // see Operator.ran
+	Ran      time.Time // see Server.ran
 }
 
 // progress answers a server that asks for this one's position.
-func (o Operator) progress(context.Context, nothing) (progress, error) {
-	raft := o.server.Raft()
+func (s *Server) progress(context.Context, *call, nothing) (progress, error) {
+	raft := s.Raft()
 	now := raft.Status()
-	p := progress{ID: raft.ID(), Term: now.Term, LastTerm: now.Term, Last: now.End, Contact: raft.Contact(), Ran: o.ran()}
+	p := progress{ID: raft.ID(), Term: now.Term, LastTerm: now.Term, Last: now.End, Contact: raft.Contact(), Ran: s.ran()}
 	if last, err := raft.Entry(now.Last); err == nil {
 		p.LastTerm = last.Term
 	}
 	return p, nil
 }
 
-// seat is a server of the raft group, with its data from gossip and its own answer.
-type seat struct {
+// peer is a server of the raft group, with its data from gossip and its own answer.
+type peer struct {
 	consensus.Server
 	member   api.Member // Name is empty if gossip does not know the server
 	progress progress   // ID is empty without an answer
@@ -67,28 +46,27 @@ type seat struct {
 }
 
 // nodeID returns the ID under which operators know a server: that of its node.
-func (s seat) nodeID() string {
-	if s.member.Name == "" {
-		return s.ID
+func (p peer) nodeID() string {
+	if p.member.Name == "" {
+		return p.ID
 	}
-	return s.member.Tags["id"]
+	return p.member.Tags["id"]
 }
 
-// seats asks all servers of the raft group for their positions, concurrently.
-func (o Operator) seats(ctx context.Context) ([]seat, error) {
-	s := o.server
+// peers asks all servers of the raft group for their positions, concurrently.
+func (s *Server) peers(ctx context.Context) ([]peer, error) {
 	group, err := s.Raft().Servers()
 	if err != nil {
 		return nil, err
 	}
 	leader, _ := s.Raft().Leader()
-	all := make([]seat, len(group))
+	all := make([]peer, len(group))
 	members := s.pool.Members()
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	var asking sync.WaitGroup
 	for i, m := range group {
-		all[i] = seat{Server: m, leads: m.ID == leader}
+		all[i] = peer{Server: m, leads: m.ID == leader}
 		for _, known := range members {
 			if listed, ok := gossip.ServerOf(known, s.config.Datacenter); ok && listed.ID == m.ID &&
 				(all[i].member.Name == "" || known.Status == gossip.StatusAlive) {
@@ -97,7 +75,7 @@ func (o Operator) seats(ctx context.Context) ([]seat, error) {
 		}
 		asking.Go(func() {
 			if m.ID == s.Raft().ID() {
-				all[i].progress, _ = o.progress(ctx, nothing{}) // it cannot fail
+				all[i].progress, _ = s.progress(ctx, nil, nothing{}) // it cannot fail
 				return
 			}
 			p, err := rpc.Call[progress](ctx, s.client, m.Address, methodProgress, nothing{})
@@ -110,120 +88,87 @@ func (o Operator) seats(ctx context.Context) ([]seat, error) {
 	return all, nil
 }
 
-// RaftConfiguration lists the servers of the raft group.
-func (o Operator) RaftConfiguration(ctx context.Context, q api.QueryOptions) (api.RaftConfiguration, error) {
-	return read(ctx, o.server, api.MethodRaftConfiguration, &q, &q,
-		func(api.QueryOptions, <-chan struct{}) (api.RaftConfiguration, error) {
-			all, err := o.seats(ctx)
-			var a api.RaftConfiguration
-			for _, s := range all {
-				shown := api.RaftServer{
-					ID: s.nodeID(), Node: s.member.Name, Address: s.Address, Leader: s.leads, ProtocolVersion: "3",
-					Voter: s.Voter, LastIndex: s.progress.Last,
-				}
-				if shown.Node == "" {
-					shown.Node = "(unknown)"
-				}
-				a.Servers = append(a.Servers, shown)
-			}
-			return a, err
-		})
+// raftConfiguration lists the servers of the raft group.
+func (s *Server) raftConfiguration(ctx context.Context, c *call, _ api.QueryOptions) (api.RaftConfiguration, error) {
+	all, err := s.peers(ctx)
+	var resp api.RaftConfiguration
+	for _, p := range all {
+		shown := api.RaftServer{
+			ID: p.nodeID(), Node: p.member.Name, Address: p.Address, Leader: p.leads, ProtocolVersion: "3",
+			Voter: p.Voter, LastIndex: p.progress.Last,
+		}
+		if shown.Node == "" {
+			shown.Node = "(unknown)"
+		}
+		resp.Servers = append(resp.Servers, shown)
+	}
+	return resp, err
 }
 
-// find returns the server named in a request.
-func (o Operator) find(ctx context.Context, r api.RaftPeerRequest) (seat, error) {
-	all, err := o.seats(ctx)
-	for _, s := range all {
-		if r.Address == "" && (s.nodeID() == r.ID || s.ID == r.ID) || r.Address != "" && s.Address == r.Address {
-			return s, nil
+// findPeer returns the server named in a request.
+func (s *Server) findPeer(ctx context.Context, r api.RaftPeerRequest) (peer, error) {
+	all, err := s.peers(ctx)
+	for _, p := range all {
+		if r.Address == "" && (p.nodeID() == r.ID || p.ID == r.ID) || r.Address != "" && p.Address == r.Address {
+			return p, nil
 		}
 	}
 	switch {
 	case err != nil:
-		return seat{}, err
+		return peer{}, err
 	case r.Address != "":
-		return seat{}, fault.New(fault.Internal, "address %q was not found in the Raft configuration", r.Address)
+		return peer{}, fault.New(fault.Internal, "address %q was not found in the Raft configuration", r.Address)
 	}
-	return seat{}, fault.New(fault.Internal, "id %q was not found in the Raft configuration", r.ID)
+	return peer{}, fault.New(fault.Internal, "id %q was not found in the Raft configuration", r.ID)
 }
 
-// change has the leader apply a change to the raft group.
-func (o Operator) change(ctx context.Context, method string, r api.RaftPeerRequest,
-	f func() error) (api.WriteResponse, error) {
-	if err := o.server.checkDatacenter(r.Datacenter); err != nil {
+func (s *Server) removePeer(ctx context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
+	p, err := s.findPeer(ctx, r)
+	if err != nil {
 		return api.WriteResponse{}, err
 	}
-	e := forwardedRequest{method: method, request: r, again: untouched}
-	return forward(ctx, o.server, e, func(<-chan struct{}) (api.WriteResponse, error) {
-		return api.WriteResponse{}, fault.Wrap(fault.Internal, f())
-	})
+	s.log.Info("removing a server from the raft group for an operator", "id", p.ID, "address", p.Address)
+	return api.WriteResponse{}, s.watched(func() error { return s.Raft().RemoveServer(p.ID) })
 }
 
-// RemovePeer removes a server from the raft group. A live one is added again.
-func (o Operator) RemovePeer(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
-	return o.change(ctx, api.MethodRemovePeer, r, func() error {
-		s, err := o.find(ctx, r)
-		if err != nil {
-			return err
-		}
-		o.server.log.Info("removing a server from the raft group for an operator", "id", s.ID, "address", s.Address)
-		return o.server.watched(func() error { return o.server.Raft().RemoveServer(s.ID) })
-	})
-}
-
-// TransferLeadership hands leadership over to the named server, or to the one with the longest log.
-func (o Operator) TransferLeadership(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
-	return o.change(ctx, api.MethodTransferLeadership, r, func() error {
-		if r.ID == "" {
-			return o.server.Raft().TransferLeadership()
-		}
-		s, err := o.find(ctx, r)
-		if err != nil {
-			return fault.New(fault.Internal, "Could not find address for server id %s", r.ID)
-		}
-		return o.server.Raft().TransferTo(s.ID, s.Address)
-	})
-}
-
-// settings returns the current settings of autopilot.
-func (o Operator) settings() (api.AutopilotConfig, error) {
-	return autopilot.Settings(o.server.fsm.Store().Read(), o.server.config.Raft.Autopilot)
-}
-
-// Autopilot returns the settings of autopilot.
-func (o Operator) Autopilot(ctx context.Context, q api.QueryOptions) (api.AutopilotConfig, error) {
-	return read(ctx, o.server, api.MethodAutopilot, &q, &q,
-		func(api.QueryOptions, <-chan struct{}) (api.AutopilotConfig, error) {
-			return o.settings()
-		})
-}
-
-// SetAutopilot changes the settings of autopilot.
-func (o Operator) SetAutopilot(ctx context.Context, r api.AutopilotApplyRequest) (api.AutopilotApplyResponse, error) {
-	if err := o.server.checkDatacenter(r.Datacenter); err != nil {
-		return api.AutopilotApplyResponse{}, err
+func (s *Server) transferLeadership(ctx context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
+	if r.ID == "" {
+		return api.WriteResponse{}, s.Raft().TransferLeadership()
 	}
-	e := forwardedRequest{method: api.MethodSetAutopilot, request: r, again: untouched}
-	return forward(ctx, o.server, e, func(<-chan struct{}) (api.AutopilotApplyResponse, error) {
-		_, answer, err := o.server.commit(ctx, fsm.AutopilotType|fsm.IgnoreUnknown, r)
-		ok, _ := answer.(bool)
-		return api.AutopilotApplyResponse{OK: ok}, err
-	})
+	p, err := s.findPeer(ctx, r)
+	if err != nil {
+		return api.WriteResponse{}, fault.New(fault.Internal, "Could not find address for server id %s", r.ID)
+	}
+	return api.WriteResponse{}, s.Raft().TransferTo(p.ID, p.Address)
 }
 
-// Usage counts the entries of the catalog.
-func (o Operator) Usage(ctx context.Context, q api.QueryOptions) (api.UsageResponse, error) {
-	s := o.server
-	return read(ctx, s, api.MethodUsage, &q, &q,
-		func(opts api.QueryOptions, ended <-chan struct{}) (api.UsageResponse, error) {
-			var a api.UsageResponse
-			err := s.run(ctx, opts, ended, &a.QueryMeta, func(tx *store.Txn, ws store.WatchSet) (uint64, bool, error) {
-				index, u, err := catalog.Usage(tx, ws)
-				a.Usage = map[string]api.Usage{s.config.Datacenter: u}
-				return index, true, err
-			})
-			return a, err
-		})
+// autopilotSettings returns the current settings of autopilot.
+func (s *Server) autopilotSettings() (api.AutopilotConfig, error) {
+	return autopilot.Settings(s.fsm.Store().Read(), s.config.Raft.Autopilot)
+}
+
+// autopilot returns the settings of autopilot.
+func (s *Server) autopilot(ctx context.Context, c *call, _ api.QueryOptions) (api.AutopilotConfig, error) {
+	return s.autopilotSettings()
+}
+
+// setAutopilot changes the settings of autopilot.
+func (s *Server) setAutopilot(ctx context.Context, c *call,
+	r api.AutopilotApplyRequest) (api.AutopilotApplyResponse, error) {
+	_, answer, err := s.commit(ctx, fsm.AutopilotType|fsm.IgnoreUnknown, r)
+	ok, _ := answer.(bool)
+	return api.AutopilotApplyResponse{OK: ok}, err
+}
+
+// usage counts the entries of the catalog.
+func (s *Server) usage(ctx context.Context, c *call, _ api.QueryOptions) (api.UsageResponse, error) {
+	var resp api.UsageResponse
+	err := s.run(ctx, c, &resp.QueryMeta, func(tx *store.Txn, ws store.WatchSet) (uint64, bool, error) {
+		index, u, err := catalog.Usage(tx, ws)
+		resp.Usage = map[string]api.Usage{s.config.Datacenter: u}
+		return index, true, err
+	})
+	return resp, err
 }
 
 // stability records the last change of each server's health.
@@ -251,55 +196,52 @@ func (s *stability) note(id string, healthy bool) time.Time {
 	return s.known[id].since
 }
 
-// Health returns the health of the servers in the raft group, by the rules of Consul's autopilot: a
+// groupHealth returns the health of the servers in the raft group, by the rules of Consul's autopilot: a
 // healthy server is alive, hears from the leader, is in its term and does not lag behind.
-func (o Operator) Health(ctx context.Context, q api.QueryOptions) (api.GroupHealth, error) {
-	return read(ctx, o.server, api.MethodGroupHealth, &q, &q,
-		func(api.QueryOptions, <-chan struct{}) (api.GroupHealth, error) {
-			all, err := o.seats(ctx)
-			if err != nil {
-				return api.GroupHealth{}, err
-			}
-			settings, err := o.settings()
-			if err != nil {
-				return api.GroupHealth{}, err
-			}
-			leader := o.server.Raft().Status()
-			a := api.GroupHealth{Healthy: true}
-			voters := 0
-			well := 0
-			for _, s := range all {
-				h := s.health(settings, leader.Term, leader.End)
-				h.StableSince = o.server.raft.stable.note(s.ID, h.Healthy)
-				if _, node, _, err := catalog.Node(o.server.fsm.Store().Read(), nil, s.member.Name); err == nil && node != nil {
-					h.Meta = node.Meta
-				}
-				a.Servers = append(a.Servers, h)
-				a.Healthy = a.Healthy && h.Healthy
-				if s.Voter {
-					voters++
-				}
-				if s.Voter && h.Healthy {
-					well++
-				}
-			}
-			a.FailureTolerance = max(well-(voters/2+1), 0)
-			return a, nil
-		})
+func (s *Server) groupHealth(ctx context.Context, c *call, _ api.QueryOptions) (api.GroupHealth, error) {
+	all, err := s.peers(ctx)
+	if err != nil {
+		return api.GroupHealth{}, err
+	}
+	settings, err := s.autopilotSettings()
+	if err != nil {
+		return api.GroupHealth{}, err
+	}
+	leader := s.Raft().Status()
+	resp := api.GroupHealth{Healthy: true}
+	voters := 0
+	well := 0
+	for _, p := range all {
+		h := p.health(settings, leader.Term, leader.End)
+		h.StableSince = s.raft.stable.note(p.ID, h.Healthy)
+		if _, node, _, err := catalog.Node(s.fsm.Store().Read(), nil, p.member.Name); err == nil && node != nil {
+			h.Meta = node.Meta
+		}
+		resp.Servers = append(resp.Servers, h)
+		resp.Healthy = resp.Healthy && h.Healthy
+		if p.Voter {
+			voters++
+		}
+		if p.Voter && h.Healthy {
+			well++
+		}
+	}
+	resp.FailureTolerance = max(well-(voters/2+1), 0)
+	return resp, nil
 }
 
 // health returns a server's health, given the leader's term and the last index of its log.
-func (s seat) health(settings api.AutopilotConfig, term, last uint64) api.ServerHealth {
+func (p peer) health(settings api.AutopilotConfig, term, last uint64) api.ServerHealth {
 	h := api.ServerHealth{
-		ID: s.nodeID(), Name: s.member.Name, Address: s.Address, SerfStatus: statusName(s.member.Status),
-		Version: s.member.Tags["build"],
-		Leader:  s.leads, LastTerm: s.progress.LastTerm, LastIndex: s.progress.Last, Voter: s.Voter,
+		ID: p.nodeID(), Name: p.member.Name, Address: p.Address, SerfStatus: statusName(p.member.Status),
+		Version: p.member.Tags["build"],
+		Leader:  p.leads, LastTerm: p.progress.LastTerm, LastIndex: p.progress.Last, Voter: p.Voter,
 	}
-	if !s.leads {
-		h.LastContact = api.Duration(s.progress.Contact)
+	if !p.leads {
+		h.LastContact = api.Duration(p.progress.Contact)
 	}
-	h.Healthy = s.member.Status == gossip.StatusAlive && s.progress.ID != "" && s.progress.Term == term &&
-		h.LastContact <= settings.LastContactThreshold && s.progress.Last+settings.MaxTrailingLogs >= last
+	h.Healthy = p.member.Status == gossip.StatusAlive && p.progress.ID != "" && p.progress.Term == term &&
+		h.LastContact <= settings.LastContactThreshold && p.progress.Last+settings.MaxTrailingLogs >= last
 	return h
 }
 
@@ -315,9 +257,9 @@ func statusName(status int) string {
 
 // ran is the time until which this server is known to have run: now after a long uptime, else its last
 // run before this start.
-func (o Operator) ran() time.Time {
-	if time.Since(o.server.Raft().Opened()) > longUptime {
+func (s *Server) ran() time.Time {
+	if time.Since(s.Raft().Opened()) > longUptime {
 		return time.Now()
 	}
-	return o.server.raft.lastRun
+	return s.raft.lastRun
 }

@@ -14,86 +14,76 @@ import (
 	"tribune/impl/store"
 )
 
-// Queries handles requests for prepared queries.
-type Queries struct{ server *Server }
-
-// QueryApply creates, changes or deletes a prepared query. An invalid request returns
+// prepareQuery validates a prepared query, and chooses the ID of a new one. Its errors are of kind
 // fault.Internal, since Consul's status is 500.
-func (h Queries) QueryApply(ctx context.Context, r api.QueryApplyRequest) (api.QueryApplyResponse, error) {
-	// For a forwarded request, the first server has chosen the ID.
-	if r.Op == api.QueryCreate && ctx.Value(forwardedMark{}) == nil {
+func prepareQuery(c *call, r *api.QueryApplyRequest) (err error) {
+	if r.Op == api.QueryCreate && c.origin != fromFollower { // a follower has chosen the ID
 		if r.Query.ID != "" {
-			return api.QueryApplyResponse{}, fault.New(fault.Internal, "ID must be empty when creating a new prepared query")
+			return fault.New(fault.Internal, "ID must be empty when creating a new prepared query")
 		}
-		var err error
 		if r.Query.ID, err = uuid.GenerateUUID(); err != nil {
-			return api.QueryApplyResponse{}, err
+			return err
 		}
 	}
 	if r.Op != api.QueryDelete {
 		if err := query.Check(r.Query); err != nil {
-			return api.QueryApplyResponse{}, fault.New(fault.Internal, "Invalid prepared query: %w", err)
+			return fault.New(fault.Internal, "Invalid prepared query: %w", err)
 		}
 	}
-	_, err := write(ctx, h.server, api.MethodQueryApply, r.Datacenter, fsm.QueryType, r)
+	return nil
+}
+
+func (s *Server) queryApply(ctx context.Context, _ *call, r api.QueryApplyRequest) (api.QueryApplyResponse, error) {
+	_, _, err := s.commit(ctx, fsm.QueryType, r)
 	return api.QueryApplyResponse{ID: r.Query.ID}, err
 }
 
 func errNoQuery() error { return fault.New(fault.NotFound, "%s", fault.TextNoQuery) }
 
-// QueryRead lists prepared queries. An unknown ID returns fault.NotFound.
-func (h Queries) QueryRead(ctx context.Context, r api.QueryRequest) (api.List[api.PreparedQuery], error) {
-	return read(ctx, h.server, api.MethodQueryRead, &r.QueryOptions, &r,
-		func(opts api.QueryOptions, ended <-chan struct{}) (api.List[api.PreparedQuery], error) {
-			var a api.List[api.PreparedQuery]
-			err := h.server.run(ctx, opts, ended, &a.QueryMeta,
-				func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
-					index, a.Items, err = query.Read(tx, ws, r)
-					if err == nil && r.ID != "" && len(a.Items) == 0 {
-						err = errNoQuery()
-					}
-					return index, len(a.Items) > 0, err
-				})
-			return a, err
+// queryRead lists prepared queries. An unknown ID returns fault.NotFound.
+func (s *Server) queryRead(ctx context.Context, c *call, r api.QueryRequest) (api.List[api.PreparedQuery], error) {
+	var resp api.List[api.PreparedQuery]
+	err := s.run(ctx, c, &resp.QueryMeta,
+		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
+			index, resp.Items, err = query.Read(tx, ws, r)
+			if err == nil && r.ID != "" && len(resp.Items) == 0 {
+				err = errNoQuery()
+			}
+			return index, len(resp.Items) > 0, err
 		})
+	return resp, err
 }
 
-// QueryExplain returns the query for a name. A name without a query returns fault.NotFound, here
+// queryExplain returns the query for a name. A name without a query returns fault.NotFound, here
 // and in QueryExecute.
-func (h Queries) QueryExplain(ctx context.Context, r api.QueryExecuteRequest) (api.QueryExplainResponse, error) {
-	return read(ctx, h.server, api.MethodQueryExplain, &r.QueryOptions, &r,
-		func(opts api.QueryOptions, ended <-chan struct{}) (api.QueryExplainResponse, error) {
-			var a api.QueryExplainResponse
-			opts.MinQueryIndex = 0 // never blocks
-			err := h.server.run(ctx, opts, ended, &a.QueryMeta,
-				func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
-					q, err := query.Resolve(tx, r.QueryIDOrName)
-					if err == nil && q == nil {
-						err = errNoQuery()
-					}
-					if err == nil {
-						a.Query = *q
-					}
-					return 0, true, err
-				})
-			return a, err
+func (s *Server) queryExplain(ctx context.Context, c *call,
+	r api.QueryExecuteRequest) (api.QueryExplainResponse, error) {
+	var resp api.QueryExplainResponse
+	err := s.run(ctx, c, &resp.QueryMeta,
+		func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
+			q, err := query.Resolve(tx, r.QueryIDOrName)
+			if err == nil && q == nil {
+				err = errNoQuery()
+			}
+			if err == nil {
+				resp.Query = *q
+			}
+			return 0, true, err
 		})
+	return resp, err
 }
 
-// QueryExecute returns the instances of a service that match a prepared query.
-func (h Queries) QueryExecute(ctx context.Context, r api.QueryExecuteRequest) (api.QueryExecuteResponse, error) {
-	return read(ctx, h.server, api.MethodQueryExecute, &r.QueryOptions, &r,
-		func(opts api.QueryOptions, ended <-chan struct{}) (api.QueryExecuteResponse, error) {
-			var a api.QueryExecuteResponse
-			opts.MinQueryIndex = 0 // never blocks
-			err := h.server.run(ctx, opts, ended, &a.QueryMeta,
-				func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
-					a.QueryResult, err = execute(tx, r)
-					a.Datacenter = h.server.config.Datacenter
-					return 0, true, err
-				})
-			return a, err
+// queryExecute returns the instances of a service that match a prepared query.
+func (s *Server) queryExecute(ctx context.Context, c *call,
+	r api.QueryExecuteRequest) (api.QueryExecuteResponse, error) {
+	var resp api.QueryExecuteResponse
+	err := s.run(ctx, c, &resp.QueryMeta,
+		func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
+			resp.QueryResult, err = execute(tx, r)
+			resp.Datacenter = s.config.Datacenter
+			return 0, true, err
 		})
+	return resp, err
 }
 
 func execute(tx *store.Txn, r api.QueryExecuteRequest) (api.QueryResult, error) {

@@ -12,57 +12,32 @@ import (
 	"tribune/impl/store"
 )
 
-// readPatience is the leader's time limit for a read, in addition to the waiting time of a blocking
-// query.
-const readPatience = 5 * time.Second
-
 // lookup reads from a consistent view and adds the channels to watch to ws. It returns the index of
 // the result, and found if there is a result.
 type lookup func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error)
 
-// read answers a read with the options opts, which are a part of the request. This server answers
-// stale reads, the leader all others. The leader receives request; local answers here.
-func read[Answer any](ctx context.Context, s *Server, method string, opts *api.QueryOptions, request any,
-	local func(opts api.QueryOptions, ended <-chan struct{}) (Answer, error)) (Answer, error) {
-	if err := s.checkDatacenter(opts.Datacenter); err != nil {
-		var none Answer
-		return none, err
-	}
-	if err := s.quota.Take(false, s.Raft().IsLeader); err != nil {
-		var none Answer
-		return none, err
-	}
-	ctx = context.WithValue(ctx, admitted{}, true)
-	e := forwardedRequest{method: method, request: request, patience: readPatience, again: unanswered}
-	if opts.MinQueryIndex > 0 {
-		wait := s.config.Times.Query.Wait(opts.MaxQueryTime)
-		until := time.Now().Add(wait)
-		e.patience += wait + wait/16
-		e.renew = func() { opts.WaitUntil(until) }
-	}
-	returning := opts.AllowStale && s.returning()
-	if opts.AllowStale && !returning {
-		s.overtakeLeaderAnswers(ctx)
-		if answer, err := local(*opts, nil); !errors.Is(err, errTooStale) {
-			return answer, err
+// readStale handles a stale read from this server's state, or has the leader handle it if that
+// state is too old.
+func (s *Server) readStale(ctx context.Context, c *call) error {
+	if s.returning() {
+		err := s.forwardToLeader(ctx, c)
+		switch {
+		case err == nil:
+			s.noteLeaderAnswer(time.Now())
+		case c.retryable(err) && s.Raft().HadState() && c.origin != fromFollower:
+			return s.execute(ctx, c, nil) // better than an error
 		}
-		if e.renew != nil {
-			e.renew() // it may have waited until its state was too old
-		}
+		return err
 	}
-	answer, err := forward(ctx, s, e, func(ended <-chan struct{}) (Answer, error) {
-		return local(*opts, ended)
-	})
-	if returning && err == nil {
-		s.noteLeaderAnswer(time.Now())
+	c.Attempt(s.config.Times.Query)
+	s.overtakeLeaderAnswers(ctx)
+	if err := s.execute(ctx, c, nil); !errors.Is(err, errTooStale) {
+		return err
 	}
-	if returning && unanswered(fault.Of(err)) && s.Raft().HadState() && ctx.Value(forwardedMark{}) == nil {
-		return local(*opts, nil) // better than an error
-	}
-	return answer, err
+	return s.forwardToLeader(ctx, c)
 }
 
-// returning reports if this server has just started and may lack acknowledged writes. Healthy
+// returning reports whether this server has just started and may lack acknowledged writes. Healthy
 // services would seem to be missing, so the leader also answers stale reads meanwhile. If there is
 // no leader, this server answers from the state on its disk, if any.
 func (s *Server) returning() bool {
@@ -133,17 +108,16 @@ func (s *Server) age() time.Duration {
 	return age
 }
 
-// run executes q. If opts request a blocking query, it repeats q until the index passes
-// opts.MinQueryIndex or the time is up. It fills in meta. The channel ended, nil for a stale read,
-// closes when this server may no longer answer as the leader.
-func (s *Server) run(ctx context.Context, opts api.QueryOptions, ended <-chan struct{}, meta *api.QueryMeta,
-	q lookup) error {
+// run executes q in the consistency mode of c, and fills in meta. For a blocking query it repeats q
+// until the index passes MinQueryIndex or the time is up.
+func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup) error {
+	opts, ended := *c.Query, c.ended
 	wait := ctx
-	s.figures.queries.Inc()
+	s.metrics.queries.Inc()
 	blocks := opts.MinQueryIndex > 0
 	if blocks {
-		s.figures.blocking.Add(1)
-		defer s.figures.blocking.Add(-1)
+		s.metrics.blocking.Add(1)
+		defer s.metrics.blocking.Add(-1)
 		most := s.config.Times.Query.Wait(opts.MaxQueryTime)
 		limited, cancel := context.WithTimeout(ctx, most+rand.N(most/16+1))
 		defer cancel()
@@ -184,7 +158,7 @@ func (s *Server) run(ctx context.Context, opts api.QueryOptions, ended <-chan st
 		ws.Add(abandoned)
 		ws.Add(ended)
 		if s.fsm.Store().Wait(wait, ws) != nil {
-			if s.ctx.Err() != nil && ctx.Value(forwardedMark{}) != nil {
+			if s.ctx.Err() != nil && c.origin == fromFollower {
 				return fault.New(fault.NotLeader, "this server is shutting down") // another server can continue
 			}
 			if ended != nil {

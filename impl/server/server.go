@@ -6,10 +6,9 @@
 //   - leadership.go decides from when on this server may answer as the leader, and runs the
 //     leader's duties (package leader); duties.go gives them access to the server.
 //   - disk.go opens the server's part in the raft group, and reopens it after a full disk.
-//   - endpoints.go lists the requests, for callers in this process, agents and other servers. Each
-//     feature has a type in a file: kv.go, catalog.go, session.go, txn.go, coordinate.go, query.go,
-//     authority.go, gossip.go, operator.go and status.go.
-//   - forward.go sends a request to the server that may answer it.
+//   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
+//     as kv.go or catalog.go.
+//   - pipeline.go routes every request: to another datacenter (wan.go) or to the leader (forward.go).
 //   - read.go implements reads: the three consistency modes and blocking queries;
 //     confirm.go confirms the leadership for consistent reads.
 //   - addresses.go knows the addresses of the other servers.
@@ -34,6 +33,7 @@ import (
 	"tribune/impl/consensus"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/request"
 	"tribune/impl/leader"
 	"tribune/impl/metrics"
 	"tribune/impl/quota"
@@ -104,13 +104,22 @@ const DefaultMaxValueSize = 512 << 10
 
 // Server is a running server.
 type Server struct {
+	request.Stubs
+	deprecatedFields
+
 	config Config
 	log    *slog.Logger
 	fsm    *fsm.FSM
 	raft   membership
 	pool   *gossip.Pool
-	wires
-	requests
+
+	port      *rpc.Port
+	client    *rpc.Client
+	rpc       *rpc.Server
+	endpoints map[string]*endpoint // by the name of the request
+	started   atomic.Bool          // all parts are open
+	quota     *quota.Quota
+	lists     chan struct{} // limits the lists of keys that are read at a time
 
 	leadership leadership
 	quorum     quorum
@@ -118,26 +127,17 @@ type Server struct {
 	// nil: this server's state is at least as new.
 	leaderAnswered atomic.Pointer[time.Time]
 
-	book   addressBook
-	delays delays
-	places places
-	duties *leader.Duties
+	book        addressBook
+	delays      delays
+	coordinates coordinateQueue
+	duties      *leader.Duties
 
 	ctx  context.Context // ends when the server closes
 	stop context.CancelFunc
 	wait sync.WaitGroup
 
-	figures *figures
+	metrics *serverMetrics
 	close   closing
-}
-
-// wires holds the connections to other agents, and the limits on their requests.
-type wires struct {
-	port   *rpc.Port
-	client *rpc.Client
-	rpc    *rpc.Server
-	quota  *quota.Quota
-	lists  chan struct{} // holds an item for each list of keys that is being read: few at a time
 }
 
 // Quota limits the requests that the server accepts.
@@ -165,18 +165,20 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	c.Times.SessionTTLMin = cmp.Or(c.Times.SessionTTLMin, api.MinSessionTTL)
 	s := &Server{config: c, log: c.Logger, quorum: quorum{kick: make(chan struct{}, 1)}, book: addressBook{log: c.Logger},
 		raft: membership{failed: make(chan error, 1)}}
-	s.requests = newRequests(s)
+	s.Stubs = request.NewStubs(s)
+	s.deprecatedFields = newDeprecatedFields(s)
 	if c.Metrics == nil {
 		s.config.Metrics = metrics.New()
 	}
-	s.figures = newFigures(s.config.Metrics)
+	s.metrics = newServerMetrics(s.config.Metrics)
 	s.lists = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	s.quota = quota.New(c.Limits.Requests, s.config.Metrics)
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	if err := s.open(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
-	s.figures.measure(s)
+	s.started.Store(true)
+	s.metrics.measure(s)
 	s.raft.keeping.Go(s.keepRaft)
 	s.wait.Go(s.watchMembers)
 	s.wait.Go(s.watchLeadership)
@@ -203,12 +205,11 @@ func (s *Server) open(ctx context.Context) error {
 		return err
 	}
 	s.duties = newDuties(s)
-	start := startup{s}
-	if err := start.checkAway(ctx); err != nil {
+	if err := s.checkAway(ctx); err != nil {
 		return err
 	}
-	s.rpc = rpc.Serve(s.port, s.endpoints()...)
-	if err := start.checkCopy(ctx); err != nil {
+	s.serve()
+	if err := s.checkCopy(ctx); err != nil {
 		return err
 	}
 	s.port.MuteRaft(false)
@@ -245,7 +246,7 @@ func (c Config) tags(raftID string) map[string]string {
 func (s *Server) watchMembers() {
 	s.servers() // updates the address book
 	s.duties.MembersChanged(s.pool.Members())
-	done := bootstrap{s}.try()
+	done := s.tryBootstrap()
 	for {
 		var again <-chan time.Time
 		if !done {
@@ -263,7 +264,7 @@ func (s *Server) watchMembers() {
 			}
 		}
 		if !done {
-			done = bootstrap{s}.try()
+			done = s.tryBootstrap()
 		}
 	}
 }

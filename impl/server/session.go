@@ -21,22 +21,21 @@ const (
 	maxLockDelay = time.Minute
 )
 
-// Sessions handles requests for sessions.
-type Sessions struct{ server *Server }
-
-// SessionApply creates or destroys a session. An invalid request returns fault.Internal, since
-// Consul's status is 500.
-func (h Sessions) SessionApply(ctx context.Context, r api.SessionApplyRequest) (api.SessionApplyResponse, error) {
-	if r.Op == api.SessionCreate {
-		if err := checkSession(&r.Session, h.server.config.Times.SessionTTLMin); err != nil {
-			return api.SessionApplyResponse{}, err
-		}
+func (s *Server) prepareSession(_ *call, r *api.SessionApplyRequest) error {
+	if r.Op != api.SessionCreate {
+		return nil
 	}
-	_, err := write(ctx, h.server, api.MethodSessionApply, r.Datacenter, fsm.SessionType, r)
+	return checkSession(&r.Session, s.config.Times.SessionTTLMin)
+}
+
+func (s *Server) sessionApply(ctx context.Context, _ *call,
+	r api.SessionApplyRequest) (api.SessionApplyResponse, error) {
+	_, _, err := s.commit(ctx, fsm.SessionType, r)
 	return api.SessionApplyResponse{ID: r.Session.ID}, err
 }
 
-// checkSession validates a new session and sets its defaults.
+// checkSession validates a new session and sets its defaults. Its errors are of kind
+// fault.Internal, since Consul's status is 500.
 func checkSession(n *api.Session, minTTL time.Duration) error {
 	if n.Node == "" {
 		return fault.New(fault.Internal, "Must provide Node")
@@ -64,38 +63,29 @@ func checkSession(n *api.Session, minTTL time.Duration) error {
 	return err
 }
 
-// SessionRead lists the requested sessions.
-func (h Sessions) SessionRead(ctx context.Context, r api.SessionRequest) (api.List[api.Session], error) {
-	return read(ctx, h.server, api.MethodSessionRead, &r.QueryOptions, &r,
-		func(opts api.QueryOptions, ended <-chan struct{}) (api.List[api.Session], error) {
-			var a api.List[api.Session]
-			err := h.server.run(ctx, opts, ended, &a.QueryMeta,
-				func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
-					index, a.Items, err = session.Read(tx, ws, r)
-					return index, len(a.Items) > 0, err
-				})
-			return a, err
+// sessionRead lists the requested sessions.
+func (s *Server) sessionRead(ctx context.Context, c *call, r api.SessionRequest) (api.List[api.Session], error) {
+	var resp api.List[api.Session]
+	err := s.run(ctx, c, &resp.QueryMeta,
+		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
+			index, resp.Items, err = session.Read(tx, ws, r)
+			return index, len(resp.Items) > 0, err
 		})
+	return resp, err
 }
 
-// SessionRenew restarts the TTL of a session and returns the session, none if it has ended. If the
+// sessionRenew restarts the TTL of a session and returns the session, none if it has ended. If the
 // session's end is being committed, SessionRenew waits for that. A leader that was paused must not
 // confirm a session that another leader has ended, so it asks a majority first; Consul's does not.
-func (h Sessions) SessionRenew(ctx context.Context, r api.SessionRequest) (api.List[api.Session], error) {
-	if err := h.server.checkDatacenter(r.Datacenter); err != nil {
+func (s *Server) sessionRenew(ctx context.Context, c *call, r api.SessionRequest) (api.List[api.Session], error) {
+	if err := s.confirm(ctx, c.ended); err != nil {
 		return api.List[api.Session]{}, err
 	}
-	e := forwardedRequest{method: api.MethodSessionRenew, request: r, patience: readPatience, again: unanswered}
-	return forward(ctx, h.server, e, func(ended <-chan struct{}) (api.List[api.Session], error) {
-		if err := h.server.confirm(ctx, ended); err != nil {
-			return api.List[api.Session]{}, err
-		}
-		found, err := h.server.duties.RenewSession(r.ID)
-		if err != nil || found == nil {
-			return api.List[api.Session]{}, err
-		}
-		return api.List[api.Session]{Items: []api.Session{*found}}, nil
-	})
+	found, err := s.duties.RenewSession(r.ID)
+	if err != nil || found == nil {
+		return api.List[api.Session]{}, err
+	}
+	return api.List[api.Session]{Items: []api.Session{*found}}, nil
 }
 
 // delays holds the keys under a lock-delay: the session that had locked them ended, and its holder
@@ -125,7 +115,7 @@ func (d *delays) add(key string, delay time.Duration) {
 	d.until[key] = now.Add(delay)
 }
 
-// active reports if a key is still under a lock-delay.
+// active reports whether a key is still under a lock-delay.
 func (d *delays) active(key string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

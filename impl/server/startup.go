@@ -11,9 +11,6 @@ import (
 	"tribune/impl/rpc"
 )
 
-// startup has the checks that a server makes before it takes part in its raft group.
-type startup struct{ server *Server }
-
 const (
 	longUptime = 24 * time.Hour
 	sameOutage = 2 * time.Hour // between the last runs of servers that stopped together
@@ -21,23 +18,23 @@ const (
 
 // checkAway returns an error if this server was away for too long while another server of its group
 // ran. After an outage of the whole group, every server may return.
-func (u startup) checkAway(ctx context.Context) error {
-	last, err := away.LastRun(u.server.config.DataDir, u.server.log)
+func (s *Server) checkAway(ctx context.Context) error {
+	last, err := away.LastRun(s.config.DataDir, s.log)
 	if err != nil {
 		return err
 	}
-	u.server.raft.lastRun = last
-	most := u.server.config.Times.RejoinAge
+	s.raft.lastRun = last
+	most := s.config.Times.RejoinAge
 	downtime := time.Since(last).Round(time.Minute)
 	if last.IsZero() || most == 0 || downtime <= most {
 		return nil
 	}
-	group, err := u.server.Raft().Servers()
+	group, err := s.Raft().Servers()
 	if err != nil {
 		return err
 	}
 	for _, m := range group {
-		if m.ID != u.server.Raft().ID() && u.ranAfter(ctx, m, last.Add(sameOutage)) {
+		if m.ID != s.Raft().ID() && s.ranAfter(ctx, m, last.Add(sameOutage)) {
 			return fmt.Errorf("refusing to rejoin the cluster: this server was away for %v, longer than "+
 				"server_rejoin_age_max (%v), and the server at %s ran in the meantime. Start this one with an empty "+
 				"data directory; it gets everything from the others", downtime, most, m.Address)
@@ -47,10 +44,10 @@ func (u startup) checkAway(ctx context.Context) error {
 }
 
 // ranAfter asks a server if it ran after a time.
-func (u startup) ranAfter(ctx context.Context, m consensus.Server, t time.Time) bool {
+func (s *Server) ranAfter(ctx context.Context, m consensus.Server, t time.Time) bool {
 	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
-	p, err := rpc.Call[progress](ctx, u.server.client, m.Address, methodProgress, nothing{})
+	p, err := rpc.Call[progress](ctx, s.client, m.Address, methodProgress, nothing{})
 	return err == nil && p.ID == m.ID && p.Ran.After(t)
 }
 
@@ -63,20 +60,20 @@ const claimTimeout = 2 * time.Second
 
 // checkCopy returns an error if a live server with this server's ID answers at the address in the
 // raft group. This server then runs on a copy of that one's data directory.
-func (u startup) checkCopy(ctx context.Context) error {
-	group, err := u.server.Raft().Servers()
+func (s *Server) checkCopy(ctx context.Context) error {
+	group, err := s.Raft().Servers()
 	if err != nil {
 		return err
 	}
-	u.server.book.begin(group)
-	self := claim{u.server.Raft().ID(), u.server.config.RPC.Advertise.String()}
+	s.book.begin(group)
+	self := claim{s.Raft().ID(), s.config.RPC.Advertise.String()}
 	at := slices.IndexFunc(group, func(m consensus.Server) bool { return m.ID == self.ID })
 	if at < 0 || group[at].Address == self.Address {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
-	known, err := rpc.Call[claim](ctx, u.server.client, group[at].Address, methodClaim, self)
+	known, err := rpc.Call[claim](ctx, s.client, group[at].Address, methodClaim, self)
 	if err != nil || known.ID != self.ID || known == self {
 		return nil // this server has moved, or now has another address as well
 	}
@@ -84,10 +81,10 @@ func (u startup) checkCopy(ctx context.Context) error {
 }
 
 // claimed answers a server that claims this one's address as its former one.
-func (u startup) claimed(_ context.Context, other claim) (claim, error) {
-	self := claim{u.server.Raft().ID(), u.server.config.RPC.Advertise.String()}
+func (s *Server) claimed(_ context.Context, _ *call, other claim) (claim, error) {
+	self := claim{s.Raft().ID(), s.config.RPC.Advertise.String()}
 	if other.ID == self.ID && other.Address != self.Address {
-		u.server.log.Error("refused a server that runs on a copy of this one's data directory", "id", self.ID, "server",
+		s.log.Error("refused a server that runs on a copy of this one's data directory", "id", self.ID, "server",
 			self.Address, "refused", other.Address)
 	}
 	return self, nil

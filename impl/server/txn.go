@@ -11,46 +11,37 @@ import (
 	"tribune/impl/store"
 )
 
-// Transactions handles transactions.
-type Transactions struct{ server *Server }
-
-// TxnApply applies all operations or none. A failed operation is reported in the answer, not by the
+// txnApply applies all operations or none. A failed operation is reported in the answer, not by the
 // error.
-func (h Transactions) TxnApply(ctx context.Context, r api.TxnRequest) (api.TxnResponse, error) {
-	if err := h.server.checkDatacenter(r.Datacenter); err != nil {
+func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.TxnResponse, error) {
+	for _, op := range r.Ops {
+		switch {
+		case op.Node != nil && op.Node.Node.Datacenter == "":
+			op.Node.Node.Datacenter = s.config.Datacenter
+		case op.Check != nil && op.Check.Check.CheckID == "" && !op.Reads():
+			op.Check.Check.CheckID = op.Check.Check.Name
+		}
+	}
+	var err error
+	if r.AsOf, err = session.Index(s.fsm.Store().Read()); err != nil {
 		return api.TxnResponse{}, err
 	}
-	e := forwardedRequest{method: api.MethodTxnApply, request: r, again: untouched}
-	return forward(ctx, h.server, e, func(<-chan struct{}) (api.TxnResponse, error) {
-		for _, op := range r.Ops {
-			switch {
-			case op.Node != nil && op.Node.Node.Datacenter == "":
-				op.Node.Node.Datacenter = h.server.config.Datacenter
-			case op.Check != nil && op.Check.Check.CheckID == "" && !op.Reads():
-				op.Check.Check.CheckID = op.Check.Check.Name
-			}
-		}
-		var err error
-		if r.AsOf, err = session.Index(h.server.fsm.Store().Read()); err != nil {
-			return api.TxnResponse{}, err
-		}
-		if refused := h.refuseTxn(r.Ops); len(refused) > 0 {
-			return api.TxnResponse{Errors: refused}, nil
-		}
-		_, answer, err := h.server.commit(ctx, fsm.TxnType, r)
-		if err != nil {
-			return api.TxnResponse{}, err
-		}
-		a, ok := answer.(api.TxnResponse)
-		if !ok {
-			return api.TxnResponse{}, fault.New(fault.Internal, "a transaction was answered with a %T", answer)
-		}
-		return a, nil
-	})
+	if refused := s.refuseTxn(r.Ops); len(refused) > 0 {
+		return api.TxnResponse{Errors: refused}, nil
+	}
+	_, answer, err := s.commit(ctx, fsm.TxnType, r)
+	if err != nil {
+		return api.TxnResponse{}, err
+	}
+	resp, ok := answer.(api.TxnResponse)
+	if !ok {
+		return api.TxnResponse{}, fault.New(fault.Internal, "a transaction was answered with a %T", answer)
+	}
+	return resp, nil
 }
 
 // refuseTxn returns the errors of operations that the leader can detect before the replication.
-func (h Transactions) refuseTxn(ops []api.TxnOp) []api.TxnError {
+func (s *Server) refuseTxn(ops []api.TxnOp) []api.TxnError {
 	var refused []api.TxnError
 	sets := func(verb string) bool { return verb == api.TxnSet || verb == api.TxnCAS }
 	for i, op := range ops {
@@ -58,7 +49,7 @@ func (h Transactions) refuseTxn(ops []api.TxnOp) []api.TxnError {
 		switch {
 		case op.KV != nil && op.KV.Key == "" && op.KV.Verb != api.TxnDeleteTree && op.KV.Verb != api.TxnGetTree:
 			what = "Must provide key"
-		case op.KV != nil && op.KV.Verb == api.TxnLock && h.server.delays.active(op.KV.Key):
+		case op.KV != nil && op.KV.Verb == api.TxnLock && s.delays.active(op.KV.Key):
 			what = fmt.Sprintf("failed to lock key %q due to lock delay", op.KV.Key)
 		case op.Node != nil && op.Node.Node.Node == "" && !op.Reads():
 			what = "Must provide node"
@@ -78,17 +69,13 @@ func (h Transactions) refuseTxn(ops []api.TxnOp) []api.TxnError {
 	return refused
 }
 
-// TxnRead answers a read-only transaction from a single state.
-func (h Transactions) TxnRead(ctx context.Context, r api.TxnReadRequest) (api.TxnReadResponse, error) {
-	return read(ctx, h.server, api.MethodTxnRead, &r.QueryOptions, &r,
-		func(opts api.QueryOptions, ended <-chan struct{}) (api.TxnReadResponse, error) {
-			var a api.TxnReadResponse
-			opts.MinQueryIndex = 0 // never blocks
-			err := h.server.run(ctx, opts, ended, &a.QueryMeta,
-				func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
-					a.TxnResponse = h.server.fsm.ReadTxn(tx, r.Ops)
-					return 0, true, nil
-				})
-			return a, err
+// txnRead answers a read-only transaction from a single state.
+func (s *Server) txnRead(ctx context.Context, c *call, r api.TxnReadRequest) (api.TxnReadResponse, error) {
+	var resp api.TxnReadResponse
+	err := s.run(ctx, c, &resp.QueryMeta,
+		func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
+			resp.TxnResponse = s.fsm.ReadTxn(tx, r.Ops)
+			return 0, true, nil
 		})
+	return resp, err
 }

@@ -13,8 +13,8 @@ func resentWrite() Mutant {
 			Name: "resent-write",
 			Why:  "the repetition overwrites later writes of other clients",
 			File: "tribune/impl/client/call.go",
-			Old:  "		return kind == fault.Unavailable\n",
-			New:  "		return kind == fault.Unavailable || kind == fault.Unknown\n",
+			Old:  "		if !c.Retryable(err) {\n",
+			New:  "		if !c.Retryable(err) && fault.Of(err) != fault.Unknown {\n",
 		}},
 	}
 }

@@ -161,10 +161,10 @@ func filterKeepsOldResult() Mutant {
 			Name: "filter-keeps-old-result",
 			Why:  "the client does not learn that the last match is gone",
 			File: "tribune/impl/server/catalog.go",
-			Old:  "			if a.Items, err = keep(found); err == nil {\n",
+			Old:  "		if resp.Items, err = keep(found); err == nil {\n",
 			New: `			fits, err := keep(found)
 			if len(fits) > 0 {
-				a.Items = fits
+				resp.Items = fits
 			}
 			if err == nil {
 `,

@@ -13,8 +13,8 @@ func ignoredLockDelay() Mutant {
 			Name: "ignored-lock-delay",
 			Why:  "a holder that does not know of its session's end writes concurrently with the next one",
 			File: "tribune/impl/server/kv.go",
-			Old:  "if h.server.delays.active(r.Entry.Key) {",
-			New:  "if r.Entry.Key == \"\" && h.server.delays.active(r.Entry.Key) {",
+			Old:  "if s.delays.active(r.Entry.Key) {",
+			New:  "if r.Entry.Key == \"\" && s.delays.active(r.Entry.Key) {",
 		}},
 	}
 }

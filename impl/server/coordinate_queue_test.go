@@ -12,12 +12,12 @@ import (
 // TestPlacesEqualMap compares the collected coordinates with a map, within the limit.
 func TestPlacesEqualMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var p places
+		var p coordinateQueue
 		last := map[string]float64{}
 		missed := 0
-		for i := range rapid.IntRange(0, 3*placesBatch*placesBatches).Draw(t, "updates") {
-			node := fmt.Sprint("n", rapid.IntRange(0, 2*placesBatch*placesBatches).Draw(t, "node"))
-			if _, known := last[node]; known || len(last) < placesBatch*placesBatches {
+		for i := range rapid.IntRange(0, 3*coordinateBatchSize*maxCoordinateBatches).Draw(t, "updates") {
+			node := fmt.Sprint("n", rapid.IntRange(0, 2*coordinateBatchSize*maxCoordinateBatches).Draw(t, "node"))
+			if _, known := last[node]; known || len(last) < coordinateBatchSize*maxCoordinateBatches {
 				last[node] = float64(i)
 			} else {
 				missed++
@@ -25,12 +25,12 @@ func TestPlacesEqualMap(t *testing.T) {
 			p.add(api.NodeCoordinate{Node: node, Coord: &api.Coordinate{Height: float64(i)}})
 		}
 		batches, dropped := p.take()
-		if dropped != missed || len(batches) > placesBatches {
+		if dropped != missed || len(batches) > maxCoordinateBatches {
 			t.Fatalf("%d batches, and %d were dropped; want %d", len(batches), dropped, missed)
 		}
 		before := ""
 		for _, b := range batches {
-			if len(b) > placesBatch {
+			if len(b) > coordinateBatchSize {
 				t.Fatalf("a batch of %d", len(b))
 			}
 			for _, c := range b {

@@ -1,0 +1,7 @@
+package api
+
+// AsQueryOptions returns o. It gives access to the options of any request that embeds them.
+func (o *QueryOptions) AsQueryOptions() *QueryOptions { return o }
+
+// AsWriteOptions returns o. It gives access to the options of any request that embeds them.
+func (o *WriteOptions) AsWriteOptions() *WriteOptions { return o }

@@ -1,0 +1,66 @@
+package request
+
+import "tribune/impl/api"
+
+// RaftLeader returns the address of the leader's server port, or "" if it is unknown.
+func RaftLeader() Method[api.QueryOptions, string] {
+	return Method[api.QueryOptions, string]{
+		Name: api.MethodRaftLeader, Kind: Read, AnyServer: true,
+	}
+}
+
+// RaftPeers returns the addresses of the servers in the raft group.
+func RaftPeers() Method[api.QueryOptions, []string] {
+	return Method[api.QueryOptions, []string]{
+		Name: api.MethodRaftPeers, Kind: Read, AnyServer: true,
+	}
+}
+
+// RaftConfiguration lists the servers of the raft group.
+func RaftConfiguration() Method[api.QueryOptions, api.RaftConfiguration] {
+	return Method[api.QueryOptions, api.RaftConfiguration]{
+		Name: api.MethodRaftConfiguration, Kind: Read,
+	}
+}
+
+// RemovePeer removes a server from the raft group. A live one is added again.
+func RemovePeer() Method[api.RaftPeerRequest, api.WriteResponse] {
+	return Method[api.RaftPeerRequest, api.WriteResponse]{
+		Name: api.MethodRemovePeer, Kind: Write,
+	}
+}
+
+// TransferLeadership hands leadership to the named server, or to the one with the longest log.
+func TransferLeadership() Method[api.RaftPeerRequest, api.WriteResponse] {
+	return Method[api.RaftPeerRequest, api.WriteResponse]{
+		Name: api.MethodTransferLeadership, Kind: Write,
+	}
+}
+
+// Autopilot returns the settings of autopilot.
+func Autopilot() Method[api.QueryOptions, api.AutopilotConfig] {
+	return Method[api.QueryOptions, api.AutopilotConfig]{
+		Name: api.MethodAutopilot, Kind: Read,
+	}
+}
+
+// SetAutopilot changes the settings of autopilot.
+func SetAutopilot() Method[api.AutopilotApplyRequest, api.AutopilotApplyResponse] {
+	return Method[api.AutopilotApplyRequest, api.AutopilotApplyResponse]{
+		Name: api.MethodSetAutopilot, Kind: Write,
+	}
+}
+
+// GroupHealth returns the health of the servers in the raft group.
+func GroupHealth() Method[api.QueryOptions, api.GroupHealth] {
+	return Method[api.QueryOptions, api.GroupHealth]{
+		Name: api.MethodGroupHealth, Kind: Read,
+	}
+}
+
+// Usage counts the entries of the catalog.
+func Usage() Method[api.QueryOptions, api.UsageResponse] {
+	return Method[api.QueryOptions, api.UsageResponse]{
+		Name: api.MethodUsage, Kind: BlockingRead,
+	}
+}

@@ -1,0 +1,112 @@
+// Package request declares the requests that servers handle. A declaration is the one place that
+// says how a request is named, routed and retried; servers and client agents both act on it.
+//
+// To send a request, pass it to a server or a client agent:
+//
+//	resp, err := request.KVGet().Do(ctx, backend, api.KVRequest{Key: "a"})
+package request
+
+import (
+	"context"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/fault"
+)
+
+// Kind says what a request does to the replicated state, and so whether it may be retried.
+type Kind int
+
+const (
+	// Write changes the state. It is retried only if it certainly had no effect.
+	Write Kind = iota
+	// IdempotentWrite is a write that may safely be applied twice.
+	IdempotentWrite
+	// Read changes nothing, and ignores QueryOptions.MinQueryIndex.
+	Read
+	// BlockingRead is a read that can wait for its result to change.
+	BlockingRead
+)
+
+// Spec describes a request.
+type Spec struct {
+	Name string // on the wire; it never changes
+	Kind Kind
+	// AnyServer lets the first server of the datacenter handle the request, outside the rate
+	// limits. Other requests go to the leader, except for stale reads.
+	AnyServer bool
+	// ServersOnly marks a request that client agents never send.
+	ServersOnly bool
+}
+
+// Writes reports whether the request changes the state.
+func (s Spec) Writes() bool { return s.Kind == Write || s.Kind == IdempotentWrite }
+
+// Retryable reports whether the request may be sent to another server after the error err.
+func (s Spec) Retryable(err error) bool {
+	kind := fault.Of(err)
+	return kind == fault.Unavailable || kind == fault.Unknown && s.Kind != Write
+}
+
+// Method is a Spec with the types of its request and response. Req embeds api.QueryOptions or
+// api.WriteOptions, unless only the servers of one datacenter send it to each other.
+type Method[Req, Resp any] Spec
+
+// Backend carries out requests. It is a server or a client agent.
+type Backend interface {
+	// Do carries out c.Request and fills in c.Response.
+	Do(ctx context.Context, c *Call) error
+}
+
+// Do sends a request to b. After an error of kind fault.Unknown a write may or may not have taken
+// effect; after any other error it has not.
+func (m Method[Req, Resp]) Do(ctx context.Context, b Backend, req Req) (Resp, error) {
+	var resp Resp
+	err := b.Do(ctx, m.NewCall(&req, &resp))
+	return resp, err
+}
+
+// NewCall returns a call that sends req and stores the response in resp.
+func (m Method[Req, Resp]) NewCall(req *Req, resp *Resp) *Call {
+	c := &Call{Spec: Spec(m), Request: req, Response: resp}
+	switch r := c.Request.(type) {
+	case interface{ AsQueryOptions() *api.QueryOptions }:
+		c.Query = r.AsQueryOptions()
+		c.Datacenter, c.Token = c.Query.Datacenter, &c.Query.Token
+		if m.Kind != BlockingRead {
+			c.Query.MinQueryIndex = 0
+		}
+	case interface{ AsWriteOptions() *api.WriteOptions }:
+		o := r.AsWriteOptions()
+		c.Datacenter, c.Token = o.Datacenter, &o.Token
+	}
+	return c
+}
+
+// Call is a request in progress.
+type Call struct {
+	Spec
+	Request  any // points to the method's Req
+	Response any // points to the method's Resp
+
+	Datacenter string            // empty for the agent's own
+	Token      *string           // inside Request; nil if it has no options
+	Query      *api.QueryOptions // inside Request; nil if it has none
+
+	waitUntil time.Time
+}
+
+// Attempt prepares c for being sent, and returns how long a server may block on it. A blocking
+// query that is sent again waits only for the rest of its time.
+func (c *Call) Attempt(times api.QueryTimes) time.Duration {
+	if c.Query == nil || c.Query.MinQueryIndex == 0 {
+		return 0
+	}
+	if c.waitUntil.IsZero() {
+		c.waitUntil = time.Now().Add(times.Wait(c.Query.MaxQueryTime))
+	} else {
+		c.Query.WaitUntil(c.waitUntil)
+	}
+	wait := times.Wait(c.Query.MaxQueryTime)
+	return wait + wait/16 // servers add up to a sixteenth as jitter
+}

@@ -1,0 +1,47 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"tribune/impl/consensus"
+	"tribune/impl/fault"
+	"tribune/impl/fsm"
+)
+
+// enqueueTimeout bounds a command's wait for a place in raft's queue.
+const enqueueTimeout = 30 * time.Second
+
+// commit replicates and applies a command. An error of the state machine becomes fault.Internal, as
+// in Consul: all servers have refused the command.
+func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, any, error) {
+	command, err := s.fsm.Encode(t, request)
+	if err != nil {
+		return 0, nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, enqueueTimeout)
+	defer cancel()
+	done := s.watchStall()
+	begun := time.Now()
+	index, answer, err := s.Raft().Apply(ctx, command)
+	done()
+	if err == nil {
+		s.metrics.applied.Inc()
+		s.metrics.commit.Took(time.Since(begun))
+	}
+	switch {
+	case errors.Is(err, consensus.ErrNotLeader):
+		return 0, nil, fault.Wrap(fault.NotLeader, err)
+	case errors.Is(err, raft.ErrEnqueueTimeout):
+		return 0, nil, fault.Wrap(fault.Internal, err)
+	case err != nil:
+		return 0, nil, fault.Wrap(fault.Unknown, err)
+	}
+	if refusal, ok := answer.(error); ok {
+		return 0, nil, fault.Wrap(fault.Internal, refusal)
+	}
+	return index, answer, nil
+}

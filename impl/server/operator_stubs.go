@@ -1,0 +1,49 @@
+package server
+
+import (
+	"context"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/request"
+)
+
+// Operator lists and changes the raft group (Consul API: Operator).
+type Operator struct{ server *Server }
+
+// Operator returns the operator's requests as methods.
+func (s *Server) Operator() Operator { return Operator{s} }
+
+// RaftConfiguration lists the servers of the raft group.
+func (o Operator) RaftConfiguration(ctx context.Context, r api.QueryOptions) (api.RaftConfiguration, error) {
+	return request.RaftConfiguration().Do(ctx, o.server, r)
+}
+
+// RemovePeer removes a server from the raft group. A live one is added again.
+func (o Operator) RemovePeer(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
+	return request.RemovePeer().Do(ctx, o.server, r)
+}
+
+// TransferLeadership hands leadership to the named server, or to the one with the longest log.
+func (o Operator) TransferLeadership(ctx context.Context, r api.RaftPeerRequest) (api.WriteResponse, error) {
+	return request.TransferLeadership().Do(ctx, o.server, r)
+}
+
+// Autopilot returns the settings of autopilot.
+func (o Operator) Autopilot(ctx context.Context, r api.QueryOptions) (api.AutopilotConfig, error) {
+	return request.Autopilot().Do(ctx, o.server, r)
+}
+
+// SetAutopilot changes the settings of autopilot.
+func (o Operator) SetAutopilot(ctx context.Context, r api.AutopilotApplyRequest) (api.AutopilotApplyResponse, error) {
+	return request.SetAutopilot().Do(ctx, o.server, r)
+}
+
+// Health returns the health of the servers in the raft group.
+func (o Operator) Health(ctx context.Context, r api.QueryOptions) (api.GroupHealth, error) {
+	return request.GroupHealth().Do(ctx, o.server, r)
+}
+
+// Usage counts the entries of the catalog.
+func (o Operator) Usage(ctx context.Context, r api.QueryOptions) (api.UsageResponse, error) {
+	return request.Usage().Do(ctx, o.server, r)
+}

@@ -1,0 +1,76 @@
+package server
+
+import (
+	"context"
+
+	"tribune/impl/fault"
+	"tribune/impl/internal/request"
+)
+
+// origin says where a request comes from. It bounds how far the request may be forwarded, so that
+// servers with different views of the cluster cannot pass it back and forth.
+type origin int
+
+const (
+	fromSelf     origin = iota // this process
+	fromAgent                  // another agent of this datacenter
+	fromRemote                 // a server of another datacenter; it stays in this one
+	fromFollower               // a server that takes this one for the leader; it goes no further
+)
+
+// prefix returns what precedes the name of a request on the wire.
+func (o origin) prefix() string {
+	switch o {
+	case fromRemote:
+		return "Remote."
+	case fromFollower:
+		return "Forwarded."
+	}
+	return ""
+}
+
+// call is a request on its way through this server.
+type call struct {
+	*request.Call
+	endpoint *endpoint
+	origin   origin
+	// ended is closed when this server stops leading. It is nil unless the handler runs as the leader.
+	ended <-chan struct{}
+}
+
+// Do carries out a request of this process.
+func (s *Server) Do(ctx context.Context, c *request.Call) error { return s.dispatch(ctx, c, fromSelf) }
+
+// dispatch is the path of every request: to its datacenter, through validation and the rate limits,
+// to the server that may handle it.
+func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) error {
+	c := &call{Call: rc, endpoint: s.endpoints[rc.Name], origin: from}
+	if c.endpoint == nil {
+		return fault.New(fault.Invalid, "unknown request %s", c.Name)
+	}
+	if !s.started.Load() && !c.endpoint.early {
+		return fault.New(fault.Unavailable, "this server is starting")
+	}
+	if c.Datacenter != "" && c.Datacenter != s.config.Datacenter {
+		return s.forwardToDatacenter(ctx, c)
+	}
+	if err := c.endpoint.prepare(c); err != nil {
+		return err
+	}
+	if c.AnyServer {
+		return s.execute(ctx, c, nil)
+	}
+	if err := s.quota.Take(c.Writes(), s.Raft().IsLeader); err != nil {
+		return err
+	}
+	if !c.Writes() && c.Query != nil && c.Query.AllowStale {
+		return s.readStale(ctx, c)
+	}
+	return s.forwardToLeader(ctx, c)
+}
+
+// execute runs the handler of c on this server; see call.ended.
+func (s *Server) execute(ctx context.Context, c *call, ended <-chan struct{}) error {
+	c.ended = ended
+	return c.endpoint.execute(ctx, c)
+}
