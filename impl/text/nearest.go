@@ -19,6 +19,9 @@ func nearest(word string, known []string) string {
 	best := ""
 	least := min(2+len(word)/4, len(word))
 	for _, k := range known {
+		if len(word)-len(k) >= least {
+			continue // the distance is at least that, and costly to compute for a long word
+		}
 		if d := distance(strings.ToLower(word), strings.ToLower(k)); d < least {
 			best, least = k, d
 		}

@@ -52,3 +52,9 @@ func IsMarked(b []byte) bool {
 	}
 	return false
 }
+
+// NormalizeNewlines replaces CRLF and CR line ends with LF.
+func NormalizeNewlines(b []byte) []byte {
+	b = bytes.ReplaceAll(b, []byte("\r\n"), []byte("\n"))
+	return bytes.ReplaceAll(b, []byte("\r"), []byte("\n"))
+}
