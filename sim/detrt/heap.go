@@ -51,12 +51,16 @@ var heap = []overlay.Patch{{
 	New:  "	if simOn || gcphase != _GCoff || work.wbufSpans.free.isEmpty() {\n",
 }}
 
-// identities has the patches that keep the identities of objects: numbers that replace addresses in hashes.
-//
-// A span has a table with an entry for each object; 0 is no identity. Tiny values share an object, at places that depend
-// on other allocations, so there each byte has an entry. Like the bitmap of pinned objects, the table lies among the
-// garbage collector's mark bits. That memory is reused after two collections, so each sweep copies the table.
+//go:embed runtime_identity.go.txt
+var runtimeIdentity string
+
+// identities has the patches that keep the identities of objects. The patch identity-hash of each Go release uses them.
 var identities = []overlay.Patch{{
+	Name: "identity",
+	Why:  "the functions that the other patches of identities call",
+	File: "runtime/tribune_identity.go",
+	New:  runtimeIdentity,
+}, {
 	Name: "identity-field",
 	Why:  "a span has the identities of its objects",
 	File: "runtime/mheap.go",
@@ -67,5 +71,5 @@ var identities = []overlay.Patch{{
 	Why:  "live objects would lose their identities, and new objects get the identities of freed ones",
 	File: "runtime/mgcsweep.go",
 	Old:  "	if s.pinnerBits != nil {\n",
-	New:  "	if s.simIdentities != nil {\n		s.simSweep()\n	}\n	if s.pinnerBits != nil {\n",
+	New:  "	s.simSweep()\n	if s.pinnerBits != nil {\n",
 }}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -286,25 +285,4 @@ func TestEveryPatchIsNeeded(t *testing.T) {
 			t.Logf("%d outcomes: %v", len(got), got)
 		})
 	}
-}
-
-// TestPatchesAreFewAndSmall limits the number and size of the patches, and demands a reason for
-// each.
-func TestPatchesAreFewAndSmall(t *testing.T) {
-	patches, err := detrt.Patches(runtime.Version())
-	if err != nil {
-		t.Fatal(err)
-	}
-	patches = append(patches, detrt.Faster()...)
-	lines := 0
-	for _, p := range patches {
-		lines += strings.Count(p.New, "\n") + 1 - strings.Count(p.Old, "\n")
-		if len(p.Why) < 20 {
-			t.Errorf("patch %s: no reason", p.Name)
-		}
-	}
-	if len(patches) > 110 || lines > 1850 {
-		t.Errorf("%d patches, %d lines", len(patches), lines)
-	}
-	t.Logf("%d patches add %d lines", len(patches), lines)
 }
