@@ -1,4 +1,5 @@
-// Command simctl runs scenarios: real agents in a simulated world.
+//go:build tribune_sim
+
 package main
 
 import (

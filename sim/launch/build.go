@@ -12,6 +12,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -63,6 +64,9 @@ func build(ctx context.Context, o Options) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if o.Output == "" { // a binary in the cache runs on this machine, whatever GOARCH says
+		tool.env = append(tool.env, "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
+	}
 	flags, err := tool.flags(o)
 	if err != nil {
 		return "", err
@@ -71,7 +75,7 @@ func build(ctx context.Context, o Options) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	programs, flags, err := tool.link(o, flags)
+	programs, flags, err := tool.link(o, withoutDWARF(flags, tool.GOFLAGS))
 	if err != nil {
 		return "", err
 	}

@@ -2,6 +2,7 @@ package launch
 
 import (
 	"bytes"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -80,7 +81,7 @@ func TestSameBuildKeepsFlags(t *testing.T) {
 func TestBuildLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var shown bytes.Buffer
-		log := &buildLog{line: progress.New(&shown), begin: time.Now(), packages: map[string]bool{}}
+		log := &buildLog{line: progress.New(&shown), packages: map[string]bool{}}
 		log.list = func() string { return "runtime\nfmt\nexample.com/x\nexample.com/x [example.com/x.test]\n" }
 		for _, text := range []string{
 			"internal/cpu\nrun", "time\n", "fmt\nexample.com/x [example.com/x.test]\n# example.com/x\n./x.go:1:1: wrong\n",
@@ -100,6 +101,40 @@ func TestBuildLog(t *testing.T) {
 			t.Errorf("shown %q, want %q first", got, want)
 		}
 	})
+}
+
+func TestBuildLogGivesNoEarlyEstimate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var shown bytes.Buffer
+		log := &buildLog{line: progress.New(&shown), packages: map[string]bool{}}
+		log.list = func() string { return "a\nb\nc\nd\ne\nf\ng\nh\ni\n" }
+		time.Sleep(time.Hour)
+		log.take("go: downloading example.com/x v1.0.0")
+		for _, pkg := range []string{"a", "b", "c"} {
+			log.take(pkg)
+			time.Sleep(10 * time.Second)
+		}
+		log.close()
+		const want = `downloading example.com/x v1.0.0
+building (later runs start at once): 2 of 9 packages
+building (later runs start at once): 3 of 9 packages, about 40 s left
+`
+		if got := shown.String(); got != want {
+			t.Errorf("progress:\n%swant:\n%s", got, want)
+		}
+	})
+}
+
+func TestWithoutDWARF(t *testing.T) {
+	for _, c := range []struct{ flag, goflags, want string }{
+		{"-tags=a", "-trimpath", "-gcflags=all=-dwarf=false -ldflags=-w -tags=a"},
+		{"-gcflags=all=-N", "", "-gcflags=all=-N"},
+		{"-tags=a", "-ldflags=-s", "-tags=a"},
+	} {
+		if got := strings.Join(withoutDWARF([]string{c.flag}, c.goflags), " "); got != c.want {
+			t.Errorf("withoutDWARF(%q, %q) = %q, want %q", c.flag, c.goflags, got, c.want)
+		}
+	}
 }
 
 func TestBuildEndsWithinTimeoutOfGoTest(t *testing.T) {
@@ -134,15 +169,15 @@ func TestSignalEndsBuild(t *testing.T) {
 		t.Skip("no go command in PATH")
 	}
 	dir := t.TempDir()
-	pid := filepath.Join(dir, "pid")
-	if err := syscall.Mkfifo(pid, 0o600); err != nil {
+	fifo := filepath.Join(dir, "fifo") // the background process holds it open until it exits
+	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	// Without GOMODCACHE a downloaded toolchain is taken for an installed one, and found in PATH.
 	fake := `#!/bin/sh
 case $1 in
 env) ` + real + ` "$@" | sed 's/"GOMODCACHE": ".*"/"GOMODCACHE": ""/' ;;
-build) sleep 1000 & echo $! >` + pid + `; wait ;;
+build) { echo; exec sleep 1000; } >` + fifo + ` 2>&1 & wait ;;
 *) exec ` + real + ` "$@" ;;
 esac
 `
@@ -156,8 +191,12 @@ esac
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	compiler, err := os.ReadFile(pid) // waits for it
+	compiler, err := os.Open(fifo)
 	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = compiler.Close() }()
+	if _, err := compiler.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
 	if err := cmd.Process.Signal(os.Interrupt); err != nil {
@@ -167,8 +206,10 @@ esac
 	if !strings.Contains(said.String(), "interrupt, build tribune/sim/detrt/canary: context canceled") {
 		t.Errorf("the build said\n%s", said.String())
 	}
-	if stat, err := os.ReadFile(filepath.Join("/proc", strings.TrimSpace(string(compiler)), "stat")); err == nil &&
-		!strings.Contains(string(stat), ") Z ") {
-		t.Errorf("a process of the build is still running: %s", stat)
+	if err := compiler.SetReadDeadline(time.Now().Add(2 * time.Minute)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.ReadAll(compiler); err != nil {
+		t.Errorf("a process of the build is still running: %v", err)
 	}
 }

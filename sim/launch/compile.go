@@ -63,7 +63,7 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 		verb, log = []string{"test", "-c", "-vet=off"}, "-x" // -v is a flag of the tests
 		list = append(list, "-test")
 	}
-	said := &buildLog{line: o.Progress, begin: time.Now(), packages: map[string]bool{}, commands: o.Test}
+	said := &buildLog{line: o.Progress, packages: map[string]bool{}, commands: o.Test}
 	said.list = func() string {
 		out, _ := t.command(ctx, slices.Concat(list, flags, []string{o.Package})...).Output()
 		// An error only means less information about the progress. The compiler knows a test's main package as main.
@@ -102,7 +102,7 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 type buildLog struct {
 	line     *progress.Line // nil for none
 	list     func() string  // returns the packages to compile
-	begin    time.Time
+	begin    time.Time      // when the first package was compiled
 	commands bool
 
 	unfinished []byte // an incomplete line
@@ -129,6 +129,12 @@ func (b *buildLog) Write(p []byte) (int, error) {
 }
 
 func (b *buildLog) take(line string) {
+	if module, ok := strings.CutPrefix(line, "go: downloading "); ok {
+		if b.line != nil {
+			b.line.Show(func() string { return "downloading " + module })
+		}
+		return
+	}
 	if b.commands {
 		if line = compiles(line); line == "" {
 			return
@@ -143,6 +149,7 @@ func (b *buildLog) take(line string) {
 		return
 	}
 	b.first.Do(func() { // list only if there is something to compile, since it takes a second
+		b.begin = time.Now()
 		b.listing.Go(func() {
 			for line := range strings.Lines(b.list()) {
 				path, _, _ := strings.Cut(strings.TrimSpace(line), " ") // without the variant for a test
@@ -160,6 +167,8 @@ func (b *buildLog) take(line string) {
 			return fmt.Sprintf(text+"%d packages so far", compiled)
 		case compiled == all:
 			return text + "linking"
+		case compiled < all/3: // the first packages wait for package runtime, and say little about the rest
+			return fmt.Sprintf(text+"%d of %d packages", compiled, all)
 		}
 		return fmt.Sprintf(text+"%d of %d packages, %s", compiled, all, progress.Left(time.Since(b.begin), compiled, all))
 	})

@@ -39,6 +39,17 @@ func (t *tool) flags(o Options) ([]string, error) {
 	return flags, nil
 }
 
+// withoutDWARF adds flags that omit debug information, as go run and go test do, which shortens the build.
+// Stack traces, profiles and the symbol table that sim/image reads are not affected. A build with
+// its own compiler or linker flags, such as a debugger's, is left alone.
+func withoutDWARF(flags []string, goflags string) []string {
+	given := strings.Join(flags, " ") + " " + goflags
+	if strings.Contains(given, "-gcflags") || strings.Contains(given, "-ldflags") {
+		return flags
+	}
+	return append([]string{"-gcflags=all=-dwarf=false", "-ldflags=-w"}, flags...)
+}
+
 // covered returns the packages of this program's coverage (-coverpkg). Only the coverage data
 // contain them, which a process writes at its end, so it starts a process that ends at once.
 func (t *tool) covered() ([]string, error) {

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -20,6 +21,7 @@ type tool struct {
 	Version    string   `json:"GOVERSION"`
 	GOROOT     string
 	GOMODCACHE string
+	GOFLAGS    string
 	GOWORK     string              // the file of a workspace; "" or "off": none
 	listed     map[string][]string // by package of a library: its folder, and the path and folder of its module
 }
@@ -33,7 +35,7 @@ func findTool(m module) (*tool, error) {
 	if t.path, err = exec.LookPath("go"); err != nil {
 		return nil, errNoTool
 	}
-	out, err := t.run("env", "-json", "GOVERSION", "GOROOT", "GOMODCACHE", "GOWORK")
+	out, err := t.run("env", "-json", "GOVERSION", "GOROOT", "GOMODCACHE", "GOFLAGS", "GOWORK")
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +56,8 @@ func findTool(m module) (*tool, error) {
 func (t *tool) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, t.path, args...)
 	cmd.Dir = t.module.dir
-	cmd.Env = append(cmd.Environ(), t.env...)
+	// Fewer garbage collections save the compiler a seventh of its time. The user's GOGC comes later, and wins.
+	cmd.Env = slices.Concat([]string{"GOGC=400"}, cmd.Environ(), t.env)
 	return cmd
 }
 
