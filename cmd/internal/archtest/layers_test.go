@@ -1,0 +1,66 @@
+package archtest
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A stack lists layers from the bottom up, each as a list of directories.
+type stack [][]string
+
+// layer returns the index of pkg's layer, or -1 if it has none.
+func (s stack) layer(pkg string) int {
+	return slices.IndexFunc(s, func(dirs []string) bool { return within(pkg, dirs...) })
+}
+
+var moduleLayers = stack{
+	{"impl"},
+	{"netmodel"},
+	{"sim", "linearizability"},
+	{"page", "evaluate", "harness"},
+	{"scenarios", "examples"},
+	{"cmd", "bench", "calibrate", "interop", "packaging"},
+}
+
+// agentLayers names the agent's backbone. Any other package lies as high as its imports put it.
+var agentLayers = stack{
+	{"impl/api", "impl/fault", "impl/system"},
+	{"impl/store", "impl/consensus", "impl/gossip", "impl/rpc"},
+	{"impl/kv", "impl/catalog", "impl/session"},
+	{"impl/fsm"},
+	{"impl/leader"},
+	{"impl/server", "impl/client"},
+	{"impl/httpapi", "impl/dns"},
+	{"impl/agent"},
+	{"impl/cli"},
+}
+
+// TestImportsGoDown checks that no package depends on a higher layer, directly or through other packages.
+func TestImportsGoDown(t *testing.T) {
+	_, packages := parseModule(t)
+	for pkg := range packages {
+		if moduleLayers.layer(pkg) < 0 {
+			t.Errorf("%s is in no layer", pkg)
+		}
+		seen := map[string]bool{}
+		var visit func(dep, chain string)
+		visit = func(dep, chain string) {
+			seen[dep] = true
+			for _, s := range []stack{moduleLayers, agentLayers} {
+				if own := s.layer(pkg); own >= 0 && s.layer(dep) > own {
+					t.Errorf("import of a higher layer: %s", chain)
+					return
+				}
+			}
+			for _, f := range packages[dep] {
+				for _, spec := range f.Imports {
+					if next, ok := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "tribune/"); ok && !seen[next] {
+						visit(next, chain+" -> "+next)
+					}
+				}
+			}
+		}
+		visit(pkg, pkg)
+	}
+}

@@ -1,0 +1,79 @@
+package archtest
+
+import (
+	"go/ast"
+	"go/token"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestNoMutablePackageState checks the code that all simulated agents of one process share. It has no init functions,
+// and its package-level variables get their value where they are declared and are never assigned to.
+func TestNoMutablePackageState(t *testing.T) {
+	fset, packages := parseModule(t)
+	for pkg, files := range packages {
+		if !within(pkg, "impl", "sim", "netmodel", "linearizability", "scenarios") || within(pkg, "sim/detrt/canary") {
+			continue
+		}
+		globals := map[string]*ast.ValueSpec{}
+		for _, f := range files {
+			for _, decl := range f.Decls {
+				if fn, ok := decl.(*ast.FuncDecl); ok && fn.Recv == nil && fn.Name.Name == "init" {
+					t.Errorf("%v: init function", fset.Position(fn.Pos()))
+				}
+				vars, ok := decl.(*ast.GenDecl)
+				if !ok || vars.Tok != token.VAR {
+					continue
+				}
+				for _, spec := range vars.Specs {
+					v := spec.(*ast.ValueSpec)
+					if v.Values == nil && !embeds(vars.Doc) && !embeds(v.Doc) {
+						t.Errorf("%v: package-level variable %s has no value", fset.Position(v.Pos()), v.Names[0])
+					}
+					for _, name := range v.Names {
+						globals[name.Name] = v
+					}
+				}
+			}
+		}
+		delete(globals, "_")
+		for _, f := range files {
+			for _, id := range assigned(f) {
+				// The parser resolves only the names that are declared in the same file.
+				if v := globals[id.Name]; v != nil && (id.Obj == nil || id.Obj.Decl == v) {
+					t.Errorf("%v: assignment to package-level variable %s", fset.Position(id.Pos()), id)
+				}
+			}
+		}
+	}
+}
+
+func embeds(doc *ast.CommentGroup) bool {
+	return doc != nil && slices.ContainsFunc(doc.List, func(c *ast.Comment) bool {
+		return strings.HasPrefix(c.Text, "//go:embed ")
+	})
+}
+
+// assigned returns the first identifier of each assignment's target: a, for a.b[c] = d.
+func assigned(f *ast.File) (ids []*ast.Ident) {
+	add := func(targets ...ast.Expr) {
+		for _, target := range targets {
+			for n := range ast.Preorder(target) {
+				if id, ok := n.(*ast.Ident); ok {
+					ids = append(ids, id)
+					break
+				}
+			}
+		}
+	}
+	for n := range ast.Preorder(f) {
+		switch n := n.(type) {
+		case *ast.AssignStmt:
+			add(n.Lhs...)
+		case *ast.IncDecStmt:
+			add(n.X)
+		}
+	}
+	return ids
+}
