@@ -66,6 +66,8 @@ type Settings struct {
 	Rejoin    bool           // also reconnect to the members from before the agent left
 	Allowed   []netip.Prefix // networks of members; none: all
 	Timing    Timing
+
+	Encryption Encryption
 }
 
 // Timing holds the times and factors of gossip (Consul documentation: Agent Configuration,
@@ -112,6 +114,7 @@ type Pool struct {
 	serf      *serf.Serf
 	codec     *pack.Codec
 	admission *admission
+	keys      *keys
 	large     atomic.Bool // more than crowd members, as maintain saw
 	position  *position.Client
 	answered  atomic.Int64  // probes, since watchReach looked
@@ -134,14 +137,18 @@ type Pool struct {
 // Start opens the gossip port and starts to answer. The pool has one member until Join, or until
 // members from the last run are reached.
 func Start(ctx context.Context, c Config) (*Pool, error) {
+	keys, err := newKeys(c)
+	if err != nil {
+		return nil, err
+	}
 	t := c.Transport
 	if t == nil {
-		var err error
-		if t, err = Listen(ctx, c.Bind, c.Advertise); err != nil {
+		if t, err = listen(ctx, c.Bind, c.Advertise, keys.enforced); err != nil {
 			return nil, err
 		}
 	}
 	p := &Pool{
+		keys:      keys,
 		codec:     pack.New(&codec.MsgpackHandle{}),
 		reconnect: cmp.Or(c.Reconnect, DefaultReconnect), self: c.Advertise.String(),
 		log: c.Logger, peers: peers{file: c.PeersFile},
@@ -161,6 +168,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		return nil, errors.Join(fmt.Errorf("start gossip on %s: %w", c.Bind, err), t.Shutdown())
 	}
 	p.wait.Go(p.watch)
+	p.wait.Go(p.serveKeys)
 	ctx, p.stop = context.WithCancel(context.Background())
 	p.tending.Go(func() { p.maintain(ctx, lost) })
 	p.tending.Go(func() { p.watchReach(ctx, settings.MemberlistConfig.ProbeInterval) })
@@ -187,6 +195,7 @@ func (p *Pool) settings(c Config, t memberlist.Transport) *serf.Config {
 	mc.Merge = p.admission
 	mc.Alive = p.admission
 	c.Timing.into(mc)
+	c.Encryption.configure(mc, p.keys.ring)
 	for _, n := range c.Allowed {
 		mc.CIDRsAllowed = append(mc.CIDRsAllowed, net.IPNet{
 			IP: n.Addr().AsSlice(), Mask: net.CIDRMask(n.Bits(), n.Addr().BitLen()),
@@ -240,6 +249,9 @@ func (p *Pool) watch() {
 			case serf.UserEvent:
 				p.forwardEvent(e)
 				continue
+			case *serf.Query:
+				p.keys.enqueue(e)
+				continue
 			case serf.MemberEvent:
 				p.forget(e)
 				if slices.ContainsFunc(e.Members, func(m serf.Member) bool { return m.Tags[tagRole] == roleServer }) {
@@ -248,6 +260,7 @@ func (p *Pool) watch() {
 				switch e.Type {
 				case serf.EventMemberJoin:
 					alive += len(e.Members)
+					signal(p.keys.joined)
 				case serf.EventMemberLeave, serf.EventMemberFailed:
 					alive -= len(e.Members)
 				}

@@ -42,6 +42,12 @@ const (
 // port.
 func Listen(ctx context.Context, bind string,
 	advertise netip.AddrPort) (memberlist.NodeAwareTransport, error) {
+	return listen(ctx, bind, advertise, false)
+}
+
+// listen is Listen for a pool that may accept only encrypted messages.
+func listen(ctx context.Context, bind string, advertise netip.AddrPort,
+	encrypted bool) (memberlist.NodeAwareTransport, error) {
 	streams, err := net.Listen("tcp", bind)
 	if err != nil {
 		return nil, fmt.Errorf("the gossip port %s: %w", bind, err)
@@ -49,6 +55,9 @@ func Listen(ctx context.Context, bind string,
 	packets, err := system.ListenPacket(ctx, bind)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("the gossip port %s: %w", bind, err), streams.Close())
+	}
+	if encrypted {
+		return NewTransport(versionListener{streams}, versionPacketConn{packets}, versionDialer(system.Dial), advertise), nil
 	}
 	return NewTransport(streams, packets, system.Dial, advertise), nil
 }

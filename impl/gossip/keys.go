@@ -1,0 +1,224 @@
+package gossip
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"strconv"
+	"sync"
+
+	"github.com/hashicorp/serf/serf"
+
+	"tribune/impl/internal/keyring"
+)
+
+// Keys are changed by a query of this package instead of serf's KeyManager, which rewrites the
+// keyring file in place and responds without syncing it: a crash could lose every key, or one that
+// the other members go on to use.
+const (
+	keyQueryName   = "tribune:keyring"
+	keyQueryRounds = 3  // queries and responses are datagrams
+	keyQueryBuffer = 16 // a dropped query is repeated by its sender
+)
+
+const textNoKeyring = "Keyring is empty (encryption not enabled)"
+
+// keyQuery is the payload of a query, in msgpack.
+type keyQuery struct {
+	Op     keyring.Op
+	Key    []byte
+	DryRun bool
+}
+
+// keyReply is a member's response to a keyQuery.
+type keyReply struct {
+	Keys  [][]byte // for keyring.List; the primary key first
+	Error string
+}
+
+// keys is the state of a pool's encryption.
+type keys struct {
+	ring     *keyring.Keyring // nil: no encryption; only serveKeys calls its methods
+	enforced bool             // plaintext is rejected, so every member shares a key with this one
+	queries  chan *serf.Query
+	joined   chan struct{} // a member has joined
+	sending  sync.Mutex    // serf confuses the responses to queries that start at the same time
+}
+
+func newKeys(c Config) (*keys, error) {
+	ring, err := openKeyring(c)
+	if err != nil {
+		return nil, err
+	}
+	return &keys{
+		ring:     ring,
+		enforced: ring != nil && !c.Encryption.AcceptPlaintext,
+		queries:  make(chan *serf.Query, keyQueryBuffer),
+		joined:   make(chan struct{}, 1),
+	}, nil
+}
+
+// enqueue passes a query to serveKeys without blocking.
+func (k *keys) enqueue(q *serf.Query) {
+	if q.Name != keyQueryName {
+		return
+	}
+	select {
+	case k.queries <- q:
+	default:
+	}
+}
+
+// serveKeys responds to key queries until serf has shut down.
+func (p *Pool) serveKeys() {
+	for {
+		select {
+		case <-p.serf.ShutdownCh():
+			return
+		case <-p.keys.joined:
+			if !p.keys.enforced || p.Size() < 2 {
+				continue
+			}
+			if err := p.keys.ring.Confirm(); err != nil {
+				p.log.Warn("could not save the gossip keyring", "error", err)
+			}
+		case q := <-p.keys.queries:
+			if err := p.respondToKeyQuery(q); err != nil {
+				p.log.Warn("could not respond to a keyring query", "from", q.SourceNode(), "error", err)
+			}
+		}
+	}
+}
+
+func (p *Pool) respondToKeyQuery(q *serf.Query) error {
+	var query keyQuery
+	if err := p.codec.Decode(q.Payload, &query); err != nil {
+		return err
+	}
+	var reply keyReply
+	var err error
+	switch {
+	case p.keys.ring == nil:
+		reply.Error = textNoKeyring
+	case query.Op == keyring.List:
+		reply.Keys = p.keys.ring.Keys()
+	case query.DryRun:
+		err = p.keys.ring.Check(query.Op, query.Key)
+	case p.superseded(q):
+		return nil // if its sender still waits, it repeats the query
+	default:
+		p.log.Info("changing the gossip keyring", "operation", query.Op, "from", q.SourceNode())
+		err = p.keys.ring.Apply(query.Op, query.Key)
+	}
+	if err != nil {
+		reply.Error = err.Error()
+	}
+	payload, err := p.codec.Encode(reply)
+	if err != nil {
+		return err
+	}
+	return q.Respond(payload)
+}
+
+// superseded reports whether a later query is known. Gossip reorders messages, and a member that was
+// alone delivers all its old ones to the first that joins; they must not bring back a removed key.
+func (p *Pool) superseded(q *serf.Query) bool {
+	next, err := strconv.ParseUint(p.serf.Stats()["query_time"], 10, 64)
+	return err == nil && uint64(q.LTime)+1 < next
+}
+
+// Keyring performs an operation on the keyrings of all live members. A change that one of them would
+// refuse is made by none. The caller fills in the fields of the response that name the pool.
+func (p *Pool) Keyring(ctx context.Context, r keyring.Request) keyring.Response {
+	if p.keys.ring == nil {
+		return keyring.Response{Error: textNoKeyring}
+	}
+	if r.Op == keyring.List {
+		return p.queryKeys(ctx, keyQuery{Op: r.Op}, r.RelayFactor)
+	}
+	key, err := keyring.ParseKey(r.Key)
+	if err != nil {
+		return keyring.Response{Error: err.Error()}
+	}
+	if dryRun := p.queryKeys(ctx, keyQuery{Op: r.Op, Key: key, DryRun: true}, r.RelayFactor); dryRun.Error != "" {
+		return dryRun
+	}
+	return p.queryKeys(ctx, keyQuery{Op: r.Op, Key: key}, r.RelayFactor)
+}
+
+// queryKeys repeats a query until all live members have responded.
+func (p *Pool) queryKeys(ctx context.Context, query keyQuery, relayFactor uint8) keyring.Response {
+	payload, err := p.codec.Encode(query)
+	if err != nil {
+		return keyring.Response{Error: err.Error()}
+	}
+	members := p.members()
+	pending := map[string]bool{}
+	for _, m := range members {
+		if m.Status == serf.StatusAlive {
+			pending[m.Name] = true
+		}
+	}
+	replies := map[string]keyReply{}
+	for round := 0; round < keyQueryRounds && len(pending) > 0 && ctx.Err() == nil; round++ {
+		p.keys.sending.Lock()
+		q, err := p.serf.Query(keyQueryName, payload, &serf.QueryParam{RelayFactor: relayFactor})
+		p.keys.sending.Unlock()
+		if err != nil {
+			return keyring.Response{Error: err.Error()}
+		}
+		stop := context.AfterFunc(ctx, q.Close)
+		for r := range q.ResponseCh() {
+			var reply keyReply
+			if err := p.codec.Decode(r.Payload, &reply); err != nil {
+				reply = keyReply{Error: "Invalid response"}
+			}
+			replies[r.From] = reply
+			delete(pending, r.From)
+			if len(pending) == 0 {
+				break
+			}
+		}
+		stop()
+		q.Close()
+	}
+	return summarize(members, replies)
+}
+
+// summarize combines the replies of members.
+func summarize(members []serf.Member, replies map[string]keyReply) keyring.Response {
+	r := keyring.Response{Messages: map[string]string{}, Keys: map[string]int{}, PrimaryKeys: map[string]int{}}
+	refused, silent := 0, 0
+	for _, m := range members {
+		reply, responded := replies[m.Name]
+		switch {
+		case reply.Error != "":
+			refused++
+			r.Messages[m.Name] = reply.Error
+		case responded:
+		case m.Status == serf.StatusAlive:
+			silent++
+			r.Messages[m.Name] = "No response"
+		case m.Status == serf.StatusFailed:
+			r.Messages[m.Name] = "Failed, so it misses changes of the keyring"
+			continue
+		default:
+			continue
+		}
+		r.NumNodes++
+		for i, key := range reply.Keys {
+			encoded := base64.StdEncoding.EncodeToString(key)
+			r.Keys[encoded]++
+			if i == 0 {
+				r.PrimaryKeys[encoded]++
+			}
+		}
+	}
+	switch {
+	case refused > 0:
+		r.Error = fmt.Sprintf("%d/%d nodes reported failure", refused, r.NumNodes)
+	case silent > 0:
+		r.Error = fmt.Sprintf("%d/%d nodes reported success", r.NumNodes-silent, r.NumNodes)
+	}
+	return r
+}

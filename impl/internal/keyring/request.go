@@ -1,0 +1,70 @@
+package keyring
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"tribune/impl/api"
+)
+
+// Op is an operation on a keyring.
+type Op string
+
+// The operations.
+const (
+	List    Op = "list"
+	Install Op = "install" // add a key for decryption
+	Use     Op = "use"     // make an installed key the primary key
+	Remove  Op = "remove"
+)
+
+// MaxRelayFactor is the largest Request.RelayFactor.
+const MaxRelayFactor = 5
+
+// Request asks all members of gossip pools to perform an operation.
+type Request struct {
+	Op          Op
+	Key         string // base64; empty for List
+	RelayFactor uint8  // number of other members through which each response is also sent
+	LocalOnly   bool   // only the LAN pool of one datacenter, instead of all pools
+	api.QueryOptions
+}
+
+// Response is the result in one pool (Consul API: Keyring Operator).
+type Response struct {
+	WAN         bool
+	Datacenter  string
+	Segment     string
+	Messages    map[string]string `json:",omitempty"` // by member
+	Keys        map[string]int    // number of members that have each key
+	PrimaryKeys map[string]int    // number of members that encrypt with each key
+	NumNodes    int
+	Error       string `json:",omitempty"`
+}
+
+// Err returns the failures among responses in Consul's format, or nil if there are none.
+func Err(responses []Response) error {
+	var lines []string
+	for _, r := range responses {
+		if r.Error == "" {
+			continue
+		}
+		pool := r.Datacenter + " (LAN)"
+		if r.WAN {
+			pool = "WAN"
+		}
+		lines = append(lines, pool+" error: "+r.Error)
+		for _, member := range slices.Sorted(maps.Keys(r.Messages)) {
+			lines = append(lines, member+": "+r.Messages[member])
+		}
+	}
+	switch len(lines) {
+	case 0:
+		return nil
+	case 1:
+		return fmt.Errorf("1 error occurred:\n\t* %s", lines[0])
+	}
+	return fmt.Errorf("%d errors occurred:\n\t* %s", len(lines), strings.Join(lines, "\n\t* "))
+}
