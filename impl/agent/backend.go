@@ -12,6 +12,7 @@ import (
 	"tribune/impl/config"
 	"tribune/impl/gossip"
 	"tribune/impl/httpapi"
+	"tribune/impl/internal/request"
 	"tribune/impl/logging"
 	"tribune/impl/quota"
 	"tribune/impl/server"
@@ -20,6 +21,7 @@ import (
 // backend answers requests: a server itself or through other servers, a client by requests to
 // servers.
 type backend interface {
+	request.Backend
 	httpapi.KV
 	httpapi.Catalog
 	httpapi.Session

@@ -50,7 +50,7 @@ func (a *Agent) serve() {
 		Handler: connlimit.Handler(configured(a.config.HTTP, httpapi.New(httpapi.Config{
 			KV: a.backend, Catalog: reads, Session: a.backend, Txn: a.backend, Coordinate: a.backend, Query: a.backend,
 			Status: a.backend, Agent: httpAgent{a}, Local: a.local, Events: a.reactions.events,
-			Authority: a.authority(), Operator: a.operator(),
+			Authority: a.authority(), Operator: a.operator(), Backend: a.backend,
 			Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config),
 		}))),
 		MaxHeaderBytes:    a.config.HTTP.MaxHeader,

@@ -245,7 +245,7 @@ func addressRecord(name string, qtype uint16, ip netip.Addr, ttl time.Duration) 
 // weight returns an instance's share of the load (RFC 2782).
 func weight(n api.CheckServiceNode) uint16 {
 	w := n.Service.Weights.Passing
-	if health(n) == api.HealthWarning {
+	if statusOf(n) == api.HealthWarning {
 		w = n.Service.Weights.Warning
 	}
 	return uint16(min(max(w, 0), 1<<16-1))

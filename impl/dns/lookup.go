@@ -12,6 +12,7 @@ import (
 	"github.com/miekg/dns"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/health"
 )
 
 // staleAfter is the age at which an answer counts as stale, as in Consul.
@@ -60,21 +61,15 @@ func (r *request) instances(name string, tags []string) ([]api.CheckServiceNode,
 
 // healthy reports if an instance belongs in an answer.
 func (r *request) healthy(n api.CheckServiceNode) bool {
-	status := health(n)
+	status := statusOf(n)
 	return status == api.HealthPassing || status == api.HealthWarning && !r.OnlyPassing
 }
 
-// health returns the worst status of an instance's checks.
-func health(n api.CheckServiceNode) string {
+// statusOf returns the worst status of an instance's checks.
+func statusOf(n api.CheckServiceNode) string {
 	worst := api.HealthPassing
 	for i := range n.Checks { // checks are large to copy
-		switch n.Checks[i].Status {
-		case api.HealthPassing:
-		case api.HealthWarning:
-			worst = api.HealthWarning
-		default:
-			return api.HealthCritical
-		}
+		worst = health.Worse(worst, n.Checks[i].Status)
 	}
 	return worst
 }

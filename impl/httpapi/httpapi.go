@@ -32,6 +32,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/request"
 	"tribune/impl/metrics"
 )
 
@@ -62,6 +63,7 @@ type Config struct {
 	Status     Status
 	Agent      Agent
 	Local      Local
+	Backend    request.Backend // for requests that none of the interfaces has
 
 	Logger  *slog.Logger
 	Metrics *metrics.Registry // shown, and receives the handlers' own metrics; may be nil
@@ -146,6 +148,7 @@ func (s *server) endpoints() []endpoint {
 		localAPI{c.Local, c.QueryTimes}.endpoints(), agentAPI{c.Agent}.endpoints(),
 		eventAPI{c.Events}.endpoints(), aclEndpoints(), authorityAPI{c.Authority}.endpoints(),
 		operatorAPI{c.Operator}.endpoints(), laterEndpoints(), metricsAPI{c.Metrics}.endpoints(),
+		overviewEndpoints(c.Backend),
 		[]endpoint{
 			{"/v1/status/leader", []string{"GET"}, s.statusLeader},
 			{"/v1/status/peers", []string{"GET"}, s.statusPeers},
@@ -275,7 +278,7 @@ func refuseEnterprise(q url.Values, h http.Header) error {
 const (
 	textNoEndpoint = "Invalid URL path: not a recognized HTTP API endpoint\n"
 	textNoVersion  = "Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'\n"
-	textIndex      = "Consul Agent: this is Tribune, which has no UI"
+	textIndex      = "Consul Agent: this is Tribune, with its UI disabled. To enable it, start the agent with -ui."
 )
 
 // unknownPath answers requests for unknown paths.

@@ -104,6 +104,11 @@ func (s *server) kvKeys(w http.ResponseWriter, r *http.Request, prefix string, q
 		w.WriteHeader(http.StatusNotFound)
 		return nil, nil
 	}
+	if q.Has("escaped") { // JSON cannot hold a key that is not UTF-8
+		for i, key := range a.Keys {
+			a.Keys[i] = url.PathEscape(key)
+		}
+	}
 	return listed(a.Keys), nil
 }
 

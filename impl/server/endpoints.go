@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"tribune/impl/consensus"
+	"tribune/impl/internal/overview"
 	"tribune/impl/internal/request"
 	"tribune/impl/rpc"
 )
@@ -58,6 +59,12 @@ func (s *Server) table() []endpoint {
 		handle(request.CoordinateNodes(), s.coordinateNodes),
 		handle(request.CoordinateNode(), s.coordinateNode),
 		handle(request.CoordinateDatacenters(), s.coordinateDatacenters),
+
+		handle(request.OverviewProblems(), summarize(s, overview.Problems)),
+		handle(request.OverviewServices(), summarize(s, overview.Services)),
+		handle(request.OverviewInstances(), summarize(s, overview.Instances)),
+		handle(request.OverviewNodes(), summarize(s, overview.Nodes)),
+		handle(request.OverviewSessions(), summarize(s, overview.Sessions)),
 
 		handle(request.CARoots(), s.caRoots),
 		handle(request.CASign(), s.caSign),

@@ -72,7 +72,11 @@ func (s *Store) Read() *Txn { return &Txn{tx: s.state.Load().db.Txn(false), comm
 
 // Write returns a write transaction, which must end with Commit or Abort. A second one waits for
 // that.
-func (s *Store) Write() *Txn { return &Txn{tx: s.state.Load().db.Txn(true)} }
+func (s *Store) Write() *Txn {
+	tx := s.state.Load().db.Txn(true)
+	tx.TrackChanges()
+	return &Txn{tx: tx}
+}
 
 // Abandoned returns a channel that closes when Restore replaces the state: rows of the old state
 // never change again.
@@ -115,6 +119,9 @@ type Txn struct {
 
 // Commit makes all changes visible at once and wakes their watchers.
 func (t *Txn) Commit() { t.tx.Commit() }
+
+// Changes lists the rows that a transaction of Write has changed so far, each once.
+func (t *Txn) Changes() memdb.Changes { return t.tx.Changes() }
 
 // Abort drops the changes. It has no effect after Commit.
 func (t *Txn) Abort() { t.tx.Abort() }

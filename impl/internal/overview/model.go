@@ -1,0 +1,170 @@
+package overview
+
+import (
+	"cmp"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"tribune/impl/api"
+	"tribune/impl/catalog"
+	"tribune/impl/fault"
+	"tribune/impl/filter"
+	"tribune/impl/internal/health"
+	"tribune/impl/internal/since"
+	"tribune/impl/store"
+)
+
+// model is the part of the catalog that a request names and may read, with all statuses.
+type model struct {
+	index                      uint64
+	nodes                      []*node
+	nodeCounts, instanceCounts Counts
+}
+
+type node struct {
+	*api.Node
+	status    string
+	checks    []*api.HealthCheck // without those of services
+	instances []instance
+}
+
+type instance struct {
+	*api.NodeService
+	node   *node
+	status string             // of its own checks and those of its node
+	checks []*api.HealthCheck // without those of the node
+}
+
+func load(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (m model, err error) {
+	var found []catalog.Inventory
+	switch {
+	case r.Node != "":
+		m.index, found, err = catalog.InventoryOf(tx, ws, r.Node)
+	case r.Service != "":
+		m.index, found, err = catalog.InventoriesWith(tx, ws, r.Service)
+	default:
+		m.index, found, err = catalog.Inventories(tx, ws)
+	}
+	byService := map[string][]*api.HealthCheck{}
+	for _, inv := range found {
+		if !may.Node(inv.Node.Node) {
+			continue
+		}
+		clear(byService)
+		for _, c := range inv.Checks {
+			id := strings.ToLower(c.ServiceID)
+			byService[id] = append(byService[id], c)
+		}
+		n := &node{Node: inv.Node, checks: byService[""], status: worst(byService[""])}
+		for _, s := range inv.Services {
+			if !selects(r.Service, s.Service) || !selects(r.ID, s.ID) || !may.Service(s.Service) {
+				continue
+			}
+			own := byService[strings.ToLower(s.ID)]
+			status := health.Worse(n.status, worst(own))
+			n.instances = append(n.instances, instance{s, n, status, own})
+			m.instanceCounts.add(status)
+		}
+		if r.Service != "" && len(n.instances) == 0 {
+			continue // the node would reveal where a service runs that the caller may not read
+		}
+		m.nodes = append(m.nodes, n)
+		m.nodeCounts.add(n.status)
+	}
+	return m, err
+}
+
+// selects reports whether a name is the wanted one, or none is wanted.
+func selects(want, name string) bool { return want == "" || strings.EqualFold(want, name) }
+
+func worst(checks []*api.HealthCheck) string {
+	status := api.HealthPassing
+	for _, c := range checks {
+		status = health.Worse(status, c.Status)
+	}
+	return status
+}
+
+// worstFirst compares two statuses for sorting.
+func worstFirst(a, b string) int { return cmp.Compare(health.Severity(b), health.Severity(a)) }
+
+// timed returns checks with their times, the worst first.
+func timed(tx *store.Txn, checks []*api.HealthCheck) []Check {
+	out := make([]Check, len(checks))
+	for i, c := range checks {
+		out[i] = Check{*c, since.Check(tx, c)}
+	}
+	slices.SortStableFunc(out, func(a, b Check) int { return worstFirst(a.Status, b.Status) })
+	return out
+}
+
+// newPage converts the rows of the requested page to items.
+func newPage[Row, Item any](m model, r Request, rows []Row, item func(Row) Item) Page[Item] {
+	p := Page[Item]{Items: []Item{}, Total: len(rows), Nodes: m.nodeCounts, Instances: m.instanceCounts}
+	for _, row := range window(rows, r) {
+		p.Items = append(p.Items, item(row))
+	}
+	return p
+}
+
+// search keeps the rows that match a request. Its words are looked for in a row's texts, and its
+// filter must hold for one of the row's subjects.
+func search[Row, Subject any](rows []Row, r Request, texts func(Row) []string,
+	subjects func(Row) []Subject) ([]Row, error) {
+	if words := ParseWords(r.Search); len(words) > 0 {
+		rows = slices.DeleteFunc(rows, func(row Row) bool { return !words.Match(texts(row)...) })
+	}
+	if r.Filter == "" {
+		return rows, nil
+	}
+	keep, err := filter.By[Subject](r.Filter)
+	if err != nil {
+		return nil, fault.Wrap(fault.Invalid, err)
+	}
+	var kept []Row
+	for _, row := range rows {
+		matches, err := keep(subjects(row))
+		if err != nil {
+			return nil, fault.Wrap(fault.Invalid, err)
+		}
+		if len(matches) > 0 {
+			kept = append(kept, row)
+		}
+	}
+	return kept, nil
+}
+
+func (n *node) texts() []string {
+	return appendPairs([]string{n.Node.Node, n.Address, n.status}, n.Meta)
+}
+
+func (i instance) texts() []string {
+	texts := []string{i.Service, i.ID, i.node.Node.Node, Address(i.node.Node, i.NodeService), i.status}
+	return appendPairs(append(texts, i.Tags...), i.Meta)
+}
+
+func appendPairs(texts []string, meta map[string]string) []string {
+	for k, v := range meta {
+		texts = append(texts, k+"="+v)
+	}
+	return texts
+}
+
+func values(checks []*api.HealthCheck) []api.HealthCheck {
+	out := make([]api.HealthCheck, len(checks))
+	for i, c := range checks {
+		out[i] = *c
+	}
+	return out
+}
+
+// Address returns the address at which clients reach an instance.
+func Address(n *api.Node, s *api.NodeService) string {
+	host := cmp.Or(s.Address, n.Address)
+	if s.Port == 0 {
+		return cmp.Or(s.SocketPath, host)
+	}
+	return net.JoinHostPort(host, strconv.Itoa(s.Port))
+}

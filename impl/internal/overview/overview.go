@@ -1,0 +1,107 @@
+// Package overview summarizes the catalog and the sessions for people: what is not passing, and the
+// health of each service, node and instance. Servers search, sort and paginate, so that the size of
+// a response does not grow with the cluster.
+package overview
+
+import (
+	"strings"
+	"time"
+
+	"tribune/impl/api"
+)
+
+// PageSize is the largest number of items in a response.
+const PageSize = 100
+
+// Request selects a page of a list.
+type Request struct {
+	Node    string // only this node
+	Service string // only instances of this service
+	ID      string // only the instance or session with this ID
+	Search  string // words that must all occur in an item, in any case
+	Offset  int
+	Limit   int // 0: PageSize
+	api.QueryOptions
+}
+
+// Page is a part of a list.
+type Page[Item any] struct {
+	Items []Item
+	Total int // items on all pages
+	// Nodes and Instances count what the request could have found, before its search and filter.
+	Nodes, Instances Counts
+
+	QueryMeta api.QueryMeta `codec:"QueryMeta" json:"-"`
+}
+
+// Rights report what the caller may read. Everything else is left out, also from all counts.
+type Rights struct {
+	Node, Service, Key func(name string) bool
+	Session            func(node string) bool
+}
+
+// Counts are numbers of nodes or instances by status.
+type Counts struct {
+	Passing, Warning, Critical int
+}
+
+func (c *Counts) add(status string) {
+	switch status {
+	case api.HealthPassing:
+		c.Passing++
+	case api.HealthWarning:
+		c.Warning++
+	default:
+		c.Critical++
+	}
+}
+
+// Total returns the sum of the counts.
+func (c Counts) Total() int { return c.Passing + c.Warning + c.Critical }
+
+// Status returns the worst status that was counted.
+func (c Counts) Status() string {
+	switch {
+	case c.Critical > 0:
+		return api.HealthCritical
+	case c.Warning > 0:
+		return api.HealthWarning
+	}
+	return api.HealthPassing
+}
+
+// Check is a check with the time of its last change of status, zero if unknown.
+type Check struct {
+	api.HealthCheck
+	Since time.Time
+}
+
+// window returns the items of the requested page.
+func window[Item any](items []Item, r Request) []Item {
+	limit := PageSize
+	if r.Limit > 0 {
+		limit = min(r.Limit, PageSize)
+	}
+	items = items[min(max(r.Offset, 0), len(items)):]
+	return items[:min(limit, len(items))]
+}
+
+// Words is a search for plain words.
+type Words []string
+
+// ParseWords splits a search into its words.
+func ParseWords(search string) Words { return strings.Fields(strings.ToLower(search)) }
+
+// Match reports whether each word occurs in one of the texts, in any case.
+func (w Words) Match(texts ...string) bool {
+	if len(w) == 0 {
+		return true
+	}
+	all := strings.ToLower(strings.Join(texts, "\n"))
+	for _, word := range w {
+		if !strings.Contains(all, word) {
+			return false
+		}
+	}
+	return true
+}

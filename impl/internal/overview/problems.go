@@ -1,0 +1,130 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/since"
+	"tribune/impl/store"
+)
+
+// Problem is a node or an instance with checks of its own that do not pass.
+type Problem struct {
+	Node       string
+	NodeStatus string
+	Service    string // empty for a node
+	ServiceID  string
+	Address    string
+	Status     string
+	Since      time.Time // when the first of its worst checks got that status; zero if unknown
+	Checks     []Check   // those that do not pass, the worst first
+	// Affected are the services with an instance that depends on the checks, with their health in
+	// the whole datacenter. Those with the fewest passing instances come first.
+	Affected []Service
+}
+
+// problem is a Problem before the details are looked up, which happens only for one page.
+type problem struct {
+	node     *node
+	instance *instance // nil for the node itself
+	failing  []*api.HealthCheck
+	since    time.Time
+	rank     time.Time // position in the list
+}
+
+// Problems lists what is not passing, the newest first. The problems of the instances on a failing
+// node follow that of the node. A filter applies to each api.HealthCheck that does not pass.
+func Problems(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, Page[Problem], error) {
+	m, err := load(tx, ws, r, may)
+	if err != nil {
+		return 0, Page[Problem]{}, err
+	}
+	var rows []problem
+	for _, n := range m.nodes {
+		rows = append(rows, problemsOf(tx, n)...)
+	}
+	rows, err = search(rows, r, problem.texts, func(p problem) []api.HealthCheck { return values(p.failing) })
+	slices.SortStableFunc(rows, func(a, b problem) int { return b.rank.Compare(a.rank) })
+	services := m.services()
+	return m.index, newPage(m, r, rows, func(p problem) Problem { return p.describe(tx, services) }), err
+}
+
+func problemsOf(tx *store.Txn, n *node) []problem {
+	var found []problem
+	add := func(i *instance, checks []*api.HealthCheck) {
+		status := worst(checks)
+		if status == api.HealthPassing {
+			return
+		}
+		p := problem{node: n, instance: i}
+		var times []time.Time
+		for _, c := range checks {
+			if c.Status != api.HealthPassing {
+				p.failing = append(p.failing, c)
+			}
+			if worstFirst(c.Status, status) == 0 {
+				times = append(times, since.Check(tx, c))
+			}
+		}
+		p.since = slices.MinFunc(times, time.Time.Compare)
+		p.rank = p.since
+		found = append(found, p)
+	}
+	add(nil, n.checks)
+	for k := range n.instances {
+		add(&n.instances[k], n.instances[k].checks)
+	}
+	if n.status != api.HealthPassing { // equal ranks keep the group together
+		newest := slices.MaxFunc(found, func(a, b problem) int { return a.since.Compare(b.since) })
+		for k := range found {
+			found[k].rank = newest.since
+		}
+	}
+	return found
+}
+
+// dependents returns the instances whose status depends on the failing checks.
+func (p problem) dependents() []instance {
+	if p.instance != nil {
+		return []instance{*p.instance}
+	}
+	return p.node.instances
+}
+
+func (p problem) texts() []string {
+	var texts []string
+	if p.instance == nil {
+		texts = p.node.texts()
+	}
+	for _, i := range p.dependents() {
+		texts = append(texts, i.texts()...)
+	}
+	for _, c := range p.failing {
+		texts = append(texts, c.Name, c.Output, c.Notes)
+	}
+	return texts
+}
+
+func (p problem) describe(tx *store.Txn, services map[string]*Service) Problem {
+	n := p.node
+	out := Problem{
+		Node: n.Node.Node, NodeStatus: n.status, Address: n.Address, Status: n.status,
+		Since: p.since, Checks: timed(tx, p.failing),
+	}
+	if i := p.instance; i != nil {
+		out.Service, out.ServiceID = i.Service, i.ID
+		out.Address, out.Status = Address(n.Node, i.NodeService), i.status
+	}
+	for _, i := range p.dependents() {
+		s := services[strings.ToLower(i.Service)]
+		out.Affected = append(out.Affected, Service{Name: s.Name, Instances: s.Instances})
+	}
+	slices.SortFunc(out.Affected, func(a, b Service) int {
+		return cmp.Or(cmp.Compare(a.Instances.Passing, b.Instances.Passing), cmp.Compare(a.Name, b.Name))
+	})
+	out.Affected = slices.CompactFunc(out.Affected, func(a, b Service) bool { return a.Name == b.Name })
+	return out
+}

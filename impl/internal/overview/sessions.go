@@ -1,0 +1,57 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/since"
+	"tribune/impl/kv"
+	"tribune/impl/session"
+	"tribune/impl/store"
+)
+
+// Session is a session with the locks that it holds.
+type Session struct {
+	api.Session
+	Since      time.Time // of its creation; zero if unknown
+	Locks      []Lock    // at most PageSize
+	TotalLocks int
+}
+
+// Lock is a locked key.
+type Lock struct {
+	Key   []byte    // not a string, since JSON would replace invalid UTF-8
+	Since time.Time // zero if unknown
+}
+
+// Sessions lists sessions, the newest first. A filter applies to an api.Session.
+func Sessions(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, Page[Session], error) {
+	index, rows, err := session.Read(tx, ws, api.SessionRequest{ID: r.ID, Node: r.Node})
+	if err != nil {
+		return 0, Page[Session]{}, err
+	}
+	lockIndex, held, err := kv.Held(tx, ws)
+	if err != nil {
+		return 0, Page[Session]{}, err
+	}
+	for id, keys := range held {
+		held[id] = slices.DeleteFunc(keys, func(key string) bool { return !may.Key(key) })
+	}
+	keysOf := func(s api.Session) []string { return held[strings.ToLower(s.ID)] }
+
+	rows = slices.DeleteFunc(rows, func(s api.Session) bool { return !may.Session(s.Node) })
+	rows, err = search(rows, r,
+		func(s api.Session) []string { return append([]string{s.ID, s.Name, s.Node}, keysOf(s)...) },
+		func(s api.Session) []api.Session { return []api.Session{s} })
+	slices.SortStableFunc(rows, func(a, b api.Session) int { return cmp.Compare(b.CreateIndex, a.CreateIndex) })
+	return max(index, lockIndex), newPage(model{}, r, rows, func(s api.Session) Session {
+		item := Session{Session: s, Since: since.Session(tx, s.ID), TotalLocks: len(keysOf(s))}
+		for _, key := range window(keysOf(s), Request{}) {
+			item.Locks = append(item.Locks, Lock{[]byte(key), since.Lock(tx, key)})
+		}
+		return item
+	}), err
+}

@@ -1,0 +1,25 @@
+package server
+
+import (
+	"context"
+
+	"tribune/impl/internal/overview"
+	"tribune/impl/store"
+)
+
+// summarize returns the handler for one of the lists of package overview.
+func summarize[Item any](
+	s *Server,
+	list func(*store.Txn, store.WatchSet, overview.Request, overview.Rights) (uint64, overview.Page[Item], error),
+) func(context.Context, *call, overview.Request) (overview.Page[Item], error) {
+	return func(ctx context.Context, c *call, r overview.Request) (page overview.Page[Item], err error) {
+		err = s.run(ctx, c, &page.QueryMeta, func(tx *store.Txn, ws store.WatchSet) (index uint64, _ bool, err error) {
+			s.lists <- struct{}{} // one change wakes all open pages, which must not starve raft
+			defer func() { <-s.lists }()
+			all := func(string) bool { return true }
+			index, page, err = list(tx, ws, r, overview.Rights{Node: all, Service: all, Key: all, Session: all})
+			return index, true, err // even an empty page has counts
+		})
+		return page, err
+	}
+}
