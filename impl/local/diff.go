@@ -29,6 +29,9 @@ func (s *syncer) compare(ctx context.Context) error {
 		remote.Services, checks.Items = nil, nil
 	}
 	s.nodeSame = remote.Node != nil && sameNode(*remote.Node, s.node)
+	if s.nodeSame && !s.nodeLogged {
+		s.logNodeSynced() // once after each start, even if there is nothing to write
+	}
 	s.compareServices(remote.Services)
 	s.compareChecks(checks.Items)
 	return nil
@@ -52,6 +55,7 @@ func (s *syncer) compareServices(remote []api.NodeService) {
 		}
 	}
 	for id, n := range s.services {
+		s.dirtyServices[id] = true
 		switch {
 		case there[id]:
 		case n.gone:
@@ -70,16 +74,17 @@ func (s *syncer) compareChecks(remote []api.HealthCheck) {
 		switch {
 		case c == nil && r.CheckID == api.SerfCheckID:
 		case c == nil:
-			s.checks[r.CheckID] = &check{HealthCheck: r, mark: mark{gone: true}}
+			s.setCheck(&check{HealthCheck: r, mark: mark{gone: true}})
 		case !c.gone:
 			c.same = sameCheck(c.HealthCheck, r, !c.due.IsZero())
 		}
 	}
 	for id, c := range s.checks {
+		s.dirtyChecks[id] = true
 		switch {
 		case there[id]:
 		case c.gone:
-			delete(s.checks, id)
+			s.deleteCheck(c)
 		default:
 			c.same = false
 		}

@@ -11,7 +11,10 @@ import (
 	"log/slog"
 	"os"
 	"path"
+	"slices"
 	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"tribune/impl/api"
 	"tribune/impl/system"
@@ -42,6 +45,20 @@ func (f files) keepService(d api.ServiceDefinition) error {
 }
 
 func (f files) keepCheck(d api.CheckDefinition) error { return f.keep(checksDir, d.CheckID, d) }
+
+// concurrentWrites is the number of files written at a time. A file system commits concurrent syncs
+// together.
+const concurrentWrites = 32
+
+// keepChecks saves checks with distinct IDs.
+func (f files) keepChecks(checks []api.CheckDefinition) error {
+	var g errgroup.Group
+	g.SetLimit(concurrentWrites)
+	for _, c := range checks {
+		g.Go(func() error { return f.keepCheck(c) })
+	}
+	return g.Wait()
+}
 
 // keep writes a file durably, so that a confirmed registration is not lost.
 func (f files) keep(dir, id string, v any) error {
@@ -75,8 +92,8 @@ func (f files) keepFinding(found finding) error {
 
 func (f files) forgetService(id string) error { return f.remove(servicesDir, id) }
 
-func (f files) forgetCheck(id string) error {
-	return errors.Join(f.remove(findingsDir, id), f.remove(checksDir, id))
+func (f files) forgetCheck(ids ...string) error {
+	return errors.Join(f.remove(findingsDir, ids...), f.remove(checksDir, ids...))
 }
 
 // forgetCheckAlone removes a check without a service. The process may have ended because the
@@ -88,17 +105,30 @@ func (f files) forgetCheckAlone(id string) error {
 	return f.forgetCheck(id)
 }
 
-// remove deletes a file durably, if it exists.
-func (f files) remove(dir, id string) error {
-	name := f.file(dir, id)
-	err := os.Remove(name)
-	if err == nil || errors.Is(err, fs.ErrNotExist) { // an earlier removal may not be durable
-		err = system.SyncDir(path.Dir(name))
+// remove deletes files durably, if they exist.
+func (f files) remove(dir string, ids ...string) error {
+	if len(ids) == 0 {
+		return nil
 	}
-	if err != nil {
-		return fmt.Errorf("remove the registration of %q: %w", id, err)
+	for _, id := range ids {
+		if err := os.Remove(f.file(dir, id)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("remove the registration of %q: %w", id, err)
+		}
+	}
+	// Even if no file existed: an earlier removal may not be durable.
+	if err := system.SyncDir(path.Join(f.dir, dir)); err != nil {
+		return fmt.Errorf("remove the registration of %q: %w", ids[0], err)
 	}
 	return nil
+}
+
+// lacksService reports whether a service is known to have no file, under either of its names.
+func (f files) lacksService(id string) bool {
+	legacy := path.Join(f.dir, servicesDir, fmt.Sprintf("%x", md5.Sum([]byte(id))))
+	return !slices.ContainsFunc([]string{f.file(servicesDir, id), legacy}, func(name string) bool {
+		_, err := os.Stat(name)
+		return !errors.Is(err, fs.ErrNotExist)
+	})
 }
 
 // readAll reads the files of a directory, sorted by name. An unreadable file is logged and left in

@@ -203,8 +203,28 @@ func Validate(p Prober, d Definitions) error {
 	}
 	for _, c := range d.Checks {
 		c.CheckID = cmp.Or(c.CheckID, c.Name)
+		if c.CheckID == "" {
+			errs = append(errs, errors.New("a check has neither a name nor an id"))
+		}
 		if err := validateCheck(p, c, true); err != nil {
 			errs = append(errs, fmt.Errorf("check %q: %w", c.CheckID, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// ValidateServiceIDs returns an error for each check whose service is neither defined nor registered
+// in the data directory dir. [State.Start] fails on such a check.
+func ValidateServiceIDs(dir string, d Definitions) error {
+	defined := idSet{}
+	for _, n := range d.Services {
+		defined[cmp.Or(n.ID, n.Name)] = true
+	}
+	stored := files{dir: dir}
+	var errs []error
+	for _, c := range d.Checks {
+		if c.ServiceID != "" && !defined[c.ServiceID] && stored.lacksService(c.ServiceID) {
+			errs = append(errs, fmt.Errorf("check %q: ServiceID %q does not exist", cmp.Or(c.CheckID, c.Name), c.ServiceID))
 		}
 	}
 	return errors.Join(errs...)

@@ -83,8 +83,7 @@ type State struct {
 // New returns a state without services and checks. The caller must call Start once it has the
 // prober, whose probes report to the state.
 func New(c Config) *State {
-	t := &table{node: c.Node, discard: c.DiscardOutput, services: map[string]*service{},
-		checks: map[string]*check{}, changed: make(chan struct{})}
+	t := newTable(c.Node, c.DiscardOutput)
 	return &State{
 		table: t, config: c, log: c.Logger, files: files{c.Dir, c.Logger},
 		sync: &syncer{table: t, config: c, log: c.Logger, soon: make(chan struct{}, 1), full: make(chan struct{}, 1),

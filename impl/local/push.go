@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"slices"
+	"strings"
 	"time"
 
 	"tribune/impl/api"
@@ -13,25 +13,51 @@ import (
 
 // pushAll writes all differences to the catalog: services with their checks, then other checks,
 // then the node. It continues after an error, so that one refused registration does not delay the
-// others.
+// others. The comparison that follows an error finds the remaining differences again.
 func (s *syncer) pushAll(ctx context.Context) error {
 	s.mu.Lock()
-	services, checks := sorted(s.services), sorted(s.checks)
+	services := s.dirtyServices.take()
+	batches := s.batchChecks(s.dirtyChecks.take())
 	s.mu.Unlock()
 	var errs []error
-	for _, n := range services {
-		errs = append(errs, s.pushService(ctx, n))
+	for _, id := range services {
+		errs = append(errs, s.pushService(ctx, id))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}
-	for _, c := range checks {
-		errs = append(errs, s.pushCheck(ctx, c))
-		if ctx.Err() != nil {
-			return ctx.Err()
+	for _, batch := range batches {
+		errs = append(errs, s.pushChecks(ctx, batch))
+		for _, c := range batch {
+			errs = append(errs, s.pushRemoval(ctx, c))
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
 		}
 	}
 	return errors.Join(append(errs, s.pushNode(ctx))...)
+}
+
+// batchChecks groups checks that can share a request: those with one service and one token. The
+// caller holds mu.
+func (s *syncer) batchChecks(ids []string) [][]*check {
+	type key struct{ service, token string }
+	var batches [][]*check
+	index := map[key]int{}
+	for _, id := range ids {
+		c := s.checks[id]
+		if c == nil {
+			continue
+		}
+		k := key{c.ServiceID, c.definition.Token}
+		if i, ok := index[k]; ok && c.ServiceID != "" {
+			batches[i] = append(batches[i], c)
+			continue
+		}
+		index[k] = len(batches)
+		batches = append(batches, []*check{c})
+	}
+	return batches
 }
 
 // registration returns the node's part of each write to the catalog. The caller holds mu.
@@ -46,9 +72,10 @@ func (s *syncer) registration(token string) api.RegisterRequest {
 	}
 }
 
-func (s *syncer) pushService(ctx context.Context, n *service) error {
+func (s *syncer) pushService(ctx context.Context, id string) error {
 	s.mu.Lock()
-	if s.services[n.ID] != n || n.same {
+	n := s.services[id]
+	if n == nil || n.same {
 		s.mu.Unlock()
 		return nil
 	}
@@ -58,9 +85,9 @@ func (s *syncer) pushService(ctx context.Context, n *service) error {
 			if s.services[n.ID] == n {
 				delete(s.services, n.ID)
 			}
-			for id, c := range s.checks {
-				if c.gone && c.ServiceID == n.ID {
-					delete(s.checks, id) // the catalog has removed them with the service
+			for _, c := range s.byService[n.ID] {
+				if c.gone {
+					s.deleteCheck(c) // the catalog has removed them with the service
 				}
 			}
 		})
@@ -72,7 +99,7 @@ func (s *syncer) pushService(ctx context.Context, n *service) error {
 	s.mu.Unlock()
 	return s.register(ctx, r, func() {
 		n.same = !n.gone
-		markSynced(sent)
+		s.markSynced(sent)
 	})
 }
 
@@ -81,8 +108,8 @@ func (s *syncer) pushService(ctx context.Context, n *service) error {
 // It excludes checks registered with another token. The caller holds mu.
 func (s *syncer) addChecks(r *api.RegisterRequest, n *service, token string) map[*check]api.HealthCheck {
 	sent := map[*check]api.HealthCheck{}
-	for _, c := range sorted(s.checks) {
-		if c.ServiceID == n.ID && !c.gone && c.definition.Token == token {
+	for _, c := range sorted(s.byService[n.ID]) {
+		if !c.gone && c.definition.Token == token {
 			sent[c] = c.HealthCheck
 			r.Checks = append(r.Checks, c.HealthCheck)
 		}
@@ -91,51 +118,69 @@ func (s *syncer) addChecks(r *api.RegisterRequest, n *service, token string) map
 }
 
 // markSynced records which checks are now up to date in the catalog. The caller holds mu.
-func markSynced(sent map[*check]api.HealthCheck) {
+func (s *syncer) markSynced(sent map[*check]api.HealthCheck) {
 	for c, was := range sent {
 		if c.same = !c.gone && sameCheck(c.HealthCheck, was, false); c.same {
 			c.due = time.Time{}
+		} else {
+			s.dirtyChecks[c.CheckID] = true
 		}
 	}
 }
 
-func (s *syncer) pushCheck(ctx context.Context, c *check) error {
+// textNoService is the catalog's error for a check of an unknown service.
+const textNoService = "Missing service registration"
+
+// pushChecks registers the changed checks of a batch. It leaves out their service, whose tags may
+// have been overridden in the catalog, unless the catalog has lost it.
+func (s *syncer) pushChecks(ctx context.Context, batch []*check) error {
 	s.mu.Lock()
-	if s.checks[c.CheckID] != c || c.same {
-		s.mu.Unlock()
-		return nil
-	}
-	n := s.services[c.ServiceID]
-	if c.gone && n != nil && n.gone {
-		s.mu.Unlock()
-		return nil // registered with the service, and never without it
-	}
-	if c.gone {
-		r := api.DeregisterRequest{CheckID: c.CheckID}
-		if n == nil && c.ServiceID != api.ServerServiceName {
-			// The catalog got the check's service between the reads of services and of checks.
-			// Neither should be there, nor the service without its check.
-			r.ServiceID = c.ServiceID
+	serviceID := batch[0].ServiceID
+	r := s.registration(batch[0].definition.Token)
+	sent := map[*check]api.HealthCheck{}
+	for _, c := range batch {
+		if s.checks[c.CheckID] == c && !c.same && !c.gone {
+			sent[c] = c.HealthCheck
+			r.Checks = append(r.Checks, c.HealthCheck)
 		}
-		s.mu.Unlock()
-		return s.deregister(ctx, c.definition.Token, r, func() {
-			if s.checks[c.CheckID] == c {
-				delete(s.checks, c.CheckID)
-			}
-		})
-	}
-	r := s.registration(c.definition.Token)
-	was := c.HealthCheck
-	r.Check = &was
-	sent := map[*check]api.HealthCheck{c: was}
-	if n != nil && !n.gone {
-		copied := n.NodeService // the catalog may have lost the service meanwhile
-		r.Service = &copied
-		sent = s.addChecks(&r, n, c.definition.Token)
-		r.Checks = slices.DeleteFunc(r.Checks, func(h api.HealthCheck) bool { return h.CheckID == c.CheckID })
 	}
 	s.mu.Unlock()
-	return s.register(ctx, r, func() { markSynced(sent) })
+	if len(sent) == 0 {
+		return nil
+	}
+	r.Check, r.Checks = &r.Checks[0], r.Checks[1:]
+	err := s.register(ctx, r, func() { s.markSynced(sent) })
+	if err == nil || !strings.Contains(err.Error(), textNoService) {
+		return err
+	}
+	s.mu.Lock()
+	if n := s.services[serviceID]; n != nil {
+		n.same = false
+	}
+	for c := range sent {
+		s.dirtyChecks[c.CheckID] = true // with a token of its own it is not sent with the service
+	}
+	s.mu.Unlock()
+	return s.pushService(ctx, serviceID)
+}
+
+// pushRemoval deregisters a check if it has been removed.
+func (s *syncer) pushRemoval(ctx context.Context, c *check) error {
+	s.mu.Lock()
+	n := s.services[c.ServiceID]
+	// The checks of a removed service go with it: without them it would count as passing.
+	skip := s.checks[c.CheckID] != c || !c.gone || n != nil && n.gone
+	s.mu.Unlock()
+	if skip {
+		return nil
+	}
+	r := api.DeregisterRequest{CheckID: c.CheckID}
+	if n == nil && c.ServiceID != api.ServerServiceName {
+		// The catalog got the check's service between the reads of services and of checks.
+		// Neither should be there, nor the service without its check.
+		r.ServiceID = c.ServiceID
+	}
+	return s.deregister(ctx, c.definition.Token, r, func() { s.deleteCheck(c) })
 }
 
 func (s *syncer) pushNode(ctx context.Context) error {
@@ -152,16 +197,48 @@ func (s *syncer) pushNode(ctx context.Context) error {
 // register writes to the catalog and, on success, calls done under mu.
 func (s *syncer) register(ctx context.Context, r api.RegisterRequest, done func()) error {
 	_, err := s.config.Catalog.Register(ctx, r)
+	if err == nil {
+		s.logSynced(r)
+	}
 	return s.finish(err, func() {
 		s.nodeSame = maps.Equal(r.NodeMeta, s.node.Meta) // the metadata may have changed meanwhile
 		done()
 	})
 }
 
+// logSynced logs a registration in Consul's words, which scripts wait for.
+func (s *syncer) logSynced(r api.RegisterRequest) {
+	if !r.SkipNodeUpdate {
+		s.logNodeSynced()
+	}
+	if r.Service != nil {
+		s.log.Info("Synced service", "service", r.Service.ID)
+		return
+	}
+	if r.Check != nil {
+		s.log.Info("Synced check", "check", r.Check.CheckID)
+	}
+	for _, c := range r.Checks {
+		s.log.Info("Synced check", "check", c.CheckID)
+	}
+}
+
+func (s *syncer) logNodeSynced() {
+	s.nodeLogged = true
+	s.log.Info("Synced node info")
+}
+
 func (s *syncer) deregister(ctx context.Context, token string, r api.DeregisterRequest, done func()) error {
 	r.Node = s.config.Node.Node
 	r.WriteOptions = api.WriteOptions{Datacenter: s.config.Node.Datacenter, Token: token}
 	_, err := s.config.Catalog.Deregister(ctx, r)
+	switch {
+	case err != nil:
+	case r.ServiceID != "":
+		s.log.Info("Deregistered service", "service", r.ServiceID)
+	default:
+		s.log.Info("Deregistered check", "check", r.CheckID)
+	}
 	return s.finish(err, done)
 }
 

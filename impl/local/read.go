@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
@@ -17,14 +18,13 @@ func (t *table) Services() []api.AgentService {
 	list := []api.AgentService{}
 	for _, n := range sorted(t.services) {
 		if !n.gone {
-			list = append(list, t.shown(n))
+			list = append(list, withHash(t.shown(n)))
 		}
 	}
 	return list
 }
 
-// shown returns a service in the API's form. The content hash covers all other fields, so that a
-// blocking query detects any change.
+// shown returns a service in the API's form. It has no content hash.
 func (t *table) shown(n *service) api.AgentService {
 	a := api.AgentService{
 		Kind: n.Kind, ID: n.ID, Service: n.NodeService.Service, Tags: append([]string{}, n.Tags...), Meta: n.Meta,
@@ -36,6 +36,12 @@ func (t *table) shown(n *service) api.AgentService {
 	if a.Meta == nil {
 		a.Meta = map[string]string{}
 	}
+	return a
+}
+
+// withHash sets the content hash. It covers all other fields, so that a blocking query detects any
+// change.
+func withHash(a api.AgentService) api.AgentService {
 	if b, err := json.Marshal(a); err == nil { // these fields always encode
 		sum := sha256.Sum256(b)
 		a.ContentHash = hex.EncodeToString(sum[:8])
@@ -47,15 +53,15 @@ func (t *table) shown(n *service) api.AgentService {
 func (t *table) Checks() []api.HealthCheck {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.checksWhere(func(*check) bool { return true })
+	return t.listChecks(t.checks)
 }
 
-// checksWhere lists matching checks, each with the current name and tags of its service. The caller
+// listChecks lists checks, each with the current name and tags of its service. The caller
 // holds mu.
-func (t *table) checksWhere(fits func(*check) bool) []api.HealthCheck {
+func (t *table) listChecks(checks map[string]*check) []api.HealthCheck {
 	list := []api.HealthCheck{}
-	for _, c := range sorted(t.checks) {
-		if c.gone || !fits(c) {
+	for _, c := range sorted(checks) {
+		if c.gone {
 			continue
 		}
 		h := c.HealthCheck
@@ -73,7 +79,7 @@ func (t *table) ChecksOf(serviceID string) (checks []api.HealthCheck, found bool
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	n := t.services[serviceID]
-	return t.checksWhere(func(c *check) bool { return c.ServiceID == serviceID }), n != nil && !n.gone
+	return t.listChecks(t.byService[serviceID]), n != nil && !n.gone
 }
 
 // Health lists the matching services with their aggregated status, sorted by ID.
@@ -81,16 +87,20 @@ func (t *table) Health(fits func(api.AgentService) bool) []api.AgentServiceHealt
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	list := []api.AgentServiceHealth{}
-	for _, n := range sorted(t.services) {
-		if n.gone {
-			continue
+	matching := map[string]*service{}
+	for id, n := range t.services {
+		if !n.gone && fits(t.shown(n)) {
+			matching[id] = n
 		}
-		shown := t.shown(n)
-		if !fits(shown) {
-			continue
-		}
-		checks := t.checksWhere(func(c *check) bool { return c.ServiceID == "" || c.ServiceID == n.ID })
-		list = append(list, api.AgentServiceHealth{AggregatedStatus: aggregated(checks), Service: shown, Checks: checks})
+	}
+	for _, n := range sorted(matching) {
+		relevant := map[string]*check{}
+		maps.Copy(relevant, t.byService[""])
+		maps.Copy(relevant, t.byService[n.ID])
+		checks := t.listChecks(relevant)
+		list = append(list, api.AgentServiceHealth{
+			AggregatedStatus: aggregated(checks), Service: withHash(t.shown(n)), Checks: checks,
+		})
 	}
 	return list
 }

@@ -37,10 +37,8 @@ func (s *State) addService(d api.ServiceDefinition, replace, filed bool) error {
 	if !filed {
 		// The checks are written first: a service without its checks would count as passing, while
 		// checks without a service are dropped when they are read.
-		for _, c := range checks {
-			if err := s.files.keepCheck(c); err != nil {
-				return err
-			}
+		if err := s.files.keepChecks(checks); err != nil {
+			return err
 		}
 		if err := s.files.keepService(d); err != nil {
 			return err
@@ -60,8 +58,8 @@ func (s *State) addService(d api.ServiceDefinition, replace, filed bool) error {
 		errs = append(errs, s.begin(c))
 	}
 	if replace {
-		for _, c := range s.all() {
-			if c.ServiceID == d.ID && !c.gone && !named[c.CheckID] && !strings.HasPrefix(c.CheckID, api.ServiceMaintenance) {
+		for _, c := range s.activeChecks(d.ID) {
+			if !named[c.CheckID] && !strings.HasPrefix(c.CheckID, api.ServiceMaintenance) {
 				errs = append(errs, s.removeCheck(c.CheckID))
 			}
 		}
@@ -148,7 +146,7 @@ func (s *State) AddCheck(c api.CheckDefinition) error {
 }
 
 func (s *State) addCheck(c api.CheckDefinition, filed bool) error {
-	if c.Name == "" {
+	if c.Name == "" && (!filed || c.CheckID == "") {
 		return fault.New(fault.Invalid, "Missing check name")
 	}
 	c.CheckID = cmp.Or(c.CheckID, c.Name)
@@ -235,23 +233,18 @@ func (s *State) removeService(id string) error {
 		return fault.New(fault.NotFound,
 			"Unknown service ID %q. Ensure that the service ID is passed, not the service name.", id)
 	}
-	var own []*check
-	for _, c := range s.all() {
-		if c.ServiceID == id && !c.gone {
-			own = append(own, c)
-		}
-	}
+	own := s.activeChecks(id)
 	// The service's file is removed first. If that fails, the service stays, and the removal can be
 	// repeated. The files of the checks are removed last, since the service may come back until its
 	// removal is durable.
-	err := s.files.forgetService(id)
-	if err != nil {
+	if err := s.files.forgetService(id); err != nil {
 		return err
 	}
+	var ids []string
 	for _, c := range own {
-		err = errors.Join(err, s.files.forgetCheck(c.CheckID))
+		ids = append(ids, c.CheckID)
 	}
-	if err != nil {
+	if err := s.files.forgetCheck(ids...); err != nil {
 		return err
 	}
 	for _, c := range own {
@@ -262,8 +255,9 @@ func (s *State) removeService(id string) error {
 	// All in one step: without its checks the service would count as passing.
 	s.mu.Lock()
 	s.services[id].mark = mark{gone: true}
+	s.dirtyServices[id] = true
 	for _, c := range own {
-		c.markRemoved()
+		s.markRemoved(c)
 	}
 	s.notify()
 	s.mu.Unlock()
@@ -295,7 +289,7 @@ func (s *State) removeCheck(id string) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c.markRemoved()
+	s.markRemoved(c)
 	s.notify()
 	return nil
 }

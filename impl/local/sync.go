@@ -34,6 +34,8 @@ type syncer struct {
 	// asked takes channels to close once everything has been pushed, or an attempt has failed.
 	asked chan chan struct{}
 	over  chan struct{} // closed when run has ended
+
+	nodeLogged bool // the node has been logged as synced
 }
 
 // flush is State.Flush.
@@ -141,17 +143,21 @@ func (s *syncer) nextOutput() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	next := time.Hour
-	for _, c := range sorted(s.checks) {
-		switch {
-		case c.due.IsZero():
-		case c.due.After(now):
-			next = min(next, c.due.Sub(now))
-		default:
-			c.due = time.Time{}
-			c.same = false
-			trigger(s.soon)
+	if !s.nextDue.IsZero() && !s.nextDue.After(now) {
+		s.nextDue = time.Time{}
+		for _, c := range s.checks {
+			switch {
+			case c.due.IsZero():
+			case c.due.After(now):
+				s.setDue(c, c.due)
+			default:
+				s.invalidate(c)
+				trigger(s.soon)
+			}
 		}
 	}
-	return next
+	if s.nextDue.IsZero() {
+		return time.Hour
+	}
+	return s.nextDue.Sub(now)
 }

@@ -18,12 +18,41 @@ type table struct {
 	checks   map[string]*check
 	nodeSame bool          // the catalog has the current node
 	changed  chan struct{} // closed at the next change
+
+	// These indexes make the cost of a change independent of the size of the table.
+	byService     map[string]map[string]*check // checks by service ID, "" for the node, and by their own
+	dirtyServices idSet                        // services to look at in the next push
+	dirtyChecks   idSet
+	nextDue       time.Time // no check is due earlier; zero: none is due
+}
+
+func newTable(node api.Node, discard bool) *table {
+	return &table{
+		node:          node,
+		discard:       discard,
+		services:      map[string]*service{},
+		checks:        map[string]*check{},
+		changed:       make(chan struct{}),
+		byService:     map[string]map[string]*check{},
+		dirtyServices: idSet{},
+		dirtyChecks:   idSet{},
+	}
+}
+
+type idSet map[string]bool
+
+// take empties the set and returns its IDs in order.
+func (s *idSet) take() []string {
+	ids := slices.Sorted(maps.Keys(*s))
+	*s = idSet{}
+	return ids
 }
 
 // service is a service instance of this agent.
 type service struct {
 	api.NodeService
-	token string
+	token       string
+	definedTags []string // with EnableTagOverride, Tags follows the catalog
 	// filed is set if the configuration defines the service, not a client of the API.
 	filed bool
 	mark
@@ -51,6 +80,53 @@ func (t *table) all() []*check {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return sorted(t.checks)
+}
+
+// activeChecks lists the checks of a service that have not been removed, sorted by ID.
+func (t *table) activeChecks(serviceID string) []*check {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.DeleteFunc(sorted(t.byService[serviceID]), func(c *check) bool { return c.gone })
+}
+
+// setCheck adds or replaces a check. The caller holds mu.
+func (t *table) setCheck(c *check) {
+	if old := t.checks[c.CheckID]; old != nil {
+		t.deleteCheck(old)
+	}
+	if t.byService[c.ServiceID] == nil {
+		t.byService[c.ServiceID] = map[string]*check{}
+	}
+	t.checks[c.CheckID] = c
+	t.byService[c.ServiceID][c.CheckID] = c
+	t.invalidate(c)
+}
+
+// deleteCheck deletes a check, unless it has been replaced. The caller holds mu.
+func (t *table) deleteCheck(c *check) {
+	if t.checks[c.CheckID] != c {
+		return
+	}
+	delete(t.checks, c.CheckID)
+	delete(t.byService[c.ServiceID], c.CheckID)
+	if len(t.byService[c.ServiceID]) == 0 {
+		delete(t.byService, c.ServiceID)
+	}
+}
+
+// invalidate includes a check in the next push. The caller holds mu.
+func (t *table) invalidate(c *check) {
+	c.same = false
+	c.due = time.Time{}
+	t.dirtyChecks[c.CheckID] = true
+}
+
+// setDue sets the time at which a check's output is pushed. The caller holds mu.
+func (t *table) setDue(c *check, due time.Time) {
+	c.due = due
+	if t.nextDue.IsZero() || due.Before(t.nextDue) {
+		t.nextDue = due
+	}
 }
 
 // notify wakes all waiters for a change. The caller holds mu.
@@ -92,18 +168,27 @@ func (t *table) enter(n *service, checks ...*check) {
 	defer t.mu.Unlock()
 	if n != nil {
 		old := t.services[n.ID]
+		n.definedTags = n.Tags
+		if n.filed && n.EnableTagOverride && old != nil && !old.gone && slices.Equal(n.Tags, old.definedTags) {
+			n.Tags = old.Tags // a reload does not undo an override
+		}
 		n.same = old != nil && !old.gone && old.same && old.token == n.token && n.Same(old.NodeService)
 		t.services[n.ID] = n
+		t.dirtyServices[n.ID] = true
 	}
 	for _, c := range checks {
 		if old := t.checks[c.CheckID]; old != nil && !old.gone {
 			c.Status, c.Output, c.critical = old.Status, old.Output, old.critical
 		}
 		c.trackCritical()
-		t.checks[c.CheckID] = c
+		t.setCheck(c)
 	}
 	t.notify()
 }
 
 // markRemoved marks a check for removal. The caller holds mu.
-func (c *check) markRemoved() { c.probe, c.due, c.mark = nil, time.Time{}, mark{gone: true} }
+func (t *table) markRemoved(c *check) {
+	c.probe = nil
+	c.gone = true
+	t.invalidate(c)
+}

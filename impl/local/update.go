@@ -31,7 +31,7 @@ func (s *State) UpdateCheck(id, status, output string) {
 	if c.Status == status && s.config.OutputDelay > 0 {
 		if c.due.IsZero() {
 			delay := s.config.OutputDelay
-			c.due = time.Now().Add(delay/2 + rand.N(delay))
+			s.setDue(c, time.Now().Add(delay/2+rand.N(delay)))
 			s.push() // anti-entropy must know the time of the next push
 		}
 		s.notify()
@@ -41,8 +41,7 @@ func (s *State) UpdateCheck(id, status, output string) {
 		s.log.Info("check changed status", "check", id, "from", c.Status, "to", status)
 	}
 	c.Status = status
-	c.same = false
-	c.due = time.Time{}
+	s.invalidate(c)
 	c.trackCritical()
 	s.notify()
 	s.push()

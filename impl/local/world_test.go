@@ -1,6 +1,7 @@
 package local_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"log/slog"
@@ -23,6 +24,7 @@ type shared struct {
 	mu     sync.Mutex
 	store  *store.Store
 	index  uint64
+	last   api.RegisterRequest
 	writes []string      // registrations and deregistrations
 	err    error         // the answer to every request, while set
 	slow   time.Duration // delay of requests, and of answers
@@ -63,6 +65,9 @@ func (s *shared) write(what string, change func(tx *store.Txn, index uint64) err
 
 func (s *shared) Register(_ context.Context, r api.RegisterRequest) (api.WriteResponse, error) {
 	what := "register node"
+	s.mu.Lock()
+	s.last = r
+	s.mu.Unlock()
 	if r.Service != nil {
 		what = "register " + r.Service.ID
 	}
@@ -173,6 +178,7 @@ type agent struct {
 	lab     *lab.Lab
 	disk    *simdisk.Disk
 	delay   time.Duration
+	log     bytes.Buffer
 }
 
 const node = "n1"
@@ -201,7 +207,7 @@ func (a *agent) start(d local.Definitions) {
 		Node: api.Node{ID: "11111111-2222-4333-8444-555555555555", Node: node, Address: "10.0.0.1",
 			Datacenter: "dc1", Meta: map[string]string{"a": "b"}},
 		Dir: "/data", Catalog: a.catalog, Members: func() int { return 3 },
-		Token: func() string { return "" }, Logger: slog.New(slog.DiscardHandler), OutputDelay: a.delay,
+		Token: func() string { return "" }, Logger: slog.New(slog.NewTextHandler(&a.log, nil)), OutputDelay: a.delay,
 	})
 	a.probes = &probes{state: a.State}
 	if err := a.Start(a.probes, d); err != nil {

@@ -70,7 +70,7 @@ func orphanedService() Mutant {
 			Name: "orphaned-service-of-a-check",
 			Why:  "a removed check does not remove it either",
 			File: "tribune/impl/local/push.go",
-			Old:  "			r.ServiceID = c.ServiceID\n",
+			Old:  "		r.ServiceID = c.ServiceID\n",
 			New:  "",
 		}},
 	}
@@ -89,8 +89,8 @@ func serviceWithoutChecks() Mutant {
 			Name: "service-without-checks",
 			Why:  "it counts as passing in any state",
 			File: "tribune/impl/local/push.go",
-			Old:  "c.ServiceID == n.ID && !c.gone && c.definition.Token == token",
-			New:  "c.ServiceID == n.ID && !c.gone && !c.same && c.definition.Token == token",
+			Old:  "!c.gone && c.definition.Token == token",
+			New:  "!c.gone && !c.same && c.definition.Token == token",
 		}, {
 			Name: "sync-while-leaving",
 			Why:  "the catalog loses the node while its agent still writes",

@@ -1,0 +1,76 @@
+package local_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/local"
+)
+
+func TestOverriddenTagsStay(t *testing.T) {
+	inBubble(t, func(a *agent) {
+		d := web(ttl("alive"))
+		d.Tags, d.EnableTagOverride = []string{"standby"}, true
+		files := local.Definitions{Services: []api.ServiceDefinition{d}}
+		a.restart(files)
+		override := a.catalog.last
+		override.Service.Tags = []string{"main"}
+		_, err := a.catalog.Register(t.Context(), override)
+		a.must(err)
+		for _, step := range []struct {
+			name string
+			do   func()
+		}{
+			{"a new status", func() { a.must(a.Touch("alive", api.HealthPassing, "")) }},
+			{"maintenance", func() { a.must(a.ServiceMaintenance(d.ID, true, "", "")) }},
+			{"a reload", func() { a.must(a.Reload(files)) }},
+			{"a full sync", func() { a.Sync() }},
+			{"a second reload", func() { a.must(a.Reload(files)) }},
+			{"a restart", func() { a.restart(files) }},
+		} {
+			step.do()
+			a.settle()
+			found, err := a.catalog.NodeServices(t.Context(), api.CatalogRequest{Node: node})
+			a.must(err)
+			if tags := found.Services[0].Tags; !slices.Equal(tags, []string{"main"}) {
+				a.Fatalf("tags after %s = %q, want [main]", step.name, tags)
+			}
+		}
+	})
+}
+
+func TestOnlyChangedCheckIsSent(t *testing.T) {
+	inBubble(t, func(a *agent) {
+		a.must(a.AddService(web(ttl("a"), ttl("b"), ttl("c")), false))
+		a.settle()
+		a.must(a.Touch("b", api.HealthPassing, ""))
+		a.settle()
+		if r := a.catalog.last; r.Service != nil || len(r.Checks) > 0 || r.Check.CheckID != "b" {
+			a.Errorf("registration after Touch(b) = %+v, want only check b", r)
+		}
+	})
+}
+
+func TestSyncIsLogged(t *testing.T) {
+	inBubble(t, func(a *agent) {
+		a.log.Reset()
+		a.restart(local.Definitions{
+			Services: []api.ServiceDefinition{web()},
+			Checks:   []api.CheckDefinition{{CheckID: "nameless", TTL: time.Hour}},
+		})
+		a.must(a.RemoveService("web1"))
+		a.must(a.RemoveCheck("nameless"))
+		a.settle()
+		for _, want := range []string{
+			`"Synced node info"`, `"Synced service" service=web1`, `"Synced check" check=nameless`,
+			`"Deregistered service" service=web1`, `"Deregistered check" check=nameless`,
+		} {
+			if !strings.Contains(a.log.String(), want) {
+				a.Errorf("log lacks %s:\n%s", want, &a.log)
+			}
+		}
+	})
+}
