@@ -198,6 +198,7 @@ type HTTP struct {
 	Profiles  bool              // serve net/http/pprof
 
 	AnyCharacter bool // accept unprintable characters in paths
+	MergeSlashes bool // redirect repeated slashes within keys and IDs too
 
 	MaxConns       int  // per client address; 0 or less: no limit
 	MaxTxnLen      int  // largest transaction, in bytes

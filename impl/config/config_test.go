@@ -412,9 +412,9 @@ func TestEncodingsOfFiles(t *testing.T) {
 
 func TestWholeNumbersWithPoint(t *testing.T) {
 	c, err := load(t, "-data-dir", "/d", "-config-file",
-		file(t, "A.JSON", `{"ports": {"http": 8600.0}, "limits": {"kv_max_value_size": 1e6, "rpc_rate": 2.5}, `+
+		file(t, "A.JSON", `{"ports": {"http": 8700.0}, "limits": {"kv_max_value_size": 1e6, "rpc_rate": 2.5}, `+
 			`"service": {"name": "web", "port": 80.0}}`))
-	if err != nil || c.Ports.HTTP != 8600 || c.KVMaxValueSize != 1000000 || c.RPC.Rate != 2.5 || c.Services[0].Port != 80 {
+	if err != nil || c.Ports.HTTP != 8700 || c.KVMaxValueSize != 1000000 || c.RPC.Rate != 2.5 || c.Services[0].Port != 80 {
 		t.Errorf("%+v, %v", c, err)
 	}
 }

@@ -144,6 +144,13 @@ func (c *Config) note(key string) {
 // complete sets the defaults that depend on other settings: a client agent leaves the cluster when
 // it is stopped, a server is expected back. It also warns about deprecated names.
 func (c *Config) complete() {
+	c.replaceZeros()
+	if c.Dev && !c.Server && !c.given["bootstrap"] {
+		c.Bootstrap = false
+	}
+	if c.Bootstrap && c.BootstrapExpect == 1 { // both mean the same
+		c.BootstrapExpect = 0
+	}
 	for key, port := range map[string]*int{"ports.http": &c.Ports.HTTP, "ports.dns": &c.Ports.DNS} {
 		if c.given[key] && *port <= 0 {
 			*port = -1 // disabled, as in Consul; in a Config made by a program, 0 means any free port

@@ -11,11 +11,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/hashicorp/hcl"
-
 	"tribune/impl/api"
 	"tribune/impl/definition"
 	"tribune/impl/fault"
+	"tribune/impl/internal/hclfile"
 	"tribune/impl/text"
 )
 
@@ -48,6 +47,9 @@ func (c *Config) Merge(saved []byte, isJSON bool) error {
 		}
 		errs = append(errs, found.err)
 	}
+	if len(errs) >= maxErrors {
+		errs = append(errs[:maxErrors], errors.New("too many errors"))
+	}
 	return errors.Join(errs...)
 }
 
@@ -64,13 +66,15 @@ func parse(saved []byte, isJSON bool) (map[string]any, lines, error) {
 	if err != nil || len(bytes.TrimSpace(plain)) == 0 {
 		return nil, nil, err
 	}
-	var tree map[string]any
 	if !isJSON {
-		if err := hcl.Decode(&tree, string(plain)); err != nil {
-			return nil, nil, place(plain, err)
+		tree, file, err := hclfile.Decode(plain)
+		if err != nil {
+			return nil, nil, err
 		}
-		return tree, hclLines(plain), nil
+		return tree, hclLines(file), nil
 	}
+	plain = text.NormalizeNewlines(plain) // for the line numbers
+	var tree map[string]any
 	d := json.NewDecoder(bytes.NewReader(plain))
 	d.UseNumber()
 	if err := d.Decode(&tree); err != nil {
@@ -110,6 +114,9 @@ func withNumbers(v any) any {
 	return v
 }
 
+// maxErrors limits the errors reported for one file, which may be no configuration at all.
+const maxErrors = 100
+
 // merging applies the settings of one file.
 type merging struct {
 	config   *Config
@@ -132,6 +139,9 @@ func (m *merging) fail(path []string, err error) {
 // ignore case, except those of a setting that is a map.
 func (m *merging) object(prefix string, path []string, tree map[string]any) {
 	for _, written := range sortedKeys(tree) {
+		if len(m.mistakes) >= maxErrors {
+			return
+		}
 		name := prefix + strings.ToLower(written)
 		value := tree[written]
 		at := append(path, written)

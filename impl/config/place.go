@@ -5,12 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/hashicorp/hcl"
 	"github.com/hashicorp/hcl/hcl/ast"
-	"github.com/hashicorp/hcl/hcl/parser"
+
+	"tribune/impl/internal/hclfile"
 )
 
 // lines maps a value's path to its line in a file. A path consists of lower-case keys and list
@@ -18,11 +19,14 @@ import (
 // JSON.
 type lines map[string]int
 
+// maxPathKey truncates the keys of lines, so that their total size is linear in the size of a file.
+const maxPathKey = 256
+
 func pathKey(path []string) string {
 	var b strings.Builder
-	for _, p := range path {
-		if p != "0" {
-			b.WriteString(strings.ToLower(p))
+	for _, p := range path[:min(len(path), hclfile.MaxDepth)] {
+		if p != "0" && b.Len() < maxPathKey {
+			b.WriteString(strings.ToLower(p[:min(len(p), maxPathKey)]))
 			b.WriteByte('\n') // no key contains it
 		}
 	}
@@ -48,6 +52,7 @@ func lineOf(text []byte, offset int64) int {
 func jsonLines(text []byte) lines {
 	l := lines{}
 	d := json.NewDecoder(bytes.NewReader(text))
+	line, offset := 1, int64(0)
 	var value func(path []string) bool
 	value = func(path []string) bool {
 		open, err := d.Token()
@@ -57,6 +62,7 @@ func jsonLines(text []byte) lines {
 		if _, nested := open.(json.Delim); !nested {
 			return true
 		}
+		path = slices.Grow(path, 1) // once for all elements
 		for i := 0; d.More(); i++ {
 			inner := append(path, strconv.Itoa(i))
 			if open == json.Delim('{') {
@@ -65,7 +71,9 @@ func jsonLines(text []byte) lines {
 					return false
 				}
 				inner = append(path, fmt.Sprint(name))
-				l[pathKey(inner)] = lineOf(text, d.InputOffset())
+				line += bytes.Count(text[offset:d.InputOffset()], []byte("\n"))
+				offset = d.InputOffset()
+				l[pathKey(inner)] = line
 			}
 			if !value(inner) {
 				return false
@@ -79,12 +87,8 @@ func jsonLines(text []byte) lines {
 }
 
 // hclLines finds the keys in valid HCL.
-func hclLines(text []byte) lines {
+func hclLines(file *ast.File) lines {
 	l := lines{}
-	file, err := hcl.ParseBytes(text)
-	if err != nil {
-		return l
-	}
 	var walk func(path []string, n ast.Node)
 	walk = func(path []string, n ast.Node) {
 		switch n := n.(type) {
@@ -115,15 +119,10 @@ func hclLines(text []byte) lines {
 	return l
 }
 
-// place prefixes an error of the JSON or HCL decoder with its line.
+// place prefixes an error of the JSON decoder with its line.
 func place(text []byte, err error) error {
-	var inJSON *json.SyntaxError
-	var inHCL *parser.PosError
-	switch {
-	case errors.As(err, &inJSON):
-		return fmt.Errorf("line %d: %w", lineOf(text, inJSON.Offset), err)
-	case errors.As(err, &inHCL):
-		return fmt.Errorf("line %d: %w", inHCL.Pos.Line, inHCL.Err)
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return fmt.Errorf("line %d: %w", lineOf(text, syntax.Offset), err)
 	}
 	return err
 }

@@ -139,6 +139,8 @@ func httpSettings() []setting {
 			func(c *Config) any { return &c.HTTP.Writers }},
 		{"http_config.max_header_bytes", "", "most bytes of a request's header; 0: 1 MiB",
 			func(c *Config) any { return &c.HTTP.MaxHeader }},
+		{"http_config.merge_slashes", "", "redirect repeated slashes within keys and IDs too, as Consul always does",
+			func(c *Config) any { return &c.HTTP.MergeSlashes }},
 		{"http_config.use_cache", "", "answer reads with ?cached from the agent's cache",
 			func(c *Config) any { return &c.HTTP.Cache }},
 		{"discovery_max_stale", "",
@@ -258,7 +260,8 @@ func limitSettings() []setting {
 		{"limits.rpc_client_timeout", "",
 			"for clients: how long a server may take for an answer, without the wait of a blocking query; after 15s a " +
 				"read is sent to another server", func(c *Config) any { return &c.RPC.Timeout }},
-		{"limits.rpc_max_conns_per_client", "", "for servers: most connections of one address to the server port",
+		{"limits.rpc_max_conns_per_client", "",
+			"for servers: most connections of one address to the server port; 0: no limit",
 			func(c *Config) any { return &c.PortLimits.ConnsPerPeer }},
 		{"limits.rpc_handshake_timeout", "",
 			"for servers: how long a connection to the server port may be silent at first",

@@ -12,6 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/go-uuid"
+	"github.com/miekg/dns"
+
+	"tribune/impl/api"
 	"tribune/impl/definition"
 )
 
@@ -30,7 +34,14 @@ func (c *Config) Validate() error {
 	check(c.DataDir == "" && !c.Dev, "data_dir cannot be empty: set it, or start the agent with -data-dir DIR")
 	check(!c.Server && (c.Bootstrap || c.BootstrapExpect > 0),
 		"bootstrap and bootstrap_expect are for servers: set server = true, or start the agent with -server")
-	check(c.Bootstrap && c.BootstrapExpect > 0, "bootstrap and bootstrap_expect exclude each other")
+	check(!c.Dev && c.Bootstrap && c.BootstrapExpect > 0, "bootstrap and bootstrap_expect exclude each other")
+	check(c.Dev && c.BootstrapExpect > 1, "bootstrap_expect: a -dev server leads alone; remove one of the two")
+	if c.NodeID != "" {
+		_, err := uuid.ParseUUID(c.NodeID)
+		check(err != nil, "node_id: %q is not a UUID", c.NodeID)
+	}
+	check(!isDomain(c.Domain), "domain: %q is not a domain name", c.Domain)
+	check(!isDomain(c.AltDomain), "alt_domain: %q is not a domain name", c.AltDomain)
 	check(!regexp.MustCompile(`^[a-z0-9_-]+$`).MatchString(c.Datacenter),
 		"datacenter: %q may hold only letters, 0-9, _ and -", given)
 	check(strings.ContainsAny(c.NodeName, "\"'`\t\r\n"),
@@ -42,13 +53,25 @@ func (c *Config) Validate() error {
 	if err := definition.ValidateMeta(c.NodeMeta); err != nil {
 		check(true, "node_meta: %w", err)
 	}
-	for _, d := range c.Services {
-		if err := definition.ValidateService(d); err != nil {
-			check(true, "service %q: %w", cmp.Or(d.ID, d.Name), err)
-		}
-	}
+	errs = append(errs, validateServices(c.Services))
 	return errors.Join(append(errs, c.validateAddresses(), c.validateHTTP(), c.validateNumbers(),
 		c.validateTimes(), c.validateDNS())...)
+}
+
+func validateServices(services []api.ServiceDefinition) error {
+	var errs []error
+	for _, d := range services {
+		if err := definition.ValidateService(d); err != nil {
+			errs = append(errs, fmt.Errorf("service %q: %w", cmp.Or(d.ID, d.Name), err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// isDomain reports whether name is empty or a domain that the DNS server can answer for.
+func isDomain(name string) bool {
+	_, ok := dns.IsDomainName(dns.CanonicalName(name))
+	return name == "" || ok && name != "."
 }
 
 func (c *Config) validateAddresses() error {
@@ -61,7 +84,7 @@ func (c *Config) validateAddresses() error {
 			errs = append(errs, fmt.Errorf("%s: %w", a.key, err))
 		}
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, c.validateListeners())...)
 }
 
 // validate checks the words of an address and writes them in their usual form.
@@ -86,7 +109,13 @@ func (a address) validate() error {
 		}
 		words[i] = ip.String()
 	}
-	*a.target = strings.Join(words, " ")
+	var distinct []string // an address cannot be opened twice
+	for _, w := range words {
+		if !slices.Contains(distinct, w) {
+			distinct = append(distinct, w)
+		}
+	}
+	*a.target = strings.Join(distinct, " ")
 	return nil
 }
 
@@ -184,9 +213,6 @@ func (c *Config) validateNumbers() error {
 		case n.value < n.min || n.value > n.max:
 			errs = append(errs, fmt.Errorf("%s: %d is not between %d and %d", n.key, n.value, n.min, n.max))
 		}
-	}
-	if c.Ports.Server == c.Ports.SerfLAN && c.Ports.Server != 0 {
-		errs = append(errs, fmt.Errorf("ports.server and ports.serf_lan are both %d", c.Ports.Server))
 	}
 	if c.RPC.Rate > 0 && c.RPC.Burst == 0 {
 		errs = append(errs, errors.New("limits.rpc_max_burst: with 0 and a limits.rpc_rate no request could be sent"))

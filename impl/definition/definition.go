@@ -41,11 +41,16 @@ func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 			if name == "check" && from == Body { // clients may send an empty one for none
 				checks = slices.DeleteFunc(checks, func(c api.CheckDefinition) bool { return reflect.ValueOf(c).IsZero() })
 			}
-			d.Checks = append(d.Checks, checks...)
+			// The position gives a check its ID. Consul puts "check" first in a body, and last in a file.
+			if (name == "check") == (from == Body) {
+				d.Checks = append(checks, d.Checks...)
+			} else {
+				d.Checks = append(d.Checks, checks...)
+			}
 		case "namespace", "partition": // of Consul Enterprise
 		case "kind", "connect", "proxy", "locality", "socketpath", "ports":
 			if from == File { // the HTTP API has removed them from a body
-				rest[name] = apiKeys(value)
+				rest[name] = apiValue(name, value)
 			}
 		case "ai":
 			if from == File { // optional in files; clients send their own
@@ -130,6 +135,9 @@ func each[Item any](value any, from Source, noun string,
 	var list []Item
 	var errs []error
 	for i, tree := range trees {
+		if len(errs) >= maxErrors {
+			break
+		}
 		item, err := read(tree, from)
 		if err != nil && from == Body {
 			return nil, err
@@ -180,13 +188,24 @@ func objects(value any) ([]map[string]any, error) {
 // normalize returns a key in a form that is common to both spellings.
 func normalize(key string) string { return strings.ToLower(strings.ReplaceAll(key, "_", "")) }
 
-// unwrap returns the object of an HCL block, which is a list of one object.
-func unwrap(_, to reflect.Type, value any) (any, error) {
-	list, ok := value.([]map[string]any)
-	if !ok || len(list) != 1 || to.Kind() == reflect.Slice {
+// unwrap merges blocks into the object that they stand for. HCL, and JSON converted from it, has a
+// list of objects in the place of each block.
+func (from Source) unwrap(_, to reflect.Type, value any) (any, error) {
+	if to.Kind() == reflect.Pointer {
+		to = to.Elem()
+	}
+	if from == Body || to.Kind() != reflect.Struct && to.Kind() != reflect.Map {
 		return value, nil
 	}
-	return list[0], nil
+	blocks, err := objects(value)
+	if err != nil {
+		return value, nil // the decoder reports the wrong type
+	}
+	merged := map[string]any{}
+	for _, b := range blocks {
+		maps.Copy(merged, b)
+	}
+	return merged, nil
 }
 
 // duration reads text such as "10s". In a body, a number means nanoseconds. In a file, a number is

@@ -3,6 +3,7 @@ package definition
 import (
 	"encoding/json"
 	"reflect"
+	"slices"
 	"strings"
 
 	"tribune/impl/api"
@@ -10,13 +11,10 @@ import (
 
 // apiKeys converts the service mesh settings of a file to the keys of the HTTP API, for the
 // programs that read them there: destination_name becomes DestinationName. The keys below "config"
-// belong to such a program and stay. A block of HCL becomes an object.
+// belong to such a program and stay.
 func apiKeys(v any) any {
 	switch v := v.(type) {
 	case []map[string]any:
-		if len(v) == 1 {
-			return apiKeys(v[0]) // the value itself is a block
-		}
 		list := make([]any, len(v))
 		for i, o := range v {
 			list[i] = apiKeys(o)
@@ -31,25 +29,31 @@ func apiKeys(v any) any {
 	case map[string]any:
 		tree := map[string]any{}
 		for key, inner := range v {
-			if blocks, ok := inner.([]map[string]any); ok && len(blocks) == 1 {
-				inner = blocks[0]
-			}
-			if normalize(key) != "config" {
-				inner = apiKeys(inner)
-			}
 			var camel strings.Builder
 			for word := range strings.SplitSeq(key, "_") {
 				camel.WriteString(strings.ToUpper(word[:min(1, len(word))]) + word[min(1, len(word)):])
 			}
-			name := camel.String()
-			if one, ok := inner.(map[string]any); ok && (name == "Upstreams" || name == "Paths" || name == "EnvoyExtensions") {
-				inner = []any{one} // a single block of HCL
-			}
-			tree[name] = inner
+			tree[camel.String()] = apiValue(key, inner)
 		}
 		return tree
 	}
 	return v
+}
+
+// apiValue is apiKeys for the value of a key. A list of one object is a block, and becomes that
+// object unless the API has a list there.
+func apiValue(key string, v any) any {
+	key = normalize(key)
+	if blocks, err := objects(v); err == nil && len(blocks) == 1 {
+		v = blocks[0]
+		if slices.Contains([]string{"upstreams", "paths", "envoyextensions", "ports"}, key) {
+			v = blocks
+		}
+	}
+	if key == "config" {
+		return v
+	}
+	return apiKeys(v)
 }
 
 // verbatim keeps a value as JSON if the definition has a field of that type.

@@ -44,6 +44,9 @@ type unknownField string
 
 func (f unknownField) Error() string { return fmt.Sprintf("json: unknown field %q", string(f)) }
 
+// maxErrors ends the search for errors in a file, which may be another kind of document.
+const maxErrors = 100
+
 // mistakes collects the errors in one definition. For a body, only the first counts, in Consul's
 // words.
 type mistakes struct {
@@ -86,6 +89,9 @@ func (m *mistakes) decode(tree, original map[string]any, into any) {
 		return
 	}
 	for _, key := range slices.Sorted(maps.Keys(tree)) { // one by one: an error hides others
+		if len(m.errs) >= maxErrors {
+			return
+		}
 		m.errs = append(m.errs, decode(map[string]any{key: tree[key]}, into, m.from, func(name string, err error) error {
 			name = written(name, original)
 			if err == nil && (key == "connect" || key == "proxy") {
@@ -108,14 +114,19 @@ func decode(tree map[string]any, into any, from Source, say func(name string, er
 	d, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{
 		Result:     into,
 		Metadata:   &found,
-		MatchName:  func(key, field string) bool { return normalize(key) == normalize(field) },
-		DecodeHook: mapstructure.ComposeDecodeHookFunc(verbatim, unwrap, from.duration),
+		MatchName:  func(key, field string) bool { return strings.EqualFold(strings.ReplaceAll(key, "_", ""), field) },
+		DecodeHook: mapstructure.ComposeDecodeHookFunc(verbatim, from.unwrap, from.duration),
 	})
 	if err != nil {
 		return []error{err}
 	}
 	var errs []error
-	for _, e := range fault.All(d.Decode(tree)) {
+	limit := maxErrors
+	if from == Body {
+		limit = 1
+	}
+	invalid := fault.All(d.Decode(tree))
+	for _, e := range invalid[:min(len(invalid), limit)] {
 		name := ""
 		var wrong *mapstructure.DecodeError
 		if errors.As(e, &wrong) {
@@ -125,7 +136,7 @@ func decode(tree map[string]any, into any, from Source, say func(name string, er
 		errs = append(errs, say(name, e))
 	}
 	slices.Sort(found.Unused)
-	for _, name := range found.Unused {
+	for _, name := range found.Unused[:min(len(found.Unused), limit)] {
 		errs = append(errs, say(name, nil))
 	}
 	return errs
@@ -134,11 +145,15 @@ func decode(tree map[string]any, into any, from Source, say func(name string, er
 // written returns a key as written in the original: "weights.passing" is in "weights".
 func written(key string, original map[string]any) string {
 	first, rest, nested := strings.Cut(key, ".")
-	for _, k := range slices.Sorted(maps.Keys(original)) {
-		if normalize(k) == normalize(first) {
-			first = k
-			break
+	var spellings []string
+	wanted := normalize(first)
+	for k := range original {
+		if normalize(k) == wanted {
+			spellings = append(spellings, k)
 		}
+	}
+	if len(spellings) > 0 {
+		first = slices.Min(spellings)
 	}
 	if nested {
 		return first + "." + rest

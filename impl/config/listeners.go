@@ -1,0 +1,53 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"strings"
+)
+
+// listener is a TCP port that the agent opens on some addresses.
+type listener struct {
+	key       string
+	port      int
+	addresses string // separated by spaces
+}
+
+func (c *Config) listeners() []listener {
+	var all []listener
+	if c.Server {
+		all = append(all, listener{"ports.server", c.Ports.Server, c.BindAddr})
+	}
+	return append(all,
+		listener{"ports.serf_lan", c.Ports.SerfLAN, cmp.Or(c.SerfLAN, c.BindAddr)},
+		listener{"ports.http", c.Ports.HTTP, cmp.Or(c.Addresses.HTTP, c.ClientAddr)},
+		listener{"ports.dns", c.Ports.DNS, cmp.Or(c.Addresses.DNS, c.ClientAddr)},
+	)
+}
+
+// validateListeners returns an error if two listeners need the same address and port.
+func (c *Config) validateListeners() error {
+	all := c.listeners()
+	for i, a := range all {
+		for _, b := range all[i+1:] {
+			if a.port > 0 && a.port == b.port && overlap(a.addresses, b.addresses) {
+				return fmt.Errorf("%s and %s are both %d", a.key, b.key, a.port)
+			}
+		}
+	}
+	return nil
+}
+
+// overlap reports whether two lists have an IP address in common. It ignores templates and sockets.
+func overlap(a, b string) bool {
+	for x := range strings.FieldsSeq(a) {
+		for y := range strings.FieldsSeq(b) {
+			p, q := net.ParseIP(x), net.ParseIP(y)
+			if p != nil && q != nil && (p.Equal(q) || p.IsUnspecified() || q.IsUnspecified()) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,30 @@
+package config
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"tribune/impl/api"
+)
+
+// LoadServices returns the services defined in files and directories, which it reads as [Load]
+// does. Other settings are ignored. A file with an unknown extension, such as a pipe, may hold HCL
+// or JSON.
+func LoadServices(names []string) ([]api.ServiceDefinition, error) {
+	c := Default()
+	l := line{files: names}
+	err := l.read(func(name string, text []byte) error {
+		before := len(c.Services)
+		if err := c.merge(name, text, formatOf(name) == "json" || json.Valid(text)); err != nil {
+			return err
+		}
+		if err := validateServices(c.Services[before:]); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return c.Services, nil
+}

@@ -1,0 +1,32 @@
+package config
+
+import (
+	"cmp"
+	"math"
+)
+
+// replaceZeros handles the settings for which zero is no usable value. As in Consul, it stands for
+// the default or for no limit: generated files often spell out every key.
+func (c *Config) replaceZeros() {
+	d := Default()
+	setDefault(&c.Raft.Multiplier, d.Raft.Multiplier)
+	setDefault(&c.Join.Interval, d.Join.Interval)
+	setDefault(&c.ReconnectTimeout, d.ReconnectTimeout)
+	setDefault(&c.RejoinAge, d.RejoinAge)
+	setDefault(&c.Query.Default, d.Query.Default)
+	setDefault(&c.Query.Max, d.Query.Max)
+	setDefault(&c.SessionTTLMin, d.SessionTTLMin)
+	setDefault(&c.KVMaxValueSize, d.KVMaxValueSize)
+	setDefault(&c.Probing.OutputMaxSize, d.Probing.OutputMaxSize)
+	setDefault(&c.RPC.Burst, d.RPC.Burst)
+	setDefault(&c.RPC.Timeout, d.RPC.Timeout)
+	setDefault(&c.PortLimits.Handshake, d.PortLimits.Handshake)
+	setDefault(&c.Requests.Mode, d.Requests.Mode)
+	setDefault(&c.DNS.RecursorTimeout, d.DNS.RecursorTimeout)
+	setDefault(&c.DNS.RecursorStrategy, d.DNS.RecursorStrategy)
+	if c.PortLimits.ConnsPerPeer <= 0 {
+		c.PortLimits.ConnsPerPeer = math.MaxInt
+	}
+}
+
+func setDefault[T comparable](setting *T, value T) { *setting = cmp.Or(*setting, value) }
