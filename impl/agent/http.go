@@ -76,6 +76,7 @@ func httpSettings(c *config.Config) httpapi.Settings {
 		QueryTimes:    c.Query,
 		Pretty:        c.Dev,
 		CheckKeys:     !c.DisableKeyValidation,
+		MergeSlashes:  c.HTTP.MergeSlashes,
 		AnyCharacter:  c.HTTP.AnyCharacter,
 		NoCoordinates: c.DisableCoordinates,
 	}

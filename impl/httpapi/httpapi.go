@@ -8,7 +8,7 @@
 //
 //   - Paths are dispatched by hand and not by http.ServeMux, which would redirect
 //     "//" and ".." within the keys of the KV store: keys stay as the client wrote
-//     them. Only extra slashes before the path and before the key are redirected.
+//     them. Only extra slashes before the key are redirected, see Settings.MergeSlashes.
 //   - Errors have the header "X-Content-Type-Options: nosniff", since they may repeat
 //     parts of the request.
 package httpapi
@@ -26,7 +26,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/klauspost/compress/gzhttp"
 
@@ -78,6 +77,7 @@ type Settings struct {
 	Pretty       bool           // always indent JSON
 	CheckKeys    bool           // refuse keys that look like paths to a parent folder
 	AnyCharacter bool           // accept unprintable characters in paths
+	MergeSlashes bool           // redirect repeated slashes within keys and IDs too
 	// NoCoordinates refuses all requests for coordinates with status 401 (Consul configuration:
 	// disable_coordinates).
 	NoCoordinates bool
@@ -187,11 +187,11 @@ func (s *server) find(path string) (endpoint, bool) {
 
 // ServeHTTP implements http.Handler.
 func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !s.AnyCharacter && strings.ContainsFunc(r.URL.Path, func(c rune) bool { return !unicode.IsPrint(c) }) {
+	if !s.AnyCharacter && refusesCharacters(r) {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
-	if to, ok := redirectTarget(r.URL); ok {
+	if to, ok := s.redirectTarget(r.URL); ok {
 		w.Header().Set("Location", to) // http.Redirect would clean the key
 		w.WriteHeader(http.StatusTemporaryRedirect)
 		return
@@ -235,24 +235,6 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if v != nil {
 		s.writeJSON(w, r, v)
 	}
-}
-
-// redirectTarget returns the correct URL for a request with extra slashes before its path or before a
-// key, as sent by clients that join a base and a path. A key that begins with a slash is reached as
-// %2F.
-func redirectTarget(u *url.URL) (to string, ok bool) {
-	const keys = "/v1/kv/"
-	if !strings.HasPrefix(u.Path, "//") && !strings.HasPrefix(u.Path, keys+"/") {
-		return "", false
-	}
-	path := "/" + strings.TrimLeft(u.EscapedPath(), "/")
-	if key, ok := strings.CutPrefix(path, keys); ok {
-		path = keys + strings.TrimLeft(key, "/")
-	}
-	if u.RawQuery != "" {
-		return path + "?" + u.RawQuery, path != u.EscapedPath()
-	}
-	return path, path != u.EscapedPath()
 }
 
 // refuseEnterprise refuses requests for a part of the catalog that only Consul Enterprise has: an answer

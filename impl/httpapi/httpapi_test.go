@@ -251,8 +251,12 @@ func TestKeysKeepSlashesAndDots(t *testing.T) {
 
 func TestExtraSlashesAreRedirected(t *testing.T) {
 	for target, want := range map[string]string{
-		"//v1/kv/a": "/v1/kv/a", "///v1//kv/a": "/v1//kv/a", "/v1/kv//a": "/v1/kv/a",
+		"//v1/kv/a": "/v1/kv/a", "///v1//kv/a": "/v1/kv/a", "/v1/kv//a": "/v1/kv/a",
 		"//v1/kv//a%2F%2Fb//c?raw&dc=x": "/v1/kv/a%2F%2Fb//c?raw&dc=x",
+		"/v1//kv///a//b/":               "/v1/kv/a//b/",
+		"/v1/agent//self":               "/v1/agent/self",
+		"/v1/health/service//web":       "/v1/health/service/web",
+		"/v1/query/q//execute":          "/v1/query/q/execute",
 		"//example.org/":                "/example.org/",
 	} {
 		var f fake

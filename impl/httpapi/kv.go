@@ -19,7 +19,7 @@ func (s *server) kv(w http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err // also for writes, as in Consul
 	}
 	if s.CheckKeys {
-		if err := checkKey(key); err != nil {
+		if err := checkKey(key); err != nil && (r.Method == http.MethodPut || !s.isStored(r, key, o)) {
 			return nil, err
 		}
 	}
@@ -32,6 +32,14 @@ func (s *server) kv(w http.ResponseWriter, r *http.Request) (any, error) {
 		return s.kvKeys(w, r, key, q, o)
 	}
 	return s.kvGet(w, r, key, q, o)
+}
+
+// isStored reports whether a key with a prefix exists. Transactions store keys that checkKey
+// refuses, and these must remain readable and removable.
+func (s *server) isStored(r *http.Request, prefix string, o api.QueryOptions) bool {
+	o.MinQueryIndex = 0
+	a, err := s.KV.KVKeys(r.Context(), api.KVKeysRequest{Prefix: prefix, Separator: "/", QueryOptions: o})
+	return err == nil && len(a.Keys) > 0
 }
 
 // checkKey refuses keys that would be paths to a parent folder, even after being unescaped once

@@ -272,10 +272,8 @@ func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
 }
 
 func (s localAPI) find(id string) (api.AgentService, bool) {
-	for _, n := range s.Services() {
-		if n.ID == id {
-			return n, true
-		}
+	if found := s.Health(func(n api.AgentService) bool { return n.ID == id }); len(found) > 0 {
+		return found[0].Service, true
 	}
 	return api.AgentService{}, false
 }
