@@ -42,16 +42,10 @@ func Export(tx *store.Txn) (Dump, error) {
 		return Dump{}, err
 	}
 	d := Dump{Nodes: values(ns), Services: slices.Grow([]ServiceOf(nil), len(ss)), Checks: values(cs)}
-	names := append(make([]string, 0, 5+len(ns)+len(ss)), nodes, services, checks, extinct, gone)
-	for _, n := range ns {
-		names = append(names, of(nodes, n.Node))
-	}
 	for _, s := range ss {
 		d.Services = append(d.Services, ServiceOf(*s))
-		names = append(names, of(services, s.Service))
 	}
-	slices.Sort(names)
-	names = slices.Compact(names)
+	names := d.IndexNames()
 	d.Indexes = make([]Index, 0, len(names))
 	for _, name := range names {
 		index, err := tx.Index(name)
@@ -61,6 +55,19 @@ func Export(tx *store.Txn) (Dump, error) {
 		d.Indexes = append(d.Indexes, Index{name, index})
 	}
 	return d, nil
+}
+
+// IndexNames returns the names of the indexes that belong to the Dump's nodes and services, sorted.
+func (d Dump) IndexNames() []string {
+	names := append(make([]string, 0, 5+len(d.Nodes)+len(d.Services)), nodes, services, checks, extinct, gone)
+	for _, n := range d.Nodes {
+		names = append(names, of(nodes, n.Node))
+	}
+	for _, s := range d.Services {
+		names = append(names, of(services, s.Service))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // Import fills empty tables with a Dump.

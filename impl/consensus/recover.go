@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"tribune/impl/system"
+	"tribune/impl/text"
 )
 
 // peersFile holds the new raft group of a cluster that has lost its majority for good (Consul
@@ -35,7 +36,7 @@ func (s *stored) recover(c Config, settings *raft.Config, newest raft.SnapshotMe
 	if err != nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
-	if !slices.ContainsFunc(next.Servers, func(peer raft.Server) bool { return string(peer.ID) == s.id }) {
+	if !slices.ContainsFunc(next.Servers, func(m raft.Server) bool { return string(m.ID) == s.id }) {
 		return fmt.Errorf("%s does not name this server, whose ID is %s; the group was %s", file, s.id, describe(group))
 	}
 	if !s.hadState {
@@ -88,16 +89,40 @@ func describe(group []raft.Server) string {
 	return b.String()
 }
 
+// peersEntry is a server in peers.json.
+type peersEntry struct {
+	ID       string `json:"id"`
+	Address  string `json:"address"`
+	NonVoter bool   `json:"non_voter"`
+}
+
+// WritePeers writes peers.json to the raft directory of a stopped server, and returns the file's name.
+func WritePeers(dir string, group []Server) (string, error) {
+	var peers []peersEntry
+	for _, s := range group {
+		peers = append(peers, peersEntry{s.ID, s.Address, !s.Voter})
+	}
+	b, err := json.MarshalIndent(peers, "", "  ")
+	if err != nil {
+		return "", err
+	}
+	name := path.Join(dir, peersFile)
+	if err := system.ReplaceFile(name, append(b, '\n')); err != nil {
+		return "", err
+	}
+	// The operator is often root, and the agent is not.
+	return name, os.Chmod(name, 0o644)
+}
+
 // parsePeers reads peers.json. It holds objects with id, address and non_voter, or only addresses,
 // as in raft protocol 2; their IDs then come from the present group.
 func parsePeers(b []byte, present []raft.Server) (raft.Configuration, error) {
-	b = bytes.TrimPrefix(b, []byte("\xef\xbb\xbf"))
 	var next raft.Configuration
-	var servers []struct {
-		ID       string
-		Address  string
-		NonVoter bool `json:"non_voter"`
+	b, err := text.Decode(b)
+	if err != nil {
+		return next, err
 	}
+	var servers []peersEntry
 	var addresses []raft.ServerAddress
 	if json.Unmarshal(b, &addresses) == nil {
 		for _, a := range addresses {
@@ -110,7 +135,7 @@ func parsePeers(b []byte, present []raft.Server) (raft.Configuration, error) {
 		return next, nil
 	}
 	if err := json.Unmarshal(b, &servers); err != nil {
-		return next, fmt.Errorf(`%w; the form is [{"id": "NODE-ID", "address": "IP:PORT"}], in UTF-8`, err)
+		return next, fmt.Errorf(`%w; the form is [{"id": "NODE-ID", "address": "IP:PORT"}]`, err)
 	}
 	for _, s := range servers {
 		server := raft.Server{ID: raft.ServerID(s.ID), Address: raft.ServerAddress(s.Address)}

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"io"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -12,7 +13,8 @@ import (
 // that of the last entry handed over.
 type state struct {
 	raft.FSM
-	index atomic.Uint64 // of the last applied entry, or of the snapshot
+	changing sync.Mutex    // held while the state machine and index disagree
+	index    atomic.Uint64 // of the last applied entry, or of the snapshot
 
 	// After a full disk, a server still has its state machine. raft begins with the snapshot and
 	// hands over the later entries again.
@@ -46,6 +48,8 @@ func (s *state) ApplyBatch(logs []*raft.Log) []any {
 
 // apply passes new entries to the state machine.
 func (s *state) apply(logs []*raft.Log) []any {
+	s.changing.Lock()
+	defer s.changing.Unlock()
 	defer s.index.Store(logs[len(logs)-1].Index)
 	if b, ok := s.FSM.(raft.BatchingFSM); ok {
 		return b.ApplyBatch(logs)
@@ -73,6 +77,8 @@ func (s *state) Snapshot() (raft.FSMSnapshot, error) {
 
 // Restore implements raft.FSM. It reads the index from the snapshot, which raft has wrapped.
 func (s *state) Restore(from io.ReadCloser) error {
+	s.changing.Lock()
+	defer s.changing.Unlock()
 	if err := s.FSM.Restore(from); err != nil {
 		return err
 	}
@@ -88,6 +94,14 @@ func (s *state) Restore(from io.ReadCloser) error {
 			return nil
 		}
 	}
+}
+
+// Capture calls f with the index of the last applied entry. No entry is applied until f returns, so
+// f should only take a reference to the state.
+func (n *Node) Capture(f func(index uint64)) {
+	n.state.changing.Lock()
+	defer n.state.changing.Unlock()
+	f(n.state.index.Load())
 }
 
 // has reports if the state machine has applied everything up to an index. Raft's own entries

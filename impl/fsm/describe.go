@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/restore"
 )
 
 // String returns the command's name.
@@ -34,6 +35,8 @@ func (t Type) String() string {
 		return "root certificate"
 	case AutopilotType:
 		return "autopilot"
+	case RestoreType:
+		return "restore"
 	}
 	return fmt.Sprintf("type %d", byte(t))
 }
@@ -90,6 +93,10 @@ func describe(t Type, d *codec.Decoder) (string, error) {
 		var r api.TxnRequest
 		err := d.Decode(&r)
 		return fmt.Sprintf("of %d operations", len(r.Ops)), err
+	case RestoreType:
+		var c restore.Command
+		err := d.Decode(&c)
+		return join(string(c.Op), c.ID), err
 	}
 	return "", nil
 }

@@ -12,6 +12,7 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
@@ -20,12 +21,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/authority"
 	"tribune/impl/autopilot"
-	"tribune/impl/catalog"
-	"tribune/impl/coordinate"
-	"tribune/impl/kv"
 	"tribune/impl/pack"
-	"tribune/impl/query"
-	"tribune/impl/session"
 	"tribune/impl/store"
 )
 
@@ -45,6 +41,8 @@ const (
 	CriticalTimeType Type = 64 // api.CriticalTimeRequest; answers nil or error
 	AuthorityType    Type = 65 // api.CAInstallRequest; answers nil or error
 	AutopilotType    Type = 66 // api.AutopilotApplyRequest; answers bool or error
+
+	RestoreType Type = 80 // restore.Command; answers nil or error
 )
 
 // IgnoreUnknown, added to a type, lets servers skip the command if they do not know the type.
@@ -66,7 +64,8 @@ type FSM struct {
 	rules  map[Type]rule
 	log    *slog.Logger
 	freed  func(key string, delay time.Duration)
-	lost   []lostLock // by commands that are not committed to the store yet
+	lost   []lostLock    // by commands that are not committed to the store yet
+	offset atomic.Uint64 // copy of restore.Record.Offset
 }
 
 // taken ends the lock-delay of a newly locked key. A server that applies old commands starts delays
@@ -86,8 +85,7 @@ var _ raft.BatchingFSM = (*FSM)(nil)
 // at the end of a session, with the session's lock-delay, and with zero for each newly locked key.
 // Lock-delays are not part of the replicated state: each server measures them by its own clock.
 func New(log *slog.Logger, freed func(key string, delay time.Duration)) (*FSM, error) {
-	s, err := store.New(slices.Concat(authority.Tables(), autopilot.Tables(), catalog.Tables(),
-		coordinate.Tables(), query.Tables(), session.Tables(), kv.Tables())...)
+	s, err := newStore()
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +153,7 @@ func applyAutopilot(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 func (f *FSM) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 
 // ApplyBatch applies committed entries in one store transaction, so that readers see all of a batch
-// or nothing. Only transactions have their own, since they can fail half-way.
+// or nothing. Only transactions and restores have their own, since they can fail half-way.
 func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	answers := make([]any, len(logs))
 	tx := f.store.Write()
@@ -164,7 +162,11 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		case l.Type != raft.LogCommand:
 		case len(l.Data) > 0 && Type(l.Data[0])&^IgnoreUnknown == TxnType:
 			f.commit(tx)
-			answers[i] = f.applyTxn(l.Index, l.Data[1:])
+			answers[i] = f.applyTxn(f.StateIndex(l.Index), l.Data[1:])
+			tx = f.store.Write()
+		case len(l.Data) > 0 && Type(l.Data[0]) == RestoreType:
+			f.commit(tx)
+			answers[i] = f.applyRestore(l.Index, l.Data[1:])
 			tx = f.store.Write()
 		default:
 			answers[i] = f.apply(tx, l)
@@ -192,7 +194,7 @@ func (f *FSM) apply(tx *store.Txn, l *raft.Log) any {
 	apply := f.rules[t&^IgnoreUnknown]
 	switch {
 	case apply != nil:
-		return apply(f, tx, l.Index, l.Data[1:])
+		return apply(f, tx, f.StateIndex(l.Index), l.Data[1:])
 	case t&IgnoreUnknown != 0:
 		f.log.Warn("skipping a command of an unknown type, written by a newer version", "type", t&^IgnoreUnknown,
 			"index", l.Index)

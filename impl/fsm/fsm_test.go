@@ -194,7 +194,7 @@ func TestDamagedSnapshot(t *testing.T) {
 	f := newFSM(t)
 	f.Apply(command(t, f, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a", Value: []byte("1")}}))
 	want := digest(t, f)
-	for _, text := range []string{"", "tribune", "tribune state 2\n", "tribune state 1\n", "tribune state 1\n\xc1\xc1"} {
+	for _, text := range []string{"", "tribune", "tribune state 3\n\x80", "tribune state 1\n", "tribune state 1\n\xc1\xc1"} {
 		if err := f.Restore(io.NopCloser(strings.NewReader(text))); err == nil {
 			t.Errorf("%q is taken for a snapshot", text)
 		}

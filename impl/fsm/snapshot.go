@@ -10,30 +10,15 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
 
-	"tribune/impl/api"
-	"tribune/impl/authority"
-	"tribune/impl/autopilot"
-	"tribune/impl/catalog"
-	"tribune/impl/coordinate"
-	"tribune/impl/kv"
-	"tribune/impl/query"
-	"tribune/impl/session"
 	"tribune/impl/store"
 )
 
-// A snapshot is the line snapshotHeader followed by the msgpack form of body, sorted, so that equal
-// states have equal snapshots.
-const snapshotHeader = "tribune state 1\n"
-
-type body struct {
-	Catalog     catalog.Dump
-	Coordinates coordinate.Dump
-	Sessions    session.Dump
-	Queries     query.Dump
-	KV          kv.Dump
-	Authority   authority.Dump      // empty in snapshots of releases without certificates
-	Autopilot   api.AutopilotConfig // empty without an operator's configuration, and in older snapshots
-}
+// A snapshot is the line snapshotHeader, with the number of its format, followed by the msgpack form
+// of State.
+const (
+	snapshotHeader = "tribune state %d\n"
+	newestFormat   = 2
+)
 
 type snapshot struct {
 	tx     *store.Txn
@@ -53,75 +38,58 @@ func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 func (s *snapshot) Release() {}
 
 func dump(to io.Writer, tx *store.Txn, handle *codec.MsgpackHandle) error {
-	var b body
-	var err error
-	if b.Catalog, err = catalog.Export(tx); err != nil {
+	s, err := Export(tx)
+	if err == nil {
+		err = s.encode(to, handle)
+	}
+	if err != nil {
 		return fmt.Errorf("write the state: %w", err)
 	}
-	if b.Coordinates, err = coordinate.Export(tx); err != nil {
-		return fmt.Errorf("write the state: %w", err)
-	}
-	if b.Sessions, err = session.Export(tx); err != nil {
-		return fmt.Errorf("write the state: %w", err)
-	}
-	if b.Queries, err = query.Export(tx); err != nil {
-		return fmt.Errorf("write the state: %w", err)
-	}
-	if b.KV, err = kv.Export(tx); err != nil {
-		return fmt.Errorf("write the state: %w", err)
-	}
-	if b.Authority, err = authority.Export(tx); err != nil {
-		return fmt.Errorf("write the state: %w", err)
-	}
-	if b.Autopilot, _, err = autopilot.Read(tx); err != nil {
-		return fmt.Errorf("write the state: %w", err)
-	}
+	return nil
+}
+
+func (s *State) encode(to io.Writer, handle *codec.MsgpackHandle) error {
 	w := bufio.NewWriter(to)
-	if _, err := w.WriteString(snapshotHeader); err != nil {
+	if _, err := fmt.Fprintf(w, snapshotHeader, s.format()); err != nil {
 		return err
 	}
-	if err := codec.NewEncoder(w, handle).Encode(b); err != nil {
-		return fmt.Errorf("write the state: %w", err)
+	if err := codec.NewEncoder(w, handle).Encode(s); err != nil {
+		return err
 	}
 	return w.Flush()
 }
 
+func decodeState(from io.Reader, handle *codec.MsgpackHandle) (*State, error) {
+	r := bufio.NewReader(from)
+	header, err := r.ReadSlice('\n')
+	if err != nil {
+		return nil, fmt.Errorf("incomplete header: %w", err)
+	}
+	var format int
+	if _, err := fmt.Sscanf(string(header), snapshotHeader, &format); err != nil || format < 1 || format > newestFormat {
+		return nil, fmt.Errorf("unexpected header %.32q: not a snapshot, or one of a newer release", header)
+	}
+	var s State
+	if err := codec.NewDecoder(r, handle).Decode(&s); err != nil {
+		return nil, fmt.Errorf("decode the content: %w", err)
+	}
+	return &s, nil
+}
+
 // load fills an empty store. Lock-delays restart, since their elapsed time is unknown.
 func (f *FSM) load(tx *store.Txn, from io.Reader) error {
-	r := bufio.NewReader(from)
-	header := make([]byte, len(snapshotHeader))
-	if _, err := io.ReadFull(r, header); err != nil {
-		return fmt.Errorf("incomplete header: %w", err)
-	}
-	if string(header) != snapshotHeader {
-		return fmt.Errorf("unexpected header %q, want %q: not a snapshot, or one of another version", header, snapshotHeader)
-	}
-	var b body
-	if err := codec.NewDecoder(r, f.handle).Decode(&b); err != nil {
-		return fmt.Errorf("decode the content: %w", err)
-	}
-	if err := catalog.Import(tx, b.Catalog); err != nil {
+	s, err := decodeState(from, f.handle)
+	if err != nil {
 		return err
 	}
-	if err := coordinate.Import(tx, b.Coordinates); err != nil {
+	if err := s.insert(tx); err != nil {
 		return err
 	}
-	if err := session.Import(tx, b.Sessions); err != nil {
-		return err
-	}
-	if err := query.Import(tx, b.Queries); err != nil {
-		return err
-	}
-	if err := authority.Import(tx, b.Authority); err != nil {
-		return err
-	}
-	if err := autopilot.Import(tx, b.Autopilot); err != nil {
-		return err
-	}
-	for _, lost := range b.KV.Freed {
+	for _, lost := range s.KV.Freed {
 		f.freed(lost.Key, lost.Delay)
 	}
-	return kv.Import(tx, b.KV)
+	f.offset.Store(s.Restore.Last.Offset)
+	return nil
 }
 
 // Digest returns the SHA-256 of the state, in hexadecimal: it is equal on servers that have applied

@@ -62,6 +62,11 @@ func acquire(tx *store.Txn, index uint64, e api.DirEntry, asOf uint64) (bool, er
 			return false, nil
 		}
 	}
+	if old == nil || old.Session == "" {
+		if err := passLockMark(tx, &e); err != nil {
+			return false, err
+		}
+	}
 	if lost != nil {
 		if err := tx.Delete(freedKeys, lost); err != nil {
 			return false, fmt.Errorf("kv: lock-delay of %q: %w", e.Key, err)

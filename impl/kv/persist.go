@@ -58,8 +58,9 @@ type Dump struct {
 	Entries    []*api.DirEntry
 	Tombstones []Tombstone
 	Freed      []Freed
-	Index      uint64 // of the table of entries
-	Deletions  uint64 // of the table of tombstones
+	LockMarks  []LockMark `codec:",omitempty"`
+	Index      uint64     // of the table of entries
+	Deletions  uint64     // of the table of tombstones
 }
 
 // Tombstone is a deletion in a Dump.
@@ -95,6 +96,12 @@ func Export(tx *store.Txn) (Dump, error) {
 	for row := rows.Next(); row != nil; row = rows.Next() {
 		d.Freed = append(d.Freed, Freed(*row.(*freed)))
 	}
+	if rows, err = tx.Get(lockMarks, "id_prefix", ""); err != nil {
+		return Dump{}, fmt.Errorf("kv: %w", err)
+	}
+	for row := rows.Next(); row != nil; row = rows.Next() {
+		d.LockMarks = append(d.LockMarks, *row.(*LockMark))
+	}
 	if d.Index, err = tx.Index(entries); err != nil {
 		return Dump{}, err
 	}
@@ -102,7 +109,7 @@ func Export(tx *store.Txn) (Dump, error) {
 	return d, err
 }
 
-// Import fills empty tables with a Dump.
+// Import adds the content of a Dump to the tables.
 func Import(tx *store.Txn, d Dump) error {
 	for i := range d.Entries {
 		if err := tx.Insert(entries, d.Entries[i]); err != nil {
@@ -119,6 +126,11 @@ func Import(tx *store.Txn, d Dump) error {
 		row := freed(f)
 		if err := tx.Insert(freedKeys, &row); err != nil {
 			return fmt.Errorf("kv: restore the lock-delay of %q: %w", f.Key, err)
+		}
+	}
+	for _, m := range d.LockMarks {
+		if err := raiseLockMark(tx, m); err != nil {
+			return err
 		}
 	}
 	if err := tx.SetIndex(entries, d.Index); err != nil {

@@ -15,6 +15,7 @@ const (
 	entries    = "kvs"
 	tombstones = "tombstones"
 	freedKeys  = "freed"
+	lockMarks  = "lock-marks"
 )
 
 // tombstone records the deletion of a key, or of all keys under a prefix.
@@ -36,6 +37,7 @@ func Tables() []*memdb.TableSchema {
 		{Name: entries, Indexes: rows},
 		{Name: tombstones, Indexes: byKey()},
 		{Name: freedKeys, Indexes: byKey()},
+		{Name: lockMarks, Indexes: byKey()},
 	}
 }
 
@@ -48,6 +50,8 @@ func (keyIndex) FromObject(row any) (bool, []byte, error) {
 	case *entry:
 		return true, []byte(row.Key), nil
 	case *tombstone:
+		return true, []byte(row.Key), nil
+	case *LockMark:
 		return true, []byte(row.Key), nil
 	case *freed:
 		return true, []byte(row.Key), nil

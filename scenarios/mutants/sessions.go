@@ -54,7 +54,7 @@ func lockDelayForgotten() Mutant {
 			Name: "lock-delay-forgotten",
 			Why:  "as leader it grants a lock before the last holder knows of its session's end",
 			File: "tribune/impl/fsm/snapshot.go",
-			Old:  "	for _, lost := range b.KV.Freed {\n		f.freed(lost.Key, lost.Delay)\n	}\n",
+			Old:  "	for _, lost := range s.KV.Freed {\n		f.freed(lost.Key, lost.Delay)\n	}\n",
 			New:  "",
 		}},
 	}

@@ -1,0 +1,90 @@
+package fsm
+
+import (
+	"compress/gzip"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/impl/internal/restore"
+	"tribune/impl/kv"
+	"tribune/impl/store"
+)
+
+// StateIndex returns the index that clients see for the entry at a raft index. The two are equal
+// until a snapshot from a cluster with a longer log is restored.
+func (f *FSM) StateIndex(raftIndex uint64) uint64 { return raftIndex + f.offset.Load() }
+
+// WriteUpload writes a state in the form that the chunks of a restore carry.
+func WriteUpload(w io.Writer, s *State) error {
+	zw, err := gzip.NewWriterLevel(w, gzip.BestSpeed)
+	if err != nil {
+		return err
+	}
+	if err := s.encode(zw, newHandle()); err != nil {
+		return err
+	}
+	return zw.Close()
+}
+
+// applyRestore applies a restore command. No transaction may be open, since a commit replaces the
+// store's tables.
+func (f *FSM) applyRestore(raftIndex uint64, body []byte) error {
+	var c restore.Command
+	if err := f.decode(body, &c); err != nil {
+		return fmt.Errorf("decode a restore command: %w", err)
+	}
+	if c.Op == restore.OpCommit {
+		return f.commitRestore(raftIndex, c)
+	}
+	tx := f.store.Write()
+	defer tx.Abort()
+	if err := restore.Apply(tx, c); err != nil {
+		return err
+	}
+	tx.Commit()
+	return nil
+}
+
+// commitRestore replaces the state by the uploaded one. After an error the state is unchanged.
+func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
+	old, err := Export(f.store.Read())
+	if err != nil {
+		return err
+	}
+	if !old.Restore.Upload.Expects(c) {
+		return restore.ErrInterrupted
+	}
+	upload, err := gzip.NewReader(old.Restore.Upload.Reader())
+	if err != nil {
+		return fmt.Errorf("read the uploaded state: %w", err)
+	}
+	next, err := decodeState(upload, f.handle)
+	if err != nil {
+		return fmt.Errorf("read the uploaded state: %w", err)
+	}
+	index := max(f.StateIndex(raftIndex), c.Index+1)
+	next.Restore = restore.Status{Last: restore.Record{ID: c.ID, Index: index, Offset: index - raftIndex, Grace: c.Grace}}
+	// Lock requests carry the index of the sessions, to show which lost locks the leader knew of.
+	next.Sessions.Index = index
+	lockDelays := map[string]time.Duration{}
+	for _, s := range old.Sessions.Sessions {
+		lockDelays[strings.ToLower(s.ID)] = s.LockDelay
+	}
+	return f.store.Restore(func(tx *store.Txn) error {
+		if err := next.insert(tx); err != nil {
+			return err
+		}
+		lost, err := kv.Supersede(tx, index, old.KV, lockDelays)
+		if err != nil {
+			return err
+		}
+		for _, l := range slices.Concat(next.KV.Freed, lost) {
+			f.freed(l.Key, l.Delay)
+		}
+		f.offset.Store(next.Restore.Last.Offset)
+		return nil
+	})
+}
