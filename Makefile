@@ -1,7 +1,7 @@
 # Everything here is also plain `go build`, `go run` and `go test`; this file
 # only gives the common lines a name.
 
-.PHONY: all dist test check interop client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
+.PHONY: all dist test test-long check interop client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
 
 bin/tribune: FORCE
@@ -18,6 +18,12 @@ dist:
 
 test:
 	go test ./...
+
+# What `go test ./...` skips: further seeds of each scenario, long searches, and tests that build
+# other programs. Their names begin with TestLong. Only packages that have such tests are linked.
+test-long:
+	TRIBUNE_LONG=1 go test -timeout 1h -run '^TestLong' \
+		$$(grep -rl --include='*_test.go' TRIBUNE_LONG . | xargs dirname | sort -u)
 
 check:
 	./.ci/run
@@ -72,7 +78,7 @@ found:
 # Leaves each patch of the runtime out in turn and sees that something differs: a quarter
 # of an hour on two cores.
 canaries:
-	TRIBUNE_CANARIES=all go test ./sim/detrt/canary -run Needed -timeout 3h
+	TRIBUNE_LONG=1 TRIBUNE_CANARIES=all go test ./sim/detrt/canary -run Needed -timeout 3h
 
 # Runs the same worlds with and without the patches that make serf and memberlist faster
 # (sim/libraries), in three minutes. Run it after a change of the patches or of these libraries.

@@ -3,6 +3,7 @@
 package bench_test
 
 import (
+	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -20,7 +21,10 @@ import (
 
 func TestMain(m *testing.M) {
 	launch.ChildMain(runner.Children())
-	launch.Ensure("tribune/bench", true)
+	flag.Parse()
+	if flag.Lookup("test.bench").Value.String() != "" { // go test ./... need not build what it does not run
+		launch.Ensure("tribune/bench", true)
+	}
 	os.Exit(m.Run())
 }
 

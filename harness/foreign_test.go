@@ -9,9 +9,9 @@ import (
 )
 
 // The steps are the ones of docs/harness.md, section "A module of your own".
-func TestForeignModuleUsesHarness(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds another program with the deterministic runtime")
+func TestLongForeignModuleUsesHarness(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; run make test-long")
 	}
 	root, err := filepath.Abs("..")
 	if err != nil {

@@ -10,9 +10,10 @@ import (
 	"tribune/evaluate/paper"
 )
 
-// TestClaims runs the quick version of each study of package evaluate with one seed. A library that makes gossip slower
+// TestLongClaims runs the quick version of each study of package evaluate with one seed. A library that makes gossip slower
 // or coordinates worse fails here.
-func TestClaims(t *testing.T) {
+func TestLongClaims(t *testing.T) {
+	long(t)
 	for _, s := range evaluate.Studies() {
 		t.Run(s.Name, func(t *testing.T) {
 			sections, err := evaluate.Run(t.Context(), []evaluate.Study{s}, evaluate.Options{

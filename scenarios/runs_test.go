@@ -86,7 +86,18 @@ func TestFullDiskForTheTraceEndsTheRun(t *testing.T) {
 	}
 }
 
-func TestDisturbancesDoNotChangeARun(t *testing.T) {
+func TestSameSeedIsSameRun(t *testing.T) {
+	s := load(t, "partition.yaml")
+	s.Duration.Duration = 15 * time.Second
+	want := fingerprint(t, s, 1, launch.Perturb{})
+	p := launch.Perturb{EnvBytes: 64 << 10, Ticker: time.Millisecond, Ballast: 8 << 20, ExtraGC: 1}
+	if got := fingerprint(t, s, 1, p); got != want {
+		t.Errorf("fingerprint with %+v = %s, want %s", p, got, want)
+	}
+}
+
+func TestLongDisturbancesDoNotChangeARun(t *testing.T) {
+	long(t)
 	s := load(t, "storm.yaml")
 	s.Duration.Duration = 20 * time.Second
 	for seed := uint64(1); seed <= 3; seed++ {

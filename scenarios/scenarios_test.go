@@ -1,14 +1,12 @@
 package scenarios_test
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"tribune/evaluate"
 	"tribune/linearizability"
@@ -31,9 +29,7 @@ func TestMain(m *testing.M) {
 
 func run(t *testing.T, s spec.Scenario, seed uint64, perturb launch.Perturb) verdict.Result {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
-	defer cancel()
-	r, err := runner.Run(ctx, "", runner.Order{Scenario: s, Seed: seed}, perturb, runner.Listener{})
+	r, err := runner.Run(t.Context(), "", runner.Order{Scenario: s, Seed: seed}, perturb, runner.Listener{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,46 +55,64 @@ func load(t *testing.T, name string) spec.Scenario {
 	return *s
 }
 
-// reserved is the time before the end of the tests in which only the first seed of a scenario
-// starts. A slow machine thus stays within go test's ten minutes.
-const reserved = 5 * time.Minute
+func long(t *testing.T) {
+	t.Helper()
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; run make test-long")
+	}
+}
 
 func TestEachScenario(t *testing.T) {
+	for file, s := range passing(t) {
+		testSeed(t, file, s, 0)
+	}
+}
+
+func TestLongFurtherSeeds(t *testing.T) {
+	long(t)
+	for file, s := range passing(t) {
+		for i := 1; i < s.Seeds; i++ {
+			testSeed(t, file, s, i)
+		}
+	}
+}
+
+// passing returns the scenarios that must pass, by file name.
+func passing(t *testing.T) map[string]spec.Scenario {
 	files, err := filepath.Glob("*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scenarios: %v", err)
 	}
+	all := map[string]spec.Scenario{}
 	for _, file := range files {
-		if file == "canary.yaml" {
-			continue // it must fail, see below
-		}
-		s := load(t, file)
-		for i := range uint64(s.Seeds) {
-			seed, s := max(s.Seed, 1)+i, s
-			s.Plain = i%2 == 1 // the agent must do the same on packages net and os
-			t.Run(fmt.Sprintf("%s/seed=%d", s.Name, seed), func(t *testing.T) {
-				t.Parallel()
-				if end, limited := t.Deadline(); i > 0 && limited && time.Until(end) < reserved {
-					t.Skip("the time left is for the first seeds; go test -timeout 30m runs all")
-				}
-				r := run(t, s, seed, launch.Perturb{})
-				for _, v := range r.Verdicts {
-					if !v.OK {
-						t.Errorf("%s is %s, expected %s: %s", v.Check, v.Got, v.Expected, v.Text)
-					}
-				}
-				if r.Figures.Unreplayed != "" && draw.Plan(s, seed).Scenario.Agent.SnapshotThreshold == 0 {
-					t.Errorf("no entry was compacted, and: %s", r.Figures.Unreplayed)
-				}
-				if r.Ops.OK < 20 {
-					t.Errorf("only %d operations succeeded", r.Ops.OK)
-				}
-				if t.Failed() {
-					t.Logf("look into it: go run ./cmd/simctl run -plain=%t -seed %d scenarios/%s", s.Plain, seed, file)
-				}
-			})
-		}
+		all[file] = load(t, file)
 	}
+	delete(all, "canary.yaml") // see TestStaleReadsAreNotLinearizable
+	return all
+}
+
+// testSeed runs a scenario's i'th seed as a parallel subtest.
+func testSeed(t *testing.T, file string, s spec.Scenario, i int) {
+	seed := max(s.Seed, 1) + uint64(i)
+	s.Plain = i%2 == 1 // the agent must do the same on packages net and os
+	t.Run(fmt.Sprintf("%s/seed=%d", s.Name, seed), func(t *testing.T) {
+		t.Parallel()
+		r := run(t, s, seed, launch.Perturb{})
+		for _, v := range r.Verdicts {
+			if !v.OK {
+				t.Errorf("%s is %s, expected %s: %s", v.Check, v.Got, v.Expected, v.Text)
+			}
+		}
+		if r.Figures.Unreplayed != "" && draw.Plan(s, seed).Scenario.Agent.SnapshotThreshold == 0 {
+			t.Errorf("no entry was compacted, and: %s", r.Figures.Unreplayed)
+		}
+		if r.Ops.OK < 20 {
+			t.Errorf("only %d operations succeeded", r.Ops.OK)
+		}
+		if t.Failed() {
+			t.Logf("look into it: go run ./cmd/simctl run -plain=%t -seed %d scenarios/%s", s.Plain, seed, file)
+		}
+	})
 }
 
 func TestStaleReadsAreNotLinearizable(t *testing.T) {

@@ -102,8 +102,7 @@ func TestProgramsPrintSameInWorldAndOnLinux(t *testing.T) {
 			if _, err := launch.Output(t.Context(), launch.Spec{Main: "linux", Input: order, Stderr: &linux}); err != nil {
 				t.Errorf("on Linux: %v", err)
 			}
-			world, err := launch.Output(t.Context(), launch.Spec{Main: "world", Input: []byte(name), Stderr: &stderr,
-				Watch: 5 * time.Second})
+			world, err := launch.Output(t.Context(), launch.Spec{Main: "world", Input: []byte(name), Stderr: &stderr})
 			if err != nil {
 				t.Errorf("in the world: %v\n%s", err, stderr.String())
 			}

@@ -88,8 +88,7 @@ func tcp() {
 }
 
 func tcpErrors() {
-	kept := make(chan net.Conn, 10) // the garbage collector closes connections without references
-	defer func() { fmt.Println(len(kept)) }()
+	kept := make(chan net.Conn, 2) // the garbage collector closes connections without references
 	silent := listener(func(c net.Conn) { kept <- c })
 	c := dialed(silent)
 	check("deadline", c.SetReadDeadline(time.Now().Add(soon)))
@@ -105,9 +104,11 @@ func tcpErrors() {
 	check("deadline", c.SetWriteDeadline(time.Now().Add(soon)))
 	n, err := c.Write(make([]byte, 50<<20))
 	fmt.Println(n < 50<<20, why(err))
+	for range cap(kept) {
+		check("close", (<-kept).Close())
+	}
 
 	check("deadline", silent.(*net.TCPListener).SetDeadline(time.Now()))
-	time.Sleep(soon)
 	closed := listener(func(c net.Conn) { check("close", c.Close()) })
 	c = dialed(closed)
 	_, err = c.Read(make([]byte, 1))
@@ -197,7 +198,7 @@ func httpServer() {
 	s := &http.Server{Handler: mux}
 	served := make(chan error)
 	go func() { served <- s.Serve(l) }()
-	client := &http.Client{Timeout: time.Second}
+	client := &http.Client{}
 	get := func(path string) {
 		r, err := client.Get("http://" + l.Addr().String() + path)
 		if err != nil {

@@ -279,16 +279,18 @@ func pipes() {
 	check("deadline", r.SetReadDeadline(time.Now().Add(10*time.Millisecond)))
 	_, err = r.Read(b)
 	fmt.Println(err, errors.Is(err, os.ErrDeadlineExceeded))
-	check("deadline", w.SetWriteDeadline(time.Now().Add(10*time.Millisecond)))
-	n, err := w.Write(make([]byte, 1<<20))
+	n := 0
+	for n == 0 { // on a busy machine the deadline can pass before the write begins
+		check("deadline", w.SetWriteDeadline(time.Now().Add(10*time.Millisecond)))
+		n, err = w.Write(make([]byte, 1<<20))
+	}
 	fmt.Println(n, err)
-	go func() {
-		time.Sleep(10 * time.Millisecond)
-		check("close", r.Close())
-	}()
 	check("deadline", r.SetReadDeadline(time.Time{}))
-	all, err := io.ReadAll(r)
-	fmt.Println(len(all), err)
+	fmt.Println(io.ReadFull(r, make([]byte, n)))
+	closed := make(chan error)
+	time.AfterFunc(10*time.Millisecond, func() { closed <- r.Close() })
+	fmt.Println(r.Read(b))
+	check("close", <-closed)
 	check("deadline", w.SetWriteDeadline(time.Time{}))
 	_, err = w.Write(b)
 	fmt.Println(err, errors.Is(err, syscall.EPIPE))

@@ -116,7 +116,7 @@ func TestInterruptStopsTheServers(t *testing.T) {
 // TestTribuneTakesAllRequests sends each request to real servers.
 func TestTribuneTakesAllRequests(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "tribune")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program,
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", program,
 		"tribune/cmd/tribune").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

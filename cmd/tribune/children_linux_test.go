@@ -67,7 +67,7 @@ func TestSignalsReachChild(t *testing.T) {
 				cmd := solo.command(append(verb, c.script)...)
 				cmd.Stdout, cmd.Stderr = &out, &out
 				cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // away from the terminal of the tests
-				cmd.WaitDelay = 10 * time.Second                     // to detect remaining processes
+				cmd.WaitDelay = hangTimeout                          // to detect remaining processes
 				if err := cmd.Start(); err != nil {
 					t.Fatal(err)
 				}
@@ -125,7 +125,7 @@ func TestChildKeepsTerminal(t *testing.T) {
 		{"the handler reads the terminal", []string{"watch", "-type", "nodes",
 			`echo up; read x </dev/tty; echo "got $x"; exit 1`}, "hello\n", false, "got hello"},
 		{"the child gets the keys", []string{"lock", "jobs",
-			`trap '' TERM; trap 'echo interrupted; exit' INT; echo up; sleep 300`}, "\x03", false, "interrupted"},
+			`trap '' TERM; trap 'echo interrupted; exit' INT; sh -c 'echo up; exec sleep 300'`}, "\x03", false, "interrupted"},
 		{"all descendants are asked to end",
 			[]string{"lock", "jobs", `trap : TERM; sh -c "` + listens + `"; echo "and ended"`}, "", true, "asked\nand ended"},
 	} {
@@ -146,7 +146,7 @@ func TestChildKeepsTerminal(t *testing.T) {
 				defer close(read)
 				_, _ = io.Copy(&out, person) // returns an error once no process has the terminal
 			}()
-			stuck := time.AfterFunc(20*time.Second, func() { _ = cmd.Process.Kill() })
+			stuck := time.AfterFunc(hangTimeout, func() { _ = cmd.Process.Kill() })
 			defer stuck.Stop()
 			out.await(t, "up\r\n")
 			if _, err := io.WriteString(person, c.typed); err != nil {

@@ -19,16 +19,6 @@ import (
 	"tribune/harness/lab"
 )
 
-// build builds the program once for a test.
-func build(t *testing.T) string {
-	t.Helper()
-	binary := filepath.Join(t.TempDir(), "tribune")
-	if out, err := exec.Command("go", "build", "-o", binary, ".").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
-	return binary
-}
-
 // process is a server of a real cluster on loopback.
 type process struct {
 	binary, name, dir string
@@ -113,7 +103,7 @@ func cluster(t *testing.T) []*process {
 func eventually(t *testing.T, what string, try func() error) {
 	t.Helper()
 	var err error
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(hangTimeout); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		if err = try(); err == nil {
 			return
 		}
@@ -254,7 +244,7 @@ func TestInvalidInputIsOneLineAndStatusOne(t *testing.T) {
 		{"a corrupt log", append(good, "-data-dir", corrupt), "meta.json is corrupt: checksum mismatch"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
 			defer cancel()
 			cmd := exec.CommandContext(ctx, binary, append([]string{"agent"}, c.args...)...)
 			var complaints bytes.Buffer

@@ -9,8 +9,6 @@ import (
 	"tribune/impl/cli"
 )
 
-func TestMain(m *testing.M) { lab.Main(m) }
-
 func TestServiceStopsReloadsAndLeavesOnRequest(t *testing.T) {
 	for _, c := range []struct {
 		name     string

@@ -73,7 +73,7 @@ func TestPowerFailureLosesNotes(t *testing.T) {
 		t.Fatal("no case lost a note")
 	}
 	t.Log(f)
-	if n := len(f.Smallest.Case.Faults); n != 1 && !f.Stopped {
+	if n := len(f.Smallest.Case.Faults); n != 1 {
 		t.Errorf("the smallest case has %d faults, want one", n)
 	}
 }

@@ -120,7 +120,7 @@ func TestFindFindsQueueBug(t *testing.T) {
 		t.Fatal("no failure in a hundred cases")
 	}
 	t.Log(f)
-	if n := len(f.Smallest.Case.Faults); n != 1 && !f.Stopped {
+	if n := len(f.Smallest.Case.Faults); n != 1 {
 		t.Errorf("the smallest case has %d faults, want one", n)
 	}
 	if !strings.HasPrefix(f.Smallest.Problem, "two work on one job") {

@@ -81,7 +81,7 @@ func TestFindFindsRegisterBug(t *testing.T) {
 		t.Fatal("no failure in a hundred cases")
 	}
 	t.Log(f)
-	if n := len(f.Smallest.Case.Faults); n != 1 && !f.Stopped {
+	if n := len(f.Smallest.Case.Faults); n != 1 {
 		t.Errorf("the smallest case has %d faults, want one", n)
 	}
 	if !strings.HasPrefix(f.Smallest.Problem, "not linearizable") {

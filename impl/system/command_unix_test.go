@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"os/exec"
 	"strings"
 	"testing"
@@ -43,17 +44,15 @@ func TestRunErrors(t *testing.T) {
 }
 
 func TestRunDoesNotWaitForBackgroundProcess(t *testing.T) {
-	for script, want := range map[string]int{"echo up; sleep 10 &": 0, "echo up; sleep 10 & exit 3": 3} {
+	// The background process holds the output open until Run closes the other end, so a Run that waits never returns.
+	const background = "echo up; while sleep 1; do echo >&2 || exit; done &"
+	for script, want := range map[string]int{background: 0, background + " exit 3": 3} {
 		var out bytes.Buffer
 		c := sh(script)
-		c.Stdout = &out
-		c.Grace = time.Minute // the background process holds the output open; the grace does not apply to it
-		began := time.Now()
+		c.Stdout, c.Stderr = &out, io.Discard
+		c.Grace = time.Hour // does not apply to the background process
 		if status, err := system.Run(t.Context(), c); err != nil || status != want || out.String() != "up\n" {
 			t.Errorf("%s: status %d, %v, %q; want %d", script, status, err, out.String(), want)
-		}
-		if took := time.Since(began); took > 9*time.Second {
-			t.Errorf("%s: it was waited for for %v", script, took)
 		}
 	}
 }
@@ -81,8 +80,8 @@ func TestGrace(t *testing.T) {
 		status int
 		err    error
 	}{
-		{"trap 'echo bye; exit 0' TERM; echo up; sleep 60 & wait", false, "up\nbye\n", 0, nil},
-		{"trap 'echo bye; exit 3' TERM; echo up; sleep 60 & wait", false, "up\nbye\n", 3, nil},
+		{"trap 'echo bye; exit 0' TERM; sh -c 'echo up; exec sleep 60' & wait", false, "up\nbye\n", 0, nil},
+		{"trap 'echo bye; exit 3' TERM; sh -c 'echo up; exec sleep 60' & wait", false, "up\nbye\n", 3, nil},
 		{"echo up; sleep 60", false, "up\n", 0, context.Canceled},
 		{"trap '' TERM; echo up; sleep 60", false, "up\n", 0, context.Canceled}, // it ignores the signal
 		{"trap '' TERM; echo up; sleep 60", true, "up\n", 0, context.Canceled},
@@ -94,9 +93,11 @@ func TestGrace(t *testing.T) {
 		hurry := make(chan struct{})
 		command.Stdout = out
 		command.Grace = 500 * time.Millisecond
+		if c.err == nil || c.hurry { // the command ends before its grace period, however slow it is
+			command.Grace = 5 * time.Minute
+		}
 		command.Hurry = hurry
 		if c.hurry {
-			command.Grace = 5 * time.Minute
 			close(hurry)
 		}
 		began := time.Now()

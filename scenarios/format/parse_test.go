@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"tribune/scenarios/draw"
 	"tribune/scenarios/explain"
@@ -72,7 +71,8 @@ func TestSpelling(t *testing.T) {
 	}
 }
 
-// FuzzParse holds that any bytes lead to a scenario with a plan, or to an error of one line, in a short time.
+// FuzzParse holds that any bytes lead to a scenario with a plan, or to an error of one line.
+// The fuzzer itself reports an input that takes ten seconds.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{
 		"faults: [{kind: partition, shape: ring}, {kind: kill, target: random, every: 1ms, jitter: 5s}]\n",
@@ -84,15 +84,11 @@ func FuzzParse(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		begun := time.Now()
 		s, err := format.Parse("x.yaml", text)
 		if err == nil {
 			explain.Plan(draw.Plan(*s, 1))
 		} else if !strings.HasPrefix(err.Error(), "x.yaml:") || strings.Contains(err.Error(), "\n") {
 			t.Errorf("the error is not one line that names the file: %v", err)
-		}
-		if took := time.Since(begun); took > 10*time.Second { // on a machine that is busy
-			t.Errorf("%d bytes took %v", len(text), took)
 		}
 	})
 }

@@ -15,17 +15,25 @@ import (
 	"tribune/sim/overlay"
 )
 
-// TestMutantsCompile compiles the patched packages. Mutants with different files share a build. The
-// detection takes many runs: `simctl mutants`.
-func TestMutantsCompile(t *testing.T) {
-	const pkg = "tribune/impl/agent" // it imports all parts
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", pkg).Output()
+// agent imports all packages that mutants patch.
+const agent = "tribune/impl/agent"
+
+// TestMutantsFit checks that the lines that each mutant replaces are still in the source.
+func TestMutantsFit(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{.ImportPath}} {{.Dir}}", agent).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	compiled := strings.Fields(string(out))
+	dirs := map[string]string{}
+	for line := range strings.Lines(string(out)) {
+		pkg, dir, _ := strings.Cut(strings.TrimSpace(line), " ")
+		dirs[pkg] = dir
+	}
+	roots := overlay.Roots{
+		GoVersion: "the source",
+		Library:   func(pkg string) (dir, module, root string, err error) { return dirs[pkg], "", "", nil },
+	}
 	seen := map[string]bool{}
-	var builds [][]overlay.Patch
 	for _, m := range append(mutants.All(), mutants.Escaped()...) {
 		t.Run(m.Name, func(t *testing.T) {
 			origin := regexp.MustCompile(`^([a-z-]+/[a-z-]+#\d+)?$`)
@@ -37,16 +45,30 @@ func TestMutantsCompile(t *testing.T) {
 				t.Error(err)
 			}
 			for _, p := range m.Patches {
-				if !slices.Contains(compiled, path.Dir(p.File)) {
+				if dirs[path.Dir(p.File)] == "" {
 					t.Errorf("%s is not compiled", p.File)
 				}
 			}
-			builds = together(builds, m.Patches)
+			if err := overlay.Fit(roots, m.Patches); err != nil {
+				t.Error(err)
+			}
 		})
+	}
+}
+
+// TestLongMutantsCompile compiles the patched packages. Mutants of different files share a build.
+// That scenarios catch them is checked by simctl mutants.
+func TestLongMutantsCompile(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; run make test-long")
+	}
+	var builds [][]overlay.Patch
+	for _, m := range append(mutants.All(), mutants.Escaped()...) {
+		builds = together(builds, m.Patches)
 	}
 	output := filepath.Join(t.TempDir(), "package")
 	for _, patches := range builds {
-		if _, err := launch.Build(launch.Options{Package: pkg, Patches: patches, Output: output}); err != nil {
+		if _, err := launch.Build(launch.Options{Package: agent, Patches: patches, Output: output}); err != nil {
 			t.Error(err)
 		}
 	}

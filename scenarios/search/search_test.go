@@ -6,7 +6,6 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"tribune/scenarios/format"
 	"tribune/scenarios/runner"
@@ -39,13 +38,12 @@ explore:
     kinds: [expel, loss, disk-slow, slow-link]}
 `
 
-// reserved is the time before the end of the tests in which shrinking must have stopped. A slow machine thus
-// stays within go test's ten minutes.
-const reserved = 3 * time.Minute
-
-// TestFoundFailureShrinksToAFileThatFails goes the whole way: find a failure, keep it in a file, make that
+// TestLongFoundFailureShrinksToAFileThatFails goes the whole way: find a failure, keep it in a file, make that
 // smaller, and run the new file.
-func TestFoundFailureShrinksToAFileThatFails(t *testing.T) {
+func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; run make test-long")
+	}
 	ctx := t.Context()
 	from, err := format.Parse("taken", []byte(taken))
 	if err != nil {
@@ -72,15 +70,8 @@ func TestFoundFailureShrinksToAFileThatFails(t *testing.T) {
 	}
 	kept := read(*found, "")
 	tries := 0
-	shrinking := ctx
-	if end, limited := t.Deadline(); limited {
-		var cancel context.CancelFunc
-		shrinking, cancel = context.WithDeadline(ctx, end.Add(-reserved))
-		defer cancel()
-	}
-	smallest, r, err := search.Shrinking{Parallel: 2, Tried: func(string, bool) { tries++ }}.Shrink(shrinking, kept)
-	stopped := errors.Is(err, search.ErrStopped)
-	if err != nil && !stopped {
+	smallest, r, err := search.Shrinking{Parallel: 2, Tried: func(string, bool) { tries++ }}.Shrink(ctx, kept)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("%d faults became %d in %d runs", len(kept.Faults), len(smallest.Faults), tries)
@@ -100,9 +91,6 @@ func TestFoundFailureShrinksToAFileThatFails(t *testing.T) {
 	if !slices.Equal(search.Signature(again), want) || again.Fingerprint != r.Fingerprint {
 		t.Errorf("the file fails with %q, want %q, and is the same run: %t", search.Signature(again), want,
 			again.Fingerprint == r.Fingerprint)
-	}
-	if stopped {
-		t.Skip("the machine is too slow to find the smallest scenario; go test -timeout 30m does")
 	}
 	needsEachFault(t, last, want)
 }

@@ -245,7 +245,8 @@ func TestLinesOfPlaces(t *testing.T) {
 	}
 }
 
-// FuzzRead checks that invalid bytes soon give an error of one line with the file's name.
+// FuzzRead checks that invalid bytes give an error of one line with the file's name.
+// The fuzzer itself reports an input that takes ten seconds.
 func FuzzRead(f *testing.F) {
 	for _, seed := range []string{
 		"name: a\nwait: 5s\nmany:\n  - {kind: kill}\n", "one: {at: 5}\n", "a: &a [*a]\nmany: *a\n",
@@ -256,13 +257,9 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		got := usual()
-		begun := time.Now()
 		_, err := casefile.Read("f.yaml", text, &got)
 		if err != nil && (!strings.HasPrefix(err.Error(), "f.yaml:") || strings.Contains(err.Error(), "\n")) {
 			t.Errorf("the error is not one line that names the file: %v", err)
-		}
-		if took := time.Since(begun); took > 10*time.Second { // the machine may be busy
-			t.Errorf("%d bytes took %v", len(text), took)
 		}
 	})
 }

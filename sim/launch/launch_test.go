@@ -129,10 +129,13 @@ func TestFailedChildReturnsError(t *testing.T) {
 }
 
 func TestContextKillsChild(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	_, err := launch.Output(ctx, launch.Spec{Main: "sleep"})
-	if err == nil || !strings.Contains(err.Error(), "killed") {
+	ctx, cancel := context.WithCancel(t.Context())
+	child, err := launch.Spawn(ctx, launch.Spec{Main: "sleep"})
+	cancel()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := child.Wait(); err == nil || !strings.Contains(err.Error(), "killed") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -19,9 +21,14 @@ import (
 
 const pkg = "tribune/sim/detrt/canary"
 
+var withAllPatches = sync.OnceValues(func() (string, error) { return launch.Build(launch.Options{Package: pkg}) })
+
 func build(t *testing.T, omit ...string) string {
 	t.Helper()
-	binary, err := launch.Build(launch.Options{Package: pkg, Omit: omit})
+	binary, err := withAllPatches()
+	if len(omit) > 0 {
+		binary, err = launch.Build(launch.Options{Package: pkg, Omit: omit})
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,8 +52,9 @@ var perturbations = []struct {
 }
 
 // fingerprints runs a canary once under each perturbation, and returns the perturbations of each
-// outcome.
-func fingerprints(t *testing.T, binary, name string, seed uint64, schedule detrt.Schedule) map[string][]string {
+// outcome. A run hangs if virtual time stands still for watch.
+func fingerprints(t *testing.T, binary, name string, seed uint64, schedule detrt.Schedule,
+	watch time.Duration) map[string][]string {
 	t.Helper()
 	outcomes := map[string][]string{}
 	for _, p := range perturbations {
@@ -56,7 +64,7 @@ func fingerprints(t *testing.T, binary, name string, seed uint64, schedule detrt
 		var stderr bytes.Buffer
 		out, err := launch.Output(t.Context(), launch.Spec{
 			Binary: binary, Main: name, Input: input(seed, schedule), Perturb: p.Perturb,
-			Stderr: &stderr, Watch: 2 * time.Second,
+			Stderr: &stderr, Watch: watch,
 		})
 		outcome := fmt.Sprintf("%x", sha256.Sum256(out))[:16]
 		if err != nil {
@@ -82,7 +90,7 @@ func TestCanariesAreEqualUnderPerturbations(t *testing.T) {
 		}
 		t.Run(c.name, func(t *testing.T) {
 			for seed, schedule := range schedules {
-				got := fingerprints(t, binary, c.name, uint64(seed+1), schedule)
+				got := fingerprints(t, binary, c.name, uint64(seed+1), schedule, time.Minute)
 				for outcome := range got {
 					if len(got) != 1 || strings.HasPrefix(outcome, "run ") {
 						t.Errorf("seed %d, %v: the outcomes differ, by perturbation: %v", seed+1, schedule, got)
@@ -160,26 +168,28 @@ func TestWatchdogEndsIdleRun(t *testing.T) {
 
 // TestWatchdogIgnoresTimeWhileStopped tests that Ctrl-Z and fg do not count as a hang.
 func TestWatchdogIgnoresTimeWhileStopped(t *testing.T) {
+	const watch = 3 * time.Second
+	binary := build(t)
 	var stderr bytes.Buffer
+	begin := time.Now()
 	child, err := launch.Spawn(t.Context(), launch.Spec{
-		Binary: build(t), Main: "stuck", Input: input(1, detrt.Schedule{}), Stderr: &stderr, Watch: 6 * time.Second,
+		Binary: binary, Main: "stuck", Input: input(1, detrt.Schedule{}), Stderr: &stderr, Watch: watch,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, step := range []struct {
-		signal syscall.Signal
-		then   time.Duration
-	}{{syscall.SIGCONT, time.Second}, {syscall.SIGSTOP, 9 * time.Second}, {syscall.SIGCONT, 2 * time.Second}} {
-		if err := child.Signal(step.signal); err != nil {
-			t.Error(err)
-		}
-		time.Sleep(step.then)
+	time.Sleep(watch / 3)
+	stop := child.Signal(syscall.SIGSTOP)
+	ran := time.Since(begin)
+	time.Sleep(watch)
+	resumed := time.Now()
+	if err := errors.Join(stop, child.Signal(syscall.SIGCONT)); err != nil {
+		t.Error(err)
 	}
-	child.Kill()
-	_ = child.Wait() // the error is that it was killed
-	if stderr.Len() > 0 {
-		t.Errorf("the watchdog ended the run:\n%s", stderr.String())
+	_ = child.Wait() // the watchdog ends it
+	// A slow machine can only lengthen this time.
+	if ran += time.Since(resumed); ran < watch {
+		t.Errorf("the watchdog ended a run that had run for %v, want at least %v:\n%s", ran, watch, stderr.String())
 	}
 }
 
@@ -203,11 +213,14 @@ func TestStoppedNodesHoldNoLocks(t *testing.T) {
 // TestChildEndsWithItsContext tests that a canceled run leaves no process.
 func TestChildEndsWithItsContext(t *testing.T) {
 	binary := build(t)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	_, err := launch.Output(ctx, launch.Spec{Binary: binary, Main: "stuck", Input: input(1, detrt.Schedule{}),
+	ctx, cancel := context.WithCancel(t.Context())
+	child, err := launch.Spawn(ctx, launch.Spec{Binary: binary, Main: "stuck", Input: input(1, detrt.Schedule{}),
 		Stderr: &bytes.Buffer{}})
-	if err == nil || !strings.Contains(err.Error(), "killed") {
+	cancel()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := child.Wait(); err == nil || !strings.Contains(err.Error(), "killed") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -257,11 +270,14 @@ var neededBy = map[string]string{
 	"point-pool":                  "point-pool",
 }
 
-// TestEveryPatchIsNeeded omits one patch at a time. The outcomes of its canary must then differ
+// TestLongEveryPatchIsNeeded omits one patch at a time. The outcomes of its canary must then differ
 // from each other, or from the outcomes with all patches. Each patch takes a build of the whole
 // program, so the test tries only two. TRIBUNE_CANARIES=all selects all patches; it can also be a
 // list of names.
-func TestEveryPatchIsNeeded(t *testing.T) {
+func TestLongEveryPatchIsNeeded(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; run make test-long")
+	}
 	names := []string{"rand", "mutex-clock"}
 	switch v := os.Getenv("TRIBUNE_CANARIES"); v {
 	case "":
@@ -277,8 +293,9 @@ func TestEveryPatchIsNeeded(t *testing.T) {
 			if strings.HasPrefix(name, "point-") {
 				schedule.Kind = "walk"
 			}
-			want := fingerprints(t, all, neededBy[name], 1, schedule)
-			got := fingerprints(t, build(t, strings.Fields(name)...), neededBy[name], 1, schedule)
+			const watch = 5 * time.Second // some canaries hang without their patch
+			want := fingerprints(t, all, neededBy[name], 1, schedule, watch)
+			got := fingerprints(t, build(t, strings.Fields(name)...), neededBy[name], 1, schedule, watch)
 			if maps.EqualFunc(want, got, slices.Equal) {
 				t.Errorf("without the patch %s, the canary %s has the same outcomes", name, neededBy[name])
 			}
