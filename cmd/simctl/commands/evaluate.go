@@ -25,7 +25,7 @@ func evaluateVerb(ctx context.Context, args []string) error {
 	dir := f.String("report", "", "`DIR`: write a page with plots there, the tables as CSV, and the runs as they finish")
 	resume := f.Bool("continue", false, "use the finished runs in the folder of -report, and make only those that are missing")
 	seeds := f.String("seeds", "", "`A..B`: the seeds of each case (default: each case has its own number, from 1)")
-	parallelVar(f, &o.Parallel, "")
+	parallelVar(f, &o.Parallel)
 	chosen, err := parse(f, args)
 	if err != nil {
 		return err

@@ -44,7 +44,7 @@ from what (docs/scenarios.md). Each failure is one line with the command that ru
 again.`)
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: numbers of the cases (default: from 1 until interrupted)")
 	timeVar(f, &o.limit, "for", "`TIME`, such as 10m: real time for each file")
-	parallelVar(f, &o.parallel, "")
+	parallelVar(f, &o.parallel)
 	f.BoolVar(&o.unguided, "unguided", false, "draw every case afresh, whatever others have reached")
 	f.BoolVar(&o.goOn, "keep-going", false, "go on after a failure")
 	f.Uint64Var(&o.again, "again", 50, "run the first case and one in `N` twice, to see that it is the same run; 0: none")

@@ -105,9 +105,9 @@ func durationVar(f *flag.FlagSet, d *time.Duration) {
 }
 
 // parallelVar defines the option -parallel of commands that make several runs at once.
-func parallelVar(f *flag.FlagSet, n *int, about string) {
+func parallelVar(f *flag.FlagSet, n *int) {
 	*n = runtime.NumCPU()
-	f.Func("parallel", fmt.Sprintf("%s`N` runs side by side (default %d)", about, *n), func(text string) (err error) {
+	f.Func("parallel", fmt.Sprintf("`N` runs side by side (default %d)", *n), func(text string) (err error) {
 		if *n, err = strconv.Atoi(text); err != nil || *n < 1 {
 			return errors.New("give a number, at least 1")
 		}

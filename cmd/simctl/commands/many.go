@@ -108,7 +108,7 @@ func (m *many) again(ctx context.Context, j job, judged report.Judged) report.Ju
 	m.printing.Lock()
 	defer m.printing.Unlock()
 	m.line.Clear()
-	again, err := m.options.one(ctx, j.scenario, j.seed, j.file)
+	again, err := m.options.one(ctx, j)
 	judged, more := repeated(judged, again, cmp.Or(ctx.Err(), err))
 	m.options.print(more)
 	return judged

@@ -7,12 +7,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"tribune/sim/launch"
 )
 
 func TestBriefRunPrintsOnlyFailures(t *testing.T) {
-	binary, err := launch.Build(launch.Options{Package: "tribune/cmd/simctl"})
+	binary, err := buildSimctl()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,18 +8,13 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"tribune/impl/text"
-	"tribune/page"
-	"tribune/scenarios/draw"
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/verdict"
 	"tribune/sim/launch"
 	"tribune/sim/progress"
 )
@@ -39,7 +34,7 @@ type runOptions struct {
 	verbose  bool
 	brief    bool
 	parallel int
-	place    string // such as "run 2 of 5", for the progress
+	details  bool
 }
 
 func (c *Console) run(ctx context.Context, args []string) error {
@@ -56,10 +51,11 @@ and writes a report when a check fails or, but for -brief, -report is given.`)
 	f.StringVar(&o.junit, "junit", "", "`FILE`: write verdicts there as JUnit XML")
 	f.StringVar(&o.json, "json", "", "`FILE`: write verdicts there as JSON Lines, an object a run")
 	mutantVar(f, &o.mutant)
-	f.BoolVar(&o.verbose, "v", false, "print what the servers log, more than without; that is another run")
+	f.BoolVar(&o.verbose, "v", false, "print debug logs (changes the fingerprint)")
 	f.BoolVar(&o.brief, "brief", false, "for many seeds: print only runs that fail; how far all are goes to the "+
 		"standard error")
-	parallelVar(f, &o.parallel, "with -brief: ")
+	f.BoolVar(&o.details, "details", false, "print the measurements of every check, outages and scheduling, without wrapping")
+	parallelVar(f, &o.parallel)
 	files, err := parse(f, args)
 	if err != nil {
 		return err
@@ -117,33 +113,6 @@ func (o runOptions) jobs(all []*spec.Scenario, files []string, seeds []uint64) (
 		}
 	}
 	return jobs
-}
-
-// each makes one run after the other and prints the results.
-func (o runOptions) each(ctx context.Context, jobs []job) ([]report.Judged, error) {
-	var judged []report.Judged
-	failed, begun := 0, time.Now()
-	for i, j := range jobs {
-		o.place = ""
-		if len(jobs) > 1 {
-			o.place = fmt.Sprintf("  run %d of %d %s ", i+1, len(jobs), progress.Left(time.Since(begun), i, len(jobs)))
-		}
-		judge, err := o.one(ctx, j.scenario, j.seed, j.file)
-		if ctx.Err() != nil {
-			return judged, ctx.Err()
-		}
-		if err != nil && judge.Report == "" {
-			o.printf("  FAILED %v\n", err)
-		}
-		if !judge.OK {
-			failed++
-		}
-		judged = append(judged, judge)
-	}
-	if len(judged) > 1 {
-		o.printf("%d of %d runs as expected\n", len(judged)-failed, len(judged))
-	}
-	return judged, nil
 }
 
 // warn prints the faults of scenarios that never strike, or that end early.
@@ -230,53 +199,6 @@ func writeFile(name string, write func(io.Writer) error) error {
 	return errors.Join(write(f), f.Close())
 }
 
-// one runs a scenario with a seed and prints the result.
-func (o runOptions) one(ctx context.Context, s spec.Scenario, seed uint64, file string) (report.Judged, error) {
-	plan := draw.Plan(s, seed)
-	o.printf("%s, seed %d: %s, %s, %v with faults\n", s.Name, seed, text.Count(plan.Scenario.Topology.Servers, "server"),
-		text.Count(plan.Scenario.Topology.Clients, "client"), s.Duration)
-	order := runner.Order{Scenario: s, Seed: seed, Trace: true, Verbose: o.verbose}
-	run := report.Run{Made: report.Made{Order: order, Mutant: o.mutant}, Plan: plan, File: file, Flags: o.flags()}
-	failed := func(err error) (report.Judged, error) { return report.Judge(run, "", err), err }
-	kept, err := nameless()
-	if err != nil {
-		return failed(err)
-	}
-	defer func() { _ = kept.Close() }() // the report has a copy
-	show := o.newDisplay(plan, o.place)
-	begin := time.Now()
-	r, err := runner.Run(ctx, o.binary, order, launch.Perturb{},
-		runner.Listener{Progress: show.progress, Line: show.print, Trace: kept})
-	show.line.Clear()
-	run.Result = r
-	run.Took = time.Since(begin)
-	if err != nil && (!errors.As(err, &run.Died) || ctx.Err() != nil) {
-		return failed(err)
-	}
-	dir := ""
-	var werr error
-	if !r.OK() || o.report != "" {
-		name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
-		dir = filepath.Join(cmp.Or(o.report, reportFolder), fmt.Sprintf("%s-%d", name, seed))
-		werr = writeReport(dir, o.binary, run, kept)
-	}
-	if run.Died == nil {
-		o.printResult(r, plan.Scenario.Schedule, run.Took)
-	} else {
-		o.printDeath(run.Died)
-	}
-	switch {
-	case werr != nil:
-		judged := report.Judge(run, "", err)
-		judged.Unreported = werr.Error()
-		judged.OK = false
-		return judged, errors.Join(err, fmt.Errorf("the report: %w", werr))
-	case dir != "":
-		o.printf("  report       %s\n", filepath.Join(dir, report.PageFile))
-	}
-	return report.Judge(run, dir, err), err
-}
-
 // writeReport writes the report of a run. The binary is the program that made the run; "": this one.
 func writeReport(dir, binary string, run report.Run, recording *os.File) (err error) {
 	if run.Program, err = launch.Identity(binary); err != nil {
@@ -286,62 +208,6 @@ func writeReport(dir, binary string, run report.Run, recording *os.File) (err er
 		return err
 	}
 	return report.Write(dir, run, recording)
-}
-
-// printDeath prints the beginning of the output of a crashed process.
-func (c *Console) printDeath(d *runner.Death) {
-	const most = 12
-	c.printf("  FAILED the run came to no result: %v\n", d.Err)
-	lines := strings.Split(d.Output, "\n")
-	for _, line := range lines[:min(len(lines), most)] {
-		c.printf("    %s\n", line)
-	}
-	if left := len(lines) - most; left > 0 {
-		c.printf("    and %d lines more, which %s of the report has\n", left, report.DeathFile)
-	}
-}
-
-func (c *Console) printResult(r verdict.Result, schedule spec.Schedule, took time.Duration) {
-	for _, v := range r.Verdicts {
-		mark := "ok    "
-		if !v.OK {
-			mark = "FAILED"
-		}
-		text := v.Got
-		if v.Expected != v.Got {
-			text = fmt.Sprintf("%s, expected %s", v.Got, v.Expected)
-		} else if v.Expected == "violated" {
-			text = "violated, as expected"
-		}
-		if v.Text != "" {
-			text += ": " + v.Text
-		}
-		c.printf("  %s %-12s %s\n", mark, v.Check, text)
-		c.printFindings(report.Findings(r, v))
-	}
-	c.printf("  operations   %d done, %d refused, %d with unknown outcome; %d faults, %d elections\n", r.Ops.OK,
-		r.Ops.Failed, r.Ops.Unknown, len(r.Faults), len(r.Leaders))
-	c.printf("  outage       %s\n", r.Figures.Outage())
-	c.printf("  speed        %v virtual in %v: %.0f times real time, %.0f events a second\n", r.Virtual.Round(time.Second),
-		took.Round(time.Millisecond),
-		r.Virtual.Seconds()/took.Seconds(), float64(r.Events)/took.Seconds())
-	c.printf("  schedule     %v: %d turns of goroutines, %d lost at scheduling points; about %.0f pairs, %.0f "+
-		"sequences of four\n",
-		schedule, r.Figures.Turns.Count, r.Figures.Turns.Preempted, r.Figures.Turns.Pairs.Estimate(),
-		r.Figures.Turns.Windows.Estimate())
-	c.printf("  fingerprint  %s\n", r.Fingerprint)
-}
-
-// printFindings prints the first findings; the report has all.
-func (c *Console) printFindings(all []page.Finding) {
-	const shown = 3
-	for i, f := range all {
-		if i == shown {
-			c.printf("           and %d more\n", len(all)-shown)
-			return
-		}
-		c.printf("           %s: %s\n", f.Kind, f.Text)
-	}
 }
 
 // display shows the progress of a run.

@@ -24,7 +24,7 @@ file that tells what happens.`)
 	limit := 10 * time.Minute
 	timeVar(f, &limit, "for", "`TIME`, such as 90s: real time at the most; what is smallest by then is written")
 	var parallel int
-	parallelVar(f, &parallel, "")
+	parallelVar(f, &parallel)
 	var mutant string
 	mutantVar(f, &mutant)
 	out := f.String("o", "", "`FILE` to write (default: the name with -small, which must not be there yet)")

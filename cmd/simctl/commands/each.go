@@ -1,0 +1,179 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"tribune/impl/text"
+	"tribune/scenarios/draw"
+	"tribune/scenarios/report"
+	"tribune/scenarios/runner"
+	"tribune/sim/launch"
+	"tribune/sim/progress"
+)
+
+// An execution is a job in progress. One goroutine executes it, and another one prints it when its turn comes.
+type execution struct {
+	progress chan runner.Progress // updates before its turn are dropped
+	logs     chan string          // closed at the end of the run
+
+	// Until logs is closed, only run.Plan may be read.
+	run   report.Run
+	trace *os.File
+	err   error
+}
+
+func (o runOptions) newExecution(j job) *execution {
+	order := runner.Order{Scenario: j.scenario, Seed: j.seed, Trace: true, Verbose: o.verbose}
+	return &execution{
+		progress: make(chan runner.Progress),
+		logs:     make(chan string),
+		run: report.Run{
+			Made:  report.Made{Order: order, Mutant: o.mutant},
+			Plan:  draw.Plan(j.scenario, j.seed),
+			File:  j.file,
+			Flags: o.flags(),
+		},
+	}
+}
+
+func (e *execution) execute(ctx context.Context, binary string) {
+	defer close(e.logs)
+	if e.trace, e.err = nameless(); e.err != nil {
+		return
+	}
+	begin := time.Now()
+	e.run.Result, e.err = runner.Run(ctx, binary, e.run.Order, launch.Perturb{}, runner.Listener{
+		Trace: e.trace,
+		Line:  func(line string) { e.logs <- line },
+		Progress: func(p runner.Progress) {
+			select {
+			case e.progress <- p:
+			default:
+			}
+		},
+	})
+	e.run.Took = time.Since(begin)
+}
+
+// wait shows the run's progress and logs until it ends.
+func (e *execution) wait(show *display) {
+	defer show.line.Clear()
+	for {
+		select {
+		case p := <-e.progress:
+			show.progress(p)
+		case line, ok := <-e.logs:
+			if !ok {
+				return
+			}
+			show.print(line)
+		}
+	}
+}
+
+// close waits for the end of the run and releases its trace.
+func (e *execution) close() {
+	for range e.logs {
+	}
+	_ = e.trace.Close() // the report has a copy
+}
+
+// start executes jobs in parallel until ctx ends, and yields them in order. The caller must close each.
+func (o runOptions) start(ctx context.Context, jobs []job) <-chan *execution {
+	parallel := min(o.parallel, len(jobs))
+	if o.verbose { // a run would stall until its logs are printed
+		parallel = 1
+	}
+	// The buffer bounds the results that wait behind a slow run.
+	started := make(chan *execution, 2*(parallel-1))
+	go func() {
+		defer close(started)
+		slots := make(chan struct{}, parallel)
+		for _, j := range jobs {
+			slots <- struct{}{}
+			if ctx.Err() != nil {
+				return
+			}
+			e := o.newExecution(j)
+			started <- e
+			go func() {
+				e.execute(ctx, o.binary)
+				<-slots
+			}()
+		}
+	}()
+	return started
+}
+
+// each runs the jobs and prints their results in order, and then a verdict.
+func (o runOptions) each(ctx context.Context, jobs []job) ([]report.Judged, error) {
+	var all []report.Judged
+	begun := time.Now()
+	for e := range o.start(ctx, jobs) {
+		if ctx.Err() != nil {
+			e.close()
+			continue
+		}
+		place := ""
+		if done := len(all); len(jobs) > 1 {
+			place = fmt.Sprintf("  run %d of %d %s ", done+1, len(jobs), progress.Left(time.Since(begun), done, len(jobs)))
+		}
+		judged, err := o.finish(ctx, e, place)
+		if ctx.Err() != nil {
+			continue
+		}
+		if err != nil && judged.Report == "" {
+			o.printf("  FAILED %v\n", err)
+		}
+		all = append(all, judged)
+	}
+	if ctx.Err() == nil {
+		o.printSummary(all)
+	}
+	return all, ctx.Err()
+}
+
+// one runs a job and prints the result.
+func (o runOptions) one(ctx context.Context, j job) (report.Judged, error) {
+	e := o.newExecution(j)
+	go e.execute(ctx, o.binary)
+	return o.finish(ctx, e, "")
+}
+
+// finish waits for an execution, prints its result, writes its report if one is due, and closes it.
+func (o runOptions) finish(ctx context.Context, e *execution, place string) (report.Judged, error) {
+	defer e.close()
+	s, seed := e.run.Plan.Scenario, e.run.Plan.Seed
+	o.printf("%s, seed %d: %s, %s, %v with faults\n", s.Name, seed,
+		text.Count(s.Topology.Servers, "server"), text.Count(s.Topology.Clients, "client"), s.Duration)
+	e.wait(o.newDisplay(e.run.Plan, place))
+	run, err := e.run, e.err
+	switch {
+	case err == nil:
+		o.printResult(run)
+	case ctx.Err() == nil && errors.As(err, &run.Died):
+		o.printDeath(run.Died)
+	default:
+		return report.Judge(run, "", err), err
+	}
+	if err == nil && run.Result.OK() && o.report == "" {
+		return report.Judge(run, "", nil), nil
+	}
+	name := strings.TrimSuffix(filepath.Base(run.File), filepath.Ext(run.File))
+	dir := filepath.Join(cmp.Or(o.report, reportFolder), fmt.Sprintf("%s-%d", name, seed))
+	if werr := writeReport(dir, o.binary, run, e.trace); werr != nil {
+		judged := report.Judge(run, "", err)
+		judged.Unreported = werr.Error()
+		judged.OK = false
+		return judged, errors.Join(err, fmt.Errorf("the report: %w", werr))
+	}
+	o.printf("  report       %s\n", filepath.Join(dir, report.PageFile))
+	return report.Judge(run, dir, err), err
+}

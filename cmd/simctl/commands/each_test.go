@@ -1,0 +1,79 @@
+package commands
+
+import (
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"tribune/sim/launch"
+)
+
+var buildSimctl = sync.OnceValues(func() (string, error) {
+	return launch.Build(launch.Options{Package: "tribune/cmd/simctl"})
+})
+
+// runProcess runs "simctl run" as a process in an empty directory, and returns its standard output.
+func runProcess(t *testing.T, wantStatus int, args string) string {
+	t.Helper()
+	binary, err := buildSimctl()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var stderr strings.Builder
+	cmd := exec.CommandContext(t.Context(), binary)
+	cmd.Args, cmd.Dir, cmd.Stderr = strings.Fields("simctl run "+args), t.TempDir(), &stderr
+	out, err := cmd.Output()
+	if cmd.ProcessState.ExitCode() != wantStatus {
+		t.Fatalf("simctl run %s: %v, want status %d\n%s%s", args, err, wantStatus, out, &stderr)
+	}
+	return string(out)
+}
+
+func TestRunOutput(t *testing.T) {
+	for _, c := range []struct {
+		args   string
+		status int
+		want   string
+	}{
+		{"partition", exitOK, `\n  ok     leaks        holds\n.*\n  fingerprint  \w+\n\nPASS: [^\n]*\n` +
+			`For a report: simctl run -report runs -seed 1 -duration 15s partition.yaml\n$`},
+		{"canary", exitFailed, `\n  FAILED linearizable .*\nFAIL: 1 run failed\n[^\n]* runs/canary-1/report.html\n$`},
+	} {
+		out := runProcess(t, c.status, "-duration 15s "+c.args)
+		if !regexp.MustCompile("(?s)" + c.want).MatchString(out) {
+			t.Errorf("simctl run %s printed\n%swant a match of %s", c.args, out, c.want)
+		}
+		for line := range strings.SplitSeq(out, "\n") {
+			if len(line) > columns {
+				t.Errorf("simctl run %s printed %d columns, want at most %d: %s", c.args, len(line), columns, line)
+			}
+		}
+	}
+}
+
+func TestParallelRunsPrintInOrder(t *testing.T) {
+	const args = "-details -seeds 1..3 -duration 10s partition -parallel "
+	stable := regexp.MustCompile(`(?m)^(partition, seed|  outage|  fingerprint) .*`)
+	want := stable.FindAllString(runProcess(t, exitOK, args+"1"), -1)
+	got := stable.FindAllString(runProcess(t, exitOK, args+"3"), -1)
+	if len(got) != 9 || !slices.Equal(got, want) {
+		t.Errorf("three runs at once printed\n%q\nwant three lines each, as one at a time:\n%q", got, want)
+	}
+}
+
+func TestInvocation(t *testing.T) {
+	t.Chdir("../../..")
+	for _, c := range []struct{ arg0, want string }{
+		{"bin/simctl", "bin/simctl"},
+		{"/it's here/simctl", `'/it'\''s here/simctl'`},
+		{"/tmp/go-build123/b001/exe/simctl", "go run ./cmd/simctl"},
+		{"/cache/ab/" + strings.Repeat("ab", 32) + "-d/simctl", "go run ./cmd/simctl"},
+	} {
+		if got := invocation(c.arg0); got != c.want {
+			t.Errorf("invocation(%q) = %s, want %s", c.arg0, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,142 @@
+package commands
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/impl/text"
+	"tribune/page"
+	"tribune/scenarios/report"
+	"tribune/scenarios/runner"
+)
+
+// columns is the width of the printed results.
+const columns = 100
+
+// printResult prints the checks of a run.
+func (o runOptions) printResult(run report.Run) {
+	r := run.Result
+	for _, v := range r.Verdicts {
+		label := fmt.Sprintf("  ok     %-12s ", v.Check)
+		if !v.OK {
+			label = fmt.Sprintf("  FAILED %-12s ", v.Check)
+		}
+		outcome := v.Got
+		if v.Expected != v.Got {
+			outcome += ", expected " + v.Expected
+		} else if v.Expected == "violated" {
+			outcome += ", as expected"
+		}
+		// A check that holds gets one line.
+		if full := outcome + ": " + v.Text; v.Text != "" &&
+			(o.details || !v.OK || v.Got != "holds" || len(label+full) <= columns) {
+			outcome = full
+		}
+		o.printRow(label, outcome)
+		o.printFindings(report.Findings(r, v))
+	}
+	o.printf("  operations   %d done, %d refused, %d with unknown outcome; %s, %s\n",
+		r.Ops.OK, r.Ops.Failed, r.Ops.Unknown, text.Count(len(r.Faults), "fault"), text.Count(len(r.Leaders), "election"))
+	took, turns := run.Took.Seconds(), r.Figures.Turns
+	if o.details {
+		o.printf("  outage       %s\n", r.Figures.Outage())
+		o.printf("  schedule     %v: %d turns of goroutines, %d lost at scheduling points; "+
+			"about %.0f pairs, %.0f sequences of four\n",
+			run.Plan.Scenario.Schedule, turns.Count, turns.Preempted, turns.Pairs.Estimate(), turns.Windows.Estimate())
+	}
+	o.printf("  speed        %v virtual in %v: %.0f times real time, %.0f events a second\n",
+		r.Virtual.Round(time.Second), run.Took.Round(time.Millisecond), r.Virtual.Seconds()/took, float64(r.Events)/took)
+	o.printf("  fingerprint  %s\n", r.Fingerprint)
+}
+
+// printFindings prints the first findings; the report has all.
+func (o runOptions) printFindings(all []page.Finding) {
+	const shown, indent = 3, "           "
+	for _, f := range all[:min(len(all), shown)] {
+		o.printRow(fmt.Sprintf("%s%s: ", indent, f.Kind), f.Text)
+	}
+	if len(all) > shown {
+		o.printf("%sand %d more\n", indent, len(all)-shown)
+	}
+}
+
+// printRow prints a label and a text, which wraps below its first word unless -details is given.
+func (o runOptions) printRow(label, text string) {
+	words := strings.Split(text, " ")
+	line := label + words[0]
+	for _, word := range words[1:] {
+		if !o.details && len(line)+1+len(word) > columns {
+			o.println(line)
+			line = strings.Repeat(" ", len(label)-1)
+		}
+		line += " " + word
+	}
+	o.println(line)
+}
+
+// printDeath prints the beginning of the output of a crashed process.
+func (c *Console) printDeath(d *runner.Death) {
+	const most = 12
+	c.printf("  FAILED the run came to no result: %v\n", d.Err)
+	lines := strings.Split(d.Output, "\n")
+	for _, line := range lines[:min(len(lines), most)] {
+		c.printf("    %s\n", line)
+	}
+	if left := len(lines) - most; left > 0 {
+		c.printf("    and %d lines more, which %s of the report has\n", left, report.DeathFile)
+	}
+}
+
+// printSummary prints the verdict of all runs, and how to see the report of the first that failed, or else of the first.
+func (o runOptions) printSummary(all []report.Judged) {
+	failed := slices.DeleteFunc(slices.Clone(all), func(j report.Judged) bool { return j.OK })
+	o.println()
+	if len(all) > 1 {
+		o.printf("%d of %d runs as expected\n", len(all)-len(failed), len(all))
+	}
+	run := all[0]
+	if len(failed) == 0 {
+		o.println("PASS: every check came out as expected")
+	} else {
+		run = failed[0]
+		o.printf("FAIL: %s failed\n", text.Count(len(failed), "run"))
+	}
+	if run.Report != "" {
+		o.printf("To see the report: xdg-open %s\n", shellQuote(filepath.Join(run.Report, report.PageFile)))
+		return
+	}
+	args := append([]string{"run", "-report", reportFolder, "-seed", fmt.Sprint(run.Seed)}, o.flags()...)
+	if o.mutant != "" {
+		args = append(args, "-mutant", o.mutant)
+	}
+	o.printf("For a report: %s %s %s\n", invocation(os.Args[0]), strings.Join(args, " "), shellQuote(run.File))
+}
+
+// invocation returns the command that starts this program again. A binary of go run is temporary.
+func invocation(arg0 string) string {
+	if !goRunBinary.MatchString(arg0) {
+		return shellQuote(arg0)
+	}
+	if _, err := os.Stat("cmd/simctl"); err == nil {
+		return "go run ./cmd/simctl"
+	}
+	return "go run tribune/cmd/simctl"
+}
+
+var (
+	// goRunBinary matches a binary in the go command's work directory or in its cache.
+	goRunBinary = regexp.MustCompile(`/(go-build\d+/b\d+/exe|[0-9a-f]{64}-d)/[^/]+$`)
+	shellWord   = regexp.MustCompile(`^[\w./:@+-]+$`)
+)
+
+func shellQuote(s string) string {
+	if shellWord.MatchString(s) {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}
