@@ -10,6 +10,7 @@
 //   - reload.go changes settings at run time.
 //   - local.go connects local registrations with their checks and the catalog.
 //   - coordinate.go sends the agent's network coordinate to the servers.
+//   - wan.go connects the agent with other datacenters.
 //   - dns.go starts the DNS server.
 //   - events.go handles user events and watches.
 //   - http.go is the agent's side of the HTTP API; self.go describes the agent there.
@@ -200,6 +201,9 @@ func (a *Agent) open(ctx context.Context) error {
 	}
 	if c.AutoReload {
 		a.wait.Go(a.loaded.followFiles)
+	}
+	if c.WAN.Port > 0 && len(c.WAN.Join.Retry) > 0 {
+		a.wait.Go(func() { a.retryJoinWAN(a.Server()) })
 	}
 	if len(c.Join.Retry) > 0 {
 		a.wait.Go(a.retryJoin)

@@ -107,6 +107,7 @@ func (a *Agent) serverConfig(address netip.Addr) server.Config {
 			Bind:      net.JoinHostPort(cmp.Or(c.SerfLAN, c.BindAddr), strconv.Itoa(c.Ports.SerfLAN)),
 			Advertise: netip.AddrPortFrom(address, uint16(c.Ports.SerfLAN)),
 		},
+		WAN:             wanConfig(c, address),
 		Bootstrap:       c.Bootstrap,
 		BootstrapExpect: c.BootstrapExpect,
 		Limits: server.Limits{MaxValueSize: c.KVMaxValueSize, Requests: requestLimits(c),

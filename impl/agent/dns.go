@@ -21,8 +21,9 @@ func (a *Agent) resolve(ctx context.Context) (err error) {
 	}
 	a.dns, err = dns.Start(ctx, dns.Config{
 		Bind: at(cmp.Or(c.Addresses.DNS, c.ClientAddr), c.Ports.DNS), Logger: a.log,
-		Datacenter: c.Datacenter, Domain: c.Domain, AltDomain: c.AltDomain, Catalog: a.backend, Execute: a.execute,
+		Datacenter: c.Datacenter, Domain: c.Domain, AltDomain: c.AltDomain, Catalog: a.discovery(), Execute: a.execute,
 		Settings: c.DNS, Metrics: a.metrics,
+		Datacenters: a.federation().Datacenters, Translated: c.WAN.Translate,
 	})
 	return err
 }
@@ -38,10 +39,10 @@ func at(addresses string, port int) []string {
 
 // execute runs a prepared query for DNS.
 func (a *Agent) execute(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (dns.Executed, error) {
-	found, err := a.backend.QueryExecute(ctx, api.QueryExecuteRequest{
+	found, err := a.discovery().QueryExecute(ctx, api.QueryExecuteRequest{
 		QueryIDOrName: name, Source: api.Source{IP: client.String()}, Agent: a.config.NodeName, Brief: true, QueryOptions: o,
 	})
-	e := dns.Executed{Instances: found.Nodes, TTL: -1, QueryMeta: found.QueryMeta}
+	e := dns.Executed{Instances: found.Nodes, Datacenter: found.Datacenter, TTL: -1, QueryMeta: found.QueryMeta}
 	if err == nil && found.DNS.TTL != "" {
 		e.TTL, err = time.ParseDuration(found.DNS.TTL)
 	}

@@ -27,8 +27,9 @@ func (a *Agent) handleEvents(fired <-chan api.RawEvent) {
 		Logger: a.log})
 	a.reactions.events = event.New(event.Config{
 		Node: c.NodeName, Datacenter: c.Datacenter, Services: a.local.Services, Fire: a.backend.Fire, Query: c.Query,
-		Logger:   a.log,
-		Internal: map[string]func(api.UserEvent){rexec.EventName: a.remoteExec},
+		Logger:     a.log,
+		FireRemote: a.federation().fire,
+		Internal:   map[string]func(api.UserEvent){rexec.EventName: a.remoteExec},
 	})
 	a.wait.Go(func() { a.reactions.events.Run(a.ctx, fired) })
 }

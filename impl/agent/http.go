@@ -40,17 +40,18 @@ func (a *Agent) listen() error {
 
 // serve starts the HTTP server.
 func (a *Agent) serve() {
-	a.web.cache = cache.New(a.backend, a.config.Query, a.metrics)
-	reads := httpapi.Catalog(a.backend)
+	stubs := a.discovery()
+	a.web.cache = cache.New(stubs, a.config.Query, a.metrics)
+	reads := httpapi.Catalog(stubs)
 	if a.config.HTTP.Cache {
-		reads = catalog{a.backend, a.web.cache}
+		reads = catalog{stubs, a.web.cache}
 	}
 	a.web.limit = connlimit.New(connections(a.config), a.log, a.metrics)
 	a.web.server = &http.Server{
 		Handler: connlimit.Handler(configured(a.config.HTTP, httpapi.New(httpapi.Config{
-			KV: a.backend, Catalog: reads, Session: a.backend, Txn: a.backend, Coordinate: a.backend, Query: a.backend,
+			KV: a.backend, Catalog: reads, Session: a.backend, Txn: a.backend, Coordinate: a.backend, Query: stubs,
 			Status: a.backend, Agent: httpAgent{a}, Local: a.local, Events: a.reactions.events,
-			Authority: a.authority(), Operator: a.operator(), Backend: a.backend,
+			Authority: a.authority(), Operator: a.operator(), Backend: a.backend, WAN: a.federation(),
 			Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config),
 		}))),
 		MaxHeaderBytes:    a.config.HTTP.MaxHeader,
@@ -78,6 +79,7 @@ func httpSettings(c *config.Config) httpapi.Settings {
 		CheckKeys:     !c.DisableKeyValidation,
 		MergeSlashes:  c.HTTP.MergeSlashes,
 		AnyCharacter:  c.HTTP.AnyCharacter,
+		Translated:    c.WAN.Translate,
 		NoCoordinates: c.DisableCoordinates,
 	}
 }

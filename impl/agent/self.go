@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"net"
 	"strconv"
 	"strings"
@@ -78,6 +79,8 @@ func debugConfig(c *config.Config, advertise string) map[string]any {
 		"DNSAllowStale": c.DNS.AllowStale, "DNSMaxStale": c.DNS.MaxStale.String(),
 		"DNSNodeTTL": c.DNS.NodeTTL.String(), "DNSOnlyPassing": c.DNS.OnlyPassing,
 		"RetryJoinLAN": c.Join.Retry, "RetryJoinIntervalLAN": c.Join.Interval.String(), "RetryJoinMaxAttemptsLAN": c.Join.Max,
+		"AdvertiseAddrWAN": cmp.Or(c.Tagged.WAN, advertise), "SerfPortWAN": c.WAN.Port,
+		"RetryJoinWAN": c.WAN.Join.Retry, "TranslateWANAddrs": c.WAN.Translate,
 		"LeaveOnTerm": c.Leave.OnTerminate, "SkipLeaveOnInt": c.Leave.SkipOnInterrupt,
 		"EnableRemoteScriptChecks": c.Probing.Scripts, "EnableLocalScriptChecks": c.Probing.Scripts || c.Probing.LocalScripts,
 		"CheckUpdateInterval": c.Probing.OutputInterval.String(), "CheckOutputMaxSize": c.Probing.OutputMaxSize,

@@ -38,8 +38,8 @@ type ServiceQuery struct {
 	IncludeAll     bool   `codec:",omitempty"`
 }
 
-// QueryFailover lists alternatives for an empty result. It is kept without effect, since there is
-// no other datacenter yet.
+// QueryFailover lists the datacenters that are tried if the result is empty. Peers and
+// SkipLocalDatacenter are kept without effect.
 type QueryFailover struct {
 	NearestN            int
 	Datacenters         []string

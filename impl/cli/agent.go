@@ -171,7 +171,8 @@ func (c agentCall) announce(a *agent.Agent, s config.Config) {
 		{"Datacenter", fmt.Sprintf("'%s' (Segment: '%s')", s.Datacenter, segment)},
 		{"Server", fmt.Sprintf("%t (Bootstrap: %t)", s.Server, s.Bootstrap || s.BootstrapExpect == 1)},
 		{"Client Addr", fmt.Sprintf("[%s] (HTTP: %d, DNS: %d)", s.ClientAddr, s.Ports.HTTP, s.Ports.DNS)},
-		{"Cluster Addr", fmt.Sprintf("%s (Server: %d, LAN: %d)", a.Advertise(), s.Ports.Server, s.Ports.SerfLAN)},
+		{"Cluster Addr", fmt.Sprintf("%s (Server: %d, LAN: %d, WAN: %d)", a.Advertise(), s.Ports.Server, s.Ports.SerfLAN,
+			s.WAN.Port)},
 	} {
 		fmt.Fprintf(c.Stdout, "%22s: %s\n", line.name, line.text)
 	}

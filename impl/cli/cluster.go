@@ -52,9 +52,6 @@ func (c *call) members(o capi.MembersOpts, detailed bool, pattern string) error 
 		return fmt.Errorf("retrieving members: %w", err)
 	}
 	list = slices.DeleteFunc(list, func(m *capi.AgentMember) bool { return !match.MatchString(memberStatus(m.Status)) })
-	if len(list) == 0 && o.WAN {
-		return errLater("A cluster of several datacenters")
-	}
 	if len(list) == 0 {
 		return status(2)
 	}
@@ -138,9 +135,13 @@ func (c *call) join(addresses []string, wan bool) error {
 	if err != nil {
 		return err
 	}
+	join := func(address string) error { return client.Agent().Join(address, false) }
+	if wan {
+		join = c.joinWAN
+	}
 	joined := 0
 	for _, a := range addresses {
-		if err := client.Agent().Join(a, wan); err != nil {
+		if err := join(a); err != nil {
 			fmt.Fprintf(c.Stderr, "Error joining address '%s': %v\n", a, err)
 			continue
 		}
@@ -182,11 +183,8 @@ func forceLeaveVerb() verb {
 			"is alive will join again.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			prune := f.Bool("prune", false, "forget the member altogether")
-			wan := f.Bool("wan", false, "look for the member in the pool of all datacenters")
+			wan := f.Bool("wan", false, "NODE is a member of the WAN pool, or a datacenter for all its servers")
 			return func(args []string) error {
-				if *wan {
-					return errLater("A cluster of several datacenters")
-				}
 				if len(args) != 1 {
 					return fmt.Errorf("a single node name must be specified to force leave")
 				}
@@ -194,11 +192,7 @@ func forceLeaveVerb() verb {
 				if err != nil {
 					return err
 				}
-				if *prune {
-					err = client.Agent().ForceLeavePrune(args[0])
-				} else {
-					err = client.Agent().ForceLeave(args[0])
-				}
+				err = client.Agent().ForceLeaveOpts(args[0], capi.ForceLeaveOpts{Prune: *prune, WAN: *wan})
 				if err != nil {
 					return fmt.Errorf("force leaving: %w", err)
 				}

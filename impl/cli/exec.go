@@ -79,7 +79,7 @@ func (c *call) exec(job rexec.Job, o execOptions) error {
 		return err
 	}
 	ctx := c.stopped()
-	session, end, err := keepSession(client, &capi.SessionEntry{Name: "Remote Exec",
+	session, end, err := c.keepSession(client, &capi.SessionEntry{Name: "Remote Exec",
 		TTL: capi.DefaultLockSessionTTL, Behavior: capi.SessionBehaviorDelete})
 	if err != nil {
 		return err

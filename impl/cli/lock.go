@@ -117,7 +117,7 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	stopped, hurried, release := c.Stops(context.Background())
 	defer release()
 	idle := context.AfterFunc(stopped, release) // without a child, a second signal may end the process
-	session, end, err := keepSession(client, &capi.SessionEntry{Name: o.name, TTL: capi.DefaultLockSessionTTL,
+	session, end, err := c.keepSession(client, &capi.SessionEntry{Name: o.name, TTL: capi.DefaultLockSessionTTL,
 		Behavior: behavior(o.limit)})
 	if err != nil {
 		return fmt.Errorf("lock acquisition failed: %w", err)
@@ -218,8 +218,8 @@ func (c *call) tell(verbose bool, format string, args ...any) {
 }
 
 // keepSession creates a session and renews it until the returned function destroys it.
-func keepSession(client *capi.Client, s *capi.SessionEntry) (id string, end func(), err error) {
-	id, _, err = client.Session().Create(s, nil)
+func (c *call) keepSession(client *capi.Client, s *capi.SessionEntry) (id string, end func(), err error) {
+	id, err = c.createSession(client, s)
 	if err != nil {
 		return "", nil, fmt.Errorf("failed to create session: %w", err)
 	}

@@ -305,7 +305,8 @@ func instancesVerb() verb {
 		about: "Counts the services, instances and nodes of the catalog. Billable instances are those that\n" +
 			"belong to neither a service mesh nor the servers.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			for name, doc := range map[string]string{"all-datacenters": "show all datacenters; there is one",
+			all := f.Bool("all-datacenters", false, "show all datacenters")
+			for name, doc := range map[string]string{
 				"billable": "show only billable instances", "connect": "show only instances of a service mesh"} {
 				f.Bool(name, false, doc)
 			}
@@ -314,7 +315,9 @@ func instancesVerb() verb {
 				if err != nil {
 					return err
 				}
-				usage, _, err := client.Operator().Usage(c.query())
+				q := c.query()
+				q.Global = *all
+				usage, _, err := client.Operator().Usage(q)
 				if err != nil {
 					return fmt.Errorf("fetching usage information: %w", err)
 				}

@@ -50,7 +50,7 @@ func (c *call) rtt(nodes []string, wan bool) error {
 		known = wanPlaces
 		kind = "WAN"
 		for _, name := range nodes {
-			if strings.Count(name, ".") != 1 {
+			if !strings.Contains(name, ".") {
 				return errors.New("node names must be specified as <node name>.<datacenter> with -wan")
 			}
 		}

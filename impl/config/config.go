@@ -48,6 +48,7 @@ type Config struct {
 	Join  Join
 	Leave Leave
 	Raft  Raft
+	WAN   WAN
 
 	ReconnectTimeout time.Duration // time after which a failed member is removed
 	RejoinAge        time.Duration // longest absence after which a server may rejoin
@@ -219,6 +220,7 @@ func Default() *Config {
 		Datacenter: "dc1", LogLevel: "info", BindAddr: "0.0.0.0", ClientAddr: "127.0.0.1",
 		Ports:         Ports{HTTP: 8500, DNS: 8600, Server: 8300, SerfLAN: 8301},
 		Join:          Join{Interval: 30 * time.Second},
+		WAN:           defaultWAN(),
 		Leave:         Leave{SkipOnInterrupt: true},
 		Domain:        "consul.",
 		DNS:           dns.DefaultSettings(),

@@ -68,9 +68,7 @@ func keys() []key {
 		{"ae_interval check_deregister_interval_min check_reap_interval consul.* segment_limit segment_name_limit " +
 			"sync_coordinate_*", accepted, "Consul ignores it in files, too"},
 
-		{"retry_join_wan start_join_wan", idle, "there is one datacenter"},
-		{"gossip_wan.* retry_interval_wan retry_max_wan reconnect_timeout_wan serf_wan serf_wan_allowed_cidrs " +
-			"ports.serf_wan translate_wan_addrs", accepted, "there is one datacenter"},
+		{"gossip_wan.*", idle, "no such setting"},
 		{"ui ui_dir ui_config.*", idle, "there is no user interface yet"},
 		{"ui_content_path", accepted, "there is no user interface yet"},
 		{"connect.* config_entries.* peering.* xds.* enable_xds_load_balancing default_intention_policy " +
@@ -125,10 +123,12 @@ func (c *Config) foreign(name string, value any) (known bool, err error) {
 
 // refuseCloud returns an error if a list item requests cloud auto-join, which Consul detects by
 // "provider=" (Consul documentation: Cloud auto-join).
-func refuseCloud(item string) error {
-	if strings.Contains(item, "provider=") {
-		return fmt.Errorf("%q: the library for cloud auto-join, github.com/hashicorp/go-discover, is left out: give "+
-			"addresses of agents, or a DNS name that leads to them", item)
+func refuseCloud(items ...string) error {
+	for _, item := range items {
+		if strings.Contains(item, "provider=") {
+			return fmt.Errorf("%q: the library for cloud auto-join, github.com/hashicorp/go-discover, is left out: give "+
+				"addresses of agents, or a DNS name that leads to them", item)
+		}
 	}
 	return nil
 }
@@ -144,14 +144,10 @@ func foreignFlags() map[string]string {
 	return map[string]string{
 		"disable-keyring-file": "disable_keyring_file", "encrypt=": "encrypt",
 		"grpc-port=": "ports.grpc", "grpc-tls-port=": "ports.grpc_tls", "https-port=": "ports.https",
-		"join-wan=":         "start_join_wan",
 		"non-voting-server": "non_voting_server", "primary-gateway=": "primary_gateways", "protocol=": "protocol",
 		"raft-protocol=": "raft_protocol", "read-replica": "read_replica",
-		"retry-interval-wan=": "retry_interval_wan", "retry-join-wan=": "retry_join_wan",
-		"retry-max-wan=": "retry_max_wan", "segment=": "segment",
-		"serf-wan-allowed-cidrs=": "serf_wan_allowed_cidrs",
-		"serf-wan-bind=":          "serf_wan", "serf-wan-port=": "ports.serf_wan",
-		"ui": "ui", "ui-content-path=": "ui_content_path",
+		"segment=": "segment",
+		"ui":       "ui", "ui-content-path=": "ui_content_path",
 		"ui-dir=": "ui_dir",
 	}
 }

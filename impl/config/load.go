@@ -205,7 +205,7 @@ func (s setting) isReloadable() bool {
 func (c *Config) Fixed(other *Config) []string {
 	var keys []string
 	for _, s := range settings() {
-		if s.key == "data_dir" && c.Dev && other.DataDir == "" || s.key == "start_join" { // start_join is retry_join
+		if s.key == "data_dir" && c.Dev && other.DataDir == "" || strings.HasPrefix(s.key, "start_join") { // start_join is retry_join
 			continue
 		}
 		if !s.isReloadable() && !reflect.DeepEqual(s.target(c), s.target(other)) {
@@ -251,7 +251,11 @@ func (l *line) apply(c *Config) error {
 // after the files, wherever these are in the command line.
 func defineSetting(fs *flag.FlagSet, s setting, l *line) {
 	set := func(text string) error {
-		if err := assign(s.target(&Config{}), text); err != nil {
+		var scratch Config
+		if err := assign(s.target(&scratch), text); err != nil {
+			return err
+		}
+		if err := refuseCloud(scratch.Join.Retry...); err != nil {
 			return err
 		}
 		apply := func(c *Config) error {

@@ -148,7 +148,12 @@ func (m *merging) object(prefix string, path []string, tree map[string]any) {
 		if s, ours := m.settings[name]; ours {
 			if value != nil { // a JSON null is ignored
 				m.config.note(name)
-				if err := assignValue(s.target(m.config), value); err != nil {
+				known := len(m.config.Join.Retry)
+				err := assignValue(s.target(m.config), value)
+				if err == nil {
+					err = refuseCloud(m.config.Join.Retry[known:]...)
+				}
+				if err != nil {
 					m.fail(at, fmt.Errorf("%s: %w", name, err))
 				}
 			}

@@ -21,7 +21,7 @@ type setting struct {
 // settings returns the table.
 func settings() []setting {
 	return slices.Concat(agentSettings(), clusterSettings(), httpSettings(), dnsSettings(), logSettings(),
-		syslogSettings(),
+		syslogSettings(), wanSettings(),
 		checkSettings(), limitSettings(), raftSettings(), telemetrySettings())
 }
 
@@ -88,7 +88,7 @@ func clusterSettings() []setting {
 		{"advertise_addr_ipv6", "", "IPv6 address in the node's tagged addresses, beside advertise_addr",
 			func(c *Config) any { return &c.Tagged.LANv6 }},
 		{"advertise_addr_wan", "advertise-wan",
-			"address for other datacenters in the node's tagged addresses; default: advertise_addr",
+			"address at which other datacenters reach this agent; default: advertise_addr",
 			func(c *Config) any { return &c.Tagged.WAN }},
 		{"advertise_addr_wan_ipv4", "", "IPv4 address for other datacenters in the node's tagged addresses",
 			func(c *Config) any { return &c.Tagged.WANv4 }},

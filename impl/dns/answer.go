@@ -140,9 +140,8 @@ func (r *request) hasAddress(n api.CheckServiceNode, qtype uint16) bool {
 // place returns an instance's own address, or else that of its node: an IP address without a name, a
 // host name, or neither. The type of the question selects between IPv4 and IPv6.
 func (r *request) place(n api.CheckServiceNode, qtype uint16) (p place, ofNode bool) {
-	own := pick(qtype, n.Service.Address, n.Service.TaggedAddresses["lan_ipv4"].Address,
-		n.Service.TaggedAddresses["lan_ipv6"].Address)
-	of := pick(qtype, n.Node.Address, n.Node.TaggedAddresses["lan_ipv4"], n.Node.TaggedAddresses["lan_ipv6"])
+	own := r.pick(qtype, n.Service.Address, func(name string) string { return n.Service.TaggedAddresses[name].Address })
+	of := r.nodeAddress(qtype, n.Node)
 	nodeIP, isIP := parseIP(of)
 	if ip, ok := parseIP(own); ok {
 		return place{ip: ip}, false
@@ -164,15 +163,9 @@ func hostPlace(host string) place {
 	return place{name: dns.Fqdn(host)}
 }
 
-// pick selects the address that suits the type of the question.
-func pick(qtype uint16, plain, v4, v6 string) string {
-	switch {
-	case qtype == dns.TypeA && v4 != "":
-		return v4
-	case qtype == dns.TypeAAAA && v6 != "":
-		return v6
-	}
-	return plain
+// nodeAddress selects the address of a node that suits the type of a question.
+func (r *request) nodeAddress(qtype uint16, n *api.Node) string {
+	return r.pick(qtype, n.Address, func(name string) string { return n.TaggedAddresses[name] })
 }
 
 func parseIP(text string) (netip.Addr, bool) {
@@ -185,7 +178,7 @@ func parseIP(text string) (netip.Addr, bool) {
 
 // addressName returns the name that spells an address.
 func (r *request) addressName(ip netip.Addr) string {
-	return hex.EncodeToString(ip.AsSlice()) + ".addr." + r.config.Datacenter + "." + r.domain
+	return hex.EncodeToString(ip.AsSlice()) + ".addr." + r.datacenter + "." + r.domain
 }
 
 // canonical returns the DNS name of a node or a service, if it is a valid host name.
@@ -195,7 +188,7 @@ func (r *request) canonical(name, kind string) (string, bool) {
 			return "", false
 		}
 	}
-	full := name + "." + kind + "." + r.config.Datacenter + "." + r.domain
+	full := name + "." + kind + "." + r.datacenter + "." + r.domain
 	_, ok := dns.IsDomainName(full)
 	return full, ok && name != ""
 }
@@ -205,7 +198,7 @@ func (r *request) aboutNode(n api.Node) reply {
 	var a reply
 	meta := metadata(r.q.Name, n.Meta, r.NodeTTL)
 	at := func(qtype uint16) netip.Addr {
-		ip, _ := parseIP(pick(qtype, n.Address, n.TaggedAddresses["lan_ipv4"], n.TaggedAddresses["lan_ipv6"]))
+		ip, _ := parseIP(r.nodeAddress(qtype, &n))
 		return ip
 	}
 	ip := at(r.q.Qtype)

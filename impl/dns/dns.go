@@ -1,8 +1,8 @@
 // Package dns is the DNS server of an agent: Consul's DNS interface, on port 8600 (Consul
 // documentation: DNS interface; DNS parameters of the configuration).
 //
-// These names are answered. DOMAIN is "consul."; DC is the agent's datacenter, which may be written
-// DC.dc or left out:
+// These names are answered. DOMAIN is "consul."; DC is a datacenter, which may be written DC.dc, or
+// left out for the agent's own:
 //
 //	[TAG.]NAME.service.DC.DOMAIN        healthy instances of a service
 //	_NAME._TAG[.service].DC.DOMAIN      the same (RFC 2782); _tcp is any tag
@@ -57,8 +57,9 @@ type Execute func(ctx context.Context, name string, client netip.Addr, o api.Que
 
 // Executed is the result of a prepared query.
 type Executed struct {
-	Instances []api.CheckServiceNode // best first
-	TTL       time.Duration          // set by the query; negative: none
+	Instances  []api.CheckServiceNode // best first
+	Datacenter string                 // of the instances; empty: the one that was asked
+	TTL        time.Duration          // set by the query; negative: none
 	api.QueryMeta
 }
 
@@ -73,4 +74,9 @@ type Config struct {
 	Execute    Execute // nil: no prepared queries
 	Settings   Settings
 	Metrics    *metrics.Registry // receives the server's metrics; may be nil
+
+	// Datacenters lists the known datacenters; nil: there is no other.
+	Datacenters func(context.Context) ([]string, error)
+	// Translated means that Catalog and Execute give the WAN addresses of other datacenters.
+	Translated bool
 }

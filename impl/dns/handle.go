@@ -1,8 +1,10 @@
 package dns
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
+	"strings"
 	"time"
 
 	"github.com/miekg/dns"
@@ -27,6 +29,8 @@ type request struct {
 	domain string // the innermost of our domains that contains the name, empty if none does
 	client netip.Addr
 	tcp    bool
+
+	datacenter string // that the answer is about
 
 	chain []string // earlier names of a chain: each has a host name as address
 	alone bool     // no recursor answered
@@ -59,6 +63,7 @@ func (f transport) ServeDNS(w dns.ResponseWriter, msg *dns.Msg) {
 	r := &request{
 		Server: f.Server, rules: f.rules.Load(), ctx: ctx, msg: msg, q: msg.Question[0],
 		name: dns.CanonicalName(msg.Question[0].Name), client: addrPort(w.RemoteAddr()).Addr(), tcp: f.tcp,
+		datacenter: f.config.Datacenter,
 	}
 	r.domain = f.domainOf(r.name)
 	m := r.respond()
@@ -131,11 +136,16 @@ func (r *request) invalidRcode() int {
 
 // find answers questions for our own names.
 func (r *request) find() reply {
-	q := grammar{r.config.Datacenter, r.SeveralTags}.parse(r.name, r.domain)
+	q := grammar{r.SeveralTags}.parse(r.name, r.domain)
+	r.datacenter = cmp.Or(q.datacenter, r.config.Datacenter)
+	if r.remote() && r.config.Datacenters == nil {
+		q = question{}
+	}
 	var found reply
 	var err error
 	switch q.kind {
 	case between:
+		found, err = r.emptyName()
 	case apex:
 		found, err = r.apex()
 	case service:
@@ -162,6 +172,9 @@ func (r *request) find() reply {
 
 // failed returns the answer for a failed lookup, by the kind of its error.
 func (r *request) failed(err error) reply {
+	if strings.HasSuffix(err.Error(), fault.TextNoPath) { // it has no kind of its own: HTTP gives it status 500
+		return reply{rcode: dns.RcodeNameError}
+	}
 	switch fault.Of(err) {
 	case fault.NotFound:
 		return reply{rcode: dns.RcodeNameError}

@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -21,12 +22,16 @@ const staleAfter = 5 * time.Second
 // read reads the catalog from any server if the settings allow it, and from the leader if that
 // answer is too old.
 func (r *request) read(what string, from func(context.Context, api.QueryOptions) (api.QueryMeta, error)) error {
-	meta, err := from(r.ctx, api.QueryOptions{AllowStale: r.AllowStale, MaxStaleDuration: r.MaxStale})
+	o := api.QueryOptions{AllowStale: r.AllowStale, MaxStaleDuration: r.MaxStale}
+	if r.remote() {
+		o.Datacenter = r.datacenter
+	}
+	meta, err := from(r.ctx, o)
 	if err == nil && r.AllowStale && meta.LastContact > staleAfter {
 		r.figures.stale.Inc()
 	}
 	if err == nil && r.AllowStale && meta.LastContact > r.MaxStale {
-		_, err = from(r.ctx, api.QueryOptions{})
+		_, err = from(r.ctx, api.QueryOptions{Datacenter: o.Datacenter})
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
@@ -121,6 +126,7 @@ func (r *request) prepared(name string) (reply, error) {
 	if len(found.Instances) == 0 {
 		return reply{rcode: dns.RcodeNameError}, nil
 	}
+	r.datacenter = cmp.Or(found.Datacenter, r.datacenter) // the query may have failed over
 	if found.TTL < 0 {
 		found.TTL = r.serviceTTL(found.Instances[0].Service.Service)
 	}

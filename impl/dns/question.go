@@ -24,11 +24,12 @@ type question struct {
 	kind kind
 	name string   // of a service, a node or a query, or an address in hexadecimal
 	tags []string // required of an instance
+
+	datacenter string // empty: the agent's
 }
 
 // grammar holds the settings of the parser.
 type grammar struct {
-	datacenter  string
 	severalTags bool
 }
 
@@ -56,23 +57,29 @@ func (g grammar) parse(name, domain string) question {
 			return g.asked(service, labels[:i+1], labels[i+1:])
 		}
 	}
-	if g.here(labels) || len(labels) == 1 && labels[0] == "dc" {
+	if len(labels) == 1 && labels[0] == "dc" {
 		return question{kind: between}
 	}
-	return question{}
+	return g.asked(between, nil, labels)
 }
 
-// here reports if labels name this datacenter: DC or DC.dc.
-func (g grammar) here(labels []string) bool {
-	return (len(labels) == 1 || len(labels) == 2 && labels[1] == "dc") && strings.EqualFold(labels[0], g.datacenter)
+// asked parses the labels before and after the keyword that decides the kind. Those after it are
+// DC, DC.dc or none.
+func (g grammar) asked(k kind, before, after []string) question {
+	q := g.named(k, before)
+	switch {
+	case len(after) == 1, len(after) == 2 && after[1] == "dc":
+		q.datacenter = after[0]
+	case len(after) > 0:
+		return question{}
+	}
+	return q
 }
 
-// asked parses the labels before and after the keyword that decides the kind.
-func (g grammar) asked(k kind, labels, place []string) question {
+// named parses the labels before the keyword.
+func (g grammar) named(k kind, labels []string) question {
 	last := len(labels) - 1
 	switch {
-	case len(place) > 0 && !g.here(place):
-		return question{}
 	case len(labels) == 0:
 		return question{kind: between}
 	case k == address && len(labels) > 1:

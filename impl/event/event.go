@@ -57,6 +57,8 @@ type Config struct {
 	Services func() []api.AgentService
 	// Fire sends a raw event to all agents of the pool, this one included.
 	Fire func(name string, payload []byte) error
+	// FireRemote has another datacenter Send an event; nil: there is no other.
+	FireRemote func(context.Context, api.EventFireRequest) error
 	// Internal has handlers of internal events by name, which the agent does not list. Run calls
 	// them; they must not wait.
 	Internal map[string]func(api.UserEvent)
@@ -76,13 +78,14 @@ func New(c Config) *Events {
 	return &Events{config: c, list: list{changed: make(chan struct{})}, acted: list{changed: make(chan struct{})}}
 }
 
-// EventFire sends an event to all agents of the datacenter and returns it with its ID. The error is
+// EventFire sends an event to all agents of a datacenter and returns it with its ID. The error is
 // fault.Internal for an event without a name or with invalid filters, and fault.TooLarge for one of
 // more than 512 bytes on the wire in total (serf's UserEventSizeLimit).
-func (e *Events) EventFire(_ context.Context, r api.EventFireRequest) (api.UserEvent, error) {
+func (e *Events) EventFire(ctx context.Context, r api.EventFireRequest) (api.UserEvent, error) {
 	ev := r.Event
 	ev.Version, ev.LTime = version, 0
-	if r.Datacenter != "" && r.Datacenter != e.config.Datacenter {
+	remote := r.Datacenter != "" && r.Datacenter != e.config.Datacenter
+	if remote && e.config.FireRemote == nil {
 		return ev, fault.New(fault.Internal, "%s", fault.TextNoPath)
 	}
 	if err := validate(ev); err != nil {
@@ -92,11 +95,20 @@ func (e *Events) EventFire(_ context.Context, r api.EventFireRequest) (api.UserE
 	if ev.ID, err = uuid.GenerateUUIDWithReader(rand.Reader); err != nil {
 		return ev, fmt.Errorf("make an ID for the event: %w", err)
 	}
+	if remote {
+		r.Event = ev
+		return ev, e.config.FireRemote(ctx, r)
+	}
+	return ev, Send(ev, e.config.Fire)
+}
+
+// Send encodes an event that has its ID, and passes it to gossip; see Config.Fire.
+func Send(ev api.UserEvent, fire func(name string, payload []byte) error) error {
 	payload, err := encode(ev)
 	if err != nil {
-		return ev, err
+		return err
 	}
-	return ev, e.config.Fire(wirePrefix+ev.Name, payload)
+	return fire(wirePrefix+ev.Name, payload)
 }
 
 // validate returns an error in Consul's words for an invalid event.

@@ -111,27 +111,28 @@ const (
 
 // Pool is the agent's part in a gossip pool.
 type Pool struct {
-	serf      *serf.Serf
-	codec     *pack.Codec
-	admission *admission
-	keys      *keys
-	large     atomic.Bool // more than crowd members, as maintain saw
-	position  *position.Client
-	answered  atomic.Int64  // probes, since watchReach looked
-	reconnect time.Duration // see Settings
-	self      string
-	log       *slog.Logger
-	peers     peers
-	events    chan serf.Event
-	fired     chan<- api.RawEvent
-	count     map[serf.EventType]metrics.Counter // events by type
-	changed   chan struct{}                      // for the pool's user
-	servers   chan struct{}                      // for the pool's user
-	look      chan struct{}                      // for maintain
-	stop      context.CancelFunc
-	tending   sync.WaitGroup
-	wait      sync.WaitGroup
-	ending    sync.Mutex // serializes Leave and Close
+	serf        *serf.Serf
+	codec       *pack.Codec
+	admission   *admission
+	keys        *keys
+	large       atomic.Bool // more than crowd members, as maintain saw
+	position    *position.Client
+	coordinates coordinateCache
+	answered    atomic.Int64  // probes, since watchReach looked
+	reconnect   time.Duration // see Settings
+	self        string
+	log         *slog.Logger
+	peers       peers
+	events      chan serf.Event
+	fired       chan<- api.RawEvent
+	count       map[serf.EventType]metrics.Counter // events by type
+	changed     chan struct{}                      // for the pool's user
+	servers     chan struct{}                      // for the pool's user
+	look        chan struct{}                      // for maintain
+	stop        context.CancelFunc
+	tending     sync.WaitGroup
+	wait        sync.WaitGroup
+	ending      sync.Mutex // serializes Leave and Close
 }
 
 // Start opens the gossip port and starts to answer. The pool has one member until Join, or until
@@ -156,6 +157,9 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		changed: make(chan struct{}, 1), servers: make(chan struct{}, 1), look: make(chan struct{}, 1),
 	}
 	p.admission = &admission{codec: p.codec, self: c.Name, admit: c.Admit}
+	if c.WAN {
+		p.coordinates.byName = map[string]*api.Coordinate{}
+	}
 	lost, err := p.peers.load(c.Rejoin)
 	if err != nil {
 		p.log.Warn("could not read the saved peers; join a member manually", "error", err)
@@ -202,7 +206,7 @@ func (p *Pool) settings(c Config, t memberlist.Transport) *serf.Config {
 		})
 	}
 	mc.Transport = t
-	mc.Ping = ping{p.position, &p.answered, p.codec, c.Logger}
+	mc.Ping = ping{p.position, &p.coordinates, &p.answered, p.codec, c.Logger}
 	// memberlist would compress each message, and use 80 KB of memory to make a ping smaller. That
 	// is useless in a local network.
 	mc.EnableCompression = c.WAN
@@ -301,6 +305,7 @@ func (p *Pool) forget(e serf.MemberEvent) {
 	}
 	for _, m := range e.Members {
 		p.position.Forget(m.Name)
+		p.coordinates.forget(m.Name)
 		p.admission.forget(m.Name)
 	}
 }

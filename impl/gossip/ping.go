@@ -21,6 +21,7 @@ const pingVersion = 1
 // delegate and uses the same format.
 type ping struct {
 	position *position.Client
+	others   *coordinateCache
 	answered *atomic.Int64 // counts the answers
 	codec    *pack.Codec
 	log      *slog.Logger
@@ -55,7 +56,9 @@ func (p ping) NotifyPingComplete(other *memberlist.Node, rtt time.Duration, payl
 	}
 	if err := p.position.Update(other.Name, told, rtt); err != nil {
 		p.log.Debug("network coordinate refused", "member", other.Name, "error", err)
+		return
 	}
+	p.others.put(other.Name, &told)
 }
 
 // withResets adds a figure that serf reports only for its own coordinates.

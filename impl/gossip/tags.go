@@ -105,9 +105,12 @@ func ForConsul(m api.Member) api.Member {
 // SetServerID sets the ID of a server in the raft group, if it differs from its node's.
 func SetServerID(tags map[string]string, id string) { tags[tagServerID] = id }
 
-// Only returns a Config.Admit that refuses agents of other datacenters.
+// Only returns a Config.Admit that refuses agents of other datacenters, and the WAN pool.
 func Only(datacenter string) func(api.Member) error {
 	return func(m api.Member) error {
+		if m.Tags[tagPool] == poolWAN {
+			return fmt.Errorf("member '%s' belongs to the WAN pool: join it with -wan, or join its LAN port", m.Name)
+		}
 		if dc := m.Tags[tagDatacenter]; dc != datacenter {
 			return fmt.Errorf("member '%s' part of wrong datacenter '%s'", m.Name, dc)
 		}

@@ -28,7 +28,10 @@ type Agent interface {
 }
 
 // agentAPI has the endpoints for the agent itself.
-type agentAPI struct{ Agent }
+type agentAPI struct {
+	Agent
+	wan WAN
+}
 
 // endpoints returns its part of the table.
 func (s agentAPI) endpoints() []endpoint {
@@ -63,10 +66,11 @@ func (s agentAPI) members(_ http.ResponseWriter, r *http.Request) (any, error) {
 		}
 		return nil, errNoSegments
 	}
+	members := s.Agent.Members
 	if wan {
-		return []api.Member{}, nil // this datacenter is federated with no other one
+		members = s.wan.Members
 	}
-	all, err := chosen(r, s.Agent.Members())
+	all, err := chosen(r, members())
 	return listed(all), err
 }
 
@@ -76,7 +80,7 @@ func (s agentAPI) join(w http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, fault.New(fault.Invalid, "Missing address to join")
 	}
 	if r.URL.Query().Get("wan") != "" {
-		return nil, errNoWAN
+		return joinWAN(w, r, s.wan, address)
 	}
 	if err := s.Agent.Join(r.Context(), address); err != nil {
 		return nil, consulList(strings.TrimPrefix(err.Error(), "joining "+address+": "))
@@ -99,7 +103,7 @@ func (s agentAPI) forceLeave(w http.ResponseWriter, r *http.Request) (any, error
 	q := r.URL.Query()
 	prune := q.Has("prune")
 	if q.Has("wan") {
-		return nil, errNoWAN
+		return done(w, s.wan.ForceLeave(name, prune))
 	}
 	if err := s.Agent.ForceLeave(name, prune); err != nil {
 		return nil, err
@@ -156,8 +160,4 @@ func (s agentAPI) monitor(w http.ResponseWriter, r *http.Request) (any, error) {
 	}
 }
 
-// Errors for features that this version does not have.
-var (
-	errNoWAN      = errors.New("WAN federation is not supported in this version of Tribune")
-	errNoSegments = errors.New("network segments are not supported in this version of Tribune")
-)
+var errNoSegments = errors.New("network segments are not supported in this version of Tribune")

@@ -33,6 +33,7 @@ type Catalog interface {
 type catalogAPI struct {
 	Catalog Catalog
 	Agent   Agent
+	WAN     WAN
 }
 
 // endpoints returns its part of the table.
@@ -84,8 +85,8 @@ func (s catalogAPI) catalogDeregister(_ http.ResponseWriter, r *http.Request) (a
 	return true, err
 }
 
-func (s catalogAPI) catalogDatacenters(http.ResponseWriter, *http.Request) (any, error) {
-	return []string{s.Agent.Identity().Datacenter}, nil
+func (s catalogAPI) catalogDatacenters(_ http.ResponseWriter, r *http.Request) (any, error) {
+	return s.WAN.Datacenters(r.Context())
 }
 
 // request reads the parameters of a read. The name is the path after prefix. The error for a

@@ -47,6 +47,7 @@ func (s coordinateAPI) datacenters(_ http.ResponseWriter, r *http.Request) (any,
 	if err != nil {
 		return nil, err
 	}
+	o.Datacenter = "" // as in Consul: the list covers all
 	return s.Coordinate.CoordinateDatacenters(r.Context(), o)
 }
 

@@ -62,6 +62,7 @@ type Config struct {
 	Status     Status
 	Agent      Agent
 	Local      Local
+	WAN        WAN             // nil: there is one datacenter
 	Backend    request.Backend // for requests that none of the interfaces has
 
 	Logger  *slog.Logger
@@ -78,6 +79,7 @@ type Settings struct {
 	CheckKeys    bool           // refuse keys that look like paths to a parent folder
 	AnyCharacter bool           // accept unprintable characters in paths
 	MergeSlashes bool           // redirect repeated slashes within keys and IDs too
+	Translated   bool           // Catalog and Query give the WAN addresses of other datacenters
 	// NoCoordinates refuses all requests for coordinates with status 401 (Consul configuration:
 	// disable_coordinates).
 	NoCoordinates bool
@@ -106,6 +108,9 @@ type endpoint struct {
 func New(c Config) http.Handler {
 	if c.Metrics == nil {
 		c.Metrics = metrics.New()
+	}
+	if c.WAN == nil {
+		c.WAN = noWAN{c.Agent}
 	}
 	s := &server{Config: c, exact: map[string]endpoint{}}
 	s.encoding = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
@@ -142,12 +147,12 @@ func (s *server) compressed() http.Handler {
 func (s *server) endpoints() []endpoint {
 	c := s.Config
 	return slices.Concat(
-		catalogAPI{c.Catalog, c.Agent}.endpoints(), sessionAPI{c.Session, c.Agent}.endpoints(),
+		catalogAPI{c.Catalog, c.Agent, c.WAN}.endpoints(), sessionAPI{c.Session, c.Agent}.endpoints(),
 		txnAPI{c.Txn, c.MaxValueSize, max(c.MaxTxnLen, c.MaxValueSize)}.endpoints(),
 		coordinateAPI{c.Coordinate, c.NoCoordinates}.endpoints(), queryAPI{c.Query, c.Agent}.endpoints(),
-		localAPI{c.Local, c.QueryTimes}.endpoints(), agentAPI{c.Agent}.endpoints(),
+		localAPI{c.Local, c.QueryTimes}.endpoints(), agentAPI{c.Agent, c.WAN}.endpoints(),
 		eventAPI{c.Events}.endpoints(), aclEndpoints(), authorityAPI{c.Authority}.endpoints(),
-		operatorAPI{c.Operator}.endpoints(), laterEndpoints(), metricsAPI{c.Metrics}.endpoints(),
+		operatorAPI{c.Operator, c.WAN}.endpoints(), laterEndpoints(), metricsAPI{c.Metrics}.endpoints(),
 		overviewEndpoints(c.Backend),
 		[]endpoint{
 			{"/v1/status/leader", []string{"GET"}, s.statusLeader},
@@ -204,6 +209,9 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Vary", "Accept-Encoding")
 	h.Set("X-Consul-Default-Acl-Policy", "allow")
+	if s.Translated {
+		h.Set("X-Consul-Translate-Addresses", "true")
+	}
 	q, err := url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
 		s.fail(w, r, fmt.Errorf("the query cannot be decoded: %w", err))

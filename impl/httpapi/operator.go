@@ -24,7 +24,10 @@ type Operator interface {
 }
 
 // operatorAPI has the endpoints for operators.
-type operatorAPI struct{ Operator Operator }
+type operatorAPI struct {
+	Operator Operator
+	WAN      WAN
+}
 
 // endpoints returns its part of the table.
 func (s operatorAPI) endpoints() []endpoint {
@@ -184,6 +187,9 @@ func (s operatorAPI) usage(w http.ResponseWriter, r *http.Request) (any, error) 
 		return nil, err
 	}
 	a, err := s.Operator.Usage(r.Context(), o)
+	if err == nil && r.URL.Query().Has("global") {
+		err = s.addRemoteUsage(r.Context(), o, a.Usage)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -136,9 +136,12 @@ func coordinates(ctx context.Context, s *Server, c *call,
 	return resp, err
 }
 
-// coordinateDatacenters lists the coordinates of the servers of each datacenter. There is only this
-// one, as known to this server.
+// coordinateDatacenters lists the coordinates of the servers of each datacenter. Without a WAN pool
+// these are the LAN coordinates of this one's.
 func (s *Server) coordinateDatacenters(context.Context, *call, api.QueryOptions) ([]api.DatacenterCoordinates, error) {
+	if s.wan.err == nil {
+		return s.wan.router.Coordinates(), nil
+	}
 	tx := s.fsm.Store().Read()
 	own := api.DatacenterCoordinates{Datacenter: s.config.Datacenter, AreaID: api.WANArea,
 		Coordinates: []api.NodeCoordinate{}}

@@ -53,6 +53,11 @@ func (s *Server) table() []endpoint {
 		handle(request.QueryRead(), s.queryRead),
 		handle(request.QueryExecute(), s.queryExecute),
 		handle(request.QueryExplain(), s.queryExplain),
+		handle(request.QueryFailover(), s.queryFailover),
+
+		handle(request.Datacenters(), s.datacenters),
+		handle(request.EventFire(), s.eventFire),
+		handle(request.WANProbe(), s.wanProbe),
 
 		handle(request.CoordinateUpdate(), s.coordinateUpdate),
 		handle(request.CoordinateBatch(), s.coordinateBatch),

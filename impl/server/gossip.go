@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"tribune/impl/api"
 	"tribune/impl/consensus"
 )
@@ -52,7 +54,10 @@ func (s *Server) Leave(ctx context.Context) error {
 			}
 		}
 	}
-	if err := s.pool.Leave(); err != nil {
+	var leaving errgroup.Group // each pool waits for its message to spread
+	leaving.Go(s.pool.Leave)
+	leaving.Go(s.wan.leave)
+	if err := leaving.Wait(); err != nil {
 		return fmt.Errorf("leave the gossip pool: %w", err)
 	}
 	if present && servers > 1 {

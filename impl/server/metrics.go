@@ -2,12 +2,14 @@ package server
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/catalog"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/wan"
 	"tribune/impl/kv"
 	"tribune/impl/metrics"
 	"tribune/impl/store"
@@ -17,6 +19,7 @@ import (
 type serverMetrics struct {
 	answered   map[string]metrics.Times // by the leader, by method
 	queries    metrics.Counter
+	crossDC    metrics.Counter
 	blocking   atomic.Int64
 	consistent metrics.Times
 	applied    metrics.Counter
@@ -28,6 +31,7 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 	f := &serverMetrics{
 		answered: map[string]metrics.Times{},
 		queries:  r.Counter("rpc.query", "reads that this server answered", nil),
+		crossDC:  r.Counter("rpc.cross-dc", "requests that this server forwarded to other datacenters", nil),
 		consistent: r.Times("rpc.consistentRead",
 			"how long it took to make sure, before a consistent read, that this server leads"),
 		applied: r.Counter("raft.apply", "commands that this server, as the leader, had replicated", nil),
@@ -98,6 +102,9 @@ func (f *serverMetrics) measure(s *Server) {
 			s.log.Warn("could not read the raft group", "error", err)
 		}
 		return float64(len(group))
+	})
+	r.Gauge("wan.unreachable", "datacenters that this server cannot reach (not in Consul)", nil, func() float64 {
+		return float64(len(slices.DeleteFunc(s.otherDatacenters(), func(dc wan.Datacenter) bool { return dc.Reachable })))
 	})
 	here := metrics.Labels{"datacenter": s.config.Datacenter}
 	r.Gauge("members.servers", "servers in the gossip pool", here, func() float64 { return float64(alive(s, true)) })

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 
@@ -10,6 +11,7 @@ import (
 	"tribune/impl/catalog"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/request"
 	"tribune/impl/query"
 	"tribune/impl/store"
 )
@@ -73,44 +75,44 @@ func (s *Server) queryExplain(ctx context.Context, c *call,
 	return resp, err
 }
 
-// queryExecute returns the instances of a service that match a prepared query.
+// queryExecute returns the instances that match a prepared query, from another datacenter if this
+// one has none.
 func (s *Server) queryExecute(ctx context.Context, c *call,
 	r api.QueryExecuteRequest) (api.QueryExecuteResponse, error) {
 	var resp api.QueryExecuteResponse
-	err := s.run(ctx, c, &resp.QueryMeta,
-		func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
-			resp.QueryResult, err = execute(tx, r)
-			resp.Datacenter = s.config.Datacenter
-			return 0, true, err
-		})
+	match := request.FailoverRequest{Limit: r.Limit, Brief: r.Brief, QueryOptions: r.QueryOptions}
+	err := s.run(ctx, c, &resp.QueryMeta, func(tx *store.Txn, _ store.WatchSet) (uint64, bool, error) {
+		q, err := query.Resolve(tx, r.QueryIDOrName)
+		if err != nil || q == nil {
+			return 0, false, cmp.Or(err, errNoQuery())
+		}
+		match.Service = q.Service
+		match.Service.Connect = q.Service.Connect || r.Connect
+		from := r.Source
+		if from.Node = cmp.Or(from.Node, q.Service.Near); from.Node == api.NearAgent {
+			from.Node = r.Agent
+		}
+		resp.QueryResult = api.QueryResult{Service: q.Service.Service, DNS: q.DNS, Datacenter: s.config.Datacenter}
+		resp.Nodes, err = matchingInstances(tx, match, from)
+		return 0, true, err
+	})
+	if err == nil && len(resp.Nodes) == 0 {
+		s.failOver(ctx, match, &resp.QueryResult)
+	}
 	return resp, err
 }
 
-func execute(tx *store.Txn, r api.QueryExecuteRequest) (api.QueryResult, error) {
-	q, err := query.Resolve(tx, r.QueryIDOrName)
+// matchingInstances returns this datacenter's instances for a query: those nearest to from first,
+// otherwise in random order.
+func matchingInstances(tx *store.Txn, r request.FailoverRequest, from api.Source) ([]api.CheckServiceNode, error) {
+	_, all, err := catalog.Health(tx, nil, r.Service.Service, nil, nil, false)
 	if err != nil {
-		return api.QueryResult{}, err
+		return nil, err
 	}
-	if q == nil {
-		return api.QueryResult{}, errNoQuery()
-	}
-	wanted := q.Service
-	wanted.Connect = wanted.Connect || r.Connect
-	_, all, err := catalog.Health(tx, nil, wanted.Service, nil, nil, false)
-	if err != nil {
-		return api.QueryResult{}, err
-	}
-	nodes := query.Choose(wanted, all)
+	nodes := query.Choose(r.Service, all)
 	rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
-	from := r.Source
-	if from.Node == "" {
-		from.Node = wanted.Near
-	}
-	if from.Node == api.NearAgent {
-		from.Node = r.Agent
-	}
 	if err := sortNear(tx, from, nodes); err != nil {
-		return api.QueryResult{}, err
+		return nil, err
 	}
 	if r.Limit > 0 {
 		nodes = nodes[:min(r.Limit, len(nodes))]
@@ -118,5 +120,5 @@ func execute(tx *store.Txn, r api.QueryExecuteRequest) (api.QueryResult, error) 
 	if r.Brief {
 		shorten(nodes)
 	}
-	return api.QueryResult{Service: wanted.Service, Nodes: nodes, DNS: q.DNS}, nil
+	return nodes, nil
 }

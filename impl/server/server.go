@@ -53,6 +53,7 @@ type Config struct {
 
 	RPC Addresses // of the server port
 	LAN Addresses // of the gossip port
+	WAN WANConfig
 
 	Bootstrap       bool // lead a group of one, without other servers
 	BootstrapExpect int  // create the first group once there are this many servers; 0: join an existing one
@@ -112,6 +113,7 @@ type Server struct {
 	fsm    *fsm.FSM
 	raft   membership
 	pool   *gossip.Pool
+	wan    federation
 
 	port      *rpc.Port
 	client    *rpc.Client
@@ -216,11 +218,16 @@ func (s *Server) open(ctx context.Context) error {
 	if err := system.MakeDir(path.Join(c.DataDir, "serf"), 0o700); err != nil {
 		return err
 	}
+	tags := c.tags(s.Raft().ID())
+	s.openWANPool(ctx, tags)
 	s.pool, err = gossip.Start(ctx, gossip.Config{
-		Name: c.NodeName, Bind: c.LAN.Bind, Advertise: c.LAN.Advertise, Tags: c.tags(s.Raft().ID()),
+		Name: c.NodeName, Bind: c.LAN.Bind, Advertise: c.LAN.Advertise, Tags: tags,
 		Admit: gossip.Only(c.Datacenter), Events: c.Events, Logger: s.log, Metrics: s.config.Metrics, Settings: c.Gossip,
 		PeersFile: path.Join(c.DataDir, "serf", "lan-peers.json"),
 	})
+	if err == nil && s.wan.err == nil {
+		s.startRouter()
+	}
 	return err
 }
 
@@ -303,7 +310,7 @@ func (s *Server) addresses() []string {
 func (s *Server) Close() error {
 	s.close.once.Do(func() {
 		s.stop()
-		var errs []error
+		errs := []error{s.wan.close()}
 		if s.pool != nil {
 			errs = append(errs, s.pool.Close())
 		}

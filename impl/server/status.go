@@ -38,14 +38,14 @@ func (s *Server) group(context.Context, *call, nothing) ([]consensus.Server, err
 func (s *Server) Stats() map[string]map[string]string {
 	_, leads := s.leads()
 	_, leader := s.Raft().Leader()
-	return map[string]map[string]string{
+	stats := map[string]map[string]string{
 		"build": {"prerelease": "", "revision": "", "version": s.config.Build, "version_metadata": ""},
 		"consul": {
 			"server": "true", "leader": strconv.FormatBool(leads), "leader_addr": leader,
 			"bootstrap": strconv.FormatBool(!s.config.Raft.Alone &&
 				(s.config.Bootstrap || s.config.BootstrapExpect == 1)),
 			"acl":               "disabled",
-			"known_datacenters": "1",
+			"known_datacenters": strconv.Itoa(1 + len(s.otherDatacenters())),
 			"known_servers":     strconv.Itoa(len(s.servers())),
 		},
 		"raft":     s.Raft().Stats(),
@@ -56,6 +56,10 @@ func (s *Server) Stats() map[string]map[string]string {
 			"max_procs": strconv.Itoa(runtime.GOMAXPROCS(0)),
 		},
 	}
+	if s.wan.err == nil {
+		stats["serf_wan"] = s.wan.pool.Stats()
+	}
+	return stats
 }
 
 // Advertise returns the address at which other agents reach this one.

@@ -2,11 +2,159 @@ package server
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"path"
 
+	"tribune/impl/api"
+	"tribune/impl/event"
 	"tribune/impl/fault"
+	"tribune/impl/gossip"
+	"tribune/impl/internal/request"
+	"tribune/impl/internal/wan"
+	"tribune/impl/logging"
+	"tribune/impl/rpc"
 )
 
-// forwardToDatacenter refuses a request for another datacenter.
-func (s *Server) forwardToDatacenter(context.Context, *call) error {
-	return fault.New(fault.Internal, fault.TextNoPath)
+// WANConfig describes a server's part in the pool of all datacenters. With the zero value it has none.
+type WANConfig struct {
+	Bind      netip.AddrPort // of the WAN gossip port
+	Advertise netip.AddrPort // other datacenters reach the server port at the same IP address
+	Gossip    gossip.Settings
+}
+
+// federation is a server's part in the WAN pool. If it has none, err says why.
+type federation struct {
+	pool   *gossip.Pool
+	router *wan.Router
+	err    error
+}
+
+var errWANDisabled = errors.New("WAN federation is disabled")
+
+// openWANPool opens the WAN gossip port, and announces it in the server's LAN tags. Its failure
+// does not stop the server: several servers on one address may all have the default port.
+func (s *Server) openWANPool(ctx context.Context, lanTags map[string]string) {
+	c := s.config
+	if !c.WAN.Bind.IsValid() {
+		s.wan.err = errWANDisabled
+		return
+	}
+	tags := c.tags(s.Raft().ID())
+	gossip.SetWAN(tags)
+	settings := c.WAN.Gossip
+	settings.Encryption = c.Gossip.Encryption
+	pool, err := gossip.Start(ctx, gossip.Config{
+		Name: wan.MemberName(c.NodeName, c.Datacenter), Bind: c.WAN.Bind.String(), Advertise: c.WAN.Advertise,
+		WAN: true, Tags: tags, Admit: gossip.OnlyWAN, Settings: settings,
+		PeersFile: path.Join(c.DataDir, "serf", "wan-peers.json"),
+		Logger:    logging.Part(s.log, "wan"), Metrics: c.Metrics,
+	})
+	if err != nil {
+		s.wan.err = fmt.Errorf("%w: %w", errWANDisabled, err)
+		s.log.Warn("this server joins no other datacenter; give it a ports.serf_wan of its own, or -1", "error", err)
+		return
+	}
+	s.wan.pool = pool
+	wan.Announce(lanTags, c.WAN.Bind, c.LAN.Advertise.Addr())
+}
+
+// startRouter starts to reach other datacenters. Both pools must be open.
+func (s *Server) startRouter() {
+	c := s.config
+	s.wan.router = wan.Start(wan.Config{
+		Datacenter: c.Datacenter,
+		Address:    netip.AddrPortFrom(c.WAN.Advertise.Addr(), c.RPC.Advertise.Port()).String(),
+		Pool:       s.wan.pool,
+		LAN:        s.pool,
+		NewClient:  func(datacenter string) *rpc.Client { return rpc.NewClient() },
+		Logger:     logging.Part(s.log, "wan"),
+	})
+}
+
+func (f *federation) leave() error {
+	if f.pool == nil {
+		return nil
+	}
+	return f.pool.Leave()
+}
+
+func (f *federation) close() (err error) {
+	if f.pool != nil {
+		err = f.pool.Close()
+	}
+	if f.router != nil {
+		f.router.Close()
+	}
+	return err
+}
+
+// MembersWAN lists the servers of all datacenters, sorted by name.
+func (s *Server) MembersWAN() []api.Member {
+	if s.wan.err != nil {
+		return nil
+	}
+	return s.wan.pool.Members()
+}
+
+// JoinWAN contacts servers of other datacenters. It returns a warning for each datacenter with
+// which requests do not work both ways.
+func (s *Server) JoinWAN(ctx context.Context, addresses []string) (warnings []string, err error) {
+	if s.wan.err != nil {
+		return nil, s.wan.err
+	}
+	return s.wan.router.Join(ctx, addresses)
+}
+
+// ForceLeaveWAN is ForceLeave for a member of the WAN pool, or for all servers of a datacenter.
+func (s *Server) ForceLeaveWAN(name string, prune bool) error {
+	if s.wan.err != nil {
+		return s.wan.err
+	}
+	return s.wan.router.ForceLeave(name, prune)
+}
+
+// forwardToDatacenter has a server of another datacenter handle c. It sets no timeout: that server
+// bounds its own wait for a leader, and the router ends the request if the server goes silent.
+func (s *Server) forwardToDatacenter(ctx context.Context, c *call) error {
+	if c.origin == fromRemote || c.origin == fromFollower {
+		return fault.New(fault.Unavailable, "this server belongs to datacenter %s", s.config.Datacenter)
+	}
+	if s.wan.err != nil {
+		return fault.New(fault.Internal, fault.TextNoPath)
+	}
+	s.metrics.crossDC.Inc()
+	return s.wan.router.Forward(ctx, c.Datacenter, c.Retryable, func(client *rpc.Client, address string) error {
+		c.Attempt(s.config.Times.Query)
+		return client.Invoke(ctx, address, fromRemote.prefix()+c.Name, c.Request, c.Response)
+	})
+}
+
+// otherDatacenters lists the other datacenters, nearest first.
+func (s *Server) otherDatacenters() []wan.Datacenter {
+	if s.wan.err != nil {
+		return nil
+	}
+	return s.wan.router.Datacenters()
+}
+
+func (s *Server) datacenters(context.Context, *call, api.QueryOptions) ([]string, error) {
+	names := []string{s.config.Datacenter}
+	for _, dc := range s.otherDatacenters() {
+		names = append(names, dc.Name)
+	}
+	return names, nil
+}
+
+func (s *Server) wanProbe(_ context.Context, _ *call, r request.ProbeRequest) (request.ProbeResponse, error) {
+	if s.wan.err != nil {
+		return request.ProbeResponse{}, s.wan.err
+	}
+	_, leader := s.Raft().Leader()
+	return s.wan.router.HandleProbe(r, leader != "" && !s.Raft().Closed()), nil
+}
+
+func (s *Server) eventFire(_ context.Context, _ *call, r api.EventFireRequest) (api.WriteResponse, error) {
+	return api.WriteResponse{}, event.Send(r.Event, s.pool.Fire)
 }

@@ -1,0 +1,120 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"slices"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/config"
+	"tribune/impl/fault"
+	"tribune/impl/gossip"
+	"tribune/impl/internal/request"
+	"tribune/impl/internal/wan"
+	"tribune/impl/server"
+)
+
+// wanConfig returns a server's settings for the WAN pool, given its address in the LAN. The
+// addresses of c are valid.
+func wanConfig(c *config.Config, advertise netip.Addr) server.WANConfig {
+	w := c.WAN
+	if w.Port <= 0 {
+		return server.WANConfig{}
+	}
+	if c.Tagged.WAN != "" {
+		advertise = netip.MustParseAddr(c.Tagged.WAN)
+	}
+	settings := gossip.Settings{Reconnect: w.Reconnect, Rejoin: c.Join.Again, Timing: gossip.Timing(w.Gossip.Timing)}
+	for _, network := range w.Gossip.Allowed {
+		settings.Allowed = append(settings.Allowed, netip.MustParsePrefix(network))
+	}
+	return server.WANConfig{
+		Bind:      netip.AddrPortFrom(netip.MustParseAddr(cmp.Or(w.Bind, c.BindAddr)), uint16(w.Port)),
+		Advertise: netip.AddrPortFrom(advertise, uint16(w.Port)),
+		Gossip:    settings,
+	}
+}
+
+// retryJoinWAN tries the servers of retry_join_wan until another datacenter is known. An answer is
+// not enough, since the list often names the servers of this datacenter too.
+func (a *Agent) retryJoinWAN(s *server.Server) {
+	j := a.config.WAN.Join
+	remote := func(m api.Member) bool { return m.Tags["dc"] != a.config.Datacenter }
+	for attempt := 1; ; attempt++ {
+		_, err := s.JoinWAN(a.ctx, j.Retry)
+		switch {
+		case err == nil && slices.ContainsFunc(s.MembersWAN(), remote):
+			a.log.Info("joined the WAN pool")
+			return
+		case j.Max > 0 && attempt >= j.Max:
+			a.log.Error("no other datacenter answered; giving up until `tribune join -wan`", "attempts", attempt, "error", err)
+			return
+		case err != nil:
+			a.log.Warn("no other datacenter answered, retrying", "in", j.Interval, "error", err)
+		}
+		select {
+		case <-a.ctx.Done():
+			return
+		case <-time.After(j.Interval):
+		}
+	}
+}
+
+// discovery returns the backend for requests whose responses give clients addresses.
+func (a *Agent) discovery() request.Stubs {
+	if a.config.WAN.Translate {
+		return request.NewStubs(wan.Translator{Backend: a.backend, Datacenter: a.config.Datacenter})
+	}
+	return request.NewStubs(a.backend)
+}
+
+// federation implements httpapi.WAN.
+type federation struct {
+	backend    request.Backend
+	server     *server.Server // nil in a client agent
+	datacenter string
+}
+
+func (a *Agent) federation() federation {
+	return federation{a.backend, a.Server(), a.config.Datacenter}
+}
+
+func (f federation) Datacenters(ctx context.Context) ([]string, error) {
+	names, err := request.Datacenters().Do(ctx, f.backend, api.QueryOptions{})
+	if fault.Of(err) == fault.Invalid { // a server of a release that has one datacenter
+		return []string{f.datacenter}, nil
+	}
+	return names, err
+}
+
+func (f federation) Members() []api.Member {
+	if f.server == nil {
+		return nil
+	}
+	members := f.server.MembersWAN()
+	for i, m := range members {
+		members[i] = gossip.ForConsul(m)
+	}
+	return members
+}
+
+func (f federation) Join(ctx context.Context, address string) (warnings []string, err error) {
+	if f.server == nil {
+		return nil, fault.New(fault.Internal, "Must be a server to join WAN cluster")
+	}
+	return f.server.JoinWAN(ctx, []string{address})
+}
+
+func (f federation) ForceLeave(name string, prune bool) error {
+	if f.server == nil {
+		return fault.New(fault.Internal, "Must be a server to force-leave a node from the WAN cluster")
+	}
+	return f.server.ForceLeaveWAN(name, prune)
+}
+
+func (f federation) fire(ctx context.Context, r api.EventFireRequest) error {
+	_, err := request.EventFire().Do(ctx, f.backend, r)
+	return err
+}

@@ -1,0 +1,56 @@
+package dns
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/miekg/dns"
+)
+
+// listTimeout is short, since search domains turn every misspelled host name into a name that may
+// be a datacenter's.
+const listTimeout = time.Second
+
+// remote reports whether the query is about another datacenter.
+func (r *request) remote() bool { return !strings.EqualFold(r.datacenter, r.config.Datacenter) }
+
+// emptyName answers a name without records, which exists only if its datacenter does.
+func (r *request) emptyName() (reply, error) {
+	if !r.remote() {
+		return reply{}, nil
+	}
+	ctx, cancel := context.WithTimeout(r.ctx, listTimeout)
+	defer cancel()
+	known, err := r.config.Datacenters(ctx)
+	if err == nil && !slices.Contains(known, r.datacenter) {
+		return reply{rcode: dns.RcodeNameError}, nil
+	}
+	return reply{}, err
+}
+
+// pick selects the address that suits the type of a question, from the main address of a node or a
+// service and its tagged ones.
+func (r *request) pick(qtype uint16, main string, tagged func(name string) string) string {
+	lan, wan := "lan_ipv4", "wan_ipv4"
+	switch qtype {
+	case dns.TypeA:
+	case dns.TypeAAAA:
+		lan, wan = "lan_ipv6", "wan_ipv6"
+	default:
+		return main
+	}
+	address := tagged(lan)
+	if r.config.Translated && r.remote() {
+		// The main address is the WAN address already; only the other family needs a tag.
+		if ip, ok := parseIP(main); !ok || ip.Is4() == (qtype == dns.TypeA) {
+			return main
+		}
+		address = tagged(wan)
+	}
+	if address == "" {
+		return main
+	}
+	return address
+}

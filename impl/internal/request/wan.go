@@ -1,0 +1,53 @@
+package request
+
+import "tribune/impl/api"
+
+// Datacenters lists the known datacenters: the own one, then the others by distance.
+func Datacenters() Method[api.QueryOptions, []string] {
+	return Method[api.QueryOptions, []string]{
+		Name: "Catalog.Datacenters", Kind: Read, AnyServer: true,
+	}
+}
+
+// EventFire has a server gossip an event, which has its ID already, in its datacenter.
+func EventFire() Method[api.EventFireRequest, api.WriteResponse] {
+	return Method[api.EventFireRequest, api.WriteResponse]{
+		Name: "Event.Fire", Kind: Write, AnyServer: true,
+	}
+}
+
+// FailoverRequest carries the definition of a prepared query to another datacenter.
+type FailoverRequest struct {
+	Service api.ServiceQuery
+	Limit   int  // as in api.QueryExecuteRequest
+	Brief   bool // as in api.QueryExecuteRequest
+	api.QueryOptions
+}
+
+// QueryFailover returns the instances that match a prepared query of another datacenter. It does
+// not fail over again.
+func QueryFailover() Method[FailoverRequest, api.List[api.CheckServiceNode]] {
+	return Method[FailoverRequest, api.List[api.CheckServiceNode]]{
+		Name: "PreparedQuery.ExecuteRemote", Kind: Read, ServersOnly: true,
+	}
+}
+
+// ProbeRequest names the datacenter that a probe comes from.
+type ProbeRequest struct{ From string }
+
+// ProbeResponse describes a server to another datacenter.
+type ProbeResponse struct {
+	Datacenter string
+	HasLeader  bool
+	// Returns is set if the server reaches the datacenter that asks, ReturnError if it does not.
+	// Neither is set while it does not know.
+	Returns     bool
+	ReturnError string
+}
+
+// WANProbe checks that a server of another datacenter answers.
+func WANProbe() Method[ProbeRequest, ProbeResponse] {
+	return Method[ProbeRequest, ProbeResponse]{
+		Name: "WAN.Probe", Kind: Read, AnyServer: true, ServersOnly: true,
+	}
+}

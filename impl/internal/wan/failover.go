@@ -1,0 +1,91 @@
+package wan
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"tribune/impl/api"
+)
+
+// FailoverOrder returns the datacenters that a prepared query tries, given the other datacenters
+// by distance. Unreachable ones come last among the nearest, so that they use up no place of NearestN.
+func FailoverOrder(f api.QueryFailover, others []Datacenter) []string {
+	var nearest, unreachable []string
+	for _, dc := range others {
+		if dc.Reachable {
+			nearest = append(nearest, dc.Name)
+		} else {
+			unreachable = append(unreachable, dc.Name)
+		}
+	}
+	nearest = append(nearest, unreachable...)
+	order := slices.Clone(nearest[:min(max(f.NearestN, 0), len(nearest))])
+	named := slices.Clone(f.Datacenters)
+	for _, t := range f.Targets {
+		if t.Peer == "" {
+			named = append(named, t.Datacenter)
+		}
+	}
+	for _, name := range named {
+		if slices.Contains(nearest, name) && !slices.Contains(order, name) {
+			order = append(order, name)
+		}
+	}
+	return order
+}
+
+// The stages of a failover, from its start. Resolvers commonly give up after 2 to 5 seconds.
+const (
+	hedgeAfter      = 500 * time.Millisecond  // all remaining datacenters are asked
+	skipAfter       = 1500 * time.Millisecond // a silent datacenter no longer holds up later ones
+	failoverTimeout = 3 * time.Second
+)
+
+// Failover returns the instances of the first datacenter in order that has any, with its position
+// in order; the position is -1 if none has. It asks one datacenter at a time while they answer
+// quickly. The function ask must return when its context ends.
+func Failover(ctx context.Context, order []string,
+	ask func(ctx context.Context, datacenter string) []api.CheckServiceNode) (int, []api.CheckServiceNode) {
+	ctx, cancel := context.WithTimeout(ctx, failoverTimeout)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer cancel()
+
+	found := make([][]api.CheckServiceNode, len(order))
+	answered := make([]bool, len(order))
+	done := make(chan int, len(order))
+	asked := 0
+	askUpTo := func(n int) {
+		for ; asked < min(n, len(order)); asked++ {
+			i := asked
+			wg.Go(func() {
+				found[i] = ask(ctx, order[i])
+				done <- i
+			})
+		}
+	}
+	hedge, skip := time.After(hedgeAfter), time.After(skipAfter)
+	skipSilent := false
+	for slices.Contains(answered, false) {
+		askUpTo(slices.Index(answered, false) + 1)
+		select {
+		case i := <-done:
+			answered[i] = true
+		case <-hedge:
+			askUpTo(len(order))
+		case <-skip:
+			skipSilent = true
+		}
+		for i := range order {
+			if !answered[i] && !skipSilent {
+				break
+			}
+			if answered[i] && len(found[i]) > 0 {
+				return i, found[i]
+			}
+		}
+	}
+	return -1, nil
+}

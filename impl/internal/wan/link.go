@@ -1,0 +1,206 @@
+package wan
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"tribune/impl/internal/request"
+	"tribune/impl/rpc"
+)
+
+// A link probes the server in use every probeInterval. If that one does not answer, it probes all
+// servers at once. So it notices a dead link after three probeTimeouts at most, and a healed one
+// after one probeTimeout and a handshake.
+const (
+	probeInterval = 2 * time.Second
+	probeTimeout  = 3 * time.Second
+	minProbePause = 100 * time.Millisecond // however many requests fail
+
+	rttSamples   = 8  // the round-trip time is the least of this many, which leaves out queueing
+	oneWayProbes = 10 // probes in a row before a warning, since the two directions never heal at once
+)
+
+// state is what a link knows about its datacenter.
+type state struct {
+	server string        // address for requests; empty if no server answers
+	err    error         // why none answers
+	rtt    time.Duration // 0 until a probe has been answered
+}
+
+// link is the connection to another datacenter.
+type link struct {
+	datacenter string
+	home, self string // this server's datacenter and address
+	log        *slog.Logger
+	// Probes have connections of their own, so that a large response on a slow link cannot delay
+	// them until the link seems dead.
+	requests, probes *rpc.Client
+	wake             chan struct{} // asks for a probe now
+	recovered        chan<- struct{}
+	probed           chan struct{} // closed once state is set
+
+	ctx  context.Context
+	stop context.CancelFunc
+
+	rtts   []time.Duration // only for run
+	oneWay int             // only for run: probes in a row whose receiver could not reach back
+
+	mu      sync.Mutex
+	servers []string
+	state   state
+}
+
+func newLink(ctx context.Context, c Config, datacenter string, servers []string, recovered chan<- struct{}) *link {
+	l := &link{
+		datacenter: datacenter, home: c.Datacenter, self: c.Address, servers: servers,
+		log:      c.Logger.With("datacenter", datacenter),
+		requests: c.NewClient(datacenter), probes: c.NewClient(datacenter),
+		wake: make(chan struct{}, 1), recovered: recovered, probed: make(chan struct{}),
+	}
+	l.ctx, l.stop = context.WithCancel(ctx)
+	return l
+}
+
+func (l *link) setServers(servers []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.servers = servers
+	if !slices.Contains(servers, l.state.server) {
+		signal(l.wake)
+	}
+}
+
+func (l *link) current() state {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.state
+}
+
+// await returns the state of the link, after waiting for the first probes of a new one.
+func (l *link) await(ctx context.Context) (state, error) {
+	select {
+	case <-l.probed:
+		return l.current(), nil
+	case <-l.ctx.Done():
+		return state{}, l.ctx.Err()
+	case <-ctx.Done():
+		return state{}, ctx.Err()
+	}
+}
+
+// run probes the datacenter until the link is stopped.
+func (l *link) run() {
+	for l.ctx.Err() == nil {
+		next := time.After(probeInterval)
+		l.check()
+		select {
+		case <-l.ctx.Done():
+		case <-next:
+		case <-l.wake:
+			time.Sleep(minProbePause)
+		}
+	}
+	if err := errors.Join(l.requests.Close(), l.probes.Close()); err != nil {
+		l.log.Warn("could not close the connections to a datacenter", "error", err)
+	}
+}
+
+// check keeps the server in use while it answers and knows a leader, and otherwise looks for another.
+func (l *link) check() {
+	l.mu.Lock()
+	servers, inUse := l.servers, l.state.server
+	l.mu.Unlock()
+	if err := errors.Join(l.requests.Keep(servers), l.probes.Keep(servers)); err != nil {
+		l.log.Warn("could not close the connection to a former server", "error", err)
+	}
+	if slices.Contains(servers, inUse) {
+		if p := l.probe(inUse); p.err == nil && p.HasLeader {
+			l.use(p)
+			return
+		}
+	}
+	l.search(servers)
+}
+
+// search probes all servers. It uses the first that answers, until one answers that knows a leader.
+func (l *link) search(servers []string) {
+	results := make(chan probe)
+	for _, address := range servers {
+		go func() { results <- l.probe(address) }()
+	}
+	var best *probe
+	var silent []probe
+	for range servers {
+		switch p := <-results; {
+		case p.err != nil:
+			silent = append(silent, p)
+		case best == nil || p.HasLeader && !best.HasLeader:
+			best = &p
+			l.use(p)
+		}
+	}
+	if best == nil && l.ctx.Err() == nil {
+		l.set(state{err: fmt.Errorf("%s: %w", silent[0].address, silent[0].err), rtt: l.current().rtt})
+	}
+	for _, p := range silent {
+		l.requests.Drop(p.address) // its pending requests would hang
+	}
+}
+
+// probe is the outcome of a probe.
+type probe struct {
+	request.ProbeResponse
+	address string
+	rtt     time.Duration
+	err     error
+}
+
+func (l *link) probe(address string) probe {
+	ctx, cancel := context.WithTimeout(l.ctx, probeTimeout)
+	defer cancel()
+	began := time.Now()
+	p := probe{address: address}
+	p.err = l.probes.Invoke(ctx, address, request.WANProbe().Name, request.ProbeRequest{From: l.home}, &p.ProbeResponse)
+	p.rtt = time.Since(began)
+	if p.err == nil && p.Datacenter != l.datacenter {
+		p.err = fmt.Errorf("the server there belongs to datacenter %s", p.Datacenter)
+	}
+	if p.err != nil {
+		l.probes.Drop(address) // TCP backs off for ever longer; a new connection notices a healed link sooner
+	}
+	return p
+}
+
+// use sends further requests to the server that answered p.
+func (l *link) use(p probe) {
+	l.rtts = append(l.rtts, p.rtt)
+	l.rtts = l.rtts[max(0, len(l.rtts)-rttSamples):]
+	l.set(state{server: p.address, rtt: slices.Min(l.rtts)})
+	if p.ReturnError == "" {
+		l.oneWay = 0
+	} else if l.oneWay++; l.oneWay == oneWayProbes {
+		l.log.Warn(l.describeOneWay(p.ReturnError))
+	}
+}
+
+func (l *link) set(s state) {
+	l.mu.Lock()
+	old := l.state
+	l.state = s
+	l.mu.Unlock()
+	if old.server == "" && old.err == nil {
+		close(l.probed)
+	}
+	switch {
+	case s.err != nil && old.err == nil:
+		l.log.Warn("datacenter is unreachable; requests to it fail at once until it answers", "error", s.err)
+	case s.err == nil && old.server == "":
+		l.log.Info("datacenter is reachable", "server", s.server)
+		signal(l.recovered)
+	}
+}

@@ -1,0 +1,251 @@
+// Package wan connects a server with the servers of other datacenters.
+//
+// The servers of all datacenters form one gossip pool, in which each is named NODE.DATACENTER.
+// Gossip says which servers exist, but takes most of a minute to notice a dead link and as long to
+// notice its return. So a Router also keeps a link to each other datacenter, which it probes over
+// the path that requests take.
+package wan
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/coordinate"
+	"tribune/impl/fault"
+	"tribune/impl/gossip"
+	"tribune/impl/rpc"
+)
+
+// Config holds the settings and dependencies of a Router.
+type Config struct {
+	Datacenter string
+	Address    string       // of this server's server port, for other datacenters
+	Pool       *gossip.Pool // the WAN pool; the Router reads its Changed channel
+	LAN        *gossip.Pool // the Router reads its ServersChanged channel
+	NewClient  func(datacenter string) *rpc.Client
+	Logger     *slog.Logger
+}
+
+// Router sends requests to other datacenters.
+type Router struct {
+	config    Config
+	recovered chan struct{} // signals that a link has come back
+
+	ctx  context.Context // ends when the router closes
+	stop context.CancelFunc
+	wait sync.WaitGroup
+
+	mu    sync.Mutex
+	links map[string]*link // by datacenter
+}
+
+// Start returns a running router. The caller closes the pools, and then the router.
+func Start(c Config) *Router {
+	r := &Router{config: c, recovered: make(chan struct{}, 1), links: map[string]*link{}}
+	r.ctx, r.stop = context.WithCancel(context.Background())
+	r.wait.Go(r.followMembers)
+	r.wait.Go(r.floodJoin)
+	return r
+}
+
+// Close ends all links, with the requests on them.
+func (r *Router) Close() {
+	r.mu.Lock()
+	r.stop() // under mu, so that update starts no link after this
+	r.mu.Unlock()
+	r.wait.Wait()
+}
+
+// MemberName returns the name of a server in the WAN pool.
+func MemberName(node, datacenter string) string { return node + "." + datacenter }
+
+func datacenterOf(m api.Member) string { return m.Tags["dc"] }
+
+func (r *Router) followMembers() {
+	for {
+		r.update()
+		select {
+		case <-r.ctx.Done():
+			return
+		case <-r.config.Pool.Changed():
+		}
+	}
+}
+
+// update gives each other datacenter a link with its servers. Servers that gossip considers failed
+// count too: the probes decide whether they answer.
+func (r *Router) update() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.ctx.Err() != nil {
+		return
+	}
+	servers := map[string][]string{}
+	for _, m := range r.config.Pool.Members() {
+		dc := datacenterOf(m)
+		if s, ok := gossip.ServerOf(m, dc); ok && dc != r.config.Datacenter && m.Status != gossip.StatusLeft {
+			servers[dc] = append(servers[dc], s.Address)
+		}
+	}
+	for dc, l := range r.links {
+		if servers[dc] == nil {
+			l.stop()
+			delete(r.links, dc)
+		}
+	}
+	for _, dc := range slices.Sorted(maps.Keys(servers)) {
+		if l := r.links[dc]; l != nil {
+			l.setServers(servers[dc])
+			continue
+		}
+		l := newLink(r.ctx, r.config, dc, servers[dc], r.recovered)
+		r.links[dc] = l
+		r.wait.Go(l.run)
+	}
+}
+
+// link returns the link to a datacenter, or nil if the datacenter is unknown.
+func (r *Router) link(datacenter string) *link {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.links[datacenter]
+}
+
+// TextUnreachable begins the error for a known datacenter that cannot be reached. It is Consul's.
+const TextUnreachable = "Remote DC has no server currently reachable"
+
+const (
+	retryPause   = 200 * time.Millisecond
+	retryTimeout = 4 * time.Second // from the first failure
+)
+
+// Forward calls send with a server of a datacenter, and again while retryable accepts its error.
+// Once Forward gives up, its error is of a kind that nobody retries.
+func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(error) bool,
+	send func(client *rpc.Client, address string) error) error {
+	l := r.link(datacenter)
+	if l == nil {
+		return fault.New(fault.Internal, fault.TextNoPath)
+	}
+	var deadline time.Time
+	for {
+		s, err := l.await(ctx)
+		if err != nil {
+			return fault.New(fault.Internal, "%s: %w", TextUnreachable, err)
+		}
+		if s.server == "" {
+			return fault.New(fault.Internal, TextUnreachable)
+		}
+		err = send(l.requests, s.server)
+		if !retryable(err) || ctx.Err() != nil {
+			return err
+		}
+		if deadline.IsZero() {
+			deadline = time.Now().Add(retryTimeout)
+		} else if time.Now().After(deadline) {
+			return fault.New(fault.Internal, "%s: %w", TextUnreachable, err)
+		}
+		signal(l.wake)
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(retryPause):
+		}
+	}
+}
+
+// Datacenter describes another datacenter as this server sees it.
+type Datacenter struct {
+	Name      string
+	Reachable bool
+	// RTT is the measured round-trip time, or an estimate from the coordinates if no probe has been
+	// answered yet. Coordinates need minutes to settle, and cannot express every detour of a route.
+	RTT time.Duration
+}
+
+// Datacenters lists the other datacenters, nearest first.
+func (r *Router) Datacenters() []Datacenter {
+	r.mu.Lock()
+	links := maps.Clone(r.links)
+	r.mu.Unlock()
+	var all []Datacenter
+	for name, l := range links {
+		s := l.current()
+		if s.rtt == 0 {
+			s.rtt = r.estimate(name)
+		}
+		all = append(all, Datacenter{Name: name, Reachable: s.server != "", RTT: s.rtt})
+	}
+	slices.SortFunc(all, func(a, b Datacenter) int {
+		return cmp.Or(cmp.Compare(a.RTT, b.RTT), cmp.Compare(a.Name, b.Name))
+	})
+	return all
+}
+
+// estimate returns the median distance to the servers of a datacenter by their coordinates.
+func (r *Router) estimate(datacenter string) time.Duration {
+	own := []api.NodeCoordinate{{Coord: r.config.Pool.Coordinate()}}
+	var rtts []time.Duration
+	for _, s := range r.config.Pool.Servers(datacenter) {
+		if c := r.config.Pool.CoordinateOf(s.Name); c != nil {
+			rtts = append(rtts, coordinate.Distance(own, []api.NodeCoordinate{{Coord: c}}))
+		}
+	}
+	if len(rtts) == 0 {
+		return coordinate.Unknown
+	}
+	slices.Sort(rtts)
+	return rtts[len(rtts)/2]
+}
+
+// Coordinates lists the WAN coordinates of the servers by datacenter. Servers that gossip has not
+// probed yet are missing.
+func (r *Router) Coordinates() []api.DatacenterCoordinates {
+	byDC := map[string][]api.NodeCoordinate{}
+	for _, m := range r.config.Pool.Members() {
+		if c := r.config.Pool.CoordinateOf(m.Name); c != nil && m.Status != gossip.StatusLeft {
+			dc := datacenterOf(m)
+			byDC[dc] = append(byDC[dc], api.NodeCoordinate{Node: strings.TrimSuffix(m.Name, "."+dc), Coord: c})
+		}
+	}
+	var all []api.DatacenterCoordinates
+	for _, dc := range slices.Sorted(maps.Keys(byDC)) {
+		all = append(all, api.DatacenterCoordinates{Datacenter: dc, AreaID: api.WANArea, Coordinates: byDC[dc]})
+	}
+	return all
+}
+
+// ForceLeave moves a failed member to "left"; with prune it forgets the member. The name of a
+// datacenter stands for all its servers. Live members stay, since they would refute it anyway.
+func (r *Router) ForceLeave(name string, prune bool) error {
+	members := slices.DeleteFunc(r.config.Pool.Members(), func(m api.Member) bool {
+		return m.Name != name && datacenterOf(m) != name
+	})
+	if len(members) == 0 {
+		return fault.New(fault.Internal, "agent: No node found with name '%s'", name)
+	}
+	var errs []error
+	for _, m := range members {
+		if m.Status != gossip.StatusAlive {
+			errs = append(errs, r.config.Pool.Remove(m.Name, prune))
+		}
+	}
+	r.update()
+	return errors.Join(errs...)
+}
+
+// signal wakes the reader of a channel with a buffer of one, without waiting for it.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
