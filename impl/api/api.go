@@ -47,6 +47,7 @@ type CacheOptions struct {
 	MaxAge         time.Duration // 0: any age
 	MustRevalidate bool          // no cached result
 	StaleIfError   time.Duration // accept this age if no server answers
+	Rights         uint64        // version of the token's rights; results are cached for each
 }
 
 // A blocking query waits DefaultWait unless it has its own time, at most MaxWait, and up to a
@@ -86,6 +87,8 @@ type QueryMeta struct {
 	// ConsistencyLevel is "leader", "stale" or "consistent"
 	// (X-Consul-Effective-Consistency).
 	ConsistencyLevel string
+	// ResultsFilteredByACLs means that the token may not see a part of the result.
+	ResultsFilteredByACLs bool `codec:",omitempty" json:",omitempty"`
 
 	Cache CacheMeta `codec:"-"`
 }

@@ -187,12 +187,29 @@ func move(tx *store.Txn, index uint64, names ...string) error {
 	return nil
 }
 
-func ensureNode(tx *store.Txn, index uint64, r api.RegisterRequest) error {
-	n := api.Node{
+// requestedNode returns the node that a registration describes.
+func requestedNode(r api.RegisterRequest) api.Node {
+	return api.Node{
 		ID: r.ID, Node: r.Node, Address: r.Address, Datacenter: r.Datacenter, TaggedAddresses: r.TaggedAddresses,
-		Meta:      r.NodeMeta,
-		RaftIndex: api.RaftIndex{CreateIndex: index, ModifyIndex: index},
+		Meta: r.NodeMeta,
 	}
+}
+
+// inherit returns n with the fields that it keeps from the node that it updates.
+func inherit(n api.Node, old *api.Node, keepMeta bool) api.Node {
+	n.CreateIndex = old.CreateIndex
+	if n.ID == "" || strings.EqualFold(n.ID, old.ID) {
+		n.ID = old.ID
+	}
+	if keepMeta {
+		n.TaggedAddresses, n.Meta = old.TaggedAddresses, old.Meta
+	}
+	return n
+}
+
+func ensureNode(tx *store.Txn, index uint64, r api.RegisterRequest) error {
+	n := requestedNode(r)
+	n.RaftIndex = api.RaftIndex{CreateIndex: index, ModifyIndex: index}
 	old, before, err := contenders(tx, r)
 	if err != nil || old != nil && r.SkipNodeUpdate {
 		return err
@@ -210,13 +227,7 @@ func ensureNode(tx *store.Txn, index uint64, r api.RegisterRequest) error {
 		old = nil
 	}
 	if old != nil {
-		n.CreateIndex = old.CreateIndex
-		if n.ID == "" || strings.EqualFold(n.ID, old.ID) {
-			n.ID = old.ID
-		}
-		if r.KeepMeta {
-			n.TaggedAddresses, n.Meta = old.TaggedAddresses, old.Meta
-		}
+		n = inherit(n, old, r.KeepMeta)
 		if sameNode(*old, n) {
 			return nil
 		}

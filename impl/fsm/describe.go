@@ -35,6 +35,14 @@ func (t Type) String() string {
 		return "root certificate"
 	case AutopilotType:
 		return "autopilot"
+	case ACLType:
+		return "acl"
+	case ACLBootstrapType:
+		return "acl bootstrap"
+	case ACLBatchType:
+		return "acl batch"
+	case GuardedType:
+		return "guarded"
 	case RestoreType:
 		return "restore"
 	}
@@ -93,6 +101,14 @@ func describe(t Type, d *codec.Decoder) (string, error) {
 		var r api.TxnRequest
 		err := d.Decode(&r)
 		return fmt.Sprintf("of %d operations", len(r.Ops)), err
+	case ACLType:
+		var r api.ACLApplyRequest
+		err := d.Decode(&r)
+		return describeACL(r), err
+	case GuardedType:
+		var g Guarded
+		err := d.Decode(&g)
+		return join(Describe(g.Command), named("by", g.Accessor)), err
 	case RestoreType:
 		var c restore.Command
 		err := d.Decode(&c)

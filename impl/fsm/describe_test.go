@@ -32,7 +32,7 @@ func TestDescribe(t *testing.T) {
 		"coordinates of 2 nodes": {fsm.CoordinateType, api.CoordinateBatch{Updates: make([]api.NodeCoordinate, 2)}},
 		"txn of 3 operations":    {fsm.TxnType, api.TxnRequest{Ops: make([]api.TxnOp, 3)}},
 		"spell":                  {fsm.CriticalTimeType, api.CriticalTimeRequest{}},
-		"type 200":               {200, 1},
+		"type 250":               {250, 1},
 	} {
 		b, err := f.Encode(c.kind, c.request)
 		if err != nil {

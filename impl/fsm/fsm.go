@@ -21,6 +21,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/authority"
 	"tribune/impl/autopilot"
+	"tribune/impl/internal/aclstate"
 	"tribune/impl/pack"
 	"tribune/impl/store"
 )
@@ -41,6 +42,11 @@ const (
 	CriticalTimeType Type = 64 // api.CriticalTimeRequest; answers nil or error
 	AuthorityType    Type = 65 // api.CAInstallRequest; answers nil or error
 	AutopilotType    Type = 66 // api.AutopilotApplyRequest; answers bool or error
+
+	ACLType          Type = 70 // api.ACLApplyRequest; answers api.ACLApplyResponse or error
+	ACLBootstrapType Type = 71 // aclstate.Bootstrap; answers api.ACLApplyResponse or error
+	ACLBatchType     Type = 72 // aclstate.Batch; answers nil or error
+	GuardedType      Type = 73 // Guarded; answers as the command within
 
 	RestoreType Type = 80 // restore.Command; answers nil or error
 )
@@ -97,6 +103,8 @@ func New(log *slog.Logger, freed func(key string, delay time.Duration)) (*FSM, e
 			TombstoneType:  reapTombstones,
 			CoordinateType: applyCoordinates, QueryType: applyQuery, CriticalTimeType: applyCriticalTimes,
 			AuthorityType: applyAuthority, AutopilotType: applyAutopilot,
+			ACLType: aclRule(aclstate.Apply), ACLBootstrapType: aclRule(aclstate.ApplyBootstrap),
+			ACLBatchType: applyACLBatch,
 		},
 		log: log, freed: freed,
 	}, nil
@@ -158,6 +166,12 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	answers := make([]any, len(logs))
 	tx := f.store.Write()
 	for i, l := range logs {
+		if l.Type == raft.LogCommand && len(l.Data) > 0 && Type(l.Data[0]) == GuardedType {
+			l = new(*l) // the entry belongs to raft
+			if l.Data, answers[i] = f.unguard(tx, l.Data[1:]); l.Data == nil {
+				continue
+			}
+		}
 		switch {
 		case l.Type != raft.LogCommand:
 		case len(l.Data) > 0 && Type(l.Data[0])&^IgnoreUnknown == TxnType:

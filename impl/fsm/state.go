@@ -9,6 +9,7 @@ import (
 	"tribune/impl/autopilot"
 	"tribune/impl/catalog"
 	"tribune/impl/coordinate"
+	"tribune/impl/internal/aclstate"
 	"tribune/impl/internal/restore"
 	"tribune/impl/kv"
 	"tribune/impl/query"
@@ -27,12 +28,13 @@ type State struct {
 	Authority   authority.Dump      // empty in snapshots of releases without certificates
 	Autopilot   api.AutopilotConfig // empty without an operator's configuration, and in older snapshots
 	Restore     restore.Status
+	ACL         aclstate.Dump
 }
 
 // format returns the number of the oldest snapshot format that can hold the state. Releases that
 // know only format 1 ignore unknown fields, so they must refuse a state that depends on any.
 func (s *State) format() int {
-	if !s.Restore.IsZero() {
+	if !s.Restore.IsZero() || !s.ACL.Empty() {
 		return 2
 	}
 	return 1
@@ -41,6 +43,7 @@ func (s *State) format() int {
 // newStore returns a store with all tables, empty.
 func newStore() (*store.Store, error) {
 	return store.New(slices.Concat(
+		aclstate.Tables(),
 		authority.Tables(),
 		autopilot.Tables(),
 		catalog.Tables(),
@@ -77,6 +80,9 @@ func Export(tx *store.Txn) (*State, error) {
 	if s.Autopilot, _, err = autopilot.Read(tx); err != nil {
 		return nil, err
 	}
+	if s.ACL, err = aclstate.Export(tx); err != nil {
+		return nil, err
+	}
 	if s.Restore, err = restore.Read(tx); err != nil {
 		return nil, err
 	}
@@ -93,6 +99,7 @@ func (s *State) insert(tx *store.Txn) error {
 		kv.Import(tx, s.KV),
 		authority.Import(tx, s.Authority),
 		autopilot.Import(tx, s.Autopilot),
+		aclstate.Import(tx, s.ACL),
 		restore.Write(tx, s.Restore),
 	)
 }

@@ -1,0 +1,208 @@
+package api
+
+import "time"
+
+// The built-in ACL objects.
+const (
+	ACLAnonymousID        = "00000000-0000-0000-0000-000000000002" // accessor of the token of requests without one
+	ACLAnonymousSecret    = "anonymous"
+	ACLManagementPolicyID = "00000000-0000-0000-0000-000000000001"
+	ACLReadOnlyPolicyID   = "00000000-0000-0000-0000-000000000002"
+)
+
+// ACLHidden replaces a secret that the caller may not see.
+const ACLHidden = "<hidden>"
+
+// The ACL requests, with their request and response types.
+const (
+	MethodACLBootstrap   = "ACL.Bootstrap"   // ACLBootstrapRequest, ACLApplyResponse
+	MethodACLApply       = "ACL.Apply"       // ACLApplyRequest, ACLApplyResponse
+	MethodACLTokens      = "ACL.Tokens"      // ACLRequest, List[ACLToken]
+	MethodACLPolicies    = "ACL.Policies"    // ACLRequest, List[ACLPolicy]
+	MethodACLRoles       = "ACL.Roles"       // ACLRequest, List[ACLRole]
+	MethodACLExpand      = "ACL.Expand"      // ACLRequest, ACLIdentityResponse
+	MethodACLResolve     = "ACL.Resolve"     // ACLResolveRequest, ACLIdentityResponse
+	MethodACLChanges     = "ACL.Changes"     // ACLChangesRequest, ACLChangesResponse
+	MethodACLReplication = "ACL.Replication" // QueryOptions, ACLReplicationStatus
+)
+
+// ACLPolicy is a named set of rules (Consul API: ACL Policies).
+type ACLPolicy struct {
+	ID          string
+	Name        string
+	Description string
+	Rules       string   // HCL or JSON
+	Datacenters []string `json:",omitempty"` // where the policy applies; none: everywhere
+	Hash        []byte   // of the content; equal in all datacenters
+	RaftIndex
+}
+
+// ACLLink refers to a policy or a role. A request may give either field; the ID is what is kept.
+type ACLLink struct {
+	ID   string
+	Name string
+}
+
+// ACLServiceIdentity grants what an instance of a service needs.
+type ACLServiceIdentity struct {
+	ServiceName string
+	Datacenters []string `json:",omitempty"`
+}
+
+// ACLNodeIdentity grants what the agent of a node needs.
+type ACLNodeIdentity struct {
+	NodeName   string
+	Datacenter string
+}
+
+// ACLTemplatedPolicy grants the rules of a built-in template.
+type ACLTemplatedPolicy struct {
+	TemplateID        string `json:",omitempty"`
+	TemplateName      string
+	TemplateVariables *ACLTemplateVariables `json:",omitempty"`
+	Datacenters       []string              `json:",omitempty"`
+}
+
+// ACLTemplateVariables are the arguments of a template.
+type ACLTemplateVariables struct {
+	Name string `codec:"Name" json:"name,omitempty"`
+}
+
+// ACLGrants are the sources of rules that tokens and roles have in common.
+type ACLGrants struct {
+	Policies          []ACLLink            `json:",omitempty"`
+	ServiceIdentities []ACLServiceIdentity `json:",omitempty"`
+	NodeIdentities    []ACLNodeIdentity    `json:",omitempty"`
+	TemplatedPolicies []ACLTemplatedPolicy `json:",omitempty"`
+}
+
+// ACLRole is a named set of grants (Consul API: ACL Roles).
+type ACLRole struct {
+	ID          string
+	Name        string
+	Description string
+	ACLGrants
+	Hash []byte
+	RaftIndex
+}
+
+// ACLToken is a credential (Consul API: ACL Tokens).
+type ACLToken struct {
+	AccessorID  string // the public name, for URLs and logs
+	SecretID    string // what requests carry
+	Description string
+	ACLGrants
+	Roles          []ACLLink  `json:",omitempty"`
+	Local          bool       // valid only in the datacenter that created it
+	AuthMethod     string     `json:",omitempty"` // set only in tokens imported from Consul
+	ExpirationTime *time.Time `json:",omitempty"`
+	CreateTime     time.Time
+	Hash           []byte
+	RaftIndex
+}
+
+// Expired reports whether the token has expired at the given time.
+func (t *ACLToken) Expired(now time.Time) bool {
+	return t.ExpirationTime != nil && !now.Before(*t.ExpirationTime)
+}
+
+// ACLOp is the operation of an ACL write.
+type ACLOp string
+
+// The ACL writes.
+const (
+	ACLCreate ACLOp = "create"
+	ACLUpdate ACLOp = "update"
+	ACLDelete ACLOp = "delete"
+	ACLClone  ACLOp = "clone" // tokens only
+)
+
+// ACLApplyRequest writes one object: exactly one of ACLToken, Policy and Role is set.
+type ACLApplyRequest struct {
+	Op       ACLOp
+	ACLToken *ACLToken
+	Policy   *ACLPolicy
+	Role     *ACLRole
+	CloneOf  string        // accessor of the token to clone
+	TTL      time.Duration // of a new token; the leader turns it into an expiration time
+	CAS      uint64        // if not 0, the ModifyIndex that the object must have for an update
+	WriteOptions
+}
+
+// ACLApplyResponse has the object as it was stored, or none after a deletion.
+type ACLApplyResponse struct {
+	Token  *ACLToken
+	Policy *ACLPolicy
+	Role   *ACLRole
+}
+
+// ACLBootstrapRequest creates the first management token.
+type ACLBootstrapRequest struct {
+	Secret string // empty: a random one
+	WriteOptions
+}
+
+// ACLRequest reads tokens, policies or roles. Each field that is set narrows the result.
+type ACLRequest struct {
+	ID          string // of a token: its accessor
+	Name        string
+	PolicyID    string
+	RoleID      string
+	ServiceName string
+	AuthMethod  string
+	QueryOptions
+}
+
+// ACLIdentity is a token with the roles and policies that it links to, directly or through a role.
+type ACLIdentity struct {
+	Token    ACLToken
+	Roles    []ACLRole
+	Policies []ACLPolicy
+}
+
+// ACLResolveRequest reads the identity of the request's own token.
+type ACLResolveRequest struct {
+	Global bool // the request comes from another datacenter, for which local tokens do not exist
+	QueryOptions
+}
+
+// ACLIdentityResponse has the identity of a token.
+type ACLIdentityResponse struct {
+	ACLIdentity
+	Server string // name of the server that responded
+	QueryMeta
+}
+
+// ACLChangesRequest asks the primary datacenter for the objects modified after MinQueryIndex.
+type ACLChangesRequest struct {
+	Tokens bool // include global tokens
+	QueryOptions
+}
+
+// ACLChanges describes the objects of one kind.
+type ACLChanges[Object any] struct {
+	Hashes   map[string][]byte // of all objects, by ID
+	Modified []Object
+}
+
+// ACLChangesResponse describes one state of the primary datacenter.
+type ACLChangesResponse struct {
+	Policies ACLChanges[ACLPolicy]
+	Roles    ACLChanges[ACLRole]
+	Tokens   ACLChanges[ACLToken]
+	QueryMeta
+}
+
+// ACLReplicationStatus is the progress of a secondary datacenter. The indexes are the primary's.
+type ACLReplicationStatus struct {
+	Enabled              bool
+	Running              bool
+	SourceDatacenter     string
+	ReplicationType      string // "policies" or "tokens"
+	ReplicatedIndex      uint64
+	ReplicatedRoleIndex  uint64
+	ReplicatedTokenIndex uint64
+	LastSuccess          time.Time
+	LastError            time.Time
+	LastErrorMessage     string
+}

@@ -1,0 +1,39 @@
+package catalog
+
+import (
+	"tribune/impl/api"
+	"tribune/impl/store"
+)
+
+// FindService returns the instance with an ID on a node, or nil.
+func FindService(tx *store.Txn, node, id string) (*api.NodeService, error) {
+	row, err := first[instance](tx, services, "id", node, id)
+	if row == nil {
+		return nil, err
+	}
+	return &row.NodeService, nil
+}
+
+// FindCheck returns the check with an ID on a node, or nil.
+func FindCheck(tx *store.Txn, node, id string) (*api.HealthCheck, error) {
+	return first[api.HealthCheck](tx, checks, "id", node, id)
+}
+
+// ChangedNodes returns the names of the nodes that a registration would create, modify, rename or
+// replace. It returns none if the registration concerns only services and checks.
+func ChangedNodes(tx *store.Txn, r api.RegisterRequest) ([]string, error) {
+	holder, renamed, err := contenders(tx, r)
+	if err != nil {
+		return nil, err
+	}
+	if holder != nil && (r.SkipNodeUpdate || sameNode(*holder, inherit(requestedNode(r), holder, r.KeepMeta))) {
+		return nil, nil
+	}
+	names := []string{r.Node}
+	for _, n := range []*api.Node{holder, renamed} {
+		if n != nil {
+			names = append(names, n.Node)
+		}
+	}
+	return names, nil
+}

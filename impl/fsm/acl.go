@@ -1,0 +1,118 @@
+package fsm
+
+import (
+	"errors"
+	"fmt"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/acl"
+	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/authz"
+	"tribune/impl/store"
+)
+
+// Guarded wraps a client's command with its token. The state machine checks the token's rights in
+// the state that the command would change, so the order of the log decides whether a revocation
+// came first. The leader's settings are included because those of the servers may differ.
+type Guarded struct {
+	Accessor     string
+	CreateIndex  uint64 // of the token: its accessor may be reused after a deletion
+	Datacenter   string
+	DefaultAllow bool
+	Command      []byte
+}
+
+// unguard returns the command in a Guarded, or nil and the response if it is refused.
+func (f *FSM) unguard(tx *store.Txn, body []byte) (command []byte, refusal any) {
+	var g Guarded
+	if err := f.decode(body, &g); err != nil {
+		return nil, fmt.Errorf("decode a guarded command: %w", err)
+	}
+	if len(g.Command) == 0 {
+		return nil, errors.New("a guarded command is empty")
+	}
+	token := aclstate.ByAccessor(tx, g.Accessor)
+	if token == nil || token.CreateIndex != g.CreateIndex {
+		return nil, acl.ErrNotFound
+	}
+	a := token.Authorizer(tx, nil, acl.Realm{Datacenter: g.Datacenter, DefaultAllow: g.DefaultAllow})
+	if refusal := f.authorize(tx, a, Type(g.Command[0])&^IgnoreUnknown, g.Command[1:]); refusal != nil {
+		return nil, refusal
+	}
+	return g.Command, nil
+}
+
+// authorize returns the response to a command that a token may not issue, or nil.
+func (f *FSM) authorize(tx *store.Txn, a *acl.Authorizer, t Type, body []byte) any {
+	switch t {
+	case RegisterType:
+		return check(f, tx, a, body, authz.Register)
+	case DeregisterType:
+		return check(f, tx, a, body, authz.Deregister)
+	case KVSType:
+		return check(f, tx, a, body, authz.KV)
+	case SessionType:
+		return check(f, tx, a, body, authz.Session)
+	case QueryType:
+		return check(f, tx, a, body, authz.Query)
+	case AutopilotType:
+		return check(f, tx, a, body, authz.Autopilot)
+	case ACLType:
+		return check(f, tx, a, body, authz.ACL)
+	case TxnType:
+		var r api.TxnRequest
+		if err := f.decode(body, &r); err != nil {
+			return fmt.Errorf("decode a transaction: %w", err)
+		}
+		if errs := authz.Txn(tx, a, r.Ops); len(errs) > 0 {
+			return api.TxnResponse{Errors: errs}
+		}
+		return nil
+	}
+	return fmt.Errorf("no token may issue the command %q", t)
+}
+
+func check[Request any](f *FSM, tx *store.Txn, a *acl.Authorizer, body []byte,
+	allowed func(*store.Txn, *acl.Authorizer, Request) error) error {
+	var r Request
+	if err := f.decode(body, &r); err != nil {
+		return fmt.Errorf("decode a guarded command: %w", err)
+	}
+	return allowed(tx, a, r)
+}
+
+// aclRule returns the rule for an ACL command that responds with the stored object.
+func aclRule[Command any](apply func(*store.Txn, uint64, Command) (api.ACLApplyResponse, error)) rule {
+	return func(f *FSM, tx *store.Txn, index uint64, body []byte) any {
+		var c Command
+		if err := f.decode(body, &c); err != nil {
+			return fmt.Errorf("decode an ACL command: %w", err)
+		}
+		resp, err := apply(tx, index, c)
+		if err != nil {
+			return err
+		}
+		return resp
+	}
+}
+
+func applyACLBatch(f *FSM, tx *store.Txn, index uint64, body []byte) any {
+	var b aclstate.Batch
+	if err := f.decode(body, &b); err != nil {
+		return fmt.Errorf("decode an ACL batch: %w", err)
+	}
+	return aclstate.ApplyBatch(tx, index, b)
+}
+
+// describeACL names the object of an ACL command, without its secret.
+func describeACL(r api.ACLApplyRequest) string {
+	switch {
+	case r.ACLToken != nil:
+		return join(string(r.Op), "token", r.ACLToken.AccessorID)
+	case r.Policy != nil:
+		return join(string(r.Op), "policy", r.Policy.ID, r.Policy.Name)
+	case r.Role != nil:
+		return join(string(r.Op), "role", r.Role.ID, r.Role.Name)
+	}
+	return string(r.Op)
+}

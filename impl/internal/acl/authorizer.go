@@ -1,0 +1,167 @@
+package acl
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/fault"
+)
+
+// Realm holds what a decision depends on besides the token.
+type Realm struct {
+	Datacenter   string // that serves the request
+	DefaultAllow bool   // acl.default_policy
+}
+
+// A Grant is a set of rules with the datacenters in which it applies.
+type Grant struct {
+	Rules       *Rules
+	Datacenters []string // none: all
+}
+
+// An Authorizer decides what one token may do. The zero value denies everything. Once built, it is
+// safe for concurrent use.
+type Authorizer struct {
+	realm        Realm
+	accessor     string
+	rules        ruleSet
+	version      uint64
+	deadline     time.Time
+	unrestricted bool
+}
+
+// New returns an authorizer without rules for the token with the given accessor.
+func New(realm Realm, accessor string) *Authorizer {
+	return &Authorizer{realm: realm, accessor: accessor}
+}
+
+// Unrestricted returns the authorizer that applies while ACLs are disabled.
+func Unrestricted() *Authorizer { return &Authorizer{unrestricted: true} }
+
+// Recovery returns the authorizer of an agent's recovery token, which may operate that agent and
+// see the members of the cluster.
+func Recovery(node string) *Authorizer {
+	rules := &Rules{}
+	rules.add(Agent, exact, node, rule{level: Write})
+	rules.add(Node, prefix, "", rule{level: Read})
+	return &Authorizer{accessor: "agent-recovery:" + node, rules: ruleSet{rules}}
+}
+
+// Compile returns the authorizer of an identity that a server has sent.
+func Compile(realm Realm, id api.ACLIdentity) (*Authorizer, error) {
+	a := New(realm, id.Token.AccessorID)
+	if t := id.Token.ExpirationTime; t != nil {
+		a.Limit(*t)
+	}
+	a.Add(id.Token.ModifyIndex, ImplicitGrants(id.Token.ACLGrants)...)
+	for _, r := range id.Roles {
+		a.Add(r.ModifyIndex, ImplicitGrants(r.ACLGrants)...)
+	}
+	for _, p := range id.Policies {
+		rules, err := Parse(p.Rules)
+		if err != nil {
+			return nil, fmt.Errorf("policy %q: %w", p.Name, err)
+		}
+		a.Add(p.ModifyIndex, Grant{rules, p.Datacenters})
+	}
+	return a, nil
+}
+
+// Add adds the grants of a token, role or policy that was last modified at the given index.
+func (a *Authorizer) Add(modifyIndex uint64, grants ...Grant) {
+	const fnvPrime = 1099511628211
+	a.version = (a.version ^ modifyIndex) * fnvPrime
+	for _, g := range grants {
+		if len(g.Datacenters) == 0 || slices.Contains(g.Datacenters, a.realm.Datacenter) {
+			a.rules = append(a.rules, g.Rules)
+		}
+	}
+}
+
+// Limit moves the deadline to t, unless it is earlier already.
+func (a *Authorizer) Limit(t time.Time) {
+	if a.deadline.IsZero() || t.Before(a.deadline) {
+		a.deadline = t
+	}
+}
+
+// Deadline returns the time at which a waiting request must resolve its token again, if any.
+func (a *Authorizer) Deadline() (time.Time, bool) { return a.deadline, !a.deadline.IsZero() }
+
+// Version returns a number that changes when the token or one of its roles or policies does.
+func (a *Authorizer) Version() uint64 { return a.version }
+
+// Accessor returns the accessor ID of the token.
+func (a *Authorizer) Accessor() string { return a.accessor }
+
+// Anonymous reports whether the request carried no token.
+func (a *Authorizer) Anonymous() bool { return a.accessor == api.ACLAnonymousID }
+
+// Enforcing reports whether ACLs are enabled.
+func (a *Authorizer) Enforcing() bool { return !a.unrestricted }
+
+// Allows reports whether the token has a right. The name is empty for resources without names.
+func (a *Authorizer) Allows(r Resource, need Level, name string) bool {
+	return a.unrestricted || a.decide(r, a.rules.match(r, name).level, need)
+}
+
+func (a *Authorizer) decide(r Resource, have, need Level) bool {
+	if have == unset {
+		return a.realm.DefaultAllow && r != ACL
+	}
+	return have.grants(need)
+}
+
+// Check is like Allows, but returns an error of kind fault.Denied that names the missing right.
+func (a *Authorizer) Check(r Resource, need Level, name string) error {
+	if a.Allows(r, need, name) {
+		return nil
+	}
+	return a.denied(r, need, name)
+}
+
+// CheckTree checks the right to write every possible key that begins with root.
+func (a *Authorizer) CheckTree(root string) error {
+	if a.unrestricted || a.decide(Key, a.rules.longestPrefix(Key, root).level, Write) && !a.rules.restrictsBelow(root) {
+		return nil
+	}
+	return a.denied(Key, Write, root)
+}
+
+// Ask is Allows for a right given in words. It also knows the resource "intention" and, for keys,
+// the access "write-prefix".
+func (a *Authorizer) Ask(resource, access, name string) (bool, error) {
+	intention := resource == "intention"
+	r, known := parseResource(resource)
+	if intention {
+		r, known = Service, true
+	}
+	need := parseLevel(r, access)
+	switch {
+	case !known:
+		return false, fault.New(fault.Invalid, "Invalid ACL resource requested: %q", resource)
+	case r == Key && strings.EqualFold(access, "write-prefix"):
+		return a.CheckTree(name) == nil, nil
+	case need == unset || need == deny:
+		return false, fault.New(fault.Invalid, "Invalid access level for %s resource: %q", resource, access)
+	case intention:
+		return a.unrestricted || a.decide(r, intentionLevel(a.rules.match(r, name)), need), nil
+	case !r.named():
+		name = ""
+	}
+	return a.Allows(r, need, name), nil
+}
+
+// intentionLevel returns what a service rule grants on the service's intentions.
+func intentionLevel(r rule) Level {
+	switch {
+	case r.intentions != unset:
+		return r.intentions
+	case r.level == Write:
+		return Read
+	}
+	return r.level
+}

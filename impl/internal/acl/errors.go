@@ -1,0 +1,41 @@
+package acl
+
+import (
+	"fmt"
+	"strings"
+
+	"tribune/impl/fault"
+)
+
+// Texts that Consul's clients match on.
+const (
+	TextNotFound = "ACL not found"
+	TextDisabled = "ACL support disabled"
+)
+
+// Errors for a secret or accessor that is unknown, deleted or expired.
+var (
+	ErrNotFound        = fault.New(fault.Denied, TextNotFound)
+	ErrNoSuchToken     = fmt.Errorf("token does not exist: %w", ErrNotFound)
+	ErrNotBootstrapped = fmt.Errorf(
+		"ACL system must be bootstrapped before making any requests that require authorization: %w", ErrNotFound)
+)
+
+// IsNotFound reports whether err is or wraps ErrNotFound. Unlike errors.Is it also recognizes an
+// error from another agent, of which only the kind and the text are left.
+func IsNotFound(err error) bool {
+	return err != nil && fault.Of(err) == fault.Denied && strings.HasSuffix(err.Error(), TextNotFound)
+}
+
+func (a *Authorizer) denied(r Resource, need Level, name string) error {
+	right := fmt.Sprintf("'%v:%v'", r, need)
+	if name != "" {
+		right += fmt.Sprintf(" on %q", name)
+	}
+	if a.Anonymous() {
+		return fault.New(fault.Denied, "%s: anonymous token lacks permission %s. The anonymous token is used "+
+			"implicitly when a request does not specify a token.", fault.TextPermissionDenied, right)
+	}
+	return fault.New(fault.Denied, "%s: token with AccessorID '%s' lacks permission %s",
+		fault.TextPermissionDenied, a.accessor, right)
+}

@@ -1,0 +1,217 @@
+package acl
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/hashicorp/hcl/hcl/ast"
+	"github.com/hashicorp/hcl/hcl/token"
+
+	"tribune/impl/fault"
+	"tribune/impl/internal/hclfile"
+	"tribune/impl/text"
+)
+
+// MaxRulesSize is the size limit of the rules of a new policy, in bytes: room for about ten
+// thousand rules. Package hclfile limits their nesting.
+const MaxRulesSize = 512 << 10
+
+// Parse parses the rules of a stored policy, in HCL or JSON. It skips unknown words, which policies
+// imported from Consul may contain.
+func Parse(source string) (*Rules, error) {
+	p := parser{rules: &Rules{}}
+	if err := p.parse(source); err != nil {
+		return nil, err
+	}
+	return p.rules, nil
+}
+
+// Validate checks the rules of a new policy. Unlike Parse it rejects unknown and repeated words: a
+// misspelled deny rule would protect nothing.
+func Validate(source string) error {
+	if len(source) > MaxRulesSize {
+		return fault.New(fault.TooLarge, "ACL rules of %d bytes exceed the limit of %d: split them into several policies",
+			len(source), MaxRulesSize)
+	}
+	// HCL's JSON parser silently drops all that follows a missing comma, which may be a deny rule.
+	if plain, err := text.Decode([]byte(source)); err == nil && bytes.HasPrefix(bytes.TrimSpace(plain), []byte("{")) {
+		if err := json.Unmarshal(plain, new(json.RawMessage)); err != nil {
+			return fmt.Errorf("%s: %w", syntaxHeading, err)
+		}
+	}
+	p := parser{rules: &Rules{}, strict: true}
+	return p.parse(source)
+}
+
+type parser struct {
+	rules  *Rules
+	strict bool
+}
+
+// A field is a key with its value.
+type field struct {
+	key   string
+	line  int // 0 if unknown, as in JSON
+	value ast.Node
+}
+
+// syntaxHeading begins all errors but those about a level, as in Consul.
+const syntaxHeading = "Failed to parse ACL rules"
+
+func (f field) errorf(heading, format string, args ...any) error {
+	if f.line > 0 {
+		heading += fmt.Sprintf(": line %d", f.line)
+	}
+	return fmt.Errorf("%s: %s", heading, fmt.Sprintf(format, args...))
+}
+
+// blocks returns the fields of each block in f's value. HCL has several spellings for the same
+// nesting, and all give the same result: a "b" {...}, a { b {...} } and a = [{ b = {...} }].
+func (f field) blocks() ([][]field, error) {
+	values := []ast.Node{f.value}
+	if list, ok := f.value.(*ast.ListType); ok {
+		values = list.List
+	}
+	var blocks [][]field
+	for _, v := range values {
+		if object, ok := v.(*ast.ObjectType); ok {
+			v = object.List
+		}
+		list, ok := v.(*ast.ObjectList)
+		if !ok {
+			return nil, f.errorf(syntaxHeading, `%.64q needs a block, as in key "name" { policy = "read" }`, f.key)
+		}
+		var fields []field
+		for _, item := range list.Items {
+			if len(item.Keys) == 0 {
+				return nil, f.errorf(syntaxHeading, "a value has no key")
+			}
+			key := item.Keys[0].Token
+			inner := field{key: fmt.Sprint(key.Value()), line: key.Pos.Line, value: item.Val}
+			if len(item.Keys) > 1 {
+				inner.value = &ast.ObjectList{Items: []*ast.ObjectItem{{Keys: item.Keys[1:], Val: item.Val}}}
+			}
+			fields = append(fields, inner)
+		}
+		blocks = append(blocks, fields)
+	}
+	return blocks, nil
+}
+
+// each calls visit for the fields of all blocks in f's value.
+func (f field) each(visit func(field) error) error {
+	blocks, err := f.blocks()
+	if err != nil {
+		return err
+	}
+	for _, block := range blocks {
+		for _, inner := range block {
+			if err := visit(inner); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (p parser) parse(source string) error {
+	if strings.TrimSpace(source) == "" {
+		return nil
+	}
+	file, err := hclfile.Parse([]byte(source))
+	if err != nil {
+		return fmt.Errorf("%s: %w", syntaxHeading, err)
+	}
+	return field{value: file.Node}.each(p.statement)
+}
+
+// statement parses a top-level field.
+func (p parser) statement(f field) error {
+	word, isPrefix := strings.CutSuffix(strings.ToLower(f.key), "_prefix")
+	r, known := parseResource(word)
+	switch {
+	case known && r.named() && isPrefix:
+		return f.each(func(name field) error { return p.namedRule(r, prefix, name) })
+	case known && r.named():
+		return f.each(func(name field) error { return p.namedRule(r, exact, name) })
+	case known && !isPrefix:
+		level, err := p.level(r, f, p.rules.get(r, exact, "").level)
+		if level != unset {
+			p.rules.add(r, exact, "", rule{level: level})
+		}
+		return err
+	case word == "identity": // a resource that Consul has withdrawn but still accepts
+		return nil
+	}
+	return p.unknown(f, statementWords())
+}
+
+func statementWords() []string {
+	var words []string
+	for r := range numResources {
+		words = append(words, r.String())
+		if r.named() {
+			words = append(words, r.String()+"_prefix")
+		}
+	}
+	return words
+}
+
+// namedRule parses the blocks of the rule for the name f.key.
+func (p parser) namedRule(r Resource, s scope, f field) error {
+	blocks, err := f.blocks()
+	if err != nil {
+		return err
+	}
+	for _, block := range blocks {
+		var parsed rule
+		for _, attr := range block {
+			switch word := strings.ToLower(attr.key); {
+			case word == "policy":
+				parsed.level, err = p.level(r, attr, parsed.level)
+			case word == "intentions" && r == Service:
+				parsed.intentions, err = p.level(r, attr, parsed.intentions)
+			case word == "sentinel": // only Consul Enterprise evaluates it
+			default:
+				err = p.unknown(attr, []string{"policy"})
+			}
+			if err != nil {
+				return err
+			}
+		}
+		if parsed.level == unset {
+			return f.errorf(levelHeading(r), `the rule for %.64q has no level: add policy = "read", for example`, f.key)
+		}
+		p.rules.add(r, s, f.key, parsed)
+	}
+	return nil
+}
+
+func levelHeading(r Resource) string { return "Invalid " + r.String() + " policy" }
+
+// level parses the value of f, which an earlier field may have set to previous.
+func (p parser) level(r Resource, f field, previous Level) (Level, error) {
+	literal, ok := f.value.(*ast.LiteralType)
+	if !ok || literal.Token.Type != token.STRING {
+		return unset, f.errorf(syntaxHeading, `%s needs a level, as in %[1]s = "read"`, f.key)
+	}
+	word := fmt.Sprint(literal.Token.Value())
+	level := parseLevel(r, word)
+	switch {
+	case level == unset && word != "":
+		return unset, f.errorf(levelHeading(r), "%.64q is not read, write, deny or, for keys, list", word)
+	case previous != unset && p.strict:
+		return unset, f.errorf(syntaxHeading, "the argument %q was already set", f.key)
+	}
+	return max(level, previous), nil
+}
+
+func (p parser) unknown(f field, known []string) error {
+	if !p.strict {
+		return nil
+	}
+	word := fmt.Sprintf("%.64s", f.key)
+	return f.errorf(syntaxHeading, "unknown word %q%s", word, text.DidYouMean(word, known))
+}

@@ -1,0 +1,86 @@
+package aclstate
+
+import (
+	"errors"
+
+	"tribune/impl/api"
+	"tribune/impl/store"
+)
+
+// Batch is the leader's own command: it stores built-in and replicated objects as they are, and
+// deletes expired tokens. The fields are applied in their order, so that a token never exists
+// without a policy that restricts it.
+type Batch struct {
+	DeleteTokens   []string
+	Policies       []api.ACLPolicy
+	Roles          []api.ACLRole
+	Tokens         []api.ACLToken
+	DeleteRoles    []string
+	DeletePolicies []string
+}
+
+// Len returns the number of changes.
+func (b Batch) Len() int {
+	return len(b.DeleteTokens) + len(b.Policies) + len(b.Roles) + len(b.Tokens) + len(b.DeleteRoles) + len(b.DeletePolicies)
+}
+
+// ApplyBatch applies the command at a raft index. It stops at a policy that it cannot parse, and
+// keeps the changes before it.
+func ApplyBatch(tx *store.Txn, index uint64, b Batch) error {
+	if err := tokens.remove(tx, index, b.DeleteTokens...); err != nil {
+		return err
+	}
+	for _, p := range b.Policies {
+		if err := putPolicy(tx, index, p); err != nil {
+			return err
+		}
+	}
+	for _, r := range b.Roles {
+		if err := putRole(tx, index, r); err != nil {
+			return err
+		}
+	}
+	for _, t := range b.Tokens {
+		// The primary datacenter cannot know that a local token has the same secret. Its token wins.
+		if other := BySecret(tx, nil, t.SecretID); other != nil && other.AccessorID != t.AccessorID {
+			if err := tokens.remove(tx, index, other.AccessorID); err != nil {
+				return err
+			}
+		}
+		if err := putToken(tx, index, t); err != nil {
+			return err
+		}
+	}
+	return errors.Join(roles.remove(tx, index, b.DeleteRoles...), policies.remove(tx, index, b.DeletePolicies...))
+}
+
+// Changes describes the objects that are replicated, with the content of those modified after the
+// index since.
+func Changes(tx *store.Txn, since uint64, withTokens bool) api.ACLChangesResponse {
+	var c api.ACLChangesResponse
+	for p := range policies.scan(tx, "id") {
+		describe(&c.Policies, p.ID, p.Hash, &p.ACLPolicy, p.ModifyIndex > since)
+	}
+	for r := range roles.scan(tx, "id") {
+		describe(&c.Roles, r.ID, r.Hash, &r.ACLRole, r.ModifyIndex > since)
+	}
+	if !withTokens {
+		return c
+	}
+	for t := range tokens.scan(tx, "id") {
+		if !t.Local {
+			describe(&c.Tokens, t.AccessorID, t.Hash, &t.ACLToken, t.ModifyIndex > since)
+		}
+	}
+	return c
+}
+
+func describe[Object any](c *api.ACLChanges[Object], id string, hash []byte, o *Object, modified bool) {
+	if c.Hashes == nil {
+		c.Hashes = map[string][]byte{}
+	}
+	c.Hashes[id] = hash
+	if modified {
+		c.Modified = append(c.Modified, *o)
+	}
+}

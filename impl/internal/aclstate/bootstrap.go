@@ -1,0 +1,114 @@
+package aclstate
+
+import (
+	"encoding/hex"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/fault"
+	"tribune/impl/internal/acl"
+	"tribune/impl/store"
+)
+
+// Active reports whether the state holds ACL data. From then on, all servers know the ACL commands.
+func Active(tx *store.Txn) bool { return policies.get(tx, api.ACLManagementPolicyID) != nil }
+
+// MissingBuiltins returns the command that creates the built-in objects that the state lacks.
+func MissingBuiltins(tx *store.Txn, now time.Time) Batch {
+	var b Batch
+	for _, p := range acl.BuiltinPolicies() {
+		if policies.get(tx, p.ID) == nil {
+			b.Policies = append(b.Policies, p)
+		}
+	}
+	if tokens.get(tx, api.ACLAnonymousID) == nil {
+		b.Tokens = []api.ACLToken{{
+			AccessorID: api.ACLAnonymousID, SecretID: api.ACLAnonymousSecret,
+			Description: "Anonymous Token", CreateTime: now.UTC(),
+		}}
+	}
+	return b
+}
+
+// Bootstrap is the command that creates a management token without authorization.
+type Bootstrap struct {
+	Token      api.ACLToken
+	ResetIndex uint64 // from the operator's reset file; 0: there is none
+	Configured bool   // the secret is acl.tokens.initial_management
+}
+
+// ResetIndex returns the raft index of the last bootstrap, or 0.
+func ResetIndex(tx *store.Txn) (uint64, error) { return tx.Index(bootstrapIndex) }
+
+// PrepareBootstrap returns the command for a client's request. An empty secret is generated.
+func PrepareBootstrap(tx *store.Txn, secret string, resetIndex uint64, now time.Time) (Bootstrap, error) {
+	if err := checkReset(tx, resetIndex); err != nil {
+		return Bootstrap{}, err
+	}
+	t := managementToken("Bootstrap Token (Global Management)", secret, now)
+	err := prepareToken(&t, api.ACLCreate, 0, t.CreateTime)
+	return Bootstrap{Token: t, ResetIndex: resetIndex}, err
+}
+
+// PrepareSeed returns the command for the configured initial management token, whose secret need
+// not be a UUID.
+func PrepareSeed(secret string, now time.Time) (Bootstrap, error) {
+	t := managementToken("Initial Management Token", secret, now)
+	err := prepareID(&t.AccessorID, "Token: AccessorID")
+	return Bootstrap{Token: t, Configured: true}, err
+}
+
+// Seeded reports whether an initial management token with this secret was ever created.
+func Seeded(tx *store.Txn, secret string) bool { return seeds.get(tx, seedDigest(secret)) != nil }
+
+func seedDigest(secret string) string { return hex.EncodeToString(digest(secret)) }
+
+func managementToken(description, secret string, now time.Time) api.ACLToken {
+	return api.ACLToken{
+		SecretID: secret, Description: description, CreateTime: now.UTC(),
+		ACLGrants: api.ACLGrants{Policies: []api.ACLLink{{ID: api.ACLManagementPolicyID}}},
+	}
+}
+
+func checkReset(tx *store.Txn, given uint64) error {
+	switch want, err := ResetIndex(tx); {
+	case err != nil || want == 0 || given == want:
+		return err
+	case given == 0:
+		return fault.New(fault.Denied, "%s: ACL bootstrap no longer allowed (reset index: %d)",
+			fault.TextPermissionDenied, want)
+	default:
+		return invalid("Invalid bootstrap reset index (specified %d, reset index: %d)", given, want)
+	}
+}
+
+// ApplyBootstrap applies the command at a raft index.
+func ApplyBootstrap(tx *store.Txn, index uint64, b Bootstrap) (api.ACLApplyResponse, error) {
+	if b.Configured {
+		return api.ACLApplyResponse{}, seed(tx, index, b.Token)
+	}
+	if err := checkReset(tx, b.ResetIndex); err != nil {
+		return api.ACLApplyResponse{}, err
+	}
+	resp, err := Apply(tx, index, api.ACLApplyRequest{Op: api.ACLCreate, ACLToken: &b.Token})
+	if err != nil {
+		return resp, err
+	}
+	return resp, tx.SetIndex(bootstrapIndex, index)
+}
+
+// seed creates an initial management token once, and uses up the bootstrap.
+func seed(tx *store.Txn, index uint64, t api.ACLToken) error {
+	if Seeded(tx, t.SecretID) {
+		return nil
+	}
+	if BySecret(tx, nil, t.SecretID) == nil { // an imported state may have it already
+		if _, err := Apply(tx, index, api.ACLApplyRequest{Op: api.ACLCreate, ACLToken: &t}); err != nil {
+			return err
+		}
+	}
+	if err := seeds.insert(tx, index, &seedRow{seedDigest(t.SecretID)}); err != nil {
+		return err
+	}
+	return tx.SetIndex(bootstrapIndex, index)
+}

@@ -1,0 +1,64 @@
+package aclstate
+
+import (
+	"errors"
+	"fmt"
+
+	"tribune/impl/api"
+	"tribune/impl/store"
+)
+
+// Dump is the content of the tables, sorted by ID.
+type Dump struct {
+	Tokens         []api.ACLToken
+	Policies       []api.ACLPolicy
+	Roles          []api.ACLRole
+	Seeds          []string // digests of the initial management tokens that were created
+	BootstrapIndex uint64   // the reset index; 0 before the first bootstrap
+	Index          uint64   // of the last change
+}
+
+// Empty reports whether ACLs were never enabled in the dumped state.
+func (d Dump) Empty() bool { return len(d.Tokens)+len(d.Policies)+len(d.Roles) == 0 }
+
+// Export returns the content of the tables.
+func Export(tx *store.Txn) (d Dump, err error) {
+	for row := range tokens.scan(tx, "id") {
+		d.Tokens = append(d.Tokens, row.ACLToken)
+	}
+	for row := range policies.scan(tx, "id") {
+		d.Policies = append(d.Policies, row.ACLPolicy)
+	}
+	for row := range roles.scan(tx, "id") {
+		d.Roles = append(d.Roles, row.ACLRole)
+	}
+	for row := range seeds.scan(tx, "id") {
+		d.Seeds = append(d.Seeds, row.Digest)
+	}
+	if d.BootstrapIndex, err = ResetIndex(tx); err != nil {
+		return d, err
+	}
+	d.Index, err = Index(tx, nil)
+	return d, err
+}
+
+// Import fills empty tables with a Dump.
+func Import(tx *store.Txn, d Dump) error {
+	errs := []error{tx.SetIndex(changeIndex, d.Index), tx.SetIndex(bootstrapIndex, d.BootstrapIndex)}
+	for _, t := range d.Tokens {
+		errs = append(errs, insertToken(tx, t))
+	}
+	for _, p := range d.Policies {
+		errs = append(errs, insertPolicy(tx, p))
+	}
+	for _, r := range d.Roles {
+		errs = append(errs, insertRole(tx, r))
+	}
+	for _, s := range d.Seeds {
+		errs = append(errs, seeds.insert(tx, d.Index, &seedRow{s}))
+	}
+	if err := errors.Join(errs...); err != nil {
+		return fmt.Errorf("restore ACLs: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,65 @@
+package aclstate
+
+import (
+	"cmp"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/acl"
+	"tribune/impl/store"
+)
+
+// BySecret returns the token with a secret, expired or not, or nil. The empty secret stands for the
+// anonymous token. It watches the result in ws, which may be nil.
+func BySecret(tx *store.Txn, ws store.WatchSet, secret string) *Token {
+	return tokens.find(tx, ws, "secret", cmp.Or(secret, api.ACLAnonymousSecret))
+}
+
+// ByAccessor returns the token with an accessor ID, expired or not, or nil.
+func ByAccessor(tx *store.Txn, accessor string) *Token { return tokens.get(tx, accessor) }
+
+// Authorizer returns the token's rights in the state of tx, and watches the roles and policies that
+// they depend on. Links to deleted objects grant nothing.
+func (t *Token) Authorizer(tx *store.Txn, ws store.WatchSet, realm acl.Realm) *acl.Authorizer {
+	a := acl.New(realm, t.AccessorID)
+	if t.ExpirationTime != nil {
+		a.Limit(*t.ExpirationTime)
+	}
+	a.Add(t.ModifyIndex, t.implicit...)
+	t.walk(tx, ws,
+		func(r *roleRow) { a.Add(r.ModifyIndex, r.implicit...) },
+		func(p *policyRow) { a.Add(p.ModifyIndex, acl.Grant{Rules: p.rules, Datacenters: p.Datacenters}) })
+	return a
+}
+
+// Identity returns the token with all that another agent needs to compute its rights.
+func (t *Token) Identity(tx *store.Txn) api.ACLIdentity {
+	id := api.ACLIdentity{Token: t.view(tx)}
+	seen := map[*policyRow]bool{}
+	t.walk(tx, nil,
+		func(r *roleRow) { id.Roles = append(id.Roles, r.view(tx)) },
+		func(p *policyRow) {
+			if !seen[p] {
+				seen[p] = true
+				id.Policies = append(id.Policies, p.ACLPolicy)
+			}
+		})
+	return id
+}
+
+// walk visits the token's policies, and its roles with theirs.
+func (t *Token) walk(tx *store.Txn, ws store.WatchSet, role func(*roleRow), policy func(*policyRow)) {
+	follow := func(links []api.ACLLink) {
+		for _, link := range links {
+			if p := policies.find(tx, ws, "id", link.ID); p != nil {
+				policy(p)
+			}
+		}
+	}
+	follow(t.Policies)
+	for _, link := range t.Roles {
+		if r := roles.find(tx, ws, "id", link.ID); r != nil {
+			role(r)
+			follow(r.Policies)
+		}
+	}
+}

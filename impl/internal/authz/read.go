@@ -1,0 +1,115 @@
+package authz
+
+import (
+	"slices"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/acl"
+)
+
+// Filter returns the items that a token may see. It never modifies items, which may be shared with
+// other requests, and copies them only if one is hidden. It then notes that in meta.
+func Filter[Item any](a *acl.Authorizer, meta *api.QueryMeta, items []Item,
+	visible func(*acl.Authorizer, *Item) bool) []Item {
+	if !a.Enforcing() {
+		return items
+	}
+	first := 0
+	for first < len(items) && visible(a, &items[first]) {
+		first++
+	}
+	if first == len(items) {
+		return items
+	}
+	MarkFiltered(a, meta)
+	kept := slices.Clone(items[:first])
+	for i := first + 1; i < len(items); i++ {
+		if visible(a, &items[i]) {
+			kept = append(kept, items[i])
+		}
+	}
+	return kept
+}
+
+// MarkFiltered notes that a part of a result is hidden. Anonymous callers are not told, since they
+// could otherwise probe for names.
+func MarkFiltered(a *acl.Authorizer, meta *api.QueryMeta) {
+	meta.ResultsFilteredByACLs = !a.Anonymous()
+}
+
+// KeyVisible reports whether a token may see a key.
+func KeyVisible(a *acl.Authorizer, key *string) bool { return a.Allows(acl.Key, acl.Read, *key) }
+
+// EntryVisible reports whether a token may see an entry of the key/value store.
+func EntryVisible(a *acl.Authorizer, e **api.DirEntry) bool { return KeyVisible(a, &(*e).Key) }
+
+// NodeVisible reports whether a token may see a node.
+func NodeVisible(a *acl.Authorizer, n *api.Node) bool { return a.Allows(acl.Node, acl.Read, n.Node) }
+
+// ServiceVisible reports whether a token may see an instance, apart from its node.
+func ServiceVisible(a *acl.Authorizer, s *api.NodeService) bool {
+	return a.Allows(acl.Service, acl.Read, s.Service)
+}
+
+// InstanceVisible reports whether a token may see an instance and its node.
+func InstanceVisible(a *acl.Authorizer, s *api.CatalogService) bool {
+	return a.Allows(acl.Node, acl.Read, s.Node) && a.Allows(acl.Service, acl.Read, s.ServiceName)
+}
+
+// HealthVisible reports whether a token may see an instance with its node and checks.
+func HealthVisible(a *acl.Authorizer, n *api.CheckServiceNode) bool {
+	return NodeVisible(a, n.Node) && ServiceVisible(a, n.Service)
+}
+
+// CheckVisible reports whether a token may see a check of the catalog.
+func CheckVisible(a *acl.Authorizer, c *api.HealthCheck) bool {
+	return a.Allows(acl.Node, acl.Read, c.Node) && (c.ServiceID == "" || a.Allows(acl.Service, acl.Read, c.ServiceName))
+}
+
+// CheckOwnerVisible reports whether a token may see the service of a check or, if it has none, its
+// node. Transactions and agents ask for no more than that.
+func CheckOwnerVisible(a *acl.Authorizer, c *api.HealthCheck) bool {
+	if c.ServiceID != "" {
+		return a.Allows(acl.Service, acl.Read, c.ServiceName)
+	}
+	return a.Allows(acl.Node, acl.Read, c.Node)
+}
+
+// SessionVisible reports whether a token may see a session.
+func SessionVisible(a *acl.Authorizer, s *api.Session) bool {
+	return a.Allows(acl.Session, acl.Read, s.Node)
+}
+
+// CoordinateVisible reports whether a token may see the coordinate of a node.
+func CoordinateVisible(a *acl.Authorizer, c *api.NodeCoordinate) bool {
+	return a.Allows(acl.Node, acl.Read, c.Node)
+}
+
+// QueryVisible reports whether a token may see a prepared query in a list. The ID of a query
+// without a name is a secret.
+func QueryVisible(a *acl.Authorizer, q *api.PreparedQuery) bool {
+	return SecretsVisible(a) || !unnamed(q) && a.Allows(acl.Query, acl.Read, q.Name)
+}
+
+// TxnResultVisible reports whether a token may see a result of a transaction.
+func TxnResultVisible(a *acl.Authorizer, r *api.TxnResult) bool {
+	switch {
+	case r.KV != nil:
+		return EntryVisible(a, &r.KV)
+	case r.Node != nil:
+		return NodeVisible(a, r.Node)
+	case r.Service != nil:
+		return ServiceVisible(a, r.Service)
+	}
+	return r.Check != nil && CheckOwnerVisible(a, r.Check)
+}
+
+// SecretsVisible reports whether a token may see the secrets of other tokens.
+func SecretsVisible(a *acl.Authorizer) bool { return a.Allows(acl.ACL, acl.Write, "") }
+
+// Redact hides a secret from a token that may not see it.
+func Redact(a *acl.Authorizer, secret *string) {
+	if *secret != "" && !SecretsVisible(a) {
+		*secret = api.ACLHidden
+	}
+}

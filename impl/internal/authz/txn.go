@@ -1,0 +1,65 @@
+package authz
+
+import (
+	"cmp"
+	"errors"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/acl"
+	"tribune/impl/store"
+)
+
+// Txn returns an error for each operation of a transaction that the token may not perform. Plain
+// reads are not refused; TxnResultVisible filters their results.
+func Txn(tx *store.Txn, a *acl.Authorizer, ops []api.TxnOp) []api.TxnError {
+	if !a.Enforcing() {
+		return nil
+	}
+	var refused []api.TxnError
+	w := catalogWrite{tx: tx, a: a}
+	for i, op := range ops {
+		if err := w.step(op); err != nil {
+			refused = append(refused, api.TxnError{OpIndex: i, What: err.Error()})
+		}
+	}
+	return refused
+}
+
+// step checks an operation. If several of its fields are set, it picks the same as the state machine.
+func (w *catalogWrite) step(op api.TxnOp) error {
+	sets := func(verb string) bool { return verb == api.TxnSet || verb == api.TxnCAS }
+	switch {
+	case op.KV != nil:
+		return kvStep(w.a, op.KV)
+	case op.Session != nil:
+		return ExistingSession(w.tx, w.a, op.Session.Session.ID)
+	case op.Reads():
+		return nil
+	case op.Node != nil && sets(op.Node.Verb):
+		n := op.Node.Node
+		return Register(w.tx, w.a, api.RegisterRequest{ID: n.ID, Node: n.Node})
+	case op.Node != nil:
+		return w.node(op.Node.Node.Node)
+	case op.Service != nil && sets(op.Service.Verb):
+		return w.setService(op.Service.Node, &op.Service.Service)
+	case op.Service != nil:
+		return w.service(op.Service.Node, cmp.Or(op.Service.Service.ID, op.Service.Service.Service))
+	case op.Check != nil && sets(op.Check.Verb):
+		return w.setCheck(op.Check.Check.Node, &op.Check.Check)
+	case op.Check != nil:
+		return w.check(op.Check.Check.Node, cmp.Or(op.Check.Check.CheckID, op.Check.Check.Name))
+	}
+	return errors.New("no operation specified")
+}
+
+func kvStep(a *acl.Authorizer, op *api.TxnKVOp) error {
+	switch op.Verb {
+	case api.TxnGet, api.TxnGetOrEmpty, api.TxnGetTree:
+		return nil
+	case api.TxnCheckIndex, api.TxnCheckSession, api.TxnCheckNotExists:
+		return a.Check(acl.Key, acl.Read, op.Key)
+	case api.TxnDeleteTree:
+		return a.CheckTree(op.Key)
+	}
+	return a.Check(acl.Key, acl.Write, op.Key)
+}

@@ -1,0 +1,250 @@
+// Package authz says which rights each operation on the replicated state needs, and which parts of
+// a result a token may see.
+//
+// The checks of writes take a transaction because the rights depend on what is overwritten. The
+// leader runs them before it appends a command, and the state machine again when it applies it, so
+// they must be deterministic.
+package authz
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tribune/impl/api"
+	"tribune/impl/catalog"
+	"tribune/impl/fault"
+	"tribune/impl/internal/acl"
+	"tribune/impl/query"
+	"tribune/impl/session"
+	"tribune/impl/store"
+)
+
+// KV checks a write to the key/value store.
+func KV(_ *store.Txn, a *acl.Authorizer, r api.KVApplyRequest) error {
+	if r.Op == api.KVDeleteTree {
+		return a.CheckTree(r.Entry.Key)
+	}
+	return a.Check(acl.Key, acl.Write, r.Entry.Key)
+}
+
+// Register checks a registration.
+func Register(tx *store.Txn, a *acl.Authorizer, r api.RegisterRequest) error {
+	checks := r.Checks
+	if r.Check != nil {
+		checks = append(slices.Clip(checks), *r.Check)
+	}
+	nodes, err := catalog.ChangedNodes(tx, r)
+	if err != nil {
+		return err
+	}
+	if r.Service == nil && len(checks) == 0 {
+		nodes = append(nodes, r.Node) // even without a change: no right, no log entry
+	}
+	for _, name := range nodes {
+		if err := a.Check(acl.Node, acl.Write, name); err != nil {
+			return err
+		}
+	}
+	w := catalogWrite{tx: tx, a: a}
+	if r.Service != nil {
+		if err := w.setService(r.Node, r.Service); err != nil {
+			return err
+		}
+	}
+	for i := range checks {
+		if err := w.setCheck(r.Node, &checks[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Deregister checks a removal from the catalog. The right to write a node covers all that is on it.
+func Deregister(tx *store.Txn, a *acl.Authorizer, r api.DeregisterRequest) error {
+	w := catalogWrite{tx: tx, a: a}
+	switch err := w.node(r.Node); {
+	case err != nil && r.ServiceID != "":
+		return w.service(r.Node, r.ServiceID)
+	case err != nil && r.CheckID != "":
+		return w.check(r.Node, r.CheckID)
+	default:
+		return err
+	}
+}
+
+// Service checks the right to register an instance. A proxy receives the traffic of its destination,
+// so it needs the right for that service too.
+func Service(a *acl.Authorizer, name string, proxy *api.ServiceProxy) error {
+	if err := a.Check(acl.Service, acl.Write, name); err != nil || proxy == nil || proxy.DestinationServiceName == "" {
+		return err
+	}
+	return a.Check(acl.Service, acl.Write, proxy.DestinationServiceName)
+}
+
+// Check checks the right to change an existing health check.
+func Check(a *acl.Authorizer, c *api.HealthCheck) error {
+	if c.ServiceID != "" {
+		return a.Check(acl.Service, acl.Write, c.ServiceName)
+	}
+	return a.Check(acl.Node, acl.Write, c.Node)
+}
+
+// A catalogWrite checks the steps of one command. It goes by stored names, not by those in the
+// request: the catalog ignores case and finds services by ID, whereas rules do neither.
+type catalogWrite struct {
+	tx    *store.Txn
+	a     *acl.Authorizer
+	added []instanceID // by earlier steps, which were allowed to
+}
+
+type instanceID struct{ node, id string }
+
+func newInstanceID(node, id string) instanceID {
+	return instanceID{strings.ToLower(node), strings.ToLower(id)}
+}
+
+func (w *catalogWrite) node(name string) error { return OnNode(w.tx, w.a, acl.Node, name) }
+
+// service checks the right to change an instance. One that does not exist counts as the node's.
+func (w *catalogWrite) service(node, id string) error {
+	if slices.Contains(w.added, newInstanceID(node, id)) {
+		return nil
+	}
+	switch s, err := catalog.FindService(w.tx, node, id); {
+	case err != nil:
+		return err
+	case s != nil:
+		return w.a.Check(acl.Service, acl.Write, s.Service)
+	}
+	return w.node(node)
+}
+
+// check checks the right to change a health check. One that does not exist counts as the node's.
+func (w *catalogWrite) check(node, id string) error {
+	switch c, err := catalog.FindCheck(w.tx, node, id); {
+	case err != nil:
+		return err
+	case c != nil:
+		return Check(w.a, c)
+	}
+	return w.node(node)
+}
+
+func (w *catalogWrite) setService(node string, s *api.NodeService) error {
+	if err := Service(w.a, s.Service, s.Proxy); err != nil {
+		return err
+	}
+	id := cmp.Or(s.ID, s.Service)
+	old, err := catalog.FindService(w.tx, node, id)
+	if old != nil {
+		err = w.a.Check(acl.Service, acl.Write, old.Service)
+	}
+	if err == nil {
+		w.added = append(w.added, newInstanceID(node, id))
+	}
+	return err
+}
+
+func (w *catalogWrite) setCheck(node string, c *api.HealthCheck) error {
+	id := cmp.Or(c.CheckID, c.Name)
+	old, err := catalog.FindCheck(w.tx, node, id)
+	if old != nil {
+		err = Check(w.a, old)
+	}
+	if err == nil && (c.ServiceID == "" || strings.EqualFold(id, api.SerfCheckID)) {
+		err = w.node(node) // serfHealth speaks for the whole node, whatever service it names
+	}
+	if err == nil && c.ServiceID != "" {
+		err = w.service(node, c.ServiceID)
+	}
+	return err
+}
+
+// OnNode checks the right to write a resource that is named after a node, in the catalog's spelling
+// of that name.
+func OnNode(tx *store.Txn, a *acl.Authorizer, r acl.Resource, node string) error {
+	stored, err := catalog.Find(tx, node)
+	if err != nil {
+		return err
+	}
+	if stored != nil {
+		node = stored.Node
+	}
+	return a.Check(r, acl.Write, node)
+}
+
+// Session checks the creation or destruction of a session.
+func Session(tx *store.Txn, a *acl.Authorizer, r api.SessionApplyRequest) error {
+	if r.Op == api.SessionCreate {
+		if err := OnNode(tx, a, acl.Session, r.Session.Node); err != nil {
+			return err
+		}
+	}
+	return ExistingSession(tx, a, r.Session.ID)
+}
+
+// ExistingSession checks the right to renew or destroy a session. One that has ended needs none.
+func ExistingSession(tx *store.Txn, a *acl.Authorizer, id string) error {
+	s, err := session.Find(tx, id)
+	if s == nil {
+		return err
+	}
+	return OnNode(tx, a, acl.Session, s.Node)
+}
+
+// Query checks a write of a prepared query, under its new and its old name.
+func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
+	if r.Op != api.QueryDelete {
+		if err := OnQuery(a, acl.Write, &r.Query); err != nil {
+			return err
+		}
+	}
+	if r.Query.ID != "" {
+		_, old, err := query.Read(tx, nil, api.QueryRequest{ID: r.Query.ID})
+		if err != nil {
+			return err
+		}
+		if len(old) > 0 {
+			return OnQuery(a, acl.Write, &old[0])
+		}
+	}
+	// The state machine would refuse the following too, but only after a caller without any right
+	// had added an entry to the log.
+	if r.Op != api.QueryCreate {
+		return fmt.Errorf("%w: '%s'", query.ErrUnknown, r.Query.ID)
+	}
+	if unnamed(&r.Query) {
+		if s, err := session.Find(tx, r.Query.Session); s == nil {
+			return cmp.Or(err, fmt.Errorf("invalid session %q", r.Query.Session))
+		}
+	}
+	return nil
+}
+
+// OnQuery checks a right on a prepared query. A query without a name is protected only by its ID.
+func OnQuery(a *acl.Authorizer, need acl.Level, q *api.PreparedQuery) error {
+	if unnamed(q) {
+		return nil
+	}
+	return a.Check(acl.Query, need, q.Name)
+}
+
+func unnamed(q *api.PreparedQuery) bool { return q.Name == "" && q.Template.Type == "" }
+
+// Autopilot checks a change of the autopilot configuration.
+func Autopilot(_ *store.Txn, a *acl.Authorizer, _ api.AutopilotApplyRequest) error {
+	return a.Check(acl.Operator, acl.Write, "")
+}
+
+// ACL checks a write of a token, policy or role.
+func ACL(_ *store.Txn, a *acl.Authorizer, r api.ACLApplyRequest) error {
+	if err := a.Check(acl.ACL, acl.Write, ""); err != nil {
+		return err
+	}
+	if r.Op == api.ACLDelete && r.ACLToken != nil && strings.EqualFold(r.ACLToken.AccessorID, a.Accessor()) {
+		return fault.New(fault.Internal, "Deletion of the request's authorization token is not permitted")
+	}
+	return nil
+}
