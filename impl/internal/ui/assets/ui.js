@@ -1,0 +1,121 @@
+// Keeps an open page current. Every page works without this script.
+
+const main = document.querySelector('main');
+const freshness = document.getElementById('freshness');
+const silenceLimit = 15_000; // three missed heartbeats
+const retryInterval = 5_000;
+
+const clockOffset = freshness.dataset.now - Date.now(); // ages go by the agent's clock
+let confirmed = Date.now(); // when the content was last known to be current
+let opened = 0;
+let stream = null;
+
+// patch makes a node equal to another one. It leaves alone what is equal already, so that the scroll
+// position, the focus, the selection and open questions survive an update.
+function patch(node, next) {
+  if (node.isEqualNode(next)) return;
+  if (node.nodeType !== Node.ELEMENT_NODE) {
+    node.nodeValue = next.nodeValue;
+    return;
+  }
+  for (const name of node.getAttributeNames()) {
+    if (name !== 'open' && !next.hasAttribute(name)) node.removeAttribute(name);
+  }
+  for (const {name, value} of next.attributes) {
+    if (node.getAttribute(name) !== value) node.setAttribute(name, value);
+  }
+
+  // Children correspond by their ID, or else by their order among those of the same kind.
+  const kind = (child) => `${child.nodeName}#${child.id ?? ''}`;
+  const unmatched = Map.groupBy(node.childNodes, kind);
+  const pairs = [...next.childNodes].map((child) => [unmatched.get(kind(child))?.shift(), child]);
+  for (const child of [...unmatched.values()].flat()) child.remove();
+  let position = node.firstChild;
+  for (const [old, child] of pairs) {
+    // Moving an element loses its focus, so text gives way; it is put back in its turn.
+    while (old instanceof Element && position instanceof Text) {
+      position = position.nextSibling;
+      position.previousSibling.remove();
+    }
+    if (old === position) position = position.nextSibling;
+    else node.insertBefore(old ?? child, position);
+    if (old) patch(old, child);
+  }
+}
+
+function update(event) {
+  const next = new DOMParser().parseFromString(event.data, 'text/html');
+  const focused = document.activeElement;
+  document.title = next.title;
+  patch(main, next.querySelector('main'));
+  if (document.activeElement !== focused) focused.focus({preventScroll: true});
+  markCurrent();
+}
+
+function markCurrent() {
+  confirmed = Date.now();
+  tick();
+}
+
+// connect opens or closes the stream as needed. Browsers allow six connections to a host, so hidden
+// tabs give theirs up.
+function connect() {
+  const wanted = 'live' in main.dataset && !document.hidden;
+  const failed = stream?.readyState === EventSource.CLOSED && Date.now() - opened > retryInterval;
+  const silent = Date.now() - Math.max(opened, confirmed) > 3 * silenceLimit;
+  if (!wanted || failed || silent) {
+    stream?.close();
+    stream = null;
+  }
+  if (wanted && !stream) {
+    opened = Date.now();
+    stream = new EventSource(location.pathname + location.search);
+    stream.addEventListener('page', update);
+    stream.addEventListener('current', markCurrent);
+  }
+}
+
+// age is the twin of the function in text.go.
+function age(milliseconds) {
+  const s = Math.max(Math.floor(milliseconds / 1000), 0);
+  const [d, h, min] = [s / 86400, s % 86400 / 3600, s % 3600 / 60].map(Math.floor);
+  if (d) return `${d} d ${h} h`;
+  if (h) return `${h} h ${min} min`;
+  return min ? `${min} min` : `${s} s`;
+}
+
+function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}
+
+function tick() {
+  connect();
+  for (const time of main.querySelectorAll('time')) {
+    const then = new Date(time.dateTime);
+    setText(time, age(Date.now() + clockOffset - then));
+    time.title ||= then.toLocaleString();
+  }
+  const silence = Date.now() - confirmed;
+  const live = stream?.readyState === EventSource.OPEN && confirmed >= opened && silence < silenceLimit;
+  const lost = stream && !live && silence > retryInterval;
+  freshness.className = live ? 'status passing' : lost ? 'status warning' : 'soft';
+  setText(freshness, live ? 'live' : `${lost ? 'offline, ' : ''}${age(silence)} old`);
+}
+
+function closeMenus(except) {
+  for (const menu of document.querySelectorAll('details[open]')) menu.open = menu.contains(except);
+}
+
+document.addEventListener('click', (event) => closeMenus(event.target));
+document.addEventListener('keydown', (event) => {
+  if (event.key === 'Escape') {
+    event.target.closest('details')?.querySelector('summary').focus();
+    closeMenus(null);
+  } else if (event.key === '/' && !event.ctrlKey && !event.metaKey && !event.target.matches('input, textarea')) {
+    event.preventDefault();
+    document.getElementById('search').focus();
+  }
+});
+document.addEventListener('visibilitychange', tick);
+setInterval(tick, 1000);
+tick();

@@ -1,0 +1,74 @@
+package ui
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/hashicorp/serf/serf"
+
+	"tribune/impl/api"
+)
+
+// cluster is the content of the cluster's page. It shows whichever parts can be read, since it is
+// needed when the servers are in trouble.
+type cluster struct {
+	Health    *api.GroupHealth // only a leader knows it
+	Raft      api.RaftConfiguration
+	Autopilot *api.AutopilotConfig
+	Agents    list[member]
+	Error     error
+}
+
+// member is an agent as gossip sees it.
+type member struct {
+	Name, Address, Role, Version, Status string
+}
+
+func clusterPage(ctx context.Context, v *visit) (view, error) {
+	var c cluster
+	switch {
+	case v.unreachable != nil:
+		c.Error = v.unreachable
+	case v.NoLeader:
+		c.Error = v.get(ctx, "/v1/operator/raft/configuration", nil, &c.Raft)
+	default:
+		c.Error = cmp.Or(v.get(ctx, "/v1/operator/autopilot/health", nil, &c.Health),
+			v.get(ctx, "/v1/operator/autopilot/configuration", nil, &c.Autopilot))
+	}
+	if c.Health != nil {
+		slices.SortFunc(c.Health.Servers, func(a, b api.ServerHealth) int { return cmp.Compare(a.Name, b.Name) })
+	}
+	if v.Local() {
+		members, err := v.members(ctx)
+		c.Error = cmp.Or(c.Error, err)
+		c.Agents = searchList(v, members, rowsPerPage, func(m member) []string {
+			return []string{m.Name, m.Address, m.Role, m.Version, m.Status}
+		})
+	}
+	return view{
+		template: "cluster", Title: "Cluster", Searches: "agents", Data: c,
+		Static: statusOf(c.Error) == http.StatusForbidden,
+	}, nil
+}
+
+// members lists the agents of the local datacenter, the failed ones first.
+func (v *visit) members(ctx context.Context) ([]member, error) {
+	var pool []api.Member
+	err := v.get(ctx, "/v1/agent/members", nil, &pool)
+	slices.SortStableFunc(pool, func(a, b api.Member) int { return cmp.Compare(b.Status, a.Status) })
+	members := make([]member, len(pool))
+	for i, m := range pool {
+		members[i] = member{
+			Name: m.Name, Address: net.JoinHostPort(m.Addr, strconv.Itoa(int(m.Port))), Role: "client",
+			Version: m.Tags["build"], Status: serf.MemberStatus(m.Status).String(),
+		}
+		if m.Tags["role"] == api.ServerServiceName {
+			members[i].Role = "server"
+		}
+	}
+	return members, err
+}

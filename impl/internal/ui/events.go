@@ -1,0 +1,22 @@
+package ui
+
+import (
+	"context"
+	"slices"
+
+	"tribune/impl/api"
+)
+
+func eventsPage(ctx context.Context, v *visit) (view, error) {
+	var events []api.UserEvent
+	if v.Local() { // only agents keep events, and each only those that reached it
+		if err := v.get(ctx, "/v1/event/list", nil, &events); err != nil {
+			return view{}, err
+		}
+	}
+	slices.Reverse(events)
+	l := searchList(v, events, rowsPerPage, func(e api.UserEvent) []string {
+		return []string{e.Name, e.ID, string(e.Payload)}
+	})
+	return view{template: "events", Title: "Events", Searches: "events", Data: l}, nil
+}

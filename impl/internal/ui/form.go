@@ -1,0 +1,132 @@
+package ui
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"errors"
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
+)
+
+const (
+	formCookie   = "tribune_form"  // random; each form repeats it
+	secretCookie = "tribune_token" // the secret of the visitor's ACL token
+)
+
+// form handles a POST, provided that it comes from a page of this UI.
+func (h *Handler) form(section string, f pageFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		// A line break of a value arrives as "%0D%0A".
+		r.Body = http.MaxBytesReader(w, r.Body, 6*int64(h.config.MaxValueSize)+64<<10)
+		v, page := h.load(r, section, h.formToken(w, r), func(ctx context.Context, v *visit) (view, error) {
+			if err := v.checkForm(); err != nil {
+				return view{}, err
+			}
+			return f(ctx, v)
+		})
+		page.Static = true
+		h.respond(w, v, page)
+	}
+}
+
+func (v *visit) checkForm() error {
+	if err := http.NewCrossOriginProtection().Check(v.request); err != nil {
+		return errorf(http.StatusForbidden, "The form was sent by another site. Nothing was changed.")
+	}
+	if err := v.request.ParseForm(); err != nil {
+		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+			return errorf(http.StatusRequestEntityTooLarge, "The form is too large: a value holds at most %d bytes.",
+				v.Config.MaxValueSize)
+		}
+		return errorf(http.StatusBadRequest, "The form cannot be read: %v.", err)
+	}
+	if subtle.ConstantTimeCompare([]byte(v.field("form-token")), []byte(v.FormToken)) != 1 {
+		return errorf(http.StatusForbidden,
+			"The form has expired, or cookies are blocked. Nothing was changed: reload its page and try again.")
+	}
+	return nil
+}
+
+func (v *visit) field(name string) string { return v.request.PostForm.Get(name) }
+
+// formToken returns the token for the visitor's forms, and issues one if there is none. It lives in a
+// cookie and not in the agent, so that forms survive restarts and load balancers.
+func (h *Handler) formToken(w http.ResponseWriter, r *http.Request) string {
+	if c, err := r.Cookie(formCookie); err == nil && c.Value != "" {
+		return c.Value
+	}
+	c := newCookie(r, h.config.Path, formCookie, rand.Text())
+	c.SameSite = http.SameSiteLaxMode // or following a link from another site would invalidate open forms
+	http.SetCookie(w, c)
+	return c.Value
+}
+
+func newCookie(r *http.Request, path, name, value string) *http.Cookie {
+	return &http.Cookie{
+		Name: name, Value: value, Path: path, HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https://"), // the latter behind a proxy
+	}
+}
+
+// secretOf returns the secret with which the visitor has signed in, if any.
+func secretOf(r *http.Request) string {
+	c, err := r.Cookie(secretCookie)
+	if err != nil {
+		return ""
+	}
+	secret, _ := url.QueryUnescape(c.Value) // a damaged cookie is none
+	return secret
+}
+
+func signInView(next, failure string) view {
+	return view{template: "sign-in", Title: "Sign in", Static: true, Data: struct{ Next, Error string }{next, failure}}
+}
+
+func signInPage(_ context.Context, v *visit) (view, error) {
+	if !v.Config.ACL {
+		return view{}, errorf(http.StatusNotFound, "Access control is disabled on this agent: no token is needed.")
+	}
+	return signInView(v.request.URL.Query().Get("next"), ""), nil
+}
+
+func signIn(ctx context.Context, v *visit) (view, error) {
+	secret, next := strings.TrimSpace(v.field("secret")), v.field("next")
+	err := errorf(http.StatusBadRequest, "the secret is empty")
+	if secret != "" {
+		trial := *v
+		trial.api.token = secret
+		err = trial.get(ctx, "/v1/acl/token/self", nil, nil)
+	}
+	if err != nil {
+		page := signInView(next, err.Error())
+		page.status = statusOf(err)
+		return page, nil
+	}
+	if !v.owns(next) {
+		next = v.Home()
+	}
+	return redirectWith(newCookie(v.request, v.Root, secretCookie, url.QueryEscape(secret)), next), nil
+}
+
+// owns reports whether a URL leads to a page of the UI, also after a browser has normalized it.
+func (l links) owns(target string) bool {
+	u, err := url.Parse(target)
+	return err == nil && strings.HasPrefix(target, l.Root) && !strings.Contains(target, `\`) &&
+		strings.HasPrefix(path.Clean(u.Path), l.Root)
+}
+
+func signOut(_ context.Context, v *visit) (view, error) {
+	c := newCookie(v.request, v.Root, secretCookie, "")
+	c.MaxAge = -1
+	return redirectWith(c, v.Home()), nil
+}
+
+func redirectWith(c *http.Cookie, to string) view {
+	return view{instead: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.SetCookie(w, c)
+		http.Redirect(w, r, to, http.StatusSeeOther)
+	})}
+}

@@ -1,0 +1,215 @@
+package ui
+
+import (
+	"context"
+	"mime"
+	"net/http"
+	"net/url"
+	"path"
+	"strconv"
+	"strings"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/overview"
+)
+
+func (v *visit) key() string { return unmarkKey(v.request.PathValue("key")) }
+
+// Trail returns the links to the folders above a key or folder.
+func (l links) Trail(key string) []link {
+	// A key can have thousands of segments, and each link repeats those before it.
+	const maxLinks = 16
+	trail := []link{{Text: "Keys", URL: l.KeyLink("kv", "")}}
+	folder := ""
+	for _, name := range strings.SplitAfterN(parent(key), "/", maxLinks) {
+		if folder += name; name != "" {
+			trail = append(trail, link{Text: strings.TrimSuffix(name, "/"), URL: l.KeyLink("kv", folder)})
+		}
+	}
+	return trail
+}
+
+// baseName returns the last segment of a key or folder.
+func baseName(key string) string { return key[len(parent(key)):] }
+
+// keyRow is an entry of a folder.
+type keyRow struct {
+	Key    string
+	Name   string // relative to the folder; empty for a key with the folder's own name
+	Folder bool
+}
+
+// folder lists the entries of a folder, or all keys below it that match the search.
+func (v *visit) folder(ctx context.Context, folder string, size int) (list[keyRow], error) {
+	keys, err := v.keys(ctx, folder, v.Search != "")
+	var folders, leaves []keyRow
+	for _, key := range keys {
+		if name := key[len(folder):]; strings.HasSuffix(name, "/") {
+			folders = append(folders, keyRow{key, name, true})
+		} else {
+			leaves = append(leaves, keyRow{key, name, false})
+		}
+	}
+	return searchList(v, append(folders, leaves...), size, func(r keyRow) []string { return []string{r.Name} }), err
+}
+
+func folderPage(ctx context.Context, v *visit) (view, error) {
+	folder := v.key()
+	switch { // the URLs of Consul's UI
+	case folder == "" || strings.HasSuffix(folder, "/"):
+	case baseName(folder) == "create":
+		return redirect(v.KeyLink("create", parent(folder))), nil
+	case strings.HasSuffix(folder, "/edit"):
+		return redirect(v.KeyLink("key", strings.TrimSuffix(folder, "/edit"))), nil
+	default:
+		return redirect(v.KeyLink("kv", folder+"/")), nil
+	}
+	l, err := v.folder(ctx, folder, rowsPerPage)
+	page := view{template: "folder", Title: "Keys", Searches: "keys", Data: struct {
+		Folder string
+		Keys   list[keyRow]
+	}{folder, l}}
+	if folder != "" {
+		page.Title, page.Searches = baseName(folder), "keys below this folder"
+	}
+	return page, err
+}
+
+// existingEntry returns the entry of the key in the URL.
+func (v *visit) existingEntry(ctx context.Context) (*api.DirEntry, error) {
+	e, err := v.entry(ctx, v.key())
+	if err == nil && e == nil {
+		err = v.missing("key", v.key())
+	}
+	return e, err
+}
+
+func keyPage(ctx context.Context, v *visit) (view, error) {
+	e, err := v.existingEntry(ctx)
+	if err != nil {
+		return view{}, err
+	}
+	var holder overview.Page[overview.Session]
+	if e.Session != "" {
+		err = unlessDenied(v.get(ctx, sessionsPath, url.Values{"id": {e.Session}}, &holder))
+	}
+	return view{template: "key", Title: baseName(e.Key), Data: struct {
+		Entry  *api.DirEntry
+		Value  value
+		Holder []overview.Session
+	}{e, newValue(e.Value), holder.Items}}, err
+}
+
+func downloadKey(ctx context.Context, v *visit) (view, error) {
+	e, err := v.existingEntry(ctx)
+	if err != nil {
+		return view{}, err
+	}
+	return view{instead: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		name := map[string]string{"filename": visibleName(path.Base(e.Key))}
+		w.Header().Set("Content-Type", "text/plain")
+		w.Header().Set("Content-Security-Policy", "sandbox")
+		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", name))
+		_, _ = w.Write(e.Value) // an error means that the client has gone
+	})}, nil
+}
+
+// editor is the form for a value.
+type editor struct {
+	Key          string // or the folder, if New
+	New          bool
+	Name         string // of the new key in its folder
+	Text         string
+	CRLF         bool
+	Index, Flags uint64 // of the entry that saving replaces
+
+	Error    error
+	Conflict bool
+	Stored   *value // after a conflict; nil if the key was deleted
+}
+
+func (e editor) view() view {
+	page := view{template: "editor", Title: baseName(e.Key), Static: true, Data: e, status: statusOf(e.Error)}
+	if e.New {
+		page.Title = "New key"
+	}
+	if e.Conflict {
+		page.status = http.StatusConflict
+	}
+	return page
+}
+
+func editPage(ctx context.Context, v *visit) (view, error) {
+	e, err := v.existingEntry(ctx)
+	if err != nil {
+		return view{}, err
+	}
+	val := newValue(e.Value)
+	if !val.Editable {
+		return redirect(v.KeyLink("key", e.Key)), nil
+	}
+	return editor{Key: e.Key, Text: val.Text, CRLF: val.CRLF, Index: e.ModifyIndex, Flags: e.Flags}.view(), nil
+}
+
+func createPage(_ context.Context, v *visit) (view, error) {
+	return editor{Key: v.key(), New: true}.view(), nil
+}
+
+func (v *visit) numberField(name string) (uint64, error) {
+	n, err := strconv.ParseUint(v.field(name), 10, 64)
+	if err != nil {
+		return 0, errorf(http.StatusBadRequest, "The form has no valid %s. Nothing was changed.", name)
+	}
+	return n, nil
+}
+
+func saveKey(ctx context.Context, v *visit) (_ view, err error) {
+	e := editor{Key: v.key(), Text: v.field("value"), CRLF: v.field("crlf") == "true"}
+	if e.Index, err = v.numberField("index"); err != nil {
+		return view{}, err
+	}
+	if e.Flags, err = v.numberField("flags"); err != nil {
+		return view{}, err
+	}
+	return e.save(ctx, v), nil
+}
+
+func createKey(ctx context.Context, v *visit) (view, error) {
+	return editor{Key: v.key(), New: true, Name: v.field("name"), Text: v.field("value")}.save(ctx, v), nil
+}
+
+// save stores the value. If it cannot, it shows the form again, so that the visitor's text is not lost.
+func (e editor) save(ctx context.Context, v *visit) view {
+	key := e.Key + e.Name
+	saved, err := v.checkAndSet(ctx, api.TxnKVOp{
+		Verb: api.TxnCAS, Key: key, Value: fromTextArea(e.Text, e.CRLF), Index: e.Index, Flags: e.Flags,
+	})
+	if saved {
+		return redirect(v.KeyLink("key", key))
+	}
+	var current *api.DirEntry
+	if err == nil {
+		current, err = v.entry(ctx, key)
+	}
+	if err != nil {
+		e.Error = err
+		return e.view()
+	}
+	e = editor{Key: key, Text: e.Text, CRLF: e.CRLF, Flags: e.Flags, Conflict: true}
+	if current != nil {
+		e.Index, e.Flags, e.Stored = current.ModifyIndex, current.Flags, new(newValue(current.Value))
+	}
+	return e.view()
+}
+
+func deleteKey(ctx context.Context, v *visit) (view, error) {
+	index, err := v.numberField("index")
+	if err != nil {
+		return view{}, err
+	}
+	deleted, err := v.checkAndSet(ctx, api.TxnKVOp{Verb: api.TxnDeleteCAS, Key: v.key(), Index: index})
+	if err == nil && !deleted {
+		err = errorf(http.StatusConflict, "The key %q has changed since you opened it, and was not deleted.", v.key())
+	}
+	return redirect(v.KeyLink("kv", parent(v.key()))), err
+}

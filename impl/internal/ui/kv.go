@@ -1,0 +1,132 @@
+package ui
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"tribune/impl/api"
+)
+
+// This file reads and writes keys. The API refuses some names in a URL, such as those with a control
+// character or a trailing space, but transactions and imports can store them. Such keys are reached
+// by a transaction. The URL is always tried first, so that blocking it also blocks the UI.
+
+func kvPath(key string) string { return "/v1/kv/" + url.PathEscape(key) }
+
+// nameRefused reports whether the API has refused the name in a URL.
+func nameRefused(err error) bool {
+	return err != nil &&
+		(err.Error() == http.StatusText(http.StatusBadRequest) || strings.HasPrefix(err.Error(), "invalid key name"))
+}
+
+func txnCall(op api.TxnKVOp) (call, error) {
+	if !utf8.ValidString(op.Key) { // JSON would turn it into another key
+		return call{}, errorf(http.StatusBadRequest,
+			"The API reaches the key %q only with disable_http_unprintable_char_filter and disable_kv_key_validation.", op.Key)
+	}
+	body, err := json.Marshal([]api.TxnOp{{KV: &op}})
+	return call{method: http.MethodPut, path: "/v1/txn", body: body}, err
+}
+
+// entry returns the entry of a key, nil if there is none.
+func (v *visit) entry(ctx context.Context, key string) (*api.DirEntry, error) {
+	var entries []api.DirEntry
+	err := v.get(ctx, kvPath(key), nil, &entries)
+	switch {
+	case nameRefused(err):
+		return v.entryByTxn(ctx, key)
+	case statusOf(err) == http.StatusNotFound:
+		return nil, nil
+	case err != nil || len(entries) == 0:
+		return nil, err
+	}
+	entries[0].Key = key // JSON replaces invalid UTF-8
+	return &entries[0], nil
+}
+
+func (v *visit) entryByTxn(ctx context.Context, key string) (*api.DirEntry, error) {
+	c, err := txnCall(api.TxnKVOp{Verb: api.TxnGetOrEmpty, Key: key})
+	if err != nil {
+		return nil, err
+	}
+	var resp api.TxnResponse
+	switch err := v.read(ctx, c, &resp); {
+	case err != nil:
+		return nil, err
+	case len(resp.Errors) > 0:
+		return nil, errorf(http.StatusForbidden, "%s", resp.Errors[0].What)
+	case len(resp.Results) == 0 || resp.Results[0].KV.ModifyIndex == 0:
+		return nil, nil
+	}
+	return resp.Results[0].KV, nil
+}
+
+// checkAndSet carries out an api.TxnCAS or api.TxnDeleteCAS, and reports whether the key still had
+// the expected index.
+func (v *visit) checkAndSet(ctx context.Context, op api.TxnKVOp) (ok bool, err error) {
+	c := call{method: http.MethodPut, path: kvPath(op.Key), body: op.Value, query: url.Values{
+		"cas": {strconv.FormatUint(op.Index, 10)}, "flags": {strconv.FormatUint(op.Flags, 10)},
+	}}
+	if op.Verb == api.TxnDeleteCAS {
+		c.method = http.MethodDelete
+	}
+	if _, err = v.api.do(ctx, c, &ok); !nameRefused(err) || op.Index == 0 { // a new key needs a valid name
+		return ok, err
+	}
+	if c, err = txnCall(op); err != nil {
+		return false, err
+	}
+	var resp api.TxnResponse
+	if _, err := v.api.do(ctx, c, &resp); err != nil {
+		return false, err
+	}
+	if len(resp.Errors) > 0 && !strings.HasSuffix(resp.Errors[0].What, "index is stale") {
+		return false, errorf(http.StatusForbidden, "%s", resp.Errors[0].What)
+	}
+	return len(resp.Errors) == 0, nil
+}
+
+// keys lists the keys below a folder. Unless deep is set, a subfolder stands for all keys in it.
+func (v *visit) keys(ctx context.Context, folder string, deep bool) ([]string, error) {
+	query := url.Values{"keys": {""}, "escaped": {""}}
+	if !deep {
+		query.Set("separator", "/")
+	}
+	var escaped []string
+	err := v.get(ctx, kvPath(folder), query, &escaped)
+	for above := folder; nameRefused(err) && above != ""; {
+		above = parent(above)
+		query.Del("separator")
+		err = v.get(ctx, kvPath(above), query, &escaped)
+	}
+	if err != nil && statusOf(err) != http.StatusNotFound {
+		return nil, err
+	}
+	var keys []string
+	for _, e := range escaped {
+		key, err := url.PathUnescape(e)
+		if err != nil {
+			return nil, fmt.Errorf("list keys: %w", err)
+		}
+		rest, below := strings.CutPrefix(key, folder)
+		if name, _, nested := strings.Cut(rest, "/"); nested && !deep {
+			rest = name + "/"
+		}
+		if below {
+			keys = append(keys, folder+rest)
+		}
+	}
+	return slices.Compact(keys), nil
+}
+
+// parent returns the folder that holds a key or folder.
+func parent(key string) string {
+	return key[:strings.LastIndex(strings.TrimSuffix(key, "/"), "/")+1]
+}

@@ -1,0 +1,120 @@
+package ui
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/coordinate"
+)
+
+// The map is polar. The distance from its centre is the estimated round trip time from one node,
+// which no flat projection of the coordinates would preserve. The order around the centre is that of
+// the directions in which the coordinates lie, so that nodes that are close together form a group.
+const (
+	mapRadius   = 200
+	maxDots     = 300 // a larger cluster is sampled
+	maxLabelled = 24
+)
+
+// network is the content of the page of round trip times.
+type network struct {
+	Origin           string
+	Min, Median, Max time.Duration
+	Rings            []ring
+	Dots             []dot
+	Peers            list[peer]
+}
+
+type peer struct {
+	Node      string
+	RTT       time.Duration
+	direction float64
+}
+
+type ring struct {
+	Radius int
+	RTT    time.Duration
+}
+
+type dot struct {
+	peer
+	X, Y           int
+	LabelX, LabelY int // on the rim, where labels cannot overlap
+	Labelled       bool
+}
+
+func networkPage(ctx context.Context, v *visit) (view, error) {
+	var all []api.NodeCoordinate
+	if err := v.get(ctx, "/v1/coordinate/nodes", nil, &all); err != nil {
+		return view{}, err
+	}
+	n := network{Origin: v.name("node")}
+	wanted := cmp.Or(n.Origin, v.Config.Node)
+	at := slices.IndexFunc(all, func(c api.NodeCoordinate) bool { return strings.EqualFold(c.Node, wanted) })
+	if at < 0 && n.Origin == "" && len(all) > 0 {
+		at = 0
+	}
+	if at >= 0 {
+		n.Origin = all[at].Node
+		peers := peersOf(all[at], all)
+		n.Peers = searchList(v, peers, rowsPerPage, func(p peer) []string { return []string{p.Node} })
+		n.draw(peers)
+	}
+	return view{template: "network", Title: "Network", Searches: "nodes", Data: n}, nil
+}
+
+// peersOf returns the nodes whose distance from origin is known, the nearest first.
+func peersOf(origin api.NodeCoordinate, all []api.NodeCoordinate) []peer {
+	var peers []peer
+	for i, c := range all {
+		p := peer{Node: c.Node, RTT: coordinate.Distance([]api.NodeCoordinate{origin}, all[i:i+1])}
+		if c.Node == origin.Node || p.RTT == coordinate.Unknown {
+			continue
+		}
+		if from, to := origin.Coord.Vec, c.Coord.Vec; len(from) >= 2 && len(to) >= 2 {
+			p.direction = math.Atan2(to[1]-from[1], to[0]-from[0])
+		}
+		peers = append(peers, p)
+	}
+	slices.SortStableFunc(peers, func(a, b peer) int { return cmp.Compare(a.RTT, b.RTT) })
+	return peers
+}
+
+// draw lays out the map of peers, which are sorted by distance.
+func (n *network) draw(peers []peer) {
+	if len(peers) == 0 {
+		return
+	}
+	n.Min, n.Median, n.Max = peers[0].RTT, peers[len(peers)/2].RTT, peers[len(peers)-1].RTT
+	const rings = 4
+	step := roundUp(n.Max / rings)
+	for i := 1; i <= rings; i++ {
+		n.Rings = append(n.Rings, ring{mapRadius * i / rings, step * time.Duration(i)})
+	}
+	for i := len(peers) - 1; i >= 0; i -= (len(peers) + maxDots - 1) / maxDots {
+		n.Dots = append(n.Dots, dot{peer: peers[i], Labelled: len(peers) <= maxLabelled})
+	}
+	slices.SortStableFunc(n.Dots, func(a, b dot) int { return cmp.Compare(a.direction, b.direction) })
+	for i := range n.Dots {
+		d := &n.Dots[i]
+		// The first and the last dot keep clear of the scale, which points up.
+		sin, cos := math.Sincos(2 * math.Pi * float64(i+1) / float64(len(n.Dots)+1))
+		radius := mapRadius * float64(d.RTT) / (rings * float64(step))
+		d.X, d.Y = int(radius*sin), int(-radius*cos)
+		d.LabelX, d.LabelY = int((mapRadius+12)*sin), int(-(mapRadius+12)*cos)
+	}
+}
+
+// roundUp returns a round duration that is at least d, and positive.
+func roundUp(d time.Duration) time.Duration {
+	unit := 10 * time.Microsecond
+	for d/unit >= 10 {
+		unit *= 10
+	}
+	return max((d+unit-1)/unit, 1) * unit
+}

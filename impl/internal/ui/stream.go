@@ -1,0 +1,83 @@
+package ui
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	updateInterval = time.Second      // least time between two updates of a page
+	pollInterval   = 5 * time.Second  // of heartbeats, and of updates that no blocking query announces
+	writeTimeout   = 30 * time.Second // after which a browser that does not read is dropped
+)
+
+// stream sends a page as a server-sent event, and again whenever it may have changed. The script
+// works out which rows differ, so the server keeps no copy and a reconnect needs no state.
+func (h *Handler) stream(ctx context.Context, w http.ResponseWriter, load func() (*visit, view)) {
+	w.Header().Set("Content-Type", "text/event-stream")
+	w.Header().Set("X-Accel-Buffering", "no") // for nginx
+	control := http.NewResponseController(w)
+	send := func(event, data string) error {
+		// Not every ResponseWriter has deadlines. Over HTTP/2 one that passes resets the stream.
+		_ = control.SetWriteDeadline(time.Now().Add(writeTimeout))
+		defer func() { _ = control.SetWriteDeadline(time.Time{}) }()
+		data = strings.ReplaceAll(data, "\n", "\ndata: ")
+		if _, err := io.WriteString(w, "event: "+event+"\ndata: "+data+"\n\n"); err != nil {
+			return err
+		}
+		return control.Flush()
+	}
+	for {
+		v, page := load()
+		if ctx.Err() != nil || page.instead != nil {
+			return
+		}
+		html, err := h.render(v, page)
+		if err != nil || send("page", html) != nil || page.Static {
+			return
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(updateInterval):
+		}
+		if v.awaitChange(ctx, func() error { return send("current", "") }) != nil {
+			return
+		}
+	}
+}
+
+// awaitChange returns nil when the page may be outdated. Until then it calls heartbeat at intervals.
+func (v *visit) awaitChange(ctx context.Context, heartbeat func() error) error {
+	var queries sync.WaitGroup
+	defer queries.Wait()
+	waiting, stop := context.WithCancel(ctx)
+	defer stop()
+	for _, c := range v.watches {
+		queries.Go(func() {
+			_, _ = v.api.do(waiting, c, nil) // loading the page again shows any error
+			stop()
+		})
+	}
+	for {
+		select {
+		case <-waiting.Done():
+			return ctx.Err()
+		case <-time.After(pollInterval):
+		}
+		if v.polled || v.unreachable != nil {
+			return nil
+		}
+		// A blocking query is also silent when its server is cut off.
+		if noLeader, err := v.api.leaderless(waiting); err != nil || noLeader != v.NoLeader {
+			return ctx.Err()
+		}
+		if err := heartbeat(); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,132 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+	"html/template"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/health"
+	"tribune/impl/internal/overview"
+)
+
+func templateFuncs() template.FuncMap {
+	return template.FuncMap{
+		"address":  overview.Address,
+		"age":      func(t time.Time) string { return age(time.Since(t)) },
+		"clip":     clip,
+		"count":    count,
+		"duration": func(d api.Duration) time.Duration { return time.Duration(d) },
+		"isURL":    isWebURL,
+		"minus":    func(a, b int) int { return a - b },
+		"ms":       milliseconds,
+		"name":     visibleName,
+		"now":      time.Now,
+		"number":   number,
+		"percent":  func(part, whole int) string { return strconv.Itoa((100*part + whole - 1) / whole) },
+		"rowID":    rowID,
+		"status":   func(s string) string { return health.Worse(s, api.HealthPassing) },
+		"string":   func(b []byte) string { return string(b) },
+		"target":   checkTarget,
+		"text":     visibleText,
+	}
+}
+
+// invisible reports whether a character could hide or reorder text.
+func invisible(r rune) bool {
+	return unicode.IsControl(r) && r != '\n' && r != '\t' || r > unicode.MaxLatin1 && unicode.Is(unicode.Bidi_Control, r)
+}
+
+// visibleText shows control and direction characters as escapes, but keeps lines and tabs.
+func visibleText(s string) string { return escape(strings.ReplaceAll(s, "\r\n", "\n"), invisible) }
+
+// visibleName shows all unprintable characters as escapes, so that different names look different.
+func visibleName(s string) string {
+	return escape(s, func(r rune) bool { return !unicode.IsPrint(r) })
+}
+
+// escape writes the selected characters, and invalid UTF-8, as in a Go string literal.
+func escape(s string, selected func(rune) bool) string {
+	var b strings.Builder
+	done := 0
+	for i := 0; i < len(s); {
+		r, size := utf8.DecodeRuneInString(s[i:])
+		if selected(r) || r == utf8.RuneError && size == 1 {
+			b.WriteString(s[done:i])
+			b.WriteString(strings.Trim(strconv.QuoteToASCII(s[i:i+size]), `"`))
+			done = i + size
+		}
+		i += size
+	}
+	return b.String() + s[done:]
+}
+
+// clip shortens a text to about n bytes. It keeps both ends: the output of a check tends to begin
+// with what was tried and to end with the error.
+func clip(n int, s string) string {
+	s = strings.TrimSpace(s)
+	if len(s) <= n {
+		return s
+	}
+	return strings.ToValidUTF8(s[:n/2], "") + " … " + strings.ToValidUTF8(s[len(s)-n/2:], "")
+}
+
+// age formats a duration in its largest units. The script has a twin of this function.
+func age(d time.Duration) string {
+	s := max(int64(d.Seconds()), 0)
+	switch {
+	case s < 60:
+		return fmt.Sprintf("%d s", s)
+	case s < 3600:
+		return fmt.Sprintf("%d min", s/60)
+	case s < 86400:
+		return fmt.Sprintf("%d h %d min", s/3600, s%3600/60)
+	}
+	return fmt.Sprintf("%d d %d h", s/86400, s%86400/3600)
+}
+
+func milliseconds(d time.Duration) string { return fmt.Sprintf("%.2f ms", d.Seconds()*1000) }
+
+// number formats a count with separators for thousands.
+func number(n int) string {
+	if n < 1000 {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%s,%03d", number(n/1000), n%1000)
+}
+
+// count formats a number of things whose plural ends in "s".
+func count(n int, thing string) string {
+	if n == 1 {
+		return "1 " + thing
+	}
+	return number(n) + " " + thing + "s"
+}
+
+// rowID returns the element ID by which the script recognizes a row in the next update.
+func rowID(parts ...string) string {
+	h := fnv.New64a()
+	fmt.Fprintf(h, "%q", parts)
+	return "r" + strconv.FormatUint(h.Sum64(), 36)
+}
+
+// isWebURL reports whether a text may become a link.
+func isWebURL(s string) bool {
+	u, err := url.Parse(s)
+	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && !strings.Contains(s, " ")
+}
+
+// checkTarget returns what a check probes, if the catalog knows it.
+func checkTarget(d api.HealthCheckDefinition) string {
+	if u, err := url.Parse(d.HTTP); err == nil && d.HTTP != "" {
+		return u.Redacted()
+	}
+	return cmp.Or(d.HTTP, d.TCP, d.UDP, d.GRPC, d.H2PING, d.OSService)
+}

@@ -1,0 +1,159 @@
+// Package ui is the agent's web interface: HTML rendered on the server, and a small script that
+// keeps an open page current.
+//
+// The UI is a client of the HTTP API. It calls the API's handler in the same process, with the
+// visitor's address and token, and has no other access to the agent. Whatever restricts the API
+// therefore restricts the UI.
+//
+// A page is a function that reads from the API and returns a view. The reads are recorded, so that
+// the event stream of any page can repeat them as blocking queries.
+package ui
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"embed"
+	"encoding/hex"
+	"html/template"
+	"log/slog"
+	"net/http"
+	"strings"
+)
+
+//go:embed templates assets
+var files embed.FS
+
+// Config holds the dependencies and settings of the UI.
+type Config struct {
+	API    http.Handler // the HTTP API with all its restrictions
+	Logger *slog.Logger
+
+	Path         string // of the UI, with a slash at both ends
+	Datacenter   string // of this agent
+	Node         string
+	Version      string
+	ACL          bool   // access control is enabled
+	MaxValueSize int    // of a key, in bytes
+	Dashboard    string // URL of a service's dashboard, with {{Service.Name}} and {{Datacenter}}
+}
+
+const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; " +
+	"connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+
+// Handler serves the UI.
+type Handler struct {
+	config    Config
+	templates *template.Template
+	mux       *http.ServeMux
+}
+
+// New returns the handler of the UI.
+func New(c Config) *Handler {
+	h := &Handler{config: c, mux: http.NewServeMux()}
+	h.templates = template.Must(template.New("").Funcs(templateFuncs()).ParseFS(files, "templates/*.html"))
+	h.mux.Handle("GET /{$}", h.moved(""))
+	for _, r := range h.routes() {
+		method, path, _ := strings.Cut(r.pattern, " ")
+		h.mux.Handle(method+" "+c.Path+path, r.handler)
+	}
+	return h
+}
+
+// Serves reports whether a path belongs to the UI.
+func (h *Handler) Serves(path string) bool {
+	return path == "/" || strings.HasPrefix(path+"/", h.config.Path)
+}
+
+// ServeHTTP implements http.Handler.
+func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	header := w.Header()
+	header.Set("Content-Security-Policy", contentSecurityPolicy)
+	header.Set("X-Content-Type-Options", "nosniff")
+	header.Set("Referrer-Policy", "same-origin")
+	header.Set("Cache-Control", "no-store")
+	// Response headers that open the API to other origins must not let them read a signed-in page.
+	header.Del("Access-Control-Allow-Origin")
+	h.mux.ServeHTTP(w, r)
+}
+
+type route struct {
+	pattern string // relative to Config.Path
+	handler http.Handler
+}
+
+func (h *Handler) routes() []route {
+	return []route{
+		{"GET ui.css", asset("ui.css")},
+		{"GET ui.js", asset("ui.js")},
+		{"GET icon.svg", asset("icon.svg")},
+
+		{"GET {$}", h.moved("")},
+		{"GET {dc}/{$}", h.page("Health", problemsPage)},
+		{"GET {dc}/search", h.page("", searchPage)},
+		{"GET {dc}/services", h.page("Services", servicesPage)},
+		{"GET {dc}/services/{service}", h.page("Services", servicePage)},
+		{"GET {dc}/services/{service}/instances/{node}/{id}", h.page("Services", instancePage)},
+		{"GET {dc}/nodes", h.page("Nodes", nodesPage)},
+		{"GET {dc}/nodes/{node}", h.page("Nodes", nodePage)},
+		{"GET {dc}/kv/{key...}", h.page("Keys", folderPage)},
+		{"GET {dc}/key/{key...}", h.page("Keys", keyPage)},
+		{"GET {dc}/raw/{key...}", h.page("Keys", downloadKey)},
+		{"GET {dc}/edit/{key...}", h.page("Keys", editPage)},
+		{"GET {dc}/create/{key...}", h.page("Keys", createPage)},
+		{"GET {dc}/sessions", h.page("Sessions", sessionsPage)},
+		{"GET {dc}/queries", h.page("Queries", queriesPage)},
+		{"GET {dc}/events", h.page("Events", eventsPage)},
+		{"GET {dc}/cluster", h.page("Cluster", clusterPage)},
+		{"GET {dc}/network", h.page("Network", networkPage)},
+		{"GET {dc}/network/{node}", h.page("Network", networkPage)},
+		{"GET {dc}/sign-in", h.page("", signInPage)},
+		{"GET {dc}/", h.page("", unknownPage)},
+
+		{"POST {dc}/edit/{key...}", h.form("Keys", saveKey)},
+		{"POST {dc}/create/{key...}", h.form("Keys", createKey)},
+		{"POST {dc}/delete/{key...}", h.form("Keys", deleteKey)},
+		{"POST {dc}/sessions/{id}/end", h.form("Sessions", endSession)},
+		{"POST {dc}/sign-in", h.form("", signIn)},
+		{"POST {dc}/sign-out", h.form("", signOut)},
+
+		// Bookmarks of Consul's UI; folderPage handles those of keys.
+		{"GET settings", h.moved("")},
+		{"GET {dc}/overview/", h.moved("cluster")},
+		{"GET {dc}/services/{service}/", h.moved("services/{service}")},
+		{"GET {dc}/services/{service}/instances/{node}/{id}/", h.moved("services/{service}/instances/{node}/{id}")},
+		{"GET {dc}/nodes/{node}/", h.moved("nodes/{node}")},
+		{"GET {dc}/nodes/{node}/round-trip-time", h.moved("network/{node}")},
+	}
+}
+
+// moved redirects to a path in the datacenter, whose wildcards are filled in from the request.
+func (h *Handler) moved(pattern string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		segments := strings.Split(pattern, "/")
+		for i, s := range segments {
+			if name := strings.Trim(s, "{}"); name != s {
+				segments[i] = escapeSegment(unmark(r.PathValue(name)))
+			}
+		}
+		http.Redirect(w, r, h.links(r).Home()+strings.Join(segments, "/"), http.StatusFound)
+	}
+}
+
+func (h *Handler) links(r *http.Request) links {
+	return links{Root: h.config.Path, Datacenter: cmp.Or(r.PathValue("dc"), h.config.Datacenter)}
+}
+
+// asset serves an embedded file, which browsers may keep for as long as its content is the same.
+func asset(name string) http.HandlerFunc {
+	name = "assets/" + name
+	content, err := files.ReadFile(name)
+	if err != nil {
+		panic(err)
+	}
+	sum := sha256.Sum256(content)
+	return func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-cache")
+		w.Header().Set("ETag", `"`+hex.EncodeToString(sum[:8])+`"`)
+		http.ServeFileFS(w, r, files, name)
+	}
+}

@@ -1,0 +1,176 @@
+package ui
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+)
+
+// loadTimeout limits all API calls of a page together.
+const loadTimeout = 30 * time.Second
+
+// A pageFunc loads a page or handles a form.
+type pageFunc func(context.Context, *visit) (view, error)
+
+// view is the result of a pageFunc.
+type view struct {
+	template string
+	Title    string
+	Data     any    // for the template
+	Searches string // what the search box narrows on this page; empty: it searches everything
+	Static   bool   // no live updates, since they would disturb a form
+	status   int    // 0: OK
+
+	instead http.Handler // if set, it responds in place of a template
+}
+
+func redirect(to string) view { return view{instead: http.RedirectHandler(to, http.StatusSeeOther)} }
+
+// visit is one rendering of a page. Its exported fields and methods are for the templates.
+type visit struct {
+	links
+	Config      *Config
+	Section     string // of the navigation
+	Search      string // content of the search box
+	FormToken   string
+	Datacenters []string
+	NoLeader    bool
+
+	request *http.Request
+	api     client
+	watches []call // blocking queries that return when the page is outdated
+	polled  bool   // the page has a part that no blocking query covers
+
+	unreachable error // why no server could be asked for the leader
+}
+
+// load runs a pageFunc. An error becomes a view too.
+func (h *Handler) load(r *http.Request, section, formToken string, f pageFunc) (*visit, view) {
+	ctx, cancel := context.WithTimeout(r.Context(), loadTimeout)
+	defer cancel()
+	v := &visit{
+		links: h.links(r), Config: &h.config, Section: section, FormToken: formToken,
+		Search: strings.TrimSpace(r.URL.Query().Get("filter")), request: r,
+	}
+	v.api = client{handler: h.config.API, visitor: r, datacenter: v.Datacenter, token: secretOf(r)}
+
+	// Without the list there is just no menu of datacenters.
+	local := v.api
+	local.datacenter = h.config.Datacenter
+	_, _ = local.do(ctx, call{method: http.MethodGet, path: "/v1/catalog/datacenters"}, &v.Datacenters)
+	slices.Sort(v.Datacenters)
+	if !v.Local() && v.Datacenters != nil && !slices.Contains(v.Datacenters, v.Datacenter) {
+		err := errorf(http.StatusNotFound, "This agent knows no datacenter %q.", v.Datacenter)
+		v.Datacenter = h.config.Datacenter
+		return v, v.failed(err)
+	}
+	v.NoLeader, v.unreachable = v.api.leaderless(ctx)
+
+	page, err := f(ctx, v)
+	if err != nil {
+		page = v.failed(err)
+	}
+	return v, page
+}
+
+// failed returns the view of an error.
+func (v *visit) failed(err error) view {
+	status := statusOf(err)
+	title := "The request failed"
+	switch status {
+	case http.StatusNotFound:
+		title = "Not found"
+	case http.StatusForbidden:
+		title = "Not allowed"
+	}
+	return view{
+		template: "error", Title: title, status: status,
+		// Asking again for what was refused would only fill the log.
+		Static: status == http.StatusForbidden || len(v.watches) == 0 && !v.polled,
+		Data: struct {
+			Message string
+			Denied  bool
+		}{err.Error(), status == http.StatusForbidden},
+	}
+}
+
+func unknownPage(context.Context, *visit) (view, error) {
+	return view{}, errorf(http.StatusNotFound, "There is no such page.")
+}
+
+// get reads from the API, and records how to notice that the result has changed.
+func (v *visit) get(ctx context.Context, path string, query url.Values, out any) error {
+	return v.read(ctx, call{method: http.MethodGet, path: path, query: query}, out)
+}
+
+func (v *visit) read(ctx context.Context, c call, out any) error {
+	if v.NoLeader { // an outage is when the pages are needed most
+		c = c.with("stale", "")
+	}
+	index, err := v.api.do(ctx, c, out)
+	switch status := statusOf(err); {
+	case status == http.StatusTooManyRequests || status >= http.StatusInternalServerError:
+		v.polled = true
+	case index != "" && (err == nil || status == http.StatusNotFound):
+		v.watches = append(v.watches, c.with("index", index))
+	case err == nil:
+		v.polled = true
+	}
+	return err
+}
+
+// name returns a wildcard of the route.
+func (v *visit) name(wildcard string) string { return unmark(v.request.PathValue(wildcard)) }
+
+// Local reports whether the page is about the agent's own datacenter.
+func (v *visit) Local() bool { return v.Datacenter == v.Config.Datacenter }
+
+// SignedIn reports whether the visitor has given a token.
+func (v *visit) SignedIn() bool { return v.api.token != "" }
+
+// Path returns the URL of the page without its query.
+func (v *visit) Path() string { return v.request.URL.EscapedPath() }
+
+// Return returns the URL to come back to after signing in.
+func (v *visit) Return() string {
+	if v.request.Method != http.MethodGet || v.Section == "" {
+		return v.Home()
+	}
+	return v.request.URL.RequestURI()
+}
+
+// link is an entry of a menu.
+type link struct {
+	Text, URL string
+	Current   bool
+}
+
+// Navigation returns the main menu.
+func (v *visit) Navigation() []link {
+	sections := [][2]string{
+		{"Health", ""}, {"Services", "services"}, {"Nodes", "nodes"}, {"Keys", "kv/"}, {"Sessions", "sessions"},
+		{"Queries", "queries"}, {"Events", "events"}, {"Cluster", "cluster"}, {"Network", "network"},
+	}
+	if v.Config.ACL {
+		sections = append(sections, [2]string{"Access", "acls/self"})
+	}
+	var menu []link
+	for _, s := range sections {
+		menu = append(menu, link{s[0], v.Home() + s[1], s[0] == v.Section})
+	}
+	return menu
+}
+
+// In returns the URL of the current section in another datacenter.
+func (v *visit) In(datacenter string) string {
+	home := links{v.Root, datacenter}.Home()
+	for _, l := range v.Navigation() {
+		if l.Current {
+			return home + strings.TrimPrefix(l.URL, v.Home())
+		}
+	}
+	return home
+}
