@@ -1,14 +1,33 @@
-// Package filter selects items by a boolean expression over their fields, which a request may have
-// (Consul API: Filtering).
+// Package filter selects items by a boolean expression over their fields (Consul API: Filtering).
+//
+//	expression = term { "or" term }
+//	term       = factor { "and" factor }
+//	factor     = "not" factor | "(" expression ")" | collection | match
+//	collection = ( "any" | "all" ) selector "as" name [ "," name ] "{" expression "}"
+//	match      = selector ( "==" | "!=" | [ "not" ] ( "contains" | "matches" ) ) value
+//	           | selector "is" [ "not" ] ( "empty" | "nil" )
+//	           | value [ "not" ] "in" selector
+//	selector   = name { "." name | "[" string "]" } | string holding a JSON pointer
+//	value      = string | number | name { "." name }
+//
+// This is the language of github.com/hashicorp/go-bexpr, which the tests use as a reference. The
+// library itself does not fit: its parser takes exponential time in the depth of parentheses and
+// drops the leading slash of a quoted value, and it finds type errors only in the terms that it
+// evaluates. Here an expression is compiled against the type of the items, in one pass.
 package filter
 
 import (
 	"reflect"
 
-	"github.com/hashicorp/go-bexpr"
-	"github.com/hashicorp/go-bexpr/grammar"
-
 	"tribune/impl/fault"
+)
+
+// Limits on an expression.
+const (
+	maxLength      = 256 << 10 // bytes
+	maxDepth       = 1000      // of parentheses and "not"
+	maxCollections = 3         // nested "any" and "all"; each multiplies the work
+	maxRegexpSize  = 300_000   // of all regular expressions, with repetitions expanded
 )
 
 // By returns a function that keeps the items that match an expression; an empty one matches all. A
@@ -19,36 +38,25 @@ func By[Item any](expression string) (func([]Item) ([]Item, error), error) {
 	if expression == "" {
 		return func(all []Item) ([]Item, error) { return all, nil }, nil
 	}
-	e, err := evaluator(expression, reflect.TypeFor[Item]())
+	matches, err := compile(expression, reflect.TypeFor[Item]())
 	if err != nil {
 		return nil, fault.New(fault.Internal, "Failed to create boolean expression evaluator: %w", err)
 	}
 	return func(all []Item) ([]Item, error) {
 		var kept []Item
-		for _, item := range all {
-			fulfils, err := e.Evaluate(item)
-			if err != nil {
-				return nil, fault.New(fault.Internal, "evaluate the filter: %w", err)
-			}
-			if fulfils {
-				kept = append(kept, item)
+		var vars variables
+		for i := range all {
+			vars[0] = reflect.ValueOf(&all[i])
+			if matches(&vars) {
+				kept = append(kept, all[i])
 			}
 		}
 		return kept, nil
 	}, nil
 }
 
-// maxExpressions is go-bexpr's own bound on the attempts of its parser.
-const maxExpressions = 2000000
+// variables holds the item, and then the key and the element of each enclosing collection.
+type variables [1 + 2*maxCollections]reflect.Value
 
-// evaluator evaluates an expression about items of a type.
-func evaluator(expression string, item reflect.Type) (*bexpr.Evaluator, error) {
-	tree, err := grammar.Parse("", []byte(expression), grammar.MaxExpressions(maxExpressions))
-	if err != nil {
-		return nil, err
-	}
-	if err := (reader{item: item}).read(tree.(grammar.Expression)); err != nil {
-		return nil, err
-	}
-	return bexpr.CreateEvaluator(anyOf(expression, tree.(grammar.Expression), item))
-}
+// predicate is a compiled expression.
+type predicate func(*variables) bool

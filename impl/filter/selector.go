@@ -1,0 +1,125 @@
+package filter
+
+import (
+	"fmt"
+	"reflect"
+	"strconv"
+	"strings"
+)
+
+// selector is a path from a variable to values of one type.
+type selector struct {
+	variable int
+	steps    []step
+	typ      reflect.Type
+}
+
+// step leads into a struct, a map or a list.
+type step struct {
+	index int           // of a field or an element, or anyElement
+	key   reflect.Value // in a map
+}
+
+const anyElement = -1
+
+// invalidSelector is a path that leads to no field.
+type invalidSelector []string
+
+// Error returns Consul's text.
+func (p invalidSelector) Error() string {
+	return fmt.Sprintf("Selector %q is not valid", strings.Join(p, "."))
+}
+
+// resolve checks a path against the types in scope. With throughList, it may name a field of the
+// elements of a list.
+func resolve(scope []variable, o operand, throughList bool) (selector, error) {
+	if o.path == nil {
+		return selector{}, invalidSelector{o.text}
+	}
+	var sel selector
+	start := 0
+	for i, v := range scope[1:] {
+		if v.name == o.path[0] {
+			sel.variable, start = i+1, 1
+		}
+	}
+	sel.typ = indirect(scope[sel.variable].typ)
+	for i := start; i < len(o.path); i++ {
+		if _, err := strconv.Atoi(o.path[i]); err != nil && throughList && sel.typ.Kind() == reflect.Slice {
+			sel.add(step{index: anyElement}, sel.typ.Elem())
+		}
+		if !sel.enter(o.path[i]) {
+			return selector{}, invalidSelector(o.path[:i+1])
+		}
+	}
+	return sel, nil
+}
+
+// enter extends the selector by a field, a key or an index, and reports whether its type has one.
+func (s *selector) enter(name string) bool {
+	switch t := s.typ; t.Kind() {
+	case reflect.Struct:
+		if f, ok := t.FieldByName(name); ok && len(f.Index) == 1 && f.IsExported() && f.Tag.Get("bexpr") != "-" {
+			s.add(step{index: f.Index[0]}, f.Type)
+			return true
+		}
+	case reflect.Map:
+		if key, err := parseValue(t.Key(), name); err == nil {
+			s.add(step{key: key}, t.Elem())
+			return true
+		}
+	case reflect.Slice:
+		if n, err := strconv.Atoi(name); err == nil && n >= 0 {
+			s.add(step{index: n}, t.Elem())
+			return true
+		}
+	}
+	return false
+}
+
+func (s *selector) add(next step, t reflect.Type) {
+	s.steps = append(s.steps, next)
+	s.typ = indirect(t)
+}
+
+func indirect(t reflect.Type) reflect.Type {
+	for t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	return t
+}
+
+// test reports whether a selected value meets a condition.
+func (s *selector) test(vars *variables, holds condition) bool {
+	return walk(vars[s.variable], s.steps, holds)
+}
+
+func walk(v reflect.Value, steps []step, holds condition) bool {
+	for v.Kind() == reflect.Pointer {
+		if v.IsNil() && len(steps) > 0 {
+			v = reflect.Zero(v.Type().Elem()) // the API shows an absent object, such as Proxy, as empty
+		} else {
+			v = v.Elem()
+		}
+	}
+	if len(steps) == 0 || !v.IsValid() {
+		return holds(v)
+	}
+	s, rest := steps[0], steps[1:]
+	switch {
+	case v.Kind() == reflect.Struct:
+		return walk(v.Field(s.index), rest, holds)
+	case v.Kind() == reflect.Map:
+		return walk(v.MapIndex(s.key), rest, holds)
+	case s.index == anyElement:
+		for i := range v.Len() {
+			if walk(v.Index(i), rest, holds) {
+				return true
+			}
+		}
+		return false
+	case s.index < v.Len():
+		return walk(v.Index(s.index), rest, holds)
+	}
+	return holds(reflect.Value{})
+}
