@@ -22,6 +22,7 @@ import (
 	"tribune/impl/authority"
 	"tribune/impl/autopilot"
 	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/since"
 	"tribune/impl/pack"
 	"tribune/impl/store"
 )
@@ -71,6 +72,7 @@ type FSM struct {
 	log    *slog.Logger
 	freed  func(key string, delay time.Duration)
 	lost   []lostLock    // by commands that are not committed to the store yet
+	stamp  time.Time     // when the leader appended those commands
 	offset atomic.Uint64 // copy of restore.Record.Offset
 }
 
@@ -160,12 +162,17 @@ func applyAutopilot(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 // Apply implements raft.FSM.
 func (f *FSM) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch applies committed entries in one store transaction, so that readers see all of a batch
-// or nothing. Only transactions and restores have their own, since they can fail half-way.
+// ApplyBatch applies committed entries in one store transaction for each second in which they were
+// appended. Transactions and restores have their own, since they can fail half-way.
 func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	answers := make([]any, len(logs))
 	tx := f.store.Write()
 	for i, l := range logs {
+		if i > 0 && l.AppendedAt.Unix() != f.stamp.Unix() { // a replayed batch can span hours
+			f.commit(tx)
+			tx = f.store.Write()
+		}
+		f.stamp = l.AppendedAt
 		if l.Type == raft.LogCommand && len(l.Data) > 0 && Type(l.Data[0]) == GuardedType {
 			l = new(*l) // the entry belongs to raft
 			if l.Data, answers[i] = f.unguard(tx, l.Data[1:]); l.Data == nil {
@@ -197,6 +204,9 @@ func (f *FSM) commit(tx *store.Txn) {
 		f.freed(l.key, l.delay)
 	}
 	f.lost = nil
+	if err := since.Record(tx, f.stamp); err != nil {
+		f.log.Error("could not record the times of changes", "error", err)
+	}
 	tx.Commit()
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
 
+	"tribune/impl/internal/since"
 	"tribune/impl/store"
 )
 
@@ -39,6 +40,9 @@ func (s *snapshot) Release() {}
 
 func dump(to io.Writer, tx *store.Txn, handle *codec.MsgpackHandle) error {
 	s, err := Export(tx)
+	if err == nil {
+		s.Since, err = since.Export(tx)
+	}
 	if err == nil {
 		err = s.encode(to, handle)
 	}
@@ -95,8 +99,12 @@ func (f *FSM) load(tx *store.Txn, from io.Reader) error {
 // Digest returns the SHA-256 of the state, in hexadecimal: it is equal on servers that have applied
 // the same entries.
 func (f *FSM) Digest() (string, error) {
+	s, err := Export(f.store.Read())
+	if err != nil {
+		return "", err
+	}
 	h := sha256.New()
-	if err := dump(h, f.store.Read(), f.handle); err != nil {
+	if err := s.encode(h, f.handle); err != nil {
 		return "", err
 	}
 	return hex.EncodeToString(h.Sum(nil)), nil

@@ -11,6 +11,7 @@ import (
 	"tribune/impl/coordinate"
 	"tribune/impl/internal/aclstate"
 	"tribune/impl/internal/restore"
+	"tribune/impl/internal/since"
 	"tribune/impl/kv"
 	"tribune/impl/query"
 	"tribune/impl/session"
@@ -29,6 +30,9 @@ type State struct {
 	Autopilot   api.AutopilotConfig // empty without an operator's configuration, and in older snapshots
 	Restore     restore.Status
 	ACL         aclstate.Dump
+
+	// Since is only in raft's snapshots. Export leaves it empty, since it may differ between servers.
+	Since []since.Stamp `codec:",omitempty"`
 }
 
 // format returns the number of the oldest snapshot format that can hold the state. Releases that
@@ -52,6 +56,7 @@ func newStore() (*store.Store, error) {
 		query.Tables(),
 		restore.Tables(),
 		session.Tables(),
+		since.Tables(),
 	)...)
 }
 
@@ -97,6 +102,7 @@ func (s *State) insert(tx *store.Txn) error {
 		session.Import(tx, s.Sessions),
 		query.Import(tx, s.Queries),
 		kv.Import(tx, s.KV),
+		since.Import(tx, s.Since),
 		authority.Import(tx, s.Authority),
 		autopilot.Import(tx, s.Autopilot),
 		aclstate.Import(tx, s.ACL),

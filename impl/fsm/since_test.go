@@ -1,0 +1,79 @@
+package fsm_test
+
+import (
+	"io"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"tribune/impl/api"
+	"tribune/impl/fsm"
+	"tribune/impl/internal/since"
+)
+
+// TestTimesOfChanges applies ever longer prefixes of a log as one batch, as a server does when it
+// starts. Entry n was appended at second n.
+func TestTimesOfChanges(t *testing.T) {
+	check := func(status, output string) api.RegisterRequest {
+		return api.RegisterRequest{Node: "n", Address: "10.0.0.1",
+			Checks: []api.HealthCheck{{Node: "n", CheckID: "c", Status: status, Output: output}}}
+	}
+	write := func(op api.KVOp, value string) api.KVApplyRequest {
+		return api.KVApplyRequest{Op: op, Entry: api.DirEntry{Key: "k", Session: "s", Value: []byte(value)}}
+	}
+	session := api.SessionApplyRequest{Op: api.SessionCreate, Session: api.Session{ID: "s", Node: "n"}}
+	var stamped, unstamped []*raft.Log
+	for i, step := range []struct {
+		name    string
+		command fsm.Type
+		request any
+		want    []int64 // of the check, the lock and the session, as far as they exist
+	}{
+		{"new check", fsm.RegisterType, check("passing", ""), []int64{1}},
+		{"new status", fsm.RegisterType, check("critical", "a"), []int64{2}},
+		{"new output", fsm.RegisterType, check("critical", "b"), []int64{2}},
+		{"new session", fsm.SessionType, session, []int64{2, 4}},
+		{"lock", fsm.KVSType, write(api.KVLock, "a"), []int64{2, 5, 4}},
+		{"write of the holder", fsm.KVSType, write(api.KVLock, "b"), []int64{2, 5, 4}},
+		{"unlock", fsm.KVSType, write(api.KVUnlock, ""), []int64{2, 4}},
+		{"second lock", fsm.KVSType, write(api.KVLock, ""), []int64{2, 8, 4}},
+		{"deletion of the tree", fsm.KVSType, write(api.KVDeleteTree, ""), []int64{2, 4}},
+		{"deletion of the node", fsm.DeregisterType, api.DeregisterRequest{Node: "n"}, nil},
+	} {
+		f, restored, timeless := newFSM(t), newFSM(t), newFSM(t)
+		data, err := f.Encode(step.command, step.request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		stamped = append(stamped, &raft.Log{Index: uint64(i + 1), Data: data, AppendedAt: time.Unix(int64(i+1), 0)})
+		unstamped = append(unstamped, &raft.Log{Index: uint64(i + 1), Data: data})
+		f.ApplyBatch(stamped)
+		timeless.ApplyBatch(unstamped)
+
+		var saved sink
+		snapshot, err := f.Snapshot()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := snapshot.Persist(&saved); err != nil {
+			t.Fatal(err)
+		}
+		if err := restored.Restore(io.NopCloser(&saved)); err != nil {
+			t.Fatal(err)
+		}
+		stamps, err := since.Export(restored.Store().Read())
+		var got []int64
+		for _, s := range stamps {
+			got = append(got, s.Unix)
+		}
+		if err != nil || !slices.Equal(got, step.want) {
+			t.Errorf("after %s and a snapshot: times = %v, %v; want %v", step.name, got, err, step.want)
+		}
+		with, _ := f.Digest()
+		if without, err := timeless.Digest(); err != nil || with != without {
+			t.Errorf("after %s: digest without times = %s, %v; want %s", step.name, without, err, with)
+		}
+	}
+}
