@@ -20,7 +20,7 @@ var moduleLayers = stack{
 	{"sim", "linearizability"},
 	{"page", "evaluate", "harness"},
 	{"scenarios", "examples"},
-	{"cmd", "bench", "calibrate", "interop", "packaging"},
+	{".", "cmd", "bench", "calibrate", "interop", "packaging"},
 }
 
 // agentLayers names the agent's backbone. Any other package lies as high as its imports put it.
@@ -39,7 +39,10 @@ var agentLayers = stack{
 // TestImportsGoDown checks that no package depends on a higher layer, directly or through other packages.
 func TestImportsGoDown(t *testing.T) {
 	_, packages := parseModule(t)
-	for pkg := range packages {
+	for pkg, files := range packages {
+		if strings.Contains(files[0].Doc.Text(), "\nDeprecated: ") {
+			continue // an old import path forwards to wherever its code is now
+		}
 		if moduleLayers.layer(pkg) < 0 {
 			t.Errorf("%s is in no layer", pkg)
 		}
