@@ -1,0 +1,140 @@
+package agent_test
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/impl/agent"
+	"tribune/impl/config"
+)
+
+// TestDataOfEarlierReleasesOpen starts a server and a client agent on the data directories of earlier releases, and
+// compares their responses with those recorded then. Commit 7e239f6 (0.1.0) wrote format-1, and 48a2c50 format-1b.
+func TestDataOfEarlierReleasesOpen(t *testing.T) {
+	for _, name := range []string{"format-1", "format-1b"} {
+		t.Run(name, func(t *testing.T) {
+			archive, err := os.ReadFile("testdata/stored/" + name + ".tar.gz")
+			if err != nil {
+				t.Fatal(err)
+			}
+			var recorded map[string]any
+			text, err := os.ReadFile("testdata/stored/" + name + ".json")
+			if err := errors.Join(err, json.Unmarshal(text, &recorded)); err != nil {
+				t.Fatal(err)
+			}
+			inWorld(t, func(w world) { openStored(w.machine(1), archive, recorded) })
+		})
+	}
+}
+
+func openStored(m machine, archive []byte, recorded map[string]any) {
+	m.box.Enter()
+	if err := extractTarGz("/data", archive); err != nil {
+		m.Fatal(err)
+	}
+	start := func(address, flags string) *agent.Agent {
+		c, err := config.Load(append(strings.Fields(flags), "-bind", address, "-client", address))
+		if err != nil {
+			m.Fatal(err)
+		}
+		a, err := m.run(c, slog.DiscardHandler)
+		if err != nil {
+			m.Fatalf("agent %s: %v", flags, err)
+		}
+		return a
+	}
+	server := start("127.0.3.1", "-node keeper -data-dir /data/s1 -server -bootstrap-expect 1")
+	defer m.close(server)
+	client := start("127.0.3.2", "-node worker -data-dir /data/c1 -retry-join 127.0.3.1")
+	defer m.close(client)
+	m.ready(client)
+	time.Sleep(time.Minute) // for anti-entropy
+
+	check := func(a *agent.Agent, path string, want any, ignored ...string) {
+		var got any
+		_, body, err := m.ask(a, "GET", path, "")
+		if err := errors.Join(err, json.Unmarshal([]byte(body), &got)); err != nil {
+			m.Fatalf("GET %s: %v: %s", path, err, body)
+		}
+		wantSubset(m.T, "GET "+path+": ", got, want, ignored)
+	}
+	check(server, "/v1/kv/app/?recurse", recorded["kv"])
+	check(server, "/v1/session/list", recorded["sessions"])
+	check(server, "/v1/query", recorded["queries"])
+	check(server, "/v1/connect/ca/roots", recorded["roots"])
+	check(server, "/v1/operator/autopilot/configuration", recorded["autopilot"])
+	check(client, "/v1/agent/services", recorded["agent_services"])
+	check(client, "/v1/agent/checks", recorded["agent_checks"], "Status") // TTL checks start anew
+	reregistered := []string{"CreateIndex", "ModifyIndex", "consul-version"}
+	check(server, "/v1/catalog/nodes", recorded["nodes"], reregistered...)
+	for name, want := range recorded["services"].(map[string]any) {
+		check(server, "/v1/catalog/service/"+name, want, reregistered...)
+	}
+}
+
+// wantSubset checks that the JSON value got has all that want has, except for the ignored keys.
+// Later releases may add keys, and omit empty strings.
+func wantSubset(t *testing.T, where string, got, want any, ignored []string) {
+	switch want := want.(type) {
+	case nil:
+	case map[string]any:
+		object, _ := got.(map[string]any)
+		for key, value := range want {
+			if !slices.Contains(ignored, key) {
+				wantSubset(t, where+"."+key, object[key], value, ignored)
+			}
+		}
+	case []any:
+		list, _ := got.([]any)
+		if len(list) != len(want) {
+			t.Errorf("%s has %d elements, want %d", where, len(list), len(want))
+			return
+		}
+		for i := range want {
+			wantSubset(t, fmt.Sprintf("%s[%d]", where, i), list[i], want[i], ignored)
+		}
+	default:
+		if got != want && (got != nil || want != "") {
+			t.Errorf("%s = %v, want %v", where, got, want)
+		}
+	}
+}
+
+func extractTarGz(dir string, archive []byte) error {
+	z, err := gzip.NewReader(bytes.NewReader(archive))
+	if err != nil {
+		return err
+	}
+	for r := tar.NewReader(z); ; {
+		h, err := r.Next()
+		if err == io.EOF {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		content, err := io.ReadAll(r)
+		if err != nil {
+			return err
+		}
+		if name := path.Join(dir, h.Name); h.Typeflag == tar.TypeDir {
+			err = os.MkdirAll(name, 0o700)
+		} else {
+			err = os.WriteFile(name, content, 0o600)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
