@@ -8,6 +8,7 @@ import (
 	"testing"
 )
 
+// TestLongForeignModuleUsesHarness runs the examples of release 0.1.0, which must keep working as they are.
 // The steps are the ones of docs/harness.md, section "A module of your own".
 func TestLongForeignModuleUsesHarness(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
@@ -18,18 +19,19 @@ func TestLongForeignModuleUsesHarness(t *testing.T) {
 		t.Fatal(err)
 	}
 	mine := t.TempDir()
-	if err := os.CopyFS(filepath.Join(mine, "register"),
-		os.DirFS(filepath.Join(root, "examples", "register"))); err != nil {
+	if err := os.CopyFS(mine, os.DirFS("testdata/v0.1.0")); err != nil {
 		t.Fatal(err)
 	}
-	test := filepath.Join(mine, "register", "register_test.go")
-	text, err := os.ReadFile(test)
-	if err != nil {
-		t.Fatal(err)
-	}
-	moved := strings.ReplaceAll(string(text), `"tribune/examples/register"`, `"example.com/mine/register"`)
-	if err := os.WriteFile(test, []byte(moved), 0o644); err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"queue", "register"} { // each test must import its copy of the example
+		test := filepath.Join(mine, name, name+"_test.go")
+		text, err := os.ReadFile(test)
+		if err != nil {
+			t.Fatal(err)
+		}
+		moved := strings.ReplaceAll(string(text), `"tribune/examples/`, `"example.com/mine/`)
+		if err := os.WriteFile(test, []byte(moved), 0o644); err != nil {
+			t.Fatal(err)
+		}
 	}
 	for _, args := range [][]string{
 		{"mod", "init", "example.com/mine"},

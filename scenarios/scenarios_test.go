@@ -10,8 +10,8 @@ import (
 
 	"tribune/evaluate"
 	"tribune/linearizability"
+	"tribune/scenarios"
 	"tribune/scenarios/draw"
-	"tribune/scenarios/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
@@ -20,7 +20,7 @@ import (
 
 // TestMain makes this test binary one with the deterministic runtime, and each run a process of its own.
 func TestMain(m *testing.M) {
-	children := runner.Children()
+	children := scenarios.Children()
 	maps.Copy(children, evaluate.Children())
 	launch.ChildMain(children)
 	launch.Ensure("tribune/scenarios", true)
@@ -48,7 +48,7 @@ func fingerprint(t *testing.T, s spec.Scenario, seed uint64, perturb launch.Pert
 
 func load(t *testing.T, name string) spec.Scenario {
 	t.Helper()
-	s, err := format.Load(name)
+	s, err := scenarios.Load(name)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,8 +38,8 @@ func oldVersionsKept() Mutant {
 			Name: "old-versions-kept",
 			Why:  "memory grows with every write",
 			File: "tribune/impl/store/store.go",
-			Old:  "func (s *Store) Write() *Txn { return",
-			New:  "func (s *Store) Write() *Txn { s.old = append(s.old, s.Read()); return",
+			Old:  "func (s *Store) Write() *Txn {\n",
+			New:  "func (s *Store) Write() *Txn {\n	s.old = append(s.old, s.Read())\n",
 		}, {
 			Name: "old-versions-kept-there",
 			Why:  "the versions need a field",

@@ -26,6 +26,9 @@ type Order struct {
 	Unchecked bool `json:"Unjudged"` // only the fingerprint is needed
 	// Passages is the number of hits to record of each trigger, server and client agent.
 	Passages int
+
+	// Deprecated: Use Unchecked.
+	Unjudged bool `json:"-"`
 }
 
 // Progress is the present state of a run.
@@ -66,6 +69,7 @@ func (o Order) run(binary string) runs.Order {
 // If the process ends without a result, the error is a *Death. An error of the listener, such as a full disk
 // for the trace, ends the run, too.
 func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l Listener) (verdict.Result, error) {
+	o.Unchecked = o.Unchecked || o.Unjudged
 	var r verdict.Result
 	order := o.run(binary)
 	order.Perturb = perturb

@@ -29,6 +29,8 @@ type Options struct {
 	Package string
 	// Test selects the package's test binary.
 	Test bool
+	// Tags are additional build tags, separated by commas.
+	Tags string
 	// Programs are import paths of programs for nodes, see sim.Main.Package.
 	Programs []string
 	// Patches are applied in addition to the patches of sim/detrt, for mutants.

@@ -78,6 +78,13 @@ func TestSameBuildKeepsFlags(t *testing.T) {
 	}
 }
 
+func TestTagsAreAdded(t *testing.T) {
+	got, err := new(tool).flags(Options{Package: "example.com/x", Tags: "a,b"})
+	if want := []string{"-tags=" + tags + ",a,b"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("flags = %q, %v; want %q", got, err, want)
+	}
+}
+
 func TestBuildLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var shown bytes.Buffer

@@ -22,7 +22,10 @@ func (t *tool) flags(o Options) ([]string, error) {
 	info, _ := debug.ReadBuildInfo() // nil in a binary without one
 	// The path of a test ends in .test, unless the package is a command.
 	if info == nil || info.Path != o.Package && (!o.Test || info.Path != o.Package+".test") {
-		return []string{"-tags=" + tags}, nil
+		info = &debug.BuildInfo{} // another program: no flags to keep
+	}
+	if o.Tags != "" {
+		info.Settings = append(info.Settings, debug.BuildSetting{Key: "-tags", Value: o.Tags})
 	}
 	flags, env := sameBuild(info.Settings)
 	t.env = append(t.env, env...)

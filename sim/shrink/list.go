@@ -28,7 +28,7 @@ func (l *List[C]) Add(what string, change func(*C)) {
 	if l.Valid != nil && !l.Valid(&c) {
 		return
 	}
-	for i, seed := range seeds(*l.Seed(&c), max(l.Seeds, 1)) {
+	for i, seed := range Seeds(*l.Seed(&c), max(l.Seeds, 1)) {
 		text := what
 		if i > 0 {
 			text = fmt.Sprintf("%s, with seed %d", what, seed)
@@ -38,8 +38,8 @@ func (l *List[C]) Add(what string, change func(*C)) {
 	}
 }
 
-// seeds returns n distinct seeds: the case's own, and then the lowest ones.
-func seeds(own uint64, n int) []uint64 {
+// Seeds returns n distinct seeds: the case's own, and then the lowest ones.
+func Seeds(own uint64, n int) []uint64 {
 	all := []uint64{own}
 	for seed := uint64(1); len(all) < n; seed++ {
 		if seed != own {
@@ -49,14 +49,21 @@ func seeds(own uint64, n int) []uint64 {
 	return all
 }
 
-// Shorter adds cases with a quarter, a half, three quarters and nine tenths of the phase of faults, in whole
-// seconds and not below least.
-func (l *List[C]) Shorter(least time.Duration, of func(*C) *time.Duration) {
-	whole := *of(&l.From)
-	for _, part := range []time.Duration{whole / 4, whole / 2, whole * 3 / 4, whole * 9 / 10} {
-		if part = part.Round(time.Second); part >= least && part < whole {
-			l.Add(fmt.Sprintf("faults for %v", part), func(c *C) { *of(c) = part })
+// Shorter returns a quarter, a half, three quarters and nine tenths of d, in whole seconds and not below least.
+func Shorter(d, least time.Duration) []time.Duration {
+	var all []time.Duration
+	for _, part := range []time.Duration{d / 4, d / 2, d * 3 / 4, d * 9 / 10} {
+		if part = part.Round(time.Second); part >= least && part < d {
+			all = append(all, part)
 		}
+	}
+	return all
+}
+
+// Shorter adds a case for each [Shorter] phase of faults.
+func (l *List[C]) Shorter(least time.Duration, of func(*C) *time.Duration) {
+	for _, part := range Shorter(*of(&l.From), least) {
+		l.Add(fmt.Sprintf("faults for %v", part), func(c *C) { *of(c) = part })
 	}
 }
 

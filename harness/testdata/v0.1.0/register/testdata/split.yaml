@@ -1,0 +1,7 @@
+# not linearizable: each of the two takes the other for dead
+system: register
+seed: 1
+clients: 2
+duration: 8s
+faults:
+  - {kind: partition, shape: isolate, target: b, at: 5s, for: 2s}

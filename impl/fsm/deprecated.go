@@ -1,0 +1,4 @@
+package fsm
+
+// Deprecated: Use [CriticalTimeType].
+const SpellType = CriticalTimeType

@@ -1,0 +1,7 @@
+package raftsafety
+
+// Deprecated: Use [Reporter].
+type Court = Reporter
+
+// Deprecated: Use [Monitor].
+type Watch = Monitor

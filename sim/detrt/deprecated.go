@@ -1,0 +1,6 @@
+package detrt
+
+// GoVersions is the oldest supported Go release.
+//
+// Deprecated: [Patches] reports whether a release is supported.
+const GoVersions = "go1.26"

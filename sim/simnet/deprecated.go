@@ -1,0 +1,4 @@
+package simnet
+
+// Deprecated: Use [Decide].
+type Judge = Decide
