@@ -79,7 +79,7 @@ func TestSameBuildKeepsFlags(t *testing.T) {
 }
 
 func TestTagsAreAdded(t *testing.T) {
-	got, err := new(tool).flags(Options{Package: "example.com/x", Tags: "a,b"})
+	got, err := new(tool).flags(Options{Package: "example.com/x", Tags: "a,netgo,b"})
 	if want := []string{"-tags=" + tags + ",a,b"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("flags = %q, %v; want %q", got, err, want)
 	}

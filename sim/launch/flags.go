@@ -86,12 +86,16 @@ var world = []string{"harness", "linearizability/...", "netmodel", "scenarios/..
 
 // sameBuild returns the flags and environment variables of a build with the given settings.
 func sameBuild(settings []debug.BuildSetting) (flags, env []string) {
-	tags := tags
+	tags := strings.Split(tags, ",")
 	race := false
 	for _, s := range settings {
 		switch s.Key {
 		case "-tags":
-			tags += "," + s.Value
+			for tag := range strings.SplitSeq(s.Value, ",") {
+				if !slices.Contains(tags, tag) {
+					tags = append(tags, tag)
+				}
+			}
 		case "-race":
 			race = true
 			flags = append(flags, "-race")
@@ -115,5 +119,5 @@ func sameBuild(settings []debug.BuildSetting) (flags, env []string) {
 			flags = append(flags, "-gcflags="+ownModule+"/"+pkg+"=-race=false")
 		}
 	}
-	return append(flags, "-tags="+tags), env
+	return append(flags, "-tags="+strings.Join(tags, ",")), env
 }
