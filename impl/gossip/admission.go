@@ -21,6 +21,7 @@ type admission struct {
 	codec *pack.Codec
 	self  string                 // name of this agent
 	admit func(api.Member) error // may be nil
+	moves *moves
 
 	returned atomic.Bool // a member that this agent joined knows that it left before
 
@@ -35,6 +36,9 @@ var (
 
 // NotifyAlive implements memberlist.AliveDelegate.
 func (a *admission) NotifyAlive(n *memberlist.Node) error {
+	if err := a.checkReclaim(n); err != nil {
+		return err
+	}
 	if a.known(n) {
 		return nil
 	}
@@ -44,6 +48,7 @@ func (a *admission) NotifyAlive(n *memberlist.Node) error {
 // NotifyMerge implements memberlist.MergeDelegate.
 func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
 	for _, n := range nodes {
+		a.detectMove(n)
 		if n.Name == a.self && n.State == memberlist.StateLeft {
 			a.returned.Store(true)
 		}

@@ -16,5 +16,5 @@ func NewAdmission(admit func(api.Member) error) interface {
 	memberlist.AliveDelegate
 	memberlist.MergeDelegate
 } {
-	return &admission{codec: pack.New(&codec.MsgpackHandle{}), admit: admit}
+	return &admission{moves: newMoves("", ""), codec: pack.New(&codec.MsgpackHandle{}), admit: admit}
 }

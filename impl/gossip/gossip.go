@@ -104,7 +104,6 @@ const (
 
 const (
 	leavePropagation = 3 * time.Second
-	reclaimAfter     = 30 * time.Second // time after which a failed member's name may return with another address
 	eventBuffer      = 256
 	queueWarning     = 1000000 // messages that wait to be sent; serf's 128 are usual in a large pool
 )
@@ -156,7 +155,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		events: make(chan serf.Event, eventBuffer), fired: c.Events, count: counters(c),
 		changed: make(chan struct{}, 1), servers: make(chan struct{}, 1), look: make(chan struct{}, 1),
 	}
-	p.admission = &admission{codec: p.codec, self: c.Name, admit: c.Admit}
+	p.admission = &admission{codec: p.codec, self: c.Name, admit: c.Admit, moves: newMoves(c.Tags[tagID], p.self)}
 	if c.WAN {
 		p.coordinates.byName = map[string]*api.Coordinate{}
 	}
@@ -175,6 +174,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	p.wait.Go(p.serveKeys)
 	ctx, p.stop = context.WithCancel(context.Background())
 	p.tending.Go(func() { p.maintain(ctx, lost) })
+	p.tending.Go(func() { p.announceMove(ctx, c.Tags[tagRole] == roleServer) })
 	p.tending.Go(func() { p.watchReach(ctx, settings.MemberlistConfig.ProbeInterval) })
 	return p, nil
 }
@@ -210,7 +210,7 @@ func (p *Pool) settings(c Config, t memberlist.Transport) *serf.Config {
 	// memberlist would compress each message, and use 80 KB of memory to make a ping smaller. That
 	// is useless in a local network.
 	mc.EnableCompression = c.WAN
-	mc.DeadNodeReclaimTime = reclaimAfter
+	mc.DeadNodeReclaimTime = time.Nanosecond // 0 means never; admission enforces reclaimAfter
 	mc.Logger = logging.Std(c.Logger)
 	mc.BindAddr = c.Advertise.Addr().String()
 	mc.BindPort = int(c.Advertise.Port())
@@ -258,6 +258,7 @@ func (p *Pool) watch() {
 				continue
 			case serf.MemberEvent:
 				p.forget(e)
+				p.admission.moves.record(e)
 				if slices.ContainsFunc(e.Members, func(m serf.Member) bool { return m.Tags[tagRole] == roleServer }) {
 					signal(p.servers)
 				}

@@ -1,0 +1,110 @@
+package gossip
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+	"github.com/hashicorp/serf/serf"
+)
+
+// memberlist accepts a new address for a name only after the old address has failed, and ignores
+// announcements that come earlier. An agent that restarts with another address, as pods do,
+// therefore repeats its announcement until the members have it.
+
+const (
+	// reclaimAfter is the time for which a failed member's name is reserved for its node ID.
+	reclaimAfter = 30 * time.Second
+	// moveAttempts limits the announcements. The old address may be in use by a copy of this agent.
+	moveAttempts = 60
+)
+
+// moves tracks changes of address, of this agent and of failed members.
+type moves struct {
+	id       string        // of this agent's node
+	address  string        // of this agent
+	outdated chan struct{} // receives when a member lists this agent at another address
+
+	mu     sync.Mutex
+	failed map[string]failure // by name
+}
+
+type failure struct {
+	id, address string
+	at          time.Time
+}
+
+func newMoves(id, address string) *moves {
+	return &moves{id: id, address: address, outdated: make(chan struct{}, 1), failed: map[string]failure{}}
+}
+
+// record keeps the list of failed members up to date.
+func (m *moves) record(e serf.MemberEvent) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, member := range e.Members {
+		if e.Type == serf.EventMemberFailed {
+			m.failed[member.Name] = failure{member.Tags[tagID], address(member), time.Now()}
+		} else {
+			delete(m.failed, member.Name)
+		}
+	}
+}
+
+// checkReclaim returns an error if n takes the name of another node that has just failed, and may
+// only be cut off.
+func (a *admission) checkReclaim(n *memberlist.Node) error {
+	a.moves.mu.Lock()
+	f, ok := a.moves.failed[n.Name]
+	a.moves.mu.Unlock()
+	if !ok || time.Since(f.at) > reclaimAfter || f.address == n.Address() || a.hasID(n, f.id) {
+		return nil
+	}
+	return fmt.Errorf("the name is reserved for node %s at %s, which failed less than %v ago", f.id, f.address, reclaimAfter)
+}
+
+// detectMove notes whether n, an entry in another member's list, is this agent at an old address.
+func (a *admission) detectMove(n *memberlist.Node) {
+	if n.Name == a.self && n.Address() != a.moves.address && a.hasID(n, a.moves.id) {
+		signal(a.moves.outdated)
+	}
+}
+
+func (a *admission) hasID(n *memberlist.Node, id string) bool {
+	tags, err := a.decodeTags(n.Meta)
+	return err == nil && tags[tagID] == id
+}
+
+// announceMove joins members for as long as they list this agent at an old address. A server joins
+// all servers, since raft needs its address; gossip informs the rest.
+func (p *Pool) announceMove(ctx context.Context, isServer bool) {
+	for range moveAttempts {
+		select {
+		case <-ctx.Done():
+			return
+		case <-p.admission.moves.outdated:
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Duration(min(1+p.Size()/crowd, 10)) * time.Second): // a join sends all members
+		}
+		peers := slices.DeleteFunc(p.members(), func(m serf.Member) bool {
+			return m.Status != serf.StatusAlive || address(m) == p.self
+		})
+		chosen := rand.IntN(max(len(peers), 1))
+		for i, m := range peers {
+			if ctx.Err() != nil || i != chosen && (!isServer || m.Tags[tagRole] != roleServer) {
+				continue
+			}
+			if _, err := p.serf.Join([]string{address(m)}, false); err != nil {
+				p.log.Debug("could not announce the new address", "member", m.Name, "error", err)
+				signal(p.admission.moves.outdated)
+			}
+		}
+	}
+}
