@@ -5,12 +5,14 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/dns"
+	"tribune/impl/gossip"
 )
 
 // resolve starts the DNS server, unless its port is disabled.
@@ -22,10 +24,18 @@ func (a *Agent) resolve(ctx context.Context) (err error) {
 	a.dns, err = dns.Start(ctx, dns.Config{
 		Bind: at(cmp.Or(c.Addresses.DNS, c.ClientAddr), c.Ports.DNS), Logger: a.log,
 		Datacenter: c.Datacenter, Domain: c.Domain, AltDomain: c.AltDomain, Catalog: a.discovery(), Execute: a.execute,
-		Settings: c.DNS, Metrics: a.metrics,
+		Isolated: a.isolated, Settings: c.DNS, Metrics: a.metrics,
 		Datacenters: a.federation().Datacenters, Translated: c.WAN.Translate,
 	})
 	return err
+}
+
+// isolated reports whether gossip knows no live server.
+func (a *Agent) isolated() bool {
+	return !slices.ContainsFunc(a.Members(), func(m api.Member) bool {
+		_, isServer := gossip.ServerOf(m, a.config.Datacenter)
+		return isServer && m.Status == gossip.StatusAlive
+	})
 }
 
 // at adds a port to each address of a list, "IP:PORT".

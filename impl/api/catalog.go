@@ -201,6 +201,9 @@ type CatalogRequest struct {
 	// checks. Servers of earlier releases ignore it.
 	Brief  bool   `codec:",omitempty" json:",omitempty"`
 	Source Source // the nearest results come first
+	// Address limits the lists of nodes and of services to those at an IP address. Servers of earlier
+	// releases ignore it.
+	Address string `codec:",omitempty" json:",omitempty"`
 	QueryOptions
 }
 

@@ -13,11 +13,16 @@ import (
 // Nodes lists the nodes with all of meta, by name, with the index for a blocking query. Like all
 // reads, it adds the channels to watch to ws.
 func Nodes(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, []api.Node, error) {
+	return nodesBy(tx, ws, meta, "id_prefix")
+}
+
+func nodesBy(tx *store.Txn, ws store.WatchSet, meta map[string]string,
+	by string, args ...any) (uint64, []api.Node, error) {
 	index, err := tx.Watch(ws, nodes)
 	if err != nil {
 		return 0, nil, err
 	}
-	rows, err := all[api.Node](tx, nodes, "id_prefix")
+	rows, err := all[api.Node](tx, nodes, by, args...)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -81,11 +86,16 @@ func once(byName map[string][]string) map[string][]string {
 
 // AllInstances lists the instances of all services on nodes with all of meta, by node and ID.
 func AllInstances(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, []api.CatalogService, error) {
+	return instancesBy(tx, ws, meta, "id_prefix")
+}
+
+func instancesBy(tx *store.Txn, ws store.WatchSet, meta map[string]string,
+	by string, args ...any) (uint64, []api.CatalogService, error) {
 	index, err := tx.Watch(ws, services, nodes)
 	if err != nil {
 		return 0, nil, err
 	}
-	rows, err := all[instance](tx, services, "id_prefix")
+	rows, err := all[instance](tx, services, by, args...)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -40,13 +40,15 @@ type instance struct {
 func Tables() []*memdb.TableSchema {
 	return []*memdb.TableSchema{
 		{Name: nodes, Indexes: map[string]*memdb.IndexSchema{
-			"id": unique(func(row any) []string { return []string{row.(*api.Node).Node} }),
+			"id":      unique(func(row any) []string { return []string{row.(*api.Node).Node} }),
+			"address": shared("address", func(row any) []string { return given(canonicalIP(row.(*api.Node).Address)) }),
 			"uuid": {Name: "uuid", AllowMissing: true,
 				Indexer: prefixKey{func(row any) []string { return given(row.(*api.Node).ID) }}},
 		}},
 		{Name: services, Indexes: map[string]*memdb.IndexSchema{
-			"id":   unique(func(row any) []string { i := row.(*instance); return []string{i.Node, i.ID} }),
-			"name": shared("name", func(row any) []string { return []string{row.(*instance).Service} }),
+			"id":      unique(func(row any) []string { i := row.(*instance); return []string{i.Node, i.ID} }),
+			"address": shared("address", func(row any) []string { return given(canonicalIP(row.(*instance).Address)) }),
+			"name":    shared("name", func(row any) []string { return []string{row.(*instance).Service} }),
 		}},
 		{Name: checks, Indexes: map[string]*memdb.IndexSchema{
 			"id": unique(func(row any) []string { c := row.(*api.HealthCheck); return []string{c.Node, c.CheckID} }),

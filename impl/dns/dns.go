@@ -71,7 +71,8 @@ type Config struct {
 	Domain     string // default: "consul."
 	AltDomain  string // a second domain, if not empty; answers repeat the domain of the question
 	Catalog    Catalog
-	Execute    Execute // nil: no prepared queries
+	Execute    Execute     // nil: no prepared queries
+	Isolated   func() bool // reports whether no server is alive; may be nil
 	Settings   Settings
 	Metrics    *metrics.Registry // receives the server's metrics; may be nil
 

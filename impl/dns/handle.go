@@ -92,7 +92,7 @@ func (r *request) respond() *dns.Msg {
 		return r.fit(r.find())
 	}
 	if a, ok := arpa(r.name); ok && (r.q.Qtype == dns.TypePTR || r.q.Qtype == dns.TypeANY) {
-		if found := r.reverse(a); found.rcode != dns.RcodeNameError || len(r.recursors) == 0 {
+		if found := r.reverse(a); found.rcode == dns.RcodeSuccess || len(r.recursors) == 0 {
 			return r.fit(found)
 		}
 	}

@@ -3,10 +3,12 @@ package dns
 import (
 	"context"
 	"encoding/hex"
+	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/miekg/dns"
 
@@ -35,10 +37,28 @@ func arpa(name string) (netip.Addr, bool) {
 	return a, err == nil && ok && a.Is6()
 }
 
+// Most reverse queries are for addresses outside the catalog. If there are recursors, such a query
+// must not fail or wait long because the servers do.
+const (
+	reverseTimeout  = time.Second
+	isolatedTimeout = 20 * time.Millisecond // while no server is alive
+)
+
 // reverse answers with the node that has an address, or else the service with an instance there, or
 // else dns.RcodeNameError.
 func (r *request) reverse(a netip.Addr) reply {
 	r.domain = r.domains[0]
+	if len(r.recursors) > 0 {
+		var cancel context.CancelFunc
+		r.ctx, cancel = context.WithTimeout(r.ctx, reverseTimeout)
+		defer cancel()
+		slow := time.AfterFunc(isolatedTimeout, func() { // Isolated costs too much for every query
+			if r.config.Isolated != nil && r.config.Isolated() {
+				cancel()
+			}
+		})
+		defer slow.Stop()
+	}
 	name, err := r.nodeAt(a)
 	if err == nil && name == "" {
 		name, err = r.serviceAt(a)
@@ -57,7 +77,7 @@ func (r *request) reverse(a netip.Addr) reply {
 func (r *request) nodeAt(a netip.Addr) (string, error) {
 	var nodes []api.Node
 	err := r.read("nodes", func(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
-		found, err := r.config.Catalog.Nodes(ctx, api.CatalogRequest{QueryOptions: o})
+		found, err := r.config.Catalog.Nodes(ctx, api.CatalogRequest{Address: a.String(), QueryOptions: o})
 		nodes = found.Items
 		return found.QueryMeta, err
 	})
@@ -74,11 +94,21 @@ func (r *request) nodeAt(a netip.Addr) (string, error) {
 	return "", nil
 }
 
+// addressFilter returns a filter for the instances that may be at an address, in any notation: the
+// usual one, IPv6 with the same last group, or IPv6 that ends in IPv4. It narrows the result of
+// servers that ignore api.CatalogRequest.Address.
+func addressFilter(a netip.Addr) string {
+	b := a.As16()
+	lastGroup := strings.TrimLeft(hex.EncodeToString(b[14:]), "0")
+	return fmt.Sprintf("ServiceAddress == %q or ServiceAddress matches `(?i):0*%s(%%|$)|:.*[.]`", a, lastGroup)
+}
+
 // serviceAt returns the name of the first service with an instance at an address of its own.
 func (r *request) serviceAt(a netip.Addr) (string, error) {
 	var services map[string][]string
 	err := r.read("services", func(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
-		found, err := r.config.Catalog.Services(ctx, api.CatalogRequest{QueryOptions: o})
+		o.Filter = addressFilter(a)
+		found, err := r.config.Catalog.Services(ctx, api.CatalogRequest{Address: a.String(), QueryOptions: o})
 		services = found.Services
 		return found.QueryMeta, err
 	})
@@ -92,6 +122,7 @@ func (r *request) serviceAt(a netip.Addr) (string, error) {
 		}
 		var instances []api.CatalogService
 		err := r.read("instances of "+name, func(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
+			o.Filter = addressFilter(a)
 			found, err := r.config.Catalog.ServiceNodes(ctx, api.CatalogRequest{Service: name, QueryOptions: o})
 			instances = found.Items
 			return found.QueryMeta, err

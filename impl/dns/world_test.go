@@ -21,6 +21,7 @@ import (
 	"tribune/harness/lab"
 	"tribune/impl/api"
 	"tribune/impl/dns"
+	"tribune/impl/filter"
 	"tribune/impl/host"
 )
 
@@ -95,8 +96,14 @@ func (f *fake) Nodes(ctx context.Context, r api.CatalogRequest) (api.List[api.No
 func (f *fake) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
 	meta, err := f.begin(ctx, r.QueryOptions)
 	a := api.ServicesResponse{Services: map[string][]string{}, QueryMeta: meta}
+	keep, invalid := filter.By[api.CatalogService](r.Filter) // like old servers, it ignores r.Address
+	if invalid != nil {
+		return a, invalid
+	}
 	for _, i := range f.instances {
-		a.Services[i.Service.Service] = nil
+		if kept, _ := keep([]api.CatalogService{{ServiceAddress: i.Service.Address}}); len(kept) > 0 {
+			a.Services[i.Service.Service] = nil
+		}
 	}
 	return a, err
 }

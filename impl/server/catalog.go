@@ -117,6 +117,9 @@ func list[Item any](ctx context.Context, s *Server, c *call, r api.CatalogReques
 // nodes lists nodes.
 func (s *Server) nodes(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.Node], error) {
 	return list(ctx, s, c, r, func(tx *store.Txn, ws store.WatchSet) (uint64, []api.Node, error) {
+		if r.Address != "" {
+			return catalog.NodesAt(tx, ws, r.Address, r.NodeMeta)
+		}
 		return catalog.Nodes(tx, ws, r.NodeMeta)
 	})
 }
@@ -130,11 +133,16 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 	var resp api.ServicesResponse
 	err = s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
-			if r.Filter == "" {
+			if r.Filter == "" && r.Address == "" {
 				index, resp.Services, err = catalog.Services(tx, ws, r.NodeMeta)
 				return index, len(resp.Services) > 0, err
 			}
-			index, all, err := catalog.AllInstances(tx, ws, r.NodeMeta)
+			var all []api.CatalogService
+			if r.Address != "" {
+				index, all, err = catalog.InstancesAt(tx, ws, r.Address, r.NodeMeta)
+			} else {
+				index, all, err = catalog.AllInstances(tx, ws, r.NodeMeta)
+			}
 			if err == nil {
 				all, err = keep(all)
 			}
