@@ -11,6 +11,7 @@
 //   - local.go connects local registrations with their checks and the catalog.
 //   - coordinate.go sends the agent's network coordinate to the servers.
 //   - wan.go connects the agent with other datacenters.
+//   - backup.go starts scheduled snapshots.
 //   - dns.go starts the DNS server.
 //   - events.go handles user events and watches.
 //   - http.go is the agent's side of the HTTP API; self.go describes the agent there.
@@ -193,6 +194,9 @@ func (a *Agent) open(ctx context.Context) error {
 	}
 	a.handleEvents(fired)
 	if err := a.watch(); err != nil {
+		return err
+	}
+	if err := a.scheduleSnapshots(); err != nil {
 		return err
 	}
 	a.serve() // last, since a reload may arrive at once and needs all other parts

@@ -29,6 +29,7 @@ func (a *Agent) handleEvents(fired <-chan api.RawEvent) {
 		Node: c.NodeName, Datacenter: c.Datacenter, Services: a.local.Services, Fire: a.backend.Fire, Query: c.Query,
 		Logger:     a.log,
 		FireRemote: a.federation().fire,
+		Restored:   a.local.Sync,
 		Internal:   map[string]func(api.UserEvent){rexec.EventName: a.remoteExec},
 	})
 	a.wait.Go(func() { a.reactions.events.Run(a.ctx, fired) })

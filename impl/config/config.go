@@ -53,6 +53,7 @@ type Config struct {
 	ReconnectTimeout time.Duration // time after which a failed member is removed
 	RejoinAge        time.Duration // longest absence after which a server may rejoin
 	Autopilot        Autopilot
+	Snapshots        Snapshots
 	Gossip           Gossip
 
 	NodeMeta map[string]string
@@ -234,6 +235,7 @@ func Default() *Config {
 		KVMaxValueSize: 512 << 10, DisableRemoteExec: true, RandomNodeID: true, RejoinAge: 168 * time.Hour,
 		Autopilot: Autopilot{CleanupDead: true, LastContact: 200 * time.Millisecond, MaxTrailing: 250,
 			Stabilization: 10 * time.Second},
+		Snapshots:  Snapshots{Keep: 24},
 		Syslog:     Syslog{Facility: "LOCAL0"},
 		Requests:   Requests{Mode: "disabled", Read: -1, Write: -1},
 		PortLimits: PortLimits{ConnsPerPeer: 100, Handshake: 5 * time.Second},

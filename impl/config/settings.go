@@ -22,6 +22,8 @@ type setting struct {
 func settings() []setting {
 	return slices.Concat(agentSettings(), clusterSettings(), httpSettings(), dnsSettings(), logSettings(),
 		syslogSettings(), wanSettings(),
+		snapshotSettings(),
+		syslogSettings(),
 		checkSettings(), limitSettings(), raftSettings(), telemetrySettings())
 }
 

@@ -53,7 +53,7 @@ func (c *Config) Validate() error {
 	if err := definition.ValidateMeta(c.NodeMeta); err != nil {
 		check(true, "node_meta: %w", err)
 	}
-	errs = append(errs, validateServices(c.Services))
+	errs = append(errs, validateServices(c.Services), c.validateSnapshots())
 	return errors.Join(append(errs, c.validateAddresses(), c.validateHTTP(), c.validateNumbers(),
 		c.validateTimes(), c.validateDNS())...)
 }

@@ -46,7 +46,9 @@ const (
 	// NewLeader is the event with which a new leader announces itself to all agents; its payload is
 	// the server's name. Consul's servers send the same event.
 	NewLeader = "consul:new-leader"
-	version   = 1 // of the wire format
+	// Restored is the event with which the leader announces that it has restored a snapshot.
+	Restored = "tribune:restored"
+	version  = 1 // of the wire format
 )
 
 // Config holds the settings and dependencies of Events.
@@ -55,6 +57,8 @@ type Config struct {
 	Datacenter string
 	// Services lists the agent's own services, to apply the filters of events; nil: none.
 	Services func() []api.AgentService
+	// Restored is called for the event of that name; it may be nil.
+	Restored func()
 	// Fire sends a raw event to all agents of the pool, this one included.
 	Fire func(name string, payload []byte) error
 	// FireRemote has another datacenter Send an event; nil: there is no other.
@@ -169,6 +173,9 @@ func (e *Events) receive(raw api.RawEvent) {
 	if raw.Name == NewLeader {
 		e.config.Logger.Info("New leader elected", "payload", string(raw.Payload))
 		return
+	}
+	if raw.Name == Restored && e.config.Restored != nil {
+		e.config.Restored()
 	}
 	if !strings.HasPrefix(raw.Name, wirePrefix) {
 		return

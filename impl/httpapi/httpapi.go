@@ -157,6 +157,7 @@ func (s *server) endpoints() []endpoint {
 		[]endpoint{
 			{"/v1/status/leader", []string{"GET"}, s.statusLeader},
 			{"/v1/status/peers", []string{"GET"}, s.statusPeers},
+			{"/v1/snapshot", []string{"GET", "PUT"}, s.snapshot},
 			{"/v1/kv/", []string{"GET", "PUT", "DELETE"}, s.kv},
 		},
 	)

@@ -12,8 +12,6 @@ func laterEndpoints() []endpoint {
 	return []endpoint{
 		{"/v1/operator/keyring", []string{"GET", "POST", "PUT", "DELETE"},
 			later("Keyring is empty (encryption not enabled): gossip encryption comes in a later release")},
-		{"/v1/snapshot", []string{"GET", "PUT"},
-			later("snapshots come in a later release: `kv export` saves the keys, and docs/coming-from-consul.md says more")},
 	}
 }
 

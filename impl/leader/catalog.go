@@ -88,6 +88,9 @@ func (d *Duties) warn(others []api.Member) {
 // handleAbsence handles a node with the check serfHealth that gossip does not list. It returns false
 // until the case is clear.
 func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck) (done bool) {
+	if c.CreateIndex < d.graceIndex() {
+		return true // its agent may not have moved to this cluster yet
+	}
 	switch d.census.absence(c.Node, time.Now()) {
 	case removed:
 		return d.deregister(ctx, c.Node)

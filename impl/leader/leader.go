@@ -9,6 +9,7 @@
 //     members from nodes that this server has not seen yet.
 //   - sessions.go ends sessions that were not renewed.
 //   - services.go removes services that have been critical for too long.
+//   - restore.go ends the grace period of a restore, and discards an unfinished one.
 //   - tombstones.go removes old tombstones of the KV store.
 package leader
 
@@ -74,6 +75,8 @@ type Duties struct {
 	census census
 	leases leases
 
+	orphanedUpload string // the restore that was unfinished when this term began
+
 	// Both receive at changes of the members.
 	groupDue   chan struct{}
 	catalogDue chan struct{}
@@ -107,6 +110,7 @@ func (d *Duties) table() []duty {
 		{do: d.syncCatalog, every: time.Minute, due: d.catalogDue},
 		{do: d.expireSessions, every: time.Second},
 		{do: newTombstones(d).remove, every: 30 * time.Second},
+		{do: (&restoreCleanup{Duties: d}).run, every: 5 * time.Second},
 	}
 	if d.ReapServices {
 		all = append(all, duty{do: newCriticalServices(d).remove, every: 5 * time.Second})
@@ -116,7 +120,10 @@ func (d *Duties) table() []duty {
 
 // Begin prepares a leadership term. The server calls it once the previous Run has returned and all entries of earlier
 // terms have been applied, and before it answers requests as the leader.
-func (d *Duties) Begin() { d.leases.begin() }
+func (d *Duties) Begin() {
+	d.leases.begin()
+	d.orphanedUpload = d.restoreStatus().Upload.ID
+}
 
 // Run performs the duties in a leadership term, until ctx ends.
 func (d *Duties) Run(ctx context.Context) {

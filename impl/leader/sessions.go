@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,6 +19,8 @@ func (d *Duties) expireSessions(ctx context.Context) (done bool) {
 		d.Logger.Error("could not read the sessions", "error", err)
 		return false
 	}
+	graced := d.graceIndex()
+	all = slices.DeleteFunc(all, func(s api.Session) bool { return s.CreateIndex < graced })
 	for _, id := range d.leases.expired(all, time.Now()) {
 		if !d.leases.end(id, time.Now()) {
 			continue

@@ -123,6 +123,9 @@ func (c *Client) Invoke(ctx context.Context, address, method string, request, re
 	if err != nil {
 		return err
 	}
+	if stream, ok := response.(*Stream); ok {
+		return stream.open(ctx, conn, "/"+service+"/"+method, request)
+	}
 	var to peer.Peer // set once the request has a stream
 	err = conn.Invoke(ctx, "/"+service+"/"+method, request, response, grpc.Peer(&to))
 	return fromWire(err, to.Addr != nil)

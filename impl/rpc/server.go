@@ -40,10 +40,16 @@ const (
 const anyTime = -1
 
 // Method is an entry of a server's table of endpoints.
-type Method struct{ desc grpc.MethodDesc }
+type Method struct {
+	desc   grpc.MethodDesc
+	stream *grpc.StreamDesc // replaces desc if the response is a Stream
+}
 
 // Handle returns an entry of the table: f answers the requests to name, such as "KV.Get".
 func Handle[Request, Answer any](name string, f func(context.Context, Request) (Answer, error)) Method {
+	if open, ok := any(f).(func(context.Context, Request) (Stream, error)); ok {
+		return handleStream(name, open)
+	}
 	handler := func(server any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		var r Request
 		if err := decode(&r); err != nil {
@@ -62,7 +68,7 @@ func Handle[Request, Answer any](name string, f func(context.Context, Request) (
 		}
 		return &a, nil
 	}
-	return Method{grpc.MethodDesc{MethodName: name, Handler: handler}}
+	return Method{desc: grpc.MethodDesc{MethodName: name, Handler: handler}}
 }
 
 // Server answers requests that come in on a Port.
@@ -87,7 +93,11 @@ func Serve(p *Port, methods ...Method) *Server {
 	)}
 	desc := grpc.ServiceDesc{ServiceName: service, HandlerType: (*any)(nil)}
 	for _, m := range methods {
-		desc.Methods = append(desc.Methods, m.desc)
+		if m.stream != nil {
+			desc.Streams = append(desc.Streams, *m.stream)
+		} else {
+			desc.Methods = append(desc.Methods, m.desc)
+		}
 	}
 	s.grpc.RegisterService(&desc, s)
 	s.wait.Go(func() { _ = s.grpc.Serve(p.grpc) }) // it ends when the port or the server closes

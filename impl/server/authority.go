@@ -77,7 +77,7 @@ func (s *Server) caSign(ctx context.Context, _ *call, r api.CASignRequest) (api.
 	if err != nil {
 		return api.CASignResponse{}, err
 	}
-	return api.CASignResponse{Cert: cert, RootID: pki.Fingerprint(c), Index: s.Raft().Status().Applied}, nil
+	return api.CASignResponse{Cert: cert, RootID: pki.Fingerprint(c), Index: s.fsm.StateIndex(s.Raft().Status().Applied)}, nil
 }
 
 // signer returns the signing root. If there is none, or if it would expire before a new

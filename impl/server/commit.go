@@ -43,5 +43,5 @@ func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, a
 	if refusal, ok := answer.(error); ok {
 		return 0, nil, fault.Wrap(fault.Internal, refusal)
 	}
-	return index, answer, nil
+	return s.fsm.StateIndex(index), answer, nil
 }

@@ -71,6 +71,9 @@ func (s *Server) table() []endpoint {
 		handle(request.OverviewNodes(), summarize(s, overview.Nodes)),
 		handle(request.OverviewSessions(), summarize(s, overview.Sessions)),
 
+		handle(request.SnapshotSave(), s.snapshotSave),
+		handle(request.SnapshotRestore(), s.snapshotRestore),
+
 		handle(request.CARoots(), s.caRoots),
 		handle(request.CASign(), s.caSign),
 

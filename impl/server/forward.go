@@ -44,7 +44,7 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 		// The jitter keeps waiting requests from all returning at once.
 		pause := holdTimeout/16 + rand.N(holdTimeout/16)
 		if time.Until(hold) < pause {
-			return err
+			return s.explainNoLeader(err)
 		}
 		select {
 		case <-ctx.Done():

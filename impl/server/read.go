@@ -126,7 +126,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		wait = limited
 	}
 	after := opts.MinQueryIndex
-	absent := false
+	absent, replaced := false, false
 	for {
 		age := time.Duration(0)
 		if opts.AllowStale {
@@ -142,7 +142,11 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		}
 		abandoned := s.fsm.Store().Abandoned()
 		ws := store.WatchSet{}
-		index, found, err := q(s.fsm.Store().Read(), ws)
+		tx := s.fsm.Store().Read()
+		index, found, err := q(tx, ws)
+		if err == nil {
+			index, err = indexAfterRestore(tx, c, index, found, replaced)
+		}
 		if err != nil {
 			return err
 		}
@@ -171,7 +175,8 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 			return fault.New(fault.NotLeader, "%w", consensus.ErrNotLeader)
 		}
 		// A restored state may have lower indexes: return it.
-		blocks = !isClosed(abandoned)
+		replaced = isClosed(abandoned)
+		blocks = !replaced
 	}
 }
 

@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -262,7 +263,7 @@ func TestIsolatedLeaderRefusesReads(t *testing.T) {
 		next := w.leader(old)
 		w.mustPut(next, "key", "new")
 		<-r.done
-		if fault.Of(r.err) != fault.NoLeader || r.err.Error() != fault.TextNoLeader {
+		if fault.Of(r.err) != fault.NoLeader || !strings.HasPrefix(r.err.Error(), fault.TextNoLeader) {
 			w.Errorf("consistent: %+v", r)
 		}
 		if _, _, err := w.get(old, "key", api.QueryOptions{}); fault.Of(err) != fault.NoLeader {

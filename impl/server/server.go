@@ -234,6 +234,7 @@ func (s *Server) open(ctx context.Context) error {
 // tags returns the server's tags in gossip.
 func (c Config) tags(raftID string) map[string]string {
 	tags := gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LAN.Advertise, strconv.Itoa(int(c.RPC.Advertise.Port())))
+	tags[tagRestore] = "1"
 	tags["raft_vsn"] = "3"
 	tags["acls"] = "0" // access control is off
 	if raftID != c.NodeID {

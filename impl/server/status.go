@@ -2,11 +2,15 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"runtime"
+	"slices"
 	"strconv"
 
 	"tribune/impl/api"
 	"tribune/impl/consensus"
+	"tribune/impl/fault"
+	"tribune/impl/gossip"
 )
 
 // raftLeader returns the address of the leader's server port, empty if the leader is unknown.
@@ -64,3 +68,28 @@ func (s *Server) Stats() map[string]map[string]string {
 
 // Advertise returns the address at which other agents reach this one.
 func (s *Server) Advertise() string { return s.config.RPC.Advertise.Addr().String() }
+
+// explainNoLeader adds the way out to an error about a missing leader, if too few servers are alive to
+// elect one.
+func (s *Server) explainNoLeader(err error) error {
+	group, groupErr := s.Raft().Servers()
+	if fault.Of(err) != fault.NoLeader || groupErr != nil {
+		return err
+	}
+	known := s.servers()
+	voters, alive := 0, 0
+	for _, m := range group {
+		if !m.Voter {
+			continue
+		}
+		voters++
+		if slices.ContainsFunc(known, func(k gossip.Server) bool { return k.ID == m.ID && k.Status == gossip.StatusAlive }) {
+			alive++
+		}
+	}
+	if voters == 0 || alive > voters/2 {
+		return err
+	}
+	return fmt.Errorf("%w: no majority, this server reaches %d of %d voters; bring the others back or, "+
+		"if they are lost for good, see 'tribune recover -h'", err, alive, voters)
+}

@@ -130,7 +130,7 @@ func TestRequestWithoutLeader(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		start := time.Now()
 		_, err := w.put(w.Context(), 1, "key", "v")
-		if fault.Of(err) != fault.NoLeader || err.Error() != "No cluster leader" {
+		if fault.Of(err) != fault.NoLeader || !strings.HasPrefix(err.Error(), "No cluster leader") {
 			w.Errorf("%v: %v", fault.Of(err), err)
 		}
 		if took := time.Since(start); took < 5*time.Second || took > 7*time.Second {

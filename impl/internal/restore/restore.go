@@ -71,7 +71,7 @@ type Upload struct {
 }
 
 // ErrInterrupted is returned for a command whose upload was discarded or replaced.
-var ErrInterrupted = errors.New("the restore was interrupted by another restore or a change of leader; nothing was changed")
+var ErrInterrupted = errors.New("interrupted by another restore or a change of leader")
 
 // Expects reports whether c is the next command of the upload.
 func (u Upload) Expects(c Command) bool { return u.ID == c.ID && len(u.Chunks) == c.Seq }

@@ -1,0 +1,30 @@
+package request
+
+import (
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/rpc"
+)
+
+// SnapshotSave opens a stream whose output is a snapshot archive.
+func SnapshotSave() Method[api.QueryOptions, rpc.Stream] {
+	return Method[api.QueryOptions, rpc.Stream]{
+		Name: "Snapshot.Save", Kind: Read,
+	}
+}
+
+// Restore holds the parameters of SnapshotRestore.
+type Restore struct {
+	// Grace is how long restored nodes have to join, and restored sessions to be renewed.
+	Grace time.Duration
+	api.WriteOptions
+}
+
+// SnapshotRestore opens a stream that replaces the state by the archive in its input. Only the opening
+// is retried.
+func SnapshotRestore() Method[Restore, rpc.Stream] {
+	return Method[Restore, rpc.Stream]{
+		Name: "Snapshot.Restore", Kind: IdempotentWrite,
+	}
+}

@@ -1,0 +1,168 @@
+package snapshot
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"iter"
+	"maps"
+	"net/url"
+	"slices"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/fsm"
+	"tribune/impl/pack"
+)
+
+// An Inventory has a hash of every item that users store in a state. It leaves out what changes
+// without them: network coordinates, tombstones, lock-delays and the indexes of tables.
+type Inventory struct{ sections []section }
+
+// section holds the items of one kind, by name.
+type section struct {
+	kind  string
+	items map[string]item
+}
+
+type item struct {
+	sum [sha256.Size]byte
+	volatility
+}
+
+// volatility says what happens to an item in a running cluster without any user's write.
+type volatility uint8
+
+const (
+	stable   volatility = iota
+	synced              // an agent keeps it up to date
+	expiring            // it depends on a session with a TTL
+)
+
+// NewInventory returns the inventory of a state.
+func NewInventory(s *fsm.State) (*Inventory, error) {
+	ofNode, ofSession := map[string]volatility{}, map[string]volatility{}
+	for _, c := range s.Catalog.Checks {
+		if c.CheckID == api.SerfCheckID {
+			ofNode[c.Node] = synced
+		}
+	}
+	for _, session := range s.Sessions.Sessions {
+		if ttl, _ := time.ParseDuration(session.TTL); ttl > 0 {
+			ofSession[session.ID] = expiring
+		}
+	}
+
+	b := inventoryBuilder{codec: pack.New(newHandle())}
+	b.begin("keys")
+	for _, stored := range s.KV.Entries {
+		e := *stored
+		if len(e.Value) == 0 {
+			e.Value = nil
+		}
+		b.add(e.Key, &e, ofSession[e.Session])
+	}
+	b.begin("sessions")
+	for _, session := range s.Sessions.Sessions {
+		b.add(session.ID, session, ofSession[session.ID])
+	}
+	b.begin("prepared queries")
+	for _, q := range s.Queries.Queries {
+		b.add(q.ID, q, ofSession[q.Session])
+	}
+	b.begin("nodes")
+	for _, n := range s.Catalog.Nodes {
+		// A restore moves nodes to its own datacenter, and early releases of Consul do not save their indexes.
+		n.Datacenter, n.RaftIndex = "", api.RaftIndex{}
+		b.add(n.Node, n, ofNode[n.Node])
+	}
+	b.begin("services")
+	for _, service := range s.Catalog.Services {
+		b.add(url.PathEscape(service.Node)+"/"+service.ID, service, ofNode[service.Node])
+	}
+	b.begin("checks")
+	for _, c := range s.Catalog.Checks {
+		c.CriticalTime = api.CriticalTime{}
+		b.add(url.PathEscape(c.Node)+"/"+c.CheckID, c, ofNode[c.Node])
+	}
+	return &b.Inventory, b.err
+}
+
+type inventoryBuilder struct {
+	Inventory
+	codec *pack.Codec
+	err   error // the first one
+}
+
+func (b *inventoryBuilder) begin(kind string) {
+	b.sections = append(b.sections, section{kind, map[string]item{}})
+}
+
+func (b *inventoryBuilder) add(name string, value any, v volatility) {
+	encoded, err := b.codec.Encode(value)
+	b.err = cmp.Or(b.err, err)
+	b.sections[len(b.sections)-1].items[name] = item{sha256.Sum256(encoded), v}
+}
+
+// Counts yields every kind of item with the number of its items.
+func (inv *Inventory) Counts() iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		for _, s := range inv.sections {
+			if !yield(s.kind, len(s.items)) {
+				return
+			}
+		}
+	}
+}
+
+// Digest returns a SHA-256 over all items, in hexadecimal.
+func (inv *Inventory) Digest() string {
+	h := sha256.New()
+	for _, s := range inv.sections {
+		for _, name := range slices.Sorted(maps.Keys(s.items)) {
+			sum := s.items[name].sum
+			h.Write(sum[:])
+		}
+	}
+	return hex.EncodeToString(h.Sum(nil))
+}
+
+// Difference compares the items of one kind in a source and a target. The lists hold sorted names.
+type Difference struct {
+	Kind      string
+	Total     int      // items in the source
+	Missing   []string // only in the source
+	Different []string
+	Volatile  []string // updated by their agent, or changed by the end of a session with a TTL
+	Added     []string // only in the target
+}
+
+// Compare returns the differences between inv, the source, and a target, for every kind of item.
+func (inv *Inventory) Compare(target *Inventory) []Difference {
+	var all []Difference
+	for i, s := range inv.sections {
+		theirs := target.sections[i].items
+		d := Difference{Kind: s.kind, Total: len(s.items)}
+		for name, want := range s.items {
+			switch got, found := theirs[name]; {
+			case got.sum == want.sum:
+			case want.volatility == expiring, got.volatility != stable:
+				d.Volatile = append(d.Volatile, name)
+			case found:
+				d.Different = append(d.Different, name)
+			default:
+				d.Missing = append(d.Missing, name)
+			}
+		}
+		for name := range theirs {
+			if _, found := s.items[name]; !found {
+				d.Added = append(d.Added, name)
+			}
+		}
+		for _, names := range [][]string{d.Missing, d.Different, d.Volatile, d.Added} {
+			slices.Sort(names)
+		}
+		all = append(all, d)
+	}
+	return all
+}

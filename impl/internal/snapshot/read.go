@@ -1,0 +1,206 @@
+package snapshot
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+
+	"tribune/impl/api"
+	"tribune/impl/catalog"
+	"tribune/impl/coordinate"
+	"tribune/impl/fsm"
+	"tribune/impl/internal/archive"
+	"tribune/impl/kv"
+)
+
+// maxIndex leaves room for the entries after a restore, within the integers that JSON clients can
+// represent.
+const maxIndex = 1 << 52
+
+// Read decodes a snapshot of Tribune or of Consul.
+func Read(source archive.Source) (*Snapshot, error) {
+	r := reader{Snapshot: &Snapshot{State: &fsm.State{}, Omitted: map[string]int{}}, nodes: map[string]bool{}}
+	meta, err := Scan(source, r.add)
+	if err != nil {
+		return nil, err
+	}
+	r.Meta = meta
+	r.Meta.Index = max(meta.Index, r.lastIndex)
+	if r.Meta.Index > maxIndex {
+		return nil, fmt.Errorf("the snapshot's index %d is above the limit of %d", r.Meta.Index, uint64(maxIndex))
+	}
+	// Blocking queries see a restore as a change of everything, so the catalog needs no finer indexes.
+	d := &r.State.Catalog
+	for _, name := range d.IndexNames() {
+		d.Indexes = append(d.Indexes, catalog.Index{Name: name, Index: r.Meta.Index})
+	}
+	return r.Snapshot, nil
+}
+
+// reader builds a Snapshot from records.
+type reader struct {
+	*Snapshot
+	lastIndex uint64          // from the header
+	nodes     map[string]bool // by name in lower case
+}
+
+func (r *reader) add(record Record) error {
+	switch record.Type {
+	case typeHeader:
+		return r.addHeader(record)
+	case typeRegister:
+		return decodeWith(r, record, r.addRegistration)
+	case typeCoordinate:
+		return decodeWith(r, record, r.addCoordinates)
+	case typeSession:
+		return decodeWith(r, record, r.addSession)
+	case typeKV:
+		return decodeWith(r, record, r.addEntry)
+	case typeTombstone:
+		return decodeWith(r, record, r.addTombstone)
+	case typeQuery:
+		return decodeWith(r, record, appendTo(&r.State.Queries.Queries))
+	case typeAutopilot:
+		return record.decode(&r.State.Autopilot)
+	case typeIndex:
+		return decodeWith(r, record, r.addIndex)
+	case typeChunking:
+		return r.omitChunks(record)
+	case typeFederation, typeSystem:
+		return nil // Consul's own bookkeeping
+	}
+	r.Omitted[fmt.Sprintf("%v records", record.Type)]++
+	return nil
+}
+
+// decodeWith decodes a record and passes it to add. It counts every field of Consul's that T lacks as
+// omitted, and omits the whole record if it belongs to another namespace, partition or cluster.
+func decodeWith[T any](r *reader, record Record, add func(T) error) error {
+	var value T
+	if err := record.decode(&value); err != nil {
+		return err
+	}
+	if !r.FromConsul {
+		return add(value)
+	}
+	var tree any
+	if err := record.decode(&tree); err != nil {
+		return err
+	}
+	var dropped, scopes []string
+	unknownFields(record.Type.String(), tree, reflect.TypeFor[T](), func(parent, name string, v any) {
+		switch name {
+		case "Namespace", "Partition", "PeerName":
+			if v != "default" || name == "PeerName" {
+				scopes = append(scopes, fmt.Sprintf("%s %q", name, v))
+			}
+		case "Hash": // derived from the other fields
+		default:
+			dropped = append(dropped, parent+"."+name)
+		}
+	})
+	if len(scopes) > 0 {
+		r.Omitted[fmt.Sprintf("%v records with %s", record.Type, slices.Min(scopes))]++
+		return nil
+	}
+	for _, field := range dropped {
+		r.Omitted[fmt.Sprintf("values of the field %q", field)]++
+	}
+	return add(value)
+}
+
+func appendTo[T any](list *[]T) func(T) error {
+	return func(v T) error {
+		*list = append(*list, v)
+		return nil
+	}
+}
+
+func (r *reader) addHeader(record Record) error {
+	// Nomad and Vault use the same archive for their own states.
+	var keys map[string]codec.Raw
+	if err := record.decode(&keys); err != nil || keys["LastIndex"] == nil {
+		return errors.New("this is not a snapshot of Tribune or Consul")
+	}
+	var h header
+	if err := record.decode(&h); err != nil {
+		return err
+	}
+	r.lastIndex = h.LastIndex
+	if r.FromConsul = h.Tribune == nil; r.FromConsul {
+		return nil
+	}
+	if h.Tribune.Format > extrasFormat {
+		return fmt.Errorf("the snapshot has format %d and this release reads up to %d: upgrade Tribune",
+			h.Tribune.Format, extrasFormat)
+	}
+	r.State.KV.Freed = h.Tribune.Freed
+	r.State.KV.LockMarks = h.Tribune.LockMarks
+	r.State.Authority = h.Tribune.Authority
+	return nil
+}
+
+func (r *reader) addCoordinates(batch []api.NodeCoordinate) error {
+	d := &r.State.Coordinates
+	for _, c := range batch {
+		if coordinate.Check(c.Coord) != nil {
+			r.Omitted["invalid network coordinates"]++
+			continue
+		}
+		d.Coordinates = append(d.Coordinates, c)
+		d.Indexes = append(d.Indexes, r.lastIndex)
+	}
+	return nil
+}
+
+// storedSession is the value of a Session record.
+type storedSession struct {
+	api.Session
+	Checks []string // the older name of NodeChecks; Consul observes both
+}
+
+func (r *reader) addSession(s storedSession) error {
+	for _, id := range s.Checks {
+		if !slices.Contains(s.NodeChecks, id) {
+			s.NodeChecks = append(s.NodeChecks, id)
+		}
+	}
+	r.State.Sessions.Sessions = append(r.State.Sessions.Sessions, s.Session)
+	return nil
+}
+
+func (r *reader) addEntry(e *api.DirEntry) error {
+	if e == nil || e.Key == "" {
+		return errors.New("the entry has no key")
+	}
+	r.State.KV.Entries = append(r.State.KV.Entries, e)
+	return nil
+}
+
+func (r *reader) addTombstone(e api.DirEntry) error {
+	r.State.KV.Tombstones = append(r.State.KV.Tombstones, kv.Tombstone{Key: e.Key, Index: e.ModifyIndex})
+	return nil
+}
+
+func (r *reader) addIndex(i tableIndex) error {
+	if field := tableIndexes(r.State)[i.Key]; field != nil {
+		*field = i.Value
+	}
+	return nil
+}
+
+// omitChunks counts the large values of which Consul had replicated only a part. Their writes were
+// not acknowledged.
+func (r *reader) omitChunks(record Record) error {
+	var state struct{ ChunkMap map[uint64]codec.Raw }
+	if err := record.decode(&state); err != nil {
+		return err
+	}
+	if n := len(state.ChunkMap); n > 0 {
+		r.Omitted["unfinished writes of large values"] += n
+	}
+	return nil
+}

@@ -1,0 +1,57 @@
+package leader
+
+import (
+	"context"
+	"time"
+
+	"tribune/impl/fsm"
+	"tribune/impl/internal/restore"
+)
+
+// restoreCleanup finishes what a restore leaves behind: its grace period, or its chunks if the leader
+// that sent them failed. Like a session's TTL, the grace period starts anew with each leader.
+type restoreCleanup struct {
+	*Duties
+	graceID    string // the restore whose grace period is being measured
+	graceStart time.Time
+}
+
+func (r *restoreCleanup) run(ctx context.Context) (done bool) {
+	status := r.restoreStatus()
+	if status.Last.ID != r.graceID {
+		r.graceID, r.graceStart = status.Last.ID, time.Now()
+	}
+	var c restore.Command
+	switch {
+	case status.Upload.ID != "" && status.Upload.ID == r.orphanedUpload:
+		r.Logger.Info("discarding a restore that an earlier leader did not finish")
+		c = restore.Command{Op: restore.OpDiscard, ID: status.Upload.ID}
+	case status.Last.Grace > 0 && time.Since(r.graceStart) >= status.Last.Grace:
+		r.Logger.Info("the grace period for restored nodes and sessions has ended")
+		c = restore.Command{Op: restore.OpEndGrace, ID: status.Last.ID}
+	default:
+		return true
+	}
+	err := r.commit(ctx, fsm.RestoreType, c)
+	if err != nil && ctx.Err() == nil {
+		r.Logger.Warn("could not clean up after a restore", "error", err)
+	}
+	return err == nil
+}
+
+// graceIndex returns the index below which nodes and sessions must have been created to be in the
+// grace period of a restore, or 0 if there is no such period.
+func (d *Duties) graceIndex() uint64 {
+	if last := d.restoreStatus().Last; last.Grace > 0 {
+		return last.Index
+	}
+	return 0
+}
+
+func (d *Duties) restoreStatus() restore.Status {
+	status, err := restore.Read(d.State.Read())
+	if err != nil {
+		d.Logger.Error("could not read the status of restores", "error", err)
+	}
+	return status
+}

@@ -1,0 +1,109 @@
+package rpc
+
+import (
+	"context"
+	"io"
+	"slices"
+
+	"google.golang.org/grpc"
+
+	"tribune/impl/api"
+)
+
+// Stream is the response to a request that transfers more data than fit in a message. Opening a
+// stream has no effect, so the request is routed, retried and timed out like any other. The data
+// move when the receiver of the response calls Run, which it must do exactly once.
+type Stream struct {
+	Meta api.QueryMeta
+	// Run sends all of in to the handler, and then copies the handler's output to out. It has no time
+	// limit: the connection's keepalive detects a peer that has gone.
+	Run func(ctx context.Context, in io.Reader, out io.Writer) error
+}
+
+// chunkSize is the most data in one message of a stream.
+const chunkSize = 128 << 10
+
+// handleStream returns the table entry for a request whose response is a Stream.
+func handleStream[Request any](name string, open func(context.Context, Request) (Stream, error)) Method {
+	handler := func(_ any, wire grpc.ServerStream) error {
+		var r Request
+		if err := wire.RecvMsg(&r); err != nil {
+			return err
+		}
+		ctx, cancel := context.WithCancel(wire.Context())
+		defer cancel()
+		s, err := open(ctx, r)
+		if err != nil {
+			return toWire(err)
+		}
+		if wire.SendMsg(&s.Meta) != nil {
+			cancel() // Run still has to release the stream
+		}
+		return toWire(s.Run(ctx, &chunkReader{receive: wire.RecvMsg}, chunkWriter(wire.SendMsg)))
+	}
+	return Method{stream: &grpc.StreamDesc{StreamName: name, Handler: handler, ServerStreams: true, ClientStreams: true}}
+}
+
+// open sends a request and makes s the local end of the server's stream. The context limits only the
+// wait for the response.
+func (s *Stream) open(ctx context.Context, conn *grpc.ClientConn, method string, request any) error {
+	lifetime, release := context.WithCancel(context.WithoutCancel(ctx))
+	defer context.AfterFunc(ctx, release)()
+	wire, err := conn.NewStream(lifetime, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, method)
+	if err == nil {
+		_ = wire.SendMsg(request) // a failure ends the stream, and RecvMsg has its cause
+		err = wire.RecvMsg(&s.Meta)
+	}
+	if err != nil {
+		release()
+		return fromWire(err, false)
+	}
+	s.Run = func(ctx context.Context, in io.Reader, out io.Writer) error {
+		defer release()
+		defer context.AfterFunc(ctx, release)()
+		// SendMsg returns io.EOF if the handler has ended early.
+		if _, err := io.Copy(chunkWriter(wire.SendMsg), in); err != nil && err != io.EOF {
+			return err
+		}
+		_ = wire.CloseSend() // always nil
+		_, err := io.Copy(out, &chunkReader{receive: func(chunk any) error {
+			if err := wire.RecvMsg(chunk); err != io.EOF {
+				return fromWire(err, true)
+			}
+			return io.EOF
+		}})
+		return err
+	}
+	return nil
+}
+
+// chunkWriter sends bytes as messages.
+type chunkWriter func(message any) error
+
+func (send chunkWriter) Write(p []byte) (n int, err error) {
+	for chunk := range slices.Chunk(p, chunkSize) {
+		if err := send(chunk); err != nil {
+			return n, err
+		}
+		n += len(chunk)
+	}
+	return n, nil
+}
+
+// chunkReader reads the messages of a chunkWriter.
+type chunkReader struct {
+	receive func(message any) error
+	rest    []byte
+}
+
+func (r *chunkReader) Read(p []byte) (int, error) {
+	for len(r.rest) == 0 {
+		r.rest = nil
+		if err := r.receive(&r.rest); err != nil {
+			return 0, err
+		}
+	}
+	n := copy(p, r.rest)
+	r.rest = r.rest[n:]
+	return n, nil
+}

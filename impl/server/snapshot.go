@@ -1,0 +1,161 @@
+package server
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-uuid"
+
+	"tribune/impl/api"
+	"tribune/impl/authority"
+	"tribune/impl/event"
+	"tribune/impl/fault"
+	"tribune/impl/fsm"
+	"tribune/impl/gossip"
+	"tribune/impl/internal/archive"
+	"tribune/impl/internal/request"
+	"tribune/impl/internal/restore"
+	"tribune/impl/internal/snapshot"
+	"tribune/impl/rpc"
+	"tribune/impl/store"
+)
+
+// tagRestore is the gossip tag of servers that can apply restore commands.
+const tagRestore = "ft_restore"
+
+// restoreChunkSize is the size of the log entries of a restore. Raft sends up to 64 entries in one
+// message, which must reach a follower within its timeout.
+const restoreChunkSize = 128 << 10
+
+// maxBackupLag is how far a server may be behind the leader for WriteSnapshot.
+const maxBackupLag = 30 * time.Second
+
+// capture returns the index of the current state, and a function that writes its archive. Writes go on
+// in the meantime.
+func (s *Server) capture() (index uint64, write func(io.Writer) error) {
+	var tx *store.Txn
+	s.Raft().Capture(func(applied uint64) { tx, index = s.fsm.Store().Read(), s.fsm.StateIndex(applied) })
+	term := s.Raft().Status().Term
+	return index, func(w io.Writer) error {
+		snap, err := snapshot.New(tx, index, term)
+		if err != nil {
+			return err
+		}
+		return snap.Write(w)
+	}
+}
+
+// WriteSnapshot writes an archive of this server's state. It fails if the server has lost touch with
+// the leader, so that an outdated state does not pass for a new backup.
+func (s *Server) WriteSnapshot(w io.Writer) error {
+	if s.age() > maxBackupLag {
+		return fmt.Errorf("this server has not been in step with a leader for more than %v", maxBackupLag)
+	}
+	_, write := s.capture()
+	return write(w)
+}
+
+// snapshotSave returns a stream with an archive of the current state.
+func (s *Server) snapshotSave(ctx context.Context, c *call, _ api.QueryOptions) (rpc.Stream, error) {
+	if c.ended == nil && !s.Raft().CaughtUp() {
+		// Without a leader, a server applies nothing of its log after a start.
+		return rpc.Stream{}, fault.New(fault.NoLeader, "%s: this server has not caught up since its start, so its "+
+			"state is incomplete; stop it and use 'tribune recover -save'", fault.TextNoLeader)
+	}
+	c.Query.RequireConsistent = !c.Query.AllowStale
+	var stream rpc.Stream
+	err := s.run(ctx, c, &stream.Meta, func(*store.Txn, store.WatchSet) (uint64, bool, error) {
+		index, write := s.capture()
+		stream.Run = func(_ context.Context, _ io.Reader, out io.Writer) error { return write(out) }
+		return index, true, nil
+	})
+	return stream, err
+}
+
+// snapshotRestore returns a stream that checks an archive and then replaces the state by it.
+func (s *Server) snapshotRestore(_ context.Context, _ *call, r request.Restore) (rpc.Stream, error) {
+	for _, m := range s.pool.Members() {
+		if _, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Status != gossip.StatusLeft && m.Tags[tagRestore] == "" {
+			return rpc.Stream{}, fmt.Errorf("server %s runs a release without snapshots: upgrade or remove it first", m.Name)
+		}
+	}
+	return rpc.Stream{Run: func(ctx context.Context, in io.Reader, _ io.Writer) error {
+		snap, err := snapshot.Load(archive.Stream(in))
+		if err != nil {
+			return err
+		}
+		if err := s.adopt(snap.State); err != nil {
+			return err
+		}
+		if err := s.replicate(ctx, snap, r.Grace); err != nil {
+			return err
+		}
+		s.log.Info("restored a snapshot", "id", snap.Meta.ID, "omitted", strings.Join(snap.Omissions(), "; "))
+		s.duties.MembersChanged(s.pool.Members()) // the restored catalog may disagree with gossip
+		if err := s.Fire(event.Restored, nil); err != nil {
+			s.log.Warn("could not announce the restore; agents will notice at their next sync", "error", err)
+		}
+		return nil
+	}}, nil
+}
+
+// adopt fits a state that may come from another cluster to this one.
+func (s *Server) adopt(state *fsm.State) (err error) {
+	for i := range state.Catalog.Nodes {
+		if n := &state.Catalog.Nodes[i]; n.Datacenter != "" {
+			n.Datacenter = s.config.Datacenter
+		}
+	}
+	if len(state.Authority.Roots) == 0 { // certificates that are in use stay valid
+		state.Authority, err = authority.Export(s.fsm.Store().Read())
+	}
+	return err
+}
+
+// replicate appends a snapshot's state to the log and commits the switch to it. Of concurrent
+// restores, the one that started last succeeds.
+func (s *Server) replicate(ctx context.Context, snap *snapshot.Snapshot, grace time.Duration) error {
+	var upload bytes.Buffer
+	if err := fsm.WriteUpload(&upload, snap.State); err != nil {
+		return err
+	}
+	id, err := uuid.GenerateUUID()
+	if err != nil {
+		return err
+	}
+	seq := 0
+	for chunk := range slices.Chunk(upload.Bytes(), restoreChunkSize) {
+		_, _, err := s.commit(ctx, fsm.RestoreType, restore.Command{Op: restore.OpAppend, ID: id, Seq: seq, Data: chunk})
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			// If this fails too, the next leader discards the chunks.
+			_, _, _ = s.commit(s.ctx, fsm.RestoreType, restore.Command{Op: restore.OpDiscard, ID: id})
+			return fault.New(fault.Internal, "the snapshot was not restored: replicate part %d: %w", seq+1, err)
+		}
+		seq++
+	}
+	_, _, err = s.commit(ctx, fsm.RestoreType, restore.Command{
+		Op: restore.OpCommit, ID: id, Seq: seq, Index: snap.Meta.Index, Grace: grace,
+	})
+	return err
+}
+
+// indexAfterRestore returns the index that a read reports for a result with the given index. Restored
+// rows keep their indexes, which may be below those that watchers have seen, so every result counts as
+// changed by the last restore.
+//
+// A single key is the exception, since clients use its ModifyIndex and the reported index
+// interchangeably, to wait and to check-and-set. Its index is raised only for a watcher that has seen a
+// later version, or that was waiting when the state was replaced.
+func indexAfterRestore(tx *store.Txn, c *call, index uint64, found, replaced bool) (uint64, error) {
+	if r, ok := c.Request.(*api.KVRequest); ok && !r.Recurse && found && !replaced && r.MinQueryIndex <= index {
+		return index, nil
+	}
+	status, err := restore.Read(tx)
+	return max(index, status.Last.Index), err
+}
