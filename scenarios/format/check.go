@@ -300,6 +300,9 @@ func (c *checker) explore() {
 			c.fail("explore.network", "explore.network: %v", err)
 		}
 	}
+	if c.err != nil {
+		return // Cast names every node, so the numbers must be valid
+	}
 	cast := c.scenario.Cast()
 	for _, words := range []struct {
 		key          string
@@ -343,6 +346,9 @@ func ordered[N int | float64](pair []N) bool {
 }
 
 func (c *checker) fault(place string, f spec.Fault) {
+	if c.err != nil {
+		return // as in explore
+	}
 	cast := c.scenario.Cast()
 	var bad *nemesis.Problem
 	switch err := cast.Check(f, c.scenario.Duration.Duration); {
