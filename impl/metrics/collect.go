@@ -20,6 +20,7 @@ type process struct {
 	registry  *prometheus.Registry
 	libraries *gometrics.InmemSink // figures of libraries, for Summary
 	host      string               // see Push.HostName
+	dog       *dogStatsd
 }
 
 // libraryInterval is the time over which Summary tells of the figures of libraries, as
@@ -31,12 +32,13 @@ const libraryInterval = 10 * time.Second
 // whole process: only a process with a single agent may call it, and a simulation may not.
 // From then on all figures are also sent to the addresses of push.
 func (r *Registry) CollectProcess(push Push) error {
-	sinks, err := push.sinks()
+	dog := &dogStatsd{push: push}
+	sinks, err := push.sinks(dog)
 	if err != nil {
 		return err
 	}
 	p := &process{registry: prometheus.NewRegistry(), libraries: gometrics.NewInmemSink(libraryInterval,
-		2*libraryInterval), host: push.HostName}
+		2*libraryInterval), host: push.HostName, dog: dog}
 	for _, c := range []prometheus.Collector{collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})} {
 		if err := p.registry.Register(c); err != nil {
@@ -53,12 +55,21 @@ func (r *Registry) CollectProcess(push Push) error {
 	if err != nil {
 		return fmt.Errorf("collecting the figures of libraries: %w", err)
 	}
+	peers, err := sink.NewPrometheusSinkFrom(sink.PrometheusOpts{
+		Name: "peers", Registerer: p.registry, Expiration: peerExpiry,
+	})
+	if err != nil {
+		return fmt.Errorf("collecting the metrics of raft peers: %w", err)
+	}
 	settings := gometrics.DefaultConfig(Prefix)
+	settings.BlockedPrefixes = blockedPrefixes()
 	settings.EnableHostname = false
 	settings.EnableRuntimeMetrics = false // Process has them
-	if _, err := gometrics.NewGlobal(settings, append(gometrics.FanoutSink{shown, p.libraries}, sinks...)); err != nil {
+	all := append(gometrics.FanoutSink{byPeer(peers, shown), p.libraries}, sinks...)
+	if _, err := gometrics.NewGlobal(settings, all); err != nil {
 		return fmt.Errorf("collecting the figures of libraries: %w", err)
 	}
+	r.process.Store(p)
 	if len(sinks) > 0 {
 		own, err := gometrics.New(settings, gometrics.FanoutSink(sinks))
 		if err != nil {
@@ -66,7 +77,6 @@ func (r *Registry) CollectProcess(push Push) error {
 		}
 		r.pushed.Store(own)
 	}
-	r.process.Store(p)
 	return nil
 }
 

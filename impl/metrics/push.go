@@ -2,27 +2,28 @@ package metrics
 
 import (
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	gometrics "github.com/hashicorp/go-metrics"
-	"github.com/hashicorp/go-metrics/datadog"
 )
 
 // Push says where figures are sent (Consul documentation: Agent Configuration, telemetry).
 // Addresses are HOST:PORT; an empty one is not used.
 type Push struct {
-	Statsd    string   // over UDP
-	Statsite  string   // over TCP
-	DogStatsd string   // over UDP, with labels as tags
-	Tags      []string // more tags for DogStatsd
-	HostName  string   // in the names of gauges for statsd and statsite, and once more in JSON; empty: left out
+	Statsd    string       // over UDP
+	Statsite  string       // over TCP
+	DogStatsd string       // over UDP, with labels as tags
+	Tags      []string     // more tags for DogStatsd
+	HostName  string       // in the names of gauges for statsd and statsite, and once more in JSON; empty: left out
+	Logger    *slog.Logger // nil: slog.Default
 }
 
 // sinks returns a sender for each address.
-func (p Push) sinks() ([]gometrics.MetricSink, error) {
+func (p Push) sinks(dog *dogStatsd) ([]gometrics.MetricSink, error) {
 	var sinks []gometrics.MetricSink
 	add := func(s gometrics.MetricSink) {
 		if p.HostName != "" {
@@ -45,12 +46,8 @@ func (p Push) sinks() ([]gometrics.MetricSink, error) {
 		add(s)
 	}
 	if p.DogStatsd != "" {
-		s, err := datadog.NewDogStatsdSink(p.DogStatsd, "") // its server knows the host
-		if err != nil {
-			return nil, fmt.Errorf("telemetry.dogstatsd_addr: %w", err)
-		}
-		s.SetTags(p.Tags)
-		sinks = append(sinks, s)
+		dog.connect()
+		sinks = append(sinks, router(dog.route))
 	}
 	return sinks, nil
 }
@@ -101,11 +98,13 @@ func (s sender) is(value float64) {
 	})
 }
 
-// PushGauges sends the present values of all gauges.
+// PushGauges sends the present values of all gauges. It first retries an address that could not be
+// resolved.
 func (r *Registry) PushGauges() {
 	if r.pushed.Load() == nil {
 		return
 	}
+	r.process.Load().dog.connect()
 	own, _ := r.own() // a gauge that cannot be gathered is left out this time
 	for _, g := range own.Gauges {
 		r.sender(strings.TrimPrefix(g.Name, Prefix+"."), g.Labels).is(g.Value)

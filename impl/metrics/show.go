@@ -1,14 +1,16 @@
 package metrics
 
 import (
+	"bytes"
 	"fmt"
 	"io"
+	"maps"
 	"math"
+	"slices"
 	"time"
 
-	"github.com/prometheus/common/expfmt"
-
 	dto "github.com/prometheus/client_model/go"
+	"github.com/prometheus/common/expfmt"
 )
 
 // TextType is the Content-Type of the output of WriteText.
@@ -142,4 +144,31 @@ func sampled(h *dto.Histogram) Sample {
 	add(float64(s.Count), lower) // beyond the last bound, which is all that is known
 	s.Stddev = math.Sqrt(spread / float64(s.Count))
 	return s
+}
+
+// Dump writes the Summary as text, one metric a line, in the format that Consul prints on SIGUSR1.
+func (r *Registry) Dump(w io.Writer) error {
+	s, err := r.Summary()
+	if err != nil {
+		return err
+	}
+	var b bytes.Buffer
+	line := func(kind, name string, labels map[string]string, value string) {
+		for _, label := range slices.Sorted(maps.Keys(labels)) {
+			name += "." + labels[label]
+		}
+		fmt.Fprintf(&b, "[%s][%s] '%s': %s\n", s.Timestamp, kind, name, value)
+	}
+	for _, g := range s.Gauges {
+		line("G", g.Name, g.Labels, fmt.Sprintf("%.3f", g.Value))
+	}
+	for _, c := range s.Counters {
+		line("C", c.Name, c.Labels, fmt.Sprintf("Count: %d Sum: %.3f", c.Count, c.Sum))
+	}
+	for _, v := range s.Samples {
+		line("S", v.Name, v.Labels, fmt.Sprintf("Count: %d Min: %.3f Mean: %.3f Max: %.3f Stddev: %.3f Sum: %.3f",
+			v.Count, v.Min, v.Mean, v.Max, v.Stddev, v.Sum))
+	}
+	_, err = b.WriteTo(w)
+	return err
 }

@@ -1,0 +1,43 @@
+package metrics
+
+import (
+	"cmp"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+
+	gometrics "github.com/hashicorp/go-metrics"
+	"github.com/hashicorp/go-metrics/datadog"
+)
+
+// dogStatsd sends metrics to a DogStatsD server once its address resolves. The name may be one that
+// only this agent can resolve, so a failure must not prevent the start. (The sinks for statsd and
+// statsite retry by themselves.)
+type dogStatsd struct {
+	push   Push
+	sink   atomic.Pointer[datadog.DogStatsdSink] // nil until connect succeeds
+	warned sync.Once
+}
+
+// connect opens the sink if one is configured and not yet open.
+func (d *dogStatsd) connect() {
+	if d.push.DogStatsd == "" || d.sink.Load() != nil {
+		return
+	}
+	log := cmp.Or(d.push.Logger, slog.Default()).With("address", d.push.DogStatsd)
+	sink, err := datadog.NewDogStatsdSink(d.push.DogStatsd, "") // its server knows the host
+	if err != nil {
+		d.warned.Do(func() { log.Warn("cannot reach telemetry.dogstatsd_addr, retrying", "error", err) })
+		return
+	}
+	sink.SetTags(d.push.Tags)
+	d.sink.Store(sink)
+	log.Info("sending metrics to DogStatsD")
+}
+
+func (d *dogStatsd) route([]gometrics.Label) gometrics.MetricSink {
+	if sink := d.sink.Load(); sink != nil {
+		return sink
+	}
+	return &gometrics.BlackholeSink{}
+}
