@@ -54,6 +54,9 @@ const (
 	defaultOutputMaxSize = 4096
 	// minInterval limits the load that checks cause.
 	minInterval = time.Second
+	// warnInterval is the time between warnings about a check that keeps failing.
+	warnInterval = time.Minute
+	loggedOutput = 200 // bytes of output in such a warning
 )
 
 // Check is a running check.
@@ -155,6 +158,8 @@ func (c Config) every(ctx context.Context, d api.CheckDefinition) {
 	}
 	look := c.probe(d)
 	counts := newThresholds(d)
+	var logged time.Time // when the status was last logged
+	last := ""
 	next := time.NewTimer(rand.N(interval))
 	defer next.Stop()
 	for {
@@ -168,6 +173,11 @@ func (c Config) every(ctx context.Context, d api.CheckDefinition) {
 			return
 		}
 		if status := counts.add(found.status); status != "" {
+			if status != api.HealthPassing && (status != last || time.Since(logged) >= warnInterval) {
+				c.Logger.Warn("Check is now "+status, "output", cut(found.output, loggedOutput))
+				logged = time.Now()
+			}
+			last = status
 			c.tell(d.CheckID, finding{status, found.output})
 		} else {
 			c.Logger.Debug("check result below its threshold", "status", found.status, "output", found.output)

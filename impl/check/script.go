@@ -3,7 +3,6 @@ package check
 import (
 	"context"
 	"fmt"
-	"io"
 	"time"
 
 	"tribune/impl/api"
@@ -43,23 +42,6 @@ func (t *tail) Write(b []byte) (int, error) {
 	t.kept = append(t.kept, b[max(0, len(b)-t.limit):]...)
 	t.kept = append(t.kept[:0], t.kept[max(0, len(t.kept)-t.limit):]...)
 	return len(b), nil
-}
-
-// ReadFrom implements io.ReaderFrom. Most checks say little: io.Copy would make a buffer of 32 KB for each run.
-func (t *tail) ReadFrom(r io.Reader) (n int64, err error) {
-	for b := make([]byte, 512); ; {
-		k, err := r.Read(b)
-		_, _ = t.Write(b[:k])
-		n += int64(k)
-		switch {
-		case err == io.EOF:
-			return n, nil
-		case err != nil:
-			return n, err
-		case k == len(b) && k < 32<<10:
-			b = make([]byte, 4*k)
-		}
-	}
 }
 
 // String returns the kept bytes, after a note about the omitted ones.

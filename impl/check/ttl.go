@@ -52,6 +52,7 @@ func (t *ttl) expire() {
 	if time.Now().Before(t.due) {
 		return // touched after the timer had fired
 	}
+	t.config.Logger.Warn("Check missed TTL, is now critical")
 	output := "TTL expired"
 	if t.last != "" {
 		output = fmt.Sprintf("TTL expired (last output before timeout follows): %s", t.last)

@@ -51,6 +51,11 @@ func Run(ctx context.Context, c Command) (int, error) {
 	cmd.Env = append(os.Environ(), c.Env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Stdin, c.Stdout, c.Stderr
 	cmd.WaitDelay = leftWait
+	var pipes outputs
+	defer pipes.detach()
+	if err := pipes.connect(cmd); err != nil {
+		return 0, err
+	}
 	family, err := startFamily(cmd, c)
 	if err != nil {
 		return 0, err
@@ -92,7 +97,7 @@ func (c Command) outcome(ctx context.Context, cmd *exec.Cmd, err error) (int, er
 	case errors.As(err, &exit) && exited(exit.ProcessState):
 		return exit.ExitCode(), nil
 	case errors.Is(err, exec.ErrWaitDelay):
-		return 0, nil // the command succeeded; a background process still holds the output
+		return 0, nil // the command succeeded; a background process still holds the input
 	case err != nil && ctx.Err() != nil:
 		return 0, fmt.Errorf("%s: %w", c.Args[0], context.Cause(ctx))
 	}

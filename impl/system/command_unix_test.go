@@ -6,8 +6,11 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -43,16 +46,30 @@ func TestRunErrors(t *testing.T) {
 	}
 }
 
-func TestRunDoesNotWaitForBackgroundProcess(t *testing.T) {
-	// The background process holds the output open until Run closes the other end, so a Run that waits never returns.
-	const background = "echo up; while sleep 1; do echo >&2 || exit; done &"
-	for script, want := range map[string]int{background: 0, background + " exit 3": 3} {
+func TestBackgroundProcessOutlivesRun(t *testing.T) {
+	// The background process holds the output open until Run has returned, and then writes more than a pipe holds.
+	const script = `cd "$DIR"; echo up; (until [ -e go ]; do sleep 0.1; done; seq 30000 && echo >&2 && : >end) & exit %d`
+	for _, want := range []int{0, 3} {
 		var out bytes.Buffer
-		c := sh(script)
+		dir := t.TempDir()
+		c := sh(fmt.Sprintf(script, want))
+		c.Env = []string{"DIR=" + dir}
 		c.Stdout, c.Stderr = &out, io.Discard
 		c.Grace = time.Hour // does not apply to the background process
-		if status, err := system.Run(t.Context(), c); err != nil || status != want || out.String() != "up\n" {
-			t.Errorf("%s: status %d, %v, %q; want %d", script, status, err, out.String(), want)
+		status, err := system.Run(t.Context(), c)
+		if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for start := time.Now(); ; time.Sleep(10 * time.Millisecond) {
+			if _, err := os.Stat(filepath.Join(dir, "end")); err == nil {
+				break
+			}
+			if time.Since(start) > time.Minute {
+				t.Fatal("the background process did not reach its end")
+			}
+		}
+		if err != nil || status != want || out.String() != "up\n" {
+			t.Errorf("Run = %d, %v with output %q, want %d with \"up\\n\"", status, err, &out, want)
 		}
 	}
 }

@@ -1,0 +1,81 @@
+package system
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"reflect"
+	"sync"
+)
+
+// outputs are the pipes that carry a command's output. Package exec would close its own pipes soon
+// after the command's exit, and a background process would die of SIGPIPE at its next write.
+type outputs []*output
+
+type output struct {
+	pipe *os.File      // the command's end
+	done chan struct{} // closed when all processes have closed the pipe
+
+	mu sync.Mutex
+	to io.Writer
+}
+
+// connect replaces the writers of cmd that are not files with pipes.
+func (all *outputs) connect(cmd *exec.Cmd) error {
+	shared := reflect.ValueOf(cmd.Stdout).Comparable() && cmd.Stdout == cmd.Stderr
+	if err := all.add(&cmd.Stdout); err != nil {
+		return err
+	}
+	if shared {
+		cmd.Stderr = cmd.Stdout
+	}
+	return all.add(&cmd.Stderr)
+}
+
+func (all *outputs) add(to *io.Writer) error {
+	if _, isFile := (*to).(*os.File); isFile || *to == nil {
+		return nil
+	}
+	r, w, err := os.Pipe()
+	if err != nil {
+		return fmt.Errorf("create a pipe for the output: %w", err)
+	}
+	o := &output{pipe: w, done: make(chan struct{}), to: *to}
+	go o.copy(r) // lives as long as the command's background processes
+	*all = append(*all, o)
+	*to = w
+	return nil
+}
+
+func (o *output) copy(r *os.File) {
+	defer close(o.done)
+	defer r.Close()
+	buf := make([]byte, 4096)
+	for {
+		n, err := r.Read(buf)
+		if err != nil {
+			return
+		}
+		o.mu.Lock()
+		_, _ = o.to.Write(buf[:n]) // the command goes on without a reader
+		o.mu.Unlock()
+	}
+}
+
+// detach waits up to leftWait for the rest of the output, and discards what comes later.
+func (all *outputs) detach() {
+	ctx, cancel := context.WithTimeout(context.Background(), leftWait)
+	defer cancel()
+	for _, o := range *all {
+		_ = o.pipe.Close() // this process has written nothing
+		select {
+		case <-o.done:
+		case <-ctx.Done():
+		}
+		o.mu.Lock()
+		o.to = io.Discard
+		o.mu.Unlock()
+	}
+}
