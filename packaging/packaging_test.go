@@ -6,6 +6,7 @@ package packaging
 import (
 	"flag"
 	"os"
+	"reflect"
 	"regexp"
 	"testing"
 
@@ -35,5 +36,17 @@ func TestAgentHasTheFlags(t *testing.T) {
 				t.Errorf("%s: tribune agent has no flag -%s", file, f[1])
 			}
 		}
+	}
+}
+
+// Package managers replace a sample that was not edited, so a change would reach running clusters.
+func TestSampleKeepsItsSettings(t *testing.T) {
+	text, err := os.ReadFile("linux/etc/tribune.d/tribune.hcl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := map[string]any{"data_dir": "/var/lib/tribune", "server": true, "bootstrap_expect": 1}
+	if got, err := config.Parse(text, false); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("settings of the sample = %v, %v, want %v", got, err, want)
 	}
 }

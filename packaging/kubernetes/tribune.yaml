@@ -51,19 +51,23 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {app: tribune, component: server}
+          preferredDuringSchedulingIgnoredDuringExecution: # so that a cluster of one node works
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app: tribune, component: server}
       containers:
         - name: tribune
           image: tribune:latest
+          imagePullPolicy: IfNotPresent # the default for "latest" ignores a local image
           args:
             - agent
             - -server
             - -bootstrap-expect=3
             - -bind=$(POD_IP)
             - -client=0.0.0.0
+            - -retry-interval=2s # the names of new pods take a moment to resolve
             - -retry-join=tribune-server-0.tribune-server
             - -retry-join=tribune-server-1.tribune-server
             - -retry-join=tribune-server-2.tribune-server
@@ -137,11 +141,13 @@ spec:
       containers:
         - name: tribune
           image: tribune:latest
+          imagePullPolicy: IfNotPresent # the default for "latest" ignores a local image
           args:
             - agent
             - -node=$(NODE_NAME)
             - -bind=$(POD_IP)
             - -client=0.0.0.0
+            - -retry-interval=2s # the names of new pods take a moment to resolve
             - -retry-join=tribune-server
           env:
             - name: NODE_NAME
