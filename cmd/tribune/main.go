@@ -18,7 +18,7 @@ import (
 func main() {
 	env := cli.Env{
 		Program: os.Args[0], Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Alone: true,
-		Signals: signals, Stops: stops, Hangups: hangups, OutliveReaders: outliveReaders,
+		Signals: signals, Stops: stops, Hangups: hangups, MetricsDumps: metricsDumps, OutliveReaders: outliveReaders,
 	}
 	if status, ok := runAsService(env, os.Args[1:]); ok {
 		os.Exit(status)
@@ -64,10 +64,13 @@ func stops(parent context.Context) (stopped, hurried context.Context, release fu
 }
 
 // hangups returns a channel that receives at each SIGHUP.
-func hangups() <-chan struct{} {
+func hangups() <-chan struct{} { return notify(syscall.SIGHUP) }
+
+// notify returns a channel that receives each time the process gets a signal.
+func notify(s os.Signal) <-chan struct{} {
 	caught := make(chan os.Signal, 1)
 	asked := make(chan struct{})
-	signal.Notify(caught, syscall.SIGHUP)
+	signal.Notify(caught, s)
 	go func() {
 		for range caught {
 			asked <- struct{}{}

@@ -97,7 +97,7 @@ func (c agentCall) run(args []string) (err error) {
 	c.announce(a, s)
 	out.open()
 	if c.Alone {
-		if err := a.Metrics().CollectProcess(c.push(s.Telemetry)); err != nil {
+		if err := a.Metrics().CollectProcess(c.push(s.Telemetry, log)); err != nil {
 			return errors.Join(err, a.Close())
 		}
 	}
@@ -132,8 +132,8 @@ func (c agentCall) openLog(s *config.Config, out io.Writer) (log *slog.Logger, c
 }
 
 // push returns the configured addresses for metrics.
-func (c agentCall) push(t config.Telemetry) metrics.Push {
-	p := metrics.Push{Statsd: t.Statsd, Statsite: t.Statsite, DogStatsd: t.DogStatsd, Tags: t.Tags}
+func (c agentCall) push(t config.Telemetry, log *slog.Logger) metrics.Push {
+	p := metrics.Push{Statsd: t.Statsd, Statsite: t.Statsite, DogStatsd: t.DogStatsd, Tags: t.Tags, Logger: log}
 	if !t.NoHostName {
 		p.HostName, _ = os.Hostname() // without a machine name, the metrics have none
 	}
@@ -143,7 +143,12 @@ func (c agentCall) push(t config.Telemetry) metrics.Push {
 // gaugeInterval is the time between two values of a sent gauge.
 const gaugeInterval = 10 * time.Second
 
-func pushGauges(ctx context.Context, a *agent.Agent) {
+// reportMetrics sends the gauges at intervals, and prints all metrics on request.
+func (c agentCall) reportMetrics(ctx context.Context, a *agent.Agent) {
+	var dumps <-chan struct{} // nil: never
+	if c.MetricsDumps != nil {
+		dumps = c.MetricsDumps()
+	}
 	tick := time.NewTicker(gaugeInterval)
 	defer tick.Stop()
 	for {
@@ -152,6 +157,8 @@ func pushGauges(ctx context.Context, a *agent.Agent) {
 			return
 		case <-tick.C:
 			a.Metrics().PushGauges()
+		case <-dumps:
+			_ = a.Metrics().Dump(c.Stderr) // there is no other place for the error
 		}
 	}
 }
@@ -224,7 +231,7 @@ func (c agentCall) attend(ctx context.Context, a *agent.Agent, systemd notifier,
 	watching, cancel := context.WithCancel(ctx)
 	var wait sync.WaitGroup
 	wait.Go(func() { systemd.followStart(watching, a) })
-	wait.Go(func() { pushGauges(watching, a) })
+	wait.Go(func() { c.reportMetrics(watching, a) })
 	wait.Go(func() { c.reloadOn(watching, hangups, a, systemd) })
 	err := a.Wait(ctx)
 	cancel()

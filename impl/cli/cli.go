@@ -47,6 +47,8 @@ type Env struct {
 	// Requests since the call are kept until they are received, possibly combined into one. The
 	// channel is nil on platforms without this signal.
 	Hangups func() <-chan struct{}
+	// MetricsDumps is like Hangups for requests to print the metrics (SIGUSR1). It may be nil.
+	MetricsDumps func() <-chan struct{}
 	// OutliveReaders makes writes to Stdout and Stderr fail once their reader has gone, instead of
 	// ending the process (SIGPIPE), since an agent must survive the reader of its log. It is nil if
 	// such writes never end the process.

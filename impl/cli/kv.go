@@ -57,6 +57,7 @@ func (c *call) kvGet(key string, o getOptions, q *capi.QueryOptions) error {
 	if err != nil {
 		return err
 	}
+	key = storedName(client.KV(), key, o.keys || o.recurse, q)
 	switch {
 	case o.keys && !o.recurse:
 		keys, _, err := client.KV().Keys(key, o.separator, q)
@@ -326,6 +327,7 @@ func kvExportVerb() verb {
 				if err != nil {
 					return err
 				}
+				prefix = storedName(client.KV(), prefix, true, c.query())
 				pairs, _, err := client.KV().List(prefix, c.query())
 				if err != nil {
 					return fmt.Errorf("querying agent: %w", err)
@@ -346,51 +348,27 @@ func kvExportVerb() verb {
 	}
 }
 
-func kvImportVerb() verb {
-	return verb{
-		usage:    "[options] DATA",
-		synopsis: "Imports a tree stored as JSON to the KV store",
-		about: "Sets every entry of what `tribune kv export` printed; \"@FILE\" is what the file\n" +
-			"holds, \"-\" what is on standard input.",
-		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			prefix := f.String("prefix", "", "`PREFIX` to put before every key, with a slash between")
-			return func(args []string) error {
-				if len(args) != 1 {
-					return fmt.Errorf("expected DATA, got %d arguments", len(args))
-				}
-				b, err := c.textInput(args[0])
-				if err != nil {
-					return err
-				}
-				var entries []exported
-				if err := json.Unmarshal(b, &entries); err != nil {
-					var value base64.CorruptInputError
-					if errors.As(err, &value) {
-						err = value // later Go releases put names of Go types around it
-					}
-					return fmt.Errorf("cannot unmarshal data: %w", err)
-				}
-				under := strings.Trim(*prefix, "/")
-				if under != "" {
-					under += "/"
-				}
-				return c.kvImport(under, entries)
-			}
-		},
+// mergeSlashes returns a key without leading and repeated slashes.
+func mergeSlashes(key string) string {
+	for strings.Contains(key, "//") {
+		key = strings.ReplaceAll(key, "//", "/")
 	}
+	return strings.TrimPrefix(key, "/")
 }
 
-func (c *call) kvImport(prefix string, entries []exported) error {
-	client, err := c.client()
-	if err != nil {
-		return err
-	}
-	for _, e := range entries {
-		p := &capi.KVPair{Key: prefix + e.Key, Flags: e.Flags, Value: e.Value}
-		if _, err := client.KV().Put(p, nil); err != nil {
-			return fmt.Errorf("failed writing data for key %s: %w", p.Key, err)
+// storedName returns the name under which to read a key or a prefix with repeated slashes, as
+// scripts make by joining parts: the name as given, unless only the merged one exists.
+func storedName(kv *capi.KV, key string, isPrefix bool, q *capi.QueryOptions) string {
+	exists := func(name string) bool { // the read that follows reports errors
+		if isPrefix {
+			keys, _, _ := kv.Keys(name, "/", q)
+			return len(keys) > 0
 		}
-		fmt.Fprintf(c.Stdout, "Imported: %s\n", p.Key)
+		pair, _, _ := kv.Get(name, q)
+		return pair != nil
 	}
-	return nil
+	if strings.Contains(key, "//") && !exists(key) && exists(mergeSlashes(key)) {
+		return mergeSlashes(key)
+	}
+	return key
 }

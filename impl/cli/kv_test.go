@@ -1,10 +1,14 @@
 package cli_test
 
 import (
+	"encoding/json"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	capi "github.com/hashicorp/consul/api"
 )
 
 // tree is the API's answer for a prefix.
@@ -155,8 +159,21 @@ func TestKVImportReadsKVExport(t *testing.T) {
 	if err != nil && !*rewrite {
 		t.Fatal(err)
 	}
-	puts := []string{"PUT /v1/kv/app/bin \x00\x01\xff", "PUT /v1/kv/app/empty", "PUT /v1/kv/app/name?flags=42 web"}
-	done := []string{"200 true", "200 true", "200 true"}
+	txn := func(ops ...capi.KVTxnOp) string {
+		var list capi.TxnOps
+		for _, op := range ops {
+			list = append(list, &capi.TxnOp{KV: &op})
+		}
+		body, _ := json.Marshal(list)
+		return "PUT /v1/txn " + string(body) + "\n"
+	}
+	puts := []string{
+		txn(capi.KVTxnOp{Verb: "cas", Key: "app/bin", Value: []byte{0, 1, 255}, Index: math.MaxInt64}),
+		txn(capi.KVTxnOp{Verb: "set", Key: "app/bin", Value: []byte{0, 1, 255}},
+			capi.KVTxnOp{Verb: "set", Key: "app/empty", Value: []byte{}},
+			capi.KVTxnOp{Verb: "set", Key: "app/name", Value: []byte("web"), Flags: 42}),
+	}
+	done := []string{"409 {}", "200 {}"}
 	imported := "Imported: app/bin\nImported: app/empty\nImported: app/name\n"
 	checkAll(t, []use{
 		{line: "kv export app/", answers: []string{tree}, asked: []string{"GET /v1/kv/app/?recurse="},
@@ -169,18 +186,13 @@ func TestKVImportReadsKVExport(t *testing.T) {
 		{line: "kv import -", stdin: string(b), answers: done, asked: puts, stdout: imported},
 		{line: "kv import -", stdin: "\uFEFF" + strings.ReplaceAll(string(b), "\n", "\r\n"), answers: done,
 			asked: puts, stdout: imported},
-		{line: "kv import [{\"key\":\"a\",\"value\":null}]", asked: []string{"PUT /v1/kv/a"}, answers: done,
-			stdout: "Imported: a\n"},
-		{line: "kv import -prefix /old/ [{\"key\":\"a/\"}]", asked: []string{"PUT /v1/kv/old/a/"}, answers: done,
-			stdout: "Imported: old/a/\n"},
-		{line: "kv import -prefix old [{\"key\":\"a\"}]", asked: []string{"PUT /v1/kv/old/a"}, answers: done,
-			stdout: "Imported: old/a\n"},
 		{line: "kv import no-JSON", status: 1, stderr: "Error! Cannot unmarshal data: "},
 		{line: "kv import [{\"key\":\"a\",\"value\":\"?\"}]", status: 1,
 			stderr: "Error! Cannot unmarshal data: illegal base64"},
 		{line: "kv import", status: 1, stderr: "Error! Expected DATA, got 0 arguments\n"},
-		// The output names the keys that were imported before the failure.
-		{line: "kv import -", stdin: string(b), answers: []string{"200 true", "500 no leader"}, asked: puts[:2], status: 1,
-			stdout: "Imported: app/bin\n", stderr: "Error! Failed writing data for key app/empty: "},
+		{line: "kv import -", stdin: string(b), answers: []string{"409 {}", "500 no leader"}, asked: puts, status: 1,
+			stderr: `Error! Failed writing data, starting at entry 1, key "app/bin": `},
+		{line: "kv import -", stdin: string(b), answers: []string{"409 {}", `409 {"Errors":[{"OpIndex":2,"What":"no"}]}`},
+			asked: puts, status: 1, stderr: `entry 3, key "app/name": no`},
 	})
 }

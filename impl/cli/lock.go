@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net/http"
 	"path"
 	"strings"
 	"sync"
@@ -64,7 +65,7 @@ func lockVerb() verb {
 				case o.retries < 0:
 					return errors.New("number for -monitor-retry must be >= 0")
 				}
-				prefix := strings.TrimPrefix(args[0], "/")
+				prefix := mergeSlashes(args[0])
 				child := args[1:]
 				if o.name == "" {
 					o.name = fmt.Sprintf("Consul lock for '%s' at '%s'", strings.Join(child, " "), prefix)
@@ -110,13 +111,20 @@ func newTurn(client *capi.Client, prefix, session string, o lockOptions) (turn, 
 }
 
 func (c *call) lock(prefix string, child []string, o lockOptions) error {
-	client, err := c.client()
+	config := c.config()
+	client, err := capi.NewClient(config)
 	if err != nil {
 		return err
 	}
+	waiting, abort := context.WithCancel(context.Background())
+	defer abort()
+	config.HttpClient.Transport = abortableQueries{waiting, config.HttpClient.Transport}
 	stopped, hurried, release := c.Stops(context.Background())
 	defer release()
-	idle := context.AfterFunc(stopped, release) // without a child, a second signal may end the process
+	idle := context.AfterFunc(stopped, func() {
+		release() // without a child, a second signal may end the process
+		abort()
+	})
 	session, end, err := c.keepSession(client, &capi.SessionEntry{Name: o.name, TTL: capi.DefaultLockSessionTTL,
 		Behavior: behavior(o.limit)})
 	if err != nil {
@@ -129,7 +137,7 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	}
 	c.tell(o.verbose, "Attempting lock acquisition")
 	lost, err := t.take(stopped.Done())
-	if err != nil {
+	if err != nil && stopped.Err() == nil {
 		return fmt.Errorf("lock acquisition failed: %w", err)
 	}
 	if lost == nil {
@@ -161,6 +169,21 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	return nil
 }
 
+// abortableQueries is a transport whose blocking queries end with a context. The locks of Consul's
+// client look at their stop channel only between two queries.
+type abortableQueries struct {
+	ctx  context.Context
+	next http.RoundTripper
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t abortableQueries) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Query().Has("index") {
+		r = r.WithContext(t.ctx)
+	}
+	return t.next.RoundTrip(r)
+}
+
 // behavior returns the behavior of the session: at its end, a slot is deleted, a lock is released.
 func behavior(limit int) string {
 	if limit > 1 {
@@ -188,8 +211,11 @@ func (c *call) hold(stopped, hurried context.Context, lost <-chan struct{}, chil
 	go func() {
 		defer close(ended)
 		status, err := system.Run(held, command)
-		failed = err != nil || status != 0
-		if err != nil && held.Err() == nil {
+		if err == nil && status != 0 {
+			err = fmt.Errorf("exit status %d", status)
+		}
+		failed = err != nil
+		if failed && held.Err() == nil {
 			fmt.Fprintf(c.Stderr, "Error running handler: %v\n", err)
 		}
 	}()

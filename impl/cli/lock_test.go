@@ -363,3 +363,29 @@ func TestLockErrors(t *testing.T) {
 			stderr: "Error! Lock acquisition failed: failed to create session: "},
 	})
 }
+
+func TestLockStopsWaitingAtSignal(t *testing.T) {
+	for _, holders := range []int{1, 2} {
+		atHome(t, func(h *home) {
+			h.commands = func(context.Context, system.Command) (int, error) {
+				time.Sleep(time.Minute)
+				return 3, nil
+			}
+			line := fmt.Sprintf("lock -n %d jobs//a work", holders)
+			var holding sync.WaitGroup
+			for range holders {
+				holding.Go(func() {
+					if status, _, stderr := h.run(line, 0); status != 0 || stderr != "Error running handler: exit status 3\n" {
+						h.Errorf("%s with a failing child: status %d, errors %q, want 0 and the child's status", line, status, stderr)
+					}
+				})
+				time.Sleep(time.Second)
+			}
+			start := time.Now()
+			if status, _, _ := h.run(line, time.Second); status != 1 || time.Since(start) > 2*time.Second {
+				h.Errorf("%s with a signal after 1s: status %d after %v, want 1 at once", line, status, time.Since(start))
+			}
+			holding.Wait()
+		})
+	}
+}

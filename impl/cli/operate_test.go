@@ -1,9 +1,13 @@
 package cli_test
 
 import (
+	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"tribune/impl/api"
 )
 
 func TestEvent(t *testing.T) {
@@ -114,12 +118,17 @@ func TestServices(t *testing.T) {
 	dir := serviceFiles(t)
 	asks := func(bodies ...string) (all []string) {
 		for _, b := range bodies {
-			all = append(all, "PUT /v1/agent/service/register "+b+"\n")
+			var d api.ServiceDefinition // spells out the empty fields
+			if err := json.Unmarshal([]byte(b), &d); err != nil {
+				t.Fatal(err)
+			}
+			body, _ := json.Marshal(d)
+			all = append(all, "PUT /v1/agent/service/register "+string(body)+"\n")
 		}
 		return all
 	}
-	web := `{"Name":"web","Tags":["a"],"Check":{"ScriptArgs":["true"],"Interval":"10s",` +
-		`"DeregisterCriticalServiceAfter":"90m"},"Checks":null}`
+	web := `{"Name":"web","Tags":["a"],"Checks":[{"ScriptArgs":["true"],"Interval":10000000000,` +
+		`"DeregisterCriticalServiceAfter":5400000000000}]}`
 	web1 := `{"ID":"web-1","Name":"web","Port":80,"TaggedAddresses":{"lan":{"Address":"10.0.0.1","Port":81}},` +
 		`"EnableTagOverride":true,"Meta":{"rack":"r1"},"Weights":{"Passing":5,"Warning":1},"Check":null,` +
 		`"Checks":[{"CheckID":"up","HTTP":"http://localhost","Header":{"x-a":["b"]},"TLSSkipVerify":true}]}`
@@ -137,15 +146,15 @@ func TestServices(t *testing.T) {
 			stdout: "Registered service: web\nRegistered service: web\nRegistered service: db\n"},
 		{line: "services register " + dir + "/agent.json " + dir + "/agent.hcl", asked: asks(db, db),
 			stdout: "Registered service: db\nRegistered service: db\n"},
-		{line: "services register " + dir + "/unknown.json", status: 1, stderr: "Error! Definitions in " + dir +
+		{line: "services register " + dir + "/unknown.json", status: 1, stderr: "Error! Reading definitions: " + dir +
 			"/unknown.json: line 1: service \"web\": unknown key \"prot\" (did you mean \"port\"?)\n"},
 		{line: "services register " + dir + "/wrong.json", status: 1,
 			stderr: `wrong.json: line 2: service "web": port: "http" is not a whole number`},
-		{line: "services register " + dir + "/setting.hcl", status: 1, stderr: "Error! Definitions in " + dir +
+		{line: "services register " + dir + "/setting.hcl", status: 1, stderr: "Error! Reading definitions: " + dir +
 			"/setting.hcl: line 2: unknown key \"datacentre\" (did you mean \"datacenter\"?)\n"},
 		{line: "services register " + dir + "/empty.json", status: 1,
-			stderr: "Error! Definitions in " + dir + "/empty.json: it defines no service\n"},
-		{line: "services register " + dir + "/noname.hcl", status: 1, stderr: "noname.hcl: a service has no name\n"},
+			stderr: "Error! No service is defined in " + dir + "/empty.json\n"},
+		{line: "services register " + dir + "/noname.hcl", status: 1, stderr: `noname.hcl: service "": Missing service name`},
 		{line: "services register " + dir + "/broken.hcl", status: 1, stderr: "broken.hcl: "},
 		{line: "services register " + dir + "/none.hcl", status: 1, stderr: "none.hcl: no such file"},
 		{line: "services register -name web " + dir + "/one.json", status: 1,
@@ -165,5 +174,27 @@ func TestServices(t *testing.T) {
 			stderr: "Error! Service deregistration requires either -id or files\n"},
 		{line: "services deregister -id none", answers: []string{"404 Unknown service ID"},
 			asked: []string{"PUT /v1/agent/service/deregister/none"}, status: 1, stderr: "404 (Unknown service ID)"},
+	})
+}
+
+func TestServicesFromDirectory(t *testing.T) {
+	atHome(t, func(h *home) {
+		err := os.Mkdir("/defs", 0o700)
+		for name, text := range map[string]string{
+			"a.json":   `{"service": [{"name": "a", "weights": [{"passing": 2}]}]}`,
+			"b.hcl":    `service { name = "b", check { name = "single", ttl = "1h" }, checks { name = "listed", ttl = "1h" } }`,
+			"node.hcl": `log_level = "warn"`,
+			"README":   "no configuration",
+		} {
+			err = errors.Join(err, os.WriteFile("/defs/"+name, []byte(text), 0o600))
+		}
+		if err != nil {
+			h.Fatal(err)
+		}
+		h.prints("services register /defs", "Registered service: a\nRegistered service: b\n")
+		if checks := h.agent.Local().Checks(); len(checks) != 2 || checks[0].Name != "listed" {
+			h.Errorf("checks = %+v, want listed and single", checks)
+		}
+		h.prints("services deregister /defs", "Deregistered service: a\nDeregistered service: b\n")
 	})
 }

@@ -5,15 +5,11 @@ import (
 	"flag"
 	"fmt"
 	"net"
-	"os"
-	"path"
 	"reflect"
 	"strconv"
 	"strings"
 
-	"github.com/go-viper/mapstructure/v2"
-	capi "github.com/hashicorp/consul/api"
-
+	"tribune/impl/api"
 	"tribune/impl/config"
 )
 
@@ -27,13 +23,13 @@ func servicesVerb() verb {
 
 func servicesRegisterVerb() verb {
 	return verb{
-		usage:    "[options] [FILE...]",
+		usage:    "[options] [FILE-OR-DIRECTORY...]",
 		synopsis: "Registers services with the agent",
 		about: "Registers the services that files define, JSON or HCL as in the agent's configuration\n" +
 			"(\"service\" or \"services\"; what else is set there is for the agent), or without\n" +
 			"files the one that the options describe.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			var s capi.AgentServiceRegistration
+			var s api.ServiceDefinition
 			f.StringVar(&s.ID, "id", "", "`ID` of the service; default: its name")
 			f.StringVar(&s.Name, "name", "", "`NAME` of the service")
 			f.StringVar(&s.Address, "address", "", "`ADDRESS` of the service; default: the agent's")
@@ -55,16 +51,16 @@ func servicesRegisterVerb() verb {
 						return err
 					}
 					if s.TaggedAddresses == nil {
-						s.TaggedAddresses = map[string]capi.ServiceAddress{}
+						s.TaggedAddresses = map[string]api.ServiceAddress{}
 					}
 					s.TaggedAddresses[name], err = serviceAddress(value)
 					return err
 				})
 			return func(files []string) error {
-				if len(files) > 0 && !reflect.DeepEqual(s, capi.AgentServiceRegistration{}) {
+				if len(files) > 0 && !reflect.DeepEqual(s, api.ServiceDefinition{}) {
 					return errors.New("options that describe a service cannot be given with files")
 				}
-				services := []*capi.AgentServiceRegistration{&s}
+				services := []api.ServiceDefinition{s}
 				if len(files) > 0 {
 					var err error
 					if services, err = definitions(files); err != nil {
@@ -81,7 +77,7 @@ func servicesRegisterVerb() verb {
 
 func servicesDeregisterVerb() verb {
 	return verb{
-		usage:    "[options] [FILE...]",
+		usage:    "[options] [FILE-OR-DIRECTORY...]",
 		synopsis: "Deregisters services with the agent",
 		about:    "Deregisters the services that files define, as for register, or without files the\none with -id.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
@@ -90,7 +86,7 @@ func servicesDeregisterVerb() verb {
 				if (*id == "") == (len(files) == 0) {
 					return errors.New("service deregistration requires either -id or files")
 				}
-				services := []*capi.AgentServiceRegistration{{ID: *id}}
+				services := []api.ServiceDefinition{{ID: *id}}
 				if len(files) > 0 {
 					var err error
 					if services, err = definitions(files); err != nil {
@@ -113,25 +109,25 @@ func pair(text string) (key, value string, err error) {
 }
 
 // serviceAddress reads ADDRESS:PORT, or ADDRESS alone.
-func serviceAddress(text string) (capi.ServiceAddress, error) {
+func serviceAddress(text string) (api.ServiceAddress, error) {
 	address, port, err := net.SplitHostPort(text)
 	if err != nil {
-		return capi.ServiceAddress{Address: text}, nil // without a port
+		return api.ServiceAddress{Address: text}, nil // without a port
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
-		return capi.ServiceAddress{}, fmt.Errorf("%q is no port", port)
+		return api.ServiceAddress{}, fmt.Errorf("%q is no port", port)
 	}
-	return capi.ServiceAddress{Address: address, Port: int(n)}, nil
+	return api.ServiceAddress{Address: address, Port: int(n)}, nil
 }
 
-func (c *call) register(services []*capi.AgentServiceRegistration) error {
+func (c *call) register(services []api.ServiceDefinition) error {
 	client, err := c.client()
 	if err != nil {
 		return err
 	}
 	for _, s := range services {
-		if err := client.Agent().ServiceRegister(s); err != nil {
+		if _, err := client.Raw().Write("/v1/agent/service/register", s, nil, nil); err != nil {
 			return fmt.Errorf("registering service %q: %w", s.Name, err)
 		}
 		fmt.Fprintf(c.Stdout, "Registered service: %s\n", s.Name)
@@ -139,7 +135,7 @@ func (c *call) register(services []*capi.AgentServiceRegistration) error {
 	return nil
 }
 
-func (c *call) deregister(services []*capi.AgentServiceRegistration) error {
+func (c *call) deregister(services []api.ServiceDefinition) error {
 	client, err := c.client()
 	if err != nil {
 		return err
@@ -157,69 +153,14 @@ func (c *call) deregister(services []*capi.AgentServiceRegistration) error {
 	return nil
 }
 
-// definitions reads the services defined in files, in their order.
-func definitions(files []string) ([]*capi.AgentServiceRegistration, error) {
-	var all []*capi.AgentServiceRegistration
-	for _, name := range files {
-		b, err := os.ReadFile(name)
-		if err != nil {
-			return nil, err
-		}
-		services, err := parseDefinitions(b, strings.EqualFold(path.Ext(name), ".json"))
-		if err != nil {
-			return nil, fmt.Errorf("definitions in %s: %w", name, err)
-		}
-		all = append(all, services...)
-	}
-	return all, nil
-}
-
-// parseDefinitions reads the services in a configuration file. The file must be valid for an agent;
-// its other settings are ignored.
-func parseDefinitions(text []byte, isJSON bool) ([]*capi.AgentServiceRegistration, error) {
-	if err := config.Default().Merge(text, isJSON); err != nil { // returns the error with its line
-		return nil, err
-	}
-	tree, err := config.Parse(text, isJSON)
+// definitions reads the services defined in files and directories, in their order.
+func definitions(names []string) ([]api.ServiceDefinition, error) {
+	services, err := config.LoadServices(names)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("reading definitions: %w", err)
 	}
-	var file struct {
-		Service, Services []*capi.AgentServiceRegistration
-	}
-	d, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{
-		Result: &file, WeaklyTypedInput: true, DecodeHook: oneBlock,
-		MatchName: func(key, field string) bool {
-			key = strings.ToLower(strings.ReplaceAll(key, "_", ""))
-			return key == strings.ToLower(field) || key == "scriptargs" && field == "Args" || key == "id" && field == "CheckID"
-		},
-	})
-	if err != nil {
-		return nil, err
-	}
-	if err := d.Decode(tree); err != nil {
-		return nil, err
-	}
-	services := append(file.Service, file.Services...)
 	if len(services) == 0 {
-		return nil, errors.New("it defines no service")
-	}
-	for _, s := range services {
-		if s.Name == "" {
-			return nil, errors.New("a service has no name")
-		}
+		return nil, fmt.Errorf("no service is defined in %s", strings.Join(names, ", "))
 	}
 	return services, nil
-}
-
-// oneBlock returns the object of an HCL block, which is a list of one object.
-func oneBlock(_, to reflect.Type, value any) (any, error) {
-	if to.Kind() == reflect.Pointer {
-		to = to.Elem()
-	}
-	if list, ok := value.([]map[string]any); ok && len(list) == 1 && (to.Kind() == reflect.Struct ||
-		to.Kind() == reflect.Map) {
-		return list[0], nil
-	}
-	return value, nil
 }

@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
+	"tribune/impl/local"
 )
 
 func validateVerb() verb {
@@ -39,7 +41,8 @@ func (c *call) validate(names []string, format string, quiet bool) error {
 		err = settings.Expand()
 	}
 	if err == nil {
-		err = agent.Validate(settings)
+		defined := local.Definitions{Services: settings.Services, Checks: settings.Checks}
+		err = errors.Join(agent.Validate(settings), local.ValidateServiceIDs(settings.DataDir, defined))
 	}
 	if err != nil {
 		return fmt.Errorf("config validation failed: %w", err)

@@ -31,6 +31,10 @@ func TestValidate(t *testing.T) {
 		{"-quiet " + good, 0, ""},
 		{idle, 1, `Error! config validation failed: service "web": Invalid check: Interval must be > 0`},
 		{write("none.hcl", "bogus = 1"), 1, `none.hcl: line 1: unknown key "bogus"`},
+		{good + " " + write("id.hcl", `check { id = "c", ttl = "1s", service_id = "web" }`), 0, "is valid"},
+		{good + " " + write("anonymous.hcl", `check { ttl = "1s" }`), 1, "neither a name nor an id"},
+		{good + " " + write("orphan.hcl", `check { id = "c", ttl = "1s", service_id = "db" }`), 1,
+			`check "c": ServiceID "db" does not exist`},
 		{"", 1, "must specify at least one config file or directory"},
 		{filepath.Join(dir, "missing"), 1, "no such file"},
 	} {

@@ -80,16 +80,21 @@ func watchVerb() verb {
 }
 
 func (c *call) watch(settings map[string]any, handler []string) error {
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	for _, name := range []string{"key", "prefix"} {
+		if key, ok := settings[name].(string); ok {
+			settings[name] = storedName(client.KV(), key, name == "prefix", c.query())
+		}
+	}
 	var w *watch.Watch
 	query, err := watch.ParseQuery(settings)
 	if err == nil && len(handler) > 0 {
 		settings["args"] = handler
 		w, err = watch.Parse(settings)
 	}
-	if err != nil {
-		return err
-	}
-	client, err := c.client()
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,8 @@
+//go:build !windows
+
+package main
+
+import "syscall"
+
+// metricsDumps returns a channel that receives at each SIGUSR1.
+func metricsDumps() <-chan struct{} { return notify(syscall.SIGUSR1) }

@@ -1,0 +1,4 @@
+package main
+
+// metricsDumps returns nil: Windows has no SIGUSR1.
+func metricsDumps() <-chan struct{} { return nil }

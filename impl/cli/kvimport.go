@@ -1,0 +1,181 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+
+	capi "github.com/hashicorp/consul/api"
+)
+
+// Limits of one transaction of an import. In base64 it stays below the agent's default of 512 KB.
+const (
+	importBatchOps   = 128
+	importBatchBytes = 256 << 10
+)
+
+func kvImportVerb() verb {
+	return verb{
+		usage:    "[options] DATA",
+		synopsis: "Imports a tree stored as JSON to the KV store",
+		about: "Sets every entry of what `tribune kv export` printed; \"@FILE\" is what the file\n" +
+			"holds, \"-\" what is on standard input. If an entry is invalid, none is written.",
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			prefix := f.String("prefix", "", "`PREFIX` to put before every key, with a slash between")
+			return func(args []string) error {
+				if len(args) != 1 {
+					return fmt.Errorf("expected DATA, got %d arguments", len(args))
+				}
+				b, err := c.textInput(args[0])
+				if err != nil {
+					return err
+				}
+				entries, err := parseExport(b, mergeSlashes(*prefix+"/"))
+				if err != nil {
+					return err
+				}
+				return c.kvImport(entries)
+			}
+		},
+	}
+}
+
+// importEntry is an entry with its position in the input, counted from 1.
+type importEntry struct {
+	exported
+	number int
+}
+
+func (e importEntry) String() string { return fmt.Sprintf("entry %d, key %.200q", e.number, e.Key) }
+
+func (e importEntry) size() int { return len(e.Key) + len(e.Value) }
+
+// parseExport reads the output of kv export, and puts prefix before each key.
+func parseExport(b []byte, prefix string) ([]importEntry, error) {
+	var list []json.RawMessage
+	if err := json.Unmarshal(b, &list); err != nil {
+		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+			line := 1 + bytes.Count(b[:min(int(syntax.Offset), len(b))], []byte("\n"))
+			return nil, fmt.Errorf("cannot unmarshal data: %w (line %d)", err, line)
+		}
+		return nil, errors.New("cannot unmarshal data: it is not a list of entries")
+	}
+	entries := make([]importEntry, len(list))
+	for i, raw := range list {
+		e := &entries[i]
+		e.number = i + 1
+		err := json.Unmarshal(raw, &e.exported)
+		if corrupt, ok := errors.AsType[base64.CorruptInputError](err); ok {
+			err = corrupt // later Go releases put names of Go types around it
+		}
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("cannot unmarshal data: %w (%v)", err, e)
+		case e.Key == "":
+			return nil, fmt.Errorf("entry %d has no key", e.number)
+		case e.Key[0] == '/' && prefix == "":
+			return nil, fmt.Errorf("%v: a key must not begin with a '/': remove it, or use -prefix", e)
+		}
+		e.Key = prefix + strings.TrimLeft(e.Key, "/")
+	}
+	return entries, nil
+}
+
+func (c *call) kvImport(entries []importEntry) error {
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	im := importer{client, c.Stdout}
+	if err := im.checkSizes(entries); err != nil {
+		return fmt.Errorf("nothing was imported: %w", err)
+	}
+	for _, e := range entries {
+		if e.Key != strings.TrimSpace(e.Key) {
+			fmt.Fprintf(c.Stderr, "Note: %v begins or ends with white space\n", e)
+		}
+	}
+	for len(entries) > 0 {
+		n := 1
+		for size := entries[0].size(); n < min(len(entries), importBatchOps); n++ {
+			if size += entries[n].size(); size > importBatchBytes {
+				break
+			}
+		}
+		if err := im.write(entries[:n]); err != nil {
+			return err
+		}
+		entries = entries[n:]
+	}
+	return nil
+}
+
+// importer writes entries, and lists their keys on out.
+type importer struct {
+	client *capi.Client
+	out    io.Writer
+}
+
+// checkSizes returns an error if the agent would refuse an entry for its size. The API does not
+// tell the limits, so it sends the largest entries with a check-and-set index that no key has.
+func (im importer) checkSizes(entries []importEntry) error {
+	const never = math.MaxInt64
+	bySize := slices.SortedFunc(slices.Values(entries), func(a, b importEntry) int { return len(b.Value) - len(a.Value) })
+	for _, e := range bySize {
+		op := &capi.KVTxnOp{Verb: capi.KVCAS, Key: e.Key, Value: e.Value, Index: never}
+		if _, _, _, err := im.client.Txn().Txn(capi.TxnOps{{KV: op}}, nil); !isTooLarge(err) {
+			return err
+		}
+		if _, _, err := im.client.KV().CAS(&capi.KVPair{Key: e.Key, Value: e.Value, ModifyIndex: never}, nil); err != nil {
+			return fmt.Errorf("%v: %w", e, err)
+		}
+	}
+	return nil
+}
+
+// write writes a batch in one transaction, or in parts if that is too large.
+func (im importer) write(batch []importEntry) error {
+	var ops capi.TxnOps
+	var report bytes.Buffer
+	for _, e := range batch {
+		ops = append(ops, &capi.TxnOp{KV: &capi.KVTxnOp{Verb: capi.KVSet, Key: e.Key, Flags: e.Flags, Value: e.Value}})
+		fmt.Fprintf(&report, "Imported: %s\n", e.Key)
+	}
+	first := batch[0]
+	ok, resp, _, err := im.client.Txn().Txn(ops, nil)
+	switch {
+	case isTooLarge(err) && len(batch) > 1:
+		if err := im.write(batch[:len(batch)/2]); err != nil {
+			return err
+		}
+		return im.write(batch[len(batch)/2:])
+	case isTooLarge(err): // it may fit without base64
+		_, err = im.client.KV().Put(&capi.KVPair{Key: first.Key, Flags: first.Flags, Value: first.Value}, nil)
+	case err == nil && !ok:
+		err = errors.New("the transaction was rolled back")
+		if len(resp.Errors) > 0 && uint(resp.Errors[0].OpIndex) < uint(len(batch)) {
+			err = fmt.Errorf("%v: %s", batch[resp.Errors[0].OpIndex], resp.Errors[0].What)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("failed writing data, starting at %v: %w", first, err)
+	}
+	_, err = report.WriteTo(im.out)
+	return err
+}
+
+// isTooLarge reports whether a transaction exceeded a limit. The client's error lacks the status.
+func isTooLarge(err error) bool {
+	if err == nil {
+		return false
+	}
+	text := strings.ToLower(err.Error())
+	return strings.Contains(text, "too large") || strings.Contains(text, "too many operations")
+}

@@ -1,0 +1,67 @@
+package cli_test
+
+import (
+	"encoding/base64"
+	"fmt"
+	"strings"
+	"testing"
+
+	"tribune/impl/config"
+)
+
+// prints requires that a command succeeds with some output.
+func (h *home) prints(line, want string) {
+	h.Helper()
+	if status, stdout, stderr := h.run(line, 0); status != 0 || stdout != want {
+		h.Errorf("tribune %.80s: status %d, output %q, errors %q; want output %q", line, status, stdout, stderr, want)
+	}
+}
+
+func exportEntry(key string, size int) string {
+	return fmt.Sprintf(`{"key":%q,"value":%q}`, key, base64.StdEncoding.EncodeToString(make([]byte, size)))
+}
+
+func smallLimits(c *config.Config) { c.KVMaxValueSize, c.HTTP.MaxTxnLen = 5000, 5000 }
+
+func TestKVImportChecksAllFirst(t *testing.T) {
+	atHome(t, func(h *home) {
+		for entry, want := range map[string]string{
+			`null`:                    "Entry 201 has no key",
+			`{"key":"/b"}`:            `Entry 201, key "/b": a key must not begin`,
+			`{"key":"b","value":"?"}`: `(entry 201, key "b")`,
+			`{"key":"b","flags":-1}`:  `(entry 201, key "b")`,
+			exportEntry("b", 5001):    `Nothing was imported: entry 201, key "b"`,
+		} {
+			status, _, stderr := h.run("kv import ["+strings.Repeat(`{"key":"a"},`, 200)+entry+"]", 0)
+			if status != 1 || !strings.Contains(stderr, want) {
+				h.Errorf("import of %.40s: status %d, errors %q, want %q", entry, status, stderr, want)
+			}
+			h.prints("kv get -keys", "")
+		}
+	}, smallLimits)
+}
+
+func TestKVImportAdaptsToLimits(t *testing.T) {
+	atHome(t, func(h *home) {
+		entries := []string{exportEntry("big", 5000)}
+		keys := "big\n"
+		for i := range 200 {
+			entries = append(entries, exportEntry(fmt.Sprintf("k%03d", i), 10))
+			keys += fmt.Sprintf("k%03d\n", i)
+		}
+		h.prints("kv import ["+strings.Join(entries, ",")+"]", "Imported: "+strings.ReplaceAll(keys, "k", "Imported: k"))
+		h.prints("kv get -keys", keys)
+	}, smallLimits)
+}
+
+func TestKVWithUnusualKeys(t *testing.T) {
+	atHome(t, func(h *home) {
+		h.prints(`kv import -prefix /a//b/ [{"key":"/c","value":"MQ=="},{"key":"d/","value":null}]`,
+			"Imported: a/b/c\nImported: a/b/d/\n")
+		h.prints("kv get a//b//c", "1\n")
+		h.prints("kv get -keys a//", "a/b/\n")
+		h.prints("kv get -recurse a//b/c", "a/b/c:1\n")
+		h.prints(`kv import [{"key":"a//b//c","value":"Mg=="},{"key":"m\u0020"}]`, "Imported: a//b//c\nImported: m \n")
+		h.prints("kv get a//b//c", "2\n")
+	})
+}
