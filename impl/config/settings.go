@@ -23,7 +23,6 @@ func settings() []setting {
 	return slices.Concat(agentSettings(), clusterSettings(), httpSettings(), dnsSettings(), logSettings(),
 		syslogSettings(), wanSettings(),
 		snapshotSettings(),
-		syslogSettings(),
 		checkSettings(), limitSettings(), raftSettings(), telemetrySettings())
 }
 
