@@ -112,6 +112,7 @@ func (a *Agent) serverConfig(address netip.Addr) server.Config {
 		BootstrapExpect: c.BootstrapExpect,
 		Limits: server.Limits{MaxValueSize: c.KVMaxValueSize, Requests: requestLimits(c),
 			Port: server.PortLimits(c.PortLimits)},
+		Node:         new(a.describe(address)),
 		ReapServices: c.ReapCriticalServices,
 		Times:        server.Times{Query: c.Query, SessionTTLMin: c.SessionTTLMin, RejoinAge: c.RejoinAge},
 		Gossip:       gossipSettings(c),

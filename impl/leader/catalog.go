@@ -194,6 +194,11 @@ func (d *Duties) enter(ctx context.Context, r api.RegisterRequest) error {
 			return err
 		}
 	}
+	if r.Check.Status == api.HealthPassing {
+		d.Logger.Info("member joined, marking health alive", "member", r.Node)
+	} else {
+		d.Logger.Info("member failed, marking health critical", "member", r.Node)
+	}
 	return d.commit(ctx, fsm.RegisterType, r)
 }
 
@@ -213,6 +218,12 @@ func (d *Duties) registration(m api.Member) api.RegisterRequest {
 		WriteOptions: api.WriteOptions{Datacenter: d.Datacenter},
 		Check: &api.HealthCheck{CheckID: api.SerfCheckID, Name: api.SerfCheckName, Status: api.HealthPassing,
 			Output: api.SerfAliveOutput},
+	}
+	// These apply only to a new node, until its agent has registered it.
+	r.NodeMeta = map[string]string{"consul-network-segment": "", "consul-version": m.Tags["build"]}
+	r.TaggedAddresses = map[string]string{"lan": m.Addr}
+	if m.Name == d.NodeName && d.Node != nil {
+		r.NodeMeta, r.TaggedAddresses = d.Node.Meta, d.Node.TaggedAddresses
 	}
 	if m.Status == gossip.StatusFailed {
 		r.Check.Status = api.HealthCritical

@@ -29,10 +29,7 @@ func (g *group) sync(ctx context.Context) (done bool) {
 		g.Logger.Error("could not read the settings of autopilot", "error", err)
 		return false
 	}
-	want := size{expect: g.Expect, least: int(settings.MinQuorum)}
-	if !settings.CleanupDeadServers {
-		want.expect = 0
-	}
+	want := wantedSize(g.Expect, settings)
 	plan := g.plan(members, g.Server.Servers(), g.RaftID, want, time.Now())
 	for _, c := range plan {
 		if ctx.Err() != nil {

@@ -62,6 +62,7 @@ type Config struct {
 	RaftID     string // of this server
 	NodeName   string // of this server
 	Datacenter string
+	Node       *api.Node // this server as its agent describes it; may be nil
 
 	Expect       int                 // intended number of servers (bootstrap_expect); 0: unknown
 	Autopilot    api.AutopilotConfig // see autopilot.Settings

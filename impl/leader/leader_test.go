@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -287,4 +288,36 @@ func TestNodeWithNameOfFormerMember(t *testing.T) {
 			})
 		}
 	}
+}
+
+// withMembers is a server with members in its gossip pool.
+type withMembers struct {
+	*server
+	members []api.Member
+}
+
+func (s withMembers) Members() []api.Member { return s.members }
+
+func TestNewNodeHasMetadata(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withMembers{server: newServer(t)}
+		want := map[string]map[string]string{
+			"s1": {"rack": "r1"},
+			"c1": {"consul-network-segment": "", "consul-version": "1.21.4"},
+		}
+		for name := range want {
+			s.members = append(s.members, api.Member{Name: name, Status: gossip.StatusAlive,
+				Tags: map[string]string{"dc": "dc1", "id": name, "build": "1.21.4"}})
+		}
+		duties := newDuties(s, s.state.Store())
+		duties.Node = &api.Node{Meta: want["s1"]}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		duties.Run(ctx)
+		for name, meta := range want {
+			if n, err := catalog.Find(s.state.Store().Read(), name); n == nil || !maps.Equal(n.Meta, meta) {
+				t.Errorf("Find(%s) = %+v, %v, want metadata %v", name, n, err, meta)
+			}
+		}
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"tribune/impl/api"
 	"tribune/impl/consensus"
 	"tribune/impl/gossip"
 )
@@ -28,6 +29,15 @@ func newHistory() history {
 type size struct {
 	expect int // intended number of voters; 0: failed servers are never removed
 	least  int // removals of failed servers leave this number of voters (autopilot: min_quorum)
+}
+
+// wantedSize returns the size for a bootstrap_expect. A group that began with fewer than three
+// servers, or with bootstrap, keeps three: the fewest that tolerate a failure.
+func wantedSize(expect int, settings api.AutopilotConfig) size {
+	if !settings.CleanupDeadServers {
+		return size{}
+	}
+	return size{expect: max(expect, 3), least: int(settings.MinQuorum)}
 }
 
 // deadAfter is the time after which a failed server may be removed without a replacement: longer
@@ -84,8 +94,10 @@ func (h *history) plan(group []consensus.Server, seen []gossip.Server, self stri
 		case !present && h.known[m.ID].ID != "":
 			s = h.known[m.ID]
 			why = "it is no member any more"
-		case present && s.Status == gossip.StatusFailed && want.expect >= 3 && voters > max(want.expect, want.least):
-			why = "it failed and another took its place"
+		case present && s.Status == gossip.StatusFailed && want.expect > 0 && !m.Voter:
+			why = "it failed before it got a vote"
+		case present && s.Status == gossip.StatusFailed && want.expect > 0 && voters > max(want.expect, want.least):
+			why = "it failed, and the group is large enough without it"
 		case slices.Contains(dead, m.ID):
 			why = "it failed, and without it the group tolerates one more failure"
 		default:

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"tribune/impl/api"
 	"tribune/impl/consensus"
 	"tribune/impl/gossip"
 )
@@ -70,7 +71,9 @@ func TestPlan(t *testing.T) {
 		{"one failed: it may come back", "a b c", "a b:failed c", "", 3, ""},
 		{"one failed and another took its place", "a b c d", "a b:failed c d", "", 3, "-b"},
 		{"two failed, one was replaced: one goes", "a b c d e f", "a b:failed c:failed d e f", "", 5, "-b"},
-		{"failed servers stay without an intended size", "a b c d", "a b:failed c d", "", 0, ""},
+		{"one of four failed after bootstrap", "a b c d", "a b:failed c d", "", 0, "-b"},
+		{"two of five failed in a group that grew from one", "a b c d e", "a b:failed c:failed d e", "", 1, "-b -c"},
+		{"a non-voter that failed", "a b c d?", "a b c d:failed", "", 3, "-d"},
 		{"failed ones stay in a group that grew from one", "a b c", "a b:failed c", "", 1, ""},
 		{"a lost disk: the same address, another identity", "a b c", "a x@b c", "", 3, "-b +x@b"},
 		{"one moved to where another had been", "a b c", "a b@c c@9", "", 3, "+c@9 +b@c"},
@@ -88,7 +91,7 @@ func TestPlan(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h := newHistory()
-			want := size{expect: c.expect}
+			want := wantedSize(c.expect, api.AutopilotConfig{CleanupDeadServers: true})
 			h.plan(nil, seen(c.known), "a", want, time.Now())
 			if got := show(h.plan(voters(c.group), seen(c.seen), "a", want, time.Now())); got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
@@ -109,7 +112,7 @@ func TestDeadServersAreRemovedInPairs(t *testing.T) {
 		{"the group is half of its intended size", "a b c", "a b:failed c", 5, ""},
 		{"two of seven", "a b c d e f g", "a b:failed c:failed d e f g", 7, "-b -c"},
 		{"the others have no majority", "a b c d e", "a b:failed c:failed d:failed e", 5, ""},
-		{"no intended size", "a b c d e", "a b:failed c:failed d e", 0, ""},
+		{"cleanup is off", "a b c d e", "a b:failed c:failed d e", 0, ""},
 	} {
 		h := newHistory()
 		want := size{expect: c.expect}

@@ -19,6 +19,7 @@ func newDuties(s *Server) *leader.Duties {
 		State:        s.fsm.Store(),
 		Logger:       s.log,
 		RaftID:       s.Raft().ID(),
+		Node:         s.config.Node,
 		NodeName:     s.config.NodeName,
 		Datacenter:   s.config.Datacenter,
 		Expect:       s.config.BootstrapExpect,

@@ -60,7 +60,8 @@ type Config struct {
 
 	Limits Limits
 
-	ReapServices bool // deregister services that are critical for too long, see critical.go
+	Node         *api.Node // metadata and tagged addresses for the first registration; may be nil
+	ReapServices bool      // deregister services that are critical for too long, see critical.go
 
 	Events chan<- api.RawEvent // see gossip.Config; nil: events are dropped
 
