@@ -173,7 +173,8 @@ func TestLock(t *testing.T) {
 				{"lock -shell=false -pass-stdin -child-exit-code " + n + "/app run me", 2,
 					fmt.Sprintf("run me CONSUL_LOCK_HELD=true true %d 1\n", keys)},
 			} {
-				if status, out, complaints := h.run(c.line, 0); status != c.status || out != c.want || complaints != "" {
+				if status, out, complaints := h.run(c.line, 0); status != c.status || out != c.want ||
+					complaints != "Error running handler: exit status 3\n" {
 					h.Errorf("%s: status %d, %q, %q; want %d, %q", c.line, status, out, complaints, c.status, c.want)
 				}
 			}
