@@ -84,7 +84,9 @@ func groupSize(s *server.Server) (alive, all int) {
 	}
 	status := map[string]int{}
 	for _, m := range s.Members() {
-		status[m.Tags["id"]] = m.Status
+		if known, ok := gossip.ServerOf(m, m.Tags["dc"]); ok { // a server that lost its log has a new ID in the group
+			status[known.ID] = m.Status
+		}
 	}
 	for _, member := range group {
 		if !member.Voter {

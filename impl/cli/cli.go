@@ -129,6 +129,7 @@ func commands() map[string]verb {
 		"version":     versionVerb(),
 		"validate":    validateVerb(),
 		"watch":       watchVerb(),
+		"debug":       debugVerb(),
 		"event":       eventVerb(),
 		"exec":        execVerb(),
 		"lock":        lockVerb(),
@@ -152,6 +153,7 @@ func commands() map[string]verb {
 		"services register":   servicesRegisterVerb(),
 		"services deregister": servicesDeregisterVerb(),
 	}
+	maps.Copy(all, backupCommands())
 	maps.Copy(all, otherCommands())
 	maps.Copy(all, operatorCommands())
 	return all

@@ -14,13 +14,11 @@ func otherCommands() map[string]verb {
 	all := map[string]verb{
 		"keygen": keygenVerb(),
 
-		"acl":      laterVerb("Access control", ""),
-		"debug":    laterVerb("An archive of an agent's state", "duration= interval= output= capture= since= archive="),
-		"keyring":  laterVerb("Gossip encryption", "install= list remove= use= relay-factor= local-only"),
-		"login":    laterVerb("Access control", "method= bearer-token-file= token-sink-file= meta= type="),
-		"logout":   laterVerb("Access control", ""),
-		"snapshot": laterVerb("Snapshots", ""),
-		"tls":      laterVerb("TLS", ""),
+		"acl":     laterVerb("Access control", ""),
+		"keyring": laterVerb("Gossip encryption", "install= list remove= use= relay-factor= local-only"),
+		"login":   laterVerb("Access control", "method= bearer-token-file= token-sink-file= meta= type="),
+		"logout":  laterVerb("Access control", ""),
+		"tls":     laterVerb("TLS", ""),
 	}
 	for _, name := range []string{"config", "connect", "intention", "peering", "troubleshoot"} {
 		all[name] = meshVerb()

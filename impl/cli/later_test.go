@@ -21,8 +21,8 @@ func TestKeygen(t *testing.T) {
 
 func TestLaterCommandsTakeConsulsFlags(t *testing.T) {
 	for name, args := range map[string][]string{
-		"snapshot": {"save", "-stale", "backup.snap"}, "keyring": {"-list"}, "debug": {"-duration", "30s"},
-		"login": {"-method=x"},
+		"keyring": {"-list"},
+		"login":   {"-method=x"},
 	} {
 		f := flag.NewFlagSet(name, flag.ContinueOnError)
 		run := otherCommands()[name].flags(f, &call{})

@@ -18,6 +18,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/aclstate"
 	"tribune/impl/internal/archive"
 	"tribune/impl/internal/request"
 	"tribune/impl/internal/restore"
@@ -112,8 +113,16 @@ func (s *Server) adopt(state *fsm.State) (err error) {
 			n.Datacenter = s.config.Datacenter
 		}
 	}
-	if len(state.Authority.Roots) == 0 { // certificates that are in use stay valid
-		state.Authority, err = authority.Export(s.fsm.Store().Read())
+	// A snapshot from a cluster without these features must not invalidate the certificates in use, or
+	// reopen the ACL bootstrap to anybody.
+	current := s.fsm.Store().Read()
+	if len(state.Authority.Roots) == 0 {
+		if state.Authority, err = authority.Export(current); err != nil {
+			return err
+		}
+	}
+	if state.ACL.Empty() {
+		state.ACL, err = aclstate.Export(current)
 	}
 	return err
 }

@@ -36,7 +36,7 @@ type volatility uint8
 const (
 	stable   volatility = iota
 	synced              // an agent keeps it up to date
-	expiring            // it depends on a session with a TTL
+	expiring            // it depends on a session with a TTL, or has expired
 )
 
 // NewInventory returns the inventory of a state.
@@ -84,6 +84,25 @@ func NewInventory(s *fsm.State) (*Inventory, error) {
 	for _, c := range s.Catalog.Checks {
 		c.CriticalTime = api.CriticalTime{}
 		b.add(url.PathEscape(c.Node)+"/"+c.CheckID, c, ofNode[c.Node])
+	}
+	b.begin("ACL tokens")
+	for _, t := range s.ACL.Tokens {
+		v := stable
+		if t.Expired(time.Now()) {
+			v = expiring
+		}
+		t.Hash = nil // a restore fills in missing hashes
+		b.add(t.AccessorID, t, v)
+	}
+	b.begin("ACL policies")
+	for _, p := range s.ACL.Policies {
+		p.Hash = nil
+		b.add(p.Name, p, stable)
+	}
+	b.begin("ACL roles")
+	for _, r := range s.ACL.Roles {
+		r.Hash = nil
+		b.add(r.Name, r, stable)
 	}
 	return &b.Inventory, b.err
 }

@@ -37,6 +37,7 @@ func Read(source archive.Source) (*Snapshot, error) {
 	for _, name := range d.IndexNames() {
 		d.Indexes = append(d.Indexes, catalog.Index{Name: name, Index: r.Meta.Index})
 	}
+	r.finishACL()
 	return r.Snapshot, nil
 }
 
@@ -63,6 +64,12 @@ func (r *reader) add(record Record) error {
 		return decodeWith(r, record, r.addTombstone)
 	case typeQuery:
 		return decodeWith(r, record, appendTo(&r.State.Queries.Queries))
+	case typeACLToken:
+		return decodeWith(r, record, r.addToken)
+	case typeACLPolicy:
+		return decodeWith(r, record, appendTo(&r.State.ACL.Policies))
+	case typeACLRole:
+		return decodeWith(r, record, appendTo(&r.State.ACL.Roles))
 	case typeAutopilot:
 		return record.decode(&r.State.Autopilot)
 	case typeIndex:
@@ -97,7 +104,6 @@ func decodeWith[T any](r *reader, record Record, add func(T) error) error {
 			if v != "default" || name == "PeerName" {
 				scopes = append(scopes, fmt.Sprintf("%s %q", name, v))
 			}
-		case "Hash": // derived from the other fields
 		default:
 			dropped = append(dropped, parent+"."+name)
 		}
@@ -140,6 +146,7 @@ func (r *reader) addHeader(record Record) error {
 	r.State.KV.Freed = h.Tribune.Freed
 	r.State.KV.LockMarks = h.Tribune.LockMarks
 	r.State.Authority = h.Tribune.Authority
+	r.State.ACL.Seeds = h.Tribune.ACLSeeds
 	return nil
 }
 

@@ -96,6 +96,7 @@ type extras struct {
 	Freed     []kv.Freed
 	LockMarks []kv.LockMark
 	Authority authority.Dump
+	ACLSeeds  []string
 }
 
 // tableIndex is the value of an Index record.
@@ -107,11 +108,12 @@ type tableIndex struct {
 // tableIndexes returns the fields of a state that have an Index record, by Consul's name of the table.
 func tableIndexes(s *fsm.State) map[string]*uint64 {
 	return map[string]*uint64{
-		"coordinates":      &s.Coordinates.Index,
-		"kvs":              &s.KV.Index,
-		"prepared-queries": &s.Queries.Index,
-		"sessions":         &s.Sessions.Index,
-		"tombstones":       &s.KV.Deletions,
+		"acl-token-bootstrap": &s.ACL.BootstrapIndex,
+		"coordinates":         &s.Coordinates.Index,
+		"kvs":                 &s.KV.Index,
+		"prepared-queries":    &s.Queries.Index,
+		"sessions":            &s.Sessions.Index,
+		"tombstones":          &s.KV.Deletions,
 	}
 }
 

@@ -61,12 +61,16 @@ func (s *Snapshot) writeState(to io.Writer) error {
 
 	w.record(typeHeader, header{LastIndex: s.Meta.Index, Tribune: &extras{
 		Format: extrasFormat, Freed: state.KV.Freed, LockMarks: state.KV.LockMarks, Authority: state.Authority,
+		ACLSeeds: state.ACL.Seeds,
 	}})
 	w.catalog(state.Catalog)
 	for _, c := range state.Coordinates.Coordinates {
 		w.record(typeCoordinate, []api.NodeCoordinate{c})
 	}
 	writeAll(w, typeSession, state.Sessions.Sessions)
+	writeAll(w, typeACLToken, state.ACL.Tokens)
+	writeAll(w, typeACLPolicy, state.ACL.Policies)
+	writeAll(w, typeACLRole, state.ACL.Roles)
 	writeAll(w, typeKV, state.KV.Entries)
 	for _, t := range state.KV.Tombstones {
 		if t.Key != "" { // Consul has no tombstone for the deletion of all keys; the table's index covers it

@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	capi "github.com/hashicorp/consul/api"
+
+	"tribune/impl/internal/bundle"
+)
+
+func debugVerb() verb {
+	return verb{
+		usage:    "[options]",
+		synopsis: "Records a debugging archive for operators",
+		about: "Records an agent's configuration, members, metrics, log and profiles. The archive\n" +
+			"has names and addresses, but no tokens, encryption keys or KV values. An\n" +
+			"interrupt ends the recording early and keeps what is there.",
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			var o bundle.Options
+			f.DurationVar(&o.Duration, "duration", 5*time.Minute, "`DURATION` of the recording, at least 10s")
+			f.DurationVar(&o.Interval, "interval", 30*time.Second, "`DURATION` between samples, at least 5s")
+			f.Func("capture", "`TARGET` to record, may be repeated; default: "+strings.Join(bundle.Targets(), ", "),
+				func(target string) error {
+					o.Targets = append(o.Targets, target)
+					return nil
+				})
+			output := f.String("output", "", "`PATH` of the archive, without .tar.gz; default: tribune-debug-TIME")
+			pack := f.Bool("archive", true, "pack the files; with -archive=false they stay in a directory")
+			return func(args []string) error {
+				client, err := c.noArguments(args)
+				if err != nil {
+					return err
+				}
+				if len(o.Targets) == 0 {
+					o.Targets = bundle.Targets()
+				}
+				if err := o.Validate(); err != nil {
+					return c.failf("==> Capture validation failed: %v", err)
+				}
+				dir := cmp.Or(*output, "tribune-debug-"+time.Now().UTC().Format(bundle.TimeLayout))
+				return c.debug(client, o, filepath.Clean(strings.TrimSuffix(dir, bundle.Suffix)), *pack)
+			}
+		},
+	}
+}
+
+func (c *call) debug(client *capi.Client, o bundle.Options, dir string, pack bool) error {
+	result := dir
+	if pack {
+		result += bundle.Suffix
+	}
+	if _, err := os.Stat(result); err == nil {
+		return fmt.Errorf("the output %s exists already", result)
+	}
+	fmt.Fprintf(c.Stdout, "==> Recording %s for %v to %s\n", strings.Join(o.Targets, ", "), o.Duration, result)
+	o.Progress = func(line string) { fmt.Fprintln(c.Stdout, "==>", line) }
+	if err := bundle.Record(c.stopped(), client, dir, o); err != nil {
+		return err
+	}
+	if pack {
+		if err := bundle.Pack(dir); err != nil {
+			return fmt.Errorf("packing the recording, which stays in %s: %w", dir, err)
+		}
+	}
+	_, err := fmt.Fprintf(c.Stdout, "Saved debug archive: %s\n", result)
+	return err
+}

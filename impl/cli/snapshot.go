@@ -1,0 +1,217 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"flag"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	capi "github.com/hashicorp/consul/api"
+
+	"tribune/impl/api"
+	"tribune/impl/httpapi"
+	"tribune/impl/internal/archive"
+	"tribune/impl/internal/snapshot"
+)
+
+// backupCommands returns the commands that save, restore, recover and import a cluster's state.
+func backupCommands() map[string]verb {
+	return map[string]verb{
+		"snapshot": {usage: "<subcommand> [options] [args]", synopsis: "Saves, restores and inspects snapshots of the state",
+			about: "A snapshot holds the keys, sessions, prepared queries, catalog and ACLs of one\ndatacenter at one " +
+				"moment, in Consul's format."},
+		"snapshot save":    snapshotSaveVerb(),
+		"snapshot restore": snapshotRestoreVerb(),
+		"snapshot inspect": snapshotInspectVerb(),
+		"snapshot decode":  snapshotDecodeVerb(),
+		"snapshot compare": snapshotCompareVerb(),
+
+		"recover": recoverVerb(),
+
+		"migrate": {usage: "<subcommand> [options] SOURCE", synopsis: "Moves the data of a Consul cluster to Tribune",
+			about: "Run check, load and compare in this order; docs/runbook.md has all steps.\n\n" + aboutSource},
+		"migrate check":   migrateCheckVerb(),
+		"migrate load":    migrateLoadVerb(),
+		"migrate compare": migrateCompareVerb(),
+	}
+}
+
+// failf prints an error exactly as Consul's command does, without a prefix.
+func (c *call) failf(format string, args ...any) error {
+	fmt.Fprintf(c.Stderr, format+"\n", args...)
+	return status(1)
+}
+
+// withFileName adapts a command whose only argument is the name of a file.
+func (c *call) withFileName(run func(name string) error) func([]string) error {
+	return func(args []string) error {
+		switch len(args) {
+		case 0:
+			return c.failf("Missing FILE argument")
+		case 1:
+			return run(args[0])
+		}
+		return c.failf("Too many arguments (expected 1, got %d)", len(args))
+	}
+}
+
+// withSnapshotFile is withFileName for a command that reads the file.
+func (c *call) withSnapshotFile(run func(*os.File) error) func([]string) error {
+	return c.withFileName(func(name string) error {
+		f, err := os.Open(name)
+		if err != nil {
+			return c.failf("Error opening snapshot file: %v", err)
+		}
+		defer f.Close()
+		return run(f)
+	})
+}
+
+func snapshotSaveVerb() verb {
+	return verb{
+		usage:    "[options] FILE",
+		synopsis: "Saves a snapshot of the state",
+		about: "Saves the leader's state to FILE and verifies it. With -stale any server\nanswers, even without a " +
+			"leader. The file holds secrets, such as ACL tokens.",
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			fields := f.String("append-filename", "",
+				"comma-separated `FIELDS` to add to the file's name: version, dc, node, status")
+			return c.withFileName(func(name string) error { return c.saveSnapshot(name, *fields) })
+		},
+	}
+}
+
+func (c *call) saveSnapshot(name, fields string) error {
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	if fields != "" {
+		if name, err = c.appendToName(client, name, strings.Split(fields, ",")); err != nil {
+			return err
+		}
+	}
+	var index uint64
+	p := c.startProgress("Saving the snapshot", 0)
+	err = snapshot.SaveFile(name, func(file io.Writer) error {
+		body, meta, err := client.Snapshot().Save(c.query().WithContext(c.stopped()))
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		index = meta.LastIndex
+		_, err = io.Copy(io.MultiWriter(file, p), body)
+		return err
+	}, snapshot.Verify)
+	p.stop()
+	if err != nil {
+		return c.failf("Error saving snapshot: %v", err)
+	}
+	_, err = fmt.Fprintf(c.Stdout, "Saved and verified snapshot to index %d\n", index)
+	return err
+}
+
+// appendToName inserts facts about the agent before the extension of a file name.
+func (c *call) appendToName(client *capi.Client, name string, fields []string) (string, error) {
+	var self api.AgentSelf
+	if _, err := client.Raw().Query("/v1/agent/self", &self, nil); err != nil {
+		return "", fmt.Errorf("querying the agent: %w", err)
+	}
+	values := map[string]string{
+		"version": self.Config.Version,
+		"dc":      cmp.Or(c.config().Datacenter, self.Config.Datacenter),
+		"node":    self.Config.NodeName,
+		"status":  "follower",
+	}
+	if self.Stats["consul"]["leader"] == "true" {
+		values["status"] = "leader"
+	}
+	ext := filepath.Ext(name)
+	name = strings.TrimSuffix(name, ext)
+	for _, field := range fields {
+		value, ok := values[strings.TrimSpace(field)]
+		if !ok {
+			return "", fmt.Errorf("-append-filename: %q is none of version, dc, node, status", field)
+		}
+		name += "-" + url.PathEscape(value)
+	}
+	return name + ext, nil
+}
+
+const graceUsage = "`DURATION` for which the snapshot's nodes may stay away, and its sessions need no renewal"
+
+func snapshotRestoreVerb() verb {
+	return verb{
+		usage:    "[options] FILE",
+		synopsis: "Restores a snapshot of the state",
+		about: "Replaces the whole state of the datacenter by a snapshot of Tribune or Consul.\nA damaged file is " +
+			"refused and changes nothing.",
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			grace := f.Duration("grace", 0, graceUsage)
+			return c.withSnapshotFile(func(file *os.File) error {
+				if err := c.restoreFile(file, *grace); err != nil {
+					return c.failf("Error restoring snapshot: %v", err)
+				}
+				_, err := fmt.Fprintln(c.Stdout, "Restored snapshot")
+				return err
+			})
+		},
+	}
+}
+
+func (c *call) restoreFile(file *os.File, grace time.Duration) error {
+	content, err := io.ReadAll(file) // it is needed twice, and may be a pipe
+	if err != nil {
+		return err
+	}
+	s, err := c.readSnapshot(snapshot.Read, archive.Stream(bytes.NewReader(content)))
+	if err != nil {
+		return err
+	}
+	printOmissions(c.Stderr, s)
+	return c.upload(content, grace)
+}
+
+// upload restores an archive.
+func (c *call) upload(content []byte, grace time.Duration) error {
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	client.AddHeader(httpapi.RestoreGraceHeader, grace.String())
+	p := c.startProgress("Restoring the snapshot", int64(len(content)))
+	defer p.stop()
+	return client.Snapshot().Restore(nil, io.TeeReader(bytes.NewReader(content), p))
+}
+
+// download returns the current state of a cluster.
+func (c *call) download(client *capi.Client) (*snapshot.Snapshot, error) {
+	p := c.startProgress("Reading the cluster's state", 0)
+	defer p.stop()
+	body, _, err := client.Snapshot().Save(c.query())
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	return snapshot.Read(archive.Stream(io.TeeReader(body, p)))
+}
+
+// readSnapshot calls read and shows progress.
+func (c *call) readSnapshot(
+	read func(archive.Source) (*snapshot.Snapshot, error), source archive.Source,
+) (*snapshot.Snapshot, error) {
+	defer c.startProgress("Reading the snapshot", 0).stop()
+	return read(source)
+}
+
+func printOmissions(out io.Writer, s *snapshot.Snapshot) {
+	if lines := s.Omissions(); len(lines) > 0 {
+		fmt.Fprintf(out, "Left out, because Tribune has no such data:\n  %s\n", strings.Join(lines, "\n  "))
+	}
+}

@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"os"
+
+	"tribune/impl/internal/archive"
+	"tribune/impl/internal/snapshot"
+	"tribune/impl/text"
+)
+
+const (
+	aboutCompare = "Every item is compared with all its fields and indexes. The exit status is 2 if\n" +
+		"any is missing or different. Items that agents keep up to date, or that depend\n" +
+		"on a session with a TTL, change by themselves and are listed as volatile."
+	allUsage = "name all items that differ, not only the first ten of each kind"
+)
+
+func snapshotCompareVerb() verb {
+	return verb{
+		usage:    "[options] FILE",
+		synopsis: "Checks that the cluster holds everything in a snapshot",
+		about:    aboutCompare,
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			all := f.Bool("all", false, allUsage)
+			return c.withSnapshotFile(func(file *os.File) error {
+				source, err := c.readSnapshot(snapshot.Read, archive.File(file))
+				if err != nil {
+					return c.failf("Error reading snapshot: %v", err)
+				}
+				target, err := c.clusterState()
+				if err != nil {
+					return err
+				}
+				return c.compare(source, target, *all)
+			})
+		},
+	}
+}
+
+// clusterState returns the state of the cluster that the flags and the environment name.
+func (c *call) clusterState() (*snapshot.Snapshot, error) {
+	client, err := c.client()
+	if err != nil {
+		return nil, err
+	}
+	s, err := c.download(client)
+	if err != nil {
+		return nil, fmt.Errorf("reading the state of the cluster at %s: %w", c.config().Address, err)
+	}
+	return s, nil
+}
+
+func (c *call) compare(source, target *snapshot.Snapshot, all bool) error {
+	want, err := snapshot.NewInventory(source.State)
+	if err != nil {
+		return err
+	}
+	got, err := snapshot.NewInventory(target.State)
+	if err != nil {
+		return err
+	}
+	differences := want.Compare(got)
+	lost := 0
+	w := columns(c.Stdout, 2)
+	fmt.Fprintln(w, "Kind\tIn source\tMissing\tDifferent\tVolatile\tAdded")
+	for _, d := range differences {
+		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\n", d.Kind, d.Total, len(d.Missing), len(d.Different), len(d.Volatile), len(d.Added))
+		lost += len(d.Missing) + len(d.Different)
+	}
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	fmt.Fprintln(c.Stdout)
+	for _, d := range differences {
+		printNames(c.Stdout, "Missing "+d.Kind, d.Missing, all)
+		printNames(c.Stdout, "Different "+d.Kind, d.Different, all)
+		printNames(c.Stdout, "Volatile "+d.Kind, d.Volatile, all)
+		printNames(c.Stdout, "Added "+d.Kind, d.Added, all)
+	}
+	printOmissions(c.Stdout, source)
+	if lost > 0 {
+		fmt.Fprintf(c.Stdout, "Missing or different in the cluster: %s.\n", text.Count(lost, "item"))
+		return status(2)
+	}
+	_, err = fmt.Fprintln(c.Stdout, "The cluster holds everything: 0 missing, 0 different.")
+	return err
+}
+
+func printNames(out io.Writer, title string, names []string, all bool) {
+	if len(names) > 0 {
+		fmt.Fprintf(out, "%s:\n", title)
+	}
+	for i, name := range names {
+		if i == 10 && !all {
+			fmt.Fprintf(out, "  and %d more (see -all)\n", len(names)-i)
+			return
+		}
+		fmt.Fprintf(out, "  %s\n", printable(name))
+	}
+}

@@ -1,0 +1,186 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"tribune/impl/internal/archive"
+	"tribune/impl/internal/snapshot"
+)
+
+// inspection is the output of "snapshot inspect", with the field names of Consul's JSON.
+type inspection struct {
+	Meta struct {
+		ID          string
+		Size        int64
+		Index, Term uint64
+		Version     int
+	}
+	Stats, StatsKV         []snapshot.Usage
+	TotalSize, TotalSizeKV int
+
+	Items   map[string]int `json:",omitempty"`
+	Omitted map[string]int `json:",omitempty"`
+	Digest  string         `json:",omitempty"`
+}
+
+type inspectOptions struct {
+	format, prefix  string
+	depth           int
+	details, verify bool
+}
+
+func snapshotInspectVerb() verb {
+	return verb{
+		usage:    "[options] FILE",
+		synopsis: "Displays information about a snapshot file",
+		about:    "Checks the hashes of a snapshot and shows what takes up its space. FILE may also\nbe a state.bin beside its meta.json.",
+		local:    true,
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			var o inspectOptions
+			f.StringVar(&o.format, "format", "pretty", "output `FORMAT`: pretty or json")
+			f.BoolVar(&o.details, "kvdetails", false, "show the space of keys by prefix")
+			f.IntVar(&o.depth, "kvdepth", 2, "`NUMBER` of path segments in the prefixes of -kvdetails")
+			f.StringVar(&o.prefix, "kvfilter", "", "limit -kvdetails to the keys with this `PREFIX`")
+			f.BoolVar(&o.verify, "verify", false, "load the snapshot as a server would, and print its counts and digest")
+			return c.withSnapshotFile(func(file *os.File) error {
+				switch {
+				case o.format != "pretty" && o.format != "json":
+					return c.failf("Error outputting enhanced snapshot data: Unknown format: %s", o.format)
+				case o.depth < 1:
+					return errors.New("-kvdepth must be at least 1")
+				case !o.details && o.prefix == "":
+					o.depth = 0
+				}
+				if err := c.inspectSnapshot(file, o); err != nil {
+					return c.failf("Error reading snapshot: %v", err)
+				}
+				return nil
+			})
+		},
+	}
+}
+
+func (c *call) inspectSnapshot(file *os.File, o inspectOptions) error {
+	p := c.startProgress("Reading the snapshot", 0)
+	stats, err := snapshot.Inspect(archive.File(file), o.prefix, o.depth)
+	p.stop()
+	if err != nil {
+		return err
+	}
+	in := inspection{
+		Stats: stats.ByType, TotalSize: totalSize(stats.ByType),
+		StatsKV: stats.ByPrefix, TotalSizeKV: totalSize(stats.ByPrefix),
+	}
+	m := stats.Meta
+	in.Meta.ID, in.Meta.Size, in.Meta.Index, in.Meta.Term, in.Meta.Version = m.ID, m.Size, m.Index, m.Term, int(m.Version)
+	var verified bytes.Buffer
+	if o.verify {
+		if _, err := file.Seek(0, io.SeekStart); err != nil {
+			return err
+		}
+		s, err := c.readSnapshot(snapshot.Load, archive.File(file))
+		if err != nil {
+			return err
+		}
+		items, err := snapshot.NewInventory(s.State)
+		if err != nil {
+			return err
+		}
+		in.Items, in.Omitted, in.Digest = maps.Collect(items.Counts()), s.Omitted, items.Digest()
+		fmt.Fprintf(&verified, "\nLoaded and verified, with digest %s:\n", in.Digest)
+		printCounts(&verified, items)
+		printOmissions(&verified, s)
+	}
+	if o.format == "json" {
+		encoder := json.NewEncoder(c.Stdout)
+		encoder.SetIndent("", "   ")
+		return encoder.Encode(in)
+	}
+	w := columns(c.Stdout, 6)
+	fmt.Fprintf(w, " ID\t%s\n Size\t%d\n Index\t%d\n Term\t%d\n Version\t%d\n", printable(m.ID), m.Size, m.Index, m.Term, m.Version)
+	printSizes(w, "Type", in.Stats)
+	if o.depth > 0 {
+		printSizes(w, "Key Name", in.StatsKV)
+	}
+	fmt.Fprint(w, &verified)
+	return w.Flush()
+}
+
+func totalSize(list []snapshot.Usage) (total int) {
+	for _, u := range list {
+		total += u.Sum
+	}
+	return total
+}
+
+func printSizes(w io.Writer, title string, list []snapshot.Usage) {
+	const rule = " ----\t----\t----\n"
+	fmt.Fprintf(w, "\n %s\tCount\tSize\n"+rule, title)
+	for _, u := range list {
+		fmt.Fprintf(w, " %s\t%d\t%s\n", printable(u.Name), u.Count, byteSize(int64(u.Sum)))
+	}
+	fmt.Fprintf(w, rule+" Total\t\t%s\n", byteSize(int64(totalSize(list))))
+}
+
+// printable quotes text that would otherwise break a table or control the terminal.
+func printable(s string) string {
+	if !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) {
+		return strconv.Quote(s)
+	}
+	return s
+}
+
+func printCounts(out io.Writer, items *snapshot.Inventory) {
+	for kind, n := range items.Counts() {
+		fmt.Fprintf(out, "  %s: %d\n", kind, n)
+	}
+}
+
+func snapshotDecodeVerb() verb {
+	return verb{
+		usage:    "FILE",
+		synopsis: "Prints the records of a snapshot as JSON",
+		about:    "Prints one JSON object a line, with values of keys in base64. The output includes\nthe snapshot's secrets.",
+		local:    true,
+		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
+			return c.withSnapshotFile(func(file *os.File) error {
+				if err := decodeSnapshot(c.Stdout, file); err != nil {
+					return c.failf("Error reading snapshot: %v", err)
+				}
+				return nil
+			})
+		},
+	}
+}
+
+func decodeSnapshot(to io.Writer, file *os.File) error {
+	// The first pass makes sure that nothing of a damaged snapshot is printed.
+	meta, err := archive.File(file)(func(io.Reader) error { return nil })
+	if err != nil {
+		return err
+	}
+	if _, err := file.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	out := bufio.NewWriter(to)
+	encoder := json.NewEncoder(out)
+	if err := encoder.Encode(map[string]any{"Type": "SnapshotHeader", "Data": meta}); err != nil {
+		return err
+	}
+	if _, err := snapshot.Scan(archive.File(file), func(r snapshot.Record) error { return encoder.Encode(r) }); err != nil {
+		return err
+	}
+	return out.Flush()
+}

@@ -1,0 +1,222 @@
+// Package bundle records an agent's diagnostics through its HTTP API, in the layout of Consul's debug
+// archives, and removes secrets from them.
+package bundle
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	capi "github.com/hashicorp/consul/api"
+
+	"tribune/impl/api"
+)
+
+// TimeLayout formats times in file names.
+const TimeLayout = "2006-01-02T15-04-05Z"
+
+// maxTrace limits the execution trace, which grows by megabytes a second on a busy agent.
+const maxTrace = 10 * time.Second
+
+// Targets returns the names of all that can be recorded.
+func Targets() []string { return []string{"metrics", "logs", "pprof", "host", "agent", "members"} }
+
+// Options configure a recording.
+type Options struct {
+	Duration time.Duration
+	Interval time.Duration
+	Targets  []string
+	Progress func(line string) // never called concurrently
+}
+
+// Validate checks the options against Consul's limits.
+func (o Options) Validate() error {
+	switch {
+	case o.Duration < 10*time.Second:
+		return errors.New("duration must be longer than 10s")
+	case o.Interval < 5*time.Second:
+		return errors.New("interval must be longer than 5s")
+	}
+	for _, target := range o.Targets {
+		if !slices.Contains(Targets(), target) {
+			return fmt.Errorf("target not found: %s", target)
+		}
+	}
+	return nil
+}
+
+type recorder struct {
+	Options
+	client   *capi.Client
+	dir      string
+	redactor *redactor
+
+	mu       sync.Mutex
+	failures []string
+}
+
+// Record creates dir and fills it, until the duration is over or ctx ends. An agent in trouble may
+// answer only some requests, so most failures are reported and listed in index.json, not returned.
+func Record(ctx context.Context, client *capi.Client, dir string, o Options) error {
+	ctx, cancel := context.WithTimeout(ctx, o.Duration+10*time.Second) // the CPU profile arrives after its duration
+	defer cancel()
+	var self api.AgentSelf
+	if _, err := client.Raw().Query("/v1/agent/self", &self, stale(ctx)); err != nil {
+		return fmt.Errorf("querying the agent: %w", err)
+	}
+	var members []api.Member
+	_, _ = client.Raw().Query("/v1/agent/members", &members, stale(ctx)) // without them, node IDs are hidden too
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return err
+	}
+	r := &recorder{Options: o, client: client, dir: dir, redactor: newRedactor(append(members, self.Member))}
+	r.record(ctx)
+	return r.addJSON("index.json", map[string]any{
+		"Version": 1, "AgentVersion": self.Config.Version, "TribuneVersion": self.Config.TribuneVersion,
+		"Interval": o.Interval.String(), "Duration": o.Duration.String(), "Targets": o.Targets, "Failures": r.failures,
+	})
+}
+
+func stale(ctx context.Context) *capi.QueryOptions {
+	return (&capi.QueryOptions{AllowStale: true}).WithContext(ctx)
+}
+
+func (r *recorder) record(ctx context.Context) {
+	period, cancel := context.WithTimeout(ctx, r.Duration)
+	defer cancel()
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	start := func(target, file string, capture func(file string) error) {
+		if slices.Contains(r.Targets, target) {
+			tasks.Go(func() { r.check(file, capture(file)) })
+		}
+	}
+	if slices.Contains(r.Targets, "pprof") {
+		if index, err := r.client.Debug().PProf(ctx, "", 0); err == nil {
+			index.Close()
+		} else {
+			r.check("profiles (they need enable_debug, or operator:read with ACLs)", err)
+			r.Targets = slices.DeleteFunc(slices.Clone(r.Targets), func(t string) bool { return t == "pprof" })
+		}
+	}
+	start("agent", "agent.json", r.endpoint(ctx, "/v1/agent/self"))
+	start("host", "host.json", r.endpoint(ctx, "/v1/agent/host"))
+	start("members", "members.json", r.endpoint(ctx, "/v1/agent/members"))
+	start("members", "listpeers.json", r.endpoint(ctx, "/v1/operator/raft/configuration"))
+	start("logs", "consul.log", func(file string) error { return r.followLog(period, file) })
+	start("pprof", "profile.prof", r.timedProfile(ctx, "profile", r.Duration))
+	start("pprof", "trace.out", r.timedProfile(ctx, "trace", maxTrace))
+	for began := time.Now(); ; {
+		folder := time.Now().UTC().Format(TimeLayout)
+		start("metrics", "metrics.json", r.endpoint(ctx, "/v1/agent/metrics"))
+		start("pprof", folder+"/heap.prof", r.profile(r.client.Debug().Heap))
+		start("pprof", folder+"/goroutine.prof", r.profile(r.client.Debug().Goroutine))
+		r.mu.Lock()
+		r.Progress(fmt.Sprintf("Capturing a sample at %v of %v", time.Since(began).Round(time.Second), r.Duration))
+		r.mu.Unlock()
+		if period.Err() != nil {
+			return
+		}
+		select {
+		case <-period.Done():
+		case <-time.After(r.Interval):
+		}
+		if ctx.Err() != nil {
+			return
+		}
+	}
+}
+
+// check reports and remembers a failure.
+func (r *recorder) check(what string, err error) {
+	if err == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.failures = append(r.failures, r.redactor.text(fmt.Sprintf("%s: %v", what, err)))
+	r.Progress(fmt.Sprintf("Warning: could not capture %s: %v", what, err))
+}
+
+func (r *recorder) endpoint(ctx context.Context, path string) func(file string) error {
+	return func(file string) error {
+		var response any
+		if _, err := r.client.Raw().Query(path, &response, stale(ctx)); err != nil {
+			return err
+		}
+		return r.addJSON(file, r.redactor.tree(response, false))
+	}
+}
+
+// profile captures one of Go's profiles. They hold call stacks and counts, but no content of memory.
+func (r *recorder) profile(fetch func() ([]byte, error)) func(file string) error {
+	return func(file string) error {
+		b, err := fetch()
+		if err != nil {
+			return err
+		}
+		return r.add(file, bytes.NewReader(b))
+	}
+}
+
+func (r *recorder) timedProfile(ctx context.Context, name string, d time.Duration) func(file string) error {
+	return func(file string) error {
+		body, err := r.client.Debug().PProf(ctx, name, int(d.Seconds()))
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		return r.add(file, body)
+	}
+}
+
+func (r *recorder) followLog(ctx context.Context, file string) error {
+	stop := make(chan struct{})
+	lines, err := r.client.Agent().Monitor("trace", stop, stale(ctx))
+	if err != nil {
+		return err
+	}
+	// The client sends empty lines from the end of the response until it is stopped.
+	for line := <-lines; line != ""; line = <-lines {
+		err = cmp.Or(err, r.add(file, strings.NewReader(r.redactor.text(line)+"\n")))
+	}
+	close(stop)
+	for range lines {
+	}
+	if err == nil && ctx.Err() == nil {
+		return errors.New("the log ended early")
+	}
+	return err
+}
+
+func (r *recorder) addJSON(file string, v any) error {
+	b, err := json.MarshalIndent(v, "", "\t")
+	if err != nil {
+		return err
+	}
+	return r.add(file, bytes.NewReader(append(b, '\n')))
+}
+
+// add appends to a file of the recording.
+func (r *recorder) add(file string, content io.Reader) error {
+	name := filepath.Join(r.dir, file)
+	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(f, content)
+	return errors.Join(err, f.Close())
+}

@@ -1,0 +1,79 @@
+package bundle
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+
+	"tribune/impl/api"
+)
+
+const hidden = "hidden"
+
+// secretWords matches a part of the name of a field or parameter that holds a secret.
+const secretWords = `(?:token|secret|passw|credential|authorization|(?:api|access|private|encrypt)[_-]?key)`
+
+// redactor removes secrets from diagnostics. The agent keeps its own out of its responses and its log,
+// but it repeats text of users there: node metadata, the URLs of checks, the paths of requests.
+type redactor struct {
+	nodeIDs map[string]bool
+
+	secretName *regexp.Regexp
+	secrets    []*regexp.Regexp // what lies between the two groups is secret
+	uuid       *regexp.Regexp
+}
+
+func newRedactor(members []api.Member) *redactor {
+	r := &redactor{
+		nodeIDs:    map[string]bool{},
+		secretName: regexp.MustCompile(`(?i)` + secretWords),
+		secrets: []*regexp.Regexp{
+			regexp.MustCompile(`(://)[^/\s]+(@)`),           // a URL's user and password
+			regexp.MustCompile(`(://[^\s?]+\?)[^\s"\\]+()`), // a URL's query
+			regexp.MustCompile(`(?i)(` + secretWords + `\w*(?:=|\\?": ?))(?:\\?"[^"]*"|[^\s&,"]+)()`),
+			regexp.MustCompile(`(?i)(\b(?:bearer|basic|x-consul-token:|password:) )[^\s"\\]+()`),
+			regexp.MustCompile(`()(?:[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{22}==)()`), // a gossip key
+		},
+		uuid: regexp.MustCompile(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`),
+	}
+	for _, m := range members {
+		r.nodeIDs[m.Tags["id"]] = true
+		r.nodeIDs[m.Tags["raft_id"]] = true
+	}
+	return r
+}
+
+func (r *redactor) text(s string) string {
+	for _, secret := range r.secrets {
+		s = secret.ReplaceAllString(s, "${1}"+hidden+"${2}")
+	}
+	// Any other UUID may be a token, or the ID that gives access to a prepared query. A short hash still
+	// shows which lines concern the same one.
+	return r.uuid.ReplaceAllStringFunc(s, func(id string) string {
+		if r.nodeIDs[id] {
+			return id
+		}
+		sum := sha256.Sum256([]byte(id))
+		return fmt.Sprintf("%s-%x", hidden, sum[:4])
+	})
+}
+
+// tree redacts decoded JSON in place. All text below a field with a secret's name is hidden.
+func (r *redactor) tree(v any, secret bool) any {
+	switch v := v.(type) {
+	case map[string]any:
+		for name, field := range v {
+			v[name] = r.tree(field, secret || r.secretName.MatchString(name))
+		}
+	case []any:
+		for i, element := range v {
+			v[i] = r.tree(element, secret)
+		}
+	case string:
+		if secret && v != "" {
+			return hidden
+		}
+		return r.text(v)
+	}
+	return v
+}

@@ -1,0 +1,29 @@
+package bundle
+
+import (
+	"regexp"
+	"testing"
+
+	"tribune/impl/api"
+)
+
+func TestRedactText(t *testing.T) {
+	const node = "11111111-2222-3333-4444-555555555555"
+	r := newRedactor([]api.Member{{Tags: map[string]string{"id": node}}})
+	for in, want := range map[string]string{
+		"adding a server: id=" + node:                            "adding a server: id=" + node,
+		`Get "https://ann:p@ss@db/health?sig=abc": refused`:      `Get "https://hidden@db/health?hidden": refused`,
+		`db_password="two words" port=5432`:                      `db_password=hidden port=5432`,
+		`output="{\"SecretID\": \"abc\"}"`:                       `output="{\"SecretID\": hidden}"`,
+		"Authorization: Bearer abc.def":                          "Authorization: Bearer hidden",
+		"installed pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=": "installed hidden",
+	} {
+		if got := r.text(in); got != want {
+			t.Errorf("text(%q) = %q, want %q", in, got, want)
+		}
+	}
+	in := "/v1/query/aaaaaaaa-2222-3333-4444-555555555555/execute"
+	if got := r.text(in); !regexp.MustCompile(`^/v1/query/hidden-\w{8}/execute$`).MatchString(got) {
+		t.Errorf("text(%q) = %q, want the ID replaced by a hash", in, got)
+	}
+}
