@@ -223,7 +223,8 @@ func (a *Agent) retryJoin() {
 	for attempt := 1; ; attempt++ {
 		n, err := a.backend.Join(a.ctx, j.Retry)
 		if err == nil {
-			a.log.Info("joined the cluster", "agents", n)
+			a.log.Info("Join cluster completed. Synced with initial agents", "num_agents", n)
+			a.local.Sync() // instead of waiting for the next retry
 			close(a.joined)
 			return
 		}

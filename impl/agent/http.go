@@ -62,6 +62,7 @@ func (a *Agent) serve() {
 		BaseContext:       func(net.Listener) context.Context { return a.ctx },
 	}
 	for _, l := range a.web.listen {
+		a.log.Info("Starting server", "address", l.Addr().String(), "network", l.Addr().Network())
 		a.wait.Go(func() {
 			if err := a.web.server.Serve(a.web.limit.Listener(l)); !errors.Is(err, http.ErrServerClosed) {
 				a.fail(fmt.Errorf("the HTTP API %s stopped: %w", l.Addr(), err))

@@ -113,6 +113,7 @@ func (s *Server) start(ctx context.Context) error {
 			}
 			s.servers = append(s.servers, d)
 		}
+		s.config.Logger.Info("Started DNS server", "address", at.tcp.Addr().String())
 	}
 	return nil
 }

@@ -124,7 +124,7 @@ func memberTriggers() []nemesis.Point {
 			`^INFO serf: attempting reconnect to `+byName),
 		line("peer-added", "is the leader and starts to replicate to a server",
 			`^INFO added peer, starting replication .*peer=`+byID),
-		line("joined", "has joined the cluster", `^INFO joined the cluster`),
+		line("joined", "has joined the cluster", `^INFO Join cluster completed`),
 		line("session-expires", "is the leader and ends an expired session", `^INFO a session expires`),
 		line("check-changed", "detects a new status of a check", `^INFO check changed status`),
 		after("peers-written", "has written the addresses of the members, without syncing the directory", "rename",
