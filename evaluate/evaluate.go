@@ -9,7 +9,7 @@
 //     queue.go: several at a time, and the remaining time; journal.go: continuing an interrupted evaluation.
 //   - paper: the report, a package of its own.
 //   - member.go, filter.go: gossip members in a world.
-//   - coordinates.go, live.go, dissemination.go, detection.go, loss.go, elections.go: the studies.
+//   - coordinates.go, live.go, dissemination.go, detection.go, loss.go, elections.go, wan.go: the studies.
 package evaluate
 
 import (
@@ -95,7 +95,7 @@ func quantile(p float64, values []float64) float64 {
 
 // Studies lists all studies.
 func Studies() []Study {
-	return []Study{coordinates(), disseminationStudy(), detectionStudy(), electionStudy()}
+	return []Study{coordinates(), disseminationStudy(), detectionStudy(), electionStudy(), wanStudy()}
 }
 
 // Paper is the report of some studies. The command gives the same numbers again.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
@@ -125,15 +124,5 @@ func number(host string) int {
 // Name implements Model.
 func (m *Matrix) Name() string { return m.called }
 
-// Link implements Model. The latency is half of a round trip with the measured deviation, and at
-// least half of the shortest measured one.
-func (m *Matrix) Link(from, to string) Link {
-	p, ok := m.pairs[[2]string{m.region(from), m.region(to)}]
-	if !ok {
-		p = m.pairs[[2]string{m.region(to), m.region(from)}]
-	}
-	return Link{Bandwidth: 1e9, Latency: DistFunc(func(r *rand.Rand) time.Duration {
-		d := p.average + time.Duration(r.NormFloat64()*float64(p.deviation))
-		return max(d, p.shortest) / 2
-	})}
-}
+// Link implements Model.
+func (m *Matrix) Link(from, to string) Link { return m.between(m.region(from), m.region(to)) }

@@ -107,18 +107,22 @@ func (b *builder) placesOf(names []string) []int {
 	return places
 }
 
-// lanes sorts the nodes for display: servers, client agents, clients, and all others, with s2
-// before s10.
+// lanes sorts the nodes for display: by group, then servers, client agents, clients and all others,
+// with s2 before s10.
 func (b *builder) lanes(seen map[string]bool) {
 	rank := map[string]int{"server": 0, "agent": 1, "client": 2, "other": 3}
 	for name := range seen {
-		b.data.Nodes = append(b.data.Nodes, Node{Name: name, Role: b.run.Role(name)})
+		n := Node{Name: name, Role: b.run.Role(name)}
+		if b.run.Group != nil {
+			n.Group = b.run.Group(name)
+		}
+		b.data.Nodes = append(b.data.Nodes, n)
 	}
 	slices.SortFunc(b.data.Nodes, func(x, y Node) int {
 		px, nx := number(x.Name)
 		py, ny := number(y.Name)
-		return cmp.Or(cmp.Compare(rank[x.Role], rank[y.Role]), cmp.Compare(px, py), cmp.Compare(nx, ny),
-			cmp.Compare(x.Name, y.Name))
+		return cmp.Or(cmp.Compare(x.Group, y.Group), cmp.Compare(rank[x.Role], rank[y.Role]), cmp.Compare(px, py),
+			cmp.Compare(nx, ny), cmp.Compare(x.Name, y.Name))
 	})
 	for i, n := range b.data.Nodes {
 		b.nodes[n.Name] = i

@@ -74,8 +74,9 @@ type Finding struct {
 
 // Node is a lane of the timeline.
 type Node struct {
-	Name string `json:"name"`
-	Role string `json:"role"` // server, agent, client or other
+	Name  string `json:"name"`
+	Role  string `json:"role"` // server, agent, client or other
+	Group string `json:"group,omitempty"`
 }
 
 // Fault is a fault that happened.

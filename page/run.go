@@ -20,6 +20,8 @@ type Run struct {
 	// Role returns the role of a node: server, agent, client or other. Lanes are sorted in this
 	// order.
 	Role func(node string) string
+	// Group returns the heading, such as a datacenter, under which the lane of a node is shown. It may be nil.
+	Group func(node string) string
 
 	Settings string // a file that repeats the run
 	Plan     string // a description of the run; may be empty

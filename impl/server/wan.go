@@ -139,12 +139,17 @@ func (s *Server) otherDatacenters() []wan.Datacenter {
 	return s.wan.router.Datacenters()
 }
 
-func (s *Server) datacenters(context.Context, *call, api.QueryOptions) ([]string, error) {
+// Datacenters lists this server's datacenter, then the others by distance.
+func (s *Server) Datacenters() []string {
 	names := []string{s.config.Datacenter}
 	for _, dc := range s.otherDatacenters() {
 		names = append(names, dc.Name)
 	}
-	return names, nil
+	return names
+}
+
+func (s *Server) datacenters(context.Context, *call, api.QueryOptions) ([]string, error) {
+	return s.Datacenters(), nil
 }
 
 func (s *Server) wanProbe(_ context.Context, _ *call, r request.ProbeRequest) (request.ProbeResponse, error) {

@@ -85,6 +85,12 @@ function drawLane(scene, lane) {
   ctx.fillStyle = lane.node && lane.node.name === scene.filter.node ? colors.accent : colors.ink;
   ctx.textAlign = "left";
   ctx.fillText(lane.label, 8, lane.y + (lane.kind === "server" ? 14 : lane.height / 2));
+  if (lane.kind === "group") {
+    ctx.globalAlpha = 0.1;
+    ctx.fillRect(0, lane.y, view.width, lane.height);
+    ctx.globalAlpha = 1;
+    return;
+  }
   if (lane.node) hit(scene, 0, lane.y, view.left, lane.height, lane.node);
   if (lane.kind === "server") drawOffsetLabel(scene, lane);
   clipped(scene, () => {

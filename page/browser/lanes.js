@@ -2,7 +2,7 @@
 
 // Heights in pixels.
 const RULER = 26;
-const HEIGHTS = { server: 46, agent: 30, client: 22, other: 20 };
+const HEIGHTS = { server: 46, agent: 30, client: 22, other: 20, group: 24 };
 const FAULT_ROW = 15;
 const FAULT_ROWS = 9;
 
@@ -17,8 +17,12 @@ function layout(run, filter) {
   };
   const notes = run.worldEvents.some((e) => e.shown);
   if (rows > 0 || notes) add({ kind: "faults", label: "faults" }, rows * FAULT_ROW + 8 + (notes ? 12 : 0));
+  let group;
   for (const node of run.nodes) {
-    if (filter.lane(node) && (node.role !== "other" || node.shownEvents.length > 0)) add({ kind: node.role, label: node.name, node }, HEIGHTS[node.role]);
+    if (!filter.lane(node) || (node.role === "other" && node.shownEvents.length === 0)) continue;
+    if (node.group !== group) add({ kind: "group", label: node.group }, HEIGHTS.group);
+    group = node.group;
+    add({ kind: node.role, label: node.name, node }, HEIGHTS[node.role]);
   }
   return { lanes, height: y + 4, byNode: new Map(lanes.filter((l) => l.node).map((l) => [l.node.id, l])) };
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"tribune/impl/config"
 	"tribune/impl/host"
 	"tribune/impl/server"
+	"tribune/scenarios/spec"
 	"tribune/sim"
 )
 
@@ -81,7 +81,7 @@ func (c *Cluster) settings(name string) *config.Config {
 	}
 	scenario := c.Plan.Scenario
 	s.Server = true
-	s.BootstrapExpect = scenario.Topology.Servers
+	c.federate(s)
 	s.Raft.Multiplier = scenario.Agent.RaftMultiplier
 	if scenario.Agent.SnapshotThreshold > 0 {
 		s.Raft.SnapshotThreshold = scenario.Agent.SnapshotThreshold
@@ -96,7 +96,7 @@ func (c *Cluster) joins(name string) []string {
 	if c.Plan.Scenario.Agent.JoinOnce && c.World.Node(name).Starts() > 1 {
 		return nil
 	}
-	return slices.Clone(c.Plan.ServerNames())
+	return c.Plan.Scenario.ServersOf(spec.DatacenterOf(name))
 }
 
 // program is the process of an agent, as cmd/tribune runs it.

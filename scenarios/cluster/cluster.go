@@ -3,6 +3,7 @@
 //
 //   - cluster.go: the cluster, and waiting for a condition.
 //   - agents.go: the processes of servers and client agents.
+//   - datacenters.go: the servers of further datacenters.
 //   - faults.go: the effects of faults.
 //   - clients.go: the processes of clients.
 //   - monitor.go: invariants of all servers; members.go: the members that they see; commits.go: the history of the
@@ -65,6 +66,7 @@ func New(w *sim.World, p spec.Plan) *Cluster {
 	for i, s := range p.Servers {
 		w.AddNode(sim.NodeConfig{Name: s.Name, Addrs: Address(0, i+1), Disk: p.Scenario.Disk.Build(), Clock: s.Clock()})
 	}
+	c.addRemoteServers()
 	return c
 }
 

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -27,6 +28,8 @@ const CheckEvery = time.Second / 5
 // Monitor checks the invariants of a cluster from outside while the run goes on.
 type Monitor struct {
 	cluster *Cluster
+	servers []string   // of one raft group
+	remote  []*Monitor // of the raft groups of further datacenters
 	raft    *raftsafety.Monitor
 	leaders []verdict.Leader
 	members *members
@@ -42,7 +45,10 @@ type Monitor struct {
 
 // NewMonitor returns the monitor of a cluster.
 func NewMonitor(c *Cluster) *Monitor {
-	return &Monitor{cluster: c, raft: raftsafety.New(c.World), members: newMembers(c)}
+	return &Monitor{
+		cluster: c, servers: c.Plan.ServerNames(), remote: newRemoteMonitors(c),
+		raft: raftsafety.New(c.World), members: newMembers(c),
+	}
 }
 
 // Start looks at the servers until the cluster is closed.
@@ -52,6 +58,8 @@ func (m *Monitor) Start() { m.cluster.Every(LookEvery, m.Look) }
 // coordinates.
 func (m *Monitor) StartLevels() {
 	servers, agents := m.cluster.Plan.ServerNames(), m.cluster.Plan.AgentNames()
+	remote := m.cluster.Plan.RemoteServers()
+	servers = slices.Concat(servers, remote)
 	kind := kindOf(m.cluster.World, levels.Server, servers)
 	kind.Watched = func(n *sim.Node) int {
 		if a := m.cluster.agents[n.Name()]; a != nil {
@@ -59,7 +67,8 @@ func (m *Monitor) StartLevels() {
 		}
 		return 0
 	}
-	m.levels = levels.New(len(servers), kind, kindOf(m.cluster.World, levels.Agent, agents))
+	// A server of another datacenter counts twice: probes have connections of their own.
+	m.levels = levels.New(len(servers)+len(remote), kind, kindOf(m.cluster.World, levels.Agent, agents))
 	m.cluster.Every(time.Second, func() {
 		m.levels.Look(m.cluster.World.Now(), len(m.cluster.Nemesis.Log()) > 0)
 	})
@@ -91,11 +100,19 @@ func kindOf(w *sim.World, name string, nodes []string) levels.Kind {
 // Look checks the present state of all servers.
 func (m *Monitor) Look() {
 	m.see()
+	for _, r := range m.remote {
+		r.see()
+	}
 	m.members.look()
 }
 
 // Members reports if every agent sees every other one as alive: no false positive of the failure detector lasts.
-func (m *Monitor) Members() (bool, string) { return m.members.agree(m.cluster.Plan.MemberNames()) }
+func (m *Monitor) Members() (bool, string) {
+	if ok, why := m.members.agree(m.cluster.Plan.MemberNames()); !ok || len(m.remote) == 0 {
+		return ok, why
+	}
+	return m.federated()
+}
 
 // Doubted reports if a live member seemed dead, now or shortly before.
 func (m *Monitor) Doubted(name string) bool { return m.members.doubted(name) }
@@ -105,7 +122,7 @@ func (m *Monitor) Doubt(name string) { m.members.doubts[name] = m.cluster.World.
 
 // see compares the raft state of the servers with each other and with earlier states.
 func (m *Monitor) see() {
-	c, names := m.cluster, m.cluster.Plan.ServerNames()
+	c, names := m.cluster, m.servers
 	seen := make([]raftsafety.Observation, 0, len(names))
 	nodes := make([]*consensus.Node, 0, len(names))
 	for _, name := range names {
@@ -254,6 +271,10 @@ func (m *Monitor) Report(r *verdict.Result) {
 		m.cluster.panicked(n.Name(), n.Err())
 	}
 	r.Leaders = m.leaders
+	for _, remote := range m.remote {
+		r.Leaders = append(r.Leaders, remote.leaders...)
+	}
+	slices.SortStableFunc(r.Leaders, func(a, b verdict.Leader) int { return cmp.Compare(a.At, b.At) })
 	r.Figures.Leaderless = m.leaderless
 	r.Figures.Detection = m.members.result()
 }
@@ -261,9 +282,10 @@ func (m *Monitor) Report(r *verdict.Result) {
 // Equal is true if all servers have applied the same entries and have the same state. Otherwise it names a
 // difference.
 func (m *Monitor) Equal() (bool, string) {
-	_, _, err := m.applied()
-	if err != nil {
-		return false, err.Error()
+	for _, group := range append([]*Monitor{m}, m.remote...) {
+		if _, _, err := group.applied(); err != nil {
+			return false, err.Error()
+		}
 	}
 	return true, ""
 }
@@ -272,7 +294,7 @@ func (m *Monitor) Equal() (bool, string) {
 // names the servers that differ.
 func (m *Monitor) applied() (index uint64, digest string, err error) {
 	first := ""
-	for _, name := range m.cluster.Plan.ServerNames() {
+	for _, name := range m.servers {
 		a := m.cluster.agents[name]
 		if a == nil {
 			return 0, "", fmt.Errorf("%s does not run", name)
@@ -318,7 +340,7 @@ func (m *Monitor) deposed(next verdict.Leader) {
 // quorum reports a raft group that has less than half of its original servers: two such groups
 // could exist without a common server.
 func (m *Monitor) quorum(o raftsafety.Observation) {
-	voters, made := len(o.Voters), m.cluster.Plan.Scenario.Topology.Servers
+	voters, made := len(o.Voters), len(m.servers)
 	if voters > 0 && voters < made/2+1 && !m.shrunk {
 		m.shrunk = true
 		m.cluster.World.Violate("size of the raft group", "%s leads a group of %d, which was made for %d", o.Server,

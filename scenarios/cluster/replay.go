@@ -26,6 +26,9 @@ func (m *Monitor) Replay(r *verdict.Result) {
 	if gap := m.replay(m.applied); gap != nil {
 		r.Figures.Unreplayed = gap.Error()
 	}
+	for _, remote := range m.remote {
+		remote.Replay(r)
+	}
 }
 
 // replay returns an error if the monitor has not seen all committed entries.

@@ -107,6 +107,8 @@ func stormBounds() spec.Explore {
 		Sync:    times(100*time.Microsecond, 20*time.Millisecond),
 		Skew:    times(time.Second, 10*time.Minute),
 		Kinds:   survivable(),
+
+		Datacenters: []int{1, 3},
 	}
 	for _, g := range workload.Groups() {
 		e.Groups = e.Groups.With(g.Key, []int{0, g.Most})
@@ -200,6 +202,7 @@ type drawing struct {
 func (d *drawing) stream(value string) *rand.Rand { return sim.Stream(d.seed, "draw "+value) }
 
 func (d *drawing) all() spec.Scenario {
+	d.datacenters()
 	e, t, w := d.bounds, &d.s.Topology, &d.s.Workload
 	d.servers()
 	d.number("agents", e.Agents, &t.Agents)
@@ -388,6 +391,7 @@ func (d *drawing) pool() []candidate {
 				all = append(all, d.candidate(m, kind, "servers", round)...)
 			}
 		}
+		all = append(all, d.wanCandidates(m.Kinds, round)...)
 		if d.s.Topology.Agents == 0 || len(d.bounds.Targets) > 0 && !slices.Contains(d.bounds.Targets, faults.Agent) {
 			continue
 		}

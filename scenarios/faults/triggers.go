@@ -36,7 +36,7 @@ func after(name, about, op, file string) nemesis.Point {
 // Expressions for the peer in a log line of raft or serf.
 const (
 	byID     = `(?P<peer>[0-9a-f-]{36})`
-	byName   = `(?P<peer>\S+)`
+	byName   = `(?P<peer>[^\s.]+)(?: |$)` // names in the WAN pool have a dot
 	byVoter  = `\{Voter \S+ (?P<peer>[0-9.:]+)\}`
 	byOrigin = `from=(?P<peer>[0-9.:]+)`
 )
@@ -115,11 +115,11 @@ func memberTriggers() []nemesis.Point {
 	return []nemesis.Point{
 		line("member-joined", "learns that a member has joined", `^INFO serf: EventMemberJoin: `+byName),
 		line("member-suspected", "gets no answer from a member and suspects it",
-			`^INFO memberlist: Suspect `+byName+` has failed`),
+			`^INFO memberlist: Suspect `+byName+`has failed`),
 		line("member-failed", "declares a member failed", `^INFO serf: EventMemberFailed: `+byName),
 		line("member-left", "learns that a member has left", `^INFO serf: EventMemberLeave: `+byName),
 		line("suspicion-refuted", "refutes a suspicion against itself",
-			`^WARN memberlist: Refuting a suspect message \(from: (?P<peer>[^)]+)\)`),
+			`^WARN memberlist: Refuting a suspect message \(from: (?P<peer>[^).]+)\)`),
 		line("member-reconnect", "tries to reconnect to a failed member",
 			`^INFO serf: attempting reconnect to `+byName),
 		line("peer-added", "is the leader and starts to replicate to a server",

@@ -77,6 +77,7 @@ func (c *checker) check() {
 	c.between("topology.servers", s.Topology.Servers, 1, 21)
 	c.between("topology.clients", s.Topology.Clients, 1, 100)
 	c.between("topology.agents", s.Topology.Agents, 0, spec.MostAgents)
+	c.datacenters()
 	if _, err := netmodel.Named(s.Network.Model); err != nil {
 		c.fail("network.model", "network.model: %v", err)
 	}
@@ -276,6 +277,7 @@ func (c *checker) explore() {
 	c.bounds("servers", e.Servers, 1, 21)
 	c.bounds("agents", e.Agents, 0, spec.MostAgents)
 	c.bounds("clients", e.Clients, 1, 100)
+	c.bounds("datacenters", e.Datacenters, 1, spec.MaxDatacenters)
 	c.bounds("keys", e.Keys, 1, 10000)
 	c.bounds("faults", e.Faults, 0, 100)
 	for _, g := range workload.Groups() {

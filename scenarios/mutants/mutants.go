@@ -13,12 +13,17 @@
 //   - gossip.go: membership, and its effects on the catalog.
 //   - log.go: the log on disk.
 //   - raft.go: elections, replication, the raft group.
+//   - wan.go: requests between datacenters.
 //   - leaks.go: resources that are never released.
 //
 // table.go writes docs/mutants.md.
 package mutants
 
-import "tribune/sim/overlay"
+import (
+	"slices"
+
+	"tribune/sim/overlay"
+)
 
 // Mutant is a deliberate bug with the scenario that must catch it.
 type Mutant struct {
@@ -43,7 +48,7 @@ type Mutant struct {
 
 // All returns the mutants that the scenarios catch.
 func All() []Mutant {
-	return []Mutant{
+	return slices.Concat([]Mutant{
 		staleConsistentRead(),
 		serveBeforeBarrier(),
 		trustedVerifyLeader(),
@@ -103,7 +108,7 @@ func All() []Mutant {
 		pipelinedReplication(),
 		leakedWatch(),
 		oldVersionsKept(),
-	}
+	}, wanMutants())
 }
 
 // Escaped returns the mutants that no scenario catches within reasonable time.

@@ -23,6 +23,12 @@ func Build(r Run, dir string, from io.Reader) (page.Data, error) {
 		Facts: facts(r), Verdicts: verdicts(x), Ops: ops(r), Role: r.Plan.Role,
 		Settings: settings(r.Plan), Plan: explain.Plan(r.Plan), Replay: commands(r, dir), Picture: x.Picture,
 	}
+	if all := r.Plan.Scenario.Datacenters; len(all) > 0 {
+		p.Group = func(node string) string {
+			dc := spec.DatacenterOf(node)
+			return spec.DatacenterName(dc) + " · " + all[dc].Region
+		}
+	}
 	for _, f := range x.Faults {
 		p.Faults = append(p.Faults, page.Strike{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes, Text: f.Words()})
 	}

@@ -49,7 +49,7 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 			return runs.Plan{}, err
 		}
 	}
-	model, err := p.Scenario.Network.Build()
+	model, err := p.Scenario.Model()
 	if err != nil {
 		return runs.Plan{}, err
 	}
@@ -95,7 +95,7 @@ func (r *run) Start() {
 	r.clients = workload.New(c, r.monitor)
 	r.monitor.Start()
 	c.Every(time.Second, r.progress)
-	for _, name := range r.plan.ServerNames() {
+	for _, name := range slices.Concat(r.plan.ServerNames(), r.plan.RemoteServers()) {
 		c.StartAgent(name)
 	}
 	r.clients.Start()

@@ -79,6 +79,10 @@ func (l *list) faults(all []shrink.Candidate[[]spec.Fault]) {
 
 // without removes whole groups of clients, with the expectations about them.
 func (l *list) without() {
+	if n := len(l.From.Datacenters); n > 0 {
+		l.Add("one datacenter", func(s *spec.Scenario) { s.Datacenters = nil })
+		l.Fewer("datacenters", 2, n, func(s *spec.Scenario, n int) { s.Datacenters = s.Datacenters[:n] })
+	}
 	if l.From.Topology.Agents > 0 {
 		l.Add("no client agents", func(s *spec.Scenario) { *s = draw.WithoutAgents(*s) })
 	}

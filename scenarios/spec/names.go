@@ -3,6 +3,7 @@ package spec
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // MostAgents is the largest number of client agents. Each has a list of all members, so 1,000 need some gigabytes
@@ -45,11 +46,12 @@ func (p *Plan) Endpoints() []string {
 // checked) or "other" (a watcher, a registrar, the operator, ...).
 func (p Plan) Role(node string) string {
 	switch {
-	case slices.Contains(p.serverNames, node):
+	case slices.Contains(p.serverNames, node), slices.Contains(p.RemoteServers(), node):
 		return "server"
 	case slices.Contains(p.agentNames, node):
 		return "agent"
 	}
+	node = strings.TrimPrefix(node, DatacenterName(DatacenterOf(node))+"-")
 	var n int
 	for _, form := range []string{"c%d", "h%d", "t%d"} {
 		if _, err := fmt.Sscanf(node, form, &n); err == nil && node == fmt.Sprintf(form, n) {
@@ -68,6 +70,9 @@ func (p Plan) ClientName(number int) string {
 	switch after := number - clients; {
 	case number >= FirstBankClient:
 		return fmt.Sprintf("t%d", number-FirstBankClient+1)
+	case number >= firstWANClient:
+		node, _ := WANClient((number-firstWANClient)/MaxDatacenters, (number-firstWANClient)%MaxDatacenters)
+		return node
 	case after <= 0:
 		return fmt.Sprintf("c%d", number)
 	case after == 1:

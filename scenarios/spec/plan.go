@@ -58,6 +58,7 @@ func (s Scenario) Cast() nemesis.Cast {
 		Servers: serverNames(s.Topology.Servers),
 		Others:  agentNames(s.Topology.Agents),
 		Other:   faults.Agent,
+		Sites:   s.sites(),
 		Roles:   faults.Roles(),
 		Points:  faults.Triggers(),
 	}

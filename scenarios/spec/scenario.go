@@ -13,24 +13,25 @@ import (
 
 // Scenario is the content of a scenario file.
 type Scenario struct {
-	Name     string   `yaml:"name" example:"partition"`
-	About    string   `yaml:"about"`
-	Storm    bool     `yaml:"storm"` // the seed draws the nodes, the faults and more (Draw)
-	Topology Topology `yaml:"topology"`
-	Network  Network  `yaml:"network"`
-	Agent    Agent    `yaml:"agent"`
-	Disk     Disk     `yaml:"disk"`
-	Clocks   Clocks   `yaml:"clocks"`
-	Workload Workload `yaml:"workload"`
-	Plain    bool     `yaml:"plain"`    // clients use package net, as the agents do
-	Schedule Schedule `yaml:"schedule"` // of goroutines; no kind: shuffle, and in a storm drawn from the seed
-	Faults   []Fault  `yaml:"faults"`
-	Duration Duration `yaml:"duration" example:"60s"` // of the phase with faults
-	Explore  Explore  `yaml:"explore"`                // bounds for `simctl explore` and storms
-	Recovery Recovery `yaml:"recovery"`
-	Checks   Checks   `yaml:"checks"`
-	Seeds    int      `yaml:"seeds"` // number of runs in `go test`
-	Seed     uint64   `yaml:"seed"`  // the default of `simctl run`
+	Name        string       `yaml:"name" example:"partition"`
+	About       string       `yaml:"about"`
+	Storm       bool         `yaml:"storm"` // the seed draws the nodes, the faults and more (Draw)
+	Topology    Topology     `yaml:"topology"`
+	Datacenters []Datacenter `yaml:"datacenters"` // none: there is one
+	Network     Network      `yaml:"network"`
+	Agent       Agent        `yaml:"agent"`
+	Disk        Disk         `yaml:"disk"`
+	Clocks      Clocks       `yaml:"clocks"`
+	Workload    Workload     `yaml:"workload"`
+	Plain       bool         `yaml:"plain"`    // clients use package net, as the agents do
+	Schedule    Schedule     `yaml:"schedule"` // of goroutines; no kind: shuffle, and in a storm drawn from the seed
+	Faults      []Fault      `yaml:"faults"`
+	Duration    Duration     `yaml:"duration" example:"60s"` // of the phase with faults
+	Explore     Explore      `yaml:"explore"`                // bounds for `simctl explore` and storms
+	Recovery    Recovery     `yaml:"recovery"`
+	Checks      Checks       `yaml:"checks"`
+	Seeds       int          `yaml:"seeds"` // number of runs in `go test`
+	Seed        uint64       `yaml:"seed"`  // the default of `simctl run`
 }
 
 // Schedule is the order in which the goroutines of a node run.
@@ -56,6 +57,8 @@ type Explore struct {
 	Servers []int `yaml:"servers" example:"[3, 7]"` // odd numbers, if there are any between
 	Agents  []int `yaml:"agents" example:"[0, 4]"`
 	Clients []int `yaml:"clients" example:"[2, 10]"`
+
+	Datacenters []int `yaml:"datacenters" example:"[1, 3]"`
 
 	Rate   []float64 `yaml:"rate" example:"[10, 80]"`
 	Keys   []int     `yaml:"keys" example:"[1, 8]"`

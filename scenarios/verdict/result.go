@@ -96,7 +96,10 @@ type Leader struct {
 }
 
 // Recovered is the recovery of the healed cluster.
-type Recovered struct{ Leader, Write, Lock, Programs, Converge, Members, Services, Watches, Events Reached }
+type Recovered struct {
+	Leader, Write, Lock, Programs, Converge, Members, Services, Watches, Events Reached
+	Datacenters                                                                 Reached
+}
 
 // Parts lists the conditions that a healed cluster must reach.
 func (c Recovered) Parts() []Part {
@@ -110,6 +113,7 @@ func (c Recovered) Parts() []Part {
 		{"last value seen by all watchers", c.Watches},
 		{"catalog and DNS that agree with all agents", c.Services},
 		{"event on every agent", c.Events},
+		{"requests between all datacenters", c.Datacenters},
 	}
 }
 

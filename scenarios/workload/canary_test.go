@@ -36,7 +36,7 @@ const (
 func canaries() map[string]func(*run) {
 	all := map[string]func(*run){}
 	for _, some := range []map[string]func(*run){clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(),
-		serviceCanaries(), dnsCanaries()} {
+		serviceCanaries(), dnsCanaries(), wanCanaries()} {
 		maps.Copy(all, some)
 	}
 	return all
@@ -91,6 +91,7 @@ func innocents() map[string]func(*run) {
 	}
 	maps.Copy(all, innocentLocks())
 	maps.Copy(all, innocentWatches())
+	maps.Copy(all, wanInnocents())
 	return all
 }
 

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -168,7 +169,7 @@ func (c *client) operate(ctx context.Context, o linearizability.Op) linearizabil
 
 func (c *client) perform(ctx context.Context, o *linearizability.Op) error {
 	kv := c.servers[c.at].KV()
-	write := (&api.WriteOptions{}).WithContext(ctx)
+	write := (&api.WriteOptions{Datacenter: datacenterOfKey(o.Key)}).WithContext(ctx)
 	var err error
 	switch o.Kind {
 	case linearizability.Get:
@@ -187,6 +188,7 @@ func (c *client) perform(ctx context.Context, o *linearizability.Op) error {
 
 func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 	q := (&api.QueryOptions{AllowStale: o.Mode == "stale", RequireConsistent: o.Mode == "consistent"}).WithContext(ctx)
+	q.Datacenter = datacenterOfKey(o.Key)
 	life := c.World.Node(o.ServedBy).Starts()
 	pair, meta, err := c.servers[c.at].KV().Get(o.Key, q)
 	if err != nil {
@@ -248,11 +250,12 @@ func outcome(err error) linearizability.Outcome {
 }
 
 // untouched reports if an operation surely had no effect: the connection was refused, or the
-// server has no leader.
+// server reaches no leader.
 func untouched(err error) bool {
 	var op *net.OpError
 	if errors.As(err, &op) && op.Op == "dial" {
 		return true
 	}
-	return strings.Contains(err.Error(), "No cluster leader")
+	refusals := []string{"No cluster leader", "No path to datacenter", "Remote DC has no server currently reachable"}
+	return slices.ContainsFunc(refusals, func(text string) bool { return strings.Contains(err.Error(), text) })
 }

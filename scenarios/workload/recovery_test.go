@@ -126,6 +126,9 @@ func (h *healed) errors() map[string]func() string {
 	registered := &h.records["a1"].registered
 	all := map[string]func() string{
 		"Leader": h.without(h.leads),
+		"Datacenters": func() string {
+			return why((&wan{shared: h.shared, routes: []route{{0, 1}}}).settled)
+		},
 		"Converge, a server that lags": func() string {
 			h.ask(func(c *capi.Client) error {
 				_, err := c.KV().Put(&capi.KVPair{Key: "y"}, nil)

@@ -19,6 +19,7 @@
 //     and health checks (watch_health.go).
 //   - events.go: user events.
 //   - programs.go: Lock, Semaphore, watch plans and TTL updates of Consul's client.
+//   - wan.go: requests between datacenters; wan_failover.go: prepared queries; wan_faults.go: what they may expect.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -58,6 +59,7 @@ func table() []row {
 		{new: newWatches, groups: []Group{watchersGroup, prefixWatchersGroup, healthWatchersGroup},
 			invariants: watchesInvariants},
 		{new: newEvents, groups: []Group{heraldsGroup}, invariants: eventsInvariants},
+		{new: newWAN, invariants: wanInvariants, describe: describeWAN, working: true},
 	}
 }
 

@@ -11,6 +11,7 @@ type Cast struct {
 	Servers []string // the nodes that "random", "majority" and "all" refer to
 	Others  []string // further nodes that communicate with each other and the servers
 	Other   string   // the word for a random one of them
+	Sites   []Site
 	Roles   []Role
 	Kinds   []Kind  // the cluster's own kinds of faults
 	Points  []Point // the cluster's own triggers
@@ -43,7 +44,13 @@ type Cluster interface {
 }
 
 // members lists all nodes that communicate with each other.
-func (c Cast) members() []string { return slices.Concat(c.Servers, c.Others) }
+func (c Cast) members() []string {
+	all := slices.Concat(c.Servers, c.Others)
+	for _, s := range c.Sites {
+		all = append(all, except(s.Nodes, all)...)
+	}
+	return all
+}
 
 func (c Cast) role(name string) (Role, bool) {
 	i := slices.IndexFunc(c.Roles, func(r Role) bool { return r.Name == name })
@@ -67,6 +74,9 @@ func (c Cast) words() []string {
 	words := slices.Concat([]string{"random", "majority", "all", here, peer, servers}, c.members())
 	for _, r := range c.Roles {
 		words = append(words, r.Name)
+	}
+	for _, s := range c.Sites {
+		words = append(words, s.Name)
 	}
 	if len(c.Others) > 0 {
 		words = append(words, c.Other)

@@ -77,6 +77,9 @@ func (c *checker) all(end time.Duration) {
 		if (f.Shape == "isolate" || f.Shape == "one-way" || f.Shape == "bridge") && f.Target == "" {
 			c.fail("", "a partition of shape %q needs target", f.Shape)
 		}
+		if f.Shape == "bridge" && c.cast.isSite(f.Target) {
+			c.fail("target", "target: a bridge is one node, and %s has several", f.Target)
+		}
 		if f.dividesAll() && f.Target != "" {
 			c.fail("target", "target: a partition of shape %q is one of all, and takes none", f.Shape)
 		}
@@ -170,6 +173,9 @@ func (c *checker) target() {
 		if !r.Outside {
 			words = append(words, r.Name)
 		}
+	}
+	for _, s := range c.cast.Sites {
+		words = append(words, s.Name)
 	}
 	words = append(words, "random", "majority")
 	all := slices.DeleteFunc(c.cast.words(), func(w string) bool { return w == servers })

@@ -3,7 +3,6 @@ package nemesis
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -35,7 +34,7 @@ type packets struct {
 func onNetwork(rules func(*Nemesis, Strike, packets) []simnet.Rule) func(*Nemesis, Strike, []string) func() {
 	return func(n *Nemesis, s Strike, hits []string) func() {
 		var removes []func()
-		for _, r := range rules(n, s, s.packets(hits, n.cast.members())) {
+		for _, r := range rules(n, s, s.packets(n.cast, hits)) {
 			removes = append(removes, n.world.Net().Add(r))
 		}
 		return func() {
@@ -46,10 +45,14 @@ func onNetwork(rules func(*Nemesis, Strike, packets) []simnet.Rule) func(*Nemesi
 	}
 }
 
-func (s Strike) packets(hits, names []string) packets {
+func (s Strike) packets(c Cast, hits []string) packets {
+	names := c.members()
 	p := packets{links: simnet.Between(hits, names), cut: s.cut(hits, names)}
+	if c.isSite(s.Target) {
+		p.links = simnet.Between(hits, except(names, hits))
+	}
 	if s.otherEnd() != "" {
-		p.links = s.link(hits)
+		p.links = s.link(c.expand(hits[:1]), c.expand(hits[1:]))
 		p.cut = p.links
 	}
 	if s.Target != "" && s.Target != "all" {
@@ -67,17 +70,17 @@ func (s Strike) packets(hits, names []string) packets {
 }
 
 // link matches the packets of a strike's single link.
-func (s Strike) link(hits []string) simnet.Match {
+func (s Strike) link(one, other []string) simnet.Match {
 	if s.To != "" {
-		return simnet.OneWay(hits[:1], hits[1:])
+		return simnet.OneWay(one, other)
 	}
-	return simnet.Between(hits[:1], hits[1:])
+	return simnet.Between(one, other)
 }
 
 // cut matches the packets that a partition blocks. Nodes outside the cast, such as clients, still
 // reach all nodes.
 func (s Strike) cut(hits, names []string) simnet.Match {
-	rest := slices.DeleteFunc(slices.Clone(names), func(h string) bool { return slices.Contains(hits, h) })
+	rest := except(names, hits)
 	switch s.Shape {
 	case "halves":
 		half := len(hits) / 2

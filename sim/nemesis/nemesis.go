@@ -19,6 +19,8 @@ type Struck struct {
 	Kind      string        // the fault's kind
 	Shape     string        `json:",omitempty"` // the shape of a partition
 	Nodes     []string      // the affected nodes; for a bridge, the node that reaches both halves
+	Sites     []string      `json:",omitempty"` // the target, or both ends of the link, if these are sites
+	Protocol  string        `json:",omitempty"` // to which the fault is limited
 	Text      string
 	Lost      []string `json:",omitempty"` // after a power failure: by node, what its disk lost
 }
@@ -86,7 +88,10 @@ func (n *Nemesis) Strike(s Strike) {
 	}
 	n.say(s, text)
 	entry := len(n.log)
-	n.log = append(n.log, Struck{At: n.world.Now(), Kind: s.Kind, Shape: s.Shape, Nodes: hits, Text: text})
+	n.log = append(n.log, Struck{
+		At: n.world.Now(), Kind: s.Kind, Shape: s.Shape, Protocol: s.Protocol, Text: text,
+		Nodes: n.cast.expand(hits), Sites: n.cast.onlySites(hits),
+	})
 	id := n.next
 	n.next++
 	end := n.begin(s, hits)
@@ -188,6 +193,9 @@ func (n *Nemesis) Log() []Struck { return slices.Clone(n.log) }
 
 func (n *Nemesis) begin(s Strike, hits []string) (end func()) {
 	defer s.abort()
+	if s.otherEnd() == "" { // a link keeps its two ends apart
+		hits = n.cast.expand(hits)
+	}
 	if kind, _ := n.cast.kind(s.Kind); kind.begin != nil {
 		return kind.begin(n, s, hits)
 	}

@@ -151,8 +151,13 @@ func (o runOptions) one(ctx context.Context, j job) (report.Judged, error) {
 func (o runOptions) finish(ctx context.Context, e *execution, place string) (report.Judged, error) {
 	defer e.close()
 	s, seed := e.run.Plan.Scenario, e.run.Plan.Seed
-	o.printf("%s, seed %d: %s, %s, %v with faults\n", s.Name, seed,
-		text.Count(s.Topology.Servers, "server"), text.Count(s.Topology.Clients, "client"), s.Duration)
+	size := text.Count(s.Topology.Servers+len(e.run.Plan.RemoteServers()), "server")
+	if n := len(s.Datacenters); n > 0 {
+		size += " in " + text.Count(n, "datacenter")
+	} else {
+		size += ", " + text.Count(s.Topology.Clients, "client")
+	}
+	o.printf("%s, seed %d: %s, %v with faults\n", s.Name, seed, size, s.Duration)
 	e.wait(o.newDisplay(e.run.Plan, place))
 	run, err := e.run, e.err
 	switch {

@@ -1,0 +1,206 @@
+package evaluate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/serf/coordinate"
+
+	"tribune/impl/agent"
+	"tribune/impl/api"
+	"tribune/impl/config"
+	"tribune/impl/gossip"
+	"tribune/impl/gossip/position"
+	"tribune/impl/host"
+	"tribune/impl/server"
+	"tribune/netmodel"
+	"tribune/sim"
+	"tribune/sim/simnet"
+)
+
+const (
+	datacenters = 6
+	serversEach = 3
+	wanProbe    = 5 * time.Second // memberlist's probe interval in a WAN pool
+)
+
+// wanMinutes are the times at which coordinates are asked for the nearest datacenter.
+func wanMinutes() []float64 { return []float64{1, 2, 5, 10, 15, 30, 60} }
+
+// placement puts datacenters into random regions of a cloud. Server i is in datacenter i/serversEach.
+type placement struct {
+	rtt     [][]float64 // between all regions
+	regions []int       // by datacenter
+}
+
+func place(w *sim.World, rtt [][]float64) placement {
+	return placement{rtt, w.Stream("regions").Perm(len(rtt))[:datacenters]}
+}
+
+func (p placement) between(a, b int) float64 { return p.rtt[p.regions[a]][p.regions[b]] }
+
+// nearest returns the datacenter, other than home, with the least distance.
+func nearest(home int, distance func(dc int) float64) int {
+	best := (home + 1) % datacenters
+	for dc := range datacenters {
+		if dc != home && distance(dc) < distance(best) {
+			best = dc
+		}
+	}
+	return best
+}
+
+// score returns the share of servers for which pick names the truly nearest datacenter.
+func (p placement) score(pick func(server int) int) float64 {
+	right := 0.0
+	for i := range datacenters * serversEach {
+		home := i / serversEach
+		if pick(i) == nearest(home, func(dc int) float64 { return p.between(home, dc) }) {
+			right++
+		}
+	}
+	return right / (datacenters * serversEach)
+}
+
+// pickByCoordinates feeds both estimators the same probes, and scores their picks over time. As in
+// Consul, the distance of a datacenter is the median over its servers.
+func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
+	p := place(w, measured(cloud))
+	t := trial{lies: nobody, jitter: clusterJitter}
+	var serfs, ours []estimator
+	for i := range datacenters * serversEach {
+		row := make([]float64, datacenters*serversEach)
+		for j := range row {
+			row[j] = p.between(i/serversEach, j/serversEach)
+		}
+		t.truth = append(t.truth, row)
+		a, errSerf := coordinate.NewClient(coordinate.DefaultConfig())
+		b, errOurs := position.NewClient()
+		if err := errors.Join(errSerf, errOurs); err != nil {
+			return nil, err
+		}
+		serfs, ours = append(serfs, serfEstimator{a}), append(ours, b)
+	}
+	seed := w.Stream("probes").Uint64()
+	scores := func(all []estimator) (shares []float64) {
+		r, elapsed := sim.Stream(seed, "probes"), time.Duration(0)
+		for _, minute := range wanMinutes() {
+			for ; elapsed.Minutes() < minute; elapsed += wanProbe {
+				t.probe(r, all)
+			}
+			shares = append(shares, p.score(func(i int) int {
+				return nearest(i/serversEach, func(dc int) float64 {
+					var rtts []float64
+					for _, other := range all[dc*serversEach:][:serversEach] {
+						rtts = append(rtts, all[i].Coordinate().DistanceTo(other.Coordinate()).Seconds())
+					}
+					slices.Sort(rtts)
+					return rtts[serversEach/2]
+				})
+			}))
+		}
+		return shares
+	}
+	return Series{"serf": scores(serfs), "tribune": scores(ours)}, nil
+}
+
+// federation is a group of datacenters of real agents.
+type federation struct {
+	world   *sim.World
+	names   []string
+	servers []*server.Server
+}
+
+// start starts a server. A matrix takes the region of a host from the number that ends its name.
+func (f *federation) start(i, region int) error {
+	c := config.Default()
+	c.NodeName = fmt.Sprintf("s%d-r%d", i, region+1)
+	c.Datacenter, c.DataDir, c.Server = fmt.Sprint(i/serversEach), "/data", true
+	c.BootstrapExpect = serversEach
+	f.names = append(f.names, c.NodeName)
+	c.Join.Retry = []string{f.names[i-i%serversEach]}
+	ready := make(chan error, 1)
+	node := f.world.AddNode(sim.NodeConfig{Name: c.NodeName, Addrs: []netip.Addr{serverAddress(i)}})
+	node.Start(func(ctx context.Context, _ host.Host, log *slog.Logger) error {
+		a, err := agent.New(ctx, c, log)
+		if err != nil {
+			ready <- err
+			return err
+		}
+		f.servers = append(f.servers, a.Server())
+		ready <- nil
+		return a.Run(ctx)
+	})
+	return <-ready
+}
+
+// await returns the seconds until each of the servers sees as many live members as there are servers.
+func (f *federation) await(servers []*server.Server) (float64, error) {
+	const limit = 10 * time.Minute
+	began := f.world.Now()
+	disagrees := func(s *server.Server) bool {
+		alive := slices.DeleteFunc(s.MembersWAN(), func(m api.Member) bool { return m.Status != gossip.StatusAlive })
+		return len(alive) != len(servers)
+	}
+	for slices.ContainsFunc(servers, disagrees) {
+		if f.world.Now()-began > limit {
+			return 0, fmt.Errorf("%d servers did not agree on their WAN pool within %v", len(servers), limit)
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+	return (f.world.Now() - began).Seconds(), nil
+}
+
+// convergence joins datacenters, cuts one off and lets it return, and times the WAN pool.
+func convergence(w *sim.World, rtt [][]float64) (Series, error) {
+	p, f := place(w, rtt), &federation{world: w}
+	for i := range datacenters * serversEach {
+		if err := f.start(i, p.regions[i/serversEach]); err != nil {
+			return nil, err
+		}
+	}
+	time.Sleep(15 * time.Second)
+	for i := serversEach; i < len(f.servers); i += serversEach {
+		w.Node(f.names[i]).Go(func() {
+			_, _ = f.servers[i].JoinWAN(context.Background(), f.names[:1]) // await reports a failure
+		})
+	}
+	joined, err := f.await(f.servers)
+	if err != nil {
+		return nil, err
+	}
+	time.Sleep(10 * time.Second)
+	picked := p.score(func(i int) int { return int(f.servers[i].Datacenters()[1][0] - '0') })
+	heal := w.Net().Add(simnet.Block("cut", simnet.Between(f.names[:serversEach], f.names[serversEach:])))
+	detected, errCut := f.await(f.servers[serversEach:])
+	heal()
+	healed, errHeal := f.await(f.servers)
+	found := Series{"join": {joined}, "cut": {detected}, "heal": {healed}, "picked": {picked}}
+	return found, errors.Join(errCut, errHeal)
+}
+
+func wanCases(quick bool) (cases []Case) {
+	placements, runs := 100, 10
+	if quick {
+		placements, runs = 10, 1
+	}
+	for _, cloud := range []string{"aws", "gcp"} {
+		cases = append(cases, Case{
+			Name: cloud, Seeds: placements, Usual: 100 * time.Millisecond,
+			Run: func(w *sim.World) (Series, error) { return pickByCoordinates(w, cloud) },
+		})
+	}
+	model, err := netmodel.Named("geo:aws")
+	if err != nil {
+		panic(err) // the program's own data
+	}
+	return append(cases, Case{
+		Name: "agents", Seeds: runs, Model: model, Usual: 3 * time.Second,
+		Run: func(w *sim.World) (Series, error) { return convergence(w, measured("aws")) },
+	})
+}

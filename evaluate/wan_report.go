@@ -1,0 +1,70 @@
+package evaluate
+
+import (
+	"fmt"
+	"slices"
+
+	"gonum.org/v1/gonum/stat"
+
+	"tribune/evaluate/paper"
+)
+
+func wanStudy() Study {
+	return Study{Name: "wan", Title: "Several datacenters", Cases: wanCases, Report: reportWAN}
+}
+
+func reportWAN(r *Results) paper.Section {
+	figure := paper.Figure{
+		Name: "wan-nearest", Title: "Servers whose coordinates name the truly nearest datacenter",
+		X: "minutes since the join", Y: "share of servers (%)", LogX: true,
+		Caption: "Placements in the regions of AWS and GCP together, with 95 % confidence intervals.",
+	}
+	for colour, e := range []struct{ series, name string }{{"serf", "serf"}, {"tribune", "Tribune"}} {
+		line := paper.Line{Name: e.name, Colour: colour, Points: true}
+		for i, minute := range wanMinutes() {
+			percent := func(s Series) float64 { return 100 * s[e.series][i] }
+			values := append(r.Each("aws", percent), r.Each("gcp", percent)...)
+			low, high := paper.Interval(values)
+			line.Add(minute, stat.Mean(values, nil), low, high)
+		}
+		figure.Lines = append(figure.Lines, line)
+	}
+	times := paper.Table{
+		Name: "wan-convergence", Title: "Time until the WAN pool agrees", Head: []string{"event", "median", "longest"},
+	}
+	for _, event := range []struct{ series, text string }{
+		{"join", "one server of each datacenter joins, until all know all"},
+		{"cut", "a datacenter is cut off, until the others see it as failed"},
+		{"heal", "it returns, until all see all as alive"},
+	} {
+		seconds := r.Pooled("agents", event.series)
+		times.Rows = append(times.Rows,
+			[]string{event.text, fmt.Sprintf("%.1f s", quantile(.5, seconds)), fmt.Sprintf("%.1f s", slices.Max(seconds))})
+	}
+	serf, ours, end := figure.Lines[0].Y, figure.Lines[1].Y, len(wanMinutes())-1
+	picked := r.Each("agents", func(s Series) float64 { return 100 * s["picked"][0] })
+	return paper.Section{
+		Findings: []string{
+			fmt.Sprintf("After an hour, Tribune's coordinates name the truly nearest datacenter on %.0f %% of the servers, "+
+				"and serf's on %.0f %%. After a minute it is %.0f %% and %.0f %%. Servers therefore order datacenters by "+
+				"the round trips of their own probes, which is right on %.0f %% of them after ten seconds.",
+				ours[end], serf[end], ours[0], serf[0], stat.Mean(picked, nil)),
+			fmt.Sprintf("In the median the WAN pool agrees %s after a join, %s after a datacenter is cut off, and %s after "+
+				"it returns. Requests do not wait for the last two.", times.Rows[0][1], times.Rows[1][1], times.Rows[2][1]),
+		},
+		Method: []string{
+			fmt.Sprintf("Each seed places %d datacenters of %d servers in random regions. Every %v each server probes a "+
+				"random other one, and both estimators get the same probes. The distance of a datacenter is the median "+
+				"over its servers.", datacenters, serversEach, wanProbe),
+			"The order by probes and the times come from whole agents with default settings, in regions of AWS.",
+		},
+		Claims: []paper.Claim{{
+			Text: "servers that list the truly nearest datacenter first, 10 s after the pool agrees", Source: "goal of Tribune",
+			Published: "95 %", Values: picked, Format: "%.0f %%", Low: 95, High: 100,
+			Tolerance: "some regions differ by less than the jitter",
+		}},
+		Figures: []paper.Figure{figure},
+		Tables:  []paper.Table{times},
+		Limits:  []string{"A pick counts as wrong however small the difference in distance is. Routes do not change."},
+	}
+}

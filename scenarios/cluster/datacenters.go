@@ -1,0 +1,70 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"tribune/impl/config"
+	"tribune/linearizability/raftsafety"
+	"tribune/scenarios/spec"
+	"tribune/sim"
+	"tribune/sim/nemesis"
+)
+
+// remoteNetwork holds the servers outside the first datacenter.
+const remoteNetwork = 1
+
+func (c *Cluster) addRemoteServers() {
+	s := c.Plan.Scenario
+	for i, name := range c.Plan.RemoteServers() {
+		skew, rate := nemesis.Clock(c.Plan.Seed, name, s.Clocks.Skew.Duration, s.Clocks.Rates)
+		c.World.AddNode(sim.NodeConfig{
+			Name: name, Addrs: Address(remoteNetwork, i+1), Disk: s.Disk.Build(),
+			Clock: spec.ServerPlan{Skew: skew, Rate: rate}.Clock(),
+		})
+	}
+}
+
+// federate places a server in its datacenter. Only the first server of each further datacenter is
+// told to join the WAN pool; flood join must bring in the others.
+func (c *Cluster) federate(s *config.Config) {
+	dc := spec.DatacenterOf(s.NodeName)
+	servers := c.Plan.Scenario.ServersOf(dc)
+	s.Datacenter = spec.DatacenterName(dc)
+	s.BootstrapExpect = len(servers)
+	if dc > 0 && s.NodeName == servers[0] {
+		s.WAN.Join = config.Join{Retry: slices.Clone(c.Plan.ServerNames()), Interval: 2 * time.Second}
+	}
+}
+
+// newRemoteMonitors returns a monitor for the raft group of each datacenter but the first.
+func newRemoteMonitors(c *Cluster) (all []*Monitor) {
+	for dc := 1; dc < len(c.Plan.Scenario.Datacenters); dc++ {
+		all = append(all, &Monitor{cluster: c, servers: c.Plan.Scenario.ServersOf(dc), raft: raftsafety.New(c.World)})
+	}
+	return all
+}
+
+// federated reports whether all servers see each other as alive, in their LAN pools and the WAN pool.
+func (m *Monitor) federated() (bool, string) {
+	for _, r := range m.remote {
+		if ok, why := m.members.agree(r.servers); !ok {
+			return false, why
+		}
+	}
+	servers := slices.Concat(m.servers, m.cluster.Plan.RemoteServers())
+	var want []string
+	for _, name := range servers {
+		want = append(want, name+"."+spec.DatacenterName(spec.DatacenterOf(name)))
+	}
+	for _, name := range servers {
+		seen := map[string]int{}
+		for _, member := range m.cluster.agents[name].Server().MembersWAN() {
+			seen[member.Name] = member.Status
+		}
+		if why := notAlive(name, want, seen); why != "" {
+			return false, why
+		}
+	}
+	return true, ""
+}

@@ -1,0 +1,61 @@
+package draw
+
+import (
+	"slices"
+
+	"tribune/scenarios/format"
+	"tribune/scenarios/spec"
+	"tribune/sim/nemesis"
+)
+
+// datacenters draws the datacenters. They make a run expensive, so if the bounds allow a single
+// one, three scenarios of four have that.
+func (d *drawing) datacenters() {
+	between, r := d.bounds.Datacenters, d.stream("datacenters")
+	if len(between) != 2 || len(d.from.Datacenters) > 0 && len(d.from.Explore.Datacenters) == 0 {
+		return
+	}
+	d.s.Datacenters = nil
+	if between[1] < 2 || between[0] < 2 && r.IntN(4) > 0 {
+		return
+	}
+	clouds := spec.Clouds()
+	regions := clouds[r.IntN(len(clouds))].Regions()
+	for i, region := range r.Perm(len(regions))[:nemesis.Uniform(r, max(between[0], 2), between[1])] {
+		dc := spec.Datacenter{Region: regions[region]}
+		if i > 0 {
+			dc.Servers = 1 + 2*r.IntN(2)
+		}
+		d.s.Datacenters = append(d.s.Datacenters, dc)
+	}
+	if len(d.from.Explore.Network) == 0 {
+		d.bounds.Network = nil // the long distances are between the datacenters
+	}
+}
+
+// wanCandidates draws faults of whole datacenters, and of the links between them.
+func (d *drawing) wanCandidates(kinds []string, round int) (all []candidate) {
+	n := len(d.s.Datacenters)
+	if n == 0 || len(d.bounds.Targets) > 0 {
+		return nil
+	}
+	m := nemesis.Mix{Percent: 40, Shapes: []string{"isolate", "one-way"}}
+	for _, kind := range []string{"partition", "flap", "loss", "slow-link", "gray", "reset", "forget", "power", "pause"} {
+		if !slices.Contains(kinds, kind) {
+			continue
+		}
+		r := d.stream("ends of " + kind)
+		ends := r.Perm(n)
+		m.Targets = []string{spec.DatacenterName(ends[0])}
+		for _, c := range d.candidate(m, kind, "datacenters", round) {
+			c.Target = m.Targets[0] // a drawn loss has none
+			link := c.Fault
+			link.Shape, link.With = "", spec.DatacenterName(ends[1])
+			if r.IntN(2) == 0 && len(format.Fitting(d.s, []spec.Fault{link})) > 0 {
+				c.Fault = link
+			}
+			all = append(all, c)
+		}
+	}
+	return all
+}

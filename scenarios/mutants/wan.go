@@ -1,0 +1,61 @@
+package mutants
+
+import "tribune/sim/overlay"
+
+// wanMutants are bugs of requests between datacenters.
+func wanMutants() []Mutant {
+	const forward = "	s.metrics.crossDC.Inc()\n"
+	mutant := func(name, scenario, bug string, p overlay.Patch) Mutant {
+		p.Name, p.Why = name, bug
+		return Mutant{Name: name, Area: "datacenters", Bug: bug, Scenario: scenario, MaxSeeds: 20, Patches: []overlay.Patch{p}}
+	}
+	return []Mutant{
+		mutant("local-fallback", "wan-partition.yaml",
+			"a server handles a request itself if the datacenter that it names is unreachable", overlay.Patch{
+				File: "tribune/impl/server/wan.go",
+				Old:  forward,
+				New: forward + `	for _, dc := range s.otherDatacenters() {
+		if dc.Name == c.Datacenter && !dc.Reachable && s.Raft().IsLeader() {
+			return s.forwardToLeader(ctx, c)
+		}
+	}
+`,
+			}),
+		mutant("resent-remote-write", "wan-flapping.yaml",
+			"a write to another datacenter is sent again after its response was lost", overlay.Patch{
+				File: "tribune/impl/internal/wan/wan.go",
+				Old:  "if !retryable(err) || ctx.Err() != nil {",
+				New:  "if !retryable(err) && fault.Of(err) != fault.Unknown || ctx.Err() != nil {",
+			}),
+		mutant("lock-held-across-wan", "wan-partition.yaml",
+			"a server holds a lock that local reads need while it waits for another datacenter", overlay.Patch{
+				File: "tribune/impl/server/wan.go",
+				Old:  forward,
+				New:  forward + "	s.quorum.mu.Lock()\n	defer s.quorum.mu.Unlock()\n",
+			}),
+		mutant("dead-link-unnoticed", "wan-partition.yaml",
+			"requests to a dead datacenter hang until the next probe, minutes later", overlay.Patch{
+				File: "tribune/impl/internal/wan/link.go",
+				Old:  "next := time.After(probeInterval)",
+				New:  "next := time.After(90 * probeInterval)",
+			}),
+		mutant("healed-link-unnoticed", "wan-partition.yaml",
+			"an unreachable datacenter is probed only twice a minute", overlay.Patch{
+				File: "tribune/impl/internal/wan/link.go",
+				Old:  "		l.check()\n",
+				New:  "		l.check()\n		if l.current().err != nil {\n			next, l.wake = time.After(30*time.Second), nil\n		}\n",
+			}),
+		mutant("failover-by-name", "wan-failover.yaml",
+			"datacenters are ordered by name instead of distance", overlay.Patch{
+				File: "tribune/impl/internal/wan/wan.go",
+				Old:  "cmp.Or(cmp.Compare(a.RTT, b.RTT), cmp.Compare(a.Name, b.Name))",
+				New:  "cmp.Compare(a.Name, b.Name)",
+			}),
+		mutant("failover-waits", "wan-failover.yaml",
+			"a prepared query waits for a silent datacenter although a later one has answered", overlay.Patch{
+				File: "tribune/impl/internal/wan/failover.go",
+				Old:  "			skipSilent = true\n",
+				New:  "",
+			}),
+	}
+}

@@ -1,0 +1,106 @@
+package spec
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tribune/netmodel"
+	"tribune/sim/nemesis"
+)
+
+// MaxDatacenters is the largest number of datacenters in a scenario.
+const MaxDatacenters = 9
+
+// Datacenter is a datacenter of a scenario. They are named dc1, dc2 and so on. The first holds
+// everything that Topology and Workload describe; nodes of the others are named like dc2-s1.
+type Datacenter struct {
+	Region  string `yaml:"region" takes:"word" example:"us-east-1"` // of the AWS or the GCP matrix
+	Servers int    `yaml:"servers"`                                 // not for the first; 0: three
+}
+
+// DatacenterName returns the name of the datacenter with an index.
+func DatacenterName(dc int) string { return fmt.Sprint("dc", dc+1) }
+
+// DatacenterOf returns the index of the datacenter that a node is in.
+func DatacenterOf(node string) int {
+	if len(node) > 3 && strings.HasPrefix(node, "dc") && node[3] == '-' {
+		return int(node[2] - '1')
+	}
+	return 0
+}
+
+// ServersOf returns the names of the servers of a datacenter.
+func (s Scenario) ServersOf(dc int) []string {
+	if dc == 0 {
+		return serverNames(s.Topology.Servers)
+	}
+	return numbered(DatacenterName(dc)+"-s", cmp.Or(s.Datacenters[dc].Servers, 3))
+}
+
+// RemoteServers returns the names of the servers outside the first datacenter.
+func (p *Plan) RemoteServers() (names []string) {
+	for dc := 1; dc < len(p.Scenario.Datacenters); dc++ {
+		names = append(names, p.Scenario.ServersOf(dc)...)
+	}
+	return names
+}
+
+func (s Scenario) sites() (all []nemesis.Site) {
+	for dc := range s.Datacenters {
+		site := nemesis.Site{Name: DatacenterName(dc), Nodes: s.ServersOf(dc)}
+		if dc == 0 {
+			site.Nodes = append(site.Nodes, agentNames(s.Topology.Agents)...)
+		}
+		all = append(all, site)
+	}
+	return all
+}
+
+const firstWANClient = 1000
+
+// WANClient returns the node, and its number in histories, of the client in one datacenter that
+// works on the keys of another, or of the same.
+func WANClient(from, to int) (node string, number int) {
+	return fmt.Sprintf("%s-c%d", DatacenterName(from), to+1), firstWANClient + from*MaxDatacenters + to
+}
+
+// Clouds returns the matrices in whose regions datacenters can be.
+func Clouds() (all []*netmodel.Matrix) {
+	for _, name := range []string{"geo:aws", "geo:gcp"} {
+		m, err := netmodel.Named(name)
+		if err != nil {
+			panic(err) // the program's own data
+		}
+		all = append(all, m.(*netmodel.Matrix))
+	}
+	return all
+}
+
+// Cloud returns the matrix with the region of the first datacenter, or nil if there is none.
+func (s Scenario) Cloud() *netmodel.Matrix {
+	if len(s.Datacenters) == 0 {
+		return nil
+	}
+	for _, m := range Clouds() {
+		if slices.Contains(m.Regions(), s.Datacenters[0].Region) {
+			return m
+		}
+	}
+	return nil
+}
+
+// Model returns the network: Network within a datacenter, and the regions' matrix between them.
+func (s Scenario) Model() (netmodel.Model, error) {
+	local, err := s.Network.Build()
+	cloud := s.Cloud()
+	if err != nil || cloud == nil {
+		return local, err
+	}
+	m := netmodel.Sites{Model: local, Matrix: cloud, SiteOf: DatacenterOf}
+	for _, dc := range s.Datacenters {
+		m.Regions = append(m.Regions, dc.Region)
+	}
+	return m, nil
+}

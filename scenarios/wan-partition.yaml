@@ -1,0 +1,13 @@
+about: >
+  Three datacenters lose one link, and then one of them all. Local operations must not notice. Remote
+  ones must fail quickly, work again soon, and be linearizable together with the local ones.
+topology: {servers: 3, clients: 1}
+datacenters:
+  - {region: us-east-1}
+  - {region: eu-west-1}
+  - {region: ap-south-1, servers: 1}
+workload: {rate: 4, keys: 1}
+duration: 65s
+faults:
+  - {kind: partition, target: dc1, with: dc2, at: 10s, for: 17s, jitter: 2s}
+  - {kind: partition, shape: isolate, target: dc3, at: 32s, for: 17s, jitter: 2s}

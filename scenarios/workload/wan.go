@@ -1,0 +1,224 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/impl/host"
+	"tribune/impl/text"
+	"tribune/linearizability"
+	"tribune/scenarios/cluster"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim"
+)
+
+var wanInvariants = []verdict.Invariant{
+	{
+		Names: "remote write at most once",
+		Means: "a key that a client of another datacenter wrote once was never modified after its creation",
+	},
+	{
+		Names: "local operations undisturbed",
+		Means: "whatever happens outside a datacenter, an operation inside it succeeds within 1 s",
+	},
+	{
+		Names: "dead link fails fast",
+		Means: "a request across a link that has been dead for 10 s fails within 5 s",
+	},
+	{
+		Names: "healed link works",
+		Means: "a request across a link that has had no fault for 10 s succeeds",
+	},
+	{
+		Names:  "nearest failover",
+		Means:  "DNS answers a prepared query within 2 s from the nearest datacenter with a healthy instance",
+		Source: "Consul, \"Prepared Query HTTP API\"",
+	},
+}
+
+const (
+	localLimit    = time.Second
+	failFastLimit = 5 * time.Second
+	wanPause      = 300 * time.Millisecond // between the operations of a client
+	oncePrefix    = "once/"                // of keys that are written once
+)
+
+// route leads from the datacenter of a client to the one whose keys it uses, by their indexes.
+type route struct{ from, to int }
+
+func (r route) String() string {
+	return spec.DatacenterName(r.from) + " to " + spec.DatacenterName(r.to)
+}
+
+// wan is the workload of scenarios with several datacenters. Each route has a client of its own, so
+// that one that waits for a dead link does not keep the others from being tried.
+type wan struct {
+	*shared
+	plain
+	routes   []route
+	lastOK   map[route]time.Duration // call of the last successful operation
+	audited  map[int]time.Duration   // call of the last check of a datacenter's write-once keys
+	prepared map[int]time.Duration   // when a datacenter got its services and queries
+}
+
+func newWAN(s *shared) Workload {
+	w := &wan{
+		shared: s,
+		lastOK: map[route]time.Duration{}, audited: map[int]time.Duration{}, prepared: map[int]time.Duration{},
+	}
+	for from := range s.Plan.Scenario.Datacenters {
+		for to := range s.Plan.Scenario.Datacenters {
+			w.routes = append(w.routes, route{from, to})
+		}
+	}
+	return w
+}
+
+func describeWAN(s spec.Scenario) string {
+	if len(s.Datacenters) == 0 {
+		return ""
+	}
+	var b strings.Builder
+	for i, dc := range s.Datacenters {
+		fmt.Fprintf(&b, "%s has %s in %s.\n", spec.DatacenterName(i), text.Count(len(s.ServersOf(i)), "server"), dc.Region)
+	}
+	b.WriteString("Clients in each datacenter use the keys of all, and resolve prepared queries that fail over.")
+	if !hasWANBounds(s) {
+		b.WriteString("\nTheir response times are not checked: that needs the plain network \"lan\", fast disks and " +
+			"nearly true clocks.")
+	}
+	return b.String()
+}
+
+// Start implements Workload.
+func (w *wan) Start() (nodes []*sim.Node) {
+	w.networks++
+	start := func(name string, number int, work func(context.Context, *client, host.Network)) {
+		agents := w.Plan.Endpoints()
+		if dc := spec.DatacenterOf(name); dc > 0 {
+			agents = w.Plan.Scenario.ServersOf(dc)
+		}
+		n := w.addNodeAt(name, cluster.ClientNetworks+w.networks, len(nodes)+1)
+		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
+			c, err := w.newClientOf(agents, number, name, h.Network(), w.Timeout())
+			if err == nil {
+				work(ctx, c, h.Network())
+			}
+			return err
+		})
+		nodes = append(nodes, n)
+	}
+	for _, r := range w.routes {
+		name, number := spec.WANClient(r.from, r.to)
+		start(name, number, func(ctx context.Context, c *client, _ host.Network) {
+			c.repeat(ctx, wanPause, func(ctx context.Context) { w.step(ctx, c, r) })
+		})
+	}
+	for dc := range w.Plan.Scenario.Datacenters {
+		start(spec.DatacenterName(dc)+"-dns", 0, w.resolveFailovers)
+	}
+	return nodes
+}
+
+// datacenterOfKey returns the datacenter of a key such as dc2/k0, and "" for a key such as k0.
+func datacenterOfKey(key string) string {
+	if dc, _, ok := strings.Cut(key, "/"); ok && strings.HasPrefix(dc, "dc") {
+		return dc
+	}
+	return ""
+}
+
+// step does one operation on a route, through any agent.
+func (w *wan) step(ctx context.Context, c *client, r route) {
+	c.at = c.draws.IntN(len(c.servers))
+	dc := spec.DatacenterName(r.to)
+	o := linearizability.Op{Kind: linearizability.Get, Key: dc + "/k0", Mode: "consistent"}
+	switch n := c.draws.IntN(8); {
+	case n == 0 && r.from == r.to:
+		w.audit(ctx, c, r.to)
+		return
+	case n < 3 && r.from != r.to:
+		// Whatever the outcome, audit sees how often it was applied.
+		options := (&api.QueryOptions{Datacenter: dc}).WithContext(ctx)
+		_, _, _, _ = c.servers[c.at].Txn().Txn(writeOnce(oncePrefix+c.value()), options)
+		return
+	case n < 4:
+		o.Kind, o.Value = linearizability.Put, c.value()
+	case n < 5:
+		o.Kind, o.Value, o.Index = linearizability.CAS, c.value(), c.seen[o.Key]
+	}
+	o = c.operate(ctx, o)
+	if o.Outcome == linearizability.OK {
+		w.lastOK[r] = o.Call
+	}
+	if ctx.Err() == nil {
+		w.checkResponse(w.faultLog(), r, o)
+	}
+}
+
+// writeOnce returns a write that shows if it is applied twice. A plain one would not: setting the
+// same value again leaves a key's ModifyIndex alone.
+func writeOnce(key string) api.TxnOps {
+	return api.TxnOps{
+		{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key, Value: []byte("first")}},
+		{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key}},
+	}
+}
+
+// audit reads the write-once keys of the client's own datacenter.
+func (w *wan) audit(ctx context.Context, c *client, dc int) {
+	called := w.World.Now()
+	pairs, _, err := c.servers[c.at].KV().List(oncePrefix, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
+	if err == nil {
+		w.checkWrittenOnce(pairs)
+		w.audited[dc] = called
+	}
+}
+
+func (w *wan) checkWrittenOnce(pairs api.KVPairs) {
+	for _, p := range pairs {
+		if p.ModifyIndex != p.CreateIndex {
+			w.World.Violate("remote write at most once", "%s was sent once, and applied at index %d and at %d",
+				p.Key, p.CreateIndex, p.ModifyIndex)
+		}
+	}
+}
+
+// checkResponse holds an operation against the promises about time.
+func (w *wan) checkResponse(faults faultLog, r route, o linearizability.Op) {
+	took := o.Return - o.Call
+	failed := o.Outcome != linearizability.OK
+	switch {
+	case !faults.calm(r.from, o.Call):
+	case r.from == r.to && (failed || took > localLimit):
+		w.World.Violate("local operations undisturbed", "%s of %s at %s took %v with the outcome %s, and no fault "+
+			"was inside that datacenter", o.Kind, o.Key, o.ServedBy, took, o.Outcome)
+	case faults.dead(r, o.Call) && took >= failFastLimit:
+		w.World.Violate("dead link fails fast", "a request from %v through %s hung for %v", r, o.ServedBy, took)
+	case faults.healthy(r, o.Call) && failed:
+		w.World.Violate("healed link works", "a request from %v through %s failed: %s", r, o.ServedBy, o.Error)
+	}
+}
+
+// Settle implements Workload.
+func (w *wan) Settle(r *verdict.Recovered) {
+	if len(w.routes) > 0 {
+		r.Datacenters = w.Until(w.remaining(w.Plan.Scenario.Recovery.Converge.Duration), w.settled)
+	}
+}
+
+// settled reports whether every route has worked, and every datacenter was audited, since the faults ended.
+func (w *wan) settled() (bool, string) {
+	for _, r := range w.routes {
+		if w.lastOK[r] <= w.healed || w.audited[r.to] <= w.healed {
+			return false, fmt.Sprintf("no request from %v has succeeded", r)
+		}
+	}
+	return true, ""
+}

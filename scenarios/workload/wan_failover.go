@@ -1,0 +1,117 @@
+package workload
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/impl/host"
+	"tribune/scenarios/spec"
+	"tribune/sim/trace"
+)
+
+// failoverNode is the external node that holds a datacenter's instances of all failover services.
+const failoverNode = externalNode + "failover"
+
+// failoverAddress is the address of that node, by which an answer shows its datacenter.
+func failoverAddress(dc int) string { return fmt.Sprint("192.0.2.", dc+1) }
+
+// failoverQuery is a prepared query in one datacenter, for a service of the same name that is
+// critical there.
+type failoverQuery struct {
+	name    string
+	home    int
+	healthy []int           // datacenters in which the service passes, nearest first
+	rtt     []time.Duration // true round-trip times from home, by datacenter
+}
+
+// failoverQueries returns two queries for each datacenter. The service of one passes in all others,
+// and that of the second is critical in the nearest, too.
+func failoverQueries(s spec.Scenario) (all []failoverQuery) {
+	cloud := s.Cloud()
+	for home, from := range s.Datacenters {
+		var others []int
+		var rtt []time.Duration
+		for dc, to := range s.Datacenters {
+			rtt = append(rtt, cloud.RoundTrip(from.Region, to.Region))
+			if dc != home {
+				others = append(others, dc)
+			}
+		}
+		slices.SortStableFunc(others, func(a, b int) int { return cmp.Compare(rtt[a], rtt[b]) })
+		name := spec.DatacenterName(home)
+		all = append(all, failoverQuery{"near-" + name, home, others, rtt}, failoverQuery{"far-" + name, home, others[1:], rtt})
+	}
+	return all
+}
+
+// resolveFailovers sets up the client's datacenter, and then resolves its queries again and again.
+func (w *wan) resolveFailovers(ctx context.Context, c *client, n host.Network) {
+	home := spec.DatacenterOf(c.name)
+	queries := failoverQueries(w.Plan.Scenario)
+	for _, q := range queries {
+		for ctx.Err() == nil && q.setUp(ctx, c.servers[c.draws.IntN(len(c.servers))], home) != nil {
+			sleep(ctx, retryEvery)
+		}
+	}
+	w.prepared[home] = w.World.Now()
+	queries = slices.DeleteFunc(queries, func(q failoverQuery) bool { return q.home != home })
+	c.repeat(ctx, retryEvery, func(ctx context.Context) {
+		q, agent := queries[c.draws.IntN(len(queries))], c.agents[c.draws.IntN(len(c.agents))]
+		call := w.World.Now()
+		found, err := lookUp(ctx, n, agent, q.name+".query", uint16(c.draws.Uint32()))
+		answer := strings.Join(found, " ")
+		if err != nil {
+			answer = err.Error()
+		}
+		w.World.Recordf(trace.Op, c.name, agent, "%s.query: %s", q.name, answer)
+		if ctx.Err() == nil {
+			w.checkFailover(w.faultLog(), q, call, answer)
+		}
+	})
+}
+
+// setUp registers the query's service in a datacenter, and in its home the query itself.
+func (q failoverQuery) setUp(ctx context.Context, agent *api.Client, dc int) error {
+	options := (&api.WriteOptions{}).WithContext(ctx)
+	status := api.HealthCritical
+	if slices.Contains(q.healthy, dc) {
+		status = api.HealthPassing
+	}
+	_, err := agent.Catalog().Register(&api.CatalogRegistration{
+		Node: failoverNode, Address: failoverAddress(dc), Service: &api.AgentService{ID: q.name, Service: q.name},
+		Check: &api.AgentCheck{CheckID: q.name, Name: q.name, ServiceID: q.name, Status: status},
+	}, options)
+	if err != nil || dc != q.home {
+		return err
+	}
+	_, _, err = agent.PreparedQuery().Create(&api.PreparedQueryDefinition{
+		Name:    q.name,
+		Service: api.ServiceQuery{Service: q.name, Failover: api.QueryFailoverOptions{NearestN: spec.MaxDatacenters}},
+	}, options)
+	if err != nil && strings.Contains(err.Error(), "aliases an existing query") {
+		return nil // an earlier attempt got through
+	}
+	return err
+}
+
+// checkFailover requires an answer from the nearest datacenter that surely works, or from a nearer
+// one that may. Datacenters whose distances differ by less than the jitter count as equally near.
+func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration, answer string) {
+	ready := func(dc int) bool { return w.prepared[dc] > 0 && w.prepared[dc]+localLimit < call }
+	i := slices.IndexFunc(q.healthy, func(dc int) bool { return ready(dc) && faults.healthy(route{q.home, dc}, call) })
+	if i < 0 || !ready(q.home) {
+		return
+	}
+	want := q.healthy[i]
+	limit := q.rtt[want] + q.rtt[want]/5 + 5*time.Millisecond
+	if !slices.ContainsFunc(q.healthy, func(dc int) bool { return q.rtt[dc] <= limit && answer == failoverAddress(dc) }) {
+		w.World.Violate("nearest failover", "%s.query.consul gave %q, want %s of %s", q.name, answer,
+			failoverAddress(want), spec.DatacenterName(want))
+	}
+}

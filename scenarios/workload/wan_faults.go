@@ -1,0 +1,65 @@
+package workload
+
+import (
+	"slices"
+	"time"
+
+	"tribune/scenarios/spec"
+	"tribune/sim/nemesis"
+)
+
+// linkSettles is the time that agents have to notice that a link has died or healed.
+const linkSettles = 10 * time.Second
+
+// hasWANBounds reports whether a datacenter without faults is fast enough for promises about time.
+func hasWANBounds(s spec.Scenario) bool {
+	return s.Network == spec.Network{Model: "lan"} &&
+		s.Disk.Sync.Duration+s.Disk.Write.Duration <= 25*time.Millisecond &&
+		s.Latest(time.Second) <= 1100*time.Millisecond && s.Workload.Timeout.Duration >= failFastLimit
+}
+
+// faultLog tells from the faults injected so far what an operation that has just returned could
+// expect. Each method takes the time of its call.
+type faultLog struct {
+	scenario spec.Scenario
+	faults   []nemesis.Struck
+}
+
+func (w *wan) faultLog() faultLog { return faultLog{w.Plan.Scenario, w.Nemesis.Log()} }
+
+func lastedUntil(f nemesis.Struck, t time.Duration) bool { return f.Until == 0 || f.Until >= t }
+
+// calm reports whether a datacenter has started, and has had time to recover from the faults inside it.
+func (l faultLog) calm(dc int, call time.Duration) bool {
+	started := linkSettles * time.Duration(l.scenario.Agent.RaftMultiplier)
+	return hasWANBounds(l.scenario) && call >= started && !slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
+		inside := slices.ContainsFunc(f.Nodes, func(node string) bool { return spec.DatacenterOf(node) == dc })
+		everywhere := f.Kind == "loss" // if it has no target
+		return !f.BetweenSites() && (inside || everywhere) && lastedUntil(f, call-l.scenario.Recovery.Write.Duration)
+	})
+}
+
+// crosses reports whether f is a fault of the link that a route takes.
+func (r route) crosses(f nemesis.Struck) bool {
+	return r.from != r.to && f.BetweenSites() && !slices.ContainsFunc(f.Sites, func(site string) bool {
+		return site != spec.DatacenterName(r.from) && site != spec.DatacenterName(r.to)
+	})
+}
+
+// healthy reports whether a request on a route must succeed.
+func (l faultLog) healthy(r route, call time.Duration) bool {
+	// A fault before the datacenters have met delays their first join, for which there is no bound.
+	met := call >= l.scenario.Recovery.Members.Duration || len(l.faults) == 0 || l.faults[0].At >= linkSettles/2
+	return met && l.calm(r.from, call) && l.calm(r.to, call) && !slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
+		return r.crosses(f) && lastedUntil(f, call-linkSettles)
+	})
+}
+
+// dead reports whether a request on a route must fail quickly.
+func (l faultLog) dead(r route, call time.Duration) bool {
+	return slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
+		cut := r.crosses(f) && f.Kind == "partition" && f.Protocol != "udp"
+		down := slices.Equal(f.Sites, []string{spec.DatacenterName(r.to)}) && (f.Kind == "kill" || f.Kind == "power")
+		return (cut || down) && f.At <= call-linkSettles && f.Until == 0
+	})
+}

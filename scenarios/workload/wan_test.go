@@ -1,0 +1,56 @@
+package workload
+
+import (
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/linearizability"
+	"tribune/scenarios/spec"
+	"tribune/sim/nemesis"
+)
+
+// cutLink returns the log of a run in which the link between dc1 and dc2 was cut at 20 s. From dc1,
+// dc2 is nearer than dc3.
+func cutLink(until time.Duration) faultLog {
+	s := spec.Defaults()
+	s.Datacenters = []spec.Datacenter{{Region: "us-east-1"}, {Region: "eu-west-1"}, {Region: "ap-south-1"}}
+	return faultLog{s, []nemesis.Struck{{At: 20 * second, Until: until, Kind: "partition", Sites: []string{"dc1", "dc2"}}}}
+}
+
+func failedRequest(log faultLog, to int, call, took time.Duration) func(*run) {
+	return func(r *run) {
+		o := linearizability.Op{Call: call, Return: call + took, Outcome: linearizability.Unknown}
+		(&wan{shared: r.shared}).checkResponse(log, route{0, to}, o)
+	}
+}
+
+func failoverTo(log faultLog, answer string) func(*run) {
+	return func(r *run) {
+		w := &wan{shared: r.shared, prepared: map[int]time.Duration{0: second, 1: second, 2: second}}
+		w.checkFailover(log, failoverQueries(log.scenario)[0], minute, answer)
+	}
+}
+
+func wanCanaries() map[string]func(*run) {
+	return map[string]func(*run){
+		"remote write applied twice": func(r *run) {
+			(&wan{shared: r.shared}).checkWrittenOnce(api.KVPairs{{Key: "once/1", CreateIndex: 7, ModifyIndex: 8}})
+		},
+		"local failure during a WAN fault": failedRequest(cutLink(0), 0, 21*second, 0),
+		"hang on a dead link":              failedRequest(cutLink(0), 1, 30*second, 5*second),
+		"failure on a healed link":         failedRequest(cutLink(30*second), 1, 41*second, 0),
+		"failure on another link":          failedRequest(cutLink(0), 2, 21*second, 0),
+		"failover to a far datacenter":     failoverTo(cutLink(30*second), failoverAddress(2)),
+		"failover without an answer":       failoverTo(cutLink(0), "i/o timeout"),
+	}
+}
+
+func wanInnocents() map[string]func(*run) {
+	return map[string]func(*run){
+		"hang on a link that just died":      failedRequest(cutLink(0), 1, 29*second, 5*second),
+		"quick failure on a dead link":       failedRequest(cutLink(0), 1, 30*second, second),
+		"failure on a link that just healed": failedRequest(cutLink(30*second), 1, 39*second, 0),
+		"failover around a dead link":        failoverTo(cutLink(0), failoverAddress(2)),
+	}
+}
