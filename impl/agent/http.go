@@ -48,12 +48,12 @@ func (a *Agent) serve() {
 	}
 	a.web.limit = connlimit.New(connections(a.config), a.log, a.metrics)
 	a.web.server = &http.Server{
-		Handler: connlimit.Handler(configured(a.config.HTTP, httpapi.New(httpapi.Config{
+		Handler: connlimit.Handler(a.withUI(configured(a.config.HTTP, httpapi.New(httpapi.Config{
 			KV: a.backend, Catalog: reads, Session: a.backend, Txn: a.backend, Coordinate: a.backend, Query: stubs,
 			Status: a.backend, Agent: httpAgent{a}, Local: a.local, Events: a.reactions.events,
 			Authority: a.authority(), Operator: a.operator(), Backend: a.backend, WAN: a.federation(),
 			Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config),
-		}))),
+		})))),
 		MaxHeaderBytes:    a.config.HTTP.MaxHeader,
 		ConnContext:       connlimit.ConnContext,
 		ReadHeaderTimeout: 10 * time.Second,

@@ -78,6 +78,7 @@ type Config struct {
 	DisableRemoteExec    bool
 	DisableCoordinates   bool // do not send the agent's network coordinate
 	HTTP                 HTTP
+	UI                   UI
 	Telemetry            Telemetry
 	AutoReload           bool // when a file has changed
 

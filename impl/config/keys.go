@@ -69,8 +69,7 @@ func keys() []key {
 			"sync_coordinate_*", accepted, "Consul ignores it in files, too"},
 
 		{"gossip_wan.*", idle, "no such setting"},
-		{"ui ui_dir ui_config.*", idle, "there is no user interface yet"},
-		{"ui_content_path", accepted, "there is no user interface yet"},
+		{"ui_dir ui_config.*", idle, "the web UI is built in, and shows no metrics of a service mesh"},
 		{"connect.* config_entries.* peering.* xds.* enable_xds_load_balancing default_intention_policy " +
 			"primary_gateways addresses.grpc addresses.grpc_tls ports.grpc ports.grpc_tls locality.*", idle,
 			"there is no service mesh"},
@@ -147,8 +146,7 @@ func foreignFlags() map[string]string {
 		"non-voting-server": "non_voting_server", "primary-gateway=": "primary_gateways", "protocol=": "protocol",
 		"raft-protocol=": "raft_protocol", "read-replica": "read_replica",
 		"segment=": "segment",
-		"ui":       "ui", "ui-content-path=": "ui_content_path",
-		"ui-dir=": "ui_dir",
+		"ui-dir=":  "ui_dir",
 	}
 }
 

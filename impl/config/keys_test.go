@@ -53,7 +53,7 @@ func TestKeysWithoutSetting(t *testing.T) {
 			`raft_protocol = 3 raft_logstore { backend = "wal" }`, "", nil},
 		{`connect { enabled = true ca_config { leaf_cert_ttl = "1h" } } peering { enabled = false }`, "",
 			[]string{"connect"}},
-		{`segments = [{ name = "a" }] ui = true`, "", []string{"segments", "ui"}},
+		{`segments = [{ name = "a" }] ui_config { enabled = true dir = "d" }`, "", []string{"segments", "ui_config.dir"}},
 		{`rpc { enable_streaming = true } auto_config { authorization { static { bound_issuer = "x" } } }`, "", nil},
 		{`rpc { enable = true }`, `unknown key "rpc.enable"`, nil},
 	} {
@@ -78,7 +78,7 @@ func TestFlagsWithoutSetting(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{
-		"settings without effect in this version: ports.grpc, ports.https, ui",
+		"settings without effect in this version: ports.grpc, ports.https",
 		"bootstrap_expect = 2: two servers tolerate no failure, as one does",
 	}
 	if !slices.Equal(c.Warnings, want) {

@@ -226,6 +226,7 @@ func (l *line) apply(c *Config) error {
 		c.LogLevel = "debug"
 		c.Raft.Multiplier = 1
 		c.HTTP.Profiles = true
+		c.UI.Enabled = true
 	}
 	var errs []error
 	set := func(fs []func(*Config) error) {

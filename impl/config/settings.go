@@ -23,7 +23,7 @@ func settings() []setting {
 	return slices.Concat(agentSettings(), clusterSettings(), httpSettings(), dnsSettings(), logSettings(),
 		syslogSettings(), wanSettings(),
 		snapshotSettings(),
-		checkSettings(), limitSettings(), raftSettings(), telemetrySettings())
+		checkSettings(), limitSettings(), raftSettings(), telemetrySettings(), uiSettings())
 }
 
 func agentSettings() []setting {

@@ -54,7 +54,7 @@ func (c *Config) Validate() error {
 		check(true, "node_meta: %w", err)
 	}
 	errs = append(errs, validateServices(c.Services), c.validateSnapshots())
-	return errors.Join(append(errs, c.validateAddresses(), c.validateHTTP(), c.validateNumbers(),
+	return errors.Join(append(errs, c.validateAddresses(), c.validateHTTP(), c.UI.validate(), c.validateNumbers(),
 		c.validateTimes(), c.validateDNS())...)
 }
 

@@ -106,6 +106,13 @@ func (h *Handler) routes() []route {
 		{"GET {dc}/cluster", h.page("Cluster", clusterPage)},
 		{"GET {dc}/network", h.page("Network", networkPage)},
 		{"GET {dc}/network/{node}", h.page("Network", networkPage)},
+		{"GET {dc}/acls/self", h.page("Access", ownTokenPage)},
+		{"GET {dc}/acls/tokens", h.page("Access", accessList("Tokens", "tokens", tokenTexts))},
+		{"GET {dc}/acls/tokens/{id}", h.page("Access", tokenPage)},
+		{"GET {dc}/acls/policies", h.page("Access", accessList("Policies", "policies", policyTexts))},
+		{"GET {dc}/acls/policies/{id}", h.page("Access", policyPage)},
+		{"GET {dc}/acls/roles", h.page("Access", accessList("Roles", "roles", roleTexts))},
+		{"GET {dc}/acls/roles/{id}", h.page("Access", rolePage)},
 		{"GET {dc}/sign-in", h.page("", signInPage)},
 		{"GET {dc}/", h.page("", unknownPage)},
 
@@ -118,6 +125,7 @@ func (h *Handler) routes() []route {
 
 		// Bookmarks of Consul's UI; folderPage handles those of keys.
 		{"GET settings", h.moved("")},
+		{"GET {dc}/acls", h.moved("acls/tokens")},
 		{"GET {dc}/overview/", h.moved("cluster")},
 		{"GET {dc}/services/{service}/", h.moved("services/{service}")},
 		{"GET {dc}/services/{service}/instances/{node}/{id}/", h.moved("services/{service}/instances/{node}/{id}")},

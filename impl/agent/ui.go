@@ -1,0 +1,32 @@
+package agent
+
+import (
+	"net/http"
+
+	"tribune/impl/access"
+	"tribune/impl/internal/ui"
+	"tribune/impl/logging"
+)
+
+// withUI adds the web UI, if it is enabled. api must be the HTTP API with all its restrictions, since
+// they are all that restricts the UI.
+func (a *Agent) withUI(api http.Handler) http.Handler {
+	c := a.config
+	if !c.UI.Enabled {
+		return api
+	}
+	pages := ui.New(ui.Config{
+		API: api, Logger: logging.Part(a.log, "ui"),
+		Path: c.UI.Path(), Dashboard: c.UI.Dashboard, MaxValueSize: c.KVMaxValueSize,
+		Datacenter: c.Datacenter, Node: c.NodeName, Version: Version,
+	})
+	// Signing in is a POST but no write, so the networks that may write apply only to the API calls.
+	restricted := access.Rules{Headers: c.HTTP.Headers, Blocked: c.HTTP.Blocked}.Handler(pages)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if pages.Serves(r.URL.Path) {
+			restricted.ServeHTTP(w, r)
+			return
+		}
+		api.ServeHTTP(w, r)
+	})
+}

@@ -1,0 +1,30 @@
+package config
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestUI(t *testing.T) {
+	for args, want := range map[string]string{
+		"-data-dir /d":                       "disabled",
+		"-data-dir /d -ui":                   "/ui/",
+		"-data-dir /d -hcl ui=true":          "/ui/",
+		"-dev":                               "/ui/",
+		"-dev -hcl ui_config{enabled=false}": "disabled",
+		`-dev -hcl ui_config{dashboard_url_templates{service="d"}}`: "/ui/d",
+		"-dev -ui-content-path a/b":                                 "/a/b/",
+		"-dev -ui-content-path /v1":                                 "would hide the HTTP API",
+		"-dev -ui-content-path {a}":                                 "may hold only",
+	} {
+		got := "disabled"
+		if c, err := Load(strings.Fields(args)); err != nil {
+			got = err.Error()
+		} else if c.UI.Enabled {
+			got = c.UI.Path() + c.UI.Dashboard
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("Load(%s): UI = %s, want %s", args, got, want)
+		}
+	}
+}

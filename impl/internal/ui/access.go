@@ -1,0 +1,170 @@
+package ui
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/acl"
+)
+
+// accessList loads a list of tokens, policies or roles, sorted by the first of their texts.
+func accessList[Item any](title, kind string, texts func(Item) []string) pageFunc {
+	return func(ctx context.Context, v *visit) (view, error) {
+		var items []Item
+		err := v.get(ctx, "/v1/acl/"+kind, nil, &items)
+		slices.SortStableFunc(items, func(a, b Item) int { return cmp.Compare(texts(a)[0], texts(b)[0]) })
+		return view{template: kind, Title: title, Searches: kind, Data: searchList(v, items, rowsPerPage, texts)}, err
+	}
+}
+
+func tokenTexts(t api.ACLToken) []string {
+	return appendGrants(appendLinks([]string{t.Description, t.AccessorID}, t.Roles), t.ACLGrants)
+}
+
+func policyTexts(p api.ACLPolicy) []string { return []string{p.Name, p.ID, p.Description} }
+
+func roleTexts(r api.ACLRole) []string {
+	return appendGrants([]string{r.Name, r.ID, r.Description}, r.ACLGrants)
+}
+
+func appendLinks(texts []string, links []api.ACLLink) []string {
+	for _, l := range links {
+		texts = append(texts, l.Name, l.ID)
+	}
+	return texts
+}
+
+func appendGrants(texts []string, g api.ACLGrants) []string {
+	for _, s := range g.ServiceIdentities {
+		texts = append(texts, s.ServiceName)
+	}
+	for _, n := range g.NodeIdentities {
+		texts = append(texts, n.NodeName)
+	}
+	for _, t := range g.TemplatedPolicies {
+		texts = append(texts, t.TemplateName, acl.Argument(t))
+	}
+	return appendLinks(texts, g.Policies)
+}
+
+// token is the content of a token's page. No page shows a secret.
+type token struct {
+	api.ACLToken
+	ExpandedPolicies      []api.ACLPolicy // with those of its roles and identities
+	AgentACLDefaultPolicy string          // empty if the visitor may not read policies
+
+	Rules    []acl.EffectiveRule
+	Question question
+}
+
+// question asks whether a token has a right, in the form of /v1/internal/acl/authorize.
+type question struct {
+	Resource, Access, Segment string
+	Allow                     bool  `json:",omitempty"`
+	Error                     error `json:"-"`
+}
+
+func (v *visit) question() question {
+	q := v.request.URL.Query()
+	return question{Resource: q.Get("resource"), Access: q.Get("access"), Segment: q.Get("name")}
+}
+
+// Resources lists the choices for Resource.
+func (question) Resources() []string {
+	return []string{"key", "service", "node", "session", "query", "event", "agent", "operator", "keyring", "acl"}
+}
+
+// Levels lists the choices for Access.
+func (question) Levels() []string { return []string{"read", "list", "write"} }
+
+// expand reads the token with all its policies, and merges their rules.
+func (t *token) expand(ctx context.Context, v *visit, accessor string) error {
+	err := v.get(ctx, "/v1/acl/token/"+url.PathEscape(accessor), url.Values{"expanded": {"true"}}, t)
+	if err == nil {
+		t.Rules, err = acl.Explain(v.Datacenter, t.ExpandedPolicies)
+	}
+	return err
+}
+
+func tokenPage(ctx context.Context, v *visit) (view, error) {
+	t := token{Question: v.question()}
+	if err := t.expand(ctx, v, v.name("id")); err != nil {
+		return view{}, err
+	}
+	if q := &t.Question; q.Resource != "" {
+		realm := acl.Realm{Datacenter: v.Datacenter, DefaultAllow: t.AgentACLDefaultPolicy == "allow"}
+		rights, err := acl.Compile(realm, api.ACLIdentity{Policies: t.ExpandedPolicies})
+		if err != nil {
+			return view{}, err
+		}
+		q.Allow, q.Error = rights.Ask(q.Resource, q.Access, q.Segment)
+	}
+	return view{template: "token", Title: cmp.Or(t.Description, "Token"), Data: t}, nil
+}
+
+// ownTokenPage works for any token. One that may not read its own rules can still ask about a right.
+func ownTokenPage(ctx context.Context, v *visit) (view, error) {
+	t := token{Question: v.question()}
+	if err := v.get(ctx, "/v1/acl/token/self", nil, &t); err != nil {
+		if statusOf(err) == http.StatusForbidden && !v.SignedIn() {
+			return signInView(v.Return(), ""), nil
+		}
+		return view{}, err
+	}
+	if t.Question.Resource != "" {
+		t.Question.Allow, t.Question.Error = v.authorize(ctx, t.Question)
+	}
+	err := unlessDenied(t.expand(ctx, v, t.AccessorID))
+	return view{template: "token", Title: cmp.Or(t.Description, "Token"), Static: true, Data: t}, err
+}
+
+// authorize reports whether the visitor has a right.
+func (v *visit) authorize(ctx context.Context, q question) (bool, error) {
+	body, err := json.Marshal([]question{q})
+	if err != nil {
+		return false, err
+	}
+	var answers []question
+	_, err = v.api.do(ctx, call{method: http.MethodPost, path: "/v1/internal/acl/authorize", body: body}, &answers)
+	return len(answers) == 1 && answers[0].Allow, err
+}
+
+func policyPage(ctx context.Context, v *visit) (view, error) {
+	var p api.ACLPolicy
+	err := v.get(ctx, "/v1/acl/policy/"+url.PathEscape(v.name("id")), nil, &p)
+	return view{template: "policy", Title: p.Name, Data: p}, err
+}
+
+func rolePage(ctx context.Context, v *visit) (view, error) {
+	var role api.ACLRole
+	if err := v.get(ctx, "/v1/acl/role/"+url.PathEscape(v.name("id")), nil, &role); err != nil {
+		return view{}, err
+	}
+	policies := make([]api.ACLPolicy, len(role.Policies))
+	for i, l := range role.Policies {
+		if err := v.get(ctx, "/v1/acl/policy/"+url.PathEscape(l.ID), nil, &policies[i]); err != nil {
+			return view{}, err
+		}
+	}
+	rules, err := acl.Explain(v.Datacenter, append(policies, acl.ImplicitPolicies(role.ACLGrants)...))
+	return view{template: "role", Title: role.Name, Data: struct {
+		api.ACLRole
+		Rules []acl.EffectiveRule
+	}{role, rules}}, err
+}
+
+// AccessMenu returns the menu of the pages about access control.
+func (v *visit) AccessMenu() []link {
+	var menu []link
+	for _, s := range [][2]string{{"Your token", "self"}, {"Tokens", "tokens"}, {"Policies", "policies"}, {"Roles", "roles"}} {
+		to := v.Link("acls", s[1])
+		menu = append(menu, link{s[0], to, strings.HasPrefix(v.Path(), to)})
+	}
+	return menu
+}

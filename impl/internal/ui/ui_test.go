@@ -1,0 +1,90 @@
+package ui
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+)
+
+// The pages are tested with whole agents, in package agent and in interop/browser.
+
+func TestLinksKeepAnyName(t *testing.T) {
+	var got string
+	mux := http.NewServeMux()
+	mux.HandleFunc("/ui/dc/key/{key...}", func(_ http.ResponseWriter, r *http.Request) { got = (&visit{request: r}).key() })
+	mux.HandleFunc("/ui/dc/nodes/{n}", func(_ http.ResponseWriter, r *http.Request) { got = (&visit{request: r}).name("n") })
+	l := links{"/ui/", "dc"}
+	rapid.Check(t, func(t *rapid.T) {
+		name := string(rapid.SliceOf(rapid.OneOf(rapid.SampledFrom([]byte("/.~")), rapid.Byte())).Draw(t, "name"))
+		for _, link := range []string{l.KeyLink("key", name), l.Link("nodes", name)} {
+			got = "no route"
+			mux.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", link, nil))
+			if got != name || path.Clean(link) != strings.TrimSuffix(link, "/") {
+				t.Fatalf("link %s leads to %q, want a clean path that leads to %q", link, got, name)
+			}
+		}
+	})
+}
+
+func TestOwns(t *testing.T) {
+	for target, want := range map[string]bool{
+		"/ui/dc1/kv/?filter=a": true, "": false, "//other.example/ui/": false, "https://other.example/ui/x": false,
+		"/ui/..//other.example": false, `/ui/..\\other.example`: false, "/ui/%2e%2e/v1/kv/a": false,
+	} {
+		if got := (links{Root: "/ui/"}).owns(target); got != want {
+			t.Errorf("owns(%q) = %t, want %t", target, got, want)
+		}
+	}
+}
+
+func TestValues(t *testing.T) {
+	for _, c := range []struct {
+		stored, shown string
+		editable      bool
+	}{
+		{"", "", true},
+		{"\na\tb\n", "\na\tb\n", true},
+		{"\ufeffa\r\nb\r\n", "\ufeffa\nb\n", true},
+		{"a\r\nb\n", "a\nb\n", false},
+		{"a\rb\x1b[0m\u202e", `a\rb\x1b[0m\u202e`, false},
+		{"\xff\xfea\x00", "00000000  ff fe 61 00", false},
+	} {
+		if v := newValue([]byte(c.stored)); !strings.HasPrefix(v.Text, c.shown) || v.Editable != c.editable {
+			t.Errorf("newValue(%q) = %+v, want text %q, editable %t", c.stored, v, c.shown, c.editable)
+		}
+	}
+}
+
+func TestExpressionOrWords(t *testing.T) {
+	for search, want := range map[string]bool{
+		"web v2": false, "rack=a": false, "not in use": false, "queue is empty": false, "10.0.0.1:80": false,
+		`Status != "passing"`: true, "v2 in Service.Tags": true, `Node matches "^db"`: true, "Meta is not empty": true,
+	} {
+		if got := expression.MatchString(search); got != want {
+			t.Errorf("%q is an expression: %t, want %t", search, got, want)
+		}
+	}
+}
+
+func TestFormats(t *testing.T) {
+	for _, c := range [][2]string{
+		{age(-time.Second), "0 s"},
+		{age(119 * time.Second), "1 min"},
+		{age(61 * time.Minute), "1 h 1 min"},
+		{age(49 * time.Hour), "2 d 1 h"},
+		{count(1002003, "key"), "1,002,003 keys"},
+		{clip(6, "ääääää"), "ä … ä"},
+		{visibleName("ä \x00\n\xff\u200b"), `ä \x00\n\xff\u200b`},
+		{roundUp(0).String(), "10µs"},
+		{roundUp(21 * time.Millisecond).String(), "30ms"},
+	} {
+		if c[0] != c[1] {
+			t.Errorf("formatted as %q, want %q", c[0], c[1])
+		}
+	}
+}
