@@ -1,4 +1,4 @@
-// Package access restricts the HTTP API: blocked paths, networks of clients that may write, and
+// Package access restricts the HTTP API: blocked paths, networks and web pages that may write, and
 // headers of all responses (Consul documentation: Agent Configuration, http_config).
 package access
 
@@ -14,19 +14,24 @@ type Rules struct {
 	Headers map[string]string // of all responses
 	Blocked []string          // prefixes of paths
 	Writers []netip.Prefix    // networks of clients that may write; none: all
+	Origins []string          // of other web pages that may write
 }
 
 // Handler passes allowed requests to next. Other requests get status 403.
 func (r Rules) Handler(next http.Handler) http.Handler {
+	sameOrigin := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		for name, value := range r.Headers {
 			w.Header().Set(name, value)
 		}
+		r.allowCORS(w.Header(), q)
 		switch {
 		case slices.ContainsFunc(r.Blocked, func(prefix string) bool { return strings.HasPrefix(q.URL.Path, prefix) }):
 			http.Error(w, "Endpoint is blocked by agent configuration", http.StatusForbidden)
 		case !r.mayWrite(q):
 			http.Error(w, "Access is restricted", http.StatusForbidden)
+		case sameOrigin.Check(q) != nil && !r.allowsOrigin(q.Header.Get("Origin")):
+			http.Error(w, textCrossOrigin, http.StatusForbidden)
 		default:
 			next.ServeHTTP(w, q)
 		}

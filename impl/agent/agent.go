@@ -7,6 +7,7 @@
 //   - identity.go determines the agent's ID and address.
 //   - backend.go chooses between a server and a client.
 //   - group.go announces new leaders, and measures the raft group.
+//   - tls.go loads and renews certificates; https.go serves the HTTP API with them.
 //   - reload.go changes settings at run time.
 //   - local.go connects local registrations with their checks and the catalog.
 //   - coordinate.go sends the agent's network coordinate to the servers.
@@ -27,6 +28,7 @@ import (
 	"net/http"
 	"os"
 	"path"
+	"slices"
 	"sync"
 	"time"
 
@@ -36,6 +38,7 @@ import (
 	"tribune/impl/connlimit"
 	"tribune/impl/dns"
 	"tribune/impl/event"
+	"tribune/impl/internal/tlsconfig"
 	"tribune/impl/local"
 	"tribune/impl/logging"
 	"tribune/impl/metrics"
@@ -53,6 +56,7 @@ type Agent struct {
 	log       *slog.Logger // writes to the hub
 	lock      io.Closer
 	tokens    *tokens
+	tls       *tlsconfig.Store
 	backend   backend
 	local     *local.State
 	dns       *dns.Server // nil: disabled
@@ -80,6 +84,8 @@ type stages struct {
 type web struct {
 	server *http.Server
 	listen []net.Listener
+	secure []net.Listener // for HTTPS
+	pipe   *pipeListener  // nil unless there is only HTTPS
 	limit  *connlimit.Limit
 	cache  *cache.Cache
 }
@@ -88,7 +94,7 @@ type web struct {
 func (w web) close() error {
 	if w.server == nil {
 		var errs []error
-		for _, l := range w.listen {
+		for _, l := range slices.Concat(w.listen, w.secure) {
 			errs = append(errs, l.Close())
 		}
 		return errors.Join(errs...)
@@ -156,6 +162,9 @@ func (a *Agent) open(ctx context.Context) error {
 	if err := refuseForeignData(c.DataDir, c.Server); err != nil {
 		return err
 	}
+	if err := a.openTLS(); err != nil {
+		return err
+	}
 	if err := system.MakeDir(c.DataDir, 0o700); err != nil {
 		return fmt.Errorf("data_dir: %w", err)
 	}
@@ -178,6 +187,9 @@ func (a *Agent) open(ctx context.Context) error {
 	if err := a.listen(); err != nil {
 		return err
 	}
+	if err := a.listenHTTPS(); err != nil {
+		return err
+	}
 	address, err := a.advertise()
 	if err != nil {
 		return err
@@ -186,6 +198,7 @@ func (a *Agent) open(ctx context.Context) error {
 	if err := a.startBackend(ctx, address, newID, fired); err != nil {
 		return err
 	}
+	a.startAutoEncrypt()
 	if err := a.register(address); err != nil {
 		return err
 	}

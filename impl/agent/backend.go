@@ -5,6 +5,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"path"
 	"strconv"
 
 	"tribune/impl/api"
@@ -49,6 +50,7 @@ func (a *Agent) startBackend(ctx context.Context, address netip.Addr, newID bool
 		names := &serverNames{}
 		sc := a.serverConfig(address)
 		sc.Events = fired
+		sc.TLS, sc.AutoEncrypt = a.tls, a.config.AutoEncrypt.AllowTLS
 		sc.Logger = logging.NameServers(logging.Part(a.log, "server"), names.of)
 		sc.Raft.NewID = newID
 		s, err := server.New(ctx, sc)
@@ -62,6 +64,7 @@ func (a *Agent) startBackend(ctx context.Context, address netip.Addr, newID bool
 	}
 	kc := a.clientConfig(address)
 	kc.Events = fired
+	kc.TLS = a.tls
 	kc.Logger = logging.Part(a.log, "client")
 	k, err := client.New(ctx, kc)
 	if err == nil {
@@ -88,10 +91,23 @@ func rpcLimits(c *config.Config) client.RPCConfig {
 
 func gossipSettings(c *config.Config) gossip.Settings {
 	s := gossip.Settings{Reconnect: c.ReconnectTimeout, Rejoin: c.Join.Again, Timing: gossip.Timing(c.Gossip.Timing)}
+	s.Encryption = encryption(c)
 	for _, network := range c.Gossip.Allowed {
 		s.Allowed = append(s.Allowed, netip.MustParsePrefix(network)) // validated
 	}
 	return s
+}
+
+func encryption(c *config.Config) gossip.Encryption {
+	e := gossip.Encryption{
+		Key:             c.Encrypt.Key,
+		AcceptPlaintext: !c.Encrypt.VerifyIncoming,
+		SendPlaintext:   !c.Encrypt.VerifyOutgoing,
+	}
+	if !c.Encrypt.DisableKeyringFile {
+		e.Dir = path.Join(c.DataDir, "serf")
+	}
+	return e
 }
 
 func (a *Agent) serverConfig(address netip.Addr) server.Config {

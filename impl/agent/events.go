@@ -48,13 +48,17 @@ func (a *Agent) remoteExec(e api.UserEvent) {
 // already and answers once it is served.
 func (a *Agent) watch() error {
 	list, err := parseWatches(a.config)
-	if err != nil || a.HTTPAddr() == "" {
+	if err != nil || a.HTTPAddr() == "" && a.web.pipe == nil {
 		return err
 	}
-	a.reactions.watches = watch.New(watch.Config{
+	c := watch.Config{
 		Address: reachable(a.HTTPAddr()), Token: a.tokens.get(tokenDefault),
 		File: path.Join(a.config.DataDir, "watches.json"), Logger: a.log,
-	})
+	}
+	if a.web.pipe != nil {
+		c.Dialer = a.web.pipe
+	}
+	a.reactions.watches = watch.New(c)
 	a.reactions.watches.Set(list)
 	return nil
 }
@@ -73,7 +77,7 @@ func reachable(listen string) string {
 }
 
 func parseWatches(c *config.Config) ([]*watch.Watch, error) {
-	if len(c.Watches) > 0 && c.Ports.HTTP < 0 {
+	if len(c.Watches) > 0 && c.Ports.HTTP < 0 && !c.ServesHTTPS() {
 		return nil, errors.New("watches: the agent follows them through its HTTP API, and ports.http is -1")
 	}
 	var list []*watch.Watch

@@ -10,18 +10,9 @@ import (
 )
 
 // refuseForeignData returns an error if a data directory holds data of Consul that the agent cannot
-// continue: the log of a server, or the keys of encrypted gossip. It changes nothing. If the
+// continue: the log of a server. It changes nothing. If the
 // directory also has a log of Tribune, Consul's log is ignored.
 func refuseForeignData(dir string, server bool) error {
-	keyring, err := existing(dir, "serf/local.keyring")
-	if err != nil {
-		return err
-	}
-	if keyring != nil {
-		return fmt.Errorf("data_dir: %s has keys for encrypted gossip (%s), which comes in a later release. Nothing "+
-			"was changed. "+
-			"Remove the file if the agent's network is trusted", dir, keyring[0])
-	}
 	if !server {
 		return nil
 	}

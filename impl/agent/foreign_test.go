@@ -24,8 +24,6 @@ func TestForeignDataIsNotChanged(t *testing.T) {
 			true, "holds the data of a Consul server (raft/raft.db, raft/peers.info)"},
 		"WAL": {[]string{"raft/wal/wal-meta.db", "raft/wal/00000000000000000085-0000000000000002.wal"},
 			true, "holds the data of a Consul server (raft/wal/wal-meta.db)"},
-		"encrypted":      {[]string{"serf/local.keyring"}, true, "has keys for encrypted gossip"},
-		"of a client":    {[]string{"serf/local.keyring", "services/x"}, false, "has keys for encrypted gossip"},
 		"server, client": {[]string{"raft/raft.db"}, false, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

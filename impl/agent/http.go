@@ -61,10 +61,10 @@ func (a *Agent) serve() {
 		ErrorLog:          logging.Std(a.log),
 		BaseContext:       func(net.Listener) context.Context { return a.ctx },
 	}
-	for _, l := range a.web.listen {
+	for _, l := range a.listeners() {
 		a.log.Info("Starting server", "address", l.Addr().String(), "network", l.Addr().Network())
 		a.wait.Go(func() {
-			if err := a.web.server.Serve(a.web.limit.Listener(l)); !errors.Is(err, http.ErrServerClosed) {
+			if err := a.web.server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 				a.fail(fmt.Errorf("the HTTP API %s stopped: %w", l.Addr(), err))
 			}
 		})

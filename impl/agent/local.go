@@ -65,6 +65,6 @@ func (a *Agent) prober() local.Prober {
 	c := a.config.Probing
 	return prober{remoteScripts: c.Scripts, Config: check.Config{
 		Node: a.config.NodeName, Local: a.local, Catalog: a.backend, Sink: a.local,
-		Scripts: c.Scripts || c.LocalScripts, OutputMaxSize: c.OutputMaxSize, Logger: a.log,
+		Scripts: c.Scripts || c.LocalScripts, OutputMaxSize: c.OutputMaxSize, TLS: a.checkTLS(), Logger: a.log,
 	}}
 }

@@ -18,12 +18,12 @@ import (
 func Validate(c *config.Config) error {
 	_, watches := parseWatches(c)
 	p := prober{Config: check.Config{Scripts: c.Probing.Scripts || c.Probing.LocalScripts}}
-	return errors.Join(c.Validate(), watches, local.Validate(p, definitions(c)))
+	return errors.Join(c.Validate(), validateTLS(c), watches, local.Validate(p, definitions(c)))
 }
 
 // Reload reloads the configuration and applies the settings that can change at run time: services
 // and checks, the node's metadata, watches, DNS, limits of connections and requests, the times of a
-// server's snapshots, and the log level. The log lists changed settings that need a restart. An
+// server's snapshots, TLS, and the log level. The log lists changed settings that need a restart. An
 // error means that nothing has changed; it is also logged.
 func (a *Agent) Reload() error {
 	a.loaded.mu.Lock()
@@ -61,9 +61,13 @@ func (l *loaded) again() error {
 	if err := l.scriptsWait(c); err != nil {
 		return err
 	}
-	if a.HTTPAddr() == "" && len(c.Watches) > 0 {
+	if a.reactions.watches == nil && len(c.Watches) > 0 {
 		return errors.New("watches: the agent follows them through its HTTP API, and this one was started without: " +
 			"ports.http was -1")
+	}
+	certificates, err := a.prepareTLS(c)
+	if err != nil {
+		return err
 	}
 	if err := a.local.Reload(definitions(c)); err != nil {
 		return err
@@ -88,6 +92,7 @@ func (l *loaded) again() error {
 	if a.reactions.watches != nil {
 		a.reactions.watches.Set(watches)
 	}
+	a.applyTLS(certificates)
 	a.web.limit.Set(connections(c))
 	if k, ok := a.backend.(*client.Client); ok {
 		k.Limit(rpcLimits(c))
@@ -138,7 +143,8 @@ func (l *loaded) followFiles() {
 		if err != nil {
 			return loaded, err.Error()
 		}
-		return loaded, now
+		loadedTLS, nowTLS := l.agent.tls.Bundle().Files()
+		return loaded + loadedTLS, now + nowTLS
 	}
 	before := ""
 	refused := ""

@@ -33,7 +33,7 @@ func (a *Agent) listenHTTP(address string) (listen net.Listener, err error) {
 
 // configured applies the settings of the HTTP API to its handler.
 func configured(c config.HTTP, api http.Handler) http.Handler {
-	rules := access.Rules{Headers: c.Headers, Blocked: c.Blocked}
+	rules := access.Rules{Headers: c.Headers, Blocked: c.Blocked, Origins: c.WriteOrigins}
 	for _, w := range c.Writers {
 		rules.Writers = append(rules.Writers, netip.MustParsePrefix(w)) // validated
 	}
@@ -48,7 +48,7 @@ func profiles(wanted bool, next http.Handler) http.Handler {
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
-	mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
+	mux.HandleFunc("/debug/pprof/cmdline", http.NotFound) // -encrypt and -hcl carry secrets
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)

@@ -156,6 +156,7 @@ func commands() map[string]verb {
 	maps.Copy(all, backupCommands())
 	maps.Copy(all, otherCommands())
 	maps.Copy(all, operatorCommands())
+	maps.Copy(all, securityCommands())
 	return all
 }
 

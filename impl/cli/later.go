@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"crypto/rand"
-	"encoding/base64"
 	"errors"
 	"flag"
 	"fmt"
@@ -12,13 +10,9 @@ import (
 // otherCommands returns Consul's commands that need no agent, or that Tribune does not have yet.
 func otherCommands() map[string]verb {
 	all := map[string]verb{
-		"keygen": keygenVerb(),
-
-		"acl":     laterVerb("Access control", ""),
-		"keyring": laterVerb("Gossip encryption", "install= list remove= use= relay-factor= local-only"),
-		"login":   laterVerb("Access control", "method= bearer-token-file= token-sink-file= meta= type="),
-		"logout":  laterVerb("Access control", ""),
-		"tls":     laterVerb("TLS", ""),
+		"acl":    laterVerb("Access control", ""),
+		"login":  laterVerb("Access control", "method= bearer-token-file= token-sink-file= meta= type="),
+		"logout": laterVerb("Access control", ""),
 	}
 	for _, name := range []string{"config", "connect", "intention", "peering", "troubleshoot"} {
 		all[name] = meshVerb()
@@ -63,24 +57,4 @@ func laterVerb(what, flags string) verb {
 
 func errLater(what string) error {
 	return fmt.Errorf("%s will come in a later release; docs/coming-from-consul.md says what to do today", what)
-}
-
-// keyBytes is the length of a key for gossip: AES-256.
-const keyBytes = 32
-
-func keygenVerb() verb {
-	return verb{
-		usage:    "[options]",
-		synopsis: "Generates a new encryption key",
-		about:    "Prints a random key for encrypted gossip, in base64.",
-		local:    true,
-		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
-			return func([]string) error {
-				key := make([]byte, keyBytes)
-				_, _ = rand.Read(key) // never fails
-				_, err := fmt.Fprintln(c.Stdout, base64.StdEncoding.EncodeToString(key))
-				return err
-			}
-		},
-	}
 }

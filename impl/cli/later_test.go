@@ -21,8 +21,7 @@ func TestKeygen(t *testing.T) {
 
 func TestLaterCommandsTakeConsulsFlags(t *testing.T) {
 	for name, args := range map[string][]string{
-		"keyring": {"-list"},
-		"login":   {"-method=x"},
+		"login": {"-method=x"},
 	} {
 		f := flag.NewFlagSet(name, flag.ContinueOnError)
 		run := otherCommands()[name].flags(f, &call{})

@@ -22,6 +22,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/gossip"
 	"tribune/impl/internal/request"
+	"tribune/impl/internal/tlsconfig"
 	"tribune/impl/metrics"
 	"tribune/impl/rpc"
 	"tribune/impl/system"
@@ -43,6 +44,7 @@ type Config struct {
 	Query  api.QueryTimes
 	RPC    RPCConfig
 	Gossip gossip.Settings
+	TLS    *tlsconfig.Store // nil: no TLS
 
 	Events  chan<- api.RawEvent // receives the events of the LAN pool; may be nil
 	Metrics *metrics.Registry   // receives the client's metrics; may be nil
@@ -84,7 +86,8 @@ func New(ctx context.Context, c Config) (*Client, error) {
 		c.Metrics = metrics.New()
 	}
 	k := &Client{
-		config: c, log: c.Logger, rpc: rpc.NewClient(), rate: rate.NewLimiter(c.RPC.limit(), c.RPC.Burst),
+		config: c, log: c.Logger, rpc: rpc.NewTLSClient(c.TLS, c.Datacenter),
+		rate: rate.NewLimiter(c.RPC.limit(), c.RPC.Burst),
 		exceeded: c.Metrics.Counter("client.rpc.exceeded",
 			"requests that this client agent did not send to servers: they were over limits.rpc_rate", nil),
 		asked: c.Metrics.Counter("client.rpc", "requests that this client agent sent to servers", nil),

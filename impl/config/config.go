@@ -56,6 +56,10 @@ type Config struct {
 	Snapshots        Snapshots
 	Gossip           Gossip
 
+	Encrypt     Encrypt
+	TLS         TLS
+	AutoEncrypt AutoEncrypt
+
 	NodeMeta map[string]string
 	Services []api.ServiceDefinition
 	Checks   []api.CheckDefinition
@@ -160,11 +164,13 @@ type Tagged struct {
 // a list, separated by spaces; HTTP's may have Unix sockets, unix:///PATH.
 type Addresses struct {
 	HTTP, DNS string
+	HTTPS     string
 }
 
 // Ports are the numbers of the agent's ports.
 type Ports struct {
 	HTTP, DNS, Server, SerfLAN int // -1: disabled, for HTTP and DNS
+	HTTPS                      int // 0 or less: disabled
 }
 
 // Join lists the agents to contact at the start.
@@ -199,6 +205,8 @@ type HTTP struct {
 	Cache     bool              // reads may be answered from the agent's cache
 	MaxStale  time.Duration     // of catalog reads without a consistency mode; 0: only the leader answers
 	Profiles  bool              // serve net/http/pprof
+
+	WriteOrigins []string // origins of other web pages that may write
 
 	AnyCharacter bool // accept unprintable characters in paths
 	MergeSlashes bool // redirect repeated slashes within keys and IDs too
@@ -237,6 +245,7 @@ func Default() *Config {
 		Autopilot: Autopilot{CleanupDead: true, LastContact: 200 * time.Millisecond, MaxTrailing: 250,
 			Stabilization: 10 * time.Second},
 		Snapshots:  Snapshots{Keep: 24},
+		Encrypt:    Encrypt{VerifyIncoming: true, VerifyOutgoing: true},
 		Syslog:     Syslog{Facility: "LOCAL0"},
 		Requests:   Requests{Mode: "disabled", Read: -1, Write: -1},
 		PortLimits: PortLimits{ConnsPerPeer: 100, Handshake: 5 * time.Second},

@@ -28,10 +28,7 @@ type key struct {
 const (
 	noACL = "access control comes in a later release: set acl.enabled = false, and let only trusted machines " +
 		"reach the agent (client_addr, http_config.allow_write_http_from)"
-	noEncrypt = "gossip encryption comes in a later release: remove the key if the agent's network is trusted"
-	noTLS     = "TLS comes in a later release: remove the key if the agent's network is trusted, or put a proxy " +
-		"with TLS in front of the HTTP API"
-	noAutoTLS = "certificates for agents come in a later release: remove the key if the agent's network is trusted"
+	noAutoConfig = "auto_config is not supported: use auto_encrypt, and give the agent its gossip key and token"
 )
 
 // keys lists the keys of Consul that are no settings here (Consul documentation: Agent
@@ -40,16 +37,13 @@ func keys() []key {
 	return []key{
 		{"acl.enabled acl_datacenter", refused, noACL},
 		{"acl.* acl_* enable_acl_replication", accepted, "counts only with acl.enabled or acl_datacenter"},
-		{"encrypt", refused, noEncrypt},
-		{"encrypt_verify_* disable_keyring_file", accepted, "counts only with encrypt"},
-		{"tls.*.ca_file tls.*.ca_path tls.*.cert_file tls.*.key_file tls.*.verify_* ca_file ca_path cert_file " +
-			"key_file verify_*", refused, noTLS},
-		{"tls.* tls_* server_name enable_agent_tls_for_checks", accepted, "counts only with certificates"},
-		{"auto_encrypt.tls auto_encrypt.allow_tls auto_config.enabled auto_config.authorization.enabled", refused, noAutoTLS},
-		{"auto_encrypt.* auto_config.*", accepted, "counts only when it is turned on"},
+		{"auto_config.enabled auto_config.authorization.enabled", refused, noAutoConfig},
+		{"auto_config.*", accepted, "counts only when it is turned on"},
+		{"tls.grpc.*", accepted, "there is no gRPC port"},
+		{"tls.https.verify_outgoing server_name tls_prefer_server_cipher_suites", accepted,
+			"agents call only servers, by the name server.DATACENTER.DOMAIN; Go orders the cipher suites"},
 
-		{"addresses.https ports.https", idle, "there is no HTTPS port yet"},
-		{"limits.https_handshake_timeout", accepted, "there is no HTTPS port yet"},
+		{"limits.https_handshake_timeout", idle, "a handshake may take 10s"},
 		{"advertise_reconnect_timeout", idle, "each agent goes by its own reconnect_timeout"},
 		{"performance.leave_drain_time", idle, "a server stops when it has left"},
 		{"performance.rpc_hold_timeout", idle, "a request waits for a leader for a fixed time"},
@@ -141,8 +135,7 @@ func asksNothing(value any) bool {
 // take a value.
 func foreignFlags() map[string]string {
 	return map[string]string{
-		"disable-keyring-file": "disable_keyring_file", "encrypt=": "encrypt",
-		"grpc-port=": "ports.grpc", "grpc-tls-port=": "ports.grpc_tls", "https-port=": "ports.https",
+		"grpc-port=": "ports.grpc", "grpc-tls-port=": "ports.grpc_tls",
 		"non-voting-server": "non_voting_server", "primary-gateway=": "primary_gateways", "protocol=": "protocol",
 		"raft-protocol=": "raft_protocol", "read-replica": "read_replica",
 		"segment=": "segment",

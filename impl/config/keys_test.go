@@ -36,14 +36,9 @@ func TestKeysWithoutSetting(t *testing.T) {
 		{`acl { enabled = false default_policy = "deny" down_policy = "extend-cache" tokens { agent = "x" } }`, "", nil},
 		{`acl_datacenter = "dc1"`, "acl_datacenter: access control", nil},
 		{`acl_token = "x" acl_enforce_version_8 = true`, "", nil},
-		{`encrypt = "x"`, "encrypt: gossip encryption comes in a later release: remove the key", nil},
-		{`encrypt = "" encrypt_verify_incoming = true`, "", nil},
-		{`tls { defaults { verify_incoming = true } }`, "tls.defaults.verify_incoming: TLS comes in a later release", nil},
-		{`tls { internal_rpc { cert_file = "x" } }`, "tls.internal_rpc.cert_file: TLS", nil},
-		{`tls { defaults { tls_min_version = "TLSv1_2" verify_outgoing = false } }`, "", nil},
-		{`verify_outgoing = true`, "verify_outgoing: TLS", nil},
-		{`verify_incoming = false tls_prefer_server_cipher_suites = true`, "", nil},
-		{`auto_encrypt { allow_tls = true }`, "auto_encrypt.allow_tls: certificates", nil},
+		{`tls { grpc { use_auto_cert = true } } tls_prefer_server_cipher_suites = true`, "", nil},
+		{`tls { defaults { verify_incomming = true } }`, `unknown key "tls.defaults.verify_incomming"`, nil},
+		{`auto_config { enabled = true }`, "auto_config is not supported", nil},
 		{`dns_config { use_cache = true } performance { leave_drain_time = "5s" }`, "",
 			[]string{"dns_config.use_cache", "performance.leave_drain_time"}},
 		{`telemetry { statsd_address = "a:1" metrics_prefix = "x" filter_default = true }`, "",
@@ -72,21 +67,17 @@ func TestKeysWithoutSetting(t *testing.T) {
 
 func TestFlagsWithoutSetting(t *testing.T) {
 	server := []string{"-server", "-data-dir", "/d"}
-	c, err := Load(append(server, "-ui", "-grpc-port", "8502", "-https-port=8501",
+	c, err := Load(append(server, "-ui", "-grpc-port", "8502",
 		"-raft-protocol", "3", "-bootstrap-expect", "2"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := []string{
-		"settings without effect in this version: ports.grpc, ports.https",
+		"settings without effect in this version: ports.grpc",
 		"bootstrap_expect = 2: two servers tolerate no failure, as one does",
 	}
 	if !slices.Equal(c.Warnings, want) {
 		t.Errorf("%q, want %q", c.Warnings, want)
-	}
-	if _, err := Load(append(server, "-encrypt", "x")); err == nil ||
-		!strings.HasPrefix(err.Error(), "encrypt: gossip encryption comes") {
-		t.Error(err)
 	}
 }
 

@@ -19,6 +19,9 @@ func (c *Config) listeners() []listener {
 	if c.Server {
 		all = append(all, listener{"ports.server", c.Ports.Server, c.BindAddr})
 	}
+	if c.ServesHTTPS() {
+		all = append(all, listener{"ports.https", c.Ports.HTTPS, cmp.Or(c.Addresses.HTTPS, c.ClientAddr)})
+	}
 	return append(all,
 		listener{"ports.serf_lan", c.Ports.SerfLAN, cmp.Or(c.SerfLAN, c.BindAddr)},
 		listener{"ports.http", c.Ports.HTTP, cmp.Or(c.Addresses.HTTP, c.ClientAddr)},

@@ -195,7 +195,7 @@ var reloadable = []string{"log_level", "node_meta", "discard_check_output", "rec
 
 // isReloadable reports if a running agent can change a setting.
 func (s setting) isReloadable() bool {
-	return slices.ContainsFunc(reloadable, func(r string) bool {
+	return isTLSSetting(s.key) || slices.ContainsFunc(reloadable, func(r string) bool {
 		return s.key == r || strings.HasSuffix(r, ".") && strings.HasPrefix(s.key, r)
 	})
 }

@@ -21,7 +21,7 @@ type setting struct {
 // settings returns the table.
 func settings() []setting {
 	return slices.Concat(agentSettings(), clusterSettings(), httpSettings(), dnsSettings(), logSettings(),
-		syslogSettings(), wanSettings(),
+		syslogSettings(), securitySettings(), wanSettings(),
 		snapshotSettings(),
 		checkSettings(), limitSettings(), raftSettings(), telemetrySettings(), uiSettings())
 }

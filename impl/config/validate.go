@@ -25,6 +25,7 @@ func (c *Config) Validate() error {
 	given := c.Datacenter
 	c.Datacenter, c.Primary = strings.ToLower(c.Datacenter), strings.ToLower(c.Primary)
 	c.NodeName = strings.TrimSpace(c.NodeName)
+	c.inheritTLS()
 	var errs []error
 	check := func(wrong bool, format string, args ...any) {
 		if wrong {
@@ -55,7 +56,7 @@ func (c *Config) Validate() error {
 	}
 	errs = append(errs, validateServices(c.Services), c.validateSnapshots())
 	return errors.Join(append(errs, c.validateAddresses(), c.validateHTTP(), c.UI.validate(), c.validateNumbers(),
-		c.validateTimes(), c.validateDNS())...)
+		c.validateTimes(), c.validateDNS(), c.validateSecurity())...)
 }
 
 func validateServices(services []api.ServiceDefinition) error {
@@ -137,6 +138,7 @@ func (c *Config) addresses() []address {
 		{"advertise_addr_wan_ipv6", &c.Tagged.WANv6, false},
 		{"client_addr", &c.ClientAddr, true}, {"addresses.http", &c.Addresses.HTTP, true}, {"addresses.dns",
 			&c.Addresses.DNS, true},
+		{"addresses.https", &c.Addresses.HTTPS, true},
 	}
 }
 
@@ -185,6 +187,7 @@ func (c *Config) validateNumbers() error {
 		value, min, max int
 	}{
 		{"ports.http", c.Ports.HTTP, -1, 65535},
+		{"ports.https", c.Ports.HTTPS, -1, 65535},
 		{"ports.dns", c.Ports.DNS, -1, 65535},
 		{"ports.server", c.Ports.Server, 0, 65535},
 		{"ports.serf_lan", c.Ports.SerfLAN, 0, 65535},
@@ -261,6 +264,7 @@ const minSnapshotInterval = 5 * time.Millisecond
 
 // advise warns about valid but unwise settings, and lists all keys without effect in one line.
 func (c *Config) advise() {
+	c.adviseSecurity()
 	if strings.Contains(c.NodeName, " ") {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("node_name: DNS cannot find %q, since it has a space", c.NodeName))
 	}

@@ -17,7 +17,7 @@ import (
 // the other members go on to use.
 const (
 	keyQueryName   = "tribune:keyring"
-	keyQueryRounds = 3  // queries and responses are datagrams
+	keyQueryRounds = 4  // queries and responses are datagrams
 	keyQueryBuffer = 16 // a dropped query is repeated by its sender
 )
 
@@ -160,9 +160,10 @@ func (p *Pool) queryKeys(ctx context.Context, query keyQuery, relayFactor uint8)
 		}
 	}
 	replies := map[string]keyReply{}
+	params := &serf.QueryParam{RelayFactor: relayFactor, Timeout: p.serf.DefaultQueryTimeout() / 2}
 	for round := 0; round < keyQueryRounds && len(pending) > 0 && ctx.Err() == nil; round++ {
 		p.keys.sending.Lock()
-		q, err := p.serf.Query(keyQueryName, payload, &serf.QueryParam{RelayFactor: relayFactor})
+		q, err := p.serf.Query(keyQueryName, payload, params)
 		p.keys.sending.Unlock()
 		if err != nil {
 			return keyring.Response{Error: err.Error()}

@@ -152,8 +152,9 @@ func (s *server) endpoints() []endpoint {
 		coordinateAPI{c.Coordinate, c.NoCoordinates}.endpoints(), queryAPI{c.Query, c.Agent}.endpoints(),
 		localAPI{c.Local, c.QueryTimes}.endpoints(), agentAPI{c.Agent, c.WAN}.endpoints(),
 		eventAPI{c.Events}.endpoints(), aclEndpoints(), authorityAPI{c.Authority}.endpoints(),
-		operatorAPI{c.Operator, c.WAN}.endpoints(), laterEndpoints(), metricsAPI{c.Metrics}.endpoints(),
+		operatorAPI{c.Operator, c.WAN}.endpoints(), metricsAPI{c.Metrics}.endpoints(),
 		overviewEndpoints(c.Backend),
+		keyringAPI{c.Backend}.endpoints(),
 		[]endpoint{
 			{"/v1/status/leader", []string{"GET"}, s.statusLeader},
 			{"/v1/status/peers", []string{"GET"}, s.statusPeers},

@@ -1,7 +1,7 @@
-// Package pki makes and reads the X.509 certificates of the built-in certificate authority. It has
-// no state: its callers keep keys and certificates, as PEM.
+// Package pki makes and reads the X.509 certificates of agents and of the built-in certificate
+// authority. It has no state: its callers keep keys and certificates, as PEM.
 //
-// Names are SPIFFE IDs (SPIFFE: X.509-SVID) in Consul's form: a root has that of its trust domain,
+// The built-in authority uses SPIFFE IDs (SPIFFE: X.509-SVID) in Consul's form: a root has that of its trust domain,
 // spiffe://CLUSTER.consul, a service has spiffe://CLUSTER.consul/ns/default/dc/DATACENTER/svc/NAME.
 package pki
 
@@ -39,7 +39,7 @@ func ServiceURI(cluster, datacenter, service string) *url.URL {
 	return &url.URL{Scheme: "spiffe", Host: TrustDomain(cluster), Path: "/ns/default/dc/" + datacenter + "/svc/" + service}
 }
 
-// skew backdates each certificate, since the clocks of other machines may be slow.
+// skew backdates the certificate of a service, since the clocks of other machines may be slow.
 const skew = time.Minute
 
 // NewRoot makes a self-signed root certificate.
@@ -61,7 +61,7 @@ func NewRoot(cluster string, now time.Time, ttl time.Duration) (Pair, error) {
 		SerialNumber: serial, Subject: pkix.Name{CommonName: "pri-" + hex.EncodeToString(id[:4]) + ".consul.ca." +
 			name + ".consul"},
 		URIs:      []*url.URL{{Scheme: "spiffe", Host: TrustDomain(cluster)}},
-		NotBefore: now.Add(-skew), NotAfter: now.Add(ttl),
+		NotBefore: now.Add(-Backdate), NotAfter: now.Add(ttl),
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign | x509.KeyUsageDigitalSignature,
 		IsCA:     true, BasicConstraintsValid: true, SubjectKeyId: id, AuthorityKeyId: id,
 	}
@@ -99,12 +99,9 @@ func NewRequest() (key string, csr []byte, err error) {
 // Sign makes the certificate of a service for the key in a request. The rest of the request is
 // ignored: the caller decides the name.
 func Sign(root Pair, csr []byte, name *url.URL, now time.Time, ttl time.Duration) (string, error) {
-	request, err := x509.ParseCertificateRequest(csr)
-	if err == nil {
-		err = request.CheckSignature()
-	}
+	request, err := parseRequest(csr)
 	if err != nil {
-		return "", fmt.Errorf("read a certificate request: %w", err)
+		return "", err
 	}
 	authority, err := Parse(root.Cert)
 	if err != nil {
@@ -138,6 +135,17 @@ func Sign(root Pair, csr []byte, name *url.URL, now time.Time, ttl time.Duration
 		return "", fmt.Errorf("sign the certificate of %s: %w", name, err)
 	}
 	return certPEM(der), nil
+}
+
+func parseRequest(csr []byte) (*x509.CertificateRequest, error) {
+	request, err := x509.ParseCertificateRequest(csr)
+	if err == nil {
+		err = request.CheckSignature()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read a certificate request: %w", err)
+	}
+	return request, nil
 }
 
 // Parse reads a certificate.

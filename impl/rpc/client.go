@@ -17,13 +17,15 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"tribune/impl/fault"
+	"tribune/impl/internal/tlsconfig"
 )
 
 // Client sends requests to other servers. It keeps one connection to each, and restores lost ones.
 type Client struct {
-	codec msgpack
-	ctx   context.Context // ends when the client closes
-	stop  context.CancelFunc
+	codec  msgpack
+	dialer dialer
+	ctx    context.Context // ends when the client closes
+	stop   context.CancelFunc
 
 	mu     sync.Mutex
 	conns  map[string]*grpc.ClientConn
@@ -32,10 +34,14 @@ type Client struct {
 
 const connectTimeout = 3 * time.Second
 
-// NewClient returns a client on a network.
-func NewClient() *Client {
+// NewClient returns a client without TLS.
+func NewClient() *Client { return NewTLSClient(nil, "") }
+
+// NewTLSClient returns a client for the servers of one datacenter, with the TLS settings in store.
+func NewTLSClient(store *tlsconfig.Store, datacenter string) *Client {
 	c := &Client{codec: newCodec(), conns: map[string]*grpc.ClientConn{}}
 	c.ctx, c.stop = context.WithCancel(context.Background())
+	c.dialer = dialer{owner: c.ctx, tls: store, datacenter: datacenter}
 	return c
 }
 
@@ -82,9 +88,9 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 		return conn, nil
 	}
 	conn, err := grpc.NewClient("passthrough:///"+address,
-		grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithTransportCredentials(insecure.NewCredentials()), // the dialer adds TLS
 		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-			return dial(ctx, c.ctx, address, grpcByte)
+			return c.dialer.dial(ctx, address, grpcByte)
 		}),
 		grpc.WithNoProxy(),
 		grpc.WithInitialWindowSize(streamWindow),

@@ -37,6 +37,8 @@ type link struct {
 	heard   atomic.Pointer[time.Time] // last successful read
 	once    sync.Once
 	err     error
+
+	admission atomic.Pointer[admission] // nil until an incoming connection is admitted
 }
 
 // errTooMany means that a peer has reached the limit of its connections.
@@ -122,6 +124,12 @@ func (s *links) mute(muted bool) {
 	for _, l := range open {
 		_ = l.Close() // raft gets an error
 	}
+}
+
+func (s *links) list() []*link {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.open)
 }
 
 func (s *links) close() {

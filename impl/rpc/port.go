@@ -15,7 +15,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -23,8 +22,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"tribune/impl/system"
+	"golang.org/x/time/rate"
 )
 
 const (
@@ -59,12 +57,16 @@ type Port struct {
 	once     sync.Once
 	closeErr error
 	wait     sync.WaitGroup
+
+	security  Security
+	admitting sync.RWMutex   // keeps Reauthorize from missing a connection that is being admitted
+	refusals  rate.Sometimes // limits the log lines about refused connections
 }
 
 // Limits limits the connections to the port. Zero means Consul's default.
 type Limits struct {
 	ConnsPerPeer int           // connections from one address (limits.rpc_max_conns_per_client)
-	Handshake    time.Duration // for the first byte of a connection (limits.rpc_handshake_timeout)
+	Handshake    time.Duration // for TLS and the first byte of a connection (limits.rpc_handshake_timeout)
 }
 
 // Limit changes the limits for further connections.
@@ -84,14 +86,21 @@ func (p *Port) limited() Limits {
 // reports if a server of release 0.1.0 is at an address: its raft connections begin like those of
 // Consul.
 func Listen(bind string, advertise netip.AddrPort, old func(netip.Addr) bool, log *slog.Logger) (*Port, error) {
+	return Security{}.Listen(bind, advertise, old, log)
+}
+
+// Listen is like the function Listen, for a port that these rules protect.
+func (s Security) Listen(bind string, advertise netip.AddrPort, old func(netip.Addr) bool, log *slog.Logger) (*Port, error) {
 	l, err := net.Listen("tcp", bind)
 	if err != nil {
 		return nil, fmt.Errorf("open the server port %s: %w", bind, err)
 	}
 	p := &Port{
 		listener: l, addr: net.TCPAddrFromAddrPort(advertise), log: log, old: old,
-		told:   map[netip.Addr]time.Time{},
-		limits: Limits{maxPerPeer, helloTimeout},
+		told:     map[netip.Addr]time.Time{},
+		limits:   Limits{maxPerPeer, helloTimeout},
+		security: s,
+		refusals: rate.Sometimes{First: 10, Interval: 10 * time.Second},
 	}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	p.raft, p.grpc = newQueue(p), newQueue(p)
@@ -132,7 +141,9 @@ func (p *Port) accept() {
 		case errors.Is(err, net.ErrClosed):
 			return
 		case err != nil:
-			p.log.Warn("refused a connection to the server port", "error", err, "from", c.RemoteAddr().String(), "most", most)
+			p.refusals.Do(func() {
+				p.log.Warn("refused a connection to the server port", "error", err, "from", c.RemoteAddr().String(), "most", most)
+			})
 			continue
 		case dropped:
 			p.log.Warn("dropped a silent connection to the server port: its peer has too many", "from",
@@ -150,29 +161,30 @@ func remote(c net.Conn) netip.Addr {
 	return a.Addr()
 }
 
-// sort reads the first byte of a connection and passes it to its handler.
+// sort authenticates a connection and passes it to the handler of its protocol.
 func (p *Port) sort(l *link) {
-	first := make([]byte, 1)
-	err := l.SetReadDeadline(time.Now().Add(p.limited().Handshake))
+	_ = l.SetDeadline(time.Now().Add(p.limited().Handshake)) // fails only if l is closed
+	conn, protocol, err := p.handshake(l)
 	if err == nil {
-		_, err = io.ReadFull(l, first)
-	}
-	if err == nil {
-		err = l.SetReadDeadline(time.Time{})
+		err = l.SetDeadline(time.Time{})
 	}
 	ok := false
 	switch {
-	case err != nil: // a peer that went away, or a port scan
-	case first[0] == raftByte, first[0] == oldRaftByte && p.old(netip.Addr{}):
-		ok = p.links.forRaft(l) && p.raftQueue().put(l)
-	case first[0] == grpcByte:
-		ok = p.grpc.put(l)
-	case first[0] <= lastConsul:
+	case err != nil:
+	case protocol == raftByte, protocol == oldRaftByte && p.old(netip.Addr{}):
+		ok = p.links.forRaft(l) && p.raftQueue().put(conn)
+	case protocol == grpcByte:
+		ok = p.grpc.put(accepted{conn, l})
+	case protocol == enrollByte && p.security.Enroll != nil:
+		err = p.serveEnrollment(conn)
+	case protocol <= lastConsul:
 		p.refuseConsul(remote(l))
 	default:
-		p.log.Warn("unknown protocol on a connection to the server port", "from", l.RemoteAddr().String(), "byte", first[0])
+		err = fmt.Errorf("unknown protocol %d", protocol)
 	}
-	if !ok {
+	if err != nil {
+		p.refuse(l, err)
+	} else if !ok {
 		_ = l.Close()
 	}
 }
@@ -196,23 +208,6 @@ func (p *Port) refuseConsul(from netip.Addr) {
 			"address that Consul's servers do not know, "+
 			"or stop all agents of Consul; docs/coming-from-consul.md says how to move", "from", from, "server", p.addr)
 	}
-}
-
-// dial opens a connection to a server port and sends the first byte, unless the context of the call
-// or of its owner ends first.
-func dial(ctx, owner context.Context, address string, first byte) (net.Conn, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	stop := context.AfterFunc(owner, cancel)
-	defer stop()
-	c, err := system.Dial(ctx, "tcp", address)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := c.Write([]byte{first}); err != nil {
-		return nil, errors.Join(err, c.Close())
-	}
-	return c, nil
 }
 
 // MuteRaft closes all raft connections and refuses new ones, until it is called with false: to the
@@ -251,7 +246,7 @@ func (r *raftLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net
 	if at, err := netip.ParseAddrPort(string(address)); err == nil && r.port.old(at.Addr()) {
 		first = oldRaftByte
 	}
-	c, err := dial(ctx, r.port.ctx, string(address), first)
+	c, err := dialer{owner: r.port.ctx, tls: r.port.security.TLS}.dial(ctx, string(address), first)
 	if err != nil {
 		return nil, err
 	}

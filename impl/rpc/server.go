@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 )
 
@@ -81,6 +82,7 @@ type Server struct {
 // Serve starts to answer requests.
 func Serve(p *Port, methods ...Method) *Server {
 	s := &Server{turns: newTurns(), grpc: grpc.NewServer(
+		grpc.Creds(portCredentials{insecure.NewCredentials()}),
 		grpc.ForceServerCodecV2(newCodec()),
 		grpc.MaxRecvMsgSize(maxRequest),
 		grpc.MaxSendMsgSize(maxAnswer),

@@ -76,6 +76,8 @@ func (s *Server) table() []endpoint {
 
 		handle(request.CARoots(), s.caRoots),
 		handle(request.CASign(), s.caSign),
+		handle(request.AutoEncryptSign(), s.signAgentCert, s.prepareAgentCert),
+		handle(request.Keyring(), s.keyring),
 
 		handle(request.RaftLeader(), s.raftLeader),
 		handle(request.RaftPeers(), s.raftPeers),

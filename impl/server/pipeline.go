@@ -48,6 +48,9 @@ func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) er
 	if c.endpoint == nil {
 		return fault.New(fault.Invalid, "unknown request %s", c.Name)
 	}
+	if err := c.checkCaller(ctx); err != nil {
+		return err
+	}
 	if !s.started.Load() && !c.endpoint.early {
 		return fault.New(fault.Unavailable, "this server is starting")
 	}

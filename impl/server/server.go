@@ -34,6 +34,7 @@ import (
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
 	"tribune/impl/internal/request"
+	"tribune/impl/internal/tlsconfig"
 	"tribune/impl/leader"
 	"tribune/impl/metrics"
 	"tribune/impl/quota"
@@ -71,6 +72,9 @@ type Config struct {
 
 	Times  Times
 	Gossip gossip.Settings
+
+	TLS         *tlsconfig.Store // nil: no TLS
+	AutoEncrypt bool             // issue certificates to client agents, and accept them
 }
 
 // Addresses are the addresses of a port.
@@ -198,11 +202,11 @@ func (s *Server) open(ctx context.Context) error {
 	if s.fsm, err = fsm.New(s.log, s.delays.add); err != nil {
 		return err
 	}
-	if s.port, err = rpc.Listen(c.RPC.Bind, c.RPC.Advertise, s.book.old, s.log); err != nil {
+	if s.port, err = s.security().Listen(c.RPC.Bind, c.RPC.Advertise, s.book.old, s.log); err != nil {
 		return err
 	}
 	s.port.Limit(c.Limits.Port)
-	s.client = rpc.NewClient()
+	s.client = rpc.NewTLSClient(c.TLS, c.Datacenter)
 	s.port.MuteRaft(true) // until it is certain that this server is not a copy
 	if err := s.openRaft(ctx); err != nil {
 		return err

@@ -68,7 +68,7 @@ func (s *Server) startRouter() {
 		Address:    netip.AddrPortFrom(c.WAN.Advertise.Addr(), c.RPC.Advertise.Port()).String(),
 		Pool:       s.wan.pool,
 		LAN:        s.pool,
-		NewClient:  func(datacenter string) *rpc.Client { return rpc.NewClient() },
+		NewClient:  func(datacenter string) *rpc.Client { return rpc.NewTLSClient(c.TLS, datacenter) },
 		Logger:     logging.Part(s.log, "wan"),
 	})
 }

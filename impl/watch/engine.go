@@ -23,6 +23,12 @@ type Config struct {
 	Token   string // for watches without a token; may be empty
 	File    string // keeps the last results of handlers, in an existing directory; "" to keep nothing
 	Logger  *slog.Logger
+	Dialer  Dialer // if set, it replaces Address
+}
+
+// Dialer connects to the agent's own HTTP API.
+type Dialer interface {
+	Dial(context.Context) (net.Conn, error)
 }
 
 // Engine runs the watches of an agent.
@@ -57,6 +63,9 @@ func New(c Config) *Engine {
 
 // dial connects to the agent and ignores the request's address.
 func (c Config) dial(ctx context.Context, network, _ string) (net.Conn, error) {
+	if c.Dialer != nil {
+		return c.Dialer.Dial(ctx)
+	}
 	if path.IsAbs(c.Address) {
 		network = "unix"
 	}

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"tribune/impl/api"
+	"tribune/impl/fault"
 )
 
 // Op is an operation on a keyring.
@@ -20,8 +22,24 @@ const (
 	Remove  Op = "remove"
 )
 
-// MaxRelayFactor is the largest Request.RelayFactor.
-const MaxRelayFactor = 5
+const maxRelayFactor = 5
+
+// ParseRelayFactor parses a value for Request.RelayFactor.
+func ParseRelayFactor(text string) (uint8, error) {
+	n, err := strconv.ParseUint(text, 10, 8)
+	if err != nil || n > maxRelayFactor {
+		return 0, fault.New(fault.Invalid, "Relay factor must be in range: [0, %d]", maxRelayFactor)
+	}
+	return uint8(n), nil
+}
+
+// PoolName returns the name of a gossip pool for display.
+func PoolName(datacenter string, wan bool) string {
+	if wan {
+		return "WAN"
+	}
+	return datacenter + " (LAN)"
+}
 
 // Request asks all members of gossip pools to perform an operation.
 type Request struct {
@@ -51,11 +69,7 @@ func Err(responses []Response) error {
 		if r.Error == "" {
 			continue
 		}
-		pool := r.Datacenter + " (LAN)"
-		if r.WAN {
-			pool = "WAN"
-		}
-		lines = append(lines, pool+" error: "+r.Error)
+		lines = append(lines, PoolName(r.Datacenter, r.WAN)+" error: "+r.Error)
 		for _, member := range slices.Sorted(maps.Keys(r.Messages)) {
 			lines = append(lines, member+": "+r.Messages[member])
 		}

@@ -1,0 +1,88 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// listenHTTPS opens the addresses of the HTTP API with TLS, if there are any.
+func (a *Agent) listenHTTPS() error {
+	c := a.config
+	if !c.ServesHTTPS() {
+		return nil
+	}
+	for _, host := range strings.Fields(cmp.Or(c.Addresses.HTTPS, c.ClientAddr)) {
+		address := net.JoinHostPort(host, strconv.Itoa(c.Ports.HTTPS))
+		l, err := net.Listen("tcp", address)
+		if err != nil {
+			return fmt.Errorf("the HTTPS API %s: %w", address, err)
+		}
+		a.web.secure = append(a.web.secure, l)
+	}
+	if len(a.web.listen) == 0 {
+		a.web.pipe = newPipeListener()
+	}
+	return nil
+}
+
+// listeners returns what the HTTP server serves. The limit counts connections before their handshake.
+func (a *Agent) listeners() []net.Listener {
+	var all []net.Listener
+	for _, l := range a.web.listen {
+		all = append(all, a.web.limit.Listener(l))
+	}
+	for _, l := range a.web.secure {
+		all = append(all, tls.NewListener(a.web.limit.Listener(l), a.tls.HTTPS()))
+	}
+	if a.web.pipe != nil {
+		all = append(all, a.web.pipe)
+	}
+	return all
+}
+
+// pipeListener connects the agent's watches to its HTTP API when that is served only with TLS: the
+// agent's own certificate need not be one that its HTTPS port accepts.
+type pipeListener struct {
+	conns  chan net.Conn
+	closed chan struct{}
+	once   sync.Once
+}
+
+func newPipeListener() *pipeListener {
+	return &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})}
+}
+
+// Dial implements watch.Dialer.
+func (l *pipeListener) Dial(ctx context.Context) (net.Conn, error) {
+	client, server := net.Pipe()
+	select {
+	case l.conns <- server:
+		return client, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func (l *pipeListener) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.conns:
+		return c, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *pipeListener) Close() error {
+	l.once.Do(func() { close(l.closed) })
+	return nil
+}
+
+func (l *pipeListener) Addr() net.Addr { return &net.UnixAddr{Net: "pipe", Name: "watches"} }

@@ -1,0 +1,134 @@
+package agent
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io/fs"
+	"net"
+	"time"
+
+	"tribune/impl/client"
+	"tribune/impl/config"
+	"tribune/impl/internal/autoencrypt"
+	"tribune/impl/internal/tlsconfig"
+	"tribune/impl/rpc"
+)
+
+const (
+	expiryNotice   = 30 * 24 * time.Hour // how early the log warns
+	expiryInterval = 12 * time.Hour      // and how often
+)
+
+// loadTLS reads the certificates that settings name, for an agent that was started with c.
+func loadTLS(c *config.Config, settings config.TLS) (*tlsconfig.Bundle, error) {
+	return tlsconfig.Load(tlsconfig.Settings{
+		RPC:         tlsconfig.Endpoint(settings.InternalRPC),
+		HTTPS:       tlsconfig.Endpoint(settings.HTTPS),
+		Datacenter:  c.Datacenter,
+		Domain:      c.Domain,
+		Server:      c.Server,
+		ServesHTTPS: c.ServesHTTPS(),
+		AutoEncrypt: c.AutoEncrypt.TLS,
+	})
+}
+
+// validateTLS tolerates files that cannot be opened: a configuration is often validated on another
+// machine or by another user.
+func validateTLS(c *config.Config) error {
+	_, err := loadTLS(c, c.TLS)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return nil
+	}
+	return err
+}
+
+// openTLS loads the certificates. One that peers will refuse does not stop the agent, since the
+// machine's clock may not be set yet.
+func (a *Agent) openTLS() error {
+	bundle, err := loadTLS(a.config, a.config.TLS)
+	if err != nil {
+		return err
+	}
+	a.tls = tlsconfig.NewStore(bundle)
+	a.metrics.Gauge("agent.tls.cert.expiry",
+		"seconds until the first of the agent's certificate files or their authorities expires; 0 without any", nil,
+		func() float64 {
+			if expiries := a.tls.Bundle().Expiries(); len(expiries) > 0 {
+				return time.Until(expiries[0].At).Seconds()
+			}
+			return 0
+		})
+	a.wait.Go(func() {
+		for {
+			a.warnOfCertificates()
+			select {
+			case <-a.ctx.Done():
+				return
+			case <-time.After(expiryInterval):
+			}
+		}
+	})
+	return nil
+}
+
+func (a *Agent) warnOfCertificates() {
+	bundle := a.tls.Bundle()
+	if err := bundle.Check(time.Now()); err != nil {
+		a.log.Error("peers will refuse this agent's certificate", "error", err)
+	}
+	for _, e := range bundle.Expiries() {
+		switch left := time.Until(e.At); {
+		case left < 0:
+			a.log.Error("a certificate has expired: replace the file and reload", "file", e.File, "expired", e.At)
+		case left < expiryNotice:
+			a.log.Warn("a certificate expires soon: replace the file and reload", "file", e.File, "expires", e.At)
+		}
+	}
+}
+
+// prepareTLS reads the certificates for a reload. It refuses to replace certificates that work by
+// ones that peers would refuse.
+func (a *Agent) prepareTLS(next *config.Config) (*tlsconfig.Bundle, error) {
+	bundle, err := loadTLS(a.config, next.TLS)
+	if err != nil {
+		return nil, err
+	}
+	if err := bundle.Check(time.Now()); err != nil && a.tls.Bundle().Check(time.Now()) == nil {
+		return nil, err
+	}
+	return bundle, nil
+}
+
+func (a *Agent) applyTLS(bundle *tlsconfig.Bundle) {
+	a.tls.Set(bundle)
+	if s := a.Server(); s != nil {
+		s.TLSChanged()
+	}
+	a.warnOfCertificates()
+}
+
+// checkTLS returns the base configuration of health checks, or nil for the system's.
+func (a *Agent) checkTLS() *tls.Config {
+	if !a.config.TLS.ForChecks {
+		return nil
+	}
+	return a.tls.Checks()
+}
+
+// startAutoEncrypt keeps a client agent supplied with a certificate, if it is configured so.
+func (a *Agent) startAutoEncrypt() {
+	c := a.config
+	k, isClient := a.backend.(*client.Client)
+	if !isClient || !c.AutoEncrypt.TLS {
+		return
+	}
+	sign := func(ctx context.Context, csr []byte) (string, error) {
+		e := rpc.Enrollment{Node: c.NodeName, Token: a.tokens.get(tokenDefault), CSR: csr, DNSNames: c.AutoEncrypt.DNSSAN}
+		for _, ip := range c.AutoEncrypt.IPSAN {
+			e.IPAddresses = append(e.IPAddresses, net.ParseIP(ip))
+		}
+		return k.Enroll(ctx, e)
+	}
+	a.wait.Go(func() { autoencrypt.Run(a.ctx, a.tls, sign, a.log) })
+}

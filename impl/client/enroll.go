@@ -1,0 +1,22 @@
+package client
+
+import (
+	"context"
+
+	"tribune/impl/fault"
+	"tribune/impl/rpc"
+)
+
+// Enroll asks a server for this agent's certificate, and returns it in PEM. After an error, the next
+// call asks another server.
+func (k *Client) Enroll(ctx context.Context, e rpc.Enrollment) (string, error) {
+	address := k.servers.pick()
+	if address == "" {
+		return "", fault.New(fault.Unavailable, textNoServers)
+	}
+	cert, err := k.rpc.Enroll(ctx, address, e)
+	if err != nil {
+		k.servers.failed(address)
+	}
+	return cert, err
+}

@@ -1,0 +1,191 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+
+	"tribune/impl/internal/keyring"
+)
+
+// Encrypt holds the settings of gossip encryption.
+type Encrypt struct {
+	Key                string // base64; a secret
+	VerifyIncoming     bool
+	VerifyOutgoing     bool
+	DisableKeyringFile bool
+}
+
+// TLS holds the settings of the server port and of HTTPS.
+type TLS struct {
+	InternalRPC TLSEndpoint
+	HTTPS       TLSEndpoint
+	ForChecks   bool // health checks use the certificates of InternalRPC
+
+	// Validate copies these into the keys of the two endpoints that no file has set.
+	defaults, flat         TLSEndpoint
+	verifyRPC, verifyHTTPS bool
+}
+
+// TLSEndpoint holds the TLS settings of one port.
+type TLSEndpoint struct {
+	CAFile               string
+	CAPath               string
+	CertFile             string
+	KeyFile              string
+	MinVersion           string
+	CipherSuites         string // separated by commas
+	VerifyIncoming       bool
+	VerifyOutgoing       bool
+	VerifyServerHostname bool
+}
+
+// AutoEncrypt holds the settings with which client agents get their certificates from the servers.
+type AutoEncrypt struct {
+	TLS      bool // of a client agent
+	AllowTLS bool // of a server
+	DNSSAN   []string
+	IPSAN    []string
+}
+
+// tlsKey is a key that exists in every block of tls, and at the top level.
+type tlsKey struct {
+	name, doc string
+	target    func(*TLSEndpoint) any
+}
+
+func tlsKeys() []tlsKey {
+	return []tlsKey{
+		{"ca_file", "PEM file with the trusted authorities", func(e *TLSEndpoint) any { return &e.CAFile }},
+		{"ca_path", "directory of such files, used without ca_file", func(e *TLSEndpoint) any { return &e.CAPath }},
+		{"cert_file", "PEM file with the agent's certificate, followed by any intermediates",
+			func(e *TLSEndpoint) any { return &e.CertFile }},
+		{"key_file", "PEM file with the key of cert_file", func(e *TLSEndpoint) any { return &e.KeyFile }},
+		{"tls_min_version", "TLSv1_0 to TLSv1_3; default: TLSv1_2", func(e *TLSEndpoint) any { return &e.MinVersion }},
+		{"tls_cipher_suites", "cipher suites up to TLS 1.2, separated by commas; default: Go's",
+			func(e *TLSEndpoint) any { return &e.CipherSuites }},
+		{"verify_incoming", "require a trusted certificate from callers",
+			func(e *TLSEndpoint) any { return &e.VerifyIncoming }},
+		{"verify_outgoing", "require TLS and a trusted certificate from servers",
+			func(e *TLSEndpoint) any { return &e.VerifyOutgoing }},
+		{"verify_server_hostname", "require the name server.DATACENTER.DOMAIN from servers; implies verify_outgoing",
+			func(e *TLSEndpoint) any { return &e.VerifyServerHostname }},
+	}
+}
+
+// tlsSettings returns the settings of both endpoints. All of them can be reloaded.
+func tlsSettings() []setting {
+	all := []setting{
+		{"verify_incoming_rpc", "", "old name of tls.internal_rpc.verify_incoming",
+			func(c *Config) any { return &c.TLS.verifyRPC }},
+		{"verify_incoming_https", "", "old name of tls.https.verify_incoming",
+			func(c *Config) any { return &c.TLS.verifyHTTPS }},
+	}
+	for _, k := range tlsKeys() {
+		shared := "tls.defaults." + k.name
+		all = append(all,
+			setting{shared, "", k.doc, func(c *Config) any { return k.target(&c.TLS.defaults) }},
+			setting{k.name, "", "old name of " + shared, func(c *Config) any { return k.target(&c.TLS.flat) }},
+			setting{"tls.internal_rpc." + k.name, "", "for the server port; default: " + shared,
+				func(c *Config) any { return k.target(&c.TLS.InternalRPC) }})
+		if k.name != "verify_outgoing" && k.name != "verify_server_hostname" {
+			all = append(all, setting{"tls.https." + k.name, "", "for HTTPS; default: " + shared,
+				func(c *Config) any { return k.target(&c.TLS.HTTPS) }})
+		}
+	}
+	return all
+}
+
+func isTLSSetting(key string) bool {
+	return strings.HasPrefix(key, "tls.") || strings.HasPrefix(key, "verify_incoming_") ||
+		slices.ContainsFunc(tlsKeys(), func(k tlsKey) bool { return k.name == key })
+}
+
+func securitySettings() []setting {
+	return append(tlsSettings(), []setting{
+		{"encrypt", "encrypt", "key for gossip, from tribune keygen; the keyring in data_dir takes precedence",
+			func(c *Config) any { return &c.Encrypt.Key }},
+		{"encrypt_verify_incoming", "", "reject gossip that is not encrypted",
+			func(c *Config) any { return &c.Encrypt.VerifyIncoming }},
+		{"encrypt_verify_outgoing", "", "encrypt outgoing gossip", func(c *Config) any { return &c.Encrypt.VerifyOutgoing }},
+		{"disable_keyring_file", "disable-keyring-file", "keep gossip keys in memory only",
+			func(c *Config) any { return &c.Encrypt.DisableKeyringFile }},
+		{"ports.https", "https-port", "port of the HTTP API with TLS; 0 or less: none",
+			func(c *Config) any { return &c.Ports.HTTPS }},
+		{"addresses.https", "", "addresses for HTTPS; default: client_addr", func(c *Config) any { return &c.Addresses.HTTPS }},
+		{"enable_agent_tls_for_checks", "", "health checks use the agent's authorities and certificate",
+			func(c *Config) any { return &c.TLS.ForChecks }},
+		{"auto_encrypt.tls", "", "for clients: get a certificate from the servers; implies verify_outgoing",
+			func(c *Config) any { return &c.AutoEncrypt.TLS }},
+		{"auto_encrypt.allow_tls", "", "for servers: issue certificates to client agents, and accept them",
+			func(c *Config) any { return &c.AutoEncrypt.AllowTLS }},
+		{"auto_encrypt.dns_san", "", "more DNS names for the certificate of auto_encrypt.tls",
+			func(c *Config) any { return &c.AutoEncrypt.DNSSAN }},
+		{"auto_encrypt.ip_san", "", "more IP addresses for the certificate of auto_encrypt.tls",
+			func(c *Config) any { return &c.AutoEncrypt.IPSAN }},
+		{"http_config.allow_write_origins", "",
+			"origins of other web pages that may write, such as https://ops.example.com (not in Consul)",
+			func(c *Config) any { return &c.HTTP.WriteOrigins }},
+	}...)
+}
+
+// inheritTLS gives each key of an endpoint the most specific value that was set for it.
+func (c *Config) inheritTLS() {
+	targets := map[string]reflect.Value{}
+	for _, s := range tlsSettings() {
+		targets[s.key] = reflect.ValueOf(s.target(c)).Elem()
+	}
+	for block, oldSuffix := range map[string]string{"tls.internal_rpc.": "_rpc", "tls.https.": "_https"} {
+		for _, k := range tlsKeys() {
+			if k.name == "ca_file" && c.given[block+"ca_path"] {
+				continue // an inherited file would hide the endpoint's own authorities
+			}
+			sources := []string{block + k.name, k.name + oldSuffix, "tls.defaults." + k.name, k.name}
+			i := slices.IndexFunc(sources, func(key string) bool { return c.given[key] })
+			if target, ok := targets[block+k.name]; ok && i > 0 {
+				target.Set(targets[sources[i]])
+			}
+		}
+	}
+}
+
+// ServesHTTPS reports whether the agent opens the HTTPS port. Test helpers for Consul set the port
+// without a certificate.
+func (c *Config) ServesHTTPS() bool {
+	return c.Ports.HTTPS > 0 && (c.TLS.HTTPS.CertFile != "" || c.AutoEncrypt.TLS)
+}
+
+// validateSecurity checks what needs no files.
+func (c *Config) validateSecurity() error {
+	var errs []error
+	if _, err := keyring.ParseKey(c.Encrypt.Key); c.Encrypt.Key != "" && err != nil {
+		errs = append(errs, fmt.Errorf("encrypt: %w; create a key with: tribune keygen", err))
+	}
+	if c.AutoEncrypt.TLS && c.Server {
+		errs = append(errs, errors.New("auto_encrypt.tls is for client agents; servers set auto_encrypt.allow_tls"))
+	}
+	if c.AutoEncrypt.AllowTLS && !c.Server {
+		errs = append(errs, errors.New("auto_encrypt.allow_tls is for servers; client agents set auto_encrypt.tls"))
+	}
+	for _, ip := range c.AutoEncrypt.IPSAN {
+		if net.ParseIP(ip) == nil {
+			errs = append(errs, fmt.Errorf("auto_encrypt.ip_san: %q is not an IP address", ip))
+		}
+	}
+	for _, origin := range c.HTTP.WriteOrigins {
+		if err := http.NewCrossOriginProtection().AddTrustedOrigin(origin); err != nil {
+			errs = append(errs, fmt.Errorf("http_config.allow_write_origins: %w", err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (c *Config) adviseSecurity() {
+	if c.Ports.HTTPS > 0 && !c.ServesHTTPS() {
+		c.Warnings = append(c.Warnings, "ports.https stays closed without cert_file and key_file")
+	}
+}

@@ -1,0 +1,46 @@
+package config_test
+
+import (
+	"strings"
+	"testing"
+
+	"tribune/impl/config"
+)
+
+func TestTLSInheritance(t *testing.T) {
+	type endpoint = config.TLSEndpoint
+	for _, tt := range []struct {
+		hcl        string
+		rpc, https endpoint
+	}{
+		{`ca_file = "a" verify_outgoing = true`, endpoint{CAFile: "a", VerifyOutgoing: true}, endpoint{CAFile: "a"}},
+		{`ca_file = "a" tls { defaults { ca_file = "b" } https { ca_file = "c" } }`, endpoint{CAFile: "b"}, endpoint{CAFile: "c"}},
+		{`ca_file = "a" tls { https { ca_path = "d" } }`, endpoint{CAFile: "a"}, endpoint{CAPath: "d"}},
+		{`tls { defaults { verify_incoming = true } https { verify_incoming = false } }`, endpoint{VerifyIncoming: true}, endpoint{}},
+		{`verify_incoming = false verify_incoming_rpc = true`, endpoint{VerifyIncoming: true}, endpoint{}},
+		{`verify_incoming_https = true`, endpoint{}, endpoint{VerifyIncoming: true}},
+	} {
+		c, err := config.Load([]string{"-data-dir", "/d", "-hcl", tt.hcl})
+		if err != nil {
+			t.Errorf("%s: %v", tt.hcl, err)
+		} else if c.TLS.InternalRPC != tt.rpc || c.TLS.HTTPS != tt.https {
+			t.Errorf("%s:\n got %+v and %+v\nwant %+v and %+v", tt.hcl, c.TLS.InternalRPC, c.TLS.HTTPS, tt.rpc, tt.https)
+		}
+	}
+}
+
+func TestInvalidSecuritySettings(t *testing.T) {
+	for hcl, want := range map[string]string{
+		`encrypt = "PLANTED0"`:                                "encrypt: key size must be 16, 24 or 32 bytes",
+		`encrypt = "PLANTED!"`:                                "encrypt: illegal base64",
+		`server = true auto_encrypt { tls = true }`:           "auto_encrypt.tls is for client agents",
+		`auto_encrypt { allow_tls = true }`:                   "auto_encrypt.allow_tls is for servers",
+		`auto_encrypt { ip_san = ["host"] }`:                  "not an IP address",
+		`http_config { allow_write_origins = ["page.test"] }`: "scheme is required",
+	} {
+		_, err := config.Load([]string{"-data-dir", "/d", "-hcl", hcl})
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "PLANTED") {
+			t.Errorf("%s: error = %v, want %q and no secret", hcl, err, want)
+		}
+	}
+}

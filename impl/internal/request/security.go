@@ -1,0 +1,32 @@
+package request
+
+import (
+	"net"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/keyring"
+)
+
+// Keyring lists or changes the keys of gossip. It needs no leader and may be repeated, since keys are
+// not part of the replicated state.
+func Keyring() Method[keyring.Request, []keyring.Response] {
+	return Method[keyring.Request, []keyring.Response]{
+		Name: "Keyring.Operation", Kind: Read, AnyServer: true,
+	}
+}
+
+// AgentCertRequest asks for the certificate of a client agent.
+type AgentCertRequest struct {
+	Node        string
+	CSR         []byte
+	DNSNames    []string
+	IPAddresses []net.IP
+	api.QueryOptions
+}
+
+// AutoEncryptSign creates a PEM certificate for a client agent that has enrolled with a server.
+func AutoEncryptSign() Method[AgentCertRequest, string] {
+	return Method[AgentCertRequest, string]{
+		Name: "AutoEncrypt.Sign", Kind: Read, ServersOnly: true,
+	}
+}

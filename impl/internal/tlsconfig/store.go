@@ -1,0 +1,121 @@
+package tlsconfig
+
+import (
+	"cmp"
+	"crypto/tls"
+	"errors"
+	"sync/atomic"
+	"time"
+)
+
+// Store holds the certificates in use. It is safe for concurrent use. The methods that read it
+// treat a nil Store as one without TLS.
+type Store struct {
+	bundle   atomic.Pointer[Bundle]
+	issued   atomic.Pointer[tls.Certificate] // by auto_encrypt
+	rejected chan struct{}
+}
+
+// NewStore returns a store that holds b.
+func NewStore(b *Bundle) *Store {
+	s := &Store{rejected: make(chan struct{}, 1)}
+	s.Set(b)
+	return s
+}
+
+// Set replaces the bundle for new connections.
+func (s *Store) Set(b *Bundle) { s.bundle.Store(b) }
+
+// Bundle returns the bundle in use.
+func (s *Store) Bundle() *Bundle {
+	if s == nil {
+		return &Bundle{}
+	}
+	return s.bundle.Load()
+}
+
+// SetIssued installs a certificate from auto_encrypt. It goes before cert_file towards servers, and
+// after it on the HTTPS port.
+func (s *Store) SetIssued(c *tls.Certificate) { s.issued.Store(c) }
+
+// ReportRejected records that a server has refused this agent's certificate.
+func (s *Store) ReportRejected() {
+	select {
+	case s.rejected <- struct{}{}:
+	default:
+	}
+}
+
+// Rejected receives after a call of ReportRejected.
+func (s *Store) Rejected() <-chan struct{} { return s.rejected }
+
+func (e *endpoint) config() *tls.Config {
+	// A resumed session would bypass the certificates of a reload.
+	return &tls.Config{MinVersion: e.minVersion, CipherSuites: e.suites, SessionTicketsDisabled: true}
+}
+
+// Outgoing returns the configuration for one connection to a server of a datacenter, "" for this
+// agent's. It is nil if the agent has no CA. Unless TLS is required, the caller may fall back to
+// plaintext.
+func (s *Store) Outgoing(datacenter string) (c *tls.Config, required bool) {
+	b := s.Bundle()
+	if b.rpc.pool == nil {
+		return nil, false
+	}
+	datacenter = cmp.Or(datacenter, b.settings.Datacenter)
+	c = b.rpc.config()
+	c.ServerName = b.serverName(datacenter)
+	c.InsecureSkipVerify = true // replaced by VerifyConnection, since the check of the name is optional
+	c.VerifyConnection = func(state tls.ConnectionState) error {
+		return b.verifyServer(state.PeerCertificates, datacenter, time.Now())
+	}
+	c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		return cmp.Or(s.issued.Load(), b.rpc.cert, &tls.Certificate{}), nil
+	}
+	return c, b.rpc.VerifyOutgoing
+}
+
+// Incoming returns the configuration for one connection to the server port, or nil if the server has
+// no certificate. It asks for the caller's certificate, which [Bundle.Trust] must then check.
+func (s *Store) Incoming() *tls.Config {
+	e := &s.Bundle().rpc
+	if e.cert == nil {
+		return nil
+	}
+	c := e.config()
+	c.Certificates = []tls.Certificate{*e.cert}
+	c.ClientAuth = tls.RequestClientCert
+	return c
+}
+
+// HTTPS returns the configuration of the HTTPS port. It follows the changes of the store.
+func (s *Store) HTTPS() *tls.Config {
+	return &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		e := &s.Bundle().https
+		cert := cmp.Or(e.cert, s.issued.Load())
+		if cert == nil {
+			return nil, errors.New("auto_encrypt has not obtained a certificate yet")
+		}
+		c := e.config()
+		c.Certificates = []tls.Certificate{*cert}
+		if e.suites == nil { // HTTP/2 forbids some of the suites that can be chosen
+			c.NextProtos = []string{"h2", "http/1.1"}
+		}
+		if e.VerifyIncoming {
+			c.ClientAuth, c.ClientCAs = tls.RequireAndVerifyClientCert, e.pool
+		}
+		return c, nil
+	}}
+}
+
+// Checks returns the configuration of health checks under enable_agent_tls_for_checks. Its
+// certificate follows the changes of the store; its authorities do not.
+func (s *Store) Checks() *tls.Config {
+	e := &s.Bundle().rpc
+	c := e.config()
+	c.RootCAs = e.pool
+	c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		return cmp.Or(s.Bundle().rpc.cert, s.issued.Load(), &tls.Certificate{}), nil
+	}
+	return c
+}

@@ -1,0 +1,166 @@
+package tlsconfig
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/impl/pki"
+)
+
+// Trust is what a caller of the server port may do. Each level includes the lower ones.
+type Trust int
+
+const (
+	// TrustClient allows the requests of client agents.
+	TrustClient Trust = iota
+	// TrustServer also allows the requests between servers.
+	TrustServer
+	// TrustRaft also allows raft.
+	TrustRaft
+)
+
+// Caller is the other end of a connection to the server port.
+type Caller struct {
+	Chain     []*x509.Certificate // empty for plaintext, and for TLS without a certificate
+	Connected time.Time           // when the chain must be valid
+}
+
+// Trust returns what a caller may do, or the reason to refuse it. builtin lists the roots that sign
+// the certificates of auto_encrypt.
+func (b *Bundle) Trust(c Caller, builtin []*x509.Certificate) (Trust, error) {
+	if !b.rpc.VerifyIncoming {
+		return TrustRaft, nil
+	}
+	if len(c.Chain) == 0 {
+		return 0, errors.New("verify_incoming requires TLS and a certificate")
+	}
+	leaf := c.Chain[0]
+	if pki.IsAgent(leaf) {
+		return TrustClient, verify(c.Chain, newPool(builtin), "", x509.ExtKeyUsageClientAuth, c.Connected)
+	}
+	if err := verify(c.Chain, b.rpc.pool, "", x509.ExtKeyUsageClientAuth, c.Connected); err != nil {
+		return 0, err
+	}
+	switch {
+	case !b.rpc.VerifyServerHostname || leaf.VerifyHostname(b.serverName(b.settings.Datacenter)) == nil:
+		return TrustRaft, nil
+	case slices.ContainsFunc(leaf.DNSNames, b.IsServerName):
+		return TrustServer, nil
+	}
+	return TrustClient, nil
+}
+
+func (b *Bundle) serverName(datacenter string) string {
+	return pki.Server.Name(datacenter, b.settings.Domain)
+}
+
+// IsServerName reports whether a name in a certificate stands for the servers of some datacenter.
+func (b *Bundle) IsServerName(name string) bool {
+	labels := strings.SplitN(strings.ToLower(strings.TrimSuffix(name, ".")), ".", 3)
+	if len(labels) != 3 || labels[2] != b.settings.Domain {
+		return false
+	}
+	// Certificates of applications often have names such as server.service.consul or *.node.consul.
+	isLookup := slices.Contains([]string{"service", "node", "query"}, labels[1])
+	return !isLookup && (labels[0] == string(pki.Server) || labels[0] == "*")
+}
+
+// verifyServer checks the chain that a server of a datacenter presents.
+func (b *Bundle) verifyServer(chain []*x509.Certificate, datacenter string, now time.Time) error {
+	name := ""
+	if b.rpc.VerifyServerHostname {
+		name = b.serverName(datacenter)
+	}
+	return verify(chain, b.rpc.pool, name, x509.ExtKeyUsageServerAuth, now)
+}
+
+func verify(chain []*x509.Certificate, roots *x509.CertPool, name string, usage x509.ExtKeyUsage, at time.Time) error {
+	_, err := chain[0].Verify(x509.VerifyOptions{
+		Roots:         roots,
+		Intermediates: newPool(chain[1:]),
+		DNSName:       name,
+		KeyUsages:     []x509.ExtKeyUsage{usage},
+		CurrentTime:   at,
+	})
+	return err
+}
+
+// Check returns the reason why peers with the same settings would refuse this agent's certificates.
+func (b *Bundle) Check(now time.Time) error {
+	if err := b.checkRPC(now); err != nil {
+		role := pki.Client
+		if b.settings.Server {
+			role = pki.Server
+		}
+		return fmt.Errorf("%s: %w; to create another, run: tribune tls cert create -%s -dc %s -domain %s",
+			b.rpc.CertFile, err, role, b.settings.Datacenter, b.settings.Domain)
+	}
+	if c := b.https.cert; b.settings.ServesHTTPS && c != nil && (now.Before(c.Leaf.NotBefore) || now.After(c.Leaf.NotAfter)) {
+		return fmt.Errorf("%s is valid only from %s to %s", b.https.CertFile,
+			c.Leaf.NotBefore.Format(time.RFC3339), c.Leaf.NotAfter.Format(time.RFC3339))
+	}
+	return nil
+}
+
+func (b *Bundle) checkRPC(now time.Time) error {
+	if b.rpc.cert == nil || b.rpc.pool == nil || b.settings.AutoEncrypt {
+		return nil
+	}
+	chain, err := x509.ParseCertificates(slices.Concat(b.rpc.cert.Certificate...))
+	if err != nil {
+		return err
+	}
+	if b.settings.Server {
+		if err := b.verifyServer(chain, b.settings.Datacenter, now); err != nil || !b.rpc.VerifyIncoming {
+			return err
+		}
+	}
+	return verify(chain, b.rpc.pool, "", x509.ExtKeyUsageClientAuth, now)
+}
+
+// Expiry is the time at which a file stops being useful.
+type Expiry struct {
+	File string
+	At   time.Time
+}
+
+// Expiries returns when the certificates of the bundle and their authorities expire, soonest first.
+func (b *Bundle) Expiries() []Expiry {
+	var all []Expiry
+	for _, e := range slices.Concat(b.rpc.expiries(), b.https.expiries()) {
+		if !slices.Contains(all, e) {
+			all = append(all, e)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Expiry) int { return a.At.Compare(b.At) })
+	return all
+}
+
+func (e *endpoint) expiries() []Expiry {
+	var all []Expiry
+	if e.cert != nil {
+		all = append(all, Expiry{e.CertFile, e.cert.Leaf.NotAfter})
+	}
+	if cas := issuers(e.cert, e.cas); len(cas) > 0 {
+		last := slices.MaxFunc(cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+		all = append(all, Expiry{cmp.Or(e.CAFile, e.CAPath), last.NotAfter})
+	}
+	return all
+}
+
+// issuers returns those of cas that are named as the issuer of cert, or all if none is.
+func issuers(cert *tls.Certificate, cas []*x509.Certificate) []*x509.Certificate {
+	named := slices.DeleteFunc(slices.Clone(cas), func(ca *x509.Certificate) bool {
+		return cert == nil || !slices.Equal(ca.RawSubject, cert.Leaf.RawIssuer)
+	})
+	if len(named) == 0 {
+		return cas
+	}
+	return named
+}

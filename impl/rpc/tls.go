@@ -1,0 +1,222 @@
+package rpc
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"time"
+
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/peer"
+
+	"tribune/impl/internal/tlsconfig"
+	"tribune/impl/system"
+)
+
+// A connection with TLS begins with the handshake, so ordinary tools can inspect the port. The caller
+// then sends the byte that would begin a plaintext connection, and the server echoes it once it has
+// accepted the caller. Without the echo, a TLS 1.3 caller would learn of a refusal only after it has
+// sent a request.
+const tlsByte = 0x16 // the record type of a handshake
+
+// errRejected means that a server has closed a connection after the TLS handshake.
+var errRejected = errors.New("the server rejected this agent's certificate, or requires one (its log has the reason)")
+
+// Security decides who may use a Port. The zero value admits everyone, without TLS.
+type Security struct {
+	TLS *tlsconfig.Store
+	// AgentRoots returns the authorities of auto_encrypt; it may be nil.
+	AgentRoots func() []*x509.Certificate
+	// Enroll handles the only request that needs no certificate; it may be nil.
+	Enroll EnrollHandler
+}
+
+// admission records why an incoming connection was accepted.
+type admission struct {
+	caller tlsconfig.Caller
+	raft   bool
+	trust  tlsconfig.Trust
+}
+
+// accepted is an incoming connection after its first byte.
+type accepted struct {
+	net.Conn
+	link *link
+}
+
+// tlsConn closes without the alert, whose write could block on a dead peer for seconds. Both raft
+// and gRPC detect a truncated message by themselves.
+type tlsConn struct{ *tls.Conn }
+
+func (c tlsConn) Close() error { return c.NetConn().Close() }
+
+// prefixedConn reads again what was already taken from a connection.
+type prefixedConn struct {
+	net.Conn
+	reader io.Reader
+}
+
+func (c prefixedConn) Read(b []byte) (int, error) { return c.reader.Read(b) }
+
+func readByte(r io.Reader) (byte, error) {
+	var b [1]byte
+	_, err := io.ReadFull(r, b[:])
+	return b[0], err
+}
+
+// handshake authenticates an incoming connection, and returns the byte that names its protocol.
+func (p *Port) handshake(l *link) (conn net.Conn, protocol byte, err error) {
+	if protocol, err = readByte(l); err != nil {
+		return nil, 0, io.EOF // a port scan, or a peer that went away
+	}
+	if protocol != tlsByte {
+		return l, protocol, p.admit(l, nil, protocol)
+	}
+	config := p.security.TLS.Incoming()
+	if config == nil {
+		return nil, 0, errors.New("the caller uses TLS, and this server has no cert_file")
+	}
+	secure := tlsConn{tls.Server(prefixedConn{l, io.MultiReader(bytes.NewReader([]byte{tlsByte}), l)}, config)}
+	if protocol, err = readByte(secure); err != nil {
+		return nil, 0, err
+	}
+	if protocol != enrollByte {
+		if err := p.admit(l, secure.ConnectionState().PeerCertificates, protocol); err != nil {
+			return nil, 0, err
+		}
+	}
+	_, err = secure.Write([]byte{protocol})
+	return secure, protocol, err
+}
+
+func (p *Port) admit(l *link, chain []*x509.Certificate, protocol byte) error {
+	p.admitting.RLock()
+	defer p.admitting.RUnlock()
+	return p.authorize(l, admission{
+		caller: tlsconfig.Caller{Chain: chain, Connected: time.Now()},
+		raft:   protocol == raftByte || protocol == oldRaftByte,
+	})
+}
+
+// authorize checks a connection against the current settings, and records the result.
+func (p *Port) authorize(l *link, a admission) (err error) {
+	var roots []*x509.Certificate
+	if p.security.AgentRoots != nil && len(a.caller.Chain) > 0 {
+		roots = p.security.AgentRoots()
+	}
+	if a.trust, err = p.security.TLS.Bundle().Trust(a.caller, roots); err != nil {
+		return err
+	}
+	if a.raft && a.trust < tlsconfig.TrustRaft {
+		return errors.New("raft requires the certificate of a server of this datacenter")
+	}
+	l.admission.Store(&a)
+	return nil
+}
+
+// Reauthorize closes the incoming connections that the current TLS settings would have refused.
+func (p *Port) Reauthorize() {
+	p.admitting.Lock()
+	defer p.admitting.Unlock()
+	for _, l := range p.links.list() {
+		if a := l.admission.Load(); a != nil {
+			if err := p.authorize(l, *a); err != nil {
+				p.refuse(l, err)
+			}
+		}
+	}
+}
+
+// refuse closes a connection. Anyone can cause this, so it is not logged every time.
+func (p *Port) refuse(l *link, reason error) {
+	if !errors.Is(reason, io.EOF) && !errors.Is(reason, net.ErrClosed) {
+		p.refusals.Do(func() {
+			p.log.Warn("refused a connection to the server port", "from", l.RemoteAddr().String(), "error", reason)
+		})
+	}
+	_ = l.Close()
+}
+
+// portCredentials tells gRPC about connections that the Port has already authenticated.
+type portCredentials struct {
+	credentials.TransportCredentials
+}
+
+func (portCredentials) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	return c, c.(accepted), nil
+}
+
+// AuthType implements credentials.AuthInfo.
+func (accepted) AuthType() string { return service }
+
+// FromServer reports whether the caller of a handler is trusted as a server. Without
+// verify_incoming, every caller is.
+func FromServer(ctx context.Context) bool {
+	p, ok := peer.FromContext(ctx)
+	if !ok {
+		return false
+	}
+	c, ok := p.AuthInfo.(accepted)
+	return ok && c.link.admission.Load().trust >= tlsconfig.TrustServer
+}
+
+// dialer connects to the servers of one datacenter.
+type dialer struct {
+	owner      context.Context // ends all attempts
+	tls        *tlsconfig.Store
+	datacenter string // empty: this agent's
+}
+
+// dial opens a connection to a server port, for the protocol that a byte names.
+func (d dialer) dial(ctx context.Context, address string, protocol byte) (net.Conn, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(d.owner, cancel)()
+	c, err := system.Dial(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	if config, required := d.tls.Outgoing(d.datacenter); config != nil {
+		secure := tlsConn{tls.Client(c, config)}
+		if err = secure.open(ctx, protocol); err == nil {
+			return secure, nil
+		}
+		_ = c.Close()
+		if err == errRejected {
+			d.tls.ReportRejected()
+		}
+		if required || err == errRejected {
+			return nil, fmt.Errorf("TLS with %s: %w", address, err)
+		}
+		// During a roll-out, the server may have no certificate yet.
+		if c, err = system.Dial(ctx, "tcp", address); err != nil {
+			return nil, err
+		}
+	}
+	if _, err := c.Write([]byte{protocol}); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	return c, nil
+}
+
+// open performs the caller's side of the handshake.
+func (c tlsConn) open(ctx context.Context, protocol byte) (err error) {
+	stop := context.AfterFunc(ctx, func() { _ = c.Close() })
+	defer func() {
+		if !stop() {
+			err = ctx.Err()
+		}
+	}()
+	if _, err := c.Write([]byte{protocol}); err != nil {
+		return err
+	}
+	if _, err = readByte(c); errors.Is(err, io.EOF) {
+		return errRejected
+	}
+	return err
+}

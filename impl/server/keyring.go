@@ -1,0 +1,56 @@
+package server
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"tribune/impl/internal/keyring"
+	"tribune/impl/internal/request"
+)
+
+// keyringTimeout is below the time for which a client agent waits, so that its caller learns which
+// members did not respond.
+const keyringTimeout = 13 * time.Second
+
+// keyring performs an operation in the WAN pool, this LAN pool and those of the other datacenters,
+// and returns the results in that order. A failure in one pool does not stop the others.
+func (s *Server) keyring(ctx context.Context, _ *call, r keyring.Request) ([]keyring.Response, error) {
+	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
+	defer cancel()
+	pools := []keyring.Response{{Datacenter: s.config.Datacenter}}
+	if !r.LocalOnly && s.wan.err == nil {
+		pools = []keyring.Response{{Datacenter: s.config.Datacenter, WAN: true}, pools[0]}
+		for _, dc := range s.otherDatacenters() {
+			pools = append(pools, keyring.Response{Datacenter: dc.Name})
+		}
+	}
+	var wait sync.WaitGroup
+	for i, pool := range pools {
+		wait.Go(func() {
+			switch {
+			case pool.WAN:
+				pools[i] = s.wan.pool.Keyring(ctx, r)
+			case pool.Datacenter == s.config.Datacenter:
+				pools[i] = s.pool.Keyring(ctx, r)
+			default:
+				pools[i] = s.remoteKeyring(ctx, pool.Datacenter, r)
+			}
+			pools[i].Datacenter, pools[i].WAN = pool.Datacenter, pool.WAN
+		})
+	}
+	wait.Wait()
+	return pools, nil
+}
+
+func (s *Server) remoteKeyring(ctx context.Context, datacenter string, r keyring.Request) keyring.Response {
+	r.Datacenter, r.LocalOnly = datacenter, true
+	pools, err := request.Keyring().Do(ctx, s, r)
+	switch {
+	case err != nil:
+		return keyring.Response{Error: err.Error()}
+	case len(pools) != 1:
+		return keyring.Response{Error: "Invalid response"}
+	}
+	return pools[0]
+}
