@@ -1,0 +1,183 @@
+package agent_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"tribune/impl/agent"
+	"tribune/impl/config"
+)
+
+// site is an agent of a federation on a machine of its own.
+type site struct {
+	machine
+	agent *agent.Agent
+}
+
+// site starts the only server of datacenter dcI on machine i, unless change says otherwise.
+func (w world) site(i int, change ...func(*config.Config)) site {
+	m := w.machine(i)
+	return site{m, m.start(func(c *config.Config) {
+		c.Datacenter = fmt.Sprint("dc", i)
+		for _, f := range change {
+			f(c)
+		}
+	})}
+}
+
+func (s site) stop() {
+	s.box.Enter()
+	if err := s.agent.Close(); err != nil {
+		s.Errorf("Close: %v", err)
+	}
+}
+
+func (s site) expect(method, path, body string, status int, part string) {
+	s.Helper()
+	s.box.Enter()
+	if code, got, err := s.ask(s.agent, method, path, body); err != nil || code != status || !strings.Contains(got, part) {
+		s.Errorf("%s %s = %d %q, %v; want %d with %q", method, path, code, got, err, status, part)
+	}
+}
+
+// inFederation runs f with a client agent of dc1 that translates addresses, and the servers of dc1 and dc2.
+func inFederation(t *testing.T, f func(client, one, two site)) {
+	inWorld(t, func(w world) {
+		one := w.site(1)
+		defer one.stop()
+		two := w.site(2, func(c *config.Config) { c.WAN.Join.Retry = []string{"10.0.0.1"} })
+		defer two.stop()
+		client := w.site(3, func(c *config.Config) {
+			c.Datacenter, c.Server, c.BootstrapExpect = "dc1", false, 0
+			c.Join.Retry, c.WAN.Translate = []string{"10.0.0.1"}, true
+		})
+		defer client.stop()
+		time.Sleep(15 * time.Second)
+		f(client, one, two)
+	})
+}
+
+func TestRequestsToAnotherDatacenter(t *testing.T) {
+	inFederation(t, func(client, one, two site) {
+		const ok, failed = http.StatusOK, http.StatusInternalServerError
+		client.expect("GET", "/v1/catalog/datacenters?dc=dc2", "", ok, `["dc1","dc2"]`)
+		client.expect("PUT", "/v1/kv/where?dc=dc2", "two", ok, "true")
+		for _, mode := range []string{"", "&stale", "&consistent", "&index=999&wait=1m"} {
+			client.expect("GET", "/v1/kv/where?raw&datacenter=dc2"+mode, "", ok, "two")
+		}
+		one.expect("GET", "/v1/kv/where", "", http.StatusNotFound, "")
+		client.expect("GET", "/v1/kv/where?dc=dc9", "", failed, "No path to datacenter")
+		client.expect("GET", "/v1/status/leader?dc=dc2", "", ok, "10.0.0.2:8300")
+		client.expect("GET", "/v1/operator/raft/configuration?dc=dc2", "", ok, `"Node":"m2"`)
+		client.expect("GET", "/v1/operator/usage?global", "", ok, `"dc2":{`)
+		client.expect("GET", "/v1/coordinate/datacenters", "", ok, `"dc2","AreaID":"wan","Coordinates":[{"Node":"m2"`)
+		client.expect("GET", "/v1/query/none/execute?dc=dc2", "", http.StatusNotFound, "Query not found")
+		one.expect("PUT", "/v1/session/create?dc=dc2", "", failed, "Missing node registration")
+		client.expect("PUT", "/v1/session/create?dc=dc2", `{"Node":"m2"}`, ok, `"ID"`)
+		client.expect("PUT", "/v1/agent/join/10.0.0.2?wan=1", "", failed, "Must be a server")
+		client.expect("PUT", "/v1/event/fire/hello?dc=dc2", "hi", ok, `"Name":"hello"`)
+		time.Sleep(time.Second)
+		two.expect("GET", "/v1/event/list", "", ok, `"Payload":"aGk="`)
+		one.expect("GET", "/v1/event/list", "", ok, "[]")
+	})
+}
+
+func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
+	inFederation(t, func(client, one, _ site) {
+		client.expect("PUT", "/v1/catalog/register?dc=dc2", `{"Node":"n","Address":"10.2.0.1",
+			"TaggedAddresses":{"lan_ipv4":"10.2.0.1","wan":"192.0.2.1","wan_ipv6":"2001:db8::1"},
+			"Service":{"Service":"db","Port":1,"TaggedAddresses":{"wan":{"Port":2}}}}`, http.StatusOK, "true")
+		client.expect("POST", "/v1/query", `{"Name":"q","Service":{"Service":"db","Failover":{"NearestN":1}}}`,
+			http.StatusOK, "ID")
+		for _, path := range []string{
+			"catalog/nodes?dc=dc2", "catalog/node/n?dc=dc2", "catalog/service/db?dc=dc2",
+			"health/service/db?dc=dc2", "health/service/db?dc=dc2&cached", "query/q/execute",
+		} {
+			client.expect("GET", "/v1/"+path, "", http.StatusOK, `"Address":"192.0.2.1"`)
+			one.expect("GET", "/v1/"+path, "", http.StatusOK, `"Address":"10.2.0.1"`)
+		}
+		for _, c := range []struct {
+			at    site
+			name  string
+			qtype uint16
+			want  string
+		}{
+			{one, "db.service.dc2", dns.TypeA, "10.2.0.1"},
+			{client, "db.service.DC2.dc", dns.TypeA, "192.0.2.1"},
+			{client, "n.node.dc2", dns.TypeAAAA, "2001:db8::1"},
+			{client, "q.query", dns.TypeSRV, "1 1 2 n.node.dc2.consul."},
+			{client, "service.dc2", dns.TypeA, "NOERROR"},
+			{client, "dc2", dns.TypeA, "NOERROR"},
+			{client, "dc9", dns.TypeA, "NXDOMAIN"},
+			{client, "db.service.dc9", dns.TypeA, "NXDOMAIN"},
+			{client, "db.service", dns.TypeA, "NXDOMAIN"},
+		} {
+			c.at.box.Enter()
+			m, err := dns.Exchange(new(dns.Msg).SetQuestion(c.name+".consul.", c.qtype), "127.0.0.1:8600")
+			if err != nil || !strings.Contains(m.String(), c.want) {
+				client.Errorf("%s %s = %v, %v; want %s", dns.TypeToString[c.qtype], c.name, m, err, c.want)
+			}
+		}
+	})
+}
+
+func TestDatacenterIsRemoved(t *testing.T) {
+	for name, remove := range map[string]func(one, two site){
+		"leave": func(_, two site) { two.expect("PUT", "/v1/agent/leave", "", http.StatusOK, "") },
+		"force-leave": func(one, two site) {
+			two.stop()
+			time.Sleep(2 * time.Minute)
+			one.expect("GET", "/v1/kv/a?dc=dc2", "", http.StatusInternalServerError, "no server currently reachable")
+			one.expect("PUT", "/v1/agent/force-leave/dc2?wan=1", "", http.StatusOK, "")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inFederation(t, func(client, one, two site) {
+				remove(one, two)
+				client.expect("GET", "/v1/catalog/datacenters", "", http.StatusOK, `["dc1"]`)
+				client.expect("GET", "/v1/kv/a?dc=dc2", "", http.StatusInternalServerError, "No path to datacenter")
+			})
+		})
+	}
+}
+
+func TestWrongJoinsAreExplained(t *testing.T) {
+	inWorld(t, func(w world) {
+		one := w.site(1)
+		defer one.stop()
+		hidden := w.site(2, func(c *config.Config) { c.Tagged.WAN = "10.0.0.99" })
+		defer hidden.stop()
+		hidden.expect("PUT", "/v1/agent/join/10.0.0.1:8301?wan=1", "", http.StatusInternalServerError, "a LAN pool")
+		hidden.expect("PUT", "/v1/agent/join/10.0.0.1:8302", "", http.StatusInternalServerError, "with -wan")
+		hidden.expect("PUT", "/v1/agent/join/10.0.0.1?wan=1", "", http.StatusOK, "advertises 10.0.0.99:8300")
+		one.expect("PUT", "/v1/agent/join/10.0.0.2?wan=1", "", http.StatusOK, "check advertise_addr_wan")
+	})
+}
+
+func TestServerStartsWithoutWANPool(t *testing.T) {
+	for name, change := range map[string]func(*config.Config){
+		"port in use":  func(*config.Config) {},
+		"port off":     func(c *config.Config) { c.WAN.Port = -1 },
+		"bad address":  func(c *config.Config) { c.WAN.Port, c.WAN.Bind = 9302, "nowhere" },
+		"bad networks": func(c *config.Config) { c.WAN.Port, c.WAN.Gossip.Allowed = 9302, []string{"all"} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w world) {
+				first := w.site(1)
+				defer first.stop()
+				second := w.site(1, change, func(c *config.Config) {
+					c.DataDir = "/second"
+					c.Ports = config.Ports{HTTP: 9500, DNS: 9600, Server: 9300, SerfLAN: 9301}
+				})
+				defer second.stop()
+				second.expect("PUT", "/v1/kv/a", "1", http.StatusOK, "true")
+				second.expect("PUT", "/v1/agent/join/10.0.0.1?wan=1", "", http.StatusInternalServerError, "disabled")
+			})
+		})
+	}
+}
