@@ -85,7 +85,11 @@ func (c *call) compare(source, target *snapshot.Snapshot, all bool) error {
 		fmt.Fprintf(c.Stdout, "Missing or different in the cluster: %s.\n", text.Count(lost, "item"))
 		return status(2)
 	}
-	_, err = fmt.Fprintln(c.Stdout, "The cluster holds everything: 0 missing, 0 different.")
+	held := "everything"
+	if len(source.Omitted) > 0 {
+		held = "everything else"
+	}
+	_, err = fmt.Fprintf(c.Stdout, "The cluster holds %s: 0 missing, 0 different.\n", held)
 	return err
 }
 

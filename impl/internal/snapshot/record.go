@@ -120,7 +120,7 @@ func tableIndexes(s *fsm.State) map[string]*uint64 {
 // newHandle returns the settings of Consul's encoding: the old msgpack specification, which has one
 // type for text and bytes, and times in the form of time.Time.MarshalBinary.
 func newHandle() *codec.MsgpackHandle {
-	h := &codec.MsgpackHandle{}
+	h := &codec.MsgpackHandle{PositiveIntUnsigned: true}
 	h.TypeInfos = codec.NewTypeInfos([]string{"snapshot"}) // the tags of package api belong to other formats
 	h.TimeNotBuiltin = true
 	h.Canonical = true

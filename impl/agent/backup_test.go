@@ -1,0 +1,312 @@
+package agent_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"crypto/rand"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	capi "github.com/hashicorp/consul/api"
+
+	"tribune/impl/agent"
+	"tribune/impl/cli"
+	"tribune/impl/config"
+)
+
+// wantCommand runs a command line on the machine, and checks its exit status and parts of its output.
+func (m machine) wantCommand(line string, status int, parts ...string) {
+	m.Helper()
+	var out strings.Builder
+	env := cli.Env{Stdout: &out, Stderr: &out, Signals: func(ctx context.Context) (context.Context, func() cli.Signal) {
+		return ctx, nil
+	}}
+	m.box.Enter()
+	got := cli.Run(env, strings.Fields(line))
+	if got != status || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(out.String(), part) }) {
+		m.Fatalf("tribune %s: status %d, output:\n%s\nwant status %d and %q", line, got, &out, status, parts)
+	}
+}
+
+func (m machine) putFile(name string, content []byte) {
+	m.Helper()
+	m.box.Enter()
+	if err := os.WriteFile(name, content, 0o600); err != nil {
+		m.Fatal(err)
+	}
+}
+
+func consulSnapshot(t *testing.T, name string) []byte {
+	t.Helper()
+	b, err := os.ReadFile("../internal/snapshot/testdata/" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+func TestSnapshotThroughEveryAgent(t *testing.T) {
+	inWorld(t, func(w world) {
+		machines, agents := w.servers(3)
+		machines = append(machines, w.machine(9))
+		agents = append(agents, machines[3].start(joined(3, false)))
+		machines[3].ready(agents[3])
+		large := make([]byte, 300<<10) // several messages, and several log entries
+		rand.Read(large)
+		machines[0].want(agents[0], "PUT", "/v1/kv/large", string(large), "true")
+		time.Sleep(5 * time.Second)
+		for i, m := range machines {
+			a := agents[i]
+			defer w.close(a)
+			m.wantCommand("snapshot save -stale -append-filename dc /a.snap", 0, "Saved and verified snapshot to index")
+			m.wantCommand("snapshot inspect -verify /a-dc1.snap", 0, "keys: 2")
+			_, good, _ := m.ask(a, "GET", "/v1/snapshot", "")
+			m.want(a, "DELETE", "/v1/kv/large", "", "true")
+			for body, want := range map[string]string{
+				good[:len(good)/2]:  "failed to read snapshot file: failed to read or write snapshot data: unexpected EOF",
+				"x" + string(large): "failed to decompress snapshot: gzip: invalid header",
+			} {
+				if status, got, err := m.ask(a, "PUT", "/v1/snapshot", body); status != 500 || got != want {
+					w.Errorf("PUT /v1/snapshot = %d %q, %v; want 500 %q", status, got, err, want)
+				}
+			}
+			m.wantCommand("snapshot compare /a-dc1.snap", 2, "Missing keys:\n  large\n")
+			m.wantCommand("snapshot restore /a-dc1.snap", 0, "Restored snapshot")
+			m.wantCommand("snapshot compare /a-dc1.snap", 0, "0 missing, 0 different")
+			m.wantCommand("snapshot save -datacenter nowhere /a-dc1.snap", 1, "No path to datacenter")
+			m.wantCommand("snapshot decode /a-dc1.snap", 0, `"Key":"large"`) // the failed save left it alone
+			time.Sleep(time.Second)
+		}
+	})
+}
+
+func TestSlowRestoreInAnotherDatacenter(t *testing.T) {
+	inWorld(t, func(w world) {
+		near, far := w.machine(1), w.machine(2)
+		a, b := near.start(), far.start(func(c *config.Config) { c.Datacenter = "dc2" })
+		defer w.close(a)
+		defer w.close(b)
+		far.ready(b)
+		near.wantCommand("join -wan 10.0.0.2", 0)
+		time.Sleep(5 * time.Second)
+		_, saved, _ := near.ask(a, "GET", "/v1/snapshot?dc=dc2", "")
+		far.want(b, "DELETE", "/v1/kv/ready", "", "true")
+		body, send := io.Pipe()
+		go func() {
+			io.WriteString(send, saved[:100])
+			time.Sleep(3 * time.Minute) // longer than any request's timeout
+			io.WriteString(send, saved[100:])
+			send.Close()
+		}()
+		if err := near.client(a).Snapshot().Restore(&capi.WriteOptions{Datacenter: "dc2"}, body); err != nil {
+			w.Fatalf("Restore: %v", err)
+		}
+		far.wantCommand("kv get ready", 0)
+		near.wantCommand("kv get ready", 1, "No key exists")
+	})
+}
+
+func TestRestoreReachesWatchersAndAgents(t *testing.T) {
+	inWorld(t, func(w world) {
+		m := w.machine(1)
+		a := m.start()
+		defer w.close(a)
+		m.ready(a)
+		m.want(a, "PUT", "/v1/kv/k", "saved", "true")
+		m.wantCommand("snapshot save /a.snap", 0)
+		m.want(a, "PUT", "/v1/kv/k", "newer", "true")
+		m.wantCommand("services register -name web", 0)
+		get := func(index uint64) (pair *capi.KVPair, next uint64, blocked bool) {
+			start := time.Now()
+			pair, meta, err := m.client(a).KV().Get("k", &capi.QueryOptions{WaitIndex: index, WaitTime: 5 * time.Second})
+			if err != nil {
+				w.Errorf("Get: %v", err)
+				return &capi.KVPair{}, 0, false
+			}
+			return pair, meta.LastIndex, time.Since(start) >= 5*time.Second
+		}
+		_, seen, _ := get(0)
+		watch := func() {
+			if pair, index, blocked := get(seen); string(pair.Value) != "saved" || index <= seen || blocked {
+				w.Errorf("watch from %d = %q at %d, blocked %t; want the saved value at a higher index", seen, pair.Value, index, blocked)
+			}
+		}
+		var waiting sync.WaitGroup
+		waiting.Go(watch)
+		time.Sleep(time.Second)
+		m.wantCommand("snapshot restore /a.snap", 0)
+		waiting.Wait()
+		watch() // a watcher that was between two requests
+		w.awaitHealth(2*time.Second, m.client(a), "web", "m1=passing")
+
+		pair, index, _ := get(0)
+		if index != pair.ModifyIndex {
+			w.Errorf("index of a plain read = %d, want the ModifyIndex %d", index, pair.ModifyIndex)
+		}
+		_, raised, _ := get(seen)
+		for _, index := range []uint64{index, raised} {
+			if _, next, blocked := get(index); !blocked || next != index {
+				w.Errorf("watch from %d: index %d, blocked %t; want it to wait", index, next, blocked)
+			}
+		}
+	})
+}
+
+func TestMigrateKeepsLocksThroughGrace(t *testing.T) {
+	fixture := consulSnapshot(t, "consul-1.21.4.snap")
+	inWorld(t, func(w world) {
+		m := w.machine(1)
+		a := m.start()
+		m.putFile("/c.snap", fixture)
+		m.wantCommand("migrate check /c.snap", 0, "keys: 9", "ConnectCA records: 1")
+		m.wantCommand("migrate compare /c.snap", 2)
+		m.wantCommand("migrate load -grace 4m /c.snap", 0, "Loaded.")
+		m.wantCommand("migrate load /c.snap", 1, "has data that would be replaced (keys: 9,")
+		w.close(a)
+		a = m.start()
+		defer w.close(a)
+		m.ready(a)
+		if pair, _, err := m.client(a).KV().Get("ready", nil); err != nil || pair.CreateIndex <= 45 {
+			w.Errorf("a new key = %+v, %v; want an index above Consul's 45", pair, err)
+		}
+		time.Sleep(3*time.Minute + 50*time.Second)
+		m.wantCommand("migrate compare -from /c.snap", 0, "0 missing, 0 different")
+		time.Sleep(3 * time.Minute) // the lock holder's node never came
+		m.wantCommand("migrate compare /c.snap", 2, "Different keys:\n  lock/leader\nAdded")
+	})
+}
+
+func TestMigrateRefusesConflicts(t *testing.T) {
+	fixture := consulSnapshot(t, "consul-1.7.3-acl.snap")
+	inWorld(t, func(w world) {
+		m := w.machine(1)
+		defer w.close(m.start(func(c *config.Config) { c.NodeName = "old" }))
+		time.Sleep(5 * time.Second)
+		m.putFile("/c.snap", fixture)
+		m.wantCommand("migrate load /c.snap", 1, "set acl.enabled", `agent "old" has another node ID`)
+		m.wantCommand("kv get app/a", 1, "No key exists")
+		m.wantCommand("migrate load -force /c.snap", 0)
+		m.wantCommand("kv get app/a", 0)
+	})
+}
+
+func TestRecoverLostMajority(t *testing.T) {
+	inWorld(t, func(w world) {
+		machines, agents := w.servers(3)
+		m := machines[0]
+		m.ready(agents[0])
+		time.Sleep(5 * time.Second)
+		w.close(agents[1])
+		w.close(agents[2])
+		time.Sleep(30 * time.Second)
+		m.wantCommand("kv get ready", 1, "No cluster leader: no majority", "1 of 3 voters", "tribune recover")
+		m.wantCommand("snapshot save -stale /stale.snap", 0)
+		m.wantCommand("recover /var/tribune", 1, "the server must be stopped")
+		w.close(agents[0])
+		m.wantCommand("recover /var", 1, "not the data directory of a server")
+		m.wantCommand("recover -save /disk.snap /var/tribune", 0, "may be lost", "10.0.0.2:8300", "No data directory was changed")
+		m.wantCommand("snapshot inspect -verify /disk.snap", 0, "keys: 1")
+		m.wantCommand("recover -write /var/tribune", 0, "Wrote /var/tribune/raft/peers.json")
+		for i, other := range machines {
+			if i > 0 {
+				if err := other.disk.RemoveAll("/var/tribune/raft"); err != nil {
+					w.Fatal(err)
+				}
+			}
+			agents[i] = other.start(joined(3, true))
+			defer w.close(agents[i])
+		}
+		time.Sleep(30 * time.Second)
+		m.wantCommand("snapshot compare /disk.snap", 0)
+		m.wantCommand("snapshot compare /stale.snap", 0)
+		if got := m.gaugeValue(agents[0], "consul_autopilot_failure_tolerance"); got != 1 {
+			w.Errorf("failure tolerance after the recovery = %v, want 1", got)
+		}
+	})
+}
+
+func (m machine) gaugeValue(a *agent.Agent, name string) float64 {
+	m.Helper()
+	family := m.scrape(a)[name]
+	if family == nil {
+		m.Fatalf("there is no metric %s", name)
+	}
+	return family.Metric[0].GetGauge().GetValue()
+}
+
+func scheduled(c *config.Config) {
+	c.Snapshots = config.Snapshots{Interval: 10 * time.Second, Keep: 2, Path: "/backups"}
+}
+
+func TestScheduledSnapshots(t *testing.T) {
+	inWorld(t, func(w world) {
+		m := w.machine(1)
+		a := m.start(scheduled)
+		m.ready(a)
+		m.putFile("/backups/manual.snap", nil)
+		m.putFile("/backups/dc1-m1-19990101T000000Z.snap.unverified", nil)
+		check := func(minAge, maxAge float64) {
+			w.Helper()
+			files, _ := filepath.Glob("/backups/*")
+			if len(files) != 3 || files[2] != "/backups/manual.snap" {
+				w.Fatalf("files = %q, want two scheduled snapshots and manual.snap", files)
+			}
+			m.wantCommand("snapshot inspect -verify "+files[1], 0, "keys: 1")
+			if age := m.gaugeValue(a, "consul_snapshot_age_seconds"); age < minAge || age > maxAge {
+				w.Errorf("age = %vs, want %v to %v", age, minAge, maxAge)
+			}
+		}
+		time.Sleep(time.Minute)
+		check(0, 11)
+		fix := m.breaks("rename", syscall.ENOSPC)
+		time.Sleep(time.Minute)
+		check(60, 71)
+		fix()
+		w.close(a)
+		a = m.start(scheduled)
+		defer w.close(a)
+		check(60, 75)
+		time.Sleep(15 * time.Second)
+		check(0, 11)
+	})
+}
+
+func TestDebugArchiveHasNoSecrets(t *testing.T) {
+	const token, password = "aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee", "hunter2"
+	inWorld(t, func(w world) {
+		m := w.machine(1)
+		a := m.start(func(c *config.Config) { c.NodeMeta = map[string]string{"db_password": password, "rack": "r7"} })
+		defer w.close(a)
+		m.ready(a)
+		time.AfterFunc(3*time.Second, func() {
+			m.ask(a, "PUT", "/v1/kv/logged?token="+token, password)
+			m.ask(a, "GET", "/v1/query/"+token, "")
+		})
+		m.wantCommand("debug -capture disk", 1, "target not found: disk")
+		m.wantCommand("debug -duration 10s -interval 5s -output /d", 0, "enable_debug", "Saved debug archive: /d.tar.gz")
+		m.wantCommand("debug -output /d", 1, "exists already")
+		packed, _ := os.ReadFile("/d.tar.gz")
+		unpacked, err := gzip.NewReader(bytes.NewReader(packed))
+		if err != nil {
+			w.Fatal(err)
+		}
+		content, _ := io.ReadAll(unpacked)
+		for part, want := range map[string]bool{
+			"d/index.json": true, "d/host.json": true, "d/members.json": true, "d/listpeers.json": true,
+			"consul.raft.apply": true, `"r7"`: true, "/v1/kv/logged": true, a.Config().NodeID: true,
+			token: false, password: false,
+		} {
+			if got := bytes.Contains(content, []byte(part)); got != want {
+				w.Errorf("the archive contains %q: %t, want %t", part, got, want)
+			}
+		}
+	})
+}

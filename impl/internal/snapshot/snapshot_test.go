@@ -1,0 +1,232 @@
+package snapshot
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	gocmp "github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	"github.com/hashicorp/go-msgpack/v2/codec"
+	"pgregory.net/rapid"
+
+	"tribune/impl/api"
+	"tribune/impl/fsm"
+	"tribune/impl/internal/archive"
+	"tribune/impl/kv"
+)
+
+const (
+	fixture    = "testdata/consul-1.21.4.snap"
+	aclFixture = "testdata/consul-1.7.3-acl.snap"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func file(name string) archive.Source {
+	return archive.Stream(bytes.NewReader(must(os.ReadFile(name))))
+}
+
+// bare returns the source for a state.bin.
+func bare(state []byte) archive.Source {
+	return func(consume func(io.Reader) error) (archive.Meta, error) {
+		return archive.Meta{}, consume(bytes.NewReader(state))
+	}
+}
+
+// resaved returns the archive of a server that has restored s.
+func resaved(s *Snapshot) archive.Source {
+	var b bytes.Buffer
+	err := must(New(must(s.State.Load()).Read(), s.Meta.Index, 1)).Write(&b)
+	return archive.Stream(must(&b, err))
+}
+
+func TestReadAgreesWithConsulsAPI(t *testing.T) {
+	type content struct {
+		KV          []*api.DirEntry
+		Nodes       []api.Node
+		Checks      []api.HealthCheck
+		Sessions    []api.Session
+		Queries     []api.PreparedQuery `json:"prepared_queries"`
+		Autopilot   api.AutopilotConfig
+		Coordinates []api.NodeCoordinate
+	}
+	recorded := regexp.MustCompile(`\(40000 times[^"]*`).ReplaceAll(must(os.ReadFile(fixture+".json")),
+		[]byte(strings.Repeat("eHh4", 13333)+"eA=="))
+	var want content
+	if err := json.Unmarshal(recorded, &want); err != nil {
+		t.Fatal(err)
+	}
+	s := must(Load(file(fixture))).State
+	got := content{
+		s.KV.Entries, s.Catalog.Nodes, s.Catalog.Checks, s.Sessions.Sessions, s.Queries.Queries, s.Autopilot,
+		s.Coordinates.Coordinates,
+	}
+	if diff := gocmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreTypes(api.CriticalTime{})); diff != "" {
+		t.Errorf("Load(%s) (-Consul +got):\n%s", fixture, diff)
+	}
+}
+
+// withoutEmpty removes the fields whose absence means the same to Consul.
+func withoutEmpty(tree any) any {
+	switch tree := tree.(type) {
+	case map[string]any:
+		maps.DeleteFunc(tree, func(_ string, v any) bool { return isEmpty(withoutEmpty(v)) })
+	case []any:
+		for _, v := range tree {
+			withoutEmpty(v)
+		}
+	}
+	return tree
+}
+
+func TestConsulGetsItsRecordsBack(t *testing.T) {
+	records := func(source archive.Source) (all []string) {
+		must(Scan(source, func(r Record) error {
+			switch r.Type {
+			case typeKV, typeTombstone, typeAutopilot, typeQuery:
+				all = append(all, string(r.raw))
+			case typeRegister, typeSession, typeCoordinate:
+				var tree any
+				if err := r.decode(&tree); err != nil {
+					return err
+				}
+				all = append(all, fmt.Sprint(withoutEmpty(tree)))
+			}
+			return nil
+		}))
+		return slices.Sorted(slices.Values(all))
+	}
+	if diff := gocmp.Diff(records(file(fixture)), records(resaved(must(Read(file(fixture)))))); diff != "" {
+		t.Errorf("records after a restore and a save (-Consul +got):\n%s", diff)
+	}
+}
+
+func TestACLsAndProxiesSurviveRestore(t *testing.T) {
+	source := must(Read(file(aclFixture)))
+	wantOmitted := []string{"legacy ACL tokens: 1", `values of the field "Register.Check.Definition.ScriptArgs": 1`}
+	if got := source.Omissions(); !slices.Equal(got, wantOmitted) {
+		t.Errorf("Omissions() = %q, want %q", got, wantOmitted)
+	}
+	restored := must(Read(resaved(source))).State
+	if d := restored.ACL; len(d.Tokens) != 4 || len(d.Policies) != 3 || len(d.Roles) != 1 || d.BootstrapIndex == 0 {
+		t.Errorf("ACLs = %+v, want 4 tokens, 3 policies, 1 role and a used bootstrap", d)
+	}
+	p := restored.Catalog.Services[0].Proxy
+	if p == nil || string(p.Config) != `{"n":1.5,"on":false}` || !bytes.Contains(p.Upstreams, []byte(`"LocalBindPort":5432`)) {
+		t.Errorf("proxy = %s, want its Config and Upstreams", must(json.Marshal(p)))
+	}
+	if want, got := must(NewInventory(source.State)), must(NewInventory(restored)); got.Digest() != want.Digest() {
+		t.Errorf("the digest changed: %+v", want.Compare(got))
+	}
+}
+
+func TestKeysRoundTrip(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var want fsm.State
+		key := rapid.Map(rapid.SliceOfN(rapid.Byte(), 1, 40), func(b []byte) string { return string(b) })
+		entries := rapid.MapOf(key, rapid.Make[api.DirEntry]()).Draw(t, "entries")
+		for _, key := range slices.Sorted(maps.Keys(entries)) {
+			e := entries[key]
+			e.Key, e.LockIndex = key, e.LockIndex/2
+			want.KV.Entries = append(want.KV.Entries, &e)
+			want.KV.Tombstones = append(want.KV.Tombstones, kv.Tombstone{Key: key, Index: e.CreateIndex})
+			want.KV.Freed = append(want.KV.Freed, kv.Freed{Key: key, Index: 1, Delay: time.Second})
+			want.KV.LockMarks = append(want.KV.LockMarks, kv.LockMark{Key: key, LockIndex: e.LockIndex + 1})
+		}
+		want.KV.Index = rapid.Uint64().Draw(t, "index")
+		got := must(Read(resaved(&Snapshot{State: &want})))
+		if diff := gocmp.Diff(want.KV, got.State.KV, cmpopts.EquateEmpty()); diff != "" {
+			t.Fatalf("keys after Write and Read (-want +got):\n%s", diff)
+		}
+	})
+}
+
+type object = map[string]any
+
+// encodeState returns a state.bin with a header and one record.
+func encodeState(head object, t Type, value any) []byte {
+	var b bytes.Buffer
+	codec.NewEncoder(&b, newHandle()).MustEncode(head)
+	b.WriteByte(byte(t))
+	codec.NewEncoder(&b, newHandle()).MustEncode(value)
+	return b.Bytes()
+}
+
+func TestLoadReportsWhatItCannotKeep(t *testing.T) {
+	consul, key := object{"LastIndex": 9}, object{"Key": "k"}
+	for _, tt := range []struct {
+		head   object
+		typ    Type
+		record any
+		want   string // in the error, or in the summary below
+	}{
+		{consul, typeKV, object{"Key": "k", "Namespace": "default"}, "1 keys, 0 nodes, omitted []"},
+		{consul, typeKV, object{"Key": "k", "Namespace": "a"}, `0 keys, 0 nodes, omitted [KVS records with Namespace "a": 1]`},
+		{consul, typeKV, object{"Key": "k", "New": 1}, `1 keys, 0 nodes, omitted [values of the field "KVS.New": 1]`},
+		{consul, typeRegister, object{"Node": "n", "PeerName": "p"}, `0 nodes, omitted [Register records with PeerName "p": 1]`},
+		{consul, 200, []int{1}, "omitted [Unknown(200) records: 1]"},
+		{consul, typeChunking, object{"ChunkMap": map[uint64][]int{7: {1}}}, "unfinished writes of large values: 1"},
+		{consul, typeKV, object{}, "record 1 (KVS) of state.bin: the entry has no key"},
+		{consul, typeRegister, object{"Node": "n", "Check": object{"Node": "m"}}, `names the node "m"`},
+		{consul, typeACLPolicy, object{"ID": "1", "Name": "bad", "Rules": "key {"}, `policy "bad"`},
+		{object{}, typeKV, key, "not a snapshot of Tribune or Consul"},
+		{object{"LastIndex": uint64(math.MaxUint64)}, typeKV, key, "above the limit"},
+		{object{"LastIndex": 9, "Tribune": object{"Format": 2}}, typeKV, key, "upgrade Tribune"},
+	} {
+		s, err := Load(bare(encodeState(tt.head, tt.typ, tt.record)))
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprintf("%d keys, %d nodes, omitted %s", len(s.State.KV.Entries), len(s.State.Catalog.Nodes), s.Omissions())
+		}
+		if !strings.Contains(got, tt.want) {
+			t.Errorf("Load(%v, %v %v) = %s, want %s", tt.head, tt.typ, tt.record, got, tt.want)
+		}
+	}
+}
+
+func TestCompare(t *testing.T) {
+	s := must(Read(file(fixture))).State
+	source := must(NewInventory(s))
+	s.KV.Entries[0].ModifyIndex++
+	s.KV.Entries[1].Key = "renamed"
+	s.KV.Entries = s.KV.Entries[:8]
+	want := Difference{
+		Kind: "keys", Total: 9, Different: []string{"app/binary"}, Missing: []string{"app/empty"},
+		Added: []string{"renamed"}, Volatile: []string{"lock/ttl"},
+	}
+	if diff := gocmp.Diff(want, source.Compare(must(NewInventory(s)))[0]); diff != "" {
+		t.Errorf("Compare (-want +got):\n%s", diff)
+	}
+}
+
+// FuzzLoad checks that whatever a server restores, it can save and restore again.
+func FuzzLoad(f *testing.F) {
+	for _, name := range []string{fixture, aclFixture} {
+		must(Scan(file(name), func(r Record) error {
+			f.Add(append(append([]byte("\x81\xa9LastIndex\x7f"), byte(r.Type)), r.raw...))
+			return nil
+		}))
+	}
+	f.Fuzz(func(t *testing.T, state []byte) {
+		if s, err := Load(bare(state)); err == nil {
+			if _, err := Load(resaved(s)); err != nil {
+				t.Errorf("Load of the saved state: %v", err)
+			}
+		}
+	})
+}

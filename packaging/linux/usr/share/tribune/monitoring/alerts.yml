@@ -1,0 +1,83 @@
+# Prometheus alert rules for Tribune. They expect one scrape job for each datacenter.
+groups:
+  - name: tribune
+    rules:
+      - alert: TribuneNoLeader
+        expr: max by (job) (consul_server_isLeader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has no leader and accepts no writes."
+          description: Bring a majority of the servers back. If they are lost for good, run "tribune recover -h".
+
+      - alert: TribuneAgentDown
+        expr: up == 0 and on (job, instance) max_over_time(consul_version[1d])
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The agent {{ $labels.instance }} cannot be scraped."
+          description: Check its service and its log.
+
+      - alert: TribuneServerFailed
+        expr: consul_autopilot_healthy == 0 and consul_server_isLeader == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A voter of {{ $labels.job }} has failed."
+          description: Find it with "tribune operator autopilot state".
+
+      - alert: TribuneNoFailureTolerance
+        expr: consul_autopilot_failure_tolerance == 0 and consul_server_isLeader == 1 and consul_raft_peers > 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "One more failed server stops all writes in {{ $labels.job }}."
+          description: Repair or replace the failed servers, and restart no other.
+
+      - alert: TribuneFrequentElections
+        expr: sum by (job) (increase(consul_raft_state_leader[15m])) > 4
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} keeps changing its leader."
+          description: Check the servers' processors, disks and network.
+
+      - alert: TribuneSlowCommits
+        expr: histogram_quantile(0.99, sum by (job, le) (rate(consul_raft_commitTime_bucket[5m]))) > 500
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes in {{ $labels.job }} take more than 500 ms."
+          description: Check the latency of the servers' disks.
+
+      - alert: TribuneServerBehind
+        expr: consul_raft_applied_index < on (job) group_left max by (job) (consul_raft_applied_index offset 5m)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The server {{ $labels.instance }} is more than five minutes behind."
+          description: Its disk may be full, or it may not reach the leader.
+
+      - alert: TribuneClientRequestsFailing
+        expr: rate(consul_client_rpc_failed[5m]) / rate(consul_client_rpc[5m]) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than a tenth of the requests of {{ $labels.instance }} to servers fail."
+          description: The agent's log has the errors.
+
+      - alert: TribuneConnectionsRefused
+        expr: rate(consul_http_connections_refused[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses HTTP connections."
+          description: A client is over limits.http_max_conns_per_client.
+
+      - alert: TribuneSnapshotOverdue
+        expr: consul_snapshot_age_seconds > 2 * consul_snapshot_interval_seconds
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has missed two scheduled snapshots."
+          description: Search its log for "scheduled snapshot failed".

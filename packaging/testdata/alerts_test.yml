@@ -1,0 +1,33 @@
+# Input of "promtool test rules": a datacenter is healthy for 10 minutes, then loses a server, and after
+# 30 minutes its leader.
+rule_files: [../linux/usr/share/tribune/monitoring/alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'consul_server_isLeader{job="dc1", instance="s1"}', values: 1x30 0x20}
+      - {series: 'consul_autopilot_healthy{job="dc1", instance="s1"}', values: 1x10 0x40}
+      - {series: 'consul_autopilot_failure_tolerance{job="dc1", instance="s1"}', values: 1x10 0x40}
+      - {series: 'consul_raft_peers{job="dc1", instance="s1"}', values: 3x50}
+      - {series: 'consul_snapshot_interval_seconds{job="dc1", instance="s1"}', values: 60x50}
+      - {series: 'consul_snapshot_age_seconds{job="dc1", instance="s1"}', values: 30x30 90+60x20}
+      - {series: 'consul_server_isLeader{job="dc1", instance="s2"}', values: 0x50}
+      - {series: 'consul_autopilot_healthy{job="dc1", instance="s2"}', values: 0x50}
+      - {series: 'consul_version{job="dc1", instance="s3", version="1"}', values: 1x10}
+      - {series: 'up{job="dc1", instance="s3"}', values: 1x10 0x40}
+      - {series: 'up{job="other", instance="db"}', values: 0x50}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: &firing count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 25m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="TribuneAgentDown"}', value: 1}
+          - {labels: '{alertname="TribuneServerFailed"}', value: 1}
+          - {labels: '{alertname="TribuneNoFailureTolerance"}', value: 1}
+      - eval_time: 45m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="TribuneAgentDown"}', value: 1}
+          - {labels: '{alertname="TribuneNoLeader"}', value: 1}
+          - {labels: '{alertname="TribuneSnapshotOverdue"}', value: 1}
