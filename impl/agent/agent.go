@@ -8,6 +8,7 @@
 //   - backend.go chooses between a server and a client.
 //   - group.go announces new leaders, and measures the raft group.
 //   - tls.go loads and renews certificates; https.go serves the HTTP API with them.
+//   - acl.go holds the agent's tokens, and resolves those of requests.
 //   - reload.go changes settings at run time.
 //   - local.go connects local registrations with their checks and the catalog.
 //   - coordinate.go sends the agent's network coordinate to the servers.
@@ -38,6 +39,8 @@ import (
 	"tribune/impl/connlimit"
 	"tribune/impl/dns"
 	"tribune/impl/event"
+	"tribune/impl/internal/aclcache"
+	"tribune/impl/internal/agenttoken"
 	"tribune/impl/internal/tlsconfig"
 	"tribune/impl/local"
 	"tribune/impl/logging"
@@ -55,7 +58,8 @@ type Agent struct {
 	hub       *logging.Hub
 	log       *slog.Logger // writes to the hub
 	lock      io.Closer
-	tokens    *tokens
+	tokens    *agenttoken.Store
+	rights    *aclcache.Cache // of a client agent with ACLs
 	tls       *tlsconfig.Store
 	backend   backend
 	local     *local.State
@@ -172,7 +176,7 @@ func (a *Agent) open(ctx context.Context) error {
 	if a.lock, err = system.Lock(path.Join(c.DataDir, "lock")); err != nil {
 		return fmt.Errorf("data_dir: %w", err)
 	}
-	if a.tokens, err = loadTokens(c.DataDir); err != nil {
+	if err := a.openTokens(); err != nil {
 		return err
 	}
 	if c.NodeName == "" {
@@ -214,7 +218,7 @@ func (a *Agent) open(ctx context.Context) error {
 	}
 	a.serve() // last, since a reload may arrive at once and needs all other parts
 	if !c.DisableCoordinates {
-		a.wait.Go(func() { sendCoordinates(a.ctx, c.NodeName, a.backend, a.log) })
+		a.wait.Go(func() { sendCoordinates(a.ctx, c.NodeName, a.backend, a.tokens.Source(agenttoken.Agent), a.log) })
 	}
 	if c.AutoReload {
 		a.wait.Go(a.loaded.followFiles)
@@ -305,6 +309,9 @@ func (a *Agent) shutdown() error {
 		a.reactions.watches.Close()
 	}
 	errs := []error{a.web.close()}
+	if a.rights != nil {
+		a.rights.Close()
+	}
 	if a.web.cache != nil {
 		a.web.cache.Close()
 	}

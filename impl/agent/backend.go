@@ -129,6 +129,7 @@ func (a *Agent) serverConfig(address netip.Addr) server.Config {
 		Limits: server.Limits{MaxValueSize: c.KVMaxValueSize, Requests: requestLimits(c),
 			Port: server.PortLimits(c.PortLimits)},
 		Node:         new(a.describe(address)),
+		ACL:          a.serverACL(),
 		ReapServices: c.ReapCriticalServices,
 		Times:        server.Times{Query: c.Query, SessionTTLMin: c.SessionTTLMin, RejoinAge: c.RejoinAge},
 		Gossip:       gossipSettings(c),

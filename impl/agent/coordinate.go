@@ -26,7 +26,7 @@ type locator interface {
 }
 
 // sendCoordinates sends a node's coordinate to the servers periodically, until ctx ends.
-func sendCoordinates(ctx context.Context, node string, l locator, log *slog.Logger) {
+func sendCoordinates(ctx context.Context, node string, l locator, token func() string, log *slog.Logger) {
 	for {
 		every := coordinatePause(l.Size())
 		select {
@@ -39,7 +39,9 @@ func sendCoordinates(ctx context.Context, node string, l locator, log *slog.Logg
 			continue
 		}
 		sending, cancel := context.WithTimeout(ctx, coordinateTimeout)
-		_, err := l.CoordinateUpdate(sending, api.CoordinateUpdate{NodeCoordinate: api.NodeCoordinate{Node: node, Coord: c}})
+		_, err := l.CoordinateUpdate(sending, api.CoordinateUpdate{
+			NodeCoordinate: api.NodeCoordinate{Node: node, Coord: c}, WriteOptions: api.WriteOptions{Token: token()},
+		})
 		cancel()
 		if err != nil && ctx.Err() == nil {
 			log.Warn("could not send the network coordinate to a server", "error", err)

@@ -13,6 +13,8 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/dns"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/agenttoken"
+	"tribune/impl/internal/request"
 )
 
 // resolve starts the DNS server, unless its port is disabled.
@@ -23,11 +25,16 @@ func (a *Agent) resolve(ctx context.Context) (err error) {
 	}
 	a.dns, err = dns.Start(ctx, dns.Config{
 		Bind: at(cmp.Or(c.Addresses.DNS, c.ClientAddr), c.Ports.DNS), Logger: a.log,
-		Datacenter: c.Datacenter, Domain: c.Domain, AltDomain: c.AltDomain, Catalog: a.discovery(), Execute: a.execute,
+		Datacenter: c.Datacenter, Domain: c.Domain, AltDomain: c.AltDomain, Catalog: a.dnsBackend(), Execute: a.execute,
 		Isolated: a.isolated, Settings: c.DNS, Metrics: a.metrics,
 		Datacenters: a.federation().Datacenters, Translated: c.WAN.Translate,
 	})
 	return err
+}
+
+// dnsBackend returns the backend for DNS queries, which carry no token.
+func (a *Agent) dnsBackend() request.Stubs {
+	return request.WithToken(a.discovery(), a.tokens.Source(agenttoken.DNS))
 }
 
 // isolated reports whether gossip knows no live server.
@@ -49,7 +56,7 @@ func at(addresses string, port int) []string {
 
 // execute runs a prepared query for DNS.
 func (a *Agent) execute(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (dns.Executed, error) {
-	found, err := a.discovery().QueryExecute(ctx, api.QueryExecuteRequest{
+	found, err := a.dnsBackend().QueryExecute(ctx, api.QueryExecuteRequest{
 		QueryIDOrName: name, Source: api.Source{IP: client.String()}, Agent: a.config.NodeName, Brief: true, QueryOptions: o,
 	})
 	e := dns.Executed{Instances: found.Nodes, Datacenter: found.Datacenter, TTL: -1, QueryMeta: found.QueryMeta}

@@ -9,6 +9,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/impl/event"
+	"tribune/impl/internal/agenttoken"
 	"tribune/impl/rexec"
 	"tribune/impl/watch"
 )
@@ -23,12 +24,13 @@ type reactions struct {
 // handleEvents starts the handling of events from gossip.
 func (a *Agent) handleEvents(fired <-chan api.RawEvent) {
 	c := a.config
-	a.reactions.rexec = rexec.New(rexec.Config{Node: c.NodeName, Dir: c.DataDir, KV: a.backend,
+	a.reactions.rexec = rexec.New(rexec.Config{Node: c.NodeName, Dir: c.DataDir, KV: a.withToken(agenttoken.Agent),
 		Logger: a.log})
 	a.reactions.events = event.New(event.Config{
 		Node: c.NodeName, Datacenter: c.Datacenter, Services: a.local.Services, Fire: a.backend.Fire, Query: c.Query,
 		Logger:     a.log,
 		FireRemote: a.federation().fire,
+		ViaServers: c.ACL.Enabled,
 		Restored:   a.local.Sync,
 		Internal:   map[string]func(api.UserEvent){rexec.EventName: a.remoteExec},
 	})
@@ -52,8 +54,8 @@ func (a *Agent) watch() error {
 		return err
 	}
 	c := watch.Config{
-		Address: reachable(a.HTTPAddr()), Token: a.tokens.get(tokenDefault),
-		File: path.Join(a.config.DataDir, "watches.json"), Logger: a.log,
+		Address: reachable(a.HTTPAddr()),
+		File:    path.Join(a.config.DataDir, "watches.json"), Logger: a.log,
 	}
 	if a.web.pipe != nil {
 		c.Dialer = a.web.pipe

@@ -18,6 +18,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/gossip"
 	"tribune/impl/httpapi"
+	"tribune/impl/internal/request"
 	"tribune/impl/leaf"
 	"tribune/impl/logging"
 )
@@ -40,19 +41,20 @@ func (a *Agent) listen() error {
 
 // serve starts the HTTP server.
 func (a *Agent) serve() {
-	stubs := a.discovery()
+	stubs := request.NewStubs(a.discovery())
+	acls := a.openACLs()
 	a.web.cache = cache.New(stubs, a.config.Query, a.metrics)
 	reads := httpapi.Catalog(stubs)
 	if a.config.HTTP.Cache {
-		reads = catalog{stubs, a.web.cache}
+		reads = catalog{stubs, a.web.cache, acls}
 	}
 	a.web.limit = connlimit.New(connections(a.config), a.log, a.metrics)
 	a.web.server = &http.Server{
-		Handler: connlimit.Handler(a.withUI(configured(a.config.HTTP, httpapi.New(httpapi.Config{
+		Handler: connlimit.Handler(a.withUI(configured(a.config.HTTP, acls, httpapi.New(httpapi.Config{
 			KV: a.backend, Catalog: reads, Session: a.backend, Txn: a.backend, Coordinate: a.backend, Query: stubs,
 			Status: a.backend, Agent: httpAgent{a}, Local: a.local, Events: a.reactions.events,
 			Authority: a.authority(), Operator: a.operator(), Backend: a.backend, WAN: a.federation(),
-			Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config),
+			Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config), ACL: acls,
 		})))),
 		MaxHeaderBytes:    a.config.HTTP.MaxHeader,
 		ConnContext:       connlimit.ConnContext,
@@ -89,21 +91,22 @@ func httpSettings(c *config.Config) httpapi.Settings {
 type catalog struct {
 	httpapi.Catalog
 	cache *cache.Cache
+	acls  *httpapi.ACL
 }
 
 // HealthOfService implements httpapi.Catalog.
 func (c catalog) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
-	return c.cache.HealthOfService(ctx, r)
+	return readCached(ctx, c.acls, r, c.cache.HealthOfService)
 }
 
 // ServiceNodes implements httpapi.Catalog.
 func (c catalog) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.List[api.CatalogService], error) {
-	return c.cache.ServiceNodes(ctx, r)
+	return readCached(ctx, c.acls, r, c.cache.ServiceNodes)
 }
 
 // Services implements httpapi.Catalog.
 func (c catalog) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
-	return c.cache.Services(ctx, r)
+	return readCached(ctx, c.acls, r, c.cache.Services)
 }
 
 // authority combines the servers' certificate authority with the certificates of this agent's

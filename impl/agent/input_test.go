@@ -199,6 +199,7 @@ func agentInputs() []input {
 		{"PUT /v1/agent/force-leave/unknown", "", 500, "No node found with name 'unknown'"},
 		{"PUT /v1/agent/join/192.0.2.99", "", 500, "192.0.2.99"},
 		{"PUT /v1/agent/token/default", `{"Token": "x"}`, 401, "ACL support disabled"},
+		{"POST /v1/internal/acl/authorize", `[{"Resource":"keys"}]`, 400, "Invalid ACL resource"},
 		{"GET /v1/acl/tokens", "", 401, "ACL support disabled"},
 		{"PUT /v1/acl/bootstrap", "", 401, "ACL support disabled"},
 		{"POST /v1/acl/login", "{}", 401, "ACL support disabled"},

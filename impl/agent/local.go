@@ -8,6 +8,7 @@ import (
 	"tribune/impl/check"
 	"tribune/impl/config"
 	"tribune/impl/fault"
+	"tribune/impl/internal/agenttoken"
 	"tribune/impl/local"
 )
 
@@ -31,9 +32,13 @@ func (a *Agent) describe(address netip.Addr) api.Node {
 // register loads the agent's registrations and starts anti-entropy.
 func (a *Agent) register(address netip.Addr) error {
 	c := a.config
+	var tokens *agenttoken.Store
+	if c.ACL.Enabled {
+		tokens = a.tokens
+	}
 	a.local = local.New(local.Config{
 		Node: a.describe(address), Dir: c.DataDir, Catalog: a.backend,
-		Members: a.backend.Size, Token: func() string { return a.tokens.get(tokenDefault) },
+		Members: a.backend.Size, Token: a.tokens.Source(agenttoken.Default), Tokens: tokens,
 		Logger: a.log, OutputDelay: c.Probing.OutputInterval, DiscardOutput: c.Probing.DiscardOutput,
 	})
 	return a.local.Start(a.prober(), definitions(c))
@@ -64,7 +69,7 @@ func (p prober) Start(d api.CheckDefinition) (local.Probe, error) { return p.Con
 func (a *Agent) prober() local.Prober {
 	c := a.config.Probing
 	return prober{remoteScripts: c.Scripts, Config: check.Config{
-		Node: a.config.NodeName, Local: a.local, Catalog: a.backend, Sink: a.local,
+		Node: a.config.NodeName, Local: a.local, Catalog: a.withToken(agenttoken.Default), Sink: a.local,
 		Scripts: c.Scripts || c.LocalScripts, OutputMaxSize: c.OutputMaxSize, TLS: a.checkTLS(), Logger: a.log,
 	}}
 }

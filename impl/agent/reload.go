@@ -78,6 +78,10 @@ func (l *loaded) again() error {
 		}
 		s.Quota().Set(requestLimits(c))
 	}
+	a.configureTokens(c.ACL.Tokens)
+	if c.ACL.Tokens != l.config.ACL.Tokens {
+		a.local.Sync()
+	}
 	a.local.SetNodeMeta(nodeMeta(c))
 	a.local.SetDiscardOutput(c.Probing.DiscardOutput)
 	if a.dns != nil {

@@ -52,7 +52,8 @@ func (f httpAgent) registered() map[string]string {
 func (f httpAgent) Identity() api.AgentConfig {
 	c := f.config
 	return api.AgentConfig{
-		Datacenter: c.Datacenter, PrimaryDatacenter: c.Datacenter, NodeName: c.NodeName, NodeID: c.NodeID,
+		Datacenter: c.Datacenter, PrimaryDatacenter: cmp.Or(c.Primary, c.Datacenter),
+		NodeName: c.NodeName, NodeID: c.NodeID,
 		Server: c.Server, Version: api.ConsulVersion, TribuneVersion: Version, SessionTTLMin: c.SessionTTLMin,
 	}
 }
@@ -71,7 +72,7 @@ func debugConfig(c *config.Config, advertise string) map[string]any {
 		"AdvertiseAddrLAN": advertise, "BindAddr": c.BindAddr, "SerfAdvertiseAddrLAN": gossip(advertise),
 		"SerfBindAddrLAN": gossip(c.BindAddr), "ClientAddrs": strings.Fields(c.ClientAddr),
 		"Bootstrap": c.Bootstrap, "BootstrapExpect": c.BootstrapExpect, "ServerMode": c.Server,
-		"DataDir": c.DataDir, "Datacenter": c.Datacenter, "PrimaryDatacenter": c.Datacenter,
+		"DataDir": c.DataDir, "Datacenter": c.Datacenter, "PrimaryDatacenter": cmp.Or(c.Primary, c.Datacenter),
 		"NodeID": c.NodeID, "NodeMeta": c.NodeMeta, "NodeName": c.NodeName, "Version": api.ConsulVersion,
 		"LogLevel": c.LogLevel, "Logging": map[string]any{"LogLevel": c.LogLevel, "LogJSON": c.LogJSON},
 		"HTTPPort": c.Ports.HTTP, "DNSPort": c.Ports.DNS, "ServerPort": c.Ports.Server, "SerfPortLAN": c.Ports.SerfLAN,
@@ -90,6 +91,11 @@ func debugConfig(c *config.Config, advertise string) map[string]any {
 		"DisableRemoteExec": c.DisableRemoteExec, "HTTPMaxConnsPerClient": c.HTTP.MaxConns,
 		"KVMaxValueSize": c.KVMaxValueSize,
 		"SessionTTLMin":  c.SessionTTLMin.String(),
+		"ACLsEnabled":    c.ACL.Enabled, "ACLTokenReplication": c.ACL.TokenReplication,
+		"ACLResolverSettings": map[string]any{
+			"ACLsEnabled": c.ACL.Enabled, "ACLDefaultPolicy": c.ACL.DefaultPolicy, "ACLDownPolicy": c.ACL.DownPolicy,
+			"ACLTokenTTL": c.ACL.TTL().String(),
+		},
 		"Telemetry": map[string]any{
 			"Disable": false, "DisableHostname": true, "MetricsPrefix": metrics.Prefix,
 			"PrometheusOpts": map[string]any{"Expiration": forever.String()},

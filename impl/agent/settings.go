@@ -14,6 +14,7 @@ import (
 
 	"tribune/impl/access"
 	"tribune/impl/config"
+	"tribune/impl/httpapi"
 	"tribune/impl/system"
 )
 
@@ -32,17 +33,17 @@ func (a *Agent) listenHTTP(address string) (listen net.Listener, err error) {
 }
 
 // configured applies the settings of the HTTP API to its handler.
-func configured(c config.HTTP, api http.Handler) http.Handler {
+func configured(c config.HTTP, acls *httpapi.ACL, api http.Handler) http.Handler {
 	rules := access.Rules{Headers: c.Headers, Blocked: c.Blocked, Origins: c.WriteOrigins}
 	for _, w := range c.Writers {
 		rules.Writers = append(rules.Writers, netip.MustParsePrefix(w)) // validated
 	}
-	return rules.Handler(profiles(c.Profiles, discovery(c.MaxStale, api)))
+	return rules.Handler(profiles(c.Profiles, acls, discovery(c.MaxStale, api)))
 }
 
 // profiles serves Go's profiles, if enabled. All other requests reach the API unchanged: a
 // http.ServeMux would alter some paths.
-func profiles(wanted bool, next http.Handler) http.Handler {
+func profiles(wanted bool, acls *httpapi.ACL, next http.Handler) http.Handler {
 	if !wanted {
 		return next
 	}
@@ -54,7 +55,7 @@ func profiles(wanted bool, next http.Handler) http.Handler {
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/debug/pprof/") {
-			mux.ServeHTTP(w, r)
+			operatorsOnly(acls, mux).ServeHTTP(w, r)
 			return
 		}
 		next.ServeHTTP(w, r)

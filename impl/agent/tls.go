@@ -10,6 +10,7 @@ import (
 
 	"tribune/impl/client"
 	"tribune/impl/config"
+	"tribune/impl/internal/agenttoken"
 	"tribune/impl/internal/autoencrypt"
 	"tribune/impl/internal/tlsconfig"
 	"tribune/impl/rpc"
@@ -124,7 +125,7 @@ func (a *Agent) startAutoEncrypt() {
 		return
 	}
 	sign := func(ctx context.Context, csr []byte) (string, error) {
-		e := rpc.Enrollment{Node: c.NodeName, Token: a.tokens.get(tokenDefault), CSR: csr, DNSNames: c.AutoEncrypt.DNSSAN}
+		e := rpc.Enrollment{Node: c.NodeName, Token: a.tokens.Get(agenttoken.Agent), CSR: csr, DNSNames: c.AutoEncrypt.DNSSAN}
 		for _, ip := range c.AutoEncrypt.IPSAN {
 			e.IPAddresses = append(e.IPAddresses, net.ParseIP(ip))
 		}

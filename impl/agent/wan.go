@@ -63,11 +63,11 @@ func (a *Agent) retryJoinWAN(s *server.Server) {
 }
 
 // discovery returns the backend for requests whose responses give clients addresses.
-func (a *Agent) discovery() request.Stubs {
+func (a *Agent) discovery() request.Backend {
 	if a.config.WAN.Translate {
-		return request.NewStubs(wan.Translator{Backend: a.backend, Datacenter: a.config.Datacenter})
+		return wan.Translator{Backend: a.backend, Datacenter: a.config.Datacenter}
 	}
-	return request.NewStubs(a.backend)
+	return a.backend
 }
 
 // federation implements httpapi.WAN.

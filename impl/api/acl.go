@@ -126,6 +126,7 @@ type ACLApplyRequest struct {
 	CloneOf  string        // accessor of the token to clone
 	TTL      time.Duration // of a new token; the leader turns it into an expiration time
 	CAS      uint64        // if not 0, the ModifyIndex that the object must have for an update
+	Relayed  bool          // by a secondary datacenter
 	WriteOptions
 }
 
@@ -134,6 +135,7 @@ type ACLApplyResponse struct {
 	Token  *ACLToken
 	Policy *ACLPolicy
 	Role   *ACLRole
+	Index  uint64 // of the write
 }
 
 // ACLBootstrapRequest creates the first management token.
@@ -150,6 +152,7 @@ type ACLRequest struct {
 	RoleID      string
 	ServiceName string
 	AuthMethod  string
+	Relayed     bool // by a secondary datacenter, for which local tokens do not exist
 	QueryOptions
 }
 

@@ -156,7 +156,9 @@ func once[Answer any](ctx context.Context, c *Cache, r api.CatalogRequest,
 
 // key identifies requests with the same result.
 func key(kind string, r api.CatalogRequest) string {
-	r.QueryOptions = api.QueryOptions{Datacenter: r.Datacenter, Token: r.Token, Filter: r.Filter}
+	r.QueryOptions = api.QueryOptions{
+		Datacenter: r.Datacenter, Token: r.Token, Filter: r.Filter, Cache: api.CacheOptions{Rights: r.Cache.Rights},
+	}
 	if r.Source.Node != api.NearIP {
 		r.Source.IP = "" // it makes no difference then
 	}

@@ -5,6 +5,9 @@ import (
 	"tribune/impl/store"
 )
 
+// ErrNoService is the error for a check of an unknown service. Agents then register the service again.
+const ErrNoService = errNoService
+
 // FindService returns the instance with an ID on a node, or nil.
 func FindService(tx *store.Txn, node, id string) (*api.NodeService, error) {
 	row, err := first[instance](tx, services, "id", node, id)

@@ -24,7 +24,7 @@ type Config struct {
 	NodeID       string
 	RandomNodeID bool // for a new ID; false: derive it from the machine's ID
 	Datacenter   string
-	Primary      string // datacenter of Consul's access control and service mesh; no effect on this datacenter
+	Primary      string // datacenter that owns policies, roles and global tokens; empty: this one
 	DataDir      string
 	LogLevel     string
 	LogJSON      bool
@@ -68,6 +68,9 @@ type Config struct {
 	Domain    string
 	AltDomain string
 	DNS       dns.Settings
+
+	ACL    ACL
+	oldACL oldACL
 
 	Watches []map[string]any // in the form of package watch
 
@@ -246,6 +249,7 @@ func Default() *Config {
 			Stabilization: 10 * time.Second},
 		Snapshots:  Snapshots{Keep: 24},
 		Encrypt:    Encrypt{VerifyIncoming: true, VerifyOutgoing: true},
+		ACL:        defaultACL(),
 		Syslog:     Syslog{Facility: "LOCAL0"},
 		Requests:   Requests{Mode: "disabled", Read: -1, Write: -1},
 		PortLimits: PortLimits{ConnsPerPeer: 100, Handshake: 5 * time.Second},

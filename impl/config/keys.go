@@ -24,19 +24,14 @@ type key struct {
 	why       string // for a refused key: the missing feature, and the remedy
 }
 
-// The remedies for keys that protect the agent.
-const (
-	noACL = "access control comes in a later release: set acl.enabled = false, and let only trusted machines " +
-		"reach the agent (client_addr, http_config.allow_write_http_from)"
-	noAutoConfig = "auto_config is not supported: use auto_encrypt, and give the agent its gossip key and token"
-)
+const noAutoConfig = "auto_config is not supported: use auto_encrypt, and give the agent its gossip key and token"
 
 // keys lists the keys of Consul that are no settings here (Consul documentation: Agent
 // Configuration). The first match counts.
 func keys() []key {
 	return []key{
-		{"acl.enabled acl_datacenter", refused, noACL},
-		{"acl.* acl_* enable_acl_replication", accepted, "counts only with acl.enabled or acl_datacenter"},
+		{"acl.disabled_ttl acl_enforce_version_8", accepted, "Consul ignores it, too"},
+		{"acl.msp_disable_bootstrap acl.tokens.managed_service_provider", idle, "belongs to Consul Enterprise"},
 		{"auto_config.enabled auto_config.authorization.enabled", refused, noAutoConfig},
 		{"auto_config.*", accepted, "counts only when it is turned on"},
 		{"tls.grpc.*", accepted, "there is no gRPC port"},

@@ -31,10 +31,8 @@ func TestKeysWithoutSetting(t *testing.T) {
 		want string // in the error; "": accepted; else the keys without effect
 		idle []string
 	}{
-		{`acl { enabled = true }`,
-			"line 1: acl.enabled: access control comes in a later release: set acl.enabled = false", nil},
+		{`acl { enabled = true default_polcy = "deny" }`, `did you mean "default_policy"?`, nil},
 		{`acl { enabled = false default_policy = "deny" down_policy = "extend-cache" tokens { agent = "x" } }`, "", nil},
-		{`acl_datacenter = "dc1"`, "acl_datacenter: access control", nil},
 		{`acl_token = "x" acl_enforce_version_8 = true`, "", nil},
 		{`tls { grpc { use_auto_cert = true } } tls_prefer_server_cipher_suites = true`, "", nil},
 		{`tls { defaults { verify_incomming = true } }`, `unknown key "tls.defaults.verify_incomming"`, nil},

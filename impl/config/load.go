@@ -145,6 +145,7 @@ func (c *Config) note(key string) {
 // it is stopped, a server is expected back. It also warns about deprecated names.
 func (c *Config) complete() {
 	c.replaceZeros()
+	c.completeACL()
 	if c.Dev && !c.Server && !c.given["bootstrap"] {
 		c.Bootstrap = false
 	}
@@ -191,6 +192,9 @@ func (c *Config) Files() (loaded, now string, err error) {
 var reloadable = []string{"log_level", "node_meta", "discard_check_output", "recursors", "dns_config.",
 	"limits.http_max_conns_per_client", "limits.http_exempt_loopback", "limits.rpc_rate", "limits.rpc_max_burst",
 	"limits.request_limits.",
+	"acl.tokens.default", "acl.tokens.agent", "acl.tokens.agent_recovery", "acl.tokens.replication", "acl.tokens.dns",
+	"acl.tokens.config_file_service_registration", "acl.tokens.agent_master", "acl_token", "acl_agent_token",
+	"acl_agent_master_token", "acl_replication_token",
 	"raft_snapshot_threshold", "raft_snapshot_interval", "raft_trailing_logs"}
 
 // isReloadable reports if a running agent can change a setting.

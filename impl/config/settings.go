@@ -22,7 +22,7 @@ type setting struct {
 func settings() []setting {
 	return slices.Concat(agentSettings(), clusterSettings(), httpSettings(), dnsSettings(), logSettings(),
 		syslogSettings(), securitySettings(), wanSettings(),
-		snapshotSettings(),
+		snapshotSettings(), aclSettings(),
 		checkSettings(), limitSettings(), raftSettings(), telemetrySettings(), uiSettings())
 }
 
@@ -38,7 +38,7 @@ func agentSettings() []setting {
 		{"node_meta", "node-meta", "KEY:VALUE that describes the node; may be given many times",
 			func(c *Config) any { return &c.NodeMeta }},
 		{"datacenter", "datacenter", "datacenter of this agent", func(c *Config) any { return &c.Datacenter }},
-		{"primary_datacenter", "", "name of this datacenter; another one has no effect",
+		{"primary_datacenter", "", "datacenter that owns ACL policies, roles and global tokens; default: this one",
 			func(c *Config) any { return &c.Primary }},
 		{"data_dir", "data-dir", "directory for the agent's state", func(c *Config) any { return &c.DataDir }},
 		{"server", "server", "run as a server", func(c *Config) any { return &c.Server }},

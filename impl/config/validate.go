@@ -54,7 +54,7 @@ func (c *Config) Validate() error {
 	if err := definition.ValidateMeta(c.NodeMeta); err != nil {
 		check(true, "node_meta: %w", err)
 	}
-	errs = append(errs, validateServices(c.Services), c.validateSnapshots())
+	errs = append(errs, validateServices(c.Services), c.validateSnapshots(), c.ACL.validate())
 	return errors.Join(append(errs, c.validateAddresses(), c.validateHTTP(), c.UI.validate(), c.validateNumbers(),
 		c.validateTimes(), c.validateDNS(), c.validateSecurity())...)
 }
@@ -268,7 +268,7 @@ func (c *Config) advise() {
 	if strings.Contains(c.NodeName, " ") {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("node_name: DNS cannot find %q, since it has a space", c.NodeName))
 	}
-	if c.Primary != "" && c.Primary != c.Datacenter {
+	if c.Primary != "" && c.Primary != c.Datacenter && !c.ACL.Enabled {
 		c.idle = append(c.idle, "primary_datacenter")
 	}
 	if len(c.idle) > 0 {

@@ -63,6 +63,9 @@ type Config struct {
 	Fire func(name string, payload []byte) error
 	// FireRemote has another datacenter Send an event; nil: there is no other.
 	FireRemote func(context.Context, api.EventFireRequest) error
+	// ViaServers sends the events of this datacenter through FireRemote too, so that a server checks
+	// their token.
+	ViaServers bool
 	// Internal has handlers of internal events by name, which the agent does not list. Run calls
 	// them; they must not wait.
 	Internal map[string]func(api.UserEvent)
@@ -99,7 +102,7 @@ func (e *Events) EventFire(ctx context.Context, r api.EventFireRequest) (api.Use
 	if ev.ID, err = uuid.GenerateUUIDWithReader(rand.Reader); err != nil {
 		return ev, fmt.Errorf("make an ID for the event: %w", err)
 	}
-	if remote {
+	if remote || e.config.ViaServers {
 		r.Event = ev
 		return ev, e.config.FireRemote(ctx, r)
 	}

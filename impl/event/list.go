@@ -12,6 +12,8 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/acl"
+	"tribune/impl/internal/authz"
 )
 
 // kept is the number of listed events, as in Consul.
@@ -65,7 +67,17 @@ func Index(id string) uint64 {
 
 // EventList lists events, oldest first. If the request has an index, EventList waits while the list
 // has that index. The error is fault.Internal for an invalid expression.
-func (e *Events) EventList(ctx context.Context, r api.EventListRequest) (a api.List[api.UserEvent], err error) {
+func (e *Events) EventList(ctx context.Context, r api.EventListRequest) (api.List[api.UserEvent], error) {
+	return e.ListVisible(ctx, acl.Unrestricted(), r)
+}
+
+func visible(rights *acl.Authorizer, ev *api.UserEvent) bool {
+	return rights.Allows(acl.Event, acl.Read, ev.Name)
+}
+
+// ListVisible is EventList for the events that a token may see. The others do not affect the index.
+func (e *Events) ListVisible(ctx context.Context, rights *acl.Authorizer,
+	r api.EventListRequest) (a api.List[api.UserEvent], err error) {
 	keep, err := e.selector(r)
 	if err != nil {
 		return a, err
@@ -78,6 +90,7 @@ func (e *Events) EventList(ctx context.Context, r api.EventListRequest) (a api.L
 	}
 	for {
 		found, changed := e.list.look(keep)
+		found = authz.Filter(rights, &a.QueryMeta, found, visible)
 		a.Items, a.Index = found, 1
 		if len(found) > 0 {
 			a.Index = Index(found[len(found)-1].ID)

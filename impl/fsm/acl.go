@@ -22,24 +22,24 @@ type Guarded struct {
 	Command      []byte
 }
 
-// unguard returns the command in a Guarded, or nil and the response if it is refused.
-func (f *FSM) unguard(tx *store.Txn, body []byte) (command []byte, refusal any) {
+// unguard returns the command in a Guarded with its token's rights, or the response if it is refused.
+func (f *FSM) unguard(tx *store.Txn, body []byte) (command []byte, _ *acl.Authorizer, refusal any) {
 	var g Guarded
 	if err := f.decode(body, &g); err != nil {
-		return nil, fmt.Errorf("decode a guarded command: %w", err)
+		return nil, nil, fmt.Errorf("decode a guarded command: %w", err)
 	}
 	if len(g.Command) == 0 {
-		return nil, errors.New("a guarded command is empty")
+		return nil, nil, errors.New("a guarded command is empty")
 	}
 	token := aclstate.ByAccessor(tx, g.Accessor)
 	if token == nil || token.CreateIndex != g.CreateIndex {
-		return nil, acl.ErrNotFound
+		return nil, nil, acl.ErrNotFound
 	}
 	a := token.Authorizer(tx, nil, acl.Realm{Datacenter: g.Datacenter, DefaultAllow: g.DefaultAllow})
 	if refusal := f.authorize(tx, a, Type(g.Command[0])&^IgnoreUnknown, g.Command[1:]); refusal != nil {
-		return nil, refusal
+		return nil, nil, refusal
 	}
-	return g.Command, nil
+	return g.Command, a, nil
 }
 
 // authorize returns the response to a command that a token may not issue, or nil.
@@ -59,6 +59,8 @@ func (f *FSM) authorize(tx *store.Txn, a *acl.Authorizer, t Type, body []byte) a
 		return check(f, tx, a, body, authz.Autopilot)
 	case ACLType:
 		return check(f, tx, a, body, authz.ACL)
+	case RestoreType:
+		return a.Check(acl.ACL, acl.Write, "")
 	case TxnType:
 		var r api.TxnRequest
 		if err := f.decode(body, &r); err != nil {
@@ -79,6 +81,16 @@ func check[Request any](f *FSM, tx *store.Txn, a *acl.Authorizer, body []byte,
 		return fmt.Errorf("decode a guarded command: %w", err)
 	}
 	return allowed(tx, a, r)
+}
+
+// filterResponse removes what a token may not see from the response to its command.
+func filterResponse(a *acl.Authorizer, response any) any {
+	txn, ok := response.(api.TxnResponse)
+	if !ok {
+		return response
+	}
+	txn.Results = authz.Filter(a, new(api.QueryMeta), txn.Results, authz.TxnResultVisible)
+	return txn
 }
 
 // aclRule returns the rule for an ACL command that responds with the stored object.

@@ -21,6 +21,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/authority"
 	"tribune/impl/autopilot"
+	"tribune/impl/internal/acl"
 	"tribune/impl/internal/aclstate"
 	"tribune/impl/internal/since"
 	"tribune/impl/pack"
@@ -173,9 +174,10 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 			tx = f.store.Write()
 		}
 		f.stamp = l.AppendedAt
+		var rights *acl.Authorizer
 		if l.Type == raft.LogCommand && len(l.Data) > 0 && Type(l.Data[0]) == GuardedType {
 			l = new(*l) // the entry belongs to raft
-			if l.Data, answers[i] = f.unguard(tx, l.Data[1:]); l.Data == nil {
+			if l.Data, rights, answers[i] = f.unguard(tx, l.Data[1:]); l.Data == nil {
 				continue
 			}
 		}
@@ -191,6 +193,9 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 			tx = f.store.Write()
 		default:
 			answers[i] = f.apply(tx, l)
+		}
+		if rights != nil {
+			answers[i] = filterResponse(rights, answers[i])
 		}
 	}
 	f.commit(tx)

@@ -38,15 +38,15 @@ func (s agentAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	put := []string{"PUT"}
 	return []endpoint{
-		{"/v1/agent/self", get, s.self},
-		{"/v1/agent/host", get, s.host},
-		{"/v1/agent/version", get, s.version},
-		{"/v1/agent/members", get, s.members},
-		{"/v1/agent/monitor", get, s.monitor},
-		{"/v1/agent/reload", put, s.reload},
-		{"/v1/agent/leave", put, s.leave},
-		{"/v1/agent/join/", put, s.join},
-		{"/v1/agent/force-leave/", put, s.forceLeave},
+		{"/v1/agent/self", get, agentRead, s.self},
+		{"/v1/agent/host", get, operatorRead, s.host},
+		{"/v1/agent/version", get, public, s.version},
+		{"/v1/agent/members", get, byHandler, s.members},
+		{"/v1/agent/monitor", get, agentRead, s.monitor},
+		{"/v1/agent/reload", put, agentWrite, s.reload},
+		{"/v1/agent/leave", put, agentWrite, s.leave},
+		{"/v1/agent/join/", put, agentWrite, s.join},
+		{"/v1/agent/force-leave/", put, operatorWrite, s.forceLeave},
 	}
 }
 
@@ -57,7 +57,7 @@ func (s agentAPI) self(http.ResponseWriter, *http.Request) (any, error) {
 // allSegments is the segment that Consul's command line requests.
 const allSegments = "_all"
 
-func (s agentAPI) members(_ http.ResponseWriter, r *http.Request) (any, error) {
+func (s agentAPI) members(w http.ResponseWriter, r *http.Request) (any, error) {
 	q := r.URL.Query()
 	wan := q.Get("wan") != ""
 	if segment := q.Get("segment"); segment != "" && segment != allSegments {
@@ -70,7 +70,7 @@ func (s agentAPI) members(_ http.ResponseWriter, r *http.Request) (any, error) {
 	if wan {
 		members = s.wan.Members
 	}
-	all, err := chosen(r, members())
+	all, err := chosen(r, visibleOnly(w, r, members(), memberVisible))
 	return listed(all), err
 }
 

@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/acl"
 )
 
 // Authority is the built-in certificate authority.
@@ -21,9 +22,9 @@ type authorityAPI struct{ Authority Authority }
 func (s authorityAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	return []endpoint{
-		{"/v1/connect/ca/roots", get, s.roots},
-		{"/v1/agent/connect/ca/roots", get, s.roots},
-		{"/v1/agent/connect/ca/leaf/", get, s.leaf},
+		{"/v1/connect/ca/roots", get, public, s.roots},
+		{"/v1/agent/connect/ca/roots", get, public, s.roots},
+		{"/v1/agent/connect/ca/leaf/", get, byHandler, s.leaf},
 	}
 }
 
@@ -57,6 +58,9 @@ func (s authorityAPI) leaf(w http.ResponseWriter, r *http.Request) (any, error) 
 	o, err := options(r)
 	if err != nil {
 		return nil, err
+	}
+	if err := rightsOf(r).Check(acl.Service, acl.Write, service); err != nil {
+		return nil, err // the agent may have the certificate already, and then asks no server
 	}
 	leaf, err := s.Authority.Leaf(r.Context(), service, o)
 	if err != nil {

@@ -17,6 +17,9 @@ import (
 // maxBody is the largest JSON body, in bytes.
 const maxBody = 4 << 20
 
+// textBadBody begins the error for a body that cannot be decoded.
+const textBadBody = "Request decode failed: "
+
 // decode reads a JSON body. As in Consul, it ignores the case of keys and refuses unknown ones: a
 // request with "Cheks" or "SeviceID" would otherwise be applied without that part.
 func decode(r *http.Request, into any) error { return decodeBy(r, into, decodeStrictly) }
@@ -37,7 +40,7 @@ func decodeBy(r *http.Request, into any, unmarshal func(json.RawMessage, any) er
 		err = unmarshal(raw, into)
 	}
 	if err != nil {
-		return fault.New(fault.Invalid, "Request decode failed: %w", err)
+		return fault.New(fault.Invalid, textBadBody+"%w", err)
 	}
 	return nil
 }

@@ -41,18 +41,18 @@ func (s catalogAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	put := []string{"PUT"}
 	return []endpoint{
-		{"/v1/catalog/register", put, s.catalogRegister},
-		{"/v1/catalog/deregister", put, s.catalogDeregister},
-		{"/v1/catalog/datacenters", get, s.catalogDatacenters},
-		{"/v1/catalog/nodes", get, s.catalogNodes},
-		{"/v1/catalog/services", get, s.catalogServices},
-		{"/v1/catalog/service/", get, s.catalogService},
-		{"/v1/catalog/node/", get, s.catalogNode},
-		{"/v1/catalog/node-services/", get, s.catalogNodeServices},
-		{"/v1/health/node/", get, s.healthNode},
-		{"/v1/health/checks/", get, s.healthChecks},
-		{"/v1/health/state/", get, s.healthState},
-		{"/v1/health/service/", get, s.healthService},
+		{"/v1/catalog/register", put, byServers, s.catalogRegister},
+		{"/v1/catalog/deregister", put, byServers, s.catalogDeregister},
+		{"/v1/catalog/datacenters", get, public, s.catalogDatacenters},
+		{"/v1/catalog/nodes", get, byServers, s.catalogNodes},
+		{"/v1/catalog/services", get, byServers, s.catalogServices},
+		{"/v1/catalog/service/", get, byServers, s.catalogService},
+		{"/v1/catalog/node/", get, byServers, s.catalogNode},
+		{"/v1/catalog/node-services/", get, byServers, s.catalogNodeServices},
+		{"/v1/health/node/", get, byServers, s.healthNode},
+		{"/v1/health/checks/", get, byServers, s.healthChecks},
+		{"/v1/health/state/", get, byServers, s.healthState},
+		{"/v1/health/service/", get, byServers, s.healthService},
 	}
 }
 

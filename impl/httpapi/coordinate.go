@@ -29,10 +29,10 @@ func (s coordinateAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	put := []string{"PUT"}
 	all := []endpoint{
-		{"/v1/coordinate/datacenters", get, s.datacenters},
-		{"/v1/coordinate/nodes", get, s.nodes},
-		{"/v1/coordinate/node/", get, s.node},
-		{"/v1/coordinate/update", put, s.update},
+		{"/v1/coordinate/datacenters", get, public, s.datacenters},
+		{"/v1/coordinate/nodes", get, byServers, s.nodes},
+		{"/v1/coordinate/node/", get, byServers, s.node},
+		{"/v1/coordinate/update", put, byServers, s.update},
 	}
 	if s.off {
 		for i := range all {

@@ -19,13 +19,16 @@ type Events interface {
 }
 
 // eventAPI has the endpoints for events.
-type eventAPI struct{ Events Events }
+type eventAPI struct {
+	Events Events
+	acls   *ACL
+}
 
 // endpoints returns its part of the table.
 func (s eventAPI) endpoints() []endpoint {
 	return []endpoint{
-		{"/v1/event/fire/", []string{"PUT"}, s.eventFire},
-		{"/v1/event/list", []string{"GET"}, s.eventList},
+		{"/v1/event/fire/", []string{"PUT"}, byServers, s.eventFire},
+		{"/v1/event/list", []string{"GET"}, byHandler, s.eventList},
 	}
 }
 
@@ -70,10 +73,16 @@ func (s eventAPI) eventList(w http.ResponseWriter, r *http.Request) (any, error)
 			return nil, fault.New(fault.Invalid, "Invalid since-ltime")
 		}
 	}
-	a, err := s.Events.EventList(r.Context(), request)
+	var a api.List[api.UserEvent]
+	if s.acls != nil {
+		a, err = s.acls.ListEvents(r.Context(), rightsOf(r), request)
+	} else {
+		a, err = s.Events.EventList(r.Context(), request)
+	}
 	if err != nil {
 		return nil, err
 	}
+	writeFiltered(w, a.QueryMeta)
 	writeIndex(w, a.Index) // the other headers do not apply
 	return a.Items, nil
 }

@@ -62,6 +62,7 @@ type Config struct {
 	Status     Status
 	Agent      Agent
 	Local      Local
+	ACL        *ACL            // nil: access control is disabled
 	WAN        WAN             // nil: there is one datacenter
 	Backend    request.Backend // for requests that none of the interfaces has
 
@@ -101,6 +102,7 @@ type server struct {
 type endpoint struct {
 	path    string
 	methods []string
+	right   right
 	handle  handler
 }
 
@@ -150,25 +152,29 @@ func (s *server) endpoints() []endpoint {
 		catalogAPI{c.Catalog, c.Agent, c.WAN}.endpoints(), sessionAPI{c.Session, c.Agent}.endpoints(),
 		txnAPI{c.Txn, c.MaxValueSize, max(c.MaxTxnLen, c.MaxValueSize)}.endpoints(),
 		coordinateAPI{c.Coordinate, c.NoCoordinates}.endpoints(), queryAPI{c.Query, c.Agent}.endpoints(),
-		localAPI{c.Local, c.QueryTimes}.endpoints(), agentAPI{c.Agent, c.WAN}.endpoints(),
-		eventAPI{c.Events}.endpoints(), aclEndpoints(), authorityAPI{c.Authority}.endpoints(),
+		localAPI{c.Local, c.ACL, c.QueryTimes}.endpoints(), agentAPI{c.Agent, c.WAN}.endpoints(),
+		eventAPI{c.Events, c.ACL}.endpoints(), aclAPI{c.ACL, c.Backend, c.Agent}.endpoints(),
+		authorityAPI{c.Authority}.endpoints(),
 		operatorAPI{c.Operator, c.WAN}.endpoints(), metricsAPI{c.Metrics}.endpoints(),
 		overviewEndpoints(c.Backend),
 		keyringAPI{c.Backend}.endpoints(),
 		[]endpoint{
-			{"/v1/status/leader", []string{"GET"}, s.statusLeader},
-			{"/v1/status/peers", []string{"GET"}, s.statusPeers},
-			{"/v1/snapshot", []string{"GET", "PUT"}, s.snapshot},
-			{"/v1/kv/", []string{"GET", "PUT", "DELETE"}, s.kv},
+			{"/v1/status/leader", []string{"GET"}, public, s.statusLeader},
+			{"/v1/status/peers", []string{"GET"}, public, s.statusPeers},
+			{"/v1/snapshot", []string{"GET", "PUT"}, byServers, s.snapshot},
+			{"/v1/kv/", []string{"GET", "PUT", "DELETE"}, byServers, s.kv},
 		},
 	)
 }
 
 // Paths lists the served endpoints as "METHOD PATH"; a path that ends in a slash stands for all
 // paths below it.
-func Paths() []string {
+func Paths() []string { return Config{}.Paths() }
+
+// Paths is like the function Paths, for a configuration that may enable further endpoints.
+func (c Config) Paths() []string {
 	var all []string
-	for _, e := range (&server{}).endpoints() {
+	for _, e := range (&server{Config: c}).endpoints() {
 		for _, m := range e.methods {
 			all = append(all, m+" "+e.path)
 		}
@@ -210,7 +216,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	h := w.Header()
 	h.Set("Vary", "Accept-Encoding")
-	h.Set("X-Consul-Default-Acl-Policy", "allow")
+	h.Set("X-Consul-Default-Acl-Policy", s.ACL.defaultPolicy())
 	if s.Translated {
 		h.Set("X-Consul-Translate-Addresses", "true")
 	}
@@ -237,7 +243,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.Logger.Debug("Request finished", "method", r.Method, "url", r.URL.Path, "from", r.RemoteAddr, "latency",
 			time.Since(begun))
 	}(time.Now())
-	v, err := e.handle(w, r)
+	v, err := s.serveAuthorized(e, w, r, q)
 	if err != nil {
 		s.fail(w, r, err)
 		return
@@ -376,6 +382,7 @@ func writeMeta(w http.ResponseWriter, m api.QueryMeta) {
 	h := w.Header()
 	writeIndex(w, m.Index)
 	writeFreshness(w, m)
+	writeFiltered(w, m)
 	h.Set("X-Consul-Query-Backend", "blocking-query")
 	if m.ConsistencyLevel != "" {
 		h.Set("X-Consul-Effective-Consistency", m.ConsistencyLevel)
@@ -402,7 +409,7 @@ type metaInBody struct {
 
 func bodyMeta(m api.QueryMeta) metaInBody {
 	return metaInBody{Index: m.Index, LastContact: m.LastContact, KnownLeader: m.KnownLeader,
-		ConsistencyLevel: m.ConsistencyLevel}
+		ConsistencyLevel: m.ConsistencyLevel, ResultsFilteredByACLs: m.ResultsFilteredByACLs}
 }
 
 // writeFreshness sets the headers about the age of the result.

@@ -13,7 +13,7 @@ import (
 type keyringAPI struct{ backend request.Backend }
 
 func (h keyringAPI) endpoints() []endpoint {
-	return []endpoint{{"/v1/operator/keyring", []string{"GET", "POST", "PUT", "DELETE"}, h.keyring}}
+	return []endpoint{{"/v1/operator/keyring", []string{"GET", "POST", "PUT", "DELETE"}, byServers, h.keyring}}
 }
 
 func (h keyringAPI) keyring(w http.ResponseWriter, r *http.Request) (any, error) {

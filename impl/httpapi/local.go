@@ -13,6 +13,8 @@ import (
 	"tribune/impl/definition"
 	"tribune/impl/fault"
 	"tribune/impl/filter"
+	"tribune/impl/internal/acl"
+	"tribune/impl/internal/authz"
 )
 
 // Local is the agent's own services and checks.
@@ -35,6 +37,7 @@ type Local interface {
 // localAPI has the endpoints for the agent's own services and checks.
 type localAPI struct {
 	Local
+	acls  *ACL
 	query api.QueryTimes
 }
 
@@ -43,21 +46,21 @@ func (s localAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	put := []string{"PUT"}
 	return []endpoint{
-		{"/v1/agent/services", get, s.services},
-		{"/v1/agent/service/", get, s.service},
-		{"/v1/agent/service/register", put, s.registerService},
-		{"/v1/agent/service/deregister/", put, s.deregisterService},
-		{"/v1/agent/service/maintenance/", put, s.serviceMaintenance},
-		{"/v1/agent/maintenance", put, s.nodeMaintenance},
-		{"/v1/agent/checks", get, s.checks},
-		{"/v1/agent/check/register", put, s.registerCheck},
-		{"/v1/agent/check/deregister/", put, s.deregisterCheck},
-		{"/v1/agent/check/pass/", put, s.touch("/v1/agent/check/pass/", api.HealthPassing)},
-		{"/v1/agent/check/warn/", put, s.touch("/v1/agent/check/warn/", api.HealthWarning)},
-		{"/v1/agent/check/fail/", put, s.touch("/v1/agent/check/fail/", api.HealthCritical)},
-		{"/v1/agent/check/update/", put, s.updateCheck},
-		{"/v1/agent/health/service/id/", get, s.healthByID},
-		{"/v1/agent/health/service/name/", get, s.healthByName},
+		{"/v1/agent/services", get, byHandler, s.services},
+		{"/v1/agent/service/", get, byHandler, s.service},
+		{"/v1/agent/service/register", put, byHandler, s.registerService},
+		{"/v1/agent/service/deregister/", put, byHandler, s.deregisterService},
+		{"/v1/agent/service/maintenance/", put, byHandler, s.serviceMaintenance},
+		{"/v1/agent/maintenance", put, nodeWrite, s.nodeMaintenance},
+		{"/v1/agent/checks", get, byHandler, s.checks},
+		{"/v1/agent/check/register", put, byHandler, s.registerCheck},
+		{"/v1/agent/check/deregister/", put, byHandler, s.deregisterCheck},
+		{"/v1/agent/check/pass/", put, byHandler, s.touch("/v1/agent/check/pass/", api.HealthPassing)},
+		{"/v1/agent/check/warn/", put, byHandler, s.touch("/v1/agent/check/warn/", api.HealthWarning)},
+		{"/v1/agent/check/fail/", put, byHandler, s.touch("/v1/agent/check/fail/", api.HealthCritical)},
+		{"/v1/agent/check/update/", put, byHandler, s.updateCheck},
+		{"/v1/agent/health/service/id/", get, byHandler, s.healthByID},
+		{"/v1/agent/health/service/name/", get, byHandler, s.healthByName},
 	}
 }
 
@@ -100,11 +103,14 @@ func (s localAPI) registerService(w http.ResponseWriter, r *http.Request) (any, 
 	}
 	mesh.into(&d)
 	q := r.URL.Query()
-	if t := token(r, q); t != "" && d.Token == "" {
+	if t := explicitToken(r, q); t != "" && d.Token == "" {
 		d.Token = t
 	}
 	replace, err := boolParameter(q, "replace-existing-checks")
 	if err != nil {
+		return nil, err
+	}
+	if err := mayRegister(s.acls, r, RegistrationRights.MayAddService, d); err != nil {
 		return nil, err
 	}
 	return s.flushed(w, r, s.AddService(d, replace))
@@ -127,6 +133,9 @@ func (s localAPI) deregisterService(w http.ResponseWriter, r *http.Request) (any
 	if err != nil {
 		return nil, err
 	}
+	if err := mayRegister(s.acls, r, RegistrationRights.MayChangeService, id); err != nil {
+		return nil, err
+	}
 	return s.flushed(w, r, s.RemoveService(id))
 }
 
@@ -139,7 +148,7 @@ func maintenance(r *http.Request) (on bool, reason, secret string, err error) {
 	if on, err = strconv.ParseBool(q.Get("enable")); err != nil {
 		return false, "", "", fault.New(fault.Invalid, "Invalid value for enable: %q", q.Get("enable"))
 	}
-	return on, q.Get("reason"), token(r, q), nil
+	return on, q.Get("reason"), explicitToken(r, q), nil
 }
 
 func (s localAPI) serviceMaintenance(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -149,6 +158,9 @@ func (s localAPI) serviceMaintenance(w http.ResponseWriter, r *http.Request) (an
 	}
 	on, reason, secret, err := maintenance(r)
 	if err != nil {
+		return nil, err
+	}
+	if err := mayRegister(s.acls, r, RegistrationRights.MayChangeService, id); err != nil {
 		return nil, err
 	}
 	return s.flushed(w, r, s.ServiceMaintenance(id, on, reason, secret))
@@ -171,8 +183,11 @@ func (s localAPI) registerCheck(w http.ResponseWriter, r *http.Request) (any, er
 	if err != nil {
 		return nil, fault.New(fault.Invalid, "Request decode failed: %w", err)
 	}
-	if t := token(r, r.URL.Query()); t != "" && d.Token == "" {
+	if t := explicitToken(r, r.URL.Query()); t != "" && d.Token == "" {
 		d.Token = t
+	}
+	if err := mayRegister(s.acls, r, RegistrationRights.MayAddCheck, d); err != nil {
+		return nil, err
 	}
 	return s.flushed(w, r, s.AddCheck(d))
 }
@@ -182,6 +197,9 @@ func (s localAPI) deregisterCheck(w http.ResponseWriter, r *http.Request) (any, 
 	if err != nil {
 		return nil, err
 	}
+	if err := mayRegister(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
+		return nil, err
+	}
 	return s.flushed(w, r, s.RemoveCheck(id))
 }
 
@@ -189,6 +207,9 @@ func (s localAPI) touch(prefix, status string) handler {
 	return func(w http.ResponseWriter, r *http.Request) (any, error) {
 		id, err := named(r, prefix, "check ID")
 		if err != nil {
+			return nil, err
+		}
+		if err := mayRegister(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
 			return nil, err
 		}
 		return s.flushed(w, r, s.Touch(id, status, r.URL.Query().Get("note")))
@@ -209,6 +230,9 @@ func (s localAPI) updateCheck(w http.ResponseWriter, r *http.Request) (any, erro
 	default:
 		return nil, fault.New(fault.Invalid, "Invalid check status: '%s'", body.Status)
 	}
+	if err := mayRegister(s.acls, r, RegistrationRights.MayChangeCheck, id); err != nil {
+		return nil, err
+	}
 	return s.flushed(w, r, s.Touch(id, body.Status, body.Output))
 }
 
@@ -221,8 +245,8 @@ func chosen[Item any](r *http.Request, all []Item) ([]Item, error) {
 	return keep(all)
 }
 
-func (s localAPI) services(_ http.ResponseWriter, r *http.Request) (any, error) {
-	list, err := chosen(r, s.Services())
+func (s localAPI) services(w http.ResponseWriter, r *http.Request) (any, error) {
+	list, err := chosen(r, visibleOnly(w, r, s.Services(), agentServiceVisible))
 	shown := map[string]api.AgentService{}
 	for _, n := range list {
 		n.ContentHash = ""
@@ -231,8 +255,8 @@ func (s localAPI) services(_ http.ResponseWriter, r *http.Request) (any, error) 
 	return shown, err
 }
 
-func (s localAPI) checks(_ http.ResponseWriter, r *http.Request) (any, error) {
-	list, err := chosen(r, s.Checks())
+func (s localAPI) checks(w http.ResponseWriter, r *http.Request) (any, error) {
+	list, err := chosen(r, visibleOnly(w, r, s.Checks(), authz.CheckOwnerVisible))
 	shown := map[string]api.HealthCheck{}
 	for _, c := range list {
 		shown[c.CheckID] = c
@@ -260,6 +284,9 @@ func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
 		if !found {
 			return nil, fault.New(fault.NotFound, "unknown service ID: %s", id)
 		}
+		if err := rightsOf(r).Check(acl.Service, acl.Read, shown.Service); err != nil {
+			return nil, err
+		}
 		if hash == "" || shown.ContentHash != hash || ctx.Err() != nil {
 			w.Header().Set("X-Consul-ContentHash", shown.ContentHash)
 			return shown, nil
@@ -283,9 +310,12 @@ func (s localAPI) healthByID(w http.ResponseWriter, r *http.Request) (any, error
 	if err != nil {
 		return nil, err
 	}
-	found := s.healthOf(func(n api.AgentService) bool { return n.ID == id })
+	found := s.healthOf(r, func(n api.AgentService) bool { return n.ID == id })
 	if len(found) == 0 {
 		return s.health(w, r, nil, "ServiceId "+id+" not found", unknownService{AggregatedStatus: api.HealthCritical})
+	}
+	if err := rightsOf(r).Check(acl.Service, acl.Read, found[0].Service.Service); err != nil {
+		return nil, err
 	}
 	return s.health(w, r, found, "", found[0])
 }
@@ -302,7 +332,10 @@ func (s localAPI) healthByName(w http.ResponseWriter, r *http.Request) (any, err
 	if err != nil {
 		return nil, err
 	}
-	found := s.healthOf(func(n api.AgentService) bool { return n.Service == name })
+	if err := rightsOf(r).Check(acl.Service, acl.Read, name); err != nil {
+		return nil, err
+	}
+	found := s.healthOf(r, func(n api.AgentService) bool { return n.Service == name })
 	return s.health(w, r, found, "ServiceName "+name+" Not Found", listed(found))
 }
 
@@ -326,11 +359,11 @@ const noDefinition = `{"Interval":"0s","Timeout":"0s","DeregisterCriticalService
 	`"TLSServerName":"","TLSSkipVerify":false,"TCP":"","TCPUseTLS":false,"UDP":"","GRPC":"","OSService":"",` +
 	`"GRPCUseTLS":false}`
 
-func (s localAPI) healthOf(fits func(api.AgentService) bool) []serviceHealth {
+func (s localAPI) healthOf(r *http.Request, fits func(api.AgentService) bool) []serviceHealth {
 	var list []serviceHealth
 	for _, h := range s.Health(fits) {
 		shown := serviceHealth{h.AggregatedStatus, h.Service, []plainCheck{}}
-		for _, c := range h.Checks {
+		for _, c := range authz.Filter(rightsOf(r), new(api.QueryMeta), h.Checks, authz.CheckOwnerVisible) {
 			shown.Checks = append(shown.Checks, plainCheck{HealthCheck: c, Definition: json.RawMessage(noDefinition)})
 		}
 		list = append(list, shown)

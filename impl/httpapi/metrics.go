@@ -13,7 +13,7 @@ type metricsAPI struct{ Metrics *metrics.Registry }
 
 // endpoints returns its part of the table.
 func (s metricsAPI) endpoints() []endpoint {
-	return []endpoint{{"/v1/agent/metrics", []string{"GET"}, s.metrics}}
+	return []endpoint{{"/v1/agent/metrics", []string{"GET"}, agentRead, s.metrics}}
 }
 
 // metrics answers in Prometheus' format if the request asks for it, for example by Prometheus'

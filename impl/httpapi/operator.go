@@ -33,13 +33,13 @@ type operatorAPI struct {
 func (s operatorAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	return []endpoint{
-		{"/v1/operator/raft/configuration", get, s.raft},
-		{"/v1/operator/raft/peer", []string{"DELETE"}, s.removePeer},
-		{"/v1/operator/raft/transfer-leader", []string{"POST"}, s.transfer},
-		{"/v1/operator/autopilot/configuration", []string{"GET", "PUT"}, s.autopilot},
-		{"/v1/operator/autopilot/health", get, s.health},
-		{"/v1/operator/autopilot/state", get, s.state},
-		{"/v1/operator/usage", get, s.usage},
+		{"/v1/operator/raft/configuration", get, byServers, s.raft},
+		{"/v1/operator/raft/peer", []string{"DELETE"}, byServers, s.removePeer},
+		{"/v1/operator/raft/transfer-leader", []string{"POST"}, byServers, s.transfer},
+		{"/v1/operator/autopilot/configuration", []string{"GET", "PUT"}, byServers, s.autopilot},
+		{"/v1/operator/autopilot/health", get, byServers, s.health},
+		{"/v1/operator/autopilot/state", get, byServers, s.state},
+		{"/v1/operator/usage", get, byServers, s.usage},
 	}
 }
 

@@ -80,9 +80,9 @@ func caching(header string) (o api.CacheOptions, err error) {
 	return o, nil
 }
 
-// token returns the secret of a request, in Consul's order: parameter, Consul's header, RFC 6750's
-// header.
-func token(r *http.Request, q url.Values) string {
+// explicitToken returns the secret that a request carries, in Consul's order: parameter, Consul's
+// header, RFC 6750's header.
+func explicitToken(r *http.Request, q url.Values) string {
 	if t := q.Get("token"); t != "" {
 		return t
 	}

@@ -15,11 +15,11 @@ import (
 func overviewEndpoints(b request.Backend) []endpoint {
 	get := []string{"GET"}
 	return []endpoint{
-		{"/v1/health/overview/problems", get, overviewPage(b, request.OverviewProblems())},
-		{"/v1/health/overview/services", get, overviewPage(b, request.OverviewServices())},
-		{"/v1/health/overview/instances", get, overviewPage(b, request.OverviewInstances())},
-		{"/v1/health/overview/nodes", get, overviewPage(b, request.OverviewNodes())},
-		{"/v1/session/overview", get, overviewPage(b, request.OverviewSessions())},
+		{"/v1/health/overview/problems", get, byServers, overviewPage(b, request.OverviewProblems())},
+		{"/v1/health/overview/services", get, byServers, overviewPage(b, request.OverviewServices())},
+		{"/v1/health/overview/instances", get, byServers, overviewPage(b, request.OverviewInstances())},
+		{"/v1/health/overview/nodes", get, byServers, overviewPage(b, request.OverviewNodes())},
+		{"/v1/session/overview", get, byServers, overviewPage(b, request.OverviewSessions())},
 	}
 }
 

@@ -29,8 +29,8 @@ type queryAPI struct {
 // endpoints returns its part of the table.
 func (s queryAPI) endpoints() []endpoint {
 	return []endpoint{
-		{"/v1/query", []string{"GET", "POST"}, s.all},
-		{queryPath, queryMethods(queryPath), s.one},
+		{"/v1/query", []string{"GET", "POST"}, byServers, s.all},
+		{queryPath, queryMethods(queryPath), byServers, s.one},
 	}
 }
 

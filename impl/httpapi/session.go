@@ -32,12 +32,12 @@ func (s sessionAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	put := []string{"PUT"}
 	return []endpoint{
-		{"/v1/session/create", put, s.sessionCreate},
-		{"/v1/session/list", get, s.sessionList},
-		{"/v1/session/destroy/", put, s.sessionDestroy},
-		{"/v1/session/renew/", put, s.sessionRenew},
-		{"/v1/session/info/", get, s.sessionInfo},
-		{"/v1/session/node/", get, s.sessionNode},
+		{"/v1/session/create", put, byServers, s.sessionCreate},
+		{"/v1/session/list", get, byServers, s.sessionList},
+		{"/v1/session/destroy/", put, byServers, s.sessionDestroy},
+		{"/v1/session/renew/", put, byServers, s.sessionRenew},
+		{"/v1/session/info/", get, byServers, s.sessionInfo},
+		{"/v1/session/node/", get, byServers, s.sessionNode},
 	}
 }
 

@@ -27,7 +27,7 @@ type txnAPI struct {
 const maxTxnOps = 128
 
 func (s txnAPI) endpoints() []endpoint {
-	return []endpoint{{"/v1/txn", []string{"PUT"}, s.txn}}
+	return []endpoint{{"/v1/txn", []string{"PUT"}, byServers, s.txn}}
 }
 
 func (s txnAPI) txn(w http.ResponseWriter, r *http.Request) (any, error) {

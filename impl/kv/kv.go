@@ -189,6 +189,11 @@ func Keys(tx *store.Txn, ws store.WatchSet, prefix, separator string) (uint64, [
 	if err != nil {
 		return 0, nil, err
 	}
+	return index, KeysOf(found, prefix, separator), nil
+}
+
+// KeysOf is Keys for entries that List has returned.
+func KeysOf(found []*api.DirEntry, prefix, separator string) []string {
 	var keys []string
 	for _, e := range found {
 		key := e.Key
@@ -201,7 +206,7 @@ func Keys(tx *store.Txn, ws store.WatchSet, prefix, separator string) (uint64, [
 			keys = append(keys, key)
 		}
 	}
-	return index, keys, nil
+	return keys
 }
 
 // Count returns the number of entries.

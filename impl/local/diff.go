@@ -7,13 +7,14 @@ import (
 	"strings"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/agenttoken"
 )
 
 // compare finds the differences between the catalog and this agent. Entries that exist only in the
 // catalog are marked for removal, unless the leader keeps them.
 func (s *syncer) compare(ctx context.Context) error {
 	r := api.CatalogRequest{Node: s.config.Node.Node,
-		QueryOptions: api.QueryOptions{Datacenter: s.config.Node.Datacenter, Token: s.config.Token()}}
+		QueryOptions: api.QueryOptions{Datacenter: s.config.Node.Datacenter, Token: s.token(agenttoken.Agent)}}
 	remote, err := s.config.Catalog.NodeServices(ctx, r)
 	if err != nil {
 		return err

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/agenttoken"
 )
 
 // Catalog is the shared catalog that receives this agent's registrations.
@@ -57,6 +58,8 @@ type Config struct {
 	Catalog Catalog
 	Members func() int // number of agents in the cluster
 	Logger  *slog.Logger
+	// Tokens replaces Token if ACLs are enabled, and is nil otherwise.
+	Tokens *agenttoken.Store
 	// OutputDelay is the longest time for which the catalog may keep an old output of a check with an
 	// unchanged status (Consul: check_update_interval); 0: no delay.
 	OutputDelay   time.Duration

@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
 )
 
 const (
@@ -21,8 +20,7 @@ func (s *State) ServiceMaintenance(id string, on bool, reason, token string) err
 	s.changing.Lock()
 	defer s.changing.Unlock()
 	if !s.has(id) {
-		return fault.New(fault.NotFound,
-			"Unknown service ID %q. Ensure that the service ID is passed, not the service name.", id)
+		return errUnknownService(id)
 	}
 	return s.maintain(on, api.CheckDefinition{
 		CheckID: api.ServiceMaintenance + id, Name: serviceMaintenanceName, ServiceID: id,

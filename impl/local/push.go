@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -9,12 +10,18 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/agenttoken"
 )
 
 // pushAll writes all differences to the catalog: services with their checks, then other checks,
 // then the node. It continues after an error, so that one refused registration does not delay the
 // others. The comparison that follows an error finds the remaining differences again.
 func (s *syncer) pushAll(ctx context.Context) error {
+	if s.config.Tokens != nil { // the token of a service may not change the node along with it
+		if err := s.pushNode(ctx); err != nil {
+			return err
+		}
+	}
 	s.mu.Lock()
 	services := s.dirtyServices.take()
 	batches := s.batchChecks(s.dirtyChecks.take())
@@ -60,12 +67,25 @@ func (s *syncer) batchChecks(ids []string) [][]*check {
 	return batches
 }
 
+// token returns one of the agent's own tokens.
+func (s *syncer) token(kind agenttoken.Kind) string {
+	if s.config.Tokens == nil {
+		return s.config.Token()
+	}
+	return s.config.Tokens.Get(kind)
+}
+
+// tokenFor returns the token for a service or check: its own, if it has one.
+func (s *syncer) tokenFor(own string, filed bool) string {
+	if filed {
+		return cmp.Or(own, s.token(agenttoken.FileRegistration))
+	}
+	return cmp.Or(own, s.token(agenttoken.Default))
+}
+
 // registration returns the node's part of each write to the catalog. The caller holds mu.
 func (s *syncer) registration(token string) api.RegisterRequest {
 	n := s.node
-	if token == "" {
-		token = s.config.Token()
-	}
 	return api.RegisterRequest{
 		ID: n.ID, Node: n.Node, Address: n.Address, TaggedAddresses: n.TaggedAddresses, NodeMeta: n.Meta,
 		SkipNodeUpdate: s.nodeSame, Replace: true, WriteOptions: api.WriteOptions{Datacenter: n.Datacenter, Token: token},
@@ -92,7 +112,7 @@ func (s *syncer) pushService(ctx context.Context, id string) error {
 			}
 		})
 	}
-	r := s.registration(n.token)
+	r := s.registration(s.tokenFor(n.token, n.filed))
 	copied := n.NodeService
 	r.Service = &copied
 	sent := s.addChecks(&r, n, n.token)
@@ -136,7 +156,7 @@ const textNoService = "Missing service registration"
 func (s *syncer) pushChecks(ctx context.Context, batch []*check) error {
 	s.mu.Lock()
 	serviceID := batch[0].ServiceID
-	r := s.registration(batch[0].definition.Token)
+	r := s.registration(s.tokenFor(batch[0].definition.Token, batch[0].filed))
 	sent := map[*check]api.HealthCheck{}
 	for _, c := range batch {
 		if s.checks[c.CheckID] == c && !c.same && !c.gone {
@@ -189,7 +209,7 @@ func (s *syncer) pushNode(ctx context.Context) error {
 		s.mu.Unlock()
 		return nil
 	}
-	r := s.registration("")
+	r := s.registration(s.token(agenttoken.Agent))
 	s.mu.Unlock()
 	return s.register(ctx, r, func() {})
 }
@@ -199,6 +219,8 @@ func (s *syncer) register(ctx context.Context, r api.RegisterRequest, done func(
 	_, err := s.config.Catalog.Register(ctx, r)
 	if err == nil {
 		s.logSynced(r)
+	} else if strings.Contains(err.Error(), textNoService) {
+		return err // even as a denial, it is for pushChecks to handle
 	}
 	return s.finish(err, func() {
 		s.nodeSame = maps.Equal(r.NodeMeta, s.node.Meta) // the metadata may have changed meanwhile
@@ -231,7 +253,14 @@ func (s *syncer) logNodeSynced() {
 func (s *syncer) deregister(ctx context.Context, token string, r api.DeregisterRequest, done func()) error {
 	r.Node = s.config.Node.Node
 	r.WriteOptions = api.WriteOptions{Datacenter: s.config.Node.Datacenter, Token: token}
+	if s.config.Tokens != nil {
+		r.Token = s.token(agenttoken.Agent) // the registration's token is often deleted along with the service
+	}
 	_, err := s.config.Catalog.Deregister(ctx, r)
+	if fault.Of(err) == fault.Denied && token != "" && token != r.Token {
+		r.Token = token
+		_, err = s.config.Catalog.Deregister(ctx, r)
+	}
 	switch {
 	case err != nil:
 	case r.ServiceID != "":
@@ -250,7 +279,8 @@ func (s *syncer) finish(err error, done func()) error {
 		return err
 	}
 	if denied {
-		s.log.Warn("the catalog denied a registration of this agent", "error", err)
+		s.log.Warn("the catalog denied a registration of this agent", "error", err,
+			"hint", "the node needs an agent token with its node identity: see 'tribune acl set-agent-token'")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

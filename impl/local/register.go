@@ -105,8 +105,8 @@ func familyOf(address string) string {
 	return "_ipv6"
 }
 
-// checksOf returns the checks of a service's definition, with Consul's defaults.
-func checksOf(p Prober, d api.ServiceDefinition, filed bool) ([]api.CheckDefinition, error) {
+// embeddedChecks returns the checks of a service's definition, with Consul's defaults.
+func embeddedChecks(d api.ServiceDefinition) []api.CheckDefinition {
 	all := slices.Clone(d.Checks)
 	if d.Check != nil {
 		all = slices.Insert(all, 0, *d.Check)
@@ -121,7 +121,15 @@ func checksOf(p Prober, d api.ServiceDefinition, filed bool) ([]api.CheckDefinit
 		}
 		c.Name = cmp.Or(c.Name, fmt.Sprintf("Service '%s' check", d.Name))
 		c.ServiceID, c.Token = d.ID, cmp.Or(c.Token, d.Token)
-		if err := validateCheck(p, *c, filed); err != nil {
+	}
+	return all
+}
+
+// checksOf validates the checks of a service's definition, and returns the last one for each ID.
+func checksOf(p Prober, d api.ServiceDefinition, filed bool) ([]api.CheckDefinition, error) {
+	all := embeddedChecks(d)
+	for _, c := range all {
+		if err := validateCheck(p, c, filed); err != nil {
 			return nil, err
 		}
 	}
@@ -154,7 +162,7 @@ func (s *State) addCheck(c api.CheckDefinition, filed bool) error {
 		return err
 	}
 	if c.ServiceID != "" && !s.has(c.ServiceID) {
-		return fault.New(fault.NotFound, "ServiceID %q does not exist", c.ServiceID)
+		return errNoServiceForCheck(c.ServiceID)
 	}
 	if !filed {
 		if err := s.files.keepCheck(c); err != nil {
@@ -230,8 +238,7 @@ func (s *State) RemoveService(id string) error {
 
 func (s *State) removeService(id string) error {
 	if !s.has(id) {
-		return fault.New(fault.NotFound,
-			"Unknown service ID %q. Ensure that the service ID is passed, not the service name.", id)
+		return errUnknownService(id)
 	}
 	own := s.activeChecks(id)
 	// The service's file is removed first. If that fails, the service stays, and the removal can be
@@ -279,7 +286,7 @@ func (s *State) removeCheck(id string) error {
 	c := s.checks[id]
 	s.mu.Unlock()
 	if c == nil || c.gone {
-		return fault.New(fault.NotFound, "Unknown check ID %q. Ensure that the check ID is passed, not the check name.", id)
+		return errUnknownCheck(id)
 	}
 	if err := s.files.forgetCheck(id); err != nil {
 		return err // the check stays, and the removal can be repeated
@@ -326,4 +333,17 @@ func validateCheck(p Prober, c api.CheckDefinition, filed bool) error {
 		return fault.New(fault.Invalid, "Invalid check: %w", err)
 	}
 	return nil
+}
+
+func errUnknownService(id string) error {
+	return fault.New(fault.NotFound,
+		"Unknown service ID %q. Ensure that the service ID is passed, not the service name.", id)
+}
+
+func errUnknownCheck(id string) error {
+	return fault.New(fault.NotFound, "Unknown check ID %q. Ensure that the check ID is passed, not the check name.", id)
+}
+
+func errNoServiceForCheck(id string) error {
+	return fault.New(fault.NotFound, "ServiceID %q does not exist", id)
 }

@@ -2,10 +2,14 @@ package local
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"math"
 	"math/rand/v2"
 	"time"
+
+	"tribune/impl/fault"
 )
 
 // Times of anti-entropy (Consul documentation: Anti-Entropy).
@@ -130,7 +134,10 @@ func (s *syncer) sync(ctx context.Context, look bool) error {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	if look {
-		if err := s.compare(ctx); err != nil {
+		switch err := s.compare(ctx); {
+		case fault.Of(err) == fault.Denied: // registrations may have valid tokens of their own
+			return errors.Join(fmt.Errorf("the agent token: %w", err), s.pushAll(ctx))
+		case err != nil:
 			return err
 		}
 	}

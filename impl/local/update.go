@@ -64,7 +64,7 @@ func (s *State) Touch(id, status, output string) error {
 	c := s.checks[id]
 	s.mu.Unlock()
 	if c == nil || c.gone {
-		return fault.New(fault.NotFound, "Unknown check ID %q. Ensure that the check ID is passed, not the check name.", id)
+		return errUnknownCheck(id)
 	}
 	if c.probe == nil || c.definition.TTL == 0 {
 		return fault.New(fault.Internal, "CheckID %q does not have associated TTL", id)

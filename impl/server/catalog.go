@@ -13,6 +13,8 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/filter"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/acl"
+	"tribune/impl/internal/authz"
 	"tribune/impl/store"
 )
 
@@ -61,8 +63,8 @@ func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 	return nil
 }
 
-func (s *Server) register(ctx context.Context, _ *call, r api.RegisterRequest) (api.WriteResponse, error) {
-	index, _, err := s.commit(ctx, fsm.RegisterType, r)
+func (s *Server) register(ctx context.Context, c *call, r api.RegisterRequest) (api.WriteResponse, error) {
+	index, _, err := s.commitAs(ctx, c, fsm.RegisterType, &r)
 	return api.WriteResponse{Index: index}, err
 }
 
@@ -87,14 +89,15 @@ func prepareDeregister(_ *call, r *api.DeregisterRequest) error {
 	return nil
 }
 
-func (s *Server) deregister(ctx context.Context, _ *call, r api.DeregisterRequest) (api.WriteResponse, error) {
-	index, _, err := s.commit(ctx, fsm.DeregisterType, r)
+func (s *Server) deregister(ctx context.Context, c *call, r api.DeregisterRequest) (api.WriteResponse, error) {
+	index, _, err := s.commitAs(ctx, c, fsm.DeregisterType, &r)
 	return api.WriteResponse{Index: index}, err
 }
 
-// list answers a read with any number of items. It applies the request's filter, and sorts the
-// nearest items first.
+// list answers a read with any number of items. It applies the token's rights, then the request's
+// filter, and sorts the nearest items first.
 func list[Item any](ctx context.Context, s *Server, c *call, r api.CatalogRequest,
+	visible func(*acl.Authorizer, *Item) bool,
 	find func(*store.Txn, store.WatchSet) (uint64, []Item, error)) (api.List[Item], error) {
 	keep, err := filter.By[Item](r.Filter)
 	if err != nil {
@@ -106,6 +109,7 @@ func list[Item any](ctx context.Context, s *Server, c *call, r api.CatalogReques
 		if err != nil {
 			return 0, false, err
 		}
+		found = authz.Filter(c.rights, &resp.QueryMeta, found, visible)
 		if resp.Items, err = keep(found); err == nil {
 			err = sortNear(tx, r.Source, resp.Items)
 		}
@@ -116,7 +120,7 @@ func list[Item any](ctx context.Context, s *Server, c *call, r api.CatalogReques
 
 // nodes lists nodes.
 func (s *Server) nodes(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.Node], error) {
-	return list(ctx, s, c, r, func(tx *store.Txn, ws store.WatchSet) (uint64, []api.Node, error) {
+	return list(ctx, s, c, r, authz.NodeVisible, func(tx *store.Txn, ws store.WatchSet) (uint64, []api.Node, error) {
 		if r.Address != "" {
 			return catalog.NodesAt(tx, ws, r.Address, r.NodeMeta)
 		}
@@ -135,6 +139,7 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			if r.Filter == "" && r.Address == "" {
 				index, resp.Services, err = catalog.Services(tx, ws, r.NodeMeta)
+				resp.Services = authz.FilterServiceNames(c.rights, &resp.QueryMeta, resp.Services)
 				return index, len(resp.Services) > 0, err
 			}
 			var all []api.CatalogService
@@ -144,7 +149,8 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 				index, all, err = catalog.AllInstances(tx, ws, r.NodeMeta)
 			}
 			if err == nil {
-				all, err = keep(all)
+				// The filter could probe nodes, so these must be visible too.
+				all, err = keep(authz.Filter(c.rights, &resp.QueryMeta, all, authz.InstanceVisible))
 			}
 			resp.Services = catalog.TagsByName(all)
 			return index, len(resp.Services) > 0, err
@@ -155,7 +161,7 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 // serviceNodes lists the instances of a service.
 func (s *Server) serviceNodes(ctx context.Context, c *call,
 	r api.CatalogRequest) (api.List[api.CatalogService], error) {
-	return list(ctx, s, c, r,
+	return list(ctx, s, c, r, authz.InstanceVisible,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.CatalogService, error) {
 			return catalog.Instances(tx, ws, r.Service, r.Tags, r.NodeMeta)
 		})
@@ -175,6 +181,11 @@ func (s *Server) nodeServices(ctx context.Context, c *call, r api.CatalogRequest
 				return 0, false, err
 			}
 			index, resp.Node, resp.Services, err = catalog.Node(tx, ws, name)
+			if resp.Node != nil && !authz.NodeVisible(c.rights, resp.Node) {
+				resp.Node, resp.Services = nil, nil
+				authz.MarkFiltered(c.rights, &resp.QueryMeta)
+			}
+			resp.Services = authz.Filter(c.rights, &resp.QueryMeta, resp.Services, authz.ServiceVisible)
 			if err == nil {
 				resp.Services, err = keep(resp.Services)
 			}
@@ -185,7 +196,7 @@ func (s *Server) nodeServices(ctx context.Context, c *call, r api.CatalogRequest
 
 // nodeChecks lists the checks of a node.
 func (s *Server) nodeChecks(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
-	return list(ctx, s, c, r,
+	return list(ctx, s, c, r, authz.CheckVisible,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.HealthCheck, error) {
 			index, found, err := catalog.ChecksOfNode(tx, ws, r.Node)
 			return effective(tx, r, index, found, err)
@@ -194,7 +205,7 @@ func (s *Server) nodeChecks(ctx context.Context, c *call, r api.CatalogRequest) 
 
 // serviceChecks lists the checks of the instances of a service.
 func (s *Server) serviceChecks(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
-	return list(ctx, s, c, r,
+	return list(ctx, s, c, r, authz.CheckVisible,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.HealthCheck, error) {
 			index, found, err := catalog.ChecksOfService(tx, ws, r.Service, r.NodeMeta)
 			return effective(tx, r, index, found, err)
@@ -203,7 +214,7 @@ func (s *Server) serviceChecks(ctx context.Context, c *call, r api.CatalogReques
 
 // checksInState lists the checks in a state, or in any.
 func (s *Server) checksInState(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
-	return list(ctx, s, c, r,
+	return list(ctx, s, c, r, authz.CheckVisible,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.HealthCheck, error) {
 			if !r.Effective {
 				return catalog.ChecksInState(tx, ws, r.State, r.NodeMeta)
@@ -219,7 +230,7 @@ func (s *Server) checksInState(ctx context.Context, c *call, r api.CatalogReques
 // healthOfService lists the instances of a service with their checks.
 func (s *Server) healthOfService(ctx context.Context, c *call,
 	r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
-	resp, err := list(ctx, s, c, r,
+	resp, err := list(ctx, s, c, r, authz.HealthVisible,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.CheckServiceNode, error) {
 			index, found, err := catalog.Health(tx, ws, r.Service, r.Tags, r.NodeMeta, r.Passing)
 			if err != nil || !r.Effective {

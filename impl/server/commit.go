@@ -15,8 +15,8 @@ import (
 // enqueueTimeout bounds a command's wait for a place in raft's queue.
 const enqueueTimeout = 30 * time.Second
 
-// commit replicates and applies a command. An error of the state machine becomes fault.Internal, as
-// in Consul: all servers have refused the command.
+// commit replicates and applies a command. An error of the state machine means that
+// all servers have refused the command.
 func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, any, error) {
 	command, err := s.fsm.Encode(t, request)
 	if err != nil {
@@ -41,7 +41,7 @@ func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, a
 		return 0, nil, fault.Wrap(fault.Unknown, err)
 	}
 	if refusal, ok := answer.(error); ok {
-		return 0, nil, fault.Wrap(fault.Internal, refusal)
+		return 0, nil, refusal
 	}
 	return s.fsm.StateIndex(index), answer, nil
 }

@@ -14,6 +14,7 @@ import (
 	"tribune/impl/coordinate"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/authz"
 	"tribune/impl/internal/request"
 	"tribune/impl/store"
 )
@@ -131,6 +132,7 @@ func coordinates(ctx context.Context, s *Server, c *call,
 	err := s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			index, resp.Items, err = find(tx, ws)
+			resp.Items = authz.Filter(c.rights, &resp.QueryMeta, resp.Items, authz.CoordinateVisible)
 			return index, len(resp.Items) > 0, err
 		})
 	return resp, err

@@ -45,7 +45,7 @@ func (l leading) Replaces() bool { return l.server.replaces() }
 func (l leading) Members() []api.Member { return l.server.pool.Members() }
 
 // Servers implements leader.Server.
-func (l leading) Servers() []gossip.Server { return l.server.servers() }
+func (l leading) Servers() []gossip.Server { return l.server.eligibleServers() }
 
 // Group implements leader.Server.
 func (l leading) Group() ([]consensus.Server, error) { return l.server.Raft().Servers() }

@@ -4,9 +4,11 @@ import (
 	"context"
 
 	"tribune/impl/consensus"
+	"tribune/impl/internal/authz"
 	"tribune/impl/internal/overview"
 	"tribune/impl/internal/request"
 	"tribune/impl/rpc"
+	"tribune/impl/store"
 )
 
 // Requests among the servers of one raft group.
@@ -25,75 +27,75 @@ func peerMethod[Req, Resp any](name string) request.Method[Req, Resp] {
 	return request.Method[Req, Resp]{Name: name, Kind: request.Read, AnyServer: true, ServersOnly: true}
 }
 
-// table pairs each request with its handler.
+// table pairs each request with the right that it needs and its handler.
 func (s *Server) table() []endpoint {
-	return []endpoint{
-		handle(request.Register(), s.register, s.prepareRegister),
-		handle(request.Deregister(), s.deregister, prepareDeregister),
-		handle(request.Nodes(), s.nodes),
-		handle(request.Services(), s.services),
-		handle(request.ServiceNodes(), s.serviceNodes),
-		handle(request.NodeServices(), s.nodeServices),
-		handle(request.NodeChecks(), s.nodeChecks),
-		handle(request.ServiceChecks(), s.serviceChecks),
-		handle(request.ChecksInState(), s.checksInState),
-		handle(request.HealthOfService(), s.healthOfService),
+	return append(s.aclTable(),
+		handle(request.Register(), authz.Register, s.register, s.prepareRegister),
+		handle(request.Deregister(), authz.Deregister, s.deregister, prepareDeregister),
+		handle(request.Nodes(), perItem, s.nodes),
+		handle(request.Services(), perItem, s.services),
+		handle(request.ServiceNodes(), perItem, s.serviceNodes),
+		handle(request.NodeServices(), perItem, s.nodeServices),
+		handle(request.NodeChecks(), perItem, s.nodeChecks),
+		handle(request.ServiceChecks(), perItem, s.serviceChecks),
+		handle(request.ChecksInState(), perItem, s.checksInState),
+		handle(request.HealthOfService(), perItem, s.healthOfService),
 
-		handle(request.KVGet(), s.kvGet),
-		handle(request.KVKeys(), s.kvKeys),
-		handle(request.KVApply(), s.kvApply, s.prepareKV),
-		handle(request.TxnApply(), s.txnApply),
-		handle(request.TxnRead(), s.txnRead),
+		handle(request.KVGet(), s.mayGetKeys, s.kvGet),
+		handle(request.KVKeys(), s.mayListKeys, s.kvKeys),
+		handle(request.KVApply(), authz.KV, s.kvApply, s.prepareKV),
+		handle(request.TxnApply(), perItem, s.txnApply),
+		handle(request.TxnRead(), perItem, s.txnRead),
 
-		handle(request.SessionApply(), s.sessionApply, s.prepareSession),
-		handle(request.SessionRead(), s.sessionRead),
-		handle(request.SessionRenew(), s.sessionRenew),
+		handle(request.SessionApply(), authz.Session, s.sessionApply, s.prepareSession),
+		handle(request.SessionRead(), perItem, s.sessionRead),
+		handle(request.SessionRenew(), mayRenewSession, s.sessionRenew),
 
-		handle(request.QueryApply(), s.queryApply, prepareQuery),
-		handle(request.QueryRead(), s.queryRead),
-		handle(request.QueryExecute(), s.queryExecute),
-		handle(request.QueryExplain(), s.queryExplain),
-		handle(request.QueryFailover(), s.queryFailover),
+		handle(request.QueryApply(), authz.Query, s.queryApply, prepareQuery),
+		handle(request.QueryRead(), perItem, s.queryRead),
+		handle(request.QueryExecute(), perItem, s.queryExecute).actingAs(querySecret),
+		handle(request.QueryExplain(), perItem, s.queryExplain),
+		handle(request.QueryFailover(), perItem, s.queryFailover),
 
-		handle(request.Datacenters(), s.datacenters),
-		handle(request.EventFire(), s.eventFire),
-		handle(request.WANProbe(), s.wanProbe),
+		public(request.Datacenters(), s.datacenters),
+		handle(request.EventFire(), mayFireEvent, s.eventFire),
+		public(request.WANProbe(), s.wanProbe),
 
-		handle(request.CoordinateUpdate(), s.coordinateUpdate),
-		handle(request.CoordinateBatch(), s.coordinateBatch),
-		handle(request.CoordinateNodes(), s.coordinateNodes),
-		handle(request.CoordinateNode(), s.coordinateNode),
-		handle(request.CoordinateDatacenters(), s.coordinateDatacenters),
+		handle(request.CoordinateUpdate(), mayUpdateCoordinate, s.coordinateUpdate),
+		public(request.CoordinateBatch(), s.coordinateBatch),
+		handle(request.CoordinateNodes(), perItem, s.coordinateNodes),
+		handle(request.CoordinateNode(), mayReadCoordinate, s.coordinateNode),
+		public(request.CoordinateDatacenters(), s.coordinateDatacenters),
 
-		handle(request.OverviewProblems(), summarize(s, overview.Problems)),
-		handle(request.OverviewServices(), summarize(s, overview.Services)),
-		handle(request.OverviewInstances(), summarize(s, overview.Instances)),
-		handle(request.OverviewNodes(), summarize(s, overview.Nodes)),
-		handle(request.OverviewSessions(), summarize(s, overview.Sessions)),
+		handle(request.OverviewProblems(), perItem, summarize(s, overview.Problems)),
+		handle(request.OverviewServices(), perItem, summarize(s, overview.Services)),
+		handle(request.OverviewInstances(), perItem, summarize(s, overview.Instances)),
+		handle(request.OverviewNodes(), perItem, summarize(s, overview.Nodes)),
+		handle(request.OverviewSessions(), perItem, summarize(s, overview.Sessions)),
 
-		handle(request.SnapshotSave(), s.snapshotSave),
-		handle(request.SnapshotRestore(), s.snapshotRestore),
+		handle(request.SnapshotSave(), aclWrite, s.snapshotSave),
+		handle(request.SnapshotRestore(), aclWrite, s.snapshotRestore),
 
-		handle(request.CARoots(), s.caRoots),
-		handle(request.CASign(), s.caSign),
-		handle(request.AutoEncryptSign(), s.signAgentCert, s.prepareAgentCert),
-		handle(request.Keyring(), s.keyring),
+		public(request.CARoots(), s.caRoots),
+		handle(request.CASign(), mayCertifyService, s.caSign),
+		handle(request.AutoEncryptSign(), mayCertifyAgent, s.signAgentCert, s.prepareAgentCert),
+		handle(request.Keyring(), mayUseKeyring, s.keyring),
 
-		handle(request.RaftLeader(), s.raftLeader),
-		handle(request.RaftPeers(), s.raftPeers),
-		handle(request.RaftConfiguration(), s.raftConfiguration),
-		handle(request.RemovePeer(), s.removePeer),
-		handle(request.TransferLeadership(), s.transferLeadership),
-		handle(request.Autopilot(), s.autopilot),
-		handle(request.SetAutopilot(), s.setAutopilot),
-		handle(request.GroupHealth(), s.groupHealth),
-		handle(request.Usage(), s.usage),
+		public(request.RaftLeader(), s.raftLeader),
+		public(request.RaftPeers(), s.raftPeers),
+		handle(request.RaftConfiguration(), operatorRead, s.raftConfiguration),
+		handle(request.RemovePeer(), operatorWrite, s.removePeer),
+		handle(request.TransferLeadership(), operatorWrite, s.transferLeadership),
+		handle(request.Autopilot(), operatorRead, s.autopilot),
+		handle(request.SetAutopilot(), authz.Autopilot, s.setAutopilot),
+		handle(request.GroupHealth(), operatorRead, s.groupHealth),
+		handle(request.Usage(), operatorRead, s.usage),
 
-		handle(peerMethod[nothing, []consensus.Server](methodGroup), s.group).duringStart(),
-		handle(peerMethod[nothing, vote](methodTerm), s.term).duringStart(),
-		handle(peerMethod[claim, claim](methodClaim), s.claimed).duringStart(),
-		handle(peerMethod[nothing, progress](methodProgress), s.progress).duringStart(),
-	}
+		public(peerMethod[nothing, []consensus.Server](methodGroup), s.group).duringStart(),
+		public(peerMethod[nothing, vote](methodTerm), s.term).duringStart(),
+		public(peerMethod[claim, claim](methodClaim), s.claimed).duringStart(),
+		public(peerMethod[nothing, progress](methodProgress), s.progress).duringStart(),
+	)
 }
 
 // endpoint is a row of the table, with the types of request and response erased.
@@ -101,6 +103,9 @@ type endpoint struct {
 	request.Spec
 	early   bool // served while the server is still starting
 	prepare func(*call) error
+	relay   relay                          // in a secondary datacenter; may be nil
+	secret  func(*store.Txn, *call) string // whose rights count
+	allowed func(*store.Txn, *call) error  // nil: no token is needed
 	execute func(context.Context, *call) error
 	expose  func(*Server, origin) rpc.Method
 }
@@ -109,6 +114,19 @@ type endpoint struct {
 // The functions prepare validate and complete the request on each server of its datacenter that it
 // passes, so that an invalid one does not wait for a leader.
 func handle[Req, Resp any](
+	m request.Method[Req, Resp],
+	allowed right[Req],
+	handler func(context.Context, *call, Req) (Resp, error),
+	prepare ...func(*call, *Req) error,
+) endpoint {
+	e := public(m, handler, prepare...)
+	e.secret = func(_ *store.Txn, c *call) string { return *c.Token }
+	e.allowed = func(tx *store.Txn, c *call) error { return allowed(tx, c.rights, *c.Request.(*Req)) }
+	return e
+}
+
+// public is handle for a request that needs no token.
+func public[Req, Resp any](
 	m request.Method[Req, Resp],
 	handler func(context.Context, *call, Req) (Resp, error),
 	prepare ...func(*call, *Req) error,
@@ -136,6 +154,16 @@ func handle[Req, Resp any](
 			return resp, err
 		})
 	}
+	return e
+}
+
+func (e endpoint) actingAs(secret func(*store.Txn, *call) string) endpoint {
+	e.secret = secret
+	return e
+}
+
+func (e endpoint) relayedBy(r relay) endpoint {
+	e.relay = r
 	return e
 }
 

@@ -72,6 +72,9 @@ func (s *Server) tryLeader(ctx context.Context, c *call, wait time.Duration) err
 	if address == "" || id == s.Raft().ID() {
 		return fault.New(fault.NoLeader, fault.TextNoLeader)
 	}
+	if err := s.checkLeaderEnforces(c, address); err != nil {
+		return err
+	}
 	if c.Kind != request.Write {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, wait+leaderTimeout)

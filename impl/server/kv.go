@@ -6,6 +6,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/authz"
 	"tribune/impl/kv"
 	"tribune/impl/session"
 	"tribune/impl/store"
@@ -20,6 +21,7 @@ func (s *Server) kvGet(ctx context.Context, c *call, r api.KVRequest) (api.KVRes
 			if r.Recurse {
 				s.lists <- struct{}{}
 				index, resp.Entries, err = kv.List(tx, ws, r.Key)
+				resp.Entries = authz.Filter(c.rights, &resp.QueryMeta, resp.Entries, authz.EntryVisible)
 				<-s.lists
 				return index, len(resp.Entries) > 0, err
 			}
@@ -37,7 +39,9 @@ func (s *Server) kvKeys(ctx context.Context, c *call, r api.KVKeysRequest) (api.
 	var resp api.KVKeysResponse
 	err := s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
-			index, resp.Keys, err = kv.Keys(tx, ws, r.Prefix, r.Separator)
+			index, entries, err := kv.List(tx, ws, r.Prefix)
+			entries = authz.Filter(c.rights, &resp.QueryMeta, entries, authz.EntryVisible)
+			resp.Keys = kv.KeysOf(entries, r.Prefix, r.Separator)
 			return index, len(resp.Keys) > 0, err
 		})
 	return resp, err
@@ -63,7 +67,7 @@ func (s *Server) kvApply(ctx context.Context, c *call, r api.KVApplyRequest) (ap
 			return api.KVApplyResponse{}, s.confirm(ctx, c.ended) // another leader may have released the lock
 		}
 	}
-	index, answer, err := s.commit(ctx, fsm.KVSType, r)
+	index, answer, err := s.commitAs(ctx, c, fsm.KVSType, &r)
 	if err != nil {
 		return api.KVApplyResponse{}, err
 	}

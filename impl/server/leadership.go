@@ -116,7 +116,10 @@ func (s *Server) watchLeadership() {
 				defer close(done)
 				<-before
 				if s.establish(ctx) {
+					var acls sync.WaitGroup
+					acls.Go(func() { s.leadACLs(ctx) })
 					s.duties.Run(ctx)
+					acls.Wait()
 				}
 			})
 		}
@@ -137,6 +140,7 @@ func (s *Server) establish(ctx context.Context) bool {
 		err := s.watched(func() error { return s.Raft().Barrier(barrier) })
 		cancel()
 		if st := s.Raft().Status(); err == nil && st.Leader && st.Term == term {
+			_ = s.activateACLs(ctx) // so that the first request finds its token; maintainACLs retries and logs
 			s.duties.Begin()
 			return s.leadership.begin(ctx, term)
 		}

@@ -155,7 +155,7 @@ func (s *Server) autopilot(ctx context.Context, c *call, _ api.QueryOptions) (ap
 // setAutopilot changes the settings of autopilot.
 func (s *Server) setAutopilot(ctx context.Context, c *call,
 	r api.AutopilotApplyRequest) (api.AutopilotApplyResponse, error) {
-	_, answer, err := s.commit(ctx, fsm.AutopilotType|fsm.IgnoreUnknown, r)
+	_, answer, err := s.commitAs(ctx, c, fsm.AutopilotType|fsm.IgnoreUnknown, &r)
 	ok, _ := answer.(bool)
 	return api.AutopilotApplyResponse{OK: ok}, err
 }

@@ -3,6 +3,8 @@ package server
 import (
 	"context"
 
+	"tribune/impl/internal/acl"
+	"tribune/impl/internal/authz"
 	"tribune/impl/internal/overview"
 	"tribune/impl/store"
 )
@@ -16,8 +18,20 @@ func summarize[Item any](
 		err = s.run(ctx, c, &page.QueryMeta, func(tx *store.Txn, ws store.WatchSet) (index uint64, _ bool, err error) {
 			s.lists <- struct{}{} // one change wakes all open pages, which must not starve raft
 			defer func() { <-s.lists }()
-			all := func(string) bool { return true }
-			index, page, err = list(tx, ws, r, overview.Rights{Node: all, Service: all, Key: all, Session: all})
+			hidden := false
+			readable := func(resource acl.Resource) func(string) bool {
+				return func(name string) bool {
+					ok := c.rights.Allows(resource, acl.Read, name)
+					hidden = hidden || !ok
+					return ok
+				}
+			}
+			index, page, err = list(tx, ws, r, overview.Rights{
+				Node: readable(acl.Node), Service: readable(acl.Service), Key: readable(acl.Key), Session: readable(acl.Session),
+			})
+			if hidden {
+				authz.MarkFiltered(c.rights, &page.QueryMeta)
+			}
 			return index, true, err // even an empty page has counts
 		})
 		return page, err

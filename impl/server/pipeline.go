@@ -36,6 +36,8 @@ type call struct {
 	origin   origin
 	// ended is closed when this server stops leading. It is nil unless the handler runs as the leader.
 	ended <-chan struct{}
+	// principal is the token, as resolved in the state that the handler reads.
+	principal
 }
 
 // Do carries out a request of this process.
@@ -55,6 +57,7 @@ func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) er
 		return fault.New(fault.Unavailable, "this server is starting")
 	}
 	if c.Datacenter != "" && c.Datacenter != s.config.Datacenter {
+		s.withholdLocalToken(c)
 		return s.forwardToDatacenter(ctx, c)
 	}
 	if err := c.endpoint.prepare(c); err != nil {
@@ -72,8 +75,18 @@ func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) er
 	return s.forwardToLeader(ctx, c)
 }
 
-// execute runs the handler of c on this server; see call.ended.
+// execute authorizes c and runs its handler on this server; see call.ended.
 func (s *Server) execute(ctx context.Context, c *call, ended <-chan struct{}) error {
 	c.ended = ended
+	if c.endpoint.relay != nil && s.secondary() {
+		if relayed, err := c.endpoint.relay(ctx, c); relayed {
+			return err
+		}
+	}
+	if c.Kind != request.BlockingRead { // run authorizes those, with each state that they read
+		if err := s.authorize(ctx, c, s.fsm.Store().Read(), nil); err != nil {
+			return err
+		}
+	}
 	return c.endpoint.execute(ctx, c)
 }

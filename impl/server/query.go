@@ -11,6 +11,8 @@ import (
 	"tribune/impl/catalog"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/acl"
+	"tribune/impl/internal/authz"
 	"tribune/impl/internal/request"
 	"tribune/impl/query"
 	"tribune/impl/store"
@@ -35,8 +37,8 @@ func prepareQuery(c *call, r *api.QueryApplyRequest) (err error) {
 	return nil
 }
 
-func (s *Server) queryApply(ctx context.Context, _ *call, r api.QueryApplyRequest) (api.QueryApplyResponse, error) {
-	_, _, err := s.commit(ctx, fsm.QueryType, r)
+func (s *Server) queryApply(ctx context.Context, c *call, r api.QueryApplyRequest) (api.QueryApplyResponse, error) {
+	_, _, err := s.commitAs(ctx, c, fsm.QueryType, &r)
 	return api.QueryApplyResponse{ID: r.Query.ID}, err
 }
 
@@ -48,8 +50,17 @@ func (s *Server) queryRead(ctx context.Context, c *call, r api.QueryRequest) (ap
 	err := s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			index, resp.Items, err = query.Read(tx, ws, r)
-			if err == nil && r.ID != "" && len(resp.Items) == 0 {
+			switch {
+			case err != nil:
+			case r.ID == "":
+				resp.Items = authz.Filter(c.rights, &resp.QueryMeta, resp.Items, authz.QueryVisible)
+			case len(resp.Items) == 0:
 				err = errNoQuery()
+			default:
+				err = authz.ShowQuery(c.rights, &resp.Items[0])
+			}
+			for i := range resp.Items {
+				authz.Redact(c.rights, &resp.Items[i].Token)
 			}
 			return index, len(resp.Items) > 0, err
 		})
@@ -69,10 +80,21 @@ func (s *Server) queryExplain(ctx context.Context, c *call,
 			}
 			if err == nil {
 				resp.Query = *q
+				authz.Redact(c.rights, &resp.Query.Token)
+				err = authz.ShowQuery(c.rights, q)
 			}
 			return 0, true, err
 		})
 	return resp, err
+}
+
+// querySecret returns the token with which a prepared query is executed: its own, if it has one.
+func querySecret(tx *store.Txn, c *call) string {
+	q, _ := query.Resolve(tx, c.Request.(*api.QueryExecuteRequest).QueryIDOrName) // queryExecute reports errors
+	if q != nil && q.Token != "" {
+		return q.Token
+	}
+	return *c.Token
 }
 
 // queryExecute returns the instances that match a prepared query, from another datacenter if this
@@ -86,6 +108,7 @@ func (s *Server) queryExecute(ctx context.Context, c *call,
 		if err != nil || q == nil {
 			return 0, false, cmp.Or(err, errNoQuery())
 		}
+		match.Token = cmp.Or(q.Token, r.Token)
 		match.Service = q.Service
 		match.Service.Connect = q.Service.Connect || r.Connect
 		from := r.Source
@@ -93,7 +116,7 @@ func (s *Server) queryExecute(ctx context.Context, c *call,
 			from.Node = r.Agent
 		}
 		resp.QueryResult = api.QueryResult{Service: q.Service.Service, DNS: q.DNS, Datacenter: s.config.Datacenter}
-		resp.Nodes, err = matchingInstances(tx, match, from)
+		resp.Nodes, err = matchingInstances(tx, c.rights, &resp.QueryMeta, match, from)
 		return 0, true, err
 	})
 	if err == nil && len(resp.Nodes) == 0 {
@@ -104,12 +127,13 @@ func (s *Server) queryExecute(ctx context.Context, c *call,
 
 // matchingInstances returns this datacenter's instances for a query: those nearest to from first,
 // otherwise in random order.
-func matchingInstances(tx *store.Txn, r request.FailoverRequest, from api.Source) ([]api.CheckServiceNode, error) {
+func matchingInstances(tx *store.Txn, rights *acl.Authorizer, meta *api.QueryMeta,
+	r request.FailoverRequest, from api.Source) ([]api.CheckServiceNode, error) {
 	_, all, err := catalog.Health(tx, nil, r.Service.Service, nil, nil, false)
 	if err != nil {
 		return nil, err
 	}
-	nodes := query.Choose(r.Service, all)
+	nodes := query.Choose(r.Service, authz.Filter(rights, meta, all, authz.HealthVisible))
 	rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	if err := sortNear(tx, from, nodes); err != nil {
 		return nil, err

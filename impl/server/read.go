@@ -109,7 +109,8 @@ func (s *Server) age() time.Duration {
 }
 
 // run executes q in the consistency mode of c, and fills in meta. For a blocking query it repeats q
-// until the index passes MinQueryIndex or the time is up.
+// until the index passes MinQueryIndex or the time is up. Each time it resolves the token in the
+// transaction of q, so data and rights are of one moment, and a revocation ends the wait.
 func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup) error {
 	opts, ended := *c.Query, c.ended
 	wait := ctx
@@ -143,6 +144,14 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		abandoned := s.fsm.Store().Abandoned()
 		ws := store.WatchSet{}
 		tx := s.fsm.Store().Read()
+		previous := c.rights
+		if err := s.authorize(ctx, c, tx, ws); err != nil {
+			return err
+		}
+		if previous != nil && previous.Version() != c.rights.Version() {
+			blocks = false // the client may now see more or less at the same index
+		}
+		meta.ResultsFilteredByACLs = false
 		index, found, err := q(tx, ws)
 		if err == nil {
 			index, err = indexAfterRestore(tx, c, index, found, replaced)
@@ -161,7 +170,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		}
 		ws.Add(abandoned)
 		ws.Add(ended)
-		if s.fsm.Store().Wait(wait, ws) != nil {
+		if s.awaitChange(wait, c, ws) != nil {
 			if s.ctx.Err() != nil && c.origin == fromFollower {
 				return fault.New(fault.NotLeader, "this server is shutting down") // another server can continue
 			}

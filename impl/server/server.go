@@ -9,6 +9,8 @@
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.
 //   - pipeline.go routes every request: to another datacenter (wan.go) or to the leader (forward.go).
+//   - authorize.go resolves tokens, and rights.go says what requests need. acl*.go manage tokens and
+//     policies, their replication and their roll-out.
 //   - read.go implements reads: the three consistency modes and blocking queries;
 //     confirm.go confirms the leadership for consistent reads.
 //   - addresses.go knows the addresses of the other servers.
@@ -60,6 +62,7 @@ type Config struct {
 	BootstrapExpect int  // create the first group once there are this many servers; 0: join an existing one
 
 	Limits Limits
+	ACL    ACLConfig
 
 	Node         *api.Node // metadata and tagged addresses for the first registration; may be nil
 	ReapServices bool      // deregister services that are critical for too long, see critical.go
@@ -138,6 +141,7 @@ type Server struct {
 	delays      delays
 	coordinates coordinateQueue
 	duties      *leader.Duties
+	acl         accessControl
 
 	ctx  context.Context // ends when the server closes
 	stop context.CancelFunc
@@ -212,6 +216,7 @@ func (s *Server) open(ctx context.Context) error {
 		return err
 	}
 	s.duties = newDuties(s)
+	s.openACLs()
 	if err := s.checkAway(ctx); err != nil {
 		return err
 	}
@@ -241,7 +246,7 @@ func (c Config) tags(raftID string) map[string]string {
 	tags := gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LAN.Advertise, strconv.Itoa(int(c.RPC.Advertise.Port())))
 	tags[tagRestore] = "1"
 	tags["raft_vsn"] = "3"
-	tags["acls"] = "0" // access control is off
+	c.ACL.announce(tags)
 	if raftID != c.NodeID {
 		gossip.SetServerID(tags, raftID)
 	}
@@ -258,6 +263,7 @@ func (c Config) tags(raftID string) map[string]string {
 // and the leader's checks.
 func (s *Server) watchMembers() {
 	s.servers() // updates the address book
+	s.trackUnprotected()
 	s.duties.MembersChanged(s.pool.Members())
 	done := s.tryBootstrap()
 	for {
@@ -271,6 +277,7 @@ func (s *Server) watchMembers() {
 		case <-again:
 		case <-s.pool.Changed():
 			s.servers()
+			s.trackUnprotected()
 			s.duties.MembersChanged(s.pool.Members())
 			if err := s.client.Keep(s.addresses()); err != nil {
 				s.log.Warn("could not close the connection to a former server", "error", err)
@@ -334,6 +341,9 @@ func (s *Server) Close() error {
 			errs = append(errs, s.client.Close())
 		}
 		s.wait.Wait()
+		if s.acl.cache != nil {
+			s.acl.cache.Close()
+		}
 		s.close.err = errors.Join(errs...)
 	})
 	return s.close.err

@@ -11,6 +11,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/authz"
 	"tribune/impl/session"
 	"tribune/impl/store"
 )
@@ -28,9 +29,15 @@ func (s *Server) prepareSession(_ *call, r *api.SessionApplyRequest) error {
 	return checkSession(&r.Session, s.config.Times.SessionTTLMin)
 }
 
-func (s *Server) sessionApply(ctx context.Context, _ *call,
+func (s *Server) sessionApply(ctx context.Context, c *call,
 	r api.SessionApplyRequest) (api.SessionApplyResponse, error) {
-	_, _, err := s.commit(ctx, fsm.SessionType, r)
+	if c.rights.Enforcing() && r.Op != api.SessionCreate {
+		// Destroying a session that has ended needs no right, so it must not add to the log.
+		if found, err := session.Find(s.fsm.Store().Read(), r.Session.ID); found == nil {
+			return api.SessionApplyResponse{ID: r.Session.ID}, cmp.Or(err, s.confirm(ctx, c.ended))
+		}
+	}
+	_, _, err := s.commitAs(ctx, c, fsm.SessionType, &r)
 	return api.SessionApplyResponse{ID: r.Session.ID}, err
 }
 
@@ -69,6 +76,7 @@ func (s *Server) sessionRead(ctx context.Context, c *call, r api.SessionRequest)
 	err := s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			index, resp.Items, err = session.Read(tx, ws, r)
+			resp.Items = authz.Filter(c.rights, &resp.QueryMeta, resp.Items, authz.SessionVisible)
 			return index, len(resp.Items) > 0, err
 		})
 	return resp, err

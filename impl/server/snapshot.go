@@ -80,7 +80,7 @@ func (s *Server) snapshotSave(ctx context.Context, c *call, _ api.QueryOptions) 
 }
 
 // snapshotRestore returns a stream that checks an archive and then replaces the state by it.
-func (s *Server) snapshotRestore(_ context.Context, _ *call, r request.Restore) (rpc.Stream, error) {
+func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) (rpc.Stream, error) {
 	for _, m := range s.pool.Members() {
 		if _, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Status != gossip.StatusLeft && m.Tags[tagRestore] == "" {
 			return rpc.Stream{}, fmt.Errorf("server %s runs a release without snapshots: upgrade or remove it first", m.Name)
@@ -94,7 +94,7 @@ func (s *Server) snapshotRestore(_ context.Context, _ *call, r request.Restore) 
 		if err := s.adopt(snap.State); err != nil {
 			return err
 		}
-		if err := s.replicate(ctx, snap, r.Grace); err != nil {
+		if err := s.replicate(ctx, c, snap, r.Grace); err != nil {
 			return err
 		}
 		s.log.Info("restored a snapshot", "id", snap.Meta.ID, "omitted", strings.Join(snap.Omissions(), "; "))
@@ -129,7 +129,7 @@ func (s *Server) adopt(state *fsm.State) (err error) {
 
 // replicate appends a snapshot's state to the log and commits the switch to it. Of concurrent
 // restores, the one that started last succeeds.
-func (s *Server) replicate(ctx context.Context, snap *snapshot.Snapshot, grace time.Duration) error {
+func (s *Server) replicate(ctx context.Context, c *call, snap *snapshot.Snapshot, grace time.Duration) error {
 	var upload bytes.Buffer
 	if err := fsm.WriteUpload(&upload, snap.State); err != nil {
 		return err
@@ -140,7 +140,8 @@ func (s *Server) replicate(ctx context.Context, snap *snapshot.Snapshot, grace t
 	}
 	seq := 0
 	for chunk := range slices.Chunk(upload.Bytes(), restoreChunkSize) {
-		_, _, err := s.commit(ctx, fsm.RestoreType, restore.Command{Op: restore.OpAppend, ID: id, Seq: seq, Data: chunk})
+		_, _, err := s.commitAs(ctx, c, fsm.RestoreType,
+			restore.Command{Op: restore.OpAppend, ID: id, Seq: seq, Data: chunk})
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			// If this fails too, the next leader discards the chunks.
 			_, _, _ = s.commit(s.ctx, fsm.RestoreType, restore.Command{Op: restore.OpDiscard, ID: id})
@@ -148,7 +149,7 @@ func (s *Server) replicate(ctx context.Context, snap *snapshot.Snapshot, grace t
 		}
 		seq++
 	}
-	_, _, err = s.commit(ctx, fsm.RestoreType, restore.Command{
+	_, _, err = s.commitAs(ctx, c, fsm.RestoreType, restore.Command{
 		Op: restore.OpCommit, ID: id, Seq: seq, Index: snap.Meta.Index, Grace: grace,
 	})
 	return err

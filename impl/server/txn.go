@@ -7,6 +7,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/authz"
 	"tribune/impl/session"
 	"tribune/impl/store"
 )
@@ -22,6 +23,9 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 			op.Check.Check.CheckID = op.Check.Check.Name
 		}
 	}
+	if denied := s.deniedOps(s.fsm.Store().Read(), c.rights, r.Ops); len(denied) > 0 {
+		return api.TxnResponse{Errors: denied}, s.confirm(ctx, c.ended)
+	}
 	var err error
 	if r.AsOf, err = session.Index(s.fsm.Store().Read()); err != nil {
 		return api.TxnResponse{}, err
@@ -29,13 +33,16 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 	if refused := s.refuseTxn(r.Ops); len(refused) > 0 {
 		return api.TxnResponse{Errors: refused}, nil
 	}
-	_, answer, err := s.commit(ctx, fsm.TxnType, r)
+	_, answer, err := s.commitAs(ctx, c, fsm.TxnType, &r)
 	if err != nil {
 		return api.TxnResponse{}, err
 	}
 	resp, ok := answer.(api.TxnResponse)
 	if !ok {
 		return api.TxnResponse{}, fault.New(fault.Internal, "a transaction was answered with a %T", answer)
+	}
+	if c.stored == nil { // else the state machine has filtered, with the rights of that moment
+		resp.Results = authz.Filter(c.rights, new(api.QueryMeta), resp.Results, authz.TxnResultVisible)
 	}
 	return resp, nil
 }
@@ -74,7 +81,11 @@ func (s *Server) txnRead(ctx context.Context, c *call, r api.TxnReadRequest) (ap
 	var resp api.TxnReadResponse
 	err := s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
+			if resp.Errors = s.deniedOps(tx, c.rights, r.Ops); len(resp.Errors) > 0 {
+				return 0, true, nil
+			}
 			resp.TxnResponse = s.fsm.ReadTxn(tx, r.Ops)
+			resp.Results = authz.Filter(c.rights, &resp.QueryMeta, resp.Results, authz.TxnResultVisible)
 			return 0, true, nil
 		})
 	return resp, err

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
@@ -29,7 +28,6 @@ type Authorizer struct {
 	accessor     string
 	rules        ruleSet
 	version      uint64
-	deadline     time.Time
 	unrestricted bool
 }
 
@@ -53,9 +51,6 @@ func Recovery(node string) *Authorizer {
 // Compile returns the authorizer of an identity that a server has sent.
 func Compile(realm Realm, id api.ACLIdentity) (*Authorizer, error) {
 	a := New(realm, id.Token.AccessorID)
-	if t := id.Token.ExpirationTime; t != nil {
-		a.Limit(*t)
-	}
 	a.Add(id.Token.ModifyIndex, ImplicitGrants(id.Token.ACLGrants)...)
 	for _, r := range id.Roles {
 		a.Add(r.ModifyIndex, ImplicitGrants(r.ACLGrants)...)
@@ -80,16 +75,6 @@ func (a *Authorizer) Add(modifyIndex uint64, grants ...Grant) {
 		}
 	}
 }
-
-// Limit moves the deadline to t, unless it is earlier already.
-func (a *Authorizer) Limit(t time.Time) {
-	if a.deadline.IsZero() || t.Before(a.deadline) {
-		a.deadline = t
-	}
-}
-
-// Deadline returns the time at which a waiting request must resolve its token again, if any.
-func (a *Authorizer) Deadline() (time.Time, bool) { return a.deadline, !a.deadline.IsZero() }
 
 // Version returns a number that changes when the token or one of its roles or policies does.
 func (a *Authorizer) Version() uint64 { return a.version }

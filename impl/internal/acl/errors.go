@@ -21,6 +21,17 @@ var (
 		"ACL system must be bootstrapped before making any requests that require authorization: %w", ErrNotFound)
 )
 
+// ErrRootSecret is the error for the secrets that name Consul's built-in authorizers.
+var ErrRootSecret = fault.New(fault.Internal, "Cannot resolve root ACL")
+
+// CheckSecret returns ErrRootSecret for a secret that no token can have.
+func CheckSecret(secret string) error {
+	if secret == "allow" || secret == "deny" || secret == "manage" {
+		return ErrRootSecret
+	}
+	return nil
+}
+
 // IsNotFound reports whether err is or wraps ErrNotFound. Unlike errors.Is it also recognizes an
 // error from another agent, of which only the kind and the text are left.
 func IsNotFound(err error) bool {

@@ -18,7 +18,10 @@ func Index(tx *store.Txn, ws store.WatchSet) (uint64, error) { return tx.Watch(w
 func Tokens(tx *store.Txn, r api.ACLRequest, now time.Time) []api.ACLToken {
 	var found []api.ACLToken
 	for t := range tokens.candidates(tx, r.ID, "") {
-		if !t.Expired(now) && linksTo(t.Policies, r.PolicyID) && linksTo(t.Roles, r.RoleID) &&
+		if t.Expired(now) || t.Local && r.Relayed {
+			continue
+		}
+		if linksTo(t.Policies, r.PolicyID) && linksTo(t.Roles, r.RoleID) &&
 			actsAs(t.ACLGrants, r.ServiceName) && (r.AuthMethod == "" || r.AuthMethod == t.AuthMethod) {
 			found = append(found, t.view(tx))
 		}

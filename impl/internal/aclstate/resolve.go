@@ -21,9 +21,6 @@ func ByAccessor(tx *store.Txn, accessor string) *Token { return tokens.get(tx, a
 // they depend on. Links to deleted objects grant nothing.
 func (t *Token) Authorizer(tx *store.Txn, ws store.WatchSet, realm acl.Realm) *acl.Authorizer {
 	a := acl.New(realm, t.AccessorID)
-	if t.ExpirationTime != nil {
-		a.Limit(*t.ExpirationTime)
-	}
 	a.Add(t.ModifyIndex, t.implicit...)
 	t.walk(tx, ws,
 		func(r *roleRow) { a.Add(r.ModifyIndex, r.implicit...) },

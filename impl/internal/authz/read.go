@@ -1,6 +1,7 @@
 package authz
 
 import (
+	"maps"
 	"slices"
 
 	"tribune/impl/api"
@@ -31,17 +32,30 @@ func Filter[Item any](a *acl.Authorizer, meta *api.QueryMeta, items []Item,
 	return kept
 }
 
+// FilterServiceNames is Filter for the tags of services by name.
+func FilterServiceNames(a *acl.Authorizer, meta *api.QueryMeta, services map[string][]string) map[string][]string {
+	hidden := func(name string, _ []string) bool { return !a.Allows(acl.Service, acl.Read, name) }
+	for name := range services {
+		if hidden(name, nil) {
+			MarkFiltered(a, meta)
+			kept := maps.Clone(services)
+			maps.DeleteFunc(kept, hidden)
+			return kept
+		}
+	}
+	return services
+}
+
 // MarkFiltered notes that a part of a result is hidden. Anonymous callers are not told, since they
 // could otherwise probe for names.
 func MarkFiltered(a *acl.Authorizer, meta *api.QueryMeta) {
 	meta.ResultsFilteredByACLs = !a.Anonymous()
 }
 
-// KeyVisible reports whether a token may see a key.
-func KeyVisible(a *acl.Authorizer, key *string) bool { return a.Allows(acl.Key, acl.Read, *key) }
-
 // EntryVisible reports whether a token may see an entry of the key/value store.
-func EntryVisible(a *acl.Authorizer, e **api.DirEntry) bool { return KeyVisible(a, &(*e).Key) }
+func EntryVisible(a *acl.Authorizer, e **api.DirEntry) bool {
+	return a.Allows(acl.Key, acl.Read, (*e).Key)
+}
 
 // NodeVisible reports whether a token may see a node.
 func NodeVisible(a *acl.Authorizer, n *api.Node) bool { return a.Allows(acl.Node, acl.Read, n.Node) }
@@ -89,6 +103,14 @@ func CoordinateVisible(a *acl.Authorizer, c *api.NodeCoordinate) bool {
 // without a name is a secret.
 func QueryVisible(a *acl.Authorizer, q *api.PreparedQuery) bool {
 	return SecretsVisible(a) || !unnamed(q) && a.Allows(acl.Query, acl.Read, q.Name)
+}
+
+// ShowQuery checks the right to see a prepared query whose ID or name the caller knows.
+func ShowQuery(a *acl.Authorizer, q *api.PreparedQuery) error {
+	if SecretsVisible(a) {
+		return nil
+	}
+	return onQuery(a, acl.Read, q)
 }
 
 // TxnResultVisible reports whether a token may see a result of a transaction.

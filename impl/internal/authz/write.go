@@ -107,7 +107,8 @@ func newInstanceID(node, id string) instanceID {
 
 func (w *catalogWrite) node(name string) error { return OnNode(w.tx, w.a, acl.Node, name) }
 
-// service checks the right to change an instance. One that does not exist counts as the node's.
+// service checks the right to change an instance. Only a token that may write the node gets past one
+// that does not exist.
 func (w *catalogWrite) service(node, id string) error {
 	if slices.Contains(w.added, newInstanceID(node, id)) {
 		return nil
@@ -118,7 +119,10 @@ func (w *catalogWrite) service(node, id string) error {
 	case s != nil:
 		return w.a.Check(acl.Service, acl.Write, s.Service)
 	}
-	return w.node(node)
+	if err := w.node(node); err != nil {
+		return fmt.Errorf("%w: %w", catalog.ErrNoService, err)
+	}
+	return nil
 }
 
 // check checks the right to change a health check. One that does not exist counts as the node's.
@@ -197,7 +201,7 @@ func ExistingSession(tx *store.Txn, a *acl.Authorizer, id string) error {
 // Query checks a write of a prepared query, under its new and its old name.
 func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 	if r.Op != api.QueryDelete {
-		if err := OnQuery(a, acl.Write, &r.Query); err != nil {
+		if err := onQuery(a, acl.Write, &r.Query); err != nil {
 			return err
 		}
 	}
@@ -207,7 +211,7 @@ func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 			return err
 		}
 		if len(old) > 0 {
-			return OnQuery(a, acl.Write, &old[0])
+			return onQuery(a, acl.Write, &old[0])
 		}
 	}
 	// The state machine would refuse the following too, but only after a caller without any right
@@ -223,8 +227,8 @@ func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 	return nil
 }
 
-// OnQuery checks a right on a prepared query. A query without a name is protected only by its ID.
-func OnQuery(a *acl.Authorizer, need acl.Level, q *api.PreparedQuery) error {
+// onQuery checks a right on a prepared query. A query without a name is protected only by its ID.
+func onQuery(a *acl.Authorizer, need acl.Level, q *api.PreparedQuery) error {
 	if unnamed(q) {
 		return nil
 	}

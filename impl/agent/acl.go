@@ -1,0 +1,136 @@
+package agent
+
+import (
+	"context"
+	"crypto/subtle"
+	"net/http"
+	"path"
+
+	"tribune/impl/api"
+	"tribune/impl/config"
+	"tribune/impl/httpapi"
+	"tribune/impl/internal/acl"
+	"tribune/impl/internal/aclcache"
+	"tribune/impl/internal/agenttoken"
+	"tribune/impl/internal/request"
+	"tribune/impl/server"
+)
+
+// openTokens loads the agent's own tokens.
+func (a *Agent) openTokens() (err error) {
+	file := ""
+	if c := a.config; c.ACL.Enabled && c.ACL.TokenPersistence {
+		file = path.Join(c.DataDir, "acl-tokens.json")
+	}
+	if a.tokens, err = agenttoken.Open(file); err == nil {
+		a.configureTokens(a.config.ACL.Tokens)
+	}
+	return err
+}
+
+func (a *Agent) configureTokens(t config.ACLTokens) {
+	overridden := a.tokens.Configure(agenttoken.Secrets{
+		agenttoken.Default: t.Default, agenttoken.Agent: t.Agent, agenttoken.Recovery: t.AgentRecovery,
+		agenttoken.Replication: t.Replication, agenttoken.DNS: t.DNS, agenttoken.FileRegistration: t.FileRegistration,
+	})
+	for _, kind := range overridden {
+		a.log.Warn("a token that was set through the API overrides the one in acl.tokens", "kind", kind)
+	}
+}
+
+func (a *Agent) setToken(kind agenttoken.Kind, secret string) error {
+	if err := a.tokens.Set(kind, secret); err != nil {
+		return err
+	}
+	a.log.Info("Updated agent's ACL token", "kind", kind)
+	a.local.Sync() // the catalog may now accept what it has denied
+	return nil
+}
+
+// withToken returns the backend for a part of the agent that acts with one of the agent's tokens.
+func (a *Agent) withToken(kind agenttoken.Kind) request.Stubs {
+	return request.WithToken(a.backend, a.tokens.Source(kind))
+}
+
+func (a *Agent) serverACL() server.ACLConfig {
+	c := a.config.ACL
+	return server.ACLConfig{
+		Enabled: c.Enabled, DefaultAllow: c.DefaultPolicy == "allow", DownPolicy: aclcache.DownPolicy(c.DownPolicy),
+		TTL: c.TTL(), KeyListPolicy: c.KeyListPolicy, InitialManagement: c.Tokens.InitialManagement,
+		Primary: a.config.Primary, TokenReplication: c.TokenReplication, Tokens: a.tokens,
+	}
+}
+
+// openACLs returns the access control of the HTTP API, or nil if it is disabled.
+func (a *Agent) openACLs() *httpapi.ACL {
+	c := a.config
+	if !c.ACL.Enabled {
+		return nil
+	}
+	if !c.Server {
+		a.rights = aclcache.New(aclcache.Config{
+			Realm: acl.Realm{Datacenter: c.Datacenter, DefaultAllow: c.ACL.DefaultPolicy == "allow"},
+			TTL:   c.ACL.TTL(), DownPolicy: aclcache.DownPolicy(c.ACL.DownPolicy), Fetch: a.fetchIdentity,
+		})
+	}
+	return &httpapi.ACL{
+		DefaultPolicy: c.ACL.DefaultPolicy, DownPolicy: c.ACL.DownPolicy,
+		Authorize: a.authorize, DefaultToken: a.tokens.Source(agenttoken.Default), SetToken: a.setToken,
+		Registrations: a.local, ListEvents: a.reactions.events.ListVisible,
+	}
+}
+
+func (a *Agent) fetchIdentity(ctx context.Context, secret string) (api.ACLIdentity, error) {
+	r := api.ACLResolveRequest{QueryOptions: api.QueryOptions{Token: secret}}
+	resp, err := request.ACLResolve().Do(ctx, a.backend, r)
+	if aclcache.IsOutage(err) && a.ctx.Err() == nil {
+		a.log.Warn("could not resolve a token; acl.down_policy applies", "error", err)
+	}
+	return resp.ACLIdentity, err
+}
+
+// authorize returns the rights of a secret for what this agent serves itself.
+func (a *Agent) authorize(ctx context.Context, secret string) (*acl.Authorizer, error) {
+	recovery := a.tokens.Get(agenttoken.Recovery)
+	if recovery != "" && subtle.ConstantTimeCompare([]byte(secret), []byte(recovery)) == 1 {
+		return acl.Recovery(a.config.NodeName), nil
+	}
+	if s := a.Server(); s != nil {
+		return s.Authorize(ctx, secret)
+	}
+	resolved, err := a.rights.Resolve(ctx, secret)
+	return resolved.Rights, err
+}
+
+// readCached reads through the agent's cache. It resolves the token first, so that a cached result
+// lasts no longer than the rights under which it was fetched.
+func readCached[Resp any](ctx context.Context, acls *httpapi.ACL, r api.CatalogRequest,
+	read func(context.Context, api.CatalogRequest) (Resp, error)) (none Resp, _ error) {
+	if acls != nil && r.Cache.Use {
+		rights, err := acls.Authorize(ctx, r.Token)
+		if err != nil {
+			return none, err
+		}
+		r.Cache.Rights = rights.Version()
+		r.Cache.Use = r.Cache.Rights != 0 // else the token was not resolved, and the servers must decide
+	}
+	return read(ctx, r)
+}
+
+// operatorsOnly admits only requests with the right operator:read, if ACLs are enabled.
+func operatorsOnly(acls *httpapi.ACL, next http.Handler) http.Handler {
+	if acls == nil {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		rights, err := acls.RightsOf(r)
+		if err == nil {
+			err = rights.Check(acl.Operator, acl.Read, "")
+		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}

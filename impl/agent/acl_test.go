@@ -1,0 +1,352 @@
+package agent_test
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"tribune/impl/httpapi"
+)
+
+// TestEveryRouteChecksItsToken walks the table of routes. Unless it is listed here as public, a route
+// must reject an unknown token, and must show and change nothing for a token without rights.
+func TestEveryRouteChecksItsToken(t *testing.T) {
+	public := strings.Fields(`/v1/status/leader /v1/status/peers /v1/catalog/datacenters /v1/coordinate/datacenters
+		/v1/agent/version /v1/connect/ca/roots /v1/agent/connect/ca/roots /v1/acl/bootstrap /v1/acl/replication
+		/v1/acl/login /v1/acl/logout /v1/acl/auth-method /v1/acl/auth-method/ /v1/acl/binding-rule /v1/acl/binding-rule/`)
+	withACLs(t, func(w *aclWorld) {
+		const settings = `enable_debug = true acl { tokens { agent = "` + root + `" } }`
+		s := w.server(1, settings, `node_name = "planted"`)
+		c := w.client(2, settings)
+		const query = ` {"Name":"planted","Service":{"Service":"planted"}}`
+		session, queryID := s.admin("PUT /v1/session/create").ID, s.admin("POST /v1/query"+query).ID
+		s.admin("PUT /v1/kv/planted x")
+		s.admin("PUT /v1/event/fire/planted")
+		// What follows the path in a valid request.
+		rests := map[string]string{
+			"/v1/catalog/register":           ` {"Node":"n","Address":"10.1.1.1"}`,
+			"/v1/catalog/deregister":         ` {"Node":"planted"}`,
+			"/v1/health/state/":              "any",
+			"/v1/txn":                        ` [{"KV":{"Verb":"delete","Key":"planted"}}]`,
+			"/v1/session/info/":              session,
+			"/v1/session/renew/":             session,
+			"/v1/session/destroy/":           session,
+			"/v1/query":                      query,
+			"/v1/query/":                     queryID + query,
+			"/v1/operator/raft/peer":         "?id=x",
+			"/v1/agent/service/register":     ` {"Name":"x"}`,
+			"/v1/agent/check/register":       ` {"Name":"x","TTL":"1m"}`,
+			"/v1/agent/check/update/":        `planted {"Status":"passing"}`,
+			"/v1/agent/service/maintenance/": "planted?enable=true",
+			"/v1/agent/join/":                "10.0.0.1",
+			"/v1/internal/acl/authorize":     " []",
+		}
+		powerless := s.admin("PUT /v1/acl/token {}").SecretID
+		time.Sleep(time.Minute) // for coordinates
+		for _, a := range []secured{s, c} {
+			a.admin(`PUT /v1/agent/service/register {"Name":"planted","Check":{"CheckID":"planted","TTL":"1h"}}`)
+			for _, route := range append(httpapi.Config{ACL: &httpapi.ACL{}}.Paths(), "GET /debug/pprof/cmdline") {
+				method, at, _ := strings.Cut(route, " ")
+				if slices.Contains(public, at) {
+					continue
+				}
+				line := route + cmp.Or(rests[at], " {}")
+				if strings.HasSuffix(at, "/") {
+					line = route + cmp.Or(rests[at], "planted {}")
+				}
+				a.expect(unknownSecret, line, http.StatusForbidden, "ACL not found")
+				r := a.send(powerless, line)
+				reads := method == "GET" || at == "/v1/internal/acl/authorize"
+				empty := reads && r.status == http.StatusOK && !strings.Contains(r.body, "planted")
+				if !empty && !strings.Contains(r.body, "lacks permission") {
+					w.Errorf("%s without rights = %d %.200q, want a denial or an empty result", line, r.status, r.body)
+				}
+			}
+		}
+	})
+}
+
+func TestServiceTokenCannotTakeOver(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		s := w.server(1)
+		s.admin(`PUT /v1/agent/service/register {"Name":"db","Check":{"TTL":"1h"}}`)
+		web := s.admin(`PUT /v1/acl/token {"ServiceIdentities":[{"ServiceName":"web"}]}`).SecretID
+		s.expect(web, `PUT /v1/agent/service/register {"Name":"web"}`, 200, "")
+		const db, node = `'service:write' on "db"`, `'node:write' on "m1"`
+		const local, remote = "PUT /v1/agent/service/register ", `PUT /v1/catalog/register {"Node":"m1","SkipNodeUpdate":true,`
+		for _, c := range [][2]string{
+			{local + `{"Name":"web","ID":"DB"}`, db},
+			{local + `{"Name":"web","ID":"consul"}`, `'service:write' on "consul"`},
+			{local + `{"Name":"web","Check":{"CheckID":"service:db","TTL":"1h"}}`, db},
+			{local + `{"Name":"web","Check":{"CheckID":"serfHealth","TTL":"1h"}}`, node},
+			{local + `{"Name":"web","Kind":"connect-proxy","Proxy":{"DestinationServiceName":"db"}}`, db},
+			{`PUT /v1/agent/check/register {"Name":"_node_maintenance","ServiceID":"web","TTL":"1h"}`, node},
+			{remote + `"Service":{"ID":"DB","Service":"web"}}`, db},
+			{remote + `"Check":{"CheckID":"x","ServiceID":"db","ServiceName":"web"}}`, db},
+			{remote + `"Check":{"CheckID":"serfHealth","ServiceID":"web"}}`, node},
+			{`PUT /v1/catalog/register {"Node":"m1","Address":"10.6.6.6","Service":{"Service":"web"}}`, node},
+			{`PUT /v1/catalog/deregister {"Node":"m1","CheckID":"service:db"}`, db},
+		} {
+			s.lacks(web, c[0], c[1])
+		}
+		s.expect(web, `PUT /v1/txn [{"Service":{"Verb":"delete","Node":"m1","Service":{"ID":"db","Service":"web"}}}]`,
+			409, "service:write")
+		s.expect(web, `PUT /v1/txn [{"Service":{"Verb":"set","Node":"m1","Service":{"ID":"w2","Service":"web"}}},
+			{"Check":{"Verb":"set","Check":{"Node":"m1","CheckID":"c","ServiceID":"w2"}}}]`, 200, "")
+
+		s.admin(`PUT /v1/catalog/register {"Node":"ext","ID":%q,"Address":"10.1.1.1"}`, unknownSecret)
+		most := s.grant("most", `node_prefix "" { policy = "write" } node "ext" { policy = "read" }`).SecretID
+		const ext = `'node:write' on "ext"`
+		s.lacks(most, `PUT /v1/catalog/deregister {"Node":"EXT"}`, ext)
+		s.lacks(most, `PUT /v1/catalog/register {"Node":"new","Address":"10.1.1.2","ID":"`+unknownSecret+`"}`, ext)
+	})
+}
+
+func TestPartialResults(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		s := w.server(1, "acl { enable_key_list_policy = true }")
+		for _, key := range []string{"a/1", "a/hidden/1", "a/z/1"} {
+			s.admin("PUT /v1/kv/%s x", key)
+		}
+		query := s.admin(`POST /v1/query {"Name":"q","Token":%q,"Service":{"Service":"consul"}}`, root).ID
+		token := s.grant("a", `acl = "read" query "q" { policy = "read" } key_prefix "" { policy = "read" }
+			key_prefix "a/" { policy = "write" } key_prefix "a/hidden/" { policy = "deny" }`)
+		s.lacks(token.SecretID, "GET /v1/kv/?recurse", "'key:list'")
+		s.lacks(token.SecretID, "DELETE /v1/kv/a/?recurse", `'key:write' on "a/"`)
+		s.expect(token.SecretID, `PUT /v1/txn [{"KV":{"Verb":"get-tree","Key":""}}]`, 409, "key:list")
+		for _, c := range [][3]string{
+			{"GET /v1/kv/a/?keys&separator=/", `"a/z/"`, "a/hidden"},
+			{"GET /v1/kv/a/?recurse", "a/z/1", "a/hidden"},
+			{`PUT /v1/txn [{"KV":{"Verb":"set","Key":"a/2"}},{"KV":{"Verb":"get-tree","Key":"a/"}}]`, "a/z/1", "a/hidden"},
+			{"GET /v1/acl/tokens", "hidden", root},
+			{"GET /v1/acl/token/" + token.AccessorID + "?expanded", "u003chidden", token.SecretID},
+			{"GET /v1/query", "hidden", root},
+			{"GET /v1/query/" + query + "/explain", "hidden", root},
+		} {
+			if r := s.expect(token.SecretID, c[0], 200, c[1]); strings.Contains(r.body, c[2]) {
+				w.Errorf("%s = %s, want no %q", c[0], r.body, c[2])
+			}
+			s.expect(root, c[0], 200, c[2]) // filtering has not changed shared data
+		}
+	})
+}
+
+func TestRevocationEndsWaitingRequests(t *testing.T) {
+	const rules = `key_prefix "" { policy = "read" } agent_prefix "" { policy = "read" }`
+	withACLs(t, func(w *aclWorld) {
+		s := w.server(1)
+		c := w.client(2)
+		// ends checks that a request waits for the time from, but not until to.
+		var waiting sync.WaitGroup
+		ends := func(a secured, secret, line string, status int, from, to time.Duration) {
+			waiting.Go(func() {
+				start := time.Now()
+				a.expect(secret, line, status, "")
+				if took := time.Since(start); took < from*time.Second || took >= to*time.Second {
+					w.Errorf("%s returned after %v, want %d to %d s", line, took, from, to)
+				}
+			})
+		}
+		deleted, narrowed := s.grant("deleted", rules), s.grant("narrowed", rules)
+		expiring := s.admin(`PUT /v1/acl/token {"Policies":[{"Name":"deleted"}],"ExpirationTTL":"1m"}`)
+		for _, at := range []string{"kv/a?", "kv/a?stale&", "session/list?", "catalog/services?", "health/service/a?cached&"} {
+			ends(c, deleted.SecretID, "GET /v1/"+at+"index=9999", 403, 5, 6)
+		}
+		ends(c, narrowed.SecretID, "GET /v1/kv/a?index=9999", 403, 5, 6)
+		ends(c, expiring.SecretID, "GET /v1/kv/a?index=9999", 403, 59, 61)
+		ends(s, deleted.SecretID, "GET /v1/event/list?index=1", 403, 5, 7)
+		ends(c, deleted.SecretID, "GET /v1/agent/monitor", 200, 5, 33)
+		time.Sleep(5 * time.Second)
+		s.admin("DELETE /v1/acl/token/%s", deleted.AccessorID)
+		s.admin("DELETE /v1/acl/policy/%s", narrowed.ID)
+		waiting.Wait()
+		time.Sleep(2 * time.Second)
+		s.expect(root, "DELETE /v1/acl/token/"+expiring.AccessorID, 404, "Cannot find token")
+	})
+}
+
+func TestCachedResultsBelongToTheirToken(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		s := w.server(1)
+		for _, line := range []string{"GET /v1/catalog/services?cached", "GET /v1/health/service/consul?cached"} {
+			token := s.grant("reader", `node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }`)
+			s.expect(token.SecretID, line, 200, "consul")
+			if got := s.send(token.SecretID, line).header.Get("X-Cache"); got != "HIT" {
+				w.Errorf("%s again: X-Cache = %q, want HIT", line, got)
+			}
+			s.admin("DELETE /v1/acl/policy/%s", token.ID)
+			for _, secret := range []string{anonymous, token.SecretID} {
+				if r := s.expect(secret, line, 200, ""); len(r.body) != 2 {
+					w.Errorf("%s with token %q = %s, want an empty result", line, secret, r.body)
+				}
+			}
+			s.admin("DELETE /v1/acl/token/%s", token.AccessorID)
+			s.expect(token.SecretID, line, 403, "ACL not found")
+		}
+	})
+}
+
+func TestAgentTokens(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		s := w.server(1)
+		const settings = `node_meta { rack = "r1" } service { name = "filed" }
+			acl { enable_token_persistence = true tokens { agent_recovery = "rescue" } }`
+		c := w.client(2, settings)
+		set := func(kind, grants string) {
+			secret := s.admin("PUT /v1/acl/token {%s}", grants).SecretID
+			c.expect("rescue", fmt.Sprintf(`PUT /v1/agent/token/%s {"Token":%q}`, kind, secret), 200, "")
+			time.Sleep(time.Second)
+		}
+		present := func(at string, want bool) {
+			w.Helper()
+			if r := s.expect(root, "GET /v1/"+at, 200, ""); (r.body != "[]") != want {
+				w.Errorf("GET /v1/%s = %s, want present = %v", at, r.body, want)
+			}
+		}
+		web := s.admin(`PUT /v1/acl/token {"ServiceIdentities":[{"ServiceName":"web"}]}`)
+		const register, deregister = `PUT /v1/agent/service/register {"Name":"web"}`, "PUT /v1/agent/service/deregister/web"
+		for _, line := range []string{register, deregister, register} { // without an agent token
+			c.expect(web.SecretID, line, 200, "")
+			present("catalog/service/web", line == register)
+		}
+
+		present("catalog/nodes?node-meta=rack:r1", false)
+		set("agent", `"NodeIdentities":[{"NodeName":"m2","Datacenter":"dc1"}]`)
+		present("catalog/nodes?node-meta=rack:r1", true)
+		s.admin("DELETE /v1/acl/token/%s", web.AccessorID)
+		c.admin(deregister)
+		present("catalog/service/web", false)
+
+		present("catalog/service/filed", false)
+		set("config_file_service_registration", `"ServiceIdentities":[{"ServiceName":"filed"}]`)
+		present("catalog/service/filed", true)
+
+		c.expectDNS(0)
+		set("dns", `"TemplatedPolicies":[{"TemplateName":"builtin/dns"}]`)
+		c.expectDNS(1)
+		c.expect(anonymous, "GET /v1/catalog/services", 200, "{}")
+		set("acl_token", `"Policies":[{"Name":"builtin/global-read-only"}]`)
+
+		w.close(c.agent)
+		c = w.client(2, settings)
+		c.expect(anonymous, "GET /v1/catalog/services", 200, "filed")
+		time.Sleep(time.Minute)
+		present("coordinate/node/m2", true)
+		c.expect("rescue", "GET /v1/kv/a", 403, "ACL not found")
+		w.close(s.agent)
+		c.expect("rescue", "GET /v1/agent/self", 200, "")
+		c.expect(unknownSecret, "GET /v1/agent/self", 403, "primary-dc-down")
+	})
+}
+
+// expectDNS checks the number of records for a service, a node and an address of the server.
+func (s secured) expectDNS(want int) {
+	s.Helper()
+	s.box.Enter()
+	for name, kind := range map[string]uint16{
+		"consul.service.consul.": dns.TypeA, "m1.node.consul.": dns.TypeA, "1.0.0.10.in-addr.arpa.": dns.TypePTR,
+	} {
+		if r, err := dns.Exchange(new(dns.Msg).SetQuestion(name, kind), "127.0.0.1:8600"); err != nil || len(r.Answer) != want {
+			s.Errorf("DNS query for %s = %v, %v; want %d records", name, r, err, want)
+		}
+	}
+}
+
+func TestACLsWaitForAllServers(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		const disabled = "acl { enabled = false }"
+		lax := w.server(1, disabled)
+		strict := w.server(2, joinsFirst)
+		strict.expect(anonymous, "PUT /v1/acl/bootstrap", 500, "would ignore them: upgrade m1")
+		strict.expect(anonymous, "PUT /v1/kv/a", 500, "would ignore them: upgrade m1")
+		empty := lax.expect(anonymous, "GET /v1/snapshot", 200, "").body
+
+		w.close(lax.agent)
+		first := w.server(1)
+		time.Sleep(30 * time.Second)
+		strict.admin("PUT /v1/kv/a")
+		strict.lacks(anonymous, "PUT /v1/kv/a", "'key:write'")
+
+		w.server(3, joinsFirst, disabled)
+		time.Sleep(time.Minute)
+		first.expect(anonymous, "GET /v1/status/peers", 200, `["10.0.0.1:8300","10.0.0.2:8300"]`)
+
+		// A snapshot from before must not open the cluster, nor bring back a deleted initial token.
+		next := first.admin(`PUT /v1/acl/token {"Policies":[{"Name":"global-management"}]}`).SecretID
+		first.expect(next, "DELETE /v1/acl/token/"+first.admin("GET /v1/acl/token/self").AccessorID, 200, "")
+		first.expect(next, "PUT /v1/snapshot "+empty, 200, "")
+		time.Sleep(5 * time.Second)
+		first.expect(anonymous, "PUT /v1/acl/bootstrap", 403, "no longer allowed")
+		first.expect(root, "GET /v1/kv/a", 403, "ACL not found")
+	})
+}
+
+const secondaryDC = `datacenter = "dc2" primary_datacenter = "dc1" retry_join_wan = ["10.0.0.1"]
+	acl { tokens { replication = "` + root + `" } }`
+
+func TestTokenReplication(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		one := w.server(1)
+		two := w.server(2, secondaryDC, "acl { enable_token_replication = true }")
+		two.expect(anonymous, "PUT /v1/acl/bootstrap", 500, "ACL support disabled")
+		global := two.grant("a", `key "a" { policy = "write" }`)
+		one.expect(global.SecretID, "PUT /v1/kv/a", 200, "true")
+		var local string
+		for _, dcs := range [][2]secured{{one, two}, {two, one}} {
+			home, away := dcs[0], dcs[1]
+			local = home.admin(`PUT /v1/acl/token {"Local":true,"Policies":[{"Name":"a"}]}`).SecretID
+			home.expect(local, "PUT /v1/kv/a", 200, "true")
+			away.expect(local, "PUT /v1/kv/a", 403, "ACL not found")
+			home.expect(local, "PUT /v1/kv/a?dc="+away.agent.Config().Datacenter, 403, "anonymous token lacks")
+		}
+		for range 10 { // faster than the rounds of replication
+			two.expect(one.admin("PUT /v1/acl/token/%s/clone", global.AccessorID).SecretID, "PUT /v1/kv/a", 200, "true")
+		}
+
+		saved := one.expect(root, "GET /v1/snapshot", 200, "").body
+		two.admin(`PUT /v1/acl/policy/%s {"Name":"a"}`, global.ID)
+		two.lacks(global.SecretID, "PUT /v1/kv/a", "'key:write'")
+		one.admin("PUT /v1/snapshot %s", saved)
+		time.Sleep(2 * time.Second)
+
+		one.box.Cut()
+		one.admin("DELETE /v1/acl/token/%s", global.AccessorID)
+		time.Sleep(time.Minute)
+		two.expect(global.SecretID, "PUT /v1/kv/a", 200, "true")
+		two.expect(unknownSecret, "PUT /v1/kv/a", 403, "ACL not found")
+		two.expect(root, "PUT /v1/acl/token {}", 500, "")
+		two.expect(anonymous, "GET /v1/acl/replication", 200, "failed to retrieve remote ACL")
+		one.box.Mend()
+		time.Sleep(time.Minute)
+		two.expect(global.SecretID, "PUT /v1/kv/a", 403, "ACL not found")
+		two.expect(local, "PUT /v1/kv/a", 200, "true")
+	})
+}
+
+func TestSecondaryWithoutTokenReplication(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		one := w.server(1)
+		two := w.server(2, secondaryDC)
+		two.expect(root, `PUT /v1/acl/token {"Local":true}`, 500, "Local tokens are disabled")
+		token := one.grant("a", `key "a" { policy = "write" }`)
+		one.admin(`PUT /v1/acl/policy/%s {"Name":"a","Rules":"key a { policy = \"write\" }","Datacenters":["dc2"]}`, token.ID)
+		one.lacks(token.SecretID, "PUT /v1/kv/a", "'key:write'")
+		one.expect(token.SecretID, "PUT /v1/kv/a?dc=dc2", 200, "true")
+		two.expect(root, "GET /v1/acl/tokens", 200, token.AccessorID)
+
+		one.box.Cut()
+		one.admin("DELETE /v1/acl/token/%s", token.AccessorID)
+		time.Sleep(time.Minute)
+		two.expect(token.SecretID, "PUT /v1/kv/a", 200, "true")
+		two.expect(unknownSecret, "PUT /v1/kv/a", 403, "primary-dc-down")
+		one.box.Mend()
+		two.expect(token.SecretID, "GET /v1/kv/a?index=9999&wait=1m", 403, "ACL not found")
+	})
+}

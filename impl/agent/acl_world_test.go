@@ -1,0 +1,136 @@
+package agent_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/impl/agent"
+	"tribune/impl/config"
+)
+
+const (
+	root          = "11111111-1111-4111-8111-111111111111" // the initial management token
+	anonymous     = ""
+	unknownSecret = "99999999-9999-4999-8999-999999999999"
+)
+
+// aclWorld starts agents whose ACLs deny by default.
+type aclWorld struct {
+	world
+	started []*agent.Agent
+}
+
+func withACLs(t *testing.T, f func(w *aclWorld)) {
+	inWorld(t, func(w world) {
+		aw := &aclWorld{world: w}
+		defer func() {
+			for _, a := range aw.started {
+				w.close(a)
+			}
+		}()
+		f(aw)
+	})
+}
+
+// secured is an agent with its machine.
+type secured struct {
+	machine
+	agent *agent.Agent
+}
+
+// server starts a server on machine i, with further settings in HCL.
+func (w *aclWorld) server(i int, settings ...string) secured {
+	w.Helper()
+	m := w.machine(i)
+	a := m.start(func(c *config.Config) {
+		c.ACL.Enabled, c.ACL.DefaultPolicy, c.ACL.Tokens.InitialManagement = true, "deny", root
+		for _, s := range settings {
+			if err := c.Merge([]byte(s), false); err != nil {
+				w.Fatal(err)
+			}
+		}
+	})
+	w.started = append(w.started, a)
+	time.Sleep(5 * time.Second) // to join and elect
+	return secured{m, a}
+}
+
+const joinsFirst = `bootstrap_expect = 0 retry_join = ["10.0.0.1"]`
+
+// client starts a client agent of the server on machine 1.
+func (w *aclWorld) client(i int, settings ...string) secured {
+	w.Helper()
+	return w.server(i, append(settings, joinsFirst, "server = false")...)
+}
+
+type aclResponse struct {
+	status int
+	body   string
+	header http.Header
+}
+
+func (r aclResponse) filtered() bool {
+	return r.header.Get("X-Consul-Results-Filtered-By-ACLs") == "true"
+}
+
+// send sends a request of the form "METHOD PATH [BODY]".
+func (s secured) send(secret, line string) aclResponse {
+	parts := append(strings.SplitN(line, " ", 3), "")
+	r, err := http.NewRequest(parts[0], "http://"+s.agent.HTTPAddr()+parts[1], strings.NewReader(parts[2]))
+	if err != nil {
+		return aclResponse{body: err.Error()}
+	}
+	r.Header.Set("X-Consul-Token", secret)
+	c := http.Client{Timeout: time.Hour, Transport: &http.Transport{DialContext: s.Network().Dial, DisableKeepAlives: true}}
+	resp, err := c.Do(r)
+	if err != nil {
+		return aclResponse{body: err.Error()}
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if err != nil {
+		return aclResponse{body: err.Error()}
+	}
+	return aclResponse{resp.StatusCode, string(body), resp.Header}
+}
+
+// expect sends a request, and checks the status and a part of the body.
+func (s secured) expect(secret, line string, status int, part string) aclResponse {
+	s.Helper()
+	r := s.send(secret, line)
+	if r.status != status || !strings.Contains(r.body, part) {
+		s.Errorf("%.200s with token %q = %d %.400q, want %d with %q", line, secret, r.status, r.body, status, part)
+	}
+	return r
+}
+
+// lacks checks that a request is denied for want of a right, such as `'key:read' on "a"`.
+func (s secured) lacks(secret, line, right string) {
+	s.Helper()
+	s.expect(secret, line, http.StatusForbidden, "lacks permission "+right)
+}
+
+// created holds the IDs of a new object.
+type created struct{ ID, AccessorID, SecretID string }
+
+// admin sends a request with the management token.
+func (s secured) admin(format string, args ...any) (ids created) {
+	s.Helper()
+	r := s.expect(root, fmt.Sprintf(format, args...), http.StatusOK, "")
+	_ = json.Unmarshal([]byte(r.body), &ids) // not every response is an object
+	return ids
+}
+
+// grant creates a policy and a token with it. The result's ID is the policy's.
+func (s secured) grant(name, rules string) created {
+	s.Helper()
+	policy := s.admin(`PUT /v1/acl/policy {"Name":%q,"Rules":%q}`, name, rules)
+	token := s.admin(`PUT /v1/acl/token {"Policies":[{"Name":%q}]}`, name)
+	token.ID = policy.ID
+	return token
+}

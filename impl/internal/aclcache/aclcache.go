@@ -1,0 +1,208 @@
+// Package aclcache resolves tokens for those that do not store them: client agents, and the servers
+// of a secondary datacenter without token replication.
+//
+// The cache holds only identities that a server has sent, each as a whole. It never holds a failure
+// or an unknown secret, so a new token works at once and an outage leaves nothing behind.
+package aclcache
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/golang-lru/simplelru"
+
+	"tribune/impl/api"
+	"tribune/impl/fault"
+	"tribune/impl/internal/acl"
+)
+
+// DownPolicy says what applies while a token cannot be resolved.
+type DownPolicy string
+
+// The down policies.
+const (
+	ExtendCache DownPolicy = "extend-cache" // cached rights however old, otherwise the default policy
+	AsyncCache  DownPolicy = "async-cache"  // the same, without ever waiting for a refresh
+	Deny        DownPolicy = "deny"
+	Allow       DownPolicy = "allow"
+)
+
+// Extends reports whether rights stay valid beyond their TTL during an outage.
+func (p DownPolicy) Extends() bool { return p == ExtendCache || p == AsyncCache }
+
+// Fallback returns the rights of a secret about which nothing is known.
+func (p DownPolicy) Fallback(realm acl.Realm, secret string) *acl.Authorizer {
+	if !p.Extends() {
+		realm.DefaultAllow = p == Allow
+	}
+	if secret == "" {
+		return acl.New(realm, api.ACLAnonymousID)
+	}
+	return acl.New(realm, "primary-dc-down") // Consul's name, whichever servers are down
+}
+
+// IsOutage reports whether the down policy applies after a failed resolution. A rate limit is no
+// outage, since any client can cause it.
+func IsOutage(err error) bool {
+	kind := fault.Of(err)
+	return err != nil && !acl.IsNotFound(err) && !errors.Is(err, acl.ErrRootSecret) &&
+		kind != fault.Busy && kind != fault.Later
+}
+
+const (
+	capacity     = 16384            // tokens
+	fetchTimeout = 10 * time.Second // longer than an election
+	// refreshWait is how long after its start a refresh is awaited if old rights can be extended.
+	// For the same time after a failure, the next refresh is not awaited at all.
+	refreshWait = 2 * time.Second
+)
+
+// Config holds the settings and dependencies of a Cache.
+type Config struct {
+	Realm      acl.Realm
+	TTL        time.Duration
+	DownPolicy DownPolicy
+	Fetch      func(ctx context.Context, secret string) (api.ACLIdentity, error)
+}
+
+// Result is a resolved token.
+type Result struct {
+	Rights   *acl.Authorizer
+	Identity *api.ACLIdentity // nil if the rights are the down policy's
+	Stale    time.Time        // end of the TTL
+}
+
+type entry struct {
+	Result
+	failed time.Time // of the last refresh that failed
+}
+
+// A flight is a fetch, which all concurrent requests with its secret share.
+type flight struct {
+	started time.Time
+	done    chan struct{} // closed when result and err are set
+	result  Result
+	err     error
+}
+
+// Cache resolves secrets. It is safe for concurrent use.
+type Cache struct {
+	config Config
+	ctx    context.Context // of all fetches
+	stop   context.CancelFunc
+	wait   sync.WaitGroup
+
+	mu      sync.Mutex
+	entries *simplelru.LRU // secret to *entry
+	flights map[string]*flight
+}
+
+// New returns an empty cache. The caller must close it.
+func New(config Config) *Cache {
+	c := &Cache{config: config, flights: map[string]*flight{}}
+	c.entries, _ = simplelru.NewLRU(capacity, nil) // fails only without capacity
+	c.ctx, c.stop = context.WithCancel(context.Background())
+	return c
+}
+
+// Close ends all fetches and waits for them.
+func (c *Cache) Close() {
+	c.mu.Lock()
+	c.stop()
+	c.mu.Unlock()
+	c.wait.Wait()
+}
+
+// Resolve returns the rights of a secret.
+func (c *Cache) Resolve(ctx context.Context, secret string) (Result, error) {
+	if err := acl.CheckSecret(secret); err != nil {
+		return Result{}, err
+	}
+	old, f, err := c.lookup(secret)
+	result := old.Result
+	if f != nil {
+		result, err = c.await(ctx, secret, old, f)
+	}
+	if result.Identity != nil && result.Identity.Token.Expired(time.Now()) {
+		return Result{}, acl.ErrNotFound
+	}
+	return result, err
+}
+
+// lookup returns the entry of a secret, or the zero entry, and a flight unless the entry is fresh.
+func (c *Cache) lookup(secret string) (entry, *flight, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := c.ctx.Err(); err != nil {
+		return entry{}, nil, err
+	}
+	var e entry
+	if found, ok := c.entries.Get(secret); ok {
+		e = *found.(*entry)
+	}
+	if time.Now().Before(e.Stale) {
+		return e, nil, nil
+	}
+	f := c.flights[secret]
+	if f == nil {
+		f = &flight{started: time.Now(), done: make(chan struct{})}
+		c.flights[secret] = f
+		c.wait.Go(func() { c.fetch(secret, f) })
+	}
+	return e, f, nil
+}
+
+// await returns the outcome of a flight, or what the down policy puts in its place.
+func (c *Cache) await(ctx context.Context, secret string, old entry, f *flight) (Result, error) {
+	policy := c.config.DownPolicy
+	extend := old.Rights != nil && policy.Extends()
+	var slow <-chan time.Time
+	if extend {
+		if policy == AsyncCache || time.Since(old.failed) < min(refreshWait, c.config.TTL) {
+			return old.Result, nil
+		}
+		slow = time.After(refreshWait - time.Since(f.started))
+	}
+	select {
+	case <-ctx.Done():
+		return Result{}, ctx.Err()
+	case <-slow:
+		return old.Result, nil
+	case <-f.done:
+	}
+	switch {
+	case !IsOutage(f.err):
+		return f.result, f.err
+	case extend:
+		return old.Result, nil
+	}
+	return Result{Rights: policy.Fallback(c.config.Realm, secret)}, nil
+}
+
+func (c *Cache) fetch(secret string, f *flight) {
+	defer close(f.done)
+	ctx, cancel := context.WithTimeout(c.ctx, fetchTimeout)
+	defer cancel()
+	var rights *acl.Authorizer
+	id, err := c.config.Fetch(ctx, secret)
+	if err == nil {
+		rights, err = acl.Compile(c.config.Realm, id)
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.flights, secret)
+	f.err = err
+	switch old, cached := c.entries.Peek(secret); {
+	case err == nil:
+		// The TTL runs from the request: the token may have been revoked while the response traveled.
+		f.result = Result{Rights: rights, Identity: &id, Stale: f.started.Add(c.config.TTL)}
+		c.entries.Add(secret, &entry{Result: f.result})
+	case acl.IsNotFound(err):
+		c.entries.Remove(secret)
+	case cached && IsOutage(err):
+		old.(*entry).failed = time.Now()
+	}
+}

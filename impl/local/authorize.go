@@ -1,0 +1,90 @@
+package local
+
+import (
+	"cmp"
+	"strings"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/acl"
+	"tribune/impl/internal/authz"
+)
+
+// The following methods check a token's right to change a registration of this agent. An unknown ID
+// is an error of kind fault.NotFound, as in the change itself.
+
+// MayChangeService checks the right to deregister a service or put it into maintenance.
+func (t *table) MayChangeService(a *acl.Authorizer, id string) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if n := t.services[id]; n != nil && !n.gone {
+		return a.Check(acl.Service, acl.Write, n.Service)
+	}
+	return errUnknownService(id)
+}
+
+// MayChangeCheck checks the right to deregister a check or set its status.
+func (t *table) MayChangeCheck(a *acl.Authorizer, id string) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if c := t.checks[id]; c != nil && !c.gone {
+		return t.mayWrite(a, c.ServiceID)
+	}
+	return errUnknownCheck(id)
+}
+
+// MayAddService checks the right to register a service, and to replace whatever has its ID or the ID
+// of one of its checks. IDs are compared as in the catalog, ignoring case.
+func (t *table) MayAddService(a *acl.Authorizer, d api.ServiceDefinition) error {
+	d.ID = cmp.Or(d.ID, d.Name)
+	err := authz.Service(a, d.Name, d.Proxy)
+	if err == nil && strings.EqualFold(d.ID, api.ServerServiceName) {
+		err = a.Check(acl.Service, acl.Write, api.ServerServiceName)
+	}
+	if err != nil {
+		return err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, n := range t.services {
+		if !n.gone && strings.EqualFold(id, d.ID) {
+			err = cmp.Or(err, t.mayWrite(a, id))
+		}
+	}
+	for _, c := range embeddedChecks(d) {
+		err = cmp.Or(err, t.mayTakeCheckID(a, c.CheckID))
+	}
+	return err
+}
+
+// MayAddCheck checks the right to register a check, and to replace the one with its ID.
+func (t *table) MayAddCheck(a *acl.Authorizer, d api.CheckDefinition) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if n := t.services[d.ServiceID]; d.ServiceID != "" && n == nil {
+		return errNoServiceForCheck(d.ServiceID)
+	}
+	return cmp.Or(t.mayWrite(a, d.ServiceID), t.mayTakeCheckID(a, cmp.Or(d.CheckID, d.Name)))
+}
+
+// mayTakeCheckID checks the right to use a check ID. Reserved IDs are the node's. The caller holds mu.
+func (t *table) mayTakeCheckID(a *acl.Authorizer, id string) (err error) {
+	if strings.EqualFold(id, api.SerfCheckID) || strings.EqualFold(id, api.NodeMaintenanceID) ||
+		strings.HasPrefix(strings.ToLower(id), api.ServiceMaintenance) {
+		err = t.mayWrite(a, "")
+	}
+	for taken, c := range t.checks {
+		if !c.gone && strings.EqualFold(taken, id) {
+			err = cmp.Or(err, t.mayWrite(a, c.ServiceID))
+		}
+	}
+	return err
+}
+
+// mayWrite checks the right to write the service with an ID or, if there is none, the node. The
+// caller holds mu.
+func (t *table) mayWrite(a *acl.Authorizer, serviceID string) error {
+	if n := t.services[serviceID]; n != nil {
+		return a.Check(acl.Service, acl.Write, n.Service)
+	}
+	return a.Check(acl.Node, acl.Write, t.node.Node)
+}

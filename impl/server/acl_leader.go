@@ -1,0 +1,102 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"tribune/impl/fsm"
+	"tribune/impl/internal/aclstate"
+)
+
+const (
+	aclUpkeepInterval = time.Second
+	maxExpiredBatch   = 4096 // tokens that one command deletes
+)
+
+// leadACLs does the leader's ACL work until ctx ends. It starts over after a restore, which may
+// have removed built-in or replicated objects.
+func (s *Server) leadACLs(ctx context.Context) {
+	for s.config.ACL.Enabled && ctx.Err() == nil {
+		restored := s.fsm.Store().Abandoned()
+		current, cancel := context.WithCancel(ctx)
+		var work sync.WaitGroup
+		work.Go(func() { s.maintainACLs(current) })
+		if s.secondary() {
+			work.Go(func() { s.acl.replicator.Run(current) })
+		}
+		select {
+		case <-ctx.Done():
+		case <-restored:
+		}
+		cancel()
+		work.Wait()
+	}
+}
+
+// maintainACLs activates ACLs as soon as possible, and deletes expired tokens. The state machine has
+// no clock, so for it a token expires by that command.
+func (s *Server) maintainACLs(ctx context.Context) {
+	tick := time.NewTicker(aclUpkeepInterval)
+	defer tick.Stop()
+	logged := ""
+	for {
+		err := s.activateACLs(ctx)
+		if err == nil {
+			expired := aclstate.Expired(s.fsm.Store().Read(), time.Now(), s.secondary(), maxExpiredBatch)
+			err = s.commitACLBatch(ctx, aclstate.Batch{DeleteTokens: expired})
+		}
+		if err != nil && ctx.Err() == nil && err.Error() != logged {
+			logged = err.Error()
+			s.log.Warn("could not update the ACL system, retrying", "error", err)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
+
+// activateACLs creates the built-in objects and the initial management token, as far as they are
+// missing. A secondary datacenter gets them by replication.
+func (s *Server) activateACLs(ctx context.Context) error {
+	if !s.config.ACL.Enabled || s.secondary() {
+		return nil
+	}
+	s.acl.activating.Lock() // a late second command would reset the anonymous token
+	defer s.acl.activating.Unlock()
+	tx := s.fsm.Store().Read()
+	if err := s.commitACLBatch(ctx, aclstate.MissingBuiltins(tx, time.Now())); err != nil {
+		return err
+	}
+	secret := s.config.ACL.InitialManagement
+	if secret == "" || aclstate.Seeded(tx, secret) {
+		return nil
+	}
+	command, err := aclstate.PrepareSeed(secret, time.Now())
+	if err != nil {
+		return err
+	}
+	if _, _, err := s.commit(ctx, fsm.ACLBootstrapType, command); err != nil {
+		return fmt.Errorf("create acl.tokens.initial_management: %w", err)
+	}
+	s.log.Info("Bootstrapped ACL token from configuration", "description", command.Token.Description)
+	return nil
+}
+
+// commitACLBatch commits the leader's own changes, unless its term has ended. The first ACL command
+// of a log is always one of these.
+func (s *Server) commitACLBatch(ctx context.Context, b aclstate.Batch) error {
+	if b.Len() == 0 || ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if !aclstate.Active(s.fsm.Store().Read()) {
+		if err := s.checkGroupEnforces(); err != nil {
+			return err
+		}
+	}
+	_, _, err := s.commit(ctx, fsm.ACLBatchType, b)
+	return err
+}

@@ -1,0 +1,121 @@
+package server
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"tribune/impl/consensus"
+	"tribune/impl/gossip"
+	"tribune/impl/internal/acl"
+	"tribune/impl/internal/aclstate"
+)
+
+// ACLs are enabled one server at a time, and until the last has restarted some servers ignore them.
+// Those may even be of a release that would stop at an ACL command. So the log gets its first ACL
+// command, and the cluster its first token, only when all servers enforce ACLs.
+
+// The gossip tags of servers.
+const (
+	tagEnforcesACLs = "acls"   // "1" or "0", as in Consul
+	tagKnowsACLs    = "ft_acl" // "1" if the server can apply ACL commands
+)
+
+func (c ACLConfig) announce(tags map[string]string) {
+	tags[tagKnowsACLs], tags[tagEnforcesACLs] = "1", "0"
+	if c.Enabled {
+		tags[tagEnforcesACLs] = "1"
+	}
+}
+
+// serversWith returns the addresses of the servers among the members that have a tag.
+func (s *Server) serversWith(tag string) map[string]bool {
+	addresses := map[string]bool{}
+	for _, m := range s.pool.Members() {
+		if server, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Tags[tag] == "1" {
+			addresses[server.Address] = true
+		}
+	}
+	return addresses
+}
+
+// trackUnprotected records which live servers ignore the ACLs that this one enforces.
+func (s *Server) trackUnprotected() {
+	if !s.config.ACL.Enabled {
+		return
+	}
+	known, unprotected := *s.acl.unprotected.Load(), map[string]string{}
+	for _, m := range s.pool.Members() {
+		server, ok := gossip.ServerOf(m, s.config.Datacenter)
+		if !ok || m.Status != gossip.StatusAlive || m.Tags[tagEnforcesACLs] == "1" {
+			continue
+		}
+		unprotected[server.Address] = m.Name
+		if known[server.Address] == "" {
+			s.log.Error("a server ignores ACLs: upgrade it if needed, and set acl.enabled on it", "server", m.Name)
+		}
+	}
+	s.acl.unprotected.Store(&unprotected)
+}
+
+func errUnprotected(servers ...string) error {
+	return fmt.Errorf("ACLs cannot be used while a server would ignore them: upgrade %s and set acl.enabled there, "+
+		"or remove it from the cluster", strings.Join(servers, ", "))
+}
+
+// checkACLsAvailable returns an error if the ACL endpoints cannot be used.
+func (s *Server) checkACLsAvailable() error {
+	if !s.config.ACL.Enabled {
+		return fmt.Errorf("%s on the server %s", acl.TextDisabled, s.config.NodeName)
+	}
+	if unprotected := *s.acl.unprotected.Load(); len(unprotected) > 0 && !aclstate.Active(s.fsm.Store().Read()) {
+		return errUnprotected(slices.Sorted(maps.Values(unprotected))...)
+	}
+	return nil
+}
+
+// checkLeaderEnforces keeps a server that denies by default from forwarding c to a leader that would
+// allow everything.
+func (s *Server) checkLeaderEnforces(c *call, address string) error {
+	if name := (*s.acl.unprotected.Load())[address]; name != "" && !s.config.ACL.DefaultAllow && c.endpoint.allowed != nil {
+		return errUnprotected(name)
+	}
+	return nil
+}
+
+// checkGroupEnforces returns an error unless all servers, including the failed members of the raft
+// group, are known to enforce ACLs.
+func (s *Server) checkGroupEnforces() error {
+	group, err := s.Raft().Servers()
+	if err := cmp.Or(err, s.checkACLsAvailable()); err != nil {
+		return err
+	}
+	enforcing := s.serversWith(tagEnforcesACLs)
+	for _, m := range group {
+		if m.ID != s.Raft().ID() && !enforcing[m.Address] {
+			return errUnprotected(m.Address)
+		}
+	}
+	return nil
+}
+
+// eligibleServers is servers without those that must not be added to the raft group: once the state
+// has ACL data, they could not read it, or would serve it to anyone.
+func (s *Server) eligibleServers() []gossip.Server {
+	servers := s.servers()
+	if !aclstate.Active(s.fsm.Store().Read()) {
+		return servers
+	}
+	required := tagKnowsACLs
+	if s.config.ACL.Enabled {
+		required = tagEnforcesACLs
+	}
+	eligible := s.serversWith(required)
+	group, _ := s.Raft().Servers() // after an error the group cannot be changed anyway
+	return slices.DeleteFunc(servers, func(server gossip.Server) bool {
+		return !eligible[server.Address] &&
+			!slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == server.ID })
+	})
+}

@@ -1,0 +1,185 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/fsm"
+	"tribune/impl/internal/acl"
+	"tribune/impl/internal/aclcache"
+	"tribune/impl/internal/aclrepl"
+	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/agenttoken"
+	"tribune/impl/internal/request"
+	"tribune/impl/store"
+)
+
+// ACLConfig holds the settings of access control. With the zero value it is disabled.
+type ACLConfig struct {
+	Enabled           bool
+	DefaultAllow      bool
+	DownPolicy        aclcache.DownPolicy
+	TTL               time.Duration // of rights that were resolved elsewhere
+	KeyListPolicy     bool          // listing keys needs the level "list"
+	InitialManagement string        // secret of a management token to create; may be empty
+	Primary           string        // datacenter; empty: this one
+	TokenReplication  bool
+	Tokens            *agenttoken.Store // has the replication token; required in a secondary datacenter
+}
+
+// accessControl is a server's ACL state outside the store.
+type accessControl struct {
+	realm        acl.Realm
+	unrestricted *acl.Authorizer
+	// unprotected has the names of the live servers that ignore ACLs, by address.
+	unprotected atomic.Pointer[map[string]string]
+	activating  sync.Mutex
+
+	// In a secondary datacenter:
+	cache      *aclcache.Cache
+	replicator *aclrepl.Replicator
+}
+
+func (s *Server) openACLs() {
+	s.acl.realm = acl.Realm{Datacenter: s.config.Datacenter, DefaultAllow: s.config.ACL.DefaultAllow}
+	s.acl.unrestricted = acl.Unrestricted()
+	s.acl.unprotected.Store(new(map[string]string))
+	if s.secondary() {
+		s.openReplication()
+	}
+}
+
+// A principal is a resolved token. If neither stored nor fetched is set, its rights come from the
+// configuration.
+type principal struct {
+	rights  *acl.Authorizer
+	stored  *aclstate.Token  // in this server's state
+	fetched *api.ACLIdentity // from the primary datacenter
+	recheck time.Time        // when the rights may have changed although the state has not; zero: never
+}
+
+// errUnknownHere sends a stale read to the leader, which may have created the token just now.
+var errUnknownHere = fmt.Errorf("%w to tell whether the token exists", errTooStale)
+
+// authorize resolves the token of c in the state of tx, and checks the right that c needs. It adds
+// all that the rights depend on to ws, which may be nil.
+func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store.WatchSet) (err error) {
+	switch {
+	case !s.config.ACL.Enabled || c.endpoint.allowed == nil:
+		c.rights = s.acl.unrestricted
+		return nil
+	case c.AnyServer:
+		c.rights, err = s.resolveAnywhere(ctx, c.endpoint.secret(tx, c))
+	default:
+		known := c.stored != nil // then a follower has seen the deletion itself
+		c.principal, err = s.resolve(ctx, tx, ws, c.endpoint.secret(tx, c))
+		if acl.IsNotFound(err) && c.ended == nil && !known {
+			err = errUnknownHere
+		}
+	}
+	if err == nil {
+		err = c.endpoint.allowed(tx, c)
+	}
+	// A deposed leader may not know a new token or policy, so it asks a majority before it denies a
+	// write or declares a token unknown.
+	if err != nil && c.ended != nil && (c.Writes() || acl.IsNotFound(err)) {
+		return cmp.Or(s.confirm(ctx, c.ended), err)
+	}
+	return err
+}
+
+// resolve returns the principal of a secret in the state of tx.
+func (s *Server) resolve(ctx context.Context, tx *store.Txn, ws store.WatchSet, secret string) (principal, error) {
+	if err := acl.CheckSecret(secret); err != nil {
+		return principal{}, err
+	}
+	switch token := aclstate.BySecret(tx, ws, secret); {
+	case s.secondary() && (token == nil || !token.Local && !s.replicatesTokens()):
+		return s.resolveAtPrimary(ctx, tx, ws, secret)
+	case token != nil:
+		return s.storedPrincipal(tx, ws, token)
+	case secret == "": // the leader has not created the anonymous token yet
+		return principal{rights: acl.New(s.acl.realm, api.ACLAnonymousID)}, nil
+	}
+	if index, err := aclstate.ResetIndex(tx); index == 0 {
+		return principal{}, cmp.Or(err, acl.ErrNotBootstrapped)
+	}
+	return principal{}, acl.ErrNotFound
+}
+
+func (s *Server) storedPrincipal(tx *store.Txn, ws store.WatchSet, token *aclstate.Token) (principal, error) {
+	p := principal{rights: token.Authorizer(tx, ws, s.acl.realm), stored: token}
+	if token.ExpirationTime != nil {
+		if token.Expired(time.Now()) {
+			return principal{}, acl.ErrNotFound
+		}
+		p.recheck = *token.ExpirationTime
+	}
+	return p, nil
+}
+
+// Authorize returns the rights of a secret for a request that this server's agent handles itself.
+func (s *Server) Authorize(ctx context.Context, secret string) (*acl.Authorizer, error) {
+	rights, err := s.resolveAnywhere(ctx, secret)
+	if aclcache.IsOutage(err) && ctx.Err() == nil {
+		return s.config.ACL.DownPolicy.Fallback(s.acl.realm, secret), nil
+	}
+	return rights, err
+}
+
+// resolveAnywhere resolves a secret whether or not this server leads. It treats the server's state as
+// a cache, and asks the leader if that lacks the token or is older than the TTL.
+func (s *Server) resolveAnywhere(ctx context.Context, secret string) (*acl.Authorizer, error) {
+	fresh := s.age() <= s.config.ACL.TTL
+	local, err := s.resolve(ctx, s.fsm.Store().Read(), nil, secret)
+	if err == nil && fresh || err != nil && !acl.IsNotFound(err) {
+		return local.rights, err
+	}
+	extend := err == nil && s.config.ACL.DownPolicy.Extends()
+	if _, leader := s.Raft().Leader(); extend && leader == "" {
+		return local.rights, nil
+	}
+	resp, err := request.ACLResolve().Do(ctx, s, api.ACLResolveRequest{QueryOptions: api.QueryOptions{Token: secret}})
+	switch {
+	case err == nil:
+		return acl.Compile(s.acl.realm, resp.ACLIdentity)
+	case extend && aclcache.IsOutage(err) && ctx.Err() == nil:
+		return local.rights, nil
+	}
+	return nil, err
+}
+
+// awaitChange waits until a channel of ws closes or the rights of c must be resolved again. It returns
+// an error only if ctx ends.
+func (s *Server) awaitChange(ctx context.Context, c *call, ws store.WatchSet) error {
+	if !c.recheck.IsZero() {
+		due, cancel := context.WithDeadline(context.Background(), c.recheck)
+		defer cancel()
+		ws.Add(due.Done())
+	}
+	return s.fsm.Store().Wait(ctx, ws)
+}
+
+// commitAs commits a client's command, so that the state machine checks the client's rights again.
+// It removes the secret from the request, which must be a pointer if it has one.
+func (s *Server) commitAs(ctx context.Context, c *call, t fsm.Type, req any) (uint64, any, error) {
+	if r, ok := req.(interface{ AsWriteOptions() *api.WriteOptions }); ok {
+		r.AsWriteOptions().Token = ""
+	}
+	if c.stored == nil {
+		return s.commit(ctx, t, req) // this log has no say about the token
+	}
+	command, err := s.fsm.Encode(t, req)
+	if err != nil {
+		return 0, nil, err
+	}
+	return s.commit(ctx, fsm.GuardedType, fsm.Guarded{
+		Accessor: c.stored.AccessorID, CreateIndex: c.stored.CreateIndex,
+		Datacenter: s.acl.realm.Datacenter, DefaultAllow: s.acl.realm.DefaultAllow, Command: command,
+	})
+}

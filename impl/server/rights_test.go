@@ -1,0 +1,23 @@
+package server
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestEveryRequestNeedsARight walks the table of requests: only those listed here may lack a right.
+func TestEveryRequestNeedsARight(t *testing.T) {
+	open := strings.Fields(`ACL.Bootstrap ACL.Replication Catalog.Datacenters ConnectCA.Roots
+		Coordinate.ListDatacenters Status.Leader Status.Peers`)
+	// Only the certificate of a server protects these.
+	betweenServers := strings.Fields(`Coordinate.Batch WAN.Probe Raft.Group Raft.Term Raft.Claim Raft.Progress`)
+	for _, e := range new(Server).table() {
+		switch listed := slices.Contains(open, e.Name) || slices.Contains(betweenServers, e.Name) && e.ServersOnly; {
+		case e.allowed == nil && !listed:
+			t.Errorf("%s needs no token; declare it with handle and a right", e.Name)
+		case e.allowed != nil && listed:
+			t.Errorf("%s needs a token, want none", e.Name)
+		}
+	}
+}
