@@ -68,6 +68,7 @@ func join(b *testing.B, i, servers int, first []string) *member {
 	c := config.Default()
 	c.NodeName, c.DataDir = fmt.Sprintf("server-%d", i), b.TempDir()
 	c.Server = true
+	c.UI.Enabled = true
 	c.BootstrapExpect = servers
 	c.Join.Retry = first
 	c.Raft.Multiplier = 1

@@ -13,14 +13,13 @@ import (
 
 // Problem is a node or an instance with checks of its own that do not pass.
 type Problem struct {
-	Node       string
-	NodeStatus string
-	Service    string // empty for a node
-	ServiceID  string
-	Address    string
-	Status     string
-	Since      time.Time // when the first of its worst checks got that status; zero if unknown
-	Checks     []Check   // those that do not pass, the worst first
+	Node      string
+	Service   string // empty for a node
+	ServiceID string
+	Address   string
+	Status    string    // of an instance, this includes the checks of its node
+	Since     time.Time // when it got that status; zero if unknown
+	Checks    []Check   // those that do not pass, the worst first
 	// Affected are the services with an instance that depends on the checks, with their health in
 	// the whole datacenter. Those with the fewest passing instances come first.
 	Affected []Service
@@ -31,7 +30,6 @@ type problem struct {
 	node     *node
 	instance *instance // nil for the node itself
 	failing  []*api.HealthCheck
-	since    time.Time
 	rank     time.Time // position in the list
 }
 
@@ -55,35 +53,34 @@ func Problems(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, 
 func problemsOf(tx *store.Txn, n *node) []problem {
 	var found []problem
 	add := func(i *instance, checks []*api.HealthCheck) {
-		status := worst(checks)
-		if status == api.HealthPassing {
-			return
+		if worst(checks) != api.HealthPassing {
+			failing := slices.DeleteFunc(slices.Clone(checks), func(c *api.HealthCheck) bool { return c.Status == api.HealthPassing })
+			found = append(found, problem{n, i, failing, onset(tx, failing)})
 		}
-		p := problem{node: n, instance: i}
-		var times []time.Time
-		for _, c := range checks {
-			if c.Status != api.HealthPassing {
-				p.failing = append(p.failing, c)
-			}
-			if worstFirst(c.Status, status) == 0 {
-				times = append(times, since.Check(tx, c))
-			}
-		}
-		p.since = slices.MinFunc(times, time.Time.Compare)
-		p.rank = p.since
-		found = append(found, p)
 	}
 	add(nil, n.checks)
 	for k := range n.instances {
 		add(&n.instances[k], n.instances[k].checks)
 	}
 	if n.status != api.HealthPassing { // equal ranks keep the group together
-		newest := slices.MaxFunc(found, func(a, b problem) int { return a.since.Compare(b.since) })
+		newest := slices.MaxFunc(found, func(a, b problem) int { return a.rank.Compare(b.rank) })
 		for k := range found {
-			found[k].rank = newest.since
+			found[k].rank = newest.rank
 		}
 	}
 	return found
+}
+
+// onset returns when the first of the worst checks got its status. There must be a check.
+func onset(tx *store.Txn, checks []*api.HealthCheck) time.Time {
+	status := worst(checks)
+	var times []time.Time
+	for _, c := range checks {
+		if worstFirst(c.Status, status) == 0 {
+			times = append(times, since.Check(tx, c))
+		}
+	}
+	return slices.MinFunc(times, time.Time.Compare)
 }
 
 // dependents returns the instances whose status depends on the failing checks.
@@ -111,8 +108,8 @@ func (p problem) texts() []string {
 func (p problem) describe(tx *store.Txn, services map[string]*Service) Problem {
 	n := p.node
 	out := Problem{
-		Node: n.Node.Node, NodeStatus: n.status, Address: n.Address, Status: n.status,
-		Since: p.since, Checks: timed(tx, p.failing),
+		Node: n.Node.Node, Address: n.Address, Status: n.status,
+		Since: onset(tx, slices.Concat(n.checks, p.failing)), Checks: timed(tx, p.failing),
 	}
 	if i := p.instance; i != nil {
 		out.Service, out.ServiceID = i.Service, i.ID

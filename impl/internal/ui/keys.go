@@ -70,7 +70,7 @@ func folderPage(ctx context.Context, v *visit) (view, error) {
 		Keys   list[keyRow]
 	}{folder, l}}
 	if folder != "" {
-		page.Title, page.Searches = baseName(folder), "keys below this folder"
+		page.Title, page.Searches = baseName(folder), "this folder"
 	}
 	return page, err
 }

@@ -111,6 +111,9 @@ func (v *visit) read(ctx context.Context, c call, out any) error {
 		c = c.with("stale", "")
 	}
 	index, err := v.api.do(ctx, c, out)
+	if err != nil && strings.Contains(err.Error(), "rpc error: Unimplemented") {
+		err = errorf(http.StatusNotImplemented, "This page needs newer servers: upgrade those of %s (%v).", v.Datacenter, err)
+	}
 	switch status := statusOf(err); {
 	case status == http.StatusTooManyRequests || status >= http.StatusInternalServerError:
 		v.polled = true
