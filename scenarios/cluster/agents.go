@@ -102,7 +102,11 @@ func (c *Cluster) joins(name string) []string {
 // program is the process of an agent, as cmd/tribune runs it.
 func (c *Cluster) program(name string) sim.Program {
 	return func(ctx context.Context, _ host.Host, log *slog.Logger) error {
-		a, err := agent.New(ctx, c.settings(name), log)
+		settings := c.settings(name)
+		if err := c.Secrets.Provision(settings); err != nil {
+			return err
+		}
+		a, err := agent.New(ctx, settings, log)
 		if err != nil {
 			return err
 		}

@@ -17,6 +17,7 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
+	"tribune/scenarios/internal/secrets"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
@@ -28,6 +29,7 @@ type Cluster struct {
 	Plan    spec.Plan
 	World   *sim.World
 	Nemesis *nemesis.Nemesis
+	Secrets *secrets.Store // nil: no encryption
 
 	// Lock is the lock of the run, if it has one, for faults that strike its holder.
 	Lock Lock
@@ -55,6 +57,7 @@ func New(w *sim.World, p spec.Plan) *Cluster {
 	c := &Cluster{
 		Plan:      p,
 		World:     w,
+		Secrets:   secrets.New(&p),
 		agents:    map[string]*agent.Agent{},
 		configure: map[string]func(*config.Config){},
 		leave:     map[string]func(){},

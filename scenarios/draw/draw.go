@@ -203,6 +203,7 @@ func (d *drawing) stream(value string) *rand.Rand { return sim.Stream(d.seed, "d
 
 func (d *drawing) all() spec.Scenario {
 	d.datacenters()
+	d.encryption()
 	e, t, w := d.bounds, &d.s.Topology, &d.s.Workload
 	d.servers()
 	d.number("agents", e.Agents, &t.Agents)

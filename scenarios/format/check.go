@@ -88,6 +88,9 @@ func (c *checker) check() {
 	c.between("agent.raft_multiplier", s.Agent.RaftMultiplier, 1, 10)
 	c.between("agent.raft_snapshot_threshold", s.Agent.SnapshotThreshold, 0, 1000000)
 	c.between("agent.raft_trailing_logs", s.Agent.TrailingLogs, 0, 1000000)
+	if s.Agent.Encryption != "" {
+		c.oneOf("agent.encryption", s.Agent.Encryption, s.Encryptions())
+	}
 	c.between("seeds", s.Seeds, 1, 1000)
 	c.workload()
 	c.groups()

@@ -14,6 +14,7 @@
 //   - log.go: the log on disk.
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.
+//   - encryption.go: gossip keys, TLS and reloads.
 //   - leaks.go: resources that are never released.
 //
 // table.go writes docs/mutants.md.
@@ -106,6 +107,12 @@ func All() []Mutant {
 		unheardSnapshot(),
 		logBehindItsSnapshot(),
 		pipelinedReplication(),
+		earlyGossipEncryption(),
+		earlyTLSVerification(),
+		unsyncedKeyring(),
+		halfReload(),
+		expiredCertificate(),
+		futureCertificate(),
 		leakedWatch(),
 		oldVersionsKept(),
 	}, wanMutants())

@@ -182,6 +182,7 @@ func usual() []shrink.Part[spec.Scenario] {
 		{What: "the usual pace of raft", Of: func(s *spec.Scenario) any { return &s.Agent.RaftMultiplier }},
 		{What: "the usual snapshots", Of: func(s *spec.Scenario) any { return &s.Agent.SnapshotThreshold }},
 		{What: "the usual trailing logs", Of: func(s *spec.Scenario) any { return &s.Agent.TrailingLogs }},
+		{What: "no encryption", Of: func(s *spec.Scenario) any { return &s.Agent.Encryption }},
 		{What: "agents that are always told whom to join", Of: func(s *spec.Scenario) any { return &s.Agent.JoinOnce }},
 		{What: "fast syncs", Of: func(s *spec.Scenario) any { return &s.Disk.Sync }},
 		{What: "fast writes", Of: func(s *spec.Scenario) any { return &s.Disk.Write }},

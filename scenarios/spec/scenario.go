@@ -112,6 +112,8 @@ type Agent struct {
 	TrailingLogs      int `yaml:"raft_trailing_logs"`      // likewise
 	// JoinOnce gives only the first process of each agent the addresses to join.
 	JoinOnce bool `yaml:"join_once"`
+	// Encryption turns on gossip encryption and TLS; see EncryptionRotating. Empty: there is none.
+	Encryption string `yaml:"encryption" takes:"word" example:"rotating"`
 }
 
 // Disk is the speed of the disks.

@@ -20,6 +20,7 @@
 //   - events.go: user events.
 //   - programs.go: Lock, Semaphore, watch plans and TTL updates of Consul's client.
 //   - wan.go: requests between datacenters; wan_failover.go: prepared queries; wan_faults.go: what they may expect.
+//   - encryption.go: the roll-out of encryption; encryption_keys.go and encryption_certs.go: rotation and reloads.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -59,6 +60,7 @@ func table() []row {
 		{new: newWatches, groups: []Group{watchersGroup, prefixWatchersGroup, healthWatchersGroup},
 			invariants: watchesInvariants},
 		{new: newEvents, groups: []Group{heraldsGroup}, invariants: eventsInvariants},
+		{new: newEncryption, invariants: encryptionInvariants, describe: describeEncryption},
 		{new: newWAN, invariants: wanInvariants, describe: describeWAN, working: true},
 	}
 }

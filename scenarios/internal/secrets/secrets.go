@@ -1,0 +1,131 @@
+// Package secrets gives the agents of a run their gossip key and certificates, as a configuration
+// management system would: it writes an agent's files whenever the agent starts.
+package secrets
+
+import (
+	"errors"
+	"os"
+	"time"
+
+	"tribune/impl/config"
+	"tribune/impl/pki"
+	"tribune/scenarios/spec"
+)
+
+// Stage is a step of the roll-out in docs/security.md. Agents of adjacent stages work together.
+type Stage int
+
+// The stages, in order.
+const (
+	Plaintext Stage = iota
+	Installed       // key and certificates are present, and nothing is verified
+	Outgoing
+	Enforced
+)
+
+// The settings of every agent.
+const (
+	GossipKey = "c2ltdWxhdGVkIGdvc3NpcCBrZXkgMDEyMzQ1Njc4OTA=" // stays in encrypt after a rotation
+	HTTPSPort = 8501
+	CAFile    = "/ca.pem"
+	CertFile  = "/cert.pem"
+	KeyFile   = "/key.pem"
+)
+
+// margin exceeds any error of a simulated clock.
+const margin = 10 * 365 * 24 * time.Hour
+
+// Agent is the desired state of an agent.
+type Agent struct {
+	Stage  Stage
+	Cert   pki.Pair
+	Config *config.Config // of the latest process, which reads it again at a reload
+
+	identity    pki.Identity
+	autoEncrypt bool
+}
+
+// Store holds the secrets of a run.
+type Store struct {
+	Agents map[string]*Agent
+	Names  []string // of all agents
+
+	ca pki.Pair
+}
+
+// New returns the secrets of a run, or nil if it has no encryption. Every second client agent uses
+// auto_encrypt towards the servers.
+func New(p *spec.Plan) *Store {
+	stage := Enforced
+	switch p.Scenario.Agent.Encryption {
+	case "":
+		return nil
+	case spec.EncryptionRollout:
+		stage = Plaintext
+	}
+	s := &Store{Agents: map[string]*Agent{}, ca: must(pki.NewCA(pki.CAOptions{}, time.Now().Add(-margin), 2*margin))}
+	add := func(role pki.Role, names []string) {
+		for i, name := range names {
+			s.Names = append(s.Names, name)
+			s.Agents[name] = &Agent{
+				Stage:       stage,
+				identity:    role.Identity(spec.DatacenterName(spec.DatacenterOf(name)), "consul"),
+				autoEncrypt: role == pki.Client && i%2 == 0,
+			}
+			s.Agents[name].Cert = s.Issue(name)
+		}
+	}
+	add(pki.Server, p.ServerNames())
+	add(pki.Server, p.RemoteServers())
+	add(pki.Client, p.AgentNames())
+	return s
+}
+
+func must(pair pki.Pair, err error) pki.Pair {
+	if err != nil {
+		panic(err) // all inputs are this package's own
+	}
+	return pair
+}
+
+// Issue returns a certificate for an agent that is valid on every clock.
+func (s *Store) Issue(name string) pki.Pair {
+	return s.IssueBetween(name, time.Now().Add(-margin), time.Now().Add(margin))
+}
+
+// IssueBetween returns a certificate for an agent with a period of validity.
+func (s *Store) IssueBetween(name string, notBefore, notAfter time.Time) pki.Pair {
+	now := notBefore.Add(pki.Backdate)
+	return must(pki.Issue(s.ca, s.Agents[name].identity, now, notAfter.Sub(now)))
+}
+
+// Write replaces the TLS files of the calling process's node.
+func (s *Store) Write(pair pki.Pair) error {
+	return errors.Join(
+		os.WriteFile(CAFile, []byte(s.ca.Cert), 0o600),
+		os.WriteFile(CertFile, []byte(pair.Cert), 0o600),
+		os.WriteFile(KeyFile, []byte(pair.Key), 0o600),
+	)
+}
+
+// Provision completes the configuration of the calling process, and writes its files. A nil Store
+// does nothing.
+func (s *Store) Provision(c *config.Config) error {
+	if s == nil || s.Agents[c.NodeName].Stage == Plaintext {
+		return nil
+	}
+	a := s.Agents[c.NodeName]
+	outgoing, incoming := a.Stage >= Outgoing, a.Stage >= Enforced
+	c.Encrypt = config.Encrypt{Key: GossipKey, VerifyOutgoing: outgoing, VerifyIncoming: incoming}
+	c.TLS.InternalRPC = config.TLSEndpoint{
+		CAFile: CAFile, CertFile: CertFile, KeyFile: KeyFile, VerifyServerHostname: outgoing, VerifyIncoming: incoming,
+	}
+	c.TLS.HTTPS = c.TLS.InternalRPC
+	c.Ports.HTTPS = HTTPSPort
+	c.AutoEncrypt = config.AutoEncrypt{AllowTLS: c.Server, TLS: a.autoEncrypt && outgoing}
+	if a.autoEncrypt {
+		c.TLS.InternalRPC.CertFile, c.TLS.InternalRPC.KeyFile = "", ""
+	}
+	a.Config = c
+	return s.Write(a.Cert)
+}

@@ -1,0 +1,21 @@
+package spec
+
+// The values of Agent.Encryption.
+const (
+	// EncryptionRotating encrypts gossip and the server port from the start. An operator keeps
+	// replacing keys and certificates.
+	EncryptionRotating = "rotating"
+	// EncryptionRollout starts in plaintext, and becomes EncryptionRotating in three rolling restarts.
+	EncryptionRollout = "rollout"
+	// EncryptionExpiring is EncryptionRotating with some certificates that are valid only briefly.
+	EncryptionExpiring = "expiring"
+)
+
+// Encryptions lists the values of Agent.Encryption that a scenario may have. The checks between
+// datacenters allow for no outage that is not a fault.
+func (s Scenario) Encryptions() []string {
+	if len(s.Datacenters) > 0 {
+		return []string{EncryptionRotating}
+	}
+	return []string{EncryptionRotating, EncryptionRollout, EncryptionExpiring}
+}

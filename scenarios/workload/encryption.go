@@ -1,0 +1,157 @@
+package workload
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"tribune/scenarios/internal/secrets"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim"
+	"tribune/sim/nemesis"
+	"tribune/sim/trace"
+)
+
+var encryptionInvariants = []verdict.Invariant{
+	{
+		Names: "roll-out keeps the cluster",
+		Means: "after each restart of a roll-out, all agents see each other and all servers a leader within 45 s, " +
+			"unless a fault other than light packet loss interferes",
+	},
+	{
+		Names: "durable gossip keys",
+		Means: "a key that all agents have listed stays on all of them until it is removed",
+	},
+	{
+		Names: "atomic reload",
+		Means: "a reload with a bad file fails and changes nothing; one that succeeds installs the certificate",
+	},
+	{
+		Names:  "certificate validity",
+		Means:  "a server accepts a certificate only within its period of validity, by the server's own clock",
+		Source: "RFC 5280, section 6.1.3",
+	},
+}
+
+func describeEncryption(s spec.Scenario) string {
+	const rotation = "An operator rotates the gossip key, reloads agents with good and bad certificates, " +
+		"and connects with certificates that are expired or not yet valid."
+	switch s.Agent.Encryption {
+	case spec.EncryptionRotating:
+		return "Gossip and the server port are encrypted. " + rotation
+	case spec.EncryptionRollout:
+		return "Gossip encryption and TLS are turned on in three rolling restarts. " + rotation
+	case spec.EncryptionExpiring:
+		return "Gossip and the server port are encrypted, and some certificates last only seconds. " + rotation
+	}
+	return ""
+}
+
+const (
+	rolloutLimit = 45 * time.Second // above serf's interval for reconnecting
+	rolloutPause = 3 * time.Second  // between two restarts while faults interfere
+	stopTimeout  = 10 * time.Second
+	lightLoss    = 0.1
+)
+
+// encryption is the operator of an encrypted cluster. It works until the faults end, and so may leave
+// a roll-out or a rotation half done: the cluster must recover in that state.
+type encryption struct {
+	*shared
+	plain
+	rotator, prober *sim.Node
+}
+
+func newEncryption(s *shared) Workload {
+	e := &encryption{shared: s}
+	if s.Secrets != nil {
+		e.rotator, e.prober = s.addNode("key-rotator"), s.addNode("tls-prober")
+	}
+	return e
+}
+
+// Start implements Workload.
+func (e *encryption) Start() []*sim.Node {
+	if e.Secrets == nil {
+		return nil
+	}
+	e.World.Go(func() {
+		time.Sleep(2 * rolloutPause) // the cluster forms
+		if e.Plan.Scenario.Agent.Encryption == spec.EncryptionRollout && !e.rollOut() {
+			return
+		}
+		e.start([]*sim.Node{e.rotator}, 0, e.rotateKeys)
+		e.prober.Start(e.probeValidity)
+		for _, name := range e.Secrets.Names {
+			e.World.Go(func() { e.rotateCertificates(name) })
+		}
+	})
+	return nil
+}
+
+func (e *encryption) working() bool { return !e.machines.Calm && !e.Closed() }
+
+// rollOut takes all agents through the stages, and reports whether it got to the end.
+func (e *encryption) rollOut() bool {
+	order := e.World.Stream("roll-out")
+	for stage := secrets.Installed; stage <= secrets.Enforced; stage++ {
+		for _, i := range order.Perm(len(e.Secrets.Names)) {
+			if !e.working() {
+				return false
+			}
+			e.restartAt(e.Secrets.Names[i], stage)
+		}
+	}
+	return true
+}
+
+func (e *encryption) restartAt(name string, stage secrets.Stage) {
+	began := e.World.Now()
+	wasHealthy, _ := e.healthy()
+	e.World.Recordf(trace.Op, e.rotator.Name(), name, "restart for stage %d of the roll-out", stage)
+	e.Secrets.Agents[name].Stage = stage
+	e.Down(name, func() {
+		if node := e.World.Node(name); errors.Is(node.Stop(stopTimeout), sim.ErrStopTimeout) {
+			node.Kill()
+		}
+	})
+	time.Sleep(time.Second)
+	e.Up(name)
+	e.checkRestart(name, stage, e.Until(rolloutLimit, func() (bool, string) {
+		if e.Closed() || e.World.Now() > began+rolloutPause && (!wasHealthy || e.disturbedSince(began-stopTimeout)) {
+			return true, ""
+		}
+		return e.healthy()
+	}))
+}
+
+func (e *encryption) checkRestart(name string, stage secrets.Stage, healthy verdict.Reached) {
+	if !healthy.OK {
+		e.World.Violate("roll-out keeps the cluster", "%v after %s was restarted for stage %d: %s",
+			rolloutLimit, name, stage, healthy.Text)
+	}
+}
+
+func (e *encryption) healthy() (bool, string) {
+	if ok, why := e.monitor.Members(); !ok {
+		return false, why
+	}
+	for _, name := range e.Plan.ServerNames() {
+		if a := e.Agent(name); a != nil {
+			if _, address := a.Server().Raft().Leader(); address == "" {
+				return false, name + " knows no leader"
+			}
+		}
+	}
+	return e.Leader() != "", "no server leads"
+}
+
+func (e *encryption) disturbedSince(t time.Duration) bool {
+	heavyLoss := slices.ContainsFunc(e.Plan.Scenario.Faults, func(f spec.Fault) bool {
+		return f.Kind == "loss" && f.Rate > lightLoss
+	})
+	return slices.ContainsFunc(e.Nemesis.Log(), func(f nemesis.Struck) bool {
+		return lastedUntil(f, t) && (f.Kind != "loss" || heavyLoss)
+	})
+}

@@ -1,0 +1,190 @@
+package workload
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"tribune/impl/agent"
+	"tribune/impl/api"
+	"tribune/impl/host"
+	"tribune/impl/pki"
+	"tribune/scenarios/internal/secrets"
+	"tribune/scenarios/spec"
+	"tribune/sim/trace"
+)
+
+const (
+	reloadOdds    = 12 // each second, an agent is reloaded with a probability of one in this
+	shortValidity = 8 * time.Second
+	probeInterval = 2 * time.Second
+	probeTimeout  = 2 * time.Second
+	unwanted      = "from-a-failed-reload"
+)
+
+// rotateCertificates reloads an agent with new certificates and with bad files. When the faults end,
+// it leaves the agent with a good certificate.
+func (e *encryption) rotateCertificates(name string) {
+	draws := e.World.Stream("certificates of " + name)
+	expiring := e.Plan.Scenario.Agent.Encryption == spec.EncryptionExpiring
+	for ; e.working(); time.Sleep(time.Second) {
+		if draws.IntN(reloadOdds) > 0 {
+			continue
+		}
+		e.inAgent(name, func(a *agent.Agent) {
+			switch {
+			case draws.IntN(2) == 0:
+				e.reloadBadFile(name, a, draws)
+			case expiring && draws.IntN(2) == 0: // for peers with other clocks it is never valid
+				e.install(name, a, e.Secrets.IssueBetween(name, time.Now().Add(-time.Second), time.Now().Add(shortValidity)))
+			default:
+				e.install(name, a, e.Secrets.Issue(name))
+			}
+		})
+	}
+	for renewed := !expiring; !renewed && !e.Closed(); time.Sleep(retryEvery) {
+		e.inAgent(name, func(a *agent.Agent) { renewed = e.install(name, a, e.Secrets.Issue(name)) })
+	}
+}
+
+// inAgent calls f in the process of an agent, if that runs.
+func (e *encryption) inAgent(name string, f func(*agent.Agent)) {
+	if a := e.Agent(name); a != nil {
+		e.World.Node(name).Do(func() { f(a) })
+	}
+}
+
+// install reloads an agent with a certificate. That may fail because of the disk or the clock.
+func (e *encryption) install(name string, a *agent.Agent, pair pki.Pair) bool {
+	e.Secrets.Agents[name].Cert = pair
+	err := e.Secrets.Write(pair)
+	if err == nil {
+		err = a.Reload()
+	}
+	e.World.Recordf(trace.Op, name, "", "reload with a new certificate: %v", err)
+	if got := presentedCertificate(); err == nil && got != "" && got != pair.Cert {
+		e.badReload(name, "kept its old certificate after a reload")
+	}
+	return err == nil
+}
+
+// reloadBadFile changes services, metadata and the certificate at once, and damages one file.
+func (e *encryption) reloadBadFile(name string, a *agent.Agent, draws *rand.Rand) {
+	pair := e.Secrets.Issue(name)
+	damages := []struct{ file, content string }{
+		{secrets.CertFile, pair.Cert[:draws.IntN(len(pair.Cert)/2)]},
+		{secrets.KeyFile, e.Secrets.Agents[name].Cert.Key},
+		{secrets.CAFile, ""},
+	}
+	damage := damages[draws.IntN(len(damages))]
+	if e.Secrets.Write(pair) != nil || os.WriteFile(damage.file, []byte(damage.content), 0o600) != nil {
+		return
+	}
+	c := e.Secrets.Agents[name].Config
+	original, before := *c, presentedCertificate()
+	c.Services = []api.ServiceDefinition{{Name: unwanted}}
+	c.NodeMeta = map[string]string{unwanted: "true"}
+	err := a.Reload()
+	*c = original
+	e.World.Recordf(trace.Op, name, "", "reload with a damaged %s: %v", damage.file, err)
+	registered := slices.ContainsFunc(a.Local().Services(), func(s api.AgentService) bool { return s.ID == unwanted })
+	switch after := presentedCertificate(); {
+	case err == nil:
+		e.badReload(name, "accepted a damaged "+damage.file)
+	case registered || a.Local().Node().Meta[unwanted] != "":
+		e.badReload(name, "changed its services or metadata in a reload that failed")
+	case before != "" && after != "" && after != before:
+		e.badReload(name, "changed its certificate in a reload that failed")
+	}
+}
+
+func (e *encryption) badReload(name, what string) {
+	e.World.Violate("atomic reload", "%s %s", name, what)
+}
+
+// presentedCertificate returns the PEM certificate on the HTTPS port of the caller's node, or "" if a
+// fault interferes.
+func presentedCertificate() string {
+	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: probeTimeout}, "tcp",
+		fmt.Sprint("127.0.0.1:", secrets.HTTPSPort), &tls.Config{InsecureSkipVerify: true})
+	if err != nil {
+		return ""
+	}
+	defer conn.Close()
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: conn.ConnectionState().PeerCertificates[0].Raw}))
+}
+
+// validityProbe is a connection to a server with a certificate. All times are by the server's clock.
+type validityProbe struct {
+	address             string
+	notBefore, notAfter time.Time
+	began, ended        time.Time
+	accepted            bool
+}
+
+// probeValidity connects to servers with certificates whose validity begins or ends near the
+// server's present time.
+func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Logger) error {
+	draws, servers := e.World.Stream("validity probes"), e.Plan.ServerNames()
+	ports := []struct {
+		number   int
+		greeting string // gets a response once the caller is accepted
+	}{{8300, "\x08"}, {secrets.HTTPSPort, "GET / HTTP/1.0\r\n\r\n"}}
+	for ; e.working(); sleep(ctx, probeInterval) {
+		name, port := servers[draws.IntN(len(servers))], ports[draws.IntN(len(ports))]
+		p := validityProbe{address: net.JoinHostPort(name, strconv.Itoa(port.number))}
+		start := e.World.Now()
+		e.inAgent(name, func(*agent.Agent) { p.began = time.Now() })
+		if p.began.IsZero() {
+			continue
+		}
+		p.notBefore = p.began.Add(time.Duration(draws.IntN(60)-40) * time.Second).Truncate(time.Second)
+		p.notAfter = p.notBefore.Add(20 * time.Second)
+		err := greet(ctx, h.Network(), p.address, e.Secrets.IssueBetween(name, p.notBefore, p.notAfter), port.greeting)
+		p.accepted = err == nil
+		e.inAgent(name, func(*agent.Agent) { p.ended = time.Now() })
+		e.World.Recordf(trace.Op, e.prober.Name(), name, "port %d with a certificate valid from %v to %v: %v", port.number,
+			p.notBefore.Sub(p.began).Round(time.Second), p.notAfter.Sub(p.began).Round(time.Second), err)
+		if !p.ended.IsZero() && !e.Struck("clock-jump", start, name) {
+			e.checkValidity(p)
+		}
+	}
+	return nil
+}
+
+func (e *encryption) checkValidity(p validityProbe) {
+	if p.accepted && (p.ended.Before(p.notBefore) || p.began.After(p.notAfter)) {
+		e.World.Violate("certificate validity", "at %s by its clock, %s accepted a certificate valid from %s to %s",
+			p.began.Format(time.TimeOnly), p.address, p.notBefore.Format(time.TimeOnly), p.notAfter.Format(time.TimeOnly))
+	}
+}
+
+// greet sends a greeting over TLS with a certificate, and waits for the first byte of a response.
+func greet(ctx context.Context, n host.Network, address string, pair pki.Pair, greeting string) error {
+	cert, err := tls.X509KeyPair([]byte(pair.Cert), []byte(pair.Key))
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	raw, err := n.Dial(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	context.AfterFunc(ctx, func() { _ = raw.Close() })
+	conn := tls.Client(raw, &tls.Config{Certificates: []tls.Certificate{cert}, InsecureSkipVerify: true})
+	if _, err := io.WriteString(conn, greeting); err != nil {
+		return err
+	}
+	_, err = conn.Read(make([]byte, 1))
+	return err
+}

@@ -1,0 +1,76 @@
+package workload
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/sim/trace"
+)
+
+// keyCensus is the sum of the keyrings of all pools.
+type keyCensus struct {
+	keyrings           int
+	installed, primary map[string]int
+}
+
+func countKeys(pools []*api.KeyringResponse) keyCensus {
+	c := keyCensus{installed: map[string]int{}, primary: map[string]int{}}
+	for _, pool := range pools {
+		c.keyrings += pool.NumNodes
+		for key, n := range pool.Keys {
+			c.installed[key] += n
+			c.primary[key] += pool.PrimaryKeys[key]
+		}
+	}
+	return c
+}
+
+// rotateKeys replaces the gossip key again and again. As docs/security.md says, it takes the next step
+// only when the list shows the previous one on all agents.
+func (e *encryption) rotateKeys(ctx context.Context, c *client) {
+	all := len(e.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two
+	write := (&api.WriteOptions{RelayFactor: 1}).WithContext(ctx)
+	everywhere := "" // the newest key that all agents have listed
+	for generation := 1; e.working(); c.pause(ctx, time.Second/2) {
+		at := c.draws.IntN(len(c.servers))
+		operator := c.servers[at].Operator()
+		pools, err := operator.KeyringList((&api.QueryOptions{RelayFactor: 1}).WithContext(ctx))
+		if err != nil {
+			e.World.Recordf(trace.Op, c.name, c.agents[at], "list gossip keys: %v", err)
+			continue
+		}
+		census := countKeys(pools)
+		e.checkKeys(census, everywhere)
+		key := base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "generation %05d", generation))
+		if census.installed[key] == all {
+			everywhere = key
+		}
+		var step string
+		switch {
+		case everywhere != key:
+			step, err = "install", operator.KeyringInstall(key, write)
+		case census.primary[key] < all:
+			step, err = "use", operator.KeyringUse(key, write)
+		case len(census.installed) > 1:
+			delete(census.installed, key)
+			step, err = "remove the old key", operator.KeyringRemove(slices.Sorted(maps.Keys(census.installed))[0], write)
+		default:
+			generation++
+			continue
+		}
+		e.World.Recordf(trace.Op, c.name, c.agents[at], "gossip key %d: %s: %v", generation, step, err)
+	}
+}
+
+func (e *encryption) checkKeys(census keyCensus, everywhere string) {
+	if n := census.installed[everywhere]; everywhere != "" && n < census.keyrings {
+		e.World.Violate("durable gossip keys", "all agents had the key %s, and now %d of %d keyrings do",
+			everywhere, n, census.keyrings)
+	}
+}

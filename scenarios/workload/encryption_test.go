@@ -1,0 +1,36 @@
+package workload
+
+import (
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/scenarios/internal/secrets"
+)
+
+func encryptionCanaries() map[string]func(*run) {
+	acceptedFrom := func(offset time.Duration) func(*run) {
+		return func(r *run) {
+			now := time.Now()
+			(&encryption{shared: r.shared}).checkValidity(validityProbe{
+				notBefore: now.Add(offset), notAfter: now.Add(offset + second), began: now, ended: now, accepted: true,
+			})
+		}
+	}
+	return map[string]func(*run){
+		"expired certificate":       acceptedFrom(-2 * second),
+		"certificate not yet valid": acceptedFrom(second),
+		"agent that stays down in a roll-out": func(r *run) {
+			e := &encryption{shared: r.shared}
+			e.checkRestart("s1", secrets.Outgoing, e.Until(0, e.healthy))
+		},
+		"key that one pool has lost": func(r *run) {
+			(&encryption{shared: r.shared}).checkKeys(countKeys([]*api.KeyringResponse{
+				{NumNodes: 3, Keys: map[string]int{"new": 3}}, {NumNodes: 4, Keys: map[string]int{"new": 3, "old": 1}},
+			}), "new")
+		},
+		"reload that is half done": func(r *run) {
+			(&encryption{shared: r.shared}).badReload("s1", "changed its certificate")
+		},
+	}
+}
