@@ -8,15 +8,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// text is a state machine's snapshot.
-type text string
+// textSnapshot is a state machine's snapshot.
+type textSnapshot string
 
-func (s text) Persist(k raft.SnapshotSink) error {
+func (s textSnapshot) Persist(k raft.SnapshotSink) error {
 	_, err := k.Write([]byte(s))
 	return err
 }
 
-func (text) Release() {}
+func (textSnapshot) Release() {}
 
 // snapshots returns an empty store, and a function that begins a snapshot in it.
 func snapshots(t *testing.T) (*snapshotStore, func(index uint64) raft.SnapshotSink) {
@@ -36,7 +36,7 @@ func snapshots(t *testing.T) (*snapshotStore, func(index uint64) raft.SnapshotSi
 // In a cluster, for both: scenarios/overtaken-snapshots.yaml.
 func TestOvertakenOwnSnapshotFails(t *testing.T) {
 	s, create := snapshots(t)
-	mine := &own{FSMSnapshot: text("mine")}
+	mine := &own{FSMSnapshot: textSnapshot("mine")}
 	k := create(854)
 	if err := mine.Persist(k); err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func TestOvertakenOwnSnapshotFails(t *testing.T) {
 
 func TestInstallationWaitsForOwnSnapshot(t *testing.T) {
 	s, create := snapshots(t)
-	mine := &own{FSMSnapshot: text("mine")}
+	mine := &own{FSMSnapshot: textSnapshot("mine")}
 	k := create(854)
 	if err := mine.Persist(k); err != nil {
 		t.Fatal(err)
