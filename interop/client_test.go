@@ -20,6 +20,7 @@ func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
 		name  string
 		story func(*testing.T, cluster)
 	}{
+		{"snapshots", snapshots},
 		{"kv", keys}, {"reads", reads}, {"transactions", transactions}, {"catalog", catalog}, {"health", health},
 		{"services", services}, {"checks", checks}, {"probes", probes}, {"maintenance", maintenance},
 		{"sessions", sessions}, {"lock", lock}, {"semaphore", semaphore}, {"watches", watches},
@@ -36,6 +37,18 @@ func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
 		return slices.Contains(several, e)
 	})); len(left) > 0 {
 		t.Errorf("no request has used these endpoints with success:\n%s", strings.Join(left, "\n"))
+	}
+}
+
+// snapshots pipes a save into a restore, through the client agent.
+func snapshots(t *testing.T, c cluster) {
+	saved, _, err := c.client.Snapshot().Save(nil)
+	ok(t, err)
+	_, err = c.client.KV().Put(&api.KVPair{Key: "after-the-save"}, nil)
+	ok(t, err)
+	ok(t, c.client.Snapshot().Restore(nil, saved))
+	if pair, _, err := c.client.KV().Get("after-the-save", nil); pair != nil || err != nil {
+		t.Errorf("Get after the restore = %v, %v; want no key", pair, err)
 	}
 }
 

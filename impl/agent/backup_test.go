@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"context"
 	"crypto/rand"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -308,5 +309,34 @@ func TestDebugArchiveHasNoSecrets(t *testing.T) {
 				w.Errorf("the archive contains %q: %t, want %t", part, got, want)
 			}
 		}
+	})
+}
+
+func TestRestoreWithACLs(t *testing.T) {
+	const consulReader = "11111111-1111-1111-1111-111111111111"
+	without, with := consulSnapshot(t, "consul-1.21.4.snap"), consulSnapshot(t, "consul-1.7.3-acl.snap")
+	withACLs(t, func(w *aclWorld) {
+		s := w.server(1)
+		revoked := s.grant("backup", `acl = "write"`)
+		body, send := io.Pipe()
+		time.AfterFunc(time.Second, func() {
+			s.expect(root, "DELETE /v1/acl/policy/"+revoked.ID, 200, "")
+			send.Write(with)
+			send.Close()
+		})
+		err := s.client(s.agent).Snapshot().Restore(&capi.WriteOptions{Token: revoked.SecretID}, body)
+		if !strings.Contains(fmt.Sprint(err), "Permission denied") {
+			w.Errorf("Restore with a right that was revoked during the upload: %v, want a denial", err)
+		}
+		s.lacks(revoked.SecretID, "GET /v1/snapshot?stale", `'acl:write'`)
+
+		s.expect(root, "PUT /v1/snapshot "+string(without), 200, "")
+		s.expect(anonymous, "PUT /v1/acl/bootstrap", 403, "no longer allowed")
+
+		s.expect(root, "PUT /v1/snapshot "+string(with), 200, "")
+		s.expect(anonymous, "PUT /v1/acl/bootstrap", 403, "no longer allowed")
+		s.expect(revoked.SecretID, "GET /v1/kv/app/a", 403, "ACL not found")
+		s.expect(consulReader, "GET /v1/kv/app/a?raw", 200, "1")
+		s.lacks(consulReader, "GET /v1/kv/secret", `'key:read' on "secret"`)
 	})
 }

@@ -137,6 +137,8 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 			a := w.machine(i + 1).start(func(c *config.Config) {
 				if where == "client" {
 					c.Server, c.BootstrapExpect = false, 0
+				} else {
+					scheduled(c)
 				}
 			})
 			for _, d := range a.Metrics().Definitions() {

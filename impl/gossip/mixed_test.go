@@ -77,13 +77,13 @@ func TestConsulAndTribuneRefuseEachOther(t *testing.T) {
 			} else {
 				_, err = c.pool.Join([]string{addr(1).String()}, true)
 			}
-			for _, want := range []string{"consul kv export",
+			for _, want := range []string{"tribune migrate",
 				map[bool]string{true: "10.0.0.2:8301", false: "10.0.0.1:8301"}[tribuneJoins]} {
 				if err == nil || !strings.Contains(err.Error(), want) {
 					w.Errorf("the error of the one that joins does not name %q: %v", want, err)
 				}
 			}
-			if !strings.Contains(c.said, "10.0.0.1:8301") || !strings.Contains(c.said, "consul kv export") {
+			if !strings.Contains(c.said, "10.0.0.1:8301") || !strings.Contains(c.said, "tribune migrate") {
 				w.Errorf("Consul says %q", c.said)
 			}
 			time.Sleep(30 * time.Second)

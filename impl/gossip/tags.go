@@ -79,7 +79,7 @@ const ours = "Tribune at "
 // notConsul returns the segment of an agent: the text that users see on Consul's side.
 func notConsul(at netip.AddrPort) string {
 	return ours + at.String() +
-		", which is not Consul: run it as a cluster of its own and move data with 'consul kv export'"
+		", which is not Consul: run it as a cluster of its own and move data with 'tribune migrate'"
 }
 
 // foreign returns an error for an agent of Consul.
@@ -89,7 +89,7 @@ func foreign(m *serf.Member) error {
 		return nil
 	}
 	return fmt.Errorf("member '%s' at %s is an agent of Consul: it cannot be in one cluster with Tribune. "+
-		"Run Tribune as a cluster of its own and move data with 'consul kv export' (docs/coming-from-consul.md)",
+		"Run Tribune as a cluster of its own and move data with 'tribune migrate' (docs/coming-from-consul.md)",
 		m.Name, net.JoinHostPort(m.Addr.String(), strconv.Itoa(int(m.Port))))
 }
 

@@ -44,6 +44,7 @@ func (s *Server) capture() (index uint64, write func(io.Writer) error) {
 	s.Raft().Capture(func(applied uint64) { tx, index = s.fsm.Store().Read(), s.fsm.StateIndex(applied) })
 	term := s.Raft().Status().Term
 	return index, func(w io.Writer) error {
+		s.log.Info("saving a snapshot", "index", index)
 		snap, err := snapshot.New(tx, index, term)
 		if err != nil {
 			return err
@@ -89,6 +90,10 @@ func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) 
 	return rpc.Stream{Run: func(ctx context.Context, in io.Reader, _ io.Writer) error {
 		snap, err := snapshot.Load(archive.Stream(in))
 		if err != nil {
+			return err
+		}
+		// The token may have been revoked during the upload, which the client can stretch at will.
+		if err := s.authorize(ctx, c, s.fsm.Store().Read(), nil); err != nil {
 			return err
 		}
 		if err := s.adopt(snap.State); err != nil {
@@ -138,6 +143,7 @@ func (s *Server) replicate(ctx context.Context, c *call, snap *snapshot.Snapshot
 	if err != nil {
 		return err
 	}
+	s.log.Info("restoring a snapshot", "id", snap.Meta.ID, "bytes", upload.Len())
 	seq := 0
 	for chunk := range slices.Chunk(upload.Bytes(), restoreChunkSize) {
 		_, _, err := s.commitAs(ctx, c, fsm.RestoreType,

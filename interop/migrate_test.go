@@ -1,0 +1,114 @@
+//go:build interop
+
+package interop
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	gocmp "github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	"github.com/hashicorp/consul/api"
+)
+
+// TestMigrateFromConsulAndBack moves the data of a real Consul to Tribune, and then has Consul restore
+// Tribune's snapshot.
+func TestMigrateFromConsulAndBack(t *testing.T) {
+	program, err := exec.LookPath(cmp.Or(os.Getenv("CONSUL"), "consul"))
+	if err != nil {
+		t.Skip("Consul is not installed: put it on the PATH, or name it in CONSUL")
+	}
+	const settings = `
+		primary_datacenter = "dc1"
+		acl { enabled = true default_policy = "deny" tokens { master = "root" agent = "root" } }`
+	t.Setenv("CONSUL_HTTP_TOKEN", "root")
+	ports := freePorts(t, 3)
+	start(t, program, "agent", "-server", "-bootstrap", "-node", "old", "-bind", "127.0.0.1", "-data-dir", t.TempDir(),
+		"-hcl", fmt.Sprintf(`disable_update_check = true performance { raft_multiplier = 1 }
+			ports { http = %d server = %d serf_lan = %d serf_wan = -1 dns = -1 }`, ports[0], ports[1], ports[2])+settings)
+	from := fmt.Sprint("http://127.0.0.1:", ports[0])
+	consul, err := api.NewClient(&api.Config{Address: from})
+	ok(t, err)
+	target := startCluster(t, settings, settings).client
+	t.Setenv("CONSUL_HTTP_ADDR", target.address())
+
+	want := addData(t, consul, "first")
+	for _, step := range []string{"check", "load", "compare"} {
+		t.Logf("tribune migrate %s:\n%s", step, output(t, ".", tribune, "migrate", step, from))
+	}
+	if diff := gocmp.Diff(want, readData(t, target.Client, want.Token.AccessorID), cmpopts.EquateEmpty()); diff != "" {
+		t.Errorf("data after the migration (-Consul +Tribune):\n%s", diff)
+	}
+
+	want = addData(t, target.Client, "second")
+	file := filepath.Join(t.TempDir(), "back.snap")
+	output(t, ".", tribune, "snapshot", "save", file)
+	output(t, ".", program, "snapshot", "restore", "-http-addr", from, file)
+	if diff := gocmp.Diff(want, readData(t, consul, want.Token.AccessorID), cmpopts.EquateEmpty()); diff != "" {
+		t.Errorf("data after the way back (-Tribune +Consul):\n%s", diff)
+	}
+}
+
+type migratedData struct {
+	Token    *api.ACLToken
+	Keys     api.KVPairs // as Token sees them
+	Sessions []*api.SessionEntry
+	Queries  []*api.PreparedQueryDefinition
+	Proxies  []*api.CatalogService
+}
+
+// addData adds one item of each kind, and returns all data.
+func addData(t *testing.T, c *api.Client, name string) migratedData {
+	t.Helper()
+	eventually(t, "register a node", func() error {
+		_, err := c.Catalog().Register(&api.CatalogRegistration{Node: name, Address: "127.0.0.9", Service: &api.AgentService{
+			Kind: api.ServiceKindConnectProxy, Service: "proxy", Port: 20000, Tags: []string{name},
+			Proxy: &api.AgentServiceConnectProxyConfig{
+				DestinationServiceName: "web",
+				Upstreams:              []api.Upstream{{DestinationType: "service", DestinationName: "db", LocalBindPort: 5432}},
+			},
+		}}, nil)
+		return err
+	})
+	var session struct{ ID string }
+	_, err := c.Raw().Write("/v1/session/create", map[string]any{"Node": name, "Checks": []string{}, "NodeChecks": []string{}}, &session, nil)
+	ok(t, err)
+	_, _, err = c.KV().Acquire(&api.KVPair{Key: name, Value: []byte{0, 0xff}, Flags: math.MaxUint64, Session: session.ID}, nil)
+	ok(t, err)
+	_, _, err = c.PreparedQuery().Create(&api.PreparedQueryDefinition{Name: name, Service: api.ServiceQuery{Service: "web"}}, nil)
+	ok(t, err)
+	link := []*api.ACLLink{{Name: name}}
+	_, _, err = c.ACL().PolicyCreate(&api.ACLPolicy{Name: name, Rules: `key_prefix "" { policy = "read" }`}, nil)
+	ok(t, err)
+	_, _, err = c.ACL().RoleCreate(&api.ACLRole{Name: name, Policies: link}, nil)
+	ok(t, err)
+	token, _, err := c.ACL().TokenCreate(&api.ACLToken{Roles: link, ExpirationTTL: time.Hour}, nil)
+	ok(t, err)
+	return readData(t, c, token.AccessorID)
+}
+
+func readData(t *testing.T, c *api.Client, accessor string) (d migratedData) {
+	t.Helper()
+	var err error
+	d.Token, _, err = c.ACL().TokenRead(accessor, nil)
+	ok(t, err)
+	if d.Keys, _, err = c.KV().List("", &api.QueryOptions{Token: d.Token.SecretID}); len(d.Keys) == 0 {
+		t.Fatalf("the token reads no key: %v", err)
+	}
+	d.Sessions, _, err = c.Session().List(nil)
+	ok(t, err)
+	d.Queries, _, err = c.PreparedQuery().List(nil)
+	ok(t, err)
+	d.Proxies, _, err = c.Catalog().Service("proxy", "", nil)
+	ok(t, err)
+	for _, p := range d.Proxies {
+		p.CreateIndex, p.ModifyIndex = 0, 0 // early releases of Consul reset them in a restore
+	}
+	return d
+}
