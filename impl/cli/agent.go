@@ -27,7 +27,8 @@ func agentVerb() verb {
 		synopsis: "Runs an agent",
 		about: "Starts an agent and runs until an interrupt is received. The agent is a member\n" +
 			"of a cluster and serves the HTTP API.",
-		local: true,
+		local:    true,
+		unparsed: true, // package config parses the flags
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			// For -h: the flags of config.Load.
 			config.Flags(f)

@@ -113,8 +113,9 @@ type verb struct {
 	about    string
 	// flags defines the command's flags and returns the function that runs it with the remaining
 	// arguments. nil for a command that only groups subcommands.
-	flags func(f *flag.FlagSet, c *call) func(args []string) error
-	local bool // does not use an agent
+	flags    func(f *flag.FlagSet, c *call) func(args []string) error
+	local    bool // does not use an agent
+	unparsed bool // the function receives the flags among its arguments
 }
 
 func commands() map[string]verb {
@@ -154,7 +155,8 @@ func commands() map[string]verb {
 		"services deregister": servicesDeregisterVerb(),
 	}
 	maps.Copy(all, backupCommands())
-	maps.Copy(all, otherCommands())
+	maps.Copy(all, aclCommands())
+	maps.Copy(all, unsupportedCommands())
 	maps.Copy(all, operatorCommands())
 	maps.Copy(all, securityCommands())
 	return all
@@ -281,8 +283,7 @@ func (c *command) Run(args []string) int {
 		return 1
 	}
 	f, _, run := c.prepare()
-	if c.name == "agent" {
-		// The flags belong to package config, which parses them itself.
+	if c.verb.unparsed {
 		return c.finish(run(args))
 	}
 	if err := text.ParseFlags(f, args); err != nil {
@@ -301,11 +302,15 @@ func (c *command) finish(err error) int {
 	}
 	said := err.Error()
 	if !c.verb.local { // these are sentences in Consul's documentation
-		first, size := utf8.DecodeRuneInString(said)
-		said = string(unicode.ToUpper(first)) + said[size:]
+		said = capitalize(said)
 	}
 	fmt.Fprintf(c.env.Stderr, "Error! %s\n", said)
 	return 1
+}
+
+func capitalize(s string) string {
+	first, size := utf8.DecodeRuneInString(s)
+	return string(unicode.ToUpper(first)) + s[size:]
 }
 
 // query returns the options of a read.

@@ -1,0 +1,162 @@
+package cli
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"strings"
+
+	"github.com/hashicorp/go-uuid"
+
+	"tribune/impl/internal/agenttoken"
+)
+
+// aclCommands returns the commands of access control.
+func aclCommands() map[string]verb {
+	group := func(synopsis, about string) verb {
+		return verb{usage: "<subcommand> [options] [args]", synopsis: synopsis, about: about}
+	}
+	return map[string]verb{
+		"acl": group("Manages access control",
+			"Start with bootstrap. The other commands need a token, in CONSUL_HTTP_TOKEN or\n-token-file; see docs/acl.md."),
+		"acl bootstrap":       aclBootstrapVerb(),
+		"acl set-agent-token": aclSetAgentTokenVerb(),
+
+		"acl token":        group("Manages tokens", "Requests carry the secret of a token. Commands name it by its accessor."),
+		"acl token create": tokenCreateVerb(),
+		"acl token clone":  tokenCloneVerb(),
+		"acl token read":   tokenReadVerb(),
+		"acl token update": tokenUpdateVerb(),
+		"acl token delete": aclDeleteVerb(tokenKind),
+		"acl token list":   aclListVerb(tokenKind, aclText.tokenList),
+
+		"acl policy":        group("Manages policies", "A policy is a named set of rules, to which tokens and roles link."),
+		"acl policy create": policyCreateVerb(),
+		"acl policy read":   aclReadVerb(policyKind, aclText.policy),
+		"acl policy update": policyUpdateVerb(),
+		"acl policy delete": aclDeleteVerb(policyKind),
+		"acl policy list":   aclListVerb(policyKind, aclText.policyList),
+
+		"acl role":        group("Manages roles", "A role is a named set of policies and identities, to which tokens link."),
+		"acl role create": roleCreateVerb(),
+		"acl role read":   aclReadVerb(roleKind, aclText.role),
+		"acl role update": roleUpdateVerb(),
+		"acl role delete": aclDeleteVerb(roleKind),
+		"acl role list":   aclListVerb(roleKind, aclText.roleList),
+
+		"acl templated-policy":         group("Shows templated policies", "These are built-in rules for common purposes."),
+		"acl templated-policy list":    templateListVerb(),
+		"acl templated-policy read":    templateReadVerb(),
+		"acl templated-policy preview": templatePreviewVerb(),
+	}
+}
+
+// withoutArguments adapts a command that has only flags. Parsing stops at the first argument, so
+// ignoring one would also ignore the flags after it, such as a token's expiration.
+func withoutArguments(run func() error) func([]string) error {
+	return func(args []string) error {
+		if len(args) > 0 {
+			return fmt.Errorf("unexpected argument %q: this command takes only options", args[0])
+		}
+		return run()
+	}
+}
+
+// isSet reports whether a flag was on the command line, even with an empty value.
+func isSet(f *flag.FlagSet, name string) (set bool) {
+	f.Visit(func(given *flag.Flag) { set = set || given.Name == name })
+	return set
+}
+
+func isUUID(s string) bool {
+	_, err := uuid.ParseUUID(s)
+	return err == nil
+}
+
+// secretInput is textInput for a secret. An empty file or pipe is an error, since it usually
+// means that the command before has failed.
+func (c *call) secretInput(argument string) (string, error) {
+	b, err := c.textInput(argument)
+	secret := strings.TrimSpace(string(b))
+	if err == nil && secret == "" && argument != "" {
+		err = fmt.Errorf("found no secret in %q", argument)
+	}
+	return secret, err
+}
+
+func aclBootstrapVerb() verb {
+	return verb{
+		usage:    "[options] [SECRET | FILE | -]",
+		synopsis: "Creates the first management token",
+		about: "Creates a token with all rights. This works once in a cluster. The secret is\nrandom, unless a UUID " +
+			"is given as the argument, in a file or on standard input.",
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			out := aclOutputFlags(f, c)
+			return func(args []string) error {
+				secret, err := c.bootstrapSecret(args)
+				if err != nil {
+					return err
+				}
+				client, err := c.client()
+				if err != nil {
+					return err
+				}
+				token, _, err := client.ACL().BootstrapWithToken(secret)
+				if err != nil {
+					return c.failf("Failed ACL bootstrapping: %v", err)
+				}
+				return printACL(out, token, aclText.token)
+			}
+		},
+	}
+}
+
+func (c *call) bootstrapSecret(args []string) (string, error) {
+	switch {
+	case len(args) == 0:
+		return "", nil
+	case len(args) > 1:
+		return "", fmt.Errorf("too many arguments (expected 0 or 1, got %d)", len(args))
+	case args[0] == "-" || isUUID(args[0]):
+		return c.secretInput(args[0])
+	}
+	secret, err := c.secretInput("@" + strings.TrimPrefix(args[0], "@"))
+	if err != nil {
+		return "", fmt.Errorf("the argument must be a UUID or a file with one: %w", err)
+	}
+	return secret, nil
+}
+
+const agentTokenTypes = "default, agent, recovery, replication, dns or config_file_service_registration"
+
+func aclSetAgentTokenVerb() verb {
+	return verb{
+		usage:    "[options] TYPE SECRET",
+		synopsis: "Sets one of an agent's own tokens",
+		about: "TYPE is " + agentTokenTypes + ".\nSECRET may be @FILE, or - for standard input; '' removes the token. " +
+			"It survives\na restart only with acl.enable_token_persistence.",
+		flags: func(_ *flag.FlagSet, c *call) func([]string) error { return c.setAgentToken },
+	}
+}
+
+func (c *call) setAgentToken(args []string) error {
+	if len(args) != 2 {
+		return errors.New("expected two arguments after the options: TYPE and SECRET")
+	}
+	kind, ok := agenttoken.ParseKind(args[0])
+	switch {
+	case args[0] == "recovery" || args[0] == "master":
+		kind = agenttoken.Recovery
+	case !ok:
+		return c.failf("Unknown token type\nUse %s.", agentTokenTypes)
+	}
+	secret, err := c.secretInput(args[1])
+	if err != nil {
+		return err
+	}
+	if err := c.put("/v1/agent/token/"+string(kind), 0, struct{ Token string }{secret}, nil); err != nil {
+		return c.failf("Failed to set ACL token %q: %v", args[0], err)
+	}
+	_, err = fmt.Fprintf(c.Stdout, "ACL token %q set successfully\n", args[0])
+	return err
+}

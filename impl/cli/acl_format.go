@@ -1,0 +1,216 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	capi "github.com/hashicorp/consul/api"
+)
+
+// aclOutput is a call of a command that prints ACL objects.
+type aclOutput struct {
+	*call
+	json, meta bool
+}
+
+func aclOutputFlags(f *flag.FlagSet, c *call) *aclOutput {
+	o := &aclOutput{call: c}
+	f.BoolVar(&o.meta, "meta", false, "show metadata, such as hashes and indexes")
+	// Checked while parsing: after a bootstrap it would be too late, and the secret lost.
+	f.Func("format", "`FORMAT` of the output: pretty (default) or json", func(format string) error {
+		if o.json = format == "json"; !o.json && format != "pretty" {
+			return errors.New("expected pretty or json")
+		}
+		return nil
+	})
+	return o
+}
+
+func printACL[T any](o *aclOutput, v T, format func(aclText, T)) error {
+	if o.json {
+		e := json.NewEncoder(o.Stdout)
+		e.SetIndent("", "    ")
+		return e.Encode(v)
+	}
+	var b strings.Builder
+	format(aclText{b: &b, meta: o.meta, width: 14}, v)
+	if b.Len() == 0 {
+		return nil
+	}
+	_, err := fmt.Fprintln(o.Stdout, b.String())
+	return err
+}
+
+// aclText writes ACL objects in Consul's "pretty" format, which scripts parse.
+type aclText struct {
+	b      *strings.Builder
+	meta   bool
+	indent string
+	width  int // of labels
+}
+
+func (t aclText) linef(format string, args ...any) { fmt.Fprintf(t.b, t.indent+format+"\n", args...) }
+
+func (t aclText) field(label string, value any) { t.linef("%-*s%v", t.width, label+":", value) }
+
+// section writes a heading and returns the writer for the lines below it.
+func (t aclText) section(heading string) aclText {
+	t.linef("%s:", heading)
+	t.indent += "   "
+	return t
+}
+
+// listSection writes a section unless it would be empty.
+func listSection[T any](t aclText, heading string, items []T, format func(aclText, T)) {
+	if len(items) == 0 {
+		return
+	}
+	t = t.section(heading)
+	for _, item := range items {
+		format(t, item)
+	}
+}
+
+func (t aclText) metadata(hash []byte, created, modified uint64) {
+	if t.meta {
+		t.field("Hash", fmt.Sprintf("%x", hash))
+		t.field("Create Index", created)
+		t.field("Modify Index", modified)
+	}
+}
+
+func (t aclText) grants(g grants) {
+	link := func(t aclText, l *capi.ACLLink) { t.linef("%s - %s", l.ID, l.Name) }
+	scope := func(datacenters []string) string { return cmp.Or(strings.Join(datacenters, ", "), "all") }
+	listSection(t, "Policies", g.policies, link)
+	listSection(t, "Roles", g.roles, link)
+	listSection(t, "Service Identities", g.services, func(t aclText, s *capi.ACLServiceIdentity) {
+		t.linef("%s (Datacenters: %s)", s.ServiceName, scope(s.Datacenters))
+	})
+	listSection(t, "Node Identities", g.nodes, func(t aclText, n *capi.ACLNodeIdentity) {
+		t.linef("%s (Datacenter: %s)", n.NodeName, n.Datacenter)
+	})
+	listSection(t, "Templated Policies", g.templates, func(t aclText, p *capi.ACLTemplatedPolicy) {
+		t.linef("%s", p.TemplateName)
+		if p.TemplateVariables != nil && p.TemplateVariables.Name != "" {
+			t.linef("   Name: %s", p.TemplateVariables.Name)
+		}
+		t.linef("   Datacenters: %s", scope(p.Datacenters))
+	})
+}
+
+func (t aclText) token(token *capi.ACLToken) {
+	t.width = 18
+	t.field("AccessorID", token.AccessorID)
+	t.field("SecretID", token.SecretID)
+	t.field("Description", token.Description)
+	t.field("Local", token.Local)
+	if token.AuthMethod != "" {
+		t.field("Auth Method", token.AuthMethod+" (Namespace: )")
+	}
+	t.field("Create Time", token.CreateTime)
+	if token.ExpirationTime != nil {
+		t.field("Expiration Time", *token.ExpirationTime)
+	}
+	t.metadata(token.Hash, token.CreateIndex, token.ModifyIndex)
+	t.grants(grantsOfToken(token))
+}
+
+func (t aclText) tokenList(all []*capi.ACLToken) {
+	for i, token := range all {
+		if i > 0 {
+			t.linef("")
+		}
+		t.token(token)
+	}
+}
+
+func (t aclText) expandedToken(token *capi.ACLTokenExpanded) {
+	t.token(&token.ACLToken)
+	listSection(t, "Expanded Roles", token.ExpandedRoles, func(t aclText, r capi.ACLRole) {
+		t.section(r.Name).grants(grantsOfRole(&r))
+	})
+	listSection(t, "Expanded Policies", token.ExpandedPolicies, func(t aclText, p capi.ACLPolicy) {
+		t = t.section(p.Name)
+		t.field("Description", p.Description)
+		t.field("Datacenters", strings.Join(p.Datacenters, ", "))
+		t.section("Rules").lines(p.Rules)
+	})
+	t.width = 19
+	t.field("Default Policy", token.AgentACLDefaultPolicy)
+	t.field("Down Policy", token.AgentACLDownPolicy)
+	t.field("Resolved By Agent", token.ResolvedByAgent)
+}
+
+func (t aclText) lines(text string) {
+	for line := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
+		t.linef("%s", line)
+	}
+}
+
+func (t aclText) policy(p *capi.ACLPolicy) {
+	t.field("ID", p.ID)
+	t.field("Name", p.Name)
+	t.field("Description", p.Description)
+	t.field("Datacenters", strings.Join(p.Datacenters, ", "))
+	t.metadata(p.Hash, p.CreateIndex, p.ModifyIndex)
+	t.b.WriteString("Rules:\n" + p.Rules)
+}
+
+func (t aclText) policyList(all []*capi.ACLPolicyListEntry) {
+	slices.SortFunc(all, func(a, b *capi.ACLPolicyListEntry) int { return cmp.Compare(a.Name, b.Name) })
+	for _, p := range all {
+		t := t.section(p.Name)
+		t.field("ID", p.ID)
+		t.field("Description", p.Description)
+		t.field("Datacenters", strings.Join(p.Datacenters, ", "))
+		t.metadata(p.Hash, p.CreateIndex, p.ModifyIndex)
+	}
+}
+
+func (t aclText) role(r *capi.ACLRole) {
+	t.field("ID", r.ID)
+	t.field("Name", r.Name)
+	t.roleDetails(r)
+}
+
+func (t aclText) roleList(all []*capi.ACLRole) {
+	for _, r := range all {
+		t := t.section(r.Name)
+		t.field("ID", r.ID)
+		t.roleDetails(r)
+	}
+}
+
+func (t aclText) roleDetails(r *capi.ACLRole) {
+	t.field("Description", r.Description)
+	t.metadata(r.Hash, r.CreateIndex, r.ModifyIndex)
+	t.grants(grantsOfRole(r))
+}
+
+func (t aclText) template(template capi.ACLTemplatedPolicyResponse) {
+	t.width = 17
+	t.field("Name", template.TemplateName)
+	t.field("Description", template.Description)
+	if template.Schema == "" {
+		t.field("Input variables", "None")
+	} else {
+		t.field("Input variables", "-var name:VALUE (required)")
+		if t.meta {
+			t.section("Schema").lines(template.Schema)
+		}
+	}
+	t.section("Raw Template").lines(template.Template)
+}
+
+func (t aclText) templateList(all map[string]capi.ACLTemplatedPolicyResponse) {
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		t.linef("%s", name)
+	}
+}

@@ -1,0 +1,231 @@
+package cli
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	capi "github.com/hashicorp/consul/api"
+
+	"tribune/impl/api"
+)
+
+// An aclKind is a kind of ACL object, named as in commands and URLs.
+type aclKind string
+
+const (
+	tokenKind  aclKind = "token"
+	policyKind aclKind = "policy"
+	roleKind   aclKind = "role"
+)
+
+func (k aclKind) plural() string {
+	if k == policyKind {
+		return "policies"
+	}
+	return string(k) + "s"
+}
+
+func (k aclKind) path(id string) string { return "/v1/acl/" + string(k) + "/" + id }
+
+// get decodes the response to a GET into out.
+func (c *call) get(path string, q *capi.QueryOptions, out any) error {
+	client, err := c.client()
+	if err == nil {
+		_, err = client.Raw().Query(path, out, q)
+	}
+	return err
+}
+
+// put sends in and decodes the response into out. If cas is not 0, the write requires that ModifyIndex.
+func (c *call) put(path string, cas uint64, in, out any) error {
+	config := c.config()
+	client, err := capi.NewClient(config) // sets config.HttpClient
+	if err != nil {
+		return err
+	}
+	if cas != 0 {
+		config.HttpClient.Transport = casTransport{config.HttpClient.Transport, cas}
+	}
+	_, err = client.Raw().Write(path, in, out, nil)
+	return err
+}
+
+// casTransport adds ?cas to requests, which Consul's client cannot do for ACL objects.
+type casTransport struct {
+	next  http.RoundTripper
+	index uint64
+}
+
+func (t casTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	q := r.URL.Query()
+	q.Set("cas", strconv.FormatUint(t.index, 10))
+	r.URL.RawQuery = q.Encode()
+	return t.next.RoundTrip(r)
+}
+
+// An aclRef selects an object by a unique prefix of its ID, or else by its name.
+type aclRef struct {
+	kind     aclKind
+	id, name string
+}
+
+func aclRefFlags(f *flag.FlagSet, kind aclKind) *aclRef {
+	r := &aclRef{kind: kind}
+	if kind == tokenKind {
+		f.StringVar(&r.id, "accessor-id", "", "accessor `ID` of the token, or a unique prefix of it")
+		f.StringVar(&r.id, "id", "", "`ID`: deprecated name of -accessor-id")
+	} else {
+		f.StringVar(&r.id, "id", "", "`ID` of the "+string(kind)+", or a unique prefix of it")
+		f.StringVar(&r.name, "name", "", "`NAME` of the "+string(kind))
+	}
+	return r
+}
+
+// resolve returns the full ID of an object.
+func (c *call) resolve(r aclRef) (string, error) {
+	switch {
+	case r.kind == tokenKind && r.id == "":
+		return "", c.failf("Must specify the -accessor-id parameter")
+	case r.id == "" && r.name == "":
+		return "", c.failf("Must specify the -id or -name parameter")
+	case r.kind == tokenKind && r.id == "anonymous":
+		return api.ACLAnonymousID, nil
+	case r.kind == policyKind && r.id == "global-management":
+		return api.ACLManagementPolicyID, nil
+	case r.kind == policyKind && r.id == "builtin/global-read-only":
+		return api.ACLReadOnlyPolicyID, nil
+	case isUUID(r.id):
+		return r.id, nil
+	}
+	failed := fmt.Sprintf("Error determining %s ID", r.kind)
+	var all []struct{ ID, AccessorID, Name string }
+	if err := c.get("/v1/acl/"+r.kind.plural(), c.query(), &all); err != nil {
+		return "", c.failf("%s: %v", failed, err)
+	}
+	var matches []string
+	for _, o := range all {
+		id := cmp.Or(o.AccessorID, o.ID)
+		if r.id != "" && strings.HasPrefix(id, r.id) || r.id == "" && strings.EqualFold(o.Name, r.name) {
+			matches = append(matches, id)
+		}
+	}
+	switch {
+	case len(matches) == 1:
+		return matches[0], nil
+	case len(matches) > 1:
+		return "", c.failf("%s: Partial %s ID is not unique: %d start with %s", failed, r.kind, len(matches), r.id)
+	case r.id == "":
+		return "", c.failf("%s: No such %s with name: %s", failed, r.kind, r.name)
+	}
+	return "", c.failf("%s: No such %s ID with prefix: %s", failed, r.kind, r.id)
+}
+
+func readACL[T any](c *call, r aclRef, q *capi.QueryOptions) (*T, error) {
+	id, err := c.resolve(r)
+	if err != nil {
+		return nil, err
+	}
+	object := new(T)
+	if err := c.get(r.kind.path(id), q, object); err != nil {
+		return nil, c.failf("Error reading %s %q: %v", r.kind, id, err)
+	}
+	return object, nil
+}
+
+// readOriginal reads a global object in the primary datacenter, for an update: a replica may be
+// outdated, and has another ModifyIndex.
+func readOriginal[T any](c *call, r aclRef) (*T, error) {
+	var replication capi.ACLReplicationStatus
+	if err := c.get("/v1/acl/replication", nil, &replication); err != nil {
+		return nil, c.failf("Error determining the primary datacenter: %v", err)
+	}
+	return readACL[T](c, r, &capi.QueryOptions{Datacenter: replication.SourceDatacenter})
+}
+
+// createACL creates an object and prints it.
+func createACL[T any](out *aclOutput, kind aclKind, object *T, format func(aclText, *T)) error {
+	stored := new(T)
+	if err := out.put("/v1/acl/"+string(kind), 0, object, stored); err != nil {
+		return out.failf("Failed to create new %s: %v", kind, err)
+	}
+	return printACL(out, stored, format)
+}
+
+// updateACL replaces an object and prints it. It fails if the object was modified after index, so
+// that it cannot restore a right that someone else has just removed.
+func updateACL[T any](out *aclOutput, kind aclKind, id string, index uint64, object *T, format func(aclText, *T)) error {
+	stored := new(T)
+	if err := out.put(kind.path(id), index, object, stored); err != nil {
+		return out.failf("Error updating %s %q: %v", kind, id, err)
+	}
+	return printACL(out, stored, format)
+}
+
+func aclReadVerb[T any](kind aclKind, format func(aclText, *T)) verb {
+	return verb{
+		usage:    "[options]",
+		synopsis: "Shows a " + string(kind),
+		about:    "Shows the " + string(kind) + " with the given -id or -name.",
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			out, ref := aclOutputFlags(f, c), aclRefFlags(f, kind)
+			return withoutArguments(func() error {
+				object, err := readACL[T](c, *ref, c.query())
+				if err != nil {
+					return err
+				}
+				return printACL(out, object, format)
+			})
+		},
+	}
+}
+
+func aclListVerb[T any](kind aclKind, format func(aclText, []*T)) verb {
+	return verb{
+		usage:    "[options]",
+		synopsis: "Lists the " + kind.plural(),
+		about:    "Lists all " + kind.plural() + " that the datacenter knows.",
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			out := aclOutputFlags(f, c)
+			return withoutArguments(func() error {
+				var all []*T
+				if err := c.get("/v1/acl/"+kind.plural(), c.query(), &all); err != nil {
+					return c.failf("Failed to retrieve the %s list: %v", kind, err)
+				}
+				return printACL(out, all, format)
+			})
+		},
+	}
+}
+
+func aclDeleteVerb(kind aclKind) verb {
+	return verb{
+		usage:    "[options]",
+		synopsis: "Deletes a " + string(kind),
+		about:    "Deletes a " + string(kind) + ", which revokes the rights that it granted.",
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			ref := aclRefFlags(f, kind)
+			return withoutArguments(func() error { return c.deleteACL(*ref) })
+		},
+	}
+}
+
+func (c *call) deleteACL(r aclRef) error {
+	id, err := c.resolve(r)
+	if err != nil {
+		return err
+	}
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	if _, err := client.Raw().Delete(r.kind.path(id), nil); err != nil {
+		return c.failf("Error deleting %s %q: %v", r.kind, id, err)
+	}
+	_, err = fmt.Fprintf(c.Stdout, "%s %q deleted successfully\n", capitalize(string(r.kind)), id)
+	return err
+}

@@ -1,0 +1,37 @@
+package cli
+
+import (
+	"errors"
+	"flag"
+)
+
+// unsupportedCommands returns Consul's commands for features that are out of scope.
+func unsupportedCommands() map[string]verb {
+	all := map[string]verb{}
+	for _, name := range []string{"config", "connect", "intention", "peering", "troubleshoot"} {
+		all[name] = unsupportedVerb("there is no service mesh", errNoMesh)
+	}
+	for _, name := range []string{"acl auth-method", "acl binding-rule", "login", "logout"} {
+		all[name] = unsupportedVerb("there are no auth methods", errNoLogin)
+	}
+	return all
+}
+
+var (
+	errNoMesh = errors.New("this command belongs to the service mesh, which Tribune does not have; " +
+		"docs/coming-from-consul.md lists the available features")
+	errNoLogin = errors.New("auth methods, binding rules and login are out of Tribune's scope; " +
+		"use 'acl token create -expires-ttl DURATION' and 'acl token delete' for short-lived tokens")
+)
+
+// unsupportedVerb accepts any flags, so that a script's error is about the command and not about a flag.
+func unsupportedVerb(reason string, err error) verb {
+	return verb{
+		usage:    "[options] [args]",
+		synopsis: "Not available: " + reason,
+		about:    capitalize(err.Error()) + ".",
+		local:    true,
+		unparsed: true,
+		flags:    func(*flag.FlagSet, *call) func([]string) error { return func([]string) error { return err } },
+	}
+}
