@@ -109,6 +109,27 @@ func TestServiceTokenCannotTakeOver(t *testing.T) {
 	})
 }
 
+func TestAnonymousCannotGrowTheLog(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		s := w.server(1)
+		for _, line := range []string{
+			"PUT /v1/acl/bootstrap",
+			"PUT /v1/session/destroy/" + unknownSecret,
+			"DELETE /v1/query/" + unknownSecret,
+			`POST /v1/query {"Session":"` + unknownSecret + `","Service":{"Service":"a"}}`,
+			`PUT /v1/txn [{"Session":{"Verb":"delete","Session":{"ID":"` + unknownSecret + `"}}}]`,
+			`PUT /v1/catalog/register {"Node":"m1","SkipNodeUpdate":true}`,
+			`PUT /v1/catalog/deregister {"Node":"m1","ServiceID":"none"}`,
+		} {
+			before := s.agent.Server().Raft().Status().Applied
+			r := s.send(anonymous, line)
+			if after := s.agent.Server().Raft().Status().Applied; after != before || r.status == 0 {
+				w.Errorf("%s = %d %q and moved the log from %d to %d, want no entry", line, r.status, r.body, before, after)
+			}
+		}
+	})
+}
+
 func TestPartialResults(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		s := w.server(1, "acl { enable_key_list_policy = true }")
@@ -327,6 +348,11 @@ func TestTokenReplication(t *testing.T) {
 		time.Sleep(time.Minute)
 		two.expect(global.SecretID, "PUT /v1/kv/a", 403, "ACL not found")
 		two.expect(local, "PUT /v1/kv/a", 200, "true")
+
+		w.close(two.agent)
+		promoted := w.server(2, `datacenter = "dc2" acl { tokens { initial_management = "" } }`)
+		promoted.admin("PUT /v1/kv/a")
+		promoted.expect(anonymous, "PUT /v1/acl/bootstrap", 403, "no longer allowed")
 	})
 }
 

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
@@ -22,6 +23,9 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 		case op.Check != nil && op.Check.Check.CheckID == "" && !op.Reads():
 			op.Check.Check.CheckID = op.Check.Check.Name
 		}
+	}
+	if c.rights.Enforcing() && !slices.ContainsFunc(r.Ops, func(op api.TxnOp) bool { return !op.Reads() }) {
+		return api.TxnResponse{}, fault.New(fault.Invalid, "a transaction without writes must use %s", api.MethodTxnRead)
 	}
 	if denied := s.deniedOps(s.fsm.Store().Read(), c.rights, r.Ops); len(denied) > 0 {
 		return api.TxnResponse{Errors: denied}, s.confirm(ctx, c.ended)

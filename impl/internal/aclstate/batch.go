@@ -2,6 +2,7 @@ package aclstate
 
 import (
 	"errors"
+	"slices"
 
 	"tribune/impl/api"
 	"tribune/impl/store"
@@ -48,6 +49,12 @@ func ApplyBatch(tx *store.Txn, index uint64, b Batch) error {
 			}
 		}
 		if err := putToken(tx, index, t); err != nil {
+			return err
+		}
+	}
+	// A replica that becomes a primary datacenter must not let anyone bootstrap.
+	if slices.ContainsFunc(b.Tokens, func(t api.ACLToken) bool { return !isBuiltin(t.AccessorID) }) {
+		if err := tx.SetIndex(bootstrapIndex, index); err != nil {
 			return err
 		}
 	}

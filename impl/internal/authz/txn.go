@@ -6,6 +6,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/internal/acl"
+	"tribune/impl/session"
 	"tribune/impl/store"
 )
 
@@ -32,7 +33,7 @@ func (w *catalogWrite) step(op api.TxnOp) error {
 	case op.KV != nil:
 		return kvStep(w.a, op.KV)
 	case op.Session != nil:
-		return ExistingSession(w.tx, w.a, op.Session.Session.ID)
+		return sessionStep(w.tx, w.a, op.Session.Session)
 	case op.Reads():
 		return nil
 	case op.Node != nil && sets(op.Node.Verb):
@@ -50,6 +51,16 @@ func (w *catalogWrite) step(op api.TxnOp) error {
 		return w.check(op.Check.Check.Node, cmp.Or(op.Check.Check.CheckID, op.Check.Check.Name))
 	}
 	return errors.New("no operation specified")
+}
+
+// sessionStep checks the destruction of a session. For one that has ended it goes by the node in the
+// request, since a transaction that needs no right at all would let anyone fill the log.
+func sessionStep(tx *store.Txn, a *acl.Authorizer, s api.Session) error {
+	stored, err := session.Find(tx, s.ID)
+	if err != nil {
+		return err
+	}
+	return OnNode(tx, a, acl.Session, cmp.Or(stored, &s).Node)
 }
 
 func kvStep(a *acl.Authorizer, op *api.TxnKVOp) error {
