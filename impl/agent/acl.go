@@ -58,6 +58,7 @@ func (a *Agent) serverACL() server.ACLConfig {
 		Enabled: c.Enabled, DefaultAllow: c.DefaultPolicy == "allow", DownPolicy: aclcache.DownPolicy(c.DownPolicy),
 		TTL: c.TTL(), KeyListPolicy: c.KeyListPolicy, InitialManagement: c.Tokens.InitialManagement,
 		Primary: a.config.Primary, TokenReplication: c.TokenReplication, Tokens: a.tokens,
+		InitialTokens: initialTokens(a.config),
 	}
 }
 

@@ -202,6 +202,7 @@ func (a *Agent) open(ctx context.Context) error {
 	if err := a.startBackend(ctx, address, newID, fired); err != nil {
 		return err
 	}
+	a.warnIfUnprotected()
 	a.startAutoEncrypt()
 	if err := a.register(address); err != nil {
 		return err

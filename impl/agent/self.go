@@ -76,6 +76,7 @@ func debugConfig(c *config.Config, advertise string) map[string]any {
 		"NodeID": c.NodeID, "NodeMeta": c.NodeMeta, "NodeName": c.NodeName, "Version": api.ConsulVersion,
 		"LogLevel": c.LogLevel, "Logging": map[string]any{"LogLevel": c.LogLevel, "LogJSON": c.LogJSON},
 		"HTTPPort": c.Ports.HTTP, "DNSPort": c.Ports.DNS, "ServerPort": c.Ports.Server, "SerfPortLAN": c.Ports.SerfLAN,
+		"HTTPSPort": cmp.Or(c.Ports.HTTPS, -1),
 		"DNSDomain": c.Domain, "DNSAltDomain": c.AltDomain, "DNSRecursors": c.DNS.Recursors,
 		"DNSAllowStale": c.DNS.AllowStale, "DNSMaxStale": c.DNS.MaxStale.String(),
 		"DNSNodeTTL": c.DNS.NodeTTL.String(), "DNSOnlyPassing": c.DNS.OnlyPassing,

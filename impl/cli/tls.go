@@ -18,6 +18,7 @@ import (
 func securityCommands() map[string]verb {
 	const group = "<subcommand> [options]"
 	return map[string]verb{
+		"init":    initVerb(),
 		"keygen":  keygenVerb(),
 		"keyring": keyringVerb(),
 		"tls": {usage: group, synopsis: "Builtin helpers for creating CAs and certificates",

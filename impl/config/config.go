@@ -56,9 +56,10 @@ type Config struct {
 	Snapshots        Snapshots
 	Gossip           Gossip
 
-	Encrypt     Encrypt
-	TLS         TLS
-	AutoEncrypt AutoEncrypt
+	Encrypt       Encrypt
+	TLS           TLS
+	AutoEncrypt   AutoEncrypt
+	InitialTokens InitialTokens
 
 	NodeMeta map[string]string
 	Services []api.ServiceDefinition

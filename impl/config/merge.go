@@ -154,7 +154,7 @@ func (m *merging) object(prefix string, path []string, tree map[string]any) {
 					err = refuseCloud(m.config.Join.Retry[known:]...)
 				}
 				if err != nil {
-					m.fail(at, fmt.Errorf("%s: %w", name, err))
+					m.fail(at, fmt.Errorf("%s: %w", name, redact(name, err)))
 				}
 			}
 			continue
@@ -223,7 +223,7 @@ func (m *merging) other(name string, at []string, value any) {
 	case known:
 	case m.isObject(name):
 		if value != nil {
-			m.fail(at, fmt.Errorf("%s: %v is not an object", name, value))
+			m.fail(at, fmt.Errorf("%s: %w", name, redact(name, fmt.Errorf("%v is not an object", value))))
 		}
 	default:
 		outer := name[:strings.LastIndexByte(name, '.')+1]

@@ -106,7 +106,7 @@ func isTLSSetting(key string) bool {
 }
 
 func securitySettings() []setting {
-	return append(tlsSettings(), []setting{
+	return slices.Concat(tlsSettings(), initialTokenSettings(), []setting{
 		{"encrypt", "encrypt", "key for gossip, from tribune keygen; the keyring in data_dir takes precedence",
 			func(c *Config) any { return &c.Encrypt.Key }},
 		{"encrypt_verify_incoming", "", "reject gossip that is not encrypted",
@@ -130,7 +130,7 @@ func securitySettings() []setting {
 		{"http_config.allow_write_origins", "",
 			"origins of other web pages that may write, such as https://ops.example.com (not in Consul)",
 			func(c *Config) any { return &c.HTTP.WriteOrigins }},
-	}...)
+	})
 }
 
 // inheritTLS gives each key of an endpoint the most specific value that was set for it.
@@ -161,7 +161,7 @@ func (c *Config) ServesHTTPS() bool {
 
 // validateSecurity checks what needs no files.
 func (c *Config) validateSecurity() error {
-	var errs []error
+	errs := []error{c.InitialTokens.validate(c.ACL.Tokens.InitialManagement)}
 	if _, err := keyring.ParseKey(c.Encrypt.Key); c.Encrypt.Key != "" && err != nil {
 		errs = append(errs, fmt.Errorf("encrypt: %w; create a key with: tribune keygen", err))
 	}
@@ -182,6 +182,14 @@ func (c *Config) validateSecurity() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// redact replaces the error for a value of the wrong type, which repeats the value, if that may be a secret.
+func redact(key string, err error) error {
+	if key == "encrypt" || key == "acl" || strings.HasPrefix(key, "acl.tokens") || strings.HasSuffix(key, "_token") {
+		return errors.New("the value has the wrong type (it is not shown, since it may be a secret)")
+	}
+	return err
 }
 
 func (c *Config) adviseSecurity() {

@@ -75,6 +75,9 @@ func (s *Server) activateACLs(ctx context.Context) error {
 	if secret == "" || aclstate.Seeded(tx, secret) {
 		return nil
 	}
+	if err := s.createInitialTokens(ctx); err != nil {
+		return err
+	}
 	command, err := aclstate.PrepareSeed(secret, time.Now())
 	if err != nil {
 		return err

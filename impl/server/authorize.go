@@ -27,7 +27,8 @@ type ACLConfig struct {
 	TTL               time.Duration // of rights that were resolved elsewhere
 	KeyListPolicy     bool          // listing keys needs the level "list"
 	InitialManagement string        // secret of a management token to create; may be empty
-	Primary           string        // datacenter; empty: this one
+	InitialTokens     []InitialToken
+	Primary           string // datacenter; empty: this one
 	TokenReplication  bool
 	Tokens            *agenttoken.Store // has the replication token; required in a secondary datacenter
 }

@@ -31,9 +31,10 @@ import (
 func main() {
 	status := 0
 	for file, check := range map[string]func([]byte) error{
-		"../container/Dockerfile":    dockerfile,
-		"../kubernetes/tribune.yaml": manifests,
-		"../macos/tribune.plist":     launchd,
+		"../container/Dockerfile":           dockerfile,
+		"../kubernetes/tribune.yaml":        manifests,
+		"../kubernetes/secure/tribune.yaml": manifests,
+		"../macos/tribune.plist":            launchd,
 	} {
 		text, err := os.ReadFile(file)
 		if err == nil {

@@ -1,0 +1,42 @@
+package agent
+
+import (
+	"cmp"
+	"net"
+	"slices"
+	"strings"
+)
+
+// warnIfUnprotected logs, in one line, the protections that are off on addresses other than loopback.
+func (a *Agent) warnIfUnprotected() {
+	c, rpc := a.config, a.config.TLS.InternalRPC
+	cluster := slices.ContainsFunc([]string{c.BindAddr, c.SerfLAN, c.WAN.Bind}, func(address string) bool {
+		return !net.ParseIP(cmp.Or(address, c.BindAddr)).IsLoopback()
+	})
+	plainHTTP := slices.ContainsFunc(a.web.listen, isExposed)
+	api := plainHTTP || slices.ContainsFunc(a.web.secure, isExposed)
+	encrypted := a.backend.Stats()["serf_lan"]["encrypted"] == "true" // the key may come from a keyring file
+
+	var missing []string
+	if (cluster || api) && (!c.ACL.Enabled || c.ACL.DefaultPolicy != "deny") {
+		missing = append(missing, "ACLs that deny by default")
+	}
+	if cluster && (!encrypted || !c.Encrypt.VerifyIncoming || !c.Encrypt.VerifyOutgoing) {
+		missing = append(missing, "gossip encryption")
+	}
+	if cluster && (!rpc.VerifyServerHostname || c.Server && !rpc.VerifyIncoming) {
+		missing = append(missing, "verified TLS between agents")
+	}
+	if plainHTTP {
+		missing = append(missing, "HTTPS in place of HTTP")
+	}
+	if len(missing) > 0 {
+		a.log.Warn("this agent is reachable from the network and not fully protected; see docs/security.md or tribune init",
+			"missing", strings.Join(missing, ", "))
+	}
+}
+
+func isExposed(l net.Listener) bool {
+	address, ok := l.Addr().(*net.TCPAddr)
+	return ok && !address.IP.IsLoopback()
+}

@@ -1,0 +1,41 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/fsm"
+	"tribune/impl/internal/aclstate"
+)
+
+// InitialToken is a token that is created once, together with the initial management token.
+type InitialToken struct {
+	Secret      string
+	Description string
+	Grants      api.ACLGrants
+	Policies    []api.ACLPolicy // created first, for Grants to link to
+}
+
+// createInitialTokens precedes the creation of the management token, so the next leader completes
+// what this one leaves undone. The state machine creates each secret only once.
+func (s *Server) createInitialTokens(ctx context.Context) error {
+	for _, t := range s.config.ACL.InitialTokens {
+		if aclstate.Seeded(s.fsm.Store().Read(), t.Secret) {
+			continue
+		}
+		if err := s.commitACLBatch(ctx, aclstate.Batch{Policies: t.Policies}); err != nil {
+			return err
+		}
+		command, err := aclstate.PrepareSeed(t.Secret, time.Now())
+		if err != nil {
+			return err
+		}
+		command.Token.Description, command.Token.ACLGrants = t.Description, t.Grants
+		if _, _, err := s.commit(ctx, fsm.ACLBootstrapType, command); err != nil {
+			return fmt.Errorf("create the initial token %q: %w", t.Description, err)
+		}
+	}
+	return nil
+}
