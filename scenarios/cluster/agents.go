@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tribune/impl/agent"
+	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/impl/host"
 	"tribune/impl/server"
@@ -49,6 +50,9 @@ var errNoLeader = errors.New("no server leads")
 // a goroutine of the world, the server would compare times of two different clocks.
 func Ask[Request, Answer any](c *Cluster, read func(*server.Server, context.Context, Request) (Answer, error),
 	r Request) (answer Answer, err error) {
+	if q, ok := any(&r).(interface{ AsQueryOptions() *api.QueryOptions }); ok {
+		q.AsQueryOptions().Token = c.ManagementSecret()
+	}
 	name := c.Leader()
 	leader := c.agents[name]
 	if leader == nil || !c.World.Node(name).Do(func() { answer, err = read(leader.Server(), context.Background(), r) }) {
@@ -75,6 +79,7 @@ func (c *Cluster) settings(name string) *config.Config {
 	s.LogLevel = "trace" // the world filters the log
 	s.Join.Retry = c.joins(name)
 	s.Join.Interval = 2 * time.Second
+	c.enableACLs(s)
 	if configure := c.configure[name]; configure != nil {
 		configure(s)
 		return s

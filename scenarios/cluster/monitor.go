@@ -63,7 +63,7 @@ func (m *Monitor) StartLevels() {
 	kind := kindOf(m.cluster.World, levels.Server, servers)
 	kind.Watched = func(n *sim.Node) int {
 		if a := m.cluster.agents[n.Name()]; a != nil {
-			return a.Server().Watched()
+			return max(a.Server().Watched()-m.cluster.replicationWatches(n.Name()), 0)
 		}
 		return 0
 	}

@@ -240,6 +240,7 @@ func (d *drawing) all() spec.Scenario {
 	if d.s.Schedule.Kind == "" && (d.s.Storm || !Delicate(d.from)) {
 		d.s.Schedule = drawnSchedule(d.seed)
 	}
+	d.acls()
 	d.faults()
 	d.checks()
 	return d.s

@@ -78,6 +78,7 @@ func (c *checker) check() {
 	c.between("topology.clients", s.Topology.Clients, 1, 100)
 	c.between("topology.agents", s.Topology.Agents, 0, spec.MostAgents)
 	c.datacenters()
+	c.acls()
 	if _, err := netmodel.Named(s.Network.Model); err != nil {
 		c.fail("network.model", "network.model: %v", err)
 	}

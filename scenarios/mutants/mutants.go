@@ -15,6 +15,7 @@
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.
 //   - encryption.go: gossip keys, TLS and reloads.
+//   - acl.go: access control.
 //   - leaks.go: resources that are never released.
 //
 // table.go writes docs/mutants.md.
@@ -115,7 +116,7 @@ func All() []Mutant {
 		futureCertificate(),
 		leakedWatch(),
 		oldVersionsKept(),
-	}, wanMutants())
+	}, wanMutants(), aclMutants())
 }
 
 // Escaped returns the mutants that no scenario catches within reasonable time.

@@ -114,6 +114,9 @@ type Agent struct {
 	JoinOnce bool `yaml:"join_once"`
 	// Encryption turns on gossip encryption and TLS; see EncryptionRotating. Empty: there is none.
 	Encryption string `yaml:"encryption" takes:"word" example:"rotating"`
+	// ACLBootstrap leaves the first management token to the tenants. The default policy is then "allow".
+	ACLBootstrap  bool   `yaml:"acl_bootstrap"`
+	ACLDownPolicy string `yaml:"acl_down_policy" takes:"word" example:"deny"` // empty: extend-cache
 }
 
 // Disk is the speed of the disks.

@@ -98,7 +98,7 @@ type Leader struct {
 // Recovered is the recovery of the healed cluster.
 type Recovered struct {
 	Leader, Write, Lock, Programs, Converge, Members, Services, Watches, Events Reached
-	Datacenters                                                                 Reached
+	Datacenters, Tokens                                                         Reached
 }
 
 // Parts lists the conditions that a healed cluster must reach.
@@ -114,6 +114,7 @@ func (c Recovered) Parts() []Part {
 		{"catalog and DNS that agree with all agents", c.Services},
 		{"event on every agent", c.Events},
 		{"requests between all datacenters", c.Datacenters},
+		{"current tokens on every agent", c.Tokens},
 	}
 }
 

@@ -36,7 +36,7 @@ const (
 func canaries() map[string]func(*run) {
 	all := map[string]func(*run){}
 	for _, some := range []map[string]func(*run){clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(),
-		serviceCanaries(), dnsCanaries(), wanCanaries(), encryptionCanaries()} {
+		serviceCanaries(), dnsCanaries(), wanCanaries(), tenantCanaries(), encryptionCanaries()} {
 		maps.Copy(all, some)
 	}
 	return all
@@ -92,6 +92,7 @@ func innocents() map[string]func(*run) {
 	maps.Copy(all, innocentLocks())
 	maps.Copy(all, innocentWatches())
 	maps.Copy(all, wanInnocents())
+	maps.Copy(all, tenantInnocents())
 	return all
 }
 

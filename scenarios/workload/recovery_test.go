@@ -126,6 +126,9 @@ func (h *healed) errors() map[string]func() string {
 	registered := &h.records["a1"].registered
 	all := map[string]func() string{
 		"Leader": h.without(h.leads),
+		"Tokens": func() string {
+			return why((&tenants{all: []*tenant{{waitingFor: "a management token"}}}).settled)
+		},
 		"Datacenters": func() string {
 			return why((&wan{shared: h.shared, routes: []route{{0, 1}}}).settled)
 		},

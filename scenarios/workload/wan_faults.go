@@ -25,14 +25,19 @@ type faultLog struct {
 	faults   []nemesis.Struck
 }
 
-func (w *wan) faultLog() faultLog { return faultLog{w.Plan.Scenario, w.Nemesis.Log()} }
+func (s *shared) faultLog() faultLog { return faultLog{s.Plan.Scenario, s.Nemesis.Log()} }
 
 func lastedUntil(f nemesis.Struck, t time.Duration) bool { return f.Until == 0 || f.Until >= t }
 
+// started returns the time by which a cluster without faults works.
+func (l faultLog) started() time.Duration {
+	return linkSettles * time.Duration(l.scenario.Agent.RaftMultiplier)
+}
+
 // calm reports whether a datacenter has started, and has had time to recover from the faults inside it.
 func (l faultLog) calm(dc int, call time.Duration) bool {
-	started := linkSettles * time.Duration(l.scenario.Agent.RaftMultiplier)
-	return hasWANBounds(l.scenario) && call >= started && !slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
+	started := call >= l.started() && (dc == 0 || l.replicaReady())
+	return hasWANBounds(l.scenario) && started && !slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
 		inside := slices.ContainsFunc(f.Nodes, func(node string) bool { return spec.DatacenterOf(node) == dc })
 		everywhere := f.Kind == "loss" // if it has no target
 		return !f.BetweenSites() && (inside || everywhere) && lastedUntil(f, call-l.scenario.Recovery.Write.Duration)

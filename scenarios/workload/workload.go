@@ -21,6 +21,8 @@
 //   - programs.go: Lock, Semaphore, watch plans and TTL updates of Consul's client.
 //   - wan.go: requests between datacenters; wan_failover.go: prepared queries; wan_faults.go: what they may expect.
 //   - encryption.go: the roll-out of encryption; encryption_keys.go and encryption_certs.go: rotation and reloads.
+//   - tenants.go: access control; tenants_admin.go changes tokens, tenants_requests.go uses them, and tenants_check.go
+//     holds the responses against package aclmodel.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -62,6 +64,7 @@ func table() []row {
 		{new: newEvents, groups: []Group{heraldsGroup}, invariants: eventsInvariants},
 		{new: newEncryption, invariants: encryptionInvariants, describe: describeEncryption},
 		{new: newWAN, invariants: wanInvariants, describe: describeWAN, working: true},
+		{new: newTenants, groups: []Group{tenantsGroup}, invariants: tenantsInvariants, working: true},
 	}
 }
 

@@ -1,0 +1,47 @@
+package cluster
+
+import (
+	"cmp"
+	"time"
+
+	"tribune/impl/config"
+	"tribune/scenarios/spec"
+)
+
+// TokenTTL is the agents' acl.token_ttl. It is short, so that it passes many times in a run.
+const TokenTTL = 3 * time.Second
+
+// ManagementSecret returns the secret of the initial management token, or "" if there is none.
+func (c *Cluster) ManagementSecret() string {
+	if s := &c.Plan.Scenario; !s.HasACLs() || s.Agent.ACLBootstrap {
+		return ""
+	}
+	return "5ec2e700-0000-4000-8000-000000000000"
+}
+
+// enableACLs configures access control if the scenario has it. Clients that send no token keep all
+// rights, by the default token or, where none can exist yet, by the default policy.
+func (c *Cluster) enableACLs(s *config.Config) {
+	scenario := &c.Plan.Scenario
+	if !scenario.HasACLs() {
+		return
+	}
+	s.Primary = spec.DatacenterName(0)
+	s.ACL.Enabled, s.ACL.TokenReplication = true, true
+	s.ACL.TokenTTL = TokenTTL
+	s.ACL.DownPolicy = cmp.Or(scenario.Agent.ACLDownPolicy, s.ACL.DownPolicy)
+	if secret := c.ManagementSecret(); secret != "" {
+		s.ACL.DefaultPolicy = "deny"
+		s.ACL.Tokens = config.ACLTokens{InitialManagement: secret, Default: secret, Replication: secret}
+	}
+}
+
+// replicationWatches returns the number of watch channels that a server needs without any client: the
+// leader of the primary datacenter serves one blocking query for each of the others.
+func (c *Cluster) replicationWatches(server string) int {
+	const perQuery = 5 // the token, its policy, the ACL index, the store and the leader's term
+	if s := &c.Plan.Scenario; s.HasACLs() && len(s.Datacenters) > 0 && server == c.Leader() {
+		return perQuery * (len(s.Datacenters) - 1)
+	}
+	return 0
+}

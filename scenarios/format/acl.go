@@ -1,0 +1,11 @@
+package format
+
+func (c *checker) acls() {
+	a := c.scenario.Agent
+	if a.ACLDownPolicy != "" {
+		c.oneOf("agent.acl_down_policy", a.ACLDownPolicy, []string{"extend-cache", "deny"})
+	}
+	if a.ACLBootstrap && len(c.scenario.Datacenters) > 0 {
+		c.fail("agent.acl_bootstrap", "agent.acl_bootstrap: several datacenters need a replication token from the start")
+	}
+}

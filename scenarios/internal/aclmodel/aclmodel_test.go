@@ -1,0 +1,63 @@
+package aclmodel
+
+import "testing"
+
+func TestAllow(t *testing.T) {
+	exact := func(name string, l Level) Rule { return Rule{"key", name, false, l} }
+	prefix := func(name string, l Level) Rule { return Rule{"key", name, true, l} }
+	for _, c := range []struct {
+		rules           Rules
+		level           Level
+		byDefault, want bool
+	}{
+		{Rules{exact("a", Deny), {"service", "ab", false, Deny}}, Write, true, true},
+		{Rules{prefix("abc", Write)}, Read, false, false},
+		{Rules{prefix("", Write)}, Read, false, true},
+		{Rules{prefix("", Read)}, Write, true, false},
+		{Rules{prefix("a", Read), prefix("", Deny)}, Read, false, true},
+		{Rules{prefix("ab", Deny), exact("ab", Write)}, Write, false, true},
+		{Rules{exact("ab", Write), exact("ab", Read)}, Write, false, true},
+		{Rules{exact("ab", Write), exact("ab", Deny)}, Read, true, false},
+	} {
+		right := Right{"key", "ab", c.level}
+		if got := c.rules.Allow(right, c.byDefault); got != c.want {
+			t.Errorf("%v: Allow(%v, %t) = %t, want %t", c.rules, right, c.byDefault, got, c.want)
+		}
+	}
+}
+
+func TestCheck(t *testing.T) {
+	only := func(key string) Rules { return Rules{{"key", key, false, Read}} }
+	read := func(keys ...string) (all []Decision) {
+		for _, key := range keys {
+			all = append(all, Decision{Right{"key", key, Read}, true})
+		}
+		return all
+	}
+	h := History{Versions: []Version{
+		{Exists: true, Rules: only("a"), Called: 10, Acknowledged: 15, Index: 1},
+		{Exists: true, Rules: only("b"), Called: 20, Acknowledged: 25, Index: 2},
+		{Exists: true, Rules: only("c"), Called: 30},
+		{Called: 40, Acknowledged: 45},
+	}}
+	for name, c := range map[string]struct {
+		Response
+		want Verdict
+	}{
+		"old rules during a change":     {Response{Decisions: read("a"), Horizon: 24, Return: 26}, Explained},
+		"new rules during a change":     {Response{Decisions: read("b"), Horizon: 19, Return: 21}, Explained},
+		"a mix of both":                 {Response{Decisions: read("a", "b"), Horizon: 19, Return: 26}, WrongRights},
+		"new rules too early":           {Response{Decisions: read("b"), Return: 19}, WrongRights},
+		"old rules too late":            {Response{Decisions: read("a"), Horizon: 26, Return: 27}, Outdated},
+		"old rules with newer data":     {Response{Decisions: read("a"), Index: 3, Return: 22}, Outdated},
+		"unacknowledged and lost":       {Response{Decisions: read("b"), Horizon: 38, Return: 39}, Explained},
+		"unacknowledged but applied":    {Response{Decisions: read("c"), Horizon: 38, Return: 39}, Explained},
+		"accepted after the deletion":   {Response{Horizon: 46, Return: 47}, Outdated},
+		"not found after the creation":  {Response{NotFound: true, Horizon: 16, Return: 17}, Missing},
+		"not found during the deletion": {Response{NotFound: true, Horizon: 39, Return: 41}, Explained},
+	} {
+		if got, _ := h.Check(c.Response); got != c.want {
+			t.Errorf("%s: Check(%+v) = %d, want %d", name, c.Response, got, c.want)
+		}
+	}
+}

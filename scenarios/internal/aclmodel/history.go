@@ -1,0 +1,94 @@
+package aclmodel
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// A Version is the state of a token after one change. Changes take effect in order, but one that was
+// not acknowledged may do so at any later time, or never.
+type Version struct {
+	Exists bool
+	Rules  Rules
+
+	Called       time.Duration
+	Acknowledged time.Duration // 0: it was not
+	Index        uint64        // the change is in the log at or before this index; 0: unknown
+}
+
+func (v Version) String() string {
+	if !v.Exists {
+		return fmt.Sprintf("[no token, acknowledged at %v]", v.Acknowledged)
+	}
+	return fmt.Sprintf("[%v, acknowledged at %v, index %d]", v.Rules, v.Acknowledged, v.Index)
+}
+
+// A Decision is a right that an agent has granted or refused.
+type Decision struct {
+	Right   Right
+	Allowed bool
+}
+
+func (d Decision) String() string {
+	if d.Allowed {
+		return "allowed " + d.Right.String()
+	}
+	return "denied " + d.Right.String()
+}
+
+// A Response is what one request revealed about its token.
+type Response struct {
+	NotFound  bool       // the agent did not know the token
+	Decisions []Decision // otherwise; all must follow from the same version
+
+	Horizon time.Duration // the response must reflect the changes acknowledged before this time
+	Index   uint64        // and those up to this index of the log
+	Return  time.Duration
+}
+
+// Verdict is the result of checking a response.
+type Verdict int
+
+// The verdicts.
+const (
+	Explained   Verdict = iota // by a version that may have been in effect
+	WrongRights                // by no version
+	Outdated                   // only by a version that had been replaced
+	Missing                    // the token was not found although it existed
+)
+
+// History is the versions of a token, starting with its creation.
+type History struct {
+	DefaultAllow bool
+	Versions     []Version
+}
+
+// Check returns the verdict on a response, and the versions that may have been in effect for it.
+func (h History) Check(r Response) (Verdict, []Version) {
+	called := []Version{{}} // before its creation the token does not exist
+	oldest := 0
+	for _, v := range h.Versions {
+		if v.Called > r.Return {
+			break
+		}
+		if v.Acknowledged != 0 && v.Acknowledged < r.Horizon || v.Index != 0 && v.Index <= r.Index {
+			oldest = len(called)
+		}
+		called = append(called, v)
+	}
+	explains := func(v Version) bool {
+		wrong := func(d Decision) bool { return v.Rules.Allow(d.Right, h.DefaultAllow) != d.Allowed }
+		return v.Exists != r.NotFound && !slices.ContainsFunc(r.Decisions, wrong)
+	}
+	switch possible := called[oldest:]; {
+	case slices.ContainsFunc(possible, explains):
+		return Explained, possible
+	case r.NotFound:
+		return Missing, possible
+	case slices.ContainsFunc(called, explains):
+		return Outdated, possible
+	default:
+		return WrongRights, possible
+	}
+}

@@ -1,0 +1,78 @@
+// Package aclmodel is the reference model of access control: what rules allow, and which of a token's
+// successive rule sets may have decided a request. It shares no code with the agent.
+package aclmodel
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Level is what a rule grants. Among rules that match equally well, the highest level decides.
+type Level int
+
+// The levels.
+const (
+	Read Level = iota
+	Write
+	Deny
+)
+
+func (l Level) String() string { return [...]string{"read", "write", "deny"}[l] }
+
+// A Right is the permission to read or write one named resource.
+type Right struct {
+	Resource string // such as "key"
+	Name     string
+	Level    Level
+}
+
+func (r Right) String() string { return fmt.Sprintf("%s:%v on %s", r.Resource, r.Level, r.Name) }
+
+// A Rule sets the level of a name, or of all names with a prefix.
+type Rule struct {
+	Resource string
+	Name     string
+	Prefix   bool
+	Level    Level
+}
+
+// specificity returns how closely the rule matches a right, or -1 if it does not apply.
+func (r Rule) specificity(to Right) int {
+	switch {
+	case r.Resource != to.Resource:
+	case r.Prefix && strings.HasPrefix(to.Name, r.Name):
+		return len(r.Name)
+	case r.Name == to.Name:
+		return len(r.Name) + 1
+	}
+	return -1
+}
+
+// Rules are the rules of one or more policies.
+type Rules []Rule
+
+// String returns the rules in HCL.
+func (rules Rules) String() string {
+	var blocks []string
+	for _, r := range rules {
+		if r.Prefix {
+			r.Resource += "_prefix"
+		}
+		blocks = append(blocks, fmt.Sprintf("%s %q { policy = %q }", r.Resource, r.Name, r.Level))
+	}
+	return strings.Join(blocks, " ")
+}
+
+// Allow reports whether the rules grant a right. If none applies, it returns byDefault.
+func (rules Rules) Allow(right Right, byDefault bool) bool {
+	best, level := -1, Deny
+	for _, r := range rules {
+		if s := r.specificity(right); s > best || s == best && r.Level > level {
+			best, level = s, r.Level
+		}
+	}
+	if best < 0 {
+		return byDefault
+	}
+	return level != Deny && level >= right.Level
+}

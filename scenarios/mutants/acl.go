@@ -1,0 +1,69 @@
+package mutants
+
+import "tribune/sim/overlay"
+
+// aclMutants are bugs of access control.
+func aclMutants() []Mutant {
+	const authorize = "		if err := s.authorize(ctx, c, tx, ws); err != nil {\n"
+	mutant := func(name, scenario, origin, bug string, p overlay.Patch) Mutant {
+		p.Name, p.Why = name, bug
+		return Mutant{
+			Name: name, Area: "access control", Bug: bug, Origin: origin, Scenario: scenario, MaxSeeds: 20,
+			Patches: []overlay.Patch{p},
+		}
+	}
+	return []Mutant{
+		mutant("cache-shared-by-tokens", "acl-revocation.yaml", "",
+			"the agent's cache serves one token's result to another", overlay.Patch{
+				File: "tribune/impl/cache/cache.go",
+				Old:  "Token: r.Token, Filter: r.Filter, Cache: api.CacheOptions{Rights: r.Cache.Rights},",
+				New:  "Filter: r.Filter,",
+			}),
+		mutant("write-checked-once", "acl-revocation.yaml", "",
+			"only the leader checks a write, so it can follow the revocation of its right in the log", overlay.Patch{
+				File: "tribune/impl/server/authorize.go",
+				Old:  "	if c.stored == nil {\n",
+				New:  "	if c.stored == nil || t == fsm.TxnType {\n",
+			}),
+		mutant("token-resolved-once", "acl-revocation.yaml", "hashicorp/consul#20790",
+			"a blocking query keeps the rights that its token had at the start", overlay.Patch{
+				File: "tribune/impl/server/read.go",
+				Old:  authorize,
+				New:  "		if previous != nil {\n		} else" + authorize,
+			}),
+		mutant("follower-refuses-new-token", "acl-revocation.yaml", "hashicorp/consul#11704",
+			"a follower refuses a token that it does not know yet, without asking the leader", overlay.Patch{
+				File: "tribune/impl/server/authorize.go",
+				Old:  "			err = errUnknownHere\n",
+				New:  "",
+			}),
+		mutant("outage-cached", "acl-outage.yaml", "",
+			"a client agent that cannot refresh a token caches it as having no policies", overlay.Patch{
+				File: "tribune/impl/internal/aclcache/aclcache.go",
+				Old:  "		old.(*entry).failed = time.Now()\n",
+				New: `		e := old.(*entry)
+		e.Rights, e.Stale = acl.New(c.config.Realm, e.Rights.Accessor()), time.Now().Add(time.Hour)
+`,
+			}),
+		mutant("concurrent-bootstraps", "acl-bootstrap.yaml", "",
+			"only the leader checks that a bootstrap is the first, so concurrent ones all succeed", overlay.Patch{
+				File: "tribune/impl/internal/aclstate/bootstrap.go",
+				Old:  "checkReset(tx, b.ResetIndex); err != nil {",
+				New:  "checkReset(tx, b.ResetIndex); err != nil && b.ResetIndex != 0 {",
+			}),
+		mutant("revocation-missed-while-cut-off", "acl-primary-cut-off.yaml", "",
+			"a secondary datacenter never deletes the tokens that were revoked while the primary was cut off", overlay.Patch{
+				File: "tribune/impl/internal/aclrepl/aclrepl.go",
+				Old:  "	for _, batch := range split(changes) {\n",
+				New: `	var deleted []string
+	for _, id := range changes.DeleteTokens {
+		if aclstate.ByAccessor(c.State.Read(), id).CreateTime.After(r.Status().LastError) {
+			deleted = append(deleted, id)
+		}
+	}
+	changes.DeleteTokens = deleted
+	for _, batch := range split(changes) {
+`,
+			}),
+	}
+}

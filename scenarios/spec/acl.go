@@ -1,0 +1,8 @@
+package spec
+
+// Tenants is the group of clients that create, use and revoke tokens. With any of them, the agents
+// enforce ACLs.
+const Tenants = "tenants"
+
+// HasACLs reports whether the agents enforce ACLs.
+func (s Scenario) HasACLs() bool { return s.Workload.Groups[Tenants] > 0 }

@@ -1,0 +1,175 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/impl/host"
+	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim"
+)
+
+var tenantsGroup = Group{
+	Key: spec.Tenants, Nodes: "tenant", Most: 0,
+	Does: "create, use, change and revoke tokens with few rights; the agents then enforce ACLs",
+}
+
+const (
+	changePause = 700 * time.Millisecond // between the changes of a token
+	usePause    = 200 * time.Millisecond // between the requests of a user
+	// A tenant has several users, so that one that waits for a dead agent does not hold up all requests.
+	usersPerTenant = 2
+)
+
+// tenants is the workload of access control.
+type tenants struct {
+	*shared
+	nodes []*sim.Node
+	all   []*tenant
+
+	bootstrapSecrets []string // one for each request
+	bootstrapped     []string // those whose request succeeded
+	management       string   // the secret with all rights; empty until it is known
+}
+
+// A tenant owns the keys and services that begin with its name. It changes one token at a time,
+// while its users send requests with all of them to any agent.
+type tenant struct {
+	*client
+	group *tenants
+	// home is the index of a datacenter. Outside the first, the tenant's short-lived tokens are local.
+	home int
+
+	basePolicy *api.ACLLink // all its tokens link to it
+	baseRules  aclmodel.Rules
+	permanent  *token   // never changed
+	issued     []*token // all but the last have been deleted
+	unchecked  []tokenUse
+	waitingFor string // why the tenant has not settled; empty once it has
+}
+
+type token struct {
+	accessor, secret string
+	home             int // the datacenter whose log orders its changes
+	aclmodel.History
+}
+
+func newTenants(s *shared) Workload {
+	return &tenants{shared: s, nodes: s.addGroup(tenantsGroup), management: s.ManagementSecret()}
+}
+
+// Start implements Workload.
+func (w *tenants) Start() []*sim.Node {
+	agents := slices.Concat(w.Plan.MemberNames(), w.Plan.RemoteServers())
+	for i, n := range w.nodes {
+		t := &tenant{group: w, home: i % max(len(w.Plan.Scenario.Datacenters), 1), waitingFor: "a management token"}
+		w.all = append(w.all, t)
+		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) (err error) {
+			if t.client, err = w.newClientOf(agents, 0, n.Name(), h.Network(), max(w.Timeout(), tokenWait+time.Second)); err == nil {
+				t.run(ctx)
+			}
+			return err
+		})
+	}
+	return w.nodes
+}
+
+func (t *tenant) run(ctx context.Context) {
+	if !t.setUp(ctx) {
+		return
+	}
+	var users sync.WaitGroup
+	defer users.Wait()
+	for range usersPerTenant {
+		users.Go(func() { t.repeat(ctx, usePause, t.useAnyToken) })
+	}
+	t.waitingFor = "the creation and deletion of a token"
+	for ctx.Err() == nil && (t.healed == 0 || len(t.issued) == 0) {
+		t.cycleToken(ctx, &users)
+		// No change is in flight now, so the model knows the index of each.
+		t.checkUses()
+		if t.home == 0 && t.draws.IntN(4) == 0 {
+			_ = t.bootstrap(ctx) // it checks the outcome
+		}
+		t.pause(ctx, changePause)
+	}
+	t.visitAllAgents(ctx)
+}
+
+// visitAllAgents waits until every agent accepts the permanent token and refuses the deleted ones.
+func (t *tenant) visitAllAgents(ctx context.Context) {
+	visited := make([]bool, len(t.agents))
+	var visits sync.WaitGroup
+	t.waitingFor = "any agent to accept a valid token and refuse the deleted ones"
+	for at := range t.agents {
+		visits.Go(func() {
+			for ctx.Err() == nil && !t.upToDate(ctx, at) {
+				sleep(ctx, retryEvery)
+			}
+			visited[at], t.waitingFor = true, ""
+			if next := slices.Index(visited, false); next >= 0 {
+				t.waitingFor = t.agents[next] + " to accept a valid token and refuse the deleted ones"
+			}
+		})
+	}
+	visits.Wait()
+}
+
+func (t *tenant) upToDate(ctx context.Context, at int) bool {
+	const limit = 20 // deleted tokens; bounds the time after a long run
+	for _, k := range t.issued[max(len(t.issued)-limit, 0):] {
+		wasValid := k.home == 0 || k.home == spec.DatacenterOf(t.agents[at])
+		if wasValid && !t.use(ctx, k, at, agentHealthRequest, t.watched()).NotFound {
+			return false
+		}
+	}
+	decisions := t.use(ctx, t.permanent, at, agentHealthRequest, t.watched()).Decisions
+	return len(decisions) == 1 && decisions[0].Allowed
+}
+
+// agentFor draws an agent that knows the tokens of a datacenter. Those of the first are global.
+func (t *tenant) agentFor(home int) int {
+	if home == 0 {
+		return t.draws.IntN(len(t.agents))
+	}
+	return t.agentIn(home)
+}
+
+func (t *tenant) agentIn(dc int) int {
+	for {
+		if at := t.draws.IntN(len(t.agents)); spec.DatacenterOf(t.agents[at]) == dc {
+			return at
+		}
+	}
+}
+
+// Settle implements Workload.
+func (w *tenants) Settle(r *verdict.Recovered) {
+	if len(w.all) > 0 {
+		r.Tokens = w.Until(w.remaining(w.Plan.Scenario.Recovery.Services.Duration), w.settled)
+	}
+}
+
+func (w *tenants) settled() (bool, string) {
+	for i, t := range w.all {
+		if t.waitingFor != "" {
+			return false, fmt.Sprintf("%s%d waits for %s", tenantsGroup.Nodes, i+1, t.waitingFor)
+		}
+	}
+	return true, ""
+}
+
+// Report implements Workload.
+func (w *tenants) Report(*verdict.Result) {
+	for _, t := range w.all {
+		t.checkUses()
+	}
+}

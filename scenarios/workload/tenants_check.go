@@ -1,0 +1,178 @@
+package workload
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim/nemesis"
+)
+
+var tenantsInvariants = []verdict.Invariant{
+	{
+		Names:  "rights follow rules",
+		Means:  "all that a response grants, refuses or filters follows from one version of its token's rules",
+		Source: "Consul, \"ACL Rules\"",
+	},
+	{
+		Names: "revocation takes effect",
+		Means: "that version had not been replaced at the response's index, nor for longer than the request's mode allows",
+	},
+	{
+		Names: "revocation ends queries",
+		Means: "without faults, a blocking query returns within 2 s of its token's deletion",
+	},
+	{
+		Names: "revocation available",
+		Means: "whatever happens outside a datacenter, it can delete the tokens that it owns",
+	},
+	{
+		Names: "valid token works",
+		Means: "every agent knows a token as soon as its creation is acknowledged, and the down policy ends with the outage",
+	},
+	{
+		Names: "single bootstrap",
+		Means: "all bootstrap requests together create one management token, or none if one is configured",
+	},
+}
+
+// propagation is the time in which, without faults, a change reaches all servers of all datacenters.
+const propagation = 2 * time.Second
+
+// checkManagement checks that the listed management tokens, the known one and those of acknowledged
+// bootstraps are all the same.
+func (w *tenants) checkManagement(listed []*api.ACLTokenListEntry) {
+	secrets := slices.Clone(w.bootstrapped)
+	if w.management != "" {
+		secrets = append(secrets, w.management)
+	}
+	for _, token := range listed {
+		secrets = append(secrets, token.SecretID)
+	}
+	slices.Sort(secrets)
+	if secrets = slices.Compact(secrets); len(secrets) > 1 {
+		w.World.Violate("single bootstrap", "there are management tokens with the secrets %v", secrets)
+	}
+}
+
+func (t *tenant) checkFailedDeletion(faults faultLog, k *token, agent string, call time.Duration, err error) {
+	if spec.DatacenterOf(agent) == k.home && !faults.restartsAgents() && faults.calm(k.home, call) {
+		t.World.Violate("revocation available", "%s could not delete token %s, and no fault was inside its datacenter: %v",
+			agent, k.accessor, err)
+	}
+}
+
+func (t *tenant) checkUses() {
+	uses := t.unchecked
+	t.unchecked = nil
+	for _, u := range uses {
+		t.checkUse(t.faultLog(), u)
+	}
+}
+
+func (t *tenant) checkUse(faults faultLog, u tokenUse) {
+	quiet := faults.quiet(u.call, u.Return)
+	if u.downPolicy && quiet {
+		t.World.Violate("valid token works", "%v; the down policy applied without an outage", u)
+	}
+	// Under the default policy "allow", a response does not show that the down policy has granted it.
+	mayFallBack := u.mode == modeAgent && !quiet && u.token.DefaultAllow && faults.extendsCache()
+	if u.downPolicy || mayFallBack && !u.NotFound && u.Decisions[0].Allowed {
+		return
+	}
+	u.Horizon = faults.horizon(u)
+	if u.replicated() {
+		u.Index = 0 // of another log
+	}
+	switch result, possible := u.token.Check(u.Response); result {
+	case aclmodel.WrongRights:
+		t.World.Violate("rights follow rules", "%v; the token was %v", u, possible)
+	case aclmodel.Outdated:
+		t.World.Violate("revocation takes effect", "%v; by then the token was %v", u, possible)
+	case aclmodel.Missing:
+		t.World.Violate("valid token works", "%v; the token was %v", u, possible)
+	}
+	last := u.token.Versions[len(u.token.Versions)-1]
+	if u.blocks && quiet && !last.Exists && last.Acknowledged != 0 && u.Return > last.Acknowledged+propagation {
+		t.World.Violate("revocation ends queries", "%v; the token was deleted by %v", u, last.Acknowledged)
+	}
+}
+
+// replicated reports whether the request went to a datacenter that has only a copy of the token.
+func (u tokenUse) replicated() bool { return spec.DatacenterOf(u.agent) != u.token.home }
+
+// horizon returns the time before which all acknowledged changes must show in a response, as
+// docs/acl.md promises. It is 0 where a fault allows any age.
+func (l faultLog) horizon(u tokenUse) time.Duration {
+	const instant = 1 // a request may follow an acknowledgment without virtual time passing
+	s, quiet := l.scenario, l.quiet(u.call, u.Return)
+	current := u.NotFound || u.mode == modeConsistent // only a confirmed leader declares a token unknown
+	switch {
+	case current && !u.replicated(), u.NotFound && quiet:
+		return u.call + instant
+	case quiet && (u.mode == modeAgent || u.mode == modeCached):
+		return u.call - propagation - s.Latest(cluster.TokenTTL)
+	case quiet && u.replicated():
+		return u.call - propagation
+	case current: // a replica keeps what it had before the faults
+		return l.lastQuiet(u.call) - propagation
+	case u.replicated() || !l.leasesHold():
+		return 0
+	}
+	lease := s.Latest(2 * s.Checks.Lag.Duration) // a leader checks its lease once per lease
+	switch {
+	case u.mode == modeDefault:
+		return u.call - lease
+	case u.mode == modeStale && u.meta != nil:
+		return u.call - lease - s.Latest(u.meta.LastContact)
+	case u.mode == modeAgent && !l.extendsCache():
+		return u.call - lease - s.Latest(cluster.TokenTTL)
+	}
+	return 0
+}
+
+func (l faultLog) extendsCache() bool { return l.scenario.Agent.ACLDownPolicy != "deny" }
+
+// restartsAgents reports whether the scenario has outages that are not in the log.
+func (l faultLog) restartsAgents() bool {
+	e := l.scenario.Agent.Encryption
+	return e == spec.EncryptionRollout || e == spec.EncryptionExpiring
+}
+
+// leasesHold reports whether no fault can have kept a deposed leader from stepping down in time.
+func (l faultLog) leasesHold() bool {
+	return !slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
+		return f.Kind == "pause" || f.Kind == "clock-drift" || strings.HasPrefix(f.Kind, "disk-")
+	})
+}
+
+// quiet reports whether, between two times, all datacenters had started and recovered from all faults.
+func (l faultLog) quiet(from, to time.Duration) bool {
+	s := l.scenario
+	return hasWANBounds(s) && !l.restartsAgents() && from >= l.started() && l.replicaReady() &&
+		!slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
+			return f.At <= to && lastedUntil(f, from-s.Recovery.Write.Duration-cluster.TokenTTL)
+		})
+}
+
+// lastQuiet returns the end of the last quiet period that a fault has ended before a time, or 0.
+func (l faultLog) lastQuiet(before time.Duration) (end time.Duration) {
+	for _, f := range l.faults {
+		if f.At <= before && l.quiet(f.At-1, f.At-1) {
+			end = max(end, f.At)
+		}
+	}
+	return end
+}
+
+// replicaReady reports whether secondary datacenters had their first copy of the tokens before any
+// fault. Until then they depend on the primary.
+func (l faultLog) replicaReady() bool {
+	return !l.scenario.HasACLs() || len(l.scenario.Datacenters) == 0 || len(l.faults) == 0 || l.faults[0].At >= l.started()
+}

@@ -1,0 +1,244 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/spec"
+	"tribune/sim/trace"
+)
+
+// The parts of error messages by which clients tell refusals apart.
+const (
+	textNotFound   = "ACL not found"
+	textDenied     = "Permission denied"
+	textDownPolicy = "primary-dc-down"
+)
+
+const tokenWait = 4 * time.Second // of a blocking query
+
+// A tokenMode says which state decides a request.
+type tokenMode string
+
+const (
+	modeConsistent tokenMode = "consistent" // writes too
+	modeDefault    tokenMode = "default"
+	modeStale      tokenMode = "stale"
+	modeAgent      tokenMode = "agent"  // the rights that the agent has cached
+	modeCached     tokenMode = "cached" // a result that the agent has cached
+)
+
+// A tokenRequest is a kind of request that users send.
+type tokenRequest struct {
+	name      string
+	resource  string
+	level     aclmodel.Level
+	mode      tokenMode // empty: a read in any consistency mode
+	needsData bool      // of the tenant, which only the first datacenter has
+	blocks    bool
+	// send sends the request. If the response is filtered, it sets the decisions.
+	send func(*tenant, *api.Client, *api.QueryOptions, *tokenUse) error
+}
+
+var (
+	txnRequest         = tokenRequest{name: "txn", resource: "key", level: aclmodel.Write, mode: modeConsistent, send: (*tenant).txn}
+	agentHealthRequest = tokenRequest{name: "agent health", resource: "service", mode: modeAgent, send: (*tenant).agentHealth}
+	blockingRequest    = tokenRequest{name: "blocking get", resource: "key", blocks: true, send: (*tenant).awaitKey}
+
+	tokenRequests = []tokenRequest{
+		txnRequest,
+		agentHealthRequest,
+		{name: "get", resource: "key", send: (*tenant).getKey},
+		{name: "put", resource: "key", level: aclmodel.Write, mode: modeConsistent, send: (*tenant).putKey},
+		{name: "list keys", resource: "key", needsData: true, send: (*tenant).listKeys},
+		{name: "register", resource: "service", level: aclmodel.Write, mode: modeConsistent, needsData: true, send: (*tenant).register},
+		{name: "health", resource: "service", needsData: true, send: (*tenant).health},
+		{name: "list services", resource: "service", needsData: true, send: (*tenant).listServices},
+		{name: "health", resource: "service", mode: modeCached, needsData: true, send: (*tenant).health},
+	}
+)
+
+// A tokenUse is one request with its response.
+type tokenUse struct {
+	tokenRequest
+	token *token
+	agent string
+	right aclmodel.Right
+	call  time.Duration
+	meta  *api.QueryMeta // nil after an error
+	aclmodel.Response
+	downPolicy bool // refused because the agent could not resolve the token
+}
+
+func (u tokenUse) String() string {
+	result := fmt.Sprint(u.Decisions)
+	if u.NotFound {
+		result = textNotFound
+	}
+	return fmt.Sprintf("%s (%s) at %s with token %s from %v to %v: %s, index %d",
+		u.name, u.mode, u.agent, u.token.accessor, u.call, u.Return, result, u.Index)
+}
+
+func (u *tokenUse) decide(name string, allowed bool) {
+	right := u.right
+	right.Name = name
+	u.Decisions = append(u.Decisions, aclmodel.Decision{Right: right, Allowed: allowed})
+}
+
+func (t *tenant) useAnyToken(ctx context.Context) {
+	switch n := t.draws.IntN(4); {
+	case n == 0 || len(t.issued) == 0:
+		t.useToken(ctx, t.permanent)
+	case n == 1:
+		t.useToken(ctx, t.issued[t.draws.IntN(len(t.issued))])
+	default:
+		t.useToken(ctx, t.issued[len(t.issued)-1])
+	}
+}
+
+func (t *tenant) useToken(ctx context.Context, k *token) {
+	at := t.agentFor(k.home)
+	for {
+		r := tokenRequests[t.draws.IntN(len(tokenRequests))]
+		if r.mode == modeCached && k == t.permanent {
+			continue // the agent would follow the result for days, which looks like a leak
+		}
+		if !r.needsData || spec.DatacenterOf(t.agents[at]) == 0 {
+			t.use(ctx, k, at, r, t.anyName())
+			return
+		}
+	}
+}
+
+// use sends a request about a name to an agent, and keeps the response for checkUses. If the request
+// fails for another reason than its token, the response is empty.
+func (t *tenant) use(ctx context.Context, k *token, at int, r tokenRequest, name string) aclmodel.Response {
+	if r.mode == "" {
+		r.mode = []tokenMode{modeConsistent, modeDefault, modeStale}[t.draws.IntN(3)]
+	}
+	u := tokenUse{
+		tokenRequest: r, token: k, agent: t.agents[at], call: t.World.Now(),
+		right: aclmodel.Right{Resource: r.resource, Name: name, Level: r.level},
+	}
+	q := &api.QueryOptions{
+		Token: k.secret, RequireConsistent: r.mode == modeConsistent, AllowStale: r.mode == modeStale,
+		UseCache: r.mode == modeCached,
+	}
+	err := r.send(t, t.servers[at], q.WithContext(ctx), &u)
+	u.Return = t.World.Now()
+	switch {
+	case mentions(err, textNotFound):
+		u.NotFound = true
+	case mentions(err, textDenied):
+		u.decide(name, false)
+		u.downPolicy = mentions(err, textDownPolicy)
+	case err != nil:
+		t.World.Recordf(trace.Op, t.name, u.agent, "%s with token %s: %v", r.name, k.accessor, err)
+		return aclmodel.Response{}
+	case len(u.Decisions) == 0:
+		u.decide(name, true)
+	}
+	if u.meta != nil {
+		u.Index = u.meta.LastIndex
+	}
+	t.World.Recordf(trace.Op, t.name, u.agent, "%v", u)
+	t.unchecked = append(t.unchecked, u)
+	return u.Response
+}
+
+func writeOptions(q *api.QueryOptions) *api.WriteOptions {
+	return (&api.WriteOptions{Token: q.Token}).WithContext(q.Context())
+}
+
+// setKey writes a key in a transaction, since only that returns the index of the write.
+func (t *tenant) setKey(agent *api.Client, key string, q *api.QueryOptions) (index uint64, err error) {
+	ok, resp, _, err := agent.Txn().Txn(api.TxnOps{{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key, Value: []byte(t.value())}}}, q)
+	switch {
+	case err != nil:
+		return 0, err
+	case !ok:
+		return 0, errors.New(resp.Errors[0].What)
+	case len(resp.Results) == 0: // filtered
+		return 0, nil
+	}
+	return resp.Results[0].KV.ModifyIndex, nil
+}
+
+func (t *tenant) txn(agent *api.Client, q *api.QueryOptions, u *tokenUse) (err error) {
+	u.Index, err = t.setKey(agent, u.right.Name, q)
+	return err
+}
+
+func (t *tenant) putKey(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
+	_, err := agent.KV().Put(&api.KVPair{Key: u.right.Name, Value: []byte(t.value())}, writeOptions(q))
+	return err
+}
+
+func (t *tenant) getKey(agent *api.Client, q *api.QueryOptions, u *tokenUse) (err error) {
+	_, u.meta, err = agent.KV().Get(u.right.Name, q)
+	return err
+}
+
+func (t *tenant) awaitKey(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
+	if err := t.getKey(agent, q, u); err != nil {
+		return err
+	}
+	q.WaitIndex, q.WaitTime = u.meta.LastIndex, tokenWait
+	return t.getKey(agent, q, u)
+}
+
+func (t *tenant) listKeys(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
+	keys, meta, err := agent.KV().Keys(t.prefix(), "", q)
+	if err != nil {
+		return err
+	}
+	u.meta = meta
+	for _, name := range t.names() {
+		u.decide(name, slices.Contains(keys, name))
+	}
+	return nil
+}
+
+func (t *tenant) register(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
+	_, err := agent.Catalog().Register(t.registration(u.right.Name), writeOptions(q))
+	return err
+}
+
+func (t *tenant) health(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
+	instances, meta, err := agent.Health().Service(u.right.Name, "", false, q)
+	if err == nil {
+		u.meta = meta
+		u.decide(u.right.Name, len(instances) > 0)
+	}
+	return err
+}
+
+func (t *tenant) listServices(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
+	services, meta, err := agent.Catalog().Services(q)
+	if err != nil {
+		return err
+	}
+	u.meta = meta
+	for _, name := range t.names() {
+		_, listed := services[name]
+		u.decide(name, listed)
+	}
+	return nil
+}
+
+// agentHealth asks for a service that the agent does not have, which it tells only those who may read it.
+func (t *tenant) agentHealth(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
+	var none []struct{}
+	_, err := agent.Raw().Query("/v1/agent/health/service/name/"+u.right.Name, &none, q)
+	if status, ok := errors.AsType[api.StatusError](err); ok && status.Code == http.StatusNotFound {
+		return nil
+	}
+	return err
+}

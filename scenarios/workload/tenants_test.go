@@ -1,0 +1,71 @@
+package workload
+
+import (
+	"errors"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/scenarios/internal/aclmodel"
+)
+
+// tokenUsed plants a response. The token may read the key "a" from 11 s until its deletion at 25 s,
+// and the link to dc2 is cut from 20 s to 30 s.
+func tokenUsed(agent string, mode tokenMode, call time.Duration, respond func(*tokenUse)) func(*run) {
+	return func(r *run) {
+		k := new(token)
+		k.Versions = []aclmodel.Version{
+			{Exists: true, Rules: aclmodel.Rules{{Resource: "key", Name: "a"}}, Called: 10 * second, Acknowledged: 11 * second},
+			{Called: 24 * second, Acknowledged: 25 * second},
+		}
+		u := tokenUse{token: k, agent: agent, call: call, right: aclmodel.Right{Resource: "key"}}
+		u.mode, u.Return = mode, call
+		respond(&u)
+		(&tenant{client: r.client()}).checkUse(cutLink(30*second), u)
+	}
+}
+
+func allowedKey(name string, age time.Duration) func(*tokenUse) {
+	return func(u *tokenUse) {
+		u.decide(name, true)
+		u.meta = &api.QueryMeta{LastContact: age}
+	}
+}
+
+func tokenNotFound(u *tokenUse) { u.NotFound = true }
+
+func byDownPolicy(u *tokenUse) { u.downPolicy = true }
+
+func deletionFailedInSecondary(home int) func(*run) {
+	return func(r *run) {
+		(&tenant{client: r.client()}).checkFailedDeletion(cutLink(0), &token{home: home}, "dc2-s1", minute, errors.New("timeout"))
+	}
+}
+
+func tenantCanaries() map[string]func(*run) {
+	return map[string]func(*run){
+		"read without a rule":                tokenUsed("s1", modeStale, 21*second, allowedKey("b", 0)),
+		"consistent read after the deletion": tokenUsed("s1", modeConsistent, 25*second, allowedKey("a", 0)),
+		"rights older than the stale data":   tokenUsed("s1", modeStale, 29*second, allowedKey("a", second)),
+		"deletion never replicated":          tokenUsed("dc2-s1", modeConsistent, 2*minute, allowedKey("a", 0)),
+		"rights cached beyond the TTL":       tokenUsed("a1", modeAgent, 2*minute, allowedKey("a", 0)),
+		"new token unknown on a follower":    tokenUsed("s2", modeStale, 11*second, tokenNotFound),
+		"replica lost with the primary":      tokenUsed("dc2-s1", modeDefault, 22*second, tokenNotFound),
+		"down policy after the outage":       tokenUsed("a1", modeAgent, 2*minute, byDownPolicy),
+		"local token not revocable":          deletionFailedInSecondary(1),
+		"query outlives its token":           tokenUsed("s1", modeDefault, 2*minute, func(u *tokenUse) { u.blocks, u.NotFound = true, true }),
+		"two bootstraps": func(r *run) {
+			w := &tenants{shared: r.shared, bootstrapped: []string{"first"}}
+			w.checkManagement([]*api.ACLTokenListEntry{{SecretID: "second"}})
+		},
+	}
+}
+
+func tenantInnocents() map[string]func(*run) {
+	return map[string]func(*run){
+		"rights as old as the stale data":       tokenUsed("s1", modeStale, 29*second, allowedKey("a", 5*second)),
+		"deletion not replicated while cut off": tokenUsed("dc2-s1", modeConsistent, 29*second, allowedKey("a", 0)),
+		"down policy during an outage":          tokenUsed("dc2-s1", modeAgent, 22*second, byDownPolicy),
+		"global token not revocable":            deletionFailedInSecondary(0),
+	}
+}
