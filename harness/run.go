@@ -196,8 +196,9 @@ func (s System) addresses(net, n int) []netip.Addr {
 
 // ownPoints lists the program's own triggers.
 func (s System) ownPoints() []nemesis.Point {
+	builtin := nemesis.Points()
 	return slices.DeleteFunc(slices.Clone(s.Faults.Points), func(p nemesis.Point) bool {
-		known := slices.ContainsFunc(nemesis.Points(), func(of nemesis.Point) bool { return of.Name == p.Name })
+		known := slices.ContainsFunc(builtin, func(of nemesis.Point) bool { return of.Name == p.Name })
 		return known || p.Event.Kind == trace.KindNone && p.Disk.Op == ""
 	})
 }

@@ -178,8 +178,9 @@ func (s System) validCase(c Case) error {
 		at("duration", notNegative("duration", c.Duration.Duration)), c.Surroundings.valid()); err != nil {
 		return err
 	}
+	cast := s.cast()
 	for i, f := range c.Faults {
-		if err := s.cast().Check(f, math.MaxInt64); err != nil {
+		if err := cast.Check(f, math.MaxInt64); err != nil {
 			place := fmt.Sprintf("faults[%d]", i)
 			if p := (*nemesis.Problem)(nil); errors.As(err, &p) && p.Field != "" {
 				place += "." + p.Field
@@ -192,7 +193,8 @@ func (s System) validCase(c Case) error {
 
 // fitting returns the faults that fit the system.
 func (s System) fitting(faults []nemesis.Fault) []nemesis.Fault {
+	cast := s.cast()
 	return slices.DeleteFunc(slices.Clone(faults), func(f nemesis.Fault) bool {
-		return s.cast().Check(f, math.MaxInt64) != nil
+		return cast.Check(f, math.MaxInt64) != nil
 	})
 }
