@@ -43,6 +43,7 @@ func listensAtSocket(t *testing.T, others string) {
 	c.DataDir = t.TempDir()
 	c.Server = true
 	c.Bootstrap = true
+	c.Raft.Multiplier = 1
 	c.BindAddr = "127.0.0.155"
 	c.ClientAddr = "127.0.0.155"
 	c.Addresses.HTTP = others + config.UnixPrefix + socket

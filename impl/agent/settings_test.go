@@ -17,8 +17,12 @@ import (
 )
 
 func TestSeveralAddresses(t *testing.T) {
+	inWorld(t, func(w world) { listensAtSeveralAddresses(w.T) })
+}
+
+func listensAtSeveralAddresses(t *testing.T) {
 	c := config.Default()
-	c.DataDir = t.TempDir()
+	c.DataDir = "/var/tribune"
 	c.Server = true
 	c.Bootstrap = true
 	c.BindAddr = "127.0.0.151"
