@@ -1,5 +1,5 @@
 // Package bench_test measures the speed of the simulated world: virtual seconds per real second,
-// and events of the world's agenda per real second, on one core. README.md has the results.
+// and events of the world's event queue per real second, on one core. README.md has the results.
 package bench_test
 
 import (

@@ -43,8 +43,8 @@ func (m Machine) sync() netmodel.Dist {
 	return netmodel.Empirical(m.Sync)
 }
 
-// scales measures the costs of a machine.
-type scales struct {
+// costMeter measures the costs of a machine.
+type costMeter struct {
 	file   *os.File // the file to sync
 	at     int64    // offset of the next write
 	client http.Client
@@ -55,7 +55,7 @@ type scales struct {
 // written.
 const logSize = 4 << 20
 
-func newScales(dir string) (*scales, error) {
+func newScales(dir string) (*costMeter, error) {
 	f, err := os.Create(filepath.Join(dir, "fsync"))
 	if err != nil {
 		return nil, err
@@ -64,13 +64,13 @@ func newScales(dir string) (*scales, error) {
 		return nil, err
 	}
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(directAddress)}}
-	s := &scales{file: f, client: http.Client{Transport: &http.Transport{DialContext: dialer.DialContext}}}
+	s := &costMeter{file: f, client: http.Client{Transport: &http.Transport{DialContext: dialer.DialContext}}}
 	return s, f.Sync()
 }
 
-// weigh measures one request to an agent and one fsync.
-func (s *scales) weigh(ctx context.Context, address string) error {
-	begun := time.Now()
+// measure measures one request to an agent and one fsync.
+func (s *costMeter) measure(ctx context.Context, address string) error {
+	started := time.Now()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet,
 		"http://"+net.JoinHostPort(address, "8500")+"/v1/status/leader", nil)
 	if err != nil {
@@ -87,16 +87,16 @@ func (s *scales) weigh(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	s.found.Message = append(s.found.Message, time.Since(begun)/2)
+	s.found.Message = append(s.found.Message, time.Since(started)/2)
 	const entry = 512 // typical size of a write to the log
 	if _, err := s.file.WriteAt(make([]byte, entry), s.at); err != nil {
 		return err
 	}
 	s.at = (s.at + entry) % logSize
-	begun = time.Now()
+	started = time.Now()
 	if err := s.file.Sync(); err != nil {
 		return fmt.Errorf("measuring fsync: %w", err)
 	}
-	s.found.Sync = append(s.found.Sync, time.Since(begun))
+	s.found.Sync = append(s.found.Sync, time.Since(started))
 	return nil
 }

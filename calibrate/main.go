@@ -39,7 +39,7 @@ type options struct {
 
 func main() {
 	if len(os.Args) == 2 && roles()[os.Args[1]] != nil {
-		if err := play(roles()[os.Args[1]]); err != nil {
+		if err := runRole(roles()[os.Args[1]]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(exitDiffers)
 		}
@@ -60,8 +60,8 @@ func main() {
 		os.Exit(exitInput)
 	}
 	launch.Ensure("tribune/calibrate", false)
-	if why := unable(); why != "" && o.known == "" {
-		fmt.Printf("calibrate: SKIPPED: %s\n", why)
+	if reason := unable(); reason != "" && o.known == "" {
+		fmt.Printf("calibrate: SKIPPED: %s\n", reason)
 		return
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -89,10 +89,10 @@ func calibrate(ctx context.Context, o options) (rows []comparison, err error) {
 			real.Machine = Machine{}
 		}
 		simulated := Samples{}
-		begun := time.Now()
+		started := time.Now()
 		virtual := time.Duration(0)
 		for seed := range o.seeds {
-			found, err := simulate(ctx, order{real.Plan, seed + 1, real.Machine})
+			found, err := simulate(ctx, simInput{real.Plan, seed + 1, real.Machine})
 			if err != nil {
 				return nil, err
 			}
@@ -102,7 +102,7 @@ func calibrate(ctx context.Context, o options) (rows []comparison, err error) {
 			}
 		}
 		fmt.Printf("%s: simulated %v in %v\n", real.Plan.Link, virtual.Round(time.Second),
-			time.Since(begun).Round(time.Second))
+			time.Since(started).Round(time.Second))
 		for _, what := range slices.Concat(phases()...) {
 			if len(real.Samples[what]) > 0 {
 				rows = append(rows, compare(real.Plan, what, real.Samples[what], simulated[what]))
@@ -113,7 +113,7 @@ func calibrate(ctx context.Context, o options) (rows []comparison, err error) {
 }
 
 // observe measures reality, or reads stored measurements.
-func observe(ctx context.Context, o options) (all []lived, err error) {
+func observe(ctx context.Context, o options) (all []realResults, err error) {
 	if o.known != "" {
 		text, err := os.ReadFile(o.known)
 		if err == nil {
@@ -157,23 +157,23 @@ func observe(ctx context.Context, o options) (all []lived, err error) {
 }
 
 // live takes a plan's measurements in reality, and prints a summary.
-func live(ctx context.Context, plan Plan, program, dir string) (real lived, err error) {
+func live(ctx context.Context, plan Plan, program, dir string) (real realResults, err error) {
 	data := filepath.Join(dir, plan.Name)
 	if err := os.Mkdir(data, 0o700); err != nil {
 		return real, err
 	}
 	fmt.Printf("%s: real agents\n", plan.Link)
-	begun := time.Now()
+	started := time.Now()
 	real, err = reality{
 		Program: program, Dir: data, Prefix: prefix + strconv.Itoa(os.Getpid()) + "-", Plan: plan,
-	}.delegate(ctx, "-experience", "nice", "-n", strconv.Itoa(urgency))
+	}.delegate(ctx, "-experience", "nice", "-n", strconv.Itoa(niceness))
 	if err != nil {
 		return real, err
 	}
 	late := summarize(real.Late)
 	real.Late = nil // only needed for the summary
 	fmt.Printf("%s: real agents took %v; the router was late by %s in the median, %s in the 99th percentile\n",
-		plan.Link, time.Since(begun).Round(time.Second), text(late.quantile(0.5)), text(late.quantile(0.99)))
+		plan.Link, time.Since(started).Round(time.Second), text(late.quantile(0.5)), text(late.quantile(0.99)))
 	return real, nil
 }
 
@@ -184,8 +184,8 @@ func report(rows []comparison) error {
 		return err
 	}
 	fmt.Print(legend)
-	if why := explanations(rows); why != "" {
-		fmt.Printf("\nDifferences:\n\n%s", why)
+	if reason := explanations(rows); reason != "" {
+		fmt.Printf("\nDifferences:\n\n%s", reason)
 	}
 	for _, c := range rows {
 		if c.verdict == differs {

@@ -28,11 +28,11 @@ func TestSimulationIsCompleteAndDeterministic(t *testing.T) {
 		map[Measurement]int{Ask: 5, Put: 5, Get: 5, Election: 2, Detection: 2},
 	}
 	// Minimum values: the latency of the links, and the timeouts of raft and gossip.
-	least := map[Measurement]time.Duration{
+	minimum := map[Measurement]time.Duration{
 		Ask: 5 * time.Millisecond, Put: 10 * time.Millisecond, Get: 10 * time.Millisecond,
 		Election: 500 * time.Millisecond, Detection: 4 * time.Second,
 	}
-	o := order{plan, 1, Machine{Sync: []time.Duration{time.Millisecond}}}
+	o := simInput{plan, 1, Machine{Sync: []time.Duration{time.Millisecond}}}
 	first, err := simulate(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -42,7 +42,7 @@ func TestSimulationIsCompleteAndDeterministic(t *testing.T) {
 			t.Errorf("%s: %d samples, want %d", what, len(first.Samples[what]), count)
 		}
 		for _, d := range first.Samples[what] {
-			if d < least[what] || d > 20*least[what] {
+			if d < minimum[what] || d > 20*minimum[what] {
 				t.Errorf("%s took %v", what, d)
 			}
 		}

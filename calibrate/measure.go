@@ -31,16 +31,16 @@ type probe struct {
 	plan     Plan
 	machines machines
 	clients  map[string]*api.Client // by node
-	draws    *rand.Rand
-	say      func(format string, args ...any)
+	rng      *rand.Rand
+	logf     func(format string, args ...any)
 	writes   int
 	failed   int
 }
 
 const (
-	patience = 20 * time.Second      // time limit of a request
-	settling = 2 * time.Minute       // time limit for a healthy cluster
-	between  = 10 * time.Millisecond // polling interval
+	timeout       = 20 * time.Second      // timeout of a request
+	settleTimeout = 2 * time.Minute       // timeout for a healthy cluster
+	pollInterval  = 10 * time.Millisecond // polling interval
 )
 
 // Reads of a large value, and the idle time after which TCP resets its congestion window (RFC 5681,
@@ -54,8 +54,8 @@ const (
 // measure starts all nodes of a cluster and takes the measurements of a plan. It leaves the cluster
 // running.
 func measure(ctx context.Context, plan Plan, network host.Network, m machines,
-	say func(string, ...any)) (Samples, error) {
-	p := &probe{plan: plan, machines: m, clients: map[string]*api.Client{}, draws: rand.New(rand.NewPCG(1, 1)), say: say}
+	logf func(string, ...any)) (Samples, error) {
+	p := &probe{plan: plan, machines: m, clients: map[string]*api.Client{}, rng: rand.New(rand.NewPCG(1, 1)), logf: logf}
 	for _, n := range nodes() {
 		transport := &http.Transport{DialContext: network.Dial, MaxIdleConnsPerHost: 4}
 		c, err := api.NewClient(&api.Config{
@@ -106,13 +106,13 @@ func (p *probe) take(ctx context.Context, what Measurement, s Samples, leader *s
 		if p.failed++; p.failed > count/20+3 || ctx.Err() != nil {
 			return fmt.Errorf("too many failed measurements: %w", err)
 		}
-		p.say("%s: skipped: %v", what, err)
+		p.logf("%s: skipped: %v", what, err)
 		*leader, err = p.settled(ctx)
 		return err
 	}
 	s[what] = append(s[what], took)
 	if done := len(s[what]); done%max(count/5, 1) == 0 {
-		p.say("%s: %d of %d", what, done, count)
+		p.logf("%s: %d of %d", what, done, count)
 	}
 	return nil
 }
@@ -126,18 +126,18 @@ func (p *probe) once(ctx context.Context, what Measurement, number int, leader *
 		return p.detection(ctx, *leader, []string{"c1", "c2"}[number%2])
 	}
 	// Random pauses prevent synchronization with other periodic work.
-	p.pause(0, between)
+	p.pause(0, pollInterval)
 	if err := p.machines.Weigh(ctx, *leader); err != nil {
 		return 0, err
 	}
-	p.pause(0, between)
+	p.pause(0, pollInterval)
 	if what == Bulk {
 		p.pause(silence, 2*silence)
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	client := p.clients[*leader]
-	begun := time.Now()
+	started := time.Now()
 	var err error
 	switch what {
 	case Ask:
@@ -149,10 +149,10 @@ func (p *probe) once(ctx context.Context, what Measurement, number int, leader *
 	case Bulk:
 		_, _, err = client.KV().Get(bulkKey, (&api.QueryOptions{}).WithContext(ctx))
 	case Get:
-		key := fmt.Sprintf("calibrate/%d", p.draws.IntN(100))
+		key := fmt.Sprintf("calibrate/%d", p.rng.IntN(100))
 		_, _, err = client.KV().Get(key, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	}
-	return time.Since(begun), err
+	return time.Since(started), err
 }
 
 // election kills the leader and measures the time until another server claims to lead. Then it
@@ -160,16 +160,16 @@ func (p *probe) once(ctx context.Context, what Measurement, number int, leader *
 func (p *probe) election(ctx context.Context, leader *string) (time.Duration, error) {
 	p.pause(time.Second, 2*time.Second)
 	old := *leader
-	begun := time.Now()
+	started := time.Now()
 	if err := p.machines.Kill(old); err != nil {
 		return 0, err
 	}
-	limited, cancel := context.WithTimeout(ctx, settling)
+	limited, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	elected := make(chan time.Duration)
 	for _, n := range nodes() {
 		if n.server && n.name != old {
-			go p.awaitLeadership(limited, n, begun, elected)
+			go p.awaitLeadership(limited, n, started, elected)
 		}
 	}
 	var took time.Duration
@@ -189,18 +189,18 @@ func (p *probe) election(ctx context.Context, leader *string) (time.Duration, er
 	return took, err
 }
 
-// awaitLeadership polls a server until it claims to lead, and reports the time since begun.
-func (p *probe) awaitLeadership(ctx context.Context, n node, begun time.Time, elected chan<- time.Duration) {
+// awaitLeadership polls a server until it claims to lead, and reports the time since started.
+func (p *probe) awaitLeadership(ctx context.Context, n node, started time.Time, elected chan<- time.Duration) {
 	for ctx.Err() == nil {
 		leader, err := p.clients[n.name].Status().LeaderWithQueryOptions((&api.QueryOptions{}).WithContext(ctx))
 		if err == nil && nameOf(leader) == n.name {
 			select {
-			case elected <- time.Since(begun):
+			case elected <- time.Since(started):
 			case <-ctx.Done():
 			}
 			return
 		}
-		time.Sleep(between)
+		time.Sleep(pollInterval)
 	}
 }
 
@@ -208,14 +208,14 @@ func (p *probe) awaitLeadership(ctx context.Context, n node, begun time.Time, el
 // it restarts the agent.
 func (p *probe) detection(ctx context.Context, leader, client string) (time.Duration, error) {
 	p.pause(time.Second, 2*time.Second)
-	limited, cancel := context.WithTimeout(ctx, settling)
+	limited, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	health := p.clients[leader].Health()
 	_, meta, err := health.Node(client, (&api.QueryOptions{}).WithContext(limited))
 	if err != nil {
 		return 0, err
 	}
-	begun := time.Now()
+	started := time.Now()
 	if err := p.machines.Kill(client); err != nil {
 		return 0, err
 	}
@@ -226,7 +226,7 @@ func (p *probe) detection(ctx context.Context, leader, client string) (time.Dura
 			index = meta.LastIndex
 		}
 	}
-	took := time.Since(begun)
+	took := time.Since(started)
 	if err := errors.Join(err, p.machines.Start(client)); err != nil {
 		return 0, err
 	}
@@ -237,23 +237,23 @@ func (p *probe) detection(ctx context.Context, leader, client string) (time.Dura
 // settled waits until all servers agree on a leader, and that leader sees all nodes as healthy. It
 // returns the leader.
 func (p *probe) settled(ctx context.Context) (string, error) {
-	limited, cancel := context.WithTimeout(ctx, settling)
+	limited, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for {
-		leader, err := p.look(limited)
+		leader, err := p.checkSettled(limited)
 		switch {
 		case err == nil:
 			return leader, nil
 		case limited.Err() != nil:
 			return "", fmt.Errorf("the cluster does not settle: %w", err)
 		}
-		time.Sleep(10 * between)
+		time.Sleep(10 * pollInterval)
 	}
 }
 
-// look checks once if the cluster has settled.
-func (p *probe) look(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// checkSettled checks once whether the cluster has settled.
+func (p *probe) checkSettled(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	agreed := ""
 	for _, n := range nodes() {
@@ -288,6 +288,6 @@ func nameOf(address string) string {
 	return ""
 }
 
-func (p *probe) pause(least, most time.Duration) {
-	time.Sleep(least + time.Duration(p.draws.Int64N(int64(most-least))))
+func (p *probe) pause(minimum, maximum time.Duration) {
+	time.Sleep(minimum + time.Duration(p.rng.Int64N(int64(maximum-minimum))))
 }

@@ -28,12 +28,12 @@ type reality struct {
 	Prefix  string // prefix of the namespaces' names
 	Plan    Plan
 
-	running map[string]*exec.Cmd
-	scales  *scales
+	running   map[string]*exec.Cmd
+	costMeter *costMeter
 }
 
-// lived has the real measurements of a plan.
-type lived struct {
+// realResults has the real measurements of a plan.
+type realResults struct {
 	Plan    Plan
 	Samples Samples
 	Machine Machine
@@ -42,12 +42,12 @@ type lived struct {
 
 // roles maps the command lines of helper processes to their functions. The first process has the
 // router and starts the second one in the prober's namespace, which starts the agents.
-func roles() map[string]func(context.Context, reality) (lived, error) {
-	return map[string]func(context.Context, reality) (lived, error){"-experience": experience, "-probe": probeMain}
+func roles() map[string]func(context.Context, reality) (realResults, error) {
+	return map[string]func(context.Context, reality) (realResults, error){"-experience": measureReal, "-probe": probeMain}
 }
 
-// play is the main function of a role.
-func play(role func(context.Context, reality) (lived, error)) error {
+// runRole is the main function of a role.
+func runRole(role func(context.Context, reality) (realResults, error)) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	var r reality
@@ -61,12 +61,12 @@ func play(role func(context.Context, reality) (lived, error)) error {
 	return json.NewEncoder(os.Stdout).Encode(found)
 }
 
-// urgency is the nice value of the real agents, the probe and the router. It is low, so that other
+// niceness is the nice value of the real agents, the probe and the router. It is low, so that other
 // processes on the machine do not affect the measurements.
-const urgency = -15
+const niceness = -15
 
 // delegate runs a role in another process, which ends with this one.
-func (r reality) delegate(ctx context.Context, role string, through ...string) (found lived, err error) {
+func (r reality) delegate(ctx context.Context, role string, through ...string) (found realResults, err error) {
 	self, err := os.Executable()
 	if err != nil {
 		return found, err
@@ -81,7 +81,7 @@ func (r reality) delegate(ctx context.Context, role string, through ...string) (
 	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = patience
+	cmd.WaitDelay = timeout
 	out, err := cmd.Output()
 	switch {
 	case ctx.Err() != nil:
@@ -131,8 +131,8 @@ func ip(args ...string) error {
 	return nil
 }
 
-// experience takes the measurements of a plan in reality.
-func experience(ctx context.Context, r reality) (found lived, err error) {
+// measureReal takes the measurements of a plan in reality.
+func measureReal(ctx context.Context, r reality) (found realResults, err error) {
 	link := newRouter(r.Plan.Link.model())
 	defer link.close()
 	defer func() { err = errors.Join(err, r.removeNamespaces()) }()
@@ -203,19 +203,19 @@ func (r *reality) removeNamespaces() error {
 }
 
 // probeMain takes the measurements. The agents are child processes, and end with it.
-func probeMain(ctx context.Context, r reality) (found lived, err error) {
+func probeMain(ctx context.Context, r reality) (found realResults, err error) {
 	r.running = map[string]*exec.Cmd{}
-	if r.scales, err = newScales(r.Dir); err != nil {
+	if r.costMeter, err = newScales(r.Dir); err != nil {
 		return found, err
 	}
-	say := func(format string, args ...any) {
+	logf := func(format string, args ...any) {
 		fmt.Fprintf(os.Stderr, "  "+format+"\n", args...)
 	}
-	s, err := measure(ctx, r.Plan, host.Real().Network(), &r, say)
+	s, err := measure(ctx, r.Plan, host.Real().Network(), &r, logf)
 	for name := range r.running {
 		err = errors.Join(err, r.Kill(name))
 	}
-	return lived{Plan: r.Plan, Samples: s, Machine: r.scales.found}, err
+	return realResults{Plan: r.Plan, Samples: s, Machine: r.costMeter.found}, err
 }
 
 // Start implements machines.
@@ -248,7 +248,7 @@ func (r *reality) Kill(name string) error {
 	cmd := r.running[name]
 	delete(r.running, name)
 	if err := cmd.Process.Kill(); err != nil {
-		return fmt.Errorf("%s ended by itself: %w", name, err)
+		return fmt.Errorf("%s exited unexpectedly: %w", name, err)
 	}
 	_ = cmd.Wait() // the error only says that it was killed
 	return nil
@@ -258,7 +258,7 @@ func (r *reality) Kill(name string) error {
 func (r *reality) Weigh(ctx context.Context, name string) error {
 	for _, n := range nodes() {
 		if n.name == name {
-			return r.scales.weigh(ctx, n.address)
+			return r.costMeter.measure(ctx, n.address)
 		}
 	}
 	return fmt.Errorf("there is no node %q", name)

@@ -36,8 +36,8 @@ type router struct {
 
 // wire is one direction of the link between two machines.
 type wire struct {
-	draws *rand.Rand
-	loss  netmodel.Chain
+	rng  *rand.Rand
+	loss netmodel.Chain
 }
 
 // stream is one direction of a TCP stream.
@@ -132,8 +132,8 @@ func (r *router) close() {
 	}
 }
 
-// nap is the maximum time that the router waits for packets before it checks for its end.
-const nap = 50 * time.Millisecond
+// maxIdleWait is the maximum time that the router waits for packets before it checks for its end.
+const maxIdleWait = 50 * time.Millisecond
 
 // run routes packets until stop is closed. It waits in system calls on its own thread, since timers
 // of the Go runtime may be a millisecond late.
@@ -149,9 +149,9 @@ func (r *router) run(stop <-chan struct{}) error {
 			return nil
 		default:
 		}
-		wait := nap
+		wait := maxIdleWait
 		if len(r.waiting) > 0 {
-			wait = min(max(time.Until(r.waiting[0].due), 0), nap)
+			wait = min(max(time.Until(r.waiting[0].due), 0), maxIdleWait)
 		}
 		limit := unix.NsecToTimespec(wait.Nanoseconds())
 		if _, err := unix.Ppoll(r.devices, &limit, nil); err != nil && !errors.Is(err, unix.EINTR) {
@@ -187,8 +187,8 @@ func (r *router) take(data []byte, now time.Time) {
 	due := now
 	if from != r.direct && to != r.direct {
 		w := r.wire(from, to)
-		due = now.Add(r.link.Latency.Draw(w.draws))
-		if w.loss.Lost(w.draws) {
+		due = now.Add(r.link.Latency.Draw(w.rng))
+		if w.loss.Lost(w.rng) {
 			return
 		}
 	}
@@ -207,8 +207,8 @@ func (r *router) wire(from, to netip.Addr) *wire {
 	w := r.wires[key]
 	if w == nil {
 		w = &wire{
-			draws: rand.New(rand.NewPCG(binary.BigEndian.Uint64(append(from.AsSlice(), to.AsSlice()...)), 1)),
-			loss:  r.link.Loss.Start(),
+			rng:  rand.New(rand.NewPCG(binary.BigEndian.Uint64(append(from.AsSlice(), to.AsSlice()...)), 1)),
+			loss: r.link.Loss.Start(),
 		}
 		r.wires[key] = w
 	}
@@ -234,7 +234,7 @@ func (r *router) next() packet { return heap.Pop(&r.waiting).(packet) }
 
 // Offsets and values of an IPv4 header (RFC 791, section 3.1).
 const (
-	leastHeader    = 20
+	minHeaderSize  = 20
 	protocolOffset = 9
 	sourceOffset   = 12
 	targetOffset   = 16
@@ -243,7 +243,7 @@ const (
 
 // parse returns the addresses of an IPv4 packet and its TCP stream, if it has one.
 func parse(data []byte) (from, to netip.Addr, s stream, ok bool) {
-	if len(data) < leastHeader || data[0]>>4 != 4 {
+	if len(data) < minHeaderSize || data[0]>>4 != 4 {
 		return from, to, s, false
 	}
 	from, _ = netip.AddrFromSlice(data[sourceOffset : sourceOffset+4])

@@ -22,8 +22,8 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// order is the input of a simulation.
-type order struct {
+// simInput is the input of a simulation.
+type simInput struct {
 	Plan    Plan
 	Seed    uint64
 	Machine Machine
@@ -48,16 +48,16 @@ func children() map[string]launch.Main {
 }
 
 // simulate takes the measurements of a plan in a simulated world, in its own process.
-func simulate(ctx context.Context, o order) (outcome, error) {
+func simulate(ctx context.Context, o simInput) (outcome, error) {
 	in, err := json.Marshal(o)
 	if err != nil {
 		return outcome{}, err
 	}
-	var complaints bytes.Buffer
-	out, err := launch.Output(ctx, launch.Spec{Main: childName, Input: in, Stderr: &complaints})
+	var stderr bytes.Buffer
+	out, err := launch.Output(ctx, launch.Spec{Main: childName, Input: in, Stderr: &stderr})
 	if err != nil {
 		return outcome{}, fmt.Errorf("%s simulated, seed %d: %w\n%s", o.Plan.Name, o.Seed, err,
-			strings.TrimSpace(complaints.String()))
+			strings.TrimSpace(stderr.String()))
 	}
 	var found outcome
 	return found, json.Unmarshal(out, &found)
@@ -65,7 +65,7 @@ func simulate(ctx context.Context, o order) (outcome, error) {
 
 // execute runs a simulation in the process started for it.
 func execute(in []byte, out io.Writer) error {
-	var o order
+	var o simInput
 	if err := json.Unmarshal(in, &o); err != nil {
 		return err
 	}
@@ -85,42 +85,42 @@ func execute(in []byte, out io.Writer) error {
 }
 
 // probeWorld builds the cluster in a world and runs the probe in it.
-func probeWorld(w *sim.World, o order) (s Samples, err error) {
+func probeWorld(w *sim.World, o simInput) (s Samples, err error) {
 	disk := simdisk.Options{Sync: o.Machine.sync()}
 	for _, n := range nodes() {
 		w.AddNode(sim.NodeConfig{Name: n.name, Addrs: []netip.Addr{netip.MustParseAddr(n.address)}, Disk: disk})
 	}
-	m := &simulated{world: w, wishes: make(chan func())}
-	go m.grant()
+	m := &simCluster{world: w, requests: make(chan func())}
+	go m.serveRequests()
 	at := w.AddNode(sim.NodeConfig{Name: prober, Addrs: []netip.Addr{netip.MustParseAddr(proberAddress)}})
 	at.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		s, err = measure(ctx, o.Plan, h.Network(), m, func(string, ...any) {})
 		return err
 	})
 	at.Wait()
-	close(m.wishes)
+	close(m.requests)
 	return s, err
 }
 
-// simulated controls the nodes of a world. A goroutine of the world acts on the probe's wishes,
+// simCluster controls the nodes of a world. A goroutine of the world acts on the probe's requests,
 // since a node's goroutine must not start or end other nodes.
-type simulated struct {
-	world  *sim.World
-	wishes chan func()
+type simCluster struct {
+	world    *sim.World
+	requests chan func()
 }
 
-var _ machines = (*simulated)(nil)
+var _ machines = (*simCluster)(nil)
 
-func (m *simulated) grant() {
-	for wish := range m.wishes {
-		wish()
+func (m *simCluster) serveRequests() {
+	for request := range m.requests {
+		request()
 	}
 }
 
-func (m *simulated) do(wish func()) error {
+func (m *simCluster) do(request func()) error {
 	done := make(chan struct{})
-	m.wishes <- func() {
-		wish()
+	m.requests <- func() {
+		request()
 		close(done)
 	}
 	<-done
@@ -128,17 +128,17 @@ func (m *simulated) do(wish func()) error {
 }
 
 // Start implements machines.
-func (m *simulated) Start(name string) error {
+func (m *simCluster) Start(name string) error {
 	return m.do(func() { m.world.Node(name).Start(program(name)) })
 }
 
 // Kill implements machines.
-func (m *simulated) Kill(name string) error {
+func (m *simCluster) Kill(name string) error {
 	return m.do(func() { m.world.Node(name).Kill() })
 }
 
 // Weigh implements machines. A simulated machine has given costs.
-func (m *simulated) Weigh(context.Context, string) error { return nil }
+func (m *simCluster) Weigh(context.Context, string) error { return nil }
 
 // program returns a node's agent, run as in cmd/tribune.
 func program(name string) sim.Program {

@@ -103,8 +103,8 @@ func write(out io.Writer, rows []comparison) error {
 func explanations(rows []comparison) string {
 	var b strings.Builder
 	for _, c := range rows {
-		if why := c.why(); c.verdict != same {
-			fmt.Fprintf(&b, "%s, %s (%s): %s\n", c.plan.Link, c.what, c.verdict, why)
+		if reason := c.why(); c.verdict != same {
+			fmt.Fprintf(&b, "%s, %s (%s): %s\n", c.plan.Link, c.what, c.verdict, reason)
 		}
 	}
 	return b.String()

@@ -46,7 +46,7 @@ type trial struct {
 	jitter float64                  // mean of an exponential delay on top, in seconds
 	noisy  bool                     // measurements are as unsteady as Seattle's
 	change func(cycle int, t trial) // may change truth before a cycle
-	judged func(i, j int) bool      // pairs that count
+	scored func(i, j int) bool      // pairs that count
 	marks  []float64                // cycles after which the error is taken
 }
 
@@ -58,7 +58,7 @@ func tenth(i int) bool { return i%10 == 0 }
 func plainTrial(truth [][]float64, cycles int, ours func(int) bool) trial {
 	t := trial{
 		truth: truth, cycles: cycles, serf: *coordinate.DefaultConfig(), ours: ours, lies: nobody,
-		change: func(int, trial) {}, judged: func(i, j int) bool { return true },
+		change: func(int, trial) {}, scored: func(i, j int) bool { return true },
 	}
 	for _, at := range []int{10, 25, 50, 75, 100, 150, 200, 300, 400, 600, 800, 1000} {
 		if at <= cycles {
@@ -110,25 +110,25 @@ func (t trial) probe(r *rand.Rand, all []estimator) {
 		if i == j || t.truth[i][j] == 0 || lost {
 			continue
 		}
-		told := all[j].Told()
+		advertised := all[j].Told()
 		if t.lies(j) {
-			told.Fitted = nil
-			for k := range told.Vec {
-				told.Vec[k] = r.Float64() - .5
+			advertised.Fitted = nil
+			for k := range advertised.Vec {
+				advertised.Vec[k] = r.Float64() - .5
 			}
 		}
 		actual := t.truth[i][j]
 		if t.noisy {
-			actual *= unsteady(r)
+			actual *= sampleNoise(r)
 		}
 		rtt := time.Duration((actual + late) * float64(time.Second))
-		_ = all[i].Update("m"+strconv.Itoa(j), told, rtt) // it may refuse a liar's coordinate
+		_ = all[i].Update("m"+strconv.Itoa(j), advertised, rtt) // it may refuse a liar's coordinate
 	}
 }
 
-// unsteady draws a measurement relative to the median of its path. The quantiles were measured
+// sampleNoise draws a measurement relative to the median of its path. The quantiles were measured
 // in the Seattle network over time.
-func unsteady(r *rand.Rand) float64 {
+func sampleNoise(r *rand.Rand) float64 {
 	quantiles := []struct{ p, factor float64 }{{0, .5}, {.1, .67}, {.5, 1}, {.9, 4.1}, {.99, 20}, {1, 40}}
 	p := r.Float64()
 	k := 1
@@ -139,7 +139,7 @@ func unsteady(r *rand.Rand) float64 {
 	return a.factor * math.Pow(b.factor/a.factor, (p-a.p)/(b.p-a.p))
 }
 
-// errors are |estimate - actual| / actual over all judged pairs.
+// errors are |estimate - actual| / actual over all scored pairs.
 func (t trial) errors(all []estimator) (errs []float64) {
 	at := make([]*coordinate.Coordinate, len(all))
 	for i := range all {
@@ -147,7 +147,7 @@ func (t trial) errors(all []estimator) (errs []float64) {
 	}
 	for i := range all {
 		for j := range i {
-			if t.truth[i][j] == 0 || t.lies(i) || t.lies(j) || !t.judged(i, j) {
+			if t.truth[i][j] == 0 || t.lies(i) || t.lies(j) || !t.scored(i, j) {
 				continue
 			}
 			actual := t.truth[i][j] + t.jitter*math.Ln2 // the median of the measurements
@@ -184,8 +184,8 @@ func spread(regions []int, members int) [][]float64 {
 	return truth
 }
 
-// liveFor is how long whole agents' gossip runs, in seconds: one of the marks of a trial.
-const liveFor = 300
+// liveDuration is how long whole agents' gossip runs, in seconds: one of the marks of a trial.
+const liveDuration = 300
 
 // clusterJitter is the delay on top in synthetic clusters, in seconds.
 const clusterJitter = .0001
@@ -263,13 +263,13 @@ func coordinateCases(quick bool) (cases []Case) {
 	}{{"serf", nobody}, {"mixed", half}} {
 		unsteady := plainTrial(measured("seattle"), 1000, kind.ours)
 		unsteady.noisy = true
-		unsteady.judged = func(i, j int) bool { return !half(i) && !half(j) }
+		unsteady.scored = func(i, j int) bool { return !half(i) && !half(j) }
 		add("unsteady "+kind.name, seeds, unsteady)
 	}
 	dabek := plainTrial(measured("planetlab"), 400, nobody)
 	dabek.serf.Dimensionality, dabek.serf.AdjustmentWindowSize, dabek.serf.LatencyFilterSize = 2, 0, 1
 	add("dabek", seeds, dabek)
-	real := live("gcp", liveFor*time.Second)
+	real := live("gcp", liveDuration*time.Second)
 	real.Seeds = seeds
 	cases = append(cases, real)
 	for _, b := range serfBounds() {
@@ -278,7 +278,7 @@ func coordinateCases(quick bool) (cases []Case) {
 	return cases
 }
 
-// stepTrial makes all paths of every tenth member 50 ms longer in the middle, and judges
+// stepTrial makes all paths of every tenth member 50 ms longer in the middle, and scores
 // these paths.
 func stepTrial(ours func(int) bool) trial {
 	const at, longer = 400, .05
@@ -288,7 +288,7 @@ func stepTrial(ours func(int) bool) trial {
 		truth[i] = slices.Clone(row)
 	}
 	t.truth = truth
-	t.judged = func(i, j int) bool { return tenth(i) != tenth(j) }
+	t.scored = func(i, j int) bool { return tenth(i) != tenth(j) }
 	t.marks = []float64{400, 410, 425, 450, 475, 500, 550, 600}
 	t.change = func(cycle int, t trial) {
 		if cycle != at+1 {
@@ -296,7 +296,7 @@ func stepTrial(ours func(int) bool) trial {
 		}
 		for i := range t.truth {
 			for j := range t.truth {
-				if t.judged(i, j) && t.truth[i][j] > 0 {
+				if t.scored(i, j) && t.truth[i][j] > 0 {
 					t.truth[i][j] += longer
 				}
 			}

@@ -127,7 +127,7 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 	}, paper.Claim{
 		Text:   "median error after 300 s relative to serf's, over a simulated network, " + describe("gcp"),
 		Source: "this project", Published: "at most 0.70",
-		Values: ratio(r.Each("live gcp", last("median")), r.Each("gcp serf", at("median", liveFor))), High: .7,
+		Values: ratio(r.Each("live gcp", last("median")), r.Each("gcp serf", at("median", liveDuration))), High: .7,
 		Tolerance: "the same estimator, with the agents' gossip and memberlist's probes",
 	}, paper.Claim{
 		Text: "error with 25 % of the probes lost, relative to none lost, Tribune", Source: "this project",

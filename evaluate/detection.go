@@ -17,7 +17,7 @@ type detector struct {
 	probe     bool // a member that hears little probes less often (LHA-Probe)
 	suspicion bool // a suspicion lasts longer until more members confirm it (LHA-Suspicion)
 	buddy     bool // a probe of a suspect tells it of the suspicion (Buddy System)
-	alpha     int  // suspicion time-out: alpha log10(n) seconds
+	alpha     int  // suspicion timeout: alpha log10(n) seconds
 }
 
 func detectors() []detector {
@@ -36,7 +36,7 @@ func lifeguard(alpha int) detector {
 // Lifeguard's parameters in the paper's tables.
 const (
 	alpha = 5
-	beta  = 6 // longest suspicion time-out, relative to the one with all confirmations
+	beta  = 6 // longest suspicion timeout, relative to the one with all confirmations
 )
 
 // configure sets memberlist's settings. Buddy is not among them, so the member's wire takes
@@ -114,13 +114,13 @@ func (a anomalies) run(w *sim.World, d detector) (Series, error) {
 	}
 	r := w.Stream("detection")
 	slow := map[string]bool{}
-	begun, before := w.Now(), packets(p)
+	started, before := w.Now(), packets(p)
 	bytes := volume(p)
 	var ended sync.WaitGroup
 	for _, i := range r.Perm(a.members)[:a.slow] {
 		slow[p[i].node.Name()] = true
 		ended.Go(func() {
-			for w.Now()-begun < a.lasts {
+			for w.Now()-started < a.lasts {
 				release := p[i].wire.block(a.cut)
 				time.Sleep(a.blocked)
 				release()
@@ -172,8 +172,8 @@ func settings(quick bool) (all []anomalies) {
 // concurrent has the numbers of blocked members in the paper's second figure.
 func concurrent() []int { return []int{1, 4, 8, 12, 16, 20, 24, 28, 32} }
 
-// hurried is a setting with little time between the blocks.
-func hurried(quick bool) anomalies {
+// shortInterval is a setting with little time between the blocks.
+func shortInterval(quick bool) anomalies {
 	a := anomalies{128, 32, 16384 * time.Millisecond, 16 * time.Millisecond, 2 * time.Minute, false}
 	if quick {
 		a.members = 64
@@ -182,8 +182,8 @@ func hurried(quick bool) anomalies {
 	return a
 }
 
-// losing is a setting in which blocked members lose their packets.
-func losing() anomalies {
+// withLoss is a setting in which blocked members lose their packets.
+func withLoss() anomalies {
 	return anomalies{64, 16, 16 * time.Second, 250 * time.Millisecond, 2 * time.Minute, true}
 }
 
@@ -207,7 +207,7 @@ func detectionCases(quick bool) (cases []Case) {
 		seeds, killed = 2, 4
 	}
 	for _, d := range detectors() {
-		for _, a := range append(settings(quick), losing(), hurried(quick)) {
+		for _, a := range append(settings(quick), withLoss(), shortInterval(quick)) {
 			cases = append(cases, Case{
 				Name: a.name() + " " + d.name, Seeds: seeds, Usual: 2 * eachMember * time.Duration(a.members),
 				Run: func(w *sim.World) (Series, error) { return a.run(w, d) },
@@ -221,14 +221,14 @@ func detectionCases(quick bool) (cases []Case) {
 	}
 	for name, d := range watchers() {
 		cases = append(cases, Case{Name: name, Seeds: seeds,
-			Run: func(w *sim.World) (Series, error) { return deaths(w, d, 64, killed) }})
+			Run: func(w *sim.World) (Series, error) { return measureDetection(w, d, 64, killed) }})
 	}
 	return cases
 }
 
-// deaths kills members one by one and measures when the first of the others, and when all
+// measureDetection kills members one by one and measures when the first of the others, and when all
 // of them, take it for dead.
-func deaths(w *sim.World, d detector, members, count int) (Series, error) {
+func measureDetection(w *sim.World, d detector, members, count int) (Series, error) {
 	p, found, err := d.pool(w, members)
 	if err != nil {
 		return nil, err

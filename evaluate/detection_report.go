@@ -104,12 +104,12 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 				"than in the paper",
 		}
 		if d.suspicion {
-			found := within(hurried(r.Quick), d)
+			found := within(shortInterval(r.Quick), d)
 			claim.Explanation = fmt.Sprintf("The paper also has blocks with shorter pauses in between. With 16 ms instead of a quarter "+
 				"of a second, and blocks of 16 s, the ratio is %.3f", found)
 			claim.Shown = found <= c.high
 		} else {
-			cut := within(losing(), d)
+			cut := within(withLoss(), d)
 			claim.Explanation = fmt.Sprintf("A blocked member's only probe is stuck while it is sent, so there are no probes to "+
 				"put off. Where packets are lost instead, the ratio is %.2f, and the published one lies between the two", cut)
 			claim.Shown = cut < lifeguardTable()[d.name].positives
@@ -166,7 +166,7 @@ func detectionTable(r *Results) paper.Table {
 			}
 			row = append(row, text)
 		}
-		cut := func(d detector) float64 { return stat.Mean(r.Each(losing().name()+" "+d.name, last("false")), nil) }
+		cut := func(d detector) float64 { return stat.Mean(r.Each(withLoss().name()+" "+d.name, last("false")), nil) }
 		text := fmt.Sprintf("%.3f", cut(d)/cut(swim))
 		if d == swim {
 			text = fmt.Sprintf("%.0f", cut(d))

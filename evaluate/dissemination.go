@@ -126,7 +126,7 @@ func (d dissemination) run(w *sim.World) (Series, error) {
 	alive := slices.DeleteFunc(slices.Clone(p), func(m *member) bool { return !m.node.Running() })
 	fired := map[string]time.Duration{}
 	before := packets(p)
-	begun := w.Now()
+	started := w.Now()
 	for k := range eventCount {
 		name, from := fmt.Sprintf("e%d", k), alive[r.IntN(len(alive))]
 		fired[name] = w.Now()
@@ -137,7 +137,7 @@ func (d dissemination) run(w *sim.World) (Series, error) {
 		}
 		time.Sleep(eventPause + time.Duration(r.Int64N(int64(gridStep*2)))) // not in step with the members
 	}
-	sent := float64(packets(p)-before) / float64(len(alive)) / (w.Now() - begun).Seconds()
+	sent := float64(packets(p)-before) / float64(len(alive)) / (w.Now() - started).Seconds()
 	time.Sleep(eventWait)
 	s := heard.series(fired, len(alive))
 	s["packets"] = []float64{sent}
@@ -200,16 +200,17 @@ func summarize(events [][]float64, alive int) Series {
 	return s
 }
 
-// serfAtMost is the number of members up to which a pool fits into memory with serf. Above it, pools with loss or dead
-// members have no failure detector either: all members would suspect each other, and a suspicion takes half a kilobyte.
-const serfAtMost = 1000
+// maxSerfMembers is the number of members up to which a pool fits into memory with serf. Above it, pools with
+// loss or dead members have no failure detector either: all members would suspect each other, and a suspicion
+// takes half a kilobyte.
+const maxSerfMembers = 1000
 
 // largeMemory is the memory limit of a run with a larger pool in bytes.
 const largeMemory = 9 << 30
 
-// twin reports if the same pool is also measured with serf, to compare both.
+// twin reports whether the same pool is also measured with serf, to compare both.
 func (d dissemination) twin() bool {
-	return d.relayed && d.members <= serfAtMost && d.loss == 0 && d.failed == 0
+	return d.relayed && d.members <= maxSerfMembers && d.loss == 0 && d.failed == 0
 }
 
 func disseminations(quick bool) (all []dissemination) {
@@ -247,7 +248,7 @@ func disseminationCases(quick bool) (cases []Case) {
 		case d.members < 100 && d.loss+d.failed > 0:
 			c.Seeds = 200 // an event misses at most one member in 300; ten seeds cannot tell that from one in 1,000
 		}
-		if d.members > serfAtMost {
+		if d.members > maxSerfMembers {
 			c.Memory = largeMemory
 		}
 		cases = append(cases, c)

@@ -166,13 +166,13 @@ func (c comparison) reached(d dissemination) float64 {
 	return stat.Mean(c.results.Each(d.name(), last("reached")), nil)
 }
 
-// hasControl reports if the study has a control experiment: the same case without one cause.
+// hasControl reports whether the study has a control experiment: the same case without one cause.
 func (c comparison) hasControl(d dissemination) bool {
 	return d != c.dissemination && slices.Contains(disseminations(c.results.Quick), d)
 }
 
-// crowdedOut explains late or missing events by the failure detector's messages, and reports if the control experiment
-// shows this. Without one the text is empty.
+// crowdedOut explains late or missing events by the failure detector's messages, and reports whether the control
+// experiment shows this. Without one the text is empty.
 func (c comparison) crowdedOut() (text string, shown bool) {
 	control := c.dissemination
 	control.probeless = true

@@ -28,7 +28,7 @@ type group struct {
 
 const (
 	raftPort    = 8300
-	raftTimeout = time.Second // T: hashicorp/raft's default heartbeat and election time-out
+	raftTimeout = time.Second // T: hashicorp/raft's default heartbeat and election timeout
 )
 
 func serverAddress(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 2, 0, byte(i + 1)}) }
@@ -46,12 +46,12 @@ func (s stream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Con
 	return s.network.Dial(ctx, "tcp", string(address))
 }
 
-// nothing is a state machine without state.
-type nothing struct{}
+// nopFSM is a state machine without state.
+type nopFSM struct{}
 
-func (nothing) Apply(*raft.Log) any                 { return nil }
-func (nothing) Snapshot() (raft.FSMSnapshot, error) { return nil, errors.New("there is no state") }
-func (nothing) Restore(io.ReadCloser) error         { return nil }
+func (nopFSM) Apply(*raft.Log) any                 { return nil }
+func (nopFSM) Snapshot() (raft.FSMSnapshot, error) { return nil, errors.New("there is no state") }
+func (nopFSM) Restore(io.ReadCloser) error         { return nil }
 
 // start starts a server with an empty log; only the first start of the group knows its
 // members, later ones learn them from the leader.
@@ -74,7 +74,7 @@ func (g *group) start(i int, first bool) {
 		leading := make(chan bool, 16)
 		c.NotifyCh = leading
 		store := raft.NewInmemStore()
-		r, err := raft.NewRaft(c, nothing{}, store, store, raft.NewDiscardSnapshotStore(), transport)
+		r, err := raft.NewRaft(c, nopFSM{}, store, store, raft.NewDiscardSnapshotStore(), transport)
 		if err != nil {
 			return err
 		}

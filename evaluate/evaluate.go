@@ -61,7 +61,7 @@ type Results struct {
 }
 
 // All returns the series of a case in the order of its seeds. A case that does not exist is
-// a mistake of the caller and panics.
+// a bug in the caller and panics.
 func (r *Results) All(name string) []Series {
 	all, ok := r.cases[name]
 	if !ok {

@@ -34,7 +34,7 @@ func TestSameSeedSameNumbers(t *testing.T) {
 		}
 	}
 	if !reflect.DeepEqual(found[0], found[1]) {
-		t.Errorf("%v and %v", found[0], found[1])
+		t.Errorf("second run of the seed = %v, want %v as in the first", found[1], found[0])
 	}
 }
 

@@ -75,7 +75,7 @@ func (w *wire) block(cut bool) (release func()) {
 	}
 }
 
-// wait waits while the member is blocked, and reports if a packet is lost instead.
+// wait waits while the member is blocked, and reports whether a packet is lost instead.
 func (w *wire) wait() (lost bool) {
 	w.mu.Lock()
 	blocked, cut := w.blocked, w.cut

@@ -18,7 +18,7 @@ import (
 type Journal struct {
 	file  *os.File
 	older string // the build that made the runs, if it is not this one
-	found map[order]Series
+	found map[runRequest]Series
 
 	mu sync.Mutex // of writers
 }
@@ -64,7 +64,7 @@ func OpenJournal(dir string, quick, resume bool) (*Journal, error) {
 		return nil, err
 	}
 	text = text[:bytes.LastIndexByte(text, '\n')+1] // an interrupted write leaves a part of a line
-	j := &Journal{found: map[order]Series{}}
+	j := &Journal{found: map[runRequest]Series{}}
 	if len(text) > 0 {
 		if err := j.read(text, head); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
@@ -99,7 +99,7 @@ func (j *Journal) read(text []byte, own journalHead) error {
 			return fmt.Errorf("line %d: %w; measure again without -continue", i+1, err)
 		}
 		if i > 0 {
-			j.found[order{e.Study, e.Case, head.Quick, e.Seed}] = e.Found
+			j.found[runRequest{e.Study, e.Case, head.Quick, e.Seed}] = e.Found
 		}
 	}
 	switch {

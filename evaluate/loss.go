@@ -17,8 +17,8 @@ type lossy struct {
 	alpha   int // memberlist's SuspicionMult
 }
 
-// asCoded is the alpha of memberlist in a local network. Consul and Tribune use it.
-const asCoded = 4
+// defaultAlpha is the alpha of memberlist in a local network. Consul and Tribune use it.
+const defaultAlpha = 4
 
 func (l lossy) name() string {
 	return fmt.Sprintf("%d members, %.0f %% loss, suspicion mult %d", l.members, l.loss*100, l.alpha)
@@ -35,7 +35,7 @@ func (l lossy) run(w *sim.World) (Series, error) {
 	time.Sleep(lasts)
 	found.mu.Lock()
 	defer found.mu.Unlock()
-	// Each incident is told to all members; it counts once a minute and victim.
+	// Each incident is reported to all members; it counts once a minute and victim.
 	incidents := map[string]bool{}
 	for _, f := range found.all {
 		incidents[fmt.Sprint(f.of, f.at/time.Minute)] = true
@@ -45,10 +45,10 @@ func (l lossy) run(w *sim.World) (Series, error) {
 
 func losses(quick bool) (all []lossy) {
 	if quick {
-		return []lossy{{32, .10, asCoded}, {32, .50, asCoded}}
+		return []lossy{{32, .10, defaultAlpha}, {32, .50, defaultAlpha}}
 	}
 	for _, loss := range []float64{.10, .20, .30, .40, .50, .60} {
-		all = append(all, lossy{32, loss, asCoded}, lossy{100, loss, asCoded}, lossy{32, loss, 2 * asCoded})
+		all = append(all, lossy{32, loss, defaultAlpha}, lossy{100, loss, defaultAlpha}, lossy{32, loss, 2 * defaultAlpha})
 	}
 	return all
 }
@@ -74,8 +74,8 @@ func lossFigure(r *Results) paper.Figure {
 		Y:       "incidents a member and hour",
 		Caption: "memberlist with all of Lifeguard. Below 30 % loss there are next to none.",
 	}
-	for i, kind := range []lossy{{members: 32, alpha: asCoded}, {members: 100, alpha: asCoded},
-		{members: 32, alpha: 2 * asCoded}} {
+	for i, kind := range []lossy{{members: 32, alpha: defaultAlpha}, {members: 100, alpha: defaultAlpha},
+		{members: 32, alpha: 2 * defaultAlpha}} {
 		l := paper.Line{Name: fmt.Sprintf("%d members, suspicion mult %d", kind.members, kind.alpha), Colour: i, Points: true}
 		for _, at := range losses(r.Quick) {
 			if at.members == kind.members && at.alpha == kind.alpha {

@@ -30,8 +30,8 @@ type member struct {
 
 const gossipPort = 7946
 
-// starting is the time over which the members of a pool start.
-const starting = 2 * time.Second
+// startupPeriod is the time over which the members of a pool start.
+const startupPeriod = 2 * time.Second
 
 // pool is a group of members that know each other.
 type pool []*member
@@ -42,7 +42,7 @@ func newPool(w *sim.World, n int, start func(m *member, name string) error) (poo
 	if err != nil {
 		return nil, err
 	}
-	return p, p.meet(w)
+	return p, p.introduceAll(w)
 }
 
 // startPool starts members one by one: start makes each member's library once its wire is there.
@@ -52,7 +52,7 @@ func startPool(w *sim.World, n int, start func(m *member, name string) error) (p
 	for i := range n {
 		// memberlist's tickers begin with the member, whatever its stagger is, and members
 		// that start together would gossip in step.
-		time.Sleep(time.Duration(r.Int64N(int64(2 * starting / time.Duration(n)))))
+		time.Sleep(time.Duration(r.Int64N(int64(2 * startupPeriod / time.Duration(n)))))
 		addr := netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)})
 		name := fmt.Sprintf("m%d", i+1)
 		m := &member{node: w.AddNode(sim.NodeConfig{Name: name, Addrs: []netip.Addr{addr}}),
@@ -92,9 +92,9 @@ func (m *member) listen(ctx context.Context, n host.Network) error {
 // settle waits until the messages about new members have ended.
 func (p pool) settle() { time.Sleep(10*time.Second + time.Duration(len(p))*20*time.Millisecond) }
 
-// meet introduces all members to each other. Gossip is off meanwhile: n members would send
+// introduceAll introduces all members to each other. Gossip is off meanwhile: n members would send
 // n messages about each member.
-func (p pool) meet(w *sim.World) error {
+func (p pool) introduceAll(w *sim.World) error {
 	for _, m := range p {
 		m.wire.mu.Lock()
 		m.wire.only = func(message []byte) bool {
@@ -106,15 +106,15 @@ func (p pool) meet(w *sim.World) error {
 		}
 		m.wire.mu.Unlock()
 	}
-	told := 0     // members since the last collection; the world counts events, and these are large
+	notified := 0 // members since the last collection; the world counts events, and these are large
 	for range 2 { // in the first round a member meets only earlier members
 		for _, m := range p[1:] {
 			if err := m.join(p[0]); err != nil {
 				return err
 			}
-			if told += len(p); told > 20_000 {
+			if notified += len(p); notified > 20_000 {
 				w.Live()
-				told = 0
+				notified = 0
 			}
 		}
 	}

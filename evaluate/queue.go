@@ -16,20 +16,20 @@ type Progress struct {
 
 // job is a run that has to be made, and the place of its measurements.
 type job struct {
-	order
-	large bool          // it needs much memory
-	usual time.Duration // see Case.Usual
-	to    *Series
+	runRequest
+	large    bool          // it needs much memory
+	expected time.Duration // see Case.Usual
+	to       *Series
 
-	begun time.Time     // zero: not yet
-	took  time.Duration // 0: it has not ended
+	started time.Time     // zero: not yet
+	took    time.Duration // 0: it has not ended
 }
 
-// queue makes runs side by side, the longest first.
+// queue makes runs in parallel, the longest first.
 type queue struct {
 	parallel int
 	journal  *Journal // may be nil
-	make     func(context.Context, order) (outcome, error)
+	make     func(context.Context, runRequest) (outcome, error)
 
 	mu      sync.Mutex // guards the fields below and the times of jobs
 	jobs    []*job
@@ -58,7 +58,7 @@ func (q *queue) run(ctx context.Context, show func(Progress)) error {
 			}
 		})
 	}
-	slices.SortStableFunc(q.jobs, func(a, b *job) int { return cmp.Compare(b.usual, a.usual) })
+	slices.SortStableFunc(q.jobs, func(a, b *job) int { return cmp.Compare(b.expected, a.expected) })
 	var large []*job
 	small := make(chan *job, len(q.jobs))
 	for _, j := range q.jobs {
@@ -92,10 +92,10 @@ func (q *queue) do(ctx context.Context, cancel func(), j *job) {
 		return
 	}
 	q.mu.Lock()
-	j.begun = time.Now()
+	j.started = time.Now()
 	q.mu.Unlock()
-	found, err := q.make(ctx, j.order)
-	took := time.Since(j.begun)
+	found, err := q.make(ctx, j.runRequest)
+	took := time.Since(j.started)
 	if err == nil && q.journal != nil {
 		err = q.journal.add(entry{j.Study, j.Case, j.Seed, found})
 	}
@@ -125,26 +125,26 @@ func (q *queue) progress(now time.Time) Progress {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	p := Progress{All: len(q.jobs)}
-	var took, usual time.Duration
+	var took, expected time.Duration
 	for _, j := range q.jobs {
 		if j.took > 0 {
 			p.Done++
 			took += j.took
-			usual += j.usual
+			expected += j.expected
 		}
 	}
-	if p.Done == 0 || usual == 0 {
+	if p.Done == 0 || expected == 0 {
 		return p
 	}
-	factor := took.Seconds() / usual.Seconds()
+	factor := took.Seconds() / expected.Seconds()
 	var sum, longest time.Duration
 	for _, j := range q.jobs {
 		if j.took > 0 {
 			continue
 		}
-		left := time.Duration(factor * float64(j.usual))
-		if !j.begun.IsZero() {
-			left = max(left-now.Sub(j.begun), 0)
+		left := time.Duration(factor * float64(j.expected))
+		if !j.started.IsZero() {
+			left = max(left-now.Sub(j.started), 0)
 		}
 		sum += left
 		longest = max(longest, left)

@@ -15,7 +15,7 @@ func TestFailedRunEndsOthersWithItsError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broken := errors.New("no member answers")
 		var ended atomic.Int32
-		q := &queue{parallel: 3, make: func(ctx context.Context, o order) (outcome, error) {
+		q := &queue{parallel: 3, make: func(ctx context.Context, o runRequest) (outcome, error) {
 			if o.Seed == 2 {
 				time.Sleep(time.Minute)
 				return outcome{}, broken
@@ -25,7 +25,7 @@ func TestFailedRunEndsOthersWithItsError(t *testing.T) {
 			return outcome{}, ctx.Err()
 		}}
 		for seed := range uint64(9) {
-			q.jobs = append(q.jobs, &job{order: order{Seed: seed + 1}, large: seed == 0, to: new(Series)})
+			q.jobs = append(q.jobs, &job{runRequest: runRequest{Seed: seed + 1}, large: seed == 0, to: new(Series)})
 		}
 		if err := q.run(t.Context(), nil); !errors.Is(err, broken) || errors.Is(err, context.Canceled) {
 			t.Errorf("error %v, want %v", err, broken)
@@ -39,7 +39,7 @@ func TestFailedRunEndsOthersWithItsError(t *testing.T) {
 func TestInterruptEndsRuns(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	interrupted := errors.New("interrupted")
-	q := &queue{parallel: 2, make: func(ctx context.Context, o order) (outcome, error) {
+	q := &queue{parallel: 2, make: func(ctx context.Context, o runRequest) (outcome, error) {
 		cancel(interrupted)
 		<-ctx.Done()
 		return outcome{}, errors.New("run evaluate: signal: killed")
@@ -60,7 +60,7 @@ func TestLargeRunsTakePlaceOneByOne(t *testing.T) {
 		var mu sync.Mutex // guards started
 		var started []time.Duration
 		q := &queue{parallel: 2}
-		q.make = func(_ context.Context, o order) (outcome, error) {
+		q.make = func(_ context.Context, o runRequest) (outcome, error) {
 			if o.Case == "large" {
 				if large.Add(1) > 1 {
 					t.Error("two large runs at a time")
@@ -75,17 +75,18 @@ func TestLargeRunsTakePlaceOneByOne(t *testing.T) {
 		}
 		found := make([]Series, 6)
 		for i, seconds := range []uint64{5, 10, 20, 30, 30, 45} {
-			j := &job{order: order{Case: "small", Seed: seconds}, usual: time.Duration(seconds) * time.Second, to: &found[i]}
+			j := &job{runRequest: runRequest{Case: "small", Seed: seconds},
+				expected: time.Duration(seconds) * time.Second, to: &found[i]}
 			if i == 3 || i == 4 {
 				j.large, j.Case = true, "large"
 			}
 			q.jobs = append(q.jobs, j)
 		}
-		begun := time.Now()
+		startTime := time.Now()
 		var estimates []time.Duration // of the whole time
 		if err := q.run(t.Context(), func(p Progress) {
 			if p.Done > 0 {
-				estimates = append(estimates, time.Since(begun)+p.Left)
+				estimates = append(estimates, time.Since(startTime)+p.Left)
 			}
 		}); err != nil {
 			t.Fatal(err)
@@ -93,7 +94,7 @@ func TestLargeRunsTakePlaceOneByOne(t *testing.T) {
 		if first := slices.Sorted(slices.Values(started[:2])); first[0] != 30*time.Second || first[1] != 45*time.Second {
 			t.Errorf("started in the order %v", started)
 		}
-		whole := time.Since(begun)
+		whole := time.Since(startTime)
 		for _, e := range estimates {
 			if e < whole*8/10 || e > whole*12/10 {
 				t.Errorf("estimated %v, took %v", e, whole)

@@ -14,8 +14,8 @@ import (
 // takes it a limited number of times. In large pools it replaces serf, which needs five times the memory of
 // memberlist for each member that a member knows.
 type relay struct {
-	heard func(event string)
-	queue memberlist.TransmitLimitedQueue
+	onEvent func(event string)
+	queue   memberlist.TransmitLimitedQueue
 
 	mu   sync.Mutex
 	seen map[string]bool
@@ -27,7 +27,7 @@ var _ memberlist.Delegate = (*relay)(nil)
 const eventSize = 80
 
 func newRelay(pool int, c *memberlist.Config, heard func(event string)) *relay {
-	r := &relay{seen: map[string]bool{}, heard: heard}
+	r := &relay{seen: map[string]bool{}, onEvent: heard}
 	r.queue.NumNodes = func() int { return pool }
 	r.queue.RetransmitMult = c.RetransmitMult
 	return r
@@ -48,7 +48,7 @@ func (r *relay) NotifyMsg(b []byte) {
 	r.seen[event] = true
 	r.mu.Unlock()
 	if !known {
-		r.heard(event)
+		r.onEvent(event)
 		r.queue.QueueBroadcast(broadcast(bytes.Clone(b)))
 	}
 }
@@ -92,7 +92,7 @@ func (d dissemination) relayPool(w *sim.World, heard *arrivals) (pool, error) {
 		return err
 	})
 	if err == nil {
-		p.acquaint(w.Stream("acquaint"))
+		p.introduce(w.Stream("acquaint"))
 	}
 	return p, err
 }

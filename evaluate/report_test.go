@@ -19,7 +19,7 @@ func TestSettles(t *testing.T) {
 	}
 }
 
-// TestLimitExplainsOnlyMissedMembers has slow events in each case, for which the limit of messages is no excuse.
+// TestLimitExplainsOnlyMissedMembers has slow events in each case, which the message limit does not explain.
 func TestLimitExplainsOnlyMissedMembers(t *testing.T) {
 	pool := dissemination{members: 30, failed: .25}
 	control := dissemination{members: 30, failed: .25, doubled: true}

@@ -32,8 +32,8 @@ type Options struct {
 	Progress func(Progress)
 }
 
-// order is one run of a case.
-type order struct {
+// runRequest is one run of a case.
+type runRequest struct {
 	Study, Case string
 	Quick       bool
 	Seed        uint64
@@ -60,7 +60,7 @@ func Children() map[string]launch.Main {
 
 // child makes one run, in a process of its own.
 func child(in []byte, out io.Writer) error {
-	var o order
+	var o runRequest
 	if err := json.Unmarshal(in, &o); err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func child(in []byte, out io.Writer) error {
 	})
 }
 
-func find(o order) (Case, error) {
+func find(o runRequest) (Case, error) {
 	for _, s := range Studies() {
 		if s.Name != o.Study {
 			continue
@@ -109,27 +109,27 @@ func find(o order) (Case, error) {
 	return Case{}, fmt.Errorf("no case %q of study %q", o.Case, o.Study)
 }
 
-// watch is the longest real time for which virtual time may stand still. On a busy machine, collecting the garbage of a
-// large pool takes more than the usual minute.
-const watch = 10 * time.Minute
+// watchdogTimeout is the longest real time for which virtual time may stand still. On a busy machine, collecting
+// the garbage of a large pool takes more than the usual minute.
+const watchdogTimeout = 10 * time.Minute
 
 // spawn makes one run in a child process.
-func spawn(ctx context.Context, o order) (found outcome, err error) {
+func spawn(ctx context.Context, o runRequest) (found outcome, err error) {
 	in, err := json.Marshal(o)
 	if err != nil {
 		return outcome{}, err
 	}
-	var complaints bytes.Buffer
-	out, err := launch.Output(ctx, launch.Spec{Main: childName, Input: in, Stderr: &complaints, Watch: watch})
+	var stderr bytes.Buffer
+	out, err := launch.Output(ctx, launch.Spec{Main: childName, Input: in, Stderr: &stderr, Watch: watchdogTimeout})
 	if err != nil {
-		text := strings.TrimSpace(complaints.String())
+		text := strings.TrimSpace(stderr.String())
 		return outcome{}, fmt.Errorf("%s, %s, seed %d: %w\n%s", o.Study, o.Case, o.Seed, err, text[:min(len(text), 4000)])
 	}
 	return found, json.Unmarshal(out, &found)
 }
 
-// fits returns an error if the machine has too little memory for a case.
-func fits(s Study, c Case) error {
+// checkMemory returns an error if the machine has too little memory for a case.
+func checkMemory(s Study, c Case) error {
 	var machine unix.Sysinfo_t
 	if err := unix.Sysinfo(&machine); err != nil {
 		return fmt.Errorf("evaluate: reading the machine's memory: %w", err)
@@ -154,7 +154,7 @@ func Run(ctx context.Context, studies []Study, o Options) ([]paper.Section, erro
 			if len(jobs) == 0 {
 				continue
 			}
-			if err := fits(s, c); err != nil {
+			if err := checkMemory(s, c); err != nil {
 				return nil, err
 			}
 			q.jobs = append(q.jobs, jobs...)
@@ -186,12 +186,12 @@ func plan(s Study, c Case, o Options) (all []Series, jobs []*job) {
 	}
 	all = make([]Series, len(seeds))
 	for k, seed := range seeds {
-		run := order{s.Name, c.Name, o.Quick, seed}
+		run := runRequest{s.Name, c.Name, o.Quick, seed}
 		if o.Journal != nil && o.Journal.found[run] != nil {
 			all[k] = o.Journal.found[run]
 			continue
 		}
-		jobs = append(jobs, &job{order: run, large: c.Memory > 0, usual: cmp.Or(c.Usual, time.Second), to: &all[k]})
+		jobs = append(jobs, &job{runRequest: run, large: c.Memory > 0, expected: cmp.Or(c.Usual, time.Second), to: &all[k]})
 	}
 	return all, jobs
 }

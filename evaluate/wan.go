@@ -142,18 +142,18 @@ func (f *federation) start(i, region int) error {
 // await returns the seconds until each of the servers sees as many live members as there are servers.
 func (f *federation) await(servers []*server.Server) (float64, error) {
 	const limit = 10 * time.Minute
-	began := f.world.Now()
+	start := f.world.Now()
 	disagrees := func(s *server.Server) bool {
 		alive := slices.DeleteFunc(s.MembersWAN(), func(m api.Member) bool { return m.Status != gossip.StatusAlive })
 		return len(alive) != len(servers)
 	}
 	for slices.ContainsFunc(servers, disagrees) {
-		if f.world.Now()-began > limit {
+		if f.world.Now()-start > limit {
 			return 0, fmt.Errorf("%d servers did not agree on their WAN pool within %v", len(servers), limit)
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	return (f.world.Now() - began).Seconds(), nil
+	return (f.world.Now() - start).Seconds(), nil
 }
 
 // convergence joins datacenters, cuts one off and lets it return, and times the WAN pool.

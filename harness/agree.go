@@ -14,12 +14,12 @@ func (r *run) agree() {
 		return
 	}
 	time.Sleep(r.system.Settle)
-	r.startClient(r.c.Clients+1, r.ask)
+	r.startClient(r.c.Clients+1, r.query)
 	r.await(time.Duration(len(r.system.Agree)*len(r.system.Nodes)) * r.attempts())
 }
 
-// ask adds the number of the last attempt for each request and node to the answer.
-func (r *run) ask(ctx context.Context, c *Client) {
+// query adds the number of the last attempt for each request and node to the response.
+func (r *run) query(ctx context.Context, c *Client) {
 	for _, request := range r.system.Agree {
 		var last []int
 		for _, node := range r.system.Nodes {
@@ -35,7 +35,7 @@ func (r *run) ask(ctx context.Context, c *Client) {
 	}
 }
 
-// disagreements compares the answers of all nodes to each request of System.Agree.
+// disagreements compares the responses of all nodes to each request of System.Agree.
 func (r *Result) disagreements() (all []linearizability.Anomaly) {
 	for _, ids := range r.agree {
 		first := -1 // the first operation that succeeded
@@ -58,7 +58,7 @@ func (r *Result) disagreements() (all []linearizability.Anomaly) {
 	return all
 }
 
-// request describes an operation without its answer.
+// request describes an operation without its response.
 func request(o linearizability.Op) string {
 	text := string(o.Kind) + " " + o.Key
 	if o.Value != "" {
@@ -67,20 +67,20 @@ func request(o linearizability.Op) string {
 	return text
 }
 
-// excerpts shortens two long answers to the text around their first difference.
+// excerpts shortens two long responses to the text around their first difference.
 func excerpts(a, b string) (string, string) {
-	const before, most = 20, 100 // characters
+	const before, limit = 20, 100 // characters
 	x, y := []rune(a), []rune(b)
 	same := 0
 	for same < min(len(x), len(y)) && x[same] == y[same] {
 		same++
 	}
 	cut := func(text []rune) string {
-		if len(text) <= most {
+		if len(text) <= limit {
 			return string(text)
 		}
 		from := max(0, same-before)
-		to := min(len(text), from+most)
+		to := min(len(text), from+limit)
 		short := string(text[from:to])
 		if from > 0 {
 			short = "..." + short

@@ -13,7 +13,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// copies are systems of two nodes with a common request. By name: the answers of both nodes to it, and
+// copies are systems of two nodes with a common request. By name: the responses of both nodes to it, and
 // the problem of a run.
 var copies = map[string]struct {
 	answer  func(c *harness.Client, o *linearizability.Op) error

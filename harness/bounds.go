@@ -13,12 +13,12 @@ import (
 )
 
 // Bounds are the bounds from which a search draws cases, besides the mix of faults in System.Faults. A pair is
-// the least and the most. Without bounds, a value is the system's.
+// the minimum and the maximum. Without bounds, a value is the system's.
 type Bounds struct {
 	Clients  [2]int
-	Duration [2]time.Duration // of the phase with faults
+	Duration [2]time.Duration // of the fault phase
 	Every    [2]time.Duration // mean time between two operations of a client
-	Faults   [2]int           // their number; if the least is 0, every other case has none
+	Faults   [2]int           // their number; if the minimum is 0, every other case has none
 
 	Network  []string         // one of these models
 	Sync     [2]time.Duration // median time of an fsync
@@ -35,11 +35,11 @@ type Surroundings struct {
 	Schedule sim.Schedule     `yaml:"schedule"` // order in which goroutines run
 }
 
-// mostFaults is the maximum number of drawn faults.
-const mostFaults = 100
+// maxFaults is the maximum number of drawn faults.
+const maxFaults = 100
 
 func (b Bounds) valid() error {
-	all := []error{pair("Clients", b.Clients, 1, mostMachines), pair("Faults", b.Faults, 0, mostFaults)}
+	all := []error{pair("Clients", b.Clients, 1, maxMachines), pair("Faults", b.Faults, 0, maxFaults)}
 	for _, d := range []struct {
 		field string
 		pair  [2]time.Duration
@@ -58,11 +58,11 @@ func (b Bounds) valid() error {
 }
 
 // pair checks a pair of the bounds. Zeros are no bounds.
-func pair[T cmp.Ordered](field string, between [2]T, least, most T) error {
+func pair[T cmp.Ordered](field string, between [2]T, lo, hi T) error {
 	var none [2]T
-	if between != none && (between[0] < least || between[0] > between[1] || between[1] > most) {
-		return fmt.Errorf("field Bounds.%s is %v: give the least and the most, between %v and %v", field, between,
-			least, most)
+	if between != none && (between[0] < lo || between[0] > between[1] || between[1] > hi) {
+		return fmt.Errorf("field Bounds.%s is %v: give a minimum and a maximum, between %v and %v", field, between,
+			lo, hi)
 	}
 	return nil
 }
@@ -104,7 +104,7 @@ func (b Bounds) faults(number uint64, c Case, m nemesis.Mix) []nemesis.Fault {
 }
 
 // vary changes a variation of a case: it has the number of faults that the bounds ask for, and sometimes the
-// surroundings of a fresh case.
+// environment of a fresh case.
 func (b Bounds) vary(number uint64, c *Case, fresh Case) {
 	r := sim.Stream(number, "vary surroundings")
 	if r.IntN(3) == 0 {
@@ -116,7 +116,7 @@ func (b Bounds) vary(number uint64, c *Case, fresh Case) {
 	}
 }
 
-// in returns the system in the surroundings of a case.
+// in returns the system in the environment of a case.
 func (s System) in(around Surroundings) System {
 	if around.Every.Duration > 0 {
 		s.Every = around.Every.Duration
@@ -130,7 +130,7 @@ func (s System) in(around Surroundings) System {
 	return s
 }
 
-// valid returns an error for surroundings that make no sense.
+// valid returns an error for an invalid environment.
 func (a Surroundings) valid() error {
 	var err error
 	if a.Network != "" {

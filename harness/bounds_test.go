@@ -21,7 +21,7 @@ func TestSearchDrawsWithinBounds(t *testing.T) {
 	if err := b.valid(); err != nil {
 		t.Fatal(err)
 	}
-	system, err := mistaken(func(*System) {}).get("s")
+	system, err := systemWith(func(*System) {}).get("s")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -20,7 +21,7 @@ type Case struct {
 	System       string           `yaml:"system"`
 	Seed         uint64           `yaml:"seed"`
 	Clients      int              `yaml:"clients"`
-	Duration     nemesis.Duration `yaml:"duration"` // of the phase with faults
+	Duration     nemesis.Duration `yaml:"duration"` // of the fault phase
 	Faults       []nemesis.Fault  `yaml:"faults"`
 	Surroundings `yaml:",inline"`
 
@@ -45,7 +46,7 @@ type Result struct {
 
 	agree    [][]int // for each request of System.Agree: the operations on all nodes
 	loopback string  // why clients may not reach a node
-	passages []nemesis.Passage
+	hits     []nemesis.Passage
 	verdict  linearizability.Result
 	took     time.Duration // real time
 }
@@ -59,14 +60,14 @@ type End struct {
 
 // Held is a period in which a node had a role.
 type Held struct {
-	Role, Node string
-	At, Until  time.Duration
-	Term       uint64 // 0 for roles without terms
-	life       int    // the number of the node's process
+	Role, Node  string
+	At, Until   time.Duration
+	Term        uint64 // 0 for roles without terms
+	incarnation int    // the number of the node's process
 }
 
-// answer is the system's part of a result, which the run's process sends.
-type answer struct {
+// childResult is the system's part of a result, which the run's process sends.
+type childResult struct {
 	History []linearizability.Op
 	Roles   []Held
 	Ends    []End
@@ -87,8 +88,8 @@ func (all Systems) Run(ctx context.Context, c Case) (Result, error) {
 // hits is the number of hits of a trigger by one node that count as states.
 const hits = 64
 
-// watch is the real time without progress of virtual time after which a run is given up.
-const watch = 30 * time.Second
+// watchdogTimeout is the real time without progress of virtual time after which a run is given up.
+const watchdogTimeout = 30 * time.Second
 
 // order completes a case, and returns its system and the order for its run.
 func (all Systems) order(c *Case, o runs.Options) (System, runs.Order, error) {
@@ -97,14 +98,14 @@ func (all Systems) order(c *Case, o runs.Options) (System, runs.Order, error) {
 		err = at("system", err)
 	}
 	if err == nil {
-		orElse(&c.Clients, s.Clients)
-		orElse(&c.Duration.Duration, s.Duration)
+		c.Clients = cmp.Or(c.Clients, s.Clients)
+		c.Duration.Duration = cmp.Or(c.Duration.Duration, s.Duration)
 		err = s.validCase(*c)
 	}
 	if err != nil {
 		return s, runs.Order{}, c.wrap(err)
 	}
-	return s, runs.Order{Name: c.System, Seed: c.Seed, Child: child, Input: c, Watch: watch, Options: o}, nil
+	return s, runs.Order{Name: c.System, Seed: c.Seed, Child: child, Input: c, Watch: watchdogTimeout, Options: o}, nil
 }
 
 // run runs and checks a case. It returns the trace of the run if the options ask for it.
@@ -114,13 +115,13 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, r
 		return Result{Case: c}, nil, err
 	}
 	var trace bytes.Buffer
-	var a answer
-	began := time.Now()
+	var a childResult
+	start := time.Now()
 	facts, err := runs.Run(ctx, order, runs.Listener[any]{Trace: &trace}, &a)
 	r = Result{
 		Case: c, Fingerprint: facts.Fingerprint, Reached: nemesis.Reached(facts.Passages, facts.Faults),
 		Virtual: facts.Virtual, Healed: facts.Healed, History: a.History, Faults: facts.Faults, Roles: a.Roles,
-		Violations: facts.Violations, Ends: a.Ends, Said: facts.Stderr, passages: facts.Passages, took: time.Since(began),
+		Violations: facts.Violations, Ends: a.Ends, Said: facts.Stderr, hits: facts.Passages, took: time.Since(start),
 		agree: a.Agree, loopback: a.Loopback,
 	}
 	switch {
@@ -128,7 +129,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, r
 	case a.Broken != "":
 		err = c.wrap(fmt.Errorf("%s\n%s", a.Broken, r.Said))
 	default:
-		if err = r.judge(s); err != nil {
+		if err = r.check(s); err != nil {
 			err = c.wrap(err)
 		}
 	}
@@ -157,12 +158,12 @@ func (all Systems) plan(in []byte, _ *runs.Output) (runs.Plan, error) {
 	if err != nil {
 		return runs.Plan{}, err
 	}
-	strikes := s.cast().Draw(c.Faults, c.Seed, c.Duration.Duration)
+	injections := s.topology().Draw(c.Faults, c.Seed, c.Duration.Duration)
 	return runs.Plan{
 		World:    sim.Options{Seed: c.Seed, Model: model, Schedule: c.Schedule, Mains: s.Main != nil},
-		Cast:     s.cast(),
-		Strikes:  strikes,
+		Cast:     s.topology(),
+		Strikes:  injections,
 		Duration: c.Duration.Duration,
-		New:      func(w *sim.World) runs.System { return newRun(w, s, c, strikes) },
+		New:      func(w *sim.World) runs.System { return newRun(w, s, c, injections) },
 	}, nil
 }

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// began returns when this process began. It may have become another program since, the
+// processStart returns when this process began. It may have become another program since, the
 // test binary with the deterministic runtime: then the environment knows, from the first call.
-func began() time.Time {
+func processStart() time.Time {
 	const variable = "TRIBUNE_TEST_BEGAN"
 	own := strconv.Itoa(os.Getpid())
 	process, at, _ := strings.Cut(os.Getenv(variable), " ")
@@ -38,5 +38,5 @@ func inTime(ctx context.Context) (context.Context, context.CancelFunc) {
 	reserve := min(limit/10, 30*time.Second)
 	up := fmt.Errorf("the search has used up the time that go test gives it (-timeout %v): %w", limit,
 		context.DeadlineExceeded)
-	return context.WithDeadlineCause(ctx, began().Add(limit-reserve), up)
+	return context.WithDeadlineCause(ctx, processStart().Add(limit-reserve), up)
 }

@@ -33,7 +33,7 @@ func (all Systems) inspect(ctx context.Context, c Case, commands string, out io.
 }
 
 func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Reader, out io.Writer) error {
-	s, again, err := all.order(&c, runs.Options{})
+	s, rerun, err := all.order(&c, runs.Options{})
 	if err != nil {
 		return err
 	}
@@ -45,9 +45,9 @@ func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Rea
 	if len(events) == 0 {
 		return rerr
 	}
-	run := debugger.Run{Events: events, Faults: r.Faults, Passages: r.passages}
+	run := debugger.Run{Events: events, Faults: r.Faults, Passages: r.hits}
 	run.Look = func(ctx context.Context, at look.Stop) (look.Seen, error) {
-		return runs.LookAt(ctx, again, at, runs.Listener[any]{})
+		return runs.LookAt(ctx, rerun, at, runs.Listener[any]{})
 	}
 	for _, h := range r.Roles {
 		run.Terms = append(run.Terms, debugger.Term{At: h.At, Role: h.Role, Node: h.Node, Number: h.Term})
@@ -62,7 +62,7 @@ func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Rea
 
 // program describes the system's program to the debugger.
 func (s System) program() debugger.Program {
-	p := debugger.Program{Triggers: s.cast().AllPoints()}
+	p := debugger.Program{Triggers: s.topology().AllPoints()}
 	if s.State == nil {
 		return p
 	}

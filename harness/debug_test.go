@@ -65,19 +65,19 @@ func TestStateIsRecorded(t *testing.T) {
 	if len(r.Faults) != 1 || !slices.Equal(r.Faults[0].Nodes, []string{"m"}) {
 		t.Errorf("a fault of the leader: %+v", r.Faults)
 	}
-	var reigns []string
+	var terms []string
 	for _, h := range r.Roles {
-		reigns = append(reigns, h.Node)
+		terms = append(terms, h.Node)
 		if h.Role != "leader" || h.Until <= h.At {
-			t.Errorf("%+v", h)
+			t.Errorf("recorded role = %+v, want leader for a positive duration", h)
 		}
 	}
 	// m is killed in its term, and leads again after its restart.
-	if got := strings.Join(reigns, " "); !strings.HasPrefix(got, "n m m n m") {
+	if got := strings.Join(terms, " "); !strings.HasPrefix(got, "n m m n m") {
 		t.Errorf("leaders: %s", got)
 	}
 	for _, want := range []string{`"term":2,"role":"leader"`,
-		`For 10s faults strike:\n      4.000s  kill -9 of the leader of that time`} {
+		`For 10s faults are injected:\n      4.000s  kill -9 of the leader of that time`} {
 		if !strings.Contains(page.String(), want) {
 			t.Errorf("the page has no %s", want)
 		}
@@ -148,14 +148,14 @@ func TestDebug(t *testing.T) {
 func TestDebugRunWithoutResult(t *testing.T) {
 	got := debugging(t, harness.Case{System: "execs", Seed: 1}, "list")
 	if !strings.Contains(got, "node n leaves the simulated world") || !strings.Contains(got, "start 1") {
-		t.Error(got)
+		t.Errorf("list printed %q, want the cause of the abort and the start event", got)
 	}
 }
 
 func TestDebugReportsFailedCommand(t *testing.T) {
 	if err := systems().Debug(t.Context(), harness.Case{System: "right", Seed: 1}, strings.NewReader("nodse"),
 		io.Discard); err == nil || !strings.Contains(err.Error(), "nodse") {
-		t.Error(err)
+		t.Errorf("Debug(nodse) = %v, want an error that names the command", err)
 	}
 	if err := systems().Debug(t.Context(), harness.Case{System: "rihgt"}, nil, io.Discard); err == nil ||
 		!strings.Contains(err.Error(), `did you mean "right"`) {

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,10 +64,10 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	if err := o.valid(); err != nil {
 		return nil, err
 	}
-	orElse(&o.First, 1)
-	orElse(&o.Last, o.First+99)
-	orElse(&o.Shrink, 5*time.Minute)
-	orElse(&o.Parallel, runtime.NumCPU())
+	o.First = cmp.Or(o.First, 1)
+	o.Last = cmp.Or(o.Last, o.First+99)
+	o.Shrink = cmp.Or(o.Shrink, 5*time.Minute)
+	o.Parallel = cmp.Or(o.Parallel, runtime.NumCPU())
 	if o.Logf == nil {
 		o.Logf = func(string, ...any) {}
 	}
@@ -114,7 +115,7 @@ func (all Systems) keep(ctx context.Context, s System, failed *explore.Run[Case]
 	f.Smallest = Result{Case: failed.Case, Problem: failed.Outcome.Failure}
 	f.Name = fmt.Sprintf("%s-%d.yaml", failed.Case.System, failed.Number)
 	if o.Folder != "" {
-		f.Name = vacant(filepath.Join(o.Folder, f.Name), func(name string) bool {
+		f.Name = unusedName(filepath.Join(o.Folder, f.Name), func(name string) bool {
 			return all.failsAgain(ctx, name, failed.Outcome.Failure)
 		})
 		if err := f.write(); err != nil {
@@ -140,9 +141,9 @@ func (all Systems) keep(ctx context.Context, s System, failed *explore.Run[Case]
 	return f.write()
 }
 
-// vacant returns the name of a file to write: NAME.yaml, or NAME-2.yaml and so on if there are files
+// unusedName returns the name of a file to write: NAME.yaml, or NAME-2.yaml and so on if there are files
 // that must not be replaced.
-func vacant(name string, replaceable func(name string) bool) string {
+func unusedName(name string, replaceable func(name string) bool) string {
 	base := strings.TrimSuffix(name, ".yaml")
 	for n := 2; ; n++ {
 		if _, err := os.Stat(name); err != nil || replaceable(name) {
@@ -152,7 +153,7 @@ func vacant(name string, replaceable func(name string) bool) string {
 	}
 }
 
-// failsAgain reports if the case in a file still fails in the same way. Otherwise it is a test for a
+// failsAgain reports whether the case in a file still fails in the same way. Otherwise it is a test for a
 // bug that was fixed, or for another one.
 func (all Systems) failsAgain(ctx context.Context, name, failure string) bool {
 	c, err := Load(name)
@@ -203,18 +204,18 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 
 // smaller lists the next smaller cases to try.
 func smaller(s System, c Case) []shrink.Candidate[Case] {
-	const least = 2 * time.Second // of the phase with faults
+	const minimum = 2 * time.Second // of the fault phase
 	l := shrink.List[Case]{From: c, Seed: func(c *Case) *uint64 { return &c.Seed }}
-	l.Shorter(least, func(c *Case) *time.Duration { return &c.Duration.Duration })
-	for _, f := range s.cast().Smaller(c.Faults, c.Seed, c.Duration.Duration) {
+	l.Shorter(minimum, func(c *Case) *time.Duration { return &c.Duration.Duration })
+	for _, f := range s.topology().Smaller(c.Faults, c.Seed, c.Duration.Duration) {
 		l.Add(f.What, func(c *Case) { c.Faults = f.Case })
 	}
 	l.Usual(Case{}, []shrink.Part[Case]{
-		{What: "the usual network", Of: func(c *Case) any { return &c.Network }},
-		{What: "the usual disks", Of: func(c *Case) any { return &c.Sync }},
+		{What: "the default network", Of: func(c *Case) any { return &c.Network }},
+		{What: "the default disks", Of: func(c *Case) any { return &c.Sync }},
 		{What: "right clocks", Of: func(c *Case) any { return &c.Skew }},
-		{What: "the usual schedule", Of: func(c *Case) any { return &c.Schedule }},
-		{What: "the usual work", Of: func(c *Case) any { return &c.Every }},
+		{What: "the default schedule", Of: func(c *Case) any { return &c.Schedule }},
+		{What: "the default workload", Of: func(c *Case) any { return &c.Every }},
 	})
 	l.Halves("clients", 1, func(c *Case) *int { return &c.Clients })
 	return l.All
@@ -225,7 +226,7 @@ type subject struct {
 	all      Systems
 	system   System
 	name     string
-	folder   string // for cases without a result; "": none
+	dir      string // for cases without a result; "": none
 	bounds   Bounds
 	progress *progress
 }
@@ -244,7 +245,7 @@ func (s subject) Vary(number uint64, parent, other Case) Case {
 	}
 	r := sim.Stream(number, "vary")
 	c := parent
-	c.Faults = s.system.fitting(nemesis.Vary(r, parent.Faults, other.Faults, c.Duration.Duration, s.system.Faults))
+	c.Faults = s.system.applicableFaults(nemesis.Vary(r, parent.Faults, other.Faults, c.Duration.Duration, s.system.Faults))
 	if r.IntN(4) == 0 {
 		c.Seed = number
 	}
@@ -265,17 +266,17 @@ func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 // again from its seed. It returns an error with the command that runs the case again.
 func (s subject) broken(c Case) error {
 	text := casefile.Write(c, Case{}, "This case came to no result.")
-	if s.folder == "" {
+	if s.dir == "" {
 		return fmt.Errorf("the case, as a file for -%s:\n%s", caseFlag, text)
 	}
-	name := vacant(filepath.Join(s.folder, fmt.Sprintf("%s-%d-broken.yaml", c.System, c.Seed)), func(name string) bool {
+	name := unusedName(filepath.Join(s.dir, fmt.Sprintf("%s-%d-broken.yaml", c.System, c.Seed)), func(name string) bool {
 		there, err := os.ReadFile(name)
 		return err == nil && bytes.Equal(there, text)
 	})
-	if err := errors.Join(os.MkdirAll(s.folder, 0o755), os.WriteFile(name, text, 0o644)); err != nil {
+	if err := errors.Join(os.MkdirAll(s.dir, 0o755), os.WriteFile(name, text, 0o644)); err != nil {
 		return fmt.Errorf("the case, which could not be kept (%w):\n%s", err, text)
 	}
-	return fmt.Errorf("to run the case again: %s", again(name))
+	return fmt.Errorf("to run the case again: %s", replayCommand(name))
 }
 
 // signature is equal for equal kinds of problems: the words before the first colon, without
@@ -302,14 +303,14 @@ func (f *Finding) String() string {
 		fmt.Fprintf(&b, "%9.3fs to %9.3fs  %s\n", s.At.Seconds(), s.Until.Seconds(), s.Words())
 	}
 	if len(f.Smallest.Faults) == 0 {
-		fmt.Fprintln(&b, "it takes no fault")
+		fmt.Fprintln(&b, "no fault is needed")
 	}
 	fmt.Fprintf(&b, "\nfound after %d cases, made smaller in %d runs", f.Cases, f.Tries)
 	if f.Stopped {
 		fmt.Fprint(&b, " until the time was up: it may get smaller yet")
 	}
 	fmt.Fprintf(&b, "; as the file %s:\n\n%s", f.Name, f.File())
-	fmt.Fprintf(&b, "\nit tells what happens with: %s\n", again(f.Name))
+	fmt.Fprintf(&b, "\nto replay it and print its events: %s\n", replayCommand(f.Name))
 	fmt.Fprintf(&b, "and -%s FILE.html shows it in a browser, and -%s 'goto 5s; nodes' its nodes at a moment\n", pageFlag,
 		debugFlag)
 	return b.String()

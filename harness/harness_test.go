@@ -84,19 +84,19 @@ func draw(c *harness.Client) linearizability.Op {
 	return linearizability.Op{Kind: linearizability.Put, Key: "cell", Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
 }
 
-// born is when the test program began, in real time.
-var born = time.Now()
+// startTime is when the test program began, in real time.
+var startTime = time.Now()
 
-// useByBirth waits for as long as a package-level variable says, which no world decides.
-func useByBirth(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
-	time.Sleep(time.Duration(born.Nanosecond()/1000%1000) * time.Millisecond)
+// useByStartTime waits for as long as a package-level variable says, which no world decides.
+func useByStartTime(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
+	time.Sleep(time.Duration(startTime.Nanosecond()/1000%1000) * time.Millisecond)
 	return use(ctx, c, o)
 }
 
-// brittle finds something wrong in every history that it can judge.
+// brittle finds something wrong in every history that it can check.
 func brittle(history []linearizability.Op) string {
 	if len(history) < 200 {
-		panic("cannot judge so few")
+		panic("cannot check so few")
 	}
 	return "wrong: as always"
 }
@@ -129,7 +129,7 @@ func namesNone(history []linearizability.Op) []linearizability.Anomaly {
 // panicking is a check with a bug.
 func panicking([]linearizability.Op) string { panic("cannot count") }
 
-// systems has a correct system that keeps its value in memory, and systems with one mistake each.
+// systems has a correct system that keeps its value in memory, and systems with one bug each.
 func systems() harness.Systems {
 	right := harness.System{
 		Nodes: []string{"n"}, Draw: draw, Do: use, Duration: 10 * time.Second, Settle: time.Second,
@@ -180,7 +180,7 @@ func systems() harness.Systems {
 		}),
 		"check-panics": with(func(s *harness.System) { s.Check = panicking }),
 		"brittle":      with(func(s *harness.System) { s.Check = brittle }),
-		"real":         with(func(s *harness.System) { s.Do = useByBirth }),
+		"real":         with(func(s *harness.System) { s.Do = useByStartTime }),
 		"elected":      with(elections),
 		"on-loopback": with(func(s *harness.System) {
 			s.Program = running(func(ctx context.Context, h host.Host) error {
@@ -197,7 +197,7 @@ func systems() harness.Systems {
 	return all
 }
 
-// invalid has systems with a mistake in their description.
+// invalid has systems with an error in their description.
 func invalid(with func(func(*harness.System)) harness.System) harness.Systems {
 	return harness.Systems{
 		"empty":      {},
@@ -218,7 +218,7 @@ func invalid(with func(func(*harness.System)) harness.System) harness.Systems {
 	}
 }
 
-// A mistake in the test must not look like a program without bugs.
+// A bug in the test must not look like a program without bugs.
 func TestInvalidSystemsAreRefused(t *testing.T) {
 	for system, want := range map[string]string{
 		"rihgt": `there is no system "rihgt"; there are brittle, check-panics`,
@@ -229,7 +229,7 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 		"no-target": `there is no server "leader"`,
 		"execs":     "node n leaves the simulated world: execve /bin/ls, by syscall.Exec", "no-text": `with value "\xff`,
 		"draw-panics": "client1 ends in Draw or Do, and must not: panic: nothing to draw",
-		"do-stays":    "client1 does not come back from Do", "check-panics": "the system's Check panics: cannot count",
+		"do-stays":    "client1 does not return from Do", "check-panics": "the system's Check panics: cannot count",
 		"names-none": "the system's Anomalies names operation ",
 		"strange":    `an operation of kind "take" is drawn`, "repeats": "both write cell=1",
 	} {
@@ -240,7 +240,7 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 	}
 }
 
-func TestASearchOfNoCaseIsAMistake(t *testing.T) {
+func TestEmptySearchIsAnError(t *testing.T) {
 	if _, err := systems().Find(t.Context(), "right", harness.Search{First: 200, Last: 100}); err == nil ||
 		!strings.Contains(err.Error(), "no case from 200 to 100") {
 		t.Error(err)
@@ -257,7 +257,7 @@ func TestInvalidCasesAreRefused(t *testing.T) {
 		`there is no system "left"`:           {System: "left"},
 	} {
 		if _, err := systems().Run(t.Context(), c); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("Run(%+v) = %v, want an error containing %q", c, err, want)
 		}
 	}
 	r, err := systems().Run(t.Context(), harness.Case{System: "right", Seed: 1})
@@ -267,17 +267,17 @@ func TestInvalidCasesAreRefused(t *testing.T) {
 	}
 }
 
-func TestAProgramThatEndsByItselfIsAProblem(t *testing.T) {
+func TestUnexpectedExitIsAProblem(t *testing.T) {
 	for system, want := range map[string]string{
-		"panics": "a node panics: n at ", "may-panic": "", "ends": "nothing works: none of ",
-		"exits": "nothing works: none of ",
+		"panics": "a node panics: n at ", "may-panic": "", "ends": "nothing works: no operation succeeded",
+		"exits": "nothing works: no operation succeeded",
 	} {
 		r, err := systems().Run(t.Context(), harness.Case{System: system, Seed: 1})
 		if err != nil || !strings.HasPrefix(r.Problem, want) || want == "" && r.Problem != "" {
-			t.Errorf("%s: %q, %v", system, r.Problem, err)
+			t.Errorf("Run(%s): problem = %q, %v; want prefix %q", system, r.Problem, err, want)
 		}
 		if len(r.Ends) == 0 || r.Ends[0].Node != "n" {
-			t.Errorf("%s: nobody ended: %+v", system, r.Ends)
+			t.Errorf("%s: no process exited: %+v", system, r.Ends)
 		}
 		words := r.Words()
 		if system == "panics" && (!strings.Contains(words, "forty are too many") || strings.Count(words, "panics: ") > 2 ||
@@ -306,8 +306,8 @@ func TestACaseWithoutAResultIsKept(t *testing.T) {
 
 func TestAProgramThatHangsAfterItHasWorkedIsAProblem(t *testing.T) {
 	r, err := systems().Run(t.Context(), harness.Case{System: "hangs", Seed: 1})
-	if err != nil || !strings.HasPrefix(r.Problem, "nothing works: none of ") {
-		t.Errorf("%q, %v", r.Problem, err)
+	if err != nil || !strings.HasPrefix(r.Problem, "nothing works: no operation succeeded") {
+		t.Errorf("Run(hangs): problem = %q, %v; want a liveness failure", r.Problem, err)
 	}
 	if !slices.ContainsFunc(r.History, func(o linearizability.Op) bool { return o.Outcome == linearizability.OK }) {
 		t.Error("it never worked")
@@ -317,7 +317,7 @@ func TestAProgramThatHangsAfterItHasWorkedIsAProblem(t *testing.T) {
 func TestAProgramThatListensOnLoopbackOnlyIsNamed(t *testing.T) {
 	r, err := systems().Run(t.Context(), harness.Case{System: "on-loopback", Seed: 1})
 	if err != nil || !strings.Contains(r.Problem, "n listens on 127.0.0.1:1 only, which other machines cannot reach") {
-		t.Errorf("%q, %v", r.Problem, err)
+		t.Errorf("Run(on-loopback): problem = %q, %v; want it to name the loopback listener", r.Problem, err)
 	}
 }
 
@@ -333,7 +333,7 @@ func TestAKeptCaseOfAnotherBugIsNotReplaced(t *testing.T) {
 	for range 2 {
 		f, err := systems().Find(t.Context(), "forgets", harness.Search{Folder: dir, Shrink: -1})
 		if err != nil || f == nil || f.Name != filepath.Join(dir, "forgets-1-2.yaml") {
-			t.Fatalf("%+v, %v", f, err)
+			t.Fatalf("Find() = %+v, %v; want a finding saved as forgets-1-2.yaml", f, err)
 		}
 		if text, err := os.ReadFile(kept); err != nil || !bytes.Equal(text, fixed) {
 			t.Fatalf("the kept case is now %q, %v", text, err)
@@ -349,16 +349,16 @@ func TestDifferentRunsOfOneCaseAreReported(t *testing.T) {
 }
 
 func TestSearchWithoutFailureLogsASummary(t *testing.T) {
-	var told strings.Builder
+	var out strings.Builder
 	f, err := systems().Find(t.Context(), "right",
-		harness.Search{Last: 3, Logf: func(format string, args ...any) { fmt.Fprintf(&told, format+"\n", args...) }})
+		harness.Search{Last: 3, Logf: func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }})
 	if f != nil || err != nil {
-		t.Fatalf("%v, %v", f, err)
+		t.Fatalf("Find() = %v, %v; want no finding", f, err)
 	}
 	for _, want := range []string{"nothing is wrong: 3 cases of 3, ", "times real time", "states reached",
 		"operations: "} {
-		if !strings.Contains(told.String(), want) {
-			t.Errorf("it does not say %q:\n%s", want, told.String())
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("it does not say %q:\n%s", want, out.String())
 		}
 	}
 }
@@ -373,7 +373,7 @@ func TestFindingSurvivesTheEndOfTheSearch(t *testing.T) {
 	}
 	f, err := systems().Find(ctx, "forgets", harness.Search{Folder: t.TempDir(), Logf: logf})
 	if err != nil || f == nil || !f.Stopped || f.Smallest.Problem == "" {
-		t.Fatalf("%+v, %v", f, err)
+		t.Fatalf("Find() = %+v, %v; want a finding whose shrinking was stopped", f, err)
 	}
 	if c, err := harness.Load(f.Name); err != nil || len(c.Faults) != len(f.Found.Faults) {
 		t.Errorf("kept with %d faults of %d: %v", len(c.Faults), len(f.Found.Faults), err)
@@ -403,7 +403,7 @@ func TestEachSmallerCaseIsKeptAtOnce(t *testing.T) {
 	}
 	f, err := systems().Find(t.Context(), "forgets", harness.Search{Folder: dir, Logf: logf})
 	if err != nil || f == nil {
-		t.Fatalf("%v, %v", f, err)
+		t.Fatalf("Find() = %v, %v; want a finding", f, err)
 	}
 	if len(kept) < 2 || kept[0] != len(f.Found.Faults) || kept[len(kept)-1] != len(f.Smallest.Case.Faults) {
 		t.Errorf("kept with %v faults, found with %d, and as small as %d", kept, len(f.Found.Faults),
@@ -414,11 +414,11 @@ func TestEachSmallerCaseIsKeptAtOnce(t *testing.T) {
 func TestShrinkingSkipsCasesWithoutAVerdict(t *testing.T) {
 	f, err := systems().Find(t.Context(), "brittle", harness.Search{})
 	if err != nil || f == nil || !f.Stopped && len(f.Smallest.Case.Faults) > 0 || f.Smallest.Problem != "wrong: as always" {
-		t.Fatalf("%+v, %v", f, err)
+		t.Fatalf("Find(brittle) = %+v, %v; want the original problem, shrunk to no faults", f, err)
 	}
-	if again, err := systems().Run(t.Context(), harness.Case{System: "brittle", Seed: f.Smallest.Case.Seed, Clients: 1,
+	if rerun, err := systems().Run(t.Context(), harness.Case{System: "brittle", Seed: f.Smallest.Case.Seed, Clients: 1,
 		Duration: nemesis.Duration{Duration: 2 * time.Second}}); err == nil {
-		t.Errorf("all smaller ones could be judged: %d operations", len(again.History))
+		t.Errorf("every smaller case had a verdict: %d operations", len(rerun.History))
 	}
 }
 
@@ -426,7 +426,7 @@ func TestFindingIsWrittenAndDescribed(t *testing.T) {
 	dir := t.TempDir()
 	f, err := systems().Find(t.Context(), "forgets", harness.Search{Folder: dir})
 	if err != nil || f == nil {
-		t.Fatalf("%v, %v", f, err)
+		t.Fatalf("Find() = %v, %v; want a finding", f, err)
 	}
 	text := f.String()
 	for _, want := range []string{"not linearizable", "of n", "go test -v tribune/harness -harness.case " + f.Name} {
@@ -442,20 +442,20 @@ func TestFindingIsWrittenAndDescribed(t *testing.T) {
 	}
 	c, err := harness.Load(f.Name)
 	if err != nil || filepath.Dir(f.Name) != dir {
-		t.Fatalf("%s: %v", f.Name, err)
+		t.Fatalf("Load(%s) = %v, want a valid case in %s", f.Name, err, dir)
 	}
-	var story, every, page strings.Builder
-	r, err := systems().Story(t.Context(), c, harness.Told{Lines: &story, Every: &every, Page: &page, File: f.Name})
+	var events, every, page strings.Builder
+	r, err := systems().Story(t.Context(), c, harness.Told{Lines: &events, Every: &every, Page: &page, File: f.Name})
 	if err != nil || r.Problem != f.Smallest.Problem || r.Fingerprint != f.Smallest.Fingerprint {
-		t.Errorf("told, the case is another run: %q, %v", r.Problem, err)
+		t.Errorf("Story() diverged from the original run: %q, %v", r.Problem, err)
 	}
 	for _, want := range []string{"life     start 1", "the cell opens", "fault    ", "op       n put cell"} {
-		if !strings.Contains(story.String(), want) {
-			t.Errorf("the story does not tell of %q", want)
+		if !strings.Contains(events.String(), want) {
+			t.Errorf("the output of Story() lacks %q", want)
 		}
 	}
-	if strings.Contains(story.String(), "deliver") {
-		t.Error("the story tells of packets")
+	if strings.Contains(events.String(), "deliver") {
+		t.Error("the output of Story() includes packets")
 	}
 	all := trace.NewReader(strings.NewReader(every.String()))
 	var kinds []trace.Kind

@@ -28,7 +28,7 @@ func Kept(history []linearizability.Op) []linearizability.Anomaly {
 			shown[c.read.Key] = true
 		}
 	}
-	if len(shown) == 0 && len(all) >= enough {
+	if len(shown) == 0 && len(all) >= minComparisons {
 		r, w := all[0].read, all[0].write
 		return []linearizability.Anomaly{{Kind: "no read shows a value", Ops: []int{r.ID, w.ID}, Text: fmt.Sprintf(
 			"so lost writes cannot be found; after %s %s %s, the answer to %s %s was: %s", w.Kind, w.Key, w.Value, r.Kind, r.Key,
@@ -45,8 +45,8 @@ func Kept(history []linearizability.Op) []linearizability.Anomaly {
 	return lost
 }
 
-// enough is the number of comparisons of which one must show a written value.
-const enough = 10
+// minComparisons is the number of comparisons of which one must show a written value.
+const minComparisons = 10
 
 // comparison is a read, and the write that it must show.
 type comparison struct{ read, write linearizability.Op }
@@ -130,18 +130,19 @@ func before(r linearizability.Op, history []linearizability.Op) (last linearizab
 		case reads(w), w.ID == last.ID, w.Call > r.Return, !related(w.Key, r.Key):
 		case accepted(w) && w.Return > last.Call:
 			return last, false
-		case w.Outcome == linearizability.Unknown && w.Return+late > last.Call && (w.Value == "" || shows(r.Seen, w.Value)):
+		case w.Outcome == linearizability.Unknown && w.Return+maxRequestDelay > last.Call &&
+			(w.Value == "" || shows(r.Seen, w.Value)):
 			return last, false
 		}
 	}
 	return last, true
 }
 
-// late is the time for which a request can still reach a service after its client gave up: TCP repeats it once the
-// network is whole again.
-const late = 15 * time.Second
+// maxRequestDelay is the time for which a request can still reach a service after its client gave up: TCP
+// repeats it once the network is whole again.
+const maxRequestDelay = 15 * time.Second
 
-// related reports if one path is the other one, or beneath it.
+// related reports whether one path is the other one, or beneath it.
 func related(a, b string) bool {
 	return strings.HasPrefix(a+"/", b+"/") || strings.HasPrefix(b+"/", a+"/")
 }
@@ -152,7 +153,7 @@ func reads(o linearizability.Op) bool {
 	return strings.EqualFold(string(o.Kind), string(linearizability.Get))
 }
 
-// shows reports if a text has a value, and not only a longer one that begins like it.
+// shows reports whether a text has a value, and not only a longer one that begins like it.
 func shows(text, value string) bool {
 	for value != "" {
 		_, after, found := strings.Cut(text, value)

@@ -50,7 +50,7 @@ func TestKept(t *testing.T) {
 		"deleted beneath": {[]linearizability.Op{
 			answered("POST", "a", "c1-1", ok), answered("GET", "a", "[c1-1]", ok), beneath, answered("GET", "a", "[]", ok)}, ""},
 		"always in another form": {slices.Repeat([]linearizability.Op{
-			answered("POST", "a", "c1-1", ok), answered("GET", "a", "1 note", ok)}, enough), "no read shows a value"},
+			answered("POST", "a", "c1-1", ok), answered("GET", "a", "1 note", ok)}, minComparisons), "no read shows a value"},
 		"wrong path": {[]linearizability.Op{
 			answered("GET", "a", "404", ok), answered("GET", "a", "404", ok)}, "no request is accepted"},
 		"wrong values": {[]linearizability.Op{
@@ -71,7 +71,7 @@ func TestKept(t *testing.T) {
 			if got != c.want {
 				t.Errorf("found %q, want %q", got, c.want)
 			}
-			for i := range c.history { // at the same time, each answer is possible
+			for i := range c.history { // at the same time, each response is possible
 				c.history[i].Call = 0
 				c.history[i].Return = time.Minute
 			}

@@ -16,7 +16,7 @@ import (
 func (r Result) show(s System, file string, recording []byte, to io.Writer) error {
 	end := r.Case.Duration.Duration
 	p := page.Run{
-		Plan:  s.cast().Plan(s.cast().Draw(r.Case.Faults, r.Case.Seed, end), end),
+		Plan:  s.topology().Plan(s.topology().Draw(r.Case.Faults, r.Case.Seed, end), end),
 		Facts: r.facts(), Settings: string(casefile.Write(r.Case, Case{}, "")), Picture: r.verdict.Picture(),
 		Role: func(node string) string {
 			if slices.Contains(s.Nodes, node) {
@@ -27,10 +27,10 @@ func (r Result) show(s System, file string, recording []byte, to io.Writer) erro
 	}
 	every := strings.TrimSuffix(file, ".yaml") + ".trace"
 	p.Replay = []page.Command{
-		{Line: again(file), About: "run it again, and tell what happens"},
-		{Line: again(file) + " -" + traceFlag + " " + every, About: "write every event to a file, packets and " +
+		{Line: replayCommand(file), About: "run it again, and print its events"},
+		{Line: replayCommand(file) + " -" + traceFlag + " " + every, About: "write every event to a file, packets and " +
 			"writes to disks too"},
-		{Line: again(file) + " -" + debugFlag + " 'goto 0s; nodes'", About: "look into its nodes at a moment; help " +
+		{Line: replayCommand(file) + " -" + debugFlag + " 'goto 0s; nodes'", About: "inspect its nodes at any moment; help " +
 			"lists the commands"},
 		{Line: "simctl trace " + every, About: "print the events of that file; -node, -kind, -from and -to choose, " +
 			"-json is for programs"},
@@ -90,16 +90,16 @@ func (r Result) inWords() page.Verdict {
 		v.Findings = append(v.Findings, page.Finding{Kind: x.Invariant, Text: x.Text, At: int64(x.At)})
 	}
 	for _, e := range r.Ends {
-		if strings.HasPrefix(e.Text, panics) {
-			v.Findings = append(v.Findings, page.Finding{Kind: panicked, Text: e.Node + ": " +
-				strings.TrimPrefix(e.Text, panics), At: int64(e.At)})
+		if strings.HasPrefix(e.Text, panicPrefix) {
+			v.Findings = append(v.Findings, page.Finding{Kind: panicProblem, Text: e.Node + ": " +
+				strings.TrimPrefix(e.Text, panicPrefix), At: int64(e.At)})
 		}
 	}
 	for _, a := range r.Anomalies {
 		v.Findings = append(v.Findings, page.Finding{Kind: string(a.Kind), Text: a.Text, At: int64(a.At), Ops: a.Ops})
 	}
 	if len(v.Findings) > 0 {
-		if len(r.Anomalies) == 0 || sentence(r.Anomalies[0]) != r.Problem { // which stands there already
+		if len(r.Anomalies) == 0 || formatAnomaly(r.Anomalies[0]) != r.Problem { // which stands there already
 			v.Text = r.Problem
 		}
 		return v

@@ -13,12 +13,12 @@ import (
 
 // progress logs the progress of a search.
 type progress struct {
-	system string
-	cases  uint64 // in all
-	looked int    // cases that are done
-	logf   func(format string, args ...any)
-	begun  time.Time
-	told   time.Time
+	system   string
+	cases    uint64 // in all
+	finished int    // cases that are done
+	logf     func(format string, args ...any)
+	started  time.Time
+	lastLog  time.Time
 
 	mu      sync.Mutex // guards the fields below, which parallel runs add to
 	done    int
@@ -28,13 +28,13 @@ type progress struct {
 	reached map[string]bool
 }
 
-// tellEvery is the real time between two log lines.
-const tellEvery = 5 * time.Second
+// logInterval is the real time between two log lines.
+const logInterval = 5 * time.Second
 
 func newProgress(system string, o Search) *progress {
 	now := time.Now()
 	return &progress{
-		system: system, cases: o.Last - o.First + 1, logf: o.Logf, begun: now, told: now,
+		system: system, cases: o.Last - o.First + 1, logf: o.Logf, started: now, lastLog: now,
 		ops: map[linearizability.Outcome]int{}, faults: map[string]int{}, reached: map[string]bool{},
 	}
 }
@@ -58,19 +58,19 @@ func (p *progress) add(r Result) {
 
 // next counts a case, and logs the progress now and then.
 func (p *progress) next() {
-	if p.looked++; time.Since(p.told) < tellEvery {
+	if p.finished++; time.Since(p.lastLog) < logInterval {
 		return
 	}
-	p.told = time.Now()
+	p.lastLog = time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.logf("%s: %s", p.system, p.rate())
 }
 
 func (p *progress) rate() string {
-	took := time.Since(p.begun).Seconds()
+	took := time.Since(p.started).Seconds()
 	return fmt.Sprintf("%d cases of %d, %.1f runs a second, %.0f times real time, %d states reached",
-		p.looked, p.cases, float64(p.done)/took, p.virtual.Seconds()/took, len(p.reached))
+		p.finished, p.cases, float64(p.done)/took, p.virtual.Seconds()/took, len(p.reached))
 }
 
 // nothing logs the amount of work after a search without a finding, so that its reader can
@@ -78,12 +78,12 @@ func (p *progress) rate() string {
 func (p *progress) nothing() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var struck []string
+	var injected []string
 	for _, kind := range slices.Sorted(maps.Keys(p.faults)) {
-		struck = append(struck, fmt.Sprintf("%d %s", p.faults[kind], kind))
+		injected = append(injected, fmt.Sprintf("%d %s", p.faults[kind], kind))
 	}
 	p.logf("%s: nothing is wrong: %s", p.system, p.rate())
-	p.logf("%s: operations: %d done, %d that did not take effect, %d of which that is not known; faults: %s",
+	p.logf("%s: operations: %d done, %d that did not take effect, %d with unknown outcome; faults: %s",
 		p.system, p.ops[linearizability.OK], p.ops[linearizability.Failed], p.ops[linearizability.Unknown],
-		strings.Join(struck, ", "))
+		strings.Join(injected, ", "))
 }

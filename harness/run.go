@@ -23,16 +23,16 @@ import (
 
 // run is a run of a case, in its own process. It is a system for package runs.
 type run struct {
-	system  System
-	c       Case
-	world   *sim.World
-	nemesis *nemesis.Nemesis
-	clients []*sim.Node
-	down    map[string]int // by node: the number of faults that keep it down
-	calm    bool           // clients do their last operations
-	roles   roles
-	stop    chan struct{} // closed when the clients are done
-	answer  answer
+	system   System
+	c        Case
+	world    *sim.World
+	nemesis  *nemesis.Nemesis
+	clients  []*sim.Node
+	down     map[string]int // by node: the number of faults that keep it down
+	draining bool           // clients do their last operations
+	roles    roles
+	stop     chan struct{} // closed when the clients are done
+	answer   childResult
 }
 
 var (
@@ -40,18 +40,18 @@ var (
 	_ runs.System     = (*run)(nil)
 )
 
-// startAgain is the time until a supervisor restarts a process that has ended.
-const startAgain = time.Second
+// restartDelay is the time until a supervisor restarts a process that has ended.
+const restartDelay = time.Second
 
 // lastOperations is the number of operations of each client after the end of all faults.
 const lastOperations = 5
 
 // newRun adds the nodes to the world, and arms the faults.
-func newRun(w *sim.World, s System, c Case, strikes []nemesis.Strike) *run {
+func newRun(w *sim.World, s System, c Case, injections []nemesis.Strike) *run {
 	r := &run{system: s, c: c, world: w, down: map[string]int{}, stop: make(chan struct{})}
 	r.roles = roles{world: w, system: s, reports: map[string]*report{}}
-	r.nemesis = nemesis.New(w, s.cast(), r)
-	r.nemesis.Aim(strikes)
+	r.nemesis = nemesis.New(w, s.topology(), r)
+	r.nemesis.Aim(injections)
 	for i, name := range s.Nodes {
 		w.AddNode(sim.NodeConfig{Name: name, Addrs: s.addresses(0, i+1), Disk: s.Disk, Clock: c.clock(name)})
 	}
@@ -67,10 +67,10 @@ func (r *run) Start() {
 		r.start(name)
 	}
 	for i := range r.c.Clients {
-		r.startClient(i+1, r.converse)
+		r.startClient(i+1, r.runClient)
 	}
 	if r.system.Look != nil || r.system.State != nil || len(r.system.Roles) > 0 {
-		go r.look()
+		go r.poll()
 	}
 }
 
@@ -80,7 +80,7 @@ func (r *run) Calm() {}
 // Recover implements runs.System.
 func (r *run) Recover(time.Duration) {
 	time.Sleep(r.system.Settle)
-	r.calm = true
+	r.draining = true
 	r.await(r.attempts())
 	r.answer.Loopback = r.loopback()
 	r.agree()
@@ -137,7 +137,7 @@ func (r *run) await(limit time.Duration) {
 				return
 			}
 		case <-late:
-			r.answer.Broken = n.Name() + " does not come back from Do: it must return when its context ends"
+			r.answer.Broken = n.Name() + " does not return from Do: it must return when its context ends"
 			return
 		}
 	}
@@ -165,16 +165,16 @@ func (r *run) loopback() string {
 	return ""
 }
 
-// lookEvery is the interval at which Roles, State and Look are called.
-const lookEvery = 50 * time.Millisecond
+// pollInterval is the interval at which Roles, State and Look are called.
+const pollInterval = 50 * time.Millisecond
 
-func (r *run) look() {
-	for t := time.Tick(lookEvery); ; {
+func (r *run) poll() {
+	for t := time.Tick(pollInterval); ; {
 		select {
 		case <-r.stop:
 			return
 		case <-t:
-			r.roles.look()
+			r.roles.poll()
 			if r.system.Look != nil {
 				r.system.Look(r.world)
 			}
@@ -194,8 +194,8 @@ func (s System) addresses(net, n int) []netip.Addr {
 	return all
 }
 
-// ownPoints lists the program's own triggers.
-func (s System) ownPoints() []nemesis.Point {
+// customTriggers lists the program's own triggers.
+func (s System) customTriggers() []nemesis.Point {
 	builtin := nemesis.Points()
 	return slices.DeleteFunc(slices.Clone(s.Faults.Points), func(p nemesis.Point) bool {
 		known := slices.ContainsFunc(builtin, func(of nemesis.Point) bool { return of.Name == p.Name })
@@ -203,9 +203,9 @@ func (s System) ownPoints() []nemesis.Point {
 	})
 }
 
-// cast lists the possible targets of faults.
-func (s System) cast() nemesis.Cast {
-	c := nemesis.Cast{Servers: s.Nodes, Points: s.ownPoints()}
+// topology lists the possible targets of faults.
+func (s System) topology() nemesis.Cast {
+	c := nemesis.Cast{Servers: s.Nodes, Points: s.customTriggers()}
 	for _, name := range slices.Sorted(maps.Keys(s.Roles)) {
 		c.Roles = append(c.Roles, nemesis.Role{Name: name, Words: "the " + name + " of that time"})
 	}
@@ -224,21 +224,21 @@ func (r *run) start(name string) {
 	} else {
 		node.Start(r.system.Program(name))
 	}
-	life := node.Starts()
+	incarnation := node.Starts()
 	go func() {
 		node.Wait()
 		if err := node.Err(); err != nil {
 			r.answer.Ends = append(r.answer.Ends, End{r.world.Now(), name, err.Error()})
 		}
-		time.Sleep(startAgain)
-		if node.Starts() == life {
+		time.Sleep(restartDelay)
+		if node.Starts() == incarnation {
 			r.start(name)
 		}
 	}()
 }
 
 // Who implements nemesis.Cluster.
-func (r *run) Who(role string) string { return r.roles.who(role) }
+func (r *run) Who(role string) string { return r.roles.holder(role) }
 
 // Down implements nemesis.Cluster.
 func (r *run) Down(node string, end func()) {
@@ -261,11 +261,11 @@ func (r *run) Begin(nemesis.Strike, []string) (end func()) { return func() {} }
 
 // record records an operation in the trace, without the empty words.
 func (r *run) record(client, node string, words ...string) {
-	said := slices.DeleteFunc(words, func(w string) bool { return w == "" })
-	r.world.Recordf(trace.Op, client, node, "%s", strings.Join(said, " "))
+	output := slices.DeleteFunc(words, func(w string) bool { return w == "" })
+	r.world.Recordf(trace.Op, client, node, "%s", strings.Join(output, " "))
 }
 
-// found describes the answer of an operation.
+// found describes the response of an operation.
 func found(o linearizability.Op) string {
 	if o.Outcome == linearizability.OK && o.Kind == linearizability.Get && !o.Found {
 		return "nothing"
@@ -294,12 +294,12 @@ func (r *run) startClient(number int, work func(context.Context, *Client)) {
 	})
 }
 
-// converse carries out a client's operations, one after the other.
-func (r *run) converse(ctx context.Context, c *Client) {
+// runClient executes a client's operations, one after the other.
+func (r *run) runClient(ctx context.Context, c *Client) {
 	for last := 0; last < lastOperations; {
 		// An even spread around the mean: clients do not move in step.
 		time.Sleep(time.Duration((0.5 + c.Draws.Float64()) * float64(r.system.Every)))
-		if r.calm {
+		if r.draining {
 			last++
 		}
 		c.Operations++
@@ -307,7 +307,7 @@ func (r *run) converse(ctx context.Context, c *Client) {
 	}
 }
 
-// operate does an operation, adds it to the history, and reports if it succeeded.
+// operate does an operation, adds it to the history, and reports whether it succeeded.
 func (r *run) operate(ctx context.Context, c *Client, o linearizability.Op) bool {
 	if !utf8.ValidString(o.Key) || !utf8.ValidString(o.Value) { // JSON would make different values equal
 		r.answer.Broken = fmt.Sprintf("Draw gives %s an operation on %q with value %q: both must be UTF-8; give "+

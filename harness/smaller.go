@@ -19,7 +19,7 @@ type attempts struct {
 	failing map[string]Result // by oneLine(case)
 }
 
-// fails reports if a case fails in the same way. An error is not the same failure.
+// fails reports whether a case fails in the same way. An error is not the same failure.
 func (a *attempts) fails(ctx context.Context, c Case) (bool, error) {
 	r, _, err := a.all.run(ctx, c, runs.Options{Passages: hits})
 	fails := err == nil && signature(r.Problem) == a.failure
@@ -58,10 +58,10 @@ func (a *attempts) anchor(ctx context.Context, smallest Case) error {
 	_, err := nemesis.Anchoring{
 		Passages: func(ctx context.Context, faults []nemesis.Fault) ([]nemesis.Passage, bool) {
 			if r := a.finding.Smallest; r.Fingerprint != "" { // it is the last case that failed
-				return r.passages, true
+				return r.hits, true
 			}
 			r, _, err := a.all.run(ctx, with(faults), runs.Options{Passages: hits})
-			return r.passages, err == nil
+			return r.hits, err == nil
 		},
 		Fails: func(ctx context.Context, faults []nemesis.Fault) (bool, error) {
 			last = with(faults)

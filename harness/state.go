@@ -31,22 +31,22 @@ type roles struct {
 
 // report is a call of System.State.
 type report struct {
-	life    int // the process that was asked, see sim.Node.Starts
-	pending bool
-	state   State
+	incarnation int // the process that was asked, see sim.Node.Starts
+	pending     bool
+	state       State
 }
 
-// look updates the roles.
-func (r *roles) look() {
+// poll updates the roles.
+func (r *roles) poll() {
 	at := r.world.Now()
 	if r.system.State != nil {
 		for _, name := range r.system.Nodes {
-			r.ask(r.world.Node(name))
+			r.query(r.world.Node(name))
 		}
-		time.Sleep(time.Nanosecond) // after which all answers that need no time are there
+		time.Sleep(time.Nanosecond) // after which all responses that need no time are there
 	}
 	var now []Held
-	for _, role := range r.system.cast().Roles {
+	for _, role := range r.system.topology().Roles {
 		if get := r.system.Roles[role.Name]; get != nil {
 			if node := get(); node != "" {
 				now = append(now, Held{Role: role.Name, Node: node})
@@ -61,15 +61,15 @@ func (r *roles) look() {
 	r.update(at, now)
 }
 
-// ask asks a node for its state. A paused or blocked node keeps its last one.
-func (r *roles) ask(n *sim.Node) {
+// query asks a node for its state. A paused or blocked node keeps its last one.
+func (r *roles) query(n *sim.Node) {
 	last := r.reports[n.Name()]
 	switch {
 	case !n.Running():
 		delete(r.reports, n.Name())
 		return
-	case last == nil || last.life != n.Starts():
-		last = &report{life: n.Starts()}
+	case last == nil || last.incarnation != n.Starts():
+		last = &report{incarnation: n.Starts()}
 		r.reports[n.Name()] = last
 	case last.pending || n.Paused():
 		return
@@ -81,15 +81,17 @@ func (r *roles) ask(n *sim.Node) {
 	})
 }
 
-// update ends the roles that are over, and begins the new ones. A process that was started again has its role anew.
+// update ends the roles that are over, and begins the new ones. A process that was restarted begins a new interval.
 func (r *roles) update(at time.Duration, now []Held) {
 	for i := range now {
 		if n := r.world.Node(now[i].Node); n != nil {
-			now[i].life = n.Starts()
+			now[i].incarnation = n.Starts()
 		}
 	}
 	same := func(a Held) func(Held) bool {
-		return func(b Held) bool { return a.Role == b.Role && a.Node == b.Node && a.Term == b.Term && a.life == b.life }
+		return func(b Held) bool {
+			return a.Role == b.Role && a.Node == b.Node && a.Term == b.Term && a.incarnation == b.incarnation
+		}
 	}
 	for i, h := range r.held {
 		if h.Until != 0 {
@@ -107,8 +109,8 @@ func (r *roles) update(at time.Duration, now []Held) {
 	}
 }
 
-// who returns the node that has a role, in the latest term if there are several; "" for none.
-func (r *roles) who(role string) string {
+// holder returns the node that has a role, in the latest term if there are several; "" for none.
+func (r *roles) holder(role string) string {
 	if get := r.system.Roles[role]; get != nil {
 		return get()
 	}

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -53,13 +54,13 @@ type System struct {
 	Clients int
 	// Draw draws a client's next operation. Each written value must be unique.
 	Draw func(c *Client) linearizability.Op
-	// Do carries out an operation and fills in the answer; for a cas and a delete-cas that
+	// Do executes an operation and fills in the response; for a cas and a delete-cas that
 	// includes Done. After an error the operation may have taken effect, now or later, or
 	// not. An error that wraps ErrUntouched means that it has not, and never will.
 	Do func(ctx context.Context, c *Client, o *linearizability.Op) error
 	// Every is the mean time between two operations of a client; 0: 100 ms.
 	Every time.Duration
-	// Patience is the time limit of an operation; 0: 2 s.
+	// Patience is the timeout of an operation; 0: 2 s.
 	Patience time.Duration
 
 	// Faults are drawn from this mix. Its zero fields have defaults: the kinds and shapes of
@@ -75,7 +76,7 @@ type System struct {
 	// Disk configures the disks of the nodes. By default a name is durable after a sync of its
 	// directory, as in POSIX; with Ordered the disk behaves like ext4.
 	Disk simdisk.Options
-	// Duration is the length of the phase with faults, in virtual time; 0: 30 s.
+	// Duration is the length of the fault phase, in virtual time; 0: 30 s.
 	Duration time.Duration
 	// Settle is the time between the end of all faults and the last operations of the
 	// clients; 0: 10 s.
@@ -134,12 +135,12 @@ func (all Systems) get(name string) (System, error) {
 	if err := s.valid(); err != nil {
 		return s, fmt.Errorf("system %q: %w", name, err)
 	}
-	orElse(&s.Clients, 3)
-	orElse(&s.Every, 100*time.Millisecond)
-	orElse(&s.Patience, 2*time.Second)
-	orElse(&s.Network, "lan")
-	orElse(&s.Duration, 30*time.Second)
-	orElse(&s.Settle, 10*time.Second)
+	s.Clients = cmp.Or(s.Clients, 3)
+	s.Every = cmp.Or(s.Every, 100*time.Millisecond)
+	s.Patience = cmp.Or(s.Patience, 2*time.Second)
+	s.Network = cmp.Or(s.Network, "lan")
+	s.Duration = cmp.Or(s.Duration, 30*time.Second)
+	s.Settle = cmp.Or(s.Settle, 10*time.Second)
 	stormy := nemesis.Stormy()
 	if s.Faults.Kinds == nil {
 		s.Faults.Kinds = stormy.Kinds
@@ -147,23 +148,16 @@ func (all Systems) get(name string) (System, error) {
 	if len(s.Faults.Shapes) == 0 {
 		s.Faults.Shapes = stormy.Shapes
 	}
-	orElse(&s.Faults.Percent, 50)
+	s.Faults.Percent = cmp.Or(s.Faults.Percent, 50)
 	if s.Faults.Points == nil {
-		s.Faults.Points = s.cast().AllPoints()
+		s.Faults.Points = s.topology().AllPoints()
 	}
-	orElse(&s.Faults.Aimed, 25)
+	s.Faults.Aimed = cmp.Or(s.Faults.Aimed, 25)
 	if len(s.Faults.Targets) == 0 {
 		s.Faults.Targets = []string{"random", "random", "majority"}
 		s.Faults.Targets = append(s.Faults.Targets, slices.Sorted(maps.Keys(s.Roles))...)
 	}
 	return s, nil
-}
-
-func orElse[T comparable](value *T, usual T) {
-	var zero T
-	if *value == zero {
-		*value = usual
-	}
 }
 
 // programs lists the import paths of the nodes' programs.
@@ -188,10 +182,10 @@ func (all Systems) programs() []string {
 // timeline for a browser, and -harness.debug COMMANDS opens the run in the debugger.
 func (all Systems) Main(m *testing.M) {
 	launch.ChildMain(all.children())
-	began()
+	processStart()
 	pkg := launch.TestPackage()
 	if pkg == "" {
-		fmt.Fprintln(os.Stderr, "harness: this binary does not know what package it is of: build it with modules")
+		fmt.Fprintln(os.Stderr, "harness: this binary has no build information: build it with modules")
 		os.Exit(2)
 	}
 	launch.Ensure(pkg, true, all.programs()...)

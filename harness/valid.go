@@ -37,7 +37,7 @@ func (s System) valid() error {
 		case name == "":
 			return errors.New("a node has no name")
 		case err == nil:
-			return fmt.Errorf("a node cannot be called %s: clients are called so", name)
+			return fmt.Errorf("a node cannot be called %s: that name is reserved for clients", name)
 		case slices.Contains(s.Nodes[:i], name):
 			return fmt.Errorf("two nodes are called %s", name)
 		}
@@ -62,8 +62,8 @@ func (s System) valid() error {
 		}
 	}
 	return errors.Join(
-		between("len(Nodes)", len(s.Nodes), 1, mostMachines),
-		between("Clients", s.Clients, 0, mostMachines),
+		between("len(Nodes)", len(s.Nodes), 1, maxMachines),
+		between("Clients", s.Clients, 0, maxMachines),
 		notNegative("Every", s.Every),
 		notNegative("Patience", s.Patience),
 		notNegative("Duration", s.Duration),
@@ -71,19 +71,19 @@ func (s System) valid() error {
 		between("Faults.Percent", s.Faults.Percent, 0, 100),
 		between("Faults.Aimed", s.Faults.Aimed, 0, 100),
 		between("Faults.Together", s.Faults.Together, 0, 100),
-		s.cast().CheckPoints(),
+		s.topology().CheckPoints(),
 		s.validMix(),
 		s.validPoints(),
 	)
 }
 
-// mostMachines limits the number of nodes, and of clients: their addresses differ in the
+// maxMachines limits the number of nodes, and of clients: their addresses differ in the
 // last byte.
-const mostMachines = 254
+const maxMachines = 254
 
-func between(field string, value, least, most int) error {
-	if value < least || value > most {
-		return fmt.Errorf("%s is %d, and must be between %d and %d", field, value, least, most)
+func between(field string, value, lo, hi int) error {
+	if value < lo || value > hi {
+		return fmt.Errorf("%s is %d, and must be between %d and %d", field, value, lo, hi)
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ func notNegative(field string, d time.Duration) error {
 
 // validMix checks the names in the mix of faults.
 func (s System) validMix() error {
-	known := s.cast().KindNames()
+	known := s.topology().KindNames()
 	for _, kind := range s.Faults.Kinds {
 		if !slices.Contains(known, kind) {
 			return fmt.Errorf("Faults.Kinds: no fault is called %q; there are %s%s", kind, strings.Join(known, ", "),
@@ -115,7 +115,7 @@ func (s System) validMix() error {
 			"the shapes out")
 	}
 	for _, target := range s.Faults.Targets {
-		if err := s.cast().Check(nemesis.Fault{Kind: "kill", Target: target}, math.MaxInt64); err != nil {
+		if err := s.topology().Check(nemesis.Fault{Kind: "kill", Target: target}, math.MaxInt64); err != nil {
 			return fmt.Errorf("Faults.Targets: %w", err)
 		}
 	}
@@ -135,7 +135,7 @@ func (s System) validPoints() error {
 		return nil
 	}
 	var known []string
-	for _, p := range s.cast().AllPoints() {
+	for _, p := range s.topology().AllPoints() {
 		known = append(known, p.Name)
 	}
 	for _, p := range points {
@@ -174,27 +174,27 @@ func (o Search) valid() error {
 // of an unknown kind. A fault after the end of the run is allowed: shrinking makes such
 // cases for a while.
 func (s System) validCase(c Case) error {
-	if err := errors.Join(at("clients", between("clients", c.Clients, 1, mostMachines)),
+	if err := errors.Join(at("clients", between("clients", c.Clients, 1, maxMachines)),
 		at("duration", notNegative("duration", c.Duration.Duration)), c.Surroundings.valid()); err != nil {
 		return err
 	}
-	cast := s.cast()
+	topology := s.topology()
 	for i, f := range c.Faults {
-		if err := cast.Check(f, math.MaxInt64); err != nil {
-			place := fmt.Sprintf("faults[%d]", i)
+		if err := topology.Check(f, math.MaxInt64); err != nil {
+			path := fmt.Sprintf("faults[%d]", i)
 			if p := (*nemesis.Problem)(nil); errors.As(err, &p) && p.Field != "" {
-				place += "." + p.Field
+				path += "." + p.Field
 			}
-			return at(place, fmt.Errorf("fault %d: %w", i+1, err))
+			return at(path, fmt.Errorf("fault %d: %w", i+1, err))
 		}
 	}
 	return nil
 }
 
-// fitting returns the faults that fit the system.
-func (s System) fitting(faults []nemesis.Fault) []nemesis.Fault {
-	cast := s.cast()
+// applicableFaults returns the faults that fit the system.
+func (s System) applicableFaults(faults []nemesis.Fault) []nemesis.Fault {
+	topology := s.topology()
 	return slices.DeleteFunc(slices.Clone(faults), func(f nemesis.Fault) bool {
-		return cast.Check(f, math.MaxInt64) != nil
+		return topology.Check(f, math.MaxInt64) != nil
 	})
 }

@@ -14,8 +14,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// mistaken is a system that makes sense but for a change.
-func mistaken(change func(*System)) Systems {
+// systemWith returns a valid system with one change applied.
+func systemWith(change func(*System)) Systems {
 	s := System{
 		Nodes:   []string{"a"},
 		Program: func(string) sim.Program { return nil },
@@ -61,14 +61,14 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 			s.Anomalies = func([]linearizability.Op) []linearizability.Anomaly { return nil }
 		},
 	} {
-		if _, err := mistaken(change).Find(t.Context(), "s", Search{}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := systemWith(change).Find(t.Context(), "s", Search{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, and not: %s", err, want)
 		}
 	}
 }
 
-// TestAMistakeInAFileHasItsLine: of a case that was read from a file, each error names the line of its cause.
-func TestAMistakeInAFileHasItsLine(t *testing.T) {
+// TestErrorInFileNamesItsLine: of a case that was read from a file, each error names the line of its cause.
+func TestErrorInFileNamesItsLine(t *testing.T) {
 	for text, want := range map[string]string{
 		"seed: 1\nsystem: left":             `:2: there is no system "left"`,
 		"system: s\nclients: 500":           ":2: clients is 500, and must be ",
@@ -84,7 +84,7 @@ func TestAMistakeInAFileHasItsLine(t *testing.T) {
 		}
 		c, err := Load(file)
 		if err == nil {
-			_, err = mistaken(func(*System) {}).Run(t.Context(), c)
+			_, err = systemWith(func(*System) {}).Run(t.Context(), c)
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), file+want) {
 			t.Errorf("%s\n%v, and not: %s", text, err, file+want)
@@ -103,9 +103,9 @@ func TestInvalidSearchesAreRefused(t *testing.T) {
 		`no network model is called "wlan"`: {Bounds: Bounds{Network: []string{"wlan"}}},
 		`"pcb" is none of`:                  {Bounds: Bounds{Schedule: []string{"pcb"}}},
 	} {
-		_, err := mistaken(func(*System) {}).Find(t.Context(), "s", search)
+		_, err := systemWith(func(*System) {}).Find(t.Context(), "s", search)
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%+v: %v", search, err)
+			t.Errorf("Find(%+v) = %v, want an error containing %q", search, err, want)
 		}
 	}
 }
@@ -138,7 +138,7 @@ func TestDrawnFaultsFollowTheMix(t *testing.T) {
 		"points without a percentage": {nemesis.Mix{Points: nemesis.Points()}, someWait},
 		"no faults":                   {nemesis.Mix{Kinds: []string{}}, noFaults},
 	} {
-		s, err := mistaken(func(s *System) { s.Faults = c.mix }).get("s")
+		s, err := systemWith(func(s *System) { s.Faults = c.mix }).get("s")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 	"tribune/sim"
 )
 
-// A fault that waits for a connection strikes the other side, and there is none when it is
+// A fault that waits for a connection targets the other side, and there is none when it is
 // made to wait for a process instead.
 func TestVariedCasesAreValid(t *testing.T) {
 	all := Systems{"any": {

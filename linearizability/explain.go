@@ -137,7 +137,7 @@ func value(o Op) string {
 // writes are no evidence against other reads: otherwise one stale read would make the later
 // correct ones look wrong.
 func (r *reader) anomalies() []Anomaly {
-	byWrites := r.misreads(func(i int) *Anomaly {
+	byWrites := r.readAnomalies(func(i int) *Anomaly {
 		if r.history[i].Found {
 			return r.value(i, r.writes)
 		}
@@ -148,7 +148,7 @@ func (r *reader) anomalies() []Anomaly {
 		wrong[a.Ops[0]] = true
 	}
 	r.reads = slices.DeleteFunc(r.reads, func(p proof) bool { return wrong[r.history[p.op].ID] })
-	byReads := r.misreads(func(i int) *Anomaly {
+	byReads := r.readAnomalies(func(i int) *Anomaly {
 		switch {
 		case wrong[r.history[i].ID]:
 			return nil
@@ -165,21 +165,21 @@ func (r *reader) anomalies() []Anomaly {
 	return all[:min(len(all), maxAnomalies)]
 }
 
-// misreads calls ask for each read, and collects the anomalies.
-func (r *reader) misreads(ask func(i int) *Anomaly) []Anomaly {
+// readAnomalies calls check for each read, and collects the anomalies.
+func (r *reader) readAnomalies(check func(i int) *Anomaly) []Anomaly {
 	var all []Anomaly
 	for _, i := range r.ops {
 		if r.history[i].Kind != Get {
 			continue
 		}
-		if a := ask(i); a != nil {
+		if a := check(i); a != nil {
 			all = append(all, *a)
 		}
 	}
 	return all
 }
 
-// anomaly returns an anomaly of operations, given by their places in the history.
+// anomaly returns an anomaly of operations, given by their indexes in the history.
 func (r *reader) anomaly(kind AnomalyKind, ops []int, format string, args ...any) *Anomaly {
 	a := &Anomaly{Kind: kind, Key: r.key, At: r.history[ops[0]].Call, Text: fmt.Sprintf(format, args...)}
 	for _, i := range ops {
@@ -210,15 +210,15 @@ func (r *reader) value(i int, by evidence) *Anomaly {
 			continue
 		}
 		if x := by.between(r.history[there].Return, o.Call, value(o)); x >= 0 {
-			return r.gone(i, there, x)
+			return r.staleRead(i, there, x)
 		}
 	}
 	return nil
 }
 
-// gone is the anomaly of a read that returned a replaced value: operation there proves that
+// staleRead is the anomaly of a read that returned a replaced value: operation there proves that
 // the value existed, and the later operation x that it was replaced.
-func (r *reader) gone(i, there, x int) *Anomaly {
+func (r *reader) staleRead(i, there, x int) *Anomaly {
 	o := r.history[i]
 	before := r.history[there]
 	after := r.history[x]
@@ -275,7 +275,7 @@ func (r *reader) nothing(i int, by evidence) *Anomaly {
 
 // unread reports whether no read returned the write's value, or a later one, by a given time.
 func (r *reader) unread(write int, by time.Duration) bool {
-	began := r.history[write].Call
+	start := r.history[write].Call
 	for _, p := range r.reads {
 		o := r.history[p.op]
 		if !o.Found {
@@ -284,7 +284,7 @@ func (r *reader) unread(write int, by time.Duration) bool {
 		if o.Seen == r.history[write].Value {
 			return false
 		}
-		if w, ok := r.writers[o.Seen]; ok && o.Return <= by && r.history[w].Call > began {
+		if w, ok := r.writers[o.Seen]; ok && o.Return <= by && r.history[w].Call > start {
 			return false
 		}
 	}

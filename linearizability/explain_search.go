@@ -26,7 +26,7 @@ type reduction struct {
 }
 
 // reduce returns a small set of operations without a valid order, and the operation that
-// completes the contradiction. At the time limit it returns the smallest set so far, or false
+// completes the contradiction. At the timeout it returns the smallest set so far, or false
 // if even the whole set could not be checked.
 func (p reduction) reduce(limit time.Duration) (set []int, last int, ok bool) {
 	deadline := time.Now().Add(limit)
@@ -256,7 +256,7 @@ func onKey(history []Txn, key string) []Anomaly {
 }
 
 func reduceTxns(history []Txn, ops []int, name string) reduction {
-	model := ledgerModel(strings.Split(name, "+"))
+	model := txnModel(strings.Split(name, "+"))
 	return reduction{
 		ops:  ops,
 		id:   func(i int) int { return history[i].ID },
@@ -396,8 +396,8 @@ func abbreviated(session string) string { return session[:min(len(session), 8)] 
 
 // Limits of a picture that a person can read.
 const (
-	pictured     = 600
-	picturedTime = 2 * time.Second
+	maxVisualizedOps = 600
+	visualizeTimeout = 2 * time.Second
 )
 
 // Focus returns a result with a smaller picture. Its history ends where the anomalies prove the
@@ -434,11 +434,11 @@ func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Re
 		}
 	}
 	// Removing reads leaves more writes that were never read.
-	for pass := 0; pass < 2 && len(ops) > pictured; pass++ {
+	for pass := 0; pass < 2 && len(ops) > maxVisualizedOps; pass++ {
 		idle := idleOps(history, ops)
 		ops = slices.DeleteFunc(ops, func(i int) bool {
 			_, out := slices.BinarySearch(idle, i)
-			return out && !named[history[i].ID] && history[i].Return < at-picturedTime
+			return out && !named[history[i].ID] && history[i].Return < at-visualizeTimeout
 		})
 	}
 	model := register()

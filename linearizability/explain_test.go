@@ -43,23 +43,23 @@ func lost(o op) op {
 	return o
 }
 
-// sentence is a history that is not linearizable, and its explanation.
-type sentence struct {
+// explainCase is a history that is not linearizable, and its explanation.
+type explainCase struct {
 	name    string
 	history []op
 	kind    linearizability.AnomalyKind
-	ops     []int // places in the history
+	ops     []int // indexes in the history
 	text    string
 }
 
 // firstID is the ID of the first operation in a history of these tests, so that IDs differ from
-// places.
+// indexes.
 const firstID = 100
 
-// ids returns the IDs of the operations at places in a history.
-func ids(places []int) []int {
+// ids returns the IDs of the operations at indexes in a history.
+func ids(indexes []int) []int {
 	var all []int
-	for _, i := range places {
+	for _, i := range indexes {
 		all = append(all, firstID+i)
 	}
 	return all
@@ -74,7 +74,7 @@ func numbered(history []op) []op {
 }
 
 func TestExplainWrongReads(t *testing.T) {
-	checkExplained(t, []sentence{
+	checkExplained(t, []explainCase{
 		{
 			"a value that was overwritten",
 			[]op{put(1, "4", 0, 10), put(1, "7", 20, 30), read(2, "7", 0, 31, 32), read(3, "4", 0, 40, 50)},
@@ -129,7 +129,7 @@ func TestExplainWrongReads(t *testing.T) {
 }
 
 func TestExplainWrongIndexes(t *testing.T) {
-	checkExplained(t, []sentence{
+	checkExplained(t, []explainCase{
 		{
 			"two successful CAS from one index",
 			[]op{put(1, "4", 0, 10), read(1, "4", 5, 20, 30), cas(1, "a", 5, true, 40, 90), cas(2, "b", 5, true, 41, 90)},
@@ -176,7 +176,7 @@ func TestExplainWrongIndexes(t *testing.T) {
 	})
 }
 
-func checkExplained(t *testing.T, cases []sentence) {
+func checkExplained(t *testing.T, cases []explainCase) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			r := linearizability.Check(numbered(c.history), linearizability.DefaultBudget)
@@ -261,7 +261,7 @@ func TestExplainFindsNothingInValidHistory(t *testing.T) {
 	h := []op{put(1, "4", 0, 10), read(2, "4", 5, 20, 30)}
 	r := linearizability.Check(h, linearizability.DefaultBudget)
 	if all := linearizability.Explain(h, r, time.Minute); len(all) > 0 {
-		t.Errorf("%v", all)
+		t.Errorf("Explain(valid history) = %v, want none", all)
 	}
 }
 

@@ -43,7 +43,7 @@ type LockOp struct {
 // CheckLock checks the history of one lock and its sessions. Initially the lock is free, its
 // token is 0 and all sessions are alive.
 //
-// A session may end by itself at any moment. It then stays ended, and its lock becomes free. A
+// A session may expire at any moment. It then stays ended, and its lock becomes free. A
 // free lock goes to any live session that acquires it. It refuses only during a lock-delay: the
 // last holder's session ended, and the lock was not acquired since. Each acquisition has the
 // next token.
@@ -133,8 +133,8 @@ type lock struct {
 }
 
 const (
-	perSession = 4
-	over       = "\xff\xff\xff\xff" // the session has ended
+	perSession   = 4
+	sessionEnded = "\xff\xff\xff\xff" // the session has ended
 )
 
 // proofs encodes a number of remaining proofs.
@@ -151,21 +151,21 @@ func (l lock) put(session int, is string) lock {
 	return l
 }
 
-// prove consumes a proof that a session is alive, and reports if it can be.
+// prove consumes a proof that a session is alive, and reports whether it can be.
 func (l lock) prove(session int) (lock, bool) {
 	is := l.of(session)
-	if is == over {
+	if is == sessionEnded {
 		return l, false
 	}
 	return l.put(session, proofs(int(binary.BigEndian.Uint32([]byte(is)))-1)), true
 }
 
-// end ends a session, and reports if it can: no later answer proves it alive.
+// end ends a session, and reports whether it can: no later answer proves it alive.
 func (l lock) end(session int) (lock, bool) {
-	if is := l.of(session); is != over && is != proofs(0) {
+	if is := l.of(session); is != sessionEnded && is != proofs(0) {
 		return l, false
 	}
-	l = l.put(session, over)
+	l = l.put(session, sessionEnded)
 	if l.holder == session {
 		l.holder = 0
 		l.delayed = true
@@ -220,7 +220,7 @@ func (l lock) step(o LockOp, w sessionFacts) []any {
 	return []any{next}
 }
 
-// apply runs an operation, and reports if its result is possible. Operations with an
+// apply runs an operation, and reports whether its result is possible. Operations with an
 // unknown outcome that come before the closing take effect.
 func (l lock) apply(o LockOp, w sessionFacts) (lock, bool) {
 	if s := o.Alive(); s != "" {
@@ -255,7 +255,7 @@ func (l lock) apply(o LockOp, w sessionFacts) (lock, bool) {
 
 func (l lock) acquire(session int, w sessionFacts) (lock, bool) {
 	switch {
-	case l.of(session) == over:
+	case l.of(session) == sessionEnded:
 		return l, false
 	case l.holder == session:
 		return l, true

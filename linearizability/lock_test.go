@@ -156,7 +156,7 @@ func TestLockIsLinearizable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := turns(t)
 		if r := linearizability.CheckLock(h, linearizability.DefaultBudget); r.Verdict != linearizability.Holds {
-			t.Fatalf("%s\n%+v", r.Verdict, h)
+			t.Fatalf("CheckLock() = %s, want %s; history:\n%+v", r.Verdict, linearizability.Holds, h)
 		}
 	})
 }

@@ -61,7 +61,7 @@ func CheckTxns(history []Txn, budget Budget) Result {
 	groups := group(history)
 	for _, name := range sorted(groups) {
 		r.Ops += len(groups[name])
-		r.check(name, ledgerModel(strings.Split(name, "+")), calls(groups[name]), budget)
+		r.check(name, txnModel(strings.Split(name, "+")), calls(groups[name]), budget)
 	}
 	return r
 }
@@ -157,27 +157,27 @@ func closed(history []call) []porcupine.Operation {
 	})
 }
 
-// ledger is the state of a group of keys, sorted.
-type ledger struct {
+// txnState is the state of a group of keys, sorted.
+type txnState struct {
 	keys    []string
-	entries []line // by key
-	latest  uint64 // the highest index known in the group so far
+	entries []keyState // by key
+	latest  uint64     // the highest index known in the group so far
 	closed  bool
 }
 
-// line is the state of a key in a ledger. While its index is unknown, it is above latest and,
+// keyState is the state of a key in a txnState. While its index is unknown, it is above latest and,
 // if before is not 0, below before. All writes of a transaction have the same index.
-type line struct {
+type keyState struct {
 	entry
 	before uint64
 	writer int // the number of the transaction that wrote it, in order, while the index is unknown
 }
 
-func ledgerModel(keys []string) porcupine.Model {
+func txnModel(keys []string) porcupine.Model {
 	m := porcupine.NondeterministicModel{
-		Init: func() []any { return []any{ledger{keys: keys, entries: make([]line, len(keys))}} },
+		Init: func() []any { return []any{txnState{keys: keys, entries: make([]keyState, len(keys))}} },
 		Step: func(state, input, _ any) []any {
-			l := state.(ledger)
+			l := state.(txnState)
 			t, ok := input.(Txn)
 			if !ok {
 				l.closed = true
@@ -189,18 +189,18 @@ func ledgerModel(keys []string) porcupine.Model {
 			}
 			return next
 		},
-		Equal:             func(a, b any) bool { return a.(ledger).equal(b.(ledger)) },
+		Equal:             func(a, b any) bool { return a.(txnState).equal(b.(txnState)) },
 		DescribeOperation: func(input, _ any) string { return describeTxn(input) },
-		DescribeState:     func(state any) string { return state.(ledger).String() },
+		DescribeState:     func(state any) string { return state.(txnState).String() },
 	}
 	return m.ToModel()
 }
 
-func (l ledger) equal(o ledger) bool {
+func (l txnState) equal(o txnState) bool {
 	return l.closed == o.closed && l.latest == o.latest && slices.Equal(l.entries, o.entries)
 }
 
-func (l ledger) String() string {
+func (l txnState) String() string {
 	var b strings.Builder
 	for i, key := range l.keys {
 		if e := l.entries[i]; e.exists {
@@ -211,23 +211,23 @@ func (l ledger) String() string {
 }
 
 // step returns the possible states after a transaction; none if its result is impossible.
-func (l ledger) step(t Txn) []ledger {
+func (l txnState) step(t Txn) []txnState {
 	if t.Outcome == Unknown && l.closed {
-		return []ledger{l}
+		return []txnState{l}
 	}
 	done, refused := l.attempt(t)
 	switch {
 	case t.Outcome == Unknown || t.Done:
 		return done
 	case refused:
-		return []ledger{l}
+		return []txnState{l}
 	}
 	return nil
 }
 
 // attempt runs all steps. It returns the possible states if no step fails, and true if a step
 // can fail. While an entry's index is unknown, a condition on it can both hold and fail.
-func (l ledger) attempt(t Txn) (done []ledger, refused bool) {
+func (l txnState) attempt(t Txn) (done []txnState, refused bool) {
 	now := l
 	now.entries = slices.Clone(l.entries)
 	written := map[int]uint64{} // the transaction's index by key, as far as its answer contains it
@@ -252,12 +252,12 @@ func (l ledger) attempt(t Txn) (done []ledger, refused bool) {
 		index = cmp.Or(index, at)
 	}
 	now.sign(written, index)
-	return []ledger{now}, refused
+	return []txnState{now}, refused
 }
 
 // sign marks the entries that a transaction wrote with its index if that is known, and
 // otherwise with a number that connects them.
-func (l *ledger) sign(written map[int]uint64, index uint64) {
+func (l *txnState) sign(written map[int]uint64, index uint64) {
 	writer := 1
 	for _, e := range l.entries {
 		writer = max(writer, e.writer+1)
@@ -273,7 +273,7 @@ func (l *ledger) sign(written map[int]uint64, index uint64) {
 
 // settle sets the index of a writer's entries, and the bounds that follow for other writers'
 // entries. Index 0 changes nothing.
-func (l *ledger) settle(writer int, index uint64) {
+func (l *txnState) settle(writer int, index uint64) {
 	if index == 0 {
 		return
 	}
@@ -281,7 +281,7 @@ func (l *ledger) settle(writer int, index uint64) {
 		switch e := &l.entries[i]; {
 		case e.writer == 0: // no entry, or its index is known
 		case e.writer == writer:
-			*e = line{entry: entry{exists: true, value: e.value, index: index, latest: index}}
+			*e = keyState{entry: entry{exists: true, value: e.value, index: index, latest: index}}
 		case e.writer > writer:
 			e.latest = max(e.latest, index)
 		case e.before == 0 || e.before > index:
@@ -293,14 +293,14 @@ func (l *ledger) settle(writer int, index uint64) {
 
 // apply runs one step on the i-th key, and tells if it can succeed and if it can fail.
 // own says that the transaction already wrote the key.
-func (l *ledger) apply(i int, s Step, t Txn, own bool) (works, fails bool) {
+func (l *txnState) apply(i int, s Step, t Txn, own bool) (works, fails bool) {
 	e := &l.entries[i]
 	switch s.Verb {
 	case StepSet:
-		*e = line{entry: entry{exists: true, value: s.Value}}
+		*e = keyState{entry: entry{exists: true, value: s.Value}}
 		return true, false
 	case StepDelete:
-		*e = line{}
+		*e = keyState{}
 		return true, false
 	case StepGet, StepGetOrEmpty:
 		if !e.exists {
@@ -313,16 +313,16 @@ func (l *ledger) apply(i int, s Step, t Txn, own bool) (works, fails bool) {
 	}
 	works, fails = l.matches(i, s, own)
 	if works && s.Verb == StepCAS {
-		*e = line{entry: entry{exists: true, value: s.Value}}
+		*e = keyState{entry: entry{exists: true, value: s.Value}}
 	} else if works && s.Verb == StepDeleteCAS {
-		*e = line{}
+		*e = keyState{}
 	}
 	return works, fails
 }
 
 // matches reports whether a step's condition on an index can hold, in which case it records the
 // index, and whether it can fail.
-func (l *ledger) matches(i int, s Step, own bool) (can, cannot bool) {
+func (l *txnState) matches(i int, s Step, own bool) (can, cannot bool) {
 	e := &l.entries[i]
 	switch {
 	case s.Verb == StepDeleteCAS && !e.exists: // a missing entry counts as deleted
@@ -337,7 +337,7 @@ func (l *ledger) matches(i int, s Step, own bool) (can, cannot bool) {
 }
 
 // learn records an entry's index, and reports whether that index is possible.
-func (l *ledger) learn(i int, index uint64) bool {
+func (l *txnState) learn(i int, index uint64) bool {
 	e := l.entries[i]
 	switch {
 	case e.index != 0 || index == 0:

@@ -13,7 +13,7 @@ import (
 	"tribune/netmodel"
 )
 
-func draws(d netmodel.Dist, n int) []float64 {
+func samples(d netmodel.Dist, n int) []float64 {
 	r := rand.New(rand.NewPCG(1, 2))
 	all := make([]float64, n)
 	for i := range all {
@@ -37,7 +37,7 @@ func TestMomentsOfDistributions(t *testing.T) {
 		{"sum", netmodel.Sum(netmodel.Constant(time.Second), netmodel.Normal(10*time.Second, time.Second)), 11, 1},
 		{"Pareto", netmodel.Pareto(time.Second, 4), 4.0 / 3, math.Sqrt(4.0 / (9 * 2))},
 	} {
-		mean, deviation := stat.MeanStdDev(draws(c.dist, n), nil)
+		mean, deviation := stat.MeanStdDev(samples(c.dist, n), nil)
 		if math.Abs(mean-c.mean) > 0.02*c.mean || math.Abs(deviation-c.deviation) > 0.06*c.mean {
 			t.Errorf("%s: mean %.4f, deviation %.4f; want %.4f and %.4f", c.name, mean, deviation, c.mean, c.deviation)
 		}
@@ -49,9 +49,9 @@ func TestDistributionsAreNotNegative(t *testing.T) {
 		netmodel.Normal(0, time.Second), netmodel.Constant(-1), netmodel.Between(-time.Second, time.Second),
 		netmodel.Empirical(nil), netmodel.Empirical([]time.Duration{-1}),
 	} {
-		for _, x := range draws(d, 10_000) {
+		for _, x := range samples(d, 10_000) {
 			if x < 0 {
-				t.Fatalf("%v", x)
+				t.Fatalf("sample of %v = %v, want >= 0", d, x)
 			}
 		}
 	}
@@ -91,7 +91,7 @@ func TestNamedModels(t *testing.T) {
 	for _, name := range []string{"lan", "wan", "geo:aws", "geo:gcp"} {
 		m, err := netmodel.Named(name)
 		if err != nil || m.Name() != name {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("Named(%q) = %v, %v; want the model of that name", name, m, err)
 		}
 		r := rand.New(rand.NewPCG(1, 1))
 		for range 100 {

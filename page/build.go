@@ -46,15 +46,13 @@ func Build(r Run, from io.Reader) (Data, error) {
 	b.data.Verdicts = b.verdicts()
 	for _, f := range r.Faults {
 		until := int64(f.Until)
-		if until == 0 {
-			until = r.Facts.Virtual
-		}
+		until = cmp.Or(until, r.Facts.Virtual)
 		b.data.Faults = append(b.data.Faults, Fault{
 			From:  int64(f.At),
 			Until: until,
 			Kind:  f.Kind,
 			Text:  f.Text,
-			Nodes: b.placesOf(f.Nodes),
+			Nodes: b.indexesOf(f.Nodes),
 		})
 	}
 	for _, l := range r.Reigns {
@@ -97,14 +95,14 @@ func (b *builder) node(name string) int {
 	return -1
 }
 
-func (b *builder) placesOf(names []string) []int {
-	places := []int{}
+func (b *builder) indexesOf(names []string) []int {
+	indexes := []int{}
 	for _, name := range names {
 		if i := b.node(name); i >= 0 {
-			places = append(places, i)
+			indexes = append(indexes, i)
 		}
 	}
-	return places
+	return indexes
 }
 
 // lanes sorts the nodes for display: by group, then servers, client agents, clients and all others,
@@ -157,7 +155,7 @@ func (b *builder) read(from io.Reader) error {
 		b.tables.add(e)
 	}
 	b.lanes(seen)
-	b.data.Lives = b.lives()
+	b.data.Lives = b.stateIntervals()
 	b.data.Clocks = b.clocks()
 	return nil
 }

@@ -36,7 +36,7 @@ type Death struct {
 	Output string `json:"output"` // the beginning and the end of the process's output
 }
 
-// Facts are figures of a run.
+// Facts are statistics of a run.
 type Facts struct {
 	Scenario    string `json:"scenario"`
 	About       string `json:"about"`

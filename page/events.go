@@ -10,10 +10,10 @@ import (
 
 // eventTables collects the relevant events of a trace.
 type eventTables struct {
-	lives    []trace.Event
-	clocks   []trace.Event
-	events   []trace.Event // log lines, errors, and findings of monitors
-	messages []trace.Event
+	lifecycle []trace.Event
+	clocks    []trace.Event
+	events    []trace.Event // log lines, errors, and findings of monitors
+	messages  []trace.Event
 }
 
 func (t *eventTables) add(e trace.Event) {
@@ -21,7 +21,7 @@ func (t *eventTables) add(e trace.Event) {
 	case trace.NetDeliver, trace.NetDrop:
 		t.messages = append(t.messages, e)
 	case trace.Life:
-		t.lives = append(t.lives, e)
+		t.lifecycle = append(t.lifecycle, e)
 		t.events = append(t.events, e)
 	case trace.Fault:
 		if e.Node != "" {
@@ -33,25 +33,25 @@ func (t *eventTables) add(e trace.Event) {
 	}
 }
 
-// lives converts the begins and ends of processes to intervals.
-func (b *builder) lives() []Life {
-	lives := []Life{}
+// stateIntervals converts the begins and ends of processes to intervals.
+func (b *builder) stateIntervals() []Life {
+	intervals := []Life{}
 	open := map[string]int{} // by node: its last stretch
 	end := b.run.Facts.Virtual
-	for _, e := range b.tables.lives {
+	for _, e := range b.tables.lifecycle {
 		state := StateAfter(e.Text)
 		i, known := open[e.Node]
-		if state == "" || known && lives[i].State == state && state == "down" {
+		if state == "" || known && intervals[i].State == state && state == "down" {
 			continue
 		}
 		if known {
-			lives[i].Until = int64(e.At)
+			intervals[i].Until = int64(e.At)
 		}
-		open[e.Node] = len(lives)
-		lives = append(lives, Life{Node: b.node(e.Node), From: int64(e.At), Until: end, State: state, Why: e.Text})
+		open[e.Node] = len(intervals)
+		intervals = append(intervals, Life{Node: b.node(e.Node), From: int64(e.At), Until: end, State: state, Why: e.Text})
 	}
-	kept := lives[:0]
-	for _, l := range lives {
+	kept := intervals[:0]
+	for _, l := range intervals {
 		if l.Until > l.From {
 			kept = append(kept, l)
 		}
@@ -128,8 +128,8 @@ func level(e trace.Event) int {
 	return 1
 }
 
-// say returns the text of an event. The level of a log line has its own column.
-func say(e trace.Event) string {
+// describe returns the text of an event. The level of a log line has its own column.
+func describe(e trace.Event) string {
 	text := e.Text
 	if e.Kind == trace.Log {
 		for _, name := range []string{"DEBUG ", "INFO ", "WARN ", "ERROR "} {
@@ -144,12 +144,12 @@ func say(e trace.Event) string {
 
 // wanted selects the events to list. Operations, faults and clocks are excluded, since the
 // page shows them in other ways.
-func (b *builder) wanted(e trace.Event, struck map[string]bool) bool {
+func (b *builder) wanted(e trace.Event, injected map[string]bool) bool {
 	switch e.Kind {
 	case trace.Op:
 		return b.run.Role(e.Node) == "other"
 	case trace.Fault:
-		return e.Node == "" && !strings.HasPrefix(e.Text, "over: ") && !struck[e.Text]
+		return e.Node == "" && !strings.HasPrefix(e.Text, "over: ") && !injected[e.Text]
 	}
 	return true
 }

@@ -67,7 +67,7 @@ func Outcome(o linearizability.Outcome, effective bool) string {
 // OfKey converts an operation on a key.
 func OfKey(client string, o linearizability.Op) Op {
 	conditional := o.Kind == linearizability.CAS || o.Kind == linearizability.DeleteCAS
-	what, answer := sayOp(o)
+	what, answer := describeOp(o)
 	return Op{
 		ID:      o.ID,
 		Client:  client,
@@ -79,8 +79,8 @@ func OfKey(client string, o linearizability.Op) Op {
 	}
 }
 
-// sayOp describes an operation on a key and its result.
-func sayOp(o linearizability.Op) (what, answer string) {
+// describeOp describes an operation on a key and its result.
+func describeOp(o linearizability.Op) (what, answer string) {
 	switch o.Kind {
 	case linearizability.Get:
 		what = "get " + o.Key
@@ -112,7 +112,7 @@ func sayOp(o linearizability.Op) (what, answer string) {
 	return what, answer
 }
 
-// Strike is a fault that happened. Until is 0 if it lasted until the end of the run.
+// Strike describes an injected fault. Until is 0 if it lasted until the end of the run.
 type Strike struct {
 	At, Until time.Duration
 	Kind      string

@@ -49,8 +49,8 @@ func (b *builder) message(e trace.Event) []int64 {
 func (b *builder) candidates() []Window {
 	const near = 500 * time.Millisecond
 	var all []Window
-	add := func(from, until time.Duration, why string) {
-		all = append(all, Window{int64(max(from, 0)), int64(min(until, time.Duration(b.run.Facts.Virtual))), why})
+	add := func(from, until time.Duration, reason string) {
+		all = append(all, Window{int64(max(from, 0)), int64(min(until, time.Duration(b.run.Facts.Virtual))), reason})
 	}
 	const telling = 10 // number of findings to use of each check; further ones are often similar
 	for _, v := range b.data.Verdicts {
@@ -133,10 +133,10 @@ func within(windows []Window, at time.Duration) bool {
 
 // events selects events: errors first, then warnings, then events in the windows, then the rest.
 func (b *builder) events(windows []Window) {
-	struck := b.struck()
+	injected := b.faultTexts()
 	var all []trace.Event
 	for _, e := range b.tables.events {
-		if b.wanted(e, struck) {
+		if b.wanted(e, injected) {
 			all = append(all, e)
 		}
 	}
@@ -157,13 +157,13 @@ func (b *builder) events(windows []Window) {
 	b.data.Events = Table{Columns: eventColumns(), Rows: [][]int64{}}
 	for _, e := range all {
 		b.data.Events.Rows = append(b.data.Events.Rows, []int64{
-			int64(e.At), int64(b.node(e.Node)), b.text(e.Kind.String()), int64(level(e)), b.text(say(e)),
+			int64(e.At), int64(b.node(e.Node)), b.text(e.Kind.String()), int64(level(e)), b.text(describe(e)),
 		})
 	}
 }
 
-// struck returns the texts of faults, to exclude their events.
-func (b *builder) struck() map[string]bool {
+// faultTexts returns the texts of faults, to exclude their events.
+func (b *builder) faultTexts() map[string]bool {
 	texts := map[string]bool{}
 	for _, f := range b.run.Faults {
 		texts[f.Text] = true

@@ -91,7 +91,7 @@ func (n *Node) Drift(num, den int64) (undo func()) {
 // setRate applies the latest active drift, or the configured rate if there is none.
 func (n *Node) setRate() {
 	n.mu.Lock()
-	num, den := max(n.usual.Num, 1), max(n.usual.Den, 1)
+	num, den := max(n.baseClock.Num, 1), max(n.baseClock.Den, 1)
 	if len(n.drifts) > 0 {
 		last := n.drifts[len(n.drifts)-1]
 		num, den = last.Num, last.Den

@@ -58,7 +58,7 @@ func inTheWorld(in []byte, out io.Writer) {
 	o := sim.Options{Seed: 1, Model: netmodel.LAN(), Mains: true,
 		Log: func(_ time.Duration, _, line string) { fmt.Fprintln(out, line) }}
 	err := sim.Run(o, func(w *sim.World) {
-		n := w.AddNode(sim.NodeConfig{Name: "n", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}, Commands: played})
+		n := w.AddNode(sim.NodeConfig{Name: "n", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}, Commands: fakeCommands})
 		n.Exec(sim.Main{Func: programs()[string(in)], Dir: "/work"})
 		n.Wait()
 		if err := n.Err(); err != nil {
@@ -70,8 +70,8 @@ func inTheWorld(in []byte, out io.Writer) {
 	}
 }
 
-// played simulates the commands that startedCommands runs.
-func played(ctx context.Context, c host.Command) (int, error) {
+// fakeCommands simulates the commands that startedCommands runs.
+func fakeCommands(ctx context.Context, c host.Command) (int, error) {
 	switch c.Args[0] {
 	case "cat":
 		_, err := io.Copy(c.Stdout, c.Stdin)

@@ -57,7 +57,7 @@ func (n *Node) Exec(m Main) {
 	}
 	main, program := m.program()
 	simdisk.ViewOf(n.disk).Provide(m.Dir)
-	n.said = ""
+	n.lastLine = ""
 	p := n.begin(func(line string) { n.print(line) })
 	p.plain = true
 	name := m.name()
@@ -81,7 +81,7 @@ func (n *Node) Exec(m Main) {
 
 // print records a line of a process's standard output or standard error.
 func (n *Node) print(line string) {
-	n.said = line
+	n.lastLine = line
 	at := n.world.Now()
 	n.world.logged(slog.LevelInfo, trace.Event{At: at, Node: n.name, Kind: trace.Log, Text: line})
 	if n.world.options.Log != nil && slog.LevelInfo >= n.world.options.LogLevel {
@@ -101,7 +101,7 @@ func (n *Node) effects(p *process, print func(string)) kernel.Effects {
 		Exit: func(status int) {
 			var err error
 			if status != 0 {
-				err = &ExitError{status, n.said}
+				err = &ExitError{status, n.lastLine}
 			}
 			n.leave(p, err)
 		},

@@ -17,39 +17,41 @@ import (
 	"tribune/sim/trace"
 )
 
-// A story is a test in a simulated world and a process of its own. It fails if it writes anything
+// A testCase runs in a simulated world and a process of its own. It fails if it writes anything
 // with errorf.
-type story func(s *scene)
+type testCase func(s *fixture)
 
-// scene is the world of a story, with its trace and its output.
-type scene struct {
+// fixture is the world of a test case, with its trace and its output.
+type fixture struct {
 	*sim.World
 	recording *trace.Recording
 	out       io.Writer
 }
 
 // errorf reports a failure at the present virtual time.
-func (s *scene) errorf(format string, args ...any) {
+func (s *fixture) errorf(format string, args ...any) {
 	fmt.Fprintf(s.out, "%v: %s\n", s.Now(), fmt.Sprintf(format, args...))
 }
 
-// must ends the story if there is an error.
-func (s *scene) must(err error) {
+// must ends the test case if there is an error.
+func (s *fixture) must(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
 // node adds a node.
-func (s *scene) node(name string) *sim.Node { return s.nodeWith(name, sim.Clock{}, simdisk.Options{}) }
+func (s *fixture) node(name string) *sim.Node {
+	return s.nodeWith(name, sim.Clock{}, simdisk.Options{})
+}
 
-func (s *scene) nodeWith(name string, c sim.Clock, d simdisk.Options) *sim.Node {
+func (s *fixture) nodeWith(name string, c sim.Clock, d simdisk.Options) *sim.Node {
 	addr := netip.AddrFrom4([4]byte{10, 0, 0, byte(len(s.Nodes()) + 1)})
 	return s.AddNode(sim.NodeConfig{Name: name, Addrs: []netip.Addr{addr}, Clock: c, Disk: d})
 }
 
 // lines returns the recorded events of one kind.
-func (s *scene) lines(kind trace.Kind) string {
+func (s *fixture) lines(kind trace.Kind) string {
 	var b strings.Builder
 	for _, e := range s.recording.Recent() {
 		if e.Kind == kind {
@@ -64,13 +66,13 @@ const (
 	remembers = 1 << 16 // events
 )
 
-// stage makes a story the main function of a child process.
-func stage(tell story) launch.Main {
+// childMain makes a test case the main function of a child process.
+func childMain(test testCase) launch.Main {
 	return func(in []byte, out io.Writer) {
 		recording := trace.NewRecording(nil, remembers)
 		o := sim.Options{Seed: binary.BigEndian.Uint64(in), Model: netmodel.LAN(), Trace: recording, Mains: true}
 		err := sim.Run(o, func(w *sim.World) {
-			tell(&scene{w, recording, out})
+			test(&fixture{w, recording, out})
 		})
 		if err != nil {
 			fmt.Fprintln(out, err)
@@ -82,12 +84,12 @@ func stage(tell story) launch.Main {
 	}
 }
 
-func stories() map[string]story {
-	return map[string]story{
+func testCases() map[string]testCase {
+	return map[string]testCase{
 		"exit": exit, "stop": stop, "kill": kill, "power": power, "pause": pause, "panic": panics,
 		"panic and more": panicsAndMore, "clocks": clocks,
-		"log": logs, "violations": violations, "streams": streams, "agenda": agenda, "many lives": manyLives,
-		"weighed": weighed,
+		"log": logs, "violations": violations, "streams": streams, "agenda": eventOrder, "many lives": manyRestarts,
+		"weighed": memoryReleased,
 		"signals": signals, "harmless": harmless, "mains": mains, "ends": ends, "plain files": plainFiles, "leaks": leaks,
 		"programs": linkedPrograms, "ipv6": versions, "names outlive": namesOutlive,
 		"talk": talk(false), "talk, and one draws more": talk(true),
@@ -95,34 +97,34 @@ func stories() map[string]story {
 }
 
 func TestMain(m *testing.M) {
-	mains := map[string]launch.Main{"taped": taped, "stopped": stopped, "refused": refused, "linux": onLinux,
+	mains := map[string]launch.Main{"taped": recorded, "stopped": stopped, "refused": refused, "linux": onLinux,
 		"world": inTheWorld}
-	for name, s := range stories() {
-		mains[name] = stage(s)
+	for name, s := range testCases() {
+		mains[name] = childMain(s)
 	}
 	launch.ChildMain(mains)
 	launch.Ensure("tribune/sim", true, "tribune/sim/testdata/counter", "tribune/sim/testdata/greeter")
 	os.Exit(m.Run())
 }
 
-// tell runs a story in a child process and returns the fingerprint of its trace.
-func tell(t *testing.T, name string, seed uint64, p launch.Perturb) string {
+// runCase runs a test case in a child process and returns the fingerprint of its trace.
+func runCase(t *testing.T, name string, seed uint64, p launch.Perturb) string {
 	t.Helper()
 	var stderr bytes.Buffer
 	spec := launch.Spec{Main: name, Input: binary.BigEndian.AppendUint64(nil, seed), Perturb: p, Stderr: &stderr}
 	out, err := launch.Output(t.Context(), spec)
-	said, fingerprint, ended := strings.Cut(string(out), theEnd)
-	if err != nil || !ended || said != "" {
-		t.Fatalf("seed %d: %v\n%s%s", seed, err, said, stderr.String())
+	output, fingerprint, ended := strings.Cut(string(out), theEnd)
+	if err != nil || !ended || output != "" {
+		t.Fatalf("seed %d: %v\n%s%s", seed, err, output, stderr.String())
 	}
 	return fingerprint
 }
 
-func TestStories(t *testing.T) {
-	for name := range stories() {
+func TestWorld(t *testing.T) {
+	for name := range testCases() {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(3) {
-				tell(t, name, seed+1, launch.Perturb{})
+				runCase(t, name, seed+1, launch.Perturb{})
 			}
 		})
 	}
@@ -131,13 +133,13 @@ func TestStories(t *testing.T) {
 func TestRunDependsOnlyOnItsSeed(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(4) {
-		want := tell(t, "talk", seed, launch.Perturb{})
+		want := runCase(t, "talk", seed, launch.Perturb{})
 		if seen[want] {
 			t.Errorf("seed %d has the fingerprint of another seed", seed)
 		}
 		seen[want] = true
 		for _, p := range []launch.Perturb{{}, {EnvBytes: 1 << 16}, {Ballast: 8 << 20, ExtraGC: 1}, {Hash: true}} {
-			if got := tell(t, "talk", seed, p); got != want {
+			if got := runCase(t, "talk", seed, p); got != want {
 				t.Errorf("seed %d with %+v: got %s, want %s", seed, p, got, want)
 			}
 		}
@@ -146,9 +148,9 @@ func TestRunDependsOnlyOnItsSeed(t *testing.T) {
 
 // TestMainsAreDeterministic runs programs that have no code for the simulation.
 func TestMainsAreDeterministic(t *testing.T) {
-	want := tell(t, "mains", 1, launch.Perturb{})
+	want := runCase(t, "mains", 1, launch.Perturb{})
 	for _, p := range []launch.Perturb{{}, {EnvBytes: 1 << 16}, {Ballast: 8 << 20, ExtraGC: 1}, {Hash: true}} {
-		if got := tell(t, "mains", 1, p); got != want {
+		if got := runCase(t, "mains", 1, p); got != want {
 			t.Errorf("with %+v: got %s, want %s", p, got, want)
 		}
 	}
@@ -156,8 +158,8 @@ func TestMainsAreDeterministic(t *testing.T) {
 
 func TestRandomNumbersOfNodesAreIndependent(t *testing.T) {
 	for seed := range uint64(3) {
-		if a, b := tell(t, "talk", seed, launch.Perturb{}),
-			tell(t, "talk, and one draws more", seed, launch.Perturb{}); a != b {
+		if a, b := runCase(t, "talk", seed, launch.Perturb{}),
+			runCase(t, "talk, and one draws more", seed, launch.Perturb{}); a != b {
 			t.Errorf("seed %d: %s with fewer draws of one node, %s with more", seed, a, b)
 		}
 	}

@@ -49,14 +49,14 @@ func ordinary() {
 }
 
 // mains runs one program on several nodes. Each node has its own variables.
-func mains(s *scene) {
+func mains(s *fixture) {
 	a, b := s.node("a"), s.node("b")
 	for _, n := range []*sim.Node{a, b} {
 		n.Exec(sim.Main{Func: ordinary, Args: []string{"-name", n.Name()}})
 	}
 	client := s.node("client")
 	ask := func(want string) {
-		said := s.run(client, func() {
+		output := s.run(client, func() {
 			for _, node := range []string{"a", "b", "a"} {
 				var wait sync.WaitGroup
 				for range 3 {
@@ -78,8 +78,8 @@ func mains(s *scene) {
 				fmt.Print(string(text[:n]), " ")
 			}
 		})
-		if said != want {
-			s.errorf("the client prints %q, want %q", said, want)
+		if output != want {
+			s.errorf("the client prints %q, want %q", output, want)
 		}
 	}
 	ask("a 7 b 4 ")
@@ -96,7 +96,7 @@ func mains(s *scene) {
 }
 
 // run runs a program on a node and returns its output.
-func (s *scene) run(n *sim.Node, f func()) string {
+func (s *fixture) run(n *sim.Node, f func()) string {
 	before := len(s.recording.Recent())
 	n.Exec(sim.Main{Func: f})
 	n.Wait()
@@ -113,7 +113,7 @@ func (s *scene) run(n *sim.Node, f func()) string {
 }
 
 // ends tests all ways in which a process can end.
-func ends(s *scene) {
+func ends(s *fixture) {
 	n := s.node("n")
 	for want, f := range map[string]func(){
 		"<nil>":                      func() {},
@@ -132,7 +132,7 @@ func ends(s *scene) {
 }
 
 // plainFiles tests a power failure under a program that uses package os.
-func plainFiles(s *scene) {
+func plainFiles(s *fixture) {
 	n := s.node("n")
 	s.run(n, func() {
 		check("mkdir", os.MkdirAll("/data", 0o755))
@@ -150,18 +150,18 @@ func plainFiles(s *scene) {
 		check("write", os.WriteFile("/data/lost", make([]byte, 1<<20), 0o600))
 	})
 	n.Crash()
-	if said := s.run(n, func() {
+	if output := s.run(n, func() {
 		b, err := os.ReadFile("/data/synced")
 		fmt.Println(string(b), err)
 		b, _ = os.ReadFile("/data/lost")
 		fmt.Println(len(b) < 1<<20 || b[0] == 0)
-	}); said != "here <nil>\ntrue" {
-		s.errorf("after the power failure: %q", said)
+	}); output != "here <nil>\ntrue" {
+		s.errorf("after the power failure: %q", output)
 	}
 }
 
 // leaks tests that the garbage collector closes a lost connection.
-func leaks(s *scene) {
+func leaks(s *fixture) {
 	server, client := s.node("server"), s.node("client")
 	server.Exec(sim.Main{Func: func() {
 		l, err := net.Listen("tcp", ":1")
@@ -180,19 +180,19 @@ func leaks(s *scene) {
 	time.Sleep(time.Second)
 	s.Live()
 	time.Sleep(time.Second)
-	if said := s.lines(trace.Log); !strings.Contains(said, "the end: EOF") {
-		s.errorf("the lost connection is still open: %s", said)
+	if output := s.lines(trace.Log); !strings.Contains(output, "the end: EOF") {
+		s.errorf("the lost connection is still open: %s", output)
 	}
 }
 
 // linkedPrograms runs two programs that define the same flag and the same route.
-func linkedPrograms(s *scene) {
+func linkedPrograms(s *fixture) {
 	a, b, c := s.node("a"), s.node("b"), s.node("c")
 	a.Exec(sim.Main{Package: "tribune/sim/testdata/greeter", Args: []string{"-name", "ada"}})
 	b.Exec(sim.Main{Package: "tribune/sim/testdata/counter", Args: []string{"-name", "1000"}})
 	c.Exec(sim.Main{Package: "tribune/sim/testdata/greeter"})
 	time.Sleep(time.Second)
-	said := s.run(s.node("client"), func() {
+	output := s.run(s.node("client"), func() {
 		for _, node := range []string{"a", "b", "a", "b", "c"} {
 			r, err := http.Get("http://" + node)
 			if err != nil {
@@ -204,13 +204,13 @@ func linkedPrograms(s *scene) {
 		}
 	})
 	const want = "ada greets 1, <nil>; 1101, <nil>; ada greets 2, <nil>; 1102, <nil>; nobody greets 1, <nil>; "
-	if said != want {
-		s.errorf("the client prints %q, want %q\n%s%s", said, want, s.lines(trace.Life), s.lines(trace.Log))
+	if output != want {
+		s.errorf("the client prints %q, want %q\n%s%s", output, want, s.lines(trace.Life), s.lines(trace.Log))
 	}
 }
 
 // versions tests nodes with IPv4 addresses, with IPv6 addresses, and with both.
-func versions(s *scene) {
+func versions(s *fixture) {
 	four, six := netip.MustParseAddr("10.0.1.1"), netip.MustParseAddr("fd00::1")
 	both := s.AddNode(sim.NodeConfig{Name: "both", Addrs: []netip.Addr{four, six}})
 	both.Exec(sim.Main{Func: func() {
@@ -221,11 +221,11 @@ func versions(s *scene) {
 		})))
 	}})
 	time.Sleep(time.Second)
-	if said := s.lines(trace.Log); !strings.Contains(said, "[127.0.0.1/8 ::1/128 10.0.1.1/16 fd00::1/64] <nil>") {
-		s.errorf("the node has %s", said)
+	if output := s.lines(trace.Log); !strings.Contains(output, "[127.0.0.1/8 ::1/128 10.0.1.1/16 fd00::1/64] <nil>") {
+		s.errorf("the node has %s", output)
 	}
 	ask := func(n *sim.Node, url, want string) {
-		said := s.run(n, func() {
+		output := s.run(n, func() {
 			r, err := http.Get(url)
 			if err != nil {
 				fmt.Println(err)
@@ -235,8 +235,8 @@ func versions(s *scene) {
 			host, _, _ := net.SplitHostPort(string(text))
 			fmt.Println(host, errors.Join(err, r.Body.Close()))
 		})
-		if !strings.HasSuffix(said, want) {
-			s.errorf("%s gets %s: %q, want %q", n.Name(), url, said, want)
+		if !strings.HasSuffix(output, want) {
+			s.errorf("%s gets %s: %q, want %q", n.Name(), url, output, want)
 		}
 	}
 	old := s.AddNode(sim.NodeConfig{Name: "old", Addrs: []netip.Addr{netip.MustParseAddr("10.0.1.2")}})
@@ -249,7 +249,7 @@ func versions(s *scene) {
 
 // namesOutlive tests that links and the name of a Unix socket outlive their process, and that links
 // also survive a power failure.
-func namesOutlive(s *scene) {
+func namesOutlive(s *fixture) {
 	n := s.node("n")
 	s.run(n, func() {
 		_, err := net.Listen("unix", "/tmp/socket")
@@ -269,11 +269,11 @@ func namesOutlive(s *scene) {
 		fmt.Println(string(b), err)
 	}
 	const want = "true\ntext <nil>"
-	if said := s.run(n, look); said != want {
-		s.errorf("the next process prints %q", said)
+	if output := s.run(n, look); output != want {
+		s.errorf("the next process prints %q", output)
 	}
 	n.Crash()
-	if said := s.run(n, look); said != want {
-		s.errorf("after the power failure: %q", said)
+	if output := s.run(n, look); output != want {
+		s.errorf("after the power failure: %q", output)
 	}
 }

@@ -36,7 +36,7 @@ func counting(count *int) sim.Program {
 var errBroken = errors.New("broken")
 
 // exit tests that the return of a program ends its process.
-func exit(s *scene) {
+func exit(s *fixture) {
 	n := s.node("n")
 	if n.Running() || n.Starts() != 0 || n.Err() != nil {
 		s.errorf("a new node has a process")
@@ -75,7 +75,7 @@ func exit(s *scene) {
 }
 
 // stop tests that a process ends in order when asked to, or that Stop reports a timeout.
-func stop(s *scene) {
+func stop(s *fixture) {
 	n := s.node("n")
 	s.must(n.Stop(time.Second)) // without a process
 	n.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error {
@@ -99,7 +99,7 @@ func stop(s *scene) {
 
 // wrote starts a program that writes and syncs one file, and writes another without a sync. It
 // returns after both writes.
-func wrote(s *scene, n *sim.Node) {
+func wrote(s *fixture, n *sim.Node) {
 	done := make(chan struct{})
 	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		defer s.errorf("a deferred function of a dead process ran")
@@ -125,7 +125,7 @@ func wrote(s *scene, n *sim.Node) {
 
 // kill tests that written files remain, that peers see the connection end, and that the lock is
 // free.
-func kill(s *scene) {
+func kill(s *fixture) {
 	n, peer := s.node("n"), s.node("peer")
 	ended := connect(s, n, peer)
 	n.Kill()
@@ -147,7 +147,7 @@ func kill(s *scene) {
 }
 
 // power tests that synced files remain, that others may be lost, and that peers receive nothing.
-func power(s *scene) {
+func power(s *fixture) {
 	n, peer := s.node("n"), s.node("peer")
 	ended := connect(s, n, peer)
 	n.Crash()
@@ -183,15 +183,15 @@ func power(s *scene) {
 		s.errorf("the unsynced file was lost %d times and kept %d times, want both", lost, kept)
 	}
 	for _, want := range []string{"n power failure\n", "n lost the file /written (its directory was not synced since)\n"} {
-		if lives := s.lines(trace.Life); !strings.Contains(lives, want) {
-			s.errorf("the trace does not have %q:\n%s", want, lives)
+		if starts := s.lines(trace.Life); !strings.Contains(starts, want) {
+			s.errorf("the trace does not have %q:\n%s", want, starts)
 		}
 	}
 }
 
 // connect connects peer to a program on n. The channel receives the time at which the peer's
 // connection ends.
-func connect(s *scene, n, peer *sim.Node) <-chan time.Duration {
+func connect(s *fixture, n, peer *sim.Node) <-chan time.Duration {
 	accepted, ended := make(chan struct{}), make(chan time.Duration, 1)
 	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		l, err := h.Network().Listen(ctx, "tcp", ":80")
@@ -224,7 +224,7 @@ func connect(s *scene, n, peer *sim.Node) <-chan time.Duration {
 
 // pause tests that no goroutine of a paused process runs, and that overdue timers fire when it
 // resumes.
-func pause(s *scene) {
+func pause(s *fixture) {
 	n, m := s.node("n"), s.node("m")
 	var count, other int
 	var late time.Duration
@@ -268,7 +268,7 @@ func pause(s *scene) {
 }
 
 // panics tests that a panic ends its process, and no other, even if no other event happens.
-func panics(s *scene) {
+func panics(s *fixture) {
 	n, m := s.node("n"), s.node("m")
 	count := 0
 	m.Start(counting(&count))
@@ -296,7 +296,7 @@ func panics(s *scene) {
 
 // panicsAndMore tests that a panic is recorded as the end of a process, for each value and even if
 // the process is killed in the same instant.
-func panicsAndMore(s *scene) {
+func panicsAndMore(s *fixture) {
 	n := s.node("n")
 	for _, value := range []any{"no way out", "", errors.New("")} {
 		for how, end := range map[string]func(){"kill": n.Kill, "power failure": n.Crash, "": s.Reap} {
@@ -307,14 +307,14 @@ func panicsAndMore(s *scene) {
 			}
 			end()
 			want := fmt.Sprint("n panic: ", value, "\n")
-			lives := s.lines(trace.Life)
+			starts := s.lines(trace.Life)
 			if how != "" {
 				want += fmt.Sprintf("%v n %s\n", s.Now(), how)
 			}
 			var panicked *sim.PanicError
 			if n.Running() || !errors.As(n.Err(), &panicked) || panicked.Text != fmt.Sprint(value) ||
-				!strings.HasSuffix(lives, want) {
-				s.errorf("panic %q, then %q: running: %t, error %v, trace:\n%s", value, how, n.Running(), n.Err(), lives)
+				!strings.HasSuffix(starts, want) {
+				s.errorf("panic %q, then %q: running: %t, error %v, trace:\n%s", value, how, n.Running(), n.Err(), starts)
 			}
 			n.Kill()
 		}

@@ -20,10 +20,10 @@ type program struct {
 // programs.
 func initializes(all []program) []func(pkg string) bool {
 	list := []func(string) bool{func(pkg string) bool {
-		return own(pkg) && !slices.ContainsFunc(all, func(p program) bool { return slices.Contains(p.alone, pkg) })
+		return isPerProcess(pkg) && !slices.ContainsFunc(all, func(p program) bool { return slices.Contains(p.alone, pkg) })
 	}}
 	for _, p := range all {
-		list = append(list, func(pkg string) bool { return own(pkg) && slices.Contains(p.packages, pkg) })
+		list = append(list, func(pkg string) bool { return isPerProcess(pkg) && slices.Contains(p.packages, pkg) })
 	}
 	return list
 }

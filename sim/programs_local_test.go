@@ -24,7 +24,7 @@ func unixSockets() {
 	info, err := os.Stat("s")
 	fmt.Println(info.Mode(), err)
 	_, err = net.Listen("unix", "s")
-	fmt.Println(why(err), errors.Is(err, syscall.EADDRINUSE))
+	fmt.Println(describeError(err), errors.Is(err, syscall.EADDRINUSE))
 	_, err = os.Open("s")
 	fmt.Println(err)
 	go func() {
@@ -52,32 +52,32 @@ func unixSockets() {
 	all, err := io.ReadAll(c)
 	fmt.Println(len(all), err, <-sent)
 	_, err = c.Write([]byte{0})
-	fmt.Println(why(err), errors.Is(err, syscall.EPIPE))
+	fmt.Println(describeError(err), errors.Is(err, syscall.EPIPE))
 	check("close", c.Close())
 	c, err = net.Dial("unix", "s")
 	check("dial", err)
 	check("deadline", c.SetReadDeadline(time.Now().Add(soon)))
 	_, err = c.Read(make([]byte, 1))
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 
 	l.(*net.UnixListener).SetUnlinkOnClose(false)
 	check("close", l.Close())
 	_, err = net.Dial("unix", "s")
-	fmt.Println(why(err), errors.Is(err, syscall.ECONNREFUSED))
+	fmt.Println(describeError(err), errors.Is(err, syscall.ECONNREFUSED))
 	_, err = net.Listen("unix", "s")
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	check("remove", os.Remove("s"))
 	_, err = net.Dial("unix", "s")
-	fmt.Println(why(err), errors.Is(err, os.ErrNotExist))
+	fmt.Println(describeError(err), errors.Is(err, os.ErrNotExist))
 	_, err = net.Listen("unix", "none/s")
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	check("write", os.WriteFile("file", nil, 0o600))
 	_, err = net.Dial("unix", "file")
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	webSocket()
 }
 
-// unixPeer reports if the other end belongs to this process and its user.
+// unixPeer reports whether the other end belongs to this process and its user.
 func unixPeer(c *net.UnixConn) (same bool, err error) {
 	raw, err := c.SyscallConn()
 	check("raw", err)
@@ -131,17 +131,17 @@ func unixDatagrams() {
 	n, err := client.Read(b)
 	fmt.Printf("%q %v\n", b[:n], err)
 	_, err = server.WriteTo(make([]byte, 1<<20), client.LocalAddr())
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	_, err = server.WriteTo(b, &net.UnixAddr{Name: "none", Net: "unixgram"})
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	_, err = net.Dial("unix", "server")
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	check("deadline", server.SetReadDeadline(time.Now().Add(soon)))
 	_, _, err = server.ReadFrom(b)
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	check("close", server.Close())
 	_, err = client.Write(b)
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM, 0)
 	check("pair", err)
@@ -242,7 +242,7 @@ func dualStack() {
 		}
 		check("close", four.Close())
 		_, err = net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		fmt.Println(why(err))
+		fmt.Println(describeError(err))
 		break
 	}
 

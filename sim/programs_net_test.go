@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// why formats an error of package net without its addresses.
-func why(err error) string {
+// describeError formats an error of package net without its addresses.
+func describeError(err error) string {
 	var op *net.OpError
 	if !errors.As(err, &op) {
 		return fmt.Sprint(err)
@@ -68,10 +68,10 @@ func tcp() {
 	all, err := io.ReadAll(c)
 	fmt.Printf("%d %q %v\n", len(all), all[:8], err)
 	_, err = c.Write(b)
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	check("close", c.Close())
 	_, err = c.Read(b)
-	fmt.Println(why(err), errors.Is(err, net.ErrClosed))
+	fmt.Println(describeError(err), errors.Is(err, net.ErrClosed))
 
 	check("write", os.WriteFile("page", []byte("from a file"), 0o600))
 	c = dialed(echo)
@@ -93,17 +93,17 @@ func tcpErrors() {
 	c := dialed(silent)
 	check("deadline", c.SetReadDeadline(time.Now().Add(soon)))
 	_, err := c.Read(make([]byte, 1))
-	fmt.Println(why(err), errors.Is(err, os.ErrDeadlineExceeded))
+	fmt.Println(describeError(err), errors.Is(err, os.ErrDeadlineExceeded))
 	check("deadline", c.SetReadDeadline(time.Time{}))
 	time.AfterFunc(soon, func() { check("close", c.Close()) })
 	_, err = c.Read(make([]byte, 1))
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	_, err = net.Listen("tcp", silent.Addr().String())
-	fmt.Println(why(err), errors.Is(err, syscall.EADDRINUSE))
+	fmt.Println(describeError(err), errors.Is(err, syscall.EADDRINUSE))
 	c = dialed(silent)
 	check("deadline", c.SetWriteDeadline(time.Now().Add(soon)))
 	n, err := c.Write(make([]byte, 50<<20))
-	fmt.Println(n < 50<<20, why(err))
+	fmt.Println(n < 50<<20, describeError(err))
 	for range cap(kept) {
 		check("close", (<-kept).Close())
 	}
@@ -115,9 +115,9 @@ func tcpErrors() {
 	fmt.Println(err)
 	check("close", closed.Close())
 	_, err = net.Dial("tcp", closed.Addr().String())
-	fmt.Println(why(err), errors.Is(err, syscall.ECONNREFUSED))
+	fmt.Println(describeError(err), errors.Is(err, syscall.ECONNREFUSED))
 	_, err = closed.Accept()
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 
 	reset := listener(func(c net.Conn) {
 		_, err := c.Read(make([]byte, 1))
@@ -129,15 +129,15 @@ func tcpErrors() {
 	_, err = c.Write([]byte{0})
 	check("write", err)
 	_, err = c.Read(make([]byte, 1))
-	fmt.Println(why(err), errors.Is(err, syscall.ECONNRESET))
+	fmt.Println(describeError(err), errors.Is(err, syscall.ECONNRESET))
 	_, err = net.Listen("tcp", "203.0.113.1:80")
-	fmt.Println(why(err), errors.Is(err, syscall.EADDRNOTAVAIL))
+	fmt.Println(describeError(err), errors.Is(err, syscall.EADDRNOTAVAIL))
 	_, err = net.Dial("tcp", "127.0.0.1:none")
 	fmt.Println(err)
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	_, err = (&net.Dialer{}).DialContext(ctx, "tcp", silent.Addr().String())
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 }
 
 func udp() {
@@ -172,16 +172,16 @@ func udp() {
 	fmt.Printf("%q %v %v\n", b[:n], from.String() == server.LocalAddr().String(), err)
 	check("deadline", own.SetReadDeadline(time.Now().Add(soon)))
 	_, err = own.Read(b)
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	_, err = own.WriteTo(make([]byte, 70000), server.LocalAddr())
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	_, err = own.Write(b)
-	fmt.Println(why(err))
+	fmt.Println(describeError(err))
 	check("close", server.Close())
 	_, err = c.Write(b)
 	check("write", err)
 	_, err = c.Read(b)
-	fmt.Println(why(err), errors.Is(err, syscall.ECONNREFUSED))
+	fmt.Println(describeError(err), errors.Is(err, syscall.ECONNREFUSED))
 }
 
 func httpServer() {

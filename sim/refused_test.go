@@ -22,15 +22,15 @@ import (
 	"tribune/sim/launch"
 )
 
-// beyond lists programs that use features which the simulated machine does not have, and texts that
+// unsupportedPrograms lists programs that use features which the simulated machine does not have, and texts that
 // the error must contain.
-func beyond() map[string]struct {
-	call func()
-	said []string
+func unsupportedPrograms() map[string]struct {
+	call     func()
+	lastLine []string
 } {
 	return map[string]struct {
-		call func()
-		said []string
+		call     func()
+		lastLine []string
 	}{
 		"packet": {func() { _, _ = syscall.Socket(syscall.AF_PACKET, 3, 0) },
 			[]string{"socket 17 3 0, by syscall.Socket", "TCP, UDP and Unix"}},
@@ -51,9 +51,9 @@ func beyond() map[string]struct {
 func refused(in []byte, out io.Writer) {
 	o := sim.Options{Seed: 1, Model: netmodel.LAN(), Refused: func(err error) { _, _ = io.WriteString(out, err.Error()) }}
 	err := sim.Run(o, func(w *sim.World) {
-		s := &scene{w, nil, out}
+		s := &fixture{w, nil, out}
 		s.node("culprit").Start(func(context.Context, host.Host, *slog.Logger) error {
-			beyond()[string(in)].call()
+			unsupportedPrograms()[string(in)].call()
 			return nil
 		})
 		time.Sleep(time.Minute)
@@ -66,13 +66,13 @@ func refused(in []byte, out io.Writer) {
 }
 
 func TestCallThatIsNotSimulatedEndsRun(t *testing.T) {
-	for name, want := range beyond() {
+	for name, want := range unsupportedPrograms() {
 		var stderr bytes.Buffer
 		out, err := launch.Output(t.Context(), launch.Spec{Main: "refused", Input: []byte(name), Stderr: &stderr})
 		if err == nil {
 			t.Errorf("%s: the process ended without an error", name)
 		}
-		for _, words := range append(want.said, "node culprit leaves", "refused_test.go:") {
+		for _, words := range append(want.lastLine, "node culprit leaves", "refused_test.go:") {
 			if !strings.Contains(string(out), words) {
 				t.Errorf("%s: the error lacks %q:\n%s\n%s", name, words, out, stderr.String())
 			}
@@ -86,7 +86,7 @@ func TestCallThatIsNotSimulatedEndsRun(t *testing.T) {
 func nanotime() int64
 
 // harmless tests calls that read data of the machine.
-func harmless(s *scene) {
+func harmless(s *fixture) {
 	s.node("n").Start(func(context.Context, host.Host, *slog.Logger) error {
 		expect := func(what string, got, want any) {
 			if got != want {
@@ -96,9 +96,9 @@ func harmless(s *scene) {
 		name, err := os.Hostname()
 		s.must(err)
 		expect("the machine", name, "n")
-		folder, err := os.Getwd()
+		dir, err := os.Getwd()
 		s.must(err)
-		expect("the folder", folder, "/")
+		expect("the folder", dir, "/")
 		expect("the process", os.Getpid(), 2)
 		expect("the variable", os.Getenv("TZ"), "UTC")
 		port, err := net.LookupPort("tcp", "https")

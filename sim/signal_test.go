@@ -13,7 +13,7 @@ import (
 	"tribune/sim"
 )
 
-var errAsked = errors.New("asked to end")
+var errSignaled = errors.New("asked to end")
 
 // notified ends when it receives a signal.
 func notified(ctx context.Context) error {
@@ -22,7 +22,7 @@ func notified(ctx context.Context) error {
 	select {
 	case <-c:
 		time.Sleep(time.Second) // the time of an orderly end
-		return errAsked
+		return errSignaled
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -36,7 +36,7 @@ func interrupted(ctx context.Context) error {
 }
 
 // signals stops processes that treat SIGTERM in different ways.
-func signals(s *scene) {
+func signals(s *fixture) {
 	program := func(about func(context.Context) error) sim.Program {
 		return func(ctx context.Context, _ host.Host, _ *slog.Logger) error { return about(ctx) }
 	}
@@ -44,13 +44,13 @@ func signals(s *scene) {
 		run  func(context.Context) error
 		want error
 	}{
-		"notified": {notified, errAsked},
+		"notified": {notified, errSignaled},
 		"context": {func(ctx context.Context) error {
 			ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
 			defer stop()
 			<-ctx.Done()
-			return errors.Join(errAsked, context.Cause(ctx))
-		}, errAsked},
+			return errors.Join(errSignaled, context.Cause(ctx))
+		}, errSignaled},
 		"another signal": {interrupted, context.Canceled},
 		"stopped": {func(ctx context.Context) error {
 			c := make(chan os.Signal, 1)
@@ -99,7 +99,7 @@ func signals(s *scene) {
 	time.Sleep(time.Second)
 	resume := paused.Pause()
 	s.After(5*time.Second, resume)
-	if err := paused.Stop(10 * time.Second); !errors.Is(err, errAsked) {
+	if err := paused.Stop(10 * time.Second); !errors.Is(err, errSignaled) {
 		s.errorf("a paused process ended with %v", err)
 	}
 }

@@ -16,11 +16,11 @@ import (
 	"tribune/sim/trace"
 )
 
-// taped writes the trace of a world in which four nodes talk.
-func taped(in []byte, out io.Writer) {
+// recorded writes the trace of a world in which four nodes talk.
+func recorded(in []byte, out io.Writer) {
 	recording := trace.NewRecording(out, remembers)
 	o := sim.Options{Seed: binary.BigEndian.Uint64(in), Model: netmodel.LAN(), Trace: recording}
-	err := sim.Run(o, func(w *sim.World) { talk(false)(&scene{w, recording, io.Discard}) })
+	err := sim.Run(o, func(w *sim.World) { talk(false)(&fixture{w, recording, io.Discard}) })
 	if err := errors.Join(err, recording.Flush()); err != nil {
 		panic(err)
 	}
@@ -39,7 +39,7 @@ func stopped(in []byte, out io.Writer) {
 		}}
 	err := sim.Run(o, func(world *sim.World) {
 		w = world
-		talk(false)(&scene{w, recording, io.Discard})
+		talk(false)(&fixture{w, recording, io.Discard})
 	})
 	fmt.Fprintf(out, "the run did not stop: %v", err)
 }
@@ -47,14 +47,14 @@ func stopped(in []byte, out io.Writer) {
 func TestStopDoesNotChangeRunBeforeIt(t *testing.T) {
 	for seed := range uint64(2) {
 		input := binary.BigEndian.AppendUint64(nil, seed)
-		tape, err := launch.Output(t.Context(), launch.Spec{Main: "taped", Input: input})
+		recording, err := launch.Output(t.Context(), launch.Spec{Main: "taped", Input: input})
 		if err != nil {
 			t.Fatal(err)
 		}
 		var events []trace.Event
 		prefix := trace.NewRecording(nil, 0)
 		fingerprints := []string{prefix.Fingerprint()}
-		for r := trace.NewReader(bytes.NewReader(tape)); ; {
+		for r := trace.NewReader(bytes.NewReader(recording)); ; {
 			e, err := r.Next()
 			if errors.Is(err, io.EOF) {
 				break

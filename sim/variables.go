@@ -8,9 +8,9 @@ import (
 	"tribune/sim/image"
 )
 
-// ownVariables gives each process of a Main its own package-level variables.
-func ownVariables() error {
-	v, err := image.Variables("/proc/self/exe", own, initializes(linked())...)
+// isolateVariables gives each process of a Main its own package-level variables.
+func isolateVariables() error {
+	v, err := image.Variables("/proc/self/exe", isPerProcess, initializes(linked())...)
 	if err == nil {
 		detrt.SetVariables(v)
 	}
@@ -30,9 +30,9 @@ var registers = []string{
 	"text/template",
 }
 
-// own reports if each process has its own variables of a package. Processes share most of the
+// isPerProcess reports whether each process has its own variables of a package. Processes share most of the
 // standard library, because the runtime and its parts can exist only once.
-func own(pkg string) bool {
+func isPerProcess(pkg string) bool {
 	if strings.Contains(pkg, "/testdata/") { // a program for tests of this package
 		return true
 	}
@@ -45,7 +45,7 @@ func own(pkg string) bool {
 	return pkg == "main" || strings.Contains(first, ".") || !standard(first) || slices.Contains(registers, pkg)
 }
 
-// standard reports if paths with this first element belong to the standard library.
+// standard reports whether paths with this first element belong to the standard library.
 func standard(first string) bool {
 	return slices.Contains([]string{
 		"archive", "arena", "bufio", "bytes", "cmp", "compress", "container", "context", "crypto", "database", "debug",

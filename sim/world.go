@@ -111,9 +111,9 @@ const (
 	bytesPerNode  = 128 << 10 // carried by the network
 )
 
-// startWeighs is the number of events that the start of a process counts for. A starting agent
+// startWeight is the number of events that the start of a process counts for. A starting agent
 // allocates about 2 MB, as much as a loaded cluster does in that many events.
-const startWeighs = 200
+const startWeight = 200
 
 // Rest waits about a nanosecond, until all other goroutines are blocked: on a later time, a packet, a disk, or forever.
 func (w *World) Rest() {
@@ -143,9 +143,9 @@ func (w *World) Live() (bytes uint64) {
 	return bytes
 }
 
-// pulse is the usual time between events that do nothing. They let the world check its nodes when no
+// tickInterval is the usual time between events that do nothing. They let the world check its nodes when no
 // other event happens.
-const pulse = 100 * time.Millisecond
+const tickInterval = 100 * time.Millisecond
 
 // Schedule is a schedule of goroutines; package detrt describes the kinds.
 type Schedule = detrt.Schedule
@@ -165,26 +165,26 @@ type World struct {
 	loop    *event.Loop
 	net     *simnet.Network
 
-	mu         detrt.Mutex
-	trace      *trace.Recording
-	nodes      map[string]*Node
-	numbered   []*Node // in the order in which they were added
-	violations []Violation
-	violated   map[string]bool
-	sinceGC    atomic.Uint64 // events since the last garbage collection
-	carried    atomic.Uint64 // bytes that the network has delivered
-	collected  uint64        // carried at the last garbage collection
-	size       atomic.Uint64 // number of nodes
-	panics     int           // panics at the last check
-	stopped    atomic.Bool   // an inspection has begun: no more garbage collections
-	observers  []observer
-	onDisks    []func(*Node, simdisk.Operation) <-chan struct{}
+	mu             detrt.Mutex
+	trace          *trace.Recording
+	nodes          map[string]*Node
+	numbered       []*Node // in the order in which they were added
+	violations     []Violation
+	violated       map[string]bool
+	sinceGC        atomic.Uint64 // events since the last garbage collection
+	deliveredBytes atomic.Uint64 // bytes that the network has delivered
+	collected      uint64        // deliveredBytes at the last garbage collection
+	size           atomic.Uint64 // number of nodes
+	panics         int           // panics at the last check
+	stopped        atomic.Bool   // an inspection has begun: no more garbage collections
+	observers      []observer
+	onDisks        []func(*Node, simdisk.Operation) <-chan struct{}
 }
 
 // observer receives events.
 type observer struct {
-	least slog.Level // lowest level of log lines
-	tell  func(trace.Event)
+	minLevel slog.Level // lowest level of log lines
+	notify   func(trace.Event)
 }
 
 // Violation is a case in which an invariant did not hold.
@@ -202,7 +202,7 @@ func Run(o Options, f func(*World)) error {
 		o.Trace = trace.NewRecording(nil, 0)
 	}
 	if o.Mains {
-		if err := ownVariables(); err != nil {
+		if err := isolateVariables(); err != nil {
 			return err
 		}
 	}
@@ -213,11 +213,11 @@ func Run(o Options, f func(*World)) error {
 		}
 		w.net = simnet.New(w.loop, w, o.Seed, o.Model)
 		ctx, cancel := context.WithCancel(context.Background())
-		w.beat()
+		w.tick()
 		ended := make(chan struct{})
 		go func() {
 			detrt.Aloof()
-			w.loop.Run(ctx, w.between)
+			w.loop.Run(ctx, w.afterEvent)
 			close(ended)
 		}()
 		f(w)
@@ -239,37 +239,37 @@ func (w *World) refuse(r *kernel.Refusal) {
 	os.Exit(1)
 }
 
-// beat repeats itself after each pulse. It also flushes the trace, so that the trace is complete if
+// tick repeats itself every tickInterval. It also flushes the trace, so that the trace is complete if
 // the process dies.
-func (w *World) beat() {
+func (w *World) tick() {
 	w.mu.Lock()
 	_ = w.trace.Flush() // the flush at the end returns the error again
 	w.mu.Unlock()
-	w.loop.After(cmp.Or(w.options.Pulse, pulse), w.beat)
+	w.loop.After(cmp.Or(w.options.Pulse, tickInterval), w.tick)
 }
 
-// between runs after every event. It ends panicked processes, and regularly collects garbage.
-func (w *World) between() {
+// afterEvent runs after every event. It ends panicked processes, and regularly collects garbage.
+func (w *World) afterEvent() {
 	w.Reap()
-	if w.sinceGC.Add(1); w.littered() && !w.stopped.Load() {
+	if w.sinceGC.Add(1); w.gcDue() && !w.stopped.Load() {
 		w.sinceGC.Store(0)
-		w.collected = w.carried.Load()
+		w.collected = w.deliveredBytes.Load()
 		synctest.Wait()
 		detrt.Collect()
 		w.closeLeaked()
 	}
 }
 
-// littered reports whether it is time to collect garbage.
-func (w *World) littered() bool {
+// gcDue reports whether it is time to collect garbage.
+func (w *World) gcDue() bool {
 	events, size := w.sinceGC.Load(), w.size.Load()
 	if size <= largeWorld {
 		return events >= collectEvery
 	}
-	return events >= eventsPerNode*size || w.carried.Load()-w.collected >= bytesPerNode*size
+	return events >= eventsPerNode*size || w.deliveredBytes.Load()-w.collected >= bytesPerNode*size
 }
 
-// Reap ends the processes that have panicked. The world calls it after every event on the agenda.
+// Reap ends the processes that have panicked. The world calls it after every event in the event queue.
 // Call it also before the end of a run, to find panics since the last event.
 func (w *World) Reap() {
 	if p := detrt.Panics(); p != w.panics {
@@ -283,7 +283,7 @@ func (w *World) Reap() {
 // Record implements trace.Recorder.
 func (w *World) Record(e trace.Event) {
 	if e.Kind == trace.NetDeliver {
-		w.carried.Add(uint64(e.Size))
+		w.deliveredBytes.Add(uint64(e.Size))
 	}
 	w.mu.Lock()
 	w.trace.Record(e)
@@ -292,7 +292,7 @@ func (w *World) Record(e trace.Event) {
 	}
 	w.mu.Unlock()
 	for _, o := range w.observers {
-		w.Aside(func() { o.tell(e) })
+		w.Aside(func() { o.notify(e) })
 	}
 }
 
@@ -307,8 +307,8 @@ func (w *World) Aside(f func()) { detrt.Aside(f) }
 // f runs on the goroutine that causes the event, which may belong to a node and may hold locks of
 // the network and of the node's disk. So f must neither block nor call the network or a disk; After
 // can do that later.
-func (w *World) Observe(least slog.Level, f func(trace.Event)) {
-	w.observers = append(w.observers, observer{least, f})
+func (w *World) Observe(minLevel slog.Level, f func(trace.Event)) {
+	w.observers = append(w.observers, observer{minLevel, f})
 }
 
 // ObserveDisks calls f for each operation of programs on the disks of all nodes, like a
@@ -319,11 +319,11 @@ func (w *World) ObserveDisks(f func(*Node, simdisk.Operation) (hold <-chan struc
 
 // observed returns the lowest level of log lines that the trace or an observer needs.
 func (w *World) observed() slog.Level {
-	least := w.options.LogLevel
+	minLevel := w.options.LogLevel
 	for _, o := range w.observers {
-		least = min(least, o.least)
+		minLevel = min(minLevel, o.minLevel)
 	}
-	return least
+	return minLevel
 }
 
 // logged records a log line of a node, or passes it only to observers.
@@ -333,8 +333,8 @@ func (w *World) logged(level slog.Level, e trace.Event) {
 		return
 	}
 	for _, o := range w.observers {
-		if level >= o.least {
-			w.Aside(func() { o.tell(e) })
+		if level >= o.minLevel {
+			w.Aside(func() { o.notify(e) })
 		}
 	}
 }
@@ -352,9 +352,9 @@ func (w *World) Fingerprint() string {
 }
 
 // Carried returns the number of bytes that the network has delivered.
-func (w *World) Carried() uint64 { return w.carried.Load() }
+func (w *World) Carried() uint64 { return w.deliveredBytes.Load() }
 
-// Events returns the number of events on the world's agenda that have run.
+// Events returns the number of events in the world's event queue that have run.
 func (w *World) Events() uint64 { return w.loop.Ran() }
 
 // Turns summarizes the turns that the nodes' goroutines have taken so far.
@@ -363,7 +363,7 @@ func (w *World) Turns() Turns { return detrt.Taken() }
 // Now returns the true time since the start of the world.
 func (w *World) Now() time.Duration { return w.loop.Now() }
 
-// After runs f on the world's agenda after d. f must not block.
+// After schedules f to run on the world's goroutine after d. f must not block.
 func (w *World) After(d time.Duration, f func()) { w.loop.After(d, f) }
 
 // Go runs f in a goroutine of the world. The goroutine ends with the world at the latest.

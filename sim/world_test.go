@@ -21,7 +21,7 @@ import (
 )
 
 // clocks tests that each machine has its own clock, which keeps running between processes.
-func clocks(s *scene) {
+func clocks(s *fixture) {
 	n := s.nodeWith("n", sim.Clock{Skew: -time.Hour, Num: 5, Den: 4}, simdisk.Options{})
 	begin := time.Now()
 	off := func() time.Duration {
@@ -74,7 +74,7 @@ func clocks(s *scene) {
 }
 
 // expectRates tests that overlapping drifts can end in any order, and that the usual rate returns.
-func expectRates(s *scene, n *sim.Node, usual, per int64) {
+func expectRates(s *fixture, n *sim.Node, baseline, per int64) {
 	expect := func(num, den int64) {
 		if c := n.Clock(); c.Num != num || c.Den != den {
 			s.errorf("the rate is %d/%d, want %d/%d", c.Num, c.Den, num, den)
@@ -85,11 +85,11 @@ func expectRates(s *scene, n *sim.Node, usual, per int64) {
 	first()
 	expect(2, 3)
 	second()
-	expect(usual, per)
+	expect(baseline, per)
 }
 
 // logs tests that the trace has the log lines of nodes, with the true time.
-func logs(s *scene) {
+func logs(s *fixture) {
 	var observed []string
 	s.Observe(slog.LevelDebug, func(e trace.Event) { observed = append(observed, e.Text) })
 	n := s.nodeWith("n", sim.Clock{Skew: time.Hour}, simdisk.Options{})
@@ -113,7 +113,7 @@ func logs(s *scene) {
 }
 
 // violations tests that each violation is recorded once, in the order of discovery.
-func violations(s *scene) {
+func violations(s *fixture) {
 	s.Violate("one leader", "in term %d", 7)
 	time.Sleep(time.Second)
 	s.Violate("one leader", "in term %d", 7)
@@ -128,7 +128,7 @@ func violations(s *scene) {
 }
 
 // streams tests that the random numbers of a purpose do not depend on other purposes.
-func streams(s *scene) {
+func streams(s *fixture) {
 	draw := func(purpose string) [4]uint64 {
 		r := s.Stream(purpose)
 		return [4]uint64{r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64()}
@@ -139,8 +139,8 @@ func streams(s *scene) {
 	}
 }
 
-// agenda tests that events of the world run in the order of their times.
-func agenda(s *scene) {
+// eventOrder tests that events of the world run in the order of their times.
+func eventOrder(s *fixture) {
 	var order []string
 	note := func(what string) { order = append(order, fmt.Sprint(s.Now(), " ", what)) }
 	s.After(2*time.Second, func() { note("b") })
@@ -171,11 +171,11 @@ func agenda(s *scene) {
 	}
 }
 
-// manyLives tests that the memory of killed processes is garbage collected.
-func manyLives(s *scene) {
+// manyRestarts tests that the memory of killed processes is garbage collected.
+func manyRestarts(s *fixture) {
 	n := s.node("n")
-	const lives, size = 100, 8 << 20
-	for range lives {
+	const starts, size = 100, 8 << 20
+	for range starts {
 		n.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error {
 			held := make([]byte, size)
 			go func() {
@@ -195,13 +195,13 @@ func manyLives(s *scene) {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	if m.HeapAlloc > 20*size {
-		s.errorf("after %d processes with %d MB each, %d MB are in use", lives, size>>20, m.HeapAlloc>>20)
+		s.errorf("after %d processes with %d MB each, %d MB are in use", starts, size>>20, m.HeapAlloc>>20)
 	}
 }
 
-// weighed tests that the memory of a process is free as soon as the process has ended, even if its
+// memoryReleased tests that the memory of a process is free as soon as the process has ended, even if its
 // goroutines or timers still refer to it.
-func weighed(s *scene) {
+func memoryReleased(s *fixture) {
 	const size, many = 1 << 10, 2000
 	hold := func() (held [][]byte) {
 		for range many {
@@ -228,10 +228,10 @@ func weighed(s *scene) {
 	}
 }
 
-// talk returns a story in which nodes send, draw random numbers, write, fail and log. If more is
+// talk returns a test case in which nodes send, draw random numbers, write, fail and log. If more is
 // set, one node draws additional numbers.
-func talk(more bool) story {
-	return func(s *scene) {
+func talk(more bool) testCase {
+	return func(s *fixture) {
 		names := []string{"a", "b", "c", "d"}
 		var nodes []*sim.Node
 		for _, name := range names {

@@ -128,10 +128,10 @@ func isFree(at netip.AddrPort) bool {
 
 // usage is the processor time and memory of a cluster's servers.
 type usage struct {
-	processor float64 // seconds
-	memory    float64 // bytes now
-	highest   float64 // the most bytes since the start
-	others    float64 // seconds of processor time of all programs but the servers and this one
+	cpuSeconds float64 // seconds
+	memory     float64 // bytes now
+	highest    float64 // the most bytes since the start
+	others     float64 // seconds of processor time of all programs but the servers and this one
 }
 
 // usage adds up the servers.
@@ -161,11 +161,11 @@ func (c *cluster) usage() (sum usage, err error) {
 		if err != nil {
 			return sum, c.explain(i, err)
 		}
-		sum.processor += stat.CPUTime()
+		sum.cpuSeconds += stat.CPUTime()
 		sum.memory += float64(status.VmRSS)
 		sum.highest += float64(status.VmHWM)
 	}
-	sum.others = all - own.CPUTime() - sum.processor
+	sum.others = all - own.CPUTime() - sum.cpuSeconds
 	return sum, nil
 }
 

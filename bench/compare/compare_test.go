@@ -72,7 +72,7 @@ func TestStudyMeasuresAndWritesThePage(t *testing.T) {
 		if !ok || !(r.low > 0 && r.low <= r.median && r.median <= r.high) {
 			t.Errorf("%d servers: ratio %v, %v", servers, r, ok)
 		}
-		if m := s.results.middle(key{base, servers, "", memory}); !(m > 1<<20) {
+		if m := s.results.median(key{base, servers, "", memory}); !(m > 1<<20) {
 			t.Errorf("%d servers: %v bytes of memory", servers, m)
 		}
 	}
@@ -94,7 +94,7 @@ func TestServerThatEndsIsNamed(t *testing.T) {
 	s := study{options: options{rounds: 1, lasts: time.Millisecond}, dir: t.TempDir(), results: results{}}
 	err := s.measure(t.Context(), echo{"Broken", "fail"}, 1)
 	if err == nil || !strings.Contains(err.Error(), "Broken, server-0") || !strings.Contains(err.Error(), "no disk") {
-		t.Errorf("%v", err)
+		t.Errorf("measure() = %v, want an error that names the server and quotes its output", err)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestTribuneTakesAllRequests(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "tribune")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", program,
 		"tribune/cmd/tribune").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	c, err := start(t.Context(), consul{called: base, program: program}, 1, t.TempDir())
 	if err != nil {
@@ -133,13 +133,13 @@ func TestTribuneTakesAllRequests(t *testing.T) {
 	// The data for the requests with number 1: a key and the instances of a service.
 	for n := range instances {
 		for op, n := range map[operation]int{kvWrite: n, registration: instances + n} {
-			if err := l.insist(c.ctx, l.clients[0], op, n); err != nil {
+			if err := l.retry(c.ctx, l.clients[0], op, n); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 	for _, op := range operations() {
-		if err := l.insist(c.ctx, l.clients[0], op, 1); err != nil {
+		if err := l.retry(c.ctx, l.clients[0], op, 1); err != nil {
 			t.Error(err)
 		}
 	}

@@ -56,7 +56,7 @@ func (c consul) command(cluster []server, i int) []string {
 		"-http-port", port(portHTTP), "-dns-port", port(portDNS),
 		"-server-port", port(portServer), "-serf-lan-port", port(portGossip),
 		"-retry-join", cluster[0].at(portGossip), "-retry-interval", "1s", "-log-level", "warn",
-		// The fastest election time-out, as recommended for production; no connection to the makers.
+		// The fastest election timeout, as recommended for production; no connection to the makers.
 		"-hcl", "performance { raft_multiplier = 1 } disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
 	}
 }
@@ -70,9 +70,9 @@ func (c consul) connect(to server) (client, error) {
 	key := func(n int) string { return fmt.Sprintf("/v1/kv/key-%d", n%keys) }
 	read := func(mode string) request {
 		return func(ctx context.Context, n int) error {
-			answer, err := h.do(ctx, http.MethodGet, key(n)+mode, nil)
-			if err == nil && len(answer) < valueSize {
-				err = fmt.Errorf("short answer: %s", answer)
+			response, err := h.do(ctx, http.MethodGet, key(n)+mode, nil)
+			if err == nil && len(response) < valueSize {
+				err = fmt.Errorf("short answer: %s", response)
 			}
 			return err
 		}
@@ -138,15 +138,15 @@ func agentEntry(n int) object {
 
 func port(n int) int { return 1024 + n/(services*instances)%60000 }
 
-// httpClient sends requests over one connection. It does not parse the answers, which would take
+// httpClient sends requests over one connection. It does not parse the responses, which would take
 // processor time from the servers.
 type httpClient struct {
 	base      string
 	transport *http.Transport
-	answer    bytes.Buffer
+	response  bytes.Buffer
 }
 
-// do returns the answer, which is valid until the next request.
+// do returns the response, which is valid until the next request.
 func (h *httpClient) do(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, h.base+path, bytes.NewReader(body))
 	if err != nil {
@@ -157,20 +157,20 @@ func (h *httpClient) do(ctx context.Context, method, path string, body []byte) (
 		return nil, err
 	}
 	defer response.Body.Close()
-	h.answer.Reset()
-	if _, err := h.answer.ReadFrom(response.Body); err != nil {
+	h.response.Reset()
+	if _, err := h.response.ReadFrom(response.Body); err != nil {
 		return nil, err
 	}
 	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s %s: %s: %s", method, path, response.Status, h.answer.Bytes())
+		return nil, fmt.Errorf("%s %s: %s: %s", method, path, response.Status, h.response.Bytes())
 	}
-	return h.answer.Bytes(), nil
+	return h.response.Bytes(), nil
 }
 
 // healthy queries the passing instances of a service.
 func (h *httpClient) healthy(ctx context.Context, n int) error {
-	answer, err := h.do(ctx, http.MethodGet, fmt.Sprintf("/v1/health/service/service-%d?passing", n%services), nil)
-	if found := bytes.Count(answer, []byte(`"Checks":`)); err == nil && found != instances {
+	response, err := h.do(ctx, http.MethodGet, fmt.Sprintf("/v1/health/service/service-%d?passing", n%services), nil)
+	if found := bytes.Count(response, []byte(`"Checks":`)); err == nil && found != instances {
 		err = fmt.Errorf("%d instances instead of %d", found, instances)
 	}
 	return err
@@ -182,9 +182,9 @@ func resolver(udp *dns.Conn) request {
 	return func(ctx context.Context, n int) error {
 		name := fmt.Sprintf("service-%d.service.consul.", n%services)
 		q := new(dns.Msg).SetQuestion(name, dns.TypeSRV).SetEdns0(dns.DefaultMsgSize, false)
-		answer, _, err := c.ExchangeWithConnContext(ctx, q, udp)
-		if err == nil && len(answer.Answer) != instances {
-			err = fmt.Errorf("%d records instead of %d", len(answer.Answer), instances)
+		response, _, err := c.ExchangeWithConnContext(ctx, q, udp)
+		if err == nil && len(response.Answer) != instances {
+			err = fmt.Errorf("%d records instead of %d", len(response.Answer), instances)
 		}
 		return err
 	}

@@ -57,9 +57,9 @@ func (etcd) connect(to server) (client, error) {
 	key := func(n int) []byte { return fmt.Appendf(nil, "key-%d", n%keys) }
 	read := func(stale bool) request {
 		return func(ctx context.Context, n int) error {
-			answer, err := kv.Range(ctx, &etcdserverpb.RangeRequest{Key: key(n), Serializable: stale})
-			if err == nil && len(answer.Kvs) != 1 {
-				err = fmt.Errorf("%s: %d values", key(n), len(answer.Kvs))
+			response, err := kv.Range(ctx, &etcdserverpb.RangeRequest{Key: key(n), Serializable: stale})
+			if err == nil && len(response.Kvs) != 1 {
+				err = fmt.Errorf("%s: %d values", key(n), len(response.Kvs))
 			}
 			return err
 		}
@@ -76,9 +76,9 @@ func (etcd) connect(to server) (client, error) {
 			serviceQuery: func(ctx context.Context, n int) error {
 				// The end of the range is the next name after all that begin with the prefix.
 				from, to := fmt.Appendf(nil, "service-%d/", n%services), fmt.Appendf(nil, "service-%d0", n%services)
-				answer, err := kv.Range(ctx, &etcdserverpb.RangeRequest{Key: from, RangeEnd: to})
-				if err == nil && len(answer.Kvs) != instances {
-					err = fmt.Errorf("%d instances instead of %d", len(answer.Kvs), instances)
+				response, err := kv.Range(ctx, &etcdserverpb.RangeRequest{Key: from, RangeEnd: to})
+				if err == nil && len(response.Kvs) != instances {
+					err = fmt.Errorf("%d instances instead of %d", len(response.Kvs), instances)
 				}
 				return err
 			},

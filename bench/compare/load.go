@@ -14,11 +14,11 @@ import (
 	"gonum.org/v1/gonum/stat"
 )
 
-// busy is the number of clients that measure throughput. Latency is measured with one.
-const busy = 16
+// throughputClients is the number of clients that measure throughput. Latency is measured with one.
+const throughputClients = 16
 
-// patience is how long a cluster may take until a request succeeds.
-const patience = 5 * time.Minute
+// timeout is how long a cluster may take until a request succeeds.
+const timeout = 5 * time.Minute
 
 // load has clients that use the servers of a cluster in turn.
 type load struct {
@@ -29,7 +29,7 @@ type load struct {
 
 func (c *cluster) connect() (*load, error) {
 	l := &load{cluster: c}
-	for i := range busy {
+	for i := range throughputClients {
 		one, err := c.system.connect(c.servers[i%len(c.servers)])
 		if err != nil {
 			return nil, err
@@ -55,7 +55,7 @@ func (l *load) fill(ctx context.Context) error {
 		for i, c := range l.clients {
 			work.Go(func() error {
 				for n := i; n < data.count; n += len(l.clients) {
-					if err := l.insist(ctx, c, data.op, n); err != nil {
+					if err := l.retry(ctx, c, data.op, n); err != nil {
 						return err
 					}
 				}
@@ -69,9 +69,9 @@ func (l *load) fill(ctx context.Context) error {
 	return nil
 }
 
-// insist repeats a request until it succeeds.
-func (l *load) insist(ctx context.Context, c client, op operation, n int) error {
-	late := time.After(patience)
+// retry repeats a request until it succeeds.
+func (l *load) retry(ctx context.Context, c client, op operation, n int) error {
+	late := time.After(timeout)
 	for {
 		err := c.requests[op](ctx, n)
 		if err == nil {
@@ -89,16 +89,16 @@ func (l *load) insist(ctx context.Context, c client, op operation, n int) error 
 
 // outcome has the durations of successful requests, in seconds and sorted.
 type outcome struct {
-	took   []float64
-	failed int
-	err    error // of a failed request
+	latencies []float64
+	failed    int
+	err       error // of a failed request
 }
 
 func (o outcome) quantile(p float64) float64 {
-	if len(o.took) == 0 {
+	if len(o.latencies) == 0 {
 		return 0
 	}
-	return stat.Quantile(p, stat.Empirical, o.took, nil)
+	return stat.Quantile(p, stat.Empirical, o.latencies, nil)
 }
 
 // repeat has clients send requests, each one at a time and at least one, while a condition holds.
@@ -109,31 +109,31 @@ func (l *load) repeat(ctx context.Context, op operation, clients []client, more 
 		wait.Go(func() {
 			for first := true; (first || more()) && ctx.Err() == nil; first = false {
 				n := int(l.next.Add(1) - 1)
-				begun := time.Now()
+				started := time.Now()
 				if err := c.requests[op](ctx, n); err != nil {
 					each[i].failed++
 					each[i].err = err
 					continue
 				}
-				each[i].took = append(each[i].took, time.Since(begun).Seconds())
+				each[i].latencies = append(each[i].latencies, time.Since(started).Seconds())
 			}
 		})
 	}
 	wait.Wait()
 	for _, o := range each {
-		all.took = append(all.took, o.took...)
+		all.latencies = append(all.latencies, o.latencies...)
 		if all.failed += o.failed; o.err != nil {
 			all.err = o.err
 		}
 	}
-	slices.Sort(all.took)
+	slices.Sort(all.latencies)
 	return all
 }
 
 // measure measures an operation for twice the given time: one client alone, then all together.
 func (l *load) measure(ctx context.Context, op operation, lasts time.Duration) (map[metric]float64, error) {
 	for _, c := range l.clients {
-		if err := l.insist(ctx, c, op, 0); err != nil { // a follower may lack the last data
+		if err := l.retry(ctx, c, op, 0); err != nil { // a follower may lack the last data
 			return nil, err
 		}
 	}
@@ -146,9 +146,9 @@ func (l *load) measure(ctx context.Context, op operation, lasts time.Duration) (
 	if err != nil {
 		return nil, err
 	}
-	begun := time.Now()
+	started := time.Now()
 	together := l.repeat(ctx, op, l.clients, until())
-	seconds := time.Since(begun).Seconds()
+	seconds := time.Since(started).Seconds()
 	after, err := l.cluster.usage()
 	if err != nil {
 		return nil, err
@@ -156,15 +156,15 @@ func (l *load) measure(ctx context.Context, op operation, lasts time.Duration) (
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	count := float64(len(together.took))
-	if count == 0 || len(alone.took) == 0 {
+	count := float64(len(together.latencies))
+	if count == 0 || len(alone.latencies) == 0 {
 		return nil, fmt.Errorf("%s: all requests failed: %w", op, together.err)
 	}
 	return map[metric]float64{
-		rate: count / seconds, processor: (after.processor - before.processor) / count,
-		median: alone.quantile(.5), ninety: alone.quantile(.9), tail: alone.quantile(.99),
+		rate: count / seconds, cpuTime: (after.cpuSeconds - before.cpuSeconds) / count,
+		median: alone.quantile(.5), p90: alone.quantile(.9), tail: alone.quantile(.99),
 		busyMedian: together.quantile(.5), busyTail: together.quantile(.99),
-		failures:  float64(alone.failed + together.failed),
-		disturbed: (after.others - before.others) / seconds,
+		failures:      float64(alone.failed + together.failed),
+		backgroundCPU: (after.others - before.others) / seconds,
 	}, nil
 }

@@ -37,7 +37,7 @@ func main() {
 	flag.DurationVar(&o.lasts, "time", time.Second, "time for each operation with one client, and again with 16")
 	flag.StringVar(&o.only, "only", "", "measure only operations whose names contain `TEXT`, such as write or DNS")
 	flag.Parse()
-	if flag.NArg() > 0 || o.rounds < 1 || o.lasts <= 0 || len((&study{options: o}).chosen()) == 0 {
+	if flag.NArg() > 0 || o.rounds < 1 || o.lasts <= 0 || len((&study{options: o}).selectedOperations()) == 0 {
 		flag.Usage()
 		os.Exit(2)
 	}

@@ -45,7 +45,7 @@ func (s *study) competitors() (names []string) {
 }
 
 // compared are the metrics with ratios.
-func compared() []metric { return []metric{rate, processor, median} }
+func compared() []metric { return []metric{rate, cpuTime, median} }
 
 func plural(servers int) string {
 	if servers == 1 {
@@ -58,7 +58,7 @@ func plural(servers int) string {
 func (s *study) summary() (sentences []string) {
 	for _, other := range s.competitors() {
 		var slower, faster []string
-		for _, op := range s.chosen() {
+		for _, op := range s.selectedOperations() {
 			for _, servers := range sizes() {
 				r, ok := s.results.ratio(key{base, servers, op, rate}, other)
 				text := fmt.Sprintf("%s with %s (%.2f)", op, plural(servers), r.median)
@@ -91,17 +91,17 @@ func (s *study) comparison() paper.Section {
 			table.Head = append(table.Head, fmt.Sprintf("%s: %s", other, short(m)))
 		}
 	}
-	figures := make([]paper.Figure, len(compared()))
+	metrics := make([]paper.Figure, len(compared()))
 	for i, m := range compared() {
-		figures[i] = paper.Figure{
+		metrics[i] = paper.Figure{
 			Name: fmt.Sprintf("ratio-%d", i+1), Title: "Ratio of " + short(m), LogX: true,
 			X: "how many times better Tribune is", Caption: "Points on the right of the line are better for Tribune.",
 		}
 		for k, other := range s.competitors() {
-			figures[i].Lines = append(figures[i].Lines, paper.Line{Name: "compared with " + other, Colour: k})
+			metrics[i].Lines = append(metrics[i].Lines, paper.Line{Name: "compared with " + other, Colour: k})
 		}
 	}
-	for _, op := range s.chosen() {
+	for _, op := range s.selectedOperations() {
 		for _, servers := range sizes() {
 			row := []string{string(op), fmt.Sprint(servers)}
 			for k, other := range s.competitors() {
@@ -112,32 +112,32 @@ func (s *study) comparison() paper.Section {
 						continue
 					}
 					row = append(row, fmt.Sprintf("%.2f [%.2f, %.2f]", r.median, r.low, r.high))
-					beside := (float64(k) - float64(len(s.competitors())-1)/2) * .3
-					figures[i].Lines[k].Add(r.median, float64(len(table.Rows))+beside, r.low, r.high)
+					background := (float64(k) - float64(len(s.competitors())-1)/2) * .3
+					metrics[i].Lines[k].Add(r.median, float64(len(table.Rows))+background, r.low, r.high)
 				}
 			}
 			table.Rows = append(table.Rows, row)
-			for i := range figures {
-				figures[i].Rows = append(figures[i].Rows, fmt.Sprintf("%s, %s", op, plural(servers)))
+			for i := range metrics {
+				metrics[i].Rows = append(metrics[i].Rows, fmt.Sprintf("%s, %s", op, plural(servers)))
 			}
 		}
 	}
 	if len(s.competitors()) == 0 {
 		return section
 	}
-	for i := range figures {
-		figures[i].Lines = slices.DeleteFunc(figures[i].Lines, func(l paper.Line) bool { return len(l.X) == 0 })
-		figures[i].Lines = append(figures[i].Lines, paper.Line{
+	for i := range metrics {
+		metrics[i].Lines = slices.DeleteFunc(metrics[i].Lines, func(l paper.Line) bool { return len(l.X) == 0 })
+		metrics[i].Lines = append(metrics[i].Lines, paper.Line{
 			Name: "equal", Model: true, Colour: 6, X: []float64{1, 1}, Y: []float64{-.6, float64(len(table.Rows)) - .4},
 		})
 	}
-	section.Figures = figures
+	section.Figures = metrics
 	section.Tables = []paper.Table{table}
 	return section
 }
 
 func short(m metric) string {
-	return map[metric]string{rate: "throughput", processor: "processor time", median: "latency"}[m]
+	return map[metric]string{rate: "throughput", cpuTime: "processor time", median: "latency"}[m]
 }
 
 // values has the measured values with a number of servers.
@@ -151,14 +151,14 @@ func (s *study) values(servers int) paper.Section {
 		Note: "Throughput and processor time are those of 16 clients, latencies those of one client, unless stated. " +
 			"The processor time is that of all servers, per request.",
 	}
-	for _, op := range s.chosen() {
+	for _, op := range s.selectedOperations() {
 		for _, one := range s.systems {
-			value := func(m metric) float64 { return s.results.middle(key{one.name(), servers, op, m}) }
+			value := func(m metric) float64 { return s.results.median(key{one.name(), servers, op, m}) }
 			if len(s.results[key{one.name(), servers, op, rate}]) == 0 {
 				continue
 			}
-			row := []string{string(op), one.name(), fmt.Sprintf("%.0f", value(rate)), fmt.Sprintf("%.0f", value(processor)*1e6)}
-			for _, m := range []metric{median, ninety, tail, busyMedian, busyTail} {
+			row := []string{string(op), one.name(), fmt.Sprintf("%.0f", value(rate)), fmt.Sprintf("%.0f", value(cpuTime)*1e6)}
+			for _, m := range []metric{median, p90, tail, busyMedian, busyTail} {
 				row = append(row, fmt.Sprintf("%.3g", value(m)*1e3))
 			}
 			t.Rows = append(t.Rows, row)
@@ -179,7 +179,7 @@ func (s *study) memory() paper.Section {
 		for _, one := range s.systems {
 			row := []string{fmt.Sprint(servers), one.name()}
 			for _, m := range []metric{memory, highest} {
-				row = append(row, fmt.Sprintf("%.0f", s.results.middle(key{one.name(), servers, "", m})/(1<<20)))
+				row = append(row, fmt.Sprintf("%.0f", s.results.median(key{one.name(), servers, "", m})/(1<<20)))
 			}
 			t.Rows = append(t.Rows, row)
 		}
@@ -195,7 +195,7 @@ func (s *study) method() paper.Section {
 	}
 	t.Rows = append(t.Rows,
 		[]string{"machine", machine()},
-		[]string{"used by other programs", fmt.Sprintf("%.1f cores", s.disturbance())},
+		[]string{"used by other programs", fmt.Sprintf("%.1f cores", s.backgroundLoad())},
 		[]string{"fsync", s.disk.Round(time.Microsecond).String()},
 		[]string{"rounds", fmt.Sprint(s.rounds)},
 		[]string{"an interval covers the median with", fmt.Sprintf("%.0f %%", 100*covers(s.rounds))},
@@ -233,14 +233,14 @@ func (s *study) failed(system string) (sum float64) {
 	return sum
 }
 
-// disturbance is the median number of cores that other programs used during the measurements.
-func (s *study) disturbance() float64 {
+// backgroundLoad is the median number of cores that other programs used during the measurements.
+func (s *study) backgroundLoad() float64 {
 	var all []float64
 	for k, values := range s.results {
-		if k.metric == disturbed {
+		if k.metric == backgroundCPU {
 			all = append(all, values...)
 		}
 	}
 	slices.Sort(all)
-	return middle(all)
+	return medianOfSorted(all)
 }

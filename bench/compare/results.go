@@ -14,15 +14,15 @@ type metric string
 
 // The metrics. Times are in seconds.
 const (
-	rate       metric = "requests per second, 16 clients"
-	processor  metric = "processor time of all servers per request"
-	median     metric = "median latency, 1 client"
-	ninety     metric = "90th percentile, 1 client"
-	tail       metric = "99th percentile, 1 client"
-	busyMedian metric = "median latency, 16 clients"
-	busyTail   metric = "99th percentile, 16 clients"
-	failures   metric = "failed requests"
-	disturbed  metric = "cores used by other programs"
+	rate          metric = "requests per second, 16 clients"
+	cpuTime       metric = "processor time of all servers per request"
+	median        metric = "median latency, 1 client"
+	p90           metric = "90th percentile, 1 client"
+	tail          metric = "99th percentile, 1 client"
+	busyMedian    metric = "median latency, 16 clients"
+	busyTail      metric = "99th percentile, 16 clients"
+	failures      metric = "failed requests"
+	backgroundCPU metric = "cores used by other programs"
 
 	memory  metric = "memory with the data"
 	highest metric = "most memory under load"
@@ -39,15 +39,15 @@ type key struct {
 // results are the measured values, one for each round.
 type results map[key][]float64
 
-// middle returns the median over the rounds, or NaN without values.
-func (r results) middle(k key) float64 {
+// median returns the median over the rounds, or NaN without values.
+func (r results) median(k key) float64 {
 	if len(r[k]) == 0 {
 		return math.NaN()
 	}
-	return middle(slices.Sorted(slices.Values(r[k])))
+	return medianOfSorted(slices.Sorted(slices.Values(r[k])))
 }
 
-func middle(sorted []float64) float64 {
+func medianOfSorted(sorted []float64) float64 {
 	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }
 
@@ -75,7 +75,7 @@ func (r results) ratio(k key, other string) (ratio, bool) {
 		return ratio{}, false // too short a run: the kernel counts processor time in steps of 10 ms
 	}
 	skip := skipped(len(each))
-	return ratio{middle(each), each[skip], each[len(each)-1-skip]}, true
+	return ratio{medianOfSorted(each), each[skip], each[len(each)-1-skip]}, true
 }
 
 // confidence is the least probability with which an interval covers the median, given enough rounds.

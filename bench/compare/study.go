@@ -31,8 +31,8 @@ type study struct {
 // sizes are the numbers of servers.
 func sizes() []int { return []int{1, 3} }
 
-// chosen are the operations to measure.
-func (s *study) chosen() []operation {
+// selectedOperations returns the operations to measure.
+func (s *study) selectedOperations() []operation {
 	return slices.DeleteFunc(operations(), func(op operation) bool {
 		return !strings.Contains(strings.ToLower(string(op)), strings.ToLower(s.only))
 	})
@@ -40,7 +40,7 @@ func (s *study) chosen() []operation {
 
 func (s *study) run(ctx context.Context, line *progress.Line) error {
 	defer line.Clear()
-	begun, done, all := time.Now(), 0, s.rounds*len(sizes())*len(s.systems)
+	started, done, all := time.Now(), 0, s.rounds*len(sizes())*len(s.systems)
 	for round := range s.rounds {
 		for _, servers := range sizes() {
 			for i := range s.systems {
@@ -50,7 +50,7 @@ func (s *study) run(ctx context.Context, line *progress.Line) error {
 				}
 				done++
 				line.Show(func() string {
-					return fmt.Sprintf("  %d of %d clusters, %s", done, all, progress.Left(time.Since(begun), done, all))
+					return fmt.Sprintf("  %d of %d clusters, %s", done, all, progress.Left(time.Since(started), done, all))
 				})
 			}
 		}
@@ -88,7 +88,7 @@ func (s *study) measure(ctx context.Context, one system, servers int) (err error
 		return err
 	}
 	keep("", memory, used.memory)
-	for _, op := range s.chosen() {
+	for _, op := range s.selectedOperations() {
 		if l.clients[0].requests[op] == nil {
 			continue
 		}
@@ -119,12 +119,12 @@ func syncTime(dir string) (time.Duration, error) {
 	}
 	var took []time.Duration
 	for i := range count {
-		begun := time.Now()
+		started := time.Now()
 		_, err := f.WriteAt(make([]byte, entry), int64(i*entry))
 		if err := errors.Join(err, f.Sync()); err != nil {
 			return 0, err
 		}
-		took = append(took, time.Since(begun))
+		took = append(took, time.Since(started))
 	}
 	slices.Sort(took)
 	return took[count/2], nil

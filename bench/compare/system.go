@@ -34,7 +34,7 @@ const (
 	instances = 10 // of each service
 )
 
-// request sends the request with number n and checks the answer.
+// request sends the request with number n and checks the response.
 type request func(ctx context.Context, n int) error
 
 // client has connections of its own to one server.

@@ -26,16 +26,16 @@ func drawPlot(p *plot.Plot, c draw.Canvas) {
 // steps are the round values up to a power of ten.
 func steps() []float64 { return []float64{1, 2, 5, 10} }
 
-// most is the largest number of intervals between the ticks of a linear axis.
-const most = 7
+// maxIntervals is the largest number of intervals between the ticks of a linear axis.
+const maxIntervals = 7
 
 // roundAxis extends an axis to round values and puts its ticks there.
 func roundAxis(a *plot.Axis) {
 	if a.Max <= a.Min {
 		a.Max = a.Min + 1
 	}
-	power := math.Pow(10, math.Floor(math.Log10((a.Max-a.Min)/most)))
-	step := power * steps()[slices.IndexFunc(steps(), func(s float64) bool { return (a.Max-a.Min)/(s*power) <= most })]
+	power := math.Pow(10, math.Floor(math.Log10((a.Max-a.Min)/maxIntervals)))
+	step := power * steps()[slices.IndexFunc(steps(), func(s float64) bool { return (a.Max-a.Min)/(s*power) <= maxIntervals })]
 	const slack = 1e-6 // of a step, for rounding errors
 	first, last := math.Floor(a.Min/step+slack), math.Ceil(a.Max/step-slack)
 	a.Min, a.Max = first*step, last*step

@@ -27,7 +27,7 @@ type Report struct {
 // Section is a part of a report about one question.
 type Section struct {
 	Name, Title string   // the name is used in links and file names
-	Findings    []string // paragraphs: the answer in short
+	Findings    []string // paragraphs: a summary of the results
 	Method      []string // paragraphs: the question, how it was measured
 	Claims      []Claim
 	Figures     []Figure
@@ -46,8 +46,8 @@ type Table struct {
 //go:embed page.html
 var page string
 
-// drawn is a section with its figures as images.
-type drawn struct {
+// renderedSection is a section with its figures as images.
+type renderedSection struct {
 	Section
 	Images []template.HTML // of the figures, in their order
 	Rows   []row           // of the table of claims
@@ -62,10 +62,10 @@ func (r Report) Write(dir string) error {
 	save := func(name string, content []byte) error {
 		return os.WriteFile(filepath.Join(dir, name), content, 0o644)
 	}
-	var sections []drawn
+	var sections []renderedSection
 	claimed := false
 	for _, s := range r.Sections {
-		d := drawn{Section: s, Rows: s.rows()}
+		d := renderedSection{Section: s, Rows: s.rows()}
 		for _, f := range s.Figures {
 			image, err := f.SVG()
 			if err != nil {

@@ -80,6 +80,6 @@ func TestPowerFailureLosesNotes(t *testing.T) {
 
 func TestSyncedNotesAreNeverLost(t *testing.T) {
 	if f, err := systems().Find(t.Context(), "synced", harness.Search{Last: 30, Logf: t.Logf}); f != nil || err != nil {
-		t.Error(f, err)
+		t.Errorf("Find(synced) = %v, %v; want no finding", f, err)
 	}
 }

@@ -28,8 +28,8 @@ var (
 	peers = flag.String("peers", "", "names of all servers, separated by commas")
 )
 
-// patience is the time limit of a request.
-const patience = time.Second
+// timeout limits each request.
+const timeout = time.Second
 
 // running is the raft instance of this process; nil before its start.
 var running atomic.Pointer[raft.Raft]
@@ -53,7 +53,7 @@ type server struct {
 // Get implements values.Store. It first appends a barrier to the log, so the value is not older
 // than the request.
 func (s *server) Get(key string) (string, error) {
-	if err := s.raft.Barrier(patience).Error(); err != nil {
+	if err := s.raft.Barrier(timeout).Error(); err != nil {
 		return "", refused(err)
 	}
 	return s.state.get(key), nil
@@ -65,7 +65,7 @@ func (s *server) Put(key, value string) error {
 	if err != nil {
 		return err
 	}
-	return refused(s.raft.Apply(entry, patience).Error())
+	return refused(s.raft.Apply(entry, timeout).Error())
 }
 
 // refused wraps the errors by which raft reports that it did nothing.
@@ -92,7 +92,7 @@ func start(fsm raft.FSM) (*raft.Raft, error) {
 	if err != nil {
 		return nil, err
 	}
-	transport, err := raft.NewTCPTransport(":7000", own, 3, patience, os.Stderr)
+	transport, err := raft.NewTCPTransport(":7000", own, 3, timeout, os.Stderr)
 	if err != nil {
 		return nil, err
 	}

@@ -23,10 +23,10 @@ import (
 )
 
 const (
-	port   = "7000"
-	beat   = 100 * time.Millisecond // interval of heartbeats
-	answer = 200 * time.Millisecond // time limit of a request to the other node
-	dead   = 500 * time.Millisecond // time without contact before the backup takes over
+	port              = "7000"
+	heartbeatInterval = 100 * time.Millisecond // interval of heartbeats
+	requestTimeout    = 200 * time.Millisecond // timeout of a request to the other node
+	failoverTimeout   = 500 * time.Millisecond // time without contact before the backup takes over
 )
 
 // State is the state of a node.
@@ -41,16 +41,16 @@ type Node struct {
 	name, other string
 	client      *http.Client
 
-	mu    sync.Mutex
-	state State
-	heard time.Time // last contact with the primary
+	mu          sync.Mutex
+	state       State
+	lastContact time.Time // last contact with the primary
 }
 
 // Run runs a node on a host until ctx ends. The node first starts as primary.
 func Run(ctx context.Context, h host.Host, log *slog.Logger, name, other, first string) error {
 	n := &Node{
-		name: name, other: other, heard: time.Now(), state: State{Epoch: 1, Primary: first},
-		client: &http.Client{Timeout: answer, Transport: &http.Transport{DialContext: h.Network().Dial}},
+		name: name, other: other, lastContact: time.Now(), state: State{Epoch: 1, Primary: first},
+		client: &http.Client{Timeout: requestTimeout, Transport: &http.Transport{DialContext: h.Network().Dial}},
 	}
 	l, err := h.Network().Listen(ctx, "tcp", ":"+port)
 	if err != nil {
@@ -59,7 +59,7 @@ func Run(ctx context.Context, h host.Host, log *slog.Logger, name, other, first 
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /value", n.read)
 	mux.HandleFunc("PUT /value", n.write)
-	mux.HandleFunc("POST /state", n.learn)
+	mux.HandleFunc("POST /state", n.merge)
 	server := &http.Server{Handler: mux}
 	var wait sync.WaitGroup
 	defer wait.Wait()
@@ -86,7 +86,7 @@ func (n *Node) write(w http.ResponseWriter, r *http.Request) {
 	defer n.mu.Unlock()
 	if n.state.Primary == n.name {
 		n.state.Value = r.URL.Query().Get("v")
-		_ = n.tell(r.Context()) // the bug: a backup that does not answer is considered dead
+		_ = n.replicate(r.Context()) // the bug: a backup that does not answer is considered dead
 	}
 	n.respond(w)
 }
@@ -100,8 +100,8 @@ func (n *Node) respond(w http.ResponseWriter) {
 	_ = json.NewEncoder(w).Encode(n.state) // the client notices a failure
 }
 
-// tell sends the state to the other node, and adopts that node's state if it is newer.
-func (n *Node) tell(ctx context.Context) error {
+// replicate sends the state to the other node, and adopts that node's state if it is newer.
+func (n *Node) replicate(ctx context.Context) error {
 	b, err := json.Marshal(n.state)
 	if err != nil {
 		return err
@@ -123,13 +123,13 @@ func (n *Node) tell(ctx context.Context) error {
 	if theirs.Epoch > n.state.Epoch {
 		n.state = theirs
 	}
-	n.heard = time.Now()
+	n.lastContact = time.Now()
 	return nil
 }
 
-// learn adopts the other node's state if it is newer, and answers with its own. It does not wait
+// merge adopts the other node's state if it is newer, and answers with its own. It does not wait
 // for the lock: two nodes with simultaneous requests would deadlock.
-func (n *Node) learn(w http.ResponseWriter, r *http.Request) {
+func (n *Node) merge(w http.ResponseWriter, r *http.Request) {
 	var theirs State
 	if err := json.NewDecoder(r.Body).Decode(&theirs); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -142,14 +142,14 @@ func (n *Node) learn(w http.ResponseWriter, r *http.Request) {
 	defer n.mu.Unlock()
 	if theirs.Epoch > n.state.Epoch || theirs.Epoch == n.state.Epoch && theirs.Primary != n.name {
 		n.state = theirs
-		n.heard = time.Now()
+		n.lastContact = time.Now()
 	}
 	_ = json.NewEncoder(w).Encode(n.state) // the other node notices a failure
 }
 
 // watch sends the primary's heartbeats, and lets the backup take over without them.
 func (n *Node) watch(ctx context.Context, log *slog.Logger) {
-	for t := time.Tick(beat); ; {
+	for t := time.Tick(heartbeatInterval); ; {
 		select {
 		case <-ctx.Done():
 			return
@@ -158,8 +158,8 @@ func (n *Node) watch(ctx context.Context, log *slog.Logger) {
 		n.mu.Lock()
 		switch {
 		case n.state.Primary == n.name:
-			_ = n.tell(ctx) // the next heartbeat follows soon
-		case time.Since(n.heard) > dead:
+			_ = n.replicate(ctx) // the next heartbeat follows soon
+		case time.Since(n.lastContact) > failoverTimeout:
 			n.state.Epoch++
 			n.state.Primary = n.name
 			log.Info("took over as primary", "epoch", n.state.Epoch)

@@ -21,19 +21,19 @@ var ErrElsewhere = errors.New("ask another node")
 func Serve(s Store) error {
 	http.HandleFunc("GET /{key}", func(w http.ResponseWriter, r *http.Request) {
 		value, err := s.Get(r.PathValue("key"))
-		answer(w, value, err)
+		respond(w, value, err)
 	})
 	http.HandleFunc("PUT /{key}", func(w http.ResponseWriter, r *http.Request) {
 		value, err := io.ReadAll(r.Body)
 		if err == nil {
 			err = s.Put(r.PathValue("key"), string(value))
 		}
-		answer(w, "stored", err)
+		respond(w, "stored", err)
 	})
 	return http.ListenAndServe(":8080", nil)
 }
 
-func answer(w http.ResponseWriter, value string, err error) {
+func respond(w http.ResponseWriter, value string, err error) {
 	switch {
 	case errors.Is(err, ErrElsewhere):
 		http.Error(w, err.Error(), http.StatusMisdirectedRequest)

@@ -75,7 +75,7 @@ func (p *Program) portFlag(args []ast.Expr) {
 	}
 }
 
-// listens reports if a program can listen on an address. The first such address is the program's.
+// listens reports whether a program can listen on an address. The first such address is the program's.
 func (p *Program) listens(address string) bool {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || !slices.Contains([]string{"", "localhost", "127.0.0.1", "0.0.0.0", "::", "::1"}, host) {
@@ -84,9 +84,7 @@ func (p *Program) listens(address string) bool {
 	if n, err := strconv.Atoi(port); err != nil || n == 0 {
 		return false
 	}
-	if p.Port == "" {
-		p.Port = port
-	}
+	p.Port = cmp.Or(p.Port, port)
 	return true
 }
 

@@ -35,10 +35,10 @@ type Program struct {
 // Request is an HTTP request.
 type Request struct{ Method, Path string }
 
-// Writes reports if the request has a body.
+// Writes reports whether the request has a body.
 func (r Request) Writes() bool { return r.Method != "GET" && r.Method != "DELETE" }
 
-// Writes reports if one of the requests has a body.
+// Writes reports whether one of the requests has a body.
 func (p Program) Writes() bool { return slices.ContainsFunc(p.Requests, Request.Writes) }
 
 // Flags lists the program's flags; "" if the source has none.

@@ -107,10 +107,10 @@ func TestCommands(t *testing.T) {
 	}
 	a, b := filepath.Join(dir, "cmd", "a"), filepath.Join(dir, "cmd", "b")
 	if found, err := Commands(dir); err != nil || !reflect.DeepEqual(found, []string{a, b}) {
-		t.Errorf("%v, %v", found, err)
+		t.Errorf("Commands() = %v, %v; want [%s %s]", found, err, a, b)
 	}
 	if p, err := Look(a); err != nil || !strings.HasSuffix(p.Tests, "x_test.go") {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("Look() = %+v, %v; want Tests to name x_test.go", p, err)
 	}
 	if _, err := Look(dir); err == nil {
 		t.Error("a package that is no command is taken for one")

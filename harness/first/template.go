@@ -2,6 +2,7 @@ package first
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed"
 	"go/format"
 	"text/template"
@@ -12,9 +13,7 @@ var tests string
 
 // Test returns the text of a test file for the program.
 func (p Program) Test() ([]byte, error) {
-	if p.Port == "" {
-		p.Port = "8080"
-	}
+	p.Port = cmp.Or(p.Port, "8080")
 	if len(p.Requests) == 0 {
 		p.Requests = []Request{{"GET", "/"}}
 	}

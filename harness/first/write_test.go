@@ -34,12 +34,12 @@ func TestWrittenTestCompiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	var said strings.Builder
-	if err := Write(dir, File, &said); err != nil {
+	var output strings.Builder
+	if err := Write(dir, File, &output); err != nil {
 		t.Fatal(err)
 	}
-	if want := "go mod edit -require tribune@v0.0.0 -replace tribune=" + sources; !strings.Contains(said.String(), want) {
-		t.Errorf("it says:\n%s\nwithout: %s", said.String(), want)
+	if want := "go mod edit -require tribune@v0.0.0 -replace tribune=" + sources; !strings.Contains(output.String(), want) {
+		t.Errorf("it says:\n%s\nwithout: %s", output.String(), want)
 	}
 	c := exec.CommandContext(t.Context(), "go", "vet", ".")
 	c.Dir = dir

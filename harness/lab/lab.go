@@ -56,7 +56,7 @@ func (l *Lab) run(ctx context.Context, c host.Command) (int, error) {
 type Machine struct {
 	*sim.Node
 	lab  *Lab
-	mend func() // nil: it is not cut off
+	heal func() // nil: it is not cut off
 }
 
 // Machine adds a running machine with one or more IP addresses.
@@ -103,15 +103,15 @@ func (m *Machine) Do(f func()) {
 func (m *Machine) Cut() {
 	name := m.Name()
 	m.Mend()
-	m.mend = m.lab.Net().Add(simnet.Block("cut "+name, func(p *simnet.Packet) bool {
+	m.heal = m.lab.Net().Add(simnet.Block("cut "+name, func(p *simnet.Packet) bool {
 		return p.From != p.To && (p.From == name || p.To == name)
 	}))
 }
 
 // Mend ends a Cut.
 func (m *Machine) Mend() {
-	if m.mend != nil {
-		m.mend()
-		m.mend = nil
+	if m.heal != nil {
+		m.heal()
+		m.heal = nil
 	}
 }

@@ -18,7 +18,7 @@ func TestMain(m *testing.M) { lab.Main(m) }
 
 func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		begun := time.Now()
+		started := time.Now()
 		server, client := l.Machine("server", "10.0.0.1"), l.Machine("client", "10.0.0.2")
 		server.Do(func() {
 			if err := os.WriteFile("/greeting", []byte("hello"), 0o600); err != nil {
@@ -52,19 +52,19 @@ func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 			if _, err := os.Stat("/greeting"); !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("the client has the server's file: %v", err)
 			}
-			if said, err := get(); said != "hello" || err != nil {
-				t.Errorf("%q, %v", said, err)
+			if output, err := get(); output != "hello" || err != nil {
+				t.Errorf("get() = %q, %v; want hello", output, err)
 			}
 			server.Cut()
-			if said, err := get(); err == nil {
-				t.Errorf("%q from a machine that is cut off", said)
+			if output, err := get(); err == nil {
+				t.Errorf("%q from a machine that is cut off", output)
 			}
 			server.Mend()
-			if said, err := get(); said != "hello" || err != nil {
-				t.Errorf("%q, %v", said, err)
+			if output, err := get(); output != "hello" || err != nil {
+				t.Errorf("get() = %q, %v; want hello", output, err)
 			}
 		})
-		if took := time.Since(begun); took < 30*time.Second || took > time.Minute {
+		if took := time.Since(started); took < 30*time.Second || took > time.Minute {
 			t.Errorf("the test took %v of virtual time", took)
 		}
 	})
@@ -97,7 +97,7 @@ func TestFailuresAreReported(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFailuresAreReported$")
 		cmd.Env = append(os.Environ(), "LAB_FAILS="+name)
 		if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), c.want) {
-			t.Errorf("%s: %v\n%s", name, err, out)
+			t.Errorf("%s: error = %v, want a failure that prints %q; output:\n%s", name, err, c.want, out)
 		}
 	}
 }

@@ -35,8 +35,8 @@ func Prepare(m *testing.M) {
 // child is the name of the function that runs one test in a process of its own, since a process has only one world.
 const child = "lab"
 
-// inside is the environment variable of such a process.
-const inside = "TRIBUNE_LAB"
+// childEnv is the environment variable of such a process.
+const childEnv = "TRIBUNE_LAB"
 
 // Test runs f as a subtest in a lab of its own. It starts on a machine without a name for the other machines. As with
 // testing/synctest, all goroutines that the test starts must end.
@@ -46,7 +46,7 @@ func Test(t *testing.T, f func(t *testing.T, l *Lab)) {
 		t.Fatal("lab: this package needs a TestMain that calls lab.Main")
 	}
 	t.Run("lab", func(t *testing.T) {
-		if os.Getenv(inside) != "" {
+		if os.Getenv(childEnv) != "" {
 			run(t, f)
 		} else {
 			start(t)
@@ -61,14 +61,14 @@ func start(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := launch.Output(t.Context(), launch.Spec{Main: child, Input: call, Stderr: os.Stderr})
-	said, skipped := summary(string(out))
+	output, skipped := summary(string(out))
 	switch {
 	case err != nil:
-		t.Errorf("%v\n%s", err, said)
+		t.Errorf("%v\n%s", err, output)
 	case skipped:
-		t.Skip(said)
-	case said != "":
-		t.Log(said)
+		t.Skip(output)
+	case output != "":
+		t.Log(output)
 	}
 }
 
@@ -136,7 +136,7 @@ func alone(m *testing.M, in []byte) int {
 		return 2
 	}
 	os.Args = c.Args
-	for _, entry := range append(c.Env, inside+"=1") {
+	for _, entry := range append(c.Env, childEnv+"=1") {
 		name, value, _ := strings.Cut(entry, "=")
 		if _, set := os.LookupEnv(name); !set { // such as PATH, which is the one of the machines
 			_ = os.Setenv(name, value) // it was an entry before
@@ -164,7 +164,7 @@ func arguments(name string, all []string) []string {
 }
 
 // summary returns the output of a test without the lines of package testing about its progress.
-func summary(out string) (said string, skipped bool) {
+func summary(out string) (output string, skipped bool) {
 	var b strings.Builder
 	for line := range strings.Lines(out) {
 		text := strings.TrimSpace(line)

@@ -53,14 +53,14 @@ type Observation struct {
 
 // Monitor checks the servers of one group. Use it from one goroutine at a time.
 type Monitor struct {
-	reporter Reporter
-	leaders  map[uint64]string // by term
-	votes    map[ballot]string // the candidate's address
-	entries  map[uint64]Entry  // committed entries, by index
-	sums     map[uint64]uint64 // hashes of their data, by index
-	commits  []commit          // sorted by index
-	lives    map[string]*life  // by server
-	disks    map[string]disk   // by ID
+	reporter     Reporter
+	leaders      map[uint64]string       // by term
+	votes        map[ballot]string       // the candidate's address
+	entries      map[uint64]Entry        // committed entries, by index
+	sums         map[uint64]uint64       // hashes of their data, by index
+	commits      []commit                // sorted by index
+	incarnations map[string]*incarnation // by server
+	disks        map[string]disk         // by ID
 }
 
 // commit records that the log was committed up to an index in a term or before it.
@@ -72,14 +72,14 @@ type ballot struct {
 	term uint64
 }
 
-// life is the history of one process of a server.
-type life struct {
-	number    int
-	checked   uint64 // last index of the committed entries that were compared
-	committed uint64
-	applied   uint64
-	led       uint64 // the last term in which it was leader
-	short     int    // number of observations in a row with a log that ends before the applied index
+// incarnation is the history of one process of a server.
+type incarnation struct {
+	number      int
+	checked     uint64 // last index of the committed entries that were compared
+	committed   uint64
+	applied     uint64
+	lastLedTerm uint64 // the last term in which it was leader
+	short       int    // number of observations in a row with a log that ends before the applied index
 	// unread are checks that wait until the log can be read.
 	unread []func(now Observation)
 }
@@ -90,13 +90,13 @@ type disk struct{ term, vote uint64 }
 // New returns a monitor without observations.
 func New(reporter Reporter) *Monitor {
 	return &Monitor{
-		reporter: reporter,
-		leaders:  map[uint64]string{},
-		votes:    map[ballot]string{},
-		entries:  map[uint64]Entry{},
-		sums:     map[uint64]uint64{},
-		lives:    map[string]*life{},
-		disks:    map[string]disk{},
+		reporter:     reporter,
+		leaders:      map[uint64]string{},
+		votes:        map[ballot]string{},
+		entries:      map[uint64]Entry{},
+		sums:         map[uint64]uint64{},
+		incarnations: map[string]*incarnation{},
+		disks:        map[string]disk{},
 	}
 }
 
@@ -104,10 +104,10 @@ func New(reporter Reporter) *Monitor {
 // leader of their term for the first time.
 func (m *Monitor) See(all []Observation) (elected []Observation) {
 	for _, o := range all {
-		l := m.lives[o.Server]
+		l := m.incarnations[o.Server]
 		if l == nil || l.number != o.Life {
-			l = &life{number: o.Life}
-			m.lives[o.Server] = l
+			l = &incarnation{number: o.Life}
+			m.incarnations[o.Server] = l
 		}
 		m.checkIndexes(l, o)
 		m.checkPersistence(o)
@@ -124,7 +124,7 @@ func (m *Monitor) See(all []Observation) (elected []Observation) {
 }
 
 // readLog runs the checks that need a server's log.
-func (m *Monitor) readLog(l *life, o Observation) {
+func (m *Monitor) readLog(l *incarnation, o Observation) {
 	for _, check := range l.unread {
 		check(o)
 	}
@@ -138,7 +138,7 @@ func (m *Monitor) readLog(l *life, o Observation) {
 // checkIndexes checks that the indexes of a process do not decrease, and that its log and snapshot
 // reach its applied index. They may end before it while a snapshot is installed, so only a second
 // observation in a row counts.
-func (m *Monitor) checkIndexes(l *life, o Observation) {
+func (m *Monitor) checkIndexes(l *incarnation, o Observation) {
 	if l.short++; o.End >= o.Applied {
 		l.short = 0
 	}
@@ -182,14 +182,14 @@ func (m *Monitor) checkPersistence(o Observation) {
 
 // checkLeader checks that a term has one leader, and that a new leader's log holds all entries
 // committed before. It reports whether the leader is new.
-func (m *Monitor) checkLeader(l *life, o Observation) bool {
+func (m *Monitor) checkLeader(l *incarnation, o Observation) bool {
 	if other, ok := m.leaders[o.Term]; ok && other != o.Server {
 		m.reporter.Violate("election safety", "%s and %s both lead in term %d", other, o.Server, o.Term)
 	}
-	if l.led == o.Term {
+	if l.lastLedTerm == o.Term {
 		return false
 	}
-	l.led = o.Term
+	l.lastLedTerm = o.Term
 	m.leaders[o.Term] = o.Server
 	committed := m.committedBy(o.Term)
 	if o.End < committed { // the snapshot holds the compacted entries
@@ -238,7 +238,7 @@ func (m *Monitor) committedBy(term uint64) uint64 {
 // checkElection checks that a majority can have voted for a leader. It skips leaders that changed
 // the group since their election, since another group elected them. It also skips a leader if its
 // log can be read only after its term, since the log may have lost the change of the group.
-func (m *Monitor) checkElection(l *life, o Observation, all []Observation) {
+func (m *Monitor) checkElection(l *incarnation, o Observation, all []Observation) {
 	l.unread = append(l.unread, func(now Observation) {
 		for i := now.Last; i >= max(now.First, 1); i-- {
 			e, ok := now.Entry(i)

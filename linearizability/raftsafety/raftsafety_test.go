@@ -61,20 +61,20 @@ func silent(o raftsafety.Observation) raftsafety.Observation {
 	return o
 }
 
-type look = []raftsafety.Observation
+type observation = []raftsafety.Observation
 
 type raftCase struct {
-	name  string
-	looks []look
-	want  string // the violated invariant; "" for none
+	name         string
+	observations []observation
+	want         string // the violated invariant; "" for none
 }
 
-func checkLooks(t *testing.T, cases []raftCase) {
+func checkObservations(t *testing.T, cases []raftCase) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			got := &violations{}
 			w := raftsafety.New(got)
-			for _, all := range c.looks {
+			for _, all := range c.observations {
 				w.See(all)
 			}
 			if c.want == "" && len(got.names) > 0 || c.want != "" && !slices.Contains(got.names, c.want) {
@@ -85,86 +85,86 @@ func checkLooks(t *testing.T, cases []raftCase) {
 }
 
 func TestElectionRules(t *testing.T) {
-	checkLooks(t, []raftCase{
-		{"an election", []look{
+	checkObservations(t, []raftCase{
+		{"an election", []observation{
 			{server(1, 2), server(2, 2), server(3, 2)},
 			{leading(server(1, 3)), voted(server(2, 3), 3, 1), server(3, 3)},
 			{leading(server(1, 3, 3, 3)), voted(server(2, 3, 3), 3, 1), server(3, 3)},
 		}, ""},
 		{"two leaders in two terms",
-			[]look{{leading(server(1, 3)), voted(leading(server(2, 4)), 4, 2), voted(server(3, 4), 4, 2)}}, ""},
+			[]observation{{leading(server(1, 3)), voted(leading(server(2, 4)), 4, 2), voted(server(3, 4), 4, 2)}}, ""},
 		{"two leaders in one term",
-			[]look{{leading(server(1, 3)), voted(server(2, 3), 3, 1)}, {leading(server(2, 3)), voted(server(3, 3), 3, 2)}},
+			[]observation{{leading(server(1, 3)), voted(server(2, 3), 3, 1)}, {leading(server(2, 3)), voted(server(3, 3), 3, 2)}},
 			"election safety"},
-		{"a leader without votes", []look{{leading(server(1, 3)), voted(server(2, 3), 3, 3), voted(server(3, 3), 3, 3)}},
+		{"a leader without votes", []observation{{leading(server(1, 3)), voted(server(2, 3), 3, 3), voted(server(3, 3), 3, 3)}},
 			"votes of a majority"},
 		{"a leader that has changed the group already",
-			[]look{{grouped(leading(server(1, 3, 2, 3, 3)), 2), server(2, 3), server(3, 3)}}, ""},
+			[]observation{{grouped(leading(server(1, 3, 2, 3, 3)), 2), server(2, 3), server(3, 3)}}, ""},
 		{"a leader of a group that was changed before",
-			[]look{{grouped(leading(server(1, 3, 2, 3, 3)), 1), server(2, 3), server(3, 3)}}, "votes of a majority"},
-		{"a leader with voters that have forgotten their votes", []look{{leading(server(1, 3)), server(2, 3), server(3, 3)}},
+			[]observation{{grouped(leading(server(1, 3, 2, 3, 3)), 1), server(2, 3), server(3, 3)}}, "votes of a majority"},
+		{"a leader with voters that have forgotten their votes", []observation{{leading(server(1, 3)), server(2, 3), server(3, 3)}},
 			"votes of a majority"},
 		{"a leader with voters that are down or have voted again",
-			[]look{{leading(server(1, 3)), voted(server(2, 4), 4, 3)}}, ""},
+			[]observation{{leading(server(1, 3)), voted(server(2, 4), 4, 3)}}, ""},
 		{"a second vote",
-			[]look{
+			[]observation{
 				{voted(server(2, 3), 3, 1)}, {with(voted(server(2, 3), 3, 3), func(o *raftsafety.Observation) { o.Life = 2 })},
 			},
 			"one vote a term"},
 		{"a vote that is forgotten",
-			[]look{
+			[]observation{
 				{voted(server(2, 3), 3, 1)}, {with(voted(server(2, 3), 2, 1), func(o *raftsafety.Observation) { o.Life = 2 })},
 			},
 			"monotonic vote"},
 		{"a term that is forgotten",
-			[]look{{server(2, 3)}, {with(server(2, 2), func(o *raftsafety.Observation) { o.Life = 2 })}}, "monotonic term"},
+			[]observation{{server(2, 3)}, {with(server(2, 2), func(o *raftsafety.Observation) { o.Life = 2 })}}, "monotonic term"},
 		{"a disk that is replaced",
-			[]look{
+			[]observation{
 				{voted(server(2, 3), 3, 1)}, {with(server(2, 0), func(o *raftsafety.Observation) { o.Life, o.ID = 2, "id9" })},
 			},
 			""},
 		{"a bootstrap that is forgotten",
-			[]look{{server(2, 1)}, {with(server(2, 0), func(o *raftsafety.Observation) { o.Life = 2 })}}, ""},
+			[]observation{{server(2, 1)}, {with(server(2, 0), func(o *raftsafety.Observation) { o.Life = 2 })}}, ""},
 	})
 }
 
 func TestLogRules(t *testing.T) {
-	checkLooks(t, []raftCase{
-		{"another entry at one index", []look{{server(1, 3, 2, 2)}, {server(2, 3, 2, 3)}}, "state machine safety"},
+	checkObservations(t, []raftCase{
+		{"another entry at one index", []observation{{server(1, 3, 2, 2)}, {server(2, 3, 2, 3)}}, "state machine safety"},
 		{"a leader without a committed entry",
-			[]look{{server(1, 3, 2, 2)}, {voted(server(1, 3, 2, 2), 3, 2), leading(server(2, 3, 2))}}, "leader completeness"},
-		{"a leader with the committed entries in its snapshot", []look{
+			[]observation{{server(1, 3, 2, 2)}, {voted(server(1, 3, 2, 2), 3, 2), leading(server(2, 3, 2))}}, "leader completeness"},
+		{"a leader with the committed entries in its snapshot", []observation{
 			{server(1, 3, 2, 2, 2)},
 			{voted(server(1, 3, 2, 2, 2), 3, 2),
 				with(leading(server(2, 3)), func(o *raftsafety.Observation) { o.End, o.Committed, o.Applied = 3, 3, 3 })},
 		}, ""},
-		{"a leader with another committed entry", []look{
+		{"a leader with another committed entry", []observation{
 			{server(1, 3, 2, 2)},
 			{voted(server(1, 3, 2, 2), 3, 2),
 				with(leading(server(2, 3, 2, 3)), func(o *raftsafety.Observation) { o.Committed, o.Applied = 1, 1 })},
 		}, "leader completeness"},
-		{"a leader that is elected late", []look{
+		{"a leader that is elected late", []observation{
 			{server(1, 4, 2, 2, 4)},
 			{server(1, 4, 2, 2, 4), voted(leading(server(2, 3, 2, 2)), 3, 2), voted(server(3, 4, 2, 2), 4, 1)},
 		}, ""},
-		{"a late leader without an earlier committed entry", []look{
+		{"a late leader without an earlier committed entry", []observation{
 			{server(1, 2, 2, 2)}, {server(1, 4, 2, 2, 4)},
 			{server(1, 4, 2, 2, 4), voted(leading(server(2, 3, 2)), 3, 2), voted(server(3, 4, 2, 2), 4, 1)},
 		}, "leader completeness"},
 		{"a commit index that decreases",
-			[]look{{server(1, 3, 2, 2)}, {with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Committed = 1 })}},
+			[]observation{{server(1, 3, 2, 2)}, {with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Committed = 1 })}},
 			"monotonic commit index"},
 		{"an applied index that decreases",
-			[]look{{server(1, 3, 2, 2)}, {with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Applied = 1 })}},
+			[]observation{{server(1, 3, 2, 2)}, {with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Applied = 1 })}},
 			"monotonic applied index"},
-		{"a log that ends before the applied index", []look{
+		{"a log that ends before the applied index", []observation{
 			{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })},
 			{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })},
 		}, "log as long as the state"},
 		{"a log that ends early while a snapshot is installed",
-			[]look{{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })}, {server(1, 3, 2, 2)}}, ""},
+			[]observation{{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })}, {server(1, 3, 2, 2)}}, ""},
 		{"both indexes decrease in a new process",
-			[]look{
+			[]observation{
 				{server(1, 3, 2, 2)},
 				{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Life, o.Committed, o.Applied = 2, 0, 0 })},
 			},
@@ -187,40 +187,40 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 	other := voted(server(3, 3), 3, 3)
 	for _, c := range []struct {
 		name       string
-		first      look                   // while the disk is unresponsive
+		first      observation            // while the disk is unresponsive
 		now, later string                 // the violations then, and once the log can be read
 		then       raftsafety.Observation // once the log can be read
 	}{
-		{"a leader", look{silent(leader(2, 2)), voter}, "", "", leader(2, 2, 3)},
-		{"a second leader", look{silent(leader(2, 2)), leading(server(1, 3, 2, 2))}, "election safety", "election safety",
+		{"a leader", observation{silent(leader(2, 2)), voter}, "", "", leader(2, 2, 3)},
+		{"a second leader", observation{silent(leader(2, 2)), leading(server(1, 3, 2, 2))}, "election safety", "election safety",
 			leader(2, 2)},
-		{"a leader without a committed entry", look{silent(leader(2)), voter}, "leader completeness",
+		{"a leader without a committed entry", observation{silent(leader(2)), voter}, "leader completeness",
 			"leader completeness", leader(2)},
-		{"a leader with another committed entry", look{silent(leader(2, 3)), voter}, "", "leader completeness",
+		{"a leader with another committed entry", observation{silent(leader(2, 3)), voter}, "", "leader completeness",
 			leader(2, 3)},
-		{"a former leader with another committed entry", look{silent(leader(2, 3)), voter}, "", "leader completeness",
+		{"a former leader with another committed entry", observation{silent(leader(2, 3)), voter}, "", "leader completeness",
 			follower(2, 3)},
-		{"a leader without votes", look{silent(leader(2, 2)), against, other}, "", "votes of a majority", leader(2, 2, 3)},
-		{"a leader that has changed the group", look{silent(leader(2, 2)), against, other}, "", "",
+		{"a leader without votes", observation{silent(leader(2, 2)), against, other}, "", "votes of a majority", leader(2, 2, 3)},
+		{"a leader that has changed the group", observation{silent(leader(2, 2)), against, other}, "", "",
 			grouped(leader(2, 2, 3), 3)},
-		{"a former leader that may have changed the group", look{silent(leader(2, 2)), against, other}, "", "",
+		{"a former leader that may have changed the group", observation{silent(leader(2, 2)), against, other}, "", "",
 			follower(2, 2, 4)},
-		{"another entry at one index", look{silent(server(2, 3, 2, 3))}, "", "state machine safety", server(2, 3, 2, 3)},
-		{"another entry in the next process", look{silent(leader(2, 3)), voter}, "", "",
+		{"another entry at one index", observation{silent(server(2, 3, 2, 3))}, "", "state machine safety", server(2, 3, 2, 3)},
+		{"another entry in the next process", observation{silent(leader(2, 3)), voter}, "", "",
 			with(follower(2, 3), func(o *raftsafety.Observation) { o.Life = 2 })},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := &violations{}
 			w := raftsafety.New(got)
-			w.See(look{before})
+			w.See(observation{before})
 			if elected := w.See(c.first); (len(elected) > 0) != c.first[0].Leader {
 				t.Errorf("%d new leaders", len(elected))
 			}
 			if names := strings.Join(slices.Compact(got.names), ", "); names != c.now {
 				t.Errorf("violations of %q while the disk is unresponsive, want %q", names, c.now)
 			}
-			w.See(look{c.then})
-			w.See(look{c.then})
+			w.See(observation{c.then})
+			w.See(observation{c.then})
 			if names := strings.Join(slices.Compact(got.names), ", "); names != c.later {
 				t.Errorf("violations of %q once the log can be read, want %q", names, c.later)
 			}
@@ -230,15 +230,15 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 
 func TestCommittedEntriesStartAtIndexOne(t *testing.T) {
 	w := raftsafety.New(&violations{})
-	if elected := w.See(look{leading(server(1, 2, 2, 2))}); len(elected) != 1 {
+	if elected := w.See(observation{leading(server(1, 2, 2, 2))}); len(elected) != 1 {
 		t.Errorf("%d elected, want 1", len(elected))
 	}
-	if elected := w.See(look{leading(server(1, 2, 2, 2))}); len(elected) != 0 {
+	if elected := w.See(observation{leading(server(1, 2, 2, 2))}); len(elected) != 0 {
 		t.Errorf("%d elected again", len(elected))
 	}
 	all, err := w.Committed(2)
 	if err != nil || len(all) != 2 || string(all[1].Data) != "2 2" {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("Committed(2) = %+v, %v; want entries 1 and 2", all, err)
 	}
 	if _, err := w.Committed(3); err == nil {
 		t.Error("no error for an entry that was never observed")

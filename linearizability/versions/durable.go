@@ -6,7 +6,7 @@ import (
 	"tribune/linearizability"
 )
 
-// Durability summarizes the fate of acknowledged writes.
+// Durability summarizes what happened to acknowledged writes.
 type Durability struct {
 	Acknowledged int      // number of writes
 	Keys         int      // number of keys with a consistent read

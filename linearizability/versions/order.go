@@ -22,7 +22,7 @@ import (
 //
 // Operations with Life 0 do not count for a server.
 func Order(history []linearizability.Op) []string {
-	complaints := unique(history)
+	violations := unique(history)
 	lines := map[string][]linearizability.Op{}
 	var names []string
 	for _, o := range history {
@@ -44,53 +44,53 @@ func Order(history []linearizability.Op) []string {
 		lines[name] = append(lines[name], o)
 	}
 	for _, name := range names {
-		complaints = append(complaints, backwards(name, lines[name])...)
+		violations = append(violations, backwards(name, lines[name])...)
 	}
-	return complaints
+	return violations
 }
 
-// floor is the minimum that a read may return: a version, or a later one if gone is set, since
+// lowerBound is the minimum that a read may return: a version, or a later one if deleted is set, since
 // the version was deleted.
-type floor struct {
+type lowerBound struct {
 	version uint64
-	gone    bool
+	deleted bool
 	by      linearizability.Op
 }
 
 // backwards visits reads in the order of their calls, and compares each with the reads that had
 // ended before it.
 func backwards(name string, reads []linearizability.Op) []string {
-	begun := slices.Clone(reads)
+	started := slices.Clone(reads)
 	ended := slices.Clone(reads)
-	slices.SortStableFunc(begun, func(a, b linearizability.Op) int { return cmp.Compare(a.Call, b.Call) })
+	slices.SortStableFunc(started, func(a, b linearizability.Op) int { return cmp.Compare(a.Call, b.Call) })
 	slices.SortStableFunc(ended, func(a, b linearizability.Op) int { return cmp.Compare(a.Return, b.Return) })
-	var complaints []string
-	least := floor{}
+	var violations []string
+	bound := lowerBound{}
 	next := 0
-	absent := map[linearizability.Op]uint64{} // the floor at the call of a read that found nothing
-	for _, o := range begun {
+	absent := map[linearizability.Op]uint64{} // the lower bound at the call of a read that found nothing
+	for _, o := range started {
 		for ; next < len(ended) && ended[next].Return < o.Call; next++ {
-			least = least.after(ended[next], absent)
+			bound = bound.after(ended[next], absent)
 		}
 		switch {
 		case !o.Found:
-			absent[o] = least.version
-		case o.SeenAt < least.version, o.SeenAt == least.version && least.gone:
-			complaints = append(complaints, fmt.Sprintf("%s went back: client %d read %s at %v, and client %d had read %s at %v",
-				name, o.Client, seen(o), o.Call, least.by.Client, seen(least.by), least.by.Return))
+			absent[o] = bound.version
+		case o.SeenAt < bound.version, o.SeenAt == bound.version && bound.deleted:
+			violations = append(violations, fmt.Sprintf("%s went back: client %d read %s at %v, and client %d had read %s at %v",
+				name, o.Client, seen(o), o.Call, bound.by.Client, seen(bound.by), bound.by.Return))
 		}
 	}
-	return complaints
+	return violations
 }
 
-// after returns the floor after a read has ended.
-func (f floor) after(o linearizability.Op, absent map[linearizability.Op]uint64) floor {
+// after returns the lower bound after a read has ended.
+func (f lowerBound) after(o linearizability.Op, absent map[linearizability.Op]uint64) lowerBound {
 	version := o.SeenAt
 	if !o.Found {
 		version = absent[o]
 	}
-	if version > f.version || version == f.version && !o.Found && !f.gone {
-		return floor{version, !o.Found, o}
+	if version > f.version || version == f.version && !o.Found && !f.deleted {
+		return lowerBound{version, !o.Found, o}
 	}
 	return f
 }
@@ -104,7 +104,7 @@ func unique(history []linearizability.Op) []string {
 	type value struct{ key, text string }
 	values := map[version]string{}
 	versions := map[value]uint64{}
-	var complaints []string
+	var violations []string
 	for _, o := range history {
 		if o.Kind != linearizability.Get || o.Outcome != linearizability.OK || !o.Found {
 			continue
@@ -112,15 +112,15 @@ func unique(history []linearizability.Op) []string {
 		v := version{o.Key, o.SeenAt}
 		t := value{o.Key, o.Seen}
 		if other, ok := values[v]; ok && other != o.Seen {
-			complaints = append(complaints, fmt.Sprintf("client %d read %s at %v, and version %d had been %s", o.Client, seen(o),
+			violations = append(violations, fmt.Sprintf("client %d read %s at %v, and version %d had been %s", o.Client, seen(o),
 				o.Return, o.SeenAt, other))
 		}
 		if other, ok := versions[t]; ok && other != o.SeenAt {
-			complaints = append(complaints, fmt.Sprintf("client %d read %s at %v, and that value had version %d", o.Client,
+			violations = append(violations, fmt.Sprintf("client %d read %s at %v, and that value had version %d", o.Client,
 				seen(o), o.Return, other))
 		}
 		values[v] = o.Seen
 		versions[t] = o.SeenAt
 	}
-	return complaints
+	return violations
 }

@@ -91,19 +91,19 @@ func Behind(history []linearizability.Op, mode string, limit time.Duration) []st
 // older reports reads above the age that allowed returns.
 func older(history []linearizability.Op, allowed func(linearizability.Op) time.Duration) []string {
 	all := keys(history)
-	var complaints []string
+	var violations []string
 	for _, o := range history {
 		if o.Kind != linearizability.Get || o.Outcome != linearizability.OK {
 			continue
 		}
-		most := allowed(o)
-		if age, by := all[o.Key].age(o); age > most {
-			complaints = append(complaints, fmt.Sprintf(
+		limit := allowed(o)
+		if age, by := all[o.Key].age(o); age > limit {
+			violations = append(violations, fmt.Sprintf(
 				"client %d read %s from %s at %v (%s), %v after %s was acknowledged; %v were allowed",
-				o.Client, seen(o), o.ServedBy, o.Call, o.Mode, age, wrote(by), most))
+				o.Client, seen(o), o.ServedBy, o.Call, o.Mode, age, wrote(by), limit))
 		}
 	}
-	return complaints
+	return violations
 }
 
 // seen describes the result of a read.

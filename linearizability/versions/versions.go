@@ -26,10 +26,10 @@ const never = time.Duration(math.MaxInt64)
 
 // key is the known history of writes to one key.
 type key struct {
-	writes  []linearizability.Op     // writes that may have taken effect
-	version map[string]uint64        // by value, from reads
-	known   map[string]time.Duration // by value: a time at which it had certainly been written
-	over    map[string]*change       // by value: the first write after it; a cache of overwritten
+	writes        []linearizability.Op     // writes that may have taken effect
+	version       map[string]uint64        // by value, from reads
+	known         map[string]time.Duration // by value: a time at which it had certainly been written
+	overwrittenBy map[string]*change       // by value: the first write after it; a cache of overwritten
 }
 
 // change is the acknowledged write that replaced a value.
@@ -44,7 +44,7 @@ func keys(history []linearizability.Op) map[string]*key {
 	for _, o := range history {
 		k := all[o.Key]
 		if k == nil {
-			k = &key{version: map[string]uint64{}, known: map[string]time.Duration{}, over: map[string]*change{}}
+			k = &key{version: map[string]uint64{}, known: map[string]time.Duration{}, overwrittenBy: map[string]*change{}}
 			all[o.Key] = k
 		}
 		switch {
@@ -83,7 +83,7 @@ func (k *key) overwritten(read linearizability.Op) change {
 	if !read.Found {
 		return k.filled(read)
 	}
-	if c := k.over[read.Seen]; c != nil {
+	if c := k.overwrittenBy[read.Seen]; c != nil {
 		return *c
 	}
 	first := change{at: never}
@@ -104,7 +104,7 @@ func (k *key) overwritten(read linearizability.Op) change {
 			first = change{w.Return, *w}
 		}
 	}
-	k.over[read.Seen] = &first
+	k.overwrittenBy[read.Seen] = &first
 	return first
 }
 

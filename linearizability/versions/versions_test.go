@@ -42,9 +42,9 @@ func get(mode, value string, version uint64, call, ret time.Duration) op {
 
 // from is a stale read answered by one process of a server, with the time since its last contact
 // with the leader.
-func from(server string, life int, contact time.Duration, o op) op {
+func from(server string, incarnation int, contact time.Duration, o op) op {
 	o.ServedBy = server
-	o.Life = life
+	o.Life = incarnation
 	o.Contact = contact
 	o.KnownLeader = true
 	return o
@@ -127,7 +127,7 @@ func TestBehindReportsReadsOverLimit(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := versions.Behind(append(overwritten, c.read), "default", 10); len(got) != c.want {
-				t.Errorf("%d complaints, want %d: %q", len(got), c.want, got)
+				t.Errorf("%d violations, want %d: %q", len(got), c.want, got)
 			}
 		})
 	}
@@ -156,7 +156,7 @@ func TestBeyondReportsReadsOverStatedAge(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := versions.Beyond(c.history, 10); len(got) != c.want {
-				t.Errorf("%d complaints, want %d: %q", len(got), c.want, got)
+				t.Errorf("%d violations, want %d: %q", len(got), c.want, got)
 			}
 		})
 	}
@@ -201,7 +201,7 @@ func TestOrderReportsReadsThatWentBack(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			got := strings.Join(versions.Order(c.history), "\n")
 			if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
-				t.Errorf("complaints %q, want %q", got, c.want)
+				t.Errorf("violations %q, want %q", got, c.want)
 			}
 		})
 	}

@@ -1,5 +1,5 @@
 // Package election holds pure models of how long a raft group is without a leader after
-// the leader's crash. Times are in units of the minimum election time-out T.
+// the leader's crash. Times are in units of the minimum election timeout T.
 package election
 
 import (

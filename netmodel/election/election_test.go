@@ -11,7 +11,7 @@ import (
 	"tribune/netmodel/election"
 )
 
-func draws(n int, draw func(r *rand.Rand) float64) []float64 {
+func samples(n int, draw func(r *rand.Rand) float64) []float64 {
 	r := rand.New(rand.NewPCG(uint64(n), 1))
 	all := make([]float64, n)
 	for i := range all {
@@ -46,7 +46,7 @@ func expired(x float64) float64 {
 }
 
 func TestExpiry(t *testing.T) {
-	all := draws(200_000, election.Expiry)
+	all := samples(200_000, election.Expiry)
 	for _, x := range []float64{1.1, 1.3, 1.6, 2, 2.4, 2.8} {
 		if got := stat.CDF(x, stat.Empirical, all, nil); math.Abs(got-expired(x)) > .005 {
 			t.Errorf("%.4f give up before %.1f T, want %.4f", got, x, expired(x))
@@ -66,7 +66,7 @@ func TestLeaderless(t *testing.T) {
 		return p
 	}
 	for _, servers := range []int{3, 5, 7} {
-		all := draws(200_000, func(r *rand.Rand) float64 { return election.Leaderless(r, servers) })
+		all := samples(200_000, func(r *rand.Rand) float64 { return election.Leaderless(r, servers) })
 		for _, x := range []float64{1.2, 1.5, 1.8, 2.2, 2.6} {
 			p, want := crashed(x), 0.0
 			for k := servers/2 + 1; k < servers; k++ {

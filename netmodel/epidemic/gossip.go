@@ -17,7 +17,7 @@ type Gossip struct {
 	Limit   int     // messages of a member about the event
 	Loss    float64 // share of messages that get lost
 	// Probes is the number of random members that each member probes in an interval, to detect failures. After a probe
-	// without an answer, it asks Helpers more members to probe the same one. All these messages carry the event.
+	// without a response, it asks Helpers more members to probe the same one. All these messages carry the event.
 	Probes  float64
 	Helpers int
 }
@@ -32,7 +32,7 @@ func (g Gossip) Run(r *rand.Rand) (times []float64) {
 	informed := make([]bool, living)
 	left := make([]int, living) // messages that a member may still send
 	active := 0                 // members with messages left
-	var next agenda
+	var next eventQueue
 	learn := func(i int, at float64) {
 		if i < living && !informed[i] {
 			informed[i], left[i] = true, g.Limit
@@ -65,7 +65,7 @@ func (g Gossip) Run(r *rand.Rand) (times []float64) {
 		for _, helper := range others(r, g.Members, g.Helpers, from, to) {
 			if send(from, helper, at) && helper < living {
 				exchange(helper, to, at)
-				send(helper, from, at) // that there was an answer, or none
+				send(helper, from, at) // that there was a response, or none
 			}
 		}
 	}
@@ -112,14 +112,14 @@ type turn struct {
 	probe  bool
 }
 
-// agenda is a heap of turns by their times.
-type agenda []turn
+// eventQueue is a heap of turns by their times.
+type eventQueue []turn
 
-func (a agenda) Len() int           { return len(a) }
-func (a agenda) Less(i, k int) bool { return a[i].at < a[k].at }
-func (a agenda) Swap(i, k int)      { a[i], a[k] = a[k], a[i] }
-func (a *agenda) Push(x any)        { *a = append(*a, x.(turn)) }
-func (a *agenda) Pop() any {
+func (a eventQueue) Len() int           { return len(a) }
+func (a eventQueue) Less(i, k int) bool { return a[i].at < a[k].at }
+func (a eventQueue) Swap(i, k int)      { a[i], a[k] = a[k], a[i] }
+func (a *eventQueue) Push(x any)        { *a = append(*a, x.(turn)) }
+func (a *eventQueue) Pop() any {
 	last := len(*a) - 1
 	x := (*a)[last]
 	*a = (*a)[:last]

@@ -44,14 +44,14 @@ func TestGossipStops(t *testing.T) {
 	const members, failed, runs = 1000, 200, 50
 	for _, limit := range []int{3, 4, 6} {
 		g := epidemic.Gossip{Members: members, Fanout: 3, Limit: limit, Failed: failed}
-		r, reached, begun := generator(6), 0.0, 0.0
+		r, reached, started := generator(6), 0.0, 0.0
 		for range runs {
 			if times := g.Run(r); len(times) > members/2 { // otherwise it ended with the first few members
 				reached += float64(len(times)) / (members - failed)
-				begun++
+				started++
 			}
 		}
-		reached /= begun
+		reached /= started
 		want := 1.0
 		for range 100 {
 			want = 1 - math.Exp(-float64(limit)*want*(members-failed)/members)

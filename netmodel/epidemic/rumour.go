@@ -39,19 +39,19 @@ func (k Rumour) Run(r *rand.Rand, n int) Outcome {
 		before := append([]int(nil), state...)
 		useful, useless := make([]int, n), make([]int, n) // contacts of each infective member
 		for caller := range n {
-			teller, listener := caller, other(r, n, caller)
+			bankClient, listener := caller, other(r, n, caller)
 			if k.Direction == Pull {
-				teller, listener = listener, teller
+				bankClient, listener = listener, bankClient
 			}
-			if before[teller] != infective {
+			if before[bankClient] != infective {
 				continue
 			}
 			sent++
 			if before[listener] != susceptible {
-				useless[teller]++
+				useless[bankClient]++
 				continue
 			}
-			useful[teller]++
+			useful[bankClient]++
 			if state[listener] == susceptible {
 				state[listener] = infective
 				heard++
@@ -61,7 +61,7 @@ func (k Rumour) Run(r *rand.Rand, n int) Outcome {
 			}
 		}
 		for i := range n {
-			if before[i] == infective && k.bored(r, &count[i], useful[i], useless[i]) {
+			if before[i] == infective && k.losesInterest(r, &count[i], useful[i], useless[i]) {
 				state[i] = removed
 				active--
 			}
@@ -74,8 +74,8 @@ func (k Rumour) Run(r *rand.Rand, n int) Outcome {
 	}
 }
 
-// bored decides after a round if a member loses interest.
-func (k Rumour) bored(r *rand.Rand, count *int, useful, useless int) bool {
+// losesInterest decides after a round whether a member loses interest.
+func (k Rumour) losesInterest(r *rand.Rand, count *int, useful, useless int) bool {
 	contacts := useless
 	if !k.Feedback {
 		contacts += useful

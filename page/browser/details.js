@@ -55,7 +55,7 @@ class Details {
         ["asked", this.node_(op.server)],
         ["key", op.key],
         ["outcome", op.outcome],
-        ["answer", op.answer],
+        ["response", op.answer],
         ["error", op.error],
         ["called", seconds(op.call, 6)],
         [op.outcome === "unknown" ? "given up" : "returned", seconds(op.end, 6)],
@@ -124,7 +124,7 @@ class Details {
       heading(f.text, f.kind),
       facts([
         ["began", seconds(f.from)], ["ended", seconds(f.until)], ["lasted", span(f.until - f.from)],
-        ["struck", make("span", {}, ...f.nodes.flatMap((n, i) => [i > 0 ? ", " : "", this.node_(n)]))],
+        ["targets", make("span", {}, ...f.nodes.flatMap((n, i) => [i > 0 ? ", " : "", this.node_(n)]))],
       ]),
       this.zoomTo(f.from, f.until),
       this.trace(f.from - 0.05 * SECOND, f.until + 0.05 * SECOND),

@@ -132,8 +132,8 @@ function faultLabel(scene, f, room) {
 // clock.
 function drawMachine(scene, lane) {
   for (const life of lane.node.lives) drawLife(scene, lane, life);
-  drawStrikes(scene, lane);
-  if (scene.filter.kinds.has("leaders")) for (const reign of lane.node.reigns) drawReign(scene, lane, reign);
+  drawInjectedFaults(scene, lane);
+  if (scene.filter.kinds.has("leaders")) for (const reign of lane.node.reigns) drawTerm(scene, lane, reign);
   if (scene.filter.kinds.has("clocks")) drawClock(scene, lane);
 }
 
@@ -164,8 +164,8 @@ function plate(scene, text, x, y) {
   ctx.fillText(text, x + 4, y);
 }
 
-// drawStrikes colours a node during its faults, with one stripe a class at the lower edge.
-function drawStrikes(scene, lane) {
+// drawInjectedFaults colours a node during its faults, with one stripe a class at the lower edge.
+function drawInjectedFaults(scene, lane) {
   const { ctx, view, colors } = scene;
   const order = ["network", "process", "disk", "clock", "other"];
   for (const f of lane.node.faults) {
@@ -182,7 +182,7 @@ function drawStrikes(scene, lane) {
   }
 }
 
-function drawReign(scene, lane, reign) {
+function drawTerm(scene, lane, reign) {
   const { ctx, view, colors } = scene;
   const b = bar(view, reign.from, reign.until, 2);
   if (!b) return;

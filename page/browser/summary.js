@@ -10,7 +10,7 @@ function writeSummary(app) {
   const failed = run.verdicts.filter((v) => !v.ok).length;
   document.getElementById("scenario").append(r.scenario + " ", make("small", {}, "seed " + r.seed));
   const pill = document.getElementById("outcome");
-  pill.textContent = run.died ? "the run died" : r.ok ? "all as expected" : failed === 0 ? "nothing was judged" : `${failed} of ${run.verdicts.length} checks failed`;
+  pill.textContent = run.died ? "the run died" : r.ok ? "all as expected" : failed === 0 ? "nothing was checked" : `${failed} of ${run.verdicts.length} checks failed`;
   pill.className = "pill " + (r.ok ? "good" : "bad");
   document.getElementById("about").textContent = r.about;
   const pairs = [
@@ -111,7 +111,7 @@ function writeMore(app) {
   fold("Replay", true, make("div", { class: "commands" }, ...run.replay.map((c) => make("div", {}, make("code", {}, c.line), make("span", {}, c.about))),
     run.run.fingerprint ? make("div", {}, "Fingerprint ", make("code", {}, run.run.fingerprint)) : ""));
   if (run.faults.length > 0) fold(`Faults (${run.faults.length})`, false, faultTable(app));
-  if (run.reigns.length > 0) fold(`Leaders and other roles (${run.reigns.length})`, false, reignTable(app));
+  if (run.reigns.length > 0) fold(`Leaders and other roles (${run.reigns.length})`, false, termTable(app));
   fold("Settings, with everything that the seed has drawn", false, make("pre", {}, run.settings));
   if (run.plan) fold("The plan in words", false, make("pre", {}, run.plan));
 }
@@ -139,7 +139,7 @@ function faultTable(app) {
     seconds(f.from), seconds(f.until), span(f.until - f.from), f.kind, make("button", { class: "link", onclick: () => app.choose(f, true) }, f.text)]));
 }
 
-function reignTable(app) {
+function termTable(app) {
   return table(["#first seen", "#last seen", "#for", "role", "#term", "node"], app.run.reigns.map((r) => [
     seconds(r.from), seconds(r.until), span(r.until - r.from), r.role, r.term > 0 ? String(r.term) : "", make("button", { class: "link", onclick: () => app.choose(r, true) }, app.run.nodes[r.node].name)]));
 }

@@ -52,10 +52,10 @@ func says(t *testing.T, s *debugger.Session, out *bytes.Buffer, command string) 
 	if err := s.Do(t.Context(), command); err != nil {
 		t.Errorf("%s: %v", command, err)
 	}
-	if strings.Contains(out.String(), "ANOTHER RUN") {
+	if strings.Contains(out.String(), "REPLAY DIVERGED") {
 		t.Errorf("%s", out.String())
 	}
-	note := regexp.MustCompile(`(?m)^\(the run was made again .*\)\n`) // of a machine that is slow just now
+	note := regexp.MustCompile(`(?m)^\(replayed up to here.*\)\n`) // of a machine that is slow just now
 	return note.ReplaceAllString(out.String(), "")
 }
 

@@ -163,11 +163,11 @@ func (l *list) lessWork() {
 // usual lists the parts of a scenario that have defaults, the largest parts first.
 func usual() []shrink.Part[spec.Scenario] {
 	return []shrink.Part[spec.Scenario]{
-		{What: "the usual network", Of: func(s *spec.Scenario) any { return &s.Network }},
+		{What: "the default network", Of: func(s *spec.Scenario) any { return &s.Network }},
 		{What: "the usual settings", Of: func(s *spec.Scenario) any { return &s.Agent }},
 		{What: "fast disks", Of: func(s *spec.Scenario) any { return &s.Disk }},
 		{What: "true clocks", Of: func(s *spec.Scenario) any { return &s.Clocks }},
-		{What: "the usual schedule", Of: func(s *spec.Scenario) any { return &s.Schedule }},
+		{What: "the default schedule", Of: func(s *spec.Scenario) any { return &s.Schedule }},
 		{What: "reads of any age", Of: func(s *spec.Scenario) any { return &s.Workload.MaxStale }},
 		{What: "the usual reads", Of: func(s *spec.Scenario) any { return &s.Workload.Reads }},
 		{What: "no two writes at once", Of: func(s *spec.Scenario) any { return &s.Workload.Twice }},

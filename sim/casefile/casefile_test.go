@@ -86,7 +86,7 @@ func TestWrittenFileReadsBack(t *testing.T) {
 		written := casefile.Write(want, usual(), "What this is,\nin two lines.")
 		got := usual()
 		if _, err := casefile.Read("x.yaml", written, &got); err != nil && len(strings.TrimSpace(string(written))) > 0 {
-			t.Fatalf("%v\n%s", err, written)
+			t.Fatalf("Read() of the written file: %v\n%s", err, written)
 		}
 		if d := cmp.Diff(want, got, cmpopts.EquateEmpty()); d != "" {
 			t.Fatalf("(-written +read)\n%s\n%s", d, written)
@@ -95,17 +95,17 @@ func TestWrittenFileReadsBack(t *testing.T) {
 }
 
 func TestWriteLeavesOutUsualValues(t *testing.T) {
-	said := usual()
-	said.Wait.Duration = 90 * time.Minute
-	said.One.At.Duration = 5 * time.Second
-	said.Many = []part{{Kind: "kill"}, {At: casefile.Duration{Duration: time.Millisecond}}}
+	value := usual()
+	value.Wait.Duration = 90 * time.Minute
+	value.One.At.Duration = 5 * time.Second
+	value.Many = []part{{Kind: "kill"}, {At: casefile.Duration{Duration: time.Millisecond}}}
 	const want = "# Why.\nwait: 1h30m\none: {at: 5s}\nmany:\n  - {kind: kill}\n  - {at: 1ms}\n"
-	if got := string(casefile.Write(said, usual(), "Why.")); got != want {
+	if got := string(casefile.Write(value, usual(), "Why.")); got != want {
 		t.Errorf("written:\n%s\nwant:\n%s", got, want)
 	}
 }
 
-func TestMistakes(t *testing.T) {
+func TestInvalidFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"name: a\nwiat: 5s\n":        `f.yaml:2: unknown key "wiat"; did you mean "wait"?`,
 		"name: a\n\none: {knd: x}\n": `f.yaml:3: unknown key "knd"; did you mean "kind"?`,
@@ -230,17 +230,17 @@ func utf16Text(s string, order binary.AppendByteOrder) string {
 	return string(b)
 }
 
-func TestLinesOfPlaces(t *testing.T) {
+func TestLinesOfPaths(t *testing.T) {
 	got := usual()
 	lines, err := casefile.Read("f.yaml", []byte("Name: a\nmany:\n  - kind: kill\n    at: 1s\n  - {kind: pause}\n"), &got)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for place, want := range map[string]int{
+	for path, want := range map[string]int{
 		"name": 1, "many[0].at": 4, "many[1].kind": 5, "many[1].at": 5, "many[7]": 3, "wait": 0,
 	} {
-		if got := lines.Of(place); got != want {
-			t.Errorf("%s is in line %d, want %d", place, got, want)
+		if got := lines.Of(path); got != want {
+			t.Errorf("%s is in line %d, want %d", path, got, want)
 		}
 	}
 }

@@ -33,8 +33,8 @@ func (a anchors) Visit(n ast.Node) ast.Visitor {
 	return a
 }
 
-// value reads a node into the field at a place. The field's tag says which values it accepts.
-func (d *decoder) value(place string, n ast.Node, into reflect.Value, tag reflect.StructTag) error {
+// value reads a node into the field at a path. The field's tag says which values it accepts.
+func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect.StructTag) error {
 	takes := tag.Get("takes")
 	written := n
 	n, err := d.enter(n)
@@ -42,14 +42,14 @@ func (d *decoder) value(place string, n ast.Node, into reflect.Value, tag reflec
 		return err
 	}
 	defer d.leave()
-	if place != "" && written != nil && written.GetToken() != nil {
-		d.lines[place] = written.GetToken().Position.Line
+	if path != "" && written != nil && written.GetToken() != nil {
+		d.lines[path] = written.GetToken().Position.Line
 	}
-	if _, null := n.(*ast.NullNode); (null || n == nil) && place != "" {
+	if _, null := n.(*ast.NullNode); (null || n == nil) && path != "" {
 		return nil // a key without a value keeps the default
 	}
 	refused := func() error {
-		return wrong(written, fmt.Sprintf("%s takes %s, not %s", name(place), accepted(into.Type(), tag), described(n)))
+		return wrong(written, fmt.Sprintf("%s takes %s, not %s", name(path), accepted(into.Type(), tag), described(n)))
 	}
 	if own, ok := into.Addr().Interface().(yaml.NodeUnmarshaler); ok {
 		if own.UnmarshalYAML(n) != nil || takes == positive && !more(into) {
@@ -63,19 +63,19 @@ func (d *decoder) value(place string, n ast.Node, into reflect.Value, tag reflec
 		if !ok {
 			return refused()
 		}
-		return d.fields(place, m, into)
+		return d.fields(path, m, into)
 	case reflect.Map:
 		m, ok := n.(ast.MapNode)
 		if !ok {
 			return refused()
 		}
-		return d.entries(place, m, into)
+		return d.entries(path, m, into)
 	case reflect.Slice, reflect.Array:
 		list, ok := n.(*ast.SequenceNode)
 		if !ok || into.Kind() == reflect.Array && len(list.Values) != into.Len() {
 			return refused()
 		}
-		return d.elements(place, list, into, entryTag(takes))
+		return d.elements(path, list, into, entryTag(takes))
 	}
 	if !scalar(n, into, takes) || takes == positive && !more(into) {
 		return refused()
@@ -91,7 +91,7 @@ func more(v reflect.Value) bool {
 }
 
 func wrong(n ast.Node, text string) error {
-	m := &mistake{text: text}
+	m := &lineError{text: text}
 	if n == nil { // a tag or key without a value
 		return m
 	}
@@ -139,11 +139,11 @@ func (d *decoder) behind(n ast.Node) (ast.Node, error) {
 }
 
 // fields reads a map into a struct. The map's own keys override merged ones (<<).
-func (d *decoder) fields(place string, m ast.MapNode, into reflect.Value) error {
+func (d *decoder) fields(path string, m ast.MapNode, into reflect.Value) error {
 	given := map[string]int{} // the line of each key
 	for entries := m.MapRange(); entries.Next(); {
 		if entries.Key().IsMergeKey() {
-			if err := d.merge(place, entries.Value(), into); err != nil {
+			if err := d.merge(path, entries.Value(), into); err != nil {
 				return err
 			}
 		}
@@ -161,7 +161,7 @@ func (d *decoder) fields(place string, m ast.MapNode, into reflect.Value) error 
 			return wrong(entries.Key(), fmt.Sprintf("the key %q is given twice, first in line %d", f.key, first))
 		}
 		given[f.key] = entries.Key().GetToken().Position.Line
-		if err := d.value(strings.TrimPrefix(place+"."+f.key, "."), entries.Value(), f.value, f.tag); err != nil {
+		if err := d.value(strings.TrimPrefix(path+"."+f.key, "."), entries.Value(), f.value, f.tag); err != nil {
 			return err
 		}
 		if f.of.IsValid() {
@@ -172,7 +172,7 @@ func (d *decoder) fields(place string, m ast.MapNode, into reflect.Value) error 
 }
 
 // merge reads the maps that a map merges. The first of several has the highest priority.
-func (d *decoder) merge(place string, n ast.Node, into reflect.Value) error {
+func (d *decoder) merge(path string, n ast.Node, into reflect.Value) error {
 	n, err := d.enter(n)
 	if err != nil {
 		return err
@@ -180,10 +180,10 @@ func (d *decoder) merge(place string, n ast.Node, into reflect.Value) error {
 	defer d.leave()
 	switch n := n.(type) {
 	case ast.MapNode:
-		return d.fields(place, n, into)
+		return d.fields(path, n, into)
 	case *ast.SequenceNode:
 		for i := len(n.Values) - 1; i >= 0; i-- {
-			if err := d.merge(place, n.Values[i], into); err != nil {
+			if err := d.merge(path, n.Values[i], into); err != nil {
 				return err
 			}
 		}
@@ -192,7 +192,7 @@ func (d *decoder) merge(place string, n ast.Node, into reflect.Value) error {
 	return wrong(n, "<< takes a map or a list of maps, such as *name")
 }
 
-// field is the place of a value.
+// field is the path of a value.
 type field struct {
 	key   string
 	value reflect.Value
@@ -224,7 +224,7 @@ func fieldOf(v reflect.Value, key string) (field, bool) {
 	return field{}, false
 }
 
-// same reports if a key in a file means a known one.
+// same reports whether a key in a file means a known one.
 func same(key, known string) bool {
 	return strings.EqualFold(strings.ReplaceAll(key, "-", "_"), strings.ReplaceAll(known, "-", "_"))
 }
@@ -235,12 +235,12 @@ func keyOf(f reflect.StructField) string {
 }
 
 // entries reads a map with arbitrary keys.
-func (d *decoder) entries(place string, m ast.MapNode, into reflect.Value) error {
+func (d *decoder) entries(path string, m ast.MapNode, into reflect.Value) error {
 	all := reflect.MakeMap(into.Type())
 	for entries := m.MapRange(); entries.Next(); {
 		key := strings.ToLower(text(entries.Key()))
 		value := reflect.New(into.Type().Elem()).Elem()
-		if err := d.value(place+"."+key, entries.Value(), value, ""); err != nil {
+		if err := d.value(path+"."+key, entries.Value(), value, ""); err != nil {
 			return err
 		}
 		all.SetMapIndex(reflect.ValueOf(key), value)
@@ -255,13 +255,13 @@ func entryTag(takes string) reflect.StructTag {
 	return reflect.StructTag(fmt.Sprintf("takes:%q", takes))
 }
 
-func (d *decoder) elements(place string, list *ast.SequenceNode, into reflect.Value, tag reflect.StructTag) error {
+func (d *decoder) elements(path string, list *ast.SequenceNode, into reflect.Value, tag reflect.StructTag) error {
 	all := reflect.New(into.Type()).Elem()
 	if into.Kind() == reflect.Slice {
 		all = reflect.MakeSlice(into.Type(), len(list.Values), len(list.Values))
 	}
 	for i, n := range list.Values {
-		if err := d.value(fmt.Sprintf("%s[%d]", place, i), n, all.Index(i), tag); err != nil {
+		if err := d.value(fmt.Sprintf("%s[%d]", path, i), n, all.Index(i), tag); err != nil {
 			return err
 		}
 	}
@@ -275,16 +275,16 @@ func scalar(n ast.Node, into reflect.Value, takes string) bool {
 	case ast.MapNode, *ast.SequenceNode:
 		return false
 	}
-	said := text(n)
+	value := text(n)
 	switch into.Kind() {
 	case reflect.String:
 		if takes == word {
-			said = strings.ToLower(said)
+			value = strings.ToLower(value)
 		}
-		into.SetString(said)
+		into.SetString(value)
 		return true
 	case reflect.Bool:
-		switch strings.ToLower(said) {
+		switch strings.ToLower(value) {
 		case "true", "yes", "on":
 			into.SetBool(true)
 		case "false", "no", "off":
@@ -294,15 +294,15 @@ func scalar(n ast.Node, into reflect.Value, takes string) bool {
 		}
 		return true
 	case reflect.Float64:
-		v, ok := decimal(n, said, takes == share)
+		v, ok := decimal(n, value, takes == share)
 		into.SetFloat(v)
 		return ok
 	case reflect.Int, reflect.Int64:
-		v, err := strconv.ParseInt(whole(n, said), 10, 64)
+		v, err := strconv.ParseInt(whole(n, value), 10, 64)
 		into.SetInt(v)
 		return err == nil
 	case reflect.Uint64:
-		v, err := strconv.ParseUint(whole(n, said), 10, 64)
+		v, err := strconv.ParseUint(whole(n, value), 10, 64)
 		into.SetUint(v)
 		return err == nil
 	}
@@ -310,16 +310,16 @@ func scalar(n ast.Node, into reflect.Value, takes string) bool {
 }
 
 // whole converts YAML's other notations of integers, such as 0x10 and 1_000, to decimal digits.
-func whole(n ast.Node, said string) string {
+func whole(n ast.Node, value string) string {
 	if n, ok := n.(*ast.IntegerNode); ok {
 		return fmt.Sprint(n.Value)
 	}
-	return said
+	return value
 }
 
-func decimal(n ast.Node, said string, percent bool) (float64, bool) {
-	said = whole(n, said)
-	digits, cut := strings.CutSuffix(said, "%")
+func decimal(n ast.Node, value string, percent bool) (float64, bool) {
+	value = whole(n, value)
+	digits, cut := strings.CutSuffix(value, "%")
 	v, err := strconv.ParseFloat(strings.TrimSpace(digits), 64)
 	if cut {
 		v /= 100

@@ -3,7 +3,7 @@
 //
 //   - text.go: encodings and line ends.
 //   - syntax.go: syntax errors and the limits of a file.
-//   - decode.go, takes.go: reading YAML into a struct, and the values that keys accept.
+//   - decode.go, constraints.go: reading YAML into a struct, and the values that keys accept.
 //   - write.go: writing.
 //
 // An error is one line with the file, the line number, the key and its valid values.
@@ -32,7 +32,7 @@ import (
 // and so are the keys that an inlined map already has.
 func Read(file string, text []byte, into any) (Lines, error) {
 	lines, err := read(text, into)
-	var m *mistake
+	var m *lineError
 	switch {
 	case errors.As(err, &m) && m.line > 0:
 		return nil, fmt.Errorf("%s:%d: %s", file, m.line, m.text)
@@ -59,22 +59,22 @@ func read(file []byte, into any) (Lines, error) {
 // Lines maps places, such as faults[0].kind, to line numbers.
 type Lines map[string]int
 
-// Of returns the line of a place or of its nearest parent in the file; 0 if there is none.
-func (l Lines) Of(place string) int {
-	for place != "" && l[place] == 0 {
-		place = place[:max(strings.LastIndexAny(place, ".["), 0)]
+// Of returns the line of a path or of its nearest parent in the file; 0 if there is none.
+func (l Lines) Of(path string) int {
+	for path != "" && l[path] == 0 {
+		path = path[:max(strings.LastIndexAny(path, ".["), 0)]
 	}
-	return l[place]
+	return l[path]
 }
 
-// mistake is an error in a file.
-type mistake struct {
+// lineError is an error in a file.
+type lineError struct {
 	line int // 0: the file as a whole
 	text string
 }
 
 // Error implements error.
-func (m *mistake) Error() string { return m.text }
+func (m *lineError) Error() string { return m.text }
 
 // keys lists all valid keys with their parents, such as workload.rate.
 func keys(within string, v reflect.Value) []string {
@@ -86,9 +86,9 @@ func keys(within string, v reflect.Value) []string {
 	}
 	var all []string
 	add := func(key string) string {
-		place := strings.TrimPrefix(within+"."+key, ".")
-		all = append(all, place)
-		return place
+		path := strings.TrimPrefix(within+"."+key, ".")
+		all = append(all, path)
+		return path
 	}
 	for f, inner := range v.Fields() {
 		key, inline, _ := strings.Cut(f.Tag.Get("yaml"), ",")
@@ -109,16 +109,16 @@ func keys(within string, v reflect.Value) []string {
 // unknown describes a misplaced key with its right place, or an unknown one with a suggestion.
 func unknown(key string, known []string) string {
 	var names, around []string
-	for _, place := range known {
-		at := strings.LastIndex(place, ".")
-		name := place[at+1:]
+	for _, path := range known {
+		at := strings.LastIndex(path, ".")
+		name := path[at+1:]
 		if names = append(names, name); !strings.EqualFold(name, key) {
 			continue
 		}
 		if at < 0 {
 			return fmt.Sprintf("the key %q belongs at the left margin of the file, not in here", key)
 		}
-		around = append(around, place[:at])
+		around = append(around, path[:at])
 	}
 	if len(around) > 0 {
 		return fmt.Sprintf("the key %q does not belong here, but in %s", key, strings.Join(around, " or "))

@@ -23,7 +23,7 @@ const (
 // parse returns the document of a text, which must be the only one.
 func parse(text string) (ast.Node, error) {
 	if len(text) > maxBytes {
-		return nil, &mistake{0, fmt.Sprintf("it has %d bytes; a file has up to %d", len(text), maxBytes)}
+		return nil, &lineError{0, fmt.Sprintf("it has %d bytes; a file has up to %d", len(text), maxBytes)}
 	}
 	tokens := lexer.Tokenize(text)
 	if err := nesting(tokens); err != nil {
@@ -42,16 +42,16 @@ func parse(text string) (ast.Node, error) {
 			if d.Start != nil {
 				begins = d.Start
 			}
-			return nil, &mistake{begins.Position.Line, "a second document begins here; a file has one"}
+			return nil, &lineError{begins.Position.Line, "a second document begins here; a file has one"}
 		default:
 			document = d.Body
 		}
 	}
 	if document == nil && strings.TrimSpace(text) == "" {
-		return nil, &mistake{0, "it is empty"}
+		return nil, &lineError{0, "it is empty"}
 	}
 	if document == nil {
-		return nil, &mistake{0, "there are only comments in it"}
+		return nil, &lineError{0, "there are only comments in it"}
 	}
 	return document, nil
 }
@@ -75,7 +75,7 @@ func nesting(tokens token.Tokens) error {
 			}
 		}
 		if brackets+marks > maxDepth {
-			return &mistake{t.Position.Line, fmt.Sprintf("lists and maps are nested more than %d deep here", maxDepth)}
+			return &lineError{t.Position.Line, fmt.Sprintf("lists and maps are nested more than %d deep here", maxDepth)}
 		}
 	}
 	return nil
@@ -85,28 +85,28 @@ func nesting(tokens token.Tokens) error {
 func syntax(err error, text string) error {
 	var e yaml.Error
 	if !errors.As(err, &e) || e.GetToken() == nil || e.GetToken().Position == nil {
-		return &mistake{0, "it is not YAML: check indentation, quotation marks and brackets"}
+		return &lineError{0, "it is not YAML: check indentation, quotation marks and brackets"}
 	}
 	at := e.GetToken().Position.Line
 	lines := strings.Split(text, "\n")
 	line := lines[min(max(at, 1), len(lines))-1]
 	for _, c := range causes() {
-		said := regexp.MustCompile(c.said)
-		if found := said.FindStringSubmatchIndex(e.GetMessage()); found != nil &&
+		pattern := regexp.MustCompile(c.pattern)
+		if found := pattern.FindStringSubmatchIndex(e.GetMessage()); found != nil &&
 			regexp.MustCompile(c.line).MatchString(line) {
-			return &mistake{at, string(said.ExpandString(nil, c.means, e.GetMessage(), found))}
+			return &lineError{at, string(pattern.ExpandString(nil, c.means, e.GetMessage(), found))}
 		}
 	}
-	return &mistake{
+	return &lineError{
 		at, fmt.Sprintf("this is not YAML: check indentation, quotation marks and brackets around %q", excerpt(line)),
 	}
 }
 
 // cause explains an error of the library.
 type cause struct {
-	said  string // a regular expression for the error message
-	line  string // a regular expression for the line of the error
-	means string // the explanation; it may refer to groups of said
+	pattern string // a regular expression for the error message
+	line    string // a regular expression for the line of the error
+	means   string // the explanation; it may refer to groups of pattern
 }
 
 func causes() []cause {

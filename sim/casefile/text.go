@@ -25,11 +25,11 @@ func Text(file []byte) (string, error) {
 	for i, line := range strings.Split(text, "\n") {
 		switch {
 		case !utf8.ValidString(line):
-			return "", &mistake{
+			return "", &lineError{
 				i + 1, fmt.Sprintf("%q is not UTF-8; save the file as UTF-8", excerpt(strings.ToValidUTF8(line, "\ufffd"))),
 			}
 		case strings.ContainsRune(line, 0):
-			return "", &mistake{i + 1, "there is a NUL character, as in a binary file; save the file as UTF-8 text"}
+			return "", &lineError{i + 1, "there is a NUL character, as in a binary file; save the file as UTF-8 text"}
 		}
 	}
 	return text, nil
@@ -59,10 +59,10 @@ func decode16(file []byte, order binary.ByteOrder) string {
 
 // excerpt returns the beginning of a line for a message.
 func excerpt(line string) string {
-	const most = 60 // characters
+	const limit = 60 // characters
 	short := []rune(strings.TrimSpace(line))
-	if len(short) <= most {
+	if len(short) <= limit {
 		return string(short)
 	}
-	return string(short[:most]) + "..."
+	return string(short[:limit]) + "..."
 }

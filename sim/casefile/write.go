@@ -10,18 +10,18 @@ import (
 )
 
 // Write is the reverse of Read: it returns the text of a file for a struct with the tag "yaml" on
-// each field. It omits values that are equal in usual, a struct of the same type. A list of structs
+// each field. It omits values that are equal in defaults, a struct of the same type. A list of structs
 // has one element a line. The comment, of any number of lines, comes first.
-func Write(said, usual any, comment string) []byte {
+func Write(value, defaults any, comment string) []byte {
 	var b strings.Builder
 	if comment != "" {
 		for line := range strings.SplitSeq(strings.TrimSpace(comment), "\n") {
 			b.WriteString(strings.TrimRight("# "+line, " ") + "\n")
 		}
 	}
-	eachField(reflect.ValueOf(said), reflect.ValueOf(usual), func(key string, v, usual reflect.Value) {
+	eachField(reflect.ValueOf(value), reflect.ValueOf(defaults), func(key string, v, defaults reflect.Value) {
 		if v.Kind() != reflect.Slice || v.Type().Elem().Kind() != reflect.Struct || v.Len() == 0 {
-			fmt.Fprintf(&b, "%s: %s\n", key, flow(v, usual))
+			fmt.Fprintf(&b, "%s: %s\n", key, flow(v, defaults))
 			return
 		}
 		b.WriteString(key + ":\n")
@@ -32,20 +32,20 @@ func Write(said, usual any, comment string) []byte {
 	return []byte(b.String())
 }
 
-// eachField calls f with the key of each field that differs from usual, including fields of inlined
+// eachField calls f with the key of each field that differs from defaults, including fields of inlined
 // structs and entries of inlined maps.
-func eachField(said, usual reflect.Value, f func(key string, v, usual reflect.Value)) {
-	if said.Kind() == reflect.Map {
-		for _, key := range sorted(said) {
-			if v := said.MapIndex(key); !v.IsZero() {
+func eachField(value, defaults reflect.Value, f func(key string, v, defaults reflect.Value)) {
+	if value.Kind() == reflect.Map {
+		for _, key := range sorted(value) {
+			if v := value.MapIndex(key); !v.IsZero() {
 				f(key.String(), v, reflect.Zero(v.Type()))
 			}
 		}
 		return
 	}
-	for field, v := range said.Fields() {
+	for field, v := range value.Fields() {
 		key, inline, _ := strings.Cut(field.Tag.Get("yaml"), ",")
-		before := usual.FieldByName(field.Name)
+		before := defaults.FieldByName(field.Name)
 		switch {
 		case !field.IsExported():
 		case inline == "inline":
@@ -63,8 +63,8 @@ func sorted(m reflect.Value) []reflect.Value {
 	return keys
 }
 
-// flow formats a value on one line. For a struct it leaves out the usual values.
-func flow(v, usual reflect.Value) string {
+// flow formats a value on one line. For a struct it leaves out the default values.
+func flow(v, defaults reflect.Value) string {
 	if d, ok := v.Interface().(Duration); ok {
 		text := d.String()
 		for _, zero := range []string{"m0s", "h0m"} {
@@ -77,8 +77,8 @@ func flow(v, usual reflect.Value) string {
 	var parts []string
 	switch v.Kind() {
 	case reflect.Struct:
-		eachField(v, usual, func(key string, v, usual reflect.Value) {
-			parts = append(parts, key+": "+flow(v, usual))
+		eachField(v, defaults, func(key string, v, defaults reflect.Value) {
+			parts = append(parts, key+": "+flow(v, defaults))
 		})
 		return "{" + strings.Join(parts, ", ") + "}"
 	case reflect.Map:

@@ -10,11 +10,11 @@ import (
 // Deadline closes a channel at a given time. Its timer runs on the clock of the goroutine that set
 // it. The zero value never expires.
 type Deadline struct {
-	mu     detrt.Mutex
-	timer  *time.Timer
-	turn   int           // number of calls of In; a timer of an earlier call does nothing
-	over   chan struct{} // nil until a goroutine waits
-	passed bool
+	mu         detrt.Mutex
+	timer      *time.Timer
+	generation int           // number of calls of In; a timer of an earlier call does nothing
+	expired    chan struct{} // nil until a goroutine waits
+	passed     bool
 }
 
 // Set sets the time of the deadline. The zero time means never.
@@ -37,7 +37,7 @@ func (d *Deadline) In(left time.Duration) {
 	d.stop()
 	if d.passed {
 		d.passed = false
-		d.over = nil
+		d.expired = nil
 	}
 	if left < 0 {
 		d.expire()
@@ -45,11 +45,11 @@ func (d *Deadline) In(left time.Duration) {
 	if left <= 0 {
 		return
 	}
-	turn := d.turn
+	generation := d.generation
 	d.timer = time.AfterFunc(left, func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		if d.turn == turn {
+		if d.generation == generation {
 			d.expire()
 		}
 	})
@@ -57,8 +57,8 @@ func (d *Deadline) In(left time.Duration) {
 
 func (d *Deadline) expire() {
 	d.passed = true
-	if d.over != nil {
-		close(d.over)
+	if d.expired != nil {
+		close(d.expired)
 	}
 }
 
@@ -70,7 +70,7 @@ func (d *Deadline) Stop() {
 }
 
 func (d *Deadline) stop() {
-	d.turn++
+	d.generation++
 	if d.timer != nil {
 		d.timer.Stop()
 		d.timer = nil
@@ -81,13 +81,13 @@ func (d *Deadline) stop() {
 func (d *Deadline) Wait() <-chan struct{} {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.over == nil {
-		d.over = make(chan struct{})
+	if d.expired == nil {
+		d.expired = make(chan struct{})
 		if d.passed {
-			close(d.over)
+			close(d.expired)
 		}
 	}
-	return d.over
+	return d.expired
 }
 
 // Passed is true after the deadline.

@@ -99,7 +99,7 @@ func (s *Session) Do(ctx context.Context, line string) error {
 	return fmt.Errorf("%s needs an argument: %s %s", c.Name, c.Name, c.Args)
 }
 
-// lookup returns the command with a name, or with a unique beginning of a name.
+// lookup returns the command with a name, or with a unique prefix of a name.
 func (s *Session) lookup(name string) (Command, error) {
 	var fit []Command
 	var names []string
@@ -127,7 +127,7 @@ func (s *Session) lookup(name string) (Command, error) {
 
 func (s *Session) help(name string) error {
 	if name == "" {
-		s.Printf("Commands (a unique beginning of a name is enough):\n")
+		s.Printf("Commands (a unique prefix of a name is enough):\n")
 		for _, c := range s.commands() {
 			s.Printf("  %-28s %s\n", strings.TrimSpace(c.Name+" "+c.Args), c.About)
 		}
@@ -207,7 +207,7 @@ func diffCommand(ctx context.Context, s *Session, arg string) error {
 		aside.out = &b
 		err := c.Do(ctx, &aside, node)
 		s.seen = aside.seen
-		s.another = aside.another
+		s.diverged = aside.diverged
 		if err != nil {
 			return err
 		}

@@ -3,7 +3,7 @@
 //   - debugger.go: a Session, and its position in the run; move.go: moving.
 //   - command.go: the table of commands, their help, and completion.
 //   - terminal.go: commands from a terminal or a script.
-//   - see.go: looking; node.go and machine.go: the commands that show the world.
+//   - inspect.go: replaying to a position; node.go and machine.go: the commands that show the world.
 //   - goroutine.go: a dump of goroutines, parsed and grouped.
 //
 // Moving only reads the trace. A look makes the run again, up to the position, in a process that then ends,
@@ -71,12 +71,12 @@ type Session struct {
 	// points are the names of all triggers.
 	points []string
 
-	at     position
-	filter trace.Predicate // of the events for step, back and list; nil: all
-	chosen string          // the filter's text
-	seen   []sight         // latest last
+	at         position
+	filter     trace.Predicate // of the events for step, back and list; nil: all
+	filterText string          // the filter's text
+	seen       []snapshot      // latest last
 
-	another bool // a look showed another run than the recorded one
+	diverged bool // a replay diverged from the recorded run
 }
 
 // position is a moment of the run: some time after an event and before the next.
@@ -85,8 +85,8 @@ type position struct {
 	after time.Duration
 }
 
-// sight is the world at a position.
-type sight struct {
+// snapshot is the world at a position.
+type snapshot struct {
 	position
 	look.Seen
 }
@@ -182,7 +182,7 @@ func listCommand(_ context.Context, s *Session, arg string) error {
 func filterCommand(_ context.Context, s *Session, arg string) error {
 	if arg == "" {
 		s.filter = nil
-		s.chosen = ""
+		s.filterText = ""
 		s.Printf("all events are shown\n")
 		return nil
 	}
@@ -200,7 +200,7 @@ func filterCommand(_ context.Context, s *Session, arg string) error {
 		return errors.New("no event of this run passes this filter; the filter is unchanged")
 	}
 	s.filter = p
-	s.chosen = arg
+	s.filterText = arg
 	s.Printf("%d of %d events pass the filter\n", n, len(s.run.Events))
 	return nil
 }
@@ -210,7 +210,7 @@ func whereCommand(_ context.Context, s *Session, _ string) error {
 	s.Printf("%v, event #%d of #0 to #%d; the run ends at %v\n", s.now(), s.at.event, last, s.run.Events[last].At)
 	s.roles()
 	if s.filter != nil {
-		s.Printf("step, back and list show events with %s\n", s.chosen)
+		s.Printf("step, back and list show events with %s\n", s.filterText)
 	}
 	return nil
 }

@@ -154,13 +154,13 @@ func untilCommand(_ context.Context, s *Session, arg string) error {
 		return err
 	}
 	if err := s.seek(p, back); err != nil {
-		return fmt.Errorf("%w%s", err, s.strangers(rest))
+		return fmt.Errorf("%w%s", err, s.unknownNodeHint(rest))
 	}
 	return nil
 }
 
-// strangers returns a hint if a predicate names a node that the run does not have.
-func (s *Session) strangers(predicate string) string {
+// unknownNodeHint returns a hint if a predicate names a node that the run does not have.
+func (s *Session) unknownNodeHint(predicate string) string {
 	for _, m := range regexp.MustCompile(`\bnode\s*=\s*"?([^\s"()]+)`).FindAllStringSubmatch(predicate, -1) {
 		if name := m[1]; name != "-" && !slices.Contains(s.nodes, name) {
 			return fmt.Sprintf("; there is no node %s, there are %s", name, strings.Join(s.nodes, " "))
@@ -178,7 +178,7 @@ func (s *Session) Until(predicate string) error {
 	}
 	i := s.find(0, 1, p)
 	if i < 0 {
-		return fmt.Errorf("there is no such event: %s%s", predicate, s.strangers(predicate))
+		return fmt.Errorf("there is no such event: %s%s", predicate, s.unknownNodeHint(predicate))
 	}
 	s.move(position{event: i})
 	return nil

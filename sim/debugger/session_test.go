@@ -15,8 +15,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// invented is a run of two nodes. A look sees both, the second one with a file.
-func invented() Run {
+// fakeRun is a run of two nodes. A look sees both, the second one with a file.
+func fakeRun() Run {
 	r := Run{Events: []trace.Event{
 		{Node: "s1", Kind: trace.Life, Text: "start 1"},
 		{Node: "s2", Kind: trace.Life, Text: "start 1"},
@@ -29,9 +29,9 @@ func invented() Run {
 	return r
 }
 
-// another is the run, with looks that see another one.
-func another() Run {
-	r := invented()
+// diverged returns the run with replays that do not match it.
+func diverged() Run {
+	r := fakeRun()
 	same := r.Look
 	r.Look = func(ctx context.Context, at look.Stop) (look.Seen, error) {
 		seen, err := same(ctx, at)
@@ -43,27 +43,27 @@ func another() Run {
 
 func TestLookAtAnotherRunWarns(t *testing.T) {
 	var out bytes.Buffer
-	s := New(another(), Program{}, &out)
+	s := New(diverged(), Program{}, &out)
 	if err := s.Serve(t.Context(), "nodes", nil); !errors.Is(err, ErrAnother) ||
-		!strings.Contains(out.String(), "ANOTHER RUN") {
-		t.Errorf("%v\n%s", err, out.String())
+		!strings.Contains(out.String(), "REPLAY DIVERGED") {
+		t.Errorf("Serve(nodes) = %v, want ErrAnother and a warning; output:\n%s", err, out.String())
 	}
 }
 
 // The warning is printed beside the difference, not as a part of it.
 func TestDiffExcludesWarning(t *testing.T) {
 	var out bytes.Buffer
-	s := New(another(), Program{}, &out)
+	s := New(diverged(), Program{}, &out)
 	if err := s.Do(t.Context(), "diff files s1 s2"); err != nil {
 		t.Fatal(err)
 	}
-	if text := out.String(); !s.another || !strings.Contains(text, "ANOTHER RUN") || strings.Contains(text, "- !!!") {
-		t.Errorf("another run: %t\n%s", s.another, text)
+	if text := out.String(); !s.diverged || !strings.Contains(text, "REPLAY DIVERGED") || strings.Contains(text, "- !!!") {
+		t.Errorf("diverged: %t\n%s", s.diverged, text)
 	}
 }
 
 func TestLooksAreCached(t *testing.T) {
-	r := invented()
+	r := fakeRun()
 	looks := 0
 	once := r.Look
 	r.Look = func(ctx context.Context, at look.Stop) (look.Seen, error) {
@@ -84,21 +84,21 @@ func TestLooksAreCached(t *testing.T) {
 
 func TestWordsAreCompleted(t *testing.T) {
 	own := Program{Triggers: []nemesis.Point{{Name: "elected"}}, Commands: []Command{{Name: "raft", Args: "NODE"}}}
-	s := New(invented(), own, io.Discard)
+	s := New(fakeRun(), own, io.Discard)
 	for line, want := range map[string][]string{
 		"ra": {"raft"}, "li": {"list"}, "c": {"clock", "conns"}, "diff f": {"faults", "files", "filter"},
 		"diff files s1": {"s1"}, "x": nil, "raft ": {"s1", "s2"}, "raft s1 ": nil, "goto ": {"end", "start"},
 		"prev po": {"point"}, "next elec": {"elected"}, "help ra": {"raft"}, "nosuch ": nil,
 	} {
 		if got := s.Complete(line); !slices.Equal(got, want) {
-			t.Errorf("%q: %v", line, got)
+			t.Errorf("Complete(%q) = %v, want %v", line, got, want)
 		}
 	}
 }
 
 func TestEveryCommandIsExplained(t *testing.T) {
 	var out bytes.Buffer
-	s := New(invented(), Program{}, &out)
+	s := New(fakeRun(), Program{}, &out)
 	for _, c := range s.commands() {
 		out.Reset()
 		if err := s.Do(t.Context(), "help "+c.Name); err != nil || !strings.HasPrefix(out.String(), c.Name) ||

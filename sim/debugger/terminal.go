@@ -18,7 +18,7 @@ import (
 // ErrCommand is the error of a script in which a command failed.
 var ErrCommand = errors.New("a command failed")
 
-// ErrAnother reports that a look showed another run than the recorded one.
+// ErrAnother reports that a replay diverged from the recorded run.
 var ErrAnother = errors.New("the program did not repeat the recorded run")
 
 // Serve runs commands: the given ones, separated by semicolons, or else the commands from a
@@ -28,7 +28,7 @@ func (s *Session) Serve(ctx context.Context, commands string, in io.Reader) erro
 	case commands != "":
 		return s.script(ctx, strings.NewReader(lines(commands)))
 	case terminal(in) && terminal(s.out):
-		return s.converse(ctx, in.(*os.File))
+		return s.interact(ctx, in.(*os.File))
 	}
 	return s.script(ctx, in)
 }
@@ -94,9 +94,9 @@ func linesOf(ctx context.Context, in io.Reader) (<-chan string, <-chan error) {
 	return lines, ends
 }
 
-// sameRun returns ErrAnother if a look showed another run than the recorded one.
+// sameRun returns ErrAnother if a replay diverged from the recorded run.
 func (s *Session) sameRun() error {
-	if s.another {
+	if s.diverged {
 		return ErrAnother
 	}
 	return nil
@@ -117,9 +117,9 @@ func lines(commands string) string {
 	}, commands)
 }
 
-// converse runs commands from a terminal.
-func (s *Session) converse(ctx context.Context, in *os.File) error {
-	s.Printf("help lists the commands, quit ends; tab completes.\n%s", s.onward())
+// interact runs commands from a terminal.
+func (s *Session) interact(ctx context.Context, in *os.File) error {
+	s.Printf("help lists the commands, quit ends; tab completes.\n%s", s.startHint())
 	t := term.NewTerminal(struct {
 		io.Reader
 		io.Writer
@@ -128,7 +128,7 @@ func (s *Session) converse(ctx context.Context, in *os.File) error {
 		return s.complete(t, line, pos, key)
 	}
 	for {
-		line, err := ask(in, t, s.Prompt())
+		line, err := readLine(in, t, s.Prompt())
 		if errors.Is(err, io.EOF) {
 			s.Printf("\n")
 			return nil
@@ -148,8 +148,8 @@ func (s *Session) converse(ctx context.Context, in *os.File) error {
 	}
 }
 
-// onward suggests commands for a session that is at the start of the run, where the nodes do not work yet.
-func (s *Session) onward() string {
+// startHint suggests commands for a session that is at the start of the run, where the nodes do not work yet.
+func (s *Session) startHint() string {
 	if s.at.event > 0 {
 		return ""
 	}
@@ -162,9 +162,9 @@ func (s *Session) onward() string {
 	return "This is the start of the run, and the nodes do not work yet. To go on: " + ways + ".\n"
 }
 
-// ask reads a line. Only during that time is the terminal in raw mode, so that a look can be
+// readLine reads a line. Only during that time is the terminal in raw mode, so that a look can be
 // interrupted.
-func ask(in *os.File, t *term.Terminal, prompt string) (string, error) {
+func readLine(in *os.File, t *term.Terminal, prompt string) (string, error) {
 	fd := int(in.Fd())
 	was, err := term.MakeRaw(fd)
 	if err != nil {

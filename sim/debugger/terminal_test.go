@@ -11,10 +11,10 @@ import (
 )
 
 func TestScriptContinuesAfterAnError(t *testing.T) {
-	s := New(invented(), Program{}, io.Discard)
+	s := New(fakeRun(), Program{}, io.Discard)
 	if err := s.Serve(t.Context(), "", strings.NewReader("frob\n\n goto 1s \n")); !errors.Is(err, ErrCommand) ||
 		!strings.Contains(err.Error(), "frob") {
-		t.Errorf("%v", err)
+		t.Errorf("Serve() = %v, want ErrCommand naming frob", err)
 	}
 	if s.Prompt() != "(1s #2) " {
 		t.Errorf("it is at %s", s.Prompt())
@@ -29,14 +29,14 @@ func TestInterruptedScript(t *testing.T) {
 	terminal, keyboard := io.Pipe()
 	defer func() { _ = keyboard.Close() }()
 	interrupt()
-	if err := New(invented(), Program{}, io.Discard).Serve(ctx, "", terminal); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
+	if err := New(fakeRun(), Program{}, io.Discard).Serve(ctx, "", terminal); !errors.Is(err, context.Canceled) {
+		t.Errorf("Serve() = %v, want context.Canceled", err)
 	}
 }
 
 func TestSemicolonsInCommands(t *testing.T) {
 	if got := lines(`where;until text~"a;b"; quit`); got != "where\nuntil text~\"a;b\"\n quit" {
-		t.Errorf("%q", got)
+		t.Errorf("lines() = %q, want a split at each unquoted semicolon", got)
 	}
 }
 
@@ -46,7 +46,7 @@ func TestTabCompletion(t *testing.T) {
 		io.Reader
 		io.Writer
 	}{strings.NewReader(""), &shown}, "")
-	s := New(invented(), Program{}, io.Discard)
+	s := New(fakeRun(), Program{}, io.Discard)
 	for _, c := range []struct {
 		line, want string
 		ways       string // that are shown

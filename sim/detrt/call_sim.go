@@ -38,7 +38,7 @@ func Leaked() []uintptr {
 	return all
 }
 
-// Handles reports if the node's process handles or ignores a signal (package os/signal). If it
+// Handles reports whether the node's process handles or ignores a signal (package os/signal). If it
 // does neither, the signal may have to end the process; that is the caller's task.
 func (n *Node) Handles(s syscall.Signal) bool { return simHandles(n.tag, int(s)) }
 

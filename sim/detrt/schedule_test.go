@@ -38,7 +38,7 @@ func TestInvalidSchedulesAreRefused(t *testing.T) {
 	} {
 		_, err := detrt.ParseSchedule(text)
 		if why == "" && err != nil || why != "" && (err == nil || !strings.Contains(err.Error(), why)) {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("ParseSchedule(%q) = %v, want error %q", text, err, why)
 		}
 	}
 }

@@ -3,8 +3,8 @@ package detrt
 import "tribune/sim/overlay"
 
 // statistics has the patches for what a program reads about its memory, collections and threads. All nodes share one
-// heap, and collections take real time, so a node reads zeros. Many programs publish these figures, and the answers of
-// two equal runs would differ.
+// heap, and collections take real time, so a node reads zeros. Many programs publish these statistics, and the
+// responses of two equal runs would differ.
 var statistics = []overlay.Patch{{
 	Name: "statistics-memory",
 	Why:  "runtime.ReadMemStats has the heap of all nodes, and real times",

@@ -1,8 +1,8 @@
-// Package event is the simulated world's agenda: a heap of events, sorted by true virtual time and
+// Package event is the simulated world's event queue: a heap, sorted by true virtual time and
 // then by the order of their creation.
 //
 // Each action of the world on its nodes, such as delivering a packet, finishing an fsync or
-// starting a fault, is a function on this agenda. The goroutine that called [Loop.Run] runs them
+// starting a fault, is a function in this event queue. The goroutine that called [Loop.Run] runs them
 // one at a time. It belongs to no node, so neither a node's wrong clock nor the end of its process
 // affects an event. Functions must not block.
 package event
@@ -17,7 +17,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// Scheduler is the interface of the agenda for the network, the disks and the faults.
+// Scheduler is the interface of the event queue for the network, the disks and the faults.
 type Scheduler interface {
 	// Now returns the true virtual time since the beginning of the world.
 	Now() time.Duration
@@ -25,16 +25,16 @@ type Scheduler interface {
 	After(d time.Duration, f func()) *Event
 }
 
-// Event is an event on the agenda.
+// Event is an event in the event queue.
 type Event struct {
 	at    time.Duration
 	seq   uint64
 	f     func()
-	index int // position in the heap; -1: not on the agenda
+	index int // position in the heap; -1: not in the event queue
 	loop  *Loop
 }
 
-// Cancel removes the event from the agenda. It returns false if the event was no longer there.
+// Cancel removes the event from the event queue. It returns false if the event was no longer there.
 func (e *Event) Cancel() bool {
 	l := e.loop
 	l.mu.Lock()
@@ -42,7 +42,7 @@ func (e *Event) Cancel() bool {
 	if e.index < 0 {
 		return false
 	}
-	l.agenda.remove(e.index)
+	l.queue.remove(e.index)
 	return true
 }
 
@@ -57,22 +57,22 @@ func (e *Event) run() {
 	e.f()
 }
 
-// Loop is the agenda, and runs its events.
+// Loop is the event queue, and runs its events.
 type Loop struct {
 	now   func() int64
 	start int64
 	timer *time.Timer // wakes the runner
 	reset func()      // sets the timer to wait
 
-	mu     detrt.Mutex
-	agenda agenda
-	seq    uint64
-	ran    uint64
-	idle   time.Duration // time of the runner's next check
-	wait   time.Duration
+	mu    detrt.Mutex
+	queue eventQueue
+	seq   uint64
+	ran   uint64
+	idle  time.Duration // time of the runner's next check
+	wait  time.Duration
 }
 
-// New returns an empty agenda. The function now must return the true virtual time in nanoseconds
+// New returns an empty event queue. The function now must return the true virtual time in nanoseconds
 // since any fixed moment, on any goroutine.
 func New(now func() int64) *Loop {
 	l := &Loop{now: now, start: now(), timer: time.NewTimer(longWait)}
@@ -98,7 +98,7 @@ func (l *Loop) After(d time.Duration, f func()) *Event {
 	defer l.mu.Unlock()
 	l.seq++
 	e.seq = l.seq
-	l.agenda.add(e)
+	l.queue.add(e)
 	if e.index == 0 && e.at < l.idle {
 		// Aside, since the timer belongs to the world and not to the calling node.
 		l.idle = e.at
@@ -135,33 +135,33 @@ func (l *Loop) next() *Event {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.idle = now
-	if len(l.agenda) > 0 && l.agenda[0].at <= now {
+	if len(l.queue) > 0 && l.queue[0].at <= now {
 		l.ran++
-		return l.agenda.remove(0)
+		return l.queue.remove(0)
 	}
 	l.wait = longWait
-	if len(l.agenda) > 0 {
-		l.wait = l.agenda[0].at - now
+	if len(l.queue) > 0 {
+		l.wait = l.queue[0].at - now
 	}
 	l.idle = now + l.wait
 	l.reset()
 	return nil
 }
 
-// agenda is a heap with up to four children for each event.
-type agenda []*Event
+// eventQueue is a heap with up to four children for each event.
+type eventQueue []*Event
 
-const fan = 4
+const arity = 4
 
 func (e *Event) before(o *Event) bool { return e.at < o.at || e.at == o.at && e.seq < o.seq }
 
-func (a *agenda) add(e *Event) {
+func (a *eventQueue) add(e *Event) {
 	*a = append(*a, e)
 	a.up(len(*a)-1, e)
 }
 
 // remove removes the event at i.
-func (a *agenda) remove(i int) *Event {
+func (a *eventQueue) remove(i int) *Event {
 	e := (*a)[i]
 	last := len(*a) - 1
 	moved := (*a)[last]
@@ -175,25 +175,25 @@ func (a *agenda) remove(i int) *Event {
 }
 
 // up places e at i or above, and reports whether it moved up.
-func (a agenda) up(i int, e *Event) bool {
+func (a eventQueue) up(i int, e *Event) bool {
 	at := i
-	for at > 0 && e.before(a[(at-1)/fan]) {
-		a.put(at, a[(at-1)/fan])
-		at = (at - 1) / fan
+	for at > 0 && e.before(a[(at-1)/arity]) {
+		a.put(at, a[(at-1)/arity])
+		at = (at - 1) / arity
 	}
 	a.put(at, e)
 	return at < i
 }
 
 // down places e at i or below.
-func (a agenda) down(i int, e *Event) {
+func (a eventQueue) down(i int, e *Event) {
 	for {
-		first := i*fan + 1
+		first := i*arity + 1
 		if first >= len(a) {
 			break
 		}
 		least := first
-		for j := first + 1; j < min(first+fan, len(a)); j++ {
+		for j := first + 1; j < min(first+arity, len(a)); j++ {
 			if a[j].before(a[least]) {
 				least = j
 			}
@@ -207,4 +207,4 @@ func (a agenda) down(i int, e *Event) {
 	a.put(i, e)
 }
 
-func (a agenda) put(i int, e *Event) { a[i], e.index = e, i }
+func (a eventQueue) put(i int, e *Event) { a[i], e.index = e, i }

@@ -38,7 +38,7 @@ type Outcome struct {
 type Options struct {
 	First, Last uint64 // numbers of the first and last case; Last 0: unlimited
 	Parallel    int    // number of parallel runs; 0: one
-	// Unguided draws every case afresh.
+	// Unguided generates every case from scratch.
 	Unguided bool
 	// Again runs the first case and every Again-th one twice and compares the fingerprints, since
 	// an exploration needs reproducible runs. 0: never.
@@ -83,8 +83,8 @@ type entry[C any] struct {
 // exploration must not depend on that.
 const perRound = 16
 
-// freshOf draws one of so many cases afresh, once there is a corpus.
-const freshOf = 3
+// freshOneIn is how rarely a case is generated from scratch, once there is a corpus.
+const freshOneIn = 3
 
 // New returns an exploration. It calls report for every run, in the order of the numbers, on the
 // goroutine that calls Explore.
@@ -116,7 +116,7 @@ func (e *Explorer[C]) Reached() ([]string, map[string]int) {
 // Interrupted runs are not reported.
 func (e *Explorer[C]) Explore(ctx context.Context) error {
 	for number := e.options.First; ctx.Err() == nil && (e.options.Last == 0 || number <= e.options.Last); {
-		round := e.draw(number)
+		round := e.generate(number)
 		number += uint64(len(round))
 		if over, err := e.runAll(ctx, round); over || err != nil {
 			return err
@@ -125,17 +125,17 @@ func (e *Explorer[C]) Explore(ctx context.Context) error {
 	return nil
 }
 
-// draw draws the cases of a round.
-func (e *Explorer[C]) draw(number uint64) []*Run[C] {
+// generate draws the cases of a round.
+func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 	var round []*Run[C]
 	for ; len(round) < perRound && (e.options.Last == 0 || number <= e.options.Last); number++ {
 		r := &Run[C]{Number: number}
-		draws := rand.New(rand.NewPCG(number, uint64(len(e.corpus))))
-		if e.options.Unguided || len(e.corpus) == 0 || draws.IntN(freshOf) == 0 {
+		rng := rand.New(rand.NewPCG(number, uint64(len(e.corpus))))
+		if e.options.Unguided || len(e.corpus) == 0 || rng.IntN(freshOneIn) == 0 {
 			r.Case = e.subject.Fresh(number)
 		} else {
 			r.Varied = true
-			r.Case = e.subject.Vary(number, e.choose(draws), e.choose(draws))
+			r.Case = e.subject.Vary(number, e.choose(rng), e.choose(rng))
 		}
 		round = append(round, r)
 	}
@@ -143,7 +143,7 @@ func (e *Explorer[C]) draw(number uint64) []*Run[C] {
 }
 
 // choose draws a case of the corpus. Rare features make it more likely.
-func (e *Explorer[C]) choose(draws *rand.Rand) C {
+func (e *Explorer[C]) choose(rng *rand.Rand) C {
 	weights := make([]float64, len(e.corpus))
 	var total float64
 	for i, c := range e.corpus {
@@ -152,7 +152,7 @@ func (e *Explorer[C]) choose(draws *rand.Rand) C {
 		}
 		total += weights[i]
 	}
-	at := draws.Float64() * total
+	at := rng.Float64() * total
 	for i, w := range weights {
 		if at -= w; at < 0 {
 			return e.corpus[i].c
@@ -197,7 +197,7 @@ func (e *Explorer[C]) runAll(ctx context.Context, round []*Run[C]) (over bool, e
 		if err != nil {
 			return true, fmt.Errorf("case %d: %w", r.Number, err)
 		}
-		if e.learn(r); (r.Outcome.Failure != "" && !e.options.KeepGoing) || r.Differs {
+		if e.record(r); (r.Outcome.Failure != "" && !e.options.KeepGoing) || r.Differs {
 			return true, nil
 		}
 	}
@@ -212,13 +212,13 @@ func (e *Explorer[C]) runOne(ctx context.Context, r *Run[C]) error {
 	if n := e.options.Again; n == 0 || r.Number != e.options.First && r.Number%n != 0 {
 		return nil
 	}
-	again, err := e.subject.Run(ctx, r.Case)
-	r.Differs = err == nil && again.Fingerprint != r.Outcome.Fingerprint
+	rerun, err := e.subject.Run(ctx, r.Case)
+	r.Differs = err == nil && rerun.Fingerprint != r.Outcome.Fingerprint
 	return err
 }
 
-// learn updates the corpus with a run, and reports it.
-func (e *Explorer[C]) learn(r *Run[C]) {
+// record updates the corpus with a run, and reports it.
+func (e *Explorer[C]) record(r *Run[C]) {
 	for _, f := range r.Outcome.Features {
 		if e.hits[f] == 0 {
 			r.New = append(r.New, f)

@@ -64,20 +64,20 @@ type lock struct {
 const letters = "abcdefgh"
 
 func (l *lock) Fresh(n uint64) string {
-	draws := rand.New(rand.NewPCG(n, 1))
+	rng := rand.New(rand.NewPCG(n, 1))
 	b := make([]byte, len(l.word))
 	for i := range b {
-		b[i] = letters[draws.IntN(len(letters))]
+		b[i] = letters[rng.IntN(len(letters))]
 	}
 	return string(b)
 }
 
 func (l *lock) Vary(n uint64, parent, other string) string {
-	draws := rand.New(rand.NewPCG(n, 2))
+	rng := rand.New(rand.NewPCG(n, 2))
 	b := []byte(parent)
-	b[draws.IntN(len(b))] = letters[draws.IntN(len(letters))]
-	if draws.IntN(4) == 0 {
-		at := draws.IntN(len(b))
+	b[rng.IntN(len(b))] = letters[rng.IntN(len(letters))]
+	if rng.IntN(4) == 0 {
+		at := rng.IntN(len(b))
 		copy(b[at:], other[at:])
 	}
 	return string(b)

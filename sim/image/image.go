@@ -22,8 +22,8 @@ var ErrStripped = errors.New("the program has no symbol table, which is needed t
 
 // symbol is a variable with a name.
 type symbol struct {
-	at, size uintptr
-	own      bool
+	at, size   uintptr
+	perProcess bool
 }
 
 // task is the runtime's initTask of a package.
@@ -35,7 +35,7 @@ type task struct {
 // Variables returns the variables of the running program's own packages, with their initial values.
 // The argument file is the path of the program, and own selects the packages. Each of the programs
 // selects the packages that it initializes; without any, one program initializes all of them.
-func Variables(file string, own func(pkg string) bool, programs ...func(pkg string) bool) (detrt.Variables, error) {
+func Variables(file string, perProcess func(pkg string) bool, programs ...func(pkg string) bool) (detrt.Variables, error) {
 	var v detrt.Variables
 	f, err := elf.Open(file)
 	if err != nil {
@@ -45,12 +45,12 @@ func Variables(file string, own func(pkg string) bool, programs ...func(pkg stri
 	if f.Type != elf.ET_EXEC {
 		return v, fmt.Errorf("%s is of type %v: build it with -buildmode=exe", file, f.Type)
 	}
-	all, parts, inits, err := symbols(f, own)
+	all, parts, inits, err := symbols(f, perProcess)
 	if err != nil {
 		return v, err
 	}
 	if len(programs) == 0 {
-		programs = append(programs, own)
+		programs = append(programs, perProcess)
 	}
 	for _, program := range programs {
 		var tasks []uintptr
@@ -83,7 +83,7 @@ type part struct{ from, to uintptr }
 
 // symbols returns all variables by address, the parts that contain them, and the tasks that
 // initialize the program's own packages.
-func symbols(f *elf.File, own func(string) bool) (all []symbol, parts []part, inits []task, err error) {
+func symbols(f *elf.File, perProcess func(string) bool) (all []symbol, parts []part, inits []task, err error) {
 	table, names := f.Section(".symtab"), f.Section(".strtab")
 	if table == nil || names == nil {
 		return nil, nil, nil, ErrStripped
@@ -114,7 +114,7 @@ func symbols(f *elf.File, own func(string) bool) (all []symbol, parts []part, in
 			continue
 		}
 		pkg := packageOf(string(name))
-		if s.own = pkg != "" && own(pkg); s.own && bytes.HasSuffix(name, []byte("..inittask")) {
+		if s.perProcess = pkg != "" && perProcess(pkg); s.perProcess && bytes.HasSuffix(name, []byte("..inittask")) {
 			inits = append(inits, task{pkg, s.at})
 		}
 		all = append(all, s)
@@ -163,7 +163,7 @@ func between(p part, all []symbol) (pieces []detrt.Piece) {
 		if s.at >= p.to {
 			break
 		}
-		if s.own {
+		if s.perProcess {
 			named = true
 			continue
 		}

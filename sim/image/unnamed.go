@@ -12,7 +12,7 @@ import (
 // var s = []T{...}.
 type object struct {
 	part
-	own, shared bool // reachable from variables of own packages, of other packages
+	perProcess, shared bool // reachable from variables of own packages, of other packages
 }
 
 // objects are sorted by address.
@@ -26,16 +26,16 @@ func unnamed(contents []content, parts []part, all []symbol) (shared []symbol, u
 	found := free(parts, all)
 	links := found.links(contents)
 	found = found.split(links)
-	for _, own := range []bool{true, false} {
+	for _, perProcess := range []bool{true, false} {
 		for _, s := range all {
-			if s.own == own {
-				found.follow(links, part{s.at, s.at + s.size}, own)
+			if s.perProcess == perProcess {
+				found.follow(links, part{s.at, s.at + s.size}, perProcess)
 			}
 		}
 	}
 	for _, o := range found {
 		switch {
-		case o.own:
+		case o.perProcess:
 		case o.shared:
 			shared = append(shared, symbol{at: o.from, size: o.to - o.from})
 		default:
@@ -122,19 +122,19 @@ func (all objects) split(links []link) (parts objects) {
 }
 
 // follow marks all objects that links in a range reach, directly or through other objects.
-func (all objects) follow(links []link, from part, own bool) {
+func (all objects) follow(links []link, from part, perProcess bool) {
 	first, _ := slices.BinarySearchFunc(links, from.from, func(l link, at uintptr) int { return cmp.Compare(l.at, at) })
 	for _, l := range links[first:] {
 		if l.at >= from.to {
 			return
 		}
 		o := &all[all.at(l.to)]
-		if own && o.own || !own && o.shared {
+		if perProcess && o.perProcess || !perProcess && o.shared {
 			continue
 		}
-		o.own = o.own || own
-		o.shared = o.shared || !own
-		all.follow(links, o.part, own)
+		o.perProcess = o.perProcess || perProcess
+		o.shared = o.shared || !perProcess
+		all.follow(links, o.part, perProcess)
 	}
 }
 

@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
@@ -13,9 +14,9 @@ import (
 
 // call describes a system call in an error.
 type call struct {
-	name  string
-	about func(detrt.Call) string // formats the most telling argument; nil: none
-	lacks string                  // the missing feature; "": the call itself
+	name      string
+	formatArg func(detrt.Call) string // formats the most telling argument; nil: none
+	lacks     string                  // the missing feature; "": the call itself
 }
 
 // calls describes the calls that are refused, always or with some arguments. Their numbers depend
@@ -71,11 +72,9 @@ func describe(c detrt.Call) (name, lacks string) {
 	if !ok {
 		known.name = fmt.Sprintf("system call %d", c.Number)
 	}
-	if known.about != nil {
-		known.name = strings.TrimSpace(known.name + " " + known.about(c))
+	if known.formatArg != nil {
+		known.name = strings.TrimSpace(known.name + " " + known.formatArg(c))
 	}
-	if known.lacks == "" {
-		known.lacks = "such a call"
-	}
+	known.lacks = cmp.Or(known.lacks, "such a call")
 	return known.name, "the simulated machine does not have " + known.lacks
 }

@@ -16,10 +16,10 @@ import (
 
 // command is a process that the node's process has started. The world simulates it.
 type command struct {
-	told  context.CancelFunc // it has received a signal
-	kill  func()             // it has received SIGKILL
-	ended chan struct{}
-	wait  syscall.WaitStatus
+	signaled context.CancelFunc // it has received a signal
+	kill     func()             // it has received SIGKILL
+	ended    chan struct{}
+	wait     syscall.WaitStatus
 }
 
 // spawn starts a command. Its context ends with the first signal, and host.Command.Hurry is closed by SIGKILL.
@@ -41,9 +41,9 @@ func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			given[i].d = &descriptor{description: d.description}
 		}
 	}
-	ctx, told := context.WithCancel(context.Background())
+	ctx, signal := context.WithCancel(context.Background())
 	killed := make(chan struct{})
-	x := &command{told: told, kill: sync.OnceFunc(func() { close(killed) }), ended: make(chan struct{})}
+	x := &command{signaled: signal, kill: sync.OnceFunc(func() { close(killed) }), ended: make(chan struct{})}
 	number := pid + 1 + len(p.commands)
 	p.commands[number] = x
 	h := host.Command{Args: slices.Clone(args), Env: slices.Clone(attr.Env), Stdin: given[0], Stdout: given[1],

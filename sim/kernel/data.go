@@ -9,8 +9,8 @@ import (
 	"tribune/sim/detrt"
 )
 
-// patiently repeats a call on a descriptor in blocking mode until the call does not need to wait.
-func (d *descriptor) patiently(write, now bool, call func() syscall.Errno) syscall.Errno {
+// retryBlocking repeats a call on a descriptor in blocking mode until the call does not need to wait.
+func (d *descriptor) retryBlocking(write, now bool, call func() syscall.Errno) syscall.Errno {
 	for {
 		err := call()
 		w, waits := d.object.(waiter)
@@ -28,7 +28,7 @@ func (d *descriptor) take(b []byte) (n int, err syscall.Errno) {
 	if d.flags&unix.O_ACCMODE == unix.O_WRONLY {
 		return 0, unix.EBADF
 	}
-	err = d.patiently(false, false, func() (e syscall.Errno) {
+	err = d.retryBlocking(false, false, func() (e syscall.Errno) {
 		n, e = d.read(b)
 		return e
 	})
@@ -42,7 +42,7 @@ func (d *descriptor) give(b []byte) (n int, err syscall.Errno) {
 	}
 	_, waits := d.object.(waiter)
 	for {
-		err = d.patiently(true, false, func() syscall.Errno {
+		err = d.retryBlocking(true, false, func() syscall.Errno {
 			done, e := d.write(b[n:])
 			n += done
 			return e

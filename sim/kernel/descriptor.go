@@ -15,7 +15,7 @@ type object interface {
 	// read and write never wait. They return EAGAIN instead.
 	read(b []byte) (int, syscall.Errno)
 	write(b []byte) (int, syscall.Errno)
-	stat() facts
+	stat() fileStat
 	close() syscall.Errno
 }
 
@@ -49,13 +49,13 @@ type descriptors struct {
 	reused   int           // index of the last number that was given again
 }
 
-// most is the largest number of descriptors that a process uses once before it gives numbers again. Together with those
-// of earlier processes, they fit into the range of a machine.
-const most = detrt.FirstDescriptor / 2
+// maxDescriptors is the largest number of descriptors that a process uses once before it gives numbers again.
+// Together with those of earlier processes, they fit into the range of a machine.
+const maxDescriptors = detrt.FirstDescriptor / 2
 
 // begin sets the first number: next, if the machine's earlier processes have left enough numbers.
 func (d *descriptors) begin(next, machine int) {
-	if d.first = machine; next > machine && next < machine+most-1 {
+	if d.first = machine; next > machine && next < machine+maxDescriptors-1 {
 		d.first = next
 	}
 }
@@ -82,18 +82,18 @@ func (d *descriptors) get(fd int) *descriptor {
 // add returns the number of a new descriptor. Numbers are not reused soon, so that a finalizer cannot
 // close another file.
 func (d *descriptors) add(x *descriptor) int {
-	if len(d.later) < most {
+	if len(d.later) < maxDescriptors {
 		d.later = append(d.later, x)
 		return d.next() - 1
 	}
-	for range most {
-		d.reused = (d.reused + 1) % most
+	for range maxDescriptors {
+		d.reused = (d.reused + 1) % maxDescriptors
 		if d.later[d.reused] == nil {
 			d.later[d.reused] = x
 			return d.first + d.reused
 		}
 	}
-	panic(fmt.Sprintf("%d descriptors are open", most)) // Answer ends the run with it
+	panic(fmt.Sprintf("%d descriptors are open", maxDescriptors)) // Answer ends the run with it
 }
 
 // next returns the number of the next descriptor.

@@ -6,9 +6,9 @@ import "testing"
 func TestNumbersAreNotReusedSoon(t *testing.T) {
 	d := descriptors{first: 1000}
 	open := d.add(&descriptor{})
-	for i := range 2 * most {
+	for i := range 2 * maxDescriptors {
 		number := d.add(&descriptor{})
-		if want := open + 1 + i%(most-1); number != want {
+		if want := open + 1 + i%(maxDescriptors-1); number != want {
 			t.Fatalf("file %d has the number %d, want %d", i, number, want)
 		}
 		*d.at(number) = nil

@@ -23,12 +23,12 @@ func (d *directory) read([]byte) (int, syscall.Errno)  { return 0, unix.EISDIR }
 func (d *directory) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }
 func (d *directory) close() syscall.Errno              { return 0 }
 
-func (d *directory) stat() facts {
+func (d *directory) stat() fileStat {
 	info := d.process.view.Peek(d.name)
 	if info == nil { // it was removed
-		return facts{mode: unix.S_IFDIR}
+		return fileStat{mode: unix.S_IFDIR}
 	}
-	return factsOf(info)
+	return statOf(info)
 }
 
 // getdents lists a directory. Each entry has the inode, the position, the size of the entry in two

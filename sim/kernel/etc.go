@@ -29,22 +29,22 @@ func (f *fixed) read(b []byte) (int, syscall.Errno) {
 func (f *fixed) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }
 func (f *fixed) close() syscall.Errno              { return 0 }
 
-func (f *fixed) stat() facts {
-	return facts{mode: unix.S_IFREG | f.mode, size: f.rest.Size(), modified: time.Unix(0, 0)}
+func (f *fixed) stat() fileStat {
+	return fileStat{mode: unix.S_IFREG | f.mode, size: f.rest.Size(), modified: time.Unix(0, 0)}
 }
 
-// madeUp returns the file for a name that exists on every machine, such as /etc/hosts. It returns
+// syntheticFile returns the file for a name that exists on every machine, such as /etc/hosts. It returns
 // nil if there is no such file, or if the disk has its own. It does not wait for the disk, because
 // package net holds a lock while it reads these files.
-func (p *Process) madeUp(name string) object {
-	o := p.invent(name)
+func (p *Process) syntheticFile(name string) object {
+	o := p.synthesize(name)
 	if o == nil || p.view.Peek(name) != nil {
 		return nil
 	}
 	return o
 }
 
-func (p *Process) invent(name string) object {
+func (p *Process) synthesize(name string) object {
 	switch name {
 	case "/dev/null", "/dev/zero", "/dev/random", "/dev/urandom":
 		return &device{name}
@@ -122,7 +122,7 @@ func (d *device) read(b []byte) (int, syscall.Errno) {
 
 func (d *device) write(b []byte) (int, syscall.Errno) { return len(b), 0 }
 func (d *device) close() syscall.Errno                { return 0 }
-func (d *device) stat() facts                         { return facts{mode: unix.S_IFCHR | 0o666} }
+func (d *device) stat() fileStat                      { return fileStat{mode: unix.S_IFCHR | 0o666} }
 
 // console is standard output or standard error.
 type console struct {
@@ -150,7 +150,7 @@ func (c *console) write(b []byte) (int, syscall.Errno) {
 	}
 }
 
-func (c *console) stat() facts { return facts{mode: unix.S_IFIFO | 0o600} }
+func (c *console) stat() fileStat { return fileStat{mode: unix.S_IFIFO | 0o600} }
 
 func (c *console) close() syscall.Errno {
 	if len(c.line) > 0 {

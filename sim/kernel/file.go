@@ -66,12 +66,12 @@ func (r *regular) sync() syscall.Errno {
 	return errno(r.file.Sync())
 }
 
-func (r *regular) stat() facts {
+func (r *regular) stat() fileStat {
 	info, err := r.file.Stat()
 	if err != nil { // the process has ended
-		return facts{}
+		return fileStat{}
 	}
-	return factsOf(info)
+	return statOf(info)
 }
 
 func (r *regular) close() syscall.Errno { return errno(r.file.Close()) }

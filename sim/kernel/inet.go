@@ -14,13 +14,13 @@ import (
 // receives IPv4 packets unless only is set.
 type inet struct {
 	*simnet.Endpoint
-	six, only bool
+	ipv6, only bool
 }
 
 func (s *inet) read(b []byte) (int, syscall.Errno)  { return s.Read(b) }
 func (s *inet) write(b []byte) (int, syscall.Errno) { return s.Write(b) }
 func (s *inet) ready(write bool) <-chan struct{}    { return s.Ready(write) }
-func (s *inet) stat() facts                         { return facts{mode: unix.S_IFSOCK | 0o777} }
+func (s *inet) stat() fileStat                      { return fileStat{mode: unix.S_IFSOCK | 0o777} }
 func (s *inet) close() syscall.Errno                { return s.Close() }
 func (s *inet) own() []byte                         { return s.encode(s.Local()) }
 func (s *inet) failure() syscall.Errno              { return s.Failure() }
@@ -46,7 +46,7 @@ func (s *inet) anyAddress() netip.Addr {
 	switch {
 	case s.only:
 		return simnet.IPv6Only()
-	case s.six:
+	case s.ipv6:
 		return netip.IPv6Unspecified()
 	}
 	return netip.IPv4Unspecified()
@@ -81,12 +81,12 @@ func (s *inet) listen() syscall.Errno {
 	return s.Listen()
 }
 
-func (s *inet) accept() (talker, syscall.Errno) {
+func (s *inet) accept() (socketObject, syscall.Errno) {
 	if s.Datagram() {
 		return nil, unix.EOPNOTSUPP
 	}
 	accepted, err := s.Accept()
-	return &inet{Endpoint: accepted, six: s.six, only: s.only}, err
+	return &inet{Endpoint: accepted, ipv6: s.ipv6, only: s.only}, err
 }
 
 func (s *inet) connect(to []byte) syscall.Errno {
@@ -125,14 +125,14 @@ func (s *inet) receive(b []byte) (int, []byte, syscall.Errno) {
 
 // parse decodes a struct sockaddr_in or sockaddr_in6. The port is in bytes 2 and 3 of both.
 func (s *inet) parse(b []byte) (a netip.AddrPort, err syscall.Errno) {
-	if len(b) < 8 || s.six && len(b) < unix.SizeofSockaddrInet6-4 {
+	if len(b) < 8 || s.ipv6 && len(b) < unix.SizeofSockaddrInet6-4 {
 		return a, unix.EINVAL
 	}
 	port := binary.BigEndian.Uint16(b[2:])
 	switch family := binary.NativeEndian.Uint16(b); {
-	case !s.six && family == unix.AF_INET:
+	case !s.ipv6 && family == unix.AF_INET:
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:])), port), 0
-	case s.six && family == unix.AF_INET6:
+	case s.ipv6 && family == unix.AF_INET6:
 		ip := netip.AddrFrom16([16]byte(b[8:])).Unmap()
 		if s.only && ip.Is4() {
 			return a, unix.ENETUNREACH
@@ -145,7 +145,7 @@ func (s *inet) parse(b []byte) (a netip.AddrPort, err syscall.Errno) {
 // encode encodes a struct sockaddr_in or sockaddr_in6.
 func (s *inet) encode(a netip.AddrPort) []byte {
 	var b []byte
-	if s.six {
+	if s.ipv6 {
 		b = make([]byte, unix.SizeofSockaddrInet6)
 		binary.NativeEndian.PutUint16(b, unix.AF_INET6)
 		if a.IsValid() {

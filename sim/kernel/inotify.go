@@ -234,7 +234,7 @@ func (n *inotify) ready(write bool) <-chan struct{} {
 }
 
 func (n *inotify) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }
-func (n *inotify) stat() facts                       { return facts{mode: 0o600} }
+func (n *inotify) stat() fileStat                    { return fileStat{mode: 0o600} }
 
 func (n *inotify) close() syscall.Errno {
 	n.closed = true

@@ -26,28 +26,28 @@ type local struct {
 	process *Process
 	sort    int32  // SOCK_STREAM, SOCK_DGRAM or SOCK_SEQPACKET
 	name    string // "" if unnamed; abstract names begin with a zero byte
-	place   any    // key in Process.locals
-	far     *local // the other end
+	key     any    // key in Process.locals
+	remote  *local // the other end
 
 	listens bool
-	waiting []*local // streams not yet accepted
-	queue   []letter // not yet received
-	size    int      // bytes in queue
+	waiting []*local      // streams not yet accepted
+	queue   []unixMessage // not yet received
+	size    int           // bytes in queue
 	change  deadline.Signal
 
-	deaf, mute bool // the receiving or the sending half is shut down
-	closed     bool
-	err        syscall.Errno // for the next call
-	full       *local        // a receiver without space
+	readClosed, writeClosed bool // the receiving or the sending half is shut down
+	closed                  bool
+	err                     syscall.Errno // for the next call
+	full                    *local        // a receiver without space
 }
 
-// letter is a datagram, or a part of a stream.
-type letter struct {
+// unixMessage is a datagram, or a part of a stream.
+type unixMessage struct {
 	data []byte
 	from string
 }
 
-// localKind reports if a socket type is supported for Unix sockets.
+// localKind reports whether a socket type is supported for Unix sockets.
 func localKind(kind uintptr) bool {
 	return kind == unix.SOCK_STREAM || kind == unix.SOCK_DGRAM || kind == unix.SOCK_SEQPACKET
 }
@@ -57,16 +57,16 @@ func socketpair(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EOPNOTSUPP
 	}
 	one := &local{process: p, sort: int32(c.Args[1] & 0xf)}
-	other := &local{process: p, sort: one.sort, far: one}
-	one.far = other
+	other := &local{process: p, sort: one.sort, remote: one}
+	one.remote = other
 	flags := unix.O_RDWR | int(c.Args[1])&unix.SOCK_NONBLOCK
 	put(c, 3, [2]int32{int32(p.add(one, flags)), int32(p.add(other, flags))})
 	return 0, 0
 }
 
-func (s *local) kind() int32 { return s.sort }
-func (s *local) stat() facts { return facts{mode: unix.S_IFSOCK | 0o777} }
-func (s *local) own() []byte { return encodeLocal(s.name) }
+func (s *local) kind() int32    { return s.sort }
+func (s *local) stat() fileStat { return fileStat{mode: unix.S_IFSOCK | 0o777} }
+func (s *local) own() []byte    { return encodeLocal(s.name) }
 
 func (s *local) read(b []byte) (int, syscall.Errno) {
 	n, _, err := s.receive(b)
@@ -76,10 +76,10 @@ func (s *local) read(b []byte) (int, syscall.Errno) {
 func (s *local) write(b []byte) (int, syscall.Errno) { return s.send(b, nil) }
 
 func (s *local) peer() []byte {
-	if s.far == nil {
+	if s.remote == nil {
 		return nil
 	}
-	return encodeLocal(s.far.name)
+	return encodeLocal(s.remote.name)
 }
 
 func (s *local) failure() syscall.Errno {
@@ -123,7 +123,7 @@ func (s *local) bind(own []byte) syscall.Errno {
 			name = fmt.Sprintf("\x00%05x", i)
 		}
 	}
-	var place any = name
+	var key any = name
 	if name[0] != 0 {
 		file, err := p.resolve(p.dir, name, false)
 		if err != 0 {
@@ -135,13 +135,13 @@ func (s *local) bind(own []byte) syscall.Errno {
 			return err
 		}
 		p.view.SetMode(file, 0o777&^fs.FileMode(p.mask))
-		place = inodeOf(p.view.Peek(file))
+		key = inodeOf(p.view.Peek(file))
 	}
-	if p.locals[place] != nil {
+	if p.locals[key] != nil {
 		return unix.EADDRINUSE
 	}
-	p.locals[place] = s
-	s.name, s.place = name, place
+	p.locals[key] = s
+	s.name, s.key = name, key
 	return 0
 }
 
@@ -156,7 +156,7 @@ func (s *local) at(address []byte) (*local, syscall.Errno) {
 	if err != 0 || name == "" {
 		return nil, unix.EINVAL
 	}
-	var place any = name
+	var key any = name
 	if name[0] != 0 {
 		file, err := s.process.resolve(s.process.dir, name, true)
 		if err != 0 {
@@ -169,9 +169,9 @@ func (s *local) at(address []byte) (*local, syscall.Errno) {
 			}
 			return nil, unix.ECONNREFUSED
 		}
-		place = inodeOf(info)
+		key = inodeOf(info)
 	}
-	found := s.process.locals[place]
+	found := s.process.locals[key]
 	switch {
 	case found == nil:
 		return nil, unix.ECONNREFUSED
@@ -185,18 +185,18 @@ func (s *local) listen() syscall.Errno {
 	switch {
 	case s.sort == unix.SOCK_DGRAM:
 		return unix.EOPNOTSUPP
-	case s.name == "" || s.far != nil:
+	case s.name == "" || s.remote != nil:
 		return unix.EINVAL
 	}
 	s.listens = true
 	return 0
 }
 
-func (s *local) accept() (talker, syscall.Errno) {
+func (s *local) accept() (socketObject, syscall.Errno) {
 	switch {
 	case s.sort == unix.SOCK_DGRAM:
 		return nil, unix.EOPNOTSUPP
-	case !s.listens || s.deaf:
+	case !s.listens || s.readClosed:
 		return nil, unix.EINVAL
 	case len(s.waiting) == 0:
 		return nil, unix.EAGAIN
@@ -208,7 +208,7 @@ func (s *local) accept() (talker, syscall.Errno) {
 }
 
 func (s *local) connect(to []byte) syscall.Errno {
-	if s.sort != unix.SOCK_DGRAM && s.far != nil {
+	if s.sort != unix.SOCK_DGRAM && s.remote != nil {
 		return unix.EISCONN
 	}
 	if s.listens {
@@ -218,31 +218,31 @@ func (s *local) connect(to []byte) syscall.Errno {
 	switch {
 	case err != 0:
 		return err
-	case s.sort == unix.SOCK_DGRAM && other.far != nil && other.far != s:
+	case s.sort == unix.SOCK_DGRAM && other.remote != nil && other.remote != s:
 		return unix.EPERM
 	case s.sort == unix.SOCK_DGRAM:
-		s.far = other
+		s.remote = other
 		return 0
-	case !other.listens || other.deaf:
+	case !other.listens || other.readClosed:
 		return unix.ECONNREFUSED
 	case len(other.waiting) >= localWaiting:
 		s.full = other
 		return unix.EAGAIN
 	}
-	s.far = &local{process: s.process, sort: s.sort, name: other.name, far: s}
-	other.waiting = append(other.waiting, s.far)
+	s.remote = &local{process: s.process, sort: s.sort, name: other.name, remote: s}
+	other.waiting = append(other.waiting, s.remote)
 	other.change.Broadcast()
 	return 0
 }
 
-// hasRoom reports if the socket can receive more.
-func (s *local) hasRoom() bool {
+// hasSpace reports whether the socket can receive more.
+func (s *local) hasSpace() bool {
 	return len(s.waiting) < localWaiting && len(s.queue) < localWaiting && s.size < localBuffer
 }
 
 func (s *local) ready(write bool) <-chan struct{} {
 	switch {
-	case write && s.full != nil && !s.full.closed && !s.full.deaf && !s.full.hasRoom():
+	case write && s.full != nil && !s.full.closed && !s.full.readClosed && !s.full.hasSpace():
 		return s.full.change.Wait()
 	case write || len(s.queue) > 0 || len(s.waiting) > 0 || s.ended() || s.err != 0:
 		return nil
@@ -250,13 +250,14 @@ func (s *local) ready(write bool) <-chan struct{} {
 	return s.change.Wait()
 }
 
-// ended reports if no more data can arrive.
+// ended reports whether no more data can arrive.
 func (s *local) ended() bool {
-	return s.closed || s.deaf || s.sort != unix.SOCK_DGRAM && !s.listens && (s.far == nil || s.far.closed || s.far.mute)
+	return s.closed || s.readClosed || s.sort != unix.SOCK_DGRAM && !s.listens &&
+		(s.remote == nil || s.remote.closed || s.remote.writeClosed)
 }
 
 func (s *local) receive(b []byte) (n int, from []byte, err syscall.Errno) {
-	if s.sort != unix.SOCK_DGRAM && s.far == nil {
+	if s.sort != unix.SOCK_DGRAM && s.remote == nil {
 		return 0, nil, unix.EINVAL
 	}
 	if len(s.queue) == 0 {
@@ -291,7 +292,7 @@ func (s *local) receive(b []byte) (n int, from []byte, err syscall.Errno) {
 }
 
 func (s *local) send(b, to []byte) (int, syscall.Errno) {
-	other := s.far
+	other := s.remote
 	switch {
 	case len(to) == 0 && other == nil:
 		return 0, unix.ENOTCONN
@@ -305,7 +306,7 @@ func (s *local) send(b, to []byte) (int, syscall.Errno) {
 		if other, err = s.at(to); err != 0 {
 			return 0, err
 		}
-		if other.far != nil && other.far != s {
+		if other.remote != nil && other.remote != s {
 			return 0, unix.EPERM
 		}
 	}
@@ -315,18 +316,18 @@ func (s *local) send(b, to []byte) (int, syscall.Errno) {
 	switch {
 	case s.sort == unix.SOCK_DGRAM && other.closed:
 		return 0, unix.ECONNREFUSED
-	case s.mute || other.closed || other.deaf:
+	case s.writeClosed || other.closed || other.readClosed:
 		return 0, unix.EPIPE
 	case s.sort != unix.SOCK_STREAM && len(b) > localBuffer:
 		return 0, unix.EMSGSIZE
-	case !other.hasRoom():
+	case !other.hasSpace():
 		s.full = other
 		return 0, unix.EAGAIN
 	case s.sort == unix.SOCK_STREAM:
 		b = b[:min(len(b), localBuffer-other.size)]
 	}
 	if len(b) > 0 || s.sort != unix.SOCK_STREAM {
-		other.queue = append(other.queue, letter{slices.Clone(b), s.name})
+		other.queue = append(other.queue, unixMessage{slices.Clone(b), s.name})
 		other.size += len(b)
 		other.change.Broadcast()
 	}
@@ -334,31 +335,31 @@ func (s *local) send(b, to []byte) (int, syscall.Errno) {
 }
 
 func (s *local) shutdown(receiving, sending bool) syscall.Errno {
-	if s.sort != unix.SOCK_DGRAM && s.far == nil && !s.listens {
+	if s.sort != unix.SOCK_DGRAM && s.remote == nil && !s.listens {
 		return unix.ENOTCONN
 	}
-	s.deaf, s.mute = s.deaf || receiving, s.mute || sending
+	s.readClosed, s.writeClosed = s.readClosed || receiving, s.writeClosed || sending
 	s.change.Broadcast()
-	if s.far != nil {
-		s.far.change.Broadcast()
+	if s.remote != nil {
+		s.remote.change.Broadcast()
 	}
 	return 0
 }
 
 func (s *local) close() syscall.Errno {
 	s.closed = true
-	if s.place != nil {
-		delete(s.process.locals, s.place)
+	if s.key != nil {
+		delete(s.process.locals, s.key)
 	}
 	for _, c := range s.waiting {
-		c.far.err = unix.ECONNRESET
+		c.remote.err = unix.ECONNRESET
 		c.close()
 	}
-	if s.far != nil {
+	if s.remote != nil {
 		if len(s.queue) > 0 && s.sort != unix.SOCK_DGRAM {
-			s.far.err = unix.ECONNRESET
+			s.remote.err = unix.ECONNRESET
 		}
-		s.far.change.Broadcast()
+		s.remote.change.Broadcast()
 	}
 	s.change.Broadcast()
 	return 0

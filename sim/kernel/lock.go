@@ -78,7 +78,7 @@ func (p *Process) lock(key lockKey, by *description, exclusive, wait bool) sysca
 	return 0
 }
 
-// mayLock reports if no other description holds a conflicting lock.
+// mayLock reports whether no other description holds a conflicting lock.
 func (p *Process) mayLock(key lockKey, by *description, exclusive bool) bool {
 	l := p.locks[key]
 	return l == nil || len(l.by) == 1 && l.by[by] || !exclusive && !l.exclusive

@@ -13,7 +13,7 @@ import (
 const known = unix.MSG_DONTWAIT | unix.MSG_NOSIGNAL | unix.MSG_CMSG_CLOEXEC
 
 func sendto(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, d, err := p.talker(c)
+	t, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
@@ -27,8 +27,8 @@ func sendto(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return d.sends(t, c.Bytes(1, c.Args[2]), to, c.Args[3])
 }
 
-func (d *descriptor) sends(t talker, b, to []byte, flags uintptr) (n uintptr, err syscall.Errno) {
-	err = d.patiently(true, flags&unix.MSG_DONTWAIT != 0, func() syscall.Errno {
+func (d *descriptor) sends(t socketObject, b, to []byte, flags uintptr) (n uintptr, err syscall.Errno) {
+	err = d.retryBlocking(true, flags&unix.MSG_DONTWAIT != 0, func() syscall.Errno {
 		done, e := t.send(b, to)
 		n = uintptr(done)
 		return e
@@ -36,8 +36,8 @@ func (d *descriptor) sends(t talker, b, to []byte, flags uintptr) (n uintptr, er
 	return n, err
 }
 
-func (d *descriptor) receives(t talker, b []byte, flags uintptr) (n int, from []byte, err syscall.Errno) {
-	err = d.patiently(false, flags&unix.MSG_DONTWAIT != 0, func() (e syscall.Errno) {
+func (d *descriptor) receives(t socketObject, b []byte, flags uintptr) (n int, from []byte, err syscall.Errno) {
+	err = d.retryBlocking(false, flags&unix.MSG_DONTWAIT != 0, func() (e syscall.Errno) {
 		n, from, e = t.receive(b)
 		return e
 	})
@@ -45,7 +45,7 @@ func (d *descriptor) receives(t talker, b []byte, flags uintptr) (n int, from []
 }
 
 func recvfrom(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, d, err := p.talker(c)
+	t, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
@@ -58,7 +58,7 @@ func recvfrom(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	c.Fill(1, b[:n])
-	answerAddress(c, 4, 5, from)
+	writeAddress(c, 4, 5, from)
 	return uintptr(n), 0
 }
 
@@ -74,7 +74,7 @@ func pieces(c detrt.Call) []unix.Iovec {
 }
 
 func sendmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, d, err := p.talker(c)
+	t, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
@@ -92,7 +92,7 @@ func sendmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func recvmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, d, err := p.talker(c)
+	t, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}

@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -47,7 +48,7 @@ func (p *Process) resolve(dir, name string, follow bool) (string, syscall.Errno)
 	if !p.view.Symlinks() {
 		return path.Join(dir, name), 0
 	}
-	const most = 40 // symbolic links in a name
+	const limit = 40 // symbolic links in a name
 	parts := strings.Split(name, "/")
 	for links := 0; len(parts) > 0; {
 		next := path.Join(dir, parts[0])
@@ -60,7 +61,7 @@ func (p *Process) resolve(dir, name string, follow bool) (string, syscall.Errno)
 			dir = next
 			continue
 		}
-		if links++; links > most {
+		if links++; links > limit {
 			return "", unix.ELOOP
 		}
 		if path.IsAbs(target) {
@@ -85,16 +86,16 @@ func errno(err error) syscall.Errno {
 	return unix.EIO
 }
 
-// lookup returns the facts about a file or a directory.
-func (p *Process) lookup(name string) (facts, syscall.Errno) {
-	if o := p.madeUp(name); o != nil {
+// lookup returns the metadata of a file or a directory.
+func (p *Process) lookup(name string) (fileStat, syscall.Errno) {
+	if o := p.syntheticFile(name); o != nil {
 		return o.stat(), 0
 	}
 	info, err := p.Disk.Stat(name)
 	if err != nil {
-		return facts{}, errno(err)
+		return fileStat{}, errno(err)
 	}
-	return factsOf(info), 0
+	return statOf(info), 0
 }
 
 func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -105,7 +106,7 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	if o := p.madeUp(name); o != nil {
+	if o := p.syntheticFile(name); o != nil {
 		return p.add(o, flags), 0
 	}
 	info := p.view.Peek(name)
@@ -336,9 +337,7 @@ func utimensat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 func statfs(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	const block, endless = 4096, 1 << 40
 	capacity, used := p.view.Space()
-	if capacity == 0 {
-		capacity = endless
-	}
+	capacity = cmp.Or(capacity, endless)
 	free := uint64(max(capacity-used, 0) / block)
 	put(c, 1, unix.Statfs_t{
 		Type: unix.EXT4_SUPER_MAGIC, Bsize: block, Frsize: block, Namelen: 255,

@@ -10,13 +10,13 @@ import (
 
 // netlink is a socket that reports the interfaces of the machine: lo and eth0.
 type netlink struct {
-	single
+	connectionless
 	process *Process
-	answer  []byte
+	reply   []byte
 }
 
 func (n *netlink) write(b []byte) (int, syscall.Errno) { return n.send(b, nil) }
-func (n *netlink) stat() facts                         { return facts{mode: unix.S_IFSOCK | 0o777} }
+func (n *netlink) stat() fileStat                      { return fileStat{mode: unix.S_IFSOCK | 0o777} }
 func (n *netlink) close() syscall.Errno                { return 0 }
 func (n *netlink) bind([]byte) syscall.Errno           { return 0 }
 func (n *netlink) kind() int32                         { return unix.SOCK_RAW }
@@ -29,8 +29,8 @@ func (n *netlink) own() []byte {
 }
 
 func (n *netlink) read(b []byte) (int, syscall.Errno) {
-	size := copy(b, n.answer)
-	n.answer = n.answer[size:]
+	size := copy(b, n.reply)
+	n.reply = n.reply[size:]
 	return size, 0
 }
 
@@ -47,7 +47,7 @@ func (n *netlink) send(b, _ []byte) (int, syscall.Errno) {
 	if len(b) < unix.SizeofNlMsghdr {
 		return 0, unix.EINVAL
 	}
-	a := answers{sequence: binary.NativeEndian.Uint32(b[8:])}
+	a := netlinkReply{sequence: binary.NativeEndian.Uint32(b[8:])}
 	own, _ := n.process.Net.Addrs() // never fails
 	loopback := []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
 	switch binary.NativeEndian.Uint16(b[4:]) {
@@ -60,17 +60,17 @@ func (n *netlink) send(b, _ []byte) (int, syscall.Errno) {
 		a.addresses(2, own)
 	}
 	a.message(unix.NLMSG_DONE, make([]byte, 4))
-	n.answer = a.all
+	n.reply = a.all
 	return len(b), 0
 }
 
-// answers builds the answer to a request, see rtnetlink(7).
-type answers struct {
+// netlinkReply builds the answer to a request, see rtnetlink(7).
+type netlinkReply struct {
 	sequence uint32
 	all      []byte
 }
 
-func (a *answers) message(kind uint16, body []byte) {
+func (a *netlinkReply) message(kind uint16, body []byte) {
 	a.all = binary.NativeEndian.AppendUint32(a.all, uint32(unix.SizeofNlMsghdr+len(body)))
 	a.all = binary.NativeEndian.AppendUint16(a.all, kind)
 	a.all = binary.NativeEndian.AppendUint16(a.all, unix.NLM_F_MULTI)
@@ -90,7 +90,7 @@ func attribute(to []byte, kind uint16, value []byte) []byte {
 	return to
 }
 
-func (a *answers) link(index uint32, name string, flags uint32) {
+func (a *netlinkReply) link(index uint32, name string, flags uint32) {
 	b := make([]byte, unix.SizeofIfInfomsg)
 	binary.NativeEndian.PutUint32(b[4:], index)
 	binary.NativeEndian.PutUint32(b[8:], flags)
@@ -103,7 +103,7 @@ func (a *answers) link(index uint32, name string, flags uint32) {
 	a.message(unix.RTM_NEWLINK, b)
 }
 
-func (a *answers) addresses(index uint32, all []netip.Addr) {
+func (a *netlinkReply) addresses(index uint32, all []netip.Addr) {
 	for _, ip := range all {
 		family, bits := byte(unix.AF_INET), byte(16)
 		switch {
@@ -123,12 +123,12 @@ func (a *answers) addresses(index uint32, all []netip.Addr) {
 	}
 }
 
-// single has the methods that a socket without connections does not support.
-type single struct{}
+// connectionless has the methods that a socket without connections does not support.
+type connectionless struct{}
 
-func (single) listen() syscall.Errno             { return unix.EOPNOTSUPP }
-func (single) accept() (talker, syscall.Errno)   { return nil, unix.EOPNOTSUPP }
-func (single) connect([]byte) syscall.Errno      { return 0 }
-func (single) shutdown(bool, bool) syscall.Errno { return unix.EOPNOTSUPP }
-func (single) peer() []byte                      { return nil }
-func (single) failure() syscall.Errno            { return 0 }
+func (connectionless) listen() syscall.Errno                 { return unix.EOPNOTSUPP }
+func (connectionless) accept() (socketObject, syscall.Errno) { return nil, unix.EOPNOTSUPP }
+func (connectionless) connect([]byte) syscall.Errno          { return 0 }
+func (connectionless) shutdown(bool, bool) syscall.Errno     { return unix.EOPNOTSUPP }
+func (connectionless) peer() []byte                          { return nil }
+func (connectionless) failure() syscall.Errno                { return 0 }

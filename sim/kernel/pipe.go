@@ -66,7 +66,7 @@ func (e *end) ready(write bool) <-chan struct{} {
 	return e.change.Wait()
 }
 
-func (e *end) stat() facts { return facts{mode: unix.S_IFIFO | 0o600} }
+func (e *end) stat() fileStat { return fileStat{mode: unix.S_IFIFO | 0o600} }
 
 func (e *end) close() syscall.Errno {
 	if e.writes {

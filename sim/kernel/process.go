@@ -104,7 +104,7 @@ func (p *Process) kill(to int, s syscall.Signal) syscall.Errno {
 		return unix.ESRCH
 	case s == 0:
 	case command != nil:
-		command.told()
+		command.signaled()
 		if s == unix.SIGKILL {
 			command.kill()
 		}

@@ -79,8 +79,8 @@ func modules() []string {
 	return list
 }
 
-// mostCallers is the maximum number of callers in a Refusal.
-const mostCallers = 4
+// maxCallers is the maximum number of callers in a Refusal.
+const maxCallers = 4
 
 // callers finds the caller of the system call in a dump of goroutines; the first goroutine made the
 // call. If that is a goroutine of the standard library, such as one that dials for an http.Client,
@@ -99,7 +99,7 @@ func callers(dump string, modules []string) (through string, program []Frame) {
 					through = f.Function
 				}
 			case pkg == "tribune/sim" || strings.HasPrefix(pkg, "tribune/sim/") || pkg == "tribune/harness":
-			case len(program) < mostCallers:
+			case len(program) < maxCallers:
 				program = append(program, Frame{strings.ReplaceAll(f.Function, dot, "."), f.Place})
 			}
 		}

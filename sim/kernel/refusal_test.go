@@ -60,7 +60,7 @@ created by example.com/mine_test.start in goroutine 3
 	} {
 		through, program := callers(c.dump, modules)
 		if through != c.through || !reflect.DeepEqual(program, c.program) {
-			t.Errorf("%s: %s, %+v", name, through, program)
+			t.Errorf("%s: callers() = %s, %+v; want %s, %+v", name, through, program, c.through, c.program)
 		}
 	}
 }

@@ -9,14 +9,14 @@ import (
 	"tribune/sim/detrt"
 )
 
-// talker is a socket. Addresses are encoded as in struct sockaddr.
-type talker interface {
+// socketObject is a socket. Addresses are encoded as in struct sockaddr.
+type socketObject interface {
 	object
 	bind(own []byte) syscall.Errno
 	listen() syscall.Errno
 	// accept and connect never wait. If connect returns EINPROGRESS, the socket becomes ready for
 	// writing when the result is known, and failure returns it.
-	accept() (talker, syscall.Errno)
+	accept() (socketObject, syscall.Errno)
 	connect(to []byte) syscall.Errno
 	shutdown(receiving, sending bool) syscall.Errno
 	own() []byte
@@ -41,30 +41,30 @@ func socket(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case domain == unix.AF_UNIX && localKind(kind):
 		return p.add(&local{process: p, sort: int32(kind)}, flags), 0
 	case internet && kind == unix.SOCK_STREAM && (protocol == 0 || protocol == unix.IPPROTO_TCP):
-		return p.add(&inet{Endpoint: p.Net.NewEndpoint(false), six: domain == unix.AF_INET6}, flags), 0
+		return p.add(&inet{Endpoint: p.Net.NewEndpoint(false), ipv6: domain == unix.AF_INET6}, flags), 0
 	case internet && kind == unix.SOCK_DGRAM && (protocol == 0 || protocol == unix.IPPROTO_UDP):
-		return p.add(&inet{Endpoint: p.Net.NewEndpoint(true), six: domain == unix.AF_INET6}, flags), 0
+		return p.add(&inet{Endpoint: p.Net.NewEndpoint(true), ipv6: domain == unix.AF_INET6}, flags), 0
 	case internet && kind == unix.SOCK_RAW:
 		return 0, unix.EPERM // only root may
 	}
 	return p.refuse(c)
 }
 
-// talker returns the socket to which a call refers.
-func (p *Process) talker(c detrt.Call) (talker, *descriptor, syscall.Errno) {
+// socketObject returns the socket to which a call refers.
+func (p *Process) socketObject(c detrt.Call) (socketObject, *descriptor, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {
 		return nil, nil, err
 	}
-	t, ok := d.object.(talker)
+	t, ok := d.object.(socketObject)
 	if !ok {
 		return nil, nil, unix.ENOTSOCK
 	}
 	return t, d, 0
 }
 
-// answerAddress writes an address and its length to the addresses in two arguments.
-func answerAddress(c detrt.Call, arg, length int, a []byte) {
+// writeAddress writes an address and its length to the addresses in two arguments.
+func writeAddress(c detrt.Call, arg, length int, a []byte) {
 	if c.Args[arg] == 0 || c.Args[length] == 0 {
 		return
 	}
@@ -74,7 +74,7 @@ func answerAddress(c detrt.Call, arg, length int, a []byte) {
 }
 
 func bind(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.talker(c)
+	t, _, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
@@ -82,7 +82,7 @@ func bind(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func listen(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.talker(c)
+	t, _, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
@@ -90,29 +90,29 @@ func listen(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func accept(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, d, err := p.talker(c)
+	t, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
-	var accepted talker
-	err = d.patiently(false, false, func() (e syscall.Errno) {
+	var accepted socketObject
+	err = d.retryBlocking(false, false, func() (e syscall.Errno) {
 		accepted, e = t.accept()
 		return e
 	})
 	if err != 0 {
 		return 0, err
 	}
-	answerAddress(c, 1, 2, accepted.peer())
+	writeAddress(c, 1, 2, accepted.peer())
 	return p.add(accepted, unix.O_RDWR|int(c.Args[3])&unix.SOCK_NONBLOCK), 0
 }
 
 func connect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, d, err := p.talker(c)
+	t, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
 	to := c.Bytes(1, c.Args[2])
-	err = d.patiently(true, false, func() syscall.Errno { return t.connect(to) })
+	err = d.retryBlocking(true, false, func() syscall.Errno { return t.connect(to) })
 	if err != unix.EINPROGRESS || d.flags&unix.O_NONBLOCK != 0 {
 		return 0, err
 	}
@@ -123,15 +123,15 @@ func connect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func getsockname(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.talker(c)
+	t, _, err := p.socketObject(c)
 	if err == 0 {
-		answerAddress(c, 1, 2, t.own())
+		writeAddress(c, 1, 2, t.own())
 	}
 	return 0, err
 }
 
 func getpeername(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.talker(c)
+	t, _, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
@@ -139,12 +139,12 @@ func getpeername(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if peer == nil {
 		return 0, unix.ENOTCONN
 	}
-	answerAddress(c, 1, 2, peer)
+	writeAddress(c, 1, 2, peer)
 	return 0, 0
 }
 
 func shutdown(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.talker(c)
+	t, _, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
@@ -154,7 +154,7 @@ func shutdown(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 
 // getsockopt returns options. Options without an effect here are zero.
 func getsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.talker(c)
+	t, _, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
@@ -204,7 +204,7 @@ var zero = []option{
 // setsockopt accepts options that have no effect here, such as buffer sizes and keepalive, on all
 // sockets.
 func setsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.talker(c)
+	t, _, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}

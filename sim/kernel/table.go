@@ -36,7 +36,7 @@ var handlers = [...]handler{
 
 	// Packages os and net work without these calls.
 	unix.SYS_SENDFILE:        missing,
-	unix.SYS_SPLICE:          unable,
+	unix.SYS_SPLICE:          unsupportedSplice,
 	unix.SYS_COPY_FILE_RANGE: missing,
 	unix.SYS_OPENAT2:         missing,
 	unix.SYS_PIDFD_OPEN:      missing,
@@ -135,8 +135,8 @@ func nothing(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, 0 }
 // method.
 func missing(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, unix.ENOSYS }
 
-// unable answers splice as for files that do not support it.
-func unable(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, unix.EINVAL }
+// unsupportedSplice answers splice as for files that do not support it.
+func unsupportedSplice(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, unix.EINVAL }
 
 // pass sends a call about memory of this process to the real machine.
 func pass(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {

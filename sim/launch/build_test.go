@@ -100,8 +100,8 @@ func TestBuildLog(t *testing.T) {
 			time.Sleep(10 * time.Second)
 		}
 		log.close()
-		if got, want := log.complaints.String(), "# example.com/x\n./x.go:1:1: wrong\n"; got != want {
-			t.Errorf("complaints %q, want %q", got, want)
+		if got, want := log.diagnostics.String(), "# example.com/x\n./x.go:1:1: wrong\n"; got != want {
+			t.Errorf("diagnostics %q, want %q", got, want)
 		}
 		want := "building (later runs start at once): 2 of 4 packages, about 10 s left\n"
 		if got := shown.String(); !strings.HasPrefix(got, want) {
@@ -147,8 +147,8 @@ func TestWithoutDWARF(t *testing.T) {
 func TestBuildEndsWithinTimeoutOfGoTest(t *testing.T) {
 	limit := testTimeout([]string{"x.test", "-test.v", "-test.timeout=1ns"})
 	_, _, err := buildUntilSignal(Options{Package: "tribune/sim/detrt/canary"}, limit)
-	if err == nil || !strings.Contains(err.Error(), "the -timeout of go test (1ns) is up; repeat the command") {
-		t.Errorf("got %v", err)
+	if err == nil || !strings.Contains(err.Error(), "the -timeout of go test (1ns) has expired; repeat the command") {
+		t.Errorf("buildUntilSignal() = %v, want an error that names the timeout of go test", err)
 	}
 }
 
@@ -169,7 +169,7 @@ func TestSignalEndsBuild(t *testing.T) {
 	if dir := os.Getenv("TRIBUNE_TEST_BUILD"); dir != "" {
 		_, s, err := buildUntilSignal(Options{Package: "tribune/sim/detrt/canary", Output: filepath.Join(dir, "out")},
 			testTimeout([]string{"x.test", "-test.v"}))
-		t.Fatalf("%v, %v", s, err)
+		t.Fatalf("buildUntilSignal() returned %v, %v", s, err)
 	}
 	real, err := exec.LookPath("go")
 	if err != nil {
@@ -193,8 +193,8 @@ esac
 	}
 	cmd := exec.CommandContext(t.Context(), self, "-test.run", "^TestSignalEndsBuild$")
 	cmd.Env = append(os.Environ(), "TRIBUNE_TEST_BUILD="+dir, "XDG_CACHE_HOME="+dir, "PATH="+dir+":"+os.Getenv("PATH"))
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
+	var output bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -210,8 +210,8 @@ esac
 		t.Fatal(err)
 	}
 	_ = cmd.Wait() // the test in it fails
-	if !strings.Contains(said.String(), "interrupt, build tribune/sim/detrt/canary: context canceled") {
-		t.Errorf("the build said\n%s", said.String())
+	if !strings.Contains(output.String(), "interrupt, build tribune/sim/detrt/canary: context canceled") {
+		t.Errorf("the build said\n%s", output.String())
 	}
 	if err := compiler.SetReadDeadline(time.Now().Add(2 * time.Minute)); err != nil {
 		t.Fatal(err)

@@ -19,8 +19,8 @@ import (
 // The cache has a folder in overlay for each set of patches, with the patched sources, and a folder
 // in bin for each program built with one. The newest time in a folder is the time of its last use.
 const (
-	// cacheRoom is the maximum size in bytes of unused folders.
-	cacheRoom = 4 << 30
+	// maxCacheBytes is the maximum size in bytes of unused folders.
+	maxCacheBytes = 4 << 30
 	// inUse is the time after the last use for which a binary stays. A process may start it late. A
 	// process that starts itself again needs no file.
 	inUse = 2 * time.Hour
@@ -60,7 +60,7 @@ func claim(ctx context.Context, line *progress.Line, cache, sources, bin string)
 	return func() { noBuild(); noSweep() }, nil
 }
 
-// sweep removes the least recently used folders until the unused ones fit into cacheRoom. During
+// sweep removes the least recently used folders until the unused ones fit into maxCacheBytes. During
 // another build it does nothing, since that build sweeps at its end.
 func sweep(cache string) {
 	unlock, err := lock(cache, syscall.LOCK_EX|syscall.LOCK_NB)
@@ -68,21 +68,21 @@ func sweep(cache string) {
 		return
 	}
 	defer unlock()
-	type folder struct {
-		name  string
-		asked time.Time
-		size  int64
+	type cacheEntry struct {
+		name     string
+		lastUsed time.Time
+		size     int64
 	}
-	var folders []folder
+	var dirs []cacheEntry
 	names, _ := filepath.Glob(filepath.Join(cache, "*", "*")) // the pattern is well formed
 	for _, name := range names {
-		if asked, size := used(name); time.Since(asked) > inUse {
-			folders = append(folders, folder{name, asked, size})
+		if lastUsed, size := used(name); time.Since(lastUsed) > inUse {
+			dirs = append(dirs, cacheEntry{name, lastUsed, size})
 		}
 	}
-	slices.SortFunc(folders, func(a, b folder) int { return b.asked.Compare(a.asked) })
-	room := int64(cacheRoom)
-	for _, f := range folders {
+	slices.SortFunc(dirs, func(a, b cacheEntry) int { return b.lastUsed.Compare(a.lastUsed) })
+	room := int64(maxCacheBytes)
+	for _, f := range dirs {
 		if room -= f.size; room < 0 {
 			_ = os.RemoveAll(f.name) // a failure only costs space
 		}
@@ -90,14 +90,14 @@ func sweep(cache string) {
 }
 
 // used returns the time of a folder's last use, and its size in bytes.
-func used(dir string) (asked time.Time, bytes int64) {
+func used(dir string) (lastUsed time.Time, bytes int64) {
 	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return nil // removed meanwhile
 		}
 		if info, err := d.Info(); err == nil {
-			if info.ModTime().After(asked) {
-				asked = info.ModTime()
+			if info.ModTime().After(lastUsed) {
+				lastUsed = info.ModTime()
 			}
 			if info.Mode().IsRegular() {
 				bytes += info.Size()
@@ -105,7 +105,7 @@ func used(dir string) (asked time.Time, bytes int64) {
 		}
 		return nil
 	})
-	return asked, bytes
+	return lastUsed, bytes
 }
 
 // stillUsed marks a binary in the cache as used. It ignores other files.

@@ -57,12 +57,12 @@ func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 		if err := os.WriteFile(program, nil, 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Truncate(program, cacheRoom/2-1000); err != nil { // holes take no space
+		if err := os.Truncate(program, maxCacheBytes/2-1000); err != nil { // holes take no space
 			t.Fatal(err)
 		}
-		asked := time.Now().Add(-since)
+		lastUsed := time.Now().Add(-since)
 		for _, name := range []string{program, filepath.Dir(program), dir} {
-			if err := os.Chtimes(name, asked, asked); err != nil {
+			if err := os.Chtimes(name, lastUsed, lastUsed); err != nil {
 				t.Fatal(err)
 			}
 		}

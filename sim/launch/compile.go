@@ -25,7 +25,7 @@ func buildUntilSignal(o Options, limit time.Duration) (binary string, s os.Signa
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	if limit > 0 {
-		ctx, cancel = context.WithTimeoutCause(ctx, limit, fmt.Errorf("the -timeout of go test (%v) is up; repeat the "+
+		ctx, cancel = context.WithTimeoutCause(ctx, limit, fmt.Errorf("the -timeout of go test (%v) has expired; repeat the "+
 			"command, and the build continues where it ended", limit))
 		defer cancel()
 	}
@@ -63,15 +63,15 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 		verb, log = []string{"test", "-c", "-vet=off"}, "-x" // -v is a flag of the tests
 		list = append(list, "-test")
 	}
-	said := &buildLog{line: o.Progress, packages: map[string]bool{}, commands: o.Test}
-	said.list = func() string {
+	text := &buildLog{line: o.Progress, packages: map[string]bool{}, commands: o.Test}
+	text.list = func() string {
 		out, _ := t.command(ctx, slices.Concat(list, flags, []string{o.Package})...).Output()
 		// An error only means less information about the progress. The compiler knows a test's main package as main.
 		return strings.Replace(string(out), o.Package+".test\n", "main\n", 1)
 	}
 	args := slices.Concat([]string{"-o", output}, flags, []string{o.Package})
 	cmd := t.command(ctx, slices.Concat(verb, []string{log}, args)...)
-	cmd.Stderr = said
+	cmd.Stderr = text
 	// A terminal signals the whole process group. The build has its own group, so that this process
 	// ends it with all its compilers.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGINT}
@@ -81,7 +81,7 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 		return cmp.Or(context.Cause(ctx), err)
 	}
 	err := cmd.Wait()
-	said.close()
+	text.close()
 	switch {
 	case ctx.Err() != nil:
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // processes that ignored the signal
@@ -89,12 +89,12 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 	case err == nil:
 		return nil
 	}
-	complaints := said.complaints.String()
+	stderr := text.diagnostics.String()
 	if o.Test {
 		out, _ := t.command(ctx, slices.Concat(verb, args)...).CombinedOutput() // the same errors, without the commands
-		complaints = string(out)
+		stderr = string(out)
 	}
-	return fmt.Errorf("build %s with the deterministic runtime: %w\n%s", o.Package, err, complaints)
+	return fmt.Errorf("build %s with the deterministic runtime: %w\n%s", o.Package, err, stderr)
 }
 
 // buildLog parses the output of `go build -v`: the import path of each package after its
@@ -105,8 +105,8 @@ type buildLog struct {
 	begin    time.Time      // when the first package was compiled
 	commands bool
 
-	unfinished []byte // an incomplete line
-	complaints strings.Builder
+	unfinished  []byte // an incomplete line
+	diagnostics strings.Builder
 
 	first    sync.Once // of the compiled packages
 	listing  sync.WaitGroup
@@ -142,7 +142,7 @@ func (b *buildLog) take(line string) {
 	}
 	path, variant, _ := strings.Cut(line, " ")
 	if path == "" || strings.ContainsAny(path, "#:") || variant != "" && variant[0] != '[' {
-		b.complaints.WriteString(line + "\n")
+		b.diagnostics.WriteString(line + "\n")
 		return
 	}
 	if b.line == nil {

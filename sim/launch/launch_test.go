@@ -72,9 +72,9 @@ func TestRemovedProgramStartsItself(t *testing.T) {
 	if err := os.WriteFile(file, program, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	var said bytes.Buffer
+	var output bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), file, "-test.run", "^TestOutputPassesInputAndOutput$")
-	cmd.Stdout, cmd.Stderr = &said, &said
+	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -82,14 +82,14 @@ func TestRemovedProgramStartsItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := cmd.Wait(); err != nil {
-		t.Errorf("%v\n%s", err, said.String())
+		t.Errorf("%v\n%s", err, output.String())
 	}
 }
 
 func TestChildRunsBubble(t *testing.T) {
 	out, err := launch.Output(t.Context(), launch.Spec{Main: "bubble"})
 	if string(out) != "2000-01-01 01:00:00 +0000 UTC" || err != nil {
-		t.Errorf("%s, %v", out, err)
+		t.Errorf("Output(bubble) = %s, %v; want one hour after the virtual epoch", out, err)
 	}
 }
 
@@ -116,15 +116,15 @@ func TestFailedChildReturnsError(t *testing.T) {
 	_, err := launch.Output(t.Context(), launch.Spec{Main: "panic", Stderr: &stderr})
 	if err == nil || !strings.Contains(err.Error(), "run panic: exit status 2") ||
 		!strings.Contains(stderr.String(), "on purpose") {
-		t.Errorf("%v, %s", err, stderr.String())
+		t.Errorf("Output(panic) = %v, want exit status 2 and the panic message; stderr:\n%s", err, stderr.String())
 	}
 	_, err = launch.Output(t.Context(), launch.Spec{Main: "nonsense", Stderr: &stderr})
 	if err == nil || !strings.Contains(stderr.String(), `no function "nonsense"`) {
-		t.Errorf("%v, %s", err, stderr.String())
+		t.Errorf("Output(nonsense) = %v, want a failure that names the function; stderr:\n%s", err, stderr.String())
 	}
 	_, err = launch.Output(t.Context(), launch.Spec{Binary: "/does/not/exist", Main: "echo"})
 	if err == nil || !strings.Contains(err.Error(), "/does/not/exist") {
-		t.Errorf("%v", err)
+		t.Errorf("Output() = %v, want an error that names the missing binary", err)
 	}
 }
 
@@ -136,7 +136,7 @@ func TestContextKillsChild(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := child.Wait(); err == nil || !strings.Contains(err.Error(), "killed") {
-		t.Errorf("got %v", err)
+		t.Errorf("Wait() = %v, want the child to be killed", err)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestBuildAppliesPatch(t *testing.T) {
 	var stderr bytes.Buffer
 	_, err = launch.Output(t.Context(), launch.Spec{Binary: binary, Main: "nonsense", Stderr: &stderr})
 	if err == nil || !strings.Contains(stderr.String(), "alas, no function") {
-		t.Errorf("%v, %s", err, stderr.String())
+		t.Errorf("Output() = %v, want a failure with the patched message; stderr:\n%s", err, stderr.String())
 	}
 }
 
@@ -170,7 +170,7 @@ func TestConcurrentBuildsGiveTheSameBinary(t *testing.T) {
 	wg.Wait()
 	for _, b := range binaries {
 		if b != binaries[0] {
-			t.Errorf("%s and %s", b, binaries[0])
+			t.Errorf("concurrent Build() = %s, want %s", b, binaries[0])
 		}
 	}
 }
@@ -197,13 +197,13 @@ func TestMissingModuleIsReported(t *testing.T) {
 	t.Chdir(t.TempDir())
 	_, err := launch.Build(launch.Options{Package: "example.com/mine"})
 	if err == nil || !strings.Contains(err.Error(), "is in no Go module") {
-		t.Errorf("got %v", err)
+		t.Errorf("Build() = %v, want an error about the missing module", err)
 	}
 }
 
 func TestUnknownOmitIsReported(t *testing.T) {
 	_, err := launch.Build(launch.Options{Package: "tribune/sim/detrt/canary", Omit: []string{"nonsense"}})
 	if err == nil || !strings.Contains(err.Error(), "no such patch: nonsense") {
-		t.Errorf("got %v", err)
+		t.Errorf("Build() = %v, want an error that names the unknown patch", err)
 	}
 }

@@ -26,7 +26,7 @@ func moduleOf(pkg string) (module, error) {
 	if err != nil {
 		return module{}, err
 	}
-	around, err := moduleAround(wd)
+	around, err := enclosingModule(wd)
 	if around.path == ownModule || !strings.HasPrefix(pkg, ownModule+"/") {
 		return around, err
 	}
@@ -37,8 +37,8 @@ func moduleOf(pkg string) (module, error) {
 	return own, nil
 }
 
-// moduleAround returns the module that contains a folder, like the go command.
-func moduleAround(dir string) (module, error) {
+// enclosingModule returns the module that contains a folder, like the go command.
+func enclosingModule(dir string) (module, error) {
 	for at := dir; ; at = filepath.Dir(at) {
 		text, err := os.ReadFile(filepath.Join(at, "go.mod"))
 		switch {
@@ -69,7 +69,7 @@ func ImportPath(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	m, err := moduleAround(dir)
+	m, err := enclosingModule(dir)
 	if err != nil {
 		return "", err
 	}
@@ -91,7 +91,7 @@ func ownSources() (module, error) {
 	if !filepath.IsAbs(dir) {
 		return module{}, errors.New("this program was built with -trimpath and does not know where its sources are")
 	}
-	own, err := moduleAround(dir)
+	own, err := enclosingModule(dir)
 	if own.path != ownModule || err != nil {
 		return module{}, fmt.Errorf("the sources of this program are no longer in %s", dir)
 	}

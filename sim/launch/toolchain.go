@@ -64,11 +64,11 @@ func (t *tool) command(ctx context.Context, args ...string) *exec.Cmd {
 // run runs the go command and returns its output. The error contains its standard error.
 func (t *tool) run(args ...string) ([]byte, error) {
 	cmd := t.command(context.Background(), args...)
-	var complaints strings.Builder
-	cmd.Stderr = &complaints
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("go %s: %w\n%s", strings.Join(args, " "), err, strings.TrimSpace(complaints.String()))
+		return nil, fmt.Errorf("go %s: %w\n%s", strings.Join(args, " "), err, strings.TrimSpace(stderr.String()))
 	}
 	return out, nil
 }

@@ -40,7 +40,7 @@ func (q *Queue[T]) Len() int { return len(q.entries) }
 // At returns a message by its position; 0 is the first.
 func (q *Queue[T]) At(i int) T { return q.entries[len(q.entries)-1-i].message }
 
-// find returns the number of entries that do not come before a rank, and reports if the last of them has that rank.
+// find returns the number of entries that do not come before a rank, and reports whether the last of them has that rank.
 func (q *Queue[T]) find(r Rank) (end int, found bool) {
 	end = sort.Search(len(q.entries), func(i int) bool { return q.entries[i].before(r) })
 	return end, end > 0 && q.entries[end-1].Rank == r

@@ -45,7 +45,7 @@ type Node struct {
 	Running bool // a process runs on it
 	Paused  bool
 	Starts  int    // processes that were started on it
-	Err     string // with which the last one ended that ended by itself
+	Err     string // error of the last process that exited on its own
 	Clock   sim.Clock
 	Files   []simdisk.FileInfo
 	Sockets []simnet.Socket

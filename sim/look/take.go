@@ -16,8 +16,8 @@ type Question struct {
 	Ask func(answer func(any))
 }
 
-// asked is a question in progress.
-type asked struct {
+// pendingQuery is a question in progress.
+type pendingQuery struct {
 	Question
 	node   int // its index in Seen.Nodes
 	answer any
@@ -29,7 +29,7 @@ type asked struct {
 func Take(w *sim.World, questions func(*sim.Node) []Question) Seen {
 	// Goroutines first, since the questions start some.
 	seen := Seen{At: w.Now(), Goroutines: goroutines()}
-	var all []*asked
+	var all []*pendingQuery
 	for i, n := range w.Nodes() {
 		node := Node{
 			Name: n.Name(), Running: n.Running(), Paused: n.Paused(), Starts: n.Starts(), Clock: n.Clock(),
@@ -40,7 +40,7 @@ func Take(w *sim.World, questions func(*sim.Node) []Question) Seen {
 		}
 		if node.Running {
 			for _, q := range questions(n) {
-				a := &asked{Question: q, node: i}
+				a := &pendingQuery{Question: q, node: i}
 				a.start(n)
 				all = append(all, a)
 			}
@@ -59,7 +59,7 @@ func Take(w *sim.World, questions func(*sim.Node) []Question) Seen {
 }
 
 // start asks from the node. The goroutines of a paused node do not run, but its memory can be read.
-func (a *asked) start(n *sim.Node) {
+func (a *pendingQuery) start(n *sim.Node) {
 	f := func() {
 		a.Ask(func(v any) { a.answer = v })
 		a.done = true
@@ -70,7 +70,7 @@ func (a *asked) start(n *sim.Node) {
 }
 
 // keep adds the answer to the node's state.
-func (a *asked) keep(to *Node) {
+func (a *pendingQuery) keep(to *Node) {
 	if !a.done {
 		to.Silent = append(to.Silent, a.Part)
 	}

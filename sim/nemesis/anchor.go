@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	// closeBy is the longest time between a trigger's hit and the strike that is tied to it.
-	closeBy = 3 * time.Second
-	// anchors is the number of triggers that are tried for a fault.
-	anchors = 6
+	// maxAnchorDelay is the longest time between a trigger's hit and the injection that is tied to it.
+	maxAnchorDelay = 3 * time.Second
+	// maxAnchors is the number of triggers that are tried for a fault.
+	maxAnchors = 6
 )
 
 // Anchoring gives the faults of a failing run triggers instead of times, as long as the run still fails in the same
@@ -57,13 +57,13 @@ func (a Anchoring) Anchor(ctx context.Context, faults []Fault) ([]Fault, error) 
 	return faults, nil
 }
 
-// anchored lists ways to tie a fault that strikes once to a trigger that was hit before.
+// anchored lists ways to tie a fault that fires once to a trigger that was hit before.
 func anchored(f Fault, passed []Passage) []Fault {
-	all := Anchors(f, f.At.Duration, f.Target, passed, closeBy)
+	all := Anchors(f, f.At.Duration, f.Target, passed, maxAnchorDelay)
 	for i := range all {
 		all[i].After.Duration = all[i].After.Round(time.Millisecond)
 	}
-	return all[:min(len(all), anchors)]
+	return all[:min(len(all), maxAnchors)]
 }
 
 // WithoutAnchoring leaves a quarter of the time for Anchoring: a case with faults at fixed times, however small, breaks

@@ -14,7 +14,7 @@ import (
 	"tribune/sim/casefile"
 )
 
-// Problem is a mistake in a fault.
+// Problem is an error in a fault.
 type Problem struct {
 	Field string // its YAML key; empty: the fault as a whole
 	Text  string // one line
@@ -23,9 +23,9 @@ type Problem struct {
 // Error implements error.
 func (p *Problem) Error() string { return p.Text }
 
-// Check returns the first mistake in a fault as a *Problem. The phase with faults ends at end.
+// Check returns the first error in a fault as a *Problem. The fault phase ends at end.
 func (c Cast) Check(f Fault, end time.Duration) error {
-	ch := checker{cast: c, fault: f}
+	ch := checker{topology: c, fault: f}
 	ch.all(end)
 	if ch.found == nil {
 		return nil
@@ -35,9 +35,9 @@ func (c Cast) Check(f Fault, end time.Duration) error {
 
 // checker keeps the first problem.
 type checker struct {
-	cast  Cast
-	fault Fault
-	found *Problem
+	topology Cast
+	fault    Fault
+	found    *Problem
 }
 
 func (c *checker) fail(field, format string, args ...any) {
@@ -60,8 +60,8 @@ func (c *checker) probability(field string, p float64) {
 
 func (c *checker) all(end time.Duration) {
 	f := c.fault
-	names := c.cast.KindNames()
-	kind, known := c.cast.kind(f.Kind)
+	names := c.topology.KindNames()
+	kind, known := c.topology.kind(f.Kind)
 	switch {
 	case f.Kind == "":
 		c.fail("", "a fault needs a kind: one of %s", strings.Join(names, ", "))
@@ -77,7 +77,7 @@ func (c *checker) all(end time.Duration) {
 		if (f.Shape == "isolate" || f.Shape == "one-way" || f.Shape == "bridge") && f.Target == "" {
 			c.fail("", "a partition of shape %q needs target", f.Shape)
 		}
-		if f.Shape == "bridge" && c.cast.isSite(f.Target) {
+		if f.Shape == "bridge" && c.topology.isSite(f.Target) {
 			c.fail("target", "target: a bridge is one node, and %s has several", f.Target)
 		}
 		if f.dividesAll() && f.Target != "" {
@@ -103,11 +103,11 @@ func (c *checker) all(end time.Duration) {
 
 // Limits of faults. They keep runs finite, and rule out faults without an effect.
 const (
-	mostStrikes = 10_000
-	mostDelay   = time.Hour // of a packet or an fsync
+	maxInjections = 10_000
+	maxDelay      = time.Hour // of a packet or an fsync
 )
 
-// times checks the times of a fault. A fault that would last longer than the phase with faults ends
+// times checks the times of a fault. A fault that would last longer than the fault phase ends
 // with it.
 func (c *checker) times(end time.Duration) {
 	f := c.fault
@@ -126,9 +126,9 @@ func (c *checker) times(end time.Duration) {
 		c.fail("jitter", "jitter: %v is longer than the phase with faults, %v", f.Jitter, end)
 	}
 	if every := f.Every.Duration; every > 0 &&
-		(every < time.Millisecond || end < math.MaxInt64 && end/every > mostStrikes) {
-		c.fail("every", "every: %v is too often: a fault strikes at most every millisecond and %d times in a run", f.Every,
-			mostStrikes)
+		(every < time.Millisecond || end < math.MaxInt64 && end/every > maxInjections) {
+		c.fail("every", "every: %v is too often: a fault fires at most every millisecond and %d times in a run", f.Every,
+			maxInjections)
 	}
 }
 
@@ -158,8 +158,8 @@ func (c *checker) notNegative() {
 // delay checks the delay of packets or of an fsync.
 func (c *checker) delay() {
 	c.notNegative()
-	if c.fault.By.Duration > mostDelay {
-		c.fail("by", "by: %v is more than %v", c.fault.By, mostDelay)
+	if c.fault.By.Duration > maxDelay {
+		c.fail("by", "by: %v is more than %v", c.fault.By, maxDelay)
 	}
 }
 
@@ -169,23 +169,23 @@ func (c *checker) target() {
 		return
 	}
 	var words []string
-	for _, r := range c.cast.Roles {
+	for _, r := range c.topology.Roles {
 		if !r.Outside {
 			words = append(words, r.Name)
 		}
 	}
-	for _, s := range c.cast.Sites {
+	for _, s := range c.topology.Sites {
 		words = append(words, s.Name)
 	}
 	words = append(words, "random", "majority")
-	all := slices.DeleteFunc(c.cast.words(), func(w string) bool { return w == servers })
+	all := slices.DeleteFunc(c.topology.words(), func(w string) bool { return w == servers })
 	if !slices.Contains(all, target) {
 		c.fail("target", "target: there is no server %q; there are %s, and %s and all%s",
-			target, strings.Join(c.cast.Servers, ", "), strings.Join(words, ", "), casefile.DidYouMean(target, all))
+			target, strings.Join(c.topology.Servers, ", "), strings.Join(words, ", "), casefile.DidYouMean(target, all))
 	}
 }
 
-// CheckPoints returns an error for a mistake in the cluster's own triggers.
+// CheckPoints returns an error for an error in the cluster's own triggers.
 func (c Cast) CheckPoints() error {
 	known := map[string]bool{}
 	for _, p := range slices.Concat(Points(), c.Points) {

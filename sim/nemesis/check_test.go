@@ -10,17 +10,17 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// mistake is a fault and the problem that Check finds, as "field: text".
-type mistake struct {
+// invalidFault is a fault and the problem that Check finds, as "field: text".
+type invalidFault struct {
 	want  string
 	fault nemesis.Fault
 }
 
-func checkMistakes(t *testing.T, mistakes []mistake) {
+func checkInvalid(t *testing.T, errs []invalidFault) {
 	t.Helper()
-	for _, m := range mistakes {
+	for _, m := range errs {
 		var bad *nemesis.Problem
-		err := cast().Check(m.fault, time.Minute)
+		err := topology().Check(m.fault, time.Minute)
 		if !errors.As(err, &bad) || bad.Text != strings.TrimPrefix(m.want, ": ") ||
 			!strings.HasPrefix(m.want, bad.Field+":") {
 			t.Errorf("got  %#v\nwant %s", err, m.want)
@@ -39,7 +39,7 @@ func TestCheckLinks(t *testing.T) {
 	shaped.Shape = "isolate"
 	double := link("partition", "n1", "n2")
 	double.To = "n3"
-	checkMistakes(t, []mistake{
+	checkInvalid(t, []invalidFault{
 		{`target: both ends of the link are n1`, link("partition", "n1", "n1")},
 		{`with: "majority" is not one node, as an end of a link is; there are random, here, peer, n1, n2, n3, first`,
 			link("partition", "n1", "majority")},
@@ -57,10 +57,10 @@ func TestCheckTimesAndAmounts(t *testing.T) {
 	often.Every.Duration = time.Microsecond
 	jittery := lasting("kill", "n1", 0, 0)
 	jittery.Jitter.Duration = 2 * time.Minute
-	checkMistakes(t, []mistake{
+	checkInvalid(t, []invalidFault{
 		{`for: -1s is negative`, lasting("kill", "n1", 0, -time.Second)},
 		{`at: 1m0s is not before the end of the phase with faults, 1m0s`, late},
-		{`every: 1µs is too often: a fault strikes at most every millisecond and 10000 times in a run`, often},
+		{`every: 1µs is too often: a fault fires at most every millisecond and 10000 times in a run`, often},
 		{`jitter: 2m0s is longer than the phase with faults, 1m0s`, jittery},
 		{`rate: NaN is not a probability between 0 and 1`, lasting("disk-error", "n1", 0, 0, rate(math.NaN()))},
 		{`rate: NaN of true time is not between 0.1 and 10`, lasting("clock-drift", "n1", 0, 0, rate(math.NaN()))},
@@ -75,8 +75,8 @@ func TestCheckTimesAndAmounts(t *testing.T) {
 
 func TestCheckTriggers(t *testing.T) {
 	every := func(f *nemesis.Fault) { f.Every.Duration = time.Second }
-	checkMistakes(t, []mistake{
-		{`times: 200000 strikes are more than 10000`, fault("kill", "here", "greets", 0, times(200000))},
+	checkInvalid(t, []invalidFault{
+		{`times: 200000 injections are more than 10000`, fault("kill", "here", "greets", 0, times(200000))},
 		{`on: there is no trigger "greet"; simctl points lists them; did you mean "greets"?`,
 			fault("kill", "here", "greet", 0)},
 		{`target: "here" needs a trigger (on)`, nemesis.Fault{Kind: "kill", Target: "here"}},
@@ -101,14 +101,14 @@ func TestCheckTriggers(t *testing.T) {
 		fault("disk-error", "here", "process-start", 0, file("*"), rate(0.5)),
 		fault("kill", "random", "fault-ends", 0, line("paused")),
 	} {
-		if err := cast().Check(f, time.Minute); err != nil {
+		if err := topology().Check(f, time.Minute); err != nil {
 			t.Errorf("%+v: %v", f, err)
 		}
 	}
 }
 
 func TestCheckPartitions(t *testing.T) {
-	checkMistakes(t, []mistake{
+	checkInvalid(t, []invalidFault{
 		{`cuts: "up" is none of in, out; did you mean "in"?`,
 			nemesis.Fault{Kind: "partition", Shape: "one-way", Target: "n1", Cuts: "up"}},
 		{`cuts: only a partition of shape "one-way" has a direction`,
@@ -128,8 +128,8 @@ func TestDescriptions(t *testing.T) {
 		"when another fault begins (n1): n2 is paused": fault("pause", "n2",
 			"fault-begins", 0, line("n1")),
 	} {
-		s := cast().Draw([]nemesis.Fault{f}, 1, time.Minute)[0]
-		if got := cast().When(s) + ": " + cast().Describe(s, s.Hits); got != want {
+		s := topology().Draw([]nemesis.Fault{f}, 1, time.Minute)[0]
+		if got := topology().When(s) + ": " + topology().Describe(s, s.Hits); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
@@ -143,8 +143,8 @@ func TestHowLong(t *testing.T) {
 		"started again at once":                     lasting("kill", "n1", time.Second, 0),
 		"":                                          lasting("reset", "n1", time.Second, 0),
 	} {
-		s := cast().Draw([]nemesis.Fault{f}, 1, time.Minute)[0]
-		if got := cast().HowLong(s, time.Minute); got != strings.TrimSpace(want) {
+		s := topology().Draw([]nemesis.Fault{f}, 1, time.Minute)[0]
+		if got := topology().HowLong(s, time.Minute); got != strings.TrimSpace(want) {
 			t.Errorf("%s for %v lasts %q, want %q", f.Kind, f.For, got, want)
 		}
 	}

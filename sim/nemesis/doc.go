@@ -2,20 +2,20 @@
 // clocks, disk errors. It knows the world (package sim), but not the program that runs in it. A
 // Cast tells it the nodes and their roles, and a Cluster manages their processes.
 //
-// A user of the package checks the faults (Cast.Check) and draws strikes from them (Cast.Draw).
+// A user of the package checks the faults (Cast.Check) and draws injections from them (Cast.Draw).
 // In a new world it makes a Nemesis, calls Aim before it adds the first node and Schedule after
-// the last, and calls Heal at the end of the phase with faults.
+// the last, and calls Heal at the end of the fault phase.
 //
 //   - fault.go: a fault in a scenario file.
 //   - kinds.go: the table of the kinds of faults; kinds_network.go, kinds_process.go, kinds_clock.go
 //     and kinds_disk.go have one value for each.
-//   - cast.go, check.go: the possible targets, and the validation of faults.
+//   - topology.go, check.go: the possible targets, and the validation of faults.
 //   - link.go: faults of a single link.
 //   - draw.go, random.go: a Strike is a fault at one time. All random choices are drawn in
 //     advance, from streams named after the fault.
 //   - points.go, trigger.go: faults that wait for an event.
 //   - register.go, reached.go, vary.go, smaller.go: the triggers hit in a run, and variations and
 //     reductions of faults.
-//   - words.go: descriptions of strikes.
-//   - nemesis.go: running and ending strikes, and their log.
+//   - describe.go: descriptions of injections.
+//   - nemesis.go: running and ending injections, and their log.
 package nemesis

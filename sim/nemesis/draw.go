@@ -11,23 +11,23 @@ import (
 	"tribune/sim"
 )
 
-// Strike is one fault at one time.
+// Strike is a single injection of a fault.
 type Strike struct {
 	Fault
 	Begin time.Duration // its time; for a triggered fault, hits before it do not count
 	For   time.Duration // untilHealed if the fault has no duration
 	Later time.Duration // delay after the trigger's hit
-	Hits  []string      // the nodes; a role, "here" or "peer" is resolved at the time of the strike
+	Hits  []string      // the nodes; a role, "here" or "peer" is resolved at the time of the injection
 	Spare string        // replaces the drawn end of a link if both ends are the same node
 	Order [2][]string   // for a bridge: Servers and Others, in the order in which they are halved
 	ID    string        // identifies the fault, and its random streams
-	Turn  int           // the strike's number within its fault, from 0
+	Turn  int           // the injection's number within its fault, from 0
 }
 
-// untilHealed is longer than any run: the strike ends with Nemesis.Heal.
+// untilHealed is longer than any run: the injection ends with Nemesis.Heal.
 const untilHealed = time.Duration(1 << 62)
 
-// lasts returns the duration of a fault's strikes.
+// lasts returns the duration of a fault's injections.
 func (c Cast) lasts(f Fault) time.Duration {
 	if kind, _ := c.kind(f.Kind); f.For.Duration > 0 || kind.Instant || kind.Restarts {
 		return f.For.Duration
@@ -35,7 +35,7 @@ func (c Cast) lasts(f Fault) time.Duration {
 	return untilHealed
 }
 
-// cuts returns the direction that a strike of a one-way partition blocks.
+// cuts returns the direction that an injection of a one-way partition blocks.
 func (s Strike) cuts() string {
 	switch {
 	case s.Cuts != "":
@@ -46,12 +46,12 @@ func (s Strike) cuts() string {
 	return outward
 }
 
-// Draw draws the times and targets of all strikes before end from the seed, sorted by time. Each
-// fault draws from its own stream, so removing one fault does not change other strikes.
+// Draw draws the times and targets of all injections before end from the seed, sorted by time. Each
+// fault draws from its own stream, so removing one fault does not change other injections.
 func (c Cast) Draw(faults []Fault, seed uint64, end time.Duration) []Strike {
 	var all []Strike
 	for i, id := range IDs(faults) {
-		all = append(all, c.strikes(id, faults[i], sim.Stream(seed, "planner "+id), end)...)
+		all = append(all, c.injections(id, faults[i], sim.Stream(seed, "planner "+id), end)...)
 	}
 	slices.SortStableFunc(all, func(a, b Strike) int { return cmp.Compare(a.Begin, b.Begin) })
 	return all
@@ -76,7 +76,7 @@ func IDs(faults []Fault) []string {
 	return ids
 }
 
-func (c Cast) strikes(id string, f Fault, r *rand.Rand, end time.Duration) []Strike {
+func (c Cast) injections(id string, f Fault, r *rand.Rand, end time.Duration) []Strike {
 	if f.On != "" {
 		return c.triggered(id, f, r)
 	}
@@ -97,7 +97,7 @@ func (c Cast) strikes(id string, f Fault, r *rand.Rand, end time.Duration) []Str
 	return all
 }
 
-// triggered draws the strikes of a fault with a trigger.
+// triggered draws the injections of a fault with a trigger.
 func (c Cast) triggered(id string, f Fault, r *rand.Rand) []Strike {
 	f.Nth = max(f.Nth, 1)
 	f.Times = max(f.Times, 1)
@@ -113,7 +113,7 @@ func (c Cast) triggered(id string, f Fault, r *rand.Rand) []Strike {
 	return all
 }
 
-// drawNodes draws the nodes of a strike.
+// drawNodes draws the nodes of an injection.
 func (c Cast) drawNodes(s *Strike, r *rand.Rand) {
 	if s.otherEnd() != "" {
 		s.Hits, s.Spare = c.ends(s.Fault, r)

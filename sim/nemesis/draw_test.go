@@ -16,7 +16,7 @@ import (
 
 func TestRandomFaultsAreValid(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := cast()
+		c := topology()
 		c.Roles = append(c.Roles, nemesis.Role{Name: "leader", Words: "the leader"})
 		end := time.Duration(rapid.IntRange(10, 600).Draw(t, "seconds")) * time.Second
 		seed := rapid.Uint64().Draw(t, "seed")
@@ -37,7 +37,8 @@ func TestRandomFaultsAreValid(t *testing.T) {
 				t.Errorf("%+v divides only %v", s, s.Hits)
 			}
 			if s.Begin >= end || len(s.Hits) == 0 || strings.Contains(c.Describe(s, s.Hits), "%!") {
-				t.Errorf("%+v: %s", s, c.Describe(s, s.Hits))
+				t.Errorf("generated fault %+v (%s), want a start before %v, a target and a well-formed description",
+					s, c.Describe(s, s.Hits), end)
 			}
 		}
 	})
@@ -49,7 +50,7 @@ func TestShortPhaseHasFaults(t *testing.T) {
 	for _, end := range []time.Duration{time.Second, 5 * time.Second, 8 * time.Second, time.Minute} {
 		faults := nemesis.Random(rand.New(rand.NewPCG(1, 1)), end, mix)
 		if len(faults) != len(mix.Kinds) {
-			t.Errorf("%d of %d kinds strike within %v", len(faults), len(mix.Kinds), end)
+			t.Errorf("%d of %d kinds fire within %v", len(faults), len(mix.Kinds), end)
 		}
 	}
 }
@@ -71,7 +72,7 @@ func TestPlainerMovesFaultsEarlierInSteps(t *testing.T) {
 // TestVariedFaultsAreValid varies handwritten and random faults.
 func TestVariedFaultsAreValid(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := cast()
+		c := topology()
 		c.Roles = append(c.Roles, nemesis.Role{Name: "leader", Words: "the leader"})
 		end := time.Duration(rapid.IntRange(3, 600).Draw(t, "seconds")) * time.Second
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
@@ -100,22 +101,22 @@ func TestVariedFaultsAreValid(t *testing.T) {
 	})
 }
 
-func TestOnceRepeatsStrike(t *testing.T) {
+func TestOnceRepeatsInjection(t *testing.T) {
 	f := nemesis.Fault{Kind: "partition", Shape: "one-way", Target: "random"}
 	f.At.Duration = time.Second
 	f.Every.Duration = 10 * time.Second
 	f.Jitter.Duration = time.Second
 	f.For.Duration = time.Second
-	for _, s := range cast().Draw([]nemesis.Fault{f}, 1, time.Minute) {
+	for _, s := range topology().Draw([]nemesis.Fault{f}, 1, time.Minute) {
 		once := s.Once()
-		if err := cast().Check(once, time.Minute); err != nil {
+		if err := topology().Check(once, time.Minute); err != nil {
 			t.Errorf("%+v: %v", once, err)
 		}
-		alone := cast().Draw([]nemesis.Fault{once}, 1, time.Minute)
-		want := cast().Describe(s, s.Hits)
-		got := cast().Describe(alone[0], alone[0].Hits)
+		alone := topology().Draw([]nemesis.Fault{once}, 1, time.Minute)
+		want := topology().Describe(s, s.Hits)
+		got := topology().Describe(alone[0], alone[0].Hits)
 		if len(alone) != 1 || alone[0].Begin != s.Begin || got != want {
-			t.Errorf("alone it strikes at %v: %s\nand not at %v: %s", alone[0].Begin, got, s.Begin, want)
+			t.Errorf("alone it fires at %v: %s\nand not at %v: %s", alone[0].Begin, got, s.Begin, want)
 		}
 	}
 }
@@ -123,9 +124,9 @@ func TestOnceRepeatsStrike(t *testing.T) {
 func TestBridgeIsOneNode(t *testing.T) {
 	for _, target := range []string{"random", "majority", "all", "n2"} {
 		for seed := range uint64(5) {
-			s := cast().Draw([]nemesis.Fault{{Kind: "partition", Shape: "bridge", Target: target}}, seed, time.Minute)[0]
+			s := topology().Draw([]nemesis.Fault{{Kind: "partition", Shape: "bridge", Target: target}}, seed, time.Minute)[0]
 			if len(s.Hits) != 1 {
-				t.Errorf("the bridge is %v: %s", s.Hits, cast().Describe(s, s.Hits))
+				t.Errorf("the bridge is %v: %s", s.Hits, topology().Describe(s, s.Hits))
 			}
 		}
 	}

@@ -13,10 +13,10 @@ type Duration = casefile.Duration
 // Fault is a fault in a scenario file. Kinds lists the fields that each kind accepts.
 type Fault struct {
 	Kind   string   `yaml:"kind" takes:"word" example:"kill"`
-	At     Duration `yaml:"at" example:"10s"`                  // time of the first strike
+	At     Duration `yaml:"at" example:"10s"`                  // time of the first injection
 	For    Duration `yaml:"for" takes:"positive" example:"5s"` // duration; 0: see Cast.HowLong
-	Every  Duration `yaml:"every"`                             // time between strikes; 0: one strike
-	Jitter Duration `yaml:"jitter"`                            // maximum random delay of each strike
+	Every  Duration `yaml:"every"`                             // time between injections; 0: one injection
+	Jitter Duration `yaml:"jitter"`                            // maximum random delay of each injection
 	// Target is a node, "random", "majority" or "all", or another word of the Cast.
 	Target string `yaml:"target" example:"random"`
 	// With and To name the other end of a single link, for faults of links: With affects both
@@ -25,7 +25,7 @@ type Fault struct {
 	To    string `yaml:"to"`
 	Shape string `yaml:"shape" takes:"word"` // of a partition
 	// Cuts is the blocked direction of a one-way partition: "in", packets to the target, or "out".
-	// If it is empty, strikes alternate.
+	// If it is empty, injections alternate.
 	Cuts string `yaml:"cuts" takes:"word"`
 	Aim  `yaml:",inline"`
 
@@ -40,7 +40,7 @@ type Fault struct {
 	File      string   `yaml:"file"`                    // file name pattern (simdisk.Matches) of the fault and its trigger
 }
 
-// shared reports if faults of all kinds accept a field: the kind itself and the times. Kind.Takes lists
+// shared reports whether faults of all kinds accept a field: the kind itself and the times. Kind.Takes lists
 // the other fields of a kind. The fields of Aim belong to the trigger.
 func shared(key string) bool {
 	return slices.Contains([]string{"kind", "at", "for", "every", "jitter"}, key)

@@ -5,7 +5,7 @@ import "time"
 // Kind is a kind of fault: one value has all that is known of it. To add a kind for any cluster,
 // write its value in kinds_network.go, kinds_process.go, kinds_clock.go or kinds_disk.go, and add it
 // to Kinds. Its begin changes the network (sim/simnet), the disk (sim/simdisk/faults.go) or the process (sim/node.go).
-// To let random faults have it, also add its name to Stormy in random.go. Test it with a story in nemesis_test.go, and
+// To let random faults have it, also add its name to Stormy in random.go. Add a test case in nemesis_test.go, and
 // describe it in docs/scenarios.md; go test ./scenarios/format names the lines that are missing there. Faults that only
 // Tribune's agents have are in scenarios/faults.
 type Kind struct {
@@ -19,31 +19,31 @@ type Kind struct {
 	Words string
 	// Instant marks a fault without a duration.
 	Instant bool
-	// Restarts marks a fault that ends a process. The process is started again at the end of
+	// Restarts marks a fault that ends a process. The process is restarted at the end of
 	// the fault, or at once if it has no duration.
 	Restarts bool
 
-	// begin strikes nodes and returns the function that ends the fault; nil for a cluster's own
+	// begin injects the fault into nodes and returns the function that ends the fault; nil for a cluster's own
 	// kind, see Cluster.Begin.
 	begin func(n *Nemesis, s Strike, hits []string) (end func())
 	// describe replaces Words if the description depends on the fault's fields.
-	describe func(s Strike, at place) string
+	describe func(s Strike, at location) string
 	// check reports wrong values of the fields; may be nil.
 	check func(c *checker)
 	// draw sets the fields of a random fault; may be nil.
-	draw func(f *Fault, d drawn)
+	draw func(f *Fault, d randomParams)
 }
 
-// drawn has the random values of a fault. They are the same for every kind, so that the kinds do not
+// randomParams has the random values of a fault. They are the same for every kind, so that the kinds do not
 // influence each other.
-type drawn struct {
+type randomParams struct {
 	strength float64 // between 0 and 1
 	shape    string  // of a partition
 	back     bool    // a clock jumps back
 }
 
 // between returns a time between two values, by the fault's strength.
-func (d drawn) between(low, high time.Duration) Duration {
+func (d randomParams) between(low, high time.Duration) Duration {
 	return Duration{Duration: low + time.Duration(d.strength*float64(high-low))}
 }
 

@@ -7,7 +7,7 @@ import (
 	"tribune/sim"
 )
 
-const mostJump = 100 * 365 * 24 * time.Hour
+const maxJump = 100 * 365 * 24 * time.Hour
 
 func clockJump() Kind {
 	return Kind{
@@ -16,15 +16,15 @@ func clockJump() Kind {
 			node.Jump(s.By.Duration)
 			return func() {}
 		}),
-		describe: func(s Strike, at place) string {
+		describe: func(s Strike, at location) string {
 			return fmt.Sprintf("the clock of %s jumps by %v", at.target, s.By.Round(time.Millisecond))
 		},
 		check: func(c *checker) {
-			if c.fault.By.Abs() > mostJump {
+			if c.fault.By.Abs() > maxJump {
 				c.fail("by", "by: %v is more than 100 years", c.fault.By)
 			}
 		},
-		draw: func(f *Fault, d drawn) {
+		draw: func(f *Fault, d randomParams) {
 			f.By = d.between(time.Second, 10*time.Minute)
 			if d.back {
 				f.By.Duration = -f.By.Duration
@@ -40,7 +40,7 @@ func clockDrift() Kind {
 			c := sim.ClockAt(s.Rate)
 			return node.Drift(c.Num, c.Den)
 		}),
-		describe: func(s Strike, at place) string {
+		describe: func(s Strike, at location) string {
 			return fmt.Sprintf("the clock of %s goes at %s of true time", at.target, sim.ClockAt(s.Rate).Rate())
 		},
 		check: func(c *checker) {
@@ -51,7 +51,7 @@ func clockDrift() Kind {
 				c.fail("rate", "rate: %v of true time is true time: clocks go at a whole number of hundred-thousandths", rate)
 			}
 		},
-		draw: func(f *Fault, d drawn) {
+		draw: func(f *Fault, d randomParams) {
 			f.Rate = 0.9 + 0.2*d.strength
 			if sim.ClockAt(f.Rate).Right() {
 				f.Rate = 1.1 // a right clock is no fault

@@ -10,7 +10,7 @@ import (
 	"tribune/sim/trace"
 )
 
-const mostBits = 1_000_000 // flipped at once
+const maxBits = 1_000_000 // flipped at once
 
 func diskFull() Kind {
 	return Kind{
@@ -27,11 +27,11 @@ func diskSlow() Kind {
 		begin: onEach(func(_ *Nemesis, s Strike, node *sim.Node) func() {
 			return node.Disk().Slow(netmodel.LogNormal(s.By.Duration, 0.5))
 		}),
-		describe: func(s Strike, at place) string {
+		describe: func(s Strike, at location) string {
 			return fmt.Sprintf("an fsync of %s takes %v in the median", at.target, s.By.Round(time.Millisecond))
 		},
 		check: (*checker).delay,
-		draw:  func(f *Fault, d drawn) { f.By = d.between(5*time.Millisecond, 300*time.Millisecond) },
+		draw:  func(f *Fault, d randomParams) { f.By = d.between(5*time.Millisecond, 300*time.Millisecond) },
 	}
 }
 
@@ -56,11 +56,11 @@ func diskError() Kind {
 				names()
 			}
 		}),
-		describe: func(s Strike, at place) string {
+		describe: func(s Strike, at location) string {
 			return fmt.Sprintf("syncs of %s fail with probability %.3f", at.target, s.Rate)
 		},
 		check: func(c *checker) { c.probability("rate", c.fault.Rate) },
-		draw:  func(f *Fault, d drawn) { f.Rate = 0.001 + 0.02*d.strength },
+		draw:  func(f *Fault, d randomParams) { f.Rate = 0.001 + 0.02*d.strength },
 	}
 }
 
@@ -75,17 +75,17 @@ func bitRot() Kind {
 			n.cluster.Up(node.Name())
 			return func() { n.repair(node) }
 		}),
-		describe: func(s Strike, at place) string {
+		describe: func(s Strike, at location) string {
 			return fmt.Sprintf("%d bits flip on the disk of %s, which is killed and starts again", s.Size, at.target)
 		},
 		check: func(c *checker) {
 			switch size := c.fault.Size; {
 			case size < 0:
 				c.fail("size", "size: %d is negative", size)
-			case size > mostBits:
-				c.fail("size", "size: %d bits are more than %d", size, mostBits)
+			case size > maxBits:
+				c.fail("size", "size: %d bits are more than %d", size, maxBits)
 			}
 		},
-		draw: func(f *Fault, d drawn) { f.Size = 1 + int(20*d.strength) },
+		draw: func(f *Fault, d randomParams) { f.Size = 1 + int(20*d.strength) },
 	}
 }

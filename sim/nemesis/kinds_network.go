@@ -21,7 +21,7 @@ func Shapes() []string {
 	return []string{"halves", "isolate", "one-way", "bridge", "ring"}
 }
 
-const mostBytes = 1 << 16 // of a packet
+const maxPacketSize = 1 << 16 // of a packet
 
 // packets selects the packets that a fault of the network concerns.
 type packets struct {
@@ -34,7 +34,7 @@ type packets struct {
 func onNetwork(rules func(*Nemesis, Strike, packets) []simnet.Rule) func(*Nemesis, Strike, []string) func() {
 	return func(n *Nemesis, s Strike, hits []string) func() {
 		var removes []func()
-		for _, r := range rules(n, s, s.packets(n.cast, hits)) {
+		for _, r := range rules(n, s, s.packets(n.topology, hits)) {
 			removes = append(removes, n.world.Net().Add(r))
 		}
 		return func() {
@@ -69,7 +69,7 @@ func (s Strike) packets(c Cast, hits []string) packets {
 	return p
 }
 
-// link matches the packets of a strike's single link.
+// link matches the packets of an injection's single link.
 func (s Strike) link(one, other []string) simnet.Match {
 	if s.To != "" {
 		return simnet.OneWay(one, other)
@@ -77,7 +77,7 @@ func (s Strike) link(one, other []string) simnet.Match {
 	return simnet.Between(one, other)
 }
 
-// cut matches the packets that a partition blocks. Nodes outside the cast, such as clients, still
+// cut matches the packets that a partition blocks. Nodes outside the topology, such as clients, still
 // reach all nodes.
 func (s Strike) cut(hits, names []string) simnet.Match {
 	rest := except(names, hits)
@@ -105,13 +105,13 @@ func partition() Kind {
 		begin: onNetwork(func(_ *Nemesis, s Strike, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Block(s.name(), p.cut)}
 		}),
-		describe: func(s Strike, at place) string {
+		describe: func(s Strike, at location) string {
 			if at.single {
 				return at.links + " is cut" + s.only()
 			}
 			return s.describePartition(at) + s.only()
 		},
-		draw: func(f *Fault, d drawn) {
+		draw: func(f *Fault, d randomParams) {
 			f.Shape = d.shape
 			if d.shape == "bridge" {
 				f.Target = "random"
@@ -123,7 +123,7 @@ func partition() Kind {
 	}
 }
 
-func (s Strike) describePartition(at place) string {
+func (s Strike) describePartition(at location) string {
 	switch s.Shape {
 	case "halves":
 		half := len(at.hits) / 2
@@ -148,7 +148,7 @@ func flap() Kind {
 		begin: onNetwork(func(n *Nemesis, s Strike, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Flap(s.name(), p.links, n.world.Now(), s.By.Duration, s.Period.Duration)}
 		}),
-		describe: func(s Strike, at place) string {
+		describe: func(s Strike, at location) string {
 			return fmt.Sprintf("%s %s for %v of every %v", at.links, at.verb("fails", "fail"), s.By.Round(time.Millisecond),
 				s.Period.Round(time.Millisecond))
 		},
@@ -158,7 +158,7 @@ func flap() Kind {
 				c.fail("by", "by: links that are down for %v of every %v are never up", f.By, f.Period)
 			}
 		},
-		draw: func(f *Fault, d drawn) {
+		draw: func(f *Fault, d randomParams) {
 			f.Period = d.between(2*time.Second, 300*time.Millisecond)
 			f.By = Duration{Duration: f.Period.Duration / 2}
 		},
@@ -176,7 +176,7 @@ func loss() Kind {
 				simnet.Reorder(s.name()+" reorder", p.toOthers, s.Reorder, spread),
 			}
 		}),
-		describe: func(s Strike, at place) string {
+		describe: func(s Strike, at location) string {
 			what := "links of %s lose %.1f %%, duplicate %.1f %% and reorder %.1f %% of packets%s"
 			where := at.target
 			if at.single {
@@ -195,7 +195,7 @@ func loss() Kind {
 			}
 			c.delay()
 		},
-		draw: func(f *Fault, d drawn) {
+		draw: func(f *Fault, d randomParams) {
 			f.Rate = 0.02 + 0.25*d.strength
 			f.Duplicate = 0.2 * d.strength
 			f.Reorder = 0.3 * d.strength
@@ -211,11 +211,11 @@ func slowLink() Kind {
 		begin: onNetwork(func(_ *Nemesis, s Strike, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Slow(s.name(), p.links, netmodel.LogNormal(s.By.Duration, 0.3))}
 		}),
-		describe: func(s Strike, at place) string {
+		describe: func(s Strike, at location) string {
 			return fmt.Sprintf("%s %s slower by %v", at.links, at.verb("is", "are"), s.By.Round(time.Millisecond))
 		},
 		check: (*checker).delay,
-		draw:  func(f *Fault, d drawn) { f.By = d.between(10*time.Millisecond, 600*time.Millisecond) },
+		draw:  func(f *Fault, d randomParams) { f.By = d.between(10*time.Millisecond, 600*time.Millisecond) },
 	}
 }
 
@@ -225,23 +225,23 @@ func gray() Kind {
 		begin: onNetwork(func(_ *Nemesis, s Strike, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Gray(s.name(), p.links, s.Size)}
 		}),
-		describe: func(s Strike, at place) string {
+		describe: func(s Strike, at location) string {
 			return fmt.Sprintf("packets of more than %d bytes %s are lost", s.Size, at.packets)
 		},
 		check: func(c *checker) {
 			switch size := c.fault.Size; {
 			case size < 0:
 				c.fail("size", "size: %d is negative", size)
-			case size >= mostBytes:
-				c.fail("size", "size: no packet has more than %d bytes, so none would be lost", mostBytes)
+			case size >= maxPacketSize:
+				c.fail("size", "size: no packet has more than %d bytes, so none would be lost", maxPacketSize)
 			}
 		},
-		draw: func(f *Fault, d drawn) { f.Size = 1400 - int(1000*d.strength) },
+		draw: func(f *Fault, d randomParams) { f.Size = 1400 - int(1000*d.strength) },
 	}
 }
 
-// leastBandwidth is the smallest bandwidth of a throttled link, in bits per second. A full packet then takes 12 s.
-const leastBandwidth = 1000
+// minBandwidth is the smallest bandwidth of a throttled link, in bits per second. A full packet then takes 12 s.
+const minBandwidth = 1000
 
 func throttle() Kind {
 	return Kind{
@@ -249,16 +249,16 @@ func throttle() Kind {
 		begin: onNetwork(func(_ *Nemesis, s Strike, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Throttle(s.name(), p.links, s.Bandwidth)}
 		}),
-		describe: func(s Strike, at place) string {
+		describe: func(s Strike, at location) string {
 			return fmt.Sprintf("%s %s at most %g kbit/s", at.links, at.verb("carries", "carry"), float64(s.Bandwidth)/1000)
 		},
 		check: func(c *checker) {
-			if b := c.fault.Bandwidth; b < leastBandwidth {
-				c.fail("bandwidth", "bandwidth: %d bits per second are less than %d", b, leastBandwidth)
+			if b := c.fault.Bandwidth; b < minBandwidth {
+				c.fail("bandwidth", "bandwidth: %d bits per second are less than %d", b, minBandwidth)
 			}
 		},
 		// 20 kbit/s, which heartbeats alone can fill, to 2 Mbit/s.
-		draw: func(f *Fault, d drawn) { f.Bandwidth = 1000 * int64(20*math.Pow(100, 1-d.strength)) },
+		draw: func(f *Fault, d randomParams) { f.Bandwidth = 1000 * int64(20*math.Pow(100, 1-d.strength)) },
 	}
 }
 
@@ -275,7 +275,7 @@ func reset() Kind {
 }
 
 // forget is a firewall that restarts and drops the packets of connections that it does not know. Unlike after a reset,
-// neither end is told.
+// neither end is notified.
 func forget() Kind {
 	return Kind{
 		Name: "forget", Takes: []string{"target!"}, Words: "the network forgets the connections of %s: their packets are lost",

@@ -7,10 +7,10 @@ import (
 	"tribune/sim"
 )
 
-// stopLimit is the time limit for a graceful stop, after which the process is killed.
+// stopLimit is the timeout for a graceful stop, after which the process is killed.
 const stopLimit = 30 * time.Second
 
-// onEach returns the begin of a kind that strikes each node by itself.
+// onEach returns the begin of a kind that affects each node separately.
 func onEach(begin func(*Nemesis, Strike, *sim.Node) (end func())) func(*Nemesis, Strike, []string) func() {
 	return func(n *Nemesis, s Strike, hits []string) func() {
 		var ends []func()

@@ -21,7 +21,7 @@ func (f Fault) nodeWords() iter.Seq2[string, string] {
 	}
 }
 
-// drawn reports if a word stands for a random node.
+// drawn reports whether a word stands for a random node.
 func (c Cast) drawn(word string) bool { return word == "random" || word != "" && word == c.Other }
 
 // link checks a fault of a single link.
@@ -38,7 +38,7 @@ func (c *checker) link() {
 		c.fail("shape", "shape: a partition of a single link has none")
 	}
 	for field, word := range f.nodeWords() {
-		if ends := c.cast.endWords(); word != "" && !slices.Contains(ends, word) {
+		if ends := c.topology.endWords(); word != "" && !slices.Contains(ends, word) {
 			c.fail(field, "%s: %q is not one node, as an end of a link is; there are %s%s", field, word,
 				strings.Join(ends, ", "), casefile.DidYouMean(word, ends))
 		}
@@ -47,8 +47,8 @@ func (c *checker) link() {
 	case f.Target == "":
 		c.fail("", "a fault of a single link needs target, the other end")
 	case f.Target == f.otherEnd() &&
-		!c.cast.drawn(f.Target), f.Target == "random" && f.otherEnd() == "random" && len(c.cast.Servers) < 2,
-		f.Target == c.cast.Other && f.otherEnd() == c.cast.Other && len(c.cast.Others) < 2:
+		!c.topology.drawn(f.Target), f.Target == "random" && f.otherEnd() == "random" && len(c.topology.Servers) < 2,
+		f.Target == c.topology.Other && f.otherEnd() == c.topology.Other && len(c.topology.Others) < 2:
 		c.fail("target", "target: both ends of the link are %s", f.Target)
 	}
 }

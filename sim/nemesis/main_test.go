@@ -24,31 +24,31 @@ import (
 	"tribune/sim/trace"
 )
 
-// A story is a cluster of three programs that each append to a file, with faults. It runs in its
+// A testCase is a cluster of three programs that each append to a file, with faults. It runs in its
 // own process.
-type story struct {
+type testCase struct {
 	faults     []nemesis.Fault
 	registered bool        // record the hits of triggers
 	program    sim.Program // default: count
-	// told checks the world after ten seconds, and reports errors.
-	told func(s *scene)
+	// check checks the world after ten seconds, and reports errors.
+	check func(s *fixture)
 }
 
-// scene is the state at a story's end.
-type scene struct {
+// fixture is the state at a test case's end.
+type fixture struct {
 	*sim.World
 	cluster *cluster
 	nemesis *nemesis.Nemesis
 	events  []trace.Event
-	// passages are the recorded hits of a story with a register.
-	passages []nemesis.Passage
-	out      io.Writer
+	// hits are the recorded hits of a test case with a register.
+	hits []nemesis.Passage
+	out  io.Writer
 }
 
-func (s *scene) errorf(format string, args ...any) { fmt.Fprintf(s.out, format+"\n", args...) }
+func (s *fixture) errorf(format string, args ...any) { fmt.Fprintf(s.out, format+"\n", args...) }
 
-// struck lists the strikes with their times.
-func (s *scene) struck() []string {
+// injected lists the injections with their times.
+func (s *fixture) injected() []string {
 	var all []string
 	for _, l := range s.nemesis.Log() {
 		all = append(all, fmt.Sprintf("%v %s", l.At.Truncate(time.Millisecond), l.Text))
@@ -56,14 +56,14 @@ func (s *scene) struck() []string {
 	return all
 }
 
-func (s *scene) expect(want ...string) {
-	if got := strings.Join(s.struck(), "\n"); got != strings.Join(want, "\n") {
-		s.errorf("the strikes are\n%s\nwant\n%s", got, strings.Join(want, "\n"))
+func (s *fixture) expect(want ...string) {
+	if got := strings.Join(s.injected(), "\n"); got != strings.Join(want, "\n") {
+		s.errorf("the injections are\n%s\nwant\n%s", got, strings.Join(want, "\n"))
 	}
 }
 
 // quiet reports an error if a node logs in an interval.
-func (s *scene) quiet(node string, from, to time.Duration) {
+func (s *fixture) quiet(node string, from, to time.Duration) {
 	for _, e := range s.events {
 		if e.Node == node && e.Kind == trace.Log && e.At >= from && e.At < to {
 			s.errorf("%s logs at %v: %s", node, e.At, e.Text)
@@ -71,8 +71,8 @@ func (s *scene) quiet(node string, from, to time.Duration) {
 	}
 }
 
-// hear checks the number of dropped datagrams on each link, with a tolerance of one.
-func (s *scene) hear(want map[string]int) {
+// checkDropped checks the number of dropped datagrams on each link, with a tolerance of one.
+func (s *fixture) checkDropped(want map[string]int) {
 	lost := map[string]int{}
 	for _, e := range s.events {
 		if e.Kind == trace.NetDrop {
@@ -87,7 +87,7 @@ func (s *scene) hear(want map[string]int) {
 }
 
 // after returns the events after the one of a node with a text.
-func (s *scene) after(node, text string) []trace.Event {
+func (s *fixture) after(node, text string) []trace.Event {
 	for i, e := range s.events {
 		if e.Node == node && e.Text == text {
 			return s.events[i+1:]
@@ -96,8 +96,8 @@ func (s *scene) after(node, text string) []trace.Event {
 	return nil
 }
 
-// lost compares the losses of a node in the log of the strikes with those in the trace.
-func (s *scene) lost(node string) {
+// lost compares the losses of a node in the log of the injections with those in the trace.
+func (s *fixture) lost(node string) {
 	var logged, traced []string
 	for _, l := range s.nemesis.Log() {
 		logged = append(logged, l.Lost...)
@@ -108,7 +108,7 @@ func (s *scene) lost(node string) {
 		}
 	}
 	if !slices.Equal(logged, traced) || len(logged) > 0 && !strings.Contains(logged[0], "/count") {
-		s.errorf("the strikes caused the losses %q, and the trace has %q", logged, traced)
+		s.errorf("the injections caused the losses %q, and the trace has %q", logged, traced)
 	}
 }
 
@@ -119,7 +119,7 @@ type cluster struct {
 	program sim.Program
 }
 
-func cast() nemesis.Cast {
+func topology() nemesis.Cast {
 	return nemesis.Cast{
 		Servers: []string{"n1", "n2", "n3"},
 		Roles:   []nemesis.Role{{Name: "first", Words: "the first that runs"}},
@@ -132,7 +132,7 @@ func cast() nemesis.Cast {
 }
 
 func (c *cluster) Who(word string) string {
-	for _, name := range cast().Servers {
+	for _, name := range topology().Servers {
 		if word == "first" && c.world.Node(name).Running() || word == "number-"+name[1:] {
 			return name
 		}
@@ -217,7 +217,7 @@ func talk(ctx context.Context, h host.Host, _ *slog.Logger) error {
 			return socket.Close()
 		case <-tick.C:
 		}
-		for i := range cast().Servers {
+		for i := range topology().Servers {
 			to := net.UDPAddrFromAddrPort(netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)}), 7))
 			if _, err := socket.WriteTo([]byte("hello"), to); err != nil {
 				return err
@@ -226,7 +226,7 @@ func talk(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	}
 }
 
-// chat greets n1 every 100 ms on one stream, and replaces the stream when an answer takes a second.
+// chat greets n1 every 100 ms on one stream, and replaces the stream when a response takes a second.
 func chat(ctx context.Context, h host.Host, log *slog.Logger) error {
 	l, err := h.Network().Listen(ctx, "tcp", ":7")
 	if err != nil {
@@ -260,7 +260,7 @@ func chat(ctx context.Context, h host.Host, log *slog.Logger) error {
 
 const theEnd = "the end "
 
-func stage(tell story) launch.Main {
+func childMain(test testCase) launch.Main {
 	return func(in []byte, out io.Writer) {
 		seed := binary.BigEndian.Uint64(in)
 		schedule, err := sim.ParseSchedule(string(in[8:]))
@@ -268,40 +268,40 @@ func stage(tell story) launch.Main {
 			fmt.Fprintln(out, err)
 			return
 		}
-		program := tell.program
+		program := test.program
 		if program == nil {
 			program = count
 		}
 		recording := trace.NewRecording(nil, 1<<14)
-		register := nemesis.NewRegister(cast(), 5)
+		register := nemesis.NewRegister(topology(), 5)
 		err = sim.Run(sim.Options{Seed: seed, Schedule: schedule, Model: netmodel.LAN(), Trace: recording},
 			func(w *sim.World) {
-				s := &scene{World: w, cluster: &cluster{w, map[string]int{}, program}, out: out}
-				s.nemesis = nemesis.New(w, cast(), s.cluster)
-				if tell.registered {
+				s := &fixture{World: w, cluster: &cluster{w, map[string]int{}, program}, out: out}
+				s.nemesis = nemesis.New(w, topology(), s.cluster)
+				if test.registered {
 					register.Attach(w)
 				}
-				strikes := cast().Draw(tell.faults, seed, 8*time.Second)
-				s.nemesis.Aim(strikes)
-				for i, name := range cast().Servers {
+				injections := topology().Draw(test.faults, seed, 8*time.Second)
+				s.nemesis.Aim(injections)
+				for i, name := range topology().Servers {
 					addr := netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})
 					n := w.AddNode(sim.NodeConfig{
 						Name: name, Addrs: []netip.Addr{addr}, Disk: simdisk.Options{Sync: netmodel.Constant(time.Millisecond)},
 					})
 					n.Start(program)
 				}
-				s.nemesis.Schedule(strikes)
+				s.nemesis.Schedule(injections)
 				time.Sleep(8 * time.Second)
 				s.nemesis.Heal()
 				time.Sleep(2050 * time.Millisecond)
-				s.events, s.passages = recording.Recent(), register.Passages()
-				for _, name := range cast().Servers {
+				s.events, s.hits = recording.Recent(), register.Passages()
+				for _, name := range topology().Servers {
 					if n := w.Node(name); !n.Running() || n.Paused() {
 						s.errorf("%s does not run after Heal", name)
 					}
 				}
-				if tell.told != nil {
-					tell.told(s)
+				if test.check != nil {
+					test.check(s)
 				}
 			})
 		if err != nil {
@@ -313,31 +313,31 @@ func stage(tell story) launch.Main {
 
 func TestMain(m *testing.M) {
 	mains := map[string]launch.Main{}
-	for name, s := range stories() {
-		mains[name] = stage(s)
+	for name, s := range testCases() {
+		mains[name] = childMain(s)
 	}
 	for name, s := range panics() {
-		mains[name] = stage(s)
+		mains[name] = childMain(s)
 	}
 	launch.ChildMain(mains)
 	launch.Ensure("tribune/sim/nemesis", true)
 	os.Exit(m.Run())
 }
 
-// tell runs a story and returns its fingerprint.
-func tell(t *testing.T, name string, seed uint64) string {
+// runCase runs a test case and returns its fingerprint.
+func runCase(t *testing.T, name string, seed uint64) string {
 	t.Helper()
-	return tellIn(t, name, seed, "shuffle")
+	return runCaseIn(t, name, seed, "shuffle")
 }
 
-func tellIn(t *testing.T, name string, seed uint64, schedule string) string {
+func runCaseIn(t *testing.T, name string, seed uint64, schedule string) string {
 	t.Helper()
 	var stderr bytes.Buffer
 	input := append(binary.BigEndian.AppendUint64(nil, seed), schedule...)
 	out, err := launch.Output(t.Context(), launch.Spec{Main: name, Input: input, Stderr: &stderr})
-	said, fingerprint, ended := strings.Cut(string(out), theEnd)
-	if err != nil || !ended || said != "" {
-		t.Fatalf("%s, seed %d: %v\n%s%s", schedule, seed, err, said, stderr.String())
+	output, fingerprint, ended := strings.Cut(string(out), theEnd)
+	if err != nil || !ended || output != "" {
+		t.Fatalf("%s, seed %d: %v\n%s%s", schedule, seed, err, output, stderr.String())
 	}
 	return fingerprint
 }

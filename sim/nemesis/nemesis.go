@@ -13,7 +13,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// Struck is a strike that happened.
+// Struck describes an injected fault.
 type Struck struct {
 	At, Until time.Duration // Until is 0 while it lasts
 	Kind      string        // the fault's kind
@@ -27,9 +27,9 @@ type Struck struct {
 
 // Words describes the fault and its effects on disks.
 func (s Struck) Words() string {
-	const most = 3 // nodes
-	words := slices.Concat([]string{s.Text}, s.Lost[:min(most, len(s.Lost))])
-	if more := len(s.Lost) - most; more > 0 {
+	const limit = 3 // nodes
+	words := slices.Concat([]string{s.Text}, s.Lost[:min(limit, len(s.Lost))])
+	if more := len(s.Lost) - limit; more > 0 {
 		words = append(words, fmt.Sprintf("more nodes that lost data: %d", more))
 	}
 	return strings.Join(words, "; ")
@@ -38,30 +38,30 @@ func (s Struck) Words() string {
 // Nemesis injects faults into a world. Call its methods from goroutines of the world.
 type Nemesis struct {
 	world    *sim.World
-	cast     Cast
+	topology Cast
 	cluster  Cluster
 	triggers *triggers      // nil before Aim
-	active   map[int]func() // strikes in progress, with functions that end them
+	active   map[int]func() // injections in progress, with functions that end them
 	next     int
 	repairs  []chan struct{} // closed when done
 	log      []Struck
-	over     bool
+	ended    bool
 }
 
 const (
-	over   = "over: " // prefix of the event that ends a strike
-	healed = "healed" // the event after the end of all strikes
+	endedPrefix = "over: " // prefix of the event that ends an injection
+	healed      = "healed" // the event after the end of all injections
 )
 
-// New returns a Nemesis without strikes.
+// New returns a Nemesis without injections.
 func New(w *sim.World, c Cast, cluster Cluster) *Nemesis {
-	return &Nemesis{world: w, cast: c, cluster: cluster, active: map[int]func(){}}
+	return &Nemesis{world: w, topology: c, cluster: cluster, active: map[int]func(){}}
 }
 
-// Schedule starts the strikes without a trigger at their times. Call it once all nodes of the cast
+// Schedule starts the injections without a trigger at their times. Call it once all nodes of the topology
 // exist.
-func (n *Nemesis) Schedule(strikes []Strike) {
-	for _, s := range strikes {
+func (n *Nemesis) Schedule(injections []Strike) {
+	for _, s := range injections {
 		if s.On != "" {
 			continue
 		}
@@ -75,22 +75,22 @@ func (n *Nemesis) Schedule(strikes []Strike) {
 // Strike starts a fault now and ends it after its time. It does nothing after Heal, or if no node
 // has the role of its target.
 func (n *Nemesis) Strike(s Strike) {
-	if n.over {
+	if n.ended {
 		return
 	}
 	hits := n.targets(s)
 	if len(hits) == 0 {
 		return
 	}
-	text := n.cast.Describe(s, hits)
+	text := n.topology.Describe(s, hits)
 	if s.On != "" {
 		text += ", on " + s.On
 	}
-	n.say(s, text)
+	n.announce(s, text)
 	entry := len(n.log)
 	n.log = append(n.log, Struck{
 		At: n.world.Now(), Kind: s.Kind, Shape: s.Shape, Protocol: s.Protocol, Text: text,
-		Nodes: n.cast.expand(hits), Sites: n.cast.onlySites(hits),
+		Nodes: n.topology.expand(hits), Sites: n.topology.onlySites(hits),
 	})
 	id := n.next
 	n.next++
@@ -100,7 +100,7 @@ func (n *Nemesis) Strike(s Strike) {
 		delete(n.active, id)
 		end()
 		n.log[entry].Until = n.world.Now()
-		n.say(s, over+text)
+		n.announce(s, endedPrefix+text)
 	}
 	if s.For == untilHealed {
 		return
@@ -113,9 +113,9 @@ func (n *Nemesis) Strike(s Strike) {
 	})
 }
 
-// say records the begin or the end of a strike, and passes the event to faults that wait for it.
-// The strike's own fault does not see it, so that it cannot trigger itself.
-func (n *Nemesis) say(s Strike, text string) {
+// announce records the begin or the end of an injection, and passes the event to faults that wait for it.
+// The injection's own fault does not see it, so that it cannot trigger itself.
+func (n *Nemesis) announce(s Strike, text string) {
 	e := trace.Event{At: n.world.Now(), Kind: trace.Fault, Text: text}
 	n.world.Record(e)
 	if n.triggers != nil {
@@ -123,12 +123,12 @@ func (n *Nemesis) say(s Strike, text string) {
 	}
 }
 
-// targets returns the nodes of a strike. It returns none if no node has the target's role, or if
+// targets returns the nodes of an injection. It returns none if no node has the target's role, or if
 // both ends of a link are the same node.
 func (n *Nemesis) targets(s Strike) []string {
 	hits := slices.Clone(s.Hits)
 	for i, hit := range hits {
-		if _, role := n.cast.role(hit); !role {
+		if _, role := n.topology.role(hit); !role {
 			continue
 		}
 		if hits[i] = n.cluster.Who(hit); hits[i] == "" {
@@ -139,7 +139,7 @@ func (n *Nemesis) targets(s Strike) []string {
 		if s.Spare == "" {
 			return nil
 		}
-		if n.cast.drawn(s.otherEnd()) {
+		if n.topology.drawn(s.otherEnd()) {
 			hits[1] = s.Spare
 		} else {
 			hits[0] = s.Spare
@@ -158,9 +158,9 @@ func (n *Nemesis) repair(node *sim.Node) {
 	})
 }
 
-// Heal ends all strikes, waits for repairs, and prevents further strikes.
+// Heal ends all injections, waits for repairs, and prevents further injections.
 func (n *Nemesis) Heal() {
-	n.over = true
+	n.ended = true
 	for _, id := range slices.Sorted(maps.Keys(n.active)) {
 		if stop := n.active[id]; stop != nil { // it may have ended meanwhile
 			stop()
@@ -172,7 +172,7 @@ func (n *Nemesis) Heal() {
 	n.world.Recordf(trace.Fault, "", "", healed)
 }
 
-// Active returns the number of strikes in progress.
+// Active returns the number of injections in progress.
 func (n *Nemesis) Active() int { return len(n.active) }
 
 // lost records the losses of a node in the latest power failure.
@@ -188,26 +188,26 @@ func (n *Nemesis) lost(node string, l simdisk.Losses) {
 	}
 }
 
-// Log lists all strikes in order.
+// Log lists all injections in order.
 func (n *Nemesis) Log() []Struck { return slices.Clone(n.log) }
 
 func (n *Nemesis) begin(s Strike, hits []string) (end func()) {
 	defer s.abort()
 	if s.otherEnd() == "" { // a link keeps its two ends apart
-		hits = n.cast.expand(hits)
+		hits = n.topology.expand(hits)
 	}
-	if kind, _ := n.cast.kind(s.Kind); kind.begin != nil {
+	if kind, _ := n.topology.kind(s.Kind); kind.begin != nil {
 		return kind.begin(n, s, hits)
 	}
 	return n.cluster.Begin(s, hits)
 }
 
-// abort, a deferred function, ends the run if the code of the strike's kind panics.
+// abort, a deferred function, ends the run if the code of the injection's kind panics.
 func (s Strike) abort() {
 	if problem := recover(); problem != nil {
 		detrt.Abort("the fault "+s.Kind, problem)
 	}
 }
 
-// name identifies a strike's rules and their random streams.
+// name identifies an injection's rules and their random streams.
 func (s Strike) name() string { return fmt.Sprintf("%s/%d", s.ID, s.Turn) }

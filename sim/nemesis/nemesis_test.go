@@ -42,18 +42,18 @@ func later(d time.Duration) func(*nemesis.Fault) {
 	return func(f *nemesis.Fault) { f.After.Duration = d }
 }
 
-func stories() map[string]story {
-	all := looking()
-	maps.Copy(all, linking())
-	maps.Copy(all, striking())
-	maps.Copy(all, together())
-	maps.Copy(all, hurting())
+func testCases() map[string]testCase {
+	all := missCases()
+	maps.Copy(all, linkCases())
+	maps.Copy(all, injectionCases())
+	maps.Copy(all, correlatedCases())
+	maps.Copy(all, severityCases())
 	return all
 }
 
-// looking are stories without a hit.
-func looking() map[string]story {
-	return map[string]story{
+// missCases are test cases without a hit.
+func missCases() map[string]testCase {
+	return map[string]testCase{
 		"observes a disk": {
 			faults: []nemesis.Fault{fault("kill", "here", "file-sync-before", 0, file("other"), of("n1"))},
 		},
@@ -62,9 +62,9 @@ func looking() map[string]story {
 		"observes nothing":           {},
 		"is paused":                  {program: crowd, faults: pauses()},
 		"is paused, with a register": {program: crowd, faults: pauses(), registered: true},
-		"has a register": {registered: true, told: func(s *scene) {
+		"has a register": {registered: true, check: func(s *fixture) {
 			var greeted []string
-			for _, p := range s.passages {
+			for _, p := range s.hits {
 				if p.Point == "greets" {
 					greeted = append(greeted, fmt.Sprint(p.At, p.Node, p.Nth))
 				}
@@ -82,18 +82,18 @@ func looking() map[string]story {
 
 // pauses interrupt each node repeatedly while it is busy.
 func pauses() (all []nemesis.Fault) {
-	for _, node := range cast().Servers {
+	for _, node := range topology().Servers {
 		all = append(all,
 			fault("pause", "here", "logged", 100*ms, line("counted"), of(node), nth(3), times(40), later(99*ms)))
 	}
 	return all
 }
 
-func striking() map[string]story {
-	return map[string]story{
+func injectionCases() map[string]testCase {
+	return map[string]testCase{
 		"between write and sync": {
 			faults: []nemesis.Fault{fault("power", "here", "file-write-after", 500*ms, file("count"), of("n2"), nth(3))},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				s.expect("300ms power failure of n2, on file-write-after")
 				for _, e := range s.after("", "power failure of n2, on file-write-after") {
 					if e.Node == "n2" && e.Kind == trace.DiskSync && e.At < 800*ms {
@@ -105,7 +105,7 @@ func striking() map[string]story {
 		},
 		"before a write": {
 			faults: []nemesis.Fault{fault("kill", "here", "file-write-before", 500*ms, file("/count"), of("n2"), nth(3))},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				s.expect("300ms kill -9 of n2, on file-write-before")
 				// Two before, and one each 100 ms from 900 ms on.
 				if n := len(s.World.Node("n2").Disk().Content("/count")); n != 2+92 {
@@ -115,7 +115,7 @@ func striking() map[string]story {
 		},
 		"a pause delays the operation": {
 			faults: []nemesis.Fault{fault("pause", "here", "file-sync-before", 2*time.Second, file("*"), of("n3"))},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				s.expect("100ms n3 is paused, on file-sync-before")
 				for _, e := range s.after("n3", "pause") {
 					if e.Node == "n3" && e.Kind == trace.DiskSync {
@@ -131,7 +131,7 @@ func striking() map[string]story {
 		"nth, times, at and after": {
 			faults: []nemesis.Fault{fault("kill", "n3", "logged", 50*ms, line("counted"), of("n1"), at(time.Second), nth(3),
 				times(2), later(20*ms))},
-			told: func(s *scene) { s.expect("1.221s kill -9 of n3, on logged", "1.321s kill -9 of n3, on logged") },
+			check: func(s *fixture) { s.expect("1.221s kill -9 of n3, on logged", "1.321s kill -9 of n3, on logged") },
 		},
 		"of a role, and peer": {
 			faults: []nemesis.Fault{
@@ -139,16 +139,16 @@ func striking() map[string]story {
 				fault("pause", "here", "logged", 100*ms, line("counted n=15"), of("first")),
 				fault("kill", "peer", "greets", 100*ms, of("n2")),
 			},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				s.expect("0s kill -9 of n3, on greets", "1s kill -9 of n1, on process-start", "1.501s n2 is paused, on logged")
 			},
 		},
 	}
 }
 
-// together are stories of related faults.
-func together() map[string]story {
-	return map[string]story{
+// correlatedCases are test cases of related faults.
+func correlatedCases() map[string]testCase {
+	return map[string]testCase{
 		"one after another": {
 			faults: []nemesis.Fault{
 				{
@@ -158,7 +158,7 @@ func together() map[string]story {
 				fault("pause", "n2", "fault-begins", 100*ms, line("n1"), later(30*ms)),
 				fault("pause", "n3", "fault-ends", 100*ms, line("n1")),
 			},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				s.expect("1s n1 is paused", "1.03s n2 is paused, on fault-begins", "2s n3 is paused, on fault-ends")
 			},
 		},
@@ -170,7 +170,7 @@ func together() map[string]story {
 				lasting("pause", "n2", 1*time.Second, 2*time.Second), lasting("kill", "n2", 1500*ms, 100*ms),
 				lasting("pause", "n2", 2*time.Second, 3*time.Second),
 			},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				s.quiet("n1", 1001*ms, 4*time.Second)
 				s.quiet("n2", 2001*ms, 5*time.Second)
 			},
@@ -180,7 +180,7 @@ func together() map[string]story {
 				lasting("bit-rot", "n1", time.Second, 0, file("/count"), size(5)),
 				lasting("bit-rot", "n2", time.Second, 0, file("/other/*"), size(5)),
 			},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				for node, want := range map[string]string{"n1": "5", "n2": "0"} {
 					if text := want + " bits of the files of " + node + " have flipped"; s.after("", text) == nil {
 						s.errorf("there is no event %q", text)
@@ -197,7 +197,7 @@ func together() map[string]story {
 				fault("kill", "n2", "fault-begins", 100*ms, times(3)),
 				fault("pause", "n3", "fault-ends", 100*ms, times(2), nth(2)),
 			},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				s.expect("1s n1 is paused", "1s kill -9 of n2, on fault-begins", "2s n3 is paused, on fault-ends",
 					"2s kill -9 of n2, on fault-begins", "2.1s n3 is paused, on fault-ends", "2.1s kill -9 of n2, on fault-begins",
 					"4s n1 is paused", "7s n1 is paused")
@@ -206,53 +206,53 @@ func together() map[string]story {
 	}
 }
 
-// linking are stories of single links, and of faults without a duration. Every node sends each
+// linkCases are test cases of single links, and of faults without a duration. Every node sends each
 // other node a datagram every 100 ms.
-func linking() map[string]story {
-	link := func(kind, target string, change func(*nemesis.Fault)) story {
-		return story{faults: []nemesis.Fault{lasting(kind, target, time.Second, time.Second, change)}}
+func linkCases() map[string]testCase {
+	link := func(kind, target string, change func(*nemesis.Fault)) testCase {
+		return testCase{faults: []nemesis.Fault{lasting(kind, target, time.Second, time.Second, change)}}
 	}
 	both := link("partition", "n1", func(f *nemesis.Fault) { f.With = "n2" })
-	both.told = func(s *scene) {
+	both.check = func(s *fixture) {
 		s.expect("1s the link between n1 and n2 is cut")
-		s.hear(map[string]int{"n2>n1": 10, "n1>n2": 10})
+		s.checkDropped(map[string]int{"n2>n1": 10, "n1>n2": 10})
 	}
 	oneWay := link("loss", "n1", func(f *nemesis.Fault) { f.To, f.Rate = "n2", 1 })
-	oneWay.told = func(s *scene) {
+	oneWay.check = func(s *fixture) {
 		s.expect("1s the link from n1 to n2 loses 100.0 %, duplicates 0.0 % and reorders 0.0 % of packets")
-		s.hear(map[string]int{"n1>n2": 10})
+		s.checkDropped(map[string]int{"n1>n2": 10})
 	}
 	role := link("partition", "first", func(f *nemesis.Fault) { f.With = "random" })
-	role.told = func(s *scene) {
+	role.check = func(s *fixture) {
 		if hit := s.nemesis.Log(); len(hit) != 1 || hit[0].Nodes[0] != "n1" || hit[0].Nodes[1] == "n1" {
-			s.errorf("the strikes are %+v", hit)
+			s.errorf("the injections are %+v", hit)
 		}
 	}
-	endless := story{faults: []nemesis.Fault{{Kind: "partition", Target: "n1", To: "n2"}, {Kind: "kill", Target: "n3"}}}
+	endless := testCase{faults: []nemesis.Fault{{Kind: "partition", Target: "n1", To: "n2"}, {Kind: "kill", Target: "n3"}}}
 	endless.faults[0].At.Duration = time.Second
-	endless.told = func(s *scene) {
+	endless.check = func(s *fixture) {
 		s.expect("0s kill -9 of n3", "1s the link from n1 to n2 is cut")
 		if log := s.nemesis.Log(); log[0].Until != time.Millisecond || log[1].Until != 8*time.Second {
 			s.errorf("the kill lasts until %v, the partition until %v", log[0].Until, log[1].Until)
 		}
-		s.hear(map[string]int{"n1>n2": 70})
+		s.checkDropped(map[string]int{"n1>n2": 70})
 	}
-	for _, s := range []*story{&both, &oneWay, &role, &endless} {
+	for _, s := range []*testCase{&both, &oneWay, &role, &endless} {
 		s.program = talk
 	}
-	return map[string]story{
+	return map[string]testCase{
 		"a link both ways": both, "a link one way": oneWay, "a link of a role": role, "without for": endless,
 	}
 }
 
-// hurting are stories of the strength and the end of faults.
-func hurting() map[string]story {
-	return map[string]story{
+// severityCases are test cases of the strength and the end of faults.
+func severityCases() map[string]testCase {
+	return map[string]testCase{
 		"all faults end at one time, and Heal waits for repairs": {
 			faults: []nemesis.Fault{
 				lasting("bit-rot", "n1", 7*time.Second, time.Minute, size(5)), lasting("pause", "n2", 7500*ms, time.Second),
 			},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				i := slices.IndexFunc(s.events, func(e trace.Event) bool {
 					return e.Node == "n2" && e.Kind == trace.Log &&
 						e.At > 7500*ms
@@ -268,7 +268,7 @@ func hurting() map[string]story {
 		"connections are forgotten, and new ones work": {
 			program: chat,
 			faults:  []nemesis.Fault{lasting("forget", "n2", 2*time.Second, 5*time.Second)},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				s.expect("2s the network forgets the connections of n2: their packets are lost")
 				var connected []time.Duration
 				for _, e := range s.events {
@@ -284,7 +284,7 @@ func hurting() map[string]story {
 		},
 		"a clock drifts slightly": {
 			faults: []nemesis.Fault{lasting("clock-drift", "n1", time.Second, time.Second, rate(1.0004))},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				s.expect("1s the clock of n1 goes at 1.00040 of true time")
 				if s.after("n1", "clock goes 100040/100000") == nil {
 					s.errorf("the clock does not drift")
@@ -293,7 +293,7 @@ func hurting() map[string]story {
 		},
 		"syncs of directories fail too": {
 			faults: []nemesis.Fault{lasting("disk-error", "n1", time.Second, time.Second, file("/"), rate(1))},
-			told: func(s *scene) {
+			check: func(s *fixture) {
 				failed := 0
 				for _, e := range s.events {
 					if e.Kind == trace.Log && e.Text == "WARN names may be lost" {
@@ -308,11 +308,11 @@ func hurting() map[string]story {
 	}
 }
 
-func TestStories(t *testing.T) {
-	for name := range stories() {
+func TestInjection(t *testing.T) {
+	for name := range testCases() {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(2) {
-				if a, b := tell(t, name, seed), tell(t, name, seed); a != b {
+				if a, b := runCase(t, name, seed), runCase(t, name, seed); a != b {
 					t.Errorf("seed %d gave two different runs", seed)
 				}
 			}
@@ -322,17 +322,17 @@ func TestStories(t *testing.T) {
 
 func TestObserversDoNotChangeRun(t *testing.T) {
 	for seed := range uint64(3) {
-		want := tell(t, "observes a disk", seed)
+		want := runCase(t, "observes a disk", seed)
 		for _, other := range []string{"observes all log lines", "observes some log lines"} {
-			if tell(t, other, seed) != want {
+			if runCase(t, other, seed) != want {
 				t.Errorf("seed %d: a story that %s is a different run", seed, other)
 			}
 		}
-		if tell(t, "has a register", seed) != tell(t, "observes nothing", seed) {
+		if runCase(t, "has a register", seed) != runCase(t, "observes nothing", seed) {
 			t.Errorf("seed %d: the register changed the run", seed)
 		}
 		for _, schedule := range []string{"shuffle", "walk", "pct:3:64"} {
-			if tellIn(t, "is paused, with a register", seed, schedule) != tellIn(t, "is paused", seed, schedule) {
+			if runCaseIn(t, "is paused, with a register", seed, schedule) != runCaseIn(t, "is paused", seed, schedule) {
 				t.Errorf("%s, seed %d: the register changed the run with paused nodes", schedule, seed)
 			}
 		}
@@ -344,7 +344,7 @@ func TestAnchors(t *testing.T) {
 	f.At.Duration = time.Second
 	f.Every.Duration = time.Minute
 	f.For.Duration = 5 * time.Second
-	passages := []nemesis.Passage{
+	hits := []nemesis.Passage{
 		{At: time.Second, Point: "often", Node: "n1", Nth: 40}, {At: 1900 * ms, Point: "seldom", Node: "n2", Nth: 2},
 		{At: 1950 * ms, Point: "often", Node: "n2", Nth: 41}, {At: 2001 * ms, Point: "too late", Node: "n2", Nth: 1},
 		{At: ms, Point: "too early", Node: "n2", Nth: 1},
@@ -354,16 +354,17 @@ func TestAnchors(t *testing.T) {
 		fault("kill", "n2", "often", 5*time.Second, of("n1"), nth(40), later(time.Second)),
 		fault("kill", "here", "often", 5*time.Second, of("n2"), nth(41), later(50*ms)),
 	}
-	if got := nemesis.Anchors(f, 2*time.Second, "n2", passages, time.Second); !slices.Equal(got, want) {
+	if got := nemesis.Anchors(f, 2*time.Second, "n2", hits, time.Second); !slices.Equal(got, want) {
 		t.Errorf("got\n%+v\nwant\n%+v", got, want)
 	}
 }
 
 func TestPointsAreUniqueAndComplete(t *testing.T) {
 	seen := map[string]bool{}
-	for _, p := range cast().AllPoints() {
+	for _, p := range topology().AllPoints() {
 		if seen[p.Name] || p.About == "" || (p.Event.Kind == trace.KindNone) == (p.Disk.Op == "") {
-			t.Errorf("%+v", p)
+			t.Errorf("AllPoints() has %+v, want a unique name, a description, and either an event or a disk operation",
+				p)
 		}
 		seen[p.Name] = true
 	}
@@ -389,10 +390,10 @@ func TestNarrower(t *testing.T) {
 	}
 	var got []string
 	for len(faults) > 0 {
-		all := cast().Narrower(faults)
+		all := topology().Narrower(faults)
 		faults = nil
 		for _, c := range all {
-			if err := cast().Check(c.Case[0], time.Minute); err != nil {
+			if err := topology().Check(c.Case[0], time.Minute); err != nil {
 				t.Errorf("%s: %v", c.What, err)
 			}
 			got, faults = append(got, c.What), c.Case
@@ -429,13 +430,13 @@ func TestFewerKinds(t *testing.T) {
 		"few": many[:7], "of one kind": faults("kill", "kill", "kill", "kill", "kill", "kill", "kill", "kill"),
 	} {
 		if got := nemesis.FewerKinds(few); len(got) > 0 {
-			t.Errorf("%s: %v", about, got)
+			t.Errorf("%s: FewerKinds() = %v, want none", about, got)
 		}
 	}
 }
 
 func TestWordsOfLosses(t *testing.T) {
-	struck := nemesis.Struck{Text: "power failure of a, b"}
+	injected := nemesis.Struck{Text: "power failure of a, b"}
 	for _, want := range []string{
 		"power failure of a, b",
 		"power failure of a, b; x0 lost y",
@@ -443,10 +444,10 @@ func TestWordsOfLosses(t *testing.T) {
 		"power failure of a, b; x0 lost y; x1 lost y; x2 lost y",
 		"power failure of a, b; x0 lost y; x1 lost y; x2 lost y; more nodes that lost data: 1",
 	} {
-		if got := struck.Words(); got != want {
+		if got := injected.Words(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		struck.Lost = append(struck.Lost, fmt.Sprintf("x%d lost y", len(struck.Lost)))
+		injected.Lost = append(injected.Lost, fmt.Sprintf("x%d lost y", len(injected.Lost)))
 	}
 }
 
@@ -455,7 +456,7 @@ func TestReached(t *testing.T) {
 		{At: 2 * time.Second, Point: "elected"}, {At: 2*time.Second + 50*ms, Point: "restored"},
 		{At: 9 * time.Second, Point: "elected"},
 	}
-	struck := []nemesis.Struck{
+	injected := []nemesis.Struck{
 		{At: time.Second, Until: 3 * time.Second, Kind: "partition", Shape: "halves"},
 		{At: 5 * time.Second, Until: 6 * time.Second, Kind: "partition", Shape: "ring"},
 		{At: 8 * time.Second, Kind: "kill"},
@@ -465,7 +466,7 @@ func TestReached(t *testing.T) {
 		"fault kill ×1", "fault partition halves ×1", "fault partition ring ×1", "restored during partition halves",
 		"restored ×1",
 	}
-	if got := nemesis.Reached(passed, struck); !slices.Equal(got, want) {
+	if got := nemesis.Reached(passed, injected); !slices.Equal(got, want) {
 		t.Errorf("got\n%q\nwant\n%q", got, want)
 	}
 }

@@ -12,13 +12,13 @@ import (
 	"tribune/sim/simnet"
 )
 
-// panics are stories in which code of the simulator panics. The name is in the first line of the run's output.
-func panics() map[string]story {
-	return map[string]story{
+// panics are test cases in which code of the simulator panics. The name is in the first line of the run's output.
+func panics() map[string]testCase {
+	return map[string]testCase{
 		"the fault broken panics: no such file": {
 			faults: []nemesis.Fault{{Kind: "broken", At: nemesis.Duration{Duration: time.Second}}},
 		},
-		"the network rule narrow for a packet from ": {program: talk, told: func(s *scene) {
+		"the network rule narrow for a packet from ": {program: talk, check: func(s *fixture) {
 			s.Net().Add(simnet.Rule{Name: "narrow", Start: func() simnet.Decide { panic("no width") }})
 			time.Sleep(time.Second)
 		}},

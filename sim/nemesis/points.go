@@ -11,7 +11,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// Point is a trigger: an event at which a fault may strike. It matches an event of the trace or a
+// Point is a trigger: an event at which a fault may fire. It matches an event of the trace or a
 // disk operation, both visible to the world, so that the program needs no hooks.
 type Point struct {
 	Name  string
@@ -80,7 +80,7 @@ func Points() []Point {
 		},
 		{
 			Name: "fault-ends", About: "another fault ends", World: true, Takes: "line",
-			Event: EventMatch{Kind: trace.Fault, Text: `^` + over},
+			Event: EventMatch{Kind: trace.Fault, Text: `^` + endedPrefix},
 		},
 	},
 		disk("file-create", "create", "create a file", "created a file"),
@@ -92,14 +92,14 @@ func Points() []Point {
 		disk("dir-sync", "syncdir", "sync a directory", "synced a directory"))
 }
 
-// AllPoints lists all triggers for faults of the cast, sorted by name.
+// AllPoints lists all triggers for faults of the topology, sorted by name.
 func (c Cast) AllPoints() []Point {
 	all := slices.Concat(Points(), c.Points)
 	slices.SortFunc(all, func(a, b Point) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
 
-// notable reports if random faults use the trigger: it needs no file or line, and is not hit
+// notable reports whether random faults use the trigger: it needs no file or line, and is not hit
 // by every packet.
 func (p Point) notable() bool {
 	return !p.World && p.Takes == "" && p.Event.Kind != trace.NetDeliver && p.Event.Kind != trace.NetDrop
@@ -114,7 +114,7 @@ func (c Cast) point(name string) (Point, bool) {
 	return all[i], true
 }
 
-// HasPeer reports if the event has a node on the other side.
+// HasPeer reports whether the event has a node on the other side.
 func (p Point) HasPeer() bool { return p.Event.Peer || strings.Contains(p.Event.Text, "(?P<peer>") }
 
 // Watch finds the hits of one trigger, optionally limited to some files or lines.
@@ -127,7 +127,7 @@ type Watch struct {
 }
 
 // NewWatch returns a watch for a trigger, a file pattern and a regular expression for lines; both
-// may be empty. It panics if an expression is invalid; Check finds such mistakes.
+// may be empty. It panics if an expression is invalid; Check finds such errors.
 func NewWatch(p Point, file, line string) *Watch {
 	w := &Watch{point: p, file: p.Disk.File, last: map[string]string{}}
 	if file != "" && p.Takes == "file!" {
@@ -141,7 +141,7 @@ func NewWatch(p Point, file, line string) *Watch {
 	return w
 }
 
-// Event reports if an event hits the trigger, and the word for the node on the other side, if
+// Event reports whether an event hits the trigger, and the word for the node on the other side, if
 // there is one.
 func (w *Watch) Event(e trace.Event) (peer string, passed bool) {
 	m := w.point.Event
@@ -150,7 +150,7 @@ func (w *Watch) Event(e trace.Event) (peer string, passed bool) {
 		return "", false
 	case w.line != nil && !w.line.MatchString(e.Text):
 		return "", false
-	case w.point.Name == "fault-begins" && strings.HasPrefix(e.Text, over):
+	case w.point.Name == "fault-begins" && strings.HasPrefix(e.Text, endedPrefix):
 		return "", false
 	}
 	if m.Peer {
@@ -169,7 +169,7 @@ func (w *Watch) Event(e trace.Event) (peer string, passed bool) {
 	return peer, true
 }
 
-// Operation reports if a disk operation hits the trigger.
+// Operation reports whether a disk operation hits the trigger.
 func (w *Watch) Operation(o simdisk.Operation, d *simdisk.Disk) bool {
 	m := w.point.Disk
 	if m.Op == "" || o.Op != m.Op || o.After != m.After || o.Err != nil || !simdisk.Matches(w.file, o.Name) {

@@ -21,7 +21,7 @@ type Mix struct {
 
 	Aimed  int     // percentage of faults with a trigger instead of a time
 	Points []Point // their triggers; only the notable ones are used
-	// Together is the percentage of faults that strike when another one begins. In reality, faults
+	// Together is the percentage of faults that fire when another one begins. In reality, faults
 	// with a common cause, such as a broken switch, happen together.
 	Together int
 }
@@ -54,7 +54,7 @@ func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
 		f.For.Duration = LogUniform(r, end/100, end/6)
 		f.Jitter.Duration = f.Every.Duration / 4
 		f.Target = m.Targets[r.IntN(len(m.Targets))]
-		d := drawn{strength: r.Float64(), shape: m.Shapes[r.IntN(len(m.Shapes))], back: r.IntN(2) == 0}
+		d := randomParams{strength: r.Float64(), shape: m.Shapes[r.IntN(len(m.Shapes))], back: r.IntN(2) == 0}
 		if known, _ := (Cast{}).kind(kind); known.draw != nil {
 			known.draw(&f, d)
 		}
@@ -87,13 +87,13 @@ func Some(r *rand.Rand, n int, end time.Duration, m Mix) []Fault {
 	return all[:min(n, len(all))]
 }
 
-// Within adds some of more to the faults if they are fewer than least, and removes some if they are more than most.
-func Within(r *rand.Rand, faults, more []Fault, least, most int) []Fault {
-	for len(faults) < least && len(more) > 0 {
+// Within adds some of more to the faults if they are fewer than lo, and removes some if they are more than hi.
+func Within(r *rand.Rand, faults, more []Fault, lo, hi int) []Fault {
+	for len(faults) < lo && len(more) > 0 {
 		faults = append(faults, more[0])
 		more = more[1:]
 	}
-	for len(faults) > most && len(faults) > 0 {
+	for len(faults) > hi && len(faults) > 0 {
 		i := r.IntN(len(faults))
 		faults = slices.Delete(faults, i, i+1)
 	}
@@ -118,7 +118,7 @@ func (m Mix) notable() []Point {
 	return slices.DeleteFunc(slices.Clone(m.Points), func(p Point) bool { return !p.notable() })
 }
 
-// drawTogether makes some of the faults strike when another one begins.
+// drawTogether makes some of the faults fire when another one begins.
 func (f *Fault) drawTogether(m Mix, r *rand.Rand) {
 	if m.Together == 0 {
 		return
@@ -139,7 +139,7 @@ func (f *Fault) drawTogether(m Mix, r *rand.Rand) {
 	}
 }
 
-// drawTrigger gives some of the faults a trigger. They strike only a few times, since their strikes
+// drawTrigger gives some of the faults a trigger. They fire only a few times, since their injections
 // may follow each other closely.
 func (f *Fault) drawTrigger(m Mix, r *rand.Rand) {
 	points := m.notable()
@@ -147,7 +147,7 @@ func (f *Fault) drawTrigger(m Mix, r *rand.Rand) {
 		return
 	}
 	p := points[r.IntN(len(points))]
-	aimed := r.IntN(100) < m.Aimed
+	triggered := r.IntN(100) < m.Aimed
 	end := r.IntN(4)
 	nth := 1 + r.IntN(3)
 	times := 1 + r.IntN(3)
@@ -155,7 +155,7 @@ func (f *Fault) drawTrigger(m Mix, r *rand.Rand) {
 	if atOnce := r.IntN(2) == 0; atOnce {
 		after = 0
 	}
-	if !aimed {
+	if !triggered {
 		return
 	}
 	f.On = p.Name

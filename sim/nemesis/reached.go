@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// soon is the longest time between two hits that count as one after the other.
-const soon = 100 * time.Millisecond
+// successionWindow is the longest time between two hits that count as one after the other.
+const successionWindow = 100 * time.Millisecond
 
 // Reached names the states that a run reached, sorted: faults and triggers with the power of two
 // below their count, triggers hit during a fault, and pairs of triggers hit soon after each other.
 // Partitions differ by shape.
-func Reached(passed []Passage, struck []Struck) []string {
+func Reached(passed []Passage, injected []Struck) []string {
 	states := map[string]bool{}
 	count := map[string]int{}
 	again := func(what string) {
@@ -21,17 +21,17 @@ func Reached(passed []Passage, struck []Struck) []string {
 			states[fmt.Sprintf("%s ×%d", what, n)] = true
 		}
 	}
-	for _, s := range struck {
+	for _, s := range injected {
 		again("fault " + s.label())
 	}
 	for i, p := range passed {
 		again(p.Point)
-		for _, s := range struck {
+		for _, s := range injected {
 			if s.At <= p.At && (p.At <= s.Until || s.Until == 0) {
 				states[p.Point+" during "+s.label()] = true
 			}
 		}
-		if i > 0 && passed[i-1].Point != p.Point && p.At-passed[i-1].At <= soon {
+		if i > 0 && passed[i-1].Point != p.Point && p.At-passed[i-1].At <= successionWindow {
 			states[passed[i-1].Point+", then "+p.Point] = true
 		}
 	}

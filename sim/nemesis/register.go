@@ -25,18 +25,18 @@ type Passage struct {
 type Register struct {
 	nodes   []string
 	watches []*Watch
-	most    int
+	limit   int
 
-	mu       detrt.Mutex
-	counts   [][]int // by watch and node
-	passages []Passage
+	mu     detrt.Mutex
+	counts [][]int // by watch and node
+	hits   []Passage
 }
 
-// NewRegister returns a register of the cast's notable triggers (Cast.NotablePoints). It records
-// the first most hits of each trigger and node. Create it before the world, so that it does not
+// NewRegister returns a register of the topology's notable triggers (Cast.NotablePoints). It records
+// the first limit hits of each trigger and node. Create it before the world, so that it does not
 // change the run.
-func NewRegister(c Cast, most int) *Register {
-	r := &Register{nodes: c.members(), most: most}
+func NewRegister(c Cast, limit int) *Register {
+	r := &Register{nodes: c.members(), limit: limit}
 	for _, p := range c.AllPoints() {
 		if p.notable() {
 			r.watches = append(r.watches, NewWatch(p, "", ""))
@@ -61,7 +61,7 @@ func (r *Register) Attach(w *sim.World) {
 func (r *Register) Passages() []Passage {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.passages)
+	return slices.Clone(r.hits)
 }
 
 func (r *Register) event(e trace.Event) {
@@ -92,19 +92,19 @@ func (r *Register) note(watch int, at time.Duration, node string) {
 	if i < 0 {
 		return
 	}
-	if r.counts[watch][i]++; r.counts[watch][i] <= r.most {
-		r.passages = append(r.passages, Passage{at, r.watches[watch].point.Name, node, r.counts[watch][i]})
+	if r.counts[watch][i]++; r.counts[watch][i] <= r.limit {
+		r.hits = append(r.hits, Passage{at, r.watches[watch].point.Name, node, r.counts[watch][i]})
 	}
 }
 
-// Anchors replaces the time of a fault by triggers. The fault struck once at the time struck, and
+// Anchors replaces the time of a fault by triggers. The fault was injected once, at the given time, and
 // its target was the node hit. Each result has one of the triggers hit at most limit before. Rare
 // triggers come first, then the nearest ones. If the node hit the trigger itself, the target is
 // "here".
-func Anchors(f Fault, struck time.Duration, hit string, passages []Passage, limit time.Duration) []Fault {
+func Anchors(f Fault, injected time.Duration, hit string, hits []Passage, limit time.Duration) []Fault {
 	var near []Passage
-	for _, p := range passages {
-		if after := struck - p.At; after >= 0 && after <= limit {
+	for _, p := range hits {
+		if after := injected - p.At; after >= 0 && after <= limit {
 			near = append(near, p)
 		}
 	}
@@ -117,7 +117,7 @@ func Anchors(f Fault, struck time.Duration, hit string, passages []Passage, limi
 		a.At = Duration{}
 		a.Every = Duration{}
 		a.Jitter = Duration{}
-		a.Aim = Aim{On: p.Point, Of: p.Node, Nth: p.Nth, After: Duration{Duration: struck - p.At}}
+		a.Aim = Aim{On: p.Point, Of: p.Node, Nth: p.Nth, After: Duration{Duration: injected - p.At}}
 		if hit == p.Node && a.Target != "" {
 			a.Target = here
 		}

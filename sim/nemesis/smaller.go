@@ -49,7 +49,7 @@ func (c Cast) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink.Can
 	for _, rest := range shrink.Without(faults) {
 		s.add(fmt.Sprintf("%d of %d faults", len(rest), len(faults)), rest)
 	}
-	s.singly(c.Draw(faults, seed, end))
+	s.splitRepeated(c.Draw(faults, seed, end))
 	return s.all
 }
 
@@ -80,26 +80,26 @@ func (s *smaller) change(i int, f Fault, what string) {
 	s.add(f.Kind+" "+what, faults)
 }
 
-// singly replaces a repeated fault by its strikes.
-func (s *smaller) singly(strikes []Strike) {
+// splitRepeated replaces a repeated fault by its injections.
+func (s *smaller) splitRepeated(injections []Strike) {
 	for i, id := range IDs(s.faults) {
 		if s.faults[i].Every.Duration <= 0 {
 			continue
 		}
 		var single []Fault
-		for _, strike := range strikes {
-			if strike.ID == id {
-				single = append(single, strike.Once())
+		for _, inject := range injections {
+			if inject.ID == id {
+				single = append(single, inject.Once())
 			}
 		}
-		s.add(fmt.Sprintf("%s: %d strikes one by one", s.faults[i].Kind, len(single)),
+		s.add(fmt.Sprintf("%s: %d separate injections", s.faults[i].Kind, len(single)),
 			slices.Concat(s.faults[:i], single, s.faults[i+1:]))
 	}
 }
 
-// Once returns a fault that repeats this strike alone: at the same time, on the same node, in the
+// Once returns a fault that repeats this injection alone: at the same time, on the same node, in the
 // same direction. The members of a majority or of a partition's halves, and the lost packets, are
-// drawn anew, since it is a different fault.
+// drawn again, since it is a different fault.
 func (s Strike) Once() Fault {
 	f := s.Fault
 	f.At.Duration = s.Begin
@@ -121,14 +121,14 @@ func (s Strike) Once() Fault {
 	return f
 }
 
-// shortest is the minimum duration of a shortened fault.
-const shortest = 10 * time.Millisecond
+// minDuration is the minimum duration of a shortened fault.
+const minDuration = 10 * time.Millisecond
 
 func (s *smaller) milder() {
 	for i, f := range s.faults {
 		whole := f.For.Duration
-		for _, length := range []time.Duration{shortest, whole / 4, whole / 2} {
-			if length >= shortest && length < whole {
+		for _, length := range []time.Duration{minDuration, whole / 4, whole / 2} {
+			if length >= minDuration && length < whole {
 				f.For.Duration = length
 				s.change(i, f, fmt.Sprintf("for %v", length))
 			}
@@ -136,7 +136,7 @@ func (s *smaller) milder() {
 	}
 }
 
-// simpler removes details: the number of strikes, the number of the hit, delays, and duplicated or
+// simpler removes details: the number of injections, the number of the hit, delays, and duplicated or
 // reordered packets.
 func (s *smaller) simpler() {
 	for i, f := range s.faults {

@@ -21,11 +21,11 @@ import (
 type Aim struct {
 	On string `yaml:"on" takes:"word"` // the trigger (Points)
 	// Of is the node that must hit the trigger, "servers" or another word of the Cast; "" for any
-	// node of the cast.
+	// node of the topology.
 	Of    string   `yaml:"of"`
-	Nth   int      `yaml:"nth" takes:"positive"`   // strike at the nth hit; 0 counts as 1
-	Times int      `yaml:"times" takes:"positive"` // number of strikes, at consecutive hits; 0 counts as 1
-	After Duration `yaml:"after"`                  // delay after the hit; 0: strike at that instant
+	Nth   int      `yaml:"nth" takes:"positive"`   // fire at the nth hit; 0 counts as 1
+	Times int      `yaml:"times" takes:"positive"` // number of injections, at consecutive hits; 0 counts as 1
+	After Duration `yaml:"after"`                  // delay after the hit; 0: fire at that instant
 	Line  string   `yaml:"line"`                   // a regular expression, for triggers that accept a line
 }
 
@@ -54,21 +54,21 @@ type triggers struct {
 	all     []*armed
 }
 
-// Aim arms the strikes with a trigger. It makes the world report only the events that they need.
+// Aim arms the injections with a trigger. It makes the world report only the events that they need.
 // Call it once, before the first node starts.
-func (n *Nemesis) Aim(strikes []Strike) {
+func (n *Nemesis) Aim(injections []Strike) {
 	t := &triggers{nemesis: n}
 	byFault := map[string]*armed{}
 	level := slog.LevelInfo
 	events := false
 	disks := false
-	for _, s := range strikes {
+	for _, s := range injections {
 		if s.On == "" {
 			continue
 		}
 		m := byFault[s.ID]
 		if m == nil {
-			m = n.cast.arm(s)
+			m = n.topology.arm(s)
 			byFault[s.ID] = m
 			t.all = append(t.all, m)
 			p := m.watch.point
@@ -132,7 +132,7 @@ func (t *triggers) observe(e trace.Event, fault string) {
 		}
 		if word, ok := m.watch.Event(e); ok {
 			if s, ok := t.hit(m, e.Node, word); ok {
-				t.strike(s.Later, []Strike{s}, nil)
+				t.inject(s.Later, []Strike{s}, nil)
 			}
 		}
 	}
@@ -153,7 +153,7 @@ func (t *triggers) operation(node *sim.Node, o simdisk.Operation) <-chan struct{
 		}
 		switch s, ok := t.hit(m, o.Disk, ""); {
 		case ok && s.Later > 0:
-			t.strike(s.Later, []Strike{s}, nil)
+			t.inject(s.Later, []Strike{s}, nil)
 		case ok:
 			now = append(now, s)
 		}
@@ -162,17 +162,17 @@ func (t *triggers) operation(node *sim.Node, o simdisk.Operation) <-chan struct{
 		return nil
 	}
 	done := make(chan struct{})
-	t.strike(0, now, done)
+	t.inject(0, now, done)
 	return done
 }
 
-// strike starts strikes on a goroutine of the world, since the node that hit the trigger may be
+// inject starts injections on a goroutine of the world, since the node that hit the trigger may be
 // their target.
-func (t *triggers) strike(later time.Duration, strikes []Strike, done chan<- struct{}) {
+func (t *triggers) inject(later time.Duration, injections []Strike, done chan<- struct{}) {
 	w := t.nemesis.world
 	w.After(later, func() {
 		w.Go(func() {
-			for _, s := range strikes {
+			for _, s := range injections {
 				t.nemesis.Strike(s)
 			}
 			if done != nil {
@@ -182,7 +182,7 @@ func (t *triggers) strike(later time.Duration, strikes []Strike, done chan<- str
 	})
 }
 
-// hit counts a hit by a node, and returns the strike that is due.
+// hit counts a hit by a node, and returns the injection that is due.
 func (t *triggers) hit(m *armed, node, word string) (s Strike, due bool) {
 	n := t.nemesis
 	s = m.waiting[0]
@@ -195,10 +195,10 @@ func (t *triggers) hit(m *armed, node, word string) (s Strike, due bool) {
 		case here:
 			s.Hits[i] = node
 		case peer:
-			if s.Hits[i] = word; !slices.Contains(n.cast.members(), word) {
+			if s.Hits[i] = word; !slices.Contains(n.topology.members(), word) {
 				s.Hits[i] = n.cluster.Who(word)
 			}
-			if !slices.Contains(n.cast.members(), s.Hits[i]) {
+			if !slices.Contains(n.topology.members(), s.Hits[i]) {
 				return s, false
 			}
 		}
@@ -243,10 +243,10 @@ func (c *checker) trigger() {
 		}
 		return
 	}
-	p, known := c.cast.point(f.On)
+	p, known := c.topology.point(f.On)
 	if !known {
 		c.fail("on", "on: there is no trigger %q; simctl points lists them%s", f.On,
-			casefile.DidYouMean(f.On, c.cast.triggerNames()))
+			casefile.DidYouMean(f.On, c.topology.triggerNames()))
 		return
 	}
 	switch {
@@ -256,8 +256,8 @@ func (c *checker) trigger() {
 		c.fail("", "nth and times count from 1")
 	case f.After.Duration < 0:
 		c.fail("after", "after: %v is negative", f.After)
-	case f.Times > mostStrikes:
-		c.fail("times", "times: %d strikes are more than %d", f.Times, mostStrikes)
+	case f.Times > maxInjections:
+		c.fail("times", "times: %d injections are more than %d", f.Times, maxInjections)
 	case p.World && (f.Target == here || f.otherEnd() == here || f.Of != ""):
 		c.fail("on", "on: %s belongs to no node, so the fault takes no of, and no target \"here\"", f.On)
 	}
@@ -266,16 +266,16 @@ func (c *checker) trigger() {
 			c.fail(field, "%s: the trigger %q has no peer", field, f.On)
 		}
 	}
-	nodes, role := c.cast.nodesOf(f.Of)
-	if role == "" && (len(nodes) == 0 || !slices.Contains(c.cast.members(), nodes[0])) {
-		c.fail("of", "of: there is no server %q; there are %s%s", f.Of, strings.Join(c.cast.Servers, ", "),
-			casefile.DidYouMean(f.Of, c.cast.words()))
+	nodes, role := c.topology.nodesOf(f.Of)
+	if role == "" && (len(nodes) == 0 || !slices.Contains(c.topology.members(), nodes[0])) {
+		c.fail("of", "of: there is no server %q; there are %s%s", f.Of, strings.Join(c.topology.Servers, ", "),
+			casefile.DidYouMean(f.Of, c.topology.words()))
 	}
 	c.takes("line", f.Line, p)
 	if _, err := regexp.Compile(f.Line); err != nil {
 		c.fail("line", "line: %q is not a valid regular expression", f.Line)
 	}
-	if kind, _ := c.cast.kind(f.Kind); !slices.Contains(kind.Takes, "file") {
+	if kind, _ := c.topology.kind(f.Kind); !slices.Contains(kind.Takes, "file") {
 		c.takes("file", f.File, p)
 	}
 	if _, err := path.Match(f.File, ""); err != nil {
@@ -293,7 +293,7 @@ func (c *checker) takes(field, value string, p Point) {
 	}
 }
 
-// When describes the trigger of a strike.
+// When describes the trigger of an injection.
 func (c Cast) When(s Strike) string {
 	p, _ := c.point(s.On)
 	subject := s.Of

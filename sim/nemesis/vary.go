@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// mostChanges is the maximum number of changes by Vary.
-const mostChanges = 4
+// maxChanges is the maximum number of changes by Vary.
+const maxChanges = 4
 
 // Vary draws a variation of faults. It removes faults, adds new ones or ones from a second list, and
 // changes times, durations, targets and triggers.
 func Vary(r *rand.Rand, faults, others []Fault, end time.Duration, m Mix) []Fault {
 	varied := slices.Clone(faults)
-	for range 1 + r.IntN(mostChanges) {
+	for range 1 + r.IntN(maxChanges) {
 		change := r.IntN(8)
 		if len(varied) == 0 {
 			change = 0

@@ -77,14 +77,14 @@ func (w *writer) locate(p Patch) (string, error) {
 	if w.roots.Library == nil {
 		return "", w.wrong(p, "libraries cannot be patched in this build")
 	}
-	folder, module, root, err := w.roots.Library(pkg)
+	dir, module, root, err := w.roots.Library(pkg)
 	if err != nil {
 		return "", w.wrong(p, err.Error())
 	}
 	if w.roots.Cache == "" || strings.HasPrefix(root, w.roots.Cache+string(filepath.Separator)) {
 		w.libraries[module] = root
 	}
-	return filepath.Join(folder, file), nil
+	return filepath.Join(dir, file), nil
 }
 
 // standard reports whether a package is one of the standard library: its path begins with a folder of it.

@@ -31,7 +31,8 @@ func TestReceiveReturnsTheSentParts(t *testing.T) {
 	f, err := receive(out, l, &result)
 	if err != nil || f.Fingerprint != "f00d" || result != "fine" || progress != 7 || line != "hello" ||
 		events.String() != "events" {
-		t.Errorf("%v: %+v, %q, %d, %q, %q", err, f, result, progress, line, events.String())
+		t.Errorf("receive() = %+v, %v with result %q, progress %d, log %q, trace %q; want what was sent",
+			f, err, result, progress, line, events.String())
 	}
 }
 
@@ -51,7 +52,7 @@ func TestReceiveRefusal(t *testing.T) {
 	})
 	refused := (*refusal)(nil)
 	if _, err := receive(out, Listener[any]{}, nil); !errors.As(err, &refused) || err.Error() != "no such call" {
-		t.Error(err)
+		t.Errorf("receive() = %v, want the refusal \"no such call\"", err)
 	}
 }
 
@@ -67,7 +68,7 @@ func TestReceiveEndsWhenTraceIsNotKept(t *testing.T) {
 	})
 	if _, err := receive(out, Listener[any]{Trace: full{}}, nil); !errors.Is(err, io.ErrShortWrite) ||
 		errors.Is(err, errNoResult) {
-		t.Error(err)
+		t.Errorf("receive() = %v, want only io.ErrShortWrite", err)
 	}
 }
 
@@ -75,7 +76,8 @@ func TestDeathNamesItsCause(t *testing.T) {
 	for output, want := range map[string]string{"": "exit status 2", "panic: no lock\n\ngoroutine 1:": "panic: no lock"} {
 		d := &Death{Name: "tiny", Seed: 7, Err: errors.New("exit status 2"), Output: output}
 		if d.Cause() != want || !strings.HasPrefix(d.Error(), "tiny, seed 7: exit status 2") {
-			t.Errorf("%q: %q, %q", output, d.Cause(), d.Error())
+			t.Errorf("output %q: Cause() = %q, Error() = %q; want cause %q and an error that names the run",
+				output, d.Cause(), d.Error(), want)
 		}
 	}
 }

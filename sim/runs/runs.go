@@ -4,7 +4,7 @@
 //   - system.go: the run itself, in its process, and the interface of the system.
 //   - message.go: the messages between both processes.
 //
-// A run has two phases. In the first one faults strike. Then all faults end, and the system must
+// A run has two phases. In the first one faults are injected. Then all faults end, and the system must
 // recover. A [System] defines the programs of the nodes, the work of their clients, and the content
 // of the result.
 package runs
@@ -50,7 +50,7 @@ type Facts struct {
 	Fingerprint string
 	Virtual     time.Duration
 	Healed      time.Duration // the end of all faults
-	Events      uint64        // of the world's agenda
+	Events      uint64        // of the world's event queue
 	Carried     uint64        // bytes that the network delivered
 	PeakMemory  uint64        // bytes of the run's process, resident
 	Faults      []nemesis.Struck
@@ -98,9 +98,9 @@ func Run[P any](ctx context.Context, o Order, l Listener[P], result any) (Facts,
 	if err != nil {
 		return Facts{}, err
 	}
-	var complaints bytes.Buffer
+	var stderr bytes.Buffer
 	child, err := launch.Spawn(ctx, launch.Spec{Binary: o.Binary, Main: o.Child, Input: text, Perturb: o.Perturb,
-		Stderr: &complaints, Watch: o.Watch})
+		Stderr: &stderr, Watch: o.Watch})
 	if err != nil {
 		return Facts{}, err
 	}
@@ -109,7 +109,7 @@ func Run[P any](ctx context.Context, o Order, l Listener[P], result any) (Facts,
 		child.Kill()
 	}
 	werr := child.Wait()
-	facts.Stderr = strings.TrimSpace(complaints.String())
+	facts.Stderr = strings.TrimSpace(stderr.String())
 	refused := (*refusal)(nil)
 	switch {
 	case errors.As(err, &refused):

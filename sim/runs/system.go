@@ -22,7 +22,7 @@ type System interface {
 	Nemesis() *nemesis.Nemesis
 	// Start starts the nodes and their clients.
 	Start()
-	// Calm is called at the end of the phase with faults, just before they end.
+	// Calm is called at the end of the fault phase, just before the faults end.
 	Calm()
 	// Recover is the phase after all faults have ended. It returns when the clients are done.
 	Recover(healed time.Duration)
@@ -38,7 +38,7 @@ type Plan struct {
 	World    sim.Options  // the run sets Trace, Stop and Refused
 	Cast     nemesis.Cast // the run records its triggers
 	Strikes  []nemesis.Strike
-	Duration time.Duration // of the phase with faults
+	Duration time.Duration // of the fault phase
 	// New creates the nodes, and the faults with their triggers armed (nemesis.Aim).
 	New func(*sim.World) System
 }
@@ -123,7 +123,7 @@ func (r *run) main() error {
 	return r.out.json(partResult, r.result)
 }
 
-// phases is the run: a phase with faults, and a phase in which the system must recover.
+// phases is the run: a fault phase, and a phase in which the system must recover.
 func (r *run) phases() {
 	n := r.system.Nemesis()
 	r.system.Start()

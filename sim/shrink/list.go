@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// List collects smaller cases of one case, the boldest first, for Options.Candidates.
+// List collects smaller cases of one case, the largest reduction first, for Options.Candidates.
 type List[C any] struct {
 	From C
 	// Seed returns the place of a case's seed.
 	Seed func(*C) *uint64
 	// Seeds is the number of seeds with which each added case is listed; 0: its own seed alone. Large
-	// cases are chaotic: an unrelated change can hide a failure. So a bold step is worth several seeds.
+	// cases are chaotic: an unrelated change can hide a failure. So a large step is worth several seeds.
 	Seeds int
-	// Valid reports if a changed case can run, and may repair it first; nil: every case can run.
+	// Valid reports whether a changed case can run, and may repair it first; nil: every case can run.
 	Valid func(*C) bool
 
 	All []Candidate[C]
@@ -49,11 +49,11 @@ func Seeds(own uint64, n int) []uint64 {
 	return all
 }
 
-// Shorter returns a quarter, a half, three quarters and nine tenths of d, in whole seconds and not below least.
-func Shorter(d, least time.Duration) []time.Duration {
+// Shorter returns a quarter, a half, three quarters and nine tenths of d, in whole seconds and not below minimum.
+func Shorter(d, minimum time.Duration) []time.Duration {
 	var all []time.Duration
 	for _, part := range []time.Duration{d / 4, d / 2, d * 3 / 4, d * 9 / 10} {
-		if part = part.Round(time.Second); part >= least && part < d {
+		if part = part.Round(time.Second); part >= minimum && part < d {
 			all = append(all, part)
 		}
 	}
@@ -61,21 +61,21 @@ func Shorter(d, least time.Duration) []time.Duration {
 }
 
 // Shorter adds a case for each [Shorter] phase of faults.
-func (l *List[C]) Shorter(least time.Duration, of func(*C) *time.Duration) {
-	for _, part := range Shorter(*of(&l.From), least) {
+func (l *List[C]) Shorter(minimum time.Duration, of func(*C) *time.Duration) {
+	for _, part := range Shorter(*of(&l.From), minimum) {
 		l.Add(fmt.Sprintf("faults for %v", part), func(c *C) { *of(c) = part })
 	}
 }
 
-// Halves adds a case with half of a number, and one with one less, both not below least.
-func (l *List[C]) Halves(what string, least int, of func(*C) *int) {
-	l.Fewer(what, least, *of(&l.From), func(c *C, n int) { *of(c) = n })
+// Halves adds a case with half of a number, and one with one less, both not below minimum.
+func (l *List[C]) Halves(what string, minimum int, of func(*C) *int) {
+	l.Fewer(what, minimum, *of(&l.From), func(c *C, n int) { *of(c) = n })
 }
 
 // Fewer is Halves for a number n that set sets.
-func (l *List[C]) Fewer(what string, least, n int, set func(c *C, n int)) {
+func (l *List[C]) Fewer(what string, minimum, n int, set func(c *C, n int)) {
 	for _, fewer := range []int{n / 2, n - 1} {
-		if fewer >= least && (fewer == n/2 || n/2 < n-1) {
+		if fewer >= minimum && (fewer == n/2 || n/2 < n-1) {
 			l.Add(fmt.Sprintf("%d %s", fewer, what), func(c *C) { set(c, fewer) })
 		}
 	}
@@ -83,7 +83,7 @@ func (l *List[C]) Fewer(what string, least, n int, set func(c *C, n int)) {
 
 // Part is a part of a case that has a default.
 type Part[C any] struct {
-	What string       // the default in words: "the usual network"
+	What string       // the default in words: "the default network"
 	Of   func(*C) any // a pointer to the part
 }
 
@@ -91,9 +91,9 @@ type Part[C any] struct {
 func (l *List[C]) Usual(defaults C, parts []Part[C]) {
 	for _, part := range parts {
 		value := reflect.ValueOf(part.Of(&l.From)).Elem()
-		usual := reflect.ValueOf(part.Of(&defaults)).Elem()
-		if !reflect.DeepEqual(value.Interface(), usual.Interface()) {
-			l.Add(part.What, func(c *C) { reflect.ValueOf(part.Of(c)).Elem().Set(usual) })
+		def := reflect.ValueOf(part.Of(&defaults)).Elem()
+		if !reflect.DeepEqual(value.Interface(), def.Interface()) {
+			l.Add(part.What, func(c *C) { reflect.ValueOf(part.Of(c)).Elem().Set(def) })
 		}
 	}
 }

@@ -1,6 +1,6 @@
 // Package shrink reduces a failing case as long as it still fails.
 //
-// It does not know the content of a case. A function lists smaller cases, the boldest first. The
+// It does not know the content of a case. A function lists smaller cases, the largest reduction first. The
 // first one that fails replaces the case, and the search continues from there until none of the
 // list fails. The result is then minimal with respect to the list (Zeller, Hildebrandt: Simplifying
 // and Isolating Failure-Inducing Input, TSE 2002; MacIver, Donaldson: Test-Case Reduction via
@@ -21,9 +21,9 @@ type Candidate[C any] struct {
 
 // Options configure the search.
 type Options[C any] struct {
-	// Candidates lists smaller cases, the boldest first.
+	// Candidates lists smaller cases, the largest reduction first.
 	Candidates func(C) []Candidate[C]
-	// Fails reports if a case fails in the expected way. It is called from several goroutines
+	// Fails reports whether a case fails in the expected way. It is called from several goroutines
 	// at once. An error ends the search.
 	Fails func(context.Context, C) (bool, error)
 	// Key is equal for equal cases, so that none is tried twice.
@@ -41,14 +41,14 @@ func Smallest[C any](ctx context.Context, start C, o Options[C]) (C, error) {
 	tried := map[string]bool{o.Key(start): true}
 	// After a success the search continues at the same place of the list: earlier candidates have
 	// mostly failed to help. It returns to the beginning once at the end.
-	at, vain := 0, 0
+	at, futile := 0, 0
 	for ctx.Err() == nil {
 		all := o.Candidates(best)
-		if len(all) == 0 || vain >= len(all) {
+		if len(all) == 0 || futile >= len(all) {
 			return best, nil
 		}
 		at %= len(all)
-		batch, passed := fresh(all, at, len(all)-vain, max(o.Parallel, 1), tried, o.Key)
+		batch, passed := fresh(all, at, len(all)-futile, max(o.Parallel, 1), tried, o.Key)
 		taken, err := firstThatFails(ctx, batch, o)
 		if err != nil || ctx.Err() != nil {
 			if ctx.Err() != nil {
@@ -69,28 +69,28 @@ func Smallest[C any](ctx context.Context, start C, o Options[C]) (C, error) {
 		if taken >= 0 {
 			best = batch[taken].Case
 			at = batch[taken].at
-			vain = 0
+			futile = 0
 			continue
 		}
-		at, vain = at+passed, vain+passed
+		at, futile = at+passed, futile+passed
 	}
 	return best, nil
 }
 
-type placed[C any] struct {
+type indexed[C any] struct {
 	Candidate[C]
 	at int
 }
 
-// fresh returns up to most untried candidates from a place on, within a limit, and the number of
+// fresh returns up to limit untried candidates from a place on, within a limit, and the number of
 // candidates passed.
-func fresh[C any](all []Candidate[C], from, limit, most int, tried map[string]bool,
-	key func(C) string) (batch []placed[C], passed int) {
-	for passed < limit && len(batch) < most {
+func fresh[C any](all []Candidate[C], from, limit, maximum int, tried map[string]bool,
+	key func(C) string) (batch []indexed[C], passed int) {
+	for passed < limit && len(batch) < maximum {
 		at := (from + passed) % len(all)
 		passed++
 		if !tried[key(all[at].Case)] {
-			batch = append(batch, placed[C]{all[at], at})
+			batch = append(batch, indexed[C]{all[at], at})
 		}
 	}
 	return batch, passed
@@ -98,7 +98,7 @@ func fresh[C any](all []Candidate[C], from, limit, most int, tried map[string]bo
 
 // firstThatFails tries candidates in parallel and returns the first one in their order that fails,
 // or -1.
-func firstThatFails[C any](ctx context.Context, batch []placed[C], o Options[C]) (int, error) {
+func firstThatFails[C any](ctx context.Context, batch []indexed[C], o Options[C]) (int, error) {
 	// A failing candidate makes all later ones superfluous.
 	runs := make([]context.CancelFunc, len(batch))
 	contexts := make([]context.Context, len(batch))

@@ -123,7 +123,7 @@ func TestErrorReturnsBestSoFar(t *testing.T) {
 	}
 	got, err := shrink.Smallest(t.Context(), []int{1, 2, 3, 4, 5, 6, 7, 8}, o)
 	if !errors.Is(err, broken) || len(got) >= 8 {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("Smallest() = %v, %v; want fewer than 8 items and %v", got, err, broken)
 	}
 }
 
@@ -137,6 +137,6 @@ func TestContextEndReturnsBestSoFar(t *testing.T) {
 	}
 	got, err := shrink.Smallest(ctx, []int{1, 2, 3, 4, 5, 6, 7, 8}, o)
 	if err != nil || len(got) != 4 {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("Smallest() = %v, %v; want 4 items", got, err)
 	}
 }

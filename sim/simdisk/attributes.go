@@ -91,7 +91,7 @@ func (v View) Provide(dir string) {
 			d.number(next)
 			next.links = 1
 			at.live[p] = next
-			at.kept[p] = next
+			at.durableEntries[p] = next
 		}
 		at = at.live[p]
 	}
@@ -120,9 +120,9 @@ func Store(f fs.File, b []byte, at int64) {
 	}
 }
 
-// Load calls tell for each written page in a range of a file, with offsets relative to the range.
+// Load calls visit for each written page in a range of a file, with offsets relative to the range.
 // It takes no time, and observers do not see it.
-func Load(f fs.File, from, size int64, tell func(at int64, content []byte)) {
+func Load(f fs.File, from, size int64, visit func(at int64, content []byte)) {
 	x, ok := f.(*file)
 	if !ok {
 		return
@@ -133,7 +133,7 @@ func Load(f fs.File, from, size int64, tell func(at int64, content []byte)) {
 		begin := max(number*pageSize, from)
 		end := min((number+1)*pageSize, from+size, x.node.size)
 		if begin < end {
-			tell(begin-from, x.node.pages[number][begin-number*pageSize:end-number*pageSize])
+			visit(begin-from, x.node.pages[number][begin-number*pageSize:end-number*pageSize])
 		}
 	}
 }

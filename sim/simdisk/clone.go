@@ -37,9 +37,9 @@ func (n *inode) clone(copies map[*inode]*inode) *inode {
 		return copies[n]
 	}
 	c := &inode{
-		isDir: n.isDir, gone: n.gone, attributes: n.attributes, target: n.target, size: n.size, durable: n.durable,
+		isDir: n.isDir, unlinked: n.unlinked, attributes: n.attributes, target: n.target, size: n.size, durable: n.durable,
 		undo: maps.Clone(n.undo), lost: maps.Clone(n.lost), pages: maps.Clone(n.pages),
-		live: maps.Clone(n.live), kept: maps.Clone(n.kept), lengths: slices.Clone(n.lengths),
+		live: maps.Clone(n.live), durableEntries: maps.Clone(n.durableEntries), lengths: slices.Clone(n.lengths),
 	}
 	copies[n] = c
 	for at, page := range c.pages {
@@ -49,7 +49,7 @@ func (n *inode) clone(copies map[*inode]*inode) *inode {
 	for _, f := range n.syncing {
 		c.syncing = append(c.syncing, &flush{old: maps.Clone(f.old), size: f.size, past: slices.Clone(f.past)})
 	}
-	for _, names := range []map[string]*inode{c.live, c.kept} {
+	for _, names := range []map[string]*inode{c.live, c.durableEntries} {
 		for name, child := range names {
 			names[name] = child.clone(copies)
 		}
@@ -61,7 +61,7 @@ func (n *inode) clone(copies map[*inode]*inode) *inode {
 type FileInfo struct {
 	Path     string // without a leading slash
 	Size     int64  // bytes, as programs see it
-	Durable  int64  // bytes on the platter
+	Durable  int64  // bytes in stable storage
 	Unsynced int64  // bytes in sectors that were written and are not yet durable
 	// Unnamed marks a name that is not durable: a power failure may undo the file's creation or
 	// renaming.
@@ -76,7 +76,7 @@ func (d *Disk) Inventory() []FileInfo {
 	var walk func(dir string, n *inode, unnamed bool)
 	walk = func(dir string, n *inode, unnamed bool) {
 		for name, child := range n.live {
-			unnamed := unnamed || n.kept[name] != child
+			unnamed := unnamed || n.durableEntries[name] != child
 			if child.isDir {
 				walk(path.Join(dir, name), child, unnamed)
 				continue

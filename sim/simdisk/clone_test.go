@@ -238,7 +238,7 @@ func TestFailedSyncDoesNotChangeDurableLengths(t *testing.T) {
 }
 
 func TestRemovingRuleDoesNotAffectOthers(t *testing.T) {
-	strikes := func(other bool) (hit []int) {
+	injections := func(other bool) (hit []int) {
 		d := newDisk(7)
 		f := open(t, d, "f", os.O_RDWR|os.O_CREATE)
 		if other {
@@ -252,7 +252,7 @@ func TestRemovingRuleDoesNotAffectOthers(t *testing.T) {
 		}
 		return hit
 	}
-	alone, together := strikes(false), strikes(true)
+	alone, together := injections(false), injections(true)
 	if len(alone) == 0 || len(together) == 0 || len(together) >= len(alone) {
 		t.Fatalf("%d failures alone, %d behind another rule", len(alone), len(together))
 	}
@@ -348,6 +348,6 @@ func TestInventory(t *testing.T) {
 		{Path: "dir/b", Size: 5, Durable: 5, Unnamed: true},
 	}
 	if got := d.Inventory(); !slices.Equal(got, want) {
-		t.Errorf("%+v", got)
+		t.Errorf("Inventory() = %+v, want %+v", got, want)
 	}
 }

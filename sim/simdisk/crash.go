@@ -10,7 +10,7 @@ import (
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
-// crash replaces the content that programs see by the one on the platter. It is called for each name
+// crash replaces the content that programs see by the one in stable storage. It is called for each name
 // of a file; damages has the files of earlier calls, and gets the damage of this one.
 func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	if _, again := damages[n]; again {
@@ -20,7 +20,7 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	damages[n] = damage{}
 	n.links = 1
 	if n.isDir {
-		n.live = maps.Clone(n.kept)
+		n.live = maps.Clone(n.durableEntries)
 		for _, name := range sortedKeys(n.live) {
 			n.live[name].crash(d, damages)
 		}
@@ -39,7 +39,7 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	n.resize(n.length(d.crashes)) // restored sectors may lie beyond the end
 	damages[n] = n.damaged(size, before)
 	n.durable = n.size
-	n.gone = false
+	n.unlinked = false
 	n.undo = map[int64]sector{}
 	n.syncing = nil
 	n.lost = map[int64]sector{}
@@ -47,9 +47,9 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	d.used += int64(len(n.pages)) * pageSize
 }
 
-// length draws one of the possible lengths on the platter. A file system may write each change of
+// length draws one of the possible lengths in stable storage. A file system may write each change of
 // the length at any time.
-func (n *inode) length(draws *rand.Rand) int64 {
+func (n *inode) length(rng *rand.Rand) int64 {
 	possible := []int64{n.durable, n.size}
 	spans := n.lengths
 	for _, s := range n.syncing {
@@ -59,9 +59,9 @@ func (n *inode) length(draws *rand.Rand) int64 {
 		return n.size
 	}
 	for _, s := range spans {
-		possible = append(possible, s.from, s.to, s.from+draws.Int64N(s.to-s.from+1))
+		possible = append(possible, s.from, s.to, s.from+rng.Int64N(s.to-s.from+1))
 	}
-	return possible[draws.IntN(len(possible))]
+	return possible[rng.IntN(len(possible))]
 }
 
 // add adds a span to a list of disjoint spans.
@@ -77,7 +77,7 @@ func add(spans []span, more span) []span {
 	return append(all, more)
 }
 
-// grow sets the length after a write that began at an offset. The growth may reach the platter in
+// grow sets the length after a write that began at an offset. The growth may reach stable storage in
 // parts.
 func (n *inode) grow(at, size int64) {
 	if size > n.size {
@@ -86,7 +86,7 @@ func (n *inode) grow(at, size int64) {
 	}
 }
 
-// tear restores the content on the platter for an arbitrary subset of sectors.
+// tear restores the content in stable storage for an arbitrary subset of sectors.
 func (n *inode) tear(d *Disk, undo map[int64]sector) {
 	for _, at := range sortedKeys(undo) {
 		if d.crashes.Uint64()&1 == 0 {
@@ -122,7 +122,7 @@ func (n *inode) get(at int64) sector {
 	return sector((*[sectorSize]byte)(slices.Clone(page[at*sectorSize%pageSize:][:sectorSize])))
 }
 
-// touch saves the content on the platter of a sector before a write.
+// touch saves the durable content of a sector before a write.
 func (n *inode) touch(at int64) {
 	if _, known := n.undo[at]; known {
 		return
@@ -174,14 +174,14 @@ func (d *Disk) Rot(glob string, bits int) int {
 	}
 	flipped := 0
 	for range bits {
-		n := found[d.rots.IntN(len(found))]
+		n := found[d.corruptions.IntN(len(found))]
 		numbers := sortedKeys(n.pages)
-		number := numbers[d.rots.IntN(len(numbers))]
+		number := numbers[d.corruptions.IntN(len(numbers))]
 		limit := min(pageSize, n.size-number*pageSize)
 		if limit <= 0 {
 			continue
 		}
-		bit := d.rots.Int64N(limit * 8)
+		bit := d.corruptions.Int64N(limit * 8)
 		n.pages[number][bit/8] ^= 1 << (bit % 8)
 		flipped++
 	}

@@ -47,8 +47,8 @@ type Disk struct {
 
 	observers []Observer
 
-	losses                Losses // of the latest power failure
-	crashes, delays, rots *rand.Rand
+	losses                       Losses // of the latest power failure
+	crashes, delays, corruptions *rand.Rand
 }
 
 // tree is the directory tree of a disk.
@@ -62,28 +62,28 @@ type tree struct {
 
 // inode is a file or a directory.
 type inode struct {
-	isDir bool
-	gone  bool // it has no name any more, and takes no space
+	isDir    bool
+	unlinked bool // it has no name any more, and takes no space
 	attributes
 
 	target string // of a symbolic link
 
-	// of a directory: its entries as programs see them, and as they are on the platter
-	live, kept map[string]*inode
+	// of a directory: its entries as programs see them, and as they are in stable storage
+	live, durableEntries map[string]*inode
 
 	// of a file
 	pages   map[int64]*[pageSize]byte
 	size    int64
-	durable int64            // size on the platter
+	durable int64            // size in stable storage
 	lengths []span           // other sizes since the last sync
-	undo    map[int64]sector // content on the platter of sectors written since the last sync
+	undo    map[int64]sector // durable content of sectors written since the last sync
 	syncing []*flush         // pending syncs, oldest first
-	lost    map[int64]sector // content on the platter of sectors with a failed sync
+	lost    map[int64]sector // durable content of sectors with a failed sync
 }
 
 // flush is a pending sync.
 type flush struct {
-	old  map[int64]sector // content on the platter of the sectors that it writes
+	old  map[int64]sector // durable content of the sectors that it writes
 	size int64            // the file's size that it writes
 	past []span           // the file's lengths between the last sync and this one
 	err  error            // the error of another sync that lost the data of this one; nil: none
@@ -92,7 +92,7 @@ type flush struct {
 // span is a range of lengths, both ends included.
 type span struct{ from, to int64 }
 
-// sector is the content of a sector on the platter; nil means zeros.
+// sector is the content of a sector in stable storage; nil means zeros.
 type sector *[sectorSize]byte
 
 // New returns an empty disk. Its random streams depend on seed and name.
@@ -100,7 +100,7 @@ func New(name string, s event.Scheduler, rec trace.Recorder, seed uint64, o Opti
 	d := &Disk{
 		name: name, seed: seed, sched: s, rec: rec, tree: tree{root: newDir()},
 		locks: map[string]bool{}, crashes: stream(seed, "disk crash "+name),
-		delays: stream(seed, "disk delay "+name), rots: stream(seed, "disk rot "+name),
+		delays: stream(seed, "disk delay "+name), corruptions: stream(seed, "disk rot "+name),
 	}
 	d.faults = faults{disk: d, options: o, added: map[string]int{}}
 	return d
@@ -113,7 +113,7 @@ func stream(seed uint64, purpose string) *rand.Rand {
 }
 
 func newDir() *inode {
-	return &inode{isDir: true, live: map[string]*inode{}, kept: map[string]*inode{}}
+	return &inode{isDir: true, live: map[string]*inode{}, durableEntries: map[string]*inode{}}
 }
 
 func newFile() *inode {

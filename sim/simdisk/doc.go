@@ -2,7 +2,7 @@
 // failure, as real disks do.
 //
 // Written data is in the page cache: every program sees it, and it survives the process that wrote
-// it (Kill). Synced data is on the platter. A power failure (Crash) keeps an arbitrary part of the
+// it (Kill). Synced data is in stable storage. A power failure (Crash) keeps an arbitrary part of the
 // rest, drawn from the seed:
 //
 //   - any subset of the sectors of 512 bytes written since the last sync, so writes are torn;
@@ -11,7 +11,7 @@
 //   - for each name in an unsynced directory, the first few of its changes. A renamed file has
 //     either its old or its new name.
 //
-// After a failed sync the data is in the cache and counts as clean, but is not on the platter. A
+// After a failed sync the data is in the cache and counts as clean, but is not in stable storage. A
 // later sync does not write it (Rebello et al., Can Applications Recover from fsync Failures?,
 // 2020).
 //

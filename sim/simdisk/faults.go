@@ -99,9 +99,9 @@ type FailRule struct {
 
 type failRule struct {
 	FailRule
-	fit   int // number of matching operations so far
-	left  int
-	draws *rand.Rand // its own stream, so that it does not depend on other rules
+	matched int // number of matching operations so far
+	left    int
+	rng     *rand.Rand // its own stream, so that it does not depend on other rules
 }
 
 // Fail adds a rule, and returns a function that removes it.
@@ -115,7 +115,7 @@ func (f *faults) Fail(r FailRule) (remove func()) {
 	rule := &failRule{
 		FailRule: r,
 		left:     r.Times,
-		draws:    stream(f.disk.seed, fmt.Sprintf("disk fault %s %s %d", f.disk.name, r.Name, f.added[r.Name])),
+		rng:      stream(f.disk.seed, fmt.Sprintf("disk fault %s %s %d", f.disk.name, r.Name, f.added[r.Name])),
 	}
 	f.rules = append(f.rules, rule)
 	return func() {
@@ -141,8 +141,8 @@ func (f *faults) inject(op, name string) error {
 		if !Matches(r.Glob, name) || r.Choose != nil && !r.Choose(op, name) {
 			continue
 		}
-		r.fit++
-		if draw := r.draws.Float64(); first == nil && r.fit > r.Skip && (r.Probability <= 0 || draw < r.Probability) {
+		r.matched++
+		if draw := r.rng.Float64(); first == nil && r.matched > r.Skip && (r.Probability <= 0 || draw < r.Probability) {
 			first = r
 		}
 	}

@@ -12,12 +12,12 @@ type journal []change
 type change struct{ steps []step }
 
 type step struct {
-	place
+	entryRef
 	target *inode // nil: the name is removed
 }
 
-// place is a name in a directory.
-type place struct {
+// entryRef is a name in a directory.
+type entryRef struct {
 	dir  *inode
 	name string
 }
@@ -32,9 +32,9 @@ func (j journal) settle() {
 func (c change) settle() {
 	for _, s := range c.steps {
 		if s.target == nil {
-			delete(s.dir.kept, s.name)
+			delete(s.dir.durableEntries, s.name)
 		} else {
-			s.dir.kept[s.name] = s.target
+			s.dir.durableEntries[s.name] = s.target
 		}
 	}
 }
@@ -43,16 +43,16 @@ func (c change) settle() {
 // moved a name from or to another directory, the earlier changes of that name there become durable
 // too.
 func (j journal) synced(dir *inode) (rest journal) {
-	moved := map[place]bool{}
+	moved := map[entryRef]bool{}
 	var settled journal // latest first, like rest until the end
 	for _, c := range slices.Backward(j) {
-		if !slices.ContainsFunc(c.steps, func(s step) bool { return s.dir == dir || moved[s.place] }) {
+		if !slices.ContainsFunc(c.steps, func(s step) bool { return s.dir == dir || moved[s.entryRef] }) {
 			rest = append(rest, c)
 			continue
 		}
 		settled = append(settled, c)
 		for _, s := range c.steps {
-			moved[s.place] = true
+			moved[s.entryRef] = true
 		}
 	}
 	for _, c := range slices.Backward(settled) {
@@ -65,33 +65,33 @@ func (j journal) synced(dir *inode) (rest journal) {
 // crash applies the changes that survive a power failure: for each name the first few, drawn at
 // random. If a change of two names is lost for one of them, it is lost for both, with all later
 // changes of these names. In an ordered journal the first few changes survive.
-func (j journal) crash(draws *rand.Rand, ordered bool) {
+func (j journal) crash(rng *rand.Rand, ordered bool) {
 	if ordered {
-		j[:draws.IntN(len(j)+1)].settle()
+		j[:rng.IntN(len(j)+1)].settle()
 		return
 	}
-	var places []place // in the order of their first changes
-	changes := map[place]int{}
+	var refs []entryRef // in the order of their first changes
+	changes := map[entryRef]int{}
 	for _, c := range j {
 		for _, s := range c.steps {
-			if changes[s.place] == 0 {
-				places = append(places, s.place)
+			if changes[s.entryRef] == 0 {
+				refs = append(refs, s.entryRef)
 			}
-			changes[s.place]++
+			changes[s.entryRef]++
 		}
 	}
-	left := map[place]int{}
-	for _, p := range places {
-		left[p] = draws.IntN(changes[p] + 1)
+	left := map[entryRef]int{}
+	for _, p := range refs {
+		left[p] = rng.IntN(changes[p] + 1)
 	}
 	for _, c := range j {
-		kept := !slices.ContainsFunc(c.steps, func(s step) bool { return left[s.place] == 0 })
+		kept := !slices.ContainsFunc(c.steps, func(s step) bool { return left[s.entryRef] == 0 })
 		if kept {
 			c.settle()
 		}
 		for _, s := range c.steps {
-			if left[s.place]--; !kept {
-				left[s.place] = 0
+			if left[s.entryRef]--; !kept {
+				left[s.entryRef] = 0
 			}
 		}
 	}

@@ -61,7 +61,7 @@ func (d *Disk) Make(name string, what Special) error {
 		if err != nil {
 			return pathError("open", name, err)
 		}
-		d.change("create", name, step{place{parent, last(name)}, n})
+		d.change("create", name, step{entryRef{parent, last(name)}, n})
 		return nil
 	})
 }
@@ -92,7 +92,7 @@ func (v View) Readlink(name string) string {
 	return n.target
 }
 
-// Symlinks reports if the disk ever had a symbolic link.
+// Symlinks reports whether the disk ever had a symbolic link.
 func (v View) Symlinks() bool {
 	v.disk.mu.Lock()
 	defer v.disk.mu.Unlock()

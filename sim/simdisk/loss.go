@@ -19,14 +19,14 @@ type Losses []Loss
 
 // String lists the three largest losses, and the number of the others. It is empty if nothing was lost.
 func (l Losses) String() string {
-	const most = 3
+	const limit = 3
 	var named []string
-	for _, x := range l[:min(most, len(l))] {
+	for _, x := range l[:min(limit, len(l))] {
 		named = append(named, x.What)
 	}
 	text := strings.Join(named, ", ")
-	if len(l) > most {
-		text += fmt.Sprintf(", and %d more", len(l)-most)
+	if len(l) > limit {
+		text += fmt.Sprintf(", and %d more", len(l)-limit)
 	}
 	return text
 }
@@ -186,7 +186,7 @@ func (c *comparison) add(name, what string, size int64) {
 	c.found = append(c.found, Loss{what, size})
 }
 
-// inside reports if a loss includes a name. The size of a directory's loss is that of all its files.
+// inside reports whether a loss includes a name. The size of a directory's loss is that of all its files.
 func (c *comparison) inside(name string, n *inode) bool {
 	if _, known := c.covered[name]; known {
 		return true

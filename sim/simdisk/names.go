@@ -41,7 +41,7 @@ func (t *tree) walk(name string) (parent, found *inode, err error) {
 	return parent, parent.live[all[len(all)-1]], nil
 }
 
-// Matches reports if a file's name matches a pattern (path.Match). A pattern with a slash
+// Matches reports whether a file's name matches a pattern (path.Match). A pattern with a slash
 // applies to the whole path from the root, and any other one to its last part. The pattern ""
 // matches all names, and an invalid one matches none.
 func Matches(pattern, name string) bool {
@@ -78,18 +78,18 @@ func (d *Disk) change(op, name string, steps ...step) {
 		}
 	}
 	for _, n := range removed {
-		if n.links == 0 && !n.gone {
-			d.room(n, -len(n.pages))
-			n.gone = true
+		if n.links == 0 && !n.unlinked {
+			d.updateUsage(n, -len(n.pages))
+			n.unlinked = true
 		}
 	}
 	d.journal = append(d.journal, change{steps})
 	d.record(trace.DiskMeta, name, 0, 0, op)
 }
 
-// room updates the used space after a file has gained or lost pages.
-func (d *Disk) room(n *inode, pages int) {
-	if !n.gone {
+// updateUsage updates the used space after a file has gained or lost pages.
+func (d *Disk) updateUsage(n *inode, pages int) {
+	if !n.unlinked {
 		d.used += int64(pages) * pageSize
 	}
 }
@@ -135,7 +135,7 @@ func (d *Disk) open(name string, flag int) (host.File, error) {
 		return nil, pathError("open", name, syscall.ENOENT)
 	case n == nil:
 		n = newFile()
-		d.change("create", name, step{place{parent, last(name)}, n})
+		d.change("create", name, step{entryRef{parent, last(name)}, n})
 	case flag&(os.O_CREATE|os.O_EXCL) == os.O_CREATE|os.O_EXCL:
 		return nil, pathError("open", name, syscall.EEXIST)
 	case n.isDir:
@@ -164,7 +164,7 @@ func (d *Disk) mkdirAll(name string) error {
 		next := at.live[p]
 		if next == nil {
 			next = newDir()
-			d.change("mkdir", name, step{place{at, p}, next})
+			d.change("mkdir", name, step{entryRef{at, p}, next})
 		}
 		if !next.isDir {
 			return pathError("mkdir", name, syscall.ENOTDIR)
@@ -246,11 +246,11 @@ func (d *Disk) rename(oldName, newName string) error {
 	if err != nil {
 		return pathError("rename", oldName, err)
 	}
-	d.change("rename from "+oldName, newName, step{place{to, last(newName)}, n}, step{place{from, last(oldName)}, nil})
+	d.change("rename from "+oldName, newName, step{entryRef{to, last(newName)}, n}, step{entryRef{from, last(oldName)}, nil})
 	return nil
 }
 
-// within reports if a path lies in a directory.
+// within reports whether a path lies in a directory.
 func within(name, dir string) bool {
 	of := parts(dir)
 	all := parts(name)
@@ -279,7 +279,7 @@ func (d *Disk) remove(name string) error {
 	if err != nil {
 		return pathError("remove", name, err)
 	}
-	d.change("remove", name, step{place{parent, last(name)}, nil})
+	d.change("remove", name, step{entryRef{parent, last(name)}, nil})
 	return nil
 }
 
@@ -312,7 +312,7 @@ func (d *Disk) removeTree(name string, parent *inode, base string) {
 			d.removeTree(path.Join(name, child), n, child)
 		}
 	}
-	d.change("remove", name, step{place{parent, base}, nil})
+	d.change("remove", name, step{entryRef{parent, base}, nil})
 }
 
 // SyncDir implements host.FS.

@@ -32,14 +32,14 @@ func (d *Disk) observed(o Operation, do func() error) error {
 		return do()
 	}
 	o.Disk = d.name
-	tell(observers, o)
+	notify(observers, o)
 	o.Err = do()
 	o.After = true
-	tell(observers, o)
+	notify(observers, o)
 	return o.Err
 }
 
-func tell(observers []Observer, o Operation) {
+func notify(observers []Observer, o Operation) {
 	for _, observer := range observers {
 		if hold := observer(o); hold != nil {
 			<-hold

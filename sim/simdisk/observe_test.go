@@ -40,7 +40,7 @@ func TestObserverSeesEveryChangeTwice(t *testing.T) {
 	must(t, err)
 	d.Fail(simdisk.FailRule{Op: "sync", Times: 1})
 	if err := f.Sync(); !errors.Is(err, syscall.EIO) {
-		t.Error(err)
+		t.Errorf("Sync() = %v, want EIO", err)
 	}
 	must(t, f.Truncate(3))
 	_, err = d.OpenFile("/a/b", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
@@ -95,8 +95,8 @@ func TestObserverDelaysOperation(t *testing.T) {
 
 func TestLatestSlowCounts(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
-		usual := simdisk.Options{Sync: netmodel.Constant(time.Millisecond)}
-		d := simdisk.New("d", loop, ignore{}, 1, usual)
+		defaults := simdisk.Options{Sync: netmodel.Constant(time.Millisecond)}
+		d := simdisk.New("d", loop, ignore{}, 1, defaults)
 		f, err := d.OpenFile("/a", os.O_CREATE|os.O_RDWR, 0o600)
 		must(t, err)
 		takes := func(want time.Duration) {

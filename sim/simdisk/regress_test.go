@@ -19,7 +19,7 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// inBubble runs f in a synctest bubble with an agenda.
+// inBubble runs f in a synctest bubble with an event queue.
 func inBubble(t *testing.T, f func(t *testing.T, loop *event.Loop)) {
 	synctest.Test(t, func(t *testing.T) {
 		loop := event.New(detrt.Nanos)
@@ -85,7 +85,7 @@ func TestSyncAfterFailedSyncWritesNewData(t *testing.T) {
 		_, err = f.WriteAt([]byte("two"), 0)
 		must(t, err)
 		if err := <-failed; !errors.Is(err, syscall.EIO) {
-			t.Fatalf("%v", err)
+			t.Fatalf("Sync() = %v, want EIO", err)
 		}
 		must(t, f.Sync())
 		d.Crash()
@@ -108,7 +108,7 @@ func TestSyncFailsIfAnotherSyncLostItsData(t *testing.T) {
 		d.Slow(netmodel.Constant(time.Second))
 		d.Fail(simdisk.FailRule{Op: "sync", Times: 1})
 		if err := f.Sync(); !errors.Is(err, syscall.EIO) {
-			t.Fatalf("%v", err)
+			t.Fatalf("Sync() = %v, want EIO", err)
 		}
 		err = <-slow
 		d.Crash()
@@ -133,7 +133,7 @@ func TestConcurrentAppendsLoseNothing(t *testing.T) {
 		must(t, <-done)
 		must(t, <-done)
 		if got, err := host.ReadFile(d, "f"); err != nil || string(got) != "line\nline\n" {
-			t.Errorf("%q, %v", got, err)
+			t.Errorf("ReadFile() = %q, %v; want both lines", got, err)
 		}
 	})
 }

@@ -25,7 +25,7 @@ type ignore struct{}
 
 func (ignore) Record(trace.Event) {}
 
-// atOnce is an agenda without time, which is enough for a disk without latency.
+// atOnce is an event queue without time, which is enough for a disk without latency.
 type atOnce struct{}
 
 func (atOnce) Now() time.Duration { return 0 }
@@ -195,7 +195,7 @@ func TestKillLosesNoData(t *testing.T) {
 	d.Kill()
 	got, err := host.ReadFile(d, "f")
 	if err != nil || string(got) != "hello" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("ReadFile() = %q, %v; want hello", got, err)
 	}
 	if _, err := d.Lock("lock"); err != nil {
 		t.Errorf("a lock is held after its process's end: %v", err)
@@ -205,16 +205,16 @@ func TestKillLosesNoData(t *testing.T) {
 func TestFaultsReturnSystemErrors(t *testing.T) {
 	d := newDisk(1)
 	if _, err := d.OpenFile("no/such", os.O_RDONLY, 0); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("%v", err)
+		t.Errorf("OpenFile(no/such) = %v, want ErrNotExist", err)
 	}
 	f, err := d.OpenFile("f", os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	must(t, err)
 	if _, err := d.OpenFile("f", os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("%v", err)
+		t.Errorf("OpenFile(f, O_EXCL) = %v, want ErrExist", err)
 	}
 	remove := d.Fail(simdisk.FailRule{Op: "sync", Glob: "f"})
 	if err := f.Sync(); !errors.Is(err, syscall.EIO) {
-		t.Errorf("%v", err)
+		t.Errorf("Sync() = %v, want EIO", err)
 	}
 	remove()
 	must(t, f.Sync())
@@ -224,7 +224,7 @@ func TestFaultsReturnSystemErrors(t *testing.T) {
 		t.Errorf("%d bytes on a disk of 8192: %v", n, err)
 	}
 	if _, err := f.ReadAt(make([]byte, 1), 8192); !errors.Is(err, io.EOF) {
-		t.Errorf("%v", err)
+		t.Errorf("ReadAt() past the end = %v, want EOF", err)
 	}
 	must(t, d.Remove("f"))
 	if used := d.Used(); used != 0 {

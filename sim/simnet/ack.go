@@ -18,16 +18,16 @@ type ack struct {
 }
 
 // inbox holds acknowledgements that no pending work depends on. The stream handles them the next
-// time it is used, with their times of arrival. So most acknowledgements need no event on the
-// world's agenda. If work begins to depend on them, wakeUp is an event in time.
+// time it is used, with their times of arrival. So most acknowledgements need no event in
+// the world's event queue. If work begins to depend on them, wakeUp is an event in time.
 type inbox struct {
-	coming []ack
-	stamp  uint64 // number of the latest handled one
-	wakeUp *event.Event
+	inFlight []ack
+	stamp    uint64 // number of the latest handled one
+	wakeUp   *event.Event
 }
 
 func (x *inbox) drop() {
-	x.coming = nil
+	x.inFlight = nil
 	if x.wakeUp != nil {
 		x.wakeUp.Cancel()
 		x.wakeUp = nil
@@ -48,7 +48,7 @@ func (c *conn) acknowledge() {
 	at := c.far
 	if !arrives {
 		if at != nil {
-			at.out.board.doubt = max(at.out.board.doubt, a.next)
+			at.out.board.lossHorizon = max(at.out.board.lossHorizon, a.next)
 			at.arm()
 		}
 		return
@@ -66,14 +66,14 @@ func (c *conn) acknowledge() {
 				return
 			}
 			if at == nil || at.state == gone {
-				c.bounce()
+				c.replyReset()
 				return
 			}
 			at.acknowledged(a)
 		})
 		return
 	}
-	at.out.acks.coming = append(at.out.acks.coming, a)
+	at.out.acks.inFlight = append(at.out.acks.inFlight, a)
 	if a.next == at.out.nxt && at.out.timer != nil {
 		// All sent data will be acknowledged.
 		at.out.timer.Cancel()
@@ -91,23 +91,23 @@ func (c *conn) urgent() bool {
 // settle handles the acknowledgements that have arrived.
 func (c *conn) settle() {
 	x := &c.out.acks
-	if len(x.coming) == 0 {
+	if len(x.inFlight) == 0 {
 		return
 	}
 	now := c.stack.net.sched.Now()
-	for len(x.coming) > 0 {
+	for len(x.inFlight) > 0 {
 		// In order of arrival, since a rule may have delayed some.
 		first := 0
-		for i, a := range x.coming {
-			if a.at < x.coming[first].at {
+		for i, a := range x.inFlight {
+			if a.at < x.inFlight[first].at {
 				first = i
 			}
 		}
-		a := x.coming[first]
+		a := x.inFlight[first]
 		if a.at > now {
 			return
 		}
-		x.coming = slices.Delete(x.coming, first, first+1)
+		x.inFlight = slices.Delete(x.inFlight, first, first+1)
 		c.acknowledged(a)
 	}
 }
@@ -115,11 +115,11 @@ func (c *conn) settle() {
 // expect schedules an event for the next pending acknowledgement if it is urgent.
 func (c *conn) expect() {
 	x := &c.out.acks
-	if x.wakeUp != nil || len(x.coming) == 0 || !c.urgent() || c.state == gone {
+	if x.wakeUp != nil || len(x.inFlight) == 0 || !c.urgent() || c.state == gone {
 		return
 	}
-	first := x.coming[0].at
-	for _, a := range x.coming {
+	first := x.inFlight[0].at
+	for _, a := range x.inFlight {
 		first = min(first, a.at)
 	}
 	n := c.stack.net
@@ -134,18 +134,18 @@ func (c *conn) expect() {
 
 // acknowledged handles an acknowledgement.
 func (c *conn) acknowledged(a ack) {
-	if c.state == answered {
+	if c.state == synReceived {
 		c.establish()
 	}
 	o := &c.out
-	c.in.heard = max(c.in.heard, a.at)
+	c.in.lastReceived = max(c.in.lastReceived, a.at)
 	c.in.probes = 0
 	if c.state != established || a.stamp <= o.acks.stamp || a.next < o.una || a.next > o.nxt {
 		return // invalid or outdated
 	}
 	o.acks.stamp = a.stamp
 	o.tries = 0 // the other end is alive
-	news, took := o.board.take(a, o.rtt.least)
+	news, took := o.board.take(a, o.rtt.minRTT)
 	if took > 0 {
 		o.rtt.measure(took)
 	}
@@ -155,7 +155,7 @@ func (c *conn) acknowledged(a ack) {
 	if moved {
 		c.progress(a)
 	}
-	if o.board.arrived > 0 || o.una < o.recover || o.board.look > 0 {
+	if o.board.arrived > 0 || o.una < o.recover || o.board.lossCheckAt > 0 {
 		o.detectLosses(a.at, news, moved)
 	}
 	c.transmit()
@@ -182,7 +182,7 @@ func (c *conn) progress(a ack) {
 
 // detectLosses marks overdue segments as lost, and reduces the congestion window.
 func (o *sender) detectLosses(now time.Duration, news uint64, moved bool) {
-	found := o.board.overdue(now, o.grace())
+	found := o.board.markOverdue(now, o.reorderWindow())
 	if found > 0 {
 		o.congested()
 	}
@@ -191,24 +191,24 @@ func (o *sender) detectLosses(now time.Duration, news uint64, moved bool) {
 
 // measure updates the smoothed round-trip time and its deviation (RFC 6298, section 2).
 func (t *rtt) measure(took time.Duration) {
-	if t.smooth == 0 {
-		t.smooth = max(took, 1)
-		t.spread = took / 2
-		t.least = max(took, 1)
+	if t.srtt == 0 {
+		t.srtt = max(took, 1)
+		t.rttvar = took / 2
+		t.minRTT = max(took, 1)
 		return
 	}
-	t.least = min(t.least, took)
-	t.spread += ((took - t.smooth).Abs() - t.spread) / 4
-	t.smooth += (took - t.smooth) / 8
+	t.minRTT = min(t.minRTT, took)
+	t.rttvar += ((took - t.srtt).Abs() - t.rttvar) / 4
+	t.srtt += (took - t.srtt) / 8
 }
 
 // timeout returns the retransmission timeout. As in Linux, the minimum is added to the round-trip
 // time.
 func (o *sender) timeout() time.Duration {
-	if o.rtt.smooth == 0 {
-		return firstRTO
+	if o.rtt.srtt == 0 {
+		return initialRTO
 	}
-	return o.rtt.smooth + max(leastRTO, 4*o.rtt.spread)
+	return o.rtt.srtt + max(minRTO, 4*o.rtt.rttvar)
 }
 
 // offerWindow announces free buffer space if the last announced window was small.

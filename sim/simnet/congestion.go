@@ -7,7 +7,7 @@ import (
 )
 
 // initialWindow is the initial congestion window, and the one after an idle time (RFC 6928).
-const initialWindow = 10 * leastSegment
+const initialWindow = 10 * minSegment
 
 // congestion limits the data in flight to a size that the network seems to carry.
 type congestion struct {
@@ -24,26 +24,26 @@ func (n *Network) segmentSize(from, to *Stack) uint64 {
 		return segmentSize
 	}
 	if l := n.link(from, to); l.Loss != nil && l.Loss != netmodel.Bernoulli(0) {
-		return leastSegment
+		return minSegment
 	}
 	return segmentSize
 }
 
-// most returns the present maximum segment size of a stream. It is one packet if a rule decides for
+// mss returns the present maximum segment size of a stream. It is one packet if a rule decides for
 // each packet.
-func (n *Network) most(c *conn) uint64 {
-	if c.largest == leastSegment || c.stack == c.peer {
-		return c.largest
+func (n *Network) mss(c *conn) uint64 {
+	if c.maxSegment == minSegment || c.stack == c.peer {
+		return c.maxSegment
 	}
 	for _, r := range n.rules {
 		if r.Each && r.matches(&Packet{
 			From: c.stack.name, To: c.peer.name, Protocol: TCP,
-			FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: leastSegment + tcpHeader,
+			FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: minSegment + tcpHeader,
 		}) {
-			return leastSegment
+			return minSegment
 		}
 	}
-	return c.largest
+	return c.maxSegment
 }
 
 // grow increases the congestion window: by the acknowledged bytes in slow start, and later by one
@@ -55,14 +55,14 @@ func (o *sender) grow(arrived uint64) {
 	case o.cwnd < o.ssthresh:
 		o.cwnd += arrived
 	default:
-		o.cwnd += leastSegment * arrived / o.cwnd
+		o.cwnd += minSegment * arrived / o.cwnd
 	}
 	o.cwnd = min(o.cwnd, bufferSize)
 }
 
-// cut is the state of a proportional reduction of the congestion window (RFC 6937). It spreads the
+// rateReduction is the state of a proportional reduction of the congestion window (RFC 6937). It spreads the
 // reduction over the acknowledgements after a loss.
-type cut struct {
+type rateReduction struct {
 	from    uint64 // the window before the loss
 	arrived uint64 // bytes acknowledged since then
 	sent    uint64 // bytes sent since then
@@ -76,8 +76,8 @@ func (o *sender) congested() {
 		return
 	}
 	o.recover = o.nxt
-	o.board.cut = cut{from: o.cwnd}
-	o.ssthresh = max(o.cwnd/2, 2*leastSegment)
+	o.board.cut = rateReduction{from: o.cwnd}
+	o.ssthresh = max(o.cwnd/2, 2*minSegment)
 }
 
 // reduce updates the congestion window during loss recovery, after an acknowledgement or a decision
@@ -96,18 +96,18 @@ func (o *sender) reduce(arrived uint64, moved, more bool) {
 	} else {
 		allowed = max(k.arrived-min(k.sent, k.arrived), arrived)
 		if moved && !more {
-			allowed += leastSegment
+			allowed += minSegment
 		}
 		allowed = min(allowed, o.ssthresh-way)
 	}
 	if k.sent == 0 {
-		allowed = max(allowed, leastSegment)
+		allowed = max(allowed, minSegment)
 	}
 	o.cwnd = way + allowed
 }
 
 // whole rounds a number of bytes up to full packets.
-func whole(bytes uint64) uint64 { return (bytes + leastSegment - 1) / leastSegment * leastSegment }
+func whole(bytes uint64) uint64 { return (bytes + minSegment - 1) / minSegment * minSegment }
 
 // recovered ends loss recovery.
 func (o *sender) recovered() {

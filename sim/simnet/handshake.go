@@ -51,7 +51,7 @@ func (s *Stack) Listen(ctx context.Context, network, address string) (net.Listen
 	return s.listen(local), nil
 }
 
-// listens reports if a listener already uses an address.
+// listens reports whether a listener already uses an address.
 func (s *Stack) listens(a netip.AddrPort) bool {
 	return slices.ContainsFunc(s.listeners[a.Port()], func(l *listener) bool { return overlaps(l.local, a) })
 }
@@ -112,7 +112,7 @@ func (l *listener) shut() {
 	}
 	l.queue = nil
 	for _, c := range l.stack.sortedConns() {
-		if c.owner == l && c.state == answered {
+		if c.owner == l && c.state == synReceived {
 			c.sendReset()
 			c.forget()
 		}
@@ -150,13 +150,13 @@ func (s *Stack) Dial(ctx context.Context, network, address string) (net.Conn, er
 	return newStream(c), nil
 }
 
-// noAnswer is the time after which a kernel gives up resolving an address (ARP).
-const noAnswer = 3 * time.Second
+// arpTimeout is the time after which a kernel gives up resolving an address (ARP).
+const arpTimeout = 3 * time.Second
 
 // unreachable waits for the error of dialling an unknown address.
 func (s *Stack) unreachable(ctx context.Context) error {
 	over := make(chan struct{})
-	e := s.net.sched.After(noAnswer, func() { close(over) })
+	e := s.net.sched.After(arpTimeout, func() { close(over) })
 	select {
 	case <-over:
 		return os.NewSyscallError("connect", syscall.EHOSTUNREACH)
@@ -211,7 +211,7 @@ func (s *Stack) connect(to, from netip.AddrPort) *conn {
 // handshake is a stream before the end of its handshake (RFC 9293, section 3.5).
 type handshake struct{ *conn }
 
-// syn sends a SYN, and repeats it until there is an answer.
+// syn sends a SYN, and repeats it until there is a response.
 func (h handshake) syn() {
 	n := h.stack.net
 	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
@@ -220,7 +220,7 @@ func (h handshake) syn() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		h.out.timer = nil
-		if h.state != connecting {
+		if h.state != synSent {
 			return
 		}
 		if h.out.tries++; h.out.tries > synTries {
@@ -266,20 +266,20 @@ func (h handshake) await(ctx context.Context) error {
 func (s *Stack) answer(from *conn) {
 	c := s.conns[tuple{from.remote, from.local}]
 	switch {
-	case from.state != connecting: // a duplicate, or the dialler has given up
+	case from.state != synSent: // a duplicate, or the dialler has given up
 	case c != nil && c.far != from:
 		// An old stream with the same ports, forgotten by its other end. The acknowledgement
 		// provokes a reset, and the next SYN finds the ports free (RFC 9293, section 3.5.1,
 		// figure 9).
 		c.acknowledge()
-	case c != nil && c.state == answered:
+	case c != nil && c.state == synReceived:
 		handshake{c}.synAck()
 	case c == nil:
 		at := slices.IndexFunc(s.listeners[from.remote.Port()], func(l *listener) bool {
 			return covers(l.local, from.remote.Addr())
 		})
 		if at < 0 {
-			from.bounce()
+			from.replyReset()
 			return
 		}
 		l := s.listeners[from.remote.Port()][at]
@@ -288,7 +288,7 @@ func (s *Stack) answer(from *conn) {
 		}
 		l.waiting++
 		c = newConn(s, from.stack, from.remote, from.local)
-		c.state = answered
+		c.state = synReceived
 		c.owner = l
 		c.far = from
 		c.out.moved = s.net.sched.Now()
@@ -304,17 +304,17 @@ func (h handshake) synAck() {
 	n.send(h.stack, h.peer, &p, 0, &h.out.flow, func() {
 		switch at := h.far; {
 		case h.state == gone:
-		case at.state == connecting:
+		case at.state == synSent:
 			at.connected(h.conn)
 		case at.state == established && at.far == h.conn:
 			at.acknowledge() // the acknowledgement was lost
 		default:
-			h.bounce()
+			h.replyReset()
 		}
 	})
 }
 
-// awaitAck repeats the answer to a SYN until it is acknowledged.
+// awaitAck repeats the response to a SYN until it is acknowledged.
 func (h handshake) awaitAck() {
 	n := h.stack.net
 	h.out.timer = n.sched.After(synRetry<<h.out.tries, func() {
@@ -354,7 +354,7 @@ func (c *conn) open() {
 	c.out.timer = nil
 	c.leaveHandshake()
 	c.state = established
-	c.in.heard = now
+	c.in.lastReceived = now
 	if c.out.tries == 0 {
 		c.out.rtt.measure(now - c.out.moved)
 		c.out.rto = c.out.timeout()
@@ -365,7 +365,7 @@ func (c *conn) open() {
 
 // leaveHandshake removes the stream from the listener's half-open ones.
 func (c *conn) leaveHandshake() {
-	if c.state == answered {
+	if c.state == synReceived {
 		c.owner.waiting--
 	}
 }

@@ -48,7 +48,7 @@ func TestRetransmissionTimes(t *testing.T) {
 		{"first of ten", []int{10 * full}, 0, []int{1}, 3 * oneWay},
 		{"three of ten", []int{10 * full}, 0, []int{2, 5, 8}, 3 * oneWay},
 		{"six of ten", []int{10 * full}, 0, []int{1, 2, 3, 4, 5, 6}, 5 * oneWay},
-		// A single missing answer may only be late.
+		// A single missing response may only be late.
 		{"last of ten", []int{10 * full}, 0, []int{10}, 2*oneWay + rto + oneWay},
 		{"last two of ten", []int{10 * full}, 0, []int{9, 10}, 2*oneWay + probe + 3*oneWay},
 		// After the probe, flights of one, two and four packets follow.
@@ -98,7 +98,7 @@ func arrival(t *testing.T, oneWay time.Duration, writes []int, pause time.Durati
 			t.Fatal(err)
 		}
 		n.Add(lose(lost))
-		begun := time.Now()
+		started := time.Now()
 		expected := 0
 		for _, size := range writes {
 			expected += size
@@ -114,7 +114,7 @@ func arrival(t *testing.T, oneWay time.Duration, writes []int, pause time.Durati
 		if _, err := io.ReadFull(to, make([]byte, expected)); err != nil {
 			t.Fatal(err)
 		}
-		took = time.Since(begun)
+		took = time.Since(started)
 	})
 	return took
 }
@@ -176,12 +176,12 @@ func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 			write := func() { _, _ = from.Write(make([]byte, size)) } // the reader notices a failure
 			go write()
 			before := pass()
-			mend := n.Add(simnet.Block("cut", nil))
+			heal := n.Add(simnet.Block("cut", nil))
 			go write()
 			time.Sleep(second)
 			largest = 0
 			remove := n.Add(c.rule)
-			mend()
+			heal()
 			with := pass()
 			remove()
 			time.Sleep(second)
@@ -237,12 +237,12 @@ func TestSlowStart(t *testing.T) {
 			{0, 7 * oneWay}, {300 * time.Millisecond, 3 * oneWay}, {500 * time.Millisecond, 5 * oneWay},
 		} {
 			time.Sleep(c.silence)
-			begun := time.Now()
+			started := time.Now()
 			go func() { _, _ = from.Write(make([]byte, size)) }() // the reader notices a failure
 			if _, err := io.ReadFull(to, make([]byte, size)); err != nil {
 				t.Fatal(err)
 			}
-			if took := time.Since(begun); took != c.want {
+			if took := time.Since(started); took != c.want {
 				t.Errorf("after an idle time of %v it took %v, want %v", c.silence, took, c.want)
 			}
 		}

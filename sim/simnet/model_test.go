@@ -18,10 +18,10 @@ import (
 	"tribune/sim/simnet"
 )
 
-// A tale is a stream from b to a and all its faults, drawn in advance. Its model is the string of
+// A streamCase is a stream from b to a and all its faults, drawn in advance. Its model is the string of
 // bytes that Write accepted: the reader gets a prefix of it, and all of it if it sees the end of
 // the stream.
-type tale struct {
+type streamCase struct {
 	seed   uint64
 	link   netmodel.Link
 	faults []fault
@@ -44,11 +44,11 @@ type fault struct {
 	last time.Duration
 }
 
-func drawTale(t *rapid.T) tale {
+func genStreamCase(t *rapid.T) streamCase {
 	ms := func(low, high int, what string) time.Duration {
 		return time.Duration(rapid.IntRange(low, high).Draw(t, what)) * time.Millisecond
 	}
-	s := tale{seed: rapid.Uint64().Draw(t, "seed")}
+	s := streamCase{seed: rapid.Uint64().Draw(t, "seed")}
 	s.link = rapid.SampledFrom([]netmodel.Link{
 		netmodel.LAN().Link("", ""), netmodel.WAN().Link("", ""),
 		{
@@ -102,7 +102,7 @@ func (f fault) rule(i int) simnet.Rule {
 	return simnet.Flap(name, nil, 0, time.Second, 3*time.Second)
 }
 
-// outcome is the result of a tale at both ends.
+// outcome is the result of a streamCase at both ends.
 
 type outcome struct {
 	sent, got         []byte
@@ -118,21 +118,21 @@ func pattern(size, from int) []byte {
 	return b
 }
 
-func (s tale) tell(t *testing.T) (o outcome) {
+func (s streamCase) run(t *testing.T) (o outcome) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
 		n := simnet.New(loop, ignore{}, s.seed, netmodel.Uniform{Called: "drawn", Each: s.link})
 		a := n.AddHost("a", netip.MustParseAddr("10.0.0.1"))
 		b := n.AddHost("b", netip.MustParseAddr("10.0.0.2"))
-		strikes := func() {
+		injections := func() {
 			for i, f := range s.faults {
 				loop.After(f.at, func() { loop.After(f.last, n.Add(f.rule(i))) })
 			}
 		}
 		if s.early {
-			strikes()
-			strikes = func() {}
+			injections()
+			injections = func() {}
 		}
-		loop.After(s.end.at, func() { s.strike(n, loop, a, b) })
+		loop.After(s.end.at, func() { s.inject(n, loop, a, b) })
 		l, err := a.Listen(t.Context(), "tcp", ":80")
 		if err != nil {
 			t.Fatal(err)
@@ -140,7 +140,7 @@ func (s tale) tell(t *testing.T) (o outcome) {
 		read := make(chan struct{})
 		go func() {
 			defer close(read)
-			s.read(l, strikes, &o)
+			s.read(l, injections, &o)
 		}()
 		s.write(t.Context(), b, &o)
 		select {
@@ -153,7 +153,7 @@ func (s tale) tell(t *testing.T) (o outcome) {
 	return o
 }
 
-func (s tale) strike(n *simnet.Network, loop *event.Loop, a, b *simnet.Stack) {
+func (s streamCase) inject(n *simnet.Network, loop *event.Loop, a, b *simnet.Stack) {
 	switch s.end.kind {
 	case "reset":
 		n.ResetConns("a")
@@ -170,7 +170,7 @@ func (s tale) strike(n *simnet.Network, loop *event.Loop, a, b *simnet.Stack) {
 	}
 }
 
-func (s tale) write(ctx context.Context, b *simnet.Stack, o *outcome) {
+func (s streamCase) write(ctx context.Context, b *simnet.Stack, o *outcome) {
 	c, err := b.Dial(ctx, "tcp", "a:80")
 	if err != nil {
 		o.writeErr = err
@@ -198,7 +198,7 @@ func (s tale) write(ctx context.Context, b *simnet.Stack, o *outcome) {
 	o.wroteAll = o.writeErr == nil
 }
 
-func (s tale) read(l net.Listener, accepted func(), o *outcome) {
+func (s streamCase) read(l net.Listener, accepted func(), o *outcome) {
 	c, err := l.Accept()
 	if err != nil {
 		o.readErr = err
@@ -221,8 +221,8 @@ func (s tale) read(l net.Listener, accepted func(), o *outcome) {
 
 func TestReaderGetsPrefixOfWrittenData(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		s := drawTale(rt)
-		o := s.tell(t)
+		s := genStreamCase(rt)
+		o := s.run(t)
 		if !bytes.HasPrefix(o.sent, o.got) {
 			rt.Fatalf("%d bytes were written, and the %d bytes read are not a prefix of them", len(o.sent), len(o.got))
 		}

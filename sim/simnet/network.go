@@ -45,7 +45,7 @@ type link struct {
 	netmodel.Link
 	loss   netmodel.Chain
 	source rand.PCG
-	draws  rand.Rand // from source
+	rng    rand.Rand // from source
 	wire   wire
 	rules  map[*installed]*applied // nil until the first rule applies
 }
@@ -99,7 +99,7 @@ func (n *Network) link(from, to *Stack) *link {
 	if l == nil {
 		l = &link{ends: key, Link: n.model.Link(from.name, to.name)}
 		l.source = *source(n.seed, "link "+from.name+">"+to.name)
-		l.draws = *rand.New(&l.source)
+		l.rng = *rand.New(&l.source)
 		l.loss = l.startLoss()
 		n.links[key] = l
 	}
@@ -113,8 +113,8 @@ func (l *link) startLoss() netmodel.Chain {
 	return l.Loss.Start()
 }
 
-// fate is the schedule of a packet that arrives.
-type fate struct {
+// delivery is the schedule of a packet that arrives.
+type delivery struct {
 	after  time.Duration
 	copies []time.Duration // delays of further copies, after the first
 }
@@ -122,19 +122,19 @@ type fate struct {
 // decide draws a packet's delay or loss, and records a loss. flow is the arrival time of the last
 // packet of the same stream, since packets of a stream overtake each other only by a rule; nil for
 // a datagram. The caller holds the lock.
-func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, flow *time.Duration) (fate, bool) {
+func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, flow *time.Duration) (delivery, bool) {
 	p.From = from.name
 	p.To = to.name
 	if from == to {
-		return fate{after: loopback}, true
+		return delivery{after: loopback}, true
 	}
 	l := n.link(from, to)
 	now := n.sched.Now()
 	// Draw the link's values before applying rules, so that they do not depend on the rules.
-	latency := l.Latency.Draw(&l.draws)
+	latency := l.Latency.Draw(&l.rng)
 	lost := ""
 	for range p.parts() {
-		if l.loss.Lost(&l.draws) {
+		if l.loss.Lost(&l.rng) {
 			lost = "link loss"
 		}
 	}
@@ -155,9 +155,9 @@ func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, flow *time.Dura
 	}
 	if lost != "" {
 		n.lose(p, sum, lost)
-		return fate{}, false
+		return delivery{}, false
 	}
-	return fate{latency, v.copies}, true
+	return delivery{latency, v.copies}, true
 }
 
 // wire is the queue before a bottleneck.
@@ -165,20 +165,20 @@ type wire struct {
 	busy time.Duration // end of the transmission of all queued packets
 }
 
-// longestQueue is the maximum waiting time before a bottleneck. Further packets are lost.
-const longestQueue = time.Second
+// maxQueueDelay is the maximum waiting time before a bottleneck. Further packets are lost.
+const maxQueueDelay = time.Second
 
-// pass adds the packet's waiting and transmission time to its latency, and reports if the
+// pass adds the packet's waiting and transmission time to its latency, and reports whether the
 // queue is full.
 func (w *wire) pass(size int, bandwidth int64, now, latency time.Duration) (time.Duration, bool) {
-	if w.busy-now > longestQueue {
+	if w.busy-now > maxQueueDelay {
 		return latency, true
 	}
 	w.busy = max(w.busy, now) + time.Duration(int64(size)*8*int64(time.Second)/bandwidth)
 	return latency + w.busy - now, false
 }
 
-func (n *Network) lose(p *Packet, sum uint64, why string) {
+func (n *Network) lose(p *Packet, sum uint64, reason string) {
 	n.rec.Record(trace.Event{
 		At:   n.sched.Now(),
 		Node: p.To,
@@ -186,11 +186,11 @@ func (n *Network) lose(p *Packet, sum uint64, why string) {
 		Peer: p.From,
 		Size: int64(p.Size),
 		Sum:  sum,
-		Text: why,
+		Text: reason,
 	})
 }
 
-// send sends a packet and reports if it will arrive. It calls arrive at the arrival of each
+// send sends a packet and reports whether it will arrive. It calls arrive at the arrival of each
 // copy, with the network's lock held. The caller holds the lock.
 func (n *Network) send(from, to *Stack, p *Packet, sum uint64, flow *time.Duration, arrive func()) bool {
 	f, arrives := n.decide(from, to, p, sum, flow)

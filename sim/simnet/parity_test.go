@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// realNet is this machine's network, with the methods of host.Network that the stories need.
+// realNet is this machine's network, with the methods of host.Network that the test cases need.
 type realNet struct{}
 
 func (realNet) Listen(ctx context.Context, network, address string) (net.Listener, error) {
@@ -41,15 +41,15 @@ type network interface {
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// A story runs on the real network and on the simulated one. The program must see the same
+// A parityTest runs on the real network and on the simulated one. The program must see the same
 // results.
-type story struct {
+type parityTest struct {
 	t   *testing.T
 	net network
 	saw []string
 }
 
-func (s *story) note(what string, err error) {
+func (s *parityTest) note(what string, err error) {
 	text := what + ": " + class(err)
 	var op *net.OpError
 	if errors.As(err, &op) {
@@ -88,7 +88,7 @@ func must[T any](v T, err error) T {
 }
 
 // pair returns both ends of a stream.
-func (s *story) pair() (client, server net.Conn) {
+func (s *parityTest) pair() (client, server net.Conn) {
 	s.t.Helper()
 	l := must(s.listen())
 	client = must(s.dial(l.Addr()))
@@ -97,36 +97,36 @@ func (s *story) pair() (client, server net.Conn) {
 	return client, server
 }
 
-func (s *story) listen() (net.Listener, error) {
+func (s *parityTest) listen() (net.Listener, error) {
 	return s.net.Listen(s.t.Context(), "tcp", "127.0.0.1:0")
 }
 
-func (s *story) dial(a net.Addr) (net.Conn, error) {
+func (s *parityTest) dial(a net.Addr) (net.Conn, error) {
 	return s.net.Dial(s.t.Context(), a.Network(), a.String())
 }
 
-func (s *story) read(who string, c io.Reader, size int) {
+func (s *parityTest) read(who string, c io.Reader, size int) {
 	b := make([]byte, size)
 	n, err := c.Read(b)
 	s.note(fmt.Sprintf("%s reads %q", who, b[:n]), err)
 }
 
-func (s *story) write(who string, c io.Writer, text string) {
+func (s *parityTest) write(who string, c io.Writer, text string) {
 	n, err := c.Write([]byte(text))
 	s.note(fmt.Sprintf("%s writes %d", who, n), err)
 }
 
-func (s *story) close(who string, c io.Closer) { s.note(who+" closes", c.Close()) }
+func (s *parityTest) close(who string, c io.Closer) { s.note(who+" closes", c.Close()) }
 
-func (s *story) closeWrite(who string, c net.Conn) {
+func (s *parityTest) closeWrite(who string, c net.Conn) {
 	s.note(who+" ends", c.(interface{ CloseWrite() error }).CloseWrite())
 }
 
-var stories = []struct {
+var parityTests = []struct {
 	name string
-	tell func(s *story)
+	run  func(s *parityTest)
 }{
-	{"closed port", func(s *story) {
+	{"closed port", func(s *parityTest) {
 		l := must(s.listen())
 		s.close("listener", l)
 		_, err := s.dial(l.Addr())
@@ -135,7 +135,7 @@ var stories = []struct {
 		s.note("accept", err)
 		s.close("listener again", l)
 	}},
-	{"addresses", func(s *story) {
+	{"addresses", func(s *parityTest) {
 		l := must(s.listen())
 		_, err := s.net.Listen(s.t.Context(), "tcp", l.Addr().String())
 		s.note("in use", err)
@@ -161,7 +161,7 @@ var stories = []struct {
 		s.close("client", c)
 		s.close("server", at)
 	}},
-	{"deadlines", func(s *story) {
+	{"deadlines", func(s *parityTest) {
 		c, at := s.pair()
 		s.note("past", c.SetReadDeadline(time.Unix(1, 0)))
 		s.write("server", at, "ab")
@@ -181,7 +181,7 @@ var stories = []struct {
 		s.note("deadline of a closed stream", c.SetDeadline(time.Time{}))
 		s.close("server", at)
 	}},
-	{"closed here", func(s *story) {
+	{"closed here", func(s *parityTest) {
 		c, at := s.pair()
 		s.close("client", c)
 		s.read("client", c, 1)
@@ -193,7 +193,7 @@ var stories = []struct {
 		s.read("server", at, 1)
 		s.close("server", at)
 	}},
-	{"closed there", func(s *story) {
+	{"closed there", func(s *parityTest) {
 		c, at := s.pair()
 		s.write("server", at, "bye")
 		s.close("server", at)
@@ -211,7 +211,7 @@ var stories = []struct {
 		s.read("client", c, 1)
 		s.close("client", c)
 	}},
-	{"closed with unread bytes", func(s *story) {
+	{"closed with unread bytes", func(s *parityTest) {
 		c, at := s.pair()
 		s.write("client", c, "hello")
 		s.read("server", at, 2)
@@ -224,7 +224,7 @@ var stories = []struct {
 		s.closeWrite("client", c)
 		s.close("client", c)
 	}},
-	{"closed in one direction", func(s *story) {
+	{"closed in one direction", func(s *parityTest) {
 		c, at := s.pair()
 		s.write("client", c, "question")
 		s.closeWrite("client", c)
@@ -237,7 +237,7 @@ var stories = []struct {
 		s.read("client", c, 20)
 		s.close("client", c)
 	}},
-	{"never accepted", func(s *story) {
+	{"never accepted", func(s *parityTest) {
 		l := must(s.listen())
 		c := must(s.dial(l.Addr()))
 		s.write("client", c, "x")
@@ -246,7 +246,7 @@ var stories = []struct {
 		s.read("client", c, 1)
 		s.close("client", c)
 	}},
-	{"datagrams", func(s *story) {
+	{"datagrams", func(s *parityTest) {
 		p := must(s.packets())
 		c := must(s.dial(p.LocalAddr()))
 		s.write("client", c, "hello")
@@ -279,7 +279,7 @@ var stories = []struct {
 		s.read("client", c, 9)
 		s.write("client", c, "x")
 	}},
-	{"datagram addresses", func(s *story) {
+	{"datagram addresses", func(s *parityTest) {
 		p := must(s.packets())
 		_, err := s.net.ListenPacket(s.t.Context(), "udp", p.LocalAddr().String())
 		s.note("in use", err)
@@ -297,25 +297,25 @@ var stories = []struct {
 	}},
 }
 
-func (s *story) packets() (net.PacketConn, error) {
+func (s *parityTest) packets() (net.PacketConn, error) {
 	return s.net.ListenPacket(s.t.Context(), "udp", "127.0.0.1:0")
 }
 
-func (s *story) packet(who string, p net.PacketConn, size int) {
+func (s *parityTest) packet(who string, p net.PacketConn, size int) {
 	b := make([]byte, size)
 	n, _, err := p.ReadFrom(b)
 	s.note(fmt.Sprintf("%s reads %q", who, b[:n]), err)
 }
 
 func TestParityWithRealNetwork(t *testing.T) {
-	for _, st := range stories {
+	for _, st := range parityTests {
 		t.Run(st.name, func(t *testing.T) {
-			real := story{t: t, net: realNet{}}
-			st.tell(&real)
-			simulated := story{t: t}
+			real := parityTest{t: t, net: realNet{}}
+			st.run(&real)
+			simulated := parityTest{t: t}
 			world(t, 1, netmodel.LAN(), func(t *testing.T, _ *simnet.Network, hosts map[string]*simnet.Stack) {
 				simulated.t, simulated.net = t, hosts["a"]
-				st.tell(&simulated)
+				st.run(&simulated)
 			})
 			if !slices.Equal(real.saw, simulated.saw) {
 				for i := range max(len(real.saw), len(simulated.saw)) {

@@ -83,7 +83,7 @@ func (r *installed) matches(p *Packet) bool { return r.Match == nil || r.Match(p
 
 type applied struct {
 	decide Decide
-	draws  *rand.Rand
+	rng    *rand.Rand
 }
 
 // applyRules combines the verdicts of all matching rules. The first rule that drops the packet is
@@ -117,7 +117,7 @@ func (l *link) applyRule(n *Network, r *installed, p *Packet, now time.Duration)
 		}
 		l.rules[r] = a
 	}
-	return a.decide(p, now, a.draws)
+	return a.decide(p, now, a.rng)
 }
 
 // abort, a deferred function, ends the run if the rule panics. Rules run on the goroutine of the sending node.

@@ -7,36 +7,36 @@ import (
 
 // sentSegment is a segment that was sent and is not yet acknowledged.
 type sentSegment struct {
-	seq, end uint64
-	sent     time.Duration // time of the last transmission
-	order    uint64        // number of the last transmission among all of the stream
-	again    bool          // it was retransmitted
-	arrived  bool          // selectively acknowledged
-	lost     bool          // considered lost, and not yet retransmitted
+	seq, end      uint64
+	sent          time.Duration // time of the last transmission
+	order         uint64        // number of the last transmission among all of the stream
+	retransmitted bool          // it was retransmitted
+	arrived       bool          // selectively acknowledged
+	lost          bool          // considered lost, and not yet retransmitted
 }
 
 func (f *sentSegment) size() uint64 { return f.end - f.seq }
 
 // packets returns the number of packets on a real link.
-func (f *sentSegment) packets() uint64 { return (f.size() + leastSegment - 1) / leastSegment }
+func (f *sentSegment) packets() uint64 { return (f.size() + minSegment - 1) / minSegment }
 
 // scoreboard is the sender's state of all segments in flight. It learns gaps from selective
 // acknowledgements (RFC 2018), and detects losses by comparing the send times of missing and
 // received segments (RACK, RFC 8985, section 6).
 type scoreboard struct {
-	sent    []sentSegment // by sequence number
-	arrived uint64        // number of bytes that have arrived
-	packets uint64        // number of packets that have arrived
-	lost    uint64        // number of lost bytes
-	orders  uint64        // number of transmissions so far
-	latest  uint64        // order of the latest transmission that has arrived
-	took    time.Duration // its round-trip time
-	look    time.Duration // time of the next decision about losses; 0: no segment is in doubt
-	// doubt is the end of the last data with a lost packet or acknowledgement. Only the simulator
+	sent        []sentSegment // by sequence number
+	arrived     uint64        // number of bytes that have arrived
+	packets     uint64        // number of packets that have arrived
+	lost        uint64        // number of lost bytes
+	orders      uint64        // number of transmissions so far
+	latest      uint64        // order of the latest transmission that has arrived
+	rtt         time.Duration // its round-trip time
+	lossCheckAt time.Duration // time of the next decision about losses; 0: no segment is in doubt
+	// lossHorizon is the end of the last data with a lost packet or acknowledgement. Only the simulator
 	// can know it; see deadline.
-	doubt uint64
-	probe probe
-	cut   cut
+	lossHorizon uint64
+	probe       probe
+	cut         rateReduction
 }
 
 // span is a range of received data beyond a gap.
@@ -59,13 +59,13 @@ func (i *receiver) spans() []span {
 // take processes an acknowledgement. It returns the number of newly acknowledged bytes, and the
 // round-trip time of the last ones sent. That is 0 if one of them was retransmitted (Karn's
 // algorithm, RFC 6298, section 3).
-func (b *scoreboard) take(a ack, least time.Duration) (news uint64, rtt time.Duration) {
+func (b *scoreboard) take(a ack, minRTT time.Duration) (news uint64, rtt time.Duration) {
 	known := 0
 	for known < len(b.sent) && b.sent[known].end <= a.next {
 		f := &b.sent[known]
 		if !f.arrived {
 			news += f.size()
-			rtt = b.heard(f, a.at, least)
+			rtt = b.markDelivered(f, a.at, minRTT)
 		}
 		b.forget(f)
 		known++
@@ -82,7 +82,7 @@ func (b *scoreboard) take(a ack, least time.Duration) (news uint64, rtt time.Dur
 				continue
 			}
 			news += f.size()
-			if t := b.heard(f, a.at, least); rtt == 0 {
+			if t := b.markDelivered(f, a.at, minRTT); rtt == 0 {
 				rtt = t
 			}
 			b.forget(f)
@@ -133,34 +133,34 @@ func (b *scoreboard) forget(f *sentSegment) {
 	}
 }
 
-// heard records the arrival of a segment, and returns its round-trip time. If the answer to a
+// markDelivered records the arrival of a segment, and returns its round-trip time. If the response to a
 // retransmission is too early, it answers the original.
-func (b *scoreboard) heard(f *sentSegment, now, least time.Duration) time.Duration {
+func (b *scoreboard) markDelivered(f *sentSegment, now, minRTT time.Duration) time.Duration {
 	took := now - f.sent
-	if f.again && took < least {
+	if f.retransmitted && took < minRTT {
 		return 0
 	}
 	if f.order > b.latest {
 		b.latest = f.order
-		b.took = took
+		b.rtt = took
 	}
-	if f.again {
+	if f.retransmitted {
 		return 0
 	}
 	return took
 }
 
-// overdue marks segments as lost if they were sent before one that has arrived and their own time,
+// markOverdue marks segments as lost if they were sent before one that has arrived and their own time,
 // including grace, has passed. It returns the number of newly lost bytes.
-func (b *scoreboard) overdue(now, grace time.Duration) (found uint64) {
-	b.look = 0
+func (b *scoreboard) markOverdue(now, grace time.Duration) (found uint64) {
+	b.lossCheckAt = 0
 	for i := range b.sent {
 		f := &b.sent[i]
 		if f.arrived || f.lost || f.order > b.latest {
 			continue
 		}
-		if left := f.sent + b.took + grace - now; left > 0 {
-			b.look = max(b.look, now+left+leastTimeout)
+		if left := f.sent + b.rtt + grace - now; left > 0 {
+			b.lossCheckAt = max(b.lossCheckAt, now+left+minTimeout)
 			continue
 		}
 		f.lost = true
@@ -170,12 +170,12 @@ func (b *scoreboard) overdue(now, grace time.Duration) (found uint64) {
 	return found
 }
 
-// giveUp marks all missing segments as lost, except segments sent less than a round trip ago.
-func (b *scoreboard) giveUp(now time.Duration) {
-	b.look = 0
+// markAllLost marks all missing segments as lost, except segments sent less than a round trip ago.
+func (b *scoreboard) markAllLost(now time.Duration) {
+	b.lossCheckAt = 0
 	for i := range b.sent {
 		f := &b.sent[i]
-		if f.arrived || f.lost || i > 0 && f.sent+b.took > now {
+		if f.arrived || f.lost || i > 0 && f.sent+b.rtt > now {
 			continue
 		}
 		f.lost = true
@@ -197,13 +197,13 @@ func (b *scoreboard) split(i int, size uint64) {
 // inFlight returns the number of bytes in flight, as far as the sender knows.
 func (o *sender) inFlight() uint64 { return o.nxt - o.una - o.board.arrived - o.board.lost }
 
-// grace returns the time allowed for reordered segments. It is 0 if later packets leave hardly a
+// reorderWindow returns the time allowed for reordered segments. It is 0 if later packets leave hardly a
 // doubt about the loss.
-func (o *sender) grace() time.Duration {
+func (o *sender) reorderWindow() time.Duration {
 	if o.una < o.recover || o.board.packets >= 3 {
 		return 0
 	}
-	return min(o.rtt.least/4, o.rtt.smooth)
+	return min(o.rtt.minRTT/4, o.rtt.srtt)
 }
 
 // allows returns how many of size bytes fit into the congestion window: all of them, or a number of
@@ -214,9 +214,9 @@ func (o *sender) allows(size uint64) uint64 {
 	case size <= room:
 		return size
 	case way == 0:
-		return min(size, max(room/leastSegment, 1)*leastSegment)
+		return min(size, max(room/minSegment, 1)*minSegment)
 	default:
-		return room / leastSegment * leastSegment
+		return room / minSegment * minSegment
 	}
 }
 
@@ -226,30 +226,30 @@ func (c *conn) repair() {
 	if o.board.lost == 0 {
 		return
 	}
-	longest := c.stack.net.most(c)
+	longest := c.stack.net.mss(c)
 	for i := 0; o.board.lost > 0 && i < len(o.board.sent); i++ {
 		if !o.board.sent[i].lost {
 			continue
 		}
-		most := o.allows(min(o.board.sent[i].size(), longest))
-		if most == 0 {
+		limit := o.allows(min(o.board.sent[i].size(), longest))
+		if limit == 0 {
 			return
 		}
-		c.resend(i, most)
+		c.resend(i, limit)
 	}
 }
 
-// resend retransmits a segment, or its first most bytes.
-func (c *conn) resend(i int, most uint64) {
+// resend retransmits a segment, or its first limit bytes.
+func (c *conn) resend(i int, limit uint64) {
 	o := &c.out
 	now := c.stack.net.sched.Now()
-	if o.board.sent[i].size() > most {
-		o.board.split(i, most)
+	if o.board.sent[i].size() > limit {
+		o.board.split(i, limit)
 	}
 	f := &o.board.sent[i]
 	o.board.forget(f)
 	f.lost = false
-	f.again = true
+	f.retransmitted = true
 	f.sent = now
 	f.order = o.board.next()
 	if i == 0 {

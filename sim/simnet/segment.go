@@ -12,17 +12,17 @@ import (
 // Linux's limits: the initial, minimum and maximum retransmission timeout, and the number of
 // retransmissions after which the stream fails (net.ipv4.tcp_retries2).
 const (
-	firstRTO = time.Second
-	leastRTO = 200 * time.Millisecond
-	maxRTO   = 120 * time.Second
-	retries  = 15
+	initialRTO = time.Second
+	minRTO     = 200 * time.Millisecond
+	maxRTO     = 120 * time.Second
+	retries    = 15
 )
 
-// leastSegment is the payload of one Ethernet frame. Repeated retransmissions have this size.
-const leastSegment = 1448
+// minSegment is the payload of one Ethernet frame. Repeated retransmissions have this size.
+const minSegment = 1448
 
 // The default keepalive of package net: a probe every 15 s on an idle stream, which fails after
-// nine probes without an answer.
+// nine probes without a response.
 const (
 	keepalive       = 15 * time.Second
 	keepaliveProbes = 9
@@ -51,15 +51,15 @@ func (c *conn) transmit() {
 	}
 	o.restart(c.stack.net.sched.Now())
 	c.repair()
-	longest := c.stack.net.most(c)
+	longest := c.stack.net.mss(c)
 	for {
 		sent := o.nxt - o.una
 		left := uint64(len(o.data)) - min(sent, uint64(len(o.data)))
-		most := o.allows(min(left, o.window-min(sent, o.window), longest))
-		if most == 0 {
+		limit := o.allows(min(left, o.window-min(sent, o.window), longest))
+		if limit == 0 {
 			break
 		}
-		c.sendNext(o.data[sent : sent+most])
+		c.sendNext(o.data[sent : sent+limit])
 	}
 	if o.fin && o.nxt == o.finAt {
 		c.sendNext(nil)
@@ -89,7 +89,7 @@ func (c *conn) sendNext(data []byte) {
 func (c *conn) sendSegment(g segment) {
 	c.out.board.cut.sent += g.end() - g.seq
 	if !c.packet(len(g.data), c.stack.net.sums.of(g.data), func(at *conn) { at.receive(g) }) {
-		c.out.board.doubt = max(c.out.board.doubt, g.end())
+		c.out.board.lossHorizon = max(c.out.board.lossHorizon, g.end())
 	}
 }
 
@@ -102,17 +102,17 @@ func (c *conn) packet(size int, sum uint64, arrive func(at *conn)) bool {
 	return n.send(c.stack, c.peer, &p, sum, &c.out.flow, func() {
 		at := c.far
 		if at == nil || at.state == gone {
-			c.bounce()
+			c.replyReset()
 			return
 		}
-		at.in.heard = n.sched.Now()
+		at.in.lastReceived = n.sched.Now()
 		at.in.probes = 0
 		arrive(at)
 	})
 }
 
-// bounce answers a packet of an unknown stream with a reset.
-func (c *conn) bounce() {
+// replyReset answers a packet of an unknown stream with a reset.
+func (c *conn) replyReset() {
 	n := c.stack.net
 	p := Packet{Protocol: TCP, FromPort: c.remote.Port(), ToPort: c.local.Port(), Size: tcpHeader}
 	n.send(c.peer, c.stack, &p, 0, nil, func() { c.reset() })
@@ -131,7 +131,7 @@ func (c *conn) sendReset() {
 }
 
 func (c *conn) reset() {
-	if c.state == connecting {
+	if c.state == synSent {
 		c.fail(syscall.ECONNREFUSED)
 		return
 	}
@@ -140,7 +140,7 @@ func (c *conn) reset() {
 
 // receive handles a segment.
 func (c *conn) receive(g segment) {
-	if c.state == answered {
+	if c.state == synReceived {
 		c.establish()
 	}
 	if c.state != established {
@@ -156,7 +156,7 @@ func (c *conn) receive(g segment) {
 	switch {
 	case i.duplicate:
 	case g.seq > i.nxt:
-		c.keepAhead(g)
+		c.storeOutOfOrder(g)
 	default:
 		c.take(g)
 		for len(i.ahead) > 0 && i.ahead[0].seq <= i.nxt {
@@ -172,8 +172,8 @@ func (c *conn) receive(g segment) {
 	c.linger()
 }
 
-// keepAhead stores a segment that arrived before an earlier one.
-func (c *conn) keepAhead(g segment) {
+// storeOutOfOrder stores a segment that arrived before an earlier one.
+func (c *conn) storeOutOfOrder(g segment) {
 	if g.end() > c.in.nxt+bufferSize {
 		return // beyond the window
 	}
@@ -242,7 +242,7 @@ func (c *conn) keep() {
 		if c.state != established {
 			return
 		}
-		if n.sched.Now()-c.in.heard >= keepalive && c.out.nxt == c.out.una {
+		if n.sched.Now()-c.in.lastReceived >= keepalive && c.out.nxt == c.out.una {
 			if c.in.probes++; c.in.probes > keepaliveProbes {
 				c.fail(syscall.ETIMEDOUT)
 				return

@@ -2,7 +2,7 @@
 // behave like those of package net. Its links delay, lose and reorder packets, and faults add rules
 // to them.
 //
-// Each step of a packet is an event on the world's agenda. The network has no goroutines, and no
+// Each step of a packet is an event in the world's event queue. The network has no goroutines, and no
 // timers besides the deadlines that a program sets on its own sockets, which run on that program's
 // clock. Sockets belong to the host's kernel: they answer, buffer and retransmit while their
 // process is paused, and outlive it for as long as a real kernel would keep them.

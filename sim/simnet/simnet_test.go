@@ -28,7 +28,7 @@ type ignore struct{}
 
 func (ignore) Record(trace.Event) {}
 
-// inBubble runs f in a synctest bubble with an agenda.
+// inBubble runs f in a synctest bubble with an event queue.
 func inBubble(t *testing.T, f func(t *testing.T, loop *event.Loop)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -139,7 +139,7 @@ func TestStreamStallsDuringPartition(t *testing.T) {
 		start := time.Now()
 		got, err := transfer(t, hosts, []byte("hello"))
 		if err != nil || string(got) != "hello" {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("transfer() = %q, %v; want hello", got, err)
 		}
 		if took := time.Since(start); took < 4*time.Second {
 			t.Errorf("it took %v, less than the partition", took)
@@ -325,7 +325,7 @@ func TestHTTPWorksWithKeepalive(t *testing.T) {
 			b, _ := io.ReadAll(r.Body)
 			_ = r.Body.Close()
 			if want := fmt.Sprintf("hello /%d", i); string(b) != want {
-				t.Errorf("got %q", b)
+				t.Errorf("response body = %q, want %q", b, want)
 			}
 		}
 		tr.CloseIdleConnections()
@@ -361,7 +361,7 @@ func TestDatagramsArriveWholeOrNotAtAll(t *testing.T) {
 				break
 			}
 			if err != nil || m != 3 || buffer[2] != 'x' {
-				t.Fatalf("%q, %v", buffer[:m], err)
+				t.Fatalf("received datagram = %q, %v; want 3 bytes ending in x", buffer[:m], err)
 			}
 		}
 		if got < 420 || got > 580 {

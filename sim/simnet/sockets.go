@@ -59,9 +59,9 @@ func (c *conn) describe() string {
 		return "broken"
 	case c.shutDown:
 		return "closed"
-	case c.state == connecting:
+	case c.state == synSent:
 		return "connecting"
-	case c.state == answered:
+	case c.state == synReceived:
 		return "answered"
 	}
 	return "established"

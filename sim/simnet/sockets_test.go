@@ -39,13 +39,13 @@ func TestSockets(t *testing.T) {
 			{Protocol: "udp", State: "open", Local: "0.0.0.0:53"},
 		}
 		if got := hosts["b"].Sockets(); !slices.Equal(got, want) {
-			t.Errorf("%+v", got)
+			t.Errorf("Sockets() of b = %+v, want %+v", got, want)
 		}
 		want = []simnet.Socket{{
 			Protocol: "tcp", State: "established", Local: local, Remote: "10.0.0.2:80", Peer: "b", Unsent: 5,
 		}}
 		if got := hosts["a"].Sockets(); !slices.Equal(got, want) {
-			t.Errorf("%+v", got)
+			t.Errorf("Sockets() of a = %+v, want %+v", got, want)
 		}
 	})
 }

@@ -184,7 +184,7 @@ func IPv6Only() netip.Addr { return netip.IPv6Unspecified().WithZone(only) }
 
 const only = "only"
 
-// wildcard reports if a socket that is bound to an address receives packets for several
+// wildcard reports whether a socket that is bound to an address receives packets for several
 // addresses.
 func wildcard(a netip.Addr) bool { return a.IsUnspecified() || a.Zone() == only }
 
@@ -216,12 +216,12 @@ func (s *Stack) bind(a netip.AddrPort, taken func(netip.AddrPort) bool) (netip.A
 	return a, nil
 }
 
-// overlaps reports if two addresses conflict, so that only one can be bound.
+// overlaps reports whether two addresses conflict, so that only one can be bound.
 func overlaps(a, b netip.AddrPort) bool {
 	return a.Port() == b.Port() && (covers(a, b.Addr()) || covers(b, a.Addr()))
 }
 
-// covers reports if a socket bound to local receives packets for address.
+// covers reports whether a socket bound to local receives packets for address.
 func covers(local netip.AddrPort, address netip.Addr) bool {
 	own := local.Addr()
 	if own == address || !wildcard(own) {

@@ -12,15 +12,15 @@ import (
 
 // stream is the program's side of a TCP stream.
 type stream struct {
-	c    *conn
-	turn chan struct{} // a lock for Write, so that concurrent writes do not mix
+	c         *conn
+	writeLock chan struct{} // a lock for Write, so that concurrent writes do not mix
 
 	readDeadline, writeDeadline deadline.Deadline
 }
 
 var _ net.Conn = (*stream)(nil)
 
-func newStream(c *conn) *stream { return &stream{c: c, turn: make(chan struct{}, 1)} }
+func newStream(c *conn) *stream { return &stream{c: c, writeLock: make(chan struct{}, 1)} }
 
 func (s *stream) Read(b []byte) (int, error) {
 	for {
@@ -62,8 +62,8 @@ func (s *stream) tryRead(b []byte) (int, <-chan struct{}, error) {
 }
 
 func (s *stream) Write(b []byte) (int, error) {
-	s.turn <- struct{}{}
-	defer func() { <-s.turn }()
+	s.writeLock <- struct{}{}
+	defer func() { <-s.writeLock }()
 	done := 0
 	for {
 		n, wait, err := s.tryWrite(b[done:])

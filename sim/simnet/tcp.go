@@ -16,8 +16,8 @@ import (
 type state uint8
 
 const (
-	connecting  state = iota // a SYN was sent
-	answered                 // a SYN was answered, and the answer is not yet acknowledged
+	synSent     state = iota // a SYN was sent
+	synReceived              // a SYN was answered, and the response is not yet acknowledged
 	established              // including the states of closing, which have flags of their own
 	gone                     // forgotten by the kernel
 )
@@ -36,17 +36,17 @@ type conn struct {
 	laddr, raddr  net.Addr
 
 	// Guarded by stack.net.mu.
-	state    state
-	far      *conn     // the other end, as this end knows it; nil before its answer
-	owner    *listener // the listener that accepts the stream; nil at the dialling end
-	largest  uint64    // maximum size of a segment, unless a rule lowers it: see most
-	out      sender
-	in       receiver
-	failure  error // of a failed stream; cleared by the first call that returns it
-	broken   bool
-	shutDown bool // closed by the program, or its process has ended
-	readable deadline.Signal
-	writable deadline.Signal
+	state      state
+	far        *conn     // the other end, as this end knows it; nil before its response
+	owner      *listener // the listener that accepts the stream; nil at the dialling end
+	maxSegment uint64    // maximum size of a segment, unless a rule lowers it: see most
+	out        sender
+	in         receiver
+	failure    error // of a failed stream; cleared by the first call that returns it
+	broken     bool
+	shutDown   bool // closed by the program, or its process has ended
+	readable   deadline.Signal
+	writable   deadline.Signal
 }
 
 // sender is the sending half.
@@ -68,24 +68,24 @@ type sender struct {
 
 // rtt is the estimate of a stream's round-trip time.
 type rtt struct {
-	smooth time.Duration
-	spread time.Duration // their smoothed deviation
-	least  time.Duration
+	srtt   time.Duration
+	rttvar time.Duration // their smoothed deviation
+	minRTT time.Duration
 }
 
 // receiver is the receiving half.
 type receiver struct {
-	chunks    [][]byte // received data in order, not yet read
-	size      int      // number of bytes in chunks
-	nxt       uint64   // next expected byte
-	ahead     []segment
-	duplicate bool          // the last segment was a duplicate
-	ended     bool          // the end of the stream was received
-	offered   uint64        // receive window in the last acknowledgement
-	acked     uint64        // nxt in the last acknowledgement
-	stamp     uint64        // number of acknowledgements sent
-	heard     time.Duration // time of the last packet from the other end
-	probes    int           // number of keepalive probes without an answer
+	chunks       [][]byte // received data in order, not yet read
+	size         int      // number of bytes in chunks
+	nxt          uint64   // next expected byte
+	ahead        []segment
+	duplicate    bool          // the last segment was a duplicate
+	ended        bool          // the end of the stream was received
+	offered      uint64        // receive window in the last acknowledgement
+	acked        uint64        // nxt in the last acknowledgement
+	stamp        uint64        // number of acknowledgements sent
+	lastReceived time.Duration // time of the last packet from the other end
+	probes       int           // number of keepalive probes without a response
 }
 
 func newConn(s, peer *Stack, local, remote netip.AddrPort) *conn {
@@ -99,10 +99,10 @@ func newConn(s, peer *Stack, local, remote netip.AddrPort) *conn {
 	c.in.acked = 1
 	c.out.window = bufferSize
 	c.in.offered = bufferSize
-	c.largest = s.net.segmentSize(s, peer)
+	c.maxSegment = s.net.segmentSize(s, peer)
 	c.out.cwnd = initialWindow
 	c.out.ssthresh = bufferSize
-	c.out.rto = firstRTO
+	c.out.rto = initialRTO
 	s.conns[tuple{local, remote}] = c
 	return c
 }
@@ -139,7 +139,7 @@ func (c *conn) shut() {
 	c.writable.Broadcast()
 	switch {
 	case c.state == gone:
-	case c.state == connecting || c.state == answered || c.in.size > 0:
+	case c.state == synSent || c.state == synReceived || c.in.size > 0:
 		c.sendReset()
 		c.forget()
 	default:
@@ -170,7 +170,7 @@ func (c *conn) fail(err syscall.Errno) {
 	}
 	c.failure = err
 	c.broken = true
-	if !c.shutDown && c.state != answered {
+	if !c.shutDown && c.state != synReceived {
 		c.stack.broken = append(c.stack.broken, c)
 	}
 	c.forget()

@@ -7,17 +7,17 @@ import (
 	"tribune/sim/event"
 )
 
-// leastTimeout is the margin that Linux adds to timers shorter than the retransmission timeout
+// minTimeout is the margin that Linux adds to timers shorter than the retransmission timeout
 // (TCP_TIMEOUT_MIN).
-const leastTimeout = 2 * time.Millisecond
+const minTimeout = 2 * time.Millisecond
 
-// retransmission is the timer for packets without an answer.
+// retransmission is the timer for packets without a response.
 type retransmission struct {
 	timer *event.Event
 	moved time.Duration // start of the current timeout: see arm
 	due   time.Duration // time of the timer's event
 	rto   time.Duration // the retransmission timeout
-	tries int           // number of retransmissions without an answer
+	tries int           // number of retransmissions without a response
 }
 
 // arm starts the timer for retransmissions and for probes of a closed window. Each acknowledgement
@@ -30,7 +30,7 @@ func (c *conn) arm() {
 		return
 	}
 	if o.timer != nil {
-		if !o.hasty() || o.due <= o.deadline() {
+		if !o.mayFireEarly() || o.due <= o.deadline() {
 			return
 		}
 		o.timer.Cancel()
@@ -44,45 +44,45 @@ func (c *conn) arm() {
 		o.timer = nil
 		c.settle()
 		if c.state == established && sched.Now() >= o.deadline() && (o.nxt > o.una || len(o.data) > 0) {
-			c.again()
+			c.onTimeout()
 		}
 		c.arm()
 		c.expect()
 	})
 }
 
-// hasty reports if the timer may have to fire before the full timeout. Without a loss, an
+// mayFireEarly reports whether the timer may have to fire before the full timeout. Without a loss, an
 // earlier check would have no effect.
-func (o *sender) hasty() bool { return o.una < o.board.doubt || o.board.look > 0 }
+func (o *sender) mayFireEarly() bool { return o.una < o.board.lossHorizon || o.board.lossCheckAt > 0 }
 
 // deadline returns the time of the next action without an acknowledgement. Linux sends a probe
 // after each flight. A probe without a loss has no visible effect, so the simulator omits it if all
 // packets will arrive, which only it can know.
 func (o *sender) deadline() time.Duration {
 	at := o.moved + o.rto
-	if !o.hasty() {
+	if !o.mayFireEarly() {
 		return at
 	}
-	if o.board.look > 0 {
-		at = min(at, o.board.look)
+	if o.board.lossCheckAt > 0 {
+		at = min(at, o.board.lossCheckAt)
 	}
-	if o.probes() && (o.nxt-o.una > leastSegment || len(o.board.sent) > 1) {
+	if o.probes() && (o.nxt-o.una > minSegment || len(o.board.sent) > 1) {
 		last := o.board.sent[len(o.board.sent)-1]
-		at = min(at, max(o.moved, last.sent)+2*o.rtt.smooth+leastTimeout)
+		at = min(at, max(o.moved, last.sent)+2*o.rtt.srtt+minTimeout)
 	}
 	return at
 }
 
-// again acts at the deadline. After a full timeout, all data in flight counts as lost and the
+// onTimeout acts at the deadline. After a full timeout, all data in flight counts as lost and the
 // stream returns to slow start, with a first flight of one packet.
-func (c *conn) again() {
+func (c *conn) onTimeout() {
 	o := &c.out
 	now := c.stack.net.sched.Now()
 	switch {
-	case o.board.look > 0 && now >= o.board.look:
+	case o.board.lossCheckAt > 0 && now >= o.board.lossCheckAt:
 		var news uint64
 		if o.una >= o.recover {
-			news = leastSegment // the first step of the reduction
+			news = minSegment // the first step of the reduction
 		}
 		o.detectLosses(now, news, false)
 		c.transmit()
@@ -102,39 +102,39 @@ func (c *conn) again() {
 		return
 	}
 	o.congested()
-	o.board.giveUp(now)
+	o.board.markAllLost(now)
 	o.slowStart = true
-	o.cwnd = o.inFlight() + leastSegment
+	o.cwnd = o.inFlight() + minSegment
 	c.repair()
 }
 
 // probe is a tail loss probe: a repetition of the last packet of a flight, or the next new one. Its
 // acknowledgement reveals earlier losses (RFC 8985, section 7).
 type probe struct {
-	end   uint64 // end of all data sent, including the probe; 0: no probe
-	again bool   // the probe repeats old data
+	end           uint64 // end of all data sent, including the probe; 0: no probe
+	retransmitted bool   // the probe repeats old data
 }
 
-// probes reports if to send a probe instead of retransmitting all: there is no known loss and
+// probes reports whether to send a probe instead of retransmitting all: there is no known loss and
 // no earlier probe.
 func (o *sender) probes() bool {
 	b := &o.board
-	return o.nxt > o.una && b.probe.end == 0 && b.arrived == 0 && o.una >= o.recover && o.rtt.smooth > 0
+	return o.nxt > o.una && b.probe.end == 0 && b.arrived == 0 && o.una >= o.recover && o.rtt.srtt > 0
 }
 
 func (c *conn) sendProbe() {
 	o := &c.out
 	sent := o.nxt - o.una
 	fresh := uint64(len(o.data)) - min(sent, uint64(len(o.data)))
-	if o.board.probe.again = fresh == 0 || sent >= o.window; o.board.probe.again {
+	if o.board.probe.retransmitted = fresh == 0 || sent >= o.window; o.board.probe.retransmitted {
 		last := len(o.board.sent) - 1
-		if f := o.board.sent[last]; f.size() > leastSegment {
-			o.board.split(last, f.size()-leastSegment)
+		if f := o.board.sent[last]; f.size() > minSegment {
+			o.board.split(last, f.size()-minSegment)
 			last++
 		}
-		c.resend(last, leastSegment)
+		c.resend(last, minSegment)
 	} else {
-		c.sendNext(o.data[sent : sent+min(fresh, o.window-sent, leastSegment)])
+		c.sendNext(o.data[sent : sent+min(fresh, o.window-sent, minSegment)])
 	}
 	o.board.probe.end = o.nxt
 	o.moved = c.stack.net.sched.Now()
@@ -146,11 +146,11 @@ func (o *sender) probed(a ack) {
 	p := o.board.probe
 	switch {
 	case p.end == 0 || a.next < p.end:
-	case !p.again || a.duplicate || a.next == p.end && a.next == o.una:
+	case !p.retransmitted || a.duplicate || a.next == p.end && a.next == o.una:
 		o.board.probe = probe{}
 	case a.next > p.end:
 		o.board.probe = probe{}
-		o.ssthresh = max(o.cwnd/2, 2*leastSegment)
+		o.ssthresh = max(o.cwnd/2, 2*minSegment)
 		o.cwnd = o.ssthresh
 	}
 }

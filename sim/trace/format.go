@@ -42,7 +42,7 @@ func (k Kind) String() string {
 	return names()[k]
 }
 
-// Known reports if the kind exists.
+// Known reports whether the kind exists.
 func (k Kind) Known() bool { return k > KindNone && k < kinds }
 
 // ParseKind returns the kind with a name. The error for an unknown name lists the known ones.
@@ -83,14 +83,14 @@ func place(e Event) string {
 	return e.Node
 }
 
-// About reports if an event belongs to a node, has it as its peer, or is an event of the world
+// About reports whether an event belongs to a node, has it as its peer, or is an event of the world
 // with the node's name in its text, such as a fault.
 func (e Event) About(node string) bool {
 	return place(e) == node || e.Peer == node ||
 		e.Node == "" && slices.Contains(strings.FieldsFunc(e.Text, notOfName), node)
 }
 
-// notOfName reports if a character separates node names in a text.
+// notOfName reports whether a character separates node names in a text.
 func notOfName(c rune) bool {
 	return c != '-' && c != '_' && c != '.' && !unicode.IsLetter(c) && !unicode.IsDigit(c)
 }
@@ -103,7 +103,7 @@ type Filter struct {
 	From, To time.Duration
 }
 
-// Match reports if the filter selects an event. To itself is excluded; zero means no limit.
+// Match reports whether the filter selects an event. To itself is excluded; zero means no limit.
 func (f Filter) Match(e Event) bool {
 	return (f.Node == "" || e.About(f.Node)) &&
 		(len(f.Nodes) == 0 || slices.ContainsFunc(f.Nodes, e.About)) &&

@@ -36,7 +36,7 @@ func TestPredicate(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
 		} else if got := p(number, e); got != want {
-			t.Errorf("%s: %t", text, got)
+			t.Errorf("predicate %s = %t, want %t", text, got, want)
 		}
 	}
 	world, err := trace.ParsePredicate("node=-")
@@ -45,7 +45,7 @@ func TestPredicate(t *testing.T) {
 	}
 }
 
-func TestPredicateErrorShowsPlace(t *testing.T) {
+func TestPredicateErrorShowsColumn(t *testing.T) {
 	for _, c := range []struct {
 		text, mark, reason string // mark is the text before the error
 	}{
@@ -71,7 +71,7 @@ func TestPredicateErrorShowsPlace(t *testing.T) {
 		_, err := trace.ParsePredicate(c.text)
 		var wrong *trace.PredicateError
 		if !errors.As(err, &wrong) {
-			t.Errorf("%q: %v", c.text, err)
+			t.Errorf("parsing %q: error = %v, want a PredicateError", c.text, err)
 			continue
 		}
 		if wrong.Column != utf8.RuneCountInString(c.mark) || !strings.Contains(wrong.Reason, c.reason) {
@@ -103,7 +103,7 @@ func FuzzPredicate(f *testing.F) {
 		}
 		var wrong *trace.PredicateError
 		if !errors.As(err, &wrong) || wrong.Column < 0 || wrong.Column > utf8.RuneCountInString(wrong.Text) {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("parsing %q: error = %v, want a PredicateError with a column inside the text", text, err)
 		}
 	})
 }

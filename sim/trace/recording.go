@@ -128,7 +128,7 @@ type Reader struct {
 	last    time.Duration
 	strings []string
 	count   uint64
-	begun   bool
+	started bool
 }
 
 // ErrFormat is returned for input that is not a trace, or a damaged one.
@@ -140,12 +140,12 @@ func NewReader(r io.Reader) *Reader { return &Reader{in: bufio.NewReaderSize(r, 
 // Next returns the next event, or io.EOF at the end. If the trace is damaged or ends within an
 // event, the error wraps ErrFormat.
 func (r *Reader) Next() (Event, error) {
-	if !r.begun {
+	if !r.started {
 		head := make([]byte, len(magic))
 		if _, err := io.ReadFull(r.in, head); err != nil || string(head) != magic {
 			return Event{}, fmt.Errorf("%w: its first line is not %q", ErrFormat, magic)
 		}
-		r.begun = true
+		r.started = true
 	}
 	if _, err := r.in.Peek(1); err != nil {
 		return Event{}, err

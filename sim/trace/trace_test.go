@@ -63,7 +63,7 @@ func TestReaderReturnsRecordedEvents(t *testing.T) {
 		events := drawEvents(t)
 		r, b := record(events, 10)
 		if d := cmp.Diff(events, readAll(t, b)); d != "" {
-			t.Fatal(d)
+			t.Fatalf("events read back (-want +got):\n%s", d)
 		}
 		if d := cmp.Diff(events[max(0, len(events)-10):], r.Recent()); len(events) > 0 && d != "" {
 			t.Fatalf("the latest events: %s", d)
@@ -161,7 +161,7 @@ func TestFormatMatchesLegend(t *testing.T) {
 		t.Fatalf("%v; the text form is now\n%s", err, got)
 	}
 	if d := cmp.Diff(string(want), got); d != "" {
-		t.Error(d)
+		t.Errorf("formatted trace (-want +got):\n%s", d)
 	}
 }
 
@@ -182,7 +182,7 @@ func TestFilter(t *testing.T) {
 		{trace.Filter{To: 5 * time.Second}, false},
 	} {
 		if got := c.filter.Match(e); got != c.want {
-			t.Errorf("%+v: %t", c.filter, got)
+			t.Errorf("%+v: Match() = %t, want %t", c.filter, got, c.want)
 		}
 	}
 	world := trace.Filter{Node: "-"}
@@ -230,7 +230,7 @@ func FuzzReader(f *testing.F) {
 		}
 		_, again := record(events, 0)
 		if d := cmp.Diff(events, readAll(t, again)); d != "" {
-			t.Error(d)
+			t.Errorf("events read back (-want +got):\n%s", d)
 		}
 	})
 }
@@ -258,7 +258,7 @@ func TestLongTextIsOneReadableLine(t *testing.T) {
 		t.Fatalf("%d events", len(events))
 	}
 	if line := trace.Format(events[1]); strings.ContainsAny(line, "\n\r") {
-		t.Errorf("%q", line)
+		t.Errorf("Format() = %q, want a single line", line)
 	}
 }
 

@@ -47,8 +47,8 @@ func (c *Console) print(args ...any)                 { _, _ = fmt.Fprint(c.Out, 
 
 // command is an entry of the table of commands.
 type command struct {
-	name, usage, about string
-	run                func(c *Console, ctx context.Context, args []string) error
+	name, usage, description string
+	run                      func(c *Console, ctx context.Context, args []string) error
 }
 
 func commands() []command {
@@ -58,12 +58,12 @@ func commands() []command {
 		{"explain", "[options] FILE", "describe the run of a scenario in words", (*Console).explain},
 		{"kinds", "", "list the kinds of faults, with their keys", (*Console).kinds},
 		{"points", "", "list the triggers of faults", (*Console).points},
-		{"replay", "[options] REPORT", "run a reported run again and name the first event that differs",
+		{"replay", "[options] REPORT", "replay a reported run and name the first event that differs",
 			(*Console).replay},
 		{"trace", "[options] FILE", "print the trace of a reported run, or parts of it", (*Console).trace},
 		{"debug", "[options] FILE|REPORT", "step through a run, back and forth, and inspect its world",
 			(*Console).debug},
-		{"prove", "[options] FILE", "prove that runs are deterministic: the same seeds under disturbances",
+		{"prove", "[options] FILE", "prove that runs are deterministic: the same seeds under perturbations",
 			(*Console).prove},
 		{"explore", "[options] FILE...", "search for runs that fail, guided by the states reached", (*Console).explore},
 		{"shrink", "[options] FILE", "make a failing scenario smaller, as long as it still fails", (*Console).shrink},
@@ -105,7 +105,7 @@ func Run(c Console, args []string) (status int) {
 		for _, k := range all {
 			known = append(known, k.name)
 		}
-		c.complain("simctl: there is no command %q%s; simctl -h lists them", args[0], text.DidYouMean(args[0], known))
+		c.printError("simctl: there is no command %q%s; simctl -h lists them", args[0], text.DidYouMean(args[0], known))
 		return exitInput
 	}
 	ctx, stop := interruptible()
@@ -113,7 +113,7 @@ func Run(c Console, args []string) (status int) {
 	return c.status(ctx, args[0], all[i].run(&c, ctx, args[1:]))
 }
 
-func (c *Console) complain(format string, args ...any) {
+func (c *Console) printError(format string, args ...any) {
 	_, _ = fmt.Fprintf(c.Err, format+"\n", args...)
 }
 
@@ -131,12 +131,12 @@ func (c *Console) status(ctx context.Context, name string, err error) int {
 	}
 	for _, e := range parts(err) {
 		if ctx.Err() == nil || !errors.Is(e, ctx.Err()) { // errors besides the interruption
-			c.complain("simctl %s: %s", name, strings.TrimPrefix(e.Error(), errInput.Error()+": "))
+			c.printError("simctl %s: %s", name, strings.TrimPrefix(e.Error(), errInput.Error()+": "))
 		}
 	}
 	switch {
 	case ctx.Err() != nil:
-		c.complain("interrupted")
+		c.printError("interrupted")
 		return exitStopped
 	case errors.Is(err, errInput):
 		return exitInput
@@ -170,13 +170,13 @@ func parts(err error) []error {
 
 func (c *Console) usage() {
 	c.print(`simctl runs real Tribune agents in a simulated world (network, disks, clocks,
-crashes), strikes them with faults, and checks their clients' histories.
+crashes), injects faults, and checks their clients' histories.
 
 Usage: simctl COMMAND [options] [arguments]
 
 `)
 	for _, k := range commands() {
-		c.printf("  %-8s %-21s %s\n", k.name, k.usage, k.about)
+		c.printf("  %-8s %-21s %s\n", k.name, k.usage, k.description)
 	}
 	c.print(`
 simctl help COMMAND explains a command. Exit status: 0 all as expected, 1 a check

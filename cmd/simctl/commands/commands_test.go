@@ -84,10 +84,10 @@ func traced(t *testing.T) (name string) {
 
 func TestTraceFormats(t *testing.T) {
 	name := traced(t)
-	_, complaint, status := simctl("trace", "-node", "zz", name)
-	if want := "simctl trace: -node: there is no node \"zz\"; there are s1, s2\n"; complaint != want ||
+	_, stderr, status := simctl("trace", "-node", "zz", name)
+	if want := "simctl trace: -node: there is no node \"zz\"; there are s1, s2\n"; stderr != want ||
 		status != exitInput {
-		t.Errorf("status %d and %q, want %q", status, complaint, want)
+		t.Errorf("status %d and %q, want %q", status, stderr, want)
 	}
 	for want, args := range map[string][]string{
 		"   1.000000000  s1         log      INFO hello\n": {"trace", "-node", "s1", name},
@@ -121,7 +121,7 @@ func TestInterruptedTracePrintsNothing(t *testing.T) {
 }
 
 // simctl runs a command and returns its output.
-func simctl(args ...string) (out, complaint string, status int) {
+func simctl(args ...string) (out, stderr string, status int) {
 	var o, e strings.Builder
 	status = Run(Console{In: strings.NewReader(""), Out: &o, Err: &e}, args)
 	return o.String(), e.String(), status
@@ -130,9 +130,9 @@ func simctl(args ...string) (out, complaint string, status int) {
 // printed is the output of a command that must succeed.
 func printed(t *testing.T, args []string) string {
 	t.Helper()
-	out, complaint, status := simctl(args...)
+	out, stderr, status := simctl(args...)
 	if status != exitOK {
-		t.Fatalf("%v: status %d: %s", args, status, complaint)
+		t.Fatalf("%v: status %d: %s", args, status, stderr)
 	}
 	return out
 }
@@ -167,7 +167,7 @@ func TestErrorMessages(t *testing.T) {
 		{[]string{"explore", "scenarios/storm.yaml", "scenarios/partition.yaml"},
 			"the first of 2 files would be explored without end; give -for or -seeds"},
 		{[]string{"run", "-duration", "5s", "scenarios/partition.yaml"},
-			"scenarios/partition.yaml: within 5s none of its faults strikes: partition at 8s; give a longer -duration"},
+			"scenarios/partition.yaml: within 5s none of its faults fires: partition at 8s; give a longer -duration"},
 	} {
 		_, text, status := simctl(c.args...)
 		if status != exitInput || !strings.HasPrefix(text,
@@ -196,7 +196,7 @@ func TestSeedRangeUpToTheGreatest(t *testing.T) {
 	const greatest = math.MaxUint64
 	if got, err := seedRange("18446744073709551614..18446744073709551615"); err != nil || !slices.Equal(got,
 		[]uint64{greatest - 1, greatest}) {
-		t.Errorf("%d, %v", got, err)
+		t.Errorf("seedRange() = %d, %v; want the two largest seeds", got, err)
 	}
 }
 
@@ -205,13 +205,13 @@ func TestPartsOfJoinedErrors(t *testing.T) {
 	lost := fmt.Errorf("%w: of the list: %w", errors.New("x"), fs.ErrPermission)
 	got := parts(errors.Join(context.Canceled, errors.Join(lost, io.EOF)))
 	if !slices.Equal(got, []error{context.Canceled, lost, io.EOF}) {
-		t.Errorf("got %q", got)
+		t.Errorf("parts() = %q, want the three joined errors in order", got)
 	}
 }
 
 func TestShrunkScenarioIsPrintedIfItCannotBeWritten(t *testing.T) {
 	var out strings.Builder
-	if err := (&Console{Out: &out}).keepSmall("/dev/full", []byte("name: small\n")); !errors.Is(err, syscall.ENOSPC) {
+	if err := (&Console{Out: &out}).writeShrunk("/dev/full", []byte("name: small\n")); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("on a full disk: %v", err)
 	}
 	if !strings.Contains(out.String(), "name: small\n") {
@@ -228,7 +228,7 @@ func TestShrinkDoesNotOverwrite(t *testing.T) {
 		}
 	}
 	_, text, status := simctl("shrink", filepath.Join(dir, "x.yaml"))
-	if want := "simctl shrink: " + small + " is there already; -o " + small + " writes it anew\n"; status != exitInput ||
+	if want := "simctl shrink: " + small + " already exists; -o " + small + " overwrites it\n"; status != exitInput ||
 		text != want {
 		t.Errorf("status %d and %q, want %q", status, text, want)
 	}
@@ -279,7 +279,7 @@ func TestWarningOfLateFaults(t *testing.T) {
 	for _, c := range []struct{ text, duration, never, wrong string }{
 		{text, "30s", "", ""},
 		{text, "11s", "pause at 20s, kill at 12s", ""},
-		{text, "10s", "", "none of its faults strikes"},
+		{text, "10s", "", "none of its faults fires"},
 		{"storm: true\n", "1s", "", ""},
 		{"seeds: 1\n", "1s", "", ""},
 	} {
@@ -301,7 +301,7 @@ func TestWarningOfLateFaults(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out strings.Builder
-		(&Console{Err: &out}).warnOfLate([]string{file}, all)
+		(&Console{Err: &out}).warnLateFaults([]string{file}, all)
 		warning := out.String()
 		if (warning == "") != (c.never == "") || !strings.Contains(warning,
 			c.never) || c.never != "" && !strings.Contains(warning, file) {

@@ -16,14 +16,14 @@ import (
 // scenario begins with them.
 type corpus struct{ file *os.File }
 
-// keptCase is a line of a corpus.
-type keptCase struct {
+// corpusEntry is a line of a corpus.
+type corpusEntry struct {
 	Case    string // as a scenario file
 	Reached []string
 }
 
 // openCorpus opens a corpus, and creates it if necessary. It removes an incomplete last line, which a full disk
-// or the end of a process has left, and reports if there was one: neither that line nor the next one could
+// or the end of a process has left, and reports whether there was one: neither that line nor the next one could
 // be read.
 func openCorpus(name string) (c *corpus, removed bool, err error) {
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
@@ -49,12 +49,12 @@ func openCorpus(name string) (c *corpus, removed bool, err error) {
 func (c *corpus) read(scenario string, add func(s spec.Scenario, reached []string)) error {
 	decoder := json.NewDecoder(c.file)
 	for n := 1; decoder.More(); n++ {
-		place := fmt.Sprintf("%s, case %d", c.file.Name(), n)
-		var k keptCase
+		position := fmt.Sprintf("%s, case %d", c.file.Name(), n)
+		var k corpusEntry
 		if err := decoder.Decode(&k); err != nil {
-			return fmt.Errorf("%w: %s: %w", errInput, place, err)
+			return fmt.Errorf("%w: %s: %w", errInput, position, err)
 		}
-		s, err := format.Parse(place, []byte(k.Case))
+		s, err := format.Parse(position, []byte(k.Case))
 		if err != nil {
 			return fmt.Errorf("%w: %w", errInput, err)
 		}
@@ -67,7 +67,7 @@ func (c *corpus) read(scenario string, add func(s spec.Scenario, reached []strin
 
 // add appends a case.
 func (c *corpus) add(s spec.Scenario, reached []string) error {
-	line, err := json.Marshal(keptCase{string(format.Write(s, "")), reached})
+	line, err := json.Marshal(corpusEntry{string(format.Write(s, "")), reached})
 	if err == nil {
 		_, err = c.file.Write(append(line, '\n'))
 	}

@@ -27,19 +27,19 @@ type debugOptions struct {
 func (c *Console) debug(ctx context.Context, args []string) error {
 	var o debugOptions
 	f := flags("debug", "[options] FILE|REPORT",
-		`Goes through a run event by event, forwards and backwards, and looks into its world
+		`Steps through a run event by event, forwards and backwards, and inspects its state
 at any moment: what a server has in its raft log, its state, its goroutines, its files.
-FILE is a scenario, whose run is made first; REPORT is the folder of a report. For each
-look the run is made again, up to there. Commands come from the terminal, from -do, or
+FILE is a scenario, which is run first; REPORT is the folder of a report. For each
+inspection the run is replayed to there. Commands come from the terminal, from -do, or
 from the standard input; help lists them.
 
 `+trace.PredicateHelp)
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: of a scenario's run (default: the file's, or 1)")
 	durationVar(f, &o.duration)
-	f.BoolVar(&o.verbose, "v", false, "have the servers log more, into the trace; that is another run than without")
+	f.BoolVar(&o.verbose, "v", false, "record debug logs in the trace (changes the fingerprint)")
 	mutantVar(f, &o.mutant)
-	f.StringVar(&o.do, "do", "", "`COMMANDS`: carry these out, separated by semicolons, and end")
-	f.StringVar(&o.until, "until", "", "`PREDICATE`: begin at the first event that it chooses")
+	f.StringVar(&o.do, "do", "", "`COMMANDS`: run these, separated by semicolons, and exit")
+	f.StringVar(&o.until, "until", "", "`PREDICATE`: start at the first matching event")
 	rest, err := parse(f, args)
 	if err != nil {
 		return err
@@ -75,7 +75,7 @@ func (c *Console) record(ctx context.Context, o debugOptions, name string) (debu
 	name = report.Folder(name)
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
 		if o.seed != 0 || o.duration != 0 || o.verbose {
-			return none, fmt.Errorf("%w: -seed, -duration and -v are for scenarios; the run of a report is what it was",
+			return none, fmt.Errorf("%w: -seed, -duration and -v are for scenarios; a report is replayed as recorded",
 				errInput)
 		}
 		r, err := debug.Open(name)
@@ -83,7 +83,7 @@ func (c *Console) record(ctx context.Context, o debugOptions, name string) (debu
 			return none, fmt.Errorf("%w: %w", errInput, err)
 		}
 		ensure()
-		r.Binary, err = c.remake(r.Made, o.mutant)
+		r.Binary, err = c.rebuild(r.Made, o.mutant)
 		c.printRecorded(r)
 		return r, err
 	}
@@ -93,7 +93,7 @@ func (c *Console) record(ctx context.Context, o debugOptions, name string) (debu
 	}
 	ensure()
 	c.warn([]string{name}, all)
-	binary, err := mutated(o.mutant)
+	binary, err := buildMutant(o.mutant)
 	if err != nil {
 		return none, err
 	}

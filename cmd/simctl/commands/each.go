@@ -45,7 +45,7 @@ func (o runOptions) newExecution(j job) *execution {
 
 func (e *execution) execute(ctx context.Context, binary string) {
 	defer close(e.logs)
-	if e.trace, e.err = nameless(); e.err != nil {
+	if e.trace, e.err = unlinkedTempFile(); e.err != nil {
 		return
 	}
 	begin := time.Now()
@@ -115,24 +115,24 @@ func (o runOptions) start(ctx context.Context, jobs []job) <-chan *execution {
 // each runs the jobs and prints their results in order, and then a verdict.
 func (o runOptions) each(ctx context.Context, jobs []job) ([]report.Judged, error) {
 	var all []report.Judged
-	begun := time.Now()
+	started := time.Now()
 	for e := range o.start(ctx, jobs) {
 		if ctx.Err() != nil {
 			e.close()
 			continue
 		}
-		place := ""
+		position := ""
 		if done := len(all); len(jobs) > 1 {
-			place = fmt.Sprintf("  run %d of %d %s ", done+1, len(jobs), progress.Left(time.Since(begun), done, len(jobs)))
+			position = fmt.Sprintf("  run %d of %d %s ", done+1, len(jobs), progress.Left(time.Since(started), done, len(jobs)))
 		}
-		judged, err := o.finish(ctx, e, place)
+		summary, err := o.finish(ctx, e, position)
 		if ctx.Err() != nil {
 			continue
 		}
-		if err != nil && judged.Report == "" {
+		if err != nil && summary.Report == "" {
 			o.printf("  FAILED %v\n", err)
 		}
-		all = append(all, judged)
+		all = append(all, summary)
 	}
 	if ctx.Err() == nil {
 		o.printSummary(all)
@@ -147,8 +147,8 @@ func (o runOptions) one(ctx context.Context, j job) (report.Judged, error) {
 	return o.finish(ctx, e, "")
 }
 
-// finish waits for an execution, prints its result, writes its report if one is due, and closes it.
-func (o runOptions) finish(ctx context.Context, e *execution, place string) (report.Judged, error) {
+// finish waits for an execution, prints its result, writes its report whether one is due, and closes it.
+func (o runOptions) finish(ctx context.Context, e *execution, position string) (report.Judged, error) {
 	defer e.close()
 	s, seed := e.run.Plan.Scenario, e.run.Plan.Seed
 	size := text.Count(s.Topology.Servers+len(e.run.Plan.RemoteServers()), "server")
@@ -158,7 +158,7 @@ func (o runOptions) finish(ctx context.Context, e *execution, place string) (rep
 		size += ", " + text.Count(s.Topology.Clients, "client")
 	}
 	o.printf("%s, seed %d: %s, %v with faults\n", s.Name, seed, size, s.Duration)
-	e.wait(o.newDisplay(e.run.Plan, place))
+	e.wait(o.newDisplay(e.run.Plan, position))
 	run, err := e.run, e.err
 	switch {
 	case err == nil:
@@ -172,12 +172,12 @@ func (o runOptions) finish(ctx context.Context, e *execution, place string) (rep
 		return report.Judge(run, "", nil), nil
 	}
 	name := strings.TrimSuffix(filepath.Base(run.File), filepath.Ext(run.File))
-	dir := filepath.Join(cmp.Or(o.report, reportFolder), fmt.Sprintf("%s-%d", name, seed))
+	dir := filepath.Join(cmp.Or(o.report, reportDir), fmt.Sprintf("%s-%d", name, seed))
 	if werr := writeReport(dir, o.binary, run, e.trace); werr != nil {
-		judged := report.Judge(run, "", err)
-		judged.Unreported = werr.Error()
-		judged.OK = false
-		return judged, errors.Join(err, fmt.Errorf("the report: %w", werr))
+		summary := report.Judge(run, "", err)
+		summary.Unreported = werr.Error()
+		summary.OK = false
+		return summary, errors.Join(err, fmt.Errorf("the report: %w", werr))
 	}
 	o.printf("  report       %s\n", filepath.Join(dir, report.PageFile))
 	return report.Judge(run, dir, err), err

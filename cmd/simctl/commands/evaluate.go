@@ -23,7 +23,7 @@ func evaluateVerb(ctx context.Context, args []string) error {
 	var o evaluate.Options
 	f.BoolVar(&o.Quick, "quick", false, "fewer seeds and smaller clusters: a minute instead of half an hour")
 	dir := f.String("report", "", "`DIR`: write a page with plots there, the tables as CSV, and the runs as they finish")
-	resume := f.Bool("continue", false, "use the finished runs in the folder of -report, and make only those that are missing")
+	resume := f.Bool("continue", false, "use the finished runs in the folder of -report, and run only the missing ones")
 	seeds := f.String("seeds", "", "`A..B`: the seeds of each case (default: each case has its own number, from 1)")
 	parallelVar(f, &o.Parallel)
 	chosen, err := parse(f, args)

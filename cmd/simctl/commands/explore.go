@@ -23,16 +23,16 @@ import (
 )
 
 type exploreOptions struct {
-	seeds    string
-	limit    time.Duration
-	parallel int
-	unguided bool
-	goOn     bool
-	again    uint64
-	corpus   string
-	folder   string
-	states   bool
-	mutant   string
+	seeds       string
+	limit       time.Duration
+	parallel    int
+	unguided    bool
+	goOn        bool
+	repeatEvery uint64
+	corpus      string
+	dir         string
+	states      bool
+	mutant      string
 }
 
 func (c *Console) explore(ctx context.Context, args []string) error {
@@ -45,12 +45,12 @@ again.`)
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: numbers of the cases (default: from 1 until interrupted)")
 	timeVar(f, &o.limit, "for", "`TIME`, such as 10m: real time for each file")
 	parallelVar(f, &o.parallel)
-	f.BoolVar(&o.unguided, "unguided", false, "draw every case afresh, whatever others have reached")
-	f.BoolVar(&o.goOn, "keep-going", false, "go on after a failure")
-	f.Uint64Var(&o.again, "again", 50, "run the first case and one in `N` twice, to see that it is the same run; 0: none")
-	f.StringVar(&o.corpus, "corpus", "", "`FILE`: begin with the cases kept there of the same scenario, and keep "+
+	f.BoolVar(&o.unguided, "unguided", false, "generate every case from scratch, without coverage guidance")
+	f.BoolVar(&o.goOn, "keep-going", false, "continue after a failure")
+	f.Uint64Var(&o.repeatEvery, "again", 50, "run the first case and one in `N` twice, to check determinism; 0: never")
+	f.StringVar(&o.corpus, "corpus", "", "`FILE`: start from this scenario's cases in that corpus, and save "+
 		"new ones there")
-	f.StringVar(&o.folder, "report", "runs/explore", "`DIR`: write the scenarios that fail there")
+	f.StringVar(&o.dir, "report", "runs/explore", "`DIR`: write the scenarios that fail there")
 	mutantVar(f, &o.mutant)
 	f.BoolVar(&o.states, "states", false, "list the states that were reached, at the end")
 	files, err := parse(f, args)
@@ -64,7 +64,7 @@ again.`)
 		return fmt.Errorf("%w: the first of %d files would be explored without end; give -for or -seeds", errInput,
 			len(files))
 	}
-	for _, err := range []error{writable("-corpus", o.corpus), takesFiles("-report", o.folder)} {
+	for _, err := range []error{writable("-corpus", o.corpus), takesFiles("-report", o.dir)} {
 		if err != nil {
 			return err
 		}
@@ -78,7 +78,7 @@ again.`)
 		return err
 	}
 	ensure()
-	binary, err := mutated(o.mutant)
+	binary, err := buildMutant(o.mutant)
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ type exploration struct {
 	virtual time.Duration
 
 	cases int // the most that it tries; 0: no limit
-	tally
+	exploreStats
 	groups  map[string][]string // files of failures that are alike
 	differs *spec.Scenario      // the case that gave two different runs
 	line    *progress.Line
@@ -137,8 +137,8 @@ type exploration struct {
 	err     error // of writing a file; it ends the exploration
 }
 
-// tally has the numbers that an exploration shows.
-type tally struct {
+// exploreStats has the numbers that an exploration shows.
+type exploreStats struct {
 	runs     int
 	kept     int // cases that reached new states
 	reached  int // states
@@ -162,17 +162,17 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 		x.virtual += r.Virtual
 	}}
 	x.explorer = explore.New(subject, explore.Options{
-		First: first, Last: last, Parallel: o.parallel, Unguided: o.unguided, Again: o.again, KeepGoing: o.goOn,
+		First: first, Last: last, Parallel: o.parallel, Unguided: o.unguided, Again: o.repeatEvery, KeepGoing: o.goOn,
 	}, x.learn)
 	if o.corpus != "" {
-		if err := x.recall(); err != nil {
+		if err := x.loadCorpus(); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, x.corpus.file.Close()) }()
 	}
-	x.printf("%s: exploring with %s side by side\n", x.scenario.Name, text.Count(o.parallel, "run"))
+	x.printf("%s: exploring with %s in parallel\n", x.scenario.Name, text.Count(o.parallel, "run"))
 	if !x.scenario.Storm && draw.Delicate(x.scenario) {
-		x.println("  what it expects depends on its faults: beside the seed only what its key explore names is drawn")
+		x.println("  its expectations depend on its faults: only the seed and what its explore key names are varied")
 	}
 	if err := x.explorer.Explore(limited); err != nil {
 		return err
@@ -188,15 +188,15 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 	return x.err
 }
 
-// recall opens the corpus and adds its cases of this scenario.
-func (x *exploration) recall() error {
+// loadCorpus opens the corpus and adds its cases of this scenario.
+func (x *exploration) loadCorpus() error {
 	file := x.options.corpus
 	c, removed, err := openCorpus(file)
 	if err != nil {
 		return err
 	}
 	if removed {
-		x.printf("%s: the last case is not whole and is left out\n", file)
+		x.printf("%s: skipping the last case, which is truncated\n", file)
 	}
 	if err := c.read(x.scenario.Name, x.explorer.Add); err != nil {
 		return errors.Join(err, c.file.Close())
@@ -238,7 +238,7 @@ func (x *exploration) fail(r explore.Run[spec.Scenario], what, command string) (
 	if x.options.mutant != "" {
 		name += "-" + x.options.mutant
 	}
-	file, err := keepBeside(x.options.folder, fmt.Sprintf("%s-%d", name, r.Number), format.Write(r.Case, what))
+	file, err := writeUnique(x.options.dir, fmt.Sprintf("%s-%d", name, r.Number), format.Write(r.Case, what))
 	if err != nil {
 		x.err = errors.Join(x.err, fmt.Errorf("keeping case %d: %w", r.Number, err))
 	}
@@ -248,12 +248,12 @@ func (x *exploration) fail(r explore.Run[spec.Scenario], what, command string) (
 	return file
 }
 
-// keepBeside writes a text to the file NAME.yaml of a folder. If that file exists with another
+// writeUnique writes a text to the file NAME.yaml of a folder. If that file exists with another
 // text, such as an earlier failure, it writes to NAME-2.yaml, and so on. It returns the name of the
 // file, also with an error.
-func keepBeside(folder, name string, text []byte) (file string, err error) {
-	file = filepath.Join(folder, name+".yaml")
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+func writeUnique(dir, name string, text []byte) (file string, err error) {
+	file = filepath.Join(dir, name+".yaml")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return file, err
 	}
 	for n := 2; ; n++ {
@@ -266,18 +266,18 @@ func keepBeside(folder, name string, text []byte) (file string, err error) {
 		case bytes.Equal(there, text):
 			return file, nil
 		}
-		file = filepath.Join(folder, fmt.Sprintf("%s-%d.yaml", name, n))
+		file = filepath.Join(dir, fmt.Sprintf("%s-%d.yaml", name, n))
 	}
 }
 
 // diverged repeats a case that gave two different runs. It makes two runs with traces, to find the
 // first event that differs.
 func (x *exploration) diverged(ctx context.Context) error {
-	p := proof{Console: x.Console, binary: x.binary, under: []disturbance{{name: "once"}, {name: "once more"}},
-		line: x.line, begun: time.Now(), runs: 2}
+	p := proof{Console: x.Console, binary: x.binary, under: []perturbation{{name: "once"}, {name: "once more"}},
+		line: x.line, started: time.Now(), runs: 2}
 	equal, _, err := p.seed(ctx, *x.differs, x.differs.Seed)
 	if equal && err == nil {
-		x.println("  made twice more it was the same run; simctl prove disturbs it")
+		x.println("  two more runs were identical; simctl prove adds perturbations")
 	}
 	return err
 }
@@ -319,6 +319,6 @@ func (x *exploration) summary() {
 	slices.Sort(alike)
 	for _, what := range alike {
 		x.printf("  %d times: %s\n", len(x.groups[what]), what)
-		x.printf("    make it small: simctl shrink%s %s\n", mutantOption(x.options.mutant), x.groups[what][0])
+		x.printf("    to shrink it: simctl shrink%s %s\n", mutantOption(x.options.mutant), x.groups[what][0])
 	}
 }

@@ -27,7 +27,7 @@ func explored(t *testing.T, text string) *exploration {
 	}
 	x := &exploration{Console: &Console{Out: &strings.Builder{}}, scenario: *s, groups: map[string][]string{},
 		begin: time.Now(), line: progress.New(io.Discard)}
-	x.options.folder = t.TempDir()
+	x.options.dir = t.TempDir()
 	x.explorer = explore.New(search.Subject{From: *s}, explore.Options{}, x.learn)
 	return x
 }
@@ -50,15 +50,15 @@ func TestFailureLine(t *testing.T) {
 		c.run.Case.Seed = 9
 		x.learn(c.run)
 		text := x.Out.(*strings.Builder).String()
-		file := filepath.Join(x.options.folder, "tiny-blind-cas-4.yaml")
+		file := filepath.Join(x.options.dir, "tiny-blind-cas-4.yaml")
 		if text != c.want+file+"\n" || x.err != nil {
 			t.Errorf("%s: %v\n%s\nwant\n%s%s", c.what, x.err, text, c.want, file)
 		}
 		// An unknown option is only reported if all options before it are known.
 		_, line, _ := strings.Cut(text, "simctl ")
-		_, complaint, _ := simctl(append(strings.Fields(line), "-frob")...)
-		if !strings.Contains(complaint, "-frob") {
-			t.Errorf("%s: simctl %s: %s", c.what, line, complaint)
+		_, stderr, _ := simctl(append(strings.Fields(line), "-frob")...)
+		if !strings.Contains(stderr, "-frob") {
+			t.Errorf("%s: simctl %s: %s", c.what, line, stderr)
 		}
 	}
 }
@@ -75,13 +75,13 @@ func TestExplorationWithoutARunIsAnError(t *testing.T) {
 }
 
 func TestKeepBesideDoesNotOverwrite(t *testing.T) {
-	folder := t.TempDir()
+	dir := t.TempDir()
 	for _, c := range []struct{ text, file string }{
 		{"name: one\n", "storm-3.yaml"}, {"name: two\n",
 			"storm-3-2.yaml"}, {"name: one\n", "storm-3.yaml"}, {"name: three\n", "storm-3-3.yaml"},
 	} {
-		file, err := keepBeside(folder, "storm-3", []byte(c.text))
-		if err != nil || file != filepath.Join(folder, c.file) {
+		file, err := writeUnique(dir, "storm-3", []byte(c.text))
+		if err != nil || file != filepath.Join(dir, c.file) {
 			t.Fatalf("%q goes to %s, want %s: %v", c.text, file, c.file, err)
 		}
 		if text, err := os.ReadFile(file); err != nil || string(text) != c.text {
@@ -95,7 +95,7 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 	x.options.corpus = filepath.Join(t.TempDir(), "corpus")
 	var before []byte
 	for _, name := range []string{"tiny", "other"} {
-		line, err := json.Marshal(keptCase{"name: " + name + "\n", []string{"reached by " + name}})
+		line, err := json.Marshal(corpusEntry{"name: " + name + "\n", []string{"reached by " + name}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -105,7 +105,7 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 	if err := os.WriteFile(x.options.corpus, torn, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := x.recall(); err != nil {
+	if err := x.loadCorpus(); err != nil {
 		t.Fatal(err)
 	}
 	if names, _ := x.explorer.Reached(); !slices.Equal(names, []string{"reached by tiny"}) {
@@ -113,7 +113,7 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 	}
 	x.learn(explore.Run[spec.Scenario]{Number: 1, Case: x.scenario, Kept: true})
 	if err := x.corpus.file.Close(); err != nil || x.err != nil {
-		t.Fatal(err, x.err)
+		t.Fatalf("closing the corpus: %v; writing it: %v; want no errors", err, x.err)
 	}
 	after, err := os.ReadFile(x.options.corpus)
 	added, same := strings.CutPrefix(string(after), string(before))

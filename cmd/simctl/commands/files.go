@@ -14,23 +14,23 @@ import (
 )
 
 const (
-	scenarioFolder = "scenarios" // the folder in which scenarios are found by name
-	scenarioExt    = ".yaml"
+	scenarioDir = "scenarios" // the folder in which scenarios are found by name
+	scenarioExt = ".yaml"
 )
 
 // readScenario finds a scenario by a file name or by its name alone, and returns the name
 // of its file and the text. An existing file wins over a shipped scenario.
 func readScenario(name string) (file string, text []byte, err error) {
 	dir, base := filepath.Split(name)
-	byName := dir == "" || filepath.Clean(dir) == scenarioFolder
-	places := []string{name}
+	byName := dir == "" || filepath.Clean(dir) == scenarioDir
+	paths := []string{name}
 	if byName {
 		if filepath.Ext(base) == "" {
 			base += scenarioExt
 		}
-		places = append(places, filepath.Join(dir, base), filepath.Join(scenarioFolder, base))
+		paths = append(paths, filepath.Join(dir, base), filepath.Join(scenarioDir, base))
 	}
-	for _, file := range places {
+	for _, file := range paths {
 		if text, err := os.ReadFile(file); !missing(file, err) {
 			return file, text, err
 		}
@@ -41,7 +41,7 @@ func readScenario(name string) (file string, text []byte, err error) {
 		}
 	}
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		return "", nil, fmt.Errorf("%s is a folder, and no scenario; simctl replay makes the run of a report again",
+		return "", nil, fmt.Errorf("%s is a folder, not a scenario; simctl replay replays a report",
 			name)
 	}
 	var names []string
@@ -53,7 +53,7 @@ func readScenario(name string) (file string, text []byte, err error) {
 		casefile.DidYouMean(wanted, names))
 }
 
-// missing reports if reading a file failed because it does not exist, or is a folder.
+// missing reports whether reading a file failed because it does not exist, or is a folder.
 func missing(file string, err error) bool {
 	if err == nil {
 		return false
@@ -65,10 +65,10 @@ func missing(file string, err error) bool {
 // namedScenarios lists the files of all scenarios that are found by name: the ones in the folder, and the
 // shipped ones without a file of that name there.
 func namedScenarios() []string {
-	files, _ := filepath.Glob(filepath.Join(scenarioFolder, "*"+scenarioExt)) // the pattern is well formed
+	files, _ := filepath.Glob(filepath.Join(scenarioDir, "*"+scenarioExt)) // the pattern is well formed
 	shipped, _ := fs.Glob(scenarios.Shipped(), "*"+scenarioExt)
 	for _, name := range shipped {
-		if !slices.Contains(files, filepath.Join(scenarioFolder, name)) {
+		if !slices.Contains(files, filepath.Join(scenarioDir, name)) {
 			files = append(files, name)
 		}
 	}

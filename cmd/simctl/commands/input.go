@@ -20,7 +20,7 @@ import (
 )
 
 // load reads scenarios, and replaces each name in files by the name of its file. A duration
-// replaces the length of the phase with faults. It is an error if no fault of a file can strike
+// replaces the length of the fault phase. It is an error if no fault of a file can fire
 // in that time: the run would pass and prove nothing.
 func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 	var all []*spec.Scenario
@@ -36,8 +36,8 @@ func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 		}
 		if duration > 0 {
 			s.Duration.Duration = duration
-			if never := late(*s); len(never) > 0 && len(never) == len(s.Faults) {
-				return nil, fmt.Errorf("%w: %s: within %v none of its faults strikes: %s; give a longer -duration",
+			if never := lateFaults(*s); len(never) > 0 && len(never) == len(s.Faults) {
+				return nil, fmt.Errorf("%w: %s: within %v none of its faults fires: %s; give a longer -duration",
 					errInput, file, duration, inWords(never))
 			}
 		}
@@ -46,9 +46,9 @@ func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 	return all, nil
 }
 
-// late lists the faults that cannot strike, because they are due after the phase with faults. A
+// lateFaults lists the faults that cannot fire, because they are due after the fault phase. A
 // storm draws its faults to fit.
-func late(s spec.Scenario) []spec.Fault {
+func lateFaults(s spec.Scenario) []spec.Fault {
 	if s.Storm {
 		return nil
 	}
@@ -57,11 +57,11 @@ func late(s spec.Scenario) []spec.Fault {
 	})
 }
 
-// warnOfLate prints the faults of scenarios that never strike.
-func (c *Console) warnOfLate(files []string, all []*spec.Scenario) {
+// warnLateFaults prints the faults of scenarios that never fire.
+func (c *Console) warnLateFaults(files []string, all []*spec.Scenario) {
 	for i, s := range all {
-		if never := late(*s); len(never) > 0 {
-			fmt.Fprintf(c.Err, "WARNING %s: within %v these of its %d faults never strike: %s; a longer -duration has them\n",
+		if never := lateFaults(*s); len(never) > 0 {
+			fmt.Fprintf(c.Err, "WARNING %s: within %v these of its %d faults never fire: %s; a longer -duration includes them\n",
 				files[i], s.Duration, len(s.Faults), inWords(never))
 		}
 	}
@@ -101,13 +101,13 @@ func (t *timeValue) Set(text string) error {
 
 // durationVar defines the option -duration of run, prove and debug.
 func durationVar(f *flag.FlagSet, d *time.Duration) {
-	timeVar(f, d, "duration", "`TIME`, such as 30s: virtual time in which faults strike, instead of the file's")
+	timeVar(f, d, "duration", "`TIME`, such as 30s: virtual duration of the fault phase (default: the file's)")
 }
 
 // parallelVar defines the option -parallel of commands that make several runs at once.
 func parallelVar(f *flag.FlagSet, n *int) {
 	*n = runtime.NumCPU()
-	f.Func("parallel", fmt.Sprintf("`N` runs side by side (default %d)", *n), func(text string) (err error) {
+	f.Func("parallel", fmt.Sprintf("`N` parallel runs (default %d)", *n), func(text string) (err error) {
 		if *n, err = strconv.Atoi(text); err != nil || *n < 1 {
 			return errors.New("give a number, at least 1")
 		}
@@ -128,8 +128,8 @@ func seedRange(text string) ([]uint64, error) {
 	if !ok || err != nil || err2 != nil || a == 0 || b < a {
 		return nil, fmt.Errorf("%w: -seeds %q: give a range from 1 on, such as 1..50", errInput, text)
 	}
-	const most = 1_000_000
-	if b-a >= most {
+	const limit = 1_000_000
+	if b-a >= limit {
 		return nil, fmt.Errorf("%w: -seeds %q: give a range of a million at the most", errInput, text)
 	}
 	seeds := make([]uint64, b-a+1)
@@ -144,12 +144,12 @@ func writable(option, name string) error {
 	if ext := filepath.Ext(name); ext == ".yaml" || ext == ".yml" {
 		return fmt.Errorf("%w: %s wants the name of a file to write, and %s is a scenario", errInput, option, name)
 	}
-	return creatable(option, name)
+	return checkCreatable(option, name)
 }
 
-// creatable checks that a file can be written: it is not a folder, and its own folder exists and is writable.
+// checkCreatable checks that a file can be written: it is not a folder, and its own folder exists and is writable.
 // The name "" is valid.
-func creatable(option, name string) error {
+func checkCreatable(option, name string) error {
 	if name == "" {
 		return nil
 	}

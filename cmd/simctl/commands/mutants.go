@@ -33,19 +33,19 @@ func (c *Console) mutants(ctx context.Context, args []string) error {
 	f := flags("mutants", "[options] [NAME...]",
 		`Builds an agent with each deliberate bug and runs the scenario that is expected to
 catch it, seed after seed, until a check fails. The agent without the bug runs the
-same seeds and must pass. Without a NAME, those of which it is known that nothing
-catches them are only listed.`)
-	f.StringVar(&o.dir, "scenarios", scenarioFolder, "`DIR` of the scenario files")
+same seeds and must pass. Without a NAME, mutants that are known to escape
+detection are only listed.`)
+	f.StringVar(&o.dir, "scenarios", scenarioDir, "`DIR` of the scenario files")
 	f.BoolVar(&o.list, "list", false, "print them all, or each NAME, as Markdown, with the measurements of this "+
 		"release or of -rates, and run nothing")
-	f.IntVar(&o.parallel, "parallel", runtime.NumCPU(), "`N` runs side by side")
+	f.IntVar(&o.parallel, "parallel", runtime.NumCPU(), "`N` parallel runs")
 	f.IntVar(&o.rate, "rate", 0, "run `N` seeds of each, and say how many of them catch it")
 	f.StringVar(&o.rates, "rates", "", "`FILE`: rates measured before; one that is half of that or less, and "+
-		"surely lower, fails")
-	f.BoolVar(&o.update, "update", false, "keep what is measured in the file instead: first catches, and with "+
+		"significantly lower, fails")
+	f.BoolVar(&o.update, "update", false, "save the measurements to the file instead: first catches, and with "+
 		"-rate the rates")
-	f.BoolVar(&o.plain, "plain", false, "try storms in the scenario's place as well, drawn at random")
-	f.BoolVar(&o.guided, "guided", false, "try the exploration of storms as well")
+	f.BoolVar(&o.plain, "plain", false, "also try randomly generated storms")
+	f.BoolVar(&o.guided, "guided", false, "also try a guided exploration of storms")
 	f.IntVar(&o.bound, "bound", 40, "`N` storms at most for -plain, and as many for -guided")
 	names, err := parse(f, args)
 	if err != nil {
@@ -55,16 +55,16 @@ catches them are only listed.`)
 	if err != nil {
 		return err
 	}
-	kept, err := o.kept()
+	baseline, err := o.loadBaseline()
 	if err != nil {
 		return err
 	}
 	switch {
 	case o.list && len(names) > 0:
-		_, err = fmt.Fprint(c.Out, mutants.Rows(kept, wanted))
+		_, err = fmt.Fprint(c.Out, mutants.Rows(baseline, wanted))
 		return err
 	case o.list:
-		_, err = fmt.Fprint(c.Out, mutants.Table(kept))
+		_, err = fmt.Fprint(c.Out, mutants.Table(baseline))
 		return err
 	}
 	files := map[string]spec.Scenario{}
@@ -76,7 +76,7 @@ catches them are only listed.`)
 		files[name] = *all[0]
 	}
 	ensure()
-	return newHunt(c, o, kept, wanted, files).run(ctx)
+	return newCampaign(c, o, baseline, wanted, files).run(ctx)
 }
 
 // check checks the options, and returns the wanted mutants.
@@ -100,22 +100,23 @@ func (o mutantsOptions) check(names []string) ([]mutants.Mutant, error) {
 	return slices.DeleteFunc(all, func(m mutants.Mutant) bool { return !slices.Contains(names, m.Name) }), nil
 }
 
-// kept are the earlier measurements. Without a file, a list has those of this release, and others have none.
-func (o mutantsOptions) kept() (mutants.Rates, error) {
+// loadBaseline returns the earlier measurements. Without a file, a list has those of this release, and others
+// have none.
+func (o mutantsOptions) loadBaseline() (mutants.Rates, error) {
 	switch {
 	case o.rates == "" && o.list:
 		return mutants.Released()
 	case o.rates == "":
 		return mutants.Rates{}, nil
 	}
-	kept, err := mutants.ReadRates(o.rates)
+	baseline, err := mutants.ReadRates(o.rates)
 	switch {
 	case o.update && errors.Is(err, fs.ErrNotExist):
 		return mutants.Rates{}, writable("-rates", o.rates)
 	case err != nil:
-		return kept, fmt.Errorf("%w: -rates: %w", errInput, err)
+		return baseline, fmt.Errorf("%w: -rates: %w", errInput, err)
 	}
-	return kept, nil
+	return baseline, nil
 }
 
 // stormFile is the scenario that -plain and -guided run.
@@ -149,8 +150,8 @@ func (o mutantsOptions) command() string {
 	return line + " -rates scenarios/mutants/rates.json -update NAME..."
 }
 
-// mutated builds the program with a mutant. Without a name, it returns "": this program.
-func mutated(name string) (binary string, err error) {
+// buildMutant builds the program with a mutant. Without a name, it returns "": this program.
+func buildMutant(name string) (binary string, err error) {
 	if name == "" {
 		return "", nil
 	}

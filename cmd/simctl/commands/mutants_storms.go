@@ -15,23 +15,23 @@ import (
 	"tribune/sim/explore"
 )
 
-// storms hunts mutants with storms: scenarios that were not written for them.
+// storms tests mutants with storms: scenarios that were not written for them.
 type storms struct {
 	from     spec.Scenario
 	bound    uint64 // most runs
 	parallel int
 	ran      func(virtual time.Duration)
 
-	once   sync.Once // guards the fields below
-	kept   []explore.Run[stormCase]
-	failed error
+	once     sync.Once // guards the fields below
+	baseline []explore.Run[stormCase]
+	failed   error
 }
 
 // corpus explores storms without a bug, with as many runs as each mutant gets, and returns the runs that
 // reached new states. It explores only once, for all mutants.
 func (s *storms) corpus(ctx context.Context) ([]explore.Run[stormCase], error) {
 	s.once.Do(func() { s.failed = s.explore(ctx, s.subject("")) })
-	return s.kept, s.failed
+	return s.baseline, s.failed
 }
 
 // explore keeps the runs that reached new states. Runs that are not deterministic are an error, since they
@@ -44,16 +44,16 @@ func (s *storms) explore(ctx context.Context, subject explore.Subject[stormCase]
 		case r.Differs:
 			err = fmt.Errorf("a bug of the harness itself: one case gave two different runs, seed %d", r.Case.Seed)
 		case len(r.New) > 0 && r.Outcome.Failure == "":
-			s.kept = append(s.kept, r)
+			s.baseline = append(s.baseline, r)
 		}
 	})
 	ended := e.Explore(ctx)
 	return errors.Join(err, ended, ctx.Err())
 }
 
-// hunt runs storms with a mutant to the first that catches it: guided by a corpus
-// or, if there is none, each drawn afresh.
-func (s *storms) hunt(ctx context.Context, binary string, corpus []explore.Run[stormCase]) (*mutants.Found, error) {
+// search runs storms with a mutant to the first that catches it: guided by a corpus
+// or, if there is none, each generated from scratch.
+func (s *storms) search(ctx context.Context, binary string, corpus []explore.Run[stormCase]) (*mutants.Found, error) {
 	found := &mutants.Found{Runs: int(s.bound)}
 	var virtual time.Duration
 	subject := s.subject(binary)
@@ -124,11 +124,11 @@ func (s *stormSubject) Run(ctx context.Context, c stormCase) (explore.Outcome, e
 		return explore.Outcome{}, err
 	}
 	if outcome.Failure != "" && s.inner.Binary != "" {
-		innocent, _, err := s.run(ctx, search.Subject{From: s.inner.From}, c)
+		control, _, err := s.run(ctx, search.Subject{From: s.inner.From}, c)
 		if err != nil {
 			return explore.Outcome{}, err
 		}
-		if innocent.Failure != "" {
+		if control.Failure != "" {
 			outcome.Failure = ""
 			t.Checks = nil
 		}

@@ -13,13 +13,13 @@ import (
 	"tribune/sim/progress"
 )
 
-// huntTable prints a row for each mutant, in their order, and below it the progress.
-type huntTable struct {
+// campaignTable prints a row for each mutant, in their order, and below it the progress.
+type campaignTable struct {
 	*Console
-	options mutantsOptions
-	kept    mutants.Rates
-	of      int
-	begun   time.Time
+	options  mutantsOptions
+	baseline mutants.Rates
+	of       int
+	started  time.Time
 
 	mu      sync.Mutex // guards the fields below
 	now     []string   // the mutants that are being hunted
@@ -29,12 +29,12 @@ type huntTable struct {
 	line    *progress.Line
 }
 
-func newHuntTable(c *Console, o mutantsOptions, kept mutants.Rates, of int) *huntTable {
-	return &huntTable{Console: c, options: o, kept: kept, of: of, begun: time.Now(), line: progress.New(c.Err)}
+func newCampaignTable(c *Console, o mutantsOptions, baseline mutants.Rates, of int) *campaignTable {
+	return &campaignTable{Console: c, options: o, baseline: baseline, of: of, started: time.Now(), line: progress.New(c.Err)}
 }
 
 // cells returns a row, with cells as wide as their widest expected content.
-func (t *huntTable) cells(mutant, area string, rest ...string) string {
+func (t *campaignTable) cells(mutant, area string, rest ...string) string {
 	row := fmt.Sprintf("%-28s  %-16s", mutant, area)
 	widths := []int{13, 6, 13} // caught by, seeds, virtual time
 	if t.options.rate > 0 {
@@ -50,7 +50,7 @@ func (t *huntTable) cells(mutant, area string, rest ...string) string {
 	return strings.TrimRight(row, " ")
 }
 
-func (t *huntTable) head() {
+func (t *campaignTable) head() {
 	names := []string{"caught by", "seeds", "virtual time"}
 	if t.options.rate > 0 {
 		names = []string{"caught by", "caught", "rate", "95 %", "virtual time", "before"}
@@ -65,7 +65,7 @@ func (t *huntTable) head() {
 }
 
 // row prints the result of a mutant.
-func (t *huntTable) row(c catch) {
+func (t *campaignTable) row(c mutantResult) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.line.Clear()
@@ -88,7 +88,7 @@ func (t *huntTable) row(c catch) {
 		rest = append(rest, r.Guided.String())
 	}
 	t.println(t.cells(c.mutant.Name, c.mutant.Area, rest...))
-	for _, seed := range c.alarms {
+	for _, seed := range c.falseAlarms {
 		t.printf("  FALSE ALARM  the agent without the bug fails too: simctl run -seed %d %s/%s\n", seed,
 			t.options.dir, c.mutant.Scenario)
 	}
@@ -99,15 +99,15 @@ func (t *huntTable) row(c catch) {
 }
 
 // before returns the earlier rate.
-func (t *huntTable) before(c catch) string {
-	kept, known := t.kept.Of(c.mutant.Name)
+func (t *campaignTable) before(c mutantResult) string {
+	baseline, known := t.baseline.Of(c.mutant.Name)
 	switch {
 	case !known:
 		return "new"
 	case c.halved:
-		return fmt.Sprintf("%.2f HALVED", kept.Rate)
+		return fmt.Sprintf("%.2f HALVED", baseline.Rate)
 	}
-	return fmt.Sprintf("%.2f", kept.Rate)
+	return fmt.Sprintf("%.2f", baseline.Rate)
 }
 
 // total returns the virtual time of the runs up to the first that caught the mutant.
@@ -119,14 +119,14 @@ func total(trials []mutants.Trial) (sum time.Duration) {
 }
 
 // begin, end and ran update the progress.
-func (t *huntTable) begin(mutant string) {
+func (t *campaignTable) begin(mutant string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.now = append(t.now, mutant)
 	t.progress()
 }
 
-func (t *huntTable) end(mutant string) {
+func (t *campaignTable) end(mutant string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.now = slices.DeleteFunc(t.now, func(name string) bool { return name == mutant })
@@ -134,7 +134,7 @@ func (t *huntTable) end(mutant string) {
 	t.progress()
 }
 
-func (t *huntTable) ran(virtual time.Duration) {
+func (t *campaignTable) ran(virtual time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.runs++
@@ -142,17 +142,17 @@ func (t *huntTable) ran(virtual time.Duration) {
 	t.progress()
 }
 
-func (t *huntTable) progress() {
+func (t *campaignTable) progress() {
 	t.line.Show(func() string {
-		took := time.Since(t.begun)
+		took := time.Since(t.started)
 		return fmt.Sprintf("  %d of %d mutants done, %d runs, %.0f times real time; now %s; %s",
 			t.done, t.of, t.runs, t.virtual.Seconds()/took.Seconds(), strings.Join(t.now,
-				", "), cmp.Or(progress.Left(took, t.done, t.of), "the first tells how long it takes"))
+				", "), cmp.Or(progress.Left(took, t.done, t.of), "no estimate yet"))
 	})
 }
 
 // summary prints the totals, and returns false if a result is not the expected one.
-func (t *huntTable) summary(all []catch) bool {
+func (t *campaignTable) summary(all []mutantResult) bool {
 	t.line.Clear()
 	caught, ok := 0, true
 	var after []time.Duration
@@ -177,16 +177,16 @@ func (t *huntTable) summary(all []catch) bool {
 	if median, enough := mutants.Median(after, len(all)); enough {
 		t.printf("; median virtual time to the first catch: %v", median.Round(time.Second))
 	}
-	t.printf("; %d runs in %v\n", t.runs, time.Since(t.begun).Round(time.Second))
+	t.printf("; %d runs in %v\n", t.runs, time.Since(t.started).Round(time.Second))
 	if len(all) == len(mutants.All()) {
 		missed = append(missed, mutants.Escaped()...)
 	}
 	for _, m := range missed {
-		why := m.Escapes
-		if why == "" {
-			why = fmt.Sprintf("nobody knows why; %s is to catch it within %d seeds", m.Scenario, m.MaxSeeds)
+		reason := m.Escapes
+		if reason == "" {
+			reason = fmt.Sprintf("cause unknown; %s should catch it within %d seeds", m.Scenario, m.MaxSeeds)
 		}
-		t.printf("  not caught: %s (%s): %s\n", m.Name, m.Area, why)
+		t.printf("  not caught: %s (%s): %s\n", m.Name, m.Area, reason)
 	}
 	return ok
 }

@@ -20,19 +20,19 @@ func TestCatchOK(t *testing.T) {
 	caught := mutants.Rate{Seeds: 3, Caught: 1}
 	for _, c := range []struct {
 		what string
-		catch
+		mutantResult
 		ok bool
 	}{
-		{"caught", catch{rate: caught}, true},
-		{"not caught", catch{rate: mutants.Rate{Seeds: 3}}, false},
-		{"not caught, as is known", catch{mutant: mutants.Mutant{Escapes: "it is rare"},
+		{"caught", mutantResult{rate: caught}, true},
+		{"not caught", mutantResult{rate: mutants.Rate{Seeds: 3}}, false},
+		{"not caught, as is known", mutantResult{mutant: mutants.Mutant{Escapes: "it is rare"},
 			rate: mutants.Rate{Seeds: 3}}, true},
-		{"the agent without the bug fails too", catch{rate: caught, alarms: []uint64{2}}, false},
-		{"caught half as often as before", catch{rate: caught, halved: true}, false},
-		{"a run that could not be made", catch{rate: caught, err: errors.New("no memory")}, false},
+		{"the agent without the bug fails too", mutantResult{rate: caught, falseAlarms: []uint64{2}}, false},
+		{"caught half as often as before", mutantResult{rate: caught, halved: true}, false},
+		{"a run that could not be made", mutantResult{rate: caught, err: errors.New("no memory")}, false},
 	} {
-		if got := c.catch.ok(); got != c.ok {
-			t.Errorf("%s: %v", c.what, got)
+		if got := c.mutantResult.ok(); got != c.ok {
+			t.Errorf("%s: ok() = %v, want %v", c.what, got, c.ok)
 		}
 	}
 }
@@ -42,11 +42,11 @@ func TestCrashCatchesAMutant(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := hunt{files: map[string]spec.Scenario{"tiny.yaml": *s},
-		table: newHuntTable(&Console{Err: io.Discard}, mutantsOptions{}, mutants.Rates{}, 1)}
+	h := campaign{files: map[string]spec.Scenario{"tiny.yaml": *s},
+		table: newCampaignTable(&Console{Err: io.Discard}, mutantsOptions{}, mutants.Rates{}, 1)}
 	got, err := h.trial(t.Context(), "/bin/false", "tiny.yaml", 1)
 	if err != nil || !slices.Equal(got.Checks, []string{"the run"}) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("trial(/bin/false) = %+v, %v; want the failed check \"the run\"", got, err)
 	}
 }
 
@@ -58,7 +58,7 @@ func TestNamedMutants(t *testing.T) {
 	escaped := mutants.Escaped()[0].Name
 	named, err := o.check([]string{escaped, "blind-cas"})
 	if err != nil || len(named) != 2 || named[0].Name != "blind-cas" || named[1].Name != escaped {
-		t.Errorf("%+v, %v", named, err)
+		t.Errorf("check() = %+v, %v; want blind-cas and %s", named, err, escaped)
 	}
 }
 
@@ -96,9 +96,9 @@ func TestMissingRatesFile(t *testing.T) {
 		{"a comparison with a file that is mistyped", mutantsOptions{rates: none, rate: 10}, false},
 		{"a list with one", mutantsOptions{rates: none, list: true}, false},
 	} {
-		if kept, err := c.mutantsOptions.kept(); c.ok != (err == nil) || !c.ok && !errors.Is(err,
-			errInput) || len(kept.Rates) > 0 {
-			t.Errorf("%s: %v", c.what, err)
+		if baseline, err := c.mutantsOptions.loadBaseline(); c.ok != (err == nil) || !c.ok && !errors.Is(err,
+			errInput) || len(baseline.Rates) > 0 {
+			t.Errorf("%s: loading rates = %+v, %v; want no rates, success %t", c.what, baseline.Rates, err, c.ok)
 		}
 	}
 	if _, _, got := simctl("mutants", "-list", "-rates", none); got != exitInput {
@@ -106,24 +106,24 @@ func TestMissingRatesFile(t *testing.T) {
 	}
 }
 
-// restless never gives the same run twice.
-type restless struct{ runs atomic.Int64 }
+// nondeterministic never gives the same run twice.
+type nondeterministic struct{ runs atomic.Int64 }
 
-func (*restless) Fresh(number uint64) stormCase {
+func (*nondeterministic) Fresh(number uint64) stormCase {
 	return stormCase{number, spec.Scenario{Seed: number + 4}}
 }
 
-func (r *restless) Vary(number uint64, _, _ stormCase) stormCase { return r.Fresh(number) }
+func (r *nondeterministic) Vary(number uint64, _, _ stormCase) stormCase { return r.Fresh(number) }
 
-func (r *restless) Run(context.Context, stormCase) (explore.Outcome, error) {
+func (r *nondeterministic) Run(context.Context, stormCase) (explore.Outcome, error) {
 	return explore.Outcome{Features: []string{"started"}, Fingerprint: fmt.Sprint(r.runs.Add(1))}, nil
 }
 
 func TestNondeterministicCorpusIsAnError(t *testing.T) {
 	s := storms{bound: 3, parallel: 1}
-	err := s.explore(t.Context(), &restless{})
+	err := s.explore(t.Context(), &nondeterministic{})
 	if want := "a bug of the harness itself: one case gave two different runs, seed 5"; err == nil ||
-		err.Error() != want || len(s.kept) > 0 {
-		t.Errorf("%v with %d cases, want %s", err, len(s.kept), want)
+		err.Error() != want || len(s.baseline) > 0 {
+		t.Errorf("%v with %d cases, want %s", err, len(s.baseline), want)
 	}
 }

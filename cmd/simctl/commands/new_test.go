@@ -17,14 +17,14 @@ func TestNewWritesOneTest(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, complaint, status := simctl("new", dir); status != exitOK {
-		t.Fatal(complaint)
+	if _, stderr, status := simctl("new", dir); status != exitOK {
+		t.Fatalf("simctl new: status = %d, want %d; stderr:\n%s", status, exitOK, stderr)
 	}
 	test := filepath.Join(dir, "world_test.go")
 	for _, args := range [][]string{{"new", dir}, {"new", "-o", "other_test.go", dir}} {
-		_, complaint, status := simctl(args...)
-		if want := test + " already tests the command"; status != exitInput || !strings.Contains(complaint, want) {
-			t.Errorf("simctl %v: status %d, %s; want %s", args, status, complaint, want)
+		_, stderr, status := simctl(args...)
+		if want := test + " already tests the command"; status != exitInput || !strings.Contains(stderr, want) {
+			t.Errorf("simctl %v: status %d, %s; want %s", args, status, stderr, want)
 		}
 	}
 	// The test for a command with a TestMain of its own is in another folder.
@@ -36,7 +36,7 @@ func TestNewWritesOneTest(t *testing.T) {
 	if err := os.Rename(test, moved); err != nil {
 		t.Fatal(err)
 	}
-	if _, complaint, status := simctl("new", dir); status != exitInput || !strings.Contains(complaint, moved) {
-		t.Errorf("status %d, %s", status, complaint)
+	if _, stderr, status := simctl("new", dir); status != exitInput || !strings.Contains(stderr, moved) {
+		t.Errorf("status %d, %s", status, stderr)
 	}
 }

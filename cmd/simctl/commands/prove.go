@@ -14,15 +14,15 @@ import (
 	"tribune/sim/progress"
 )
 
-// disturbance is a difference between the processes of two runs that must not change the runs.
-type disturbance struct {
+// perturbation is a difference between the processes of two runs that must not change the runs.
+type perturbation struct {
 	name    string
 	perturb launch.Perturb
 	hogs    int // busy processes on the same machine
 }
 
-func disturbances() []disturbance {
-	return []disturbance{
+func perturbations() []perturbation {
+	return []perturbation{
 		{name: "plain"},
 		{name: "beside four CPU hogs", hogs: 4},
 		{name: "64 KB more environment", perturb: launch.Perturb{EnvBytes: 64 << 10}},
@@ -60,12 +60,12 @@ the first event that differs is named.`)
 	}
 	ensure()
 	c.warn(files, all)
-	if o.binary, err = mutated(o.mutant); err != nil {
+	if o.binary, err = buildMutant(o.mutant); err != nil {
 		return err
 	}
 	different := 0
 	seen := map[string]bool{}
-	p := proof{Console: c, binary: o.binary, under: disturbances(), line: progress.New(c.Err), begun: time.Now()}
+	p := proof{Console: c, binary: o.binary, under: perturbations(), line: progress.New(c.Err), started: time.Now()}
 	p.runs = len(all) * len(seeds) * len(p.under)
 	for _, s := range all {
 		for _, seed := range seeds {
@@ -81,29 +81,29 @@ the first event that differs is named.`)
 	}
 	n := len(all) * len(seeds)
 	p.line.Clear()
-	c.printf("%d of %d seeds are the same run under all %d disturbances; %d different runs in all\n", n-different, n,
-		len(disturbances()), len(seen))
+	c.printf("%d of %d seeds are the same run under all %d perturbations; %d different runs in all\n", n-different, n,
+		len(perturbations()), len(seen))
 	if different > 0 {
 		return errFailed
 	}
 	return nil
 }
 
-// proof compares runs of the same seeds under disturbances.
+// proof compares runs of the same seeds under perturbations.
 type proof struct {
 	*Console
 	binary string // "": this program
-	under  []disturbance
+	under  []perturbation
 
 	line       *progress.Line
-	begun      time.Time
+	started    time.Time
 	runs, done int
 }
 
 // progress shows how many runs are done.
 func (p *proof) progress() {
 	p.line.Show(func() string {
-		return fmt.Sprintf("  %d of %d runs, %s", p.done, p.runs, progress.Left(time.Since(p.begun), p.done, p.runs))
+		return fmt.Sprintf("  %d of %d runs, %s", p.done, p.runs, progress.Left(time.Since(p.started), p.done, p.runs))
 	})
 }
 
@@ -113,12 +113,12 @@ func (p *proof) seed(ctx context.Context, s spec.Scenario, seed uint64) (bool, s
 	var want string
 	equal := true
 	for i, d := range p.under {
-		file, err := nameless()
+		file, err := unlinkedTempFile()
 		if err != nil {
 			return false, "", err
 		}
 		defer func() { _ = file.Close() }() // it has no name
-		got, err := p.disturbed(ctx, s, seed, d, file)
+		got, err := p.perturbed(ctx, s, seed, d, file)
 		if err != nil {
 			return false, "", err
 		}
@@ -131,7 +131,7 @@ func (p *proof) seed(ctx context.Context, s spec.Scenario, seed uint64) (bool, s
 		if got != want {
 			equal = false
 			p.line.Clear()
-			p.printf("%s, seed %d, %s: another run\n", s.Name, seed, d.name)
+			p.printf("%s, seed %d, %s: the run diverged\n", s.Name, seed, d.name)
 			if err := p.printDifference(first, file); err != nil {
 				return false, "", err
 			}
@@ -144,7 +144,7 @@ func (p *proof) seed(ctx context.Context, s spec.Scenario, seed uint64) (bool, s
 	return equal, want, nil
 }
 
-func (p *proof) disturbed(ctx context.Context, s spec.Scenario, seed uint64, d disturbance,
+func (p *proof) perturbed(ctx context.Context, s spec.Scenario, seed uint64, d perturbation,
 	file *os.File) (string, error) {
 	stop := make(chan struct{})
 	var hogs sync.WaitGroup

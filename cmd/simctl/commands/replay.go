@@ -19,11 +19,11 @@ import (
 
 func (c *Console) replay(ctx context.Context, args []string) error {
 	f := flags("replay", "[options] REPORT",
-		`Runs what a report is about once more, with the mutant that its agents had, and compares
+		`Replays the run of a report, with the mutant that its agents had, and compares
 the fingerprints. When they differ, the first event that does is named: the harness is at
-fault then, or the program was changed, which is said before. A run that died is to die
+fault then, or the program was changed, which is noted first. A run that crashed must crash
 again, in the same way.`)
-	verbose := f.Bool("v", false, "print what the servers log, if the run was made with -v")
+	verbose := f.Bool("v", false, "print debug logs, if the run was recorded with -v")
 	var mutant string
 	mutantVar(f, &mutant)
 	rest, err := parse(f, args)
@@ -39,15 +39,15 @@ again, in the same way.`)
 		return fmt.Errorf("%w: %w", errInput, err)
 	}
 	if *verbose && !made.Verbose {
-		return fmt.Errorf("%w: the run was made without -v, and with it is another one; simctl trace -kind log %s "+
+		return fmt.Errorf("%w: the run was recorded without -v, which changes the fingerprint; simctl trace -kind log %s "+
 			"prints what was logged", errInput, dir)
 	}
 	ensure()
-	binary, err := c.remake(made, mutant)
+	binary, err := c.rebuild(made, mutant)
 	if err != nil {
 		return err
 	}
-	now, err := nameless()
+	now, err := unlinkedTempFile()
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ again, in the same way.`)
 		return ctx.Err()
 	}
 	if was.Fingerprint == "" {
-		return c.compareDeaths(dir, err)
+		return c.compareCrashes(dir, err)
 	}
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ again, in the same way.`)
 		c.printf("the same run: fingerprint %s\n", r.Fingerprint)
 		return nil
 	}
-	c.printf("another run: fingerprint %s, and it was %s\n", r.Fingerprint, was.Fingerprint)
+	c.printf("the run diverged: fingerprint %s, recorded %s\n", r.Fingerprint, was.Fingerprint)
 	old, err := openTrace(dir)
 	if err != nil {
 		return err
@@ -84,30 +84,30 @@ again, in the same way.`)
 	return errFailed
 }
 
-// remake returns the program for repeating a reported run, with the mutant from the command line or else
+// rebuild returns the program for repeating a reported run, with the mutant from the command line or else
 // from the report. It prints a warning if another program made the run.
-func (c *Console) remake(made report.Made, mutant string) (binary string, err error) {
-	if binary, err = mutated(cmp.Or(mutant, made.Mutant)); err != nil {
+func (c *Console) rebuild(made report.Made, mutant string) (binary string, err error) {
+	if binary, err = buildMutant(cmp.Or(mutant, made.Mutant)); err != nil {
 		return "", err
 	}
 	program, err := launch.Identity(binary)
 	if err == nil && program != made.Program {
-		fmt.Fprintln(c.Err, "NOTE the report was made by another build of this program, and so this may be another run")
+		fmt.Fprintln(c.Err, "NOTE the report was made by another build of this program, so the replay may diverge")
 	}
 	return binary, err
 }
 
-// nameless returns a temporary file without a name. It disappears with the process.
-func nameless() (*os.File, error) {
+// unlinkedTempFile returns a temporary file without a name. It disappears with the process.
+func unlinkedTempFile() (*os.File, error) {
 	f, err := os.CreateTemp("", "tribune-trace-*")
 	if err != nil {
-		return nil, fmt.Errorf("a place for the trace: %w", err)
+		return nil, fmt.Errorf("creating a temporary trace file: %w", err)
 	}
 	return f, os.Remove(f.Name())
 }
 
-// compareDeaths compares the crash in a report with the end of its replay.
-func (c *Console) compareDeaths(dir string, err error) error {
+// compareCrashes compares the crash in a report with the end of its replay.
+func (c *Console) compareCrashes(dir string, err error) error {
 	text, rerr := os.ReadFile(filepath.Join(dir, report.DeathFile))
 	if rerr != nil {
 		return fmt.Errorf("%w: %w", errInput, rerr)

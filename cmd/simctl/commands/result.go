@@ -81,13 +81,13 @@ func (o runOptions) printRow(label, text string) {
 
 // printDeath prints the beginning of the output of a crashed process.
 func (c *Console) printDeath(d *runner.Death) {
-	const most = 12
+	const limit = 12
 	c.printf("  FAILED the run came to no result: %v\n", d.Err)
 	lines := strings.Split(d.Output, "\n")
-	for _, line := range lines[:min(len(lines), most)] {
+	for _, line := range lines[:min(len(lines), limit)] {
 		c.printf("    %s\n", line)
 	}
-	if left := len(lines) - most; left > 0 {
+	if left := len(lines) - limit; left > 0 {
 		c.printf("    and %d lines more, which %s of the report has\n", left, report.DeathFile)
 	}
 }
@@ -110,7 +110,7 @@ func (o runOptions) printSummary(all []report.Judged) {
 		o.printf("To see the report: xdg-open %s\n", shellQuote(filepath.Join(run.Report, report.PageFile)))
 		return
 	}
-	args := append([]string{"run", "-report", reportFolder, "-seed", fmt.Sprint(run.Seed)}, o.flags()...)
+	args := append([]string{"run", "-report", reportDir, "-seed", fmt.Sprint(run.Seed)}, o.flags()...)
 	if o.mutant != "" {
 		args = append(args, "-mutant", o.mutant)
 	}

@@ -40,8 +40,8 @@ type runOptions struct {
 func (c *Console) run(ctx context.Context, args []string) error {
 	o := runOptions{Console: c}
 	f := flags("run", "[options] FILE...", `Runs each scenario file in a simulated world, prints a verdict for each check,
-and writes a report when a check fails or, but for -brief, -report is given.`)
-	f.Uint64Var(&o.seed, "seed", 0, "`N`: everything random is drawn from it; the same seed is the same run "+
+and writes a report when a check fails or when -report is given without -brief.`)
+	f.Uint64Var(&o.seed, "seed", 0, "`N`: the random seed; the same seed gives the same run "+
 		"(default: the file's, or 1)")
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: run all seeds from A to B")
 	durationVar(f, &o.duration)
@@ -52,7 +52,7 @@ and writes a report when a check fails or, but for -brief, -report is given.`)
 	f.StringVar(&o.json, "json", "", "`FILE`: write verdicts there as JSON Lines, an object a run")
 	mutantVar(f, &o.mutant)
 	f.BoolVar(&o.verbose, "v", false, "print debug logs (changes the fingerprint)")
-	f.BoolVar(&o.brief, "brief", false, "for many seeds: print only runs that fail; how far all are goes to the "+
+	f.BoolVar(&o.brief, "brief", false, "for many seeds: print only runs that fail; progress goes to "+
 		"standard error")
 	f.BoolVar(&o.details, "details", false, "print the measurements of every check, outages and scheduling, without wrapping")
 	parallelVar(f, &o.parallel)
@@ -64,7 +64,7 @@ and writes a report when a check fails or, but for -brief, -report is given.`)
 		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/partition.yaml", errInput)
 	}
 	for _, err := range []error{writable("-junit", o.junit), writable("-json", o.json),
-		takesFiles("-report", cmp.Or(o.report, reportFolder))} {
+		takesFiles("-report", cmp.Or(o.report, reportDir))} {
 		if err != nil {
 			return err
 		}
@@ -84,18 +84,18 @@ and writes a report when a check fails or, but for -brief, -report is given.`)
 	}
 	ensure()
 	c.warn(files, all)
-	if o.binary, err = mutated(o.mutant); err != nil {
+	if o.binary, err = buildMutant(o.mutant); err != nil {
 		return err
 	}
 	run := o.each
 	if o.brief {
-		run = (&many{options: o}).run
+		run = (&batch{options: o}).run
 	}
-	judged, err := run(ctx, o.jobs(all, files, given))
-	if err := errors.Join(err, o.write(judged)); err != nil {
+	summary, err := run(ctx, o.jobs(all, files, given))
+	if err := errors.Join(err, o.write(summary)); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(judged, func(j report.Judged) bool { return !j.OK }) {
+	if slices.ContainsFunc(summary, func(j report.Judged) bool { return !j.OK }) {
 		return errFailed
 	}
 	return nil
@@ -115,9 +115,9 @@ func (o runOptions) jobs(all []*spec.Scenario, files []string, seeds []uint64) (
 	return jobs
 }
 
-// warn prints the faults of scenarios that never strike, or that end early.
+// warn prints the faults of scenarios that never fire, or that end early.
 func (c *Console) warn(files []string, all []*spec.Scenario) {
-	c.warnOfLate(files, all)
+	c.warnLateFaults(files, all)
 	for i, s := range all {
 		for _, f := range s.Faults {
 			if f.For.Duration > s.Duration.Duration {
@@ -133,7 +133,7 @@ func scheduleVar(f *flag.FlagSet, o *runOptions) {
 	f.StringVar(&o.schedule, "schedule", "", "`KIND`: in which order goroutines run: shuffle, walk, pct:DEPTH or "+
 		"pct:DEPTH:WINDOW, instead of the file's")
 	f.BoolVar(&o.plain, "plain", false, "agents and clients use packages net and os, as on a real machine; that "+
-		"is another run")
+		"changes the fingerprint")
 }
 
 // load reads scenarios like the function load, and applies the options -schedule and -plain.
@@ -176,14 +176,14 @@ func (o runOptions) flags() []string {
 	return all
 }
 
-// reportFolder is the default folder for reports.
-const reportFolder = "runs"
+// reportDir is the default folder for reports.
+const reportDir = "runs"
 
 // write writes the files for programs.
-func (o runOptions) write(judged []report.Judged) error {
+func (o runOptions) write(summary []report.Judged) error {
 	return errors.Join(
-		writeFile(o.junit, func(w io.Writer) error { return report.WriteJUnit(w, judged) }),
-		writeFile(o.json, func(w io.Writer) error { return report.WriteJSON(w, judged) }),
+		writeFile(o.junit, func(w io.Writer) error { return report.WriteJUnit(w, summary) }),
+		writeFile(o.json, func(w io.Writer) error { return report.WriteJSON(w, summary) }),
 	)
 }
 
@@ -212,14 +212,14 @@ func writeReport(dir, binary string, run report.Run, recording *os.File) (err er
 
 // display shows the progress of a run.
 type display struct {
-	console *Console
-	plan    spec.Plan
-	place   string // of the run among several; "": it is alone
-	line    *progress.Line
+	console  *Console
+	plan     spec.Plan
+	position string // of the run among several; "": it is alone
+	line     *progress.Line
 }
 
-func (c *Console) newDisplay(p spec.Plan, place string) *display {
-	return &display{c, p, place, progress.New(c.Err)}
+func (c *Console) newDisplay(p spec.Plan, position string) *display {
+	return &display{c, p, position, progress.New(c.Err)}
 }
 
 func (d *display) progress(p runner.Progress) {
@@ -228,11 +228,8 @@ func (d *display) progress(p runner.Progress) {
 		if end := d.plan.Scenario.Duration.Duration; p.At < end {
 			phase = fmt.Sprintf("%3.0f %%", 100*p.At.Seconds()/end.Seconds())
 		}
-		leader := p.Leader
-		if leader == "" {
-			leader = "nobody"
-		}
-		return d.place + fmt.Sprintf("  %s  virtual %v  %s active  %s, %d failed  %s leads", phase,
+		leader := cmp.Or(p.Leader, "nobody")
+		return d.position + fmt.Sprintf("  %s  virtual %v  %s active  %s, %d failed  %s leads", phase,
 			p.At.Round(time.Second), text.Count(p.Faults, "fault"), text.Count(p.Ops, "operation"), p.Failed, leader)
 	})
 }

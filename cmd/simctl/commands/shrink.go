@@ -19,15 +19,15 @@ func (c *Console) shrink(ctx context.Context, args []string) error {
 	f := flags("shrink", "[options] FILE",
 		`Makes a scenario that fails smaller as long as it still fails in the same way: fewer
 faults, nodes and operations, shorter, with rounder numbers. The result is a scenario
-file that tells what happens.`)
+file that describes the failure.`)
 	seed := f.Uint64("seed", 0, "`N`: of the run that fails (default: the file's, or 1)")
 	limit := 10 * time.Minute
-	timeVar(f, &limit, "for", "`TIME`, such as 90s: real time at the most; what is smallest by then is written")
+	timeVar(f, &limit, "for", "`TIME`, such as 90s: real-time limit; the smallest scenario so far is then written")
 	var parallel int
 	parallelVar(f, &parallel)
 	var mutant string
 	mutantVar(f, &mutant)
-	out := f.String("o", "", "`FILE` to write (default: the name with -small, which must not be there yet)")
+	out := f.String("o", "", "`FILE` to write (default: the name with -small, which must not exist)")
 	files, err := parse(f, args)
 	if err != nil {
 		return err
@@ -41,18 +41,18 @@ file that tells what happens.`)
 	}
 	s := *all[0]
 	s.Seed = seedOf(s, *seed)
-	if err := smallFile(out, files[0]); err != nil {
+	if err := shrunkFileName(out, files[0]); err != nil {
 		return err
 	}
 	ensure()
-	binary, err := mutated(mutant)
+	binary, err := buildMutant(mutant)
 	if err != nil {
 		return err
 	}
 	c.printf("%s, seed %d: making it smaller for up to %v\n", s.Name, s.Seed, limit)
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	tries := attempts{Console: c, limit: limit, begun: time.Now(), line: progress.New(c.Err)}
+	tries := attempts{Console: c, limit: limit, started: time.Now(), line: progress.New(c.Err)}
 	o := search.Shrinking{Binary: binary, Parallel: parallel, Tried: tries.add}
 	smallest, r, err := o.Shrink(limited, s)
 	tries.line.Clear()
@@ -67,21 +67,21 @@ file that tells what happens.`)
 		return err
 	}
 	story := search.Story(r)
-	if err := c.keepSmall(*out, format.Write(smallest, story)); err != nil {
+	if err := c.writeShrunk(*out, format.Write(smallest, story)); err != nil {
 		return err
 	}
 	c.printf("%s, %s, %s, %v, after %s\n\n%s\n  simctl run%s %s\n", text.Count(len(smallest.Faults), "fault"),
 		text.Count(smallest.Topology.Servers, "server"), text.Count(smallest.Topology.Clients, "client"),
 		smallest.Duration, text.Count(tries.done, "run"), story, mutantOption(mutant), *out)
 	if stopped {
-		why := "It ended early"
+		reason := "It ended early"
 		switch {
 		case ctx.Err() != nil:
-			why = "It was interrupted"
+			reason = "It was interrupted"
 		case err == search.ErrStopped: // and no run went wrong
-			why = "The time was up"
+			reason = "The time was up"
 		}
-		c.printf("\n%s: %v. To go on: simctl shrink%s -for TIME %s\n", why, err, mutantOption(mutant), *out)
+		c.printf("\n%s: %v. To go on: simctl shrink%s -for TIME %s\n", reason, err, mutantOption(mutant), *out)
 	}
 	return ctx.Err()
 }
@@ -89,16 +89,16 @@ file that tells what happens.`)
 // attempts counts the runs of a search for a smaller scenario, and shows the progress.
 type attempts struct {
 	*Console
-	limit time.Duration
-	begun time.Time
-	line  *progress.Line
-	done  int
+	limit   time.Duration
+	started time.Time
+	line    *progress.Line
+	done    int
 }
 
 // add counts a run, and prints it if it still fails.
 func (a *attempts) add(what string, fails bool) {
 	a.done++
-	took := time.Since(a.begun)
+	took := time.Since(a.started)
 	if fails {
 		a.line.Clear()
 		a.printf("  %4d runs, %4.0f s: still fails with %s\n", a.done, took.Seconds(), what)
@@ -109,9 +109,9 @@ func (a *attempts) add(what string, fails bool) {
 	})
 }
 
-// keepSmall writes the smaller scenario to a file. It took long to find, so it is printed if the file cannot
+// writeShrunk writes the smaller scenario to a file. It took long to find, so it is printed if the file cannot
 // be written.
-func (c *Console) keepSmall(file string, text []byte) error {
+func (c *Console) writeShrunk(file string, text []byte) error {
 	err := os.WriteFile(file, text, 0o644)
 	if err != nil {
 		c.printf("\n%s\n", text)
@@ -120,14 +120,14 @@ func (c *Console) keepSmall(file string, text []byte) error {
 	return nil
 }
 
-// smallFile chooses the default name of the smaller scenario's file, and checks that the file can be written.
-func smallFile(out *string, file string) error {
+// shrunkFileName chooses the default name of the smaller scenario's file, and checks that the file can be written.
+func shrunkFileName(out *string, file string) error {
 	if *out == "" {
 		ext := filepath.Ext(file)
 		*out = strings.TrimSuffix(file, ext) + "-small" + ext
 		if _, err := os.Stat(*out); err == nil {
-			return fmt.Errorf("%w: %s is there already; -o %s writes it anew", errInput, *out, *out)
+			return fmt.Errorf("%w: %s already exists; -o %s overwrites it", errInput, *out, *out)
 		}
 	}
-	return creatable("-o", *out)
+	return checkCreatable("-o", *out)
 }

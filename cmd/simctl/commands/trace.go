@@ -26,7 +26,7 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	timeVar(f, &filter.From, "from", "`TIME`, such as 12.5s: only events from this virtual time on")
 	timeVar(f, &filter.To, "to", "`TIME`: only events before this virtual time")
 	asJSON := f.Bool("json", false, "print JSON Lines, for programs")
-	where := f.String("where", "", "`PREDICATE`: only events that it chooses; simctl debug -h explains the language")
+	where := f.String("where", "", "`PREDICATE`: only matching events; simctl debug -h explains the language")
 	rest, err := parse(f, args)
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ func callCanaries() []canary {
 }
 
 // systemCalls makes a system call of a node through each patched function. The node's kernel gives
-// the same answer to all calls, which no real machine would. The last call ends the process.
+// the same response to all calls, which no real machine would. The last call ends the process.
 func systemCalls(out io.Writer) {
 	n := detrt.NewNode("n", 1)
 	n.SetKernel(func(c detrt.Call) (uintptr, syscall.Errno) {
@@ -188,7 +188,7 @@ func limits(out io.Writer) {
 	time.Sleep(time.Second)
 }
 
-// statistics has a node read figures about the real process.
+// statistics has a node read statistics about the real process.
 func statistics(out io.Writer) {
 	detrt.NewNode("n", 1).Go(func() {
 		var m runtime.MemStats

@@ -6,7 +6,7 @@ import (
 )
 
 // The patches for system calls and signals. The list omits patches without which another patch does
-// not compile, and two more: call-random has an effect only on Linux 6.11 or later, and TestStories of
+// not compile, and two more: call-random has an effect only on Linux 6.11 or later, and TestWorld of
 // package sim needs variables-later.
 func init() {
 	maps.Copy(neededBy, map[string]string{

@@ -35,7 +35,7 @@ func build(t *testing.T, omit ...string) string {
 	return binary
 }
 
-// perturbations are disturbances that must not change a run.
+// perturbations must not change a run.
 var perturbations = []struct {
 	name string
 	launch.Perturb
@@ -162,7 +162,7 @@ func TestWatchdogEndsIdleRun(t *testing.T) {
 		Binary: build(t), Main: "idle", Input: input(1, detrt.Schedule{}), Stderr: &stderr, Watch: time.Second,
 	})
 	if err == nil || !strings.Contains(stderr.String(), "virtual time stands still at 0 ns") {
-		t.Errorf("%v:\n%s", err, stderr.String())
+		t.Errorf("idle run: error = %v, want the watchdog to abort it; stderr:\n%s", err, stderr.String())
 	}
 }
 
@@ -221,7 +221,7 @@ func TestChildEndsWithItsContext(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := child.Wait(); err == nil || !strings.Contains(err.Error(), "killed") {
-		t.Errorf("got %v", err)
+		t.Errorf("Wait() = %v, want the child to be killed", err)
 	}
 }
 

@@ -51,7 +51,7 @@ func (n *noise) steps(count int) {
 	}
 }
 
-// wait sends a request to another goroutine and waits for the answer.
+// wait sends a request to another goroutine and waits for the response.
 func (n *noise) wait() {
 	done := make(chan bool)
 	n.disk <- done

@@ -91,7 +91,8 @@ func TestTurnsAreLostAtEveryPoint(t *testing.T) {
 				}
 			}
 			if len(line) != 3*pointTurns || (kind == "shuffle") != (changes == 2) {
-				t.Errorf("%s, %s: %s", c.name, kind, line)
+				t.Errorf("%s, %s: order = %s, want %d steps, interleaved unless the schedule is shuffle",
+					c.name, kind, line, 3*pointTurns)
 			}
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"tribune/sim/detrt"
 )
 
-// older maps calls without a directory argument to their successors.
-var older = map[uintptr]uintptr{
+// legacyCalls maps calls without a directory argument to their successors.
+var legacyCalls = map[uintptr]uintptr{
 	unix.SYS_OPEN:     unix.SYS_OPENAT,
 	unix.SYS_STAT:     unix.SYS_NEWFSTATAT,
 	unix.SYS_LSTAT:    unix.SYS_NEWFSTATAT,
@@ -40,7 +40,7 @@ func modern(c detrt.Call) detrt.Call {
 		c.Number = unix.SYS_PRLIMIT64
 		return c
 	}
-	now, ok := older[c.Number]
+	now, ok := legacyCalls[c.Number]
 	if !ok {
 		return c
 	}

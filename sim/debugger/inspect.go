@@ -13,8 +13,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// kept is the number of states to keep, so that going back and forth costs nothing.
-const kept = 8
+// maxSnapshots is the number of states to keep, so that going back and forth costs nothing.
+const maxSnapshots = 8
 
 // slow is the real time after which a look prints its duration.
 const slow = time.Second
@@ -32,17 +32,17 @@ func (s *Session) see(ctx context.Context) (look.Seen, error) {
 		return seen, err
 	}
 	if took := time.Since(begin); took > slow {
-		s.note("(the run was made again up to here, in %v)\n", took.Round(100*time.Millisecond))
+		s.note("(replayed up to here, in %v)\n", took.Round(100*time.Millisecond))
 	}
 	if was := s.run.fingerprint(seen.Events); was != seen.Fingerprint {
-		s.note("!!! THIS IS ANOTHER RUN THAN THE RECORDED ONE, already before event #%d:\n", seen.Events)
-		s.note("!!! fingerprint %s, and it was %s.\n", seen.Fingerprint, was)
+		s.note("!!! THE REPLAY DIVERGED FROM THE RECORDED RUN before event #%d:\n", seen.Events)
+		s.note("!!! fingerprint %s, recorded %s.\n", seen.Fingerprint, was)
 		s.note("!!! Either the program is not the one that made the record, or it depends on\n!!! something outside " +
 			"the simulated world.\n")
-		s.another = true
+		s.diverged = true
 	}
-	s.seen = append(s.seen, sight{s.at, seen})
-	if len(s.seen) > kept {
+	s.seen = append(s.seen, snapshot{s.at, seen})
+	if len(s.seen) > maxSnapshots {
 		s.seen = slices.Delete(s.seen, 0, 1)
 	}
 	return seen, nil
@@ -82,14 +82,14 @@ func Part[T any](ctx context.Context, s *Session, arg, part string) (v *T, rest 
 	if !slices.Contains(n.Silent, part) {
 		return nil, "", fmt.Errorf("%s has no %s", n.Name, part)
 	}
-	why := "the question waits for a lock, a goroutine or the disk"
+	reason := "the question waits for a lock, a goroutine or the disk"
 	switch {
 	case n.Paused:
-		why = "it is paused"
+		reason = "it is paused"
 	case s.starts(n.Name):
-		why = "it has just started"
+		reason = "it has just started"
 	}
-	return nil, "", fmt.Errorf("%s does not answer: %s. See goroutines %s", n.Name, why, n.Name)
+	return nil, "", fmt.Errorf("%s does not answer: %s. See goroutines %s", n.Name, reason, n.Name)
 }
 
 // fingerprint returns the fingerprint of the first n events.

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -10,21 +11,21 @@ import (
 	"tribune/linearizability"
 )
 
-// judge sets the problem of a run, if it has one. An error means that it cannot be checked.
-func (r *Result) judge(s System) (err error) {
+// check sets the problem of a run, if it has one. An error means that it cannot be checked.
+func (r *Result) check(s System) (err error) {
 	switch {
 	case len(r.Violations) > 0:
 		v := r.Violations[0]
 		r.Problem = fmt.Sprintf("%s: %s, at %v", v.Invariant, v.Text, v.At)
 	case r.panicked() >= 0 && !s.MayPanic:
 		e := r.Ends[r.panicked()]
-		r.Problem = fmt.Sprintf(panicked+": %s at %.3f s: %s", e.Node, e.At.Seconds(), strings.TrimPrefix(e.Text, panics))
+		r.Problem = fmt.Sprintf(panicProblem+": %s at %.3f s: %s", e.Node, e.At.Seconds(), strings.TrimPrefix(e.Text, panicPrefix))
 	case r.idle():
-		r.Problem = "nothing works: " + r.excuse()
+		r.Problem = "nothing works: " + r.diagnose()
 	case s.Check != nil:
-		r.Problem, err = guarded("Check", s.Check, r.History)
+		r.Problem, err = callChecker("Check", s.Check, r.History)
 	case s.Anomalies != nil:
-		if r.Anomalies, err = guarded("Anomalies", s.Anomalies, r.History); err == nil {
+		if r.Anomalies, err = callChecker("Anomalies", s.Anomalies, r.History); err == nil {
 			err = r.named()
 		}
 	default:
@@ -32,7 +33,7 @@ func (r *Result) judge(s System) (err error) {
 	}
 	if err == nil && r.Problem == "" {
 		if r.Anomalies = r.disagreements(); len(r.Anomalies) > 0 {
-			r.Problem = sentence(r.Anomalies[0])
+			r.Problem = formatAnomaly(r.Anomalies[0])
 		}
 	}
 	return err
@@ -54,26 +55,26 @@ func (r *Result) named() error {
 			}
 		}
 		if len(a.Ops) > 0 {
-			orElse(&a.At, calls[a.Ops[0]])
+			a.At = cmp.Or(a.At, calls[a.Ops[0]])
 		}
 	}
 	if len(r.Anomalies) > 0 {
-		r.Problem = sentence(r.Anomalies[0])
+		r.Problem = formatAnomaly(r.Anomalies[0])
 	}
 	return nil
 }
 
-// sentence is an anomaly as a line.
-func sentence(a linearizability.Anomaly) string { return fmt.Sprintf("%s: %s", a.Kind, a.Text) }
+// formatAnomaly formats an anomaly as one line.
+func formatAnomaly(a linearizability.Anomaly) string { return fmt.Sprintf("%s: %s", a.Kind, a.Text) }
 
-// panicked is the beginning of a problem that is a panic.
-const panicked = "a node panics"
+// panicProblem is the beginning of a problem that is a panic.
+const panicProblem = "a node panics"
 
-// panics is the beginning of End.Text after a panic.
-const panics = "panic: "
+// panicPrefix is the beginning of End.Text after a panic.
+const panicPrefix = "panic: "
 
 func (r *Result) panicked() int {
-	return slices.IndexFunc(r.Ends, func(e End) bool { return strings.HasPrefix(e.Text, panics) })
+	return slices.IndexFunc(r.Ends, func(e End) bool { return strings.HasPrefix(e.Text, panicPrefix) })
 }
 
 // idle reports that no operation succeeded after the end of all faults.
@@ -83,34 +84,34 @@ func (r *Result) idle() bool {
 
 // last returns the clients' operations that began after the end of all faults.
 func (r *Result) last() []linearizability.Op {
-	return slices.DeleteFunc(r.drawn(), func(o linearizability.Op) bool { return o.Call < r.Healed })
+	return slices.DeleteFunc(r.generatedOps(), func(o linearizability.Op) bool { return o.Call < r.Healed })
 }
 
-// drawn returns the operations that Draw has drawn, without those of System.Agree.
-func (r *Result) drawn() []linearizability.Op {
+// generatedOps returns the operations that Draw has drawn, without those of System.Agree.
+func (r *Result) generatedOps() []linearizability.Op {
 	return slices.DeleteFunc(slices.Clone(r.History), func(o linearizability.Op) bool { return o.Client > r.Case.Clients })
 }
 
-// excuse explains why nothing works, as far as is known.
-func (r *Result) excuse() string {
+// diagnose explains why no operation succeeded, as far as is known.
+func (r *Result) diagnose() string {
 	last := r.last()
-	text := fmt.Sprintf("none of %d operations was carried out after all was healed", len(last))
+	text := fmt.Sprintf("no operation succeeded after the faults ended (%d tried)", len(last))
 	if n := len(r.Ends); n > 0 {
-		text += fmt.Sprintf("; processes ended by themselves %d times, the last of %s with: %s", n, r.Ends[n-1].Node,
+		text += fmt.Sprintf("; processes exited on their own %d times, most recently on %s with: %s", n, r.Ends[n-1].Node,
 			r.Ends[n-1].Text)
 	}
 	if r.loopback != "" {
 		text += "; " + r.loopback
 	}
 	if n := len(last); n > 0 {
-		text += fmt.Sprintf("; the last operation said: %s", last[n-1].Error)
+		text += fmt.Sprintf("; the last operation failed with: %s", last[n-1].Error)
 	}
 	return text
 }
 
-// guarded calls a check of the system's own. A panic in it is a mistake in the test, and
+// callChecker calls a check of the system's own. A panic in it is a bug in the test, and
 // must not end the whole search.
-func guarded[T any](name string, check func([]linearizability.Op) T, history []linearizability.Op) (found T,
+func callChecker[T any](name string, check func([]linearizability.Op) T, history []linearizability.Op) (found T,
 	err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -120,19 +121,19 @@ func guarded[T any](name string, check func([]linearizability.Op) T, history []l
 	return check(history), nil
 }
 
-// explaining is the time limit for explaining the history of one key.
-const explaining = time.Second
+// explainTimeout limits the time spent explaining the history of one key.
+const explainTimeout = time.Second
 
 // linearizable is the default check.
 func (r *Result) linearizable() error {
-	history := r.drawn()
-	if err := judgeable(history); err != nil {
+	history := r.generatedOps()
+	if err := validateHistory(history); err != nil {
 		return err
 	}
 	switch l := linearizability.Check(history, linearizability.DefaultBudget); l.Verdict {
 	case linearizability.Holds:
 	case linearizability.Undecided:
-		r.Problem = "undecided: whether the history is linearizable could not be found out"
+		r.Problem = "undecided: the linearizability check reached its search limit"
 	default:
 		r.Problem = "not linearizable: the history of " + strings.Join(l.Keys, ", ")
 		r.verdict = l
@@ -144,18 +145,18 @@ func (r *Result) linearizable() error {
 // take longer than the run.
 func (r *Result) explain() {
 	if r.verdict.Verdict == linearizability.Violated {
-		r.Anomalies = linearizability.Explain(r.drawn(), r.verdict, explaining)
+		r.Anomalies = linearizability.Explain(r.generatedOps(), r.verdict, explainTimeout)
 	}
 }
 
-// judgeable returns an error for a history that the default check would misread.
-func judgeable(history []linearizability.Op) error {
+// validateHistory returns an error for a history that the default check would misread.
+func validateHistory(history []linearizability.Op) error {
 	kinds := []linearizability.Kind{linearizability.Get, linearizability.Put, linearizability.CAS, linearizability.Delete,
 		linearizability.DeleteCAS}
 	wrote := map[string]int{} // by key and value
 	for _, o := range history {
 		if !slices.Contains(kinds, o.Kind) {
-			return fmt.Errorf("an operation of kind %q is drawn, which the usual check does not know: draw %v, or give "+
+			return fmt.Errorf("an operation of kind %q is drawn, which the default check does not support: draw %v, or give "+
 				"the system a Check of its own", o.Kind, kinds)
 		}
 		if o.Kind != linearizability.Put && o.Kind != linearizability.CAS {

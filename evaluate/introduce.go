@@ -10,10 +10,10 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// acquaint makes all members of memberlist known to each other without messages. Each gets, in an order of its own, a
+// introduce makes all members of memberlist known to each other without messages. Each gets, in an order of its own, a
 // copy of the state that every other member has of itself. In a pool of 5,000 members, 25 million messages would take
 // several times as long as the measurement, and the queues in which members pass them on a fifth of the memory.
-func (p pool) acquaint(r *rand.Rand) {
+func (p pool) introduce(r *rand.Rand) {
 	own := make([]reflect.Value, len(p))
 	names := make([]reflect.Value, len(p))
 	for i, m := range p {

@@ -17,16 +17,16 @@ const (
 
 // name returns the name of a value for messages, such as workload.rate. For faults[2].rate it is
 // rate, since the line number already identifies the entry.
-func name(place string) string {
-	place = strings.TrimPrefix(place[strings.LastIndex(place, "].")+1:], ".")
-	list, _, entry := strings.Cut(place, "[")
+func name(path string) string {
+	path = strings.TrimPrefix(path[strings.LastIndex(path, "].")+1:], ".")
+	list, _, entry := strings.Cut(path, "[")
 	switch {
-	case place == "":
+	case path == "":
 		return "a file"
 	case entry:
 		return "an entry of " + list
 	}
-	return place
+	return path
 }
 
 // accepted describes the valid values of a field, with an example.
@@ -115,8 +115,8 @@ func single(t reflect.Type) string {
 	if len(chosen) == 0 {
 		chosen = all[:min(len(all), 2)]
 	}
-	const most = 4
-	return "{" + strings.Join(chosen[:min(len(chosen), most)], ", ") + "}"
+	const limit = 4
+	return "{" + strings.Join(chosen[:min(len(chosen), limit)], ", ") + "}"
 }
 
 // described describes an invalid value.

@@ -9,8 +9,8 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// facts are the results of stat.
-type facts struct {
+// fileStat holds the result of stat.
+type fileStat struct {
 	mode     uint32 // including the type
 	size     int64
 	inode    uint64
@@ -18,10 +18,10 @@ type facts struct {
 	modified time.Time
 }
 
-// factsOf converts the facts about a file on the disk.
-func factsOf(info fs.FileInfo) facts {
+// statOf converts the metadata of a file on the disk.
+func statOf(info fs.FileInfo) fileStat {
 	a, _ := info.Sys().(simdisk.Attributes)
-	f := facts{mode: uint32(a.Mode), size: info.Size(), inode: a.Inode, modified: a.Modified}
+	f := fileStat{mode: uint32(a.Mode), size: info.Size(), inode: a.Inode, modified: a.Modified}
 	if a.Mode == 0 {
 		f.mode = uint32(info.Mode().Perm())
 	}
@@ -42,8 +42,8 @@ func factsOf(info fs.FileInfo) facts {
 	return f
 }
 
-// linux returns the facts in the struct of Linux.
-func (f facts) linux() unix.Stat_t {
+// linux returns the metadata as a Linux struct stat.
+func (f fileStat) linux() unix.Stat_t {
 	const block = 512
 	at := unix.NsecToTimespec(f.modified.UnixNano())
 	s := unix.Stat_t{

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,17 +16,17 @@ import (
 	"tribune/sim/launch"
 )
 
-// hunt runs scenarios with the wanted mutants.
-type hunt struct {
-	options mutantsOptions
-	kept    mutants.Rates // the earlier measurements
-	wanted  []mutants.Mutant
-	files   map[string]spec.Scenario
-	width   int // number of parallel runs of one mutant
-	storms  *storms
-	table   *huntTable
+// campaign runs scenarios with the wanted mutants.
+type campaign struct {
+	options  mutantsOptions
+	baseline mutants.Rates // the earlier measurements
+	wanted   []mutants.Mutant
+	files    map[string]spec.Scenario
+	width    int // number of parallel runs of one mutant
+	storms   *storms
+	table    *campaignTable
 
-	measured mutants.Rates // kept, with the new ones
+	measured mutants.Rates // the baseline plus the new measurements
 
 	mu      sync.Mutex // guards without
 	without map[trialKey]func() (mutants.Trial, error)
@@ -37,36 +38,36 @@ type trialKey struct {
 	seed uint64
 }
 
-// catch is the result of one mutant.
-type catch struct {
-	mutant mutants.Mutant
-	trials []mutants.Trial // in the order of the seeds; without -rate up to the first that is caught
-	alarms []uint64        // seeds that fail without the bug too
-	rate   mutants.Rate
-	halved bool
-	err    error
+// mutantResult is the result of one mutant.
+type mutantResult struct {
+	mutant      mutants.Mutant
+	trials      []mutants.Trial // in the order of the seeds; without -rate up to the first that is caught
+	falseAlarms []uint64        // seeds that fail without the bug too
+	rate        mutants.Rate
+	halved      bool
+	err         error
 }
 
-// ok reports if the list of mutants expects this result.
-func (c catch) ok() bool {
-	return c.err == nil && len(c.alarms) == 0 && !c.halved && (c.rate.Caught > 0 || c.mutant.Escapes != "")
+// ok reports whether the list of mutants expects this result.
+func (c mutantResult) ok() bool {
+	return c.err == nil && len(c.falseAlarms) == 0 && !c.halved && (c.rate.Caught > 0 || c.mutant.Escapes != "")
 }
 
-func newHunt(c *Console, o mutantsOptions, kept mutants.Rates, wanted []mutants.Mutant,
-	files map[string]spec.Scenario) *hunt {
-	h := &hunt{options: o, kept: kept, measured: kept, wanted: wanted, files: files,
+func newCampaign(c *Console, o mutantsOptions, baseline mutants.Rates, wanted []mutants.Mutant,
+	files map[string]spec.Scenario) *campaign {
+	h := &campaign{options: o, baseline: baseline, measured: baseline, wanted: wanted, files: files,
 		without: map[trialKey]func() (mutants.Trial, error){}}
 	h.width = max(1, o.parallel/len(wanted))
-	h.table = newHuntTable(c, o, kept, len(wanted))
+	h.table = newCampaignTable(c, o, baseline, len(wanted))
 	h.storms = &storms{from: files[stormFile], bound: uint64(o.bound), parallel: h.width, ran: h.table.ran}
 	return h
 }
 
-func (h *hunt) run(ctx context.Context) error {
+func (h *campaign) run(ctx context.Context) error {
 	h.table.head()
-	results := make([]chan catch, len(h.wanted))
+	results := make([]chan mutantResult, len(h.wanted))
 	for i := range results {
-		results[i] = make(chan catch, 1)
+		results[i] = make(chan mutantResult, 1)
 	}
 	var wait sync.WaitGroup
 	var next atomic.Int64
@@ -77,13 +78,13 @@ func (h *hunt) run(ctx context.Context) error {
 			}
 		})
 	}
-	var all []catch
+	var all []mutantResult
 	var failed error
 	for _, result := range results {
 		c := <-result
 		if all = append(all, c); ctx.Err() == nil {
 			h.table.row(c)
-			failed = errors.Join(failed, h.keep(c))
+			failed = errors.Join(failed, h.save(c))
 		}
 	}
 	wait.Wait()
@@ -96,10 +97,10 @@ func (h *hunt) run(ctx context.Context) error {
 	return nil
 }
 
-// keep writes the measurements of a mutant into the file, if that is wanted: at once, since a hunt takes
+// save writes the measurements of a mutant into the file, if that is wanted: at once, since a campaign takes
 // long and may be interrupted.
-func (h *hunt) keep(c catch) error {
-	if !h.options.update || c.err != nil || len(c.alarms) > 0 {
+func (h *campaign) save(c mutantResult) error {
+	if !h.options.update || c.err != nil || len(c.falseAlarms) > 0 {
 		return nil
 	}
 	if h.options.rate > 0 {
@@ -111,46 +112,43 @@ func (h *hunt) keep(c catch) error {
 	return h.measured.WriteFile(h.options.rates)
 }
 
-// one hunts a mutant.
-func (h *hunt) one(ctx context.Context, m mutants.Mutant) catch {
-	c := catch{mutant: m, err: ctx.Err()}
+// one tests a mutant.
+func (h *campaign) one(ctx context.Context, m mutants.Mutant) mutantResult {
+	c := mutantResult{mutant: m, err: ctx.Err()}
 	if c.err != nil {
 		return c
 	}
 	h.table.begin(m.Name)
 	defer h.table.end(m.Name)
-	binary, err := mutated(m.Name)
+	binary, err := buildMutant(m.Name)
 	if err != nil {
 		c.err = err
 		return c
 	}
-	last := h.options.rate
-	if last == 0 {
-		last = m.MaxSeeds
-	}
+	last := cmp.Or(h.options.rate, m.MaxSeeds)
 	c.err = h.seeds(ctx, &c, binary, last)
 	c.rate = mutants.NewRate(m, c.trials)
 	if h.options.plain && c.err == nil {
-		c.rate.Plain, c.err = h.storms.hunt(ctx, binary, nil)
+		c.rate.Plain, c.err = h.storms.search(ctx, binary, nil)
 	}
 	if h.options.guided && c.err == nil {
 		var corpus []explore.Run[stormCase]
 		if corpus, c.err = h.storms.corpus(ctx); c.err == nil {
-			c.rate.Guided, c.err = h.storms.hunt(ctx, binary, corpus)
+			c.rate.Guided, c.err = h.storms.search(ctx, binary, corpus)
 		}
 	}
-	if kept, known := h.kept.Of(m.Name); known && !h.options.update && h.options.rate > 0 {
-		c.halved = mutants.Halved(kept, c.rate)
+	if baseline, known := h.baseline.Of(m.Name); known && !h.options.update && h.options.rate > 0 {
+		c.halved = mutants.Halved(baseline, c.rate)
 	}
 	return c
 }
 
 // seeds runs a mutant's scenario with one seed after the other, to the first that catches it or, for rates,
-// all. Runs side by side are evaluated in their order, so their number does not change the result.
-func (h *hunt) seeds(ctx context.Context, c *catch, binary string, last int) error {
+// all. Runs in parallel are evaluated in their order, so their number does not change the result.
+func (h *campaign) seeds(ctx context.Context, c *mutantResult, binary string, last int) error {
 	for first := 1; first <= last; first += h.width {
 		wave := make([]mutants.Trial, min(h.width, last-first+1))
-		alarms := make([]bool, len(wave))
+		falseAlarms := make([]bool, len(wave))
 		errs := make([]error, len(wave))
 		var wait sync.WaitGroup
 		for i := range wave {
@@ -160,8 +158,8 @@ func (h *hunt) seeds(ctx context.Context, c *catch, binary string, last int) err
 					return
 				}
 				var plain mutants.Trial
-				plain, errs[i] = h.innocent(ctx, c.mutant.Scenario, seed)
-				alarms[i] = len(plain.Checks) > 0
+				plain, errs[i] = h.control(ctx, c.mutant.Scenario, seed)
+				falseAlarms[i] = len(plain.Checks) > 0
 			})
 		}
 		wait.Wait()
@@ -169,8 +167,8 @@ func (h *hunt) seeds(ctx context.Context, c *catch, binary string, last int) err
 			if errs[i] != nil {
 				return fmt.Errorf("seed %d: %w", first+i, errs[i])
 			}
-			if alarms[i] {
-				c.alarms = append(c.alarms, uint64(first+i))
+			if falseAlarms[i] {
+				c.falseAlarms = append(c.falseAlarms, uint64(first+i))
 				t.Checks = nil
 			}
 			c.trials = append(c.trials, t)
@@ -183,7 +181,7 @@ func (h *hunt) seeds(ctx context.Context, c *catch, binary string, last int) err
 }
 
 // trial runs a scenario with a seed. A run that dies has failed, too.
-func (h *hunt) trial(ctx context.Context, binary, file string, seed uint64) (mutants.Trial, error) {
+func (h *campaign) trial(ctx context.Context, binary, file string, seed uint64) (mutants.Trial, error) {
 	r, err := runner.Run(ctx, binary, runner.Order{Scenario: h.files[file], Seed: seed}, launch.Perturb{},
 		runner.Listener{})
 	h.table.ran(r.Virtual)
@@ -205,8 +203,8 @@ func trialOf(r verdict.Result) mutants.Trial {
 	return t
 }
 
-// innocent runs a scenario without a bug: once for all mutants that share it.
-func (h *hunt) innocent(ctx context.Context, file string, seed uint64) (mutants.Trial, error) {
+// control runs a scenario without a bug: once for all mutants that share it.
+func (h *campaign) control(ctx context.Context, file string, seed uint64) (mutants.Trial, error) {
 	key := trialKey{file, seed}
 	h.mu.Lock()
 	run, known := h.without[key]

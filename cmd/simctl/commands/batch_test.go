@@ -28,8 +28,8 @@ func TestBriefRunPrintsOnlyFailures(t *testing.T) {
 			t.Errorf("%q is printed %d times, want %d:\n%s", want, got, times, text)
 		}
 	}
-	judged, err := os.ReadFile(list)
-	if err != nil || strings.Count(string(judged), "\n") != 4 {
-		t.Errorf("not four runs are listed: %v\n%s", err, judged)
+	summary, err := os.ReadFile(list)
+	if err != nil || strings.Count(string(summary), "\n") != 4 {
+		t.Errorf("not four runs are listed: %v\n%s", err, summary)
 	}
 }

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// Plan describes strikes in lines, the ones with triggers last. The phase with faults ends at end.
-func (c Cast) Plan(strikes []Strike, end time.Duration) string {
+// Plan describes injections in lines, the ones with triggers last. The fault phase ends at end.
+func (c Cast) Plan(injections []Strike, end time.Duration) string {
 	var timed, triggered strings.Builder
-	for _, s := range strikes {
+	for _, s := range injections {
 		text := c.Describe(s, s.Hits)
 		if lasts := c.HowLong(s, end); lasts != "" {
 			text += ", " + lasts
@@ -20,14 +20,14 @@ func (c Cast) Plan(strikes []Strike, end time.Duration) string {
 		}
 		fmt.Fprintf(&timed, "  %9.3fs  %s\n", s.Begin.Seconds(), text)
 	}
-	text := fmt.Sprintf("For %v faults strike:\n", Duration{Duration: end})
-	if len(strikes) == 0 {
+	text := fmt.Sprintf("For %v faults are injected:\n", Duration{Duration: end})
+	if len(injections) == 0 {
 		return text + "  none\n"
 	}
 	return text + timed.String() + triggered.String()
 }
 
-// HowLong describes the duration of a strike, such as "for 10s", if the phase with faults ends at
+// HowLong describes the duration of an injection, such as "for 10s", if the fault phase ends at
 // end. It returns "" for an instant fault.
 func (c Cast) HowLong(s Strike, end time.Duration) string {
 	kind, _ := c.kind(s.Kind)
@@ -56,8 +56,8 @@ func (c Cast) called(word string) string {
 	return word
 }
 
-// place is where a strike happens, in words.
-type place struct {
+// location is where an injection happens, in words.
+type location struct {
 	hits    []string
 	target  string // all of them
 	single  bool   // a single link is affected, not all links of the target
@@ -66,25 +66,25 @@ type place struct {
 }
 
 // verb returns the form of a verb after links.
-func (p place) verb(one, many string) string {
+func (p location) verb(one, many string) string {
 	if p.single {
 		return one
 	}
 	return many
 }
 
-// Describe describes a strike on the given nodes.
+// Describe describes an injection on the given nodes.
 func (c Cast) Describe(s Strike, hits []string) string {
 	kind, _ := c.kind(s.Kind)
-	at := c.place(s, hits)
+	at := c.location(s, hits)
 	if kind.describe == nil {
 		return fmt.Sprintf(kind.Words, at.target)
 	}
 	return kind.describe(s, at)
 }
 
-func (c Cast) place(s Strike, hits []string) place {
-	at := place{hits: hits, target: c.called(strings.Join(hits, ", "))}
+func (c Cast) location(s Strike, hits []string) location {
+	at := location{hits: hits, target: c.called(strings.Join(hits, ", "))}
 	if s.otherEnd() == "" {
 		at.links = "the links of " + at.target
 		at.packets = "to and from " + at.target
@@ -101,7 +101,7 @@ func (c Cast) place(s Strike, hits []string) place {
 	return at
 }
 
-// only names the protocol to which a strike is limited.
+// only names the protocol to which an injection is limited.
 func (s Strike) only() string {
 	if s.Protocol == "" {
 		return ""

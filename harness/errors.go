@@ -14,21 +14,21 @@ type origin struct {
 	lines casefile.Lines
 }
 
-// mistake is an error in a case, with the place of its cause, such as faults[0].kind.
-type mistake struct {
+// caseError is an error in a case, with the path of its cause, such as faults[0].kind.
+type caseError struct {
 	error
-	place string
+	path string
 }
 
-// Unwrap returns the error without its place.
-func (m *mistake) Unwrap() error { return m.error }
+// Unwrap returns the error without its path.
+func (m *caseError) Unwrap() error { return m.error }
 
-// at adds a place to an error, which may be nil.
-func at(place string, err error) error {
+// at adds a path to an error, which may be nil.
+func at(path string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &mistake{err, place}
+	return &caseError{err, path}
 }
 
 // Load reads a case from a file. A later error about a value in the case names the file and the line.
@@ -42,13 +42,13 @@ func Load(file string) (Case, error) {
 	return c, err
 }
 
-// wrap names the case of an error: the line of a mistake in a file, or else the system and the seed.
+// wrap names the case of an error: the line of an error in a file, or else the system and the seed.
 func (c Case) wrap(err error) error {
-	var m *mistake
+	var m *caseError
 	if c.origin.file == "" || !errors.As(err, &m) {
 		return fmt.Errorf("%s, seed %d: %w", c.System, c.Seed, err)
 	}
-	if line := c.origin.lines.Of(m.place); line > 0 {
+	if line := c.origin.lines.Of(m.path); line > 0 {
 		return fmt.Errorf("%s:%d: %w", c.origin.file, line, err)
 	}
 	return fmt.Errorf("%s: %w", c.origin.file, err)

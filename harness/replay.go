@@ -36,7 +36,7 @@ func (all Systems) Story(ctx context.Context, c Case, to Told) (Result, error) {
 	r, recording, err := all.run(ctx, c, runs.Options{Passages: hits, Trace: true})
 	r.explain()
 	if to.Lines != nil {
-		if terr := tell(recording, to.Lines); err == nil {
+		if terr := writeEvents(recording, to.Lines); err == nil {
 			err = terr
 		}
 	}
@@ -49,8 +49,8 @@ func (all Systems) Story(ctx context.Context, c Case, to Told) (Result, error) {
 	return r, err
 }
 
-// tell writes the most important events of a recording, a line each.
-func tell(recording []byte, to io.Writer) error {
+// writeEvents writes the most important events of a recording, a line each.
+func writeEvents(recording []byte, to io.Writer) error {
 	if len(recording) == 0 {
 		return nil
 	}
@@ -71,15 +71,15 @@ func tell(recording []byte, to io.Writer) error {
 	}
 }
 
-// longest is the length of a line about an event. A page and the file of all events have the whole text.
-const longest = 600
+// maxLineLength is the length of a line about an event. A page and the file of all events have the whole text.
+const maxLineLength = 600
 
-// shorten cuts a line that is too long to read, such as one with the whole answer of a service.
+// shorten cuts a line that is too long to read, such as one with the whole response of a service.
 func shorten(line string) string {
-	if len(line) <= longest {
+	if len(line) <= maxLineLength {
 		return line
 	}
-	return fmt.Sprintf("%s... (%d bytes more)", strings.ToValidUTF8(line[:longest], ""), len(line)-longest)
+	return fmt.Sprintf("%s... (%d bytes more)", strings.ToValidUTF8(line[:maxLineLength], ""), len(line)-maxLineLength)
 }
 
 // options are the flags that the package adds to a test program.
@@ -100,11 +100,11 @@ const (
 
 func flags() *options {
 	var o options
-	flag.StringVar(&o.file, caseFlag, "", "`FILE`: run the case in it instead of tests, and tell what happens")
+	flag.StringVar(&o.file, caseFlag, "", "`FILE`: run the case in it instead of tests, and print its events")
 	flag.StringVar(&o.every, traceFlag, "", "`FILE`: with -"+caseFlag+", write all events there, for simctl trace")
 	flag.StringVar(&o.page, pageFlag, "", "`FILE`: with -"+caseFlag+", write a page for a browser there, with the "+
 		"timeline of the run")
-	flag.StringVar(&o.debug, debugFlag, "", "`COMMANDS`: with -"+caseFlag+", look into the run, for example with "+
+	flag.StringVar(&o.debug, debugFlag, "", "`COMMANDS`: with -"+caseFlag+", inspect the run, for example with "+
 		"'goto 5s; nodes'; - takes commands from the terminal")
 	return &o
 }
@@ -118,7 +118,7 @@ func (all Systems) show(ctx context.Context, o options, to io.Writer) int {
 	case o.debug != "":
 		err = all.inspect(ctx, c, o.debug, to)
 	default:
-		err = all.narrate(ctx, c, o, to)
+		err = all.replay(ctx, c, o, to)
 	}
 	if err != nil {
 		fmt.Fprintln(to, err)
@@ -130,16 +130,16 @@ func (all Systems) show(ctx context.Context, o options, to io.Writer) int {
 // errWrong is returned for a run with a problem, which was printed already.
 var errWrong = errors.New("FAIL")
 
-func (all Systems) narrate(ctx context.Context, c Case, o options, to io.Writer) error {
+func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) error {
 	var events, page bytes.Buffer
-	told := Told{Lines: to, File: o.file}
+	out := Told{Lines: to, File: o.file}
 	if o.every != "" {
-		told.Every = &events
+		out.Every = &events
 	}
 	if o.page != "" {
-		told.Page = &page
+		out.Page = &page
 	}
-	r, err := all.Story(ctx, c, told)
+	r, err := all.Story(ctx, c, out)
 	if err != nil {
 		return err
 	}
@@ -169,19 +169,19 @@ func (r Result) Words() string {
 	if r.Problem == "" {
 		return ""
 	}
-	const most = 3
+	const limit = 3
 	var b strings.Builder
 	fmt.Fprintln(&b, r.Problem)
 	for i, a := range r.Anomalies {
-		if i == most {
-			fmt.Fprintf(&b, "  and %d more\n", len(r.Anomalies)-most)
+		if i == limit {
+			fmt.Fprintf(&b, "  and %d more\n", len(r.Anomalies)-limit)
 			break
 		}
-		if line := sentence(a); line != r.Problem {
+		if line := formatAnomaly(a); line != r.Problem {
 			fmt.Fprintf(&b, "  %s\n", line)
 		}
 	}
-	if r.panicked() >= 0 && strings.HasPrefix(r.Problem, panicked) {
+	if r.panicked() >= 0 && strings.HasPrefix(r.Problem, panicProblem) {
 		fmt.Fprintln(&b, r.stack())
 	}
 	return b.String()
@@ -194,8 +194,8 @@ func (r Result) stack() string {
 	return first
 }
 
-// again is the command that runs the case in a file.
-func again(file string) string {
+// replayCommand is the command that runs the case in a file.
+func replayCommand(file string) string {
 	return fmt.Sprintf("go test -v %s -%s %s", launch.TestPackage(), caseFlag, file)
 }
 

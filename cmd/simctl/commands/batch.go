@@ -1,0 +1,170 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"tribune/impl/text"
+	"tribune/page"
+	"tribune/scenarios/draw"
+	"tribune/scenarios/mutants"
+	"tribune/scenarios/report"
+	"tribune/scenarios/runner"
+	"tribune/scenarios/spec"
+	"tribune/sim/launch"
+	"tribune/sim/progress"
+)
+
+// job is one run to make.
+type job struct {
+	scenario spec.Scenario
+	file     string
+	seed     uint64
+}
+
+// batch makes many runs in parallel, and prints only the failed ones.
+type batch struct {
+	options runOptions
+	jobs    []job
+	started time.Time
+
+	printing sync.Mutex // held while a run is repeated for its report, before mu
+	line     *progress.Line
+
+	mu        sync.Mutex       // guards the fields below
+	summaries []*report.Judged // of each job; nil: not run
+	done      int
+	failed    int
+	virtual   time.Duration
+}
+
+// run makes the runs and returns their summaries in the order of the jobs, without the ones that the end of
+// the context prevented.
+func (b *batch) run(ctx context.Context, jobs []job) ([]report.Judged, error) {
+	b.jobs = jobs
+	b.started = time.Now()
+	b.summaries = make([]*report.Judged, len(jobs))
+	b.line = progress.New(b.options.Err)
+	b.options.printf("%s, %d in parallel\n", text.Count(len(b.jobs), "run"), b.options.parallel)
+	var group errgroup.Group
+	group.SetLimit(b.options.parallel)
+	for i := 0; i < len(jobs) && ctx.Err() == nil; i++ {
+		group.Go(func() error {
+			b.one(ctx, i)
+			return ctx.Err()
+		})
+	}
+	err := cmp.Or(group.Wait(), ctx.Err())
+	b.summary()
+	var all []report.Judged
+	for _, j := range b.summaries {
+		if j != nil {
+			all = append(all, *j)
+		}
+	}
+	return all, err
+}
+
+// one makes a run without a trace. A failed run is repeated with one.
+func (b *batch) one(ctx context.Context, i int) {
+	j := b.jobs[i]
+	order := runner.Order{Scenario: j.scenario, Seed: j.seed, Verbose: b.options.verbose}
+	begin := time.Now()
+	r, err := runner.Run(ctx, b.options.binary, order, launch.Perturb{}, runner.Listener{})
+	if ctx.Err() != nil {
+		return
+	}
+	summary := report.Judge(report.Run{
+		Made: report.Made{Order: order, Mutant: b.options.mutant}, Plan: draw.Plan(j.scenario,
+			j.seed), File: j.file, Result: r, Took: time.Since(begin), Flags: b.options.flags(),
+	}, "", err)
+	failed := err != nil || !summary.OK
+	if failed {
+		summary = b.rerun(ctx, j, summary)
+	}
+	b.mu.Lock()
+	b.done++
+	b.virtual += r.Virtual
+	if failed {
+		b.failed++
+	}
+	b.summaries[i] = &summary
+	b.mu.Unlock()
+	if b.printing.TryLock() { // unless a report is printed
+		defer b.printing.Unlock()
+		b.line.Show(b.progress)
+	}
+}
+
+// rerun repeats a failed run for its report, while other runs continue.
+func (b *batch) rerun(ctx context.Context, j job, summary report.Judged) report.Judged {
+	b.printing.Lock()
+	defer b.printing.Unlock()
+	b.line.Clear()
+	rerun, err := b.options.one(ctx, j)
+	summary, more := repeated(summary, rerun, cmp.Or(ctx.Err(), err))
+	b.options.print(more)
+	return summary
+}
+
+// repeated chooses the summary to keep of a failed run and of its repetition, which has printed its output,
+// and returns further lines to print. The error is the one of the repetition.
+func repeated(first, rerun report.Judged, err error) (keep report.Judged, more string) {
+	if died := (*runner.Death)(nil); err != nil && !errors.As(err, &died) && rerun.Unreported == "" {
+		return first, fmt.Sprintf("  FAILED %s\n  it could not be rerun for its report: %v\n", firstFailure(first), err)
+	}
+	rerun.OK = false
+	if rerun.Unreported != "" {
+		more = fmt.Sprintf("  FAILED the report: %s\n", rerun.Unreported)
+	}
+	if rerun.Fingerprint != first.Fingerprint || (rerun.Error == "") != (first.Error == "") {
+		text := fmt.Sprintf("fingerprint %s, which failed with %s, became %s; a bug of the harness: simctl prove "+
+			"-seeds %d..%d %s names the first event that differs",
+			first.Fingerprint, firstFailure(first), rerun.Fingerprint, first.Seed, first.Seed, first.File)
+		rerun.Verdicts = append(rerun.Verdicts,
+			page.Verdict{Check: "repeated", Means: "The same seed is the same run.", Expected: "the same run",
+				Got: "another", Text: text})
+		more += fmt.Sprintf("  FAILED repeated: %s\n", text)
+	}
+	return rerun, more
+}
+
+// firstFailure describes the first failure of a run.
+func firstFailure(j report.Judged) string {
+	i := slices.IndexFunc(j.Verdicts, func(v page.Verdict) bool { return !v.OK })
+	if i < 0 {
+		return j.Error
+	}
+	return j.Verdicts[i].Check + ": " + j.Verdicts[i].Text
+}
+
+func (b *batch) progress() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	took := time.Since(b.started)
+	return fmt.Sprintf("  %d of %d runs, %d failed; %.2f runs and %.0f virtual seconds a second, %s",
+		b.done, len(b.jobs), b.failed, float64(b.done)/took.Seconds(), b.virtual.Seconds()/took.Seconds(),
+		progress.Left(took, b.done, len(b.jobs)))
+}
+
+// summary prints the numbers of runs and failures, and a confidence interval of the failure rate.
+func (b *batch) summary() {
+	b.line.Clear()
+	if b.done == 0 {
+		return
+	}
+	if left := len(b.jobs) - b.done; left > 0 {
+		b.options.printf("Not made: %s.\n", text.Count(left, "run"))
+	}
+	low, high := mutants.Wilson(b.failed, b.done)
+	b.options.printf("%d of %d runs as expected: %v of virtual time in %v. The chance that a run fails is between "+
+		"%.2g and %.2g (95 %%).\n",
+		b.done-b.failed, b.done, b.virtual.Round(time.Second), time.Since(b.started).Round(time.Second), low, high)
+}
