@@ -41,7 +41,7 @@ func TestKeysWithoutSetting(t *testing.T) {
 			[]string{"dns_config.use_cache", "performance.leave_drain_time"}},
 		{`telemetry { statsd_address = "a:1" metrics_prefix = "x" filter_default = true }`, "",
 			[]string{"telemetry.filter_default", "telemetry.metrics_prefix"}},
-		{`retry_join_wan = ["x"]`, "", []string{"retry_join_wan"}},
+		{`retry_join_wan = ["provider=aws"] gossip_wan { other = 1 }`, "", []string{"gossip_wan.other"}},
 		{`retry_join_wan = [] ports { https = -1 grpc = 0 } disable_update_check = true ` +
 			`raft_protocol = 3 raft_logstore { backend = "wal" }`, "", nil},
 		{`connect { enabled = true ca_config { leaf_cert_ttl = "1h" } } peering { enabled = false }`, "",

@@ -92,14 +92,22 @@ func build(ctx context.Context, o Options) (string, error) {
 			sweep(cache)
 		}
 	}()
-	sources := filepath.Join(cache, "overlay", key(tool.Version, tool.GOROOT, tool.module.dir, patches))
+	folder := func(patches []overlay.Patch) string {
+		return filepath.Join(cache, "overlay", key(tool.Version, tool.GOROOT, tool.module.dir, patches))
+	}
+	sources := folder(patches)
 	bin := filepath.Join(cache, "bin", key(tool.module.dir, o.Package, o.Test, flags, tool.env, sources))
-	release, err := claim(ctx, o.Progress, cache, sources, bin)
+	// The go command compiles a library again, with all that imports it, if its folder changes. So mutants
+	// of this module's own code share their copies of libraries.
+	own := func(p overlay.Patch) bool { return strings.HasPrefix(p.File, tool.module.path+"/") }
+	roots := tool.roots()
+	roots.Copies = folder(slices.DeleteFunc(slices.Clone(patches), own))
+	release, err := claim(ctx, o.Progress, cache, bin, sources, roots.Copies)
 	if err != nil {
 		return "", err
 	}
 	defer release()
-	written, err := overlay.Write(sources, tool.roots(), patches)
+	written, err := overlay.Write(sources, roots, patches)
 	if err != nil {
 		return "", err
 	}

@@ -37,7 +37,7 @@ func cacheDir() (string, error) {
 
 // claim creates a build's folders and marks them as used. Until release is called, it prevents
 // other processes from building in bin and from sweeping the cache.
-func claim(ctx context.Context, line *progress.Line, cache, sources, bin string) (release func(), err error) {
+func claim(ctx context.Context, line *progress.Line, cache, bin string, sources ...string) (release func(), err error) {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func claim(ctx context.Context, line *progress.Line, cache, sources, bin string)
 		return nil, err
 	}
 	now := time.Now()
-	for _, dir := range []string{sources, bin} {
+	for _, dir := range append(sources, bin) {
 		if err := errors.Join(os.MkdirAll(dir, 0o755), os.Chtimes(dir, now, now)); err != nil {
 			noSweep()
 			return nil, err

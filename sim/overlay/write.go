@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,6 +24,9 @@ type Roots struct {
 	// Cache is the folder of the module cache. The go tool replaces no files in it. "": all libraries
 	// are in it.
 	Cache string
+	// Copies is the folder for the copies of patched libraries; "": the one given to Write. Builds
+	// with the same patches of libraries can share it, and with it the compiled packages.
+	Copies string
 	// Library returns the folder of a package of another module, and the
 	// path and the root folder of that module.
 	Library func(pkg string) (dir, module, root string, err error)
@@ -60,6 +64,8 @@ type writer struct {
 	text      map[string]string // patched text by file
 	libraries map[string]string // root folders of patched libraries, by module
 }
+
+func (w *writer) copies() string { return filepath.Join(cmp.Or(w.roots.Copies, w.dir), "modules") }
 
 // locate returns the path of a patch's file.
 func (w *writer) locate(p Patch) (string, error) {
@@ -151,7 +157,7 @@ func firstLine(s string) string {
 func (w *writer) write() (Result, error) {
 	copies := map[string]string{} // module root -> its copy
 	for module, root := range w.libraries {
-		to := filepath.Join(w.dir, "modules", filepath.FromSlash(module))
+		to := filepath.Join(w.copies(), filepath.FromSlash(module))
 		if err := w.copyModule(to, root); err != nil {
 			return Result{}, fmt.Errorf("copying module %s: %w", module, err)
 		}
@@ -174,7 +180,7 @@ func (w *writer) write() (Result, error) {
 		if err := writeFile(out, text); err != nil {
 			return Result{}, err
 		}
-		if !strings.HasPrefix(out, filepath.Join(w.dir, "modules")+string(filepath.Separator)) {
+		if !strings.HasPrefix(out, w.copies()+string(filepath.Separator)) {
 			replace[file] = out
 		}
 	}
@@ -206,7 +212,7 @@ func (w *writer) modfile(file string) error {
 	}
 	text := string(mod)
 	for _, module := range sortedKeys(w.libraries) {
-		text += fmt.Sprintf("\nreplace %s => %s\n", module, filepath.Join(w.dir, "modules", filepath.FromSlash(module)))
+		text += fmt.Sprintf("\nreplace %s => %s\n", module, filepath.Join(w.copies(), filepath.FromSlash(module)))
 	}
 	if err := writeFile(file, text); err != nil {
 		return err
