@@ -18,7 +18,7 @@ func (a *Agent) withUI(api http.Handler) http.Handler {
 	pages := ui.New(ui.Config{
 		API: api, Logger: logging.Part(a.log, "ui"),
 		Path: c.UI.Path(), Dashboard: c.UI.Dashboard, MaxValueSize: c.KVMaxValueSize,
-		Datacenter: c.Datacenter, Node: c.NodeName, Version: Version,
+		Datacenter: c.Datacenter, Node: c.NodeName, Version: Version, ACL: c.ACL.Enabled,
 	})
 	// Signing in is a POST but no write, so the networks that may write apply only to the API calls.
 	restricted := access.Rules{Headers: c.HTTP.Headers, Blocked: c.HTTP.Blocked}.Handler(pages)

@@ -1,16 +1,31 @@
 package catalog
 
 import (
+	"strings"
+
 	"tribune/impl/api"
+	"tribune/impl/internal/health"
 	"tribune/impl/store"
 )
 
-// Inventory is a node with its services and checks, each sorted by ID. The rows belong to the store
-// and must not be changed.
+// Inventory is a node with its services and checks, each sorted by ID. All readers share it until
+// the node changes, and must not change it.
 type Inventory struct {
 	Node     *api.Node
-	Services []*api.NodeService
-	Checks   []*api.HealthCheck
+	Checks   CheckSet // of the node itself
+	Services []CheckedService
+}
+
+// CheckedService is an instance of a service with its own checks.
+type CheckedService struct {
+	Service *api.NodeService
+	Checks  CheckSet
+}
+
+// CheckSet is a list of checks with the worst of their statuses.
+type CheckSet struct {
+	All    []*api.HealthCheck
+	Status string
 }
 
 // Inventories lists the whole catalog, by node, without copying its rows.
@@ -66,17 +81,32 @@ func inventories(tx *store.Txn, name ...any) ([]Inventory, error) {
 	}
 	found := make([]Inventory, len(rows))
 	for i, n := range rows {
-		instances, err := all[instance](tx, services, "id_prefix", n.Node)
+		found[i], err = store.Derive(tx, of(nodes, n.Node), func() (Inventory, error) { return inventory(tx, n) })
 		if err != nil {
-			return nil, err
-		}
-		found[i] = Inventory{Node: n, Services: make([]*api.NodeService, len(instances))}
-		for k, s := range instances {
-			found[i].Services[k] = &s.NodeService
-		}
-		if found[i].Checks, err = all[api.HealthCheck](tx, checks, "id_prefix", n.Node); err != nil {
 			return nil, err
 		}
 	}
 	return found, nil
+}
+
+func inventory(tx *store.Txn, n *api.Node) (Inventory, error) {
+	rows, err := all[api.HealthCheck](tx, checks, "id_prefix", n.Node)
+	if err != nil {
+		return Inventory{}, err
+	}
+	byService := map[string][]*api.HealthCheck{}
+	for _, c := range rows {
+		id := strings.ToLower(c.ServiceID)
+		byService[id] = append(byService[id], c)
+	}
+	checksOf := func(serviceID string) CheckSet {
+		own := byService[strings.ToLower(serviceID)]
+		return CheckSet{own, health.Worst(own)}
+	}
+	instances, err := all[instance](tx, services, "id_prefix", n.Node)
+	inv := Inventory{n, checksOf(""), make([]CheckedService, len(instances))}
+	for i, s := range instances {
+		inv.Services[i] = CheckedService{&s.NodeService, checksOf(s.ID)}
+	}
+	return inv, err
 }

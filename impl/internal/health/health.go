@@ -20,3 +20,12 @@ func Severity(status string) int {
 func Worse(a, b string) string {
 	return [...]string{api.HealthPassing, api.HealthWarning, api.HealthCritical}[max(Severity(a), Severity(b))]
 }
+
+// Worst returns the worst status of checks. Without any it is passing.
+func Worst(checks []*api.HealthCheck) string {
+	status := api.HealthPassing
+	for _, c := range checks {
+		status = Worse(status, c.Status)
+	}
+	return status
+}

@@ -12,7 +12,7 @@ import (
 // Service is a service with the health of its instances.
 type Service struct {
 	Name      string
-	Tags      []string `json:",omitempty"`
+	Tags      []string `json:",omitempty"` // of the instances that match
 	Instances Counts
 }
 
@@ -26,11 +26,12 @@ func Services(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, 
 	services := m.services()
 	var rows []*Service
 	for _, i := range instances {
-		name := strings.ToLower(i.Service)
-		if s := services[name]; s != nil {
+		s := services[strings.ToLower(i.Service)]
+		if s.Tags == nil { // its first match
+			s.Tags = []string{}
 			rows = append(rows, s)
-			delete(services, name)
 		}
+		s.Tags = append(s.Tags, i.Tags...)
 	}
 	slices.SortFunc(rows, func(a, b *Service) int {
 		return cmp.Or(worstFirst(a.Instances.Status(), b.Instances.Status()), cmp.Compare(a.Name, b.Name))
@@ -41,7 +42,7 @@ func Services(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, 
 	}), nil
 }
 
-// services returns the services by their names in lower case, with the tags of all instances.
+// services returns the services by their names in lower case, without tags.
 func (m model) services() map[string]*Service {
 	services := map[string]*Service{}
 	for _, n := range m.nodes {
@@ -52,7 +53,6 @@ func (m model) services() map[string]*Service {
 				s = &Service{Name: i.Service}
 				services[name] = s
 			}
-			s.Tags = append(s.Tags, i.Tags...)
 			s.Instances.add(i.status)
 		}
 	}

@@ -47,24 +47,18 @@ func load(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (m model, err
 	default:
 		m.index, found, err = catalog.Inventories(tx, ws)
 	}
-	byService := map[string][]*api.HealthCheck{}
 	for _, inv := range found {
 		if !may.Node(inv.Node.Node) {
 			continue
 		}
-		clear(byService)
-		for _, c := range inv.Checks {
-			id := strings.ToLower(c.ServiceID)
-			byService[id] = append(byService[id], c)
-		}
-		n := &node{Node: inv.Node, checks: byService[""], status: worst(byService[""])}
-		for _, s := range inv.Services {
+		n := &node{inv.Node, inv.Checks.Status, inv.Checks.All, make([]instance, 0, len(inv.Services))}
+		for _, checked := range inv.Services {
+			s, own := checked.Service, checked.Checks
 			if !selects(r.Service, s.Service) || !selects(r.ID, s.ID) || !may.Service(s.Service) {
 				continue
 			}
-			own := byService[strings.ToLower(s.ID)]
-			status := health.Worse(n.status, worst(own))
-			n.instances = append(n.instances, instance{s, n, status, own})
+			status := health.Worse(n.status, own.Status)
+			n.instances = append(n.instances, instance{s, n, status, own.All})
 			m.instanceCounts.add(status)
 		}
 		if r.Service != "" && len(n.instances) == 0 {
@@ -78,14 +72,6 @@ func load(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (m model, err
 
 // selects reports whether a name is the wanted one, or none is wanted.
 func selects(want, name string) bool { return want == "" || strings.EqualFold(want, name) }
-
-func worst(checks []*api.HealthCheck) string {
-	status := api.HealthPassing
-	for _, c := range checks {
-		status = health.Worse(status, c.Status)
-	}
-	return status
-}
 
 // worstFirst compares two statuses for sorting.
 func worstFirst(a, b string) int { return cmp.Compare(health.Severity(b), health.Severity(a)) }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/health"
 	"tribune/impl/internal/since"
 	"tribune/impl/store"
 )
@@ -53,14 +54,16 @@ func Problems(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, 
 func problemsOf(tx *store.Txn, n *node) []problem {
 	var found []problem
 	add := func(i *instance, checks []*api.HealthCheck) {
-		if worst(checks) != api.HealthPassing {
+		if health.Worst(checks) != api.HealthPassing {
 			failing := slices.DeleteFunc(slices.Clone(checks), func(c *api.HealthCheck) bool { return c.Status == api.HealthPassing })
 			found = append(found, problem{n, i, failing, onset(tx, failing)})
 		}
 	}
 	add(nil, n.checks)
 	for k := range n.instances {
-		add(&n.instances[k], n.instances[k].checks)
+		if i := &n.instances[k]; i.status != api.HealthPassing {
+			add(i, i.checks)
+		}
 	}
 	if n.status != api.HealthPassing { // equal ranks keep the group together
 		newest := slices.MaxFunc(found, func(a, b problem) int { return a.rank.Compare(b.rank) })
@@ -73,7 +76,7 @@ func problemsOf(tx *store.Txn, n *node) []problem {
 
 // onset returns when the first of the worst checks got its status. There must be a check.
 func onset(tx *store.Txn, checks []*api.HealthCheck) time.Time {
-	status := worst(checks)
+	status := health.Worst(checks)
 	var times []time.Time
 	for _, c := range checks {
 		if worstFirst(c.Status, status) == 0 {

@@ -32,6 +32,7 @@ func (h *Handler) stream(ctx context.Context, w http.ResponseWriter, load func()
 		return control.Flush()
 	}
 	for {
+		start := time.Now()
 		v, page := load()
 		if ctx.Err() != nil || page.instead != nil {
 			return
@@ -40,10 +41,12 @@ func (h *Handler) stream(ctx context.Context, w http.ResponseWriter, load func()
 		if err != nil || send("page", html) != nil || page.Static {
 			return
 		}
+		// Slow responses mean busy servers, which many open pages must not keep busy.
+		pause := min(max(updateInterval, 10*time.Since(start)), pollInterval)
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(updateInterval):
+		case <-time.After(pause):
 		}
 		if v.awaitChange(ctx, func() error { return send("current", "") }) != nil {
 			return

@@ -29,11 +29,12 @@ function patch(node, next) {
   const kind = (child) => `${child.nodeName}#${child.id ?? ''}`;
   const unmatched = Map.groupBy(node.childNodes, kind);
   const pairs = [...next.childNodes].map((child) => [unmatched.get(kind(child))?.shift(), child]);
+  const staying = inOrder([...node.children], pairs.map(([old]) => old).filter((old) => old instanceof Element));
   for (const child of [...unmatched.values()].flat()) child.remove();
+  for (const child of [...node.children]) if (!staying.has(child)) child.remove();
   let position = node.firstChild;
   for (const [old, child] of pairs) {
-    // Moving an element loses its focus, so text gives way; it is put back in its turn.
-    while (old instanceof Element && position instanceof Text) {
+    while (staying.has(old) && position !== old) { // text gives way, and is put back in its turn
       position = position.nextSibling;
       position.previousSibling.remove();
     }
@@ -41,6 +42,19 @@ function patch(node, next) {
     else node.insertBefore(old ?? child, position);
     if (old) patch(old, child);
   }
+}
+
+// inOrder returns the largest set of elements that need not move: a longest increasing subsequence.
+function inOrder(before, after) {
+  const ranks = new Map(before.map((element, rank) => [element, rank]));
+  const ends = []; // of the best subsequence of each length
+  for (const element of after) {
+    const i = ends.findLastIndex((end) => ranks.get(end.element) < ranks.get(element));
+    ends[i + 1] = {element, previous: ends[i]};
+  }
+  const found = new Set();
+  for (let link = ends.at(-1); link; link = link.previous) found.add(link.element);
+  return found;
 }
 
 function update(event) {
