@@ -20,7 +20,7 @@ func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
 		name  string
 		story func(*testing.T, cluster)
 	}{
-		{"snapshots", snapshots},
+		{"snapshots", snapshots}, {"keyring", keyring},
 		{"kv", keys}, {"reads", reads}, {"transactions", transactions}, {"catalog", catalog}, {"health", health},
 		{"services", services}, {"checks", checks}, {"probes", probes}, {"maintenance", maintenance},
 		{"sessions", sessions}, {"lock", lock}, {"semaphore", semaphore}, {"watches", watches},

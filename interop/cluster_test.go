@@ -171,15 +171,21 @@ func startAgent(t *testing.T, l *ledger, name, settings string, flags ...string)
 	dir := t.TempDir()
 	a := &agent{name: name, http: ports[0], dns: ports[1], serf: ports[2], file: filepath.Join(dir, "agent.hcl")}
 	ok(t, os.WriteFile(a.file, []byte(settings), 0o600))
+	apiPort := "-http-port"
+	if *secure {
+		apiPort = "-https-port"
+	}
 	a.process = start(t, tribune, append([]string{
 		"agent", "-node", name, "-data-dir", filepath.Join(dir, "data"), "-config-file", a.file, "-bind",
 		"127.0.0.1", "-log-level", "debug",
-		"-http-port", fmt.Sprint(ports[0]), "-dns-port", fmt.Sprint(ports[1]), "-serf-lan-port",
+		apiPort, fmt.Sprint(ports[0]), "-dns-port", fmt.Sprint(ports[1]), "-serf-lan-port",
 		fmt.Sprint(ports[2]), "-server-port", fmt.Sprint(ports[3]),
 	}, flags...)...)
 	c := api.DefaultConfig()
 	c.Address = a.address()
-	c.HttpClient = &http.Client{Transport: l, Timeout: patience}
+	if !*secure { // otherwise the client sets up TLS from the environment
+		c.HttpClient = &http.Client{Transport: l, Timeout: patience}
+	}
 	var err error
 	a.Client, err = api.NewClient(c)
 	ok(t, err)
@@ -202,8 +208,17 @@ type cluster struct {
 func startCluster(t *testing.T, server, client string) cluster {
 	t.Helper()
 	l := &ledger{}
-	s := startAgent(t, l, "s1", server+"\nperformance { raft_multiplier = 1 }\n", "-server", "-bootstrap-expect", "1")
-	c := startAgent(t, l, "c1", client, "-retry-join", s.gossip(), "-retry-interval", "200ms")
+	var serverFlags, clientFlags []string
+	if *secure {
+		serverFlags, clientFlags = initCluster(t)
+	}
+	s := startAgent(t, l, "s1", server+"\nperformance { raft_multiplier = 1 }\n",
+		append(serverFlags, "-server", "-bootstrap-expect", "1")...)
+	eventually(t, "s1 listens", func() error {
+		_, err := s.Status().Leader()
+		return err
+	})
+	c := startAgent(t, l, "c1", client, append(clientFlags, "-retry-join", s.gossip(), "-retry-interval", "200ms")...)
 	for _, a := range []*agent{s, c} {
 		eventually(t, a.name+" sees both agents", func() error {
 			checks, _, err := a.Health().State(api.HealthPassing, nil)

@@ -10,6 +10,7 @@
 //   - prometheus_test.go: Prometheus and its service discovery, built likewise.
 //   - haproxy_test.go, patroni_test.go: programs that depend on DNS and on locks.
 //   - scripts_test.go: the Python and the JavaScript client, by the scripts in clients/.
+//   - secure_test.go: the flag -secure, with which the tools get a cluster from tribune init.
 //   - suite_test.go: the official client's own tests; suite.txt lists the exceptions.
 //
 // All tests have the build tag interop, since they take real time and need programs that may be

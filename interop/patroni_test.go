@@ -18,7 +18,7 @@ import (
 const highlyAvailable = `scope: books
 name: %[1]s
 restapi: {listen: "127.0.0.1:%[2]d", connect_address: "127.0.0.1:%[2]d"}
-consul: {host: "127.0.0.1:%[4]d", register_service: true}
+consul: {host: "127.0.0.1:%[4]d", register_service: true%[7]s}
 bootstrap:
   dcs: {ttl: 20, loop_wait: 2, retry_timeout: 4}
   initdb: [{encoding: UTF8}, {locale: C}]
@@ -34,6 +34,9 @@ postgresql:
     superuser: {username: postgres, password: a}
     replication: {username: copy, password: b}
 `
+
+const patroniSecurely = `, scheme: https, verify: true, token: "$CONSUL_HTTP_TOKEN", ` +
+	`cacert: "$CONSUL_CACERT", cert: "$CONSUL_CLIENT_CERT", key: "$CONSUL_CLIENT_KEY"`
 
 func TestPatroniFailsOver(t *testing.T) {
 	program := need(t, "patroni", "patroni")
@@ -56,7 +59,7 @@ func TestPatroniFailsOver(t *testing.T) {
 		ok(t, os.Chown(folder, uid, -1))
 		file := filepath.Join(folder, "patroni.yaml")
 		ok(t, os.WriteFile(file, fmt.Appendf(nil, highlyAvailable, name, ports[0], ports[1], through.http, folder,
-			binaries[len(binaries)-1]), 0o644))
+			binaries[len(binaries)-1], ifSecure(patroniSecurely)), 0o644))
 		p := start(t, "setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", program, file)
 		t.Cleanup(func() { stop(p) })
 		return p

@@ -22,8 +22,11 @@ const scraping = `global: {scrape_interval: 1s}
 scrape_configs:
   - job_name: consul
     consul_sd_configs:
-      - {server: %q, tags: [metrics], refresh_interval: 1s}
+      - {server: %q, tags: [metrics], refresh_interval: 1s%s}
 `
+
+const scrapingSecurely = `, scheme: https, token: "$CONSUL_HTTP_TOKEN", ` +
+	`tls_config: {ca_file: "$CONSUL_CACERT", cert_file: "$CONSUL_CLIENT_CERT", key_file: "$CONSUL_CLIENT_KEY"}`
 
 // target is one of Prometheus's /api/v1/targets.
 type target struct {
@@ -65,7 +68,7 @@ func TestPrometheusFindsRegisteredServices(t *testing.T) {
 	dir := t.TempDir()
 	address := fmt.Sprintf("127.0.0.1:%d", freePorts(t, 1)[0])
 	file := filepath.Join(dir, "prometheus.yml")
-	ok(t, os.WriteFile(file, fmt.Appendf(nil, scraping, c.client.address()), 0o600))
+	ok(t, os.WriteFile(file, fmt.Appendf(nil, scraping, c.client.address(), ifSecure(scrapingSecurely)), 0o600))
 	start(t, program, "--config.file", file, "--storage.tsdb.path", filepath.Join(dir, "data"),
 		"--web.listen-address", address)
 	finds := func(when string, want ...string) {

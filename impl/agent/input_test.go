@@ -256,7 +256,7 @@ func operatorInputs() []input {
 		{"PUT /v1/snapshot", "", 500, "failed to decompress snapshot"},
 	}
 	for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
-		list = append(list, input{method + " /v1/operator/keyring", "", 500, "encryption not enabled"})
+		list = append(list, input{method + " /v1/operator/keyring", "{}", 500, "encryption not enabled"})
 	}
 	for _, path := range []string{"raft/configuration", "autopilot/configuration", "autopilot/health",
 		"autopilot/state", "usage"} {

@@ -168,6 +168,10 @@ func (c agentCall) reportMetrics(ctx context.Context, a *agent.Agent) {
 func (c agentCall) announce(a *agent.Agent, s config.Config) {
 	first, other := c.product()
 	_, number, _ := strings.Cut(first, " v")
+	https := ""
+	if s.ServesHTTPS() {
+		https = fmt.Sprintf("HTTPS: %d, ", s.Ports.HTTPS)
+	}
 	segment := ""
 	if s.Server {
 		segment = "<all>"
@@ -178,7 +182,7 @@ func (c agentCall) announce(a *agent.Agent, s config.Config) {
 		{"Node name", fmt.Sprintf("'%s'", s.NodeName)},
 		{"Datacenter", fmt.Sprintf("'%s' (Segment: '%s')", s.Datacenter, segment)},
 		{"Server", fmt.Sprintf("%t (Bootstrap: %t)", s.Server, s.Bootstrap || s.BootstrapExpect == 1)},
-		{"Client Addr", fmt.Sprintf("[%s] (HTTP: %d, DNS: %d)", s.ClientAddr, s.Ports.HTTP, s.Ports.DNS)},
+		{"Client Addr", fmt.Sprintf("[%s] (HTTP: %d, %sDNS: %d)", s.ClientAddr, s.Ports.HTTP, https, s.Ports.DNS)},
 		{"Cluster Addr", fmt.Sprintf("%s (Server: %d, LAN: %d, WAN: %d)", a.Advertise(), s.Ports.Server, s.Ports.SerfLAN,
 			s.WAN.Port)},
 	} {

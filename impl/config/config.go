@@ -98,6 +98,8 @@ type Config struct {
 	// or are unwise.
 	Warnings []string
 
+	sharedTLS sharedTLS
+
 	idle  []string                // keys without effect
 	again func() (*Config, error) // reloads the configuration
 	sum   string                  // digest of the loaded files

@@ -32,7 +32,7 @@ func (c *Config) merge(name string, saved []byte, isJSON bool) error {
 func (c *Config) Merge(saved []byte, isJSON bool) error {
 	tree, where, err := parse(saved, isJSON)
 	if err != nil {
-		return unread{err}
+		return unread{redactSyntax(err)}
 	}
 	m := merging{config: c, lines: where, settings: map[string]setting{}}
 	for _, s := range settings() {

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -25,8 +26,11 @@ type TLS struct {
 	InternalRPC TLSEndpoint
 	HTTPS       TLSEndpoint
 	ForChecks   bool // health checks use the certificates of InternalRPC
+}
 
-	// Validate copies these into the keys of the two endpoints that no file has set.
+// sharedTLS holds tls.defaults and the old keys. Validate copies them into the keys of the two
+// endpoints that no file has set.
+type sharedTLS struct {
 	defaults, flat         TLSEndpoint
 	verifyRPC, verifyHTTPS bool
 }
@@ -81,15 +85,15 @@ func tlsKeys() []tlsKey {
 func tlsSettings() []setting {
 	all := []setting{
 		{"verify_incoming_rpc", "", "old name of tls.internal_rpc.verify_incoming",
-			func(c *Config) any { return &c.TLS.verifyRPC }},
+			func(c *Config) any { return &c.sharedTLS.verifyRPC }},
 		{"verify_incoming_https", "", "old name of tls.https.verify_incoming",
-			func(c *Config) any { return &c.TLS.verifyHTTPS }},
+			func(c *Config) any { return &c.sharedTLS.verifyHTTPS }},
 	}
 	for _, k := range tlsKeys() {
 		shared := "tls.defaults." + k.name
 		all = append(all,
-			setting{shared, "", k.doc, func(c *Config) any { return k.target(&c.TLS.defaults) }},
-			setting{k.name, "", "old name of " + shared, func(c *Config) any { return k.target(&c.TLS.flat) }},
+			setting{shared, "", k.doc, func(c *Config) any { return k.target(&c.sharedTLS.defaults) }},
+			setting{k.name, "", "old name of " + shared, func(c *Config) any { return k.target(&c.sharedTLS.flat) }},
 			setting{"tls.internal_rpc." + k.name, "", "for the server port; default: " + shared,
 				func(c *Config) any { return k.target(&c.TLS.InternalRPC) }})
 		if k.name != "verify_outgoing" && k.name != "verify_server_hostname" {
@@ -190,6 +194,15 @@ func redact(key string, err error) error {
 		return errors.New("the value has the wrong type (it is not shown, since it may be a secret)")
 	}
 	return err
+}
+
+// redactSyntax hides the long strings that a syntax error quotes from a file.
+func redactSyntax(err error) error {
+	mayBeSecret := regexp.MustCompile(`"[\w+/=-]{20,}"`)
+	if !mayBeSecret.MatchString(err.Error()) {
+		return err
+	}
+	return errors.New(mayBeSecret.ReplaceAllString(err.Error(), `"<hidden>"`))
 }
 
 func (c *Config) adviseSecurity() {

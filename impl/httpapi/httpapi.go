@@ -240,7 +240,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	defer func(begun time.Time) {
 		s.took(r.Method, label(e.path)).Took(time.Since(begun))
-		s.Logger.Debug("Request finished", "method", r.Method, "url", r.URL.Path, "from", r.RemoteAddr, "latency",
+		s.Logger.Debug("Request finished", "method", r.Method, "url", loggedPath(r), "from", r.RemoteAddr, "latency",
 			time.Since(begun))
 	}(time.Now())
 	v, err := s.serveAuthorized(e, w, r, q)
@@ -333,9 +333,18 @@ func (s *server) fail(w http.ResponseWriter, r *http.Request, err error) {
 		drain(w, r)
 	}
 	if r.Context().Err() == nil {
-		s.Logger.Warn("Request error", "method", r.Method, "url", r.URL.Path, "from", r.RemoteAddr, "error", err)
+		s.Logger.Warn("Request error", "method", r.Method, "url", loggedPath(r), "from", r.RemoteAddr, "error", err)
 	}
 	s.answer(w, code, err.Error())
+}
+
+// loggedPath hides the ID in the path of a token: callers mistake its secret for its accessor.
+func loggedPath(r *http.Request) string {
+	const tokens = "/v1/acl/token/"
+	if id, ok := strings.CutPrefix(r.URL.Path, tokens); ok && id != "self" {
+		return tokens + "<hidden>"
+	}
+	return r.URL.Path
 }
 
 // Limits on reading the rest of a body that is too large.

@@ -1,10 +1,19 @@
 // Uses an agent through the npm package consul, as its documentation does. Argument: the
 // port of the HTTP API.
 const assert = require("assert");
+const fs = require("fs");
 const Consul = require("consul");
 
 async function main() {
-  const consul = new Consul({ host: "127.0.0.1", port: process.argv[2] });
+  const env = process.env;
+  const tls = env.CONSUL_CACERT && {
+    secure: true,
+    ca: fs.readFileSync(env.CONSUL_CACERT),
+    cert: fs.readFileSync(env.CONSUL_CLIENT_CERT),
+    key: fs.readFileSync(env.CONSUL_CLIENT_KEY),
+    defaults: { token: env.CONSUL_HTTP_TOKEN },
+  };
+  const consul = new Consul({ host: "127.0.0.1", port: process.argv[2], ...tls });
   assert(await consul.status.leader());
 
   assert(await consul.kv.set("js/a", "1"));

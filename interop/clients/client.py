@@ -2,11 +2,16 @@
 
 This release sends some requests to change something as GET, which Consul refuses since 1.0: they are left out.
 """
+import os
 import sys
 
 import consul
 
-c = consul.Consul(port=int(sys.argv[1]))
+env, tls = os.environ, {}
+if "CONSUL_CACERT" in env:
+    tls = dict(scheme="https", token=env["CONSUL_HTTP_TOKEN"], verify=env["CONSUL_CACERT"],
+               cert=(env["CONSUL_CLIENT_CERT"], env["CONSUL_CLIENT_KEY"]))
+c = consul.Consul(port=int(sys.argv[1]), **tls)
 assert c.status.leader()
 assert "m" not in c.catalog.services()[1]
 

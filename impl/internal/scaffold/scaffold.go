@@ -165,11 +165,14 @@ func (c *cluster) addAgent(a Agent) error {
 	if err := c.addCertificate(a.Name, id); err != nil {
 		return err
 	}
+	// A server that joined itself would stop trying to reach the others.
+	join := slices.DeleteFunc(slices.Clone(c.Servers), func(s Agent) bool { return s == a })
 	return c.addText(a.Name+"/tribune.hcl", struct {
 		*cluster
 		Agent
+		Join  []Agent
 		Token string
-	}{c, a, c.AgentTokens[c.node(a)]})
+	}{c, a, join, c.AgentTokens[c.node(a)]})
 }
 
 func (c *cluster) addCertificate(dir string, id pki.Identity) error {
