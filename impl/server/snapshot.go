@@ -92,7 +92,8 @@ func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) 
 		if err != nil {
 			return err
 		}
-		// The token may have been revoked during the upload, which the client can stretch at will.
+		// The token may have been revoked during the upload, which the client can stretch at will. The
+		// state machine checks it again too, but only if this datacenter stores it.
 		if err := s.authorize(ctx, c, s.fsm.Store().Read(), nil); err != nil {
 			return err
 		}
@@ -155,6 +156,7 @@ func (s *Server) replicate(ctx context.Context, c *call, snap *snapshot.Snapshot
 		}
 		seq++
 	}
+	s.log.Info("committing the restore", "id", snap.Meta.ID)
 	_, _, err = s.commitAs(ctx, c, fsm.RestoreType, restore.Command{
 		Op: restore.OpCommit, ID: id, Seq: seq, Index: snap.Meta.Index, Grace: grace,
 	})

@@ -152,6 +152,10 @@ func (c *checker) groups() {
 			c.needsAgents(key, fmt.Sprint(n))
 		}
 	}
+	if w.Groups[spec.Restorers] > 0 && (len(w.Groups) > 1 || c.scenario.Topology.Agents > 0 || len(c.scenario.Datacenters) > 0) {
+		c.fail("workload.restorers", "workload.restorers: a restore undoes the work of other groups of clients, "+
+			"client agents and further datacenters; remove those")
+	}
 	c.oneOf("workload.sessions", w.Sessions, []string{spec.SessionsTTL, spec.SessionsHealth})
 	if w.Sessions == spec.SessionsHealth {
 		c.needsAgents("workload.sessions", spec.SessionsHealth)

@@ -16,6 +16,7 @@
 //   - wan.go: requests between datacenters.
 //   - encryption.go: gossip keys, TLS and reloads.
 //   - acl.go: access control.
+//   - backup.go: snapshots, restores and recoveries.
 //   - leaks.go: resources that are never released.
 //
 // table.go writes docs/mutants.md.
@@ -116,7 +117,7 @@ func All() []Mutant {
 		futureCertificate(),
 		leakedWatch(),
 		oldVersionsKept(),
-	}, wanMutants(), aclMutants())
+	}, wanMutants(), backupMutants(), aclMutants())
 }
 
 // Escaped returns the mutants that no scenario catches within reasonable time.

@@ -16,7 +16,7 @@ import (
 )
 
 // agent imports all packages that mutants patch.
-const agent = "tribune/impl/agent"
+const agent = "tribune/impl/cli"
 
 // TestMutantsFit checks that the lines that each mutant replaces are still in the source.
 func TestMutantsFit(t *testing.T) {

@@ -107,7 +107,7 @@ func (r *run) Calm() { r.clients.Calm() }
 
 // Recover implements runs.System.
 func (r *run) Recover(healed time.Duration) {
-	r.recover(healed)
+	r.recover(healed + r.clients.EndRestores())
 	r.clients.Report(&r.result)
 	r.result.Figures.Levels = r.monitor.Levels()
 	r.cluster.Close()

@@ -36,5 +36,6 @@ func with[M ~map[string]V, V any](m M, group string, v V, gone bool) M {
 const (
 	Contenders = "contenders" // for a lock
 	Tellers    = "tellers"    // use transactions
+	Restorers  = "restorers"  // of snapshots; they exclude all other groups
 	Renamers   = "renamers"   // of nodes in the catalog
 )

@@ -36,7 +36,7 @@ const (
 func canaries() map[string]func(*run) {
 	all := map[string]func(*run){}
 	for _, some := range []map[string]func(*run){clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(),
-		serviceCanaries(), dnsCanaries(), wanCanaries(), tenantCanaries(), encryptionCanaries()} {
+		serviceCanaries(), dnsCanaries(), wanCanaries(), backupCanaries(), tenantCanaries(), encryptionCanaries()} {
 		maps.Copy(all, some)
 	}
 	return all

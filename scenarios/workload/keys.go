@@ -72,6 +72,9 @@ func (k *keys) work(ctx context.Context, c *client) {
 		if ctx.Err() != nil {
 			return
 		}
+		if len(k.restorers) > 0 {
+			continue
+		}
 		o := c.operate(ctx, c.draw())
 		if o.Kind != linearizability.Get && w.Twice > 0 && c.draws.Float64() < w.Twice {
 			c.operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: o.Key, Value: c.value()})

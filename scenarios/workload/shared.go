@@ -33,6 +33,8 @@ type shared struct {
 	machines *machine.Set
 	records  map[string]*record // by agent
 
+	restorers []*sim.Node // empty once no restore can undo a write
+
 	history      []linearizability.Op  // of keys, in the order of their return
 	failed       int                   // operations in the history that did not succeed
 	transactions []linearizability.Txn // of bank clients

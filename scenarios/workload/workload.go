@@ -23,6 +23,7 @@
 //   - encryption.go: the roll-out of encryption; encryption_keys.go and encryption_certs.go: rotation and reloads.
 //   - tenants.go: access control; tenants_admin.go changes tokens, tenants_requests.go uses them, and tenants_check.go
 //     holds the responses against package aclmodel.
+//   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and lost majorities.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -65,6 +66,9 @@ func table() []row {
 		{new: newEncryption, invariants: encryptionInvariants, describe: describeEncryption},
 		{new: newWAN, invariants: wanInvariants, describe: describeWAN, working: true},
 		{new: newTenants, groups: []Group{tenantsGroup}, invariants: tenantsInvariants, working: true},
+		{new: newSavers, groups: []Group{saversGroup}, invariants: saversInvariants},
+		{new: newRecoverers, groups: []Group{recoverersGroup}, invariants: recoverersInvariants},
+		{new: newRestorers, groups: []Group{restorersGroup}, invariants: restorersInvariants},
 	}
 }
 

@@ -105,7 +105,7 @@ func (r *recorder) record(ctx context.Context) {
 		if index, err := r.client.Debug().PProf(ctx, "", 0); err == nil {
 			index.Close()
 		} else {
-			r.check("profiles (they need enable_debug, or operator:read with ACLs)", err)
+			r.check("profiles (they need enable_debug, and operator:read with ACLs)", err)
 			r.Targets = slices.DeleteFunc(slices.Clone(r.Targets), func(t string) bool { return t == "pprof" })
 		}
 	}

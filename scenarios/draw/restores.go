@@ -1,0 +1,27 @@
+package draw
+
+import (
+	"reflect"
+
+	"tribune/scenarios/spec"
+)
+
+// restores settles the conflict between restorers and all that they would undo. Unless the file asks for
+// restorers, most scenarios go without them; those that have them have nothing else.
+func (d *drawing) restores() {
+	w := &d.s.Workload
+	n := w.Groups[spec.Restorers]
+	if n == 0 {
+		return
+	}
+	asked := d.from.Workload.Groups[spec.Restorers] > 0 || len(d.from.Explore.Groups[spec.Restorers]) > 0
+	// A storm with bounds or faults of its own relies on its other clients and agents.
+	generic := len(d.from.Faults)+len(d.from.Datacenters) == 0 && reflect.ValueOf(d.from.Explore).IsZero()
+	if !asked && (!generic || d.stream("restores").IntN(5) > 0) {
+		w.Groups = w.Groups.With(spec.Restorers, 0)
+		return
+	}
+	w.Groups = spec.Sizes{spec.Restorers: n}
+	d.s.Topology.Agents = 0
+	d.s.Datacenters = nil
+}

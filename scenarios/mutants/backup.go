@@ -1,0 +1,52 @@
+package mutants
+
+import "tribune/sim/overlay"
+
+// backupMutants returns the bugs of snapshots, restores and recoveries.
+func backupMutants() []Mutant {
+	var all []Mutant
+	for _, m := range []struct{ name, scenario, bug, file, old, new string }{
+		{
+			"save-from-follower", "backups.yaml", "any server answers a request for a snapshot, even one that lags",
+			"httpapi/snapshot.go", "	stream, err := request.SnapshotSave()", "	o.AllowStale = true\n	stream, err := request.SnapshotSave()",
+		},
+		{
+			"recover-shortest-log", "backups.yaml", "`tribune recover` chooses the least up-to-date server",
+			"internal/recovery/recovery.go", "slices.MaxFunc(", "slices.MinFunc(",
+		},
+		{
+			"recovered-halves-merge", "backups.yaml", "a leader adds a server that belongs to another raft group",
+			"leader/group.go", "if disjoint(members, theirs) {", "if false && disjoint(members, theirs) {",
+		},
+		{
+			"save-without-sessions", "restores.yaml", "a snapshot has locks but not their sessions",
+			"internal/snapshot/write.go", "	writeAll(w, typeSession, state.Sessions.Sessions)\n", "",
+		},
+		{
+			"restore-unseen-by-watchers", "restores.yaml", "indexes go back with a restore, so watchers sleep through it",
+			"server/snapshot.go", "max(index, status.Last.Index)", "max(index, 0*status.Last.Index)",
+		},
+		{
+			"restore-offset-forgotten", "restores.yaml", "a server that restarts after an import gives out lower indexes",
+			"fsm/snapshot.go", "	f.offset.Store(s.Restore.Last.Offset)\n", "",
+		},
+		{
+			"restore-without-lock-delay", "restores.yaml", "a lock that a restore takes away is free at once",
+			"fsm/restore.go", "] = s.LockDelay\n", "] = 0\n",
+		},
+		{
+			"restore-reuses-lock-index", "restores.yaml", "after a restore, a lock counts up from its old `LockIndex`",
+			"kv/restore.go", "	e.LockIndex = max(e.LockIndex, m.LockIndex+1)\n", "",
+		},
+		{
+			"import-without-grace", "restores.yaml", "imported nodes fail before their agents have moved, and lose their keys",
+			"leader/catalog.go", "c.CreateIndex < d.graceIndex()", "false",
+		},
+	} {
+		all = append(all, Mutant{
+			Name: m.name, Area: "backup", Bug: m.bug, Scenario: m.scenario, MaxSeeds: 5,
+			Patches: []overlay.Patch{{Name: m.name, Why: m.bug, File: "tribune/impl/" + m.file, Old: m.old, New: m.new}},
+		})
+	}
+	return all
+}

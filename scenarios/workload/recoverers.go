@@ -1,0 +1,177 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path"
+	"regexp"
+	"strings"
+	"time"
+
+	"tribune/impl/agent"
+	"tribune/impl/api"
+	"tribune/impl/config"
+	"tribune/scenarios/verdict"
+	"tribune/sim"
+)
+
+var recoverersGroup = Group{
+	Key: "recoverers", Nodes: "recover", Most: 1,
+	Does: "run `tribune recover` on copies of the servers' disks, and start servers from them",
+}
+
+var recoverersInvariants = []verdict.Invariant{
+	{
+		Names:  "safe recovery",
+		Means:  "a recovered server has every acknowledged write, unless `tribune recover` warned of a loss",
+		Source: "Raft, section 5.4.1",
+	},
+	{
+		Names: "separate recoveries",
+		Means: "servers that were recovered apart never form one raft group",
+	},
+}
+
+const (
+	recoverEvery = 15 * time.Second
+	mergeTime    = 3 * time.Second // in which a leader would add a server that has joined
+)
+
+// recoverers is the workload of clients that rehearse the loss of a majority. They work on copies and on
+// their own loopback addresses, so the cluster and its other clients are not affected.
+type recoverers struct {
+	*shared
+	plain
+	nodes []*sim.Node
+}
+
+func newRecoverers(s *shared) Workload {
+	return &recoverers{shared: s, nodes: s.addGroup(recoverersGroup)}
+}
+
+// Start implements Workload.
+func (r *recoverers) Start() []*sim.Node {
+	return r.start(r.nodes, 0, func(ctx context.Context, c *client) {
+		c.repeatAnywhere(ctx, recoverEvery, recoverer{c}.rehearse)
+	})
+}
+
+type recoverer struct{ *client }
+
+// rehearse splits the servers in two sets right after a write, recovers each set, and lets the results meet.
+func (r recoverer) rehearse(ctx context.Context) error {
+	key, err := r.putNewKey(ctx)
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll("/copy")
+	dirs, err := r.copyDisks()
+	if err != nil {
+		return err
+	}
+	r.draws.Shuffle(len(dirs), func(i, j int) { dirs[i], dirs[j] = dirs[j], dirs[i] })
+	split := r.draws.IntN(len(dirs) + 1)
+	var halves []*agent.Agent
+	for i, survivors := range [][]string{dirs[:split], dirs[split:]} {
+		if len(survivors) == 0 {
+			continue
+		}
+		a, advice, err := startRecovered(ctx, survivors, fmt.Sprint("127.0.0.", i+1))
+		var read api.KVResponse
+		if err == nil {
+			defer a.Close()
+			halves = append(halves, a)
+			read, err = a.Server().KVGet(ctx, api.KVRequest{Key: key})
+		}
+		if ctx.Err() != nil || err != nil && r.unrecoverable(err) {
+			return err
+		}
+		r.checkRecovered(survivors, advice, len(read.Entries) > 0, err)
+	}
+	if len(halves) < 2 {
+		return nil
+	}
+	if _, err := halves[0].Server().Join(ctx, []string{halves[1].Advertise()}); err != nil {
+		return err
+	}
+	sleep(ctx, mergeTime)
+	for _, a := range halves {
+		group, err := a.Server().Raft().Servers()
+		if err != nil {
+			return err
+		}
+		r.checkSeparate(len(group))
+	}
+	return nil
+}
+
+// copyDisks copies the servers' raft data as a power failure would leave them.
+func (r recoverer) copyDisks() (dirs []string, err error) {
+	for _, name := range r.Plan.ServerNames() {
+		disk := r.World.Node(name).Disk().Clone(r.draws.Uint64())
+		disk.Crash()
+		if disk.Content("/data/raft/wal/meta.json") == nil {
+			continue
+		}
+		dir := path.Join("/copy", name)
+		dirs = append(dirs, dir)
+		err = errors.Join(err, os.MkdirAll(dir+"/raft/wal", 0o700), os.MkdirAll(dir+"/raft/snapshots", 0o700))
+		for _, f := range disk.Inventory() {
+			if file := strings.TrimPrefix(f.Path, "data"); file == "/node-id" || path.Dir(path.Dir(file)) == "/raft" {
+				err = errors.Join(err, os.WriteFile(dir+file, disk.Content(f.Path), 0o600))
+			}
+		}
+	}
+	return dirs, err
+}
+
+// startRecovered runs tribune recover and starts the server that it chooses, at another address.
+func startRecovered(ctx context.Context, survivors []string, address string) (_ *agent.Agent, advice string, _ error) {
+	advice, err := tribune(append([]string{"recover", "-write"}, survivors...)...)
+	if err != nil {
+		return nil, "", err
+	}
+	file := regexp.MustCompile(`\S+/peers\.json`).FindString(advice)
+	peers, err := os.ReadFile(file)
+	if err != nil {
+		return nil, "", err
+	}
+	// With its old address, the server would find the original and refuse to run as its copy.
+	peers = regexp.MustCompile(`[0-9.]+:`).ReplaceAll(peers, []byte(address+":"))
+	if err := os.WriteFile(file, peers, 0o600); err != nil {
+		return nil, "", err
+	}
+	c := config.Default()
+	c.DataDir = path.Dir(path.Dir(file))
+	c.NodeName = path.Base(c.DataDir)
+	c.Server = true
+	c.BindAddr = address
+	c.Ports.HTTP, c.Ports.DNS = -1, -1
+	c.Raft.Multiplier = 1
+	a, err := agent.New(ctx, c, slog.New(slog.DiscardHandler))
+	return a, advice, err
+}
+
+// unrecoverable reports whether a recovery is allowed to fail with this error.
+func (r recoverer) unrecoverable(err error) bool {
+	return strings.Contains(err.Error(), "no data to recover") || strings.Contains(err.Error(), "not in its own raft group") ||
+		r.Struck("bit-rot", 0, r.Plan.ServerNames()...)
+}
+
+func (r recoverer) checkRecovered(survivors []string, advice string, hasWrite bool, err error) {
+	if err == nil && !hasWrite && !strings.Contains(advice, "may be lost") {
+		err = errors.New("an acknowledged write is lost, and there was no warning")
+	}
+	if err != nil {
+		r.World.Violate("safe recovery", "%s recovered from %v: %v", r.name, survivors, err)
+	}
+}
+
+func (r recoverer) checkSeparate(groupSize int) {
+	if groupSize != 1 {
+		r.World.Violate("separate recoveries", "%s recovered two servers apart, and one has added the other to its group", r.name)
+	}
+}

@@ -1,0 +1,211 @@
+package workload
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	_ "embed"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/impl/httpapi"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim"
+	"tribune/sim/trace"
+)
+
+var restorersGroup = Group{
+	Key: spec.Restorers, Nodes: "restore", Most: 2,
+	Does: "import a snapshot of Consul, and save and restore snapshots around their own locks and watches",
+}
+
+var restorersInvariants = []verdict.Invariant{
+	{
+		Names: "restored state",
+		Means: "an acknowledged restore is in the log, and brings back the state at the snapshot's index",
+	},
+	{
+		Names: "indexes after a restore",
+		Means: "new writes get indexes above all earlier ones, and a watcher gets a restored value with a higher index",
+	},
+	{
+		Names: "locks after a restore",
+		Means: "a lock that a restore takes away keeps its lock-delay, and no `LockIndex` of a key is given out twice",
+	},
+	{
+		Names: "imported keys",
+		Means: "during the grace period imported keys stay, though their node never joins and no session is renewed",
+	},
+}
+
+// consulSnapshot was saved by Consul 1.7.3. Of its keys, one is deleted when its node fails, and one when
+// a session with a TTL of 10s expires.
+//
+//go:embed consul.snap
+var consulSnapshot []byte
+
+const (
+	consulSnapshotIndex = 1011
+	importedPrefix      = "imported/"
+	importedKeys        = 3
+
+	restoreEvery     = 2 * time.Second
+	restoreLockDelay = 3 * time.Second
+	restoreGrace     = "1000h"   // longer than any run
+	ballastSize      = 140 << 10 // makes a restore longer than one log entry
+
+	// restoreDrain is the time in which a healed cluster finishes or drops the restores that clients have
+	// given up. It is also long enough for a leader to declare an absent node dead.
+	restoreDrain = 90 * time.Second
+)
+
+// restorers is the workload of clients that restore snapshots. A restore undoes the writes of everybody
+// else, so a scenario has no other groups beside it, and the clients of keys wait for EndRestores.
+type restorers struct {
+	*shared
+	plain
+	acknowledged map[uint64]int // restores, by the index of the snapshot
+}
+
+func newRestorers(s *shared) Workload {
+	s.restorers = s.addGroup(restorersGroup)
+	return &restorers{shared: s, acknowledged: map[uint64]int{}}
+}
+
+// Start implements Workload.
+func (w *restorers) Start() []*sim.Node {
+	w.start(w.restorers, 0, func(ctx context.Context, c *client) {
+		for _, server := range c.servers {
+			server.AddHeader(httpapi.RestoreGraceHeader, restoreGrace)
+		}
+		c.repeatAnywhere(ctx, restoreEvery, (&restorer{client: c, acknowledged: w.acknowledged}).turn)
+	})
+	return nil
+}
+
+// EndRestores stops the restorers in the healed cluster, and lets the clients of keys work on what they
+// have left. It returns the time that this took.
+func (s *shared) EndRestores() time.Duration {
+	if len(s.restorers) == 0 {
+		return 0
+	}
+	begun := s.World.Now()
+	s.StopClients(s.restorers)
+	time.Sleep(restoreDrain)
+	s.restorers = nil
+	time.Sleep(5 * time.Second)
+	return s.World.Now() - begun
+}
+
+type savedSnapshot struct {
+	content []byte
+	index   uint64
+}
+
+type restorer struct {
+	*client
+	acknowledged map[uint64]int
+	saved        []savedSnapshot // the last few
+
+	watchedValue string
+	watchedIndex uint64
+}
+
+// turn saves a snapshot, changes a key and takes a lock, and undoes both by a restore.
+func (r *restorer) turn(ctx context.Context) error {
+	if len(r.acknowledged) == 0 {
+		return r.restore(ctx, savedSnapshot{consulSnapshot, consulSnapshotIndex})
+	}
+	if err := r.save(ctx); err != nil {
+		return err
+	}
+	if err := cmp.Or(r.put(ctx, r.name, []byte(r.value())), r.watch(ctx)); err != nil {
+		return err
+	}
+	lock, requested := "lock/"+r.value(), r.World.Now()
+	if held, err := r.acquire(ctx, lock); err != nil || !held {
+		return err
+	}
+	// The checks hold whether or not the restore succeeds.
+	if r.restore(ctx, r.saved[r.draws.IntN(len(r.saved))]) != nil {
+		r.at = r.draws.IntN(len(r.servers))
+	}
+	for _, pause := range []time.Duration{0, restoreLockDelay} {
+		sleep(ctx, pause)
+		if held, _ := r.acquire(ctx, lock); held {
+			r.checkLockDelay(lock, r.World.Now()-requested)
+		}
+	}
+	return r.watch(ctx)
+}
+
+func (r *restorer) put(ctx context.Context, key string, value []byte) error {
+	_, err := r.servers[r.at].KV().Put(&api.KVPair{Key: key, Value: value}, (&api.WriteOptions{}).WithContext(ctx))
+	return err
+}
+
+func (r *restorer) save(ctx context.Context) error {
+	var ballast []byte
+	if r.draws.IntN(4) == 0 {
+		ballast = make([]byte, ballastSize)
+		_, _ = rand.Read(ballast) // never fails
+	}
+	if err := r.put(ctx, "ballast", ballast); err != nil {
+		return err
+	}
+	content, index, err := r.saveSnapshot(ctx)
+	if err == nil {
+		r.saved = append(r.saved[max(len(r.saved)-2, 0):], savedSnapshot{content, index})
+	}
+	return err
+}
+
+func (r *restorer) restore(ctx context.Context, s savedSnapshot) error {
+	err := r.servers[r.at].Snapshot().Restore((&api.WriteOptions{}).WithContext(ctx), bytes.NewReader(s.content))
+	r.World.Recordf(trace.Op, r.name, r.agents[r.at], "restore of index %d: %v", s.index, err)
+	if err == nil {
+		r.acknowledged[s.index]++
+	}
+	return err
+}
+
+// acquire tries to lock a key with a new session, which never releases it.
+func (r *restorer) acquire(ctx context.Context, key string) (bool, error) {
+	write := (&api.WriteOptions{}).WithContext(ctx)
+	id, _, err := r.servers[r.at].Session().CreateNoChecks(&api.SessionEntry{LockDelay: restoreLockDelay}, write)
+	if err != nil {
+		return false, err
+	}
+	held, _, err := r.servers[r.at].KV().Acquire(&api.KVPair{Key: key, Session: id}, write)
+	return held, err
+}
+
+func (r *restorer) checkLockDelay(key string, sinceFirstHolder time.Duration) {
+	fastestClock := slices.Max(append([]float64{1}, r.Plan.Scenario.Clocks.Rates...))
+	if sinceFirstHolder.Seconds()*fastestClock < restoreLockDelay.Seconds() {
+		r.World.Violate("locks after a restore", "%s got a second holder %v after the first, whose lock-delay is %v",
+			key, sinceFirstHolder, restoreLockDelay)
+	}
+}
+
+// watch continues a blocking query on the client's key.
+func (r *restorer) watch(ctx context.Context) error {
+	q := api.QueryOptions{RequireConsistent: true, WaitIndex: r.watchedIndex, WaitTime: time.Second}
+	pair, meta, err := r.servers[r.at].KV().Get(r.name, q.WithContext(ctx))
+	if err == nil {
+		r.checkWatched(string(cmp.Or(pair, &api.KVPair{}).Value), meta.LastIndex)
+	}
+	return err
+}
+
+func (r *restorer) checkWatched(value string, index uint64) {
+	if value != r.watchedValue && index <= r.watchedIndex {
+		r.World.Violate("indexes after a restore", "%s saw %q at index %d and then %q at %d, so its query did not wake",
+			r.name, r.watchedValue, r.watchedIndex, value, index)
+	}
+	r.watchedValue, r.watchedIndex = value, index
+}

@@ -1,0 +1,127 @@
+package workload
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+
+	"tribune/impl/fsm"
+	"tribune/scenarios/cluster"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim"
+)
+
+// Report implements Workload. Restores overlap and often have unknown outcomes, so their effects are checked
+// in the committed log. The monitor has checked that every server has the state that this log produces.
+func (w *restorers) Report(r *verdict.Result) {
+	if w.Plan.Scenario.Workload.Groups[spec.Restorers] == 0 {
+		return
+	}
+	entries := w.monitor.Entries()
+	if entries == nil {
+		return // the result says that the log could not be replayed
+	}
+	log := newRestoreLog(w.World)
+	lastRestore := ""
+	_, err := cluster.Replay(entries, func(index uint64, f *fsm.FSM) error {
+		state, err := fsm.Export(f.Store().Read())
+		if err != nil {
+			return err
+		}
+		if state.Restore.Last.ID == lastRestore {
+			log.wrote(f.StateIndex(index), state)
+			return nil
+		}
+		lastRestore = state.Restore.Last.ID
+		var command struct{ Index uint64 }
+		if err := codec.NewDecoderBytes(entries[index-1].Data[1:], &codec.MsgpackHandle{}).Decode(&command); err != nil {
+			return err
+		}
+		log.restored(f.StateIndex(index), state, command.Index)
+		return nil
+	})
+	if err != nil {
+		r.Figures.Unreplayed = err.Error()
+		return
+	}
+	log.checkAcknowledged(w.acknowledged)
+}
+
+// restoreLog checks a sequence of states.
+type restoreLog struct {
+	world    *sim.World
+	versions []stateVersion    // by index
+	restores map[uint64]int    // by the index of the snapshot
+	given    map[string]uint64 // the highest LockIndex of each key
+}
+
+type stateVersion struct {
+	index uint64
+	state *fsm.State
+}
+
+func newRestoreLog(w *sim.World) *restoreLog {
+	return &restoreLog{w, []stateVersion{{0, &fsm.State{}}}, map[uint64]int{}, map[string]uint64{}}
+}
+
+// wrote checks the state after any command but the end of a restore.
+func (l *restoreLog) wrote(index uint64, state *fsm.State) {
+	for _, e := range state.KV.Entries {
+		if e.ModifyIndex != index || e.Session == "" { // restorers write a lock only to acquire it
+			continue
+		}
+		if e.LockIndex <= l.given[e.Key] {
+			l.world.Violate("locks after a restore", "%s got the LockIndex %d again at index %d", e.Key, e.LockIndex, index)
+		}
+		l.given[e.Key] = e.LockIndex
+	}
+	if countImported(state) < countImported(l.versions[len(l.versions)-1].state) {
+		l.world.Violate("imported keys", "the entry at index %d deleted an imported key", index)
+	}
+	l.versions = append(l.versions, stateVersion{index, state})
+}
+
+// restored checks the state after a restore of the snapshot with the index saved.
+func (l *restoreLog) restored(index uint64, state *fsm.State, saved uint64) {
+	if highest := max(saved, l.versions[len(l.versions)-1].index); index <= highest {
+		l.world.Violate("indexes after a restore", "the indexes continue at %d, and %d was given out already", index, highest)
+	}
+	same := countImported(state) == importedKeys
+	if saved != consulSnapshotIndex {
+		after := sort.Search(len(l.versions), func(i int) bool { return l.versions[i].index > saved })
+		same = reflect.DeepEqual(userData(state), userData(l.versions[after-1].state))
+	}
+	if !same {
+		l.world.Violate("restored state", "the state after the restore at index %d is not that of index %d", index, saved)
+	}
+	l.restores[saved]++
+	l.versions = append(l.versions, stateVersion{index, state})
+}
+
+func (l *restoreLog) checkAcknowledged(acknowledged map[uint64]int) {
+	for _, saved := range slices.Sorted(maps.Keys(acknowledged)) {
+		if l.restores[saved] < acknowledged[saved] {
+			l.world.Violate("restored state", "%d restores of index %d were acknowledged, and %d took effect",
+				acknowledged[saved], saved, l.restores[saved])
+		}
+	}
+}
+
+// userData returns the rows that a restore must bring back exactly.
+func userData(s *fsm.State) []any {
+	return []any{s.KV.Entries, s.Sessions.Sessions, s.Catalog.Nodes, s.Catalog.Services, s.Catalog.Checks}
+}
+
+func countImported(s *fsm.State) (n int) {
+	for _, e := range s.KV.Entries {
+		if strings.HasPrefix(e.Key, importedPrefix) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,108 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/impl/cli"
+	"tribune/scenarios/verdict"
+	"tribune/sim"
+	"tribune/sim/trace"
+)
+
+var saversGroup = Group{
+	Key: "savers", Nodes: "save", Most: 1,
+	Does: "save snapshots through any agent and decode them",
+}
+
+var saversInvariants = []verdict.Invariant{
+	{
+		Names: "complete snapshots",
+		Means: "a snapshot that arrives without an error is intact, and has every write acknowledged before its request",
+	},
+}
+
+const saveEvery = 5 * time.Second
+
+// savers is the workload of clients that take backups.
+type savers struct {
+	*shared
+	plain
+	nodes []*sim.Node
+}
+
+func newSavers(s *shared) Workload { return &savers{shared: s, nodes: s.addGroup(saversGroup)} }
+
+// Start implements Workload.
+func (s *savers) Start() []*sim.Node {
+	return s.start(s.nodes, 0, func(ctx context.Context, c *client) {
+		c.repeatAnywhere(ctx, saveEvery, func(ctx context.Context) error {
+			key, err := c.putNewKey(ctx)
+			if err != nil {
+				return err
+			}
+			content, _, err := c.saveSnapshot(ctx)
+			if err != nil {
+				return err
+			}
+			if err := os.WriteFile("/saved.snap", content, 0o600); err != nil {
+				return err
+			}
+			records, err := tribune("snapshot", "decode", "/saved.snap")
+			c.checkSaved(key, records, err)
+			return nil
+		})
+	})
+}
+
+func (c *client) checkSaved(key, records string, err error) {
+	if err == nil && !strings.Contains(records, strconv.Quote(key)) {
+		err = fmt.Errorf("it lacks the key %s", key)
+	}
+	if err != nil {
+		c.World.Violate("complete snapshots", "%s saved a snapshot: %v", c.name, err)
+	}
+}
+
+// repeatAnywhere is repeat, with a random agent for each turn. It records the outcomes.
+func (c *client) repeatAnywhere(ctx context.Context, every time.Duration, turn func(context.Context) error) {
+	c.repeat(ctx, every, func(ctx context.Context) {
+		c.at = c.draws.IntN(len(c.servers))
+		err := turn(ctx)
+		c.World.Recordf(trace.Op, c.name, c.agents[c.at], "turn ends: %v", err)
+	})
+}
+
+// putNewKey writes a key that nobody else writes or deletes.
+func (c *client) putNewKey(ctx context.Context) (key string, err error) {
+	key = "backup/" + c.value()
+	_, err = c.servers[c.at].KV().Put(&api.KVPair{Key: key}, (&api.WriteOptions{}).WithContext(ctx))
+	return key, err
+}
+
+func (c *client) saveSnapshot(ctx context.Context) (content []byte, index uint64, err error) {
+	body, meta, err := c.servers[c.at].Snapshot().Save((&api.QueryOptions{}).WithContext(ctx))
+	if err != nil {
+		return nil, 0, err
+	}
+	defer body.Close()
+	content, err = io.ReadAll(body)
+	return content, meta.LastIndex, err
+}
+
+// tribune runs a command that needs no agent on the caller's node, and returns its output.
+func tribune(args ...string) (string, error) {
+	var stdout, stderr strings.Builder
+	if cli.Run(cli.Env{Stdout: &stdout, Stderr: &stderr}, args) != 0 {
+		return "", errors.New(strings.TrimSpace(stderr.String()))
+	}
+	return stdout.String(), nil
+}
