@@ -95,8 +95,8 @@ func (s *Server) awaitReplica(ctx context.Context, ws store.WatchSet, secret str
 	defer cancel()
 	for ctx.Err() == nil {
 		tx, arrival := s.fsm.Store().Read(), store.WatchSet{}
-		if token := aclstate.BySecret(tx, arrival, secret); token != nil {
-			return s.storedPrincipal(tx, ws, token)
+		if aclstate.BySecret(tx, arrival, secret) != nil {
+			return storedPrincipal(aclstate.Resolve(tx, ws, s.acl.realm, secret))
 		}
 		_ = s.fsm.Store().Wait(ctx, arrival) // the error is that of ctx
 	}

@@ -77,6 +77,9 @@ func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store
 	case c.AnyServer:
 		c.rights, err = s.resolveAnywhere(ctx, c.endpoint.secret(tx, c))
 	default:
+		if c.Query == nil || c.Query.MinQueryIndex == 0 {
+			ws = nil // nothing will wait
+		}
 		known := c.stored != nil // then a follower has seen the deletion itself
 		c.principal, err = s.resolve(ctx, tx, ws, c.endpoint.secret(tx, c))
 		if acl.IsNotFound(err) && c.ended == nil && !known {
@@ -99,11 +102,11 @@ func (s *Server) resolve(ctx context.Context, tx *store.Txn, ws store.WatchSet, 
 	if err := acl.CheckSecret(secret); err != nil {
 		return principal{}, err
 	}
-	switch token := aclstate.BySecret(tx, ws, secret); {
+	switch token, rights := aclstate.Resolve(tx, ws, s.acl.realm, secret); {
 	case s.secondary() && (token == nil || !token.Local && !s.replicatesTokens()):
 		return s.resolveAtPrimary(ctx, tx, ws, secret)
 	case token != nil:
-		return s.storedPrincipal(tx, ws, token)
+		return storedPrincipal(token, rights)
 	case secret == "": // the leader has not created the anonymous token yet
 		return principal{rights: acl.New(s.acl.realm, api.ACLAnonymousID)}, nil
 	}
@@ -113,8 +116,8 @@ func (s *Server) resolve(ctx context.Context, tx *store.Txn, ws store.WatchSet, 
 	return principal{}, acl.ErrNotFound
 }
 
-func (s *Server) storedPrincipal(tx *store.Txn, ws store.WatchSet, token *aclstate.Token) (principal, error) {
-	p := principal{rights: token.Authorizer(tx, ws, s.acl.realm), stored: token}
+func storedPrincipal(token *aclstate.Token, rights *acl.Authorizer) (principal, error) {
+	p := principal{rights: rights, stored: token}
 	if token.ExpirationTime != nil {
 		if token.Expired(time.Now()) {
 			return principal{}, acl.ErrNotFound

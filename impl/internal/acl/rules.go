@@ -6,8 +6,7 @@
 // level wins: deny, then write, list and read.
 //
 // Policies are never merged. Each is parsed once into immutable Rules, and an Authorizer compares
-// the best match of each. Building an Authorizer is therefore cheap enough to do for every request,
-// and servers need no cache that could outlive a revocation.
+// the best match of each. Building an Authorizer is therefore cheap, however many rules there are.
 package acl
 
 import (

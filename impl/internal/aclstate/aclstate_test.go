@@ -74,8 +74,8 @@ func (f *fixture) dump() Dump {
 }
 
 func (f *fixture) mayWrite(secret, key string) bool {
-	tx := f.store.Read()
-	return BySecret(tx, nil, secret).Authorizer(tx, nil, acl.Realm{}).Allows(acl.Key, acl.Write, key)
+	_, rights := Resolve(f.store.Read(), nil, acl.Realm{}, secret)
+	return rights.Allows(acl.Key, acl.Write, key)
 }
 
 func TestRefusedCommandsChangeNothing(t *testing.T) {
@@ -126,6 +126,21 @@ func TestLinksFollowIDs(t *testing.T) {
 		t.Fatal(err)
 	}
 	check("after a restore", api.ACLLink{ID: role.ID, Name: "renamed"})
+}
+
+func TestResolveSeesOnlyItsOwnState(t *testing.T) {
+	f := newFixture(t)
+	token, _, policy := f.chain("a")
+	before := f.store.Read()
+	f.index = 0 // even if the change index does not rise
+	f.must(api.ACLApplyRequest{Op: api.ACLDelete, Policy: policy})
+	after := f.store.Read()
+	for i, tx := range []*store.Txn{before, after, before, after} {
+		_, rights := Resolve(tx, nil, acl.Realm{}, token.SecretID)
+		if got, want := rights.Allows(acl.Key, acl.Write, "a"), tx == before; got != want {
+			t.Errorf("Resolve number %d allows the write = %v, want %v", i+1, got, want)
+		}
+	}
 }
 
 func TestOnlyOneOfTwoBootstrapsApplies(t *testing.T) {

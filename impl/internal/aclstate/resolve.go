@@ -2,6 +2,8 @@ package aclstate
 
 import (
 	"cmp"
+	"strings"
+	"sync"
 
 	"tribune/impl/api"
 	"tribune/impl/internal/acl"
@@ -16,6 +18,49 @@ func BySecret(tx *store.Txn, ws store.WatchSet, secret string) *Token {
 
 // ByAccessor returns the token with an accessor ID, expired or not, or nil.
 func ByAccessor(tx *store.Txn, accessor string) *Token { return tokens.get(tx, accessor) }
+
+// Resolve combines BySecret and Token.Authorizer. It returns nil for an unknown secret.
+//
+// Unless there is something to watch, the result is memoized. The memo hangs on the row of the change
+// index, which every ACL write replaces, so a transaction never sees the rights of another state.
+func Resolve(tx *store.Txn, ws store.WatchSet, realm acl.Realm, secret string) (*Token, *acl.Authorizer) {
+	if ws != nil {
+		return resolve(tx, ws, realm, secret)
+	}
+	memo, err := store.Derive(tx, changeIndex, func() (*sync.Map, error) { return new(sync.Map), nil })
+	if err != nil {
+		return resolve(tx, nil, realm, secret)
+	}
+	key := memoKey{realm, secret}
+	if found, ok := memo.Load(key); ok {
+		r := found.(resolution)
+		return r.token, r.rights
+	}
+	token, rights := resolve(tx, nil, realm, secret)
+	if token != nil { // anyone can invent secrets
+		key.secret = strings.Clone(secret) // it may be part of a long header
+		memo.Store(key, resolution{token, rights})
+	}
+	return token, rights
+}
+
+type memoKey struct {
+	realm  acl.Realm
+	secret string
+}
+
+type resolution struct {
+	token  *Token
+	rights *acl.Authorizer
+}
+
+func resolve(tx *store.Txn, ws store.WatchSet, realm acl.Realm, secret string) (*Token, *acl.Authorizer) {
+	token := BySecret(tx, ws, secret)
+	if token == nil {
+		return nil, nil
+	}
+	return token, token.Authorizer(tx, ws, realm)
+}
 
 // Authorizer returns the token's rights in the state of tx, and watches the roles and policies that
 // they depend on. Links to deleted objects grant nothing.

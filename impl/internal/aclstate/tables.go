@@ -146,7 +146,7 @@ func (t table[Row]) insert(tx *store.Txn, index uint64, row *Row) error {
 	if err := tx.Insert(string(t), row); err != nil {
 		return fmt.Errorf("write %s: %w", string(t), err)
 	}
-	return tx.SetIndex(changeIndex, index)
+	return recordChange(tx, index)
 }
 
 // remove deletes the rows with the given IDs, as far as they exist.
@@ -156,11 +156,18 @@ func (t table[Row]) remove(tx *store.Txn, index uint64, ids ...string) error {
 		if row == nil {
 			continue
 		}
-		if err := errors.Join(tx.Delete(string(t), row), tx.SetIndex(changeIndex, index)); err != nil {
+		if err := errors.Join(tx.Delete(string(t), row), recordChange(tx, index)); err != nil {
 			return fmt.Errorf("delete from %s: %w", string(t), err)
 		}
 	}
 	return nil
+}
+
+// recordChange raises the change index. It replaces the index's row even if the number stays the same,
+// so that the memo of Resolve never depends on the indexes in an imported state.
+func recordChange(tx *store.Txn, index uint64) error {
+	last, err := tx.Index(changeIndex)
+	return errors.Join(err, tx.DropIndex(changeIndex), tx.SetIndex(changeIndex, max(last, index)))
 }
 
 // The insert functions store an object with the raft indexes that it has, and give it a hash unless
