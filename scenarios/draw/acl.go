@@ -4,7 +4,7 @@ package draw
 func (d *drawing) acls() {
 	a := &d.s.Agent
 	if r := d.stream("acls"); d.s.Storm && d.s.HasACLs() {
-		if r.IntN(3) == 0 {
+		if r.IntN(3) == 0 && d.s.Workload.Groups["savers"] == 0 { // snapshots need a default token
 			a.ACLBootstrap = true
 		}
 		if r.IntN(3) == 0 {

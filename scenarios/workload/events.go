@@ -123,6 +123,9 @@ func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error 
 			if err != nil || life != e.World.Node(member).Starts() {
 				continue
 			}
+			if len(events) == 0 && e.Plan.Scenario.HasACLs() {
+				continue // the down policy may hide them all
+			}
 			e.hear(member, life, events)
 		}
 		select {

@@ -18,13 +18,13 @@ import (
 )
 
 var tenantsGroup = Group{
-	Key: spec.Tenants, Nodes: "tenant", Most: 0,
+	Key: spec.Tenants, Nodes: "tenant", Most: 2,
 	Does: "create, use, change and revoke tokens with few rights; the agents then enforce ACLs",
 }
 
 const (
 	changePause = 700 * time.Millisecond // between the changes of a token
-	usePause    = 200 * time.Millisecond // between the requests of a user
+	usePause    = 400 * time.Millisecond // between the requests of a user
 	// A tenant has several users, so that one that waits for a dead agent does not hold up all requests.
 	usersPerTenant = 2
 )
