@@ -52,14 +52,13 @@ calibrate:
 	go test -tags calibrate -count 1 -run Linux -v ./calibrate
 	go run ./calibrate
 
-# Reports in a real browser (docs/report.md). As root on Debian it installs Chromium;
-# elsewhere that is left to you, and without one the tests are skipped and say so.
+# The web UI and the reports in a real browser. As root on Debian it installs Chromium;
+# elsewhere that is left to you.
 browser:
 	@if command -v chromium >/dev/null || command -v chromium-browser >/dev/null || command -v google-chrome >/dev/null; then :; \
 	elif [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \
-		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends chromium; \
-	else echo 'make browser: there is no Chromium, and only root can install Debian'"'"'s: the tests will be skipped'; fi
-	go test -tags browser -count 1 -timeout 10m -v ./scenarios/report
+		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends chromium fonts-dejavu-core; fi
+	go -C interop/browser test -count 1 -timeout 30m -v .
 
 # Programs that know nothing of the harness, in the simulated world (docs/harness.md): those of
 # this module, then those whose libraries have a module of their own. The first time takes a

@@ -20,6 +20,7 @@ func (a *Agent) withUI(api http.Handler) http.Handler {
 		Path: c.UI.Path(), Dashboard: c.UI.Dashboard, MaxValueSize: c.KVMaxValueSize,
 		Datacenter: c.Datacenter, Node: c.NodeName, Version: Version, ACL: c.ACL.Enabled,
 	})
+	a.log.Info("serving the web UI", "path", c.UI.Path())
 	// Signing in is a POST but no write, so the networks that may write apply only to the API calls.
 	restricted := access.Rules{Headers: c.HTTP.Headers, Blocked: c.HTTP.Blocked}.Handler(pages)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

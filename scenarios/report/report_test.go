@@ -264,7 +264,12 @@ func long() page.Data {
 
 func TestPageOfALongRun(t *testing.T) {
 	d := long()
-	if size := len(html(t, d)); size > 10<<20 {
+	written := html(t, d)
+	// The tests of interop/browser open this artifact, and that of reported.
+	if err := os.WriteFile(filepath.Join(t.ArtifactDir(), report.PageFile), written, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if size := len(written); size > 10<<20 {
 		t.Errorf("the page has %d bytes", size)
 	}
 	if d.Sample.AllMessages || d.Sample.AllEvents || d.Sample.Messages != 270_000 || len(d.Messages.Rows) > 60_000 ||
@@ -419,7 +424,7 @@ func dead(t *testing.T) (r report.Run, recording []byte) {
 // reported writes a report and returns its folder.
 func reported(t *testing.T, r report.Run, recording []byte) string {
 	t.Helper()
-	dir := filepath.Join(t.TempDir(), "tiny-7")
+	dir := filepath.Join(t.ArtifactDir(), "tiny-7")
 	if err := report.Write(dir, r, bytes.NewReader(recording)); err != nil {
 		t.Fatal(err)
 	}

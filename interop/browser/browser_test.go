@@ -1,0 +1,188 @@
+// Package browser tests the agent's web UI and simctl's reports in Chromium. It is a module of its
+// own, so that users of Tribune's packages do not download a browser driver.
+//
+// The tests wait for conditions and never for a time. To keep screenshots of all pages, run
+//
+//	go test -run TestPages -artifacts -outputdir /tmp
+package browser
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
+)
+
+// timeout ends a wait for something that will not happen. It is far above what a loaded machine needs.
+const timeout = 2 * time.Minute
+
+// eventually calls f until it succeeds.
+func eventually(t *testing.T, f func() error) {
+	t.Helper()
+	for deadline := time.Now().Add(timeout); ; time.Sleep(50 * time.Millisecond) {
+		err := f()
+		if err == nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("after %v: %v", timeout, err)
+		}
+	}
+}
+
+// goCommand runs the go command in Tribune's module.
+func goCommand(args ...string) ([]byte, error) {
+	return exec.Command("go", append([]string{"-C", "../.."}, args...)...).CombinedOutput()
+}
+
+// tab is a page in a headless browser.
+type tab struct {
+	t   *testing.T
+	ctx context.Context
+
+	mu        sync.Mutex
+	errors    []string
+	requests  []string
+	tolerated []string // parts of errors that the test provokes
+}
+
+func chromium(t *testing.T) string {
+	t.Helper()
+	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
+		if path, err := exec.LookPath(name); err == nil {
+			return path
+		}
+	}
+	t.Fatal("Chromium is not installed; as root on Debian, make browser installs it")
+	return ""
+}
+
+// newTab starts a browser. The test fails if a page writes to the console, or requests a URL that does
+// not begin with prefix.
+func newTab(t *testing.T, prefix string) *tab {
+	t.Helper()
+	options := []chromedp.ExecAllocatorOption{
+		chromedp.ExecPath(chromium(t)), chromedp.Headless, chromedp.DisableGPU, chromedp.NoFirstRun,
+		chromedp.WindowSize(1500, 1000), chromedp.WSURLReadTimeout(timeout),
+		chromedp.Flag("no-sandbox", os.Geteuid() == 0), // Chromium has no sandbox for root
+		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*"),
+	}
+	for _, name := range []string{
+		"disable-quic", "disable-background-networking", "disable-component-update", "disable-sync",
+		"disable-dev-shm-usage", "disable-extensions", "no-proxy-server", "hide-scrollbars",
+	} {
+		options = append(options, chromedp.Flag(name, true))
+	}
+	ctx, stop := chromedp.NewExecAllocator(context.Background(), options...)
+	t.Cleanup(stop)
+	ctx, stop = chromedp.NewContext(ctx)
+	t.Cleanup(stop)
+	b := &tab{t: t, ctx: ctx}
+	if err := chromedp.Listen(ctx, b.record); err != nil {
+		t.Fatal(err)
+	}
+	b.check(chromedp.Call(ctx, network.Enable, network.EnableParams{}))
+	t.Cleanup(func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		for _, e := range b.errors {
+			if !slices.ContainsFunc(b.tolerated, func(part string) bool { return strings.Contains(e, part) }) {
+				t.Errorf("console: %s", e)
+			}
+		}
+		for _, r := range b.requests {
+			if !strings.HasPrefix(r, prefix) && !strings.HasPrefix(r, "data:") && !strings.HasPrefix(r, "about:") {
+				t.Errorf("the page requested %s, want only %s", r, prefix)
+			}
+		}
+		if len(b.requests) == 0 {
+			t.Error("no request was recorded")
+		}
+	})
+	return b
+}
+
+func (b *tab) record(event any) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch e := event.(type) {
+	case *runtime.EventExceptionThrown:
+		b.errors = append(b.errors, fmt.Sprintf("exception: %s %v", e.ExceptionDetails.Text, e.ExceptionDetails.Exception))
+	case *runtime.EventConsoleAPICalled:
+		b.errors = append(b.errors, fmt.Sprintf("console.%s", e.Type))
+	case *log.EventEntryAdded:
+		if e.Entry.Level == "warning" || e.Entry.Level == "error" { // the others are hints, which can depend on timing
+			b.errors = append(b.errors, fmt.Sprintf("%s: %s %s", e.Entry.Level, e.Entry.Text, e.Entry.URL))
+		}
+	case *network.EventRequestWillBeSent:
+		b.requests = append(b.requests, e.Request.URL)
+	}
+}
+
+// check takes the results of a call whose value is not needed.
+func (b *tab) check(_ any, err error) {
+	b.t.Helper()
+	if err != nil {
+		b.t.Fatal(err)
+	}
+}
+
+func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
+	b.t.Helper()
+	ctx, cancel := context.WithTimeout(b.ctx, timeout)
+	defer cancel()
+	b.check(nil, chromedp.Do(ctx, steps...))
+}
+
+// ask returns the value of a JavaScript expression after the page has been drawn.
+func ask[T any](b *tab, expression string) T {
+	b.t.Helper()
+	ctx, cancel := context.WithTimeout(b.ctx, timeout)
+	defer cancel()
+	drawn := fmt.Sprintf("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))).then(() => %s)",
+		expression)
+	v, err := chromedp.Run(ctx, chromedp.Evaluate[T](drawn, chromedp.EvalAwaitPromise))
+	if err != nil {
+		b.t.Fatalf("%s: %v", expression, err)
+	}
+	return v
+}
+
+func (b *tab) text(selector string) string {
+	b.t.Helper()
+	return ask[string](b, fmt.Sprintf("document.querySelector(%q).innerText", selector))
+}
+
+// await waits until the page has loaded and an element has the texts, in order.
+func (b *tab) await(selector string, texts ...string) {
+	b.t.Helper()
+	expression := fmt.Sprintf("document.readyState === 'complete' && document.querySelector(%q)?.innerText || ''", selector)
+	eventually(b.t, func() error {
+		got, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](expression)) // fails during a navigation
+		rest, found := got, false
+		for _, text := range texts {
+			if _, rest, found = strings.Cut(rest, text); !found {
+				return fmt.Errorf("text of %s = %q, %v; want %q in it", selector, got, err, texts)
+			}
+		}
+		return nil
+	})
+}
+
+// press focuses an element and types keys, as a keyboard user does. Unlike a click, it cannot miss an
+// element that an update moves.
+func (b *tab) press(selector, keys string) {
+	b.t.Helper()
+	b.check(chromedp.Run(b.ctx, chromedp.Evaluate[bool](fmt.Sprintf("document.querySelector(%q).focus(), true", selector))))
+	b.do(chromedp.KeyEvent(keys))
+}

@@ -1,0 +1,199 @@
+package browser
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+)
+
+// TestThreeFailures keeps the first page open while three things break and are repaired.
+func TestThreeFailures(t *testing.T) {
+	var broken atomic.Bool
+	billing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if broken.Load() {
+			http.Error(w, "pool exhausted", http.StatusServiceUnavailable)
+		}
+	}))
+	t.Cleanup(billing.Close)
+	a := startAgent(t, "server-1", server+fmt.Sprintf(`check_update_interval = "0s" services = [
+		{ name = "billing" check { http = %q interval = "1s" timeout = "1m" } },
+		{ name = "backup" check { ttl = "1h" status = "passing" } }]`, billing.URL))
+	client := startAgent(t, "app-1", fmt.Sprintf(`retry_join = [%q] service { name = "web" }`, a.ip+":28301"))
+	b := newTab(t, a.url)
+	b.do(chromedp.Navigate(a.url))
+	b.await("main", "4 instances", "Everything is passing")
+
+	broken.Store(true)
+	a.call("PUT", "/v1/agent/check/warn/service:backup?note=late", "")
+	client.kill()
+	b.await("h1", "3 problems")
+	b.await("main", "critical", "billing", "503", "pool exhausted")
+	b.await("main", "warning", "backup", "late")
+	b.await("main", "Node app-1", "not live or unreachable", "web down")
+
+	broken.Store(false)
+	a.call("PUT", "/v1/agent/check/pass/service:backup", "")
+	client.start()
+	b.await("main", "Everything is passing")
+}
+
+func TestUpdatesLeaveTheReaderAlone(t *testing.T) {
+	a := startAgent(t, "server-1", server)
+	for i := range 70 {
+		a.register(1, fmt.Sprintf("s%02d", i), "passing", "")
+	}
+	b := newTab(t, a.url)
+	b.do(a.page("services"))
+	b.await("#freshness", "live")
+	ask[bool](b, `{ window.link = document.querySelector('a[href$=s50]'); link.focus(); getSelection().selectAllChildren(link); return true }`)
+	const state = `[Math.round(link.getBoundingClientRect().top / 5), document.activeElement === link, getSelection()].join()`
+	want := ask[string](b, state)
+	for _, step := range [][2]string{{"critical", "s69"}, {"passing", "consul"}} { // a row moves up, and back
+		a.register(1, "s69", step[0], "")
+		b.await("tbody tr", step[1])
+		if got := ask[string](b, state); got != want {
+			t.Errorf("after s69 became %s: position, focus and selection = %s, want %s", step[0], got, want)
+		}
+	}
+	patched := ask[string](b, "document.querySelector('main').innerHTML")
+	b.do(a.page("services"))
+	if fresh := ask[string](b, "document.querySelector('main').innerHTML"); patched != fresh {
+		t.Errorf("the updated page is\n%s\nwant, as after a reload,\n%s", patched, fresh)
+	}
+}
+
+func TestStreamClosesAndResumes(t *testing.T) {
+	a := startAgent(t, "server-1", server)
+	b := newTab(t, a.url)
+	b.tolerated = []string{"net::ERR_"}
+	b.do(a.page(""))
+	const metrics = "/v1/agent/metrics?format=prometheus"
+	a.await(metrics, "rpc_queries_blocking 1")
+	// A headless browser shows all its tabs.
+	const hide = `Object.defineProperty(document, 'hidden', {value: %t, configurable: true}).dispatchEvent(new Event('visibilitychange'))`
+	ask[bool](b, fmt.Sprintf(hide, true))
+	a.await(metrics, "rpc_queries_blocking 0")
+	a.register(1, "web", "critical", "while hidden")
+	ask[bool](b, fmt.Sprintf(hide, false))
+	b.await("main", "while hidden")
+
+	a.kill()
+	b.await("#freshness", "offline")
+	a.start()
+	b.await("#freshness", "live")
+}
+
+func TestConflictOnSaving(t *testing.T) {
+	a := startAgent(t, "server-1", server)
+	a.call("PUT", "/v1/kv/config/web?flags=42", "\r\nworkers = 4\r\n")
+	b := newTab(t, a.url)
+	b.tolerated = []string{"status of 409"}
+	b.do(a.page("kv/config/web/edit"))
+	b.press("#edit", kb.Enter)
+	b.await("main", "Save")
+	b.press("textarea", kb.ArrowDown+kb.ArrowDown+"debug = true")
+	a.call("PUT", "/v1/kv/config/web?flags=42", "workers = 8")
+	b.press(".primary", kb.Enter)
+	b.await("main", "Not saved", "Your version", "Stored version", "workers = 8")
+	b.audit("conflict")
+	b.press(".primary", kb.Enter)
+	b.await("main", "flags", "42", "debug = true")
+	if got, want := a.call("GET", "/v1/kv/config/web?raw", ""), "\r\nworkers = 4\r\ndebug = true"; got != want {
+		t.Errorf("saved value = %q, want %q", got, want)
+	}
+}
+
+func TestWithoutJavaScript(t *testing.T) {
+	a := startAgent(t, "server-1", server)
+	a.create("/v1/session/create", `{"Name": "scheduler"}`)
+	b := newTab(t, a.url)
+	b.check(chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}))
+	b.do(a.page(""))
+	b.await("#freshness", "as of", "UTC")
+	b.press("#search", "sched"+kb.Enter)
+	b.await("main", "Sessions", "scheduler")
+	b.press("main summary", kb.Enter)
+	b.await("main", "are released")
+	b.press(".danger", kb.Enter)
+	b.await("main", "There are none")
+}
+
+func TestDatacenters(t *testing.T) {
+	a := startAgent(t, "server-1", server)
+	other := startAgent(t, "server-2", server+fmt.Sprintf(`datacenter = "dc2" retry_join_wan = [%q]`, a.ip+":28302"))
+	a.await("/v1/catalog/nodes?dc=dc2", "server-2")
+	b := newTab(t, a.url)
+	b.do(a.page("services"))
+	b.press(".menu summary", kb.Enter)
+	b.audit("datacenters")
+	b.press(".menu a:last-child", kb.Enter)
+	b.await(".menu summary", "dc2")
+	b.await("#freshness", "live")
+	other.register(1, "remote", "passing", "")
+	b.await("main", "remote")
+	// The driver types the slash even though the page has cancelled it.
+	b.do(chromedp.KeyEvent("/" + kb.Backspace + "v2 in Service.Tags" + kb.Enter))
+	b.await("main", "remote", "1–1 of 1")
+
+	b.do(chromedp.Navigate(a.url + "/ui/dc2/create/"))
+	b.press("[name=name]", "there"+kb.Enter)
+	other.await("/v1/kv/there", "there")
+}
+
+func TestSignInWithFewRights(t *testing.T) {
+	a := startAgent(t, "server-1", server+withACL)
+	a.register(1, "web", "critical", "refused")
+	a.register(1, "payroll", "critical", "")
+	a.register(2, "web", "critical", "payroll")
+	session := a.create("/v1/session/create", "")
+	a.call("PUT", "/v1/kv/payroll?acquire="+session.ID, "")
+	a.call("PUT", "/v1/kv/web", "old")
+	a.call("PUT", "/v1/event/fire/payroll", "")
+	a.call("POST", "/v1/query", `{"Name": "payroll", "Service": {"Service": "payroll"}}`)
+	a.create("/v1/acl/policy", fmt.Sprintf(`{"Name": "web", "Rules": %q}`, `node "app-1" { policy = "read" }
+		service "web" { policy = "read" } key "web" { policy = "read" } session_prefix "" { policy = "read" }`))
+	token := a.create("/v1/acl/token", `{"Policies": [{"Name": "web"}]}`)
+
+	b := newTab(t, a.url)
+	b.tolerated = []string{"status of 403"}
+	b.do(a.page("key/web"))
+	b.press("main a", kb.Enter)
+	b.await("h1", "Sign in")
+	b.press("[name=secret]", "wrong"+kb.Enter)
+	b.await("main", "not accepted")
+	b.press("[name=secret]", token.SecretID+kb.Enter)
+	b.await("#value", "old")
+	if got := ask[string](b, "document.cookie + JSON.stringify({...localStorage, ...sessionStorage})"); got != "{}" {
+		t.Errorf("scripts can read %q, want nothing", got)
+	}
+
+	for _, path := range []string{"", "services", "services/web", "nodes", "nodes/app-1", "kv/", "sessions", "queries", "events",
+		"cluster", "search?filter=p", "acls/tokens"} {
+		b.do(a.page(path))
+		if got := b.text("main"); strings.Contains(got, "payroll") || strings.Contains(got, "app-2") {
+			t.Errorf("page %q shows what the token may not read:\n%s", path, got)
+		}
+	}
+	b.do(a.page("edit/web"))
+	b.press(".primary", kb.Enter)
+	b.await("main", "Saving failed", "key:write")
+	for access, want := range map[string]string{"read": "allowed", "write": "denied"} {
+		b.do(a.page("acls/self?resource=key&name=web&access=" + access))
+		b.await("#answer", want)
+	}
+
+	b.do(a.page(""))
+	b.await("main", "1 problem", "1 node", "1 instance", "refused")
+	b.await("#freshness", "live")
+	a.call("DELETE", "/v1/acl/token/"+token.AccessorID, "")
+	b.await("main", "Not allowed", "ACL not found")
+	b.press("header button", kb.Enter)
+	b.await("header", "Sign in")
+}
