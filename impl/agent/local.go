@@ -71,5 +71,6 @@ func (a *Agent) prober() local.Prober {
 	return prober{remoteScripts: c.Scripts, Config: check.Config{
 		Node: a.config.NodeName, Local: a.local, Catalog: a.withToken(agenttoken.Default), Sink: a.local,
 		Scripts: c.Scripts || c.LocalScripts, OutputMaxSize: c.OutputMaxSize, TLS: a.checkTLS(), Logger: a.log,
+		PrivateOutput: a.config.ACL.Enabled,
 	}}
 }

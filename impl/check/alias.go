@@ -148,7 +148,7 @@ func (a *alias) mirror(checks []api.HealthCheck, found bool) finding {
 // failing describes a failing mirrored check. The output of an alias is left out: aliases in a
 // circle would repeat each other's output forever.
 func (a *alias) failing(h api.HealthCheck) string {
-	if h.Type == typeAlias {
+	if h.Type == typeAlias || a.config.PrivateOutput && a.d.AliasNode == "" {
 		return fmt.Sprintf("Aliased check %q failing", h.Name)
 	}
 	return fmt.Sprintf("Aliased check %q failing: %s", h.Name, cut(h.Output, a.config.outputMaxSize(a.d)))

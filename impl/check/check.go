@@ -46,6 +46,9 @@ type Config struct {
 	Scripts       bool // script checks may run
 	OutputMaxSize int  // bytes of output that a check may keep; default: 4096
 	Logger        *slog.Logger
+	// PrivateOutput keeps local aliases from repeating the output of the checks that they mirror:
+	// with ACLs, the owner of an alias may have no right to read it.
+	PrivateOutput bool
 }
 
 const (

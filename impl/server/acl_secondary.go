@@ -1,11 +1,13 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/fault"
 	"tribune/impl/internal/acl"
 	"tribune/impl/internal/aclcache"
 	"tribune/impl/internal/aclrepl"
@@ -148,6 +150,10 @@ func (s *Server) relayWrite(ctx context.Context, c *call) (bool, error) {
 	}
 	r.Relayed, r.Datacenter = true, s.config.ACL.Primary
 	resp, err := request.ACLApply().Do(ctx, s, r)
+	if fault.Of(err) == fault.NotFound && r.ACLToken != nil {
+		// A deposed leader may not know a new local token, and must not report it as deleted.
+		err = cmp.Or(s.confirm(ctx, c.ended), err)
+	}
 	if err != nil {
 		return true, err
 	}

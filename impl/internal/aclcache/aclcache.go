@@ -120,10 +120,14 @@ func (c *Cache) Resolve(ctx context.Context, secret string) (Result, error) {
 	if err := acl.CheckSecret(secret); err != nil {
 		return Result{}, err
 	}
+	called := time.Now()
 	old, f, err := c.lookup(secret)
 	result := old.Result
 	if f != nil {
 		result, err = c.await(ctx, secret, old, f)
+		if fetched := result.Identity != nil && result.Identity != old.Identity; fetched && result.Stale.Before(called) {
+			return c.Resolve(ctx, secret) // the shared fetch had outlasted its TTL before this request joined it
+		}
 	}
 	if result.Identity != nil && result.Identity.Token.Expired(time.Now()) {
 		return Result{}, acl.ErrNotFound

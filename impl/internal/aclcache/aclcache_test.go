@@ -102,3 +102,28 @@ func TestRequestsShareAFetch(t *testing.T) {
 		}
 	})
 }
+
+func TestSlowResponseDoesNotExtendTTL(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var calls atomic.Int32
+		c := New(Config{TTL: time.Second, DownPolicy: Deny, Fetch: func(context.Context, string) (api.ACLIdentity, error) {
+			if calls.Add(1) > 1 {
+				return api.ACLIdentity{}, acl.ErrNotFound
+			}
+			time.Sleep(8 * time.Second) // the token is deleted while the response travels
+			return api.ACLIdentity{}, nil
+		}})
+		defer c.Close()
+		var first sync.WaitGroup
+		defer first.Wait()
+		first.Go(func() {
+			if _, err := c.Resolve(t.Context(), "secret"); err != nil {
+				t.Errorf("Resolve before the deletion = %v, want nil", err)
+			}
+		})
+		time.Sleep(5 * time.Second)
+		if _, err := c.Resolve(t.Context(), "secret"); !acl.IsNotFound(err) {
+			t.Errorf("Resolve five TTLs later = %v, want %v", err, acl.ErrNotFound)
+		}
+	})
+}
