@@ -35,12 +35,12 @@ type member struct {
 }
 
 // start starts connected servers, and waits until they accept writes.
-func start(b *testing.B, servers int) cluster {
+func start(b *testing.B, servers int, configure ...func(*config.Config)) cluster {
 	b.Helper()
 	var members []*member
 	var first []string
 	for i := range servers {
-		m := join(b, i, servers, first)
+		m := join(b, i, servers, first, configure)
 		members = append(members, m)
 		first = []string{fmt.Sprintf("127.0.0.1:%d", members[0].Config().Ports.SerfLAN)}
 	}
@@ -63,7 +63,7 @@ func start(b *testing.B, servers int) cluster {
 }
 
 // join starts a server and connects it to the first ones.
-func join(b *testing.B, i, servers int, first []string) *member {
+func join(b *testing.B, i, servers int, first []string, configure []func(*config.Config)) *member {
 	b.Helper()
 	c := config.Default()
 	c.NodeName, c.DataDir = fmt.Sprintf("server-%d", i), b.TempDir()
@@ -74,6 +74,9 @@ func join(b *testing.B, i, servers int, first []string) *member {
 	c.Raft.Multiplier = 1
 	c.BindAddr, c.AdvertiseAddr = "127.0.0.1", "127.0.0.1"
 	c.Ports = config.Ports{HTTP: 0, DNS: freePort(b), Server: freePort(b), SerfLAN: freePort(b)}
+	for _, f := range configure {
+		f(c)
+	}
 	a, err := agent.New(b.Context(), c, slog.New(slog.DiscardHandler))
 	if err != nil {
 		b.Fatal(err)
