@@ -80,6 +80,11 @@ func (m *mistakes) add(key string, err error) {
 // decode reads a tree with normalized keys. The original has the keys as written.
 func (m *mistakes) decode(tree, original map[string]any, into any) {
 	if m.from == Body {
+		if len(tree) > maxErrors { // more than a definition has, so the first ones include an error
+			for _, key := range slices.Sorted(maps.Keys(tree))[maxErrors:] {
+				delete(tree, key)
+			}
+		}
 		m.errs = append(m.errs, decode(tree, into, m.from, func(name string, err error) error {
 			if err == nil {
 				return unknownField(written(name, original))

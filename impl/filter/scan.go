@@ -64,17 +64,25 @@ func isNameByte(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '_' || c == '/' || c == '-'
 }
 
+// valueStart lists what a value can begin with, in Consul's words.
+const valueStart = `"-", "0", "\"", "` + "`" + `", [ \t\r\n], [1-9] or [a-zA-Z]`
+
 // name reads an identifier or an integer.
 func (s *scanner) name() string {
+	if rest := s.rest(); rest == "" || !isNameByte(rest[0]) {
+		s.expected("a name")
+	}
+	return s.word()
+}
+
+// word is like name, but its result may be empty.
+func (s *scanner) word() string {
 	rest := s.rest()
 	n := 0
 	for n < len(rest) && isNameByte(rest[n]) {
 		n++
 	}
 	s.pos += n
-	if n == 0 {
-		s.expected("a name, a number or a string")
-	}
 	return rest[:n]
 }
 
@@ -106,7 +114,10 @@ func (s *scanner) operand() operand {
 		}
 		return o
 	}
-	path := []string{s.name()}
+	path := []string{s.word()}
+	if path[0] == "" {
+		s.expected(valueStart)
+	}
 	for {
 		switch {
 		case s.accept("."):
