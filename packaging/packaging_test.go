@@ -6,6 +6,7 @@ package packaging
 import (
 	"flag"
 	"os"
+	"os/exec"
 	"reflect"
 	"regexp"
 	"testing"
@@ -48,5 +49,29 @@ func TestSampleKeepsItsSettings(t *testing.T) {
 	want := map[string]any{"data_dir": "/var/lib/tribune", "server": true, "bootstrap_expect": 1}
 	if got, err := config.Parse(text, false); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("settings of the sample = %v, %v, want %v", got, err, want)
+	}
+}
+
+func TestInstallKeepsConfiguration(t *testing.T) {
+	for before, want := range map[string]string{
+		"":                          "tribune.hcl\n",
+		"etc/tribune.d/tribune.hcl": "tribune.hcl\n",
+		"etc/tribune.d/local.hcl":   "local.hcl\n",
+		"usr/bin/tribune":           "", // an upgrade of an agent that is configured by flags
+	} {
+		// The scripts run below a temporary root, and find the user in place.
+		cmd := exec.Command("sh", "-ec", `
+			getent() { :; }
+			script() (eval "$(sed -E "s#/(etc|usr|run)/#$ROOT&#g" "scripts/$1")")
+			mkdir -p "$ROOT/etc/tribune.d" "$ROOT/usr/bin"
+			touch "$ROOT/$BEFORE"
+			script preinstall
+			touch "$ROOT/etc/tribune.d/tribune.hcl"
+			script postinstall
+			ls -A "$ROOT/etc/tribune.d"`)
+		cmd.Env = append(os.Environ(), "ROOT="+t.TempDir(), "BEFORE="+before)
+		if got, err := cmd.CombinedOutput(); err != nil || string(got) != want {
+			t.Errorf("configuration after an install over %q = %q, %v, want %q", before, got, err, want)
+		}
 	}
 }

@@ -56,10 +56,11 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 			done = d.deregister(ctx, m.Name) && done
 		}
 	}
-	for _, m := range rightful {
+	due := d.awaitNewcomers(rightful, nodes)
+	for _, m := range due {
 		done = d.register(ctx, m) && done
 	}
-	return done
+	return done && len(due) == len(rightful)
 }
 
 // fold returns the catalog's key for a name. Gossip distinguishes names that differ only in case;

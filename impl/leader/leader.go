@@ -6,7 +6,7 @@
 //   - group.go syncs the raft group with the servers in gossip (Consul: autopilot); plan.go
 //     decides about the changes.
 //   - catalog.go syncs the catalog's nodes with the members in gossip; census.go tells former
-//     members from nodes that this server has not seen yet.
+//     members from nodes that this server has not seen yet; newcomers.go adds new ones.
 //   - sessions.go ends sessions that were not renewed.
 //   - services.go removes services that have been critical for too long.
 //   - restore.go ends the grace period of a restore, and discards an unfinished one.
@@ -62,7 +62,7 @@ type Config struct {
 	RaftID     string // of this server
 	NodeName   string // of this server
 	Datacenter string
-	Node       *api.Node // this server as its agent describes it; may be nil
+	Node       *api.Node // this server as its agent describes it; nil if members run without agents
 
 	Expect       int                 // intended number of servers (bootstrap_expect); 0: unknown
 	Autopilot    api.AutopilotConfig // see autopilot.Settings
@@ -73,8 +73,9 @@ type Config struct {
 // Duties are the duties of a server in all its leadership terms.
 type Duties struct {
 	Config
-	census census
-	leases leases
+	census    census
+	newcomers newcomers
+	leases    leases
 
 	orphanedUpload string // the restore that was unfinished when this term began
 

@@ -303,6 +303,7 @@ func TestNewNodeHasMetadata(t *testing.T) {
 		s := withMembers{server: newServer(t)}
 		want := map[string]map[string]string{
 			"s1": {"rack": "r1"},
+			"c2": {"rack": "r2"},
 			"c1": {"consul-network-segment": "", "consul-version": "1.21.4"},
 		}
 		for name := range want {
@@ -311,8 +312,17 @@ func TestNewNodeHasMetadata(t *testing.T) {
 		}
 		duties := newDuties(s, s.state.Store())
 		duties.Node = &api.Node{Meta: want["s1"]}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
+		time.AfterFunc(time.Second, func() { // the agent of c1 stays silent
+			commit := func(r api.RegisterRequest) error { return s.Commit(ctx, fsm.RegisterType, r) }
+			if err := duties.Register(api.RegisterRequest{Node: "c2", ID: "c2", NodeMeta: want["c2"]}, commit); err != nil {
+				t.Error(err)
+			}
+			if alive, err := catalog.Alive(s.state.Store().Read(), "c2"); !alive {
+				t.Errorf("Alive(c2) after Register = false, %v, want true", err)
+			}
+		})
 		duties.Run(ctx)
 		for name, meta := range want {
 			if n, err := catalog.Find(s.state.Store().Read(), name); n == nil || !maps.Equal(n.Meta, meta) {

@@ -74,8 +74,8 @@ func (b *addressBook) tell(id, address string) {
 		b.copies = map[string]bool{}
 	}
 	b.copies[address+id] = true
-	b.log.Error("two servers have the same node ID; the second is refused. It runs on a copy of the other's data "+
-		"directory: stop it and start it with an empty one",
+	b.log.Error("two servers have the same node ID; the second is refused. If it has moved, it is accepted in a "+
+		"few seconds. If it runs on a copy of the other's data directory, stop it and start it with an empty one",
 		"id", id, "server", b.byID[id].address, "refused", address)
 }
 

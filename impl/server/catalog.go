@@ -64,8 +64,12 @@ func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 }
 
 func (s *Server) register(ctx context.Context, c *call, r api.RegisterRequest) (api.WriteResponse, error) {
-	index, _, err := s.commitAs(ctx, c, fsm.RegisterType, &r)
-	return api.WriteResponse{Index: index}, err
+	var resp api.WriteResponse
+	err := s.duties.Register(r, func(r api.RegisterRequest) (err error) {
+		resp.Index, _, err = s.commitAs(ctx, c, fsm.RegisterType, &r)
+		return err
+	})
+	return resp, err
 }
 
 // replaces reports whether all servers know RegisterRequest.Replace: their state machines must do the same.

@@ -1,0 +1,72 @@
+package leader
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/gossip"
+)
+
+// newcomerWait is how long a new member has to register itself before the leader does so without
+// its metadata.
+const newcomerWait = retryPause
+
+// newcomers are the live members that are not yet in the catalog. Only its agent knows a node's
+// metadata, and only the leader its serfHealth check; the node should appear with both.
+type newcomers struct {
+	mu     sync.Mutex
+	byName map[string]newcomer
+}
+
+type newcomer struct {
+	member api.Member
+	since  time.Time
+}
+
+// awaitNewcomers returns the members without those that still have time to register themselves.
+func (d *Duties) awaitNewcomers(members []api.Member, nodes map[string]api.Node) (rest []api.Member) {
+	d.newcomers.mu.Lock()
+	defer d.newcomers.mu.Unlock()
+	before := d.newcomers.byName
+	d.newcomers.byName = map[string]newcomer{}
+	for _, m := range members {
+		_, known := nodes[fold(m.Name)]
+		if d.Node != nil && !known && m.Status == gossip.StatusAlive && m.Name != d.NodeName {
+			since := cmp.Or(before[m.Name].since, time.Now())
+			d.newcomers.byName[m.Name] = newcomer{m, since}
+			if time.Since(since) < newcomerWait {
+				continue
+			}
+		}
+		rest = append(rest, m)
+	}
+	return rest
+}
+
+// Register passes a client's registration to commit. If it is the first one of a new member, Register
+// adds the serfHealth check.
+func (d *Duties) Register(r api.RegisterRequest, commit func(api.RegisterRequest) error) error {
+	d.newcomers.mu.Lock()
+	n, ok := d.newcomers.byName[r.Node]
+	d.newcomers.mu.Unlock()
+	if !ok || r.ID != n.member.Tags["id"] {
+		return commit(r)
+	}
+	if node, _, err := d.holder(r.Node); node != nil || err != nil {
+		return commit(r)
+	}
+	entry := d.registration(n.member)
+	r.Checks = append(slices.Clip(r.Checks), *entry.Check)
+	if err := commit(r); err != nil {
+		return err
+	}
+	if entry.Service != nil {
+		d.MembersChanged(d.Server.Members()) // the client may lack the right to add a server's service
+	} else {
+		d.Logger.Info("member joined, marking health alive", "member", r.Node)
+	}
+	return nil
+}
