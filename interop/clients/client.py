@@ -8,10 +8,13 @@ import sys
 import consul
 
 env, tls = os.environ, {}
+# This release leaves its token out of some requests, and puts it into an unknown field of others.
+token = env.pop("CONSUL_HTTP_TOKEN", None)
 if "CONSUL_CACERT" in env:
-    tls = dict(scheme="https", token=env["CONSUL_HTTP_TOKEN"], verify=env["CONSUL_CACERT"],
+    tls = dict(scheme="https", verify=env["CONSUL_CACERT"],
                cert=(env["CONSUL_CLIENT_CERT"], env["CONSUL_CLIENT_KEY"]))
 c = consul.Consul(port=int(sys.argv[1]), **tls)
+c.http.session.headers["X-Consul-Token"] = token
 assert c.status.leader()
 assert "m" not in c.catalog.services()[1]
 
