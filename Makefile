@@ -36,6 +36,7 @@ interop:
 	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ ! -d /run/systemd/system ] && ! dpkg -s $(INTEROP) >/dev/null 2>&1; then \
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $(INTEROP); fi
 	go test -tags interop -count 1 -timeout 30m -v ./interop
+	go test -tags interop -count 1 -timeout 30m -v -run 'Dig|Unbound|Template|Prometheus|HAProxy|Patroni|Python|JavaScript' ./interop -secure
 
 # The own tests of Consul's Go client, copied from the module cache and run unmodified
 # against the agent under the name of consul. interop/suite.txt lists those that are out of

@@ -21,6 +21,7 @@ func TestAgentHasTheFlags(t *testing.T) {
 		"linux/usr/lib/systemd/system/tribune.service": `agent -([\w-]+)`,
 		"macos/tribune.plist":                          `<string>-([\w-]+)`,
 		"kubernetes/tribune.yaml":                      `- -([\w-]+)`,
+		"kubernetes/secure/tribune.yaml":               `- -([\w-]+)`,
 		"container/entrypoint":                         `[" ]-([a-z][\w-]*)=["$]`,
 		"container/Dockerfile":                         `"-([a-z][\w-]*)"`,
 	} {
