@@ -110,6 +110,15 @@ func (v *visitor) setCheck(service, status, output string) {
 		"Check": {"CheckID": %[1]q, "ServiceID": %[1]q, "Status": %q, "Output": %q}}`, service, status, output), 200)
 }
 
+func (v *visitor) createSession() (id string) {
+	v.Helper()
+	var session api.Session
+	if err := json.Unmarshal([]byte(v.expect("PUT", "/v1/session/create", "", 200).body), &session); err != nil {
+		v.Fatal(err)
+	}
+	return session.ID
+}
+
 func TestUIProblemsAndSearch(t *testing.T) {
 	withVisitor(t, func(v *visitor) {
 		v.open("/", "Everything is passing")
@@ -295,15 +304,12 @@ func TestUIStream(t *testing.T) {
 
 func TestUIStreamOfLocks(t *testing.T) {
 	withVisitor(t, func(v *visitor) {
-		var session api.Session
-		if err := json.Unmarshal([]byte(v.expect("PUT", "/v1/session/create", "", 200).body), &session); err != nil {
-			v.Fatal(err)
-		}
+		session := v.createSession()
 		next, stop := v.follow("/ui/dc1/sessions")
 		defer stop()
 		next("no locks")
 		time.Sleep(2 * time.Second)
-		v.expect("PUT", "/v1/kv/jobs/leader?acquire="+session.ID, "", 200)
+		v.expect("PUT", "/v1/kv/jobs/leader?acquire="+session, "", 200)
 		next("jobs/leader")
 		time.Sleep(2 * time.Second)
 		v.expect("DELETE", "/v1/kv/jobs?recurse", "", 200)
@@ -338,5 +344,27 @@ func TestUIDuringOutage(t *testing.T) {
 		next("The request failed")
 		time.Sleep(time.Minute)
 		v.open("/ui/dc1/cluster", "incomplete", "failed", "m1")
+	})
+}
+
+func TestUIObeysKeyListPolicy(t *testing.T) {
+	const management, limited = "11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"
+	withVisitor(t, func(v *visitor) {
+		v.header.Set("X-Consul-Token", management)
+		session := v.createSession()
+		v.expect("PUT", "/v1/kv/listable?acquire="+session, "", 200)
+		v.expect("PUT", "/v1/kv/readable?acquire="+session, "", 200)
+		v.expect("PUT", "/v1/acl/policy", fmt.Sprintf(`{"Name": "p", "Rules": %q}`,
+			`session_prefix "" { policy = "read" } key_prefix "l" { policy = "list" } key_prefix "r" { policy = "read" }`), 200)
+		v.expect("PUT", "/v1/acl/token", `{"SecretID": "`+limited+`", "Policies": [{"Name": "p"}]}`, 200)
+		v.open("/ui/dc1/sessions", "listable", "readable") // as behind a proxy that sets the token
+
+		form := v.open("/ui/dc1/sign-in").form("secret", limited, "next", "/ui/dc1/sessions")
+		if page := v.expect("POST", "/ui/dc1/sign-in", form, 200, "listable"); strings.Contains(page.body, "readable") {
+			v.Errorf("the page of sessions names a key that the token may not list:\n%s", page.body)
+		}
+	}, func(c *config.Config) {
+		c.ACL.Enabled, c.ACL.DefaultPolicy, c.ACL.KeyListPolicy = true, "deny", true
+		c.ACL.Tokens.InitialManagement = management
 	})
 }

@@ -20,8 +20,12 @@ func summarize[Item any](
 			defer func() { <-s.lists }()
 			hidden := false
 			readable := func(resource acl.Resource) func(string) bool {
+				need := acl.Read
+				if resource == acl.Key && s.config.ACL.KeyListPolicy {
+					need = acl.List // the locks of a session are a list of keys
+				}
 				return func(name string) bool {
-					ok := c.rights.Allows(resource, acl.Read, name)
+					ok := c.rights.Allows(resource, need, name)
 					hidden = hidden || !ok
 					return ok
 				}

@@ -74,6 +74,7 @@ func (c *Cluster) AddAgent(i int, commands func(context.Context, host.Command) (
 func (c *Cluster) settings(name string) *config.Config {
 	s := config.Default()
 	s.NodeName = name
+	s.UI.Enabled = c.Plan.Scenario.Workload.Groups[spec.Viewers] > 0
 	s.DataDir = "/data"
 	s.ClientAddr = "0.0.0.0"
 	s.LogLevel = "trace" // the world filters the log

@@ -64,6 +64,7 @@ func All() []Mutant {
 		missedFlip(),
 		tombstonesNotKept(),
 		dnsIncludesCritical(),
+		uiIgnoresNode(),
 		dnsOfAnyAge(),
 		queryIncludesCritical(),
 		blindCAS(),

@@ -38,4 +38,5 @@ const (
 	Tellers    = "tellers"    // use transactions
 	Restorers  = "restorers"  // of snapshots; they exclude all other groups
 	Renamers   = "renamers"   // of nodes in the catalog
+	Viewers    = "viewers"    // of the web UI
 )

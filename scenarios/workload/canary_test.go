@@ -35,7 +35,7 @@ const (
 // canaries are violations of invariants, by name.
 func canaries() map[string]func(*run) {
 	all := map[string]func(*run){}
-	for _, some := range []map[string]func(*run){clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(),
+	for _, some := range []map[string]func(*run){clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(), viewerCanaries(),
 		serviceCanaries(), dnsCanaries(), wanCanaries(), backupCanaries(), tenantCanaries(), encryptionCanaries()} {
 		maps.Copy(all, some)
 	}

@@ -18,6 +18,7 @@
 //   - watches.go: blocking queries (watcher.go) for a key (watch_key.go), a prefix (watch_prefix.go)
 //     and health checks (watch_health.go).
 //   - events.go: user events.
+//   - viewers.go: the first page of the web UI.
 //   - programs.go: Lock, Semaphore, watch plans and TTL updates of Consul's client.
 //   - wan.go: requests between datacenters; wan_failover.go: prepared queries; wan_faults.go: what they may expect.
 //   - encryption.go: the roll-out of encryption; encryption_keys.go and encryption_certs.go: rotation and reloads.
@@ -69,6 +70,7 @@ func table() []row {
 		{new: newSavers, groups: []Group{saversGroup}, invariants: saversInvariants},
 		{new: newRecoverers, groups: []Group{recoverersGroup}, invariants: recoverersInvariants},
 		{new: newRestorers, groups: []Group{restorersGroup}, invariants: restorersInvariants},
+		{new: newViewers, groups: []Group{viewersGroup}, invariants: viewersInvariants, working: true},
 	}
 }
 

@@ -54,7 +54,7 @@ func (h *Handler) respond(w http.ResponseWriter, v *visit, page view) {
 func (h *Handler) render(v *visit, page view) (string, error) {
 	var b strings.Builder
 	for _, name := range []string{"header", page.template, "footer"} {
-		if err := h.templates.ExecuteTemplate(&b, name, scope{v, page}); err != nil {
+		if err := templates().ExecuteTemplate(&b, name, scope{v, page}); err != nil {
 			h.config.Logger.Error("could not render a page", "url", v.Path(), "error", err)
 			return "", fmt.Errorf("render the page: %w", err)
 		}

@@ -18,10 +18,17 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
+	"sync"
 )
 
 //go:embed templates assets
 var files embed.FS
+
+// templates are parsed for the first page, since they take 400 kB and most agents never get a visitor.
+// They hold nothing of any agent.
+var templates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(templateFuncs()).ParseFS(files, "templates/*.html"))
+})
 
 // Config holds the dependencies and settings of the UI.
 type Config struct {
@@ -42,15 +49,13 @@ const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 
 
 // Handler serves the UI.
 type Handler struct {
-	config    Config
-	templates *template.Template
-	mux       *http.ServeMux
+	config Config
+	mux    *http.ServeMux
 }
 
 // New returns the handler of the UI.
 func New(c Config) *Handler {
 	h := &Handler{config: c, mux: http.NewServeMux()}
-	h.templates = template.Must(template.New("").Funcs(templateFuncs()).ParseFS(files, "templates/*.html"))
 	h.mux.Handle("GET /{$}", h.moved(""))
 	for _, r := range h.routes() {
 		method, path, _ := strings.Cut(r.pattern, " ")

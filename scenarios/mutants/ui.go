@@ -1,0 +1,20 @@
+package mutants
+
+import "tribune/sim/overlay"
+
+func uiIgnoresNode() Mutant {
+	return Mutant{
+		Name:     "ui-ignores-node",
+		Area:     "web UI",
+		Bug:      "the UI shows an instance as healthy although its node fails",
+		Scenario: "web-ui.yaml",
+		MaxSeeds: 3,
+		Patches: []overlay.Patch{{
+			Name: "ui-ignores-node",
+			Why:  "the page is green while DNS returns nothing",
+			File: "tribune/impl/internal/overview/model.go",
+			Old:  "status := health.Worse(n.status, own.Status)",
+			New:  "status := own.Status",
+		}},
+	}
+}

@@ -1,0 +1,9 @@
+about: >
+  Clients keep the first page of the web UI open on client agents and change health checks, while
+  leaders die and the network splits. Each update of a page agrees with the health API.
+topology: {servers: 3, agents: 2, clients: 1}
+workload: {rate: 1, viewers: 3, via: agents}
+duration: 60s
+faults:
+  - {kind: kill, target: leader, at: 15s, every: 30s, for: 6s, jitter: 5s}
+  - {kind: partition, shape: halves, at: 30s, for: 8s}

@@ -1,0 +1,182 @@
+package workload
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim"
+	"tribune/sim/trace"
+)
+
+var viewersGroup = Group{
+	Key: spec.Viewers, Nodes: "ui", Most: 1,
+	Does: "change the checks of a node each while they have the first page of the web UI open",
+}
+
+var viewersInvariants = []verdict.Invariant{{
+	Names: "page agrees with health, page is live",
+	Means: "the first page of the UI shows the problems that `/v1/health/service` has for the same state; " +
+		"after the faults, an open page shows a change",
+	Source: "docs/ui.md",
+}}
+
+const (
+	viewEvery   = 4 * time.Second
+	viewTimeout = 10 * time.Second // of one turn
+	liveLimit   = 2 * time.Minute  // for one turn to succeed in the healed cluster
+)
+
+// viewers is the workload of clients that watch the web UI.
+//
+// A page may lag behind the catalog, so each write also puts a version into the output of all its
+// checks, one of which never passes. A page is compared only with the health of the same version.
+type viewers struct {
+	*shared
+	plain
+	nodes   []*sim.Node
+	updated map[string]bool // the clients whose open page has shown their write
+}
+
+func newViewers(s *shared) Workload {
+	return &viewers{shared: s, nodes: s.addGroup(viewersGroup), updated: map[string]bool{}}
+}
+
+// Start implements Workload.
+func (w *viewers) Start() []*sim.Node {
+	return w.start(w.nodes, 0, func(ctx context.Context, c *client) {
+		c.repeat(ctx, viewEvery, func(ctx context.Context) {
+			c.at = c.draws.IntN(len(c.servers))
+			err := viewer{c}.turn(ctx)
+			c.World.Recordf(trace.Op, c.name, c.agents[c.at], "watch a change on the first page: %v", err)
+			if err == nil {
+				w.updated[c.name] = true
+			}
+		})
+	})
+}
+
+// Settle implements Workload.
+func (w *viewers) Settle(*verdict.Recovered) {
+	clear(w.updated)
+	w.expectUpdates(liveLimit)
+}
+
+func (w *viewers) expectUpdates(limit time.Duration) {
+	if !w.Until(limit, func() (bool, string) { return len(w.updated) == len(w.nodes), "" }).OK {
+		w.World.Violate("page is live", "the open pages of %d of %d viewers showed a change within %v",
+			len(w.updated), len(w.nodes), limit)
+	}
+}
+
+// viewer owns a node without an agent, with one service.
+type viewer struct{ *client }
+
+func (v viewer) node() string    { return externalNode + "-" + v.name }
+func (v viewer) service() string { return v.node() + "-service" }
+
+// turn opens the page, changes the checks, and waits for the update.
+func (v viewer) turn(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
+	defer cancel()
+	resp, err := v.openPage(ctx)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+
+	version := "(" + v.value() + ")"
+	if err := v.register(ctx, version); err != nil {
+		return err
+	}
+	q := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
+	found, _, err := v.servers[v.at].Health().Service(v.service(), "", false, q)
+	if err != nil {
+		return err
+	}
+	if len(found) != 1 || len(found[0].Checks) == 0 || found[0].Checks[0].Output != version {
+		return fmt.Errorf("%s was overwritten", version) // by a delayed write
+	}
+	for events := bufio.NewReader(resp.Body); ; {
+		page, err := readEvent(events)
+		if err != nil {
+			return err
+		}
+		if strings.Contains(page, version) {
+			v.compare(page, found[0].Checks)
+			return nil
+		}
+	}
+}
+
+// openPage returns when the agent has rendered the page, so that later changes arrive as updates.
+func (v viewer) openPage(ctx context.Context) (*http.Response, error) {
+	filter := url.QueryEscape(fmt.Sprintf("Node == %q", v.node()))
+	target := fmt.Sprintf("http://%s:%d/ui/dc1/?filter=%s", v.agents[v.at], httpPort, filter)
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
+	if err != nil {
+		return nil, err
+	}
+	r.Header.Set("Accept", "text/event-stream")
+	return (&http.Transport{DisableKeepAlives: true}).RoundTrip(r)
+}
+
+// readEvent reads a server-sent event.
+func readEvent(r *bufio.Reader) (string, error) {
+	var event strings.Builder
+	for {
+		line, err := r.ReadString('\n')
+		if err != nil || line == "\n" {
+			return event.String(), err
+		}
+		event.WriteString(line)
+	}
+}
+
+func (v viewer) register(ctx context.Context, version string) error {
+	statuses := []string{api.HealthCritical, api.HealthWarning, api.HealthPassing}
+	checks := api.HealthChecks{{CheckID: "node"}, {CheckID: "service", ServiceID: v.service()}}
+	for _, c := range checks {
+		c.Status, c.Output = statuses[v.draws.IntN(len(statuses))], version
+	}
+	checks[v.draws.IntN(len(checks))].Status = statuses[v.draws.IntN(2)]
+	_, err := v.servers[v.at].Catalog().Register(&api.CatalogRegistration{
+		Node: v.node(), Address: "10.1.0.2", Service: &api.AgentService{Service: v.service()}, Checks: checks,
+	}, (&api.WriteOptions{}).WithContext(ctx))
+	return err
+}
+
+// problemHeading matches the status and the name of a problem on the page.
+var problemHeading = regexp.MustCompile(`(?s)<article .*?"status (\w+)".*?<h2>.*?>(.*?)</a>`)
+
+// compare checks a page against the checks of the instance, judged by Consul's client.
+func (v viewer) compare(page string, checks api.HealthChecks) {
+	status := checks.AggregatedStatus()
+	got, want := map[string]string{}, map[string]string{}
+	for _, m := range problemHeading.FindAllStringSubmatch(page, -1) {
+		got[m[2]] = m[1]
+	}
+	for _, c := range checks {
+		switch {
+		case c.Status == api.HealthPassing:
+		case c.ServiceID == "":
+			want[v.node()] = c.Status
+		default:
+			want[v.service()] = status
+		}
+	}
+	if down := strings.Contains(page, ">down<"); !maps.Equal(got, want) || down != (status == api.HealthCritical) {
+		v.World.Violate("page agrees with health", "the page shows %v, service down: %t; health has %v, instance %s",
+			got, down, want, status)
+	}
+}
