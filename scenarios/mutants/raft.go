@@ -105,8 +105,8 @@ func shrinkingGroup() Mutant {
 			Name: "shrinking-group",
 			Why:  "a minority of the original servers continues alone",
 			File: "tribune/impl/leader/plan.go",
-			Old:  "want.expect >= 3 && voters > max(want.expect, want.least):",
-			New:  "want.expect >= 3:",
+			Old:  "want.expect > 0 && voters > max(want.expect, want.least):",
+			New:  "want.expect > 0:",
 		}},
 	}
 }
