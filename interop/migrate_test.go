@@ -6,9 +6,11 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,7 +40,7 @@ func TestMigrateFromConsulAndBack(t *testing.T) {
 	target := startCluster(t, settings, settings).client
 	t.Setenv("CONSUL_HTTP_ADDR", target.address())
 
-	want := addData(t, consul, "first")
+	want := addData(t, consul, from, "first")
 	for _, step := range []string{"check", "load", "compare"} {
 		t.Logf("tribune migrate %s:\n%s", step, output(t, ".", tribune, "migrate", step, from))
 	}
@@ -46,7 +48,7 @@ func TestMigrateFromConsulAndBack(t *testing.T) {
 		t.Errorf("data after the migration (-Consul +Tribune):\n%s", diff)
 	}
 
-	want = addData(t, target.Client, "second")
+	want = addData(t, target.Client, "http://"+target.address(), "second")
 	file := filepath.Join(t.TempDir(), "back.snap")
 	output(t, ".", tribune, "snapshot", "save", file)
 	output(t, ".", program, "snapshot", "restore", "-http-addr", from, file)
@@ -63,8 +65,8 @@ type migratedData struct {
 	Proxies  []*api.CatalogService
 }
 
-// addData adds one item of each kind, and returns all data.
-func addData(t *testing.T, c *api.Client, name string) migratedData {
+// addData adds one item of each kind at the agent with the URL base, and returns all data.
+func addData(t *testing.T, c *api.Client, base, name string) migratedData {
 	t.Helper()
 	eventually(t, "register a node", func() error {
 		_, err := c.Catalog().Register(&api.CatalogRegistration{Node: name, Address: "127.0.0.9", Service: &api.AgentService{
@@ -76,13 +78,18 @@ func addData(t *testing.T, c *api.Client, name string) migratedData {
 		}}, nil)
 		return err
 	})
+	// Older releases of Consul refuse some fields of the client's types.
 	var session struct{ ID string }
 	_, err := c.Raw().Write("/v1/session/create", map[string]any{"Node": name, "Checks": []string{}, "NodeChecks": []string{}}, &session, nil)
 	ok(t, err)
 	_, _, err = c.KV().Acquire(&api.KVPair{Key: name, Value: []byte{0, 0xff}, Flags: math.MaxUint64, Session: session.ID}, nil)
 	ok(t, err)
-	_, _, err = c.PreparedQuery().Create(&api.PreparedQueryDefinition{Name: name, Service: api.ServiceQuery{Service: "web"}}, nil)
+	query := fmt.Sprintf(`{"Name": %q, "Service": {"Service": "web"}}`, name)
+	resp, err := http.Post(base+"/v1/query?token=root", "application/json", strings.NewReader(query))
 	ok(t, err)
+	if resp.Body.Close(); resp.StatusCode != http.StatusOK {
+		t.Fatalf("POST /v1/query: %s", resp.Status)
+	}
 	link := []*api.ACLLink{{Name: name}}
 	_, _, err = c.ACL().PolicyCreate(&api.ACLPolicy{Name: name, Rules: `key_prefix "" { policy = "read" }`}, nil)
 	ok(t, err)

@@ -1,3 +1,5 @@
+//go:build unix
+
 package agent_test
 
 import (
@@ -8,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/metrics"
+	"syscall"
 	"testing"
 	"time"
 
@@ -28,6 +31,7 @@ func BenchmarkSnapshot(b *testing.B) {
 			growth := float64(allocated()-before) / float64(live)
 
 			b.Run("save", func(b *testing.B) {
+				defer reportCPU(b, cpuTime(b))
 				stop := server.keepWriting(b)
 				for b.Loop() {
 					server.save(b, file)
@@ -37,6 +41,7 @@ func BenchmarkSnapshot(b *testing.B) {
 				b.ReportMetric(float64(live)/1e6, "heap-MB")
 			})
 			b.Run("restore", func(b *testing.B) {
+				defer reportCPU(b, cpuTime(b))
 				for b.Loop() {
 					f, err := os.Open(file)
 					if err == nil {
@@ -108,4 +113,16 @@ func allocated() uint64 {
 	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 	metrics.Read(sample)
 	return sample[0].Value.Uint64()
+}
+
+func cpuTime(b *testing.B) time.Duration {
+	var usage syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+func reportCPU(b *testing.B, before time.Duration) {
+	b.ReportMetric((cpuTime(b)-before).Seconds()/float64(b.N), "cpu-s/op")
 }

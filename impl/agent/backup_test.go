@@ -340,3 +340,23 @@ func TestRestoreWithACLs(t *testing.T) {
 		s.lacks(consulReader, "GET /v1/kv/secret", `'key:read' on "secret"`)
 	})
 }
+
+func TestGraceSuspendsOnlyRestoredSessions(t *testing.T) {
+	inWorld(t, func(w world) {
+		m := w.machine(1)
+		a := m.start()
+		defer w.close(a)
+		m.ready(a)
+		time.Sleep(time.Second) // the leader registers its node
+		m.ask(a, "PUT", "/v1/session/create", `{"Name": "restored", "TTL": "10s"}`)
+		m.wantCommand("snapshot save /a.snap", 0)
+		m.wantCommand("snapshot restore -grace 1m /a.snap", 0)
+		m.ask(a, "PUT", "/v1/session/create", `{"Name": "new", "TTL": "10s"}`)
+		for i, want := range []int{2, 1, 0} {
+			if got, _, err := m.client(a).Session().List(nil); len(got) != want || err != nil {
+				w.Errorf("after %d minutes: %d sessions, %v; want %d", i, len(got), err, want)
+			}
+			time.Sleep(time.Minute)
+		}
+	})
+}

@@ -6,8 +6,11 @@ import (
 	"slices"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"tribune/impl/api"
+	"tribune/impl/fault"
 )
 
 // Stream is the response to a request that transfers more data than fit in a message. Opening a
@@ -56,6 +59,9 @@ func (s *Stream) open(ctx context.Context, conn *grpc.ClientConn, method string,
 	}
 	if err != nil {
 		release()
+		if status.Code(err) == codes.Unimplemented {
+			return fault.New(fault.Internal, "a server runs an older release, upgrade it first: %w", fromWire(err, false))
+		}
 		return fromWire(err, false)
 	}
 	s.Run = func(ctx context.Context, in io.Reader, out io.Writer) error {

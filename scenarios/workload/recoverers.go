@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -121,11 +122,22 @@ func (r recoverer) copyDisks() (dirs []string, err error) {
 		err = errors.Join(err, os.MkdirAll(dir+"/raft/wal", 0o700), os.MkdirAll(dir+"/raft/snapshots", 0o700))
 		for _, f := range disk.Inventory() {
 			if file := strings.TrimPrefix(f.Path, "data"); file == "/node-id" || path.Dir(path.Dir(file)) == "/raft" {
-				err = errors.Join(err, os.WriteFile(dir+file, disk.Content(f.Path), 0o600))
+				err = errors.Join(err, os.WriteFile(dir+file, withoutFreeSpace(disk.Content(f.Path)), 0o600))
 			}
 		}
 	}
 	return dirs, err
+}
+
+// withoutFreeSpace cuts most of the zeros off a preallocated log segment. Copying them would take longer
+// than the rest of a run.
+func withoutFreeSpace(content []byte) []byte {
+	zeros := make([]byte, 64<<10)
+	end := len(content)
+	for bytes.HasSuffix(content[:end], zeros) {
+		end -= len(zeros)
+	}
+	return content[:min(end+len(zeros), len(content))]
 }
 
 // startRecovered runs tribune recover and starts the server that it chooses, at another address.
