@@ -81,8 +81,8 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 			high = 1.4 * c.median
 		}
 		claims = append(claims, paper.Claim{
-			Text: "serf's median error", Of: describe(c.network), Source: "baseline of serf 0.11.0's coordinate " +
-				"package, 1,000 cycles", Published: fixed(c.median),
+			Text: "serf's median error", Of: describe(c.network), Source: "our baseline of serf 0.11.0's coordinate " +
+				"package, 1,000 cycles", Published: fixed(c.median), Kind: paper.Prediction,
 			Values: r.Each(c.network+" serf", last("median")), Low: .75 * c.median, High: high,
 			Tolerance: "a quarter: seeds differ by up to a fifth on the small networks",
 		})
@@ -100,7 +100,7 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 		for _, kind := range []struct{ name, text string }{{" tribune", "all members Tribune's"},
 			{" mixed", "half of the members Tribune's"}} {
 			c := paper.Claim{
-				Text: "median error relative to serf's", Of: describe(network) + ", " + kind.text, Source: "this project",
+				Text: "median error relative to serf's", Of: describe(network) + ", " + kind.text, Kind: paper.Goal,
 				Published: published,
 				Values:    ratio(r.Each(network+kind.name, last("median")), r.Each(network+" serf", last("median"))), High: high,
 				Tolerance: reason,
@@ -121,26 +121,26 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 	return append(claims, paper.Claim{
 		Text: "median error among serf's members after half of the members became Tribune's, relative to before, " +
 			"unsteady paths",
-		Source: "this project", Published: "at most 1",
+		Kind: paper.Goal, Published: "at most 1",
 		Values: ratio(r.Each("unsteady mixed", last("median")), r.Each("unsteady serf", last("median"))), High: 1.05,
 		Tolerance: "equal but for serf's own random numbers",
 	}, paper.Claim{
-		Text:   "median error after 300 s relative to serf's, over a simulated network, " + describe("gcp"),
-		Source: "this project", Published: "at most 0.70",
+		Text: "median error after 300 s relative to serf's, over a simulated network, " + describe("gcp"),
+		Kind: paper.Goal, Published: "at most 0.70",
 		Values: ratio(r.Each("live gcp", last("median")), r.Each("gcp serf", at("median", liveDuration))), High: .7,
 		Tolerance: "the same estimator, with the agents' gossip and memberlist's probes",
 	}, paper.Claim{
-		Text: "error with 25 % of the probes lost, relative to none lost, Tribune", Source: "this project",
+		Text: "error with 25 % of the probes lost, relative to none lost, Tribune", Kind: paper.Goal,
 		Published: "about 1",
 		Values:    ratio(r.Each("loss tribune", last("median")), r.Each("gcp tribune", last("median"))), High: 1.6,
 		Tolerance: "fewer probes are the only effect",
 	}, paper.Claim{
-		Text: "error among honest members with 5 % that tell random coordinates, relative to serf's", Source: "this project",
+		Text: "error among honest members with 5 % that tell random coordinates, relative to serf's", Kind: paper.Goal,
 		Published: "below 1",
 		Values:    ratio(r.Each("lies tribune", last("median")), r.Each("lies serf", last("median"))), High: .9,
 		Tolerance: "the fit gives up on members that fit nowhere",
 	}, paper.Claim{
-		Text: "error 100 cycles after paths became 50 ms longer, relative to serf's", Source: "this project",
+		Text: "error 100 cycles after paths became 50 ms longer, relative to serf's", Kind: paper.Goal,
 		Published: "at most 1",
 		Values:    ratio(r.Each("step tribune", at("median", 500)), r.Each("step serf", at("median", 500))), High: 1,
 		Tolerance: "no worse than serf",

@@ -131,8 +131,8 @@ func (c comparison) claims() (claims []paper.Claim) {
 	cause, shown := c.crowdedOut()
 	claims = append(claims, paper.Claim{
 		Text: "time until 99 % know an event", Of: c.name(), Source: "exact model of memberlist's gossip",
-		Published: fmt.Sprintf("%.2f s", expected),
-		Values:    c.measured("99"), Format: "%.2f s", Low: expected * .85, High: expected * 1.15,
+		Published: fmt.Sprintf("%.2f s", expected), Kind: paper.Prediction,
+		Values: c.measured("99"), Format: "%.2f s", Low: expected * .85, High: expected * 1.15,
 		Tolerance:   "the model leaves out the latency of the network, and messages about suspects",
 		Explanation: cause, Shown: shown,
 	})
@@ -222,7 +222,7 @@ func relayClaim(all []comparison) paper.Claim {
 	}
 	return paper.Claim{
 		Text:   fmt.Sprintf("time until 99 %% know an event without serf, relative to serf: %d members", alone.members),
-		Source: "this project: larger pools run memberlist without serf", Published: "1",
+		Source: "larger pools run memberlist without serf", Published: "1", Kind: paper.Prediction,
 		Values: ratios, Low: .85, High: 1.15, Tolerance: "both pass on events by the same queue",
 	}
 }

@@ -62,8 +62,8 @@ func reportElections(r *Results) paper.Section {
 		slack := max(.15, 3*stat.StdErr(stat.StdDev(want, nil), float64(len(got)))) // few elections vary more
 		s.Claims = append(s.Claims, paper.Claim{
 			Text: "mean time without a leader as coded", Of: name, Source: "model of hashicorp/raft's timers",
-			Published: fmt.Sprintf("%.2f T", expected),
-			Values:    r.Each(name, each), Format: "%.2f T", Low: expected - slack, High: expected + slack,
+			Published: fmt.Sprintf("%.2f T", expected), Kind: paper.Prediction,
+			Values: r.Each(name, each), Format: "%.2f T", Low: expected - slack, High: expected + slack,
 			Tolerance: "three standard errors",
 		}, paper.Claim{
 			Text:      "mean time without a leader by the Raft paper's timers",

@@ -59,8 +59,7 @@ func lossClaims(r *Results) (claims []paper.Claim) {
 			continue
 		}
 		claims = append(claims, paper.Claim{
-			Text: "members taken for dead a member and hour", Of: l.name(), Source: "Lifeguard: few false positives where " +
-				"members are healthy", Published: "about 0",
+			Text: "members taken for dead a member and hour", Of: l.name(), Kind: paper.Goal, Published: "about 0",
 			Values: r.Each(l.name(), last("incidents")), Format: "%.2f", High: .2,
 			Tolerance: "one incident in a pool of a hundred members within three minutes",
 		})

@@ -59,7 +59,7 @@ func reportWAN(r *Results) paper.Section {
 			"The order by probes and the times come from whole agents with default settings, in regions of AWS.",
 		},
 		Claims: []paper.Claim{{
-			Text: "servers that list the truly nearest datacenter first, 10 s after the pool agrees", Source: "goal of Tribune",
+			Text: "servers that list the truly nearest datacenter first, 10 s after the pool agrees", Kind: paper.Goal,
 			Published: "95 %", Values: picked, Format: "%.0f %%", Low: 95, High: 100,
 			Tolerance: "some regions differ by less than the jitter",
 		}},

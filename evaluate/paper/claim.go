@@ -9,12 +9,30 @@ import (
 	"gonum.org/v1/gonum/stat"
 )
 
-// Claim is a published statement and the value found here.
+// Kind says where the expected value of a claim comes from.
+type Kind int
+
+// The kinds of claims. They are shown and counted apart, since only the first is independent evidence.
+const (
+	Publication Kind = iota // a paper, or a library's documentation or tests
+	Prediction              // one of this project's models or earlier measurements
+	Goal                    // what Tribune aims for
+)
+
+// String returns the heading for claims of this kind.
+func (k Kind) String() string {
+	return [...]string{"Published figures", "Predictions of our models", "Goals of Tribune"}[k]
+}
+
+// column returns the heading for their expected values.
+func (k Kind) column() string { return [...]string{"published", "predicted", "goal"}[k] }
+
+// Claim is a statement with its expected value, and the value measured here.
 type Claim struct {
 	Text      string // the statement
 	Of        string // what it is about here, if there are several claims with this text
 	Source    string
-	Published string    // the published value
+	Published string    // the expected value, whatever the Kind
 	Values    []float64 // here, one a seed
 	Format    string    // of a value, such as "%.2f s"; empty: "%.3f"
 	// The mean must lie between Low and High. Tolerance says why there. "At most High" is the text for a Low of 0
@@ -25,6 +43,7 @@ type Claim struct {
 	// the value lie elsewhere; Shown says that an experiment of the study shows it.
 	Explanation string
 	Shown       bool
+	Kind        Kind
 }
 
 // Name writes the statement and its subject.

@@ -7,6 +7,35 @@ import (
 	"text/tabwriter"
 )
 
+// claimSet holds the claims of one kind.
+type claimSet struct {
+	Kind    Kind
+	Section // has only claims
+}
+
+// byKind splits claims by their kind, and omits kinds without claims.
+func byKind(claims []Claim) (sets []claimSet) {
+	for _, k := range []Kind{Publication, Prediction, Goal} {
+		own := slices.DeleteFunc(slices.Clone(claims), func(c Claim) bool { return c.Kind != k })
+		if len(own) > 0 {
+			sets = append(sets, claimSet{k, Section{Claims: own}})
+		}
+	}
+	return sets
+}
+
+// totals returns the claims of all sections, by kind.
+func (r Report) totals() []claimSet {
+	var all []Claim
+	for _, s := range r.Sections {
+		all = append(all, s.Claims...)
+	}
+	return byKind(all)
+}
+
+// Column returns the heading of the expected values.
+func (s claimSet) Column() string { return s.Kind.column() }
+
 // statements groups the claims by their text, in the order of their first ones.
 func (s Section) statements() (groups [][]Claim) {
 	for _, c := range s.Claims {
@@ -27,7 +56,8 @@ type row struct {
 	Claim        Claim
 }
 
-func (s Section) rows() (rows []row) {
+// Rows returns the lines of the set's table.
+func (s claimSet) Rows() (rows []row) {
 	for _, group := range s.statements() {
 		first := group[0]
 		if len(group) == 1 {
@@ -64,26 +94,31 @@ func (s Section) rows() (rows []row) {
 func (s Section) claimTable() Table {
 	t := Table{
 		Name: s.Name + "-claims",
-		Head: []string{"claim", "source", "published", "here", "accepted", "verdict", "reason"},
+		Head: []string{"claim", "source", "published", "here", "accepted", "verdict", "reason", "kind"},
 	}
 	for _, c := range slices.Concat(s.statements()...) {
 		t.Rows = append(t.Rows, []string{
-			c.Name(), c.Source, c.Published, c.Here(), c.Accepted(), string(c.Verdict()), c.Reason(),
+			c.Name(), c.Source, c.Published, c.Here(), c.Accepted(), string(c.Verdict()), c.Reason(), c.Kind.column(),
 		})
 	}
 	return t
 }
 
-// PrintClaims writes one line for each claim.
+// PrintClaims writes one line for each claim, and the totals of each kind.
 func (r Report) PrintClaims(to io.Writer) error {
 	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	for _, s := range r.Sections {
 		fmt.Fprintf(w, "%s\n", s.Title)
-		fmt.Fprintf(w, "  \tclaim\tpublished\there [95 %%]\taccepted\n")
-		for _, c := range slices.Concat(s.statements()...) {
-			fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\n", c.Verdict(), c.Name(), c.Published, c.Here(), c.Accepted())
+		for _, set := range byKind(s.Claims) {
+			fmt.Fprintf(w, "  \t%s\t%s\tmeasured [95 %%]\taccepted\n", set.Kind, set.Column())
+			for _, c := range slices.Concat(set.statements()...) {
+				fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\n", c.Verdict(), c.Name(), c.Published, c.Here(), c.Accepted())
+			}
 		}
 		fmt.Fprintln(w)
+	}
+	for _, set := range r.totals() {
+		fmt.Fprintf(w, "%s:\t%d of %d hold, %d explained\n", set.Kind, set.Count(Holds), len(set.Claims), set.Count(Explained))
 	}
 	return w.Flush()
 }

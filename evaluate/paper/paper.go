@@ -1,9 +1,9 @@
 // Package paper writes measurements as a page that reads like the evaluation section of a paper:
-// method, claims with verdicts, figures, tables and limits. It is complete in one HTML file; each
+// figures, method, claims with verdicts, tables and limits. It is complete in one HTML file; each
 // figure is also an SVG file and each table a CSV file.
 //
 //   - paper.go, page.html: the page; figure.go, ratios.go: its plots.
-//   - claim.go: published statements, confidence intervals, verdicts; claims.go: tables of them.
+//   - claim.go: claims, confidence intervals, verdicts; claims.go: tables of them.
 package paper
 
 import (
@@ -50,7 +50,7 @@ var page string
 type renderedSection struct {
 	Section
 	Images []template.HTML // of the figures, in their order
-	Rows   []row           // of the table of claims
+	Sets   []claimSet
 }
 
 // Write writes the report into a folder: index.html, an SVG file for each figure and a CSV file for
@@ -63,9 +63,8 @@ func (r Report) Write(dir string) error {
 		return os.WriteFile(filepath.Join(dir, name), content, 0o644)
 	}
 	var sections []renderedSection
-	claimed := false
 	for _, s := range r.Sections {
-		d := renderedSection{Section: s, Rows: s.rows()}
+		d := renderedSection{Section: s, Sets: byKind(s.Claims)}
 		for _, f := range s.Figures {
 			image, err := f.SVG()
 			if err != nil {
@@ -78,7 +77,6 @@ func (r Report) Write(dir string) error {
 		}
 		tables := s.Tables
 		if len(s.Claims) > 0 {
-			claimed = true
 			tables = append([]Table{s.claimTable()}, tables...)
 		}
 		for _, t := range tables {
@@ -97,7 +95,12 @@ func (r Report) Write(dir string) error {
 		return err
 	}
 	var b strings.Builder
-	if err := t.Execute(&b, map[string]any{"Report": r, "Sections": sections, "Claimed": claimed}); err != nil {
+	data := struct {
+		Report   Report
+		Sections []renderedSection
+		Totals   []claimSet
+	}{r, sections, r.totals()}
+	if err := t.Execute(&b, data); err != nil {
 		return err
 	}
 	return save("index.html", []byte(b.String()))

@@ -88,3 +88,34 @@ func TestReport(t *testing.T) {
 		}
 	}
 }
+
+func TestKindsAreCountedApart(t *testing.T) {
+	claim := func(k paper.Kind, value float64) paper.Claim {
+		return paper.Claim{Text: "speed", Kind: k, Values: []float64{value}, High: 1}
+	}
+	r := paper.Report{Sections: []paper.Section{
+		{Name: "a", Claims: []paper.Claim{claim(paper.Goal, 1), claim(paper.Publication, 2)}},
+		{Name: "b", Claims: []paper.Claim{claim(paper.Goal, 1)}},
+	}}
+	var printed strings.Builder
+	if err := r.PrintClaims(&printed); err != nil {
+		t.Fatal(err)
+	}
+	want := "Published figures:  0 of 1 hold, 0 explained\nGoals of Tribune:   2 of 2 hold, 0 explained\n"
+	if !strings.HasSuffix(printed.String(), want) {
+		t.Errorf("PrintClaims wrote\n%s\nwant it to end with\n%s", &printed, want)
+	}
+	dir := t.TempDir()
+	if err := r.Write(dir); err != nil {
+		t.Fatal(err)
+	}
+	page, err := os.ReadFile(filepath.Join(dir, "index.html"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"Published figures<td>0<td>0<td>1", "Goals of Tribune<td>2<td>0<td>0", "<th>goal"} {
+		if !strings.Contains(string(page), want) {
+			t.Errorf("index.html lacks %q", want)
+		}
+	}
+}
