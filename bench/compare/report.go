@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"html/template"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -42,6 +43,12 @@ func (s *study) competitors() (names []string) {
 		}
 	}
 	return names
+}
+
+// withVersion appends a system's version number to its name.
+func (s *study) withVersion(name string) string {
+	i := slices.IndexFunc(s.systems, func(one system) bool { return one.name() == name })
+	return strings.TrimSpace(name + " " + regexp.MustCompile(`\d+(\.\d+)+`).FindString(s.versions[i]))
 }
 
 // compared are the metrics with ratios.
@@ -98,7 +105,7 @@ func (s *study) comparison() paper.Section {
 			X: "how many times better Tribune is", Caption: "Points on the right of the line are better for Tribune.",
 		}
 		for k, other := range s.competitors() {
-			metrics[i].Lines = append(metrics[i].Lines, paper.Line{Name: "compared with " + other, Colour: k})
+			metrics[i].Lines = append(metrics[i].Lines, paper.Line{Name: "compared with " + s.withVersion(other), Colour: k})
 		}
 	}
 	for _, op := range s.selectedOperations() {
