@@ -83,3 +83,20 @@ func TestSyncedNotesAreNeverLost(t *testing.T) {
 		t.Errorf("Find(synced) = %v, %v; want no finding", f, err)
 	}
 }
+
+func TestRegression(t *testing.T) {
+	c, err := harness.Load("testdata/power.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for system, wantLoss := range map[string]bool{"notes": true, "synced": false} {
+		c.System = system
+		r, err := systems().Run(t.Context(), c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if lost := r.Problem != ""; lost != wantLoss {
+			t.Errorf("Run(%s): problem %q, want a lost note: %t", system, r.Problem, wantLoss)
+		}
+	}
+}

@@ -1,0 +1,6 @@
+system: notes
+seed: 2
+clients: 1
+duration: 6s
+faults:
+  - {kind: power, at: 5s, for: 10ms, target: b}
