@@ -87,7 +87,8 @@ func TestCoordinateSpellings(t *testing.T) {
 			{"GET", "/v1/coordinate/nodes?segment=", "", 200, "[]"},
 			{"GET", "/v1/coordinate/node/none", "", 404, ""},
 			{"GET", "/v1/coordinate/node/", "", 400, "Missing node name"},
-			{"GET", "/v1/coordinate/datacenters", "", 200, `[{"Datacenter":"dc1","AreaID":"wan","Coordinates":[]}]`},
+			{"GET", "/v1/coordinate/datacenters", "", 200, `[{"Datacenter":"dc1","AreaID":"wan","Coordinates":[` +
+				`{"Node":"m1","Segment":"","Coord":{"Vec":[0,0,0,0,0,0,0,0],"Error":1.5,"Adjustment":0,"Height":0.00001}}]}]`},
 			{"PUT", "/v1/coordinate/update", "{", 400, "Request decode failed: unexpected EOF"},
 			{"PUT", "/v1/coordinate/update", `{"Node": "m1"}`, 500, "invalid coordinate"},
 			{"PUT", "/v1/coordinate/update", `{"Node": "m1", "Coord": {"Vec": [1, 2]}}`, 500, "incompatible coordinate"},

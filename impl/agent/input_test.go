@@ -253,6 +253,7 @@ func operatorInputs() []input {
 		{"DELETE /v1/operator/raft/peer?id=a", "", 500, `id "a" was not found in the Raft configuration`},
 		{"POST /v1/operator/raft/transfer-leader", "", 500, "cannot find peer"},
 		{"POST /v1/operator/raft/transfer-leader?id=a", "", 500, "Could not find address for server id a"},
+		{"GET /v1/snapshot?stale&consistent", "", 400, "Cannot specify"},
 		{"PUT /v1/snapshot", "", 500, "failed to decompress snapshot"},
 	}
 	for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
