@@ -84,7 +84,7 @@ func TestSignalsAndLeave(t *testing.T) {
 					"Node name: 's1'\n", "Datacenter: 'dc1' (Segment: '<all>')\n", "Version: '" + agent.Version +
 						"' (Consul v" + api.ConsulVersion + ")\n",
 					"Server: true (Bootstrap: true)\n", "settings without effect in this version: raft_prevote_disabled",
-					"Client Addr: [127.0.0.1] (HTTP: 8500, DNS: 8600)\n", "Cluster Addr: 10.0.0.1 (Server: 8300, LAN: 8301)\n",
+					"Client Addr: [127.0.0.1] (HTTP: 8500, DNS: 8600)\n", "Cluster Addr: 10.0.0.1 (Server: 8300, LAN: 8301, WAN: 8302)\n",
 				} {
 					if !strings.Contains(out, want) {
 						t.Errorf("%s\nwithout %s", out, want)

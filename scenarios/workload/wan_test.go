@@ -34,15 +34,15 @@ func failoverTo(log faultLog, answer string) func(*run) {
 
 func wanCanaries() map[string]func(*run) {
 	return map[string]func(*run){
-		"remote write applied twice": func(r *run) {
+		"remote write at most once": func(r *run) {
 			(&wan{shared: r.shared}).checkWrittenOnce(api.KVPairs{{Key: "once/1", CreateIndex: 7, ModifyIndex: 8}})
 		},
-		"local failure during a WAN fault": failedRequest(cutLink(0), 0, 21*second, 0),
-		"hang on a dead link":              failedRequest(cutLink(0), 1, 30*second, 5*second),
-		"failure on a healed link":         failedRequest(cutLink(30*second), 1, 41*second, 0),
-		"failure on another link":          failedRequest(cutLink(0), 2, 21*second, 0),
-		"failover to a far datacenter":     failoverTo(cutLink(30*second), failoverAddress(2)),
-		"failover without an answer":       failoverTo(cutLink(0), "i/o timeout"),
+		"local operations undisturbed":    failedRequest(cutLink(0), 0, 21*second, 0),
+		"dead link fails fast":            failedRequest(cutLink(0), 1, 30*second, 5*second),
+		"healed link works":               failedRequest(cutLink(30*second), 1, 41*second, 0),
+		"healed link works, another link": failedRequest(cutLink(0), 2, 21*second, 0),
+		"nearest failover, too far":       failoverTo(cutLink(30*second), failoverAddress(2)),
+		"nearest failover, timeout":       failoverTo(cutLink(0), "i/o timeout"),
 	}
 }
 
