@@ -106,7 +106,7 @@ func reads(t *testing.T, c cluster) {
 	ok(t, err)
 	for _, o := range []*api.QueryOptions{nil, {RequireConsistent: true}, {AllowStale: true}, {Datacenter: "dc1"}} {
 		if p, _, err := kv.Get("r", o); err != nil || p == nil || string(p.Value) != "1" {
-			t.Errorf("%+v: %+v, %v", o, p, err)
+			t.Errorf("Get(r, %+v) = %+v, %v; want value 1", o, p, err)
 		}
 	}
 	if _, _, err := kv.Get("r", &api.QueryOptions{Datacenter: "nowhere"}); err == nil ||
@@ -152,7 +152,7 @@ func transactions(t *testing.T, c cluster) {
 			Status: api.HealthPassing}}},
 	}, nil)
 	if !done || err != nil || len(answer.Results) != 5 {
-		t.Errorf("%t, %+v, %v", done, answer, err)
+		t.Errorf("Txn() = %t, %+v, %v; want success with 5 results", done, answer, err)
 	}
 	done, answer, _, err = c.client.Txn().Txn(api.TxnOps{set("t/3"),
 		{KV: &api.KVTxnOp{Verb: api.KVCheckNotExists, Key: "t/1"}}}, nil)

@@ -39,7 +39,7 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// patience is the time limit of any step, with a margin for slow machines.
+// timeout is the time limit of any step, with a margin for slow machines.
 const patience = 60 * time.Second
 
 // eventually repeats a step until it succeeds; real processes take real time.
@@ -51,7 +51,7 @@ func eventually(t *testing.T, what string, try func() error) {
 			return
 		}
 	}
-	t.Fatalf("%s: %v", what, err)
+	t.Fatalf("%s: timed out; last error: %v", what, err)
 }
 
 // ok ends a test at an error.

@@ -15,7 +15,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// dug is dig's output for an answer. Records are in dig's format, with single spaces, in
+// dug is dig's output for a response. Records are in dig's format, with single spaces, in
 // alphabetical order.
 type dug struct {
 	status, flags, transport      string

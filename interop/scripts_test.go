@@ -15,7 +15,7 @@ import (
 func script(t *testing.T, command *exec.Cmd) {
 	t.Helper()
 	if printed, err := command.CombinedOutput(); err != nil || !strings.HasSuffix(string(printed), "all done\n") {
-		t.Errorf("%v\n%s", err, printed)
+		t.Errorf("script: error = %v, want success and a last line \"all done\"; output:\n%s", err, printed)
 	}
 }
 

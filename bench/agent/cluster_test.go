@@ -134,7 +134,7 @@ func (m *member) put(key string, value []byte) error {
 	return err
 }
 
-// get sends a request without Consul's client, and does not parse the answer.
+// get sends a request without Consul's client, and does not parse the response.
 func (m *member) get(path string) error {
 	resp, err := m.http.Get("http://" + m.HTTPAddr() + path)
 	if err != nil {
@@ -164,11 +164,11 @@ func (c cluster) measure(b *testing.B, do func(i int) error) {
 	b.ReportAllocs()
 	var took latencies
 	for i := 0; b.Loop(); i++ {
-		begun := time.Now()
+		started := time.Now()
 		if err := do(i); err != nil {
 			b.Fatal(err)
 		}
-		took = append(took, time.Since(begun))
+		took = append(took, time.Since(started))
 	}
 	took.report(b)
 	c.leads(b)

@@ -100,7 +100,7 @@ type operation struct {
 
 // repeat has the clients do n operations together, and returns the time that they took.
 func (o operation) repeat(b *testing.B, n int) time.Duration {
-	begun := time.Now()
+	started := time.Now()
 	var clients sync.WaitGroup
 	for first := range o.clients {
 		clients.Go(func() {
@@ -112,7 +112,7 @@ func (o operation) repeat(b *testing.B, n int) time.Duration {
 		})
 	}
 	clients.Wait()
-	return time.Since(begun)
+	return time.Since(started)
 }
 
 // compare reports the median loss of throughput over short turns of both operations.

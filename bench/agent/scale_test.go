@@ -24,7 +24,7 @@ func BenchmarkBlockingQueries(b *testing.B) {
 	ctx, stop := context.WithCancel(b.Context())
 	woken := make(chan int)
 	var armed, wait sync.WaitGroup
-	var answers atomic.Int64
+	var responses atomic.Int64
 	armed.Add(services)
 	defer wait.Wait()
 	defer stop()
@@ -43,7 +43,7 @@ func BenchmarkBlockingQueries(b *testing.B) {
 					return
 				}
 				if o.WaitIndex > 0 {
-					answers.Add(1)
+					responses.Add(1)
 					woken <- i
 				}
 				o.WaitIndex = meta.LastIndex
@@ -71,7 +71,7 @@ func BenchmarkBlockingQueries(b *testing.B) {
 		b.Errorf("the client of %d was woken in the end, too", i)
 	case <-time.After(200 * time.Millisecond):
 	}
-	b.ReportMetric(float64(answers.Load())/float64(changes), "wakes/change")
+	b.ReportMetric(float64(responses.Load())/float64(changes), "wakes/change")
 }
 
 const services = 5000
@@ -89,7 +89,7 @@ func service(i, port int) *api.CatalogRegistration {
 func BenchmarkFillCatalog(b *testing.B) {
 	c := start(b, 1)
 	before := heap()
-	c.together(b, 16, func(i int) error {
+	c.measureConcurrent(b, 16, func(i int) error {
 		_, err := c.leader.Catalog().Register(service(i, 8080), nil)
 		return err
 	})

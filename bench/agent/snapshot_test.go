@@ -94,11 +94,11 @@ func (m *member) keepWriting(b *testing.B) (stop func() time.Duration) {
 	go func() {
 		var slowest time.Duration
 		for ; ctx.Err() == nil; time.Sleep(5 * time.Millisecond) {
-			begun := time.Now()
-			if err := m.put("probe", []byte(begun.String())); err != nil {
+			started := time.Now()
+			if err := m.put("probe", []byte(started.String())); err != nil {
 				b.Error(err)
 			}
-			slowest = max(slowest, time.Since(begun))
+			slowest = max(slowest, time.Since(started))
 		}
 		result <- slowest
 	}()

@@ -16,7 +16,7 @@ func BenchmarkKVPut(b *testing.B) {
 			c := start(b, servers)
 			for _, clients := range []int{1, 16, 64} {
 				b.Run(fmt.Sprintf("clients=%d", clients), func(b *testing.B) {
-					c.together(b, clients, func(i int) error {
+					c.measureConcurrent(b, clients, func(i int) error {
 						return c.leader.put(fmt.Sprintf("k%d", i%100), []byte("value"))
 					})
 				})
@@ -25,8 +25,8 @@ func BenchmarkKVPut(b *testing.B) {
 	}
 }
 
-// together is measure for concurrent clients.
-func (c cluster) together(b *testing.B, clients int, do func(i int) error) {
+// measureConcurrent is measure for concurrent clients.
+func (c cluster) measureConcurrent(b *testing.B, clients int, do func(i int) error) {
 	b.Helper()
 	b.ReportAllocs()
 	orders := make(chan int)
@@ -36,12 +36,12 @@ func (c cluster) together(b *testing.B, clients int, do func(i int) error) {
 	for range clients {
 		wait.Go(func() {
 			for i := range orders {
-				begun := time.Now()
+				started := time.Now()
 				if err := do(i); err != nil {
 					b.Error(err)
 				}
 				mu.Lock()
-				took = append(took, time.Since(begun))
+				took = append(took, time.Since(started))
 				mu.Unlock()
 			}
 		})

@@ -33,9 +33,9 @@ func (o *output) await(t *testing.T, line string) {
 
 // The scripts report that they are ready, and the signals that they receive; once: only the first.
 const (
-	listens = `trap 'echo asked; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
-	deaf    = `trap '' TERM; echo up; sleep 300`
-	once    = `trap 'trap "" TERM; echo asked; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
+	listens        = `trap 'echo asked; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
+	ignoresSignals = `trap '' TERM; echo up; sleep 300`
+	once           = `trap 'trap "" TERM; echo asked; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
 )
 
 func TestSignalsReachChild(t *testing.T) {
@@ -58,7 +58,7 @@ func TestSignalsReachChild(t *testing.T) {
 		{"Ctrl-C", listens, []syscall.Signal{syscall.SIGINT}, "up\nasked\n", 0},
 		{"Ctrl-\\", listens, []syscall.Signal{syscall.SIGQUIT}, "up\nasked\n", 0},
 		{"an operator", listens, []syscall.Signal{syscall.SIGTERM}, "up\nasked\n", 0},
-		{"an impatient operator", deaf, []syscall.Signal{syscall.SIGTERM, syscall.SIGINT}, "up\n", 0},
+		{"an impatient operator", ignoresSignals, []syscall.Signal{syscall.SIGTERM, syscall.SIGINT}, "up\n", 0},
 		{"a killed verb", once, []syscall.Signal{syscall.SIGKILL}, "up\nasked\n", -1},
 	} {
 		for _, verb := range [][]string{{"lock", "-child-exit-code", "jobs"}, {"watch", "-type", "nodes"}} {
@@ -112,11 +112,11 @@ func TestChildKeepsTerminal(t *testing.T) {
 	}
 	solo := single(t)
 	for _, c := range []struct {
-		name  string
-		args  []string
-		typed string
-		told  bool // the tribune command gets a SIGTERM
-		want  string
+		name       string
+		args       []string
+		typed      string
+		terminated bool // the tribune command gets a SIGTERM
+		want       string
 	}{
 		{"the child reads its standard input", []string{"lock", "-pass-stdin", "jobs",
 			`echo up; read x; echo "got $x"`}, "hello\n", false, "got hello"},
@@ -152,7 +152,7 @@ func TestChildKeepsTerminal(t *testing.T) {
 			if _, err := io.WriteString(person, c.typed); err != nil {
 				t.Error(err)
 			}
-			if c.told {
+			if c.terminated {
 				if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
 					t.Error(err)
 				}

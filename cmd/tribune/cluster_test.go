@@ -108,7 +108,7 @@ func eventually(t *testing.T, what string, try func() error) {
 			return
 		}
 	}
-	t.Fatalf("%s: %v", what, err)
+	t.Fatalf("%s: timed out; last error: %v", what, err)
 }
 
 // leader returns the server that its cluster follows.
@@ -247,13 +247,13 @@ func TestInvalidInputIsOneLineAndStatusOne(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
 			defer cancel()
 			cmd := exec.CommandContext(ctx, binary, append([]string{"agent"}, c.args...)...)
-			var complaints bytes.Buffer
-			cmd.Stderr = &complaints
+			var stderr bytes.Buffer
+			cmd.Stderr = &stderr
 			err := cmd.Run()
 			if cmd.ProcessState.ExitCode() != 1 {
 				t.Errorf("exit status %d: %v", cmd.ProcessState.ExitCode(), err)
 			}
-			text := strings.TrimSpace(complaints.String())
+			text := strings.TrimSpace(stderr.String())
 			if !strings.Contains(text, c.want) || strings.Contains(text, "\n") {
 				t.Errorf("it says\n%s\nwant one line with %s", text, c.want)
 			}

@@ -18,7 +18,7 @@ import (
 func main() {
 	env := cli.Env{
 		Program: os.Args[0], Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Alone: true,
-		Signals: signals, Stops: stops, Hangups: hangups, MetricsDumps: metricsDumps, OutliveReaders: outliveReaders,
+		Signals: signals, Stops: stops, Hangups: hangups, MetricsDumps: metricsDumps, OutliveReaders: catchSIGPIPE,
 	}
 	if status, ok := runAsService(env, os.Args[1:]); ok {
 		os.Exit(status)
@@ -48,9 +48,9 @@ func signals(parent context.Context) (context.Context, func() cli.Signal) {
 
 // stops returns two contexts: one ends at the first signal to stop and one at the second. Signals
 // that the process was started to ignore (nohup) stay ignored.
-func stops(parent context.Context) (stopped, hurried context.Context, release func()) {
+func stops(parent context.Context) (stopped, forceCtx context.Context, release func()) {
 	stopped, stop := context.WithCancel(parent)
-	hurried, hurry := context.WithCancel(parent)
+	forceCtx, force := context.WithCancel(parent)
 	caught := make(chan os.Signal, 2)
 	asking := []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT}
 	signal.Notify(caught, slices.DeleteFunc(asking, signal.Ignored)...)
@@ -58,9 +58,9 @@ func stops(parent context.Context) (stopped, hurried context.Context, release fu
 		<-caught
 		stop()
 		<-caught
-		hurry()
+		force()
 	}()
-	return stopped, hurried, func() { signal.Stop(caught) }
+	return stopped, forceCtx, func() { signal.Stop(caught) }
 }
 
 // hangups returns a channel that receives at each SIGHUP.
@@ -79,6 +79,6 @@ func notify(s os.Signal) <-chan struct{} {
 	return asked
 }
 
-// outliveReaders catches SIGPIPE without an action. The signal is not ignored, since child
+// catchSIGPIPE catches SIGPIPE without an action. The signal is not ignored, since child
 // processes would inherit that.
-func outliveReaders() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }
+func catchSIGPIPE() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }

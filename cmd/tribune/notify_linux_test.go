@@ -14,8 +14,8 @@ import (
 	"tribune/harness/lab"
 )
 
-// heard returns the next message at systemd's socket.
-func heard(t *testing.T, systemd *net.UnixConn) string {
+// nextMessage returns the next message at systemd's socket.
+func nextMessage(t *testing.T, systemd *net.UnixConn) string {
 	t.Helper()
 	if err := systemd.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 		t.Fatal(err)
@@ -59,22 +59,22 @@ func TestAgentNotifiesSystemdAndEndsWithItsStatus(t *testing.T) {
 		if err := agent.Start(); err != nil {
 			t.Fatal(err)
 		}
-		if got := heard(t, systemd); got != "READY=1" {
+		if got := nextMessage(t, systemd); got != "READY=1" {
 			t.Errorf("after the start: %q", got)
 		}
 		if err := agent.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Error(err)
 		}
-		if got := heard(t, systemd); !regexp.MustCompile(`^RELOADING=1\nMONOTONIC_USEC=[1-9]\d+$`).MatchString(got) {
+		if got := nextMessage(t, systemd); !regexp.MustCompile(`^RELOADING=1\nMONOTONIC_USEC=[1-9]\d+$`).MatchString(got) {
 			t.Errorf("at a reload: %q", got)
 		}
-		if got := heard(t, systemd); got != "READY=1" {
+		if got := nextMessage(t, systemd); got != "READY=1" {
 			t.Errorf("after the reload: %q", got)
 		}
 		if err := agent.Process.Signal(syscall.SIGTERM); err != nil {
 			t.Error(err)
 		}
-		if got := heard(t, systemd); got != "STOPPING=1" {
+		if got := nextMessage(t, systemd); got != "STOPPING=1" {
 			t.Errorf("at the end: %q", got)
 		}
 		_ = agent.Wait() // the status is checked below

@@ -38,7 +38,7 @@ func (r Rules) Handler(next http.Handler) http.Handler {
 	})
 }
 
-// mayWrite reports if a request only reads, or comes from a network that may write. Clients of a
+// mayWrite reports whether a request only reads, or comes from a network that may write. Clients of a
 // Unix socket are on this machine and may write.
 func (r Rules) mayWrite(q *http.Request) bool {
 	if len(r.Writers) == 0 || q.Method == http.MethodGet || q.Method == http.MethodHead || q.Method == http.MethodOptions {

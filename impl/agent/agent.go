@@ -64,7 +64,7 @@ type Agent struct {
 	backend   backend
 	local     *local.State
 	dns       *dns.Server // nil: disabled
-	web       web
+	web       httpServer
 	reactions reactions
 	wait      sync.WaitGroup
 
@@ -76,16 +76,16 @@ type Agent struct {
 	metrics *metrics.Registry
 }
 
-// stages are the stages of an agent's life.
+// stages are the stages of an agent's lifecycle.
 type stages struct {
 	joined chan struct{} // closed when the agent has joined its cluster, or has none to join
 	failed chan error    // the error that stops the agent
-	leave  action        // leaves the cluster
-	close  action        // stops the agent
+	leave  onceAction    // leaves the cluster
+	close  onceAction    // stops the agent
 }
 
-// web is the HTTP server with its addresses.
-type web struct {
+// httpServer is the HTTP server with its addresses.
+type httpServer struct {
 	server *http.Server
 	listen []net.Listener
 	secure []net.Listener // for HTTPS
@@ -95,7 +95,7 @@ type web struct {
 }
 
 // close makes blocking queries return, and gives other requests some time.
-func (w web) close() error {
+func (w httpServer) close() error {
 	if w.server == nil {
 		var errs []error
 		for _, l := range slices.Concat(w.listen, w.secure) {
@@ -111,15 +111,15 @@ func (w web) close() error {
 	return nil
 }
 
-// action is a function that runs once.
-type action struct {
+// onceAction is a function that runs once.
+type onceAction struct {
 	once sync.Once
 	done chan struct{} // closed at its end
 	err  error
 }
 
 // do runs the action, or waits for a concurrent call to finish it.
-func (e *action) do(f func() error) error {
+func (e *onceAction) do(f func() error) error {
 	e.once.Do(func() {
 		e.err = f()
 		close(e.done)

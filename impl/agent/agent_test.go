@@ -104,13 +104,13 @@ func (m machine) start(change ...func(*config.Config)) *agent.Agent {
 	return a
 }
 
-// breaks makes an operation of the disk fail until mend is called.
-func (m machine) breaks(op string, err error) (mend func()) {
+// breaks makes an operation of the disk fail until heal is called.
+func (m machine) breaks(op string, err error) (heal func()) {
 	return m.disk.Fail(simdisk.FailRule{Name: op, Op: op, Err: err})
 }
 
 // ask sends a request to an agent's HTTP API from its own machine.
-func (m machine) ask(a *agent.Agent, method, path, body string) (status int, answer string, err error) {
+func (m machine) ask(a *agent.Agent, method, path, body string) (status int, response string, err error) {
 	c := http.Client{Transport: &http.Transport{DialContext: m.Network().Dial, DisableKeepAlives: true}}
 	r, err := http.NewRequestWithContext(m.Context(), method, "http://"+a.HTTPAddr()+path, strings.NewReader(body))
 	if err != nil {
@@ -135,20 +135,20 @@ func (m machine) want(a *agent.Agent, method, path, body, want string) {
 func (m machine) ready(a *agent.Agent) {
 	m.Helper()
 	for start := time.Now(); ; time.Sleep(100 * time.Millisecond) {
-		status, answer, err := m.ask(a, "PUT", "/v1/kv/ready", "")
+		status, response, err := m.ask(a, "PUT", "/v1/kv/ready", "")
 		if status == http.StatusOK {
 			return
 		}
 		if time.Since(start) > time.Minute {
-			m.Fatalf("no write in a minute: %d %s, %v", status, answer, err)
+			m.Fatalf("no write in a minute: %d %s, %v", status, response, err)
 		}
 	}
 }
 
 func (m machine) self(a *agent.Agent) (self api.AgentSelf) {
 	m.Helper()
-	_, answer, err := m.ask(a, "GET", "/v1/agent/self", "")
-	if err := errors.Join(err, json.Unmarshal([]byte(answer), &self)); err != nil {
+	_, response, err := m.ask(a, "GET", "/v1/agent/self", "")
+	if err := errors.Join(err, json.Unmarshal([]byte(response), &self)); err != nil {
 		m.Fatal(err)
 	}
 	return self
@@ -391,10 +391,10 @@ func TestJoinedAgentAcceptsWrites(t *testing.T) {
 func TestRetryJoin(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(2)
-		retry := func(most int) func(*config.Config) {
+		retry := func(limit int) func(*config.Config) {
 			return func(c *config.Config) {
 				c.Join.Retry = []string{"10.0.0.1"}
-				c.Join.Max = most
+				c.Join.Max = limit
 				c.Join.Interval = 10 * time.Second
 				c.BootstrapExpect = 0
 			}
@@ -455,14 +455,14 @@ func TestBrokenDiskStopsAgent(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		m.ready(a)
-		mend := m.breaks("sync", syscall.EIO)
-		if status, answer, err := m.ask(a, "PUT", "/v1/kv/a", "lost"); status == http.StatusOK {
-			w.Errorf("acknowledged: %s, %v", answer, err)
+		heal := m.breaks("sync", syscall.EIO)
+		if status, response, err := m.ask(a, "PUT", "/v1/kv/a", "lost"); status == http.StatusOK {
+			w.Errorf("acknowledged: %s, %v", response, err)
 		}
 		if err := a.Wait(w.Context()); !errors.Is(err, syscall.EIO) {
 			w.Errorf("its disk broke, and it ended with: %v", err)
 		}
-		mend()
+		heal()
 		w.close(a)
 		a = m.start()
 		m.ready(a)
@@ -478,8 +478,8 @@ func TestCloseAnswersBlockingQueries(t *testing.T) {
 		m.want(a, "PUT", "/v1/kv/a", "one", "true")
 		answered := make(chan string, 1)
 		go func() {
-			status, answer, err := m.ask(a, "GET", "/v1/kv/a?raw&wait=10m&index=1000", "")
-			answered <- fmt.Sprint(status, " ", answer, " ", err)
+			status, response, err := m.ask(a, "GET", "/v1/kv/a?raw&wait=10m&index=1000", "")
+			answered <- fmt.Sprint(status, " ", response, " ", err)
 		}()
 		time.Sleep(time.Second)
 		start := time.Now()

@@ -12,8 +12,8 @@ import (
 	"tribune/impl/config"
 )
 
-// TestCachedAnswerWithoutServers: a client agent loses its only server.
-func TestCachedAnswerWithoutServers(t *testing.T) {
+// TestCachedResponseWithoutServers: a client agent loses its only server.
+func TestCachedResponseWithoutServers(t *testing.T) {
 	inWorld(t, func(w world) {
 		one, two := w.machine(1), w.machine(2)
 		server := one.start()
@@ -65,16 +65,16 @@ func TestCachedAnswerWithoutServers(t *testing.T) {
 		if _, meta, err := c.Catalog().Services(fresh); err != nil || meta.CacheAge < 9*time.Minute {
 			w.Errorf("%+v, %v", meta, err)
 		}
-		if status, answer, _ := two.ask(client, "GET", "/v1/health/service/web?cached&consistent",
-			""); status != 400 || answer != "Cannot specify ?cached with ?consistent, conflicting semantics." {
-			w.Errorf("%d %s", status, answer)
+		if status, response, _ := two.ask(client, "GET", "/v1/health/service/web?cached&consistent",
+			""); status != 400 || response != "Cannot specify ?cached with ?consistent, conflicting semantics." {
+			w.Errorf("%d %s", status, response)
 		}
 		w.close(client)
 	})
 }
 
 // TestReadersDoNotChangeSharedData has many clients read the same rows of the store and the same
-// results of the cache at once, in every way that changes an answer before it is returned. It is
+// results of the cache at once, in every way that changes a response before it is returned. It is
 // for the race detector; also, no reader may see another one's changes.
 func TestReadersDoNotChangeSharedData(t *testing.T) {
 	inWorld(t, func(w world) {
@@ -95,25 +95,25 @@ func TestReadersDoNotChangeSharedData(t *testing.T) {
 			"/v1/health/node/n2?", "/v1/health/checks/web?effective", "/v1/health/state/any?near=n2",
 		}
 		const readers = 6 // per path; half of them use the cache
-		answers := make([][readers]string, len(paths))
+		responses := make([][readers]string, len(paths))
 		var wait sync.WaitGroup
 		for reader := range readers {
 			how := []string{"", "&cached"}[reader%2]
 			for i, path := range paths {
 				wait.Go(func() {
-					status, answer, err := m.ask(a, "GET", path+how, "")
-					if answers[i][reader] = answer; err != nil || status != 200 {
-						w.Errorf("%s: %d %s, %v", path+how, status, answer, err)
+					status, response, err := m.ask(a, "GET", path+how, "")
+					if responses[i][reader] = response; err != nil || status != 200 {
+						w.Errorf("%s: %d %s, %v", path+how, status, response, err)
 					}
 				})
 			}
 		}
 		wait.Wait()
 		for i, path := range paths {
-			for _, answer := range answers[i] {
-				if first := answers[i][0]; answer != first || !strings.Contains(answer, "web") ||
-					strings.Contains(answer, "Tags\":null") {
-					w.Errorf("%s: %s\nand\n%s", path, first, answer)
+			for _, response := range responses[i] {
+				if first := responses[i][0]; response != first || !strings.Contains(response, "web") ||
+					strings.Contains(response, "Tags\":null") {
+					w.Errorf("%s: %s\nand\n%s", path, first, response)
 				}
 			}
 		}

@@ -145,7 +145,7 @@ func TestBlockingQueryIgnoresOtherServices(t *testing.T) {
 		if err != nil {
 			w.Fatal(err)
 		}
-		began := time.Now()
+		start := time.Now()
 		go func() {
 			time.Sleep(5 * time.Second)
 			register("db", "2")
@@ -154,7 +154,7 @@ func TestBlockingQueryIgnoresOtherServices(t *testing.T) {
 		}()
 		found, after, err := c.Health().Service("web", "", false, &capi.QueryOptions{WaitIndex: meta.LastIndex,
 			WaitTime: time.Minute})
-		if waited := time.Since(began); err != nil || waited < 9*time.Second || waited > 11*time.Second ||
+		if waited := time.Since(start); err != nil || waited < 9*time.Second || waited > 11*time.Second ||
 			after.LastIndex <= meta.LastIndex || found[0].Service.Tags[0] != "2" {
 			w.Errorf("after %v: %+v, %v", waited, after, err)
 		}
@@ -196,9 +196,9 @@ func TestInvalidRegistrations(t *testing.T) {
 			{"GET", "/v1/catalog/node/none", "", 200, "null"},
 			{"GET", "/v1/health/state/any?node-meta=a:b", "", 200, "[]"},
 		} {
-			status, answer, err := m.ask(a, c.method, c.path, c.body)
-			if err != nil || status != c.status || !strings.HasPrefix(answer, c.want) {
-				w.Errorf("%s %s: %d %.100q, %v; want %d %q", c.method, c.path, status, answer, err, c.status, c.want)
+			status, response, err := m.ask(a, c.method, c.path, c.body)
+			if err != nil || status != c.status || !strings.HasPrefix(response, c.want) {
+				w.Errorf("%s %s: %d %.100q, %v; want %d %q", c.method, c.path, status, response, err, c.status, c.want)
 			}
 		}
 	})
@@ -238,10 +238,10 @@ func TestCheckDefinitionWithOfficialClient(t *testing.T) {
 		for query, status := range map[string]string{"": "passing", "?effective": "critical",
 			"?effective=false": "passing", "?effective=1": "critical"} {
 			for _, path := range []string{"checks/pg", "service/pg", "node/db1"} {
-				_, answer, err := m.ask(a, "GET", "/v1/health/"+path+query, "")
-				if i := strings.Index(answer, `"CheckID":"up"`); err != nil || i < 0 ||
-					!strings.Contains(answer[i:], `"Name":"up","Status":"`+status+`"`) {
-					w.Errorf("%s%s: %s, %v; want %s", path, query, answer, err, status)
+				_, response, err := m.ask(a, "GET", "/v1/health/"+path+query, "")
+				if i := strings.Index(response, `"CheckID":"up"`); err != nil || i < 0 ||
+					!strings.Contains(response[i:], `"Name":"up","Status":"`+status+`"`) {
+					w.Errorf("%s%s: %s, %v; want %s", path, query, response, err, status)
 				}
 			}
 		}

@@ -104,20 +104,20 @@ func TestClientAgentAnswersAllRequests(t *testing.T) {
 			_, _, err := c.Session().Create(&capi.SessionEntry{}, nil) // on this node, once the leader knows that it is alive
 			return err
 		})
-		ok, answer, _, err := c.Txn().Txn(capi.TxnOps{{KV: &capi.KVTxnOp{Verb: capi.KVSet, Key: "t",
+		ok, response, _, err := c.Txn().Txn(capi.TxnOps{{KV: &capi.KVTxnOp{Verb: capi.KVSet, Key: "t",
 			Value: []byte("1")}}}, nil)
-		if !ok || err != nil || len(answer.Results) != 1 {
-			w.Errorf("%t, %+v, %v", ok, answer, err)
+		if !ok || err != nil || len(response.Results) != 1 {
+			w.Errorf("%t, %+v, %v", ok, response, err)
 		}
 		time.Sleep(5 * time.Second) // the agents are in the catalog, and there are no further changes
 		nodes, meta, err := c.Catalog().Nodes(nil)
 		if err != nil || len(nodes) != 2 || nodes[1].Node != "m9" || nodes[1].Meta["consul-version"] != api.ConsulVersion {
 			w.Errorf("%+v, %v", nodes, err)
 		}
-		began := time.Now()
+		start := time.Now()
 		if _, _, err := c.Catalog().Nodes(&capi.QueryOptions{WaitIndex: meta.LastIndex,
-			WaitTime: 20 * time.Second}); err != nil || time.Since(began) < 20*time.Second {
-			w.Errorf("a blocking query took %v, %v", time.Since(began), err)
+			WaitTime: 20 * time.Second}); err != nil || time.Since(start) < 20*time.Second {
+			w.Errorf("a blocking query took %v, %v", time.Since(start), err)
 		}
 		if members, err := c.Agent().Members(false); err != nil || len(members) != 2 || members[1].Tags["role"] != "node" {
 			w.Errorf("%+v, %v", members, err)
@@ -180,12 +180,12 @@ func TestClientAgentSurvivesDeathOfServer(t *testing.T) {
 		m.ready(a)
 		for i := range servers {
 			machines[i].box.Cut() // silent from now on
-			began := time.Now()
+			start := time.Now()
 			w.eventually(time.Minute, func() error {
 				_, _, err := m.client(a).KV().Get("ready", nil)
 				return err
 			})
-			if took := time.Since(began); took > 10*time.Second {
+			if took := time.Since(start); took > 10*time.Second {
 				w.Errorf("without server %d a read took %v", i+1, took)
 			}
 			machines[i].box.Mend()
@@ -207,12 +207,12 @@ func TestClientAgentWithoutServers(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(9)
 		a := m.start(func(c *config.Config) { c.Server, c.BootstrapExpect = false, 0 })
-		began := time.Now()
-		status, answer, err := m.ask(a, "GET", "/v1/kv/x", "")
-		if status != http.StatusInternalServerError || answer != "No known Consul servers" || err != nil {
-			w.Errorf("%d %q, %v", status, answer, err)
+		start := time.Now()
+		status, response, err := m.ask(a, "GET", "/v1/kv/x", "")
+		if status != http.StatusInternalServerError || response != "No known Consul servers" || err != nil {
+			w.Errorf("%d %q, %v", status, response, err)
 		}
-		if took := time.Since(began); took < 6*time.Second || took > 8*time.Second {
+		if took := time.Since(start); took < 6*time.Second || took > 8*time.Second {
 			w.Errorf("it took %v", took)
 		}
 		w.close(a)
@@ -312,15 +312,15 @@ func TestRegistrationReturnsAfterCatalogUpdate(t *testing.T) {
 			{"service/deregister/web", "", `[]`},
 		} {
 			m.want(a, "PUT", "/v1/agent/"+c.path, c.body, "")
-			_, answer, err := m.ask(a, "GET", "/v1/health/service/web", "")
-			if err != nil || !strings.Contains(answer, c.shows) ||
-				strings.HasPrefix(c.path, "check/deregister") && strings.Contains(answer, `"c"`) {
-				w.Errorf("after %s: %s, %v; want %s", c.path, answer, err, c.shows)
+			_, response, err := m.ask(a, "GET", "/v1/health/service/web", "")
+			if err != nil || !strings.Contains(response, c.shows) ||
+				strings.HasPrefix(c.path, "check/deregister") && strings.Contains(response, `"c"`) {
+				w.Errorf("after %s: %s, %v; want %s", c.path, response, err, c.shows)
 			}
 			if c.path == "check/register" {
-				if status, answer, err := m.ask(a, "PUT", "/v1/session/create", `{"NodeChecks": ["n"]}`); err != nil ||
+				if status, response, err := m.ask(a, "PUT", "/v1/session/create", `{"NodeChecks": ["n"]}`); err != nil ||
 					status != http.StatusOK {
-					w.Errorf("a session on the check: %d %s, %v", status, answer, err)
+					w.Errorf("a session on the check: %d %s, %v", status, response, err)
 				}
 			}
 		}
@@ -335,10 +335,10 @@ func TestAgentServicesWithOfficialClient(t *testing.T) {
 				s.TaggedAddresses["lan"].Port != 7000 {
 				w.Errorf("%+v, %v", s, err)
 			}
-			began := time.Now()
+			start := time.Now()
 			again, _, err := own.Service("web1", &capi.QueryOptions{WaitHash: s.ContentHash, WaitTime: 20 * time.Second})
-			if err != nil || again.ContentHash != s.ContentHash || time.Since(began) < 20*time.Second {
-				w.Errorf("a wait for another hash: %+v, %v after %v", again, err, time.Since(began))
+			if err != nil || again.ContentHash != s.ContentHash || time.Since(start) < 20*time.Second {
+				w.Errorf("a wait for another hash: %+v, %v after %v", again, err, time.Since(start))
 			}
 			if s, err := own.ServicesWithFilter(`"v1" in Tags`); err != nil || len(s) != 1 {
 				w.Errorf("%+v, %v", s, err)

@@ -18,15 +18,15 @@ const (
 	coordinateTimeout  = 10 * time.Second
 )
 
-// locator knows the agent's network coordinate, and sends it to a server.
-type locator interface {
+// coordinateSender knows the agent's network coordinate, and sends it to a server.
+type coordinateSender interface {
 	Size() int // of the pool
 	Coordinate() *api.Coordinate
 	CoordinateUpdate(context.Context, api.CoordinateUpdate) (api.WriteResponse, error)
 }
 
 // sendCoordinates sends a node's coordinate to the servers periodically, until ctx ends.
-func sendCoordinates(ctx context.Context, node string, l locator, token func() string, log *slog.Logger) {
+func sendCoordinates(ctx context.Context, node string, l coordinateSender, token func() string, log *slog.Logger) {
 	for {
 		every := coordinatePause(l.Size())
 		select {

@@ -61,9 +61,9 @@ func TestDisableCoordinates(t *testing.T) {
 		m.ready(a)
 		time.Sleep(40 * time.Second)
 		for _, path := range []string{"/v1/coordinate/nodes", "/v1/coordinate/node/n1", "/v1/coordinate/datacenters"} {
-			if status, answer, err := m.ask(a, "GET", path, ""); err != nil || status != 401 ||
-				answer != "Coordinate support disabled" {
-				w.Errorf("%s: %d %q, %v", path, status, answer, err)
+			if status, response, err := m.ask(a, "GET", path, ""); err != nil || status != 401 ||
+				response != "Coordinate support disabled" {
+				w.Errorf("%s: %d %q, %v", path, status, response, err)
 			}
 		}
 		if self := m.self(a); self.Coord != nil {
@@ -96,8 +96,8 @@ func TestCoordinateSpellings(t *testing.T) {
 			{"PUT", "/v1/coordinate/update?dc=far", `{"Node": "m1"}`, 500, "No path to datacenter"},
 			{"PUT", "/v1/coordinate/update", `{"node": "m1", "coord": {"vec": [1, 2, 3, 4, 5, 6, 7, 8]}}`, 200, ""},
 		} {
-			if status, answer, err := m.ask(a, c.method, c.path, c.body); err != nil || status != c.status || answer != c.want {
-				w.Errorf("%s %s %s: %d %q, %v; want %d %q", c.method, c.path, c.body, status, answer, err, c.status, c.want)
+			if status, response, err := m.ask(a, c.method, c.path, c.body); err != nil || status != c.status || response != c.want {
+				w.Errorf("%s %s %s: %d %q, %v; want %d %q", c.method, c.path, c.body, status, response, err, c.status, c.want)
 			}
 		}
 		time.Sleep(6 * time.Second)

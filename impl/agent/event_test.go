@@ -45,9 +45,9 @@ func TestEventsWithOfficialClient(t *testing.T) {
 				w.Error(err)
 			}
 		})
-		began := time.Now()
+		start := time.Now()
 		list, meta, err = there.List("deploy", &capi.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: time.Minute})
-		if took := time.Since(began); err != nil || len(list) != 2 ||
+		if took := time.Since(start); err != nil || len(list) != 2 ||
 			meta.LastIndex != there.IDToIndex(list[1].ID) || took < 30*time.Second || took > 40*time.Second {
 			w.Errorf("%+v, %+v, %v after %v", list, meta, err, took)
 		}

@@ -54,7 +54,7 @@ func listensAtSocket(t *testing.T, others string) {
 		t.Fatal(err)
 	}
 	if info, err := os.Stat(socket); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v", info, err)
+		t.Errorf("Stat(socket) = %v, %v; want mode 0600", info, err)
 	}
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -65,13 +65,13 @@ func listensAtSocket(t *testing.T, others string) {
 		t.Fatal(err)
 	}
 	if r.StatusCode != http.StatusOK || r.Body.Close() != nil {
-		t.Error(r.Status)
+		t.Errorf("request over the socket: status = %s, want 200", r.Status)
 	}
-	for begun := time.Now(); ; time.Sleep(10 * time.Millisecond) {
+	for started := time.Now(); ; time.Sleep(10 * time.Millisecond) {
 		if _, err := os.Stat(seen); err == nil {
 			break
 		}
-		if time.Since(begun) > time.Minute {
+		if time.Since(started) > time.Minute {
 			t.Fatal("the handler of a watch did not run")
 		}
 	}
@@ -104,14 +104,14 @@ func TestHTTPSettings(t *testing.T) {
 		} {
 			r, err := http.NewRequestWithContext(m.Context(), c.method, "http://"+a.HTTPAddr()+c.path, nil)
 			w.must(err)
-			answer, err := client.Do(r)
+			response, err := client.Do(r)
 			w.must(err)
-			_, err = io.Copy(io.Discard, answer.Body)
+			_, err = io.Copy(io.Discard, response.Body)
 			w.must(err)
-			w.must(answer.Body.Close())
-			if got := answer.Header.Get("X-Consul-Effective-Consistency"); answer.StatusCode != c.want ||
-				got != c.consistency || answer.Header.Get("X-Frame-Options") != "DENY" {
-				w.Errorf("%s %s: %s, %v", c.method, c.path, answer.Status, answer.Header)
+			w.must(response.Body.Close())
+			if got := response.Header.Get("X-Consul-Effective-Consistency"); response.StatusCode != c.want ||
+				got != c.consistency || response.Header.Get("X-Frame-Options") != "DENY" {
+				w.Errorf("%s %s: %s, %v", c.method, c.path, response.Status, response.Header)
 			}
 		}
 		w.close(a)

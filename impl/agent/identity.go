@@ -17,7 +17,7 @@ import (
 )
 
 // identify sets the node's ID: the configured one, or the one in the data directory, which the
-// first start creates. It reports if it created one.
+// first start creates. It reports whether it created one.
 func (a *Agent) identify() (made bool, err error) {
 	file := path.Join(a.config.DataDir, "node-id")
 	b, err := os.ReadFile(file)

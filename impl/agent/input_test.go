@@ -266,8 +266,8 @@ func operatorInputs() []input {
 	return list
 }
 
-// unspoilable lists the endpoints without any possible invalid input.
-var unspoilable = []string{
+// inputless lists the endpoints without any possible invalid input.
+var inputless = []string{
 	"GET /v1/catalog/datacenters", "GET /v1/agent/self", "GET /v1/agent/host", "GET /v1/agent/metrics",
 	"GET /v1/agent/version", "PUT /v1/agent/reload", "PUT /v1/agent/leave",
 }
@@ -313,7 +313,7 @@ func TestInvalidRequests(t *testing.T) {
 			})
 		}
 		slices.Sort(left)
-		if want := slices.Sorted(slices.Values(unspoilable)); !slices.Equal(left, want) {
+		if want := slices.Sorted(slices.Values(inputless)); !slices.Equal(left, want) {
 			w.Errorf("not asked wrongly: %q; want %q", left, want)
 		}
 		for _, served := range httpapi.Paths() {

@@ -21,15 +21,15 @@ import (
 // scrape reads the agent's metrics like Prometheus.
 func (m machine) scrape(a *agent.Agent) map[string]*dto.MetricFamily {
 	m.Helper()
-	status, answer, err := m.ask(a, "GET", "/v1/agent/metrics?format=prometheus", "")
+	status, response, err := m.ask(a, "GET", "/v1/agent/metrics?format=prometheus", "")
 	if err != nil || status != 200 {
-		m.Fatalf("%d %s, %v", status, answer, err)
+		m.Fatalf("%d %s, %v", status, response, err)
 	}
-	if strings.Contains(answer, "NaN") {
-		m.Errorf("not all are numbers: %s", answer)
+	if strings.Contains(response, "NaN") {
+		m.Errorf("not all are numbers: %s", response)
 	}
 	parser := expfmt.NewTextParser(model.LegacyValidation)
-	families, err := parser.TextToMetricFamilies(strings.NewReader(answer))
+	families, err := parser.TextToMetricFamilies(strings.NewReader(response))
 	if err != nil {
 		m.Fatal(err)
 	}
@@ -46,8 +46,8 @@ func (m machine) servesAndAsks(a *agent.Agent) {
 		{"PUT", "/v1/catalog/register", `{"Node": "n", "Address": "10.9.9.9", "Service": {"Service": "web"}}`},
 		{"PUT", "/v1/session/create", `{"TTL": "60s"}`},
 	} {
-		if _, answer, err := m.ask(a, r.method, r.path, r.body); err != nil {
-			m.Fatalf("%s: %s, %v", r.path, answer, err)
+		if _, response, err := m.ask(a, r.method, r.path, r.body); err != nil {
+			m.Fatalf("%s: %s, %v", r.path, response, err)
 		}
 	}
 }

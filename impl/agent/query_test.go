@@ -109,7 +109,7 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 }
 
 const (
-	// noInstances is the rest of an answer without instances.
+	// noInstances is the rest of a response without instances.
 	noInstances = `"Nodes":[],"DNS":{"TTL":""},"Datacenter":"dc1","Failovers":0,"PeerName":"","Index":1,` +
 		`"LastContact":0,"KnownLeader":true,"ConsistencyLevel":"leader","NotModified":false,"Backend":0,` +
 		`"ResultsFilteredByACLs":false}`
@@ -129,11 +129,11 @@ func TestPreparedQuerySpellings(t *testing.T) {
 		m.ready(a)
 		time.Sleep(time.Second) // the leader registers its own node
 		create := func(body string) string {
-			status, answer, err := m.ask(a, "POST", "/v1/query", body)
-			if err != nil || status != 200 || !strings.HasPrefix(answer, `{"ID":"`) {
-				w.Fatalf("%s: %d %s, %v", body, status, answer, err)
+			status, response, err := m.ask(a, "POST", "/v1/query", body)
+			if err != nil || status != 200 || !strings.HasPrefix(response, `{"ID":"`) {
+				w.Fatalf("%s: %d %s, %v", body, status, response, err)
 			}
-			return strings.Split(answer, `"`)[3]
+			return strings.Split(response, `"`)[3]
 		}
 		id := create(`{"name": "q", "service": {"service": "consul", "near": "_agent", "tags": ["!x"]}}`)
 		template := create(`{"Template": {"Type": "name_prefix_match"}, "Service": {"Service": "${name.full}"}}`)
@@ -170,8 +170,8 @@ func TestPreparedQuerySpellings(t *testing.T) {
 			{"GET", "/v1/query/none/execute", "", 404, "Query not found"},
 			{"GET", "/v1/query/none/explain", "", 404, "Query not found"},
 		} {
-			if status, answer, err := m.ask(a, c.method, c.path, c.body); err != nil || status != c.status || answer != c.want {
-				w.Errorf("%s %s %s: %d %q, %v; want %d %q", c.method, c.path, c.body, status, answer, err, c.status, c.want)
+			if status, response, err := m.ask(a, c.method, c.path, c.body); err != nil || status != c.status || response != c.want {
+				w.Errorf("%s %s %s: %d %q, %v; want %d %q", c.method, c.path, c.body, status, response, err, c.status, c.want)
 			}
 		}
 		for path, want := range map[string]string{
@@ -180,8 +180,8 @@ func TestPreparedQuerySpellings(t *testing.T) {
 			"/v1/query/q/execute":       `"Tags":null,`,
 			"/v1/query/" + id + "?dc=x": "No path to datacenter",
 		} {
-			if _, answer, err := m.ask(a, "GET", path, ""); err != nil || !strings.Contains(answer, want) {
-				w.Errorf("%s: %s, %v; want %s", path, answer, err, want)
+			if _, response, err := m.ask(a, "GET", path, ""); err != nil || !strings.Contains(response, want) {
+				w.Errorf("%s: %s, %v; want %s", path, response, err, want)
 			}
 		}
 	})

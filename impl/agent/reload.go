@@ -28,7 +28,7 @@ func Validate(c *config.Config) error {
 func (a *Agent) Reload() error {
 	a.loaded.mu.Lock()
 	defer a.loaded.mu.Unlock()
-	err := a.loaded.again()
+	err := a.loaded.reload()
 	if err != nil {
 		err = fmt.Errorf("reload the configuration: %w", err)
 		a.log.Error("the configuration stays as it was", "error", err)
@@ -44,8 +44,8 @@ type loaded struct {
 	config, first *config.Config
 }
 
-// again loads the configuration again and applies it. The caller holds mu.
-func (l *loaded) again() error {
+// reload loads the configuration again and applies it. The caller holds mu.
+func (l *loaded) reload() error {
 	a := l.agent
 	c, err := l.config.Again()
 	if err != nil {
@@ -134,8 +134,8 @@ func (l *loaded) scriptsWait(c *config.Config) error {
 	return nil
 }
 
-// lookPause is the time between checks of the configuration files.
-const lookPause = 2 * time.Second
+// configPollInterval is the time between checks of the configuration files.
+const configPollInterval = 2 * time.Second
 
 // followFiles reloads the configuration when its files have changed. It waits until two checks find
 // the same content, so that it reads no half-written file. Each error is logged once.
@@ -156,7 +156,7 @@ func (l *loaded) followFiles() {
 		select {
 		case <-l.agent.ctx.Done():
 			return
-		case <-time.After(lookPause):
+		case <-time.After(configPollInterval):
 		}
 		loaded, now := look()
 		if now != loaded && now == before && now != refused {

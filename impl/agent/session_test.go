@@ -124,14 +124,14 @@ func TestSessionSpellings(t *testing.T) {
 			`{"ServiceChecks": [{"ID": "none"}]}`:  "",
 			`{"Node": "m1", "Behavior": "delete"}`: `"Behavior":"delete"`,
 		} {
-			status, answer, err := m.ask(a, "PUT", "/v1/session/create", body)
+			status, response, err := m.ask(a, "PUT", "/v1/session/create", body)
 			if err != nil || (status == 200) != (want != "") {
-				w.Errorf("%s: %d %s, %v", body, status, answer, err)
+				w.Errorf("%s: %d %s, %v", body, status, response, err)
 			}
 			if want == "" || status != 200 {
 				continue
 			}
-			id := strings.Split(answer, `"`)[3]
+			id := strings.Split(response, `"`)[3]
 			if _, info, err := m.ask(a, "GET", "/v1/session/info/"+id, ""); err != nil || !strings.Contains(info, want) {
 				w.Errorf("%s made %s, %v; want %s", body, info, err, want)
 			}
@@ -150,8 +150,8 @@ func TestSessionSpellings(t *testing.T) {
 			{"PUT", "/v1/kv/k?acquire", 500, "raft apply failed: missing session"},
 			{"PUT", "/v1/kv/k?release=none", 200, "false"},
 		} {
-			if status, answer, err := m.ask(a, c.method, c.path, ""); err != nil || status != c.status || answer != c.want {
-				w.Errorf("%s %s: %d %q, %v; want %d %q", c.method, c.path, status, answer, err, c.status, c.want)
+			if status, response, err := m.ask(a, c.method, c.path, ""); err != nil || status != c.status || response != c.want {
+				w.Errorf("%s %s: %d %q, %v; want %d %q", c.method, c.path, status, response, err, c.status, c.want)
 			}
 		}
 	})

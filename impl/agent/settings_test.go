@@ -40,7 +40,7 @@ func listensAtSeveralAddresses(t *testing.T) {
 			continue
 		}
 		if r.StatusCode != http.StatusOK || r.Body.Close() != nil {
-			t.Errorf("%s: %s", address, r.Status)
+			t.Errorf("request to %s: status = %s, want 200", address, r.Status)
 		}
 	}
 	for _, address := range []string{"127.0.0.152", "127.0.0.153"} {
@@ -165,14 +165,14 @@ func TestAutoReload(t *testing.T) {
 			w.Error("the file that makes sense again was not taken up")
 		}
 		close(stop)
-		said := 0
+		count := 0
 		for range len(lines) {
 			if line := <-lines; strings.Contains(line, "the configuration stays as it was") {
-				said++
+				count++
 			}
 		}
-		if said != 1 {
-			w.Errorf("that a file makes no sense was said %d times", said)
+		if count != 1 {
+			w.Errorf("that a file makes no sense was said %d times", count)
 		}
 		w.close(a)
 	})
@@ -194,9 +194,9 @@ func TestQueryTimes(t *testing.T) {
 			"/v1/agent/service/web?hash=" + service.ContentHash} {
 			for wait, want := range map[string]time.Duration{"": 16 * time.Second, "&wait=1s": time.Second,
 				"&wait=1h": 32 * time.Second} {
-				began := time.Now()
+				start := time.Now()
 				status, _, err := m.ask(a, "GET", path+wait, "")
-				if took := time.Since(began); err != nil || status != http.StatusOK || took < want ||
+				if took := time.Since(start); err != nil || status != http.StatusOK || took < want ||
 					took > want+want/16+time.Second/10 {
 					w.Errorf("%s%s: %d after %v, %v; want %v", path, wait, status, took, err, want)
 				}
@@ -215,21 +215,21 @@ func TestRPCLimits(t *testing.T) {
 		time.Sleep(time.Minute)
 		var refused, answered int
 		for range 10 {
-			switch status, answer, err := m.ask(a, "GET", "/v1/kv/ready", ""); {
+			switch status, response, err := m.ask(a, "GET", "/v1/kv/ready", ""); {
 			case err == nil && status == http.StatusOK:
 				answered++
-			case err == nil && status == http.StatusTooManyRequests && answer == "RPC rate limit exceeded":
+			case err == nil && status == http.StatusTooManyRequests && response == "RPC rate limit exceeded":
 				refused++
 			default:
-				w.Errorf("%d %s, %v", status, answer, err)
+				w.Errorf("%d %s, %v", status, response, err)
 			}
 		}
 		if answered == 0 || answered > 6 || refused == 0 {
 			w.Errorf("%d were answered and %d refused", answered, refused)
 		}
 		time.Sleep(3 * time.Second)
-		if status, answer, err := m.ask(a, "GET", "/v1/kv/ready", ""); status != http.StatusOK {
-			w.Errorf("%d %s, %v", status, answer, err)
+		if status, response, err := m.ask(a, "GET", "/v1/kv/ready", ""); status != http.StatusOK {
+			w.Errorf("%d %s, %v", status, response, err)
 		}
 		w.close(a)
 		w.close(servers[0])
@@ -266,9 +266,9 @@ func TestHealthOfUnknownService(t *testing.T) {
 			"/v1/agent/health/service/name/none":             "[]",
 			"/v1/agent/health/service/name/none?format=text": "ServiceName none Not Found",
 		} {
-			if status, answer, err := m.ask(a, "GET", path, ""); err != nil || status != http.StatusNotFound ||
-				strings.TrimSpace(answer) != want {
-				w.Errorf("%s: %d %q, %v; want 404 %q", path, status, answer, err, want)
+			if status, response, err := m.ask(a, "GET", path, ""); err != nil || status != http.StatusNotFound ||
+				strings.TrimSpace(response) != want {
+				w.Errorf("%s: %d %q, %v; want 404 %q", path, status, response, err, want)
 			}
 		}
 		if status, info, err := m.client(a).Agent().AgentHealthServiceByID("none"); err != nil ||
@@ -289,14 +289,14 @@ func (m machine) resolve(a *agent.Agent, name string, kind uint16) *dns.Msg {
 	d := dns.Conn{Conn: conn}
 	w := m.world
 	w.must(d.WriteMsg(new(dns.Msg).SetQuestion(name, kind)))
-	answer, err := d.ReadMsg()
+	response, err := d.ReadMsg()
 	w.must(err)
 	w.must(d.Close())
-	return answer
+	return response
 }
 
 // TestDNSWithoutLeader has two of three servers fail: DNS then returns old data or an error, but
-// never an empty answer.
+// never an empty response.
 func TestDNSWithoutLeader(t *testing.T) {
 	for _, c := range []struct {
 		name string

@@ -76,7 +76,7 @@ func openStored(m machine, archive []byte, recorded map[string]any) {
 	check(server, "/v1/connect/ca/roots", recorded["roots"])
 	check(server, "/v1/operator/autopilot/configuration", recorded["autopilot"])
 	check(client, "/v1/agent/services", recorded["agent_services"])
-	check(client, "/v1/agent/checks", recorded["agent_checks"], "Status") // TTL checks start anew
+	check(client, "/v1/agent/checks", recorded["agent_checks"], "Status") // TTL checks are reset
 	reregistered := []string{"CreateIndex", "ModifyIndex", "consul-version"}
 	check(server, "/v1/catalog/nodes", recorded["nodes"], reregistered...)
 	for name, want := range recorded["services"].(map[string]any) {

@@ -17,11 +17,11 @@ func (m machine) transactor(a *agent.Agent) func(ops ...*capi.TxnOp) (bool, *cap
 	c := m.client(a)
 	return func(ops ...*capi.TxnOp) (bool, *capi.TxnResponse) {
 		m.Helper()
-		ok, answer, _, err := c.Txn().Txn(ops, nil)
+		ok, response, _, err := c.Txn().Txn(ops, nil)
 		if err != nil {
 			m.Fatal(err)
 		}
-		return ok, answer
+		return ok, response
 	}
 }
 
@@ -37,11 +37,11 @@ func TestTransactionsWithOfficialClient(t *testing.T) {
 		kv := func(verb capi.KVOp, key, value string, index uint64) *capi.TxnOp {
 			return &capi.TxnOp{KV: &capi.KVTxnOp{Verb: verb, Key: key, Value: []byte(value), Index: index}}
 		}
-		ok, answer := do(kv(capi.KVSet, "a", "1", 0), kv(capi.KVSet, "b", "2", 0), kv(capi.KVGet, "a", "", 0))
-		if !ok || len(answer.Results) != 3 || string(answer.Results[2].KV.Value) != "1" ||
-			answer.Results[0].KV.Value != nil ||
-			answer.Results[0].KV.ModifyIndex != answer.Results[1].KV.ModifyIndex {
-			w.Errorf("%t, %+v", ok, answer)
+		ok, response := do(kv(capi.KVSet, "a", "1", 0), kv(capi.KVSet, "b", "2", 0), kv(capi.KVGet, "a", "", 0))
+		if !ok || len(response.Results) != 3 || string(response.Results[2].KV.Value) != "1" ||
+			response.Results[0].KV.Value != nil ||
+			response.Results[0].KV.ModifyIndex != response.Results[1].KV.ModifyIndex {
+			w.Errorf("%t, %+v", ok, response)
 		}
 		// A failed operation undoes the whole transaction, including the end of a session and the
 		// loss of its lock.
@@ -52,21 +52,21 @@ func TestTransactionsWithOfficialClient(t *testing.T) {
 		if ok, _, err := c.KV().Acquire(&capi.KVPair{Key: "lock", Session: id}, nil); !ok || err != nil {
 			w.Fatal(ok, err)
 		}
-		ok, answer = do(
+		ok, response = do(
 			kv(capi.KVSet, "a", "9", 0), kv(capi.KVCAS, "b", "9", 12345), kv(capi.KVDelete, "b", "", 0),
 			&capi.TxnOp{Node: &capi.NodeTxnOp{Verb: capi.NodeDelete, Node: capi.Node{Node: "m1"}}}, kv(capi.KVGet,
 				"none", "", 0),
 		)
-		if ok || len(answer.Results) != 0 || len(answer.Errors) != 2 || answer.Errors[0].OpIndex != 1 ||
-			answer.Errors[1].OpIndex != 4 {
-			w.Errorf("%t, %+v", ok, answer)
+		if ok || len(response.Results) != 0 || len(response.Errors) != 2 || response.Errors[0].OpIndex != 1 ||
+			response.Errors[1].OpIndex != 4 {
+			w.Errorf("%t, %+v", ok, response)
 		}
-		ok, answer = do(
+		ok, response = do(
 			kv(capi.KVGet, "a", "", 0), kv(capi.KVGet, "b", "", 0),
 			&capi.TxnOp{KV: &capi.KVTxnOp{Verb: capi.KVCheckSession, Key: "lock", Session: id}},
 		)
-		if !ok || string(answer.Results[0].KV.Value)+string(answer.Results[1].KV.Value) != "12" {
-			w.Errorf("%t, %+v", ok, answer)
+		if !ok || string(response.Results[0].KV.Value)+string(response.Results[1].KV.Value) != "12" {
+			w.Errorf("%t, %+v", ok, response)
 		}
 	})
 }
@@ -79,7 +79,7 @@ func TestTransactionsChangeTheCatalog(t *testing.T) {
 		m.ready(a)
 		do := m.transactor(a)
 		node := capi.Node{Node: "ext", Address: "192.0.2.1"}
-		ok, answer := do(
+		ok, response := do(
 			&capi.TxnOp{Node: &capi.NodeTxnOp{Verb: capi.NodeSet, Node: node}},
 			&capi.TxnOp{Service: &capi.ServiceTxnOp{Verb: capi.ServiceSet, Node: "ext",
 				Service: capi.AgentService{ID: "web-1", Service: "web", Port: 80}}},
@@ -88,12 +88,12 @@ func TestTransactionsChangeTheCatalog(t *testing.T) {
 			&capi.TxnOp{Service: &capi.ServiceTxnOp{Verb: capi.ServiceGet, Node: "ext",
 				Service: capi.AgentService{ID: "web-1"}}},
 		)
-		if !ok || len(answer.Results) != 4 || answer.Results[0].Node.Node != "ext" ||
-			answer.Results[0].Node.Datacenter != "dc1" || answer.Results[2].Check.ServiceName != "web" ||
-			answer.Results[3].Service.Port != 80 {
-			w.Errorf("%t, %+v", ok, answer)
+		if !ok || len(response.Results) != 4 || response.Results[0].Node.Node != "ext" ||
+			response.Results[0].Node.Datacenter != "dc1" || response.Results[2].Check.ServiceName != "web" ||
+			response.Results[3].Service.Port != 80 {
+			w.Errorf("%t, %+v", ok, response)
 		}
-		index := answer.Results[2].Check.ModifyIndex
+		index := response.Results[2].Check.ModifyIndex
 		for _, c := range []struct {
 			verb  capi.CheckOp
 			index uint64
@@ -106,11 +106,11 @@ func TestTransactionsChangeTheCatalog(t *testing.T) {
 			{capi.CheckDelete, 0, ""},
 			{capi.CheckGet, 0, `check "c" on node "ext" doesn't exist`},
 		} {
-			ok, answer := do(&capi.TxnOp{Check: &capi.CheckTxnOp{Verb: c.verb, Check: capi.HealthCheck{Node: "ext",
+			ok, response := do(&capi.TxnOp{Check: &capi.CheckTxnOp{Verb: c.verb, Check: capi.HealthCheck{Node: "ext",
 				CheckID: "c", Status: "warning", ModifyIndex: c.index}}})
 			got := ""
 			if !ok {
-				got = answer.Errors[0].What
+				got = response.Errors[0].What
 			}
 			if got != c.want {
 				w.Errorf("%s: %q, want %q", c.verb, got, c.want)
@@ -134,14 +134,14 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 		service := func(verb capi.ServiceOp, s capi.AgentService) *capi.TxnOp {
 			return &capi.TxnOp{Service: &capi.ServiceTxnOp{Verb: verb, Node: "ext", Service: s}}
 		}
-		ok, answer := do(
+		ok, response := do(
 			&capi.TxnOp{Node: &capi.NodeTxnOp{Verb: capi.NodeSet, Node: capi.Node{Node: "ext", Address: "192.0.2.1"}}},
 			service(capi.ServiceSet, capi.AgentService{Service: "web"}),
 			check(capi.CheckSet, capi.HealthCheck{Name: "http", Status: "passing"}),
 			check(capi.CheckSet, capi.HealthCheck{Name: "disk", Status: "passing"}),
 		)
-		if !ok || answer.Results[2].Check.CheckID != "http" {
-			w.Fatalf("%t, %+v", ok, answer)
+		if !ok || response.Results[2].Check.CheckID != "http" {
+			w.Fatalf("%t, %+v", ok, response)
 		}
 		has := func() string {
 			checks, _, err := m.client(a).Health().Node("ext", nil)
@@ -169,13 +169,13 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 			{"no service", service(capi.ServiceDelete, capi.AgentService{}), "1 services disk"},
 			{"a service by its name", service(capi.ServiceDelete, capi.AgentService{Service: "web"}), "0 services disk"},
 		} {
-			if ok, answer := do(c.op); !ok || has() != c.want {
-				w.Errorf("after %s was deleted: %t, %+v, %s; want %s", c.what, ok, answer, has(), c.want)
+			if ok, response := do(c.op); !ok || has() != c.want {
+				w.Errorf("after %s was deleted: %t, %+v, %s; want %s", c.what, ok, response, has(), c.want)
 			}
 		}
-		ok, answer = do(check(capi.CheckSet, capi.HealthCheck{Status: "passing"}))
-		if ok || len(answer.Errors) != 1 || answer.Errors[0].What != "Must provide a check ID or a name" {
-			w.Errorf("a check without ID and name: %t, %+v", ok, answer)
+		ok, response = do(check(capi.CheckSet, capi.HealthCheck{Status: "passing"}))
+		if ok || len(response.Errors) != 1 || response.Errors[0].What != "Must provide a check ID or a name" {
+			w.Errorf("a check without ID and name: %t, %+v", ok, response)
 		}
 	})
 }
@@ -208,13 +208,13 @@ func TestInvalidTransactions(t *testing.T) {
 			{`[{"Session":{"Verb":"make"}}]`, 409,
 				`{"Results":null,"Errors":[{"OpIndex":0,"What":"unknown Session verb \"make\""}]}`},
 		} {
-			if status, answer, err := m.ask(a, "PUT", "/v1/txn", c.body); err != nil || status != c.status ||
-				!strings.HasPrefix(answer, c.want) {
-				w.Errorf("%.60s: %d %.200q, %v; want %d %q", c.body, status, answer, err, c.status, c.want)
+			if status, response, err := m.ask(a, "PUT", "/v1/txn", c.body); err != nil || status != c.status ||
+				!strings.HasPrefix(response, c.want) {
+				w.Errorf("%.60s: %d %.200q, %v; want %d %q", c.body, status, response, err, c.status, c.want)
 			}
 		}
-		if status, answer, err := m.ask(a, "GET", "/v1/txn", ""); status != 405 || err != nil {
-			w.Errorf("GET: %d %s, %v", status, answer, err)
+		if status, response, err := m.ask(a, "GET", "/v1/txn", ""); status != 405 || err != nil {
+			w.Errorf("GET: %d %s, %v", status, response, err)
 		}
 	})
 }

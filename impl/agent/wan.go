@@ -37,7 +37,7 @@ func wanConfig(c *config.Config, advertise netip.Addr) server.WANConfig {
 	}
 }
 
-// retryJoinWAN tries the servers of retry_join_wan until another datacenter is known. An answer is
+// retryJoinWAN tries the servers of retry_join_wan until another datacenter is known. A response is
 // not enough, since the list often names the servers of this datacenter too.
 func (a *Agent) retryJoinWAN(s *server.Server) {
 	j := a.config.WAN.Join

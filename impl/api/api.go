@@ -64,12 +64,12 @@ type QueryTimes struct {
 	Max     time.Duration // at most; 0: MaxWait
 }
 
-// leastWait stands for an expired time: 0 would request the default.
-const leastWait = time.Millisecond
+// minWait stands for an expired time: 0 would request the default.
+const minWait = time.Millisecond
 
 // WaitUntil makes a blocking query wait until a time, and not at all if that has passed. A query
 // that is repeated at another server thus continues its wait.
-func (o *QueryOptions) WaitUntil(t time.Time) { o.MaxQueryTime = max(time.Until(t), leastWait) }
+func (o *QueryOptions) WaitUntil(t time.Time) { o.MaxQueryTime = max(time.Until(t), minWait) }
 
 // Wait returns the waiting time of a query that requests a time; 0 requests none.
 func (t QueryTimes) Wait(asked time.Duration) time.Duration {
@@ -79,7 +79,7 @@ func (t QueryTimes) Wait(asked time.Duration) time.Duration {
 	return min(asked, cmp.Or(t.Max, MaxWait))
 }
 
-// QueryMeta is the metadata of an answer, returned in the X-Consul-* response headers.
+// QueryMeta is the metadata of a response, returned in the X-Consul-* response headers.
 type QueryMeta struct {
 	Index       uint64        // X-Consul-Index
 	LastContact time.Duration // X-Consul-LastContact, in milliseconds there
@@ -93,11 +93,11 @@ type QueryMeta struct {
 	Cache CacheMeta `codec:"-"`
 }
 
-// CacheMeta describes an answer that may come from an agent's cache.
+// CacheMeta describes a response that may come from an agent's cache.
 type CacheMeta struct {
 	Used bool          // the cache was used
-	Hit  bool          // the answer came from the cache (X-Cache)
-	Age  time.Duration // of the cached answer (Age, in seconds there)
+	Hit  bool          // the response came from the cache (X-Cache)
+	Age  time.Duration // of the cached response (Age, in seconds there)
 }
 
 // WriteOptions are the parameters of every write.

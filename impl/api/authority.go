@@ -27,7 +27,7 @@ type CARoots struct {
 	Roots        []CARoot
 }
 
-// CARootsResponse is the answer to a request for the root certificates.
+// CARootsResponse is the response to a request for the root certificates.
 type CARootsResponse struct {
 	CARoots
 	QueryMeta

@@ -51,7 +51,7 @@ type NodeService struct {
 	RaftIndex
 }
 
-// Same reports if two instances have the same registration.
+// Same reports whether two instances have the same registration.
 func (s NodeService) Same(as NodeService) bool {
 	return s.Kind == as.Kind && s.ID == as.ID && s.Service == as.Service && slices.Equal(s.Tags, as.Tags) &&
 		s.Address == as.Address &&
@@ -62,7 +62,7 @@ func (s NodeService) Same(as NodeService) bool {
 		reflect.DeepEqual(s.Locality, as.Locality)
 }
 
-// AnyAddress reports if an address stands for all of a machine's. A server can listen on it, but
+// AnyAddress reports whether an address stands for all of a machine's. A server can listen on it, but
 // clients cannot connect to it.
 func AnyAddress(address string) bool {
 	return address == "0.0.0.0" || address == "::" || address == "[::]"
@@ -139,7 +139,7 @@ type DeregisterRequest struct {
 	WriteOptions
 }
 
-// WriteResponse is the answer to a write without a result.
+// WriteResponse is the response to a write without a result.
 type WriteResponse struct {
 	Index uint64 // raft index of the write
 }
@@ -182,7 +182,7 @@ type CheckServiceNode struct {
 	Service *NodeService
 	Checks  []HealthCheck
 
-	// JSON keeps the encoding of an instance that is part of many answers, once it has one. It is nil
+	// JSON keeps the encoding of an instance that is part of many responses, once it has one. It is nil
 	// for all others, such as changed copies.
 	JSON *atomic.Pointer[[]byte] `bexpr:"-" codec:"-" json:"-"`
 }
@@ -197,7 +197,7 @@ type CatalogRequest struct {
 	Passing  bool              // all checks of an instance must pass
 	// Effective makes all checks critical on a node whose agent is down.
 	Effective bool
-	// Brief leaves out the checks that pass. DNS needs only the worst status of an instance, and most of an answer are
+	// Brief leaves out the checks that pass. DNS needs only the worst status of an instance, and most of a response are
 	// checks. Servers of earlier releases ignore it.
 	Brief  bool   `codec:",omitempty" json:",omitempty"`
 	Source Source // the nearest results come first
@@ -220,7 +220,7 @@ type Source struct {
 	IP   string // of the client, empty if unknown
 }
 
-// List is the answer to a read with any number of results.
+// List is the response to a read with any number of results.
 type List[Item any] struct {
 	Items []Item
 	QueryMeta

@@ -17,7 +17,7 @@ type UserEvent struct {
 	ServiceFilter string `codec:"sf,omitempty"` // regular expression: a service of the receiving agents
 	TagFilter     string `codec:"tf,omitempty"` // regular expression: a tag of that service
 	Version       int    `codec:"v"`
-	LTime         uint64 `codec:"-"` // as in RawEvent; 0 in the answer to EventFireRequest
+	LTime         uint64 `codec:"-"` // as in RawEvent; 0 in the response to EventFireRequest
 }
 
 // EventFireRequest fires an event. The agent sets ID, Version and LTime.

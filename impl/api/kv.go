@@ -34,7 +34,7 @@ type KVApplyRequest struct {
 	WriteOptions
 }
 
-// KVApplyResponse reports if the write took effect. It did not if a CAS found another index, if
+// KVApplyResponse reports whether the write took effect. It did not if a CAS found another index, if
 // another session holds the lock, or within the lock-delay.
 type KVApplyResponse struct {
 	OK    bool

@@ -10,7 +10,7 @@ type RaftServer struct {
 	Leader          bool
 	ProtocolVersion string
 	Voter           bool
-	LastIndex       uint64 // of its log; 0: no answer
+	LastIndex       uint64 // of its log; 0: no response
 }
 
 // RaftConfiguration lists the servers of the raft group.
@@ -57,7 +57,7 @@ type AutopilotApplyRequest struct {
 	WriteOptions
 }
 
-// AutopilotApplyResponse reports if the configuration was changed.
+// AutopilotApplyResponse reports whether the configuration was changed.
 type AutopilotApplyResponse struct{ OK bool }
 
 // ServerHealth is the health of a server in the raft group.

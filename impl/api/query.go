@@ -53,7 +53,7 @@ type QueryFailoverTarget struct {
 	Datacenter string `json:",omitempty"`
 }
 
-// QueryDNS holds the settings for answers over DNS.
+// QueryDNS holds the settings for DNS answers.
 type QueryDNS struct {
 	TTL string // a duration such as "10s"; empty: as configured
 }
@@ -106,7 +106,7 @@ type QueryResult struct {
 	Failovers  int    // number of other datacenters that were queried
 }
 
-// QueryExecuteResponse is the answer to an execution.
+// QueryExecuteResponse is the response to an execution.
 type QueryExecuteResponse struct {
 	QueryResult
 	QueryMeta

@@ -62,7 +62,7 @@ type TxnSessionOp struct {
 	Session Session
 }
 
-// Known reports if the operation's verb exists.
+// Known reports whether the operation's verb exists.
 func (o TxnKVOp) Known() bool {
 	switch o.Verb {
 	case TxnSet, TxnCAS, TxnLock, TxnUnlock, TxnGet, TxnGetTree, TxnGetOrEmpty, TxnCheckIndex, TxnCheckSession,
@@ -73,7 +73,7 @@ func (o TxnKVOp) Known() bool {
 	return false
 }
 
-// Reads reports if the operation changes nothing.
+// Reads reports whether the operation changes nothing.
 func (o TxnOp) Reads() bool {
 	verb := ""
 	switch {
@@ -127,7 +127,7 @@ type TxnResponse struct {
 	Errors  []TxnError
 }
 
-// TxnReadResponse is the answer to a read-only transaction.
+// TxnReadResponse is the response to a read-only transaction.
 type TxnReadResponse struct {
 	TxnResponse
 	QueryMeta

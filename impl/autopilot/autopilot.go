@@ -27,7 +27,7 @@ func Tables() []*memdb.TableSchema {
 	}}}
 }
 
-// Apply changes the configuration, and reports if it did. It does not if the request is based on an
+// Apply changes the configuration, and reports whether it did. It does not if the request is based on an
 // outdated configuration.
 func Apply(tx *store.Txn, index uint64, r api.AutopilotApplyRequest) (bool, error) {
 	old, _, err := Read(tx)

@@ -23,7 +23,7 @@ func TestLastRun(t *testing.T) {
 		}
 		if got, err := away.LastRun(dir, log); err != nil || got.IsZero() != (want == 0) ||
 			want != 0 && got.Unix() != want {
-			t.Errorf("%q: %v, %v", file, got, err)
+			t.Errorf("file %q: LastRun() = %v, %v; want Unix time %d", file, got, err, want)
 		}
 	}
 }
@@ -42,7 +42,7 @@ func TestRunningServerRecordsItsTime(t *testing.T) {
 		<-done
 		last, err := away.LastRun(dir, slog.New(slog.DiscardHandler))
 		if err != nil || time.Since(last) > time.Hour {
-			t.Errorf("%v, %v", last, err)
+			t.Errorf("LastRun() = %v, %v; want a time within the last hour", last, err)
 		}
 	})
 }

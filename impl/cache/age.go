@@ -9,41 +9,41 @@ import (
 
 // agingResult is a result of the kind that ages.
 type agingResult struct {
-	answer  any
-	meta    api.QueryMeta
-	fetched time.Time
-	used    time.Time
+	response any
+	meta     api.QueryMeta
+	fetched  time.Time
+	used     time.Time
 }
 
 // age reads a result of the kind that ages.
 func age[Answer any](ctx context.Context, c *Cache, kind string, r api.CatalogRequest,
 	f fetch[Answer]) (Answer, api.QueryMeta, error) {
 	id := key(kind, r)
-	begun := time.Now()
-	known, found := c.known(id, begun)
-	old := begun.Sub(known.fetched)
+	started := time.Now()
+	known, found := c.known(id, started)
+	old := started.Sub(known.fetched)
 	wanted := r.Cache
 	if found && !wanted.MustRevalidate && (wanted.MaxAge == 0 || old <= wanted.MaxAge) &&
 		known.meta.Index > r.MinQueryIndex {
-		return known.answer.(Answer), hit(known.meta, old), nil
+		return known.response.(Answer), hit(known.meta, old), nil
 	}
 	a, meta, err := once(ctx, c, r, f)
 	switch {
 	case err == nil:
-	case !unanswered(err):
+	case !isUnreachable(err):
 		c.forget(id)
 		return a, meta, err
 	case found && old <= wanted.StaleIfError:
-		return known.answer.(Answer), hit(known.meta, old), nil
+		return known.response.(Answer), hit(known.meta, old), nil
 	default:
 		return a, meta, err
 	}
-	c.learn(id, agingResult{answer: a, meta: meta, fetched: time.Now(), used: begun})
+	c.store(id, agingResult{response: a, meta: meta, fetched: time.Now(), used: started})
 	meta.Cache.Used = true
 	return a, meta, nil
 }
 
-// hit marks an answer from the cache.
+// hit marks a response from the cache.
 func hit(m api.QueryMeta, age time.Duration) api.QueryMeta {
 	m.Cache = api.CacheMeta{Used: true, Hit: true, Age: age}
 	return m
@@ -61,8 +61,8 @@ func (c *Cache) known(id string, now time.Time) (agingResult, bool) {
 	return *e, true
 }
 
-// learn stores a result, unless a newer one is known, and removes unread ones.
-func (c *Cache) learn(id string, e agingResult) {
+// store stores a result, unless a newer one is known, and removes unread ones.
+func (c *Cache) store(id string, e agingResult) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for other, o := range c.aging {

@@ -5,7 +5,7 @@
 //
 //   - Refreshed results: after the first read, the agent follows the result with one
 //     blocking query at a time for all its readers, and answers later reads from
-//     memory. The age is 0 while servers answer, else the time since the last answer.
+//     memory. The age is 0 while servers answer, else the time since the last response.
 //     Readers may wait for a change as on a server. See refresh.go.
 //   - Aging results: the agent stores a result, and fetches it again for a reader that
 //     wants a newer one. See age.go.
@@ -47,7 +47,7 @@ type Cache struct {
 	evicted metrics.Counter
 
 	mu     sync.Mutex
-	fresh  map[string]*followed
+	fresh  map[string]*refreshedResult
 	aging  map[string]*agingResult
 	closed bool
 
@@ -61,7 +61,7 @@ var _ Source = (*Cache)(nil)
 // New returns an empty cache; the caller must close it. Blocking reads wait for the times in t.
 func New(s Source, t api.QueryTimes, r *metrics.Registry) *Cache {
 	c := &Cache{
-		source: s, query: t, fresh: map[string]*followed{}, aging: map[string]*agingResult{},
+		source: s, query: t, fresh: map[string]*refreshedResult{}, aging: map[string]*agingResult{},
 		success: r.Counter("cache.fetch_success", "results that the agent's cache fetched", nil),
 		failure: r.Counter("cache.fetch_error", "fetches by the agent's cache that failed", nil),
 		evicted: r.Counter("cache.evict_expired", "unread results that the agent's cache removed", nil),
@@ -134,7 +134,7 @@ func (c *Cache) Services(ctx context.Context, r api.CatalogRequest) (api.Service
 	return api.ServicesResponse{Services: maps.Clone(a.Services), QueryMeta: meta}, err
 }
 
-// fetch queries the source. It returns the answer, and a pointer to the answer's metadata.
+// fetch queries the source. It returns the response, and a pointer to the response's metadata.
 type fetch[Answer any] func(context.Context, api.CatalogRequest) (Answer, *api.QueryMeta, error)
 
 // once fetches and counts a result.

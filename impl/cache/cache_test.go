@@ -118,8 +118,8 @@ func inWorld(t *testing.T, f func(w world)) {
 	})
 }
 
-// answer is a read's answer in a short form.
-type answer struct {
+// result is a read's response in a short form.
+type result struct {
 	name string
 	hit  bool
 	age  time.Duration
@@ -136,9 +136,9 @@ func cached(change ...func(*api.CatalogRequest)) api.CatalogRequest {
 }
 
 // health reads a refreshed result.
-func (w world) health(change ...func(*api.CatalogRequest)) answer {
+func (w world) health(change ...func(*api.CatalogRequest)) result {
 	a, err := w.cache.HealthOfService(w.Context(), cached(change...))
-	got := answer{hit: a.Cache.Hit, age: a.Cache.Age, err: err}
+	got := result{hit: a.Cache.Hit, age: a.Cache.Age, err: err}
 	for _, item := range a.Items {
 		got.name += item.Node.Node
 	}
@@ -149,16 +149,16 @@ func (w world) health(change ...func(*api.CatalogRequest)) answer {
 }
 
 // services reads an aging result.
-func (w world) services(change ...func(*api.CatalogRequest)) answer {
+func (w world) services(change ...func(*api.CatalogRequest)) result {
 	a, err := w.cache.Services(w.Context(), cached(change...))
-	got := answer{hit: a.Cache.Hit, age: a.Cache.Age, err: err}
+	got := result{hit: a.Cache.Hit, age: a.Cache.Age, err: err}
 	for name := range a.Services {
 		got.name += name
 	}
 	return got
 }
 
-func (w world) want(got, want answer) {
+func (w world) want(got, want result) {
 	w.Helper()
 	if got != want {
 		w.Errorf("%+v, want %+v", got, want)
@@ -171,13 +171,13 @@ func waitFor(index uint64) func(*api.CatalogRequest) {
 
 func TestRefreshedResult(t *testing.T) {
 	inWorld(t, func(w world) {
-		w.want(w.health(), answer{name: "10"})
-		w.want(w.health(), answer{name: "10", hit: true})
+		w.want(w.health(), result{name: "10"})
+		w.want(w.health(), result{name: "10", hit: true})
 		w.catalog.set(11, nil)
 		synctest.Wait()
-		w.want(w.health(), answer{name: "11", hit: true})
+		w.want(w.health(), result{name: "11", hit: true})
 		time.Sleep(time.Hour)
-		w.want(w.health(), answer{name: "11", hit: true})
+		w.want(w.health(), result{name: "11", hit: true})
 		if r := w.catalog.request(); !r.AllowStale || r.MinQueryIndex != 11 || r.Cache.Use {
 			w.Errorf("the source is asked %+v", r)
 		}
@@ -212,16 +212,16 @@ func TestReadersShareJSON(t *testing.T) {
 
 func TestReadersShareOneBlockingQuery(t *testing.T) {
 	inWorld(t, func(w world) {
-		w.want(w.health(), answer{name: "10"})
+		w.want(w.health(), result{name: "10"})
 		w.catalog.times()
-		done := make(chan answer)
+		done := make(chan result)
 		for range 100 {
 			go func() { done <- w.health(waitFor(10)) }()
 		}
 		time.Sleep(time.Minute)
 		w.catalog.set(12, nil)
 		for range 100 {
-			w.want(<-done, answer{name: "12"})
+			w.want(<-done, result{name: "12"})
 		}
 		if n := w.catalog.times(); n != 1 { // the one after the change; the one before was under way
 			w.Errorf("the source was asked %d times", n)
@@ -232,9 +232,9 @@ func TestReadersShareOneBlockingQuery(t *testing.T) {
 func TestMaxQueryTime(t *testing.T) {
 	inWorld(t, func(w world) {
 		w.health()
-		begun := time.Now()
-		w.want(w.health(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = 16 * time.Second }), answer{name: "10"})
-		if took := time.Since(begun); took < 16*time.Second || took > 17*time.Second {
+		started := time.Now()
+		w.want(w.health(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = 16 * time.Second }), result{name: "10"})
+		if took := time.Since(started); took < 16*time.Second || took > 17*time.Second {
 			w.Errorf("it waited for %v", took)
 		}
 	})
@@ -244,9 +244,9 @@ func TestReadReturnsWhenIndexDecreases(t *testing.T) {
 	inWorld(t, func(w world) {
 		w.health()
 		time.AfterFunc(time.Second, func() { w.catalog.set(3, nil) })
-		begun := time.Now()
-		w.want(w.health(waitFor(10)), answer{name: "3"})
-		if took := time.Since(begun); took != time.Second {
+		started := time.Now()
+		w.want(w.health(waitFor(10)), result{name: "3"})
+		if took := time.Since(started); took != time.Second {
 			w.Errorf("it waited for %v", took)
 		}
 	})
@@ -258,13 +258,13 @@ func TestAgeWithoutServers(t *testing.T) {
 		w.catalog.set(10, fault.New(fault.Unavailable, "no server"))
 		synctest.Wait()
 		time.Sleep(time.Minute)
-		w.want(w.health(), answer{name: "10", hit: true, age: time.Minute})
+		w.want(w.health(), result{name: "10", hit: true, age: time.Minute})
 		if n := w.catalog.times(); n < 4 || n > 8 {
 			w.Errorf("the source was asked %d times in a minute", n)
 		}
 		w.catalog.set(10, nil) // no change meanwhile
 		time.Sleep(2 * time.Minute)
-		w.want(w.health(), answer{name: "10", hit: true})
+		w.want(w.health(), result{name: "10", hit: true})
 		w.catalog.times()
 		time.Sleep(time.Hour)
 		if n := w.catalog.times(); n > 9 {
@@ -272,7 +272,7 @@ func TestAgeWithoutServers(t *testing.T) {
 		}
 		w.catalog.set(11, nil)
 		synctest.Wait()
-		w.want(w.health(), answer{name: "11", hit: true})
+		w.want(w.health(), result{name: "11", hit: true})
 	})
 }
 
@@ -286,9 +286,9 @@ func TestAgeOfBlockingReadWithoutServers(t *testing.T) {
 		if got.age < 76*time.Second || got.age > 77*time.Second {
 			w.Errorf("its age is %v", got.age)
 		}
-		w.want(got, answer{name: "10", hit: true, age: got.age})
+		w.want(got, result{name: "10", hit: true, age: got.age})
 		time.AfterFunc(time.Second, func() { w.catalog.set(11, nil) })
-		w.want(w.health(waitFor(10)), answer{name: "11"})
+		w.want(w.health(waitFor(10)), result{name: "11"})
 	})
 }
 
@@ -296,17 +296,17 @@ func TestFailedFetchIsNotStored(t *testing.T) {
 	inWorld(t, func(w world) {
 		none := fault.New(fault.Unavailable, "no server")
 		w.catalog.set(10, none)
-		w.want(w.health(), answer{err: none})
+		w.want(w.health(), result{err: none})
 		if n := w.cache.Len(); n != 0 {
 			w.Errorf("%d results are kept", n)
 		}
 		w.catalog.set(10, nil)
-		w.want(w.health(), answer{name: "10"})
+		w.want(w.health(), result{name: "10"})
 	})
 }
 
 func TestRefusedResultIsRemoved(t *testing.T) {
-	anew := func(r *api.CatalogRequest) {
+	recreated := func(r *api.CatalogRequest) {
 		r.Cache.MustRevalidate = true
 		r.Cache.StaleIfError = time.Hour
 	}
@@ -319,12 +319,12 @@ func TestRefusedResultIsRemoved(t *testing.T) {
 			synctest.Wait()
 			switch kind {
 			case fault.NoLeader, fault.NotLeader, fault.Unavailable, fault.Unknown, fault.Busy:
-				w.want(w.health(), answer{name: "10", hit: true})
-				w.want(w.services(anew), answer{name: "10", hit: true})
+				w.want(w.health(), result{name: "10", hit: true})
+				w.want(w.services(recreated), result{name: "10", hit: true})
 			default:
-				w.want(w.health(), answer{err: refused})
-				w.want(w.services(anew), answer{err: refused})
-				w.want(w.services(), answer{err: refused})
+				w.want(w.health(), result{err: refused})
+				w.want(w.services(recreated), result{err: refused})
+				w.want(w.services(), result{err: refused})
 			}
 		})
 	}
@@ -335,17 +335,17 @@ func TestUnreadResultsAreRemoved(t *testing.T) {
 		w.health()
 		w.services()
 		time.Sleep(2 * 24 * time.Hour)
-		w.want(w.health(), answer{name: "10", hit: true})
+		w.want(w.health(), result{name: "10", hit: true})
 		time.Sleep(2 * 24 * time.Hour)
 		if n := w.cache.Len(); n != 2 {
 			w.Errorf("%d results are kept, want both", n)
 		}
-		w.want(w.services(), answer{name: "10"}) // four days old
+		w.want(w.services(), result{name: "10"}) // four days old
 		time.Sleep(25 * time.Hour)
 		if n := w.cache.Len(); n != 1 {
 			w.Errorf("%d results are kept, want one", n)
 		}
-		w.want(w.health(), answer{name: "10"})
+		w.want(w.health(), result{name: "10"})
 	})
 }
 
@@ -364,7 +364,7 @@ func TestRequestsHaveSeparateResults(t *testing.T) {
 				w.Error(name)
 			}
 		}
-		w.want(w.health(func(r *api.CatalogRequest) { r.Source.IP = "10.0.0.1" }), answer{name: "10", hit: true})
+		w.want(w.health(func(r *api.CatalogRequest) { r.Source.IP = "10.0.0.1" }), result{name: "10", hit: true})
 	})
 }
 
@@ -389,24 +389,24 @@ func TestAgingResult(t *testing.T) {
 	type headers = api.CacheOptions
 	inWorld(t, func(w world) {
 		none := fault.New(fault.Unavailable, "no server")
-		read := func(o headers) answer {
+		read := func(o headers) result {
 			return w.services(func(r *api.CatalogRequest) { r.Cache = o; r.Cache.Use = true })
 		}
-		w.want(read(headers{}), answer{name: "10"})
+		w.want(read(headers{}), result{name: "10"})
 		time.Sleep(time.Minute)
 		w.catalog.set(11, nil)
-		w.want(read(headers{}), answer{name: "10", hit: true, age: time.Minute})
-		w.want(read(headers{MaxAge: time.Minute}), answer{name: "10", hit: true, age: time.Minute})
-		w.want(read(headers{MaxAge: 59 * time.Second}), answer{name: "11"})
-		w.want(read(headers{MaxAge: time.Second}), answer{name: "11", hit: true})
+		w.want(read(headers{}), result{name: "10", hit: true, age: time.Minute})
+		w.want(read(headers{MaxAge: time.Minute}), result{name: "10", hit: true, age: time.Minute})
+		w.want(read(headers{MaxAge: 59 * time.Second}), result{name: "11"})
+		w.want(read(headers{MaxAge: time.Second}), result{name: "11", hit: true})
 		w.catalog.set(12, nil)
-		w.want(read(headers{MustRevalidate: true}), answer{name: "12"})
+		w.want(read(headers{MustRevalidate: true}), result{name: "12"})
 		w.catalog.set(13, none)
 		time.Sleep(time.Minute)
-		w.want(read(headers{MaxAge: time.Second}), answer{err: none})
-		w.want(read(headers{MaxAge: time.Second, StaleIfError: 59 * time.Second}), answer{err: none})
-		w.want(read(headers{MaxAge: time.Second, StaleIfError: time.Hour}), answer{name: "12", hit: true, age: time.Minute})
-		w.want(read(headers{}), answer{name: "12", hit: true, age: time.Minute})
+		w.want(read(headers{MaxAge: time.Second}), result{err: none})
+		w.want(read(headers{MaxAge: time.Second, StaleIfError: 59 * time.Second}), result{err: none})
+		w.want(read(headers{MaxAge: time.Second, StaleIfError: time.Hour}), result{name: "12", hit: true, age: time.Minute})
+		w.want(read(headers{}), result{name: "12", hit: true, age: time.Minute})
 	})
 }
 
@@ -414,8 +414,8 @@ func TestBlockingReadOfAgingResult(t *testing.T) {
 	inWorld(t, func(w world) {
 		w.services()
 		time.AfterFunc(time.Second, func() { w.catalog.set(11, nil) })
-		w.want(w.services(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = time.Minute }), answer{name: "11"})
-		w.want(w.services(), answer{name: "11", hit: true})
+		w.want(w.services(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = time.Minute }), result{name: "11"})
+		w.want(w.services(), result{name: "11", hit: true})
 	})
 }
 
@@ -438,11 +438,11 @@ func TestReadWithoutCache(t *testing.T) {
 func TestCloseEndsReads(t *testing.T) {
 	inWorld(t, func(w world) {
 		w.health()
-		done := make(chan answer)
+		done := make(chan result)
 		go func() { done <- w.health(waitFor(10)) }()
 		synctest.Wait()
 		w.cache.Close()
-		w.want(<-done, answer{name: "10"})
+		w.want(<-done, result{name: "10"})
 		if a, err := w.cache.HealthOfService(w.Context(), cached()); err != nil || a.Items[0].Node.Node != "10" ||
 			w.cache.Len() != 0 {
 			w.Errorf("after it closed: %+v, %v", a, err)

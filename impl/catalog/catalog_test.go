@@ -122,9 +122,9 @@ var (
 	states       = []string{api.HealthPassing, api.HealthWarning, api.HealthCritical}
 )
 
-// answer is the result of a read as text without indexes, the index for a blocking query, and the
+// result holds a read as text without indexes, the index for a blocking query, and the
 // channels to watch.
-type answer struct {
+type result struct {
 	text  string
 	index uint64
 	ws    store.WatchSet
@@ -137,17 +137,17 @@ func inJSON(v any) string {
 
 func plain(v any) string { return fmt.Sprintf("%+v", v) }
 
-// answers returns the answers to all reads.
-func answers(t interface{ Fatal(...any) }, s *store.Store) map[string]answer {
+// answers returns the results of all reads.
+func answers(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
 	tx := s.Read()
-	all := map[string]answer{}
+	all := map[string]result{}
 	take := func(name string, read func(ws store.WatchSet) (uint64, any, error)) {
 		ws := store.WatchSet{}
 		index, found, err := read(ws)
 		if err != nil {
 			t.Fatal(err)
 		}
-		all[name] = answer{plain(found), index, ws}
+		all[name] = result{plain(found), index, ws}
 	}
 	take("nodes", func(ws store.WatchSet) (uint64, any, error) {
 		i, found, err := catalog.Nodes(tx, ws, nil)
@@ -205,7 +205,7 @@ func bare(checks []api.HealthCheck) []string {
 	return lines
 }
 
-// expected returns the model's answers.
+// expected returns the model's results.
 func (m model) expected() map[string]string {
 	all := map[string]string{}
 	nodes := []api.Node(nil)
@@ -285,7 +285,7 @@ func change(t *rapid.T) (*api.RegisterRequest, api.DeregisterRequest) {
 }
 
 // TestReadsAndWatchesEqualModel compares every read with the model after each change. It also
-// checks the basis of blocking queries: a changed answer has a higher index and wakes its watchers;
+// checks the basis of blocking queries: a changed result has a higher index and wakes its watchers;
 // no index decreases; changes do not wake watchers of unrelated services.
 func TestReadsAndWatchesEqualModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -340,7 +340,7 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 	})
 }
 
-// has reports if a service has instances, on one node or on any.
+// has reports whether a service has instances, on one node or on any.
 func (m model) has(service, node string) bool {
 	for n, own := range m.services {
 		for _, s := range own {
@@ -467,7 +467,7 @@ func TestLeaderKeepsNodeDetails(t *testing.T) {
 	}
 	_, n, _, err := catalog.Node(s.Read(), nil, "n1")
 	if err != nil || n.Address != "2" || n.Meta["rack"] != "7" || n.TaggedAddresses["lan"] != "1" {
-		t.Errorf("%+v, %v", n, err)
+		t.Errorf("Node(n1) = %+v, %v; want address 2 with the old metadata and tagged addresses", n, err)
 	}
 }
 

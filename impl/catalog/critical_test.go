@@ -147,7 +147,7 @@ func TestChecksOnDeadNodeAreCritical(t *testing.T) {
 			err = catalog.Effective(s.Read(), found)
 		}
 		if err != nil || len(found) != len(want) {
-			t.Fatal(found, err)
+			t.Fatalf("checks = %v, %v; want %v", found, err, want)
 		}
 		for _, c := range found {
 			if got := c.Status + " " + c.Output; got != want[c.Node+c.CheckID] {

@@ -25,7 +25,7 @@ func FindCheck(tx *store.Txn, node, id string) (*api.HealthCheck, error) {
 // ChangedNodes returns the names of the nodes that a registration would create, modify, rename or
 // replace. It returns none if the registration concerns only services and checks.
 func ChangedNodes(tx *store.Txn, r api.RegisterRequest) ([]string, error) {
-	holder, renamed, err := contenders(tx, r)
+	holder, renamed, err := conflictingNodes(tx, r)
 	if err != nil {
 		return nil, err
 	}

@@ -35,7 +35,7 @@ func nodesBy(tx *store.Txn, ws store.WatchSet, meta map[string]string,
 	return index, found, nil
 }
 
-// includes reports if whole contains all of part.
+// includes reports whether whole contains all of part.
 func includes(whole, part map[string]string) bool {
 	for k, v := range part {
 		if has, there := whole[k]; !there || has != v {
@@ -175,7 +175,7 @@ func catalogService(n *api.Node, s *api.NodeService) api.CatalogService {
 	}
 }
 
-// tagged reports if tags contains all of want, ignoring case.
+// tagged reports whether tags contains all of want, ignoring case.
 func tagged(tags, want []string) bool {
 	for _, w := range want {
 		if !slices.ContainsFunc(tags, func(t string) bool { return strings.EqualFold(t, w) }) {
@@ -351,7 +351,7 @@ func Health(tx *store.Txn, ws store.WatchSet, name string, tags []string, meta m
 	}), nil
 }
 
-// passes reports if all checks are passing.
+// passes reports whether all checks are passing.
 func passes(checks []api.HealthCheck) bool {
 	for i := range checks {
 		if checks[i].Status != api.HealthPassing {

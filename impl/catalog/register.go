@@ -34,7 +34,7 @@ func Register(tx *store.Txn, index uint64, r api.RegisterRequest) (touched []str
 		return nil, err
 	}
 	touched = []string{r.Node}
-	if _, before, err := contenders(tx, r); err != nil {
+	if _, before, err := conflictingNodes(tx, r); err != nil {
 		return nil, err
 	} else if before != nil {
 		touched = append(touched, before.Node)
@@ -70,17 +70,17 @@ func checksOf(r api.RegisterRequest) []api.HealthCheck {
 // refuse returns the reason to refuse a registration, if there is one. Several commands share a
 // transaction, so this check precedes all changes.
 func refuse(tx *store.Txn, r api.RegisterRequest) error {
-	holder, before, err := contenders(tx, r)
+	holder, before, err := conflictingNodes(tx, r)
 	if err != nil {
 		return err
 	}
 	if before != nil {
-		lives, err := Alive(tx, before.Node)
+		alive, err := Alive(tx, before.Node)
 		if err != nil {
 			return err
 		}
-		if lives {
-			return refusal(fmt.Sprintf("Node ID %s is in use by node %s (%s), which lives; %s needs an ID of its own",
+		if alive {
+			return refusal(fmt.Sprintf("Node ID %s is in use by node %s (%s), which is alive; %s needs an ID of its own",
 				r.ID, before.Node, before.Address, r.Node))
 		}
 	}
@@ -109,9 +109,9 @@ func refuse(tx *store.Txn, r api.RegisterRequest) error {
 	return nil
 }
 
-// contenders returns the node with the name of a registration, and the node with its ID (in any
+// conflictingNodes returns the node with the name of a registration, and the node with its ID (in any
 // case) but another name.
-func contenders(tx *store.Txn, r api.RegisterRequest) (holder, before *api.Node, err error) {
+func conflictingNodes(tx *store.Txn, r api.RegisterRequest) (holder, before *api.Node, err error) {
 	if holder, err = first[api.Node](tx, nodes, "id", r.Node); err != nil {
 		return nil, nil, err
 	}
@@ -122,7 +122,7 @@ func contenders(tx *store.Txn, r api.RegisterRequest) (holder, before *api.Node,
 	return holder, before, err
 }
 
-// isOther reports if a node exists and has another ID.
+// isOther reports whether a node exists and has another ID.
 func isOther(n *api.Node, id string) bool {
 	return n != nil && n.ID != "" && id != "" && !strings.EqualFold(n.ID, id)
 }
@@ -133,15 +133,15 @@ func reserved(tx *store.Txn, name string, holder *api.Node) error {
 	if holder == nil {
 		return nil
 	}
-	lives, err := Alive(tx, holder.Node)
-	if err != nil || !lives {
+	alive, err := Alive(tx, holder.Node)
+	if err != nil || !alive {
 		return err
 	}
 	return refusal(fmt.Sprintf("Node name %s is reserved by node %s with name %s (%s)", name, holder.ID,
 		holder.Node, holder.Address))
 }
 
-// Alive reports if a node has a live agent, as far as gossip knows.
+// Alive reports whether a node has a live agent, as far as gossip knows.
 func Alive(tx *store.Txn, node string) (bool, error) {
 	serf, err := first[api.HealthCheck](tx, checks, "id", node, api.SerfCheckID)
 	return serf != nil && serf.Status != api.HealthCritical, err
@@ -210,7 +210,7 @@ func inherit(n api.Node, old *api.Node, keepMeta bool) api.Node {
 func ensureNode(tx *store.Txn, index uint64, r api.RegisterRequest) error {
 	n := requestedNode(r)
 	n.RaftIndex = api.RaftIndex{CreateIndex: index, ModifyIndex: index}
-	old, before, err := contenders(tx, r)
+	old, before, err := conflictingNodes(tx, r)
 	if err != nil || old != nil && r.SkipNodeUpdate {
 		return err
 	}
@@ -332,9 +332,7 @@ func ensureCheck(tx *store.Txn, index uint64, c api.HealthCheck) error {
 	if err != nil {
 		return err
 	}
-	if c.Status == "" {
-		c.Status = api.HealthCritical
-	}
+	c.Status = cmp.Or(c.Status, api.HealthCritical)
 	c.Node = on.Node
 	c.ServiceName = ""
 	c.ServiceTags = nil

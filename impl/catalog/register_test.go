@@ -37,11 +37,11 @@ func TestRegistrationChangesOnlyItsNode(t *testing.T) {
 	}
 	_, nodes, err := catalog.Nodes(s.Read(), nil, nil)
 	if err != nil || len(nodes) != 2 || nodes[0].ID != "x" || nodes[0].Node != "A" || nodes[0].CreateIndex != 5 {
-		t.Errorf("%+v, %v", nodes, err)
+		t.Errorf("Nodes() = %+v, %v; want two, the first named A with ID x and CreateIndex 5", nodes, err)
 	}
 	_, checks, err := catalog.ChecksInState(s.Read(), nil, api.HealthAny, nil)
 	if err != nil || len(checks) != 1 || checks[0].Node != "A" || checks[0].ServiceName != "web" {
-		t.Errorf("%+v, %v", checks, err)
+		t.Errorf("ChecksInState() = %+v, %v; want one check of web on A", checks, err)
 	}
 }
 
@@ -58,15 +58,15 @@ func TestNodeKeepsNameWhileAlive(t *testing.T) {
 		want          string
 	}{
 		{"the same again", node("a", "1", alive("passing")), node("A", "1", nil), ""},
-		{"another ID while it lives", node("a", "1", alive("passing")), node("A", "2", nil),
+		{"another ID while it is alive", node("a", "1", alive("passing")), node("A", "2", nil),
 			"Node name A is reserved by node 1 with name a (10.0.0.1)"},
 		{"another ID when it is down", node("a", "1", alive("critical")), node("a", "2", nil), ""},
 		{"another ID, of a node without gossip", node("a", "1", nil), node("a", "2", nil), ""},
 		{"an ID for a node that had none", node("a", "", alive("passing")), node("a", "2", nil), ""},
 		{"no ID for a node that has one", node("a", "1", alive("passing")), node("a", "", nil), ""},
 		{"another name", node("a", "1", nil), node("b", "1", nil), ""},
-		{"another name while it lives", node("a", "1", alive("passing")), node("b", "1", nil),
-			"Node ID 1 is in use by node a (10.0.0.1), which lives; b needs an ID of its own"},
+		{"another name while it is alive", node("a", "1", alive("passing")), node("b", "1", nil),
+			"Node ID 1 is in use by node a (10.0.0.1), which is alive; b needs an ID of its own"},
 		{"another name when it is down", node("a", "1", alive("critical")), node("b", "1", nil), ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -86,7 +86,7 @@ func TestNodeKeepsNameWhileAlive(t *testing.T) {
 			}
 			_, found, err := catalog.Nodes(s.Read(), nil, nil)
 			if err != nil || len(found) != 1 || found[0].Node != c.second.Node || found[0].CreateIndex != 5 {
-				t.Errorf("%+v, %v", found, err)
+				t.Errorf("Nodes() = %+v, %v; want only %s with CreateIndex 5", found, err, c.second.Node)
 			}
 		})
 	}

@@ -1,7 +1,7 @@
 // Package catalog is the catalog of nodes, services and checks: its tables, and Consul's rules for
 // changing and reading them within a store transaction (Consul API: Catalog, Health).
 //
-// Names of nodes and services and IDs ignore case in lookups, and keep it in answers.
+// Names of nodes and services and IDs ignore case in lookups, and keep it in results.
 //
 // Blocking queries wait on named raft indexes: one for all nodes, all services and all checks, and
 // one for each node and each service. The index of a service moves when one of its instances

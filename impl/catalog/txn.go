@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"fmt"
 
 	"tribune/impl/api"
@@ -102,9 +103,7 @@ func nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, e
 }
 
 func serviceTarget(tx *store.Txn, index uint64, node string, s api.NodeService) (target, error) {
-	if s.ID == "" {
-		s.ID = s.Service
-	}
+	s.ID = cmp.Or(s.ID, s.Service)
 	find := func() (*instance, error) { return first[instance](tx, services, "id", node, s.ID) }
 	old, err := find()
 	t := target{what: fmt.Sprintf("service %q on node %q", s.ID, node), there: old != nil}

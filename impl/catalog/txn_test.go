@@ -27,7 +27,7 @@ func TestStepWithoutIDsDeletesNothing(t *testing.T) {
 		tx.Commit()
 		_, node, services, err := catalog.Node(s.Read(), nil, "n")
 		if err != nil || node == nil || len(services) != 1 {
-			t.Errorf("%+v: %v, %v, %v", op, node, services, err)
+			t.Errorf("after %+v: Node(n) = %v, %v, %v; want the node and its service", op, node, services, err)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func TestNodeIsComparedByName(t *testing.T) {
 		_, _, err := catalog.Step(tx, 7, api.TxnOp{Node: &api.TxnNodeOp{Verb: c.verb, Node: c.node}})
 		tx.Abort()
 		if (err != nil) != c.refused || err != nil && !strings.Contains(err.Error(), "index is stale") {
-			t.Errorf("%s %+v: %v", c.verb, c.node, err)
+			t.Errorf("%s %+v: error = %v, want a stale index: %t", c.verb, c.node, err, c.refused)
 		}
 	}
 }

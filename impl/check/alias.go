@@ -28,8 +28,8 @@ type Catalog interface {
 const (
 	maxStaleness = 15 * time.Second
 	maxQueryTime = time.Minute
-	// answerTime is the time after which a request to a server is abandoned.
-	answerTime = maxQueryTime + 30*time.Second
+	// requestTimeout is the time after which a request to a server is abandoned.
+	requestTimeout = maxQueryTime + 30*time.Second
 
 	minRetry = time.Second
 	maxRetry = time.Minute
@@ -41,9 +41,9 @@ const typeAlias = "alias"
 // alias mirrors the checks of a service and its node, or of a node alone. It has the worst of their
 // statuses. Aliases that are checks of a node are not mirrored.
 type alias struct {
-	config Config
-	d      api.CheckDefinition
-	told   finding
+	config   Config
+	d        api.CheckDefinition
+	reported result
 }
 
 func (c Config) newAlias(d api.CheckDefinition) *alias { return &alias{config: c, d: d} }
@@ -61,7 +61,7 @@ func (a *alias) followLocal(ctx context.Context) {
 		changed := a.config.Local.Changed() // before the read, so that no change is missed
 		own, found := a.config.Local.ChecksOf(a.d.AliasService)
 		node, _ := a.config.Local.ChecksOf("")
-		a.tell(a.mirror(slices.Concat(node, own), found))
+		a.report(a.mirror(slices.Concat(node, own), found))
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -76,19 +76,19 @@ func (a *alias) followNode(ctx context.Context) {
 		Token: a.d.Token, AllowStale: true, MaxStaleDuration: maxStaleness, MaxQueryTime: maxQueryTime,
 	}}
 	for retry := minRetry; ; {
-		index, found, err := a.look(ctx, r)
+		index, found, err := a.fetch(ctx, r)
 		switch {
 		case ctx.Err() != nil:
 			return
 		case err == nil:
-			a.tell(found)
+			a.report(found)
 			r.MinQueryIndex = max(index, 1) // 0 would not wait
 			retry = minRetry
 			continue
 		case retry > minRetry: // a single failure may be an election
-			a.tell(finding{api.HealthCritical, fmt.Sprintf("Failure checking aliased node or service: %s", err)})
+			a.report(result{api.HealthCritical, fmt.Sprintf("Failure checking aliased node or service: %s", err)})
 		}
-		r.MinQueryIndex = 0 // the first successful answer counts even without a change
+		r.MinQueryIndex = 0 // the first successful response counts even without a change
 		select {
 		case <-time.After(retry):
 		case <-ctx.Done():
@@ -98,19 +98,19 @@ func (a *alias) followNode(ctx context.Context) {
 	}
 }
 
-// look reads the checks of the node, and the index for the next blocking query.
-func (a *alias) look(ctx context.Context, r api.CatalogRequest) (uint64, finding, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+// fetch reads the checks of the node, and the index for the next blocking query.
+func (a *alias) fetch(ctx context.Context, r api.CatalogRequest) (uint64, result, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	checks, err := a.config.Catalog.NodeChecks(ctx, r)
 	if err != nil {
-		return 0, finding{}, err
+		return 0, result{}, err
 	}
 	found := slices.ContainsFunc(checks.Items, func(h api.HealthCheck) bool { return h.ServiceID == a.d.AliasService })
 	return checks.Index, a.mirror(checks.Items, found || a.exists(ctx, r)), nil
 }
 
-// exists reports if the node has the service; for a request without a service, if the node exists.
+// exists reports whether the node has the service; for a request without a service, if the node exists.
 // It returns true if the catalog cannot answer.
 func (a *alias) exists(ctx context.Context, r api.CatalogRequest) bool {
 	r.MinQueryIndex = 0
@@ -123,21 +123,21 @@ func (a *alias) exists(ctx context.Context, r api.CatalogRequest) bool {
 }
 
 // mirror aggregates checks; some of them may belong to other services.
-func (a *alias) mirror(checks []api.HealthCheck, found bool) finding {
+func (a *alias) mirror(checks []api.HealthCheck, found bool) result {
 	if !found {
-		return finding{api.HealthCritical, a.missing()}
+		return result{api.HealthCritical, a.missing()}
 	}
-	sum := finding{api.HealthPassing, "No checks found."}
+	sum := result{api.HealthPassing, "No checks found."}
 	for _, h := range checks {
 		switch {
 		case h.ServiceID != "" && h.ServiceID != a.d.AliasService:
 		case h.Node == a.config.Node && h.CheckID == a.d.CheckID: // an alias that mirrors itself would never change
 		case h.ServiceID == "" && h.Type == typeAlias: // it may mirror this one, and both would keep their status
 		case h.Status == api.HealthCritical:
-			return finding{h.Status, a.failing(h)}
+			return result{h.Status, a.failing(h)}
 		case sum.status == api.HealthWarning:
 		case h.Status == api.HealthWarning:
-			sum = finding{h.Status, a.failing(h)}
+			sum = result{h.Status, a.failing(h)}
 		default:
 			sum.output = "All checks passing."
 		}
@@ -165,11 +165,11 @@ func (a *alias) missing() string {
 	}
 }
 
-// tell reports a result to the Sink if it is new: each report is a change that triggers another
+// report reports a result to the Sink if it is new: each report is a change that triggers another
 // read.
-func (a *alias) tell(f finding) {
-	if f != a.told {
-		a.told = f
-		a.config.tell(a.d.CheckID, f)
+func (a *alias) report(f result) {
+	if f != a.reported {
+		a.reported = f
+		a.config.report(a.d.CheckID, f)
 	}
 }

@@ -18,8 +18,8 @@ type registry struct {
 	index    uint64
 	services []string
 	checks   []api.HealthCheck
-	err      error // the answer to reads
-	unsure   error // the answer to reads of services
+	err      error // the response to reads
+	unsure   error // the response to reads of services
 	asked    []api.CatalogRequest
 }
 
@@ -144,25 +144,25 @@ func TestAliasHasWorstMirroredStatus(t *testing.T) {
 				r := newRegistry("db", "web")
 				w.config.Local, w.config.Catalog = r, r
 				k := w.start(d)
-				w.want(<-w.heard, api.HealthPassing, "No checks found.")
+				w.want(<-w.reports, api.HealthPassing, "No checks found.")
 				r.set(on(node, "a", "db", api.HealthPassing))
-				w.want(<-w.heard, api.HealthPassing, "All checks passing.")
+				w.want(<-w.reports, api.HealthPassing, "All checks passing.")
 				r.set(on(node, "b", "db", api.HealthWarning))
-				w.want(<-w.heard, api.HealthWarning, `Aliased check "check b" failing: it says warning`)
+				w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: it says warning`)
 				r.set(on(node, "e", "db", api.HealthPassing))
 				r.set(on(node, "z", "web", api.HealthCritical)) // of another service
 				w.silent()
 				r.set(on(node, "e", "db", api.HealthCritical))
-				w.want(<-w.heard, api.HealthCritical, `Aliased check "check e" failing: it says critical`)
+				w.want(<-w.reports, api.HealthCritical, `Aliased check "check e" failing: it says critical`)
 				r.set(on(node, "e", "db", api.HealthPassing))
-				w.want(<-w.heard, api.HealthWarning, `Aliased check "check b" failing: it says warning`)
+				w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: it says warning`)
 				r.set(on(node, "disk", "", api.HealthCritical)) // of the node
-				w.want(<-w.heard, api.HealthCritical, `Aliased check "check disk" failing: it says critical`)
+				w.want(<-w.reports, api.HealthCritical, `Aliased check "check disk" failing: it says critical`)
 				r.change(func() {
 					r.services = []string{"web"}
 					r.checks = slices.DeleteFunc(r.checks, func(h api.HealthCheck) bool { return h.ServiceID == "db" })
 				})
-				w.want(<-w.heard, api.HealthCritical, "Service db could not be found on node "+node)
+				w.want(<-w.reports, api.HealthCritical, "Service db could not be found on node "+node)
 				w.promptly(k)
 			})
 		})
@@ -176,9 +176,9 @@ func TestAliasDoesNotMirrorItself(t *testing.T) {
 		r.set(on("here", "a", "db", api.HealthCritical))
 		r.set(on("here", "me", "", api.HealthCritical))
 		k := w.start(api.CheckDefinition{CheckID: "me", AliasService: "db"})
-		w.want(<-w.heard, api.HealthCritical, `Aliased check "check a" failing: it says critical`)
+		w.want(<-w.reports, api.HealthCritical, `Aliased check "check a" failing: it says critical`)
 		r.set(on("here", "a", "db", api.HealthPassing))
-		w.want(<-w.heard, api.HealthPassing, "All checks passing.")
+		w.want(<-w.reports, api.HealthPassing, "All checks passing.")
 		w.promptly(k)
 	})
 }
@@ -195,7 +195,7 @@ func TestAliasIgnoresAliasesOfNode(t *testing.T) {
 			other.Type = "alias"
 			r.set(other)
 			k := w.start(d)
-			w.want(<-w.heard, api.HealthPassing, "No checks found.")
+			w.want(<-w.reports, api.HealthPassing, "No checks found.")
 			w.promptly(k)
 		})
 	}
@@ -210,11 +210,11 @@ func TestAliasOutputIsBounded(t *testing.T) {
 		w.config.OutputMaxSize = 5
 		r.set(on("here", "b", "db", api.HealthWarning))
 		k := w.start(api.CheckDefinition{AliasService: "db"})
-		w.want(<-w.heard, api.HealthWarning, `Aliased check "check b" failing: it sa ... (captured 5 of 15 bytes)`)
+		w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: it sa ... (captured 5 of 15 bytes)`)
 		other := on("here", "a", "db", api.HealthCritical)
 		other.Type = "alias"
 		r.set(other)
-		w.want(<-w.heard, api.HealthCritical, `Aliased check "check a" failing`)
+		w.want(<-w.reports, api.HealthCritical, `Aliased check "check a" failing`)
 		other.Output = "something else"
 		r.set(other)
 		w.silent()
@@ -227,14 +227,14 @@ func TestNodeAliasMirrorsOnlyNodeChecks(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Catalog = r
 		k := w.start(api.CheckDefinition{AliasNode: "elsewhere"})
-		w.want(<-w.heard, api.HealthCritical, "Node elsewhere could not be found")
+		w.want(<-w.reports, api.HealthCritical, "Node elsewhere could not be found")
 		k.Stop()
 		k = w.start(api.CheckDefinition{CheckID: "same", AliasNode: "there"})
-		w.want(<-w.heard, api.HealthPassing, "No checks found.")
+		w.want(<-w.reports, api.HealthPassing, "No checks found.")
 		r.set(on("there", "a", "db", api.HealthCritical))
 		w.silent()
 		r.set(on("there", "same", "", api.HealthWarning)) // another node's check with the same ID
-		w.want(<-w.heard, api.HealthWarning, `Aliased check "check same" failing: it says warning`)
+		w.want(<-w.reports, api.HealthWarning, `Aliased check "check same" failing: it says warning`)
 		w.promptly(k)
 	})
 }
@@ -244,7 +244,7 @@ func TestRemoteAliasUsesStaleBlockingQueries(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Catalog = r
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db", Token: "secret"})
-		<-w.heard
+		<-w.reports
 		time.Sleep(10*time.Minute + time.Second)
 		w.lab.Rest()
 		asked := r.requests()
@@ -254,7 +254,8 @@ func TestRemoteAliasUsesStaleBlockingQueries(t *testing.T) {
 		for i, q := range asked {
 			if q.Node != "there" || q.Token != "secret" || !q.AllowStale || q.MaxStaleDuration == 0 ||
 				q.MaxQueryTime != time.Minute || i > 0 && q.MinQueryIndex != 10 {
-				t.Errorf("%+v", q)
+				t.Errorf("query %d = %+v, want a stale blocking query for the aliased node with the check's token",
+					i, q)
 			}
 		}
 		w.silent()
@@ -267,10 +268,10 @@ func TestAliasIsCriticalWhileCatalogIsUnreadable(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Catalog = r
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
-		w.want(<-w.heard, api.HealthPassing, "No checks found.")
+		w.want(<-w.reports, api.HealthPassing, "No checks found.")
 		r.change(func() { r.err = errors.New("No cluster leader") })
 		w.silent() // a single failure may be an election
-		w.want(<-w.heard, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
+		w.want(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
 		before := len(r.requests())
 		time.Sleep(time.Hour)
 		if tries := len(r.requests()) - before; tries < 50 || tries > 80 {
@@ -278,17 +279,17 @@ func TestAliasIsCriticalWhileCatalogIsUnreadable(t *testing.T) {
 		}
 		w.silent()
 		r.change(func() { r.err = nil })
-		w.want(<-w.heard, api.HealthPassing, "No checks found.")
+		w.want(<-w.reports, api.HealthPassing, "No checks found.")
 		r.change(func() {
 			r.services = nil
 			r.unsure = errors.New("No cluster leader")
 		})
 		w.silent() // the catalog cannot tell that the service is gone
 		r.change(func() { r.unsure = nil })
-		w.want(<-w.heard, api.HealthCritical, "Service db could not be found on node there")
+		w.want(<-w.reports, api.HealthCritical, "Service db could not be found on node there")
 		r.change(func() { r.err = errors.New("No cluster leader") })
 		time.Sleep(10 * time.Minute)
-		<-w.heard
+		<-w.reports
 		w.promptly(k) // while it waits for its next attempt
 	})
 }
@@ -298,13 +299,13 @@ func TestAliasRecoversSoonAfterServers(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Catalog = r
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
-		w.want(<-w.heard, api.HealthPassing, "No checks found.")
+		w.want(<-w.reports, api.HealthPassing, "No checks found.")
 		r.fail(errors.New("No cluster leader"))
-		w.want(<-w.heard, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
+		w.want(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
 		r.fail(nil)
-		began := time.Now()
-		w.want(<-w.heard, api.HealthPassing, "No checks found.")
-		if took := time.Since(began); took > 2*time.Second {
+		start := time.Now()
+		w.want(<-w.reports, api.HealthPassing, "No checks found.")
+		if took := time.Since(start); took > 2*time.Second {
 			t.Errorf("it took %v", took)
 		}
 		w.promptly(k)
@@ -315,7 +316,7 @@ func TestAliasAbandonsSilentServer(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.config.Catalog = silentCatalog{}
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
-		w.want(<-w.heard, api.HealthCritical, "Failure checking aliased node or service: context deadline exceeded")
+		w.want(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: context deadline exceeded")
 		w.promptly(k)
 	})
 }

@@ -70,12 +70,12 @@ type Check struct {
 	wait sync.WaitGroup
 }
 
-// finding is the result of one run.
-type finding struct{ status, output string }
+// result is the outcome of one run.
+type result struct{ status, output string }
 
 // probe runs a test once. It returns soon after the context has ended; the result then does not
 // count if the check was stopped.
-type probe func(context.Context) finding
+type probe func(context.Context) result
 
 // Validate returns an error of kind fault.Invalid for an invalid definition. The texts are
 // Consul's.
@@ -123,7 +123,7 @@ func (c Config) Start(d api.CheckDefinition) (*Check, error) {
 	c.Logger = c.Logger.With("check", d.CheckID)
 	ctx, cancel := context.WithCancel(context.Background())
 	k := &Check{id: d.CheckID, stop: cancel}
-	run := func(ctx context.Context) { c.every(ctx, d) }
+	run := func(ctx context.Context) { c.runPeriodically(ctx, d) }
 	switch {
 	case d.TTL > 0:
 		k.ttl = c.newTTL(d)
@@ -151,15 +151,15 @@ func (k *Check) Touch(status, output string) (kept string, err error) {
 	return k.ttl.touch(status, output)
 }
 
-// every runs a probe until the context ends. The interval lies between the end of one run and the
+// runPeriodically runs a probe until the context ends. The interval lies between the end of one run and the
 // start of the next.
-func (c Config) every(ctx context.Context, d api.CheckDefinition) {
+func (c Config) runPeriodically(ctx context.Context, d api.CheckDefinition) {
 	interval := d.Interval
 	if interval < minInterval {
 		c.Logger.Warn("check has interval below minimum", "interval", interval, "minimum_interval", minInterval)
 		interval = minInterval
 	}
-	look := c.probe(d)
+	run := c.probe(d)
 	counts := newThresholds(d)
 	var logged time.Time // when the status was last logged
 	last := ""
@@ -171,7 +171,7 @@ func (c Config) every(ctx context.Context, d api.CheckDefinition) {
 		case <-ctx.Done():
 			return
 		}
-		found := look(ctx)
+		found := run(ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -181,7 +181,7 @@ func (c Config) every(ctx context.Context, d api.CheckDefinition) {
 				logged = time.Now()
 			}
 			last = status
-			c.tell(d.CheckID, finding{status, found.output})
+			c.report(d.CheckID, result{status, found.output})
 		} else {
 			c.Logger.Debug("check result below its threshold", "status", found.status, "output", found.output)
 		}
@@ -189,7 +189,7 @@ func (c Config) every(ctx context.Context, d api.CheckDefinition) {
 	}
 }
 
-func (c Config) tell(id string, f finding) {
+func (c Config) report(id string, f result) {
 	c.Logger.Debug("check result", "status", f.status, "output", f.output)
 	c.Sink.UpdateCheck(id, f.status, f.output)
 }
@@ -219,7 +219,7 @@ func (c Config) probe(d api.CheckDefinition) probe {
 }
 
 func within(timeout time.Duration, p probe) probe {
-	return func(ctx context.Context) finding {
+	return func(ctx context.Context) result {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		return p(ctx)

@@ -76,7 +76,7 @@ func TestFirstRunIsWithinInterval(t *testing.T) {
 		first := map[string]time.Duration{}
 		thirds := [3]int{}
 		for len(first) < count {
-			r := <-w.heard
+			r := <-w.reports
 			if r.at >= interval {
 				w.Fatalf("after %v check %s has not run: %d have", r.at, r.id, len(first))
 			}
@@ -103,9 +103,9 @@ func TestIntervalBeginsAtEndOfRun(t *testing.T) {
 			return 0, nil
 		})
 		k := w.start(api.CheckDefinition{ScriptArgs: []string{"x"}, Interval: 2 * time.Second})
-		last := (<-w.heard).at
+		last := (<-w.reports).at
 		for range 5 {
-			at := (<-w.heard).at
+			at := (<-w.reports).at
 			if at-last != 9*time.Second {
 				w.Errorf("%v between two ends", at-last)
 			}
@@ -119,9 +119,9 @@ func TestMinimumInterval(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.commands(exits(0, ""))
 		k := w.start(api.CheckDefinition{ScriptArgs: []string{"x"}, Interval: time.Millisecond})
-		last := (<-w.heard).at
+		last := (<-w.reports).at
 		for range 3 {
-			at := (<-w.heard).at
+			at := (<-w.reports).at
 			if at-last != time.Second {
 				w.Errorf("%v between two looks", at-last)
 			}
@@ -144,19 +144,19 @@ func TestThresholds(t *testing.T) {
 			ScriptArgs: []string{"x"}, Interval: 10 * time.Second,
 			SuccessBeforePassing: 2, FailuresBeforeWarning: 2, FailuresBeforeCritical: 3,
 		})
-		var told []string
+		var reported []string
 		for range len(want) {
 			time.Sleep(10 * time.Second)
 			select {
-			case r := <-w.heard:
-				told = append(told, r.status)
+			case r := <-w.reports:
+				reported = append(reported, r.status)
 			default:
-				told = append(told, "")
+				reported = append(reported, "")
 			}
 		}
 		w.promptly(k)
-		if !slices.Equal(told, want) {
-			w.Errorf("got %q, want %q", told, want)
+		if !slices.Equal(reported, want) {
+			w.Errorf("got %q, want %q", reported, want)
 		}
 	})
 }

@@ -27,20 +27,20 @@ func (c Config) grpc(d api.CheckDefinition) probe {
 	dial := func(ctx context.Context, address string) (net.Conn, error) {
 		return system.Dial(ctx, "tcp", address)
 	}
-	return func(ctx context.Context) finding {
+	return func(ctx context.Context) result {
 		client, err := grpc.NewClient("passthrough:///"+server, grpc.WithContextDialer(dial),
 			grpc.WithTransportCredentials(secure))
 		if err != nil {
-			return finding{api.HealthCritical, err.Error()}
+			return result{api.HealthCritical, err.Error()}
 		}
 		defer client.Close()
 		a, err := health.NewHealthClient(client).Check(ctx, &health.HealthCheckRequest{Service: service})
 		switch {
 		case err != nil:
-			return finding{api.HealthCritical, err.Error()}
+			return result{api.HealthCritical, err.Error()}
 		case a.GetStatus() != health.HealthCheckResponse_SERVING:
-			return finding{api.HealthCritical, fmt.Sprintf("gRPC %s serving status: %s", d.GRPC, a.GetStatus())}
+			return result{api.HealthCritical, fmt.Sprintf("gRPC %s serving status: %s", d.GRPC, a.GetStatus())}
 		}
-		return finding{api.HealthPassing, fmt.Sprintf("gRPC check %s: success", d.GRPC)}
+		return result{api.HealthPassing, fmt.Sprintf("gRPC check %s: success", d.GRPC)}
 	}
 }

@@ -60,12 +60,12 @@ func TestGRPCServerPassesRightAfterRestart(t *testing.T) {
 	inWorld(t, func(w *world) {
 		k := w.start(api.CheckDefinition{GRPC: "10.0.0.2:1000", Interval: 10 * time.Second})
 		for range 10 { // long enough for a client with growing back-off
-			if r := <-w.heard; r.status != api.HealthCritical {
-				t.Errorf("%+v", r)
+			if r := <-w.reports; r.status != api.HealthCritical {
+				t.Errorf("check result = %+v, want critical", r)
 			}
 		}
 		w.serveGRPC(":1000")
-		w.want(<-w.heard, api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
+		w.want(<-w.reports, api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
 		w.promptly(k)
 	})
 }
@@ -79,11 +79,11 @@ func TestGRPCTimeout(t *testing.T) {
 			inWorld(t, func(w *world) {
 				prepare(w)
 				k := w.start(api.CheckDefinition{GRPC: "10.0.0.2:1000", Interval: time.Second, Timeout: 5 * time.Second})
-				last := <-w.heard
+				last := <-w.reports
 				if last.status != api.HealthCritical || !strings.HasPrefix(last.output, "rpc error: ") {
-					t.Errorf("%+v", last)
+					t.Errorf("check result = %+v, want critical with an RPC error", last)
 				}
-				if next := <-w.heard; next.at-last.at > 6*time.Second {
+				if next := <-w.reports; next.at-last.at > 6*time.Second {
 					t.Errorf("the next look ended after %v", next.at-last.at)
 				}
 				time.Sleep(2 * time.Second)

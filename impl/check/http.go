@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -27,31 +28,28 @@ func (c Config) http(d api.CheckDefinition) probe {
 	if d.DisableRedirects {
 		client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	}
-	return func(ctx context.Context) finding {
+	return func(ctx context.Context) result {
 		defer transport.CloseIdleConnections() // including unfinished dials
 		r, err := request(ctx, d)
 		if err != nil {
-			return finding{api.HealthCritical, err.Error()}
+			return result{api.HealthCritical, err.Error()}
 		}
 		a, err := client.Do(r)
 		if err != nil {
-			return finding{api.HealthCritical, err.Error()}
+			return result{api.HealthCritical, err.Error()}
 		}
 		defer a.Body.Close()
 		body := tail{limit: c.outputMaxSize(d)}
 		if _, err := io.Copy(&body, a.Body); err != nil {
 			c.Logger.Warn("check could not read the body of an answer", "error", err)
 		}
-		return finding{statusOf(a.StatusCode), fmt.Sprintf("HTTP %s %s: %s Output: %s", r.Method, d.HTTP, a.Status,
+		return result{statusOf(a.StatusCode), fmt.Sprintf("HTTP %s %s: %s Output: %s", r.Method, d.HTTP, a.Status,
 			body.kept)}
 	}
 }
 
 func request(ctx context.Context, d api.CheckDefinition) (*http.Request, error) {
-	method := d.Method
-	if method == "" {
-		method = http.MethodGet
-	}
+	method := cmp.Or(d.Method, http.MethodGet)
 	r, err := http.NewRequestWithContext(ctx, method, d.HTTP, strings.NewReader(d.Body))
 	if err != nil {
 		return nil, err

@@ -34,7 +34,7 @@ func TestHTTPStatus(t *testing.T) {
 			if want := "HTTP GET " + url + ": " + strings.TrimSpace(c.line); c.code == 299 {
 				if r.status != c.status || !strings.HasPrefix(r.output, want) ||
 					!strings.HasSuffix(r.output, " Output: I am /health") {
-					t.Errorf("%+v", r)
+					t.Errorf("check result = %+v, want %s with %q and the response body", r, c.status, want)
 				}
 				continue
 			}
@@ -65,7 +65,8 @@ func TestHTTPRequest(t *testing.T) {
 		h = seen.Header
 		if seen.Method != "POST" || seen.Host != "web.test" || strings.Join(h["X-Of"], " ") != "a b" ||
 			len(h["User-Agent"]) != 1 || h.Get("User-Agent") != "me" || string(body) != "are you well?" {
-			t.Errorf("%s %s %v %q", seen.Method, seen.Host, h, body)
+			t.Errorf("request = %s %s %v %q, want the method, host, headers and body of the definition",
+				seen.Method, seen.Host, h, body)
 		}
 	})
 }
@@ -83,7 +84,7 @@ func TestHTTPRedirect(t *testing.T) {
 	})
 }
 
-func TestHTTPKeepsEndOfLongAnswer(t *testing.T) {
+func TestHTTPKeepsEndOfLongResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.serve(":80", func(a http.ResponseWriter, _ *http.Request) {
 			_, _ = io.WriteString(a, strings.Repeat("x", 100_000)+strings.Repeat("y", 4000))
@@ -103,9 +104,9 @@ func TestHTTPTimeout(t *testing.T) {
 		const text = `Get "` + url + `": context deadline exceeded`
 		for _, timeout := range []time.Duration{0, 3 * time.Second} {
 			k := w.start(api.CheckDefinition{HTTP: url, Interval: time.Second, Timeout: timeout})
-			w.want(<-w.heard, api.HealthCritical, text)
+			w.want(<-w.reports, api.HealthCritical, text)
 			before := time.Now()
-			w.want(<-w.heard, api.HealthCritical, text)
+			w.want(<-w.reports, api.HealthCritical, text)
 			want := time.Second + timeout
 			if timeout == 0 {
 				want = 11 * time.Second
@@ -118,7 +119,7 @@ func TestHTTPTimeout(t *testing.T) {
 	})
 }
 
-func TestHTTPEndlessAnswer(t *testing.T) {
+func TestHTTPEndlessResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.serve(":80", func(a http.ResponseWriter, r *http.Request) {
 			for r.Context().Err() == nil {

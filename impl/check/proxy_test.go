@@ -17,7 +17,7 @@ func TestHTTPCheckUsesProxy(t *testing.T) {
 		w.Setenv("HTTP_PROXY", "http://10.0.0.2:3128")
 		if r := w.first(api.CheckDefinition{HTTP: "http://far.example/health"}); r.status != api.HealthPassing ||
 			!strings.HasSuffix(r.output, "asked for http://far.example/health") {
-			t.Errorf("%+v", r)
+			t.Errorf("check result = %+v, want passing with the proxy's response", r)
 		}
 	})
 }

@@ -11,20 +11,20 @@ import (
 
 // script runs a command: exit status 0 is passing, 1 a warning, every other one critical.
 func (c Config) script(d api.CheckDefinition, timeout time.Duration) probe {
-	return func(ctx context.Context) finding {
+	return func(ctx context.Context) result {
 		output := &tail{limit: c.outputMaxSize(d)}
 		status, err := system.Run(ctx, system.Command{Args: d.ScriptArgs, Stdout: output, Stderr: output})
 		switch {
 		case err != nil && ctx.Err() != nil:
-			return finding{api.HealthCritical, fmt.Sprintf("Timed out (%s) running check", timeout) + output.below()}
+			return result{api.HealthCritical, fmt.Sprintf("Timed out (%s) running check", timeout) + output.below()}
 		case err != nil:
-			return finding{api.HealthCritical, err.Error() + output.below()}
+			return result{api.HealthCritical, err.Error() + output.below()}
 		case status == 0:
-			return finding{api.HealthPassing, output.String()}
+			return result{api.HealthPassing, output.String()}
 		case status == 1:
-			return finding{api.HealthWarning, output.String()}
+			return result{api.HealthWarning, output.String()}
 		default:
-			return finding{api.HealthCritical, output.String()}
+			return result{api.HealthCritical, output.String()}
 		}
 	}
 }

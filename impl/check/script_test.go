@@ -31,7 +31,7 @@ func TestScriptCommandAndOutput(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.commands(func(_ context.Context, c system.Command) (int, error) {
 			if !slices.Equal(c.Args, []string{"/bin/disk", "-w", "80"}) {
-				t.Errorf("%+v", c)
+				t.Errorf("command = %+v, want /bin/disk -w 80", c)
 			}
 			_, _ = io.WriteString(c.Stdout, "out ")
 			_, _ = io.WriteString(c.Stderr, "err")
@@ -52,9 +52,9 @@ func TestScriptKeepsEndOfLongOutput(t *testing.T) {
 }
 
 // hangs is a command that prints a text and runs until it is killed.
-func hangs(says string) func(context.Context, system.Command) (int, error) {
+func hangs(responders string) func(context.Context, system.Command) (int, error) {
 	return func(ctx context.Context, c system.Command) (int, error) {
-		_, _ = io.WriteString(c.Stdout, says)
+		_, _ = io.WriteString(c.Stdout, responders)
 		<-ctx.Done()
 		return 0, fmt.Errorf("x: %w", ctx.Err())
 	}
@@ -64,21 +64,21 @@ func TestScriptTimeout(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, c := range []struct {
 			timeout time.Duration
-			says    string
+			output  string
 			want    string
 		}{
 			{0, "", "Timed out (30s) running check"},
 			{1500 * time.Millisecond, "so far", "Timed out (1.5s) running check\n\nso far"},
 		} {
-			w.commands(hangs(c.says))
+			w.commands(hangs(c.output))
 			k := w.start(api.CheckDefinition{ScriptArgs: []string{"x"}, Interval: time.Second, Timeout: c.timeout})
-			last := <-w.heard
+			last := <-w.reports
 			w.want(last, api.HealthCritical, c.want)
 			want := c.timeout
 			if want == 0 {
 				want = 30 * time.Second
 			}
-			if next := <-w.heard; next.at-last.at != want+time.Second {
+			if next := <-w.reports; next.at-last.at != want+time.Second {
 				t.Errorf("the next look ended after %v", next.at-last.at)
 			}
 			w.promptly(k)

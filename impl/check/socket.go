@@ -45,13 +45,13 @@ func (c Config) tcp(d api.CheckDefinition) probe {
 		kind = "TCP+TLS"
 		secure = c.tlsFor(d, hostOf(d.TCP))
 	}
-	return func(ctx context.Context) finding {
+	return func(ctx context.Context) result {
 		conn, err := c.connect(ctx, d.TCP, secure)
 		if err != nil {
-			return finding{api.HealthCritical, err.Error()}
+			return result{api.HealthCritical, err.Error()}
 		}
 		_ = conn.Close() // an open connection is all the check needs
-		return finding{api.HealthPassing, fmt.Sprintf("%s connect %s: Success", kind, d.TCP)}
+		return result{api.HealthPassing, fmt.Sprintf("%s connect %s: Success", kind, d.TCP)}
 	}
 }
 
@@ -61,19 +61,19 @@ func interruptOnEnd(ctx context.Context, conn net.Conn) func() bool {
 	return context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 }
 
-// udp sends an empty datagram. No answer is required, so the check is critical only if the other
+// udp sends an empty datagram. No response is required, so the check is critical only if the other
 // host reports that the port is closed.
 func (c Config) udp(d api.CheckDefinition) probe {
-	return func(ctx context.Context) finding {
-		err := c.askUDP(ctx, d.UDP)
+	return func(ctx context.Context) result {
+		err := c.probeUDP(ctx, d.UDP)
 		if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
-			return finding{api.HealthCritical, err.Error()}
+			return result{api.HealthCritical, err.Error()}
 		}
-		return finding{api.HealthPassing, fmt.Sprintf("UDP connect %s: Success", d.UDP)}
+		return result{api.HealthPassing, fmt.Sprintf("UDP connect %s: Success", d.UDP)}
 	}
 }
 
-func (c Config) askUDP(ctx context.Context, address string) error {
+func (c Config) probeUDP(ctx context.Context, address string) error {
 	conn, err := system.Dial(ctx, "udp", address)
 	if err != nil {
 		return err
@@ -94,21 +94,21 @@ func (c Config) h2ping(d api.CheckDefinition) probe {
 		secure = c.tlsFor(d, hostOf(d.H2PING))
 		secure.NextProtos = []string{http2.NextProtoTLS}
 	}
-	return func(ctx context.Context) finding {
+	return func(ctx context.Context) result {
 		conn, err := c.connect(ctx, d.H2PING, secure)
 		if err != nil {
-			return finding{api.HealthCritical, fmt.Sprintf("Failed to dial to %s: %s", d.H2PING, err)}
+			return result{api.HealthCritical, fmt.Sprintf("Failed to dial to %s: %s", d.H2PING, err)}
 		}
 		defer conn.Close()
 		defer interruptOnEnd(ctx, conn)()
 		if err := ping(conn); err != nil {
-			return finding{api.HealthCritical, fmt.Sprintf("HTTP2 ping failed: %s", err)}
+			return result{api.HealthCritical, fmt.Sprintf("HTTP2 ping failed: %s", err)}
 		}
-		return finding{api.HealthPassing, "HTTP2 ping was successful"}
+		return result{api.HealthPassing, "HTTP2 ping was successful"}
 	}
 }
 
-// ping opens HTTP/2 on a connection and waits for the answer to a PING (RFC 9113, sections 3.4 and
+// ping opens HTTP/2 on a connection and waits for the response to a PING (RFC 9113, sections 3.4 and
 // 6.7).
 func ping(conn net.Conn) error {
 	if _, err := conn.Write([]byte(http2.ClientPreface)); err != nil {

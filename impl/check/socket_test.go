@@ -32,9 +32,9 @@ func TestTCPTimeout(t *testing.T) {
 		w.target.Cut()
 		defer w.target.Mend()
 		k := w.start(api.CheckDefinition{TCP: "10.0.0.2:1000", Interval: time.Second, Timeout: 5 * time.Second})
-		last := <-w.heard
+		last := <-w.reports
 		w.want(last, api.HealthCritical, "dial tcp 10.0.0.2:1000: i/o timeout")
-		if next := <-w.heard; next.at-last.at != 6*time.Second {
+		if next := <-w.reports; next.at-last.at != 6*time.Second {
 			t.Errorf("the next look ended after %v", next.at-last.at)
 		}
 		time.Sleep(2 * time.Second)
@@ -61,7 +61,7 @@ func TestTCPOverTLS(t *testing.T) {
 		w.want(w.first(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
 		k := w.start(api.CheckDefinition{TCP: "10.0.0.2:1000", TCPUseTLS: true, Interval: time.Second,
 			Timeout: 3 * time.Second})
-		w.want(<-w.heard, api.HealthCritical, "context deadline exceeded") // the server is silent
+		w.want(<-w.reports, api.HealthCritical, "context deadline exceeded") // the server is silent
 		time.Sleep(2 * time.Second)
 		w.promptly(k)
 	})
@@ -105,9 +105,9 @@ func TestH2PINGTimeout(t *testing.T) {
 		w.accept(":1000")
 		k := w.start(api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &plain, Interval: time.Second,
 			Timeout: 5 * time.Second})
-		last := <-w.heard
+		last := <-w.reports
 		w.want(last, api.HealthCritical, "HTTP2 ping failed: read tcp 10.0.0.2:1000: i/o timeout")
-		if next := <-w.heard; next.at-last.at != 6*time.Second {
+		if next := <-w.reports; next.at-last.at != 6*time.Second {
 			t.Errorf("the next look ended after %v", next.at-last.at)
 		}
 		time.Sleep(2 * time.Second)
@@ -121,7 +121,7 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 		plain := false
 		l := w.listen(":1000")
 		defer l.Close()
-		says := make(chan func(*http2.Framer) error, 1)
+		responders := make(chan func(*http2.Framer) error, 1)
 		const asked = 24 + 9 + 17 // bytes of preface, settings and ping
 		go func() {
 			for {
@@ -130,7 +130,7 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 					return
 				}
 				_, err = io.ReadFull(conn, make([]byte, asked))
-				if err := errors.Join(err, (<-says)(http2.NewFramer(conn, conn))); err != nil {
+				if err := errors.Join(err, (<-responders)(http2.NewFramer(conn, conn))); err != nil {
 					w.Error(err)
 				}
 				_ = conn.Close()
@@ -139,7 +139,7 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 		data := [8]byte([]byte("tribune?"))
 		d := api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &plain}
 		for what, c := range map[string]struct {
-			say          func(*http2.Framer) error
+			respond      func(*http2.Framer) error
 			status, text string
 		}{
 			"nothing": {func(*http2.Framer) error { return nil }, api.HealthCritical, "HTTP2 ping failed: EOF"},
@@ -160,9 +160,9 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 				return err
 			}, api.HealthPassing, "HTTP2 ping was successful"},
 		} {
-			says <- c.say
+			responders <- c.respond
 			if r := w.first(d); r.status != c.status || !strings.HasPrefix(r.output, c.text) {
-				t.Errorf("%s: %+v", what, r)
+				t.Errorf("%s: check result = %+v, want %s with prefix %q", what, r, c.status, c.text)
 			}
 		}
 	})
@@ -181,7 +181,7 @@ func TestHTTP1ServerFailsH2PING(t *testing.T) {
 		}()
 		r := w.first(api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &plain})
 		if r.status != api.HealthCritical || !strings.HasPrefix(r.output, "HTTP2 ping failed: ") {
-			t.Errorf("%+v", r)
+			t.Errorf("check result = %+v, want critical with a failed ping", r)
 		}
 		if err := s.Close(); err != nil {
 			t.Error(err)

@@ -57,7 +57,7 @@ func (t *ttl) expire() {
 	if t.last != "" {
 		output = fmt.Sprintf("TTL expired (last output before timeout follows): %s", t.last)
 	}
-	t.config.tell(t.id, finding{api.HealthCritical, output})
+	t.config.report(t.id, result{api.HealthCritical, output})
 }
 
 func (t *ttl) touch(status, output string) (kept string, err error) {
@@ -72,7 +72,7 @@ func (t *ttl) touch(status, output string) (kept string, err error) {
 	if t.stopped {
 		return "", fault.New(fault.NotFound, "the check has been stopped")
 	}
-	t.config.tell(t.id, finding{status, output})
+	t.config.report(t.id, result{status, output})
 	t.last, t.due = output, time.Now().Add(t.ttl)
 	t.timer.Reset(t.ttl)
 	return output, nil

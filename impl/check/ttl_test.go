@@ -13,7 +13,7 @@ func TestTTLExpires(t *testing.T) {
 	inWorld(t, func(w *world) {
 		const ttl = 10 * time.Second
 		k := w.start(api.CheckDefinition{TTL: ttl})
-		r := <-w.heard
+		r := <-w.reports
 		w.want(r, api.HealthCritical, "TTL expired")
 		if r.at != ttl {
 			t.Errorf("after %v", r.at)
@@ -24,16 +24,16 @@ func TestTTLExpires(t *testing.T) {
 			if _, err := k.Touch(status, "I am "+status); err != nil {
 				t.Error(err)
 			}
-			w.want(<-w.heard, status, "I am "+status)
+			w.want(<-w.reports, status, "I am "+status)
 			time.Sleep(ttl - time.Millisecond)
 			w.silent()
 		}
 		if _, err := k.Touch(api.HealthPassing, "well"); err != nil {
 			t.Error(err)
 		}
-		told := <-w.heard
-		if r = <-w.heard; r.at-told.at != ttl {
-			t.Errorf("after %v", r.at-told.at)
+		reported := <-w.reports
+		if r = <-w.reports; r.at-reported.at != ttl {
+			t.Errorf("after %v", r.at-reported.at)
 		}
 		w.want(r, api.HealthCritical, "TTL expired (last output before timeout follows): well")
 		w.promptly(k)
@@ -53,7 +53,7 @@ func TestTouchAtExpiry(t *testing.T) {
 			}
 			var last report
 			for last.status != api.HealthPassing {
-				last = <-w.heard
+				last = <-w.reports
 			}
 			w.silent()
 		}
@@ -71,14 +71,14 @@ func TestTTLKeepsStartOfLongOutput(t *testing.T) {
 			if _, err := k.Touch(api.HealthPassing, output); err != nil {
 				t.Error(err)
 			}
-			w.want(<-w.heard, api.HealthPassing, want)
+			w.want(<-w.reports, api.HealthPassing, want)
 		}
 		w.promptly(k)
 		k = w.start(api.CheckDefinition{TTL: time.Minute})
 		if _, err := k.Touch(api.HealthPassing, strings.Repeat("x", 4097)); err != nil {
 			t.Error(err)
 		}
-		w.want(<-w.heard, api.HealthPassing, strings.Repeat("x", 4096)+" ... (captured 4096 of 4097 bytes)")
+		w.want(<-w.reports, api.HealthPassing, strings.Repeat("x", 4096)+" ... (captured 4096 of 4097 bytes)")
 		w.promptly(k)
 	})
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Only a real kernel reports datagrams to a closed port.
-func udpOn(t *testing.T, ctx context.Context, address string) finding {
+func udpOn(t *testing.T, ctx context.Context, address string) result {
 	t.Helper()
 	return Config{}.udp(api.CheckDefinition{UDP: address})(ctx)
 }
@@ -22,7 +22,7 @@ func TestUDP(t *testing.T) {
 		t.Fatal(err)
 	}
 	address := p.LocalAddr().String()
-	success := finding{api.HealthPassing, "UDP connect " + address + ": Success"}
+	success := result{api.HealthPassing, "UDP connect " + address + ": Success"}
 
 	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
@@ -44,11 +44,11 @@ func TestUDP(t *testing.T) {
 			_, _ = p.WriteTo([]byte("yes, and more than one byte"), peer)
 		}
 	}()
-	began := time.Now()
+	start := time.Now()
 	long, cancelLong := context.WithTimeout(t.Context(), time.Minute)
 	defer cancelLong()
-	if f := udpOn(t, long, address); f != success || time.Since(began) > 30*time.Second {
-		t.Errorf("answered: %+v after %v", f, time.Since(began))
+	if f := udpOn(t, long, address); f != success || time.Since(start) > 30*time.Second {
+		t.Errorf("answered: %+v after %v", f, time.Since(start))
 	}
 	if <-from; <-from == nil {
 		t.Error("nothing was sent the second time")
@@ -57,9 +57,9 @@ func TestUDP(t *testing.T) {
 		t.Error(err)
 	}
 	<-from
-	began = time.Now()
-	if f := udpOn(t, long, address); f.status != api.HealthCritical || time.Since(began) > 30*time.Second {
-		t.Errorf("refused: %+v after %v", f, time.Since(began))
+	start = time.Now()
+	if f := udpOn(t, long, address); f.status != api.HealthCritical || time.Since(start) > 30*time.Second {
+		t.Errorf("refused: %+v after %v", f, time.Since(start))
 	}
 	if f := udpOn(t, long, "127.0.0.1:none"); f.status != api.HealthCritical {
 		t.Errorf("an address that is none: %+v", f)
@@ -72,7 +72,7 @@ func TestStopUDPCheckWhileWaiting(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancelCause(t.Context())
-	done := make(chan finding)
+	done := make(chan result)
 	go func() { done <- udpOn(t, ctx, p.LocalAddr().String()) }()
 	if _, _, err := p.ReadFrom(make([]byte, 1)); err != nil {
 		t.Error(err)

@@ -41,17 +41,17 @@ type report struct {
 // world is an agent that checks, and another host.
 type world struct {
 	*testing.T
-	lab    *lab.Lab
-	config check.Config
-	target *lab.Machine
-	began  time.Time
-	heard  chan report
+	lab     *lab.Lab
+	config  check.Config
+	target  *lab.Machine
+	started time.Time
+	reports chan report
 }
 
 func inWorld(t *testing.T, f func(w *world)) {
 	t.Helper()
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		w := &world{T: t, lab: l, began: time.Now(), heard: make(chan report, 1000)}
+		w := &world{T: t, lab: l, started: time.Now(), reports: make(chan report, 1000)}
 		w.target = l.Machine("there", there.String())
 		agent := l.Machine("here", here.String())
 		agent.Enter()
@@ -68,7 +68,7 @@ func inWorld(t *testing.T, f func(w *world)) {
 
 // UpdateCheck implements check.Sink.
 func (w *world) UpdateCheck(id, status, output string) {
-	w.heard <- report{id, status, output, time.Since(w.began)}
+	w.reports <- report{id, status, output, time.Since(w.started)}
 }
 
 func (w *world) start(d api.CheckDefinition) *check.Check {
@@ -91,7 +91,7 @@ func (w *world) first(d api.CheckDefinition) report {
 	}
 	k := w.start(d)
 	defer k.Stop()
-	return <-w.heard
+	return <-w.reports
 }
 
 func (w *world) want(got report, status, output string) {
@@ -107,7 +107,7 @@ func (w *world) silent() {
 	w.Helper()
 	w.lab.World.Rest() // a time to live may end soon
 	select {
-	case r := <-w.heard:
+	case r := <-w.reports:
 		w.Errorf("unexpected result: %+v", r)
 	default:
 	}
@@ -116,9 +116,9 @@ func (w *world) silent() {
 // promptly requires that a check stops without time passing, and sends no result afterwards.
 func (w *world) promptly(k *check.Check) {
 	w.Helper()
-	began := time.Now()
+	start := time.Now()
 	k.Stop()
-	if took := time.Since(began); took != 0 {
+	if took := time.Since(start); took != 0 {
 		w.Errorf("stopping took %v", took)
 	}
 	w.silent()

@@ -13,7 +13,7 @@ const noMergeUsage = "clear whatever the options do not give, except the name"
 func definePolicyFlags(f *flag.FlagSet, c *call) (apply func(*capi.ACLPolicy) error) {
 	description := f.String("description", "", descriptionUsage)
 	rules := f.String("rules", "", "`RULES` in HCL or JSON, or @FILE, or - for standard input")
-	var datacenters texts
+	var datacenters stringList
 	f.Var(&datacenters, "valid-datacenter", "`NAME` of a datacenter to which the policy is limited"+repeatable)
 	return func(p *capi.ACLPolicy) error {
 		if isSet(f, "description") {

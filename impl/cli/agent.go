@@ -59,7 +59,7 @@ func (c agentCall) run(args []string) (err error) {
 	for _, name := range []*string{&settings.DataDir, &settings.LogFile.Name, &settings.PIDFile} {
 		*name = filepath.ToSlash(*name) // for Windows
 	}
-	out := &gate{to: c.Stdout}
+	out := &gatedWriter{to: c.Stdout}
 	defer out.open()
 	log, closeLog, err := c.openLog(settings, out)
 	if err != nil {
@@ -103,7 +103,7 @@ func (c agentCall) run(args []string) (err error) {
 		}
 	}
 	log.Info("Consul agent running!") // test libraries wait for this line
-	return c.attend(ctx, a, c.notifier(log), signal, hangups)
+	return c.supervise(ctx, a, c.notifier(log), signal, hangups)
 }
 
 // openLog opens the agent's log, which goes to out and to the file in the settings.
@@ -202,9 +202,9 @@ func writePID(name string) error {
 	return errors.Join(err, f.Close())
 }
 
-// gate holds back all writes until it is opened, so that the log of the start follows the agent's
+// gatedWriter holds back all writes until it is opened, so that the log of the start follows the agent's
 // settings.
-type gate struct {
+type gatedWriter struct {
 	mu     sync.Mutex
 	to     io.Writer
 	isOpen bool
@@ -212,7 +212,7 @@ type gate struct {
 }
 
 // Write implements io.Writer.
-func (g *gate) Write(b []byte) (int, error) {
+func (g *gatedWriter) Write(b []byte) (int, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.isOpen {
@@ -222,16 +222,16 @@ func (g *gate) Write(b []byte) (int, error) {
 }
 
 // open writes the held text, and lets further writes through.
-func (g *gate) open() {
+func (g *gatedWriter) open() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.isOpen = true
 	_, _ = g.held.WriteTo(g.to) // there is no other place for an error
 }
 
-// attend runs the agent until a signal, and makes it leave first if the signal and the settings
+// supervise runs the agent until a signal, and makes it leave first if the signal and the settings
 // require it. The exit status tells supervisors if the agent has left its cluster (0) or not (1).
-func (c agentCall) attend(ctx context.Context, a *agent.Agent, systemd notifier, signal func() Signal,
+func (c agentCall) supervise(ctx context.Context, a *agent.Agent, systemd notifier, signal func() Signal,
 	hangups <-chan struct{}) error {
 	watching, cancel := context.WithCancel(ctx)
 	var wait sync.WaitGroup

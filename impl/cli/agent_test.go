@@ -37,9 +37,9 @@ func runAgent(signal cli.Signal, args ...string) (status int, stdout, stderr str
 // runAgentWith is runAgent with requests to reload the configuration.
 func runAgentWith(signal cli.Signal, hangups func() <-chan struct{},
 	args ...string) (status int, stdout, stderr string) {
-	var out, complaints lab.Output
+	var out, errOut lab.Output
 	got := cli.None
-	status = cli.Run(cli.Env{Stdout: &out, Stderr: &complaints, Hangups: hangups,
+	status = cli.Run(cli.Env{Stdout: &out, Stderr: &errOut, Hangups: hangups,
 		Signals: func(ctx context.Context) (context.Context, func() cli.Signal) {
 			ctx, stop := context.WithCancel(ctx)
 			time.AfterFunc(time.Minute, func() {
@@ -49,7 +49,7 @@ func runAgentWith(signal cli.Signal, hangups func() <-chan struct{},
 			return ctx, func() cli.Signal { return got }
 		}}, append([]string{"agent"}, args...))
 	time.Sleep(2 * time.Minute) // memberlist and raft do not wait for all their goroutines
-	return status, out.String(), complaints.String()
+	return status, out.String(), errOut.String()
 }
 
 func TestSignalsAndLeave(t *testing.T) {
@@ -70,10 +70,10 @@ func TestSignalsAndLeave(t *testing.T) {
 				if err := host.ReplaceFile(disk, "/settings.json", []byte(c.settings)); err != nil {
 					t.Fatal(err)
 				}
-				status, out, complaints := runAgent(c.signal, "-server", "-bootstrap", "-data-dir", "/data",
+				status, out, stderr := runAgent(c.signal, "-server", "-bootstrap", "-data-dir", "/data",
 					"-config-file", "/settings.json", "-log-level", "warn")
-				if want := map[bool]int{true: 0, false: 1}[c.leaves]; status != want || complaints != "" {
-					t.Errorf("%s, signal %d: status %d, %s", c.settings, c.signal, status, complaints)
+				if want := map[bool]int{true: 0, false: 1}[c.leaves]; status != want || stderr != "" {
+					t.Errorf("%s, signal %d: status %d, %s", c.settings, c.signal, status, stderr)
 				}
 				id, err := host.ReadFile(disk, "/data/node-id")
 				if err != nil {
@@ -110,7 +110,7 @@ func TestAddressesAndPIDFile(t *testing.T) {
 				"127.0.0.1:8500": false, "127.0.0.1:8600": false} {
 				c, err := m.Stack().Dial(t.Context(), "tcp", address)
 				if (err == nil) != want {
-					t.Errorf("%s: %v", address, err)
+					t.Errorf("Dial(%s) = %v, want success: %t", address, err, want)
 				}
 				if err == nil {
 					_ = c.Close()
@@ -123,11 +123,11 @@ func TestAddressesAndPIDFile(t *testing.T) {
 		if err := disk.MkdirAll("/run", 0o755); err != nil {
 			t.Fatal(err)
 		}
-		status, _, complaints := runAgent(cli.Terminate, "-server", "-bootstrap", "-data-dir", "/data",
+		status, _, stderr := runAgent(cli.Terminate, "-server", "-bootstrap", "-data-dir", "/data",
 			"-pid-file", "/run/agent.pid",
 			"-hcl", `addresses { http = "10.0.0.1" dns = "10.0.0.1" }`)
-		if status != 1 || complaints != "" {
-			t.Errorf("status %d, %s", status, complaints)
+		if status != 1 || stderr != "" {
+			t.Errorf("status %d, %s", status, stderr)
 		}
 		if left, err := disk.ReadDir("/run"); err != nil || len(left) > 0 {
 			t.Errorf("left behind: %v, %v", left, err)
@@ -135,17 +135,17 @@ func TestAddressesAndPIDFile(t *testing.T) {
 		// From now on an agent may write only the file agent.pid there.
 		m.Disk().Fail(simdisk.FailRule{Op: "remove", Glob: "/run/*", Err: syscall.EACCES})
 		m.Disk().Fail(simdisk.FailRule{Op: "open", Glob: "/run/*.tmp", Err: syscall.EACCES})
-		status, out, complaints := runAgent(cli.Terminate, "-server", "-bootstrap", "-data-dir", "/data",
+		status, out, stderr := runAgent(cli.Terminate, "-server", "-bootstrap", "-data-dir", "/data",
 			"-pid-file", "/run/agent.pid")
 		b, err := host.ReadFile(disk, "/run/agent.pid")
-		if status != 1 || complaints != "" || err != nil || string(b) != fmt.Sprintln(os.Getpid()) ||
+		if status != 1 || stderr != "" || err != nil || string(b) != fmt.Sprintln(os.Getpid()) ||
 			!strings.Contains(out, "could not remove the pid_file") {
-			t.Errorf("status %d, %s; the file of its process: %q, %v\n%s", status, complaints, b, err, out)
+			t.Errorf("status %d, %s; the file of its process: %q, %v\n%s", status, stderr, b, err, out)
 		}
-		status, _, complaints = runAgent(cli.Terminate, "-server", "-bootstrap", "-data-dir", "/data",
+		status, _, stderr = runAgent(cli.Terminate, "-server", "-bootstrap", "-data-dir", "/data",
 			"-pid-file", "/none/agent.pid")
-		if status != 1 || !strings.Contains(complaints, "Error! pid_file: ") {
-			t.Errorf("status %d, %s", status, complaints)
+		if status != 1 || !strings.Contains(stderr, "Error! pid_file: ") {
+			t.Errorf("status %d, %s", status, stderr)
 		}
 	})
 }
@@ -170,10 +170,10 @@ func TestStartErrorIsOneLine(t *testing.T) {
 			"-server -data-dir /d -http-port 1.5": "Error! invalid value \"1.5\" for flag -http-port: \"1.5\" is not a " +
 				"whole number\n",
 		} {
-			status, _, complaints := runAgent(cli.Terminate, strings.Fields(line)...)
-			if status != 1 || !strings.HasPrefix(complaints, "Error! ") || !strings.Contains(complaints, want) ||
-				strings.Count(complaints, "\n") != 1 {
-				t.Errorf("tribune agent %s: status %d\n%s\nwant %s", line, status, complaints, want)
+			status, _, stderr := runAgent(cli.Terminate, strings.Fields(line)...)
+			if status != 1 || !strings.HasPrefix(stderr, "Error! ") || !strings.Contains(stderr, want) ||
+				strings.Count(stderr, "\n") != 1 {
+				t.Errorf("tribune agent %s: status %d\n%s\nwant %s", line, status, stderr, want)
 			}
 		}
 	})
@@ -182,9 +182,9 @@ func TestStartErrorIsOneLine(t *testing.T) {
 func TestStopDuringStart(t *testing.T) {
 	onMachine(t, func(t *testing.T, m *lab.Machine) {
 		time.AfterFunc(2*time.Minute, m.Disk().Stall())
-		status, out, complaints := runAgent(cli.Interrupt, "-server", "-data-dir", "/data", "-log-level", "error")
-		if status != 1 || complaints != "" || !strings.HasSuffix(out, "==> Stopped.\n") {
-			t.Errorf("status %d\n%s\n%s", status, out, complaints)
+		status, out, stderr := runAgent(cli.Interrupt, "-server", "-data-dir", "/data", "-log-level", "error")
+		if status != 1 || stderr != "" || !strings.HasSuffix(out, "==> Stopped.\n") {
+			t.Errorf("status %d\n%s\n%s", status, out, stderr)
 		}
 	})
 }
@@ -201,25 +201,25 @@ func hangup(d time.Duration) func() <-chan struct{} {
 func TestReloadDuringStart(t *testing.T) {
 	onMachine(t, func(t *testing.T, m *lab.Machine) {
 		disk := m.Disk()
-		status, out, complaints := runAgentWith(cli.Terminate, func() <-chan struct{} {
+		status, out, stderr := runAgentWith(cli.Terminate, func() <-chan struct{} {
 			if _, err := disk.Stat("/data"); err == nil {
 				t.Error("the agent starts before it receives SIGHUP")
 			}
 			return hangup(0)()
 		}, "-server", "-bootstrap", "-data-dir", "/data")
-		if status != 1 || complaints != "" || strings.Count(out, "==> Reloading configuration...\n") != 1 ||
+		if status != 1 || stderr != "" || strings.Count(out, "==> Reloading configuration...\n") != 1 ||
 			strings.Count(out, "the configuration was reloaded") != 1 {
-			t.Errorf("status %d, %s\n%s", status, complaints, out)
+			t.Errorf("status %d, %s\n%s", status, stderr, out)
 		}
 	})
 }
 
 func TestJSONLogIsOnlyOutput(t *testing.T) {
 	onMachine(t, func(t *testing.T, m *lab.Machine) {
-		status, out, complaints := runAgentWith(cli.Interrupt, hangup(time.Second), "-server", "-bootstrap",
+		status, out, stderr := runAgentWith(cli.Interrupt, hangup(time.Second), "-server", "-bootstrap",
 			"-data-dir", "/data", "-log-json", "-hcl", "skip_leave_on_interrupt = false")
-		if status != 0 || complaints != "" || !strings.Contains(out, "the configuration was reloaded") {
-			t.Errorf("status %d, %s\n%s", status, complaints, out)
+		if status != 0 || stderr != "" || !strings.Contains(out, "the configuration was reloaded") {
+			t.Errorf("status %d, %s\n%s", status, stderr, out)
 		}
 		for line := range strings.Lines(out) {
 			if !json.Valid([]byte(line)) {
@@ -239,11 +239,11 @@ func TestFailedReloadIsLogged(t *testing.T) {
 		}
 		write("")
 		time.AfterFunc(time.Second, func() { write("server = 7x") })
-		status, out, complaints := runAgentWith(cli.Terminate, hangup(2*time.Second),
+		status, out, stderr := runAgentWith(cli.Terminate, hangup(2*time.Second),
 			"-server", "-bootstrap", "-data-dir", "/data", "-config-file", "/settings.hcl", "-log-file", "/agent.log",
 			"-log-level", "error")
-		if status != 1 || complaints != "" {
-			t.Errorf("status %d, %s", status, complaints)
+		if status != 1 || stderr != "" {
+			t.Errorf("status %d, %s", status, stderr)
 		}
 		file, err := host.ReadFile(disk, "/agent.log")
 		if err != nil {
@@ -259,10 +259,10 @@ func TestFailedReloadIsLogged(t *testing.T) {
 
 func TestDevAgentReload(t *testing.T) {
 	onMachine(t, func(t *testing.T, m *lab.Machine) {
-		status, out, complaints := runAgentWith(cli.Terminate, hangup(time.Second), "-dev", "-log-level", "info")
-		if status != 1 || complaints != "" || !strings.Contains(out, "the configuration was reloaded") ||
+		status, out, stderr := runAgentWith(cli.Terminate, hangup(time.Second), "-dev", "-log-level", "info")
+		if status != 1 || stderr != "" || !strings.Contains(out, "the configuration was reloaded") ||
 			strings.Contains(out, "waits for the next start") {
-			t.Errorf("status %d, %s\n%s", status, complaints, out)
+			t.Errorf("status %d, %s\n%s", status, stderr, out)
 		}
 	})
 }
@@ -270,15 +270,15 @@ func TestDevAgentReload(t *testing.T) {
 func TestDevAgent(t *testing.T) {
 	onMachine(t, func(t *testing.T, m *lab.Machine) {
 		disk := m.Disk()
-		begun := time.Now()
-		status, out, complaints := runAgent(cli.Terminate, "-dev", "-log-level", "info")
-		if status != 1 || complaints != "" || !strings.Contains(out, "agent.server: cluster leadership acquired") ||
+		started := time.Now()
+		status, out, stderr := runAgent(cli.Terminate, "-dev", "-log-level", "info")
+		if status != 1 || stderr != "" || !strings.Contains(out, "agent.server: cluster leadership acquired") ||
 			strings.Contains(out, "[WARN]  agent.server: bootstrap") {
-			t.Errorf("status %d, %s\n%s", status, complaints, out)
+			t.Errorf("status %d, %s\n%s", status, stderr, out)
 		}
 		if line := regexp.MustCompile(`(\S+) .*leadership acquired`).FindStringSubmatch(out); line != nil {
 			leads, err := time.Parse("2006-01-02T15:04:05.000Z0700", line[1])
-			if took := leads.Sub(begun); err != nil || took > 300*time.Millisecond {
+			if took := leads.Sub(started); err != nil || took > 300*time.Millisecond {
 				t.Errorf("the agent leads after %v, %v; want less", took, err)
 			}
 		}

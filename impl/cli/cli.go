@@ -42,7 +42,7 @@ type Env struct {
 	// Stops is Signals for commands that run a child process. The first context ends at the first
 	// signal to stop, including SIGHUP and SIGQUIT, the second one at the second signal. After
 	// release, signals have their default effect again.
-	Stops func(ctx context.Context) (stopped, hurried context.Context, release func())
+	Stops func(ctx context.Context) (stopped, forceCtx context.Context, release func())
 	// Hangups returns a channel that receives requests to reload the configuration (SIGHUP).
 	// Requests since the call are kept until they are received, possibly combined into one. The
 	// channel is nil on platforms without this signal.
@@ -300,11 +300,11 @@ func (c *command) finish(err error) int {
 	if s, ok := err.(status); ok {
 		return int(s)
 	}
-	said := err.Error()
+	msg := err.Error()
 	if !c.verb.local { // these are sentences in Consul's documentation
-		said = capitalize(said)
+		msg = capitalize(msg)
 	}
-	fmt.Fprintf(c.env.Stderr, "Error! %s\n", said)
+	fmt.Fprintf(c.env.Stderr, "Error! %s\n", msg)
 	return 1
 }
 

@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 
 var rewrite = flag.Bool("rewrite", false, "write what the verbs print into testdata")
 
-// fake is an agent's HTTP API that records its requests and returns the answers of a test.
+// fake is an agent's HTTP API that records its requests and returns the responses of a test.
 type fake struct {
 	answers []string // each a status and a body; none: 200
 	asked   []string
@@ -98,7 +98,7 @@ func (u use) check(t *testing.T) {
 		t.Errorf("tribune %s printed\n%s\nwant\n%s", u.line, stdout.String(), want)
 	}
 	if !strings.Contains(stderr.String(), u.stderr) || u.stderr == "" && stderr.Len() > 0 {
-		t.Errorf("tribune %s complained\n%s\nwant\n%s", u.line, stderr.String(), u.stderr)
+		t.Errorf("tribune %s wrote to stderr\n%s\nwant\n%s", u.line, stderr.String(), u.stderr)
 	}
 }
 
@@ -128,7 +128,7 @@ func noSignal(ctx context.Context) (context.Context, func() cli.Signal) {
 }
 
 // noStop is Env.Stops of such a process.
-func noStop(ctx context.Context) (stopped, hurried context.Context, release func()) {
+func noStop(ctx context.Context) (stopped, forceCtx context.Context, release func()) {
 	return ctx, ctx, func() {}
 }
 

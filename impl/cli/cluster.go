@@ -206,7 +206,7 @@ func infoVerb() verb {
 	return verb{
 		usage:    "[options]",
 		synopsis: "Provides debugging information for operators",
-		about:    "Prints figures about the agent, its raft group and its gossip pool.",
+		about:    "Prints statistics about the agent, its raft group and its gossip pool.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func([]string) error { return c.info() }
 		},
@@ -230,17 +230,17 @@ func (c *call) info() error {
 	sort.Strings(sections)
 	for _, name := range sections {
 		fmt.Fprintf(c.Stdout, "%s:\n", name)
-		figures, ok := stats[name].(map[string]any)
+		values, ok := stats[name].(map[string]any)
 		if !ok {
 			continue
 		}
 		var keys []string
-		for k := range figures {
+		for k := range values {
 			keys = append(keys, k)
 		}
 		sort.Strings(keys)
 		for _, k := range keys {
-			fmt.Fprintf(c.Stdout, "\t%s = %v\n", k, figures[k])
+			fmt.Fprintf(c.Stdout, "\t%s = %v\n", k, values[k])
 		}
 	}
 	return nil

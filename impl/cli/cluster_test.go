@@ -61,7 +61,7 @@ func TestLeaveAndForceLeaveTellTheAgent(t *testing.T) {
 	})
 }
 
-func TestInfoPrintsTheFiguresSorted(t *testing.T) {
+func TestInfoPrintsSortedStats(t *testing.T) {
 	asked := []string{"GET /v1/agent/self"}
 	checkAll(t, []use{
 		{line: "info", asked: asked, stdout: "@info.txt", answers: []string{

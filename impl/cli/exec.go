@@ -117,7 +117,7 @@ func (c *call) callAgents(ctx context.Context, client *capi.Client, job rexec.Jo
 	if err != nil {
 		return fmt.Errorf("failed to create job file: %w", err)
 	}
-	c.tell(o.verbose, "Uploaded remote execution spec")
+	c.verbosef(o.verbose, "Uploaded remote execution spec")
 	select {
 	case <-time.After(o.replication):
 	case <-ctx.Done():
@@ -128,11 +128,11 @@ func (c *call) callAgents(ctx context.Context, client *capi.Client, job rexec.Jo
 	if err != nil {
 		return fmt.Errorf("failed to fire event: %w", err)
 	}
-	c.tell(o.verbose, "Fired remote execution event: %s", id)
+	c.verbosef(o.verbose, "Fired remote execution event: %s", id)
 	return nil
 }
 
-// results collects the answers of agents.
+// results collects the responses of agents.
 type results struct {
 	call    *call
 	kv      *capi.KV
@@ -202,7 +202,7 @@ func (r *results) take(key string) error {
 	}
 	if what == rexec.AckKey {
 		r.acks++
-		r.call.tell(r.options.verbose, "==> %s: acknowledged", node)
+		r.call.verbosef(r.options.verbose, "==> %s: acknowledged", node)
 		return nil
 	}
 	pair, _, err := r.kv.Get(key, nil)
@@ -222,7 +222,7 @@ func (r *results) take(key string) error {
 		r.failed = r.failed || code != 0
 		fmt.Fprintf(r.call.Stdout, "==> %s: finished with exit code %d\n", node, code)
 	case len(pair.Value) == 0:
-		r.call.tell(r.options.verbose, "    %s: heartbeat received", node)
+		r.call.verbosef(r.options.verbose, "    %s: heartbeat received", node)
 	default:
 		for line := range strings.SplitSeq(string(pair.Value), "\n") {
 			fmt.Fprintf(r.call.Stdout, "    %s: %s\n", node, line)

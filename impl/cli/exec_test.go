@@ -40,8 +40,8 @@ func TestExec(t *testing.T) {
 			"exec -node ^m -prefix other run": "    m1: [/bin/sh -c]\n" + finished,
 			"exec -":                          "    m1: [/bin/sh]\n" + finished,
 		} {
-			if status, out, complaints := h.run(line, 0); status != 2 || out != want || complaints != "" {
-				h.Errorf("%s: status %d, %q, %q; want %q", line, status, out, complaints, want)
+			if status, out, stderr := h.run(line, 0); status != 2 || out != want || stderr != "" {
+				h.Errorf("%s: status %d, %q, %q; want %q", line, status, out, stderr, want)
 			}
 			if keys := h.keys(""); len(keys) > 0 || h.sessions() > 0 {
 				h.Errorf("%s left %q and %d sessions", line, keys, h.sessions())
@@ -67,9 +67,9 @@ func TestExecStatus(t *testing.T) {
 			"exec true":             "0 ==> m1: finished with exit code 0\n1 / 1 node(s) completed / acknowledged\n",
 			"exec -node other true": "0 0 / 0 node(s) completed / acknowledged\n",
 		} {
-			status, out, complaints := h.run(line, 0)
-			if got := fmt.Sprint(status, " ", out); got != want || complaints != "" {
-				h.Errorf("%s: %q, %q; want %q", line, got, complaints, want)
+			status, out, stderr := h.run(line, 0)
+			if got := fmt.Sprint(status, " ", out); got != want || stderr != "" {
+				h.Errorf("%s: %q, %q; want %q", line, got, stderr, want)
 			}
 		}
 		status, out, _ := h.run("exec -verbose hang", time.Minute)
@@ -98,9 +98,9 @@ func TestExecIsDisabledByDefault(t *testing.T) {
 			h.Error("it was run")
 			return 0, nil
 		}
-		if status, out, complaints := h.run("exec true", 0); status != 0 ||
-			out != "0 / 0 node(s) completed / acknowledged\n" || complaints != "" {
-			h.Errorf("status %d, %q, %q", status, out, complaints)
+		if status, out, stderr := h.run("exec true", 0); status != 0 ||
+			out != "0 / 0 node(s) completed / acknowledged\n" || stderr != "" {
+			h.Errorf("status %d, %q, %q", status, out, stderr)
 		}
 	})
 }

@@ -15,6 +15,6 @@ func TestKeygen(t *testing.T) {
 		t.Fatal(err)
 	}
 	if key, err := base64.StdEncoding.DecodeString(strings.TrimSpace(out.String())); err != nil || len(key) != 32 {
-		t.Errorf("%q, %v", out.String(), err)
+		t.Errorf("keygen printed %q (%v), want 32 bytes in base64", out.String(), err)
 	}
 }

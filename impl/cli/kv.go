@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -114,10 +115,7 @@ func shown(value []byte, encoded bool) string {
 // detail prints all fields of a pair, without its value if only keys were requested.
 func detail(out io.Writer, p *capi.KVPair, o getOptions) error {
 	w := tabwriter.NewWriter(out, 0, 2, 6, ' ', 0)
-	session := p.Session
-	if session == "" {
-		session = "-"
-	}
+	session := cmp.Or(p.Session, "-")
 	fmt.Fprintf(w, "CreateIndex\t%d\nFlags\t%d\nKey\t%s\nLockIndex\t%d\nModifyIndex\t%d\nSession\t%s\n",
 		p.CreateIndex, p.Flags, p.Key, p.LockIndex, p.ModifyIndex, session)
 	if !o.keys {
@@ -166,7 +164,7 @@ func kvPutVerb() verb {
 }
 
 // value returns the new value of a key. It may be any data, so the content of a file is kept
-// unchanged; notes on standard error point out possible mistakes.
+// unchanged; notes on standard error point out possible errors.
 func (c *call) value(args []string, encoded bool) ([]byte, error) {
 	if len(args) == 0 {
 		return nil, nil

@@ -11,7 +11,7 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-// tree is the API's answer for a prefix.
+// tree is the API's response for a prefix.
 const tree = `200 [
 {"LockIndex":0,"Key":"app/bin","Flags":0,"Value":"AAH/","CreateIndex":12,"ModifyIndex":12},
 {"LockIndex":0,"Key":"app/empty","Flags":0,"Value":null,"CreateIndex":13,"ModifyIndex":13},

@@ -39,7 +39,7 @@ func lockVerb() verb {
 		synopsis: "Executes a command holding a lock",
 		about: "Takes the lock PREFIX/.lock, or with -n one of several slots under PREFIX, runs the\n" +
 			"command CHILD, and gives the lock up. If the lock is lost, or a signal asks tribune to\n" +
-			"stop, CHILD is told to stop (SIGTERM) and killed after 5 seconds, or at a second\n" +
+			"stop, CHILD is sent SIGTERM and killed after 5 seconds, or at a second\n" +
 			"signal. CHILD finds CONSUL_LOCK_HELD=true in its environment.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o lockOptions
@@ -79,16 +79,16 @@ func lockVerb() verb {
 	}
 }
 
-// turn is a lock or a slot of a semaphore.
-type turn struct {
+// locker is a lock or a slot of a semaphore.
+type locker struct {
 	take    func(stop <-chan struct{}) (lost <-chan struct{}, err error)
 	release func() error
 	remove  func() error // removes the rest of it from the store, if it is not in use
 	inUse   error        // error of remove if it is in use
 }
 
-// newTurn returns a turn for a session.
-func newTurn(client *capi.Client, prefix, session string, o lockOptions) (turn, error) {
+// newLocker returns a locker for a session.
+func newLocker(client *capi.Client, prefix, session string, o lockOptions) (locker, error) {
 	wait := o.timeout
 	if o.limit == 1 {
 		l, err := client.LockOpts(&capi.LockOptions{
@@ -96,18 +96,18 @@ func newTurn(client *capi.Client, prefix, session string, o lockOptions) (turn, 
 			MonitorRetries: o.retries, MonitorRetryTime: lockRetryPause,
 		})
 		if err != nil {
-			return turn{}, err
+			return locker{}, err
 		}
-		return turn{l.Lock, l.Unlock, l.Destroy, capi.ErrLockInUse}, nil
+		return locker{l.Lock, l.Unlock, l.Destroy, capi.ErrLockInUse}, nil
 	}
 	s, err := client.SemaphoreOpts(&capi.SemaphoreOptions{
 		Prefix: prefix, Limit: o.limit, Session: session, SemaphoreTryOnce: wait > 0, SemaphoreWaitTime: wait,
 		MonitorRetries: o.retries, MonitorRetryTime: lockRetryPause,
 	})
 	if err != nil {
-		return turn{}, err
+		return locker{}, err
 	}
-	return turn{s.Acquire, s.Release, s.Destroy, capi.ErrSemaphoreInUse}, nil
+	return locker{s.Acquire, s.Release, s.Destroy, capi.ErrSemaphoreInUse}, nil
 }
 
 func (c *call) lock(prefix string, child []string, o lockOptions) error {
@@ -119,7 +119,7 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	waiting, abort := context.WithCancel(context.Background())
 	defer abort()
 	config.HttpClient.Transport = abortableQueries{waiting, config.HttpClient.Transport}
-	stopped, hurried, release := c.Stops(context.Background())
+	stopped, forceCtx, release := c.Stops(context.Background())
 	defer release()
 	idle := context.AfterFunc(stopped, func() {
 		release() // without a child, a second signal may end the process
@@ -131,11 +131,11 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 		return fmt.Errorf("lock acquisition failed: %w", err)
 	}
 	defer end()
-	t, err := newTurn(client, prefix, session, o)
+	t, err := newLocker(client, prefix, session, o)
 	if err != nil {
 		return fmt.Errorf("lock setup failed: %w", err)
 	}
-	c.tell(o.verbose, "Attempting lock acquisition")
+	c.verbosef(o.verbose, "Attempting lock acquisition")
 	lost, err := t.take(stopped.Done())
 	if err != nil && stopped.Err() == nil {
 		return fmt.Errorf("lock acquisition failed: %w", err)
@@ -146,7 +146,7 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	var failed bool
 	ran := idle()
 	if ran {
-		failed = c.hold(stopped, hurried, lost, child, o)
+		failed = c.hold(stopped, forceCtx, lost, child, o)
 		context.AfterFunc(stopped, release) // the child has ended
 	}
 	if err := t.release(); err != nil {
@@ -154,9 +154,9 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	}
 	switch err := t.remove(); {
 	case err == nil:
-		c.tell(o.verbose, "Cleanup succeeded")
+		c.verbosef(o.verbose, "Cleanup succeeded")
 	case errors.Is(err, t.inUse):
-		c.tell(o.verbose, "Cleanup aborted, lock in use")
+		c.verbosef(o.verbose, "Cleanup aborted, lock in use")
 	default:
 		return fmt.Errorf("lock cleanup failed: %w", err)
 	}
@@ -192,21 +192,21 @@ func behavior(limit int) string {
 	return capi.SessionBehaviorRelease
 }
 
-// hold runs the child until it ends by itself, or until the lock is lost or the process is asked to
-// stop. It reports if the child failed; the status of a child that a user has stopped is no
+// hold runs the child until it ends on its own, or until the lock is lost or the process is asked to
+// stop. It reports whether the child failed; the status of a child that a user has stopped is no
 // failure.
-func (c *call) hold(stopped, hurried context.Context, lost <-chan struct{}, child []string,
+func (c *call) hold(stopped, forceCtx context.Context, lost <-chan struct{}, child []string,
 	o lockOptions) (failed bool) {
 	held, release := context.WithCancel(context.Background())
 	defer release()
 	command := system.Command{
 		Args: child, Env: []string{"CONSUL_LOCK_HELD=true"}, Stdout: c.Stdout, Stderr: c.Stderr,
-		Grace: lockGrace, Hurry: hurried.Done(), Terminal: true,
+		Grace: lockGrace, Hurry: forceCtx.Done(), Terminal: true,
 	}
 	if o.passStdin {
 		command.Stdin = c.Stdin
 	}
-	c.tell(o.verbose, "Starting handler '%s'", strings.Join(child, " "))
+	c.verbosef(o.verbose, "Starting handler '%s'", strings.Join(child, " "))
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -221,12 +221,12 @@ func (c *call) hold(stopped, hurried context.Context, lost <-chan struct{}, chil
 	}()
 	select {
 	case <-ended:
-		c.tell(o.verbose, "Child terminated, releasing lock")
+		c.verbosef(o.verbose, "Child terminated, releasing lock")
 		return failed
 	case <-lost:
 		fmt.Fprintln(c.Stderr, "Lock lost, stopping child")
 	case <-stopped.Done():
-		c.tell(o.verbose, "Shutdown triggered, stopping child")
+		c.verbosef(o.verbose, "Shutdown triggered, stopping child")
 		release()
 		<-ended
 		return false
@@ -236,8 +236,8 @@ func (c *call) hold(stopped, hurried context.Context, lost <-chan struct{}, chil
 	return failed
 }
 
-// tell prints a line in verbose mode.
-func (c *call) tell(verbose bool, format string, args ...any) {
+// verbosef prints a line in verbose mode.
+func (c *call) verbosef(verbose bool, format string, args ...any) {
 	if verbose {
 		fmt.Fprintf(c.Stdout, format+"\n", args...)
 	}

@@ -76,7 +76,7 @@ func (h *home) client() *capi.Client {
 
 // run runs a command, with a signal after some time, and a second one a second later; 0: none.
 func (h *home) run(line string, signal time.Duration) (status int, stdout, stderr string) {
-	var out, complaints lab.Output
+	var out, errOut lab.Output
 	until := func(ctx context.Context) context.Context {
 		if signal > 0 {
 			stopped, stop := context.WithCancel(ctx)
@@ -85,19 +85,19 @@ func (h *home) run(line string, signal time.Duration) (status int, stdout, stder
 		}
 		return ctx
 	}
-	env := cli.Env{Stdin: strings.NewReader("the input"), Stdout: &out, Stderr: &complaints}
+	env := cli.Env{Stdin: strings.NewReader("the input"), Stdout: &out, Stderr: &errOut}
 	env.Signals = func(ctx context.Context) (context.Context, func() cli.Signal) {
 		return until(ctx), func() cli.Signal { return cli.Interrupt }
 	}
-	env.Stops = func(ctx context.Context) (stopped, hurried context.Context, release func()) {
-		hurried, hurry := context.WithCancel(ctx)
+	env.Stops = func(ctx context.Context) (stopped, forceCtx context.Context, release func()) {
+		forceCtx, force := context.WithCancel(ctx)
 		if signal > 0 {
-			time.AfterFunc(signal+time.Second, hurry)
+			time.AfterFunc(signal+time.Second, force)
 		}
-		return until(ctx), hurried, hurry
+		return until(ctx), forceCtx, force
 	}
 	status = cli.Run(env, strings.Fields(line))
-	return status, out.String(), complaints.String()
+	return status, out.String(), errOut.String()
 }
 
 // sessions returns the number of sessions.
@@ -137,9 +137,9 @@ func TestSecondSignalEndsGrace(t *testing.T) {
 			var grace time.Duration
 			h.commands = func(ctx context.Context, c system.Command) (int, error) {
 				<-ctx.Done()
-				told := time.Now()
+				signaled := time.Now()
 				<-c.Hurry
-				grace = time.Since(told)
+				grace = time.Since(signaled)
 				return 0, ctx.Err()
 			}
 			if h.run(line, time.Minute); grace != time.Second {
@@ -173,9 +173,9 @@ func TestLock(t *testing.T) {
 				{"lock -shell=false -pass-stdin -child-exit-code " + n + "/app run me", 2,
 					fmt.Sprintf("run me CONSUL_LOCK_HELD=true true %d 1\n", keys)},
 			} {
-				if status, out, complaints := h.run(c.line, 0); status != c.status || out != c.want ||
-					complaints != "Error running handler: exit status 3\n" {
-					h.Errorf("%s: status %d, %q, %q; want %d, %q", c.line, status, out, complaints, c.status, c.want)
+				if status, out, stderr := h.run(c.line, 0); status != c.status || out != c.want ||
+					stderr != "Error running handler: exit status 3\n" {
+					h.Errorf("%s: status %d, %q, %q; want %d, %q", c.line, status, out, stderr, c.status, c.want)
 				}
 			}
 			if keys := h.keys("app/"); len(keys) > 0 || h.sessions() > 0 {
@@ -190,12 +190,12 @@ func TestLockVerbose(t *testing.T) {
 		h.commands = func(context.Context, system.Command) (int, error) { return 0, nil }
 		want := "Attempting lock acquisition\nStarting handler '/bin/sh -c true'\nChild terminated, releasing lock\n" +
 			"Cleanup succeeded\n"
-		if status, out, complaints := h.run("lock -verbose app true", 0); status != 0 || out != want || complaints != "" {
-			h.Errorf("status %d, %q, %q", status, out, complaints)
+		if status, out, stderr := h.run("lock -verbose app true", 0); status != 0 || out != want || stderr != "" {
+			h.Errorf("status %d, %q, %q", status, out, stderr)
 		}
-		if status, out, complaints := h.run("lock -shell=false -child-exit-code app /none/true", 0); status != 2 || out != "" ||
-			!strings.HasPrefix(complaints, "Error running handler: ") {
-			h.Errorf("a command that does not exist: status %d, %q, %q", status, out, complaints)
+		if status, out, stderr := h.run("lock -shell=false -child-exit-code app /none/true", 0); status != 2 || out != "" ||
+			!strings.HasPrefix(stderr, "Error running handler: ") {
+			h.Errorf("a command that does not exist: status %d, %q, %q", status, out, stderr)
 		}
 	})
 }
@@ -203,16 +203,16 @@ func TestLockVerbose(t *testing.T) {
 func TestLockLimit(t *testing.T) {
 	for _, c := range []struct {
 		options string
-		most    int
+		peak    int
 	}{{"", 1}, {"-n 3", 3}} {
 		t.Run(c.options, func(t *testing.T) {
 			atHome(t, func(h *home) {
 				var mu sync.Mutex
-				now, most, ran := 0, 0, 0
+				now, peak, ran := 0, 0, 0
 				count := func(n int) {
 					mu.Lock()
 					defer mu.Unlock()
-					now, ran, most = now+n, ran+max(n, 0), max(most, now+n)
+					now, ran, peak = now+n, ran+max(n, 0), max(peak, now+n)
 				}
 				h.commands = func(context.Context, system.Command) (int, error) {
 					count(1)
@@ -223,8 +223,8 @@ func TestLockLimit(t *testing.T) {
 				done := make(chan string)
 				for range 6 {
 					go func() {
-						status, _, complaints := h.run("lock "+c.options+" app x", 0)
-						done <- fmt.Sprint(status, complaints)
+						status, _, stderr := h.run("lock "+c.options+" app x", 0)
+						done <- fmt.Sprint(status, stderr)
 					}()
 				}
 				for range 6 {
@@ -232,8 +232,8 @@ func TestLockLimit(t *testing.T) {
 						h.Errorf("%s: %s", c.options, got)
 					}
 				}
-				if most != c.most || ran != 6 {
-					h.Errorf("%s: %d ran at a time and %d in all", c.options, most, ran)
+				if peak != c.peak || ran != 6 {
+					h.Errorf("%s: %d ran at a time and %d in all", c.options, peak, ran)
 				}
 			})
 		})
@@ -245,24 +245,24 @@ func TestChildIsStopped(t *testing.T) {
 		var grace time.Duration
 		h.commands = func(ctx context.Context, c system.Command) (int, error) {
 			<-ctx.Done()
-			told := time.Now()
+			signaled := time.Now()
 			<-c.Hurry
-			grace = time.Since(told)
+			grace = time.Since(signaled)
 			return 0, ctx.Err()
 		}
 		for _, n := range []string{"", "-n 2 "} {
 			time.AfterFunc(30*time.Second, h.endSession)
-			began := time.Now()
-			status, _, complaints := h.run("lock -child-exit-code "+n+"app x", 0)
-			if took := time.Since(began); status != 2 || complaints != "Lock lost, stopping child\n" ||
+			start := time.Now()
+			status, _, stderr := h.run("lock -child-exit-code "+n+"app x", 0)
+			if took := time.Since(start); status != 2 || stderr != "Lock lost, stopping child\n" ||
 				took > time.Minute || grace != 5*time.Second {
-				h.Errorf("%s: status %d, %q after %v, %v to end", n, status, complaints, took, grace)
+				h.Errorf("%s: status %d, %q after %v, %v to end", n, status, stderr, took, grace)
 			}
 		}
-		status, out, complaints := h.run("lock -verbose other x", time.Minute)
-		if status != 0 || complaints != "" || !strings.Contains(out, "Shutdown triggered, stopping child\n") ||
+		status, out, stderr := h.run("lock -verbose other x", time.Minute)
+		if status != 0 || stderr != "" || !strings.Contains(out, "Shutdown triggered, stopping child\n") ||
 			h.sessions() > 0 {
-			h.Errorf("a signal: status %d, %q, %q, %d sessions", status, out, complaints, h.sessions())
+			h.Errorf("a signal: status %d, %q, %q, %d sessions", status, out, stderr, h.sessions())
 		}
 	})
 }
@@ -270,10 +270,10 @@ func TestChildIsStopped(t *testing.T) {
 func TestStatusOfStoppedChild(t *testing.T) {
 	atHome(t, func(h *home) {
 		for _, c := range []struct {
-			code int
-			told error // error of Run for a stopped child
-			lost bool
-			want int
+			code    int
+			stopErr error // error of Run for a stopped child
+			lost    bool
+			want    int
 		}{
 			{0, nil, false, 0},
 			{3, nil, false, 0},
@@ -284,16 +284,16 @@ func TestStatusOfStoppedChild(t *testing.T) {
 		} {
 			h.commands = func(ctx context.Context, _ system.Command) (int, error) {
 				<-ctx.Done()
-				return c.code, c.told
+				return c.code, c.stopErr
 			}
 			signal := time.Minute
 			if c.lost {
 				signal = 0
 				time.AfterFunc(30*time.Second, h.endSession)
 			}
-			status, _, complaints := h.run("lock -child-exit-code app x", signal)
-			if lost := complaints == "Lock lost, stopping child\n"; status != c.want || lost != c.lost {
-				h.Errorf("%+v: status %d, %q", c, status, complaints)
+			status, _, stderr := h.run("lock -child-exit-code app x", signal)
+			if lost := stderr == "Lock lost, stopping child\n"; status != c.want || lost != c.lost {
+				h.Errorf("%+v: status %d, %q", c, status, stderr)
 			}
 		}
 	})
@@ -322,10 +322,10 @@ func TestLockTimeout(t *testing.T) {
 			{"lock app y", 20 * time.Second, "Error! Shutdown triggered or timeout during lock acquisition\n"},
 			{"lock -n 2 app y", 0, "Error! Lock acquisition failed: Existing key does not match semaphore use\n"},
 		} {
-			began := time.Now()
-			status, _, complaints := h.run(c.line, c.signal)
-			if took := time.Since(began); status != 1 || complaints != c.want || took > 40*time.Second {
-				h.Errorf("%s: status %d, %q after %v", c.line, status, complaints, took)
+			start := time.Now()
+			status, _, stderr := h.run(c.line, c.signal)
+			if took := time.Since(start); status != 1 || stderr != c.want || took > 40*time.Second {
+				h.Errorf("%s: status %d, %q after %v", c.line, status, stderr, took)
 			}
 		}
 		close(stop)
@@ -342,11 +342,11 @@ func TestDialTimeout(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		l.Machine("away", "10.0.0.9").Cut()
 		h := &home{T: t}
-		began := time.Now()
-		status, _, complaints := h.run("kv get -http-addr 10.0.0.9:8500 a", 0)
-		if took := time.Since(began); status != 1 || !strings.HasPrefix(complaints, "Error! Querying agent: ") ||
+		start := time.Now()
+		status, _, stderr := h.run("kv get -http-addr 10.0.0.9:8500 a", 0)
+		if took := time.Since(start); status != 1 || !strings.HasPrefix(stderr, "Error! Querying agent: ") ||
 			took != 30*time.Second {
-			t.Errorf("status %d, %q after %v", status, complaints, took)
+			t.Errorf("status %d, %q after %v", status, stderr, took)
 		}
 	})
 }

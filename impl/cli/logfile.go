@@ -25,24 +25,24 @@ type logFile struct {
 	name     string // of the current file, with the directory
 	stem     string // common part of the names of older files
 	ext      string
-	beside   io.Writer
+	console  io.Writer
 
-	mu    sync.Mutex
-	file  *os.File // nil: it could not be opened
-	ended bool
-	size  int
-	begun time.Time
+	mu      sync.Mutex
+	file    *os.File // nil: it could not be opened
+	ended   bool
+	size    int
+	started time.Time
 }
 
 // openLogFile continues an existing file, or begins one. In a directory, its name is fallback.
-func openLogFile(s config.LogFile, fallback string, beside io.Writer) (*logFile, error) {
+func openLogFile(s config.LogFile, fallback string, console io.Writer) (*logFile, error) {
 	name := s.Name
 	if strings.HasSuffix(name, "/") {
 		name += fallback
 	}
 	ext := path.Ext(name)
 	l := &logFile{settings: s, name: name, stem: strings.TrimSuffix(name, ext),
-		ext: cmp.Or(ext, ".log"), beside: beside}
+		ext: cmp.Or(ext, ".log"), console: console}
 	if err := os.MkdirAll(path.Dir(name), 0o755); err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (l *logFile) open() error {
 	}
 	l.file = f
 	l.size = int(info.Size())
-	l.begun = time.Now()
+	l.started = time.Now()
 	return nil
 }
 
@@ -69,7 +69,7 @@ func (l *logFile) open() error {
 func (l *logFile) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	_, err := l.beside.Write(b)
+	_, err := l.console.Write(b)
 	if l.ended {
 		return len(b), err
 	}
@@ -86,7 +86,7 @@ func (l *logFile) Write(b []byte) (int, error) {
 
 func (l *logFile) due() bool {
 	s := l.settings
-	return l.file == nil || s.Bytes > 0 && l.size >= s.Bytes || s.Age > 0 && time.Since(l.begun) >= s.Age
+	return l.file == nil || s.Bytes > 0 && l.size >= s.Bytes || s.Age > 0 && time.Since(l.started) >= s.Age
 }
 
 // rotate begins another file. If the old one cannot be renamed, it is continued.

@@ -49,8 +49,8 @@ func TestLogRotation(t *testing.T) {
 			lab.Test(t, func(t *testing.T, _ *lab.Lab) {
 				disk := host.Real().FS()
 				c.settings.Name = "/log/agent.log"
-				var beside bytes.Buffer
-				l, err := openLogFile(c.settings, "tribune.log", &beside)
+				var console bytes.Buffer
+				l, err := openLogFile(c.settings, "tribune.log", &console)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -63,8 +63,8 @@ func TestLogRotation(t *testing.T) {
 				if err := l.Close(); err != nil {
 					t.Error(err)
 				}
-				if got := contents(t, disk, "/log"); got != c.want || beside.String() != "0123456" {
-					t.Errorf("%+v: %s and %s, want %s", c.settings, got, beside.String(), c.want)
+				if got := contents(t, disk, "/log"); got != c.want || console.String() != "0123456" {
+					t.Errorf("%+v: %s and %s, want %s", c.settings, got, console.String(), c.want)
 				}
 			})
 		})
@@ -87,8 +87,8 @@ func existingLogFiles(t *testing.T, l *lab.Lab) {
 			t.Fatal(err)
 		}
 	}
-	var beside bytes.Buffer
-	file, err := openLogFile(config.LogFile{Name: "/log/", Bytes: 12, Others: -1}, "tribune.log", &beside)
+	var console bytes.Buffer
+	file, err := openLogFile(config.LogFile{Name: "/log/", Bytes: 12, Others: -1}, "tribune.log", &console)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,39 +97,40 @@ func existingLogFiles(t *testing.T, l *lab.Lab) {
 			t.Error(err)
 		}
 	}
-	mend := m.Disk().Fail(simdisk.FailRule{Op: "write", Err: syscall.ENOSPC})
+	heal := m.Disk().Fail(simdisk.FailRule{Op: "write", Err: syscall.ENOSPC})
 	if _, err := file.Write([]byte(" and aloud")); err == nil {
 		t.Error("a full disk is no error")
 	}
-	mend()
+	heal()
 	if err := file.Close(); err != nil {
 		t.Error(err)
 	}
-	if got := contents(t, disk, "/log"); !strings.HasPrefix(got, "mine|anew") || beside.String() != "afteranew and aloud" {
-		t.Errorf("%s and %s", got, beside.String())
+	if got := contents(t, disk, "/log"); !strings.HasPrefix(got, "mine|anew") || console.String() != "afteranew and aloud" {
+		t.Errorf("log files = %q, console = %q; want prefix \"mine|anew\" and \"afteranew and aloud\"",
+			got, console.String())
 	}
 }
 
-// gone is a reader that has gone away.
-type gone struct{}
+// brokenPipe is a reader that has gone away.
+type brokenPipe struct{}
 
-func (gone) Write([]byte) (int, error) { return 0, syscall.EPIPE }
+func (brokenPipe) Write([]byte) (int, error) { return 0, syscall.EPIPE }
 
 func TestLogFileWithoutReader(t *testing.T) {
 	dir, disk := filepath.ToSlash(t.TempDir()), host.Real().FS()
-	l, err := openLogFile(config.LogFile{Name: dir + "/agent.log"}, "", gone{})
+	l, err := openLogFile(config.LogFile{Name: dir + "/agent.log"}, "", brokenPipe{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, text := range []string{"one ", "two"} {
 		if _, err := fmt.Fprint(l, text); !errors.Is(err, syscall.EPIPE) {
-			t.Error(err)
+			t.Errorf("Write() = %v, want EPIPE", err)
 		}
 	}
 	if err := l.Close(); err != nil {
 		t.Error(err)
 	}
 	if got := contents(t, disk, dir); got != "one two" {
-		t.Error(got)
+		t.Errorf("log file = %q, want \"one two\"", got)
 	}
 }

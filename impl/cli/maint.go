@@ -31,7 +31,7 @@ func maintVerb() verb {
 				case !*enable && !*disable && *service != "":
 					return errors.New("service requires either -enable or -disable")
 				case !*enable && !*disable:
-					return c.maintained()
+					return c.printMaintenance()
 				}
 				return c.maint(*service, *enable, *reason)
 			}
@@ -77,8 +77,8 @@ const (
 	serviceMaintenance = "_service_maintenance:" // and the service's ID
 )
 
-// maintained prints the node and services in maintenance.
-func (c *call) maintained() error {
+// printMaintenance prints the node and services in maintenance.
+func (c *call) printMaintenance() error {
 	client, err := c.client()
 	if err != nil {
 		return err

@@ -51,19 +51,19 @@ func TestNotifySystemd(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"-server -bootstrap", "READY=1|RELOADING=1 MONOTONIC_USEC=N|READY=1|STOPPING=1"},
 		{"-retry-join 10.0.0.1", "READY=1|RELOADING=1 MONOTONIC_USEC=N|READY=1|STOPPING=1"},
-		// Without an answer, systemd must consider the agent neither ready nor stuck.
+		// Without a response, systemd must consider the agent neither ready nor stuck.
 		{"-retry-join 10.0.0.9", "RELOADING=1 MONOTONIC_USEC=N|EXTEND_TIMEOUT_USEC=90000000|STOPPING=1"},
 	} {
 		t.Run(c.args, func(t *testing.T) {
 			onMachine(t, func(t *testing.T, _ *lab.Machine) {
 				heard := systemd(t, "/run/notify")
-				_, out, complaints := runAgentWith(cli.Terminate, hangup(20*time.Second), append(strings.Fields(c.args),
+				_, out, stderr := runAgentWith(cli.Terminate, hangup(20*time.Second), append(strings.Fields(c.args),
 					"-data-dir", "/data", "-bind", "10.0.0.1")...)
 				got := strings.Join(heard(), "|")
 				got = regexp.MustCompile(`MONOTONIC_USEC=\d+`).ReplaceAllString(strings.ReplaceAll(got, "\n", " "),
 					"MONOTONIC_USEC=N")
 				if got = strings.Join(slices.Compact(strings.Split(got, "|")), "|"); got != c.want {
-					t.Errorf("%s: systemd hears\n%s\nwant\n%s\n%s%s", c.args, got, c.want, out, complaints)
+					t.Errorf("%s: systemd hears\n%s\nwant\n%s\n%s%s", c.args, got, c.want, out, stderr)
 				}
 			})
 		})

@@ -236,7 +236,7 @@ func setConfig(operator *capi.Operator, out io.Writer, changes []func(*capi.Auto
 		return fmt.Errorf("setting autopilot configuration: %w", err)
 	}
 	if !done {
-		return errors.New("configuration could not be updated: somebody else has changed it meanwhile; try again")
+		return errors.New("configuration could not be updated: it was modified concurrently; try again")
 	}
 	fmt.Fprintln(out, "Configuration updated!")
 	return nil

@@ -38,16 +38,16 @@ func (c *call) rtt(nodes []string, wan bool) error {
 		return err
 	}
 	if len(nodes) == 1 {
-		own, err := ownName(client, wan)
+		own, err := localNodeName(client, wan)
 		if err != nil {
 			return fmt.Errorf("unable to look up agent info: %w", err)
 		}
 		nodes = append(nodes, own)
 	}
-	known := lanPlaces
+	known := lanCoordinates
 	kind := "LAN"
 	if wan {
-		known = wanPlaces
+		known = wanCoordinates
 		kind = "WAN"
 		for _, name := range nodes {
 			if !strings.Contains(name, ".") {
@@ -55,19 +55,19 @@ func (c *call) rtt(nodes []string, wan bool) error {
 			}
 		}
 	}
-	places, err := known(client, c.query())
+	coordinates, err := known(client, c.query())
 	if err != nil {
 		return fmt.Errorf("error getting coordinates: %w", err)
 	}
 	first := strings.ToLower(nodes[0])
 	second := strings.ToLower(nodes[1])
-	if !wan && (places[first] == nil || places[second] == nil) {
-		if err := places.addSelf(client); err != nil {
+	if !wan && (coordinates[first] == nil || coordinates[second] == nil) {
+		if err := coordinates.addSelf(client); err != nil {
 			return fmt.Errorf("unable to look up agent info: %w", err)
 		}
 	}
-	a := places[first]
-	b := places[second]
+	a := coordinates[first]
+	b := coordinates[second]
 	for i, found := range []map[string]*coordinate.Coordinate{a, b} {
 		if len(found) == 0 {
 			return fmt.Errorf("could not find a coordinate for node %q", nodes[i])
@@ -83,8 +83,8 @@ func (c *call) rtt(nodes []string, wan bool) error {
 	return fmt.Errorf("the coordinates of %q and %q cannot be compared", nodes[0], nodes[1])
 }
 
-// ownName returns the name of the agent's node.
-func ownName(client *capi.Client, wan bool) (string, error) {
+// localNodeName returns the name of the agent's node.
+func localNodeName(client *capi.Client, wan bool) (string, error) {
 	self, err := client.Agent().Self()
 	if err != nil {
 		return "", err
@@ -96,10 +96,10 @@ func ownName(client *capi.Client, wan bool) (string, error) {
 	return name, nil
 }
 
-// places are the coordinates by node, in lower case, and by comparable group: a segment or an area.
-type places map[string]map[string]*coordinate.Coordinate
+// coordinates holds network coordinates by node, in lower case, and by comparable group: a segment or an area.
+type coordinates map[string]map[string]*coordinate.Coordinate
 
-func (p places) add(node, area string, at *coordinate.Coordinate) {
+func (p coordinates) add(node, area string, at *coordinate.Coordinate) {
 	if at == nil {
 		return
 	}
@@ -112,7 +112,7 @@ func (p places) add(node, area string, at *coordinate.Coordinate) {
 
 // addSelf adds the agent's own coordinate if the servers do not have it yet, since they receive it
 // after some seconds.
-func (p places) addSelf(client *capi.Client) error {
+func (p coordinates) addSelf(client *capi.Client) error {
 	self, err := client.Agent().Self()
 	if err != nil {
 		return err
@@ -133,18 +133,18 @@ func (p places) addSelf(client *capi.Client) error {
 	return nil
 }
 
-func lanPlaces(client *capi.Client, o *capi.QueryOptions) (places, error) {
+func lanCoordinates(client *capi.Client, o *capi.QueryOptions) (coordinates, error) {
 	list, _, err := client.Coordinate().Nodes(o)
-	found := places{}
+	found := coordinates{}
 	for _, e := range list {
 		found.add(e.Node, e.Segment, e.Coord)
 	}
 	return found, err
 }
 
-func wanPlaces(client *capi.Client, _ *capi.QueryOptions) (places, error) {
+func wanCoordinates(client *capi.Client, _ *capi.QueryOptions) (coordinates, error) {
 	list, err := client.Coordinate().Datacenters()
-	found := places{}
+	found := coordinates{}
 	for _, dc := range list {
 		for _, e := range dc.Coordinates {
 			found.add(e.Node+"."+dc.Datacenter, dc.AreaID, e.Coord)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -35,7 +36,7 @@ func servicesRegisterVerb() verb {
 			f.StringVar(&s.Address, "address", "", "`ADDRESS` of the service; default: the agent's")
 			f.IntVar(&s.Port, "port", 0, "`PORT` of the service")
 			f.StringVar(&s.SocketPath, "socket", "", "`PATH` of the service's Unix socket")
-			f.Var((*texts)(&s.Tags), "tag", "`TAG` of the service; may be given many times")
+			f.Var((*stringList)(&s.Tags), "tag", "`TAG` of the service; may be given many times")
 			f.Func("meta", "`KEY=VALUE` about the service; may be given many times", func(text string) error {
 				key, value, err := pair(text)
 				if s.Meta == nil {
@@ -141,10 +142,7 @@ func (c *call) deregister(services []api.ServiceDefinition) error {
 		return err
 	}
 	for _, s := range services {
-		id := s.ID
-		if id == "" {
-			id = s.Name
-		}
+		id := cmp.Or(s.ID, s.Name)
 		if err := client.Agent().ServiceDeregister(id); err != nil {
 			return fmt.Errorf("deregistering service %q: %w", id, err)
 		}

@@ -16,7 +16,7 @@ import (
 
 // sysLog writes log lines to the system's log (RFC 3164), and to another writer first.
 type sysLog struct {
-	beside   io.Writer
+	console  io.Writer
 	conn     net.Conn
 	facility int
 	tag      string // the program
@@ -24,12 +24,12 @@ type sysLog struct {
 
 // openSyslog connects to the first available socket of the system's log. The error is about the first
 // socket, the usual one.
-func openSyslog(sockets []string, facility int, tag string, beside io.Writer) (*sysLog, error) {
+func openSyslog(sockets []string, facility int, tag string, console io.Writer) (*sysLog, error) {
 	var first error
 	for _, socket := range sockets {
 		conn, err := system.Dial(context.Background(), "unixgram", socket)
 		if err == nil {
-			return &sysLog{beside, conn, facility, tag}, nil
+			return &sysLog{console, conn, facility, tag}, nil
 		}
 		first = cmp.Or(first, err)
 	}
@@ -41,7 +41,7 @@ func syslogSockets() []string { return []string{"/dev/log", "/var/run/log", "/va
 
 // Write implements io.Writer. The other writer receives everything, even if the system's log does not.
 func (s *sysLog) Write(line []byte) (int, error) {
-	n, err := s.beside.Write(line)
+	n, err := s.console.Write(line)
 	severity, text := severityOf(strings.TrimSpace(string(line)))
 	now := time.Now().Format(time.Stamp)
 	_, lost := fmt.Fprintf(s.conn, "<%d>%s %s[%d]: %s", s.facility*8+severity, now, s.tag, os.Getpid(), text)

@@ -16,8 +16,8 @@ func TestLinesReachSystemLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = system.Close() }()
-	var beside bytes.Buffer
-	l, err := openSyslog([]string{"/none", socket}, 16, "consul", &beside)
+	var console bytes.Buffer
+	l, err := openSyslog([]string{"/none", socket}, 16, "consul", &console)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,9 +27,9 @@ func TestLinesReachSystemLog(t *testing.T) {
 			`^<132>\w{3} [ \d]\d \d\d:\d\d:\d\d consul\[\d+\]: agent: a member failed: member=s2$`},
 		{`{"@level":"error"}` + "\n", `^<134>.* consul\[\d+\]: \{"@level":"error"\}$`},
 	} {
-		beside.Reset()
-		if n, err := l.Write([]byte(c.line)); n != len(c.line) || err != nil || beside.String() != c.line {
-			t.Errorf("%d, %v, %q", n, err, beside.String())
+		console.Reset()
+		if n, err := l.Write([]byte(c.line)); n != len(c.line) || err != nil || console.String() != c.line {
+			t.Errorf("Write() = %d, %v with console output %q; want all of %q", n, err, console.String(), c.line)
 		}
 		b := make([]byte, 1000)
 		if err := system.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {

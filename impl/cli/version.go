@@ -36,7 +36,7 @@ func (e Env) product() (first, other string) {
 	return first, other
 }
 
-// isVersionFlag reports if the first argument asks for the version, as in Consul.
+// isVersionFlag reports whether the first argument asks for the version, as in Consul.
 func isVersionFlag(args []string) bool {
 	return len(args) > 0 && (args[0] == "-v" || args[0] == "-version" || args[0] == "--version")
 }

@@ -27,10 +27,10 @@ func TestVersionFollowsProgramName(t *testing.T) {
 		{"/opt/consul/bin/tribune", own + consul + rest},
 	} {
 		for _, line := range []string{"version", "--version", "-version", "-v"} {
-			var out, complaints lab.Output
-			status := cli.Run(cli.Env{Program: c.program, Stdout: &out, Stderr: &complaints}, strings.Fields(line))
-			if status != 0 || out.String() != c.want || complaints.String() != "" {
-				t.Errorf("%s %s: status %d\n%s%s\nwant\n%s", c.program, line, status, out.String(), complaints.String(), c.want)
+			var out, stderr lab.Output
+			status := cli.Run(cli.Env{Program: c.program, Stdout: &out, Stderr: &stderr}, strings.Fields(line))
+			if status != 0 || out.String() != c.want || stderr.String() != "" {
+				t.Errorf("%s %s: status %d\n%s%s\nwant\n%s", c.program, line, status, out.String(), stderr.String(), c.want)
 			}
 		}
 	}
@@ -49,9 +49,9 @@ func TestVersionForPrograms(t *testing.T) {
 			t.Errorf("%s: status %d, %v\n%s", program, status, err, out.String())
 		}
 	}
-	var complaints lab.Output
-	if status := cli.Run(cli.Env{Stdout: &complaints, Stderr: &complaints}, []string{"version",
-		"-format=xml"}); status != 1 || !strings.Contains(complaints.String(), `"xml" is neither pretty nor json`) {
-		t.Errorf("status %d, %s", status, complaints.String())
+	var stderr lab.Output
+	if status := cli.Run(cli.Env{Stdout: &stderr, Stderr: &stderr}, []string{"version",
+		"-format=xml"}); status != 1 || !strings.Contains(stderr.String(), `"xml" is neither pretty nor json`) {
+		t.Errorf("status %d, %s", status, stderr.String())
 	}
 }

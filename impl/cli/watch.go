@@ -16,13 +16,13 @@ import (
 	"tribune/impl/watch"
 )
 
-// texts is a repeatable flag.
-type texts []string
+// stringList is a repeatable flag.
+type stringList []string
 
-func (t *texts) String() string { return strings.Join(*t, ",") }
+func (t *stringList) String() string { return strings.Join(*t, ",") }
 
 // Set implements flag.Value.
-func (t *texts) Set(text string) error {
+func (t *stringList) Set(text string) error {
 	*t = append(*t, text)
 	return nil
 }
@@ -34,7 +34,7 @@ func watchVerb() verb {
 		about: "Prints as JSON what -type names; or, with a HANDLER, runs that command with the JSON\n" +
 			"on its standard input, at once and whenever it changes, until it fails. CONSUL_INDEX\n" +
 			"is its index, CONSUL_PREVIOUS_INDEX that of what the handler was given before. When a\n" +
-			"signal asks tribune to stop, a HANDLER that runs is told to stop (SIGTERM) and killed\n" +
+			"signal asks tribune to stop, a HANDLER that runs is sent SIGTERM and killed\n" +
 			"after 5 seconds, or at a second signal.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			params := map[string]*string{
@@ -47,7 +47,7 @@ func watchVerb() verb {
 				"name":        f.String("name", "", "`NAME` of the events to watch, for -type=event"),
 				"filter":      f.String("filter", "", "`EXPRESSION` that what is watched must fulfil"),
 			}
-			var tags texts
+			var tags stringList
 			f.Var(&tags, "tag", "`TAG` that instances must have, for -type=service; may be given many times")
 			inShell := f.Bool("shell", true, "run HANDLER in a shell, $SHELL or /bin/sh")
 			return func(args []string) error {
@@ -101,14 +101,14 @@ func (c *call) watch(settings map[string]any, handler []string) error {
 	if _, err := client.Agent().NodeName(); err != nil { // a watch itself would retry forever
 		return fmt.Errorf("querying agent: %w", err)
 	}
-	ctx, hurried, release := c.Stops(context.Background())
+	ctx, forceCtx, release := c.Stops(context.Background())
 	defer release()
 	err = query.Follow(ctx, *c.config(), watch.Seen{}, slog.New(logging.Handler(c.Stderr, slog.LevelInfo)),
 		func(change watch.Change) error {
 			if w == nil {
 				return c.show(change)
 			}
-			err := w.Handle(ctx, change, system.Command{Stdout: c.Stdout, Stderr: c.Stderr, Hurry: hurried.Done(),
+			err := w.Handle(ctx, change, system.Command{Stdout: c.Stdout, Stderr: c.Stderr, Hurry: forceCtx.Done(),
 				Terminal: true})
 			if err != nil && ctx.Err() == nil {
 				return fmt.Errorf("executing handler: %w", err)

@@ -16,7 +16,7 @@ import (
 const holdTimeout = 7 * time.Second
 
 // readTimeout is the time that a server gets for a read, without the waiting time of a blocking
-// query. The server may have to wait for a new leader, and for the leader's answer.
+// query. The server may have to wait for a new leader, and for the leader's response.
 const readTimeout = holdTimeout + 8*time.Second
 
 // Consul's texts.
@@ -36,7 +36,7 @@ func (k *Client) Do(ctx context.Context, c *request.Call) error {
 	for {
 		err := k.send(ctx, c)
 		if resp, ok := c.Response.(*api.KVResponse); ok && err == nil {
-			return k.held.keep(ctx, resp.Entries)
+			return k.budget.keep(ctx, resp.Entries)
 		}
 		if !c.Retryable(err) {
 			return err
@@ -77,7 +77,7 @@ func (k *Client) send(ctx context.Context, c *request.Call) error {
 		limited, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	k.asked.Inc()
+	k.requests.Inc()
 	err := k.rpc.Invoke(limited, address, c.Name, c.Request, c.Response)
 	if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // or the caller has cancelled the request
 		k.failed.Inc()

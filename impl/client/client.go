@@ -54,7 +54,7 @@ type Config struct {
 type RPCConfig struct {
 	Rate    float64       // a second; 0 or less: unlimited
 	Burst   int           // requests allowed at once
-	Timeout time.Duration // for answers other than those of blocking queries; 0: none for writes, readTimeout for reads
+	Timeout time.Duration // for responses other than those of blocking queries; 0: none for writes, readTimeout for reads
 }
 
 // Client is a running client agent.
@@ -67,10 +67,10 @@ type Client struct {
 	rpc      *rpc.Client
 	servers  servers
 	rate     *rate.Limiter
-	asked    metrics.Counter
+	requests metrics.Counter
 	failed   metrics.Counter
 	exceeded metrics.Counter
-	held     held
+	budget   responseBudget
 
 	ctx  context.Context // ends when the client closes
 	stop context.CancelFunc
@@ -90,7 +90,7 @@ func New(ctx context.Context, c Config) (*Client, error) {
 		rate: rate.NewLimiter(c.RPC.limit(), c.RPC.Burst),
 		exceeded: c.Metrics.Counter("client.rpc.exceeded",
 			"requests that this client agent did not send to servers: they were over limits.rpc_rate", nil),
-		asked: c.Metrics.Counter("client.rpc", "requests that this client agent sent to servers", nil),
+		requests: c.Metrics.Counter("client.rpc", "requests that this client agent sent to servers", nil),
 		failed: c.Metrics.Counter("client.rpc.failed",
 			"requests that this client agent sent to servers and that failed", nil),
 	}
@@ -181,7 +181,7 @@ func (k *Client) Size() int { return k.pool.Size() }
 // Coordinate returns this agent's coordinate in the LAN pool, nil if unknown.
 func (k *Client) Coordinate() *api.Coordinate { return k.pool.Coordinate() }
 
-// Join contacts agents of the LAN pool and returns the number of answers.
+// Join contacts agents of the LAN pool and returns the number of responses.
 func (k *Client) Join(ctx context.Context, addresses []string) (int, error) {
 	return k.pool.Join(ctx, addresses)
 }
@@ -198,7 +198,7 @@ func (k *Client) Advertise() string { return k.config.LANAdvertise.Addr().String
 // Failed returns nil: no error can stop a client.
 func (k *Client) Failed() <-chan error { return nil }
 
-// Stats returns figures for display, in sections, like `consul info`.
+// Stats returns statistics for display, in sections, like `consul info`.
 func (k *Client) Stats() map[string]map[string]string {
 	return map[string]map[string]string{
 		"build":    {"prerelease": "", "revision": "", "version": k.config.Build, "version_metadata": ""},

@@ -9,7 +9,7 @@ import (
 
 // A client keeps its connection to a server for this time, and then changes to another server. So
 // all clients spread over all servers again after an outage.
-const stay = 2 * time.Minute
+const rebalanceInterval = 2 * time.Minute
 
 // servers is the list of usable servers; the first is the current one.
 type servers struct {
@@ -37,9 +37,9 @@ func (s *servers) pick() string {
 	if len(s.list) == 0 {
 		return ""
 	}
-	if now := time.Now(); now.Sub(s.since) > stay {
+	if now := time.Now(); now.Sub(s.since) > rebalanceInterval {
 		rand.Shuffle(len(s.list), func(i, j int) { s.list[i], s.list[j] = s.list[j], s.list[i] })
-		s.since = now.Add(rand.N(stay / 2))
+		s.since = now.Add(rand.N(rebalanceInterval / 2))
 	}
 	return s.list[0]
 }

@@ -53,12 +53,12 @@ func TestClientChangesServer(t *testing.T) {
 		asked := map[string]bool{}
 		for range 60 {
 			first := s.pick()
-			time.Sleep(stay / 2)
+			time.Sleep(rebalanceInterval / 2)
 			if again := s.pick(); again != first && len(asked) == 0 {
 				t.Errorf("%s was asked, and %s soon after", first, again)
 			}
 			asked[first] = true
-			time.Sleep(stay)
+			time.Sleep(rebalanceInterval)
 		}
 		if len(asked) != 3 {
 			t.Errorf("in hours only %v were asked", asked)

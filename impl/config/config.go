@@ -6,7 +6,7 @@
 //   - config.go has the struct; settings.go the table; keys.go a second table, of Consul's
 //     keys that Tribune does not have.
 //   - load.go reads flags and files; merge.go applies a file's settings, with assign.go;
-//     place.go finds the lines of keys.
+//     lines.go finds the lines of keys.
 //   - validate.go checks settings; expand.go replaces templates and names by addresses.
 package config
 
@@ -95,16 +95,16 @@ type Config struct {
 	Dev bool
 
 	// Warnings are messages for the author of the configuration, about settings that have no effect
-	// or are unwise.
+	// or are risky.
 	Warnings []string
 
 	sharedTLS sharedTLS
 
-	idle  []string                // keys without effect
-	again func() (*Config, error) // reloads the configuration
-	sum   string                  // digest of the loaded files
-	now   func() (string, error)  // digest of the current files
-	given map[string]bool         // the keys that were set
+	idle   []string                // keys without effect
+	reload func() (*Config, error) // reloads the configuration
+	sum    string                  // digest of the loaded files
+	now    func() (string, error)  // digest of the current files
+	given  map[string]bool         // the keys that were set
 }
 
 // LogFile is an additional log file.
@@ -119,7 +119,7 @@ type LogFile struct {
 type RPC struct {
 	Rate    float64 // requests a second; 0 or less: unlimited
 	Burst   int
-	Timeout time.Duration // for answers, except to blocking queries
+	Timeout time.Duration // for responses, except to blocking queries
 }
 
 // PortLimits limits the connections to the server port.

@@ -47,7 +47,7 @@ func TestPrecedenceOfSources(t *testing.T) {
 	if c.NodeName != "from-flag" || !c.Server || c.Ports.HTTP != 4321 || c.Ports.Server != 2345 ||
 		c.Ports.SerfLAN != 8301 ||
 		c.DataDir != "/d" || c.Raft.Multiplier != 2 || c.Join.Interval != 5*time.Second || c.BootstrapExpect != 3 {
-		t.Errorf("%+v", c)
+		t.Errorf("load() = %+v, want each setting from the source with the highest precedence", c)
 	}
 	if got := strings.Join(c.Join.Retry, ","); got != "c,a,b" {
 		t.Errorf("lists add up, that of the flags first: %s", got)
@@ -96,7 +96,7 @@ dns_config {
 		strings.Join(d.Recursors, " ") != "10.0.0.3 10.0.0.1 10.0.0.2:54" || d.AllowStale || d.NodeTTL != 5*time.Second ||
 		d.ServiceTTL["*"] != time.Second || d.ServiceTTL["web*"] != 10*time.Second ||
 		d.RecursorStrategy != "random" || d.SOA.MinTTL != 60 || d.SOA.Retry != 600 {
-		t.Errorf("%+v", c)
+		t.Errorf("load() = %+v, want the DNS settings of the flags and files", c)
 	}
 	for text, want := range map[string]string{
 		`dns_config { service_ttl { web = "soon" } }`:    `line 1: dns_config.service_ttl: web: "soon" is not a duration`,
@@ -141,7 +141,7 @@ func TestDirectoryOfFiles(t *testing.T) {
 	}
 	c, err := load(t, "-config-dir", dir)
 	if err != nil || c.NodeName != "two" {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("load(-config-dir) = %+v, %v; want node name two", c, err)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestConfigFormat(t *testing.T) {
 		{"-config-format=hcl", "-config-dir", dir},
 	} {
 		if c, err := load(t, append(args, "-server", "-data-dir", "/d")...); err != nil || c.NodeName != "x" {
-			t.Errorf("%s: %+v, %v", args, c, err)
+			t.Errorf("load(%s) = %+v, %v; want node name x", args, c, err)
 		}
 	}
 }
@@ -178,12 +178,12 @@ func TestLinksInDirectory(t *testing.T) {
 	link("sub.json", "..data/sub.json")
 	for _, args := range [][]string{{"-config-dir", dir}, {"-config-dir", dir, "-config-format", "json"}} {
 		if c, err := load(t, append(args, "-server", "-data-dir", "/d")...); err != nil || c.NodeName != "x" {
-			t.Errorf("%s: %+v, %v", args, c, err)
+			t.Errorf("load(%s) = %+v, %v; want node name x", args, c, err)
 		}
 	}
 	link("lost.json", "..data/none")
 	if _, err := load(t, "-config-dir", dir); err == nil || !strings.Contains(err.Error(), "lost.json") {
-		t.Error(err)
+		t.Errorf("load(-config-dir) = %v, want an error that names lost.json", err)
 	}
 }
 
@@ -191,7 +191,7 @@ func TestFragmentOverridesFlagsAndFiles(t *testing.T) {
 	c, err := load(t, "-hcl", `node_name = "c"`, "-node", "b", "-config-file",
 		file(t, "a.hcl", `node_name = "a"`), "-server", "-data-dir", "/d")
 	if err != nil || c.NodeName != "c" {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("load() = %+v, %v; want node name c", c, err)
 	}
 }
 
@@ -204,7 +204,7 @@ func TestJSONNullAndListOfObjects(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c.NodeName != "" || c.Ports.HTTP != 5 || c.Ports.Server != 6 || c.Warnings != nil || len(c.DNS.ServiceTTL) != 0 {
-		t.Errorf("%+v", c)
+		t.Errorf("configuration = %+v, want nulls ignored, HTTP port 5 and server port 6", c)
 	}
 	if got := strings.Join(c.Join.Retry, ","); got != "a" ||
 		!reflect.DeepEqual(c.NodeMeta, map[string]string{"row": "7", "spare": "true"}) {
@@ -220,7 +220,7 @@ func TestEmptyListIsIgnored(t *testing.T) {
 		c := config.Default()
 		if err := c.Merge([]byte(text), isJSON); err != nil ||
 			len(c.Watches)+len(c.Services)+len(c.Checks)+len(c.Join.Retry)+len(c.NodeMeta) != 0 {
-			t.Errorf("%s: %+v, %v", text, c, err)
+			t.Errorf("Merge(%s) gives %+v, %v; want empty lists", text, c, err)
 		}
 	}
 }
@@ -230,7 +230,7 @@ func TestAddressesAndNames(t *testing.T) {
 		"-client", "::1", "-log-level", "WARN",
 		"-hcl", `primary_datacenter = "dc-east"`)
 	if err != nil || c.Datacenter != "dc-east" || c.NodeName != "a" || c.BindAddr != "::" || c.ClientAddr != "::1" {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("load() = %+v, %v; want datacenter dc-east, node a, bind address :: and client address ::1", c, err)
 	}
 }
 
@@ -254,7 +254,7 @@ func TestTimesLimitsAndLogFile(t *testing.T) {
 		limits { rpc_rate = 2.5 rpc_max_burst = 7 rpc_client_timeout = "9s" txn_max_req_len = 600000 } autopilot {
 		cleanup_dead_servers = false }`)
 	if err != nil || c.Warnings != nil {
-		t.Fatal(err, c.Warnings)
+		t.Fatalf("load(): error = %v, warnings = %v; want neither", err, c.Warnings)
 	}
 	got := []any{c.Join.Again, c.Query, c.LogFile, c.AutoReload, c.ReconnectTimeout, c.SessionTTLMin, c.RPC,
 		c.HTTP.MaxTxnLen, c.Autopilot.CleanupDead}
@@ -287,7 +287,7 @@ func addressTemplates(t *testing.T) {
 		t.Fatal(err)
 	}
 	if own.BindAddr != "10.0.0.7" || own.ClientAddr != "127.0.0.1 10.0.0.7" || own.Addresses.DNS != "::1 127.0.0.1" {
-		t.Errorf("%+v", own)
+		t.Errorf("expanded configuration = %+v, want the machine's addresses in place of the templates", own)
 	}
 	if got := strings.Join(own.Join.Retry, ","); got != "10.0.0.7:8301,b,10.0.0.7,10.0.0.9" {
 		t.Errorf("retry_join %s", got)
@@ -322,7 +322,8 @@ func TestStartJoinIsDeprecated(t *testing.T) {
 		`start_join = ["10.0.0.3"]`)
 	if err != nil || !reflect.DeepEqual(c.Join.Retry, []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}) ||
 		len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "start_join (-join) is deprecated") {
-		t.Errorf("%v, %v, %v", c.Join.Retry, c.Warnings, err)
+		t.Errorf("load(): Join.Retry = %v, warnings = %v, error = %v; want three addresses and a deprecation warning",
+			c.Join.Retry, c.Warnings, err)
 	}
 	if got := config.Default().Fixed(c); !slices.Contains(got, "retry_join") || slices.Contains(got, "start_join") {
 		t.Errorf("changed settings: %v", got)
@@ -336,13 +337,13 @@ func TestChangedFilesAreDetected(t *testing.T) {
 		t.Fatal(err)
 	}
 	if loaded, now, err := c.Files(); err != nil || loaded != now || now == "" {
-		t.Errorf("%q, %q, %v", loaded, now, err)
+		t.Errorf("Files() = %q, %q, %v; want two equal, non-empty values", loaded, now, err)
 	}
 	if err := os.WriteFile(name, []byte(`node_name = "b"`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if loaded, now, err := c.Files(); err != nil || loaded == now {
-		t.Errorf("%q, %q, %v", loaded, now, err)
+		t.Errorf("Files() after a change = %q, %q, %v; want different values", loaded, now, err)
 	}
 }
 
@@ -387,7 +388,7 @@ func TestEncodingsOfFiles(t *testing.T) {
 	}
 	want, err := load(t, "-data-dir", "/d", "-config-file", file(t, "a.json", clean))
 	if err != nil || want.NodeName != "käse" || len(want.Services) != 1 {
-		t.Fatalf("%+v, %v", want, err)
+		t.Fatalf("load(UTF-8) = %+v, %v; want node käse with one service", want, err)
 	}
 	for name, saved := range map[string]string{
 		"byte order mark": "\uFEFF" + clean, "UTF-16": utf16le(clean), "Windows line ends": strings.ReplaceAll(clean,
@@ -398,7 +399,7 @@ func TestEncodingsOfFiles(t *testing.T) {
 		got, err := load(t, "-data-dir", "/d", "-config-file", file(t, "a.json", saved))
 		if err != nil || got.NodeName != want.NodeName || got.DNS.AllowStale ||
 			!reflect.DeepEqual(got.Services, want.Services) {
-			t.Errorf("%s: %+v, %v", name, got, err)
+			t.Errorf("load(%s) = %+v, %v; want %+v", name, got, err, want)
 		}
 	}
 	for _, name := range []string{"a.json", "a.hcl"} {
@@ -415,14 +416,14 @@ func TestWholeNumbersWithPoint(t *testing.T) {
 		file(t, "A.JSON", `{"ports": {"http": 8700.0}, "limits": {"kv_max_value_size": 1e6, "rpc_rate": 2.5}, `+
 			`"service": {"name": "web", "port": 80.0}}`))
 	if err != nil || c.Ports.HTTP != 8700 || c.KVMaxValueSize != 1000000 || c.RPC.Rate != 2.5 || c.Services[0].Port != 80 {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("load() = %+v, %v; want ports 8700 and 80, value size 1000000 and rate 2.5", c, err)
 	}
 }
 
 func TestPortZeroDisables(t *testing.T) {
 	c, err := load(t, "-data-dir", "/d", "-http-port", "0", "-hcl", "ports { dns = -3 }")
 	if err != nil || c.Ports.HTTP != -1 || c.Ports.DNS != -1 {
-		t.Errorf("%+v, %v", c.Ports, err)
+		t.Errorf("load(): ports = %+v, %v; want -1 for HTTP and DNS", c.Ports, err)
 	}
 }
 
@@ -431,6 +432,6 @@ func TestCaseOfWatchKeys(t *testing.T) {
 		file(t, "a.json", `{"Watches": [{"Type": "key", "Key": "App/Name", "Args": ["x"]}]}`))
 	if err != nil || len(c.Watches) != 1 || c.Watches[0]["type"] != "key" || c.Watches[0]["key"] != "App/Name" ||
 		c.Watches[0]["args"] == nil {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("load() = %+v, %v; want one watch with lower-case keys and unchanged values", c, err)
 	}
 }

@@ -89,7 +89,7 @@ func (c *Config) resolveRecursors() {
 	c.DNS.Recursors = all
 }
 
-// isHostName reports if a text is a host name, with or without a port: its last label has a letter,
+// isHostName reports whether a text is a host name, with or without a port: its last label has a letter,
 // and it is no IP address.
 func isHostName(text string) bool {
 	if _, err := netip.ParseAddr(text); err == nil {

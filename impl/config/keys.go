@@ -21,7 +21,7 @@ const (
 type key struct {
 	names     string // dotted, separated by spaces; * stands for any text, including dots
 	treatment treatment
-	why       string // for a refused key: the missing feature, and the remedy
+	reason    string // for a refused key: the missing feature, and the remedy
 }
 
 const noAutoConfig = "auto_config is not supported: use auto_encrypt, and give the agent its gossip key and token"
@@ -83,20 +83,20 @@ func find(name string) (k key, pattern string) {
 	return key{}, ""
 }
 
-// inside reports if the table has a pattern for all keys of an object.
+// inside reports whether the table has a pattern for all keys of an object.
 func inside(object string) bool {
 	_, pattern := find(object + ".")
 	return pattern != ""
 }
 
-// foreign reports if a key belongs to Consul but is no setting here. Values that request nothing
+// foreign reports whether a key belongs to Consul but is no setting here. Values that request nothing
 // are never refused.
 func (c *Config) foreign(name string, value any) (known bool, err error) {
 	k, pattern := find(name)
 	switch {
-	case pattern == "" || asksNothing(value):
+	case pattern == "" || isDisabled(value):
 	case k.treatment == refused:
-		return true, fmt.Errorf("%s: %s", name, k.why)
+		return true, fmt.Errorf("%s: %s", name, k.reason)
 	case k.treatment == idle:
 		whole, all := strings.CutSuffix(pattern, ".*")
 		if all && !slices.ContainsFunc(settings(), func(s setting) bool { return strings.HasPrefix(s.key, whole+".") }) {
@@ -121,8 +121,8 @@ func refuseCloud(items ...string) error {
 	return nil
 }
 
-// asksNothing reports if a value is empty, zero, false or a disabled port.
-func asksNothing(value any) bool {
+// isDisabled reports whether a value is empty, zero, false or a disabled port.
+func isDisabled(value any) bool {
 	return value == nil || slices.Contains([]string{"", "false", "0", "-1", "0s", "[]", "map[]"}, fmt.Sprint(value))
 }
 
@@ -139,7 +139,7 @@ func foreignFlags() map[string]string {
 }
 
 // defineForeign adds these flags.
-func defineForeign(fs *flag.FlagSet, l *line) {
+func defineForeign(fs *flag.FlagSet, l *commandLine) {
 	for name, key := range foreignFlags() {
 		set := func(text string) error {
 			l.flags = append(l.flags, func(c *Config) error {

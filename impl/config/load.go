@@ -37,8 +37,8 @@ func ParseLevel(name string) (slog.Level, bool) {
 	return 0, false
 }
 
-// line holds the arguments of a command line.
-type line struct {
+// commandLine holds the arguments of a command line.
+type commandLine struct {
 	files     []string // and directories
 	fragments []string // HCL
 	format    string   // of the files; empty: by their extensions
@@ -48,9 +48,9 @@ type line struct {
 }
 
 // Flags defines the agent's flags, for a usage text.
-func Flags(fs *flag.FlagSet) { define(fs, &line{}) }
+func Flags(fs *flag.FlagSet) { define(fs, &commandLine{}) }
 
-func define(fs *flag.FlagSet, l *line) {
+func define(fs *flag.FlagSet, l *commandLine) {
 	file := func(name string) error {
 		l.files = append(l.files, name)
 		return nil
@@ -88,7 +88,7 @@ func define(fs *flag.FlagSet, l *line) {
 func Load(args []string) (*Config, error) {
 	fs := flag.NewFlagSet("agent", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	var l line
+	var l commandLine
 	define(fs, &l)
 	defineForeign(fs, &l)
 	if err := text.ParseFlags(fs, args); err != nil {
@@ -98,7 +98,7 @@ func Load(args []string) (*Config, error) {
 		return nil, fmt.Errorf("unexpected argument %q", fs.Arg(0))
 	}
 	c := Default()
-	c.again = func() (*Config, error) { return Load(args) }
+	c.reload = func() (*Config, error) { return Load(args) }
 	c.now = func() (string, error) {
 		sum := sha256.New()
 		err := l.read(func(name string, text []byte) error {
@@ -108,7 +108,7 @@ func Load(args []string) (*Config, error) {
 		return hex.EncodeToString(sum.Sum(nil)), err
 	}
 	err := l.apply(c)
-	if !errors.As(err, new(unread)) {
+	if !errors.As(err, new(unreadableError)) {
 		err = errors.Join(err, c.finish())
 	}
 	if err != nil {
@@ -117,11 +117,11 @@ func Load(args []string) (*Config, error) {
 	return c, nil
 }
 
-// unread is an error that leaves all settings of a file unknown: settings that seem to be missing
+// unreadableError is an error that leaves all settings of a file unknown: settings that seem to be missing
 // may be in that file.
-type unread struct{ error }
+type unreadableError struct{ error }
 
-func (u unread) Unwrap() error { return u.error }
+func (u unreadableError) Unwrap() error { return u.error }
 
 // finish completes and checks a configuration that has been read.
 func (c *Config) finish() error {
@@ -129,7 +129,7 @@ func (c *Config) finish() error {
 	if err := c.Validate(); err != nil {
 		return err
 	}
-	c.advise()
+	c.addWarnings()
 	return nil
 }
 
@@ -173,10 +173,10 @@ func (c *Config) complete() {
 // Again reloads the configuration from the same arguments and the current files. A configuration
 // that did not come from Load is returned unchanged.
 func (c *Config) Again() (*Config, error) {
-	if c.again == nil {
+	if c.reload == nil {
 		return c, nil
 	}
-	return c.again()
+	return c.reload()
 }
 
 // Files returns a digest of the files at the time of loading, and a digest of the current files.
@@ -197,7 +197,7 @@ var reloadable = []string{"log_level", "node_meta", "discard_check_output", "rec
 	"acl_agent_master_token", "acl_replication_token",
 	"raft_snapshot_threshold", "raft_snapshot_interval", "raft_trailing_logs"}
 
-// isReloadable reports if a running agent can change a setting.
+// isReloadable reports whether a running agent can change a setting.
 func (s setting) isReloadable() bool {
 	return isTLSSetting(s.key) || slices.ContainsFunc(reloadable, func(r string) bool {
 		return s.key == r || strings.HasSuffix(r, ".") && strings.HasPrefix(s.key, r)
@@ -221,7 +221,7 @@ func (c *Config) Fixed(other *Config) []string {
 
 // apply applies a command line in Consul's order: the settings implied by -dev; lists, to which the
 // files add; files; flags; fragments.
-func (l *line) apply(c *Config) error {
+func (l *commandLine) apply(c *Config) error {
 	if l.dev {
 		c.Dev = true
 		c.Server = true
@@ -254,7 +254,7 @@ func (l *line) apply(c *Config) error {
 
 // defineSetting defines a setting's flag. A given flag is recorded in the line, because flags apply
 // after the files, wherever these are in the command line.
-func defineSetting(fs *flag.FlagSet, s setting, l *line) {
+func defineSetting(fs *flag.FlagSet, s setting, l *commandLine) {
 	set := func(text string) error {
 		var scratch Config
 		if err := assign(s.target(&scratch), text); err != nil {
@@ -295,7 +295,7 @@ func defineSetting(fs *flag.FlagSet, s setting, l *line) {
 }
 
 // expand returns a file's name, or the names of the configuration files in a directory.
-func (l *line) expand(name string) ([]string, error) {
+func (l *commandLine) expand(name string) ([]string, error) {
 	info, err := os.Stat(name)
 	if err != nil {
 		return nil, err
@@ -328,17 +328,17 @@ func (l *line) expand(name string) ([]string, error) {
 func formatOf(name string) string { return strings.ToLower(strings.TrimPrefix(path.Ext(name), ".")) }
 
 // read calls each for every file of the line, and joins all errors.
-func (l *line) read(each func(name string, text []byte) error) error {
+func (l *commandLine) read(each func(name string, text []byte) error) error {
 	var errs []error
 	for _, name := range l.files {
 		files, err := l.expand(name)
 		if err != nil {
-			errs = append(errs, unread{err})
+			errs = append(errs, unreadableError{err})
 		}
 		for _, file := range files {
 			text, err := os.ReadFile(file)
 			if err != nil {
-				errs = append(errs, unread{err})
+				errs = append(errs, unreadableError{err})
 				continue
 			}
 			errs = append(errs, each(file, text))
@@ -351,13 +351,13 @@ func writeSum(to io.Writer, name string, text []byte) {
 	_, _ = fmt.Fprintf(to, "%q %d\n%s", name, len(text), text) // a hash never fails
 }
 
-func (l *line) loadFile(c *Config, name string, text []byte) error {
+func (l *commandLine) loadFile(c *Config, name string, text []byte) error {
 	format := l.format
 	if format == "" {
 		format = formatOf(name)
 	}
 	if format != "json" && format != "hcl" {
-		return unread{fmt.Errorf("%s: the name ends neither in .json nor in .hcl: give -config-format", name)}
+		return unreadableError{fmt.Errorf("%s: the name ends neither in .json nor in .hcl: give -config-format", name)}
 	}
 	return c.merge(name, text, format == "json")
 }

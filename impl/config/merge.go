@@ -32,16 +32,16 @@ func (c *Config) merge(name string, saved []byte, isJSON bool) error {
 func (c *Config) Merge(saved []byte, isJSON bool) error {
 	tree, where, err := parse(saved, isJSON)
 	if err != nil {
-		return unread{redactSyntax(err)}
+		return unreadableError{redactSyntax(err)}
 	}
-	m := merging{config: c, lines: where, settings: map[string]setting{}}
+	m := merger{config: c, lines: where, settings: map[string]setting{}}
 	for _, s := range settings() {
 		m.settings[s.key] = s
 	}
 	m.object("", nil, tree)
-	slices.SortStableFunc(m.mistakes, func(a, b mistake) int { return cmp.Compare(a.line, b.line) })
+	slices.SortStableFunc(m.errs, func(a, b lineError) int { return cmp.Compare(a.line, b.line) })
 	var errs []error
-	for _, found := range m.mistakes {
+	for _, found := range m.errs {
 		if found.line > 0 {
 			found.err = fmt.Errorf("line %d: %w", found.line, found.err)
 		}
@@ -78,7 +78,7 @@ func parse(saved []byte, isJSON bool) (map[string]any, lines, error) {
 	d := json.NewDecoder(bytes.NewReader(plain))
 	d.UseNumber()
 	if err := d.Decode(&tree); err != nil {
-		return nil, nil, place(plain, err)
+		return nil, nil, withLine(plain, err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return nil, nil, fmt.Errorf("line %d: text after the end of the settings", lineOf(plain, d.InputOffset()))
@@ -117,29 +117,29 @@ func withNumbers(v any) any {
 // maxErrors limits the errors reported for one file, which may be no configuration at all.
 const maxErrors = 100
 
-// merging applies the settings of one file.
-type merging struct {
+// merger applies the settings of one file.
+type merger struct {
 	config   *Config
 	lines    lines
 	settings map[string]setting
-	mistakes []mistake
+	errs     []lineError
 }
 
-type mistake struct {
+type lineError struct {
 	line int // 0: unknown
 	err  error
 }
 
 // fail records an error in the value at a path.
-func (m *merging) fail(path []string, err error) {
-	m.mistakes = append(m.mistakes, mistake{m.lines.of(path), err})
+func (m *merger) fail(path []string, err error) {
+	m.errs = append(m.errs, lineError{m.lines.of(path), err})
 }
 
 // object applies the settings of an object. The prefix is its key with a dot, in lower case: keys
 // ignore case, except those of a setting that is a map.
-func (m *merging) object(prefix string, path []string, tree map[string]any) {
+func (m *merger) object(prefix string, path []string, tree map[string]any) {
 	for _, written := range sortedKeys(tree) {
-		if len(m.mistakes) >= maxErrors {
+		if len(m.errs) >= maxErrors {
 			return
 		}
 		name := prefix + strings.ToLower(written)
@@ -173,7 +173,7 @@ func (m *merging) object(prefix string, path []string, tree map[string]any) {
 }
 
 // definitions collects services, checks and watches, which add up over the files.
-func (m *merging) definitions(name string, at []string, value any) bool {
+func (m *merger) definitions(name string, at []string, value any) bool {
 	c := m.config
 	var err error
 	switch name {
@@ -211,11 +211,11 @@ func (m *merging) definitions(name string, at []string, value any) bool {
 	return true
 }
 
-// isObject reports if a name has keys below it.
-func (m *merging) isObject(name string) bool { return len(m.within(name+".")) > 0 || inside(name) }
+// isObject reports whether a name has keys below it.
+func (m *merger) isObject(name string) bool { return len(m.within(name+".")) > 0 || inside(name) }
 
 // other handles a key that is no setting.
-func (m *merging) other(name string, at []string, value any) {
+func (m *merger) other(name string, at []string, value any) {
 	known, err := m.config.foreign(name, value)
 	switch {
 	case err != nil:
@@ -232,7 +232,7 @@ func (m *merging) other(name string, at []string, value any) {
 }
 
 // within lists the keys with a prefix, which it removes, as suggestions for a misspelled key.
-func (m *merging) within(prefix string) []string {
+func (m *merger) within(prefix string) []string {
 	names := []string{"service", "services", "check", "checks", "watches"}
 	for name := range m.settings {
 		names = append(names, name)

@@ -24,7 +24,7 @@ func TestProtectiveSettings(t *testing.T) {
 		server_rejoin_age_max = "240h"
 		serf_lan_allowed_cidrs = ["192.168.0.0/16"]`)
 	if err != nil || c.Warnings != nil {
-		t.Fatal(err, c.Warnings)
+		t.Fatalf("load(): error = %v, warnings = %v; want neither", err, c.Warnings)
 	}
 	got := []any{c.PortLimits, c.Requests, c.Autopilot, c.Gossip, c.RejoinAge}
 	want := []any{
@@ -49,7 +49,7 @@ func TestProtectiveSettings(t *testing.T) {
 			err = c.Validate()
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("loading %s: error = %v, want it to contain %q", text, err, want)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestReferenceListsAllKeys(t *testing.T) {
 		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s | %s | %s |", s.key, flag, s.defaultText(), reload, s.doc))
 	}
 	for _, k := range keys() {
-		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s |", strings.ReplaceAll(k.names, " ", "`, `"), k.treatment, k.why))
+		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s |", strings.ReplaceAll(k.names, " ", "`, `"), k.treatment, k.reason))
 	}
 	if !slices.Equal(rows, listed) {
 		t.Errorf("docs/configuration.md must list:\n%s", strings.Join(rows, "\n"))

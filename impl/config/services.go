@@ -12,7 +12,7 @@ import (
 // or JSON.
 func LoadServices(names []string) ([]api.ServiceDefinition, error) {
 	c := Default()
-	l := line{files: names}
+	l := commandLine{files: names}
 	err := l.read(func(name string, text []byte) error {
 		before := len(c.Services)
 		if err := c.merge(name, text, formatOf(name) == "json" || json.Valid(text)); err != nil {

@@ -262,8 +262,8 @@ func (c *Config) validateTimes() error {
 // minSnapshotInterval is raft's.
 const minSnapshotInterval = 5 * time.Millisecond
 
-// advise warns about valid but unwise settings, and lists all keys without effect in one line.
-func (c *Config) advise() {
+// addWarnings warns about valid but risky settings, and lists all keys without effect in one line.
+func (c *Config) addWarnings() {
 	c.adviseSecurity()
 	if strings.Contains(c.NodeName, " ") {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("node_name: DNS cannot find %q, since it has a space", c.NodeName))

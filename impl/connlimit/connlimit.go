@@ -4,7 +4,7 @@
 // A connection counts from its accept until its close. A connection over the limit gets status 429
 // with the limit and the time to wait, is then closed, and does not count. The HTTP server answers
 // up to a hundred of them at a time for each client, after their request. Further ones get the same
-// answer at once and unread, which costs the agent almost nothing; only TLS clients cannot read it.
+// response at once and unread, which costs the agent almost nothing; only TLS clients cannot read it.
 package connlimit
 
 import (
@@ -22,9 +22,9 @@ import (
 )
 
 const (
-	maxRefusing = 100                   // connections of a client that the HTTP server refuses at a time
-	retryAfter  = "1"                   // seconds
-	refusalTime = 10 * time.Millisecond // to answer a connection without reading its request
+	maxRefusing    = 100                   // connections of a client that the HTTP server refuses at a time
+	retryAfter     = "1"                   // seconds
+	refusalTimeout = 10 * time.Millisecond // to answer a connection without reading its request
 )
 
 // Settings are the limit and its exception.
@@ -47,7 +47,7 @@ type Limit struct {
 type client struct {
 	open     int
 	refusing int
-	told     bool // the log has reported the client, and its number has not fallen well below the limit since
+	logged   bool // the log has reported the client, and its number has not fallen well below the limit since
 }
 
 // New returns a limit without connections.
@@ -96,36 +96,36 @@ func (l listener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		counted, most := l.limit.admit(c)
+		counted, limit := l.limit.admit(c)
 		if counted != nil {
 			return counted, nil
 		}
-		refuse(c, most)
+		refuse(c, limit)
 	}
 }
 
 // refuse answers a connection over the limit without reading its request, and closes it. An error
 // means that the client has gone.
-func refuse(c net.Conn, most int) {
-	text := refusal(most)
-	_ = c.SetWriteDeadline(time.Now().Add(refusalTime))
+func refuse(c net.Conn, limit int) {
+	text := refusal(limit)
+	_ = c.SetWriteDeadline(time.Now().Add(refusalTimeout))
 	_, _ = fmt.Fprintf(c, "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain; charset=utf-8\r\n"+
 		"Content-Length: %d\r\nConnection: close\r\nRetry-After: %s\r\n\r\n%s",
 		len(text), retryAfter, text)
 	_ = c.Close()
 }
 
-func refusal(most int) string {
+func refusal(limit int) string {
 	return fmt.Sprintf("Too many connections from your address: the agent allows %d "+
-		"(limits.http_max_conns_per_client). Use fewer, or try again later.\n", most)
+		"(limits.http_max_conns_per_client). Use fewer, or try again later.\n", limit)
 }
 
 // conn is a connection that counts until it closes.
 type conn struct {
 	net.Conn
-	over    int // the exceeded limit; 0: within the limit
-	release func()
-	once    sync.Once
+	exceeded int // the exceeded limit; 0: within the limit
+	release  func()
+	once     sync.Once
 }
 
 // Close closes the connection.
@@ -149,22 +149,22 @@ func (l *Limit) admit(c net.Conn) (*conn, int) {
 		who = &client{}
 		l.clients[at] = who
 	}
-	most := l.settings.Max
-	if most <= 0 || who.open < most || l.settings.ExemptLoopback && at.IsLoopback() {
+	limit := l.settings.Max
+	if limit <= 0 || who.open < limit || l.settings.ExemptLoopback && at.IsLoopback() {
 		who.open++
 		return &conn{Conn: c, release: func() { l.release(at, &who.open) }}, 0
 	}
 	l.refused.Inc()
-	if !who.told {
-		who.told = true
+	if !who.logged {
+		who.logged = true
 		l.log.Warn("a client has too many connections to the HTTP API; connections over the limit get status 429",
-			"client", at, "limit", most)
+			"client", at, "limit", limit)
 	}
 	if who.refusing >= maxRefusing {
-		return nil, most
+		return nil, limit
 	}
 	who.refusing++
-	return &conn{Conn: c, over: most, release: func() { l.release(at, &who.refusing) }}, most
+	return &conn{Conn: c, exceeded: limit, release: func() { l.release(at, &who.refusing) }}, limit
 }
 
 func (l *Limit) release(at netip.Addr, n *int) {
@@ -173,22 +173,22 @@ func (l *Limit) release(at netip.Addr, n *int) {
 	*n--
 	who := l.clients[at]
 	if 2*who.open < l.settings.Max { // not just below: a client around the limit would fill the log
-		who.told = false
+		who.logged = false
 	}
 	if who.open == 0 && who.refusing == 0 {
 		delete(l.clients, at)
 	}
 }
 
-type overKey struct{}
+type exceededKey struct{}
 
 // ConnContext is for http.Server: it passes the connection to Handler.
 func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	if outer, ok := c.(interface{ NetConn() net.Conn }); ok { // TLS
 		c = outer.NetConn()
 	}
-	if counted, ok := c.(*conn); ok && counted.over > 0 {
-		return context.WithValue(ctx, overKey{}, counted.over)
+	if counted, ok := c.(*conn); ok && counted.exceeded > 0 {
+		return context.WithValue(ctx, exceededKey{}, counted.exceeded)
 	}
 	return ctx
 }
@@ -197,7 +197,7 @@ func ConnContext(ctx context.Context, c net.Conn) context.Context {
 // rest to next.
 func Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		most, over := r.Context().Value(overKey{}).(int)
+		limit, over := r.Context().Value(exceededKey{}).(int)
 		if !over {
 			next.ServeHTTP(w, r)
 			return
@@ -205,6 +205,6 @@ func Handler(next http.Handler) http.Handler {
 		h := w.Header()
 		h.Set("Connection", "close")
 		h.Set("Retry-After", retryAfter)
-		http.Error(w, strings.TrimSuffix(refusal(most), "\n"), http.StatusTooManyRequests)
+		http.Error(w, strings.TrimSuffix(refusal(limit), "\n"), http.StatusTooManyRequests)
 	})
 }

@@ -92,8 +92,8 @@ func (w *world) dial(from string) net.Conn {
 	return c
 }
 
-// ask sends a request and returns the response with its text, nil without a response.
-func (w *world) ask(c net.Conn) (*http.Response, string) {
+// request sends a request and returns the response with its text, nil without a response.
+func (w *world) request(c net.Conn) (*http.Response, string) {
 	w.Helper()
 	_, _ = io.WriteString(c, "GET / HTTP/1.1\r\nHost: x\r\n\r\n") // there may be a response even after an error
 	r, err := http.ReadResponse(bufio.NewReader(c), nil)
@@ -121,23 +121,23 @@ func TestConnectionOverLimit(t *testing.T) {
 		second := w.dial(one)
 		third := w.dial(one)
 		elsewhere := w.dial(other)
-		r, text := w.ask(third)
+		r, text := w.request(third)
 		if r.StatusCode != 429 || r.Header.Get("Retry-After") != "1" || !r.Close ||
 			!strings.Contains(text, "the agent allows 2 (limits.http_max_conns_per_client)") {
 			w.Errorf("%+v %s", r, text)
 		}
 		for _, c := range []net.Conn{first, second, elsewhere, first} {
-			if r, text := w.ask(c); r.StatusCode != 200 || text != "fine" {
+			if r, text := w.request(c); r.StatusCode != 200 || text != "fine" {
 				w.Errorf("%d %s", r.StatusCode, text)
 			}
 		}
 		w.close(second)
 		again := w.dial(one)
-		if r, _ := w.ask(again); r.StatusCode != 200 {
+		if r, _ := w.request(again); r.StatusCode != 200 {
 			w.Errorf("in the place of one that closed: %d", r.StatusCode)
 		}
 		over := w.dial(one)
-		if r, _ := w.ask(over); r.StatusCode != 429 {
+		if r, _ := w.request(over); r.StatusCode != 429 {
 			w.Errorf("over the limit again: %d", r.StatusCode)
 		}
 		var shown strings.Builder
@@ -169,7 +169,7 @@ func TestLogReportsClientOnce(t *testing.T) {
 				open = append(open, w.dial(one))
 			}
 			c := w.dial(one)
-			if r, _ := w.ask(c); r.StatusCode != 429 {
+			if r, _ := w.request(c); r.StatusCode != 429 {
 				w.Errorf("over the limit: %d", r.StatusCode)
 			}
 			w.close(c)
@@ -200,18 +200,18 @@ func TestManyConnectionsOverLimit(t *testing.T) {
 		for range 2000 {
 			all = append(all, w.dial(one))
 		}
-		answers := map[int]int{}
+		responses := map[int]int{}
 		for _, c := range all {
-			r, text := w.ask(c)
-			answers[r.StatusCode]++
+			r, text := w.request(c)
+			responses[r.StatusCode]++
 			if r.StatusCode == 429 && (r.Header.Get("Retry-After") != "1" || !r.Close ||
 				!strings.HasSuffix(text, "or try again later.\n")) {
 				w.Fatalf("%+v %s", r, text)
 			}
 			_ = c.Close() // an error means that the server has closed it
 		}
-		if answers[200] != 200 || answers[429] != 1800 {
-			w.Errorf("answers by status: %v", answers)
+		if responses[200] != 200 || responses[429] != 1800 {
+			w.Errorf("answers by status: %v", responses)
 		}
 	})
 }
@@ -220,11 +220,11 @@ func TestExemptLoopback(t *testing.T) {
 	for _, exempt := range []bool{false, true} {
 		inWorld(t, connlimit.Settings{Max: 1, ExemptLoopback: exempt}, func(w *world) {
 			far, farther := w.dial(one), w.dial(one)
-			if r, _ := w.ask(farther); r.StatusCode != 429 {
+			if r, _ := w.request(farther); r.StatusCode != 429 {
 				w.Errorf("from elsewhere: %d", r.StatusCode)
 			}
 			first, second := w.dial(near), w.dial(near)
-			if r, _ := w.ask(second); (r.StatusCode == 200) != exempt {
+			if r, _ := w.request(second); (r.StatusCode == 200) != exempt {
 				w.Errorf("from the same machine: %d", r.StatusCode)
 			}
 			for _, c := range []net.Conn{far, farther, first, second} {
@@ -240,7 +240,7 @@ func TestSetLimit(t *testing.T) {
 		w.limit.Set(connlimit.Settings{Max: 1})
 		third := w.dial(one)
 		for c, want := range map[net.Conn]int{first: 200, second: 200, third: 429} {
-			if r, _ := w.ask(c); r.StatusCode != want {
+			if r, _ := w.request(c); r.StatusCode != want {
 				w.Errorf("%d, want %d", r.StatusCode, want)
 			}
 			w.close(c)
@@ -251,10 +251,10 @@ func TestSetLimit(t *testing.T) {
 // TestCountEqualsModel opens and closes connections of three clients in random order and compares
 // with its own count.
 func TestCountEqualsModel(t *testing.T) {
-	const most = 3
+	const limit = 3
 	rapid.Check(t, func(rt *rapid.T) {
 		open := [3][]*pipe{}
-		l := connlimit.New(connlimit.Settings{Max: most}, slog.New(slog.DiscardHandler), metrics.New())
+		l := connlimit.New(connlimit.Settings{Max: limit}, slog.New(slog.DiscardHandler), metrics.New())
 		source := &pipes{}
 		ln := l.Listener(source)
 		for range rapid.IntRange(1, 60).Draw(rt, "steps") {
@@ -274,7 +274,7 @@ func TestCountEqualsModel(t *testing.T) {
 			}
 			ctx := context.Background()
 			refused := connlimit.ConnContext(ctx, p.counted) != ctx
-			if refused != (len(open[i]) >= most) {
+			if refused != (len(open[i]) >= limit) {
 				rt.Fatalf("client %d has %d; refused: %v", i, len(open[i]), refused)
 			}
 			if refused {

@@ -92,7 +92,7 @@ type Node struct {
 	opened    time.Time
 	caughtUp  atomic.Bool
 	leader    chan bool
-	lane      oneLane
+	serial    serialTransport
 	state     *state
 	contact   contact
 	lease     time.Duration
@@ -158,15 +158,15 @@ func (n *Node) start(c Config) error {
 	n.transport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: c.Stream, MaxPool: connectionPool, Timeout: ioTimeout, Logger: logger.Named("transport"),
 		// No pipeline. In raft 1.8 a sender may wait forever for its turn in a pipeline that the
-		// reader of the answers has given up. That follower then gets no more entries, and the
+		// reader of the responses has given up. That follower then gets no more entries, and the
 		// server cannot stop.
 		MaxRPCsInFlight:       1,
 		ServerAddressProvider: addressProvider{c.Address},
 	})
-	n.lane = newLane(n)
+	n.serial = newSerialTransport(n)
 	if err := n.startRaft(c); err != nil {
 		err = errors.Join(err, n.transport.Close())
-		n.lane.close()
+		n.serial.close()
 		return err
 	}
 	return nil
@@ -195,7 +195,7 @@ func (n *Node) startRaft(c Config) (err error) {
 			err = fmt.Errorf("starting raft on %s: %v", c.Dir, r)
 		}
 	}()
-	if n.raft, err = raft.NewRaft(n.settings(c), n.state, n.entries, n.log, n.snapshots, n.lane); err != nil {
+	if n.raft, err = raft.NewRaft(n.settings(c), n.state, n.entries, n.log, n.snapshots, n.serial); err != nil {
 		return fmt.Errorf("starting raft on %s: %w", c.Dir, err)
 	}
 	n.log.running.Store(true)
@@ -246,7 +246,7 @@ func (n *Node) Close() error {
 	n.calls.Wait()
 	err = errors.Join(err, n.raft.Shutdown().Error())
 	n.transport.CloseStreams() // connections to other servers, which its Close leaves open
-	n.lane.close()
+	n.serial.close()
 	return errors.Join(err, n.log.seal(), n.log.Close())
 }
 
@@ -269,10 +269,10 @@ func (n *Node) Failed() <-chan error { return n.log.failed }
 // single reader.
 func (n *Node) Leadership() <-chan bool { return n.leader }
 
-// Apply commits a command and returns its raft index and the FSM's answer. The context's deadline
+// Apply commits a command and returns its raft index and the FSM's response. The context's deadline
 // bounds the wait for a place in raft's queue. After that, a command ends at the latest when the
 // leader finds that it no longer leads. Errors: ErrNotLeader, ErrUnknownOutcome.
-func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, answer any, err error) {
+func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, response any, err error) {
 	if !n.call() {
 		return 0, nil, errClosed
 	}
@@ -284,7 +284,7 @@ func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, answer 
 	return f.Index(), f.Response(), nil
 }
 
-// errClosed is the answer of a closed Node; nothing was done.
+// errClosed is returned by a closed Node; nothing was done.
 var errClosed = fmt.Errorf("%w: it is closed", ErrNotLeader)
 
 // call registers a caller that waits for an entry; the caller then calls calls.Done. It returns
@@ -361,7 +361,7 @@ func (n *Node) Vote() Vote { return *n.log.vote.Load() }
 // Snapshot takes a snapshot now.
 func (n *Node) Snapshot() error { return n.raft.Snapshot().Error() }
 
-// Stats returns raft's own figures, for display.
+// Stats returns raft's own statistics, for display.
 func (n *Node) Stats() map[string]string { return n.raft.Stats() }
 
 var _ io.Closer = (*Node)(nil)

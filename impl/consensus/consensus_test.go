@@ -27,34 +27,34 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// tape is a state machine that records the applied commands.
-type tape struct{ applied []string }
+// recordingFSM is a state machine that records the applied commands.
+type recordingFSM struct{ applied []string }
 
-func (t *tape) Apply(l *raft.Log) any {
+func (t *recordingFSM) Apply(l *raft.Log) any {
 	t.applied = append(t.applied, string(l.Data))
 	return len(t.applied)
 }
 
-func (t *tape) Snapshot() (raft.FSMSnapshot, error) {
-	return tapeSnapshot(strings.Join(t.applied, "\n")), nil
+func (t *recordingFSM) Snapshot() (raft.FSMSnapshot, error) {
+	return recordingSnapshot(strings.Join(t.applied, "\n")), nil
 }
 
-func (t *tape) Restore(r io.ReadCloser) error {
+func (t *recordingFSM) Restore(r io.ReadCloser) error {
 	b, err := io.ReadAll(r)
 	t.applied = strings.Split(string(b), "\n")
 	return err
 }
 
-type tapeSnapshot string
+type recordingSnapshot string
 
-func (s tapeSnapshot) Persist(k raft.SnapshotSink) error {
+func (s recordingSnapshot) Persist(k raft.SnapshotSink) error {
 	if _, err := k.Write([]byte(s)); err != nil {
 		return err
 	}
 	return k.Close()
 }
 
-func (tapeSnapshot) Release() {}
+func (recordingSnapshot) Release() {}
 
 // loopback is a raft.StreamLayer on a TCP port.
 type loopback struct{ net.Listener }
@@ -95,8 +95,8 @@ func lead(t *testing.T, n *consensus.Node) {
 func apply(t *testing.T, n *consensus.Node, from, to int) {
 	t.Helper()
 	for i := from; i < to; i++ {
-		if _, answer, err := n.Apply(context.Background(), fmt.Appendf(nil, "command %d", i)); err != nil || answer != i+1 {
-			t.Fatalf("command %d: %v, %v", i, answer, err)
+		if _, response, err := n.Apply(context.Background(), fmt.Appendf(nil, "command %d", i)); err != nil || response != i+1 {
+			t.Fatalf("command %d: %v, %v", i, response, err)
 		}
 	}
 }
@@ -118,7 +118,7 @@ func stop(t *testing.T, n *consensus.Node) {
 func filled(t *testing.T, commands int, snapshot bool) string {
 	t.Helper()
 	dir := t.TempDir()
-	n, address, err := open(t, dir, &tape{})
+	n, address, err := open(t, dir, &recordingFSM{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -142,7 +142,7 @@ func filled(t *testing.T, commands int, snapshot bool) string {
 func TestReopenedServerHasEveryCommand(t *testing.T) {
 	for _, snapshot := range []bool{false, true} {
 		dir := filled(t, 50, snapshot)
-		var f tape
+		var f recordingFSM
 		n, _, err := open(t, dir, &f)
 		if err != nil {
 			t.Fatal(err)
@@ -156,7 +156,7 @@ func TestReopenedServerHasEveryCommand(t *testing.T) {
 		lead(t, n)
 		apply(t, n, 50, 60)
 		if s := n.Status(); !s.Leader || s.Applied < 60 || s.Committed < s.Applied {
-			t.Errorf("%+v", s)
+			t.Errorf("Status() = %+v, want a leader with at least 60 entries committed and applied", s)
 		}
 		e, err := n.Entry(n.Status().Last)
 		if err != nil || e.Term != n.Status().Term || !e.Command || string(e.Data) != "command 59" {
@@ -177,7 +177,7 @@ func damage(t *testing.T, pattern string, at func(size int) int) string {
 	t.Helper()
 	files, err := filepath.Glob(pattern)
 	if err != nil || len(files) != 1 {
-		t.Fatalf("%s: %v, %v", pattern, files, err)
+		t.Fatalf("Glob(%s) = %v, %v; want one file", pattern, files, err)
 	}
 	b, err := os.ReadFile(files[0])
 	if err != nil {
@@ -207,7 +207,7 @@ func TestDamagedDiskErrorNamesFileAndChangesNothing(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			n, _, err := open(t, dir, &tape{})
+			n, _, err := open(t, dir, &recordingFSM{})
 			if err == nil {
 				stop(t, n)
 				t.Fatal("it was opened")
@@ -226,7 +226,7 @@ func TestDamagedDiskErrorNamesFileAndChangesNothing(t *testing.T) {
 func TestDamagedSnapshotIsNotUsed(t *testing.T) {
 	dir := filled(t, 20, true)
 	damage(t, filepath.Join(dir, "snapshots", "*.snap"), func(n int) int { return n - 20 })
-	var f tape
+	var f recordingFSM
 	n, _, err := open(t, dir, &f)
 	if err != nil {
 		return // refused: better than a corrupt state
@@ -242,7 +242,7 @@ func TestDamagedSnapshotIsNotUsed(t *testing.T) {
 }
 
 func TestFollowerRefusesCommands(t *testing.T) {
-	n, _, err := open(t, t.TempDir(), &tape{})
+	n, _, err := open(t, t.TempDir(), &recordingFSM{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -255,16 +255,16 @@ func TestFollowerRefusesCommands(t *testing.T) {
 	}
 }
 
-// slowTape applies commands slowly.
-type slowTape struct{ tape }
+// slowFSM applies commands slowly.
+type slowFSM struct{ recordingFSM }
 
-func (s *slowTape) Apply(l *raft.Log) any {
+func (s *slowFSM) Apply(l *raft.Log) any {
 	time.Sleep(2 * time.Millisecond)
-	return s.tape.Apply(l)
+	return s.recordingFSM.Apply(l)
 }
 
 func TestCloseAnswersPendingCalls(t *testing.T) {
-	n, address, err := open(t, t.TempDir(), &slowTape{})
+	n, address, err := open(t, t.TempDir(), &slowFSM{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -273,25 +273,25 @@ func TestCloseAnswersPendingCalls(t *testing.T) {
 	}
 	lead(t, n)
 	const callers = 400
-	begun := make(chan bool, callers)
+	started := make(chan bool, callers)
 	answered := make(chan bool, callers)
 	for i := range callers {
 		go func() {
-			begun <- true
+			started <- true
 			_, _, _ = n.Apply(t.Context(), []byte(fmt.Sprint(i))) // any outcome is fine
 			answered <- true
 		}()
 	}
 	for range callers {
-		<-begun
+		<-started
 	}
 	<-answered
 	stop(t, n)
-	patience := time.After(time.Minute)
+	timeout := time.After(time.Minute)
 	for i := 1; i < callers; i++ {
 		select {
 		case <-answered:
-		case <-patience:
+		case <-timeout:
 			t.Fatalf("%d of %d calls were not answered", callers-i, callers)
 		}
 	}
@@ -303,7 +303,7 @@ func TestCloseAnswersPendingCalls(t *testing.T) {
 func TestNodeAnswersWhileClosing(t *testing.T) {
 	dir := t.TempDir()
 	for range 40 {
-		n, _, err := open(t, dir, &tape{})
+		n, _, err := open(t, dir, &recordingFSM{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,7 +17,7 @@ import (
 //
 //   - Its time. A leader numbers its messages to a follower, and names the latest number
 //     that the follower has answered. The promise is younger than that answer, and the
-//     follower knows the time of its answer by its own clock. No delay, retransmission
+//     follower knows the time of its response by its own clock. No delay, retransmission
 //     or sleep on the way can make the promise look younger.
 //   - Proof of leadership. The leader gives the time, by its own clock, since the last
 //     moment at which each server of a majority was in its term: the moment it sent a
@@ -78,7 +78,7 @@ type contact struct {
 	// As a follower.
 	follows uint64          // term of handled
 	handled [recent]receipt // the latest messages, each at its number modulo recent
-	open    []prospect
+	open    []pendingPromise
 }
 
 // peer is a server that receives this leader's messages.
@@ -94,15 +94,15 @@ type receipt struct {
 	at     time.Time
 }
 
-// prospect is a promise that holds once an index is applied.
-type prospect struct {
+// pendingPromise is a promise that holds once an index is applied.
+type pendingPromise struct {
 	fresh time.Time
 	index uint64
 }
 
 const (
-	recent   = 32 // messages that a leader may have under way to one server
-	mostOpen = 64 // limit on pending prospects; beyond it, the last one waits for newer indexes
+	recent     = 32 // messages that a leader may have under way to one server
+	maxPending = 64 // limit on pending promises; beyond it, the last one waits for newer indexes
 )
 
 // peer returns the state of a server in a term, nil if the term is over.
@@ -134,8 +134,8 @@ func (c *contact) next(to raft.ServerID, term uint64) (promise, bool) {
 	return promise{number: p.sent, answered: p.answered, age: unknown}, true
 }
 
-// answer records that a server answered, in the term, a message with the given send time.
-func (c *contact) answer(from raft.ServerID, term, number uint64, sent time.Time) {
+// recordResponse records that a server answered, in the term, a message with the given send time.
+func (c *contact) recordResponse(from raft.ServerID, term, number uint64, sent time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if p := c.peer(from, term); p != nil {
@@ -189,8 +189,8 @@ func (c *contact) pass(to time.Time) {
 	}
 }
 
-// hear handles a promise of a term's leader.
-func (c *contact) hear(term uint64, p promise, now time.Time) {
+// handlePromise handles a promise of a term's leader.
+func (c *contact) handlePromise(term uint64, p promise, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if term < c.follows {
@@ -205,11 +205,11 @@ func (c *contact) hear(term uint64, p promise, now time.Time) {
 	if p.age < 0 || p.answered == 0 || answered.number != p.answered {
 		return
 	}
-	next := prospect{answered.at.Add(-p.age), p.index}
+	next := pendingPromise{answered.at.Add(-p.age), p.index}
 	c.dropReached()
 	last := len(c.open) - 1
 	switch {
-	case last >= 0 && (c.open[last].index == next.index || len(c.open) == mostOpen):
+	case last >= 0 && (c.open[last].index == next.index || len(c.open) == maxPending):
 		if next.fresh.After(c.open[last].fresh) {
 			c.open[last] = next
 		}
@@ -218,9 +218,9 @@ func (c *contact) hear(term uint64, p promise, now time.Time) {
 	}
 }
 
-// dropReached drops the prospects that have come true.
+// dropReached drops the pending promises that have come true.
 func (c *contact) dropReached() {
-	c.open = slices.DeleteFunc(c.open, func(p prospect) bool {
+	c.open = slices.DeleteFunc(c.open, func(p pendingPromise) bool {
 		if !c.has(p.index) {
 			return false
 		}

@@ -26,7 +26,7 @@ func TestPromiseRoundTrip(t *testing.T) {
 	}
 }
 
-func TestFreshnessIsAgeOfLastAnswer(t *testing.T) {
+func TestFreshnessIsAgeOfLastResponse(t *testing.T) {
 	const ms = time.Millisecond
 	type message struct {
 		at      time.Duration
@@ -34,9 +34,9 @@ func TestFreshnessIsAgeOfLastAnswer(t *testing.T) {
 		promise promise
 	}
 	for name, c := range map[string]struct {
-		heard   []message
-		applied uint64
-		want    time.Duration // since the start; negative: never
+		received []message
+		applied  uint64
+		want     time.Duration // since the start; negative: never
 	}{
 		"the first message tells nothing": {[]message{{0, 1, promise{1, 0, 5, 0}}}, 9, -1},
 		"the second that the first is over": {[]message{{10 * ms, 1, promise{1, 0, 5, 0}},
@@ -61,9 +61,9 @@ func TestFreshnessIsAgeOfLastAnswer(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()
 			e := followerContact(&c.applied)
-			for _, m := range c.heard {
+			for _, m := range c.received {
 				time.Sleep(m.at - time.Since(start))
-				e.hear(m.term, m.promise, time.Now())
+				e.handlePromise(m.term, m.promise, time.Now())
 			}
 			fresh := e.latest()
 			if c.want < 0 && !fresh.IsZero() || c.want >= 0 && !fresh.Equal(start.Add(c.want)) {
@@ -78,7 +78,7 @@ func TestFollowerSlightlyBehindStaysFresh(t *testing.T) {
 		applied := uint64(0)
 		e := followerContact(&applied)
 		for n := uint64(1); n < 10000; n++ {
-			e.hear(1, promise{n, n - 1, n, 0}, time.Now())
+			e.handlePromise(1, promise{n, n - 1, n, 0}, time.Now())
 			if n > 10 {
 				applied = n - 10
 			}
@@ -90,9 +90,9 @@ func TestFollowerSlightlyBehindStaysFresh(t *testing.T) {
 		applied = 100
 		stuck := e.latest()
 		for n := uint64(10000); n < 20000; n++ {
-			e.hear(1, promise{n, n - 1, n, 0}, time.Now())
+			e.handlePromise(1, promise{n, n - 1, n, 0}, time.Now())
 		}
-		if len(e.open) > mostOpen || !e.latest().Equal(stuck) {
+		if len(e.open) > maxPending || !e.latest().Equal(stuck) {
 			t.Errorf("%d promises are kept, fresh until %v", len(e.open), e.latest())
 		}
 	})
@@ -117,21 +117,21 @@ func TestLeaderPromisesOnlyConfirmedState(t *testing.T) {
 			}
 			return p.number
 		}
-		c.answer("b", 3, number("b"), at(10))
-		c.answer("c", 3, number("c"), at(20))
+		c.recordResponse("b", 3, number("b"), at(10))
+		c.recordResponse("c", 3, number("c"), at(20))
 		want("entries of earlier terms not applied yet", time.Time{}, "a")
 		c.settle(3)
 		want("itself and two followers", at(10), "a")
 		want("itself, one other and the follower", at(20), "a", "e")
 		want("itself and a follower that answered", at(20), "a", "b")
 		want("itself alone", time.Time{})
-		c.answer("b", 3, number("b"), at(40))
-		c.answer("b", 3, 1, at(30)) // an answer that was overtaken
+		c.recordResponse("b", 3, number("b"), at(40))
+		c.recordResponse("b", 3, 1, at(30)) // a response that was overtaken
 		want("the second best", at(20), "a")
 		if p, _ := c.next("b", 3); p.number != 3 || p.answered != 2 || p.age != unknown {
 			t.Errorf("the next message is %+v", p)
 		}
-		c.answer("d", 2, 9, at(90))
+		c.recordResponse("d", 2, 9, at(90))
 		want("an answer to an earlier term", at(20), "a")
 		if _, ok := c.next("b", 2); ok {
 			t.Error("a leader of an earlier term promises something")

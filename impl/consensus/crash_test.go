@@ -35,7 +35,7 @@ type server struct {
 	machine *lab.Machine
 	disk    *simdisk.Disk
 	node    *consensus.Node
-	tape    *tape
+	fsm     *recordingFSM
 	quit    chan struct{} // closed to end the process
 	done    chan struct{} // closed when it has ended
 }
@@ -58,9 +58,9 @@ func (s *server) start() error {
 	if err != nil {
 		s.group.t.Fatal(err)
 	}
-	s.tape = &tape{}
+	s.fsm = &recordingFSM{}
 	c := consensus.Config{
-		ID: s.id, NewID: true, Dir: "/data/raft", FSM: s.tape, Stream: loopback{listener},
+		ID: s.id, NewID: true, Dir: "/data/raft", FSM: s.fsm, Stream: loopback{listener},
 		Logger: slog.New(slog.DiscardHandler), Compaction: consensus.Compaction{Threshold: 1 << 40}, SegmentSize: 2048,
 	}
 	if s.group.edit != nil {
@@ -150,7 +150,7 @@ func (s *server) remembers() []string {
 	if _, _, err := s.node.Apply(t.Context(), []byte("one more")); err != nil {
 		t.Fatalf("the server cannot write: %v", err)
 	}
-	return slices.Clone(s.tape.applied)
+	return slices.Clone(s.fsm.applied)
 }
 
 // includes reports whether all of want are in got, in order.
@@ -173,11 +173,11 @@ func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
 			s := g.servers[0]
 			r := rand.New(rand.NewPCG(uint64(at), 7))
 			ops := 0
-			mend := func() {}
+			heal := func() {}
 			cut := func(limit int) {
-				mend()
+				heal()
 				ops = 0
-				mend = s.disk.Fail(simdisk.FailRule{Choose: func(op, _ string) bool {
+				heal = s.disk.Fail(simdisk.FailRule{Choose: func(op, _ string) bool {
 					ops++
 					return ops > limit && op != "read"
 				}})
@@ -189,7 +189,7 @@ func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
 				cut(r.IntN(40))
 				acknowledged = append(acknowledged, s.work(1000, 4)...)
 			}
-			mend()
+			heal()
 			s.disk.Crash()
 			if got := s.remembers(); !includes(got, acknowledged) {
 				t.Fatalf("power failed at operation %d: acknowledged:\n%q\nafter the restart:\n%q", at, acknowledged, got)
@@ -210,12 +210,12 @@ func TestServerRecoversFromAnyDiskState(t *testing.T) {
 			for round := range 8 {
 				ops := 0
 				limit := r.IntN(120)
-				mend := s.disk.Fail(simdisk.FailRule{Choose: func(op, _ string) bool {
+				heal := s.disk.Fail(simdisk.FailRule{Choose: func(op, _ string) bool {
 					ops++
 					return ops > limit && op != "read"
 				}})
 				acknowledged = append(acknowledged, s.work(round*100, 12)...)
-				mend()
+				heal()
 				if r.IntN(2) == 0 {
 					s.disk.Crash()
 				}
@@ -350,7 +350,7 @@ func TestSetCompactionChangesTrailingLog(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		s := newGroup(t, l, 1, nil).servers[0]
 		if err := s.start(); err != nil || !s.leads() {
-			t.Fatal(err)
+			t.Fatalf("start() = %v, want a running leader", err)
 		}
 		defer s.stop()
 		for i := range 30 {

@@ -15,7 +15,7 @@ import (
 
 // guard stands between raft and its log. After the first failed write the log is not used again: a
 // failed fsync leaves the content of the disk unknown, and a failed write makes raft-wal's idea of
-// its last entry wrong. The owner of the Node is told and must close it; a restarted Node reads the
+// its last entry wrong. The owner of the Node is notified and must close it; a restarted Node reads the
 // log from disk. Checksums verify each entry that is read.
 type guard struct {
 	*wal.WAL
@@ -74,15 +74,15 @@ func (g *guard) readVote() error {
 	return nil
 }
 
-// before returns the first failure, if any.
-func (g *guard) before() error {
+// firstErr returns the first failure, if any.
+func (g *guard) firstErr() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.err
 }
 
-// after records a failure.
-func (g *guard) after(err error) error {
+// recordErr records a failure.
+func (g *guard) recordErr(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -100,7 +100,7 @@ func (g *guard) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l})
 
 // StoreLogs implements raft.LogStore.
 func (g *guard) StoreLogs(logs []*raft.Log) error {
-	if err := g.before(); err != nil {
+	if err := g.firstErr(); err != nil {
 		return err
 	}
 	checked := make([]*raft.Log, len(logs))
@@ -109,7 +109,7 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 		c.Extensions = binary.BigEndian.AppendUint32(slices.Clone(l.Extensions), checksum(l))
 		checked[i] = &c
 	}
-	return g.after(g.WAL.StoreLogs(checked))
+	return g.recordErr(g.WAL.StoreLogs(checked))
 }
 
 // Close implements io.Closer. Later calls on the log return an error.
@@ -172,13 +172,13 @@ func checksum(l *raft.Log) uint32 {
 
 // DeleteRange implements raft.LogStore.
 func (g *guard) DeleteRange(first, last uint64) error {
-	if err := g.before(); err != nil {
+	if err := g.firstErr(); err != nil {
 		return err
 	}
 	if err := g.settle(); err != nil {
 		return err
 	}
-	return g.after(g.WAL.DeleteRange(first, last))
+	return g.recordErr(g.WAL.DeleteRange(first, last))
 }
 
 // settle waits until raft-wal has begun its next segment, if one is due. raft-wal does this in the
@@ -218,9 +218,9 @@ func (g *guard) SetUint64(key []byte, value uint64) error {
 // start. Later, stable blocks until the Node closes. The transport is closed by then, so the
 // unwritten term or vote reaches no other server.
 func (g *guard) stable(write func() error) error {
-	err := g.before()
+	err := g.firstErr()
 	if err == nil {
-		err = g.after(write())
+		err = g.recordErr(write())
 	}
 	if err != nil && !g.running.Load() {
 		return err

@@ -64,20 +64,20 @@ func formerID(c Config, group []raft.Server) string {
 // ID is the server's ID in the raft group.
 func (n *Node) ID() string { return n.id }
 
-// verify returns an error if an answer came from another server than the addressed one. A new
+// verify returns an error if a response came from another server than the addressed one. A new
 // server may have taken over the address, and would be counted in the old one's place.
-func (oneLane) verify(asked raft.ServerID, at raft.ServerAddress, answer raft.RPCHeader) error {
-	if len(answer.ID) == 0 || raft.ServerID(answer.ID) == asked {
+func (serialTransport) verify(asked raft.ServerID, at raft.ServerAddress, response raft.RPCHeader) error {
+	if len(response.ID) == 0 || raft.ServerID(response.ID) == asked {
 		return nil
 	}
-	return fmt.Errorf("%w: request for %s at %s was answered by %s", errStranger, asked, at, answer.ID)
+	return fmt.Errorf("%w: request for %s at %s was answered by %s", errUnexpectedServer, asked, at, response.ID)
 }
 
-// errStranger refuses a message from an unexpected server.
-var errStranger = errors.New("another server has this address")
+// errUnexpectedServer refuses a message from an unexpected server.
+var errUnexpectedServer = errors.New("another server has this address")
 
 // refused returns the reason to refuse a message of another server, nil to accept it.
-func (t oneLane) refused(rpc raft.RPC) error {
+func (t serialTransport) refused(rpc raft.RPC) error {
 	from, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok || t.node.config.Admit == nil {
 		return nil

@@ -131,7 +131,7 @@ func draw(t *rapid.T, model modelLog, fill byte) change {
 }
 
 // interrupt has the disk refuse all operations from a random one on, if drawn.
-func interrupt(t *rapid.T, disk *simdisk.Disk) (mend func()) {
+func interrupt(t *rapid.T, disk *simdisk.Disk) (heal func()) {
 	if rapid.IntRange(0, 3).Draw(t, "interrupted") > 0 {
 		return nil
 	}
@@ -161,14 +161,14 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 			model := modelLog{first: 1}
 			for i := range rapid.IntRange(1, 30).Draw(t, "changes") {
 				c := draw(t, model, 'a'+byte(i%26))
-				mend := interrupt(t, disk)
+				heal := interrupt(t, disk)
 				if err := c.do(g); err == nil {
 					model = c.next
 				}
-				if mend != nil || rapid.IntRange(0, 4).Draw(t, "restart") == 0 {
+				if heal != nil || rapid.IntRange(0, 4).Draw(t, "restart") == 0 {
 					_ = g.Close() // may fail on a disk that refuses all operations
-					if mend != nil {
-						mend()
+					if heal != nil {
+						heal()
 					}
 					if rapid.Bool().Draw(t, "power fails") {
 						disk.Crash()

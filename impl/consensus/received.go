@@ -19,32 +19,32 @@ type receivedSnapshot struct {
 	index, term uint64
 }
 
-// errHas refuses to install a snapshot that this server already covers. The leader is told that the
-// installation succeeded: the answer to an earlier attempt may have been lost, and the leader would
+// errAlreadyCovered refuses to install a snapshot that this server already covers. The leader is notified that the
+// installation succeeded: the response to an earlier attempt may have been lost, and the leader would
 // retry forever.
-var errHas = errors.New("this server has what the snapshot stands for")
+var errAlreadyCovered = errors.New("this server has what the snapshot stands for")
 
 // Read implements io.Reader. raft's main goroutine calls it, so no entry is appended or applied
 // meanwhile.
 func (a receivedSnapshot) Read(b []byte) (int, error) {
-	why := a.node.log.before()
-	if why == nil && a.node.holds(a.index, a.term) {
-		why = errHas
+	reason := a.node.log.firstErr()
+	if reason == nil && a.node.holds(a.index, a.term) {
+		reason = errAlreadyCovered
 	}
-	if why == nil {
+	if reason == nil {
 		return a.Reader.Read(b)
 	}
 	_, err := io.Copy(io.Discard, a.Reader)
-	return 0, errors.Join(why, err)
+	return 0, errors.Join(reason, err)
 }
 
-// content returns the channel for raft's answer to a snapshot, and forwards that answer.
-func (t oneLane) content(to chan<- raft.RPCResponse) chan<- raft.RPCResponse {
-	answers := make(chan raft.RPCResponse, 1)
+// content returns the channel for raft's response to a snapshot, and forwards it.
+func (t serialTransport) content(to chan<- raft.RPCResponse) chan<- raft.RPCResponse {
+	responses := make(chan raft.RPCResponse, 1)
 	t.relay.Go(func() {
 		select {
-		case a := <-answers:
-			if r, ok := a.Response.(*raft.InstallSnapshotResponse); ok && errors.Is(a.Error, errHas) {
+		case a := <-responses:
+			if r, ok := a.Response.(*raft.InstallSnapshotResponse); ok && errors.Is(a.Error, errAlreadyCovered) {
 				r.Success = true
 				a.Error = nil
 			}
@@ -52,7 +52,7 @@ func (t oneLane) content(to chan<- raft.RPCResponse) chan<- raft.RPCResponse {
 		case <-t.stop:
 		}
 	})
-	return answers
+	return responses
 }
 
 // skip removes the entries that this server's snapshot covers from a request. The previous entry
@@ -77,7 +77,7 @@ func (n *Node) skip(a *raft.AppendEntriesRequest) {
 }
 
 // limitCommit limits the commit index of a request to the last entry that is known to equal the
-// leader's once the request is carried out (section 5.3 and figure 2 of the paper). raft 1.8
+// leader's once the request is executed (section 5.3 and figure 2 of the paper). raft 1.8
 // commits everything up to the leader's commit index. Behind the entries of the request, the log
 // may still hold entries of an earlier leader that no other server has.
 func limitCommit(a *raft.AppendEntriesRequest) {

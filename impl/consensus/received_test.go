@@ -31,7 +31,7 @@ type fakeLeader struct {
 }
 
 // follower opens a server without a leader, and a fake leader for it. Both end with the test.
-func follower(t *testing.T) (*lockedTape, fakeLeader) {
+func follower(t *testing.T) (*lockedFSM, fakeLeader) {
 	t.Helper()
 	n, f, b := followerOn(t, t.TempDir())
 	t.Cleanup(func() { stop(t, n) })
@@ -39,9 +39,9 @@ func follower(t *testing.T) (*lockedTape, fakeLeader) {
 }
 
 // followerOn is follower with a directory. The test stops the server.
-func followerOn(t *testing.T, dir string) (*consensus.Node, *lockedTape, fakeLeader) {
+func followerOn(t *testing.T, dir string) (*consensus.Node, *lockedFSM, fakeLeader) {
 	t.Helper()
-	f := &lockedTape{}
+	f := &lockedFSM{}
 	n, address, err := open(t, dir, f)
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func entries(term, first, last uint64) []*raft.Log {
 	return all
 }
 
-// append sends entries that follow one of a term, and reports if they were taken.
+// append sends entries that follow one of a term, and reports whether they were taken.
 func (b fakeLeader) append(term, previous, previousTerm, commit uint64, entries []*raft.Log) bool {
 	b.t.Helper()
 	ok, err := b.tryAppend(term, previous, previousTerm, commit, entries)
@@ -83,15 +83,15 @@ func (b fakeLeader) append(term, previous, previousTerm, commit uint64, entries 
 }
 
 func (b fakeLeader) tryAppend(term, previous, previousTerm, commit uint64, entries []*raft.Log) (bool, error) {
-	var answer raft.AppendEntriesResponse
+	var response raft.AppendEntriesResponse
 	err := b.sends.AppendEntries("s1", b.to, &raft.AppendEntriesRequest{
 		RPCHeader: b.header, Term: term, PrevLogEntry: previous, PrevLogTerm: previousTerm, Entries: entries,
 		LeaderCommitIndex: commit,
-	}, &answer)
-	return answer.Success, err
+	}, &response)
+	return response.Success, err
 }
 
-// install sends a snapshot, and reports if the server accepted it.
+// install sends a snapshot, and reports whether the server accepted it.
 func (b fakeLeader) install(term, index, indexTerm uint64, state string) bool {
 	b.t.Helper()
 	ok, err := b.tryInstall(term, index, indexTerm, state)
@@ -102,35 +102,35 @@ func (b fakeLeader) install(term, index, indexTerm uint64, state string) bool {
 }
 
 func (b fakeLeader) tryInstall(term, index, indexTerm uint64, state string) (bool, error) {
-	var answer raft.InstallSnapshotResponse
+	var response raft.InstallSnapshotResponse
 	err := b.sends.InstallSnapshot("s1", b.to, &raft.InstallSnapshotRequest{
 		RPCHeader: b.header, SnapshotVersion: raft.SnapshotVersionMax, Term: term, LastLogIndex: index,
 		LastLogTerm:   indexTerm,
 		Configuration: raft.EncodeConfiguration(raft.Configuration{}), Size: int64(len(state)),
-	}, &answer, strings.NewReader(state))
-	return answer.Success, err
+	}, &response, strings.NewReader(state))
+	return response.Success, err
 }
 
-// lockedTape is a tape that the test may read while raft writes to it.
-type lockedTape struct {
+// lockedFSM is a recordingFSM that the test may read while raft writes to it.
+type lockedFSM struct {
 	mu sync.Mutex
-	tape
+	recordingFSM
 }
 
-func (d *lockedTape) Apply(l *raft.Log) any {
+func (d *lockedFSM) Apply(l *raft.Log) any {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.tape.Apply(l)
+	return d.recordingFSM.Apply(l)
 }
 
-func (d *lockedTape) Restore(r io.ReadCloser) error {
+func (d *lockedFSM) Restore(r io.ReadCloser) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.tape.Restore(r)
+	return d.recordingFSM.Restore(r)
 }
 
 // has waits until exactly these commands were applied.
-func (d *lockedTape) has(t *testing.T, want ...string) {
+func (d *lockedFSM) has(t *testing.T, want ...string) {
 	t.Helper()
 	var got []string
 	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
@@ -161,7 +161,7 @@ func TestOldSnapshotIsNotInstalled(t *testing.T) {
 	f.has(t, "1 of 2", "2 of 2", "3 of 2", "4 of 2")
 }
 
-// In a cluster: scenarios/lost-answers.yaml, where the answer to a snapshot was lost and the leader
+// In a cluster: scenarios/lost-answers.yaml, where the response to a snapshot was lost and the leader
 // sent it forever.
 func TestRepeatedSnapshotIsConfirmed(t *testing.T) {
 	f, b := follower(t)
@@ -233,23 +233,23 @@ func failedLog(t *testing.T, l *lab.Lab) {
 		t.Fatal("the first entries are refused")
 	}
 	f.has(t, "1 of 2", "2 of 2", "3 of 2")
-	mend := m.Disk().Fail(simdisk.FailRule{Op: "sync", Glob: "*.wal"})
+	heal := m.Disk().Fail(simdisk.FailRule{Op: "sync", Glob: "*.wal"})
 	if ok, err := b.tryAppend(2, 3, 2, 4, entries(2, 4, 4)); ok {
 		t.Errorf("the server acknowledged entries that it cannot store: %v", err)
 	}
-	mend()
-	const why = "cannot be written"
-	if ok, err := b.tryAppend(2, 3, 2, 3, nil); ok || err == nil || !strings.Contains(err.Error(), why) {
+	heal()
+	const reason = "cannot be written"
+	if ok, err := b.tryAppend(2, 3, 2, 3, nil); ok || err == nil || !strings.Contains(err.Error(), reason) {
 		t.Errorf("a heartbeat is answered with %t, %v", ok, err)
 	}
 	for range 2 { // each message is read to its end, so the second finds the connection in order
-		if ok, err := b.tryInstall(2, 10, 2, "one"); ok || err == nil || !strings.Contains(err.Error(), why) {
+		if ok, err := b.tryInstall(2, 10, 2, "one"); ok || err == nil || !strings.Contains(err.Error(), reason) {
 			t.Errorf("a snapshot is answered with %t, %v", ok, err)
 		}
 	}
 	f.has(t, "1 of 2", "2 of 2", "3 of 2")
 	if err := <-n.Failed(); !errors.Is(err, syscall.EIO) {
-		t.Error(err)
+		t.Errorf("Failed() delivered %v, want EIO", err)
 	}
 }
 

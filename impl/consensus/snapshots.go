@@ -39,11 +39,11 @@ type snapshotStore struct {
 	dir string
 	log *slog.Logger
 
-	naming sync.Mutex // held while a snapshot gets its name; see own
+	naming sync.Mutex // held while a snapshot gets its name; see localSnapshot
 	newest uint64     // the highest index of a named snapshot
 }
 
-const keptSnapshots = 2
+const retainedSnapshots = 2
 
 func openSnapshots(dir string, log *slog.Logger) (*snapshotStore, error) {
 	if err := system.MakeDir(dir, 0o700); err != nil {
@@ -108,8 +108,8 @@ type snapshotSink struct {
 	store *snapshotStore
 	id    string
 	index uint64
-	own   *own     // nil: sent by a leader or a user
-	file  *os.File // nil once closed
+	local *localSnapshot // nil: sent by a leader or a user
+	file  *os.File       // nil once closed
 	sum   hash.Hash32
 	out   *bufio.Writer
 	size  uint64
@@ -161,10 +161,10 @@ func (k *snapshotSink) write() error {
 func (k *snapshotSink) name() error {
 	s := k.store
 	s.naming.Lock()
-	if k.own == nil {
+	if k.local == nil {
 		defer s.naming.Unlock()
-	} else if k.own.names = s; k.index < s.newest {
-		return errOvertaken
+	} else if k.local.names = s; k.index < s.newest {
+		return errSuperseded
 	}
 	if err := system.Rename(k.path(snapshotTemp), k.path(snapshotSuffix)); err != nil {
 		return err
@@ -187,7 +187,7 @@ func (k *snapshotSink) Cancel() error {
 // reap removes all but the newest snapshots. A failure to remove one costs only disk space.
 func (s *snapshotStore) reap() {
 	names, err := s.names(snapshotSuffix)
-	for _, name := range names[min(keptSnapshots, len(names)):] {
+	for _, name := range names[min(retainedSnapshots, len(names)):] {
 		err = errors.Join(err, os.Remove(path.Join(s.dir, name)))
 	}
 	if err != nil {

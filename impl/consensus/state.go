@@ -54,13 +54,13 @@ func (s *state) apply(logs []*raft.Log) []any {
 	if b, ok := s.FSM.(raft.BatchingFSM); ok {
 		return b.ApplyBatch(logs)
 	}
-	answers := make([]any, len(logs))
+	responses := make([]any, len(logs))
 	for i, l := range logs {
 		if l.Type == raft.LogCommand {
-			answers[i] = s.FSM.Apply(l)
+			responses[i] = s.FSM.Apply(l)
 		}
 	}
-	return answers
+	return responses
 }
 
 // Snapshot implements raft.FSM.
@@ -72,7 +72,7 @@ func (s *state) Snapshot() (raft.FSMSnapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &own{FSMSnapshot: from}, nil
+	return &localSnapshot{FSMSnapshot: from}, nil
 }
 
 // Restore implements raft.FSM. It reads the index from the snapshot, which raft has wrapped.
@@ -104,7 +104,7 @@ func (n *Node) Capture(f func(index uint64)) {
 	f(n.state.index.Load())
 }
 
-// has reports if the state machine has applied everything up to an index. Raft's own entries
+// has reports whether the state machine has applied everything up to an index. Raft's own entries
 // do not reach it.
 func (n *Node) has(index uint64) bool {
 	at := n.state.index.Load()
@@ -131,7 +131,7 @@ func (n *Node) Fresh() time.Time {
 	return n.contact.latest()
 }
 
-// CaughtUp reports if this server has applied all entries that were acknowledged before it was
+// CaughtUp reports whether this server has applied all entries that were acknowledged before it was
 // opened.
 func (n *Node) CaughtUp() bool {
 	if !n.caughtUp.Load() && !n.Fresh().Before(n.opened) {

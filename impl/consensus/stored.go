@@ -47,15 +47,15 @@ func (s *stored) load(c Config) (newest raft.SnapshotMeta, group []raft.Server, 
 	return newest, group, s.identify(c, group)
 }
 
-// held is the content of the log.
-type held struct {
+// logContents is the content of the log.
+type logContents struct {
 	first, last uint64        // index; 0 and 0 of an empty log
 	group       []raft.Server // by the last entry about it; nil: none
 }
 
 // checkLog reads the whole log once, so that a damaged segment is found at the start and not when
 // raft first needs the entry.
-func (s *stored) checkLog(dir string) (h held, err error) {
+func (s *stored) checkLog(dir string) (h logContents, err error) {
 	if h.first, err = s.log.FirstIndex(); err != nil {
 		return h, fmt.Errorf("the raft log in %s cannot be read: %w", dir, err)
 	}

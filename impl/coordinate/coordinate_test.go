@@ -75,7 +75,7 @@ func TestDistance(t *testing.T) {
 	}
 }
 
-// woken reports if one of the channels is closed.
+// woken reports whether one of the channels is closed.
 func woken(ws store.WatchSet) bool {
 	for c := range ws {
 		select {
@@ -151,7 +151,7 @@ func TestTableEqualsMap(t *testing.T) {
 				_, one, err := coordinate.Node(s.Read(), nil, strings.ToUpper(c.Node))
 				if ok(t, err); fmt.Sprint(one) != fmt.Sprint([]api.NodeCoordinate{c}) ||
 					c.Coord.Vec[0] != model[strings.ToLower(c.Node)]/1000 {
-					t.Fatalf("%v, by itself %v, want %v", c, one, model)
+					t.Fatalf("%v, alone %v, want %v", c, one, model)
 				}
 			}
 		}

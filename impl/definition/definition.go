@@ -29,7 +29,7 @@ const (
 // Service reads the definition of a service.
 func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 	var d api.ServiceDefinition
-	m := mistakes{from: from}
+	m := errorList{from: from}
 	rest := map[string]any{}
 	for _, key := range slices.Sorted(maps.Keys(tree)) {
 		value := tree[key]
@@ -76,7 +76,7 @@ func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 func Check(tree map[string]any, from Source) (api.CheckDefinition, error) {
 	var d api.CheckDefinition
 	container := ""
-	m := mistakes{from: from}
+	m := errorList{from: from}
 	rest := map[string]any{}
 	for _, key := range slices.Sorted(maps.Keys(tree)) {
 		value := tree[key]
@@ -110,7 +110,7 @@ func InContainer(container string, args []string) []string {
 	return append([]string{"docker", "exec", container}, args...)
 }
 
-// Container reports if a command was made by InContainer.
+// Container reports whether a command was made by InContainer.
 func Container(args []string) bool { return len(args) > 2 && args[0] == "docker" && args[1] == "exec" }
 
 // Services reads one service or a list of them. From a file it reads all valid ones, and the error

@@ -78,7 +78,7 @@ func TestServiceInHCLAndBothSpellingsOfJSON(t *testing.T) {
 	}
 }
 
-func TestErrorsNameTheirPlace(t *testing.T) {
+func TestErrorsNameTheirLocation(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"Port": "80"}`:                                      `Port: "80" is not a whole number`,
 		`{"Check": {"Interval": "soon"}}`:                     `"soon" is not a duration`,
@@ -163,7 +163,7 @@ func TestDefaultWeights(t *testing.T) {
 	err := hcl.Decode(&tree, "weights { passing = 5 }")
 	if d, derr := definition.Service(tree, definition.File); err != nil || derr != nil ||
 		*d.Weights != (api.Weights{Passing: 5, Warning: 1}) {
-		t.Errorf("%+v, %v, %v", d.Weights, err, derr)
+		t.Errorf("Service(): weights = %+v, errors %v, %v; want passing 5, warning 1", d.Weights, err, derr)
 	}
 }
 
@@ -171,7 +171,7 @@ func TestCheckInContainer(t *testing.T) {
 	d, err := definition.Check(map[string]any{"docker_container_id": "db", "args": []any{"pg_isready"},
 		"interval": "10s", "shell": "/bin/sh"}, definition.File)
 	if err != nil || !slices.Equal(d.ScriptArgs, []string{"docker", "exec", "db", "pg_isready"}) {
-		t.Errorf("%+v, %v", d, err)
+		t.Errorf("Check() = %+v, %v; want the command docker exec db pg_isready", d, err)
 	}
 }
 

@@ -28,9 +28,9 @@ type entry struct {
 	answer, more []dns.RR
 }
 
-// place is the location of an instance: an address, which may have a name, or a name alone that
+// location says where an instance is: an address, which may have a name, or a name alone that
 // another resolver may know.
-type place struct {
+type location struct {
 	name string
 	ip   netip.Addr
 }
@@ -51,11 +51,11 @@ func (r *request) servers(found []api.CheckServiceNode, ttl time.Duration) []ent
 		port int
 	}
 	listed := make(map[target]bool, len(found))
-	told := make(map[string]bool, len(found)) // names with additional records
+	seen := make(map[string]bool, len(found)) // names with additional records
 	described := map[string]bool{}            // nodes with their metadata
 	entries := make([]entry, 0, len(found))
 	for _, n := range found {
-		p := r.namedPlace(n)
+		p := r.namedLocation(n)
 		t := target{p.name, n.Service.Port}
 		if p.name == "" || listed[t] {
 			continue
@@ -65,8 +65,8 @@ func (r *request) servers(found []api.CheckServiceNode, ttl time.Duration) []ent
 			Hdr: header(r.q.Name, dns.TypeSRV, ttl), Priority: 1, Weight: weight(n), Port: uint16(n.Service.Port),
 			Target: p.name,
 		}}}
-		if !told[p.name] {
-			told[p.name] = true
+		if !seen[p.name] {
+			seen[p.name] = true
 			if p.ip.IsValid() {
 				e.more = append(e.more, addressRecord(p.name, dns.TypeANY, p.ip, ttl))
 			} else {
@@ -89,14 +89,14 @@ func (r *request) servers(found []api.CheckServiceNode, ttl time.Duration) []ent
 // exclude it.
 func (r *request) addresses(found []api.CheckServiceNode, ttl time.Duration) []entry {
 	listed := make(map[netip.Addr]bool, len(found))
-	var hostPlace string
+	var hostLocation string
 	var addressed bool // some have an address of either family
 	entries := make([]entry, 0, len(found))
 	for _, n := range found {
-		p, _ := r.place(n, r.q.Qtype)
+		p, _ := r.location(n, r.q.Qtype)
 		addressed = addressed || r.hasAddress(n, dns.TypeA) || r.hasAddress(n, dns.TypeAAAA)
-		if p.name != "" && !p.ip.IsValid() && hostPlace == "" {
-			hostPlace = p.name
+		if p.name != "" && !p.ip.IsValid() && hostLocation == "" {
+			hostLocation = p.name
 		}
 		if rr := addressRecord(r.q.Name, r.q.Qtype, p.ip, ttl); rr != nil && !listed[p.ip] {
 			listed[p.ip] = true
@@ -106,8 +106,8 @@ func (r *request) addresses(found []api.CheckServiceNode, ttl time.Duration) []e
 			break
 		}
 	}
-	if !addressed && hostPlace != "" {
-		entries = []entry{r.alias(hostPlace, ttl)}
+	if !addressed && hostLocation != "" {
+		entries = []entry{r.alias(hostLocation, ttl)}
 	}
 	return entries
 }
@@ -119,48 +119,48 @@ func (r *request) alias(name string, ttl time.Duration) entry {
 	return entry{answer: append([]dns.RR{cname}, r.resolve(name, ttl)...)}
 }
 
-// namedPlace returns the place of an instance for an SRV record, where an address has a name, too.
-func (r *request) namedPlace(n api.CheckServiceNode) place {
-	p, ofNode := r.place(n, dns.TypeSRV)
+// namedLocation returns the location of an instance for an SRV record, where an address has a name, too.
+func (r *request) namedLocation(n api.CheckServiceNode) location {
+	p, ofNode := r.location(n, dns.TypeSRV)
 	if !p.ip.IsValid() {
 		return p
 	}
 	if name, ok := r.canonical(n.Node.Node, "node"); ok && ofNode {
-		return place{name, p.ip}
+		return location{name, p.ip}
 	}
-	return place{r.addressName(p.ip), p.ip}
+	return location{r.addressName(p.ip), p.ip}
 }
 
-// hasAddress reports if an instance has an IP address that suits the type of a question.
+// hasAddress reports whether an instance has an IP address that suits the type of a question.
 func (r *request) hasAddress(n api.CheckServiceNode, qtype uint16) bool {
-	p, _ := r.place(n, qtype)
+	p, _ := r.location(n, qtype)
 	return p.ip.IsValid()
 }
 
-// place returns an instance's own address, or else that of its node: an IP address without a name, a
+// location returns an instance's own address, or else that of its node: an IP address without a name, a
 // host name, or neither. The type of the question selects between IPv4 and IPv6.
-func (r *request) place(n api.CheckServiceNode, qtype uint16) (p place, ofNode bool) {
+func (r *request) location(n api.CheckServiceNode, qtype uint16) (p location, ofNode bool) {
 	own := r.pick(qtype, n.Service.Address, func(name string) string { return n.Service.TaggedAddresses[name].Address })
 	of := r.nodeAddress(qtype, n.Node)
 	nodeIP, isIP := parseIP(of)
 	if ip, ok := parseIP(own); ok {
-		return place{ip: ip}, false
+		return location{ip: ip}, false
 	}
 	if own != "" && !(isIP && dns.CanonicalName(own) == r.name) { // a service with its own name as address is on its node
-		return hostPlace(own), false
+		return hostLocation(own), false
 	}
 	if !isIP {
-		return hostPlace(of), true
+		return hostLocation(of), true
 	}
-	return place{ip: nodeIP}, true
+	return location{ip: nodeIP}, true
 }
 
-// hostPlace returns a place at a host name, or none for an invalid host name.
-func hostPlace(host string) place {
+// hostLocation returns a location at a host name, or none for an invalid host name.
+func hostLocation(host string) location {
 	if _, ok := dns.IsDomainName(host); host == "" || !ok {
-		return place{}
+		return location{}
 	}
-	return place{name: dns.Fqdn(host)}
+	return location{name: dns.Fqdn(host)}
 }
 
 // nodeAddress selects the address of a node that suits the type of a question.
@@ -193,8 +193,8 @@ func (r *request) canonical(name, kind string) (string, bool) {
 	return full, ok && name != ""
 }
 
-// aboutNode answers with the records of a node.
-func (r *request) aboutNode(n api.Node) reply {
+// answerNode answers with the records of a node.
+func (r *request) answerNode(n api.Node) reply {
 	var a reply
 	meta := metadata(r.q.Name, n.Meta, r.NodeTTL)
 	at := func(qtype uint16) netip.Addr {
@@ -202,7 +202,7 @@ func (r *request) aboutNode(n api.Node) reply {
 		return ip
 	}
 	ip := at(r.q.Qtype)
-	if host := hostPlace(n.Address); host.name != "" && !at(dns.TypeA).IsValid() && !at(dns.TypeAAAA).IsValid() {
+	if host := hostLocation(n.Address); host.name != "" && !at(dns.TypeA).IsValid() && !at(dns.TypeAAAA).IsValid() {
 		return reply{entries: []entry{r.alias(host.name, r.NodeTTL)}}
 	}
 	if rr := addressRecord(r.q.Name, r.q.Qtype, ip, r.NodeTTL); rr != nil {

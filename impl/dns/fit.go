@@ -38,7 +38,7 @@ func (r *request) fit(a reply) *dns.Msg {
 	return m
 }
 
-// pack fills a message up to the limit, and reports if everything fitted. Entries are left out from
+// pack fills a message up to the limit, and reports whether everything fitted. Entries are left out from
 // the end, each with its additional records: without them a client would have to ask again. If not
 // even the first entry fits, its additional records are left out one by one, and then the authority
 // section.

@@ -106,8 +106,8 @@ func (d drawn) expected() (records, additional map[string]bool) {
 	return records, additional
 }
 
-// told returns the records of an answer in the model's form.
-func told(m *miekg.Msg) (records, additional []string) {
+// summarize returns the records of an answer in the model's form.
+func summarize(m *miekg.Msg) (records, additional []string) {
 	for _, rr := range m.Answer {
 		switch rr := rr.(type) {
 		case *miekg.A:
@@ -169,26 +169,26 @@ func answersFit(rt *rapid.T, w *world, catalog *fake) {
 	if size > d.limit() {
 		rt.Fatalf("%d bytes for a client that takes %d", size, d.limit())
 	}
-	gotRecords, gotAdditional := told(m)
+	gotRecords, gotAdditional := summarize(m)
 	if !subset(gotRecords, records) || !subset(gotAdditional, additional) {
 		rt.Fatalf("got  %v and %v\nfrom %v and %v", gotRecords, gotAdditional, records, additional)
 	}
-	most := len(records)
+	limit := len(records)
 	if d.settings.ARecordLimit > 0 && d.qtype != miekg.TypeSRV {
-		most = min(most, d.settings.ARecordLimit)
+		limit = min(limit, d.settings.ARecordLimit)
 	}
-	if len(whole.Answer) != most || whole.Truncated {
-		rt.Fatalf("%d answers over TCP of %d", len(whole.Answer), most)
+	if len(whole.Answer) != limit || whole.Truncated {
+		rt.Fatalf("%d answers over TCP of %d", len(whole.Answer), limit)
 	}
-	limited := !d.tcp && d.limit() == 512 && d.settings.UDPAnswerLimit > 0 && most > d.settings.UDPAnswerLimit
-	left := len(gotRecords) < most || len(gotAdditional) < len(additional)
+	limited := !d.tcp && d.limit() == 512 && d.settings.UDPAnswerLimit > 0 && limit > d.settings.UDPAnswerLimit
+	left := len(gotRecords) < limit || len(gotAdditional) < len(additional)
 	if left != (limited || wholeSize > d.limit()) {
 		rt.Fatalf("left something out: %v, of %d bytes for a client that takes %d", left, wholeSize, d.limit())
 	}
 	if m.Truncated != (left && d.settings.EnableTruncate && !d.tcp) {
 		rt.Fatalf("TC is %v, left something out: %v", m.Truncated, left)
 	}
-	if most > 0 && len(gotRecords) == 0 {
+	if limit > 0 && len(gotRecords) == 0 {
 		rt.Fatal("truncated to nothing")
 	}
 	for _, rr := range m.Answer {
@@ -200,7 +200,7 @@ func answersFit(rt *rapid.T, w *world, catalog *fake) {
 	}
 }
 
-// subset reports if all elements of some are in whole, without repetition.
+// subset reports whether all elements of some are in whole, without repetition.
 func subset(some []string, whole map[string]bool) bool {
 	seen := map[string]bool{}
 	for _, s := range some {
@@ -263,7 +263,7 @@ func TestLongDomainWithoutSOA(t *testing.T) {
 	}, func(w *world) {
 		m := w.ask("x.node."+domain, miekg.TypeA)
 		if m.Rcode != miekg.RcodeNameError || len(m.Ns) != 0 || !m.Truncated {
-			t.Errorf("%v", m)
+			t.Errorf("A query: response = %v, want a truncated NXDOMAIN without SOA", m)
 		}
 	})
 }
@@ -311,7 +311,7 @@ func TestAtMostThreeNameServers(t *testing.T) {
 	}
 	inWorld(t, servers, nil, func(w *world) {
 		if m, _ := w.exchange(query("consul", miekg.TypeNS), true); len(m.Answer) != 3 || len(m.Extra) != 3 {
-			t.Error(m)
+			t.Errorf("NS query: response = %v, want 3 answers and 3 additional records", m)
 		}
 	})
 }

@@ -57,7 +57,7 @@ func (f transport) ServeDNS(w dns.ResponseWriter, msg *dns.Msg) {
 		f.write(w, new(dns.Msg).SetRcode(msg, dns.RcodeFormatError))
 		return
 	}
-	begun := time.Now()
+	started := time.Now()
 	ctx, cancel := context.WithTimeout(f.ctx, lookupLimit)
 	defer cancel()
 	r := &request{
@@ -69,12 +69,12 @@ func (f transport) ServeDNS(w dns.ResponseWriter, msg *dns.Msg) {
 	m := r.respond()
 	f.write(w, m)
 	if _, reverse := arpa(r.name); reverse {
-		f.figures.reverse.Took(time.Since(begun))
+		f.metrics.reverse.Took(time.Since(started))
 	} else {
-		f.figures.domain.Took(time.Since(begun))
+		f.metrics.domain.Took(time.Since(started))
 	}
 	f.config.Logger.Debug("DNS query answered", "name", r.q.Name, "type", dns.TypeToString[r.q.Qtype], "client", r.client,
-		"rcode", dns.RcodeToString[m.Rcode], "answers", len(m.Answer), "truncated", m.Truncated, "took", time.Since(begun))
+		"rcode", dns.RcodeToString[m.Rcode], "answers", len(m.Answer), "truncated", m.Truncated, "took", time.Since(started))
 }
 
 func (f transport) write(w dns.ResponseWriter, m *dns.Msg) {
@@ -144,7 +144,7 @@ func (r *request) find() reply {
 	var found reply
 	var err error
 	switch q.kind {
-	case between:
+	case emptyNonTerminal:
 		found, err = r.emptyName()
 	case apex:
 		found, err = r.apex()

@@ -28,7 +28,7 @@ func (r *request) read(what string, from func(context.Context, api.QueryOptions)
 	}
 	meta, err := from(r.ctx, o)
 	if err == nil && r.AllowStale && meta.LastContact > staleAfter {
-		r.figures.stale.Inc()
+		r.metrics.stale.Inc()
 	}
 	if err == nil && r.AllowStale && meta.LastContact > r.MaxStale {
 		_, err = from(r.ctx, api.QueryOptions{Datacenter: o.Datacenter})
@@ -64,7 +64,7 @@ func (r *request) instances(name string, tags []string) ([]api.CheckServiceNode,
 	return found, err
 }
 
-// healthy reports if an instance belongs in an answer.
+// healthy reports whether an instance belongs in an answer.
 func (r *request) healthy(n api.CheckServiceNode) bool {
 	status := statusOf(n)
 	return status == api.HealthPassing || status == api.HealthWarning && !r.OnlyPassing
@@ -93,7 +93,7 @@ func (r *request) node(name string) (reply, error) {
 	if found == nil {
 		return reply{rcode: dns.RcodeNameError}, nil
 	}
-	return r.aboutNode(*found), nil
+	return r.answerNode(*found), nil
 }
 
 // address answers with the address spelled by a name.

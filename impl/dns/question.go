@@ -10,13 +10,13 @@ import (
 type kind uint8
 
 const (
-	nothing  kind = iota // the name does not exist
-	between              // a name without records, but with names below it
-	apex                 // the domain itself
-	service              // NAME.service
-	node                 // NAME.node
-	address              // HEX.addr
-	prepared             // NAME.query
+	nothing          kind = iota // the name does not exist
+	emptyNonTerminal             // a name without records, but with names below it
+	apex                         // the domain itself
+	service                      // NAME.service
+	node                         // NAME.node
+	address                      // HEX.addr
+	prepared                     // NAME.query
 )
 
 // question is a parsed name.
@@ -44,28 +44,28 @@ func (g grammar) parse(name, domain string) question {
 	for i := len(labels) - 1; i >= 0; i-- {
 		switch label := labels[i]; {
 		case label == "service":
-			return g.asked(service, labels[:i], labels[i+1:])
+			return g.parseLabels(service, labels[:i], labels[i+1:])
 		case label == "node":
-			return g.asked(node, labels[:i], labels[i+1:])
+			return g.parseLabels(node, labels[:i], labels[i+1:])
 		case label == "addr":
-			return g.asked(address, labels[:i], labels[i+1:])
+			return g.parseLabels(address, labels[:i], labels[i+1:])
 		case label == "query":
-			return g.asked(prepared, labels[:i], labels[i+1:])
+			return g.parseLabels(prepared, labels[:i], labels[i+1:])
 		case label == "connect", label == "virtual", label == "ingress":
 			return question{} // no service mesh
 		case underscored(label): // RFC 2782, ".service" is optional
-			return g.asked(service, labels[:i+1], labels[i+1:])
+			return g.parseLabels(service, labels[:i+1], labels[i+1:])
 		}
 	}
 	if len(labels) == 1 && labels[0] == "dc" {
-		return question{kind: between}
+		return question{kind: emptyNonTerminal}
 	}
-	return g.asked(between, nil, labels)
+	return g.parseLabels(emptyNonTerminal, nil, labels)
 }
 
-// asked parses the labels before and after the keyword that decides the kind. Those after it are
+// parseLabels parses the labels before and after the keyword that decides the kind. Those after it are
 // DC, DC.dc or none.
-func (g grammar) asked(k kind, before, after []string) question {
+func (g grammar) parseLabels(k kind, before, after []string) question {
 	q := g.named(k, before)
 	switch {
 	case len(after) == 1, len(after) == 2 && after[1] == "dc":
@@ -81,13 +81,13 @@ func (g grammar) named(k kind, labels []string) question {
 	last := len(labels) - 1
 	switch {
 	case len(labels) == 0:
-		return question{kind: between}
+		return question{kind: emptyNonTerminal}
 	case k == address && len(labels) > 1:
 		return question{}
 	case k == address, k == node:
 		return question{kind: k, name: strings.Join(labels, ".")}
 	case len(labels) == 1 && underscored(labels[0]):
-		return question{kind: between} // _tcp.service: the parent of _NAME._tcp.service
+		return question{kind: emptyNonTerminal} // _tcp.service: the parent of _NAME._tcp.service
 	case len(labels) == 2 && underscored(labels[0]) && underscored(labels[1]):
 		q := question{kind: k, name: labels[0][1:]}
 		if tag := labels[1][1:]; k == service && tag != "tcp" {

@@ -146,7 +146,7 @@ func (r *request) ask(ctx context.Context, at netip.AddrPort, query *dns.Msg) (*
 	}
 }
 
-// answers reports if a message is the answer to a query, and not a late answer to another one or a
+// answers reports whether a message is the answer to a query, and not a late answer to another one or a
 // forged one.
 func answers(m, query *dns.Msg) bool {
 	if !m.Response || m.Id != query.Id || len(m.Question) != 1 {

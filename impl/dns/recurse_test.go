@@ -27,8 +27,8 @@ func (u *upstream) ask(what string) {
 	u.asked = append(u.asked, what)
 }
 
-// heard lists the queries that it received.
-func (u *upstream) heard() []string {
+// received lists the queries that it received.
+func (u *upstream) received() []string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return slices.Clone(u.asked)
@@ -63,8 +63,8 @@ func (w *world) recursor(ip string, answer func(q *miekg.Msg) *miekg.Msg) *upstr
 	return u
 }
 
-// says answers with records and an rcode.
-func says(rcode int, records ...string) func(*miekg.Msg) *miekg.Msg {
+// respondWith answers with records and an rcode.
+func respondWith(rcode int, records ...string) func(*miekg.Msg) *miekg.Msg {
 	return func(q *miekg.Msg) *miekg.Msg {
 		m := new(miekg.Msg)
 		m.SetRcode(q, rcode)
@@ -89,7 +89,7 @@ func recursors(addresses ...string) func(*dns.Config) {
 
 func TestRecursionUsesSameTransport(t *testing.T) {
 	inWorld(t, sampleCatalog(), recursors("10.0.5.1"), func(w *world) {
-		u := w.recursor("10.0.5.1", says(miekg.RcodeSuccess, "example.com. 60 A 192.0.2.1"))
+		u := w.recursor("10.0.5.1", respondWith(miekg.RcodeSuccess, "example.com. 60 A 192.0.2.1"))
 		for _, tcp := range []bool{false, true} {
 			m, _ := w.exchange(query("Example.com", miekg.TypeA), tcp)
 			if text(m.Answer) != "example.com. 60 A 192.0.2.1" || !m.RecursionAvailable || m.Authoritative ||
@@ -97,8 +97,8 @@ func TestRecursionUsesSameTransport(t *testing.T) {
 				t.Errorf("TCP %v: %v", tcp, m)
 			}
 		}
-		if want := []string{"udp Example.com. A", "tcp Example.com. A"}; !slices.Equal(u.heard(), want) {
-			t.Errorf("asked %q", u.heard())
+		if want := []string{"udp Example.com. A", "tcp Example.com. A"}; !slices.Equal(u.received(), want) {
+			t.Errorf("asked %q", u.received())
 		}
 		if m := w.ask("web.service.consul", miekg.TypeA); !m.RecursionAvailable || !m.Authoritative {
 			t.Errorf("own: %v", m)
@@ -106,8 +106,8 @@ func TestRecursionUsesSameTransport(t *testing.T) {
 		if m := w.ask("missing.service.consul", miekg.TypeA); m.Rcode != miekg.RcodeNameError {
 			t.Errorf("own: %v", m)
 		}
-		if len(u.heard()) != 2 {
-			t.Errorf("asked for names of ours: %q", u.heard())
+		if len(u.received()) != 2 {
+			t.Errorf("asked for names of ours: %q", u.received())
 		}
 	})
 }
@@ -120,24 +120,24 @@ func TestRecursorsInOrder(t *testing.T) {
 		asked                [3]int
 		took                 time.Duration
 	}{
-		{"the first knows", says(0), says(0), says(0), "NOERROR", [3]int{1, 0, 0}, 0},
-		{"NXDOMAIN is knowledge", says(miekg.RcodeNameError), says(0), says(0), "NXDOMAIN", [3]int{1, 0, 0}, 0},
-		{"the first refuses", says(miekg.RcodeRefused), says(0), says(0), "NOERROR", [3]int{1, 1, 0}, 0},
-		{"two are silent", silence, silence, says(0), "NOERROR", [3]int{1, 1, 1}, 4 * time.Second},
-		{"none knows", silence, says(miekg.RcodeServerFailure), silence, "SERVFAIL", [3]int{1, 1, 1}, 4 * time.Second},
+		{"the first knows", respondWith(0), respondWith(0), respondWith(0), "NOERROR", [3]int{1, 0, 0}, 0},
+		{"NXDOMAIN is knowledge", respondWith(miekg.RcodeNameError), respondWith(0), respondWith(0), "NXDOMAIN", [3]int{1, 0, 0}, 0},
+		{"the first refuses", respondWith(miekg.RcodeRefused), respondWith(0), respondWith(0), "NOERROR", [3]int{1, 1, 0}, 0},
+		{"two are silent", silence, silence, respondWith(0), "NOERROR", [3]int{1, 1, 1}, 4 * time.Second},
+		{"none knows", silence, respondWith(miekg.RcodeServerFailure), silence, "SERVFAIL", [3]int{1, 1, 1}, 4 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, sampleCatalog(), recursors("10.0.5.1", "10.0.5.2:53", "10.0.5.3"), func(w *world) {
 				us := []*upstream{w.recursor("10.0.5.1", c.first), w.recursor("10.0.5.2", c.second),
 					w.recursor("10.0.5.3", c.third)}
-				begun := time.Now()
+				started := time.Now()
 				m := w.ask("example.com", miekg.TypeA)
-				if got := miekg.RcodeToString[m.Rcode]; got != c.want || time.Since(begun) != c.took || !m.RecursionAvailable {
-					t.Errorf("after %v: %v", time.Since(begun), m)
+				if got := miekg.RcodeToString[m.Rcode]; got != c.want || time.Since(started) != c.took || !m.RecursionAvailable {
+					t.Errorf("after %v: %v", time.Since(started), m)
 				}
 				for i, u := range us {
-					if len(u.heard()) != c.asked[i] {
-						t.Errorf("recursor %d was asked %q", i, u.heard())
+					if len(u.received()) != c.asked[i] {
+						t.Errorf("recursor %d was asked %q", i, u.received())
 					}
 				}
 			})
@@ -148,10 +148,10 @@ func TestRecursorsInOrder(t *testing.T) {
 func TestDuplicateRecursor(t *testing.T) {
 	inWorld(t, sampleCatalog(), recursors("10.0.5.1", "10.0.5.1:53", "10.0.5.1", "10.0.5.2"), func(w *world) {
 		first := w.recursor("10.0.5.1", silence)
-		second := w.recursor("10.0.5.2", says(0))
+		second := w.recursor("10.0.5.2", respondWith(0))
 		w.ask("example.com", miekg.TypeA)
-		if len(first.heard()) != 1 || len(second.heard()) != 1 {
-			t.Errorf("asked %q and %q", first.heard(), second.heard())
+		if len(first.received()) != 1 || len(second.received()) != 1 {
+			t.Errorf("asked %q and %q", first.received(), second.received())
 		}
 	})
 }
@@ -161,13 +161,13 @@ func TestRecursorsInRandomOrder(t *testing.T) {
 		c.Settings.Recursors = []string{"10.0.5.1", "10.0.5.2"}
 		c.Settings.RecursorStrategy = dns.Random
 	}, func(w *world) {
-		a := w.recursor("10.0.5.1", says(0))
-		b := w.recursor("10.0.5.2", says(0))
+		a := w.recursor("10.0.5.1", respondWith(0))
+		b := w.recursor("10.0.5.2", respondWith(0))
 		for range 100 {
 			w.ask("example.com", miekg.TypeA)
 		}
-		if len(a.heard()) == 0 || len(b.heard()) == 0 || len(a.heard())+len(b.heard()) != 100 {
-			t.Errorf("asked %d and %d times", len(a.heard()), len(b.heard()))
+		if len(a.received()) == 0 || len(b.received()) == 0 || len(a.received())+len(b.received()) != 100 {
+			t.Errorf("asked %d and %d times", len(a.received()), len(b.received()))
 		}
 	})
 }
@@ -195,14 +195,14 @@ func TestAnswerToOtherQueryIsIgnored(t *testing.T) {
 				func(m *miekg.Msg) { m.Question = nil },
 				func(m *miekg.Msg) { m.Answer[0].(*miekg.A).A = net.IPv4(192, 0, 2, 1) },
 			} {
-				m := says(0, "example.com. 60 A 203.0.113.66")(q)
+				m := respondWith(0, "example.com. 60 A 203.0.113.66")(q)
 				change(m)
 				packed, _ := m.Pack()
 				_, _ = p.WriteTo(packed, from)
 			}
 		}()
 		if m := w.ask("example.com", miekg.TypeA); text(m.Answer) != "example.com. 60 A 192.0.2.1" {
-			t.Error(m)
+			t.Errorf("A example.com: response = %v, want 192.0.2.1", m)
 		}
 	})
 }
@@ -213,7 +213,7 @@ func TestRecursiveAnswerFitsClient(t *testing.T) {
 		records = append(records, "example.com. 60 TXT "+strings.Repeat("x", 50))
 	}
 	inWorld(t, sampleCatalog(), recursors("10.0.5.1"), func(w *world) {
-		w.recursor("10.0.5.1", says(0, records...))
+		w.recursor("10.0.5.1", respondWith(0, records...))
 		m, size := w.exchange(query("example.com", miekg.TypeTXT), false)
 		if size > 512 || !m.Truncated || len(m.Answer) == 0 {
 			t.Errorf("%d bytes: %v", size, m)
@@ -248,11 +248,11 @@ func TestHostNameAddressesAreResolved(t *testing.T) {
 			d.Settings.ServiceTTL = ttls("*", 9)
 			d.Settings.NodeMetaTXT = false
 		}, func(w *world) {
-			w.recursor("10.0.5.1", says(0, "far.example.com. 60 CNAME cdn.example.com.",
+			w.recursor("10.0.5.1", respondWith(0, "far.example.com. 60 CNAME cdn.example.com.",
 				"cdn.example.com. 60 A 192.0.2.1", "cdn.example.com. 60 AAAA 2001:db8::1"))
 			m, _ := w.exchange(query(c.name, c.qtype).SetEdns0(1232, false), false)
 			if text(m.Answer) != c.answer || text(m.Extra) != c.extra {
-				t.Errorf("%s: %v", c.name, m)
+				t.Errorf("%s: response = %v, want answer %q and additional %q", c.name, m, c.answer, c.extra)
 			}
 		})
 	}
@@ -261,10 +261,10 @@ func TestHostNameAddressesAreResolved(t *testing.T) {
 func TestUnresolvedHostName(t *testing.T) {
 	inWorld(t, sampleCatalog(), recursors("10.0.5.1"), func(w *world) {
 		u := w.recursor("10.0.5.1", silence)
-		begun := time.Now()
+		started := time.Now()
 		if m := w.ask("far.service.consul", miekg.TypeSRV); len(m.Answer) != 1 ||
-			time.Since(begun) != 2*time.Second || len(u.heard()) != 1 {
-			t.Errorf("after %v and %q: %v", time.Since(begun), u.heard(), m)
+			time.Since(started) != 2*time.Second || len(u.received()) != 1 {
+			t.Errorf("after %v and %q: %v", time.Since(started), u.received(), m)
 		}
 	})
 }
@@ -280,21 +280,21 @@ func TestLimitOfAliasChain(t *testing.T) {
 		want := "s0.service.consul. 0 CNAME s1.service.consul.\ns1.service.consul. 0 CNAME s2.service.consul.\n" +
 			"s2.service.consul. 0 CNAME s3.service.consul.\ns3.service.consul. 0 CNAME s4.service.consul."
 		if m, _ := w.exchange(query("s0.service.consul", miekg.TypeA), true); text(m.Answer) != want {
-			t.Error(m)
+			t.Errorf("A s0.service.consul: response = %v, want %q", m, want)
 		}
 	})
 }
 
 func TestUnknownReverseLookupIsForwarded(t *testing.T) {
 	inWorld(t, sampleCatalog(), recursors("10.0.5.1"), func(w *world) {
-		u := w.recursor("10.0.5.1", says(0, "9.0.0.10.in-addr.arpa. 60 PTR printer.example.com."))
+		u := w.recursor("10.0.5.1", respondWith(0, "9.0.0.10.in-addr.arpa. 60 PTR printer.example.com."))
 		if m := w.ask("9.0.0.10.in-addr.arpa",
 			miekg.TypePTR); text(m.Answer) != "9.0.0.10.in-addr.arpa. 60 PTR printer.example.com." {
-			t.Error(m)
+			t.Errorf("PTR 10.0.0.9: response = %v, want printer.example.com from the recursor", m)
 		}
 		if m := w.ask("1.0.0.10.in-addr.arpa",
-			miekg.TypePTR); text(m.Answer) != "1.0.0.10.in-addr.arpa. 0 PTR n1.node.dc1.consul." || len(u.heard()) != 1 {
-			t.Error(m)
+			miekg.TypePTR); text(m.Answer) != "1.0.0.10.in-addr.arpa. 0 PTR n1.node.dc1.consul." || len(u.received()) != 1 {
+			t.Errorf("PTR 10.0.0.1: response = %v, want n1.node.dc1.consul without recursion", m)
 		}
 	})
 }

@@ -45,7 +45,7 @@ func TestReverseLookupWithoutServers(t *testing.T) {
 			c.Isolated = func() bool { return isolated }
 		}
 		inWorld(t, &fake{hang: true}, set, func(w *world) {
-			w.recursor("10.0.5.1", says(0, record))
+			w.recursor("10.0.5.1", respondWith(0, record))
 			start := time.Now()
 			got := text(w.ask("9.0.0.10.in-addr.arpa", miekg.TypePTR).Answer)
 			if took := time.Since(start); got != record || took > limit {

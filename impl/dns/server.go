@@ -32,7 +32,7 @@ type Server struct {
 	config  Config
 	domains []string // with a dot at the end, in lower case
 	rules   atomic.Pointer[rules]
-	figures figures
+	metrics serverMetrics
 
 	ctx  context.Context // ends when the server closes
 	stop context.CancelFunc
@@ -51,18 +51,18 @@ type socket struct {
 	udp net.PacketConn // nil: binding failed
 }
 
-// figures are the server's metrics.
-type figures struct {
+// serverMetrics are the server's metrics.
+type serverMetrics struct {
 	domain, reverse metrics.Times
 	stale           metrics.Counter
 }
 
-func newFigures(c Config) figures {
+func newServerMetrics(c Config) serverMetrics {
 	r := c.Metrics
 	if r == nil {
 		r = metrics.New()
 	}
-	return figures{
+	return serverMetrics{
 		domain:  r.Times("dns.domain_query", "how long DNS queries took, for names of the agent's domain and of others"),
 		reverse: r.Times("dns.ptr_query", "how long reverse DNS queries took"),
 		stale: r.Counter("dns.stale_queries",
@@ -73,7 +73,7 @@ func newFigures(c Config) figures {
 // Start binds UDP and TCP and answers until Close. The context bounds the start
 // alone.
 func Start(ctx context.Context, c Config) (*Server, error) {
-	s := &Server{config: c, figures: newFigures(c)}
+	s := &Server{config: c, metrics: newServerMetrics(c)}
 	for _, domain := range []string{cmp.Or(c.Domain, "consul."), c.AltDomain} {
 		if domain == "" {
 			continue
@@ -130,16 +130,16 @@ func (s *Server) bind(ctx context.Context, address string) error {
 
 // serve returns once d answers queries.
 func (s *Server) serve(d *dns.Server) error {
-	begun := make(chan error, 2)
-	d.NotifyStartedFunc = func() { begun <- nil }
+	started := make(chan error, 2)
+	d.NotifyStartedFunc = func() { started <- nil }
 	s.wait.Go(func() {
 		err := d.ActivateAndServe()
-		begun <- err
+		started <- err
 		if err != nil && s.ctx.Err() == nil {
 			s.config.Logger.Error("DNS server stopped", "error", err)
 		}
 	})
-	return <-begun
+	return <-started
 }
 
 // Apply replaces the settings. An invalid setting returns an error and changes nothing.
@@ -149,7 +149,7 @@ func (s *Server) Apply(settings Settings) error {
 		return err
 	}
 	for _, at := range r.recursors {
-		if own, err := s.isOwn(at); err != nil {
+		if own, err := s.listensOn(at); err != nil {
 			return err
 		} else if own {
 			return fmt.Errorf("recursors: %v is this server itself", at)
@@ -159,8 +159,8 @@ func (s *Server) Apply(settings Settings) error {
 	return nil
 }
 
-// isOwn reports if this server listens at an address.
-func (s *Server) isOwn(at netip.AddrPort) (bool, error) {
+// listensOn reports whether this server listens at an address.
+func (s *Server) listensOn(at netip.AddrPort) (bool, error) {
 	for _, b := range s.sockets {
 		if own, err := s.reaches(at, addrPort(b.tcp.Addr())); own || err != nil {
 			return own, err
@@ -169,7 +169,7 @@ func (s *Server) isOwn(at netip.AddrPort) (bool, error) {
 	return false, nil
 }
 
-// reaches reports if packets to an address arrive at a bound socket.
+// reaches reports whether packets to an address arrive at a bound socket.
 func (s *Server) reaches(at, bound netip.AddrPort) (bool, error) {
 	if at.Port() != bound.Port() {
 		return false, nil

@@ -67,7 +67,7 @@ func TestOPTRecord(t *testing.T) {
 			for _, do := range []bool{false, true} {
 				m, _ := w.exchange(query(name, miekg.TypeA).SetEdns0(1232, do), false)
 				if o := m.IsEdns0(); o == nil || o.UDPSize() != 4096 || o.Do() != do || o.Version() != 0 {
-					t.Errorf("%s: %v", name, m)
+					t.Errorf("%s: response = %v, want OPT version 0 with size 4096 and DO %t", name, m, do)
 				}
 			}
 			if m := w.ask(name, miekg.TypeA); m.IsEdns0() != nil {
@@ -121,7 +121,8 @@ func TestPreparedQueryGetsClientAddress(t *testing.T) {
 			}
 			if o := m.IsEdns0(); len(o.Option) != 1 || o.Option[0].(*miekg.EDNS0_SUBNET).SourceScope != c.scope ||
 				o.Option[0].(*miekg.EDNS0_SUBNET).SourceNetmask != c.subnet.SourceNetmask {
-				t.Errorf("%s: %v", c.name, o)
+				t.Errorf("%s: OPT = %v, want one subnet option with scope %d and netmask %d",
+					c.name, o, c.scope, c.subnet.SourceNetmask)
 			}
 		}
 		if o := asked[0]; !o.AllowStale || o.MaxStaleDuration != time.Minute {
@@ -144,19 +145,19 @@ func TestSeveralQueriesOnStream(t *testing.T) {
 				t.Fatal(err)
 			}
 			if m, err := conn.ReadMsg(); err != nil || m.Id != q.Id || len(m.Answer) != 2 {
-				t.Errorf("%v %v", m, err)
+				t.Errorf("ReadMsg() = %v, %v; want ID %d and 2 answers", m, err, q.Id)
 			}
 			time.Sleep(5 * time.Second)
 		}
-		begun := time.Now()
-		if _, err := c.Read(make([]byte, 1)); err != io.EOF || time.Since(begun) > 10*time.Second {
-			t.Errorf("a silent stream: %v after %v", err, time.Since(begun))
+		started := time.Now()
+		if _, err := c.Read(make([]byte, 1)); err != io.EOF || time.Since(started) > 10*time.Second {
+			t.Errorf("a silent stream: %v after %v", err, time.Since(started))
 		}
 	})
 }
 
-// stuff sends queries without reading answers until the server cannot send any more.
-func (w *world) stuff() net.Conn {
+// flood sends queries without reading answers until the server cannot send any more.
+func (w *world) flood() net.Conn {
 	c, err := w.client.Dial(w.Context(), "tcp", serverAddr.String())
 	if err != nil {
 		w.Fatal(err)
@@ -174,7 +175,7 @@ func (w *world) stuff() net.Conn {
 
 func TestClientWithoutReadsIsDisconnected(t *testing.T) {
 	inWorld(t, mass(3000), nil, func(w *world) {
-		defer w.stuff().Close()
+		defer w.flood().Close()
 		if n := w.home.Stack().Streams(); n != 1 {
 			t.Fatalf("%d streams", n)
 		}
@@ -215,7 +216,7 @@ func TestCloseDoesNotWaitForClients(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer p.Close()
-		defer w.stuff().Close()
+		defer w.flood().Close()
 		catalog.hang = true
 		for _, name := range []string{"web.service.consul", "example.com"} {
 			conn := miekg.Conn{Conn: p}
@@ -228,9 +229,9 @@ func TestCloseDoesNotWaitForClients(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.lab.Rest()
-		begun := time.Now()
-		if err := w.server.Close(); err != nil || time.Since(begun) != 0 {
-			t.Errorf("closed after %v: %v", time.Since(begun), err)
+		started := time.Now()
+		if err := w.server.Close(); err != nil || time.Since(started) != 0 {
+			t.Errorf("closed after %v: %v", time.Since(started), err)
 		}
 		if _, err := w.client.Dial(w.Context(), "tcp", serverAddr.String()); err == nil {
 			t.Error("a closed server accepts streams")
@@ -267,7 +268,7 @@ func TestFailedStartReleasesAllSockets(t *testing.T) {
 			c := config()
 			set(&c)
 			if _, err := dns.Start(t.Context(), c); err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("%s: %v", want, err)
+				t.Errorf("Start() = %v, want an error containing %q", err, want)
 			}
 		}
 		c := config()

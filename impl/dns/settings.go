@@ -121,7 +121,7 @@ func compile(s Settings) (*rules, error) {
 	case s.RecursorStrategy != Sequential && s.RecursorStrategy != Random:
 		return nil, fmt.Errorf("recursor_strategy: %q is neither %q nor %q", s.RecursorStrategy, Sequential, Random)
 	case len(r.recursors) > 0 && s.RecursorTimeout <= 0:
-		return nil, fmt.Errorf("recursor_timeout: %v is no time at all", s.RecursorTimeout)
+		return nil, fmt.Errorf("recursor_timeout: %v is not positive", s.RecursorTimeout)
 	}
 	return r, nil
 }

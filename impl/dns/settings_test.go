@@ -83,7 +83,7 @@ func TestSettings(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, manyInstances(5), func(d *dns.Config) { c.set(&d.Settings) }, func(w *world) {
 				if m := w.ask(c.ask, c.qtype); !c.check(m) {
-					t.Error(m)
+					t.Errorf("query for %s: response = %v, want it to reflect the setting", c.ask, m)
 				}
 			})
 		})
@@ -166,7 +166,7 @@ func TestSeveralTags(t *testing.T) {
 				continue
 			}
 			if len(m.Answer) != 1 || m.Answer[0].(*miekg.A).A.String() != want {
-				t.Errorf("%s: %v", name, m)
+				t.Errorf("%s: response = %v, want only %s", name, m, want)
 			}
 		}
 	})
@@ -211,7 +211,7 @@ func TestInvalidSettings(t *testing.T) {
 			s := dns.DefaultSettings()
 			set(&s)
 			if err := w.server.Apply(s); err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("%s: %v", want, err)
+				t.Errorf("Apply() = %v, want an error containing %q", err, want)
 			}
 		}
 		s := dns.DefaultSettings()
@@ -250,11 +250,11 @@ func TestStaleReads(t *testing.T) {
 		for _, name := range []string{"web.service.consul", "n1.node.consul", "1.0.0.10.in-addr.arpa", "best.query.consul"} {
 			catalog := sampleCatalog()
 			catalog.behind = c.behind
-			figures := metrics.New()
+			reg := metrics.New()
 			set := func(d *dns.Config) {
 				d.Settings.AllowStale = c.stale
 				d.Settings.MaxStale = c.maxStale
-				d.Metrics = figures
+				d.Metrics = reg
 				d.Execute = func(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (dns.Executed, error) {
 					found, err := execute(ctx, name, client, o)
 					if err == nil {
@@ -265,7 +265,7 @@ func TestStaleReads(t *testing.T) {
 			}
 			inWorld(t, catalog, set, func(w *world) {
 				if m := w.ask(name, miekg.TypeANY); len(m.Answer) == 0 {
-					t.Errorf("%s: %v", c.name, m)
+					t.Errorf("%s: response = %v, want an answer", c.name, m)
 				}
 				var got []bool
 				for _, o := range catalog.asked {
@@ -276,9 +276,10 @@ func TestStaleReads(t *testing.T) {
 				}
 				var shown strings.Builder
 				late := c.stale && c.behind > 5*time.Second
-				if err := figures.WriteText(&shown); err != nil ||
+				if err := reg.WriteText(&shown); err != nil ||
 					strings.Contains(shown.String(), "consul_dns_stale_queries 1\n") != late {
-					t.Errorf("%s, %s: %s, %v", c.name, name, shown.String(), err)
+					t.Errorf("%s, %s: metrics = %s, %v; want a stale query counted: %t",
+						c.name, name, shown.String(), err, late)
 				}
 			})
 		}
@@ -302,7 +303,8 @@ func TestRcodesOfErrors(t *testing.T) {
 				m := w.ask(name, miekg.TypeANY)
 				if negative := c.want == miekg.RcodeNameError; m.Rcode != c.want || m.Authoritative != negative ||
 					(len(m.Ns) == 1) != negative {
-					t.Errorf("%v, %s: %v", c.kind, name, m)
+					t.Errorf("%v, %s: response = %v, want rcode %d, authoritative with SOA: %t",
+						c.kind, name, m, c.want, negative)
 				}
 			}
 		})
@@ -314,7 +316,7 @@ func TestReverseLookupWithFailedCatalog(t *testing.T) {
 	catalog.err = fault.New(fault.NoLeader, fault.TextNoLeader)
 	inWorld(t, catalog, nil, func(w *world) {
 		if m := w.ask("1.0.0.10.in-addr.arpa", miekg.TypePTR); m.Rcode != miekg.RcodeServerFailure {
-			t.Error(m)
+			t.Errorf("PTR 10.0.0.1: response = %v, want SERVFAIL", m)
 		}
 	})
 }
@@ -334,7 +336,7 @@ func TestInvalidHostNamesInCatalog(t *testing.T) {
 		inWorld(t, catalog, nil, func(w *world) {
 			m, _ := w.exchange(query("web.service.consul", miekg.TypeSRV), true)
 			if len(m.Answer) == 0 {
-				t.Errorf("%q: %v", odd, m)
+				t.Errorf("SRV query with %q in the catalog: response = %v, want an answer", odd, m)
 			}
 			for _, name := range []string{"lost.node.consul", "consul", "1.0.0.10.in-addr.arpa", "9.0.0.10.in-addr.arpa"} {
 				w.ask(name, miekg.TypeANY)
@@ -347,7 +349,7 @@ func TestInnermostDomainWins(t *testing.T) {
 	inWorld(t, sampleCatalog(), func(c *dns.Config) { c.AltDomain = "inner.consul" }, func(w *world) {
 		if m := w.ask("db.service.inner.consul", miekg.TypeSRV); len(m.Answer) != 1 ||
 			m.Answer[0].(*miekg.SRV).Target != "n1.node.dc1.inner.consul." {
-			t.Error(m)
+			t.Errorf("SRV query: response = %v, want the target n1.node.dc1.inner.consul", m)
 		}
 	})
 }
@@ -356,10 +358,10 @@ func TestLookupTimeout(t *testing.T) {
 	catalog := sampleCatalog()
 	catalog.hang = true
 	inWorld(t, catalog, nil, func(w *world) {
-		begun := time.Now()
+		started := time.Now()
 		if m := w.ask("web.service.consul", miekg.TypeA); m.Rcode != miekg.RcodeServerFailure ||
-			time.Since(begun) > 5*time.Second {
-			t.Errorf("after %v: %v", time.Since(begun), m)
+			time.Since(started) > 5*time.Second {
+			t.Errorf("after %v: %v", time.Since(started), m)
 		}
 	})
 }

@@ -205,14 +205,14 @@ func (w *world) exchange(m *miekg.Msg, tcp bool) (*miekg.Msg, int) {
 // send sends bytes and returns the answer, nil if none arrives.
 func (w *world) send(packed []byte, tcp bool) []byte {
 	w.Helper()
-	const patience = 30 * time.Second
+	const timeout = 30 * time.Second
 	if tcp {
 		c, err := w.client.Dial(w.Context(), "tcp", serverAddr.String())
 		if err != nil {
 			w.Fatal(err)
 		}
 		defer c.Close()
-		_ = c.SetDeadline(time.Now().Add(patience))
+		_ = c.SetDeadline(time.Now().Add(timeout))
 		if _, err := c.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(packed))), packed...)); err != nil {
 			w.Fatal(err)
 		}
@@ -234,7 +234,7 @@ func (w *world) send(packed []byte, tcp bool) []byte {
 	if _, err := c.WriteTo(packed, net.UDPAddrFromAddrPort(serverAddr)); err != nil {
 		w.Fatal(err)
 	}
-	_ = c.SetReadDeadline(time.Now().Add(patience))
+	_ = c.SetReadDeadline(time.Now().Add(timeout))
 	b := make([]byte, 1<<16)
 	n, _, err := c.ReadFrom(b)
 	if errors.Is(err, os.ErrDeadlineExceeded) {

@@ -75,14 +75,14 @@ type Config struct {
 
 // Events fires events and keeps received ones.
 type Events struct {
-	config Config
-	list   list
-	acted  list // internal events; in their own list, so that they do not push out others
+	config   Config
+	list     list
+	internal list // internal events; in their own list, so that they do not push out others
 }
 
 // New returns an empty Events.
 func New(c Config) *Events {
-	return &Events{config: c, list: list{changed: make(chan struct{})}, acted: list{changed: make(chan struct{})}}
+	return &Events{config: c, list: list{changed: make(chan struct{})}, internal: list{changed: make(chan struct{})}}
 }
 
 // EventFire sends an event to all agents of a datacenter and returns it with its ID. The error is
@@ -192,9 +192,9 @@ func (e *Events) receive(raw api.RawEvent) {
 	act := e.config.Internal[ev.Name]
 	to := &e.list
 	if act != nil {
-		to = &e.acted
+		to = &e.internal
 	}
-	if !e.meant(ev) || !to.add(ev) {
+	if !e.matchesFilters(ev) || !to.add(ev) {
 		return
 	}
 	e.config.Logger.Debug("new event", "event_name", ev.Name, "event_id", ev.ID)
@@ -203,8 +203,8 @@ func (e *Events) receive(raw api.RawEvent) {
 	}
 }
 
-// meant reports if this agent matches an event's filters.
-func (e *Events) meant(ev api.UserEvent) bool {
+// matchesFilters reports whether this agent matches an event's filters.
+func (e *Events) matchesFilters(ev api.UserEvent) bool {
 	if !matches(ev.NodeFilter, e.config.Node) {
 		return false
 	}
@@ -222,7 +222,7 @@ func (e *Events) meant(ev api.UserEvent) bool {
 	})
 }
 
-// matches reports if a valid regular expression matches a text; an empty one matches every text.
+// matches reports whether a valid regular expression matches a text; an empty one matches every text.
 func matches(expression, text string) bool {
 	return expression == "" || regexp.MustCompile(expression).MatchString(text)
 }

@@ -238,16 +238,16 @@ func TestListEqualsModel(t *testing.T) {
 func TestInternalEventsDoNotReplaceUserEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p pool
-		acted := 0
-		e := p.join(t, event.Config{Internal: map[string]func(api.UserEvent){"_rexec": func(api.UserEvent) { acted++ }}})
+		internal := 0
+		e := p.join(t, event.Config{Internal: map[string]func(api.UserEvent){"_rexec": func(api.UserEvent) { internal++ }}})
 		fire(t, e, api.UserEvent{Name: "a"})
 		for range 300 {
 			fire(t, e, api.UserEvent{Name: "_rexec"})
 			p.queues[0] <- p.wire[len(p.wire)-1]
 		}
 		synctest.Wait()
-		if got, _ := list(t, e, api.EventListRequest{}); !slices.Equal(got, []string{"a"}) || acted != 300 {
-			t.Errorf("%q are listed, it acted %d times", got, acted)
+		if got, _ := list(t, e, api.EventListRequest{}); !slices.Equal(got, []string{"a"}) || internal != 300 {
+			t.Errorf("%q are listed, it acted %d times", got, internal)
 		}
 	})
 }
@@ -272,7 +272,7 @@ func TestIndexEqualsConsulClient(t *testing.T) {
 		for _, name := range []string{"a", "b", "a"} {
 			last := fire(t, e, api.UserEvent{Name: name})
 			if _, index := list(t, e, api.EventListRequest{Name: name}); index != client.Event().IDToIndex(last.ID) {
-				t.Errorf("%s: %d", name, index)
+				t.Errorf("list(%q): index = %d, want %d", name, index, client.Event().IDToIndex(last.ID))
 			}
 		}
 	})
@@ -281,19 +281,19 @@ func TestIndexEqualsConsulClient(t *testing.T) {
 func TestEventListFilters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p pool
-		acted := 0
+		internal := 0
 		e := p.join(t, event.Config{Node: "n1", Services: func() []api.AgentService {
 			return []api.AgentService{{Service: "web", Tags: []string{"v1"}}}
 		},
-			Internal: map[string]func(api.UserEvent){"_rexec": func(api.UserEvent) { acted++ }}})
+			Internal: map[string]func(api.UserEvent){"_rexec": func(api.UserEvent) { internal++ }}})
 		fire(t, e, api.UserEvent{Name: "a"})
 		fire(t, e, api.UserEvent{Name: "b", NodeFilter: "n[0-9]"})
 		fire(t, e, api.UserEvent{Name: "_rexec"})
 		fire(t, e, api.UserEvent{Name: "c", ServiceFilter: "web", TagFilter: "v1"})
 		p.queues[0] <- p.wire[2] // repeated
 		synctest.Wait()
-		if acted != 1 {
-			t.Errorf("an event of the agent's own was acted on %d times", acted)
+		if internal != 1 {
+			t.Errorf("an event of the agent's own was acted on %d times", internal)
 		}
 		for want, r := range map[string]api.EventListRequest{
 			"a b c": {}, "a": {Name: "a"}, "": {Name: "_rexec"}, "b": {Node: "^n"}, "c": {Service: "web"}, "b c": {Since: 1},
@@ -313,13 +313,13 @@ func TestBlockingQuery(t *testing.T) {
 		var p pool
 		e := p.join(t, event.Config{})
 		wait := func(ctx context.Context, name string, index uint64) (string, time.Duration) {
-			began := time.Now()
+			start := time.Now()
 			a, err := e.EventList(ctx, api.EventListRequest{Name: name,
 				QueryOptions: api.QueryOptions{MinQueryIndex: index, MaxQueryTime: time.Minute}})
 			if err != nil {
 				t.Error(err)
 			}
-			return fmt.Sprint(len(a.Items)), time.Since(began)
+			return fmt.Sprint(len(a.Items)), time.Since(start)
 		}
 		first := fire(t, e, api.UserEvent{Name: "a"})
 		time.AfterFunc(5*time.Second, func() { fire(t, e, api.UserEvent{Name: "b"}) })

@@ -16,8 +16,8 @@ import (
 	"tribune/impl/internal/authz"
 )
 
-// kept is the number of listed events, as in Consul.
-const kept = 256
+// maxEvents is the number of listed events, as in Consul.
+const maxEvents = 256
 
 // list holds the last events, in the order of arrival.
 type list struct {
@@ -33,7 +33,7 @@ func (l *list) add(ev api.UserEvent) bool {
 	if slices.ContainsFunc(l.events, func(old api.UserEvent) bool { return old.ID == ev.ID }) {
 		return false
 	}
-	if len(l.events) == kept {
+	if len(l.events) == maxEvents {
 		l.events = slices.Delete(l.events, 0, 1)
 	}
 	l.events = append(l.events, ev)
@@ -42,8 +42,8 @@ func (l *list) add(ev api.UserEvent) bool {
 	return true
 }
 
-// look returns the events for which keep is true, and a channel that closes at the next event.
-func (l *list) look(keep func(api.UserEvent) bool) ([]api.UserEvent, <-chan struct{}) {
+// snapshot returns the events for which keep is true, and a channel that closes at the next event.
+func (l *list) snapshot(keep func(api.UserEvent) bool) ([]api.UserEvent, <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	found := []api.UserEvent{}
@@ -89,7 +89,7 @@ func (e *Events) ListVisible(ctx context.Context, rights *acl.Authorizer,
 		ctx = limited
 	}
 	for {
-		found, changed := e.list.look(keep)
+		found, changed := e.list.snapshot(keep)
 		found = authz.Filter(rights, &a.QueryMeta, found, visible)
 		a.Items, a.Index = found, 1
 		if len(found) > 0 {

@@ -21,7 +21,7 @@ const (
 	Denied      Kind = 5
 	TooLarge    Kind = 6
 	Unavailable Kind = 7  // the server could not be reached; nothing was done
-	Unknown     Kind = 8  // no answer: the request may or may not have taken effect
+	Unknown     Kind = 8  // no response: the request may or may not have taken effect
 	Busy        Kind = 9  // over a limit; nothing was done
 	Later       Kind = 10 // the same, and no other server could help
 )
@@ -70,7 +70,7 @@ var names = [...]string{
 	"unknown outcome", "busy", "later",
 }
 
-// Valid reports if a number from the wire is a kind.
+// Valid reports whether a number from the wire is a kind.
 func (k Kind) Valid() bool { return int(k) < len(names) }
 
 // String returns the kind's name for display.

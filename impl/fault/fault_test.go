@@ -18,12 +18,12 @@ func TestOf(t *testing.T) {
 		text string
 	}{
 		{"no error", nil, fault.Internal, ""},
-		{"a stranger", io.EOF, fault.Internal, "EOF"},
+		{"a foreign error", io.EOF, fault.Internal, "EOF"},
 		{"a fault", inner, fault.NotLeader, "server 2 does not lead"},
 		{"wrapped by fmt", fmt.Errorf("reading: %w", inner), fault.NotLeader, "reading: server 2 does not lead"},
 		{"a fault over a fault", fault.Wrap(fault.Unknown, inner), fault.Unknown, "server 2 does not lead"},
 		{"joined", errors.Join(io.EOF, inner), fault.NotLeader, "EOF\nserver 2 does not lead"},
-		{"a stranger given a kind", fault.Wrap(fault.Denied, io.EOF), fault.Denied, "EOF"},
+		{"a foreign error given a kind", fault.Wrap(fault.Denied, io.EOF), fault.Denied, "EOF"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := fault.Of(c.err); got != c.want {

@@ -49,7 +49,7 @@ func TestInvalidExpressionWithoutItems(t *testing.T) {
 	} {
 		if _, err := filter.By[crate](expression); fault.Of(err) != fault.Internal ||
 			!strings.HasPrefix(err.Error(), "Failed to create boolean expression evaluator: ") {
-			t.Errorf("%s: %v", expression, err)
+			t.Errorf("By(%q) = %v, want an internal error about the evaluator", expression, err)
 		}
 	}
 	_, err := filter.By[crate](`Items.Color == "red"`)
@@ -191,7 +191,7 @@ func FuzzExpression(f *testing.F) {
 			_, err = keep([]crate{{Name: "a", Items: []item{{Name: "x", Tags: []string{"y"}}}}})
 		}
 		if err != nil && fault.Of(err) != fault.Internal {
-			t.Errorf("%q: %v", expression, err)
+			t.Errorf("expression %q: error = %v, want none or fault.Internal", expression, err)
 		}
 	})
 }

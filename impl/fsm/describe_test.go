@@ -43,11 +43,11 @@ func TestDescribe(t *testing.T) {
 		}
 	}
 	if got := fsm.Describe(nil); got != "empty" {
-		t.Error(got)
+		t.Errorf("Describe(nil) = %q, want empty", got)
 	}
 	if got := fsm.Describe([]byte{byte(fsm.KVSType), 0xc1, 0xff}); !strings.HasPrefix(got,
 		"kv, which cannot be decoded: ") {
-		t.Error(got)
+		t.Errorf("Describe(corrupt command) = %q, want a decoding error", got)
 	}
 }
 

@@ -61,7 +61,7 @@ type ReapRequest struct {
 	UpTo uint64
 }
 
-// rule applies one command in a transaction and returns the answer.
+// rule applies one command in a transaction and returns the result.
 type rule func(f *FSM, tx *store.Txn, index uint64, body []byte) any
 
 // FSM is the replicated state machine. It implements raft.BatchingFSM.
@@ -166,7 +166,7 @@ func (f *FSM) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 // ApplyBatch applies committed entries in one store transaction for each second in which they were
 // appended. Transactions and restores have their own, since they can fail half-way.
 func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
-	answers := make([]any, len(logs))
+	responses := make([]any, len(logs))
 	tx := f.store.Write()
 	for i, l := range logs {
 		if i > 0 && l.AppendedAt.Unix() != f.stamp.Unix() { // a replayed batch can span hours
@@ -177,7 +177,7 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		var rights *acl.Authorizer
 		if l.Type == raft.LogCommand && len(l.Data) > 0 && Type(l.Data[0]) == GuardedType {
 			l = new(*l) // the entry belongs to raft
-			if l.Data, rights, answers[i] = f.unguard(tx, l.Data[1:]); l.Data == nil {
+			if l.Data, rights, responses[i] = f.unguard(tx, l.Data[1:]); l.Data == nil {
 				continue
 			}
 		}
@@ -185,21 +185,21 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		case l.Type != raft.LogCommand:
 		case len(l.Data) > 0 && Type(l.Data[0])&^IgnoreUnknown == TxnType:
 			f.commit(tx)
-			answers[i] = f.applyTxn(f.StateIndex(l.Index), l.Data[1:])
+			responses[i] = f.applyTxn(f.StateIndex(l.Index), l.Data[1:])
 			tx = f.store.Write()
 		case len(l.Data) > 0 && Type(l.Data[0]) == RestoreType:
 			f.commit(tx)
-			answers[i] = f.applyRestore(l.Index, l.Data[1:])
+			responses[i] = f.applyRestore(l.Index, l.Data[1:])
 			tx = f.store.Write()
 		default:
-			answers[i] = f.apply(tx, l)
+			responses[i] = f.apply(tx, l)
 		}
 		if rights != nil {
-			answers[i] = filterResponse(rights, answers[i])
+			responses[i] = filterResponse(rights, responses[i])
 		}
 	}
 	f.commit(tx)
-	return answers
+	return responses
 }
 
 // commit reports lost locks and then makes the changes visible, so that a client that sees a free

@@ -131,8 +131,8 @@ func TestBatchSizeDoesNotMatter(t *testing.T) {
 		}
 		for rest := logs; len(rest) > 0; {
 			n := rapid.IntRange(1, len(rest)).Draw(t, "batch")
-			if answers := many.ApplyBatch(rest[:n]); len(answers) != n {
-				t.Fatalf("%d commands, %d answers", n, len(answers))
+			if responses := many.ApplyBatch(rest[:n]); len(responses) != n {
+				t.Fatalf("%d commands, %d answers", n, len(responses))
 			}
 			rest = rest[n:]
 		}
@@ -148,14 +148,14 @@ func TestRefusedCommandChangesNothing(t *testing.T) {
 		f := newFSM(t)
 		before := digest(t, f)
 		for _, l := range drawLogs(t, f) {
-			answer := f.Apply(l)
+			response := f.Apply(l)
 			after := digest(t, f)
-			_, refused := answer.(error)
-			if txn, ok := answer.(api.TxnResponse); ok {
+			_, refused := response.(error)
+			if txn, ok := response.(api.TxnResponse); ok {
 				refused = len(txn.Errors) > 0
 			}
 			if refused && before != after {
-				t.Fatalf("%+v, and the state is another one", answer)
+				t.Fatalf("%+v, and the state is another one", response)
 			}
 			before = after
 		}
@@ -231,11 +231,11 @@ func TestCriticalTimeKeepsItsWireName(t *testing.T) {
 	note := api.CriticalTimeNote{Node: "n", CriticalTime: api.CriticalTime{Since: 7}}
 	command, err := f.Encode(fsm.CriticalTimeType, api.CriticalTimeRequest{Notes: []api.CriticalTimeNote{note}})
 	if err != nil || !bytes.Contains(command, []byte("\xa5Spell")) {
-		t.Errorf("%q, %v", command, err)
+		t.Errorf("Encode() = %q, %v; want a field named Spell", command, err)
 	}
 	check, err := f.Encode(fsm.RegisterType, api.HealthCheck{CriticalTime: api.CriticalTime{Since: 7}})
 	if err != nil || !bytes.Contains(check, []byte("\xa5Spell")) {
-		t.Errorf("%q, %v", check, err)
+		t.Errorf("Encode() = %q, %v; want a field named Spell", check, err)
 	}
 }
 
@@ -290,18 +290,18 @@ func TestQueryEndsWithSession(t *testing.T) {
 	if err, _ := do(fsm.QueryType, create).(error); err == nil || err.Error() != `raft apply failed: invalid session "s"` {
 		t.Errorf("a query of a session that is not there: %v", err)
 	}
-	for _, answer := range []any{
+	for _, response := range []any{
 		do(fsm.RegisterType, check(api.HealthPassing)),
 		do(fsm.SessionType, api.SessionApplyRequest{Op: api.SessionCreate, Session: api.Session{ID: "s", Node: "n",
 			NodeChecks: []string{"c"}}}),
 		do(fsm.QueryType, create),
 	} {
-		if answer != nil {
-			t.Fatal(answer)
+		if response != nil {
+			t.Fatalf("applying a command: result = %v, want nil", response)
 		}
 	}
 	if q, err := query.Resolve(f.Store().Read(), "q"); q == nil || err != nil {
-		t.Fatalf("%v, %v", q, err)
+		t.Fatalf("Resolve(q) = %v, %v; want the query", q, err)
 	}
 	do(fsm.RegisterType, check(api.HealthCritical))
 	if q, err := query.Resolve(f.Store().Read(), "q"); q != nil || err != nil {
@@ -338,8 +338,8 @@ func TestNewLockEndsLockDelay(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if answer, refused := f.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: b}).(error); refused {
-			t.Fatal(answer)
+		if response, refused := f.Apply(&raft.Log{Index: index, Type: raft.LogCommand, Data: b}).(error); refused {
+			t.Fatalf("Apply() = %v, want no error", response)
 		}
 	}
 	apply(fsm.RegisterType, api.RegisterRequest{Node: "n", Address: "a"})
@@ -355,6 +355,6 @@ func TestNewLockEndsLockDelay(t *testing.T) {
 	apply(fsm.TxnType, api.TxnRequest{AsOf: index,
 		Ops: []api.TxnOp{{KV: &api.TxnKVOp{Verb: api.TxnLock, Key: "k", Session: "s3"}}}})
 	if got := strings.Join(told, ", "); got != "k 0s, k 1s, k 0s, k 1s, k 0s" {
-		t.Error(got)
+		t.Errorf("reported lock delays = %q, want 0s, 1s, 0s, 1s, 0s for k", got)
 	}
 }

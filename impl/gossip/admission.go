@@ -75,7 +75,7 @@ func (a *admission) remember() {
 	}
 }
 
-// known reports if a member with the same tags was admitted.
+// known reports whether a member with the same tags was admitted.
 func (a *admission) known(n *memberlist.Node) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -4,7 +4,7 @@
 // A Pool reports that its members changed, but not how: its user reads Members and acts on the
 // current state. So no event can be missed.
 //
-// The pool reconnects by itself after an outage of all agents, and after a start in separate
+// The pool reconnects automatically after an outage of all agents, and after a start in separate
 // groups: rejoin.go.
 package gossip
 
@@ -127,11 +127,11 @@ type Pool struct {
 	count       map[serf.EventType]metrics.Counter // events by type
 	changed     chan struct{}                      // for the pool's user
 	servers     chan struct{}                      // for the pool's user
-	look        chan struct{}                      // for maintain
+	wake        chan struct{}                      // for maintain
 	stop        context.CancelFunc
-	tending     sync.WaitGroup
+	maintainer  sync.WaitGroup
 	wait        sync.WaitGroup
-	ending      sync.Mutex // serializes Leave and Close
+	shutdownMu  sync.Mutex // serializes Leave and Close
 }
 
 // Start opens the gossip port and starts to answer. The pool has one member until Join, or until
@@ -153,7 +153,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		reconnect: cmp.Or(c.Reconnect, DefaultReconnect), self: c.Advertise.String(),
 		log: c.Logger, peers: peers{file: c.PeersFile},
 		events: make(chan serf.Event, eventBuffer), fired: c.Events, count: counters(c),
-		changed: make(chan struct{}, 1), servers: make(chan struct{}, 1), look: make(chan struct{}, 1),
+		changed: make(chan struct{}, 1), servers: make(chan struct{}, 1), wake: make(chan struct{}, 1),
 	}
 	p.admission = &admission{codec: p.codec, self: c.Name, admit: c.Admit, moves: newMoves(c.Tags[tagID], p.self)}
 	if c.WAN {
@@ -173,9 +173,9 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	p.wait.Go(p.watch)
 	p.wait.Go(p.serveKeys)
 	ctx, p.stop = context.WithCancel(context.Background())
-	p.tending.Go(func() { p.maintain(ctx, lost) })
-	p.tending.Go(func() { p.announceMove(ctx, c.Tags[tagRole] == roleServer) })
-	p.tending.Go(func() { p.watchReach(ctx, settings.MemberlistConfig.ProbeInterval) })
+	p.maintainer.Go(func() { p.maintain(ctx, lost) })
+	p.maintainer.Go(func() { p.announceMove(ctx, c.Tags[tagRole] == roleServer) })
+	p.maintainer.Go(func() { p.watchReach(ctx, settings.MemberlistConfig.ProbeInterval) })
 	return p, nil
 }
 
@@ -288,7 +288,7 @@ func (p *Pool) watch() {
 // report tells the pool's user, and maintain, that members have changed.
 func (p *Pool) report() {
 	signal(p.changed)
-	signal(p.look)
+	signal(p.wake)
 }
 
 // signal wakes the reader of a channel, or makes it look again if it is busy.
@@ -395,7 +395,7 @@ func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
 	n := 0
 	for _, a := range targets {
 		if n > 0 && p.Size() > crowd && p.sees(a) {
-			n++ // an answer lists all members, which is long in a large pool: do not ask for it again
+			n++ // a response lists all members, which is long in a large pool: do not ask for it again
 			continue
 		}
 		if _, err := p.serf.Join([]string{a}, true); err != nil {
@@ -410,7 +410,7 @@ func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
 	return 0, fmt.Errorf("joining %s: %w", strings.Join(addresses, ", "), oneLine(failures))
 }
 
-// sees reports if the agent with a gossip address is a live member.
+// sees reports whether the agent with a gossip address is a live member.
 func (p *Pool) sees(a string) bool {
 	return slices.ContainsFunc(p.serf.Members(), func(m serf.Member) bool {
 		return m.Status == serf.StatusAlive && address(m) == a
@@ -454,18 +454,18 @@ func (p *Pool) resolve(ctx context.Context, address string) ([]string, error) {
 }
 
 // Leave announces that this agent leaves for good, waits until the message has spread, and forgets
-// the members: an agent that left does not rejoin by itself. Close must follow.
+// the members: an agent that left does not rejoin automatically. Close must follow.
 func (p *Pool) Leave() error {
-	p.ending.Lock()
-	defer p.ending.Unlock()
+	p.shutdownMu.Lock()
+	defer p.shutdownMu.Unlock()
 	p.stop()
-	p.tending.Wait()
+	p.maintainer.Wait()
 	err := p.serf.Leave()
 	return errors.Join(err, p.peers.forget())
 }
 
 // Remove moves a failed member to "left"; with prune it removes the member. A live member refutes
-// that and stays, even with prune: serf would never list it again while it lives, since it only
+// that and stays, even with prune: serf would never list it again while it is alive, since it only
 // announces members that were dead. An unknown name is an error.
 func (p *Pool) Remove(name string, prune bool) error {
 	status, othersAlive := 0, 0
@@ -493,16 +493,16 @@ func (p *Pool) Remove(name string, prune bool) error {
 // Coordinate returns the agent's network coordinate, estimated from its probes.
 func (p *Pool) Coordinate() *api.Coordinate { return (*api.Coordinate)(p.position.Coordinate()) }
 
-// Stats returns serf's own figures, for display.
+// Stats returns serf's own statistics, for display.
 func (p *Pool) Stats() map[string]string { return withResets(p.serf.Stats(), p.position.Resets()) }
 
 // Close stops without a message to the members, which detect it by their probes.
 func (p *Pool) Close() error {
-	p.ending.Lock()
-	defer p.ending.Unlock()
+	p.shutdownMu.Lock()
+	defer p.shutdownMu.Unlock()
 	p.stop()
 	err := p.serf.Shutdown()
-	p.tending.Wait()
+	p.maintainer.Wait()
 	p.wait.Wait()
 	return err
 }

@@ -261,14 +261,14 @@ func TestRejoinAfterLeave(t *testing.T) {
 }
 
 func TestReconnectTimeout(t *testing.T) {
-	for _, patience := range []time.Duration{0, 8 * time.Hour} {
+	for _, timeout := range []time.Duration{0, 8 * time.Hour} {
 		inWorld(t, func(w *world) {
-			w.startWith(1, gossip.Settings{Reconnect: patience})
+			w.startWith(1, gossip.Settings{Reconnect: timeout})
 			w.start(2)
 			w.join(2, 1)
 			time.Sleep(5 * time.Second)
 			w.close(2)
-			want := cmp.Or(patience, 72*time.Hour)
+			want := cmp.Or(timeout, 72*time.Hour)
 			time.Sleep(want - time.Minute)
 			w.sees(1, alive(1)+" node02:failed")
 			time.Sleep(2 * time.Minute)

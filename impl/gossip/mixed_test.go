@@ -18,8 +18,8 @@ import (
 // consul imitates the gossip pool of an agent of Consul in its refusal of members: every member
 // must be in its own network segment, which is empty (agent/consul/merge.go).
 type consul struct {
-	pool *serf.Serf
-	said string // the reason of a refusal
+	pool   *serf.Serf
+	reason string // the reason of a refusal
 }
 
 // NotifyMerge implements serf.MergeDelegate.
@@ -27,7 +27,7 @@ func (c *consul) NotifyMerge(members []*serf.Member) error {
 	for _, m := range members {
 		if segment := m.Tags["segment"]; segment != "" {
 			err := fmt.Errorf("Member '%s' part of wrong segment '%s' (expected '')", m.Name, segment)
-			c.said = err.Error()
+			c.reason = err.Error()
 			return err
 		}
 	}
@@ -83,8 +83,8 @@ func TestConsulAndTribuneRefuseEachOther(t *testing.T) {
 					w.Errorf("the error of the one that joins does not name %q: %v", want, err)
 				}
 			}
-			if !strings.Contains(c.said, "10.0.0.1:8301") || !strings.Contains(c.said, "tribune migrate") {
-				w.Errorf("Consul says %q", c.said)
+			if !strings.Contains(c.reason, "10.0.0.1:8301") || !strings.Contains(c.reason, "tribune migrate") {
+				w.Errorf("Consul says %q", c.reason)
 			}
 			time.Sleep(30 * time.Second)
 			w.sees(1, alive(1))

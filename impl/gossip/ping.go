@@ -22,7 +22,7 @@ const pingVersion = 1
 type ping struct {
 	position *position.Client
 	others   *coordinateCache
-	answered *atomic.Int64 // counts the answers
+	answered *atomic.Int64 // counts the responses
 	codec    *pack.Codec
 	log      *slog.Logger
 }
@@ -49,16 +49,16 @@ func (p ping) NotifyPingComplete(other *memberlist.Node, rtt time.Duration, payl
 		p.log.Error("unsupported version of a network coordinate", "member", other.Name, "version", payload[0])
 		return
 	}
-	var told position.Told
-	if err := p.codec.Decode(payload[1:], &told); err != nil {
+	var advertised position.Told
+	if err := p.codec.Decode(payload[1:], &advertised); err != nil {
 		p.log.Error("could not decode a network coordinate", "member", other.Name, "error", err)
 		return
 	}
-	if err := p.position.Update(other.Name, told, rtt); err != nil {
+	if err := p.position.Update(other.Name, advertised, rtt); err != nil {
 		p.log.Debug("network coordinate refused", "member", other.Name, "error", err)
 		return
 	}
-	p.others.put(other.Name, &told)
+	p.others.put(other.Name, &advertised)
 }
 
 // withResets adds a figure that serf reports only for its own coordinates.

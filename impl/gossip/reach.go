@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/serf/serf"
 )
 
-// memberlist probes a member each second and expects the answer within half a second. With a packet
+// memberlist probes a member each second and expects the response within half a second. With a packet
 // loss of 30 %, only half of the probes are answered in time, and the failure detector begins to
 // have false positives (`simctl evaluate detection`).
 const (
@@ -42,7 +42,7 @@ func (p *Pool) watchReach(ctx context.Context, interval time.Duration) {
 	}
 }
 
-// alone reports if there is no other live member to probe.
+// alone reports whether there is no other live member to probe.
 func (p *Pool) alone() bool {
 	alive := 0
 	for _, m := range p.serf.Members() {

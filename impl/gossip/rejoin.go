@@ -54,7 +54,7 @@ func (p *Pool) maintain(ctx context.Context, lost []string) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-p.look:
+		case <-p.wake:
 			if n := p.serf.Memberlist().NumMembers(); n > crowd {
 				p.large.Store(true)
 				p.admission.remember()

@@ -35,16 +35,16 @@ func distance(a, b int) time.Duration {
 	return time.Duration(ms * float64(time.Millisecond))
 }
 
-// far is a socket that delays its datagrams by half of the distance. The last byte of an address is
+// delayedConn is a socket that delays its datagrams by half of the distance. The last byte of an address is
 // the member's number.
-type far struct {
+type delayedConn struct {
 	net.PacketConn
 	from int
 	wait *sync.WaitGroup // for delayed datagrams
 }
 
-// listenFar opens the port of a member, and delays its datagrams by half of the distance.
-func listenFar(t *testing.T, from int, at netip.AddrPort, wait *sync.WaitGroup) memberlist.NodeAwareTransport {
+// listenDelayed opens the port of a member, and delays its datagrams by half of the distance.
+func listenDelayed(t *testing.T, from int, at netip.AddrPort, wait *sync.WaitGroup) memberlist.NodeAwareTransport {
 	t.Helper()
 	streams, err := net.Listen("tcp", at.String())
 	if err != nil {
@@ -54,10 +54,10 @@ func listenFar(t *testing.T, from int, at netip.AddrPort, wait *sync.WaitGroup) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return gossip.NewTransport(streams, far{packets, from, wait}, new(net.Dialer).DialContext, at)
+	return gossip.NewTransport(streams, delayedConn{packets, from, wait}, new(net.Dialer).DialContext, at)
 }
 
-func (c far) WriteTo(b []byte, to net.Addr) (int, error) {
+func (c delayedConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	ip := to.(*net.UDPAddr).IP
 	b = slices.Clone(b)
 	c.wait.Add(1)
@@ -78,7 +78,7 @@ func coordinates(t *testing.T, subnet byte, members int, ours func(i int) bool) 
 	}
 	var all []func() *coordinate.Coordinate
 	for i := 1; i <= members; i++ {
-		transport := listenFar(t, i, at(i), &wait)
+		transport := listenDelayed(t, i, at(i), &wait)
 		if ours(i) {
 			p, err := gossip.Start(t.Context(), gossip.Config{
 				Name: name(i), Bind: at(i).String(), Advertise: at(i), Transport: transport,

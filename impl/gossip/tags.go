@@ -84,8 +84,8 @@ func notConsul(at netip.AddrPort) string {
 
 // foreign returns an error for an agent of Consul.
 func foreign(m *serf.Member) error {
-	segment, said := m.Tags[tagSegment]
-	if !said || strings.HasPrefix(segment, ours) {
+	segment, found := m.Tags[tagSegment]
+	if !found || strings.HasPrefix(segment, ours) {
 		return nil
 	}
 	return fmt.Errorf("member '%s' at %s is an agent of Consul: it cannot be in one cluster with Tribune. "+

@@ -13,10 +13,10 @@ func TestServerOf(t *testing.T) {
 	m := api.Member{Name: "n", Addr: "10.0.0.1", Tags: tags, Status: gossip.StatusAlive}
 	want := gossip.Server{Name: "n", ID: "a", Address: "10.0.0.1:8300", Status: gossip.StatusAlive, Expect: 3, Old: true}
 	if s, ok := gossip.ServerOf(m, "dc1"); !ok || s != want {
-		t.Errorf("%+v, %v", s, ok)
+		t.Errorf("ServerOf() = %+v, %v; want %+v", s, ok, want)
 	}
 	if s, ok := gossip.ServerOf(api.Member{Addr: "fd00::1", Tags: tags}, "dc1"); !ok || s.Address != "[fd00::1]:8300" {
-		t.Errorf("%+v, %v", s, ok)
+		t.Errorf("ServerOf() = %+v, %v; want address [fd00::1]:8300", s, ok)
 	}
 	for key, value := range map[string]string{"role": "node", "dc": "dc2", "id": "", "port": ""} {
 		other := maps.Clone(tags)

@@ -45,11 +45,11 @@ type coordinateCache struct {
 	byName map[string]*api.Coordinate
 }
 
-func (c *coordinateCache) put(name string, told *position.Told) {
+func (c *coordinateCache) put(name string, advertised *position.Told) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.byName != nil {
-		c.byName[name] = (*api.Coordinate)(cmp.Or(told.Fitted, &told.Coordinate))
+		c.byName[name] = (*api.Coordinate)(cmp.Or(advertised.Fitted, &advertised.Coordinate))
 	}
 }
 

@@ -164,7 +164,7 @@ func TestFailedReplaceFileKeepsOldFile(t *testing.T) {
 		}
 		err := host.ReplaceFile(broken{host.Real().FS(), op, syscall.ENOSPC}, name, []byte("new"))
 		if !errors.Is(err, syscall.ENOSPC) || !strings.HasPrefix(err.Error(), "writing "+name+": ") {
-			t.Errorf("%s: %v", op, err)
+			t.Errorf("ReplaceFile() with a failing %s = %v, want ENOSPC with the file name", op, err)
 		}
 		wantContent(t, name, "old")
 		if got := names(t, dir); !slices.Equal(got, []string{"f"}) {
@@ -226,7 +226,7 @@ func TestMakeDir(t *testing.T) {
 		}
 	}
 	if info, err := fsys.Stat(deep); err != nil || !info.IsDir() || info.Mode().Perm() != 0o700 {
-		t.Errorf("%v, %v", info, err)
+		t.Errorf("Stat() = %v, %v; want a directory with mode 0700", info, err)
 	}
 	file := path.Join(dir, "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
@@ -262,7 +262,7 @@ func TestMakeDirInUnreadableParent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := names(t, parent); !slices.Equal(got, []string{"data", "more"}) {
-		t.Errorf("%q", got)
+		t.Errorf("directory entries = %q, want data and more", got)
 	}
 }
 
@@ -389,10 +389,10 @@ func TestExpandTemplate(t *testing.T) {
 	if got, err := n.Expand(
 		`{{ GetAllInterfaces | include "name" "^lo$" | include "type" "IPv4" | limit 1 | attr "address" }}`); err !=
 		nil || got != "127.0.0.1" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("Expand(loopback) = %q, %v; want 127.0.0.1", got, err)
 	}
 	if got, err := n.Expand(`{{ GetInterfaceIP "no-such-interface" }}`); err != nil || got != "" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("Expand(unknown interface) = %q, %v; want an empty string", got, err)
 	}
 	if _, err := n.Expand("{{ GetNothing }}"); err == nil {
 		t.Error("an unknown function is taken")

@@ -146,7 +146,7 @@ func (h aclAPI) authorize(_ http.ResponseWriter, r *http.Request) (any, error) {
 			return nil, err
 		}
 	}
-	return listed(questions), nil
+	return nonNil(questions), nil
 }
 
 // rightsInDatacenter returns the rights of a request's token in the datacenter that it names.

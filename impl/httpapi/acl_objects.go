@@ -22,7 +22,7 @@ func readACLs[Item any](h aclAPI, w http.ResponseWriter, r *http.Request,
 	}
 	resp, err := m.Do(r.Context(), h.backend, req)
 	writeMeta(w, resp.QueryMeta)
-	return listed(resp.Items), err
+	return nonNil(resp.Items), err
 }
 
 // readACL is readACLs for one object. If there is none, it returns missing.

@@ -70,8 +70,8 @@ func (s agentAPI) members(w http.ResponseWriter, r *http.Request) (any, error) {
 	if wan {
 		members = s.wan.Members
 	}
-	all, err := chosen(r, visibleOnly(w, r, members(), memberVisible))
-	return listed(all), err
+	all, err := applyFilter(r, visibleOnly(w, r, members(), memberVisible))
+	return nonNil(all), err
 }
 
 func (s agentAPI) join(w http.ResponseWriter, r *http.Request) (any, error) {

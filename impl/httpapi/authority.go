@@ -40,7 +40,7 @@ func (s authorityAPI) roots(w http.ResponseWriter, r *http.Request) (any, error)
 	a, err := s.Authority.CARoots(r.Context(), o)
 	writeMeta(w, a.QueryMeta)
 	if err != nil || !asPEM {
-		a.Roots = listed(a.Roots)
+		a.Roots = nonNil(a.Roots)
 		return a.CARoots, err
 	}
 	w.Header().Set("Content-Type", "application/pem-certificate-chain")

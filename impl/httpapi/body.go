@@ -120,16 +120,16 @@ func unknownIn(raw json.RawMessage, t reflect.Type) string {
 			if key := unknown(object[key], f.Type); key != "" {
 				return key
 			}
-		case !slices.ContainsFunc(strings.Fields(notKept(t)), is):
+		case !slices.ContainsFunc(strings.Fields(ignoredKeys(t)), is):
 			return key
 		}
 	}
 	return ""
 }
 
-// notKept returns the keys of an object that Consul knows, or its official client sends, and that
+// ignoredKeys returns the keys of an object that Consul knows, or its official client sends, and that
 // are ignored here: of the service mesh, other datacenters, Consul Enterprise and older versions.
-func notKept(object reflect.Type) string {
+func ignoredKeys(object reflect.Type) string {
 	switch object {
 	case reflect.TypeFor[api.RegisterRequest]():
 		return "Locality PeerName Namespace Partition CreateIndex ModifyIndex"

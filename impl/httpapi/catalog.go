@@ -13,7 +13,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Catalog is the catalog of nodes, services and checks. The items of an answer, and its map, belong
+// Catalog is the catalog of nodes, services and checks. The items of a response, and its map, belong
 // to the caller. The data that they refer to (a service, its tags, a list of checks) may be shared
 // with the store or other readers of the cache, so the caller must replace and never change it.
 type Catalog interface {
@@ -126,11 +126,11 @@ func (s catalogAPI) request(r *http.Request, prefix, what string) (request api.C
 // found answers with a list; an empty one is never null.
 func found[Item any](w http.ResponseWriter, a api.List[Item], err error) (any, error) {
 	writeMeta(w, a.QueryMeta)
-	return listed(a.Items), err
+	return nonNil(a.Items), err
 }
 
-// listed returns a list for JSON: never nil, which would be null.
-func listed[Item any](list []Item) []Item {
+// nonNil returns a list for JSON: never nil, which would be null.
+func nonNil[Item any](list []Item) []Item {
 	if list == nil {
 		return []Item{}
 	}
@@ -157,7 +157,7 @@ func (s catalogAPI) catalogServices(w http.ResponseWriter, r *http.Request) (any
 	}
 	writeMeta(w, a.QueryMeta)
 	for name, tags := range a.Services {
-		a.Services[name] = listed(tags)
+		a.Services[name] = nonNil(tags)
 	}
 	if a.Services == nil {
 		a.Services = map[string][]string{}
@@ -176,7 +176,7 @@ func (s catalogAPI) catalogService(w http.ResponseWriter, r *http.Request) (any,
 	var connect api.ServiceConnect
 	for i := range a.Items {
 		item := &a.Items[i]
-		item.ServiceTags = listed(item.ServiceTags)
+		item.ServiceTags = nonNil(item.ServiceTags)
 		item.ServiceProxy, item.ServiceConnect = cmp.Or(item.ServiceProxy, &proxy), cmp.Or(item.ServiceConnect, &connect)
 		if item.ServiceMeta == nil {
 			item.ServiceMeta = map[string]string{}
@@ -217,7 +217,7 @@ func (s catalogAPI) nodeServices(w http.ResponseWriter, r *http.Request,
 	writeMeta(w, a.QueryMeta)
 	for i, n := range a.Services {
 		a.Services[i] = withMeshObjects(n)
-		a.Services[i].Tags = listed(n.Tags)
+		a.Services[i].Tags = nonNil(n.Tags)
 	}
 	return a, nil
 }
@@ -243,7 +243,7 @@ func (s catalogAPI) catalogNodeServices(w http.ResponseWriter, r *http.Request) 
 		return nil, err
 	}
 	if a.Node != nil {
-		a.Services = listed(a.Services)
+		a.Services = nonNil(a.Services)
 	}
 	return nodeServiceList{a.Node, a.Services}, nil
 }
@@ -286,7 +286,7 @@ func checks(w http.ResponseWriter, a api.List[api.HealthCheck], err error) (any,
 // tagged makes checks show empty lists instead of null.
 func tagged(checks []api.HealthCheck) {
 	for i := range checks {
-		checks[i].ServiceTags = listed(checks[i].ServiceTags)
+		checks[i].ServiceTags = nonNil(checks[i].ServiceTags)
 	}
 }
 
@@ -329,8 +329,8 @@ func instanceJSON(instance api.CheckServiceNode) ([]byte, error) {
 		}
 	}
 	service := withMeshObjects(*instance.Service)
-	service.Tags = listed(service.Tags)
-	checks := listed(slices.Clone(instance.Checks))
+	service.Tags = nonNil(service.Tags)
+	checks := nonNil(slices.Clone(instance.Checks))
 	tagged(checks)
 	b, err := json.Marshal(api.CheckServiceNode{Node: instance.Node, Service: &service, Checks: checks})
 	if err == nil && instance.JSON != nil {

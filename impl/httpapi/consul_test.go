@@ -38,7 +38,7 @@ func TestKeysWithParentPaths(t *testing.T) {
 	}
 }
 
-// TestEndlessBody: a client that is still sending cannot read the answer, so the server reads on
+// TestEndlessBody: a client that is still sending cannot read the response, so the server reads on
 // for a while, but not forever.
 func TestEndlessBody(t *testing.T) {
 	h := httpapi.New(httpapi.Config{KV: &fake{}, Logger: slog.New(slog.DiscardHandler),
@@ -165,7 +165,7 @@ func TestLimitsOfHeaders(t *testing.T) {
 	h := do(&fake{meta: &api.QueryMeta{LastContact: -time.Second}}, "GET", "/v1/kv/a", "").Header
 	if h.Get("X-Consul-Index") != "1" || h.Get("X-Consul-LastContact") != "0" ||
 		h.Values("X-Consul-Effective-Consistency") != nil {
-		t.Errorf("%v", h)
+		t.Errorf("GET /v1/kv/a: header = %v, want index 1, last contact 0 and no effective consistency", h)
 	}
 }
 
@@ -198,7 +198,8 @@ func TestMethodsOfPreparedQueries(t *testing.T) {
 			w := put(method+" "+target, `{"Name": "q", "Service": {"Service": "s"}}`)
 			if want := "method " + method + " not allowed"; w.Code != 405 || w.Body.String() != want ||
 				w.Header().Get("Allow") != "OPTIONS,GET" {
-				t.Errorf("%s %s: %d %s, %q", method, target, w.Code, w.Body, w.Header().Get("Allow"))
+				t.Errorf("%s %s = %d %s, Allow %q; want 405 %s, Allow OPTIONS,GET",
+					method, target, w.Code, w.Body, w.Header().Get("Allow"), want)
 			}
 		}
 	}

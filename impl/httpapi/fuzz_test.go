@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// FuzzRequest checks the properties of every answer, for any request and any error behind the API:
+// FuzzRequest checks the properties of every response, for any request and any error behind the API:
 // no panic, a status, valid JSON if the header says so, and a useful text with every error.
 func FuzzRequest(f *testing.F) {
 	for _, s := range []struct{ method, target, body string }{

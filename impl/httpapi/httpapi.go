@@ -71,7 +71,7 @@ type Config struct {
 	Settings
 }
 
-// Settings are the parts of the agent's configuration that change its answers.
+// Settings are the parts of the agent's configuration that change its responses.
 type Settings struct {
 	MaxValueSize int            // largest KV value, in bytes
 	MaxTxnLen    int            // largest transaction, in bytes, if that is more
@@ -87,14 +87,14 @@ type Settings struct {
 }
 
 // handler answers a request with a value to send as JSON, or with an error. A nil value means that
-// the handler has sent the answer itself.
+// the handler has sent the response itself.
 type handler func(w http.ResponseWriter, r *http.Request) (any, error)
 
 type server struct {
 	Config
-	exact  map[string]endpoint
-	prefix []endpoint
-	took   func(methodAndPath ...string) metrics.Times
+	exact   map[string]endpoint
+	prefix  []endpoint
+	latency func(methodAndPath ...string) metrics.Times
 
 	encoding chan struct{} // holds an item for each piece of a long list that is being encoded
 }
@@ -116,7 +116,7 @@ func New(c Config) http.Handler {
 	}
 	s := &server{Config: c, exact: map[string]endpoint{}}
 	s.encoding = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
-	s.took = c.Metrics.TimesBy("api.http",
+	s.latency = c.Metrics.TimesBy("api.http",
 		"how long requests to the HTTP API took, blocking queries with their wait", "method", "path")
 	for _, e := range s.endpoints() {
 		if strings.HasSuffix(e.path, "/") {
@@ -128,7 +128,7 @@ func New(c Config) http.Handler {
 	return s.compressed()
 }
 
-// compressed compresses long answers for clients that accept it, except the log, which is sent line
+// compressed compresses long responses for clients that accept it, except the log, which is sent line
 // by line. The fastest level takes half the time of the default one, for 10 % more bytes.
 func (s *server) compressed() http.Handler {
 	compress, err := gzhttp.NewWrapper(gzhttp.CompressionLevel(gzip.BestSpeed))
@@ -231,17 +231,17 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			_, _ = done(w, nil) // it cannot fail
 			return
 		}
-		s.answer(w, http.StatusMethodNotAllowed, fmt.Sprintf("method %s not allowed", r.Method))
+		s.respond(w, http.StatusMethodNotAllowed, fmt.Sprintf("method %s not allowed", r.Method))
 		return
 	}
 	if err := refuseEnterprise(q, r.Header); err != nil {
 		s.fail(w, r, err)
 		return
 	}
-	defer func(begun time.Time) {
-		s.took(r.Method, label(e.path)).Took(time.Since(begun))
+	defer func(started time.Time) {
+		s.latency(r.Method, label(e.path)).Took(time.Since(started))
 		s.Logger.Debug("Request finished", "method", r.Method, "url", loggedPath(r), "from", r.RemoteAddr, "latency",
-			time.Since(begun))
+			time.Since(started))
 	}(time.Now())
 	v, err := s.serveAuthorized(e, w, r, q)
 	if err != nil {
@@ -253,7 +253,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// refuseEnterprise refuses requests for a part of the catalog that only Consul Enterprise has: an answer
+// refuseEnterprise refuses requests for a part of the catalog that only Consul Enterprise has: a response
 // for the whole catalog would be wrong. The default part is accepted, since clients sometimes name
 // it.
 func refuseEnterprise(q url.Values, h http.Header) error {
@@ -289,11 +289,11 @@ func (s *server) unknownPath(w http.ResponseWriter, r *http.Request) {
 	}
 	switch {
 	case path == "/":
-		s.answer(w, http.StatusOK, textIndex)
+		s.respond(w, http.StatusOK, textIndex)
 	case strings.Contains(path, "/v1/"):
-		s.answer(w, http.StatusNotFound, textNoEndpoint)
+		s.respond(w, http.StatusNotFound, textNoEndpoint)
 	default:
-		s.answer(w, http.StatusNotFound, textNoVersion)
+		s.respond(w, http.StatusNotFound, textNoVersion)
 	}
 }
 
@@ -306,8 +306,8 @@ func done(w http.ResponseWriter, err error) (any, error) {
 	return nil, err
 }
 
-// answer sends a text.
-func (s *server) answer(w http.ResponseWriter, code int, text string) {
+// respond sends a text.
+func (s *server) respond(w http.ResponseWriter, code int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.WriteHeader(code)
@@ -335,7 +335,7 @@ func (s *server) fail(w http.ResponseWriter, r *http.Request, err error) {
 	if r.Context().Err() == nil {
 		s.Logger.Warn("Request error", "method", r.Method, "url", loggedPath(r), "from", r.RemoteAddr, "error", err)
 	}
-	s.answer(w, code, err.Error())
+	s.respond(w, code, err.Error())
 }
 
 // loggedPath hides the ID in the path of a token: callers mistake its secret for its accessor.
@@ -377,10 +377,10 @@ func (s *server) statusPeers(_ http.ResponseWriter, r *http.Request) (any, error
 	}
 	peers, err := s.Status.RaftPeers(r.Context(), o)
 	slices.Sort(peers)
-	return listed(peers), err
+	return nonNil(peers), err
 }
 
-// writeIndex sets the index of an answer. It is never zero: a client that used zero would not
+// writeIndex sets the index of a response. It is never zero: a client that used zero would not
 // block, and repeat its request at once.
 func writeIndex(w http.ResponseWriter, index uint64) {
 	w.Header().Set("X-Consul-Index", strconv.FormatUint(max(index, 1), 10))

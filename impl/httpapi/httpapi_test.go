@@ -16,7 +16,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// fake returns the answers of a test and records its requests.
+// fake returns the responses of a test and records its requests.
 type fake struct {
 	get     api.KVRequest
 	keys    api.KVKeysRequest
@@ -97,7 +97,7 @@ func do(f *fake, method, target, body string) *http.Response {
 	return w.Result()
 }
 
-// exchange is a request with Consul's answer: a status, and a part of the body; an empty text
+// exchange is a request with Consul's response: a status, and a part of the body; an empty text
 // requires an empty body.
 type exchange struct {
 	name, method, target, body string
@@ -206,7 +206,7 @@ func TestAgentEndpoints(t *testing.T) {
 			"WAN federation is disabled"},
 		{"force-leave from other datacenters", "PUT", "/v1/agent/force-leave/s2?wan", "", fake{}, 500,
 			"WAN federation is disabled"},
-		{"force-leave of a stranger", "PUT", "/v1/agent/force-leave/x", "",
+		{"force-leave of an unknown node", "PUT", "/v1/agent/force-leave/x", "",
 			fake{err: errors.New("agent: No node found with name 'x'")}, 500, "agent: No node found with name 'x'"},
 		{"a GET that would leave", "GET", "/v1/agent/leave", "", fake{}, 405, "method GET not allowed"},
 		{"a GET that would join", "GET", "/v1/agent/join/10.0.0.9", "", fake{}, 405, "method GET not allowed"},
@@ -277,20 +277,20 @@ func TestParametersOfKV(t *testing.T) {
 	}
 	do(&f, "GET", "/v1/kv/p?keys&separator=/&stale&max_stale=2s", "")
 	if k := f.keys; k.Prefix != "p" || k.Separator != "/" || !k.AllowStale || k.MaxStaleDuration != 2*time.Second {
-		t.Errorf("%+v", k)
+		t.Errorf("keys request = %+v, want prefix p, separator / and at most 2s of staleness", k)
 	}
 	do(&f, "PUT", "/v1/kv/p?flags=5&cas=0", "v")
 	if a := f.applied; a.Op != api.KVCAS || a.Entry.Flags != 5 || string(a.Entry.Value) != "v" ||
 		a.Entry.ModifyIndex != 0 {
-		t.Errorf("%+v", a)
+		t.Errorf("write request = %+v, want a CAS at index 0 with value v and flags 5", a)
 	}
 	do(&f, "DELETE", "/v1/kv/p?recurse", "")
 	if f.applied.Op != api.KVDeleteTree || f.applied.Entry.Key != "p" {
-		t.Errorf("%+v", f.applied)
+		t.Errorf("DELETE ?recurse: request = %+v, want a tree deletion of p", f.applied)
 	}
 	do(&f, "DELETE", "/v1/kv/p?cas=9", "")
 	if f.applied.Op != api.KVDeleteCAS || f.applied.Entry.ModifyIndex != 9 {
-		t.Errorf("%+v", f.applied)
+		t.Errorf("DELETE ?cas=9: request = %+v, want a CAS deletion at index 9", f.applied)
 	}
 }
 

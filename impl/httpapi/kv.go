@@ -117,7 +117,7 @@ func (s *server) kvKeys(w http.ResponseWriter, r *http.Request, prefix string, q
 			a.Keys[i] = url.PathEscape(key)
 		}
 	}
-	return listed(a.Keys), nil
+	return nonNil(a.Keys), nil
 }
 
 func (s *server) kvPut(r *http.Request, key string, q url.Values, o api.QueryOptions) (any, error) {

@@ -236,8 +236,8 @@ func (s localAPI) updateCheck(w http.ResponseWriter, r *http.Request) (any, erro
 	return s.flushed(w, r, s.Touch(id, body.Status, body.Output))
 }
 
-// chosen applies the request's filter.
-func chosen[Item any](r *http.Request, all []Item) ([]Item, error) {
+// applyFilter applies the request's filter.
+func applyFilter[Item any](r *http.Request, all []Item) ([]Item, error) {
 	keep, err := filter.By[Item](r.URL.Query().Get("filter"))
 	if err != nil {
 		return nil, err
@@ -246,7 +246,7 @@ func chosen[Item any](r *http.Request, all []Item) ([]Item, error) {
 }
 
 func (s localAPI) services(w http.ResponseWriter, r *http.Request) (any, error) {
-	list, err := chosen(r, visibleOnly(w, r, s.Services(), agentServiceVisible))
+	list, err := applyFilter(r, visibleOnly(w, r, s.Services(), agentServiceVisible))
 	shown := map[string]api.AgentService{}
 	for _, n := range list {
 		n.ContentHash = ""
@@ -256,7 +256,7 @@ func (s localAPI) services(w http.ResponseWriter, r *http.Request) (any, error) 
 }
 
 func (s localAPI) checks(w http.ResponseWriter, r *http.Request) (any, error) {
-	list, err := chosen(r, visibleOnly(w, r, s.Checks(), authz.CheckOwnerVisible))
+	list, err := applyFilter(r, visibleOnly(w, r, s.Checks(), authz.CheckOwnerVisible))
 	shown := map[string]api.HealthCheck{}
 	for _, c := range list {
 		shown[c.CheckID] = c
@@ -336,7 +336,7 @@ func (s localAPI) healthByName(w http.ResponseWriter, r *http.Request) (any, err
 		return nil, err
 	}
 	found := s.healthOf(r, func(n api.AgentService) bool { return n.Service == name })
-	return s.health(w, r, found, "ServiceName "+name+" Not Found", listed(found))
+	return s.health(w, r, found, "ServiceName "+name+" Not Found", nonNil(found))
 }
 
 // serviceHealth is the health of a service of this agent. Its checks have neither a type nor a
@@ -393,7 +393,7 @@ func (s localAPI) health(w http.ResponseWriter, r *http.Request, found []service
 	w.Header().Set("X-Consul-Reason", reason)
 	w.Header().Set("X-Content-Type-Options", "nosniff") // the text may repeat parts of the request
 	if !strings.HasPrefix(r.Header.Get("Accept"), "text/plain") && r.URL.Query().Get("format") != "text" {
-		return coded{code, shown}, nil
+		return statusResponse{code, shown}, nil
 	}
 	w.Header().Set("Content-Type", "text/plain")
 	w.WriteHeader(code)

@@ -49,7 +49,7 @@ func (s operatorAPI) raft(_ http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err
 	}
 	c, err := s.Operator.RaftConfiguration(r.Context(), o)
-	c.Servers = listed(c.Servers)
+	c.Servers = nonNil(c.Servers)
 	return c, err
 }
 
@@ -118,9 +118,9 @@ func (s operatorAPI) health(_ http.ResponseWriter, r *http.Request) (any, error)
 	if err != nil {
 		return nil, err
 	}
-	h.Servers = listed(h.Servers)
+	h.Servers = nonNil(h.Servers)
 	if !h.Healthy {
-		return coded{http.StatusTooManyRequests, h}, nil
+		return statusResponse{http.StatusTooManyRequests, h}, nil
 	}
 	return h, nil
 }

@@ -123,15 +123,15 @@ func (s queryAPI) executeRequest(r *http.Request, name string) (api.QueryExecute
 	return request, nil
 }
 
-// queryExecuteAnswer is the result of an execution.
-type queryExecuteAnswer struct {
+// queryExecuteResponse is the result of an execution.
+type queryExecuteResponse struct {
 	api.QueryResult
 	PeerName string // of the other cluster; always empty
 	metaInBody
 }
 
-// queryExplainAnswer is the query for a name.
-type queryExplainAnswer struct {
+// queryExplainResponse is the query for a name.
+type queryExplainResponse struct {
 	Query api.PreparedQuery
 	metaInBody
 }
@@ -146,12 +146,12 @@ func (s queryAPI) execute(w http.ResponseWriter, r *http.Request, name string) (
 	if err != nil {
 		return nil, err
 	}
-	a.Nodes = listed(a.Nodes)
+	a.Nodes = nonNil(a.Nodes)
 	for i, found := range a.Nodes {
 		service := withMeshObjects(*found.Service)
 		a.Nodes[i].Service = &service
 	}
-	return queryExecuteAnswer{QueryResult: a.QueryResult, metaInBody: bodyMeta(a.QueryMeta)}, nil
+	return queryExecuteResponse{QueryResult: a.QueryResult, metaInBody: bodyMeta(a.QueryMeta)}, nil
 }
 
 func (s queryAPI) explain(w http.ResponseWriter, r *http.Request, name string) (any, error) {
@@ -164,5 +164,5 @@ func (s queryAPI) explain(w http.ResponseWriter, r *http.Request, name string) (
 	if err != nil {
 		return nil, err
 	}
-	return queryExplainAnswer{a.Query, bodyMeta(a.QueryMeta)}, nil
+	return queryExplainResponse{a.Query, bodyMeta(a.QueryMeta)}, nil
 }

@@ -73,7 +73,8 @@ func TestLockDelay(t *testing.T) {
 	}
 	for _, text := range []string{`""`, `"soon"`, `[]`, `true`} {
 		if s, refused := create(t, `{"LockDelay": `+text+`}`); !strings.HasPrefix(refused, "Request decode failed: ") {
-			t.Errorf("%s: %v", text, s.LockDelay)
+			t.Errorf("creating a session with LockDelay %s: got %v, error %q; want a decoding error",
+				text, s.LockDelay, refused)
 		}
 	}
 }

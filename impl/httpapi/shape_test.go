@@ -61,7 +61,7 @@ func register(t *testing.T, target, body string) registered {
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest("PUT", target, strings.NewReader(body)))
 	if w.Code != 200 {
-		t.Fatalf("%s: %d %s", target, w.Code, w.Body)
+		t.Fatalf("PUT %s = %d %s, want 200", target, w.Code, w.Body)
 	}
 	return r
 }
@@ -149,6 +149,6 @@ func TestDevAgentAlwaysIndents(t *testing.T) {
 	httpapi.New(httpapi.Config{Status: f, Agent: f, Settings: httpapi.Settings{Pretty: true},
 		Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w, httptest.NewRequest("GET", "/v1/status/peers", nil))
 	if !strings.HasPrefix(w.Body.String(), "[\n    ") {
-		t.Errorf("%q", w.Body)
+		t.Errorf("GET /v1/status/peers = %q, want indented JSON", w.Body)
 	}
 }

@@ -10,13 +10,13 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// asked is a catalog that records the source of the last request.
-type asked struct {
+// sourceRecorder is a catalog that records the source of the last request.
+type sourceRecorder struct {
 	httpapi.Catalog
 	from api.Source
 }
 
-func (a *asked) Nodes(_ context.Context, r api.CatalogRequest) (api.List[api.Node], error) {
+func (a *sourceRecorder) Nodes(_ context.Context, r api.CatalogRequest) (api.List[api.Node], error) {
 	a.from = r.Source
 	return api.List[api.Node]{}, nil
 }
@@ -35,7 +35,7 @@ func TestNear(t *testing.T) {
 		{"?near=_ip", "[::ffff:192.0.2.1]:5", "", api.Source{Node: api.NearIP, IP: "192.0.2.1"}},
 		{"?near=_ip", "@", "", api.Source{Node: api.NearIP}},
 	} {
-		var a asked
+		var a sourceRecorder
 		h := httpapi.New(httpapi.Config{Catalog: &a, Agent: &fake{}, Logger: slog.New(slog.DiscardHandler)})
 		r := httptest.NewRequest("GET", "/v1/catalog/nodes"+c.query, nil)
 		r.RemoteAddr = c.from

@@ -37,7 +37,7 @@ func (s txnAPI) txn(w http.ResponseWriter, r *http.Request) (any, error) {
 	}
 	if a := unknownVerbs(ops); len(a.Errors) > 0 {
 		writeFreshness(w, api.QueryMeta{})
-		return coded{http.StatusConflict, txnReadAnswer{TxnResponse: a}}, nil
+		return statusResponse{http.StatusConflict, txnReadResponse{TxnResponse: a}}, nil
 	}
 	if reads(ops) {
 		return s.read(w, r, ops)
@@ -49,17 +49,17 @@ func (s txnAPI) txn(w http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err
 	}
 	fillEmpty(&a)
-	return coded{txnStatus(a), a}, nil
+	return statusResponse{txnStatus(a), a}, nil
 }
 
-// txnReadAnswer is the answer to a read-only transaction.
-type txnReadAnswer struct {
+// txnReadResponse is the response to a read-only transaction.
+type txnReadResponse struct {
 	api.TxnResponse
 	metaInBody
 }
 
 // read runs a read-only transaction. As in Consul, only these have a consistency mode, and the
-// answer has no index: transactions do not block.
+// response has no index: transactions do not block.
 func (s txnAPI) read(w http.ResponseWriter, r *http.Request, ops []api.TxnOp) (any, error) {
 	o, err := options(r)
 	if err != nil {
@@ -72,10 +72,10 @@ func (s txnAPI) read(w http.ResponseWriter, r *http.Request, ops []api.TxnOp) (a
 	writeFreshness(w, a.QueryMeta)
 	fillEmpty(&a.TxnResponse)
 	a.ConsistencyLevel = ""
-	return coded{txnStatus(a.TxnResponse), txnReadAnswer{a.TxnResponse, bodyMeta(a.QueryMeta)}}, nil
+	return statusResponse{txnStatus(a.TxnResponse), txnReadResponse{a.TxnResponse, bodyMeta(a.QueryMeta)}}, nil
 }
 
-// txnStatus returns the status of an answer: a failed operation is a conflict.
+// txnStatus returns the status of a response: a failed operation is a conflict.
 func txnStatus(a api.TxnResponse) int {
 	if len(a.Errors) > 0 {
 		return http.StatusConflict
@@ -83,11 +83,11 @@ func txnStatus(a api.TxnResponse) int {
 	return http.StatusOK
 }
 
-// fillEmpty makes an answer without errors show its list of results, and services with all fields that
+// fillEmpty makes a response without errors show its list of results, and services with all fields that
 // Consul shows.
 func fillEmpty(a *api.TxnResponse) {
 	if len(a.Errors) == 0 {
-		a.Results = listed(a.Results)
+		a.Results = nonNil(a.Results)
 	}
 	for i, r := range a.Results {
 		if r.Service != nil {

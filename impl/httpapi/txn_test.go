@@ -34,7 +34,7 @@ func TestConsistencyOfTransactions(t *testing.T) {
 func TestHeadersOfReadOnlyTransaction(t *testing.T) {
 	h := transact("", `[{"KV": {"Verb": "get", "Key": "a"}}]`).Header
 	if h.Get("X-Consul-KnownLeader") == "" || h.Get("X-Consul-LastContact") == "" || h.Values("X-Consul-Index") != nil {
-		t.Errorf("%v", h)
+		t.Errorf("PUT /v1/txn: header = %v, want KnownLeader and LastContact but no index", h)
 	}
 }
 
@@ -43,6 +43,6 @@ func TestPrettyTransactionErrors(t *testing.T) {
 	b, _ := io.ReadAll(r.Body)
 	if !strings.HasPrefix(string(b), "{\n    \"Results\": null,") || r.StatusCode != 409 ||
 		r.Header.Get("Content-Type") != "application/json" {
-		t.Errorf("%d %s", r.StatusCode, b)
+		t.Errorf("PUT /v1/txn = %d %s, want 409 with indented JSON", r.StatusCode, b)
 	}
 }

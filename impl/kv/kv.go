@@ -12,7 +12,7 @@ import (
 // entry is a row of the table of entries. Rows never change once inserted.
 type entry = api.DirEntry
 
-// Apply applies a write at a raft index and reports if it took effect. It does not if a
+// Apply applies a write at a raft index and reports whether it took effect. It does not if a
 // check-and-set finds another ModifyIndex, or if a lock is acquired or released for a session and another one holds it
 // (lock.go). Other writes ignore locks. That the session exists was checked before, by package fsm. An error means an
 // invalid request; nothing was changed.

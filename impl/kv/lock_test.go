@@ -74,7 +74,7 @@ func TestLockNeedsSession(t *testing.T) {
 		tx := newStore(t).Write()
 		if _, err := kv.Apply(tx, 1, api.KVApplyRequest{Op: op, Entry: api.DirEntry{Key: "k"}}); err == nil ||
 			err.Error() != "missing session" {
-			t.Errorf("%s: %v", op, err)
+			t.Errorf("Apply(%s) = %v, want \"missing session\"", op, err)
 		}
 		tx.Abort()
 	}
@@ -92,7 +92,7 @@ func TestEndOfSessionReleasesLocks(t *testing.T) {
 		keys, err := kv.EndLocks(tx, 4, api.Session{ID: "mine", Behavior: behavior})
 		tx.Commit()
 		if err != nil || !slices.Equal(keys, []string{"a", "b"}) {
-			t.Errorf("%s: %v, %v", behavior, keys, err)
+			t.Errorf("%s: released keys = %v, %v; want a and b", behavior, keys, err)
 		}
 		index, left, err := kv.Keys(s.Read(), nil, "", "")
 		if err != nil || index != 4 || !slices.Equal(left, want) {

@@ -203,7 +203,7 @@ func (d *Duties) enter(ctx context.Context, r api.RegisterRequest) error {
 	return d.commit(ctx, fsm.RegisterType, r)
 }
 
-// holder returns the node with a name, nil if there is none, and reports if its agent is alive.
+// holder returns the node with a name, nil if there is none, and reports whether its agent is alive.
 func (d *Duties) holder(name string) (node *api.Node, alive bool, err error) {
 	tx := d.State.Read()
 	if node, err = catalog.Find(tx, name); err == nil {
@@ -244,7 +244,7 @@ func (d *Duties) registration(m api.Member) api.RegisterRequest {
 	return r
 }
 
-// recorded reports if the catalog equals a registration.
+// recorded reports whether the catalog equals a registration.
 func recorded(tx *store.Txn, r api.RegisterRequest) (bool, error) {
 	_, node, services, err := catalog.Node(tx, nil, r.Node)
 	if err != nil || node == nil || node.Node != r.Node || node.ID != r.ID || node.Address != r.Address {

@@ -15,7 +15,7 @@ func TestClaims(t *testing.T) {
 		{"each its own", "a=1 b=2", "a=1 b=2", "a b"},
 		{"renamed: its old name failed", "a=1:failed b=1", "a=1", "b"},
 		{"renamed, and seen before its old name failed", "a=1 b=1", "a=1", "a"},
-		{"a copy of one that lives", "a=1 b=1", "b=1", "b"},
+		{"a copy of one that is alive", "a=1 b=1", "b=1", "b"},
 		{"a copy of one that failed lives on", "a=1:failed b=1", "a=1 b=9", "b"},
 		{"both failed: as the catalog has it", "a=1:failed b=1:failed", "b=1", "b"},
 		{"two unknown copies", "b=1 a=1", "", "b"},
@@ -96,8 +96,8 @@ func TestNodeIDStaysWithLiveHolder(t *testing.T) {
 			}
 			for _, m := range members {
 				id := m.Tags["id"]
-				lives := m.Status == gossip.StatusAlive
-				if lives && by[id].Status != gossip.StatusAlive || lives && nodes[m.Name].ID == id && nodes[by[id].Name].ID != id {
+				alive := m.Status == gossip.StatusAlive
+				if alive && by[id].Status != gossip.StatusAlive || alive && nodes[m.Name].ID == id && nodes[by[id].Name].ID != id {
 					t.Fatalf("%s lost %s to %s", m.Name, id, by[id].Name)
 				}
 			}

@@ -14,13 +14,13 @@ import (
 type census struct {
 	mu        sync.Mutex
 	reconnect time.Duration        // time after which gossip removes a failed member
-	met       map[string]bool      // listed since this server started; by folded name
+	seen      map[string]bool      // listed since this server started; by folded name
 	missing   map[string]time.Time // never listed: time at which this was noticed; by folded name
 	excluded  map[string]bool      // members outside the catalog at the last check, with gossip's spelling
 }
 
 func newCensus(reconnect time.Duration) census {
-	return census{reconnect: reconnect, met: map[string]bool{}, missing: map[string]time.Time{}}
+	return census{reconnect: reconnect, seen: map[string]bool{}, missing: map[string]time.Time{}}
 }
 
 // absence is the meaning of a node's absence from gossip.
@@ -41,7 +41,7 @@ func (c *census) record(members []api.Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, m := range members {
-		c.met[fold(m.Name)] = true
+		c.seen[fold(m.Name)] = true
 		delete(c.missing, fold(m.Name))
 	}
 }
@@ -51,7 +51,7 @@ func (c *census) absence(name string, now time.Time) absence {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	name = fold(name)
-	if c.met[name] {
+	if c.seen[name] {
 		return removed
 	}
 	since, known := c.missing[name]
@@ -72,7 +72,7 @@ func (c *census) absence(name string, now time.Time) absence {
 func (c *census) forget(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.met, fold(name))
+	delete(c.seen, fold(name))
 	delete(c.missing, fold(name))
 }
 

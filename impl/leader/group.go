@@ -50,7 +50,7 @@ func (g *group) sync(ctx context.Context) (done bool) {
 func (g *group) apply(c change) error {
 	if c.remove {
 		g.Logger.Info("removing a server from the raft group", "server", c.name, "id", c.server.ID, "address",
-			c.server.Address, "why", c.why)
+			c.server.Address, "why", c.reason)
 		return g.Server.RemoveServer(c.server.ID)
 	}
 	g.Logger.Info("adding a server to the raft group", "server", c.name, "id", c.server.ID, "address",

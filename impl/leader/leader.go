@@ -31,7 +31,7 @@ import (
 type Server interface {
 	// Commit replicates and applies a command.
 	Commit(ctx context.Context, t fsm.Type, request any) error
-	// Replaces reports if all servers know api.RegisterRequest.Replace.
+	// Replaces reports whether all servers know api.RegisterRequest.Replace.
 	Replaces() bool
 
 	// Members lists the members of the gossip pool.
@@ -49,7 +49,7 @@ type Server interface {
 	// GroupOf asks the server at an address for its raft group.
 	GroupOf(ctx context.Context, address string) ([]consensus.Server, error)
 	// CaughtUp asks a server if it has all writes acknowledged before its start. It returns false
-	// without an answer.
+	// without a response.
 	CaughtUp(context.Context, consensus.Server) bool
 }
 

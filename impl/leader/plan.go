@@ -27,8 +27,8 @@ func newHistory() history {
 
 // size is the wanted size of the raft group.
 type size struct {
-	expect int // intended number of voters; 0: failed servers are never removed
-	least  int // removals of failed servers leave this number of voters (autopilot: min_quorum)
+	expect    int // intended number of voters; 0: failed servers are never removed
+	minVoters int // removals of failed servers leave this number of voters (autopilot: min_quorum)
 }
 
 // wantedSize returns the size for a bootstrap_expect. A group that began with fewer than three
@@ -37,7 +37,7 @@ func wantedSize(expect int, settings api.AutopilotConfig) size {
 	if !settings.CleanupDeadServers {
 		return size{}
 	}
-	return size{expect: max(expect, 3), least: int(settings.MinQuorum)}
+	return size{expect: max(expect, 3), minVoters: int(settings.MinQuorum)}
 }
 
 // deadAfter is the time after which a failed server may be removed without a replacement: longer
@@ -49,7 +49,7 @@ type change struct {
 	server consensus.Server // to add, to update or to remove
 	remove bool
 	name   string // of the server's node
-	why    string
+	reason string
 }
 
 // plan returns the changes that sync the raft group with gossip. A live server is in the group
@@ -85,25 +85,25 @@ func (h *history) plan(group []consensus.Server, seen []gossip.Server, self stri
 	dead := h.removableDead(group, byID, want, now)
 	for _, m := range group {
 		s, present := byID[m.ID]
-		why := ""
+		reason := ""
 		switch {
 		case m.ID == self || living[m.ID] || m.Voter && alive < (voters-1)/2+1:
 			continue
 		case present && s.Status == gossip.StatusLeft:
-			why = "it left"
+			reason = "it left"
 		case !present && h.known[m.ID].ID != "":
 			s = h.known[m.ID]
-			why = "it is no member any more"
+			reason = "it is no member any more"
 		case present && s.Status == gossip.StatusFailed && want.expect > 0 && !m.Voter:
-			why = "it failed before it got a vote"
-		case present && s.Status == gossip.StatusFailed && want.expect > 0 && voters > max(want.expect, want.least):
-			why = "it failed, and the group is large enough without it"
+			reason = "it failed before it got a vote"
+		case present && s.Status == gossip.StatusFailed && want.expect > 0 && voters > max(want.expect, want.minVoters):
+			reason = "it failed, and the group is large enough without it"
 		case slices.Contains(dead, m.ID):
-			why = "it failed, and without it the group tolerates one more failure"
+			reason = "it failed, and without it the group tolerates one more failure"
 		default:
 			continue
 		}
-		plan = append(plan, change{server: m, remove: true, name: s.Name, why: why})
+		plan = append(plan, change{server: m, remove: true, name: s.Name, reason: reason})
 		if m.Voter {
 			voters--
 		}
@@ -141,7 +141,7 @@ func (h *history) removableDead(group []consensus.Server, byID map[string]gossip
 			dead = append(dead, m.ID)
 		}
 	}
-	if len(dead) < 2 || want.expect < 5 || voters-2 < max(want.expect/2+1, want.least) {
+	if len(dead) < 2 || want.expect < 5 || voters-2 < max(want.expect/2+1, want.minVoters) {
 		return nil
 	}
 	return dead[:2]
@@ -182,20 +182,20 @@ func additions(group []consensus.Server, seen []gossip.Server, byID map[string]g
 				group = slices.Delete(group, at, at+1)
 			}
 			group = append(group, next)
-			plan = append(plan, change{server: next, name: s.Name, why: "it is alive"})
+			plan = append(plan, change{server: next, name: s.Name, reason: "it is alive"})
 			progress = true
 		}
 		if !progress && outdated >= 0 {
 			m := group[outdated]
 			group = slices.Delete(group, outdated, outdated+1)
-			plan = append(plan, change{server: m, remove: true, name: byID[m.ID].Name, why: "another has its address"})
+			plan = append(plan, change{server: m, remove: true, name: byID[m.ID].Name, reason: "another has its address"})
 			progress = true
 		}
 	}
 	return plan
 }
 
-// disjoint reports if two groups have no server in common; an empty group is disjoint to none.
+// disjoint reports whether two groups have no server in common; an empty group is disjoint to none.
 func disjoint(a, b []consensus.Server) bool {
 	for _, x := range a {
 		for _, y := range b {

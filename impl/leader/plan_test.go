@@ -163,7 +163,7 @@ func apply(t *rapid.T, group []consensus.Server, members []gossip.Server, c chan
 		if m.ID == c.server.ID && c.remove {
 			for _, q := range members {
 				if q.ID == m.ID && q.Status == gossip.StatusAlive && q.Address == m.Address && !shared(members, q) {
-					t.Fatalf("%s is alive at %s and removed: %s", m.ID, m.Address, c.why)
+					t.Fatalf("%s is alive at %s and removed: %s", m.ID, m.Address, c.reason)
 				}
 			}
 		}
@@ -175,7 +175,7 @@ func apply(t *rapid.T, group []consensus.Server, members []gossip.Server, c chan
 	return group
 }
 
-// shared reports if another live member claims the same address; one of them must then be removed.
+// shared reports whether another live member claims the same address; one of them must then be removed.
 func shared(members []gossip.Server, p gossip.Server) bool {
 	return slices.ContainsFunc(members, func(q gossip.Server) bool {
 		return q.ID != p.ID && q.Address == p.Address && q.Status == gossip.StatusAlive
@@ -188,7 +188,7 @@ func TestDisjoint(t *testing.T) {
 		want         bool
 	}{{"a b c", "", false}, {"a b c", "c d e", false}, {"a b c", "d e", true}, {"a", "a@9", false}} {
 		if got := disjoint(voters(c.ours), voters(c.theirs)); got != c.want {
-			t.Errorf("%q and %q: %v", c.ours, c.theirs, got)
+			t.Errorf("disjoint(%q, %q) = %v, want %v", c.ours, c.theirs, got, c.want)
 		}
 	}
 }

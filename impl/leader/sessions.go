@@ -84,7 +84,7 @@ func (l *leases) renew(id string, find func() (*api.Session, error), now time.Ti
 	return s, nil
 }
 
-// end reports if the time of a session is over, which may have changed while earlier sessions were
+// end reports whether the time of a session is over, which may have changed while earlier sessions were
 // ended. From then on the session cannot be renewed.
 func (l *leases) end(id string, now time.Time) bool {
 	l.mu.Lock()

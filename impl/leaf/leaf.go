@@ -23,12 +23,12 @@ type Certificates struct {
 	authority Authority
 	times     api.QueryTimes
 
-	mu   sync.Mutex
-	held map[string]*held // by service
+	mu    sync.Mutex
+	certs map[string]*cachedCert // by service
 }
 
-// held is the certificate of a service.
-type held struct {
+// cachedCert is the certificate of a service.
+type cachedCert struct {
 	mu   sync.Mutex // held while the certificate is renewed
 	leaf api.CALeaf
 	root string    // ID of the root that signed it
@@ -37,7 +37,7 @@ type held struct {
 
 // New returns an empty collection.
 func New(a Authority, times api.QueryTimes) *Certificates {
-	return &Certificates{authority: a, times: times, held: map[string]*held{}}
+	return &Certificates{authority: a, times: times, certs: map[string]*cachedCert{}}
 }
 
 // retry is the pause before the next request to servers that did not answer.
@@ -49,7 +49,7 @@ const retry = time.Second
 func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOptions) (api.CALeaf, error) {
 	h := c.of(service)
 	until := time.Now().Add(c.times.Wait(o.MaxQueryTime))
-	// without an answer, the last known root counts
+	// without a response, the last known root counts
 	roots, _ := c.authority.CARoots(ctx, api.QueryOptions{AllowStale: true})
 	for {
 		leaf, due, err := h.current(ctx, c.authority, service, roots.ActiveRootID, o)
@@ -69,29 +69,29 @@ func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOpti
 }
 
 // of returns the state of a service. It removes certificates that were not renewed in time.
-func (c *Certificates) of(service string) *held {
+func (c *Certificates) of(service string) *cachedCert {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	h := c.held[service]
+	h := c.certs[service]
 	if h != nil {
 		return h
 	}
-	for name, other := range c.held {
+	for name, other := range c.certs {
 		if other.mu.TryLock() {
 			if time.Now().After(other.leaf.ValidBefore) {
-				delete(c.held, name)
+				delete(c.certs, name)
 			}
 			other.mu.Unlock()
 		}
 	}
-	h = &held{}
-	c.held[service] = h
+	h = &cachedCert{}
+	c.certs[service] = h
 	return h
 }
 
 // current returns the certificate and the time of its next renewal. It renews the certificate if
 // that time has come or another root signs.
-func (h *held) current(ctx context.Context, a Authority, service, root string,
+func (h *cachedCert) current(ctx context.Context, a Authority, service, root string,
 	o api.QueryOptions) (api.CALeaf, time.Time, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -107,8 +107,8 @@ func (h *held) current(ctx context.Context, a Authority, service, root string,
 }
 
 // renew makes a new key and has it signed. The next renewal is due at a random time between 60 and
-// 90 % of the certificate's life, which spreads them out.
-func (h *held) renew(ctx context.Context, a Authority, service string, o api.QueryOptions) error {
+// 90 % of the certificate's lifetime, which spreads them out.
+func (h *cachedCert) renew(ctx context.Context, a Authority, service string, o api.QueryOptions) error {
 	key, csr, err := pki.NewRequest()
 	if err != nil {
 		return err
@@ -129,8 +129,8 @@ func (h *held) renew(ctx context.Context, a Authority, service string, o api.Que
 		ValidAfter: cert.NotBefore, ValidBefore: cert.NotAfter, RaftIndex: api.RaftIndex{CreateIndex: index,
 			ModifyIndex: index},
 	}
-	life := cert.NotAfter.Sub(cert.NotBefore)
+	lifetime := cert.NotAfter.Sub(cert.NotBefore)
 	h.root = signed.RootID
-	h.due = cert.NotBefore.Add(life*6/10 + rand.N(life*3/10+1))
+	h.due = cert.NotBefore.Add(lifetime*6/10 + rand.N(lifetime*3/10+1))
 	return nil
 }

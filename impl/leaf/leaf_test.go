@@ -95,9 +95,9 @@ func TestCertificateIsRenewedInTimeAndWithItsRoot(t *testing.T) {
 		if again := get(0); again != first || a.signed != 1 {
 			t.Errorf("signed %d times for two questions", a.signed)
 		}
-		begun := time.Now()
+		started := time.Now()
 		second := get(first.ModifyIndex)
-		if age := time.Since(begun); age < api.CALeafTTL*59/100 || age > api.CALeafTTL*9/10 ||
+		if age := time.Since(started); age < api.CALeafTTL*59/100 || age > api.CALeafTTL*9/10 ||
 			second.ModifyIndex <= first.ModifyIndex {
 			t.Errorf("renewed after %v, from index %d to %d", age, first.ModifyIndex, second.ModifyIndex)
 		}
@@ -105,9 +105,9 @@ func TestCertificateIsRenewedInTimeAndWithItsRoot(t *testing.T) {
 			time.Sleep(time.Hour)
 			a.rotate(t)
 		}()
-		begun = time.Now()
-		if third := get(second.ModifyIndex); time.Since(begun) != time.Hour || third.SerialNumber == second.SerialNumber {
-			t.Errorf("%v after another root it is %s still", time.Since(begun)-time.Hour, third.SerialNumber)
+		started = time.Now()
+		if third := get(second.ModifyIndex); time.Since(started) != time.Hour || third.SerialNumber == second.SerialNumber {
+			t.Errorf("%v after another root it is %s still", time.Since(started)-time.Hour, third.SerialNumber)
 		}
 	})
 }
@@ -128,7 +128,7 @@ func TestCertificateIsThereWhileNoServerAnswers(t *testing.T) {
 		time.Sleep(api.CALeafTTL * 95 / 100) // it is due
 		if l, err := certs.Leaf(t.Context(), "web", api.QueryOptions{MinQueryIndex: held.ModifyIndex,
 			MaxQueryTime: time.Minute}); l != held || err != nil {
-			t.Errorf("%+v, %v", l, err)
+			t.Errorf("Leaf(web) = %+v, %v; want the cached certificate", l, err)
 		}
 		time.Sleep(api.CALeafTTL)
 		if _, err := certs.Leaf(t.Context(), "web", api.QueryOptions{}); !errors.Is(err, errDown) {
@@ -136,7 +136,7 @@ func TestCertificateIsThereWhileNoServerAnswers(t *testing.T) {
 		}
 		a.fail(false)
 		if l, err := certs.Leaf(t.Context(), "web", api.QueryOptions{}); err != nil || !l.ValidBefore.After(time.Now()) {
-			t.Errorf("%+v, %v", l, err)
+			t.Errorf("Leaf(web) = %+v, %v; want an unexpired certificate", l, err)
 		}
 	})
 }

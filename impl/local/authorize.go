@@ -16,7 +16,7 @@ import (
 func (t *table) MayChangeService(a *acl.Authorizer, id string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if n := t.services[id]; n != nil && !n.gone {
+	if n := t.services[id]; n != nil && !n.deleted {
 		return a.Check(acl.Service, acl.Write, n.Service)
 	}
 	return errUnknownService(id)
@@ -26,7 +26,7 @@ func (t *table) MayChangeService(a *acl.Authorizer, id string) error {
 func (t *table) MayChangeCheck(a *acl.Authorizer, id string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if c := t.checks[id]; c != nil && !c.gone {
+	if c := t.checks[id]; c != nil && !c.deleted {
 		return t.mayWrite(a, c.ServiceID)
 	}
 	return errUnknownCheck(id)
@@ -46,7 +46,7 @@ func (t *table) MayAddService(a *acl.Authorizer, d api.ServiceDefinition) error 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id, n := range t.services {
-		if !n.gone && strings.EqualFold(id, d.ID) {
+		if !n.deleted && strings.EqualFold(id, d.ID) {
 			err = cmp.Or(err, t.mayWrite(a, id))
 		}
 	}
@@ -73,7 +73,7 @@ func (t *table) mayTakeCheckID(a *acl.Authorizer, id string) (err error) {
 		err = t.mayWrite(a, "")
 	}
 	for taken, c := range t.checks {
-		if !c.gone && strings.EqualFold(taken, id) {
+		if !c.deleted && strings.EqualFold(taken, id) {
 			err = cmp.Or(err, t.mayWrite(a, c.ServiceID))
 		}
 	}

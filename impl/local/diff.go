@@ -46,8 +46,8 @@ func (s *syncer) compareServices(remote []api.NodeService) {
 		switch {
 		case n == nil && r.ID == api.ServerServiceName:
 		case n == nil:
-			s.services[r.ID] = &service{NodeService: r, mark: mark{gone: true}}
-		case !n.gone:
+			s.services[r.ID] = &service{NodeService: r, syncState: syncState{deleted: true}}
+		case !n.deleted:
 			if n.EnableTagOverride && !slices.Equal(n.Tags, r.Tags) {
 				n.Tags = slices.Clone(r.Tags) // another client may set them
 				s.notify()
@@ -59,7 +59,7 @@ func (s *syncer) compareServices(remote []api.NodeService) {
 		s.dirtyServices[id] = true
 		switch {
 		case there[id]:
-		case n.gone:
+		case n.deleted:
 			delete(s.services, id)
 		default:
 			n.same = false
@@ -75,8 +75,8 @@ func (s *syncer) compareChecks(remote []api.HealthCheck) {
 		switch {
 		case c == nil && r.CheckID == api.SerfCheckID:
 		case c == nil:
-			s.setCheck(&check{HealthCheck: r, mark: mark{gone: true}})
-		case !c.gone:
+			s.setCheck(&check{HealthCheck: r, syncState: syncState{deleted: true}})
+		case !c.deleted:
 			c.same = sameCheck(c.HealthCheck, r, !c.due.IsZero())
 		}
 	}
@@ -84,7 +84,7 @@ func (s *syncer) compareChecks(remote []api.HealthCheck) {
 		s.dirtyChecks[id] = true
 		switch {
 		case there[id]:
-		case c.gone:
+		case c.deleted:
 			s.deleteCheck(c)
 		default:
 			c.same = false
@@ -97,7 +97,7 @@ func sameNode(a, b api.Node) bool {
 		maps.Equal(a.Meta, b.Meta)
 }
 
-// sameCheck reports if the catalog's check equals this agent's. If lag is set, the check's
+// sameCheck reports whether the catalog's check equals this agent's. If lag is set, the check's
 // output may differ.
 func sameCheck(a, b api.HealthCheck, lag bool) bool {
 	return a.CheckID == b.CheckID && a.Name == b.Name && a.Status == b.Status && a.Notes == b.Notes &&

@@ -34,7 +34,7 @@ func TestForeignCatalogChangesAreReverted(t *testing.T) {
 		// (The node lost its metadata in the last registration.)
 		a.wrote("deregister stray, register web1 with alive critical, deregister lost")
 		if n := a.Services(); n[0].ID != "db" || !slices.Equal(n[0].Tags, []string{"b"}) {
-			t.Errorf("%+v", n)
+			t.Errorf("Services() = %+v, want db with tag b first", n)
 		}
 		time.Sleep(2 * time.Minute)
 		a.wrote("")
@@ -94,7 +94,7 @@ func TestStartComparesBeforeWriting(t *testing.T) {
 			}
 			a.restart(local.Definitions{Checks: []api.CheckDefinition{named("up")}})
 			if n := a.Services(); !slices.Equal(n[0].Tags, []string{"b"}) {
-				t.Errorf("%+v", n)
+				t.Errorf("Services() = %+v, want tag b", n)
 			}
 		})
 	}

@@ -23,9 +23,9 @@ import (
 // The directories, below the agent's own. A file's name is the hash of its subject's ID, since an
 // ID may hold any character.
 const (
-	servicesDir = "services"
-	checksDir   = "checks"
-	findingsDir = "checks/state" // results of TTL checks
+	servicesDir   = "services"
+	checksDir     = "checks"
+	ttlResultsDir = "checks/state" // results of TTL checks
 )
 
 // files are the registrations on disk.
@@ -72,14 +72,14 @@ func (f files) keep(dir, id string, v any) error {
 	return nil
 }
 
-// keepFinding writes a file without durability. If a crash loses or tears it, the check is critical
+// saveTTLResult writes a file without durability. If a crash loses or tears it, the check is critical
 // until its next update, as it would be without the file.
-func (f files) keepFinding(found finding) error {
+func (f files) saveTTLResult(found ttlResult) error {
 	b, err := json.Marshal(found)
 	if err != nil {
 		return err
 	}
-	to, err := os.OpenFile(f.file(findingsDir, found.ID), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	to, err := os.OpenFile(f.file(ttlResultsDir, found.ID), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err == nil {
 		_, err = to.Write(b)
 		err = errors.Join(err, to.Close())
@@ -93,7 +93,7 @@ func (f files) keepFinding(found finding) error {
 func (f files) forgetService(id string) error { return f.remove(servicesDir, id) }
 
 func (f files) forgetCheck(ids ...string) error {
-	return errors.Join(f.remove(findingsDir, ids...), f.remove(checksDir, ids...))
+	return errors.Join(f.remove(ttlResultsDir, ids...), f.remove(checksDir, ids...))
 }
 
 // forgetCheckAlone removes a check without a service. The process may have ended because the

@@ -32,7 +32,7 @@ func (s *State) load(d Definitions) error {
 	if err := s.defineChecks(d.Checks); err != nil {
 		return err
 	}
-	return errors.Join(s.loadChecks(whole), s.loadFindings())
+	return errors.Join(s.loadChecks(whole), s.loadTTLResults())
 }
 
 // loadServices registers the services on disk; whole is false if one is missing.
@@ -98,16 +98,16 @@ func (s *State) restoreCheck(d api.CheckDefinition) error {
 	return s.begin(c)
 }
 
-// loadFindings restores the results of TTL checks from before a restart that have not expired.
-func (s *State) loadFindings() error {
-	findings, _, err := readAll[finding](s.files, findingsDir)
+// loadTTLResults restores the results of TTL checks from before a restart that have not expired.
+func (s *State) loadTTLResults() error {
+	findings, _, err := readAll[ttlResult](s.files, ttlResultsDir)
 	if err != nil {
 		return err
 	}
 	for _, f := range findings {
 		c := s.checks[f.ID]
 		if c == nil || c.probe == nil || c.definition.TTL == 0 || time.Now().After(f.Until) {
-			err = errors.Join(err, s.files.remove(findingsDir, f.ID))
+			err = errors.Join(err, s.files.remove(ttlResultsDir, f.ID))
 			continue
 		}
 		if _, invalid := c.probe.Touch(f.Status, f.Output); invalid != nil {
@@ -164,7 +164,7 @@ func (s *State) Reload(d Definitions) error {
 	services, checks := sorted(s.services), sorted(s.checks)
 	s.mu.Unlock()
 	for _, n := range services {
-		if !n.filed && !n.gone {
+		if !n.fromConfig && !n.deleted {
 			stays[n.ID] = true
 		}
 	}
@@ -176,14 +176,14 @@ func (s *State) Reload(d Definitions) error {
 	}
 	var errs []error
 	for _, n := range services {
-		if n.filed && !n.gone && !stays[n.ID] {
+		if n.fromConfig && !n.deleted && !stays[n.ID] {
 			errs = append(errs, s.removeService(n.ID))
 		}
 	}
 	// before checks are removed, so that no service is without checks
 	errs = append(errs, s.defineServices(d.Services), s.defineChecks(d.Checks))
 	for _, c := range checks {
-		if c.filed && !c.gone && !staying[c.CheckID] {
+		if c.fromConfig && !c.deleted && !staying[c.CheckID] {
 			errs = append(errs, s.removeCheck(c.CheckID))
 		}
 	}

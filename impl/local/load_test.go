@@ -11,14 +11,14 @@ import (
 func TestConfigurationOverridesDisk(t *testing.T) {
 	inBubble(t, func(a *agent) {
 		a.must(a.AddService(api.ServiceDefinition{Name: "web", Port: 1}, false))
-		filed := local.Definitions{Services: []api.ServiceDefinition{{Name: "web", Port: 2}}}
-		a.restart(filed)
+		fromConfig := local.Definitions{Services: []api.ServiceDefinition{{Name: "web", Port: 2}}}
+		a.restart(fromConfig)
 		if n := a.Services(); len(n) != 1 || n[0].Port != 2 {
-			t.Errorf("%+v", n)
+			t.Errorf("Services() = %+v, want one service on port 2", n)
 		}
 		a.restart(local.Definitions{}) // definitions of a file are not saved
 		if n := a.Services(); len(n) != 0 {
-			t.Errorf("%+v", n)
+			t.Errorf("Services() = %+v, want none", n)
 		}
 		a.wrote("register web, register web, deregister web")
 	})
@@ -42,21 +42,21 @@ func TestReloadChangesOnlyNewDefinitions(t *testing.T) {
 		}))
 		a.wroteInAnyOrder("register db", "deregister mail", "deregister cpu", "register new critical", "deregister old")
 		a.probed("start new, stop cpu, stop old")
-		if got := a.summary(); got != "api[] db[] web1[new=critical up=passing] node[disk=critical]" {
-			t.Error(got)
+		if got, want := a.summary(), "api[] db[] web1[new=critical up=passing] node[disk=critical]"; got != want {
+			t.Errorf("summary() = %q, want %q", got, want)
 		}
 		bad := local.Definitions{Services: []api.ServiceDefinition{{Name: "x"}, {Name: "y", Port: -1}}}
 		if err := a.Reload(bad); err == nil || !strings.Contains(err.Error(), `service "y"`) {
-			t.Error(err)
+			t.Errorf("Reload() = %v, want an error that names service y", err)
 		}
 		bad = local.Definitions{Services: []api.ServiceDefinition{web()},
 			Checks: []api.CheckDefinition{{Name: "lost", HTTP: "x", ServiceID: "db"}}}
 		if err := a.Reload(bad); err == nil || !strings.Contains(err.Error(), `check "lost": ServiceID "db" does not exist`) {
-			t.Error(err)
+			t.Errorf("Reload() = %v, want an error about the check's missing service", err)
 		}
 		a.wrote("")
-		if got := a.summary(); got != "api[] db[] web1[new=critical up=passing] node[disk=critical]" {
-			t.Error(got)
+		if got, want := a.summary(), "api[] db[] web1[new=critical up=passing] node[disk=critical]"; got != want {
+			t.Errorf("summary() = %q, want %q", got, want)
 		}
 	})
 }
@@ -76,11 +76,11 @@ func TestConfiguredCheckOfServiceOnDisk(t *testing.T) {
 		a.must(a.AddService(web(), false))
 		up := named("up")
 		up.ServiceID = "web1"
-		filed := local.Definitions{Checks: []api.CheckDefinition{up}}
-		a.must(a.Reload(filed))
-		a.restart(filed)
-		if got := a.summary(); got != "web1[up=critical] node[]" {
-			t.Error(got)
+		fromConfig := local.Definitions{Checks: []api.CheckDefinition{up}}
+		a.must(a.Reload(fromConfig))
+		a.restart(fromConfig)
+		if got, want := a.summary(), "web1[up=critical] node[]"; got != want {
+			t.Errorf("summary() = %q, want %q", got, want)
 		}
 	})
 }
@@ -91,9 +91,9 @@ func TestReloadKeepsOtherChecksOfService(t *testing.T) {
 			c.ServiceID = "web1"
 			return c
 		}
-		filed := local.Definitions{Services: []api.ServiceDefinition{web(http("inside"))},
+		fromConfig := local.Definitions{Services: []api.ServiceDefinition{web(http("inside"))},
 			Checks: []api.CheckDefinition{of(named("beside")), of(named("old"))}}
-		a.restart(filed)
+		a.restart(fromConfig)
 		a.must(a.AddCheck(of(named("asked"))))
 		for _, id := range []string{"inside", "beside", "asked"} {
 			a.UpdateCheck(id, api.HealthPassing, "fine")
@@ -101,20 +101,20 @@ func TestReloadKeepsOtherChecksOfService(t *testing.T) {
 		a.settle()
 		a.catalog.took()
 		a.probes.took()
-		a.must(a.Reload(filed))
+		a.must(a.Reload(fromConfig))
 		a.wrote("")
 		a.probed("")
-		filed.Checks = filed.Checks[:1]
-		a.must(a.Reload(filed))
+		fromConfig.Checks = fromConfig.Checks[:1]
+		a.must(a.Reload(fromConfig))
 		a.wrote("deregister old")
-		if got := a.summary(); got != "web1[asked=passing beside=passing inside=passing] node[]" {
-			t.Error(got)
+		if got, want := a.summary(), "web1[asked=passing beside=passing inside=passing] node[]"; got != want {
+			t.Errorf("summary() = %q, want %q", got, want)
 		}
 		// A check may move out of the definition and into it.
 		a.must(a.Reload(local.Definitions{Services: []api.ServiceDefinition{web(named("beside"))},
 			Checks: []api.CheckDefinition{of(named("inside"))}}))
-		if got := a.summary(); got != "web1[asked=passing beside=passing inside=passing] node[]" {
-			t.Error(got)
+		if got, want := a.summary(), "web1[asked=passing beside=passing inside=passing] node[]"; got != want {
+			t.Errorf("summary() = %q, want %q", got, want)
 		}
 	})
 }

@@ -43,9 +43,9 @@ type Probe interface {
 
 // Prober makes probes.
 type Prober interface {
-	// Validate returns an error for an invalid definition; filed is set for definitions of the
+	// Validate returns an error for an invalid definition; fromConfig is set for definitions of the
 	// configuration.
-	Validate(d api.CheckDefinition, filed bool) error
+	Validate(d api.CheckDefinition, fromConfig bool) error
 	// Start runs a check until it is stopped.
 	Start(api.CheckDefinition) (Probe, error)
 }
@@ -89,8 +89,8 @@ func New(c Config) *State {
 	t := newTable(c.Node, c.DiscardOutput)
 	return &State{
 		table: t, config: c, log: c.Logger, files: files{c.Dir, c.Logger},
-		sync: &syncer{table: t, config: c, log: c.Logger, soon: make(chan struct{}, 1), full: make(chan struct{}, 1),
-			asked: make(chan chan struct{}), over: make(chan struct{})},
+		sync: &syncer{table: t, config: c, log: c.Logger, pushNow: make(chan struct{}, 1), full: make(chan struct{}, 1),
+			flushes: make(chan chan struct{}), done: make(chan struct{})},
 	}
 }
 
@@ -162,7 +162,7 @@ func (s *State) Sync() { trigger(s.sync.full) }
 func (s *State) Flush(ctx context.Context) { s.sync.flush(ctx) }
 
 // push writes pending changes to the catalog now.
-func (s *State) push() { trigger(s.sync.soon) }
+func (s *State) push() { trigger(s.sync.pushNow) }
 
 func trigger(c chan<- struct{}) {
 	select {

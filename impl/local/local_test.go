@@ -62,7 +62,7 @@ func TestRepeatedRegistrationChangesNothing(t *testing.T) {
 		a.wrote("")
 		a.probed("")
 		if c := a.Checks(); c[0].Status != api.HealthPassing || c[0].Output != "fine" {
-			t.Errorf("%+v", c)
+			t.Errorf("Checks() = %+v, want passing with output fine", c)
 		}
 	})
 }
@@ -77,7 +77,7 @@ func TestRedefinedCheckKeepsStatus(t *testing.T) {
 		a.must(a.AddService(web(slower), false))
 		a.probed("stop alive, start alive")
 		if c := a.Checks(); c[0].Status != api.HealthPassing {
-			t.Errorf("%+v", c)
+			t.Errorf("Checks() = %+v, want passing", c)
 		}
 	})
 }
@@ -95,8 +95,8 @@ func TestReplaceExistingChecks(t *testing.T) {
 		for _, c := range a.Checks() {
 			ids = append(ids, c.CheckID)
 		}
-		if got := strings.Join(ids, " "); got != "_service_maintenance:web1 one" {
-			t.Error(got)
+		if got, want := strings.Join(ids, " "), "_service_maintenance:web1 one"; got != want {
+			t.Errorf("check IDs = %q, want %q", got, want)
 		}
 	})
 }
@@ -108,7 +108,7 @@ func TestLastOfTwoChecksWithSameIDWins(t *testing.T) {
 		a.must(a.AddService(web(first, named("other"), last), false))
 		a.probed("start other, start up")
 		if c := a.Checks(); len(c) != 2 || c[1].Interval != "1h0m0s" {
-			t.Errorf("%+v", c)
+			t.Errorf("Checks() = %+v, want two, the second with an interval of 1h", c)
 		}
 		a.must(a.RemoveService("web1"))
 		a.probed("stop other, stop up")
@@ -127,7 +127,7 @@ func TestDefaultIDsAndNames(t *testing.T) {
 		if s := strings.Join(got,
 			", "); s != "service:a=Service 'a' check=a=http, service:b1:1=Service 'b' check=b=http, service:b1:2=Service "+
 			"'b' check=b=ttl" {
-			t.Error(s)
+			t.Errorf("checks = %q, want the default IDs and names for services a and b", s)
 		}
 	})
 }
@@ -163,7 +163,7 @@ func TestInvalidDefinitionsAreRefused(t *testing.T) {
 			}
 		}
 		if len(a.Services())+len(a.Checks()) != 0 {
-			t.Error(a.Services(), a.Checks())
+			t.Errorf("Services() = %v, Checks() = %v; want none", a.Services(), a.Checks())
 		}
 		a.wrote("")
 		a.must(a.AddCheck(api.CheckDefinition{Name: "x", HTTP: "x"}))
@@ -177,12 +177,12 @@ func TestInvalidDefinitionsAreRefused(t *testing.T) {
 func TestFullDiskRefusesRegistration(t *testing.T) {
 	inBubble(t, func(a *agent) {
 		full := syscall.ENOSPC
-		mend := a.disk.Fail(simdisk.FailRule{Op: "write", Err: full})
+		heal := a.disk.Fail(simdisk.FailRule{Op: "write", Err: full})
 		if err := a.AddService(web(ttl("alive")), false); !errors.Is(err, full) {
-			t.Error(err)
+			t.Errorf("AddService() = %v, want %v", err, full)
 		}
 		a.wrote("")
-		mend()
+		heal()
 		a.must(a.AddService(web(ttl("alive")), false))
 		a.wrote("register web1 with alive critical")
 	})
@@ -199,10 +199,10 @@ func TestMaintenanceMode(t *testing.T) {
 			return h[0].AggregatedStatus
 		}
 		if got := status(); got != api.HealthMaintenance {
-			t.Error(got)
+			t.Errorf("status() = %q, want maintenance", got)
 		}
 		if c := a.Checks()[1]; c.Notes != "upgrade" || c.Status != api.HealthCritical || c.Type != "maintenance" {
-			t.Errorf("%+v", c)
+			t.Errorf("Checks()[1] = %+v, want a critical maintenance check with the note upgrade", c)
 		}
 		a.restart(local.Definitions{})
 		if got := status(); got != api.HealthMaintenance {
@@ -212,7 +212,7 @@ func TestMaintenanceMode(t *testing.T) {
 		a.must(a.NodeMaintenance(false, "", ""))
 		a.must(a.NodeMaintenance(false, "", ""))
 		if got := status(); got != api.HealthPassing {
-			t.Error(got)
+			t.Errorf("status() = %q, want passing", got)
 		}
 		a.probed("")
 	})
@@ -256,8 +256,8 @@ func TestRegistrationsSurvivePowerFailure(t *testing.T) {
 		a.disk.Crash()
 		a.start(local.Definitions{})
 		a.settle()
-		if got := a.summary(); got != "web1[alive=critical up=critical] node[disk=critical]" {
-			t.Error(got)
+		if got, want := a.summary(), "web1[alive=critical up=critical] node[disk=critical]"; got != want {
+			t.Errorf("summary() = %q, want %q", got, want)
 		}
 	})
 }
@@ -277,11 +277,11 @@ func TestRemovalSurvivesPowerFailure(t *testing.T) {
 				if strings.HasPrefix(name, "web1[alive") {
 					a.must(a.ServiceMaintenance("web1", true, "", ""))
 				}
-				mend := a.disk.Fail(simdisk.FailRule{Skip: n / 5, Times: 1})
+				heal := a.disk.Fail(simdisk.FailRule{Skip: n / 5, Times: 1})
 				if remove(a) != nil {
 					a.must(remove(a))
 				}
-				mend()
+				heal()
 				a.stop()
 				a.disk.Crash()
 				a.start(local.Definitions{})
@@ -299,9 +299,9 @@ func TestServiceAndChecksSurvivePowerFailureTogether(t *testing.T) {
 	for n := range 64 {
 		inBubble(t, func(a *agent) {
 			a.must(a.AddService(web(ttl("alive"), http("up")), false))
-			mend := a.disk.Fail(simdisk.FailRule{Skip: n % 8, Times: 1})
+			heal := a.disk.Fail(simdisk.FailRule{Skip: n % 8, Times: 1})
 			_ = a.RemoveService("web1") // it may fail
-			mend()
+			heal()
 			a.stop()
 			if n < 32 {
 				a.start(local.Definitions{})
@@ -328,15 +328,15 @@ func TestChecksOfUnreadableServiceAreKept(t *testing.T) {
 		for _, unreadable := range []string{`{"ID": "we`, `{"ID": "web1", "Port": -1}`} {
 			a.must(host.ReplaceFile(a.disk, name, []byte(unreadable)))
 			a.start(local.Definitions{})
-			if got := a.summary(); got != "node[]" {
-				t.Error(got)
+			if got, want := a.summary(), "node[]"; got != want {
+				t.Errorf("summary() = %q, want %q", got, want)
 			}
 			a.stop()
 		}
 		a.must(host.ReplaceFile(a.disk, name, good))
 		a.start(local.Definitions{})
-		if got := a.summary(); got != "web1[up=critical] node[]" {
-			t.Error(got)
+		if got, want := a.summary(), "web1[up=critical] node[]"; got != want {
+			t.Errorf("summary() = %q, want %q", got, want)
 		}
 	})
 }
@@ -347,15 +347,15 @@ func TestTTLStatusSurvivesRestartWithinTTL(t *testing.T) {
 		a.must(a.Touch("alive", api.HealthPassing, "fine, and more than is kept"))
 		for range 2 {
 			if got := a.summary(); got != "web1[alive=passing] node[]" || a.Checks()[0].Output != "fine, an" {
-				t.Error(got, a.Checks())
+				t.Errorf("summary() = %q, Checks() = %v; want alive to pass with its stored output", got, a.Checks())
 			}
 			a.restart(local.Definitions{})
 		}
 		a.stop()
 		time.Sleep(2 * time.Minute)
 		a.start(local.Definitions{})
-		if got := a.summary(); got != "web1[alive=critical] node[]" {
-			t.Error(got)
+		if got, want := a.summary(), "web1[alive=critical] node[]"; got != want {
+			t.Errorf("summary() = %q, want %q", got, want)
 		}
 	})
 }
@@ -366,8 +366,8 @@ func TestCheckOnDiskBeginsCritical(t *testing.T) {
 		up.Status = api.HealthPassing
 		a.must(a.AddCheck(up))
 		a.restart(local.Definitions{Checks: []api.CheckDefinition{{Name: "filed", HTTP: "x", Status: api.HealthPassing}}})
-		if got := a.summary(); got != "node[filed=passing up=critical]" {
-			t.Error(got)
+		if got, want := a.summary(), "node[filed=passing up=critical]"; got != want {
+			t.Errorf("summary() = %q, want %q", got, want)
 		}
 		a.must(a.AddCheck(up)) // unchanged, so it continues
 		a.probed("start filed, start up")

@@ -43,7 +43,7 @@ func (s *State) NodeMaintenance(on bool, reason, token string) error {
 func (s *State) maintain(on bool, d api.CheckDefinition) error {
 	s.mu.Lock()
 	c := s.checks[d.CheckID]
-	there := c != nil && !c.gone
+	there := c != nil && !c.deleted
 	s.mu.Unlock()
 	defer s.push()
 	switch {

@@ -76,8 +76,8 @@ func (s *syncer) token(kind agenttoken.Kind) string {
 }
 
 // tokenFor returns the token for a service or check: its own, if it has one.
-func (s *syncer) tokenFor(own string, filed bool) string {
-	if filed {
+func (s *syncer) tokenFor(own string, fromConfig bool) string {
+	if fromConfig {
 		return cmp.Or(own, s.token(agenttoken.FileRegistration))
 	}
 	return cmp.Or(own, s.token(agenttoken.Default))
@@ -99,26 +99,26 @@ func (s *syncer) pushService(ctx context.Context, id string) error {
 		s.mu.Unlock()
 		return nil
 	}
-	if n.gone {
+	if n.deleted {
 		s.mu.Unlock()
 		return s.deregister(ctx, n.token, api.DeregisterRequest{ServiceID: n.ID}, func() {
 			if s.services[n.ID] == n {
 				delete(s.services, n.ID)
 			}
 			for _, c := range s.byService[n.ID] {
-				if c.gone {
+				if c.deleted {
 					s.deleteCheck(c) // the catalog has removed them with the service
 				}
 			}
 		})
 	}
-	r := s.registration(s.tokenFor(n.token, n.filed))
+	r := s.registration(s.tokenFor(n.token, n.fromConfig))
 	copied := n.NodeService
 	r.Service = &copied
 	sent := s.addChecks(&r, n, n.token)
 	s.mu.Unlock()
 	return s.register(ctx, r, func() {
-		n.same = !n.gone
+		n.same = !n.deleted
 		s.markSynced(sent)
 	})
 }
@@ -129,7 +129,7 @@ func (s *syncer) pushService(ctx context.Context, id string) error {
 func (s *syncer) addChecks(r *api.RegisterRequest, n *service, token string) map[*check]api.HealthCheck {
 	sent := map[*check]api.HealthCheck{}
 	for _, c := range sorted(s.byService[n.ID]) {
-		if !c.gone && c.definition.Token == token {
+		if !c.deleted && c.definition.Token == token {
 			sent[c] = c.HealthCheck
 			r.Checks = append(r.Checks, c.HealthCheck)
 		}
@@ -140,7 +140,7 @@ func (s *syncer) addChecks(r *api.RegisterRequest, n *service, token string) map
 // markSynced records which checks are now up to date in the catalog. The caller holds mu.
 func (s *syncer) markSynced(sent map[*check]api.HealthCheck) {
 	for c, was := range sent {
-		if c.same = !c.gone && sameCheck(c.HealthCheck, was, false); c.same {
+		if c.same = !c.deleted && sameCheck(c.HealthCheck, was, false); c.same {
 			c.due = time.Time{}
 		} else {
 			s.dirtyChecks[c.CheckID] = true
@@ -156,10 +156,10 @@ const textNoService = "Missing service registration"
 func (s *syncer) pushChecks(ctx context.Context, batch []*check) error {
 	s.mu.Lock()
 	serviceID := batch[0].ServiceID
-	r := s.registration(s.tokenFor(batch[0].definition.Token, batch[0].filed))
+	r := s.registration(s.tokenFor(batch[0].definition.Token, batch[0].fromConfig))
 	sent := map[*check]api.HealthCheck{}
 	for _, c := range batch {
-		if s.checks[c.CheckID] == c && !c.same && !c.gone {
+		if s.checks[c.CheckID] == c && !c.same && !c.deleted {
 			sent[c] = c.HealthCheck
 			r.Checks = append(r.Checks, c.HealthCheck)
 		}
@@ -189,7 +189,7 @@ func (s *syncer) pushRemoval(ctx context.Context, c *check) error {
 	s.mu.Lock()
 	n := s.services[c.ServiceID]
 	// The checks of a removed service go with it: without them it would count as passing.
-	skip := s.checks[c.CheckID] != c || !c.gone || n != nil && n.gone
+	skip := s.checks[c.CheckID] != c || !c.deleted || n != nil && n.deleted
 	s.mu.Unlock()
 	if skip {
 		return nil

@@ -17,15 +17,15 @@ func (t *table) Services() []api.AgentService {
 	defer t.mu.Unlock()
 	list := []api.AgentService{}
 	for _, n := range sorted(t.services) {
-		if !n.gone {
-			list = append(list, withHash(t.shown(n)))
+		if !n.deleted {
+			list = append(list, withHash(t.toAPI(n)))
 		}
 	}
 	return list
 }
 
-// shown returns a service in the API's form. It has no content hash.
-func (t *table) shown(n *service) api.AgentService {
+// toAPI returns a service in the API's form. It has no content hash.
+func (t *table) toAPI(n *service) api.AgentService {
 	a := api.AgentService{
 		Kind: n.Kind, ID: n.ID, Service: n.NodeService.Service, Tags: append([]string{}, n.Tags...), Meta: n.Meta,
 		Port: n.Port, Ports: n.Ports,
@@ -61,7 +61,7 @@ func (t *table) Checks() []api.HealthCheck {
 func (t *table) listChecks(checks map[string]*check) []api.HealthCheck {
 	list := []api.HealthCheck{}
 	for _, c := range sorted(checks) {
-		if c.gone {
+		if c.deleted {
 			continue
 		}
 		h := c.HealthCheck
@@ -79,7 +79,7 @@ func (t *table) ChecksOf(serviceID string) (checks []api.HealthCheck, found bool
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	n := t.services[serviceID]
-	return t.listChecks(t.byService[serviceID]), n != nil && !n.gone
+	return t.listChecks(t.byService[serviceID]), n != nil && !n.deleted
 }
 
 // Health lists the matching services with their aggregated status, sorted by ID.
@@ -89,7 +89,7 @@ func (t *table) Health(fits func(api.AgentService) bool) []api.AgentServiceHealt
 	list := []api.AgentServiceHealth{}
 	matching := map[string]*service{}
 	for id, n := range t.services {
-		if !n.gone && fits(t.shown(n)) {
+		if !n.deleted && fits(t.toAPI(n)) {
 			matching[id] = n
 		}
 	}
@@ -99,7 +99,7 @@ func (t *table) Health(fits func(api.AgentService) bool) []api.AgentServiceHealt
 		maps.Copy(relevant, t.byService[n.ID])
 		checks := t.listChecks(relevant)
 		list = append(list, api.AgentServiceHealth{
-			AggregatedStatus: aggregated(checks), Service: withHash(t.shown(n)), Checks: checks,
+			AggregatedStatus: aggregated(checks), Service: withHash(t.toAPI(n)), Checks: checks,
 		})
 	}
 	return list
@@ -119,7 +119,7 @@ func aggregated(checks []api.HealthCheck) string {
 	return rank[worst]
 }
 
-// InSync reports if the catalog is known to equal this agent's state.
+// InSync reports whether the catalog is known to equal this agent's state.
 func (t *table) InSync() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

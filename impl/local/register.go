@@ -24,17 +24,17 @@ func (s *State) AddService(d api.ServiceDefinition, replace bool) error {
 	return s.addService(d, replace, false)
 }
 
-// addService is AddService; filed is set for definitions of the configuration.
-func (s *State) addService(d api.ServiceDefinition, replace, filed bool) error {
+// addService is AddService; fromConfig is set for definitions of the configuration.
+func (s *State) addService(d api.ServiceDefinition, replace, fromConfig bool) error {
 	d.ID = cmp.Or(d.ID, d.Name)
 	if err := definition.ValidateService(d); err != nil {
 		return err
 	}
-	checks, err := checksOf(s.prober, d, filed)
+	checks, err := checksOf(s.prober, d, fromConfig)
 	if err != nil {
 		return err
 	}
-	if !filed {
+	if !fromConfig {
 		// The checks are written first: a service without its checks would count as passing, while
 		// checks without a service are dropped when they are read.
 		if err := s.files.keepChecks(checks); err != nil {
@@ -48,11 +48,11 @@ func (s *State) addService(d api.ServiceDefinition, replace, filed bool) error {
 	var fresh []*check
 	for _, c := range checks {
 		named[c.CheckID] = true
-		if k := s.fresh(c, filed); k != nil {
+		if k := s.fresh(c, fromConfig); k != nil {
 			fresh = append(fresh, k)
 		}
 	}
-	s.enter(&service{NodeService: instance(d), token: d.Token, filed: filed}, fresh...)
+	s.enter(&service{NodeService: instance(d), token: d.Token, fromConfig: fromConfig}, fresh...)
 	var errs []error
 	for _, c := range fresh {
 		errs = append(errs, s.begin(c))
@@ -126,10 +126,10 @@ func embeddedChecks(d api.ServiceDefinition) []api.CheckDefinition {
 }
 
 // checksOf validates the checks of a service's definition, and returns the last one for each ID.
-func checksOf(p Prober, d api.ServiceDefinition, filed bool) ([]api.CheckDefinition, error) {
+func checksOf(p Prober, d api.ServiceDefinition, fromConfig bool) ([]api.CheckDefinition, error) {
 	all := embeddedChecks(d)
 	for _, c := range all {
-		if err := validateCheck(p, c, filed); err != nil {
+		if err := validateCheck(p, c, fromConfig); err != nil {
 			return nil, err
 		}
 	}
@@ -153,30 +153,30 @@ func (s *State) AddCheck(c api.CheckDefinition) error {
 	return s.addCheck(c, false)
 }
 
-func (s *State) addCheck(c api.CheckDefinition, filed bool) error {
-	if c.Name == "" && (!filed || c.CheckID == "") {
+func (s *State) addCheck(c api.CheckDefinition, fromConfig bool) error {
+	if c.Name == "" && (!fromConfig || c.CheckID == "") {
 		return fault.New(fault.Invalid, "Missing check name")
 	}
 	c.CheckID = cmp.Or(c.CheckID, c.Name)
-	if err := validateCheck(s.prober, c, filed); err != nil {
+	if err := validateCheck(s.prober, c, fromConfig); err != nil {
 		return err
 	}
 	if c.ServiceID != "" && !s.has(c.ServiceID) {
 		return errNoServiceForCheck(c.ServiceID)
 	}
-	if !filed {
+	if !fromConfig {
 		if err := s.files.keepCheck(c); err != nil {
 			return err
 		}
 	}
-	err := s.putCheck(c, filed)
+	err := s.putCheck(c, fromConfig)
 	s.push()
 	return err
 }
 
 // putCheck registers a check and starts it.
-func (s *State) putCheck(d api.CheckDefinition, filed bool) error {
-	c := s.fresh(d, filed)
+func (s *State) putCheck(d api.CheckDefinition, fromConfig bool) error {
+	c := s.fresh(d, fromConfig)
 	if c == nil {
 		return nil
 	}
@@ -186,12 +186,12 @@ func (s *State) putCheck(d api.CheckDefinition, filed bool) error {
 
 // fresh returns the check of a definition, or nil if an equal one exists, which then continues. If
 // the existing one differs, its probe is stopped before the new check takes its ID.
-func (s *State) fresh(d api.CheckDefinition, filed bool) *check {
+func (s *State) fresh(d api.CheckDefinition, fromConfig bool) *check {
 	s.mu.Lock()
 	old := s.checks[d.CheckID]
-	same := old != nil && !old.gone && reflect.DeepEqual(old.definition, d)
+	same := old != nil && !old.deleted && reflect.DeepEqual(old.definition, d)
 	if same {
-		old.filed = filed
+		old.fromConfig = fromConfig
 	}
 	s.mu.Unlock()
 	if same {
@@ -200,7 +200,7 @@ func (s *State) fresh(d api.CheckDefinition, filed bool) *check {
 	if old != nil && old.probe != nil {
 		old.probe.Stop()
 	}
-	c := &check{definition: d, filed: filed, HealthCheck: api.HealthCheck{
+	c := &check{definition: d, fromConfig: fromConfig, HealthCheck: api.HealthCheck{
 		Node: s.config.Node.Node, CheckID: d.CheckID, Name: d.Name, Notes: d.Notes, ServiceID: d.ServiceID,
 		Status: cmp.Or(d.Status, api.HealthCritical), Type: Type(d),
 	}}
@@ -261,7 +261,7 @@ func (s *State) removeService(id string) error {
 	}
 	// All in one step: without its checks the service would count as passing.
 	s.mu.Lock()
-	s.services[id].mark = mark{gone: true}
+	s.services[id].syncState = syncState{deleted: true}
 	s.dirtyServices[id] = true
 	for _, c := range own {
 		s.markRemoved(c)
@@ -285,7 +285,7 @@ func (s *State) removeCheck(id string) error {
 	s.mu.Lock()
 	c := s.checks[id]
 	s.mu.Unlock()
-	if c == nil || c.gone {
+	if c == nil || c.deleted {
 		return errUnknownCheck(id)
 	}
 	if err := s.files.forgetCheck(id); err != nil {
@@ -323,13 +323,13 @@ func Type(d api.CheckDefinition) string {
 	return ""
 }
 
-func validateCheck(p Prober, c api.CheckDefinition, filed bool) error {
+func validateCheck(p Prober, c api.CheckDefinition, fromConfig bool) error {
 	switch c.Status {
 	case "", api.HealthPassing, api.HealthWarning, api.HealthCritical:
 	default:
 		return fault.New(fault.Invalid, "Bad check status")
 	}
-	if err := p.Validate(c, filed); err != nil {
+	if err := p.Validate(c, fromConfig); err != nil {
 		return fault.New(fault.Invalid, "Invalid check: %w", err)
 	}
 	return nil

@@ -87,20 +87,20 @@ func (s *storedCheck) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// finding is the result of a TTL check with its expiry. A restart within that time keeps the
+// ttlResult is the result of a TTL check with its expiry. A restart within that time keeps the
 // check's status.
-type finding struct {
+type ttlResult struct {
 	ID     string
 	Status string
 	Output string
 	Until  time.Time
 }
 
-func (f *finding) id() string { return f.ID }
+func (f *ttlResult) id() string { return f.ID }
 
 // UnmarshalJSON implements json.Unmarshaler. Consul names the check in CheckID, and its
 // Expires is in seconds since 1970.
-func (f *finding) UnmarshalJSON(b []byte) error {
+func (f *ttlResult) UnmarshalJSON(b []byte) error {
 	var either struct {
 		ID, CheckID, Status, Output string
 		Until                       time.Time
@@ -109,7 +109,7 @@ func (f *finding) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &either); err != nil {
 		return err
 	}
-	*f = finding{ID: cmp.Or(either.ID, either.CheckID), Status: either.Status, Output: either.Output, Until: either.Until}
+	*f = ttlResult{ID: cmp.Or(either.ID, either.CheckID), Status: either.Status, Output: either.Output, Until: either.Until}
 	if either.Expires != 0 {
 		f.Until = time.Unix(either.Expires, 0)
 	}

@@ -31,13 +31,13 @@ const (
 // syncer keeps the catalog in sync with a table.
 type syncer struct {
 	*table
-	config Config
-	log    *slog.Logger
-	soon   chan struct{} // push pending changes now
-	full   chan struct{} // compare with the catalog
-	// asked takes channels to close once everything has been pushed, or an attempt has failed.
-	asked chan chan struct{}
-	over  chan struct{} // closed when run has ended
+	config  Config
+	log     *slog.Logger
+	pushNow chan struct{} // push pending changes now
+	full    chan struct{} // compare with the catalog
+	// flushes takes channels to close once everything has been pushed, or an attempt has failed.
+	flushes chan chan struct{}
+	done    chan struct{} // closed when run has ended
 
 	nodeLogged bool // the node has been logged as synced
 }
@@ -48,15 +48,15 @@ func (s *syncer) flush(ctx context.Context) {
 	defer cancel()
 	pushed := make(chan struct{})
 	select {
-	case s.asked <- pushed:
-	case <-s.over:
+	case s.flushes <- pushed:
+	case <-s.done:
 		return
 	case <-ctx.Done():
 		return
 	}
 	select {
 	case <-pushed:
-	case <-s.over:
+	case <-s.done:
 	case <-ctx.Done():
 	}
 }
@@ -65,7 +65,7 @@ func (s *syncer) flush(ctx context.Context) {
 func (s *syncer) pendingFlushes() (all []chan struct{}) {
 	for {
 		select {
-		case pushed := <-s.asked:
+		case pushed := <-s.flushes:
 			all = append(all, pushed)
 		default:
 			return all
@@ -87,7 +87,7 @@ func stagger(d time.Duration) time.Duration { return d + rand.N(d/16+1) }
 // run compares with the catalog at once, at intervals, and some time after a failure. It pushes
 // changes as they happen.
 func (s *syncer) run(ctx context.Context) {
-	defer close(s.over)
+	defer close(s.done)
 	look := time.NewTimer(0)
 	defer look.Stop()
 	outputs := time.NewTimer(time.Hour)
@@ -104,8 +104,8 @@ func (s *syncer) run(ctx context.Context) {
 		case <-look.C:
 			through = false
 		case <-outputs.C:
-		case <-s.soon:
-		case pushed := <-s.asked:
+		case <-s.pushNow:
+		case pushed := <-s.flushes:
 			waiting = append(s.pendingFlushes(), pushed)
 		}
 		err := s.sync(ctx, !through)
@@ -159,7 +159,7 @@ func (s *syncer) nextOutput() time.Duration {
 				s.setDue(c, c.due)
 			default:
 				s.invalidate(c)
-				trigger(s.soon)
+				trigger(s.pushNow)
 			}
 		}
 	}

@@ -51,7 +51,7 @@ func TestCheckRestoresItsServiceAndOtherChecks(t *testing.T) {
 		a.settle()
 		found, err := a.catalog.NodeChecks(t.Context(), api.CatalogRequest{Node: node})
 		if err != nil || len(found.Items) != 2 || !a.InSync() {
-			t.Errorf("%+v, %v", found.Items, err)
+			t.Errorf("NodeChecks() = %+v, %v; want two checks and the agent in sync", found.Items, err)
 		}
 	})
 }
@@ -145,7 +145,7 @@ func TestDelayedServiceIsNotLeftWithoutCheck(t *testing.T) {
 		a.wrote("register alive critical, deregister web1alive")
 		if found, err := a.catalog.NodeServices(t.Context(), api.CatalogRequest{Node: node}); err != nil ||
 			len(found.Services) > 0 {
-			t.Errorf("%+v, %v", found.Services, err)
+			t.Errorf("NodeServices() = %+v, %v; want none", found.Services, err)
 		}
 	})
 }
@@ -198,7 +198,7 @@ func TestDelayedOutputReachesCatalog(t *testing.T) {
 		printed := func() string {
 			found, err := a.catalog.NodeChecks(t.Context(), api.CatalogRequest{Node: node})
 			if err != nil || len(found.Items) != 1 {
-				t.Fatalf("%+v, %v", found.Items, err)
+				t.Fatalf("NodeChecks() = %+v, %v; want one check", found.Items, err)
 			}
 			return found.Items[0].Output
 		}

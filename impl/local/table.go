@@ -53,26 +53,26 @@ type service struct {
 	api.NodeService
 	token       string
 	definedTags []string // with EnableTagOverride, Tags follows the catalog
-	// filed is set if the configuration defines the service, not a client of the API.
-	filed bool
-	mark
+	// fromConfig is set if the configuration defines the service, not a client of the API.
+	fromConfig bool
+	syncState
 }
 
 // check is a check of this agent.
 type check struct {
 	api.HealthCheck
 	definition api.CheckDefinition
-	filed      bool
+	fromConfig bool
 	probe      Probe     // nil if it is set by hand
 	critical   time.Time // start of the critical status; zero: not critical
 	due        time.Time // time to push a new output to the catalog; zero: nothing to push
-	mark
+	syncState
 }
 
-// mark is the sync state of an entry.
-type mark struct {
-	same bool // the catalog has the current version
-	gone bool // to be removed from the catalog, and then here
+// syncState is the sync state of an entry.
+type syncState struct {
+	same    bool // the catalog has the current version
+	deleted bool // to be removed from the catalog, and then here
 }
 
 // all lists the checks, sorted by ID.
@@ -86,7 +86,7 @@ func (t *table) all() []*check {
 func (t *table) activeChecks(serviceID string) []*check {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.DeleteFunc(sorted(t.byService[serviceID]), func(c *check) bool { return c.gone })
+	return slices.DeleteFunc(sorted(t.byService[serviceID]), func(c *check) bool { return c.deleted })
 }
 
 // setCheck adds or replaces a check. The caller holds mu.
@@ -157,7 +157,7 @@ func (t *table) has(serviceID string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	n := t.services[serviceID]
-	return n != nil && !n.gone
+	return n != nil && !n.deleted
 }
 
 // enter adds a service, if n is not nil, and checks in one step, so that the service never appears
@@ -169,15 +169,15 @@ func (t *table) enter(n *service, checks ...*check) {
 	if n != nil {
 		old := t.services[n.ID]
 		n.definedTags = n.Tags
-		if n.filed && n.EnableTagOverride && old != nil && !old.gone && slices.Equal(n.Tags, old.definedTags) {
+		if n.fromConfig && n.EnableTagOverride && old != nil && !old.deleted && slices.Equal(n.Tags, old.definedTags) {
 			n.Tags = old.Tags // a reload does not undo an override
 		}
-		n.same = old != nil && !old.gone && old.same && old.token == n.token && n.Same(old.NodeService)
+		n.same = old != nil && !old.deleted && old.same && old.token == n.token && n.Same(old.NodeService)
 		t.services[n.ID] = n
 		t.dirtyServices[n.ID] = true
 	}
 	for _, c := range checks {
-		if old := t.checks[c.CheckID]; old != nil && !old.gone {
+		if old := t.checks[c.CheckID]; old != nil && !old.deleted {
 			c.Status, c.Output, c.critical = old.Status, old.Output, old.critical
 		}
 		c.trackCritical()
@@ -189,6 +189,6 @@ func (t *table) enter(n *service, checks ...*check) {
 // markRemoved marks a check for removal. The caller holds mu.
 func (t *table) markRemoved(c *check) {
 	c.probe = nil
-	c.gone = true
+	c.deleted = true
 	t.invalidate(c)
 }

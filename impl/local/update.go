@@ -24,7 +24,7 @@ func (s *State) UpdateCheck(id, status, output string) {
 		output = ""
 	}
 	c := s.checks[id]
-	if c == nil || c.gone || c.Status == status && c.Output == output {
+	if c == nil || c.deleted || c.Status == status && c.Output == output {
 		return
 	}
 	c.Output = output
@@ -63,7 +63,7 @@ func (s *State) Touch(id, status, output string) error {
 	s.mu.Lock()
 	c := s.checks[id]
 	s.mu.Unlock()
-	if c == nil || c.gone {
+	if c == nil || c.deleted {
 		return errUnknownCheck(id)
 	}
 	if c.probe == nil || c.definition.TTL == 0 {
@@ -73,7 +73,7 @@ func (s *State) Touch(id, status, output string) error {
 	if err != nil {
 		return err
 	}
-	return s.files.keepFinding(finding{ID: id, Status: status, Output: output, Until: time.Now().Add(c.definition.TTL)})
+	return s.files.saveTTLResult(ttlResult{ID: id, Status: status, Output: output, Until: time.Now().Add(c.definition.TTL)})
 }
 
 // reap periodically deregisters services with a check that was critical for longer than its
@@ -104,7 +104,7 @@ func (s *State) overdue() []*check {
 	var list []*check
 	for _, c := range sorted(s.checks) {
 		limit := c.definition.DeregisterCriticalServiceAfter
-		if limit > 0 && c.ServiceID != "" && !c.gone && !c.critical.IsZero() && time.Since(c.critical) > max(limit, minReap) {
+		if limit > 0 && c.ServiceID != "" && !c.deleted && !c.critical.IsZero() && time.Since(c.critical) > max(limit, minReap) {
 			list = append(list, c)
 		}
 	}

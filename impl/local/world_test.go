@@ -26,8 +26,8 @@ type shared struct {
 	index  uint64
 	last   api.RegisterRequest
 	writes []string      // registrations and deregistrations
-	err    error         // the answer to every request, while set
-	slow   time.Duration // delay of requests, and of answers
+	err    error         // the response to every request, while set
+	slow   time.Duration // delay of requests, and of responses
 	late   func()        // called between the reads of services and of checks
 }
 

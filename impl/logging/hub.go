@@ -30,14 +30,14 @@ type listener struct {
 }
 
 // NewHub returns a hub in front of a handler.
-func NewHub(next slog.Handler, least slog.Level) *Hub {
+func NewHub(next slog.Handler, minLevel slog.Level) *Hub {
 	h := &Hub{hub: &hub{}, next: next}
-	h.SetLevel(least)
+	h.SetLevel(minLevel)
 	return h
 }
 
 // SetLevel changes the level of forwarded lines.
-func (h *Hub) SetLevel(least slog.Level) { h.level.Set(least) }
+func (h *Hub) SetLevel(minLevel slog.Level) { h.level.Set(minLevel) }
 
 // maxUnread is the number of lines that a listener may be behind. It loses further lines, since
 // logging never waits for a listener.
@@ -46,9 +46,9 @@ const maxUnread = 512
 // Listen returns all further lines at or above a level, in the format of a handler, until stop is
 // called.
 func (h *Hub) Listen(format func(io.Writer, slog.Level) slog.Handler,
-	least slog.Level) (lines <-chan string, stop func()) {
+	minLevel slog.Level) (lines <-chan string, stop func()) {
 	l := &listener{lines: make(chan string, maxUnread)}
-	l.Handler = format(l, least)
+	l.Handler = format(l, minLevel)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.listeners = append(slices.Clone(h.listeners), l)

@@ -23,13 +23,13 @@ func TestListen(t *testing.T) {
 	if got := b.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "[WARN]  agent.raft: two\n") {
 		t.Errorf("logged: %s", got)
 	}
-	var heard []string
+	var received []string
 	for len(lines) > 0 {
-		heard = append(heard, <-lines)
+		received = append(received, <-lines)
 	}
-	if len(heard) != 2 || !strings.Contains(heard[0], `"@message":"one","@module":"agent.raft"`) ||
-		!strings.HasSuffix(heard[1], "\n") {
-		t.Errorf("heard: %q", heard)
+	if len(received) != 2 || !strings.Contains(received[0], `"@message":"one","@module":"agent.raft"`) ||
+		!strings.HasSuffix(received[1], "\n") {
+		t.Errorf("heard: %q", received)
 	}
 }
 
@@ -41,7 +41,7 @@ func TestSetLevel(t *testing.T) {
 	h.SetLevel(slog.LevelInfo)
 	log.Info("two")
 	if got := b.String(); strings.Contains(got, "one") || !strings.Contains(got, "agent: two: g.a=1\n") {
-		t.Error(got)
+		t.Errorf("log = %q, want only the line written after SetLevel", got)
 	}
 }
 

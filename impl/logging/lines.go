@@ -15,27 +15,29 @@ const rootModule = "agent"
 // Handler writes log lines for people, in the format of Consul's log:
 //
 //	2026-12-19T18:34:55.376Z [INFO]  agent.server.raft: entering leader state: term=2
-func Handler(w io.Writer, least slog.Level) slog.Handler { return newLineHandler(w, least, false) }
+func Handler(w io.Writer, minLevel slog.Level) slog.Handler {
+	return newLineHandler(w, minLevel, false)
+}
 
 // JSON writes log lines for programs, with the keys of Consul's log_json.
-func JSON(w io.Writer, least slog.Level) slog.Handler { return newLineHandler(w, least, true) }
+func JSON(w io.Writer, minLevel slog.Level) slog.Handler { return newLineHandler(w, minLevel, true) }
 
 // lineHandler is a slog.Handler over hclog, which has Consul's formats.
 type lineHandler struct {
-	to    hclog.Logger
-	least slog.Level
-	with  []any  // keys and values of WithAttrs
-	group string // prefix of the keys to come, from WithGroup
+	to       hclog.Logger
+	minLevel slog.Level
+	with     []any  // keys and values of WithAttrs
+	group    string // prefix of the keys to come, from WithGroup
 }
 
-func newLineHandler(w io.Writer, least slog.Level, asJSON bool) *lineHandler {
-	return &lineHandler{least: least, to: hclog.New(&hclog.LoggerOptions{
+func newLineHandler(w io.Writer, minLevel slog.Level, asJSON bool) *lineHandler {
+	return &lineHandler{minLevel: minLevel, to: hclog.New(&hclog.LoggerOptions{
 		Name: rootModule, Level: hclog.Trace, Output: w, JSONFormat: asJSON,
 	})}
 }
 
 // Enabled implements slog.Handler.
-func (h *lineHandler) Enabled(_ context.Context, l slog.Level) bool { return l >= h.least }
+func (h *lineHandler) Enabled(_ context.Context, l slog.Level) bool { return l >= h.minLevel }
 
 // Handle implements slog.Handler.
 func (h *lineHandler) Handle(_ context.Context, r slog.Record) error {

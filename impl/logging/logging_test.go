@@ -20,9 +20,9 @@ import (
 
 // logged returns a logger, and a function that returns its lines since the last call, without the
 // times.
-func logged(least slog.Level) (*slog.Logger, func() string) {
+func logged(minLevel slog.Level) (*slog.Logger, func() string) {
 	var b bytes.Buffer
-	return slog.New(logging.Handler(&b, least)), func() string {
+	return slog.New(logging.Handler(&b, minLevel)), func() string {
 		var lines []string
 		for line := range strings.Lines(b.String()) {
 			at, rest, _ := strings.Cut(line, " ")
@@ -86,18 +86,18 @@ func TestJSON(t *testing.T) {
 
 func TestLeastLevel(t *testing.T) {
 	levels := []slog.Level{logging.Trace, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}
-	for i, least := range levels {
-		log, lines := logged(least)
+	for i, minLevel := range levels {
+		log, lines := logged(minLevel)
 		h := logging.HCLog(log)
 		for _, f := range []func(string, ...any){h.Trace, h.Debug, h.Info, h.Warn, h.Error} {
 			f("x")
 		}
 		if got := strings.Count(lines(), " agent: x"); got != len(levels)-i {
-			t.Errorf("%d of %d levels are logged at %v", got, len(levels), least)
+			t.Errorf("%d of %d levels are logged at %v", got, len(levels), minLevel)
 		}
 		for j, is := range []bool{h.IsTrace(), h.IsDebug(), h.IsInfo(), h.IsWarn(), h.IsError()} {
 			if is != (j >= i) {
-				t.Errorf("at %v, %v is enabled: %t", least, levels[j], is)
+				t.Errorf("at %v, %v is enabled: %t", minLevel, levels[j], is)
 			}
 		}
 		std := logging.Std(log)
@@ -105,7 +105,7 @@ func TestLeastLevel(t *testing.T) {
 			std.Printf("[%s] part: x", name)
 		}
 		if got := strings.Count(lines(), " agent: part: x"); got != len(levels)-i {
-			t.Errorf("%d of %d lines are logged at %v", got, len(levels), least)
+			t.Errorf("%d of %d lines are logged at %v", got, len(levels), minLevel)
 		}
 	}
 }

@@ -15,22 +15,22 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// process holds the figures that belong to the whole process and not to one agent.
+// process holds the metrics that belong to the whole process and not to one agent.
 type process struct {
 	registry  *prometheus.Registry
-	libraries *gometrics.InmemSink // figures of libraries, for Summary
+	libraries *gometrics.InmemSink // metrics of libraries, for Summary
 	host      string               // see Push.HostName
 	dog       *dogStatsd
 }
 
-// libraryInterval is the time over which Summary tells of the figures of libraries, as
+// libraryInterval is the time over which Summary reports the metrics of libraries, as
 // Consul does of all.
 const libraryInterval = 10 * time.Second
 
-// CollectProcess adds the figures of the Go runtime (go_*), of the process (process_*), and
+// CollectProcess adds the metrics of the Go runtime (go_*), of the process (process_*), and
 // of raft, serf and memberlist. They are read from the machine itself and belong to the
 // whole process: only a process with a single agent may call it, and a simulation may not.
-// From then on all figures are also sent to the addresses of push.
+// From then on all metrics are also sent to the addresses of push.
 func (r *Registry) CollectProcess(push Push) error {
 	dog := &dogStatsd{push: push}
 	sinks, err := push.sinks(dog)
@@ -42,7 +42,7 @@ func (r *Registry) CollectProcess(push Push) error {
 	for _, c := range []prometheus.Collector{collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})} {
 		if err := p.registry.Register(c); err != nil {
-			return fmt.Errorf("collecting the figures of the process: %w", err)
+			return fmt.Errorf("collecting process metrics: %w", err)
 		}
 	}
 	shown, err := sink.NewPrometheusSinkFrom(sink.PrometheusOpts{
@@ -53,7 +53,7 @@ func (r *Registry) CollectProcess(push Push) error {
 		},
 	})
 	if err != nil {
-		return fmt.Errorf("collecting the figures of libraries: %w", err)
+		return fmt.Errorf("collecting library metrics: %w", err)
 	}
 	peers, err := sink.NewPrometheusSinkFrom(sink.PrometheusOpts{
 		Name: "peers", Registerer: p.registry, Expiration: peerExpiry,
@@ -67,20 +67,20 @@ func (r *Registry) CollectProcess(push Push) error {
 	settings.EnableRuntimeMetrics = false // Process has them
 	all := append(gometrics.FanoutSink{byPeer(peers, shown), p.libraries}, sinks...)
 	if _, err := gometrics.NewGlobal(settings, all); err != nil {
-		return fmt.Errorf("collecting the figures of libraries: %w", err)
+		return fmt.Errorf("collecting library metrics: %w", err)
 	}
 	r.process.Store(p)
 	if len(sinks) > 0 {
 		own, err := gometrics.New(settings, gometrics.FanoutSink(sinks))
 		if err != nil {
-			return fmt.Errorf("sending figures: %w", err)
+			return fmt.Errorf("sending metrics: %w", err)
 		}
 		r.pushed.Store(own)
 	}
 	return nil
 }
 
-// gather returns all figures, sorted by name. A figure of the agent hides a library's figure
+// gather returns all metrics, sorted by name. A metric of the agent hides a library's metric
 // of the same name.
 func (r *Registry) gather() ([]*dto.MetricFamily, error) {
 	families, err := r.registry.Gather()
@@ -98,7 +98,7 @@ func (r *Registry) gather() ([]*dto.MetricFamily, error) {
 	return families, err
 }
 
-// defines reports if the agent has its own metric of a name, in Prometheus' form.
+// defines reports whether the agent has its own metric of a name, in Prometheus' form.
 func (r *Registry) defines(name string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -106,7 +106,7 @@ func (r *Registry) defines(name string) bool {
 	return own
 }
 
-// addLibraries adds the figures of libraries to a summary.
+// addLibraries adds the metrics of libraries to a summary.
 func (r *Registry) addLibraries(s *Summary) error {
 	p := r.process.Load()
 	if p == nil {
@@ -114,7 +114,7 @@ func (r *Registry) addLibraries(s *Summary) error {
 	}
 	shown, err := p.libraries.DisplayMetrics(nil, nil)
 	if err != nil {
-		return fmt.Errorf("gathering the figures of libraries: %w", err)
+		return fmt.Errorf("gathering library metrics: %w", err)
 	}
 	of := shown.(gometrics.MetricsSummary)
 	own := func(name string) bool { return r.defines(Definition{Name: name}.Prometheus()) }
@@ -125,7 +125,7 @@ func (r *Registry) addLibraries(s *Summary) error {
 	}
 	if p.host != "" {
 		for _, g := range s.Gauges {
-			g.Name = strings.Join(hosted{host: p.host}.name(strings.SplitN(g.Name, ".", 2)), ".")
+			g.Name = strings.Join(hostnameSink{host: p.host}.name(strings.SplitN(g.Name, ".", 2)), ".")
 			s.Gauges = append(s.Gauges, g)
 		}
 	}

@@ -12,14 +12,14 @@ import (
 	"tribune/impl/metrics"
 )
 
-func TestFiguresOfTheProcessAndOfLibrariesAreShownBesideTheAgents(t *testing.T) {
+func TestProcessAndLibraryMetricsAreIncluded(t *testing.T) {
 	r := metrics.New()
 	applied := r.Counter("raft.apply", "the agent's own", nil)
 	applied.Inc()
 	if err := r.CollectProcess(metrics.Push{HostName: "vm.example"}); err != nil {
 		t.Fatal(err)
 	}
-	gometrics.IncrCounter([]string{"raft", "apply"}, 100) // a library's figure by the same name
+	gometrics.IncrCounter([]string{"raft", "apply"}, 100) // a library's metric by the same name
 	gometrics.IncrCounter([]string{"raft", "state", "candidate"}, 1)
 	gometrics.AddSample([]string{"raft", "leader", "lastContact"}, 12)
 	gometrics.SetGaugeWithLabels([]string{"memberlist", "health", "score"}, 2,
@@ -50,7 +50,7 @@ func TestFiguresOfTheProcessAndOfLibrariesAreShownBesideTheAgents(t *testing.T) 
 	}
 }
 
-func TestFiguresAreSentAsConsulSendsThem(t *testing.T) {
+func TestMetricsAreSentAsConsulSendsThem(t *testing.T) {
 	servers := map[string]net.PacketConn{}
 	for _, name := range []string{"statsd", "dogstatsd"} {
 		c, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -80,10 +80,10 @@ func TestFiguresAreSentAsConsulSendsThem(t *testing.T) {
 			`consul\.api\.http:3\.0+\|ms\|#env:test,method:GET`, `consul\.raft\.peers:3\|g\|#env:test`,
 			`consul\.raft\.leader\.lastContact:12\.0+\|ms`},
 	} {
-		heard := ""
+		received := ""
 		missing := func() string {
 			for _, want := range wanted {
-				if !regexp.MustCompile(want).MatchString(heard) {
+				if !regexp.MustCompile(want).MatchString(received) {
 					return want
 				}
 			}
@@ -95,9 +95,9 @@ func TestFiguresAreSentAsConsulSendsThem(t *testing.T) {
 		for b := make([]byte, 65536); missing() != ""; {
 			n, _, err := servers[name].ReadFrom(b)
 			if err != nil {
-				t.Fatalf("%s: %s was not sent: %v\n%s", name, missing(), err, heard)
+				t.Fatalf("%s: %s was not sent: %v\n%s", name, missing(), err, received)
 			}
-			heard += string(b[:n]) + "\n"
+			received += string(b[:n]) + "\n"
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package metrics keeps the figures of one agent: counters, gauges and durations. They are
+// Package metrics keeps the metrics of one agent: counters, gauges and durations. They are
 // shown in the two forms of /v1/agent/metrics, for Prometheus and as JSON, under the names
 // of Consul's documentation (Agent telemetry).
 //
@@ -8,13 +8,13 @@
 // summaries they can be added over agents, and they are numbers even without an event.
 //
 // raft, serf and memberlist report to the global instance of hashicorp/go-metrics, which
-// drops everything by default. CollectProcess adds their figures and the figures of the
+// drops everything by default. CollectProcess adds their metrics and the metrics of the
 // process itself, if the process has a single agent.
 //
-//   - metrics.go adds figures; process.go adds the Go runtime.
+//   - metrics.go adds metrics; process.go adds the Go runtime.
 //   - show.go writes them for Prometheus and as JSON.
-//   - collect.go collects the figures of the whole process.
-//   - push.go sends figures to statsd, statsite and DogStatsD.
+//   - collect.go collects the metrics of the whole process.
+//   - push.go sends metrics to statsd, statsite and DogStatsD.
 package metrics
 
 import (
@@ -59,21 +59,21 @@ func (d Definition) Prometheus() string {
 // Labels tell apart metrics of one name.
 type Labels = prometheus.Labels
 
-// Registry holds the figures of an agent. Adding a metric twice, or by a name that
-// is none, is a mistake in the program and panics.
+// Registry holds the metrics of an agent. Adding a metric twice, or by a name that
+// is invalid, is a programming error and panics.
 type Registry struct {
 	registry *prometheus.Registry
-	began    time.Time
-	process  atomic.Pointer[process]           // nil: figures of the process are not collected
-	pushed   atomic.Pointer[gometrics.Metrics] // nil: figures are sent nowhere
+	start    time.Time
+	process  atomic.Pointer[process]           // nil: metrics of the process are not collected
+	pushed   atomic.Pointer[gometrics.Metrics] // nil: metrics are sent nowhere
 
 	mu          sync.Mutex
 	definitions map[string]Definition // by their names for Prometheus
 }
 
-// New returns a registry without any figures.
+// New returns a registry without any metrics.
 func New() *Registry {
-	return &Registry{registry: prometheus.NewRegistry(), began: time.Now(), definitions: map[string]Definition{}}
+	return &Registry{registry: prometheus.NewRegistry(), start: time.Now(), definitions: map[string]Definition{}}
 }
 
 // Definitions lists all metrics by name.
@@ -117,7 +117,7 @@ func (c counter) Inc() {
 	c.count()
 }
 
-// Gauge adds a gauge. read is called for each request of the figures.
+// Gauge adds a gauge. read is called for each request of the metrics.
 func (r *Registry) Gauge(name, help string, labels Labels, read func() float64) {
 	d := r.define(KindGauge, name, help, labels, nil)
 	r.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: d.Prometheus(), Help: help,
@@ -139,7 +139,7 @@ type Times struct {
 // Took adds a duration.
 func (t Times) Took(d time.Duration) {
 	t.observer.Observe(float64(d) / float64(time.Millisecond))
-	t.sender.took(d)
+	t.sender.observe(d)
 }
 
 // Times adds a histogram of durations.

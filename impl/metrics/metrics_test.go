@@ -21,7 +21,7 @@ func text(t *testing.T, r *metrics.Registry) string {
 	return b.String()
 }
 
-func TestFiguresAreShownSortedInBothForms(t *testing.T) {
+func TestMetricsAreShownSortedInBothForms(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := metrics.New()
 		level := 7.0
@@ -59,7 +59,7 @@ func TestFiguresAreShownSortedInBothForms(t *testing.T) {
 			},
 		}
 		if d := cmp.Diff(want, s); d != "" {
-			t.Error(d)
+			t.Errorf("Summary() (-want +got):\n%s", d)
 		}
 		for _, line := range []string{
 			"# HELP consul_api_http how long\n# TYPE consul_api_http histogram\n" +
@@ -82,10 +82,10 @@ func TestUnusedMetricsAreNumbers(t *testing.T) {
 	r.Counter("never", "nor this", nil)
 	s, err := r.Summary()
 	if err != nil || len(s.Samples) != 1 || len(s.Counters) != 1 || s.Samples[0].Mean != 0 || s.Counters[0].Mean != 0 {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("Summary() = %+v, %v; want one sample and one counter with mean 0", s, err)
 	}
 	if got := text(t, r); strings.Contains(got, "NaN") || !strings.Contains(got, "consul_idle_count 0\n") {
-		t.Error(got)
+		t.Errorf("metrics text = %q, want consul_idle_count 0 and no NaN", got)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestRegistriesShareNothing(t *testing.T) {
 	other.Process("4.5.6")
 	if got := text(t, other); !strings.Contains(got, `consul_version{pre_release="",version="4.5.6"} 1`) ||
 		strings.Contains(got, "1.2.3") {
-		t.Error(got)
+		t.Errorf("metrics text = %q, want only version 4.5.6", got)
 	}
 	for _, g := range must(t, one).Gauges {
 		if !strings.HasPrefix(g.Name, "consul.runtime.total_gc_") && g.Value <= 0 && g.Name != "consul.runtime.free_count" {
@@ -113,7 +113,7 @@ func must(t *testing.T, r *metrics.Registry) metrics.Summary {
 	return s
 }
 
-func TestTheSameMetricTwiceIsAMistake(t *testing.T) {
+func TestDuplicateMetricPanics(t *testing.T) {
 	r := metrics.New()
 	r.Counter("a", "a", nil)
 	defer func() {

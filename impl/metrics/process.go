@@ -6,7 +6,7 @@ import (
 	goruntime "runtime/metrics"
 )
 
-// Process adds the figures of the Go runtime, which all agents of a process share, and the
+// Process adds the metrics of the Go runtime, which all agents of a process share, and the
 // agent's version.
 func (r *Registry) Process(version string) {
 	one := func() float64 { return 1 }
@@ -33,7 +33,7 @@ func (r *Registry) Process(version string) {
 		})
 }
 
-// read asks the Go runtime for one of its figures, all of which are counts.
+// read asks the Go runtime for one of its metrics, all of which are counts.
 func read(name string) float64 {
 	s := []goruntime.Sample{{Name: name}}
 	goruntime.Read(s)

@@ -11,7 +11,7 @@ import (
 	gometrics "github.com/hashicorp/go-metrics"
 )
 
-// Push says where figures are sent (Consul documentation: Agent Configuration, telemetry).
+// Push says where metrics are sent (Consul documentation: Agent Configuration, telemetry).
 // Addresses are HOST:PORT; an empty one is not used.
 type Push struct {
 	Statsd    string       // over UDP
@@ -27,7 +27,7 @@ func (p Push) sinks(dog *dogStatsd) ([]gometrics.MetricSink, error) {
 	var sinks []gometrics.MetricSink
 	add := func(s gometrics.MetricSink) {
 		if p.HostName != "" {
-			s = hosted{s, p.HostName}
+			s = hostnameSink{s, p.HostName}
 		}
 		sinks = append(sinks, s)
 	}
@@ -52,7 +52,7 @@ func (p Push) sinks(dog *dogStatsd) ([]gometrics.MetricSink, error) {
 	return sinks, nil
 }
 
-// sender sends the figures of one metric, if the registry's are sent at all.
+// sender sends the values of one metric, if the registry has sinks.
 type sender struct {
 	registry *Registry
 	name     string
@@ -86,7 +86,7 @@ func (s sender) count() {
 	})
 }
 
-func (s sender) took(d time.Duration) {
+func (s sender) observe(d time.Duration) {
 	s.send(func(to *gometrics.Metrics, key []string, labels []gometrics.Label) {
 		to.AddSampleWithLabels(key, float32(float64(d)/float64(time.Millisecond)), labels)
 	})
@@ -105,24 +105,26 @@ func (r *Registry) PushGauges() {
 		return
 	}
 	r.process.Load().dog.connect()
-	own, _ := r.own() // a gauge that cannot be gathered is left out this time
+	own, _ := r.agentSummary() // a gauge that cannot be gathered is left out this time
 	for _, g := range own.Gauges {
 		r.sender(strings.TrimPrefix(g.Name, Prefix+"."), g.Labels).is(g.Value)
 	}
 }
 
-// hosted puts the name of the host into the names of gauges, as Consul does by default.
-type hosted struct {
+// hostnameSink puts the name of the host into the names of gauges, as Consul does by default.
+type hostnameSink struct {
 	gometrics.MetricSink
 	host string
 }
 
 // SetGauge implements gometrics.MetricSink.
-func (h hosted) SetGauge(key []string, value float32) { h.MetricSink.SetGauge(h.name(key), value) }
+func (h hostnameSink) SetGauge(key []string, value float32) {
+	h.MetricSink.SetGauge(h.name(key), value)
+}
 
 // SetGaugeWithLabels implements gometrics.MetricSink.
-func (h hosted) SetGaugeWithLabels(key []string, value float32, labels []gometrics.Label) {
+func (h hostnameSink) SetGaugeWithLabels(key []string, value float32, labels []gometrics.Label) {
 	h.MetricSink.SetGaugeWithLabels(h.name(key), value, labels)
 }
 
-func (h hosted) name(key []string) []string { return slices.Insert(slices.Clone(key), 1, h.host) }
+func (h hostnameSink) name(key []string) []string { return slices.Insert(slices.Clone(key), 1, h.host) }

@@ -16,7 +16,7 @@ import (
 // TextType is the Content-Type of the output of WriteText.
 const TextType = "text/plain; version=0.0.4; charset=utf-8"
 
-// WriteText writes all figures for Prometheus, sorted by name and labels
+// WriteText writes all metrics for Prometheus, sorted by name and labels
 // (Prometheus documentation: Exposition formats).
 func (r *Registry) WriteText(w io.Writer) error {
 	families, err := r.gather()
@@ -31,7 +31,7 @@ func (r *Registry) WriteText(w io.Writer) error {
 	return nil
 }
 
-// Summary is all figures in the form of Consul's JSON (Consul API: Agent, View
+// Summary is all metrics in the form of Consul's JSON (Consul API: Agent, View
 // Metrics). Consul tells of the last ten seconds; this is from the agent's start
 // on.
 type Summary struct {
@@ -64,17 +64,17 @@ type Sample struct {
 	Labels map[string]string
 }
 
-// Summary returns all figures, sorted by name and labels.
+// Summary returns all metrics, sorted by name and labels.
 func (r *Registry) Summary() (Summary, error) {
-	s, err := r.own()
+	s, err := r.agentSummary()
 	if err == nil {
 		err = r.addLibraries(&s)
 	}
 	return s, err
 }
 
-// own returns the figures that the agent counts itself.
-func (r *Registry) own() (Summary, error) {
+// agentSummary returns the metrics that the agent counts itself.
+func (r *Registry) agentSummary() (Summary, error) {
 	now := time.Now()
 	s := Summary{
 		Timestamp: now.UTC().Truncate(time.Second).String(),
@@ -84,7 +84,7 @@ func (r *Registry) own() (Summary, error) {
 	if err != nil {
 		return s, fmt.Errorf("gathering the metrics: %w", err)
 	}
-	seconds := max(now.Sub(r.began).Seconds(), 1)
+	seconds := max(now.Sub(r.start).Seconds(), 1)
 	for _, f := range families {
 		r.mu.Lock()
 		name := r.definitions[f.GetName()].Name

@@ -12,7 +12,7 @@ import (
 func Choose(q api.ServiceQuery, all []api.CheckServiceNode) []api.CheckServiceNode {
 	var found []api.CheckServiceNode
 	for _, i := range all {
-		if !q.Connect && fit(q, i.Checks) && includes(i.Node.Meta, q.NodeMeta) &&
+		if !q.Connect && eligible(q, i.Checks) && includes(i.Node.Meta, q.NodeMeta) &&
 			includes(i.Service.Meta, q.ServiceMeta) && tagged(i.Service.Tags, q.Tags) {
 			found = append(found, i)
 		}
@@ -20,15 +20,15 @@ func Choose(q api.ServiceQuery, all []api.CheckServiceNode) []api.CheckServiceNo
 	return found
 }
 
-// fit reports if the checks of an instance allow a query to return it.
-func fit(q api.ServiceQuery, checks []api.HealthCheck) bool {
+// eligible reports whether the checks of an instance allow a query to return it.
+func eligible(q api.ServiceQuery, checks []api.HealthCheck) bool {
 	return !slices.ContainsFunc(checks, func(c api.HealthCheck) bool {
 		bad := c.Status == api.HealthCritical || q.OnlyPassing && c.Status != api.HealthPassing
 		return bad && !slices.Contains(q.IgnoreCheckIDs, c.CheckID)
 	})
 }
 
-// includes reports if whole contains all of part.
+// includes reports whether whole contains all of part.
 func includes(whole, part map[string]string) bool {
 	for k, v := range part {
 		if had, ok := whole[k]; !ok || had != v {
@@ -38,7 +38,7 @@ func includes(whole, part map[string]string) bool {
 	return true
 }
 
-// tagged reports if tags contains all wanted tags and none of the wanted ones with a leading "!",
+// tagged reports whether tags contains all wanted tags and none of the wanted ones with a leading "!",
 // ignoring case.
 func tagged(tags, want []string) bool {
 	for _, w := range want {

@@ -76,7 +76,7 @@ func Apply(tx *store.Txn, index uint64, r api.QueryApplyRequest) error {
 }
 
 func put(tx *store.Txn, index uint64, q api.PreparedQuery, old *row) error {
-	if err := taken(tx, q, old); err != nil {
+	if err := checkNameFree(tx, q, old); err != nil {
 		return err
 	}
 	match, err := compile(q)
@@ -93,13 +93,13 @@ func put(tx *store.Txn, index uint64, q api.PreparedQuery, old *row) error {
 	return tx.SetIndex(queries, index)
 }
 
-// taken returns an error if another query already has one of the new query's identifiers.
-func taken(tx *store.Txn, q api.PreparedQuery, old *row) error {
+// checkNameFree returns an error if another query already has one of the new query's identifiers.
+func checkNameFree(tx *store.Txn, q api.PreparedQuery, old *row) error {
 	by := "name"
-	why := refuse("name '%s' aliases an existing query name", q.Name)
+	reason := refuse("name '%s' aliases an existing query name", q.Name)
 	if q.Name == "" {
 		by = "template"
-		why = refuse("a query template with an empty name already exists")
+		reason = refuse("a query template with an empty name already exists")
 	}
 	if q.Name != "" || q.Template.Type != "" {
 		other, err := first(tx, by, q.Name)
@@ -107,7 +107,7 @@ func taken(tx *store.Txn, q api.PreparedQuery, old *row) error {
 			return err
 		}
 		if other != nil && (old == nil || other.ID != old.ID) {
-			return why
+			return reason
 		}
 	}
 	other, err := first(tx, "id", q.Name)

@@ -277,6 +277,6 @@ func TestExportAndImport(t *testing.T) {
 		t.Errorf("%+v became %+v, %v", dump, again, err)
 	}
 	if q := resolve(t, other, "web-db"); q == nil || q.Service.Service != "db" {
-		t.Errorf("%+v", q)
+		t.Errorf("resolve(web-db) = %+v, want a query for db", q)
 	}
 }

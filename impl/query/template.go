@@ -35,7 +35,7 @@ func compile(q api.PreparedQuery) (*regexp.Regexp, error) {
 // render expands a template for a name: it replaces ${...} in each text of the service. The
 // template is not changed.
 func render(q api.PreparedQuery, match *regexp.Regexp, name string) (api.PreparedQuery, error) {
-	values := map[string]string{"name.full": name, "name.prefix": q.Name, "name.suffix": beyond(name, q.Name),
+	values := map[string]string{"name.full": name, "name.prefix": q.Name, "name.suffix": suffix(name, q.Name),
 		"agent.segment": ""}
 	var groups []string
 	if match != nil {
@@ -83,9 +83,9 @@ func filledMap(m map[string]string, fill func(string) string) map[string]string 
 	return other
 }
 
-// beyond returns the rest of a name after a prefix. It ignores case, which may change the number of
+// suffix returns the rest of a name after a prefix. It ignores case, which may change the number of
 // bytes of a letter.
-func beyond(name, prefix string) string {
+func suffix(name, prefix string) string {
 	for range prefix {
 		_, size := utf8.DecodeRuneInString(name)
 		name = name[size:]

@@ -130,7 +130,7 @@ func FuzzTemplate(f *testing.F) {
 		}
 		if asked := name + more; asked != "" && strings.ToLower(asked) != q.ID {
 			if got := resolve(t, s, asked); got == nil || got.Service.Tags[0] != got.Service.Service {
-				t.Fatalf("%q: %+v", asked, got)
+				t.Fatalf("resolve(%q) = %+v, want a tag equal to the service name", asked, got)
 			}
 		}
 	})

@@ -69,7 +69,7 @@ func (q *Quota) Set(l Limits) {
 }
 
 // Take counts a request. Over the limit, it returns an error of kind fault.Busy, or of kind
-// fault.Later if no other server could answer either; leads reports if this server is the leader.
+// fault.Later if no other server could answer either; leads reports whether this server is the leader.
 func (q *Quota) Take(write bool, leads func() bool) error {
 	q.mu.Lock()
 	mode, limit := q.mode, q.read

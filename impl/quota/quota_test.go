@@ -33,7 +33,7 @@ func TestQuota(t *testing.T) {
 					if err == nil {
 						n++
 					} else if write && fault.Of(err) != c.kind {
-						t.Errorf("%+v: %v", c.limits, err)
+						t.Errorf("limits %+v: write error = %v, want kind %v", c.limits, err, c.kind)
 					}
 				}
 				return n

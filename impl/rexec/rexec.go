@@ -6,7 +6,7 @@
 // Each receiving agent writes under PREFIX/SESSION/NODE:
 //
 //	ack        at once, empty
-//	out/00000  the command's output, in pieces numbered in hex; an empty piece means
+//	out/00000  the command's output, in chunks numbered in hex; an empty chunk means
 //	           that the command still runs without output
 //	exit       the exit status, in decimal; 255 if the command could not run
 //
@@ -188,20 +188,20 @@ func (r *Runner) execute(ctx context.Context, call Call, job Job) (status int, e
 	defer done()
 	ctx, kill := context.WithCancel(ctx)
 	defer kill()
-	out := &output{ctx: ctx, pieces: make(chan []byte, piecesWaiting)}
+	out := &output{ctx: ctx, chunks: make(chan []byte, maxPendingChunks)}
 	command.Stdout, command.Stderr = out, out
 	r.jobs.Go(func() {
-		defer close(out.pieces)
+		defer close(out.chunks)
 		var failure error
 		if status, failure = system.Run(ctx, command); failure != nil {
 			status = couldNotRun
 			_, _ = io.WriteString(out, failure.Error()) // if this fails, ctx has ended
 		}
 	})
-	err = out.carry(job.Wait, func(n int, piece []byte) error { return r.write(ctx, call, numbered(n), piece) })
+	err = out.forward(job.Wait, func(n int, chunk []byte) error { return r.write(ctx, call, numbered(n), chunk) })
 	if err != nil {
 		kill()
-		for range out.pieces { // until the command has ended
+		for range out.chunks { // until the command has ended
 		}
 	}
 	return status, err

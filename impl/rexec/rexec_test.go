@@ -165,7 +165,7 @@ func TestRunScript(t *testing.T) {
 		s.runner = rexec.New(rexec.Config{Node: "n1", Dir: dir, KV: s, Logger: slog.New(slog.DiscardHandler)})
 		defer s.runner.Close()
 		s.runner.Handle(api.UserEvent{Name: rexec.EventName, Payload: []byte(called)})
-		for begun := time.Now(); time.Since(begun) < time.Minute; time.Sleep(10 * time.Millisecond) {
+		for started := time.Now(); time.Since(started) < time.Minute; time.Sleep(10 * time.Millisecond) {
 			s.mu.Lock()
 			written := slices.Clone(s.written)
 			s.mu.Unlock()
@@ -224,8 +224,8 @@ func TestOutputInPieces(t *testing.T) {
 		got := s.call(called)
 		s.wrote(got[:5], "ack ", "out/00000 ab", "out/00001 c", "out/00002 ", "out/00003 ")
 		var last strings.Builder // the pipe decides how it is cut
-		for _, piece := range got[5 : len(got)-1] {
-			_, text, _ := strings.Cut(piece, " ")
+		for _, chunk := range got[5 : len(got)-1] {
+			_, text, _ := strings.Cut(chunk, " ")
 			last.WriteString(text)
 		}
 		if want := "d" + strings.Repeat("e", 5000) + "f"; last.String() != want {
@@ -242,9 +242,9 @@ func TestStatusOfFailedStart(t *testing.T) {
 		s.wrote(s.call(called), "ack ", "out/00000 the job has no command", "exit 255")
 	})
 	inStore(t, rexec.Job{Script: []byte("x")}, func(s *store) {
-		mend := s.disk.Fail(simdisk.FailRule{Op: "write"})
+		heal := s.disk.Fail(simdisk.FailRule{Op: "write"})
 		s.wrote(s.call(called), "ack ", "out/00000 write /data/rexec-"+session+": input/output error", "exit 255")
-		mend()
+		heal()
 		if left, err := s.disk.ReadDir("/data"); err != nil || len(left) > 1 {
 			s.Errorf("%v is left, %v", left, err)
 		}
@@ -279,11 +279,11 @@ func TestEndOfSessionKillsCommand(t *testing.T) {
 				killed = time.Now()
 				return 0, ctx.Err()
 			}
-			began := time.Now()
+			start := time.Now()
 			time.AfterFunc(30*time.Second, func() { how(s) })
 			got := s.call(called)
 			s.runner.Close()
-			if took := killed.Sub(began); took < 30*time.Second || took > 35*time.Second {
+			if took := killed.Sub(start); took < 30*time.Second || took > 35*time.Second {
 				s.Errorf("%s: it was killed after %v", what, took)
 			}
 			if last := got[len(got)-1]; strings.HasPrefix(last, "exit") {

@@ -68,7 +68,7 @@ func (c *Client) Keep(addresses []string) error {
 	return errors.Join(errs...)
 }
 
-// Drop ends the connection to one server; its pending requests fail. The next request dials anew.
+// Drop ends the connection to one server; its pending requests fail. The next request redials.
 func (c *Client) Drop(address string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -97,7 +97,7 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 		grpc.WithInitialConnWindowSize(connWindow),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithDisableRetry(), // the caller decides about retries
-		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(c.codec), grpc.MaxCallRecvMsgSize(maxAnswer),
+		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(c.codec), grpc.MaxCallRecvMsgSize(maxResponseSize),
 			grpc.MaxCallSendMsgSize(maxRequest)),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: keepaliveTimeout,
 			PermitWithoutStream: true}),
@@ -114,7 +114,7 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-// Call sends a request to the server at address and returns its answer. An error has the fault.Kind
+// Call sends a request to the server at address and returns its response. An error has the fault.Kind
 // set by the server; fault.Unavailable if the request certainly did not reach the server;
 // fault.Unknown if it may have.
 func Call[Answer any](ctx context.Context, c *Client, address, method string, request any) (Answer, error) {

@@ -26,7 +26,7 @@ func (msgpack) Name() string { return "msgpack" }
 
 // Marshal implements encoding.CodecV2.
 func (m msgpack) Marshal(v any) (mem.BufferSlice, error) {
-	if t, ok := v.(*turn); ok {
+	if t, ok := v.(*sendSlot); ok {
 		return t.marshal(m)
 	}
 	b, err := m.Encode(v)

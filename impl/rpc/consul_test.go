@@ -22,13 +22,13 @@ import (
 // like Consul's, work in both directions.
 func TestRaftConnectionsOfConsulAreRefused(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		var said bytes.Buffer
+		var output bytes.Buffer
 		open := func(i int, old func(netip.Addr) bool) (p *rpc.Port) {
 			m := l.Machine(fmt.Sprint("m", i), addr(i).String())
 			var err error
 			m.Do(func() {
 				p, err = rpc.Listen(at(i).String(), at(i), old,
-					slog.New(slog.NewTextHandler(&said, nil)))
+					slog.New(slog.NewTextHandler(&output, nil)))
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -63,7 +63,7 @@ func TestRaftConnectionsOfConsulAreRefused(t *testing.T) {
 			}
 			time.Sleep(6 * time.Second)
 		}
-		if text := said.String(); strings.Count(text, "refused an agent of Consul") != 1 ||
+		if text := output.String(); strings.Count(text, "refused an agent of Consul") != 1 ||
 			!strings.Contains(text, "from=10.0.0.3") {
 			t.Errorf("the log says %q", text)
 		}

@@ -10,20 +10,20 @@ import (
 	"tribune/impl/rpc"
 )
 
-// TestLargeAnswersTakeTurns sends many large answers one after the other, and then one to a client
+// TestLargeResponsesWaitForSlots sends many large responses one after the other, and then one to a client
 // that does not read it: further ones are soon refused, and accepted again later.
-func TestLargeAnswersTakeTurns(t *testing.T) {
+func TestLargeResponsesWaitForSlots(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)
 		defer p.close(t)
 		large := Question{Text: strings.Repeat("row ", 2000), Body: make([]byte, 3<<20)}
-		begun := time.Now()
+		started := time.Now()
 		for range 20 {
 			if a, err := p.call(t.Context(), large); err != nil || len(a.List) != 2000 {
 				t.Fatalf("%d rows, %v", len(a.List), err)
 			}
 		}
-		if took := time.Since(begun); took > time.Second {
+		if took := time.Since(started); took > time.Second {
 			t.Errorf("it took %v: answers that are sent keep their turns", took)
 		}
 		far := l.Machine("slow", addr(3).String())

@@ -30,13 +30,13 @@ type links struct {
 // link is a connection that its port closes at the latest.
 type link struct {
 	net.Conn
-	all     *links
-	peer    netip.Addr
-	dialled bool
-	raft    bool                      // guarded by all.mu
-	heard   atomic.Pointer[time.Time] // last successful read
-	once    sync.Once
-	err     error
+	all      *links
+	peer     netip.Addr
+	dialled  bool
+	raft     bool                      // guarded by all.mu
+	lastRead atomic.Pointer[time.Time] // last successful read
+	once     sync.Once
+	err      error
 
 	admission atomic.Pointer[admission] // nil until an incoming connection is admitted
 }
@@ -46,14 +46,14 @@ var errTooMany = errors.New("its peer has as many as it may have")
 
 // add registers a connection, and closes a silent one if its peer has too many. Errors: errTooMany;
 // net.ErrClosed if the port is closed. The connection is closed then.
-func (s *links) add(c net.Conn, peer netip.Addr, most int) (l *link, dropped bool, err error) {
+func (s *links) add(c net.Conn, peer netip.Addr, limit int) (l *link, dropped bool, err error) {
 	now := time.Now()
 	l = &link{Conn: c, all: s, peer: peer}
-	l.heard.Store(&now)
+	l.lastRead.Store(&now)
 	s.mu.Lock()
-	oldest, n := s.silent(peer)
+	oldest, n := s.longestIdle(peer)
 	switch {
-	case n >= most && now.Sub(*oldest.heard.Load()) < silence:
+	case n >= limit && now.Sub(*oldest.lastRead.Load()) < silence:
 		err = errTooMany
 	case !s.take(l):
 		err = net.ErrClosed
@@ -63,22 +63,22 @@ func (s *links) add(c net.Conn, peer netip.Addr, most int) (l *link, dropped boo
 		_ = c.Close() // not in use yet
 		return nil, false, err
 	}
-	if n >= most {
+	if n >= limit {
 		_ = oldest.Close() // silent for too long
 		return l, true, nil
 	}
 	return l, false, nil
 }
 
-// silent returns the connection of a peer that has been silent for the longest time, and the number
+// longestIdle returns the connection of a peer that has been silent for the longest time, and the number
 // of the peer's connections. The caller holds mu.
-func (s *links) silent(peer netip.Addr) (oldest *link, n int) {
+func (s *links) longestIdle(peer netip.Addr) (oldest *link, n int) {
 	for _, o := range s.open {
 		if o.peer != peer || o.dialled {
 			continue
 		}
 		n++
-		if oldest == nil || o.heard.Load().Before(*oldest.heard.Load()) {
+		if oldest == nil || o.lastRead.Load().Before(*oldest.lastRead.Load()) {
 			oldest = o
 		}
 	}
@@ -146,7 +146,7 @@ func (l *link) Read(b []byte) (int, error) {
 	n, err := l.Conn.Read(b)
 	if n > 0 {
 		now := time.Now()
-		l.heard.Store(&now)
+		l.lastRead.Store(&now)
 	}
 	return n, err
 }

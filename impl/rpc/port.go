@@ -36,27 +36,27 @@ const (
 const (
 	helloTimeout = 5 * time.Second
 	acceptPause  = 100 * time.Millisecond
-	tellPause    = time.Minute      // between log lines about the same agent of Consul
-	tellGrace    = 10 * time.Second // before the first of them
+	logInterval  = time.Minute      // between log lines about the same agent of Consul
+	logGrace     = 10 * time.Second // before the first of them
 )
 
 // Port is the server port.
 type Port struct {
-	listener net.Listener
-	addr     net.Addr
-	log      *slog.Logger
-	grpc     *queue
-	mu       sync.Mutex
-	raft     *queue // guarded by mu
-	links    links
-	old      func(netip.Addr) bool    // reports a server of release 0.1.0 at an address, or anywhere for none
-	limits   Limits                   // guarded by mu
-	told     map[netip.Addr]time.Time // guarded by mu: last log line about an agent of Consul, by address
-	ctx      context.Context          // ends when the port closes
-	stop     context.CancelFunc
-	once     sync.Once
-	closeErr error
-	wait     sync.WaitGroup
+	listener   net.Listener
+	addr       net.Addr
+	log        *slog.Logger
+	grpc       *queue
+	mu         sync.Mutex
+	raft       *queue // guarded by mu
+	links      links
+	old        func(netip.Addr) bool    // reports a server of release 0.1.0 at an address, or anywhere for none
+	limits     Limits                   // guarded by mu
+	lastLogged map[netip.Addr]time.Time // guarded by mu: last log line about an agent of Consul, by address
+	ctx        context.Context          // ends when the port closes
+	stop       context.CancelFunc
+	once       sync.Once
+	closeErr   error
+	wait       sync.WaitGroup
 
 	security  Security
 	admitting sync.RWMutex   // keeps Reauthorize from missing a connection that is being admitted
@@ -83,7 +83,7 @@ func (p *Port) limited() Limits {
 }
 
 // Listen opens the server port; advertise is its address for other servers. The function old
-// reports if a server of release 0.1.0 is at an address: its raft connections begin like those of
+// reports whether a server of release 0.1.0 is at an address: its raft connections begin like those of
 // Consul.
 func Listen(bind string, advertise netip.AddrPort, old func(netip.Addr) bool, log *slog.Logger) (*Port, error) {
 	return Security{}.Listen(bind, advertise, old, log)
@@ -97,10 +97,10 @@ func (s Security) Listen(bind string, advertise netip.AddrPort, old func(netip.A
 	}
 	p := &Port{
 		listener: l, addr: net.TCPAddrFromAddrPort(advertise), log: log, old: old,
-		told:     map[netip.Addr]time.Time{},
-		limits:   Limits{maxPerPeer, helloTimeout},
-		security: s,
-		refusals: rate.Sometimes{First: 10, Interval: 10 * time.Second},
+		lastLogged: map[netip.Addr]time.Time{},
+		limits:     Limits{maxPerPeer, helloTimeout},
+		security:   s,
+		refusals:   rate.Sometimes{First: 10, Interval: 10 * time.Second},
 	}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	p.raft, p.grpc = newQueue(p), newQueue(p)
@@ -135,19 +135,19 @@ func (p *Port) accept() {
 			}
 			continue
 		}
-		most := p.limited().ConnsPerPeer
-		l, dropped, err := p.links.add(c, remote(c), most)
+		limit := p.limited().ConnsPerPeer
+		l, dropped, err := p.links.add(c, remote(c), limit)
 		switch {
 		case errors.Is(err, net.ErrClosed):
 			return
 		case err != nil:
 			p.refusals.Do(func() {
-				p.log.Warn("refused a connection to the server port", "error", err, "from", c.RemoteAddr().String(), "most", most)
+				p.log.Warn("refused a connection to the server port", "error", err, "from", c.RemoteAddr().String(), "most", limit)
 			})
 			continue
 		case dropped:
 			p.log.Warn("dropped a silent connection to the server port: its peer has too many", "from",
-				c.RemoteAddr().String(), "most", most)
+				c.RemoteAddr().String(), "most", limit)
 		}
 		p.wait.Go(func() { p.sort(l) })
 	}
@@ -189,18 +189,18 @@ func (p *Port) sort(l *link) {
 	}
 }
 
-// refuseConsul logs an agent of Consul that connects to this server, at most once per tellPause. The
+// refuseConsul logs an agent of Consul that connects to this server, at most once per logInterval. The
 // first connections are not logged: during an upgrade they may come from a server of release 0.1.0
 // that gossip does not know yet.
 func (p *Port) refuseConsul(from netip.Addr) {
 	p.mu.Lock()
-	last, known := p.told[from]
-	due := known && time.Since(last) >= tellPause
+	last, known := p.lastLogged[from]
+	due := known && time.Since(last) >= logInterval
 	switch {
 	case due:
-		p.told[from] = time.Now()
+		p.lastLogged[from] = time.Now()
 	case !known:
-		p.told[from] = time.Now().Add(tellGrace - tellPause)
+		p.lastLogged[from] = time.Now().Add(logGrace - logInterval)
 	}
 	p.mu.Unlock()
 	if due {

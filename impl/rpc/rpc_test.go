@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// Question and Answer are a request and its answer.
+// Question and Answer are a request and its response.
 type Question struct {
 	Text string
 	Body []byte
@@ -48,7 +48,7 @@ type pair struct {
 	there  *lab.Machine // of the client, and of the test
 	port   *rpc.Port
 	server *rpc.Server
-	far    *rpc.Port
+	remote *rpc.Port
 	client *rpc.Client
 	mu     sync.Mutex
 	asked  int
@@ -74,7 +74,7 @@ func open(t *testing.T, l *lab.Lab) *pair {
 	p := &pair{here: l.Machine("a", addr(1).String()), there: l.Machine("b", addr(2).String())}
 	p.serve(t)
 	p.there.Enter()
-	p.far = listen(t, at(2))
+	p.remote = listen(t, at(2))
 	p.client = rpc.NewClient()
 	return p
 }
@@ -118,7 +118,7 @@ func (p *pair) stopServer(t *testing.T) {
 
 func (p *pair) close(t *testing.T) {
 	t.Helper()
-	if err := errors.Join(p.client.Close(), p.far.Close()); err != nil {
+	if err := errors.Join(p.client.Close(), p.remote.Close()); err != nil {
 		t.Error(err)
 	}
 	p.stopServer(t)
@@ -223,7 +223,7 @@ func TestKeepalive(t *testing.T) {
 		start := time.Now()
 		_, err := p.call(t.Context(), Question{})
 		if fault.Of(err) != fault.Unknown {
-			t.Errorf("%v: %v", fault.Of(err), err)
+			t.Errorf("call() = kind %v (%v), want fault.Unknown", fault.Of(err), err)
 		}
 		if took := time.Since(start); took > 20*time.Second {
 			t.Errorf("it took %v to notice", took)
@@ -252,7 +252,7 @@ func TestCloseCancelsRequests(t *testing.T) {
 		if p.asked != 10 {
 			t.Errorf("%d requests were asked, not 10: some were sent twice", p.asked)
 		}
-		if err := errors.Join(p.client.Close(), p.far.Close()); err != nil {
+		if err := errors.Join(p.client.Close(), p.remote.Close()); err != nil {
 			t.Error(err)
 		}
 		if _, err := p.call(t.Context(), Question{}); fault.Of(err) != fault.Unavailable {
@@ -290,7 +290,7 @@ func TestFirstByte(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)
 		defer p.close(t)
-		out, err := p.far.Raft().Dial("10.0.0.1:8300", time.Second)
+		out, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -334,7 +334,7 @@ func TestFirstByte(t *testing.T) {
 func TestCloseEndsRaftConnections(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)
-		out, err := p.far.Raft().Dial("10.0.0.1:8300", time.Second)
+		out, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -351,7 +351,7 @@ func TestCloseEndsRaftConnections(t *testing.T) {
 		if n := p.here.Stack().Streams() + p.there.Stack().Streams(); n != 0 {
 			t.Errorf("%d connections are still open", n)
 		}
-		if _, err := p.far.Raft().Dial("10.0.0.1:8300", time.Second); err == nil {
+		if _, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second); err == nil {
 			t.Error("a closed port dials")
 		}
 		layer := p.port.Raft()
@@ -368,7 +368,7 @@ func TestMuteRaft(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)
 		defer p.close(t)
-		out, err := p.far.Raft().Dial("10.0.0.1:8300", time.Second)
+		out, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -382,7 +382,7 @@ func TestMuteRaft(t *testing.T) {
 		if _, err := p.port.Raft().Dial("10.0.0.2:8300", time.Second); err == nil {
 			t.Error("it dials")
 		}
-		again, err := p.far.Raft().Dial("10.0.0.1:8300", time.Second)
+		again, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second)
 		if err == nil {
 			_, err = again.Read(make([]byte, 1))
 		}
@@ -393,7 +393,7 @@ func TestMuteRaft(t *testing.T) {
 			t.Errorf("a request: %v", err)
 		}
 		p.port.MuteRaft(false)
-		if _, err := p.far.Raft().Dial("10.0.0.1:8300", time.Second); err != nil {
+		if _, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second); err != nil {
 			t.Error(err)
 		}
 		if _, err := p.port.Raft().Accept(); err != nil {
@@ -473,7 +473,7 @@ func TestPortInUse(t *testing.T) {
 		p.here.Enter()
 		_, err := rpc.Listen(at(1).String(), at(1), never, slog.New(slog.DiscardHandler))
 		if err == nil || !strings.Contains(err.Error(), "the server port 10.0.0.1:8300") {
-			t.Errorf("%v", err)
+			t.Errorf("Listen() = %v, want an error that names the server port", err)
 		}
 	})
 }

@@ -12,11 +12,11 @@ import (
 
 const service = "tribune"
 
-// maxRequest and maxAnswer limit messages, in bytes. A request writes at most about one value; an
-// answer may list many values.
+// maxRequest and maxResponseSize limit messages, in bytes. A request writes at most about one value; a
+// response may list many values.
 const (
-	maxRequest = 64 << 20
-	maxAnswer  = 1 << 30
+	maxRequest      = 64 << 20
+	maxResponseSize = 1 << 30
 )
 
 // maxStreams limits the pending requests on one connection: the blocking queries of all clients of
@@ -61,11 +61,11 @@ func Handle[Request, Answer any](name string, f func(context.Context, Request) (
 			return nil, toWire(err)
 		}
 		if c, ok := any(a).(counted); ok && c.Rows() > manyRows {
-			done, err := server.(*Server).turns.take(ctx)
+			done, err := server.(*Server).slots.take(ctx)
 			if err != nil {
 				return nil, toWire(err)
 			}
-			return &turn{&a, done}, nil
+			return &sendSlot{&a, done}, nil
 		}
 		return &a, nil
 	}
@@ -75,17 +75,17 @@ func Handle[Request, Answer any](name string, f func(context.Context, Request) (
 // Server answers requests that come in on a Port.
 type Server struct {
 	grpc  *grpc.Server
-	turns turns
+	slots sendSlots
 	wait  sync.WaitGroup
 }
 
 // Serve starts to answer requests.
 func Serve(p *Port, methods ...Method) *Server {
-	s := &Server{turns: newTurns(), grpc: grpc.NewServer(
+	s := &Server{slots: newSendSlots(), grpc: grpc.NewServer(
 		grpc.Creds(portCredentials{insecure.NewCredentials()}),
 		grpc.ForceServerCodecV2(newCodec()),
 		grpc.MaxRecvMsgSize(maxRequest),
-		grpc.MaxSendMsgSize(maxAnswer),
+		grpc.MaxSendMsgSize(maxResponseSize),
 		grpc.MaxConcurrentStreams(maxStreams),
 		grpc.InitialWindowSize(streamWindow),
 		grpc.InitialConnWindowSize(connWindow),

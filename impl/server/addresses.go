@@ -22,12 +22,12 @@ type addressBook struct {
 	log *slog.Logger
 
 	mu     sync.Mutex
-	byID   map[string]place
+	byID   map[string]addressEntry
 	copies map[string]bool // addresses of copies that were logged
 }
 
-// place is the address and state of a server.
-type place struct {
+// addressEntry is the address and state of a server.
+type addressEntry struct {
 	address string
 	alive   bool
 	old     bool // runs release 0.1.0
@@ -37,9 +37,9 @@ type place struct {
 func (b *addressBook) begin(group []consensus.Server) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.byID = map[string]place{}
+	b.byID = map[string]addressEntry{}
 	for _, m := range group {
-		b.byID[m.ID] = place{address: m.Address}
+		b.byID[m.ID] = addressEntry{address: m.Address}
 	}
 }
 
@@ -47,9 +47,9 @@ func (b *addressBook) begin(group []consensus.Server) {
 func (b *addressBook) write(servers []gossip.Server) []gossip.Server {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	byID := map[string]place{}
+	byID := map[string]addressEntry{}
 	for _, s := range servers {
-		here := place{s.Address, s.Status == gossip.StatusAlive, s.Old}
+		here := addressEntry{s.Address, s.Status == gossip.StatusAlive, s.Old}
 		// A renamed server is listed twice for a while.
 		if known, twice := byID[s.ID]; !twice || here.alive && (!known.alive || b.byID[s.ID].address == s.Address) {
 			byID[s.ID] = here
@@ -59,14 +59,14 @@ func (b *addressBook) write(servers []gossip.Server) []gossip.Server {
 	return slices.DeleteFunc(servers, func(s gossip.Server) bool {
 		isCopy := s.Status == gossip.StatusAlive && byID[s.ID].address != s.Address
 		if isCopy {
-			b.tell(s.ID, s.Address)
+			b.logDuplicate(s.ID, s.Address)
 		}
 		return isCopy
 	})
 }
 
-// tell logs a copy, once.
-func (b *addressBook) tell(id, address string) {
+// logDuplicate logs a copy, once.
+func (b *addressBook) logDuplicate(id, address string) {
 	if b.copies[address+id] {
 		return
 	}
@@ -107,7 +107,7 @@ func (b *addressBook) admit(id, address string) error {
 	if !known.alive || known.address == address {
 		return nil
 	}
-	b.tell(id, address)
+	b.logDuplicate(id, address)
 	return copied(id, known.address, address)
 }
 

@@ -17,14 +17,14 @@ func TestReadWithoutIndexDoesNotBlock(t *testing.T) {
 			r := w.wait(1, key, api.QueryOptions{MaxQueryTime: time.Hour})
 			<-r.done
 			if r.err != nil || r.took != 0 {
-				t.Errorf("%s: %+v", key, r)
+				t.Errorf("read of %s = %+v, want immediate success", key, r)
 			}
 		}
 	})
 }
 
 // A client may have an index greater than the server's, since the cluster was restored or rebuilt.
-// It gets the lower index when its time is up.
+// It gets the lower index when its wait expires.
 func TestIndexAheadOfStore(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
@@ -71,7 +71,7 @@ func TestUnknownDatacenter(t *testing.T) {
 		w.leader()
 		for _, o := range []api.QueryOptions{{Datacenter: "dc2"}, {Datacenter: "dc2", AllowStale: true}} {
 			if _, _, err := w.get(1, "key", o); err == nil || err.Error() != fault.TextNoPath {
-				t.Errorf("%+v: %v", o, err)
+				t.Errorf("get(%+v) = %v, want %q", o, err, fault.TextNoPath)
 			}
 		}
 		w.wantGet(1, "key", api.QueryOptions{Datacenter: "dc1"}, "")
@@ -79,7 +79,7 @@ func TestUnknownDatacenter(t *testing.T) {
 }
 
 // TestWatchOfMissingEntryIgnoresOthers repeats each blocking query with the index of its last
-// answer, like clients.
+// response, like clients.
 func TestWatchOfMissingEntryIgnoresOthers(t *testing.T) {
 	reads := map[string]func(*world, api.QueryOptions) (uint64, error){
 		"a service": func(w *world, o api.QueryOptions) (uint64, error) {
@@ -124,18 +124,18 @@ func TestWatchOfMissingEntryIgnoresOthers(t *testing.T) {
 				}
 				for i := range 3 {
 					change(string(rune('a' + i)))
-					began := time.Now()
+					start := time.Now()
 					go change(string(rune('x' + i)))
 					if index, err = read(w, api.QueryOptions{MinQueryIndex: index,
-						MaxQueryTime: 10 * time.Second}); err != nil || time.Since(began) < 10*time.Second {
-						w.Fatalf("wait %d ended after %v: %v", i, time.Since(began), err)
+						MaxQueryTime: 10 * time.Second}); err != nil || time.Since(start) < 10*time.Second {
+						w.Fatalf("wait %d ended after %v: %v", i, time.Since(start), err)
 					}
 				}
-				began := time.Now()
+				start := time.Now()
 				go change("awaited")
 				if _, err = read(w, api.QueryOptions{MinQueryIndex: index, MaxQueryTime: time.Minute}); err != nil ||
-					time.Since(began) > 10*time.Second {
-					w.Errorf("it was there for %v: %v", time.Since(began), err)
+					time.Since(start) > 10*time.Second {
+					w.Errorf("it was there for %v: %v", time.Since(start), err)
 				}
 				time.Sleep(10 * time.Second)
 			})

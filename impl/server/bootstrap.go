@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	askTimeout    = 5 * time.Second
+	statusTimeout = 5 * time.Second
 	bootstrapWait = time.Second // pause between attempts
 )
 
@@ -31,9 +31,9 @@ func (s *Server) tryBootstrap() (settled bool) {
 	if s.config.Bootstrap {
 		expect = 1
 	}
-	group, others, obstacle := founders(s.servers(), s.Raft().ID(), expect)
-	if obstacle != "" {
-		s.log.Error("bootstrap waits: a server has another value of bootstrap_expect", "server", obstacle, "ours", expect)
+	group, others, reason := initialVoters(s.servers(), s.Raft().ID(), expect)
+	if reason != "" {
+		s.log.Error("bootstrap waits: a server has another value of bootstrap_expect", "server", reason, "ours", expect)
 		return false
 	}
 	if len(group) < expect {
@@ -50,16 +50,16 @@ func (s *Server) tryBootstrap() (settled bool) {
 		}
 	}
 	if !slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == s.Raft().ID() }) {
-		return false // more servers than expected: the founders bootstrap, and add this one
+		return false // more servers than expected: the initial voters bootstrap, and add this one
 	}
 	return s.createGroup(group)
 }
 
-// founders returns the members of the first group: the expected number of servers, with the
+// initialVoters returns the members of the first group: the expected number of servers, with the
 // lowest IDs, so that all servers choose the same ones even if they see more. It also returns the
 // servers to query first. A server with another expected number is an obstacle.
-func founders(seen []gossip.Server, self string, expect int) (group []consensus.Server, others []gossip.Server,
-	obstacle string) {
+func initialVoters(seen []gossip.Server, self string, expect int) (group []consensus.Server, others []gossip.Server,
+	reason string) {
 	if expect == 1 {
 		seen = slices.DeleteFunc(slices.Clone(seen), func(s gossip.Server) bool { return s.ID != self })
 	}
@@ -79,7 +79,7 @@ func founders(seen []gossip.Server, self string, expect int) (group []consensus.
 	return group[:min(len(group), max(expect, 1))], others, ""
 }
 
-// knowsGroup asks a server if it has a raft group; ok is false without an answer.
+// knowsGroup asks a server if it has a raft group; ok is false without a response.
 func (s *Server) knowsGroup(other gossip.Server) (known, ok bool) {
 	group, err := leading{s}.GroupOf(s.ctx, other.Address)
 	if err != nil {

@@ -24,11 +24,11 @@ func expecting(expect int, text string) []gossip.Server {
 
 func TestFounders(t *testing.T) {
 	for _, c := range []struct {
-		name     string
-		seen     []gossip.Server
-		expect   int
-		want     string
-		obstacle string
+		name   string
+		seen   []gossip.Server
+		expect int
+		want   string
+		reason string
 	}{
 		{"too few", expecting(3, "a b"), 3, "a b", ""},
 		{"enough", expecting(3, "c b a"), 3, "a b c", ""},
@@ -39,16 +39,16 @@ func TestFounders(t *testing.T) {
 		{"a single server, regardless of others", expecting(1, "b a"), 1, "a", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			group, others, obstacle := founders(c.seen, "a", c.expect)
+			group, others, reason := initialVoters(c.seen, "a", c.expect)
 			var ids []string
 			for _, m := range group {
 				if !m.Voter || m.Address != m.ID {
-					t.Errorf("%+v", m)
+					t.Errorf("initial member = %+v, want a voter whose address equals its ID", m)
 				}
 				ids = append(ids, m.ID)
 			}
-			if got := strings.Join(ids, " "); obstacle != c.obstacle || got != c.want {
-				t.Errorf("group %q, obstacle %q; want %q, %q", got, obstacle, c.want, c.obstacle)
+			if got := strings.Join(ids, " "); reason != c.reason || got != c.want {
+				t.Errorf("group %q, obstacle %q; want %q, %q", got, reason, c.want, c.reason)
 			}
 			if slices.ContainsFunc(others, func(s gossip.Server) bool { return s.ID == "a" }) {
 				t.Errorf("asks itself: %v", others)

@@ -50,9 +50,7 @@ func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 	}
 	for i := range checks {
 		c := &checks[i]
-		if c.CheckID == "" {
-			c.CheckID = c.Name
-		}
+		c.CheckID = cmp.Or(c.CheckID, c.Name)
 		if c.CheckID == "" {
 			return fault.New(fault.Internal, errNoCheckID)
 		}

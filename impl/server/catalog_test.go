@@ -147,8 +147,8 @@ func TestLeaveKeepsNodeWhoseNameDiffersInCase(t *testing.T) {
 // TestAgentsWhoseNamesDifferInCase also checks that the leader logs them once.
 func TestAgentsWhoseNamesDifferInCase(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		var said strings.Builder
-		s := w.start(1, func(c *server.Config) { c.Logger = slog.New(slog.NewTextHandler(&said, nil)) })
+		var output strings.Builder
+		s := w.start(1, func(c *server.Config) { c.Logger = slog.New(slog.NewTextHandler(&output, nil)) })
 		w.leader()
 		w.start(2, func(c *server.Config) { c.NodeName, c.BootstrapExpect = "db", 0 })
 		w.join(2, 1)
@@ -162,8 +162,8 @@ func TestAgentsWhoseNamesDifferInCase(t *testing.T) {
 		w.join(3, 1)
 		time.Sleep(5 * time.Minute)
 		w.catalogBecomes(1, "db@10.0.0.2"+alive+" web:80", "s1@10.0.0.1"+alive)
-		if n := strings.Count(said.String(), "stays out of the catalog"); n != 1 {
-			w.Errorf("logged %d times:\n%s", n, said.String())
+		if n := strings.Count(output.String(), "stays out of the catalog"); n != 1 {
+			w.Errorf("logged %d times:\n%s", n, output.String())
 		}
 	})
 }
@@ -223,8 +223,8 @@ func TestRegister(t *testing.T) {
 	})
 }
 
-// TestBriefAnswersLackPassingChecks asks each server, since a follower forwards some requests.
-func TestBriefAnswersLackPassingChecks(t *testing.T) {
+// TestBriefResponsesLackPassingChecks asks each server, since a follower forwards some requests.
+func TestBriefResponsesLackPassingChecks(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
 		s := w.at(1)

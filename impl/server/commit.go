@@ -25,12 +25,12 @@ func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, a
 	ctx, cancel := context.WithTimeout(ctx, enqueueTimeout)
 	defer cancel()
 	done := s.watchStall()
-	begun := time.Now()
-	index, answer, err := s.Raft().Apply(ctx, command)
+	started := time.Now()
+	index, response, err := s.Raft().Apply(ctx, command)
 	done()
 	if err == nil {
 		s.metrics.applied.Inc()
-		s.metrics.commit.Took(time.Since(begun))
+		s.metrics.commit.Took(time.Since(started))
 	}
 	switch {
 	case errors.Is(err, consensus.ErrNotLeader):
@@ -40,8 +40,8 @@ func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, a
 	case err != nil:
 		return 0, nil, fault.Wrap(fault.Unknown, err)
 	}
-	if refusal, ok := answer.(error); ok {
+	if refusal, ok := response.(error); ok {
 		return 0, nil, refusal
 	}
-	return s.fsm.StateIndex(index), answer, nil
+	return s.fsm.StateIndex(index), response, nil
 }

@@ -18,10 +18,10 @@ import (
 // before. (Ongaro's thesis, section 6.4.)
 //
 // raft.VerifyLeader makes the same promise but can break it: it also counts answers of followers
-// that were sent before its call. A leader that was paused finds such answers in its sockets when
+// that were sent before its call. A leader that was paused finds such responses in its sockets when
 // it resumes.
 
-// vote is a server's answer to a request for its term.
+// vote is a server's response to a request for its term.
 type vote struct {
 	ID     string
 	Term   uint64
@@ -36,15 +36,15 @@ type round struct {
 
 // quorum holds the next round.
 type quorum struct {
-	mu     sync.Mutex
-	next   *round
-	kick   chan struct{}
-	prompt []string // servers that answered the last round; only for askQuorum
+	mu         sync.Mutex
+	next       *round
+	kick       chan struct{}
+	responsive []string // servers that answered the last round; only for askQuorum
 }
 
-// hedge is the time after which all other servers are asked too, if the first ones have not
+// hedgeDelay is the time after which all other servers are asked too, if the first ones have not
 // answered.
-const hedge = 50 * time.Millisecond
+const hedgeDelay = 50 * time.Millisecond
 
 func (q *quorum) join() *round {
 	q.mu.Lock()
@@ -102,14 +102,14 @@ func (s *Server) askQuorum() {
 }
 
 // confirmTerm returns the term in which this server leads if no majority has a later term, else 0.
-// It first asks as many servers as needed, and the rest if the answers take too long.
+// It first asks as many servers as needed, and the rest if the responses take too long.
 func (s *Server) confirmTerm() uint64 {
 	term, ended := s.leadership.now()
 	others, needed, err := s.electorate()
 	if term == 0 || err != nil {
 		return 0
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(s.ctx, statusTimeout)
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
@@ -128,7 +128,7 @@ func (s *Server) confirmTerm() uint64 {
 		}
 	}
 	ask(needed)
-	late := time.NewTimer(hedge)
+	late := time.NewTimer(hedgeDelay)
 	defer late.Stop()
 	var yes []string
 	for no := 0; len(yes) < needed; {
@@ -148,12 +148,12 @@ func (s *Server) confirmTerm() uint64 {
 			return 0
 		}
 	}
-	s.quorum.prompt = yes
+	s.quorum.responsive = yes
 	return term
 }
 
 // electorate returns the servers to ask, starting with the last ones to answer, and the number of
-// answers that form a majority together with this server.
+// responses that form a majority together with this server.
 func (s *Server) electorate() (others []consensus.Server, needed int, err error) {
 	group, err := s.Raft().Servers()
 	voters := 0
@@ -164,7 +164,7 @@ func (s *Server) electorate() (others []consensus.Server, needed int, err error)
 			continue
 		case m.ID == s.Raft().ID():
 			self = 1
-		case slices.Contains(s.quorum.prompt, m.ID):
+		case slices.Contains(s.quorum.responsive, m.ID):
 			others = slices.Insert(others, 0, m)
 		default:
 			others = append(others, m)

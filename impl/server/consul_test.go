@@ -44,13 +44,13 @@ func TestEntriesOfConsulAreRefused(t *testing.T) {
 		}
 		leader := raft.NewNetworkTransport(consulLayer{listener, network}, 1, time.Second, io.Discard)
 		entries := []*raft.Log{{Index: 1, Term: 2, Type: raft.LogCommand, Data: []byte{2, 0x80}}}
-		var answer raft.AppendEntriesResponse
+		var response raft.AppendEntriesResponse
 		err = leader.AppendEntries("s1", raft.ServerAddress(addr(1).String()+":8300"), &raft.AppendEntriesRequest{
 			RPCHeader: raft.RPCHeader{ProtocolVersion: 3, ID: []byte("consul"), Addr: []byte("10.0.0.9:8300")}, Term: 2,
 			Entries: entries, LeaderCommitIndex: 1,
-		}, &answer)
-		if err == nil || answer.Success {
-			w.Errorf("the entries were taken: %+v", answer)
+		}, &response)
+		if err == nil || response.Success {
+			w.Errorf("the entries were taken: %+v", response)
 		}
 		if at := s.Raft().Status(); at.Term != 0 || at.Last != 0 {
 			w.Errorf("the server has entry %d of term %d", at.Last, at.Term)

@@ -97,7 +97,7 @@ func (s *Server) coordinateBatch(ctx context.Context, _ *call, b api.CoordinateB
 	return api.WriteResponse{Index: index}, err
 }
 
-// coordinateUpdate accepts the coordinate of a node. The index of the answer is zero, since the
+// coordinateUpdate accepts the coordinate of a node. The index of the response is zero, since the
 // coordinate is committed later. An invalid request returns fault.Internal, since Consul's status
 // is 500.
 func (s *Server) coordinateUpdate(_ context.Context, c *call, u api.CoordinateUpdate) (api.WriteResponse, error) {
@@ -177,11 +177,11 @@ func sortNear[Item any](tx *store.Txn, from api.Source, items []Item) error {
 	}
 	distances := map[string]time.Duration{}
 	for _, item := range items {
-		place, err := coordinate.Find(tx, nodeOf(item))
+		coords, err := coordinate.Find(tx, nodeOf(item))
 		if err != nil {
 			return err
 		}
-		if distances[nodeOf(item)] = coordinate.Distance(origin, place); strings.EqualFold(nodeOf(item), name) {
+		if distances[nodeOf(item)] = coordinate.Distance(origin, coords); strings.EqualFold(nodeOf(item), name) {
 			distances[nodeOf(item)] = 0
 		}
 	}

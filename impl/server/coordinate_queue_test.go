@@ -9,8 +9,8 @@ import (
 	"tribune/impl/api"
 )
 
-// TestPlacesEqualMap compares the collected coordinates with a map, within the limit.
-func TestPlacesEqualMap(t *testing.T) {
+// TestCoordinatesEqualMap compares the collected coordinates with a map, within the limit.
+func TestCoordinatesEqualMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var p coordinateQueue
 		last := map[string]float64{}

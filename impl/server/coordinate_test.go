@@ -13,8 +13,8 @@ func at(node string, ms float64) api.CoordinateUpdate {
 		Coord: &api.Coordinate{Vec: []float64{ms / 1000, 0, 0, 0, 0, 0, 0, 0}}}}
 }
 
-// places returns the position of each node in milliseconds along the first axis.
-func (w *world) places(i int, o api.QueryOptions) map[string]float64 {
+// coordinates returns the position of each node in milliseconds along the first axis.
+func (w *world) coordinates(i int, o api.QueryOptions) map[string]float64 {
 	w.Helper()
 	a, err := w.at(i).CoordinateNodes(w.Context(), api.CoordinateRequest{QueryOptions: o})
 	if err != nil {
@@ -40,7 +40,7 @@ func TestCoordinatesReachAllServers(t *testing.T) {
 		}
 		time.Sleep(10 * time.Second)
 		for i := 1; i <= 3; i++ {
-			got := w.places(i, stale())
+			got := w.coordinates(i, stale())
 			if len(got) != 2 || got["s1"] != 7 || got["s2"] != 2 {
 				w.Errorf("server %d has %v", i, got)
 			}
@@ -63,13 +63,13 @@ func TestRemovedNodeLosesCoordinate(t *testing.T) {
 			}
 		}
 		time.Sleep(6 * time.Second)
-		if got := w.places(1, stale()); len(got) != 2 {
+		if got := w.coordinates(1, stale()); len(got) != 2 {
 			w.Fatalf("%v", got)
 		}
 		if _, err := s.Deregister(w.Context(), api.DeregisterRequest{Node: "a"}); err != nil {
 			w.Fatal(err)
 		}
-		if got := w.places(1, stale()); len(got) != 1 || got["b"] != 1 {
+		if got := w.coordinates(1, stale()); len(got) != 1 || got["b"] != 1 {
 			w.Errorf("after the node went: %v", got)
 		}
 		// The node gets a new name without a coordinate.
@@ -77,7 +77,7 @@ func TestRemovedNodeLosesCoordinate(t *testing.T) {
 			Address: "192.0.2.1"}); err != nil {
 			w.Fatal(err)
 		}
-		if got := w.places(1, stale()); len(got) != 0 {
+		if got := w.coordinates(1, stale()); len(got) != 0 {
 			w.Errorf("after it got another name: %v", got)
 		}
 	})

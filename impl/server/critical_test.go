@@ -10,9 +10,9 @@ import (
 	"tribune/impl/server"
 )
 
-// ill registers a service on an external node, with a limit of four minutes on the critical state
+// registerCritical registers a service on an external node, with a limit of four minutes on the critical state
 // of its check.
-func (w *world) ill(at int, node, status string) {
+func (w *world) registerCritical(at int, node, status string) {
 	w.Helper()
 	c := api.HealthCheck{CheckID: "up", ServiceID: "web", Status: status}
 	c.Definition.DeregisterCriticalServiceAfter = api.Duration(4 * time.Minute)
@@ -47,18 +47,18 @@ func TestExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
 		w.join(2, 1)
 		w.join(3, 1)
 		at := w.leader()
-		w.ill(at, "dead", api.HealthCritical)
-		w.ill(at, "well", api.HealthPassing)
-		w.ill(at, "flapping", api.HealthCritical)
-		began := time.Now()
+		w.registerCritical(at, "dead", api.HealthCritical)
+		w.registerCritical(at, "well", api.HealthPassing)
+		w.registerCritical(at, "flapping", api.HealthCritical)
+		start := time.Now()
 		time.Sleep(2 * time.Minute)
-		w.ill(at, "flapping", api.HealthPassing)
-		w.ill(at, "flapping", api.HealthCritical)
+		w.registerCritical(at, "flapping", api.HealthPassing)
+		w.registerCritical(at, "flapping", api.HealthCritical)
 		w.close(at)
 		at = w.leader()
-		for time.Since(began) < 4*time.Minute-time.Second {
+		for time.Since(start) < 4*time.Minute-time.Second {
 			if got := w.web(at); got != "dead flapping well" {
-				w.Fatalf("after %v: %s", time.Since(began), got)
+				w.Fatalf("after %v: %s", time.Since(start), got)
 			}
 			time.Sleep(5 * time.Second)
 		}
@@ -67,7 +67,7 @@ func TestExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
 			w.Errorf("its node is gone too: %+v, %v", a, err)
 		}
 		w.within(3*time.Minute, "the other dead service goes", func() bool { return w.web(at) == "well" })
-		if took := time.Since(began); took < 6*time.Minute {
+		if took := time.Since(start); took < 6*time.Minute {
 			w.Errorf("a flapping service was removed after %v", took)
 		}
 		time.Sleep(10 * time.Minute)
@@ -81,7 +81,7 @@ func TestExternalServicesStayByDefault(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
 		w.leader()
-		w.ill(1, "dead", api.HealthCritical)
+		w.registerCritical(1, "dead", api.HealthCritical)
 		time.Sleep(time.Hour)
 		if got := w.web(1); got != "dead" {
 			w.Errorf("%q", got)
@@ -133,7 +133,7 @@ func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 		const passing, critical = "state passing, service passing, node passing, " +
 			"health passing", "state critical, service critical, node critical, health critical"
 		if got := reads("passing", true); got != passing {
-			w.Errorf("while it lives: %s", got)
+			w.Errorf("while it is alive: %s", got)
 		}
 		blocked := make(chan string, 1)
 		index, err := w.at(at).ChecksInState(w.Context(), api.CatalogRequest{State: "passing", Effective: true})

@@ -22,13 +22,13 @@ type membership struct {
 	lastRun time.Time // before this start; zero: unknown
 }
 
-// roomInterval is the time between checks for free space on a full disk.
-const roomInterval = 2 * time.Second
+// diskPollInterval is the time between checks for free space on a full disk.
+const diskPollInterval = 2 * time.Second
 
 // openRaft opens the server's part in the raft group. On a full disk it waits for free space.
 func (s *Server) openRaft(ctx context.Context) error {
 	c := s.config
-	for told := false; ; told = true {
+	for logged := false; ; logged = true {
 		node, err := consensus.Open(consensus.Config{
 			ID: c.NodeID, NewID: c.Raft.NewID, Dir: path.Join(c.DataDir, "raft"), FSM: s.fsm,
 			Stream:  s.port.Raft(),
@@ -42,13 +42,13 @@ func (s *Server) openRaft(ctx context.Context) error {
 		if !consensus.Full(err) {
 			return err
 		}
-		if !told {
+		if !logged {
 			s.log.Error("the disk is full; the server starts once there is free space", "error", err)
 		}
 		select {
 		case <-ctx.Done():
 			return err
-		case <-time.After(roomInterval):
+		case <-time.After(diskPollInterval):
 		}
 	}
 }
@@ -71,20 +71,20 @@ func (s *Server) keepRaft() {
 		if err := s.Raft().Close(); err != nil {
 			s.log.Debug("closing the raft log on a full disk", "error", err)
 		}
-		if err := s.awaitRoom(); err != nil {
+		if err := s.awaitDiskSpace(); err != nil {
 			s.raft.failed <- err
 			return
 		}
 	}
 }
 
-// awaitRoom returns nil when the server takes part again or closes, or the error that prevents it.
-func (s *Server) awaitRoom() error {
+// awaitDiskSpace returns nil when the server takes part again or closes, or the error that prevents it.
+func (s *Server) awaitDiskSpace() error {
 	for {
 		select {
 		case <-s.ctx.Done():
 			return nil
-		case <-time.After(roomInterval):
+		case <-time.After(diskPollInterval):
 		}
 		node, err := s.Raft().Reopen(s.port.Raft())
 		if err == nil {

@@ -66,14 +66,14 @@ func (l leading) RemoveServer(id string) error {
 
 // GroupOf implements leader.Server.
 func (l leading) GroupOf(ctx context.Context, address string) ([]consensus.Server, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	return rpc.Call[[]consensus.Server](ctx, l.server.client, address, methodGroup, nothing{})
 }
 
 // CaughtUp implements leader.Server.
 func (l leading) CaughtUp(ctx context.Context, m consensus.Server) bool {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	v, err := rpc.Call[vote](ctx, l.server.client, m.Address, methodTerm, nothing{})
 	return err == nil && v.ID == m.ID && !v.Behind

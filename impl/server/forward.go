@@ -29,7 +29,7 @@ func (c *call) retryable(err error) bool {
 func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 	hold := time.Now().Add(holdTimeout)
 	for {
-		began := time.Now()
+		start := time.Now()
 		wait := c.Attempt(s.config.Times.Query)
 		err := s.tryLeader(ctx, c, wait)
 		if err == nil || !c.retryable(err) || c.origin == fromFollower || s.Raft().Closed() {
@@ -38,7 +38,7 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 		if fault.Of(err) == fault.NotLeader {
 			err = fault.New(fault.NoLeader, fault.TextNoLeader)
 		}
-		if took := time.Since(began); took > holdTimeout && took < wait+leaderTimeout {
+		if took := time.Since(start); took > holdTimeout && took < wait+leaderTimeout {
 			hold = time.Now().Add(holdTimeout) // a blocking read: a leader held it until now
 		}
 		// The jitter keeps waiting requests from all returning at once.
@@ -59,7 +59,7 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 // tryLeader sends c once to the presumed leader, which may block on it for the time wait.
 func (s *Server) tryLeader(ctx context.Context, c *call, wait time.Duration) error {
 	if ended, leads := s.leads(); leads {
-		defer s.metrics.took(c.Name, time.Now())
+		defer s.metrics.observeLatency(c.Name, time.Now())
 		return s.execute(ctx, c, ended)
 	}
 	if c.origin == fromFollower {

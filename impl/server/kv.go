@@ -67,10 +67,10 @@ func (s *Server) kvApply(ctx context.Context, c *call, r api.KVApplyRequest) (ap
 			return api.KVApplyResponse{}, s.confirm(ctx, c.ended) // another leader may have released the lock
 		}
 	}
-	index, answer, err := s.commitAs(ctx, c, fsm.KVSType, &r)
+	index, response, err := s.commitAs(ctx, c, fsm.KVSType, &r)
 	if err != nil {
 		return api.KVApplyResponse{}, err
 	}
-	ok, _ := answer.(bool)
+	ok, _ := response.(bool)
 	return api.KVApplyResponse{OK: ok, Index: index}, nil
 }

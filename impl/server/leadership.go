@@ -35,11 +35,11 @@ func (t *leadership) end() {
 	defer t.mu.Unlock()
 	t.epoch++
 	t.forfeited = false
-	t.over()
+	t.endTerm()
 }
 
-// over ends the leadership term, if there is one. The caller holds mu.
-func (t *leadership) over() {
+// endTerm ends the leadership term, if there is one. The caller holds mu.
+func (t *leadership) endTerm() {
 	if t.term != 0 {
 		close(t.ended)
 		t.term = 0
@@ -62,7 +62,7 @@ func (t *leadership) forfeit(epoch int, f func()) {
 	if t.epoch == epoch && !t.forfeited {
 		f()
 		t.forfeited = true
-		t.over()
+		t.endTerm()
 	}
 }
 

@@ -55,17 +55,17 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 	return f
 }
 
-// took records the leader's time for a request, for selected methods.
-func (f *serverMetrics) took(method string, begun time.Time) {
+// observeLatency records the leader's time for a request, for selected methods.
+func (f *serverMetrics) observeLatency(method string, started time.Time) {
 	if t, kept := f.answered[method]; kept {
-		t.Took(time.Since(begun))
+		t.Took(time.Since(started))
 	}
 }
 
 // confirmed is confirm, and records its time.
 func (s *Server) confirmed(ctx context.Context, ended <-chan struct{}) error {
-	begun := time.Now()
-	defer func() { s.metrics.consistent.Took(time.Since(begun)) }()
+	started := time.Now()
+	defer func() { s.metrics.consistent.Took(time.Since(started)) }()
 	return s.confirm(ctx, ended)
 }
 

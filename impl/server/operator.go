@@ -37,11 +37,11 @@ func (s *Server) progress(context.Context, *call, nothing) (progress, error) {
 	return p, nil
 }
 
-// peer is a server of the raft group, with its data from gossip and its own answer.
+// peer is a server of the raft group, with its data from gossip and its own response.
 type peer struct {
 	consensus.Server
 	member   api.Member // Name is empty if gossip does not know the server
-	progress progress   // ID is empty without an answer
+	progress progress   // ID is empty without a response
 	leads    bool
 }
 
@@ -62,7 +62,7 @@ func (s *Server) peers(ctx context.Context) ([]peer, error) {
 	leader, _ := s.Raft().Leader()
 	all := make([]peer, len(group))
 	members := s.pool.Members()
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	var asking sync.WaitGroup
 	for i, m := range group {
@@ -155,8 +155,8 @@ func (s *Server) autopilot(ctx context.Context, c *call, _ api.QueryOptions) (ap
 // setAutopilot changes the settings of autopilot.
 func (s *Server) setAutopilot(ctx context.Context, c *call,
 	r api.AutopilotApplyRequest) (api.AutopilotApplyResponse, error) {
-	_, answer, err := s.commitAs(ctx, c, fsm.AutopilotType|fsm.IgnoreUnknown, &r)
-	ok, _ := answer.(bool)
+	_, response, err := s.commitAs(ctx, c, fsm.AutopilotType|fsm.IgnoreUnknown, &r)
+	ok, _ := response.(bool)
 	return api.AutopilotApplyResponse{OK: ok}, err
 }
 

@@ -40,7 +40,7 @@ type call struct {
 	principal
 }
 
-// Do carries out a request of this process.
+// Do executes a request of this process.
 func (s *Server) Do(ctx context.Context, c *request.Call) error { return s.dispatch(ctx, c, fromSelf) }
 
 // dispatch is the path of every request: to its datacenter, through validation and the rate limits,

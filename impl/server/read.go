@@ -23,14 +23,14 @@ func (s *Server) readStale(ctx context.Context, c *call) error {
 		err := s.forwardToLeader(ctx, c)
 		switch {
 		case err == nil:
-			s.noteLeaderAnswer(time.Now())
+			s.noteLeaderRead(time.Now())
 		case c.retryable(err) && s.Raft().HadState() && c.origin != fromFollower:
 			return s.execute(ctx, c, nil) // better than an error
 		}
 		return err
 	}
 	c.Attempt(s.config.Times.Query)
-	s.overtakeLeaderAnswers(ctx)
+	s.catchUpWithLeaderReads(ctx)
 	if err := s.execute(ctx, c, nil); !errors.Is(err, errTooStale) {
 		return err
 	}
@@ -48,30 +48,30 @@ func (s *Server) returning() bool {
 	return leader != "" || !s.Raft().HadState() || time.Since(s.Raft().Opened()) < holdTimeout
 }
 
-// noteLeaderAnswer records the time of a stale read that the leader answered for this server. Of
-// concurrent answers the latest counts.
-func (s *Server) noteLeaderAnswer(now time.Time) {
+// noteLeaderRead records the time of a stale read that the leader answered for this server. Of
+// concurrent responses the latest counts.
+func (s *Server) noteLeaderRead(now time.Time) {
 	for {
-		last := s.leaderAnswered.Load()
-		if last != nil && last.After(now) || s.leaderAnswered.CompareAndSwap(last, &now) {
+		last := s.lastLeaderRead.Load()
+		if last != nil && last.After(now) || s.lastLeaderRead.CompareAndSwap(last, &now) {
 			return
 		}
 	}
 }
 
-// overtakeLeaderAnswers waits until this server's state is as new as the stale reads that the
+// catchUpWithLeaderReads waits until this server's state is as new as the stale reads that the
 // leader answered for it, so that its clients do not see older data than before. That takes a
 // fraction of a second, once after the start. Without contact to the leader it gives up after
-// holdTimeout, since old data are better than none; their age is then unheard.
-func (s *Server) overtakeLeaderAnswers(ctx context.Context) {
+// holdTimeout, since old data are better than none; their age is then unknownAge.
+func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 	const pause = 10 * time.Millisecond
 	for {
-		last := s.leaderAnswered.Load()
+		last := s.lastLeaderRead.Load()
 		switch {
 		case last == nil:
 			return
 		case !s.Raft().Fresh().Before(*last):
-			s.leaderAnswered.CompareAndSwap(last, nil)
+			s.lastLeaderRead.CompareAndSwap(last, nil)
 			continue
 		case time.Since(*last) > holdTimeout:
 			return
@@ -89,17 +89,17 @@ func (s *Server) overtakeLeaderAnswers(ctx context.Context) {
 // errTooStale means that this server's state is older than a stale read allows.
 var errTooStale = errors.New("the state of this server is too old")
 
-// unheard is the assumed age of a state that is no newer than at the server's start, or older than
+// unknownAge is the assumed age of a state that is no newer than at the server's start, or older than
 // answers that the leader has given for this server: more than any useful limit.
-const unheard = 365 * 24 * time.Hour
+const unknownAge = 365 * 24 * time.Hour
 
 // age returns the maximum time for which this server's state may lack an acknowledged write. It is
 // 0 for a leader with a majority within its lease.
 func (s *Server) age() time.Duration {
 	leads := s.Raft().IsLeader()
 	fresh := s.Raft().Fresh()
-	if last := s.leaderAnswered.Load(); fresh.IsZero() || last != nil && fresh.Before(*last) {
-		return unheard
+	if last := s.lastLeaderRead.Load(); fresh.IsZero() || last != nil && fresh.Before(*last) {
+		return unknownAge
 	}
 	age := time.Since(fresh)
 	if leads && age <= s.Raft().Lease() {
@@ -109,7 +109,7 @@ func (s *Server) age() time.Duration {
 }
 
 // run executes q in the consistency mode of c, and fills in meta. For a blocking query it repeats q
-// until the index passes MinQueryIndex or the time is up. Each time it resolves the token in the
+// until the index passes MinQueryIndex or the wait expires. Each time it resolves the token in the
 // transaction of q, so data and rights are of one moment, and a revocation ends the wait.
 func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup) error {
 	opts, ended := *c.Query, c.ended
@@ -119,8 +119,8 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 	if blocks {
 		s.metrics.blocking.Add(1)
 		defer s.metrics.blocking.Add(-1)
-		most := s.config.Times.Query.Wait(opts.MaxQueryTime)
-		limited, cancel := context.WithTimeout(ctx, most+rand.N(most/16+1))
+		limit := s.config.Times.Query.Wait(opts.MaxQueryTime)
+		limited, cancel := context.WithTimeout(ctx, limit+rand.N(limit/16+1))
 		defer cancel()
 		stop := context.AfterFunc(s.ctx, cancel)
 		defer stop()
@@ -175,7 +175,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 				return fault.New(fault.NotLeader, "this server is shutting down") // another server can continue
 			}
 			if ended != nil {
-				return nil // time is up: return the last result
+				return nil // timed out: return the last result
 			}
 			blocks = false // return the result, but first determine its age
 			continue

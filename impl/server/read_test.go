@@ -29,7 +29,7 @@ func (w *world) wait(i int, key string, o api.QueryOptions) *wait {
 	return r
 }
 
-func (r *wait) over() bool {
+func (r *wait) endTerm() bool {
 	select {
 	case <-r.done:
 		return true
@@ -59,12 +59,12 @@ func TestBlockingQueryWakesOnlyForItsResult(t *testing.T) {
 				w.mustPut(at, "key", "old") // the same value is no change
 				w.mustPut(at, "key/below", "1")
 				time.Sleep(10 * time.Second)
-				if r.over() {
+				if r.endTerm() {
 					w.Errorf("%+v on a %s: woke for nothing: %+v", mode, where, r)
 				}
 				index = w.mustPut(at, "key", "new")
 				time.Sleep(time.Second)
-				if !r.over() || r.err != nil || r.value != "new" || r.meta.Index != index {
+				if !r.endTerm() || r.err != nil || r.value != "new" || r.meta.Index != index {
 					w.Errorf("%+v on a %s: %+v, index %d", mode, where, r, index)
 				}
 			})
@@ -85,8 +85,8 @@ func TestBlockingQueryTime(t *testing.T) {
 			if r.err != nil || r.value != "v" || r.meta.Index != index {
 				w.Errorf("wait %v: %+v", c.ask, r)
 			}
-			if most := c.least + c.least/16 + time.Millisecond; r.took < c.least || r.took > most {
-				w.Errorf("wait %v: took %v, want %v to %v", c.ask, r.took, c.least, most)
+			if limit := c.least + c.least/16 + time.Millisecond; r.took < c.least || r.took > limit {
+				w.Errorf("wait %v: took %v, want %v to %v", c.ask, r.took, c.least, limit)
 			}
 		})
 	}
@@ -134,7 +134,7 @@ func TestBlockingQueryOfMissingKey(t *testing.T) {
 			w.mustPut(1, key, "2")
 		}
 		time.Sleep(time.Second)
-		if r.over() || len(list) > 0 {
+		if r.endTerm() || len(list) > 0 {
 			w.Error("a change of other keys woke the watcher of a missing key")
 		}
 		w.mustPut(1, "key", "here")
@@ -198,12 +198,12 @@ func TestBlockingQuerySurvivesLeader(t *testing.T) {
 			w.close(w.leader())
 			w.leader()
 			time.Sleep(5 * time.Second)
-			if r.over() {
+			if r.endTerm() {
 				w.Fatalf("ended with its leader: %+v", r)
 			}
 			index = w.mustPut(at, "key", "new")
 			time.Sleep(time.Second)
-			if !r.over() || r.err != nil || r.value != "new" || r.meta.Index != index {
+			if !r.endTerm() || r.err != nil || r.value != "new" || r.meta.Index != index {
 				w.Errorf("%+v", r)
 			}
 		})
@@ -219,13 +219,13 @@ func TestBlockingQueryKeepsTimeWithoutLeader(t *testing.T) {
 		const asked = 5 * time.Minute
 		r := w.wait(at, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: asked})
 		time.Sleep(asked - 10*time.Second)
-		if r.over() {
+		if r.endTerm() {
 			w.Fatalf("it ended early: %+v", r)
 		}
 		w.close(old)
 		<-r.done
-		if most := asked + asked/16 + 10*time.Second; r.err != nil || r.value != "v" || r.took < asked || r.took > most {
-			w.Errorf("after %v, at most %v: %q, %v", r.took, most, r.value, r.err)
+		if limit := asked + asked/16 + 10*time.Second; r.err != nil || r.value != "v" || r.took < asked || r.took > limit {
+			w.Errorf("after %v, at most %v: %q, %v", r.took, limit, r.value, r.err)
 		}
 	})
 }

@@ -133,9 +133,9 @@ type Server struct {
 
 	leadership leadership
 	quorum     quorum
-	// leaderAnswered is the time of the last stale read that the leader answered for this server;
+	// lastLeaderRead is the time of the last stale read that the leader answered for this server;
 	// nil: this server's state is at least as new.
-	leaderAnswered atomic.Pointer[time.Time]
+	lastLeaderRead atomic.Pointer[time.Time]
 
 	book        addressBook
 	delays      delays

@@ -24,9 +24,9 @@ func (s *Server) checkAway(ctx context.Context) error {
 		return err
 	}
 	s.raft.lastRun = last
-	most := s.config.Times.RejoinAge
+	limit := s.config.Times.RejoinAge
 	downtime := time.Since(last).Round(time.Minute)
-	if last.IsZero() || most == 0 || downtime <= most {
+	if last.IsZero() || limit == 0 || downtime <= limit {
 		return nil
 	}
 	group, err := s.Raft().Servers()
@@ -37,7 +37,7 @@ func (s *Server) checkAway(ctx context.Context) error {
 		if m.ID != s.Raft().ID() && s.ranAfter(ctx, m, last.Add(sameOutage)) {
 			return fmt.Errorf("refusing to rejoin the cluster: this server was away for %v, longer than "+
 				"server_rejoin_age_max (%v), and the server at %s ran in the meantime. Start this one with an empty "+
-				"data directory; it gets everything from the others", downtime, most, m.Address)
+				"data directory; it gets everything from the others", downtime, limit, m.Address)
 		}
 	}
 	return nil
@@ -55,7 +55,7 @@ func (s *Server) ranAfter(ctx context.Context, m consensus.Server, t time.Time) 
 // another address.
 type claim struct{ ID, Address string }
 
-// claimTimeout is the time limit for an answer from a server's former address.
+// claimTimeout is the time limit for a response from a server's former address.
 const claimTimeout = 2 * time.Second
 
 // checkCopy returns an error if a live server with this server's ID answers at the address in the

@@ -38,7 +38,7 @@ func (s *Server) group(context.Context, *call, nothing) ([]consensus.Server, err
 	return servers, err
 }
 
-// Stats returns figures for display, in sections, like `consul info`.
+// Stats returns statistics for display, in sections, like `consul info`.
 func (s *Server) Stats() map[string]map[string]string {
 	_, leads := s.leads()
 	_, leader := s.Raft().Leader()

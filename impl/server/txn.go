@@ -13,7 +13,7 @@ import (
 	"tribune/impl/store"
 )
 
-// txnApply applies all operations or none. A failed operation is reported in the answer, not by the
+// txnApply applies all operations or none. A failed operation is reported in the response, not by the
 // error.
 func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.TxnResponse, error) {
 	for _, op := range r.Ops {
@@ -37,13 +37,13 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 	if refused := s.refuseTxn(r.Ops); len(refused) > 0 {
 		return api.TxnResponse{Errors: refused}, nil
 	}
-	_, answer, err := s.commitAs(ctx, c, fsm.TxnType, &r)
+	_, response, err := s.commitAs(ctx, c, fsm.TxnType, &r)
 	if err != nil {
 		return api.TxnResponse{}, err
 	}
-	resp, ok := answer.(api.TxnResponse)
+	resp, ok := response.(api.TxnResponse)
 	if !ok {
-		return api.TxnResponse{}, fault.New(fault.Internal, "a transaction was answered with a %T", answer)
+		return api.TxnResponse{}, fault.New(fault.Internal, "a transaction was answered with a %T", response)
 	}
 	if c.stored == nil { // else the state machine has filtered, with the rights of that moment
 		resp.Results = authz.Filter(c.rights, new(api.QueryMeta), resp.Results, authz.TxnResultVisible)

@@ -31,11 +31,11 @@ const dataDir = "/data"
 // world is a group of servers in a lab.
 type world struct {
 	*testing.T
-	lab     *lab.Lab
-	boxes   map[int]*lab.Machine
-	expect  int
-	mu      sync.Mutex // guards writes to servers, and reads by other goroutines than the test's
-	servers map[int]*server.Server
+	lab      *lab.Lab
+	machines map[int]*lab.Machine
+	expect   int
+	mu       sync.Mutex // guards writes to servers, and reads by other goroutines than the test's
+	servers  map[int]*server.Server
 }
 
 // at returns a running server. The calling goroutine goes on at its machine.
@@ -49,10 +49,10 @@ func (w *world) at(i int) *server.Server {
 func (w *world) machine(i int) *lab.Machine {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.boxes[i] == nil {
-		w.boxes[i] = w.lab.Machine(fmt.Sprintf("s%d", i), addr(i).String())
+	if w.machines[i] == nil {
+		w.machines[i] = w.lab.Machine(fmt.Sprintf("s%d", i), addr(i).String())
 	}
-	return w.boxes[i]
+	return w.machines[i]
 }
 
 func (w *world) set(i int, s *server.Server) {
@@ -68,7 +68,7 @@ func (w *world) set(i int, s *server.Server) {
 // inWorld runs a test in a lab and closes the remaining servers.
 func inWorld(t *testing.T, expect int, f func(w *world)) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		w := &world{T: t, lab: l, boxes: map[int]*lab.Machine{}, expect: expect, servers: map[int]*server.Server{}}
+		w := &world{T: t, lab: l, machines: map[int]*lab.Machine{}, expect: expect, servers: map[int]*server.Server{}}
 		f(w)
 		for i := range 10 {
 			if w.servers[i] != nil {

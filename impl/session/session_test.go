@@ -140,7 +140,7 @@ func TestWatchWakesAtNextChange(t *testing.T) {
 	}
 }
 
-// woken reports if one of the channels is closed.
+// woken reports whether one of the channels is closed.
 func woken(ws store.WatchSet) bool {
 	for c := range ws {
 		select {

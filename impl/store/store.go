@@ -163,7 +163,7 @@ func (t *Txn) Insert(table string, row any) error { return t.tx.Insert(table, ro
 // Delete removes a row.
 func (t *Txn) Delete(table string, row any) error { return t.tx.Delete(table, row) }
 
-// DeletePrefix removes the rows with an index "id" that begins with prefix, and reports if there
+// DeletePrefix removes the rows with an index "id" that begins with prefix, and reports whether there
 // were any.
 func (t *Txn) DeletePrefix(table, prefix string) (bool, error) {
 	return t.tx.DeletePrefix(table, "id_prefix", prefix)

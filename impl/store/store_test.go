@@ -84,7 +84,7 @@ func (q query) match(r row) bool {
 	return strings.HasPrefix(r.Key, q.arg)
 }
 
-// runQuery answers a query, with the channel that closes when the answer changes.
+// runQuery answers a query, with the channel that closes when the result changes.
 func runQuery(t *rapid.T, tx *store.Txn, q query) ([]row, <-chan struct{}) {
 	found := []row(nil)
 	if q.index == "id" {
@@ -182,11 +182,11 @@ type view struct {
 	want reference
 }
 
-// watch is a channel from the answer to a query.
+// watch is a channel from the result of a query.
 type watch struct {
 	query
-	answer  []row
-	changed <-chan struct{}
+	response []row
+	changed  <-chan struct{}
 }
 
 func (w watch) fired() bool {
@@ -213,15 +213,15 @@ type machine struct {
 func (m *machine) settle(t *rapid.T, before reference) {
 	left := m.watches[:0]
 	for _, w := range m.watches {
-		answer := m.now.find(w.table, w.match)
-		changed := !slices.Equal(w.answer, answer)
-		exact := w.index == "id" && len(w.answer) == 1
+		response := m.now.find(w.table, w.match)
+		changed := !slices.Equal(w.response, response)
+		exact := w.index == "id" && len(w.response) == 1
 		quiet := before.wrote[w.table] == m.now.wrote[w.table]
 		switch fired := w.fired(); {
 		case changed && !fired:
-			t.Fatalf("no notification that %v changed from %v to %v", w.query, w.answer, answer)
+			t.Fatalf("no notification that %v changed from %v to %v", w.query, w.response, response)
 		case fired && (exact || quiet) && !changed:
-			t.Fatalf("notified of a change of %v, which is still %v", w.query, answer)
+			t.Fatalf("notified of a change of %v, which is still %v", w.query, response)
 		case !fired:
 			left = append(left, w)
 		}
@@ -261,8 +261,8 @@ func (m *machine) watch(t *rapid.T) {
 	if q.arg = rapid.SampledFrom(keys).Draw(t, "key"); q.index == "group" {
 		q.arg = rapid.SampledFrom(groups).Draw(t, "group")
 	}
-	answer, changed := runQuery(t, m.store.Read(), q)
-	m.watches = append(m.watches, watch{q, answer, changed})
+	response, changed := runQuery(t, m.store.Read(), q)
+	m.watches = append(m.watches, watch{q, response, changed})
 }
 
 // restore replaces the state, or fails.

@@ -16,7 +16,7 @@ type Command struct {
 	Env            []string // KEY=VALUE, in addition to the agent's own environment
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer // may be the same; nil: discarded
-	// Grace is the time that the command gets to end by itself once the context has ended: it
+	// Grace is the time that the command gets to end on its own once the context has ended: it
 	// receives SIGTERM first, and is killed after the grace; 0: killed at once. A command with
 	// grace also receives SIGTERM when this process is killed, though its children may not.
 	Grace time.Duration
@@ -35,7 +35,7 @@ const leftWait = time.Second
 // Run runs a command and returns its exit status. Background processes of the command continue;
 // their output is lost after a moment. If the context ends first, Run kills the command with
 // all its descendants after its grace, and returns an error that wraps the context's. If the
-// command ends by itself within its grace, Run returns its status. Any other error means that
+// command ends on its own within its grace, Run returns its status. Any other error means that
 // the command could not be started or was killed from outside.
 //
 // The command starts in a family, the platform's handle for a command and its descendants

@@ -80,11 +80,11 @@ func TestRunKillsDescendants(t *testing.T) {
 	var out bytes.Buffer
 	c := sh("sleep 60 & wait")
 	c.Stdout = &out // held open by the child
-	began := time.Now()
+	start := time.Now()
 	if _, err := system.Run(ctx, c); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a command that took too long: %v", err)
 	}
-	if took := time.Since(began); took > 30*time.Second {
+	if took := time.Since(start); took > 30*time.Second {
 		t.Errorf("it was waited for for %v", took)
 	}
 }
@@ -92,7 +92,7 @@ func TestRunKillsDescendants(t *testing.T) {
 func TestGrace(t *testing.T) {
 	for _, c := range []struct {
 		script string
-		hurry  bool
+		force  bool
 		want   string
 		status int
 		err    error
@@ -107,22 +107,22 @@ func TestGrace(t *testing.T) {
 		defer cancel()
 		out := &firstLine{seen: cancel}
 		command := sh(c.script)
-		hurry := make(chan struct{})
+		force := make(chan struct{})
 		command.Stdout = out
 		command.Grace = 500 * time.Millisecond
-		if c.err == nil || c.hurry { // the command ends before its grace period, however slow it is
+		if c.err == nil || c.force { // the command ends before its grace period, however slow it is
 			command.Grace = 5 * time.Minute
 		}
-		command.Hurry = hurry
-		if c.hurry {
-			close(hurry)
+		command.Hurry = force
+		if c.force {
+			close(force)
 		}
-		began := time.Now()
+		start := time.Now()
 		status, err := system.Run(ctx, command)
 		if !errors.Is(err, c.err) || status != c.status || out.all.String() != c.want {
 			t.Errorf("%s: status %d, %v, %q", c.script, status, err, out.all.String())
 		}
-		if took := time.Since(began); took > 30*time.Second {
+		if took := time.Since(start); took > 30*time.Second {
 			t.Errorf("%s: it was waited for for %v", c.script, took)
 		}
 	}

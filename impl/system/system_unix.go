@@ -72,10 +72,10 @@ func descendants(pid int, parents map[int]int) []int {
 	return found
 }
 
-// exited reports if a process ended by itself, and not by a signal.
+// exited reports whether a process ended on its own, and not by a signal.
 func exited(p *os.ProcessState) bool { return p.Exited() }
 
-// hasTerminal reports if this process has a terminal.
+// hasTerminal reports whether this process has a terminal.
 func hasTerminal() bool {
 	f, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {

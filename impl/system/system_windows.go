@@ -83,7 +83,7 @@ func (f *family) kill() {
 	_ = windows.TerminateJobObject(f.job, uint32(windows.STATUS_CONTROL_C_EXIT))
 }
 
-// exited reports whether a process ended by itself, and neither by Ctrl-Break nor by kill.
+// exited reports whether a process ended on its own, and neither by Ctrl-Break nor by kill.
 func exited(p *os.ProcessState) bool {
 	return uint32(p.ExitCode()) != uint32(windows.STATUS_CONTROL_C_EXIT)
 }

@@ -15,22 +15,22 @@ func ParseFlags(f *flag.FlagSet, args []string) error {
 	if err == nil || errors.Is(err, flag.ErrHelp) {
 		return err
 	}
-	said := err.Error()
-	if name, unknown := strings.CutPrefix(said, "flag provided but not defined: -"); unknown {
+	msg := err.Error()
+	if name, unknown := strings.CutPrefix(msg, "flag provided but not defined: -"); unknown {
 		var known []string
 		f.VisitAll(func(one *flag.Flag) { known = append(known, one.Name) })
 		if best := nearest(name, known); best != "" {
-			said += fmt.Sprintf(" (did you mean -%s?)", best)
+			msg += fmt.Sprintf(" (did you mean -%s?)", best)
 		}
 	}
-	if rest, wrong := strings.CutSuffix(said, ": parse error"); wrong {
+	if rest, wrong := strings.CutSuffix(msg, ": parse error"); wrong {
 		name := rest[strings.LastIndex(rest, " -")+len(" -"):]
-		said = rest + ": give " + values(f, name)
+		msg = rest + ": give " + values(f, name)
 		if several := name + "s"; strings.Contains(rest, "..") && f.Lookup(several) != nil {
-			said += "; -" + several + " takes a range"
+			msg += "; -" + several + " takes a range"
 		}
 	}
-	return errors.New(said)
+	return errors.New(msg)
 }
 
 // values describes the valid values of a flag of a basic type.

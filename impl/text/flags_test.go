@@ -49,7 +49,7 @@ func TestHelpIsNoFlagError(t *testing.T) {
 	f := flag.NewFlagSet("", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	if err := text.ParseFlags(f, []string{"-h"}); !errors.Is(err, flag.ErrHelp) {
-		t.Errorf("got %v", err)
+		t.Errorf("ParseFlags(-h) = %v, want flag.ErrHelp", err)
 	}
 }
 

@@ -22,16 +22,16 @@ func nearest(word string, known []string) string {
 		if len(word)-len(k) >= least {
 			continue // the distance is at least that, and costly to compute for a long word
 		}
-		if d := distance(strings.ToLower(word), strings.ToLower(k)); d < least {
+		if d := Distance(strings.ToLower(word), strings.ToLower(k)); d < least {
 			best, least = k, d
 		}
 	}
 	return best
 }
 
-// distance returns the number of letters to insert, delete, replace or swap with their neighbour to
+// Distance returns the number of letters to insert, delete, replace or swap with their neighbour to
 // turn a into b (optimal string alignment distance).
-func distance(a, b string) int {
+func Distance(a, b string) int {
 	rows := make([][]int, len(a)+1)
 	for i := range rows {
 		rows[i] = make([]int, len(b)+1)

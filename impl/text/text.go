@@ -43,7 +43,7 @@ func valid(b []byte) ([]byte, error) {
 	return b, nil
 }
 
-// IsMarked reports if b begins with a byte order mark, and so is text.
+// IsMarked reports whether b begins with a byte order mark, and so is text.
 func IsMarked(b []byte) bool {
 	for _, mark := range []string{"\xEF\xBB\xBF", "\xFF\xFE", "\xFE\xFF"} {
 		if bytes.HasPrefix(b, []byte(mark)) {

@@ -26,12 +26,12 @@ func TestDecode(t *testing.T) {
 		"UTF-16LE": utf16(binary.LittleEndian, false), "UTF-16BE": utf16(binary.BigEndian, false),
 	} {
 		if got, err := text.Decode(saved); err != nil || string(got) != want {
-			t.Errorf("%s: %q, %v", name, got, err)
+			t.Errorf("Decode(%s) = %q, %v; want %q", name, got, err, want)
 		}
 	}
 	for _, same := range []string{"", "x", "\x00", "\x00\x00\x01"} {
 		if got, err := text.Decode([]byte(same)); err != nil || string(got) != same {
-			t.Errorf("%q: %q, %v", same, got, err)
+			t.Errorf("Decode(%q) = %q, %v; want it unchanged", same, got, err)
 		}
 	}
 }
@@ -39,7 +39,7 @@ func TestDecode(t *testing.T) {
 func TestDecodeRefusesOtherEncodings(t *testing.T) {
 	got, err := text.Decode([]byte("{\n  \"name\": \"k\xE4se\"\n}")) // Windows-1252
 	if err == nil || err.Error() != "line 2: the text is not in UTF-8: save it in that encoding" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("Decode(Windows-1252) = %q, %v; want an encoding error for line 2", got, err)
 	}
 }
 

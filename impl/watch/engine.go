@@ -35,7 +35,7 @@ type Dialer interface {
 type Engine struct {
 	config    Config
 	transport *http.Transport // to the agent itself
-	memory    memory
+	memory    resultStore
 
 	setting sync.Mutex // serializes Set and Close
 	running map[string]*running
@@ -53,7 +53,7 @@ type running struct {
 func New(c Config) *Engine {
 	e := &Engine{
 		config: c, transport: &http.Transport{DialContext: c.dial},
-		memory: memory{file: c.File}, running: map[string]*running{},
+		memory: resultStore{file: c.File}, running: map[string]*running{},
 	}
 	if err := e.memory.load(); err != nil {
 		c.Logger.Warn("could not read the last results of watches; all handlers will run", "error", err)

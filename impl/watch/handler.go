@@ -43,7 +43,7 @@ func Parse(settings map[string]any) (*Watch, error) {
 		return nil, err
 	}
 	for key, v := range params {
-		params[key] = unblocked(v)
+		params[key] = unwrapBlock(v)
 	}
 	query := maps.Clone(params)
 	for _, key := range []string{"args", "handler", "handler_type", "http_handler_config"} {
@@ -64,8 +64,8 @@ func Parse(settings map[string]any) (*Watch, error) {
 	return w, nil
 }
 
-// unblocked returns the object of an HCL block, which arrives as a list of one object.
-func unblocked(v any) any {
+// unwrapBlock returns the object of an HCL block, which arrives as a list of one object.
+func unwrapBlock(v any) any {
 	if list, ok := v.([]any); ok && len(list) == 1 {
 		if object, ok := list[0].(map[string]any); ok {
 			v = object
@@ -73,7 +73,7 @@ func unblocked(v any) any {
 	}
 	if object, ok := v.(map[string]any); ok {
 		for key, inner := range object {
-			object[key] = unblocked(inner)
+			object[key] = unwrapBlock(inner)
 		}
 	}
 	return v
@@ -118,7 +118,7 @@ func (w *Watch) handler(plan *plans.Plan) error {
 const handlerGrace = 5 * time.Second
 
 // Handle runs the watch's handler for a change. A command runs as in says, with the program, input,
-// environment and grace set here. The answer to an HTTP handler goes to in.Stdout. The error
+// environment and grace set here. The response to an HTTP handler goes to in.Stdout. The error
 // reports that the handler did not run, or that it failed.
 func (w *Watch) Handle(ctx context.Context, c Change, in system.Command) error {
 	if w.http != nil {
@@ -136,8 +136,8 @@ func (w *Watch) Handle(ctx context.Context, c Change, in system.Command) error {
 	return err
 }
 
-// maxAnswer is the number of bytes that are read of an HTTP handler's answer.
-const maxAnswer = 4096
+// maxResponseSize is the number of bytes that are read of an HTTP handler's response.
+const maxResponseSize = 4096
 
 func (w *Watch) request(ctx context.Context, c Change, out io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, w.http.Timeout)
@@ -158,16 +158,16 @@ func (w *Watch) request(ctx context.Context, c Change, out io.Writer) error {
 		Proxy:       system.Proxy,
 		DialContext: system.Dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: w.http.TLSSkipVerify},
 	}}
-	answer, err := client.Do(r)
+	response, err := client.Do(r)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(out, io.LimitReader(answer.Body, maxAnswer))
-	if err = errors.Join(err, answer.Body.Close()); err != nil {
+	_, err = io.Copy(out, io.LimitReader(response.Body, maxResponseSize))
+	if err = errors.Join(err, response.Body.Close()); err != nil {
 		return err
 	}
-	if answer.StatusCode < 200 || answer.StatusCode > 299 {
-		return fmt.Errorf("answer has status %d", answer.StatusCode)
+	if response.StatusCode < 200 || response.StatusCode > 299 {
+		return fmt.Errorf("answer has status %d", response.StatusCode)
 	}
 	return nil
 }

@@ -90,8 +90,8 @@ func TestWatchTypes(t *testing.T) {
 			e := w.engine(w.parse(settings + "\n" + `args = ["h"]`))
 			w.lab.Rest()
 			e.Close()
-			if !slices.Equal(w.asked, []string{want}) {
-				w.Errorf("%s asks %q, want %q", settings, w.asked, want)
+			if !slices.Equal(w.requests, []string{want}) {
+				w.Errorf("%s asks %q, want %q", settings, w.requests, want)
 			}
 		})
 	}

@@ -10,7 +10,7 @@
 // # When a handler runs
 //
 // A handler runs at once, and then whenever the state differs from the last one that it got. Plans
-// start anew after an error, a reload or a restart, and then know of no earlier state. So Follow
+// start over after an error, a reload or a restart, and then know of no earlier state. So Follow
 // compares with the last state by a hash, which an Engine keeps in a file. A failed handler counts
 // as run, one that was stopped half-way does not.
 //
@@ -20,7 +20,7 @@
 //
 //   - watch.go has queries, and follows them.
 //   - handler.go runs handlers.
-//   - engine.go runs the watches of an agent; memory.go keeps their last results.
+//   - engine.go runs the watches of an agent; results.go keeps their last results.
 package watch
 
 import (

@@ -36,14 +36,14 @@ type world struct {
 	lab  *lab.Lab
 	disk *simdisk.Disk
 
-	mu      sync.Mutex
-	changed chan struct{}
-	there   map[string]string // answers by path
-	index   map[string]uint64
-	asked   []string
-	down    bool
-	ran     []string // command, indexes and input of each handler
-	running func(ctx context.Context) (int, error)
+	mu       sync.Mutex
+	changed  chan struct{}
+	there    map[string]string // answers by path
+	index    map[string]uint64
+	requests []string
+	down     bool
+	ran      []string // command, indexes and input of each handler
+	running  func(ctx context.Context) (int, error)
 }
 
 const agentAddress = "10.0.0.1:8500"
@@ -79,10 +79,10 @@ func (w *world) serve(n host.Network, address string, handler http.Handler) (sto
 	}
 }
 
-// set changes an answer of the API.
-func (w *world) set(path, answer string, index uint64) {
+// set changes a response of the API.
+func (w *world) set(path, response string, index uint64) {
 	w.mu.Lock()
-	w.there[path], w.index[path] = answer, index
+	w.there[path], w.index[path] = response, index
 	w.wake()
 	w.mu.Unlock()
 	w.lab.Rest()
@@ -108,8 +108,8 @@ func (w *world) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 	index, _ := strconv.ParseUint(q.Get("index"), 10, 64) // 0 without an index
 	q.Del("index")
 	line := r.URL.Path + "?" + q.Encode() + " " + r.Header.Get("X-Consul-Token")
-	if !slices.Contains(w.asked, line) {
-		w.asked = append(w.asked, line)
+	if !slices.Contains(w.requests, line) {
+		w.requests = append(w.requests, line)
 	}
 	wait := time.After(5 * time.Minute)
 	for waiting := true; waiting && max(w.index[r.URL.Path], 1) == index && !w.down; {
@@ -191,7 +191,7 @@ func (w *world) parse(text string) *watch.Watch {
 	return parsed
 }
 
-// key is the watch of a key, and pair its answer.
+// key is the watch of a key, and pair its response.
 func (w *world) key() *watch.Watch { return w.parse(`type = "key", key = "a", args = ["h"]`) }
 
 func (w *world) put(value string, index uint64) {
@@ -238,9 +238,9 @@ func TestEnvironmentDoesNotAffectWatches(t *testing.T) {
 				w.put("MQ==", 5)
 				w.handled(w.pair("MQ==", 5, 1, 5))
 				e.Close()
-				slices.Sort(w.asked)
-				if want := []string{"/v1/kv/a? ", "/v1/kv/b? t"}; !slices.Equal(w.asked, want) {
-					w.Errorf("it asked %q, want %q", w.asked, want)
+				slices.Sort(w.requests)
+				if want := []string{"/v1/kv/a? ", "/v1/kv/b? t"}; !slices.Equal(w.requests, want) {
+					w.Errorf("it asked %q, want %q", w.requests, want)
 				}
 			})
 		})

@@ -17,7 +17,7 @@ func (c command) all() []command {
 // scenarioNames is a shell command that prints the scenarios known to simctl.
 const scenarioNames = `simctl list 2>/dev/null | cut -d " " -f 1`
 
-// takesScenarios reports if the command's arguments can be scenarios.
+// takesScenarios reports whether the command's arguments can be scenarios.
 func (c command) takesScenarios() bool {
 	return c.words[0] == "simctl" && c.takesFiles() && c.words[len(c.words)-1] != "trace"
 }

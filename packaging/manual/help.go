@@ -25,12 +25,12 @@ type option struct {
 	about string
 }
 
-// takesFile reports if the option's value is the name of a file or directory.
+// takesFile reports whether the option's value is the name of a file or directory.
 func (o option) takesFile() bool {
 	return isFile.MatchString(o.value) || strings.HasPrefix(o.about, "file ") || strings.HasPrefix(o.about, "directory ")
 }
 
-// takesFiles reports if the command's arguments can be names of files.
+// takesFiles reports whether the command's arguments can be names of files.
 func (c command) takesFiles() bool { return isFile.MatchString(c.usage) }
 
 var (

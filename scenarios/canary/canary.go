@@ -75,10 +75,10 @@ type Call struct{ Check, Format, Where string }
 
 // Calls finds calls with the literal name of a check as their first argument, in all packages under the
 // folders. A literal second argument is the format of the report.
-func Calls(folders []string, functions ...string) ([]Call, error) {
+func Calls(dirs []string, functions ...string) ([]Call, error) {
 	var all []Call
-	for _, folder := range folders {
-		err := filepath.WalkDir(folder, func(file string, _ fs.DirEntry, err error) error {
+	for _, dir := range dirs {
+		err := filepath.WalkDir(dir, func(file string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 				return err
 			}

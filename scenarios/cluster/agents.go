@@ -17,7 +17,7 @@ import (
 	"tribune/sim"
 )
 
-// restartDelay is the time until an agent that has ended is started again.
+// restartDelay is the time until an agent that has ended is restarted.
 const restartDelay = 2 * time.Second
 
 // Agent returns a running agent; nil if its process is down or still starting.
@@ -43,22 +43,22 @@ func (c *Cluster) Leader() string {
 // LeadingAgent is the agent of the leader; nil if none leads.
 func (c *Cluster) LeadingAgent() *agent.Agent { return c.agents[c.Leader()] }
 
-// errNoLeader means that no server leads, or that the leader's process ended before its answer.
+// errNoLeader means that no server leads, or that the leader's process ended before its response.
 var errNoLeader = errors.New("no server leads")
 
-// Ask returns the leader's answer to a read request, such as (*server.Server).Nodes. The leader's own process reads: on
-// a goroutine of the world, the server would compare times of two different clocks.
+// Ask returns the leader's response to a read request, such as (*server.Server).Nodes. The leader's own process
+// reads: on a goroutine of the world, the server would compare times of two different clocks.
 func Ask[Request, Answer any](c *Cluster, read func(*server.Server, context.Context, Request) (Answer, error),
-	r Request) (answer Answer, err error) {
+	r Request) (response Answer, err error) {
 	if q, ok := any(&r).(interface{ AsQueryOptions() *api.QueryOptions }); ok {
 		q.AsQueryOptions().Token = c.ManagementSecret()
 	}
 	name := c.Leader()
 	leader := c.agents[name]
-	if leader == nil || !c.World.Node(name).Do(func() { answer, err = read(leader.Server(), context.Background(), r) }) {
-		return answer, errNoLeader
+	if leader == nil || !c.World.Node(name).Do(func() { response, err = read(leader.Server(), context.Background(), r) }) {
+		return response, errNoLeader
 	}
-	return answer, err
+	return response, err
 }
 
 // AddAgent adds the client agent with this index, which does not run yet. Commands are the
@@ -131,7 +131,7 @@ func (c *Cluster) program(name string) sim.Program {
 }
 
 // StartAgent starts an agent unless a fault keeps it down. Like a supervisor it starts the process
-// again when that ends by itself.
+// again when that ends on its own.
 func (c *Cluster) StartAgent(name string) {
 	node := c.World.Node(name)
 	if c.closed || c.down[name] > 0 || node.Running() {
@@ -140,13 +140,13 @@ func (c *Cluster) StartAgent(name string) {
 	c.ended(name)
 	c.notify(name, true)
 	node.Start(c.program(name))
-	life := node.Starts()
+	incarnation := node.Starts()
 	go func() {
 		node.Wait()
 		c.panicked(name, node.Err())
 		c.ended(name)
 		time.Sleep(restartDelay)
-		if node.Starts() == life {
+		if node.Starts() == incarnation {
 			c.StartAgent(name)
 		}
 	}()

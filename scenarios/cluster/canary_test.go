@@ -199,11 +199,11 @@ func raftCanaries(w *sim.World) map[string]func() {
 }
 
 func TestSnapshotSettings(t *testing.T) {
-	usual := config.Default().Raft
+	defaults := config.Default().Raft
 	for _, c := range []struct{ threshold, trailing, wantThreshold, wantTrailing int }{
-		{0, 0, usual.SnapshotThreshold, usual.TrailingLogs},
-		{50, 0, 50, usual.TrailingLogs},
-		{0, 7, usual.SnapshotThreshold, 7},
+		{0, 0, defaults.SnapshotThreshold, defaults.TrailingLogs},
+		{50, 0, 50, defaults.TrailingLogs},
+		{0, 7, defaults.SnapshotThreshold, 7},
 		{50, 7, 50, 7},
 	} {
 		s := spec.Defaults()
@@ -211,8 +211,9 @@ func TestSnapshotSettings(t *testing.T) {
 		s.Agent.TrailingLogs = c.trailing
 		got := (&Cluster{Plan: spec.NewPlan(s, 1)}).settings("s1").Raft
 		if got.SnapshotThreshold != c.wantThreshold || got.TrailingLogs != c.wantTrailing ||
-			(got.SnapshotInterval < usual.SnapshotInterval) != (c.threshold > 0) {
-			t.Errorf("%+v: %+v", c, got)
+			(got.SnapshotInterval < defaults.SnapshotInterval) != (c.threshold > 0) {
+			t.Errorf("%+v: raft settings = %+v, want threshold %d and %d trailing entries",
+				c, got, c.wantThreshold, c.wantTrailing)
 		}
 	}
 }

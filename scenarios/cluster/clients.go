@@ -11,15 +11,15 @@ import (
 // Timeout is the time after which a client gives up an operation.
 func (c *Cluster) Timeout() time.Duration { return c.Plan.Scenario.Workload.Timeout.Duration }
 
-// Works reports if the client on a node runs, if there is such a node. A client that has ended
-// by itself is a violation, since its remaining operations would not be checked.
+// Works reports whether the client on a node runs, if there is such a node. A client that has ended
+// on its own is a violation, since its remaining operations would not be checked.
 func (c *Cluster) Works(name string) bool {
 	n := c.World.Node(name)
 	switch {
 	case n == nil:
 		return false
 	case !n.Running() && !c.panicked(name, n.Err()):
-		c.World.Violate("clients go on", "%s has ended by itself: %v", name, n.Err())
+		c.World.Violate("clients go on", "%s exited unexpectedly: %v", name, n.Err())
 	}
 	return n.Running()
 }

@@ -1,4 +1,4 @@
-// Package cluster has the agents of one run: it starts them in the simulated world, strikes them
+// Package cluster has the agents of one run: it starts them in the simulated world, disrupts them
 // with faults, and watches them from outside.
 //
 //   - cluster.go: the cluster, and waiting for a condition.
@@ -31,7 +31,7 @@ type Cluster struct {
 	Nemesis *nemesis.Nemesis
 	Secrets *secrets.Store // nil: no encryption
 
-	// Lock is the lock of the run, if it has one, for faults that strike its holder.
+	// Lock is the lock of the run, if it has one, for faults that target its holder.
 	Lock Lock
 	// Notify, if not nil, is called when the process of an agent starts or has ended.
 	Notify func(agent string, running bool)
@@ -78,8 +78,8 @@ const ClientNetworks = 16
 
 // Address is the address of host n, counted from 1, in network net.
 func Address(net, n int) []netip.Addr {
-	const most = 250 // hosts with the same second byte
-	return []netip.Addr{netip.AddrFrom4([4]byte{10, byte((n - 1) / most), byte(net), byte((n-1)%most + 1)})}
+	const limit = 250 // hosts with the same second byte
+	return []netip.Addr{netip.AddrFrom4([4]byte{10, byte((n - 1) / limit), byte(net), byte((n-1)%limit + 1)})}
 }
 
 // Close ends everything that Every started. Agents that end are not started again.
@@ -109,16 +109,16 @@ func (c *Cluster) Every(interval time.Duration, f func()) {
 
 // Until waits until a condition is reached, at most for the limit. The condition returns the
 // reason if it is not reached.
-func (c *Cluster) Until(limit time.Duration, reached func() (ok bool, why string)) verdict.Reached {
+func (c *Cluster) Until(limit time.Duration, reached func() (ok bool, reason string)) verdict.Reached {
 	begin := c.World.Now()
 	for {
-		ok, why := reached()
+		ok, reason := reached()
 		after := c.World.Now() - begin
 		if ok {
 			return verdict.Reached{Asked: true, After: after, OK: true}
 		}
 		if after >= limit {
-			return verdict.Reached{Asked: true, Text: why}
+			return verdict.Reached{Asked: true, Text: reason}
 		}
 		time.Sleep(100 * time.Millisecond)
 	}

@@ -48,8 +48,8 @@ func newRemoteMonitors(c *Cluster) (all []*Monitor) {
 // federated reports whether all servers see each other as alive, in their LAN pools and the WAN pool.
 func (m *Monitor) federated() (bool, string) {
 	for _, r := range m.remote {
-		if ok, why := m.members.agree(r.servers); !ok {
-			return false, why
+		if ok, reason := m.members.agree(r.servers); !ok {
+			return false, reason
 		}
 	}
 	servers := slices.Concat(m.servers, m.cluster.Plan.RemoteServers())
@@ -62,8 +62,8 @@ func (m *Monitor) federated() (bool, string) {
 		for _, member := range m.cluster.agents[name].Server().MembersWAN() {
 			seen[member.Name] = member.Status
 		}
-		if why := notAlive(name, want, seen); why != "" {
-			return false, why
+		if reason := notAlive(name, want, seen); reason != "" {
+			return false, reason
 		}
 	}
 	return true, ""

@@ -90,13 +90,13 @@ func (c *Cluster) Repair(node *sim.Node) {
 	}
 	c.Down(name, node.Kill)
 	for errors.Join(node.Disk().RemoveAll("/data"), node.Disk().SyncDir("/")) != nil {
-		time.Sleep(restartDelay) // another fault strikes that disk
+		time.Sleep(restartDelay) // another fault affects that disk
 	}
 	c.World.Recordf(trace.Fault, "", "", "%s gets an empty disk", name)
 	c.Up(name)
 }
 
-// Struck reports if a fault of a kind has struck one of the nodes and lasted until a time or
+// Struck reports whether a fault of a kind has affected one of the nodes and lasted until a time or
 // longer.
 func (c *Cluster) Struck(kind string, until time.Duration, nodes ...string) bool {
 	return slices.ContainsFunc(c.Nemesis.Log(), func(s nemesis.Struck) bool {

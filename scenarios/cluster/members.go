@@ -16,32 +16,32 @@ import (
 // members compares the agents that run with the ones that gossip sees as alive, and measures the
 // time until a dead member is detected.
 type members struct {
-	cluster  *Cluster
-	all      []member
-	times    []time.Duration          // until the detection, by death
-	missed   int                      // deaths that were over before the detection
-	doubts   map[string]time.Duration // the last time at which the member seemed dead, for renamers
-	mistaken string                   // the agent that last saw a live one otherwise
+	cluster      *Cluster
+	all          []member
+	times        []time.Duration          // until the detection, by death
+	missed       int                      // deaths that were over before the detection
+	suspectedAt  map[string]time.Duration // the last time at which the member seemed dead, for renamers
+	lastMismatch string                   // the agent that last saw a live one otherwise
 }
 
 // member is the true state of an agent.
 type member struct {
 	node    *sim.Node
-	running bool          // at the last look
+	running bool          // at the last poll
 	dead    bool          // and no server has detected it yet
 	died    time.Duration // if it is dead
 }
 
 func newMembers(c *Cluster) *members {
-	return &members{cluster: c, doubts: map[string]time.Duration{}}
+	return &members{cluster: c, suspectedAt: map[string]time.Duration{}}
 }
 
 func (m *members) result() verdict.Detection {
 	return verdict.Detection{Time: spread.Of(m.times), Missed: m.missed}
 }
 
-// look records deaths, detections and returns.
-func (m *members) look() {
+// poll records deaths, detections and returns.
+func (m *members) poll() {
 	c := m.cluster
 	for _, name := range c.Plan.MemberNames()[len(m.all):] { // the nodes are added after the monitor
 		m.all = append(m.all, member{node: c.World.Node(name)})
@@ -75,19 +75,19 @@ func (m *members) look() {
 			if status, known := seen[name]; known {
 				m.sees(&m.all[i], status)
 				if renamers && status != gossip.StatusAlive {
-					m.doubts[name] = c.World.Now()
+					m.suspectedAt[name] = c.World.Now()
 				}
 			}
 		}
 	}
 }
 
-// doubtLasts is the time for which a member counts as doubted after the last sign of its death.
-const doubtLasts = 10 * time.Second
+// suspicionPeriod is the time for which a member counts as suspected after the last sign of its death.
+const suspicionPeriod = 10 * time.Second
 
-func (m *members) doubted(name string) bool {
-	at, ok := m.doubts[name]
-	return ok && m.cluster.World.Now()-at <= doubtLasts
+func (m *members) suspected(name string) bool {
+	at, ok := m.suspectedAt[name]
+	return ok && m.cluster.World.Now()-at <= suspicionPeriod
 }
 
 // sees records the status that a live server gives a member. A member that left in order needs no
@@ -112,20 +112,20 @@ func statuses(a *agent.Agent) map[string]int {
 	return all
 }
 
-// agree reports if every agent sees every other one as alive. The one that was mistaken the last time is asked first:
-// in a large cluster it takes long to ask all.
+// agree reports whether every agent sees every other one as alive. The one that was mistaken the last time is
+// asked first: in a large cluster it takes long to ask all.
 func (m *members) agree(names []string) (bool, string) {
-	if slices.Contains(names, m.mistaken) {
-		names = append([]string{m.mistaken}, names...)
+	if slices.Contains(names, m.lastMismatch) {
+		names = append([]string{m.lastMismatch}, names...)
 	}
 	for _, name := range names {
 		a := m.cluster.agents[name]
 		if a == nil {
 			return false, name + " does not run"
 		}
-		if why := notAlive(name, names, statuses(a)); why != "" {
-			m.mistaken = name
-			return false, why
+		if reason := notAlive(name, names, statuses(a)); reason != "" {
+			m.lastMismatch = name
+			return false, reason
 		}
 	}
 	return true, ""
@@ -135,7 +135,7 @@ func (m *members) agree(names []string) (bool, string) {
 func notAlive(name string, members []string, seen map[string]int) string {
 	for _, other := range members {
 		if s := seen[other]; s != gossip.StatusAlive {
-			return fmt.Sprintf("%s lives, and %s sees it in state %d", other, name, s)
+			return fmt.Sprintf("%s is alive, but %s sees it in state %d", other, name, s)
 		}
 	}
 	return ""

@@ -79,9 +79,9 @@ func (m *Monitor) StartLevels() {
 // than 100 client agents: counting the goroutines of each node costs the square of the number of nodes.
 func (m *Monitor) Levels() (l levels.Levels) {
 	pause := time.Second * time.Duration(1+len(m.cluster.Plan.AgentNames())/100)
-	begun := m.cluster.World.Now()
+	started := m.cluster.World.Now()
 	for {
-		if back, _ := m.levels.Back(&l); back || m.cluster.World.Now()-begun >= levels.Limit {
+		if back, _ := m.levels.Back(&l); back || m.cluster.World.Now()-started >= levels.Limit {
 			return l
 		}
 		time.Sleep(pause)
@@ -103,22 +103,22 @@ func (m *Monitor) Look() {
 	for _, r := range m.remote {
 		r.see()
 	}
-	m.members.look()
+	m.members.poll()
 }
 
-// Members reports if every agent sees every other one as alive: no false positive of the failure detector lasts.
+// Members reports whether every agent sees every other one as alive: no false positive of the failure detector lasts.
 func (m *Monitor) Members() (bool, string) {
-	if ok, why := m.members.agree(m.cluster.Plan.MemberNames()); !ok || len(m.remote) == 0 {
-		return ok, why
+	if ok, reason := m.members.agree(m.cluster.Plan.MemberNames()); !ok || len(m.remote) == 0 {
+		return ok, reason
 	}
 	return m.federated()
 }
 
-// Doubted reports if a live member seemed dead, now or shortly before.
-func (m *Monitor) Doubted(name string) bool { return m.members.doubted(name) }
+// Doubted reports whether a live member seemed dead, now or shortly before.
+func (m *Monitor) Doubted(name string) bool { return m.members.suspected(name) }
 
 // Doubt records that a live member seems dead. The monitor itself only sees the members in gossip.
-func (m *Monitor) Doubt(name string) { m.members.doubts[name] = m.cluster.World.Now() }
+func (m *Monitor) Doubt(name string) { m.members.suspectedAt[name] = m.cluster.World.Now() }
 
 // see compares the raft state of the servers with each other and with earlier states.
 func (m *Monitor) see() {
@@ -332,7 +332,7 @@ func (m *Monitor) deposed(next verdict.Leader) {
 	}
 	last := m.leaders[len(m.leaders)-1]
 	if !slices.ContainsFunc(scenario.Faults, func(f spec.Fault) bool { return f.Target == last.Server }) {
-		m.cluster.World.Violate("undisturbed leader", "%s led in term %d, nothing struck it, and %s leads in term %d",
+		m.cluster.World.Violate("undisturbed leader", "%s led in term %d, no fault targeted it, and %s leads in term %d",
 			last.Server, last.Term, next.Server, next.Term)
 	}
 }

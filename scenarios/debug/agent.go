@@ -1,6 +1,7 @@
 package debug
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -29,7 +30,7 @@ func agents() debugger.Program {
 			{Name: "catalog", Args: "NODE", About: "nodes and services in a server's copy of the catalog",
 				Do: catalogCommand},
 			{Name: "checks", Args: "NODE", About: "checks in a server's copy of the catalog", Do: checksCommand},
-			{Name: "local", Args: "NODE", About: "services and checks of an agent's own", Do: localCommand},
+			{Name: "local", Args: "NODE", About: "an agent's local services and checks", Do: localCommand},
 			{Name: "sessions", Args: "NODE", About: "sessions in a server's state", Do: sessionsCommand},
 			{Name: "kv", Args: "NODE [PREFIX]", About: "keys in a server's state", Do: kvCommand},
 		},
@@ -67,11 +68,8 @@ func raftCommand(ctx context.Context, s *debugger.Session, arg string) error {
 	}
 	s.Printf("%s in term %d; log %d to %d, committed %d, applied %d\n", what, r.Term, r.First, r.Last, r.Committed,
 		r.Applied)
-	leader := r.LeaderAddress
-	if leader == "" {
-		leader = "nobody"
-	}
-	s.Printf("it takes for the leader: %s\nthe group, as it knows it: %s\n", leader, strings.Join(r.Group, " "))
+	leader := cmp.Or(r.LeaderAddress, "nobody")
+	s.Printf("known leader: %s\nraft configuration: %s\n", leader, strings.Join(r.Group, " "))
 	s.Printf("its own ID: %s\nthe digest of its state: %s\n", r.ID, r.Digest)
 	for _, k := range slices.Sorted(maps.Keys(r.Stats)) {
 		switch k { // shown above, or without a meaning here
@@ -164,7 +162,7 @@ func localCommand(ctx context.Context, s *debugger.Session, arg string) error {
 		return err
 	}
 	if !l.InSync {
-		s.Printf("the catalog is not known to have all of it\n")
+		s.Printf("not yet in sync with the catalog\n")
 	}
 	var rows []string
 	for _, v := range l.Services {
@@ -207,12 +205,12 @@ func kvCommand(ctx context.Context, s *debugger.Session, arg string) error {
 
 // short is a text in quotes, cut where a line would grow too long.
 func short(text string) string {
-	const most = 40
+	const limit = 40
 	if text == "" {
 		return ""
 	}
-	if len(text) > most {
-		return fmt.Sprintf("%q...", text[:most])
+	if len(text) > limit {
+		return fmt.Sprintf("%q...", text[:limit])
 	}
 	return fmt.Sprintf("%q", text)
 }

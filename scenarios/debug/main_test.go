@@ -45,26 +45,26 @@ faults:
 	return r
 }
 
-// says is the output of a command.
-func says(t *testing.T, s *debugger.Session, out *bytes.Buffer, command string) string {
+// commandOutput is the output of a command.
+func commandOutput(t *testing.T, s *debugger.Session, out *bytes.Buffer, command string) string {
 	t.Helper()
 	out.Reset()
 	if err := s.Do(t.Context(), command); err != nil {
 		t.Errorf("%s: %v", command, err)
 	}
 	if strings.Contains(out.String(), "REPLAY DIVERGED") {
-		t.Errorf("%s", out.String())
+		t.Errorf("the replay diverged from the recorded run:\n%s", out.String())
 	}
 	note := regexp.MustCompile(`(?m)^\(replayed up to here.*\)\n`) // of a machine that is slow just now
 	return note.ReplaceAllString(out.String(), "")
 }
 
-// TestLooking goes through a run. A look that met another run would say so.
+// TestLooking goes through a run. A replay that diverged would print a warning.
 func TestLooking(t *testing.T) {
 	r := recorded(t)
 	var out bytes.Buffer
 	s := New(r, &out)
-	say := func(command string) string { return says(t, s, &out, command) }
+	run := func(command string) string { return commandOutput(t, s, &out, command) }
 	t.Run("the run is the one that nobody records", func(t *testing.T) {
 		o := r.Order
 		o.Passages = 0
@@ -75,53 +75,54 @@ func TestLooking(t *testing.T) {
 				len(r.Result.Passages))
 		}
 	})
-	reigns := r.Result.Leaders
-	if len(reigns) < 2 {
-		t.Fatalf("no second leader: %+v", reigns)
+	terms := r.Result.Leaders
+	if len(terms) < 2 {
+		t.Fatalf("no second leader: %+v", terms)
 	}
 	t.Run("an election changes what is seen", func(t *testing.T) {
-		first, second := reigns[0], reigns[1]
-		say("goto " + first.At.String())
-		before, paused := say("raft "+first.Server), say("nodes")
+		first, second := terms[0], terms[1]
+		run("goto " + first.At.String())
+		before, paused := run("raft "+first.Server), run("nodes")
 		if !strings.HasPrefix(before, "leads in term") || strings.Contains(paused, "paused") {
-			t.Errorf("%s%s", before, paused)
+			t.Errorf("before the pause: raft and nodes printed\n%s%swant a leader and no paused node", before, paused)
 		}
-		say("goto " + second.At.String())
-		after, paused := say("raft "+second.Server), say("nodes")
+		run("goto " + second.At.String())
+		after, paused := run("raft "+second.Server), run("nodes")
 		if !strings.HasPrefix(after, "leads in term") ||
 			!regexp.MustCompile(first.Server+" +paused +leader").MatchString(paused) {
-			t.Errorf("%s%s", after, paused)
+			t.Errorf("during the pause: raft and nodes printed\n%s%swant a new leader and the old one paused",
+				after, paused)
 		}
-		if log := say("log " + second.Server + " 5"); !strings.Contains(log, "kv ") && !strings.Contains(log, "noop") {
-			t.Errorf("%s", log)
+		if log := run("log " + second.Server + " 5"); !strings.Contains(log, "kv ") && !strings.Contains(log, "noop") {
+			t.Errorf("log printed %q, want a kv or noop entry", log)
 		}
-		if text := say("goroutines " + second.Server + " runLeader"); !strings.Contains(text,
+		if text := run("goroutines " + second.Server + " runLeader"); !strings.Contains(text,
 			"1 waiting for") || !strings.Contains(text, "raft.(*Raft).run ") {
 			t.Errorf("no goroutine of a leader: %s", text)
 		}
 	})
 	t.Run("nothing is not silence", func(t *testing.T) {
-		if text := say("sessions s1") + say("kv s1 nosuch"); strings.Count(text, "none") != 2 {
+		if text := run("sessions s1") + run("kv s1 nosuch"); strings.Count(text, "none") != 2 {
 			t.Errorf("where there is nothing it says: %s", text)
 		}
 	})
 	t.Run("a disk that stalls holds nobody up who looks", func(t *testing.T) {
-		say("goto 12.5s")
-		say("nodes")
-		if text := say("goroutines s2 simdisk"); !strings.Contains(text, "simdisk.(*Disk).enter") {
+		run("goto 12.5s")
+		run("nodes")
+		if text := run("goroutines s2 simdisk"); !strings.Contains(text, "simdisk.(*Disk).enter") {
 			t.Errorf("nobody waits for the disk: %s", text)
 		}
 	})
 	t.Run("at any event, the start and the end", func(t *testing.T) {
-		say("goto start")
-		say("nodes")
+		run("goto start")
+		run("nodes")
 		for i := range 6 {
-			say(fmt.Sprintf("goto #%d", (i+1)*len(r.Events)/7))
-			say("nodes")
+			run(fmt.Sprintf("goto #%d", (i+1)*len(r.Events)/7))
+			run("nodes")
 		}
-		say("goto end")
-		if nodes := say("nodes"); !strings.Contains(nodes, "leader") {
-			t.Errorf("%s", nodes)
+		run("goto end")
+		if nodes := run("nodes"); !strings.Contains(nodes, "leader") {
+			t.Errorf("nodes printed %q, want a leader", nodes)
 		}
 	})
 }

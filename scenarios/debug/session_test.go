@@ -27,8 +27,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// told is an invented run: three servers, with a leader that pauses.
-func told() Recorded {
+// fakeRun is an invented run: three servers, with a leader that pauses.
+func fakeRun() Recorded {
 	at := func(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 	return Recorded{
 		Events: []trace.Event{
@@ -179,7 +179,7 @@ func TestSessionMatchesItsGoldenFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	run := told().run()
+	run := fakeRun().run()
 	run.Look = func(_ context.Context, at look.Stop) (look.Seen, error) {
 		if at.Event < 9 {
 			return look.Seen{}, errors.New("there is nothing to see there")

@@ -1,7 +1,7 @@
 package draw
 
 // acls draws the settings of access control, after the datacenters and the groups of clients.
-func (d *drawing) acls() {
+func (d *generator) acls() {
 	a := &d.s.Agent
 	if r := d.stream("acls"); d.s.Storm && d.s.HasACLs() {
 		if r.IntN(3) == 0 && d.s.Workload.Groups["savers"] == 0 { // snapshots need a default token

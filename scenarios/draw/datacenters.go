@@ -10,7 +10,7 @@ import (
 
 // datacenters draws the datacenters. They make a run expensive, so if the bounds allow a single
 // one, three scenarios of four have that.
-func (d *drawing) datacenters() {
+func (d *generator) datacenters() {
 	between, r := d.bounds.Datacenters, d.stream("datacenters")
 	if len(between) != 2 || len(d.from.Datacenters) > 0 && len(d.from.Explore.Datacenters) == 0 {
 		return
@@ -34,7 +34,7 @@ func (d *drawing) datacenters() {
 }
 
 // wanCandidates draws faults of whole datacenters, and of the links between them.
-func (d *drawing) wanCandidates(kinds []string, round int) (all []candidate) {
+func (d *generator) wanCandidates(kinds []string, round int) (all []candidate) {
 	n := len(d.s.Datacenters)
 	if n == 0 || len(d.bounds.Targets) > 0 {
 		return nil

@@ -33,7 +33,7 @@ func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 	if s.Storm {
 		s = storm(s, seed)
 	} else {
-		d := drawing{seed: seed, from: s, s: s, bounds: bounds(s)}
+		d := generator{seed: seed, from: s, s: s, bounds: bounds(s)}
 		s = d.all()
 	}
 	s.Storm = false
@@ -47,7 +47,7 @@ func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 // al., Swarm Testing, 2012: runs that each leave something out find more than runs that all have
 // everything).
 func storm(s spec.Scenario, seed uint64) spec.Scenario {
-	d := drawing{seed: seed, from: s, s: s, bounds: bounds(s)}
+	d := generator{seed: seed, from: s, s: s, bounds: bounds(s)}
 	d.s.Explore = spec.Explore{}
 	d.wild()
 	return d.all()
@@ -189,9 +189,9 @@ func fill(set, defaults reflect.Value) {
 	}
 }
 
-// drawing draws a scenario. Each value has its own random numbers, so that removing a bound
+// generator draws a scenario. Each value has its own random numbers, so that removing a bound
 // leaves all other draws as they were.
-type drawing struct {
+type generator struct {
 	seed   uint64
 	from   spec.Scenario // the file
 	s      spec.Scenario // the result
@@ -199,9 +199,9 @@ type drawing struct {
 }
 
 // stream returns the random numbers for one value.
-func (d *drawing) stream(value string) *rand.Rand { return sim.Stream(d.seed, "draw "+value) }
+func (d *generator) stream(value string) *rand.Rand { return sim.Stream(d.seed, "draw "+value) }
 
-func (d *drawing) all() spec.Scenario {
+func (d *generator) all() spec.Scenario {
 	d.datacenters()
 	d.encryption()
 	e, t, w := d.bounds, &d.s.Topology, &d.s.Workload
@@ -249,7 +249,7 @@ func (d *drawing) all() spec.Scenario {
 
 // checks removes expectations about clients that were not drawn, and the one that default reads
 // are linearizable: they may be stale if a leader is paused or its clock is slow.
-func (d *drawing) checks() {
+func (d *generator) checks() {
 	if limit := &d.s.Recovery.Members.Duration; *limit == spec.DefaultMembers(d.from.Topology) {
 		*limit = spec.DefaultMembers(d.s.Topology)
 	}
@@ -269,7 +269,7 @@ func (d *drawing) checks() {
 }
 
 // multiply sets the multiplier of raft's times, and the lag that goes with it.
-func (d *drawing) multiply(by int) {
+func (d *generator) multiply(by int) {
 	if d.s.Checks.Lag.Duration == spec.DefaultLag(d.s.Agent.RaftMultiplier) {
 		d.s.Checks.Lag.Duration = spec.DefaultLag(by)
 	}
@@ -277,7 +277,7 @@ func (d *drawing) multiply(by int) {
 }
 
 // servers draws the number of servers: an odd one, since an even number tolerates no more failures.
-func (d *drawing) servers() {
+func (d *generator) servers() {
 	if len(d.bounds.Servers) != 2 {
 		return
 	}
@@ -293,20 +293,20 @@ func (d *drawing) servers() {
 	d.s.Topology.Servers = odd[d.stream("servers").IntN(len(odd))]
 }
 
-func (d *drawing) number(value string, between []int, into *int) {
+func (d *generator) number(value string, between []int, into *int) {
 	if len(between) == 2 {
 		*into = nemesis.Uniform(d.stream(value), between[0], between[1])
 	}
 }
 
-func (d *drawing) span(value string, between []spec.Duration, into *spec.Duration) {
+func (d *generator) span(value string, between []spec.Duration, into *spec.Duration) {
 	if len(between) == 2 {
 		into.Duration = nemesis.LogUniform(d.stream(value), between[0].Duration, between[1].Duration)
 	}
 }
 
 // wild draws the settings that only storms draw.
-func (d *drawing) wild() {
+func (d *generator) wild() {
 	if r := d.stream("snapshots"); r.IntN(2) == 0 {
 		// Snapshots during the run, and followers that need one.
 		d.s.Agent.SnapshotThreshold = 100
@@ -352,7 +352,7 @@ func WithoutAgents(s spec.Scenario) spec.Scenario {
 
 // faults draws the faults of the kinds in the bounds. The scenario's faults of other kinds stay
 // as they are; in a storm, all.
-func (d *drawing) faults() {
+func (d *generator) faults() {
 	kept := slices.DeleteFunc(format.Fitting(d.s, d.s.Faults), func(f spec.Fault) bool {
 		return !d.s.Storm && slices.Contains(d.bounds.Kinds, f.Kind)
 	})
@@ -380,7 +380,7 @@ type candidate struct {
 }
 
 // pool draws candidates: one of each kind, or as many of each as the drawn number needs.
-func (d *drawing) pool() []candidate {
+func (d *generator) pool() []candidate {
 	var all []candidate
 	m := Mix(d.s, d.from)
 	rounds := 1
@@ -416,7 +416,7 @@ func kindsForAgents() []string {
 }
 
 // candidate draws a fault of a kind; none if the kind is not valid in the scenario.
-func (d *drawing) candidate(m nemesis.Mix, kind, targets string, round int) []candidate {
+func (d *generator) candidate(m nemesis.Mix, kind, targets string, round int) []candidate {
 	r := d.stream(fmt.Sprintf("fault %s of %s %d", kind, targets, round))
 	c := candidate{rank: r.Float64(), taken: r.IntN(100) < m.Percent}
 	m.Kinds = []string{kind}

@@ -8,7 +8,7 @@ import (
 
 // restores settles the conflict between restorers and all that they would undo. Unless the file asks for
 // restorers, most scenarios go without them; those that have them have nothing else.
-func (d *drawing) restores() {
+func (d *generator) restores() {
 	w := &d.s.Workload
 	n := w.Groups[spec.Restorers]
 	if n == 0 {

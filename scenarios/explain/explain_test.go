@@ -88,8 +88,8 @@ func TestClockRatesToAHundredThousandth(t *testing.T) {
 		if got := plan.Servers[0].Clock(); got.Num != c.num || got.Den != c.den {
 			t.Errorf("at %v the clock goes %d/%d", c.rate, got.Num, got.Den)
 		}
-		said := strings.Contains(explain.Plan(plan), "The clock of s1 goes at "+c.text+" of true time.")
-		if said != (c.text != "") {
+		mentioned := strings.Contains(explain.Plan(plan), "The clock of s1 goes at "+c.text+" of true time.")
+		if mentioned != (c.text != "") {
 			t.Errorf("of a rate of %v it says\n%s", c.rate, explain.Plan(plan))
 		}
 	}

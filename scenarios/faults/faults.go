@@ -2,7 +2,7 @@
 // nemesis has the ones of any cluster.
 //
 //   - faults.go: kinds of faults. A new kind is a new value in Kinds.
-//   - triggers.go: moments in the life of an agent that can set off a fault.
+//   - triggers.go: events of an agent that can trigger a fault.
 package faults
 
 import "tribune/sim/nemesis"
@@ -23,7 +23,7 @@ type Kind struct {
 	// Delicate says that a cluster survives only a few such faults, and only if little else
 	// is broken.
 	Delicate bool
-	// Begin strikes the nodes and returns the function that ends the fault.
+	// Begin injects the fault into the nodes and returns the function that ends the fault.
 	Begin func(c Cluster, nodes []string) (end func())
 }
 
@@ -71,7 +71,7 @@ func leave(c Cluster, agents []string) (end func()) {
 	}
 }
 
-// Roles lists the roles that a fault can strike.
+// Roles lists the roles that a fault can target.
 func Roles() []nemesis.Role {
 	return []nemesis.Role{
 		{Name: Leader, Words: "the leader of that time"},

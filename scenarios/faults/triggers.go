@@ -7,7 +7,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// Triggers lists the moments in the life of an agent that can set off a fault. They are found
+// Triggers lists the events of an agent that can trigger a fault. They are found
 // in the log lines of raft, serf and the agent, and in the names of the files that these write.
 func Triggers() []nemesis.Point {
 	return slices.Concat(electionTriggers(), logTriggers(), snapshotTriggers(), memberTriggers())

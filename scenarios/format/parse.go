@@ -64,8 +64,8 @@ func Parse(file string, text []byte) (*spec.Scenario, error) {
 // Write is the reverse of Parse: the text of a scenario file without the default values, under
 // a comment.
 func Write(s spec.Scenario, comment string) []byte {
-	usual := spec.Defaults()
-	usual.Checks.Lag.Duration = spec.DefaultLag(s.Agent.RaftMultiplier)
-	usual.Recovery.Members.Duration = spec.DefaultMembers(s.Topology)
-	return casefile.Write(s, usual, comment)
+	defaults := spec.Defaults()
+	defaults.Checks.Lag.Duration = spec.DefaultLag(s.Agent.RaftMultiplier)
+	defaults.Recovery.Members.Duration = spec.DefaultMembers(s.Topology)
+	return casefile.Write(s, defaults, comment)
 }

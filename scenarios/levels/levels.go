@@ -81,11 +81,11 @@ func New(servers int, kinds ...Kind) *Watch {
 	return &Watch{kinds: kinds, servers: servers, start: map[string]Level{}}
 }
 
-// Look records the levels at a time of the run, if the cluster has settled and no fault has struck yet, or if
+// Look records the levels at a time of the run, if the cluster has settled and no fault was injected yet, or if
 // it is the first look. A kind has not settled if one of its processes is down or was restarted. Call Look
 // about once a second.
-func (w *Watch) Look(now time.Duration, struck bool) {
-	if now < From || now > To || len(w.start) > 0 && struck {
+func (w *Watch) Look(now time.Duration, injected bool) {
+	if now < From || now > To || len(w.start) > 0 && injected {
 		return
 	}
 	high := w.highest()

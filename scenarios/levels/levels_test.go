@@ -7,9 +7,9 @@ import (
 )
 
 func TestAllowedGrowthOfLevels(t *testing.T) {
-	if why := levels.Higher(map[string]levels.Level{},
-		map[string]levels.Level{levels.Server: {Goroutines: 800, Streams: 200}}, 4, 0); why != "" {
-		t.Errorf("servers that nobody saw in the beginning: %s", why)
+	if reason := levels.Higher(map[string]levels.Level{},
+		map[string]levels.Level{levels.Server: {Goroutines: 800, Streams: 200}}, 4, 0); reason != "" {
+		t.Errorf("servers that nobody saw in the beginning: %s", reason)
 	}
 	start := map[string]levels.Level{levels.Server: {Goroutines: 80, Streams: 20, Watched: 40},
 		levels.Agent: {Goroutines: 40, Streams: 3}}
@@ -36,8 +36,8 @@ func TestAllowedGrowthOfLevels(t *testing.T) {
 		{"goroutines of a client agent among many", map[string]levels.Level{levels.Agent: {Goroutines: 40 + 37}}, false,
 			100},
 	} {
-		if why := levels.Higher(start, c.end, 4, c.agents); (why == "") != c.back {
-			t.Errorf("%s: %q", c.name, why)
+		if reason := levels.Higher(start, c.end, 4, c.agents); (reason == "") != c.back {
+			t.Errorf("%s: Higher() = %q, want empty: %t", c.name, reason, c.back)
 		}
 	}
 }
@@ -60,8 +60,8 @@ func TestAllowedMemory(t *testing.T) {
 	} {
 		held := map[string]uint64{levels.Server: c.server, levels.Agent: c.agent}
 		m := levels.Memory{State: state, Members: c.members, Held: held}
-		if why := m.Above(); (why == "") != c.fits {
-			t.Errorf("%s: %q", c.name, why)
+		if reason := m.Above(); (reason == "") != c.fits {
+			t.Errorf("%s: Above() = %q, want empty: %t", c.name, reason, c.fits)
 		}
 	}
 }

@@ -61,12 +61,12 @@ func (w *Watch) Weigh(drop func(), live func() uint64) Memory {
 func (m Memory) Above() string {
 	for _, k := range []struct {
 		name string
-		most uint64
+		peak uint64
 	}{{Server, ServerMemory + States*m.State}, {Agent, AgentMemory}} {
-		k.most += uint64(m.Members) * MemberMemory
-		if held := m.Held[k.name]; held > k.most {
+		k.peak += uint64(m.Members) * MemberMemory
+		if held := m.Held[k.name]; held > k.peak {
 			return fmt.Sprintf("%s holds %d kB of memory, and may hold %d kB with a state of %d kB", One(k.name),
-				held>>10, k.most>>10, m.State>>10)
+				held>>10, k.peak>>10, m.State>>10)
 		}
 	}
 	return ""

@@ -13,7 +13,7 @@ const (
 	// syncTime is the time until the result of a check is in the leader's catalog.
 	syncTime = time.Second
 	// outputLag is the interval at which agents push the output of checks: so short that the
-	// catalog has that, too, when the run is calm.
+	// catalog has that, too, once the faults have ended.
 	outputLag = 5 * time.Second
 	// Detection is the longest time until the catalog shows that a service is down.
 	Detection = checkInterval + checkTimeout + syncTime
@@ -33,6 +33,6 @@ const ProbeEvery = time.Second
 // shows the suspected member as dead (memberlist's LAN settings: suspicion mult 4, at most 6 times
 // the least; Lifeguard, Dadgar et al. 2018, section IV).
 func SuspicionAtMost(n int) time.Duration {
-	const mult, most = 4, 6
-	return time.Duration(most*mult*math.Max(1, math.Log10(float64(n)))*float64(ProbeEvery)) + 2*time.Second
+	const mult, limit = 4, 6
+	return time.Duration(limit*mult*math.Max(1, math.Log10(float64(n)))*float64(ProbeEvery)) + 2*time.Second
 }

@@ -1,5 +1,5 @@
 // Package machine has the machines of the client agents. Each has a web server and a job, which go down and up
-// again, as services of its agent. The package knows their true state: the checks of a run compare the answers of
+// again, as services of its agent. The package knows their true state: the checks of a run compare the responses of
 // agents and servers with it.
 //
 //   - machine.go: the machines and their services.
@@ -30,7 +30,7 @@ const (
 	Job = "job" // its check is a script
 )
 
-// groupSize is the number of client agents that share the names of their services. An answer about a service
+// groupSize is the number of client agents that share the names of their services. A response about a service
 // has an entry for each instance, so one service on all agents would cost the square of their number.
 const groupSize = 12
 
@@ -152,16 +152,16 @@ func (s *Set) Start(m *Machine) {
 	s.cluster.World.Go(func() { s.change(m) })
 }
 
-// change takes the services of a machine down and up again, until the run is calm.
+// change takes the services of a machine down and up again, until the faults end.
 func (s *Set) change(m *Machine) {
-	draws := s.cluster.World.Stream("site " + m.Agent)
+	rng := s.cluster.World.Stream("site " + m.Agent)
 	for {
-		time.Sleep(time.Duration((5 + 25*draws.Float64()) * float64(time.Second)))
+		time.Sleep(time.Duration((5 + 25*rng.Float64()) * float64(time.Second)))
 		if s.Calm || s.cluster.Closed() {
 			return
 		}
 		service := Web
-		if draws.IntN(2) == 0 {
+		if rng.IntN(2) == 0 {
 			service = Job
 			m.JobUp = !m.JobUp
 		} else if m.WebUp = !m.WebUp; m.WebUp {
@@ -190,7 +190,7 @@ func (s *Set) JobsUp() {
 	}
 }
 
-// Up reports if a service is up.
+// Up reports whether a service is up.
 func (m *Machine) Up(service string) bool {
 	if service == Web {
 		return m.WebUp
@@ -198,7 +198,7 @@ func (m *Machine) Up(service string) bool {
 	return m.JobUp
 }
 
-// Well reports if an agent and its job have been up for longer than a time.
+// Well reports whether an agent and its job have been up for longer than a time.
 func (m *Machine) Well(now, since time.Duration) bool {
 	return m.Stopped == 0 && m.JobUp && now-m.Changed[Job] > since
 }

@@ -64,7 +64,7 @@ func orphanedService() Mutant {
 			Name: "orphaned-service",
 			Why:  "it is never deregistered",
 			File: "tribune/impl/local/diff.go",
-			Old:  "			s.services[r.ID] = &service{NodeService: r, mark: mark{gone: true}}\n",
+			Old:  "			s.services[r.ID] = &service{NodeService: r, syncState: syncState{deleted: true}}\n",
 			New:  "",
 		}, {
 			Name: "orphaned-service-of-a-check",
@@ -89,8 +89,8 @@ func serviceWithoutChecks() Mutant {
 			Name: "service-without-checks",
 			Why:  "it counts as passing in any state",
 			File: "tribune/impl/local/push.go",
-			Old:  "!c.gone && c.definition.Token == token",
-			New:  "!c.gone && !c.same && c.definition.Token == token",
+			Old:  "!c.deleted && c.definition.Token == token",
+			New:  "!c.deleted && !c.same && c.definition.Token == token",
 		}, {
 			Name: "sync-while-leaving",
 			Why:  "the catalog loses the node while its agent still writes",

@@ -30,8 +30,8 @@ func forgetfulLeader() Mutant {
 			Name: "forgetful-leader",
 			Why:  "services, sessions and locks of nodes that live are lost",
 			File: "tribune/impl/leader/census.go",
-			Old:  "	if c.met[name] {\n",
-			New:  "	if !c.met[name] || c.met[name] {\n",
+			Old:  "	if c.seen[name] {\n",
+			New:  "	if !c.seen[name] || c.seen[name] {\n",
 		}},
 	}
 }
@@ -48,8 +48,8 @@ func noRejoin() Mutant {
 			Name: "no-rejoin",
 			Why:  "after a power failure every agent must be joined manually",
 			File: "tribune/impl/gossip/gossip.go",
-			Old:  "	p.tending.Go(func() { p.maintain(ctx, lost) })\n",
-			New:  "	p.tending.Go(func() { p.maintain(ctx, lost[:0]) })\n",
+			Old:  "	p.maintainer.Go(func() { p.maintain(ctx, lost) })\n",
+			New:  "	p.maintainer.Go(func() { p.maintain(ctx, lost[:0]) })\n",
 		}},
 	}
 }

@@ -38,7 +38,7 @@ func TestMutantsFit(t *testing.T) {
 		t.Run(m.Name, func(t *testing.T) {
 			origin := regexp.MustCompile(`^([a-z-]+/[a-z-]+#\d+)?$`)
 			if seen[m.Name] || m.Bug == "" || m.Area == "" || m.MaxSeeds < 1 || !origin.MatchString(m.Origin) {
-				t.Errorf("%+v", m)
+				t.Errorf("mutant %+v: want a unique name, a bug, an area, seeds and a well-formed origin", m)
 			}
 			seen[m.Name] = true
 			if _, err := os.Stat(filepath.Join("..", "..", "scenarios", m.Scenario)); err != nil {

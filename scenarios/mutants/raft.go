@@ -2,7 +2,7 @@ package mutants
 
 import "tribune/sim/overlay"
 
-// earlyAck sends the answer before it stores the entries. The regular answer at the end of the
+// earlyAck sends the response before it stores the entries. The regular response at the end of the
 // function then has no receiver.
 func earlyAck() Mutant {
 	return Mutant{
@@ -105,7 +105,7 @@ func shrinkingGroup() Mutant {
 			Name: "shrinking-group",
 			Why:  "a minority of the original servers continues alone",
 			File: "tribune/impl/leader/plan.go",
-			Old:  "want.expect > 0 && voters > max(want.expect, want.least):",
+			Old:  "want.expect > 0 && voters > max(want.expect, want.minVoters):",
 			New:  "want.expect > 0:",
 		}},
 	}
@@ -141,7 +141,7 @@ func snapshotOfADeposedLeader() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "snapshot-of-a-deposed-leader",
 			Why:  "a server that installs an older snapshot loses acknowledged entries",
-			File: "tribune/impl/consensus/lane.go",
+			File: "tribune/impl/consensus/transport.go",
 			Old:  "	if args.LastLogTerm > args.Term || !t.leads(id, args.Term) {\n",
 			New:  "	if args.Term == 0 || !t.node.log.running.Load() {\n",
 		}},
@@ -162,13 +162,13 @@ func overtakenSnapshot() Mutant {
 			Name: "overtaken-snapshot",
 			Why:  "the server assumes that its log ends with its own snapshot, and refuses the leader's entries",
 			File: "tribune/impl/consensus/state.go",
-			Old:  "	return &own{FSMSnapshot: from}, nil\n",
+			Old:  "	return &localSnapshot{FSMSnapshot: from}, nil\n",
 			New:  "	return from, nil\n",
 		}},
 	}
 }
 
-// unheardSnapshot makes the server refuse without a success message. A leader that lost the answer
+// unheardSnapshot makes the server refuse without a success message. A leader that lost the response
 // to the first attempt then sends the snapshot forever.
 func unheardSnapshot() Mutant {
 	return Mutant{
@@ -180,7 +180,7 @@ func unheardSnapshot() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "unheard-snapshot",
 			Why:  "the server gets no entries until the leader has a newer snapshot",
-			File: "tribune/impl/consensus/lane.go",
+			File: "tribune/impl/consensus/transport.go",
 			Old:  "				rpc.RespChan = t.content(rpc.RespChan)\n",
 			New:  "",
 		}},

@@ -139,19 +139,19 @@ func Median(caught []time.Duration, of int) (time.Duration, bool) {
 
 // Halved reports whether a rate is at most half of an earlier one, and significantly lower: with
 // equal rates, such a difference would occur in less than one of twenty cases.
-func Halved(kept, now Rate) bool {
-	if kept.Seeds == 0 || now.Seeds == 0 {
+func Halved(baseline, now Rate) bool {
+	if baseline.Seeds == 0 || now.Seeds == 0 {
 		return false
 	}
-	before := float64(kept.Caught) / float64(kept.Seeds)
+	before := float64(baseline.Caught) / float64(baseline.Seeds)
 	after := float64(now.Caught) / float64(now.Seeds)
-	return after <= before/2 && soFew(now, kept) < 0.05
+	return after <= before/2 && lowerTail(now, baseline) < 0.05
 }
 
-// soFew returns the probability that at most first.Caught of all catches are in the first
+// lowerTail returns the probability that at most first.Caught of all catches are in the first
 // measurement if both have the same rate: the one-sided exact test of R. A. Fisher (On the
 // interpretation of chi squared from contingency tables, JRSS 85, 1922, pages 87 to 94).
-func soFew(first, second Rate) float64 {
+func lowerTail(first, second Rate) float64 {
 	a := float64(first.Seeds)
 	b := float64(second.Seeds)
 	caught := float64(first.Caught + second.Caught)

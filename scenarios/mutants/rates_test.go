@@ -48,29 +48,29 @@ func rate(caught, seeds int) mutants.Rate {
 
 func TestHalvedNeedsSignificance(t *testing.T) {
 	for _, c := range []struct {
-		what         string
-		kept, keptOf int
-		now, nowOf   int
-		halved       bool
+		what                   string
+		baseline, baselineRuns int
+		now, nowOf             int
+		halved                 bool
 	}{
-		{what: "the same", kept: 15, keptOf: 15, now: 15, nowOf: 15},
-		{what: "all, then none", kept: 15, keptOf: 15, now: 0, nowOf: 15, halved: true},
-		{what: "all, then half", kept: 10, keptOf: 10, now: 5, nowOf: 10, halved: true},
-		{what: "all, then more than half", kept: 10, keptOf: 10, now: 6, nowOf: 10},
-		{what: "half of 8, by chance in one of 12 cases", kept: 8, keptOf: 10, now: 4, nowOf: 10},
-		{what: "less than half of 8", kept: 8, keptOf: 10, now: 3, nowOf: 10, halved: true},
-		{what: "half, then none", kept: 5, keptOf: 10, now: 0, nowOf: 10, halved: true},
-		{what: "half, then few", kept: 5, keptOf: 10, now: 2, nowOf: 10},
-		{what: "half, then few of many", kept: 20, keptOf: 40, now: 8, nowOf: 40, halved: true},
-		{what: "lower, and not half", kept: 100, keptOf: 100, now: 60, nowOf: 100},
-		{what: "one seed says nothing", kept: 15, keptOf: 15, now: 0, nowOf: 1},
-		{what: "rarely caught, then never in as many", kept: 3, keptOf: 15, now: 0, nowOf: 15},
-		{what: "rarely caught, then never in many", kept: 3, keptOf: 15, now: 0, nowOf: 50, halved: true},
-		{what: "never caught cannot halve", kept: 0, keptOf: 15, now: 0, nowOf: 1000},
+		{what: "the same", baseline: 15, baselineRuns: 15, now: 15, nowOf: 15},
+		{what: "all, then none", baseline: 15, baselineRuns: 15, now: 0, nowOf: 15, halved: true},
+		{what: "all, then half", baseline: 10, baselineRuns: 10, now: 5, nowOf: 10, halved: true},
+		{what: "all, then more than half", baseline: 10, baselineRuns: 10, now: 6, nowOf: 10},
+		{what: "half of 8, by chance in one of 12 cases", baseline: 8, baselineRuns: 10, now: 4, nowOf: 10},
+		{what: "less than half of 8", baseline: 8, baselineRuns: 10, now: 3, nowOf: 10, halved: true},
+		{what: "half, then none", baseline: 5, baselineRuns: 10, now: 0, nowOf: 10, halved: true},
+		{what: "half, then few", baseline: 5, baselineRuns: 10, now: 2, nowOf: 10},
+		{what: "half, then few of many", baseline: 20, baselineRuns: 40, now: 8, nowOf: 40, halved: true},
+		{what: "lower, and not half", baseline: 100, baselineRuns: 100, now: 60, nowOf: 100},
+		{what: "one seed says nothing", baseline: 15, baselineRuns: 15, now: 0, nowOf: 1},
+		{what: "rarely caught, then never in as many", baseline: 3, baselineRuns: 15, now: 0, nowOf: 15},
+		{what: "rarely caught, then never in many", baseline: 3, baselineRuns: 15, now: 0, nowOf: 50, halved: true},
+		{what: "never caught cannot halve", baseline: 0, baselineRuns: 15, now: 0, nowOf: 1000},
 		{what: "never run", now: 0, nowOf: 15},
-		{what: "grown", kept: 3, keptOf: 15, now: 15, nowOf: 15},
+		{what: "grown", baseline: 3, baselineRuns: 15, now: 15, nowOf: 15},
 	} {
-		if got := mutants.Halved(rate(c.kept, c.keptOf), rate(c.now, c.nowOf)); got != c.halved {
+		if got := mutants.Halved(rate(c.baseline, c.baselineRuns), rate(c.now, c.nowOf)); got != c.halved {
 			t.Errorf("%s: halved %v", c.what, got)
 		}
 	}
@@ -95,7 +95,7 @@ func TestTimeToCatch(t *testing.T) {
 		{[]mutants.Trial{missed(10), caught(20), missed(30)}, 30, true},
 	} {
 		if got, ok := mutants.TimeToCatch(c.trials); got != c.want || ok != c.ok {
-			t.Errorf("%+v: %d, %v", c.trials, got, ok)
+			t.Errorf("TimeToCatch(%+v) = %d, %v; want %d, %v", c.trials, got, ok, c.want, c.ok)
 		}
 	}
 }
@@ -130,7 +130,7 @@ func TestNewRateNamesMostFrequentCheck(t *testing.T) {
 		Check: "recovery", ToCatch: "1m0s",
 	}
 	if r != want {
-		t.Errorf("%+v", r)
+		t.Errorf("NewRate() = %+v, want %+v", r, want)
 	}
 	tie := mutants.NewRate(mutants.Mutant{}, []mutants.Trial{{Checks: []string{"sequential", "linearizable"}}})
 	if tie.Check != "linearizable" {
@@ -140,21 +140,21 @@ func TestNewRateNamesMostFrequentCheck(t *testing.T) {
 
 func TestRatesFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "rates.json")
-	kept, err := mutants.ReadRates(file)
+	baseline, err := mutants.ReadRates(file)
 	if !errors.Is(err, fs.ErrNotExist) {
-		t.Fatalf("a file that does not exist: %+v, %v", kept, err)
+		t.Fatalf("a file that does not exist: %+v, %v", baseline, err)
 	}
 	a, b := rate(3, 15), rate(5, 15)
 	a.Mutant, b.Mutant = "a", "b"
 	b.Plain = &mutants.Found{Runs: 15}
-	kept.Command, kept.Machine = "simctl", "a machine"
-	if err := kept.With(b, a).WriteFile(file); err != nil {
+	baseline.Command, baseline.Machine = "simctl", "a machine"
+	if err := baseline.With(b, a).WriteFile(file); err != nil {
 		t.Fatal(err)
 	}
 	got, err := mutants.ReadRates(file)
 	if want := (mutants.Rates{Command: "simctl", Machine: "a machine", Rates: []mutants.Rate{a, b}}); err != nil ||
 		!reflect.DeepEqual(got, want) {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("ReadRates() = %+v, %v; want %+v", got, err, want)
 	}
 	for _, seed := range []int{4, 2} {
 		trials := make([]mutants.Trial, 5)
@@ -164,7 +164,7 @@ func TestRatesFile(t *testing.T) {
 	}
 	if one, _ := got.FirstOf("b"); one.Seed != 2 || !slices.Equal(one.Checks, []string{"recovery"}) ||
 		len(got.First) != 2 || got.First[0].Mutant != "b" {
-		t.Errorf("%+v", got.First)
+		t.Errorf("First = %+v, want two entries, the first for b at seed 2 with the check recovery", got.First)
 	}
 	if _, still := got.WithFirst(mutants.Mutant{Name: "b"}, make([]mutants.Trial, 1)).FirstOf("b"); !still {
 		t.Error("a first catch with seed 2 was removed after a trial of seed 1 only")
@@ -176,33 +176,33 @@ func TestRatesFile(t *testing.T) {
 	again.Mutant = "b"
 	got = got.With(again)
 	if one, _ := got.Of("b"); one.Caught != 6 || one.Plain == nil || len(got.Rates) != 2 {
-		t.Errorf("%+v", got)
+		t.Errorf("rates = %+v, want two, with b caught 6 times and its plain rate kept", got)
 	}
 }
 
 // TestStoredRatesAreConsistent checks rates.json against the mutants and the formulas.
 func TestStoredRatesAreConsistent(t *testing.T) {
-	kept, err := mutants.ReadRates("rates.json")
+	baseline, err := mutants.ReadRates("rates.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(kept.Rates) == 0 || kept.Command == "" || kept.Machine == "" {
+	if len(baseline.Rates) == 0 || baseline.Command == "" || baseline.Machine == "" {
 		t.Error("there are no rates, or no command and machine")
 	}
-	if !slices.IsSortedFunc(kept.Rates, func(a, b mutants.Rate) int { return strings.Compare(a.Mutant, b.Mutant) }) {
+	if !slices.IsSortedFunc(baseline.Rates, func(a, b mutants.Rate) int { return strings.Compare(a.Mutant, b.Mutant) }) {
 		t.Error("not sorted by name")
 	}
 	all := append(mutants.All(), mutants.Escaped()...)
 	for _, m := range mutants.All() {
-		if first, caught := kept.FirstOf(m.Name); !caught || first.Scenario != m.Scenario || first.Seed < 1 ||
+		if first, caught := baseline.FirstOf(m.Name); !caught || first.Scenario != m.Scenario || first.Seed < 1 ||
 			first.Seed > m.MaxSeeds || len(first.Checks) == 0 {
 			t.Errorf("%s must be caught within %d seeds of %s: %+v", m.Name, m.MaxSeeds, m.Scenario, first)
 		}
 	}
-	if len(kept.First) > len(mutants.All()) {
+	if len(baseline.First) > len(mutants.All()) {
 		t.Error("first catches of unknown mutants")
 	}
-	for _, r := range kept.Rates {
+	for _, r := range baseline.Rates {
 		i := slices.IndexFunc(all, func(m mutants.Mutant) bool { return m.Name == r.Mutant })
 		if i < 0 || all[i].Scenario != r.Scenario {
 			t.Errorf("%s in %s: unknown mutant or scenario; measure it again", r.Mutant, r.Scenario)

@@ -143,8 +143,8 @@ func endlessWait() Mutant {
 			Name: "endless-wait",
 			Why:  "the client gets no answer, and cannot distinguish the server from a dead one",
 			File: "tribune/impl/server/read.go",
-			Old:  "context.WithTimeout(ctx, most+rand.N(most/16+1))",
-			New:  "context.WithTimeout(ctx, 1000*time.Hour+most+rand.N(most/16+1))",
+			Old:  "context.WithTimeout(ctx, limit+rand.N(limit/16+1))",
+			New:  "context.WithTimeout(ctx, 1000*time.Hour+limit+rand.N(limit/16+1))",
 		}},
 	}
 }
@@ -255,8 +255,8 @@ func dnsOfAnyAge() Mutant {
 			Name: "dns-of-any-age",
 			Why:  "clients use a service that has been down for long",
 			File: "tribune/impl/dns/lookup.go",
-			Old:  "	meta, err := from(r.ctx, api.QueryOptions{AllowStale: r.AllowStale, MaxStaleDuration: r.MaxStale})\n",
-			New:  "	meta, err := from(r.ctx, api.QueryOptions{AllowStale: r.AllowStale})\n",
+			Old:  "o := api.QueryOptions{AllowStale: r.AllowStale, MaxStaleDuration: r.MaxStale}\n",
+			New:  "o := api.QueryOptions{AllowStale: r.AllowStale}\n",
 		}, {
 			Name: "dns-of-any-age-after-all",
 			Why:  "the agent does not ask the leader instead",

@@ -48,8 +48,8 @@ func takenName() Mutant {
 			Name: "taken-name",
 			Why:  "a lookup of one node finds the other",
 			File: "tribune/impl/catalog/register.go",
-			Old:  "	if holder == nil {\n		return nil\n	}\n	lives",
-			New:  "	if holder == nil || holder.ID != \"\" {\n		return nil\n	}\n	lives",
+			Old:  "	if holder == nil {\n		return nil\n	}\n	alive",
+			New:  "	if holder == nil || holder.ID != \"\" {\n		return nil\n	}\n	alive",
 		}},
 	}
 }

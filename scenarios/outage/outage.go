@@ -1,7 +1,7 @@
 // Package outage measures how long a cluster was not available because of faults: from a fault until some
 // time after its end, the longest time without a leader, and the longest without a successful write. That is
 // the time to recover (Gray and Siewiorek, High-Availability Computer Systems, 1991), as a distribution over
-// the strikes of each kind of fault.
+// the injections of each kind of fault.
 //
 // Faults that overlap have the same outage: it is measured from the clients' view, and not attributed to one
 // cause.
@@ -23,20 +23,20 @@ const After = 3 * time.Second
 // Span is a time from one moment to a later one, both since the run began.
 type Span struct{ From, To time.Duration }
 
-// Strike is one fault at one time.
+// Strike is a single injection of a fault.
 type Strike struct {
 	Kind string
 	Span
 }
 
-// Outage sums up the strikes of one kind of fault.
+// Outage sums up the injections of one kind of fault.
 type Outage struct {
 	Kind       string        `json:"kind"`
-	Leaderless spread.Spread `json:"leaderless"` // the longest time without a leader, by strike
+	Leaderless spread.Spread `json:"leaderless"` // the longest time without a leader, by injection
 	Writeless  spread.Spread `json:"writeless"`  // the longest time without a successful write
 }
 
-// All is the kind of the Outage that sums up all strikes.
+// All is the kind of the Outage that sums up all injections.
 const All = "all"
 
 // Between returns the times between moments, the last of which ends at end.
@@ -62,9 +62,9 @@ func Longest(wanted []Span, done []time.Duration, end time.Duration) Span {
 	if len(early) > 0 {
 		first = slices.Min(early)
 	}
-	most := Span{first, first}
+	peak := Span{first, first}
 	for _, s := range Between(early, end) {
-		if s.From < first || s.To-s.From <= most.To-most.From {
+		if s.From < first || s.To-s.From <= peak.To-peak.From {
 			continue
 		}
 		begin := s.To
@@ -73,20 +73,20 @@ func Longest(wanted []Span, done []time.Duration, end time.Duration) Span {
 				begin = min(begin, max(w.From, s.From))
 			}
 		}
-		if s.To-begin > most.To-most.From {
-			most = Span{begin, s.To}
+		if s.To-begin > peak.To-peak.From {
+			peak = Span{begin, s.To}
 		}
 	}
-	return most
+	return peak
 }
 
 // ByKind returns the outages by kind of fault, sorted by kind, after one for all of
-// them; none if nothing struck. The times without a leader and without a write are
-// each in order and do not overlap. A strike that struck nothing counts with zero.
-func ByKind(strikes []Strike, leaderless, writeless []Span) []Outage {
+// them; none if no fault was injected. The times without a leader and without a write are
+// each in order and do not overlap. An injection without effect counts as zero.
+func ByKind(injections []Strike, leaderless, writeless []Span) []Outage {
 	type times struct{ leader, write []time.Duration }
 	kinds := map[string]*times{}
-	for _, s := range strikes {
+	for _, s := range injections {
 		window := Span{s.From, max(s.From, s.To) + After}
 		for _, kind := range []string{All, s.Kind} {
 			if kinds[kind] == nil {
@@ -115,11 +115,11 @@ func order(kind string) int {
 // longest is the length of the longest of the spans that overlap a window, the part
 // outside the window included.
 func longest(spans []Span, window Span) time.Duration {
-	most := time.Duration(0)
+	peak := time.Duration(0)
 	for _, s := range spans {
 		if s.From < window.To && s.To > window.From {
-			most = max(most, s.To-s.From)
+			peak = max(peak, s.To-s.From)
 		}
 	}
-	return most
+	return peak
 }

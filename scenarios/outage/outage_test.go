@@ -11,7 +11,7 @@ import (
 const s = time.Second
 
 func TestOutageByKind(t *testing.T) {
-	strikes := []outage.Strike{
+	injections := []outage.Strike{
 		{Kind: "pause", Span: outage.Span{From: 10 * s, To: 12 * s}},
 		{Kind: "kill", Span: outage.Span{From: 30 * s, To: 31 * s}},
 		{Kind: "kill", Span: outage.Span{From: 50 * s, To: 51 * s}},
@@ -19,9 +19,9 @@ func TestOutageByKind(t *testing.T) {
 	leaderless := []outage.Span{{From: 0, To: 2 * s}, {From: 11 * s, To: 16 * s}, {From: 33 * s, To: 34 * s},
 		{From: 80 * s, To: 99 * s}}
 	writes := outage.Between([]time.Duration{29 * s, 36 * s, 1 * s, 9 * s, 17 * s, 51 * s, 49 * s}, 55*s)
-	got := outage.ByKind(strikes, leaderless, writes)
+	got := outage.ByKind(injections, leaderless, writes)
 	if len(got) != 3 || got[0].Kind != outage.All || got[1].Kind != "kill" || got[2].Kind != "pause" {
-		t.Fatalf("%+v", got)
+		t.Fatalf("ByKind() = %+v, want the total, kill and pause", got)
 	}
 	for i, want := range []struct{ count, leader, write time.Duration }{{3, 5 * s, 8 * s}, {2, 1 * s, 7 * s},
 		{1, 5 * s, 8 * s}} {
@@ -31,7 +31,7 @@ func TestOutageByKind(t *testing.T) {
 		}
 	}
 	if got := outage.ByKind(nil, leaderless, writes); got != nil {
-		t.Errorf("nothing struck, and there is %+v", got)
+		t.Errorf("no fault was injected, and there is %+v", got)
 	}
 }
 

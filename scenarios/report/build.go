@@ -68,16 +68,16 @@ func settings(p spec.Plan) string {
 func commands(r Run, dir string) []page.Command {
 	return []page.Command{
 		{Line: "simctl replay " + dir, About: "run this again, exactly, and compare the fingerprints"},
-		{Line: r.again("-report", "runs"), About: "run the scenario as its file is now, with this seed"},
-		{Line: r.explain(), About: "say what the seed has drawn"},
-		{Line: "simctl debug " + dir, About: "go through it, back and forth, and look into its nodes"},
+		{Line: r.rerunCommand("-report", "runs"), About: "run the scenario as its file is now, with this seed"},
+		{Line: r.explain(), About: "describe the plan generated from the seed"},
+		{Line: "simctl debug " + dir, About: "step through the run and inspect its nodes"},
 		{Line: fmt.Sprintf("simctl trace %s", dir),
 			About: "print every event; -node, -kind, -from and -to choose, -json is for programs"},
 	}
 }
 
-// again returns the command that repeats the run, if the file is unchanged.
-func (r Run) again(more ...string) string {
+// rerunCommand returns the command that repeats the run, if the file is unchanged.
+func (r Run) rerunCommand(more ...string) string {
 	words := []string{"simctl run"}
 	if r.Mutant != "" {
 		words = append(words, "-mutant", r.Mutant)
@@ -109,22 +109,22 @@ func ops(run Run) []page.Op {
 			}
 		}
 		slices.Sort(keys)
-		what, answer := sayTxn(t)
+		what, response := describeTxn(t)
 		all = append(all, page.Op{
 			ID: t.ID, Client: name(t.Client), Kind: "txn", Key: strings.Join(keys, "+"),
 			Outcome: page.Outcome(t.Outcome, t.Done),
-			Call:    t.Call, Return: t.Return, What: what, Answer: answer, Error: t.Error,
+			Call:    t.Call, Return: t.Return, What: what, Answer: response, Error: t.Error,
 		})
 	}
 	if r.Lock == nil {
 		return all
 	}
 	for _, o := range r.Lock.History {
-		what, answer := sayLock(o)
+		what, response := describeLock(o)
 		all = append(all, page.Op{
 			ID: o.ID, Client: name(o.Client), Kind: string(o.Kind), Key: "lock", Outcome: page.Outcome(o.Outcome,
 				o.Done || o.Kind == linearizability.LockRead),
-			Call: o.Call, Return: o.Return, What: what, Answer: answer, Error: o.Error,
+			Call: o.Call, Return: o.Return, What: what, Answer: response, Error: o.Error,
 		})
 	}
 	return all

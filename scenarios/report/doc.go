@@ -2,8 +2,8 @@
 // (report.html), a text, JSON, JUnit XML, and the data for a replay.
 //
 //   - report.go: writing a report; folder.go: its files, and reading them; run.go: the run of a report.
-//   - text.go: the text; words.go: verdicts in words.
+//   - text.go: the text; describe.go: verdicts in words.
 //   - build.go: the data for package page.
-//   - died.go: the result of a crashed run, from its trace.
+//   - crash.go: the result of a crashed run, from its trace.
 //   - machine.go: verdicts for programs.
 package report

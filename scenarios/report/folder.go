@@ -31,7 +31,7 @@ const (
 // files lists the names of all files of a report.
 var files = [...]string{PageFile, TextFile, OrderFile, ResultFile, TraceFile, PictureFile, DeathFile, TurnsFile}
 
-// Folder returns the folder of a report if name is one of the report's files. Other names are returned
+// Folder returns the folder of a report whether name is one of the report's files. Other names are returned
 // unchanged.
 func Folder(name string) string {
 	if slices.Contains(files[:], filepath.Base(name)) {

@@ -36,6 +36,6 @@ func TestReportOfAnotherVersionIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, _, err := report.Read(dir); !errors.Is(err, report.ErrAnother) || !strings.Contains(err.Error(), name) {
-		t.Errorf("got %v", err)
+		t.Errorf("Read() = %v, want ErrAnother naming %s", err, name)
 	}
 }

@@ -38,15 +38,15 @@ type Judged struct {
 
 // Judge returns the summary of a run. The folder is the report's, "" without a report. An err is the
 // reason why there is no result.
-func Judge(r Run, folder string, err error) Judged {
+func Judge(r Run, dir string, err error) Judged {
 	p := r.Plan
 	x := r.Result
 	j := Judged{
 		Scenario: p.Scenario.Name, File: r.File, Seed: p.Seed, OK: x.OK() && err == nil, Verdicts: verdicts(x),
 		Done: x.Ops.OK, Refused: x.Ops.Failed, Unknown: x.Ops.Unknown, Faults: len(x.Faults), Elections: len(x.Leaders),
 		Virtual: x.Virtual, Took: r.Took, Happened: x.Events, Memory: x.PeakMemory, Fingerprint: x.Fingerprint,
-		Report: folder,
-		Replay: r.again(),
+		Report: dir,
+		Replay: r.rerunCommand(),
 	}
 	if err != nil {
 		j.Error = err.Error()
@@ -89,14 +89,14 @@ type (
 		took     time.Duration
 	}
 	testCase struct {
-		Class   string   `xml:"classname,attr"`
-		Name    string   `xml:"name,attr"`
-		Time    string   `xml:"time,attr"`
-		Failure *trouble `xml:"failure"`
-		Error   *trouble `xml:"error"`
-		Output  string   `xml:"system-out,omitempty"`
+		Class   string        `xml:"classname,attr"`
+		Name    string        `xml:"name,attr"`
+		Time    string        `xml:"time,attr"`
+		Failure *junitProblem `xml:"failure"`
+		Error   *junitProblem `xml:"error"`
+		Output  string        `xml:"system-out,omitempty"`
 	}
-	trouble struct {
+	junitProblem struct {
 		Message string `xml:"message,attr"`
 		Type    string `xml:"type,attr"`
 		Text    string `xml:",chardata"`
@@ -158,9 +158,9 @@ func (r Judged) cases() []testCase {
 		again += fmt.Sprintf("look at it: %s/%s\n", r.Report, PageFile)
 	}
 	var all []testCase
-	broken := func(what, message, why string) {
+	broken := func(what, message, reason string) {
 		all = append(all, testCase{Class: r.Scenario, Name: name(what), Time: inSeconds(0),
-			Error: &trouble{Message: message, Type: "error", Text: why + "\n" + again}})
+			Error: &junitProblem{Message: message, Type: "error", Text: reason + "\n" + again}})
 	}
 	if r.Unreported != "" {
 		broken("report", "the report could not be written", r.Unreported)
@@ -180,7 +180,7 @@ func (r Judged) cases() []testCase {
 				}
 				fmt.Fprintf(&text, "%s\n", f.Text)
 			}
-			c.Failure = &trouble{Message: fmt.Sprintf("%s is %s, expected %s", v.Check, v.Got, v.Expected),
+			c.Failure = &junitProblem{Message: fmt.Sprintf("%s is %s, expected %s", v.Check, v.Got, v.Expected),
 				Type: v.Check, Text: text.String() + again}
 		}
 		all = append(all, c)

@@ -13,8 +13,8 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// judged are two runs: one with failed checks, and one without a result.
-func judged() []report.Judged {
+// summaries are two runs: one with failed checks, and one without a result.
+func summaries() []report.Judged {
 	r, _ := tiny()
 	broken := report.Run{File: "scenarios/other.yaml", Plan: draw.Plan(spec.Scenario{Name: "other"}, 1<<63)}
 	return []report.Judged{report.Judge(r, "runs/tiny-7", nil), report.Judge(broken, "", errors.New("a panic <&>"))}
@@ -22,7 +22,7 @@ func judged() []report.Judged {
 
 func TestVerdictsAsJSON(t *testing.T) {
 	var b bytes.Buffer
-	if err := report.WriteJSON(&b, judged()); err != nil {
+	if err := report.WriteJSON(&b, summaries()); err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(b.String()), "\n")
@@ -35,15 +35,15 @@ func TestVerdictsAsJSON(t *testing.T) {
 	}
 	if back.OK || back.Seed != 7 || len(back.Verdicts) != 4 || len(back.Verdicts[0].Findings) != 1 ||
 		back.Replay != "simctl run -seed 7 scenarios/tiny.yaml" {
-		t.Errorf("%+v", back)
+		t.Errorf("first JSON line = %+v, want failed seed 7 with 4 verdicts, a finding and the replay command", back)
 	}
 	if !strings.Contains(lines[1], `"seed":"9223372036854775808"`) || !strings.Contains(lines[1], `"ok":false`) {
-		t.Error(lines[1])
+		t.Errorf("second JSON line = %s, want a failure with the seed as a string", lines[1])
 	}
 }
 
 func TestVerdictsAsJUnit(t *testing.T) {
-	runs := judged()
+	runs := summaries()
 	var b bytes.Buffer
 	if err := report.WriteJUnit(&b, runs); err != nil {
 		t.Fatal(err)
@@ -67,19 +67,19 @@ func TestVerdictsAsJUnit(t *testing.T) {
 	}
 	if suites.Tests != 5 || suites.Failures != 3 || suites.Errors != 1 || len(suites.Suites) != 2 ||
 		suites.Suites[0].Tests != 4 {
-		t.Errorf("%+v", suites)
+		t.Errorf("WriteJUnit() wrote %+v, want 2 suites with 5 tests, 3 failures and 1 error", suites)
 	}
 	first := suites.Suites[0].Cases[0]
 	if first.Name != "linearizable, seed 7" || first.Failure == nil ||
 		!strings.Contains(*first.Failure, "was overwritten by") ||
 		!strings.Contains(*first.Failure, "simctl run -seed 7 scenarios/tiny.yaml") {
-		t.Errorf("%+v", first)
+		t.Errorf("first test case = %+v, want a linearizability failure with its explanation and replay command", first)
 	}
 	if last := suites.Suites[0].Cases[3]; last.Failure != nil {
 		t.Errorf("what is expected is a failure: %+v", last)
 	}
 	if other := suites.Suites[1].Cases[0]; other.Error == nil || !strings.Contains(*other.Error, "a panic <&>") {
-		t.Errorf("%+v", other)
+		t.Errorf("test case of the crashed run = %+v, want the panic as its error", other)
 	}
 
 	// The findings are there even if the report could not be written.
@@ -91,6 +91,6 @@ func TestVerdictsAsJUnit(t *testing.T) {
 	}
 	if first := suites.Suites[0].Cases[0]; suites.Failures != 3 || suites.Errors != 2 || first.Error == nil ||
 		!strings.Contains(*first.Error, "no space") {
-		t.Errorf("%+v", suites)
+		t.Errorf("WriteJUnit() wrote %+v, want 3 failures and 2 errors, the first about the full disk", suites)
 	}
 }

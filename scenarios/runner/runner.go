@@ -65,7 +65,7 @@ func (o Order) run(binary string) runs.Order {
 	}
 }
 
-// Run carries out an order in a process of its own: the program binary or, if that is empty, this program.
+// Run executes an order in a process of its own: the program binary or, if that is empty, this program.
 // If the process ends without a result, the error is a *Death. An error of the listener, such as a full disk
 // for the trace, ends the run, too.
 func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l Listener) (verdict.Result, error) {
@@ -96,7 +96,7 @@ func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l 
 	return r, nil
 }
 
-// LookAt carries out an order up to a moment, in a process of its own, and returns the state of the world
+// LookAt executes an order up to a moment, in a process of its own, and returns the state of the world
 // there.
 func LookAt(ctx context.Context, binary string, o Order, at look.Stop, progress func(Progress)) (look.Seen, error) {
 	o.Unchecked = true

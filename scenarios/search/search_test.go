@@ -59,9 +59,9 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 	if err := e.Explore(ctx); err != nil || found == nil {
 		t.Fatalf("nothing is found in 20 cases: %v", err)
 	}
-	read := func(s spec.Scenario, story string) spec.Scenario {
+	read := func(s spec.Scenario, summary string) spec.Scenario {
 		t.Helper()
-		text := format.Write(s, story)
+		text := format.Write(s, summary)
 		again, err := format.Parse("taken", text)
 		if err != nil {
 			t.Fatalf("%v:\n%s", err, text)

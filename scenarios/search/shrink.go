@@ -114,7 +114,7 @@ func (o Shrinking) anchor(ctx context.Context, s spec.Scenario, wanted []string)
 	}
 	faults, err := nemesis.Anchoring{
 		Passages: func(ctx context.Context, faults []spec.Fault) ([]nemesis.Passage, bool) {
-			r, err := o.run(ctx, with(faults), passages)
+			r, err := o.run(ctx, with(faults), maxHits)
 			return r.Passages, err == nil
 		},
 		Fails: func(ctx context.Context, faults []spec.Fault) (bool, error) {
@@ -141,7 +141,7 @@ func (o Shrinking) cut(ctx context.Context, s spec.Scenario, r verdict.Result, w
 		}
 	}
 	less := s
-	less.Duration.Duration = max((first + 2*time.Second).Truncate(time.Second), least)
+	less.Duration.Duration = max((first + 2*time.Second).Truncate(time.Second), minDuration)
 	if less.Faults = format.Fitting(less, s.Faults); less.Duration.Duration >= s.Duration.Duration || format.Check(less) != nil {
 		return s, nil
 	}
@@ -158,7 +158,7 @@ func (o Shrinking) cut(ctx context.Context, s spec.Scenario, r verdict.Result, w
 	return less, nil
 }
 
-// fails reports if a scenario fails in one of the wanted ways. The run ends as soon as that is known. An error
+// fails reports whether a scenario fails in one of the wanted ways. The run ends as soon as that is known. An error
 // means that the run could not start.
 func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) (bool, error) {
 	running, stop := context.WithCancel(ctx)
@@ -182,13 +182,13 @@ func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) 
 	return err == nil && alike(failed, wanted), err
 }
 
-func (o Shrinking) run(ctx context.Context, s spec.Scenario, most int) (verdict.Result, error) {
-	return runner.Run(ctx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed, Passages: most}, launch.Perturb{},
+func (o Shrinking) run(ctx context.Context, s spec.Scenario, limit int) (verdict.Result, error) {
+	return runner.Run(ctx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed, Passages: limit}, launch.Perturb{},
 		runner.Listener{})
 }
 
-// told is the number of anomalies of a check in a story.
-const told = 3
+// maxAnomalies limits the anomalies that Story lists for a check.
+const maxAnomalies = 3
 
 // Story describes a failing run in a few lines: the failed checks, the faults, and the leaders.
 func Story(r verdict.Result) string {
@@ -200,21 +200,21 @@ func Story(r verdict.Result) string {
 			fmt.Fprintln(&b, v.Text)
 		default:
 			fmt.Fprintf(&b, "%s is %s, expected %s: %s\n", v.Check, v.Got, v.Expected, v.Text)
-			for _, a := range v.Anomalies[:min(len(v.Anomalies), told)] {
+			for _, a := range v.Anomalies[:min(len(v.Anomalies), maxAnomalies)] {
 				fmt.Fprintf(&b, "  %s: %s\n", a.Kind, a.Text)
 			}
 		}
 	}
 	b.WriteString("\n")
-	reigns := r.Leaders
+	terms := r.Leaders
 	for _, f := range r.Faults {
-		for len(reigns) > 0 && reigns[0].At < f.At {
-			fmt.Fprintf(&b, "%9.3fs  %s leads in term %d\n", reigns[0].At.Seconds(), reigns[0].Server, reigns[0].Term)
-			reigns = reigns[1:]
+		for len(terms) > 0 && terms[0].At < f.At {
+			fmt.Fprintf(&b, "%9.3fs  %s leads in term %d\n", terms[0].At.Seconds(), terms[0].Server, terms[0].Term)
+			terms = terms[1:]
 		}
 		fmt.Fprintf(&b, "%9.3fs  %s, until %.3fs\n", f.At.Seconds(), f.Text, f.Until.Seconds())
 	}
-	for _, l := range reigns {
+	for _, l := range terms {
 		fmt.Fprintf(&b, "%9.3fs  %s leads in term %d\n", l.At.Seconds(), l.Server, l.Term)
 	}
 	return b.String()

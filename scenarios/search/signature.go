@@ -58,7 +58,7 @@ func signatureOf(r verdict.Result, err error) ([]string, error) {
 	return nil, err
 }
 
-// alike reports if two signatures have a part in common.
+// alike reports whether two signatures have a part in common.
 func alike(a, b []string) bool {
 	return slices.ContainsFunc(a, func(part string) bool { return slices.Contains(b, part) })
 }

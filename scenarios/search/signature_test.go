@@ -22,9 +22,9 @@ func TestSignature(t *testing.T) {
 	}
 	missed := verdict.Reached{Asked: true, Text: "s1 lags"}
 	for _, c := range []struct {
-		about string
-		r     verdict.Result
-		want  []string
+		description string
+		r           verdict.Result
+		want        []string
 	}{
 		{"nothing", verdict.Result{Verdicts: []verdict.Verdict{{Check: "durable", Expected: "violated",
 			Got: "violated", OK: true}}}, nil},
@@ -47,7 +47,7 @@ func TestSignature(t *testing.T) {
 		}, []string{"no equal state of all servers", "no write"}},
 	} {
 		if got := search.Signature(c.r); !slices.Equal(got, c.want) {
-			t.Errorf("%s: %q, want %q", c.about, got, c.want)
+			t.Errorf("%s: %q, want %q", c.description, got, c.want)
 		}
 	}
 	for output, want := range map[string]string{

@@ -14,37 +14,37 @@ import (
 	"tribune/sim/shrink"
 )
 
-// Smaller lists scenarios that are smaller than s and may fail as well, the boldest steps first: shorter,
+// Smaller lists scenarios that are smaller than s and may fail as well, the largest steps first: shorter,
 // with fewer faults, fewer nodes and less work, nearer to the defaults, and in the end with plainer faults.
-// Steps that make runs faster come before steps that only simplify the file. Bold steps are listed with
+// Steps that make runs faster come before steps that only simplify the file. Large steps are listed with
 // several seeds.
 func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	l := list{shrink.List[spec.Scenario]{From: s, Valid: valid,
 		Seed: func(s *spec.Scenario) *uint64 { return &s.Seed }}}
-	if len(s.Faults) >= several {
-		l.Seeds = bold
+	if len(s.Faults) >= chaoticFaults {
+		l.Seeds = largeStepSeeds
 	}
 	l.faults(nemesis.FewerKinds(s.Faults))
-	l.Shorter(least, func(s *spec.Scenario) *time.Duration { return &s.Duration.Duration })
+	l.Shorter(minDuration, func(s *spec.Scenario) *time.Duration { return &s.Duration.Duration })
 	l.without()
-	l.Seeds = bold // also for few faults: one may matter only for the timing
+	l.Seeds = largeStepSeeds // also for few faults: one may matter only for the timing
 	l.faults(s.Cast().Fewer(s.Faults, s.Seed, s.Duration.Duration))
 	l.Seeds = 1
 	l.fewerNodes()
 	l.lessWork()
-	l.Usual(spec.Defaults(), usual())
+	l.Usual(spec.Defaults(), defaultParts())
 	l.faults(s.Cast().Narrower(s.Faults))
 	l.faults(nemesis.Plainer(s.Faults))
 	return l.All
 }
 
 const (
-	bold    = 5 // number of seeds for a bold step
-	several = 4 // number of faults that make a run chaotic
+	largeStepSeeds = 5 // number of seeds for a large step
+	chaoticFaults  = 4 // number of faults that make a run chaotic
 )
 
-// least is the shortest phase of faults that is tried: agents must have started.
-const least = 5 * time.Second
+// minDuration is the shortest phase of faults that is tried: agents must have started.
+const minDuration = 5 * time.Second
 
 // valid reports whether a scenario is valid. If not, it first removes the faults that do not fit.
 func valid(s *spec.Scenario) bool {
@@ -62,14 +62,14 @@ type list struct {
 
 // faults adds the scenario with other lists of faults. The more faults a list removes, the more seeds are tried.
 func (l *list) faults(all []shrink.Candidate[[]spec.Fault]) {
-	most := l.Seeds
-	defer func() { l.Seeds = most }()
+	limit := l.Seeds
+	defer func() { l.Seeds = limit }()
 	for _, c := range all {
 		switch gone := len(l.From.Faults) - len(c.Case); {
 		case 4*gone >= len(l.From.Faults):
-			l.Seeds = most
+			l.Seeds = limit
 		case 10*gone >= len(l.From.Faults):
-			l.Seeds = (most + 1) / 2
+			l.Seeds = (limit + 1) / 2
 		default:
 			l.Seeds = 1
 		}
@@ -160,33 +160,33 @@ func (l *list) lessWork() {
 	}
 }
 
-// usual lists the parts of a scenario that have defaults, the largest parts first.
-func usual() []shrink.Part[spec.Scenario] {
+// defaultParts lists the parts of a scenario that have defaults, the largest parts first.
+func defaultParts() []shrink.Part[spec.Scenario] {
 	return []shrink.Part[spec.Scenario]{
 		{What: "the default network", Of: func(s *spec.Scenario) any { return &s.Network }},
-		{What: "the usual settings", Of: func(s *spec.Scenario) any { return &s.Agent }},
+		{What: "the default settings", Of: func(s *spec.Scenario) any { return &s.Agent }},
 		{What: "fast disks", Of: func(s *spec.Scenario) any { return &s.Disk }},
 		{What: "true clocks", Of: func(s *spec.Scenario) any { return &s.Clocks }},
 		{What: "the default schedule", Of: func(s *spec.Scenario) any { return &s.Schedule }},
 		{What: "reads of any age", Of: func(s *spec.Scenario) any { return &s.Workload.MaxStale }},
-		{What: "the usual reads", Of: func(s *spec.Scenario) any { return &s.Workload.Reads }},
+		{What: "the default reads", Of: func(s *spec.Scenario) any { return &s.Workload.Reads }},
 		{What: "no two writes at once", Of: func(s *spec.Scenario) any { return &s.Workload.Twice }},
 		{What: "clients that go to any server", Of: func(s *spec.Scenario) any { return &s.Workload.Stick }},
-		{What: "the usual timeout", Of: func(s *spec.Scenario) any { return &s.Workload.Timeout }},
-		{What: "the usual sessions", Of: func(s *spec.Scenario) any { return &s.Workload.Sessions }},
-		{What: "the usual lock-delay", Of: func(s *spec.Scenario) any { return &s.Workload.LockDelay }},
+		{What: "the default timeout", Of: func(s *spec.Scenario) any { return &s.Workload.Timeout }},
+		{What: "the default sessions", Of: func(s *spec.Scenario) any { return &s.Workload.Sessions }},
+		{What: "the default lock-delay", Of: func(s *spec.Scenario) any { return &s.Workload.LockDelay }},
 		{What: "the network's own latency", Of: func(s *spec.Scenario) any { return &s.Network.Latency }},
 		{What: "the network's own loss", Of: func(s *spec.Scenario) any { return &s.Network.Loss }},
 		{What: "the network's own bandwidth", Of: func(s *spec.Scenario) any { return &s.Network.Bandwidth }},
-		{What: "the usual kind of network", Of: func(s *spec.Scenario) any { return &s.Network.Model }},
-		{What: "the usual pace of raft", Of: func(s *spec.Scenario) any { return &s.Agent.RaftMultiplier }},
-		{What: "the usual snapshots", Of: func(s *spec.Scenario) any { return &s.Agent.SnapshotThreshold }},
-		{What: "the usual trailing logs", Of: func(s *spec.Scenario) any { return &s.Agent.TrailingLogs }},
+		{What: "the default kind of network", Of: func(s *spec.Scenario) any { return &s.Network.Model }},
+		{What: "the default pace of raft", Of: func(s *spec.Scenario) any { return &s.Agent.RaftMultiplier }},
+		{What: "the default snapshots", Of: func(s *spec.Scenario) any { return &s.Agent.SnapshotThreshold }},
+		{What: "the default trailing logs", Of: func(s *spec.Scenario) any { return &s.Agent.TrailingLogs }},
 		{What: "no encryption", Of: func(s *spec.Scenario) any { return &s.Agent.Encryption }},
 		{What: "agents that are always told whom to join", Of: func(s *spec.Scenario) any { return &s.Agent.JoinOnce }},
 		{What: "fast syncs", Of: func(s *spec.Scenario) any { return &s.Disk.Sync }},
 		{What: "fast writes", Of: func(s *spec.Scenario) any { return &s.Disk.Write }},
 		{What: "clocks that agree", Of: func(s *spec.Scenario) any { return &s.Clocks.Skew }},
-		{What: "clocks that go right", Of: func(s *spec.Scenario) any { return &s.Clocks.Rates }},
+		{What: "clocks without drift", Of: func(s *spec.Scenario) any { return &s.Clocks.Rates }},
 	}
 }

@@ -33,7 +33,7 @@ var _ explore.Subject[spec.Scenario] = Subject{}
 // Fresh implements explore.Subject with draw.Scenario.
 func (s Subject) Fresh(number uint64) spec.Scenario { return draw.Scenario(s.From, number) }
 
-// Vary implements explore.Subject: other faults, sometimes another part of the surroundings, or another seed.
+// Vary implements explore.Subject: other faults, sometimes another part of the environment, or another seed.
 func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario {
 	r := sim.Stream(number, "vary")
 	fresh := s.Fresh(number)
@@ -59,7 +59,7 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 const parts = 4
 
 // exchange takes a part from another scenario: the nodes and their work, the clients of the KV store, the
-// surroundings, or the schedule. The expectations about a part go with it.
+// environment, or the schedule. The expectations about a part go with it.
 func exchange(part int, c *spec.Scenario, from spec.Scenario) {
 	switch part {
 	case 0:
@@ -114,8 +114,8 @@ func (s Subject) faults(r *rand.Rand, c, other, fresh spec.Scenario) []spec.Faul
 	return slices.Concat(kept, varied)
 }
 
-// passages is the number of hits of a trigger by one node that count as states.
-const passages = 64
+// maxHits is the number of hits of a trigger by one node that count as states.
+const maxHits = 64
 
 // variations is the number of attempts to draw a valid variation.
 const variations = 10
@@ -123,7 +123,7 @@ const variations = 10
 // Run implements explore.Subject. A run that ends without a result has failed. A run
 // that could not start is an error.
 func (s Subject) Run(ctx context.Context, c spec.Scenario) (explore.Outcome, error) {
-	r, err := runner.Run(ctx, s.Binary, runner.Order{Scenario: c, Seed: c.Seed, Passages: passages}, launch.Perturb{},
+	r, err := runner.Run(ctx, s.Binary, runner.Order{Scenario: c, Seed: c.Seed, Passages: maxHits}, launch.Perturb{},
 		runner.Listener{})
 	if ctx.Err() != nil {
 		return explore.Outcome{}, ctx.Err()

@@ -57,14 +57,14 @@ func within(t *rapid.T, c, from spec.Scenario) {
 
 // fair reports a scenario that expects other results than the agent promises.
 func fair(t *rapid.T, c, from spec.Scenario) {
-	usual := func(s spec.Scenario) time.Duration {
+	defaults := func(s spec.Scenario) time.Duration {
 		read, err := format.Parse("usual.yaml", fmt.Appendf(nil, "agent: {raft_multiplier: %d}", s.Agent.RaftMultiplier))
 		if err != nil {
 			t.Fatal(err)
 		}
 		return read.Checks.Lag.Duration
 	}
-	if from.Checks.Lag.Duration == usual(from) && c.Checks.Lag.Duration != usual(c) {
+	if from.Checks.Lag.Duration == defaults(from) && c.Checks.Lag.Duration != defaults(c) {
 		t.Fatalf("a lag of %v does not go with raft_multiplier %d", c.Checks.Lag, c.Agent.RaftMultiplier)
 	}
 	switch got, want := c.Checks.Linearizable, from.Checks.Linearizable; {

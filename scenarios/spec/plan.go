@@ -36,7 +36,7 @@ func (s ServerPlan) Clock() sim.Clock {
 	return c
 }
 
-// Strike is one fault at one time.
+// Strike is a single injection of a fault.
 type Strike = nemesis.Strike
 
 // NewPlan draws everything that the seed decides. A storm is drawn before (package draw).

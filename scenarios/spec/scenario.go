@@ -26,7 +26,7 @@ type Scenario struct {
 	Plain       bool         `yaml:"plain"`    // clients use package net, as the agents do
 	Schedule    Schedule     `yaml:"schedule"` // of goroutines; no kind: shuffle, and in a storm drawn from the seed
 	Faults      []Fault      `yaml:"faults"`
-	Duration    Duration     `yaml:"duration" example:"60s"` // of the phase with faults
+	Duration    Duration     `yaml:"duration" example:"60s"` // of the fault phase
 	Explore     Explore      `yaml:"explore"`                // bounds for `simctl explore` and storms
 	Recovery    Recovery     `yaml:"recovery"`
 	Checks      Checks       `yaml:"checks"`
@@ -198,8 +198,8 @@ const (
 type Checks struct {
 	Linearizable string `yaml:"linearizable" takes:"word"`
 	Sequential   string `yaml:"sequential" takes:"word"` // reads go forward
-	Staleness    string `yaml:"staleness" takes:"word"`  // reads are no older than their answers say
-	// Lag is the time by which a stale read may be older than its answer says, and than its
+	Staleness    string `yaml:"staleness" takes:"word"`  // reads are no older than their responses say
+	// Lag is the time by which a stale read may be older than its response says, and than its
 	// max_stale; 0: half a second times the raft multiplier, and 0.1 s.
 	Lag          Duration `yaml:"lag"`
 	Durable      string   `yaml:"durable" takes:"word"`      // acknowledged writes are there in the end
@@ -215,6 +215,6 @@ type Checks struct {
 	// Reigns requires that a leader keeps leading unless a fault names it; "" does not. It
 	// is checked as an invariant.
 	Reigns string   `yaml:"reigns" takes:"word"`
-	Outage Duration `yaml:"outage"` // the longest time without a write while faults strike; 0: not checked
+	Outage Duration `yaml:"outage"` // the longest time without a write during the faults; 0: not checked
 	Behind Duration `yaml:"behind"` // the greatest age of default reads; 0: not checked
 }

@@ -31,7 +31,7 @@ func Questions(a *agent.Agent) []look.Question {
 	}
 	return append(all,
 		question(PartRaft, func() Raft { return raft(s) }),
-		look.Question{Part: PartLog, Ask: func(answer func(any)) { tail(s, answer) }},
+		look.Question{Part: PartLog, Ask: func(response func(any)) { tail(s, response) }},
 		question(PartCatalog, func() Catalog { return catalog(s) }),
 		question(PartSessions, list(func() []api.Session {
 			r, _ := s.SessionRead(context.Background(), api.SessionRequest{QueryOptions: stale()}) // local read: cannot fail
@@ -49,7 +49,7 @@ func Questions(a *agent.Agent) []look.Question {
 }
 
 func question[T any](part string, get func() T) look.Question {
-	return look.Question{Part: part, Ask: func(answer func(any)) { answer(get()) }}
+	return look.Question{Part: part, Ask: func(response func(any)) { response(get()) }}
 }
 
 // list turns a nil list into an empty one: in JSON, nil says that there was no answer.
@@ -79,9 +79,9 @@ func raft(s *server.Server) Raft {
 
 // tail reads the end of the log, from the last entry backwards. If the disk stops answering, the entries so
 // far remain.
-func tail(s *server.Server, answer func(any)) {
+func tail(s *server.Server, response func(any)) {
 	l := &Log{Err: "the disk does not answer"}
-	answer(l)
+	response(l)
 	status := s.Raft().Status()
 	err := ""
 	for i := status.Last; i >= max(status.First, 1) && len(l.Entries) < logTail; i-- {

@@ -25,7 +25,7 @@ type Raft struct {
 	consensus.Status
 	LeaderID, LeaderAddress string            // as it believes
 	Group                   []string          // addresses, as it believes
-	Stats                   map[string]string // raft's own figures
+	Stats                   map[string]string // raft's own statistics
 	Digest                  string            // SHA-256 of the replicated state
 }
 

@@ -48,7 +48,7 @@ func (r *Result) versions(c spec.Checks) {
 		d.Keys), d.Lost)
 }
 
-// transactions checks transactions, each group of keys by itself.
+// transactions checks transactions, each group of keys separately.
 func (r *Result) transactions(expected string) {
 	result := linearizability.CheckTxns(r.Transactions, linearizability.DefaultBudget)
 	anomalies := linearizability.ExplainTxns(r.Transactions, result, explainLimit)
@@ -65,15 +65,15 @@ func (r *Result) locks(expected string) {
 // measure fills in the measurements that every report has.
 func (r *Result) measure() {
 	r.Figures.Staleness = versions.Measure(r.History)
-	var strikes []outage.Strike
+	var injections []outage.Strike
 	for _, f := range r.Faults {
-		strikes = append(strikes, outage.Strike{Kind: f.Kind, Span: outage.Span{From: f.At, To: f.Until}})
+		injections = append(injections, outage.Strike{Kind: f.Kind, Span: outage.Span{From: f.At, To: f.Until}})
 	}
 	end := time.Duration(0) // of the last operation: only checks come after it
 	for _, o := range r.History {
 		end = max(end, o.Return)
 	}
-	r.Figures.Outages = outage.ByKind(strikes, r.Figures.Leaderless, outage.Between(r.writes(), end))
+	r.Figures.Outages = outage.ByKind(injections, r.Figures.Leaderless, outage.Between(r.writes(), end))
 }
 
 // writes are the return times of successful writes.

@@ -6,7 +6,7 @@
 // docs/checks.md lists all checks with their sources. To add one:
 //
 //   - call result.problems in check.go or history.go, and plant a violation in verdict_test.go;
-//   - describe the check in docs/checks.md and scenarios/report/words.go;
+//   - describe the check in docs/checks.md and scenarios/report/describe.go;
 //   - if a scenario may expect violations, add a field to Checks in scenarios/spec/scenario.go, with its default in
 //     defaults.go, its name in scenarios/format/check.go, and its part of Delicate in scenarios/draw.
 package verdict
@@ -51,7 +51,7 @@ type Facts struct {
 	Seed        uint64
 	Fingerprint string // equal for runs that are equal
 	Virtual     time.Duration
-	Events      uint64        // of the world's agenda
+	Events      uint64        // of the world's event queue
 	Carried     uint64        // bytes that the network delivered
 	PeakMemory  uint64        // bytes of the run's process, resident
 	Healed      time.Duration // the begin of the phase without faults
@@ -85,7 +85,7 @@ func (c *Counts) Add(o linearizability.Outcome) {
 // Violation is a violated invariant.
 type Violation = sim.Violation
 
-// Fault is a fault that struck.
+// Fault is an injected fault.
 type Fault = nemesis.Struck
 
 // Leader is a leadership term: the first and the last time at which the server was seen leading.
@@ -173,7 +173,7 @@ type Figures struct {
 // Outage describes in a line how long the cluster was not available.
 func (f Figures) Outage() string {
 	if len(f.Outages) == 0 {
-		return "nothing struck"
+		return "no fault was injected"
 	}
 	all := f.Outages[0]
 	return fmt.Sprintf("per fault (%d): without a leader %v; without a write %v", all.Leaderless.Count,
@@ -183,7 +183,7 @@ func (f Figures) Outage() string {
 // Text describes the measurements in lines.
 func (f Figures) Text() string {
 	var b strings.Builder
-	b.WriteString("How old what was read was (since it had been overwritten)\n")
+	b.WriteString("Staleness of reads (time since the value was overwritten)\n")
 	for _, mode := range slices.Sorted(maps.Keys(f.Staleness)) {
 		fmt.Fprintf(&b, "  %-12s %v\n", mode, f.Staleness[mode])
 	}
@@ -191,13 +191,13 @@ func (f Figures) Text() string {
 	for _, o := range f.Outages {
 		fmt.Fprintf(&b, "  %-12s %3d  leader: %v; write: %v\n", o.Kind, o.Leaderless.Count, o.Leaderless, o.Writeless)
 	}
-	fmt.Fprintf(&b, "\nUntil a dead member was found out: %d, %v; %d were back before\n",
+	fmt.Fprintf(&b, "\nTime to detect a dead member: %d, %v; %d recovered first\n",
 		f.Detection.Time.Count, f.Detection.Time, f.Detection.Missed)
 	if len(f.Memory.Held) > 0 {
 		fmt.Fprintf(&b, "Memory in the end, without buffers: %v\n", f.Memory)
 	}
 	if f.Unreplayed != "" {
-		fmt.Fprintf(&b, "What was committed was not applied once more: %s\n", f.Unreplayed)
+		fmt.Fprintf(&b, "The committed log was not replayed: %s\n", f.Unreplayed)
 	}
 	return b.String()
 }

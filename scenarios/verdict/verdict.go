@@ -9,7 +9,7 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// Verdict is the answer to one check.
+// Verdict is the outcome of one check.
 type Verdict struct {
 	Check, Expected, Got string
 	OK                   bool

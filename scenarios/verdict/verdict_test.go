@@ -59,7 +59,7 @@ func canaries() map[string]Result {
 		"exclusive":  {Lock: &Locking{Late: []string{"a write"}}},
 		"invariants": {Violations: []sim.Violation{{Invariant: "any"}}},
 		"recovery": {Recovery: Recovered{Members: Reached{Asked: true,
-			Text: "s2 lives, and s1 sees it in state 4"}}},
+			Text: "s2 is alive, but s1 sees it in state 4"}}},
 		"recovery, unread": {Unread: "a key could not be read"},
 		"leaks, memory":    {Figures: Figures{Levels: levels.Levels{Asked: true}, Memory: levels.Memory{Held: held}}},
 		"leaks":            {Figures: Figures{Levels: levels.Levels{Asked: true, Text: levels.Higher(start, end, 2, 0)}}},
@@ -98,7 +98,7 @@ func TestEachVerdictRejectsItsCanary(t *testing.T) {
 			t.Errorf("%q has no canary", name)
 		}
 	}
-	innocent := innocentRun()
+	innocent := passingRun()
 	innocent.Check(strict(second, second))
 	if len(innocent.Verdicts) != len(names) {
 		t.Errorf("%d verdicts on a correct run, want %d", len(innocent.Verdicts), len(names))
@@ -110,8 +110,8 @@ func TestEachVerdictRejectsItsCanary(t *testing.T) {
 	}
 }
 
-// innocentRun is a result with all parts and without errors.
-func innocentRun() Result {
+// passingRun is a result with all parts and without errors.
+func passingRun() Result {
 	op := linearizability.Op{Client: 1, Key: "x", Kind: linearizability.Put, Value: "a", Outcome: linearizability.OK,
 		Return: 1}
 	set := []linearizability.Step{{Verb: linearizability.StepSet, Key: "y", Value: "a"}}

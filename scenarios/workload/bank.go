@@ -18,7 +18,7 @@ import (
 	"tribune/sim/trace"
 )
 
-var tellersGroup = Group{
+var bankClientsGroup = Group{
 	Key: spec.Tellers, Nodes: "t", Most: 2,
 	Does: "transfer money between accounts, with transactions",
 }
@@ -50,7 +50,7 @@ type bank struct {
 }
 
 func newBank(s *shared) Workload {
-	return &bank{shared: s, nodes: s.addGroup(tellersGroup)}
+	return &bank{shared: s, nodes: s.addGroup(bankClientsGroup)}
 }
 
 // Start implements Workload.
@@ -80,21 +80,21 @@ type account struct {
 }
 
 // bankAccounts are the keys of a bank, in random order.
-func bankAccounts(bank int, draws *rand.Rand) []string {
+func bankAccounts(bank int, rng *rand.Rand) []string {
 	keys := make([]string, accounts)
 	for i := range keys {
 		keys[i] = fmt.Sprintf("bank%d/%c", bank, 'a'+i)
 	}
-	draws.Shuffle(accounts, func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })
+	rng.Shuffle(accounts, func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })
 	return keys
 }
 
 // turn reads a bank and transfers money. One time in four it uses an earlier read, and another
 // client may have been faster.
 func (t *bankClient) turn(ctx context.Context) {
-	keys := bankAccounts(t.draws.IntN(banks), t.draws)
+	keys := bankAccounts(t.rng.IntN(banks), t.rng)
 	_, seen := t.known[keys[0]]
-	if !seen || t.draws.IntN(4) > 0 {
+	if !seen || t.rng.IntN(4) > 0 {
 		if !t.audit(ctx, keys) {
 			return
 		}
@@ -140,11 +140,11 @@ func balance(text string) int {
 // read. The conditions on the accounts use every verb that there is.
 func (t *bankClient) transfer(keys []string) []linearizability.Step {
 	t.writes++
-	sum := 1 + t.draws.IntN(3)
+	sum := 1 + t.rng.IntN(3)
 	from := t.put(keys[0], t.known[keys[0]].balance-sum)
 	to := t.put(keys[1], t.known[keys[1]].balance+sum)
 	third := linearizability.Step{Verb: linearizability.StepGetOrEmpty, Key: keys[2]}
-	if a := t.known[keys[2]]; t.draws.IntN(3) == 0 {
+	if a := t.known[keys[2]]; t.rng.IntN(3) == 0 {
 		third.Verb = linearizability.StepCheckIndex
 		third.Index = a.index
 		if a.index == 0 {
@@ -165,7 +165,7 @@ func (t *bankClient) put(key string, balance int) []linearizability.Step {
 	switch {
 	case old.index == 0:
 		return []linearizability.Step{{Verb: linearizability.StepCheckNotExists, Key: key}, write}
-	case t.draws.IntN(2) == 0:
+	case t.rng.IntN(2) == 0:
 		return []linearizability.Step{{Verb: linearizability.StepCheckIndex, Key: key, Index: old.index}, write}
 	case balance == 0:
 		// A delete-cas of a missing entry succeeds, so the transaction also reads the entry.
@@ -191,14 +191,14 @@ func (t *bankClient) transact(ctx context.Context, steps []linearizability.Step)
 	o.Outcome = outcome(err)
 	if err != nil {
 		o.Error = err.Error()
-		t.at = t.draws.IntN(len(t.servers))
+		t.at = t.rng.IntN(len(t.servers))
 	}
 	t.World.Recordf(trace.Op, t.name, server, "txn returns %s done=%t %v %s", o.Outcome, o.Done, o.Steps, o.Error)
 	t.transactions = append(t.transactions, o)
 	return o
 }
 
-// ask sends a transaction and fills in the answer.
+// ask sends a transaction and fills in the response.
 func (t *bankClient) ask(ctx context.Context, o *linearizability.Txn) error {
 	var ops api.TxnOps
 	for _, s := range o.Steps {
@@ -239,7 +239,7 @@ func (t *bankClient) ask(ctx context.Context, o *linearizability.Txn) error {
 	return nil
 }
 
-// wrong reports an answer that fits no transaction, and returns the error.
+// wrong reports a response that fits no transaction, and returns the error.
 func (t *bankClient) wrong(format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
 	t.World.Violate("answers to transactions", "%s: %v", t.name, err)
@@ -253,7 +253,7 @@ func (c *client) readBanks(ctx context.Context) error {
 	}
 	t := &bankClient{client: c, known: map[string]account{}}
 	for bank := range banks {
-		keys := bankAccounts(bank, c.draws)
+		keys := bankAccounts(bank, c.rng)
 		read := false
 		for try := 0; try < readTries && !read; try++ {
 			if read = t.audit(ctx, keys); !read {

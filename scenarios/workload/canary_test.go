@@ -42,8 +42,8 @@ func canaries() map[string]func(*run) {
 	return all
 }
 
-// innocents are correct behaviour that no invariant may reject.
-func innocents() map[string]func(*run) {
+// controls are correct behaviour that no invariant may reject.
+func controls() map[string]func(*run) {
 	all := map[string]func(*run){
 		"another server behind an agent": func(r *run) {
 			r.Plan.Scenario.Workload.Via = "agents"
@@ -69,13 +69,13 @@ func innocents() map[string]func(*run) {
 			(&renamer{client: r.client()}).taken("a1", nil)
 		},
 		"name of an agent that was not in the catalog yet": func(r *run) {
-			r.services.doubt()
+			r.services.extendSuspicions()
 			(&renamer{client: r.client()}).taken("a1", nil)
 		},
 		"agent that lost its name, perhaps": func(r *run) {
 			c := r.client()
 			c.servers = []*capi.Client{nil}
-			c.draws = r.World.Stream(c.name)
+			c.rng = r.World.Stream(c.name)
 			(&renamer{client: c}).taken("a1", context.DeadlineExceeded)
 			r.services.enrolled["a1"] = 1
 			r.services.lost([]api.Node{{Node: "s1"}}, math.MaxUint64)
@@ -85,12 +85,12 @@ func innocents() map[string]func(*run) {
 			(&keeper{client: r.client()}).compare(true, false, false)
 		},
 		"health watcher that has just begun": func(r *run) {
-			r.watches.health.all = []*healthWatcher{{client: r.client(), agent: "a1", began: r.World.Now() - 20*second}}
+			r.watches.health.all = []*healthWatcher{{client: r.client(), agent: "a1", started: r.World.Now() - 20*second}}
 			r.watches.health.inTime(r.World.Now())
 		},
 	}
-	maps.Copy(all, innocentLocks())
-	maps.Copy(all, innocentWatches())
+	maps.Copy(all, lockControls())
+	maps.Copy(all, watchControls())
 	maps.Copy(all, wanInnocents())
 	maps.Copy(all, tenantInnocents())
 	return all
@@ -110,11 +110,11 @@ func clientCanaries() map[string]func(*run) {
 			c.forward(read, 6)
 		},
 		"each event once": func(r *run) {
-			r.events.hear("s1", 1, []*capi.UserEvent{{Payload: []byte("e")}, {Payload: []byte("e")}})
+			r.events.recordEvents("s1", 1, []*capi.UserEvent{{Payload: []byte("e")}, {Payload: []byte("e")}})
 		},
 		"each event once, forgotten": func(r *run) {
-			r.events.hear("s1", 1, []*capi.UserEvent{{Payload: []byte("e")}})
-			r.events.hear("s1", 1, nil)
+			r.events.recordEvents("s1", 1, []*capi.UserEvent{{Payload: []byte("e")}})
+			r.events.recordEvents("s1", 1, nil)
 		},
 		"renamed nodes": func(r *run) {
 			(&renamer{client: r.client(), called: "ext-2"}).found([]string{"ext-1", "ext-2"})
@@ -156,18 +156,18 @@ func clientCanaries() map[string]func(*run) {
 // renameFrom renames a node, and its service stays under the old name.
 func (r *run) renameFrom(name string) {
 	k := &renamer{client: r.client(), called: name}
-	k.draws = r.World.Stream(k.name)
+	k.rng = r.World.Stream(k.name)
 	k.agents = []string{"s1"}
 	k.servers = []*capi.Client{answering(http.StatusOK, `[{"Node": {"Node": "`+name+`"}}, {"Node": {"Node": "ext"}}]`)}
 	k.rename(context.Background())
 }
 
 func bankCanaries() map[string]func(*run) {
-	// transact has a bank client read two accounts with a transaction that gets an answer.
+	// transact has a bank client read two accounts with a transaction that gets a response.
 	transact := func(status int, text string) func(*run) {
 		return func(r *run) {
 			t := &bankClient{r.client(), map[string]account{}}
-			t.draws = r.World.Stream("bank")
+			t.rng = r.World.Stream("bank")
 			t.agents = []string{"s1"}
 			t.servers = []*capi.Client{answering(status, text)}
 			t.audit(context.Background(), []string{"a", "b"})
@@ -188,7 +188,7 @@ func bankCanaries() map[string]func(*run) {
 	}
 }
 
-// answering is a client of a server that gives the same answer to every request.
+// answering is a client of a server that gives the same response to every request.
 func answering(status int, text string) *capi.Client {
 	c, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: reply{status, text}}})
 	if err != nil {
@@ -277,11 +277,11 @@ func (r *run) handOver(after time.Duration, between ...linearizability.LockOp) {
 
 // handOverAfterTTL is handOver after the first holder renewed its session.
 func (r *run) handOverAfterTTL(after time.Duration) {
-	r.lock.begun["s"] = minute
+	r.lock.started["s"] = minute
 	r.handOver(after)
 }
 
-func innocentLocks() map[string]func(*run) {
+func lockControls() map[string]func(*run) {
 	return map[string]func(*run){
 		"lock-delay after a TTL": func(r *run) { r.handOverAfterTTL(lockTTL + 16*second) },
 		"session that was destroyed": func(r *run) {

@@ -31,14 +31,14 @@ type client struct {
 	nth     int           // of the clients that started together, from 1
 	agents  []string      // the agents that it talks to
 	servers []*api.Client // one for each agent
-	draws   *rand.Rand
+	rng     *rand.Rand
 	at      int               // the index of its present agent
 	seen    map[string]uint64 // the last ModifyIndex by key
 	writes  int
 	indexes map[string]uint64 // the last X-Consul-Index, see forward
 
 	wait     time.Duration // of its blocking queries; 0: it has none
-	answered time.Duration // the time of their last answer
+	answered time.Duration // the time of their last response
 }
 
 // start starts a client on each node, and has it live until it is stopped. first is the number of the first one in
@@ -62,44 +62,44 @@ func (s *shared) start(nodes []*sim.Node, first int, live func(context.Context, 
 	return nodes
 }
 
-// newClient returns a client that waits for an answer for up to patience. The number is that of the client in the
+// newClient returns a client that waits for a response for up to timeout. The number is that of the client in the
 // histories, or 0.
-func (s *shared) newClient(number int, name string, n host.Network, patience time.Duration) (*client, error) {
-	return s.newClientOf(s.Plan.Endpoints(), number, name, n, patience)
+func (s *shared) newClient(number int, name string, n host.Network, timeout time.Duration) (*client, error) {
+	return s.newClientOf(s.Plan.Endpoints(), number, name, n, timeout)
 }
 
 // newClientOf returns a client of the named agents.
 func (s *shared) newClientOf(agents []string, number int, name string, n host.Network,
-	patience time.Duration) (*client, error) {
+	timeout time.Duration) (*client, error) {
 	c := &client{
 		shared:  s,
 		number:  number,
 		name:    name,
 		agents:  agents,
-		draws:   s.World.Stream("client " + name),
+		rng:     s.World.Stream("client " + name),
 		seen:    map[string]uint64{},
 		indexes: map[string]uint64{},
 	}
 	for _, agent := range agents {
-		a, err := s.official(agent, n, patience, 0)
+		a, err := s.official(agent, n, timeout, 0)
 		if err != nil {
 			return nil, fmt.Errorf("client for %s: %w", agent, err)
 		}
 		c.servers = append(c.servers, a)
 	}
-	c.at = c.draws.IntN(len(c.servers))
+	c.at = c.rng.IntN(len(c.servers))
 	return c, nil
 }
 
 // official returns Consul's client for an agent. Its blocking queries wait for a time; 0: the agent's default.
-func (s *shared) official(agent string, n host.Network, patience, wait time.Duration) (*api.Client, error) {
+func (s *shared) official(agent string, n host.Network, timeout, wait time.Duration) (*api.Client, error) {
 	transport := &http.Transport{DialContext: n.Dial, MaxIdleConnsPerHost: 2, IdleConnTimeout: 90 * time.Second}
 	config := api.DefaultNonPooledConfig()
 	config.Address = net.JoinHostPort(agent, fmt.Sprint(httpPort))
 	config.Transport = transport
 	config.WaitTime = wait
 	config.HttpClient = &http.Client{Transport: limited{transport, s.Plan.Scenario.Workload.MaxStale.Duration},
-		Timeout: patience}
+		Timeout: timeout}
 	return api.NewClient(config)
 }
 
@@ -127,7 +127,7 @@ func (c *client) value() string {
 
 // pause waits for half to one and a half of a time.
 func (c *client) pause(ctx context.Context, about time.Duration) {
-	sleep(ctx, about/2+time.Duration(c.draws.Int64N(int64(about))))
+	sleep(ctx, about/2+time.Duration(c.rng.Int64N(int64(about))))
 }
 
 // repeat takes turns until the client is stopped, each after a pause.
@@ -158,7 +158,7 @@ func (c *client) operate(ctx context.Context, o linearizability.Op) linearizabil
 		o.Error = err.Error()
 		c.failed++
 		if !c.Plan.Scenario.Workload.Stick {
-			c.at = c.draws.IntN(len(c.servers))
+			c.at = c.rng.IntN(len(c.servers))
 		}
 	}
 	c.World.Recordf(trace.Op, c.name, server, "%s %s returns %s done=%t found=%t %s@%d %s", o.Kind, o.Key, o.Outcome,
@@ -189,7 +189,7 @@ func (c *client) perform(ctx context.Context, o *linearizability.Op) error {
 func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 	q := (&api.QueryOptions{AllowStale: o.Mode == "stale", RequireConsistent: o.Mode == "consistent"}).WithContext(ctx)
 	q.Datacenter = datacenterOfKey(o.Key)
-	life := c.World.Node(o.ServedBy).Starts()
+	incarnation := c.World.Node(o.ServedBy).Starts()
 	pair, meta, err := c.servers[c.at].KV().Get(o.Key, q)
 	if err != nil {
 		return err
@@ -203,8 +203,8 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 		o.SeenAt = pair.ModifyIndex
 		c.seen[o.Key] = pair.ModifyIndex
 	}
-	if life == c.World.Node(o.ServedBy).Starts() && !c.forwarded(o.Mode) && meta.LastContact < cutOff {
-		o.Life = life
+	if incarnation == c.World.Node(o.ServedBy).Starts() && !c.forwarded(o.Mode) && meta.LastContact < cutOff {
+		o.Life = incarnation
 	}
 	if o.Mode == "consistent" || o.Mode == "stale" && o.Life != 0 {
 		c.forward(*o, meta.LastIndex)
@@ -243,15 +243,15 @@ func outcome(err error) linearizability.Outcome {
 	switch {
 	case err == nil:
 		return linearizability.OK
-	case untouched(err):
+	case notApplied(err):
 		return linearizability.Failed
 	}
 	return linearizability.Unknown
 }
 
-// untouched reports if an operation surely had no effect: the connection was refused, or the
+// notApplied reports whether an operation surely had no effect: the connection was refused, or the
 // server reaches no leader.
-func untouched(err error) bool {
+func notApplied(err error) bool {
 	var op *net.OpError
 	if errors.As(err, &op) && op.Op == "dial" {
 		return true

@@ -22,9 +22,9 @@ var contendersGroup = Group{
 }
 
 const (
-	holdAtMost  = 8 * time.Second
-	writeEvery  = 100 * time.Millisecond // of a holder, to the resource
-	writeTravel = 100 * time.Millisecond // at most, from the holder to the resource
+	maxHold       = 8 * time.Second
+	writeEvery    = 100 * time.Millisecond // of a holder, to the resource
+	maxWriteDelay = 100 * time.Millisecond // at most, from the holder to the resource
 )
 
 // contender is a client that competes for the lock.
@@ -34,7 +34,7 @@ type contender struct {
 	session string
 	maker   string           // the agent that made the session, for its node
 	made    time.Duration    // the time of that request
-	renewed time.Time        // by its own clock: the last request with the answer that the session is alive
+	renewed time.Time        // by its own clock: the last request with the response that the session is alive
 	trust   time.Duration    // the time for which it then believes in the session
 	machine *machine.Machine // its sessions depend on this machine's health; nil: they have a TTL
 }
@@ -49,7 +49,7 @@ func (l *lock) compete(i, number int, name string) sim.Program {
 		for ctx.Err() == nil {
 			if err := k.turn(ctx); err != nil && ctx.Err() == nil {
 				l.World.Recordf(trace.Op, name, "", "lock: %v", err)
-				k.at = k.draws.IntN(len(k.servers))
+				k.at = k.rng.IntN(len(k.servers))
 			}
 			k.pause(ctx, retryEvery)
 		}
@@ -72,7 +72,7 @@ func (l *lock) operate(number int, name string) sim.Program {
 			case session := <-l.destroy:
 				err := operator.destroySession(ctx, session)
 				l.World.Recordf(trace.Op, name, "", "session %s is destroyed: %v", session, err)
-				c.at = c.draws.IntN(len(c.servers))
+				c.at = c.rng.IntN(len(c.servers))
 			}
 		}
 	}
@@ -169,7 +169,7 @@ func (k *contender) destroySession(ctx context.Context, session string) error {
 func (k *contender) acquire(ctx context.Context) (uint64, error) {
 	kv := k.servers[k.at].KV()
 	for k.renew(ctx) {
-		begun := k.World.Now()
+		started := k.World.Now()
 		var asked *linearizability.LockOp
 		err := k.lock.did(k.client, linearizability.LockAcquire, k.session, func(o *linearizability.LockOp) (err error) {
 			o.Done, _, err = kv.Acquire(&api.KVPair{Key: lockKey, Value: []byte(k.name), Session: k.session},
@@ -191,7 +191,7 @@ func (k *contender) acquire(ctx context.Context) (uint64, error) {
 		if err != nil || holder != k.session {
 			return 0, err
 		}
-		k.lock.took(k.name, token, begun)
+		k.lock.took(k.name, token, started)
 		return token, nil
 	}
 	return 0, nil
@@ -212,7 +212,7 @@ func (k *contender) read(ctx context.Context) (holder string, token uint64, err 
 	return holder, token, err
 }
 
-// renew renews the session in time, and reports if the contender may still believe in it: by its
+// renew renews the session in time, and reports whether the contender may still believe in it: by its
 // own clock the last renewal is not too long ago. A session that depends on health checks is only read.
 func (k *contender) renew(ctx context.Context) bool {
 	if time.Since(k.renewed) > k.trust/3 {
@@ -234,7 +234,7 @@ func (k *contender) renew(ctx context.Context) bool {
 		})
 		switch {
 		case err != nil:
-			k.at = k.draws.IntN(len(k.servers))
+			k.at = k.rng.IntN(len(k.servers))
 		case !alive:
 			k.ended()
 			return false
@@ -250,7 +250,7 @@ func (k *contender) renew(ctx context.Context) bool {
 func (k *contender) alive(asked time.Time, at time.Duration) {
 	k.renewed = asked
 	if k.machine == nil {
-		k.lock.begun[k.session] = at
+		k.lock.started[k.session] = at
 	}
 }
 
@@ -285,9 +285,9 @@ func (k *contender) endedInHealth() {
 
 // hold writes to the resource while the lock is held. A write on its way cannot be called back.
 func (k *contender) hold(ctx context.Context, token uint64) {
-	until := time.Now().Add(time.Duration(k.draws.Int64N(int64(holdAtMost))))
+	until := time.Now().Add(time.Duration(k.rng.Int64N(int64(maxHold))))
 	for time.Now().Before(until) && k.renew(ctx) {
-		k.pause(ctx, writeTravel/2)
+		k.pause(ctx, maxWriteDelay/2)
 		k.lock.write(k.name, k.session, token)
 		k.pause(ctx, writeEvery)
 	}

@@ -27,9 +27,9 @@ const (
 	dnsPort      = 8600
 	resolveEvery = 2 * time.Second
 	resolveLimit = 2 * time.Second // for an answer
-	// resolveMost is the number of agents asked in a turn. Of many agents it is one in resolveShare.
-	resolveMost  = 12
-	resolveShare = 20
+	// maxResolvedAgents is the number of agents asked in a turn. Of many agents it is one in resolveShare.
+	maxResolvedAgents = 12
+	resolveShare      = 20
 	// dnsLag is the time by which the answering server may be behind the leader while nothing
 	// is broken.
 	dnsLag = time.Second
@@ -54,7 +54,7 @@ type answer struct {
 // question is a name, and the service that it stands for.
 type question struct{ name, service string }
 
-// questions are about the services of a group of client agents: each by itself, and by the prepared
+// questions are about the services of a group of client agents: each separately, and by the prepared
 // query of its name.
 func questions(group int) []question {
 	web := machine.ServiceName(machine.Web, group)
@@ -100,7 +100,7 @@ func (s *resolver) resolve(ctx context.Context, h host.Host, _ *slog.Logger) err
 // perTurn is the number of agents asked in a turn.
 func (s *resolver) perTurn() int {
 	n := len(s.Plan.AgentNames())
-	return min(n, max(resolveMost, n/resolveShare))
+	return min(n, max(maxResolvedAgents, n/resolveShare))
 }
 
 // ask asks the DNS of an agent all questions.
@@ -138,7 +138,7 @@ func (s *resolver) prepare(ctx context.Context, h host.Host) error {
 			if err == nil || strings.Contains(err.Error(), "aliases an existing query") {
 				break
 			}
-			c.at = c.draws.IntN(len(c.servers))
+			c.at = c.rng.IntN(len(c.servers))
 			sleep(ctx, retryEvery)
 			if ctx.Err() != nil {
 				return nil
@@ -207,11 +207,11 @@ func (s *resolver) resolvedInTime(agent string, q question, r resolution) {
 	}
 }
 
-// resolved reports if the DNS of all agents names exactly the instances that are up in their group.
+// resolved reports whether the DNS of all agents names exactly the instances that are up in their group.
 func (s *resolver) resolved() (bool, string) {
 	for group := range s.machines.Groups {
-		if ok, why := s.resolvedIn(group); !ok {
-			return false, why
+		if ok, reason := s.resolvedIn(group); !ok {
+			return false, reason
 		}
 	}
 	return true, ""
@@ -277,7 +277,7 @@ type version struct {
 // versions are the versions of a service, in order.
 type versions []version
 
-// had reports if the service had exactly these addresses at an index between two, both included.
+// had reports whether the service had exactly these addresses at an index between two, both included.
 func (v versions) had(found []string, low, high uint64) bool {
 	for i := len(v) - 1; i >= 0; i-- {
 		if v[i].index <= high && slices.Equal(v[i].addresses, found) {
@@ -324,7 +324,7 @@ func truth(entries []raftsafety.Entry, services []string) (map[string]versions, 
 // watchSet has the channels of data that were read. One of them closes when the data change.
 type watchSet = map[<-chan struct{}]struct{}
 
-// changed reports if data of a set has changed since it was read.
+// changed reports whether data of a set has changed since it was read.
 func changed(ws watchSet) bool {
 	for c := range ws {
 		select {

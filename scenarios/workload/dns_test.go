@@ -23,7 +23,7 @@ func TestVersionsHad(t *testing.T) {
 		{"no address, after the last version", []string{}, 45, 50, true},
 	} {
 		if got := was.had(c.found, c.low, c.high); got != c.want {
-			t.Errorf("%s: %t", c.name, got)
+			t.Errorf("%s: had() = %t, want %t", c.name, got, c.want)
 		}
 	}
 }

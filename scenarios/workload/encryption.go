@@ -107,7 +107,7 @@ func (e *encryption) rollOut() bool {
 }
 
 func (e *encryption) restartAt(name string, stage secrets.Stage) {
-	began := e.World.Now()
+	start := e.World.Now()
 	wasHealthy, _ := e.healthy()
 	e.World.Recordf(trace.Op, e.rotator.Name(), name, "restart for stage %d of the roll-out", stage)
 	e.Secrets.Agents[name].Stage = stage
@@ -119,7 +119,7 @@ func (e *encryption) restartAt(name string, stage secrets.Stage) {
 	time.Sleep(time.Second)
 	e.Up(name)
 	e.checkRestart(name, stage, e.Until(rolloutLimit, func() (bool, string) {
-		if e.Closed() || e.World.Now() > began+rolloutPause && (!wasHealthy || e.disturbedSince(began-stopTimeout)) {
+		if e.Closed() || e.World.Now() > start+rolloutPause && (!wasHealthy || e.disturbedSince(start-stopTimeout)) {
 			return true, ""
 		}
 		return e.healthy()
@@ -134,8 +134,8 @@ func (e *encryption) checkRestart(name string, stage secrets.Stage, healthy verd
 }
 
 func (e *encryption) healthy() (bool, string) {
-	if ok, why := e.monitor.Members(); !ok {
-		return false, why
+	if ok, reason := e.monitor.Members(); !ok {
+		return false, reason
 	}
 	for _, name := range e.Plan.ServerNames() {
 		if a := e.Agent(name); a != nil {

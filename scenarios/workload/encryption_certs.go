@@ -34,17 +34,17 @@ const (
 // rotateCertificates reloads an agent with new certificates and with bad files. When the faults end,
 // it leaves the agent with a good certificate.
 func (e *encryption) rotateCertificates(name string) {
-	draws := e.World.Stream("certificates of " + name)
+	rng := e.World.Stream("certificates of " + name)
 	expiring := e.Plan.Scenario.Agent.Encryption == spec.EncryptionExpiring
 	for ; e.working(); time.Sleep(time.Second) {
-		if draws.IntN(reloadOdds) > 0 {
+		if rng.IntN(reloadOdds) > 0 {
 			continue
 		}
 		e.inAgent(name, func(a *agent.Agent) {
 			switch {
-			case draws.IntN(2) == 0:
-				e.reloadBadFile(name, a, draws)
-			case expiring && draws.IntN(2) == 0: // for peers with other clocks it is never valid
+			case rng.IntN(2) == 0:
+				e.reloadBadFile(name, a, rng)
+			case expiring && rng.IntN(2) == 0: // for peers with other clocks it is never valid
 				e.install(name, a, e.Secrets.IssueBetween(name, time.Now().Add(-time.Second), time.Now().Add(shortValidity)))
 			default:
 				e.install(name, a, e.Secrets.Issue(name))
@@ -78,14 +78,14 @@ func (e *encryption) install(name string, a *agent.Agent, pair pki.Pair) bool {
 }
 
 // reloadBadFile changes services, metadata and the certificate at once, and damages one file.
-func (e *encryption) reloadBadFile(name string, a *agent.Agent, draws *rand.Rand) {
+func (e *encryption) reloadBadFile(name string, a *agent.Agent, rng *rand.Rand) {
 	pair := e.Secrets.Issue(name)
 	damages := []struct{ file, content string }{
-		{secrets.CertFile, pair.Cert[:draws.IntN(len(pair.Cert)/2)]},
+		{secrets.CertFile, pair.Cert[:rng.IntN(len(pair.Cert)/2)]},
 		{secrets.KeyFile, e.Secrets.Agents[name].Cert.Key},
 		{secrets.CAFile, ""},
 	}
-	damage := damages[draws.IntN(len(damages))]
+	damage := damages[rng.IntN(len(damages))]
 	if e.Secrets.Write(pair) != nil || os.WriteFile(damage.file, []byte(damage.content), 0o600) != nil {
 		return
 	}
@@ -127,33 +127,33 @@ func presentedCertificate() string {
 type validityProbe struct {
 	address             string
 	notBefore, notAfter time.Time
-	began, ended        time.Time
+	start, ended        time.Time
 	accepted            bool
 }
 
 // probeValidity connects to servers with certificates whose validity begins or ends near the
 // server's present time.
 func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Logger) error {
-	draws, servers := e.World.Stream("validity probes"), e.Plan.ServerNames()
+	rng, servers := e.World.Stream("validity probes"), e.Plan.ServerNames()
 	ports := []struct {
 		number   int
 		greeting string // gets a response once the caller is accepted
 	}{{8300, "\x08"}, {secrets.HTTPSPort, "GET / HTTP/1.0\r\n\r\n"}}
 	for ; e.working(); sleep(ctx, probeInterval) {
-		name, port := servers[draws.IntN(len(servers))], ports[draws.IntN(len(ports))]
+		name, port := servers[rng.IntN(len(servers))], ports[rng.IntN(len(ports))]
 		p := validityProbe{address: net.JoinHostPort(name, strconv.Itoa(port.number))}
 		start := e.World.Now()
-		e.inAgent(name, func(*agent.Agent) { p.began = time.Now() })
-		if p.began.IsZero() {
+		e.inAgent(name, func(*agent.Agent) { p.start = time.Now() })
+		if p.start.IsZero() {
 			continue
 		}
-		p.notBefore = p.began.Add(time.Duration(draws.IntN(60)-40) * time.Second).Truncate(time.Second)
+		p.notBefore = p.start.Add(time.Duration(rng.IntN(60)-40) * time.Second).Truncate(time.Second)
 		p.notAfter = p.notBefore.Add(20 * time.Second)
 		err := greet(ctx, h.Network(), p.address, e.Secrets.IssueBetween(name, p.notBefore, p.notAfter), port.greeting)
 		p.accepted = err == nil
 		e.inAgent(name, func(*agent.Agent) { p.ended = time.Now() })
 		e.World.Recordf(trace.Op, e.prober.Name(), name, "port %d with a certificate valid from %v to %v: %v", port.number,
-			p.notBefore.Sub(p.began).Round(time.Second), p.notAfter.Sub(p.began).Round(time.Second), err)
+			p.notBefore.Sub(p.start).Round(time.Second), p.notAfter.Sub(p.start).Round(time.Second), err)
 		if !p.ended.IsZero() && !e.Struck("clock-jump", start, name) {
 			e.checkValidity(p)
 		}
@@ -162,9 +162,9 @@ func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Log
 }
 
 func (e *encryption) checkValidity(p validityProbe) {
-	if p.accepted && (p.ended.Before(p.notBefore) || p.began.After(p.notAfter)) {
+	if p.accepted && (p.ended.Before(p.notBefore) || p.start.After(p.notAfter)) {
 		e.World.Violate("certificate validity", "at %s by its clock, %s accepted a certificate valid from %s to %s",
-			p.began.Format(time.TimeOnly), p.address, p.notBefore.Format(time.TimeOnly), p.notAfter.Format(time.TimeOnly))
+			p.start.Format(time.TimeOnly), p.address, p.notBefore.Format(time.TimeOnly), p.notAfter.Format(time.TimeOnly))
 	}
 }
 

@@ -38,7 +38,7 @@ func (e *encryption) rotateKeys(ctx context.Context, c *client) {
 	write := (&api.WriteOptions{RelayFactor: 1}).WithContext(ctx)
 	everywhere := "" // the newest key that all agents have listed
 	for generation := 1; e.working(); c.pause(ctx, time.Second/2) {
-		at := c.draws.IntN(len(c.servers))
+		at := c.rng.IntN(len(c.servers))
 		operator := c.servers[at].Operator()
 		pools, err := operator.KeyringList((&api.QueryOptions{RelayFactor: 1}).WithContext(ctx))
 		if err != nil {

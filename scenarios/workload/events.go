@@ -16,7 +16,7 @@ import (
 	"tribune/sim/trace"
 )
 
-var heraldsGroup = Group{
+var eventSendersGroup = Group{
 	Key: "heralds", Nodes: "e", Most: 2,
 	Does: "fire user events on any agent",
 }
@@ -44,17 +44,17 @@ type events struct {
 	senders  []*sim.Node
 	listener *sim.Node
 
-	settling bool                       // events must reach every agent
-	last     []string                   // payloads of these events
-	heard    map[string]map[string]bool // payloads by agent, of its present process
-	lives    map[string]int             // the number of that process
+	settling     bool                       // events must reach every agent
+	last         []string                   // payloads of these events
+	received     map[string]map[string]bool // payloads by agent, of its present process
+	incarnations map[string]int             // the number of that process
 }
 
 func newEvents(s *shared) Workload {
-	e := &events{shared: s, heard: map[string]map[string]bool{}, lives: map[string]int{}}
-	if s.Plan.Scenario.Workload.Groups[heraldsGroup.Key] > 0 {
+	e := &events{shared: s, received: map[string]map[string]bool{}, incarnations: map[string]int{}}
+	if s.Plan.Scenario.Workload.Groups[eventSendersGroup.Key] > 0 {
 		e.listener = s.addNode("listener")
-		e.senders = s.addGroup(heraldsGroup)
+		e.senders = s.addGroup(eventSendersGroup)
 	}
 	return e
 }
@@ -96,7 +96,7 @@ func (e *events) send(number int, name string) sim.Program {
 			if ctx.Err() != nil {
 				return nil
 			}
-			at := c.draws.IntN(len(members))
+			at := c.rng.IntN(len(members))
 			payload := fmt.Sprintf("%s-%d", name, n)
 			settling := e.settling
 			_, _, err := c.servers[at].Event().Fire(&api.UserEvent{Name: eventName, Payload: []byte(payload)},
@@ -118,15 +118,15 @@ func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error 
 	}
 	for {
 		for at, member := range members {
-			life := e.World.Node(member).Starts()
+			incarnation := e.World.Node(member).Starts()
 			events, _, err := c.servers[at].Event().List("", (&api.QueryOptions{}).WithContext(ctx))
-			if err != nil || life != e.World.Node(member).Starts() {
+			if err != nil || incarnation != e.World.Node(member).Starts() {
 				continue
 			}
 			if len(events) == 0 && e.Plan.Scenario.HasACLs() {
 				continue // the down policy may hide them all
 			}
-			e.hear(member, life, events)
+			e.recordEvents(member, incarnation, events)
 		}
 		select {
 		case <-ctx.Done():
@@ -136,37 +136,37 @@ func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error 
 	}
 }
 
-// hear records an agent's list of events, which must have each event once.
-func (e *events) hear(member string, life int, events []*api.UserEvent) {
+// recordEvents records an agent's list of events, which must have each event once.
+func (e *events) recordEvents(member string, incarnation int, events []*api.UserEvent) {
 	listed := map[string]bool{}
 	for _, event := range events {
 		payload := string(event.Payload)
 		if listed[payload] {
-			e.World.Violate("each event once", "%s, process %d, lists the event %s twice", member, life, payload)
+			e.World.Violate("each event once", "%s, process %d, lists the event %s twice", member, incarnation, payload)
 		}
 		listed[payload] = true
 	}
-	if e.lives[member] == life && len(events) < eventsKept {
-		for _, payload := range slices.Sorted(maps.Keys(e.heard[member])) {
+	if e.incarnations[member] == incarnation && len(events) < eventsKept {
+		for _, payload := range slices.Sorted(maps.Keys(e.received[member])) {
 			if !listed[payload] {
 				e.World.Violate("each event once", "%s, process %d, does not list the event %s any more", member,
-					life, payload)
+					incarnation, payload)
 			}
 		}
 	}
-	e.heard[member] = listed
-	e.lives[member] = life
+	e.received[member] = listed
+	e.incarnations[member] = incarnation
 	e.World.Recordf(trace.Op, "listener", member, "%d events", len(listed))
 }
 
-// settled reports if every agent has the last events.
+// settled reports whether every agent has the last events.
 func (e *events) settled() (bool, string) {
 	if len(e.last) < lastEvents {
 		return false, fmt.Sprintf("only %d could be sent", len(e.last))
 	}
 	for _, member := range e.Plan.MemberNames() {
 		for _, payload := range e.last {
-			if !e.heard[member][payload] {
+			if !e.received[member][payload] {
 				return false, fmt.Sprintf("%s did not get the event %s", member, payload)
 			}
 		}

@@ -27,8 +27,8 @@ var keepersInvariants = []verdict.Invariant{
 }
 
 const (
-	keeperTTL = 10 * time.Second
-	keepLooks = 8 // the most looks at a key
+	keeperTTL    = 10 * time.Second
+	maxKeyChecks = 8 // the most looks at a key
 )
 
 // keepers is the workload of clients with keys that are deleted with a session, as services announce themselves.
@@ -64,7 +64,7 @@ type keeper struct {
 func (k *keeper) keep(ctx context.Context) {
 	if err := k.turn(ctx); err != nil {
 		k.World.Recordf(trace.Op, k.name, k.agents[k.at], "%s: %v", k.key, err)
-		k.at = k.draws.IntN(len(k.servers))
+		k.at = k.rng.IntN(len(k.servers))
 	}
 }
 
@@ -80,8 +80,8 @@ func (k *keeper) turn(ctx context.Context) error {
 	if err != nil || !taken {
 		return err
 	}
-	for range k.draws.IntN(keepLooks) {
-		if err := k.look(ctx); err != nil {
+	for range k.rng.IntN(maxKeyChecks) {
+		if err := k.verify(ctx); err != nil {
 			return err
 		}
 		k.pause(ctx, retryEvery)
@@ -92,12 +92,12 @@ func (k *keeper) turn(ctx context.Context) error {
 	if _, err := k.servers[k.at].Session().Destroy(k.session, write); err != nil {
 		return err
 	}
-	return k.look(ctx)
+	return k.verify(ctx)
 }
 
-// look compares the key with its session. A session that has ended never returns, so it is read last if the key is
+// verify compares the key with its session. A session that has ended never returns, so it is read last if the key is
 // missing, and first if the key is there.
-func (k *keeper) look(ctx context.Context) error {
+func (k *keeper) verify(ctx context.Context) error {
 	before, err := k.alive(ctx)
 	if err != nil {
 		return err
@@ -113,7 +113,7 @@ func (k *keeper) look(ctx context.Context) error {
 	return err
 }
 
-// alive reports if the session exists.
+// alive reports whether the session exists.
 func (k *keeper) alive(ctx context.Context) (bool, error) {
 	s, _, err := k.servers[k.at].Session().Info(k.session, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	return s != nil, err

@@ -68,7 +68,7 @@ func (k *keys) work(ctx context.Context, c *client) {
 	mean := float64(len(k.nodes)) / w.Rate * float64(time.Second)
 	for {
 		// Evenly distributed around the mean, so that clients do not move in step.
-		sleep(ctx, time.Duration((0.5+c.draws.Float64())*mean))
+		sleep(ctx, time.Duration((0.5+c.rng.Float64())*mean))
 		if ctx.Err() != nil {
 			return
 		}
@@ -76,7 +76,7 @@ func (k *keys) work(ctx context.Context, c *client) {
 			continue
 		}
 		o := c.operate(ctx, c.draw())
-		if o.Kind != linearizability.Get && w.Twice > 0 && c.draws.Float64() < w.Twice {
+		if o.Kind != linearizability.Get && w.Twice > 0 && c.rng.Float64() < w.Twice {
 			c.operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: o.Key, Value: c.value()})
 		}
 	}
@@ -85,12 +85,12 @@ func (k *keys) work(ctx context.Context, c *client) {
 // draw draws the next operation.
 func (c *client) draw() linearizability.Op {
 	w := c.Plan.Scenario.Workload
-	o := linearizability.Op{Key: fmt.Sprintf("k%d", c.draws.IntN(w.Keys)), Mode: w.Reads}
+	o := linearizability.Op{Key: fmt.Sprintf("k%d", c.rng.IntN(w.Keys)), Mode: w.Reads}
 	total := 0
 	for _, name := range spec.Operations() {
 		total += w.Mix[name]
 	}
-	n := c.draws.IntN(total)
+	n := c.rng.IntN(total)
 	for _, name := range spec.Operations() {
 		if n -= w.Mix[name]; n < 0 {
 			o.Kind = linearizability.Kind(name)
@@ -100,7 +100,7 @@ func (c *client) draw() linearizability.Op {
 	if o.Mode == "stale" {
 		o.MaxStale = w.MaxStale.Duration
 	}
-	useSeen := c.draws.IntN(4) > 0
+	useSeen := c.rng.IntN(4) > 0
 	switch o.Kind {
 	case linearizability.CAS, linearizability.DeleteCAS:
 		if index := c.seen[o.Key]; useSeen || o.Kind == linearizability.DeleteCAS {

@@ -26,8 +26,8 @@ var listersInvariants = []verdict.Invariant{
 	},
 }
 
-// mostListed is the largest number of keys that a lister has at a time.
-const mostListed = 10
+// maxListed is the largest number of keys that a lister has at a time.
+const maxListed = 10
 
 // listers is the workload of clients that write and delete keys below a prefix of their own, and list them.
 type listers struct {
@@ -63,9 +63,9 @@ func newLister(c *client) *lister {
 // turn lists the keys one time in two. Otherwise it writes a new key, or deletes the oldest one if there are enough.
 func (l *lister) turn(ctx context.Context) {
 	switch {
-	case l.draws.IntN(2) == 0:
+	case l.rng.IntN(2) == 0:
 		l.list(ctx)
-	case len(l.keys) == mostListed:
+	case len(l.keys) == maxListed:
 		l.remove(ctx)
 	default:
 		l.write(ctx)
@@ -98,11 +98,11 @@ func (l *lister) list(ctx context.Context) {
 	}
 }
 
-// record records a request, and reports if it succeeded. After an error the client continues with any agent.
+// record records a request, and reports whether it succeeded. After an error the client continues with any agent.
 func (l *lister) record(err error, what string) bool {
 	l.World.Recordf(trace.Op, l.name, l.agents[l.at], "%s, %v", what, err)
 	if err != nil && !l.Plan.Scenario.Workload.Stick {
-		l.at = l.draws.IntN(len(l.servers))
+		l.at = l.rng.IntN(len(l.servers))
 	}
 	return err == nil
 }

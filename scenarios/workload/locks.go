@@ -119,7 +119,7 @@ type lock struct {
 	resource resource
 
 	history   []linearizability.LockOp
-	begun     map[string]time.Duration // by session: the last request that restarted its TTL
+	started   map[string]time.Duration // by session: the last request that restarted its TTL
 	destroyed map[string]bool          // sessions with a request to destroy them
 	released  map[string]bool          // sessions with a release that was not refused
 }
@@ -128,7 +128,7 @@ func newLock(s *shared) *lock {
 	return &lock{
 		shared:    s,
 		destroy:   make(chan string, 1),
-		begun:     map[string]time.Duration{},
+		started:   map[string]time.Duration{},
 		destroyed: map[string]bool{},
 		released:  map[string]bool{},
 	}
@@ -155,7 +155,7 @@ func (l *lock) handedOut() (bool, string) {
 func (l *lock) did(c *client, kind linearizability.LockKind, session string,
 	f func(*linearizability.LockOp) error) error {
 	o := linearizability.LockOp{ID: l.newID(), Client: c.number, Kind: kind, Session: session, Call: l.World.Now()}
-	switch kind { // each may take effect long before its answer arrives
+	switch kind { // each may take effect long before its response arrives
 	case linearizability.LockDestroy:
 		l.destroyed[session] = true
 	case linearizability.LockRelease:
@@ -188,9 +188,9 @@ type acquisition struct {
 }
 
 // took records an acquisition that began at a time: its token must be higher than all earlier ones.
-func (l *lock) took(client string, token uint64, begun time.Duration) {
+func (l *lock) took(client string, token uint64, started time.Duration) {
 	for _, a := range l.acquired {
-		if a.returned < begun && a.token >= token {
+		if a.returned < started && a.token >= token {
 			l.World.Violate("fencing tokens", "%s got %d, and %d was handed out before", client, token, a.token)
 		}
 	}
@@ -222,8 +222,8 @@ func (l *lock) tooEarly(client string) {
 	}
 }
 
-// earliestEnd is a time before which a session cannot have ended: the time of the last request with an
-// answer that proves it to be alive, or the end of its TTL, if only that can have ended it.
+// earliestEnd is a time before which a session cannot have ended: the time of the last request with a
+// response that proves it to be alive, or the end of its TTL, if only that can have ended it.
 func (l *lock) earliestEnd(session string) (at time.Duration) {
 	for _, o := range l.history {
 		if o.Alive() == session {
@@ -231,8 +231,8 @@ func (l *lock) earliestEnd(session string) (at time.Duration) {
 		}
 	}
 	left := l.Struck(faults.Leave, 0, l.Plan.MemberNames()...)
-	if begun, known := l.begun[session]; known && !l.destroyed[session] && !left {
-		at = max(at, begun+l.Plan.Scenario.Earliest(lockTTL))
+	if started, known := l.started[session]; known && !l.destroyed[session] && !left {
+		at = max(at, started+l.Plan.Scenario.Earliest(lockTTL))
 	}
 	return at
 }

@@ -24,7 +24,7 @@ import (
 func TestMain(m *testing.M) {
 	launch.ChildMain(map[string]launch.Main{
 		"canaries":   func(_ []byte, out io.Writer) { canary.World(out, plant(canaries)) },
-		"innocents":  func(_ []byte, out io.Writer) { canary.World(out, plant(innocents)) },
+		"innocents":  func(_ []byte, out io.Writer) { canary.World(out, plant(controls)) },
 		"recoveries": func(_ []byte, out io.Writer) { canary.World(out, recoveries) },
 	})
 	launch.Ensure("tribune/scenarios/workload", true)
@@ -70,7 +70,7 @@ func newRun(c cluster.Cluster) *run {
 		services: &services{shared: s, enrolled: map[string]uint64{}, dns: &resolver{shared: s}},
 		lock:     newLock(s),
 		watches:  newWatches(s).(*watches),
-		events:   &events{shared: s, heard: map[string]map[string]bool{}, lives: map[string]int{}},
+		events:   &events{shared: s, received: map[string]map[string]bool{}, incarnations: map[string]int{}},
 		programs: newPrograms(s).(*programs),
 	}
 }
@@ -111,7 +111,7 @@ func TestInvariantsAcceptCorrectBehaviour(t *testing.T) {
 	}
 	for name, violations := range found {
 		if len(violations) > 0 {
-			t.Errorf("%s: %q", name, violations)
+			t.Errorf("%s: violations = %q, want none", name, violations)
 		}
 	}
 }
@@ -121,16 +121,16 @@ func TestEachPartOfTheRecoveryRejectsItsCanary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if why := found["nothing"]; why != "" {
-		t.Error(why)
+	if reason := found["nothing"]; reason != "" {
+		t.Errorf("recovery check of a healthy cluster = %q, want no failure", reason)
 	}
 	delete(found, "nothing")
 	missing := map[string]bool{}
 	for part := range reflect.TypeFor[verdict.Recovered]().Fields() {
 		missing[part.Name] = part.Name != "Write" // the probe measures it
 	}
-	for name, why := range found {
-		if why == "" {
+	for name, reason := range found {
+		if reason == "" {
 			t.Errorf("the canary %q is accepted", name)
 		}
 		part, _, _ := strings.Cut(name, ", ")

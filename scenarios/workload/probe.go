@@ -53,9 +53,9 @@ func (s *shared) write(wrote chan<- time.Duration) sim.Program {
 
 // Limits of the reads at the end of a run.
 const (
-	readTries  = 20
-	readPause  = 500 * time.Millisecond
-	readAtMost = 30 * time.Minute // for all keys, if the network or the servers are silent
+	readTries   = 20
+	readPause   = 500 * time.Millisecond
+	readTimeout = 30 * time.Minute // for all keys, if the network or the servers are silent
 )
 
 // ReadAll reads every key once more, so that lost writes show. The function that it returns waits
@@ -67,8 +67,8 @@ func (s *shared) ReadAll() (wait func() error) {
 		select {
 		case err := <-read:
 			return err
-		case <-time.After(readAtMost):
-			return fmt.Errorf("not all keys could be read in %v", readAtMost)
+		case <-time.After(readTimeout):
+			return fmt.Errorf("not all keys could be read in %v", readTimeout)
 		}
 	}
 }

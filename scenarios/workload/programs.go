@@ -84,7 +84,7 @@ func (w *programs) Start() []*sim.Node {
 	agents := w.Plan.AgentNames()
 	for i, n := range w.nodes {
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-			c, err := w.official(agents[i%len(agents)], h.Network(), w.patience(programWait), programWait)
+			c, err := w.official(agents[i%len(agents)], h.Network(), w.clientTimeout(programWait), programWait)
 			if err != nil {
 				return err
 			}
@@ -148,7 +148,7 @@ func (w *programs) take(s *slots, program string, since time.Duration) {
 	}
 }
 
-// give records the answer to the release of a slot.
+// give records the response to the release of a slot.
 func (w *programs) give(s *slots, program string, err error) {
 	s.freed = w.World.Now()
 	w.World.Recordf(trace.Op, program, "", "%s: released, %d held: %v", s.name, s.held, err)
@@ -205,8 +205,8 @@ func (p *program) find(_ uint64, result any) {
 func (p *program) compete(ctx context.Context, s *slots, got *time.Duration, holding *sync.WaitGroup,
 	acquire func(stop <-chan struct{}) (lost <-chan struct{}, err error), release func() error,
 ) {
-	draws := p.World.Stream(s.name + " of " + p.name)
-	about := func(d time.Duration) time.Duration { return d/2 + time.Duration(draws.Int64N(int64(d))) }
+	rng := p.World.Stream(s.name + " of " + p.name)
+	about := func(d time.Duration) time.Duration { return d/2 + time.Duration(rng.Int64N(int64(d))) }
 	for ctx.Err() == nil {
 		since := p.World.Now()
 		lost, err := acquire(ctx.Done())
@@ -223,7 +223,7 @@ func (p *program) compete(ctx context.Context, s *slots, got *time.Duration, hol
 		case <-ctx.Done():
 		case <-time.After(about(programHolds)):
 		}
-		s.held-- // another program may get the slot before the answer to the release arrives
+		s.held-- // another program may get the slot before the response to the release arrives
 		p.give(s, p.name, release())
 		holding.Done()
 		sleep(ctx, about(programRests))

@@ -39,14 +39,14 @@ func (r *record) differs(ports map[string]int, held []api.HealthCheck) string {
 // registration is the state of a service as its registrar knows it.
 type registration struct {
 	port int // that was acknowledged last; 0: deregistered
-	// maybe has the ports of requests without an answer: each may take effect, also much later
+	// maybe has the ports of requests without a response: each may take effect, also much later
 	// and after a later request.
 	maybe       []int
 	maintenance bool
-	unsure      bool // a change of the maintenance mode had no answer
+	unsure      bool // a change of the maintenance mode had no response
 }
 
-// allows reports if a service may have a port; 0: it does not exist.
+// allows reports whether a service may have a port; 0: it does not exist.
 func (r *registration) allows(port int) bool {
 	return r == nil || r.port == port || slices.Contains(r.maybe, port)
 }
@@ -57,7 +57,7 @@ func (r *registration) set(port int, err error) {
 	case err == nil:
 		r.port = port
 		r.maintenance = r.maintenance && port > 0
-	case !untouched(err):
+	case !notApplied(err):
 		r.maybe = append(r.maybe, port)
 	}
 }
@@ -67,5 +67,5 @@ func (r *registration) maintain(on bool, err error) {
 	if err == nil {
 		r.maintenance = on
 	}
-	r.unsure = r.unsure || err != nil && !untouched(err)
+	r.unsure = r.unsure || err != nil && !notApplied(err)
 }

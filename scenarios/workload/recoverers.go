@@ -73,8 +73,8 @@ func (r recoverer) rehearse(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.draws.Shuffle(len(dirs), func(i, j int) { dirs[i], dirs[j] = dirs[j], dirs[i] })
-	split := r.draws.IntN(len(dirs) + 1)
+	r.rng.Shuffle(len(dirs), func(i, j int) { dirs[i], dirs[j] = dirs[j], dirs[i] })
+	split := r.rng.IntN(len(dirs) + 1)
 	var halves []*agent.Agent
 	for i, survivors := range [][]string{dirs[:split], dirs[split:]} {
 		if len(survivors) == 0 {
@@ -112,7 +112,7 @@ func (r recoverer) rehearse(ctx context.Context) error {
 // copyDisks copies the servers' raft data as a power failure would leave them.
 func (r recoverer) copyDisks() (dirs []string, err error) {
 	for _, name := range r.Plan.ServerNames() {
-		disk := r.World.Node(name).Disk().Clone(r.draws.Uint64())
+		disk := r.World.Node(name).Disk().Clone(r.rng.Uint64())
 		disk.Crash()
 		if disk.Content("/data/raft/wal/meta.json") == nil {
 			continue

@@ -29,8 +29,8 @@ func recoveries(w *sim.World) map[string]string {
 	found := map[string]string{"nothing": h.missing()}
 	for name, plant := range h.errors() {
 		found[name] = plant()
-		if why := h.missing(); why != "" {
-			found["nothing"] += name + " leaves an error behind: " + why
+		if reason := h.missing(); reason != "" {
+			found["nothing"] += name + " leaves an error behind: " + reason
 		}
 	}
 	h.Close()
@@ -66,7 +66,7 @@ func newHealed(w *sim.World) *healed {
 	r.watches.prefixes.all = []*prefixWatcher{{client: r.client()}}
 	r.events.last = []string{"e1", "e2", "e3"}
 	for _, member := range c.Plan.MemberNames() {
-		r.events.heard[member] = map[string]bool{"e1": true, "e2": true, "e3": true}
+		r.events.received[member] = map[string]bool{"e1": true, "e2": true, "e3": true}
 	}
 	r.lock.acquired = []acquisition{{1, time.Hour}}
 	r.programs.all = []*program{{programs: r.programs, name: "u1", locked: 1, admitted: 1, found: []string{"u1"}}}
@@ -89,8 +89,8 @@ func (h *healed) missing() string {
 
 func (h *healed) leads() (bool, string) { return h.Leader() != "", "no server leads" }
 
-// why is the reason if a condition is not reached now.
-func why(reached func() (bool, string)) string {
+// failureReason is the reason if a condition is not reached now.
+func failureReason(reached func() (bool, string)) string {
 	ok, text := reached()
 	if ok {
 		return ""
@@ -104,7 +104,7 @@ func with[T any](value *T, other T, reached func() (bool, string)) func() string
 		was := *value
 		*value = other
 		defer func() { *value = was }()
-		return why(reached)
+		return failureReason(reached)
 	}
 }
 
@@ -115,7 +115,7 @@ func (h *healed) without(reached func() (bool, string)) func() string {
 		was := maps.Clone(agents)
 		clear(agents)
 		defer maps.Copy(agents, was)
-		return why(reached)
+		return failureReason(reached)
 	}
 }
 
@@ -127,17 +127,17 @@ func (h *healed) errors() map[string]func() string {
 	all := map[string]func() string{
 		"Leader": h.without(h.leads),
 		"Tokens": func() string {
-			return why((&tenants{all: []*tenant{{waitingFor: "a management token"}}}).settled)
+			return failureReason((&tenants{all: []*tenant{{waitingFor: "a management token"}}}).settled)
 		},
 		"Datacenters": func() string {
-			return why((&wan{shared: h.shared, routes: []route{{0, 1}}}).settled)
+			return failureReason((&wan{shared: h.shared, routes: []route{{0, 1}}}).settled)
 		},
 		"Converge, a server that lags": func() string {
 			h.ask(func(c *capi.Client) error {
 				_, err := c.KV().Put(&capi.KVPair{Key: "y"}, nil)
 				return err
 			})
-			return why(h.monitor.Equal)
+			return failureReason(h.monitor.Equal)
 		},
 		"Converge, a server that is down": h.without(h.monitor.Equal),
 		"Lock, of long ago":               with(&h.lock.acquired[0].returned, 0, h.lock.handedOut),
@@ -150,8 +150,8 @@ func (h *healed) errors() map[string]func() string {
 		"Watches, of a prefix":            with(&h.watches.prefixes.all[0].list, "p/a=1@5 ", h.watches.settled),
 		"Watches, of checks": with(&h.watches.health.all,
 			[]*healthWatcher{{client: h.client(), agent: "a1"}}, h.watches.settled),
-		"Events, missing on a server": with(&h.events.heard,
-			map[string]map[string]bool{"s1": h.events.heard["s1"]}, h.events.settled),
+		"Events, missing on a server": with(&h.events.received,
+			map[string]map[string]bool{"s1": h.events.received["s1"]}, h.events.settled),
 		"Events, of which one is lost":   with(&h.events.last[2], "e4", h.events.settled),
 		"Events, which are not sent":     with(&h.events.last, []string{"e1", "e2"}, h.events.settled),
 		"Services, without a leader":     h.without(h.services.settled),
@@ -162,8 +162,8 @@ func (h *healed) errors() map[string]func() string {
 			machine.Web: {port: 80, maintenance: true},
 		}, h.services.settled),
 		"Services, DNS without an answer": with(&h.services.dns.last, nil, h.services.settled),
-		"Services, DNS with an error":     h.said(func(r *resolution) { r.found = []string{"10.0.5.2"} }),
-		"Services, DNS of long ago":       h.said(func(r *resolution) { r.asked -= dnsSilence + second }),
+		"Services, DNS with an error":     h.setLastResponse(func(r *resolution) { r.found = []string{"10.0.5.2"} }),
+		"Services, DNS of long ago":       h.setLastResponse(func(r *resolution) { r.asked -= dnsSilence + second }),
 	}
 	maps.Copy(all, h.registrations())
 	return all
@@ -176,7 +176,7 @@ func (h *healed) registrations() map[string]func() string {
 			_, err := k.Catalog().Register(c, nil)
 			return err
 		})
-		return why(h.services.settled)
+		return failureReason(h.services.settled)
 	}
 	on := capi.CatalogRegistration{Node: "a1", SkipNodeUpdate: true}
 	return map[string]func() string{
@@ -205,7 +205,7 @@ func (h *healed) registrations() map[string]func() string {
 	}
 }
 
-// ask has a client send a request to a server, and waits for the answer.
+// ask has a client send a request to a server, and waits for the response.
 func (h *healed) ask(request func(c *capi.Client) error) {
 	n := h.addNode(fmt.Sprint("asks", len(h.World.Nodes())))
 	n.Start(func(_ context.Context, host host.Host, _ *slog.Logger) error {
@@ -221,8 +221,8 @@ func (h *healed) ask(request func(c *capi.Client) error) {
 	}
 }
 
-// said changes the last answer of the agent's DNS.
-func (h *healed) said(change func(*resolution)) func() string {
+// setLastResponse changes the last response of the agent's DNS.
+func (h *healed) setLastResponse(change func(*resolution)) func() string {
 	return func() string {
 		const question = "a1 " + machine.Web + ".service"
 		was := h.services.dns.last[question]
@@ -230,6 +230,6 @@ func (h *healed) said(change func(*resolution)) func() string {
 		change(&other)
 		h.services.dns.last[question] = other
 		defer func() { h.services.dns.last[question] = was }()
-		return why(h.services.settled)
+		return failureReason(h.services.settled)
 	}
 }

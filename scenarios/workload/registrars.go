@@ -28,7 +28,7 @@ const dynamic = "dyn"
 // registrar is a program that registers and deregisters services with agents.
 func (s *shared) registrar(name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		draws := s.World.Stream("registrar " + name)
+		rng := s.World.Stream("registrar " + name)
 		clients := map[string]*api.Client{}
 		for _, a := range s.Plan.AgentNames() {
 			transport := &http.Transport{DialContext: h.Network().Dial, MaxIdleConnsPerHost: 1}
@@ -43,20 +43,20 @@ func (s *shared) registrar(name string) sim.Program {
 			clients[a] = client
 		}
 		for turn := 0; ; turn++ {
-			sleep(ctx, time.Second/2+time.Duration(draws.Int64N(int64(2*time.Second))))
+			sleep(ctx, time.Second/2+time.Duration(rng.Int64N(int64(2*time.Second))))
 			if ctx.Err() != nil {
 				return nil
 			}
-			s.register(name, turn, clients, draws)
+			s.register(name, turn, clients, rng)
 		}
 	}
 }
 
 // register registers or deregisters one service, or changes its maintenance mode. Each registrar
 // has its own services, so that it knows their state.
-func (s *shared) register(registrar string, turn int, clients map[string]*api.Client, draws *rand.Rand) {
-	a := s.Plan.AgentNames()[draws.IntN(len(clients))]
-	id := fmt.Sprintf("%s-%s-%d", dynamic, registrar, draws.IntN(3))
+func (s *shared) register(registrar string, turn int, clients map[string]*api.Client, rng *rand.Rand) {
+	a := s.Plan.AgentNames()[rng.IntN(len(clients))]
+	id := fmt.Sprintf("%s-%s-%d", dynamic, registrar, rng.IntN(3))
 	services := s.records[a].registered
 	agent := clients[a].Agent()
 	known := services[id]
@@ -66,7 +66,7 @@ func (s *shared) register(registrar string, turn int, clients map[string]*api.Cl
 	}
 	var text string
 	var err error
-	switch draws.IntN(6) {
+	switch rng.IntN(6) {
 	case 0, 1, 2:
 		text = fmt.Sprintf("port %d", turn+1)
 		err = agent.ServiceRegister(&api.AgentServiceRegistration{

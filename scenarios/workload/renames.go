@@ -62,20 +62,22 @@ func (r *renames) Start() []*sim.Node {
 // renamer may take it from the node.
 type renamer struct {
 	*client
-	life    int    // number of earlier nodes: after an unknown outcome it takes another one
-	renames int    // of the present node
-	called  string // the node's name; "": it has none yet
+	incarnation int    // number of earlier nodes: after an unknown outcome it takes another one
+	renames     int    // of the present node
+	called      string // the node's name; "": it has none yet
 }
 
 func (k *renamer) id() string {
-	return fmt.Sprintf("%08x-%04x-4000-8000-000000000000", k.nth, k.life)
+	return fmt.Sprintf("%08x-%04x-4000-8000-000000000000", k.nth, k.incarnation)
 }
-func (k *renamer) service() string { return fmt.Sprintf("%s-%s-%d", externalNode, k.name, k.life) }
+func (k *renamer) service() string {
+	return fmt.Sprintf("%s-%s-%d", externalNode, k.name, k.incarnation)
+}
 
 // turn renames the node. One time in four it tries the name of a client agent, unless it has one.
 func (k *renamer) turn(ctx context.Context) {
-	if agents := k.Plan.AgentNames(); k.called != "" && k.records[k.called] == nil && k.draws.IntN(4) == 0 {
-		agent := agents[k.draws.IntN(len(agents))]
+	if agents := k.Plan.AgentNames(); k.called != "" && k.records[k.called] == nil && k.rng.IntN(4) == 0 {
+		agent := agents[k.rng.IntN(len(agents))]
 		k.records[agent].claims[k.id()] = true
 		k.taken(agent, k.register(ctx, agent))
 		return
@@ -90,8 +92,8 @@ func (k *renamer) rename(ctx context.Context) {
 	if k.renames%2 == 1 {
 		name = externalNode + strings.ToUpper(name[len(externalNode):]) // the same node
 	}
-	if err := k.register(ctx, name); err != nil || k.robbed() {
-		k.doubt()
+	if err := k.register(ctx, name); err != nil || k.lostName() {
+		k.abandonNode()
 		return
 	}
 	k.called = name
@@ -109,20 +111,20 @@ func (k *renamer) taken(agent string, err error) {
 	}
 	r.renamed = true
 	if err != nil {
-		k.doubt()
+		k.abandonNode()
 		return
 	}
 	time.Sleep(2 * cluster.CheckEvery) // the monitor sees a death a little later than the leader
 	if !k.monitor.Doubted(agent) {
-		k.World.Violate("names are kept", "%s calls its node %s, and that is an agent that lives", k.name, agent)
+		k.World.Violate("names are kept", "%s calls its node %s, which is the name of a live agent", k.name, agent)
 		return
 	}
 	k.called = agent
 }
 
-// robbed ends the node's claim to its last name, and reports whether another node may have taken that name from it.
+// lostName ends the node's claim to its last name, and reports whether another node may have taken that name from it.
 // The catalog then keeps the services of both under the name, as Consul does.
-func (k *renamer) robbed() bool {
+func (k *renamer) lostName() bool {
 	r := k.records[k.called]
 	if r == nil { // the name was not an agent's
 		return false
@@ -139,17 +141,17 @@ func (k *renamer) giveBack() {
 	ctx, cancel := context.WithTimeout(context.Background(), k.Timeout())
 	defer cancel()
 	for err := k.register(ctx, k.service()); err != nil && ctx.Err() == nil; err = k.register(ctx, k.service()) {
-		k.at = k.draws.IntN(len(k.servers))
+		k.at = k.rng.IntN(len(k.servers))
 		sleep(ctx, retryEvery)
 	}
 }
 
-// doubt begins with another node: requests with an unknown outcome may take effect at any later time.
-func (k *renamer) doubt() {
-	k.life++
+// abandonNode begins with another node: requests with an unknown outcome may take effect at any later time.
+func (k *renamer) abandonNode() {
+	k.incarnation++
 	k.renames = 0
 	k.called = ""
-	k.at = k.draws.IntN(len(k.servers))
+	k.at = k.rng.IntN(len(k.servers))
 }
 
 // register gives the node a name, with its service and its check; one time in three by a transaction.
@@ -178,7 +180,7 @@ func (k *renamer) atOnce(ctx context.Context, name string) error {
 
 // inSteps also deletes a service and a check without an ID, which do not exist.
 func (k *renamer) inSteps(ctx context.Context, name string) error {
-	done, answer, _, err := k.servers[k.at].Txn().Txn(api.TxnOps{
+	done, response, _, err := k.servers[k.at].Txn().Txn(api.TxnOps{
 		{Node: &api.NodeTxnOp{Verb: api.NodeSet, Node: api.Node{ID: k.id(), Node: name, Address: renamedAddress}}},
 		{Service: &api.ServiceTxnOp{Verb: api.ServiceSet, Node: name,
 			Service: api.AgentService{Service: k.service(), Port: 1}}},
@@ -188,7 +190,7 @@ func (k *renamer) inSteps(ctx context.Context, name string) error {
 		{Check: &api.CheckTxnOp{Verb: api.CheckDelete, Check: api.HealthCheck{Node: name}}},
 	}, (&api.QueryOptions{}).WithContext(ctx))
 	if err == nil && !done {
-		err = errors.New(answer.Errors[0].What)
+		err = errors.New(response.Errors[0].What)
 	}
 	return err
 }
@@ -198,7 +200,7 @@ func (k *renamer) look(ctx context.Context) {
 	q := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
 	found, _, err := k.servers[k.at].Health().Service(k.service(), "", true, q)
 	if err != nil {
-		k.at = k.draws.IntN(len(k.servers))
+		k.at = k.rng.IntN(len(k.servers))
 		return
 	}
 	var on []string

@@ -93,12 +93,12 @@ func (s *shared) EndRestores() time.Duration {
 	if len(s.restorers) == 0 {
 		return 0
 	}
-	begun := s.World.Now()
+	started := s.World.Now()
 	s.StopClients(s.restorers)
 	time.Sleep(restoreDrain)
 	s.restorers = nil
 	time.Sleep(5 * time.Second)
-	return s.World.Now() - begun
+	return s.World.Now() - started
 }
 
 type savedSnapshot struct {
@@ -131,8 +131,8 @@ func (r *restorer) turn(ctx context.Context) error {
 		return err
 	}
 	// The checks hold whether or not the restore succeeds.
-	if r.restore(ctx, r.saved[r.draws.IntN(len(r.saved))]) != nil {
-		r.at = r.draws.IntN(len(r.servers))
+	if r.restore(ctx, r.saved[r.rng.IntN(len(r.saved))]) != nil {
+		r.at = r.rng.IntN(len(r.servers))
 	}
 	for _, pause := range []time.Duration{0, restoreLockDelay} {
 		sleep(ctx, pause)
@@ -150,7 +150,7 @@ func (r *restorer) put(ctx context.Context, key string, value []byte) error {
 
 func (r *restorer) save(ctx context.Context) error {
 	var ballast []byte
-	if r.draws.IntN(4) == 0 {
+	if r.rng.IntN(4) == 0 {
 		ballast = make([]byte, ballastSize)
 		_, _ = rand.Read(ballast) // never fails
 	}

@@ -75,7 +75,7 @@ func (c *client) checkSaved(key, records string, err error) {
 // repeatAnywhere is repeat, with a random agent for each turn. It records the outcomes.
 func (c *client) repeatAnywhere(ctx context.Context, every time.Duration, turn func(context.Context) error) {
 	c.repeat(ctx, every, func(ctx context.Context) {
-		c.at = c.draws.IntN(len(c.servers))
+		c.at = c.rng.IntN(len(c.servers))
 		err := turn(ctx)
 		c.World.Recordf(trace.Op, c.name, c.agents[c.at], "turn ends: %v", err)
 	})

@@ -53,8 +53,8 @@ type services struct {
 	*shared
 	registrars []*sim.Node
 	enrolled   map[string]uint64 // the last index at which the catalog had an agent
-	looks      int               // at the catalog
-	rested     int               // looks at a catalog at rest
+	polls      int               // at the catalog
+	idlePolls  int               // polls of an idle catalog
 	dns        *resolver
 }
 
@@ -118,10 +118,10 @@ func catalogRequest(node string) api.CatalogRequest {
 // does not grow with their number.
 func (s *services) look() {
 	if s.Plan.Scenario.Workload.Groups[spec.Renamers] > 0 {
-		s.doubt()
+		s.extendSuspicions()
 	}
-	group := s.looks % len(s.machines.Groups)
-	s.looks++
+	group := s.polls % len(s.machines.Groups)
+	s.polls++
 	web := machine.ServiceName(machine.Web, group)
 	job := machine.ServiceName(machine.Job, group)
 	for _, name := range []string{web, job, dynamic} {
@@ -153,9 +153,9 @@ func (s *services) look() {
 	}
 }
 
-// doubt prolongs the doubts about agents until the leader's catalog shows them as alive: until then, renamers may
-// take their names. An agent is also doubted until the catalog has it for the first time.
-func (s *services) doubt() {
+// extendSuspicions keeps agents suspected until the leader's catalog shows them as alive: until then, renamers may
+// take their names. An agent is also suspected until the catalog has it for the first time.
+func (s *services) extendSuspicions() {
 	for _, name := range s.Plan.AgentNames() {
 		_, known := s.enrolled[name]
 		if known && !s.monitor.Doubted(name) {
@@ -168,7 +168,7 @@ func (s *services) doubt() {
 	}
 }
 
-// alive reports if the catalog shows a node as alive, by the node's checks.
+// alive reports whether the catalog shows a node as alive, by the node's checks.
 func alive(checks []api.HealthCheck) bool {
 	return slices.ContainsFunc(checks, func(c api.HealthCheck) bool {
 		return c.CheckID == api.SerfCheckID && c.Status == api.HealthPassing
@@ -234,8 +234,8 @@ func (s *services) Settle(r *verdict.Recovered) {
 	r.Services = s.Until(s.remaining(s.Plan.Scenario.Recovery.Services.Duration), s.settled)
 	if r.Services.OK {
 		time.Sleep(s.remaining(s.lateDeaths()))
-		s.Until(mendAtMost, s.whole)
-		s.rest(s.restful)
+		s.Until(maxRepairTime, s.whole)
+		s.rest(s.settledInGroups)
 	}
 }
 
@@ -268,25 +268,25 @@ func (s *services) Report(r *verdict.Result) {
 	}
 }
 
-// settled reports if the catalog and DNS agree with each agent, and with the true state.
+// settled reports whether the catalog and DNS agree with each agent, and with the true state.
 func (s *services) settled() (bool, string) {
 	if len(s.machines.Groups) > 1 { // the DNS of many agents settles last, and costs least
-		if ok, why := s.dns.resolved(); !ok {
-			return false, why
+		if ok, reason := s.dns.resolved(); !ok {
+			return false, reason
 		}
 	}
 	return s.agrees(slices.Concat(s.machines.Groups...), true)
 }
 
-// restful is settled for one group of agents after the other. When all have had their turn, it also checks the
+// settledInGroups is settled for one group of agents after the other. When all have had their turn, it also checks the
 // list of nodes, and DNS.
-func (s *services) restful() (bool, string) {
-	group := s.rested % len(s.machines.Groups)
-	s.rested++
+func (s *services) settledInGroups() (bool, string) {
+	group := s.idlePolls % len(s.machines.Groups)
+	s.idlePolls++
 	return s.agrees(s.machines.Groups[group], group == len(s.machines.Groups)-1)
 }
 
-// agrees reports if the catalog agrees with some agents, and with their true state. With all, it also checks
+// agrees reports whether the catalog agrees with some agents, and with their true state. With all, it also checks
 // the list of nodes, and DNS.
 func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 	for _, m := range agents {
@@ -294,8 +294,8 @@ func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 		if a == nil {
 			return false, m.Agent + " does not run"
 		}
-		if why := s.differs(m, a); why != "" {
-			return false, m.Agent + ": " + why
+		if reason := s.differs(m, a); reason != "" {
+			return false, m.Agent + ": " + reason
 		}
 	}
 	if !all {
@@ -328,17 +328,17 @@ func (s *services) lateDeaths() time.Duration {
 	return 8*machine.ProbeEvery + machine.SuspicionAtMost(len(s.Plan.MemberNames()))
 }
 
-// mendAtMost is the time for which the catalog may then be wrong: a late false positive lasts until
+// maxRepairTime is the time for which the catalog may then be wrong: a late false positive lasts until
 // the leader exchanges its full state with another member (every 30 s), and a late registration of an
 // agent's last process until the agent's next full sync.
-const mendAtMost = restTime + 10*time.Second
+const maxRepairTime = restTime + 10*time.Second
 
 // rest checks that a catalog that agrees with all agents does not change.
 func (s *services) rest(settled func() (bool, string)) {
 	defer s.idle(s.committed())
 	for end := s.World.Now() + restTime; s.World.Now() < end; time.Sleep(time.Second / 4) {
-		if ok, why := settled(); !ok {
-			s.World.Violate("anti-entropy comes to rest", "%s", why)
+		if ok, reason := settled(); !ok {
+			s.World.Violate("anti-entropy comes to rest", "%s", reason)
 			return
 		}
 	}
@@ -409,8 +409,8 @@ func (s *services) differs(m *machine.Machine, a *agent.Agent) string {
 		ports[n.ID] = n.Port
 	}
 	held := a.Local().Checks()
-	if why := s.records[m.Agent].differs(ports, held); why != "" {
-		return why
+	if reason := s.records[m.Agent].differs(ports, held); reason != "" {
+		return reason
 	}
 	for _, n := range services.Services {
 		theirs = append(theirs, fmt.Sprintf("%s:%d %v", n.ID, n.Port, n.Weights))

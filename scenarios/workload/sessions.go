@@ -16,11 +16,11 @@ const (
 	jobCheck  = "service:" + machine.Job
 )
 
-// healthTrust is the time for which a contender believes in a session on health without a new answer:
+// healthTrust is the time for which a contender believes in a session on health without a new response:
 // less than the lock-delay, since nothing tells it that the session has ended.
 const healthTrust = 4 * time.Second
 
-// onHealth reports if sessions depend on health checks.
+// onHealth reports whether sessions depend on health checks.
 func (l *lock) onHealth() bool { return l.Plan.Scenario.Workload.Sessions == spec.SessionsHealth }
 
 // look checks the sessions and the lock in the leader's state.

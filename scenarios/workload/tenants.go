@@ -96,7 +96,7 @@ func (t *tenant) run(ctx context.Context) {
 		t.cycleToken(ctx, &users)
 		// No change is in flight now, so the model knows the index of each.
 		t.checkUses()
-		if t.home == 0 && t.draws.IntN(4) == 0 {
+		if t.home == 0 && t.rng.IntN(4) == 0 {
 			_ = t.bootstrap(ctx) // it checks the outcome
 		}
 		t.pause(ctx, changePause)
@@ -138,14 +138,14 @@ func (t *tenant) upToDate(ctx context.Context, at int) bool {
 // agentFor draws an agent that knows the tokens of a datacenter. Those of the first are global.
 func (t *tenant) agentFor(home int) int {
 	if home == 0 {
-		return t.draws.IntN(len(t.agents))
+		return t.rng.IntN(len(t.agents))
 	}
 	return t.agentIn(home)
 }
 
 func (t *tenant) agentIn(dc int) int {
 	for {
-		if at := t.draws.IntN(len(t.agents)); spec.DatacenterOf(t.agents[at]) == dc {
+		if at := t.rng.IntN(len(t.agents)); spec.DatacenterOf(t.agents[at]) == dc {
 			return at
 		}
 	}

@@ -24,7 +24,7 @@ func (t *tenant) names() []string {
 
 func (t *tenant) prefix() string { return t.name + "-" }
 
-func (t *tenant) anyName() string { return t.names()[t.draws.IntN(len(t.names()))] }
+func (t *tenant) anyName() string { return t.names()[t.rng.IntN(len(t.names()))] }
 
 // watched returns the name of a key and a service that all the tenant's tokens may read.
 func (t *tenant) watched() string { return "watched-" + t.name }
@@ -32,11 +32,11 @@ func (t *tenant) watched() string { return "watched-" + t.name }
 func (t *tenant) drawRules(n int) (rules aclmodel.Rules) {
 	for _, resource := range []string{"key", "service"} {
 		for range n {
-			r := aclmodel.Rule{Resource: resource, Name: t.anyName(), Prefix: t.draws.IntN(2) == 0}
-			if t.draws.IntN(3) == 0 {
+			r := aclmodel.Rule{Resource: resource, Name: t.anyName(), Prefix: t.rng.IntN(2) == 0}
+			if t.rng.IntN(3) == 0 {
 				r.Name, r.Prefix = t.prefix(), true
 			}
-			r.Level = []aclmodel.Level{aclmodel.Read, aclmodel.Write, aclmodel.Write, aclmodel.Deny}[t.draws.IntN(4)]
+			r.Level = []aclmodel.Level{aclmodel.Read, aclmodel.Write, aclmodel.Write, aclmodel.Deny}[t.rng.IntN(4)]
 			rules = append(rules, r)
 		}
 	}
@@ -174,7 +174,7 @@ func (t *tenant) cycleToken(ctx context.Context, users *sync.WaitGroup) {
 	}
 	defer acl.PolicyDelete(policy.ID, t.asManager(ctx)) // only bounds the state, so it may fail
 	request := &api.ACLToken{Policies: []*api.ACLLink{{ID: policy.ID}}}
-	if t.draws.IntN(2) == 0 {
+	if t.rng.IntN(2) == 0 {
 		role, _, err := acl.RoleCreate(&api.ACLRole{Name: policy.Name, Policies: request.Policies}, t.asManager(ctx))
 		if err != nil {
 			return
@@ -198,7 +198,7 @@ func (t *tenant) handOut(ctx context.Context, users *sync.WaitGroup, k *token) {
 // changeRules rewrites a token's policy a few times. It stops after an unknown outcome, since that
 // change could take effect after the next.
 func (t *tenant) changeRules(ctx context.Context, users *sync.WaitGroup, k *token, policy *api.ACLPolicy) {
-	for range t.draws.IntN(4) {
+	for range t.rng.IntN(4) {
 		t.pause(ctx, changePause)
 		at, rules := t.agentFor(0), t.drawRules(2)
 		for _, name := range t.names() {
@@ -237,7 +237,7 @@ func (t *tenant) revoke(ctx context.Context, users *sync.WaitGroup, k *token) {
 	}
 	v.Acknowledged = t.World.Now()
 	users.Go(func() { t.useToken(ctx, k) })
-	if t.draws.IntN(2) == 0 {
+	if t.rng.IntN(2) == 0 {
 		// Data that the query must not get. After an error the index is 0, which says nothing.
 		q := (&api.QueryOptions{Token: t.group.management}).WithContext(ctx)
 		v.Index, _ = t.setKey(t.servers[t.agentIn(k.home)], t.watched(), q)

@@ -93,11 +93,11 @@ func (u *tokenUse) decide(name string, allowed bool) {
 }
 
 func (t *tenant) useAnyToken(ctx context.Context) {
-	switch n := t.draws.IntN(4); {
+	switch n := t.rng.IntN(4); {
 	case n == 0 || len(t.issued) == 0:
 		t.useToken(ctx, t.permanent)
 	case n == 1:
-		t.useToken(ctx, t.issued[t.draws.IntN(len(t.issued))])
+		t.useToken(ctx, t.issued[t.rng.IntN(len(t.issued))])
 	default:
 		t.useToken(ctx, t.issued[len(t.issued)-1])
 	}
@@ -106,7 +106,7 @@ func (t *tenant) useAnyToken(ctx context.Context) {
 func (t *tenant) useToken(ctx context.Context, k *token) {
 	at := t.agentFor(k.home)
 	for {
-		r := tokenRequests[t.draws.IntN(len(tokenRequests))]
+		r := tokenRequests[t.rng.IntN(len(tokenRequests))]
 		if r.mode == modeCached && k == t.permanent {
 			continue // the agent would follow the result for days, which looks like a leak
 		}
@@ -121,7 +121,7 @@ func (t *tenant) useToken(ctx context.Context, k *token) {
 // fails for another reason than its token, the response is empty.
 func (t *tenant) use(ctx context.Context, k *token, at int, r tokenRequest, name string) aclmodel.Response {
 	if r.mode == "" {
-		r.mode = []tokenMode{modeConsistent, modeDefault, modeStale}[t.draws.IntN(3)]
+		r.mode = []tokenMode{modeConsistent, modeDefault, modeStale}[t.rng.IntN(3)]
 	}
 	u := tokenUse{
 		tokenRequest: r, token: k, agent: t.agents[at], call: t.World.Now(),

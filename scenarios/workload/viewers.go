@@ -56,7 +56,7 @@ func newViewers(s *shared) Workload {
 func (w *viewers) Start() []*sim.Node {
 	return w.start(w.nodes, 0, func(ctx context.Context, c *client) {
 		c.repeat(ctx, viewEvery, func(ctx context.Context) {
-			c.at = c.draws.IntN(len(c.servers))
+			c.at = c.rng.IntN(len(c.servers))
 			err := viewer{c}.turn(ctx)
 			c.World.Recordf(trace.Op, c.name, c.agents[c.at], "watch a change on the first page: %v", err)
 			if err == nil {
@@ -147,9 +147,9 @@ func (v viewer) register(ctx context.Context, version string) error {
 	statuses := []string{api.HealthCritical, api.HealthWarning, api.HealthPassing}
 	checks := api.HealthChecks{{CheckID: "node"}, {CheckID: "service", ServiceID: v.service()}}
 	for _, c := range checks {
-		c.Status, c.Output = statuses[v.draws.IntN(len(statuses))], version
+		c.Status, c.Output = statuses[v.rng.IntN(len(statuses))], version
 	}
-	checks[v.draws.IntN(len(checks))].Status = statuses[v.draws.IntN(2)]
+	checks[v.rng.IntN(len(checks))].Status = statuses[v.rng.IntN(2)]
 	_, err := v.servers[v.at].Catalog().Register(&api.CatalogRegistration{
 		Node: v.node(), Address: "10.1.0.2", Service: &api.AgentService{Service: v.service()}, Checks: checks,
 	}, (&api.WriteOptions{}).WithContext(ctx))

@@ -136,10 +136,10 @@ func datacenterOfKey(key string) string {
 
 // step does one operation on a route, through any agent.
 func (w *wan) step(ctx context.Context, c *client, r route) {
-	c.at = c.draws.IntN(len(c.servers))
+	c.at = c.rng.IntN(len(c.servers))
 	dc := spec.DatacenterName(r.to)
 	o := linearizability.Op{Kind: linearizability.Get, Key: dc + "/k0", Mode: "consistent"}
-	switch n := c.draws.IntN(8); {
+	switch n := c.rng.IntN(8); {
 	case n == 0 && r.from == r.to:
 		w.audit(ctx, c, r.to)
 		return

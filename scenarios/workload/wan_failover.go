@@ -18,7 +18,7 @@ import (
 // failoverNode is the external node that holds a datacenter's instances of all failover services.
 const failoverNode = externalNode + "failover"
 
-// failoverAddress is the address of that node, by which an answer shows its datacenter.
+// failoverAddress is the address of that node, by which a response shows its datacenter.
 func failoverAddress(dc int) string { return fmt.Sprint("192.0.2.", dc+1) }
 
 // failoverQuery is a prepared query in one datacenter, for a service of the same name that is
@@ -55,23 +55,23 @@ func (w *wan) resolveFailovers(ctx context.Context, c *client, n host.Network) {
 	home := spec.DatacenterOf(c.name)
 	queries := failoverQueries(w.Plan.Scenario)
 	for _, q := range queries {
-		for ctx.Err() == nil && q.setUp(ctx, c.servers[c.draws.IntN(len(c.servers))], home) != nil {
+		for ctx.Err() == nil && q.setUp(ctx, c.servers[c.rng.IntN(len(c.servers))], home) != nil {
 			sleep(ctx, retryEvery)
 		}
 	}
 	w.prepared[home] = w.World.Now()
 	queries = slices.DeleteFunc(queries, func(q failoverQuery) bool { return q.home != home })
 	c.repeat(ctx, retryEvery, func(ctx context.Context) {
-		q, agent := queries[c.draws.IntN(len(queries))], c.agents[c.draws.IntN(len(c.agents))]
+		q, agent := queries[c.rng.IntN(len(queries))], c.agents[c.rng.IntN(len(c.agents))]
 		call := w.World.Now()
-		found, err := lookUp(ctx, n, agent, q.name+".query", uint16(c.draws.Uint32()))
-		answer := strings.Join(found, " ")
+		found, err := lookUp(ctx, n, agent, q.name+".query", uint16(c.rng.Uint32()))
+		response := strings.Join(found, " ")
 		if err != nil {
-			answer = err.Error()
+			response = err.Error()
 		}
-		w.World.Recordf(trace.Op, c.name, agent, "%s.query: %s", q.name, answer)
+		w.World.Recordf(trace.Op, c.name, agent, "%s.query: %s", q.name, response)
 		if ctx.Err() == nil {
-			w.checkFailover(w.faultLog(), q, call, answer)
+			w.checkFailover(w.faultLog(), q, call, response)
 		}
 	})
 }
@@ -100,9 +100,9 @@ func (q failoverQuery) setUp(ctx context.Context, agent *api.Client, dc int) err
 	return err
 }
 
-// checkFailover requires an answer from the nearest datacenter that surely works, or from a nearer
+// checkFailover requires a response from the nearest datacenter that surely works, or from a nearer
 // one that may. Datacenters whose distances differ by less than the jitter count as equally near.
-func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration, answer string) {
+func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration, response string) {
 	ready := func(dc int) bool { return w.prepared[dc] > 0 && w.prepared[dc]+localLimit < call }
 	i := slices.IndexFunc(q.healthy, func(dc int) bool { return ready(dc) && faults.healthy(route{q.home, dc}, call) })
 	if i < 0 || !ready(q.home) {
@@ -110,8 +110,8 @@ func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration
 	}
 	want := q.healthy[i]
 	limit := q.rtt[want] + q.rtt[want]/5 + 5*time.Millisecond
-	if !slices.ContainsFunc(q.healthy, func(dc int) bool { return q.rtt[dc] <= limit && answer == failoverAddress(dc) }) {
-		w.World.Violate("nearest failover", "%s.query.consul gave %q, want %s of %s", q.name, answer,
+	if !slices.ContainsFunc(q.healthy, func(dc int) bool { return q.rtt[dc] <= limit && response == failoverAddress(dc) }) {
+		w.World.Violate("nearest failover", "%s.query.consul gave %q, want %s of %s", q.name, response,
 			failoverAddress(want), spec.DatacenterName(want))
 	}
 }

@@ -21,10 +21,10 @@ var healthWatchersGroup = Group{
 type healthWatcher struct {
 	*client
 	agent    string
-	began    time.Duration
+	started  time.Duration
 	index    uint64
-	critical bool // the job's check, by the last answer
-	known    bool // there was an answer
+	critical bool // the job's check, by the last response
+	known    bool // there was a response
 }
 
 // healthWait is the time for which the blocking queries of health watchers wait.
@@ -41,7 +41,7 @@ func (w *healthWatchers) start() {
 	for i, n := range w.nodes {
 		n.Start(w.watch(n.Name(), healthWait, func(c *client) func(context.Context) error {
 			agents := w.Plan.AgentNames()
-			h := &healthWatcher{client: c, agent: agents[len(agents)-1-i%len(agents)], began: w.World.Now()}
+			h := &healthWatcher{client: c, agent: agents[len(agents)-1-i%len(agents)], started: w.World.Now()}
 			w.all = append(w.all, h)
 			return h.turn
 		}))
@@ -64,7 +64,7 @@ func (h *healthWatcher) turn(ctx context.Context) error {
 	job := machine.ServiceName(machine.Job, h.machines.ByAgent[h.agent].Group)
 	checks, meta, err := h.servers[h.at].Health().Checks(job, q.WithContext(ctx))
 	if err != nil {
-		h.at = h.draws.IntN(len(h.servers))
+		h.at = h.rng.IntN(len(h.servers))
 		return err
 	}
 	h.critical = len(checks) > 0
@@ -75,11 +75,11 @@ func (h *healthWatcher) turn(ctx context.Context) error {
 	return nil
 }
 
-// wrong returns an error in the watcher's knowledge: it has no answer, or a wrong state of a job that has
+// wrong returns an error in the watcher's knowledge: it has no response, or a wrong state of a job that has
 // been in its true state for longer than a time, on an agent that runs.
 func (h *healthWatcher) wrong(now, since time.Duration) string {
 	if !h.known {
-		return fmt.Sprintf("%s has asked for the job of %s since %v, and has no answer", h.name, h.agent, h.began)
+		return fmt.Sprintf("%s has asked for the job of %s since %v, and has no answer", h.name, h.agent, h.started)
 	}
 	m := h.machines.ByAgent[h.agent]
 	changed := m.Changed[machine.Job]
@@ -93,11 +93,11 @@ func (h *healthWatcher) wrong(now, since time.Duration) string {
 // inTime reports watchers that did not see a change in time. Their first server may not answer.
 func (w *healthWatchers) inTime(now time.Duration) {
 	for _, h := range w.all {
-		if !h.known && now-h.began <= w.patience(healthWait)+machine.Detection {
+		if !h.known && now-h.started <= w.clientTimeout(healthWait)+machine.Detection {
 			continue
 		}
-		if why := h.wrong(now, machine.Detection+watchSlack); why != "" {
-			w.World.Violate("watch of checks", "%s", why)
+		if reason := h.wrong(now, machine.Detection+watchSlack); reason != "" {
+			w.World.Violate("watch of checks", "%s", reason)
 		}
 	}
 }
@@ -105,8 +105,8 @@ func (w *healthWatchers) inTime(now time.Duration) {
 // settled implements watchers.
 func (w *healthWatchers) settled() (bool, string) {
 	for _, h := range w.all {
-		if why := h.wrong(w.World.Now(), 0); why != "" {
-			return false, why
+		if reason := h.wrong(w.World.Now(), 0); reason != "" {
+			return false, reason
 		}
 	}
 	return true, ""

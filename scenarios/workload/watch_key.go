@@ -23,7 +23,7 @@ type keyWatcher struct {
 	*client
 	key   string
 	index uint64 // to wait on
-	value string // of the last answer; "": no entry
+	value string // of the last response; "": no entry
 }
 
 // keyWatchers are the watchers of keys.
@@ -54,16 +54,16 @@ func (w *keyWatchers) clients() (all []*client) {
 
 // turn waits for the key to change.
 func (k *keyWatcher) turn(ctx context.Context) error {
-	began := k.World.Now()
+	start := k.World.Now()
 	q := &capi.QueryOptions{WaitIndex: k.index, WaitTime: k.wait}
 	pair, meta, err := k.servers[k.at].KV().Get(k.key, q.WithContext(ctx))
 	if err != nil {
-		k.at = k.draws.IntN(len(k.servers))
+		k.at = k.rng.IntN(len(k.servers))
 		return err
 	}
 	k.answered = k.World.Now()
 	if meta.LastIndex == k.index {
-		k.missed(began, k.key, func(key string) (watched, there bool) { return key == k.key, pair != nil })
+		k.missed(start, k.key, func(key string) (watched, there bool) { return key == k.key, pair != nil })
 	}
 	value := ""
 	if pair != nil {
@@ -73,7 +73,7 @@ func (k *keyWatcher) turn(ctx context.Context) error {
 	return nil
 }
 
-// saw compares an answer with the last one: an index has one answer.
+// saw compares a response with the last one: an index has one answer.
 func (k *keyWatcher) saw(index uint64, value string) {
 	k.World.Recordf(trace.Op, k.name, "", "watch %s: %q at %d", k.key, value, index)
 	if index == k.index && value != k.value {

@@ -28,9 +28,9 @@ const watchedPrefix = "k1"
 type prefixWatcher struct {
 	*client
 	stale bool
-	where string // the source of comparable answers: "consistent", or one process; "": none
-	index uint64 // of the last answer
-	list  string // the last answer
+	where string // the source of comparable responses: "consistent", or one process; "": none
+	index uint64 // of the last response
+	list  string // the last response
 }
 
 // prefixWatchers are the watchers of the prefix.
@@ -62,7 +62,7 @@ func (w *prefixWatchers) clients() (all []*client) {
 	return all
 }
 
-// source is the source of the next answer.
+// source is the source of the next response.
 func (p *prefixWatcher) source() string {
 	switch {
 	case !p.stale:
@@ -77,7 +77,7 @@ func (p *prefixWatcher) source() string {
 // turn waits for the keys to change.
 func (p *prefixWatcher) turn(ctx context.Context) error {
 	where := p.source()
-	began := p.World.Now()
+	start := p.World.Now()
 	if where != p.where {
 		p.where = where
 		p.index = 0
@@ -87,7 +87,7 @@ func (p *prefixWatcher) turn(ctx context.Context) error {
 	pairs, meta, err := p.servers[p.at].KV().List(watchedPrefix, q.WithContext(ctx))
 	if err != nil {
 		if !p.stale {
-			p.at = p.draws.IntN(len(p.servers))
+			p.at = p.rng.IntN(len(p.servers))
 		}
 		p.where = "" // the process may be another one
 		return err
@@ -98,7 +98,7 @@ func (p *prefixWatcher) turn(ctx context.Context) error {
 		return nil
 	}
 	if !p.stale && meta.LastIndex == p.index {
-		p.missed(began, watchedPrefix+"*", func(key string) (watched, there bool) {
+		p.missed(start, watchedPrefix+"*", func(key string) (watched, there bool) {
 			return strings.HasPrefix(key, watchedPrefix), slices.ContainsFunc(pairs,
 				func(p *capi.KVPair) bool { return p.Key == key })
 		})
@@ -111,7 +111,7 @@ func (p *prefixWatcher) turn(ctx context.Context) error {
 	return nil
 }
 
-// saw compares an answer with the last one: the index does not go back, and an index has one answer, since
+// saw compares a response with the last one: the index does not go back, and an index has one answer, since
 // the client that waits for the next index would not see a second one.
 func (p *prefixWatcher) saw(index uint64, list string) {
 	p.World.Recordf(trace.Op, p.name, "", "watch %s*: at %d %s", watchedPrefix, index, list)

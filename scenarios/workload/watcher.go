@@ -19,8 +19,8 @@ const (
 type watchers interface {
 	start()
 	clients() []*client
-	// settled reports if all clients have seen the last state.
-	settled() (ok bool, why string)
+	// settled reports whether all clients have seen the last state.
+	settled() (ok bool, reason string)
 	stop()
 }
 
@@ -28,7 +28,7 @@ type watchers interface {
 func (s *shared) watch(name string, wait time.Duration,
 	begin func(*client) (turn func(context.Context) error)) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		c, err := s.newClient(0, name, h.Network(), s.patience(wait))
+		c, err := s.newClient(0, name, h.Network(), s.clientTimeout(wait))
 		if err != nil {
 			return err
 		}
@@ -43,35 +43,35 @@ func (s *shared) watch(name string, wait time.Duration,
 	}
 }
 
-// patience is the time for which a client waits for the answer to a blocking query.
-func (s *shared) patience(wait time.Duration) time.Duration {
+// clientTimeout is the time for which a client waits for the response to a blocking query.
+func (s *shared) clientTimeout(wait time.Duration) time.Duration {
 	return s.Plan.Scenario.Latest(wait) + s.Timeout()
 }
 
 // missed reports a write that should have woken a query, which began at a time and found no change: the
 // write was called later, surely changed a watched key, and was acknowledged long enough before the query
-// could end. (The query may seem to end later, if its answer was delayed.) For a key, is returns if it is
-// watched, and if the answer has it: then no delete can have found it.
-func (c *client) missed(began time.Duration, watching string, is func(key string) (watched, there bool)) {
+// could end. (The query may seem to end later, if its response was delayed.) For a key, is returns if it is
+// watched, and if the response has it: then no delete can have found it.
+func (c *client) missed(start time.Duration, watching string, is func(key string) (watched, there bool)) {
 	now := c.World.Now()
-	end := min(began+c.Plan.Scenario.Earliest(c.wait), now) - watchSlack
-	for i := len(c.history) - 1; i >= 0 && c.history[i].Return > began; i-- {
+	end := min(start+c.Plan.Scenario.Earliest(c.wait), now) - watchSlack
+	for i := len(c.history) - 1; i >= 0 && c.history[i].Return > start; i-- {
 		o := c.history[i]
 		watched, there := is(o.Key)
-		if !watched || o.Outcome != linearizability.OK || o.Call <= began || o.Return >= end || !changes(o, there) {
+		if !watched || o.Outcome != linearizability.OK || o.Call <= start || o.Return >= end || !changes(o, there) {
 			continue
 		}
 		// A paused leader may have queries that end while it is paused. When it resumes, it answers
 		// them with its old state before it notices that another server leads.
-		if !c.Struck("pause", began, c.Plan.ServerNames()...) {
+		if !c.Struck("pause", start, c.Plan.ServerNames()...) {
 			c.World.Violate("wake-up", "%s waited from %v to %v for %s, and a %s of %s was done there at %v", c.name,
-				began, now, watching, o.Kind, o.Key, o.Return)
+				start, now, watching, o.Kind, o.Key, o.Return)
 		}
 		return
 	}
 }
 
-// changes reports if a successful write surely changed its key, which exists afterwards or not.
+// changes reports whether a successful write surely changed its key, which exists afterwards or not.
 func changes(o linearizability.Op, there bool) bool {
 	switch o.Kind {
 	case linearizability.Put:

@@ -84,8 +84,8 @@ func (w *watches) Report(*verdict.Result) {}
 
 func (w *watches) settled() (bool, string) {
 	for _, some := range w.all() {
-		if ok, why := some.settled(); !ok {
-			return false, why
+		if ok, reason := some.settled(); !ok {
+			return false, reason
 		}
 	}
 	return true, ""
@@ -101,7 +101,7 @@ func (w *watches) ended() {
 	s := w.Plan.Scenario
 	since := w.World.Now()
 	for _, c := range w.clients() {
-		limit := w.patience(c.wait) + retryEvery + s.Latest(c.wait+c.wait/16) + endSlack
+		limit := w.clientTimeout(c.wait) + retryEvery + s.Latest(c.wait+c.wait/16) + endSlack
 		ended := w.Until(max(since+limit-w.World.Now(), 0), func() (bool, string) { return c.answered > since, "" })
 		if !ended.OK {
 			w.World.Violate("blocking queries end", "%s waits for up to %v, and has had no answer since %v", c.name,

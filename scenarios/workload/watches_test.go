@@ -73,7 +73,7 @@ func watchCanaries() map[string]func(*run) {
 	}
 }
 
-func innocentWatches() map[string]func(*run) {
+func watchControls() map[string]func(*run) {
 	return map[string]func(*run){
 		"delete that found nothing": func(r *run) {
 			r.watchKey("",
@@ -106,7 +106,7 @@ func innocentWatches() map[string]func(*run) {
 			c := r.waiting()
 			r.watches.keys.all = []*keyWatcher{{client: c}}
 			go func() {
-				time.Sleep(r.patience(c.wait) + c.wait) // the query before has failed
+				time.Sleep(r.clientTimeout(c.wait) + c.wait) // the query before has failed
 				c.answered = r.World.Now()
 			}()
 			r.watches.ended()
@@ -154,7 +154,7 @@ func (r *run) watchPrefix(stale bool, server idleServer) {
 	}
 }
 
-// idleServer lets a query wait until its time is up, and answers that nothing has changed.
+// idleServer lets a query wait until its wait expires, and answers that nothing has changed.
 type idleServer struct {
 	run        *run
 	key, value string

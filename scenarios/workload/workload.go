@@ -57,13 +57,13 @@ func table() []row {
 		{new: newListers, groups: []Group{listersGroup}, invariants: listersInvariants},
 		{new: newKeepers, groups: []Group{keepersGroup}, invariants: keepersInvariants},
 		{new: newServices, groups: []Group{registrarsGroup}, invariants: servicesInvariants, describe: describeServices},
-		{new: newBank, groups: []Group{tellersGroup}, invariants: bankInvariants},
+		{new: newBank, groups: []Group{bankClientsGroup}, invariants: bankInvariants},
 		{new: newRenames, groups: []Group{renamersGroup}, invariants: renamesInvariants},
 		{new: newLocks, groups: []Group{contendersGroup}, invariants: locksInvariants, describe: describeLocks, working: true},
 		{new: newPrograms, groups: []Group{programsGroup}, invariants: programsInvariants, working: true},
 		{new: newWatches, groups: []Group{watchersGroup, prefixWatchersGroup, healthWatchersGroup},
 			invariants: watchesInvariants},
-		{new: newEvents, groups: []Group{heraldsGroup}, invariants: eventsInvariants},
+		{new: newEvents, groups: []Group{eventSendersGroup}, invariants: eventsInvariants},
 		{new: newEncryption, invariants: encryptionInvariants, describe: describeEncryption},
 		{new: newWAN, invariants: wanInvariants, describe: describeWAN, working: true},
 		{new: newTenants, groups: []Group{tenantsGroup}, invariants: tenantsInvariants, working: true},
@@ -161,7 +161,7 @@ func (s *Set) Start() {
 // Operations are the numbers of operations on keys so far, and of the failed ones.
 func (s *Set) Operations() (all, failed int) { return len(s.history), s.failed }
 
-// Calm ends the changes to services, at the end of the phase with faults.
+// Calm ends the changes to services, at the end of the fault phase.
 func (s *Set) Calm() {
 	s.machines.Calm = true
 	if s.Plan.Scenario.Workload.Sessions == spec.SessionsHealth {

@@ -129,6 +129,6 @@ func described(n ast.Node) string {
 	case nil, *ast.NullNode:
 		return "nothing"
 	default:
-		return fmt.Sprintf("%q", excerpt(text(n)))
+		return fmt.Sprintf("%q", excerpt(nodeText(n)))
 	}
 }

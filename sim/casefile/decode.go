@@ -152,7 +152,7 @@ func (d *decoder) fields(path string, m ast.MapNode, into reflect.Value) error {
 		if entries.Key().IsMergeKey() {
 			continue
 		}
-		key := text(entries.Key())
+		key := nodeText(entries.Key())
 		f, ok := fieldOf(into, key)
 		if !ok {
 			return wrong(entries.Key(), unknown(key, d.known))
@@ -238,7 +238,7 @@ func keyOf(f reflect.StructField) string {
 func (d *decoder) entries(path string, m ast.MapNode, into reflect.Value) error {
 	all := reflect.MakeMap(into.Type())
 	for entries := m.MapRange(); entries.Next(); {
-		key := strings.ToLower(text(entries.Key()))
+		key := strings.ToLower(nodeText(entries.Key()))
 		value := reflect.New(into.Type().Elem()).Elem()
 		if err := d.value(path+"."+key, entries.Value(), value, ""); err != nil {
 			return err
@@ -275,7 +275,7 @@ func scalar(n ast.Node, into reflect.Value, takes string) bool {
 	case ast.MapNode, *ast.SequenceNode:
 		return false
 	}
-	value := text(n)
+	value := nodeText(n)
 	switch into.Kind() {
 	case reflect.String:
 		if takes == word {
@@ -327,9 +327,9 @@ func decimal(n ast.Node, value string, percent bool) (float64, bool) {
 	return v, err == nil && (percent || !cut) && !math.IsNaN(v) && !math.IsInf(v, 0)
 }
 
-// text returns a scalar as text. It removes typographic quotation marks around it, since some
+// nodeText returns a scalar as text. It removes typographic quotation marks around it, since some
 // editors insert them in place of plain ones.
-func text(n ast.Node) string {
+func nodeText(n ast.Node) string {
 	switch n := n.(type) {
 	case nil:
 		return ""
@@ -341,7 +341,7 @@ func text(n ast.Node) string {
 		}
 		return n.Value
 	case *ast.MappingKeyNode:
-		return text(n.Value)
+		return nodeText(n.Value)
 	}
 	return n.GetToken().Value
 }

@@ -22,7 +22,7 @@ func (d *Duration) UnmarshalYAML(node ast.Node) error {
 	case ast.MapNode, *ast.SequenceNode:
 		return errUnit
 	}
-	v, err := time.ParseDuration(strings.ToLower(strings.Join(strings.Fields(text(node)), "")))
+	v, err := time.ParseDuration(strings.ToLower(strings.Join(strings.Fields(nodeText(node)), "")))
 	if err != nil {
 		return errUnit
 	}

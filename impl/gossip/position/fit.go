@@ -14,16 +14,16 @@ const (
 	dimensions = 8 // serf's
 	unknowns   = dimensions + 1
 
-	remembered = 64  // members that a coordinate is fitted to
-	warmUp     = 100 // probes of Vivaldi before the first fit
+	maxPeers = 64  // members that a coordinate is fitted to
+	warmUp   = 100 // probes of Vivaldi before the first fit
 
-	step      = .2  // applied share of a Gauss-Newton step
-	damping   = .01 // of the steps, relative to the sum of weights
-	tolerated = .15 // relative residual above which a probe counts less
+	step            = .2  // applied share of a Gauss-Newton step
+	damping         = .01 // of the steps, relative to the sum of weights
+	outlierResidual = .15 // relative residual above which a probe counts less
 
 	// Shorter round trips, in seconds, are weighed as if they took this long. The second value
 	// applies in every coarseEvery-th step: it lets a whole site move.
-	shortest    = .003
+	minRTT      = .003
 	coarse      = .05
 	coarseEvery = 4
 
@@ -80,11 +80,11 @@ func (f *fit) forget(name string) {
 
 func (f *fit) remember(name string, c *coordinate.Coordinate, rtt float64) {
 	f.now++
-	f.notice((rtt - f.distance(c)) / max(rtt, shortest))
+	f.detectShift((rtt - f.distance(c)) / max(rtt, minRTT))
 	i := slices.IndexFunc(f.peers, func(p peer) bool { return p.name == name })
 	switch {
 	case i >= 0:
-	case len(f.peers) < remembered:
+	case len(f.peers) < maxPeers:
 		i = len(f.peers)
 		f.peers = append(f.peers, peer{name: name})
 	default:
@@ -108,8 +108,8 @@ func (f *fit) remember(name string, c *coordinate.Coordinate, rtt float64) {
 	p.rtt = sorted[p.count/2]
 }
 
-// notice drops old probes once the last residuals show that the member's own paths have changed.
-func (f *fit) notice(residual float64) {
+// detectShift drops old probes once the last residuals show that the member's own paths have changed.
+func (f *fit) detectShift(residual float64) {
 	if f.now <= warmUp {
 		return
 	}
@@ -138,7 +138,7 @@ func (f *fit) improve() {
 	if len(f.peers) == 0 {
 		return
 	}
-	least := shortest
+	least := minRTT
 	if f.now%coarseEvery == 0 {
 		least = coarse
 	}
@@ -150,7 +150,7 @@ func (f *fit) improve() {
 		slope, length := f.slope(p)
 		miss := p.rtt - f.offset - p.offset - length
 		scale := max(p.rtt, least)
-		weight := 1 / (scale*scale*tolerated*tolerated + miss*miss)
+		weight := 1 / (scale*scale*outlierResidual*outlierResidual + miss*miss)
 		weights += weight
 		wrong += min(math.Abs(miss)/p.rtt, errorMax)
 		for x := range unknowns {

@@ -7,7 +7,7 @@
 // accurate on the Internet, Vivaldi in clusters with a few sites of many members. The
 // member's own coordinate is the one that predicted its recent probes better.
 //
-// A member tells both (Told). Vivaldi uses only Vivaldi's coordinates, so serf's members and
+// A member advertises both (Told). Vivaldi uses only Vivaldi's coordinates, so serf's members and
 // the Vivaldi of these clients are together exactly a cluster of serf. Fitted coordinates
 // would disturb serf's members, since they lack the dynamics that Vivaldi's steps expect.
 //
@@ -25,27 +25,27 @@ import (
 )
 
 const (
-	// farthest is the greatest plausible distance from the origin, in seconds.
-	farthest = 10
-	// longestPush bounds the error of one probe for Vivaldi, in seconds, which limits the harm by a
+	// maxDistance is the greatest plausible distance from the origin, in seconds.
+	maxDistance = 10
+	// maxProbeError bounds the error of one probe for Vivaldi, in seconds, which limits the harm by a
 	// member with a false coordinate.
-	longestPush = 1
+	maxProbeError = 1
 	// nothing is the shortest round trip, in seconds. Clocks may measure 0.
 	nothing = 1e-6
 
-	// compared is the number of probes on which the estimators are compared, and
-	// leastCompared the number needed for a first choice.
-	compared      = 64
-	leastCompared = 20
+	// compareWindow is the number of probes on which the estimators are compared, and
+	// minCompared the number needed for a first choice.
+	compareWindow = 64
+	minCompared   = 20
 	// compareEvery is the number of probes between two choices.
 	compareEvery = 4
-	// clearly is the share of the fit's error that Vivaldi's must stay below to replace it.
-	clearly = .8
+	// switchRatio is the share of the fit's error that Vivaldi's must stay below to replace it.
+	switchRatio = .8
 
 	errorMax = 1.5 // serf's limit
 )
 
-// Told is a member's message about its place.
+// Told is a member's advertised coordinates.
 type Told struct {
 	// Coordinate is Vivaldi's.
 	coordinate.Coordinate
@@ -85,18 +85,18 @@ func NewClient() (*Client, error) {
 func (c *Client) Coordinate() *coordinate.Coordinate {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	told := c.told()
-	return told.best()
+	advertised := c.advertised()
+	return advertised.best()
 }
 
 // Told returns the message to the other members.
 func (c *Client) Told() Told {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.told()
+	return c.advertised()
 }
 
-func (c *Client) told() Told {
+func (c *Client) advertised() Told {
 	t := Told{Coordinate: *c.vivaldi.GetCoordinate()}
 	if c.fitted {
 		t.Fitted = c.fit.coordinate(t.Error)
@@ -104,7 +104,7 @@ func (c *Client) told() Told {
 	return t
 }
 
-// Fitted reports if the coordinate is the fit's, not Vivaldi's.
+// Fitted reports whether the coordinate is the fit's, not Vivaldi's.
 func (c *Client) Fitted() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -122,26 +122,26 @@ func (c *Client) Forget(name string) {
 	c.fit.forget(name)
 }
 
-// Update takes the result of a probe: what the other member told and the round-trip time. It
+// Update takes the result of a probe: what the other member advertised and the round-trip time. It
 // returns an error if it ignored the result.
-func (c *Client) Update(name string, told Told, rtt time.Duration) error {
-	other := told.best()
-	if !near(&told.Coordinate) || !near(other) {
+func (c *Client) Update(name string, advertised Told, rtt time.Duration) error {
+	other := advertised.best()
+	if !plausible(&advertised.Coordinate) || !plausible(other) {
 		return errors.New("coordinate is too far from the origin")
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := max(rtt.Seconds(), nothing)
 	own := c.vivaldi.GetCoordinate()
-	if !own.IsCompatibleWith(&told.Coordinate) || !own.IsCompatibleWith(other) {
+	if !own.IsCompatibleWith(&advertised.Coordinate) || !own.IsCompatibleWith(other) {
 		return errors.New("dimensions aren't compatible")
 	}
-	expected := own.DistanceTo(&told.Coordinate).Seconds()
+	expected := own.DistanceTo(&advertised.Coordinate).Seconds()
 	bounded := rtt
-	if limit := max(t, longestPush); expected-t > limit {
+	if limit := max(t, maxProbeError); expected-t > limit {
 		bounded = time.Duration((expected - limit) * float64(time.Second))
 	}
-	if _, err := c.vivaldi.Update(name, &told.Coordinate, bounded); err != nil {
+	if _, err := c.vivaldi.Update(name, &advertised.Coordinate, bounded); err != nil {
 		return err
 	}
 	c.seen++
@@ -162,37 +162,37 @@ func (c *Client) Update(name string, told Told, rtt time.Duration) error {
 
 // choose compares the estimators by their median errors.
 func (c *Client) choose() {
-	if len(c.fitErrors) < leastCompared || c.seen%compareEvery != 0 {
+	if len(c.fitErrors) < minCompared || c.seen%compareEvery != 0 {
 		return
 	}
 	fit, vivaldi := median(c.fitErrors), median(c.vivaldiErrors)
 	if c.fitted {
-		c.fitted = vivaldi >= clearly*fit
+		c.fitted = vivaldi >= switchRatio*fit
 	} else {
 		c.fitted = fit < vivaldi
 	}
 }
 
-// near reports if a coordinate is valid and plausible.
-func near(c *coordinate.Coordinate) bool {
+// plausible reports whether a coordinate is valid and plausible.
+func plausible(c *coordinate.Coordinate) bool {
 	sum := math.Abs(c.Height) + math.Abs(c.Adjustment)
 	for _, x := range c.Vec {
 		sum += math.Abs(x)
 	}
-	return sum <= farthest // false for NaN
+	return sum <= maxDistance // false for NaN
 }
 
 func keep(errs []float64, e float64) []float64 {
-	if len(errs) == compared {
+	if len(errs) == compareWindow {
 		copy(errs, errs[1:])
-		errs[compared-1] = e
+		errs[compareWindow-1] = e
 		return errs
 	}
 	return append(errs, e)
 }
 
 func median(values []float64) float64 {
-	var room [compared]float64
+	var room [compareWindow]float64
 	sorted := room[:copy(room[:], values)]
 	slices.Sort(sorted)
 	return sorted[len(sorted)/2]

@@ -56,17 +56,17 @@ type network [][]float64
 // detours: the round trip of a fifth of the pairs takes up to twice as long as their places imply.
 func internet(n int) network {
 	r := rand.New(rand.NewPCG(1, 2))
-	type place struct{ x, y, z, access float64 }
-	places := make([]place, n)
-	for i := range places {
+	type point struct{ x, y, z, access float64 }
+	points := make([]point, n)
+	for i := range points {
 		x := r.NormFloat64()
 		y := r.NormFloat64()
 		z := r.NormFloat64()
 		length := math.Sqrt(x*x+y*y+z*z) / .1
-		places[i] = place{x / length, y / length, z / length, r.ExpFloat64() * .005}
+		points[i] = point{x / length, y / length, z / length, r.ExpFloat64() * .005}
 	}
 	return table(n, func(i, j int) float64 {
-		a, b := places[i], places[j]
+		a, b := points[i], points[j]
 		d := math.Sqrt((a.x-b.x)*(a.x-b.x)+(a.y-b.y)*(a.y-b.y)+(a.z-b.z)*(a.z-b.z)) + a.access + b.access
 		if r.Float64() < .2 {
 			d *= 1 + r.Float64()
@@ -98,13 +98,13 @@ func table(n int, rtt func(i, j int) float64) network {
 }
 
 // probe makes every member probe a random one in each cycle, with 0.1 ms of jitter.
-func (n network) probe(all []estimator, cycles int, told func(member int) position.Told) {
+func (n network) probe(all []estimator, cycles int, advertised func(member int) position.Told) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range cycles {
 		for i := range all {
 			if j := r.IntN(len(all)); j != i {
 				rtt := time.Duration((n[i][j] + r.ExpFloat64()*.0001) * float64(time.Second))
-				_ = all[i].Update(fmt.Sprint(j), told(j), rtt) // it refuses false coordinates
+				_ = all[i].Update(fmt.Sprint(j), advertised(j), rtt) // it refuses false coordinates
 			}
 		}
 	}
@@ -233,13 +233,13 @@ func TestStepChange(t *testing.T) {
 		all = append(all, ours(t))
 	}
 	at := func(i int) *coordinate.Coordinate { return all[i].Coordinate() }
-	told := func(i int) position.Told { return all[i].Told() }
-	truth.probe(all, 400, told)
+	advertised := func(i int) position.Told { return all[i].Told() }
+	truth.probe(all, 400, advertised)
 	for i := 1; i < n; i++ {
 		truth[0][i] += .05
 		truth[i][0] += .05
 	}
-	truth.probe(all, 60, told)
+	truth.probe(all, 60, advertised)
 	sum := 0.0
 	for i := 1; i < n; i++ {
 		sum += math.Abs(at(0).DistanceTo(at(i)).Seconds()-truth[0][i]) / truth[0][i] / (n - 1)
@@ -265,16 +265,16 @@ func TestWireFormat(t *testing.T) {
 	}
 	fitted := c.Clone()
 	fitted.Vec[0] = .5
-	for _, told := range []position.Told{{Coordinate: *c}, {Coordinate: *c, Fitted: fitted}} {
+	for _, advertised := range []position.Told{{Coordinate: *c}, {Coordinate: *c, Fitted: fitted}} {
 		var serfs coordinate.Coordinate
-		pass(told, &serfs)
+		pass(advertised, &serfs)
 		if !reflect.DeepEqual(serfs, *c) {
 			t.Errorf("serf reads %+v, want %+v", serfs, *c)
 		}
 		var back position.Told
-		pass(told, &back)
-		if !reflect.DeepEqual(back, told) {
-			t.Errorf("%+v became %+v", told, back)
+		pass(advertised, &back)
+		if !reflect.DeepEqual(back, advertised) {
+			t.Errorf("%+v became %+v", advertised, back)
 		}
 	}
 	var back position.Told

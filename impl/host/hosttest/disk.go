@@ -267,17 +267,17 @@ func (d *Disk) Rename(oldName, newName string) error {
 	if err := cmp.Or(d.place("rename", oldName), d.place("rename", newName)); err != nil {
 		return err
 	}
-	var why error
+	var reason error
 	switch old, replaced := d.live[from], d.live[to]; {
 	case old == nil:
-		why = fs.ErrNotExist
+		reason = fs.ErrNotExist
 	case replaced != nil && replaced.dir:
-		why = fs.ErrExist
+		reason = fs.ErrExist
 	case old.dir:
-		why = errors.ErrUnsupported
+		reason = errors.ErrUnsupported
 	}
-	if why != nil {
-		return &fs.PathError{Op: "rename", Path: oldName, Err: why}
+	if reason != nil {
+		return &fs.PathError{Op: "rename", Path: oldName, Err: reason}
 	}
 	if err := d.failing("rename", newName); err != nil {
 		return err

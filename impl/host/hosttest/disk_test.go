@@ -75,7 +75,7 @@ func TestFailedSyncLosesData(t *testing.T) {
 		return nil
 	})
 	if err := f.Sync(); !errors.Is(err, syscall.EIO) {
-		t.Fatal(err)
+		t.Fatalf("Sync() = %v, want EIO", err)
 	}
 	d.Fail(nil)
 	if err := errors.Join(f.Sync(), d.SyncDir("/")); err != nil {
@@ -83,7 +83,7 @@ func TestFailedSyncLosesData(t *testing.T) {
 	}
 	d.PowerFailure(rand.New(rand.NewPCG(1, 1)))
 	if got, err := host.ReadFile(d, "/f"); err != nil || len(got) != 0 {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("ReadFile() = %q, %v; want an empty file", got, err)
 	}
 }
 

@@ -95,7 +95,7 @@ func (n *Network) Conns(a netip.Addr) int {
 	return open
 }
 
-// apart reports if two hosts are disconnected. The caller holds mu.
+// apart reports whether two hosts are disconnected. The caller holds mu.
 func (n *Network) apart(a, b netip.Addr) bool { return a != b && (n.cut[a] || n.cut[b]) }
 
 type machine struct {

@@ -390,9 +390,9 @@ func TestDiskBehavesLikeRealOne(t *testing.T) {
 				want := strings.Split(strings.TrimSpace(c.want), "\n")
 				for i := range max(len(want), len(s.lines)) {
 					got := slices.Concat(s.lines, make([]string, len(want)))[i]
-					said := slices.Concat(want, make([]string, len(s.lines)))[i]
-					if got != said {
-						t.Errorf("%s\nwant %s", got, said)
+					output := slices.Concat(want, make([]string, len(s.lines)))[i]
+					if got != output {
+						t.Errorf("%s\nwant %s", got, output)
 					}
 				}
 			})

@@ -116,13 +116,13 @@ func (r *recorder) record(ctx context.Context) {
 	start("logs", "consul.log", func(file string) error { return r.followLog(period, file) })
 	start("pprof", "profile.prof", r.timedProfile(ctx, "profile", r.Duration))
 	start("pprof", "trace.out", r.timedProfile(ctx, "trace", maxTrace))
-	for began := time.Now(); ; {
+	for started := time.Now(); ; {
 		folder := time.Now().UTC().Format(TimeLayout)
 		start("metrics", "metrics.json", r.endpoint(ctx, "/v1/agent/metrics"))
 		start("pprof", folder+"/heap.prof", r.profile(r.client.Debug().Heap))
 		start("pprof", folder+"/goroutine.prof", r.profile(r.client.Debug().Goroutine))
 		r.mu.Lock()
-		r.Progress(fmt.Sprintf("Capturing a sample at %v of %v", time.Since(began).Round(time.Second), r.Duration))
+		r.Progress(fmt.Sprintf("Capturing a sample at %v of %v", time.Since(started).Round(time.Second), r.Duration))
 		r.mu.Unlock()
 		if period.Err() != nil {
 			return

@@ -52,9 +52,9 @@ func (s Spec) Retryable(err error) bool {
 // api.WriteOptions, unless only the servers of one datacenter send it to each other.
 type Method[Req, Resp any] Spec
 
-// Backend carries out requests. It is a server or a client agent.
+// Backend executes requests. It is a server or a client agent.
 type Backend interface {
-	// Do carries out c.Request and fills in c.Response.
+	// Do executes c.Request and fills in c.Response.
 	Do(ctx context.Context, c *Call) error
 }
 

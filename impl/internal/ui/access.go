@@ -130,9 +130,9 @@ func (v *visit) authorize(ctx context.Context, q question) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	var answers []question
-	_, err = v.api.do(ctx, call{method: http.MethodPost, path: "/v1/internal/acl/authorize", body: body}, &answers)
-	return len(answers) == 1 && answers[0].Allow, err
+	var responses []question
+	_, err = v.api.do(ctx, call{method: http.MethodPost, path: "/v1/internal/acl/authorize", body: body}, &responses)
+	return len(responses) == 1 && responses[0].Allow, err
 }
 
 func policyPage(ctx context.Context, v *visit) (view, error) {

@@ -68,7 +68,7 @@ func (v *visit) entryByTxn(ctx context.Context, key string) (*api.DirEntry, erro
 	return resp.Results[0].KV, nil
 }
 
-// checkAndSet carries out an api.TxnCAS or api.TxnDeleteCAS, and reports whether the key still had
+// checkAndSet executes an api.TxnCAS or api.TxnDeleteCAS, and reports whether the key still had
 // the expected index.
 func (v *visit) checkAndSet(ctx context.Context, op api.TxnKVOp) (ok bool, err error) {
 	c := call{method: http.MethodPut, path: kvPath(op.Key), body: op.Value, query: url.Values{

@@ -62,7 +62,7 @@ func TestFailover(t *testing.T) {
 				order = append(order, strconv.Itoa(i))
 			}
 			var asked atomic.Int32
-			began := time.Now()
+			start := time.Now()
 			position, _ := wan.Failover(t.Context(), order, func(ctx context.Context, name string) []api.CheckServiceNode {
 				asked.Add(1)
 				dc := c.datacenters[slices.Index(order, name)]
@@ -73,7 +73,7 @@ func TestFailover(t *testing.T) {
 					return make([]api.CheckServiceNode, dc.instances)
 				}
 			})
-			if got := (outcome{position, int(asked.Load()), time.Since(began)}); got != c.want {
+			if got := (outcome{position, int(asked.Load()), time.Since(start)}); got != c.want {
 				t.Errorf("%s: Failover gave %+v, want %+v", c.name, got, c.want)
 			}
 		})

@@ -163,10 +163,10 @@ type probe struct {
 func (l *link) probe(address string) probe {
 	ctx, cancel := context.WithTimeout(l.ctx, probeTimeout)
 	defer cancel()
-	began := time.Now()
+	start := time.Now()
 	p := probe{address: address}
 	p.err = l.probes.Invoke(ctx, address, request.WANProbe().Name, request.ProbeRequest{From: l.home}, &p.ProbeResponse)
-	p.rtt = time.Since(began)
+	p.rtt = time.Since(start)
 	if p.err == nil && p.Datacenter != l.datacenter {
 		p.err = fmt.Errorf("the server there belongs to datacenter %s", p.Datacenter)
 	}

@@ -10,13 +10,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// oneLane makes raft handle heartbeats with all other messages. By default raft 1.8 handles them
+// serialTransport makes raft handle heartbeats with all other messages. By default raft 1.8 handles them
 // beside its main goroutine, to stay quick while that waits for the disk. A heartbeat of an old
 // leader may then write its term while the main goroutine begins an election in the next one. That
 // sets the term back, in memory and on disk.
 //
-// oneLane also carries the promises of contact.go.
-type oneLane struct {
+// serialTransport also carries the promises of contact.go.
+type serialTransport struct {
 	*raft.NetworkTransport
 	node  *Node
 	inbox chan raft.RPC
@@ -24,35 +24,35 @@ type oneLane struct {
 	relay *sync.WaitGroup
 }
 
-// newLane returns a lane on a transport. close ends it.
-func newLane(n *Node) oneLane {
-	t := oneLane{n.transport, n, make(chan raft.RPC), make(chan struct{}), &sync.WaitGroup{}}
+// newSerialTransport returns a serialTransport for the node. close ends it.
+func newSerialTransport(n *Node) serialTransport {
+	t := serialTransport{n.transport, n, make(chan raft.RPC), make(chan struct{}), &sync.WaitGroup{}}
 	t.relay.Go(t.listen)
 	return t
 }
 
-// close stops the goroutines of newLane; the transport's owner closes the transport.
-func (t oneLane) close() {
+// close stops the goroutines of newSerialTransport; the transport's owner closes the transport.
+func (t serialTransport) close() {
 	close(t.stop)
 	t.relay.Wait()
 }
 
 // SetHeartbeatHandler ignores the handler, so heartbeats take the common way.
-func (oneLane) SetHeartbeatHandler(func(raft.RPC)) {}
+func (serialTransport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // Consumer returns the messages of other servers.
-func (t oneLane) Consumer() <-chan raft.RPC { return t.inbox }
+func (t serialTransport) Consumer() <-chan raft.RPC { return t.inbox }
 
 // listen forwards the messages of other servers, and handles their promises. A server with a failed
 // log stops taking part at once, however long it takes to close: raft would otherwise install a
 // snapshot, and continue though it could not drop the log before it.
-func (t oneLane) listen() {
+func (t serialTransport) listen() {
 	for {
 		select {
 		case <-t.stop:
 			return
 		case rpc := <-t.NetworkTransport.Consumer():
-			if err := errors.Join(t.node.log.before(), t.refused(rpc)); err != nil && rpc.Reader == nil {
+			if err := errors.Join(t.node.log.firstErr(), t.refused(rpc)); err != nil && rpc.Reader == nil {
 				rpc.Respond(nil, err)
 				continue
 			}
@@ -60,7 +60,7 @@ func (t oneLane) listen() {
 			case *raft.AppendEntriesRequest:
 				//lint:ignore SA1019 it is free, see encode
 				if p, ok := decodePromise(c.Leader); ok {
-					t.node.contact.hear(c.Term, p, time.Now())
+					t.node.contact.handlePromise(c.Term, p, time.Now())
 				}
 				limitCommit(c)
 				t.node.skip(c)
@@ -78,7 +78,7 @@ func (t oneLane) listen() {
 }
 
 // AppendEntries sends entries or a heartbeat, with a promise.
-func (t oneLane) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest,
+func (t serialTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse) error {
 	n := t.node
 	p, ok := n.contact.next(id, args.Term)
@@ -100,7 +100,7 @@ func (t oneLane) AppendEntries(id raft.ServerID, target raft.ServerAddress, args
 		return err
 	}
 	if resp.Term == args.Term && n.raft.CurrentTerm() == args.Term {
-		n.contact.answer(id, args.Term, p.number, now)
+		n.contact.recordResponse(id, args.Term, p.number, now)
 		n.contact.advance(n.inTerm(args.Term, now, raft.ServerID(n.id)))
 	}
 	return nil
@@ -130,7 +130,7 @@ var errNoSnapshot = errors.New("this server no longer leads the receiver of the 
 // InstallSnapshot sends a snapshot. The receiver drops its log, even a longer one, so only its
 // current leader may send one. raft 1.8 leaves goroutines behind that continue for a deposed
 // leader, or for a removed server whose address belongs to a new one.
-func (t oneLane) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
+func (t serialTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	if args.LastLogTerm > args.Term || !t.leads(id, args.Term) {
 		return errNoSnapshot
@@ -140,19 +140,19 @@ func (t oneLane) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 }
 
 // RequestVote asks a server for its vote.
-func (t oneLane) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest,
+func (t serialTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest,
 	resp *raft.RequestVoteResponse) error {
 	return errors.Join(t.NetworkTransport.RequestVote(id, target, args, resp), t.verify(id, target, resp.RPCHeader))
 }
 
 // RequestPreVote asks a server for its vote in advance (pre-vote).
-func (t oneLane) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
+func (t serialTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
 	resp *raft.RequestPreVoteResponse) error {
 	return errors.Join(t.NetworkTransport.RequestPreVote(id, target, args, resp), t.verify(id, target, resp.RPCHeader))
 }
 
-// leads reports if this server leads in a term and has the other server in its group.
-func (t oneLane) leads(id raft.ServerID, term uint64) bool {
+// leads reports whether this server leads in a term and has the other server in its group.
+func (t serialTransport) leads(id raft.ServerID, term uint64) bool {
 	n := t.node
 	if !n.log.running.Load() || n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {
 		return false

@@ -14,7 +14,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// TestLongList compares a list that is sent in pieces with its JSON.
+// TestLongList compares a list that is sent in chunks with its JSON.
 func TestLongList(t *testing.T) {
 	f := &fake{}
 	for i := range 3000 {
@@ -37,25 +37,25 @@ func TestLongList(t *testing.T) {
 	}
 }
 
-// pieces is a client that records the size of the longest write.
-type pieces struct {
+// chunkRecorder is a client that records the size of the longest write.
+type chunkRecorder struct {
 	httptest.ResponseRecorder
 	longest int
 }
 
-func (p *pieces) Write(b []byte) (int, error) {
+func (p *chunkRecorder) Write(b []byte) (int, error) {
 	p.longest = max(p.longest, len(b))
 	return p.ResponseRecorder.Write(b)
 }
 
-// TestLongListsTakeLittleMemory checks that a long answer is written in pieces, so that a client
+// TestLongListsTakeLittleMemory checks that a long response is written in chunks, so that a client
 // that does not read holds only one of them in memory.
 func TestLongListsTakeLittleMemory(t *testing.T) {
 	f := &fake{}
 	for i := range 20000 {
 		f.entries = append(f.entries, api.DirEntry{Key: fmt.Sprint(i), Value: make([]byte, 100)})
 	}
-	w := &pieces{ResponseRecorder: *httptest.NewRecorder()}
+	w := &chunkRecorder{ResponseRecorder: *httptest.NewRecorder()}
 	httpapi.New(httpapi.Config{KV: f, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w,
 		httptest.NewRequest("GET", "/v1/kv/?recurse", nil))
 	if all := w.Body.Len(); all < 4<<20 || w.longest > 100<<10 {

@@ -11,15 +11,15 @@ import (
 	"tribune/impl/system"
 )
 
-// memory holds the last results of handlers, in a file that survives restarts.
-type memory struct {
+// resultStore holds the last results of handlers, in a file that survives restarts.
+type resultStore struct {
 	mu   sync.Mutex
 	file string // "": no file
 	seen map[string]Seen
 }
 
-// load reads the file. After an error the memory is empty.
-func (m *memory) load() error {
+// load reads the file. After an error the store is empty.
+func (m *resultStore) load() error {
 	m.seen = map[string]Seen{}
 	if m.file == "" {
 		return nil
@@ -41,13 +41,13 @@ func (m *memory) load() error {
 	return nil
 }
 
-func (m *memory) last(id string) Seen {
+func (m *resultStore) last(id string) Seen {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.seen[id]
 }
 
-func (m *memory) put(id string, s Seen) error {
+func (m *resultStore) put(id string, s Seen) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.seen[id] = s
@@ -55,7 +55,7 @@ func (m *memory) put(id string, s Seen) error {
 }
 
 // forget drops all results that are not in keep.
-func (m *memory) forget(keep map[string]bool) error {
+func (m *resultStore) forget(keep map[string]bool) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	before := len(m.seen)
@@ -70,7 +70,7 @@ func (m *memory) forget(keep map[string]bool) error {
 	return m.save()
 }
 
-func (m *memory) save() error {
+func (m *resultStore) save() error {
 	if m.file == "" {
 		return nil
 	}

@@ -15,11 +15,11 @@ import (
 // space, opened again in the same process.
 
 const (
-	roomFile = "room"  // written to test for free space
-	roomSize = 1 << 20 // bytes that must be free
+	spaceProbeFile = "room"  // written to test for free space
+	minFreeBytes   = 1 << 20 // bytes that must be free
 )
 
-// Full reports if an error means a full disk.
+// Full reports whether an error means a full disk.
 func Full(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
@@ -29,13 +29,13 @@ func Full(err error) bool {
 // its caller gets another error.)
 func (n *Node) Room() (err error) {
 	c := n.config
-	name := path.Join(c.Dir, roomFile)
+	name := path.Join(c.Dir, spaceProbeFile)
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return fmt.Errorf("test for free disk space: %w", err)
 	}
 	defer func() { err = errors.Join(err, f.Close(), os.Remove(name)) }()
-	if _, err := f.Write(make([]byte, roomSize)); err != nil {
+	if _, err := f.Write(make([]byte, minFreeBytes)); err != nil {
 		return fmt.Errorf("test for free disk space: %w", err)
 	}
 	return f.Sync()

@@ -34,20 +34,20 @@ func snapshots(t *testing.T) (*snapshotStore, func(index uint64) raft.SnapshotSi
 }
 
 // In a cluster, for both: scenarios/overtaken-snapshots.yaml.
-func TestOvertakenOwnSnapshotFails(t *testing.T) {
+func TestSupersededLocalSnapshotFails(t *testing.T) {
 	s, create := snapshots(t)
-	mine := &own{FSMSnapshot: textSnapshot("mine")}
+	local := &localSnapshot{FSMSnapshot: textSnapshot("mine")}
 	k := create(854)
-	if err := mine.Persist(k); err != nil {
+	if err := local.Persist(k); err != nil {
 		t.Fatal(err)
 	}
 	if err := create(1011).Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := k.Close(); !errors.Is(err, errOvertaken) {
+	if err := k.Close(); !errors.Is(err, errSuperseded) {
 		t.Errorf("the error is %v", err)
 	}
-	mine.Release()
+	local.Release()
 	if list, err := s.List(); err != nil || len(list) != 1 || list[0].Index != 1011 {
 		t.Errorf("there are %v, %v", list, err)
 	}
@@ -59,11 +59,11 @@ func TestOvertakenOwnSnapshotFails(t *testing.T) {
 	}
 }
 
-func TestInstallationWaitsForOwnSnapshot(t *testing.T) {
+func TestInstallationWaitsForLocalSnapshot(t *testing.T) {
 	s, create := snapshots(t)
-	mine := &own{FSMSnapshot: textSnapshot("mine")}
+	local := &localSnapshot{FSMSnapshot: textSnapshot("mine")}
 	k := create(854)
-	if err := mine.Persist(k); err != nil {
+	if err := local.Persist(k); err != nil {
 		t.Fatal(err)
 	}
 	if err := k.Close(); err != nil {
@@ -72,7 +72,7 @@ func TestInstallationWaitsForOwnSnapshot(t *testing.T) {
 	if s.naming.TryLock() {
 		t.Error("another one may get its name")
 	}
-	mine.Release()
+	local.Release()
 	if err := create(1011).Close(); err != nil {
 		t.Error(err)
 	}

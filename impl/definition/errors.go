@@ -25,7 +25,7 @@ type Mistake struct {
 func (m *Mistake) Error() string { return m.Err.Error() }
 func (m *Mistake) Unwrap() error { return m.Err }
 
-// within returns a mistake with its path extended by an outer key. The text, if any, precedes the
+// within returns an error with its path extended by an outer key. The text, if any, precedes the
 // error.
 func within(err error, key, text string) *Mistake {
 	path := []string{key}
@@ -47,14 +47,14 @@ func (f unknownField) Error() string { return fmt.Sprintf("json: unknown field %
 // maxErrors ends the search for errors in a file, which may be another kind of document.
 const maxErrors = 100
 
-// mistakes collects the errors in one definition. For a body, only the first counts, in Consul's
+// errorList collects the errors in one definition. For a body, only the first counts, in Consul's
 // words.
-type mistakes struct {
+type errorList struct {
 	from Source
 	errs []error
 }
 
-func (m *mistakes) err() error {
+func (m *errorList) err() error {
 	if m.from == Body && len(m.errs) > 0 {
 		return m.errs[0]
 	}
@@ -62,7 +62,7 @@ func (m *mistakes) err() error {
 }
 
 // add records an error in the value of a key. Mistakes that have their own path keep it.
-func (m *mistakes) add(key string, err error) {
+func (m *errorList) add(key string, err error) {
 	for _, e := range fault.All(err) {
 		switch _, inner := e.(*Mistake); {
 		case m.from == Body && errors.As(e, new(unknownField)):
@@ -78,7 +78,7 @@ func (m *mistakes) add(key string, err error) {
 }
 
 // decode reads a tree with normalized keys. The original has the keys as written.
-func (m *mistakes) decode(tree, original map[string]any, into any) {
+func (m *errorList) decode(tree, original map[string]any, into any) {
 	if m.from == Body {
 		if len(tree) > maxErrors { // more than a definition has, so the first ones include an error
 			for _, key := range slices.Sorted(maps.Keys(tree))[maxErrors:] {
@@ -105,16 +105,16 @@ func (m *mistakes) decode(tree, original map[string]any, into any) {
 			if err == nil {
 				err = fmt.Errorf("unknown key %q%s", name, text.DidYouMean(name, keysOf(into)))
 			} else {
-				err = fmt.Errorf("%s: %w", name, sayType(err))
+				err = fmt.Errorf("%s: %w", name, describeType(err))
 			}
 			return &Mistake{strings.Split(name, "."), err}
 		})...)
 	}
 }
 
-// decode reads a tree and returns the result of say for each error: for a wrong value with its
+// decode reads a tree and returns the result of describe for each error: for a wrong value with its
 // error, for an unknown key without one.
-func decode(tree map[string]any, into any, from Source, say func(name string, err error) error) []error {
+func decode(tree map[string]any, into any, from Source, describe func(name string, err error) error) []error {
 	var found mapstructure.Metadata
 	d, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{
 		Result:     into,
@@ -138,11 +138,11 @@ func decode(tree map[string]any, into any, from Source, say func(name string, er
 			name = wrong.Name()
 			e = wrong.Unwrap()
 		}
-		errs = append(errs, say(name, e))
+		errs = append(errs, describe(name, e))
 	}
 	slices.Sort(found.Unused)
 	for _, name := range found.Unused[:min(len(found.Unused), limit)] {
-		errs = append(errs, say(name, nil))
+		errs = append(errs, describe(name, nil))
 	}
 	return errs
 }
@@ -166,8 +166,8 @@ func written(key string, original map[string]any) string {
 	return first
 }
 
-// sayType describes a value of the wrong type in plain words.
-func sayType(err error) error {
+// describeType describes a value of the wrong type in plain words.
+func describeType(err error) error {
 	var wrong *mapstructure.UnconvertibleTypeError
 	if !errors.As(err, &wrong) {
 		return err

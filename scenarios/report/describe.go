@@ -19,7 +19,7 @@ func means(check string) string {
 		"linearizable": "Each operation on a key takes effect at one moment between its call and its return.",
 		"sequential": "Reads never go backwards: stale and default reads on one process of a server, consistent " +
 			"reads everywhere.",
-		"staleness": "Reads are no older than their answers state, plus the scenario's lag.",
+		"staleness": "Reads are no older than their responses state, plus the scenario's lag.",
 		"behind":    "Default reads are no older than the scenario allows.",
 		"durable":   "No acknowledged write is missing at the end.",
 		"outage": "No period without an acknowledged write, while a client wants to write, is longer than the " +
@@ -43,7 +43,7 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 	switch {
 	case v.Got == string(linearizability.Holds):
 	case v.Check == verdict.Run:
-		all = append(all, death(r, v))
+		all = append(all, crashFinding(r, v))
 	case v.Check == "invariants":
 		for _, x := range r.Violations {
 			text := x.Text
@@ -77,7 +77,7 @@ func unrecovered(r verdict.Result) []page.Finding {
 		if !p.Asked || p.OK {
 			continue
 		}
-		text := fmt.Sprintf("all was healed at %.3f s, and there was no %s in time", r.Healed.Seconds(), p.Name)
+		text := fmt.Sprintf("the faults ended at %.3f s, and there was no %s in time", r.Healed.Seconds(), p.Name)
 		switch {
 		case p.Text != "":
 			text += ": " + p.Text
@@ -86,19 +86,19 @@ func unrecovered(r verdict.Result) []page.Finding {
 		}
 		if n := len(r.Leaders); n > 0 {
 			last := r.Leaders[n-1]
-			text += fmt.Sprintf("; the last to lead was %s, in term %d, seen until %.3f s", last.Server, last.Term,
+			text += fmt.Sprintf("; the last leader was %s, in term %d, seen until %.3f s", last.Server, last.Term,
 				last.Until.Seconds())
 		}
 		all = append(all, page.Finding{Kind: "no " + p.Name, Text: text, At: int64(r.Healed)})
 	}
 	if r.Unread != "" {
-		all = append(all, page.Finding{Kind: "unread", Text: "after all was healed, " + r.Unread, At: int64(r.Virtual)})
+		all = append(all, page.Finding{Kind: "unread", Text: "after the faults ended, " + r.Unread, At: int64(r.Virtual)})
 	}
 	return all
 }
 
-func sayTxn(t linearizability.Txn) (what, answer string) {
-	var steps, answers []string
+func describeTxn(t linearizability.Txn) (what, response string) {
+	var steps, responses []string
 	for _, s := range t.Steps {
 		step := string(s.Verb) + " " + s.Key
 		if s.Value != "" {
@@ -109,13 +109,13 @@ func sayTxn(t linearizability.Txn) (what, answer string) {
 		}
 		steps = append(steps, step)
 		if s.Found {
-			answers = append(answers, fmt.Sprintf("%s = %s at index %d", s.Key, s.Seen, s.SeenAt))
+			responses = append(responses, fmt.Sprintf("%s = %s at index %d", s.Key, s.Seen, s.SeenAt))
 		}
 	}
-	return strings.Join(steps, "; "), strings.Join(answers, "; ")
+	return strings.Join(steps, "; "), strings.Join(responses, "; ")
 }
 
-func sayLock(o linearizability.LockOp) (what, answer string) {
+func describeLock(o linearizability.LockOp) (what, response string) {
 	what = string(o.Kind)
 	if o.Session != "" {
 		what += " with session " + o.Session
@@ -123,11 +123,11 @@ func sayLock(o linearizability.LockOp) (what, answer string) {
 	switch {
 	case o.Outcome != linearizability.OK:
 	case o.Gone:
-		answer = "the session has ended"
+		response = "the session has ended"
 	case o.Kind == linearizability.LockRead && o.Holder == "":
-		answer = fmt.Sprintf("nobody holds it, token %d", o.Token)
+		response = fmt.Sprintf("nobody holds it, token %d", o.Token)
 	case o.Kind == linearizability.LockRead:
-		answer = fmt.Sprintf("session %s holds it, token %d", o.Holder, o.Token)
+		response = fmt.Sprintf("session %s holds it, token %d", o.Holder, o.Token)
 	}
-	return what, answer
+	return what, response
 }

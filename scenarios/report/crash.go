@@ -19,7 +19,7 @@ import (
 // recovered returns the part of the result that the trace of a crashed run contains. It has no
 // fingerprint.
 func recovered(r Run, from io.Reader) (verdict.Result, error) {
-	s := newSurvivor(r.Plan)
+	s := newTraceSalvager(r.Plan)
 	events := trace.NewReader(from)
 	for {
 		e, err := events.Next()
@@ -61,27 +61,27 @@ func bothEnds(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// survivor reads the parts of a result from a trace.
-type survivor struct {
-	plan   spec.Plan
-	result verdict.Result
-	open   map[int]int    // by client: its unfinished operation
-	reigns map[string]int // by server: its present term as the leader
-	terms  map[string]uint64
+// traceSalvager reads the parts of a result from a trace.
+type traceSalvager struct {
+	plan        spec.Plan
+	result      verdict.Result
+	open        map[int]int    // by client: its unfinished operation
+	leaderTerms map[string]int // by server: its present term as the leader
+	terms       map[string]uint64
 
 	begins, returns *regexp.Regexp // of lines of operations
 }
 
-func newSurvivor(p spec.Plan) *survivor {
+func newTraceSalvager(p spec.Plan) *traceSalvager {
 	const op = `^(get|put|cas|delete|delete-cas) (\S+) `
-	return &survivor{
-		plan: p, open: map[int]int{}, reigns: map[string]int{}, terms: map[string]uint64{},
+	return &traceSalvager{
+		plan: p, open: map[int]int{}, leaderTerms: map[string]int{}, terms: map[string]uint64{},
 		begins:  regexp.MustCompile(op + `(.*)$`),
 		returns: regexp.MustCompile(op + `returns (\S+) done=(true|false) found=(true|false) (\S*)@(\d+) ?(.*)$`),
 	}
 }
 
-func (s *survivor) see(e trace.Event) {
+func (s *traceSalvager) see(e trace.Event) {
 	r := &s.result
 	r.Virtual = e.At
 	switch e.Kind {
@@ -91,7 +91,7 @@ func (s *survivor) see(e trace.Event) {
 		s.log(e)
 	case trace.Life:
 		if page.StateAfter(e.Text) == "down" {
-			delete(s.reigns, e.Node)
+			delete(s.leaderTerms, e.Node)
 		}
 	case trace.Op:
 		s.op(e)
@@ -99,12 +99,12 @@ func (s *survivor) see(e trace.Event) {
 		invariant, text, _ := strings.Cut(e.Text, ": ")
 		r.Violations = append(r.Violations, verdict.Violation{At: e.At, Invariant: invariant, Text: text})
 	}
-	for _, i := range s.reigns {
+	for _, i := range s.leaderTerms {
 		r.Leaders[i].Until = e.At
 	}
 }
 
-func (s *survivor) fault(e trace.Event) {
+func (s *traceSalvager) fault(e trace.Event) {
 	r := &s.result
 	over, isOver := strings.CutPrefix(e.Text, "over: ")
 	switch {
@@ -138,7 +138,7 @@ func (s *survivor) fault(e trace.Event) {
 }
 
 // log records changes of the leader.
-func (s *survivor) log(e trace.Event) {
+func (s *traceSalvager) log(e trace.Event) {
 	if _, after, ok := strings.Cut(e.Text, " election won "); ok {
 		if _, term, ok := strings.Cut(after, " term="); ok {
 			term, _, _ = strings.Cut(term, " ")
@@ -147,16 +147,16 @@ func (s *survivor) log(e trace.Event) {
 	}
 	switch {
 	case strings.HasPrefix(e.Text, "INFO entering leader state"):
-		s.reigns[e.Node] = len(s.result.Leaders)
+		s.leaderTerms[e.Node] = len(s.result.Leaders)
 		s.result.Leaders = append(s.result.Leaders,
 			verdict.Leader{At: e.At, Until: e.At, Term: s.terms[e.Node], Server: e.Node})
 	case strings.HasPrefix(e.Text, "INFO entering follower state"):
-		delete(s.reigns, e.Node)
+		delete(s.leaderTerms, e.Node)
 	}
 }
 
 // op records operations on keys. The trace has only free text about other operations.
-func (s *survivor) op(e trace.Event) {
+func (s *traceSalvager) op(e trace.Event) {
 	client := s.number(e.Node)
 	if client == 0 {
 		return
@@ -189,7 +189,7 @@ func (s *survivor) op(e trace.Event) {
 }
 
 // number returns the number of a client, 0 for an unknown name.
-func (s *survivor) number(name string) int {
+func (s *traceSalvager) number(name string) int {
 	const further = 2 // the probe and the reader
 	for n := 1; n <= s.plan.Scenario.Topology.Clients+further; n++ {
 		if s.plan.ClientName(n) == name {
@@ -200,7 +200,7 @@ func (s *survivor) number(name string) int {
 }
 
 // end completes the operations that the end of the run interrupted.
-func (s *survivor) end() {
+func (s *traceSalvager) end() {
 	r := &s.result
 	for _, i := range s.open {
 		r.History[i].Return = r.Virtual
@@ -209,8 +209,8 @@ func (s *survivor) end() {
 	}
 }
 
-// death is the finding for a run without a result: the end of its trace.
-func death(r verdict.Result, v verdict.Verdict) page.Finding {
+// crashFinding is the finding for a run without a result: the end of its trace.
+func crashFinding(r verdict.Result, v verdict.Verdict) page.Finding {
 	return page.Finding{Kind: "the end", Text: fmt.Sprintf("the trace ends at %.3f s: %s", r.Virtual.Seconds(),
 		v.Text), At: int64(r.Virtual)}
 }

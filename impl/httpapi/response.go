@@ -10,18 +10,18 @@ import (
 	"tribune/impl/api"
 )
 
-// coded is an answer with its own status.
-type coded struct {
+// statusResponse is a response with its own status.
+type statusResponse struct {
 	status int
 	value  any
 }
 
-// A list with more items than longList is written in pieces of about pieceSize bytes. So a slow
+// A list with more items than longList is written in chunks of about chunkSize bytes. So a slow
 // client uses little memory, and unread parts take no time: many slow readers of many keys would
 // otherwise keep a leader busy.
 const (
 	longList  = 500
-	pieceSize = 64 << 10
+	chunkSize = 64 << 10
 )
 
 // indent is the indentation of pretty JSON for each level.
@@ -29,9 +29,9 @@ const indent = "    "
 
 // writeJSON sends a value in the form that the request asks for.
 func (s *server) writeJSON(w http.ResponseWriter, r *http.Request, v any) {
-	c, ok := v.(coded)
+	c, ok := v.(statusResponse)
 	if !ok {
-		c = coded{http.StatusOK, v}
+		c = statusResponse{http.StatusOK, v}
 	}
 	pretty := s.Pretty || r.URL.Query().Has("pretty")
 	if list := reflect.ValueOf(c.value); list.Kind() == reflect.Slice && list.Len() > longList &&
@@ -100,12 +100,12 @@ func (s *server) writeList(w http.ResponseWriter, r *http.Request, status int, l
 	_, _ = io.WriteString(w, after) // as above
 }
 
-// fill adds items to a piece until it is full, and returns the index of the next item. A few pieces
+// fill adds items to a chunk until it is full, and returns the index of the next item. A few chunks
 // are encoded at a time: many at once would delay all other work of the process.
 func (s *server) fill(piece *bytes.Buffer, list reflect.Value, from int, between string, pretty bool) (int, error) {
 	s.encoding <- struct{}{}
 	defer func() { <-s.encoding }()
-	for ; from < list.Len() && piece.Len() < pieceSize; from++ {
+	for ; from < list.Len() && piece.Len() < chunkSize; from++ {
 		item, err := encoded(list.Index(from).Interface(), pretty, indent)
 		if err != nil {
 			return from, err

@@ -13,7 +13,7 @@ func TestMissingEntriesAfterStop(t *testing.T) {
 	dir := filled(t, 20, false)
 	damage(t, filepath.Join(dir, "wal/*.wal"), func(size int) int { return size - 12 })
 	for range 2 {
-		n, _, err := open(t, dir, &tape{})
+		n, _, err := open(t, dir, &recordingFSM{})
 		if err == nil {
 			stop(t, n)
 			t.Fatal("it was opened")
@@ -28,7 +28,7 @@ func TestMissingEntriesAfterStop(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		n, _, err := open(t, dir, &tape{})
+		n, _, err := open(t, dir, &recordingFSM{})
 		if err != nil {
 			t.Fatal(err)
 		}

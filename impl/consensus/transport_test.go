@@ -13,8 +13,8 @@ func TestOnlyCurrentLeaderSendsSnapshots(t *testing.T) {
 		"of a later term":               {Term: 4, LastLogTerm: 5, LastLogIndex: 1337},
 		"of a server without followers": {Term: 4, LastLogTerm: 4, LastLogIndex: 1337},
 	} {
-		lane := oneLane{node: &Node{stored: stored{log: &guard{}}}}
-		if err := lane.InstallSnapshot("s3", "10.0.0.3:8300", &r, nil, nil); !errors.Is(err, errNoSnapshot) {
+		serial := serialTransport{node: &Node{stored: stored{log: &guard{}}}}
+		if err := serial.InstallSnapshot("s3", "10.0.0.3:8300", &r, nil, nil); !errors.Is(err, errNoSnapshot) {
 			t.Errorf("%s: the error is %v", name, err)
 		}
 	}

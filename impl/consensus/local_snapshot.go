@@ -6,33 +6,33 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// own is a snapshot that this server takes of its own state, concurrently with all other work. raft
+// localSnapshot is a snapshot that this server takes of its own state, concurrently with all other work. raft
 // 1.8 takes it for the newest as soon as it is written, even if the leader's snapshot of a later
 // state was installed meanwhile (hashicorp/raft#248). The server would then end its log where its
-// own snapshot ends, refuse all entries of the leader, and could vote for a candidate with an older
+// local snapshot ends, refuse all entries of the leader, and could vote for a candidate with an older
 // log. So
 //
-//   - an own snapshot that was overtaken fails, and
-//   - from the moment an own snapshot gets its name until raft knows of it and releases
+//   - a local snapshot that was superseded fails, and
+//   - from the moment a local snapshot gets its name until raft knows of it and releases
 //     it, no other snapshot gets a name.
-type own struct {
+type localSnapshot struct {
 	raft.FSMSnapshot
 	names *snapshotStore // the store with its naming lock held; nil: none
 }
 
-// errOvertaken refuses an own snapshot.
-var errOvertaken = errors.New("a snapshot of a later state was installed meanwhile")
+// errSuperseded refuses a local snapshot.
+var errSuperseded = errors.New("a snapshot of a later state was installed meanwhile")
 
 // Persist implements raft.FSMSnapshot.
-func (o *own) Persist(sink raft.SnapshotSink) error {
+func (o *localSnapshot) Persist(sink raft.SnapshotSink) error {
 	if k, ok := sink.(*snapshotSink); ok {
-		k.own = o
+		k.local = o
 	}
 	return o.FSMSnapshot.Persist(sink)
 }
 
 // Release implements raft.FSMSnapshot. raft always calls it last.
-func (o *own) Release() {
+func (o *localSnapshot) Release() {
 	if o.names != nil {
 		o.names.naming.Unlock()
 	}

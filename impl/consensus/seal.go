@@ -18,7 +18,7 @@ const endKey = "LastEntry"
 
 // seal records the end of the log.
 func (g *guard) seal() error {
-	if g.before() != nil {
+	if g.firstErr() != nil {
 		return nil // the content of the disk is unknown
 	}
 	last, err := g.LastIndex()

@@ -119,8 +119,8 @@ func hclLines(file *ast.File) lines {
 	return l
 }
 
-// place prefixes an error of the JSON decoder with its line.
-func place(text []byte, err error) error {
+// withLine prefixes an error of the JSON decoder with its line.
+func withLine(text []byte, err error) error {
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return fmt.Errorf("line %d: %w", lineOf(text, syntax.Offset), err)
 	}

@@ -1,0 +1,48 @@
+package client
+
+import (
+	"context"
+	"sync"
+
+	"tribune/impl/api"
+	"tribune/impl/fault"
+)
+
+// responseBudget counts the memory of large responses until the clients have read them.
+type responseBudget struct {
+	mu    sync.Mutex
+	bytes int
+}
+
+const (
+	maxBufferedBytes = 512 << 20
+	largeRows        = 1000
+	rowSize          = 200 // approximate size of an entry without its key and value
+)
+
+// textBufferFull is the error for a refused response.
+const textBufferFull = "clients of this agent read too many large answers too slowly: try again later, or read less at a time"
+
+// keep counts the entries of a response until the request ends. It returns an error of kind
+// fault.Busy if the agent holds too much already.
+func (h *responseBudget) keep(ctx context.Context, entries []*api.DirEntry) error {
+	if len(entries) < largeRows {
+		return nil
+	}
+	size := 0
+	for _, e := range entries {
+		size += rowSize + len(e.Key) + len(e.Value)
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.bytes > 0 && h.bytes+size > maxBufferedBytes {
+		return fault.New(fault.Busy, textBufferFull)
+	}
+	h.bytes += size
+	context.AfterFunc(ctx, func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.bytes -= size
+	})
+	return nil
+}
