@@ -242,7 +242,7 @@ func agentInputs() []input {
 	}
 }
 
-// operatorInputs returns requests about the raft group, and about features of later releases.
+// operatorInputs returns requests about the raft group, snapshots and the keyring.
 func operatorInputs() []input {
 	list := []input{
 		{"PUT /v1/operator/autopilot/configuration", `{"LastContactThreshold": "soon"}`, 400,
