@@ -4,6 +4,7 @@ This release sends some requests to change something as GET, which Consul refuse
 """
 import os
 import sys
+import time
 
 import consul
 
@@ -41,7 +42,11 @@ assert c.catalog.register("py-ext", "192.0.2.7", service={"Service": "py-db", "P
 assert c.catalog.service("py-db")[1][0]["Address"] == "192.0.2.7"
 assert c.catalog.deregister("py-ext")
 
-assert c.event.fire("py-deploy", "now") and c.event.list("py-deploy")[1]
+assert c.event.fire("py-deploy", "now")
+deadline = time.monotonic() + 60
+while not c.event.list("py-deploy")[1]:  # with ACLs a server fires it, and gossip brings it back
+    assert time.monotonic() < deadline
+    time.sleep(0.1)
 query = c.query.create("py-web", name="py-query")["ID"]
 assert c.query.execute("py-query")["Service"] == "py-web" and c.query.delete(query)
 assert c.kv.delete("py/", recurse=True) and c.kv.get("py/", recurse=True)[1] is None
