@@ -18,18 +18,18 @@ func encryptionCanaries() map[string]func(*run) {
 		}
 	}
 	return map[string]func(*run){
-		"expired certificate":       acceptedFrom(-2 * second),
-		"certificate not yet valid": acceptedFrom(second),
-		"agent that stays down in a roll-out": func(r *run) {
+		"certificate validity, expired":       acceptedFrom(-2 * second),
+		"certificate validity, not yet valid": acceptedFrom(second),
+		"roll-out keeps the cluster": func(r *run) {
 			e := &encryption{shared: r.shared}
 			e.checkRestart("s1", secrets.Outgoing, e.Until(0, e.healthy))
 		},
-		"key that one pool has lost": func(r *run) {
+		"durable gossip keys": func(r *run) {
 			(&encryption{shared: r.shared}).checkKeys(countKeys([]*api.KeyringResponse{
 				{NumNodes: 3, Keys: map[string]int{"new": 3}}, {NumNodes: 4, Keys: map[string]int{"new": 3, "old": 1}},
 			}), "new")
 		},
-		"reload that is half done": func(r *run) {
+		"atomic reload": func(r *run) {
 			(&encryption{shared: r.shared}).badReload("s1", "changed its certificate")
 		},
 	}
