@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -91,6 +92,11 @@ func decodeObject(r *http.Request, kind string, body any, bodyID *string, id str
 
 func (h aclAPI) tokens(w http.ResponseWriter, r *http.Request) (any, error) {
 	q := r.URL.Query()
+	filters := slices.DeleteFunc([]string{"policy", "role", "servicename", "authmethod"},
+		func(name string) bool { return q.Get(name) == "" })
+	if len(filters) > 1 {
+		return nil, fault.New(fault.Invalid, "can only filter by one of %s at a time", strings.Join(filters, ", "))
+	}
 	return readACLs(h, w, r, request.ACLTokens(), api.ACLRequest{
 		PolicyID: q.Get("policy"), RoleID: q.Get("role"), ServiceName: q.Get("servicename"), AuthMethod: q.Get("authmethod"),
 	})
