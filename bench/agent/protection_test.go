@@ -121,7 +121,11 @@ func compare(b *testing.B, baseline, protected operation) {
 	var ratios []float64
 	for b.Loop() {
 		n := turn * baseline.clients
-		ratios = append(ratios, float64(baseline.repeat(b, n))/float64(protected.repeat(b, n)))
+		// Each goes first once, since the order has an effect of its own.
+		without, with := baseline.repeat(b, n), protected.repeat(b, n)
+		with += protected.repeat(b, n)
+		without += baseline.repeat(b, n)
+		ratios = append(ratios, float64(without)/float64(with))
 	}
 	slices.Sort(ratios)
 	b.ReportMetric(100*(1-ratios[len(ratios)/2]), "%cost")
