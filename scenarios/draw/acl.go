@@ -1,10 +1,10 @@
 package draw
 
-// acls draws the settings of access control, after the datacenters and the groups of clients.
+// acls draws the settings of access control, after the datacenters. They matter only with tenants.
 func (d *generator) acls() {
 	a := &d.s.Agent
-	if r := d.stream("acls"); d.s.Storm && d.s.HasACLs() {
-		if r.IntN(3) == 0 && d.s.Workload.Groups["savers"] == 0 { // snapshots need a default token
+	if r := d.stream("acls"); d.s.Storm {
+		if r.IntN(3) == 0 {
 			a.ACLBootstrap = true
 		}
 		if r.IntN(3) == 0 {

@@ -40,6 +40,7 @@ type shared struct {
 	transactions []linearizability.Txn // of bank clients
 	operations   int                   // number of operations that have an ID
 	healed       time.Duration         // the end of all faults
+	management   string                // the ACL secret with all rights; empty until it is known
 
 	networks int // of groups of clients
 	alone    int // nodes without a group

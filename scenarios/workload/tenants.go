@@ -37,7 +37,6 @@ type tenants struct {
 
 	bootstrapSecrets []string // one for each request
 	bootstrapped     []string // those whose request succeeded
-	management       string   // the secret with all rights; empty until it is known
 }
 
 // A tenant owns the keys and services that begin with its name. It changes one token at a time,
@@ -63,7 +62,8 @@ type token struct {
 }
 
 func newTenants(s *shared) Workload {
-	return &tenants{shared: s, nodes: s.addGroup(tenantsGroup), management: s.ManagementSecret()}
+	s.management = s.ManagementSecret()
+	return &tenants{shared: s, nodes: s.addGroup(tenantsGroup)}
 }
 
 // Start implements Workload.

@@ -56,7 +56,7 @@ func persist(ctx context.Context, step func(context.Context) error) bool {
 func mentions(err error, text string) bool { return err != nil && strings.Contains(err.Error(), text) }
 
 func (t *tenant) asManager(ctx context.Context) *api.WriteOptions {
-	return (&api.WriteOptions{Token: t.group.management}).WithContext(ctx)
+	return (&api.WriteOptions{Token: t.management}).WithContext(ctx)
 }
 
 func (t *tenant) setUp(ctx context.Context) bool {
@@ -239,7 +239,7 @@ func (t *tenant) revoke(ctx context.Context, users *sync.WaitGroup, k *token) {
 	users.Go(func() { t.useToken(ctx, k) })
 	if t.rng.IntN(2) == 0 {
 		// Data that the query must not get. After an error the index is 0, which says nothing.
-		q := (&api.QueryOptions{Token: t.group.management}).WithContext(ctx)
+		q := (&api.QueryOptions{Token: t.management}).WithContext(ctx)
 		v.Index, _ = t.setKey(t.servers[t.agentIn(k.home)], t.watched(), q)
 	}
 }

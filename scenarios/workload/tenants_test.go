@@ -44,17 +44,17 @@ func deletionFailedInSecondary(home int) func(*run) {
 
 func tenantCanaries() map[string]func(*run) {
 	return map[string]func(*run){
-		"read without a rule":                tokenUsed("s1", modeStale, 21*second, allowedKey("b", 0)),
-		"consistent read after the deletion": tokenUsed("s1", modeConsistent, 25*second, allowedKey("a", 0)),
-		"rights older than the stale data":   tokenUsed("s1", modeStale, 29*second, allowedKey("a", second)),
-		"deletion never replicated":          tokenUsed("dc2-s1", modeConsistent, 2*minute, allowedKey("a", 0)),
-		"rights cached beyond the TTL":       tokenUsed("a1", modeAgent, 2*minute, allowedKey("a", 0)),
-		"new token unknown on a follower":    tokenUsed("s2", modeStale, 11*second, tokenNotFound),
-		"replica lost with the primary":      tokenUsed("dc2-s1", modeDefault, 22*second, tokenNotFound),
-		"down policy after the outage":       tokenUsed("a1", modeAgent, 2*minute, byDownPolicy),
-		"local token not revocable":          deletionFailedInSecondary(1),
-		"query outlives its token":           tokenUsed("s1", modeDefault, 2*minute, func(u *tokenUse) { u.blocks, u.NotFound = true, true }),
-		"two bootstraps": func(r *run) {
+		"rights follow rules": tokenUsed("s1", modeStale, 21*second, allowedKey("b", 0)),
+		"revocation takes effect, consistent read after the deletion": tokenUsed("s1", modeConsistent, 25*second, allowedKey("a", 0)),
+		"revocation takes effect, rights older than the stale data":   tokenUsed("s1", modeStale, 29*second, allowedKey("a", second)),
+		"revocation takes effect, deletion never replicated":          tokenUsed("dc2-s1", modeConsistent, 2*minute, allowedKey("a", 0)),
+		"revocation takes effect, rights cached beyond the TTL":       tokenUsed("a1", modeAgent, 2*minute, allowedKey("a", 0)),
+		"valid token works, new token unknown on a follower":          tokenUsed("s2", modeStale, 11*second, tokenNotFound),
+		"valid token works, replica lost with the primary":            tokenUsed("dc2-s1", modeDefault, 22*second, tokenNotFound),
+		"valid token works, down policy after the outage":             tokenUsed("a1", modeAgent, 2*minute, byDownPolicy),
+		"revocation available":                                        deletionFailedInSecondary(1),
+		"revocation ends queries":                                     tokenUsed("s1", modeDefault, 2*minute, func(u *tokenUse) { u.blocks, u.NotFound = true, true }),
+		"single bootstrap": func(r *run) {
 			w := &tenants{shared: r.shared, bootstrapped: []string{"first"}}
 			w.checkManagement([]*api.ACLTokenListEntry{{SecretID: "second"}})
 		},
