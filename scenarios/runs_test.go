@@ -15,6 +15,7 @@ import (
 
 // TestReplaySeesTheLastEntries has a run with a commit just before all servers are equal.
 func TestReplaySeesTheLastEntries(t *testing.T) {
+	t.Parallel()
 	if r := run(t, load(t, "newborn-leader.yaml"), 3, launch.Perturb{}); r.Figures.Unreplayed != "" {
 		t.Errorf("no entry was compacted, and: %s", r.Figures.Unreplayed)
 	}
@@ -31,6 +32,7 @@ faults:
 `
 
 func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
+	t.Parallel()
 	s, err := format.Parse("stalled.yaml", []byte(stalled))
 	if err != nil {
 		t.Fatal(err)
@@ -46,6 +48,7 @@ func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
 
 // TestEarlyRestartIsNoLeak holds that servers which were down early are not measured then.
 func TestEarlyRestartIsNoLeak(t *testing.T) {
+	t.Parallel()
 	s, err := format.Parse("early.yaml", []byte("duration: 20s\nfaults: [{kind: kill, target: all, at: 2s, for: 5s}]\n"))
 	if err != nil {
 		t.Fatal(err)
@@ -58,6 +61,7 @@ func TestEarlyRestartIsNoLeak(t *testing.T) {
 }
 
 func TestBankClientsAndPrefixWatchersUseAgents(t *testing.T) {
+	t.Parallel()
 	s := load(t, "transactions.yaml")
 	s.Topology.Servers = 3
 	s.Topology.Agents = 5
@@ -73,6 +77,7 @@ func TestBankClientsAndPrefixWatchersUseAgents(t *testing.T) {
 }
 
 func TestFullDiskForTheTraceEndsTheRun(t *testing.T) {
+	t.Parallel()
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -87,6 +92,7 @@ func TestFullDiskForTheTraceEndsTheRun(t *testing.T) {
 }
 
 func TestSameSeedIsSameRun(t *testing.T) {
+	t.Parallel()
 	s := load(t, "partition.yaml")
 	s.Duration.Duration = 15 * time.Second
 	want := fingerprint(t, s, 1, launch.Perturb{})
@@ -98,6 +104,7 @@ func TestSameSeedIsSameRun(t *testing.T) {
 
 func TestLongDisturbancesDoNotChangeARun(t *testing.T) {
 	long(t)
+	t.Parallel()
 	s := load(t, "storm.yaml")
 	s.Duration.Duration = 20 * time.Second
 	for seed := uint64(1); seed <= 3; seed++ {
@@ -118,6 +125,7 @@ func TestLongDisturbancesDoNotChangeARun(t *testing.T) {
 }
 
 func TestEachSeedHasItsSchedule(t *testing.T) {
+	t.Parallel()
 	s := load(t, "partition.yaml")
 	s.Duration.Duration = 2 * time.Second
 	s.Faults = nil

@@ -14,7 +14,9 @@ import (
 	"tribune/sim/nemesis"
 )
 
-func TestRecordingTriggersDoesNotChangeARun(t *testing.T) {
+func TestLongRecordingTriggersDoesNotChangeARun(t *testing.T) {
+	long(t)
+	t.Parallel()
 	s := load(t, "storm.yaml")
 	s.Duration.Duration = 20 * time.Second
 	for seed, kind := range []string{"pct", "shuffle", "walk"} {
@@ -60,8 +62,10 @@ faults:
   - {kind: loss, rate: 0.1, at: 100s, for: 20s}
 `
 
-// TestEachTriggerIsHit fails if a library changes a log line or a file name that a trigger depends on.
-func TestEachTriggerIsHit(t *testing.T) {
+// TestLongEachTriggerIsHit fails if a library changes a log line or a file name that a trigger depends on.
+func TestLongEachTriggerIsHit(t *testing.T) {
+	long(t)
+	t.Parallel()
 	s, err := format.Parse("everything.yaml", []byte(everything))
 	if err != nil {
 		t.Fatal(err)

@@ -26,9 +26,10 @@ func Check(s spec.Scenario) error {
 
 // Fitting lists the faults that are valid in a scenario.
 func Fitting(s spec.Scenario, faults []spec.Fault) []spec.Fault {
+	cast := s.Cast()
 	return slices.DeleteFunc(slices.Clone(faults), func(f spec.Fault) bool {
 		c := checker{file: s.Name, scenario: &s}
-		c.fault("", f)
+		c.fault(cast, "", f)
 		return c.err != nil
 	})
 }
@@ -102,8 +103,12 @@ func (c *checker) check() {
 	}
 	c.checks()
 	c.explore()
+	if c.err != nil {
+		return // as in explore
+	}
+	cast := s.Cast()
 	for i, f := range s.Faults {
-		c.fault(fmt.Sprintf("faults[%d]", i), f)
+		c.fault(cast, fmt.Sprintf("faults[%d]", i), f)
 	}
 }
 
@@ -355,11 +360,7 @@ func ordered[N int | float64](pair []N) bool {
 	return len(pair) == 0 || len(pair) == 2 && pair[0] <= pair[1]
 }
 
-func (c *checker) fault(place string, f spec.Fault) {
-	if c.err != nil {
-		return // as in explore
-	}
-	cast := c.scenario.Cast()
+func (c *checker) fault(cast nemesis.Cast, place string, f spec.Fault) {
 	var bad *nemesis.Problem
 	switch err := cast.Check(f, c.scenario.Duration.Duration); {
 	case errors.As(err, &bad) && bad.Field != "":

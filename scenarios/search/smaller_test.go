@@ -3,6 +3,7 @@ package search_test
 import (
 	"context"
 	"fmt"
+	"os"
 	"reflect"
 	"slices"
 	"testing"
@@ -170,51 +171,65 @@ func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 }
 
 func TestSmaller(t *testing.T) {
+	for seed := range 10 {
+		s := rapid.Custom(anyScenario).Example(seed)
+		checkSmaller(t, s)
+		checkSmallestScenario(t, s)
+	}
+}
+
+func TestLongSmaller(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; run make test-long")
+	}
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)
-		before, was := size(t, s), fmt.Sprintf("%+v", s)
-		for _, c := range search.Smaller(s) {
-			if err := format.Check(c.Case); err != nil {
-				t.Fatalf("%s makes no sense: %v", c.What, err)
-			}
-			if after := size(t, c.Case); slices.Compare(after, before) >= 0 {
-				t.Fatalf("%s is %v, and what it was made from %v\n%s", c.What, after, before, format.Write(s, ""))
-			}
-		}
-		if now := fmt.Sprintf("%+v", s); now != was {
-			t.Fatalf("listing what is smaller made\n%s\nof\n%s", now, was)
-		}
+		checkSmaller(t, s)
+		checkSmallestScenario(t, s)
 	})
 }
 
-// TestSmallestScenario: when everything fails, nothing is left.
-func TestSmallestScenario(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		s := anyScenario(t)
-		least, err := shrink.Smallest(context.Background(), s, shrink.Options[spec.Scenario]{
-			Candidates: search.Smaller,
-			Fails:      func(context.Context, spec.Scenario) (bool, error) { return true, nil },
-			Key:        func(s spec.Scenario) string { return string(format.Write(s, "")) },
-		})
-		if err != nil {
-			t.Fatal(err)
+// checkSmaller checks that each candidate for s is valid and smaller than s.
+func checkSmaller(t rapid.TB, s spec.Scenario) {
+	before, was := size(t, s), fmt.Sprintf("%+v", s)
+	for _, c := range search.Smaller(s) {
+		if err := format.Check(c.Case); err != nil {
+			t.Fatalf("%s makes no sense: %v", c.What, err)
 		}
-		want := plain(t)
-		want.Seed = s.Seed
-		want.Duration = least.Duration
-		want.Faults = least.Faults
-		want.Topology = spec.Topology{Servers: 1, Clients: 1}
-		want.Workload.Rate = 1
-		want.Workload.Keys = 1
-		want.Workload.Mix = least.Workload.Mix
-		if s.Workload.Rate < 2 {
-			want.Workload.Rate = s.Workload.Rate
+		if after := size(t, c.Case); slices.Compare(after, before) >= 0 {
+			t.Fatalf("%s is %v, and what it was made from %v\n%s", c.What, after, before, format.Write(s, ""))
 		}
-		if !reflect.DeepEqual(least, want) || len(least.Faults) > 0 || len(least.Workload.Mix) != 1 ||
-			least.Duration.Seconds() > 7 {
-			t.Fatalf("what is left is\n%swant\n%s", format.Write(least, ""), format.Write(want, ""))
-		}
+	}
+	if now := fmt.Sprintf("%+v", s); now != was {
+		t.Fatalf("listing what is smaller made\n%s\nof\n%s", now, was)
+	}
+}
+
+// checkSmallestScenario checks that when everything fails, nothing is left.
+func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
+	least, err := shrink.Smallest(context.Background(), s, shrink.Options[spec.Scenario]{
+		Candidates: search.Smaller,
+		Fails:      func(context.Context, spec.Scenario) (bool, error) { return true, nil },
+		Key:        func(s spec.Scenario) string { return string(format.Write(s, "")) },
 	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := plain(t)
+	want.Seed = s.Seed
+	want.Duration = least.Duration
+	want.Faults = least.Faults
+	want.Topology = spec.Topology{Servers: 1, Clients: 1}
+	want.Workload.Rate = 1
+	want.Workload.Keys = 1
+	want.Workload.Mix = least.Workload.Mix
+	if s.Workload.Rate < 2 {
+		want.Workload.Rate = s.Workload.Rate
+	}
+	if !reflect.DeepEqual(least, want) || len(least.Faults) > 0 || len(least.Workload.Mix) != 1 ||
+		least.Duration.Seconds() > 7 {
+		t.Fatalf("what is left is\n%swant\n%s", format.Write(least, ""), format.Write(want, ""))
+	}
 }
 
 // TestEachPartOfAWorkloadCanBeRemovedAlone also holds that anyScenario draws every part of a workload.

@@ -60,14 +60,13 @@ func (c *checker) probability(field string, p float64) {
 
 func (c *checker) all(end time.Duration) {
 	f := c.fault
-	names := c.topology.KindNames()
 	kind, known := c.topology.kind(f.Kind)
 	switch {
 	case f.Kind == "":
-		c.fail("", "a fault needs a kind: one of %s", strings.Join(names, ", "))
+		c.fail("", "a fault needs a kind: one of %s", strings.Join(c.topology.KindNames(), ", "))
 		return
 	case !known:
-		c.oneOf("kind", "kind of fault", f.Kind, names)
+		c.oneOf("kind", "kind of fault", f.Kind, c.topology.KindNames())
 		return
 	}
 	c.fields(kind)

@@ -106,12 +106,12 @@ func (p Point) notable() bool {
 }
 
 func (c Cast) point(name string) (Point, bool) {
-	all := c.AllPoints()
-	i := slices.IndexFunc(all, func(p Point) bool { return p.Name == name })
-	if i < 0 {
-		return Point{}, false
+	for _, points := range [][]Point{Points(), c.Points} {
+		if i := slices.IndexFunc(points, func(p Point) bool { return p.Name == name }); i >= 0 {
+			return points[i], true
+		}
 	}
-	return all[i], true
+	return Point{}, false
 }
 
 // HasPeer reports whether the event has a node on the other side.
