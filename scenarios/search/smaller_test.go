@@ -65,9 +65,12 @@ func anyScenario(t *rapid.T) spec.Scenario {
 	span("timeout", &w.Timeout, time.Second, 9*time.Second)
 	span("lock-delay", &w.LockDelay, 0, 15*time.Second)
 	for _, g := range workload.Groups() {
-		if !g.Agents || s.Topology.Agents > 0 {
+		if g.Key != spec.Restorers && (!g.Agents || s.Topology.Agents > 0) {
 			w.Groups = w.Groups.With(g.Key, number(g.String(), 0, 4))
 		}
+	}
+	if s.Topology.Agents == 0 && rapid.Bool().Draw(t, "restores") { // restorers allow no other group
+		w.Groups = spec.Sizes{spec.Restorers: number("restorers", 1, 4)}
 	}
 	if s.Topology.Agents > 0 {
 		w.Via = rapid.SampledFrom([]string{"servers", "agents"}).Draw(t, "via")
