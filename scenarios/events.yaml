@@ -2,7 +2,7 @@ about: >
   Clients fire user events on any agent during packet loss, crashes and partitions. No agent lists
   an event twice or forgets one. Events after the faults reach every agent.
 topology: {servers: 3, agents: 4, clients: 1}
-workload: {rate: 2, heralds: 3}
+workload: {rate: 2, event_senders: 3}
 duration: 80s
 faults:
   - {kind: loss, rate: 0.1, duplicate: 0.3, reorder: 0.2, by: 50ms, at: 5s, for: 70s}

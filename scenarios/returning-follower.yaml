@@ -7,4 +7,4 @@ duration: 110s
 faults:
   - {kind: partition, shape: isolate, target: s2, at: 8s, every: 24s, for: 12s, jitter: 3s}
   - {kind: kill, target: s4, at: 20s, every: 50s, for: 30s}
-checks: {reigns: holds}
+checks: {stable_leader: holds}

@@ -3,7 +3,7 @@ about: >
   snapshots. Each transaction is executed completely or not at all, in one order, and the total
   amount stays the same.
 agent: {raft_snapshot_threshold: 300, raft_trailing_logs: 50}
-workload: {rate: 5, tellers: 8, timeout: 3s}
+workload: {rate: 5, bank_clients: 8, timeout: 3s}
 duration: 90s
 faults:
   - {kind: kill, target: leader, at: 10s, every: 25s, for: 5s, jitter: 6s}

@@ -322,7 +322,7 @@ func (m *Monitor) applied() (index uint64, digest string, err error) {
 	return index, digest, nil
 }
 
-// deposed reports, if the scenario has checks.reigns, a leader that lost its leadership although no
+// deposed reports, if the scenario has checks.stable_leader, a leader that lost its leadership although no
 // fault of the scenario names it: a server that comes back after a partition must not disturb the
 // leader (Ongaro's thesis, section 9.6).
 func (m *Monitor) deposed(next verdict.Leader) {

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"tribune/scenarios/faults"
@@ -211,7 +212,7 @@ func (d *generator) all() spec.Scenario {
 	d.number("keys", e.Keys, &w.Keys)
 	for _, g := range workload.Groups() {
 		n := w.Groups[g.Key]
-		d.number(g.String(), e.Groups[g.Key], &n)
+		d.number(strings.ReplaceAll(g.Key, "_", " "), e.Groups[g.Key], &n)
 		w.Groups = w.Groups.With(g.Key, n)
 	}
 	d.restores()

@@ -151,7 +151,7 @@ func (c *checker) workload() {
 func (c *checker) groups() {
 	w := c.scenario.Workload
 	for _, g := range workload.Groups() {
-		key, n := "workload."+g.Key, w.Groups[g.Key]
+		key, n := "workload."+spec.FileKey(g.Key), w.Groups[g.Key]
 		c.between(key, n, 0, 100)
 		if g.Agents && n > 0 {
 			c.needsAgents(key, fmt.Sprint(n))
@@ -243,9 +243,9 @@ func (c *checker) checks() {
 		{"exclusive", e.Exclusive, either},
 		{"linearizable", e.Linearizable, []string{spec.Holds, spec.Violated, spec.Either}},
 		{"bounds", e.Bounds, []string{spec.Holds}},
-		{"reigns", e.Reigns, []string{spec.Holds}},
+		{"stable_leader", e.Reigns, []string{spec.Holds}},
 	} {
-		optional := check.name == "bounds" || check.name == "reigns"
+		optional := check.name == "bounds" || check.name == "stable_leader"
 		if !optional || check.expected != "" {
 			c.oneOf("checks."+check.name, check.expected, check.known)
 		}
@@ -273,7 +273,7 @@ func (c *checker) subjects() {
 	} {
 		if check.expected == spec.Violated && w.Groups[check.clients] == 0 {
 			c.fail("checks."+check.name, "checks.%s: violated requires clients, and workload.%s is 0", check.name,
-				check.clients)
+				spec.FileKey(check.clients))
 		}
 	}
 	if e.Bounds != "" {
@@ -294,7 +294,7 @@ func (c *checker) explore() {
 	c.bounds("keys", e.Keys, 1, 10000)
 	c.bounds("faults", e.Faults, 0, 100)
 	for _, g := range workload.Groups() {
-		c.bounds(g.Key, e.Groups[g.Key], 0, 100)
+		c.bounds(spec.FileKey(g.Key), e.Groups[g.Key], 0, 100)
 	}
 	if !ordered(e.Rate) || len(e.Rate) == 2 && (e.Rate[0] <= 0 || e.Rate[1] > 10000) {
 		c.fail("explore.rate", "explore.rate: %v is not the least and the most operations per second, more than 0 and "+

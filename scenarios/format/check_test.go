@@ -86,7 +86,7 @@ func invalidFaults() []invalid {
 		{"a violated resource without contenders", "checks:\n  exclusive: violated\n",
 			`x.yaml:2: checks.exclusive: violated requires clients, and workload.contenders is 0`},
 		{"violated transactions without bank clients", "checks: {transactions: violated}\n",
-			`x.yaml:1: checks.transactions: violated requires clients, and workload.tellers is 0`},
+			`x.yaml:1: checks.transactions: violated requires clients, and workload.bank_clients is 0`},
 		{"bounds without client agents", "checks: {bounds: holds}\n",
 			`x.yaml:1: checks.bounds: holds requires client agents`},
 		{"a negative outage", "checks: {outage: -1s}\n", "x.yaml:1: checks.outage: -1s is negative"},

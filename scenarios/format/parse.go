@@ -29,12 +29,13 @@ func Parse(file string, text []byte) (*spec.Scenario, error) {
 	s := spec.Defaults()
 	s.Checks.Lag.Duration = 0
 	s.Recovery.Members.Duration = 0
-	s.Workload.Groups, s.Explore.Groups = spec.Sizes{}, spec.Bounds{}
-	for _, g := range workload.Groups() { // an inlined map takes the keys that it has
-		s.Workload.Groups[g.Key] = 0
-		s.Explore.Groups[g.Key] = nil
-	}
+	s.Workload.Groups, s.Explore.Groups = allGroups[int](), allGroups[[]int]()
 	lines, err := casefile.Read(file, text, &s)
+	if err != nil {
+		return nil, err
+	}
+	err = cmp.Or(resolveGroups(file, "workload", s.Workload.Groups, lines),
+		resolveGroups(file, "explore", s.Explore.Groups, lines))
 	if err != nil {
 		return nil, err
 	}
@@ -67,5 +68,6 @@ func Write(s spec.Scenario, comment string) []byte {
 	defaults := spec.Defaults()
 	defaults.Checks.Lag.Duration = spec.DefaultLag(s.Agent.RaftMultiplier)
 	defaults.Recovery.Members.Duration = spec.DefaultMembers(s.Topology)
+	s.Workload.Groups, s.Explore.Groups = withFileKeys(s.Workload.Groups), withFileKeys(s.Explore.Groups)
 	return casefile.Write(s, defaults, comment)
 }

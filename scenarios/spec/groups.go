@@ -40,3 +40,15 @@ const (
 	Renamers   = "renamers"   // of nodes in the catalog
 	Viewers    = "viewers"    // of the web UI
 )
+
+// FileKey returns the documented key of a group in scenario files. For two groups it differs from the
+// key in Sizes and Bounds, which programs and saved reports use, and which files may use too.
+func FileKey(group string) string {
+	switch group {
+	case Tellers:
+		return "bank_clients"
+	case "heralds":
+		return "event_senders"
+	}
+	return group
+}

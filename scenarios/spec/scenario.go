@@ -214,7 +214,7 @@ type Checks struct {
 	Bounds string `yaml:"bounds" takes:"word"`
 	// Reigns requires that a leader keeps leading unless a fault names it; "" does not. It
 	// is checked as an invariant.
-	Reigns string   `yaml:"reigns" takes:"word"`
+	Reigns string   `yaml:"stable_leader" alias:"reigns" takes:"word"`
 	Outage Duration `yaml:"outage"` // the longest time without a write during the faults; 0: not checked
 	Behind Duration `yaml:"behind"` // the greatest age of default reads; 0: not checked
 }

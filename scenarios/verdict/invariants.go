@@ -63,7 +63,7 @@ func raftInvariants() []Invariant {
 		},
 		{
 			Names:  "undisturbed leader",
-			Means:  "with `reigns`: a leader loses its leadership only if a fault targets it by name",
+			Means:  "with `stable_leader`: a leader loses its leadership only if a fault targets it by name",
 			Source: "ibid., section 9.6",
 		},
 		{

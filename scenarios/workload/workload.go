@@ -113,7 +113,7 @@ func Promise(name string) string {
 }
 
 // String is the name of the group in a sentence, such as "prefix watchers".
-func (g Group) String() string { return strings.ReplaceAll(g.Key, "_", " ") }
+func (g Group) String() string { return strings.ReplaceAll(spec.FileKey(g.Key), "_", " ") }
 
 // Describe describes the clients of a scenario in sentences.
 func Describe(s spec.Scenario) string {

@@ -217,7 +217,7 @@ func fieldOf(v reflect.Value, key string) (field, bool) {
 			if found, ok := fieldOf(inner, key); ok {
 				return found, true
 			}
-		} else if yamlKey := keyOf(f); yamlKey != "" && same(key, yamlKey) {
+		} else if yamlKey := keyOf(f); yamlKey != "" && (same(key, yamlKey) || isAlias(key, f)) {
 			return field{key: yamlKey, value: inner, tag: f.Tag}, true
 		}
 	}
@@ -227,6 +227,11 @@ func fieldOf(v reflect.Value, key string) (field, bool) {
 // same reports whether a key in a file means a known one.
 func same(key, known string) bool {
 	return strings.EqualFold(strings.ReplaceAll(key, "-", "_"), strings.ReplaceAll(known, "-", "_"))
+}
+
+func isAlias(key string, f reflect.StructField) bool {
+	alias, ok := f.Tag.Lookup("alias")
+	return ok && same(key, alias)
 }
 
 func keyOf(f reflect.StructField) string {

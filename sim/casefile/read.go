@@ -30,6 +30,7 @@ import (
 //
 // The tag "example" is an example for error messages. The fields of an inlined struct are keys of the struct around it,
 // and so are the keys that an inlined map already has.
+// The tag "alias" is an older key for a field.
 func Read(file string, text []byte, into any) (Lines, error) {
 	lines, err := read(text, into)
 	var m *lineError

@@ -34,7 +34,7 @@ func moving() []Command {
 		{"back", "[N]", "go N events back", "Only events that pass the filter count.", backCommand},
 		{"next", "KIND|NODE|TRIGGER", "go to the next event of a kind or a node, or the next hit of a trigger",
 			`The filter does not matter. "next point" goes to the next hit of any trigger, "next elected"
-to the next hit of that one; simctl points lists the triggers.
+to the next hit of that one; simctl triggers lists the triggers.
 
 ` + trace.Legend, nextCommand},
 		{"prev", "KIND|NODE|TRIGGER", "go back to the previous one", "See next.", prevCommand},

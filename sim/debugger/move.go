@@ -200,7 +200,7 @@ func (s *Session) kindOrNode(arg string, back bool) error {
 	}
 	k, err := trace.ParseKind(arg)
 	if err != nil {
-		return fmt.Errorf("%w; or a node: %s; or point; or a trigger that simctl points lists", err,
+		return fmt.Errorf("%w; or a node: %s; or point; or a trigger that simctl triggers lists", err,
 			strings.Join(s.nodes, ", "))
 	}
 	return s.seek(func(_ uint64, e trace.Event) bool { return e.Kind == k }, back)

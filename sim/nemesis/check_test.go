@@ -77,7 +77,7 @@ func TestCheckTriggers(t *testing.T) {
 	every := func(f *nemesis.Fault) { f.Every.Duration = time.Second }
 	checkInvalid(t, []invalidFault{
 		{`times: 200000 injections are more than 10000`, fault("kill", "here", "greets", 0, times(200000))},
-		{`on: there is no trigger "greet"; simctl points lists them; did you mean "greets"?`,
+		{`on: there is no trigger "greet"; simctl triggers lists them; did you mean "greets"?`,
 			fault("kill", "here", "greet", 0)},
 		{`target: "here" needs a trigger (on)`, nemesis.Fault{Kind: "kill", Target: "here"}},
 		{`target: the trigger "process-start" has no peer`, fault("kill", "peer", "process-start", 0)},

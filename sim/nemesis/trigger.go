@@ -245,7 +245,7 @@ func (c *checker) trigger() {
 	}
 	p, known := c.topology.point(f.On)
 	if !known {
-		c.fail("on", "on: there is no trigger %q; simctl points lists them%s", f.On,
+		c.fail("on", "on: there is no trigger %q; simctl triggers lists them%s", f.On,
 			casefile.DidYouMean(f.On, c.topology.triggerNames()))
 		return
 	}

@@ -57,7 +57,7 @@ func commands() []command {
 		{"list", "[DIR...]", "list the scenarios, or those in a folder", (*Console).list},
 		{"explain", "[options] FILE", "describe the run of a scenario in words", (*Console).explain},
 		{"kinds", "", "list the kinds of faults, with their keys", (*Console).kinds},
-		{"points", "", "list the triggers of faults", (*Console).points},
+		{"triggers", "", "list the triggers of faults", (*Console).triggers},
 		{"replay", "[options] REPORT", "replay a reported run and name the first event that differs",
 			(*Console).replay},
 		{"trace", "[options] FILE", "print the trace of a reported run, or parts of it", (*Console).trace},
@@ -97,6 +97,9 @@ func Run(c Console, args []string) (status int) {
 	if len(args) == 0 || slices.Contains([]string{"-h", "-help", "--help", "help"}, args[0]) {
 		c.usage()
 		return exitOK
+	}
+	if args[0] == "points" { // its older name
+		args = append([]string{"triggers"}, args[1:]...)
 	}
 	all := commands()
 	i := slices.IndexFunc(all, func(k command) bool { return k.name == args[0] })

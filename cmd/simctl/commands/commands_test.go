@@ -24,7 +24,7 @@ func TestBadInputStatus(t *testing.T) {
 			"../../../scenarios/storm.yaml"},
 		{"explain", "none.yaml"}, {"trace"}, {"trace", "-kind", "frob",
 			"x"}, {"replay", "none"}, {"list", t.TempDir()}, {"mutants", "frob"}, {"mutants", "-parallel",
-			"0"}, {"mutants", "-rates", "x"}, {"mutants", "-rate", "5", "-update"}, {"build", "x"}, {"points", "x"}, {"kinds", "x"},
+			"0"}, {"mutants", "-rates", "x"}, {"mutants", "-rate", "5", "-update"}, {"build", "x"}, {"triggers", "x"}, {"kinds", "x"},
 		{"trace", "-where", "kind=frob", "x"}, {"debug"}, {"debug", "none.yaml"}, {"debug", t.TempDir()}, {"debug",
 			"-until", "at>soon", "../../../scenarios/storm.yaml"},
 		{"run", "-seeds", "0..3", "../../../scenarios/storm.yaml"}, {"run", "-seed", "5", "-seeds", "1..3",
@@ -48,7 +48,7 @@ func TestBadInputStatus(t *testing.T) {
 
 func TestHelpStatus(t *testing.T) {
 	for _, args := range [][]string{{}, {"-h"}, {"run", "-h"}, {"prove", "--help"}, {"help", "debug"},
-		{"list", "../../../scenarios"}, {"explain", "../../../scenarios/storm.yaml"}, {"points"}} {
+		{"list", "../../../scenarios"}, {"explain", "../../../scenarios/storm.yaml"}, {"triggers"}} {
 		if _, _, got := simctl(args...); got != exitOK {
 			t.Errorf("simctl %v: status %d", args, got)
 		}

@@ -41,8 +41,8 @@ func (c *Console) list(_ context.Context, args []string) error {
 	return nil
 }
 
-func (c *Console) points(_ context.Context, args []string) error {
-	f := flags("points", "", "Lists the triggers that a fault of a scenario file can wait for with `on`.\n*: needs "+
+func (c *Console) triggers(_ context.Context, args []string) error {
+	f := flags("triggers", "", "Lists the triggers that a fault of a scenario file can wait for with `on`.\n*: needs "+
 		"file, a pattern of file names, or line, a regular expression.\n>: the fault may have the target peer, the "+
 		"node at the other end.")
 	rest, err := parse(f, args)
