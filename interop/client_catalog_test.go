@@ -80,7 +80,7 @@ func catalog(t *testing.T, c cluster) {
 	ok(t, err)
 	woken := make(chan string, 1)
 	go func() {
-		found, _, err := face.Service("pg", "", &api.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: patience})
+		found, _, err := face.Service("pg", "", &api.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: stepTimeout})
 		woken <- fmt.Sprint(len(found), err)
 	}()
 	deregister(t, c, "db2")
@@ -154,7 +154,7 @@ func services(t *testing.T, c cluster) {
 	}
 	woken := make(chan string, 1)
 	go func() {
-		s, _, err := own.Service("web-1", &api.QueryOptions{WaitHash: meta.LastContentHash, WaitTime: patience})
+		s, _, err := own.Service("web-1", &api.QueryOptions{WaitHash: meta.LastContentHash, WaitTime: stepTimeout})
 		woken <- fmt.Sprint(s.Port, err)
 	}()
 	ok(t, own.ServiceRegister(&api.AgentServiceRegistration{ID: "web-1", Name: "web", Port: 8081,

@@ -63,8 +63,8 @@ func within[T any](t *testing.T, what string, c <-chan T) T {
 	select {
 	case v := <-c:
 		return v
-	case <-time.After(patience):
-		t.Fatalf("%s: nothing in %v", what, patience)
+	case <-time.After(stepTimeout):
+		t.Fatalf("%s: nothing in %v", what, stepTimeout)
 		panic("not reached")
 	}
 }

@@ -121,7 +121,7 @@ func reads(t *testing.T, c cluster) {
 	}
 	woken := make(chan answer, 1)
 	go func() {
-		p, _, err := kv.Get("r", &api.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: patience})
+		p, _, err := kv.Get("r", &api.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: stepTimeout})
 		woken <- answer{p, err}
 	}()
 	if _, _, err := kv.Get("r", &api.QueryOptions{WaitIndex: meta.LastIndex,

@@ -39,14 +39,14 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// timeout is the time limit of any step, with a margin for slow machines.
-const patience = 60 * time.Second
+// stepTimeout limits each step, with a margin for slow machines.
+const stepTimeout = 60 * time.Second
 
 // eventually repeats a step until it succeeds; real processes take real time.
 func eventually(t *testing.T, what string, try func() error) {
 	t.Helper()
 	var err error
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(stepTimeout); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		if err = try(); err == nil {
 			return
 		}
@@ -184,7 +184,7 @@ func startAgent(t *testing.T, l *ledger, name, settings string, flags ...string)
 	c := api.DefaultConfig()
 	c.Address = a.address()
 	if !*secure { // otherwise the client sets up TLS from the environment
-		c.HttpClient = &http.Client{Transport: l, Timeout: patience}
+		c.HttpClient = &http.Client{Transport: l, Timeout: stepTimeout}
 	}
 	var err error
 	a.Client, err = api.NewClient(c)

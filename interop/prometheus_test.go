@@ -36,7 +36,7 @@ type target struct {
 
 // targets asks Prometheus for the targets that it scrapes.
 func targets(address string) ([]target, error) {
-	c := http.Client{Timeout: patience}
+	c := http.Client{Timeout: stepTimeout}
 	r, err := c.Get("http://" + address + "/api/v1/targets?state=active")
 	if err != nil {
 		return nil, err
