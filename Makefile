@@ -1,7 +1,7 @@
 # Everything here is also plain `go build`, `go run` and `go test`; this file
 # only gives the common lines a name.
 
-.PHONY: all dist test test-long check interop client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
+.PHONY: all dist docs test test-long check interop client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
 
 bin/tribune: FORCE
@@ -15,6 +15,11 @@ bin/simctl: FORCE
 # Archives and packages for Linux on amd64 and arm64, in the folder dist (docs/install.md).
 dist:
 	packaging/build
+
+# Rewrites the generated pages in docs.
+docs:
+	go test ./impl/httpapi ./packaging/manual -run Reference -update
+	go run ./cmd/simctl mutants -list -rates scenarios/mutants/rates.json >docs/mutants.md
 
 test:
 	go test ./...
@@ -68,7 +73,7 @@ examples:
 	go test -count 1 ./examples/...
 	examples/run libraries ./...
 
-# Bugs of released libraries, found again (docs/found.md), and not in the releases that mend them.
+# Bugs of released libraries, found again (docs/library-bugs.md), and not in the releases that mend them.
 found:
 	examples/run found ./...
 	FIXED=1 examples/run found ./...

@@ -5,6 +5,7 @@
 //	manual -out DIR PROGRAM...
 //
 // fills DIR as the folder /usr: share/man, share/bash-completion, share/zsh, share/fish.
+// The package's test keeps the lists of commands in docs current in the same way.
 package main
 
 import (

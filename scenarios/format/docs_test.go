@@ -28,7 +28,7 @@ func documented(t *testing.T) string {
 			return block.String()
 		}
 	}
-	t.Fatal("docs/scenarios.md has no example under File format")
+	t.Fatal("docs/scenario-reference.md has no example under File format")
 	return ""
 }
 
@@ -59,11 +59,11 @@ func TestDocumentedFileHasAllKeys(t *testing.T) {
 		t.Fatalf("%v\n%s", err, text)
 	}
 	if s.Name != "partition" || len(s.Faults) != 1 {
-		t.Errorf("docs/scenarios.md: the example under File format is read as %+v", s)
+		t.Errorf("docs/scenario-reference.md: the example under File format is read as %+v", s)
 	}
 	for _, key := range keysOf(reflect.TypeFor[spec.Scenario]()) {
 		if !regexp.MustCompile(`\b` + key + `:`).MatchString(text) {
-			t.Errorf("docs/scenarios.md: the example under File format lacks the key %s", key)
+			t.Errorf("docs/scenario-reference.md: the example under File format lacks the key %s", key)
 		}
 	}
 }
@@ -72,7 +72,7 @@ func TestDocsListEachTrigger(t *testing.T) {
 	text := manual(t)
 	for _, p := range spec.Triggers() {
 		if row := fmt.Sprintf("\n| `%s` | %s |", p.Name, p.About); !strings.Contains(text, row) {
-			t.Errorf("docs/scenarios.md lacks%s", row)
+			t.Errorf("docs/scenario-reference.md lacks%s", row)
 		}
 	}
 }
@@ -87,7 +87,7 @@ func TestDocsListEachGroupOfClients(t *testing.T) {
 		nodes[g.Nodes] = g.Key
 		row := fmt.Sprintf("| `%s` | `%s1` | %s | 0 to %d |\n", spec.FileKey(g.Key), g.Nodes, g.Does, g.Most)
 		if !strings.Contains(text, row) {
-			t.Errorf("docs/scenarios.md lacks this line under Groups of clients:\n%s", row)
+			t.Errorf("docs/scenario-reference.md lacks this line under Groups of clients:\n%s", row)
 		}
 	}
 }
@@ -97,13 +97,13 @@ func TestDocsListEachKindOfFault(t *testing.T) {
 	for _, k := range spec.Kinds() {
 		_, row, found := strings.Cut(text, fmt.Sprintf("\n| `%s` | ", k.Name))
 		if !found {
-			t.Errorf("docs/scenarios.md lacks a row for the fault %s under Faults", k.Name)
+			t.Errorf("docs/scenario-reference.md lacks a row for the fault %s under Faults", k.Name)
 			continue
 		}
 		row, _, _ = strings.Cut(row, "\n")
 		for _, key := range k.Takes {
 			if key, needed := strings.CutSuffix(key, "!"); needed && !strings.Contains(row, "`"+key+"`") {
-				t.Errorf("docs/scenarios.md: the row of the fault %s lacks its key %s", k.Name, key)
+				t.Errorf("docs/scenario-reference.md: the row of the fault %s lacks its key %s", k.Name, key)
 			}
 		}
 	}
@@ -112,7 +112,7 @@ func TestDocsListEachKindOfFault(t *testing.T) {
 // manual returns the page of the documentation.
 func manual(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/scenarios.md")
+	text, err := os.ReadFile("../../docs/scenario-reference.md")
 	if err != nil {
 		t.Fatal(err)
 	}

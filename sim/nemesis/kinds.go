@@ -6,7 +6,7 @@ import "time"
 // write its value in kinds_network.go, kinds_process.go, kinds_clock.go or kinds_disk.go, and add it
 // to Kinds. Its begin changes the network (sim/simnet), the disk (sim/simdisk/faults.go) or the process (sim/node.go).
 // To let random faults have it, also add its name to Stormy in random.go. Add a test case in nemesis_test.go, and
-// describe it in docs/scenarios.md; go test ./scenarios/format names the lines that are missing there. Faults that only
+// describe it in docs/scenario-reference.md; go test ./scenarios/format names the lines that are missing there. Faults that only
 // Tribune's agents have are in scenarios/faults.
 type Kind struct {
 	Name string

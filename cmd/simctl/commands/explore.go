@@ -40,7 +40,7 @@ func (c *Console) explore(ctx context.Context, args []string) error {
 	f := flags("explore", "[options] FILE...",
 		`Looks for runs that fail: draws faults, topologies and workloads from each file, and
 varies those that reached states no run had reached before. A file's key explore says
-from what (docs/scenarios.md). Each failure is one line with the command that runs it
+from what (docs/scenario-reference.md). Each failure is one line with the command that runs it
 again.`)
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: numbers of the cases (default: from 1 until interrupted)")
 	timeVar(f, &o.limit, "for", "`TIME`, such as 10m: real time for each file")
