@@ -8,7 +8,7 @@ import (
 	"tribune/linearizability"
 )
 
-// agree sends the requests of System.Agree to each node, after all clients are done. A further client does it.
+// agree sends the requests of System.Agree to each node, after all clients are done. It uses an extra client.
 func (r *run) agree() {
 	if len(r.system.Agree) == 0 || r.answer.Broken != "" {
 		return
@@ -18,7 +18,7 @@ func (r *run) agree() {
 	r.await(time.Duration(len(r.system.Agree)*len(r.system.Nodes)) * r.attempts())
 }
 
-// query adds the number of the last attempt for each request and node to the response.
+// query sends each request to each node, and records the history index of the last attempt.
 func (r *run) query(ctx context.Context, c *Client) {
 	for _, request := range r.system.Agree {
 		var last []int

@@ -11,7 +11,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// maxPicture is the maximum size of porcupine's picture within the page.
+// maxPicture is the maximum size of porcupine's visualization within the page.
 const maxPicture = 3 << 20
 
 // maxOps is the maximum number of operations in the page.
@@ -28,7 +28,7 @@ type builder struct {
 	rows   map[int]int // of operations in the page, by ID
 }
 
-// PictureFile is the name of the file beside the page with porcupine's picture, if that is too
+// PictureFile is the name of the file beside the page with porcupine's visualization, if that is too
 // large for the page.
 const PictureFile = "linearizability.html"
 

@@ -15,7 +15,7 @@ const (
 )
 
 // sample selects messages and events. If there are too many, it prefers the ones near findings,
-// then near elections, then near the begins and ends of faults.
+// then near elections, then near the starts and ends of faults.
 func (b *builder) sample() {
 	b.data.Sample.Messages = len(b.tables.messages)
 	b.data.Sample.AllMessages = len(b.tables.messages) <= maxMessages

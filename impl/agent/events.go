@@ -18,7 +18,7 @@ import (
 type reactions struct {
 	events  *event.Events
 	rexec   *rexec.Runner
-	watches *watch.Engine // nil: the HTTP API is disabled
+	watches *watch.Engine // nil: both HTTP and HTTPS are disabled
 }
 
 // handleEvents starts the handling of events from gossip.
@@ -47,7 +47,7 @@ func (a *Agent) remoteExec(e api.UserEvent) {
 }
 
 // watch starts the watches of the configuration. They use this agent's own HTTP API, which listens
-// already and answers once it is served.
+// already and responds once it is served.
 func (a *Agent) watch() error {
 	list, err := parseWatches(a.config)
 	if err != nil || a.HTTPAddr() == "" && a.web.pipe == nil {

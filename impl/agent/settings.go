@@ -62,7 +62,7 @@ func profiles(wanted bool, acls *httpapi.ACL, next http.Handler) http.Handler {
 	})
 }
 
-// discovery lets any server with a state not older than maxStale answer reads of the catalog and of
+// discovery lets any server with a state not older than maxStale serve reads of the catalog and of
 // health that request no consistency mode; 0: no change.
 func discovery(maxStale time.Duration, next http.Handler) http.Handler {
 	if maxStale == 0 {

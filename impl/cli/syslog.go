@@ -14,7 +14,7 @@ import (
 	"tribune/impl/system"
 )
 
-// sysLog writes log lines to the system's log (RFC 3164), and to another writer first.
+// sysLog writes log lines to syslog (RFC 3164), and to another writer first.
 type sysLog struct {
 	console  io.Writer
 	conn     net.Conn
@@ -22,7 +22,7 @@ type sysLog struct {
 	tag      string // the program
 }
 
-// openSyslog connects to the first available socket of the system's log. The error is about the first
+// openSyslog connects to the first available syslog socket. The error is about the first
 // socket, the usual one.
 func openSyslog(sockets []string, facility int, tag string, console io.Writer) (*sysLog, error) {
 	var first error
@@ -36,10 +36,10 @@ func openSyslog(sockets []string, facility int, tag string, console io.Writer) (
 	return nil, first
 }
 
-// syslogSockets are the usual places of the socket on Linux, BSD and macOS.
+// syslogSockets are the usual paths of the socket on Linux, BSD and macOS.
 func syslogSockets() []string { return []string{"/dev/log", "/var/run/log", "/var/run/syslog"} }
 
-// Write implements io.Writer. The other writer receives everything, even if the system's log does not.
+// Write implements io.Writer. The other writer receives everything, even if syslog does not.
 func (s *sysLog) Write(line []byte) (int, error) {
 	n, err := s.console.Write(line)
 	severity, text := severityOf(strings.TrimSpace(string(line)))

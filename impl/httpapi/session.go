@@ -14,7 +14,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Session is the sessions.
+// Session is the backend of the session endpoints.
 type Session interface {
 	SessionApply(context.Context, api.SessionApplyRequest) (api.SessionApplyResponse, error)
 	SessionRead(context.Context, api.SessionRequest) (api.List[api.Session], error)

@@ -158,7 +158,7 @@ func (s *State) Sync() { trigger(s.sync.full) }
 
 // Flush waits until the catalog has received all changes, or an attempt has failed, for at most ten
 // seconds and until the context ends. (Consul also tries to write a change to the catalog before it
-// answers the request.)
+// responds.)
 func (s *State) Flush(ctx context.Context) { s.sync.flush(ctx) }
 
 // push writes pending changes to the catalog now.

@@ -32,8 +32,8 @@ func (r *Registry) WriteText(w io.Writer) error {
 }
 
 // Summary is all metrics in the form of Consul's JSON (Consul API: Agent, View
-// Metrics). Consul tells of the last ten seconds; this is from the agent's start
-// on.
+// Metrics). The agent's own metrics count from its start; those of libraries cover
+// the last ten seconds, as all do in Consul.
 type Summary struct {
 	Timestamp string
 	Gauges    []Gauge
@@ -42,14 +42,14 @@ type Summary struct {
 	Samples   []Sample
 }
 
-// Gauge is a value.
+// Gauge is the current value of a metric.
 type Gauge struct {
 	Name   string
 	Value  float64
 	Labels map[string]string
 }
 
-// Sample is a count of events or of times, in milliseconds. Of times, Min, Max and
+// Sample summarizes a counter, or durations in milliseconds. For durations, Min, Max and
 // Stddev are estimated from the histogram's buckets: Min and Max are the bounds of the
 // outermost buckets in use.
 type Sample struct {

@@ -194,7 +194,7 @@ func Resolve(tx *store.Txn, idOrName string) (*api.PreparedQuery, error) {
 	return &filled, err
 }
 
-// Read answers a request for queries, by ID, with the index for a blocking query. It adds the
+// Read returns the query r.ID, or all queries, with the index for a blocking query. It adds the
 // channels to watch to ws.
 func Read(tx *store.Txn, ws store.WatchSet, r api.QueryRequest) (uint64, []api.PreparedQuery, error) {
 	index, err := tx.Watch(ws, queries)

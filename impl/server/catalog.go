@@ -21,7 +21,7 @@ import (
 // errNoCheckID refuses a check without any identifier.
 const errNoCheckID = "Must provide a check ID or a name"
 
-// errAnyAddress refuses a service with an unreachable address.
+// errAnyAddress refuses a service with an unspecified address, such as 0.0.0.0.
 const errAnyAddress = "Invalid service address"
 
 // prepareRegister validates a registration and sets its defaults. Its errors are of kind
@@ -96,7 +96,7 @@ func (s *Server) deregister(ctx context.Context, c *call, r api.DeregisterReques
 	return api.WriteResponse{Index: index}, err
 }
 
-// list answers a read with any number of items. It applies the token's rights, then the request's
+// list serves a read with any number of items. It applies the token's rights, then the request's
 // filter, and sorts the nearest items first.
 func list[Item any](ctx context.Context, s *Server, c *call, r api.CatalogRequest,
 	visible func(*acl.Authorizer, *Item) bool,

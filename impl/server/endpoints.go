@@ -22,7 +22,7 @@ const (
 // nothing is an empty request.
 type nothing struct{}
 
-// peerMethod declares a question that a server asks another one about that server itself.
+// peerMethod declares a request between servers that is never forwarded to the leader.
 func peerMethod[Req, Resp any](name string) request.Method[Req, Resp] {
 	return request.Method[Req, Resp]{Name: name, Kind: request.Read, AnyServer: true, ServersOnly: true}
 }
@@ -172,7 +172,7 @@ func (e endpoint) duringStart() endpoint {
 	return e
 }
 
-// serve starts to answer the requests of the table on the server port.
+// serve starts to handle the requests of the table on the server port.
 func (s *Server) serve() {
 	var methods []rpc.Method
 	s.endpoints = map[string]*endpoint{}

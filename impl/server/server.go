@@ -65,7 +65,7 @@ type Config struct {
 	ACL    ACLConfig
 
 	Node         *api.Node // metadata and tagged addresses for the first registration; may be nil
-	ReapServices bool      // deregister services that are critical for too long, see critical.go
+	ReapServices bool      // deregister services that are critical for too long, see package leader
 
 	Events chan<- api.RawEvent // see gossip.Config; nil: events are dropped
 

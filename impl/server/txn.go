@@ -80,7 +80,7 @@ func (s *Server) refuseTxn(ops []api.TxnOp) []api.TxnError {
 	return refused
 }
 
-// txnRead answers a read-only transaction from a single state.
+// txnRead serves a read-only transaction from a single state.
 func (s *Server) txnRead(ctx context.Context, c *call, r api.TxnReadRequest) (api.TxnReadResponse, error) {
 	var resp api.TxnReadResponse
 	err := s.run(ctx, c, &resp.QueryMeta,

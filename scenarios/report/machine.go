@@ -19,7 +19,7 @@ type Judged struct {
 	File        string         `json:"file"`
 	Seed        uint64         `json:"seed,string"` // text, since many JSON parsers keep only 53 bits of a number
 	OK          bool           `json:"ok"`
-	Error       string         `json:"error,omitempty"` // the run came to no result
+	Error       string         `json:"error,omitempty"` // why the run has no result
 	Verdicts    []page.Verdict `json:"verdicts"`
 	Done        int            `json:"done"` // operations
 	Refused     int            `json:"refused"`
@@ -36,8 +36,8 @@ type Judged struct {
 	Replay      string         `json:"replay"`               // command
 }
 
-// Judge returns the summary of a run. The folder is the report's, "" without a report. An err is the
-// reason why there is no result.
+// Judge returns the summary of a run. dir is the directory of its report, or "". err, if not nil, is
+// why there is no result.
 func Judge(r Run, dir string, err error) Judged {
 	p := r.Plan
 	x := r.Result

@@ -4,7 +4,7 @@ import (
 	"slices"
 )
 
-// Invariant is a promise that a monitor or a client checks during the run.
+// Invariant is a property that a monitor or a client checks during the run.
 type Invariant struct {
 	Names  string // separated by commas, if several have one meaning
 	Means  string

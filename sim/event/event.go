@@ -3,7 +3,7 @@
 //
 // Each action of the world on its nodes, such as delivering a packet, finishing an fsync or
 // starting a fault, is a function in this event queue. The goroutine that called [Loop.Run] runs them
-// one at a time. It belongs to no node, so neither a node's wrong clock nor the end of its process
+// one at a time. It belongs to no node, so neither a node's clock skew nor the end of its process
 // affects an event. Functions must not block.
 package event
 

@@ -39,7 +39,7 @@ type conn struct {
 	state      state
 	far        *conn     // the other end, as this end knows it; nil before its response
 	owner      *listener // the listener that accepts the stream; nil at the dialling end
-	maxSegment uint64    // maximum size of a segment, unless a rule lowers it: see most
+	maxSegment uint64    // maximum size of a segment, unless a rule lowers it: see Network.mss
 	out        sender
 	in         receiver
 	failure    error // of a failed stream; cleared by the first call that returns it
@@ -69,7 +69,7 @@ type sender struct {
 // rtt is the estimate of a stream's round-trip time.
 type rtt struct {
 	srtt   time.Duration
-	rttvar time.Duration // their smoothed deviation
+	rttvar time.Duration // smoothed deviation of the round-trip time
 	minRTT time.Duration
 }
 

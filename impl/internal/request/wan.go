@@ -2,7 +2,7 @@ package request
 
 import "tribune/impl/api"
 
-// Datacenters lists the known datacenters: the own one, then the others by distance.
+// Datacenters lists the known datacenters: the local one, then the others by distance.
 func Datacenters() Method[api.QueryOptions, []string] {
 	return Method[api.QueryOptions, []string]{
 		Name: "Catalog.Datacenters", Kind: Read, AnyServer: true,
@@ -45,7 +45,7 @@ type ProbeResponse struct {
 	ReturnError string
 }
 
-// WANProbe checks that a server of another datacenter answers.
+// WANProbe checks that a server of another datacenter responds.
 func WANProbe() Method[ProbeRequest, ProbeResponse] {
 	return Method[ProbeRequest, ProbeResponse]{
 		Name: "WAN.Probe", Kind: Read, AnyServer: true, ServersOnly: true,

@@ -9,7 +9,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// addresses prints where objects and stacks lie, between collections.
+// addresses prints the addresses of objects and stacks between garbage collections.
 func addresses(out io.Writer) {
 	detrt.NewNode("n", 1).Go(func() {
 		var kept [][]byte
