@@ -16,10 +16,11 @@ import (
 )
 
 // within reports a scenario outside of the bounds of another one. Groups that need client agents may be
-// smaller, since there may be no client agent.
+// smaller, since there may be no client agent. Restorers displace client agents and all other groups.
 func within(t *rapid.T, c, from spec.Scenario) {
 	e, w := from.Explore, c.Workload
 	needy := c.Topology.Agents == 0
+	restores := w.Groups[spec.Restorers] > 0
 	type number struct {
 		what    string
 		n       int
@@ -27,13 +28,15 @@ func within(t *rapid.T, c, from spec.Scenario) {
 		fewer   bool
 	}
 	numbers := []number{
-		{"servers", c.Topology.Servers, e.Servers,
-			false}, {"agents", c.Topology.Agents, e.Agents, false}, {"clients", c.Topology.Clients, e.Clients, false},
+		{"servers", c.Topology.Servers, e.Servers, false},
+		{"agents", c.Topology.Agents, e.Agents, restores},
+		{"clients", c.Topology.Clients, e.Clients, false},
 		{"keys", w.Keys, e.Keys, false},
 		{"faults", len(c.Faults), e.Faults, false},
 	}
 	for _, g := range workload.Groups() {
-		numbers = append(numbers, number{g.String(), w.Groups[g.Key], e.Groups[g.Key], g.Agents && needy})
+		fewer := g.Agents && needy || restores && g.Key != spec.Restorers
+		numbers = append(numbers, number{g.String(), w.Groups[g.Key], e.Groups[g.Key], fewer})
 	}
 	for _, n := range numbers {
 		if b := n.between; len(b) == 2 && (n.n > b[1] || n.n < b[0] && !n.fewer) {
