@@ -49,7 +49,7 @@ type tenant struct {
 
 	basePolicy *api.ACLLink // all its tokens link to it
 	baseRules  aclmodel.Rules
-	permanent  *token   // never changed
+	permanent  *token   // unchanged until the end of the run
 	issued     []*token // all but the last have been deleted
 	unchecked  []tokenUse
 	waitingFor string // why the tenant has not settled; empty once it has
@@ -91,6 +91,7 @@ func (t *tenant) run(ctx context.Context) {
 	for range usersPerTenant {
 		users.Go(func() { t.repeat(ctx, usePause, t.useAnyToken) })
 	}
+	users.Go(func() { t.repeat(ctx, time.Second, t.pollAgent) })
 	t.waitingFor = "the creation and deletion of a token"
 	for ctx.Err() == nil && (t.healed == 0 || len(t.issued) == 0) {
 		t.cycleToken(ctx, &users)
@@ -102,6 +103,10 @@ func (t *tenant) run(ctx context.Context) {
 		t.pause(ctx, changePause)
 	}
 	t.visitAllAgents(ctx)
+	// While a token is valid, agents keep following the results that they have cached for it.
+	t.waitingFor = "the deletion of its last token"
+	t.revoke(ctx, &users, t.permanent)
+	t.waitingFor = ""
 }
 
 // visitAllAgents waits until every agent accepts the permanent token and refuses the deleted ones.
@@ -114,7 +119,7 @@ func (t *tenant) visitAllAgents(ctx context.Context) {
 			for ctx.Err() == nil && !t.upToDate(ctx, at) {
 				sleep(ctx, retryEvery)
 			}
-			visited[at], t.waitingFor = true, ""
+			visited[at] = true
 			if next := slices.Index(visited, false); next >= 0 {
 				t.waitingFor = t.agents[next] + " to accept a valid token and refuse the deleted ones"
 			}

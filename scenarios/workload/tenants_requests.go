@@ -103,13 +103,18 @@ func (t *tenant) useAnyToken(ctx context.Context) {
 	}
 }
 
+// pollAgent uses the permanent token on a client agent, whose cache must refresh it during every outage.
+func (t *tenant) pollAgent(ctx context.Context) {
+	if agents := t.Plan.AgentNames(); len(agents) > 0 {
+		at := slices.Index(t.agents, agents[t.rng.IntN(len(agents))])
+		t.use(ctx, t.permanent, at, agentHealthRequest, t.watched())
+	}
+}
+
 func (t *tenant) useToken(ctx context.Context, k *token) {
 	at := t.agentFor(k.home)
 	for {
 		r := tokenRequests[t.rng.IntN(len(tokenRequests))]
-		if r.mode == modeCached && k == t.permanent {
-			continue // the agent would follow the result for days, which looks like a leak
-		}
 		if !r.needsData || spec.DatacenterOf(t.agents[at]) == 0 {
 			t.use(ctx, k, at, r, t.anyName())
 			return
