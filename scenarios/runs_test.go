@@ -39,7 +39,7 @@ func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
 	}
 	r := run(t, *s, 1, launch.Perturb{})
 	if len(r.Faults) != 2 || len(r.Leaders) != 2 {
-		t.Fatalf("faults %+v, reigns %+v, want two each", r.Faults, r.Leaders)
+		t.Fatalf("faults %+v, terms %+v, want two each", r.Faults, r.Leaders)
 	}
 	if after := r.Leaders[1].At - r.Faults[1].At; after > 50*time.Millisecond {
 		t.Errorf("the monitor saw the leader after %v", after)
@@ -87,7 +87,7 @@ func TestFullDiskForTheTraceEndsTheRun(t *testing.T) {
 		launch.Perturb{}, runner.Listener{Trace: full})
 	var died *runner.Death
 	if !errors.Is(err, syscall.ENOSPC) || errors.As(err, &died) {
-		t.Errorf("got %v", err)
+		t.Errorf("run with a full disk: error = %v, want ENOSPC and no runner.Death", err)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestLongDisturbancesDoNotChangeARun(t *testing.T) {
 			"twice the collections":       {ExtraGC: 1},
 		} {
 			if got := fingerprint(t, s, seed, p); got != want {
-				t.Errorf("seed %d, %v, %s: another run: %s, and not %s", seed, s.Schedule, name, got, want)
+				t.Errorf("seed %d, %v, %s: fingerprint = %s, want %s", seed, s.Schedule, name, got, want)
 			}
 		}
 	}

@@ -29,7 +29,7 @@ func TestLongRecordingTriggersDoesNotChangeARun(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r.Fingerprint != want {
-			t.Errorf("%s, seed %d is another run", kind, seed)
+			t.Errorf("%s, seed %d has a different fingerprint", kind, seed)
 		}
 		for _, trigger := range []string{"elected", "log-synced"} { // of events, and of disks
 			if !slices.ContainsFunc(r.Passages, func(p nemesis.Passage) bool { return p.Point == trigger && p.Nth == 1 }) {

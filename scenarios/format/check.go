@@ -26,10 +26,10 @@ func Check(s spec.Scenario) error {
 
 // Fitting lists the faults that are valid in a scenario.
 func Fitting(s spec.Scenario, faults []spec.Fault) []spec.Fault {
-	cast := s.Cast()
+	topology := s.Cast()
 	return slices.DeleteFunc(slices.Clone(faults), func(f spec.Fault) bool {
 		c := checker{file: s.Name, scenario: &s}
-		c.fault(cast, "", f)
+		c.fault(topology, "", f)
 		return c.err != nil
 	})
 }
@@ -42,33 +42,33 @@ type checker struct {
 	err      error
 }
 
-// fail reports an error at a place such as faults[0].kind.
-func (c *checker) fail(place, format string, args ...any) {
+// fail reports an error at a path such as faults[0].kind.
+func (c *checker) fail(path, format string, args ...any) {
 	if c.err != nil {
 		return
 	}
 	c.err = fmt.Errorf("%s: %s", c.file, fmt.Sprintf(format, args...))
-	if line := c.lines.Of(place); line > 0 {
+	if line := c.lines.Of(path); line > 0 {
 		c.err = fmt.Errorf("%s:%d: %s", c.file, line, fmt.Sprintf(format, args...))
 	}
 }
 
-func (c *checker) between(place string, n, low, high int) {
+func (c *checker) between(path string, n, low, high int) {
 	if n < low || n > high {
-		c.fail(place, "%s: %d is not between %d and %d", place, n, low, high)
+		c.fail(path, "%s: %d is not between %d and %d", path, n, low, high)
 	}
 }
 
-func (c *checker) oneOf(place, word string, known []string) {
+func (c *checker) oneOf(path, word string, known []string) {
 	if !slices.Contains(known, word) {
-		c.fail(place, "%s: %q is none of %s%s", place, word, strings.Join(known, ", "),
+		c.fail(path, "%s: %q is none of %s%s", path, word, strings.Join(known, ", "),
 			casefile.DidYouMean(word, known))
 	}
 }
 
-func (c *checker) probability(place string, p float64) {
+func (c *checker) probability(path string, p float64) {
 	if !(p >= 0 && p <= 1) {
-		c.fail(place, "%s: %v is not a probability between 0 and 1", place, p)
+		c.fail(path, "%s: %v is not a probability between 0 and 1", path, p)
 	}
 }
 
@@ -106,9 +106,9 @@ func (c *checker) check() {
 	if c.err != nil {
 		return // as in explore
 	}
-	cast := s.Cast()
+	topology := s.Cast()
 	for i, f := range s.Faults {
-		c.fault(cast, fmt.Sprintf("faults[%d]", i), f)
+		c.fault(topology, fmt.Sprintf("faults[%d]", i), f)
 	}
 }
 
@@ -178,44 +178,44 @@ func (c *checker) needsAgents(key, value string) {
 
 // Limits of times, far above the ones of real runs.
 const (
-	mostDelay = time.Hour           // of a packet, a disk or an operation
-	mostTime  = 30 * 24 * time.Hour // of a phase of a run
-	mostSkew  = 100 * 365 * 24 * time.Hour
+	maxDelay = time.Hour           // of a packet, a disk or an operation
+	maxPhase = 30 * 24 * time.Hour // of a phase of a run
+	maxSkew  = 100 * 365 * 24 * time.Hour
 )
 
 func (c *checker) times() {
 	s := c.scenario
 	r := s.Recovery
 	for _, t := range []struct {
-		key         string
-		value       spec.Duration
-		least, most time.Duration
+		key      string
+		value    spec.Duration
+		min, max time.Duration
 	}{
-		{"network.latency", s.Network.Latency, 0, mostDelay},
-		{"disk.sync", s.Disk.Sync, 0, mostDelay},
-		{"disk.write", s.Disk.Write, 0, mostDelay},
-		{"workload.timeout", s.Workload.Timeout, 1, mostDelay},
-		{"duration", s.Duration, 1, mostTime},
-		{"recovery.leader", r.Leader, 1, mostTime},
-		{"recovery.write", r.Write, 1, mostTime},
-		{"recovery.converge", r.Converge, 1, mostTime},
-		{"recovery.lock", r.Lock, 1, mostTime},
-		{"recovery.services", r.Services, 1, mostTime},
-		{"recovery.events", r.Events, 1, mostTime},
-		{"recovery.members", r.Members, 1, mostTime},
+		{"network.latency", s.Network.Latency, 0, maxDelay},
+		{"disk.sync", s.Disk.Sync, 0, maxDelay},
+		{"disk.write", s.Disk.Write, 0, maxDelay},
+		{"workload.timeout", s.Workload.Timeout, 1, maxDelay},
+		{"duration", s.Duration, 1, maxPhase},
+		{"recovery.leader", r.Leader, 1, maxPhase},
+		{"recovery.write", r.Write, 1, maxPhase},
+		{"recovery.converge", r.Converge, 1, maxPhase},
+		{"recovery.lock", r.Lock, 1, maxPhase},
+		{"recovery.services", r.Services, 1, maxPhase},
+		{"recovery.events", r.Events, 1, maxPhase},
+		{"recovery.members", r.Members, 1, maxPhase},
 	} {
 		switch {
-		case t.value.Duration < t.least:
+		case t.value.Duration < t.min:
 			c.fail(t.key, "%s: %v is not a time that is more than zero, such as 10s", t.key, t.value)
-		case t.value.Duration > t.most:
-			c.fail(t.key, "%s: %v is more than %v", t.key, t.value, t.most)
+		case t.value.Duration > t.max:
+			c.fail(t.key, "%s: %v is more than %v", t.key, t.value, t.max)
 		}
 	}
 }
 
 func (c *checker) clocks() {
 	rates := c.scenario.Clocks.Rates
-	if skew := c.scenario.Clocks.Skew; skew.Duration < 0 || skew.Duration > mostSkew {
+	if skew := c.scenario.Clocks.Skew; skew.Duration < 0 || skew.Duration > maxSkew {
 		c.fail("clocks.skew", "clocks.skew: %v is not between 0s and 100 years; clocks are off by up to this, either way",
 			skew)
 	}
@@ -318,15 +318,15 @@ func (c *checker) explore() {
 	if c.err != nil {
 		return // Cast names every node, so the numbers must be valid
 	}
-	cast := c.scenario.Cast()
+	topology := c.scenario.Cast()
 	for _, words := range []struct {
 		key          string
 		value, known []string
 	}{
 		{"reads", e.Reads, readModes()},
-		{"kinds", e.Kinds, cast.KindNames()},
+		{"kinds", e.Kinds, topology.KindNames()},
 		{"targets", e.Targets, c.targets()},
-		{"on", e.On, cast.NotablePoints()},
+		{"on", e.On, topology.NotablePoints()},
 	} {
 		for _, word := range words.value {
 			c.oneOf("explore."+words.key, word, words.known)
@@ -347,7 +347,7 @@ func (c *checker) targets() []string {
 	return append(words, largest.Cast().Servers...)
 }
 
-// bounds checks a pair of the least and the most of a number.
+// bounds checks a pair of a minimum and a maximum.
 func (c *checker) bounds(key string, pair []int, low, high int) {
 	if !ordered(pair) || len(pair) == 2 && (pair[0] < low || pair[1] > high) {
 		c.fail("explore."+key, "explore.%s: %v is not the least and the most, between %d and %d, such as [%d, %d]",
@@ -355,27 +355,27 @@ func (c *checker) bounds(key string, pair []int, low, high int) {
 	}
 }
 
-// ordered reports if bounds are empty or two numbers, the lower first.
+// ordered reports whether bounds are empty or two numbers, the lower first.
 func ordered[N int | float64](pair []N) bool {
 	return len(pair) == 0 || len(pair) == 2 && pair[0] <= pair[1]
 }
 
-func (c *checker) fault(cast nemesis.Cast, place string, f spec.Fault) {
+func (c *checker) fault(topology nemesis.Cast, path string, f spec.Fault) {
 	var bad *nemesis.Problem
-	switch err := cast.Check(f, c.scenario.Duration.Duration); {
+	switch err := topology.Check(f, c.scenario.Duration.Duration); {
 	case errors.As(err, &bad) && bad.Field != "":
-		c.fail(place+"."+bad.Field, "%v", err)
+		c.fail(path+"."+bad.Field, "%v", err)
 	case err != nil:
-		c.fail(place, "%v", err)
+		c.fail(path, "%v", err)
 	case f.Target == faults.Holder && f.Kind != "pause" && f.Shape != "isolate":
-		c.fail(place+".target", "target: the holder of the lock can only be paused, or isolated by a partition")
-	case strikesHolder(f) && c.scenario.Workload.Groups[spec.Contenders] == 0:
-		c.fail(place, "a fault of the lock's holder requires contenders, and workload.contenders is 0")
+		c.fail(path+".target", "target: the holder of the lock can only be paused, or isolated by a partition")
+	case targetsHolder(f) && c.scenario.Workload.Groups[spec.Contenders] == 0:
+		c.fail(path, "a fault of the lock's holder requires contenders, and workload.contenders is 0")
 	}
 }
 
-// strikesHolder reports if a fault needs a client that holds a lock.
-func strikesHolder(f spec.Fault) bool {
+// targetsHolder reports whether a fault needs a client that holds a lock.
+func targetsHolder(f spec.Fault) bool {
 	return f.Target == faults.Holder || slices.ContainsFunc(faults.Kinds(), func(k faults.Kind) bool {
 		return k.Name == f.Kind && k.Role == faults.Holder
 	})

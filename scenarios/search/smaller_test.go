@@ -94,10 +94,10 @@ func anyScenario(t *rapid.T) spec.Scenario {
 }
 
 // unusualFields lists the fields of a workload that are not as usual.
-func unusualFields(w, usual spec.Workload) []string {
+func unusualFields(w, defaults spec.Workload) []string {
 	var names []string
 	is := reflect.ValueOf(w)
-	was := reflect.ValueOf(usual)
+	was := reflect.ValueOf(defaults)
 	for _, field := range workloadFields() {
 		if !reflect.DeepEqual(is.FieldByIndex(field.Index).Interface(), was.FieldByIndex(field.Index).Interface()) {
 			names = append(names, field.Name)
@@ -117,16 +117,16 @@ func workloadFields() (all []reflect.StructField) {
 }
 
 // unusual counts the values in a struct that are not as usual.
-func unusual(said, usual reflect.Value) int {
-	if said.Kind() != reflect.Struct {
-		if reflect.DeepEqual(said.Interface(), usual.Interface()) {
+func unusual(value, defaults reflect.Value) int {
+	if value.Kind() != reflect.Struct {
+		if reflect.DeepEqual(value.Interface(), defaults.Interface()) {
 			return 0
 		}
 		return 1
 	}
 	n := 0
-	for i := range said.NumField() {
-		n += unusual(said.Field(i), usual.Field(i))
+	for i := range value.NumField() {
+		n += unusual(value.Field(i), defaults.Field(i))
 	}
 	return n
 }
@@ -135,12 +135,12 @@ func unusual(said, usual reflect.Value) int {
 // in which they differ.
 func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 	w := s.Workload
-	var again, aimed, links, length float64
+	var again, triggered, links, length float64
 	for _, f := range s.Faults {
 		if f.Every.Duration > 0 {
 			again++
 		}
-		aimed += float64(f.Nth + f.Times)
+		triggered += float64(f.Nth + f.Times)
 		switch {
 		case f.With != "":
 			links++ // one link, both ways
@@ -158,19 +158,19 @@ func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 	for _, n := range w.Mix {
 		weights += n
 	}
-	usual := plain(t)
+	defaults := plain(t)
 	strange := 0
-	for _, part := range [][2]any{{s.Network, usual.Network}, {s.Agent, usual.Agent}, {s.Disk, usual.Disk},
-		{s.Clocks, usual.Clocks}, {s.Schedule, usual.Schedule}} {
+	for _, part := range [][2]any{{s.Network, defaults.Network}, {s.Agent, defaults.Agent}, {s.Disk, defaults.Disk},
+		{s.Clocks, defaults.Clocks}, {s.Schedule, defaults.Schedule}} {
 		strange += unusual(reflect.ValueOf(part[0]), reflect.ValueOf(part[1]))
 	}
-	u := usual.Workload
+	u := defaults.Workload
 	u.Rate = w.Rate
 	u.Keys = w.Keys
 	u.Mix = w.Mix
 	strange += unusual(reflect.ValueOf(w), reflect.ValueOf(u))
 	return []float64{again, float64(len(s.Faults)), float64(nodes), s.Duration.Seconds(), w.Rate, float64(w.Keys),
-		float64(weights), float64(strange), aimed, links, length}
+		float64(weights), float64(strange), triggered, links, length}
 }
 
 func TestSmaller(t *testing.T) {
@@ -237,7 +237,7 @@ func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
 
 // TestEachPartOfAWorkloadCanBeRemovedAlone also holds that anyScenario draws every part of a workload.
 func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
-	usual := plain(t).Workload
+	defaults := plain(t).Workload
 	had := map[string]bool{}
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)
@@ -248,7 +248,7 @@ func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
 				alone[changed[0]] = true
 			}
 		}
-		for _, field := range unusualFields(s.Workload, usual) {
+		for _, field := range unusualFields(s.Workload, defaults) {
 			had[field] = true
 			needed := field == "Reads" && s.Workload.MaxStale.Duration > 0
 			least := field == "Keys" && s.Workload.Keys == 1 || field == "Rate" && s.Workload.Rate < 2
