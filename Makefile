@@ -40,14 +40,14 @@ INTEROP = dnsutils unbound haproxy python3-consul patroni postgresql
 interop:
 	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ ! -d /run/systemd/system ] && ! dpkg -s $(INTEROP) >/dev/null 2>&1; then \
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $(INTEROP); fi
-	go test -tags interop -count 1 -timeout 30m -v ./interop
-	go test -tags interop -count 1 -timeout 30m -v -run 'Dig|Unbound|Template|Prometheus|HAProxy|Patroni|Python|JavaScript' ./interop -secure
+	go test -tags interop -count 1 -timeout 30m -v ./impl/interop
+	go test -tags interop -count 1 -timeout 30m -v -run 'Dig|Unbound|Template|Prometheus|HAProxy|Patroni|Python|JavaScript' ./impl/interop -secure
 
 # The own tests of Consul's Go client, copied from the module cache and run unmodified
-# against the agent under the name of consul. interop/suite.txt lists those that are out of
+# against the agent under the name of consul. impl/interop/suite.txt lists those that are out of
 # scope.
 client-suite:
-	go test -tags interop -count 1 -timeout 40m -run SuiteOfOfficialClient -v ./interop
+	go test -tags interop -count 1 -timeout 40m -run SuiteOfOfficialClient -v ./impl/interop
 
 # The simulator against real agents in network namespaces (docs/calibration.md), in a
 # quarter of an hour. It needs root and iproute2, which it installs where it may; a
@@ -64,7 +64,7 @@ browser:
 	@if command -v chromium >/dev/null || command -v chromium-browser >/dev/null || command -v google-chrome >/dev/null; then :; \
 	elif [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends chromium fonts-dejavu-core; fi
-	go -C interop/browser test -count 1 -timeout 30m -v .
+	go -C impl/interop/browser test -count 1 -timeout 30m -v .
 
 # Programs that know nothing of the harness, in the simulated world (docs/harness.md): those of
 # this module, then those whose libraries have a module of their own. The first time takes a

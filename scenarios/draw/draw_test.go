@@ -70,6 +70,7 @@ explore:
   servers: [3, 9]
   agents: [1, 4]
   clients: [1, 9]
+  datacenters: [1, 5]
   rate: [10, 80]
   keys: [1, 30]
   reads: [consistent, stale]
@@ -87,6 +88,7 @@ explore:
 	for _, g := range workload.Groups() {
 		s.Explore.Groups = s.Explore.Groups.With(g.Key, []int{0, 9})
 	}
+	delete(s.Explore.Groups, spec.Restorers) // see TestRestorersRunAlone
 	return *s
 }
 
@@ -105,6 +107,12 @@ func parts() map[string]func(*spec.Scenario) {
 					s.Workload.Groups = s.Workload.Groups.With(g.Key, 0)
 				}
 			}
+		},
+		"Datacenters": func(s *spec.Scenario) {
+			s.Datacenters = nil
+			s.Faults = nil
+			s.Agent.ACLBootstrap = false
+			s.Agent.Encryption = ""
 		},
 		"Clients": func(s *spec.Scenario) { s.Topology.Clients = 0 },
 		"Rate":    func(s *spec.Scenario) { s.Workload.Rate = 0 },
@@ -143,7 +151,19 @@ func removals() map[string]func(*spec.Explore) {
 	for _, g := range workload.Groups() {
 		all[g.Key] = func(e *spec.Explore) { e.Groups = e.Groups.With(g.Key, nil) }
 	}
+	delete(all, spec.Restorers)
 	return all
+}
+
+func TestRestorersRunAlone(t *testing.T) {
+	s := bounded(t)
+	s.Explore.Groups[spec.Restorers] = []int{1, 1}
+	for seed := range uint64(20) {
+		got := draw.Scenario(s, seed)
+		if !reflect.DeepEqual(got.Workload.Groups, spec.Sizes{spec.Restorers: 1}) || got.Topology.Agents+len(got.Datacenters) > 0 {
+			t.Errorf("Scenario(seed %d) =\n%swant a restorer, and no other group, client agent or datacenter", seed, format.Write(got, ""))
+		}
+	}
 }
 
 func TestWithoutAgentsIsValid(t *testing.T) {

@@ -265,7 +265,7 @@ func long() page.Data {
 func TestPageOfALongRun(t *testing.T) {
 	d := long()
 	written := html(t, d)
-	// The tests of interop/browser open this artifact, and that of reported.
+	// The tests of impl/interop/browser open this artifact, and that of reported.
 	if err := os.WriteFile(filepath.Join(t.ArtifactDir(), report.PageFile), written, 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ var moduleLayers = stack{
 	{"sim", "linearizability"},
 	{"page", "evaluate", "harness"},
 	{"scenarios", "examples"},
-	{".", "cmd", "bench", "calibrate", "interop", "packaging"},
+	{".", "cmd", "bench", "calibrate", "packaging"},
 }
 
 // agentLayers names the agent's backbone. Any other package lies as high as its imports put it.

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The pages are tested with whole agents, in package agent and in interop/browser.
+// The pages are tested with whole agents, in package agent and in impl/interop/browser.
 
 func TestLinksKeepAnyName(t *testing.T) {
 	var got string

@@ -32,7 +32,7 @@ func run(m *testing.M) int {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	tribune = filepath.Join(dir, "tribune")
-	if out, err := exec.Command("go", "build", "-o", tribune, "../cmd/tribune").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-o", tribune, "../../cmd/tribune").CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "go build: %v\n%s", err, out)
 		return 1
 	}

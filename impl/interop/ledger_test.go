@@ -43,12 +43,12 @@ var (
 // endpoints reads the agent's endpoints from the sources, as "METHOD /path".
 func endpoints(t *testing.T) []string {
 	t.Helper()
-	files, err := filepath.Glob("../impl/httpapi/*.go")
+	files, err := filepath.Glob("../httpapi/*.go")
 	ok(t, err)
 	var all []string
 	for _, file := range files {
-		// these refuse all requests
-		if strings.HasSuffix(file, "_test.go") || strings.HasSuffix(file, "/acl.go") || strings.HasSuffix(file, "/later.go") {
+		// The client's own suite covers ACLs and the keyring; it has no calls for the UI's overviews.
+		if strings.HasSuffix(file, "_test.go") || slices.Contains([]string{"acl.go", "keyring.go", "overview.go"}, filepath.Base(file)) {
 			continue
 		}
 		text, err := os.ReadFile(file)

@@ -42,7 +42,7 @@ func eventually(t *testing.T, f func() error) {
 
 // goCommand runs the go command in Tribune's module.
 func goCommand(args ...string) ([]byte, error) {
-	return exec.Command("go", append([]string{"-C", "../.."}, args...)...).CombinedOutput()
+	return exec.Command("go", append([]string{"-C", "../../.."}, args...)...).CombinedOutput()
 }
 
 // tab is a page in a headless browser.

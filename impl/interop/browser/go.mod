@@ -1,4 +1,4 @@
-module tribune/interop/browser
+module tribune/impl/interop/browser
 
 go 1.26.7
 
