@@ -193,6 +193,21 @@ func TestRevocationEndsWaitingRequests(t *testing.T) {
 	})
 }
 
+// A follower has the leader handle a stale read with a token that it does not know yet. Its own
+// responses must not be older afterwards.
+func TestStaleReadsDoNotGoBackAfterANewToken(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		leader := w.server(1)
+		follower := w.server(2, joinsFirst)
+		time.Sleep(30 * time.Second)
+		for range 5 {
+			token := leader.admin("PUT /v1/acl/token {}")
+			follower.expect(token.SecretID, "GET /v1/acl/token/self?stale", 200, token.AccessorID)
+			follower.expect(root, "GET /v1/acl/tokens?stale", 200, token.AccessorID)
+		}
+	})
+}
+
 func TestCachedResultsBelongToTheirToken(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		s := w.server(1)

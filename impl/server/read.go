@@ -31,10 +31,15 @@ func (s *Server) readStale(ctx context.Context, c *call) error {
 	}
 	c.Attempt(s.config.Times.Query)
 	s.catchUpWithLeaderReads(ctx)
-	if err := s.execute(ctx, c, nil); !errors.Is(err, errTooStale) {
-		return err
+	local := s.execute(ctx, c, nil)
+	if !errors.Is(local, errTooStale) {
+		return local
 	}
-	return s.forwardToLeader(ctx, c)
+	err := s.forwardToLeader(ctx, c)
+	if err == nil && errors.Is(local, errUnknownHere) {
+		s.noteLeaderRead(time.Now()) // the client asked for no limit of age, and has now seen a newer state
+	}
+	return err
 }
 
 // returning reports whether this server has just started and may lack acknowledged writes. Healthy
@@ -61,8 +66,8 @@ func (s *Server) noteLeaderRead(now time.Time) {
 
 // catchUpWithLeaderReads waits until this server's state is as new as the stale reads that the
 // leader answered for it, so that its clients do not see older data than before. That takes a
-// fraction of a second, once after the start. Without contact to the leader it gives up after
-// holdTimeout, since old data are better than none; their age is then unknownAge.
+// fraction of a second, after the start and after a read with a new token. Without contact to the leader
+// it gives up after holdTimeout, since old data are better than none; their age is then unknownAge.
 func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 	const pause = 10 * time.Millisecond
 	for {
