@@ -35,6 +35,9 @@ type Options struct {
 	Programs []string
 	// Patches are applied in addition to the patches of sim/detrt, for mutants.
 	Patches []overlay.Patch
+	// Cover has patterns of packages that get coverage counters, as for go build -coverpkg. Package
+	// coverage reads them.
+	Cover []string
 	// Omit names patches of sim/detrt to leave out, for the canaries.
 	Omit []string
 	// Output is the file to write; empty for a file in the user's cache.
@@ -73,6 +76,7 @@ func build(ctx context.Context, o Options) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	flags = append(flags, coverFlags(o)...)
 	patches, slower, err := tool.choose(o)
 	if err != nil {
 		return "", err
@@ -110,6 +114,13 @@ func build(ctx context.Context, o Options) (string, error) {
 	written, err := overlay.Write(sources, roots, patches)
 	if err != nil {
 		return "", err
+	}
+	if len(o.Cover) > 0 {
+		toolexec, err := coverPatched(written.Overlay)
+		if err != nil {
+			return "", err
+		}
+		flags = append(flags, toolexec)
 	}
 	name := path.Base(o.Package)
 	if o.Test {

@@ -34,6 +34,11 @@ func TestMain(m *testing.M) {
 		"panic":  func([]byte, io.Writer) { panic("on purpose") },
 		"sleep":  func([]byte, io.Writer) { time.Sleep(time.Hour) },
 		"bubble": bubble,
+		"spin": func([]byte, io.Writer) {
+			for {
+				_ = time.Now()
+			}
+		},
 	})
 	launch.Ensure("tribune/sim/launch", true)
 	os.Exit(m.Run())

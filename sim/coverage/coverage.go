@@ -1,0 +1,97 @@
+// Package coverage reads the coverage counters of runs.
+//
+// A binary that was built with launch.Options.Cover writes Go's coverage data when a run's process exits. A process
+// that dies writes no counters. [Measure] returns the counters of one run, for a search; a [Collector] merges any
+// number of runs into a profile, for people. Such a binary prints a warning if it runs without either.
+package coverage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"tribune/sim/launch"
+)
+
+// A Collector keeps the coverage data of runs in a temporary folder.
+type Collector struct{ dir string }
+
+// NewCollector returns a collector without data. The caller must close it.
+func NewCollector() (*Collector, error) {
+	dir, err := os.MkdirTemp("", "tribune-cover-*")
+	if err != nil {
+		return nil, fmt.Errorf("create a folder for coverage data: %w", err)
+	}
+	return &Collector{dir}, nil
+}
+
+// Close removes the data.
+func (c *Collector) Close() error { return os.RemoveAll(c.dir) }
+
+// Context returns a context whose runs add their data to c.
+func (c *Collector) Context(ctx context.Context) context.Context {
+	return launch.WithInstruments(ctx, launch.Instruments{Env: []string{"GOCOVERDIR=" + c.dir}})
+}
+
+// counterFiles returns a file for each process that has exited.
+func (c *Collector) counterFiles() ([]string, error) {
+	entries, err := os.ReadDir(c.dir)
+	var files []string
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), "covcounters.") {
+			files = append(files, filepath.Join(c.dir, e.Name()))
+		}
+	}
+	return files, err
+}
+
+// ErrNoData reports that no run has written counters.
+var ErrNoData = errors.New("no run has written coverage counters")
+
+// Profile returns the merged counters of the packages that match a pattern, in the format of go test -coverprofile.
+// It needs the go command.
+func (c *Collector) Profile(ctx context.Context, pattern string) ([]byte, error) {
+	files, err := c.counterFiles()
+	if err != nil {
+		return nil, err
+	}
+	if len(files) == 0 {
+		return nil, ErrNoData
+	}
+	profile := filepath.Join(c.dir, "profile")
+	cmd := exec.CommandContext(ctx, "go", "tool", "covdata", "textfmt", "-i="+c.dir, "-pkg="+pattern, "-o="+profile)
+	cmd.Dir, _ = launch.Sources() // its go.mod selects the toolchain of the build; else the working directory
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("go tool covdata: %w\n%s", err, out)
+	}
+	return os.ReadFile(profile)
+}
+
+// Measure calls run, which starts a run with the given context, and returns the counters of that run, or
+// the error of run. There are no counters if the process died. Measure is safe for concurrent use.
+func Measure(ctx context.Context, run func(context.Context) error) ([]Counter, error) {
+	c, err := NewCollector()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = c.Close() }() // a failure only costs space
+	if err := run(c.Context(ctx)); err != nil {
+		return nil, err
+	}
+	files, err := c.counterFiles()
+	if err != nil || len(files) == 0 {
+		return nil, err
+	}
+	if len(files) > 1 {
+		return nil, fmt.Errorf("measure coverage: %d processes have written counters, want one", len(files))
+	}
+	data, err := os.ReadFile(files[0])
+	if err != nil {
+		return nil, err
+	}
+	return decode(data)
+}

@@ -1,0 +1,108 @@
+package coverage
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"tribune/sim/launch"
+	"tribune/sim/overlay"
+)
+
+// file returns a counter file with one function of three blocks, the second of which never ran.
+func file(t testing.TB) []byte {
+	h := header{Magic: [4]byte([]byte(magic)), Version: version, Flavor: flavorULEB128, Funcs: 1, Strings: 2, Args: 1}
+	data, err := binary.Append(nil, binary.LittleEndian, h)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data = append(data, "ssa."...)
+	for _, n := range []uint64{3, 7, 9, 1, 0, 300} {
+		data = binary.AppendUvarint(data, n)
+	}
+	return data
+}
+
+func TestDecode(t *testing.T) {
+	data := file(t)
+	want := []Counter{{Block{7, 9, 0}, 1}, {Block{7, 9, 2}, 300}}
+	if got, err := decode(data); err != nil || !slices.Equal(got, want) {
+		t.Errorf("decode() = %v, %v; want %v", got, err, want)
+	}
+	for n := range data {
+		if got, err := decode(data[:n]); err == nil {
+			t.Errorf("decode(%d of %d bytes) = %v, want an error", n, len(data), got)
+		}
+	}
+	data[4]++
+	if _, err := decode(data); err == nil || !strings.Contains(err.Error(), "version 2") {
+		t.Errorf("decode(version 2) = %v, want an error that names the version", err)
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	f.Add(file(f))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if counters, _ := decode(data); len(counters) > len(data) {
+			t.Errorf("decode(%d bytes) returned %d counters", len(data), len(counters))
+		}
+	})
+}
+
+func TestSummarize(t *testing.T) {
+	got, err := Summarize([]byte("mode: count\nm/b/x.go:1.2,3.4 2 0\nm/a/x.go:1.2,3.4 3 9\nm/a/y.go:1.2,3.4 1 0\n"))
+	if want := []Package{{"m/a", 4, 3}, {"m/b", 2, 0}}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("Summarize() = %v, %v; want %v", got, err, want)
+	}
+	if _, err := Summarize([]byte("m/a/x.go:1.2,3.4 three 9\n")); err == nil {
+		t.Error("Summarize(a word for a number) returned no error")
+	}
+}
+
+func TestLongCountersOfPatchedProgram(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("builds a program; set TRIBUNE_LONG=1")
+	}
+	const program = "tribune/sim/coverage/testdata/program"
+	binary, err := launch.Build(launch.Options{Package: program, Cover: []string{program + "/counted"},
+		Patches: []overlay.Patch{{Name: "double", Why: "a test", File: program + "/counted/counted.go", Old: "+= 1",
+			New: "+= 2"}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := func(ctx context.Context) error {
+		out, err := launch.Output(ctx, launch.Spec{Binary: binary, Main: "loop", Input: make([]byte, 321)})
+		if string(out) != "642" {
+			t.Errorf("the patched program printed %q, want 642", out)
+		}
+		return err
+	}
+	counters, err := Measure(t.Context(), run)
+	if err != nil || !slices.ContainsFunc(counters, func(c Counter) bool { return c.Count == 321 }) {
+		t.Errorf("Measure() = %v, %v; want a block that ran 321 times", counters, err)
+	}
+
+	c, err := NewCollector()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = c.Close() }()
+	if _, err := c.Profile(t.Context(), program+"/counted"); !errors.Is(err, ErrNoData) {
+		t.Errorf("Profile() before any run = %v, want ErrNoData", err)
+	}
+	if err := errors.Join(run(c.Context(t.Context())), run(c.Context(t.Context()))); err != nil {
+		t.Fatal(err)
+	}
+	profile, err := c.Profile(t.Context(), program+"/counted")
+	if err != nil || !strings.Contains(string(profile), " 1 642\n") {
+		t.Fatalf("Profile() = %s, %v; want a block that ran 642 times", profile, err)
+	}
+	got, err := Summarize(profile)
+	if want := []Package{{program + "/counted", 5, 4}}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("Summarize(%s) = %v, %v; want %v", profile, got, err, want)
+	}
+}
