@@ -29,6 +29,7 @@ type runOptions struct {
 	report   string
 	junit    string
 	json     string
+	cover    string
 	mutant   string
 	binary   string // with the mutant; "": this one
 	verbose  bool
@@ -50,6 +51,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 		"as -brief does)")
 	f.StringVar(&o.junit, "junit", "", "`FILE`: write verdicts there as JUnit XML")
 	f.StringVar(&o.json, "json", "", "`FILE`: write verdicts there as JSON Lines, an object a run")
+	f.StringVar(&o.cover, "cover", "", "`FILE`: write the agent's coverage in all runs there, for go tool cover")
 	mutantVar(f, &o.mutant)
 	f.BoolVar(&o.verbose, "v", false, "print debug logs (changes the fingerprint)")
 	f.BoolVar(&o.brief, "brief", false, "for many seeds: print only runs that fail; progress goes to "+
@@ -63,7 +65,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	if len(files) == 0 {
 		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/partition.yaml", errInput)
 	}
-	for _, err := range []error{writable("-junit", o.junit), writable("-json", o.json),
+	for _, err := range []error{writable("-junit", o.junit), writable("-json", o.json), o.checkCover(),
 		takesFiles("-report", cmp.Or(o.report, reportDir))} {
 		if err != nil {
 			return err
@@ -84,14 +86,14 @@ and writes a report when a check fails or when -report is given without -brief.`
 	}
 	ensure()
 	c.warn(files, all)
-	if o.binary, err = buildMutant(o.mutant); err != nil {
+	if o.binary, err = o.buildAgent(); err != nil {
 		return err
 	}
 	run := o.each
 	if o.brief {
 		run = (&batch{options: o}).run
 	}
-	summary, err := run(ctx, o.jobs(all, files, given))
+	summary, err := o.covering(run)(ctx, o.jobs(all, files, given))
 	if err := errors.Join(err, o.write(summary)); err != nil {
 		return err
 	}

@@ -1,0 +1,101 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"tribune/scenarios/report"
+	"tribune/sim/coverage"
+	"tribune/sim/launch"
+	"tribune/sim/progress"
+)
+
+// agentPackages is the pattern of the packages that -cover measures.
+const agentPackages = "tribune/impl/..."
+
+// checkCover checks the option -cover.
+func (o runOptions) checkCover() error {
+	if o.cover != "" && o.mutant != "" {
+		return fmt.Errorf("%w: give -cover or -mutant, not both: a mutant's lines differ from the sources", errInput)
+	}
+	return writable("-cover", o.cover)
+}
+
+// buildAgent returns the program that makes the runs; "": this one.
+func (o runOptions) buildAgent() (binary string, err error) {
+	if o.cover == "" {
+		return buildMutant(o.mutant)
+	}
+	return launch.Build(launch.Options{Package: "tribune/cmd/simctl", Cover: []string{agentPackages},
+		Progress: progress.New(o.Err)})
+}
+
+// runFunc makes runs and returns their summaries.
+type runFunc func(context.Context, []job) ([]report.Judged, error)
+
+// covering wraps run to write the profile of -cover, if that option is given.
+func (o runOptions) covering(run runFunc) runFunc {
+	if o.cover == "" {
+		return run
+	}
+	return func(ctx context.Context, jobs []job) ([]report.Judged, error) {
+		collector, err := coverage.NewCollector()
+		if err != nil {
+			return nil, err
+		}
+		summary, err := run(collector.Context(ctx), jobs)
+		// The runs before an interruption are worth keeping.
+		if werr := o.writeCover(context.WithoutCancel(ctx), collector); werr != nil {
+			err = errors.Join(err, fmt.Errorf("-cover %s: %w", o.cover, werr))
+		}
+		return summary, errors.Join(err, collector.Close())
+	}
+}
+
+func (o runOptions) writeCover(ctx context.Context, collector *coverage.Collector) error {
+	profile, err := collector.Profile(ctx, agentPackages)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(o.cover, profile, 0o666); err != nil {
+		return err
+	}
+	packages, err := coverage.Summarize(profile)
+	if err != nil {
+		return err
+	}
+	o.print(coverSummary(packages, o.details))
+	o.printf("To see the lines: go tool cover -html %s\n", shellQuote(o.cover))
+	return nil
+}
+
+// coverSummary returns the total, and a table of all packages or of those with the most statements that never ran.
+func coverSummary(packages []coverage.Package, all bool) string {
+	const few = 8
+	missed := func(p coverage.Package) int { return p.Statements - p.Covered }
+	percent := func(p coverage.Package) float64 { return 100 * float64(p.Covered) / float64(max(p.Statements, 1)) }
+	var total coverage.Package
+	for _, p := range packages {
+		total.Statements += p.Statements
+		total.Covered += p.Covered
+	}
+	packages = slices.Clone(packages)
+	slices.SortStableFunc(packages, func(a, b coverage.Package) int { return cmp.Compare(missed(b), missed(a)) })
+	var b strings.Builder
+	fmt.Fprintf(&b, "\nCoverage: %d of the agent's %d statements ran (%.1f %%).\n", total.Covered, total.Statements,
+		percent(total))
+	fmt.Fprintf(&b, "  %-28s %9s %8s\n", "package", "never ran", "covered")
+	for i, p := range packages {
+		if i == few && !all {
+			fmt.Fprintf(&b, "  and %d more, which -details lists\n", len(packages)-few)
+			break
+		}
+		fmt.Fprintf(&b, "  %-28s %9d %6.1f %%\n", strings.TrimPrefix(p.Path, "tribune/"), missed(p), percent(p))
+	}
+	return b.String()
+}
