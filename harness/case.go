@@ -24,8 +24,18 @@ type Case struct {
 	Duration     nemesis.Duration `yaml:"duration"` // of the fault phase
 	Faults       []nemesis.Fault  `yaml:"faults"`
 	Surroundings `yaml:",inline"`
+	// Branches change the random numbers and the faults from given moments on.
+	Branches []nemesis.Branch `yaml:"branches" json:",omitempty"`
 
 	origin origin
+}
+
+// end is the end of the fault phase.
+func (c Case) end() time.Duration { return nemesis.End(c.Duration.Duration, c.Branches) }
+
+// injections draws the injections of the case's faults.
+func (c Case) injections(s System) []nemesis.Strike {
+	return s.topology().DrawBranched(c.Faults, c.Seed, c.Duration.Duration, c.Branches)
 }
 
 // Result is the result of a run.
@@ -158,12 +168,13 @@ func (all Systems) plan(in []byte, _ *runs.Output) (runs.Plan, error) {
 	if err != nil {
 		return runs.Plan{}, err
 	}
-	injections := s.topology().Draw(c.Faults, c.Seed, c.Duration.Duration)
+	injections := c.injections(s)
 	return runs.Plan{
-		World:    sim.Options{Seed: c.Seed, Model: model, Schedule: c.Schedule, Mains: s.Main != nil},
+		World: sim.Options{Seed: c.Seed, Model: model, Schedule: c.Schedule, Mains: s.Main != nil,
+			Branches: nemesis.Reseeds(c.Seed, c.Branches)},
 		Cast:     s.topology(),
 		Strikes:  injections,
-		Duration: c.Duration.Duration,
+		Duration: c.end(),
 		New:      func(w *sim.World) runs.System { return newRun(w, s, c, injections) },
 	}, nil
 }

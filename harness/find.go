@@ -206,6 +206,19 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 func smaller(s System, c Case) []shrink.Candidate[Case] {
 	const minimum = 2 * time.Second // of the fault phase
 	l := shrink.List[Case]{From: c, Seed: func(c *Case) *uint64 { return &c.Seed }}
+	if len(c.Branches) > 0 {
+		l.Seeds = 5 // other steps change a run from its beginning, so this one is worth several tries
+		l.Add("no branches", func(less *Case) {
+			less.Faults = nemesis.Unbranched(c.injections(s), c.end())
+			less.Duration.Duration = c.end()
+			less.Branches = nil
+		})
+		l.Seeds = 1
+		l.Valid = func(c *Case) bool { return s.validCase(*c) == nil }
+	}
+	for _, b := range nemesis.SmallerBranches(c.Branches, c.Duration.Duration) {
+		l.Add(b.What, func(c *Case) { c.Branches = b.Case })
+	}
 	l.Shorter(minimum, func(c *Case) *time.Duration { return &c.Duration.Duration })
 	for _, f := range s.topology().Smaller(c.Faults, c.Seed, c.Duration.Duration) {
 		l.Add(f.What, func(c *Case) { c.Faults = f.Case })
@@ -245,6 +258,7 @@ func (s subject) Vary(number uint64, parent, other Case) Case {
 	}
 	r := sim.Stream(number, "vary")
 	c := parent
+	c.Branches = nil // a variation differs from the beginning
 	c.Faults = s.system.applicableFaults(nemesis.Vary(r, parent.Faults, other.Faults, c.Duration.Duration, s.system.Faults))
 	if r.IntN(4) == 0 {
 		c.Seed = number

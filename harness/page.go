@@ -9,14 +9,14 @@ import (
 	"tribune/linearizability"
 	"tribune/page"
 	"tribune/sim/casefile"
+	"tribune/sim/nemesis"
 )
 
 // show writes the page of a run: a single file for a browser. The commands on it name the
 // case's file.
 func (r Result) show(s System, file string, recording []byte, to io.Writer) error {
-	end := r.Case.Duration.Duration
 	p := page.Run{
-		Plan:  s.topology().Plan(s.topology().Draw(r.Case.Faults, r.Case.Seed, end), end),
+		Plan:  s.topology().Plan(r.Case.injections(s), r.Case.end()) + nemesis.DescribeBranches(r.Case.Branches),
 		Facts: r.facts(), Settings: string(casefile.Write(r.Case, Case{}, "")), Picture: r.verdict.Picture(),
 		Role: func(node string) string {
 			if slices.Contains(s.Nodes, node) {
@@ -60,7 +60,7 @@ func (r Result) show(s System, file string, recording []byte, to io.Writer) erro
 func (r Result) facts() page.Facts {
 	f := page.Facts{
 		Scenario: r.Case.System, Seed: r.Case.Seed, OK: r.Problem == "", Fingerprint: r.Fingerprint,
-		Virtual: int64(r.Virtual), Healed: int64(r.Case.Duration.Duration), Took: int64(r.took),
+		Virtual: int64(r.Virtual), Healed: int64(r.Case.end()), Took: int64(r.took),
 	}
 	for _, o := range r.History {
 		switch o.Outcome {

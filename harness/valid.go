@@ -178,10 +178,23 @@ func (s System) validCase(c Case) error {
 		at("duration", notNegative("duration", c.Duration.Duration)), c.Surroundings.valid()); err != nil {
 		return err
 	}
+	if p, ok := errors.AsType[*nemesis.Problem](nemesis.CheckBranches(c.Branches, c.Duration.Duration)); ok {
+		return at(p.Field, p)
+	}
+	for i, b := range c.Branches {
+		if err := s.validFaults(fmt.Sprintf("branches[%d].faults", i), b.Faults); err != nil {
+			return fmt.Errorf("branch %d: %w", i+1, err)
+		}
+	}
+	return s.validFaults("faults", c.Faults)
+}
+
+// validFaults returns an error for the first fault of a list that does not fit the system.
+func (s System) validFaults(list string, faults []nemesis.Fault) error {
 	topology := s.topology()
-	for i, f := range c.Faults {
+	for i, f := range faults {
 		if err := topology.Check(f, math.MaxInt64); err != nil {
-			path := fmt.Sprintf("faults[%d]", i)
+			path := fmt.Sprintf("%s[%d]", list, i)
 			if p := (*nemesis.Problem)(nil); errors.As(err, &p) && p.Field != "" {
 				path += "." + p.Field
 			}

@@ -98,7 +98,7 @@ func testCases() map[string]testCase {
 
 func TestMain(m *testing.M) {
 	mains := map[string]launch.Main{"taped": recorded, "stopped": stopped, "refused": refused, "linux": onLinux,
-		"world": inTheWorld}
+		"world": inTheWorld, "branched": branched}
 	for name, s := range testCases() {
 		mains[name] = childMain(s)
 	}

@@ -39,6 +39,8 @@ type Options struct {
 	Model netmodel.Model
 	// Schedule decides the order in which the goroutines of a node run.
 	Schedule Schedule
+	// Branches are the moments from which the run has other random numbers.
+	Branches []Branch
 	// Trace records all events. If it is nil, the world only computes their fingerprint.
 	Trace *trace.Recording
 	// Stop, if not nil, is a moment at which the run stops for an inspection.
@@ -164,6 +166,7 @@ type World struct {
 	options Options
 	loop    *event.Loop
 	net     *simnet.Network
+	seed    atomic.Uint64 // of all random streams; a branch changes it
 
 	mu             detrt.Mutex
 	trace          *trace.Recording
@@ -211,9 +214,11 @@ func Run(o Options, f func(*World)) error {
 			options: o, loop: event.New(detrt.Nanos), trace: o.Trace,
 			nodes: map[string]*Node{}, violated: map[string]bool{},
 		}
+		w.seed.Store(o.Seed)
 		w.net = simnet.New(w.loop, w, o.Seed, o.Model)
 		ctx, cancel := context.WithCancel(context.Background())
 		w.tick()
+		w.scheduleBranches()
 		ended := make(chan struct{})
 		go func() {
 			detrt.Aloof()
@@ -372,10 +377,10 @@ func (w *World) Go(f func()) { go f() }
 // Net is the network.
 func (w *World) Net() *simnet.Network { return w.net }
 
-// Stream returns the random numbers for a purpose, such as "planner". They depend only on the seed
-// and the purpose.
+// Stream returns the random numbers for a purpose, such as "planner". They depend only on the seed,
+// the branches and the purpose.
 func (w *World) Stream(purpose string) *rand.Rand {
-	return Stream(w.options.Seed, purpose)
+	return rand.New(w.newSource(purpose))
 }
 
 // Stream returns the random numbers for a purpose and a seed, for use before there is a World. Each purpose has

@@ -331,7 +331,7 @@ func (m *Monitor) deposed(next verdict.Leader) {
 		return
 	}
 	last := m.leaders[len(m.leaders)-1]
-	if !slices.ContainsFunc(scenario.Faults, func(f spec.Fault) bool { return f.Target == last.Server }) {
+	if !slices.ContainsFunc(scenario.AllFaults(), func(f spec.Fault) bool { return f.Target == last.Server }) {
 		m.cluster.World.Violate("undisturbed leader", "%s led in term %d, no fault targeted it, and %s leads in term %d",
 			last.Server, last.Term, next.Server, next.Term)
 	}

@@ -9,6 +9,7 @@ import (
 	"tribune/impl/text"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
+	"tribune/sim/nemesis"
 )
 
 // Plan describes a plan.
@@ -27,7 +28,8 @@ func Plan(p spec.Plan) string {
 	if s.Schedule.Kind != "" && s.Schedule.Kind != "shuffle" {
 		fmt.Fprintf(&b, "Goroutines run in the order of the schedule %v.\n\n", s.Schedule)
 	}
-	b.WriteString(p.Scenario.Cast().Plan(p.Strikes, p.Scenario.Duration.Duration))
+	b.WriteString(p.Scenario.Cast().Plan(p.Strikes, s.End()))
+	b.WriteString(nemesis.DescribeBranches(s.Branches))
 	fmt.Fprintf(&b, "\nThen all faults end. There must be a leader within %v, a write within %v, and equal "+
 		"state\nmachines within %v.\n",
 		s.Recovery.Leader, s.Recovery.Write, s.Recovery.Converge)

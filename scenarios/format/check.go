@@ -110,6 +110,7 @@ func (c *checker) check() {
 	for i, f := range s.Faults {
 		c.fault(topology, fmt.Sprintf("faults[%d]", i), f)
 	}
+	c.branches(topology)
 }
 
 // name checks the name, which is a file name for explore and a word in commands.

@@ -12,7 +12,7 @@ import (
 type invalid struct{ name, text, want string }
 
 func TestErrorsNameTheLine(t *testing.T) {
-	for _, c := range slices.Concat(invalidFiles(), invalidFaults(), invalidBounds()) {
+	for _, c := range slices.Concat(invalidFiles(), invalidFaults(), invalidBounds(), invalidBranches()) {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := format.Parse("x.yaml", []byte(c.text))
 			if err == nil {

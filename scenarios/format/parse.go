@@ -44,10 +44,9 @@ func Parse(file string, text []byte) (*spec.Scenario, error) {
 		s.Explore.Groups = s.Explore.Groups.With(g.Key, s.Explore.Groups[g.Key])
 	}
 	s.Schedule.Kind = strings.ToLower(s.Schedule.Kind)
-	for i := range s.Faults { // no node of a scenario has capitals in its name
-		for _, word := range []*string{&s.Faults[i].Target, &s.Faults[i].With, &s.Faults[i].To, &s.Faults[i].Of} {
-			*word = strings.ToLower(*word)
-		}
+	lowerNodes(s.Faults)
+	for _, b := range s.Branches {
+		lowerNodes(b.Faults)
 	}
 	s.Checks.Lag.Duration = cmp.Or(s.Checks.Lag.Duration, spec.DefaultLag(s.Agent.RaftMultiplier))
 	s.Recovery.Members.Duration = cmp.Or(s.Recovery.Members.Duration, spec.DefaultMembers(s.Topology))
@@ -60,6 +59,15 @@ func Parse(file string, text []byte) (*spec.Scenario, error) {
 		return nil, c.err
 	}
 	return &s, nil
+}
+
+// lowerNodes changes the nodes of faults to lower case: no node of a scenario has capitals in its name.
+func lowerNodes(faults []spec.Fault) {
+	for i := range faults {
+		for _, word := range []*string{&faults[i].Target, &faults[i].With, &faults[i].To, &faults[i].Of} {
+			*word = strings.ToLower(*word)
+		}
+	}
 }
 
 // Write is the reverse of Parse: the text of a scenario file without the default values, under

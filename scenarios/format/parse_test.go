@@ -27,7 +27,7 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 		"faults: [{kind: kill, target: here, on: elected, times: 0}]\n": `x.yaml:1: times takes a whole number that is ` +
 			`more than zero, such as 3, not "0"`,
 		"explore: {servers: 5}\n": `x.yaml:1: explore.servers takes a list, such as [3, 7], not "5"`,
-		"rate: 5%\n":              `x.yaml:1: the key "rate" does not belong here, but in workload or faults or explore`,
+		"rate: 5%\n":              `x.yaml:1: the key "rate" does not belong here, but in workload or faults or branches.faults or explore`,
 		"- a\n": "x.yaml:1: a file takes keys and values, " +
 			"such as {name: partition, duration: 60s}, not a list",
 		"duration: 1000h\n": "x.yaml:1: duration: 1000h0m0s is more than 720h0m0s",

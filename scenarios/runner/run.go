@@ -57,6 +57,7 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 		Seed:     o.Seed,
 		Model:    model,
 		Schedule: p.Scenario.Schedule,
+		Branches: nemesis.Reseeds(o.Seed, p.Scenario.Branches),
 		LogLevel: slog.LevelInfo,
 		Plain:    p.Scenario.Plain,
 	}
@@ -70,7 +71,7 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 		World:    world,
 		Cast:     p.Scenario.Cast(),
 		Strikes:  p.Strikes,
-		Duration: p.Scenario.Duration.Duration,
+		Duration: p.Scenario.End(),
 		New: func(w *sim.World) runs.System {
 			return &run{order: o, plan: p, out: out, cluster: cluster.New(w, p)}
 		},

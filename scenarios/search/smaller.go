@@ -21,6 +21,7 @@ import (
 func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	l := list{shrink.List[spec.Scenario]{From: s, Valid: valid,
 		Seed: func(s *spec.Scenario) *uint64 { return &s.Seed }}}
+	l.branches()
 	if len(s.Faults) >= chaoticFaults {
 		l.Seeds = largeStepSeeds
 	}
@@ -74,6 +75,25 @@ func (l *list) faults(all []shrink.Candidate[[]spec.Fault]) {
 			l.Seeds = 1
 		}
 		l.Add(c.What, func(s *spec.Scenario) { s.Faults = c.Case })
+	}
+}
+
+// branches adds the scenario without branches, since other steps change a run from its beginning, and then with
+// smaller ones.
+func (l *list) branches() {
+	from := l.From
+	if len(from.Branches) == 0 {
+		return
+	}
+	l.Seeds = largeStepSeeds
+	l.Add("no branches", func(s *spec.Scenario) {
+		s.Faults = nemesis.Unbranched(spec.NewPlan(from, from.Seed).Strikes, from.End())
+		s.Duration.Duration = from.End()
+		s.Branches = nil
+	})
+	l.Seeds = 1
+	for _, c := range nemesis.SmallerBranches(from.Branches, from.Duration.Duration) {
+		l.Add(c.What, func(s *spec.Scenario) { s.Branches = c.Case })
 	}
 }
 

@@ -31,12 +31,16 @@ type Subject struct {
 var _ explore.Subject[spec.Scenario] = Subject{}
 
 // Fresh implements explore.Subject with draw.Scenario.
-func (s Subject) Fresh(number uint64) spec.Scenario { return draw.Scenario(s.From, number) }
+func (s Subject) Fresh(number uint64) spec.Scenario {
+	s.From.Branches = nil // they belong to one run
+	return draw.Scenario(s.From, number)
+}
 
 // Vary implements explore.Subject: other faults, sometimes another part of the environment, or another seed.
 func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario {
 	r := sim.Stream(number, "vary")
 	fresh := s.Fresh(number)
+	parent.Branches = nil // a variation differs from the beginning
 	for range variations {
 		c := parent
 		if r.IntN(3) == 0 {

@@ -48,9 +48,15 @@ func NewPlan(s Scenario, seed uint64) Plan {
 		skew, rate := nemesis.Clock(seed, name, s.Clocks.Skew.Duration, s.Clocks.Rates)
 		p.Servers = append(p.Servers, ServerPlan{Name: name, Skew: skew, Rate: rate})
 	}
-	p.Strikes = s.Cast().Draw(s.Faults, seed, s.Duration.Duration)
+	p.Strikes = s.Cast().DrawBranched(s.Faults, seed, s.Duration.Duration, s.Branches)
 	return p
 }
+
+// AllFaults lists the faults of the scenario and of its branches.
+func (s Scenario) AllFaults() []Fault { return nemesis.AllFaults(s.Faults, s.Branches) }
+
+// End is the end of the fault phase: Duration, unless a branch ends it earlier.
+func (s Scenario) End() time.Duration { return nemesis.End(s.Duration.Duration, s.Branches) }
 
 // Cast lists the nodes, roles, kinds and triggers of faults in this scenario.
 func (s Scenario) Cast() nemesis.Cast {
@@ -84,7 +90,7 @@ func (s Scenario) Earliest(d time.Duration) time.Duration {
 	if rates := s.Clocks.Rates; len(rates) == 2 {
 		fastest = max(fastest, rates[1])
 	}
-	for _, f := range s.Faults {
+	for _, f := range s.AllFaults() {
 		if f.Kind == "clock-drift" {
 			fastest = max(fastest, f.Rate)
 		}

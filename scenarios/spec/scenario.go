@@ -27,12 +27,16 @@ type Scenario struct {
 	Schedule    Schedule     `yaml:"schedule"` // of goroutines; no kind: shuffle, and in a storm drawn from the seed
 	Faults      []Fault      `yaml:"faults"`
 	Duration    Duration     `yaml:"duration" example:"60s"` // of the fault phase
-	Explore     Explore      `yaml:"explore"`                // bounds for `simctl explore` and storms
+	Branches    []Branch     `yaml:"branches" json:",omitempty"`
+	Explore     Explore      `yaml:"explore"` // bounds for `simctl explore` and storms
 	Recovery    Recovery     `yaml:"recovery"`
 	Checks      Checks       `yaml:"checks"`
 	Seeds       int          `yaml:"seeds"` // number of runs in `go test`
 	Seed        uint64       `yaml:"seed"`  // the default of `simctl run`
 }
+
+// Branch changes the random numbers and the faults of a run from a moment on.
+type Branch = nemesis.Branch
 
 // Schedule is the order in which the goroutines of a node run.
 type Schedule = sim.Schedule

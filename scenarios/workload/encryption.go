@@ -148,7 +148,7 @@ func (e *encryption) healthy() (bool, string) {
 }
 
 func (e *encryption) disturbedSince(t time.Duration) bool {
-	heavyLoss := slices.ContainsFunc(e.Plan.Scenario.Faults, func(f spec.Fault) bool {
+	heavyLoss := slices.ContainsFunc(e.Plan.Scenario.AllFaults(), func(f spec.Fault) bool {
 		return f.Kind == "loss" && f.Rate > lightLoss
 	})
 	return slices.ContainsFunc(e.Nemesis.Log(), func(f nemesis.Struck) bool {

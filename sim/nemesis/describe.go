@@ -10,18 +10,21 @@ import (
 func (c Cast) Plan(injections []Strike, end time.Duration) string {
 	var timed, triggered strings.Builder
 	for _, s := range injections {
+		if s.cancelled() || s.On == "" && s.Begin >= end {
+			continue
+		}
 		text := c.Describe(s, s.Hits)
 		if lasts := c.HowLong(s, end); lasts != "" {
 			text += ", " + lasts
 		}
 		if s.On != "" {
-			fmt.Fprintf(&triggered, "  %s:\n    %s\n", c.When(s), text)
+			fmt.Fprintf(&triggered, "  %s:\n    %s\n", c.When(s)+s.between(), text)
 			continue
 		}
 		fmt.Fprintf(&timed, "  %9.3fs  %s\n", s.Begin.Seconds(), text)
 	}
 	text := fmt.Sprintf("For %v faults are injected:\n", Duration{Duration: end})
-	if len(injections) == 0 {
+	if timed.Len()+triggered.Len() == 0 {
 		return text + "  none\n"
 	}
 	return text + timed.String() + triggered.String()

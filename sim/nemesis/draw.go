@@ -22,6 +22,10 @@ type Strike struct {
 	Order [2][]string   // for a bridge: Servers and Others, in the order in which they are halved
 	ID    string        // identifies the fault, and its random streams
 	Turn  int           // the injection's number within its fault, from 0
+
+	// From is the time of the branch that drew the injection, and Until that of the branch that cancels it if it
+	// has not begun by then; 0: none.
+	From, Until time.Duration
 }
 
 // untilHealed is longer than any run: the injection ends with Nemesis.Heal.

@@ -62,13 +62,18 @@ func New(w *sim.World, c Cast, cluster Cluster) *Nemesis {
 // exist.
 func (n *Nemesis) Schedule(injections []Strike) {
 	for _, s := range injections {
-		if s.On != "" {
-			continue
+		switch {
+		case s.On != "":
+		case s.From > 0: // a goroutine that waited from now on would change the run before the branch
+			n.world.After(s.Begin-n.world.Now(), func() { n.world.Go(func() { n.Strike(s) }) })
+		default:
+			n.world.Go(func() {
+				time.Sleep(s.Begin)
+				if !s.cancelled() {
+					n.Strike(s)
+				}
+			})
 		}
-		n.world.Go(func() {
-			time.Sleep(s.Begin)
-			n.Strike(s)
-		})
 	}
 }
 

@@ -43,7 +43,7 @@ type armed struct {
 	watch   *Watch
 	nodes   []string // the nodes that count
 	role    string   // or the role of the node that counts
-	waiting []Strike // in the order of their hits
+	waiting []Strike // in the order of their hits; once for each part of the run between branches
 	hits    int
 }
 
@@ -68,7 +68,11 @@ func (n *Nemesis) Aim(injections []Strike) {
 		}
 		m := byFault[s.ID]
 		if m == nil {
-			m = n.topology.arm(s)
+			if s.From > 0 { // the run before the branch must not depend on it
+				n.world.Aside(func() { m = n.topology.arm(s) })
+			} else {
+				m = n.topology.arm(s)
+			}
 			byFault[s.ID] = m
 			t.all = append(t.all, m)
 			p := m.watch.point
@@ -185,10 +189,12 @@ func (t *triggers) inject(later time.Duration, injections []Strike, done chan<- 
 // hit counts a hit by a node, and returns the injection that is due.
 func (t *triggers) hit(m *armed, node, word string) (s Strike, due bool) {
 	n := t.nemesis
-	s = m.waiting[0]
-	if n.world.Now() < s.Begin || !m.counts(n, node) {
+	now := n.world.Now()
+	first := slices.IndexFunc(m.waiting, func(s Strike) bool { return s.armedAt(now) })
+	if first < 0 || !m.counts(n, node) {
 		return s, false
 	}
+	s = m.waiting[first]
 	s.Hits = slices.Clone(s.Hits)
 	for i, hit := range s.Hits {
 		switch hit {
@@ -206,7 +212,7 @@ func (t *triggers) hit(m *armed, node, word string) (s Strike, due bool) {
 	if m.hits++; m.hits < s.Nth {
 		return s, false
 	}
-	m.waiting = m.waiting[1:]
+	m.waiting = slices.DeleteFunc(m.waiting, func(other Strike) bool { return other.Turn == s.Turn })
 	return s, true
 }
 

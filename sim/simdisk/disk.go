@@ -97,11 +97,8 @@ type sector *[sectorSize]byte
 
 // New returns an empty disk. Its random streams depend on seed and name.
 func New(name string, s event.Scheduler, rec trace.Recorder, seed uint64, o Options) *Disk {
-	d := &Disk{
-		name: name, seed: seed, sched: s, rec: rec, tree: tree{root: newDir()},
-		locks: map[string]bool{}, crashes: stream(seed, "disk crash "+name),
-		delays: stream(seed, "disk delay "+name), corruptions: stream(seed, "disk rot "+name),
-	}
+	d := &Disk{name: name, sched: s, rec: rec, tree: tree{root: newDir()}, locks: map[string]bool{}}
+	d.startStreams(seed)
 	d.faults = faults{disk: d, options: o, added: map[string]int{}}
 	return d
 }

@@ -102,6 +102,7 @@ type failRule struct {
 	matched int // number of matching operations so far
 	left    int
 	rng     *rand.Rand // its own stream, so that it does not depend on other rules
+	purpose string     // names that stream
 }
 
 // Fail adds a rule, and returns a function that removes it.
@@ -112,11 +113,8 @@ func (f *faults) Fail(r FailRule) (remove func()) {
 		r.Err = syscall.EIO
 	}
 	f.added[r.Name]++
-	rule := &failRule{
-		FailRule: r,
-		left:     r.Times,
-		rng:      stream(f.disk.seed, fmt.Sprintf("disk fault %s %s %d", f.disk.name, r.Name, f.added[r.Name])),
-	}
+	purpose := fmt.Sprintf("disk fault %s %s %d", f.disk.name, r.Name, f.added[r.Name])
+	rule := &failRule{FailRule: r, left: r.Times, rng: stream(f.disk.seed, purpose), purpose: purpose}
 	f.rules = append(f.rules, rule)
 	return func() {
 		f.disk.mu.Lock()

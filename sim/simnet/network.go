@@ -98,7 +98,7 @@ func (n *Network) link(from, to *Stack) *link {
 	l := n.links[key]
 	if l == nil {
 		l = &link{ends: key, Link: n.model.Link(from.name, to.name)}
-		l.source = *source(n.seed, "link "+from.name+">"+to.name)
+		l.source = *source(n.seed, l.purpose())
 		l.rng = *rand.New(&l.source)
 		l.loss = l.startLoss()
 		n.links[key] = l

@@ -111,7 +111,7 @@ func (l *link) applyRule(n *Network, r *installed, p *Packet, now time.Duration)
 	}
 	a := l.rules[r]
 	if a == nil {
-		a = &applied{r.Start(), generator(n.seed, "rule "+r.Name+" "+l.from.name+">"+l.to.name)}
+		a = &applied{r.Start(), generator(n.seed, r.purpose(l))}
 		if l.rules == nil {
 			l.rules = map[*installed]*applied{}
 		}

@@ -157,7 +157,7 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 	} else {
 		size += ", " + text.Count(s.Topology.Clients, "client")
 	}
-	o.printf("%s, seed %d: %s, %v with faults\n", s.Name, seed, size, s.Duration)
+	o.printf("%s, seed %d: %s, %v with faults\n", s.Name, seed, size, s.End())
 	e.wait(o.newDisplay(e.run.Plan, position))
 	run, err := e.run, e.err
 	switch {

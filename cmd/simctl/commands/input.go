@@ -17,6 +17,7 @@ import (
 
 	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
+	"tribune/sim/nemesis"
 )
 
 // load reads scenarios, and replaces each name in files by the name of its file. A duration
@@ -36,6 +37,9 @@ func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 		}
 		if duration > 0 {
 			s.Duration.Duration = duration
+			if err := nemesis.CheckBranches(s.Branches, duration); err != nil {
+				return nil, fmt.Errorf("%w: %s: with -duration %v: %w", errInput, file, duration, err)
+			}
 			if never := lateFaults(*s); len(never) > 0 && len(never) == len(s.Faults) {
 				return nil, fmt.Errorf("%w: %s: within %v none of its faults fires: %s; give a longer -duration",
 					errInput, file, duration, inWords(never))

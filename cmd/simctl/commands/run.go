@@ -227,7 +227,7 @@ func (c *Console) newDisplay(p spec.Plan, position string) *display {
 func (d *display) progress(p runner.Progress) {
 	d.line.Show(func() string {
 		phase := "recovering"
-		if end := d.plan.Scenario.Duration.Duration; p.At < end {
+		if end := d.plan.Scenario.End(); p.At < end {
 			phase = fmt.Sprintf("%3.0f %%", 100*p.At.Seconds()/end.Seconds())
 		}
 		leader := cmp.Or(p.Leader, "nobody")

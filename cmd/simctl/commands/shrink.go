@@ -70,9 +70,9 @@ file that describes the failure.`)
 	if err := c.writeShrunk(*out, format.Write(smallest, story)); err != nil {
 		return err
 	}
-	c.printf("%s, %s, %s, %v, after %s\n\n%s\n  simctl run%s %s\n", text.Count(len(smallest.Faults), "fault"),
+	c.printf("%s, %s, %s, %v, after %s\n\n%s\n  simctl run%s %s\n", text.Count(len(smallest.AllFaults()), "fault"),
 		text.Count(smallest.Topology.Servers, "server"), text.Count(smallest.Topology.Clients, "client"),
-		smallest.Duration, text.Count(tries.done, "run"), story, mutantOption(mutant), *out)
+		smallest.End(), text.Count(tries.done, "run"), story, mutantOption(mutant), *out)
 	if stopped {
 		reason := "It ended early"
 		switch {

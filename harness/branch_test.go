@@ -1,0 +1,67 @@
+package harness_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/harness"
+	"tribune/sim/trace"
+)
+
+// loadCase reads a case from its text.
+func loadCase(t *testing.T, text string) harness.Case {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "case.yaml")
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	c, err := harness.Load(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+const lossyCase = "system: right\nseed: 3\nfaults: [{kind: loss, at: 1s, every: 2s, for: 1s, rate: 0.1}]\n"
+
+func TestBranchOfACase(t *testing.T) {
+	run := func(text string) (harness.Result, *trace.Reader) {
+		var events bytes.Buffer
+		r, err := systems().Story(t.Context(), loadCase(t, text), harness.Told{Every: &events})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r, trace.NewReader(&events)
+	}
+	parent, before := run(lossyCase)
+	branch, after := run(lossyCase + "branches: [{at: 5.5s, for: 2s, faults: [{kind: kill, target: n, at: 1s}]}]\n")
+	if _, _, first, err := trace.Diff(before, after); err != nil || first == nil || first.At != 5500*time.Millisecond {
+		t.Errorf("the first event that differs is %+v (%v), want one at 5.5s", first, err)
+	}
+	if want := 7500 * time.Millisecond; branch.Healed != want {
+		t.Errorf("the faults of the branch end at %v, want %v", branch.Healed, want)
+	}
+	killed := false
+	for _, f := range branch.Faults {
+		killed = killed || f.Kind == "kill" && f.At == 6500*time.Millisecond
+	}
+	if !killed || parent.Problem != "" {
+		t.Errorf("faults of the branch = %v, problem without it %q; want a kill at 6.5s, and none", branch.Faults,
+			parent.Problem)
+	}
+}
+
+func TestErrorInABranchNamesItsLine(t *testing.T) {
+	for text, want := range map[string]string{
+		"branches:\n  - {at: 9s, for: 2s}\n":                        "case.yaml:5: for: 2s after 9s is beyond",
+		"branches:\n  - at: 2s\n    faults:\n      - {kind: kil}\n": "case.yaml:7: branch 1: fault 1: kind of fault",
+	} {
+		if _, err := systems().Run(t.Context(), loadCase(t, lossyCase+text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Run with %q: error %v, want %q", text, err, want)
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"tribune/sim/detrt"
+	"tribune/sim/trace"
+)
+
+// Branch is a moment from which a run has other random numbers. Before it, the run is the same as without the
+// branch, event by event.
+type Branch struct {
+	At   time.Duration // more than zero
+	Seed uint64        // replaces Options.Seed
+}
+
+// scheduleBranches adds the branches to the event queue, which draws no random number.
+func (w *World) scheduleBranches() {
+	for _, b := range w.options.Branches {
+		w.After(b.At, func() { w.reseed(b.Seed) })
+	}
+}
+
+// reseed starts all random streams again, from another seed. Streams that are made later derive from it too.
+func (w *World) reseed(seed uint64) {
+	w.Recordf(trace.Fault, "", "", "branch: other random numbers from here on")
+	w.seed.Store(seed)
+	detrt.Reseed(seed)
+	w.net.Reseed(seed)
+	for _, n := range w.Nodes() {
+		n.disk.Reseed(seed)
+		if p := n.running(); p != nil {
+			p.tag.Reseed(n.processSeed(n.Starts()))
+		}
+	}
+}
+
+// source is the source of a World.Stream. The world does not keep its streams, so each notices a branch by itself.
+type source struct {
+	world   *World
+	purpose uint64
+	seed    uint64 // of pcg
+	pcg     rand.PCG
+}
+
+func (w *World) newSource(purpose string) *source {
+	s := &source{world: w, purpose: hash(purpose), seed: w.seed.Load()}
+	s.pcg.Seed(s.seed, s.purpose)
+	return s
+}
+
+// Uint64 implements rand.Source.
+func (s *source) Uint64() uint64 {
+	if seed := s.world.seed.Load(); seed != s.seed {
+		s.seed = seed
+		s.pcg.Seed(seed, s.purpose)
+	}
+	return s.pcg.Uint64()
+}

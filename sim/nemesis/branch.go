@@ -1,0 +1,183 @@
+package nemesis
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/sim"
+)
+
+// Branch changes a case from a moment on. Before it, the run is the same as without the branch, event by event.
+// From it on, all random streams have other numbers. Injections that have not begun draw their targets and their
+// jitter again; those in progress run their course.
+type Branch struct {
+	At      Duration `yaml:"at" takes:"positive" example:"12s"`
+	Seed    uint64   `yaml:"seed" example:"7"`     // selects one of the futures
+	For     Duration `yaml:"for" takes:"positive"` // the rest of the fault phase; 0: as before
+	Replace bool     `yaml:"replace"`              // the earlier faults are not injected any more
+	Faults  []Fault  `yaml:"faults"`               // further faults; their times count from At
+}
+
+// MaxBranches is the maximum number of branches of a case.
+const MaxBranches = 100
+
+// shifted returns the branch's faults, with times that count from the beginning of the run.
+func (b Branch) shifted() []Fault {
+	faults := slices.Clone(b.Faults)
+	for i := range faults {
+		faults[i].At.Duration += b.At.Duration
+	}
+	return faults
+}
+
+// AllFaults returns the faults of a case and of its branches, with times that count from the beginning of the run.
+func AllFaults(faults []Fault, branches []Branch) []Fault {
+	for _, b := range branches {
+		faults = slices.Concat(faults, b.shifted())
+	}
+	return faults
+}
+
+// End returns the end of the fault phase of a case with the given duration.
+func End(duration time.Duration, branches []Branch) time.Duration {
+	for _, b := range slices.Backward(branches) {
+		if b.For.Duration > 0 {
+			return b.At.Duration + b.For.Duration
+		}
+	}
+	return duration
+}
+
+// Reseeds returns the branches for the world of a case. Each seed depends on all earlier ones, so that no part of a
+// run repeats the random numbers of another.
+func Reseeds(seed uint64, branches []Branch) []sim.Branch {
+	var all []sim.Branch
+	for _, b := range branches {
+		seed = sim.Stream(seed, fmt.Sprintf("branch %d %d", b.At.Duration, b.Seed)).Uint64()
+		all = append(all, sim.Branch{At: b.At.Duration, Seed: seed})
+	}
+	return all
+}
+
+// Rerolled returns the branches with other random numbers from a moment on, and the same faults. The seed, which
+// must not be 0, selects one of the futures.
+func Rerolled(branches []Branch, at time.Duration, seed uint64) []Branch {
+	branches = slices.Clone(branches)
+	i, taken := slices.BinarySearchFunc(branches, at, func(b Branch, at time.Duration) int {
+		return cmp.Compare(b.At.Duration, at)
+	})
+	if taken {
+		branches[i].Seed += seed
+		return branches
+	}
+	return slices.Insert(branches, i, Branch{At: Duration{Duration: at}, Seed: seed})
+}
+
+// CheckBranches returns the first error in the branches of a case as a *Problem, whose Field is a path such as
+// branches[0].at. It does not check their faults: Cast.Check does.
+func CheckBranches(branches []Branch, duration time.Duration) error {
+	if len(branches) > MaxBranches {
+		return &Problem{"branches", fmt.Sprintf("branches: %d are more than %d", len(branches), MaxBranches)}
+	}
+	for i, b := range branches {
+		fail := func(key, format string, args ...any) error {
+			return &Problem{fmt.Sprintf("branches[%d]%s", i, key), fmt.Sprintf(format, args...)}
+		}
+		switch end := End(duration, branches[:i]); {
+		case b.At.Duration <= 0:
+			return fail("", "a branch needs at, a time that is more than zero, such as 12s")
+		case i > 0 && b.At.Duration <= branches[i-1].At.Duration:
+			return fail(".at", "at: %v is not after the previous branch, at %v", b.At, branches[i-1].At)
+		case b.For.Duration < 0:
+			return fail(".for", "for: %v is negative", b.For)
+		case b.At.Duration >= end && (b.For.Duration > 0 || b.Replace || len(b.Faults) > 0):
+			return fail(".at", "at: the fault phase has ended at %v, so a branch at %v takes only a seed", end, b.At)
+		case b.For.Duration > 0 && b.For.Duration > duration-b.At.Duration:
+			return fail(".for", "for: %v after %v is beyond the duration, %v; a branch cannot extend it", b.For, b.At,
+				duration)
+		}
+	}
+	return nil
+}
+
+// DrawBranched is Draw for a case with branches. The result has all injections of Draw, also those that a branch
+// has cancelled: they wait on goroutines, without which the run would differ from the beginning.
+func (c Cast) DrawBranched(faults []Fault, seed uint64, duration time.Duration, branches []Branch) []Strike {
+	all := c.Draw(faults, seed, duration)
+	for i, reseed := range Reseeds(seed, branches) {
+		b := branches[i]
+		var next []Strike
+		for j, s := range all {
+			if s.Until != 0 || s.On == "" && s.Begin < reseed.At {
+				continue
+			}
+			all[j].Until = reseed.At
+			if !b.Replace {
+				next = append(next, c.redraw(s, reseed.At, sim.Stream(reseed.Seed, "planner "+s.name())))
+			}
+		}
+		for _, s := range c.Draw(b.shifted(), reseed.Seed, duration) {
+			s.ID = fmt.Sprintf("%s of the branch at %v", s.ID, b.At)
+			next = append(next, s)
+		}
+		for j := range next {
+			next[j].From = reseed.At
+		}
+		all = slices.DeleteFunc(all, func(s Strike) bool { return s.From > 0 && s.cancelled() })
+		all = append(all, next...)
+	}
+	slices.SortStableFunc(all, func(a, b Strike) int { return cmp.Compare(a.Begin, b.Begin) })
+	return all
+}
+
+// redraw draws the nodes and the jitter of an injection again, given that it has not begun before at.
+func (c Cast) redraw(s Strike, at time.Duration, r *rand.Rand) Strike {
+	c.drawNodes(&s, r)
+	jitter := s.Jitter.Duration
+	due := s.At.Duration + time.Duration(s.Turn)*s.Every.Duration
+	switch earliest := max(due, at); {
+	case jitter <= 0:
+	case s.On != "":
+		s.Later = s.After.Duration + time.Duration(r.Int64N(int64(jitter)))
+	case earliest < due+jitter:
+		s.Begin = earliest + time.Duration(r.Int64N(int64(due+jitter-earliest)))
+	}
+	return s
+}
+
+// cancelled reports whether a branch comes before the time of an injection without a trigger.
+func (s Strike) cancelled() bool { return s.On == "" && s.Until != 0 }
+
+// armedAt reports whether a hit of the injection's trigger counts at a time.
+func (s Strike) armedAt(now time.Duration) bool {
+	return now >= max(s.Begin, s.From) && (s.Until == 0 || now < s.Until)
+}
+
+// between describes the branches between which a triggered injection is armed.
+func (s Strike) between() string {
+	switch {
+	case s.From > 0 && s.Until > 0:
+		return fmt.Sprintf(", between the branches at %v and %v", s.From, s.Until)
+	case s.From > 0:
+		return fmt.Sprintf(", after the branch at %v", s.From)
+	case s.Until > 0:
+		return fmt.Sprintf(", before the branch at %v", s.Until)
+	}
+	return ""
+}
+
+// DescribeBranches describes branches in a sentence; without any it returns "".
+func DescribeBranches(branches []Branch) string {
+	if len(branches) == 0 {
+		return ""
+	}
+	times := make([]string, len(branches))
+	for i, b := range branches {
+		times[i] = b.At.String()
+	}
+	return fmt.Sprintf("The run branches, with other random numbers, at %s.\n", strings.Join(times, ", "))
+}

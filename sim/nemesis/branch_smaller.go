@@ -1,0 +1,61 @@
+package nemesis
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"tribune/sim/shrink"
+)
+
+// Unbranched returns faults that repeat the injections of a case with branches (Cast.DrawBranched) in a case
+// without any. The fault phase ends at end. The random numbers differ, so the run is only similar.
+func Unbranched(injections []Strike, end time.Duration) []Fault {
+	var faults []Fault
+	listed := map[string]bool{}
+	for _, s := range injections {
+		switch {
+		case s.Begin >= end || s.cancelled() || listed[s.ID]:
+		case s.On == "":
+			faults = append(faults, s.Once())
+		default:
+			listed[s.ID] = true
+			faults = append(faults, s.Fault)
+		}
+	}
+	return faults
+}
+
+// SmallerBranches lists reductions of the branches of a case, the largest first. Each leaves the run as it is up to
+// the first branch that it changes, so later branches come first.
+func SmallerBranches(branches []Branch, duration time.Duration) []shrink.Candidate[[]Branch] {
+	var all []shrink.Candidate[[]Branch]
+	add := func(what string, changed []Branch) {
+		if CheckBranches(changed, duration) == nil {
+			all = append(all, shrink.Candidate[[]Branch]{Case: changed, What: what})
+		}
+	}
+	for i, b := range slices.Backward(branches) {
+		name := fmt.Sprintf("branch at %v", b.At)
+		change := func(what string, to Branch) {
+			add(fmt.Sprintf("%s in the %s", what, name), slices.Concat(branches[:i], []Branch{to}, branches[i+1:]))
+		}
+		add("no "+name, slices.Concat(branches[:i], branches[i+1:]))
+		if i == len(branches)-1 {
+			for _, rest := range shrink.Shorter(End(duration, branches)-b.At.Duration, time.Second) {
+				shorter := b
+				shorter.For.Duration = rest
+				change(fmt.Sprintf("faults for %v", rest), shorter)
+			}
+		}
+		less := b
+		for _, less.Faults = range shrink.Without(b.Faults) {
+			change(fmt.Sprintf("%d of %d faults", len(less.Faults), len(b.Faults)), less)
+		}
+		for _, plainer := range Plainer(b.Faults) {
+			less.Faults = plainer.Case
+			change(plainer.What, less)
+		}
+	}
+	return all
+}

@@ -1,0 +1,22 @@
+package simnet
+
+// Reseed starts the random streams of all links and rules again, from another seed.
+func (n *Network) Reseed(seed uint64) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.seed = seed
+	for _, l := range n.links {
+		l.source = *source(seed, l.purpose())
+		for r, a := range l.rules {
+			a.rng = generator(seed, r.purpose(l))
+		}
+	}
+}
+
+// purpose names the random stream of a link.
+func (l *link) purpose() string { return "link " + l.from.name + ">" + l.to.name }
+
+// purpose names the random stream of a rule on a link.
+func (r *installed) purpose(l *link) string {
+	return "rule " + r.Name + " " + l.from.name + ">" + l.to.name
+}
