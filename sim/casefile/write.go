@@ -89,7 +89,7 @@ func flow(v, defaults reflect.Value) string {
 		return "{" + strings.Join(parts, ", ") + "}"
 	case reflect.Slice, reflect.Array:
 		for i := range v.Len() {
-			parts = append(parts, flow(v.Index(i), v.Index(i)))
+			parts = append(parts, flow(v.Index(i), reflect.Zero(v.Type().Elem())))
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	case reflect.String:
