@@ -10,6 +10,32 @@ import (
 	"tribune/sim/trace"
 )
 
+// The years in which a world can start. Virtual time only moves forward from 2000, and a clock that is skewed by 100
+// years and jumps by as many must stay before 2262, the end of the runtime's range.
+const firstYear, lastYear = 2000, 2060
+
+// CheckStart returns an error unless a world can start at t: in the years 2000 to 2060, or at the zero time.
+func CheckStart(t time.Time) error {
+	if year := t.UTC().Year(); !t.IsZero() && (year < firstYear || year > lastYear) {
+		return fmt.Errorf("%s is not in the years %d to %d", t.Format(time.RFC3339), firstYear, lastYear)
+	}
+	return nil
+}
+
+// ParseStart reads the start of a world: a date, which means midnight in UTC, or a time in the format of RFC 3339.
+// It returns the zero time for "".
+func ParseStart(text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	for _, layout := range []string{time.DateOnly, time.RFC3339} {
+		if t, err := time.Parse(layout, text); err == nil && !t.IsZero() {
+			return t, CheckStart(t)
+		}
+	}
+	return time.Time{}, fmt.Errorf("%q is not a date or a time, such as 2038-01-19 or 2038-01-19T03:14:00Z", text)
+}
+
 // Clock is the offset and the rate of a node's clock. The clock belongs to the machine, so it keeps
 // running between processes.
 type Clock struct {

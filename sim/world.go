@@ -37,6 +37,9 @@ import (
 type Options struct {
 	Seed  uint64
 	Model netmodel.Model
+	// Start is the true time at which the world begins, see CheckStart. The zero value is the start of the year 2000,
+	// as in package testing/synctest.
+	Start time.Time
 	// Schedule decides the order in which the goroutines of a node run.
 	Schedule Schedule
 	// Branches are the moments from which the run has other random numbers.
@@ -201,6 +204,9 @@ type Violation struct {
 // all its processes. Run needs the deterministic runtime, and works only once in a process. In the
 // world, only package sim may call synctest.Wait.
 func Run(o Options, f func(*World)) error {
+	if err := CheckStart(o.Start); err != nil {
+		return err
+	}
 	if o.Trace == nil {
 		o.Trace = trace.NewRecording(nil, 0)
 	}
@@ -209,7 +215,7 @@ func Run(o Options, f func(*World)) error {
 			return err
 		}
 	}
-	return detrt.Run(detrt.Options{Seed: o.Seed, Schedule: o.Schedule}, func() {
+	return detrt.Run(detrt.Options{Seed: o.Seed, Schedule: o.Schedule, Start: o.Start}, func() {
 		w := &World{
 			options: o, loop: event.New(detrt.Nanos), trace: o.Trace,
 			nodes: map[string]*Node{}, violated: map[string]bool{},

@@ -106,13 +106,17 @@ func TestWriteLeavesOutUsualValues(t *testing.T) {
 }
 
 func TestInvalidFiles(t *testing.T) {
+	const (
+		top   = " (valid here: name, wait, count, seed, share, lost, limit, loud, places, pair, pause, mix, one, many, last)"
+		inner = " (valid here: kind, at)"
+	)
 	for text, want := range map[string]string{
-		"name: a\nwiat: 5s\n":        `f.yaml:2: unknown key "wiat"; did you mean "wait"?`,
-		"name: a\n\none: {knd: x}\n": `f.yaml:3: unknown key "knd"; did you mean "kind"?`,
-		"at: 1s\n":                   `f.yaml:1: the key "at" does not belong here, but in one or many`,
-		"one: {wait: 1s}\n":          `f.yaml:1: the key "wait" belongs at the left margin of the file, not in here`,
+		"name: a\nwiat: 5s\n":        `f.yaml:2: unknown key "wiat"; did you mean "wait"?` + top,
+		"name: a\n\none: {knd: x}\n": `f.yaml:3: unknown key "knd"; did you mean "kind"?` + inner,
+		"at: 1s\n":                   `f.yaml:1: the key "at" does not belong here, but in one or many` + top,
+		"one: {wait: 1s}\n":          `f.yaml:1: the key "wait" belongs at the left margin of the file, not in here` + inner,
 		"```yaml\nname: a\n":         "f.yaml:1: ``` is a mark of Markdown; leave this line out",
-		"frobnicate: 1\n":            `f.yaml:1: unknown key "frobnicate"`,
+		"frobnicate: 1\n":            `f.yaml:1: unknown key "frobnicate"` + top,
 		"name: a\nName: b\n":         `f.yaml:2: the key "name" is given twice, first in line 1`,
 		"name: a\nname: b\n":         `f.yaml:2: the key "name" is given twice, first in line 1`,
 		"name: a\nwait: 5\n":         `f.yaml:2: wait takes a time with its unit, such as 300ms, 10s or 5m, not "5"`,

@@ -12,6 +12,7 @@ import (
 const (
 	word     = "word"
 	share    = "share"
+	factor   = "factor"
 	positive = "positive"
 )
 
@@ -34,12 +35,16 @@ func accepted(t reflect.Type, tag reflect.StructTag) string {
 	takes := tag.Get("takes")
 	what := "a text"
 	switch {
+	case tag.Get("accepts") != "":
+		return tag.Get("accepts")
 	case t == reflect.TypeFor[Duration]():
 		what = "a time with its unit"
 	case t.Kind() == reflect.Bool:
 		return "true or false"
 	case t.Kind() == reflect.Float64 && takes == share:
 		what = "a number from 0 to 1 or a percentage"
+	case t.Kind() == reflect.Float64 && takes == factor:
+		return "a factor or a percentage, such as 1.1, 110% or +10%"
 	case t.Kind() == reflect.Float64:
 		what = "a number"
 	case t.Kind() == reflect.Int, t.Kind() == reflect.Int64:

@@ -19,7 +19,8 @@ type decoder struct {
 	anchors anchors
 	known   []string // all keys, with their parents
 	depth   int
-	values  int // number of values read
+	values  int             // number of values read
+	signed  map[string]bool // by path: the number is a percentage with a sign
 }
 
 // anchors maps the names of anchors to their values.
@@ -63,7 +64,11 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 		if !ok {
 			return refused()
 		}
-		return d.fields(path, m, into)
+		if err := d.fields(path, m, into); err != nil {
+			return err
+		}
+		d.factors(path, into)
+		return nil
 	case reflect.Map:
 		m, ok := n.(ast.MapNode)
 		if !ok {
@@ -80,7 +85,34 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	if !scalar(n, into, takes) || takes == positive && !more(into) {
 		return refused()
 	}
+	if into.Kind() == reflect.Float64 {
+		text := nodeText(n)
+		d.signed[path] = strings.HasSuffix(text, "%") && (text[0] == '+' || text[0] == '-')
+		if takes == factor {
+			d.relative(path, into)
+		}
+	}
 	return nil
+}
+
+// factors adjusts the fields of a struct that are factors because of the value of another key.
+func (d *decoder) factors(path string, of reflect.Value) {
+	for f, value := range of.Fields() {
+		key, want, conditional := strings.Cut(f.Tag.Get(factor), "=")
+		if !conditional {
+			continue
+		}
+		if other, ok := fieldOf(of, key); ok && other.value.String() == want {
+			d.relative(strings.TrimPrefix(path+"."+keyOf(f), "."), value)
+		}
+	}
+}
+
+// relative makes a factor that was written as a change, such as +10%, relative to 1.
+func (d *decoder) relative(path string, v reflect.Value) {
+	if d.signed[path] {
+		v.SetFloat(1 + v.Float())
+	}
 }
 
 func more(v reflect.Value) bool {
@@ -155,7 +187,7 @@ func (d *decoder) fields(path string, m ast.MapNode, into reflect.Value) error {
 		key := nodeText(entries.Key())
 		f, ok := fieldOf(into, key)
 		if !ok {
-			return wrong(entries.Key(), unknown(key, d.known))
+			return wrong(entries.Key(), unknown(key, into, d.known))
 		}
 		if first := given[f.key]; first > 0 {
 			return wrong(entries.Key(), fmt.Sprintf("the key %q is given twice, first in line %d", f.key, first))
@@ -299,7 +331,7 @@ func scalar(n ast.Node, into reflect.Value, takes string) bool {
 		}
 		return true
 	case reflect.Float64:
-		v, ok := decimal(n, value, takes == share)
+		v, ok := decimal(n, value, takes == share || takes == factor)
 		into.SetFloat(v)
 		return ok
 	case reflect.Int, reflect.Int64:

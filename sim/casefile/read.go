@@ -4,6 +4,7 @@
 //   - text.go: encodings and line ends.
 //   - syntax.go: syntax errors and the limits of a file.
 //   - decode.go, constraints.go: reading YAML into a struct, and the values that keys accept.
+//   - suggest.go: corrections of words and keys.
 //   - write.go: writing.
 //
 // An error is one line with the file, the line number, the key and its valid values.
@@ -26,11 +27,15 @@ import (
 //
 //   - word: a word in any letter case; it is converted to lower case
 //   - share: a number, or a percentage such as 5%
+//   - factor: the same, but a percentage with a sign is a change: +10% is 1.1
 //   - positive: above zero, if the key is present
 //
-// The tag "example" is an example for error messages. The fields of an inlined struct are keys of the struct around it,
-// and so are the keys that an inlined map already has.
-// The tag "alias" is an older key for a field.
+// The tag factor:"KEY=VALUE" makes a share a factor if another key of the struct has that value. The tag "alias" is an
+// older key for a field. The fields of an inlined struct are keys of the struct around it, and so are the keys that an
+// inlined map already has.
+//
+// Three tags are for error messages: "example" is a valid value, "accepts" describes all of them, and "hint" lists the
+// words that people try instead of the key.
 func Read(file string, text []byte, into any) (Lines, error) {
 	lines, err := read(text, into)
 	var m *lineError
@@ -52,7 +57,8 @@ func read(file []byte, into any) (Lines, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := decoder{lines: Lines{}, anchors: anchors{}, known: keys("", reflect.ValueOf(into).Elem())}
+	d := decoder{lines: Lines{}, anchors: anchors{}, signed: map[string]bool{},
+		known: keys("", reflect.ValueOf(into).Elem())}
 	ast.Walk(d.anchors, document)
 	return d.lines, d.value("", document, reflect.ValueOf(into).Elem(), "")
 }
@@ -105,24 +111,4 @@ func keys(within string, v reflect.Value) []string {
 		}
 	}
 	return all
-}
-
-// unknown describes a misplaced key with its right place, or an unknown one with a suggestion.
-func unknown(key string, known []string) string {
-	var names, around []string
-	for _, path := range known {
-		at := strings.LastIndex(path, ".")
-		name := path[at+1:]
-		if names = append(names, name); !strings.EqualFold(name, key) {
-			continue
-		}
-		if at < 0 {
-			return fmt.Sprintf("the key %q belongs at the left margin of the file, not in here", key)
-		}
-		around = append(around, path[:at])
-	}
-	if len(around) > 0 {
-		return fmt.Sprintf("the key %q does not belong here, but in %s", key, strings.Join(around, " or "))
-	}
-	return fmt.Sprintf("unknown key %q%s", key, DidYouMean(key, names))
 }

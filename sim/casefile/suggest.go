@@ -2,6 +2,8 @@ package casefile
 
 import (
 	"fmt"
+	"reflect"
+	"slices"
 	"strings"
 
 	"tribune/impl/text"
@@ -23,4 +25,43 @@ func DidYouMean(word string, known []string) string {
 		return ""
 	}
 	return fmt.Sprintf("; did you mean %q?", best)
+}
+
+// unknown describes a key that a struct lacks: with the key that was probably meant or else its right place, and
+// with the valid keys. The paths are all keys of the file.
+func unknown(key string, in reflect.Value, paths []string) string {
+	var valid []string
+	for _, path := range keys("", in) {
+		if !strings.Contains(path, ".") {
+			valid = append(valid, path)
+		}
+	}
+	list := " (valid here: " + strings.Join(valid, ", ") + ")"
+	if meant := hinted(key, in.Type()); meant != "" {
+		return fmt.Sprintf("unknown key %q; did you mean %q?%s", key, meant, list)
+	}
+	var around []string
+	for _, path := range paths {
+		switch at := strings.LastIndex(path, "."); {
+		case !strings.EqualFold(path[at+1:], key):
+		case at < 0:
+			return fmt.Sprintf("the key %q belongs at the left margin of the file, not in here%s", key, list)
+		default:
+			around = append(around, path[:at])
+		}
+	}
+	if len(around) > 0 {
+		return fmt.Sprintf("the key %q does not belong here, but in %s%s", key, strings.Join(around, " or "), list)
+	}
+	return fmt.Sprintf("unknown key %q%s%s", key, DidYouMean(key, valid), list)
+}
+
+// hinted returns the key of the field of a struct that has a word in its tag "hint"; "" for none.
+func hinted(word string, in reflect.Type) string {
+	for _, f := range reflect.VisibleFields(in) {
+		if hints, ok := f.Tag.Lookup("hint"); ok && slices.Contains(strings.Split(hints, ","), strings.ToLower(word)) {
+			return keyOf(f)
+		}
+	}
+	return ""
 }

@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Options configure a run.
 type Options struct {
 	Seed     uint64
 	Schedule Schedule
+	Start    time.Time // of virtual time; if it is earlier than the year 2000, the start of that year
 }
 
 // Schedule decides the order in which the goroutines of a node run. In every kind, the next node to

@@ -34,6 +34,9 @@ func (b Branch) shifted() []Fault {
 	return faults
 }
 
+// faultID distinguishes the ID of one of the branch's faults from those of all other faults.
+func (b Branch) faultID(id string) string { return fmt.Sprintf("%s of the branch at %v", id, b.At) }
+
 // AllFaults returns the faults of a case and of its branches, with times that count from the beginning of the run.
 func AllFaults(faults []Fault, branches []Branch) []Fault {
 	for _, b := range branches {
@@ -121,7 +124,7 @@ func (c Cast) DrawBranched(faults []Fault, seed uint64, duration time.Duration, 
 			}
 		}
 		for _, s := range c.Draw(b.shifted(), reseed.Seed, duration) {
-			s.ID = fmt.Sprintf("%s of the branch at %v", s.ID, b.At)
+			s.ID = b.faultID(s.ID)
 			next = append(next, s)
 		}
 		for j := range next {

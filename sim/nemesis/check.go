@@ -89,6 +89,7 @@ func (c *checker) all(end time.Duration) {
 			c.fail("cuts", "cuts: only a partition of shape \"one-way\" has a direction")
 		}
 	}
+	c.groups()
 	c.target()
 	c.link()
 	if f.Protocol != "" {
@@ -136,11 +137,14 @@ func (c *checker) fields(kind Kind) {
 	f := c.fault
 	given := f.ownFields()
 	for _, name := range slices.Sorted(maps.Keys(given)) {
-		needed := slices.Contains(kind.Takes, name+"!") && !(name == "shape" && f.otherEnd() != "")
+		needed := slices.Contains(kind.Takes, name+"!") && !(name == "shape" && (f.otherEnd() != "" || f.Groups != ""))
 		switch {
 		case given[name] && !needed && !slices.Contains(kind.Takes, name) && !slices.Contains(kind.Takes, name+"!") &&
 			!(name == "file" && f.On != ""):
 			c.fail(name, "%s: a fault of kind %q takes no %s", name, f.Kind, name)
+		case !given[name] && needed && name == "shape":
+			c.fail("", "a fault of kind %q needs shape (%s), or groups such as [[a, b], [c]]", f.Kind,
+				strings.Join(Shapes(), ", "))
 		case !given[name] && needed:
 			c.fail("", "a fault of kind %q needs %s", f.Kind, name)
 		}
@@ -176,7 +180,10 @@ func (c *checker) target() {
 	for _, s := range c.topology.Sites {
 		words = append(words, s.Name)
 	}
-	words = append(words, "random", "majority")
+	if n := len(c.topology.Servers); c.topology.isMinority(target) && n < 3 {
+		c.fail("target", "target: a minority needs at least 3 servers, not %d", n)
+	}
+	words = append(words, "random", minority, "majority")
 	all := slices.DeleteFunc(c.topology.words(), func(w string) bool { return w == servers })
 	if !slices.Contains(all, target) {
 		c.fail("target", "target: there is no server %q; there are %s, and %s and all%s",

@@ -41,7 +41,7 @@ func TestCheckLinks(t *testing.T) {
 	double.To = "n3"
 	checkInvalid(t, []invalidFault{
 		{`target: both ends of the link are n1`, link("partition", "n1", "n1")},
-		{`with: "majority" is not one node, as an end of a link is; there are random, here, peer, n1, n2, n3, first`,
+		{`with: "majority" is not one node, as an end of a link is; there are random, here, peer, n1, n2, n3, first, rest`,
 			link("partition", "n1", "majority")},
 		{`with: "peer" needs a trigger (on)`, link("partition", "n1", "peer")},
 		{`with: a fault of kind "kill" takes no with`, link("kill", "n1", "n2")},
@@ -93,7 +93,8 @@ func TestCheckTriggers(t *testing.T) {
 		{`on: fault-begins belongs to no node, so the fault takes no of, and no target "here"`,
 			fault("kill", "here", "fault-begins", 0)},
 		{`after: -1ms is negative`, fault("kill", "here", "greets", 0, later(-ms))},
-		{`target: there is no server "n5"; there are n1, n2, n3, and first, random, majority and all; did you mean "n1"?`,
+		{`target: there is no server "n5"; there are n1, n2, n3, and first, rest, random, minority, majority and all; ` +
+			`did you mean "n1"?`,
 			fault("kill", "n5", "greets", 0)},
 	})
 	for _, f := range []nemesis.Fault{

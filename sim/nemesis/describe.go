@@ -17,6 +17,9 @@ func (c Cast) Plan(injections []Strike, end time.Duration) string {
 		if lasts := c.HowLong(s, end); lasts != "" {
 			text += ", " + lasts
 		}
+		if role := c.roleAtStart(s); role != "" {
+			text += fmt.Sprintf(" (not injected: there is no %s at 0s)", role)
+		}
 		if s.On != "" {
 			fmt.Fprintf(&triggered, "  %s:\n    %s\n", c.When(s)+s.between(), text)
 			continue
@@ -28,6 +31,16 @@ func (c Cast) Plan(injections []Strike, end time.Duration) string {
 		return text + "  none\n"
 	}
 	return text + timed.String() + triggered.String()
+}
+
+// roleAtStart returns the role that an injection needs before any node has started; "" for none.
+func (c Cast) roleAtStart(s Strike) string {
+	for _, hit := range s.Hits {
+		if _, role := c.role(hit); role && s.On == "" && s.Begin == 0 {
+			return hit
+		}
+	}
+	return ""
 }
 
 // HowLong describes the duration of an injection, such as "for 10s", if the fault phase ends at
@@ -78,6 +91,9 @@ func (p location) verb(one, many string) string {
 
 // Describe describes an injection on the given nodes.
 func (c Cast) Describe(s Strike, hits []string) string {
+	if s.Groups != "" {
+		return c.describeSides(s.Groups) + s.only()
+	}
 	kind, _ := c.kind(s.Kind)
 	at := c.location(s, hits)
 	if kind.describe == nil {

@@ -10,12 +10,12 @@
 //   - kinds.go: the table of the kinds of faults; kinds_network.go, kinds_process.go, kinds_clock.go
 //     and kinds_disk.go have one value for each.
 //   - topology.go, check.go: the possible targets, and the validation of faults.
-//   - link.go: faults of a single link.
+//   - link.go: faults of a single link; groups.go: partitions with named sides.
 //   - draw.go, random.go: a Strike is a fault at one time. All random choices are drawn in
 //     advance, from streams named after the fault.
 //   - points.go, trigger.go: faults that wait for an event.
 //   - register.go, reached.go, vary.go, smaller.go: the triggers hit in a run, and variations and
 //     reductions of faults.
 //   - describe.go: descriptions of injections.
-//   - nemesis.go: running and ending injections, and their log.
+//   - nemesis.go: running and ending injections, and their log; missed.go: faults that were never injected.
 package nemesis

@@ -22,6 +22,8 @@ type Strike struct {
 	Order [2][]string   // for a bridge: Servers and Others, in the order in which they are halved
 	ID    string        // identifies the fault, and its random streams
 	Turn  int           // the injection's number within its fault, from 0
+	// Candidates are the servers in the order in which they are tried for a role of several (Role.Unless).
+	Candidates []string `json:",omitempty"`
 
 	// From is the time of the branch that drew the injection, and Until that of the branch that cancels it if it
 	// has not begun by then; 0: none.
@@ -71,6 +73,9 @@ func IDs(faults []Fault) []string {
 		if f.otherEnd() != "" {
 			id = fmt.Sprintf("%s with %q to %q", id, f.With, f.To)
 		}
+		if f.Groups != "" {
+			id = fmt.Sprintf("%s between %s", id, f.Groups)
+		}
 		if f.On != "" {
 			id = fmt.Sprintf("%s on %s of %q %s from %d", id, f.On, f.Of, f.Line, f.Nth)
 		}
@@ -119,6 +124,11 @@ func (c Cast) triggered(id string, f Fault, r *rand.Rand) []Strike {
 
 // drawNodes draws the nodes of an injection.
 func (c Cast) drawNodes(s *Strike, r *rand.Rand) {
+	for _, word := range s.nodeWords() {
+		if role, _ := c.role(word); role.Unless != "" {
+			s.Candidates = shuffle(c.Servers, r)
+		}
+	}
 	if s.otherEnd() != "" {
 		s.Hits, s.Spare = c.ends(s.Fault, r)
 		return
@@ -147,6 +157,8 @@ func (c Cast) hits(f Fault, r *rand.Rand) []string {
 	kind, _ := c.kind(f.Kind)
 	_, role := c.role(f.Target)
 	switch {
+	case f.Groups != "":
+		return slices.Concat(f.Groups.named()...)
 	case f.dividesAll():
 		members := slices.Concat(shuffled, c.Others)
 		if len(c.Others) > 0 {
@@ -157,7 +169,7 @@ func (c Cast) hits(f Fault, r *rand.Rand) []string {
 		return []string{c.Others[r.IntN(len(c.Others))]}
 	case f.Target == "" && kind.Role != "":
 		return []string{kind.Role}
-	case f.Shape == "bridge" && (f.Target == "majority" || f.Target == "all"):
+	case f.Shape == "bridge" && (c.isMinority(f.Target) || f.Target == "majority" || f.Target == "all"):
 		return shuffled[:1] // a bridge is one node
 	case f.Target == "" || f.Target == "all":
 		return slices.Clone(c.Servers)
@@ -165,6 +177,8 @@ func (c Cast) hits(f Fault, r *rand.Rand) []string {
 		return []string{f.Target}
 	case f.Target == "random":
 		return shuffled[:1]
+	case c.isMinority(f.Target):
+		return shuffled[:(len(shuffled)-1)/2]
 	case f.Target == "majority":
 		return shuffled[:len(shuffled)/2+1]
 	}

@@ -12,38 +12,45 @@ type Duration = casefile.Duration
 
 // Fault is a fault in a scenario file. Kinds lists the fields that each kind accepts.
 type Fault struct {
-	Kind   string   `yaml:"kind" takes:"word" example:"kill"`
-	At     Duration `yaml:"at" example:"10s"`                  // time of the first injection
-	For    Duration `yaml:"for" takes:"positive" example:"5s"` // duration; 0: see Cast.HowLong
-	Every  Duration `yaml:"every"`                             // time between injections; 0: one injection
-	Jitter Duration `yaml:"jitter"`                            // maximum random delay of each injection
-	// Target is a node, "random", "majority" or "all", or another word of the Cast.
-	Target string `yaml:"target" example:"random"`
+	Kind string   `yaml:"kind" takes:"word" example:"kill" hint:"type,fault,action"`
+	At   Duration `yaml:"at" example:"10s" hint:"start,from,time,when"` // time of the first injection
+	// For is the duration; 0: see Cast.HowLong.
+	For    Duration `yaml:"for" takes:"positive" example:"5s" hint:"duration,until,end,length"`
+	Every  Duration `yaml:"every" hint:"interval,repeat"` // time between injections; 0: one injection
+	Jitter Duration `yaml:"jitter"`                       // maximum random delay of each injection
+	// Optional states that a run is valid even if the fault is never injected, for lack of a target or a trigger.
+	Optional bool `yaml:"optional"`
+	// Target is a node, "random", "minority", "majority" or "all", or another word of the Cast.
+	Target string `yaml:"target" example:"random" hint:"node,nodes,targets,server,servers"`
 	// With and To name the other end of a single link, for faults of links: With affects both
 	// directions, To only packets from the target.
 	With  string `yaml:"with"`
 	To    string `yaml:"to"`
 	Shape string `yaml:"shape" takes:"word"` // of a partition
+	// Groups are the sides of a partition without a shape.
+	Groups Groups `yaml:"groups" accepts:"lists of nodes, such as [[a, b], [c]]" hint:"sides,between,partitions"`
 	// Cuts is the blocked direction of a one-way partition: "in", packets to the target, or "out".
 	// If it is empty, injections alternate.
 	Cuts string `yaml:"cuts" takes:"word"`
 	Aim  `yaml:",inline"`
 
-	Rate      float64  `yaml:"rate" takes:"share"`      // a probability, or a clock's rate
-	Duplicate float64  `yaml:"duplicate" takes:"share"` // a probability
-	Reorder   float64  `yaml:"reorder" takes:"share"`   // a probability
-	By        Duration `yaml:"by"`                      // added latency, a clock's jump, or the down time of a flap
-	Period    Duration `yaml:"period"`                  // of a flap
-	Size      int      `yaml:"size"`                    // bytes; for bit-rot, bits
-	Bandwidth int64    `yaml:"bandwidth"`               // bits per second of each link direction
-	Protocol  string   `yaml:"protocol" takes:"word"`   // tcp or udp
-	File      string   `yaml:"file"`                    // file name pattern (simdisk.Matches) of the fault and its trigger
+	// Rate is a probability, or a clock's rate relative to true time.
+	Rate float64 `yaml:"rate" takes:"share" factor:"kind=clock-drift" hint:"probability,percent"`
+
+	Duplicate float64  `yaml:"duplicate" takes:"share"`        // a probability
+	Reorder   float64  `yaml:"reorder" takes:"share"`          // a probability
+	By        Duration `yaml:"by" hint:"delay,latency,offset"` // added latency, a clock's jump, or the down time of a flap
+	Period    Duration `yaml:"period"`                         // of a flap
+	Size      int      `yaml:"size"`                           // bytes; for bit-rot, bits
+	Bandwidth int64    `yaml:"bandwidth"`                      // bits per second of each link direction
+	Protocol  string   `yaml:"protocol" takes:"word"`          // tcp or udp
+	File      string   `yaml:"file"`                           // file name pattern (simdisk.Matches) of the fault and its trigger
 }
 
-// shared reports whether faults of all kinds accept a field: the kind itself and the times. Kind.Takes lists
-// the other fields of a kind. The fields of Aim belong to the trigger.
+// shared reports whether faults of all kinds accept a field: the kind itself, the times and optional. Kind.Takes
+// lists the other fields of a kind. The fields of Aim belong to the trigger.
 func shared(key string) bool {
-	return slices.Contains([]string{"kind", "at", "for", "every", "jitter"}, key)
+	return slices.Contains([]string{"kind", "at", "for", "every", "jitter", "optional"}, key)
 }
 
 // ownFields returns the keys of the fields that only some kinds accept, and whether the fault has a value

@@ -51,6 +51,9 @@ func (s Strike) packets(c Cast, hits []string) packets {
 	if c.isSite(s.Target) {
 		p.links = simnet.Between(hits, except(names, hits))
 	}
+	if s.Groups != "" {
+		p.cut = simnet.Groups(c.sides(s.Groups)...)
+	}
 	if s.otherEnd() != "" {
 		p.links = s.link(c.expand(hits[:1]), c.expand(hits[1:]))
 		p.cut = p.links
@@ -101,7 +104,7 @@ func (s Strike) cut(hits, names []string) simnet.Match {
 
 func partition() Kind {
 	return Kind{
-		Name: "partition", Takes: []string{"shape!", "target", "with", "to", "cuts", "protocol"},
+		Name: "partition", Takes: []string{"shape!", "groups", "target", "with", "to", "cuts", "protocol"},
 		begin: onNetwork(func(_ *Nemesis, s Strike, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Block(s.name(), p.cut)}
 		}),

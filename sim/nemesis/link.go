@@ -57,7 +57,7 @@ func (c *checker) link() {
 func (c Cast) endWords() []string {
 	return slices.DeleteFunc(c.words(), func(word string) bool {
 		r, role := c.role(word)
-		return word == "majority" || word == "all" || word == servers || role && r.Outside
+		return c.isMinority(word) || word == "majority" || word == "all" || word == servers || role && r.Outside
 	})
 }
 

@@ -122,7 +122,7 @@ type cluster struct {
 func topology() nemesis.Cast {
 	return nemesis.Cast{
 		Servers: []string{"n1", "n2", "n3"},
-		Roles:   []nemesis.Role{{Name: "first", Words: "the first that runs"}},
+		Roles:   []nemesis.Role{{Name: "first", Words: "the first that runs"}, {Name: "rest", Unless: "first"}},
 		Kinds:   []nemesis.Kind{{Name: "broken", Instant: true, Words: "the code of the fault panics"}},
 		Points: []nemesis.Point{{
 			Name: "greets", About: "greets another",

@@ -45,6 +45,8 @@ type Nemesis struct {
 	next     int
 	repairs  []chan struct{} // closed when done
 	log      []Struck
+	injected []string // for each entry of the log, the ID of its fault
+	skipped  []skip
 	ended    bool
 }
 
@@ -83,10 +85,12 @@ func (n *Nemesis) Strike(s Strike) {
 	if n.ended {
 		return
 	}
-	hits := n.targets(s)
+	hits, vacant := n.targets(s)
 	if len(hits) == 0 {
+		n.skipped = append(n.skipped, skip{s.ID, n.world.Now(), vacant})
 		return
 	}
+	n.injected = append(n.injected, s.ID)
 	text := n.topology.Describe(s, hits)
 	if s.On != "" {
 		text += ", on " + s.On
@@ -128,21 +132,22 @@ func (n *Nemesis) announce(s Strike, text string) {
 	}
 }
 
-// targets returns the nodes of an injection. It returns none if no node has the target's role, or if
-// both ends of a link are the same node.
-func (n *Nemesis) targets(s Strike) []string {
-	hits := slices.Clone(s.Hits)
+// targets returns the nodes of an injection. It returns none if both ends of a link are the same node, or
+// if no node has the target's role, which it returns then.
+func (n *Nemesis) targets(s Strike) (hits []string, vacant string) {
+	hits = slices.Clone(s.Hits)
 	for i, hit := range hits {
-		if _, role := n.topology.role(hit); !role {
+		role, ok := n.topology.role(hit)
+		if !ok {
 			continue
 		}
-		if hits[i] = n.cluster.Who(hit); hits[i] == "" {
-			return nil
+		if hits[i] = n.holder(role, except(s.Candidates, hits)); hits[i] == "" {
+			return nil, hit
 		}
 	}
 	if s.otherEnd() != "" && hits[0] == hits[1] {
 		if s.Spare == "" {
-			return nil
+			return nil, ""
 		}
 		if n.topology.drawn(s.otherEnd()) {
 			hits[1] = s.Spare
@@ -150,7 +155,30 @@ func (n *Nemesis) targets(s Strike) []string {
 			hits[0] = s.Spare
 		}
 	}
-	return hits
+	return hits, ""
+}
+
+// holder returns the node with a role, or the first of the candidates for a role of several; "" for none.
+func (n *Nemesis) holder(role Role, candidates []string) string {
+	if role.Unless == "" {
+		return n.cluster.Who(role.Name)
+	}
+	for _, node := range candidates {
+		if n.hasRole(node, role.Name) && n.world.Node(node).Running() {
+			return node
+		}
+	}
+	return ""
+}
+
+// hasRole reports whether a node, if it runs, has a role now.
+func (n *Nemesis) hasRole(node, name string) bool {
+	role, _ := n.topology.role(name)
+	if role.Unless == "" {
+		return n.cluster.Who(name) == node
+	}
+	other := n.cluster.Who(role.Unless)
+	return other != "" && other != node && slices.Contains(n.topology.Servers, node)
 }
 
 // repair starts a repair and does not wait for it, so that all faults can end at one time.

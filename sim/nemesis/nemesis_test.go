@@ -45,6 +45,7 @@ func later(d time.Duration) func(*nemesis.Fault) {
 func testCases() map[string]testCase {
 	all := missCases()
 	maps.Copy(all, linkCases())
+	maps.Copy(all, targetCases())
 	maps.Copy(all, injectionCases())
 	maps.Copy(all, correlatedCases())
 	maps.Copy(all, severityCases())

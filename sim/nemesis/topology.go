@@ -22,6 +22,14 @@ type Role struct {
 	Name    string
 	Words   string // a description, such as "the leader of that time"
 	Outside bool   // the node with the role is in neither list of nodes
+	// Unless makes this the role of all running servers except the one with another role, while a node has that one.
+	// A fault targets a random one of them.
+	Unless string
+}
+
+// Follower is the role of the servers that do not have the role "leader".
+func Follower() Role {
+	return Role{Name: "follower", Words: "a follower of that time", Unless: "leader"}
 }
 
 // Cluster is the program under test, as far as faults involve it. Unless stated otherwise, its
@@ -69,9 +77,18 @@ func (c Cast) kind(name string) (Kind, bool) {
 	return all[i], true
 }
 
+// minority is the target for the largest number of servers that is less than half.
+const minority = "minority"
+
+// isMinority reports whether a target means a minority, and not a node or a role of that name.
+func (c Cast) isMinority(target string) bool {
+	_, role := c.role(target)
+	return target == minority && !role && !slices.Contains(c.members(), target)
+}
+
 // words lists all valid targets.
 func (c Cast) words() []string {
-	words := slices.Concat([]string{"random", "majority", "all", here, peer, servers}, c.members())
+	words := slices.Concat([]string{"random", minority, "majority", "all", here, peer, servers}, c.members())
 	for _, r := range c.Roles {
 		words = append(words, r.Name)
 	}

@@ -19,7 +19,7 @@ import (
 
 // Aim is the trigger of a fault, which replaces its time. Events before Fault.At do not count.
 type Aim struct {
-	On string `yaml:"on" takes:"word"` // the trigger (Points)
+	On string `yaml:"on" takes:"word" hint:"trigger"` // the trigger (Points)
 	// Of is the node that must hit the trigger, "servers" or another word of the Cast; "" for any
 	// node of the topology.
 	Of    string   `yaml:"of"`
@@ -221,7 +221,7 @@ func (m *armed) counts(n *Nemesis, node string) bool {
 	case m.watch.point.World:
 		return true
 	case m.role != "":
-		return n.cluster.Who(m.role) == node
+		return n.hasRole(node, m.role)
 	}
 	return slices.Contains(m.nodes, node)
 }

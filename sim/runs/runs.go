@@ -54,6 +54,7 @@ type Facts struct {
 	Carried     uint64        // bytes that the network delivered
 	PeakMemory  uint64        // bytes of the run's process, resident
 	Faults      []nemesis.Struck
+	Missed      []nemesis.Miss    // faults that were never injected
 	Passages    []nemesis.Passage // hits of triggers
 	Violations  []sim.Violation
 	Turns       sim.Turns

@@ -35,10 +35,12 @@ type System interface {
 
 // Plan describes a run before its world exists.
 type Plan struct {
-	World    sim.Options  // the run sets Trace, Stop and Refused
-	Cast     nemesis.Cast // the run records its triggers
-	Strikes  []nemesis.Strike
-	Duration time.Duration // of the fault phase
+	World    sim.Options      // the run sets Trace, Stop and Refused
+	Cast     nemesis.Cast     // the run records its triggers
+	Faults   []nemesis.Fault  // the run reports those that were never injected
+	Branches []nemesis.Branch // with further faults
+	Strikes  []nemesis.Strike // drawn from them
+	Duration time.Duration    // of the fault phase
 	// New creates the nodes, and the faults with their triggers armed (nemesis.Aim).
 	New func(*sim.World) System
 }
@@ -105,6 +107,7 @@ func (r *run) main() error {
 		r.facts.Events = w.Events()
 		r.facts.Carried = w.Carried()
 		r.facts.Turns = w.Turns()
+		w.Aside(func() { r.facts.Missed = r.system.Nemesis().Missed(r.plan.Faults, r.plan.Branches) })
 		r.result = r.system.Result()
 	})
 	if err != nil {

@@ -1,0 +1,123 @@
+// Package exercise summarizes what a run exercised, and what it was meant to exercise and did not. Checks pass
+// easily on a run in which little happened, so a verdict has this summary beside them.
+package exercise
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Summary is what a run exercised.
+type Summary struct {
+	Operations []Count // that succeeded; a kind that was only tried has a count of 0
+	Faults     []Count // injections
+	Gaps       []Gap
+}
+
+// Count is the number of operations or faults of a kind.
+type Count struct {
+	Kind string
+	N    int
+}
+
+// Gap is something that a run did not exercise or check.
+type Gap struct {
+	Severity Severity
+	Text     string // equal gaps begin with the same words, up to a colon
+}
+
+// Severity is the effect of a gap on the verdict.
+type Severity string
+
+// The severities.
+const (
+	Note    Severity = "note"    // the gap is expected
+	Warning Severity = "warning" // it fails strict runs only
+	Failure Severity = "failure"
+)
+
+// Allow lists the gaps that a run is expected to have. They become notes.
+type Allow struct {
+	// MissedFaults makes all faults optional (nemesis.Fault.Optional). Generated scenarios have it.
+	MissedFaults bool `yaml:"missed_faults"`
+	// Failing are kinds of operations that need not succeed.
+	Failing []string `yaml:"failing" example:"[cas]"`
+	// Down are nodes that need not recover.
+	Down []string `yaml:"down" example:"[a]"`
+	// Weakened accepts a check that could be completed only in a weaker form.
+	Weakened bool `yaml:"weakened"`
+}
+
+// Union returns what a or b allows.
+func (a Allow) Union(b Allow) Allow {
+	return Allow{
+		MissedFaults: a.MissedFaults || b.MissedFaults,
+		Failing:      slices.Concat(a.Failing, b.Failing),
+		Down:         slices.Concat(a.Down, b.Down),
+		Weakened:     a.Weakened || b.Weakened,
+	}
+}
+
+// Add adds a gap, as a note if it is allowed.
+func (s *Summary) Add(severity Severity, allowed bool, format string, args ...any) {
+	if allowed {
+		severity = Note
+	}
+	s.Gaps = append(s.Gaps, Gap{severity, fmt.Sprintf(format, args...)})
+}
+
+// Strict turns the warnings into failures.
+func (s *Summary) Strict() {
+	for i := range s.Gaps {
+		if g := &s.Gaps[i]; g.Severity == Warning {
+			g.Severity = Failure
+		}
+	}
+}
+
+// Texts returns the texts of the gaps of a severity.
+func (s Summary) Texts(severity Severity) []string {
+	var texts []string
+	for _, g := range s.Gaps {
+		if g.Severity == severity {
+			texts = append(texts, g.Text)
+		}
+	}
+	return texts
+}
+
+// Merge adds the counts of another run, but not its gaps.
+func (s *Summary) Merge(other Summary) {
+	for _, c := range other.Operations {
+		s.Operations = add(s.Operations, c)
+	}
+	for _, c := range other.Faults {
+		s.Faults = add(s.Faults, c)
+	}
+}
+
+// String lists the counts, such as "90 get, 40 put; faults: 2 kill".
+func (s Summary) String() string {
+	return cmp.Or(List(s.Operations), "no operations") + "; faults: " + cmp.Or(List(s.Faults), "none")
+}
+
+// List formats counts, such as "90 get, 40 put".
+func List(counts []Count) string {
+	parts := make([]string, len(counts))
+	for i, c := range counts {
+		parts[i] = fmt.Sprintf("%d %s", c.N, c.Kind)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// add adds to counts that are sorted by kind.
+func add(counts []Count, c Count) []Count {
+	i, found := slices.BinarySearchFunc(counts, c, func(a, b Count) int { return cmp.Compare(a.Kind, b.Kind) })
+	if !found {
+		return slices.Insert(counts, i, c)
+	}
+	counts[i].N += c.N
+	return counts
+}

@@ -1,0 +1,104 @@
+package exercise_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"tribune/sim/exercise"
+	"tribune/sim/nemesis"
+)
+
+func gap(severity exercise.Severity, text string) []exercise.Gap {
+	return []exercise.Gap{{Severity: severity, Text: text}}
+}
+
+func TestAddOperations(t *testing.T) {
+	attempts := func(n int, a exercise.Attempt) []exercise.Attempt {
+		a.Kind, a.Error = "put", "timeout"
+		return slices.Repeat([]exercise.Attempt{a}, n)
+	}
+	done := attempts(2, exercise.Attempt{Succeeded: true})
+	broken := attempts(5, exercise.Attempt{Healthy: true})
+	refused := attempts(3, exercise.Attempt{Succeeded: true, Refused: true})
+	const never = "no put succeeded: 5 tried, the last failed with: timeout"
+	for _, c := range []struct {
+		name     string
+		attempts []exercise.Attempt
+		allowed  []string
+		count    string
+		want     []exercise.Gap
+	}{
+		{"succeeds", done, nil, "2 put", nil},
+		{"fails in a healthy system", broken, nil, "0 put", gap(exercise.Failure, never)},
+		{"may fail", broken, []string{"put"}, "0 put", gap(exercise.Note, never)},
+		{"another kind may fail", broken, []string{"get"}, "0 put", gap(exercise.Failure, never)},
+		{"fails mostly during faults", slices.Concat(broken[1:], attempts(1, exercise.Attempt{})), nil, "0 put",
+			gap(exercise.Warning, never)},
+		{"stops working", slices.Concat(done, broken), nil, "2 put",
+			gap(exercise.Warning, "no put succeeded outside of faults: 5 tried, the last failed with: timeout")},
+		{"is always refused", refused, nil, "3 put", gap(exercise.Warning, "no put took effect: all 3 were refused")},
+		{"is often refused", slices.Concat(refused, done), nil, "5 put", nil},
+	} {
+		var s exercise.Summary
+		s.AddOperations(c.attempts, exercise.Allow{Failing: c.allowed})
+		if got := exercise.List(s.Operations); got != c.count {
+			t.Errorf("%s: operations = %q, want %q", c.name, got, c.count)
+		}
+		if diff := cmp.Diff(c.want, s.Gaps); diff != "" {
+			t.Errorf("%s: gaps (-want +got):\n%s", c.name, diff)
+		}
+	}
+}
+
+func TestAddFaults(t *testing.T) {
+	loss := []nemesis.Struck{{Kind: "loss"}}
+	const named, optional = "fault 2 (kill) was never injected: why", "optional faults that were never injected: 1 kill"
+	for _, c := range []struct {
+		injected []nemesis.Struck
+		miss     nemesis.Miss
+		allow    exercise.Allow
+		want     []exercise.Gap
+	}{
+		{loss, nemesis.Miss{Cause: nemesis.NoTrigger}, exercise.Allow{}, gap(exercise.Warning, named)},
+		{loss, nemesis.Miss{Cause: nemesis.NoTarget}, exercise.Allow{}, gap(exercise.Warning, named)},
+		{loss, nemesis.Miss{Cause: nemesis.TooEarly}, exercise.Allow{}, gap(exercise.Failure, named)},
+		{nil, nemesis.Miss{Cause: nemesis.NoTrigger}, exercise.Allow{}, gap(exercise.Failure, named)},
+		{nil, nemesis.Miss{Cause: nemesis.NoTarget}, exercise.Allow{}, gap(exercise.Failure, named)},
+		{nil, nemesis.Miss{Cause: nemesis.TooLate}, exercise.Allow{}, gap(exercise.Warning, named)},
+		{nil, nemesis.Miss{Cause: nemesis.TooEarly, Optional: true}, exercise.Allow{}, gap(exercise.Note, optional)},
+		{nil, nemesis.Miss{Cause: nemesis.NoTrigger}, exercise.Allow{MissedFaults: true}, gap(exercise.Note, optional)},
+	} {
+		c.miss.Number, c.miss.Kind, c.miss.Reason = 2, "kill", "why"
+		var s exercise.Summary
+		s.AddFaults(c.injected, []nemesis.Miss{c.miss}, c.allow)
+		if diff := cmp.Diff(c.want, s.Gaps); diff != "" {
+			t.Errorf("AddFaults(%v, %+v, %+v): gaps (-want +got):\n%s", c.injected, c.miss, c.allow, diff)
+		}
+	}
+}
+
+func TestStrictKeepsNotes(t *testing.T) {
+	var s exercise.Summary
+	s.Add(exercise.Warning, false, "unexpected")
+	s.Add(exercise.Warning, true, "expected")
+	s.Strict()
+	if got := s.Texts(exercise.Failure); !slices.Equal(got, []string{"unexpected"}) {
+		t.Errorf("failures after Strict() = %q, want only the warning", got)
+	}
+}
+
+func TestMerge(t *testing.T) {
+	var total, run exercise.Summary
+	if got, want := total.String(), "no operations; faults: none"; got != want {
+		t.Errorf("String() = %q, want %q", got, want)
+	}
+	run.AddFaults([]nemesis.Struck{{Kind: "pause"}, {Kind: "kill"}, {Kind: "pause"}}, nil, exercise.Allow{})
+	run.AddOperations([]exercise.Attempt{{Kind: "get", Succeeded: true}}, exercise.Allow{})
+	total.Merge(run)
+	total.Merge(run)
+	if got, want := total.String(), "2 get; faults: 2 kill, 4 pause"; got != want {
+		t.Errorf("String() = %q, want %q", got, want)
+	}
+}

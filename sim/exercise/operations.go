@@ -1,0 +1,72 @@
+package exercise
+
+import (
+	"maps"
+	"slices"
+)
+
+// Attempt is an operation of a client.
+type Attempt struct {
+	Kind      string
+	Succeeded bool
+	Refused   bool   // it succeeded without an effect, as a compare-and-swap with an old index does
+	Healthy   bool   // no fault explains a failure at its time
+	Error     string // if it did not succeed
+}
+
+// conclusive is the number of failed attempts in a healthy system that cannot be blamed on bad luck.
+const conclusive = 5
+
+// tally counts the attempts of one kind.
+type tally struct {
+	tried, succeeded, refused int
+	healthy, healthySucceeded int
+	lastError                 string
+}
+
+func (t *tally) add(a Attempt) {
+	t.tried++
+	if a.Healthy {
+		t.healthy++
+	}
+	if !a.Succeeded {
+		t.lastError = a.Error
+		return
+	}
+	t.succeeded++
+	if a.Refused {
+		t.refused++
+	}
+	if a.Healthy {
+		t.healthySucceeded++
+	}
+}
+
+// AddOperations counts the operations that succeeded, and adds gaps for the kinds that did not. A kind that never
+// succeeded is a failure if it was tried often enough in a healthy system, and otherwise a warning.
+func (s *Summary) AddOperations(attempts []Attempt, allow Allow) {
+	kinds := map[string]*tally{}
+	for _, a := range attempts {
+		if kinds[a.Kind] == nil {
+			kinds[a.Kind] = &tally{}
+		}
+		kinds[a.Kind].add(a)
+	}
+	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
+		t, allowed := kinds[kind], slices.Contains(allow.Failing, kind)
+		s.Operations = add(s.Operations, Count{kind, t.succeeded})
+		switch {
+		case t.succeeded == 0:
+			severity := Warning
+			if t.healthy >= conclusive {
+				severity = Failure
+			}
+			s.Add(severity, allowed, "no %s succeeded: %d tried, the last failed with: %s", kind, t.tried, t.lastError)
+		case t.healthy >= conclusive && t.healthySucceeded == 0:
+			s.Add(Warning, allowed, "no %s succeeded outside of faults: %d tried, the last failed with: %s", kind,
+				t.healthy, t.lastError)
+		case t.refused == t.succeeded:
+			s.Add(Warning, allowed, "no %s took effect: all %d were refused", kind, t.refused)
+		}
+	}
+}

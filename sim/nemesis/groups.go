@@ -1,0 +1,113 @@
+package nemesis
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+
+	"tribune/sim/casefile"
+)
+
+// Groups names the sides of a partition, such as "s1, s2 | s3, s4". A file may also have them as lists:
+// [[s1, s2], [s3, s4]]. The nodes that are not named form one more side. It is a string so that a Fault is comparable.
+type Groups string
+
+// UnmarshalYAML reads a list of lists of names, or a text.
+func (g *Groups) UnmarshalYAML(node ast.Node) error {
+	if text, ok := node.(*ast.StringNode); ok {
+		*g = Groups(text.Value)
+		return nil
+	}
+	errLists := errors.New("not a list of lists of nodes")
+	sides, ok := node.(*ast.SequenceNode)
+	if !ok || len(sides.Values) == 0 {
+		return errLists
+	}
+	var texts []string
+	for _, side := range sides.Values {
+		list, ok := side.(*ast.SequenceNode)
+		if !ok || len(list.Values) == 0 {
+			return errLists
+		}
+		var names []string
+		for _, name := range list.Values {
+			if _, ok := name.(ast.ScalarNode); !ok {
+				return errLists
+			}
+			names = append(names, name.GetToken().Value)
+		}
+		texts = append(texts, strings.Join(names, ", "))
+	}
+	*g = Groups(strings.Join(texts, " | "))
+	return nil
+}
+
+// named returns the names on each side.
+func (g Groups) named() (sides [][]string) {
+	for side := range strings.SplitSeq(string(g), "|") {
+		sides = append(sides, strings.FieldsFunc(side, func(r rune) bool { return r == ',' || r == ' ' }))
+	}
+	return sides
+}
+
+// sides returns the nodes on each side of a partition, including the side of those that are not named.
+func (c Cast) sides(g Groups) [][]string {
+	sides := g.named()
+	for i := range sides {
+		sides[i] = c.expand(sides[i])
+	}
+	if rest := except(c.members(), slices.Concat(sides...)); len(rest) > 0 {
+		sides = append(sides, rest)
+	}
+	return sides
+}
+
+// describeSides describes a partition with named sides.
+func (c Cast) describeSides(g Groups) string {
+	var parts []string
+	for _, side := range g.named() {
+		parts = append(parts, "{"+strings.Join(side, ", ")+"}")
+	}
+	if len(c.sides(g)) > len(parts) {
+		parts = append(parts, "the other nodes")
+	}
+	return "a partition between " + strings.Join(parts, " and ")
+}
+
+// groups checks the named sides of a partition.
+func (c *checker) groups() {
+	f := c.fault
+	if f.Groups == "" {
+		return
+	}
+	if f.Shape != "" || f.Target != "" || f.otherEnd() != "" {
+		c.fail("groups", "groups: they name all sides of the partition; leave out shape, target, with and to")
+	}
+	known := c.topology.members()
+	for _, s := range c.topology.Sites {
+		known = append(known, s.Name)
+	}
+	var seen []string
+	for _, side := range f.Groups.named() {
+		if len(side) == 0 {
+			c.fail("groups", "groups: a side has no nodes")
+		}
+		for _, name := range side {
+			if !slices.Contains(known, name) {
+				c.fail("groups", "groups: there is no node %q; there are %s%s", name, strings.Join(known, ", "),
+					casefile.DidYouMean(name, known))
+			}
+		}
+		for _, node := range c.topology.expand(side) {
+			if slices.Contains(seen, node) {
+				c.fail("groups", "groups: %s is named twice", node)
+			}
+			seen = append(seen, node)
+		}
+	}
+	if len(c.topology.sides(f.Groups)) < 2 {
+		c.fail("groups", "groups: all nodes are on one side; write the sides as in [[a, b], [c]]")
+	}
+}

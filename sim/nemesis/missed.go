@@ -1,0 +1,97 @@
+package nemesis
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Miss describes a fault that was never injected.
+type Miss struct {
+	Number   int // in AllFaults, from 1
+	Kind     string
+	Optional bool // see Fault.Optional
+	Cause    Cause
+	Reason   string // the cause in words
+}
+
+// Cause is the reason why a fault was not injected.
+type Cause string
+
+// The causes.
+const (
+	NoTarget  Cause = "no target"  // no node had the role, or both ends of the link were one node
+	TooEarly  Cause = "too early"  // it targets a role at 0s only, before any node has started
+	NoTrigger Cause = "no trigger" // its trigger did not fire often enough during the fault phase
+	TooLate   Cause = "too late"   // its time is after the fault phase
+)
+
+// skip is an injection without a target.
+type skip struct {
+	fault string // its ID
+	at    time.Duration
+	role  string // without a holder; "": both ends of the link were one node
+}
+
+// Missed lists the faults of a case that were never injected. Call it after Heal. Faults count as optional if a later
+// branch replaces them or shortens the fault phase.
+func (n *Nemesis) Missed(faults []Fault, branches []Branch) []Miss {
+	ids, cancelled := IDs(faults), 0
+	for _, b := range branches {
+		if b.Replace || b.For.Duration > 0 {
+			cancelled = len(ids)
+		}
+		for _, id := range IDs(b.shifted()) {
+			ids = append(ids, b.faultID(id))
+		}
+	}
+	var all []Miss
+	for i, f := range AllFaults(faults, branches) {
+		if !slices.Contains(n.injected, ids[i]) {
+			m := Miss{Number: i + 1, Kind: f.Kind, Optional: f.Optional || i < cancelled}
+			m.Cause, m.Reason = n.diagnose(ids[i], f)
+			all = append(all, m)
+		}
+	}
+	return all
+}
+
+// diagnose returns the reason why a fault was never injected.
+func (n *Nemesis) diagnose(id string, f Fault) (Cause, string) {
+	if i := slices.IndexFunc(n.skipped, func(s skip) bool { return s.fault == id }); i >= 0 {
+		s := n.skipped[i]
+		at := s.at.Round(time.Millisecond)
+		switch {
+		case s.role == "":
+			return NoTarget, fmt.Sprintf("both ends of its link were the same node at %v", at)
+		case s.at == 0 && f.On == "" && f.Every.Duration == 0:
+			return TooEarly, fmt.Sprintf(`there is no %s at 0s; give it a time with "at"`, s.role)
+		}
+		return NoTarget, fmt.Sprintf("there was no %s at %v", s.role, at)
+	}
+	if f.On == "" {
+		return TooLate, "its time is after the fault phase"
+	}
+	switch hits := n.triggers.hits(id); {
+	case hits == 0:
+		return NoTrigger, fmt.Sprintf("its trigger %s never fired", f.On)
+	case hits < f.Nth:
+		return NoTrigger, fmt.Sprintf("its trigger %s fired %d of %d times", f.On, hits, f.Nth)
+	}
+	return NoTrigger, fmt.Sprintf("its trigger %s fired too late for the fault phase", f.On)
+}
+
+// hits returns the number of hits of a fault's trigger.
+func (t *triggers) hits(fault string) int {
+	if t == nil {
+		return 0
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, m := range t.all {
+		if m.fault == fault {
+			return m.hits
+		}
+	}
+	return 0
+}
