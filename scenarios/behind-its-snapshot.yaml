@@ -5,8 +5,8 @@ about: >
 topology: {servers: 3, clients: 3}
 agent: {raft_snapshot_threshold: 400, raft_trailing_logs: 20}
 workload: {rate: 40, mix: {get: 20, put: 60, cas: 15, delete: 5}}
-duration: 26s
+duration: 36s
 faults:
-  - {kind: partition, shape: isolate, target: s2, at: 3s, for: 18s, jitter: 1s}
+  - {kind: partition, shape: isolate, target: s2, at: 3s, for: 24s, jitter: 1s}
   - {kind: kill, target: here, on: snapshot-renamed, of: s2, for: 500ms}
 recovery: {converge: 30s}

@@ -15,6 +15,7 @@ import (
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/sim/exercise"
 	"tribune/sim/launch"
 )
 
@@ -105,6 +106,10 @@ func testSeed(t *testing.T, file string, s spec.Scenario, i int) {
 		}
 		if r.Figures.Unreplayed != "" && draw.Plan(s, seed).Scenario.Agent.SnapshotThreshold == 0 {
 			t.Errorf("no entry was compacted, and: %s", r.Figures.Unreplayed)
+		}
+		// Further seeds are for variety, and need not fire each trigger.
+		if warnings := r.Exercised.Texts(exercise.Warning); len(warnings) > 0 && i == 0 && !s.Storm {
+			t.Errorf("the run does not test what the scenario describes: %q", warnings)
 		}
 		if r.Ops.OK < 20 {
 			t.Errorf("only %d operations succeeded", r.Ops.OK)

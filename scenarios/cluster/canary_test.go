@@ -112,6 +112,12 @@ func canaries(w *sim.World) map[string]func() {
 		"exactly-once application": func() {
 			_ = m().replay(func() (uint64, string, error) { return 0, "another digest", nil })
 		},
+		"equal replicas": func() {
+			r := newReplicas(c, []string{"s1", "s2", "s3"})
+			r.applied = func(string) (uint64, bool) { return 7, true }
+			r.digest = func(server string) string { return fmt.Sprint(server == "s3") }
+			r.compare()
+		},
 		"no panic": func() {
 			n := run(panics)
 			n.Wait()

@@ -27,16 +27,17 @@ const CheckEvery = time.Second / 5
 
 // Monitor checks the invariants of a cluster from outside while the run goes on.
 type Monitor struct {
-	cluster *Cluster
-	servers []string   // of one raft group
-	remote  []*Monitor // of the raft groups of further datacenters
-	raft    *raftsafety.Monitor
-	leaders []verdict.Leader
-	members *members
-	levels  *levels.Watch
-	commits Commits
-	replica *fsm.FSM // the state after the entries; nil before the replay
-	shrunk  bool     // the raft group is too small, which was reported
+	cluster  *Cluster
+	servers  []string   // of one raft group
+	remote   []*Monitor // of the raft groups of further datacenters
+	raft     *raftsafety.Monitor
+	leaders  []verdict.Leader
+	members  *members
+	replicas []*replicas // of each raft group
+	levels   *levels.Watch
+	commits  Commits
+	replica  *fsm.FSM // the state after the entries; nil before the replay
+	shrunk   bool     // the raft group is too small, which was reported
 
 	leaderless []outage.Span
 	since      time.Duration // the begin of the present time without a leader
@@ -45,10 +46,14 @@ type Monitor struct {
 
 // NewMonitor returns the monitor of a cluster.
 func NewMonitor(c *Cluster) *Monitor {
-	return &Monitor{
+	m := &Monitor{
 		cluster: c, servers: c.Plan.ServerNames(), remote: newRemoteMonitors(c),
 		raft: raftsafety.New(c.World), members: newMembers(c),
 	}
+	for _, group := range append([]*Monitor{m}, m.remote...) {
+		m.replicas = append(m.replicas, newReplicas(c, group.servers))
+	}
+	return m
 }
 
 // Start looks at the servers until the cluster is closed.
@@ -104,6 +109,9 @@ func (m *Monitor) Look() {
 		r.see()
 	}
 	m.members.poll()
+	for _, r := range m.replicas {
+		r.compare()
+	}
 }
 
 // Members reports whether every agent sees every other one as alive: no false positive of the failure detector lasts.

@@ -245,6 +245,7 @@ func (d *generator) all() spec.Scenario {
 	d.acls()
 	d.faults()
 	d.checks()
+	d.s.Allow.MissedFaults = true // drawn faults, times and nodes need not fit each other
 	return d.s
 }
 

@@ -268,6 +268,7 @@ func TestDelicateScenariosKeepTheirFaults(t *testing.T) {
 		s := load(t, file)
 		drawn := draw.Scenario(s, 5)
 		s.Seed = 5
+		s.Allow.MissedFaults = true // another seed may not fire a trigger
 		if !reflect.DeepEqual(drawn, s) {
 			t.Errorf("%s became\n%s", file, format.Write(drawn, ""))
 		}

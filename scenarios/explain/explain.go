@@ -68,6 +68,9 @@ func settings(s spec.Scenario) string {
 
 func clocks(p spec.Plan) string {
 	var b strings.Builder
+	if start := p.Scenario.Clocks.Start; start != "" {
+		fmt.Fprintf(&b, "The run starts at %s.\n", start)
+	}
 	for _, server := range p.Servers {
 		if server.Skew != 0 {
 			fmt.Fprintf(&b, "The clock of %s is off by %v.\n", server.Name, server.Skew.Round(time.Millisecond))
@@ -98,6 +101,9 @@ func checks(s spec.Scenario) string {
 	}
 	if c.Reigns != "" {
 		fmt.Fprintf(&b, "A leader keeps leading unless a fault names it: %s.\n", c.Reigns)
+	}
+	if s.Strict {
+		b.WriteString("Every fault is injected, every kind of operation succeeds, and no check is weakened.\n")
 	}
 	if c.Outage.Duration > 0 {
 		fmt.Fprintf(&b, "The longest time without a write is at most %v.\n", c.Outage)

@@ -75,6 +75,7 @@ func leave(c Cluster, agents []string) (end func()) {
 func Roles() []nemesis.Role {
 	return []nemesis.Role{
 		{Name: Leader, Words: "the leader of that time"},
+		nemesis.Follower(),
 		{Name: Holder, Words: "the holder of the lock at that time", Outside: true},
 	}
 }

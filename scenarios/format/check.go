@@ -12,7 +12,9 @@ import (
 	"tribune/netmodel"
 	"tribune/scenarios/faults"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload"
+	"tribune/sim"
 	"tribune/sim/casefile"
 	"tribune/sim/nemesis"
 )
@@ -102,6 +104,7 @@ func (c *checker) check() {
 		c.fail("schedule", "%v", err)
 	}
 	c.checks()
+	c.allow()
 	c.explore()
 	if c.err != nil {
 		return // as in explore
@@ -215,6 +218,9 @@ func (c *checker) times() {
 }
 
 func (c *checker) clocks() {
+	if _, err := sim.ParseStart(c.scenario.Clocks.Start); err != nil {
+		c.fail("clocks.start", "clocks.start: %v", err)
+	}
 	rates := c.scenario.Clocks.Rates
 	if skew := c.scenario.Clocks.Skew; skew.Duration < 0 || skew.Duration > maxSkew {
 		c.fail("clocks.skew", "clocks.skew: %v is not between 0s and 100 years; clocks are off by up to this, either way",
@@ -260,6 +266,17 @@ func (c *checker) checks() {
 		}
 	}
 	c.subjects()
+}
+
+// allow checks the gaps that the scenario expects.
+func (c *checker) allow() {
+	a := c.scenario.Allow
+	for _, kind := range a.Failing {
+		c.oneOf("allow.failing", kind, verdict.OperationKinds())
+	}
+	if len(a.Down) > 0 {
+		c.fail("allow.down", "allow.down: a scenario expects a node to stay down with checks: {recovery: violated}")
+	}
 }
 
 // subjects checks that the scenario has the clients and agents that the checks need.
@@ -344,7 +361,8 @@ func (c *checker) targets() []string {
 	for _, n := range largest.Explore.Servers {
 		largest.Topology.Servers = max(largest.Topology.Servers, n)
 	}
-	words := []string{"random", faults.Leader, "majority", "all", faults.Holder, faults.Agent, Link}
+	words := []string{"random", faults.Leader, nemesis.Follower().Name, "minority", "majority", "all", faults.Holder,
+		faults.Agent, Link}
 	return append(words, largest.Cast().Servers...)
 }
 

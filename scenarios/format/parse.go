@@ -13,6 +13,7 @@ import (
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
 	"tribune/sim/casefile"
+	"tribune/sim/nemesis"
 )
 
 // Load reads a scenario file. An error names the file and the line, and suggests a correction.
@@ -67,6 +68,7 @@ func lowerNodes(faults []spec.Fault) {
 		for _, word := range []*string{&faults[i].Target, &faults[i].With, &faults[i].To, &faults[i].Of} {
 			*word = strings.ToLower(*word)
 		}
+		faults[i].Groups = nemesis.Groups(strings.ToLower(string(faults[i].Groups)))
 	}
 }
 

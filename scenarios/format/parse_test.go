@@ -27,7 +27,8 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 		"faults: [{kind: kill, target: here, on: elected, times: 0}]\n": `x.yaml:1: times takes a whole number that is ` +
 			`more than zero, such as 3, not "0"`,
 		"explore: {servers: 5}\n": `x.yaml:1: explore.servers takes a list, such as [3, 7], not "5"`,
-		"rate: 5%\n":              `x.yaml:1: the key "rate" does not belong here, but in workload or faults or branches.faults or explore`,
+		"disk: {rate: 5%}\n": `x.yaml:1: the key "rate" does not belong here, but in workload or faults or ` +
+			`branches.faults or explore (valid here: sync, write)`,
 		"- a\n": "x.yaml:1: a file takes keys and values, " +
 			"such as {name: partition, duration: 60s}, not a list",
 		"duration: 1000h\n": "x.yaml:1: duration: 1000h0m0s is more than 720h0m0s",
@@ -40,7 +41,7 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 		"workload: {rate: 50%}\n":  `x.yaml:1: workload.rate takes a number, such as 0.5, not "50%"`,
 		"workload: {rate: .nan}\n": `x.yaml:1: workload.rate takes a number, such as 0.5, not ".nan"`,
 		"faults: [{kind: partition, target: holder, with: s1}]\n": "x.yaml:1: target: \"holder\" is not one node, as " +
-			"an end of a link is; there are random, here, peer, s1, s2, s3, s4, s5, leader",
+			"an end of a link is; there are random, here, peer, s1, s2, s3, s4, s5, leader, follower",
 	} {
 		if _, err := format.Parse("x.yaml", []byte(text)); err == nil || err.Error() != want {
 			t.Errorf("%q gives\n%v\nwant\n%s", text, err, want)

@@ -24,12 +24,13 @@ func means(check string) string {
 		"durable":   "No acknowledged write is missing at the end.",
 		"outage": "No period without an acknowledged write, while a client wants to write, is longer than the " +
 			"scenario allows.",
-		"leaks":        "Processes release goroutines, streams, watch channels and memory.",
-		"transactions": "Each transaction takes effect as a whole, at one moment between its call and its return.",
-		"invariants":   "The guarantees of raft, sessions, watches and the catalog hold during the whole run.",
-		"recovery":     "After the faults, the cluster works again within the scenario's times.",
-		"exclusive":    "No write reaches the protected resource after a write of a later lock holder.",
-		"locks":        "Acquisitions, releases and ends of sessions have an order that is valid for a single lock.",
+		"leaks":           "Processes release goroutines, streams, watch channels and memory.",
+		"transactions":    "Each transaction takes effect as a whole, at one moment between its call and its return.",
+		"invariants":      "The guarantees of raft, sessions, watches and the catalog hold during the whole run.",
+		"recovery":        "After the faults, the cluster works again within the scenario's times.",
+		verdict.Exercised: "The run tested something: faults were injected, and each kind of operation succeeded.",
+		"exclusive":       "No write reaches the protected resource after a write of a later lock holder.",
+		"locks":           "Acquisitions, releases and ends of sessions have an order that is valid for a single lock.",
 	}[check]
 }
 

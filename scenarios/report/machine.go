@@ -11,6 +11,7 @@ import (
 
 	"tribune/page"
 	"tribune/scenarios/runner"
+	"tribune/sim/exercise"
 )
 
 // Judged is the summary of a run for other programs: a line of `simctl run -json`.
@@ -21,7 +22,8 @@ type Judged struct {
 	OK          bool           `json:"ok"`
 	Error       string         `json:"error,omitempty"` // why the run has no result
 	Verdicts    []page.Verdict `json:"verdicts"`
-	Done        int            `json:"done"` // operations
+	Warnings    []string       `json:"warnings,omitempty"` // about what the run did not exercise
+	Done        int            `json:"done"`               // operations
 	Refused     int            `json:"refused"`
 	Unknown     int            `json:"unknown"`
 	Faults      int            `json:"faults"`
@@ -45,7 +47,7 @@ func Judge(r Run, dir string, err error) Judged {
 		Scenario: p.Scenario.Name, File: r.File, Seed: p.Seed, OK: x.OK() && err == nil, Verdicts: verdicts(x),
 		Done: x.Ops.OK, Refused: x.Ops.Failed, Unknown: x.Ops.Unknown, Faults: len(x.Faults), Elections: len(x.Leaders),
 		Virtual: x.Virtual, Took: r.Took, Happened: x.Events, Memory: x.PeakMemory, Fingerprint: x.Fingerprint,
-		Report: dir,
+		Report: dir, Warnings: x.Exercised.Texts(exercise.Warning),
 		Replay: r.rerunCommand(),
 	}
 	if err != nil {

@@ -53,7 +53,12 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 	if err != nil {
 		return runs.Plan{}, err
 	}
+	start, err := sim.ParseStart(p.Scenario.Clocks.Start)
+	if err != nil {
+		return runs.Plan{}, err
+	}
 	world := sim.Options{
+		Start:    start,
 		Seed:     o.Seed,
 		Model:    model,
 		Schedule: p.Scenario.Schedule,
@@ -70,6 +75,8 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 	return runs.Plan{
 		World:    world,
 		Cast:     p.Scenario.Cast(),
+		Faults:   p.Scenario.Faults,
+		Branches: p.Scenario.Branches,
 		Strikes:  p.Strikes,
 		Duration: p.Scenario.End(),
 		New: func(w *sim.World) runs.System {

@@ -84,11 +84,14 @@ func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l 
 	r.Carried = facts.Carried
 	r.PeakMemory = facts.PeakMemory
 	r.Faults = facts.Faults
+	r.Missed = facts.Missed
 	r.Passages = facts.Passages
 	r.Violations = facts.Violations
 	r.Figures.Turns = facts.Turns
 	if !o.Unchecked {
-		r.Check(draw.Plan(o.Scenario, o.Seed).Scenario.Checks)
+		s := draw.Plan(o.Scenario, o.Seed).Scenario
+		r.Check(s.Checks)
+		r.CheckExercised(s)
 	}
 	if l.Line != nil && facts.Stderr != "" {
 		l.Line(facts.Stderr)

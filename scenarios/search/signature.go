@@ -18,6 +18,7 @@ func Signature(r verdict.Result) []string {
 	for _, v := range r.Verdicts {
 		switch {
 		case v.OK:
+		case v.Check == verdict.Exercised && len(parts) > 0: // or shrinking could trade a bug for an idle run
 		case v.Check == "invariants" && len(r.Violations) > 0:
 			for _, violation := range r.Violations {
 				parts = append(parts, violation.Invariant)

@@ -7,32 +7,35 @@ package spec
 import (
 	"tribune/netmodel"
 	"tribune/sim"
+	"tribune/sim/exercise"
 	"tribune/sim/nemesis"
 	"tribune/sim/simdisk"
 )
 
 // Scenario is the content of a scenario file.
 type Scenario struct {
-	Name        string       `yaml:"name" example:"partition"`
-	About       string       `yaml:"about"`
-	Storm       bool         `yaml:"storm"` // the seed draws the nodes, the faults and more (Draw)
-	Topology    Topology     `yaml:"topology"`
-	Datacenters []Datacenter `yaml:"datacenters"` // none: there is one
-	Network     Network      `yaml:"network"`
-	Agent       Agent        `yaml:"agent"`
-	Disk        Disk         `yaml:"disk"`
-	Clocks      Clocks       `yaml:"clocks"`
-	Workload    Workload     `yaml:"workload"`
-	Plain       bool         `yaml:"plain"`    // clients use package net, as the agents do
-	Schedule    Schedule     `yaml:"schedule"` // of goroutines; no kind: shuffle, and in a storm drawn from the seed
-	Faults      []Fault      `yaml:"faults"`
-	Duration    Duration     `yaml:"duration" example:"60s"` // of the fault phase
-	Branches    []Branch     `yaml:"branches" json:",omitempty"`
-	Explore     Explore      `yaml:"explore"` // bounds for `simctl explore` and storms
-	Recovery    Recovery     `yaml:"recovery"`
-	Checks      Checks       `yaml:"checks"`
-	Seeds       int          `yaml:"seeds"` // number of runs in `go test`
-	Seed        uint64       `yaml:"seed"`  // the default of `simctl run`
+	Name        string         `yaml:"name" example:"partition"`
+	About       string         `yaml:"about"`
+	Storm       bool           `yaml:"storm"` // the seed draws the nodes, the faults and more (Draw)
+	Topology    Topology       `yaml:"topology"`
+	Datacenters []Datacenter   `yaml:"datacenters"` // none: there is one
+	Network     Network        `yaml:"network"`
+	Agent       Agent          `yaml:"agent"`
+	Disk        Disk           `yaml:"disk"`
+	Clocks      Clocks         `yaml:"clocks"`
+	Workload    Workload       `yaml:"workload"`
+	Plain       bool           `yaml:"plain"`    // clients use package net, as the agents do
+	Schedule    Schedule       `yaml:"schedule"` // of goroutines; no kind: shuffle, and in a storm drawn from the seed
+	Faults      []Fault        `yaml:"faults"`
+	Duration    Duration       `yaml:"duration" example:"60s"` // of the fault phase
+	Branches    []Branch       `yaml:"branches" json:",omitempty"`
+	Explore     Explore        `yaml:"explore"` // bounds for `simctl explore` and storms
+	Recovery    Recovery       `yaml:"recovery"`
+	Checks      Checks         `yaml:"checks"`
+	Allow       exercise.Allow `yaml:"allow"`  // what a run need not exercise
+	Strict      bool           `yaml:"strict"` // warnings fail a run
+	Seeds       int            `yaml:"seeds"`  // number of runs in `go test`
+	Seed        uint64         `yaml:"seed"`   // the default of `simctl run`
 }
 
 // Branch changes the random numbers and the faults of a run from a moment on.
@@ -140,10 +143,11 @@ func (d Disk) Build() (o simdisk.Options) {
 	return o
 }
 
-// Clocks is the error of the servers' clocks.
+// Clocks is the time at which a run starts, and the error of the servers' clocks.
 type Clocks struct {
-	Skew  Duration  `yaml:"skew"`                        // each is off by up to this, either way
-	Rates []float64 `yaml:"rates" example:"[0.8, 1.25]"` // least and most: each goes at a rate between
+	Start string    `yaml:"start" example:"2038-01-19"`                 // see sim.ParseStart
+	Skew  Duration  `yaml:"skew"`                                       // each is off by up to this, either way
+	Rates []float64 `yaml:"rates" takes:"factor" example:"[0.8, 1.25]"` // least and most: each goes at a rate between
 }
 
 // Workload is the work of the clients.

@@ -26,6 +26,7 @@ func (r *Result) linearizable(expected string) {
 	if len(result.Relaxed) > 0 {
 		text += fmt.Sprintf(" (refused CAS on %s not checked: the search took too long)",
 			strings.Join(result.Relaxed, ", "))
+		r.Weakened = append(r.Weakened, "linearizable")
 	}
 	anomalies := linearizability.Explain(checked, result, explainLimit)
 	if result.Verdict == linearizability.Violated {

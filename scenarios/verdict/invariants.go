@@ -52,6 +52,11 @@ func raftInvariants() []Invariant {
 			Source: "ibid., figure 3",
 		},
 		{
+			Names:  "equal replicas",
+			Means:  "servers that have applied the same entries have the same state, also during the run",
+			Source: "ibid., section 2",
+		},
+		{
 			Names:  "leader completeness",
 			Means:  "a new leader has all committed entries",
 			Source: "ibid., figure 3",

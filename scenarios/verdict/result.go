@@ -2,6 +2,7 @@
 //
 //   - result.go: the result, as a run's process sends it and a report keeps it.
 //   - check.go: the checks; history.go: the ones of operations; verdict.go: their verdicts.
+//   - exercised.go: what the run exercised, and what it did not.
 //
 // docs/checks.md lists all checks with their sources. To add one:
 //
@@ -24,6 +25,7 @@ import (
 	"tribune/scenarios/levels"
 	"tribune/scenarios/outage"
 	"tribune/sim"
+	"tribune/sim/exercise"
 	"tribune/sim/nemesis"
 )
 
@@ -33,6 +35,8 @@ type Result struct {
 	Ops          Counts
 	Verdicts     []Verdict
 	Faults       []Fault
+	Missed       []nemesis.Miss    `json:",omitempty"` // faults that were never injected
+	Exercised    exercise.Summary  `json:",omitzero"`
 	Passages     []nemesis.Passage // hits of triggers, if the order asks for them
 	Leaders      []Leader          `json:"Reigns"`
 	Recovery     Recovered
@@ -43,6 +47,8 @@ type Result struct {
 	Transactions []linearizability.Txn // nil: no client uses transactions
 	Figures      Figures
 	Picture      string // porcupine's, an HTML page; only if the history is not linearizable
+
+	Weakened []string `json:",omitempty"` // checks that were completed only in a weaker form
 }
 
 // Facts are the name and the extent of a run.

@@ -56,6 +56,7 @@ func (r *Result) object(check, expected, text string, result linearizability.Res
 	}
 	if len(result.Relaxed) > 0 {
 		text += " (refusals not checked: the search took too long)"
+		r.Weakened = append(r.Weakened, check)
 	}
 	r.verdict(check, expected, string(result.Verdict), text, anomalies...)
 	if result.Verdict == linearizability.Violated && r.Picture == "" {

@@ -14,6 +14,7 @@ import (
 	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
 	"tribune/sim"
+	"tribune/sim/nemesis"
 )
 
 const (
@@ -56,6 +57,7 @@ func canaries() map[string]Result {
 			{Client: 2, Kind: linearizability.LockAcquire, Session: "t", Done: true, Outcome: ok, Call: 2, Return: 3},
 			{Client: 1, Kind: linearizability.LockRenew, Session: "s", Done: true, Outcome: ok, Call: 4, Return: 5},
 		}}},
+		"exercised":  {Missed: []nemesis.Miss{{Number: 1, Kind: "kill", Cause: nemesis.NoTrigger}}},
 		"exclusive":  {Lock: &Locking{Late: []string{"a write"}}},
 		"invariants": {Violations: []sim.Violation{{Invariant: "any"}}},
 		"recovery": {Recovery: Recovered{Members: Reached{Asked: true,
@@ -86,6 +88,7 @@ func TestEachVerdictRejectsItsCanary(t *testing.T) {
 	rejected := map[string]bool{}
 	for name, r := range canaries() {
 		r.Check(strict(30*second, second))
+		r.CheckExercised(spec.Defaults())
 		check, _, _ := strings.Cut(name, ", ")
 		i := slices.IndexFunc(r.Verdicts, func(v Verdict) bool { return v.Check == check })
 		if i < 0 || r.Verdicts[i].Got != spec.Violated {
@@ -100,6 +103,7 @@ func TestEachVerdictRejectsItsCanary(t *testing.T) {
 	}
 	innocent := passingRun()
 	innocent.Check(strict(second, second))
+	innocent.CheckExercised(spec.Defaults())
 	if len(innocent.Verdicts) != len(names) {
 		t.Errorf("%d verdicts on a correct run, want %d", len(innocent.Verdicts), len(names))
 	}

@@ -163,8 +163,21 @@ func (b *batch) summary() {
 	if left := len(b.jobs) - b.done; left > 0 {
 		b.options.printf("Not made: %s.\n", text.Count(left, "run"))
 	}
+	b.printWarnings()
 	low, high := mutants.Wilson(b.failed, b.done)
 	b.options.printf("%d of %d runs as expected: %v of virtual time in %v. The chance that a run fails is between "+
 		"%.2g and %.2g (95 %%).\n",
 		b.done-b.failed, b.done, b.virtual.Round(time.Second), time.Since(b.started).Round(time.Second), low, high)
+}
+
+// printWarnings prints the number of runs with warnings, and the first warning.
+func (b *batch) printWarnings() {
+	warned := slices.DeleteFunc(slices.Clone(b.summaries), func(j *report.Judged) bool {
+		return j == nil || len(j.Warnings) == 0
+	})
+	if len(warned) > 0 {
+		first := warned[0]
+		b.options.printRow("Warnings in ", fmt.Sprintf("%s, such as %s, seed %d: %s", text.Count(len(warned), "run"),
+			first.Scenario, first.Seed, first.Warnings[0]))
+	}
 }

@@ -161,6 +161,8 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 	e.wait(o.newDisplay(e.run.Plan, position))
 	run, err := e.run, e.err
 	switch {
+	case err == nil && o.seeds != "" && !o.details && run.Result.OK():
+		o.printPass(run.Result)
 	case err == nil:
 		o.printResult(run)
 	case ctx.Err() == nil && errors.As(err, &run.Died):

@@ -1,7 +1,9 @@
 package commands
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -33,13 +35,29 @@ func runProcess(t *testing.T, wantStatus int, args string) string {
 }
 
 func TestRunOutput(t *testing.T) {
+	for name, faults := range map[string]string{ // beside the directory of each run
+		"leader.yaml":  "{kind: kill, target: leader}",
+		"trigger.yaml": "{kind: kill, target: follower, at: 8s}, {kind: kill, target: here, on: snapshot-sent}",
+	} {
+		text := "topology: {servers: 3}\nworkload: {rate: 20}\nfaults: [" + faults + "]\n"
+		if err := os.WriteFile(filepath.Join(t.TempDir(), "..", name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
 	for _, c := range []struct {
 		args   string
 		status int
 		want   string
 	}{
-		{"partition", exitOK, `\n  ok     leaks        holds\n.*\n  fingerprint  \w+\n\nPASS: [^\n]*\n` +
+		{"partition", exitOK, `\n  ok     leaks        holds\n` +
+			`  ok     exercised    holds: \d+ cas, \d+ delete, \d+ get, \d+ put; faults: 1 partition\n.*\n  fingerprint  \w+\n\nPASS: [^\n]*\n` +
 			`For a report: simctl run -report runs -seed 1 -duration 15s partition.yaml\n$`},
+		{"-seeds 1..1 partition", exitOK, `faults\n  ok     linearizable, sequential, [^\n]*\n  ok     exercised [^\n]*\n` +
+			`  fingerprint  \w+\n\nPASS`},
+		{"../leader.yaml", exitFailed, `\n  FAILED exercised    violated: .* failure: fault 1 \(kill\) was never ` +
+			`injected: there is no leader at 0s`},
+		{"../trigger.yaml", exitOK, `warning: fault 2 \(kill\) was never injected: its trigger snapshot-sent never fired\n` +
+			`.*\nPASS: [^\n]*, with 1 warning`},
 		{"canary", exitFailed, `\n  FAILED linearizable .*\nFAIL: 1 run failed\n[^\n]* runs/canary-1/report.html\n$`},
 	} {
 		out := runProcess(t, c.status, "-duration 15s "+c.args)

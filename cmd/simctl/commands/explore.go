@@ -286,7 +286,7 @@ func (x *exploration) status() string {
 	took := time.Since(x.begin).Seconds()
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return fmt.Sprintf("%d runs, %.1f a second, %.0f times real time; %d states reached, %d cases kept, %d "+
+	return fmt.Sprintf("%d runs, %.1f a second, %.0f times real time; %d fault and event combinations, %d cases kept, %d "+
 		"sequences of turns (%d new in the last run); %d failures",
 		x.runs, float64(x.runs)/took, x.virtual.Seconds()/took, x.reached, x.kept, x.explorer.Seen(), x.novel, x.failures)
 }

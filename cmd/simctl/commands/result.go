@@ -13,6 +13,8 @@ import (
 	"tribune/page"
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
+	"tribune/scenarios/verdict"
+	"tribune/sim/exercise"
 )
 
 // columns is the width of the printed results.
@@ -22,6 +24,10 @@ const columns = 100
 func (o runOptions) printResult(run report.Run) {
 	r := run.Result
 	for _, v := range r.Verdicts {
+		if v.Check == verdict.Exercised {
+			o.printExercised(v, r.Exercised)
+			continue
+		}
 		label := fmt.Sprintf("  ok     %-12s ", v.Check)
 		if !v.OK {
 			label = fmt.Sprintf("  FAILED %-12s ", v.Check)
@@ -54,20 +60,61 @@ func (o runOptions) printResult(run report.Run) {
 	o.printf("  fingerprint  %s\n", r.Fingerprint)
 }
 
+// printExercised prints what a run exercised, and below it what it did not.
+func (o runOptions) printExercised(v verdict.Verdict, e exercise.Summary) {
+	mark := "ok"
+	if !v.OK {
+		mark = "FAILED"
+	}
+	label := fmt.Sprintf("  %-6s %-12s ", mark, v.Check)
+	operations, faults, _ := strings.Cut(e.String(), "; ")
+	if len(label+v.Got+": "+e.String()) <= columns {
+		o.printRow(label, v.Got+": "+e.String())
+	} else {
+		o.printList(label, v.Got+": "+operations)
+		o.printList(strings.Repeat(" ", len(label)), faults)
+	}
+	for _, g := range e.Gaps {
+		o.printRow(fmt.Sprintf("%s%s: ", findingIndent, g.Severity), g.Text)
+	}
+}
+
+// printPass prints a run that passed among many seeds: its checks in one row.
+func (o runOptions) printPass(r verdict.Result) {
+	var checks []string
+	for _, v := range r.Verdicts {
+		if v.Check != verdict.Exercised {
+			checks = append(checks, v.Check)
+		}
+	}
+	o.printRow("  ok     ", strings.Join(checks, ", "))
+	o.printExercised(r.Verdicts[len(checks)], r.Exercised)
+	o.printf("  fingerprint  %s\n", r.Fingerprint)
+}
+
+// findingIndent begins the lines below a check.
+const findingIndent = "           "
+
 // printFindings prints the first findings; the report has all.
 func (o runOptions) printFindings(all []page.Finding) {
-	const shown, indent = 3, "           "
+	const shown = 3
 	for _, f := range all[:min(len(all), shown)] {
-		o.printRow(fmt.Sprintf("%s%s: ", indent, f.Kind), f.Text)
+		o.printRow(fmt.Sprintf("%s%s: ", findingIndent, f.Kind), f.Text)
 	}
 	if len(all) > shown {
-		o.printf("%sand %d more\n", indent, len(all)-shown)
+		o.printf("%sand %d more\n", findingIndent, len(all)-shown)
 	}
 }
 
 // printRow prints a label and a text, which wraps below its first word unless -details is given.
-func (o runOptions) printRow(label, text string) {
-	words := strings.Split(text, " ")
+func (o runOptions) printRow(label, text string) { o.printWords(label, strings.Split(text, " ")) }
+
+// printList is printRow for a text that wraps only after its commas.
+func (o runOptions) printList(label, text string) {
+	o.printWords(label, strings.Split(strings.ReplaceAll(text, ", ", ",\n"), "\n"))
+}
+
+func (o runOptions) printWords(label string, words []string) {
 	line := label + words[0]
 	for _, word := range words[1:] {
 		if !o.details && len(line)+1+len(word) > columns {
@@ -101,7 +148,11 @@ func (o runOptions) printSummary(all []report.Judged) {
 	}
 	run := all[0]
 	if len(failed) == 0 {
-		o.println("PASS: every check came out as expected")
+		line := "PASS: every check came out as expected"
+		if warnings := warningsOf(all); warnings > 0 {
+			line += ", with " + text.Count(warnings, "warning") + " (see above)"
+		}
+		o.println(line)
 	} else {
 		run = failed[0]
 		o.printf("FAIL: %s failed\n", text.Count(len(failed), "run"))
@@ -115,6 +166,14 @@ func (o runOptions) printSummary(all []report.Judged) {
 		args = append(args, "-mutant", o.mutant)
 	}
 	o.printf("For a report: %s %s %s\n", invocation(os.Args[0]), strings.Join(args, " "), shellQuote(run.File))
+}
+
+// warningsOf counts the warnings of runs.
+func warningsOf(all []report.Judged) (n int) {
+	for _, j := range all {
+		n += len(j.Warnings)
+	}
+	return n
 }
 
 // invocation returns the command that starts this program again. A binary of go run is temporary.

@@ -1,0 +1,74 @@
+package format_test
+
+import (
+	"math"
+	"reflect"
+	"strings"
+	"testing"
+
+	"tribune/scenarios/format"
+)
+
+func TestHints(t *testing.T) {
+	for text, want := range map[string]string{
+		"faults: [{type: kill}]":                 `unknown key "type"; did you mean "kind"? (valid here: kind, at, for, `,
+		"faults: [{kind: kill, until: 5s}]":      `unknown key "until"; did you mean "for"?`,
+		"faults: [{kind: kill, duration: 5s}]":   `unknown key "duration"; did you mean "for"?`,
+		"faults: [{kind: kill, trigger: x}]":     `unknown key "trigger"; did you mean "on"?`,
+		"topology: {machines: 3}":                `unknown key "machines" (valid here: servers, agents, clients)`,
+		"faults: [{kind: partition}]":            `or groups such as [[a, b], [c]]`,
+		"faults: [{kind: partition, groups: 2}]": `groups takes lists of nodes, such as [[a, b], [c]], not "2"`,
+		"clocks: {start: tomorrow}":              `clocks.start: "tomorrow" is not a date or a time, such as 2038-01-19`,
+		"clocks: {start: 1999-12-31}":            `clocks.start: 1999-12-31T00:00:00Z is not in the years 2000 to 2060`,
+		"allow: {failing: [cass]}":               `did you mean "cas"?`,
+		"allow: {down: [s1]}":                    `checks: {recovery: violated}`,
+	} {
+		if _, err := format.Parse("x.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Parse(%q) = %v, want an error with %q", text, err, want)
+		}
+	}
+}
+
+func TestSignedRatesOfClocksAreChanges(t *testing.T) {
+	for text, want := range map[string]float64{
+		"faults: [{kind: clock-drift, target: s1, rate: +10%}]": 1.1,
+		"faults: [{rate: -10%, kind: Clock-Drift, target: s1}]": 0.9,
+		"faults: [{kind: clock-drift, target: s1, rate: 110%}]": 1.1,
+		"faults: [{kind: clock-drift, target: s1, rate: +1.5}]": 1.5,
+		"faults: [{kind: loss, rate: +10%}]":                    0.1,
+		"clocks: {rates: [-5%, +5%]}":                           0.95,
+		"clocks: {rates: [80%, 1.25]}":                          0.8,
+	} {
+		s, err := format.Parse("x.yaml", []byte(text))
+		if err != nil {
+			t.Errorf("Parse(%q): %v", text, err)
+			continue
+		}
+		rates := s.Clocks.Rates
+		for _, f := range s.Faults {
+			rates = append(rates, f.Rate)
+		}
+		if math.Abs(rates[0]-want) > 1e-9 {
+			t.Errorf("Parse(%q): rate = %v, want %v", text, rates[0], want)
+		}
+	}
+}
+
+func TestGroupsAndStartSurviveWriting(t *testing.T) {
+	s, err := format.Parse("x.yaml", []byte(`
+clocks: {start: 2038-01-19T03:14:00Z}
+allow: {failing: [cas]}
+faults:
+  - {kind: partition, groups: [[S1, s2], [s3]], optional: true}
+  - {kind: kill, target: follower, at: 5s}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.Faults[0].Groups; got != "s1, s2 | s3" {
+		t.Errorf("groups = %q, want s1, s2 | s3", got)
+	}
+	if back, err := format.Parse("x.yaml", format.Write(*s, "")); err != nil || !reflect.DeepEqual(back, s) {
+		t.Errorf("Parse(Write(s)) = %+v, %v; want %+v", back, err, s)
+	}
+}

@@ -1,0 +1,89 @@
+package verdict
+
+import (
+	"fmt"
+
+	"tribune/linearizability"
+	"tribune/scenarios/spec"
+	"tribune/sim/exercise"
+)
+
+// Exercised is the name of the check that a run tested something.
+const Exercised = "exercised"
+
+// The kinds of operations that are counted besides those of spec.Operations.
+const (
+	defaultGet  = "default-get"
+	staleGet    = "stale-get"
+	transaction = "txn"
+	acquire     = "acquire"
+)
+
+// OperationKinds lists the kinds of operations that CheckExercised counts.
+func OperationKinds() []string {
+	return append(spec.Operations(), defaultGet, staleGet, transaction, acquire)
+}
+
+// CheckExercised fills in r.Exercised and adds its verdict, which is the last one. Call it after Check.
+func (r *Result) CheckExercised(s spec.Scenario) {
+	e := &r.Exercised
+	e.AddFaults(r.Faults, r.Missed, s.Allow)
+	e.AddOperations(r.operations(), s.Allow)
+	for _, check := range r.Weakened {
+		e.Add(exercise.Warning, s.Allow.Weakened, "the check %s was weakened: its search reached its limit, and was "+
+			"repeated without refused operations", check)
+	}
+	if s.Checks.Linearizable == spec.Either {
+		e.Add(exercise.Note, true, "not checked: linearizable, which is set to %q", spec.Either)
+	}
+	if r.Figures.Unreplayed != "" {
+		// Any run with snapshots has this gap.
+		e.Add(exercise.Note, true, "not checked: exactly-once application, since the log could not be replayed")
+	}
+	if s.Strict {
+		e.Strict()
+	}
+	got, text := spec.Holds, e.String()
+	for _, g := range e.Gaps {
+		text += fmt.Sprintf("; %s: %s", g.Severity, g.Text)
+		if g.Severity == exercise.Failure {
+			got = spec.Violated
+		}
+	}
+	r.verdict("exercised", spec.Holds, got, text)
+}
+
+// operations returns the operations of all histories. Few follow the fault phase, so the cluster counts as healthy for
+// a client if its previous operation was a write that succeeded.
+func (r *Result) operations() []exercise.Attempt {
+	var all []exercise.Attempt
+	wrote := map[int]bool{} // by client
+	for _, o := range r.History {
+		a := exercise.Attempt{Kind: string(o.Kind), Succeeded: o.Outcome == linearizability.OK, Healthy: wrote[o.Client],
+			Error: o.Error}
+		switch {
+		case o.Kind == linearizability.Get && o.Mode == "default":
+			a.Kind = defaultGet
+		case o.Kind == linearizability.Get && o.Mode == "stale":
+			a.Kind = staleGet
+		case o.Kind == linearizability.CAS, o.Kind == linearizability.DeleteCAS:
+			a.Refused = !o.Done
+		}
+		wrote[o.Client] = a.Succeeded && o.Kind != linearizability.Get
+		all = append(all, a)
+	}
+	for _, t := range r.Transactions {
+		all = append(all, exercise.Attempt{Kind: transaction, Succeeded: t.Outcome == linearizability.OK,
+			Refused: !t.Done, Error: t.Error})
+	}
+	if r.Lock == nil {
+		return all
+	}
+	for _, o := range r.Lock.History {
+		if o.Kind == linearizability.LockAcquire {
+			all = append(all, exercise.Attempt{Kind: acquire, Succeeded: o.Outcome == linearizability.OK,
+				Refused: !o.Done, Error: o.Error})
+		}
+	}
+	return all
+}
