@@ -3,59 +3,183 @@ package harness
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"tribune/linearizability"
+	"tribune/sim/nemesis"
 )
 
-// agree sends the requests of System.Agree to each node, after all clients are done. It uses an extra client.
-func (r *run) agree() {
-	if len(r.system.Agree) == 0 || r.answer.Broken != "" {
+// The nodes are compared twice for System.Agree. The comparison at the end cannot see a write that a node missed
+// during a fault if clients have replaced its value since. So they are also compared when the last fault has ended,
+// while the clients' writes wait.
+
+// responses are the last attempts of the requests of System.Agree, by request and node.
+type responses [][]linearizability.Op
+
+// comparisonState is the state of the comparison after the last fault.
+type comparisonState struct {
+	at     time.Duration // when it begins
+	active bool
+	done   chan struct{} // nil: the run has no such comparison
+	writes int           // operations in progress that may write
+}
+
+// lastFaultEnd returns the time after which no fault is active any more, at the latest the end of the fault phase.
+// Branches after that time do not count, since they must not change the run before them.
+func (c Case) lastFaultEnd(injections []nemesis.Strike) time.Duration {
+	at := lastEnd(injections, 0, c.Duration.Duration)
+	for i, b := range c.Branches {
+		if b.At.Duration <= at {
+			at = lastEnd(injections, b.At.Duration, nemesis.End(c.Duration.Duration, c.Branches[:i+1]))
+		}
+	}
+	return at
+}
+
+// lastEnd returns the end of the injections that are drawn by the time from, within from and end.
+func lastEnd(injections []nemesis.Strike, from, end time.Duration) time.Duration {
+	at := from
+	for _, s := range injections {
+		switch {
+		case s.From > from:
+		case s.On != "": // its time is not known
+			return end
+		default:
+			at = max(at, s.Begin+s.For)
+		}
+	}
+	return min(at, end)
+}
+
+// scheduleComparison starts the comparison after the last fault, if the run has one.
+func (r *run) scheduleComparison() {
+	if len(r.system.Agree) == 0 || len(r.c.Faults) == 0 {
+		return
+	}
+	c := &r.comparison
+	c.done = make(chan struct{})
+	go func() {
+		time.Sleep(c.at)
+		c.active = true
+		for waited := time.Duration(0); c.writes > 0 && waited <= r.system.Patience; waited += pollInterval {
+			time.Sleep(pollInterval)
+		}
+		// Nodes that need more time get a second Settle, as they do for the comparison at the end.
+		for range 2 {
+			time.Sleep(r.system.Settle)
+			r.result.AfterFaults = r.queryNodes(func(o linearizability.Op) linearizability.Op { return o })
+			if r.result.Broken != "" || len(r.result.AfterFaults.anomalies("")) == 0 {
+				break
+			}
+		}
+		if slices.ContainsFunc(r.nemesis.Log(), func(f nemesis.Struck) bool { return f.At > c.at }) {
+			r.result.AfterFaults = nil // a later branch has added a fault, during which the nodes may differ
+		}
+		c.active = false
+		close(c.done)
+	}()
+}
+
+// awaitComparison waits for the end of the comparison after the last fault, if the run has one.
+func (r *run) awaitComparison() {
+	if r.comparison.done != nil {
+		<-r.comparison.done
+	}
+}
+
+// compareAtEnd queries the nodes after all clients are done, and adds the operations to the history.
+func (r *run) compareAtEnd() {
+	if len(r.system.Agree) == 0 || r.result.Broken != "" {
 		return
 	}
 	time.Sleep(r.system.Settle)
-	r.startClient(r.c.Clients+1, r.query)
-	r.await(time.Duration(len(r.system.Agree)*len(r.system.Nodes)) * r.attempts())
+	r.result.AtEnd = r.queryNodes(r.keep)
 }
 
-// query sends each request to each node, and records the history index of the last attempt.
-func (r *run) query(ctx context.Context, c *Client) {
-	for _, request := range r.system.Agree {
-		var last []int
-		for _, node := range r.system.Nodes {
-			for done, tries := false, 0; !done && tries < lastOperations; tries++ {
-				time.Sleep(r.system.Every)
-				c.At = node
-				c.Operations++
-				done = r.operate(ctx, c, request)
+// queryNodes has an extra client send each request to each node. It passes each attempt through record.
+func (r *run) queryNodes(record func(linearizability.Op) linearizability.Op) (all responses) {
+	client := r.startClient(r.c.Clients+1, func(ctx context.Context, c *Client) {
+		for _, request := range r.system.Agree {
+			var last []linearizability.Op
+			for _, node := range r.system.Nodes {
+				var o linearizability.Op
+				for tries := 0; o.Outcome != linearizability.OK && tries < lastOperations; tries++ {
+					time.Sleep(r.system.Every)
+					c.At = node
+					c.Operations++
+					o = record(r.operate(ctx, c, request))
+				}
+				last = append(last, o)
 			}
-			last = append(last, len(r.answer.History)-1)
+			all = append(all, last)
 		}
-		r.answer.Agree = append(r.answer.Agree, last)
-	}
+	})
+	r.await(time.Duration(len(r.system.Agree)*len(r.system.Nodes))*r.attempts(), client)
+	return all
 }
 
-// disagreements compares the responses of all nodes to each request of System.Agree.
-func (r *Result) disagreements() (all []linearizability.Anomaly) {
-	for _, ids := range r.agree {
-		first := -1 // the first operation that succeeded
-		for _, id := range ids {
-			o := r.History[id]
+// anomalies compares the responses of all nodes to each request. The kinds of the anomalies end in when.
+func (all responses) anomalies(when string) (list []linearizability.Anomaly) {
+	for _, ops := range all {
+		var first *linearizability.Op // that succeeded
+		for _, o := range ops {
 			switch {
 			case o.Outcome != linearizability.OK:
-				all = append(all, linearizability.Anomaly{Kind: "a node does not answer in the end", At: o.Call, Ops: []int{id},
-					Text: fmt.Sprintf("%s on %s: %s", request(o), o.ServedBy, o.Error)})
-			case first < 0:
-				first = id
-			case o.Found != r.History[first].Found || o.Seen != r.History[first].Seen:
-				one, other := excerpts(found(r.History[first]), found(o))
-				all = append(all, linearizability.Anomaly{Kind: "the nodes disagree in the end", At: o.Call, Ops: []int{id, first},
-					Text: fmt.Sprintf("%s returns %s on %s, and %s on %s", request(o), one, r.History[first].ServedBy, other,
-						o.ServedBy)})
+				list = append(list, linearizability.Anomaly{Kind: linearizability.AnomalyKind("a node does not answer " + when),
+					At: o.Call, Ops: []int{o.ID}, Text: fmt.Sprintf("%s on %s: %s", request(o), o.ServedBy, o.Error)})
+			case first == nil:
+				first = &o
+			case o.Found != first.Found || o.Seen != first.Seen:
+				one, other := excerpts(found(*first), found(o))
+				list = append(list, linearizability.Anomaly{Kind: linearizability.AnomalyKind("the nodes disagree " + when),
+					At: o.Call, Ops: []int{o.ID, first.ID},
+					Text: fmt.Sprintf("%s returns %s on %s, and %s on %s", request(o), one, first.ServedBy, other, o.ServedBy)})
 			}
 		}
 	}
-	return all
+	return list
+}
+
+// answered returns the responses without the failed ones of the nodes for which skip is true.
+func (all responses) answered(skip func(node string) bool) (rest responses) {
+	for _, ops := range all {
+		rest = append(rest, slices.DeleteFunc(slices.Clone(ops), func(o linearizability.Op) bool {
+			return o.Outcome != linearizability.OK && skip(o.ServedBy)
+		}))
+	}
+	return rest
+}
+
+// disagreements returns the anomalies of the comparison at the end, or else of the one after the faults. The operations
+// of that one are appended to the history only if they disagree, and after the system's own check: it may take the extra
+// client's reads for the final state.
+func (r *Result) disagreements(down []string) []linearizability.Anomaly {
+	atEnd := r.atEnd.answered(func(node string) bool { return slices.Contains(down, node) })
+	if all := atEnd.anomalies("in the end"); len(all) > 0 {
+		return all
+	}
+	early := r.afterFaults.answered(func(string) bool { return true })
+	if len(early.anomalies("")) == 0 {
+		return nil
+	}
+	for _, ops := range early {
+		for i := range ops {
+			ops[i].ID = len(r.History)
+			r.History = append(r.History, ops[i])
+		}
+	}
+	return early.anomalies("after the faults")
+}
+
+// silentAfterFaults returns a node that did not respond in the comparison after the faults; "" for none.
+func (r *Result) silentAfterFaults() string {
+	for _, o := range slices.Concat(r.afterFaults...) {
+		if o.Outcome != linearizability.OK {
+			return o.ServedBy
+		}
+	}
+	return ""
 }
 
 // request describes an operation without its response.

@@ -3,6 +3,7 @@ package harness_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -51,7 +52,10 @@ var copies = map[string]struct {
 
 // copying returns the systems of all copies.
 func copying() harness.Systems {
-	all := harness.Systems{}
+	all := harness.Systems{
+		"replica-stays-behind": replicating(0),
+		"replica-catches-up":   replicating(3700 * time.Millisecond),
+	}
 	for name, c := range copies {
 		all[name] = harness.System{
 			Nodes: []string{"a", "b"}, Clients: 1, Duration: time.Second, Settle: time.Second,
@@ -79,6 +83,60 @@ func TestNodesMustAgreeInTheEnd(t *testing.T) {
 		}
 		if last := r.History[len(r.History)-1]; last.Key != "all" || last.ServedBy != "b" || last.Client != 2 {
 			t.Errorf("%s: the last operation is %+v", name, last)
+		}
+	}
+}
+
+// replicating is a primary a and a backup b, which misses the writes between 1 s and 2 s. If repair is not 0, it gets
+// the primary's value at that time. Only one run uses the variables, as each has its own process.
+func replicating(repair time.Duration) harness.System {
+	values := map[string]string{}
+	return harness.System{
+		Nodes: []string{"a", "b"}, Clients: 1, Duration: 4 * time.Second, Settle: time.Second,
+		Program: running(func(ctx context.Context, _ host.Host) error {
+			if repair > 0 {
+				time.Sleep(repair)
+				values["b"] = values["a"]
+			}
+			<-ctx.Done()
+			return nil
+		}),
+		Draw: draw,
+		Do: func(_ context.Context, c *harness.Client, o *linearizability.Op) error {
+			if o.Kind == linearizability.Get {
+				o.Found, o.Seen = true, values[c.At]
+				return nil
+			}
+			if values["a"] = o.Value; time.Now().Second() != 1 {
+				values["b"] = o.Value
+			}
+			return nil
+		},
+		Check: func(history []linearizability.Op) string {
+			if i := slices.IndexFunc(history, func(o linearizability.Op) bool { return o.Client == 2 }); i != len(history)-2 {
+				return "the history has other reads of the extra client than the final ones"
+			}
+			return ""
+		},
+		Agree: []linearizability.Op{{Kind: linearizability.Get, Key: "cell"}},
+	}
+}
+
+func TestNodesAreComparedBeforeWritesResume(t *testing.T) {
+	cut := nemesis.Fault{Kind: "partition", Shape: "halves"}
+	cut.At.Duration, cut.For.Duration = time.Second, time.Second
+	for system, want := range map[string]string{
+		"replica-stays-behind": "the nodes disagree after the faults: get cell returns client1-",
+		"replica-catches-up":   "", // after more than one Settle
+	} {
+		r, err := systems().Run(t.Context(), harness.Case{System: system, Seed: 1, Faults: []nemesis.Fault{cut}})
+		if err != nil || !strings.HasPrefix(r.Problem, want) || want == "" && r.Problem != "" {
+			t.Errorf("Run(%s): problem = %q, %v; want %q", system, r.Problem, err, want)
+		}
+		for _, a := range r.Anomalies {
+			if o := r.History[a.Ops[0]]; o.ServedBy != "b" || o.Call != a.At {
+				t.Errorf("Run(%s): %+v names the operation %+v, want the read of b", system, a, o)
+			}
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"tribune/linearizability"
 	"tribune/netmodel"
 	"tribune/sim"
+	"tribune/sim/exercise"
 	"tribune/sim/launch"
 	"tribune/sim/nemesis"
 	"tribune/sim/runs"
@@ -26,8 +27,13 @@ type Case struct {
 	Surroundings `yaml:",inline"`
 	// Branches change the random numbers and the faults from given moments on.
 	Branches []nemesis.Branch `yaml:"branches" json:",omitempty"`
+	// Start is the time at which the run begins, such as 2038-01-19 (sim.ParseStart); "": the system's.
+	Start string `yaml:"start"`
+	// Allow adds to System.Allow.
+	Allow Allow `yaml:"allow"`
 
-	origin origin
+	origin    origin
+	generated bool // by a search, so its faults need not be injected
 }
 
 // end is the end of the fault phase.
@@ -49,16 +55,22 @@ type Result struct {
 	Healed      time.Duration // the end of all faults
 	History     []linearizability.Op
 	Faults      []nemesis.Struck
-	Roles       []Held // in the order of At
-	Violations  []sim.Violation
-	Ends        []End  // of processes that failed
-	Said        string // standard error of the run, with the stacks of panics
+	// Exercised counts the operations that succeeded and the faults that were injected, by kind, and has warnings
+	// about what the run did not exercise.
+	Exercised  exercise.Summary
+	Roles      []Held // in the order of At
+	Violations []sim.Violation
+	Ends       []End  // of processes that failed
+	Said       string // standard error of the run, with the stacks of panics
 
-	agree    [][]int // for each request of System.Agree: the operations on all nodes
-	loopback string  // why clients may not reach a node
-	hits     []nemesis.Passage
-	verdict  linearizability.Result
-	took     time.Duration // real time
+	afterFaults, atEnd responses
+	health             []health
+	missed             []nemesis.Miss
+	broken             bool   // the run has no verdict
+	loopback           string // why clients may not reach a node
+	hits               []nemesis.Passage
+	verdict            linearizability.Result
+	took               time.Duration // real time
 }
 
 // End is the end of a node's process after a panic, or an error of its Program.
@@ -83,8 +95,9 @@ type childResult struct {
 	Ends    []End
 	Broken  string // why there is no result
 
-	Agree    [][]int // for each request of System.Agree: the operations on all nodes
-	Loopback string  // why clients may not reach a node
+	AfterFaults, AtEnd responses
+	Health             []health // by node
+	Loopback           string   // why clients may not reach a node
 }
 
 // Run runs a case in a process of its own and checks it. An error means that there is no
@@ -132,7 +145,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, r
 		Case: c, Fingerprint: facts.Fingerprint, Reached: nemesis.Reached(facts.Passages, facts.Faults),
 		Virtual: facts.Virtual, Healed: facts.Healed, History: a.History, Faults: facts.Faults, Roles: a.Roles,
 		Violations: facts.Violations, Ends: a.Ends, Said: facts.Stderr, hits: facts.Passages, took: time.Since(start),
-		agree: a.Agree, loopback: a.Loopback,
+		afterFaults: a.AfterFaults, atEnd: a.AtEnd, health: a.Health, missed: facts.Missed, loopback: a.Loopback,
 	}
 	switch {
 	case err != nil:
@@ -143,6 +156,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, r
 			err = c.wrap(err)
 		}
 	}
+	r.broken = err != nil
 	return r, trace.Bytes(), err
 }
 
@@ -168,11 +182,20 @@ func (all Systems) plan(in []byte, _ *runs.Output) (runs.Plan, error) {
 	if err != nil {
 		return runs.Plan{}, err
 	}
+	start, err := sim.ParseStart(c.Start)
+	if err != nil {
+		return runs.Plan{}, err
+	}
+	if start.IsZero() {
+		start = s.Start
+	}
 	injections := c.injections(s)
 	return runs.Plan{
-		World: sim.Options{Seed: c.Seed, Model: model, Schedule: c.Schedule, Mains: s.Main != nil,
+		World: sim.Options{Seed: c.Seed, Model: model, Schedule: c.Schedule, Mains: s.Main != nil, Start: start,
 			Branches: nemesis.Reseeds(c.Seed, c.Branches)},
 		Cast:     s.topology(),
+		Faults:   c.Faults,
+		Branches: c.Branches,
 		Strikes:  injections,
 		Duration: c.end(),
 		New:      func(w *sim.World) runs.System { return newRun(w, s, c, injections) },

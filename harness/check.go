@@ -32,9 +32,12 @@ func (r *Result) check(s System) (err error) {
 		err = r.linearizable()
 	}
 	if err == nil && r.Problem == "" {
-		if r.Anomalies = r.disagreements(); len(r.Anomalies) > 0 {
+		if r.Anomalies = r.disagreements(s.Allow.Union(r.Case.Allow).Down); len(r.Anomalies) > 0 {
 			r.Problem = formatAnomaly(r.Anomalies[0])
 		}
+	}
+	if err == nil {
+		r.checkExercised(s)
 	}
 	return err
 }
@@ -77,7 +80,7 @@ func (r *Result) panicked() int {
 	return slices.IndexFunc(r.Ends, func(e End) bool { return strings.HasPrefix(e.Text, panicPrefix) })
 }
 
-// idle reports that no operation succeeded after the end of all faults.
+// idle reports whether no operation succeeded after the end of all faults.
 func (r *Result) idle() bool {
 	return !slices.ContainsFunc(r.last(), func(o linearizability.Op) bool { return o.Outcome == linearizability.OK })
 }
@@ -130,13 +133,13 @@ func (r *Result) linearizable() error {
 	if err := validateHistory(history); err != nil {
 		return err
 	}
-	switch l := linearizability.Check(history, linearizability.DefaultBudget); l.Verdict {
+	r.verdict = linearizability.Check(history, linearizability.DefaultBudget)
+	switch r.verdict.Verdict {
 	case linearizability.Holds:
 	case linearizability.Undecided:
 		r.Problem = "undecided: the linearizability check reached its search limit"
 	default:
-		r.Problem = "not linearizable: the history of " + strings.Join(l.Keys, ", ")
-		r.verdict = l
+		r.Problem = "not linearizable: the history of " + strings.Join(r.verdict.Keys, ", ")
 	}
 	return nil
 }

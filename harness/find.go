@@ -75,7 +75,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	defer cancel()
 	f := &Finding{}
 	var failed *explore.Run[Case]
-	p := newProgress(system, o)
+	p := newProgress(system, s, o)
 	const twice = 50 // of so many cases, one runs twice
 	options := explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: twice}
 	e := explore.New(subject{all, s, system, o.Folder, o.Bounds, p}, options, func(r explore.Run[Case]) {
@@ -88,7 +88,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	err = e.Explore(ctx)
 	switch {
 	case err == nil && failed == nil && ctx.Err() == nil:
-		p.nothing()
+		p.logPass()
 		return nil, nil
 	case err != nil || failed == nil:
 		return nil, errors.Join(err, context.Cause(ctx))
@@ -135,6 +135,7 @@ func (all Systems) keep(ctx context.Context, s System, failed *explore.Run[Case]
 		f.Smallest = r
 	}
 	f.Smallest.explain()
+	f.Smallest.Case = f.Smallest.Case.withOptional(f.Smallest.missed)
 	if o.Folder == "" {
 		return nil
 	}
@@ -245,7 +246,7 @@ type subject struct {
 }
 
 func (s subject) Fresh(number uint64) Case {
-	c := Case{System: s.name, Seed: number, Clients: s.system.Clients}
+	c := Case{System: s.name, Seed: number, Clients: s.system.Clients, generated: true}
 	c.Duration.Duration = s.system.Duration
 	s.bounds.draw(&c, number)
 	c.Faults = s.bounds.faults(number, c, s.system.Faults)

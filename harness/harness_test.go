@@ -193,6 +193,7 @@ func systems() harness.Systems {
 		}),
 	}
 	maps.Copy(all, copying())
+	maps.Copy(all, idling(with))
 	maps.Copy(all, invalid(with))
 	return all
 }
@@ -355,7 +356,7 @@ func TestSearchWithoutFailureLogsASummary(t *testing.T) {
 	if f != nil || err != nil {
 		t.Fatalf("Find() = %v, %v; want no finding", f, err)
 	}
-	for _, want := range []string{"nothing is wrong: 3 cases of 3, ", "times real time", "states reached",
+	for _, want := range []string{"nothing is wrong: 3 cases of 3, ", "times real time", "fault and event combinations",
 		"operations: "} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("it does not say %q:\n%s", want, out.String())

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,6 +18,9 @@ import (
 // get or GET. A read must show the Value of the last write to the same key on the same node, unless another write to
 // the key, or to one beneath or above it such as /notes/1 and /notes, was accepted since. If a read shows several values,
 // the key is a list: its reads must show the last few writes, unless something was deleted since.
+//
+// Nodes that replicate may resolve a conflict in favor of another node's earlier write. That is no loss unless the node
+// had shown that write, or a later one of the same origin, before it accepted its own.
 func Kept(history []linearizability.Op) []linearizability.Anomaly {
 	if a := refused(history); a != nil {
 		return a
@@ -35,11 +39,13 @@ func Kept(history []linearizability.Op) []linearizability.Anomaly {
 			r.Seen)}}
 	}
 	var lost []linearizability.Anomaly
+	conflicts := conflicts{history: history}
 	for _, c := range all {
-		if r, w := c.read, c.write; shown[r.Key] && !c.shows() {
+		if r, w := c.read, c.write; shown[r.Key] && !c.shows() && !conflicts.explain(c) {
+			got, _ := excerpts(cmp.Or(r.Seen, "nothing"), "")
 			lost = append(lost, linearizability.Anomaly{Kind: "lost write", Ops: []int{r.ID, w.ID}, Text: fmt.Sprintf(
-				"%s accepted %s %s %s at %.3f s, and lacks it at %.3f s", w.ServedBy, w.Kind, w.Key, w.Value, w.Return.Seconds(),
-				r.Return.Seconds())})
+				"%s accepted %s %s %s at %.3f s, and lacks it at %.3f s, when %s %s returns: %s", w.ServedBy, w.Kind, w.Key,
+				w.Value, w.Return.Seconds(), r.Return.Seconds(), r.Kind, r.Key, got)})
 		}
 	}
 	return lost
@@ -49,7 +55,10 @@ func Kept(history []linearizability.Op) []linearizability.Anomaly {
 const minComparisons = 10
 
 // comparison is a read, and the write that it must show.
-type comparison struct{ read, write linearizability.Op }
+type comparison struct {
+	read, write linearizability.Op
+	list        bool // writes add to the key
+}
 
 func (c comparison) shows() bool { return shows(c.read.Seen, c.write.Value) }
 
@@ -63,15 +72,68 @@ func comparisons(history []linearizability.Op) (all []comparison) {
 		there := slices.DeleteFunc(slices.Clone(writes), func(w linearizability.Op) bool { return !shows(r.Seen, w.Value) })
 		if lists[r.Key] = lists[r.Key] || len(there) > 1; !lists[r.Key] {
 			writes = nil
-			if w, certain := before(r, history); certain {
+			if w, certain := lastWrite(r, history); certain {
 				writes = append(writes, w)
 			}
 		}
 		for _, w := range writes {
-			all = append(all, comparison{r, w})
+			all = append(all, comparison{r, w, lists[r.Key]})
 		}
 	}
 	return all
+}
+
+// conflicts finds writes of other nodes that may have won against a write.
+type conflicts struct {
+	history []linearizability.Op
+	copies  []comparison // reads that show a write of another node
+	scanned bool         // copies is filled
+}
+
+// explain reports whether the write of a comparison may have lost against an earlier one of another node, which
+// arrived later: one that the read shows, or a deletion.
+func (f *conflicts) explain(c comparison) bool {
+	if f.scan(); len(f.copies) == 0 {
+		return false // the nodes do not replicate
+	}
+	return slices.ContainsFunc(f.history, func(w linearizability.Op) bool {
+		if !mayWrite(w) || w.ServedBy == c.read.ServedBy || w.Call > c.read.Return || !related(w.Key, c.read.Key) {
+			return false
+		}
+		wins := w.Value == "" || !c.list && shows(c.read.Seen, w.Value)
+		return wins && !f.arrived(w, c.write)
+	})
+}
+
+// arrived reports whether the node of a write had shown an earlier write of another node, or a later one of that node.
+func (f *conflicts) arrived(earlier, write linearizability.Op) bool {
+	return slices.ContainsFunc(f.copies, func(c comparison) bool {
+		return c.read.ServedBy == write.ServedBy && c.read.Return < write.Call && c.write.ServedBy == earlier.ServedBy &&
+			related(c.write.Key, earlier.Key) && (c.write.ID == earlier.ID || c.write.Call > earlier.Return)
+	})
+}
+
+// scan finds the reads that show a write of another node.
+func (f *conflicts) scan() {
+	if f.scanned {
+		return
+	}
+	f.scanned = true
+	for _, r := range f.history {
+		if !reads(r) || r.Outcome != linearizability.OK {
+			continue
+		}
+		for _, w := range f.history {
+			if w.ServedBy != r.ServedBy && mayWrite(w) && w.Call < r.Return && shows(r.Seen, w.Value) {
+				f.copies = append(f.copies, comparison{read: r, write: w})
+			}
+		}
+	}
+}
+
+// mayWrite reports whether an operation is a write that took effect, or may have.
+func mayWrite(o linearizability.Op) bool {
+	return !reads(o) && (accepted(o) || o.Outcome == linearizability.Unknown)
 }
 
 // added returns the last few writes to a list before a read, if nothing has been deleted since.
@@ -113,9 +175,9 @@ func refused(history []linearizability.Op) []linearizability.Anomaly {
 	return nil
 }
 
-// before returns the write that a read must show: the last one to its key on its node that was accepted. It is not
+// lastWrite returns the write that a read must show: the last one to its key on its node that was accepted. It is not
 // certain if another write could have replaced it meanwhile.
-func before(r linearizability.Op, history []linearizability.Op) (last linearizability.Op, certain bool) {
+func lastWrite(r linearizability.Op, history []linearizability.Op) (last linearizability.Op, certain bool) {
 	for _, w := range history {
 		if w.Key == r.Key && !reads(w) && accepted(w) && w.ServedBy == r.ServedBy && w.Return < r.Call && w.Return >= last.Return {
 			last = w

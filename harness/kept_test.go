@@ -31,6 +31,18 @@ func TestKept(t *testing.T) {
 			answered("GET", "a", "c1-10", ok)}, "lost write"},
 		"on another node": {[]linearizability.Op{
 			answered("POST", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok), answered("GET", "b", "[]", ok)}, ""},
+		"replaced by an earlier write of another node": {[]linearizability.Op{
+			answered("PUT", "b", "c2-1", ok), answered("PUT", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok),
+			answered("GET", "a", "c2-1", ok)}, ""},
+		"back at a write of another node that had arrived": {[]linearizability.Op{
+			answered("PUT", "b", "c2-1", ok), answered("GET", "a", "c2-1", ok), answered("PUT", "a", "c1-1", ok),
+			answered("GET", "a", "c1-1", ok), answered("GET", "a", "c2-1", ok)}, "lost write"},
+		"deleted earlier on another node": {[]linearizability.Op{
+			answered("PUT", "b", "c2-1", ok), answered("GET", "a", "c2-1", ok), answered("DELETE", "b", "", ok),
+			answered("PUT", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok), answered("GET", "a", "404", ok)}, ""},
+		"deleted earlier on a node that does not replicate": {[]linearizability.Op{
+			answered("DELETE", "b", "", ok), answered("PUT", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok),
+			answered("GET", "a", "404", ok)}, "lost write"},
 		"deleted": {[]linearizability.Op{
 			answered("PUT", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok), answered("DELETE", "a", "", ok),
 			answered("GET", "a", "404", ok)}, ""},
@@ -79,6 +91,18 @@ func TestKept(t *testing.T) {
 				t.Errorf("found %+v between operations at the same time", all)
 			}
 		})
+	}
+}
+
+func TestKeptSaysWhatWasRead(t *testing.T) {
+	history := []linearizability.Op{
+		answered("PUT", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok), answered("GET", "a", "c1-0", ok)}
+	for i := range history {
+		history[i].ID, history[i].Call, history[i].Return = i, time.Duration(i)*time.Second, time.Duration(i)*time.Second
+	}
+	const want = "a accepted PUT /notes c1-1 at 0.000 s, and lacks it at 2.000 s, when GET /notes returns: c1-0"
+	if got := Kept(history); len(got) != 1 || got[0].Text != want {
+		t.Errorf("Kept() = %+v, want the text %q", got, want)
 	}
 }
 

@@ -49,7 +49,7 @@ func (r Result) show(s System, file string, recording []byte, to io.Writer) erro
 	for _, h := range r.Roles {
 		p.Reigns = append(p.Reigns, page.Lead{Node: h.Node, Role: h.Role, At: h.At, Until: h.Until, Term: h.Term})
 	}
-	p.Verdicts = []page.Verdict{r.inWords()}
+	p.Verdicts = []page.Verdict{r.pageVerdict()}
 	data, err := page.Build(p, bytes.NewReader(recording))
 	if err != nil {
 		return err
@@ -75,14 +75,15 @@ func (r Result) facts() page.Facts {
 	return f
 }
 
-// inWords returns the verdict, with all findings.
-func (r Result) inWords() page.Verdict {
+// pageVerdict returns the verdict, with all findings.
+func (r Result) pageVerdict() page.Verdict {
 	v := page.Verdict{
 		Check: "the system", Means: "No node panics, all invariants hold, operations succeed after the end of all " +
 			"faults, and the history of the clients is correct.",
 		Expected: "holds", Got: "holds", OK: r.Problem == "",
 	}
 	if v.OK {
+		v.Text = strings.Join(r.summary(), "; ")
 		return v
 	}
 	v.Got = "violated"

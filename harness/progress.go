@@ -1,41 +1,52 @@
 package harness
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"tribune/impl/text"
 	"tribune/linearizability"
+	"tribune/sim/exercise"
 )
 
 // progress logs the progress of a search.
 type progress struct {
 	system   string
-	cases    uint64 // in all
-	finished int    // cases that are done
+	kinds    []string // of the faults that are drawn
+	cases    uint64   // in all
+	finished int      // cases that are done
 	logf     func(format string, args ...any)
 	started  time.Time
 	lastLog  time.Time
 
-	mu      sync.Mutex // guards the fields below, which parallel runs add to
-	done    int
-	virtual time.Duration
-	ops     map[linearizability.Outcome]int
-	faults  map[string]int // by kind
-	reached map[string]bool
+	mu        sync.Mutex // guards the fields below, which parallel runs add to
+	done      int
+	virtual   time.Duration
+	ops       map[linearizability.Outcome]int
+	exercised exercise.Summary
+	warnings  []warning
+	reached   map[string]bool
+}
+
+// warning is a kind of warning in the runs of a search, with its first example.
+type warning struct {
+	text string
+	seed uint64
+	runs int
 }
 
 // logInterval is the real time between two log lines.
 const logInterval = 5 * time.Second
 
-func newProgress(system string, o Search) *progress {
+func newProgress(system string, s System, o Search) *progress {
 	now := time.Now()
 	return &progress{
-		system: system, cases: o.Last - o.First + 1, logf: o.Logf, started: now, lastLog: now,
-		ops: map[linearizability.Outcome]int{}, faults: map[string]int{}, reached: map[string]bool{},
+		system: system, kinds: s.Faults.Kinds, cases: o.Last - o.First + 1, logf: o.Logf, started: now, lastLog: now,
+		ops: map[linearizability.Outcome]int{}, reached: map[string]bool{},
 	}
 }
 
@@ -48,8 +59,18 @@ func (p *progress) add(r Result) {
 	for _, o := range r.History {
 		p.ops[o.Outcome]++
 	}
-	for _, f := range r.Faults {
-		p.faults[f.Kind]++
+	p.exercised.Merge(r.Exercised)
+	counted := map[int]bool{}
+	for _, gap := range r.Exercised.Texts(exercise.Warning) {
+		i := slices.IndexFunc(p.warnings, func(w warning) bool { return signature(w.text) == signature(gap) })
+		if i < 0 {
+			i = len(p.warnings)
+			p.warnings = append(p.warnings, warning{text: gap, seed: r.Case.Seed})
+		}
+		if !counted[i] {
+			counted[i] = true
+			p.warnings[i].runs++
+		}
 	}
 	for _, name := range r.Reached {
 		p.reached[name] = true
@@ -69,21 +90,35 @@ func (p *progress) next() {
 
 func (p *progress) rate() string {
 	took := time.Since(p.started).Seconds()
-	return fmt.Sprintf("%d cases of %d, %.1f runs a second, %.0f times real time, %d states reached",
+	return fmt.Sprintf("%d cases of %d, %.1f runs a second, %.0f times real time, %d fault and event combinations",
 		p.finished, p.cases, float64(p.done)/took, p.virtual.Seconds()/took, len(p.reached))
 }
 
-// nothing logs the amount of work after a search without a finding, so that its reader can
+// maxWarnings is the number of different warnings that are logged.
+const maxWarnings = 5
+
+// logPass logs the amount of work after a search without a finding, so that its reader can
 // tell how much that means.
-func (p *progress) nothing() {
+func (p *progress) logPass() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var injected []string
-	for _, kind := range slices.Sorted(maps.Keys(p.faults)) {
-		injected = append(injected, fmt.Sprintf("%d %s", p.faults[kind], kind))
+	var warnings []string
+	for _, w := range p.warnings {
+		warnings = append(warnings, fmt.Sprintf("in %s, such as seed %d: %s", text.Count(w.runs, "run"), w.seed, w.text))
 	}
-	p.logf("%s: nothing is wrong: %s", p.system, p.rate())
-	p.logf("%s: operations: %d done, %d that did not take effect, %d with unknown outcome; faults: %s",
-		p.system, p.ops[linearizability.OK], p.ops[linearizability.Failed], p.ops[linearizability.Unknown],
-		strings.Join(injected, ", "))
+	if len(p.exercised.Faults) == 0 && len(p.kinds) > 0 {
+		warnings = append(warnings, "no fault was injected in any case")
+	}
+	p.logf("%s: %s: %s", p.system, passed(len(warnings)), p.rate())
+	p.logf("%s: operations: %d done (%s), %d that did not take effect, %d with unknown outcome", p.system,
+		p.ops[linearizability.OK], exercise.List(p.exercised.Operations), p.ops[linearizability.Failed],
+		p.ops[linearizability.Unknown])
+	faults := cmp.Or(exercise.List(p.exercised.Faults), "none")
+	if never := slices.DeleteFunc(slices.Clone(p.kinds), p.exercised.Injected); len(never) > 0 {
+		faults += "; never injected: " + strings.Join(never, ", ")
+	}
+	p.logf("%s: faults: %s", p.system, faults)
+	for _, w := range warnings[:min(len(warnings), maxWarnings)] {
+		p.logf("%s: warning: %s", p.system, w)
+	}
 }

@@ -8,9 +8,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
+	"tribune/impl/text"
+	"tribune/sim/exercise"
 	"tribune/sim/launch"
 	"tribune/sim/runs"
 	"tribune/sim/trace"
@@ -21,6 +22,8 @@ type Told struct {
 	// Lines gets a line for each start and end of a process, fault, log line and client
 	// operation.
 	Lines io.Writer
+	// Brief limits Lines to the faults, the nodes' processes, and the operations and log lines around the problem.
+	Brief bool
 	// Every gets all events, including packets and disk writes, in the format of
 	// trace.NewReader and simctl trace.
 	Every io.Writer
@@ -36,7 +39,7 @@ func (all Systems) Story(ctx context.Context, c Case, to Told) (Result, error) {
 	r, recording, err := all.run(ctx, c, runs.Options{Passages: hits, Trace: true})
 	r.explain()
 	if to.Lines != nil {
-		if terr := writeEvents(recording, to.Lines); err == nil {
+		if terr := r.writeEvents(recording, to.Brief, to.Lines); err == nil {
 			err = terr
 		}
 	}
@@ -49,45 +52,13 @@ func (all Systems) Story(ctx context.Context, c Case, to Told) (Result, error) {
 	return r, err
 }
 
-// writeEvents writes the most important events of a recording, a line each.
-func writeEvents(recording []byte, to io.Writer) error {
-	if len(recording) == 0 {
-		return nil
-	}
-	events := trace.NewReader(bytes.NewReader(recording))
-	for {
-		e, err := events.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if slices.Contains([]trace.Kind{trace.Life, trace.Fault, trace.Log, trace.Op, trace.Check, trace.DiskFail}, e.Kind) {
-			if _, err := fmt.Fprintln(to, shorten(trace.Format(e))); err != nil {
-				return err
-			}
-		}
-	}
-}
-
-// maxLineLength is the length of a line about an event. A page and the file of all events have the whole text.
-const maxLineLength = 600
-
-// shorten cuts a line that is too long to read, such as one with the whole response of a service.
-func shorten(line string) string {
-	if len(line) <= maxLineLength {
-		return line
-	}
-	return fmt.Sprintf("%s... (%d bytes more)", strings.ToValidUTF8(line[:maxLineLength], ""), len(line)-maxLineLength)
-}
-
 // options are the flags that the package adds to a test program.
 type options struct {
 	file  string // the case to run instead of the tests
 	every string // file for all events
 	page  string // file for the page
 	debug string // commands for the debugger
+	all   bool   // print all operations and log lines
 }
 
 // The names of the options.
@@ -96,11 +67,14 @@ const (
 	traceFlag = "harness.trace"
 	pageFlag  = "harness.page"
 	debugFlag = "harness.debug"
+	allFlag   = "harness.all"
 )
 
 func flags() *options {
 	var o options
 	flag.StringVar(&o.file, caseFlag, "", "`FILE`: run the case in it instead of tests, and print its events")
+	flag.BoolVar(&o.all, allFlag, false, "with -"+caseFlag+", print all operations and log lines, not only those around "+
+		"the problem")
 	flag.StringVar(&o.every, traceFlag, "", "`FILE`: with -"+caseFlag+", write all events there, for simctl trace")
 	flag.StringVar(&o.page, pageFlag, "", "`FILE`: with -"+caseFlag+", write a page for a browser there, with the "+
 		"timeline of the run")
@@ -132,7 +106,7 @@ var errWrong = errors.New("FAIL")
 
 func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) error {
 	var events, page bytes.Buffer
-	out := Told{Lines: to, File: o.file}
+	out := Told{Lines: to, Brief: !o.all, File: o.file}
 	if o.every != "" {
 		out.Every = &events
 	}
@@ -144,6 +118,7 @@ func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) 
 		return err
 	}
 	fmt.Fprintf(to, "\n%s, seed %d: %v of virtual time, fingerprint %s\n", c.System, c.Seed, r.Virtual, r.Fingerprint)
+	fmt.Fprintln(to, strings.Join(r.summary(), "\n"))
 	if o.every != "" {
 		if err := os.WriteFile(o.every, events.Bytes(), 0o644); err != nil {
 			return err
@@ -157,24 +132,34 @@ func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) 
 		fmt.Fprintf(to, "the timeline, for a browser: %s\n", o.page)
 	}
 	if r.Problem == "" {
-		fmt.Fprintln(to, "nothing is wrong")
+		fmt.Fprintln(to, passed(len(r.Exercised.Texts(exercise.Warning))))
 		return nil
 	}
 	fmt.Fprint(to, r.Words())
 	return errWrong
 }
 
+// passed is the verdict without a problem.
+func passed(warnings int) string {
+	if warnings > 0 {
+		return "nothing is wrong, with " + text.Count(warnings, "warning")
+	}
+	return "nothing is wrong"
+}
+
+// maxAnomalies is the number of anomalies that are printed.
+const maxAnomalies = 3
+
 // Words describe the problem, with the anomalies of the history; "" if there is none.
 func (r Result) Words() string {
 	if r.Problem == "" {
 		return ""
 	}
-	const limit = 3
 	var b strings.Builder
 	fmt.Fprintln(&b, r.Problem)
 	for i, a := range r.Anomalies {
-		if i == limit {
-			fmt.Fprintf(&b, "  and %d more\n", len(r.Anomalies)-limit)
+		if i == maxAnomalies {
+			fmt.Fprintf(&b, "  and %d more\n", len(r.Anomalies)-maxAnomalies)
 			break
 		}
 		if line := formatAnomaly(a); line != r.Problem {

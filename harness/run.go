@@ -23,16 +23,18 @@ import (
 
 // run is a run of a case, in its own process. It is a system for package runs.
 type run struct {
-	system   System
-	c        Case
-	world    *sim.World
-	nemesis  *nemesis.Nemesis
-	clients  []*sim.Node
-	down     map[string]int // by node: the number of faults that keep it down
-	draining bool           // clients do their last operations
-	roles    roles
-	stop     chan struct{} // closed when the clients are done
-	answer   childResult
+	system     System
+	c          Case
+	world      *sim.World
+	nemesis    *nemesis.Nemesis
+	clients    []*sim.Node
+	down       map[string]int // by node: the number of faults that keep it down
+	draining   bool           // clients do their last operations
+	comparison comparisonState
+	nodes      []health
+	roles      roles
+	stop       chan struct{} // closed when the clients are done
+	result     childResult
 }
 
 var (
@@ -52,7 +54,9 @@ func newRun(w *sim.World, s System, c Case, injections []nemesis.Strike) *run {
 	r.roles = roles{world: w, system: s, reports: map[string]*report{}}
 	r.nemesis = nemesis.New(w, s.topology(), r)
 	r.nemesis.Aim(injections)
+	r.comparison.at = c.lastFaultEnd(injections)
 	for i, name := range s.Nodes {
+		r.nodes = append(r.nodes, health{Node: name})
 		w.AddNode(sim.NodeConfig{Name: name, Addrs: s.addresses(0, i+1), Disk: s.Disk, Clock: c.clock(name)})
 	}
 	return r
@@ -67,8 +71,9 @@ func (r *run) Start() {
 		r.start(name)
 	}
 	for i := range r.c.Clients {
-		r.startClient(i+1, r.runClient)
+		r.clients = append(r.clients, r.startClient(i+1, r.runClient))
 	}
+	r.scheduleComparison()
 	if r.system.Look != nil || r.system.State != nil || len(r.system.Roles) > 0 {
 		go r.poll()
 	}
@@ -79,19 +84,21 @@ func (r *run) Calm() {}
 
 // Recover implements runs.System.
 func (r *run) Recover(time.Duration) {
+	r.awaitComparison()
 	time.Sleep(r.system.Settle)
 	r.draining = true
-	r.await(r.attempts())
-	r.answer.Loopback = r.loopback()
-	r.agree()
+	r.await(r.attempts(), r.clients...)
+	r.result.Loopback = r.loopback()
+	r.compareAtEnd()
+	r.inspectNodes()
 	r.shutDown()
 	close(r.stop)
 }
 
 // Result implements runs.System.
 func (r *run) Result() any {
-	r.answer.Roles = r.roles.end()
-	return r.answer
+	r.result.Roles = r.roles.end()
+	return r.result
 }
 
 // shutDown stops the processes that handle SIGTERM, all at once, so that each run tries
@@ -106,7 +113,7 @@ func (r *run) shutDown() {
 		}
 		r.down[name]++ // it is not started again
 		wait.Go(func() {
-			_ = node.Stop(grace)         // a panic is noted in r.answer.Ends
+			_ = node.Stop(grace)         // a panic is noted in r.result.Ends
 			time.Sleep(time.Millisecond) // which happens now
 		})
 	}
@@ -119,12 +126,12 @@ func (r *run) attempts() time.Duration {
 	return lastOperations * (2*r.system.Every + r.system.Patience)
 }
 
-// await waits for the end of all clients. Without their last operations a run cannot show a problem,
+// await waits for the end of clients. Without their last operations a run cannot show a problem,
 // so a client that panics or hangs is an error.
-func (r *run) await(limit time.Duration) {
+func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 	const grace = 10 * time.Second
 	late := time.After(limit + grace)
-	for _, n := range r.clients {
+	for _, n := range clients {
 		done := make(chan struct{})
 		go func() {
 			n.Wait()
@@ -133,11 +140,11 @@ func (r *run) await(limit time.Duration) {
 		select {
 		case <-done:
 			if err := n.Err(); err != nil {
-				r.answer.Broken = fmt.Sprintf("%s ends in Draw or Do, and must not: %v", n.Name(), err)
+				r.result.Broken = fmt.Sprintf("%s ends in Draw or Do, and must not: %v", n.Name(), err)
 				return
 			}
 		case <-late:
-			r.answer.Broken = n.Name() + " does not return from Do: it must return when its context ends"
+			r.result.Broken = n.Name() + " does not return from Do: it must return when its context ends"
 			return
 		}
 	}
@@ -184,6 +191,13 @@ func (r *run) poll() {
 
 func clientName(number int) string { return fmt.Sprintf("client%d", number) }
 
+// isClient reports whether a name is that of a client, or looks like one.
+func isClient(name string) bool {
+	var number int
+	_, err := fmt.Sscanf(name, "client%d", &number)
+	return err == nil
+}
+
 // addresses returns those of a machine: 10.0.0.1 and fd00::1 for the first node, 10.0.1.1 and fd00::1:1 for
 // the first client.
 func (s System) addresses(net, n int) []netip.Addr {
@@ -209,6 +223,11 @@ func (s System) topology() nemesis.Cast {
 	for _, name := range slices.Sorted(maps.Keys(s.Roles)) {
 		c.Roles = append(c.Roles, nemesis.Role{Name: name, Words: "the " + name + " of that time"})
 	}
+	follower := nemesis.Follower()
+	_, leads := s.Roles[follower.Unless]
+	if _, own := s.Roles[follower.Name]; leads && !own && !slices.Contains(s.Nodes, follower.Name) {
+		c.Roles = append(c.Roles, follower)
+	}
 	return c
 }
 
@@ -225,10 +244,15 @@ func (r *run) start(name string) {
 		node.Start(r.system.Program(name))
 	}
 	incarnation := node.Starts()
+	h, started := r.health(name), r.world.Now()
+	h.Started = started
 	go func() {
 		node.Wait()
+		if started >= r.c.end() && r.down[name] == 0 {
+			h.exited(r.world.Now()-started, node.Err())
+		}
 		if err := node.Err(); err != nil {
-			r.answer.Ends = append(r.answer.Ends, End{r.world.Now(), name, err.Error()})
+			r.result.Ends = append(r.result.Ends, End{r.world.Now(), name, err.Error()})
 		}
 		time.Sleep(restartDelay)
 		if node.Starts() == incarnation {
@@ -242,6 +266,8 @@ func (r *run) Who(role string) string { return r.roles.holder(role) }
 
 // Down implements nemesis.Cluster.
 func (r *run) Down(node string, end func()) {
+	h := r.health(node)
+	h.Listened = h.Listened || r.listens(node)
 	r.down[node]++
 	end()
 }
@@ -273,12 +299,14 @@ func found(o linearizability.Op) string {
 	return o.Seen
 }
 
-// startClient adds a client that does some work. Where nodes have their own package-level variables,
+// startClient starts a client that does some work. Where nodes have their own package-level variables,
 // clients have them too, such as http.DefaultClient.
-func (r *run) startClient(number int, work func(context.Context, *Client)) {
+func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.Node {
 	name := clientName(number)
-	n := r.world.AddNode(sim.NodeConfig{Name: name, Addrs: r.system.addresses(1, number)})
-	r.clients = append(r.clients, n)
+	n := r.world.Node(name)
+	if n == nil {
+		n = r.world.AddNode(sim.NodeConfig{Name: name, Addrs: r.system.addresses(1, number)})
+	}
 	begin := func(ctx context.Context, h host.Host) {
 		c := &Client{Number: number, Name: name, Host: h, Nodes: r.system.Nodes, Draws: r.world.Stream("client " + name)}
 		c.At = c.Nodes[c.Draws.IntN(len(c.Nodes))]
@@ -286,12 +314,13 @@ func (r *run) startClient(number int, work func(context.Context, *Client)) {
 	}
 	if r.system.Main != nil {
 		n.Exec(sim.Main{Name: name, Func: func() { begin(context.Background(), n.Host()) }})
-		return
+		return n
 	}
 	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		begin(ctx, h)
 		return nil
 	})
+	return n
 }
 
 // runClient executes a client's operations, one after the other.
@@ -303,14 +332,24 @@ func (r *run) runClient(ctx context.Context, c *Client) {
 			last++
 		}
 		c.Operations++
-		r.operate(ctx, c, r.system.Draw(c))
+		o := r.system.Draw(c)
+		if reads(o) {
+			r.keep(r.operate(ctx, c, o))
+			continue
+		}
+		if r.comparison.active {
+			r.awaitComparison()
+		}
+		r.comparison.writes++
+		r.keep(r.operate(ctx, c, o))
+		r.comparison.writes--
 	}
 }
 
-// operate does an operation, adds it to the history, and reports whether it succeeded.
-func (r *run) operate(ctx context.Context, c *Client, o linearizability.Op) bool {
+// operate does an operation, and returns it with its response.
+func (r *run) operate(ctx context.Context, c *Client, o linearizability.Op) linearizability.Op {
 	if !utf8.ValidString(o.Key) || !utf8.ValidString(o.Value) { // JSON would make different values equal
-		r.answer.Broken = fmt.Sprintf("Draw gives %s an operation on %q with value %q: both must be UTF-8; give "+
+		r.result.Broken = fmt.Sprintf("Draw gives %s an operation on %q with value %q: both must be UTF-8; give "+
 			"others in hexadecimal", c.Name, o.Key, o.Value)
 	}
 	o.Client, o.ServedBy, o.Call = c.Number, c.At, r.world.Now()
@@ -327,7 +366,12 @@ func (r *run) operate(ctx context.Context, c *Client, o linearizability.Op) bool
 		c.At = c.Nodes[c.Draws.IntN(len(c.Nodes))]
 	}
 	r.record(c.Name, o.ServedBy, string(o.Kind), o.Key, "returns", string(o.Outcome), found(o), o.Error)
-	o.ID = len(r.answer.History)
-	r.answer.History = append(r.answer.History, o)
-	return err == nil
+	return o
+}
+
+// keep adds an operation to the history, and returns it with its ID.
+func (r *run) keep(o linearizability.Op) linearizability.Op {
+	o.ID = len(r.result.History)
+	r.result.History = append(r.result.History, o)
+	return o
 }

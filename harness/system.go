@@ -39,7 +39,7 @@ type System struct {
 	MayPanic bool
 	// Roles are the roles that faults may target, such as "leader". A function returns the node
 	// that has the role now, or "" if none has it. The world calls it, in the run's process. With
-	// nil, the role of a node is the one that its State reports.
+	// nil, the role of a node is the one that its State reports. With a "leader", faults may also target a "follower".
 	Roles map[string]func() string
 	// State returns the state of a node's program, for the page and the debugger. It is called
 	// every 50 ms of virtual time on a goroutine of the node's process, where it sees the
@@ -82,10 +82,20 @@ type System struct {
 	// clients; 0: 10 s.
 	Settle time.Duration
 
-	// Agree are read requests that all nodes must answer alike in the end: after all faults have
-	// ended, the clients are done, and Settle has passed once more. A further client sends each of
-	// them to each node by Do. They are the last operations of the history, for Anomalies and Check.
+	// Start is the time at which a run begins, in the years 2000 to 2060; zero: the start of 2026 in UTC.
+	Start time.Time
+
+	// Agree are read requests that all nodes must answer alike. A further client sends each of them to each node by
+	// Do, at two points. The first is Settle after the last fault has ended; from that end until the responses have
+	// come, operations other than get and GET wait, so that they cannot overwrite a difference. The second is Settle
+	// after the clients are done. Its operations are the last ones of the history, for Anomalies and Check.
 	Agree []linearizability.Op
+
+	// Allow lists what a run need not exercise. Without it, a node that keeps failing after the faults, a kind of
+	// operation that never succeeds, and a case in which no fault is injected are problems.
+	Allow Allow
+	// Strict makes the warnings in Result.Exercised problems, too.
+	Strict bool
 
 	// Anomalies checks the operations that clients did, in the order in which they
 	// returned, and lists the errors in them. Kind is a short name, equal for equal problems.
@@ -141,6 +151,10 @@ func (all Systems) get(name string) (System, error) {
 	s.Network = cmp.Or(s.Network, "lan")
 	s.Duration = cmp.Or(s.Duration, 30*time.Second)
 	s.Settle = cmp.Or(s.Settle, 10*time.Second)
+	if s.Start.IsZero() {
+		// A constant keeps runs reproducible. It is later than the epochs from which programs count their IDs.
+		s.Start = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
+	}
 	stormy := nemesis.Stormy()
 	if s.Faults.Kinds == nil {
 		s.Faults.Kinds = stormy.Kinds

@@ -32,11 +32,10 @@ func (s System) valid() error {
 		return fmt.Errorf("it has no %s", strings.Join(missing, ", no "))
 	}
 	for i, name := range s.Nodes {
-		var number int
-		switch _, err := fmt.Sscanf(name, "client%d", &number); {
+		switch {
 		case name == "":
 			return errors.New("a node has no name")
-		case err == nil:
+		case isClient(name):
 			return fmt.Errorf("a node cannot be called %s: that name is reserved for clients", name)
 		case slices.Contains(s.Nodes[:i], name):
 			return fmt.Errorf("two nodes are called %s", name)
@@ -61,7 +60,11 @@ func (s System) valid() error {
 			return fmt.Errorf("role %q needs a name and a function, or a State that reports it", role)
 		}
 	}
+	if err := sim.CheckStart(s.Start); err != nil {
+		return fmt.Errorf("field Start: %w", err)
+	}
 	return errors.Join(
+		s.validAllow("Allow.Down", s.Allow),
 		between("len(Nodes)", len(s.Nodes), 1, maxMachines),
 		between("Clients", s.Clients, 0, maxMachines),
 		notNegative("Every", s.Every),
@@ -91,6 +94,16 @@ func between(field string, value, lo, hi int) error {
 func notNegative(field string, d time.Duration) error {
 	if d < 0 {
 		return fmt.Errorf("%s is %v, and must not be negative", field, d)
+	}
+	return nil
+}
+
+// validAllow checks the names of the nodes that may stay down.
+func (s System) validAllow(field string, a Allow) error {
+	for _, node := range a.Down {
+		if !slices.Contains(s.Nodes, node) {
+			return fmt.Errorf("%s: there is no node %q; there are %s", field, node, strings.Join(s.Nodes, ", "))
+		}
 	}
 	return nil
 }
@@ -177,6 +190,12 @@ func (s System) validCase(c Case) error {
 	if err := errors.Join(at("clients", between("clients", c.Clients, 1, maxMachines)),
 		at("duration", notNegative("duration", c.Duration.Duration)), c.Surroundings.valid()); err != nil {
 		return err
+	}
+	if _, err := sim.ParseStart(c.Start); err != nil {
+		return at("start", fmt.Errorf("start: %w", err))
+	}
+	if err := s.validAllow("allow.down", c.Allow); err != nil {
+		return at("allow.down", err)
 	}
 	if p, ok := errors.AsType[*nemesis.Problem](nemesis.CheckBranches(c.Branches, c.Duration.Duration)); ok {
 		return at(p.Field, p)

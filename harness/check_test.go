@@ -1,0 +1,28 @@
+package harness
+
+import (
+	"strings"
+	"testing"
+
+	"tribune/sim/exercise"
+)
+
+func TestRelaxedSearchIsNamed(t *testing.T) {
+	for _, c := range []struct {
+		system System
+		want   exercise.Severity
+	}{
+		{System{}, exercise.Warning},
+		{System{Strict: true}, exercise.Failure},
+		{System{Strict: true, Allow: Allow{Weakened: true}}, exercise.Note},
+	} {
+		var r Result
+		r.verdict.Relaxed = []string{"k1"}
+		r.checkExercised(c.system)
+		got := r.Exercised.Texts(c.want)
+		if len(got) != 1 || !strings.Contains(got[0], "k1") || (r.Problem != "") != (c.want == exercise.Failure) {
+			t.Errorf("Strict %t, %+v: gaps = %q, problem = %q; want a %s about k1", c.system.Strict, c.system.Allow,
+				r.Exercised.Gaps, r.Problem, c.want)
+		}
+	}
+}

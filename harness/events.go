@@ -1,0 +1,134 @@
+package harness
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/sim/trace"
+)
+
+// readEvents returns the events of a recording that a replay prints: all but those of packets and disks that work.
+func readEvents(recording []byte) ([]trace.Event, error) {
+	if len(recording) == 0 {
+		return nil, nil
+	}
+	var all []trace.Event
+	for events := trace.NewReader(bytes.NewReader(recording)); ; {
+		e, err := events.Next()
+		if errors.Is(err, io.EOF) {
+			return all, nil
+		}
+		if err != nil {
+			return all, err
+		}
+		if slices.Contains([]trace.Kind{trace.Life, trace.Fault, trace.Log, trace.Op, trace.Check, trace.DiskFail}, e.Kind) {
+			all = append(all, e)
+		}
+	}
+}
+
+// writeEvents writes the events of a recording, a line each: all of them, or only the relevant ones.
+func (r Result) writeEvents(recording []byte, brief bool, to io.Writer) error {
+	events, err := readEvents(recording) // the events before an error are printed, too
+	total := len(events)
+	if brief {
+		events = r.relevant(events)
+	}
+	var b strings.Builder
+	for _, e := range events {
+		fmt.Fprintln(&b, shorten(trace.Format(e)))
+	}
+	if len(events) < total {
+		fmt.Fprintf(&b, "(%d of %d events; -%s prints all operations and log lines)\n", len(events), total, allFlag)
+	}
+	_, werr := io.WriteString(to, b.String())
+	return errors.Join(err, werr)
+}
+
+// Limits of the events that a brief replay prints.
+const (
+	maxRepeats = 12 // starts, ends and disk errors of one node
+	maxContext = 10 // log lines before the problem, and operations if the problem names none
+)
+
+// relevant selects the events that explain a run: faults, violations, the starts and ends of the nodes' processes, the
+// operations that the problem names, and the last log lines before it.
+func (r Result) relevant(events []trace.Event) []trace.Event {
+	type moment struct {
+		client string
+		at     time.Duration
+	}
+	named := map[moment]bool{}
+	for _, a := range r.Anomalies[:min(len(r.Anomalies), maxAnomalies)] {
+		for _, id := range a.Ops {
+			o := r.History[id]
+			named[moment{clientName(o.Client), o.Call}] = true
+			named[moment{clientName(o.Client), o.Return}] = true
+		}
+	}
+	keep := make([]bool, len(events))
+	repeats := map[string]int{} // by node
+	for i, e := range events {
+		switch e.Kind {
+		case trace.Fault, trace.Check:
+			keep[i] = true
+		case trace.Life, trace.DiskFail:
+			repeats[e.Node]++
+			keep[i] = repeats[e.Node] <= maxRepeats && (!isClient(e.Node) || strings.HasPrefix(e.Text, panicPrefix))
+		case trace.Op:
+			keep[i] = named[moment{e.Node, e.At}]
+		}
+	}
+	if r.Problem != "" || r.broken {
+		left := map[trace.Kind]int{trace.Log: maxContext}
+		if len(named) == 0 {
+			left[trace.Op] = maxContext
+		}
+		at, known := r.problemTime()
+		for i, e := range slices.Backward(events) {
+			if left[e.Kind] > 0 && (!known || e.At <= at) {
+				left[e.Kind]--
+				keep[i] = true
+			}
+		}
+	}
+	var kept []trace.Event
+	for i, e := range events {
+		if keep[i] {
+			kept = append(kept, e)
+		}
+	}
+	return kept
+}
+
+// problemTime returns the time at which the problem showed, unless it showed only at the end of the run.
+func (r Result) problemTime() (at time.Duration, known bool) {
+	switch {
+	case len(r.Violations) > 0:
+		return r.Violations[0].At, true
+	case strings.HasPrefix(r.Problem, panicProblem) && r.panicked() >= 0:
+		return r.Ends[r.panicked()].At, true
+	case len(r.Anomalies) > 0:
+		at = r.Anomalies[0].At
+		for _, id := range r.Anomalies[0].Ops {
+			at = max(at, r.History[id].Return)
+		}
+	}
+	return at, at > 0
+}
+
+// maxLineLength is the length of a line about an event. A page and the file of all events have the whole text.
+const maxLineLength = 600
+
+// shorten cuts a line that is too long to read, such as one with the whole response of a service.
+func shorten(line string) string {
+	if len(line) <= maxLineLength {
+		return line
+	}
+	return fmt.Sprintf("%s... (%d bytes more)", strings.ToValidUTF8(line[:maxLineLength], ""), len(line)-maxLineLength)
+}

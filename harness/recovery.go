@@ -1,0 +1,109 @@
+package harness
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"tribune/linearizability"
+	"tribune/sim/exercise"
+	"tribune/sim/simnet"
+)
+
+// health is what a run saw of the processes of a node.
+type health struct {
+	Node    string
+	Started time.Duration // of its last process
+	// Failures counts the processes in a row that started after the faults had ended, and failed.
+	Failures      int
+	Longest, Last time.Duration // for which they ran
+	LastError     string
+	Listened      bool // a process had a listening socket before a fault ended it
+
+	// The state after the last operation.
+	At        time.Duration
+	Running   bool
+	Listening bool
+}
+
+// exited records the end of a process that started after the faults.
+func (h *health) exited(ran time.Duration, err error) {
+	if err == nil {
+		h.Failures, h.Longest = 0, 0
+		return
+	}
+	h.Failures++
+	h.Longest, h.Last = max(h.Longest, ran), ran
+	h.LastError = err.Error()
+}
+
+// crashLoops reports whether the node's processes keep failing: the last one has failed too, or is not yet older than
+// its predecessors became.
+func (h health) crashLoops() bool {
+	return h.Failures >= 2 && (!h.Running || h.At-h.Started <= h.Longest)
+}
+
+// failsAtStart reports whether the node's latest processes ended at once.
+func (h health) failsAtStart() bool {
+	return h.Last < restartDelay && (!h.Running || h.At-h.Started < restartDelay)
+}
+
+// health returns the record of a node.
+func (r *run) health(node string) *health {
+	return &r.nodes[slices.Index(r.system.Nodes, node)]
+}
+
+// listens reports whether a node has a listening socket.
+func (r *run) listens(node string) (listens bool) {
+	r.world.Aside(func() {
+		listens = slices.ContainsFunc(r.world.Node(node).Stack().Sockets(),
+			func(s simnet.Socket) bool { return s.State == "listen" })
+	})
+	return listens
+}
+
+// inspectNodes records the state of the nodes after the last operation.
+func (r *run) inspectNodes() {
+	for _, name := range r.system.Nodes {
+		h := r.health(name)
+		h.At, h.Running, h.Listening = r.world.Now(), r.world.Node(name).Running(), r.listens(name)
+	}
+	r.result.Health = slices.Clone(r.nodes) // the end of the run kills the processes
+}
+
+// checkRecovery adds a gap for each node that did not recover from the faults. Only a node whose processes keep failing
+// without doing any work is certain to be broken. The other symptoms are warnings, since a node may be slow, or silent
+// by design while it is not the leader.
+func (r *Result) checkRecovery(s System, allow exercise.Allow) {
+	for _, h := range r.health {
+		served, timeouts := false, 0
+		for _, o := range r.last() {
+			switch {
+			case o.ServedBy != h.Node:
+			case o.Outcome == linearizability.OK:
+				served, timeouts = true, 0
+			case o.Return-o.Call >= s.Patience:
+				timeouts++
+			default:
+				timeouts = 0
+			}
+		}
+		severity, symptom := exercise.Warning, ""
+		switch {
+		case h.crashLoops():
+			if !served || h.failsAtStart() {
+				severity = exercise.Failure
+			}
+			symptom = fmt.Sprintf("failed %d times in a row after the faults ended, last with: %s", h.Failures, h.LastError)
+		case h.Failures > 0 && !h.Running:
+			symptom = "is down at the end, after: " + h.LastError
+		case h.Running && h.Listened && !h.Listening:
+			symptom = fmt.Sprintf("has no listening socket %v after its last start", (h.At - h.Started).Round(time.Second))
+		case timeouts >= 2 && !served:
+			symptom = fmt.Sprintf("served nothing after the faults ended, and its last %d operations timed out", timeouts)
+		default:
+			continue
+		}
+		r.Exercised.Add(severity, slices.Contains(allow.Down, h.Node), "a node does not recover: %s %s", h.Node, symptom)
+	}
+}
