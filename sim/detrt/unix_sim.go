@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"unsafe"
 
-	"golang.org/x/sys/unix"
+	_ "golang.org/x/sys/unix" // for unixNoError
 )
 
 // unixNoError returns the addresses of RawSyscallNoError and SyscallNoError of
@@ -58,8 +58,9 @@ func lead(from, to uintptr) error {
 	if err := syscall.Mprotect(changed, syscall.PROT_READ|syscall.PROT_EXEC); err != nil {
 		return err
 	}
+	const mayMove, fixed = 1, 2 // flags of mremap, which the x/sys of a program under test may lack
 	_, _, errno := syscall.Syscall6(syscall.SYS_MREMAP, uintptr(unsafe.Pointer(&changed[0])), uintptr(size), uintptr(size),
-		unix.MREMAP_MAYMOVE|unix.MREMAP_FIXED, first, 0)
+		mayMove|fixed, first, 0)
 	if errno != 0 {
 		return errno
 	}

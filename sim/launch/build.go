@@ -31,7 +31,8 @@ type Options struct {
 	Test bool
 	// Tags are additional build tags, separated by commas.
 	Tags string
-	// Programs are import paths of programs for nodes, see sim.Main.Package.
+	// Programs are import paths of programs for nodes, see sim.Main.Package. If the go.mod replaces the
+	// module of a program, the build has that module's versions of libraries.
 	Programs []string
 	// Patches are applied in addition to the patches of sim/detrt, for mutants.
 	Patches []overlay.Patch
@@ -76,12 +77,16 @@ func build(ctx context.Context, o Options) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	flags = append(flags, coverFlags(o)...)
-	patches, slower, err := tool.choose(o)
+	return tool.withVersions(ctx, o, append(flags, coverFlags(o)...))
+}
+
+// build builds the package with the tool's go.mod.
+func (t *tool) build(ctx context.Context, o Options, flags []string) (string, error) {
+	patches, slower, err := t.choose(o)
 	if err != nil {
 		return "", err
 	}
-	programs, flags, err := tool.link(o, withoutDWARF(flags, tool.GOFLAGS))
+	programs, flags, err := t.link(o, withoutDWARF(flags, t.GOFLAGS))
 	if err != nil {
 		return "", err
 	}
@@ -97,14 +102,14 @@ func build(ctx context.Context, o Options) (string, error) {
 		}
 	}()
 	folder := func(patches []overlay.Patch) string {
-		return filepath.Join(cache, "overlay", key(tool.Version, tool.GOROOT, tool.module.dir, patches))
+		return filepath.Join(cache, "overlay", key(t.Version, t.GOROOT, t.module.dir, patches))
 	}
 	sources := folder(patches)
-	bin := filepath.Join(cache, "bin", key(tool.module.dir, o.Package, o.Test, flags, tool.env, sources))
+	bin := filepath.Join(cache, "bin", key(t.module.dir, o.Package, o.Test, flags, t.env, sources))
 	// The go command compiles a library again, with all that imports it, if its folder changes. So mutants
 	// of this module's own code share their copies of libraries.
-	own := func(p overlay.Patch) bool { return strings.HasPrefix(p.File, tool.module.path+"/") }
-	roots := tool.roots()
+	own := func(p overlay.Patch) bool { return strings.HasPrefix(p.File, t.module.path+"/") }
+	roots := t.roots()
 	roots.Copies = folder(slices.DeleteFunc(slices.Clone(patches), own))
 	release, err := claim(ctx, o.Progress, cache, bin, sources, roots.Copies)
 	if err != nil {
@@ -127,7 +132,7 @@ func build(ctx context.Context, o Options) (string, error) {
 		name += ".test"
 	}
 	building := filepath.Join(bin, name)
-	if err := tool.compile(ctx, o, flags, written, building); err != nil {
+	if err := t.compile(ctx, o, flags, written, building); err != nil {
 		return "", err
 	}
 	if o.Output != "" {
@@ -136,7 +141,7 @@ func build(ctx context.Context, o Options) (string, error) {
 	binary, fresh, err := keep(bin, building)
 	if fresh && slower != nil { // only once a build
 		fmt.Fprintf(os.Stderr,
-			"runs with %s are slower than with other versions of Go, since some patches do not fit it:\n%v\n", tool.Version,
+			"runs with %s are slower than with other versions of Go, since some patches do not fit it:\n%v\n", t.Version,
 			slower)
 	}
 	return binary, err
@@ -188,7 +193,7 @@ func (t *tool) libraries() []overlay.Patch {
 // list adds packages of other modules to t.listed. One call for all of them takes no longer than for one.
 func (t *tool) list(packages ...string) error {
 	format := "{{.ImportPath}}\t{{.Dir}}\t{{.Module.Path}}\t{{.Module.Dir}}"
-	out, err := t.run(append([]string{"list", "-f", format}, packages...)...)
+	out, err := t.goList(append([]string{"-f", format}, packages...)...)
 	if err != nil {
 		return err
 	}
@@ -205,6 +210,7 @@ func (t *tool) list(packages ...string) error {
 func (t *tool) roots() overlay.Roots {
 	return overlay.Roots{
 		GoVersion: t.Version, GOROOT: t.GOROOT, Module: t.module.path, Dir: t.module.dir, Cache: t.GOMODCACHE,
+		Modfile: t.modfile,
 		Library: func(pkg string) (dir, module, root string, err error) {
 			if _, known := t.listed[pkg]; !known {
 				if err := t.list(pkg); err != nil {

@@ -53,7 +53,7 @@ func buildUntilSignal(o Options, limit time.Duration) (binary string, s os.Signa
 
 // compile runs the go command to build a package, and shows the progress.
 func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay.Result, output string) error {
-	flags = append([]string{"-overlay", w.Overlay}, flags...)
+	flags = slices.Concat([]string{"-overlay", w.Overlay}, t.modFlags(), flags)
 	if w.Modfile != "" {
 		flags = append(flags, "-modfile", w.Modfile)
 	}

@@ -79,6 +79,34 @@ func sanitized() bool {
 	})
 }
 
+// TestCommand returns "go test" with those flags of this test binary that a repetition of its runs
+// needs: -race, -asan, -msan and -tags.
+func TestCommand() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return testCommand(nil)
+	}
+	return testCommand(info.Settings)
+}
+
+func testCommand(settings []debug.BuildSetting) string {
+	words := []string{"go", "test"}
+	for _, s := range settings {
+		switch s.Key {
+		case "-race", "-asan", "-msan":
+			words = append(words, s.Key)
+		case "-tags":
+			given := slices.DeleteFunc(strings.Split(s.Value, ","), func(tag string) bool {
+				return slices.Contains(strings.Split(tags, ","), tag)
+			})
+			if len(given) > 0 {
+				words = append(words, "-tags="+strings.Join(given, ","))
+			}
+		}
+	}
+	return strings.Join(words, " ")
+}
+
 // world lists packages with goroutines that share memory without locks, since only one runs at a
 // time. They are built without the race detector, so that it only reports races of the program
 // under test.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -28,10 +29,22 @@ func Ensure(pkg string, test bool, programs ...string) {
 		os.Exit(130)
 	}
 	if err == nil {
-		err = syscall.Exec(binary, os.Args, os.Environ())
+		args := os.Args
+		if len(programs) > 0 {
+			args = uncached(args)
+		}
+		err = syscall.Exec(binary, args, os.Environ())
 	}
 	fmt.Fprintf(os.Stderr, "%s: %v\n", os.Args[0], err)
 	os.Exit(2)
+}
+
+// uncached returns the arguments of a test binary without the log that go test needs to cache a result.
+// It knows nothing of linked programs, and would report a pass again after one of them has changed.
+func uncached(args []string) []string {
+	return slices.DeleteFunc(slices.Clone(args), func(arg string) bool {
+		return strings.HasPrefix(arg, "-test.testlogfile=")
+	})
 }
 
 // TestPackage returns the import path of the package that this test binary tests; "" if it is not known.

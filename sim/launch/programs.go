@@ -44,7 +44,11 @@ func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error
 		if err != nil {
 			return nil, nil, err
 		}
-		patches = append(patches, more...)
+		public, bridges, err := t.bridge(program, i)
+		if err != nil {
+			return nil, nil, err
+		}
+		patches = slices.Concat(patches, more, bridges)
 		all, err := t.packages(program, false, flags)
 		if err != nil {
 			return nil, nil, err
@@ -57,7 +61,7 @@ func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error
 				later[pkg] = true
 			}
 		}
-		fmt.Fprintf(&imports, "\tp%d %q\n", i, program)
+		fmt.Fprintf(&imports, "\tp%d %q\n", i, public)
 		fmt.Fprintf(&table, "\t\t{%q, p%d.TribuneMain, %#v, %#v},\n", program, i, names, alone)
 	}
 	patches = append(patches, overlay.Patch{
@@ -76,11 +80,11 @@ func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error
 // packages returns all packages of which a package is built, with the names that symbols have. The
 // value is true for packages of the standard library.
 func (t *tool) packages(pkg string, test bool, flags []string) (map[string]bool, error) {
-	list := []string{"list", "-deps", "-f", "{{.ImportPath}}\t{{.Standard}}"}
+	list := []string{"-deps", "-f", "{{.ImportPath}}\t{{.Standard}}"}
 	if test {
 		list = append(list, "-test")
 	}
-	out, err := t.run(slices.Concat(list, flags, []string{pkg})...)
+	out, err := t.goList(slices.Concat(list, flags, []string{pkg})...)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +100,7 @@ func (t *tool) packages(pkg string, test bool, flags []string) (map[string]bool,
 
 // export returns patches that let other packages import a package main.
 func (t *tool) export(program string) ([]overlay.Patch, error) {
-	out, err := t.run("list", "-f", "{{.Name}}\t{{.Dir}}", program)
+	out, err := t.goList("-f", "{{.Name}}\t{{.Dir}}", program)
 	if err != nil {
 		return nil, err
 	}
@@ -108,8 +112,9 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 	if err != nil {
 		return nil, err
 	}
+	// With the folder in a name, each version of a module gets a copy of its own.
 	patches := []overlay.Patch{{
-		Name: "program " + program, Why: "no other package can call func main", File: program + "/tribune_main.go",
+		Name: "program in " + dir, Why: "no other package can call func main", File: program + "/tribune_main.go",
 		New: entry,
 	}}
 	for _, file := range files {
@@ -129,6 +134,32 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 		})
 	}
 	return patches, nil
+}
+
+// bridge returns an import path by which package sim reaches the i-th program. For a program in a folder named
+// internal, that is a package beside this folder, which the patches add.
+func (t *tool) bridge(program string, i int) (public string, patches []overlay.Patch, err error) {
+	for public = program; ; {
+		at := strings.LastIndex(public+"/", "/internal/")
+		if at < 0 {
+			return public, patches, nil
+		}
+		dir, module, root, err := t.roots().Library(public)
+		if err != nil {
+			return "", nil, err
+		}
+		if at < len(module) {
+			return "", nil, fmt.Errorf("%s cannot be imported: the path of its module has an element internal", program)
+		}
+		name := fmt.Sprint("tribune_program", i)
+		inner := public
+		public = inner[:at] + "/" + name
+		t.listed[public] = []string{filepath.Join(strings.TrimSuffix(dir, inner[at:]), name), module, root}
+		patches = append(patches, overlay.Patch{
+			Name: "program " + public, Why: "other modules cannot import an internal package", File: public + "/main.go",
+			New: fmt.Sprintf("package %s\n\nimport inner %q\n\nfunc TribuneMain() { inner.TribuneMain() }\n", linked, inner),
+		})
+	}
 }
 
 // withVariable adds a flag that has the linker set a variable of type string.

@@ -23,6 +23,7 @@ type tool struct {
 	GOMODCACHE string
 	GOFLAGS    string
 	GOWORK     string              // the file of a workspace; "" or "off": none
+	modfile    string              // a temporary go.mod to use, which the go command may complete; "": none
 	listed     map[string][]string // by package of a library: its folder, and the path and folder of its module
 }
 
@@ -71,6 +72,19 @@ func (t *tool) run(args ...string) ([]byte, error) {
 		return nil, fmt.Errorf("go %s: %w\n%s", strings.Join(args, " "), err, strings.TrimSpace(stderr.String()))
 	}
 	return out, nil
+}
+
+// goList runs go list.
+func (t *tool) goList(args ...string) ([]byte, error) {
+	return t.run(slices.Concat([]string{"list"}, t.modFlags(), args)...)
+}
+
+// modFlags returns the flags that select the tool's go.mod.
+func (t *tool) modFlags() []string {
+	if t.modfile == "" {
+		return nil
+	}
+	return []string{"-mod=mod", "-modfile=" + t.modfile}
 }
 
 // leaveModuleCache replaces the paths of a downloaded toolchain and of downloaded sources of

@@ -115,6 +115,28 @@ func TestPatchLibrary(t *testing.T) {
 	}
 }
 
+// TestPatchLibraryReplacedByRelease tests that the copy takes the place of the replacement.
+func TestPatchLibraryReplacedByRelease(t *testing.T) {
+	roots, out := sources(t)
+	roots.Modfile = filepath.Join(t.TempDir(), "other.mod")
+	const kept = "example.com/lib/v2 => example.com/lib/v2 v2.0.0"
+	text := "module mine\nreplace example.com/lib => example.com/lib v1.0.0\n" +
+		"replace (\n\texample.com/lib v1.1.0 => example.com/lib v1.0.0\n\t" + kept + "\n)\n"
+	for _, name := range []string{roots.Modfile, strings.TrimSuffix(roots.Modfile, ".mod") + ".sum"} {
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r, err := Write(out, roots, []Patch{{"lib", "because", "example.com/lib/raft.go", "y = 1", "y = 2", 0}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, err := os.ReadFile(r.Modfile)
+	if got := string(b); err != nil || strings.Contains(got, "v1.0.0") || !strings.Contains(got, kept) {
+		t.Errorf("the go.mod is %q, %v; want only the replacement of example.com/lib to go", got, err)
+	}
+}
+
 // TestPatchReplacedLibrary patches a library that go.mod replaces by a folder.
 func TestPatchReplacedLibrary(t *testing.T) {
 	roots, out := sources(t)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"sort"
 	"strings"
 )
@@ -21,6 +22,8 @@ type Roots struct {
 	GOROOT string
 	// Module is the path of the module being built, Dir its root.
 	Module, Dir string
+	// Modfile is the go.mod of the build, with its go.sum beside it; "": the one in Dir.
+	Modfile string
 	// Cache is the folder of the module cache. The go tool replaces no files in it. "": all libraries
 	// are in it.
 	Cache string
@@ -202,16 +205,20 @@ func (w *writer) write() (Result, error) {
 // modfile writes a copy of the module's go.mod that replaces each patched library, and its go.sum
 // beside it, as the go tool expects.
 func (w *writer) modfile(file string) error {
-	mod, err := os.ReadFile(filepath.Join(w.roots.Dir, "go.mod"))
+	original := cmp.Or(w.roots.Modfile, filepath.Join(w.roots.Dir, "go.mod"))
+	mod, err := os.ReadFile(original)
 	if err != nil {
 		return err
 	}
-	sum, err := os.ReadFile(filepath.Join(w.roots.Dir, "go.sum"))
+	sum, err := os.ReadFile(strings.TrimSuffix(original, ".mod") + ".sum")
 	if err != nil {
 		return err
 	}
 	text := string(mod)
 	for _, module := range sortedKeys(w.libraries) {
+		// The copy is made from the module's replacement, if it has one, and the go command allows no second one.
+		replaced := regexp.MustCompile(`(?m)^[ \t]*(replace[ \t]+)?"?` + regexp.QuoteMeta(module) + `"?([ \t]+v\S+)?[ \t]+=>.*$`)
+		text = replaced.ReplaceAllString(text, "")
 		text += fmt.Sprintf("\nreplace %s => %s\n", module, filepath.Join(w.copies(), filepath.FromSlash(module)))
 	}
 	if err := writeFile(file, text); err != nil {

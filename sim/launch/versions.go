@@ -1,0 +1,360 @@
+package launch
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A binary has one version of each module, and the go command selects the highest that any module requires.
+// Tribune's requirements would thus change the program under test. So if the go.mod of a test replaces
+// a program's module, by a folder or a release, the build uses a temporary go.mod, which pins each library
+// to the version that a build in that module has.
+
+// moduleVersion is a module at a version, or without a version a module of any version or a folder.
+type moduleVersion struct{ Path, Version string }
+
+func (m moduleVersion) String() string { return strings.TrimSuffix(m.Path+"@"+m.Version, "@") }
+
+// goMod is a go.mod file, as go mod edit -json prints it.
+type goMod struct {
+	Godebug []struct{ Key string }
+	Replace []struct{ Old, New moduleVersion }
+}
+
+// listedModule is a module as go list prints it.
+type listedModule struct {
+	moduleVersion
+	Main    bool
+	Dir     string
+	Replace *listedModule
+}
+
+// source returns the origin of the module's files, as the right side of a replace directive.
+func (m listedModule) source() moduleVersion {
+	switch {
+	case m.Replace != nil && m.Replace.Version != "":
+		return m.Replace.moduleVersion
+	case m.Replace != nil:
+		return moduleVersion{Path: m.Replace.Dir}
+	case m.Main:
+		return moduleVersion{Path: m.Dir}
+	}
+	return m.moduleVersion
+}
+
+// listedPackage is a package as go list prints it.
+type listedPackage struct {
+	ImportPath     string
+	Imports        []string
+	Module         *listedModule // nil in the standard library
+	DefaultGODEBUG string
+}
+
+// versions describes how programs are built in their own modules.
+type versions struct {
+	pins      map[string]listedModule // modules with packages of the programs, by path
+	edits     []string                // further flags of go mod edit
+	sums      []string                // go.sum files
+	conflicts map[string]bool         // modules of which the programs have different versions
+	notes     []string                // a line for each difference from the programs' own builds
+}
+
+// programVersions returns the versions of the programs whose modules the test's go.mod replaces; nil if
+// there are none.
+func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
+	if len(o.Programs) == 0 {
+		return nil, nil
+	}
+	if shared, err := t.sharesWorkspace(); err != nil || shared { // its modules have the same versions anyway
+		return nil, err
+	}
+	test, err := t.goMod()
+	if err != nil {
+		return nil, err
+	}
+	var v *versions
+	for _, program := range o.Programs {
+		source, ok := test.replacement(program, t.module.path)
+		if !ok {
+			continue
+		}
+		if v == nil {
+			v = &versions{pins: map[string]listedModule{}, conflicts: map[string]bool{}}
+		}
+		home, err := t.inModule(source)
+		if err != nil {
+			return nil, err
+		}
+		packages, err := home.listPackages(slices.Concat(flags, []string{program})...)
+		if err != nil { // such as a release whose go.mod names folders of its repository
+			v.notes = append(v.notes, fmt.Sprintf("%s has the test's versions of libraries, since it does not build in %v: %v",
+				program, source, err))
+			continue
+		}
+		if err := v.add(t, packages, test); err != nil {
+			return nil, err
+		}
+	}
+	if v != nil {
+		for _, path := range slices.Sorted(maps.Keys(v.conflicts)) {
+			v.drop(path, "the programs need different versions")
+		}
+	}
+	return v, nil
+}
+
+// add pins the modules of a program's packages, except for those that the test's go.mod replaces.
+func (v *versions) add(t *tool, packages []listedPackage, test goMod) error {
+	mains := map[string]bool{} // folders of the program's module, and of others in its workspace
+	for _, p := range packages {
+		v.keepSettings(p.DefaultGODEBUG, test)
+		m := p.Module
+		if m == nil || m.Path == ownModule {
+			continue
+		}
+		if m.Main {
+			mains[m.Dir] = true
+		}
+		if test.replaces(m.Path) {
+			continue
+		}
+		if old, known := v.pins[m.Path]; known && old.source() != m.source() {
+			v.conflicts[m.Path] = true
+		}
+		v.pins[m.Path] = *m
+	}
+	for _, dir := range slices.Sorted(maps.Keys(mains)) {
+		if err := v.keepReplacements(t.in(dir), test); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replacement returns the folder or release that replaces a program's module in the go.mod of the module self.
+func (f goMod) replacement(program, self string) (source moduleVersion, ok bool) {
+	within := func(module string) bool { return strings.HasPrefix(program+"/", module+"/") }
+	longest := ""
+	if within(self) {
+		longest = self
+	}
+	for _, r := range f.Replace {
+		if within(r.Old.Path) && len(r.Old.Path) > len(longest) && r.Old.Path != ownModule {
+			longest, source, ok = r.Old.Path, r.New, true
+		}
+	}
+	return source, ok
+}
+
+// inModule returns a tool that runs in the folder of a replacement. It downloads a release.
+func (t *tool) inModule(source moduleVersion) (*tool, error) {
+	if source.Version == "" {
+		return t.in(absolute(t.module.dir, source.Path)), nil
+	}
+	outside := t.in(os.TempDir()) // where the download changes no go.sum
+	outside.env = append(outside.env, "GOWORK=off", "GOFLAGS="+t.GOFLAGS+" -modfile= -mod=readonly")
+	out, err := outside.run("mod", "download", "-json", source.String())
+	if err != nil {
+		return nil, fmt.Errorf("download %v: %w", source, err)
+	}
+	var m listedModule
+	if err := json.Unmarshal(out, &m); err != nil {
+		return nil, fmt.Errorf("go mod download: %w", err)
+	}
+	return outside.in(m.Dir), nil
+}
+
+func (f goMod) replaces(path string) bool {
+	return slices.ContainsFunc(f.Replace, func(r struct{ Old, New moduleVersion }) bool { return r.Old.Path == path })
+}
+
+func absolute(base, path string) string {
+	if filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(base, path)
+}
+
+// keepSettings keeps a program's defaults of GODEBUG, which follow from its version of Go, unless the test
+// has its own.
+func (v *versions) keepSettings(godebug string, test goMod) {
+	for setting := range strings.SplitSeq(godebug, ",") {
+		key, _, ok := strings.Cut(setting, "=")
+		// Virtual time does not work with the timers of Go 1.22.
+		if ok && key != "asynctimerchan" && !slices.Contains(test.Godebug, struct{ Key string }{key}) {
+			v.edits = append(v.edits, "-godebug="+setting)
+		}
+	}
+}
+
+// keepReplacements keeps the checksums and the replace directives of a program's module. The go command needs
+// them even for modules of which it compiles nothing.
+func (v *versions) keepReplacements(program *tool, test goMod) error {
+	f, err := program.goMod()
+	if err != nil {
+		return err
+	}
+	v.sums = append(v.sums, filepath.Join(program.module.dir, "go.sum"))
+	for _, r := range f.Replace {
+		if r.New.Version == "" {
+			r.New.Path = absolute(program.module.dir, r.New.Path)
+		}
+		if !test.replaces(r.Old.Path) {
+			v.edits = append(v.edits, fmt.Sprintf("-replace=%v=%v", r.Old, r.New))
+		}
+	}
+	return nil
+}
+
+// drop leaves the version of a module to the go command.
+func (v *versions) drop(path, why string) {
+	v.notes = append(v.notes, fmt.Sprintf("the test has a newer version of %v than the program: %s",
+		v.pins[path].moduleVersion, why))
+	v.edits = append(v.edits, "-require="+v.pins[path].String())
+	delete(v.pins, path)
+}
+
+// failedPackage matches the packages that the go command could not compile or find.
+var failedPackage = regexp.MustCompile(`(?m)^# (\S+)|(?:contain|provides|providing) package ([^\s;:]+)`)
+
+// relax drops the pins with which packages of the test itself failed to build, and reports whether there were any.
+// The harness imports a few libraries, too, and may need more than an old version has.
+func (v *versions) relax(failure string, test []listedPackage) bool {
+	byPath := map[string]listedPackage{}
+	for _, p := range test {
+		byPath[p.ImportPath] = p
+	}
+	before := len(v.pins)
+	for _, match := range failedPackage.FindAllStringSubmatch(failure, -1) {
+		failed := byPath[match[1]+match[2]]
+		for _, path := range append([]string{failed.ImportPath}, failed.Imports...) {
+			m := byPath[path].Module
+			if m == nil {
+				continue
+			}
+			if pin, ok := v.pins[m.Path]; ok && pin.Version != "" && pin.source() != m.source() {
+				v.drop(m.Path, failed.ImportPath+" does not build with that one")
+			}
+		}
+	}
+	return len(v.pins) < before
+}
+
+// pinned returns a tool that builds with the versions. It writes a go.mod and a go.sum into dir.
+func (t *tool) pinned(v *versions, dir string) (*tool, error) {
+	pinned := t.in(t.module.dir)
+	pinned.GOWORK, pinned.env = "off", append(pinned.env, "GOWORK=off")
+	args := slices.Concat([]string{"mod", "edit", "-print"}, v.edits)
+	for _, path := range slices.Sorted(maps.Keys(v.pins)) {
+		m := v.pins[path]
+		if m.Version != "" { // the go command makes one up for a folder
+			args = append(args, "-require="+m.String())
+		}
+		args = append(args, fmt.Sprintf("-replace=%s=%v", path, m.source()))
+	}
+	text, err := pinned.run(args...)
+	if err != nil {
+		return nil, err
+	}
+	var sums []byte
+	for _, name := range append([]string{filepath.Join(t.module.dir, "go.sum")}, v.sums...) {
+		text, err := os.ReadFile(name)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		sums = append(append(sums, text...), '\n')
+	}
+	pinned.modfile = filepath.Join(dir, "go.mod")
+	return pinned, errors.Join(os.WriteFile(pinned.modfile, text, 0o644), os.WriteFile(filepath.Join(dir, "go.sum"), sums, 0o644))
+}
+
+// withVersions builds with the programs' own versions of their libraries, as far as the test builds with
+// them. It prints the exceptions.
+func (t *tool) withVersions(ctx context.Context, o Options, flags []string) (string, error) {
+	v, err := t.programVersions(o, flags)
+	if err != nil {
+		return "", err
+	}
+	if v == nil {
+		return t.build(ctx, o, flags)
+	}
+	dir, err := os.MkdirTemp("", "tribune-mod-*")
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = os.RemoveAll(dir) }() // a failure only costs space
+	for {
+		pinned, err := t.pinned(v, dir)
+		if err != nil {
+			return "", err
+		}
+		binary, failure := pinned.build(ctx, o, flags)
+		if failure == nil {
+			for _, line := range v.notes {
+				fmt.Fprintln(os.Stderr, line)
+			}
+			return binary, nil
+		}
+		if ctx.Err() != nil {
+			return "", failure
+		}
+		test, err := t.listPackages(slices.Concat(flags, []string{fmt.Sprint("-test=", o.Test), o.Package})...)
+		if err != nil || !v.relax(failure.Error(), test) {
+			return "", failure
+		}
+	}
+}
+
+// sharesWorkspace reports whether the tool's module is in a workspace with other modules.
+func (t *tool) sharesWorkspace() (bool, error) {
+	if t.GOWORK == "" || t.GOWORK == "off" {
+		return false, nil
+	}
+	out, err := t.run("list", "-m")
+	return len(bytes.Fields(out)) > 1, err
+}
+
+// in returns a tool that runs in another folder.
+func (t *tool) in(dir string) *tool {
+	other := *t
+	other.module.dir, other.env, other.listed = dir, slices.Clone(t.env), map[string][]string{}
+	return &other
+}
+
+func (t *tool) goMod() (goMod, error) {
+	var f goMod
+	out, err := t.run("mod", "edit", "-json")
+	if err != nil {
+		return f, err
+	}
+	return f, json.Unmarshal(out, &f)
+}
+
+// listPackages returns packages and all their dependencies.
+func (t *tool) listPackages(args ...string) ([]listedPackage, error) {
+	out, err := t.goList(append([]string{"-deps", "-json=ImportPath,Imports,Module,DefaultGODEBUG"}, args...)...)
+	if err != nil {
+		return nil, err
+	}
+	var all []listedPackage
+	for d := json.NewDecoder(bytes.NewReader(out)); ; {
+		var p listedPackage
+		if err := d.Decode(&p); errors.Is(err, io.EOF) {
+			return all, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("go list: %w", err)
+		}
+		all = append(all, p)
+	}
+}
