@@ -10,6 +10,9 @@ func simSetVars(at, size, kept []uintptr, initial []unsafe.Pointer, inits [][]ui
 //go:linkname simOwn runtime.simOwn
 func simOwn(program int)
 
+//go:linkname simInit runtime.simInit
+func simInit(program int)
+
 //go:linkname simAloof runtime.simAloof
 func simAloof()
 
@@ -63,6 +66,10 @@ func SetVariables(v Variables) {
 // packages of a program, as a process does before main. The program is an index into
 // Variables.Inits.
 func Own(program int) { simOwn(program) }
+
+// Init initializes those packages of a program that Own and earlier calls have not initialized in
+// the running process.
+func Init(program int) { simInit(program) }
 
 // Aloof declares that the running goroutine uses none of the variables of SetVariables. Then its
 // turns do not cost an exchange of variables.
