@@ -3,8 +3,11 @@ package sim
 import (
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path"
+	"slices"
+	"strings"
 	"syscall"
 
 	"tribune/impl/host"
@@ -15,7 +18,8 @@ import (
 )
 
 // Main is an ordinary program: a func main() that uses packages net and os, and has no code for the
-// simulation. Each of its processes has its own package-level variables. Options.Mains must be set.
+// simulation. Each of its processes has its own package-level variables, whose initializers see Args,
+// Env, Dir and Files. Options.Mains must be set.
 type Main struct {
 	Func func() // such as func main of the package under test
 	// Package names another program by its import path, such as "example.com/cmd/server", in place
@@ -27,6 +31,10 @@ type Main struct {
 	Args []string // os.Args[1:]
 	Env  []string // KEY=VALUE, in addition to HOME, PATH and TZ
 	Dir  string   // working directory, created if missing; "": /
+	// Files are contents by name, such as a configuration. A relative name is in Dir. They are on the disk,
+	// and durable, before the process starts. A later process of the node gets a file anew only if its
+	// content here has changed; otherwise it finds what earlier processes and faults have left.
+	Files map[string]string
 }
 
 // ExitError is the error of a process that ended with a status other than 0.
@@ -50,33 +58,54 @@ type SignalError struct{ Signal syscall.Signal }
 func (e *SignalError) Error() string { return "signal: " + e.Signal.String() }
 
 // Exec runs an ordinary program in a new process on the node's disk. Each line of its output
-// becomes an event of the trace. Exec panics if the node already runs a process.
+// becomes an event of the trace. Exec panics if the node already runs a process, or if a name in Files
+// is that of a directory or beneath a file.
 func (n *Node) Exec(m Main) {
 	if !n.world.options.Mains {
 		panic("sim: Options.Mains is not set, so all nodes would share their package-level variables")
 	}
 	main, program := m.program()
 	simdisk.ViewOf(n.disk).Provide(m.Dir)
+	n.provide(m)
 	n.lastLine = ""
 	p := n.begin(func(line string) { n.print(line) })
 	p.plain = true
-	name := m.name()
-	p.kernel.Enter(m.Dir, name)
+	p.kernel.Enter(m.Dir, m.name())
 	n.run(p, func() error {
-		detrt.Own(program)
-		os.Args = append([]string{name}, m.Args...)
-		os.Clearenv()
-		for _, text := range append([]string{"HOME=/", "PATH=/bin", "TZ=UTC", "PWD=" + path.Join("/", m.Dir)}, m.Env...) {
-			for i := range text {
-				if text[i] == '=' {
-					_ = os.Setenv(text[:i], text[i+1:]) // an invalid name is ignored
-					break
-				}
-			}
-		}
+		detrt.Own(environmentInits)
+		m.setEnvironment()
+		detrt.Init(program)
 		main()
 		return nil
 	})
+}
+
+// provide puts the files of a program on the disk, except for those that the node has been given before.
+func (n *Node) provide(m Main) {
+	for _, name := range slices.Sorted(maps.Keys(m.Files)) {
+		content := m.Files[name]
+		if !path.IsAbs(name) {
+			name = path.Join("/", m.Dir, name)
+		}
+		if old, given := n.provided[name]; given && old == content {
+			continue
+		}
+		if err := simdisk.ViewOf(n.disk).ProvideFile(name, []byte(content)); err != nil {
+			panic(fmt.Sprintf("sim: Main.Files of node %s: %v", n.name, err))
+		}
+		n.provided[name] = content
+	}
+}
+
+// setEnvironment sets the arguments and the environment of the running process.
+func (m Main) setEnvironment() {
+	os.Args = append([]string{m.name()}, m.Args...)
+	os.Clearenv()
+	for _, text := range append([]string{"HOME=/", "PATH=/bin", "TZ=UTC", "PWD=" + path.Join("/", m.Dir)}, m.Env...) {
+		if name, value, ok := strings.Cut(text, "="); ok {
+			_ = os.Setenv(name, value) // an invalid name is ignored
+		}
+	}
 }
 
 // print records a line of a process's standard output or standard error.

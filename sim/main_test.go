@@ -91,7 +91,8 @@ func testCases() map[string]testCase {
 		"log": logs, "violations": violations, "streams": streams, "agenda": eventOrder, "many lives": manyRestarts,
 		"weighed": memoryReleased,
 		"signals": signals, "harmless": harmless, "mains": mains, "ends": ends, "plain files": plainFiles, "leaks": leaks,
-		"programs": linkedPrograms, "ipv6": versions, "names outlive": namesOutlive,
+		"programs": linkedPrograms, "initializers": initializers, "given files": givenFiles,
+		"ipv6": versions, "names outlive": namesOutlive,
 		"talk": talk(false), "talk, and one draws more": talk(true),
 	}
 }
@@ -103,7 +104,8 @@ func TestMain(m *testing.M) {
 		mains[name] = childMain(s)
 	}
 	launch.ChildMain(mains)
-	launch.Ensure("tribune/sim", true, "tribune/sim/testdata/counter", "tribune/sim/testdata/greeter")
+	launch.Ensure("tribune/sim", true, "tribune/sim/testdata/counter", "tribune/sim/testdata/greeter",
+		"tribune/sim/testdata/internal/early")
 	os.Exit(m.Run())
 }
 

@@ -15,11 +15,18 @@ type program struct {
 	alone    []string // packages that only linked programs use
 }
 
-// initializes returns one function per program, which selects the packages that a process of it
-// initializes. The first function is for this binary's own packages, the rest are for the linked
-// programs.
+// Indexes into the result of initializes.
+const (
+	environmentInits = iota // the packages that hold the arguments and the environment
+	ownInits                // this binary's own packages
+	linkedInits             // the packages of the first linked program; the others follow
+)
+
+// initializes returns functions that select the packages that a process initializes.
 func initializes(all []program) []func(pkg string) bool {
 	list := []func(string) bool{func(pkg string) bool {
+		return pkg == "syscall" || pkg == "os"
+	}, func(pkg string) bool {
 		return isPerProcess(pkg) && !slices.ContainsFunc(all, func(p program) bool { return slices.Contains(p.alone, pkg) })
 	}}
 	for _, p := range all {
@@ -32,14 +39,14 @@ func initializes(all []program) []func(pkg string) bool {
 // initializes.
 func (m Main) program() (main func(), place int) {
 	if m.Package == "" {
-		return m.Func, 0
+		return m.Func, ownInits
 	}
 	all := linked()
 	place = slices.IndexFunc(all, func(p program) bool { return p.path == m.Package })
 	if place < 0 {
 		panic(fmt.Sprintf("sim: program %s is not linked into this binary: pass it to launch.Ensure", m.Package))
 	}
-	return all[place].main, place + 1
+	return all[place].main, linkedInits + place
 }
 
 func (m Main) name() string {

@@ -1,0 +1,50 @@
+package simdisk
+
+import (
+	"path"
+	"syscall"
+
+	"tribune/sim/detrt"
+)
+
+// ProvideFile makes a durable file with a content, and its directories, like Provide. An existing file gets
+// that content. The file takes its space even on a full disk.
+func (v View) ProvideFile(name string, content []byte) error {
+	name = path.Clean("/" + name)
+	for dir := path.Dir(name); dir != "/"; dir = path.Dir(dir) {
+		if info := v.Peek(dir); info != nil && !info.IsDir() {
+			return pathError("provide", name, syscall.ENOTDIR)
+		}
+	}
+	v.Provide(path.Dir(name))
+	d := v.disk
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	parent, n, err := d.walk(name)
+	switch {
+	case err != nil:
+		return pathError("provide", name, err)
+	case n == nil:
+		n = newFile()
+		d.number(n)
+		n.links = 1
+		parent.live[last(name)] = n
+	case n.isDir:
+		return pathError("provide", name, syscall.EISDIR)
+	case n.kind != 0:
+		return pathError("provide", name, syscall.EEXIST)
+	}
+	parent.durableEntries[last(name)] = n
+	d.updateUsage(n, -len(n.pages))
+	known := n.attributes
+	*n = *newFile() // without the history of unsynced writes
+	n.attributes, n.modified = known, detrt.Nanos()
+	for at := 0; at < len(content); at += pageSize {
+		page := new([pageSize]byte)
+		copy(page[:], content[at:])
+		n.pages[int64(at/pageSize)] = page
+	}
+	d.updateUsage(n, len(n.pages))
+	n.size, n.durable = int64(len(content)), int64(len(content))
+	return nil
+}

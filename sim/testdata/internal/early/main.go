@@ -1,0 +1,18 @@
+// Command early prints what the initializers of its package-level variables see. It is in a folder that
+// package sim may not import.
+package main
+
+import (
+	"flag"
+	"fmt"
+	"os"
+)
+
+var (
+	dir, _    = os.Getwd()
+	config, _ = os.ReadFile("config")
+	seen      = fmt.Sprintf("%q %s %s %q %s %s", os.Args, flag.CommandLine.Name(), os.Getenv("ID"),
+		os.Getenv("TRIBUNE_CHILD"), dir, config)
+)
+
+func main() { fmt.Println(seen) }
