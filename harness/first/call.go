@@ -100,6 +100,9 @@ func (p *Program) fixed(address string) {
 // methods are the HTTP methods of the test's requests.
 var methods = []string{"DELETE", "GET", "PATCH", "POST", "PUT"}
 
+// parameter is the value of all parameters in the paths of requests.
+const parameter = "1"
+
 // route adds a request for a router's pattern, such as "GET /users/{id}" or "/users/:id".
 func (p *Program) route(method, pattern string) {
 	if first, path, found := strings.Cut(pattern, " "); found {
@@ -113,7 +116,7 @@ func (p *Program) route(method, pattern string) {
 		if part == "{$}" {
 			parts[i] = ""
 		} else if strings.HasPrefix(part, "{") || strings.HasPrefix(part, ":") || strings.HasPrefix(part, "*") {
-			parts[i] = "1"
+			parts[i] = parameter
 		}
 	}
 	p.Requests = append(p.Requests, Request{method, strings.Join(parts, "/")})

@@ -3,6 +3,7 @@
 package first
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -30,6 +31,7 @@ type Program struct {
 	fields    []string // names of texts in JSON
 	named     []string // HTTP methods in the source
 	addresses []string // addresses in the source
+	urls      []string // parts of URLs in the source
 }
 
 // Request is an HTTP request.
@@ -56,15 +58,8 @@ func (p Program) Body() string {
 	return "`{" + b.String() + "}`"
 }
 
-// Example is the path of a request that reads.
-func (p Program) Example() string {
-	for _, r := range p.Requests {
-		if r.Method == "GET" {
-			return r.Path
-		}
-	}
-	return "/"
-}
+// Example is the path of a request that reads data; "/" if there is none.
+func (p Program) Example() string { return cmp.Or(p.dataPath(), "/") }
 
 // source is a file of a package.
 type source struct {
@@ -149,6 +144,7 @@ func Look(dir string) (Program, error) {
 					p.field(n)
 				}
 				p.word(n)
+				p.url(n)
 				return true
 			})
 		}

@@ -54,7 +54,7 @@ func main() { p := flag.Int("http-port", 8082, "port"); http.ListenAndServe(fmt.
 			}
 			c.want.Dir = dir
 			p, err := Look(dir)
-			p.flags, p.fields, p.named, p.addresses = nil, nil, nil, nil
+			p.flags, p.fields, p.named, p.addresses, p.urls = nil, nil, nil, nil, nil
 			if err != nil || !reflect.DeepEqual(p, c.want) {
 				t.Errorf("found %+v, %v; want %+v", p, err, c.want)
 			}

@@ -14,6 +14,12 @@ var tests string
 // Test returns the text of a test file for the program.
 func (p Program) Test() ([]byte, error) {
 	p.Port = cmp.Or(p.Port, "8080")
+	data := struct {
+		*Program
+		Omitted  []Request
+		DataPath string
+	}{Program: &p, DataPath: p.dataPath()}
+	p.Requests, data.Omitted = p.forClients()
 	if len(p.Requests) == 0 {
 		p.Requests = []Request{{"GET", "/"}}
 	}
@@ -22,7 +28,7 @@ func (p Program) Test() ([]byte, error) {
 		return nil, err
 	}
 	var b bytes.Buffer
-	if err := t.Execute(&b, p); err != nil {
+	if err := t.Execute(&b, data); err != nil {
 		return nil, err
 	}
 	return format.Source(b.Bytes())

@@ -1,6 +1,7 @@
 package first
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -8,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
+	"unicode"
 
 	"tribune/sim/launch"
 )
@@ -18,20 +21,44 @@ const File = "world_test.go"
 // About describes Write for the help of a command.
 const About = `Writes a first test for the command in a folder: it runs the command on two nodes of a
 simulated world, under faults, with clients that use the HTTP routes in its source.
-If the command has tests with a TestMain, the test gets a folder of its own, DIR/world.`
+If the command's module has libraries or an older version of Go, the test gets a module of
+its own, DIR/world, and the command's go.mod stays as it is.`
+
+// Options configure the test to write.
+type Options struct {
+	File   string // name of the test; "": File
+	Layout Layout
+}
+
+// LayoutUsage describes Options.Layout for the help of a command.
+const LayoutUsage = "`KIND` of test: module for a module of its own, package for one in the command's module"
+
+// folders are the names for a test's own folder. The first one that the program does not use is taken.
+var folders = []string{"world", "worldtest"}
 
 // Write writes a test for the command in or beneath a folder, and prints how to run it.
-func Write(dir, file string, out io.Writer) error {
+func Write(dir, file string, out io.Writer) error { return Options{File: file}.Write(dir, out) }
+
+// Write writes a test for the command in or beneath a folder, and prints how to run it.
+func (o Options) Write(dir string, out io.Writer) error {
 	p, err := choose(dir)
 	if err != nil {
 		return err
 	}
-	if p.Tests != "" { // the test needs a TestMain of its own
-		if p.Import, err = launch.ImportPath(p.Dir); err != nil {
+	var m module
+	path, noModule := launch.ImportPath(p.Dir)
+	if noModule == nil {
+		if m, err = readModule(p.Dir); err != nil {
 			return err
 		}
-		p.Dir = filepath.Join(p.Dir, "world")
-		if err := os.MkdirAll(p.Dir, 0o755); err != nil {
+	}
+	layout := cmp.Or(o.Layout, m.layout())
+	if layout == OwnModule || p.Tests != "" { // the test needs a TestMain of its own
+		if noModule != nil {
+			return fmt.Errorf("%w: run go mod init first", noModule)
+		}
+		p.Import = path
+		if p.Dir, err = makeFolder(p.Dir); err != nil {
 			return err
 		}
 	}
@@ -39,12 +66,34 @@ func Write(dir, file string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	name := filepath.Join(p.Dir, file)
+	name := filepath.Join(p.Dir, cmp.Or(o.File, File))
 	if err := create(name, text); err != nil {
 		return err
 	}
-	_, err = io.WriteString(out, p.instructions(name))
+	if layout == OwnModule {
+		files, err := m.testModule(path+"/"+filepath.Base(p.Dir), p.Dir)
+		if err != nil {
+			return err
+		}
+		for name, text := range files {
+			if err := create(filepath.Join(p.Dir, name), []byte(text)); err != nil {
+				return err
+			}
+		}
+	}
+	_, err = io.WriteString(out, p.instructions(name, layout))
 	return err
+}
+
+// makeFolder returns an empty folder for the test of the command in dir.
+func makeFolder(dir string) (string, error) {
+	for _, name := range folders {
+		name = filepath.Join(dir, name)
+		if entries, err := os.ReadDir(name); errors.Is(err, fs.ErrNotExist) || err == nil && len(entries) == 0 {
+			return name, os.MkdirAll(name, 0o755)
+		}
+	}
+	return "", fmt.Errorf("the test needs a folder of its own, but %s has both %s", dir, strings.Join(folders, " and "))
 }
 
 // choose returns the only command in or beneath a folder, which must have no such test yet.
@@ -62,8 +111,9 @@ func choose(dir string) (Program, error) {
 	if err != nil {
 		return p, err
 	}
-	for _, dir := range []string{p.Dir, filepath.Join(p.Dir, "world")} {
-		switch test, err := Tested(dir); {
+	for _, name := range append([]string{"."}, folders...) {
+		switch test, err := Tested(filepath.Join(p.Dir, name)); {
+		case errors.Is(err, syscall.ENOTDIR): // such as the program's binary
 		case err != nil:
 			return p, err
 		case test != "":
@@ -87,7 +137,7 @@ func create(name string, text []byte) error {
 }
 
 // instructions say how to run the test.
-func (p Program) instructions(name string) string {
+func (p Program) instructions(name string, layout Layout) string {
 	sources, err := launch.Sources()
 	if err != nil {
 		sources = "DIR" // of a clone
@@ -100,16 +150,34 @@ func (p Program) instructions(name string) string {
 		fmt.Fprintf(&b, "the program listens on %s, which clients on other machines cannot reach: use a flag, or :%s\n",
 			p.Loopback, p.Port)
 	}
+	if _, omitted := p.forClients(); len(omitted) > 0 {
+		fmt.Fprintln(&b, "routes that seem to be for other nodes, operators or probes are comments in the function draw")
+	}
 	fmt.Fprintf(&b, "%s is written. To run it:\n\n", name)
 	if p.Dir != "." {
-		fmt.Fprintf(&b, "    cd %s\n", p.Dir)
+		fmt.Fprintf(&b, "    cd %s\n", quote(p.Dir))
 	}
 	if _, err := launch.ImportPath(p.Dir); err != nil {
 		fmt.Fprintln(&b, "    go mod init example.com/mine")
 	}
 	fmt.Fprintf(&b, `    go mod edit -require tribune@v0.0.0 -replace tribune=%s
     go mod tidy
-    go test -v .
-`, sources)
+    go test -v -run '^TestFaults$' .
+`, quote(sources))
+	if layout == SameModule {
+		fmt.Fprintf(&b, "\nThis adds Tribune to the program's go.mod. With -layout %s the test gets a module of its own.\n",
+			OwnModule)
+	}
 	return b.String()
+}
+
+// quote returns a path as one word of a shell.
+func quote(path string) string {
+	special := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("/._-@+", r)
+	}
+	if !strings.ContainsFunc(path, special) {
+		return path
+	}
+	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }

@@ -10,9 +10,11 @@ import (
 )
 
 func main() {
-	output := flag.String("o", first.File, "`FILE` to write, in that folder")
+	var o first.Options
+	flag.StringVar(&o.File, "o", first.File, "`FILE` to write, in that folder")
+	flag.Var(&o.Layout, "layout", first.LayoutUsage)
 	flag.Usage = func() {
-		fmt.Fprintf(flag.CommandLine.Output(), "usage: go run ./harness/new [-o FILE] [DIR]\n\n%s\n\n", first.About)
+		fmt.Fprintf(flag.CommandLine.Output(), "usage: go run ./harness/new [options] [DIR]\n\n%s\n\n", first.About)
 		flag.PrintDefaults()
 	}
 	flag.Parse()
@@ -25,7 +27,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if err := first.Write(dir, *output, os.Stdout); err != nil {
+	if err := o.Write(dir, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "new:", err)
 		os.Exit(1)
 	}

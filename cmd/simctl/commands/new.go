@@ -11,7 +11,9 @@ import (
 // newVerb writes a first test for a user's program.
 func newVerb(_ context.Context, args []string) error {
 	f := flags("new", "[-o FILE] [DIR]", first.About)
-	output := f.String("o", first.File, "`FILE` to write, in that folder")
+	var o first.Options
+	f.StringVar(&o.File, "o", first.File, "`FILE` to write, in that folder")
+	f.Var(&o.Layout, "layout", first.LayoutUsage)
 	rest, err := parse(f, args)
 	if err != nil {
 		return err
@@ -19,7 +21,7 @@ func newVerb(_ context.Context, args []string) error {
 	if len(rest) > 1 {
 		return fmt.Errorf("%w: give one folder", errInput)
 	}
-	if err := first.Write(append(rest, ".")[0], *output, os.Stdout); err != nil {
+	if err := o.Write(append(rest, ".")[0], os.Stdout); err != nil {
 		return fmt.Errorf("%w: %w", errInput, err)
 	}
 	return nil

@@ -1,0 +1,111 @@
+package first
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"go/version"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Layout says in which module a test is.
+type Layout string
+
+// The layouts. With the zero value, a test gets a module of its own if a requirement of Tribune could
+// change how the program is built.
+const (
+	// OwnModule leaves the program's go.mod as it is.
+	OwnModule Layout = "module"
+	// SameModule needs a requirement of Tribune in the program's go.mod. The test can use the
+	// program's package-level variables, and measure its coverage.
+	SameModule Layout = "package"
+)
+
+// String implements flag.Value.
+func (l *Layout) String() string { return string(*l) }
+
+// Set implements flag.Value.
+func (l *Layout) Set(name string) error {
+	if Layout(name) != OwnModule && Layout(name) != SameModule {
+		return fmt.Errorf("unknown layout %q: use %s or %s", name, OwnModule, SameModule)
+	}
+	*l = Layout(name)
+	return nil
+}
+
+// goVersion is the language version that Tribune requires.
+const goVersion = "1.26"
+
+// module describes the module of a program.
+type module struct {
+	GOMOD   string // its go.mod
+	GOWORK  string // the file of its workspace; "" or "off": none
+	Module  requirement
+	Go      string
+	Require []requirement
+}
+
+type requirement struct{ Path string }
+
+// readModule returns the module that contains a folder.
+func readModule(dir string) (module, error) {
+	var m module
+	for _, args := range [][]string{{"env", "-json", "GOMOD", "GOWORK"}, {"mod", "edit", "-json"}} {
+		cmd := exec.Command("go", args...)
+		var stderr bytes.Buffer
+		cmd.Dir, cmd.Stderr = dir, &stderr
+		out, err := cmd.Output()
+		if err == nil {
+			err = json.Unmarshal(out, &m)
+		}
+		if err != nil {
+			return m, fmt.Errorf("go %s in %s: %w\n%s", strings.Join(args, " "), dir, err, bytes.TrimSpace(stderr.Bytes()))
+		}
+	}
+	return m, nil
+}
+
+// layout returns the layout that the module needs: a requirement of Tribune raises the versions of its
+// libraries, and its version of the language.
+func (m module) layout() Layout {
+	if m.Module.Path == "tribune" || slices.Contains(m.Require, requirement{"tribune"}) {
+		return SameModule
+	}
+	if len(m.Require) > 0 || m.inWorkspace() || m.Go != "" && version.Compare("go"+m.Go, "go"+goVersion) < 0 {
+		return OwnModule
+	}
+	return SameModule
+}
+
+func (m module) inWorkspace() bool { return m.GOWORK != "" && m.GOWORK != "off" }
+
+// testModule returns the files, by name, of a test's module with the given path in the folder dir.
+func (m module) testModule(path, dir string) (map[string]string, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	root, err := filepath.Rel(dir, filepath.Dir(m.GOMOD))
+	if err != nil {
+		return nil, err
+	}
+	language := slices.MaxFunc([]string{goVersion, cmp.Or(m.Go, goVersion)}, func(a, b string) int {
+		return version.Compare("go"+a, "go"+b)
+	})
+	files := map[string]string{"go.mod": fmt.Sprintf(`// The test has a module of its own, so that the program does not depend on Tribune.
+module %s
+
+go %s
+
+// The harness builds the program with the versions in the go.mod of this folder.
+replace %s => %s/
+`, path, language, m.Module.Path, filepath.ToSlash(root))}
+	if m.inWorkspace() {
+		files["go.work"] = fmt.Sprintf("// Keeps the test out of the program's workspace.\ngo %s\n\nuse .\n", language)
+	}
+	return files, nil
+}

@@ -1,0 +1,105 @@
+package first
+
+import (
+	"go/ast"
+	"slices"
+	"strings"
+)
+
+// probeWords are parts of paths that tell about a process, and not about its data.
+var probeWords = []string{
+	"alive", "health", "healthcheck", "healthy", "healthz", "live", "liveness", "livez", "metrics", "ping", "readiness",
+	"ready", "readyz", "stats", "status", "varz", "version",
+}
+
+// internalWords are parts of paths for other nodes and for operators.
+var internalWords = []string{
+	"admin", "appendentries", "cluster", "debug", "election", "gossip", "heartbeat", "installsnapshot", "internal", "join",
+	"leave", "peer", "peers", "private", "quit", "raft", "reload", "replica", "replicas", "replicate", "replication",
+	"requestvote", "shutdown", "snapshot", "sync",
+}
+
+// segments returns the parts of a request's path in lower case, without separators between words.
+func (r Request) segments() []string {
+	return strings.Split(strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(r.Path)), "/")
+}
+
+// probe reports whether the request asks for the state of a process, as /healthz and /v1/status do, but not
+// /orders/1/status.
+func (r Request) probe() bool {
+	parts := r.segments()
+	i := slices.IndexFunc(parts, func(s string) bool { return slices.Contains(probeWords, s) })
+	return i >= 0 && !slices.Contains(parts[:i], parameter)
+}
+
+// internal reports whether the name of the route says that it is not for clients.
+func (r Request) internal() bool {
+	return strings.HasPrefix(r.Path, "/_") || strings.HasPrefix(r.Path, "/-/") ||
+		slices.ContainsFunc(r.segments(), func(s string) bool { return slices.Contains(internalWords, s) })
+}
+
+// url notes a string literal that may be part of a URL to which the program sends requests, such as
+// "http://%s/copy" or the end of peer + "/copy".
+func (p *Program) url(n ast.Node) {
+	switch n := n.(type) {
+	case *ast.BinaryExpr:
+		if s := text([]ast.Expr{n.Y}, 0); strings.Contains(s, "/") {
+			p.urls = append(p.urls, s)
+		}
+	case *ast.BasicLit:
+		if s := text([]ast.Expr{n}, 0); strings.Contains(s, "://") || strings.HasPrefix(s, "%s/") {
+			p.urls = append(p.urls, s)
+		}
+	}
+}
+
+// sends reports whether the program itself seems to send a request, to its peers.
+func (p Program) sends(r Request) bool {
+	fixed, _, _ := strings.Cut(r.Path+"/", "/"+parameter+"/")
+	fixed = strings.TrimSuffix(fixed, "/")
+	return fixed != "" && slices.ContainsFunc(p.urls, func(url string) bool {
+		if _, rest, ok := strings.Cut(url, "://"); ok {
+			url = rest
+		}
+		url, _, _ = strings.Cut(url, "?")
+		_, path, _ := strings.Cut(url, "/")
+		return strings.HasPrefix("/"+path+"/", fixed+"/")
+	})
+}
+
+// forClients splits the requests into those that the test sends, and those that it leaves out. Arbitrary
+// requests to a route for peers or operators would damage a correct service, and a probe that succeeds
+// would hide that nothing else does.
+func (p Program) forClients() (sent, omitted []Request) {
+	keep := func(list []Request, f func(Request) bool) []Request {
+		return slices.DeleteFunc(slices.Clone(list), func(r Request) bool { return !f(r) })
+	}
+	sent = keep(p.Requests, func(r Request) bool { return !r.internal() && !r.probe() })
+	// Nodes may also pass on the requests of clients, so these routes stay if there are no others.
+	if rest := keep(sent, func(r Request) bool { return !p.sends(r) }); slices.ContainsFunc(rest, Request.Writes) {
+		sent = rest
+	}
+	if len(sent) == 0 {
+		sent = keep(p.Requests, func(r Request) bool { return r.Method == "GET" && r.probe() && !r.internal() })
+	}
+	return sent, keep(p.Requests, func(r Request) bool { return !slices.Contains(sent, r) })
+}
+
+// dataPath returns the path of a request that reads data, if possible data that the test writes. It
+// returns "" if there is none.
+func (p Program) dataPath() string {
+	sent, _ := p.forClients()
+	path := ""
+	for _, r := range sent {
+		if r.Method != "GET" || r.probe() {
+			continue
+		}
+		if slices.ContainsFunc(sent, func(w Request) bool { return w.Writes() && w.Path == r.Path }) {
+			return r.Path
+		}
+		if path == "" || path == "/" {
+			path = r.Path
+		}
+	}
+	return path
+}
