@@ -2,9 +2,8 @@ package simdisk
 
 import (
 	"io/fs"
+	"syscall"
 	"time"
-
-	"tribune/sim/detrt"
 )
 
 // Attributes are a file's attributes besides its size, as returned by Sys of its fs.FileInfo. They
@@ -13,20 +12,28 @@ type Attributes struct {
 	Inode    uint64      // identifies the file under all its names
 	Kind     fs.FileMode // fs.ModeSymlink, fs.ModeSocket, or 0 for files and directories
 	Links    int         // number of names
-	Mode     fs.FileMode // permissions; 0: never set
-	Modified time.Time   // in true time
+	Mode     fs.FileMode // permissions, and the setuid, setgid and sticky bits
+	HasMode  bool        // Mode was set
+	Modified time.Time   // of the content, on the machine's clock (View.SetClock)
+	Changed  time.Time   // of the content or the attributes
+	Accessed time.Time   // reading does not change it
 }
 
 type attributes struct {
-	inode    uint64
-	kind     fs.FileMode
-	links    int
-	mode     fs.FileMode
-	modified int64 // ns since 1970
+	inode   uint64
+	kind    fs.FileMode
+	links   int
+	mode    fs.FileMode
+	hasMode bool
+
+	modified, changed, accessed int64 // ns since 1970
 }
 
 func (a attributes) exported() Attributes {
-	return Attributes{a.inode, a.kind, a.links, a.mode, time.Unix(0, a.modified)}
+	return Attributes{
+		Inode: a.inode, Kind: a.kind, Links: a.links, Mode: a.mode, HasMode: a.hasMode,
+		Modified: time.Unix(0, a.modified), Changed: time.Unix(0, a.changed), Accessed: time.Unix(0, a.accessed),
+	}
 }
 
 // number sets the inode number when the inode gets its first name.
@@ -34,8 +41,36 @@ func (t *tree) number(n *inode) {
 	if n.inode == 0 {
 		t.inodes++
 		n.inode = t.inodes
-		n.modified = detrt.Nanos()
+		t.stamp(n)
+		n.accessed = n.modified
 	}
+}
+
+// stamp records the time of a change of content.
+func (t *tree) stamp(n *inode) {
+	n.modified = t.clock()
+	n.changed = n.modified
+}
+
+// SetMode sets the permissions and the setuid, setgid and sticky bits. The disk does not enforce them.
+func (f *File) SetMode(mode fs.FileMode) {
+	f.disk.mu.Lock()
+	defer f.disk.mu.Unlock()
+	f.node.mode, f.node.hasMode = mode&(fs.ModePerm|fs.ModeSetuid|fs.ModeSetgid|fs.ModeSticky), true
+	f.node.changed = f.disk.clock()
+}
+
+// SetTimes sets the times of access and modification. A zero time leaves its attribute unchanged.
+func (f *File) SetTimes(accessed, modified time.Time) {
+	f.disk.mu.Lock()
+	defer f.disk.mu.Unlock()
+	if !accessed.IsZero() {
+		f.node.accessed = accessed.UnixNano()
+	}
+	if !modified.IsZero() {
+		f.node.modified = modified.UnixNano()
+	}
+	f.node.changed = f.disk.clock()
 }
 
 // View reads and changes a disk's metadata as a kernel does, without an operation. It takes no time
@@ -44,6 +79,14 @@ type View struct{ disk *Disk }
 
 // ViewOf returns the view of a disk.
 func ViewOf(d *Disk) View { return View{d} }
+
+// SetClock sets the clock for the times of files, in nanoseconds since 1970. The default is true time. The disk calls
+// it with its lock held.
+func (v View) SetClock(now func() int64) {
+	v.disk.mu.Lock()
+	defer v.disk.mu.Unlock()
+	v.disk.clock = now
+}
 
 // Peek returns the attributes of a file or directory as programs see it, or nil if there is none.
 func (v View) Peek(name string) fs.FileInfo {
@@ -57,24 +100,34 @@ func (v View) Peek(name string) fs.FileInfo {
 	return n.info(last(name))
 }
 
-// SetMode sets the permissions of a file or directory, if it exists. The disk does not enforce
-// them.
-func (v View) SetMode(name string, mode fs.FileMode) {
+// Open returns whatever has a name, such as a directory or a symbolic link, for its attributes. The result need not
+// be closed.
+func (v View) Open(name string) (*File, error) {
 	d := v.disk
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if _, n, err := d.walk(name); err == nil && n != nil {
-		n.mode = mode.Perm()
+	_, n, err := d.walk(name)
+	if err == nil && n == nil {
+		err = syscall.ENOENT
+	}
+	if err != nil {
+		return nil, pathError("open", name, err)
+	}
+	return d.newFile(name, n, syscall.O_RDONLY), nil
+}
+
+// SetMode sets the permissions of a file or directory, if it exists. The disk does not enforce
+// them.
+func (v View) SetMode(name string, mode fs.FileMode) {
+	if f, err := v.Open(name); err == nil {
+		f.SetMode(mode)
 	}
 }
 
 // SetModified sets the modification time of a file or directory, if it exists.
 func (v View) SetModified(name string, t time.Time) {
-	d := v.disk
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if _, n, err := d.walk(name); err == nil && n != nil {
-		n.modified = t.UnixNano()
+	if f, err := v.Open(name); err == nil {
+		f.SetTimes(time.Time{}, t)
 	}
 }
 
@@ -103,37 +156,4 @@ func (v View) Space() (capacity, used int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.now().Capacity, d.used
-}
-
-// Store writes to a file like a memory map: into the page cache, at once, and not beyond the file's
-// end. Observers do not see it.
-func Store(f fs.File, b []byte, at int64) {
-	x, ok := f.(*file)
-	if !ok {
-		return
-	}
-	x.disk.mu.Lock()
-	defer x.disk.mu.Unlock()
-	if at < x.node.size {
-		// Data without space is lost, as with a real memory map.
-		_, _ = x.disk.write(x.node, b[:min(int64(len(b)), x.node.size-at)], at)
-	}
-}
-
-// Load calls visit for each written page in a range of a file, with offsets relative to the range.
-// It takes no time, and observers do not see it.
-func Load(f fs.File, from, size int64, visit func(at int64, content []byte)) {
-	x, ok := f.(*file)
-	if !ok {
-		return
-	}
-	x.disk.mu.Lock()
-	defer x.disk.mu.Unlock()
-	for _, number := range sortedKeys(x.node.pages) {
-		begin := max(number*pageSize, from)
-		end := min((number+1)*pageSize, from+size, x.node.size)
-		if begin < end {
-			visit(begin-from, x.node.pages[number][begin-number*pageSize:end-number*pageSize])
-		}
-	}
 }

@@ -13,10 +13,13 @@ import (
 func (d *Disk) Clone(seed uint64) *Disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.collectAll()
 	c := New(d.name, d.sched, d.rec, seed, d.options)
 	c.used = d.used
 	c.inodes = d.inodes
 	c.symlinks = d.symlinks
+	c.lastChange = d.lastChange
+	c.clock = d.clock
 	copies := map[*inode]*inode{}
 	c.root = d.root.clone(copies)
 	for _, old := range d.journal {
@@ -25,7 +28,7 @@ func (d *Disk) Clone(seed uint64) *Disk {
 			steps[i].dir = steps[i].dir.clone(copies)
 			steps[i].target = steps[i].target.clone(copies)
 		}
-		c.journal = append(c.journal, change{steps})
+		c.journal = append(c.journal, change{old.number, steps})
 	}
 	return c
 }
@@ -40,6 +43,7 @@ func (n *inode) clone(copies map[*inode]*inode) *inode {
 		isDir: n.isDir, unlinked: n.unlinked, attributes: n.attributes, target: n.target, size: n.size, durable: n.durable,
 		undo: maps.Clone(n.undo), lost: maps.Clone(n.lost), pages: maps.Clone(n.pages),
 		live: maps.Clone(n.live), durableEntries: maps.Clone(n.durableEntries), lengths: slices.Clone(n.lengths),
+		reserved: slices.Clone(n.reserved), syncs: n.syncs,
 	}
 	copies[n] = c
 	for at, page := range c.pages {
@@ -47,7 +51,11 @@ func (n *inode) clone(copies map[*inode]*inode) *inode {
 		c.pages[at] = &content
 	}
 	for _, f := range n.syncing {
-		c.syncing = append(c.syncing, &flush{old: maps.Clone(f.old), size: f.size, past: slices.Clone(f.past)})
+		pending := &flush{number: f.number, old: maps.Clone(f.old), size: f.size, past: slices.Clone(f.past)}
+		c.syncing = append(c.syncing, pending)
+	}
+	for _, x := range n.cuts {
+		c.cuts = append(c.cuts, cut{x.sector, x.tail.clone(copies)})
 	}
 	for _, names := range []map[string]*inode{c.live, c.durableEntries} {
 		for name, child := range names {

@@ -176,7 +176,7 @@ func TestLengthsAfterCrash(t *testing.T) {
 	write("/small", os.O_TRUNC, "new")
 	write("/log", os.O_APPEND, "2")
 	write("/log", os.O_APPEND, "34")
-	for _, c := range []struct{ name, want string }{{"/small", " n ne new o ol old"}, {"/log", "1 12 123 1234"}} {
+	for _, c := range []struct{ name, want string }{{"/small", " n ne new old"}, {"/log", "1 12 123 1234"}} {
 		seen := map[string]bool{}
 		for seed := range uint64(512) {
 			crashed := d.Clone(seed)

@@ -27,6 +27,25 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 		return
 	}
 	size, before := n.size, n.unsynced()
+	n.loseSectors(d)
+	n.loseCuts(d)
+	n.resize(n.length(d.crashes)) // restored sectors may lie beyond the end
+	if n.size < size {
+		n.reserved = below(n.reserved, pagesIn(n.size))
+	}
+	damages[n] = n.damaged(size, before)
+	n.durable = n.size
+	n.unlinked = false
+	n.undo = map[int64]sector{}
+	n.syncing = nil
+	n.lost = map[int64]sector{}
+	n.lengths = nil
+	n.cuts = nil
+	d.used += n.space() * pageSize
+}
+
+// loseSectors undoes an arbitrary part of the writes since the last sync.
+func (n *inode) loseSectors(d *Disk) {
 	// From the latest to the earliest: a pending sync writes older data than was written after its
 	// begin.
 	n.tear(d, n.undo)
@@ -36,15 +55,6 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 	for _, at := range sortedKeys(n.lost) {
 		n.put(at, n.lost[at])
 	}
-	n.resize(n.length(d.crashes)) // restored sectors may lie beyond the end
-	damages[n] = n.damaged(size, before)
-	n.durable = n.size
-	n.unlinked = false
-	n.undo = map[int64]sector{}
-	n.syncing = nil
-	n.lost = map[int64]sector{}
-	n.lengths = nil
-	d.used += int64(len(n.pages)) * pageSize
 }
 
 // length draws one of the possible lengths in stable storage. A file system may write each change of
@@ -182,7 +192,9 @@ func (d *Disk) Rot(glob string, bits int) int {
 			continue
 		}
 		bit := d.corruptions.Int64N(limit * 8)
+		d.collect(n, number*pageSize, pageSize)
 		n.pages[number][bit/8] ^= 1 << (bit % 8)
+		n.publish(n.pages[number][bit/8:][:1], number*pageSize+bit/8)
 		flipped++
 	}
 	return flipped

@@ -17,6 +17,9 @@ import (
 const (
 	sectorSize = 512
 	pageSize   = 4096
+
+	maxName = 255          // bytes in one part of a path
+	maxSize = 1<<44 - 4096 // bytes in a file, as on ext4
 )
 
 // Options configure a disk. The zero value is a disk without latency and with unlimited capacity.
@@ -26,8 +29,8 @@ type Options struct {
 	Write    netmodel.Dist // duration of a write; nil: none
 	Read     netmodel.Dist // duration of a read; nil: none
 	// Ordered makes the disk behave like ext4: changes of names become durable in their order, and
-	// all of them with the next sync of any file. POSIX promises less: a name is durable after a
-	// sync of its directory.
+	// all of them with the next sync of any file or directory. POSIX promises less: a name is
+	// durable after a sync of its directory.
 	Ordered bool
 }
 
@@ -41,11 +44,12 @@ type Disk struct {
 	mu detrt.Mutex
 	tree
 	faults
-	used  int64 // bytes of all pages
+	used  int64 // bytes of all written or reserved pages
 	epoch int   // number of the process; handles of earlier ones are invalid
 	locks map[string]bool
 
 	observers []Observer
+	mapped    []*inode // files with a Mapping
 
 	losses                       Losses // of the latest power failure
 	crashes, delays, corruptions *rand.Rand
@@ -53,9 +57,11 @@ type Disk struct {
 
 // tree is the directory tree of a disk.
 type tree struct {
-	root    *inode
-	inodes  uint64 // number of inodes that ever had a name
-	journal journal
+	root       *inode
+	inodes     uint64 // number of inodes that ever had a name
+	journal    journal
+	lastChange uint64       // number of the latest change of names
+	clock      func() int64 // the machine's wall clock, in ns since 1970
 
 	symlinks int // number of symbolic links that were ever made
 }
@@ -72,24 +78,29 @@ type inode struct {
 	live, durableEntries map[string]*inode
 
 	// of a file
-	pages   map[int64]*[pageSize]byte
-	size    int64
-	durable int64            // size in stable storage
-	lengths []span           // other sizes since the last sync
-	undo    map[int64]sector // durable content of sectors written since the last sync
-	syncing []*flush         // pending syncs, oldest first
-	lost    map[int64]sector // durable content of sectors with a failed sync
+	pages    map[int64]*[pageSize]byte
+	reserved []span  // numbers of the pages that have space even if they were never written
+	mapping  Mapping // nil: none
+	size     int64
+	durable  int64            // size in stable storage
+	lengths  []span           // other sizes since the last sync
+	undo     map[int64]sector // durable content of sectors written since the last sync
+	syncing  []*flush         // pending syncs, oldest first
+	lost     map[int64]sector // durable content of sectors with a failed sync
+	cuts     []cut            // truncations that are not durable, oldest first
+	syncs    int              // number of syncs that have begun
 }
 
 // flush is a pending sync.
 type flush struct {
-	old  map[int64]sector // durable content of the sectors that it writes
-	size int64            // the file's size that it writes
-	past []span           // the file's lengths between the last sync and this one
-	err  error            // the error of another sync that lost the data of this one; nil: none
+	number int              // among the syncs of its file, from 1
+	old    map[int64]sector // durable content of the sectors that it writes
+	size   int64            // the file's size that it writes
+	past   []span           // the file's lengths between the last sync and this one
+	err    error            // the error of another sync that lost the data of this one; nil: none
 }
 
-// span is a range of lengths, both ends included.
+// span is a range of lengths or page numbers, both ends included.
 type span struct{ from, to int64 }
 
 // sector is the content of a sector in stable storage; nil means zeros.
@@ -97,7 +108,7 @@ type sector *[sectorSize]byte
 
 // New returns an empty disk. Its random streams depend on seed and name.
 func New(name string, s event.Scheduler, rec trace.Recorder, seed uint64, o Options) *Disk {
-	d := &Disk{name: name, sched: s, rec: rec, tree: tree{root: newDir()}, locks: map[string]bool{}}
+	d := &Disk{name: name, sched: s, rec: rec, tree: tree{root: newDir(), clock: detrt.Nanos}, locks: map[string]bool{}}
 	d.startStreams(seed)
 	d.faults = faults{disk: d, options: o, added: map[string]int{}}
 	return d
@@ -117,7 +128,7 @@ func newFile() *inode {
 	return &inode{pages: map[int64]*[pageSize]byte{}, undo: map[int64]sector{}, lost: map[int64]sector{}}
 }
 
-// Used returns the size of the pages of all files with a name.
+// Used returns the size of the written or reserved pages of all files with a name.
 func (d *Disk) Used() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -172,6 +183,10 @@ func (d *Disk) Kill() {
 	defer d.mu.Unlock()
 	d.epoch++
 	d.locks = map[string]bool{}
+	for _, n := range d.mapped {
+		n.mapping = nil
+	}
+	d.mapped = nil
 }
 
 // Crash is a power failure: it ends the process and loses unsynced data.

@@ -8,6 +8,8 @@
 //   - any subset of the sectors of 512 bytes written since the last sync, so writes are torn;
 //   - one of the file's lengths since its last sync, or one in between during a write that extended
 //     it;
+//   - the first few of its truncations. A truncation is atomic, as with ext4's list of orphans: if it is
+//     lost, the bytes that it removed are back, and later writes to their place are lost too;
 //   - for each name in an unsynced directory, the first few of its changes. A renamed file has
 //     either its old or its new name.
 //
@@ -19,5 +21,6 @@
 // operation that takes time blocks its caller until an event of the world, so the disk follows true
 // time, and not the caller's clock.
 //
-// Files are sparse: a page of 4 KiB exists once it was written to.
+// Files are sparse: a page of 4 KiB exists once it was written to, and takes space from then on or
+// from File.Allocate.
 package simdisk

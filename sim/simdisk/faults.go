@@ -41,11 +41,13 @@ func (f *faults) Slow(syncs netmodel.Dist) (undo func()) {
 func (f *faults) alter(change func(*Options)) (undo func()) {
 	f.disk.mu.Lock()
 	defer f.disk.mu.Unlock()
+	f.disk.collectAll() // earlier stores had the earlier capacity
 	c := &change
 	f.changes = append(f.changes, c)
 	return func() {
 		f.disk.mu.Lock()
 		defer f.disk.mu.Unlock()
+		f.disk.collectAll()
 		f.changes = slices.DeleteFunc(f.changes, func(x *func(*Options)) bool { return x == c })
 	}
 }

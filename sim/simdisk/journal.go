@@ -9,7 +9,10 @@ import (
 type journal []change
 
 // change changes one or two names atomically.
-type change struct{ steps []step }
+type change struct {
+	number uint64 // among all changes of the disk, from 1
+	steps  []step
+}
 
 type step struct {
 	entryRef
@@ -20,6 +23,28 @@ type step struct {
 type entryRef struct {
 	dir  *inode
 	name string
+}
+
+// split returns the changes up to a number, and the later ones.
+func (j journal) split(number uint64) (earlier, later journal) {
+	at := slices.IndexFunc(j, func(c change) bool { return c.number > number })
+	if at < 0 {
+		return j, nil
+	}
+	return j[:at], j[at:]
+}
+
+// commit makes changes of names durable after a sync of a file or directory. The sync covers only the changes up to
+// the number last, which were made before it began.
+func (d *Disk) commit(n *inode, last uint64) {
+	earlier, later := d.journal.split(last)
+	switch {
+	case d.options.Ordered:
+		earlier.settle()
+		d.journal = later
+	case n.isDir:
+		d.journal = append(earlier.synced(n), later...)
+	}
 }
 
 // settle makes all changes durable.

@@ -57,6 +57,16 @@ func (n *inode) unsynced() map[int64]sector {
 	for _, s := range n.syncing {
 		save(s.old)
 	}
+	for _, c := range n.cuts {
+		for number := range c.tail.pages {
+			for at := number * sectorsPerPage; at < (number+1)*sectorsPerPage; at++ {
+				copies[at] = n.get(at)
+			}
+		}
+		for at := range c.tail.unsynced() {
+			copies[at] = n.get(at)
+		}
+	}
 	return copies
 }
 

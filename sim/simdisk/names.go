@@ -29,6 +29,9 @@ func (t *tree) walk(name string) (parent, found *inode, err error) {
 	}
 	parent = t.root
 	for _, p := range all[:len(all)-1] {
+		if len(p) > maxName {
+			return nil, nil, syscall.ENAMETOOLONG
+		}
 		next := parent.live[p]
 		if next == nil {
 			return nil, nil, syscall.ENOENT
@@ -38,7 +41,24 @@ func (t *tree) walk(name string) (parent, found *inode, err error) {
 		}
 		parent = next
 	}
+	if len(all[len(all)-1]) > maxName {
+		return nil, nil, syscall.ENAMETOOLONG
+	}
 	return parent, parent.live[all[len(all)-1]], nil
+}
+
+// find returns the first name of an inode below a directory.
+func (n *inode) find(dir string, wanted *inode) (name string, ok bool) {
+	for _, base := range sortedKeys(n.live) {
+		child := n.live[base]
+		if child == wanted {
+			return path.Join(dir, base), true
+		}
+		if name, ok := child.find(path.Join(dir, base), wanted); ok {
+			return name, true
+		}
+	}
+	return "", false
 }
 
 // Matches reports whether a file's name matches a pattern (path.Match). A pattern with a slash
@@ -65,8 +85,10 @@ func last(name string) string { return path.Base(path.Clean("/" + name)) }
 func (d *Disk) change(op, name string, steps ...step) {
 	var removed []*inode
 	for _, s := range steps {
+		d.stamp(s.dir)
 		if old := s.dir.live[s.name]; old != nil {
 			old.links--
+			old.changed = s.dir.changed
 			removed = append(removed, old)
 		}
 		if s.target == nil {
@@ -74,28 +96,32 @@ func (d *Disk) change(op, name string, steps ...step) {
 		} else {
 			d.number(s.target)
 			s.target.links++
+			s.target.changed = s.dir.changed
 			s.dir.live[s.name] = s.target
 		}
 	}
 	for _, n := range removed {
 		if n.links == 0 && !n.unlinked {
-			d.updateUsage(n, -len(n.pages))
+			d.updateUsage(n, -n.space())
 			n.unlinked = true
 		}
 	}
-	d.journal = append(d.journal, change{steps})
+	d.lastChange++
+	d.journal = append(d.journal, change{d.lastChange, steps})
 	d.record(trace.DiskMeta, name, 0, 0, op)
-}
-
-// updateUsage updates the used space after a file has gained or lost pages.
-func (d *Disk) updateUsage(n *inode, pages int) {
-	if !n.unlinked {
-		d.used += int64(pages) * pageSize
-	}
 }
 
 // OpenFile implements host.FS.
 func (d *Disk) OpenFile(name string, flag int, _ fs.FileMode) (host.File, error) {
+	f, err := d.Open(name, flag)
+	if err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+// Open is OpenFile for a kernel.
+func (d *Disk) Open(name string, flag int) (*File, error) {
 	op := ""
 	switch there := exists(d, name); {
 	case !there && flag&os.O_CREATE != 0:
@@ -105,7 +131,7 @@ func (d *Disk) OpenFile(name string, flag int, _ fs.FileMode) (host.File, error)
 	default:
 		return d.open(name, flag)
 	}
-	var f host.File
+	var f *File
 	err := d.observed(Operation{Op: op, Name: name}, func() (err error) {
 		f, err = d.open(name, flag)
 		return err
@@ -120,7 +146,7 @@ func exists(d *Disk, name string) bool {
 	return err == nil && n != nil
 }
 
-func (d *Disk) open(name string, flag int) (host.File, error) {
+func (d *Disk) open(name string, flag int) (*File, error) {
 	if err := d.enter("open", name, nil); err != nil {
 		return nil, err
 	}
@@ -145,7 +171,11 @@ func (d *Disk) open(name string, flag int) (host.File, error) {
 	case flag&os.O_TRUNC != 0:
 		d.truncate(name, n, 0)
 	}
-	return &file{disk: d, epoch: d.epoch, name: name, node: n, flag: flag}, nil
+	return d.newFile(name, n, flag), nil
+}
+
+func (d *Disk) newFile(name string, n *inode, flag int) *File {
+	return &File{disk: d, epoch: d.epoch, name: name, node: n, flag: flag, path: name, located: d.lastChange, named: true}
 }
 
 // MkdirAll implements host.FS.
@@ -161,6 +191,9 @@ func (d *Disk) mkdirAll(name string) error {
 	defer d.mu.Unlock()
 	at := d.root
 	for _, p := range parts(name) {
+		if len(p) > maxName {
+			return pathError("mkdir", name, syscall.ENAMETOOLONG)
+		}
 		next := at.live[p]
 		if next == nil {
 			next = newDir()
@@ -217,10 +250,16 @@ func (d *Disk) Stat(name string) (fs.FileInfo, error) {
 // Rename implements host.FS. The change is atomic, even between directories.
 func (d *Disk) Rename(oldName, newName string) error {
 	return d.observed(Operation{Op: "rename", Name: newName, From: oldName},
-		func() error { return d.rename(oldName, newName) })
+		func() error { return d.rename(oldName, newName, false) })
 }
 
-func (d *Disk) rename(oldName, newName string) error {
+// Move is Rename by the rules of the system call, which unlike os.Rename replaces an empty directory.
+func (d *Disk) Move(oldName, newName string) error {
+	return d.observed(Operation{Op: "rename", Name: newName, From: oldName},
+		func() error { return d.rename(oldName, newName, true) })
+}
+
+func (d *Disk) rename(oldName, newName string, overDir bool) error {
 	if err := d.enter("rename", oldName, nil); err != nil {
 		return err
 	}
@@ -234,14 +273,21 @@ func (d *Disk) rename(oldName, newName string) error {
 		err = newErr
 	case n == nil || n == d.root:
 		err = syscall.ENOENT
-	case old != nil && old.isDir:
+	case old != nil && old.isDir && !overDir:
 		err = syscall.EEXIST
 	case old == n:
 		return nil
 	case within(newName, oldName):
 		err = syscall.EINVAL
-	case old != nil && n.isDir:
+	case old == nil:
+	case within(oldName, newName):
+		err = syscall.ENOTEMPTY
+	case n.isDir && !old.isDir:
 		err = syscall.ENOTDIR
+	case old.isDir && !n.isDir:
+		err = syscall.EISDIR
+	case len(old.live) > 0:
+		err = syscall.ENOTEMPTY
 	}
 	if err != nil {
 		return pathError("rename", oldName, err)
@@ -295,7 +341,7 @@ func (d *Disk) removeAll(name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	parent, n, err := d.walk(name)
-	if err == syscall.ENOTDIR {
+	if err != nil && err != syscall.ENOENT {
 		return pathError("remove", name, err)
 	}
 	if err != nil || n == nil || parent == nil {
@@ -315,26 +361,32 @@ func (d *Disk) removeTree(name string, parent *inode, base string) {
 	d.change("remove", name, step{entryRef{parent, base}, nil})
 }
 
-// SyncDir implements host.FS.
+// SyncDir implements host.FS. It covers the changes that were made before it began.
 func (d *Disk) SyncDir(name string) error {
-	return d.observed(Operation{Op: "syncdir", Name: name}, func() error { return d.syncDir(name) })
+	return d.observed(Operation{Op: "syncdir", Name: name}, func() error {
+		d.mu.Lock()
+		_, n, err := d.walk(name)
+		d.mu.Unlock()
+		if err == nil && (n == nil || !n.isDir) {
+			err = syscall.ENOENT
+		}
+		if err != nil {
+			return pathError("syncdir", name, err)
+		}
+		return d.syncDir(name, n)
+	})
 }
 
-func (d *Disk) syncDir(name string) error {
-	err := d.enter("syncdir", name, func(o Options) netmodel.Dist { return o.Sync })
-	if err != nil {
+func (d *Disk) syncDir(name string, dir *inode) error {
+	d.mu.Lock()
+	names := d.lastChange
+	d.mu.Unlock()
+	if err := d.enter("syncdir", name, func(o Options) netmodel.Dist { return o.Sync }); err != nil {
 		return err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	_, n, err := d.walk(name)
-	if err == nil && (n == nil || !n.isDir) {
-		err = syscall.ENOENT
-	}
-	if err != nil {
-		return pathError("syncdir", name, err)
-	}
-	d.journal = d.journal.synced(n)
+	d.commit(dir, names)
 	d.record(trace.DiskSync, name, 0, 0, "names")
 	return nil
 }

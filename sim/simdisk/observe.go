@@ -56,6 +56,7 @@ func (d *Disk) Content(name string) []byte {
 	if err != nil || n == nil || n.isDir {
 		return nil
 	}
+	d.collect(n, 0, n.size)
 	b := make([]byte, n.size)
 	n.read(b, 0)
 	return b

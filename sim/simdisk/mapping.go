@@ -1,0 +1,145 @@
+package simdisk
+
+import (
+	"bytes"
+	"io/fs"
+	"slices"
+)
+
+// Mapping is a copy of a file in memory that a program has mapped. The disk keeps both equal. It cannot see the
+// program's stores as they happen, so it collects them whenever they could make a difference.
+//
+// The disk calls the methods with its lock held, so they must not use the disk.
+type Mapping interface {
+	// Resize changes the length of the copy. New bytes are zero.
+	Resize(from, to int64)
+	// Update changes bytes of the copy.
+	Update(b []byte, at int64)
+	// Scan calls visit for each page in a range that the program may have changed. The range begins at a page.
+	Scan(at, size int64, visit func(page []byte, at int64))
+	// NoSpace reports that a store went to a page for which the disk has no space. The store is lost.
+	NoSpace()
+}
+
+// Map fills an empty mapping with the file's content, and keeps it current until Unmap or the end of the process.
+// A file has at most one mapping.
+func (f *File) Map(m Mapping) {
+	d, n := f.disk, f.node
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	n.mapping = m
+	d.mapped = append(d.mapped, n)
+	m.Resize(0, n.size)
+	for _, number := range sortedKeys(n.pages) {
+		m.Update(n.pages[number][:min(pageSize, n.size-number*pageSize)], number*pageSize)
+	}
+}
+
+// Unmap collects the last stores of the file's mapping, and forgets the mapping.
+func (f *File) Unmap() {
+	d, n := f.disk, f.node
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.collect(n, 0, n.size)
+	n.mapping = nil
+	d.mapped = slices.DeleteFunc(d.mapped, func(x *inode) bool { return x == n })
+}
+
+// collect writes the stores in a range of a mapped file to the page cache. Observers do not see them.
+func (d *Disk) collect(n *inode, at, size int64) {
+	if n.mapping == nil || at >= n.size {
+		return
+	}
+	from, to := at/pageSize*pageSize, min(pagesIn(at+min(size, n.size-at))*pageSize, n.size)
+	n.mapping.Scan(from, to-from, func(page []byte, at int64) {
+		var hole [pageSize]byte
+		known := n.pages[at/pageSize]
+		if known == nil {
+			known = &hole
+		}
+		if bytes.Equal(page, known[:len(page)]) {
+			return
+		}
+		if _, err := d.write(n, page, at); err != nil {
+			n.mapping.NoSpace()
+		}
+	})
+}
+
+// collectAll collects the stores of all mappings.
+func (d *Disk) collectAll() {
+	for _, n := range d.mapped {
+		d.collect(n, 0, n.size)
+	}
+}
+
+// beforeAllocation gives earlier stores their space before an operation takes some.
+func (d *Disk) beforeAllocation() {
+	if len(d.mapped) > 0 && d.now().Capacity > 0 {
+		d.collectAll()
+	}
+}
+
+// CollectIfShort collects the stores of all mappings if the disk may lack the space for them.
+func (v View) CollectIfShort() {
+	d := v.disk
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	var holes int64
+	for _, n := range d.mapped {
+		holes += pagesIn(n.size) - int64(len(n.pages))
+	}
+	if capacity := d.now().Capacity; capacity > 0 && holes > 0 && d.used+holes*pageSize > capacity {
+		d.collectAll()
+	}
+}
+
+// publish passes written bytes to the file's mapping.
+func (n *inode) publish(b []byte, at int64) {
+	if n.mapping != nil && len(b) > 0 {
+		n.mapping.Update(b, at)
+	}
+}
+
+// resized passes a new length to the file's mapping.
+func (n *inode) resized(from int64) {
+	if n.mapping != nil && n.size != from {
+		n.mapping.Resize(from, n.size)
+	}
+}
+
+// Store writes to a file like a memory map: into the page cache, at once, and not beyond the file's
+// end. Observers do not see it.
+//
+// Deprecated: Use File.Map, which reports a lack of space.
+func Store(f fs.File, b []byte, at int64) {
+	x, ok := f.(*File)
+	if !ok {
+		return
+	}
+	x.disk.mu.Lock()
+	defer x.disk.mu.Unlock()
+	if at < x.node.size {
+		_, _ = x.disk.write(x.node, b[:min(int64(len(b)), x.node.size-at)], at) // data without space is lost
+	}
+}
+
+// Load calls visit for each written page in a range of a file, with offsets relative to the range.
+// It takes no time, and observers do not see it.
+//
+// Deprecated: Use File.Map.
+func Load(f fs.File, from, size int64, visit func(at int64, content []byte)) {
+	x, ok := f.(*File)
+	if !ok {
+		return
+	}
+	x.disk.mu.Lock()
+	defer x.disk.mu.Unlock()
+	for _, number := range sortedKeys(x.node.pages) {
+		begin := max(number*pageSize, from)
+		end := min((number+1)*pageSize, from+size, x.node.size)
+		if begin < end {
+			visit(begin-from, x.node.pages[number][begin-number*pageSize:end-number*pageSize])
+		}
+	}
+}

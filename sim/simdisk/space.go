@@ -1,0 +1,120 @@
+package simdisk
+
+import (
+	"os"
+	"slices"
+	"syscall"
+
+	"tribune/sim/trace"
+)
+
+const sectorsPerPage = pageSize / sectorSize
+
+// pagesIn returns the number of pages that hold size bytes.
+func pagesIn(size int64) int64 { return (size + pageSize - 1) / pageSize }
+
+// contains reports whether a number lies in one of the spans.
+func contains(spans []span, number int64) bool {
+	return slices.ContainsFunc(spans, func(s span) bool { return s.from <= number && number <= s.to })
+}
+
+// below returns the parts of the spans that lie below a number.
+func below(spans []span, end int64) (rest []span) {
+	for _, s := range spans {
+		if s.from < end {
+			rest = append(rest, span{s.from, min(s.to, end-1)})
+		}
+	}
+	return rest
+}
+
+// space returns the number of a file's pages that are written or reserved.
+func (n *inode) space() int64 {
+	if len(n.reserved) == 0 {
+		return int64(len(n.pages))
+	}
+	var pages int64
+	for _, s := range n.reserved {
+		pages += s.to - s.from + 1
+	}
+	for number := range n.pages {
+		if !contains(n.reserved, number) {
+			pages++
+		}
+	}
+	return pages
+}
+
+// updateUsage updates the used space after a file has gained or lost pages.
+func (d *Disk) updateUsage(n *inode, pages int64) {
+	if !n.unlinked {
+		d.used += pages * pageSize
+	}
+}
+
+// Space returns the bytes that the file takes on the disk.
+func (f *File) Space() int64 {
+	f.disk.mu.Lock()
+	defer f.disk.mu.Unlock()
+	return f.node.space() * pageSize
+}
+
+// Allocate reserves space for a range of the file, so that writes to it succeed on a full disk. If extend is set, it
+// makes the file at least as long as the range. For faults and observers it is a truncation.
+func (f *File) Allocate(at, size int64, extend bool) error {
+	return f.changeLength(func(name string) error {
+		d, n := f.disk, f.node
+		switch {
+		case at < 0 || size <= 0:
+			return syscall.EINVAL
+		case f.flag&(os.O_WRONLY|os.O_RDWR) == 0:
+			return syscall.EBADF
+		case size > maxSize-at:
+			return syscall.EFBIG
+		}
+		d.beforeAllocation()
+		old, space := n.reserved, n.space()
+		n.reserved = add(old, span{at / pageSize, pagesIn(at+size) - 1})
+		more := n.space() - space
+		if capacity := d.now().Capacity; more > 0 && !n.unlinked && capacity > 0 && d.used+more*pageSize > capacity {
+			n.reserved = old
+			d.record(trace.DiskFail, name, size, 0, "allocate: "+syscall.ENOSPC.Error())
+			return syscall.ENOSPC
+		}
+		d.updateUsage(n, more)
+		if extend && at+size > n.size {
+			d.truncate(name, n, at+size)
+		}
+		return nil
+	})
+}
+
+// SeekExtent moves the position to the first byte from an offset on that is data, or else that lies in a hole. The end
+// of the file counts as a hole. The error is ENXIO if there is no such byte.
+func (f *File) SeekExtent(at int64, data bool) (int64, error) {
+	if err := f.check("seek"); err != nil {
+		return 0, err
+	}
+	defer f.disk.mu.Unlock()
+	n := f.node
+	if at < 0 || at >= n.size {
+		return 0, pathError("seek", f.name, syscall.ENXIO)
+	}
+	f.disk.collect(n, at, n.size-at)
+	number := at / pageSize
+	if data {
+		written := sortedKeys(n.pages)
+		i, _ := slices.BinarySearch(written, number)
+		if i == len(written) {
+			return 0, pathError("seek", f.name, syscall.ENXIO)
+		}
+		number = written[i]
+	}
+	for !data && n.pages[number] != nil {
+		number++
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.offset = min(max(at, number*pageSize), n.size)
+	return f.offset, nil
+}

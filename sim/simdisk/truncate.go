@@ -1,0 +1,143 @@
+package simdisk
+
+import (
+	"maps"
+	"os"
+	"slices"
+	"syscall"
+
+	"tribune/sim/trace"
+)
+
+// cut is a truncation that a power failure may undo.
+type cut struct {
+	sector int64  // the first one that it changed
+	tail   *inode // the file before the truncation, with only the sectors from there on
+}
+
+// maxCuts is the number of truncations of a file that a power failure may undo. Earlier ones count as written back,
+// so that a file that is rewritten without a sync does not keep all its versions in memory.
+const maxCuts = 8
+
+// Truncate implements host.File.
+func (f *File) Truncate(size int64) error {
+	return f.changeLength(func(name string) error {
+		switch {
+		case size < 0 || f.flag&(os.O_WRONLY|os.O_RDWR) == 0:
+			return syscall.EINVAL
+		case size > maxSize:
+			return syscall.EFBIG
+		}
+		f.disk.truncate(name, f.node, size)
+		return nil
+	})
+}
+
+// changeLength runs change as the operation "truncate", with the disk's lock held.
+func (f *File) changeLength(change func(name string) error) error {
+	name := f.current()
+	return f.disk.observed(Operation{Op: "truncate", Name: name}, func() error {
+		if err := f.disk.enter("truncate", name, nil); err != nil {
+			return err
+		}
+		if err := f.check("truncate"); err != nil {
+			return err
+		}
+		defer f.disk.mu.Unlock()
+		if err := change(name); err != nil {
+			return pathError("truncate", f.name, err)
+		}
+		return nil
+	})
+}
+
+func (d *Disk) truncate(name string, n *inode, size int64) {
+	if size < n.size {
+		d.collect(n, size, n.size-size) // a power failure may bring these bytes back
+	}
+	d.stamp(n)
+	old, space := n.size, n.space()
+	switch {
+	case size < old:
+		n.cut(size)
+	case size > old:
+		n.lengths = add(n.lengths, span{size, size})
+	}
+	if size <= old {
+		n.reserved = below(n.reserved, pagesIn(size))
+	}
+	n.resize(size)
+	n.resized(old)
+	d.updateUsage(n, n.space()-space)
+	d.record(trace.DiskMeta, name, size, 0, "truncate")
+}
+
+// cut moves all that a file knows about its bytes from size on to a new cut. What remains describes the file for the
+// case that the truncation reaches stable storage.
+func (n *inode) cut(size int64) {
+	tail := &inode{
+		pages: map[int64]*[pageSize]byte{}, size: n.size, durable: n.durable, lengths: n.lengths, syncs: n.syncs,
+		undo: splitSectors(n.undo, size), lost: splitSectors(n.lost, size),
+	}
+	for number, page := range n.pages {
+		switch {
+		case number*pageSize >= size:
+			tail.pages[number] = page
+		case (number+1)*pageSize > size:
+			tail.pages[number] = new(*page)
+		}
+	}
+	for _, s := range n.syncing {
+		pending := &flush{number: s.number, old: splitSectors(s.old, size), size: s.size, past: s.past}
+		tail.syncing = append(tail.syncing, pending)
+		s.size, s.past = size, nil
+	}
+	n.durable, n.lengths = size, nil
+	if len(n.cuts) == maxCuts {
+		n.cuts = slices.Delete(n.cuts, 0, 1)
+	}
+	n.cuts = append(n.cuts, cut{size / sectorSize, tail})
+}
+
+// splitSectors removes the bytes from size on from saved sectors, and returns the sectors that had some.
+func splitSectors(saved map[int64]sector, size int64) map[int64]sector {
+	tail := map[int64]sector{}
+	for at, s := range saved {
+		if at >= size/sectorSize {
+			tail[at] = s
+		}
+	}
+	maps.DeleteFunc(saved, func(at int64, _ sector) bool { return at*sectorSize >= size })
+	if s := saved[size/sectorSize]; s != nil {
+		head := *s // saved sectors are shared
+		clear(head[size%sectorSize:])
+		saved[size/sectorSize] = &head
+	}
+	return tail
+}
+
+// flushCuts applies the end of a sync to the cuts. It makes those durable that are older than the sync.
+func (n *inode) flushCuts(number int, err error) {
+	n.cuts = slices.DeleteFunc(n.cuts, func(c cut) bool { return err == nil && c.tail.syncs < number })
+	for _, c := range n.cuts {
+		c.tail.flushed(number, err)
+	}
+}
+
+// loseCuts undoes the last few truncations, with all later changes of the length. Later writes to the sectors before
+// a cut may survive, since these kept their place on the disk.
+func (n *inode) loseCuts(d *Disk) {
+	if len(n.cuts) == 0 {
+		return
+	}
+	for _, c := range slices.Backward(n.cuts[d.crashes.IntN(len(n.cuts)+1):]) {
+		c.tail.loseSectors(d)
+		n.resize(c.sector * sectorSize)
+		for number := range c.tail.pages {
+			for at := max(number*sectorsPerPage, c.sector); at < (number+1)*sectorsPerPage; at++ {
+				n.put(at, c.tail.get(at))
+			}
+		}
+		n.size, n.durable, n.lengths, n.syncing = c.tail.size, c.tail.durable, c.tail.lengths, c.tail.syncing
+	}
+}
