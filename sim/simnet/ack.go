@@ -40,7 +40,7 @@ func (c *conn) acknowledge() {
 	n := c.stack.net
 	again := i.nxt == i.acked
 	i.acked = i.nxt
-	i.offered = uint64(bufferSize - min(i.size, bufferSize))
+	i.offered = uint64(max(c.receiveBuffer()-i.size, 0))
 	i.stamp++
 	a := ack{next: i.nxt, window: i.offered, ahead: i.spans(), duplicate: i.duplicate, stamp: i.stamp}
 	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: tcpHeader}
@@ -173,6 +173,7 @@ func (c *conn) progress(a ack) {
 	repairing := o.una < o.recover
 	o.una = a.next
 	o.moved = max(o.moved, a.at)
+	o.waiting = max(o.waiting, a.at)
 	o.rto = o.timeout()
 	if repairing && o.una >= o.recover {
 		o.recovered()
@@ -213,7 +214,7 @@ func (o *sender) timeout() time.Duration {
 
 // offerWindow announces free buffer space if the last announced window was small.
 func (c *conn) offerWindow() {
-	if c.state == established && c.in.offered < bufferSize/2 && c.in.size < bufferSize/4 {
+	if size := c.receiveBuffer(); c.state == established && c.in.offered < uint64(size/2) && c.in.size < size/4 {
 		c.acknowledge()
 	}
 }

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	backlog  = 4096        // maximum number of streams that wait for Accept; Linux's somaxconn
-	synRetry = time.Second // doubled each time
-	synTries = 6           // net.ipv4.tcp_syn_retries
+	maxBacklog = 4096        // net.core.somaxconn
+	synRetry   = time.Second // doubled each time
+	synTries   = 6           // net.ipv4.tcp_syn_retries
 
 	synAckTries = 5 // net.ipv4.tcp_synack_retries
 )
@@ -28,6 +28,8 @@ type listener struct {
 	addr  *net.TCPAddr
 
 	// guarded by net.mu
+	options    Options
+	backlog    int // maximum number of streams that wait for Accept
 	queue      []*conn
 	waiting    int // number of half-open streams
 	closed     bool
@@ -43,22 +45,17 @@ func (s *Stack) Listen(ctx context.Context, network, address string) (net.Listen
 	defer s.net.mu.Unlock()
 	local, err := s.resolve(ctx, address)
 	if err == nil {
-		local, err = s.bind(local, s.listens)
+		local, err = s.bindStream(local, netOptions())
 	}
 	if err != nil {
 		return nil, opError("listen", network, nil, net.TCPAddrFromAddrPort(local), err)
 	}
-	return s.listen(local), nil
-}
-
-// listens reports whether a listener already uses an address.
-func (s *Stack) listens(a netip.AddrPort) bool {
-	return slices.ContainsFunc(s.listeners[a.Port()], func(l *listener) bool { return overlaps(l.local, a) })
+	return s.listen(local, netOptions()), nil
 }
 
 // listen opens a listener on a free address.
-func (s *Stack) listen(local netip.AddrPort) *listener {
-	l := &listener{stack: s, local: local, addr: net.TCPAddrFromAddrPort(local)}
+func (s *Stack) listen(local netip.AddrPort, o Options) *listener {
+	l := &listener{stack: s, local: local, addr: net.TCPAddrFromAddrPort(local), options: o, backlog: maxBacklog}
 	s.listeners[local.Port()] = append(s.listeners[local.Port()], l)
 	return l
 }
@@ -139,7 +136,7 @@ func (s *Stack) Dial(ctx context.Context, network, address string) (net.Conn, er
 		s.net.mu.Unlock()
 		return nil, &net.OpError{Op: "dial", Net: network, Err: net.UnknownNetworkError(network)}
 	}
-	c := s.connect(to, netip.AddrPort{})
+	c := s.connect(to, netip.AddrPort{}, netOptions())
 	s.net.mu.Unlock()
 	if c == nil {
 		return nil, opError("dial", network, nil, net.TCPAddrFromAddrPort(to), s.unreachable(ctx))
@@ -187,7 +184,7 @@ func (timeoutError) Is(err error) bool {
 
 // connect sends the first SYN, from a local address if one is given. It returns nil if the remote
 // address is unknown.
-func (s *Stack) connect(to, from netip.AddrPort) *conn {
+func (s *Stack) connect(to, from netip.AddrPort, o Options) *conn {
 	peer, source := s.route(to.Addr())
 	if peer == nil {
 		return nil
@@ -202,8 +199,9 @@ func (s *Stack) connect(to, from netip.AddrPort) *conn {
 	if port == 0 {
 		port = s.ephemeral(func(p uint16) bool { return s.conns[tuple{netip.AddrPortFrom(source, p), to}] != nil })
 	}
-	c := newConn(s, peer, netip.AddrPortFrom(source, port), to)
+	c := newConn(s, peer, netip.AddrPortFrom(source, port), to, o)
 	c.out.moved = s.net.sched.Now()
+	c.out.waiting = c.out.moved
 	handshake{c}.syn()
 	return c
 }
@@ -216,14 +214,18 @@ func (h handshake) syn() {
 	n := h.stack.net
 	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
 	n.send(h.stack, h.peer, &p, 0, &h.out.flow, func() { h.peer.answer(h.conn) })
-	h.out.timer = n.sched.After(synRetry<<h.out.tries, func() {
+	wait, expires := synRetry<<h.out.tries, false
+	if left := h.out.waiting + h.options.UserTimeout - n.sched.Now(); h.options.UserTimeout > 0 && left <= wait {
+		wait, expires = max(left, 0), true
+	}
+	h.out.timer = n.sched.After(wait, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		h.out.timer = nil
 		if h.state != synSent {
 			return
 		}
-		if h.out.tries++; h.out.tries > synTries {
+		if h.out.tries++; h.out.tries > synTries || expires {
 			h.fail(syscall.ETIMEDOUT)
 			return
 		}
@@ -275,19 +277,18 @@ func (s *Stack) answer(from *conn) {
 	case c != nil && c.state == synReceived:
 		handshake{c}.synAck()
 	case c == nil:
-		at := slices.IndexFunc(s.listeners[from.remote.Port()], func(l *listener) bool {
-			return covers(l.local, from.remote.Addr())
+		l := choose(s.listeners[from.remote.Port()], from.local, func(l *listener) (int, bool) {
+			return match(l.local, from.remote.Addr()), l.options.ReusePort
 		})
-		if at < 0 {
+		if l == nil {
 			from.replyReset()
 			return
 		}
-		l := s.listeners[from.remote.Port()][at]
-		if l.waiting+len(l.queue) >= backlog {
+		if l.waiting+len(l.queue) > l.backlog { // Linux takes one more than the backlog
 			return // full: the dialler repeats its SYN
 		}
 		l.waiting++
-		c = newConn(s, from.stack, from.remote, from.local)
+		c = newConn(s, from.stack, from.remote, from.local, l.options)
 		c.state = synReceived
 		c.owner = l
 		c.far = from
@@ -333,6 +334,7 @@ func (h handshake) awaitAck() {
 // connected completes the handshake at the dialling end.
 func (c *conn) connected(far *conn) {
 	c.far = far
+	c.out.window = far.in.offered
 	c.open()
 	c.acknowledge()
 	c.writable.Broadcast()
@@ -360,7 +362,7 @@ func (c *conn) open() {
 		c.out.rto = c.out.timeout()
 	}
 	c.out.tries = 0
-	c.keep()
+	c.keep(c.options.KeepIdle)
 }
 
 // leaveHandshake removes the stream from the listener's half-open ones.

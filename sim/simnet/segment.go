@@ -21,13 +21,6 @@ const (
 // minSegment is the payload of one Ethernet frame. Repeated retransmissions have this size.
 const minSegment = 1448
 
-// The default keepalive of package net: a probe every 15 s on an idle stream, which fails after
-// nine probes without a response.
-const (
-	keepalive       = 15 * time.Second
-	keepaliveProbes = 9
-)
-
 // segment is a part of a stream.
 type segment struct {
 	seq  uint64
@@ -75,6 +68,7 @@ func (c *conn) sendNext(data []byte) {
 	g.fin = o.fin && g.end() == o.finAt
 	if o.nxt == o.una {
 		o.moved = c.stack.net.sched.Now()
+		o.waiting = o.moved
 	}
 	o.nxt = g.end()
 	o.board.sent = append(o.board.sent, sentSegment{
@@ -131,11 +125,13 @@ func (c *conn) sendReset() {
 }
 
 func (c *conn) reset() {
-	if c.state == synSent {
+	switch {
+	case c.state == synSent:
 		c.fail(syscall.ECONNREFUSED)
-		return
+	case c.finished() && !c.shutDown: // Linux has already closed it
+	default:
+		c.fail(syscall.ECONNRESET)
 	}
-	c.fail(syscall.ECONNRESET)
 }
 
 // receive handles a segment.
@@ -149,6 +145,11 @@ func (c *conn) receive(g segment) {
 	if c.shutDown && g.end() > c.in.nxt && len(g.data) > 0 {
 		c.sendReset() // no program will read the data
 		c.forget()
+		return
+	}
+	if c.in.closed && c.out.fin && g.end() > c.in.nxt && len(g.data) > 0 {
+		c.sendReset() // the program has shut down both halves
+		c.fail(syscall.ECONNRESET)
 		return
 	}
 	i := &c.in
@@ -229,26 +230,5 @@ func (c *conn) linger() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		c.forget()
-	})
-}
-
-// keep sends keepalive probes until the stream ends.
-func (c *conn) keep() {
-	n := c.stack.net
-	n.sched.After(keepalive, func() {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		c.settle()
-		if c.state != established {
-			return
-		}
-		if n.sched.Now()-c.in.lastReceived >= keepalive && c.out.nxt == c.out.una {
-			if c.in.probes++; c.in.probes > keepaliveProbes {
-				c.fail(syscall.ETIMEDOUT)
-				return
-			}
-			c.packet(0, 0, func(at *conn) { at.acknowledge() })
-		}
-		c.keep()
 	})
 }

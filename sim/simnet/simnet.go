@@ -10,6 +10,7 @@
 //   - network.go: hosts, links, and the path of every packet.
 //   - rules.go, partition.go: rules on packets, the parts of network faults.
 //   - stack.go: a host's sockets, and the host.Network of its programs.
+//   - endpoint.go, options.go: sockets for a kernel, and their options.
 //   - udp.go: datagrams.
 //   - stream.go: the program's side of a TCP stream. tcp.go, handshake.go, segment.go, ack.go: the
 //     kernel's side, a small version of RFC 9293 with sequence numbers, acknowledgements, windows,

@@ -138,7 +138,7 @@ func TestResetEvents(t *testing.T) {
 		{"a silence", func(_ *simnet.Network, a *simnet.Stack, _ net.Conn) {
 			a.Crash()
 			time.Sleep(time.Hour)
-		}, nil},
+		}, resets{"b: with a sent"}}, // when keepalive gives up
 	} {
 		inBubble(t, func(t *testing.T, loop *event.Loop) {
 			var got resets

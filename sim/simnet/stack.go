@@ -31,7 +31,8 @@ type Stack struct {
 	listeners map[uint16][]*listener
 	datagrams map[uint16][]*packetConn
 	conns     map[tuple]*conn
-	broken    []*conn // failed streams that their program has not closed, oldest first
+	broken    []*conn     // failed streams that their program has not closed, oldest first
+	bound     []*Endpoint // TCP sockets that have an address, and neither listen nor have a stream
 	nextPort  uint16
 }
 
@@ -56,6 +57,7 @@ func (s *Stack) empty() {
 	s.datagrams = map[uint16][]*packetConn{}
 	s.conns = map[tuple]*conn{}
 	s.broken = nil
+	s.bound = nil
 }
 
 // Name is the host's name.
@@ -111,6 +113,7 @@ func (s *Stack) Kill() {
 	for _, c := range s.sortedConns() {
 		c.shut()
 	}
+	s.bound = nil
 	s.closeDatagrams()
 }
 

@@ -24,7 +24,7 @@ func newStream(c *conn) *stream { return &stream{c: c, writeLock: make(chan stru
 
 func (s *stream) Read(b []byte) (int, error) {
 	for {
-		n, wait, err := s.tryRead(b)
+		n, wait, err := s.tryRead(b, false)
 		if wait == nil {
 			return n, err
 		}
@@ -35,8 +35,8 @@ func (s *stream) Read(b []byte) (int, error) {
 	}
 }
 
-// tryRead reads, or returns a channel to wait for.
-func (s *stream) tryRead(b []byte) (int, <-chan struct{}, error) {
+// tryRead reads, or returns a channel to wait for. With peek the data stays in the buffer.
+func (s *stream) tryRead(b []byte, peek bool) (int, <-chan struct{}, error) {
 	c := s.c
 	c.stack.net.mu.Lock()
 	defer c.stack.net.mu.Unlock()
@@ -47,6 +47,8 @@ func (s *stream) tryRead(b []byte) (int, <-chan struct{}, error) {
 		return 0, nil, nil
 	case s.readDeadline.Passed():
 		return 0, nil, c.err("read", os.ErrDeadlineExceeded)
+	case c.in.size > 0 && peek:
+		return c.in.peek(b), nil, nil
 	case c.in.size > 0:
 		n := c.in.read(b)
 		c.offerWindow()
@@ -57,6 +59,8 @@ func (s *stream) tryRead(b []byte) (int, <-chan struct{}, error) {
 		return 0, nil, c.takeFailure("read")
 	case c.broken:
 		return 0, nil, io.EOF // as in Linux, after the error was returned once
+	case c.in.closed:
+		return 0, nil, io.EOF
 	}
 	return 0, c.readable.Wait(), nil
 }
@@ -94,8 +98,11 @@ func (s *stream) tryWrite(b []byte) (int, <-chan struct{}, error) {
 		return 0, nil, c.err("write", os.NewSyscallError("write", syscall.EPIPE))
 	}
 	c.settle()
-	take := min(bufferSize-len(c.out.data), len(b))
+	take := min(max(c.sendBuffer()-len(c.out.data), 0), len(b))
 	if take > 0 {
+		if len(c.out.data) == 0 {
+			c.out.waiting = c.stack.net.sched.Now()
+		}
 		c.out.data = append(c.out.data, b[:take]...)
 		c.transmit()
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tribune/sim/deadline"
+	"tribune/sim/event"
 	"tribune/sim/trace"
 )
 
@@ -23,7 +24,7 @@ const (
 )
 
 const (
-	bufferSize  = 256 << 10 // maximum size of the send and receive buffer of one end
+	bufferSize  = 256 << 10 // default size of the send and receive buffer of one end
 	segmentSize = 32 << 10  // maximum size of a segment; network cards split such segments into packets
 	tcpHeader   = 40
 )
@@ -40,6 +41,8 @@ type conn struct {
 	far        *conn     // the other end, as this end knows it; nil before its response
 	owner      *listener // the listener that accepts the stream; nil at the dialling end
 	maxSegment uint64    // maximum size of a segment, unless a rule lowers it: see Network.mss
+	options    Options
+	keepalive  *event.Event // timer; nil: none
 	out        sender
 	in         receiver
 	failure    error // of a failed stream; cleared by the first call that returns it
@@ -81,6 +84,7 @@ type receiver struct {
 	ahead        []segment
 	duplicate    bool          // the last segment was a duplicate
 	ended        bool          // the end of the stream was received
+	closed       bool          // the program has shut down this half
 	offered      uint64        // receive window in the last acknowledgement
 	acked        uint64        // nxt in the last acknowledgement
 	stamp        uint64        // number of acknowledgements sent
@@ -88,9 +92,9 @@ type receiver struct {
 	probes       int           // number of keepalive probes without a response
 }
 
-func newConn(s, peer *Stack, local, remote netip.AddrPort) *conn {
+func newConn(s, peer *Stack, local, remote netip.AddrPort, o Options) *conn {
 	c := &conn{
-		stack: s, peer: peer, local: local, remote: remote,
+		stack: s, peer: peer, local: local, remote: remote, options: o,
 		laddr: net.TCPAddrFromAddrPort(local), raddr: net.TCPAddrFromAddrPort(remote),
 	}
 	c.out.una = 1
@@ -98,7 +102,7 @@ func newConn(s, peer *Stack, local, remote netip.AddrPort) *conn {
 	c.in.nxt = 1
 	c.in.acked = 1
 	c.out.window = bufferSize
-	c.in.offered = bufferSize
+	c.in.offered = uint64(c.receiveBuffer())
 	c.maxSegment = s.net.segmentSize(s, peer)
 	c.out.cwnd = initialWindow
 	c.out.ssthresh = bufferSize
@@ -124,6 +128,18 @@ func (i *receiver) read(b []byte) int {
 	}
 	return n
 }
+
+func (i *receiver) peek(b []byte) (n int) {
+	for _, chunk := range i.chunks {
+		if n += copy(b[n:], chunk); n == len(b) {
+			break
+		}
+	}
+	return n
+}
+
+// finished reports whether both ends have closed their sending halves, and this end's data is acknowledged.
+func (c *conn) finished() bool { return c.in.ended && c.out.fin && c.out.una > c.out.finAt }
 
 // shut closes a socket that no program holds any more. If there is unread data, it sends a reset
 // (RFC 1122, 4.2.2.13).
@@ -200,6 +216,7 @@ func (c *conn) forget() {
 		c.out.timer = nil
 	}
 	c.out.acks.drop()
+	c.keep(0)
 }
 
 // vanish forgets the stream of a host that lost power.

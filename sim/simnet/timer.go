@@ -13,11 +13,12 @@ const minTimeout = 2 * time.Millisecond
 
 // retransmission is the timer for packets without a response.
 type retransmission struct {
-	timer *event.Event
-	moved time.Duration // start of the current timeout: see arm
-	due   time.Duration // time of the timer's event
-	rto   time.Duration // the retransmission timeout
-	tries int           // number of retransmissions without a response
+	timer   *event.Event
+	moved   time.Duration // start of the current timeout: see arm
+	waiting time.Duration // since when data has waited without progress, for Options.UserTimeout
+	due     time.Duration // time of the timer's event
+	rto     time.Duration // the retransmission timeout
+	tries   int           // number of retransmissions without a response
 }
 
 // arm starts the timer for retransmissions and for probes of a closed window. Each acknowledgement
@@ -30,20 +31,20 @@ func (c *conn) arm() {
 		return
 	}
 	if o.timer != nil {
-		if !o.mayFireEarly() || o.due <= o.deadline() {
+		if !o.mayFireEarly() || o.due <= c.deadline() {
 			return
 		}
 		o.timer.Cancel()
 	} else if o.nxt == o.una {
 		o.moved = sched.Now()
 	}
-	o.due = o.deadline()
+	o.due = c.deadline()
 	o.timer = sched.After(o.due-sched.Now(), func() {
 		c.stack.net.mu.Lock()
 		defer c.stack.net.mu.Unlock()
 		o.timer = nil
 		c.settle()
-		if c.state == established && sched.Now() >= o.deadline() && (o.nxt > o.una || len(o.data) > 0) {
+		if c.state == established && sched.Now() >= c.deadline() && (o.nxt > o.una || len(o.data) > 0) {
 			c.onTimeout()
 		}
 		c.arm()
@@ -54,6 +55,14 @@ func (c *conn) arm() {
 // mayFireEarly reports whether the timer may have to fire before the full timeout. Without a loss, an
 // earlier check would have no effect.
 func (o *sender) mayFireEarly() bool { return o.una < o.board.lossHorizon || o.board.lossCheckAt > 0 }
+
+// deadline returns the time at which the sender acts or the user timeout expires.
+func (c *conn) deadline() time.Duration {
+	if limit := c.options.UserTimeout; limit > 0 {
+		return min(c.out.deadline(), c.out.waiting+limit)
+	}
+	return c.out.deadline()
+}
 
 // deadline returns the time of the next action without an acknowledgement. Linux sends a probe
 // after each flight. A probe without a loss has no visible effect, so the simulator omits it if all
@@ -78,7 +87,11 @@ func (o *sender) deadline() time.Duration {
 func (c *conn) onTimeout() {
 	o := &c.out
 	now := c.stack.net.sched.Now()
+	limit := c.options.UserTimeout
 	switch {
+	case limit > 0 && now >= o.waiting+limit:
+		c.fail(syscall.ETIMEDOUT)
+		return
 	case o.board.lossCheckAt > 0 && now >= o.board.lossCheckAt:
 		var news uint64
 		if o.una >= o.recover {
@@ -91,7 +104,7 @@ func (c *conn) onTimeout() {
 		c.sendProbe()
 		return
 	}
-	if o.tries++; o.tries > retries {
+	if o.tries++; o.tries > retries && limit == 0 {
 		c.fail(syscall.ETIMEDOUT)
 		return
 	}

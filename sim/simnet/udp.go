@@ -2,6 +2,7 @@ package simnet
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
@@ -16,7 +17,7 @@ import (
 const (
 	maxDatagram = 65507
 	udpHeader   = 28        // IP and UDP
-	udpBuffer   = 208 << 10 // size of the receive buffer; Linux's default
+	udpBuffer   = 208 << 10 // default size of the receive buffer, as in Linux
 )
 
 // packetConn is a UDP socket, connected if it has a peer.
@@ -27,6 +28,7 @@ type packetConn struct {
 	peer  netip.AddrPort // of a connected socket
 
 	// guarded by net.mu
+	options  Options
 	queue    []datagram
 	bytes    int
 	refused  bool // the peer's port is closed (ICMP), and no call has returned that yet
@@ -38,6 +40,7 @@ type packetConn struct {
 
 type datagram struct {
 	from netip.AddrPort
+	to   netip.Addr
 	data []byte
 }
 
@@ -57,7 +60,7 @@ func (s *Stack) ListenPacket(ctx context.Context, network, address string) (net.
 	if err != nil {
 		return nil, opError("listen", network, nil, net.UDPAddrFromAddrPort(local), err)
 	}
-	c, err := s.openPacket(local, netip.AddrPort{})
+	c, err := s.openPacket(local, netip.AddrPort{}, Options{})
 	if err != nil {
 		return nil, opError("listen", network, nil, net.UDPAddrFromAddrPort(local), err)
 	}
@@ -74,33 +77,36 @@ func (s *Stack) connectPacket(network string, to netip.AddrPort) (net.Conn, erro
 		return nil, opError("dial", network, nil, net.UDPAddrFromAddrPort(to),
 			os.NewSyscallError("connect", syscall.ENETUNREACH))
 	}
-	c, err := s.openPacket(netip.AddrPortFrom(source, 0), to)
+	c, err := s.openPacket(netip.AddrPortFrom(source, 0), to, Options{})
 	if err != nil {
 		return nil, opError("dial", network, nil, net.UDPAddrFromAddrPort(to), err)
 	}
 	return c, nil
 }
 
-func (s *Stack) openPacket(local, peer netip.AddrPort) (*packetConn, error) {
+func (s *Stack) openPacket(local, peer netip.AddrPort, o Options) (*packetConn, error) {
+	chosen := local.Port() != 0
 	local, err := s.bind(local, func(a netip.AddrPort) bool {
-		return slices.ContainsFunc(s.datagrams[a.Port()], func(c *packetConn) bool { return overlaps(c.local, a) })
+		return slices.ContainsFunc(s.datagrams[a.Port()], func(c *packetConn) bool {
+			return overlaps(c.local, a) && !(chosen && shares(o, c.options, false))
+		})
 	})
 	if err != nil {
 		return nil, err
 	}
-	c := &packetConn{stack: s, local: local, addr: net.UDPAddrFromAddrPort(local), peer: peer}
+	c := &packetConn{stack: s, local: local, addr: net.UDPAddrFromAddrPort(local), peer: peer, options: o}
 	s.datagrams[local.Port()] = append(s.datagrams[local.Port()], c)
 	return c, nil
 }
 
 func (c *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	for {
-		n, from, wait, err := c.tryRead(b)
+		d, wait, err := c.tryRead(false)
 		if err != nil {
 			return 0, nil, opError("read", "udp", c.addr, c.remote(), err)
 		}
 		if wait == nil {
-			return n, net.UDPAddrFromAddrPort(from), nil
+			return copy(b, d.data), net.UDPAddrFromAddrPort(d.from), nil
 		}
 		select {
 		case <-wait:
@@ -109,18 +115,20 @@ func (c *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	}
 }
 
-// tryRead returns the next datagram, or a channel to wait for.
-func (c *packetConn) tryRead(b []byte) (int, netip.AddrPort, <-chan struct{}, error) {
+// tryRead returns the next datagram, or a channel to wait for. With peek the datagram stays in the queue.
+func (c *packetConn) tryRead(peek bool) (datagram, <-chan struct{}, error) {
 	c.stack.net.mu.Lock()
 	defer c.stack.net.mu.Unlock()
 	switch {
 	case c.closed:
-		return 0, netip.AddrPort{}, nil, net.ErrClosed
+		return datagram{}, nil, net.ErrClosed
 	case c.readDeadline.Passed():
-		return 0, netip.AddrPort{}, nil, os.ErrDeadlineExceeded
+		return datagram{}, nil, os.ErrDeadlineExceeded
 	case c.refused:
 		c.refused = false
-		return 0, netip.AddrPort{}, nil, os.NewSyscallError("read", syscall.ECONNREFUSED)
+		return datagram{}, nil, os.NewSyscallError("read", syscall.ECONNREFUSED)
+	case len(c.queue) > 0 && peek:
+		return c.queue[0], nil, nil
 	case len(c.queue) > 0:
 		d := c.queue[0]
 		c.queue[0] = datagram{}
@@ -130,9 +138,9 @@ func (c *packetConn) tryRead(b []byte) (int, netip.AddrPort, <-chan struct{}, er
 			c.queue = c.queue[1:]
 		}
 		c.bytes -= len(d.data) + udpHeader
-		return copy(b, d.data), d.from, nil, nil
+		return d, nil, nil
 	}
-	return 0, netip.AddrPort{}, c.readable.Wait(), nil
+	return datagram{}, c.readable.Wait(), nil
 }
 
 func (c *packetConn) Read(b []byte) (int, error) {
@@ -160,13 +168,14 @@ func (c *packetConn) Write(b []byte) (int, error) {
 }
 
 func (c *packetConn) send(b []byte, to netip.AddrPort) (int, error) {
-	if err := c.trySend(b, to); err != nil {
+	if err := c.trySend(b, netip.Addr{}, to); err != nil {
 		return 0, opError("write", "udp", c.addr, net.UDPAddrFromAddrPort(to), err)
 	}
 	return len(b), nil
 }
 
-func (c *packetConn) trySend(b []byte, to netip.AddrPort) error {
+// trySend sends a datagram, from a chosen address of the host if from is valid.
+func (c *packetConn) trySend(b []byte, from netip.Addr, to netip.AddrPort) error {
 	n := c.stack.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -188,6 +197,12 @@ func (c *packetConn) trySend(b []byte, to netip.AddrPort) error {
 	if !wildcard(c.local.Addr()) {
 		source = c.local.Addr()
 	}
+	if from.IsValid() {
+		if !from.IsLoopback() && !slices.Contains(c.stack.addrs, from) {
+			return os.NewSyscallError("sendto", syscall.ENETUNREACH)
+		}
+		source = from
+	}
 	if !source.IsValid() {
 		return os.NewSyscallError("sendto", syscall.ENETUNREACH)
 	}
@@ -197,7 +212,7 @@ func (c *packetConn) trySend(b []byte, to netip.AddrPort) error {
 	if target == nil {
 		return nil // unknown address: the packet is lost
 	}
-	d := datagram{netip.AddrPortFrom(source, c.local.Port()), bytes.Clone(b)}
+	d := datagram{netip.AddrPortFrom(source, c.local.Port()), to.Addr(), bytes.Clone(b)}
 	p := Packet{Protocol: UDP, FromPort: c.local.Port(), ToPort: to.Port(), Size: len(b) + udpHeader}
 	n.send(c.stack, target, &p, n.sums.of(b), nil, func() { target.receive(c, to, d) })
 	return nil
@@ -205,14 +220,17 @@ func (c *packetConn) trySend(b []byte, to netip.AddrPort) error {
 
 // receive delivers a datagram to its socket.
 func (s *Stack) receive(from *packetConn, to netip.AddrPort, d datagram) {
-	for _, c := range s.datagrams[to.Port()] {
-		if !covers(c.local, to.Addr()) {
-			continue
+	c := choose(s.datagrams[to.Port()], d.from, func(c *packetConn) (int, bool) {
+		switch rank := match(c.local, to.Addr()); {
+		case !c.peer.IsValid():
+			return rank, c.options.ReusePort
+		case c.peer == d.from:
+			return 3 * rank, false // above all sockets without a peer
 		}
-		if c.peer.IsValid() && c.peer != d.from {
-			break // not from the peer: as if the port were closed
-		}
-		if c.bytes+len(d.data)+udpHeader > udpBuffer {
+		return 0, false
+	})
+	if c != nil {
+		if c.bytes > 0 && c.bytes+len(d.data)+udpHeader > cmp.Or(c.options.ReceiveBuffer, udpBuffer) {
 			p := Packet{From: from.stack.name, To: s.name, Size: len(d.data) + udpHeader}
 			s.net.lose(&p, s.net.sums.of(d.data), "buffer full")
 			return

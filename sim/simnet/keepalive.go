@@ -1,0 +1,46 @@
+package simnet
+
+import (
+	"syscall"
+	"time"
+)
+
+// keep sets the keepalive timer, or stops it if the stream has no keepalive.
+func (c *conn) keep(after time.Duration) {
+	if c.keepalive != nil {
+		c.keepalive.Cancel()
+		c.keepalive = nil
+	}
+	if !c.options.Keepalive || c.state != established {
+		return
+	}
+	n := c.stack.net
+	c.keepalive = n.sched.After(after, func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		c.keepalive = nil
+		c.settle()
+		if c.state == established && !c.finished() {
+			c.probeIdle()
+		}
+	})
+}
+
+// probeIdle sends a keepalive probe if the stream is idle, or gives up. Data in flight has a timer of its own.
+func (c *conn) probeIdle() {
+	o := c.options
+	silence := c.stack.net.sched.Now() - c.in.lastReceived
+	switch {
+	case c.out.nxt > c.out.una || len(c.out.data) > 0:
+		c.keep(o.KeepIdle)
+	case silence < o.KeepIdle:
+		c.keep(o.KeepIdle - silence)
+	case o.UserTimeout > 0 && silence >= o.UserTimeout && c.in.probes > 0, o.UserTimeout == 0 && c.in.probes >= o.KeepCount:
+		c.sendReset()
+		c.fail(syscall.ETIMEDOUT)
+	default:
+		c.in.probes++
+		c.packet(0, 0, func(at *conn) { at.acknowledge() })
+		c.keep(o.KeepInterval)
+	}
+}

@@ -1,0 +1,128 @@
+package simnet
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// Options are the options of a socket, see socket(7) and tcp(7). An accepted stream inherits those of its listener.
+type Options struct {
+	ReuseAddr bool // SO_REUSEADDR
+	ReusePort bool // SO_REUSEPORT
+	Abrupt    bool // SO_LINGER with a time of 0: Close resets the stream
+
+	Keepalive    bool          // SO_KEEPALIVE
+	KeepIdle     time.Duration // TCP_KEEPIDLE: the silence before the first probe
+	KeepInterval time.Duration // TCP_KEEPINTVL: the time between probes
+	KeepCount    int           // TCP_KEEPCNT: the number of unanswered probes after which the stream fails
+	UserTimeout  time.Duration // TCP_USER_TIMEOUT: how long data may stay unacknowledged; 0: by retransmissions
+
+	SendBuffer, ReceiveBuffer int // bytes; 0: the default
+}
+
+// linuxOptions returns the options of a new socket.
+func linuxOptions() Options {
+	return Options{KeepIdle: 2 * time.Hour, KeepInterval: 75 * time.Second, KeepCount: 9}
+}
+
+// netOptions returns the options that package net sets by default. The streams of a host.Network have them.
+func netOptions() Options {
+	return Options{ReuseAddr: true, Keepalive: true, KeepIdle: 15 * time.Second, KeepInterval: 15 * time.Second, KeepCount: 9}
+}
+
+// Options returns the socket's options.
+func (e *Endpoint) Options() Options { return e.options }
+
+// SetOptions changes the socket's options.
+func (e *Endpoint) SetOptions(o Options) {
+	e.stack.net.mu.Lock()
+	defer e.stack.net.mu.Unlock()
+	old := e.options
+	e.options = o
+	switch {
+	case e.listener != nil:
+		e.listener.options = o
+	case e.packet != nil:
+		e.packet.options = o
+	case e.stream != nil:
+		c := e.stream.c
+		c.options = o
+		if o.Keepalive != old.Keepalive || o.KeepIdle != old.KeepIdle {
+			c.keep(o.KeepIdle)
+		}
+		if o.SendBuffer != old.SendBuffer {
+			c.writable.Broadcast()
+		}
+	}
+}
+
+func (c *conn) sendBuffer() int { return cmp.Or(c.options.SendBuffer, bufferSize) }
+func (c *conn) receiveBuffer() int {
+	return min(cmp.Or(c.options.ReceiveBuffer, bufferSize), bufferSize)
+}
+
+// shares reports whether two sockets may have the same address. A listener shares it only by SO_REUSEPORT.
+func shares(a, b Options, listens bool) bool {
+	return a.ReusePort && b.ReusePort || a.ReuseAddr && b.ReuseAddr && !listens
+}
+
+// inUse reports whether a TCP socket with some options cannot have an address because of another socket than self.
+func (s *Stack) inUse(a netip.AddrPort, o Options, self *Endpoint) bool {
+	conflicts := func(local netip.AddrPort, other Options, listens bool) bool {
+		return overlaps(local, a) && !shares(o, other, listens)
+	}
+	for _, c := range s.conns {
+		// A closed stream would be in TIME-WAIT, which is not simulated.
+		if !c.shutDown && conflicts(c.local, c.options, false) {
+			return true
+		}
+	}
+	listens := func(l *listener) bool { return conflicts(l.local, l.options, true) }
+	return slices.ContainsFunc(s.listeners[a.Port()], listens) ||
+		slices.ContainsFunc(s.bound, func(e *Endpoint) bool { return e != self && conflicts(e.local, e.options, false) })
+}
+
+// bindStream checks a local address of a TCP socket. Port 0 selects one that no socket has.
+func (s *Stack) bindStream(a netip.AddrPort, o Options) (netip.AddrPort, error) {
+	if a.Port() == 0 {
+		o = Options{}
+	}
+	return s.bind(a, func(a netip.AddrPort) bool { return s.inUse(a, o, nil) })
+}
+
+// choose returns the socket that gets a packet: among those with the highest positive rank the last one, or with
+// SO_REUSEPORT one that depends on the sender. It returns nil if no socket has a positive rank.
+func choose[S any](all []*S, from netip.AddrPort, rank func(*S) (rank int, reusePort bool)) *S {
+	var last *S
+	var room [4]*S
+	best, group := 1, room[:0]
+	for _, s := range all {
+		r, reusePort := rank(s)
+		if r < best {
+			continue
+		}
+		if r > best {
+			best, group = r, group[:0]
+		}
+		if last = s; reusePort {
+			group = append(group, s)
+		}
+	}
+	if len(group) == 0 {
+		return last
+	}
+	return group[(int(from.Port())+int(from.Addr().As16()[15]))%len(group)]
+}
+
+// match ranks a socket for the destination of a packet: 0 if it does not receive it, and higher for an exact address.
+func match(local netip.AddrPort, to netip.Addr) int {
+	switch {
+	case !covers(local, to):
+		return 0
+	case wildcard(local.Addr()):
+		return 1
+	}
+	return 2
+}
