@@ -87,12 +87,30 @@ func (n *Node) Clock() Clock {
 	return c
 }
 
+// uptime returns the machine's monotonic clock, which drifts but never jumps.
+func (n *Node) uptime() time.Duration {
+	const booting = time.Minute // programs may take 0 for a missing time
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	now := n.world.Now()
+	return booting + now + n.clock.skew(now) - n.bootedAt
+}
+
+// resetUptime restarts the monotonic clock at a boot.
+func (n *Node) resetUptime() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	now := n.world.Now()
+	n.bootedAt = now + n.clock.skew(now)
+}
+
 // Jump moves the node's wall clock by d.
 func (n *Node) Jump(d time.Duration) {
 	n.world.Recordf(trace.Fault, n.name, "", "clock jumps by %v", d)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.clock.Skew += d
+	n.bootedAt += d
 	if n.process != nil {
 		n.process.tag.Jump(d)
 	}

@@ -93,13 +93,15 @@ func testCases() map[string]testCase {
 		"signals": signals, "harmless": harmless, "mains": mains, "ends": ends, "plain files": plainFiles, "leaks": leaks,
 		"programs": linkedPrograms, "initializers": initializers, "given files": givenFiles,
 		"ipv6": versions, "names outlive": namesOutlive,
+		"failed syncs": failedSyncs, "maps on a full disk": mapsOnFullDisk, "maps in a crash": mapsInCrash,
+		"raw clocks": rawClocks, "half open": halfOpen, "shared port": sharedPort, "small flags": smallFlags,
 		"talk": talk(false), "talk, and one draws more": talk(true),
 	}
 }
 
 func TestMain(m *testing.M) {
 	mains := map[string]launch.Main{"taped": recorded, "stopped": stopped, "refused": refused, "linux": onLinux,
-		"world": inTheWorld, "branched": branched}
+		"world": inTheWorld, "calls on linux": callsOnLinux, "calls in the world": callsInTheWorld, "branched": branched}
 	for name, s := range testCases() {
 		mains[name] = childMain(s)
 	}

@@ -39,8 +39,14 @@ func unsupportedPrograms() map[string]struct {
 		"sync":    {unix.Sync, []string{"sync", "a sync of all files"}},
 		"multicast": {func() {
 			_, _ = net.ListenMulticastUDP("udp", nil, &net.UDPAddr{IP: net.IPv4(224, 0, 0, 251), Port: 5353})
-		}, []string{"setsockopt 0 35, by net.ListenMulticastUDP"}},
-		"exec": {func() { _ = syscall.Exec("/bin/ls", nil, nil) }, []string{"execve /bin/ls, by syscall.Exec"}},
+		}, []string{"setsockopt 0 35, by net.ListenMulticastUDP", "the socket option IP_ADD_MEMBERSHIP"}},
+		"flag": {func() { _, _ = syscall.Open("/tmp", unix.O_PATH, 0) },
+			[]string{"openat /tmp, by syscall.Open", "the flag O_PATH"}},
+		"unknown flag": {func() { _, _ = syscall.Open("/tmp", 1<<30, 0) }, []string{"the flag 0x40000000"}},
+		"unknown option": {func() { _ = syscall.SetsockoptInt(newSocket(syscall.SOCK_STREAM), syscall.SOL_SOCKET, 999, 1) },
+			[]string{"the socket option 999 of level 1"}},
+		"limit": {func() { _ = syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{}) }, []string{"the limit RLIMIT_FSIZE"}},
+		"exec":  {func() { _ = syscall.Exec("/bin/ls", nil, nil) }, []string{"execve /bin/ls, by syscall.Exec"}},
 		"poll": {func() { _, _ = unix.EpollCreate1(0) }, []string{"epoll_create1, by syscall.RawSyscall",
 			"in golang.org/x/sys/unix.EpollCreate1"}},
 		"unknown": {func() { _, _, _ = syscall.Syscall(unix.SYS_ACCT, 0, 0, 0) }, []string{"system call 163", "such a call"}},

@@ -1,7 +1,6 @@
 package kernel
 
 import (
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
@@ -16,32 +15,47 @@ import (
 type call struct {
 	name      string
 	formatArg func(detrt.Call) string // formats the most telling argument; nil: none
-	lacks     string                  // the missing feature; "": the call itself
+	lacks     string                  // the missing feature, unless the handler names it; "": the call itself
 }
 
 // calls describes the calls that are refused, always or with some arguments. Their numbers depend
 // on the architecture.
 var calls = map[uintptr]call{
+	unix.SYS_OPENAT:            {"openat", text1, ""},
+	unix.SYS_LINKAT:            {"linkat", text1, ""},
+	unix.SYS_FCHMOD:            {"fchmod", nil, ""},
+	unix.SYS_IOCTL:             {"ioctl", nil, ""},
+	unix.SYS_PIPE2:             {"pipe2", nil, ""},
+	unix.SYS_DUP3:              {"dup3", nil, ""},
+	unix.SYS_MADVISE:           {"madvise", nil, ""},
+	unix.SYS_CLOCK_GETTIME:     {"clock_gettime", nil, ""},
+	unix.SYS_CLOCK_GETRES:      {"clock_getres", nil, ""},
+	unix.SYS_PRLIMIT64:         {"prlimit", nil, ""},
+	unix.SYS_WAIT4:             {"wait4", nil, ""},
+	unix.SYS_SYNCFS:            {"syncfs", nil, ""},
+	unix.SYS_PREADV:            {"preadv", nil, ""},
+	unix.SYS_PWRITEV:           {"pwritev", nil, ""},
+	unix.SYS_MEMFD_CREATE:      {"memfd_create", nil, ""},
 	unix.SYS_STATX:             {"statx", text1, ""},
-	unix.SYS_INOTIFY_ADD_WATCH: {"inotify_add_watch", text1, "events for opening, reading or closing files"},
+	unix.SYS_INOTIFY_ADD_WATCH: {"inotify_add_watch", text1, ""},
 	unix.SYS_EPOLL_CREATE1:     {"epoll_create1", nil, "epoll, but the poller of package net works"},
 	unix.SYS_PPOLL:             {"ppoll", nil, "poll, but the poller of package net works"},
 	unix.SYS_EVENTFD2:          {"eventfd2", nil, ""},
 	unix.SYS_TIMERFD_CREATE:    {"timerfd_create", nil, ""},
-	unix.SYS_MMAP:              {"mmap", nil, "memory at addresses chosen by the program"},
+	unix.SYS_MMAP:              {"mmap", nil, ""},
 	unix.SYS_MREMAP:            {"mremap", nil, ""},
 	unix.SYS_FCNTL:             {"fcntl", number1, "this command of fcntl"},
 	unix.SYS_SOCKET:            {"socket", family, "sockets of this kind, only TCP, UDP and Unix sockets"},
-	unix.SYS_SETSOCKOPT:        {"setsockopt", number2, "this socket option"},
-	unix.SYS_GETSOCKOPT:        {"getsockopt", number2, "this socket option"},
-	unix.SYS_SENDTO:            {"sendto", address, "these message flags"},
-	unix.SYS_RECVFROM:          {"recvfrom", nil, "these message flags"},
-	unix.SYS_SENDMSG:           {"sendmsg", nil, "these message flags, or descriptors in messages"},
-	unix.SYS_RECVMSG:           {"recvmsg", nil, "these message flags"},
+	unix.SYS_SETSOCKOPT:        {"setsockopt", number2, ""},
+	unix.SYS_GETSOCKOPT:        {"getsockopt", number2, ""},
+	unix.SYS_SENDTO:            {"sendto", address, ""},
+	unix.SYS_RECVFROM:          {"recvfrom", nil, ""},
+	unix.SYS_SENDMSG:           {"sendmsg", nil, ""},
+	unix.SYS_RECVMSG:           {"recvmsg", nil, ""},
 	unix.SYS_SENDMMSG:          {"sendmmsg", nil, ""},
 	unix.SYS_RECVMMSG:          {"recvmmsg", nil, ""},
 	unix.SYS_EXECVE:            {"execve", text0, "a new program for a running process"},
-	unix.SYS_CLOCK_NANOSLEEP:   {"clock_nanosleep", nil, "sleep until a time"},
+	unix.SYS_CLOCK_NANOSLEEP:   {"clock_nanosleep", nil, ""},
 	unix.SYS_SYNC:              {"sync", nil, "a sync of all files at once"},
 	unix.SYS_SETUID:            {"setuid", number0, "other users"},
 	unix.SYS_SETGID:            {"setgid", number0, "other users"},
@@ -66,15 +80,14 @@ func address(c detrt.Call) string {
 	return netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:])), binary.BigEndian.Uint16(b[2:])).String()
 }
 
-// describe returns the name of a call with its most telling argument, and the missing feature.
-func describe(c detrt.Call) (name, lacks string) {
+// describe returns the name of a call with its most telling argument.
+func describe(c detrt.Call) string {
 	known, ok := calls[c.Number]
-	if !ok {
-		known.name = fmt.Sprintf("system call %d", c.Number)
+	switch {
+	case !ok:
+		return fmt.Sprintf("system call %d", c.Number)
+	case known.formatArg == nil:
+		return known.name
 	}
-	if known.formatArg != nil {
-		known.name = strings.TrimSpace(known.name + " " + known.formatArg(c))
-	}
-	known.lacks = cmp.Or(known.lacks, "such a call")
-	return known.name, "the simulated machine does not have " + known.lacks
+	return strings.TrimSpace(known.name + " " + known.formatArg(c))
 }

@@ -3,7 +3,6 @@ package kernel
 import (
 	"context"
 	"io"
-	"path"
 	"slices"
 	"sync"
 	"syscall"
@@ -28,8 +27,12 @@ func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.ENOENT
 	}
 	file, args, attr := c.Command()
-	if _, err := p.Disk.Stat(path.Join(p.dir, file)); path.Dir(file) != "/bin" && err != nil {
-		return 0, unix.ENOENT
+	l, err := p.resolve(p.dir, file, follow)
+	if err == 0 {
+		_, _, err = p.lookup(l.name)
+	}
+	if err != 0 {
+		return 0, err
 	}
 	var given [3]stream
 	for i := range given {
@@ -103,6 +106,9 @@ func (s stream) blocking() *descriptor {
 
 func wait4(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	number := int(int32(c.Args[0]))
+	if number <= 0 && len(p.commands) > 0 {
+		return 0, p.refuseFeature(c, "waiting for any of several commands")
+	}
 	x := p.commands[number]
 	if x == nil {
 		return 0, unix.ECHILD

@@ -2,6 +2,7 @@ package kernel
 
 import (
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -9,24 +10,36 @@ import (
 	"tribune/sim/detrt"
 )
 
-// retryBlocking repeats a call on a descriptor in blocking mode until the call does not need to wait.
+// retryBlocking repeats a call on a descriptor in blocking mode until the call does not need to wait, or until the
+// timeout of a socket.
 func (d *descriptor) retryBlocking(write, now bool, call func() syscall.Errno) syscall.Errno {
+	var expired <-chan time.Time
 	for {
 		err := call()
 		w, waits := d.object.(waiter)
 		if err != unix.EAGAIN || now || !waits || d.flags&unix.O_NONBLOCK != 0 {
 			return err
 		}
+		if timeout := d.settings.timeouts[limit(write)]; timeout != 0 && expired == nil {
+			expired = time.After(timeout)
+		}
 		if wait := w.ready(write); wait != nil {
-			<-wait
+			select {
+			case <-wait:
+			case <-expired:
+				return err
+			}
 		}
 	}
 }
 
 // take reads from a descriptor.
 func (d *descriptor) take(b []byte) (n int, err syscall.Errno) {
-	if d.flags&unix.O_ACCMODE == unix.O_WRONLY {
+	if !d.allows(false) {
 		return 0, unix.EBADF
+	}
+	if _, ok := d.object.(socketObject); ok && len(b) == 0 {
+		return 0, 0 // unlike recv, it leaves a datagram in the queue
 	}
 	err = d.retryBlocking(false, false, func() (e syscall.Errno) {
 		n, e = d.read(b)
@@ -37,20 +50,31 @@ func (d *descriptor) take(b []byte) (n int, err syscall.Errno) {
 
 // give writes to a descriptor. In blocking mode it writes all of b, or fails.
 func (d *descriptor) give(b []byte) (n int, err syscall.Errno) {
-	if d.flags&unix.O_ACCMODE == unix.O_RDONLY {
+	if !d.allows(true) {
 		return 0, unix.EBADF
 	}
+	return d.writeAll(b, false, d.write)
+}
+
+// writeAll writes once, or in blocking mode until all of b is written.
+func (d *descriptor) writeAll(b []byte, now bool, write func([]byte) (int, syscall.Errno)) (n int, err syscall.Errno) {
 	_, waits := d.object.(waiter)
-	for {
-		err = d.retryBlocking(true, false, func() syscall.Errno {
-			done, e := d.write(b[n:])
-			n += done
-			return e
-		})
-		if err != 0 || n == len(b) || !waits || d.flags&unix.O_NONBLOCK != 0 {
-			return n, err
+	err = d.retryBlocking(true, now, func() syscall.Errno {
+		done, e := write(b[n:])
+		if n += done; e == 0 && n < len(b) && waits {
+			return unix.EAGAIN
 		}
+		return e
+	})
+	return n, err
+}
+
+// written returns the result of a call that writes. After a partial write, the next call returns the error.
+func written(n int, err syscall.Errno) (uintptr, syscall.Errno) {
+	if n > 0 {
+		return uintptr(n), 0
 	}
+	return 0, err
 }
 
 func read(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -69,11 +93,7 @@ func write(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	n, err := d.give(c.Bytes(1, c.Args[2]))
-	if n > 0 {
-		err = 0 // the next write returns it again
-	}
-	return uintptr(n), err
+	return written(d.give(c.Bytes(1, c.Args[2])))
 }
 
 func readv(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -92,11 +112,7 @@ func writev(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	n, err := d.give(gather(vectors(c, 1, c.Args[2])))
-	if n > 0 {
-		err = 0
-	}
-	return uintptr(n), err
+	return written(d.give(gather(vectors(c, 1, c.Args[2]))))
 }
 
 // vectors returns pieces of the caller's memory. They must not outlive the call or be stored on the

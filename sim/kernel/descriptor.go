@@ -29,15 +29,23 @@ type waiter interface {
 // description is an open file description. Copies of a descriptor share it.
 type description struct {
 	object
-	flags int // flags of open, including O_NONBLOCK
-	refs  int
+	flags    int // flags of open, including O_NONBLOCK
+	refs     int
+	settings socketSettings
+}
+
+// allows reports whether the description was opened for writing, or else for reading.
+func (d *description) allows(write bool) bool {
+	mode := d.flags & unix.O_ACCMODE
+	return mode == unix.O_RDWR || write && mode == unix.O_WRONLY || !write && mode == unix.O_RDONLY
 }
 
 // descriptor is a file descriptor.
 type descriptor struct {
 	*description
-	closing bool // the program has started to close it
-	limits  [2]deadline.Deadline
+	closeOnExec bool // only reported: a command gets just its three standard descriptors
+	closing     bool // the program has started to close it
+	limits      [2]deadline.Deadline
 }
 
 // descriptors are the descriptors of a process, by number. They are not in a map, because the race
@@ -46,6 +54,7 @@ type descriptors struct {
 	standard [3]*descriptor
 	first    int
 	later    []*descriptor // numbers from first on
+	open     int           // number of open ones
 	reused   int           // index of the last number that was given again
 }
 
@@ -82,6 +91,7 @@ func (d *descriptors) get(fd int) *descriptor {
 // add returns the number of a new descriptor. Numbers are not reused soon, so that a finalizer cannot
 // close another file.
 func (d *descriptors) add(x *descriptor) int {
+	d.open++
 	if len(d.later) < maxDescriptors {
 		d.later = append(d.later, x)
 		return d.next() - 1
@@ -99,13 +109,11 @@ func (d *descriptors) add(x *descriptor) int {
 // next returns the number of the next descriptor.
 func (d *descriptors) next() int { return d.first + len(d.later) }
 
-func newDescriptor(d *description) *descriptor {
-	return &descriptor{description: d}
-}
-
 // open returns a new descriptor for an object.
 func open(o object, flags int) *descriptor {
-	return newDescriptor(&description{object: o, flags: flags, refs: 1})
+	const once = unix.O_CLOEXEC | unix.O_CREAT | unix.O_EXCL | unix.O_NOCTTY | unix.O_TRUNC
+	d := &description{object: o, flags: flags &^ once, refs: 1}
+	return &descriptor{description: d, closeOnExec: flags&unix.O_CLOEXEC != 0}
 }
 
 // add returns the number of a new descriptor for an object.
@@ -124,6 +132,10 @@ func (p *Process) find(c detrt.Call, arg int) (*descriptor, syscall.Errno) {
 // drop removes a descriptor, and closes its object if there are no more copies.
 func (p *Process) drop(fd int, d *descriptor) syscall.Errno {
 	*p.descriptors.at(fd) = nil
+	p.descriptors.open--
+	if len(p.locks) > 0 { // closing any descriptor of a file releases the locks of the process
+		p.unlock(wholeLock(d.description, nil, false))
+	}
 	d.limits[0].Stop()
 	d.limits[1].Stop()
 	return p.release(d.description)
@@ -133,12 +145,13 @@ func (p *Process) release(d *description) syscall.Errno {
 	if d.refs--; d.refs > 0 {
 		return 0
 	}
-	if f, ok := d.object.(*regular); ok {
-		if d.flags&unix.O_ACCMODE != unix.O_RDONLY {
-			p.changed(f.name, unix.IN_CLOSE_WRITE)
-		}
-		p.unlock(lockKey{inode: f.inode}, d)
-		p.unlock(lockKey{f.inode, true}, d)
+	if f, ok := d.object.(*regular); ok && d.allows(true) && len(p.watching) > 0 {
+		name, _ := f.file.Path()
+		p.changed(name, unix.IN_CLOSE_WRITE)
+	}
+	if len(p.locks) > 0 {
+		p.unlock(wholeLock(d, d, false))
+		p.unlock(wholeLock(d, d, true))
 	}
 	return d.object.close()
 }
@@ -156,46 +169,11 @@ func dup(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
+	return p.duplicate(d, false), 0
+}
+
+// duplicate returns the number of a new descriptor for the same description.
+func (p *Process) duplicate(d *descriptor, closeOnExec bool) uintptr {
 	d.refs++
-	return uintptr(p.descriptors.add(newDescriptor(d.description))), 0
-}
-
-// control answers fcntl.
-func control(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	d, err := p.find(c, 0)
-	if err != 0 {
-		return 0, err
-	}
-	switch c.Args[1] {
-	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC:
-		return dup(p, c)
-	case unix.F_GETFD:
-		return unix.FD_CLOEXEC, 0
-	case unix.F_SETFD:
-		return 0, 0
-	case unix.F_GETFL:
-		return uintptr(d.flags), 0
-	case unix.F_SETFL:
-		const can = unix.O_APPEND | unix.O_NONBLOCK
-		d.flags = d.flags&^can | int(c.Args[2])&can
-		return 0, 0
-	case unix.F_GETLK: // these locks exclude other processes, and there are none
-		(*unix.Flock_t)(c.Pointer(2)).Type = unix.F_UNLCK
-		return 0, 0
-	case unix.F_SETLK, unix.F_SETLKW:
-		return 0, 0
-	case unix.F_OFD_GETLK, unix.F_OFD_SETLK, unix.F_OFD_SETLKW:
-		return descriptionLock(p, c)
-	case unix.F_SETPIPE_SZ, unix.F_GETPIPE_SZ:
-		return pipeSize, 0
-	}
-	return p.refuse(c)
-}
-
-// noTerminal answers ioctl. Most callers test for a terminal, and no file is a terminal.
-func noTerminal(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	if _, err := p.find(c, 0); err != 0 {
-		return 0, err
-	}
-	return 0, unix.ENOTTY
+	return uintptr(p.descriptors.add(&descriptor{description: d.description, closeOnExec: closeOnExec}))
 }

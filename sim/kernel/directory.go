@@ -2,7 +2,9 @@ package kernel
 
 import (
 	"encoding/binary"
+	"io"
 	"io/fs"
+	"path"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -13,25 +15,66 @@ import (
 
 // directory is a directory on the disk.
 type directory struct {
-	process *Process
-	name    string
-	listed  bool
-	left    []fs.DirEntry // not yet read
+	file    *simdisk.File
+	entries []dirent // as of the first read from the beginning; nil before it
+	next    int      // index in entries
+}
+
+// dirent is an entry of a directory.
+type dirent struct {
+	name  string
+	inode uint64
+	kind  byte // such as DT_REG
 }
 
 func (d *directory) read([]byte) (int, syscall.Errno)  { return 0, unix.EISDIR }
 func (d *directory) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }
 func (d *directory) close() syscall.Errno              { return 0 }
+func (d *directory) stat() fileStat                    { return statOf(d.file) }
 
-func (d *directory) stat() fileStat {
-	info := d.process.view.Peek(d.name)
-	if info == nil { // it was removed
-		return fileStat{mode: unix.S_IFDIR}
+// seek goes to a position that getdents has returned. At the beginning, the next read sees the present entries.
+func (d *directory) seek(offset int64, whence int) (int64, syscall.Errno) {
+	if whence == io.SeekCurrent {
+		offset += int64(d.next)
 	}
-	return statOf(info)
+	if offset < 0 || whence != io.SeekStart && whence != io.SeekCurrent {
+		return 0, unix.EINVAL
+	}
+	if d.next = int(offset); offset == 0 {
+		d.entries = nil
+	}
+	return offset, 0
 }
 
-// getdents lists a directory. Each entry has the inode, the position, the size of the entry in two
+// list reads the entries of a directory from the disk.
+func (p *Process) list(d *directory) syscall.Errno {
+	name, named := d.file.Path()
+	if !named {
+		return unix.ENOENT
+	}
+	all, err := p.Disk.ReadDir(name)
+	if err != nil {
+		return errno(err)
+	}
+	parent, _ := p.peek(path.Dir(name)) // exists, since the directory does
+	d.entries = []dirent{{".", d.stat().inode, unix.DT_DIR}, {"..", parent.inode, unix.DT_DIR}}
+	for _, e := range all {
+		info, _ := e.Info() // the disk has it at hand
+		x := dirent{e.Name(), inodeOf(info), unix.DT_REG}
+		switch e.Type() {
+		case fs.ModeDir:
+			x.kind = unix.DT_DIR
+		case fs.ModeSymlink:
+			x.kind = unix.DT_LNK
+		case fs.ModeSocket:
+			x.kind = unix.DT_SOCK
+		}
+		d.entries = append(d.entries, x)
+	}
+	return 0
+}
+
+// getdents lists a directory. Each entry has the inode, the position of the next entry, the size of the entry in two
 // bytes, the type in one byte, and the name with a zero byte.
 func getdents(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	const header, kind = 19, 18
@@ -43,45 +86,29 @@ func getdents(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if !ok {
 		return 0, unix.ENOTDIR
 	}
-	if !dir.listed {
-		list, err := p.Disk.ReadDir(dir.name)
-		if err != nil {
-			return 0, errno(err)
+	if dir.entries == nil {
+		if err := p.list(dir); err != 0 {
+			return 0, err
 		}
-		dir.left = list
-		dir.listed = true
 	}
 	b := c.Room(1, c.Args[2])
 	n := 0
-	for ; len(dir.left) > 0; dir.left = dir.left[1:] {
-		e := dir.left[0]
-		size := (header + len(e.Name()) + 1 + 7) &^ 7
+	for ; dir.next < len(dir.entries); dir.next++ {
+		e := dir.entries[dir.next]
+		size := (header + len(e.name) + 1 + 7) &^ 7
 		if n+size > len(b) {
 			break
 		}
 		at := b[n : n+size]
 		clear(at)
-		inode := uint64(1)
-		if info, err := e.Info(); err == nil {
-			if a, ok := info.Sys().(simdisk.Attributes); ok {
-				inode += a.Inode
-			}
-		}
-		binary.NativeEndian.PutUint64(at, inode)
+		binary.NativeEndian.PutUint64(at, e.inode+1)
+		binary.NativeEndian.PutUint64(at[8:], uint64(dir.next+1))
 		binary.NativeEndian.PutUint16(at[16:], uint16(size))
-		at[kind] = unix.DT_REG
-		switch e.Type() {
-		case fs.ModeDir:
-			at[kind] = unix.DT_DIR
-		case fs.ModeSymlink:
-			at[kind] = unix.DT_LNK
-		case fs.ModeSocket:
-			at[kind] = unix.DT_SOCK
-		}
-		copy(at[header:], e.Name())
+		at[kind] = e.kind
+		copy(at[header:], e.name)
 		n += size
 	}
-	if n == 0 && len(dir.left) > 0 {
+	if n == 0 && dir.next < len(dir.entries) {
 		return 0, unix.EINVAL
 	}
 	c.Fill(1, b[:n])

@@ -7,7 +7,6 @@ import (
 	"path"
 	"strings"
 	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -26,11 +25,19 @@ func (f *fixed) read(b []byte) (int, syscall.Errno) {
 	return n, 0
 }
 
+func (f *fixed) seek(offset int64, whence int) (int64, syscall.Errno) {
+	at, err := f.rest.Seek(offset, whence)
+	if err != nil {
+		return 0, unix.EINVAL
+	}
+	return at, 0
+}
+
 func (f *fixed) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }
 func (f *fixed) close() syscall.Errno              { return 0 }
 
 func (f *fixed) stat() fileStat {
-	return fileStat{mode: unix.S_IFREG | f.mode, size: f.rest.Size(), modified: time.Unix(0, 0)}
+	return fileStat{mode: unix.S_IFREG | f.mode, size: f.rest.Size()}
 }
 
 // syntheticFile returns the file for a name that exists on every machine, such as /etc/hosts. It returns
@@ -49,9 +56,11 @@ func (p *Process) synthesize(name string) object {
 	case "/dev/null", "/dev/zero", "/dev/random", "/dev/urandom":
 		return &device{name}
 	case "/dev/stdout":
-		return p.descriptors.get(1).object
+		return p.objectOf(1)
 	case "/dev/stderr":
-		return p.descriptors.get(2).object
+		return p.objectOf(2)
+	case "/proc/sys/net/core/somaxconn": // package net would listen with a backlog of 128
+		return text(name, "4096\n")
 	case "/etc/hosts":
 		return text(name, p.hosts())
 	case "/etc/nsswitch.conf":
@@ -72,6 +81,14 @@ func (p *Process) synthesize(name string) object {
 		if content := realFile(name); content != "" {
 			return text(name, content)
 		}
+	}
+	return nil
+}
+
+// objectOf returns the object of a descriptor, or nil if that is closed.
+func (p *Process) objectOf(fd int) object {
+	if d := p.descriptors.get(fd); d != nil {
+		return d.object
 	}
 	return nil
 }
@@ -120,9 +137,10 @@ func (d *device) read(b []byte) (int, syscall.Errno) {
 	return len(b), 0
 }
 
-func (d *device) write(b []byte) (int, syscall.Errno) { return len(b), 0 }
-func (d *device) close() syscall.Errno                { return 0 }
-func (d *device) stat() fileStat                      { return fileStat{mode: unix.S_IFCHR | 0o666} }
+func (d *device) seek(int64, int) (int64, syscall.Errno) { return 0, 0 }
+func (d *device) write(b []byte) (int, syscall.Errno)    { return len(b), 0 }
+func (d *device) close() syscall.Errno                   { return 0 }
+func (d *device) stat() fileStat                         { return fileStat{mode: unix.S_IFCHR | 0o666} }
 
 // console is standard output or standard error.
 type console struct {

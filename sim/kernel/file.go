@@ -6,142 +6,192 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"tribune/impl/host"
 	"tribune/sim/detrt"
+	"tribune/sim/simdisk"
 )
 
 // regular is a file on the disk.
 type regular struct {
-	process *Process
-	name    string
-	file    host.File
-	inode   uint64
-	synced  bool // each write is synced
+	file  *simdisk.File
+	inode uint64
+	flags int // those of its description
 }
 
-func newRegular(p *Process, name string, f host.File, flags int) *regular {
-	r := &regular{process: p, name: name, file: f, synced: flags&unix.O_DSYNC != 0}
-	r.inode = r.stat().inode
-	return r
+// position returns the offset of the next read or write.
+func (r *regular) position() int64 {
+	at, _ := r.file.Seek(0, io.SeekCurrent) // an open file always has one
+	return at
+}
+
+// misaligned reports whether a transfer violates the rule of O_DIRECT: whole sectors only.
+func (r *regular) misaligned(size int, at int64) bool {
+	const sector = 512
+	return r.flags&unix.O_DIRECT != 0 && size > 0 && (int64(size)|at)%sector != 0
 }
 
 func (r *regular) read(b []byte) (int, syscall.Errno) {
-	r.process.store(r.inode)
+	if r.flags&unix.O_DIRECT != 0 && r.misaligned(len(b), r.position()) {
+		return 0, unix.EINVAL
+	}
 	n, err := r.file.Read(b)
 	return n, errno(err)
 }
 
-func (r *regular) write(b []byte) (int, syscall.Errno) {
-	n, err := r.file.Write(b)
-	if n > 0 && r.process.mapped(r.inode) {
-		end, _ := r.file.Seek(0, io.SeekCurrent) // an open file always has a position
-		r.process.load(r.inode, b[:n], end-int64(n))
-	}
-	return r.wrote(n, err)
-}
-
 func (r *regular) readAt(b []byte, at int64) (int, syscall.Errno) {
-	r.process.store(r.inode)
+	if r.misaligned(len(b), at) {
+		return 0, unix.EINVAL
+	}
 	n, err := r.file.ReadAt(b, at)
 	return n, errno(err)
 }
 
-func (r *regular) writeAt(b []byte, at int64) (int, syscall.Errno) {
-	n, err := r.file.WriteAt(b, at)
-	if n > 0 {
-		r.process.load(r.inode, b[:n], at)
+func (r *regular) write(b []byte) (int, syscall.Errno) {
+	if r.flags&(unix.O_DIRECT|unix.O_DSYNC) == 0 {
+		n, err := r.file.Write(b)
+		return n, errno(err)
 	}
-	return r.wrote(n, err)
-}
-
-func (r *regular) wrote(n int, err error) (int, syscall.Errno) {
-	if err == nil && r.synced {
-		err = r.file.Sync()
+	before := r.position()
+	if r.misaligned(len(b), r.start(before)) {
+		return 0, unix.EINVAL
+	}
+	n, err := r.file.Write(b)
+	if e := r.syncWrite(r.position()-int64(n), n); e != 0 {
+		_, _ = r.file.Seek(before, io.SeekStart) // a failed write leaves the position alone
+		return 0, e
 	}
 	return n, errno(err)
 }
 
-func (r *regular) sync() syscall.Errno {
-	r.process.store(r.inode)
-	return errno(r.file.Sync())
-}
-
-func (r *regular) stat() fileStat {
-	info, err := r.file.Stat()
-	if err != nil { // the process has ended
-		return fileStat{}
+func (r *regular) writeAt(b []byte, at int64) (n int, _ syscall.Errno) {
+	if r.misaligned(len(b), r.start(at)) {
+		return 0, unix.EINVAL
 	}
-	return statOf(info)
+	var err error
+	if r.flags&unix.O_APPEND != 0 { // as on Linux, against POSIX
+		n, err = r.file.Append(b)
+		at = r.stat().size - int64(n)
+	} else {
+		n, err = r.file.WriteAt(b, at)
+	}
+	if e := r.syncWrite(at, n); e != 0 {
+		return 0, e
+	}
+	return n, errno(err)
 }
 
+// start returns where a write at an offset begins.
+func (r *regular) start(at int64) int64 {
+	if r.flags&unix.O_APPEND != 0 {
+		return r.stat().size
+	}
+	return at
+}
+
+// syncWrite syncs written bytes if the file has O_SYNC or O_DSYNC. If that fails, the write fails as a whole, although
+// its bytes are in the page cache.
+func (r *regular) syncWrite(at int64, n int) syscall.Errno {
+	if n == 0 || r.flags&unix.O_DSYNC == 0 {
+		return 0
+	}
+	return errno(r.file.SyncRange(at, int64(n)))
+}
+
+func (r *regular) seek(offset int64, whence int) (at int64, _ syscall.Errno) {
+	var err error
+	if whence == unix.SEEK_DATA || whence == unix.SEEK_HOLE {
+		at, err = r.file.SeekExtent(offset, whence == unix.SEEK_DATA)
+	} else {
+		at, err = r.file.Seek(offset, whence)
+	}
+	return at, errno(err)
+}
+
+func (r *regular) unread() int          { return int(r.stat().size - r.position()) }
+func (r *regular) stat() fileStat       { return statOf(r.file) }
 func (r *regular) close() syscall.Errno { return errno(r.file.Close()) }
 
+// seeker is an object with a position.
+type seeker interface {
+	seek(offset int64, whence int) (int64, syscall.Errno)
+}
+
 // regularFile returns the file on the disk to which a call refers.
-func (p *Process) regularFile(c detrt.Call) (*regular, *descriptor, syscall.Errno) {
+func (p *Process) regularFile(c detrt.Call) (*regular, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {
-		return nil, nil, err
+		return nil, err
 	}
 	r, ok := d.object.(*regular)
 	if !ok {
-		return nil, nil, unix.EINVAL
+		return nil, unix.EINVAL
 	}
-	return r, d, 0
+	return r, 0
+}
+
+// positioned returns the descriptor and the offset of pread or pwrite.
+func (p *Process) positioned(c detrt.Call, write bool) (*descriptor, int64, syscall.Errno) {
+	at := int64(c.Args[3])
+	if at < 0 {
+		return nil, 0, unix.EINVAL
+	}
+	d, err := p.find(c, 0)
+	if err != 0 {
+		return nil, 0, err
+	}
+	if _, ok := d.object.(seeker); !ok {
+		return nil, 0, unix.ESPIPE
+	}
+	if !d.allows(write) {
+		return nil, 0, unix.EBADF
+	}
+	return d, at, 0
 }
 
 func pread(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	r, d, err := p.regularFile(c)
-	if err == unix.EINVAL {
-		err = unix.ESPIPE
-	}
-	if err == 0 && d.flags&unix.O_ACCMODE == unix.O_WRONLY {
-		err = unix.EBADF
-	}
+	d, at, err := p.positioned(c, false)
 	if err != 0 {
 		return 0, err
 	}
 	b := c.Room(1, c.Args[2])
-	n, err := r.readAt(b, int64(c.Args[3]))
+	var n int
+	switch o := d.object.(type) {
+	case *regular:
+		n, err = o.readAt(b, at)
+	case *fixed:
+		n, _ = o.rest.ReadAt(b, at) // fails only at the end
+	default:
+		n, err = o.read(b)
+	}
 	c.Fill(1, b[:n])
 	return uintptr(n), err
 }
 
 func pwrite(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	r, d, err := p.regularFile(c)
-	if err == unix.EINVAL {
-		err = unix.ESPIPE
-	}
-	if err == 0 && d.flags&unix.O_ACCMODE == unix.O_RDONLY {
-		err = unix.EBADF
-	}
+	d, at, err := p.positioned(c, true)
 	if err != 0 {
 		return 0, err
 	}
-	n, err := r.writeAt(c.Bytes(1, c.Args[2]), int64(c.Args[3]))
-	if n > 0 {
-		err = 0 // the next write returns it again
+	if r, ok := d.object.(*regular); ok {
+		return written(r.writeAt(c.Bytes(1, c.Args[2]), at))
 	}
-	return uintptr(n), err
+	return written(d.write(c.Bytes(1, c.Args[2])))
 }
 
-// seek answers lseek. A directory can only be rewound.
+// seek answers lseek.
 func seek(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {
 		return 0, err
 	}
-	switch o := d.object.(type) {
-	case *regular:
-		at, err := o.file.Seek(int64(c.Args[1]), int(c.Args[2]))
-		return uintptr(at), errno(err)
-	case *directory:
-		o.listed = false
-		return 0, 0
-	case *fixed:
-		at, err := o.rest.Seek(int64(c.Args[1]), int(c.Args[2]))
-		return uintptr(at), errno(err)
+	o, ok := d.object.(seeker)
+	switch {
+	case uint32(c.Args[2]) > unix.SEEK_HOLE:
+		return 0, unix.EINVAL
+	case !ok:
+		return 0, unix.ESPIPE
 	}
-	return 0, unix.ESPIPE
+	at, err := o.seek(int64(c.Args[1]), int(int32(c.Args[2])))
+	return uintptr(at), err
 }
 
 // fsync answers fsync and fdatasync.
@@ -152,43 +202,53 @@ func fsync(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	switch o := d.object.(type) {
 	case *regular:
-		return 0, o.sync()
+		return 0, errno(o.file.Sync())
 	case *directory:
-		return 0, errno(p.Disk.SyncDir(o.name))
+		return 0, errno(o.file.Sync())
 	}
 	return 0, unix.EINVAL
 }
 
 func ftruncate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	r, _, err := p.regularFile(c)
+	if int64(c.Args[1]) < 0 {
+		return 0, unix.EINVAL
+	}
+	r, err := p.regularFile(c)
 	if err != 0 {
 		return 0, err
 	}
 	return 0, errno(r.file.Truncate(int64(c.Args[1])))
 }
 
-// hint answers readahead and sync_file_range. The latter makes no data safe: it leaves out the file's size and the disk's
-// own cache.
+// hint answers fadvise, readahead and sync_file_range. The last makes no data safe: it leaves out the file's size and
+// the disk's own cache.
 func hint(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	_, _, err := p.regularFile(c)
-	return 0, err
-}
-
-// fallocate extends a file. It does not reserve space: a full disk may refuse later writes that
-// Linux would accept.
-func fallocate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	r, _, err := p.regularFile(c)
+	d, err := p.find(c, 0)
 	if err != 0 {
 		return 0, err
 	}
-	switch c.Args[1] {
-	case unix.FALLOC_FL_KEEP_SIZE:
-		return 0, 0
-	case 0:
-		if end := int64(c.Args[2] + c.Args[3]); end > r.stat().size {
-			return 0, errno(r.file.Truncate(end))
-		}
-		return 0, 0
+	if _, ok := d.object.(seeker); !ok {
+		return 0, unix.ESPIPE
 	}
-	return 0, unix.EOPNOTSUPP
+	return 0, 0
+}
+
+func fallocate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	d, err := p.find(c, 0)
+	if err != 0 {
+		return 0, err
+	}
+	mode, at, size := c.Args[1], int64(c.Args[2]), int64(c.Args[3])
+	r, ok := d.object.(*regular)
+	switch {
+	case at < 0 || size <= 0:
+		return 0, unix.EINVAL
+	case mode&^unix.FALLOC_FL_KEEP_SIZE != 0:
+		return 0, unix.EOPNOTSUPP
+	case !d.allows(true):
+		return 0, unix.EBADF
+	case !ok:
+		return 0, unix.ENODEV
+	}
+	return 0, errno(r.file.Allocate(at, size, mode == 0))
 }

@@ -71,15 +71,22 @@ func (s *inet) bound() syscall.Errno {
 	return s.Bind(netip.AddrPortFrom(s.anyAddress(), 0))
 }
 
-func (s *inet) listen() syscall.Errno {
+func (s *inet) listen(backlog int) syscall.Errno {
 	if s.Datagram() {
 		return unix.EOPNOTSUPP
 	}
 	if err := s.bound(); err != 0 {
 		return err
 	}
-	return s.Listen()
+	err := s.Listen()
+	if err == 0 {
+		s.SetBacklog(backlog)
+	}
+	return err
 }
+
+func (s *inet) listening() bool { return s.Status().State == simnet.Listening }
+func (s *inet) unread() int     { return s.Status().Unread }
 
 func (s *inet) accept() (socketObject, syscall.Errno) {
 	if s.Datagram() {
@@ -97,7 +104,13 @@ func (s *inet) connect(to []byte) syscall.Errno {
 	return s.Connect(a)
 }
 
-func (s *inet) send(b, to []byte) (int, syscall.Errno) {
+func (s *inet) send(b, to []byte) (int, syscall.Errno) { return s.sendFrom(b, netip.Addr{}, to) }
+
+// sendFrom is send with a source address for a datagram, if from is valid.
+func (s *inet) sendFrom(b []byte, from netip.Addr, to []byte) (int, syscall.Errno) {
+	if len(to) == 0 && from.IsValid() {
+		to = s.peer()
+	}
 	if len(to) == 0 || !s.Datagram() {
 		return s.Write(b)
 	}
@@ -108,19 +121,16 @@ func (s *inet) send(b, to []byte) (int, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	return s.Send(b, a)
+	return s.SendFrom(b, from, a)
 }
 
-func (s *inet) receive(b []byte) (int, []byte, syscall.Errno) {
-	if !s.Datagram() {
-		n, err := s.Read(b)
-		return n, nil, err
+func (s *inet) receive(b []byte, peek bool) (received, syscall.Errno) {
+	m, err := s.ReceiveMessage(b, peek)
+	r := received{size: m.Size, to: m.To}
+	if m.From.IsValid() {
+		r.from = s.encode(m.From)
 	}
-	n, from, err := s.Receive(b)
-	if err != 0 {
-		return 0, nil, err
-	}
-	return n, s.encode(from), 0
+	return r, err
 }
 
 // parse decodes a struct sockaddr_in or sockaddr_in6. The port is in bytes 2 and 3 of both.
@@ -129,7 +139,7 @@ func (s *inet) parse(b []byte) (a netip.AddrPort, err syscall.Errno) {
 		return a, unix.EINVAL
 	}
 	port := binary.BigEndian.Uint16(b[2:])
-	switch family := binary.NativeEndian.Uint16(b); {
+	switch family := addressFamily(b); {
 	case !s.ipv6 && family == unix.AF_INET:
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:])), port), 0
 	case s.ipv6 && family == unix.AF_INET6:

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"path"
 	"slices"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -56,7 +57,7 @@ func inotifyInit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return nil
 	})
 	p.watching = append(p.watching, n)
-	return p.add(n, unix.O_RDONLY|int(c.Args[0])&unix.O_NONBLOCK), 0
+	return p.add(n, unix.O_RDONLY|int(int32(c.Args[0]))), 0
 }
 
 func inotifyAdd(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -65,18 +66,17 @@ func inotifyAdd(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	mask := uint32(c.Args[2])
-	name, err := p.path(c.Set(0, cwd), 0, 1, mask&unix.IN_DONT_FOLLOW == 0)
+	l, err := p.locate(c.Set(0, cwd), 0, 1, followUnless(c.Args[2], unix.IN_DONT_FOLLOW))
 	if err != 0 {
 		return 0, err
 	}
-	about, err := p.lookup(name)
+	name := l.name
+	about, _, err := p.lookup(name)
 	switch {
 	case err != 0:
 		return 0, err
-	case mask&unix.IN_ONLYDIR != 0 && about.mode&unix.S_IFMT != unix.S_IFDIR:
+	case mask&unix.IN_ONLYDIR != 0 && !about.isDir():
 		return 0, unix.ENOTDIR
-	case mask&unix.IN_ALL_EVENTS&^reported != 0:
-		return p.refuse(c)
 	case mask&unix.IN_ALL_EVENTS == 0:
 		return 0, unix.EINVAL
 	}
@@ -144,10 +144,12 @@ func (n *inotify) operation(op, name, from string, dir bool) {
 		n.report(from, unix.IN_MOVED_FROM, n.cookies, dir)
 		n.report(name, unix.IN_MOVED_TO, n.cookies, dir)
 		n.removed(name, dir) // the previous file with this name
-		for _, w := range n.watches {
+		for _, w := range slices.Clone(n.watches) {
 			if w.name == from {
 				n.event(w, unix.IN_MOVE_SELF, 0, "")
 				w.name = name
+			} else if rest, below := strings.CutPrefix(w.name, from+"/"); below {
+				w.name = path.Join(name, rest)
 			}
 		}
 	}
@@ -167,9 +169,11 @@ func (n *inotify) removed(name string, dir bool) {
 }
 
 func (n *inotify) forget(w *watch) {
-	n.watches = slices.DeleteFunc(n.watches, func(x *watch) bool { return x == w })
-	w.mask |= unix.IN_IGNORED
-	n.event(w, unix.IN_IGNORED, 0, "")
+	if i := slices.Index(n.watches, w); i >= 0 {
+		n.watches = slices.Delete(n.watches, i, i+1)
+		w.mask = unix.IN_IGNORED
+		n.event(w, unix.IN_IGNORED, 0, "")
+	}
 }
 
 // report reports an event to the watches of the directory, and of the file itself.
@@ -178,7 +182,7 @@ func (n *inotify) report(name string, mask, cookie uint32, dir bool) {
 	if dir {
 		isDir = unix.IN_ISDIR
 	}
-	for _, w := range n.watches {
+	for _, w := range slices.Clone(n.watches) {
 		if w.name == path.Dir(name) && name != "/" {
 			n.event(w, mask|isDir, cookie, path.Base(name))
 		}
@@ -204,11 +208,13 @@ func (n *inotify) event(w *watch, mask, cookie uint32, name string) {
 	b = binary.NativeEndian.AppendUint32(b, uint32(size))
 	b = append(b, make([]byte, size)...)
 	copy(b[unix.SizeofInotifyEvent:], name)
-	if len(n.events) > 0 && slices.Equal(n.events[len(n.events)-1], b) {
-		return
+	if len(n.events) == 0 || !slices.Equal(n.events[len(n.events)-1], b) {
+		n.events = append(n.events, b)
+		n.change.Broadcast()
 	}
-	n.events = append(n.events, b)
-	n.change.Broadcast()
+	if w.mask&unix.IN_ONESHOT != 0 {
+		n.forget(w)
+	}
 }
 
 // read returns complete events.
@@ -231,6 +237,13 @@ func (n *inotify) ready(write bool) <-chan struct{} {
 		return nil
 	}
 	return n.change.Wait()
+}
+
+func (n *inotify) unread() (size int) {
+	for _, e := range n.events {
+		size += len(e)
+	}
+	return size
 }
 
 func (n *inotify) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }

@@ -3,28 +3,33 @@
 //
 // The patched runtime (package detrt) passes it every system call of a node's goroutines, so
 // packages net and os, and everything built on them, work unchanged. The errors are those of Linux:
-// TestProgramsPrintSameInWorldAndOnLinux runs the same programs on both. A call that is not
+// the tests of package sim run the same programs and random calls on both. A call or flag that is not
 // simulated ends the run with a [Refusal], which names the call and the caller. The real machine
 // would answer it differently in each run, and without faults.
 //
-//   - table.go: the function that answers each call.
-//   - descriptor.go, data.go: descriptors, reads and writes; poll.go: waiting.
-//   - names.go, file.go, directory.go, memory.go: the disk, and files mapped into memory.
+//   - table.go: the function that answers each call; flags.go: the flags that it takes.
+//   - descriptor.go, data.go, fcntl.go: descriptors, reads and writes; poll.go: waiting.
+//   - path.go, names.go, attributes.go, file.go, directory.go, lock.go: the disk.
+//   - memory.go, pagecache.go: memory maps.
 //   - inotify.go: notifications about changes on the disk.
 //   - etc.go: files that the kernel generates.
-//   - socket.go, message.go: sockets; inet.go, local.go, netlink.go: their kinds.
-//   - process.go, pipe.go, command.go: the process, and the commands that it starts.
+//   - socket.go, message.go, ancillary.go, options.go: sockets; inet.go, local.go, netlink.go: their kinds.
+//   - process.go, clock.go, limits.go, pipe.go, command.go: the process, and the commands that it starts.
+//
+// docs/kernel.md lists what is simulated.
 //
 // There are no locks. Only one goroutine in a kernel runs at a time, and others run only while it
 // waits.
 package kernel
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
 	"path"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -45,6 +50,8 @@ type Machine struct {
 	Hosts func() ([]string, []netip.Addr)
 	// Commands simulates a command; nil: the machine has no commands.
 	Commands func(context.Context, host.Command) (status int, err error)
+	// Uptime returns the monotonic clock, which never jumps; nil: true time.
+	Uptime func() time.Duration
 }
 
 // MostMachines is the maximum number of machines: each has its own range of descriptors, and a
@@ -66,14 +73,17 @@ type Process struct {
 	Machine
 	Effects
 	view    simdisk.View
-	dir     string // working directory
-	program string // file of the program
+	dir     *simdisk.File // working directory
+	program string        // file of the program
 
 	descriptors descriptors
-	locks       map[lockKey]*lock
+	locks       []lock
 	unlocked    deadline.Signal
-	maps        []*mapping
-	top         uintptr // end of its mapped memory
+	regions     []region // sorted by address
+	caches      []*pageCache
+	scratch     []byte        // for pageCache.Scan
+	noSpace     *simdisk.File // a store to a map of it has failed
+	limits      [resources]unix.Rlimit
 	commands    map[int]*command
 	locals      map[any]*local // Unix sockets by inode or abstract name
 	watching    []*inotify
@@ -84,10 +94,12 @@ type Process struct {
 // Its next descriptor is next, if that is positive; see Next.
 func New(m Machine, e Effects, next int) *Process {
 	p := &Process{
-		Machine: m, Effects: e, view: simdisk.ViewOf(m.Disk), dir: "/", program: "/bin/program",
-		locks: map[lockKey]*lock{}, commands: map[int]*command{}, locals: map[any]*local{},
+		Machine: m, Effects: e, view: simdisk.ViewOf(m.Disk), program: "/bin/program",
+		limits: initialLimits(), commands: map[int]*command{}, locals: map[any]*local{},
 		mask: 0o22,
 	}
+	p.dir, _ = p.view.Open("/") // always exists
+	p.descriptors.open = len(p.descriptors.standard)
 	p.descriptors.begin(next, (m.Number+1)*detrt.FirstDescriptor+1)
 	p.descriptors.standard = [3]*descriptor{
 		open(text("/dev/stdin", ""), unix.O_RDONLY),
@@ -97,9 +109,12 @@ func New(m Machine, e Effects, next int) *Process {
 	return p
 }
 
-// Enter sets the working directory and the program file of the process.
+// Enter sets the working directory, which must exist, and the program file of the process.
 func (p *Process) Enter(dir, program string) {
-	p.dir, p.program = path.Join("/", dir), path.Join("/bin", path.Base(program))
+	if f, err := p.view.Open(path.Join("/", dir)); err == nil {
+		p.dir = f
+	}
+	p.program = path.Join("/bin", path.Base(program))
 }
 
 // Next returns the next descriptor. The next process of the same machine starts with it, so that a
@@ -123,7 +138,15 @@ func (p *Process) Answer(c detrt.Call) (uintptr, syscall.Errno) {
 			return p.refuse(c)
 		}
 	}
+	if err := cmp.Or(p.checkFlags(c), p.checkOpenFiles(c)); err != 0 {
+		return none, err
+	}
+	if len(p.caches) > 0 && c.Number < detrt.PollOpen {
+		p.view.CollectIfShort()
+		p.checkStores()
+	}
 	n, err := answer(p, c)
+	p.checkStores()
 	if err != 0 {
 		return none, err
 	}

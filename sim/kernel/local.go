@@ -30,6 +30,7 @@ type local struct {
 	remote  *local // the other end
 
 	listens bool
+	backlog int           // limits waiting
 	waiting []*local      // streams not yet accepted
 	queue   []unixMessage // not yet received
 	size    int           // bytes in queue
@@ -53,13 +54,13 @@ func localKind(kind uintptr) bool {
 }
 
 func socketpair(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	if c.Args[0] != unix.AF_UNIX || !localKind(c.Args[1]&0xf) {
+	if c.Args[0] != unix.AF_UNIX || !localKind(c.Args[1]&socketType) {
 		return 0, unix.EOPNOTSUPP
 	}
-	one := &local{process: p, sort: int32(c.Args[1] & 0xf)}
+	one := &local{process: p, sort: int32(c.Args[1] & socketType)}
 	other := &local{process: p, sort: one.sort, remote: one}
 	one.remote = other
-	flags := unix.O_RDWR | int(c.Args[1])&unix.SOCK_NONBLOCK
+	flags := unix.O_RDWR | int(int32(c.Args[1]))&^socketType
 	put(c, 3, [2]int32{int32(p.add(one, flags)), int32(p.add(other, flags))})
 	return 0, 0
 }
@@ -69,8 +70,17 @@ func (s *local) stat() fileStat { return fileStat{mode: unix.S_IFSOCK | 0o777} }
 func (s *local) own() []byte    { return encodeLocal(s.name) }
 
 func (s *local) read(b []byte) (int, syscall.Errno) {
-	n, _, err := s.receive(b)
-	return n, err
+	r, err := s.receive(b, false)
+	return min(r.size, len(b)), err
+}
+
+func (s *local) listening() bool { return s.listens }
+
+func (s *local) unread() int {
+	if s.sort == unix.SOCK_DGRAM && len(s.queue) > 0 {
+		return len(s.queue[0].data)
+	}
+	return s.size
 }
 
 func (s *local) write(b []byte) (int, syscall.Errno) { return s.send(b, nil) }
@@ -125,10 +135,11 @@ func (s *local) bind(own []byte) syscall.Errno {
 	}
 	var key any = name
 	if name[0] != 0 {
-		file, err := p.resolve(p.dir, name, false)
+		l, err := p.resolve(p.dir, name, entry)
 		if err != 0 {
 			return err
 		}
+		file := l.name
 		if err := errno(p.Disk.Make(file, simdisk.Socket{})); err == unix.EEXIST {
 			return unix.EADDRINUSE
 		} else if err != 0 {
@@ -158,13 +169,13 @@ func (s *local) at(address []byte) (*local, syscall.Errno) {
 	}
 	var key any = name
 	if name[0] != 0 {
-		file, err := s.process.resolve(s.process.dir, name, true)
+		l, err := s.process.resolve(s.process.dir, name, follow)
 		if err != 0 {
 			return nil, err
 		}
-		info := s.process.view.Peek(file)
+		info := s.process.view.Peek(l.name)
 		if info == nil {
-			if _, err := s.process.lookup(file); err != 0 {
+			if _, _, err := s.process.lookup(l.name); err != 0 {
 				return nil, err
 			}
 			return nil, unix.ECONNREFUSED
@@ -181,14 +192,14 @@ func (s *local) at(address []byte) (*local, syscall.Errno) {
 	return found, 0
 }
 
-func (s *local) listen() syscall.Errno {
+func (s *local) listen(backlog int) syscall.Errno {
 	switch {
 	case s.sort == unix.SOCK_DGRAM:
 		return unix.EOPNOTSUPP
 	case s.name == "" || s.remote != nil:
 		return unix.EINVAL
 	}
-	s.listens = true
+	s.listens, s.backlog = true, int(min(uint(backlog), localWaiting))
 	return 0
 }
 
@@ -225,7 +236,7 @@ func (s *local) connect(to []byte) syscall.Errno {
 		return 0
 	case !other.listens || other.readClosed:
 		return unix.ECONNREFUSED
-	case len(other.waiting) >= localWaiting:
+	case len(other.waiting) > other.backlog:
 		s.full = other
 		return unix.EAGAIN
 	}
@@ -237,7 +248,7 @@ func (s *local) connect(to []byte) syscall.Errno {
 
 // hasSpace reports whether the socket can receive more.
 func (s *local) hasSpace() bool {
-	return len(s.waiting) < localWaiting && len(s.queue) < localWaiting && s.size < localBuffer
+	return len(s.waiting) <= s.backlog && len(s.queue) < localWaiting && s.size < localBuffer
 }
 
 func (s *local) ready(write bool) <-chan struct{} {
@@ -256,39 +267,53 @@ func (s *local) ended() bool {
 		(s.remote == nil || s.remote.closed || s.remote.writeClosed)
 }
 
-func (s *local) receive(b []byte) (n int, from []byte, err syscall.Errno) {
-	if s.sort != unix.SOCK_DGRAM && s.remote == nil {
-		return 0, nil, unix.EINVAL
+func (s *local) receive(b []byte, peek bool) (r received, _ syscall.Errno) {
+	if s.sort == unix.SOCK_STREAM && s.remote == nil {
+		return r, unix.EINVAL
+	}
+	if s.sort == unix.SOCK_SEQPACKET && s.remote == nil {
+		return r, unix.ENOTCONN
+	}
+	if len(s.queue) == 0 || s.sort != unix.SOCK_STREAM {
+		if err := s.failure(); err != 0 {
+			return r, err
+		}
 	}
 	if len(s.queue) == 0 {
-		if err := s.failure(); err != 0 {
-			return 0, nil, err
-		}
 		if s.ended() {
-			return 0, nil, 0
+			return r, 0
 		}
-		return 0, nil, unix.EAGAIN
+		return r, unix.EAGAIN
 	}
 	if sender := s.queue[0].from; sender != "" {
-		from = encodeLocal(sender)
+		r.from = encodeLocal(sender)
 	}
-	for len(s.queue) > 0 {
-		next := &s.queue[0]
-		taken := copy(b[n:], next.data)
-		n += taken
-		if s.sort == unix.SOCK_STREAM && taken < len(next.data) {
-			next.data = next.data[taken:]
-			s.size -= taken
+	if s.sort != unix.SOCK_STREAM {
+		copy(b, s.queue[0].data)
+		r.size = len(s.queue[0].data)
+	}
+	for i := 0; s.sort == unix.SOCK_STREAM && i < len(s.queue) && r.size < len(b); i++ {
+		r.size += copy(b[r.size:], s.queue[i].data)
+	}
+	if !peek {
+		s.consume(r.size)
+	}
+	return r, 0
+}
+
+// consume removes bytes of a stream from the queue, or a datagram of that size.
+func (s *local) consume(n int) {
+	s.size -= n
+	for len(s.queue) > 0 && n >= len(s.queue[0].data) {
+		n -= len(s.queue[0].data)
+		if s.queue = s.queue[1:]; s.sort != unix.SOCK_STREAM {
 			break
 		}
-		s.size -= len(next.data)
-		s.queue = s.queue[1:]
-		if s.sort != unix.SOCK_STREAM {
-			break
-		}
+	}
+	if n > 0 {
+		s.queue[0].data = s.queue[0].data[n:]
 	}
 	s.change.Broadcast()
-	return n, from, 0
 }
 
 func (s *local) send(b, to []byte) (int, syscall.Errno) {
@@ -310,8 +335,8 @@ func (s *local) send(b, to []byte) (int, syscall.Errno) {
 			return 0, unix.EPERM
 		}
 	}
-	if err := s.failure(); err != 0 {
-		return 0, err
+	if s.sort != unix.SOCK_STREAM && s.err != 0 {
+		return 0, s.failure()
 	}
 	switch {
 	case s.sort == unix.SOCK_DGRAM && other.closed:

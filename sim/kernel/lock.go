@@ -1,6 +1,9 @@
 package kernel
 
 import (
+	"io"
+	"math"
+	"slices"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -8,90 +11,174 @@ import (
 	"tribune/sim/detrt"
 )
 
-// lock is a lock on a whole file. It belongs to open file descriptions, so a process can lock
+// lock is an advisory lock on a range of a file. Most locks belong to an open file description, so a process can lock
 // itself out.
 type lock struct {
-	by        map[*description]bool
+	file      lockedFile
+	owner     *description // nil: the process, for F_SETLK
+	from, to  int64        // both included
 	exclusive bool
 }
 
-// lockKey identifies a lock. Locks of flock and of fcntl are independent.
-type lockKey struct {
-	inode uint64
-	fcntl bool
+// lockedFile identifies the locks that can conflict. Those of flock and of fcntl are independent.
+type lockedFile struct {
+	inode uint64 // of a file or directory on the disk
+	other object // any other object
+	flock bool
+}
+
+// wholeLock returns a lock on all of a file.
+func wholeLock(d *description, owner *description, flock bool) lock {
+	l := lock{file: lockedFile{flock: flock}, owner: owner, to: math.MaxInt64}
+	switch o := d.object.(type) {
+	case *regular:
+		l.file.inode = o.inode
+	case *directory:
+		l.file.inode = o.stat().inode
+	default:
+		l.file.other = o
+	}
+	return l
+}
+
+func (l lock) overlaps(other lock) bool {
+	return l.file == other.file && l.from <= other.to && other.from <= l.to
+}
+
+func (l lock) conflicts(other lock) bool {
+	return l.overlaps(other) && l.owner != other.owner && (l.exclusive || other.exclusive)
 }
 
 func flock(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	r, d, err := p.regularFile(c)
+	how := uint32(c.Args[1]) &^ unix.LOCK_NB
+	if how != unix.LOCK_SH && how != unix.LOCK_EX && how != unix.LOCK_UN {
+		return 0, unix.EINVAL
+	}
+	d, err := p.find(c, 0)
 	if err != 0 {
 		return 0, err
 	}
-	key := lockKey{inode: r.inode}
-	p.unlock(key, d.description)
-	if c.Args[1]&unix.LOCK_UN != 0 {
+	l := wholeLock(d.description, d.description, true)
+	l.exclusive = how == unix.LOCK_EX
+	p.unlock(l) // a conversion is not atomic
+	if how == unix.LOCK_UN {
 		return 0, 0
 	}
-	return 0, p.lock(key, d.description, c.Args[1]&unix.LOCK_EX != 0, c.Args[1]&unix.LOCK_NB == 0)
+	return 0, p.lock(l, c.Args[1]&unix.LOCK_NB == 0)
 }
 
-// descriptionLock answers fcntl for locks of open file descriptions. It supports only locks on
-// whole files.
-func descriptionLock(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	how := (*unix.Flock_t)(c.Pointer(2))
-	if how.Start != 0 || how.Len != 0 {
-		return p.refuse(c)
+// rangeLock answers fcntl for the locks of the process and of open file descriptions.
+func rangeLock(p *Process, c detrt.Call, d *descriptor) syscall.Errno {
+	command, how := c.Args[1], *(*unix.Flock_t)(c.Pointer(2))
+	l := wholeLock(d.description, nil, false)
+	l.exclusive = how.Type == unix.F_WRLCK
+	if command == unix.F_OFD_GETLK || command == unix.F_OFD_SETLK || command == unix.F_OFD_SETLKW {
+		l.owner = d.description
 	}
-	r, d, err := p.regularFile(c)
-	if c.Args[1] == unix.F_OFD_GETLK {
-		if err == 0 && p.mayLock(lockKey{r.inode, true}, d.description, how.Type == unix.F_WRLCK) || err == unix.EINVAL {
-			how.Type = unix.F_UNLCK
-			err = 0
+	asks := command == unix.F_GETLK || command == unix.F_OFD_GETLK
+	switch err := l.setRange(how, d.object); {
+	case err != 0:
+		return err
+	case how.Type != unix.F_RDLCK && how.Type != unix.F_WRLCK && (how.Type != unix.F_UNLCK || asks):
+		return unix.EINVAL
+	case !asks && how.Type != unix.F_UNLCK && !d.allows(l.exclusive):
+		return unix.EBADF
+	case l.owner != nil && how.Pid != 0:
+		return unix.EINVAL
+	case asks:
+		how.Type = unix.F_UNLCK
+		if i := slices.IndexFunc(p.locks, l.conflicts); i >= 0 {
+			how = p.locks[i].linux()
 		}
-		return 0, err
+		put(c, 2, how)
+		return 0
+	case how.Type == unix.F_UNLCK:
+		p.unlock(l)
+		return 0
 	}
-	if err != 0 {
-		return 0, err
-	}
-	key := lockKey{r.inode, true}
-	if how.Type == unix.F_UNLCK {
-		p.unlock(key, d.description)
-		return 0, 0
-	}
-	return 0, p.lock(key, d.description, how.Type == unix.F_WRLCK, c.Args[1] == unix.F_OFD_SETLKW)
+	return p.lock(l, command == unix.F_SETLKW || command == unix.F_OFD_SETLKW)
 }
 
-// lock takes a lock, or changes it if the description already holds it.
-func (p *Process) lock(key lockKey, by *description, exclusive, wait bool) syscall.Errno {
-	for !p.mayLock(key, by, exclusive) {
+// setRange sets the range from a struct flock.
+func (l *lock) setRange(how unix.Flock_t, o object) syscall.Errno {
+	var base int64
+	switch how.Whence {
+	case io.SeekStart:
+	case io.SeekCurrent:
+		if s, ok := o.(seeker); ok {
+			base, _ = s.seek(0, io.SeekCurrent) // never fails
+		}
+	case io.SeekEnd:
+		base = o.stat().size
+	default:
+		return unix.EINVAL
+	}
+	if how.Start > math.MaxInt64-base {
+		return unix.EOVERFLOW
+	}
+	switch l.from = base + how.Start; {
+	case l.from < 0 || l.from+min(how.Len, 0) < 0:
+		return unix.EINVAL
+	case how.Len > 0 && how.Len-1 > math.MaxInt64-l.from:
+		return unix.EOVERFLOW
+	case how.Len > 0:
+		l.to = l.from + how.Len - 1
+	case how.Len < 0:
+		l.from, l.to = l.from+how.Len, l.from-1
+	}
+	return 0
+}
+
+// linux returns the lock as a struct flock.
+func (l lock) linux() unix.Flock_t {
+	f := unix.Flock_t{Type: unix.F_RDLCK, Start: l.from, Pid: -1}
+	if l.exclusive {
+		f.Type = unix.F_WRLCK
+	}
+	if l.to != math.MaxInt64 {
+		f.Len = l.to - l.from + 1
+	}
+	if l.owner == nil {
+		f.Pid = pid
+	}
+	return f
+}
+
+// lock takes a lock. It replaces the owner's locks in its range, and merges with adjacent ones of its type.
+func (p *Process) lock(l lock, wait bool) syscall.Errno {
+	for slices.ContainsFunc(p.locks, l.conflicts) {
 		if !wait {
 			return unix.EWOULDBLOCK
 		}
 		<-p.unlocked.Wait()
 	}
-	l := p.locks[key]
-	if l == nil {
-		l = &lock{by: map[*description]bool{}}
-		p.locks[key] = l
-	}
-	l.by[by] = true
-	l.exclusive = exclusive
+	p.unlock(l)
+	p.locks = slices.DeleteFunc(p.locks, func(x lock) bool {
+		merges := x.file == l.file && x.owner == l.owner && x.exclusive == l.exclusive && (x.to == l.from-1 || l.to == x.from-1)
+		if merges {
+			l.from, l.to = min(l.from, x.from), max(l.to, x.to)
+		}
+		return merges
+	})
+	p.locks = append(p.locks, l)
 	return 0
 }
 
-// mayLock reports whether no other description holds a conflicting lock.
-func (p *Process) mayLock(key lockKey, by *description, exclusive bool) bool {
-	l := p.locks[key]
-	return l == nil || len(l.by) == 1 && l.by[by] || !exclusive && !l.exclusive
-}
-
-// unlock releases a lock, if the description holds it.
-func (p *Process) unlock(key lockKey, by *description) {
-	l := p.locks[key]
-	if l == nil || !l.by[by] {
-		return
+// unlock releases what the owner of l holds in its range.
+func (p *Process) unlock(l lock) {
+	var rest []lock
+	for _, x := range p.locks {
+		if x.owner != l.owner || !x.overlaps(l) {
+			rest = append(rest, x)
+			continue
+		}
+		if x.from < l.from {
+			rest = append(rest, lock{x.file, x.owner, x.from, l.from - 1, x.exclusive})
+		}
+		if x.to > l.to {
+			rest = append(rest, lock{x.file, x.owner, l.to + 1, x.to, x.exclusive})
+		}
+		p.unlocked.Broadcast()
 	}
-	if delete(l.by, by); len(l.by) == 0 {
-		delete(p.locks, key)
-	}
-	p.unlocked.Broadcast()
+	p.locks = rest
 }

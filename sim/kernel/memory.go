@@ -1,14 +1,13 @@
 package kernel
 
 import (
-	"bytes"
+	"fmt"
+	"slices"
 	"syscall"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
 	"tribune/sim/detrt"
-	"tribune/sim/simdisk"
 )
 
 // Mapped memory has the same addresses in every run, far from addresses that the real machine
@@ -19,184 +18,266 @@ const (
 	page         = 4096
 )
 
-// mapping is a file mapped into memory. The program uses the memory, which contains a copy of the
-// file.
-type mapping struct {
-	file   *regular
+// region is a range of mapped memory. The real process has a map at the same addresses.
+type region struct {
+	from, to uintptr // to is excluded
+
+	// of a file
+	cache  *pageCache   // nil: anonymous memory
 	held   *description // keeps the file open
-	offset int64
-	memory []byte
-	known  []byte // the file's content at the last flush, if the program may write to the memory
-	shared bool   // later writes to the file appear in memory
+	offset int64        // of from
+	shared bool
 }
+
+// part returns the part of the region that lies in a range. It is empty if to <= from.
+func (r region) part(from, to uintptr) region {
+	if from > r.from {
+		r.offset += int64(from - r.from)
+		r.from = from
+	}
+	r.to = min(r.to, to)
+	return r
+}
+
+func roundUp(size uintptr) uintptr { return (size + page - 1) &^ (page - 1) }
 
 func (p *Process) lowest() uintptr { return firstAddress + uintptr(p.Number)*addresses }
 
-// space gets memory from the real machine.
-func (p *Process) space(size uintptr, flags int) ([]byte, syscall.Errno) {
-	if p.top == 0 {
-		p.top = p.lowest()
+// owns reports whether a range lies in the machine's addresses.
+func (p *Process) owns(at, size uintptr) bool {
+	return at >= p.lowest() && size <= addresses && at-p.lowest() <= addresses-size
+}
+
+// vacancy returns the lowest address with room for size bytes.
+func (p *Process) vacancy(size uintptr) (uintptr, syscall.Errno) {
+	at := p.lowest()
+	for _, r := range p.regions {
+		if r.from-at >= size {
+			break
+		}
+		at = r.to
 	}
-	size = (size + page - 1) &^ (page - 1)
-	if p.top+size > p.lowest()+addresses {
-		return nil, unix.ENOMEM
+	if size == 0 || !p.owns(at, size) { // 0 after an overflow
+		return 0, unix.ENOMEM
 	}
-	at, _, err := syscall.Syscall6(unix.SYS_MMAP, p.top, size, unix.PROT_READ|unix.PROT_WRITE,
-		uintptr(flags|unix.MAP_ANONYMOUS|unix.MAP_NORESERVE|unix.MAP_FIXED), ^uintptr(0), 0)
-	if err != 0 {
-		return nil, err
+	return at, 0
+}
+
+// within returns the mapped parts of a range, and whether they cover it.
+func (p *Process) within(at, size uintptr) (parts []region, all bool) {
+	var mapped uintptr
+	for _, r := range p.regions {
+		if r = r.part(at, at+size); r.from < r.to {
+			parts = append(parts, r)
+			mapped += r.to - r.from
+		}
 	}
-	p.top += size
-	return unsafe.Slice(*(**byte)(unsafe.Pointer(&at)), size), 0
+	return parts, mapped == size
+}
+
+// replace removes a range from the regions, and adds new ones.
+func (p *Process) replace(at, size uintptr, added ...region) {
+	var removed []region
+	p.regions = slices.DeleteFunc(p.regions, func(r region) bool {
+		if r.to <= at || r.from >= at+size {
+			return false
+		}
+		added = append(added, r.part(0, at), r.part(at+size, r.to))
+		removed = append(removed, r)
+		return true
+	})
+	for _, r := range added {
+		if r.from >= r.to {
+			continue
+		}
+		if r.cache != nil {
+			r.cache.refs++
+			r.held.refs++
+		}
+		i, _ := slices.BinarySearchFunc(p.regions, r.from, func(r region, at uintptr) int { return int(r.from - at) })
+		p.regions = slices.Insert(p.regions, i, r)
+	}
+	for _, r := range removed {
+		if r.cache != nil {
+			r.cache.release()
+			_ = p.release(r.held) // closing a file on the disk has no errors to report
+		}
+	}
 }
 
 func mmap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	size, protection, flags := c.Args[1], c.Args[2], c.Args[3]
-	if flags&unix.MAP_FIXED != 0 {
-		if flags&unix.MAP_ANONYMOUS == 0 || c.Args[0] < p.lowest() || c.Args[0] >= p.top {
-			return p.refuse(c)
-		}
-		return pass(p, c) // the range belongs to this process
+	at, size, protection, flags := c.Args[0], roundUp(c.Args[1]), c.Args[2], c.Args[3]
+	r := region{offset: int64(c.Args[5]), shared: flags&unix.MAP_SHARED != 0}
+	if r.offset%page != 0 {
+		return 0, unix.EINVAL
 	}
-	if flags&unix.MAP_ANONYMOUS != 0 {
-		memory, err := p.space(size, unix.MAP_PRIVATE)
-		if err == 0 && protection != unix.PROT_READ|unix.PROT_WRITE {
-			_, _, err = syscall.Syscall(unix.SYS_MPROTECT, start(memory), size, protection)
+	var err syscall.Errno
+	var d *descriptor
+	if flags&unix.MAP_ANONYMOUS == 0 {
+		if d, err = p.find(c, 4); err != 0 {
+			return 0, err
 		}
-		return start(memory), err
 	}
-	d, err := p.find(c, 4)
+	switch {
+	case c.Args[1] == 0, flags&(unix.MAP_SHARED|unix.MAP_PRIVATE) == 0, flags&unix.MAP_FIXED != 0 && at%page != 0:
+		return 0, unix.EINVAL
+	case flags&unix.MAP_HUGETLB != 0:
+		return 0, unix.ENOMEM // as if no huge pages were reserved
+	case flags&unix.MAP_SYNC != 0:
+		return 0, unix.EOPNOTSUPP
+	case flags&unix.MAP_FIXED == 0:
+		at, err = p.vacancy(size)
+	case !p.owns(at, size):
+		return 0, p.refuseFeature(c, "memory at addresses chosen by the program")
+	}
 	if err != 0 {
 		return 0, err
 	}
-	f, ok := d.object.(*regular)
-	if !ok {
-		return 0, unix.ENODEV
-	}
-	m := &mapping{file: f, held: d.description, offset: int64(c.Args[5]), shared: flags&unix.MAP_SHARED != 0}
-	// Memory that is shared does not count towards the limit of this process.
-	if m.memory, err = p.space(size, unix.MAP_SHARED); err != 0 {
-		return 0, err
-	}
-	p.store(f.inode)
-	fill := func(b []byte) {
-		simdisk.Load(f.file, m.offset, int64(len(b)), func(at int64, content []byte) { copy(b[at:], content) })
-	}
-	fill(m.memory)
-	if m.shared && protection&unix.PROT_WRITE != 0 {
-		if d.flags&unix.O_ACCMODE != unix.O_RDWR {
-			return 0, unix.EACCES
-		}
-		if m.known, err = p.space(size, unix.MAP_SHARED); err != 0 {
+	r.from, r.to = at, at+size
+	fd, how := -1, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS
+	if d != nil {
+		if err := p.attach(&r, d.description, protection); err != 0 {
 			return 0, err
 		}
-		fill(m.known)
+		fd, how = r.cache.fd, unix.MAP_PRIVATE
 	}
-	d.refs++
-	p.maps = append(p.maps, m)
-	return start(m.memory), 0
+	if r.shared {
+		how ^= unix.MAP_PRIVATE | unix.MAP_SHARED
+	}
+	_, _, err = syscall.Syscall6(unix.SYS_MMAP, at, size, protection, uintptr(how|unix.MAP_FIXED|unix.MAP_NORESERVE),
+		uintptr(fd), uintptr(r.offset))
+	if err != 0 {
+		if r.cache != nil && r.cache.refs == 0 {
+			r.cache.release()
+		}
+		return 0, err
+	}
+	p.replace(at, size, r)
+	return at, 0
 }
 
-// start returns the address of the memory.
-func start(memory []byte) uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(memory))) }
-
-// mapped reports whether a file is mapped.
-func (p *Process) mapped(inode uint64) bool {
-	for _, m := range p.maps {
-		if m.file.inode == inode {
-			return true
-		}
+// attach makes a new region a map of a file.
+func (p *Process) attach(r *region, d *description, protection uintptr) syscall.Errno {
+	f, ok := d.object.(*regular)
+	stores := r.shared && protection&unix.PROT_WRITE != 0
+	switch {
+	case !d.allows(false), stores && !d.allows(true):
+		return unix.EACCES
+	case !ok:
+		return unix.ENODEV
 	}
-	return false
+	r.cache, r.held = p.cacheOf(f), d
+	r.cache.writable = r.cache.writable || stores
+	return 0
 }
 
-// load copies a write to a file into the memory that maps the file.
-func (p *Process) load(inode uint64, b []byte, at int64) {
-	for _, m := range p.maps {
-		if m.file.inode != inode || !m.shared {
-			continue
-		}
-		from, to := max(at, m.offset), min(at+int64(len(b)), m.offset+int64(len(m.memory)))
-		if from < to {
-			copy(m.memory[from-m.offset:to-m.offset], b[from-at:])
-			if m.known != nil {
-				copy(m.known[from-m.offset:to-m.offset], b[from-at:])
-			}
-		}
-	}
-}
-
-// store writes changes in mapped memory to the file.
-func (p *Process) store(inode uint64) {
-	for _, m := range p.maps {
-		if m.file.inode == inode {
-			m.flush()
-		}
-	}
-}
-
-// flush writes changed pages to the file. Pages that the program has never touched do not exist.
-func (m *mapping) flush() {
-	if m.known == nil {
-		return
-	}
-	resident := make([]byte, len(m.memory)/page)
-	if _, _, err := syscall.Syscall(unix.SYS_MINCORE, start(m.memory), uintptr(len(m.memory)), start(resident)); err != 0 {
-		return
-	}
-	for i, is := range resident {
-		from, to := i*page, (i+1)*page
-		if is&1 != 0 && !bytes.Equal(m.memory[from:to], m.known[from:to]) {
-			simdisk.Store(m.file.file, m.memory[from:to], m.offset+int64(from))
-			copy(m.known[from:to], m.memory[from:to])
-		}
-	}
-}
-
-// munmap frees memory. A file stays mapped until its whole range is freed.
 func munmap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	at, size := c.Args[0], (c.Args[1]+page-1)&^(page-1)
-	if at < p.lowest() || at+size > p.top {
+	at, size := c.Args[0], roundUp(c.Args[1])
+	if at%page != 0 || size == 0 || !p.owns(at, size) {
 		return 0, unix.EINVAL
 	}
-	for i, m := range p.maps {
-		if at == start(m.memory) && size >= uintptr(len(m.memory)) {
-			m.flush()
-			if m.known != nil {
-				_, _, _ = syscall.Syscall(unix.SYS_MUNMAP, start(m.known), uintptr(len(m.known)), 0)
-			}
-			p.maps = append(p.maps[:i:i], p.maps[i+1:]...)
-			_ = p.release(m.held) // flush has already reported errors
-			break
-		}
-	}
-	_, _, err := syscall.Syscall(unix.SYS_MUNMAP, at, size, 0)
-	if at+size == p.top {
-		p.top = at
-	}
-	return 0, err
+	p.unmap(at, size)
+	return 0, 0
 }
 
-func msync(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	for _, m := range p.maps {
-		if from := start(m.memory); c.Args[0] >= from && c.Args[0] < from+uintptr(len(m.memory)) {
-			m.flush()
-			if c.Args[2]&unix.MS_SYNC != 0 {
-				return 0, errno(m.file.file.Sync())
-			}
+func (p *Process) unmap(at, size uintptr) {
+	if _, _, err := syscall.Syscall(unix.SYS_MUNMAP, at, size, 0); err != 0 {
+		must(err)
+	}
+	p.replace(at, size)
+}
+
+func mremap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	at, old, size := c.Args[0], roundUp(c.Args[1]), roundUp(c.Args[2])
+	if at%page != 0 || size == 0 {
+		return 0, unix.EINVAL
+	}
+	if old == 0 {
+		return 0, p.refuseFeature(c, "copies of maps by a size of 0")
+	}
+	parts, all := p.within(at, old)
+	switch {
+	case len(parts) == 0 || parts[0].from != at || !p.owns(at, old):
+		return 0, unix.EFAULT
+	case size == old:
+		return at, 0
+	case size < old:
+		p.unmap(at+size, old-size)
+		return at, 0
+	case !all || len(parts) > 1:
+		return 0, unix.EFAULT
+	}
+	to, how := at, 0
+	if next, _ := p.within(at+old, size-old); len(next) > 0 || !p.owns(at, size) {
+		var err syscall.Errno
+		if to, err = p.vacancy(size); err != 0 || c.Args[3]&unix.MREMAP_MAYMOVE == 0 {
+			return 0, unix.ENOMEM
 		}
+		how = unix.MREMAP_MAYMOVE | unix.MREMAP_FIXED
+	}
+	if _, _, err := syscall.Syscall6(unix.SYS_MREMAP, at, old, size, uintptr(how), to, 0); err != 0 {
+		return 0, err
+	}
+	r := parts[0]
+	r.from, r.to = to, to+size
+	p.replace(at, old, r)
+	return to, 0
+}
+
+func mprotect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	parts, _ := p.within(c.Args[0], roundUp(c.Args[1]))
+	for _, r := range parts {
+		if r.cache == nil || !r.shared || c.Args[2]&unix.PROT_WRITE == 0 {
+			continue
+		}
+		if !r.held.allows(true) {
+			return 0, unix.EACCES
+		}
+		r.cache.writable = true
+	}
+	return pass(p, c)
+}
+
+// msync makes the range durable with MS_SYNC. Otherwise it has nothing to do, since maps are coherent with the page
+// cache.
+func msync(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	at, size, flags := c.Args[0], roundUp(c.Args[1]), c.Args[2]
+	if at%page != 0 || flags&unix.MS_SYNC != 0 && flags&unix.MS_ASYNC != 0 {
+		return 0, unix.EINVAL
+	}
+	parts, all := p.within(at, size)
+	for _, r := range parts {
+		if flags&unix.MS_SYNC == 0 || r.cache == nil || !r.shared || !r.held.allows(true) {
+			continue
+		}
+		if err := r.held.object.(*regular).file.SyncRange(r.offset, int64(r.to-r.from)); err != nil {
+			return 0, errno(err)
+		}
+	}
+	if !all {
+		return 0, unix.ENOMEM
 	}
 	return 0, 0
 }
 
-// unmapAll frees all memory at the end of the process. Changes of memory maps reach the page cache.
+func madvise(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	switch c.Args[2] {
+	case unix.MADV_DONTNEED:
+		return pass(p, c)
+	case unix.MADV_NORMAL, unix.MADV_RANDOM, unix.MADV_SEQUENTIAL, unix.MADV_WILLNEED, unix.MADV_FREE, unix.MADV_COLD,
+		unix.MADV_PAGEOUT, unix.MADV_HUGEPAGE, unix.MADV_NOHUGEPAGE, unix.MADV_MERGEABLE, unix.MADV_UNMERGEABLE,
+		unix.MADV_DONTDUMP, unix.MADV_DODUMP, unix.MADV_DONTFORK, unix.MADV_DOFORK, unix.MADV_WIPEONFORK,
+		unix.MADV_KEEPONFORK, unix.MADV_POPULATE_READ, unix.MADV_POPULATE_WRITE:
+		return pass(p, c.Set(2, unix.MADV_NORMAL)) // checks the range
+	case unix.MADV_REMOVE:
+		return 0, p.refuseFeature(c, "the advice MADV_REMOVE")
+	}
+	return 0, p.refuseFeature(c, fmt.Sprintf("the advice %d", c.Args[2]))
+}
+
+// unmapAll frees all memory at the end of the process. Stores to maps of files reach the page cache.
 func (p *Process) unmapAll() {
-	for _, m := range p.maps {
-		m.flush()
+	if len(p.regions) > 0 {
+		p.unmap(p.lowest(), addresses)
 	}
-	p.maps = nil
-	if p.top > p.lowest() {
-		_, _, _ = syscall.Syscall(unix.SYS_MUNMAP, p.lowest(), p.top-p.lowest(), 0) // the next process can map it again
-	}
-	p.top = 0
 }

@@ -9,39 +9,25 @@ import (
 	"tribune/sim/detrt"
 )
 
-// known lists the message flags that are supported or have no effect here.
-const known = unix.MSG_DONTWAIT | unix.MSG_NOSIGNAL | unix.MSG_CMSG_CLOEXEC
-
 func sendto(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	t, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
-	if c.Args[3]&^known != 0 {
-		return p.refuse(c)
-	}
 	var to []byte
 	if c.Args[4] != 0 {
 		to = c.Bytes(4, c.Args[5])
 	}
-	return d.sends(t, c.Bytes(1, c.Args[2]), to, c.Args[3])
+	return written(d.writeAll(c.Bytes(1, c.Args[2]), c.Args[3]&unix.MSG_DONTWAIT != 0,
+		func(b []byte) (int, syscall.Errno) { return t.send(b, to) }))
 }
 
-func (d *descriptor) sends(t socketObject, b, to []byte, flags uintptr) (n uintptr, err syscall.Errno) {
-	err = d.retryBlocking(true, flags&unix.MSG_DONTWAIT != 0, func() syscall.Errno {
-		done, e := t.send(b, to)
-		n = uintptr(done)
-		return e
-	})
-	return n, err
-}
-
-func (d *descriptor) receives(t socketObject, b []byte, flags uintptr) (n int, from []byte, err syscall.Errno) {
+func (d *descriptor) receives(t socketObject, b []byte, flags uintptr) (r received, err syscall.Errno) {
 	err = d.retryBlocking(false, flags&unix.MSG_DONTWAIT != 0, func() (e syscall.Errno) {
-		n, from, e = t.receive(b)
+		r, e = t.receive(b, flags&unix.MSG_PEEK != 0)
 		return e
 	})
-	return n, from, err
+	return r, err
 }
 
 func recvfrom(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -49,16 +35,14 @@ func recvfrom(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	if c.Args[3]&^known != 0 {
-		return p.refuse(c)
-	}
 	b := c.Room(1, c.Args[2])
-	n, from, err := d.receives(t, b, c.Args[3])
+	r, err := d.receives(t, b, c.Args[3])
 	if err != 0 {
 		return 0, err
 	}
+	n := min(r.size, len(b))
 	c.Fill(1, b[:n])
-	writeAddress(c, 4, 5, from)
+	writeAddress(c, 4, 5, r.from)
 	return uintptr(n), 0
 }
 
@@ -78,17 +62,20 @@ func sendmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	if c.Args[2]&^known != 0 {
-		return p.refuse(c)
-	}
-	if _, is := t.(*local); is && header(c).Controllen > 0 {
-		return p.refuse(c)
+	from, err := p.source(c)
+	if err != 0 {
+		return 0, err
 	}
 	var to []byte
 	if h := header(c); h.Name != nil {
 		to = append(to, unsafe.Slice(h.Name, h.Namelen)...)
 	}
-	return d.sends(t, gather(pieces(c)), to, c.Args[2])
+	return written(d.writeAll(gather(pieces(c)), c.Args[2]&unix.MSG_DONTWAIT != 0, func(b []byte) (int, syscall.Errno) {
+		if s, ok := t.(*inet); ok {
+			return s.sendFrom(b, from, to)
+		}
+		return t.send(b, to)
+	}))
 }
 
 func recvmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -96,19 +83,21 @@ func recvmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	if c.Args[2]&^known != 0 {
-		return p.refuse(c)
-	}
 	b := make([]byte, room(pieces(c)))
-	n, from, err := d.receives(t, b, c.Args[2])
+	r, err := d.receives(t, b, c.Args[2])
 	if err != 0 {
 		return 0, err
 	}
+	n := min(r.size, len(b))
 	scatter(pieces(c), b[:n])
 	h := header(c)
-	h.Controllen, h.Flags = 0, 0
+	h.Flags = 0
+	if r.size > n {
+		h.Flags = unix.MSG_TRUNC
+	}
+	putControl(h, controlMessages(d, r.to))
 	if h.Name != nil {
-		h.Namelen = uint32(copy(unsafe.Slice(h.Name, h.Namelen), from))
+		h.Namelen = uint32(copy(unsafe.Slice(h.Name, h.Namelen), r.from))
 	}
 	return uintptr(n), 0
 }

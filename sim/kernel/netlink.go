@@ -34,11 +34,13 @@ func (n *netlink) read(b []byte) (int, syscall.Errno) {
 	return size, 0
 }
 
-func (n *netlink) receive(b []byte) (int, []byte, syscall.Errno) {
-	size, err := n.read(b)
-	kernel := make([]byte, unix.SizeofSockaddrNetlink)
-	binary.NativeEndian.PutUint16(kernel, unix.AF_NETLINK)
-	return size, kernel, err
+func (n *netlink) receive(b []byte, peek bool) (received, syscall.Errno) {
+	r := received{size: copy(b, n.reply), from: make([]byte, unix.SizeofSockaddrNetlink)}
+	binary.NativeEndian.PutUint16(r.from, unix.AF_NETLINK)
+	if !peek {
+		n.reply = n.reply[r.size:]
+	}
+	return r, 0
 }
 
 // send takes a request: a header with its type in bytes 4 and 5, and its sequence number in bytes 8
@@ -126,7 +128,8 @@ func (a *netlinkReply) addresses(index uint32, all []netip.Addr) {
 // connectionless has the methods that a socket without connections does not support.
 type connectionless struct{}
 
-func (connectionless) listen() syscall.Errno                 { return unix.EOPNOTSUPP }
+func (connectionless) listening() bool                       { return false }
+func (connectionless) listen(int) syscall.Errno              { return unix.EOPNOTSUPP }
 func (connectionless) accept() (socketObject, syscall.Errno) { return nil, unix.EOPNOTSUPP }
 func (connectionless) connect([]byte) syscall.Errno          { return 0 }
 func (connectionless) shutdown(bool, bool) syscall.Errno     { return unix.EOPNOTSUPP }

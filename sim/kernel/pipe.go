@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"math/bits"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -9,12 +10,17 @@ import (
 	"tribune/sim/detrt"
 )
 
-// pipeSize is the capacity of a pipe in bytes.
-const pipeSize = 64 << 10
+// The capacity of a pipe in bytes, at first and at most.
+const (
+	pipeSize    = 64 << 10
+	maxPipeSize = 1 << 20
+)
 
 // pipe is the buffer between two ends.
 type pipe struct {
 	data             []byte
+	size             int // capacity
+	needs            int // room for the last write that did not fit
 	readers, writers int
 	change           deadline.Signal
 }
@@ -26,8 +32,8 @@ type end struct {
 }
 
 func pipe2(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	both := &pipe{readers: 1, writers: 1}
-	flags := int(c.Args[1]) & unix.O_NONBLOCK
+	both := &pipe{size: pipeSize, readers: 1, writers: 1}
+	flags := int(int32(c.Args[1]))
 	from, to := p.add(&end{both, false}, unix.O_RDONLY|flags), p.add(&end{both, true}, unix.O_WRONLY|flags)
 	put(c, 0, [2]int32{int32(from), int32(to)})
 	return 0, 0
@@ -47,25 +53,46 @@ func (e *end) read(b []byte) (int, syscall.Errno) {
 }
 
 func (e *end) write(b []byte) (int, syscall.Errno) {
-	n := min(len(b), pipeSize-len(e.data))
+	n := min(len(b), e.size-len(e.data))
 	switch {
+	case len(b) == 0:
+		return 0, 0
 	case e.readers == 0:
 		return 0, unix.EPIPE
-	case n == 0 && len(b) > 0:
+	case n < len(b) && len(b) <= page: // such writes are atomic (PIPE_BUF)
+		e.needs = len(b)
+		return 0, unix.EAGAIN
+	case n == 0:
 		return 0, unix.EAGAIN
 	}
+	e.needs = 0
 	e.data = append(e.data, b[:n]...)
 	e.change.Broadcast()
 	return n, 0
 }
 
 func (e *end) ready(write bool) <-chan struct{} {
-	if write && (e.readers == 0 || len(e.data) < pipeSize) || !write && (e.writers == 0 || len(e.data) > 0) {
+	if write && (e.readers == 0 || e.size-len(e.data) >= max(e.needs, 1)) || !write && (e.writers == 0 || len(e.data) > 0) {
 		return nil
 	}
 	return e.change.Wait()
 }
 
+// resize sets the capacity to a power of two.
+func (p *pipe) resize(wanted uint32) syscall.Errno {
+	size := 1 << bits.Len32(max(wanted, page)-1)
+	switch {
+	case size > maxPipeSize:
+		return unix.EPERM
+	case size < len(p.data):
+		return unix.EBUSY
+	}
+	p.size = size
+	p.change.Broadcast()
+	return 0
+}
+
+func (e *end) unread() int    { return len(e.data) }
 func (e *end) stat() fileStat { return fileStat{mode: unix.S_IFIFO | 0o600} }
 
 func (e *end) close() syscall.Errno {

@@ -18,9 +18,6 @@ const (
 	user = 1000
 )
 
-// limited is the value of each resource limit, such as the number of open files.
-const limited = 1 << 20
-
 // uname returns the names of the system and the machine.
 func uname(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	var u unix.Utsname
@@ -32,9 +29,10 @@ func uname(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 // sysinfo returns the size of the memory, which some programs use to size their caches.
-func sysinfo(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
+func sysinfo(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	const memory = 4 << 30
-	put(c, 0, unix.Sysinfo_t{Totalram: memory, Freeram: memory / 2, Unit: 1, Procs: 3})
+	uptime := int64(p.uptime() / time.Second)
+	put(c, 0, unix.Sysinfo_t{Uptime: uptime, Totalram: memory, Freeram: memory / 2, Unit: 1, Procs: 3})
 	return 0, 0
 }
 
@@ -44,41 +42,11 @@ func getrusage(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, 0
 }
 
-func prlimit(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	if c.Args[3] != 0 {
-		put(c, 3, unix.Rlimit{Cur: limited, Max: limited})
-	}
-	return 0, 0
-}
-
 func getrandom(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	b := make([]byte, c.Args[1])
 	_, _ = rand.Read(b) // never fails
 	c.Write(0, b)
 	return c.Args[1], 0
-}
-
-func clockGettime(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	put(c, 1, unix.NsecToTimespec(time.Now().UnixNano()))
-	return 0, 0
-}
-
-func gettimeofday(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	put(c, 0, unix.NsecToTimeval(time.Now().UnixNano()))
-	return 0, 0
-}
-
-func nanosleep(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	time.Sleep(time.Duration((*unix.Timespec)(c.Pointer(0)).Nano()))
-	return 0, 0
-}
-
-func clockNanosleep(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	if c.Args[1] != 0 { // an absolute time
-		return p.refuse(c)
-	}
-	time.Sleep(time.Duration((*unix.Timespec)(c.Pointer(2)).Nano()))
-	return 0, 0
 }
 
 func exit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {

@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"regexp"
@@ -46,14 +47,18 @@ func (r *Refusal) Error() string {
 
 // refuse ends the run with an error that names the call and its caller.
 func (p *Process) refuse(c detrt.Call) (uintptr, syscall.Errno) {
-	r := &Refusal{Node: p.Name}
-	r.Call, r.Instead = describe(c)
+	return 0, p.refuseFeature(c, cmp.Or(calls[c.Number].lacks, "such a call"))
+}
+
+// refuseFeature is refuse for a call that uses a feature, such as a flag, which is not simulated.
+func (p *Process) refuseFeature(c detrt.Call, feature string) syscall.Errno {
+	r := &Refusal{Node: p.Name, Call: describe(c), Instead: "the simulated machine does not have " + feature}
 	r.Through, r.Callers = callers(stacks(false), modules())
 	if len(r.Callers) == 0 { // a goroutine of the standard library: look at its creator
 		r.Through, r.Callers = callers(stacks(true), modules())
 	}
 	p.Refuse(r)
-	return 0, unix.ENOSYS
+	return unix.ENOSYS
 }
 
 // stacks returns a dump of the running goroutine, or of all goroutines with the running one first.

@@ -1,6 +1,8 @@
 package kernel
 
 import (
+	"encoding/binary"
+	"net/netip"
 	"slices"
 	"syscall"
 
@@ -13,7 +15,8 @@ import (
 type socketObject interface {
 	object
 	bind(own []byte) syscall.Errno
-	listen() syscall.Errno
+	listen(backlog int) syscall.Errno
+	listening() bool
 	// accept and connect never wait. If connect returns EINPROGRESS, the socket becomes ready for
 	// writing when the result is known, and failure returns it.
 	accept() (socketObject, syscall.Errno)
@@ -22,16 +25,29 @@ type socketObject interface {
 	own() []byte
 	peer() []byte // nil if not connected
 	send(b, to []byte) (int, syscall.Errno)
-	receive(b []byte) (n int, from []byte, err syscall.Errno)
-	kind() int32            // such as SOCK_STREAM
-	failure() syscall.Errno // SO_ERROR
+	receive(b []byte, peek bool) (received, syscall.Errno) // with peek the data stays for the next call
+	kind() int32                                           // such as SOCK_STREAM
+	failure() syscall.Errno                                // SO_ERROR
 }
+
+// received describes the data that a socket has received.
+type received struct {
+	size int        // of a datagram, even if only its beginning was read
+	from []byte     // nil: unknown
+	to   netip.Addr // of a UDP datagram
+}
+
+// socketType masks the type in the argument that also holds a socket's flags.
+const socketType = 0xf
+
+// addressFamily returns the family of a struct sockaddr.
+func addressFamily(address []byte) uint16 { return binary.NativeEndian.Uint16(address) }
 
 // socket creates an IP socket, a Unix socket, or a netlink socket for the interfaces of the
 // machine.
 func socket(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	domain, kind, protocol := c.Args[0], c.Args[1]&0xf, c.Args[2]
-	flags := unix.O_RDWR | int(c.Args[1])&unix.SOCK_NONBLOCK
+	domain, kind, protocol := c.Args[0], c.Args[1]&socketType, c.Args[2]
+	flags := unix.O_RDWR | int(int32(c.Args[1]))&^socketType
 	internet := domain == unix.AF_INET || domain == unix.AF_INET6
 	switch {
 	case protocol == unix.IPPROTO_MPTCP:
@@ -86,7 +102,7 @@ func listen(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	return 0, t.listen()
+	return 0, t.listen(int(int32(c.Args[1])))
 }
 
 func accept(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -102,8 +118,15 @@ func accept(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	writeAddress(c, 1, 2, accepted.peer())
-	return p.add(accepted, unix.O_RDWR|int(c.Args[3])&unix.SOCK_NONBLOCK), 0
+	peer := accepted.peer()
+	a := open(accepted, unix.O_RDWR|int(int32(c.Args[3])))
+	if s, ok := accepted.(*inet); ok { // TCP streams inherit the options of their listener
+		a.settings = d.settings
+		a.settings.values = slices.Clone(d.settings.values)
+		peer = s.encode(s.Status().Peer) // the stream may have been reset while it waited
+	}
+	writeAddress(c, 1, 2, peer)
+	return uintptr(p.descriptors.add(a)), 0
 }
 
 func connect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -116,8 +139,13 @@ func connect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != unix.EINPROGRESS || d.flags&unix.O_NONBLOCK != 0 {
 		return 0, err
 	}
-	for wait := d.object.(waiter).ready(true); wait != nil; wait = d.object.(waiter).ready(true) {
-		<-wait
+	if err = d.retryBlocking(true, false, func() syscall.Errno {
+		if d.object.(waiter).ready(true) != nil {
+			return unix.EAGAIN
+		}
+		return 0
+	}); err != 0 {
+		return 0, unix.EINPROGRESS // after SO_SNDTIMEO
 	}
 	return 0, t.failure()
 }
@@ -148,85 +176,9 @@ func shutdown(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	how := c.Args[1]
+	how := uint32(c.Args[1])
+	if how > unix.SHUT_RDWR {
+		return 0, unix.EINVAL
+	}
 	return 0, t.shutdown(how == unix.SHUT_RD || how == unix.SHUT_RDWR, how == unix.SHUT_WR || how == unix.SHUT_RDWR)
-}
-
-// getsockopt returns options. Options without an effect here are zero.
-func getsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.socketObject(c)
-	if err != 0 {
-		return 0, err
-	}
-	value := int32(0)
-	switch o := (option{c.Args[1], c.Args[2]}); o {
-	case general(unix.SO_ERROR):
-		value = int32(t.failure())
-	case general(unix.SO_TYPE):
-		value = t.kind()
-	case general(unix.SO_RCVBUF), general(unix.SO_SNDBUF):
-		value = 212992 // Linux's default
-	case option{unix.IPPROTO_TCP, unix.TCP_NODELAY}:
-		value = 1
-	case general(unix.SO_PEERCRED):
-		put(c, 3, unix.Ucred{Pid: pid, Uid: user, Gid: user})
-		put(c, 4, uint32(unix.SizeofUcred))
-		return 0, 0
-	case option{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY}:
-		if s, ok := t.(*inet); ok && s.only {
-			value = 1
-		}
-	default:
-		if !slices.Contains(zero, o) {
-			return p.refuse(c)
-		}
-		c.Write(3, make([]byte, *(*uint32)(c.Pointer(4))))
-		return 0, 0
-	}
-	put(c, 3, value)
-	put(c, 4, uint32(4))
-	return 0, 0
-}
-
-// option identifies an option of a socket.
-type option struct{ level, name uintptr }
-
-// general returns an option that all kinds of sockets have.
-func general(name uintptr) option { return option{unix.SOL_SOCKET, name} }
-
-// zero lists the options with the value 0.
-var zero = []option{
-	{unix.SOL_SOCKET, unix.SO_LINGER}, {unix.SOL_SOCKET, unix.SO_RCVTIMEO}, {unix.SOL_SOCKET, unix.SO_SNDTIMEO},
-	{unix.SOL_SOCKET, unix.SO_REUSEADDR}, {unix.SOL_SOCKET, unix.SO_KEEPALIVE}, {unix.SOL_SOCKET, unix.SO_BROADCAST},
-	{unix.IPPROTO_TCP, unix.TCP_INFO}, {unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT},
-}
-
-// setsockopt accepts options that have no effect here, such as buffer sizes and keepalive, on all
-// sockets.
-func setsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	t, _, err := p.socketObject(c)
-	if err != 0 {
-		return 0, err
-	}
-	s, ok := t.(*inet)
-	if !ok {
-		if c.Args[1] == unix.SOL_SOCKET && c.Args[2] == unix.SO_PASSCRED {
-			return p.refuse(c)
-		}
-		return 0, 0
-	}
-	switch level, option := c.Args[1], c.Args[2]; {
-	case level == unix.IPPROTO_IPV6 && option == unix.IPV6_V6ONLY:
-		s.only = *(*int32)(c.Pointer(3)) != 0
-	case level == unix.SOL_SOCKET && option == unix.SO_LINGER:
-		l := (*unix.Linger)(c.Pointer(3))
-		if l.Onoff != 0 && l.Linger != 0 {
-			return p.refuse(c) // Close would wait
-		}
-		s.Abrupt(l.Onoff != 0)
-	case level == unix.IPPROTO_IP && (option == unix.IP_ADD_MEMBERSHIP || option == unix.IP_ADD_SOURCE_MEMBERSHIP),
-		level == unix.IPPROTO_IPV6 && option == unix.IPV6_JOIN_GROUP:
-		return p.refuse(c)
-	}
-	return 0, 0
 }

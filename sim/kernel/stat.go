@@ -11,27 +11,60 @@ import (
 
 // fileStat holds the result of stat.
 type fileStat struct {
-	mode     uint32 // including the type
-	size     int64
-	inode    uint64
-	links    int // number of additional names; -1 for a removed file
-	modified time.Time
+	mode  uint32 // including the type
+	size  int64
+	space int64 // bytes on the disk
+	inode uint64
+	links int // number of additional names; -1 for a removed file
+
+	modified, changed, accessed time.Time
 }
 
-// statOf converts the metadata of a file on the disk.
-func statOf(info fs.FileInfo) fileStat {
+func (f fileStat) isDir() bool { return f.mode&unix.S_IFMT == unix.S_IFDIR }
+
+// specialBits pairs the bits of a mode above the permissions with those of package fs.
+var specialBits = [...]struct {
+	linux uint32
+	fs    fs.FileMode
+}{{unix.S_ISUID, fs.ModeSetuid}, {unix.S_ISGID, fs.ModeSetgid}, {unix.S_ISVTX, fs.ModeSticky}}
+
+// fileMode converts the mode in an argument.
+func fileMode(arg uintptr) fs.FileMode {
+	mode := fs.FileMode(arg).Perm()
+	for _, bit := range specialBits {
+		if uint32(arg)&bit.linux != 0 {
+			mode |= bit.fs
+		}
+	}
+	return mode
+}
+
+// statOf returns the metadata of a file on the disk.
+func statOf(file *simdisk.File) fileStat {
+	info, err := file.Stat()
+	if err != nil { // the process has ended
+		return fileStat{}
+	}
 	a, _ := info.Sys().(simdisk.Attributes)
-	f := fileStat{mode: uint32(a.Mode), size: info.Size(), inode: a.Inode, modified: a.Modified}
-	if a.Mode == 0 {
+	f := fileStat{
+		mode: uint32(a.Mode.Perm()), size: info.Size(), space: file.Space(), inode: a.Inode, links: a.Links - 1,
+		modified: a.Modified, changed: a.Changed, accessed: a.Accessed,
+	}
+	if !a.HasMode {
 		f.mode = uint32(info.Mode().Perm())
 	}
-	if !info.IsDir() {
-		f.links = a.Links - 1
+	for _, bit := range specialBits {
+		if a.Mode&bit.fs != 0 {
+			f.mode |= bit.linux
+		}
 	}
 	switch {
 	case info.IsDir():
 		f.mode |= unix.S_IFDIR
-		f.size = 4096
+		f.size, f.space = page, page
+		if a.Inode == 0 { // the root has no name
+			f.links = 0
+		}
 	case a.Kind == fs.ModeSymlink:
 		f.mode = unix.S_IFLNK | 0o777
 	case a.Kind == fs.ModeSocket:
@@ -45,13 +78,20 @@ func statOf(info fs.FileInfo) fileStat {
 // linux returns the metadata as a Linux struct stat.
 func (f fileStat) linux() unix.Stat_t {
 	const block = 512
-	at := unix.NsecToTimespec(f.modified.UnixNano())
 	s := unix.Stat_t{
-		Dev: 1, Ino: f.inode + 1, Mode: f.mode, Uid: user, Gid: user, Size: f.size,
-		Blksize: 4096, Blocks: (f.size + block - 1) / block, Atim: at, Mtim: at, Ctim: at,
+		Dev: 1, Ino: f.inode + 1, Mode: f.mode, Uid: user, Gid: user, Size: f.size, Blksize: page, Blocks: f.space / block,
+		Atim: timespec(f.accessed), Mtim: timespec(f.modified), Ctim: timespec(f.changed),
 	}
 	count(&s.Nlink, 1+f.links)
 	return s
+}
+
+// timespec converts a time. The zero time, of objects without times, becomes 1970.
+func timespec(t time.Time) unix.Timespec {
+	if t.IsZero() {
+		return unix.Timespec{}
+	}
+	return unix.Timespec{Sec: t.Unix(), Nsec: int64(t.Nanosecond())}
 }
 
 // count sets a number. Its type depends on the architecture.

@@ -3,8 +3,6 @@ package simdisk
 import (
 	"path"
 	"syscall"
-
-	"tribune/sim/detrt"
 )
 
 // ProvideFile makes a durable file with a content, and its directories, like Provide. An existing file gets
@@ -35,16 +33,17 @@ func (v View) ProvideFile(name string, content []byte) error {
 		return pathError("provide", name, syscall.EEXIST)
 	}
 	parent.durableEntries[last(name)] = n
-	d.updateUsage(n, -len(n.pages))
+	d.updateUsage(n, -n.space())
 	known := n.attributes
 	*n = *newFile() // without the history of unsynced writes
-	n.attributes, n.modified = known, detrt.Nanos()
+	n.attributes = known
+	d.stamp(n)
 	for at := 0; at < len(content); at += pageSize {
 		page := new([pageSize]byte)
 		copy(page[:], content[at:])
 		n.pages[int64(at/pageSize)] = page
 	}
-	d.updateUsage(n, len(n.pages))
+	d.updateUsage(n, n.space())
 	n.size, n.durable = int64(len(content)), int64(len(content))
 	return nil
 }

@@ -1,0 +1,487 @@
+package sim_test
+
+import (
+	"bytes"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"os"
+	"path"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// path returns a relative path. No path leads above its directory: ".." follows only a name, and symbolic links contain
+// only names.
+func (s *sequence) path() string {
+	name := func() string { return pick(s, "a", "b", "c", "d") }
+	switch s.IntN(24) {
+	case 0, 1, 2, 3, 4:
+		return name() + "/" + name()
+	case 5:
+		return name() + "/" + name() + "/" + name()
+	case 6, 7:
+		return name() + "/"
+	case 8:
+		return name() + pick(s, "/.", "/..", "/../"+name(), "//./"+name())
+	case 9:
+		long := strings.Repeat("x", pick(s, 255, 256))
+		return pick(s, "", long, name()+"/"+long, long+"/"+name(), strings.Repeat("a/", 2048))
+	}
+	return name()
+}
+
+// at is a directory and a path, the arguments of calls such as openat.
+type at struct {
+	slot, fd int
+	path     string
+}
+
+func (s *sequence) at() at {
+	a := at{-1, unix.AT_FDCWD, s.path()}
+	if s.IntN(4) == 0 && a.path != "" && len(a.path) < unix.PathMax { // the order of two errors is not promised
+		a.slot, a.fd = s.slot()
+	}
+	return a
+}
+
+func (a at) String() string {
+	if a.slot < 0 {
+		return fmt.Sprintf("%.12q(%d)", a.path, len(a.path))
+	}
+	return fmt.Sprintf("#%d:%.12q(%d)", a.slot, a.path, len(a.path))
+}
+
+// describeStat leaves out the size and the links of a directory, and its inherited setgid bit.
+func describeStat(st unix.Stat_t) string {
+	if st.Mode&unix.S_IFMT == unix.S_IFDIR {
+		return fmt.Sprintf("mode %o", st.Mode&^unix.S_ISGID)
+	}
+	return fmt.Sprintf("mode %o, %d bytes, %d links", st.Mode, st.Size, st.Nlink)
+}
+
+// mode returns permissions that give the owner all rights, so that root makes no difference.
+func (s *sequence) mode() uint32 {
+	return 0o700 | s.Uint32N(0o100) | pick[uint32](s, 0, 0, unix.S_ISVTX)
+}
+
+func (s *sequence) open(a at, flags int) {
+	slot, mode := s.IntN(len(s.fds)), s.mode()
+	fd, err := unix.Openat(a.fd, a.path, flags, mode)
+	s.logf("#%d = openat(%v, %#x, %o): %v", slot, a, flags, mode, err)
+	if err == nil {
+		s.keep(slot, fd)
+	}
+}
+
+func (s *sequence) close() {
+	slot, fd := s.slot()
+	s.logf("close(#%d): %v", slot, unix.Close(fd))
+	s.fds[slot] = -1
+}
+
+func (s *sequence) dup() {
+	from, fd := s.slot()
+	to := s.IntN(len(s.fds))
+	fd, err := unix.Dup(fd)
+	s.logf("#%d = dup(#%d): %v", to, from, err)
+	if err == nil {
+		s.keep(to, fd)
+	}
+}
+
+func (s *sequence) fstat() {
+	slot, fd := s.slot()
+	var st unix.Stat_t
+	err := unix.Fstat(fd, &st)
+	s.logf("fstat(#%d): %s, %v", slot, describeStat(st), err)
+}
+
+func nameCalls(s *sequence) {
+	root, err := os.Getwd()
+	mustDo(err)
+	open := func() {
+		s.open(s.at(), pick(s, 0, 0, unix.O_NOFOLLOW)|pick(s, unix.O_RDONLY, unix.O_RDWR, unix.O_DIRECTORY, unix.O_DIRECTORY,
+			unix.O_CREAT, unix.O_CREAT|unix.O_RDWR, unix.O_CREAT|unix.O_EXCL, unix.O_WRONLY|unix.O_TRUNC))
+	}
+	mkdir := func() {
+		a, mode := s.at(), s.mode()
+		s.logf("mkdirat(%v, %o): %v", a, mode, unix.Mkdirat(a.fd, a.path, mode))
+	}
+	rename := func() {
+		from, to, flags := s.at(), s.at(), pick[uint](s, 0, 0, unix.RENAME_NOREPLACE)
+		if len(to.path) == 0 || len(to.path) >= unix.PathMax {
+			return
+		}
+		err := unix.Renameat2(from.fd, from.path, to.fd, to.path, flags)
+		if err == unix.EEXIST && flags == 0 {
+			err = unix.ENOTEMPTY // rename(2) allows both
+		}
+		if err == unix.ENOTEMPTY && (strings.HasSuffix(from.path, "/") || strings.HasSuffix(to.path, "/")) {
+			err = unix.ENOTDIR // if both apply, the version of Linux decides
+		}
+		s.logf("renameat2(%v, %v, %d): %v", from, to, flags, err)
+	}
+	unlink := func() {
+		a, flags := s.at(), pick(s, 0, unix.AT_REMOVEDIR)
+		s.logf("unlinkat(%v, %#x): %v", a, flags, unix.Unlinkat(a.fd, a.path, flags))
+	}
+	s.repeat(200, open, open, mkdir, mkdir, rename, rename, unlink, unlink, s.fstat, s.list, func() {
+		from, to, flags := s.at(), s.at(), pick(s, 0, unix.AT_SYMLINK_FOLLOW)
+		if len(to.path) > 0 && len(to.path) < unix.PathMax {
+			s.logf("linkat(%v, %v, %#x): %v", from, to, flags, unix.Linkat(from.fd, from.path, to.fd, to.path, flags))
+		}
+	}, func() {
+		target, a := pick(s, "a", "b", "c", "a/b", "d/"), s.at()
+		s.logf("symlinkat(%q, %v): %v", target, a, unix.Symlinkat(target, a.fd, a.path))
+	}, func() {
+		a, b := s.at(), make([]byte, pick(s, 1, 10))
+		if a.path != "" {
+			n, err := unix.Readlinkat(a.fd, a.path, b)
+			s.logf("readlinkat(%v): %q, %v", a, b[:max(n, 0)], err)
+		}
+	}, func() {
+		a, flags := s.at(), pick(s, 0, unix.AT_SYMLINK_NOFOLLOW)
+		var st unix.Stat_t
+		err := unix.Fstatat(a.fd, a.path, &st, flags)
+		s.logf("fstatat(%v, %#x): %s, %v", a, flags, describeStat(st), err)
+	}, func() {
+		a, mode := s.at(), s.mode()
+		s.logf("fchmodat(%v, %o): %v", a, mode, unix.Fchmodat(a.fd, a.path, mode, 0))
+	}, func() {
+		slot, fd := s.slot()
+		mode := s.mode()
+		s.logf("fchmod(#%d, %o): %v; fsync: %v", slot, mode, unix.Fchmod(fd, mode), s.sometimesSync(fd))
+	}, func() {
+		a, flags := s.at(), pick(s, 0, unix.AT_SYMLINK_NOFOLLOW)
+		times := []unix.Timespec{{Sec: s.Int64N(1e9)}, {Sec: s.Int64N(1e9)}}
+		var st unix.Stat_t
+		err := unix.UtimesNanoAt(a.fd, a.path, times, flags)
+		if err == nil {
+			err = unix.Fstatat(a.fd, a.path, &st, flags)
+		}
+		s.logf("utimensat(%v, %#x): %d, %v", a, flags, st.Mtim.Sec, err)
+	}, func() {
+		name, size := s.path(), s.Int64N(10)-1
+		s.logf("truncate(%.12q, %d): %v", name, size, unix.Truncate(name, size))
+	}, func() {
+		slot, fd := s.slot()
+		if s.IntN(2) == 0 {
+			s.logf("fchdir(#%d): %v", slot, unix.Fchdir(fd))
+		} else {
+			s.logf("chdir to the top: %v", unix.Chdir(root))
+		}
+		dir, err := unix.Getwd()
+		_, below, _ := strings.Cut(dir+"/", "/"+path.Base(path.Dir(root))+"/"+path.Base(root)+"/")
+		s.logf("getcwd: %.20q, %v", below, err)
+	})
+}
+
+// sometimesSync keeps the test quick on a real disk.
+func (s *sequence) sometimesSync(fd int) error {
+	if s.IntN(30) > 0 {
+		return nil
+	}
+	return unix.Fsync(fd)
+}
+
+// list reads a directory from its beginning.
+func (s *sequence) list() {
+	slot, fd := s.slot()
+	_, _ = unix.Seek(fd, 0, io.SeekStart) // getdents fails too
+	var names []string
+	for b := make([]byte, 512); ; {
+		n, err := unix.Getdents(fd, b)
+		if err == unix.ENOENT {
+			err = nil // a removed directory may also read as empty
+		}
+		if n <= 0 {
+			slices.Sort(names)
+			s.logf("getdents(#%d): %.12q, %v", slot, names, err)
+			return
+		}
+		_, _, names = unix.ParseDirent(b[:n], -1, names)
+	}
+}
+
+// offset returns an offset or a size, often near the boundary of a page.
+func (s *sequence) offset() int64 {
+	return pick(s, s.Int64N(100), s.Int64N(20000), 4096*s.Int64N(5)+s.Int64N(3)-1)
+}
+
+func (s *sequence) pread() {
+	slot, fd := s.slot()
+	b, at := make([]byte, max(s.offset(), 0)), s.offset()
+	n, err := unix.Pread(fd, b, at)
+	s.logf("pread(#%d, %d, %d): %d, %x, %v", slot, len(b), at, n, crc32.ChecksumIEEE(b), err)
+}
+
+func (s *sequence) pwrite() {
+	slot, fd := s.slot()
+	b, at := s.payload(pick(s, 0, 1, 100, 5000)), s.offset()
+	n, err := unix.Pwrite(fd, b, at)
+	s.logf("pwrite(#%d, %d, %d): %d, %v", slot, len(b), at, n, err)
+}
+
+func (s *sequence) ftruncate() {
+	slot, fd := s.slot()
+	size := s.offset()
+	s.logf("ftruncate(#%d, %d): %v", slot, size, unix.Ftruncate(fd, size))
+}
+
+// openFile opens one of two files, or the directory.
+func (s *sequence) openFile(flags int) {
+	if s.IntN(10) == 0 {
+		s.open(at{-1, unix.AT_FDCWD, "."}, unix.O_RDONLY)
+		return
+	}
+	access := pick(s, unix.O_RDONLY, unix.O_WRONLY, unix.O_RDWR, unix.O_RDWR, unix.O_RDWR)
+	if access == unix.O_RDONLY {
+		flags &^= unix.O_TRUNC // unspecified
+	}
+	s.open(at{-1, unix.AT_FDCWD, pick(s, "f", "f", "g")}, unix.O_CREAT|access|flags)
+}
+
+func statOf(fd int) (st unix.Stat_t) {
+	_ = unix.Fstat(fd, &st) // a closed descriptor has no type and no size
+	return st
+}
+
+func isDir(fd int) bool { return statOf(fd).Mode&unix.S_IFMT == unix.S_IFDIR }
+
+func dataCalls(s *sequence) {
+	open := func() { s.openFile(pick(s, 0, 0, unix.O_APPEND, unix.O_TRUNC, unix.O_CLOEXEC, unix.O_NONBLOCK)) }
+	s.repeat(3, open)
+	s.repeat(150, open, s.close, s.dup, s.fstat, s.pread, s.pread, s.pwrite, s.ftruncate, s.seekExtent, func() {
+		slot, fd := s.slot()
+		b := make([]byte, 2+s.IntN(6000))
+		read := pick(s, unix.Read, func(fd int, b []byte) (int, error) { return unix.Readv(fd, [][]byte{b[:1], b[1:]}) })
+		n, err := read(fd, b)
+		s.logf("read(#%d, %d): %d, %x, %v", slot, len(b), max(n, 0), crc32.ChecksumIEEE(b), err)
+	}, func() {
+		slot, fd := s.slot()
+		b := s.payload(2 + s.IntN(6000))
+		write := pick(s, unix.Write, func(fd int, b []byte) (int, error) { return unix.Writev(fd, [][]byte{b[:1], b[1:]}) })
+		n, err := write(fd, b)
+		s.logf("write(#%d, %d): %d, %v", slot, len(b), max(n, 0), err)
+	}, func() {
+		slot, fd := s.slot()
+		offset, whence := pick(s, 0, s.offset(), -s.offset()), pick(s, io.SeekStart, io.SeekCurrent, io.SeekEnd, 9)
+		if !isDir(fd) {
+			at, err := unix.Seek(fd, offset, whence)
+			s.logf("lseek(#%d, %d, %d): %d, %v", slot, offset, whence, at, err)
+		}
+	}, func() {
+		slot, fd := s.slot()
+		mode, at, size := pick[uint32](s, 0, unix.FALLOC_FL_KEEP_SIZE), s.offset(), s.offset()
+		err := unix.Fallocate(fd, mode, at, size)
+		if err == unix.EOPNOTSUPP && s.world != nil { // by this file system
+			if err = nil; mode == 0 {
+				err = unix.Ftruncate(fd, max(statOf(fd).Size, at+size))
+			}
+		}
+		s.logf("fallocate(#%d, %d, %d, %d): %v", slot, mode, at, size, err)
+	}, func() {
+		slot, fd := s.slot()
+		flags := pick(s, 0, unix.O_APPEND, unix.O_NONBLOCK, unix.O_RDWR|unix.O_TRUNC)
+		_, err := unix.FcntlInt(uintptr(fd), unix.F_SETFL, flags)
+		s.logf("fcntl(#%d, F_SETFL, %#x): %v", slot, flags, err)
+	}, func() {
+		slot, fd := s.slot()
+		flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
+		own, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0) // fails alike
+		const compared = unix.O_ACCMODE | unix.O_APPEND | unix.O_NONBLOCK | unix.O_CREAT | unix.O_TRUNC | unix.O_CLOEXEC
+		s.logf("fcntl(#%d, F_GETFL, F_GETFD): %#x, %d, %v; fsync: %v", slot, flags&compared, own, err, s.sometimesSync(fd))
+	}, func() {
+		name := pick(s, "f", "g")
+		s.logf("unlink(%s): %v", name, unix.Unlink(name))
+	})
+}
+
+// seekExtent checks what every file system promises: a hole contains only zeros, and the end of the file is a hole.
+func (s *sequence) seekExtent() {
+	slot, fd := s.slot()
+	from, whence := s.offset(), pick(s, unix.SEEK_DATA, unix.SEEK_HOLE)
+	content := make([]byte, statOf(fd).Size)
+	if _, err := unix.Pread(fd, content, 0); err != nil || from < 0 {
+		return
+	}
+	size := int64(len(content))
+	zeros := func(from, to int64) bool { return len(bytes.Trim(content[from:min(to, size)], "\x00")) == 0 }
+	at, err := unix.Seek(fd, from, whence)
+	var valid bool
+	switch {
+	case from >= size:
+		valid = err == unix.ENXIO
+	case err != nil:
+		valid = err == unix.ENXIO && whence == unix.SEEK_DATA && zeros(from, size)
+	case whence == unix.SEEK_DATA:
+		valid = from <= at && at < size && zeros(from, at)
+	default:
+		valid = from <= at && at <= size && zeros(at, at+1)
+	}
+	_, err = unix.Seek(fd, from, io.SeekStart)
+	s.logf("lseek(#%d, %d, %d) is valid: %t, %v", slot, from, whence, valid, err)
+}
+
+func lockCalls(s *sequence) {
+	open := func() { s.openFile(0) }
+	flock := func() {
+		slot, fd := s.slot()
+		how := pick(s, unix.LOCK_SH, unix.LOCK_EX, unix.LOCK_UN)
+		err := unix.Flock(fd, how|unix.LOCK_NB)
+		s.logf("flock(#%d, %d): %v", slot, how, err)
+		if err == unix.EWOULDBLOCK {
+			mustDo(unix.Flock(fd, unix.LOCK_UN)) // a failed conversion may or may not keep the old lock
+		}
+	}
+	fcntl := func() {
+		slot, fd := s.slot()
+		command := pick(s, unix.F_SETLK, unix.F_OFD_SETLK, unix.F_OFD_SETLK, unix.F_GETLK, unix.F_OFD_GETLK)
+		asks := command == unix.F_GETLK || command == unix.F_OFD_GETLK
+		l := unix.Flock_t{
+			Type: pick[int16](s, unix.F_RDLCK, unix.F_WRLCK), Start: s.Int64N(12) - 1, Len: s.Int64N(8) - 2,
+			Whence: pick[int16](s, io.SeekStart, io.SeekStart, io.SeekCurrent, io.SeekEnd),
+		}
+		if !asks && s.IntN(3) == 0 {
+			l.Type = unix.F_UNLCK
+		}
+		if isDir(fd) {
+			l.Whence = io.SeekStart // the size of a directory differs
+		}
+		given := l
+		err := unix.FcntlFlock(uintptr(fd), command, &l)
+		// F_GETLK may return any of the conflicting locks.
+		s.logf("fcntl(#%d, %d, %v): free %t, %v", slot, command, given, l.Type == unix.F_UNLCK, err)
+	}
+	s.repeat(5, open)
+	s.repeat(150, open, open, s.close, s.dup, flock, flock, flock, fcntl, fcntl, fcntl, fcntl, fcntl, fcntl, fcntl, func() {
+		slot, fd := s.slot()
+		size := s.Int64N(6)
+		s.logf("ftruncate(#%d, %d): %v", slot, size, unix.Ftruncate(fd, size))
+	})
+}
+
+// view is a map of a file. It keeps a descriptor to ask for the size.
+type view struct {
+	address, size uintptr
+	offset        int64
+	fd            int
+}
+
+// touch loads a byte, after storing one unless that is zero. The result is -1 after a fault.
+func (v view) touch(at uintptr, store byte) (loaded int) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		if recover() != nil {
+			loaded = -1
+		}
+	}()
+	at += v.address
+	b := *(**byte)(unsafe.Pointer(&at))
+	if store != 0 {
+		*b = store
+	}
+	return int(*b)
+}
+
+func mapCalls(s *sequence) {
+	const page = 4096
+	if os.Getpagesize() != page {
+		return
+	}
+	var views []view
+	call := func(number uintptr, args ...uintptr) (uintptr, error) {
+		args = append(args, 0, 0, 0, 0)
+		r, _, errno := unix.Syscall6(number, args[0], args[1], args[2], args[3], args[4], args[5])
+		if errno != 0 {
+			return 0, errno
+		}
+		return r, nil
+	}
+	protection := func() uintptr { return pick[uintptr](s, unix.PROT_READ, 3, 3, 3, 3, unix.PROT_NONE) }
+	add := func(v view) {
+		var err error
+		v.fd, err = unix.Dup(v.fd)
+		mustDo(err)
+		views = append(views, v)
+	}
+	mmap := func() {
+		slot, fd := s.slot()
+		size, offset := uintptr(s.IntN(4*page)), pick[int64](s, 0, 0, 0, page, 2*page, 1)
+		how, flags := protection(), pick[uintptr](s, unix.MAP_SHARED, unix.MAP_SHARED, unix.MAP_PRIVATE)
+		address, err := call(unix.SYS_MMAP, 0, size, how, flags, uintptr(fd), uintptr(offset))
+		s.logf("map %d = mmap(%d, %d, %d, #%d, %d): %v", len(views), size, how, flags, slot, offset, err)
+		if err == nil {
+			add(view{address, (size + page - 1) &^ (page - 1), offset, fd})
+		}
+	}
+	on := func(step func(i int, v view)) func() {
+		return func() {
+			if len(views) > 0 {
+				i := s.IntN(len(views))
+				step(i, views[i])
+			}
+		}
+	}
+	touch := on(func(i int, v view) {
+		at := uintptr(s.IntN(int(v.size/page))*page + pick(s, 0, 50, page-1))
+		store := pick(s, 0, s.payload(1)[0])
+		if size, in := statOf(v.fd).Size, v.offset+int64(at); in >= size && in/page == size/page && size%page != 0 {
+			store = 0 // what becomes of a store between the end of the file and the end of its page is unspecified
+		}
+		s.logf("map %d at %d, store %d: %d", i, at, store, v.touch(at, store))
+	})
+	unmap := func(i int, v view, from, to uintptr) {
+		_, err := call(unix.SYS_MUNMAP, v.address+from, to-from)
+		s.logf("munmap(map %d, %d to %d): %v", i, from, to, err)
+		views = slices.Delete(views, i, i+1)
+		if from > 0 {
+			add(view{v.address, from, v.offset, v.fd})
+		}
+		if to < v.size {
+			add(view{v.address + to, v.size - to, v.offset + int64(to), v.fd})
+		}
+		mustDo(unix.Close(v.fd))
+	}
+	open := func() { s.openFile(pick(s, 0, 0, 0, 0, unix.O_TRUNC)) }
+	s.repeat(3, open)
+	s.repeat(200, open, s.close, mmap, mmap, touch, touch, touch, touch, touch, touch, touch, touch,
+		s.pread, s.pread, s.pwrite, s.pwrite, s.ftruncate, s.seekExtent, on(func(i int, v view) {
+			from := uintptr(s.IntN(int(v.size/page))) * page
+			unmap(i, v, from, pick(s, from+page, v.size))
+		}), on(func(i int, v view) {
+			size := uintptr(s.IntN(6)) * page
+			address, err := call(unix.SYS_MREMAP, v.address, v.size, size, unix.MREMAP_MAYMOVE)
+			s.logf("mremap(map %d, %d): %v", i, size, err)
+			if err == nil {
+				views[i].address, views[i].size = address, size
+			}
+		}), on(func(i int, v view) {
+			switch s.IntN(3) {
+			case 0:
+				how := protection()
+				_, err := call(unix.SYS_MPROTECT, v.address, v.size, how)
+				s.logf("mprotect(map %d, %d): %v", i, how, err)
+			case 1:
+				flags := pick[uintptr](s, unix.MS_ASYNC, unix.MS_INVALIDATE, unix.MS_SYNC, unix.MS_SYNC|unix.MS_ASYNC, 64)
+				_, err := call(unix.SYS_MSYNC, v.address+pick[uintptr](s, 0, 0, 1), v.size, flags)
+				s.logf("msync(map %d, %d): %v", i, flags, err)
+			default:
+				advice := pick[uintptr](s, unix.MADV_DONTNEED, unix.MADV_RANDOM)
+				_, err := call(unix.SYS_MADVISE, v.address, v.size, advice)
+				s.logf("madvise(map %d, %d): %v", i, advice, err)
+			}
+		}))
+	for len(views) > 0 {
+		unmap(0, views[0], 0, views[0].size)
+	}
+	for _, name := range []string{"f", "g"} {
+		content, err := os.ReadFile(name)
+		s.logf("%s in the end: %d bytes, %x, %v", name, len(content), crc32.ChecksumIEEE(content), err)
+	}
+}

@@ -1,0 +1,203 @@
+package sim_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"tribune/netmodel"
+	"tribune/sim"
+	"tribune/sim/launch"
+)
+
+// The differential test makes the same random system calls in a simulated world and on Linux, and compares their
+// results. The calls stay in a temporary directory and on the test's own loopback sockets. They leave out what depends
+// on the user, the file system or the timing.
+
+var firstSequence = flag.Uint64("first-sequence", 1, "the seed of the first sequence of the differential test")
+
+// families are the generators of sequences.
+func families() map[string]func(*sequence) {
+	return map[string]func(*sequence){
+		"names": nameCalls, "data": dataCalls, "locks": lockCalls, "maps": mapCalls,
+		"tcp": tcpCalls, "udp": udpCalls, "pairs": pairCalls, "bind": bindCalls, "options": optionCalls,
+	}
+}
+
+func TestRandomCallsEqualLinux(t *testing.T) { compareWithLinux(t, *firstSequence, 30) }
+
+func TestLongRandomCallsEqualLinux(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("set TRIBUNE_LONG=1")
+	}
+	compareWithLinux(t, *firstSequence+30, 500)
+}
+
+// batch is the input of a child process that runs sequences.
+type batch struct {
+	Family       string
+	First, Count uint64   // seeds
+	Dir          string   // an empty directory
+	World        []string // on Linux: the transcript of the world
+}
+
+func compareWithLinux(t *testing.T, first, count uint64) {
+	for family := range families() {
+		t.Run(family, func(t *testing.T) {
+			t.Parallel()
+			world := transcript(t, "calls in the world", batch{family, first, count, "/tmp", nil})
+			linux := transcript(t, "calls on linux", batch{family, first, count, t.TempDir(), world})
+			if slices.Equal(world, linux) {
+				t.Logf("%d results are equal", len(world)-int(count))
+				return
+			}
+			last := len(linux) - 1 // Linux stops at the first difference
+			begin := last
+			for begin > 0 && !strings.HasPrefix(linux[begin], "sequence ") {
+				begin--
+			}
+			t.Errorf("%s\nLinux:     %s\nthe world: %s", strings.Join(linux[begin:last], "\n"), linux[last],
+				append(world, "nothing")[last])
+		})
+	}
+}
+
+func transcript(t *testing.T, main string, b batch) []string {
+	t.Helper()
+	in, err := json.Marshal(b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var stderr bytes.Buffer
+	out, err := launch.Output(t.Context(), launch.Spec{Main: main, Input: in, Stderr: &stderr})
+	if err != nil || stderr.Len() > 0 {
+		t.Fatalf("%s: %v\n%s", main, err, stderr.String())
+	}
+	return strings.Split(string(out), "\n")
+}
+
+func callsOnLinux(in []byte, out io.Writer) { _, _ = io.WriteString(out, runBatch(in)) }
+
+func callsInTheWorld(in []byte, out io.Writer) {
+	var text string
+	mustDo(sim.Run(sim.Options{Seed: 1, Model: netmodel.LAN()}, func(w *sim.World) {
+		n := (&fixture{World: w}).node("n")
+		n.Boot()
+		n.Do(func() { text = runBatch(in) })
+	}))
+	_, _ = io.WriteString(out, text)
+}
+
+// mustDo ends a child process if a step fails that is not under test.
+func mustDo(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+// runBatch runs each sequence in a directory of its own, and returns the transcript.
+func runBatch(in []byte) string {
+	var b batch
+	mustDo(json.Unmarshal(in, &b))
+	unix.Umask(0o22)
+	s := &sequence{world: b.World}
+	for seed := b.First; seed < b.First+b.Count && !s.differs; seed++ {
+		dir := filepath.Join(b.Dir, fmt.Sprint(seed))
+		mustDo(os.Mkdir(dir, 0o700))
+		mustDo(os.Chdir(dir))
+		s.Rand, s.fds = rand.New(rand.NewPCG(seed, 0)), []int{-1, -1, -1, -1, -1}
+		s.logf("sequence %d", seed)
+		families()[b.Family](s)
+		for slot := range s.fds {
+			s.keep(slot, -1)
+		}
+	}
+	return strings.Join(s.lines, "\n")
+}
+
+// sequence is a sequence of calls. Its choices may depend on earlier results, since those were equal.
+type sequence struct {
+	*rand.Rand
+	fds     []int // by slot, since the numbers differ; -1: none
+	lines   []string
+	world   []string // on Linux: the expected lines
+	differs bool
+}
+
+// repeat runs random steps, until the first difference.
+func (s *sequence) repeat(times int, steps ...func()) {
+	for i := 0; i < times && !s.differs; i++ {
+		pick(s, steps...)()
+	}
+}
+
+func pick[T any](s *sequence, all ...T) T { return all[s.IntN(len(all))] }
+
+// slot returns a slot and its descriptor. It prefers open ones.
+func (s *sequence) slot() (slot, fd int) {
+	for range 4 {
+		if slot = s.IntN(len(s.fds)); s.fds[slot] >= 0 {
+			break
+		}
+	}
+	return slot, s.fds[slot]
+}
+
+// keep puts a descriptor into a slot, and closes the one that was there.
+func (s *sequence) keep(slot, fd int) {
+	if old := s.fds[slot]; old >= 0 {
+		mustDo(unix.Close(old))
+	}
+	s.fds[slot] = fd
+}
+
+// payload returns n bytes that are not zero.
+func (s *sequence) payload(n int) []byte {
+	b, first := make([]byte, n), s.IntN(26)
+	for i := range b {
+		b[i] = byte('a' + (first+i)%26)
+	}
+	return b
+}
+
+func (s *sequence) expected(line string) bool {
+	return s.world == nil || len(s.lines) < len(s.world) && s.world[len(s.lines)] == line
+}
+
+// logf adds a line to the transcript.
+func (s *sequence) logf(format string, args ...any) {
+	for i, a := range args {
+		if e, ok := a.(syscall.Errno); ok {
+			args[i] = unix.ErrnoName(e)
+		}
+	}
+	if line := fmt.Sprintf(format, args...); !s.differs {
+		s.differs = !s.expected(line)
+		s.lines = append(s.lines, line)
+	}
+}
+
+// await logs a state that packets in flight may still change. The world lets them arrive. Linux does not say when they
+// have, so it waits for the state of the world. Only a test that fails reaches the time limit.
+func (s *sequence) await(state func() string) {
+	if s.world == nil {
+		time.Sleep(time.Millisecond)
+	}
+	line := state()
+	for limit := time.Now().Add(time.Minute); !s.differs && !s.expected(line) && time.Now().Before(limit); line = state() {
+		time.Sleep(time.Millisecond)
+	}
+	s.logf("%s", line)
+}

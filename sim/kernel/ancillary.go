@@ -1,0 +1,69 @@
+package kernel
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"syscall"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"tribune/sim/detrt"
+)
+
+// controlMessages returns the control messages for a datagram to an address, see cmsg(3).
+func controlMessages(d *descriptor, to netip.Addr) (all [][]byte) {
+	index := int32(2) // eth0
+	if to.IsLoopback() {
+		index = 1
+	}
+	if to.IsValid() && d.settings.value(ipv6(unix.IPV6_RECVPKTINFO), 0) != 0 {
+		all = append(all, unix.PktInfo6(&unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(index)}))
+	}
+	if to.Is4() && d.settings.value(ip(unix.IP_PKTINFO), 0) != 0 {
+		all = append(all, unix.PktInfo4(&unix.Inet4Pktinfo{Ifindex: index, Spec_dst: to.As4(), Addr: to.As4()}))
+	}
+	return all
+}
+
+// putControl returns control messages from recvmsg, as many as there is room for.
+func putControl(h *unix.Msghdr, all [][]byte) {
+	room, n := unsafe.Slice(h.Control, h.Controllen), 0
+	for _, m := range all {
+		if len(m) > len(room)-n {
+			h.Flags |= unix.MSG_CTRUNC
+			break
+		}
+		n += copy(room[n:], m)
+	}
+	h.SetControllen(n)
+}
+
+// source returns the source address in the control messages of sendmsg, if there is one. It refuses other messages.
+func (p *Process) source(c detrt.Call) (from netip.Addr, _ syscall.Errno) {
+	h := header(c)
+	if h.Controllen == 0 {
+		return from, 0
+	}
+	all, err := unix.ParseSocketControlMessage(slices.Clone(unsafe.Slice(h.Control, h.Controllen)))
+	if err != nil {
+		return from, unix.EINVAL
+	}
+	for _, m := range all {
+		switch id := (optionID{m.Header.Level, m.Header.Type}); {
+		case id == ip(unix.IP_PKTINFO) && len(m.Data) >= unix.SizeofInet4Pktinfo:
+			from = netip.AddrFrom4([4]byte(m.Data[4:]))
+		case id == ipv6(unix.IPV6_PKTINFO) && len(m.Data) >= unix.SizeofInet6Pktinfo:
+			from = netip.AddrFrom16([16]byte(m.Data)).Unmap()
+		case id == general(unix.SCM_RIGHTS):
+			return from, p.refuseFeature(c, "descriptors in messages (SCM_RIGHTS)")
+		default:
+			return from, p.refuseFeature(c, fmt.Sprintf("the control message %d of level %d", id.number, id.level))
+		}
+	}
+	if from.IsUnspecified() {
+		return netip.Addr{}, 0
+	}
+	return from, 0
+}

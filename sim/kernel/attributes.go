@@ -1,0 +1,154 @@
+package kernel
+
+import (
+	"cmp"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"tribune/sim/detrt"
+	"tribune/sim/simdisk"
+)
+
+func fstatat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	about, _, err := p.lookupAt(c, c.Args[3])
+	if err == 0 {
+		put(c, 2, about.linux())
+	}
+	return 0, err
+}
+
+func fstat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	about, _, err := p.lookupDescriptor(c)
+	if err == 0 {
+		put(c, 1, about.linux())
+	}
+	return 0, err
+}
+
+// faccessat answers faccessat and faccessat2. As for root, only the permission to execute can be missing.
+func faccessat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	if c.Number == unix.SYS_FACCESSAT {
+		c = c.Set(3, 0)
+	}
+	if uint32(c.Args[2])&^(unix.R_OK|unix.W_OK|unix.X_OK) != 0 {
+		return 0, unix.EINVAL
+	}
+	about, _, err := p.lookupAt(c, c.Args[3])
+	if err == 0 && c.Args[2]&unix.X_OK != 0 && about.mode&0o111 == 0 && !about.isDir() {
+		err = unix.EACCES
+	}
+	return 0, err
+}
+
+// setAttributes changes attributes of a file on the disk. Those of other objects are fixed.
+func (p *Process) setAttributes(f *simdisk.File, set func()) syscall.Errno {
+	if f == nil {
+		return unix.EPERM
+	}
+	set()
+	if name, named := f.Path(); named {
+		p.changed(name, unix.IN_ATTRIB)
+	}
+	return 0
+}
+
+// fchmodat answers fchmodat and fchmodat2.
+func fchmodat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	if c.Number == unix.SYS_FCHMODAT {
+		c = c.Set(3, 0)
+	}
+	about, f, err := p.lookupAt(c, c.Args[3])
+	switch {
+	case err != 0:
+		return 0, err
+	case about.mode&unix.S_IFMT == unix.S_IFLNK:
+		return 0, unix.EOPNOTSUPP
+	}
+	mode := fileMode(c.Args[2])
+	return 0, p.setAttributes(f, func() { f.SetMode(mode) })
+}
+
+func fchmod(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	_, f, err := p.lookupDescriptor(c)
+	switch {
+	case err != 0:
+		return 0, err
+	case f == nil:
+		return 0, p.refuseFeature(c, "permissions of sockets, pipes and devices")
+	}
+	mode := fileMode(c.Args[1])
+	return 0, p.setAttributes(f, func() { f.SetMode(mode) })
+}
+
+func fchownat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	_, _, err := p.lookupAt(c, c.Args[4])
+	return 0, cmp.Or(err, mayOwn(c.Args[2]), mayOwn(c.Args[3]))
+}
+
+func fchown(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	_, err := p.find(c, 0)
+	return 0, cmp.Or(err, mayOwn(c.Args[1]), mayOwn(c.Args[2]))
+}
+
+// mayOwn returns the error of giving a file to a user or a group. Only root may give files away.
+func mayOwn(id uintptr) syscall.Errno {
+	if int32(id) != -1 && int32(id) != user {
+		return unix.EPERM
+	}
+	return 0
+}
+
+func utimensat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	given := [2]unix.Timespec{{Nsec: unix.UTIME_NOW}, {Nsec: unix.UTIME_NOW}}
+	if c.Args[2] != 0 {
+		given = *(*[2]unix.Timespec)(c.Pointer(2))
+	}
+	if given[0].Nsec == unix.UTIME_OMIT && given[1].Nsec == unix.UTIME_OMIT {
+		return 0, 0 // Linux does not even look for the file
+	}
+	flags := c.Args[3]
+	if c.Args[1] == 0 { // futimens
+		flags |= unix.AT_EMPTY_PATH
+	}
+	_, f, err := p.lookupAt(c, flags)
+	if err != 0 {
+		return 0, err
+	}
+	var times [2]time.Time
+	for i, t := range given {
+		switch {
+		case t.Nsec == unix.UTIME_OMIT:
+		case t.Nsec == unix.UTIME_NOW:
+			times[i] = time.Now()
+		case t.Nsec < 0 || t.Nsec >= 1e9:
+			return 0, unix.EINVAL
+		default:
+			times[i] = time.Unix(t.Unix())
+		}
+	}
+	return 0, p.setAttributes(f, func() { f.SetTimes(times[0], times[1]) })
+}
+
+// statfs answers statfs and fstatfs. There is one file system.
+func statfs(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	const block, endless = 4096, 1 << 40
+	var err syscall.Errno
+	if c.Number == unix.SYS_FSTATFS {
+		_, err = p.find(c, 0)
+	} else {
+		_, _, err = p.lookupAt(inCwd(c), 0)
+	}
+	if err != 0 {
+		return 0, err
+	}
+	capacity, used := p.view.Space()
+	capacity = cmp.Or(capacity, endless)
+	free := uint64(max(capacity-used, 0) / block)
+	put(c, 1, unix.Statfs_t{
+		Type: unix.EXT4_SUPER_MAGIC, Bsize: block, Frsize: block, Namelen: unix.NAME_MAX,
+		Blocks: uint64(capacity / block), Bfree: free, Bavail: free, Files: 1 << 20, Ffree: 1 << 20,
+	})
+	return 0, 0
+}

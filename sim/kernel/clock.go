@@ -1,0 +1,73 @@
+package kernel
+
+import (
+	"fmt"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"tribune/sim/detrt"
+)
+
+// readClock returns the time of a clock in nanoseconds.
+func (p *Process) readClock(c detrt.Call) (int64, syscall.Errno) {
+	now := time.Now() // for every clock: the runtime counts reads, so that a busy loop ends
+	switch id := int32(c.Args[0]); id {
+	case unix.CLOCK_REALTIME, unix.CLOCK_REALTIME_COARSE, unix.CLOCK_TAI:
+		return now.UnixNano(), 0
+	case unix.CLOCK_MONOTONIC, unix.CLOCK_MONOTONIC_COARSE, unix.CLOCK_MONOTONIC_RAW, unix.CLOCK_BOOTTIME:
+		return int64(p.uptime()), 0
+	case unix.CLOCK_PROCESS_CPUTIME_ID, unix.CLOCK_THREAD_CPUTIME_ID:
+		return 0, 0 // computation takes no time
+	default:
+		return 0, p.refuseFeature(c, fmt.Sprintf("the clock %d", id))
+	}
+}
+
+func (p *Process) uptime() time.Duration {
+	if p.Uptime == nil {
+		return time.Duration(detrt.Nanos())
+	}
+	return p.Uptime()
+}
+
+func clockGettime(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	now, err := p.readClock(c)
+	if err == 0 {
+		put(c, 1, unix.NsecToTimespec(now))
+	}
+	return 0, err
+}
+
+func clockGetres(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	_, err := p.readClock(c)
+	if err == 0 {
+		put(c, 1, unix.Timespec{Nsec: 1})
+	}
+	return 0, err
+}
+
+func gettimeofday(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	put(c, 0, unix.NsecToTimeval(time.Now().UnixNano()))
+	return 0, 0
+}
+
+func nanosleep(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	return 0, sleep(*(*unix.Timespec)(c.Pointer(0)))
+}
+
+func clockNanosleep(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	if c.Args[1]&unix.TIMER_ABSTIME != 0 {
+		return 0, p.refuseFeature(c, "the flag TIMER_ABSTIME")
+	}
+	return 0, sleep(*(*unix.Timespec)(c.Pointer(2)))
+}
+
+func sleep(t unix.Timespec) syscall.Errno {
+	if t.Sec < 0 || t.Nsec < 0 || t.Nsec >= 1e9 {
+		return unix.EINVAL
+	}
+	time.Sleep(time.Duration(t.Nano()))
+	return 0
+}

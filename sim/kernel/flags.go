@@ -1,0 +1,214 @@
+package kernel
+
+import (
+	"fmt"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"tribune/sim/detrt"
+)
+
+// support says what the kernel does with a flag or an option. docs/kernel.md lists all that are not simulated.
+type support uint8
+
+const (
+	simulated   support = iota
+	inert               // accepted; it changes nothing that a program could observe here
+	unavailable         // the call fails as on a Linux that lacks the feature
+	refused             // the run ends
+)
+
+// flag is a flag of a system call.
+type flag struct {
+	name    string
+	bits    uintptr
+	support support
+}
+
+// flagArgument describes the argument of a call that holds its flags.
+type flagArgument struct {
+	arg   int
+	flags []flag
+	// lenient is set if Linux ignores flags that it does not know. A newer Linux may know them, so they are refused.
+	// Other calls fail with EINVAL, which tells the program.
+	lenient bool
+}
+
+// largeFile is the kernel's O_LARGEFILE. It swaps its bit with O_NOFOLLOW between amd64 and arm64.
+const largeFile = (0x8000 | 0x20000) &^ unix.O_NOFOLLOW
+
+var (
+	openFlags = []flag{
+		{"O_ACCMODE", unix.O_ACCMODE, simulated},
+		{"O_APPEND", unix.O_APPEND, simulated},
+		{"O_CLOEXEC", unix.O_CLOEXEC, simulated},
+		{"O_CREAT", unix.O_CREAT, simulated},
+		{"O_DIRECT", unix.O_DIRECT, simulated},
+		{"O_DIRECTORY", unix.O_DIRECTORY, simulated},
+		{"O_EXCL", unix.O_EXCL, simulated},
+		{"O_NOFOLLOW", unix.O_NOFOLLOW, simulated},
+		{"O_NONBLOCK", unix.O_NONBLOCK, simulated},
+		{"O_SYNC", unix.O_SYNC, simulated}, // includes O_DSYNC
+		{"O_TRUNC", unix.O_TRUNC, simulated},
+		{"O_LARGEFILE", largeFile, inert},
+		{"O_NOATIME", unix.O_NOATIME, inert},
+		{"O_NOCTTY", unix.O_NOCTTY, inert},
+		{"O_TMPFILE", unix.O_TMPFILE &^ unix.O_DIRECTORY, unavailable},
+		{"O_ASYNC", unix.O_ASYNC, refused},
+		{"O_PATH", unix.O_PATH, refused},
+	}
+	descriptorFlags = []flag{{"O_CLOEXEC", unix.O_CLOEXEC, simulated}, {"O_NONBLOCK", unix.O_NONBLOCK, simulated}}
+	pipeFlags       = append([]flag{{"O_DIRECT", unix.O_DIRECT, refused}}, descriptorFlags...)
+	socketFlags     = append([]flag{{"SOCK_TYPE_MASK", socketType, simulated}}, descriptorFlags...)
+
+	pathFlags = []flag{
+		{"AT_EMPTY_PATH", unix.AT_EMPTY_PATH, simulated},
+		{"AT_SYMLINK_NOFOLLOW", unix.AT_SYMLINK_NOFOLLOW, simulated},
+	}
+	statFlags   = append([]flag{{"AT_NO_AUTOMOUNT", unix.AT_NO_AUTOMOUNT, inert}}, pathFlags...)
+	accessFlags = append([]flag{{"AT_EACCESS", unix.AT_EACCESS, inert}}, pathFlags...)
+	linkFlags   = []flag{
+		{"AT_SYMLINK_FOLLOW", unix.AT_SYMLINK_FOLLOW, simulated},
+		{"AT_EMPTY_PATH", unix.AT_EMPTY_PATH, refused},
+	}
+	renameFlags = []flag{
+		{"RENAME_NOREPLACE", unix.RENAME_NOREPLACE, simulated},
+		{"RENAME_EXCHANGE", unix.RENAME_EXCHANGE, unavailable},
+		{"RENAME_WHITEOUT", unix.RENAME_WHITEOUT, unavailable},
+	}
+	allocateFlags = []flag{
+		{"FALLOC_FL_KEEP_SIZE", unix.FALLOC_FL_KEEP_SIZE, simulated},
+		{"FALLOC_FL_COLLAPSE_RANGE", unix.FALLOC_FL_COLLAPSE_RANGE, unavailable},
+		{"FALLOC_FL_INSERT_RANGE", unix.FALLOC_FL_INSERT_RANGE, unavailable},
+		{"FALLOC_FL_PUNCH_HOLE", unix.FALLOC_FL_PUNCH_HOLE, unavailable},
+		{"FALLOC_FL_UNSHARE_RANGE", unix.FALLOC_FL_UNSHARE_RANGE, unavailable},
+		{"FALLOC_FL_ZERO_RANGE", unix.FALLOC_FL_ZERO_RANGE, unavailable},
+	}
+	watchFlags = []flag{
+		{"IN_ALL_EVENTS", reported, simulated},
+		{"IN_DONT_FOLLOW", unix.IN_DONT_FOLLOW, simulated},
+		{"IN_MASK_ADD", unix.IN_MASK_ADD, simulated},
+		{"IN_MASK_CREATE", unix.IN_MASK_CREATE, simulated},
+		{"IN_ONESHOT", unix.IN_ONESHOT, simulated},
+		{"IN_ONLYDIR", unix.IN_ONLYDIR, simulated},
+		{"IN_IGNORED", unix.IN_IGNORED, inert},
+		{"IN_ISDIR", unix.IN_ISDIR, inert},
+		{"IN_Q_OVERFLOW", unix.IN_Q_OVERFLOW, inert},
+		{"IN_UNMOUNT", unix.IN_UNMOUNT, inert},
+		{"IN_ACCESS", unix.IN_ACCESS, refused},
+		{"IN_CLOSE_NOWRITE", unix.IN_CLOSE_NOWRITE, refused},
+		{"IN_EXCL_UNLINK", unix.IN_EXCL_UNLINK, refused},
+		{"IN_OPEN", unix.IN_OPEN, refused},
+	}
+
+	mapFlags = []flag{
+		{"MAP_ANONYMOUS", unix.MAP_ANONYMOUS, simulated},
+		{"MAP_FIXED", unix.MAP_FIXED, simulated},
+		{"MAP_PRIVATE", unix.MAP_PRIVATE, simulated},
+		{"MAP_SHARED", unix.MAP_SHARED, simulated},
+		{"MAP_DENYWRITE", unix.MAP_DENYWRITE, inert},
+		{"MAP_EXECUTABLE", unix.MAP_EXECUTABLE, inert},
+		{"MAP_LOCKED", unix.MAP_LOCKED, inert},
+		{"MAP_NONBLOCK", unix.MAP_NONBLOCK, inert},
+		{"MAP_NORESERVE", unix.MAP_NORESERVE, inert},
+		{"MAP_POPULATE", unix.MAP_POPULATE, inert},
+		{"MAP_STACK", unix.MAP_STACK, inert},
+		{"MAP_HUGETLB", unix.MAP_HUGETLB | unix.MAP_HUGE_MASK<<unix.MAP_HUGE_SHIFT, unavailable},
+		{"MAP_SYNC", unix.MAP_SYNC, unavailable},
+		{"MAP_FIXED_NOREPLACE", unix.MAP_FIXED_NOREPLACE, refused},
+		{"MAP_GROWSDOWN", unix.MAP_GROWSDOWN, refused},
+	}
+	remapFlags = []flag{
+		{"MREMAP_MAYMOVE", unix.MREMAP_MAYMOVE, simulated},
+		{"MREMAP_DONTUNMAP", unix.MREMAP_DONTUNMAP, refused},
+		{"MREMAP_FIXED", unix.MREMAP_FIXED, refused},
+	}
+	msyncFlags = []flag{
+		{"MS_SYNC", unix.MS_SYNC, simulated},
+		{"MS_ASYNC", unix.MS_ASYNC, inert},
+		{"MS_INVALIDATE", unix.MS_INVALIDATE, inert},
+	}
+
+	messageFlags = []flag{
+		{"MSG_DONTWAIT", unix.MSG_DONTWAIT, simulated},
+		{"MSG_PEEK", unix.MSG_PEEK, simulated},
+		{"MSG_CMSG_CLOEXEC", unix.MSG_CMSG_CLOEXEC, inert},
+		{"MSG_CONFIRM", unix.MSG_CONFIRM, inert},
+		{"MSG_NOSIGNAL", unix.MSG_NOSIGNAL, inert},
+		{"MSG_DONTROUTE", unix.MSG_DONTROUTE, refused},
+		{"MSG_EOR", unix.MSG_EOR, refused},
+		{"MSG_ERRQUEUE", unix.MSG_ERRQUEUE, refused},
+		{"MSG_FASTOPEN", unix.MSG_FASTOPEN, refused},
+		{"MSG_MORE", unix.MSG_MORE, refused},
+		{"MSG_OOB", unix.MSG_OOB, refused},
+		{"MSG_TRUNC", unix.MSG_TRUNC, refused},
+		{"MSG_WAITALL", unix.MSG_WAITALL, refused},
+		{"MSG_ZEROCOPY", unix.MSG_ZEROCOPY, refused},
+	}
+
+	waitFlags = []flag{
+		{"WNOHANG", unix.WNOHANG, simulated},
+		{"WALL", unix.WALL, inert},
+		{"WCONTINUED", unix.WCONTINUED, inert},
+		{"WUNTRACED", unix.WUNTRACED, inert},
+	}
+	randomFlags = []flag{
+		{"GRND_INSECURE", unix.GRND_INSECURE, inert},
+		{"GRND_NONBLOCK", unix.GRND_NONBLOCK, inert},
+		{"GRND_RANDOM", unix.GRND_RANDOM, inert},
+	}
+)
+
+// flagArguments has the flags of the simulated calls, by number. A handler sees only flags that are listed here and
+// not refused.
+var flagArguments = [len(handlers)]*flagArgument{
+	unix.SYS_OPENAT:            {2, openFlags, true},
+	unix.SYS_NEWFSTATAT:        {3, statFlags, false},
+	unix.SYS_FACCESSAT2:        {3, accessFlags, false},
+	unix.SYS_FCHMODAT2:         {3, pathFlags, false},
+	unix.SYS_FCHOWNAT:          {4, pathFlags, false},
+	unix.SYS_UTIMENSAT:         {3, pathFlags, false},
+	unix.SYS_LINKAT:            {4, linkFlags, false},
+	unix.SYS_UNLINKAT:          {2, []flag{{"AT_REMOVEDIR", unix.AT_REMOVEDIR, simulated}}, false},
+	unix.SYS_RENAMEAT2:         {4, renameFlags, false},
+	unix.SYS_FALLOCATE:         {1, allocateFlags, false},
+	unix.SYS_INOTIFY_INIT1:     {0, descriptorFlags, false},
+	unix.SYS_INOTIFY_ADD_WATCH: {2, watchFlags, false},
+	unix.SYS_MMAP:              {3, mapFlags, true},
+	unix.SYS_MREMAP:            {3, remapFlags, false},
+	unix.SYS_MSYNC:             {2, msyncFlags, false},
+	unix.SYS_PIPE2:             {1, pipeFlags, false},
+	unix.SYS_SOCKET:            {1, socketFlags, false},
+	unix.SYS_SOCKETPAIR:        {1, socketFlags, false},
+	unix.SYS_ACCEPT4:           {3, descriptorFlags, false},
+	unix.SYS_SENDTO:            {3, messageFlags, true},
+	unix.SYS_RECVFROM:          {3, messageFlags, true},
+	unix.SYS_SENDMSG:           {2, messageFlags, true},
+	unix.SYS_RECVMSG:           {2, messageFlags, true},
+	unix.SYS_WAIT4:             {2, waitFlags, false},
+	unix.SYS_GETRANDOM:         {2, randomFlags, false},
+}
+
+// checkFlags refuses a call with a flag that is not simulated, and returns EINVAL for an unknown one.
+func (p *Process) checkFlags(c detrt.Call) syscall.Errno {
+	if c.Number >= uintptr(len(flagArguments)) || flagArguments[c.Number] == nil {
+		return 0
+	}
+	a := flagArguments[c.Number]
+	rest := uintptr(uint32(c.Args[a.arg]))
+	for i := 0; rest != 0 && i < len(a.flags); i++ {
+		f := &a.flags[i]
+		if rest&f.bits != 0 && f.support == refused {
+			return p.refuseFeature(c, "the flag "+f.name)
+		}
+		rest &^= f.bits
+	}
+	switch {
+	case rest == 0:
+		return 0
+	case a.lenient:
+		return p.refuseFeature(c, fmt.Sprintf("the flag %#x", rest))
+	}
+	return unix.EINVAL
+}

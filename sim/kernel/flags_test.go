@@ -1,0 +1,57 @@
+package kernel
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// TestDocsListWhatIsNotSimulated holds that each flag and option that the kernel accepts without simulating it stands
+// in the right section of the docs, and that each simulated socket option is named.
+func TestDocsListWhatIsNotSimulated(t *testing.T) {
+	page, err := os.ReadFile("../../docs/kernel.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	headings := map[support]string{
+		simulated: "Sockets", inert: "Accepted without an effect", unavailable: "Reported as unsupported", refused: "Refused",
+	}
+	check := func(name string, s support) {
+		_, section, _ := strings.Cut(string(page), "\n## "+headings[s]+"\n")
+		section, _, _ = strings.Cut(section, "\n## ")
+		if !regexp.MustCompile(`\b` + name + `\b`).MatchString(section) {
+			t.Errorf("the section %q of docs/kernel.md lacks %s", headings[s], name)
+		}
+	}
+	for _, a := range flagArguments {
+		for i := 0; a != nil && i < len(a.flags); i++ {
+			if f := a.flags[i]; f.support != simulated {
+				check(f.name, f.support)
+			}
+		}
+	}
+	for _, o := range options {
+		if o.support != refused {
+			check(o.name, o.support)
+		}
+	}
+}
+
+func TestFlagsOfCallDoNotOverlap(t *testing.T) {
+	for number, a := range flagArguments {
+		if a == nil {
+			continue
+		}
+		if handlers[number] == nil {
+			t.Errorf("system call %d has flags and no handler", number)
+		}
+		var seen uintptr
+		for _, f := range a.flags {
+			if f.bits == 0 || seen&f.bits != 0 {
+				t.Errorf("%s of system call %d is %#x, want bits apart from %#x", f.name, number, f.bits, seen)
+			}
+			seen |= f.bits
+		}
+	}
+}

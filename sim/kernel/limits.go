@@ -1,0 +1,85 @@
+package kernel
+
+import (
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"tribune/sim/detrt"
+)
+
+// resources is the number of resource limits, see getrlimit(2).
+const resources = unix.RLIMIT_RTTIME + 1
+
+// maxOpenFiles is the initial limit of open descriptors.
+const maxOpenFiles = 1 << 20
+
+func initialLimits() (all [resources]unix.Rlimit) {
+	for i := range all {
+		all[i] = unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
+	}
+	all[unix.RLIMIT_NOFILE] = unix.Rlimit{Cur: maxOpenFiles, Max: maxOpenFiles}
+	all[unix.RLIMIT_STACK].Cur = 8 << 20
+	return all
+}
+
+// unenforced returns the name of a limit that would have an effect, but is not simulated; "" for the others.
+func unenforced(resource uint32) string {
+	switch resource {
+	case unix.RLIMIT_AS:
+		return "RLIMIT_AS"
+	case unix.RLIMIT_DATA:
+		return "RLIMIT_DATA"
+	case unix.RLIMIT_FSIZE:
+		return "RLIMIT_FSIZE"
+	}
+	return ""
+}
+
+func prlimit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	resource := uint32(c.Args[1])
+	if resource >= resources {
+		return 0, unix.EINVAL
+	}
+	if of := int32(c.Args[0]); of != 0 && of != pid {
+		return 0, p.refuseFeature(c, "limits of other processes")
+	}
+	old := p.limits[resource]
+	if c.Args[2] != 0 {
+		switch l := *(*unix.Rlimit)(c.Pointer(2)); {
+		case l.Cur > l.Max:
+			return 0, unix.EINVAL
+		case l.Max > old.Max:
+			return 0, unix.EPERM
+		case l.Cur != unix.RLIM_INFINITY && unenforced(resource) != "":
+			return 0, p.refuseFeature(c, "the limit "+unenforced(resource))
+		default:
+			p.limits[resource] = l
+		}
+	}
+	if c.Args[3] != 0 {
+		put(c, 3, old)
+	}
+	return 0, 0
+}
+
+// checkOpenFiles returns EMFILE if a call needs more descriptors than RLIMIT_NOFILE leaves. The limit counts open
+// descriptors, since their numbers are not dense.
+func (p *Process) checkOpenFiles(c detrt.Call) syscall.Errno {
+	needs := 1
+	switch c.Number {
+	case unix.SYS_OPENAT, unix.SYS_SOCKET, unix.SYS_ACCEPT4, unix.SYS_DUP, unix.SYS_INOTIFY_INIT1:
+	case unix.SYS_PIPE2, unix.SYS_SOCKETPAIR:
+		needs = 2
+	case unix.SYS_FCNTL:
+		if c.Args[1] != unix.F_DUPFD && c.Args[1] != unix.F_DUPFD_CLOEXEC {
+			return 0
+		}
+	default:
+		return 0
+	}
+	if uint64(p.descriptors.open+needs) > p.limits[unix.RLIMIT_NOFILE].Cur {
+		return unix.EMFILE
+	}
+	return 0
+}

@@ -1,0 +1,308 @@
+package kernel
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"syscall"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"tribune/sim/detrt"
+	"tribune/sim/simnet"
+)
+
+// optionID identifies an option of a socket.
+type optionID struct{ level, number int32 }
+
+func general(number int32) optionID { return optionID{unix.SOL_SOCKET, number} }
+func tcp(number int32) optionID     { return optionID{unix.IPPROTO_TCP, number} }
+func ip(number int32) optionID      { return optionID{unix.IPPROTO_IP, number} }
+func ipv6(number int32) optionID    { return optionID{unix.IPPROTO_IPV6, number} }
+
+// option describes an option with an integer value. Options that are missing from the table are refused too.
+type option struct {
+	optionID
+	name    string
+	support support
+	initial int32
+	// accept returns the value that the socket gets, or false if the given one is invalid. If it is nil, the socket
+	// gets the given one.
+	accept func(int32) (int32, bool)
+	apply  func(o *simnet.Options, value int) // for IP sockets; nil: the kernel reads the value itself
+}
+
+func boolean(v int32) (int32, bool) { return int32(min(uint32(v), 1)), true }
+
+func between(low, high int32) func(int32) (int32, bool) {
+	return func(v int32) (int32, bool) { return v, low <= v && v <= high }
+}
+
+// defaultBuffer is the default and the maximum that a program may ask for (net.core.rmem_default, rmem_max).
+const defaultBuffer = 208 << 10
+
+// buffer doubles a size, as Linux does.
+func buffer(least int32) func(int32) (int32, bool) {
+	return func(v int32) (int32, bool) { return max(2*int32(min(uint32(v), defaultBuffer)), least), true }
+}
+
+var options = []option{
+	{general(unix.SO_KEEPALIVE), "SO_KEEPALIVE", simulated, 0, boolean,
+		func(o *simnet.Options, v int) { o.Keepalive = v != 0 }},
+	{general(unix.SO_REUSEADDR), "SO_REUSEADDR", simulated, 0, boolean,
+		func(o *simnet.Options, v int) { o.ReuseAddr = v != 0 }},
+	{general(unix.SO_REUSEPORT), "SO_REUSEPORT", simulated, 0, boolean,
+		func(o *simnet.Options, v int) { o.ReusePort = v != 0 }},
+	{general(unix.SO_RCVBUF), "SO_RCVBUF", simulated, defaultBuffer, buffer(2304),
+		func(o *simnet.Options, v int) { o.ReceiveBuffer = v }},
+	{general(unix.SO_SNDBUF), "SO_SNDBUF", simulated, defaultBuffer, buffer(4608),
+		func(o *simnet.Options, v int) { o.SendBuffer = v }},
+	{tcp(unix.TCP_KEEPIDLE), "TCP_KEEPIDLE", simulated, 7200, between(1, math.MaxInt16),
+		func(o *simnet.Options, v int) { o.KeepIdle = time.Duration(v) * time.Second }},
+	{tcp(unix.TCP_KEEPINTVL), "TCP_KEEPINTVL", simulated, 75, between(1, math.MaxInt16),
+		func(o *simnet.Options, v int) { o.KeepInterval = time.Duration(v) * time.Second }},
+	{tcp(unix.TCP_KEEPCNT), "TCP_KEEPCNT", simulated, 9, between(1, math.MaxInt8),
+		func(o *simnet.Options, v int) { o.KeepCount = v }},
+	{tcp(unix.TCP_USER_TIMEOUT), "TCP_USER_TIMEOUT", simulated, 0, between(0, math.MaxInt32),
+		func(o *simnet.Options, v int) { o.UserTimeout = time.Duration(v) * time.Millisecond }},
+	{ip(unix.IP_PKTINFO), "IP_PKTINFO", simulated, 0, boolean, nil},
+	{ipv6(unix.IPV6_RECVPKTINFO), "IPV6_RECVPKTINFO", simulated, 0, boolean, nil},
+	{ipv6(unix.IPV6_V6ONLY), "IPV6_V6ONLY", simulated, 0, boolean, nil},
+
+	{general(unix.SO_BROADCAST), "SO_BROADCAST", inert, 0, boolean, nil},
+	{general(unix.SO_PRIORITY), "SO_PRIORITY", inert, 0, nil, nil},
+	{tcp(unix.TCP_NODELAY), "TCP_NODELAY", inert, 0, boolean, nil},
+	{tcp(unix.TCP_QUICKACK), "TCP_QUICKACK", inert, 1, boolean, nil},
+	{tcp(unix.TCP_FASTOPEN), "TCP_FASTOPEN", inert, 0, between(0, math.MaxInt32), nil},
+	{ip(unix.IP_TOS), "IP_TOS", inert, 0, nil, nil},
+	{ip(unix.IP_TTL), "IP_TTL", inert, 64, between(-1, 255), nil},
+	{ip(unix.IP_BIND_ADDRESS_NO_PORT), "IP_BIND_ADDRESS_NO_PORT", inert, 0, boolean, nil},
+	{ip(unix.IP_MULTICAST_IF), "IP_MULTICAST_IF", inert, 0, nil, nil},
+	{ip(unix.IP_MULTICAST_LOOP), "IP_MULTICAST_LOOP", inert, 1, boolean, nil},
+	{ip(unix.IP_MULTICAST_TTL), "IP_MULTICAST_TTL", inert, 1, nil, nil},
+	{ipv6(unix.IPV6_TCLASS), "IPV6_TCLASS", inert, 0, nil, nil},
+	{ipv6(unix.IPV6_UNICAST_HOPS), "IPV6_UNICAST_HOPS", inert, 64, between(-1, 255), nil},
+	{ipv6(unix.IPV6_MULTICAST_IF), "IPV6_MULTICAST_IF", inert, 0, nil, nil},
+	{ipv6(unix.IPV6_MULTICAST_LOOP), "IPV6_MULTICAST_LOOP", inert, 1, boolean, nil},
+	{ipv6(unix.IPV6_MULTICAST_HOPS), "IPV6_MULTICAST_HOPS", inert, 1, nil, nil},
+
+	{optionID: general(unix.SO_BINDTODEVICE), name: "SO_BINDTODEVICE", support: refused},
+	{optionID: general(unix.SO_MARK), name: "SO_MARK", support: refused},
+	{optionID: general(unix.SO_PASSCRED), name: "SO_PASSCRED", support: refused},
+	{optionID: general(unix.SO_RCVLOWAT), name: "SO_RCVLOWAT", support: refused},
+	{optionID: general(unix.SO_TIMESTAMP), name: "SO_TIMESTAMP", support: refused},
+	{optionID: general(unix.SO_ZEROCOPY), name: "SO_ZEROCOPY", support: refused},
+	{optionID: tcp(unix.TCP_CONGESTION), name: "TCP_CONGESTION", support: refused},
+	{optionID: tcp(unix.TCP_CORK), name: "TCP_CORK", support: refused},
+	{optionID: tcp(unix.TCP_DEFER_ACCEPT), name: "TCP_DEFER_ACCEPT", support: refused},
+	{optionID: tcp(unix.TCP_MAXSEG), name: "TCP_MAXSEG", support: refused},
+	{optionID: tcp(unix.TCP_NOTSENT_LOWAT), name: "TCP_NOTSENT_LOWAT", support: refused},
+	{optionID: tcp(unix.TCP_SYNCNT), name: "TCP_SYNCNT", support: refused},
+	{optionID: ip(unix.IP_ADD_MEMBERSHIP), name: "IP_ADD_MEMBERSHIP", support: refused},
+	{optionID: ip(unix.IP_FREEBIND), name: "IP_FREEBIND", support: refused},
+	{optionID: ip(unix.IP_MTU_DISCOVER), name: "IP_MTU_DISCOVER", support: refused},
+	{optionID: ip(unix.IP_RECVERR), name: "IP_RECVERR", support: refused},
+	{optionID: ip(unix.IP_RECVTOS), name: "IP_RECVTOS", support: refused},
+	{optionID: ip(unix.IP_TRANSPARENT), name: "IP_TRANSPARENT", support: refused},
+	{optionID: ipv6(unix.IPV6_JOIN_GROUP), name: "IPV6_JOIN_GROUP", support: refused},
+}
+
+// socketSettings are the options that a program has set on a socket.
+type socketSettings struct {
+	values   []setting
+	linger   unix.Linger
+	timeouts [2]time.Duration // of blocking reads and writes; 0: none
+}
+
+type setting struct {
+	optionID
+	value int32
+}
+
+// value returns the value of an option, or initial if it was never set.
+func (s *socketSettings) value(id optionID, initial int32) int32 {
+	if i := slices.IndexFunc(s.values, func(v setting) bool { return v.optionID == id }); i >= 0 {
+		return s.values[i].value
+	}
+	return initial
+}
+
+func (s *socketSettings) set(id optionID, value int32) {
+	s.values = append(slices.DeleteFunc(s.values, func(v setting) bool { return v.optionID == id }), setting{id, value})
+}
+
+// hasLevel reports whether a socket has the options of a protocol.
+func hasLevel(t socketObject, level int32) bool {
+	s, ok := t.(*inet)
+	switch level {
+	case unix.IPPROTO_IP:
+		return ok
+	case unix.IPPROTO_TCP:
+		return ok && !s.Datagram()
+	case unix.IPPROTO_IPV6:
+		return ok && s.ipv6
+	}
+	return true
+}
+
+// option returns the description of an option, and refuses the call if the option is not simulated.
+func (p *Process) option(c detrt.Call, id optionID) (*option, syscall.Errno) {
+	for i := range options {
+		switch o := &options[i]; {
+		case o.optionID != id:
+		case o.support == refused:
+			return nil, p.refuseFeature(c, "the socket option "+o.name)
+		default:
+			return o, 0
+		}
+	}
+	return nil, p.refuseFeature(c, fmt.Sprintf("the socket option %d of level %d", id.number, id.level))
+}
+
+// optionValue returns the value that setsockopt was given.
+func optionValue[T int32 | unix.Linger | unix.Timeval](c detrt.Call) (value T, err syscall.Errno) {
+	if uintptr(uint32(c.Args[4])) < unsafe.Sizeof(value) {
+		return value, unix.EINVAL
+	}
+	return *(*T)(c.Pointer(3)), 0
+}
+
+func setsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	t, d, err := p.socketObject(c)
+	if err != 0 {
+		return 0, err
+	}
+	s, isInet := t.(*inet)
+	switch id := (optionID{int32(c.Args[1]), int32(c.Args[2])}); {
+	case !hasLevel(t, id.level) && isInet:
+		return 0, unix.ENOPROTOOPT
+	case !hasLevel(t, id.level):
+		return 0, unix.EOPNOTSUPP
+	case id == general(unix.SO_LINGER):
+		l, err := optionValue[unix.Linger](c)
+		if err != 0 {
+			return 0, err
+		}
+		if l.Onoff, _ = boolean(l.Onoff); l.Onoff != 0 && l.Linger != 0 {
+			return 0, p.refuseFeature(c, "the socket option SO_LINGER with a time")
+		}
+		if d.settings.linger = (unix.Linger{Onoff: l.Onoff}); isInet {
+			s.Abrupt(l.Onoff != 0)
+		}
+		return 0, 0
+	case id == general(unix.SO_RCVTIMEO), id == general(unix.SO_SNDTIMEO):
+		v, err := optionValue[unix.Timeval](c)
+		if err == 0 && (v.Usec < 0 || v.Usec >= 1e6) {
+			err = unix.EDOM
+		}
+		if err == 0 {
+			d.settings.timeouts[limit(id.number == unix.SO_SNDTIMEO)] = time.Duration(v.Nano())
+		}
+		return 0, err
+	default:
+		return 0, p.setInteger(c, d, id)
+	}
+}
+
+// setInteger sets an option of the table.
+func (p *Process) setInteger(c detrt.Call, d *descriptor, id optionID) syscall.Errno {
+	o, err := p.option(c, id)
+	if err != 0 {
+		return err
+	}
+	value, err := optionValue[int32](c)
+	if err != 0 && id.level == unix.IPPROTO_IP && c.Args[4] > 0 { // these options also take a byte
+		value, err = int32(*(*byte)(c.Pointer(3))), 0
+	}
+	valid := err == 0
+	if valid && o.accept != nil {
+		value, valid = o.accept(value)
+	}
+	s, isInet := d.object.(*inet)
+	if !valid || id == ipv6(unix.IPV6_V6ONLY) && s.Local().IsValid() {
+		return unix.EINVAL
+	}
+	d.settings.set(id, value)
+	switch {
+	case id == ipv6(unix.IPV6_V6ONLY):
+		s.only = value != 0
+	case isInet && o.apply != nil:
+		all := s.Options()
+		o.apply(&all, int(value))
+		s.SetOptions(all)
+	}
+	return 0
+}
+
+// putOption returns a value from getsockopt, or as much of it as there is room for.
+func putOption[T any](c detrt.Call, value T) {
+	size := min(uint32(unsafe.Sizeof(value)), *(*uint32)(c.Pointer(4)))
+	c.Write(3, unsafe.Slice((*byte)(unsafe.Pointer(&value)), size))
+	put(c, 4, size)
+}
+
+func getsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	t, d, err := p.socketObject(c)
+	if err != 0 {
+		return 0, err
+	}
+	id := optionID{int32(c.Args[1]), int32(c.Args[2])}
+	if !hasLevel(t, id.level) {
+		return 0, unix.EOPNOTSUPP
+	}
+	switch id {
+	case general(unix.SO_ERROR):
+		putOption(c, int32(t.failure()))
+	case general(unix.SO_TYPE):
+		putOption(c, t.kind())
+	case general(unix.SO_DOMAIN):
+		putOption(c, int32(addressFamily(t.own())))
+	case general(unix.SO_PROTOCOL):
+		putOption(c, protocolOf(t))
+	case general(unix.SO_ACCEPTCONN):
+		var listens int32
+		if t.listening() {
+			listens = 1
+		}
+		putOption(c, listens)
+	case general(unix.SO_PEERCRED):
+		putOption(c, unix.Ucred{Pid: pid, Uid: user, Gid: user})
+	case general(unix.SO_LINGER):
+		putOption(c, d.settings.linger)
+	case general(unix.SO_RCVTIMEO), general(unix.SO_SNDTIMEO):
+		putOption(c, unix.NsecToTimeval(int64(d.settings.timeouts[limit(id.number == unix.SO_SNDTIMEO)])))
+	case tcp(unix.TCP_INFO):
+		putOption(c, tcpInfo(t.(*inet).Status()))
+	default:
+		o, err := p.option(c, id)
+		if err != 0 {
+			return 0, err
+		}
+		putOption(c, d.settings.value(id, o.initial))
+	}
+	return 0, 0
+}
+
+func protocolOf(t socketObject) int32 {
+	switch s, ok := t.(*inet); {
+	case !ok:
+		return 0
+	case s.Datagram():
+		return unix.IPPROTO_UDP
+	}
+	return unix.IPPROTO_TCP
+}
+
+// tcpInfo returns the state and the round-trip times. The counters are zero.
+func tcpInfo(s simnet.Status) unix.TCPInfo {
+	info := unix.TCPInfo{
+		State: uint8(s.State),
+		Rto:   uint32(s.RTO.Microseconds()), Rtt: uint32(s.RTT.Microseconds()), Rttvar: uint32(s.RTTVar.Microseconds()),
+	}
+	if s.State == simnet.Listening {
+		info.Unacked = uint32(s.Unread) // Linux reuses this field
+	}
+	return info
+}

@@ -1,0 +1,113 @@
+package kernel
+
+import (
+	"fmt"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"tribune/sim/simdisk"
+)
+
+// pageCache is the simdisk.Mapping of a mapped file: a copy of it in an anonymous file of the real machine. The
+// program's maps are real maps of that copy. So the real kernel keeps them coherent, copies private pages, and raises
+// SIGSEGV and SIGBUS.
+type pageCache struct {
+	process  *Process
+	file     *simdisk.File
+	inode    uint64
+	fd       int  // of the real machine
+	refs     int  // number of regions
+	writable bool // a shared map has allowed stores
+}
+
+// cacheOf returns the page cache of a file. A new one has no references yet.
+func (p *Process) cacheOf(r *regular) *pageCache {
+	if i := slices.IndexFunc(p.caches, func(c *pageCache) bool { return c.inode == r.inode }); i >= 0 {
+		return p.caches[i]
+	}
+	fd, err := unix.MemfdCreate("tribune", unix.MFD_CLOEXEC)
+	must(err)
+	c := &pageCache{process: p, file: r.file, inode: r.inode, fd: fd}
+	p.caches = append(p.caches, c)
+	r.file.Map(c)
+	return c
+}
+
+// release drops a reference. After the last one, the disk has all stores.
+func (c *pageCache) release() {
+	if c.refs--; c.refs > 0 {
+		return
+	}
+	c.file.Unmap()
+	must(unix.Close(c.fd))
+	c.process.caches = slices.DeleteFunc(c.process.caches, func(x *pageCache) bool { return x == c })
+}
+
+// must ends the run if the real machine fails. A program must not see that, since it would differ between runs.
+func must(err error) {
+	if err != nil {
+		panic(fmt.Errorf("memory for maps on the real machine: %w", err))
+	}
+}
+
+// Resize implements simdisk.Mapping.
+func (c *pageCache) Resize(from, to int64) {
+	must(unix.Ftruncate(c.fd, to))
+	if end := min(to, (from+page-1)&^(page-1)); end > from && c.writable {
+		c.Update(make([]byte, end-from), from) // stores beyond the old end never reach the file
+	}
+}
+
+// Update implements simdisk.Mapping.
+func (c *pageCache) Update(b []byte, at int64) {
+	for len(b) > 0 {
+		n, err := unix.Pwrite(c.fd, b, at)
+		must(err)
+		b, at = b[n:], at+int64(n)
+	}
+}
+
+// Scan implements simdisk.Mapping. It skips the holes of the copy, which the program has never touched.
+func (c *pageCache) Scan(at, size int64, visit func(page []byte, at int64)) {
+	if !c.writable {
+		return
+	}
+	const batch = 16 * page
+	if c.process.scratch == nil {
+		c.process.scratch = make([]byte, batch)
+	}
+	for end := at + size; at < end; {
+		data, err := unix.Seek(c.fd, at, unix.SEEK_DATA)
+		if err == unix.ENXIO || err == nil && data >= end {
+			return
+		}
+		must(err)
+		b := c.process.scratch[:min(batch, end-data)]
+		_, err = unix.Pread(c.fd, b, data)
+		must(err)
+		for at = data; len(b) > 0; at += page {
+			n := min(len(b), page)
+			visit(b[:n], at)
+			b = b[n:]
+		}
+	}
+}
+
+// NoSpace implements simdisk.Mapping.
+func (c *pageCache) NoSpace() { c.process.noSpace = c.file }
+
+// checkStores ends the process if a store to a map has found no space on the disk. Linux raises SIGBUS at the store,
+// and a Go program exits with status 2. Here that happens at its next system call, before it can tell anybody.
+func (p *Process) checkStores() {
+	if p.noSpace == nil {
+		return
+	}
+	name, _ := p.noSpace.Path()
+	p.noSpace = nil
+	if stderr := p.descriptors.get(2); stderr != nil {
+		line := "fatal error: fault (SIGBUS): no space on the disk for a store to the map of " + name + "\n"
+		_, _ = stderr.write([]byte(line)) // the process ends in any case
+	}
+	p.Exit(2)
+}

@@ -1,0 +1,186 @@
+package kernel
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"tribune/sim/detrt"
+	"tribune/sim/simdisk"
+)
+
+// cwd is the argument that stands for the working directory, in place of a directory's descriptor.
+const cwd = ^uintptr(-unix.AT_FDCWD - 1)
+
+// removedDir stands for the name of a removed directory. No file can have it, so everything below it is missing.
+const removedDir = "/\x00"
+
+// lastPart says how to resolve the last part of a path, see path_resolution(7).
+type lastPart uint8
+
+const (
+	follow   lastPart = iota // follow a symbolic link
+	noFollow                 // only if the path ends with a slash
+	create                   // follow a symbolic link, and reject a slash at the end
+	entry                    // never follow: the call changes the entry of a directory
+)
+
+// followUnless returns noFollow if the flags of a call have a bit.
+func followUnless(flags, bit uintptr) lastPart {
+	if flags&bit != 0 {
+		return noFollow
+	}
+	return follow
+}
+
+// location is a resolved path.
+type location struct {
+	name  string // absolute, and without symbolic links before the last part
+	last  string // the last part as it was written, which may be "." or ".."
+	slash bool   // the path ends with a slash
+}
+
+// dots reports whether the path names a directory without naming its entry.
+func (l location) dots() bool { return l.last == "." || l.last == ".." || l.last == "" }
+
+// locate resolves a name in a directory, both arguments of a call.
+func (p *Process) locate(c detrt.Call, dir, name int, how lastPart) (location, syscall.Errno) {
+	text := c.Text(name)
+	if text == "" {
+		return location{}, unix.ENOENT
+	}
+	if path.IsAbs(text) || int32(c.Args[dir]) == unix.AT_FDCWD {
+		return p.resolve(p.dir, text, how)
+	}
+	d, err := p.find(c, dir)
+	if err != 0 {
+		return location{}, err
+	}
+	if at, ok := d.object.(*directory); ok {
+		return p.resolve(at.file, text, how)
+	}
+	return location{}, unix.ENOTDIR
+}
+
+// resolve resolves a name in a directory. The result need not exist. Neither need its directory, unless the call
+// creates or changes an entry: the disk reports that, and synthetic files have no directories.
+func (p *Process) resolve(base *simdisk.File, name string, how lastPart) (location, syscall.Errno) {
+	const maxLinks = 40
+	if len(name) >= unix.PathMax {
+		return location{}, unix.ENAMETOOLONG
+	}
+	l := location{name: "/", slash: strings.HasSuffix(name, "/")}
+	if !path.IsAbs(name) {
+		var named bool
+		if l.name, named = base.Path(); !named {
+			l.name = removedDir
+		}
+	}
+	symlinks := p.view.Symlinks()
+	for parts, links := split(name), 0; len(parts) > 0; {
+		l.last, parts = parts[0], parts[1:]
+		final := len(parts) == 0
+		if l.dots() || final && (how == entry || how == create && l.slash) && l.name != removedDir {
+			if err := p.isDirectory(l.name); err != 0 {
+				return l, err
+			}
+		}
+		if final && how == create && l.slash && !l.dots() {
+			return l, unix.EISDIR
+		}
+		next, target := path.Join(l.name, l.last), ""
+		if symlinks && (!final || how == follow || how == create || how == noFollow && l.slash) {
+			target = p.view.Readlink(next)
+		}
+		if target == "" {
+			l.name = next
+			continue
+		}
+		if links++; links > maxLinks {
+			return l, unix.ELOOP
+		}
+		if path.IsAbs(target) {
+			l.name = "/"
+		}
+		l.slash = l.slash || final && strings.HasSuffix(target, "/")
+		parts = slices.Concat(split(target), parts)
+	}
+	if l.slash && how != entry {
+		return l, p.isDirectory(l.name)
+	}
+	return l, 0
+}
+
+func split(name string) []string {
+	return strings.FieldsFunc(name, func(r rune) bool { return r == '/' })
+}
+
+// isDirectory returns the error of using a name as a directory.
+func (p *Process) isDirectory(name string) syscall.Errno {
+	about, err := p.peek(name)
+	if err == 0 && !about.isDir() {
+		return unix.ENOTDIR
+	}
+	return err
+}
+
+// peek returns the metadata of a name on the disk. Unlike lookup it is no operation of the disk, and has no faults.
+func (p *Process) peek(name string) (fileStat, syscall.Errno) {
+	f, err := p.view.Open(name)
+	if err != nil {
+		return fileStat{}, errno(err)
+	}
+	return statOf(f), 0
+}
+
+// lookup returns the metadata of a name, and its file if that is on the disk.
+func (p *Process) lookup(name string) (fileStat, *simdisk.File, syscall.Errno) {
+	if o := p.syntheticFile(name); o != nil {
+		return o.stat(), nil, 0
+	}
+	if _, err := p.Disk.Stat(name); err != nil {
+		return fileStat{}, nil, errno(err)
+	}
+	f, err := p.view.Open(name)
+	if err != nil {
+		return fileStat{}, nil, errno(err)
+	}
+	return statOf(f), f, 0
+}
+
+// lookupAt is lookup for a call with a directory and a name as its first arguments, and the flags AT_EMPTY_PATH and
+// AT_SYMLINK_NOFOLLOW.
+func (p *Process) lookupAt(c detrt.Call, flags uintptr) (fileStat, *simdisk.File, syscall.Errno) {
+	if flags&unix.AT_EMPTY_PATH != 0 && c.Text(1) == "" {
+		if int32(c.Args[0]) == unix.AT_FDCWD {
+			return statOf(p.dir), p.dir, 0
+		}
+		return p.lookupDescriptor(c)
+	}
+	l, err := p.locate(c, 0, 1, followUnless(flags, unix.AT_SYMLINK_NOFOLLOW))
+	if err != 0 {
+		return fileStat{}, nil, err
+	}
+	return p.lookup(l.name)
+}
+
+// lookupDescriptor is lookup for a call with a descriptor as its first argument.
+func (p *Process) lookupDescriptor(c detrt.Call) (fileStat, *simdisk.File, syscall.Errno) {
+	d, err := p.find(c, 0)
+	if err != 0 {
+		return fileStat{}, nil, err
+	}
+	switch o := d.object.(type) {
+	case *regular:
+		return o.stat(), o.file, 0
+	case *directory:
+		return o.stat(), o.file, 0
+	}
+	return d.stat(), nil, 0
+}
+
+// inCwd converts a call with a name as its first argument to one with a directory and a name.
+func inCwd(c detrt.Call) detrt.Call { return c.Shift(0).Set(0, cwd) }

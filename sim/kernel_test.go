@@ -1,0 +1,279 @@
+package sim_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"tribune/sim"
+	"tribune/sim/simdisk"
+	"tribune/sim/trace"
+)
+
+// The test cases in this file cover what the differential test cannot ask of the real machine: faults and long times.
+
+func expect[T comparable](s *fixture, what string, got, want T) {
+	if got != want {
+		s.errorf("%s = %v, want %v", what, got, want)
+	}
+}
+
+func expectError(s *fixture, what string, got, want error) {
+	if !errors.Is(got, want) {
+		s.errorf("%s = %v, want %v", what, got, want)
+	}
+}
+
+// booted returns a node with a process.
+func (s *fixture) booted(name string) *sim.Node {
+	n := s.node(name)
+	n.Boot()
+	return n
+}
+
+// failedSyncs tests that every call which syncs reports a failure.
+func failedSyncs(s *fixture) {
+	n := s.booted("n")
+	n.Disk().Fail(simdisk.FailRule{Op: "sync"})
+	n.Do(func() {
+		for _, flags := range []int{unix.O_SYNC, unix.O_DSYNC, unix.O_DSYNC | unix.O_APPEND} {
+			fd, err := unix.Open("f", unix.O_CREAT|unix.O_RDWR|flags, 0o600)
+			s.must(err)
+			b := []byte("data")
+			_, err = unix.Write(fd, b)
+			expectError(s, fmt.Sprintf("write with the flags %#x", flags), err, unix.EIO)
+			_, err = unix.Pwrite(fd, b, 0)
+			expectError(s, "pwrite", err, unix.EIO)
+			_, err = unix.Writev(fd, [][]byte{b, b})
+			expectError(s, "writev", err, unix.EIO)
+			at, _ := unix.Seek(fd, 0, io.SeekCurrent)
+			expect(s, "the position after failed writes", at, 0)
+			memory, err := unix.Mmap(fd, 0, 4, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+			s.must(err)
+			expectError(s, "msync", unix.Msync(memory, unix.MS_SYNC), unix.EIO)
+		}
+	})
+}
+
+// mapFile maps two pages of a new durable file, which has space for them if allocate is set.
+func (s *fixture) mapFile(name string, allocate bool) []byte {
+	f, err := os.Create(name)
+	s.must(err)
+	dir, err := os.Open(".")
+	s.must(err)
+	s.must(f.Truncate(8192))
+	if allocate {
+		s.must(unix.Fallocate(int(f.Fd()), 0, 0, 8192))
+	}
+	memory, err := unix.Mmap(int(f.Fd()), 0, 8192, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+	s.must(errors.Join(err, f.Sync(), dir.Sync(), f.Close(), dir.Close()))
+	return memory
+}
+
+// mapsOnFullDisk tests that a store succeeds if its page has space, and ends the process otherwise.
+func mapsOnFullDisk(s *fixture) {
+	n := s.node("n")
+	n.Exec(sim.Main{Func: func() {
+		allocated, sparse := s.mapFile("allocated", true), s.mapFile("sparse", false)
+		sparse[0] = 1
+		n.Disk().Limit(1)
+		allocated[4096], sparse[1] = 2, 3
+		s.must(errors.Join(unix.Msync(allocated, unix.MS_SYNC), unix.Msync(sparse, unix.MS_SYNC)))
+		sparse[4096] = 4
+		fmt.Println("acknowledged")
+	}})
+	n.Wait()
+	expect(s, "the error of the process", fmt.Sprint(n.Err()),
+		"exit status 2, after: fatal error: fault (SIGBUS): no space on the disk for a store to the map of /sparse")
+	expect(s, "an acknowledgement in the log", strings.Contains(s.lines(trace.Log), "acknowledged"), false)
+	n.Crash()
+	expect(s, "the allocated file", n.Disk().Content("allocated")[4096], 2)
+	expect(s, "the sparse file", strings.TrimRight(string(n.Disk().Content("sparse")), "\x00"), "\x01\x03")
+}
+
+// mapsInCrash tests that stores survive the process, and a power failure only within the range of msync.
+func mapsInCrash(s *fixture) {
+	n := s.booted("n")
+	n.Do(func() {
+		memory := s.mapFile("f", false)
+		memory[0], memory[4096] = 1, 2
+		s.must(unix.Msync(memory[:4096], unix.MS_SYNC))
+	})
+	n.Kill()
+	expect(s, "an unsynced store after a kill", n.Disk().Content("f")[4096], 2)
+	lost := false
+	for seed := range uint64(30) {
+		d := n.Disk().Clone(seed)
+		d.Crash()
+		expect(s, "a synced store after a power failure", d.Content("f")[0], 1)
+		lost = lost || d.Content("f")[4096] == 0
+	}
+	expect(s, "a loss of the unsynced store", lost, true)
+}
+
+// rawClocks tests the clocks of clock_gettime and of files under clock faults.
+func rawClocks(s *fixture) {
+	n := s.nodeWith("n", sim.Clock{Skew: -time.Hour}, simdisk.Options{})
+	read := func() (wall, monotonic time.Duration) {
+		n.Boot()
+		defer n.Kill()
+		n.Do(func() {
+			var t [2]unix.Timespec
+			s.must(errors.Join(unix.ClockGettime(unix.CLOCK_REALTIME, &t[0]), unix.ClockGettime(unix.CLOCK_MONOTONIC, &t[1])))
+			wall, monotonic = time.Duration(t[0].Nano()), time.Duration(t[1].Nano())
+			name := fmt.Sprint("/tmp/", wall)
+			s.must(os.WriteFile(name, []byte("x"), 0o600))
+			for _, name := range []string{name, "/tmp"} {
+				info, err := os.Stat(name)
+				s.must(err)
+				expect(s, "the modification time of "+name, info.ModTime().UnixNano(), time.Now().UnixNano())
+			}
+		})
+		return wall, monotonic
+	}
+	wall, monotonic := read()
+	n.Jump(-time.Minute)
+	n.Drift(2, 1)
+	time.Sleep(time.Second)
+	laterWall, laterMonotonic := read()
+	expect(s, "the advance of CLOCK_REALTIME", laterWall-wall, 2*time.Second-time.Minute)
+	expect(s, "the advance of CLOCK_MONOTONIC", laterMonotonic-monotonic, 2*time.Second)
+	n.Crash()
+	_, afterBoot := read()
+	expect(s, "CLOCK_MONOTONIC after a power failure", afterBoot, monotonic)
+}
+
+// withOption returns a Control function of package net that sets an option.
+func withOption(level, name, value int) func(_, _ string, c syscall.RawConn) error {
+	return func(_, _ string, c syscall.RawConn) (err error) {
+		return errors.Join(c.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), level, name, value) }), err)
+	}
+}
+
+// halfOpen tests when a read fails after the peer has lost its power.
+func halfOpen(s *fixture) {
+	const never = 24 * time.Hour
+	userTimeout := withOption(unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, 20_000)
+	for i, c := range []struct {
+		name   string
+		dialer net.Dialer
+		writes bool
+		want   time.Duration
+	}{
+		{"the default of package net", net.Dialer{}, false, 150 * time.Second},
+		{"no keepalive", net.Dialer{KeepAlive: -1}, false, never},
+		{"the default of Linux", net.Dialer{KeepAlive: -1, Control: withOption(unix.SOL_SOCKET, unix.SO_KEEPALIVE, 1)},
+			false, 2*time.Hour + 9*75*time.Second},
+		{"3 probes", net.Dialer{KeepAliveConfig: net.KeepAliveConfig{
+			Enable: true, Idle: 10 * time.Second, Interval: 2 * time.Second, Count: 3,
+		}}, false, 16 * time.Second},
+		{"a user timeout with keepalive", net.Dialer{Control: userTimeout}, false, 30 * time.Second},
+		{"a user timeout without data", net.Dialer{KeepAlive: -1, Control: userTimeout}, false, never},
+		{"a user timeout with data", net.Dialer{Control: userTimeout}, true, 20 * time.Second},
+	} {
+		server, client := s.booted(fmt.Sprint("server", i)), s.booted(fmt.Sprint("client", i))
+		var l net.Listener
+		server.Do(func() {
+			var err error
+			l, err = net.Listen("tcp", ":80")
+			s.must(err)
+		})
+		var conn net.Conn
+		client.Do(func() {
+			var err error
+			conn, err = c.dialer.Dial("tcp", fmt.Sprintf("10.0.0.%d:80", 2*i+1))
+			s.must(err)
+		})
+		server.Crash()
+		client.Do(func() {
+			start := time.Now()
+			s.must(conn.SetDeadline(start.Add(never)))
+			if c.writes {
+				_, err := conn.Write([]byte("x"))
+				s.must(err)
+			}
+			_, err := conn.Read(make([]byte, 1))
+			expect(s, "the wait with "+c.name+" for "+l.Addr().String(), time.Since(start).Round(time.Second), c.want)
+			expect(s, "ETIMEDOUT with "+c.name, errors.Is(err, unix.ETIMEDOUT), c.want != never)
+		})
+	}
+}
+
+// sharedPort tests that listeners with SO_REUSEPORT share the streams, and that a full backlog delays them.
+func sharedPort(s *fixture) {
+	s.booted("n").Do(func() {
+		config := net.ListenConfig{Control: withOption(unix.SOL_SOCKET, unix.SO_REUSEPORT, 1)}
+		var accepted [2]int
+		for i := range accepted {
+			l, err := config.Listen(context.Background(), "tcp", ":80")
+			s.must(err)
+			go func() {
+				for _, err := l.Accept(); err == nil; _, err = l.Accept() {
+					accepted[i]++
+				}
+			}()
+		}
+		for range 10 {
+			_, err := net.Dial("tcp", "127.0.0.1:80")
+			s.must(err)
+		}
+		time.Sleep(time.Second)
+		expect(s, "the streams of two listeners", accepted, [2]int{5, 5})
+
+		fd := newSocket(unix.SOCK_STREAM)
+		s.must(errors.Join(unix.Bind(fd, &unix.SockaddrInet4{Port: 81}), unix.Listen(fd, 1)))
+		for i := range 3 {
+			_, err := net.DialTimeout("tcp", "127.0.0.1:81", time.Minute)
+			expect(s, fmt.Sprintf("success of dial %d with a backlog of 1", i+1), err == nil, i < 2)
+		}
+	})
+}
+
+// smallFlags tests flags and limits whose effects on Linux depend on the machine or take time.
+func smallFlags(s *fixture) {
+	s.booted("n").Do(func() {
+		fd, err := unix.Open("f", unix.O_CREAT|unix.O_RDWR|unix.O_DIRECT, 0)
+		s.must(err)
+		expect(s, "the permissions of a file created with 0", statOf(fd).Mode&0o777, 0)
+		_, err = unix.Pwrite(fd, make([]byte, 100), 0)
+		expectError(s, "a write of 100 bytes with O_DIRECT", err, unix.EINVAL)
+		_, err = unix.Pwrite(fd, make([]byte, 512), 8192)
+		expectError(s, "a write of a sector with O_DIRECT", err, nil)
+		data, _ := unix.Seek(fd, 0, unix.SEEK_DATA)
+		expect(s, "SEEK_DATA", data, 8192)
+		hole, _ := unix.Seek(fd, data, unix.SEEK_HOLE)
+		expect(s, "SEEK_HOLE", hole, 8704)
+		expectError(s, "chown to root", unix.Fchown(fd, 0, 0), unix.EPERM)
+		expectError(s, "unlinkat with an unknown flag", unix.Unlinkat(unix.AT_FDCWD, "f", 1), unix.EINVAL)
+
+		watcher, err := unix.InotifyInit1(unix.IN_NONBLOCK)
+		s.must(err)
+		_, err = unix.InotifyAddWatch(watcher, "f", unix.IN_ATTRIB|unix.IN_MODIFY|unix.IN_ONESHOT)
+		s.must(errors.Join(err, unix.Fchmod(fd, 0o600), unix.Ftruncate(fd, 0)))
+		events := make([]byte, 100)
+		size, _ := unix.Read(watcher, events)
+		expect(s, "the masks with IN_ONESHOT", fmt.Sprintf("%d: %x %x", size, events[4:6], events[20:22]), "32: 0400 0080")
+
+		pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM, 0)
+		s.must(errors.Join(err, unix.SetsockoptTimeval(pair[0], unix.SOL_SOCKET, unix.SO_RCVTIMEO, &unix.Timeval{Sec: 3})))
+		start := time.Now()
+		_, err = unix.Read(pair[0], events)
+		expectError(s, "a read with SO_RCVTIMEO", err, unix.EAGAIN)
+		expect(s, "its duration", time.Since(start), 3*time.Second)
+
+		const open = 7 // three standard descriptors and those above
+		s.must(unix.Prlimit(0, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: open + 1, Max: open + 1}, nil))
+		for _, want := range []error{nil, unix.EMFILE} {
+			_, err = unix.Dup(fd)
+			expectError(s, "dup with room for one descriptor", err, want)
+		}
+	})
+}
