@@ -1,0 +1,328 @@
+package mutate
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"go/ast"
+	"go/scanner"
+	"go/token"
+	"go/types"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// metricsFile is the file in which a package keeps its metrics. It has no mutants, and neither have calls into it.
+const metricsFile = "metrics.go"
+
+// telemetryPackages are the packages whose calls only log or update metrics.
+var telemetryPackages = []string{"log", "log/slog", "github.com/hashicorp/go-hclog", "github.com/hashicorp/go-metrics",
+	"tribune/impl/logging", "tribune/impl/metrics"}
+
+// boundaries has the mutation of each ordering, and the switch's function for it.
+var boundaries = map[token.Token]struct {
+	to   token.Token
+	call string
+}{
+	token.LSS: {token.LEQ, "Less"},
+	token.LEQ: {token.LSS, "LessEqual"},
+	token.GTR: {token.GEQ, "Greater"},
+	token.GEQ: {token.GTR, "GreaterEqual"},
+}
+
+// finder finds the mutants of a package.
+type finder struct {
+	fset *token.FileSet
+	info *types.Info
+
+	// The place of the walk.
+	file     string
+	source   *source
+	function string // "kv.Set"
+
+	found []Mutant // without the hashes in their names
+	codes []string // of each, the tokens that it changes
+}
+
+func (f *finder) walk(file *ast.File, name, text string) {
+	f.file = name
+	f.source = &source{text, f.span(file.Name).to}
+	for _, decl := range file.Decls {
+		f.function = file.Name.Name + "." + declName(decl)
+		ast.PreorderStack(decl, nil, f.visit)
+	}
+}
+
+// declName returns "F" for a function, "T.M" for a method and "var" for the initializers of variables.
+func declName(decl ast.Decl) string {
+	fn, ok := decl.(*ast.FuncDecl)
+	if !ok {
+		return "var"
+	}
+	if fn.Recv != nil {
+		for n := range ast.Preorder(fn.Recv.List[0].Type) {
+			if receiver, ok := n.(*ast.Ident); ok {
+				return receiver.Name + "." + fn.Name.Name
+			}
+		}
+	}
+	return fn.Name.Name
+}
+
+// visit adds the mutants of a node, and reports whether its children may have any.
+func (f *finder) visit(n ast.Node, ancestors []ast.Node) bool {
+	if len(ancestors) == 0 {
+		return true
+	}
+	parent := ancestors[len(ancestors)-1]
+	if s, ok := n.(ast.Stmt); ok {
+		if _, branch := s.(*ast.IfStmt); !branch && f.telemetry(s) { // an if may begin with a statement that matters
+			return false
+		}
+		if f.droppable(s, ancestors) {
+			f.add(s, Mutant{Operator: Drop, span: f.span(s), literal: edit{f.span(s), ""}})
+		}
+	}
+	e, ok := n.(ast.Expr)
+	if !ok {
+		return true
+	}
+	if f.info.Types[e].Value != nil {
+		return false
+	}
+	condition := isCondition(e, ancestors)
+	if condition {
+		if branch, ok := parent.(*ast.IfStmt); ok && f.telemetry(branch) {
+			return false
+		}
+		f.add(e, Mutant{Operator: Negate, open: "Not", span: f.span(e), literal: edit{f.span(e), f.negated(e)}})
+	}
+	switch e := e.(type) {
+	case *ast.BinaryExpr:
+		f.compare(e, condition)
+	case *ast.CallExpr:
+		f.clock(e, parent)
+	}
+	return true
+}
+
+func isCondition(e ast.Expr, ancestors []ast.Node) bool {
+	switch parent := ancestors[len(ancestors)-1].(type) {
+	case *ast.IfStmt:
+		return parent.Cond == e
+	case *ast.ForStmt:
+		return parent.Cond == e
+	case *ast.CaseClause:
+		s, ok := ancestors[len(ancestors)-3].(*ast.SwitchStmt)
+		return ok && s.Tag == nil
+	}
+	return false
+}
+
+func (f *finder) negated(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.UnaryExpr:
+		if e.Op == token.NOT {
+			return f.text(e.X)
+		}
+	case *ast.BinaryExpr:
+		return "!(" + f.text(e) + ")"
+	}
+	return "!" + f.text(e)
+}
+
+// droppable reports whether Drop applies to a statement.
+func (f *finder) droppable(s ast.Stmt, ancestors []ast.Node) bool {
+	switch parent := ancestors[len(ancestors)-1].(type) {
+	case *ast.BlockStmt, *ast.CaseClause:
+	case *ast.CommClause:
+		if parent.Comm == s {
+			return false
+		}
+	default: // in the header of a control structure, or after a label
+		return false
+	}
+	switch s := s.(type) {
+	case *ast.IncDecStmt, *ast.SendStmt, *ast.GoStmt, *ast.DeferStmt:
+		return true
+	case *ast.AssignStmt:
+		return s.Tok != token.DEFINE
+	case *ast.BranchStmt:
+		return s.Tok == token.BREAK || s.Tok == token.CONTINUE
+	case *ast.ExprStmt:
+		call, ok := ast.Unparen(s.X).(*ast.CallExpr)
+		return !ok || f.callee(call) != types.Universe.Lookup("panic")
+	case *ast.ReturnStmt:
+		branch, ok := ancestors[len(ancestors)-2].(*ast.IfStmt)
+		return ok && branch.Else == nil
+	}
+	return false
+}
+
+// compare adds the mutant of a comparison, which may be a whole condition.
+func (f *finder) compare(e *ast.BinaryExpr, condition bool) {
+	if _, ok := f.info.TypeOf(e).(*types.Basic); !ok { // the switch returns a plain bool
+		return
+	}
+	at := f.fset.Position(e.OpPos).Offset
+	operator := span{at, at + len(e.Op.String())}
+	m := Mutant{Operator: Compare, span: f.span(e)}
+	switch boundary, ordering := boundaries[e.Op]; {
+	case ordering && !f.shiftsConstant(e):
+		m.open, m.comma, m.literal = boundary.call, operator, edit{operator, boundary.to.String()}
+	case e.Op == token.EQL && !condition:
+		m.open, m.literal = "Not", edit{operator, "!="}
+	case e.Op == token.NEQ && !condition:
+		m.open, m.literal = "Not", edit{operator, "=="}
+	default:
+		return
+	}
+	f.add(e, m)
+}
+
+// shiftsConstant reports whether e contains a shift like 1<<n. It takes its type from the other operand of a
+// comparison, but not from the other argument of a generic function.
+func (f *finder) shiftsConstant(e ast.Expr) bool {
+	for n := range ast.Preorder(e) {
+		shift, ok := n.(*ast.BinaryExpr)
+		if ok && (shift.Op == token.SHL || shift.Op == token.SHR) &&
+			f.info.Types[shift.X].Value != nil && f.info.Types[shift].Value == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// clock adds the mutant of a call that reads the clock.
+func (f *finder) clock(call *ast.CallExpr, parent ast.Node) {
+	fn, ok := f.callee(call).(*types.Func)
+	if !ok {
+		return
+	}
+	var reading ast.Expr
+	switch fn.FullName() {
+	case "time.Now":
+		// These methods use only the wall clock anyway.
+		wall := []string{"UTC", "In", "Local", "Round", "Truncate", "Format", "Unix", "UnixMilli", "UnixMicro", "UnixNano"}
+		if method, ok := parent.(*ast.SelectorExpr); ok && slices.Contains(wall, method.Sel.Name) {
+			return
+		}
+		reading = call
+	case "time.Since", "time.Until":
+		reading = call.Args[0]
+	default:
+		return
+	}
+	text := f.text(reading)
+	if _, ok := reading.(*ast.StarExpr); ok {
+		text = "(" + text + ")"
+	}
+	f.add(call, Mutant{Operator: Clock, open: "Wall", span: f.span(reading),
+		literal: edit{f.span(reading), text + ".Round(0)"}})
+}
+
+// telemetry reports whether a statement only logs or updates metrics. For an if, that is about its branches.
+func (f *finder) telemetry(s ast.Stmt) bool {
+	var call *ast.CallExpr
+	switch s := s.(type) {
+	case *ast.BlockStmt:
+		return len(s.List) > 0 && !slices.ContainsFunc(s.List, func(s ast.Stmt) bool {
+			branch, ok := s.(*ast.IfStmt)
+			return !f.telemetry(s) || ok && (branch.Init != nil || calls(branch.Cond))
+		})
+	case *ast.IfStmt:
+		return f.telemetry(s.Body) && (s.Else == nil || f.telemetry(&ast.BlockStmt{List: []ast.Stmt{s.Else}}))
+	case *ast.DeferStmt:
+		call = s.Call
+	case *ast.ExprStmt:
+		call, _ = s.X.(*ast.CallExpr)
+	}
+	if call == nil {
+		return false
+	}
+	if literal, ok := call.Fun.(*ast.FuncLit); ok {
+		return f.telemetry(literal.Body)
+	}
+	callee := f.callee(call)
+	if callee == nil || callee.Pkg() == nil {
+		return false
+	}
+	return slices.Contains(telemetryPackages, callee.Pkg().Path()) ||
+		callee.Pkg().Path() == path.Dir(f.file) && filepath.Base(f.fset.Position(callee.Pos()).Filename) == metricsFile
+}
+
+// calls reports whether an expression contains a call, which may have effects.
+func calls(e ast.Expr) bool {
+	for n := range ast.Preorder(e) {
+		if _, ok := n.(*ast.CallExpr); ok {
+			return true
+		}
+	}
+	return false
+}
+
+// callee returns the function, method or variable that is called by name, or nil.
+func (f *finder) callee(call *ast.CallExpr) types.Object {
+	switch fun := ast.Unparen(call.Fun).(type) {
+	case *ast.Ident:
+		return f.info.Uses[fun]
+	case *ast.SelectorExpr:
+		return f.info.Uses[fun.Sel]
+	}
+	return nil
+}
+
+func (f *finder) span(n ast.Node) span {
+	return span{f.fset.Position(n.Pos()).Offset, f.fset.Position(n.End()).Offset}
+}
+
+func (f *finder) text(n ast.Node) string {
+	s := f.span(n)
+	return f.source.text[s.from:s.to]
+}
+
+// add adds a mutant of a node.
+func (f *finder) add(n ast.Node, m Mutant) {
+	m.Name = f.function + "-" + string(m.Operator)
+	m.File, m.source = f.file, f.source
+	m.Line = 1 + strings.Count(f.source.text[:m.literal.from], "\n")
+	f.found = append(f.found, m)
+	f.codes = append(f.codes, tokens(f.text(n)))
+}
+
+// named returns the mutants with complete names. Identical code in one function, such as "err != nil", is numbered.
+// The hash includes the number of such twins, so that a new one renames all of them: a name must never pass from one
+// mutant to another, since a classification would follow it.
+func (f *finder) named() []Mutant {
+	type twins struct{ name, code string }
+	total, seen := map[twins]int{}, map[twins]int{}
+	for i, m := range f.found {
+		total[twins{m.Name, f.codes[i]}]++
+	}
+	for i, m := range f.found {
+		t := twins{m.Name, f.codes[i]}
+		seen[t]++
+		sum := sha256.Sum256(fmt.Appendf(nil, "%d of %d: %s", seen[t], total[t], t.code))
+		f.found[i].Name = fmt.Sprintf("%s-%x", m.Name, sum[:3])
+	}
+	return f.found
+}
+
+// tokens returns code without its comments and its layout.
+func tokens(code string) string {
+	var s scanner.Scanner
+	s.Init(token.NewFileSet().AddFile("", -1, len(code)), []byte(code), nil, 0)
+	var b strings.Builder
+	for {
+		switch _, tok, literal := s.Scan(); {
+		case tok == token.EOF:
+			return b.String()
+		case tok == token.COMMA || tok == token.SEMICOLON: // line breaks add them
+		case tok.IsLiteral():
+			b.WriteString(literal + " ")
+		default:
+			b.WriteString(tok.String() + " ")
+		}
+	}
+}

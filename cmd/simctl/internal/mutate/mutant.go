@@ -1,0 +1,123 @@
+// Package mutate makes mechanical mutants of Go packages.
+//
+// [Load] finds all mutants of some packages, and [Sample] draws from them. A build for each would take far longer than
+// its runs, so [Schemata] compiles any number of them into one binary, each behind a switch (Untch, Offutt and
+// Harrold: Mutation analysis using mutant schemata, ISSTA 1993). Its processes select a mutant when they start, and
+// can count how often they reach each one.
+package mutate
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// An Operator is a kind of change.
+type Operator string
+
+// The operators.
+const (
+	// Negate negates the condition of an if, of a for, or of a case in a switch without a tag.
+	Negate Operator = "negate"
+	// Drop removes a statement other than a declaration or a control structure. It leaves a panic alone, and a return
+	// unless that belongs to an if without an else, since a function might lose its terminating statement.
+	Drop Operator = "drop"
+	// Compare exchanges < and <=, > and >=, and also == and != where that is not the same as Negate.
+	Compare Operator = "compare"
+	// Clock removes the monotonic reading from the result of time.Now or the argument of time.Since or time.Until.
+	Clock Operator = "clock"
+)
+
+// Operators returns all operators.
+func Operators() []Operator { return []Operator{Negate, Drop, Compare, Clock} }
+
+// A Mutant is one change to a source file.
+type Mutant struct {
+	// Name has the package, the function, the operator and a hash: "kv.Set-negate-3fa1c2". It changes only with the
+	// name of the function, with the mutated code, or when an identical piece of code enters or leaves the function.
+	Name     string
+	Operator Operator
+	// File is the import path of the package followed by the name of the file.
+	File string
+	Line int
+
+	source  *source
+	literal edit   // the change as a person would write it
+	open    string // the switch's function that encloses the change, such as "Less"; "" for a statement
+	span    span   // of the code that it encloses
+	comma   span   // of a comparison's operator, which becomes the comma between two arguments
+}
+
+// source is a Go file.
+type source struct {
+	text    string
+	imports int // the offset after the package clause
+}
+
+// span is a range of offsets in a source.
+type span struct{ from, to int }
+
+// edit replaces a span.
+type edit struct {
+	span
+	text string
+}
+
+var namePattern = regexp.MustCompile(`^(\w+)\.[\pL\pN_.]+-(negate|drop|compare|clock)-[0-9a-f]{6}$`)
+
+// PackageOf returns the name of the package in a mutant's name. It reports whether the name is well formed.
+func PackageOf(name string) (pkg string, ok bool) {
+	match := namePattern.FindStringSubmatch(name)
+	if match == nil {
+		return "", false
+	}
+	return match[1], true
+}
+
+// Diff returns the change as a hunk of a unified diff.
+func (m Mutant) Diff() string {
+	const context = 2 // lines
+	text, e := m.source.text, m.literal
+	from := strings.LastIndexByte(text[:e.from], '\n') + 1
+	rest, _, _ := strings.Cut(text[e.to:], "\n")
+	to := min(e.to+len(rest)+1, len(text))
+	lines := func(s string) []string { return slices.Collect(strings.Lines(s)) }
+	before, old, after := lines(text[:from]), lines(text[from:to]), lines(text[to:])
+	changed := lines(text[from:e.from] + e.text + text[e.to:to])
+	if strings.TrimSpace(strings.Join(changed, "")) == "" {
+		changed = nil
+	}
+	first := max(len(before)-context, 0)
+	before, after = before[first:], after[:min(context, len(after))]
+
+	var b strings.Builder
+	same := len(before) + len(after)
+	fmt.Fprintf(&b, "@@ -%d,%d +%d,%d @@\n", first+1, same+len(old), first+1, same+len(changed))
+	write := func(mark string, lines []string) {
+		for _, line := range lines {
+			b.WriteString(mark + strings.TrimSuffix(line, "\n") + "\n")
+		}
+	}
+	write(" ", before)
+	write("-", old)
+	write("+", changed)
+	write(" ", after)
+	return b.String()
+}
+
+// Sample returns a uniform sample of n mutants, or all if there are fewer, in random order. The place of a mutant in
+// that order depends only on its name and the seed. So a larger sample begins with the smaller one, and an edit
+// elsewhere leaves most of a sample as it is.
+func Sample(all []Mutant, n int, seed uint64) []Mutant {
+	ranks := make(map[string][]byte, len(all))
+	for _, m := range all {
+		sum := sha256.Sum256(fmt.Appendf(nil, "%d %s", seed, m.Name))
+		ranks[m.Name] = sum[:]
+	}
+	all = slices.Clone(all)
+	slices.SortFunc(all, func(a, b Mutant) int { return bytes.Compare(ranks[a.Name], ranks[b.Name]) })
+	return all[:min(n, len(all))]
+}

@@ -1,0 +1,107 @@
+package mutate
+
+import (
+	"cmp"
+	_ "embed"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"tribune/sim/overlay"
+)
+
+//go:embed switch.go.txt
+var switchSource string
+
+const (
+	// switchPackage lies below sim, whose variables all simulated processes share.
+	switchPackage = "tribune/sim/mutantswitch"
+	switchName    = "_mutant" // in the files that import it
+)
+
+// Schemata returns the patches for a binary that contains all the mutants, which must be in the order of [Load]. A
+// mutant's number is its index. The binary behaves like the original unless its environment has [Select].
+// All code stays on its line.
+func Schemata(mutants []Mutant) []overlay.Patch { return patches(mutants, -1) }
+
+// Patches returns the patches for a binary that always has this mutant.
+func (m Mutant) Patches() []overlay.Patch { return patches([]Mutant{m}, 0) }
+
+func patches(mutants []Mutant, selected int) []overlay.Patch {
+	all := []overlay.Patch{{
+		Name: "mutant switch", Why: "selects a generated mutant", File: switchPackage + "/switch.go",
+		New: strings.Replace(switchSource, "preselected = 0, -1", fmt.Sprintf("preselected = %d, %d", len(mutants),
+			selected), 1),
+	}}
+	sources := map[string]*source{}
+	opening, closing := map[string][]edit{}, map[string][]edit{}
+	for n, m := range mutants {
+		sources[m.File] = m.source
+		open, end := fmt.Sprintf("%s.%s(%d, ", switchName, m.open, n), ")"
+		if m.Operator == Drop {
+			open, end = fmt.Sprintf("if %s.Keep(%d) { ", switchName, n), " }"
+		}
+		opening[m.File] = append(opening[m.File], insertion(m.span.from, open))
+		closing[m.File] = append(closing[m.File], insertion(m.span.to, end))
+		if m.comma != (span{}) {
+			opening[m.File] = append(opening[m.File], edit{m.comma, ","})
+		}
+	}
+	for _, file := range slices.Sorted(maps.Keys(sources)) {
+		s := sources[file]
+		// Outer mutants come first, so at one offset they must close last.
+		slices.Reverse(closing[file])
+		imports := insertion(s.imports, fmt.Sprintf("; import %s %q", switchName, switchPackage))
+		all = append(all, overlay.Patch{
+			Name: "mutants of " + file, Why: "generated mutants", File: file,
+			Old: s.text, New: apply(s.text, slices.Concat([]edit{imports}, closing[file], opening[file])),
+		})
+	}
+	return all
+}
+
+func insertion(at int, text string) edit { return edit{span{at, at}, text} }
+
+// apply applies edits that do not overlap. Those at one offset keep their order.
+func apply(text string, edits []edit) string {
+	slices.SortStableFunc(edits, func(a, b edit) int { return cmp.Compare(a.from, b.from) })
+	var b strings.Builder
+	done := 0
+	for _, e := range edits {
+		b.WriteString(text[done:e.from] + e.text)
+		done = e.to
+	}
+	return b.String() + text[done:]
+}
+
+// Select returns the environment variable that selects a mutant of [Schemata] by its number.
+func Select(n int) string { return fmt.Sprint("TRIBUNE_MUTANT=", n) }
+
+// Hits are the counters of one mutant in a process.
+type Hits struct {
+	Reached uint64 // executions of its code
+	Changed uint64 // those in which the mutant would have made a difference, such as equal operands of <
+}
+
+// Count calls run, which runs a binary of [Schemata] with an additional environment variable, and returns the hits of
+// each of its n mutants.
+func Count(n int, run func(env string) error) (hits []Hits, err error) {
+	f, err := os.CreateTemp("", "tribune-hits-*")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, f.Close(), os.Remove(f.Name())) }()
+	hits = make([]Hits, n)
+	// A sparse file would turn a full disk into a crash of the run.
+	if _, err := f.WriteAt(make([]byte, binary.Size(hits)), 0); err != nil {
+		return nil, err
+	}
+	if err := run("TRIBUNE_MUTANT_HITS=" + f.Name()); err != nil {
+		return nil, err
+	}
+	return hits, binary.Read(f, binary.NativeEndian, hits)
+}

@@ -1,0 +1,5 @@
+package sample
+
+var calls int
+
+func observe() { calls++ }

@@ -1,0 +1,131 @@
+package mutants
+
+import (
+	_ "embed"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Population returns the import paths of the packages from which `simctl mutants -generate` draws: those that hold or
+// change the replicated state, and those through which agents coordinate.
+func Population() []string {
+	var paths []string
+	for name := range strings.FieldsSeq(replicated + " " + coordinating) {
+		paths = append(paths, "tribune/impl/"+name)
+	}
+	return paths
+}
+
+// The folders in impl of the population.
+const (
+	replicated = "store fsm kv catalog session coordinate query authority autopilot " +
+		"internal/aclstate internal/authz internal/restore internal/since"
+	coordinating = "consensus gossip rpc server client leader local event " +
+		"internal/wan internal/aclrepl internal/aclcache"
+)
+
+// Score is the measurement of a sample of generated mutants.
+type Score struct {
+	Command    string `json:"command"`
+	Machine    string `json:"machine"`
+	Population int    `json:"population"` // number of mutants from which the sample was drawn
+	Runs       int    `json:"runs"`       // number of runs that pass without a mutant, from which each mutant's are chosen
+	// Mutants are the results of the sample.
+	Mutants []Generated `json:"mutants"`
+}
+
+// Generated is the result of a generated mutant.
+type Generated struct {
+	Name     string  `json:"name"`
+	Operator string  `json:"operator"`
+	Outcome  Outcome `json:"outcome"`
+}
+
+// Outcome says whether a generated mutant was caught, or how close the runs came.
+type Outcome string
+
+// The outcomes.
+const (
+	Caught    Outcome = "caught"    // a check failed, or the run's process died
+	Hung      Outcome = "hung"      // caught, since a run exceeded its processor time
+	Missed    Outcome = "missed"    // it made a difference in runs, and they passed
+	Unchanged Outcome = "unchanged" // runs reached its code, but never with values for which it makes a difference
+	Unreached Outcome = "unreached" // no run reached its code
+)
+
+// Survived reports whether the mutant was not caught.
+func (o Outcome) Survived() bool { return o != Caught && o != Hung }
+
+//go:embed equivalent.txt
+var equivalent string
+
+// Equivalent returns the generated mutants that cannot change the agent's behaviour, by name, with the reasons. The
+// classification is model-labelled.
+func Equivalent() map[string]string {
+	reasons := map[string]string{}
+	for line := range strings.Lines(equivalent) {
+		if name, reason, _ := strings.Cut(strings.TrimSpace(line), " "); name != "" && name[0] != '#' {
+			reasons[name] = strings.TrimSpace(reason)
+		}
+	}
+	return reasons
+}
+
+// tally counts the results of some mutants.
+type tally struct {
+	all, caught, equivalent int // only survivors count as equivalent
+	outcomes                map[Outcome]int
+}
+
+func newTally(results []Generated, operator string, equivalent map[string]string) tally {
+	t := tally{outcomes: map[Outcome]int{}}
+	for _, r := range results {
+		if operator != "" && r.Operator != operator {
+			continue
+		}
+		t.all++
+		t.outcomes[r.Outcome]++
+		if !r.Outcome.Survived() {
+			t.caught++
+		} else if equivalent[r.Name] != "" {
+			t.equivalent++
+		}
+	}
+	return t
+}
+
+// share formats a score with its confidence interval.
+func share(caught, of int) string {
+	if of == 0 {
+		return "0 of 0"
+	}
+	low, high := Wilson(caught, of)
+	return fmt.Sprintf("%d of %d, %.1f %% (95 %% interval: %.0f to %.0f %%)", caught, of, 100*float64(caught)/float64(of),
+		100*low, 100*high)
+}
+
+// Summary returns the score as Markdown that also reads well in a terminal: a table by operator, the raw score, and the
+// score without the survivors in equivalent, which is a result of [Equivalent].
+func (s Score) Summary(equivalent map[string]string) string {
+	var b strings.Builder
+	b.WriteString("| operator | mutants | caught | hung | missed | unchanged | unreached | equivalent |\n" +
+		"|----------|--------:|-------:|-----:|-------:|----------:|----------:|-----------:|\n")
+	row := func(name string, t tally) {
+		fmt.Fprintf(&b, "| %-8s | %7d | %6d | %4d | %6d | %9d | %9d | %10d |\n", name, t.all, t.outcomes[Caught],
+			t.outcomes[Hung], t.outcomes[Missed], t.outcomes[Unchanged], t.outcomes[Unreached], t.equivalent)
+	}
+	var operators []string
+	for _, m := range s.Mutants {
+		operators = append(operators, m.Operator)
+	}
+	slices.Sort(operators)
+	for _, operator := range slices.Compact(operators) {
+		row(operator, newTally(s.Mutants, operator, equivalent))
+	}
+	t := newTally(s.Mutants, "", equivalent)
+	row("all", t)
+	fmt.Fprintf(&b, "\n- Raw score: %s\n- Without equivalent mutants (model-labelled): %s\n", share(t.caught, t.all),
+		share(t.caught, t.all-t.equivalent))
+	return b.String()
+}
