@@ -19,7 +19,7 @@
 //   - backup.go: snapshots, restores and recoveries.
 //   - leaks.go: resources that are never released.
 //
-// table.go writes docs/mutants.md.
+// generated.go has the population and the score of generated mutants. table.go writes docs/mutants.md.
 package mutants
 
 import (

@@ -195,6 +195,8 @@ type Rates struct {
 	Machine string  `json:"machine"`
 	Rates   []Rate  `json:"rates"` // sorted by mutant
 	First   []First `json:"first"` // sorted by mutant
+	// Generated is the score of generated mutants; nil if none was measured.
+	Generated *Score `json:"generated,omitempty"`
 }
 
 // ReadRates reads a file written by WriteFile. If it does not exist, the error wraps

@@ -1,6 +1,7 @@
 package mutants
 
 import (
+	_ "embed"
 	"fmt"
 	"strings"
 	"time"
@@ -14,6 +15,8 @@ func Table(measured Rates) string {
 		"scenario until a check fails, which measures the checks. A mutant with an origin repeats a bug\n" +
 		"that really happened there, in the agent or in the same library.\n" +
 		"`simctl mutants -list -rates scenarios/mutants/rates.json >docs/mutants.md` writes this page.\n\n")
+	generated(&b, measured.Generated)
+	b.WriteString("\n## Written mutants\n\n")
 	all := All()
 	made := 0
 	for _, m := range append(All(), Escaped()...) {
@@ -73,6 +76,24 @@ func Rows(measured Rates, some []Mutant) string {
 			"| mutant | area | bug | origin | tried | reason |\n|---|---|---|---|---|---|\n"+escaped.String())
 	}
 	return strings.Join(tables, "\n")
+}
+
+//go:embed generated.md.txt
+var generatedMethod string
+
+// generated writes the section on generated mutants. The score may be nil.
+func generated(b *strings.Builder, score *Score) {
+	b.WriteString("## Generated mutants\n\n" +
+		"The [written mutants](#written-mutants) come with the scenarios that catch them. `simctl mutants -generate` measures\n" +
+		"the checks with bugs that nobody chose: it draws a random sample of mechanical changes to the agent, and runs scenarios\n" +
+		"and storms against them, without any unit test. It prints each survivor with its diff, and the score.\n\n")
+	if score != nil {
+		fmt.Fprintf(b, "    %s\n\non %s, drew %d of %d mutants and had %d runs to choose from.\n\n%s\n", score.Command,
+			score.Machine, len(score.Mutants), score.Population, score.Runs, score.Summary(Equivalent()))
+	}
+	folders := func(names string) string { return "`" + strings.Join(strings.Fields(names), "` `") + "`" }
+	b.WriteString(strings.NewReplacer("REPLICATED", folders(replicated), "COORDINATING", folders(coordinating)).
+		Replace(generatedMethod))
 }
 
 // power writes the detection rates.

@@ -31,7 +31,7 @@ func (o runOptions) buildAgent() (binary string, err error) {
 	if o.cover == "" {
 		return buildMutant(o.mutant)
 	}
-	return launch.Build(launch.Options{Package: "tribune/cmd/simctl", Cover: []string{agentPackages},
+	return launch.Build(launch.Options{Package: simctlPackage, Cover: []string{agentPackages},
 		Progress: progress.New(o.Err)})
 }
 

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 
+	"tribune/cmd/simctl/internal/mutate"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/spec"
 	"tribune/sim/casefile"
@@ -26,6 +27,8 @@ type mutantsOptions struct {
 	plain    bool
 	guided   bool
 	bound    int
+
+	generateOptions
 }
 
 func (c *Console) mutants(ctx context.Context, args []string) error {
@@ -34,7 +37,10 @@ func (c *Console) mutants(ctx context.Context, args []string) error {
 		`Builds an agent with each deliberate bug and runs the scenario that is expected to
 catch it, seed after seed, until a check fails. The agent without the bug runs the
 same seeds and must pass. Without a NAME, mutants that are known to escape
-detection are only listed.`)
+detection are only listed.
+
+With -generate, the bugs are a random sample of mechanical changes to the agent, and
+all scenarios and storms are tried against them.`)
 	f.StringVar(&o.dir, "scenarios", scenarioDir, "`DIR` of the scenario files")
 	f.BoolVar(&o.list, "list", false, "print them all, or each NAME, as Markdown, with the measurements of this "+
 		"release or of -rates, and run nothing")
@@ -43,13 +49,21 @@ detection are only listed.`)
 	f.StringVar(&o.rates, "rates", "", "`FILE`: rates measured before; one that is half of that or less, and "+
 		"significantly lower, fails")
 	f.BoolVar(&o.update, "update", false, "save the measurements to the file instead: first catches, and with "+
-		"-rate the rates")
+		"-rate the rates; with -generate, the score")
 	f.BoolVar(&o.plain, "plain", false, "also try randomly generated storms")
 	f.BoolVar(&o.guided, "guided", false, "also try a guided exploration of storms")
-	f.IntVar(&o.bound, "bound", 40, "`N` storms at most for -plain, and as many for -guided")
+	f.IntVar(&o.bound, "bound", 40, "`N` storms at most for -plain, and as many for -guided; with -generate, runs "+
+		"at most for each mutant")
+	o.define(f)
 	names, err := parse(f, args)
 	if err != nil {
 		return err
+	}
+	if err := o.checkGenerate(f, names); err != nil {
+		return err
+	}
+	if o.generate {
+		return c.generated(ctx, o, names)
 	}
 	wanted, err := o.check(names)
 	if err != nil {
@@ -155,11 +169,14 @@ func buildMutant(name string) (binary string, err error) {
 	if name == "" {
 		return "", nil
 	}
+	if pkg, generated := mutate.PackageOf(name); generated {
+		return buildGenerated(pkg, name)
+	}
 	m, err := mutantOf(name)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", errInput, err)
 	}
-	return launch.Build(launch.Options{Package: "tribune/cmd/simctl", Patches: m.Patches})
+	return launch.Build(launch.Options{Package: simctlPackage, Patches: m.Patches})
 }
 
 // mutantOf is the mutant of a name.
@@ -179,7 +196,7 @@ func mutantOf(name string) (mutants.Mutant, error) {
 func mutantVar(f *flag.FlagSet, name *string) {
 	f.Func("mutant", "`NAME`: run agents with that deliberate bug (simctl mutants -list)", func(text string) error {
 		*name = text
-		if text == "" {
+		if _, generated := mutate.PackageOf(text); generated || text == "" { // buildMutant checks that it exists
 			return nil
 		}
 		_, err := mutantOf(text)

@@ -1,0 +1,276 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"tribune/cmd/simctl/internal/mutate"
+	"tribune/cmd/simctl/internal/scoring"
+	"tribune/scenarios/mutants"
+	"tribune/scenarios/runner"
+	"tribune/sim/casefile"
+	"tribune/sim/launch"
+	"tribune/sim/progress"
+)
+
+// simctlPackage is the package of this program.
+const simctlPackage = "tribune/cmd/simctl"
+
+// generateOptions are the options of mutants -generate.
+type generateOptions struct {
+	generate bool
+	sample   int
+	seed     uint64
+	storms   int
+	only     string
+	results  string
+}
+
+// maxStorms limits -storms: the counters of each run stay in memory.
+const maxStorms = 10_000
+
+func (o *generateOptions) define(f *flag.FlagSet) {
+	f.BoolVar(&o.generate, "generate", false, "test a sample of mechanical mutants instead, or each NAME, with all "+
+		"scenarios and storms, and print the survivors and the score; with -list, only print their diffs")
+	f.IntVar(&o.sample, "sample", 200, "`N` mutants for -generate")
+	f.Uint64Var(&o.seed, "seed", 1, "`N`: the random seed of the sample of -generate")
+	f.IntVar(&o.storms, "storms", 40, "`N` storms, from seed 1 on, among the runs of -generate")
+	f.StringVar(&o.only, "only", "", "`NAME,...`: the only scenarios for -generate, such as locks,storm")
+	f.StringVar(&o.results, "results", filepath.Join(reportDir, "mutants"), "`DIR` in which -generate saves each run, "+
+		"so that the same command continues after an interruption")
+}
+
+// checkGenerate checks the options that depend on -generate.
+func (o mutantsOptions) checkGenerate(f *flag.FlagSet, names []string) (err error) {
+	f.Visit(func(given *flag.Flag) {
+		switch {
+		case o.generate && slices.Contains([]string{"rate", "plain", "guided"}, given.Name):
+			err = fmt.Errorf("%w: -%s does not apply to -generate", errInput, given.Name)
+		case !o.generate && slices.Contains([]string{"sample", "seed", "storms", "only", "results"}, given.Name):
+			err = fmt.Errorf("%w: -%s needs -generate", errInput, given.Name)
+		case len(names) > 0 && o.generate && slices.Contains([]string{"sample", "seed", "update"}, given.Name):
+			err = fmt.Errorf("%w: -%s is for a sample; give it or names, not both", errInput, given.Name)
+		}
+	})
+	for _, name := range names {
+		if _, generated := mutate.PackageOf(name); generated != o.generate && err == nil {
+			err = fmt.Errorf("%w: %s is a generated mutant; add -generate", errInput, name)
+			if !generated {
+				err = fmt.Errorf("%w: there is no generated mutant %q; simctl mutants -generate -list lists some", errInput, name)
+			}
+		}
+	}
+	switch {
+	case err != nil || !o.generate:
+		return err
+	case o.parallel < 1 || o.bound < 1 || o.sample < 1:
+		return fmt.Errorf("%w: -parallel, -bound and -sample must be at least 1", errInput)
+	case o.storms < 0 || o.storms > maxStorms:
+		return fmt.Errorf("%w: -storms must be between 0 and %d", errInput, maxStorms)
+	case o.update != (o.rates != "") || o.update && o.list:
+		return fmt.Errorf("%w: to record the score of -generate, give -update and -rates, without -list", errInput)
+	}
+	return nil
+}
+
+// generatedRuns returns the runs that are available against generated mutants: each scenario with its own seed, and storms.
+func (o mutantsOptions) generatedRuns() ([]scoring.Run, error) {
+	files := namedScenarios()
+	if o.dir != scenarioDir {
+		entries, err := os.ReadDir(o.dir)
+		if err != nil {
+			return nil, fmt.Errorf("%w: -scenarios: %w", errInput, err)
+		}
+		files = nil
+		for _, e := range entries {
+			if filepath.Ext(e.Name()) == scenarioExt {
+				files = append(files, filepath.Join(o.dir, e.Name()))
+			}
+		}
+	}
+	if o.only != "" {
+		nameOf := func(file string) string { return strings.TrimSuffix(filepath.Base(file), scenarioExt) }
+		var known, wanted []string
+		for _, file := range files {
+			known = append(known, nameOf(file))
+		}
+		for name := range strings.SplitSeq(o.only, ",") {
+			if name = strings.TrimSuffix(name, scenarioExt); !slices.Contains(known, name) {
+				return nil, fmt.Errorf("%w: -only: there is no scenario %q%s", errInput, name, casefile.DidYouMean(name, known))
+			}
+			wanted = append(wanted, name)
+		}
+		files = slices.DeleteFunc(files, func(file string) bool { return !slices.Contains(wanted, nameOf(file)) })
+	}
+	all, err := load(files, 0)
+	if err != nil {
+		return nil, err
+	}
+	var runs []scoring.Run
+	for i, s := range all {
+		first, count := seedOf(*s, 0), 1
+		if s.Storm {
+			first, count = 1, o.storms
+		}
+		for n := range uint64(count) {
+			runs = append(runs, scoring.Run{File: files[i], Order: runner.Order{Scenario: *s, Seed: first + n}})
+		}
+	}
+	if len(runs) == 0 {
+		return nil, fmt.Errorf("%w: there is nothing to run in %s with these options", errInput, o.dir)
+	}
+	return runs, nil
+}
+
+// generated is the command mutants -generate.
+func (c *Console) generated(ctx context.Context, o mutantsOptions, names []string) error {
+	runs, err := o.generatedRuns()
+	if err != nil {
+		return err
+	}
+	if _, err := o.loadBaseline(); err != nil {
+		return err
+	}
+	if !o.list {
+		if err := takesFiles("-results", o.results); err != nil {
+			return err
+		}
+		ensure()
+	}
+	sources, err := launch.ModuleDir(simctlPackage)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(c.Err, "finding the mutants; the first time, this compiles the agent")
+	all, err := mutate.Load(ctx, sources, mutants.Population()...)
+	if err != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+	wanted := mutate.Sample(all, o.sample, o.seed)
+	if len(names) > 0 {
+		if wanted, err = generatedByName(all, names); err != nil {
+			return err
+		}
+	}
+	if o.list {
+		for _, m := range wanted {
+			c.printf("%s\n%s\n", m.Name, diffOf(m))
+		}
+		return nil
+	}
+	journal, err := scoring.OpenJournal(o.results, os.DirFS(sources), mutants.Population())
+	if err != nil {
+		return fmt.Errorf("-results: %w", err)
+	}
+	build := sync.OnceValues(func() (string, error) {
+		return launch.Build(launch.Options{Package: simctlPackage, Patches: mutate.Schemata(all), Progress: progress.New(c.Err)})
+	})
+	m := &scoring.Measurement{All: all, Journal: journal, Bound: o.bound, Parallel: o.parallel,
+		Executor: scoring.Processes{Binary: build, Mutants: len(all)}}
+	err = c.score(ctx, o, m, runs, wanted, len(names) == 0)
+	if ctx.Err() != nil {
+		c.printError("The runs so far are in %s; the same command continues.", journal.Name())
+	}
+	return errors.Join(err, journal.Close())
+}
+
+// score makes the measurement, prints it and, with -update, records it. Only a sample has a score.
+func (c *Console) score(ctx context.Context, o mutantsOptions, m *scoring.Measurement, runs []scoring.Run,
+	wanted []mutate.Mutant, sample bool) error {
+	out := newScorePrinter(c, m, len(runs), wanted)
+	defer out.line.Clear()
+	if err := m.Baseline(ctx, runs, out.baseline); err != nil {
+		return err
+	}
+	if out.failed == len(runs) {
+		return errFailed
+	}
+	out.beginMutants()
+	results, err := m.Test(ctx, wanted, out.result)
+	if err != nil {
+		return err
+	}
+	out.survivors(results)
+	score := mutants.Score{Command: o.generateCommand(), Machine: machine(), Population: len(m.All),
+		Runs: len(runs) - out.failed}
+	for _, r := range results {
+		score.Mutants = append(score.Mutants,
+			mutants.Generated{Name: r.Mutant.Name, Operator: string(r.Mutant.Operator), Outcome: r.Outcome})
+	}
+	if sample {
+		out.summary(score, results)
+	}
+	if o.update {
+		rates, err := o.loadBaseline() // again, since it may have changed in the meantime
+		if err != nil {
+			return err
+		}
+		rates.Generated = &score
+		if err := rates.WriteFile(o.rates); err != nil {
+			return err
+		}
+	}
+	if out.failed > 0 {
+		return errFailed
+	}
+	return nil
+}
+
+// generateCommand returns the command line that repeats the measurement.
+func (o mutantsOptions) generateCommand() string {
+	line := fmt.Sprintf("simctl mutants -generate -sample %d -seed %d -storms %d -bound %d", o.sample, o.seed, o.storms,
+		o.bound)
+	if o.dir != scenarioDir {
+		line += " -scenarios " + shellQuote(o.dir)
+	}
+	if o.only != "" {
+		line += " -only " + shellQuote(o.only)
+	}
+	return line
+}
+
+// generatedByName returns the mutants with these names, each once.
+func generatedByName(all []mutate.Mutant, names []string) ([]mutate.Mutant, error) {
+	var found []mutate.Mutant
+	for _, name := range names {
+		i := slices.IndexFunc(all, func(m mutate.Mutant) bool { return m.Name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("%w: there is no generated mutant %s: the name is mistyped, or its code has changed",
+				errInput, name)
+		}
+		if !slices.Contains(found, all[i]) {
+			found = append(found, all[i])
+		}
+	}
+	return found, nil
+}
+
+// buildGenerated builds the program with a generated mutant of the package with that name.
+func buildGenerated(pkg, name string) (binary string, err error) {
+	sources, err := launch.ModuleDir(simctlPackage)
+	if err != nil {
+		return "", err
+	}
+	var all []mutate.Mutant
+	for _, importPath := range mutants.Population() {
+		if path.Base(importPath) == pkg {
+			if all, err = mutate.Load(context.Background(), sources, importPath); err != nil {
+				return "", err
+			}
+		}
+	}
+	found, err := generatedByName(all, []string{name})
+	if err != nil {
+		return "", err
+	}
+	return launch.Build(launch.Options{Package: simctlPackage, Patches: found[0].Patches(), Progress: progress.New(os.Stderr)})
+}

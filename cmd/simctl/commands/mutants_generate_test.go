@@ -1,0 +1,105 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/cmd/simctl/internal/mutate"
+	"tribune/cmd/simctl/internal/scoring"
+	"tribune/scenarios/mutants"
+)
+
+func TestGenerateRejectsBadInput(t *testing.T) {
+	const name = "kv.None-drop-012345"
+	for args, want := range map[string]string{
+		"-sample 5":                       "-sample needs -generate",
+		name:                              "add -generate",
+		"-generate blind-cas":             `no generated mutant "blind-cas"`,
+		"-generate -rate 3":               "-rate does not apply",
+		"-generate -seed 2 " + name:       "-seed is for a sample",
+		"-generate -sample 0":             "at least 1",
+		"-generate -storms -1":            "between 0 and",
+		"-generate -update":               "give -update and -rates",
+		"-generate -only lcks":            `no scenario "lcks"`,
+		"-generate -only storm -storms 0": "nothing to run",
+		"-generate -scenarios none":       "-scenarios",
+		"-generate -results run.go/x":     "-results",
+	} {
+		_, stderr, status := simctl(strings.Fields("mutants " + args)...)
+		if status != exitInput || !strings.Contains(stderr, want) {
+			t.Errorf("simctl mutants %s: status %d, %q; want %d, %q", args, status, stderr, exitInput, want)
+		}
+	}
+	for _, name := range []string{name, "nowhere.None-drop-012345"} {
+		if _, err := buildMutant(name); !errors.Is(err, errInput) {
+			t.Errorf("buildMutant(%q) = %v, want bad input", name, err)
+		}
+	}
+}
+
+// evenCatcher catches the mutants with even numbers. Its storms fail without a mutant.
+type evenCatcher struct{ mutants int }
+
+func (e evenCatcher) Baseline(_ context.Context, r scoring.Run) (scoring.Trial, error) {
+	hits := slices.Repeat([]uint64{1}, e.mutants)
+	return scoring.Trial{Passed: !r.Order.Scenario.Storm, Reached: hits, Changed: hits}, nil
+}
+
+func (evenCatcher) Mutant(_ context.Context, _ scoring.Run, n int, _ time.Duration) (scoring.Trial, error) {
+	if n%2 == 0 {
+		return scoring.Trial{Violated: []string{"durable"}}, nil
+	}
+	return scoring.Trial{Passed: true}, nil
+}
+
+func TestScoreIsPrintedAndRecorded(t *testing.T) {
+	all, err := mutate.Load(t.Context(), ".", "tribune/cmd/simctl/internal/mutate/testdata/sample")
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := mutantsOptions{dir: scenarioDir, bound: 5, update: true, rates: filepath.Join(t.TempDir(), "rates.json"),
+		generateOptions: generateOptions{sample: 3, seed: 7, storms: 2, only: "locks,storm"}}
+	runs, err := o.generatedRuns()
+	if err != nil {
+		t.Fatal(err)
+	}
+	journal, err := scoring.OpenJournal(t.TempDir(), os.DirFS("../../.."), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = journal.Close() }()
+	var out strings.Builder
+	m := &scoring.Measurement{All: all, Executor: evenCatcher{len(all)}, Journal: journal, Bound: o.bound, Parallel: 2}
+	err = (&Console{Out: &out, Err: io.Discard}).score(t.Context(), o, m, runs, all[:3], true)
+	if !errors.Is(err, errFailed) {
+		t.Errorf("score() = %v, want errFailed for the storms that fail without a mutant", err)
+	}
+	for _, want := range []string{
+		" run -seed 2 storm.yaml\n",
+		"1 of 3 runs pass without a mutant",
+		"run 1: locks, seed 1: durable\n",
+		fmt.Sprintf("SURVIVED %s: 1 run reached it, 1 with a difference; 1 tried\n--- a/cmd/simctl/", all[1].Name),
+		"+\tif n >= 9 {\n",
+		"Raw score: 2 of 3, 66.7 %",
+		fmt.Sprintf(" run -mutant %s -seed 1 locks.yaml\n", all[0].Name),
+	} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("the output lacks %q:\n%s", want, out.String())
+		}
+	}
+	rates, err := mutants.ReadRates(o.rates)
+	page := mutants.Table(rates)
+	for _, want := range []string{"simctl mutants -generate -sample 3 -seed 7 -storms 2 -bound 5 -only ", "Raw score: 2 of 3"} {
+		if err != nil || !strings.Contains(page, want) {
+			t.Errorf("the page for the recorded score lacks %q; error %v", want, err)
+		}
+	}
+}

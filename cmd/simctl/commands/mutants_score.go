@@ -1,0 +1,169 @@
+package commands
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"tribune/cmd/simctl/internal/mutate"
+	"tribune/cmd/simctl/internal/scoring"
+	"tribune/impl/text"
+	"tribune/scenarios/mutants"
+	"tribune/sim/progress"
+)
+
+// scorePrinter prints the progress and the results of mutants -generate.
+type scorePrinter struct {
+	*Console
+	line       *progress.Line
+	equivalent map[string]string
+	wanted     []mutate.Mutant
+	bound      int
+	width      int // of the longest name
+
+	failed      int           // runs of the baseline
+	baselineCPU time.Duration // also of saved runs
+
+	mu       sync.Mutex // guards the fields below, which describe the current phase
+	unit     string
+	done, of int
+	saved    int // done before the first run was made; they say nothing about the speed
+	runs     int
+	started  time.Time
+}
+
+// newScorePrinter prints the heading, and follows the runs of m.
+func newScorePrinter(c *Console, m *scoring.Measurement, runs int, wanted []mutate.Mutant) *scorePrinter {
+	p := &scorePrinter{Console: c, line: progress.New(c.Err), equivalent: mutants.Equivalent(), wanted: wanted,
+		bound: m.Bound, unit: "runs without a mutant", of: runs}
+	for _, m := range wanted {
+		p.width = max(p.width, len(m.Name))
+	}
+	m.Ran = p.ran
+	c.printf("%d of %d generated mutants against %s, saved in %s\n", len(wanted), len(m.All), text.Count(runs, "run"),
+		m.Journal.Name())
+	for _, name := range slices.Sorted(maps.Keys(p.equivalent)) {
+		if !slices.ContainsFunc(m.All, func(m mutate.Mutant) bool { return m.Name == name }) {
+			c.printError("NOTE %s is listed as equivalent, but its code has changed", name)
+		}
+	}
+	return p
+}
+
+func (p *scorePrinter) ran() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.runs++; p.runs == 1 {
+		p.saved, p.started = p.done, time.Now()
+	}
+	p.show()
+}
+
+func (p *scorePrinter) advance() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.done++
+	p.show()
+}
+
+func (p *scorePrinter) show() {
+	if p.runs == 0 {
+		return
+	}
+	p.line.Show(func() string {
+		left := progress.Left(time.Since(p.started), p.done-p.saved-1, p.of-p.saved-1) // the first began earlier
+		return fmt.Sprintf("  %d of %d %s done, %s made; %s", p.done, p.of, p.unit, text.Count(p.runs, "run"),
+			cmp.Or(left, "no estimate yet"))
+	})
+}
+
+// baseline notes a run without a mutant.
+func (p *scorePrinter) baseline(r scoring.Run, t scoring.Trial) {
+	p.baselineCPU += t.CPU
+	if !t.Passed {
+		p.failed++
+		p.line.Clear()
+		p.printf("FAILED without a mutant, so it is not used: %s\n", replayCommand(r, ""))
+	}
+	p.advance()
+}
+
+// beginMutants begins the phase after the baseline.
+func (p *scorePrinter) beginMutants() {
+	p.line.Clear()
+	p.printf("%d of %d runs pass without a mutant; each mutant gets at most %d of them\n\n", p.of-p.failed, p.of, p.bound)
+	p.unit, p.done, p.of, p.runs = "mutants", 0, len(p.wanted), 0
+}
+
+// result prints the result of a mutant.
+func (p *scorePrinter) result(r scoring.Result) {
+	p.line.Clear()
+	p.printf("%-9s  %-*s  %s\n", r.Outcome, p.width, r.Mutant.Name, describeResult(r))
+	if !r.Outcome.Survived() {
+		if len(p.wanted) == 1 {
+			p.printf("To replay it: %s\n", replayCommand(r.By, r.Mutant.Name))
+		}
+		if p.equivalent[r.Mutant.Name] != "" {
+			p.printf("  WARNING it is listed as equivalent; the list is wrong, or this run fails for another reason\n")
+		}
+	}
+	p.advance()
+}
+
+func describeResult(r scoring.Result) string {
+	switch r.Outcome {
+	case mutants.Unreached:
+		return "no run reached it"
+	case mutants.Unchanged:
+		return text.Count(r.Reached, "run") + " reached it, never with values for which it makes a difference"
+	case mutants.Missed:
+		return fmt.Sprintf("%s reached it, %d with a difference; %d tried", text.Count(r.Reached, "run"), r.Candidates, r.Tried)
+	}
+	return fmt.Sprintf("run %d: %s, seed %d: %s", r.Tried, r.By.Order.Scenario.Name, r.By.Order.Seed,
+		cmp.Or(strings.Join(r.Checks, ", "), "it did not end"))
+}
+
+func replayCommand(r scoring.Run, mutant string) string {
+	return fmt.Sprintf("%s run%s -seed %d %s", invocation(os.Args[0]), mutantOption(mutant), r.Order.Seed, shellQuote(r.File))
+}
+
+// diffOf returns the unified diff of a generated mutant, for git apply.
+func diffOf(m mutate.Mutant) string {
+	return fmt.Sprintf("--- a/%[1]s\n+++ b/%[1]s\n%s", strings.TrimPrefix(m.File, "tribune/"), m.Diff())
+}
+
+// survivors prints the survivors with their diffs, in the order of the sources.
+func (p *scorePrinter) survivors(results []scoring.Result) {
+	p.line.Clear()
+	results = slices.DeleteFunc(slices.Clone(results), func(r scoring.Result) bool { return !r.Outcome.Survived() })
+	slices.SortFunc(results, func(a, b scoring.Result) int {
+		return cmp.Or(cmp.Compare(a.Mutant.File, b.Mutant.File), cmp.Compare(a.Mutant.Line, b.Mutant.Line))
+	})
+	for _, r := range results {
+		p.printf("\nSURVIVED %s: %s\n", r.Mutant.Name, describeResult(r))
+		if reason := p.equivalent[r.Mutant.Name]; reason != "" {
+			p.printf("equivalent (model-labelled): %s\n", reason)
+		}
+		p.print(diffOf(r.Mutant))
+	}
+}
+
+// summary prints the score and its cost.
+func (p *scorePrinter) summary(score mutants.Score, results []scoring.Result) {
+	var runs int
+	var cpu time.Duration
+	for _, r := range results {
+		runs += r.Tried
+		cpu += r.CPU
+	}
+	p.printf("\n%s\nProcessor time of the runs: %v without mutants, %v in %s with them.\n", score.Summary(p.equivalent),
+		p.baselineCPU.Round(time.Second), cpu.Round(time.Second), text.Count(runs, "run"))
+	if i := slices.IndexFunc(results, func(r scoring.Result) bool { return r.Outcome == mutants.Caught }); i >= 0 {
+		p.printf("To replay a catch: %s\n", replayCommand(results[i].By, results[i].Mutant.Name))
+	}
+}

@@ -1,0 +1,135 @@
+package scoring
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// A Journal keeps trials in a file, as lines of JSON, so that a measurement continues where another ended.
+type Journal struct {
+	mu     sync.Mutex // guards the fields below
+	file   *os.File
+	trials map[key]Trial
+}
+
+// key identifies a trial, given the sources.
+type key struct {
+	Run    string // the scenario's name, the seed, and a hash of the order
+	Mutant string `json:",omitempty"`
+}
+
+// entry is a line of a journal.
+type entry struct {
+	key
+	Trial
+}
+
+func keyOf(r Run, mutant string) (key, error) {
+	order, err := json.Marshal(r.Order)
+	sum := sha256.Sum256(order)
+	return key{fmt.Sprintf("%s %d %x", r.Order.Scenario.Name, r.Order.Seed, sum[:8]), mutant}, err
+}
+
+// OpenJournal opens or creates the journal in dir for Tribune's sources and a list of packages to mutate. Each version
+// of them has a file of its own.
+func OpenJournal(dir string, sources fs.FS, packages []string) (*Journal, error) {
+	version, err := versionOf(sources, packages)
+	if err != nil {
+		return nil, fmt.Errorf("read the sources: %w", err)
+	}
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		return nil, err
+	}
+	file, err := os.OpenFile(filepath.Join(dir, version+".jsonl"), os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o666)
+	if err != nil {
+		return nil, err
+	}
+	j := &Journal{file: file, trials: map[key]Trial{}}
+	if err := j.read(); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return j, nil
+}
+
+// read reads all lines. It skips one that a crash has cut short, so that its run is made again.
+func (j *Journal) read() error {
+	text, err := io.ReadAll(j.file)
+	if err != nil {
+		return err
+	}
+	for line := range bytes.Lines(text) {
+		var e entry
+		if json.Unmarshal(line, &e) == nil {
+			j.trials[e.key] = e.Trial
+		}
+	}
+	if len(text) > 0 && text[len(text)-1] != '\n' {
+		_, err = j.file.WriteString("\n")
+	}
+	return err
+}
+
+// Name returns the name of the file.
+func (j *Journal) Name() string { return j.file.Name() }
+
+// Close closes the file.
+func (j *Journal) Close() error { return j.file.Close() }
+
+func (j *Journal) get(k key) (Trial, bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	t, ok := j.trials[k]
+	return t, ok
+}
+
+func (j *Journal) put(k key, t Trial) error {
+	line, err := json.Marshal(entry{k, t})
+	if err != nil {
+		return err
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.trials[k] = t
+	_, err = j.file.Write(append(line, '\n'))
+	return err
+}
+
+// versionOf returns a hash of all that decides the result of a run, other than its scenario. The binary's hash would
+// not do: it embeds the scenarios, the recorded score and the list of equivalent mutants.
+func versionOf(sources fs.FS, packages []string) (string, error) {
+	h := sha256.New()
+	fmt.Fprintln(h, runtime.Version(), packages)
+	roots := []string{"go.mod", "cmd/simctl/internal", "impl", "linearizability", "netmodel", "scenarios", "sim"}
+	for _, root := range roots {
+		err := fs.WalkDir(sources, root, func(name string, d fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case d.IsDir() && (d.Name() == "testdata" || name == "scenarios/mutants"):
+				return fs.SkipDir
+			case !d.Type().IsRegular() || strings.HasPrefix(d.Name(), ".") || strings.HasSuffix(name, "_test.go") ||
+				slices.Contains([]string{".yaml", ".md"}, path.Ext(name)):
+				return nil
+			}
+			text, err := fs.ReadFile(sources, name)
+			fmt.Fprintf(h, "%s %d\n%s", name, len(text), text)
+			return err
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+	return fmt.Sprintf("%x", h.Sum(nil)[:8]), nil
+}

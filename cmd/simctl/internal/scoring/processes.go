@@ -1,0 +1,100 @@
+package scoring
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"tribune/cmd/simctl/internal/mutate"
+	"tribune/scenarios/runner"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim/launch"
+	"tribune/sim/nemesis"
+)
+
+// Processes is the Executor that makes each run in a process of a binary with mutate.Schemata.
+type Processes struct {
+	// Binary returns the binary. It is called for each run, so a measurement that needs none builds nothing.
+	Binary func() (string, error)
+	// Mutants is the number of mutants in it.
+	Mutants int
+}
+
+// Baseline implements Executor.
+func (p Processes) Baseline(ctx context.Context, r Run) (Trial, error) {
+	var t Trial
+	var result verdict.Result
+	hits, err := mutate.Count(p.Mutants, func(env string) (err error) {
+		t, result, err = p.run(ctx, r, env, 0)
+		return err
+	})
+	t.Events = result.Events
+	t.ClockJump = slices.ContainsFunc(result.Faults, func(f nemesis.Struck) bool { return f.Kind == "clock-jump" })
+	for _, h := range hits {
+		t.Reached, t.Changed = append(t.Reached, h.Reached), append(t.Changed, h.Changed)
+	}
+	return t, err
+}
+
+// Mutant implements Executor.
+func (p Processes) Mutant(ctx context.Context, r Run, n int, limit time.Duration) (Trial, error) {
+	t, _, err := p.run(ctx, r, mutate.Select(n), limit)
+	return t, err
+}
+
+func (p Processes) run(ctx context.Context, r Run, env string, limit time.Duration) (Trial, verdict.Result, error) {
+	binary, err := p.Binary()
+	if err != nil {
+		return Trial{}, verdict.Result{}, err
+	}
+	var end exit
+	ctx = launch.WithInstruments(ctx, launch.Instruments{Env: []string{env}, CPULimit: limit, Exited: end.record})
+	result, err := runner.Run(ctx, binary, r.Order, launch.Perturb{}, runner.Listener{})
+	if ctx.Err() != nil {
+		return Trial{}, result, ctx.Err()
+	}
+	t, err := trialOf(result, err, end, limit)
+	return t, result, err
+}
+
+// exit is the end of a process.
+type exit struct {
+	cpu    time.Duration
+	killed bool // by SIGKILL
+}
+
+func (e *exit) record(s *os.ProcessState) {
+	status := s.Sys().(syscall.WaitStatus)
+	*e = exit{s.UserTime() + s.SystemTime(), status.Signaled() && status.Signal() == syscall.SIGKILL}
+}
+
+// trialOf interprets the results of runner.Run.
+func trialOf(result verdict.Result, err error, end exit, limit time.Duration) (Trial, error) {
+	t := Trial{CPU: end.cpu}
+	var death *runner.Death
+	switch {
+	case err == nil:
+		t.Passed = result.OK()
+		for _, v := range result.Verdicts {
+			if !v.OK && v.Got == spec.Violated {
+				t.Violated = append(t.Violated, v.Check)
+			}
+		}
+	case !errors.As(err, &death):
+		return t, err
+	case end.killed && limit > 0 && end.cpu > limit/2, // Linux samples the time for the limit, but not for the report
+		strings.Contains(death.Output, "virtual time stands still"):
+		t.Hung = true
+	case end.killed && death.Output == "": // says nothing about the mutant
+		return t, fmt.Errorf("%w; if the machine is short of memory, repeat the command with a smaller -parallel", err)
+	default:
+		t.Violated = []string{verdict.Run}
+	}
+	return t, nil
+}

@@ -1,0 +1,223 @@
+// Package scoring runs scenarios against generated mutants.
+//
+// A baseline makes each run once without a mutant, and counts where each mutant would have made a difference. Since runs
+// are deterministic, a run without such a place is the same run with the mutant, and need not be made. Of the others
+// the most promising come first, until one fails.
+package scoring
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"tribune/cmd/simctl/internal/mutate"
+	"tribune/scenarios/mutants"
+	"tribune/scenarios/runner"
+)
+
+// A Run is a scenario with a seed.
+type Run struct {
+	File  string
+	Order runner.Order
+}
+
+// A Trial is the result of a run, with or without a mutant.
+type Trial struct {
+	// Passed reports whether every check came out as expected.
+	Passed bool
+	// Violated are the checks that found a violation which the scenario does not expect. A run can also fail because a
+	// check gave up, or an expected violation is missing; neither shows a bug.
+	Violated []string `json:",omitempty"`
+	// Hung reports whether the run was ended for taking too long.
+	Hung bool `json:",omitempty"`
+	// CPU is the processor time of the run's process.
+	CPU time.Duration
+
+	// The rest is set only without a mutant.
+
+	Events           uint64   `json:",omitempty"` // of the world: a cost that is the same on all machines
+	ClockJump        bool     `json:",omitempty"` // a wall clock was set
+	Reached, Changed []uint64 `json:",omitempty"` // mutate.Hits of each mutant
+}
+
+// An Executor makes runs. Its methods are called concurrently.
+type Executor interface {
+	// Baseline makes a run without a mutant.
+	Baseline(ctx context.Context, r Run) (Trial, error)
+	// Mutant makes a run with the mutant of that number, within a limit of processor time.
+	Mutant(ctx context.Context, r Run, n int, limit time.Duration) (Trial, error)
+}
+
+// cpuLimit returns the processor time after which a run with a mutant counts as hung.
+func cpuLimit(baseline time.Duration) time.Duration { return 5*baseline + 10*time.Second }
+
+// A Measurement makes the runs for a score. Call Baseline before Test.
+type Measurement struct {
+	All      []mutate.Mutant // of the executor's binary, by number
+	Executor Executor
+	Journal  *Journal // runs that it has are not made again
+	Bound    int      // maximum number of runs for a mutant
+	Parallel int
+	// Ran is called after each run that was made, concurrently.
+	Ran func()
+
+	passed []baseline
+}
+
+// baseline is a run with its trial without a mutant.
+type baseline struct {
+	Run
+	Trial
+}
+
+// Baseline makes the runs without a mutant, and calls done after each, one call at a time. Only runs that pass are used
+// against mutants.
+func (m *Measurement) Baseline(ctx context.Context, runs []Run, done func(Run, Trial)) error {
+	all := make([]baseline, len(runs))
+	err := each(ctx, m.Parallel, len(runs), func(ctx context.Context, i int) (err error) {
+		all[i].Run = runs[i]
+		all[i].Trial, err = m.trial(runs[i], "", func() (Trial, error) { return m.Executor.Baseline(ctx, runs[i]) })
+		return err
+	}, func(i int) { done(all[i].Run, all[i].Trial) })
+	m.passed = slices.DeleteFunc(all, func(b baseline) bool { return !b.Passed })
+	return err
+}
+
+// A Result says what the runs did to a mutant.
+type Result struct {
+	Mutant  mutate.Mutant
+	Outcome mutants.Outcome
+	// Reached is the number of runs that reach its code, Candidates the number in which it makes a difference, and Tried
+	// the number of those that were made with it.
+	Reached, Candidates, Tried int
+	// CPU is the processor time of the tried runs.
+	CPU time.Duration
+	// By is the run that caught it, and Checks are the violated checks.
+	By     Run
+	Checks []string
+}
+
+// Test tests some of the mutants, and returns their results in the same order. It calls done after each, one call at a
+// time. The results do not depend on m.Parallel.
+func (m *Measurement) Test(ctx context.Context, some []mutate.Mutant, done func(Result)) ([]Result, error) {
+	results := make([]Result, len(some))
+	err := each(ctx, m.Parallel, len(some), func(ctx context.Context, i int) (err error) {
+		if results[i], err = m.test(ctx, slices.Index(m.All, some[i])); err != nil {
+			return fmt.Errorf("mutant %s: %w", some[i].Name, err)
+		}
+		return nil
+	}, func(i int) { done(results[i]) })
+	return results, err
+}
+
+func (m *Measurement) test(ctx context.Context, n int) (Result, error) {
+	candidates := m.candidates(n)
+	r := Result{Mutant: m.All[n], Outcome: mutants.Unreached, Candidates: len(candidates)}
+	for _, b := range m.passed {
+		if b.Reached[n] > 0 {
+			r.Reached++
+			r.Outcome = mutants.Unchanged
+		}
+	}
+	for _, b := range candidates[:min(m.Bound, len(candidates))] {
+		t, err := m.trial(b.Run, r.Mutant.Name, func() (Trial, error) {
+			return m.Executor.Mutant(ctx, b.Run, n, cpuLimit(b.CPU))
+		})
+		if err != nil {
+			return r, err
+		}
+		r.Tried++
+		r.CPU += t.CPU
+		switch {
+		case t.Hung:
+			r.Outcome = mutants.Hung
+		case len(t.Violated) > 0:
+			r.Outcome = mutants.Caught
+		default:
+			r.Outcome = mutants.Missed
+			continue
+		}
+		r.By, r.Checks = b.Run, t.Violated
+		break
+	}
+	return r, nil
+}
+
+// candidates returns the runs in which mutant n makes a difference, the most promising first: those with the most
+// differences for their cost. A clock mutant shows only if a wall clock jumps, so such runs precede all others. Storms and
+// other scenarios take turns, lest many similar runs use up the bound.
+func (m *Measurement) candidates(n int) []baseline {
+	runs := slices.DeleteFunc(slices.Clone(m.passed), func(b baseline) bool { return b.Changed[n] == 0 })
+	density := func(b baseline) float64 { return float64(b.Changed[n]) / float64(max(b.Events, 1)) }
+	slices.SortStableFunc(runs, func(a, b baseline) int { return cmp.Compare(density(b), density(a)) })
+	var first, rest []baseline
+	for _, b := range runs {
+		if b.ClockJump && m.All[n].Operator == mutate.Clock {
+			first = append(first, b)
+		} else {
+			rest = append(rest, b)
+		}
+	}
+	return append(alternate(first), alternate(rest)...)
+}
+
+// alternate reorders runs so that storms and others take turns while there are both.
+func alternate(runs []baseline) []baseline {
+	var now, next, all []baseline
+	for _, b := range runs {
+		if b.Order.Scenario.Storm == runs[0].Order.Scenario.Storm {
+			now = append(now, b)
+		} else {
+			next = append(next, b)
+		}
+	}
+	for len(now) > 0 {
+		all = append(all, now[0])
+		now, next = next, now[1:]
+	}
+	return append(all, next...)
+}
+
+// trial returns a trial from the journal, or executes it and adds it there.
+func (m *Measurement) trial(r Run, mutant string, execute func() (Trial, error)) (Trial, error) {
+	k, err := keyOf(r, mutant)
+	if err != nil {
+		return Trial{}, err
+	}
+	if t, ok := m.Journal.get(k); ok {
+		return t, nil
+	}
+	t, err := execute()
+	if err != nil {
+		return t, err
+	}
+	m.Ran()
+	return t, m.Journal.put(k, t)
+}
+
+// each calls work for 0 to n-1 in parallel until one call fails, and done after each success, one call at a time.
+func each(ctx context.Context, parallel, n int, work func(context.Context, int) error, done func(int)) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallel)
+	var mu sync.Mutex
+	for i := range n {
+		group.Go(func() error {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			if err := work(ctx, i); err != nil {
+				return err
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			done(i)
+			return nil
+		})
+	}
+	return group.Wait()
+}

@@ -1,0 +1,216 @@
+package scoring
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"tribune/cmd/simctl/internal/mutate"
+	"tribune/scenarios/mutants"
+	"tribune/scenarios/runner"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+)
+
+func sources() fstest.MapFS {
+	files := fstest.MapFS{}
+	for _, name := range []string{"go.mod", "cmd/simctl/internal/a.go", "impl/a.go", "linearizability/a.go", "netmodel/a.go",
+		"scenarios/a.go", "sim/a.go"} {
+		files[name] = &fstest.MapFile{}
+	}
+	return files
+}
+
+// fake is an executor with fixed trials.
+type fake struct {
+	baselines map[string]Trial
+	trials    map[string]Trial // by "mutant file"; others pass
+	failAfter int              // runs; 0: never
+
+	mu   sync.Mutex
+	made []string
+}
+
+var errInterrupted = errors.New("interrupted")
+
+func (f *fake) note(name string) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.failAfter > 0 && len(f.made) == f.failAfter {
+		return errInterrupted
+	}
+	f.made = append(f.made, name)
+	return nil
+}
+
+func (f *fake) Baseline(_ context.Context, r Run) (Trial, error) {
+	return f.baselines[r.File], f.note(r.File)
+}
+
+func (f *fake) Mutant(_ context.Context, r Run, n int, _ time.Duration) (Trial, error) {
+	name := fmt.Sprint(n, " ", r.File)
+	return f.trials[name], f.note(name)
+}
+
+func newFake() *fake {
+	reached := []uint64{1, 1, 0, 1, 1, 1}
+	return &fake{
+		baselines: map[string]Trial{
+			"cheap":  {Passed: true, Events: 1, Reached: reached, Changed: []uint64{1, 0, 0, 1, 1, 1}},
+			"dense":  {Passed: true, Events: 10, Reached: reached, Changed: []uint64{90, 0, 0, 5, 0, 5}},
+			"jumps":  {Passed: true, Events: 10, Reached: reached, Changed: []uint64{2, 0, 0, 2, 0, 2}, ClockJump: true},
+			"storm":  {Passed: true, Events: 10, Reached: reached, Changed: []uint64{1, 0, 0, 1, 0, 1}},
+			"broken": {Events: 1, Reached: []uint64{9, 9, 9, 9, 9, 9}, Changed: []uint64{99, 99, 99, 99, 99, 99}},
+		},
+		trials: map[string]Trial{
+			"0 cheap": {Violated: []string{"locks"}},
+			"3 jumps": {Violated: []string{"beyond the bound"}},
+			"4 cheap": {Hung: true},
+		},
+	}
+}
+
+// measure returns a line for each mutant of newFake.
+func measure(t *testing.T, f *fake, dir string, parallel int) ([]string, error) {
+	t.Helper()
+	journal, err := OpenJournal(dir, sources(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = journal.Close() }()
+	m := Measurement{Executor: f, Journal: journal, Bound: 3, Parallel: parallel, Ran: func() {}}
+	for n := range 6 {
+		m.All = append(m.All, mutate.Mutant{Name: fmt.Sprint(n)})
+	}
+	m.All[5].Operator = mutate.Clock
+	var runs []Run
+	for _, name := range slices.Sorted(maps.Keys(f.baselines)) {
+		runs = append(runs, Run{name, runner.Order{Scenario: spec.Scenario{Name: name, Storm: name == "storm"}}})
+	}
+	if err := m.Baseline(t.Context(), runs, func(Run, Trial) {}); err != nil {
+		return nil, err
+	}
+	results, err := m.Test(t.Context(), m.All, func(Result) {})
+	var lines []string
+	for _, r := range results {
+		lines = append(lines, fmt.Sprintf("%s: %d reached, %d of %d tried, %s%v", r.Outcome, r.Reached, r.Tried, r.Candidates,
+			r.By.File, r.Checks))
+	}
+	return lines, err
+}
+
+func TestOutcomesAndOrderOfRuns(t *testing.T) {
+	want := []string{
+		string(mutants.Caught) + ": 4 reached, 3 of 4 tried, cheap[locks]",
+		string(mutants.Unchanged) + ": 4 reached, 0 of 0 tried, []",
+		string(mutants.Unreached) + ": 0 reached, 0 of 0 tried, []",
+		string(mutants.Missed) + ": 4 reached, 3 of 4 tried, []",
+		string(mutants.Hung) + ": 4 reached, 1 of 1 tried, cheap[]",
+		string(mutants.Missed) + ": 4 reached, 3 of 4 tried, []",
+	}
+	wantRuns := "broken,cheap,dense,jumps,storm,0 dense,0 storm,0 cheap,3 cheap,3 storm,3 dense,4 cheap,5 jumps,5 cheap,5 storm"
+	for _, parallel := range []int{1, 4} {
+		f := newFake()
+		got, err := measure(t, f, t.TempDir(), parallel)
+		if diff := cmp.Diff(want, got); err != nil || diff != "" {
+			t.Errorf("%d in parallel: error %v, results (-want +got):\n%s", parallel, err, diff)
+		}
+		if got := strings.Join(f.made, ","); parallel == 1 && got != wantRuns {
+			t.Errorf("the runs were %s, want %s", got, wantRuns)
+		}
+	}
+}
+
+func TestInterruptedMeasurementContinues(t *testing.T) {
+	whole := newFake()
+	want, _ := measure(t, whole, t.TempDir(), 1)
+	for n := 1; n < len(whole.made); n++ {
+		dir, first, second, third := t.TempDir(), newFake(), newFake(), newFake()
+		first.failAfter = n
+		if _, err := measure(t, first, dir, 1); !errors.Is(err, errInterrupted) {
+			t.Fatalf("interrupted after %d runs: error %v", n, err)
+		}
+		j, err := OpenJournal(dir, sources(), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := j.file.WriteString(`{"Run":"cut sh`); errors.Join(err, j.Close()) != nil {
+			t.Fatal(err)
+		}
+		got, err := measure(t, second, dir, 1)
+		if made := slices.Concat(first.made, second.made); err != nil || !slices.Equal(got, want) ||
+			!slices.Equal(made, whole.made) {
+			t.Errorf("continued after %d runs: %q, %v, by the runs %q; want %q by %q", n, got, err, made, want, whole.made)
+		}
+		if _, err := measure(t, third, dir, 1); err != nil || len(third.made) > 0 {
+			t.Errorf("repeating a complete measurement made the runs %q, error %v; want none", third.made, err)
+		}
+	}
+}
+
+func TestVersionOfSources(t *testing.T) {
+	base, err := versionOf(sources(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, matters := range map[string]bool{
+		"impl/a.go": true, "scenarios/workload/new.go": true, "sim/detrt/runtime.go.txt": true, "go.mod": true,
+		"impl/a_test.go": false, "scenarios/locks.yaml": false, "scenarios/mutants/equivalent.txt": false, "docs/a.md": false,
+	} {
+		files := sources()
+		files[name] = &fstest.MapFile{Data: []byte("changed")}
+		if got, err := versionOf(files, nil); err != nil || (got != base) != matters {
+			t.Errorf("after a change of %s: version %s, %v, before %s; want a difference: %t", name, got, err, base, matters)
+		}
+	}
+}
+
+func TestKeyDependsOnScenario(t *testing.T) {
+	a, _ := keyOf(Run{Order: runner.Order{Scenario: spec.Scenario{Name: "x"}}}, "m")
+	b, _ := keyOf(Run{Order: runner.Order{Scenario: spec.Scenario{Name: "x", Storm: true}}}, "m")
+	if a == b {
+		t.Errorf("two scenarios with one name have the same key %v", a)
+	}
+}
+
+func TestTrialOf(t *testing.T) {
+	check := func(expected, got string) verdict.Result {
+		return verdict.Result{Verdicts: []verdict.Verdict{{Check: "locks", Expected: expected, Got: got, OK: expected == got}}}
+	}
+	death := func(output string) error { return &runner.Death{Err: errors.New("exit"), Output: output} }
+	const limit = 20 * time.Second
+	for _, c := range []struct {
+		what   string
+		result verdict.Result
+		err    error
+		end    exit
+		want   Trial
+		fails  bool
+	}{
+		{what: "a pass", result: check(spec.Holds, spec.Holds), want: Trial{Passed: true}},
+		{what: "an expected violation", result: check(spec.Violated, spec.Violated), want: Trial{Passed: true}},
+		{what: "a violation", result: check(spec.Holds, spec.Violated), want: Trial{Violated: []string{"locks"}}},
+		{what: "a missing violation", result: check(spec.Violated, spec.Holds)},
+		{what: "a check that gave up", result: check(spec.Holds, "unknown")},
+		{what: "a panic", err: death("panic: no"), want: Trial{Violated: []string{verdict.Run}}},
+		{what: "the watchdog", err: death("tribune: virtual time stands still at 1"), want: Trial{Hung: true}},
+		{what: "the limit", err: death(""), end: exit{limit, true}, want: Trial{Hung: true, CPU: limit}},
+		{what: "a kill by someone else", err: death(""), end: exit{killed: true}, fails: true},
+		{what: "a missing binary", err: os.ErrNotExist, fails: true},
+	} {
+		got, err := trialOf(c.result, c.err, c.end, limit)
+		if !cmp.Equal(got, c.want) || (err != nil) != c.fails {
+			t.Errorf("trialOf(%s) = %+v, %v; want %+v, an error: %t", c.what, got, err, c.want, c.fails)
+		}
+	}
+}

@@ -1,0 +1,41 @@
+package mutants_test
+
+import (
+	"strings"
+	"testing"
+
+	"tribune/scenarios/mutants"
+)
+
+func TestSummaryLeavesOutOnlyEquivalentSurvivors(t *testing.T) {
+	score := mutants.Score{Mutants: []mutants.Generated{
+		{Name: "a", Operator: "drop", Outcome: mutants.Caught},
+		{Name: "b", Operator: "drop", Outcome: mutants.Hung},
+		{Name: "c", Operator: "drop", Outcome: mutants.Missed},
+		{Name: "d", Operator: "clock", Outcome: mutants.Unchanged},
+		{Name: "e", Operator: "clock", Outcome: mutants.Unreached},
+	}}
+	got := strings.Join(strings.Fields(score.Summary(map[string]string{"a": "wrong", "d": "right", "z": "stale"})), " ")
+	for _, want := range []string{
+		"| clock | 2 | 0 | 0 | 0 | 1 | 1 | 1 | | drop | 3 | 1 | 1 | 1 | 0 | 0 | 0 | | all | 5 | 1 | 1 | 1 | 1 | 1 | 1 |",
+		"Raw score: 2 of 5, 40.0 %", "(model-labelled): 2 of 4, 50.0 %",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("Summary() = %s\nwant it to contain %s", got, want)
+		}
+	}
+}
+
+func TestEquivalentMutantsHaveReasons(t *testing.T) {
+	for name, reason := range mutants.Equivalent() {
+		if reason == "" {
+			t.Errorf("equivalent.txt: %s has no reason", name)
+		}
+	}
+}
+
+func TestPageHasNoScoreWithoutMeasurement(t *testing.T) {
+	if page := mutants.Table(mutants.Rates{}); strings.Contains(page, "Raw score") {
+		t.Errorf("Table(no measurements) has a score:\n%s", page)
+	}
+}
