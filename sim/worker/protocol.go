@@ -1,0 +1,76 @@
+// Package worker lets a program run the cases of a campaign (docs/campaigns.md).
+//
+// A campaign is a search that outlives a process and a machine. The program simctl-campaign stores and distributes its
+// work, and knows no simulator: to it a case is the text of a file. It starts the program that does know, such as
+// simctl or a test binary, with [Variable] in its environment. That program calls [Search.Serve].
+//
+// The two exchange lines of JSON. The started program writes a [Hello] to file descriptor 4. It then reads values of
+// [Request] from descriptor 3, works on them concurrently, and writes a [Response] for each one that has an ID. When
+// descriptor 3 is closed it abandons its work and exits. A request that was abandoned has no response.
+package worker
+
+import "time"
+
+// Variable is set in the environment of a program that a campaign has started.
+const Variable = "TRIBUNE_CAMPAIGN_WORKER"
+
+// Version is the version of the protocol.
+const Version = 1
+
+// Hello describes a search. Only programs with equal builds and inputs can work on the same campaign.
+type Hello struct {
+	Version int
+	Name    string // the default name of the campaign
+	Build   string // the digest of the program
+	Input   string // the digest of everything else that determines the search
+}
+
+// Request has one of Add, Run and Shrink.
+type Request struct {
+	ID     uint64  `json:",omitempty"` // zero for Add, which has no response
+	Add    *Entry  `json:",omitempty"` // an entry for the corpus from which later cases are generated
+	Run    uint64  `json:",omitempty"` // the number of a case to generate and run, from 1
+	Shrink *Shrink `json:",omitempty"`
+}
+
+// Response has the result of the request with the same ID, or an error.
+type Response struct {
+	ID     uint64
+	Error  string  `json:",omitempty"` // the program cannot do its work, whatever the case
+	Run    *Result `json:",omitempty"`
+	Shrunk *Shrunk `json:",omitempty"`
+}
+
+// Entry is a case of the corpus.
+type Entry struct {
+	Number   uint64
+	Case     string
+	Features []string // the states that its run reached
+}
+
+// Result is the result of a case. Both fields are nil for most.
+type Result struct {
+	Entry   *Entry   `json:",omitempty"` // the case reached a state that is not in the corpus
+	Failure *Failure `json:",omitempty"`
+}
+
+// Failure is a case that fails.
+type Failure struct {
+	Cause   string // equal for similar failures
+	Case    string
+	Command string // repeats the failure, if the name of a file with the case is appended
+	// Diverged reports that two runs of the case differed. Such a case cannot be shrunk.
+	Diverged bool `json:",omitempty"`
+}
+
+// Shrink asks for a smaller case that fails in the same way.
+type Shrink struct {
+	Failure Failure
+	Limit   time.Duration // of real time
+}
+
+// Shrunk is the result of shrinking.
+type Shrunk struct {
+	Case        string `json:",omitempty"` // empty if shrinking failed
+	Description string // what goes wrong in the case, or why shrinking failed
+}
