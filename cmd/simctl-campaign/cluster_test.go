@@ -1,0 +1,178 @@
+package main
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/cmd/internal/campaignflags"
+)
+
+// natsServer starts the program of the module's own version of NATS with a configuration.
+func natsServer(t testing.TB, config string) *process {
+	t.Helper()
+	program, err := exec.Command("go", "tool", "-n", "nats-server").Output()
+	if err != nil {
+		t.Fatalf("build nats-server: %v", err)
+	}
+	dir := t.TempDir()
+	file := filepath.Join(dir, "nats.conf")
+	if err := os.WriteFile(file, fmt.Appendf(nil, "%s\njetstream {store_dir: %q}\n", config, dir), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return startProcess(t, exec.Command(strings.TrimSpace(string(program)), "-c", file))
+}
+
+const listening = `Listening for client connections on (\S+)`
+
+// startCluster starts three servers, and returns them by name with their URLs.
+func startCluster(t testing.TB) (servers map[string]*process, urls string) {
+	t.Helper()
+	// The servers choose their ports, so none can be taken meanwhile. JetStream insists on a route, and the first
+	// server knows none: it gets a port that this test holds.
+	placeholder, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = placeholder.Close() })
+	servers = map[string]*process{}
+	var clients, routes []string
+	for _, name := range []string{"n1", "n2", "n3"} {
+		known := strings.Join(routes, ",")
+		if known == "" {
+			known = fmt.Sprintf(`"nats://%s"`, placeholder.Addr())
+		}
+		s := natsServer(t, fmt.Sprintf(`server_name: %s, listen: "127.0.0.1:-1"
+			cluster {name: test, listen: "127.0.0.1:-1", routes: [%s]}`, name, known))
+		servers[name] = s
+		clients = append(clients, "nats://"+s.await(listening))
+		routes = append(routes, fmt.Sprintf(`"nats://%s"`, s.await(`Listening for route connections on (\S+)`)))
+	}
+	return servers, strings.Join(clients, ",")
+}
+
+// queueLeader waits until all three servers have the campaign, and returns the one that leads its queue.
+func queueLeader(t *testing.T, urls string) (name string) {
+	t.Helper()
+	s, err := connect(campaignflags.Options{Name: "fake-test", URL: urls}, newConsole(io.Discard, io.Discard))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.close()
+	must(t, func(ctx context.Context) error {
+		if err := s.open(ctx); err != nil {
+			return err
+		}
+		cluster := s.tasks.CachedInfo().Cluster
+		if name = cluster.Leader; name == "" || len(cluster.Replicas) != 2 {
+			return fmt.Errorf("the queue has the servers %+v, want a leader and two replicas", cluster)
+		}
+		return nil
+	})
+	return name
+}
+
+// TestClusterSurvivesKills kills a worker, the coordinator and the server that leads the queue, while cases are
+// running and results are on their way.
+func TestClusterSurvivesKills(t *testing.T) {
+	t.Parallel()
+	servers, urls := startCluster(t)
+	f := fake{t.TempDir()}
+	coordinate := "-cases 1000 -parallel 0 -lease 2s -junit junit.xml -url " + urls
+	join := "-join -parallel 4 -url " + urls
+
+	f.set("limit", "100")
+	first, second := f.start(t, "a", join), f.start(t, "a", join)
+	first.await("waiting for a coordinator")
+	coordinator := f.start(t, "a", coordinate)
+	f.awaitBlocked(first)
+	f.awaitBlocked(second)
+	first.kill() // it holds cases
+
+	// progress lets cases run up to a limit, and returns once some of them are recorded.
+	progress := func(limit int) {
+		s, err := connect(campaignflags.Options{Name: "fake-test", URL: urls}, newConsole(io.Discard, io.Discard))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.close()
+		must(t, s.open)
+		before := f.limit()
+		f.set("limit", fmt.Sprint(limit))
+		eventually(t, "results", func() bool {
+			saved, _, _ := get[state](t.Context(), s, stateKey)
+			return saved.Cases > before
+		})
+	}
+	third := f.start(t, "a", join)
+	progress(400)
+	coordinator.kill()
+
+	coordinator = f.start(t, "a", coordinate)
+	coordinator.await(`continuing after \d+ cases`)
+	leader := queueLeader(t, urls)
+	progress(800)
+	servers[leader].kill()
+	second.kill()
+
+	progress(900)
+	coordinator.kill() // the next one starts with two servers
+	f.set("limit", "1000")
+	f.wantComplete(f.start(t, "a", coordinate), 1000)
+	third.wantExit(exitOK, "this worker ran")
+}
+
+func TestCredentialsAndTLS(t *testing.T) {
+	t.Parallel()
+	f := fake{t.TempDir()}
+	cert, key := writeCertificate(t, f.dir)
+	address := natsServer(t, fmt.Sprintf(`listen: "127.0.0.1:-1"
+		tls {cert_file: %q, key_file: %q, ca_file: %[1]q, verify: true, timeout: 60}
+		authorization {user: me, password: secret, timeout: 60}`, cert, key)).await(listening)
+	tls := fmt.Sprintf("-tls-ca %s -tls-cert %[1]s -tls-key %s", cert, key)
+	url := " -url tls://me:secret@" + address
+
+	f.start(t, "a", url).wantExit(exitInput, "connect to NATS: .*certificate")
+	f.start(t, "a", tls+" -url tls://me:wrong@"+address).wantExit(exitInput, "(?i)authorization violation")
+	f.start(t, "a", tls+url+" -creds none.creds").wantExit(exitInput, "none.creds")
+	f.start(t, "a", tls+url+" -replicas 3").wantExit(exitFailed, "replicas > 1 not supported")
+	p := f.start(t, "a", tls+url+" -cases 20 -junit junit.xml")
+	f.wantComplete(p, 20)
+	if strings.Contains(p.String(), "secret") {
+		t.Error("the output has the password")
+	}
+}
+
+// writeCertificate writes a self-signed certificate for servers and clients on 127.0.0.1, and its key.
+func writeCertificate(t *testing.T, dir string) (certFile, keyFile string) {
+	t.Helper()
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	template := &x509.Certificate{NotAfter: time.Now().Add(24 * time.Hour), IPAddresses: []net.IP{{127, 0, 0, 1}},
+		IsCA: true, BasicConstraintsValid: true}
+	cert, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	private, keyErr := x509.MarshalPKCS8PrivateKey(key)
+	certFile, keyFile = filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
+	if err := errors.Join(err, keyErr,
+		os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), 0o644),
+		os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), 0o600),
+	); err != nil {
+		t.Fatal(err)
+	}
+	return certFile, keyFile
+}

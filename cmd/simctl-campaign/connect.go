@@ -1,0 +1,126 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"tribune/cmd/internal/campaignflags"
+)
+
+const (
+	// clientName is followed by the campaign's name in the monitoring of NATS.
+	clientName = "simctl campaign "
+	// requestTimeout limits a request to NATS. One that is sent during an election may get no response.
+	requestTimeout = 5 * time.Second
+	// maxOutage is the time after which a process gives up on NATS.
+	maxOutage = 5 * time.Minute
+)
+
+// connect connects to the servers at o.URL. The connection is restored whenever it breaks.
+func connect(o campaignflags.Options, out *console) (*store, error) {
+	options := []nats.Option{
+		nats.Name(clientName + o.Name),
+		nats.Timeout(30 * time.Second), // a machine whose cores are all busy is slow to shake hands
+		nats.MaxReconnects(-1),
+		nats.ReconnectWait(250 * time.Millisecond),
+		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { out.trouble(err) }),
+	}
+	if o.Creds != "" {
+		options = append(options, nats.UserCredentials(o.Creds))
+	}
+	if o.CA != "" {
+		options = append(options, nats.RootCAs(o.CA))
+	}
+	if o.Cert != "" {
+		options = append(options, nats.ClientCert(o.Cert, o.Key))
+	}
+	conn, err := nats.Connect(o.URL, options...)
+	if errors.As(err, new(*url.Error)) { // it quotes the URL, which may have a password
+		return nil, badInput("-url is malformed; give URLs such as nats://host:4222")
+	}
+	if err != nil {
+		return nil, badInput("connect to NATS: %w; check -url, -creds and the -tls options", err)
+	}
+	js, err := jetstream.New(conn, jetstream.WithDefaultTimeout(requestTimeout),
+		jetstream.WithPublishAsyncTimeout(requestTimeout))
+	if err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return &store{conn: conn, js: js, name: o.Name}, nil
+}
+
+// address returns the URL of the connected server without credentials.
+func (s *store) address() string {
+	u, err := url.Parse(s.conn.ConnectedUrl())
+	if err != nil {
+		return ""
+	}
+	u.User = nil
+	return u.String()
+}
+
+// close sends pending acknowledgements, if NATS is available, and disconnects.
+func (s *store) close() {
+	if s.conn.IsConnected() {
+		_ = s.conn.FlushTimeout(requestTimeout) // what is not acknowledged is delivered again
+	}
+	s.conn.Close()
+}
+
+// fatalError is an error that no retry can fix.
+type fatalError struct{ error }
+
+func (e fatalError) Unwrap() error { return e.error }
+
+// retry calls op until it succeeds, fails permanently, or has failed for maxOutage.
+func retry(ctx context.Context, out *console, op func() error) error {
+	var since time.Time
+	for {
+		err := op()
+		switch {
+		case err == nil:
+			return nil
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case permanent(err):
+			return err
+		case since.IsZero():
+			since = time.Now()
+		case time.Since(since) > maxOutage:
+			return fmt.Errorf("NATS has failed for %v: %w", maxOutage, err)
+		}
+		out.trouble(err)
+		if err := sleep(ctx, 500*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
+
+// permanent reports whether an operation would fail again. Most errors of a cluster end with its next election.
+func permanent(err error) bool {
+	const replicasNotSupported = 10074 // by a single server
+	var api *jetstream.APIError
+	if errors.As(err, &api) {
+		return slices.Contains([]jetstream.ErrorCode{jetstream.JSErrCodeJetStreamNotEnabled,
+			jetstream.JSErrCodeJetStreamNotEnabledForAccount, replicasNotSupported}, api.ErrorCode)
+	}
+	return errors.As(err, new(inputError)) || errors.As(err, new(fatalError)) ||
+		errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrMaxPayload)
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

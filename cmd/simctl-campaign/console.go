@@ -1,0 +1,60 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"tribune/sim/progress"
+)
+
+// console prints results to standard output, and progress and errors to standard error. It is safe for concurrent use.
+type console struct {
+	stdout, stderr io.Writer
+	line           *progress.Line
+
+	mu       sync.Mutex // serializes output, and guards troubled
+	troubled time.Time  // when trouble last printed
+}
+
+func newConsole(stdout, stderr io.Writer) *console {
+	return &console{stdout: stdout, stderr: stderr, line: progress.New(stderr)}
+}
+
+func (c *console) printf(format string, args ...any) { c.write(c.stdout, format, args) }
+func (c *console) warnf(format string, args ...any)  { c.write(c.stderr, format, args) }
+
+func (c *console) write(to io.Writer, format string, args []any) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.line.Clear()
+	_, _ = fmt.Fprintf(to, format+"\n", args...) // missing output must not end the work
+}
+
+func (c *console) progress(text func() string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.line.Show(text)
+}
+
+// trouble prints an error of NATS that may pass. It omits most, since every goroutine meets the same outage.
+func (c *console) trouble(err error) {
+	c.mu.Lock()
+	due := time.Since(c.troubled) >= 10*time.Second
+	if due {
+		c.troubled = time.Now()
+	}
+	c.mu.Unlock()
+	if due {
+		c.warnf("  waiting for NATS: %v", err)
+	}
+}
+
+// count returns a number with a noun in the right form.
+func count[N int | uint64](n N, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}

@@ -1,0 +1,308 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"tribune/cmd/internal/campaignflags"
+)
+
+const (
+	// The coordinator saves its state once for a batch of results, which ends with its size or its time.
+	batchSize = 1024
+	batchTime = 500 * time.Millisecond
+)
+
+// coordinator issues the cases of a campaign and records their results.
+type coordinator struct {
+	options  campaignflags.Options
+	store    *store
+	identity identity
+	out      *console
+	id       string
+	started  time.Time
+
+	ledger  *ledger // nil after an error
+	claimed uint64  // a revision of the state that this coordinator wrote
+	saved   time.Time
+
+	phase     phase
+	shrunkAt  time.Time       // when the search ended, or a finding was last shrunk
+	checkedAt time.Time       // when the queue was last compared with the state
+	missing   map[string]bool // the subjects of the tasks that the queue lacked then
+
+	counted uint64 // since this coordinator started
+	workers map[string]workerStatus
+}
+
+func newCoordinator(o campaignflags.Options, s *store, id identity, out *console) *coordinator {
+	return &coordinator{options: o, store: s, identity: id, out: out, id: rand.Text(), started: time.Now(),
+		phase: searching, workers: map[string]workerStatus{}}
+}
+
+// load creates or continues the campaign, and becomes its coordinator.
+func (c *coordinator) load(ctx context.Context) error {
+	if err := c.store.create(ctx, c.options.Replicas); err != nil {
+		return err
+	}
+	if err := c.store.open(ctx); err != nil {
+		return err
+	}
+	l, err := loadLedger(ctx, c.store)
+	switch {
+	case err != nil:
+		return err
+	case l.revision < c.claimed:
+		return errors.New("the state was read from a replica that lags behind")
+	case c.claimed > 0 && l.state.Coordinator != c.id:
+		return fatalError{errors.New("another coordinator has taken over the campaign")}
+	case l.state.Identity == c.identity:
+	case l.revision == 0 || c.options.Renew:
+		l.renew(c.identity)
+	default:
+		return badInput("the campaign %s %s; -renew keeps its corpus and resets its counts and findings, another "+
+			"-name starts afresh", c.options.Name, l.state.Identity.difference(c.identity))
+	}
+	l.state.Coordinator = c.id
+	if err := l.save(ctx); err != nil {
+		return err
+	}
+	c.claimed, c.saved = l.revision, time.Now()
+	if err := c.store.setLease(ctx, c.options.Lease); err != nil {
+		return err
+	}
+	if err := c.announce(ctx); err != nil {
+		return err
+	}
+	c.ledger = l
+	return nil
+}
+
+// announce writes the plan for the workers.
+func (c *coordinator) announce(ctx context.Context) error {
+	return put(ctx, c.store, planKey, plan{c.identity, c.phase, c.options.Lease, c.options.Shrink})
+}
+
+// run coordinates until the campaign has finished. It calls report with each status that is saved.
+func (c *coordinator) run(ctx context.Context, report func(status) error) error {
+	for c.phase != finished {
+		err := retry(ctx, c.out, func() error {
+			if c.ledger == nil {
+				if err := c.load(ctx); err != nil {
+					return err
+				}
+			}
+			err := c.step(ctx)
+			if err != nil {
+				c.ledger = nil
+			}
+			return err
+		})
+		if err == nil {
+			err = report(c.status())
+		}
+		if err != nil {
+			return err
+		}
+		if c.phase != finished && ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	if c.counted == 0 && !c.complete() {
+		return errors.New("no case was completed, so nothing was searched: start workers, or give -for more time")
+	}
+	return nil
+}
+
+// step issues tasks, and records one batch of results.
+func (c *coordinator) step(ctx context.Context) error {
+	if err := c.advance(ctx); err != nil || c.phase == finished {
+		return err
+	}
+	if err := c.issue(ctx); err != nil {
+		return err
+	}
+	if time.Since(c.checkedAt) >= c.options.Lease {
+		if err := c.requeue(ctx); err != nil {
+			return err
+		}
+	}
+	messages, err := fetch(c.store.results, int(min(max(c.ledger.state.Outstanding.size(), 1), batchSize)), batchTime)
+	if err != nil || len(messages) == 0 {
+		return err
+	}
+	// An interruption must not leave the batch to be delivered again only after a lease.
+	return c.record(context.WithoutCancel(ctx), messages)
+}
+
+// advance moves to the next phase if the current one is over.
+func (c *coordinator) advance(ctx context.Context) error {
+	o, next := c.options, c.phase
+	if next == searching && (c.complete() || o.For > 0 && time.Since(c.started) >= o.For) {
+		next, c.shrunkAt = shrinking, time.Now()
+	}
+	// This allows for a worker that fails at the end of its shrinking, and for the runs that follow the limit.
+	timeout := 2*o.Shrink + o.Lease + 5*time.Minute
+	if left := len(c.unshrunk(0)); next == shrinking && (left == 0 || time.Since(c.shrunkAt) > timeout) {
+		if left > 0 {
+			c.out.warnf("no worker has shrunk a finding for %v; %d are left as they are", timeout, left)
+		}
+		next = finished
+	}
+	if next == c.phase {
+		return nil
+	}
+	// Saving fails if another coordinator has taken over, whose workers must not be dismissed.
+	if err := c.save(ctx); err != nil {
+		return err
+	}
+	c.phase = next
+	return c.announce(ctx)
+}
+
+// complete reports whether the campaign has the cases or findings that the options ask for.
+func (c *coordinator) complete() bool {
+	o, s := c.options, c.ledger.state
+	return o.Cases > 0 && s.Cases >= o.Cases || o.Findings > 0 && len(s.Causes) >= o.Findings
+}
+
+// unshrunk returns the findings that remain to be shrunk, from an index of the causes on.
+func (c *coordinator) unshrunk(from int) (all []finding) {
+	for _, cause := range c.ledger.state.Causes[from:] {
+		if f := c.ledger.findings[cause.Finding]; f.shrinkable() && c.options.Shrink > 0 {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// issue queues new cases, once there is room for a batch of them or for the last ones.
+func (c *coordinator) issue(ctx context.Context) error {
+	s := &c.ledger.state
+	outstanding := s.Outstanding.size()
+	n, least := campaignflags.MaxRunning-outstanding, uint64(batchSize/8)
+	if limit := c.options.Cases; limit > 0 {
+		left := limit - min(limit, s.Cases+outstanding)
+		n, least = min(n, left), min(least, left)
+	}
+	if c.phase != searching || n == 0 || n < least {
+		return nil
+	}
+	var tasks []task
+	for range n {
+		s.Last++
+		s.Outstanding.push(s.Last)
+		tasks = append(tasks, c.store.caseTask(s.Last))
+	}
+	if err := c.save(ctx); err != nil {
+		return err
+	}
+	return c.store.enqueue(ctx, tasks)
+}
+
+// requeue queues the tasks again that have neither a message nor a result: those of a coordinator that failed between
+// saving and queueing, and those that a worker of an earlier build took. A task must be missing twice in a row, since
+// its result may be on its way.
+func (c *coordinator) requeue(ctx context.Context) error {
+	queued, err := c.store.queued(ctx)
+	if err != nil {
+		return err
+	}
+	var tasks []task
+	for number := range c.ledger.state.Outstanding.all() {
+		tasks = append(tasks, c.store.caseTask(number))
+	}
+	for _, f := range c.unshrunk(0) {
+		tasks = append(tasks, c.store.shrinkTask(f))
+	}
+	var lost []task
+	missing := map[string]bool{}
+	for _, t := range tasks {
+		switch {
+		case queued[t.subject] > 0:
+		case c.missing[t.subject]:
+			lost = append(lost, t)
+		default:
+			missing[t.subject] = true
+		}
+	}
+	c.missing, c.checkedAt = missing, time.Now()
+	// Even an idle coordinator must notice that another one has taken over.
+	if err := c.save(ctx); err != nil {
+		return err
+	}
+	return c.store.enqueue(ctx, lost)
+}
+
+// record saves results and acknowledges them.
+func (c *coordinator) record(ctx context.Context, messages []jetstream.Msg) error {
+	known := len(c.ledger.state.Causes)
+	var workers []string // of the cases that were counted
+	for _, m := range messages {
+		r, err := decode[result](m.Data())
+		if err != nil {
+			c.out.warnf("dropping a result: %v", err)
+			continue
+		}
+		counted, err := c.ledger.record(ctx, r)
+		if err != nil {
+			return err
+		}
+		if counted {
+			workers = append(workers, r.Worker)
+		}
+		if r.Shrunk != nil {
+			c.shrunkAt = time.Now()
+		}
+	}
+	if err := c.save(ctx); err != nil {
+		return err
+	}
+	for _, m := range messages {
+		_ = m.Ack() // otherwise it is delivered again, and ignored
+	}
+	c.counted += uint64(len(workers))
+	for _, name := range workers {
+		c.workers[name] = workerStatus{name, c.workers[name].Cases + 1, c.saved}
+	}
+	var tasks []task
+	for _, f := range c.unshrunk(known) {
+		tasks = append(tasks, c.store.shrinkTask(f))
+	}
+	return c.store.enqueue(ctx, tasks)
+}
+
+func (c *coordinator) save(ctx context.Context) error {
+	now := time.Now()
+	c.ledger.state.Elapsed += now.Sub(c.saved)
+	c.saved = now
+	return c.ledger.save(ctx)
+}
+
+func (c *coordinator) status() status {
+	s := c.ledger.status(c.options.Name)
+	s.Phase, s.Unshrunk = c.phase, len(c.unshrunk(0))
+	s.Workers = slices.SortedFunc(maps.Values(c.workers), func(a, b workerStatus) int {
+		return strings.Compare(a.Name, b.Name)
+	})
+	took := time.Since(c.started)
+	s.Rate = float64(c.counted) / took.Seconds()
+	if c.options.For > 0 {
+		s.Left = max(c.options.For-took, 0)
+	}
+	if limit := c.options.Cases; limit > s.Cases && c.counted > 0 {
+		const forever = 1e9 // seconds; a Duration holds about 9e9
+		left := time.Duration(min(float64(limit-s.Cases)/s.Rate, forever) * float64(time.Second))
+		if c.options.For == 0 || left < s.Left {
+			s.Left = left
+		}
+	}
+	return s
+}

@@ -1,0 +1,130 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"tribune/sim/worker"
+)
+
+// ledger is the stored knowledge of a campaign, in memory. After an error of a method it must be loaded again.
+//
+// The state is saved last. Findings and entries of the corpus are written before it, in a way that can be repeated.
+type ledger struct {
+	store    *store
+	state    state
+	revision uint64             // of the state in the bucket; 0: there is none
+	findings map[string]finding // by id, for state.Causes
+	features map[string]bool    // of the corpus
+	growth   []point            // one for each entry of the corpus
+}
+
+// point is the number of states that were reached up to a case.
+type point struct {
+	Number uint64
+	States int
+}
+
+func loadLedger(ctx context.Context, s *store) (l *ledger, err error) {
+	l = &ledger{store: s, findings: map[string]finding{}, features: map[string]bool{}}
+	if l.state, l.revision, err = get[state](ctx, s, stateKey); err != nil {
+		return nil, err
+	}
+	for _, c := range l.state.Causes {
+		f, revision, err := get[finding](ctx, s, findingKey+c.Finding)
+		if err != nil {
+			return nil, err
+		}
+		if revision == 0 { // on this replica, so far
+			return nil, fmt.Errorf("the finding %s is missing", c.Finding)
+		}
+		l.findings[c.Finding] = f
+	}
+	return l, s.readCorpus(ctx, new(uint64), func(e worker.Entry) error {
+		l.learn(e)
+		return nil
+	})
+}
+
+// save writes the state, unless someone else has since it was read.
+func (l *ledger) save(ctx context.Context) error {
+	revision, err := l.store.bucket.Update(ctx, stateKey, encode(l.state), l.revision)
+	if err != nil {
+		return fmt.Errorf("save the state: %w", err)
+	}
+	l.revision = revision
+	return nil
+}
+
+// renew begins the search of another identity. It keeps the corpus, and goes on with new numbers.
+func (l *ledger) renew(id identity) {
+	l.state = state{Identity: id, Last: l.state.Last, Outstanding: l.state.Outstanding}
+	clear(l.findings)
+}
+
+// record adds a result, and reports whether it counted a case. It ignores a result that it has already.
+func (l *ledger) record(ctx context.Context, r result) (counted bool, err error) {
+	switch {
+	case r.Identity != l.state.Identity:
+		return false, nil
+	case r.Shrunk != nil:
+		f, known := l.findings[r.Finding]
+		if !known || f.Shrunk != nil {
+			return false, nil
+		}
+		f.Shrunk = r.Shrunk
+		return false, l.putFinding(ctx, f)
+	case !l.state.Outstanding.remove(r.Number):
+		return false, nil
+	}
+	l.state.Cases++
+	l.state.Busy += r.Took
+	switch {
+	case r.Failure != nil:
+		err = l.addFailure(ctx, finding{Identity: r.Identity, Number: r.Number, Failure: *r.Failure})
+	case r.Entry != nil && l.learn(*r.Entry): // another worker may have reached the same states meanwhile
+		err = publish(ctx, l.store, "corpus", *r.Entry)
+	}
+	return true, err
+}
+
+func (l *ledger) addFailure(ctx context.Context, f finding) error {
+	id := f.id()
+	if i := slices.IndexFunc(l.state.Causes, func(c cause) bool { return c.Finding == id }); i >= 0 {
+		l.state.Causes[i].Cases++
+		return nil
+	}
+	l.state.Causes = append(l.state.Causes, cause{id, 1})
+	return l.putFinding(ctx, f)
+}
+
+func (l *ledger) putFinding(ctx context.Context, f finding) error {
+	l.findings[f.id()] = f
+	return put(ctx, l.store, findingKey+f.id(), f)
+}
+
+// learn adds the features of an entry, and reports whether any is new.
+func (l *ledger) learn(e worker.Entry) bool {
+	before := len(l.features)
+	for _, f := range e.Features {
+		l.features[f] = true
+	}
+	if len(l.features) == before {
+		return false
+	}
+	l.growth = append(l.growth, point{e.Number, len(l.features)})
+	return true
+}
+
+// status returns a copy of what the ledger knows.
+func (l *ledger) status(name string) status {
+	s := status{
+		Name: name, Build: l.state.Identity.Build, Cases: l.state.Cases, Busy: l.state.Busy, Elapsed: l.state.Elapsed,
+		Total: l.state.Last - l.state.Outstanding.size(), States: len(l.features), Growth: slices.Clip(l.growth),
+	}
+	for _, c := range l.state.Causes {
+		s.Findings = append(s.Findings, group{l.findings[c.Finding], name, c.Cases})
+	}
+	return s
+}

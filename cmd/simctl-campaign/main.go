@@ -1,0 +1,246 @@
+// Command simctl-campaign runs a campaign on NATS JetStream: a search for failing cases that outlives a process and a
+// machine (docs/campaigns.md). Users start it with simctl campaign. It is a module of its own, so that nothing else
+// depends on NATS.
+//
+//	simctl-campaign [options] PROGRAM [ARGUMENT...]
+//
+// The program is the subject: it generates, runs and shrinks cases, by the protocol of package tribune/sim/worker.
+//
+// One coordinator queues the numbers of cases. Any number of workers take them, and publish a result before they
+// acknowledge a number. JetStream delivers a number again if its worker falls silent, so a case runs at least once.
+// The coordinator counts a result only if its number is outstanding, and saves the counts together with the
+// outstanding numbers by one compare-and-set before it acknowledges the result. So a case is counted exactly once.
+// After any error of NATS the coordinator loads its state again, just as after a crash.
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"sync"
+	"syscall"
+
+	"tribune/cmd/internal/campaignflags"
+)
+
+// Exit statuses, as those of simctl.
+const (
+	exitOK      = 0
+	exitFailed  = 1
+	exitInput   = 2
+	exitStopped = 130
+)
+
+// errFindings means that the campaign has findings, which were printed.
+var errFindings = errors.New("the campaign has findings")
+
+// inputError is an error that the user must correct.
+type inputError struct{ error }
+
+func badInput(format string, args ...any) error { return inputError{fmt.Errorf(format, args...)} }
+
+func main() {
+	// Go inherits the ignoring of SIGINT and SIGHUP only. So the list is never empty, which would mean all signals.
+	signals := slices.DeleteFunc([]os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}, signal.Ignored)
+	ctx, stop := signal.NotifyContext(context.Background(), signals...)
+	context.AfterFunc(ctx, stop) // a second signal ends the process at once
+	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
+}
+
+// run runs the command and returns its exit status.
+func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	var o campaignflags.Options
+	f := flag.NewFlagSet("simctl-campaign", flag.ContinueOnError)
+	f.SetOutput(stderr)
+	f.Usage = func() {
+		fmt.Fprint(stderr, "Usage: simctl-campaign [options] PROGRAM [ARGUMENT...]\n\n"+
+			"simctl starts this program; see simctl help campaign.\n")
+	}
+	o.Define(f)
+	if err := f.Parse(args); errors.Is(err, flag.ErrHelp) {
+		return exitOK
+	} else if err != nil {
+		return exitInput
+	}
+	out := newConsole(stdout, stderr)
+	err := o.Check(f)
+	switch {
+	case err != nil:
+		err = inputError{err}
+	case f.NArg() == 0 && (!o.Results || o.Name == ""):
+		f.Usage()
+		return exitInput
+	default:
+		err = campaign(ctx, o, f.Args(), out)
+	}
+	switch {
+	case err == nil:
+		return exitOK
+	case errors.Is(err, errFindings):
+		return exitFailed
+	case ctx.Err() != nil && errors.Is(err, context.Canceled):
+		out.warnf("interrupted")
+		return exitStopped
+	}
+	out.warnf("simctl campaign: %v", err)
+	if errors.As(err, new(inputError)) {
+		return exitInput
+	}
+	return exitFailed
+}
+
+// campaign starts the subject, connects to NATS, and plays the role that the options select.
+func campaign(ctx context.Context, o campaignflags.Options, program []string, out *console) error {
+	var sub *subject
+	if len(program) > 0 {
+		var err error
+		if sub, err = startSubject(ctx, program, out.stderr); err != nil {
+			return err
+		}
+		defer sub.close()
+		o.Name = cmp.Or(o.Name, defaultName(sub.hello.Name))
+	}
+	o.Report = cmp.Or(o.Report, filepath.Join("runs", "campaign", o.Name))
+	var server *embedded
+	if o.URL == "" {
+		o.Data = cmp.Or(o.Data, filepath.Join("runs", "campaign", o.Name+".data"))
+		if _, err := os.Stat(o.Data); o.Results && err != nil {
+			return badInput("there is no campaign %s: %w; give its -data or -url", o.Name, err)
+		}
+		var err error
+		if server, err = startServer(ctx, o.Data, o.Port, out); err != nil {
+			return err
+		}
+		defer server.close()
+		o.URL = server.ClientURL()
+	}
+	s, err := connect(o, out)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	switch {
+	case o.Join:
+		return join(ctx, o, s, sub, out)
+	case o.Results:
+		return results(ctx, o, s, out)
+	}
+	err = coordinate(ctx, o, s, sub, out)
+	if server != nil && (err == nil || errors.Is(err, errFindings)) {
+		server.awaitWorkers(ctx)
+	}
+	return err
+}
+
+// defaultName makes the name of a scenario or test a valid name of a campaign.
+func defaultName(name string) string {
+	name = regexp.MustCompile(`[^A-Za-z0-9_-]+`).ReplaceAllString(name, "-")
+	return cmp.Or(name[:min(len(name), 100)], "campaign")
+}
+
+// join works for a campaign that another process coordinates.
+func join(ctx context.Context, o campaignflags.Options, s *store, sub *subject, out *console) error {
+	limited := ctx
+	if o.For > 0 {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, o.For)
+		defer cancel()
+	}
+	w := &runner{store: s, subject: sub, out: out, parallel: o.Parallel}
+	err := w.run(limited)
+	if ctx.Err() == nil && limited.Err() != nil {
+		err = nil
+	}
+	if n := w.cases.Load(); err == nil || n > 0 {
+		out.printf("%s: this worker ran %s", o.Name, count(n, "case"))
+	}
+	return err
+}
+
+// results reports a campaign without changing it.
+func results(ctx context.Context, o campaignflags.Options, s *store, out *console) error {
+	r, err := newReport(o, out)
+	if err != nil {
+		return err
+	}
+	var l *ledger
+	err = retry(ctx, out, func() (err error) {
+		if err = s.open(ctx); err == nil {
+			l, err = loadLedger(ctx, s)
+		}
+		if isAbsent(err) || err == nil && l.revision == 0 {
+			return badInput("there is no campaign %s at %s", o.Name, s.address())
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return r.finish(l.status(o.Name))
+}
+
+// coordinate runs the coordinator, and a worker beside it.
+func coordinate(ctx context.Context, o campaignflags.Options, s *store, sub *subject, out *console) error {
+	r, err := newReport(o, out)
+	if err != nil {
+		return err
+	}
+	c := newCoordinator(o, s, sub.identity(), out)
+	if err := retry(ctx, out, func() error { return c.load(ctx) }); err != nil {
+		return err
+	}
+	first := c.status()
+	out.printf("%s: %s with %s in parallel here; NATS at %s", o.Name, first.beginning(), count(o.Parallel, "run"),
+		s.address())
+	if err := r.update(first); err != nil {
+		return err
+	}
+	if o.HTTP != "" {
+		p, err := servePage(o.HTTP, r)
+		if err != nil {
+			return err
+		}
+		defer p.close()
+		out.printf("  progress: %s", p.url)
+	}
+
+	working, stop := context.WithCancelCause(ctx)
+	var local sync.WaitGroup
+	if o.Parallel > 0 {
+		// The coordinator replaces the handles in its store after an error.
+		w := &runner{store: s.clone(), subject: sub, out: out, parallel: o.Parallel, local: true}
+		local.Go(func() {
+			if err := w.run(working); err != nil {
+				stop(err)
+			}
+		})
+	}
+	err = c.run(working, r.update)
+	if err != nil && ctx.Err() == nil && working.Err() != nil {
+		err = context.Cause(working)
+	}
+	stop(nil)
+	local.Wait()
+
+	last := r.latest()
+	if last.Phase != finished {
+		last.Phase = stopped
+	}
+	if ctx.Err() != nil { // findings matter more than the interruption
+		return cmp.Or(r.finish(last), err)
+	}
+	last.Err = err
+	reported := r.finish(last)
+	if err != nil && errors.Is(reported, errFindings) {
+		return err
+	}
+	return errors.Join(err, reported)
+}

@@ -1,0 +1,121 @@
+package main
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"tribune/sim/worker"
+)
+
+// This file has the records that are stored in JetStream, as JSON.
+
+// identity identifies a search. Only results of equal identities can be combined.
+type identity struct{ Build, Input string }
+
+// difference describes how other differs.
+func (id identity) difference(other identity) string {
+	if id.Build != other.Build {
+		return fmt.Sprintf("has build %.12s, and this is build %.12s", id.Build, other.Build)
+	}
+	return "has another scenario, test or bounds"
+}
+
+type phase string
+
+const (
+	searching phase = "searching"
+	shrinking phase = "shrinking" // the search has ended, and findings remain to be shrunk
+	finished  phase = "finished"
+	stopped   phase = "stopped" // never stored: workers wait for the next coordinator
+)
+
+// plan tells the workers what to do.
+type plan struct {
+	Identity identity
+	Phase    phase
+	Lease    time.Duration
+	Shrink   time.Duration
+}
+
+// state is what the coordinator saves atomically.
+type state struct {
+	Identity    identity
+	Coordinator string // the last one that started
+
+	Last        uint64 // the highest number that was issued
+	Outstanding ranges // the numbers that were issued and not yet counted
+
+	Cases   uint64
+	Busy    time.Duration // the sum of the cases' real times
+	Elapsed time.Duration // the time for which a coordinator ran
+	Causes  []cause       // in the order of discovery
+}
+
+// cause counts the cases that failed like a finding.
+type cause struct {
+	Finding string // its id
+	Cases   uint64
+}
+
+// finding is the first case that failed with a cause.
+type finding struct {
+	Identity identity
+	Number   uint64
+	worker.Failure
+	Shrunk *worker.Shrunk `json:",omitempty"`
+}
+
+// id is equal for equal causes in the same search.
+func (f finding) id() string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %s", f.Identity.Build, f.Identity.Input, f.Cause))
+	return fmt.Sprintf("%x", sum[:6])
+}
+
+func (f finding) shrinkable() bool { return f.Shrunk == nil && !f.Diverged }
+
+// result is a worker's report of a case, or of a finding that it shrank.
+type result struct {
+	Identity identity
+	Worker   string
+
+	Number uint64        `json:",omitempty"`
+	Took   time.Duration `json:",omitempty"`
+	worker.Result
+
+	Finding string         `json:",omitempty"`
+	Shrunk  *worker.Shrunk `json:",omitempty"`
+}
+
+// withoutCases returns a result that is too large without its texts. As an error it would end one worker after the other.
+func (r result) withoutCases() result {
+	const note = "the case is too large for max_payload of NATS"
+	r.Entry = nil
+	if f := r.Failure; f != nil {
+		r.Failure = &worker.Failure{Cause: f.Cause[:min(len(f.Cause), 1000)], Case: "# " + note, Command: f.Command}
+	}
+	if r.Shrunk != nil {
+		r.Shrunk = &worker.Shrunk{Description: "not shrunk: " + note}
+	}
+	return r
+}
+
+type record interface {
+	plan | state | finding | result | worker.Entry
+}
+
+func encode[R record](r R) []byte {
+	data, err := json.Marshal(r)
+	if err != nil {
+		panic(err) // records have only strings and integers
+	}
+	return data
+}
+
+func decode[R record](data []byte) (r R, err error) {
+	if err := json.Unmarshal(data, &r); err != nil {
+		return r, fatalError{fmt.Errorf("decode a stored %T: %w", r, err)}
+	}
+	return r, nil
+}

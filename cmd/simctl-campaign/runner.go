@@ -1,0 +1,233 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"tribune/sim/worker"
+)
+
+// pollInterval is the interval at which a worker looks for a new plan, new entries of the corpus and findings to shrink.
+const pollInterval = time.Second
+
+// errFinished ends a worker whose campaign has finished.
+var errFinished = errors.New("the campaign has finished")
+
+// runner is a worker: it takes tasks from the queue and has its subject do them.
+type runner struct {
+	store    *store
+	subject  *subject
+	out      *console
+	parallel int
+	local    bool // the coordinator is in this process, and reports the progress
+
+	name     string
+	plan     atomic.Pointer[plan]
+	revision uint64      // of the plan
+	corpus   uint64      // the sequence number of the last entry that the subject has
+	shrinks  atomic.Bool // it is time to look for a finding to shrink
+	cases    atomic.Uint64
+}
+
+// run waits for the campaign to begin, and works until it has finished.
+func (w *runner) run(ctx context.Context) error {
+	host, _ := os.Hostname() // the name is only shown
+	w.name = fmt.Sprintf("%s/%d", host, os.Getpid())
+	ctx, stop := context.WithCancelCause(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		select {
+		case <-w.subject.done:
+			stop(w.subject.err)
+		case <-ctx.Done():
+		}
+	})
+	err := w.await(ctx)
+	if err == nil {
+		for range w.parallel {
+			running.Go(func() { stop(w.work(ctx)) })
+		}
+	}
+	for err == nil {
+		if err = sleep(ctx, pollInterval); err == nil {
+			err = retry(ctx, w.out, func() error { return w.poll(ctx) })
+		}
+		if !w.local {
+			w.out.progress(func() string { return "  this worker has run " + count(w.cases.Load(), "case") })
+		}
+	}
+	stop(err)
+	running.Wait()
+	if err = context.Cause(ctx); errors.Is(err, errFinished) {
+		return nil
+	}
+	return err
+}
+
+// await waits until the campaign has a coordinator, and gives the corpus to the subject.
+func (w *runner) await(ctx context.Context) error {
+	for first := true; ; first = false {
+		var p plan
+		var revision uint64
+		err := retry(ctx, w.out, func() (err error) {
+			if err = w.store.open(ctx); err == nil {
+				p, revision, err = get[plan](ctx, w.store, planKey)
+			}
+			if isAbsent(err) {
+				return nil
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		// A plan that had finished before this worker started is that of an earlier search. So is, for a local
+		// worker, a plan of another identity.
+		if first && p.Phase == finished || w.local && p.Identity != w.subject.identity() {
+			w.revision = revision
+		}
+		if revision > w.revision {
+			w.revision = revision
+			if err := w.follow(p); err != nil {
+				return err
+			}
+			if !w.local {
+				w.out.printf("%s: working with %s in parallel", w.store.name, count(w.parallel, "run"))
+			}
+			return retry(ctx, w.out, func() error { return w.poll(ctx) })
+		}
+		if first && !w.local {
+			w.out.printf("%s: waiting for a coordinator at %s", w.store.name, w.store.address())
+		}
+		if err := sleep(ctx, pollInterval); err != nil {
+			return err
+		}
+	}
+}
+
+// follow adopts a plan, or returns the reason to stop.
+func (w *runner) follow(p plan) error {
+	switch own := w.subject.identity(); {
+	case p.Identity != own:
+		return badInput("this worker is refused: the campaign %s %s; give it the same program and arguments as the "+
+			"coordinator", w.store.name, p.Identity.difference(own))
+	case p.Phase == finished:
+		return fatalError{errFinished}
+	}
+	w.plan.Store(&p)
+	return nil
+}
+
+// poll reads what the coordinator has written since the last call.
+func (w *runner) poll(ctx context.Context) error {
+	p, revision, err := get[plan](ctx, w.store, planKey)
+	if err == nil && revision > w.revision {
+		w.revision = revision
+		err = w.follow(p)
+	}
+	if err != nil {
+		return err
+	}
+	w.shrinks.Store(true)
+	return w.store.readCorpus(ctx, &w.corpus, w.subject.add)
+}
+
+// work does one task after the other, until an error.
+func (w *runner) work(ctx context.Context) error {
+	for ctx.Err() == nil {
+		from, wait, do := w.store.cases, batchTime, w.runCase
+		if w.shrinks.Swap(false) {
+			from, wait, do = w.store.shrinks, 0, w.shrink
+		} else if w.plan.Load().Phase != searching {
+			_ = sleep(ctx, pollInterval/4) // the loop ends with the context
+			continue
+		}
+		var tasks []jetstream.Msg
+		err := retry(ctx, w.out, func() (err error) {
+			tasks, err = fetch(from, 1, wait)
+			return err
+		})
+		if err == nil && len(tasks) > 0 {
+			err = w.hold(ctx, tasks[0], do)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// hold does a task while it extends its lease. Errors of acknowledgements are ignored: the task is then delivered again.
+func (w *runner) hold(ctx context.Context, m jetstream.Msg, do func(context.Context, jetstream.Msg) error) error {
+	done := make(chan struct{})
+	var heartbeat sync.WaitGroup
+	heartbeat.Go(func() {
+		for {
+			select {
+			case <-time.After(w.plan.Load().Lease / 4):
+				_ = m.InProgress()
+			case <-done:
+				return
+			}
+		}
+	})
+	err := do(ctx, m)
+	close(done)
+	heartbeat.Wait()
+	if err != nil {
+		_ = m.Nak()
+		return err
+	}
+	_ = m.Ack()
+	return nil
+}
+
+func (w *runner) runCase(ctx context.Context, m jetstream.Msg) error {
+	number, err := strconv.ParseUint(m.Subject()[strings.LastIndexByte(m.Subject(), '.')+1:], 10, 64)
+	if err != nil || number == 0 {
+		w.out.warnf("dropping the task %s, which has no number", m.Subject())
+		return nil
+	}
+	start := time.Now()
+	response, err := w.subject.call(ctx, worker.Request{Run: number})
+	if err != nil {
+		return err
+	}
+	if err := w.report(ctx, result{Number: number, Took: time.Since(start), Result: *response.Run}); err != nil {
+		return fmt.Errorf("case %d: %w", number, err)
+	}
+	w.cases.Add(1)
+	return nil
+}
+
+func (w *runner) shrink(ctx context.Context, m jetstream.Msg) error {
+	f, err := decode[finding](m.Data())
+	limit := w.plan.Load().Shrink
+	if err != nil || f.Identity != w.subject.identity() || limit == 0 {
+		return nil // the coordinator queues it again if it is needed
+	}
+	response, err := w.subject.call(ctx, worker.Request{Shrink: &worker.Shrink{Failure: f.Failure, Limit: limit}})
+	if err != nil {
+		return err
+	}
+	return w.report(ctx, result{Finding: f.id(), Shrunk: response.Shrunk})
+}
+
+func (w *runner) report(ctx context.Context, r result) error {
+	r.Identity, r.Worker = w.subject.identity(), w.name
+	// A finding is stored together with its smaller case, and a message has headers.
+	if limit := w.store.conn.MaxPayload() * 2 / 5; int64(len(encode(r))) > limit {
+		w.out.warnf("omitting a case of more than %d bytes; raise max_payload of NATS", limit)
+		r = r.withoutCases()
+	}
+	return retry(ctx, w.out, func() error { return publish(ctx, w.store, "results", r) })
+}

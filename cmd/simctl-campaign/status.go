@@ -1,0 +1,118 @@
+package main
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"tribune/sim/progress"
+)
+
+// status describes a campaign at one moment. Its slices are never changed.
+type status struct {
+	Name, Build   string
+	Cases         uint64 // of this build
+	Total         uint64 // of all builds
+	Busy, Elapsed time.Duration
+	States        int
+	Growth        []point
+	Findings      []group
+
+	// Only a coordinator knows the rest.
+	Phase    phase
+	Err      error // why it ended early
+	Unshrunk int
+	Rate     float64       // cases a second
+	Left     time.Duration // 0: unknown
+	Workers  []workerStatus
+}
+
+type workerStatus struct {
+	Name  string
+	Cases uint64
+	Last  time.Time // of its last result
+}
+
+// beginning says whether the campaign is new.
+func (s status) beginning() string {
+	switch {
+	case s.Cases > 0:
+		return "continuing after " + count(s.Cases, "case")
+	case len(s.Growth) > 0:
+		return "starting from a corpus of " + count(len(s.Growth), "case")
+	}
+	return "starting"
+}
+
+// summary returns the campaign's totals.
+func (s status) summary() string {
+	return fmt.Sprintf("%s in %v; %s reached, %s kept; %s", count(s.Cases, "case"), s.Elapsed.Round(time.Second),
+		count(s.States, "state"), count(len(s.Growth), "case"), count(len(s.Findings), "finding"))
+}
+
+// line returns the progress for a terminal, within 80 columns as a rule.
+func (s status) line() string {
+	if s.Phase == shrinking {
+		return fmt.Sprintf("  %s; %s left to shrink", count(s.Cases, "case"), count(s.Unshrunk, "finding"))
+	}
+	text := fmt.Sprintf("  %s, %.1f/s, %s; %s; %s", count(s.Cases, "case"), s.Rate, count(s.Active(), "worker"),
+		count(s.States, "state"), count(len(s.Findings), "finding"))
+	if s.Left > 0 {
+		text += "; " + progress.About(s.Left)
+	}
+	return text
+}
+
+// Active returns the number of workers with a result in the last minute.
+func (s status) Active() (n int) {
+	for _, w := range s.Workers {
+		if time.Since(w.Last) < time.Minute {
+			n++
+		}
+	}
+	return n
+}
+
+// group is a finding with the number of cases that failed like it.
+type group struct {
+	finding
+	campaign string
+	Cases    uint64
+}
+
+// FirstFile returns the name of the file with the case as it was found.
+func (g group) FirstFile() string { return g.campaign + "-" + g.id() + ".yaml" }
+
+// File returns the name of the file with the smallest case.
+func (g group) File() string {
+	if g.Shrunk == nil || g.Shrunk.Case == "" {
+		return g.FirstFile()
+	}
+	return g.campaign + "-" + g.id() + "-small.yaml"
+}
+
+// files returns the texts of FirstFile and File by their names.
+func (g group) files() map[string]string {
+	all := map[string]string{g.FirstFile(): g.Case}
+	if g.File() != g.FirstFile() {
+		all[g.File()] = g.Shrunk.Case
+	}
+	return all
+}
+
+// plainWord matches what a shell passes on unchanged.
+var plainWord = regexp.MustCompile(`^[\w./:=+,@-]+$`)
+
+// Replay returns the command that runs the smallest case from a folder.
+func (g group) Replay(dir string) string {
+	file := filepath.Join(dir, g.File())
+	if strings.HasPrefix(file, "-") {
+		file = "./" + file
+	}
+	if !plainWord.MatchString(file) {
+		file = "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"
+	}
+	return g.Command + " " + file
+}

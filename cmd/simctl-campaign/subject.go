@@ -1,0 +1,156 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"sync"
+	"syscall"
+	"time"
+
+	"tribune/sim/worker"
+)
+
+// subject is the process that generates, runs and shrinks cases. It is safe for concurrent use.
+type subject struct {
+	hello    worker.Hello
+	cmd      *exec.Cmd
+	requests *os.File
+
+	done chan struct{} // closed when the process has ended
+	err  error         // why; valid after done
+
+	sending sync.Mutex // serializes writes to requests
+
+	mu      sync.Mutex // guards the fields below
+	lastID  uint64
+	waiting map[uint64]chan<- worker.Response
+}
+
+// startSubject starts a program and waits for its hello, which may follow a build of some minutes.
+func startSubject(ctx context.Context, program []string, output io.Writer) (*subject, error) {
+	theirRequests, requests, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	responses, theirResponses, err := os.Pipe()
+	if err != nil {
+		return nil, errors.Join(err, theirRequests.Close(), requests.Close())
+	}
+	cmd := exec.Command(program[0], program[1:]...)
+	cmd.Env = append(os.Environ(), worker.Variable+"=1")
+	cmd.ExtraFiles = []*os.File{theirRequests, theirResponses}
+	cmd.Stdout, cmd.Stderr = output, output
+	cmd.WaitDelay = time.Second
+	// The terminal's interrupt must not reach it before this process, to which its end would be an error.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	err = cmd.Start()
+	_, _ = theirRequests.Close(), theirResponses.Close() // unused here
+	if err != nil {
+		return nil, errors.Join(inputError{err}, requests.Close(), responses.Close())
+	}
+	s := &subject{cmd: cmd, requests: requests, done: make(chan struct{}), waiting: map[uint64]chan<- worker.Response{}}
+	greeted := make(chan struct{})
+	go s.receive(responses, greeted)
+	select {
+	case <-greeted:
+		if s.hello.Version == worker.Version {
+			return s, nil
+		}
+		err = badInput("%s speaks version %d of the protocol and simctl-campaign version %d; take both from one release",
+			program[0], s.hello.Version, worker.Version)
+	case <-s.done:
+		err = badInput("%w before it began to search; a test must exist and call Systems.Find", s.err)
+	case <-ctx.Done():
+		_ = cmd.Process.Signal(syscall.SIGTERM) // it does not read requests yet
+		err = ctx.Err()
+	}
+	s.close()
+	return nil, err
+}
+
+// receive passes responses to their callers until the process ends.
+func (s *subject) receive(responses *os.File, greeted chan<- struct{}) {
+	defer close(s.done)
+	in := json.NewDecoder(responses)
+	err := in.Decode(&s.hello)
+	if err == nil {
+		close(greeted)
+	}
+	for err == nil {
+		var r worker.Response
+		if err = in.Decode(&r); err == nil {
+			s.mu.Lock()
+			if caller, ok := s.waiting[r.ID]; ok {
+				caller <- r
+				delete(s.waiting, r.ID)
+			}
+			s.mu.Unlock()
+		}
+	}
+	_ = responses.Close() // only read
+	if errors.Is(err, io.EOF) {
+		_ = s.cmd.Wait() // ProcessState has the same
+		s.err = fmt.Errorf("%s ended (%v)", s.cmd.Path, s.cmd.ProcessState)
+		return
+	}
+	_ = s.cmd.Process.Kill()
+	_ = s.cmd.Wait()
+	s.err = fmt.Errorf("%s broke the protocol (%w)", s.cmd.Path, err)
+}
+
+// close ends the process, which abandons its work. It is killed if it is slow to: a checker cannot be interrupted.
+func (s *subject) close() {
+	_ = s.requests.Close()
+	kill := time.AfterFunc(3*time.Second, func() { _ = s.cmd.Process.Kill() })
+	defer kill.Stop()
+	<-s.done
+}
+
+func (s *subject) identity() identity { return identity{s.hello.Build, s.hello.Input} }
+
+// add adds an entry to the subject's corpus.
+func (s *subject) add(e worker.Entry) error { return s.send(worker.Request{Add: &e}) }
+
+func (s *subject) send(r worker.Request) error {
+	s.sending.Lock()
+	defer s.sending.Unlock()
+	if err := json.NewEncoder(s.requests).Encode(r); err != nil {
+		return fatalError{fmt.Errorf("%s has ended: %w", s.cmd.Path, err)}
+	}
+	return nil
+}
+
+// call sends a request and waits for its response, which has the field that belongs to the request.
+func (s *subject) call(ctx context.Context, r worker.Request) (response worker.Response, err error) {
+	if err := ctx.Err(); err != nil {
+		return response, err
+	}
+	received := make(chan worker.Response, 1)
+	s.mu.Lock()
+	s.lastID++
+	r.ID = s.lastID
+	s.waiting[r.ID] = received
+	s.mu.Unlock()
+	if err := s.send(r); err != nil {
+		return response, err
+	}
+	select {
+	case response = <-received:
+	case <-s.done:
+		return response, s.err
+	case <-ctx.Done():
+		return response, ctx.Err()
+	}
+	switch {
+	case response.Error != "":
+		err = errors.New(response.Error)
+	case r.Run != 0 && response.Run == nil, r.Shrink != nil && response.Shrunk == nil:
+		err = fmt.Errorf("%s sent a response without a result", s.cmd.Path)
+	}
+	return response, err
+}
