@@ -19,6 +19,7 @@ import (
 	"tribune/sim/nemesis"
 	"tribune/sim/runs"
 	"tribune/sim/shrink"
+	"tribune/sim/worker"
 )
 
 // Search limits the search for a case that fails. The zero value tries 100 cases, and
@@ -56,6 +57,9 @@ var ErrDiverged = errors.New("one case gave two different runs")
 // twice, to check that runs are reproducible. The search ends with the context, and shortly
 // before the -timeout of go test: that is an error if no case has failed yet, and otherwise
 // ends the shrinking.
+//
+// In a test binary that simctl campaign has started, Find runs the campaign's cases within
+// o.Bounds instead, and does not return.
 func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding, error) {
 	s, err := all.get(system)
 	if err != nil {
@@ -76,6 +80,9 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	f := &Finding{}
 	var failed *explore.Run[Case]
 	p := newProgress(system, s, o)
+	if worker.Requested() {
+		all.serveCampaign(subject{all, s, system, o.Folder, o.Bounds, p}, o)
+	}
 	const twice = 50 // of so many cases, one runs twice
 	options := explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: twice}
 	e := explore.New(subject{all, s, system, o.Folder, o.Bounds, p}, options, func(r explore.Run[Case]) {

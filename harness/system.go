@@ -204,6 +204,7 @@ func (all Systems) Main(m *testing.M) {
 	}
 	launch.Ensure(pkg, true, all.programs()...)
 	o := flags()
+	buildFlag()
 	flag.Parse()
 	if o.file != "" {
 		os.Exit(all.show(context.Background(), *o, os.Stdout))

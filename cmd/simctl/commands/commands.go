@@ -66,6 +66,8 @@ func commands() []command {
 		{"prove", "[options] FILE", "prove that runs are deterministic: the same seeds under perturbations",
 			(*Console).prove},
 		{"explore", "[options] FILE...", "search for runs that fail, guided by the states reached", (*Console).explore},
+		{"campaign", "[options] FILE|TEST", "explore in a search that can be continued, and that other machines can join",
+			(*Console).runCampaign},
 		{"shrink", "[options] FILE", "make a failing scenario smaller, as long as it still fails", (*Console).shrink},
 		{"mutants", "[options] [NAME...]", "build agents with deliberate bugs and check that scenarios catch them",
 			(*Console).mutants},

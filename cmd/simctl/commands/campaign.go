@@ -1,0 +1,155 @@
+package commands
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"tribune/cmd/internal/campaignflags"
+	"tribune/scenarios/spec"
+	"tribune/sim/launch"
+	"tribune/sim/progress"
+	"tribune/sim/worker"
+)
+
+// campaignProgram runs campaigns. It has a module of its own in the folder cmd.
+const campaignProgram = "simctl-campaign"
+
+// runCampaign checks the input, and replaces this process by campaignProgram. That starts the program which runs the
+// cases: a test binary, or simctl with this command again.
+func (c *Console) runCampaign(ctx context.Context, args []string) error {
+	f := flags("campaign", "[options] FILE|TEST",
+		`Explores a scenario in a search that can be stopped and continued, and that other
+machines can join. Failures are grouped by their cause and shrunk. The queue, the corpus
+and the findings are in NATS JetStream: by default in an embedded server on loopback,
+with its data in a folder. The same command continues the campaign. See docs/campaigns.md.`)
+	var o campaignflags.Options
+	o.Define(f)
+	var mutant string
+	mutantVar(f, &mutant)
+	test := f.String("test", "", "`FILE`: a test binary that uses package harness; run the search of its test TEST")
+	rest, err := parse(f, args)
+	if err != nil {
+		return err
+	}
+	if err := o.Check(f); err != nil {
+		return fmt.Errorf("%w: %w", errInput, err)
+	}
+	var subject []string
+	switch {
+	case len(rest) == 0 && o.Results && o.Name != "":
+	case *test != "" && mutant != "":
+		return fmt.Errorf("%w: give -test or -mutant, not both", errInput)
+	case *test != "" && len(rest) == 1:
+		subject, err = testSubject(*test, rest[0])
+	case *test != "":
+		return fmt.Errorf("%w: give the name of one test, such as TestFind", errInput)
+	case len(rest) != 1:
+		return fmt.Errorf("%w: give one scenario file, such as scenarios/storm.yaml", errInput)
+	default:
+		var all []*spec.Scenario
+		if all, err = load(slices.Clone(rest), 0); err != nil {
+			return err
+		}
+		ensure()
+		if worker.Requested() {
+			return serveCampaign(ctx, *all[0], mutant)
+		}
+		subject, err = scenarioSubject(rest[0], mutant)
+	}
+	if err != nil {
+		return err
+	}
+	program, err := c.findCampaignProgram(ctx)
+	if err != nil {
+		return err
+	}
+	err = syscall.Exec(program, slices.Concat([]string{program}, campaignflags.Args(f), []string{"--"}, subject), os.Environ())
+	return fmt.Errorf("start %s: %w", program, err)
+}
+
+// scenarioSubject returns the command that runs the cases of a scenario. A mutant's build serves them itself, so that
+// the campaign sees its identity.
+func scenarioSubject(file, mutant string) ([]string, error) {
+	binary, err := buildMutant(mutant)
+	if err == nil && binary == "" {
+		binary, err = os.Executable()
+	}
+	return []string{binary, "campaign", "-mutant=" + mutant, "--", file}, err
+}
+
+// testSubject returns the command that runs exactly one test or subtest of a test binary.
+func testSubject(binary, test string) ([]string, error) {
+	if filepath.Base(binary) == binary {
+		binary = "./" + binary // not a program in PATH
+	}
+	if _, err := exec.LookPath(binary); err != nil {
+		return nil, fmt.Errorf("%w: -test: %w; go test PACKAGE -harness.build FILE writes a test binary", errInput,
+			errors.Unwrap(err))
+	}
+	levels := strings.Split(test, "/")
+	for i, name := range levels {
+		levels[i] = "^" + regexp.QuoteMeta(name) + "$"
+	}
+	return []string{binary, "-test.run=" + strings.Join(levels, "/")}, nil
+}
+
+// findCampaignProgram returns campaignProgram from the folder of this program, where packages put it, or builds it.
+func (c *Console) findCampaignProgram(ctx context.Context) (string, error) {
+	if self, err := os.Executable(); err == nil {
+		if program, err := exec.LookPath(filepath.Join(filepath.Dir(self), campaignProgram)); err == nil {
+			return program, nil
+		}
+	}
+	sources, err := launch.Sources()
+	dir := filepath.Join(sources, "cmd", campaignProgram)
+	if err == nil {
+		_, err = os.Stat(dir) // the module cache omits nested modules
+	}
+	if err == nil {
+		return c.buildCampaignProgram(ctx, dir)
+	}
+	if program, err := exec.LookPath(campaignProgram); err == nil {
+		return program, nil
+	}
+	return "", fmt.Errorf("%w: %s is neither beside simctl nor in PATH, and its sources are missing; install Tribune's "+
+		"package, or run go install -C cmd/%[2]s in a clone", errInput, campaignProgram)
+}
+
+// buildCampaignProgram builds the program as a tool of its module, which the go command keeps in its cache.
+func (c *Console) buildCampaignProgram(ctx context.Context, dir string) (string, error) {
+	var stdout, stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, "go", "tool", "-n", campaignProgram)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &stdout, &stderr
+	cmd.Env = append(cmd.Environ(), "GOWORK=off")
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	done := make(chan error)
+	go func() { done <- cmd.Run() }()
+	line := progress.New(c.Err)
+	defer line.Clear()
+	for start := time.Now(); ; {
+		select {
+		case <-time.After(2 * time.Second):
+			line.Show(func() string {
+				return fmt.Sprintf("building %s and NATS, only this once: %.0f s", campaignProgram, time.Since(start).Seconds())
+			})
+		case err := <-done:
+			if ctx.Err() != nil {
+				return "", ctx.Err()
+			}
+			if err != nil {
+				return "", fmt.Errorf("%w: build %s: %w\n%s", errInput, dir, err, &stderr)
+			}
+			return strings.TrimSpace(stdout.String()), nil
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"tribune/scenarios/format"
+	"tribune/scenarios/search"
+	"tribune/scenarios/spec"
+	"tribune/sim/launch"
+	"tribune/sim/worker"
+)
+
+// serveCampaign runs cases of a scenario for the campaign that has started this process. A mutant is already part of
+// this build.
+func serveCampaign(ctx context.Context, from spec.Scenario, mutant string) error {
+	build, err := launch.Identity("")
+	if err != nil {
+		return err
+	}
+	name := from.Name
+	if mutant != "" {
+		name += "-" + mutant
+	}
+	return worker.Search[spec.Scenario]{
+		Name: name, Build: build, Input: string(format.Write(from, "")),
+		Subject: search.Subject{From: from},
+		Format:  format.Write,
+		Parse:   parseCampaignCase,
+		Shrink:  shrinkCampaignCase,
+		Command: func(s spec.Scenario, diverged bool) string {
+			if diverged {
+				return fmt.Sprintf("simctl prove -seeds %d..%[1]d%s", s.Seed, mutantOption(mutant))
+			}
+			return "simctl run" + mutantOption(mutant)
+		},
+	}.Serve(ctx)
+}
+
+func parseCampaignCase(text []byte) (spec.Scenario, error) {
+	s, err := format.Parse("case", text)
+	if err != nil {
+		return spec.Scenario{}, err
+	}
+	return *s, nil
+}
+
+// shrinkCampaignCase makes one run at a time, since it has one of a worker's processors.
+func shrinkCampaignCase(ctx context.Context, s spec.Scenario, _ string, limit time.Duration) (spec.Scenario, string, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	smallest, r, err := search.Shrinking{Parallel: 1}.Shrink(ctx, s)
+	if errors.Is(err, search.ErrStopped) {
+		return smallest, search.Story(r) + "\nShrinking ended early; simctl shrink continues it.", nil
+	}
+	return smallest, search.Story(r), err
+}

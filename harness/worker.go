@@ -1,0 +1,104 @@
+package harness
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"sync"
+	"time"
+
+	"tribune/sim/casefile"
+	"tribune/sim/explore"
+	"tribune/sim/launch"
+	"tribune/sim/worker"
+)
+
+// serving is locked by the call of Find that works for a campaign. Calls in parallel subtests wait for the exit.
+var serving sync.Mutex
+
+// serveCampaign runs cases for the campaign that has started this test binary, and ends the process.
+func (all Systems) serveCampaign(sub subject, o Search) {
+	serving.Lock()
+	sub.dir = "" // the campaign keeps the cases
+	build, err := launch.Identity("")
+	if err == nil {
+		err = worker.Search[Case]{
+			Name: sub.name, Build: build, Input: fmt.Sprintf("%s %+v", sub.name, o.Bounds),
+			Subject: tolerant{sub},
+			Format:  func(c Case, comment string) []byte { return casefile.Write(c, Case{}, comment) },
+			Parse: func(text []byte) (c Case, err error) {
+				if _, err = casefile.Read("case", text, &c); err == nil && c.System != sub.name {
+					err = fmt.Errorf("the case is of system %q", c.System)
+				}
+				if err == nil {
+					err = sub.system.validCase(c)
+				}
+				return c, err
+			},
+			Shrink:  all.shrinkForCampaign,
+			Command: func(Case, bool) string { return os.Args[0] + " -" + caseFlag },
+		}.Serve(context.Background())
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "harness:", err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// tolerant makes a case without a result a failure. As an error it would end each worker that takes it.
+type tolerant struct{ subject }
+
+func (t tolerant) Run(ctx context.Context, c Case) (explore.Outcome, error) {
+	outcome, err := t.subject.Run(ctx, c)
+	if err != nil && ctx.Err() == nil {
+		return explore.Outcome{Failure: "a run has no result"}, nil
+	}
+	return outcome, err
+}
+
+// shrinkForCampaign makes one run at a time, since it has one of a worker's processors.
+func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string, limit time.Duration) (Case, string, error) {
+	r, err := all.Run(ctx, c)
+	if err != nil {
+		return c, "", err
+	}
+	if signature(r.Problem) != cause {
+		return c, "", fmt.Errorf("the case does not fail in this way again: %w", ErrDiverged)
+	}
+	s, err := all.get(c.System)
+	if err != nil {
+		return c, "", err
+	}
+	f := &Finding{Found: c, Smallest: Result{Case: c, Problem: cause}}
+	if err := all.shrink(ctx, s, Search{Shrink: limit, Parallel: 1, Logf: func(string, ...any) {}}, f); err != nil {
+		return c, "", err
+	}
+	if f.Smallest.Fingerprint != "" { // a smaller case fails
+		r = f.Smallest
+		r.explain()
+	}
+	return r.Case, r.Words(), nil
+}
+
+// buildFlag defines the flag that copies this test binary and ends the process. The binary has the patched runtime by
+// then, so the copy needs neither Go nor the sources.
+func buildFlag() {
+	flag.Func("harness.build", "`FILE`: write this test binary there instead of running tests, for simctl campaign -test",
+		func(file string) error {
+			program, err := os.ReadFile("/proc/self/exe")
+			if err != nil {
+				return err
+			}
+			// A running campaign may have the old file open.
+			if err := os.WriteFile(file+".new", program, 0o755); err != nil {
+				return err
+			}
+			if err := os.Rename(file+".new", file); err != nil {
+				return err
+			}
+			os.Exit(0)
+			return nil
+		})
+}

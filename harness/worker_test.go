@@ -1,0 +1,79 @@
+package harness_test
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/harness"
+	"tribune/sim/worker"
+)
+
+// startWorker starts a copy of this binary as a campaign would, and returns a function that sends it a request.
+func startWorker(t *testing.T, binary, test string) (worker.Hello, func(worker.Request) worker.Response) {
+	t.Helper()
+	theirRequests, requests, err := os.Pipe()
+	responses, theirResponses, err2 := os.Pipe()
+	if err := errors.Join(err, err2); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command(binary, "-test.run="+test)
+	cmd.Env = []string{worker.Variable + "=1"} // without Go in its PATH
+	cmd.ExtraFiles, cmd.Stderr = []*os.File{theirRequests, theirResponses}, os.Stderr
+	if err := errors.Join(cmd.Start(), theirRequests.Close(), theirResponses.Close()); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := errors.Join(requests.Close(), cmd.Wait(), responses.Close()); err != nil {
+			t.Errorf("end of the worker: %v", err)
+		}
+	})
+	in := json.NewDecoder(responses)
+	var hello worker.Hello
+	if err := in.Decode(&hello); err != nil {
+		t.Fatal(err)
+	}
+	return hello, func(r worker.Request) (response worker.Response) {
+		t.Helper()
+		r.ID = 1
+		if err := errors.Join(json.NewEncoder(requests).Encode(r), in.Decode(&response)); err != nil || response.Error != "" {
+			t.Fatalf("response to %+v = %+v, %v", r, response, err)
+		}
+		return response
+	}
+}
+
+func TestWorksForCampaign(t *testing.T) {
+	binary := filepath.Join(t.TempDir(), "copy.test")
+	if !worker.Requested() {
+		if out, err := exec.Command("/proc/self/exe", "-harness.build", binary).CombinedOutput(); err != nil {
+			t.Fatalf("-harness.build: %v\n%s", err, out)
+		}
+	}
+	for _, test := range []struct{ system, cause, shrunk, description string }{
+		{"panics", "a node panics", "duration: 2s\n", "forty are too many"},
+		{"draw-panics", "a run has no result", "", "nothing to draw"},
+	} {
+		t.Run(test.system, func(t *testing.T) {
+			if worker.Requested() {
+				_, err := systems().Find(t.Context(), test.system, harness.Search{Bounds: harness.Bounds{Clients: [2]int{2, 2}}})
+				t.Fatalf("Find returned in a worker: %v", err)
+			}
+			hello, call := startWorker(t, binary, t.Name())
+			failure := call(worker.Request{Run: 2}).Run.Failure
+			if hello.Name != test.system || failure == nil || failure.Cause != test.cause ||
+				!strings.Contains(failure.Case, "clients: 2\n") || failure.Command != binary+" -harness.case" {
+				t.Fatalf("case 2 of %s = %+v, want a failure with 2 clients and the cause %q", hello.Name, failure, test.cause)
+			}
+			shrunk := call(worker.Request{Shrink: &worker.Shrink{Failure: *failure, Limit: time.Hour}}).Shrunk
+			if !strings.Contains(shrunk.Case, test.shrunk) || !strings.Contains(shrunk.Description, test.description) {
+				t.Errorf("shrunk = %+v, want %q in the case and %q in the description", shrunk, test.shrunk, test.description)
+			}
+		})
+	}
+}
