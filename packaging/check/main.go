@@ -19,6 +19,7 @@ import (
 	"github.com/moby/buildkit/frontend/dockerfile/parser"
 	"howett.net/plist"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -31,10 +32,12 @@ import (
 func main() {
 	status := 0
 	for file, check := range map[string]func([]byte) error{
-		"../container/Dockerfile":           dockerfile,
-		"../kubernetes/tribune.yaml":        manifests,
-		"../kubernetes/secure/tribune.yaml": manifests,
-		"../macos/tribune.plist":            launchd,
+		"../container/Dockerfile":              dockerfile,
+		"../kubernetes/tribune.yaml":           manifests,
+		"../kubernetes/secure/tribune.yaml":    manifests,
+		"../container/simctl.Dockerfile":       dockerfile,
+		"../kubernetes/campaign/campaign.yaml": manifests,
+		"../macos/tribune.plist":               launchd,
 	} {
 		text, err := os.ReadFile(file)
 		if err == nil {
@@ -87,10 +90,9 @@ func launchd(text []byte) error {
 // a wrong type, and checks that the objects fit together.
 func manifests(text []byte) error {
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{appsv1.AddToScheme, corev1.AddToScheme, policyv1.AddToScheme} {
-		if err := add(scheme); err != nil {
-			return err
-		}
+	groups := runtime.NewSchemeBuilder(appsv1.AddToScheme, batchv1.AddToScheme, corev1.AddToScheme, policyv1.AddToScheme)
+	if err := groups.AddToScheme(scheme); err != nil {
+		return err
 	}
 	decoder := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
 	documents := yaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(text)))
@@ -121,6 +123,9 @@ func manifests(text []byte) error {
 			name, selector = o.Name, o.Spec.Selector
 			found = append(found, mounts(o.Spec.Template.Spec, nil))
 			pods = append(pods, o.Spec.Template)
+		case *batchv1.Job:
+			found = append(found, mounts(o.Spec.Template.Spec, nil))
+			continue // Kubernetes generates its selector
 		case *policyv1.PodDisruptionBudget:
 			name, selector = o.Name, o.Spec.Selector
 		case *corev1.Service:
