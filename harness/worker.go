@@ -26,7 +26,10 @@ func (all Systems) serveCampaign(sub subject, o Search) {
 		err = worker.Search[Case]{
 			Name: sub.name, Build: build, Input: fmt.Sprintf("%s %+v", sub.name, o.Bounds),
 			Subject: tolerant{sub},
-			Format:  func(c Case, comment string) []byte { return casefile.Write(c, Case{}, comment) },
+			Format: func(c Case, comment string) []byte {
+				c.Allow.MissedFaults = true // as for all generated cases, which a file does not mark
+				return casefile.Write(c, Case{}, comment)
+			},
 			Parse: func(text []byte) (c Case, err error) {
 				if _, err = casefile.Read("case", text, &c); err == nil && c.System != sub.name {
 					err = fmt.Errorf("the case is of system %q", c.System)

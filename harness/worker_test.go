@@ -70,6 +70,11 @@ func TestWorksForCampaign(t *testing.T) {
 				!strings.Contains(failure.Case, "clients: 2\n") || failure.Command != binary+" -harness.case" {
 				t.Fatalf("case 2 of %s = %+v, want a failure with 2 clients and the cause %q", hello.Name, failure, test.cause)
 			}
+			file := filepath.Join(t.TempDir(), "case.yaml")
+			err := os.WriteFile(file, []byte(failure.Case), 0o644)
+			if c, err2 := harness.Load(file); err != nil || err2 != nil || !c.Allow.MissedFaults {
+				t.Errorf("Load(%q) = %+v, %v; want a case that may miss faults", failure.Case, c, errors.Join(err, err2))
+			}
 			shrunk := call(worker.Request{Shrink: &worker.Shrink{Failure: *failure, Limit: time.Hour}}).Shrunk
 			if !strings.Contains(shrunk.Case, test.shrunk) || !strings.Contains(shrunk.Description, test.description) {
 				t.Errorf("shrunk = %+v, want %q in the case and %q in the description", shrunk, test.shrunk, test.description)
