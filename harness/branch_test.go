@@ -2,6 +2,8 @@ package harness_test
 
 import (
 	"bytes"
+	"context"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +11,7 @@ import (
 	"time"
 
 	"tribune/harness"
+	"tribune/impl/host"
 	"tribune/sim/trace"
 )
 
@@ -63,5 +66,41 @@ func TestErrorInABranchNamesItsLine(t *testing.T) {
 		if _, err := systems().Run(t.Context(), loadCase(t, lossyCase+text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Run with %q: error %v, want %q", text, err, want)
 		}
+	}
+}
+
+const tossTime = 700500 * time.Microsecond
+
+// tossed is a cell that draws a number early. One time in sixteen, it panics two seconds later.
+func tossed(s *harness.System) {
+	s.Duration, s.Every, s.Clients = 3*time.Second, 500*time.Millisecond, 1
+	s.Faults.Kinds = []string{}
+	s.Program = running(func(ctx context.Context, h host.Host) error {
+		time.AfterFunc(tossTime, func() {
+			if rand.IntN(16) == 0 {
+				time.Sleep(2 * time.Second)
+				panic("unlucky")
+			}
+		})
+		return cell(h, func() {}, ctx)
+	})
+}
+
+func TestLikelihoodRisesAtTheCause(t *testing.T) {
+	f, err := systems().Find(t.Context(), "tossed", harness.Search{Last: 300, Shrink: -1})
+	if err != nil || f == nil {
+		t.Fatalf("Find = %v, %v; want a finding", f, err)
+	}
+	var page bytes.Buffer
+	r, err := systems().Story(t.Context(), f.Found, harness.Told{Page: &page, Futures: 8})
+	if err != nil || r.Problem == "" {
+		t.Fatalf("Story: problem %q, error %v; want a problem", r.Problem, err)
+	}
+	from, to, ok := r.Likelihood.Rise()
+	if !ok || from.At > tossTime || to.At < tossTime || to.At-from.At > 100*time.Millisecond {
+		t.Errorf("Rise() = %v, %v, %t; want a short time around %v\n%s", from, to, ok, tossTime, r.Likelihood.Table())
+	}
+	if want := r.Likelihood.Summary(); !strings.Contains(page.String(), want) {
+		t.Errorf("the page lacks %q", want)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"tribune/sim"
 	"tribune/sim/exercise"
 	"tribune/sim/launch"
+	"tribune/sim/likelihood"
 	"tribune/sim/nemesis"
 	"tribune/sim/runs"
 )
@@ -62,6 +63,8 @@ type Result struct {
 	Violations []sim.Violation
 	Ends       []End  // of processes that failed
 	Said       string // standard error of the run, with the stacks of panics
+	// Likelihood shows how likely the problem was over time, if Told.Futures asks for it.
+	Likelihood likelihood.Curve
 
 	afterFaults, atEnd responses
 	health             []health

@@ -16,6 +16,7 @@ import (
 	"tribune/sim"
 	"tribune/sim/casefile"
 	"tribune/sim/explore"
+	"tribune/sim/likelihood"
 	"tribune/sim/nemesis"
 	"tribune/sim/runs"
 	"tribune/sim/shrink"
@@ -335,6 +336,7 @@ func (f *Finding) String() string {
 	fmt.Fprintf(&b, "\nto replay it and print its events: %s\n", replayCommand(f.Name))
 	fmt.Fprintf(&b, "and -%s FILE.html shows it in a browser, and -%s 'goto 5s; nodes' its nodes at a moment\n", pageFlag,
 		debugFlag)
+	fmt.Fprintf(&b, "and -%s %d when it went wrong, from many further runs\n", likelihoodFlag, likelihood.UsualFutures)
 	return b.String()
 }
 

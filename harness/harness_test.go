@@ -181,6 +181,7 @@ func systems() harness.Systems {
 		"check-panics": with(func(s *harness.System) { s.Check = panicking }),
 		"brittle":      with(func(s *harness.System) { s.Check = brittle }),
 		"real":         with(func(s *harness.System) { s.Do = useByStartTime }),
+		"tossed":       with(tossed),
 		"elected":      with(elections),
 		"on-loopback": with(func(s *harness.System) {
 			s.Program = running(func(ctx context.Context, h host.Host) error {

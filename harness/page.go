@@ -2,6 +2,7 @@ package harness
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"tribune/linearizability"
 	"tribune/page"
 	"tribune/sim/casefile"
+	"tribune/sim/likelihood"
 	"tribune/sim/nemesis"
 )
 
@@ -34,6 +36,12 @@ func (r Result) show(s System, file string, recording []byte, to io.Writer) erro
 			"lists the commands"},
 		{Line: "simctl trace " + every, About: "print the events of that file; -node, -kind, -from and -to choose, " +
 			"-json is for programs"},
+	}
+	if p.Likelihood = r.Likelihood; r.Problem != "" && len(r.Likelihood) == 0 {
+		p.Replay = append(p.Replay, page.Command{
+			Line:  fmt.Sprintf("%s -%s %d", replayCommand(file), likelihoodFlag, likelihood.UsualFutures),
+			About: "show how likely the problem was over time, to see when the run went wrong; takes many runs",
+		})
 	}
 	for _, o := range r.History {
 		p.Ops = append(p.Ops, page.OfKey(clientName(o.Client), o))

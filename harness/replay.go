@@ -32,6 +32,9 @@ type Told struct {
 	Page io.Writer
 	// File is the name of the case file, for the commands on the page.
 	File string
+	// Futures, if it is positive and the run has a problem, estimates how likely that was over time, for
+	// Result.Likelihood and the page. It is the number of further runs from each of up to 16 moments.
+	Futures int
 }
 
 // Story runs a case like Run, and writes its events.
@@ -46,6 +49,9 @@ func (all Systems) Story(ctx context.Context, c Case, to Told) (Result, error) {
 	if to.Every != nil && err == nil {
 		_, err = to.Every.Write(recording)
 	}
+	if to.Futures > 0 && r.Problem != "" && err == nil {
+		r.Likelihood, err = all.likelihood(ctx, r, to.Futures)
+	}
 	if to.Page != nil && err == nil {
 		err = r.show(all[c.System], to.File, recording, to.Page)
 	}
@@ -59,6 +65,8 @@ type options struct {
 	page  string // file for the page
 	debug string // commands for the debugger
 	all   bool   // print all operations and log lines
+
+	futures uint // of each moment, for the likelihood of a problem
 }
 
 // The names of the options.
@@ -68,6 +76,8 @@ const (
 	pageFlag  = "harness.page"
 	debugFlag = "harness.debug"
 	allFlag   = "harness.all"
+
+	likelihoodFlag = "harness.likelihood"
 )
 
 func flags() *options {
@@ -80,6 +90,8 @@ func flags() *options {
 		"timeline of the run")
 	flag.StringVar(&o.debug, debugFlag, "", "`COMMANDS`: with -"+caseFlag+", inspect the run, for example with "+
 		"'goto 5s; nodes'; - takes commands from the terminal")
+	flag.UintVar(&o.futures, likelihoodFlag, 0, "`N`: with -"+caseFlag+", show how likely the problem was over time, "+
+		"from N futures of each of up to 16 moments")
 	return &o
 }
 
@@ -106,7 +118,7 @@ var errWrong = errors.New("FAIL")
 
 func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) error {
 	var events, page bytes.Buffer
-	out := Told{Lines: to, Brief: !o.all, File: o.file}
+	out := Told{Lines: to, Brief: !o.all, File: o.file, Futures: int(o.futures)}
 	if o.every != "" {
 		out.Every = &events
 	}
@@ -136,6 +148,9 @@ func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) 
 		return nil
 	}
 	fmt.Fprint(to, r.Words())
+	if len(r.Likelihood) > 0 {
+		fmt.Fprintf(to, "%s  %s\n", r.Likelihood.Table(), r.Likelihood.Summary())
+	}
 	return errWrong
 }
 

@@ -38,6 +38,7 @@ func Build(r Run, from io.Reader) (Data, error) {
 	b.data = Data{
 		Version: Version, Run: r.Facts, Nodes: []Node{}, Faults: []Fault{}, Reigns: []Reign{}, Texts: []string{},
 		Died: r.Died, Settings: r.Settings, Plan: r.Plan, Replay: append([]Command{}, r.Replay...),
+		Likelihood: likelihoodOf(r.Likelihood),
 	}
 	if err := b.read(from); err != nil {
 		return Data{}, err

@@ -27,6 +27,8 @@ type Data struct {
 	Picture     string    `json:"picture,omitempty"`      // porcupine's HTML page
 	PictureFile string    `json:"picture_file,omitempty"` // its file name, if it is too large for the page
 	Died        *Death    `json:"died,omitempty"`         // the reason for a missing result
+
+	Likelihood *Likelihood `json:"likelihood,omitempty"` // of the failure, if it was measured
 }
 
 // Death describes the end of a run without a result.

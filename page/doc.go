@@ -5,7 +5,7 @@
 // combines both to [Data], and [Write] writes the page.
 //
 //   - run.go: the input; build.go: its conversion.
-//   - data.go: the page's data, as JSON.
+//   - data.go: the page's data, as JSON; likelihood.go: the part on how likely a failure was.
 //   - events.go: processes, clocks and events of the trace; sample.go: the selection for long runs.
 //   - write.go, browser/: the page itself, written without any library.
 //

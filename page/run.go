@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tribune/linearizability"
+	"tribune/sim/likelihood"
 )
 
 // Run is the part of a page's input that is not in the trace. It refers to nodes by name, and to
@@ -30,6 +31,8 @@ type Run struct {
 	Replay  []Command
 	Picture string // porcupine's HTML page; may be empty
 	Died    *Death
+	// Likelihood shows how likely the failure was over time; it may be empty.
+	Likelihood likelihood.Curve
 }
 
 // Op describes an operation of a client.

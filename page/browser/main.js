@@ -299,6 +299,7 @@ function main() {
   const run = load(document.getElementById("data").textContent);
   const app = new App(run);
   writeSummary(app);
+  writeLikelihood(app);
   writeMore(app);
   writeSample(app);
   controls(app);

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"gonum.org/v1/gonum/stat/combin"
+
+	"tribune/linearizability/spread"
 )
 
 // Trial is the result of a mutant's run with one seed.
@@ -90,22 +92,8 @@ func NewRate(m Mutant, trials []Trial) Rate {
 
 func thousandths(x float64) float64 { return math.Round(x*1000) / 1000 }
 
-// Wilson returns the 95 % score interval for the probability of a catch, given the number of
-// catches in independent runs (E. B. Wilson: Probable inference, the law of succession, and
-// statistical inference, JASA 22, 1927, pages 209 to 212). Unlike the common interval of the normal
-// distribution, it is valid for few runs and for rates near 0 and 1. For no runs it is 0 to 1.
-func Wilson(caught, runs int) (low, high float64) {
-	if runs <= 0 {
-		return 0, 1
-	}
-	const z = 1.959963984540054 // 95 % of a normal distribution lie within this number of deviations
-	n := float64(runs)
-	p := float64(caught) / float64(runs)
-	scale := 1 / (1 + z*z/n)
-	middle := scale * (p + z*z/(2*n))
-	half := scale * z * math.Sqrt(p*(1-p)/n+z*z/(4*n*n))
-	return max(0, middle-half), min(1, middle+half)
-}
+// Wilson returns the 95 % interval for the probability of a catch; see [spread.Wilson].
+func Wilson(caught, runs int) (low, high float64) { return spread.Wilson(caught, runs) }
 
 // TimeToCatch returns the median virtual time until the first catch, with each seed as the starting
 // point. After the last seed the first one follows. For an even number it is the lower of the two

@@ -13,6 +13,7 @@ import (
 	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/sim/likelihood"
 )
 
 // Build returns the data of a page for a run and its trace. The commands on the page use the folder, the
@@ -22,6 +23,7 @@ func Build(r Run, dir string, from io.Reader) (page.Data, error) {
 	p := page.Run{
 		Facts: facts(r), Verdicts: verdicts(x), Ops: ops(r), Role: r.Plan.Role,
 		Settings: settings(r.Plan), Plan: explain.Plan(r.Plan), Replay: commands(r, dir), Picture: x.Picture,
+		Likelihood: r.Likelihood,
 	}
 	if all := r.Plan.Scenario.Datacenters; len(all) > 0 {
 		p.Group = func(node string) string {
@@ -66,7 +68,7 @@ func settings(p spec.Plan) string {
 }
 
 func commands(r Run, dir string) []page.Command {
-	return []page.Command{
+	all := []page.Command{
 		{Line: "simctl replay " + dir, About: "run this again, exactly, and compare the fingerprints"},
 		{Line: r.rerunCommand("-report", "runs"), About: "run the scenario as its file is now, with this seed"},
 		{Line: r.explain(), About: "describe the plan generated from the seed"},
@@ -74,6 +76,11 @@ func commands(r Run, dir string) []page.Command {
 		{Line: fmt.Sprintf("simctl trace %s", dir),
 			About: "print every event; -node, -kind, -from and -to choose, -json is for programs"},
 	}
+	if !r.Result.OK() && len(r.Likelihood) == 0 && !r.Verbose {
+		all = append(all, page.Command{Line: r.rerunCommand("-likelihood", strconv.Itoa(likelihood.UsualFutures)),
+			About: "plot how likely the failure was over time, to see when the run went wrong; takes many runs"})
+	}
+	return all
 }
 
 // rerunCommand returns the command that repeats the run, if the file is unchanged.

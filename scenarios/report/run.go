@@ -6,6 +6,7 @@ import (
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/sim/likelihood"
 )
 
 // Made is the data for a replay.
@@ -25,4 +26,6 @@ type Run struct {
 	Flags  []string      // further flags of simctl run, for a repetition
 	// Died is the reason if there is no result. The report then uses the trace alone.
 	Died *runner.Death
+	// Likelihood shows how likely the failure was over time; it may be empty.
+	Likelihood likelihood.Curve
 }

@@ -28,6 +28,9 @@ func Text(run Run, d page.Data) string {
 			fmt.Fprintf(&b, "          %s: %s\n", f.Kind, f.Text)
 		}
 	}
+	if c := run.Likelihood; len(c) > 0 {
+		fmt.Fprintf(&b, "\nHow likely the failure was\n%s  %s\n", c.Table(), c.Summary())
+	}
 	if d.Died != nil {
 		fmt.Fprintf(&b, "\nThe run crashed (%s). This report is from its trace.\nOutput of the process:\n\n%s\n",
 			d.Died.End, d.Died.Output)

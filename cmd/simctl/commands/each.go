@@ -173,6 +173,9 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 	if err == nil && run.Result.OK() && o.report == "" {
 		return report.Judge(run, "", nil), nil
 	}
+	if o.futures > 0 && (err != nil || !run.Result.OK()) {
+		run.Likelihood = o.likelihood(ctx, run)
+	}
 	name := strings.TrimSuffix(filepath.Base(run.File), filepath.Ext(run.File))
 	dir := filepath.Join(cmp.Or(o.report, reportDir), fmt.Sprintf("%s-%d", name, seed))
 	if werr := writeReport(dir, o.binary, run, e.trace); werr != nil {

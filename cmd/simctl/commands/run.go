@@ -35,6 +35,7 @@ type runOptions struct {
 	verbose  bool
 	brief    bool
 	parallel int
+	futures  int
 	details  bool
 }
 
@@ -53,6 +54,8 @@ and writes a report when a check fails or when -report is given without -brief.`
 	f.StringVar(&o.json, "json", "", "`FILE`: write verdicts there as JSON Lines, an object a run")
 	f.StringVar(&o.cover, "cover", "", "`FILE`: write the agent's coverage in all runs there, for go tool cover")
 	mutantVar(f, &o.mutant)
+	f.IntVar(&o.futures, "likelihood", 0, "`N`: plot how likely a failure was over time, from N futures of each of "+
+		"up to 16 moments")
 	f.BoolVar(&o.verbose, "v", false, "print debug logs (changes the fingerprint)")
 	f.BoolVar(&o.brief, "brief", false, "for many seeds: print only runs that fail; progress goes to "+
 		"standard error")
@@ -66,7 +69,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/partition.yaml", errInput)
 	}
 	for _, err := range []error{writable("-junit", o.junit), writable("-json", o.json), o.checkCover(),
-		takesFiles("-report", cmp.Or(o.report, reportDir))} {
+		o.checkLikelihood(), takesFiles("-report", cmp.Or(o.report, reportDir))} {
 		if err != nil {
 			return err
 		}

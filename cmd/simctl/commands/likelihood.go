@@ -1,0 +1,67 @@
+package commands
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"tribune/scenarios/report"
+	"tribune/scenarios/search"
+	"tribune/sim/likelihood"
+	"tribune/sim/progress"
+)
+
+// maxFutures limits -likelihood.
+const maxFutures = 10_000
+
+// checkLikelihood checks the option -likelihood.
+func (o runOptions) checkLikelihood() error {
+	switch {
+	case o.futures < 0 || o.futures > maxFutures:
+		return fmt.Errorf("%w: -likelihood %d: give a number of futures from 1 to %d, such as %d", errInput, o.futures,
+			maxFutures, likelihood.UsualFutures)
+	case o.futures > 0 && (o.verbose || o.cover != ""):
+		return fmt.Errorf("%w: -likelihood makes further runs, so it does not go with -v or -cover", errInput)
+	}
+	return nil
+}
+
+// likelihood estimates and prints how likely the failure of a run was over time. After an interruption or an error
+// it returns the points so far, for the report.
+func (o runOptions) likelihood(ctx context.Context, run report.Run) likelihood.Curve {
+	o.printRow("  likelihood   ", fmt.Sprintf("%d futures from each of up to %d moments", o.futures, likelihood.MaxMoments))
+	line, begin, done := progress.New(o.Err), time.Now(), 0
+	curve, err := search.Likelihood(ctx, o.binary, run.Scenario, run.Seed, likelihood.Options{
+		Futures: o.futures, Parallel: o.parallel,
+		Tried: func(at time.Duration) {
+			done++
+			line.Show(func() string {
+				most := o.futures * likelihood.MaxMoments
+				return fmt.Sprintf("  %d of at most %d futures, now from %v; %s", done, most, at,
+					progress.Left(time.Since(begin), done, most))
+			})
+		},
+	})
+	line.Clear()
+	o.print(curve.Table())
+	if err != nil {
+		o.printf("  the estimate ended early: %v\n", err)
+	}
+	if len(curve) > 0 {
+		o.printf("  %s\n", curve.Summary())
+	}
+	return curve
+}
+
+// suggestLikelihood prints the command that finds the moment at which a failed run went wrong.
+func (o runOptions) suggestLikelihood(run report.Judged) {
+	if run.OK || o.futures > 0 || o.verbose {
+		return
+	}
+	const futures = likelihood.UsualFutures
+	args := append([]string{"run", "-likelihood", fmt.Sprint(futures), "-seed", fmt.Sprint(run.Seed)}, o.flags()...)
+	o.printf("To see when it went wrong (up to %d runs): %s %s%s %s\n", futures*likelihood.MaxMoments,
+		invocation(os.Args[0]), strings.Join(args, " "), mutantOption(o.mutant), shellQuote(run.File))
+}

@@ -1,0 +1,42 @@
+package harness
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"runtime"
+	"time"
+
+	"tribune/sim/likelihood"
+	"tribune/sim/nemesis"
+	status "tribune/sim/progress"
+	"tribune/sim/runs"
+)
+
+// likelihood estimates how likely the problem of a run was over time. It shows its progress on standard error.
+func (all Systems) likelihood(ctx context.Context, r Result, futures int) (likelihood.Curve, error) {
+	end := r.Virtual
+	for _, f := range r.inWords().Findings {
+		if f.At > 0 {
+			end = min(end, time.Duration(f.At)+time.Second)
+		}
+	}
+	line, begin, done := status.New(os.Stderr), time.Now(), 0
+	defer line.Clear()
+	return likelihood.Estimate(ctx, likelihood.Options{
+		End: end, Futures: futures, Parallel: runtime.NumCPU(),
+		Fails: func(ctx context.Context, at time.Duration, seed uint64) (bool, error) {
+			c := r.Case
+			c.Branches = nemesis.Rerolled(c.Branches, at, seed)
+			future, _, err := all.run(ctx, c, runs.Options{})
+			return signature(future.Problem) == signature(r.Problem), err
+		},
+		Tried: func(time.Duration) {
+			done++
+			line.Show(func() string {
+				most := futures * likelihood.MaxMoments
+				return fmt.Sprintf("%d of at most %d futures; %s", done, most, status.Left(time.Since(begin), done, most))
+			})
+		},
+	})
+}

@@ -1,0 +1,59 @@
+package search
+
+import (
+	"context"
+	"time"
+
+	"tribune/scenarios/runner"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim/launch"
+	"tribune/sim/likelihood"
+	"tribune/sim/nemesis"
+)
+
+// Likelihood estimates how likely the failure of a run was over time. It sets End and Fails of the options. The
+// binary is the program with the agents; "": this one. If the run does not fail, the error is ErrPasses.
+func Likelihood(ctx context.Context, binary string, s spec.Scenario, seed uint64,
+	o likelihood.Options) (likelihood.Curve, error) {
+	s.Seed = seed
+	var reached time.Duration // also by a run that dies
+	r, err := runner.Run(ctx, binary, runner.Order{Scenario: s, Seed: seed}, launch.Perturb{}, runner.Listener{
+		Progress: func(p runner.Progress) { reached = p.At },
+	})
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	wanted, err := signatureOf(r, err)
+	if err != nil {
+		return nil, err
+	}
+	if len(wanted) == 0 {
+		return nil, ErrPasses
+	}
+	o.End = firstFinding(r, reached) + time.Second
+	o.Fails = func(ctx context.Context, at time.Duration, seed uint64) (bool, error) {
+		future := s
+		future.Branches = nemesis.Rerolled(s.Branches, at, seed)
+		return Shrinking{Binary: binary}.fails(ctx, future, wanted)
+	}
+	return likelihood.Estimate(ctx, o)
+}
+
+// firstFinding returns the time of the first finding of a check that failed, or limit if that is earlier.
+func firstFinding(r verdict.Result, limit time.Duration) time.Duration {
+	for _, v := range r.Verdicts {
+		if v.OK {
+			continue
+		}
+		for _, a := range v.Anomalies {
+			limit = min(limit, a.At)
+		}
+		if v.Check == "invariants" {
+			for _, violation := range r.Violations {
+				limit = min(limit, violation.At)
+			}
+		}
+	}
+	return limit
+}

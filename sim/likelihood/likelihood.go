@@ -1,0 +1,187 @@
+// Package likelihood estimates how likely the failure of a run was over time.
+//
+// From each of several moments of the run it tries futures with other random numbers, and counts those that fail in
+// the same way. The share rises where something happened that the failure needs, which can be long before a check
+// notices it.
+package likelihood
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"tribune/linearizability/spread"
+)
+
+// MaxMoments is the maximum number of moments in a Curve.
+const MaxMoments = 16
+
+// UsualFutures is a number of futures that shows a clear rise.
+const UsualFutures = 12
+
+const (
+	evenMoments = 6                // are spread evenly; each further one halves an interval
+	resolution  = time.Millisecond // the first moment, and the shortest interval
+)
+
+// Options configure an estimate.
+type Options struct {
+	// End is the last moment: one at which the run has failed.
+	End time.Duration
+	// Futures is the number of runs from each moment.
+	Futures int
+	// Parallel is the number of parallel runs; 0: one.
+	Parallel int
+	// Fails makes the run with other random numbers from a moment on, selected by a seed that is not 0. It reports
+	// whether that run fails in the same way. It is called from several goroutines at once.
+	Fails func(ctx context.Context, at time.Duration, seed uint64) (bool, error)
+	// Tried is called after each future, by one goroutine at a time. It may be nil.
+	Tried func(at time.Duration)
+}
+
+// A Point has the futures of one moment.
+type Point struct {
+	At           time.Duration
+	Failed, Runs int
+}
+
+// Share returns the share of the futures that failed.
+func (p Point) Share() float64 { return float64(p.Failed) / float64(p.Runs) }
+
+// Interval returns the 95 % confidence interval for the probability of the failure.
+func (p Point) Interval() (low, high float64) { return spread.Wilson(p.Failed, p.Runs) }
+
+// A Curve is a list of points, sorted by time.
+type Curve []Point
+
+// Estimate measures a curve, with most of its points where it rises. The result does not depend on Parallel. With an
+// error, such as the end of the context, it returns the points that are complete.
+func Estimate(ctx context.Context, o Options) (Curve, error) {
+	if o.Futures < 1 {
+		return nil, fmt.Errorf("estimate a likelihood: %d futures of a moment, want at least 1", o.Futures)
+	}
+	var c Curve
+	for len(c) < MaxMoments {
+		i, at, ok := c.next(max(o.End, evenMoments*resolution))
+		if !ok {
+			break
+		}
+		p, err := measure(ctx, o, at)
+		if err != nil {
+			return c, err
+		}
+		c = slices.Insert(c, i, p)
+	}
+	return c, nil
+}
+
+// next returns the next moment to measure and its place in the curve, if there is one.
+func (c Curve) next(end time.Duration) (i int, at time.Duration, ok bool) {
+	if n := len(c); n < evenMoments {
+		return n, max((end * time.Duration(n) / (evenMoments - 1)).Truncate(resolution), resolution), true
+	}
+	if _, _, rises := c.Rise(); !rises { // further points would follow noise
+		return 0, 0, false
+	}
+	// A narrow interval counts less, so that a second rise gets points too.
+	best := 0.0
+	for j := 1; j < len(c); j++ {
+		width := c[j].At - c[j-1].At
+		score := (c[j].Share() - c[j-1].Share()) * math.Log2(float64(width/resolution))
+		if score > best {
+			best, i, at = score, j, (c[j-1].At + width/2).Truncate(resolution)
+		}
+	}
+	return i, at, best > 0
+}
+
+func measure(ctx context.Context, o Options, at time.Duration) (Point, error) {
+	var mu sync.Mutex // guards p, and the calls of Tried
+	p := Point{At: at, Runs: o.Futures}
+	group, running := errgroup.WithContext(ctx)
+	group.SetLimit(max(o.Parallel, 1))
+	for i := 0; i < o.Futures && running.Err() == nil; i++ {
+		group.Go(func() error {
+			fails, err := o.Fails(running, at, uint64(i+1))
+			mu.Lock()
+			defer mu.Unlock()
+			if fails {
+				p.Failed++
+			}
+			if o.Tried != nil {
+				o.Tried(at)
+			}
+			return err
+		})
+	}
+	err := group.Wait()
+	if ctx.Err() != nil { // the results of interrupted runs mean nothing
+		return Point{}, ctx.Err()
+	}
+	if err != nil {
+		return Point{}, fmt.Errorf("branch at %v: %w", at, err)
+	}
+	return p, nil
+}
+
+// Rise returns the two points between which the run went wrong: the closest two with at least half of the largest
+// rise, among those whose confidence intervals do not overlap. It reports whether there are any.
+func (c Curve) Rise() (from, to Point, ok bool) {
+	rise := func(a, b Point) float64 {
+		_, high := a.Interval()
+		if low, _ := b.Interval(); low <= high {
+			return 0
+		}
+		return b.Share() - a.Share()
+	}
+	largest := 0.0
+	for i, a := range c {
+		for _, b := range c[i+1:] {
+			largest = max(largest, rise(a, b))
+		}
+	}
+	for i, a := range c {
+		for _, b := range c[i+1:] {
+			if r := rise(a, b); r > 0 && r >= largest/2 && (!ok || b.At-a.At < to.At-from.At) {
+				from, to, ok = a, b, true
+			}
+		}
+	}
+	return from, to, ok
+}
+
+// likely is the probability from which a failure needs no explanation.
+const likely = 0.25
+
+// Summary describes the curve in one sentence.
+func (c Curve) Summary() string {
+	if from, to, ok := c.Rise(); ok {
+		return fmt.Sprintf("The run went wrong between %.3f s and %.3f s: %d of %d futures fail before, %d of %d after.",
+			from.At.Seconds(), to.At.Seconds(), from.Failed, from.Runs, to.Failed, to.Runs)
+	}
+	if len(c) > 0 {
+		if low, _ := c[0].Interval(); low >= likely {
+			return fmt.Sprintf("The failure was likely from the start: %d of %d futures fail.", c[0].Failed, c[0].Runs)
+		}
+	}
+	return "No rise is significant; more futures of each moment narrow the intervals."
+}
+
+// Table returns a line for each point, with a bar.
+func (c Curve) Table() string {
+	const width = 20
+	var b strings.Builder
+	for _, p := range c {
+		low, high := p.Interval()
+		bar := strings.Repeat("#", int(math.Round(width*p.Share())))
+		fmt.Fprintf(&b, "  %9.3fs  |%-*s|  %3d of %d fail  (%.0f to %.0f %%)\n", p.At.Seconds(), width, bar, p.Failed, p.Runs,
+			100*low, 100*high)
+	}
+	return b.String()
+}
