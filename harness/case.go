@@ -12,6 +12,7 @@ import (
 	"tribune/netmodel"
 	"tribune/sim"
 	"tribune/sim/exercise"
+	"tribune/sim/explore"
 	"tribune/sim/launch"
 	"tribune/sim/likelihood"
 	"tribune/sim/nemesis"
@@ -34,7 +35,8 @@ type Case struct {
 	Allow Allow `yaml:"allow"`
 
 	origin    origin
-	generated bool // by a search, so its faults need not be injected
+	generated bool   // by a search, so its faults need not be injected
+	binary    string // the program that makes the run; "": this one
 }
 
 // end is the end of the fault phase.
@@ -72,6 +74,7 @@ type Result struct {
 	broken             bool   // the run has no verdict
 	loopback           string // why clients may not reach a node
 	hits               []nemesis.Passage
+	blocks             []explore.Moment
 	verdict            linearizability.Result
 	took               time.Duration // real time
 }
@@ -131,7 +134,8 @@ func (all Systems) order(c *Case, o runs.Options) (System, runs.Order, error) {
 	if err != nil {
 		return s, runs.Order{}, c.wrap(err)
 	}
-	return s, runs.Order{Name: c.System, Seed: c.Seed, Child: child, Input: c, Watch: watchdogTimeout, Options: o}, nil
+	return s, runs.Order{Name: c.System, Seed: c.Seed, Binary: c.binary, Child: child, Input: c, Watch: watchdogTimeout,
+		Options: o}, nil
 }
 
 // run runs and checks a case. It returns the trace of the run if the options ask for it.
@@ -149,6 +153,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, r
 		Virtual: facts.Virtual, Healed: facts.Healed, History: a.History, Faults: facts.Faults, Roles: a.Roles,
 		Violations: facts.Violations, Ends: a.Ends, Said: facts.Stderr, hits: facts.Passages, took: time.Since(start),
 		afterFaults: a.AfterFaults, atEnd: a.AtEnd, health: a.Health, missed: facts.Missed, loopback: a.Loopback,
+		blocks: facts.Blocks,
 	}
 	switch {
 	case err != nil:

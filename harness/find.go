@@ -35,6 +35,13 @@ type Search struct {
 	Folder string
 	// Bounds limit the drawn cases.
 	Bounds Bounds
+	// Unguided generates every case from scratch.
+	Unguided bool
+	// Branch returns to the moments at which runs reached rare states, and tries short futures from them.
+	Branch bool
+	// Cover has patterns of packages, as for go test -coverpkg, whose blocks of code count as states. The search builds
+	// the test program again for that. Code in test files has no counters.
+	Cover []string
 	// Logf gets lines about the progress; it may be nil.
 	Logf func(format string, args ...any)
 }
@@ -76,6 +83,10 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	if o.Logf == nil {
 		o.Logf = func(string, ...any) {}
 	}
+	counted, err := all.withCounters(o.Cover)
+	if err != nil {
+		return nil, err
+	}
 	ctx, cancel := inTime(ctx)
 	defer cancel()
 	f := &Finding{}
@@ -85,8 +96,9 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 		all.serveCampaign(subject{all, s, system, o.Folder, o.Bounds, p}, o)
 	}
 	const twice = 50 // of so many cases, one runs twice
-	options := explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: twice}
-	e := explore.New(subject{all, s, system, o.Folder, o.Bounds, p}, options, func(r explore.Run[Case]) {
+	options := explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: twice,
+		Unguided: o.Unguided, Branch: o.Branch}
+	e := explore.New(subject{all, s, system, o.Folder, o.Bounds, p, counted}, options, func(r explore.Run[Case]) {
 		f.Cases++
 		p.next()
 		if r.Outcome.Failure != "" || r.Differs {
@@ -251,6 +263,7 @@ type subject struct {
 	dir      string // for cases without a result; "": none
 	bounds   Bounds
 	progress *progress
+	counted  string // the program with coverage counters; "": none
 }
 
 func (s subject) Fresh(number uint64) Case {
@@ -277,12 +290,13 @@ func (s subject) Vary(number uint64, parent, other Case) Case {
 }
 
 func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
-	r, _, err := s.all.run(ctx, c, runs.Options{Passages: hits})
+	r, err := s.run(ctx, c)
 	s.progress.add(r)
 	if err != nil && ctx.Err() == nil {
 		err = errors.Join(err, s.broken(c))
 	}
-	return explore.Outcome{Features: r.Reached, Failure: signature(r.Problem), Fingerprint: r.Fingerprint}, err
+	return explore.Outcome{Features: r.Reached, Failure: signature(r.Problem), Fingerprint: r.Fingerprint,
+		Moments: append(nemesis.Moments(r.hits, r.Faults), r.blocks...), Horizon: r.Case.end()}, err
 }
 
 // broken writes a case without a result to a file, since a varied case cannot be drawn

@@ -195,6 +195,7 @@ func systems() harness.Systems {
 	}
 	maps.Copy(all, copying())
 	maps.Copy(all, idling(with))
+	maps.Copy(all, plantedSystems())
 	maps.Copy(all, invalid(with))
 	return all
 }

@@ -174,6 +174,9 @@ func (o Search) valid() error {
 	if o.Parallel < 0 {
 		return fmt.Errorf("Search.Parallel is %d, and must not be negative", o.Parallel)
 	}
+	if o.Unguided && (o.Branch || len(o.Cover) > 0) {
+		return errors.New("Search.Branch and Search.Cover guide a search, and Search.Unguided is set: leave out one")
+	}
 	if err := o.Bounds.valid(); err != nil {
 		return err
 	}

@@ -67,6 +67,8 @@ type Options struct {
 	// Pulse is the longest time after which the world notices that a process has panicked; 0: a tenth of a second. A
 	// longer one lets hours without events pass faster.
 	Pulse time.Duration
+	// Sample, if not nil, is called after each Pulse. It does not change the run, and must not block.
+	Sample func(now time.Duration)
 }
 
 // Stop is a moment at which a run stops for an inspection. Until then the run is the same as
@@ -256,6 +258,9 @@ func (w *World) tick() {
 	w.mu.Lock()
 	_ = w.trace.Flush() // the flush at the end returns the error again
 	w.mu.Unlock()
+	if sample := w.options.Sample; sample != nil {
+		w.Aside(func() { sample(w.Now()) })
+	}
 	w.loop.After(cmp.Or(w.options.Pulse, tickInterval), w.tick)
 }
 

@@ -26,6 +26,8 @@ type Order struct {
 	Unchecked bool `json:"Unjudged"` // only the fingerprint is needed
 	// Passages is the number of hits to record of each trigger, server and client agent.
 	Passages int
+	// Blocks records when blocks of code ran. The program must have coverage counters.
+	Blocks bool `json:",omitempty"`
 
 	// Deprecated: Use Unchecked.
 	Unjudged bool `json:"-"`
@@ -61,7 +63,7 @@ func (o Order) run(binary string) runs.Order {
 		Binary:  binary,
 		Child:   child,
 		Input:   o,
-		Options: runs.Options{Trace: o.Trace, Passages: o.Passages},
+		Options: runs.Options{Trace: o.Trace, Passages: o.Passages, Blocks: o.Blocks},
 	}
 }
 
@@ -86,6 +88,7 @@ func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l 
 	r.Faults = facts.Faults
 	r.Missed = facts.Missed
 	r.Passages = facts.Passages
+	r.Blocks = facts.Blocks
 	r.Violations = facts.Violations
 	r.Figures.Turns = facts.Turns
 	if !o.Unchecked {

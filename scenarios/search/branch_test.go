@@ -6,8 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"tribune/scenarios"
+	"tribune/scenarios/draw"
 	"tribune/scenarios/format"
 	"tribune/scenarios/runner"
+	"tribune/scenarios/search"
 	"tribune/sim/launch"
 	"tribune/sim/trace"
 )
@@ -69,5 +72,39 @@ func TestBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
 			t.Errorf("with %s the faults from 8s on are %q, want %q", c.branches, faults, c.faults)
 		}
 		parent = events
+	}
+}
+
+func TestBranchesAndVariationsOfStormsAndSeedsAreValid(t *testing.T) {
+	related, err := search.Seeds(scenarios.Shipped(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	storm, err := format.Parse("storm", []byte("storm: true\nduration: 90s\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := search.Subject{From: *storm, Related: related}
+	faults := 0
+	for i, c := range append(related, s.Fresh(1), s.Fresh(2), s.Fresh(3)) {
+		number := uint64(i)
+		if varied := s.Vary(number, c, s.Fresh(number)); varied.Name != c.Name || format.Check(varied) != nil {
+			t.Errorf("Vary of %s = %s: %v", c.Name, format.Write(varied, ""), format.Check(varied))
+		}
+		for depth := range 2 {
+			parent, at := c, c.End()*time.Duration(1+depth)/3
+			c = s.Branch(number+uint64(depth), parent, at)
+			last := len(c.Branches) - 1
+			if last < 0 || c.Branches[last].At.Duration != at || c.End() > c.Duration.Duration {
+				t.Fatalf("Branch of %s at %v = %s, want a branch there", parent.Name, at, format.Write(c, ""))
+			}
+			b := c.Branches[last]
+			if faults += len(b.Faults); draw.Delicate(parent) && (len(b.Faults) > 0 || b.Replace || b.For.Duration > 0) {
+				t.Errorf("Branch of %s has %+v, want only another seed", parent.Name, b)
+			}
+		}
+	}
+	if faults < len(related) {
+		t.Errorf("the branches of %d scenarios have %d faults, want more", len(related), faults)
 	}
 }

@@ -3,6 +3,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
+	"tribune/sim/coverage"
 	"tribune/sim/explore"
 	"tribune/sim/launch"
 	"tribune/sim/nemesis"
@@ -26,6 +28,11 @@ type Subject struct {
 	Binary string
 	// Judged is called after each run with a verdict, by several goroutines at once; it may be nil.
 	Judged func(spec.Scenario, verdict.Result)
+	// Counters says that Binary has coverage counters, which then guide the search too.
+	Counters bool
+	// Related are further scenarios whose runs are in the exploration, see Seeds. Their descendants stay within the
+	// bounds of their own files.
+	Related []spec.Scenario
 }
 
 var _ explore.Subject[spec.Scenario] = Subject{}
@@ -38,6 +45,9 @@ func (s Subject) Fresh(number uint64) spec.Scenario {
 
 // Vary implements explore.Subject: other faults, sometimes another part of the environment, or another seed.
 func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario {
+	if s = s.of(parent); len(s.Related) > 0 && draw.Delicate(s.From) {
+		return s.Fresh(number)
+	}
 	r := sim.Stream(number, "vary")
 	fresh := s.Fresh(number)
 	parent.Branches = nil // a variation differs from the beginning
@@ -127,8 +137,7 @@ const variations = 10
 // Run implements explore.Subject. A run that ends without a result has failed. A run
 // that could not start is an error.
 func (s Subject) Run(ctx context.Context, c spec.Scenario) (explore.Outcome, error) {
-	r, err := runner.Run(ctx, s.Binary, runner.Order{Scenario: c, Seed: c.Seed, Passages: maxHits}, launch.Perturb{},
-		runner.Listener{})
+	r, err := s.run(ctx, c)
 	if ctx.Err() != nil {
 		return explore.Outcome{}, ctx.Err()
 	}
@@ -140,5 +149,19 @@ func (s Subject) Run(ctx context.Context, c spec.Scenario) (explore.Outcome, err
 		return explore.Outcome{}, err
 	}
 	return explore.Outcome{Features: nemesis.Reached(r.Passages, r.Faults), Failure: inWords(failed),
-		Fingerprint: r.Fingerprint, Seen: r.Figures.Turns.Windows}, nil
+		Fingerprint: r.Fingerprint, Seen: r.Figures.Turns.Windows,
+		Moments: append(nemesis.Moments(r.Passages, r.Faults), r.Blocks...), Horizon: c.End()}, nil
+}
+
+func (s Subject) run(ctx context.Context, c spec.Scenario) (r verdict.Result, err error) {
+	run := func(ctx context.Context) {
+		order := runner.Order{Scenario: c, Seed: c.Seed, Passages: maxHits, Blocks: s.Counters}
+		r, err = runner.Run(ctx, s.Binary, order, launch.Perturb{}, runner.Listener{})
+	}
+	if !s.Counters {
+		run(ctx)
+		return r, err
+	}
+	removing := coverage.Discard(ctx, run)
+	return r, cmp.Or(removing, err)
 }

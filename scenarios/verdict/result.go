@@ -26,6 +26,7 @@ import (
 	"tribune/scenarios/outage"
 	"tribune/sim"
 	"tribune/sim/exercise"
+	"tribune/sim/explore"
 	"tribune/sim/nemesis"
 )
 
@@ -38,6 +39,7 @@ type Result struct {
 	Missed       []nemesis.Miss    `json:",omitempty"` // faults that were never injected
 	Exercised    exercise.Summary  `json:",omitzero"`
 	Passages     []nemesis.Passage // hits of triggers, if the order asks for them
+	Blocks       []explore.Moment  `json:"-"` // when blocks of code ran, likewise
 	Leaders      []Leader          `json:"Reigns"`
 	Recovery     Recovered
 	Violations   []Violation

@@ -6,6 +6,11 @@
 // further, more often if their features are rare (Böhme, Pham, Roychoudhury: Coverage-based Greybox
 // Fuzzing as Markov Chain, CCS 2016, assigns more energy to seeds on rare paths).
 //
+// A variation is another run from its beginning, so it inherits little of what made its parent rare. A branch
+// ([Options.Branch]) repeats the parent's run up to the moment of a rare state instead, and tries another future from
+// there (Ecoffet et al.: First return, then explore, Nature 590, 2021). States can also be those of coverage counters
+// ([Moment.Blocks]), which need no knowledge of the program.
+//
 // States too fine to have names, such as sequences of scheduling decisions ([Outcome.Seen]), are
 // only counted. They are no useful guide: a seed determines a whole schedule, so a variation
 // inherits nothing of it, and every new seed reaches new sequences. Keeping cases with new

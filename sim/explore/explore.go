@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"time"
 )
 
 // Subject is the system to explore. Run is called from several goroutines at once, the other
@@ -32,6 +33,12 @@ type Outcome struct {
 	Failure string
 	// Fingerprint is equal for equal runs.
 	Fingerprint string
+
+	// Moments tell when the run reached its features, for Options.Branch, and have the blocks that it ran, which
+	// guide the search like features. They may be nil.
+	Moments []Moment `json:",omitempty"`
+	// Horizon is the time from which a branch of this run is of no use, such as the end of its faults.
+	Horizon time.Duration `json:",omitempty"`
 }
 
 // Options configure an exploration. The zero value runs one case at a time until the context ends.
@@ -40,6 +47,9 @@ type Options struct {
 	Parallel    int    // number of parallel runs; 0: one
 	// Unguided generates every case from scratch.
 	Unguided bool
+	// Branch returns to the moments at which runs reached rare states, and tries other futures from there. The
+	// subject must be a Brancher.
+	Branch bool
 	// Again runs the first case and every Again-th one twice and compares the fingerprints, since
 	// an exploration needs reproducible runs. 0: never.
 	Again uint64
@@ -53,8 +63,11 @@ type Run[C any] struct {
 	Case    C
 	Varied  bool // a variation of a case in the corpus
 	Outcome Outcome
-	// New are the features that no earlier case reached.
-	New []string
+	// Branched says that the case has another future of an earlier one, and Seeded that it was given to Seed.
+	Branched, Seeded bool
+	// New are the features that no earlier case reached, and NewBlocks is the number of such Moment.Blocks.
+	New       []string
+	NewBlocks int
 	// Novel is the number of bits of Outcome.Seen that no earlier case set.
 	Novel int
 	// Kept says that the case joined the corpus.
@@ -72,6 +85,10 @@ type Explorer[C any] struct {
 	corpus []entry[C]
 	hits   map[string]int // number of cases that reached each feature
 	seen   []byte         // union of Outcome.Seen
+	seeds  []C            // that have not run yet
+
+	features archive[string, C]
+	blocks   archive[uint32, C]
 }
 
 type entry[C any] struct {
@@ -85,6 +102,9 @@ const perRound = 16
 
 // freshOneIn is how rarely a case is generated from scratch, once there is a corpus.
 const freshOneIn = 3
+
+// varyOneIn is how rarely one of the other cases is a variation instead of a branch, with Options.Branch.
+const varyOneIn = 4
 
 // New returns an exploration. It calls report for every run, in the order of the numbers, on the
 // goroutine that calls Explore.
@@ -101,6 +121,9 @@ func (e *Explorer[C]) Add(c C, features []string) {
 	}
 }
 
+// Seed adds a case to run as it is. Every other case of the exploration is such a one, until all have run.
+func (e *Explorer[C]) Seed(c C) { e.seeds = append(e.seeds, c) }
+
 // Reached returns the names of all features reached, sorted, and the number of cases for each.
 func (e *Explorer[C]) Reached() ([]string, map[string]int) {
 	names := make([]string, 0, len(e.hits))
@@ -115,6 +138,9 @@ func (e *Explorer[C]) Reached() ([]string, map[string]int) {
 // that is not reproducible, or the end of the context. The end of the context is not an error.
 // Interrupted runs are not reported.
 func (e *Explorer[C]) Explore(ctx context.Context) error {
+	if _, ok := e.subject.(Brancher[C]); e.options.Branch && !ok {
+		return fmt.Errorf("explore: Options.Branch is set, but %T has no method Branch", e.subject)
+	}
 	for number := e.options.First; ctx.Err() == nil && (e.options.Last == 0 || number <= e.options.Last); {
 		round := e.generate(number)
 		number += uint64(len(round))
@@ -128,18 +154,40 @@ func (e *Explorer[C]) Explore(ctx context.Context) error {
 // generate draws the cases of a round.
 func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 	var round []*Run[C]
+	byBlocks := e.blocks.lottery(true)
+	origins := e.origins()
 	for ; len(round) < perRound && (e.options.Last == 0 || number <= e.options.Last); number++ {
 		r := &Run[C]{Number: number}
 		rng := rand.New(rand.NewPCG(number, uint64(len(e.corpus))))
-		if e.options.Unguided || len(e.corpus) == 0 || rng.IntN(freshOneIn) == 0 {
+		switch {
+		case len(e.seeds) > 0 && len(round)%2 == 1:
+			r.Seeded = true
+			r.Case, e.seeds = e.seeds[0], e.seeds[1:]
+		case e.options.Unguided || len(e.corpus) == 0 || rng.IntN(freshOneIn) == 0:
 			r.Case = e.subject.Fresh(number)
-		} else {
+		case len(origins) > 0 && rng.IntN(varyOneIn) != 0:
+			o := origins[rng.IntN(len(origins))].draw(rng)
+			r.Branched = true
+			r.Case = e.subject.(Brancher[C]).Branch(number, o.c, o.at)
+		case !byBlocks.empty() && rng.IntN(2) == 0:
+			r.Varied = true
+			r.Case = e.subject.Vary(number, byBlocks.draw(rng).c, e.choose(rng))
+		default:
 			r.Varied = true
 			r.Case = e.subject.Vary(number, e.choose(rng), e.choose(rng))
 		}
 		round = append(round, r)
 	}
 	return round
+}
+
+// origins returns the moments to branch from. Features and blocks have a lottery each, since there are far more of
+// one than of the other.
+func (e *Explorer[C]) origins() []lottery[C] {
+	if !e.options.Branch {
+		return nil
+	}
+	return slices.DeleteFunc([]lottery[C]{e.features.lottery(false), e.blocks.lottery(false)}, lottery[C].empty)
 }
 
 // choose draws a case of the corpus. Rare features make it more likely.
@@ -225,8 +273,16 @@ func (e *Explorer[C]) record(r *Run[C]) {
 		}
 		e.hits[f]++
 	}
+	for _, m := range r.Outcome.Moments {
+		var o *origin[C]
+		if r.Outcome.Failure == "" {
+			o = &origin[C]{r.Case, m.At, m.At >= r.Outcome.Horizon}
+		}
+		e.features.add(m.Features, o)
+		r.NewBlocks += e.blocks.add(m.Blocks, o)
+	}
 	e.seen, r.Novel = join(e.seen, r.Outcome.Seen)
-	if r.Kept = len(r.New) > 0 && r.Outcome.Failure == ""; r.Kept {
+	if r.Kept = len(r.New)+r.NewBlocks > 0 && r.Outcome.Failure == ""; r.Kept {
 		e.corpus = append(e.corpus, entry[C]{r.Case, r.Outcome.Features})
 	}
 	e.report(*r)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"tribune/sim/explore"
 )
 
 // successionWindow is the longest time between two hits that count as one after the other.
@@ -13,34 +15,51 @@ const successionWindow = 100 * time.Millisecond
 // below their count, triggers hit during a fault, and pairs of triggers hit soon after each other.
 // Partitions differ by shape.
 func Reached(passed []Passage, injected []Struck) []string {
-	states := map[string]bool{}
-	count := map[string]int{}
-	again := func(what string) {
-		count[what]++
-		if n := count[what]; n&(n-1) == 0 {
-			states[fmt.Sprintf("%s ×%d", what, n)] = true
-		}
-	}
-	for _, s := range injected {
-		again("fault " + s.label())
-	}
-	for i, p := range passed {
-		again(p.Point)
-		for _, s := range injected {
-			if s.At <= p.At && (p.At <= s.Until || s.Until == 0) {
-				states[p.Point+" during "+s.label()] = true
-			}
-		}
-		if i > 0 && passed[i-1].Point != p.Point && p.At-passed[i-1].At <= successionWindow {
-			states[passed[i-1].Point+", then "+p.Point] = true
-		}
-	}
-	names := make([]string, 0, len(states))
-	for s := range states {
-		names = append(names, s)
+	names := []string{}
+	for _, m := range Moments(passed, injected) {
+		names = append(names, m.Features...)
 	}
 	slices.Sort(names)
 	return names
+}
+
+// Moments returns the states of Reached, with the moments just after the run reached them.
+func Moments(passed []Passage, injected []Struck) []explore.Moment {
+	var all []explore.Moment
+	known := map[string]bool{}
+	reach := func(at time.Duration, state string) {
+		if known[state] {
+			return
+		}
+		known[state] = true
+		if at += time.Nanosecond; len(all) == 0 || all[len(all)-1].At != at {
+			all = append(all, explore.Moment{At: at})
+		}
+		last := &all[len(all)-1]
+		last.Features = append(last.Features, state)
+	}
+	count := map[string]int{}
+	again := func(at time.Duration, what string) {
+		count[what]++
+		if n := count[what]; n&(n-1) == 0 {
+			reach(at, fmt.Sprintf("%s ×%d", what, n))
+		}
+	}
+	for _, s := range injected {
+		again(s.At, "fault "+s.label())
+	}
+	for i, p := range passed {
+		again(p.At, p.Point)
+		for _, s := range injected {
+			if s.At <= p.At && (p.At <= s.Until || s.Until == 0) {
+				reach(p.At, p.Point+" during "+s.label())
+			}
+		}
+		if i > 0 && passed[i-1].Point != p.Point && p.At-passed[i-1].At <= successionWindow {
+			reach(p.At, passed[i-1].Point+", then "+p.Point)
+		}
+	}
+	return all
 }
 
 // label returns the kind of fault, with its shape.

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"tribune/sim"
+	"tribune/sim/explore"
 	"tribune/sim/launch"
 	"tribune/sim/look"
 	"tribune/sim/nemesis"
@@ -43,6 +44,7 @@ type Options struct {
 	Trace    bool       // send all events
 	Passages int        // number of hits to record of each trigger and node
 	Look     *look.Stop `json:",omitempty"` // ends the run at a moment, to look at its world
+	Blocks   bool       `json:",omitempty"` // record when blocks of code ran; the binary must have coverage counters
 }
 
 // Facts are the part of a result that all systems have in common.
@@ -56,6 +58,7 @@ type Facts struct {
 	Faults      []nemesis.Struck
 	Missed      []nemesis.Miss    // faults that were never injected
 	Passages    []nemesis.Passage // hits of triggers
+	Blocks      []explore.Moment  `json:",omitempty"` // with Options.Blocks
 	Violations  []sim.Violation
 	Turns       sim.Turns
 	Stderr      string // of the run's process, with the stacks of nodes that panicked

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tribune/sim"
+	"tribune/sim/coverage"
 	"tribune/sim/launch"
 	"tribune/sim/look"
 	"tribune/sim/nemesis"
@@ -90,6 +91,14 @@ func (r *run) main() error {
 	if at := r.options.Look; at != nil {
 		options.Stop = &sim.Stop{Event: at.Event, After: at.After, Do: r.look}
 	}
+	var timeline *coverage.Timeline
+	if r.options.Blocks {
+		var err error
+		if timeline, err = coverage.NewTimeline(); err != nil {
+			return err
+		}
+		options.Sample = timeline.Sample
+	}
 	err := sim.Run(options, func(w *sim.World) {
 		r.world = w
 		if r.options.Passages > 0 {
@@ -115,6 +124,10 @@ func (r *run) main() error {
 	}
 	if err := r.recording.Flush(); err != nil {
 		return err
+	}
+	if timeline != nil {
+		timeline.Sample(r.facts.Virtual)
+		r.facts.Blocks = timeline.Moments()
 	}
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err == nil {

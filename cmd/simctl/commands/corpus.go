@@ -2,6 +2,7 @@ package commands
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ type corpus struct{ file *os.File }
 type corpusEntry struct {
 	Case    string // as a scenario file
 	Reached []string
+	Of      string `json:",omitempty"` // the scenario that was explored, if the case has another name
 }
 
 // openCorpus opens a corpus, and creates it if necessary. It removes an incomplete last line, which a full disk
@@ -58,16 +60,20 @@ func (c *corpus) read(scenario string, add func(s spec.Scenario, reached []strin
 		if err != nil {
 			return fmt.Errorf("%w: %w", errInput, err)
 		}
-		if s.Name == scenario {
+		if cmp.Or(k.Of, s.Name) == scenario {
 			add(*s, k.Reached)
 		}
 	}
 	return nil
 }
 
-// add appends a case.
-func (c *corpus) add(s spec.Scenario, reached []string) error {
-	line, err := json.Marshal(corpusEntry{string(format.Write(s, "")), reached})
+// add appends a case of the exploration of a scenario.
+func (c *corpus) add(scenario string, s spec.Scenario, reached []string) error {
+	entry := corpusEntry{Case: string(format.Write(s, "")), Reached: reached}
+	if s.Name != scenario {
+		entry.Of = scenario
+	}
+	line, err := json.Marshal(entry)
 	if err == nil {
 		_, err = c.file.Write(append(line, '\n'))
 	}

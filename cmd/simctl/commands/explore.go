@@ -33,6 +33,7 @@ type exploreOptions struct {
 	dir         string
 	states      bool
 	mutant      string
+	guide       guideOptions
 }
 
 func (c *Console) explore(ctx context.Context, args []string) error {
@@ -45,7 +46,8 @@ again.`)
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: numbers of the cases (default: from 1 until interrupted)")
 	timeVar(f, &o.limit, "for", "`TIME`, such as 10m: real time for each file")
 	parallelVar(f, &o.parallel)
-	f.BoolVar(&o.unguided, "unguided", false, "generate every case from scratch, without coverage guidance")
+	f.BoolVar(&o.unguided, "unguided", false, "generate every case from scratch")
+	o.guide.define(f)
 	f.BoolVar(&o.goOn, "keep-going", false, "continue after a failure")
 	f.Uint64Var(&o.repeatEvery, "again", 50, "run the first case and one in `N` twice, to check determinism; 0: never")
 	f.StringVar(&o.corpus, "corpus", "", "`FILE`: start from this scenario's cases in that corpus, and save "+
@@ -60,6 +62,8 @@ again.`)
 	switch {
 	case len(files) == 0:
 		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/storm.yaml", errInput)
+	case o.unguided && o.guide.given():
+		return fmt.Errorf("%w: -branch, -coverage and -shipped guide a search, so they do not go with -unguided", errInput)
 	case len(files) > 1 && o.seeds == "" && o.limit == 0:
 		return fmt.Errorf("%w: the first of %d files would be explored without end; give -for or -seeds", errInput,
 			len(files))
@@ -78,13 +82,13 @@ again.`)
 		return err
 	}
 	ensure()
-	binary, err := buildMutant(o.mutant)
-	if err != nil {
-		return err
-	}
 	var failed bool
 	for _, s := range all {
-		x := &exploration{Console: c, options: o, scenario: *s, binary: binary, begin: time.Now(),
+		subject, err := o.guide.subject(*s, o.mutant, first, c.Err)
+		if err != nil {
+			return err
+		}
+		x := &exploration{Console: c, options: o, scenario: *s, subject: subject, begin: time.Now(),
 			groups: map[string][]string{}, line: progress.New(c.Err)}
 		if last > 0 {
 			x.cases = int(last - first + 1)
@@ -120,7 +124,7 @@ type exploration struct {
 	*Console
 	options  exploreOptions
 	scenario spec.Scenario
-	binary   string
+	subject  search.Subject
 	explorer *explore.Explorer[spec.Scenario]
 	begin    time.Time
 
@@ -156,19 +160,23 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 		limited, cancel = context.WithTimeout(limited, o.limit)
 		defer cancel()
 	}
-	subject := search.Subject{From: x.scenario, Binary: x.binary, Judged: func(_ spec.Scenario, r verdict.Result) {
+	x.subject.Judged = func(_ spec.Scenario, r verdict.Result) {
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		x.virtual += r.Virtual
-	}}
-	x.explorer = explore.New(subject, explore.Options{
+	}
+	x.explorer = explore.New(x.subject, explore.Options{
 		First: first, Last: last, Parallel: o.parallel, Unguided: o.unguided, Again: o.repeatEvery, KeepGoing: o.goOn,
+		Branch: o.guide.branch,
 	}, x.learn)
 	if o.corpus != "" {
 		if err := x.loadCorpus(); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, x.corpus.file.Close()) }()
+	}
+	for _, s := range x.subject.Related {
+		x.explorer.Seed(s)
 	}
 	x.printf("%s: exploring with %s in parallel\n", x.scenario.Name, text.Count(o.parallel, "run"))
 	if !x.scenario.Storm && draw.Delicate(x.scenario) {
@@ -198,7 +206,16 @@ func (x *exploration) loadCorpus() error {
 	if removed {
 		x.printf("%s: skipping the last case, which is truncated\n", file)
 	}
-	if err := c.read(x.scenario.Name, x.explorer.Add); err != nil {
+	err = c.read(x.scenario.Name, func(s spec.Scenario, reached []string) {
+		if s.Name != x.scenario.Name && !x.options.guide.shipped {
+			return // it descends from a shipped scenario, whose bounds it needs
+		}
+		x.explorer.Add(s, reached)
+		if x.options.guide.branch || x.options.guide.coverage { // the file has neither moments nor blocks
+			x.explorer.Seed(s)
+		}
+	})
+	if err != nil {
 		return errors.Join(err, c.file.Close())
 	}
 	x.corpus = c
@@ -208,12 +225,12 @@ func (x *exploration) loadCorpus() error {
 // learn records the result of a run. It is called for every run, in their order.
 func (x *exploration) learn(r explore.Run[spec.Scenario]) {
 	x.runs++
-	x.reached += len(r.New)
+	x.reached += len(r.New) + r.NewBlocks
 	x.novel = r.Novel
 	if r.Kept {
 		x.kept++
-		if x.corpus != nil {
-			x.err = errors.Join(x.err, x.corpus.add(r.Case, r.Outcome.Features))
+		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // a case of the file has no new features
+			x.err = errors.Join(x.err, x.corpus.add(x.scenario.Name, r.Case, r.Outcome.Features))
 		}
 	}
 	switch {
@@ -273,7 +290,11 @@ func writeUnique(dir, name string, text []byte) (file string, err error) {
 // diverged repeats a case that gave two different runs. It makes two runs with traces, to find the
 // first event that differs.
 func (x *exploration) diverged(ctx context.Context) error {
-	p := proof{Console: x.Console, binary: x.binary, under: []perturbation{{name: "once"}, {name: "once more"}},
+	binary, err := buildMutant(x.options.mutant) // without counters
+	if err != nil {
+		return err
+	}
+	p := proof{Console: x.Console, binary: binary, under: []perturbation{{name: "once"}, {name: "once more"}},
 		line: x.line, started: time.Now(), runs: 2}
 	equal, _, err := p.seed(ctx, *x.differs, x.differs.Seed)
 	if equal && err == nil {

@@ -28,7 +28,8 @@ func explored(t *testing.T, text string) *exploration {
 	x := &exploration{Console: &Console{Out: &strings.Builder{}}, scenario: *s, groups: map[string][]string{},
 		begin: time.Now(), line: progress.New(io.Discard)}
 	x.options.dir = t.TempDir()
-	x.explorer = explore.New(search.Subject{From: *s}, explore.Options{}, x.learn)
+	x.subject = search.Subject{From: *s}
+	x.explorer = explore.New(x.subject, explore.Options{}, x.learn)
 	return x
 }
 
@@ -95,7 +96,7 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 	x.options.corpus = filepath.Join(t.TempDir(), "corpus")
 	var before []byte
 	for _, name := range []string{"tiny", "other"} {
-		line, err := json.Marshal(corpusEntry{"name: " + name + "\n", []string{"reached by " + name}})
+		line, err := json.Marshal(corpusEntry{Case: "name: " + name + "\n", Reached: []string{"reached by " + name}})
 		if err != nil {
 			t.Fatal(err)
 		}

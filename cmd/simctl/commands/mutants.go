@@ -27,6 +27,9 @@ type mutantsOptions struct {
 	plain    bool
 	guided   bool
 	bound    int
+	starts   int
+	storm    string
+	guide    guideOptions
 
 	generateOptions
 }
@@ -55,6 +58,10 @@ all scenarios and storms are tried against them.`)
 	f.IntVar(&o.bound, "bound", 40, "`N` storms at most for -plain, and as many for -guided; with -generate, runs "+
 		"at most for each mutant")
 	o.define(f)
+	f.IntVar(&o.starts, "starts", 0, "only measure the processor time that -plain and -guided need to find each, "+
+		"from `N` starts")
+	f.StringVar(&o.storm, "storm", "", "`FILE`: the scenario that -starts searches (default: "+stormFile+")")
+	o.guide.define(f)
 	names, err := parse(f, args)
 	if err != nil {
 		return err
@@ -68,6 +75,12 @@ all scenarios and storms are tried against them.`)
 	wanted, err := o.check(names)
 	if err != nil {
 		return err
+	}
+	if err := o.checkStarts(); err != nil {
+		return err
+	}
+	if o.starts > 0 {
+		return c.compareSearches(ctx, o, wanted)
 	}
 	baseline, err := o.loadBaseline()
 	if err != nil {

@@ -78,8 +78,7 @@ func (s *storms) search(ctx context.Context, binary string, corpus []explore.Run
 }
 
 func (s *storms) subject(binary string) *stormSubject {
-	return &stormSubject{inner: search.Subject{From: s.from, Binary: binary}, ran: s.ran,
-		trials: map[uint64]mutants.Trial{}}
+	return newStormSubject(search.Subject{From: s.from, Binary: binary}, s.ran)
 }
 
 // stormCase is a storm that knows its number.
@@ -99,7 +98,14 @@ type stormSubject struct {
 	trials map[uint64]mutants.Trial
 }
 
-var _ explore.Subject[stormCase] = (*stormSubject)(nil)
+var (
+	_ explore.Subject[stormCase]  = (*stormSubject)(nil)
+	_ explore.Brancher[stormCase] = (*stormSubject)(nil)
+)
+
+func newStormSubject(inner search.Subject, ran func(virtual time.Duration)) *stormSubject {
+	return &stormSubject{inner: inner, ran: ran, trials: map[uint64]mutants.Trial{}}
+}
 
 // Fresh implements explore.Subject.
 func (s *stormSubject) Fresh(number uint64) stormCase {
@@ -109,6 +115,11 @@ func (s *stormSubject) Fresh(number uint64) stormCase {
 // Vary implements explore.Subject.
 func (s *stormSubject) Vary(number uint64, parent, other stormCase) stormCase {
 	return stormCase{number, s.inner.Vary(number, parent.Scenario, other.Scenario)}
+}
+
+// Branch implements explore.Brancher.
+func (s *stormSubject) Branch(number uint64, parent stormCase, at time.Duration) stormCase {
+	return stormCase{number, s.inner.Branch(number, parent.Scenario, at)}
 }
 
 // Run implements explore.Subject. It skips the cases after a failed one, which are no longer needed.

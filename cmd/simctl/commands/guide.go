@@ -1,0 +1,55 @@
+package commands
+
+import (
+	"flag"
+	"fmt"
+	"io"
+
+	"tribune/scenarios"
+	"tribune/scenarios/search"
+	"tribune/scenarios/spec"
+	"tribune/sim/launch"
+	"tribune/sim/progress"
+)
+
+// guideOptions select what guides a search, besides the states that runs reach.
+type guideOptions struct {
+	branch   bool
+	coverage bool
+	shipped  bool
+}
+
+func (o *guideOptions) define(f *flag.FlagSet) {
+	f.BoolVar(&o.branch, "branch", false, "return to the moments of rare states, and try short futures from them")
+	f.BoolVar(&o.coverage, "coverage", false, "count the agent's blocks of code as states; needs a build of its own")
+	f.BoolVar(&o.shipped, "shipped", false, "also start from the scenarios that come with simctl")
+}
+
+// given reports whether any of the options is set.
+func (o guideOptions) given() bool { return o != guideOptions{} }
+
+// subject returns the subject for a scenario, with the program that makes its runs. The mutant may be "". The
+// seed is that of the shipped scenarios.
+func (o guideOptions) subject(from spec.Scenario, mutant string, seed uint64, to io.Writer) (search.Subject, error) {
+	s := search.Subject{From: from, Counters: o.coverage}
+	var err error
+	if o.shipped {
+		if s.Related, err = search.Seeds(scenarios.Shipped(), seed); err != nil {
+			return s, fmt.Errorf("-shipped: %w", err)
+		}
+	}
+	if !o.coverage {
+		s.Binary, err = buildMutant(mutant)
+		return s, err
+	}
+	build := launch.Options{Package: "tribune/cmd/simctl", Cover: []string{agentPackages}, Progress: progress.New(to)}
+	if mutant != "" {
+		m, err := mutantOf(mutant)
+		if err != nil {
+			return s, fmt.Errorf("%w: %w", errInput, err)
+		}
+		build.Patches = m.Patches
+	}
+	s.Binary, err = launch.Build(build)
+	return s, err
+}

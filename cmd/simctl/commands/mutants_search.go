@@ -1,0 +1,137 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/scenarios/mutants"
+	"tribune/scenarios/spec"
+	"tribune/sim/explore"
+	"tribune/sim/progress"
+)
+
+// startsApart is the distance between the numbers of the first cases of two starts, and so the limit of -bound.
+const startsApart = 1_000_000
+
+// checkStarts checks the options of a comparison of searches.
+func (o mutantsOptions) checkStarts() error {
+	switch {
+	case o.starts == 0 && (o.guide.given() || o.storm != ""):
+		return fmt.Errorf("%w: -branch, -coverage, -shipped and -storm belong to -starts; give that too", errInput)
+	case o.starts == 0:
+		return nil
+	case o.starts < 0 || o.bound > startsApart:
+		return fmt.Errorf("%w: -starts must be at least 1, and -bound at most %d", errInput, startsApart)
+	case !o.plain && !o.guided:
+		return fmt.Errorf("%w: -starts measures searches; give -plain, -guided or both", errInput)
+	case o.guide.given() && !o.guided:
+		return fmt.Errorf("%w: -branch, -coverage and -shipped change the search of -guided; give that too", errInput)
+	case o.rate > 0 || o.update || o.list:
+		return fmt.Errorf("%w: -starts does not go with -rate, -update or -list", errInput)
+	}
+	return nil
+}
+
+// comparison measures the processor time that searches need to find mutants. It makes one search at a time.
+type comparison struct {
+	*Console
+	options mutantsOptions
+	from    spec.Scenario
+	line    *progress.Line
+}
+
+func (c *Console) compareSearches(ctx context.Context, o mutantsOptions, wanted []mutants.Mutant) error {
+	all, err := load([]string{cmp.Or(o.storm, filepath.Join(o.dir, stormFile))}, 0)
+	if err != nil {
+		return err
+	}
+	ensure()
+	x := comparison{c, o, *all[0], progress.New(c.Err)}
+	for _, m := range wanted {
+		c.printf("%s: processor time until found, in at most %d cases of %s\n", m.Name, o.bound, x.from.Name)
+		if err := x.mutant(ctx, m); err != nil {
+			return fmt.Errorf("%s: %w", m.Name, err)
+		}
+	}
+	return nil
+}
+
+// mutant prints the cost of each search, and then their summaries.
+func (x comparison) mutant(ctx context.Context, m mutants.Mutant) error {
+	var plain, guided explore.Costs
+	for start := range uint64(x.options.starts) {
+		for _, kind := range []struct {
+			name   string
+			wanted bool
+			costs  *explore.Costs
+		}{{"plain", x.options.plain, &plain}, {"guided", x.options.guided, &guided}} {
+			if !kind.wanted {
+				continue
+			}
+			label := fmt.Sprintf("  start %d, %-7s", start+1, kind.name+":")
+			cost, err := x.search(ctx, m, start*startsApart+1, kind.costs == &guided, label)
+			x.line.Clear()
+			if err != nil {
+				return err
+			}
+			x.printf("%s %v\n", label, cost)
+			*kind.costs = append(*kind.costs, cost)
+		}
+	}
+	x.print(compared(plain, guided))
+	return nil
+}
+
+// compared summarizes the costs of both kinds of search; one may be empty.
+func compared(plain, guided explore.Costs) string {
+	var b strings.Builder
+	if len(plain) > 0 {
+		fmt.Fprintf(&b, "  plain:  %v\n", plain)
+	}
+	if len(guided) > 0 {
+		fmt.Fprintf(&b, "  guided: %v\n", guided)
+	}
+	if len(plain) > 0 && len(guided) > 0 && plain.Median().Found && guided.Median().Found {
+		fmt.Fprintf(&b, "  in the median, guided takes %.2f times as long\n",
+			guided.Median().Time.Seconds()/plain.Median().Time.Seconds())
+	}
+	return b.String()
+}
+
+// search makes one search, with an empty corpus. Builds do not count.
+func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, guided bool,
+	label string) (explore.Cost, error) {
+	var guide guideOptions
+	if guided {
+		guide = x.options.guide
+	}
+	inner, err := guide.subject(x.from, m.Name, first, x.Err)
+	if err != nil {
+		return explore.Cost{}, err
+	}
+	// The scenario that was written for the mutant would find it without any search.
+	inner.Related = slices.DeleteFunc(inner.Related, func(s spec.Scenario) bool { return s.Name+".yaml" == m.Scenario })
+	bound, begin := x.options.bound, time.Now()
+	return explore.Measure(func() (cases int, found bool, err error) {
+		options := explore.Options{First: first, Last: first + uint64(bound) - 1, Parallel: x.options.parallel,
+			Unguided: !guided, Branch: guide.branch}
+		e := explore.New(newStormSubject(inner, func(time.Duration) {}), options, func(r explore.Run[stormCase]) {
+			cases++
+			found = r.Outcome.Failure != ""
+			x.line.Show(func() string {
+				return fmt.Sprintf("%s %d cases, at most %s", label, cases, progress.Left(time.Since(begin), cases, bound))
+			})
+		})
+		for i, s := range inner.Related {
+			e.Seed(stormCase{first + 2*uint64(i) + 1, s}) // every other case
+		}
+		err = errors.Join(e.Explore(ctx), ctx.Err())
+		return cases, found, err
+	})
+}

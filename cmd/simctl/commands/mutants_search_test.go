@@ -1,0 +1,36 @@
+package commands
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/sim/explore"
+)
+
+func TestOptionsOfSearchesThatDoNotGoTogether(t *testing.T) {
+	for line, want := range map[string]string{
+		"mutants -guided -branch blind-cas":           "belong to -starts",
+		"mutants -starts 3 blind-cas":                 "give -plain, -guided or both",
+		"mutants -starts -1 -plain blind-cas":         "-starts must be at least 1",
+		"mutants -starts 3 -plain -shipped blind-cas": "change the search of -guided",
+		"mutants -starts 3 -plain -rate 2 blind-cas":  "does not go with -rate",
+		"explore -unguided -branch storm":             "do not go with -unguided",
+		"run -likelihood -1 canary":                   "give a number of futures",
+		"run -likelihood 5 -v canary":                 "does not go with -v",
+	} {
+		if _, stderr, _ := simctl(strings.Fields(line)...); !strings.Contains(stderr, want) {
+			t.Errorf("simctl %s: %q, want %q", line, stderr, want)
+		}
+	}
+}
+
+func TestComparisonHasARatioOnlyIfBothMediansAreKnown(t *testing.T) {
+	plain := explore.Costs{{Cases: 40, Time: 8 * time.Second, Found: true}}
+	for _, found := range []bool{true, false} {
+		got := compared(plain, explore.Costs{{Cases: 9, Time: 2 * time.Second, Found: found}})
+		if strings.Contains(got, "guided takes 0.25 times as long") != found {
+			t.Errorf("with a guided search that finds it (%t):\n%s", found, got)
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"tribune/sim"
+	"tribune/sim/coverage"
+	"tribune/sim/explore"
+	"tribune/sim/launch"
+	"tribune/sim/nemesis"
+	"tribune/sim/runs"
+)
+
+var _ explore.Brancher[Case] = subject{}
+
+// Branch implements explore.Brancher.
+func (s subject) Branch(number uint64, parent Case, at time.Duration) Case {
+	c := parent
+	c.Branches = nemesis.Before(c.Branches, at)
+	limit := maxFaults
+	if s.bounds.Faults[1] > 0 {
+		limit = s.bounds.Faults[1] - len(nemesis.AllFaults(c.Faults, c.Branches))
+	}
+	b := nemesis.Future(sim.Stream(number, "branch"), at, c.Duration.Duration, s.system.Faults, limit)
+	b.Faults = s.system.applicableFaults(b.Faults)
+	c.Branches = append(c.Branches, b)
+	if s.system.validCase(c) != nil {
+		return s.Fresh(number)
+	}
+	return c
+}
+
+// withCounters builds the test program again, with coverage counters in the packages that match the patterns.
+// Without patterns it returns "".
+func (all Systems) withCounters(patterns []string) (binary string, err error) {
+	if len(patterns) == 0 {
+		return "", nil
+	}
+	binary, err = launch.Build(launch.Options{Package: launch.TestPackage(), Test: true, Programs: all.programs(),
+		Cover: patterns})
+	if err != nil {
+		return "", fmt.Errorf("build with the counters of Search.Cover: %w", err)
+	}
+	return binary, nil
+}
+
+// run runs a case of the search, with counters if there are any.
+func (s subject) run(ctx context.Context, c Case) (r Result, err error) {
+	c.binary = s.counted
+	run := func(ctx context.Context) {
+		r, _, err = s.all.run(ctx, c, runs.Options{Passages: hits, Blocks: s.counted != ""})
+	}
+	if s.counted == "" {
+		run(ctx)
+		return r, err
+	}
+	removing := coverage.Discard(ctx, run)
+	return r, errors.Join(err, removing)
+}

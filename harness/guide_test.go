@@ -1,0 +1,96 @@
+package harness_test
+
+import (
+	"context"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/harness"
+	"tribune/harness/testdata/planted"
+	"tribune/linearizability"
+	"tribune/sim"
+	"tribune/sim/explore"
+	"tribune/sim/nemesis"
+)
+
+const plantedPackage = "tribune/harness/testdata/planted"
+
+// plantedSystems have the programs of package planted, and clients that do nothing.
+func plantedSystems() harness.Systems {
+	system := func(programs ...sim.Program) harness.System {
+		return harness.System{
+			Nodes:   []string{"a", "b"}[:len(programs)],
+			Program: func(node string) sim.Program { return programs[node[0]-'a'] },
+			Clients: 1, Every: time.Second, Settle: time.Second,
+			Draw:   func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: linearizability.Get} },
+			Do:     func(context.Context, *harness.Client, *linearizability.Op) error { return nil },
+			Check:  func([]linearizability.Op) string { return "" },
+			Faults: nemesis.Mix{Kinds: []string{"kill", "pause", "partition", "slow-link", "clock-jump"}},
+		}
+	}
+	return harness.Systems{
+		"window":  system(planted.Window),
+		"repair":  system(planted.Repair),
+		"ladder":  system(planted.Ladder),
+		"standby": system(planted.Standby("10.0.0.2"), planted.Standby("10.0.0.1")),
+	}
+}
+
+// BenchmarkSearch logs the processor time that each kind of search needs to find each planted bug. An iteration is a
+// search from another start, so give their number, as in -benchtime 7x.
+func BenchmarkSearch(b *testing.B) {
+	const bound = 600 // cases of a search
+	cover := []string{plantedPackage}
+	if _, err := systems().Find(b.Context(), "window", harness.Search{Last: 1, Cover: cover}); err != nil { // builds
+		b.Fatal(err)
+	}
+	for _, system := range []string{"window", "repair", "ladder", "standby"} {
+		for _, kind := range []struct {
+			name   string
+			search harness.Search
+		}{
+			{"unguided", harness.Search{Unguided: true}},
+			{"default", harness.Search{}},
+			{"branch", harness.Search{Branch: true}},
+			{"both", harness.Search{Branch: true, Cover: cover}},
+		} {
+			b.Run(system+"/"+kind.name, func(b *testing.B) {
+				var costs explore.Costs
+				for b.Loop() {
+					o := kind.search
+					o.First = uint64(len(costs))*bound + 1
+					o.Last, o.Shrink, o.Parallel = o.First+bound-1, -1, 1
+					cost, err := explore.Measure(func() (int, bool, error) {
+						f, err := systems().Find(b.Context(), system, o)
+						if f == nil {
+							return bound, false, err
+						}
+						return f.Cases, true, err
+					})
+					if err != nil {
+						b.Fatal(err)
+					}
+					costs = append(costs, cost)
+				}
+				b.Log(costs)
+			})
+		}
+	}
+}
+
+// The finding must fail in the program without counters, also after shrinking.
+func TestLongBranchesAndCountersFindADeepBug(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; run make test-long")
+	}
+	f, err := systems().Find(t.Context(), "ladder", harness.Search{Last: 1000, Branch: true, Cover: []string{plantedPackage}})
+	if err != nil || f == nil || len(f.Found.Branches) == 0 {
+		t.Fatalf("Find = %v, %v; want a finding with branches", f, err)
+	}
+	r, err := systems().Run(t.Context(), loadCase(t, string(f.File())))
+	if want := "the third step breaks"; err != nil || !strings.Contains(r.Problem, want) {
+		t.Errorf("Run of\n%s\nhas the problem %q (%v), want %q", f.File(), r.Problem, err, want)
+	}
+}

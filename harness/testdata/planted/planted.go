@@ -1,0 +1,114 @@
+// Package planted has small programs with bugs that random cases rarely find, to compare searches. Each panics when
+// its bug occurs. They are not in a test file, since those get no coverage counters.
+package planted
+
+import (
+	"context"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"time"
+
+	"tribune/impl/host"
+)
+
+// store keeps a word in a file, which survives the end of a process.
+type store struct{ fs host.FS }
+
+func (s store) get() string {
+	b, _ := host.ReadFile(s.fs, "state") // there is none at the first start
+	return string(b)
+}
+
+func (s store) set(word string) {
+	if err := host.ReplaceFile(s.fs, "state", []byte(word)); err != nil {
+		panic(err)
+	}
+}
+
+// during sets the word for some time.
+func (s store) during(word string, d time.Duration) {
+	s.set(word)
+	time.Sleep(d)
+	s.set("")
+}
+
+// Window must not be killed in one short step. Nothing leads up to it, so no guidance can help.
+func Window(_ context.Context, h host.Host, _ *slog.Logger) error {
+	s := store{h.FS()}
+	if s.get() == "swapping" {
+		panic("a file is missing")
+	}
+	for {
+		time.Sleep(4 * time.Second)
+		s.during("swapping", 20*time.Millisecond)
+	}
+}
+
+// Repair survives being killed in a compaction, but not being killed again while it repairs that.
+func Repair(_ context.Context, h host.Host, _ *slog.Logger) error {
+	s := store{h.FS()}
+	switch s.get() {
+	case "compacting":
+		time.Sleep(300 * time.Millisecond)
+		s.during("repairing", 300*time.Millisecond)
+	case "repairing":
+		panic("the log is lost")
+	}
+	for {
+		time.Sleep(4 * time.Second)
+		s.during("compacting", 300*time.Millisecond)
+	}
+}
+
+// Ladder needs three unlikely things in turn, and no fault.
+func Ladder(context.Context, host.Host, *slog.Logger) error {
+	for step := 0; ; time.Sleep(time.Second) {
+		if rand.IntN(100) != 0 {
+			continue
+		}
+		switch step++; step {
+		case 1:
+			time.Sleep(time.Second)
+		case 2:
+			time.Sleep(2 * time.Second)
+		default:
+			panic("the third step breaks")
+		}
+	}
+}
+
+// Standby is a node that watches the heartbeats of a peer. It takes over after two seconds of silence, and hands back
+// when the peer returns. From the second time on, the peer must not fall silent again just then.
+func Standby(peer string) func(context.Context, host.Host, *slog.Logger) error {
+	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
+		conn, err := h.Network().ListenPacket(ctx, "udp", ":1")
+		if err != nil {
+			return err
+		}
+		go func() {
+			for range time.Tick(200 * time.Millisecond) {
+				_, _ = conn.WriteTo([]byte{1}, &net.UDPAddr{IP: net.ParseIP(peer), Port: 1}) // it may be lost
+			}
+		}()
+		heard := func(within time.Duration) bool {
+			_ = conn.SetReadDeadline(time.Now().Add(within)) // the socket is open
+			_, _, err := conn.ReadFrom(make([]byte, 1))
+			return err == nil
+		}
+		for takeovers := 0; ; {
+			if heard(2 * time.Second) {
+				continue
+			}
+			takeovers++
+			for !heard(time.Second) {
+			}
+			if takeovers == 1 {
+				continue
+			}
+			if heard(2*time.Second) && !heard(2*time.Second) {
+				panic("two takeovers at once")
+			}
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package search
+
+import (
+	"cmp"
+	"io/fs"
+	"math"
+	"slices"
+	"time"
+
+	"tribune/scenarios/draw"
+	"tribune/scenarios/format"
+	"tribune/scenarios/spec"
+	"tribune/sim"
+	"tribune/sim/explore"
+	"tribune/sim/nemesis"
+)
+
+var _ explore.Brancher[spec.Scenario] = Subject{}
+
+// Branch implements explore.Brancher. If the expectations of a scenario depend on its faults, only its random
+// numbers change.
+func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) spec.Scenario {
+	s = s.of(parent)
+	c := parent
+	c.Branches = nemesis.Before(c.Branches, at)
+	limit := math.MaxInt
+	if between := s.From.Explore.Faults; len(between) == 2 {
+		limit = between[1] - len(c.AllFaults())
+	}
+	b := nemesis.Future(sim.Stream(number, "branch"), at, c.Duration.Duration, draw.Mix(c, s.From), limit)
+	b.Faults = format.Fitting(c, b.Faults)
+	if draw.Delicate(s.From) {
+		b = spec.Branch{At: b.At, Seed: b.Seed}
+	}
+	if c.Branches = append(c.Branches, b); format.Check(c) != nil {
+		return s.Fresh(number)
+	}
+	return c
+}
+
+// of returns the subject with the file from which a case descends: one of Related, or else From.
+func (s Subject) of(c spec.Scenario) Subject {
+	i := slices.IndexFunc(s.Related, func(r spec.Scenario) bool { return r.Name == c.Name })
+	if i >= 0 && c.Name != s.From.Name {
+		s.From = s.Related[i]
+	}
+	return s
+}
+
+// Seeds reads the scenario files of a folder as cases with which an exploration can begin, and for Subject.Related.
+// It leaves out storms, and the canary, which fails on purpose. Files without a seed get the given one, which also
+// decides their order: a short exploration does not get to all.
+func Seeds(folder fs.FS, seed uint64) ([]spec.Scenario, error) {
+	names, err := fs.Glob(folder, "*.yaml")
+	if err != nil {
+		return nil, err
+	}
+	var all []spec.Scenario
+	for _, name := range names {
+		text, err := fs.ReadFile(folder, name)
+		if err != nil {
+			return nil, err
+		}
+		s, err := format.Parse(name, text)
+		if err != nil {
+			return nil, err
+		}
+		if s.Seed = cmp.Or(s.Seed, seed); !s.Storm && s.Name != "canary" {
+			all = append(all, *s)
+		}
+	}
+	sim.Stream(seed, "seeds").Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	return all, nil
+}

@@ -1,0 +1,101 @@
+package coverage
+
+import (
+	"context"
+	"debug/elf"
+	"errors"
+	"fmt"
+	"math/bits"
+	"time"
+	"unsafe"
+
+	"tribune/sim/explore"
+)
+
+// A Timeline records when the blocks of the running program ran first, and for the 2nd, 4th and 8th time. It reads
+// the counters in memory: package runtime/coverage encodes all of them at each call, which is too slow to do ten times
+// in each second of a run.
+type Timeline struct {
+	counters []uint32
+	seen     []uint8 // for each counter, the number of its levels that are recorded
+	moments  []explore.Moment
+}
+
+// levels is the number of states of a counter: at least 1, 2, 4 and 8.
+const levels = 4
+
+// NewTimeline returns an empty timeline. The running program must have been built with launch.Options.Cover.
+func NewTimeline() (*Timeline, error) {
+	from, to, err := counterSection("/proc/self/exe")
+	if err != nil {
+		return nil, fmt.Errorf("find the coverage counters: %w", err)
+	}
+	counters := unsafe.Slice((*uint32)(unsafe.Add(nil, from)), (to-from)/4)
+	return &Timeline{counters: counters, seen: make([]uint8, len(counters))}, nil
+}
+
+// counterSection returns the addresses between which the linker has put all counters of a program.
+func counterSection(file string) (from, to uint64, err error) {
+	f, err := elf.Open(file)
+	if err != nil {
+		return 0, 0, err
+	}
+	defer func() { _ = f.Close() }() // only read
+	if f.Type != elf.ET_EXEC {
+		return 0, 0, fmt.Errorf("the program is of type %v: build it with -buildmode=exe", f.Type)
+	}
+	symbols, err := f.Symbols()
+	if err != nil {
+		return 0, 0, fmt.Errorf("%w: build the program without -ldflags=-s", err)
+	}
+	for _, s := range symbols {
+		switch s.Name {
+		case "runtime.covctrs":
+			from = s.Value
+		case "runtime.ecovctrs":
+			to = s.Value
+		}
+	}
+	if from >= to {
+		return 0, 0, errors.New("the program has none")
+	}
+	return from, to, nil
+}
+
+// Sample records the states that the counters have reached since the last call.
+func (t *Timeline) Sample(now time.Duration) {
+	// The counters of a function follow three words: their number, the package and the function. All are zero until
+	// it is called (FirstCtrOffset in Go's package internal/coverage).
+	const header = 3
+	var reached []uint32
+	for i := 0; i < len(t.counters); {
+		n := int(t.counters[i])
+		if n == 0 {
+			i++
+			continue
+		}
+		end := min(i+header+n, len(t.counters))
+		for i += header; i < end; i++ {
+			for int(t.seen[i]) < min(bits.Len32(t.counters[i]), levels) {
+				reached = append(reached, uint32(i)*levels+uint32(t.seen[i]))
+				t.seen[i]++
+			}
+		}
+	}
+	if len(reached) > 0 {
+		t.moments = append(t.moments, explore.Moment{At: now, Blocks: reached})
+	}
+}
+
+// Moments returns the samples that had new states.
+func (t *Timeline) Moments() []explore.Moment { return t.moments }
+
+// Discard calls run, which starts runs with the given context, and removes the data that they write at their exit.
+func Discard(ctx context.Context, run func(context.Context)) error {
+	c, err := NewCollector()
+	if err != nil {
+		return err
+	}
+	run(c.Context(ctx))
+	return c.Close()
+}

@@ -1,0 +1,106 @@
+package explore
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// A Brancher is a Subject whose cases can change from a moment on, see Options.Branch.
+type Brancher[C any] interface {
+	// Branch draws a case whose run is that of parent up to a moment, and has another future.
+	Branch(number uint64, parent C, at time.Duration) C
+}
+
+// A Moment has the states that a run had just reached for the first time.
+type Moment struct {
+	At       time.Duration
+	Features []string `json:",omitempty"` // those of Outcome.Features
+	// Blocks are states of the program's coverage counters. Their numbers are equal in all runs.
+	Blocks []uint32 `json:",omitempty"`
+}
+
+// An origin is a moment of a run.
+type origin[C any] struct {
+	c    C
+	at   time.Duration
+	late bool // at or after Outcome.Horizon
+}
+
+// archive keeps, for each state, the run that reached it earliest: its futures cost least, and have most time.
+type archive[K comparable, C any] struct {
+	cells []cell[C] // in the order of their discovery
+	index map[K]int
+}
+
+type cell[C any] struct {
+	hits   int        // runs that reached the state
+	origin *origin[C] // nil if all of them failed
+}
+
+// add counts the states of a moment, and returns the number of new ones. The origin is nil for a run that failed.
+func (a *archive[K, C]) add(states []K, o *origin[C]) (added int) {
+	if a.index == nil {
+		a.index = map[K]int{}
+	}
+	for _, state := range states {
+		i, known := a.index[state]
+		if !known {
+			i = len(a.cells)
+			a.index[state] = i
+			a.cells = append(a.cells, cell[C]{})
+			added++
+		}
+		c := &a.cells[i]
+		c.hits++
+		if o != nil && (c.origin == nil || o.before(c.origin)) {
+			c.origin = o
+		}
+	}
+	return added
+}
+
+// before reports whether o is the better one to return to.
+func (o *origin[C]) before(other *origin[C]) bool {
+	if o.late != other.late {
+		return other.late
+	}
+	return o.at < other.at
+}
+
+// lottery returns the origins, also the late ones or not, each weighted by its rarest state. A branch reaches
+// all states up to its origin again, so an origin loses weight with each use.
+func (a *archive[K, C]) lottery(late bool) lottery[C] {
+	var l lottery[C]
+	rarest := map[*origin[C]]int{}
+	for _, c := range a.cells {
+		if c.origin == nil || c.origin.late && !late {
+			continue
+		}
+		hits, known := rarest[c.origin]
+		if !known {
+			l.origins = append(l.origins, c.origin)
+		}
+		rarest[c.origin] = min(cmp.Or(hits, c.hits), c.hits)
+	}
+	total := 0.0
+	for _, o := range l.origins {
+		total += 1 / float64(rarest[o]) / float64(rarest[o])
+		l.sums = append(l.sums, total)
+	}
+	return l
+}
+
+// lottery draws origins by their weights.
+type lottery[C any] struct {
+	origins []*origin[C]
+	sums    []float64 // of the weights up to each origin
+}
+
+func (l lottery[C]) empty() bool { return len(l.origins) == 0 }
+
+func (l lottery[C]) draw(rng *rand.Rand) *origin[C] {
+	i, _ := slices.BinarySearch(l.sums, rng.Float64()*l.sums[len(l.sums)-1])
+	return l.origins[i]
+}

@@ -1,0 +1,133 @@
+package explore_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/sim/explore"
+)
+
+// tosses is a subject that throws a die each second, and fails after six sixes at the start. A case is its throws.
+// A variation throws all of them again, as another seed does.
+type tosses struct{ asBlocks bool }
+
+const throws = 6
+
+func (s tosses) Fresh(number uint64) string             { return s.Branch(number, "", 0) }
+func (s tosses) Vary(number uint64, _, _ string) string { return s.Fresh(number) }
+
+func (tosses) Branch(number uint64, parent string, at time.Duration) string {
+	c, rng := parent[:at/time.Second], rand.New(rand.NewPCG(number, 1))
+	for len(c) < throws {
+		c += fmt.Sprint(1 + rng.IntN(6))
+	}
+	return c
+}
+
+func (s tosses) Run(_ context.Context, c string) (explore.Outcome, error) {
+	o := explore.Outcome{Fingerprint: c, Horizon: throws * time.Second}
+	sixes := len(c) - len(strings.TrimLeft(c, "6"))
+	for n := 1; n <= sixes; n++ {
+		m := explore.Moment{At: time.Duration(n) * time.Second}
+		if s.asBlocks {
+			m.Blocks = []uint32{uint32(n)}
+		} else {
+			m.Features = []string{fmt.Sprint(n, " sixes")}
+		}
+		o.Moments, o.Features = append(o.Moments, m), append(o.Features, m.Features...)
+	}
+	if sixes == throws {
+		o.Failure = "all sixes"
+	}
+	return o, nil
+}
+
+func allRuns(t *testing.T, s explore.Subject[string], o explore.Options, seeds ...string) (all []explore.Run[string]) {
+	t.Helper()
+	e := explore.New(s, o, func(r explore.Run[string]) { all = append(all, r) })
+	for _, c := range seeds {
+		e.Seed(c)
+	}
+	if err := e.Explore(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+// One fresh case in 46,656 fails.
+func TestBranchesKeepWhatWasReached(t *testing.T) {
+	for _, s := range []tosses{{asBlocks: false}, {asBlocks: true}} {
+		for first := uint64(1); first < 5000; first += 1000 {
+			o := explore.Options{First: first, Last: first + 499, Branch: true}
+			all := allRuns(t, s, o)
+			if last := all[len(all)-1]; last.Outcome.Failure == "" || !last.Branched {
+				t.Errorf("%+v with %+v: the last run is %+v, want a branch that fails", s, o, last)
+			}
+			if o.Parallel = 5; !reflect.DeepEqual(allRuns(t, s, o), all) {
+				t.Errorf("%+v with %+v: the runs differ from those of one at a time", s, o)
+			}
+			o.Branch = false
+			if slices.ContainsFunc(allRuns(t, s, o), func(r explore.Run[string]) bool { return r.Branched }) {
+				t.Errorf("%+v with %+v: a case is a branch", s, o)
+			}
+		}
+	}
+}
+
+// early is tosses with a horizon before all of its moments.
+type early struct{ tosses }
+
+func (s early) Run(ctx context.Context, c string) (explore.Outcome, error) {
+	o, err := s.tosses.Run(ctx, c)
+	o.Horizon = time.Second
+	return o, err
+}
+
+func TestNoBranchAtTheHorizon(t *testing.T) {
+	all := allRuns(t, early{tosses{asBlocks: true}}, explore.Options{First: 1, Last: 200, Branch: true})
+	if slices.ContainsFunc(all, func(r explore.Run[string]) bool { return r.Branched }) ||
+		!slices.ContainsFunc(all, func(r explore.Run[string]) bool { return r.Kept && r.NewBlocks > 0 }) {
+		t.Errorf("runs = %+v, want no branch, and a case that is kept for its blocks", all)
+	}
+}
+
+func TestSeedsAreEveryOtherCase(t *testing.T) {
+	var got []string
+	for _, r := range allRuns(t, tosses{}, explore.Options{First: 1, Last: 40}, "111111", "666661") {
+		if r.Seeded {
+			got = append(got, fmt.Sprint(r.Number, " ", r.Case, " ", r.Kept))
+		}
+	}
+	if want := []string{"2 111111 false", "4 666661 true"}; !slices.Equal(got, want) {
+		t.Errorf("seeded runs = %q, want %q", got, want)
+	}
+}
+
+func TestBranchNeedsABrancher(t *testing.T) {
+	e := explore.New(&lock{word: "abc"}, explore.Options{Last: 1, Branch: true}, func(explore.Run[string]) {})
+	if err := e.Explore(t.Context()); err == nil || !strings.Contains(err.Error(), "has no method Branch") {
+		t.Errorf("Explore = %v, want an error about the method Branch", err)
+	}
+}
+
+func TestCosts(t *testing.T) {
+	found := func(s int) explore.Cost {
+		return explore.Cost{Cases: s, Time: time.Duration(s) * time.Second, Found: true}
+	}
+	missed := explore.Cost{Cases: 50, Time: 2 * time.Second}
+	for want, costs := range map[string]explore.Costs{
+		"found from 3 of 3 starts, in 13.0 s together; median: 3.0 s, 3 cases":            {found(9), found(1), found(3)},
+		"found from 2 of 3 starts, in 12.0 s together; median: 9.0 s, 9 cases":            {found(9), missed, found(1)},
+		"found from 1 of 3 starts, in 13.0 s together; median: more than 2.0 s, 50 cases": {missed, found(9), missed},
+	} {
+		if got := costs.String(); got != want {
+			t.Errorf("String() of %#v = %q, want %q", costs, got, want)
+		}
+	}
+}

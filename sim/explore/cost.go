@@ -1,0 +1,74 @@
+package explore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// Cost is what one search needed to find a failure, or to reach its limit.
+type Cost struct {
+	Cases int
+	Time  time.Duration // of the processors
+	Found bool
+}
+
+// Measure returns the cost of a search. It counts the processor time of this process and of its children, so nothing
+// else must run in them meanwhile.
+func Measure(search func() (cases int, found bool, err error)) (Cost, error) {
+	begin := processorTime()
+	cases, found, err := search()
+	return Cost{cases, processorTime() - begin, found}, err
+}
+
+func processorTime() (total time.Duration) {
+	for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
+		var usage syscall.Rusage
+		_ = syscall.Getrusage(who, &usage) // fails only for invalid arguments
+		total += time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	}
+	return total
+}
+
+// String describes the cost: "3.1 s, 40 cases", or "more than" that if nothing was found.
+func (c Cost) String() string {
+	text := fmt.Sprintf("%.1f s, %d cases", c.Time.Seconds(), c.Cases)
+	if !c.Found {
+		return "more than " + text
+	}
+	return text
+}
+
+// Costs are the costs of one kind of search from several starts.
+type Costs []Cost
+
+// Median returns the search with the median time; of an even number, the upper one. A search without a finding counts
+// as longer than all others. There must be at least one.
+func (all Costs) Median() Cost {
+	sorted := slices.SortedFunc(slices.Values(all), func(a, b Cost) int {
+		switch {
+		case a.Found == b.Found:
+			return cmp.Compare(a.Time, b.Time)
+		case a.Found:
+			return -1
+		}
+		return 1
+	})
+	return sorted[len(sorted)/2]
+}
+
+// String summarizes the costs, of which there must be at least one.
+func (all Costs) String() string {
+	var total time.Duration
+	found := 0
+	for _, c := range all {
+		total += c.Time
+		if c.Found {
+			found++
+		}
+	}
+	return fmt.Sprintf("found from %d of %d starts, in %.1f s together; median: %v", found, len(all), total.Seconds(),
+		all.Median())
+}

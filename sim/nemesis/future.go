@@ -1,0 +1,42 @@
+package nemesis
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// maxFutureFaults is the maximum number of faults in a branch that Future draws.
+const maxFutureFaults = 3
+
+// Before returns the branches before a moment: those on which the run up to it depends.
+func Before(branches []Branch, at time.Duration) []Branch {
+	return slices.DeleteFunc(slices.Clone(branches), func(b Branch) bool { return b.At.Duration >= at })
+}
+
+// Future draws a short future for a moment in the fault phase of a case with the given duration. Most futures have
+// faults of the mix, no more than limit, which come soon after the moment.
+func Future(r *rand.Rand, at, duration time.Duration, m Mix, limit int) Branch {
+	b := Branch{At: Duration{Duration: at}, Seed: uint64(r.Uint32()), Replace: r.IntN(2) == 0}
+	starting := max(min(firstStorm, duration/2)-at, 0)
+	span := max(LogUniform(r, duration/10, duration/3), 2*time.Millisecond)
+	b.For.Duration = min((starting + span).Truncate(time.Millisecond), duration-at)
+	if len(m.Kinds) == 0 || limit <= 0 || r.IntN(5) == 0 {
+		return b
+	}
+	for _, f := range Some(r, 1+r.IntN(min(limit, maxFutureFaults)), duration, m) {
+		f.At.Duration, f.Every.Duration, f.Jitter.Duration = starting, 0, 0
+		switch {
+		case f.On != "":
+			f.Nth = 1
+		case r.IntN(2) == 0: // while the state of the moment lasts
+			f.At.Duration += LogUniform(r, time.Millisecond, span/2)
+		default: // while its consequences unfold
+			f.At.Duration += time.Duration(r.Int64N(int64(span / 2)))
+		}
+		f.At.Duration = f.At.Truncate(time.Microsecond)
+		f.For.Duration = min(f.For.Duration, LogUniform(r, span/20, span))
+		b.Faults = append(b.Faults, f)
+	}
+	return b
+}
