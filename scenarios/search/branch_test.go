@@ -99,7 +99,8 @@ func TestBranchesAndVariationsOfStormsAndSeedsAreValid(t *testing.T) {
 				t.Fatalf("Branch of %s at %v = %s, want a branch there", parent.Name, at, format.Write(c, ""))
 			}
 			b := c.Branches[last]
-			if faults += len(b.Faults); draw.Delicate(parent) && (len(b.Faults) > 0 || b.Replace || b.For.Duration > 0) {
+			faults += len(b.Faults)
+			if i < len(related) && draw.Delicate(parent) && (len(b.Faults) > 0 || b.Replace || b.For.Duration > 0) {
 				t.Errorf("Branch of %s has %+v, want only another seed", parent.Name, b)
 			}
 		}

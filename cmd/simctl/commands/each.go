@@ -173,8 +173,12 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 	if err == nil && run.Result.OK() && o.report == "" {
 		return report.Judge(run, "", nil), nil
 	}
-	if o.futures > 0 && (err != nil || !run.Result.OK()) {
+	switch {
+	case err == nil && run.Result.OK():
+	case o.futures > 0:
 		run.Likelihood = o.likelihood(ctx, run)
+	case !o.verbose:
+		o.suggestLikelihood()
 	}
 	name := strings.TrimSuffix(filepath.Base(run.File), filepath.Ext(run.File))
 	dir := filepath.Join(cmp.Or(o.report, reportDir), fmt.Sprintf("%s-%d", name, seed))

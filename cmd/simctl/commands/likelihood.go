@@ -3,8 +3,6 @@ package commands
 import (
 	"context"
 	"fmt"
-	"os"
-	"strings"
 	"time"
 
 	"tribune/scenarios/report"
@@ -55,13 +53,9 @@ func (o runOptions) likelihood(ctx context.Context, run report.Run) likelihood.C
 	return curve
 }
 
-// suggestLikelihood prints the command that finds the moment at which a failed run went wrong.
-func (o runOptions) suggestLikelihood(run report.Judged) {
-	if run.OK || o.futures > 0 || o.verbose {
-		return
-	}
+// suggestLikelihood points to the option that finds the moment at which a failed run went wrong.
+func (o runOptions) suggestLikelihood() {
 	const futures = likelihood.UsualFutures
-	args := append([]string{"run", "-likelihood", fmt.Sprint(futures), "-seed", fmt.Sprint(run.Seed)}, o.flags()...)
-	o.printf("To see when it went wrong (up to %d runs): %s %s%s %s\n", futures*likelihood.MaxMoments,
-		invocation(os.Args[0]), strings.Join(args, " "), mutantOption(o.mutant), shellQuote(run.File))
+	o.printf("  likelihood   -likelihood %d shows when the run went wrong, from up to %d further runs\n", futures,
+		futures*likelihood.MaxMoments)
 }

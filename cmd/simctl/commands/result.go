@@ -158,7 +158,6 @@ func (o runOptions) printSummary(all []report.Judged) {
 		o.printf("FAIL: %s failed\n", text.Count(len(failed), "run"))
 	}
 	if run.Report != "" {
-		o.suggestLikelihood(run)
 		o.printf("To see the report: xdg-open %s\n", shellQuote(filepath.Join(run.Report, report.PageFile)))
 		return
 	}
