@@ -16,7 +16,7 @@ import (
 // likelihood estimates how likely the problem of a run was over time. It shows its progress on standard error.
 func (all Systems) likelihood(ctx context.Context, r Result, futures int) (likelihood.Curve, error) {
 	end := r.Virtual
-	for _, f := range r.inWords().Findings {
+	for _, f := range r.pageVerdict().Findings {
 		if f.At > 0 {
 			end = min(end, time.Duration(f.At)+time.Second)
 		}

@@ -58,7 +58,8 @@ func TestRunOutput(t *testing.T) {
 			`injected: there is no leader at 0s`},
 		{"../trigger.yaml", exitOK, `warning: fault 2 \(kill\) was never injected: its trigger snapshot-sent never fired\n` +
 			`.*\nPASS: [^\n]*, with 1 warning`},
-		{"canary", exitFailed, `\n  FAILED linearizable .*\nFAIL: 1 run failed\n[^\n]* runs/canary-1/report.html\n$`},
+		{"canary", exitFailed, `\n  FAILED linearizable .*\n  likelihood   -likelihood 12 shows .*` +
+			`\nFAIL: 1 run failed\n[^\n]* runs/canary-1/report.html\n$`},
 	} {
 		out := runProcess(t, c.status, "-duration 15s "+c.args)
 		if !regexp.MustCompile("(?s)" + c.want).MatchString(out) {

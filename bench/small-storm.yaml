@@ -1,0 +1,10 @@
+about: >
+  Random faults of three servers with a few clients of the KV store. Its runs are short, for comparisons of searches.
+topology: {servers: 3, clients: 3}
+workload: {rate: 20, keys: 2}
+disk: {sync: 5ms}
+duration: 30s
+recovery: {leader: 60s, write: 60s, converge: 120s}
+explore:
+  servers: [3, 3]
+  kinds: [partition, loss, slow-link, kill, power, restart, pause, clock-drift, disk-slow, disk-stall]
