@@ -146,6 +146,7 @@ type exploreStats struct {
 	runs     int
 	kept     int // cases that reached new states
 	reached  int // states
+	blocks   int // states of coverage counters
 	failures int
 	novel    int // sequences of turns that were new in the last run
 }
@@ -225,7 +226,8 @@ func (x *exploration) loadCorpus() error {
 // learn records the result of a run. It is called for every run, in their order.
 func (x *exploration) learn(r explore.Run[spec.Scenario]) {
 	x.runs++
-	x.reached += len(r.New) + r.NewBlocks
+	x.reached += len(r.New)
+	x.blocks += r.NewBlocks
 	x.novel = r.Novel
 	if r.Kept {
 		x.kept++
@@ -307,9 +309,13 @@ func (x *exploration) status() string {
 	took := time.Since(x.begin).Seconds()
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return fmt.Sprintf("%d runs, %.1f a second, %.0f times real time; %d fault and event combinations, %d cases kept, %d "+
+	reached := fmt.Sprintf("%d fault and event combinations", x.reached)
+	if x.blocks > 0 {
+		reached += fmt.Sprintf(", %d counter states", x.blocks)
+	}
+	return fmt.Sprintf("%d runs, %.1f a second, %.0f times real time; %s, %d cases kept, %d "+
 		"sequences of turns (%d new in the last run); %d failures",
-		x.runs, float64(x.runs)/took, x.virtual.Seconds()/took, x.reached, x.kept, x.explorer.Seen(), x.novel, x.failures)
+		x.runs, float64(x.runs)/took, x.virtual.Seconds()/took, reached, x.kept, x.explorer.Seen(), x.novel, x.failures)
 }
 
 // left describes the remaining time of an exploration with an end.
