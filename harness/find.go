@@ -93,7 +93,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	var failed *explore.Run[Case]
 	p := newProgress(system, s, o)
 	if worker.Requested() {
-		all.serveCampaign(subject{all, s, system, o.Folder, o.Bounds, p}, o)
+		all.serveCampaign(subject{all, s, system, o.Folder, o.Bounds, p, ""}, o)
 	}
 	const twice = 50 // of so many cases, one runs twice
 	options := explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: twice,

@@ -60,7 +60,7 @@ all scenarios and storms are tried against them.`)
 	o.define(f)
 	f.IntVar(&o.starts, "starts", 0, "only measure the processor time that -plain and -guided need to find each, "+
 		"from `N` starts")
-	f.StringVar(&o.storm, "storm", "", "`FILE`: the scenario that -starts searches (default: "+stormFile+")")
+	f.StringVar(&o.storm, "from", "", "`FILE`: the scenario that -starts searches (default: "+stormFile+")")
 	o.guide.define(f)
 	names, err := parse(f, args)
 	if err != nil {

@@ -53,7 +53,8 @@ func (o *generateOptions) define(f *flag.FlagSet) {
 func (o mutantsOptions) checkGenerate(f *flag.FlagSet, names []string) (err error) {
 	f.Visit(func(given *flag.Flag) {
 		switch {
-		case o.generate && slices.Contains([]string{"rate", "plain", "guided"}, given.Name):
+		case o.generate && slices.Contains([]string{"rate", "plain", "guided", "starts", "from", "branch", "coverage",
+			"shipped"}, given.Name):
 			err = fmt.Errorf("%w: -%s does not apply to -generate", errInput, given.Name)
 		case !o.generate && slices.Contains([]string{"sample", "seed", "storms", "only", "results"}, given.Name):
 			err = fmt.Errorf("%w: -%s needs -generate", errInput, given.Name)

@@ -23,7 +23,7 @@ const startsApart = 1_000_000
 func (o mutantsOptions) checkStarts() error {
 	switch {
 	case o.starts == 0 && (o.guide.given() || o.storm != ""):
-		return fmt.Errorf("%w: -branch, -coverage, -shipped and -storm belong to -starts; give that too", errInput)
+		return fmt.Errorf("%w: -branch, -coverage, -shipped and -from belong to -starts; give that too", errInput)
 	case o.starts == 0:
 		return nil
 	case o.starts < 0 || o.bound > startsApart:
