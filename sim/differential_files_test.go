@@ -397,10 +397,11 @@ func mapCalls(s *sequence) {
 	var views []view
 	call := func(number uintptr, args ...uintptr) (uintptr, error) {
 		args = append(args, 0, 0, 0, 0)
-		r, _, errno := unix.Syscall6(number, args[0], args[1], args[2], args[3], args[4], args[5])
+		r, second, errno := unix.Syscall6(number, args[0], args[1], args[2], args[3], args[4], args[5])
 		if errno != 0 {
 			return 0, errno
 		}
+		s.logf("the second result repeats an argument: %t", second == args[1] || second == args[2])
 		return r, nil
 	}
 	protection := func() uintptr { return pick[uintptr](s, unix.PROT_READ, 3, 3, 3, 3, unix.PROT_NONE) }

@@ -99,6 +99,29 @@ func mapsOnFullDisk(s *fixture) {
 	expect(s, "the sparse file", strings.TrimRight(string(n.Disk().Content("sparse")), "\x00"), "\x01\x03")
 }
 
+// mapFaults tests that an invalid access ends only the process that made it.
+func mapFaults(s *fixture) {
+	n := s.node("n")
+	for _, c := range []struct {
+		want    string
+		prepare func(memory []byte) error
+	}{
+		{"panic: fault (SIGBUS)", func([]byte) error { return os.Truncate("f", 0) }},
+		{"panic: fault (SIGSEGV)", func(memory []byte) error { return unix.Mprotect(memory, unix.PROT_READ) }},
+	} {
+		n.Exec(sim.Main{Func: func() {
+			defer func() { _ = recover() }() // has no effect, as on Linux
+			memory := s.mapFile("f", false)
+			s.must(c.prepare(memory))
+			memory[0] = 1
+		}})
+		time.Sleep(time.Second)
+		n.Kill()
+		got, _, _ := strings.Cut(fmt.Sprint(n.Err()), ": an access")
+		expect(s, "the error of the process", got, c.want)
+	}
+}
+
 // mapsInCrash tests that stores survive the process, and a power failure only within the range of msync.
 func mapsInCrash(s *fixture) {
 	n := s.booted("n")

@@ -95,6 +95,7 @@ func testCases() map[string]testCase {
 		"ipv6": versions, "names outlive": namesOutlive,
 		"failed syncs": failedSyncs, "maps on a full disk": mapsOnFullDisk, "maps in a crash": mapsInCrash,
 		"raw clocks": rawClocks, "half open": halfOpen, "shared port": sharedPort, "small flags": smallFlags,
+		"map faults": mapFaults,
 		"talk": talk(false), "talk, and one draws more": talk(true),
 	}
 }
