@@ -57,7 +57,7 @@ func (evenCatcher) Mutant(_ context.Context, _ scoring.Run, n int, _ time.Durati
 	if n%2 == 0 {
 		return scoring.Trial{Violated: []string{"durable"}}, nil
 	}
-	return scoring.Trial{Passed: true}, nil
+	return scoring.Trial{Passed: true, Fingerprint: "another"}, nil
 }
 
 func TestScoreIsPrintedAndRecorded(t *testing.T) {
@@ -86,7 +86,8 @@ func TestScoreIsPrintedAndRecorded(t *testing.T) {
 		" run -seed 2 storm.yaml\n",
 		"1 of 3 runs pass without a mutant",
 		"run 1: locks, seed 1: durable\n",
-		fmt.Sprintf("SURVIVED %s: 1 run reached it, 1 with a difference; 1 tried\n--- a/cmd/simctl/", all[1].Name),
+		fmt.Sprintf("SURVIVED %s: 1 run reached it, 1 with a difference; 1 tried, 1 of them with", all[1].Name),
+		"another fingerprint\n--- a/cmd/simctl/",
 		"+\tif n >= 9 {\n",
 		"Raw score: 2 of 3, 66.7 %",
 		fmt.Sprintf(" run -mutant %s -seed 1 locks.yaml\n", all[0].Name),
@@ -97,7 +98,7 @@ func TestScoreIsPrintedAndRecorded(t *testing.T) {
 	}
 	rates, err := mutants.ReadRates(o.rates)
 	page := mutants.Table(rates)
-	for _, want := range []string{"simctl mutants -generate -sample 3 -seed 7 -storms 2 -bound 5 -only ", "Raw score: 2 of 3"} {
+	for _, want := range []string{"-generate -sample 3 -seed 7 -storms 2 -bound 5 -only ", "Raw score: 2 of 3"} {
 		if err != nil || !strings.Contains(page, want) {
 			t.Errorf("the page for the recorded score lacks %q; error %v", want, err)
 		}

@@ -122,7 +122,8 @@ func describeResult(r scoring.Result) string {
 	case mutants.Unchanged:
 		return text.Count(r.Reached, "run") + " reached it, never with values for which it makes a difference"
 	case mutants.Missed:
-		return fmt.Sprintf("%s reached it, %d with a difference; %d tried", text.Count(r.Reached, "run"), r.Candidates, r.Tried)
+		return fmt.Sprintf("%s reached it, %d with a difference; %d tried, %d of them with another fingerprint",
+			text.Count(r.Reached, "run"), r.Candidates, r.Tried, r.Diverged)
 	}
 	return fmt.Sprintf("run %d: %s, seed %d: %s", r.Tried, r.By.Order.Scenario.Name, r.By.Order.Seed,
 		cmp.Or(strings.Join(r.Checks, ", "), "it did not end"))

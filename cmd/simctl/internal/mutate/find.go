@@ -127,6 +127,12 @@ func (f *finder) negated(e ast.Expr) string {
 			return f.text(e.X)
 		}
 	case *ast.BinaryExpr:
+		switch e.Op {
+		case token.EQL:
+			return f.text(e.X) + " != " + f.text(e.Y)
+		case token.NEQ:
+			return f.text(e.X) + " == " + f.text(e.Y)
+		}
 		return "!(" + f.text(e) + ")"
 	}
 	return "!" + f.text(e)

@@ -66,6 +66,7 @@ func TestOperators(t *testing.T) {
 		"sample.box.statements-drop: b.items = nil => ",
 		"sample.box.statements-negate: !on => on",
 		"sample.logged-compare: == => !=",
+		"sample.logged-negate: f != nil => f == nil",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("Load(sample) (-want +got):\n%s", diff)

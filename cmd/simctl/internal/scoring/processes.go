@@ -76,13 +76,15 @@ func (e *exit) record(s *os.ProcessState) {
 
 // trialOf interprets the results of runner.Run.
 func trialOf(result verdict.Result, err error, end exit, limit time.Duration) (Trial, error) {
-	t := Trial{CPU: end.cpu}
+	t := Trial{CPU: end.cpu, Fingerprint: result.Fingerprint}
 	var death *runner.Death
 	switch {
 	case err == nil:
 		t.Passed = result.OK()
+		// Whether a trigger fires is a matter of luck, which even a harmless mutant changes.
+		unlucky := len(result.Faults) == 0 && len(result.Missed) > 0
 		for _, v := range result.Verdicts {
-			if !v.OK && v.Got == spec.Violated {
+			if !v.OK && v.Got == spec.Violated && !(unlucky && v.Check == verdict.Exercised) {
 				t.Violated = append(t.Violated, v.Check)
 			}
 		}

@@ -31,12 +31,14 @@ type Trial struct {
 	// Passed reports whether every check came out as expected.
 	Passed bool
 	// Violated are the checks that found a violation which the scenario does not expect. A run can also fail because a
-	// check gave up, or an expected violation is missing; neither shows a bug.
+	// check gave up, an expected violation is missing, or no trigger fired; none of these shows a bug.
 	Violated []string `json:",omitempty"`
 	// Hung reports whether the run was ended for taking too long.
 	Hung bool `json:",omitempty"`
 	// CPU is the processor time of the run's process.
 	CPU time.Duration
+	// Fingerprint is the hash of its events.
+	Fingerprint string `json:",omitempty"`
 
 	// The rest is set only without a mutant.
 
@@ -95,6 +97,9 @@ type Result struct {
 	// Reached is the number of runs that reach its code, Candidates the number in which it makes a difference, and Tried
 	// the number of those that were made with it.
 	Reached, Candidates, Tried int
+	// Diverged is the number of tried runs whose events differ from those without it. If none does, no check that
+	// watches the agent from outside can catch it with these runs.
+	Diverged int
 	// CPU is the processor time of the tried runs.
 	CPU time.Duration
 	// By is the run that caught it, and Checks are the violated checks.
@@ -133,6 +138,9 @@ func (m *Measurement) test(ctx context.Context, n int) (Result, error) {
 		}
 		r.Tried++
 		r.CPU += t.CPU
+		if t.Fingerprint != b.Fingerprint {
+			r.Diverged++
+		}
 		switch {
 		case t.Hung:
 			r.Outcome = mutants.Hung

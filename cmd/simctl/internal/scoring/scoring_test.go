@@ -20,6 +20,7 @@ import (
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/sim/nemesis"
 )
 
 func sources() fstest.MapFS {
@@ -118,7 +119,8 @@ func TestOutcomesAndOrderOfRuns(t *testing.T) {
 		string(mutants.Hung) + ": 4 reached, 1 of 1 tried, cheap[]",
 		string(mutants.Missed) + ": 4 reached, 3 of 4 tried, []",
 	}
-	wantRuns := "broken,cheap,dense,jumps,storm,0 dense,0 storm,0 cheap,3 cheap,3 storm,3 dense,4 cheap,5 jumps,5 cheap,5 storm"
+	wantRuns := "broken,cheap,dense,jumps,storm,0 dense,0 storm,0 cheap," +
+		"3 cheap,3 storm,3 dense,4 cheap,5 jumps,5 cheap,5 storm"
 	for _, parallel := range []int{1, 4} {
 		f := newFake()
 		got, err := measure(t, f, t.TempDir(), parallel)
@@ -188,6 +190,7 @@ func TestTrialOf(t *testing.T) {
 		return verdict.Result{Verdicts: []verdict.Verdict{{Check: "locks", Expected: expected, Got: got, OK: expected == got}}}
 	}
 	death := func(output string) error { return &runner.Death{Err: errors.New("exit"), Output: output} }
+	empty := []verdict.Verdict{{Check: verdict.Exercised, Expected: spec.Holds, Got: spec.Violated}}
 	const limit = 20 * time.Second
 	for _, c := range []struct {
 		what   string
@@ -202,6 +205,9 @@ func TestTrialOf(t *testing.T) {
 		{what: "a violation", result: check(spec.Holds, spec.Violated), want: Trial{Violated: []string{"locks"}}},
 		{what: "a missing violation", result: check(spec.Violated, spec.Holds)},
 		{what: "a check that gave up", result: check(spec.Holds, "unknown")},
+		{what: "operations that never succeed", result: verdict.Result{Verdicts: empty},
+			want: Trial{Violated: []string{verdict.Exercised}}},
+		{what: "no trigger that fired", result: verdict.Result{Verdicts: empty, Missed: make([]nemesis.Miss, 1)}},
 		{what: "a panic", err: death("panic: no"), want: Trial{Violated: []string{verdict.Run}}},
 		{what: "the watchdog", err: death("tribune: virtual time stands still at 1"), want: Trial{Hung: true}},
 		{what: "the limit", err: death(""), end: exit{limit, true}, want: Trial{Hung: true, CPU: limit}},

@@ -65,4 +65,6 @@ func logged(f func() bool) {
 	if ok := f() == f(); ok {
 		slog.Info("equal")
 	}
+	for f != nil {
+	}
 }
