@@ -114,9 +114,11 @@ func canaries(w *sim.World) map[string]func() {
 		},
 		"equal replicas": func() {
 			r := newReplicas(c, []string{"s1", "s2", "s3"})
-			r.applied = func(string) (uint64, bool) { return 7, true }
+			r.applied = func(string) uint64 { return 7 }
 			r.digest = func(server string) string { return fmt.Sprint(server == "s3") }
+			r.capture = func(server string) replica { return replica{7, r.digest(server)} }
 			r.compare()
+			time.Sleep(LookEvery)
 		},
 		"no panic": func() {
 			n := run(panics)

@@ -11,10 +11,17 @@ type replicas struct {
 	servers  []string
 	interval time.Duration   // between two comparisons of a server; they cost as much as a snapshot
 	due      []time.Duration // by server: the time of its next comparison
-	differed bool            // a difference was reported; all later ones may follow from it
+	busy     bool            // a difference is being confirmed, or was reported: all later ones may follow from it
 
-	applied func(server string) (index uint64, ok bool) // not ok: it does not run, or is paused
-	digest  func(server string) string                  // "": unknown
+	applied func(server string) uint64  // according to raft; 0: the server does not run, or is paused
+	digest  func(server string) string  // "": unknown
+	capture func(server string) replica // may wait; the zero value: unknown
+}
+
+// replica is the state of a server at one moment.
+type replica struct {
+	applied uint64
+	digest  string
 }
 
 // catchingUp is the number of entries by which a server must be behind to be compared as soon as it has caught up.
@@ -25,57 +32,67 @@ func newReplicas(c *Cluster, servers []string) *replicas {
 	return &replicas{
 		cluster: c, servers: servers, due: make([]time.Duration, len(servers)),
 		interval: time.Second * time.Duration(1+s.Topology.Agents/10+s.Workload.Keys/100),
-		applied: func(server string) (uint64, bool) {
+		applied: func(server string) uint64 {
 			if a := c.agents[server]; a != nil && !c.World.Node(server).Paused() {
-				return a.Server().Raft().Status().Applied, true
+				return a.Server().Raft().Status().Applied
 			}
-			return 0, false
+			return 0
 		},
 		digest: func(server string) (digest string) {
 			digest, _ = c.agents[server].Server().StateDigest() // Monitor.Equal reports the error
 			return digest
 		},
+		capture: c.capture,
 	}
 }
 
-// replica is the state of a server at one moment.
-type replica struct {
-	applied uint64 // 0: it has no state, or cannot be asked
-	digest  string // "": not computed yet
-}
-
-// difference is a pair of servers with different states at one index.
-type difference struct {
-	one, other int // servers
-	states     [2]replica
+// capture returns the state of a server with the index of the last entry in it. It waits while the state changes.
+func (c *Cluster) capture(server string) (state replica) {
+	a := c.agents[server]
+	if a == nil {
+		return state
+	}
+	c.World.Node(server).Do(func() {
+		a.Server().Raft().Capture(func(index uint64) {
+			if digest, err := a.Server().StateDigest(); err == nil {
+				state = replica{index, digest}
+			}
+		})
+	})
+	return state
 }
 
 // compare reports servers that have applied the same entries and have different states.
 func (r *replicas) compare() {
-	if r.differed {
+	if r.busy {
 		return
 	}
-	var d difference
-	found := false
-	r.cluster.World.Aside(func() { d, found = r.find() })
-	if !found {
-		return
-	}
-	// Raft counts an entry as applied when it hands it to the state machine, which may not have had its turn yet.
-	time.Sleep(time.Microsecond)
-	if r.differed = d.states == [2]replica{r.read(d.one), r.read(d.other)}; r.differed {
-		r.cluster.World.Violate("equal replicas", "%s and %s have both applied entries up to %d, and their states differ",
-			r.servers[d.one], r.servers[d.other], d.states[0].applied)
+	var one, other string
+	r.cluster.World.Aside(func() { one, other = r.suspects() })
+	if one != "" {
+		r.busy = true
+		go r.confirm(one, other)
 	}
 }
 
-// find compares each server that is due with another one that has applied the same entries.
-func (r *replicas) find() (d difference, found bool) {
+// confirm compares two servers by the indexes of their state machines. Raft's index is cheaper to read, but not exact:
+// it is ahead while an entry waits for the state machine, and behind after raft has restarted on a full disk.
+func (r *replicas) confirm(one, other string) {
+	a, b := r.capture(one), r.capture(other)
+	if r.busy = a.applied > 0 && a.applied == b.applied && a.digest != b.digest; r.busy {
+		r.cluster.World.Violate("equal replicas", "%s and %s have both applied entries up to %d, and their states differ",
+			one, other, a.applied)
+	}
+}
+
+// suspects compares each server that is due with another one at the same index of raft. It returns the first pair with
+// different states, or "".
+func (r *replicas) suspects() (one, other string) {
 	now := r.cluster.World.Now()
 	states := make([]replica, len(r.servers))
 	newest := uint64(0)
 	for i, name := range r.servers {
-		states[i].applied, _ = r.applied(name)
+		states[i].applied = r.applied(name)
 		newest = max(newest, states[i].applied)
 	}
 	digest := func(i int) string {
@@ -94,18 +111,10 @@ func (r *replicas) find() (d difference, found bool) {
 				continue
 			}
 			if a, b := digest(i), digest(j); a != b && a != "" && b != "" {
-				return difference{i, j, [2]replica{states[i], states[j]}}, true
+				return r.servers[i], r.servers[j]
 			}
 			r.due[i] = now + r.interval
 		}
 	}
-	return d, false
-}
-
-// read returns the present state of a server.
-func (r *replicas) read(server int) (state replica) {
-	if index, ok := r.applied(r.servers[server]); ok {
-		state = replica{index, r.digest(r.servers[server])}
-	}
-	return state
+	return "", ""
 }
