@@ -271,8 +271,12 @@ func (c *checker) checks() {
 // allow checks the gaps that the scenario expects.
 func (c *checker) allow() {
 	a := c.scenario.Allow
+	known := verdict.OperationKinds()
+	for _, g := range workload.Groups() {
+		known = append(known, spec.FileKey(g.Key))
+	}
 	for _, kind := range a.Failing {
-		c.oneOf("allow.failing", kind, verdict.OperationKinds())
+		c.oneOf("allow.failing", kind, known)
 	}
 	if len(a.Down) > 0 {
 		c.fail("allow.down", "allow.down: a scenario expects a node to stay down with checks: {recovery: violated}")

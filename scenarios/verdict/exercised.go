@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"fmt"
+	"slices"
 
 	"tribune/linearizability"
 	"tribune/scenarios/spec"
@@ -19,6 +20,13 @@ const (
 	acquire     = "acquire"
 )
 
+// Requests counts the HTTP requests of a group of clients.
+type Requests struct {
+	Group            string // its key in a file
+	Tried, Succeeded int
+	LastError        string
+}
+
 // OperationKinds lists the kinds of operations that CheckExercised counts.
 func OperationKinds() []string {
 	return append(spec.Operations(), defaultGet, staleGet, transaction, acquire)
@@ -29,6 +37,13 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 	e := &r.Exercised
 	e.AddFaults(r.Faults, r.Missed, s.Allow)
 	e.AddOperations(r.operations(), s.Allow)
+	for _, c := range r.Requests {
+		e.Operations = append(e.Operations, exercise.Count{Kind: "by " + c.Group, N: c.Succeeded})
+		if c.Succeeded == 0 {
+			e.Add(exercise.Warning, slices.Contains(s.Allow.Failing, c.Group),
+				"no request of the %s succeeded: %d tried, the last failed with: %s", c.Group, c.Tried, c.LastError)
+		}
+	}
 	for _, check := range r.Weakened {
 		e.Add(exercise.Warning, s.Allow.Weakened, "the check %s was weakened: its search reached its limit, and was "+
 			"repeated without refused operations", check)

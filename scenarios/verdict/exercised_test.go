@@ -30,6 +30,8 @@ func TestCheckExercised(t *testing.T) {
 		{"that is allowed", broken, func(s *spec.Scenario) { s.Allow.Failing = []string{"cas"} }, true, "note: no cas"},
 		{"only stale reads work, as without a leader", Result{History: slices.Repeat([]linearizability.Op{stale, cas}, 5)},
 			plain, true, "0 cas, 5 stale-get; faults: none; warning: no cas succeeded"},
+		{"a group is idle", Result{Requests: []Requests{{Group: "listers", Tried: 9, LastError: "403"}}}, plain, true,
+			"0 by listers; faults: none; warning: no request of the listers succeeded: 9 tried, the last failed with: 403"},
 		{"a fault is missed", missed, plain, true, "faults: 1 loss; warning: fault 2 (kill) was never injected: why"},
 		{"a fault is missed in a strict run", missed, strict, false, "failure: fault 2 (kill)"},
 		{"a check is weakened", Result{Weakened: []string{"locks"}}, plain, true, "warning: the check locks was weakened"},

@@ -37,6 +37,7 @@ type Result struct {
 	Verdicts     []Verdict
 	Faults       []Fault
 	Missed       []nemesis.Miss    `json:",omitempty"` // faults that were never injected
+	Requests     []Requests        `json:",omitempty"` // of the groups of clients
 	Exercised    exercise.Summary  `json:",omitzero"`
 	Passages     []nemesis.Passage // hits of triggers, if the order asks for them
 	Blocks       []explore.Moment  `json:"-"` // when blocks of code ran, likewise

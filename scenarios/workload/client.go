@@ -81,7 +81,7 @@ func (s *shared) newClientOf(agents []string, number int, name string, n host.Ne
 		indexes: map[string]uint64{},
 	}
 	for _, agent := range agents {
-		a, err := s.official(agent, n, timeout, 0)
+		a, err := s.official(name, agent, n, timeout, 0)
 		if err != nil {
 			return nil, fmt.Errorf("client for %s: %w", agent, err)
 		}
@@ -91,15 +91,17 @@ func (s *shared) newClientOf(agents []string, number int, name string, n host.Ne
 	return c, nil
 }
 
-// official returns Consul's client for an agent. Its blocking queries wait for a time; 0: the agent's default.
-func (s *shared) official(agent string, n host.Network, timeout, wait time.Duration) (*api.Client, error) {
+// official returns a node's Consul client for an agent. Its blocking queries wait for a time; 0: the agent's default.
+func (s *shared) official(node, agent string, n host.Network, timeout, wait time.Duration) (*api.Client, error) {
 	transport := &http.Transport{DialContext: n.Dial, MaxIdleConnsPerHost: 2, IdleConnTimeout: 90 * time.Second}
 	config := api.DefaultNonPooledConfig()
 	config.Address = net.JoinHostPort(agent, fmt.Sprint(httpPort))
 	config.Transport = transport
 	config.WaitTime = wait
-	config.HttpClient = &http.Client{Transport: limited{transport, s.Plan.Scenario.Workload.MaxStale.Duration},
-		Timeout: timeout}
+	config.HttpClient = &http.Client{
+		Transport: s.counted(node, limited{transport, s.Plan.Scenario.Workload.MaxStale.Duration}),
+		Timeout:   timeout,
+	}
 	return api.NewClient(config)
 }
 

@@ -84,7 +84,7 @@ func (w *programs) Start() []*sim.Node {
 	agents := w.Plan.AgentNames()
 	for i, n := range w.nodes {
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-			c, err := w.official(agents[i%len(agents)], h.Network(), w.clientTimeout(programWait), programWait)
+			c, err := w.official(n.Name(), agents[i%len(agents)], h.Network(), w.clientTimeout(programWait), programWait)
 			if err != nil {
 				return err
 			}

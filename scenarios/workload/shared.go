@@ -42,6 +42,9 @@ type shared struct {
 	healed       time.Duration         // the end of all faults
 	management   string                // the ACL secret with all rights; empty until it is known
 
+	groups   []Group
+	requests []verdict.Requests // by group
+
 	networks int // of groups of clients
 	alone    int // nodes without a group
 }

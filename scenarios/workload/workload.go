@@ -6,7 +6,7 @@
 // `go test ./scenarios/...` prints the lines that the documentation then lacks. The files are:
 //
 //   - shared.go: the interface of a workload, and the state that all of them share; client.go: the
-//     client; records.go: the changes that clients made at client agents.
+//     client; records.go: the changes that clients made at client agents; requests.go: counts of requests.
 //   - keys.go: reads and writes of keys; listers.go: lists of keys; keepers.go: keys that are deleted with their
 //     session.
 //   - services.go: services and health checks of client agents; registrars.go: clients that register
@@ -30,6 +30,7 @@ package workload
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"tribune/scenarios/cluster"
@@ -145,6 +146,7 @@ type Set struct {
 // New returns the workloads of a cluster, with clients that do not run yet.
 func New(c *cluster.Cluster, m *cluster.Monitor) *Set {
 	s := &Set{shared: newShared(c, m)}
+	s.countRequests(Groups())
 	for _, k := range table() {
 		s.workloads = append(s.workloads, k.new(s.shared))
 	}
@@ -192,4 +194,5 @@ func (s *Set) Report(r *verdict.Result) {
 	for _, w := range s.workloads {
 		w.Report(r)
 	}
+	r.Requests = slices.DeleteFunc(slices.Clone(s.requests), func(c verdict.Requests) bool { return c.Tried == 0 })
 }

@@ -112,12 +112,12 @@ func List(counts []Count) string {
 	return strings.Join(parts, ", ")
 }
 
-// add adds to counts that are sorted by kind.
+// add adds to the count of a kind, and keeps sorted counts sorted.
 func add(counts []Count, c Count) []Count {
-	i, found := slices.BinarySearchFunc(counts, c, func(a, b Count) int { return cmp.Compare(a.Kind, b.Kind) })
-	if !found {
-		return slices.Insert(counts, i, c)
+	if i := slices.IndexFunc(counts, func(other Count) bool { return other.Kind == c.Kind }); i >= 0 {
+		counts[i].N += c.N
+		return counts
 	}
-	counts[i].N += c.N
-	return counts
+	i, _ := slices.BinarySearchFunc(counts, c, func(a, b Count) int { return cmp.Compare(a.Kind, b.Kind) })
+	return slices.Insert(counts, i, c)
 }

@@ -1,0 +1,49 @@
+package workload
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+)
+
+// counted returns a transport that counts the requests of a node for its group, if it is in one. Most groups record no
+// history, so nothing else would show that their requests never succeed.
+func (s *shared) counted(node string, transport http.RoundTripper) http.RoundTripper {
+	i := slices.IndexFunc(s.groups, func(g Group) bool { return g.Nodes == strings.TrimRight(node, "0123456789") })
+	if i < 0 {
+		return transport
+	}
+	return counting{transport, &s.requests[i]}
+}
+
+// countRequests prepares a counter for each group.
+func (s *shared) countRequests(groups []Group) {
+	s.groups = groups
+	for _, g := range groups {
+		s.requests = append(s.requests, verdict.Requests{Group: spec.FileKey(g.Key)})
+	}
+}
+
+// counting is a transport that counts requests.
+type counting struct {
+	http.RoundTripper
+	count *verdict.Requests
+}
+
+// RoundTrip implements http.RoundTripper.
+func (c counting) RoundTrip(request *http.Request) (*http.Response, error) {
+	c.count.Tried++
+	response, err := c.RoundTripper.RoundTrip(request)
+	switch {
+	case err != nil:
+		c.count.LastError = err.Error()
+	case response.StatusCode >= http.StatusBadRequest && response.StatusCode != http.StatusNotFound:
+		c.count.LastError = response.Status
+	default:
+		c.count.Succeeded++
+	}
+	return response, err
+}
