@@ -141,8 +141,8 @@ func (all responses) anomalies(when string) (list []linearizability.Anomaly) {
 	return list
 }
 
-// answered returns the responses without the failed ones of the nodes for which skip is true.
-func (all responses) answered(skip func(node string) bool) (rest responses) {
+// withoutFailures leaves out the failed responses of the nodes for which skip is true.
+func (all responses) withoutFailures(skip func(node string) bool) (rest responses) {
 	for _, ops := range all {
 		rest = append(rest, slices.DeleteFunc(slices.Clone(ops), func(o linearizability.Op) bool {
 			return o.Outcome != linearizability.OK && skip(o.ServedBy)
@@ -155,11 +155,11 @@ func (all responses) answered(skip func(node string) bool) (rest responses) {
 // of that one are appended to the history only if they disagree, and after the system's own check: it may take the extra
 // client's reads for the final state.
 func (r *Result) disagreements(down []string) []linearizability.Anomaly {
-	atEnd := r.atEnd.answered(func(node string) bool { return slices.Contains(down, node) })
+	atEnd := r.atEnd.withoutFailures(func(node string) bool { return slices.Contains(down, node) })
 	if all := atEnd.anomalies("in the end"); len(all) > 0 {
 		return all
 	}
-	early := r.afterFaults.answered(func(string) bool { return true })
+	early := r.afterFaults.withoutFailures(func(string) bool { return true })
 	if len(early.anomalies("")) == 0 {
 		return nil
 	}

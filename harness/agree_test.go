@@ -17,7 +17,7 @@ import (
 // copies are systems of two nodes with a common request. By name: the responses of both nodes to it, and
 // the problem of a run.
 var copies = map[string]struct {
-	answer  func(c *harness.Client, o *linearizability.Op) error
+	respond func(c *harness.Client, o *linearizability.Op) error
 	problem string
 }{
 	"copies-agree": {func(*harness.Client, *linearizability.Op) error { return nil }, ""},
@@ -65,7 +65,7 @@ func copying() harness.Systems {
 				if o.Key == "one" {
 					return nil
 				}
-				return c.answer(client, o)
+				return c.respond(client, o)
 			},
 			Faults: nemesis.Mix{Kinds: []string{}},
 			Agree:  []linearizability.Op{{Kind: "get", Key: "all"}},

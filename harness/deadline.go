@@ -14,13 +14,13 @@ import (
 // test binary with the deterministic runtime: then the environment knows, from the first call.
 func processStart() time.Time {
 	const variable = "TRIBUNE_TEST_BEGAN"
-	own := strconv.Itoa(os.Getpid())
+	pid := strconv.Itoa(os.Getpid())
 	process, at, _ := strings.Cut(os.Getenv(variable), " ")
-	if t, err := time.Parse(time.RFC3339Nano, at); err == nil && process == own {
+	if t, err := time.Parse(time.RFC3339Nano, at); err == nil && process == pid {
 		return t
 	}
 	now := time.Now()
-	_ = os.Setenv(variable, own+" "+now.Format(time.RFC3339Nano)) // without it the deadline is later
+	_ = os.Setenv(variable, pid+" "+now.Format(time.RFC3339Nano)) // without it the deadline is later
 	return now
 }
 

@@ -79,7 +79,8 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 			keep[i] = true
 		case trace.Life, trace.DiskFail:
 			repeats[e.Node]++
-			keep[i] = repeats[e.Node] <= maxRepeats && (!isClient(e.Node) || strings.HasPrefix(e.Text, panicPrefix))
+			routine := isClient(e.Node) || e.At == r.Virtual // the end of the run kills all processes
+			keep[i] = repeats[e.Node] <= maxRepeats && (!routine || strings.HasPrefix(e.Text, panicPrefix))
 		case trace.Op:
 			keep[i] = named[moment{e.Node, e.At}]
 		}

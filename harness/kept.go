@@ -35,7 +35,7 @@ func Kept(history []linearizability.Op) []linearizability.Anomaly {
 	if len(shown) == 0 && len(all) >= minComparisons {
 		r, w := all[0].read, all[0].write
 		return []linearizability.Anomaly{{Kind: "no read shows a value", Ops: []int{r.ID, w.ID}, Text: fmt.Sprintf(
-			"so lost writes cannot be found; after %s %s %s, the answer to %s %s was: %s", w.Kind, w.Key, w.Value, r.Kind, r.Key,
+			"so lost writes cannot be found; after %s %s %s, the response to %s %s was: %s", w.Kind, w.Key, w.Value, r.Kind, r.Key,
 			r.Seen)}}
 	}
 	var lost []linearizability.Anomaly
@@ -169,7 +169,7 @@ func refused(history []linearizability.Op) []linearizability.Anomaly {
 		}
 		last := all[len(all)-1]
 		return []linearizability.Anomaly{{Kind: c.kind, Ops: []int{last.ID}, Text: fmt.Sprintf(
-			"none of %d %s; the last was %s %s %s, and the answer was: %s", len(all), c.text, last.Kind, last.Key, last.Value,
+			"none of %d %s; the last was %s %s %s, and the response was: %s", len(all), c.text, last.Kind, last.Key, last.Value,
 			last.Seen)}}
 	}
 	return nil

@@ -14,59 +14,59 @@ const (
 )
 
 func TestKept(t *testing.T) {
-	refusal := answered("POST", "a", "c1-1", ok)
+	refusal := noteOp("POST", "a", "c1-1", ok)
 	refusal.Done = false
-	beneath := answered("DELETE", "a", "", ok)
+	beneath := noteOp("DELETE", "a", "", ok)
 	beneath.Key += "/1"
 	for name, c := range map[string]struct {
 		history []linearizability.Op
 		want    linearizability.AnomalyKind
 	}{
 		"kept": {[]linearizability.Op{
-			answered("POST", "a", "c1-1", ok), answered("GET", "a", "[c1-1]", ok), answered("GET", "a", "[c1-1]", ok)}, ""},
+			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "[c1-1]", ok), noteOp("GET", "a", "[c1-1]", ok)}, ""},
 		"lost": {[]linearizability.Op{
-			answered("POST", "a", "c1-1", ok), answered("GET", "a", "[c1-1]", ok), answered("GET", "a", "[]", ok)}, "lost write"},
+			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "[c1-1]", ok), noteOp("GET", "a", "[]", ok)}, "lost write"},
 		"lost, and a longer value is there": {[]linearizability.Op{
-			answered("PUT", "a", "c1-10", ok), answered("GET", "a", "c1-10", ok), answered("PUT", "a", "c1-1", ok),
-			answered("GET", "a", "c1-10", ok)}, "lost write"},
+			noteOp("PUT", "a", "c1-10", ok), noteOp("GET", "a", "c1-10", ok), noteOp("PUT", "a", "c1-1", ok),
+			noteOp("GET", "a", "c1-10", ok)}, "lost write"},
 		"on another node": {[]linearizability.Op{
-			answered("POST", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok), answered("GET", "b", "[]", ok)}, ""},
+			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok), noteOp("GET", "b", "[]", ok)}, ""},
 		"replaced by an earlier write of another node": {[]linearizability.Op{
-			answered("PUT", "b", "c2-1", ok), answered("PUT", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok),
-			answered("GET", "a", "c2-1", ok)}, ""},
+			noteOp("PUT", "b", "c2-1", ok), noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok),
+			noteOp("GET", "a", "c2-1", ok)}, ""},
 		"back at a write of another node that had arrived": {[]linearizability.Op{
-			answered("PUT", "b", "c2-1", ok), answered("GET", "a", "c2-1", ok), answered("PUT", "a", "c1-1", ok),
-			answered("GET", "a", "c1-1", ok), answered("GET", "a", "c2-1", ok)}, "lost write"},
+			noteOp("PUT", "b", "c2-1", ok), noteOp("GET", "a", "c2-1", ok), noteOp("PUT", "a", "c1-1", ok),
+			noteOp("GET", "a", "c1-1", ok), noteOp("GET", "a", "c2-1", ok)}, "lost write"},
 		"deleted earlier on another node": {[]linearizability.Op{
-			answered("PUT", "b", "c2-1", ok), answered("GET", "a", "c2-1", ok), answered("DELETE", "b", "", ok),
-			answered("PUT", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok), answered("GET", "a", "404", ok)}, ""},
+			noteOp("PUT", "b", "c2-1", ok), noteOp("GET", "a", "c2-1", ok), noteOp("DELETE", "b", "", ok),
+			noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok), noteOp("GET", "a", "404", ok)}, ""},
 		"deleted earlier on a node that does not replicate": {[]linearizability.Op{
-			answered("DELETE", "b", "", ok), answered("PUT", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok),
-			answered("GET", "a", "404", ok)}, "lost write"},
+			noteOp("DELETE", "b", "", ok), noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok),
+			noteOp("GET", "a", "404", ok)}, "lost write"},
 		"deleted": {[]linearizability.Op{
-			answered("PUT", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok), answered("DELETE", "a", "", ok),
-			answered("GET", "a", "404", ok)}, ""},
+			noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok), noteOp("DELETE", "a", "", ok),
+			noteOp("GET", "a", "404", ok)}, ""},
 		"deleted, perhaps": {[]linearizability.Op{
-			answered("PUT", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok), answered("DELETE", "a", "", unknown),
-			answered("GET", "a", "404", ok)}, ""},
+			noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok), noteOp("DELETE", "a", "", unknown),
+			noteOp("GET", "a", "404", ok)}, ""},
 		"replaced by a late write": {[]linearizability.Op{
-			answered("PUT", "a", "c1-1", unknown), answered("PUT", "a", "c1-2", ok), answered("GET", "a", "c1-2", ok),
-			answered("GET", "a", "c1-1", ok)}, ""},
+			noteOp("PUT", "a", "c1-1", unknown), noteOp("PUT", "a", "c1-2", ok), noteOp("GET", "a", "c1-2", ok),
+			noteOp("GET", "a", "c1-1", ok)}, ""},
 		"stored in another form": {[]linearizability.Op{
-			answered("POST", "a", "c1-1", ok), answered("GET", "a", "1 note", ok)}, ""},
+			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "1 note", ok)}, ""},
 		"lost from a list, and a later one is there": {[]linearizability.Op{
-			answered("POST", "a", "c1-1", ok), answered("POST", "a", "c1-2", ok), answered("GET", "a", "[c1-1 c1-2]", ok),
-			answered("POST", "a", "c1-3", ok), answered("GET", "a", "[c1-1 c1-3]", ok)}, "lost write"},
+			noteOp("POST", "a", "c1-1", ok), noteOp("POST", "a", "c1-2", ok), noteOp("GET", "a", "[c1-1 c1-2]", ok),
+			noteOp("POST", "a", "c1-3", ok), noteOp("GET", "a", "[c1-1 c1-3]", ok)}, "lost write"},
 		"replaced": {[]linearizability.Op{
-			answered("PUT", "a", "c1-1", ok), answered("PUT", "a", "c1-2", ok), answered("GET", "a", "c1-2", ok)}, ""},
+			noteOp("PUT", "a", "c1-1", ok), noteOp("PUT", "a", "c1-2", ok), noteOp("GET", "a", "c1-2", ok)}, ""},
 		"deleted beneath": {[]linearizability.Op{
-			answered("POST", "a", "c1-1", ok), answered("GET", "a", "[c1-1]", ok), beneath, answered("GET", "a", "[]", ok)}, ""},
+			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "[c1-1]", ok), beneath, noteOp("GET", "a", "[]", ok)}, ""},
 		"always in another form": {slices.Repeat([]linearizability.Op{
-			answered("POST", "a", "c1-1", ok), answered("GET", "a", "1 note", ok)}, minComparisons), "no read shows a value"},
+			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "1 note", ok)}, minComparisons), "no read shows a value"},
 		"wrong path": {[]linearizability.Op{
-			answered("GET", "a", "404", ok), answered("GET", "a", "404", ok)}, "no request is accepted"},
+			noteOp("GET", "a", "404", ok), noteOp("GET", "a", "404", ok)}, "no request is accepted"},
 		"wrong values": {[]linearizability.Op{
-			answered("GET", "a", "[]", ok), refusal}, "no write is accepted"},
+			noteOp("GET", "a", "[]", ok), refusal}, "no write is accepted"},
 		"nothing": {nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -96,7 +96,7 @@ func TestKept(t *testing.T) {
 
 func TestKeptSaysWhatWasRead(t *testing.T) {
 	history := []linearizability.Op{
-		answered("PUT", "a", "c1-1", ok), answered("GET", "a", "c1-1", ok), answered("GET", "a", "c1-0", ok)}
+		noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok), noteOp("GET", "a", "c1-0", ok)}
 	for i := range history {
 		history[i].ID, history[i].Call, history[i].Return = i, time.Duration(i)*time.Second, time.Duration(i)*time.Second
 	}
@@ -106,8 +106,8 @@ func TestKeptSaysWhatWasRead(t *testing.T) {
 	}
 }
 
-// answered is an operation on /notes.
-func answered(kind linearizability.Kind, node, value string, outcome linearizability.Outcome) linearizability.Op {
+// noteOp is an operation on /notes.
+func noteOp(kind linearizability.Kind, node, value string, outcome linearizability.Outcome) linearizability.Op {
 	o := linearizability.Op{Kind: kind, Key: "/notes", ServedBy: node, Outcome: outcome}
 	if kind == "GET" {
 		o.Seen = value

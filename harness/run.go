@@ -154,19 +154,19 @@ func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 // only. It returns "" if there is none.
 func (r *run) loopback() string {
 	for _, name := range r.system.Nodes {
-		own, others := "", false
+		local, others := "", false
 		for _, s := range r.world.Node(name).Stack().Sockets() {
 			if s.State != "listen" {
 				continue
 			}
 			if a, err := netip.ParseAddrPort(s.Local); err == nil && a.Addr().IsLoopback() {
-				own = s.Local
+				local = s.Local
 			} else {
 				others = true
 			}
 		}
-		if own != "" && !others {
-			return fmt.Sprintf("%s listens on %s only, which other machines cannot reach", name, own)
+		if local != "" && !others {
+			return fmt.Sprintf("%s listens on %s only, which other machines cannot reach", name, local)
 		}
 	}
 	return ""
@@ -225,7 +225,7 @@ func (s System) topology() nemesis.Cast {
 	}
 	follower := nemesis.Follower()
 	_, leads := s.Roles[follower.Unless]
-	if _, own := s.Roles[follower.Name]; leads && !own && !slices.Contains(s.Nodes, follower.Name) {
+	if _, defined := s.Roles[follower.Name]; leads && !defined && !slices.Contains(s.Nodes, follower.Name) {
 		c.Roles = append(c.Roles, follower)
 	}
 	return c

@@ -137,11 +137,11 @@ func (r *run) Questions(n *sim.Node) []look.Question {
 	if r.system.State == nil || !slices.Contains(r.system.Nodes, n.Name()) {
 		return nil
 	}
-	return []look.Question{{Part: stateOf, Ask: func(answer func(any)) {
+	return []look.Question{{Part: stateOf, Ask: func(respond func(any)) {
 		if !n.Paused() || r.system.Main == nil {
-			answer(r.system.State(n.Name()).encoded())
+			respond(r.system.State(n.Name()).encoded())
 		} else if last := r.roles.reports[n.Name()]; last != nil { // its variables are out of reach
-			answer(last.state.encoded())
+			respond(last.state.encoded())
 		}
 	}}}
 }

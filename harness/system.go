@@ -85,7 +85,7 @@ type System struct {
 	// Start is the time at which a run begins, in the years 2000 to 2060; zero: the start of 2026 in UTC.
 	Start time.Time
 
-	// Agree are read requests that all nodes must answer alike. A further client sends each of them to each node by
+	// Agree are read requests that all nodes must respond to alike. A further client sends each of them to each node by
 	// Do, at two points. The first is Settle after the last fault has ended; from that end until the responses have
 	// come, operations other than get and GET wait, so that they cannot overwrite a difference. The second is Settle
 	// after the clients are done. Its operations are the last ones of the history, for Anomalies and Check.

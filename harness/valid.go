@@ -53,7 +53,7 @@ func (s System) valid() error {
 		return errors.New("it has both a Check and Anomalies: leave one out")
 	}
 	if len(s.Agree) > 0 && len(s.Nodes) == 1 {
-		return errors.New("it has Agree, and one node: there is no other answer to compare")
+		return errors.New("it has Agree, and one node: there is no other response to compare")
 	}
 	for role, who := range s.Roles {
 		if role == "" || who == nil && s.State == nil {

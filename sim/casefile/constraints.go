@@ -61,8 +61,8 @@ func accepted(t reflect.Type, tag reflect.StructTag) string {
 	if takes == positive {
 		what += " that is more than zero"
 	}
-	if own := tag.Get("example"); own != "" && t != reflect.TypeFor[Duration]() {
-		return what + ", such as " + own
+	if given := tag.Get("example"); given != "" && t != reflect.TypeFor[Duration]() {
+		return what + ", such as " + given
 	}
 	return what + ", such as " + example(t, takes)
 }

@@ -52,8 +52,8 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	refused := func() error {
 		return wrong(written, fmt.Sprintf("%s takes %s, not %s", name(path), accepted(into.Type(), tag), described(n)))
 	}
-	if own, ok := into.Addr().Interface().(yaml.NodeUnmarshaler); ok {
-		if own.UnmarshalYAML(n) != nil || takes == positive && !more(into) {
+	if custom, ok := into.Addr().Interface().(yaml.NodeUnmarshaler); ok {
+		if custom.UnmarshalYAML(n) != nil || takes == positive && !more(into) {
 			return refused()
 		}
 		return nil

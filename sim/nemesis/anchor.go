@@ -31,11 +31,11 @@ func (a Anchoring) Anchor(ctx context.Context, faults []Fault) ([]Fault, error) 
 		if faults[i].On != "" || faults[i].Every.Duration > 0 {
 			continue
 		}
-		passed, ok := a.Passages(ctx, faults)
+		hits, ok := a.Passages(ctx, faults)
 		if !ok {
 			return faults, nil
 		}
-		for _, f := range anchored(faults[i], passed) {
+		for _, f := range anchored(faults[i], hits) {
 			if ctx.Err() != nil {
 				return faults, nil
 			}
@@ -58,8 +58,8 @@ func (a Anchoring) Anchor(ctx context.Context, faults []Fault) ([]Fault, error) 
 }
 
 // anchored lists ways to tie a fault that fires once to a trigger that was hit before.
-func anchored(f Fault, passed []Passage) []Fault {
-	all := Anchors(f, f.At.Duration, f.Target, passed, maxAnchorDelay)
+func anchored(f Fault, hits []Passage) []Fault {
+	all := Anchors(f, f.At.Duration, f.Target, hits, maxAnchorDelay)
 	for i := range all {
 		all[i].After.Duration = all[i].After.Round(time.Millisecond)
 	}

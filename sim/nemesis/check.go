@@ -135,7 +135,7 @@ func (c *checker) times(end time.Duration) {
 // fields checks for missing and superfluous fields.
 func (c *checker) fields(kind Kind) {
 	f := c.fault
-	given := f.ownFields()
+	given := f.kindFields()
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		needed := slices.Contains(kind.Takes, name+"!") && !(name == "shape" && (f.otherEnd() != "" || f.Groups != ""))
 		switch {

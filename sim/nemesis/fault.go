@@ -53,9 +53,9 @@ func shared(key string) bool {
 	return slices.Contains([]string{"kind", "at", "for", "every", "jitter", "optional"}, key)
 }
 
-// ownFields returns the keys of the fields that only some kinds accept, and whether the fault has a value
+// kindFields returns the keys of the fields that only some kinds accept, and whether the fault has a value
 // for each of them.
-func (f Fault) ownFields() map[string]bool {
+func (f Fault) kindFields() map[string]bool {
 	given := map[string]bool{}
 	for field, value := range reflect.ValueOf(f).Fields() {
 		if key := field.Tag.Get("yaml"); !field.Anonymous && !shared(key) {

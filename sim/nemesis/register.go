@@ -71,7 +71,7 @@ func (r *Register) event(e trace.Event) {
 		if w.point.Event.Kind != e.Kind {
 			continue
 		}
-		if _, passed := w.Event(e); passed {
+		if _, hit := w.Event(e); hit {
 			r.note(i, e.At, e.Node)
 		}
 	}
