@@ -30,10 +30,16 @@ func system(bug string) harness.System {
 		return sim.Main{Func: main, Args: []string{"-bug=" + bug}}
 	})
 	s.Check = func([]linearizability.Op) string { return "" } // a restart loses the values
+	s.State = func(string) harness.State {
+		if contentType.Load() == nil {
+			return harness.State{}
+		}
+		return harness.State{Role: "serving"}
+	}
 	return s
 }
 
-func TestCorrectProgramHasNoRace(t *testing.T) { client.Holds(t, systems(), "correct", 20) }
+func TestCorrectProgramHasNoRace(t *testing.T) { client.Holds(t, systems(), "correct", 5) }
 
 func TestRacesAreFound(t *testing.T) {
 	for bug, function := range bugs {
