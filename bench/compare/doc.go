@@ -4,7 +4,7 @@
 // It starts all servers itself, on loopback addresses with free ports, and stops them in the end, also
 // after an interrupt. It reads their processor time and memory from /proc, so it needs Linux.
 //
-//   - system.go: the interface of a system, and the operations; consul.go, etcd.go: the systems.
+//   - system.go: the interface of a system, and the operations; consul.go, etcd.go, etcdwire.go: the systems.
 //   - cluster.go: server processes; load.go: clients that measure them.
 //   - study.go: the rounds; results.go: ratios and their intervals; report.go: the page.
 package main

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"strings"
 
-	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 )
@@ -53,13 +52,13 @@ func (etcd) connect(to server) (client, error) {
 	if err != nil {
 		return client{}, err
 	}
-	kv, leases := etcdserverpb.NewKVClient(conn), etcdserverpb.NewLeaseClient(conn)
+	api := etcdAPI{conn}
 	key := func(n int) []byte { return fmt.Appendf(nil, "key-%d", n%keys) }
 	read := func(stale bool) request {
 		return func(ctx context.Context, n int) error {
-			response, err := kv.Range(ctx, &etcdserverpb.RangeRequest{Key: key(n), Serializable: stale})
-			if err == nil && len(response.Kvs) != 1 {
-				err = fmt.Errorf("%s: %d values", key(n), len(response.Kvs))
+			found, err := api.count(ctx, key(n), nil, stale)
+			if err == nil && found != 1 {
+				err = fmt.Errorf("%s: %d values", key(n), found)
 			}
 			return err
 		}
@@ -68,31 +67,26 @@ func (etcd) connect(to server) (client, error) {
 	return client{
 		requests: map[operation]request{
 			kvWrite: func(ctx context.Context, n int) error {
-				_, err := kv.Put(ctx, &etcdserverpb.PutRequest{Key: key(n), Value: value})
-				return err
+				return api.put(ctx, key(n), value, 0)
 			},
 			kvStale:      read(true),
 			kvConsistent: read(false),
 			serviceQuery: func(ctx context.Context, n int) error {
 				// The end of the range is the next name after all that begin with the prefix.
 				from, to := fmt.Appendf(nil, "service-%d/", n%services), fmt.Appendf(nil, "service-%d0", n%services)
-				response, err := kv.Range(ctx, &etcdserverpb.RangeRequest{Key: from, RangeEnd: to})
-				if err == nil && len(response.Kvs) != instances {
-					err = fmt.Errorf("%d instances instead of %d", len(response.Kvs), instances)
+				found, err := api.count(ctx, from, to, false)
+				if err == nil && found != instances {
+					err = fmt.Errorf("%d instances instead of %d", found, instances)
 				}
 				return err
 			},
 			registration: func(ctx context.Context, n int) error {
-				lease, err := leases.LeaseGrant(ctx, &etcdserverpb.LeaseGrantRequest{TTL: 600})
+				lease, err := api.grant(ctx, 600)
 				if err != nil {
 					return err
 				}
-				_, err = kv.Put(ctx, &etcdserverpb.PutRequest{
-					Key:   fmt.Appendf(nil, "service-%d/%d", n/instances%services, n%instances),
-					Value: fmt.Appendf(nil, `{"Addr":"10.0.0.%d:%d","Metadata":{"version":"1.2.3"}}`, n%instances+1, port(n)),
-					Lease: lease.ID,
-				})
-				return err
+				return api.put(ctx, fmt.Appendf(nil, "service-%d/%d", n/instances%services, n%instances),
+					fmt.Appendf(nil, `{"Addr":"10.0.0.%d:%d","Metadata":{"version":"1.2.3"}}`, n%instances+1, port(n)), lease)
 			},
 		},
 		close: conn.Close,

@@ -1,0 +1,88 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/types/known/emptypb"
+)
+
+// etcdAPI makes the three calls that the load needs. Their messages are those of etcd's rpc.proto. The
+// generated client would make etcd's API a requirement of every module that uses Tribune.
+type etcdAPI struct{ conn grpc.ClientConnInterface }
+
+// count reads the keys from key up to end, or only key if end is empty, and returns their number.
+func (e etcdAPI) count(ctx context.Context, key, end []byte, serializable bool) (n int, err error) {
+	const keyField, endField, serializableField, kvsField = 1, 2, 7, 2
+	request := message{}.bytes(keyField, key).bytes(endField, end).
+		varint(serializableField, protowire.EncodeBool(serializable))
+	err = e.call(ctx, "/etcdserverpb.KV/Range", request, kvsField, func([]byte) { n++ })
+	return n, err
+}
+
+// put writes a key, with a lease unless that is 0.
+func (e etcdAPI) put(ctx context.Context, key, value []byte, lease uint64) error {
+	const keyField, valueField, leaseField = 1, 2, 3
+	request := message{}.bytes(keyField, key).bytes(valueField, value).varint(leaseField, lease)
+	return e.conn.Invoke(ctx, "/etcdserverpb.KV/Put", request.proto(), new(emptypb.Empty))
+}
+
+// grant returns a new lease.
+func (e etcdAPI) grant(ctx context.Context, seconds uint64) (lease uint64, err error) {
+	const ttlField, idField = 1, 2
+	err = e.call(ctx, "/etcdserverpb.Lease/LeaseGrant", message{}.varint(ttlField, seconds), idField, func(value []byte) {
+		lease, _ = protowire.ConsumeVarint(value) // 0 if it is none
+	})
+	if err == nil && lease == 0 {
+		err = errors.New("the response to LeaseGrant has no ID")
+	}
+	return lease, err
+}
+
+// call calls a method, and passes each encoded value of one field of the response to each.
+func (e etcdAPI) call(ctx context.Context, method string, request message, field protowire.Number, each func([]byte)) error {
+	var response emptypb.Empty
+	if err := e.conn.Invoke(ctx, method, request.proto(), &response); err != nil {
+		return err
+	}
+	for rest := response.ProtoReflect().GetUnknown(); len(rest) > 0; {
+		number, _, size := protowire.ConsumeField(rest)
+		if size < 0 {
+			return fmt.Errorf("response to %s: %w", method, protowire.ParseError(size))
+		}
+		if number == field {
+			each(rest[protowire.SizeTag(number):size])
+		}
+		rest = rest[size:]
+	}
+	return nil
+}
+
+// message is an encoded protocol buffer. Its methods add a field, unless the value is the zero value.
+type message []byte
+
+func (m message) bytes(field protowire.Number, value []byte) message {
+	if len(value) == 0 {
+		return m
+	}
+	return protowire.AppendBytes(protowire.AppendTag(m, field, protowire.BytesType), value)
+}
+
+func (m message) varint(field protowire.Number, value uint64) message {
+	if value == 0 {
+		return m
+	}
+	return protowire.AppendVarint(protowire.AppendTag(m, field, protowire.VarintType), value)
+}
+
+// proto returns the message in a form for gRPC: a message keeps the fields that its type does not know.
+func (m message) proto() *emptypb.Empty {
+	var p emptypb.Empty
+	p.ProtoReflect().SetUnknown([]byte(m))
+	return &p
+}

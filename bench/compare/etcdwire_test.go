@@ -1,0 +1,50 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"testing"
+
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
+)
+
+// exchange is a connection that expects one request, and answers it. Both are in hexadecimal, as
+// go.etcd.io/etcd/api/v3 encodes them.
+type exchange struct {
+	grpc.ClientConnInterface
+	method, request, response string
+}
+
+func (e exchange) Invoke(_ context.Context, method string, request, response any, _ ...grpc.CallOption) error {
+	sent, err := proto.Marshal(request.(proto.Message))
+	if got := hex.EncodeToString(sent); err != nil || method != e.method || got != e.request {
+		return fmt.Errorf("got %s %s, %v; want %s %s", method, got, err, e.method, e.request)
+	}
+	b, err := hex.DecodeString(e.response)
+	if err != nil {
+		return err
+	}
+	return proto.Unmarshal(b, response.(proto.Message))
+}
+
+func TestEtcdMessages(t *testing.T) {
+	api := func(method, request, response string) etcdAPI {
+		return etcdAPI{exchange{method: "/etcdserverpb." + method, request: request, response: response}}
+	}
+	n, err := api("KV/Range", "0a01611201623801", "0a040801180912040a02613112040a0261322002").
+		count(t.Context(), []byte("a"), []byte("b"), true)
+	if n != 2 || err != nil {
+		t.Errorf("count() = %d, %v; want 2", n, err)
+	}
+	if err := api("KV/Put", "0a016112017618ac02", "0a0408011809").put(t.Context(), []byte("a"), []byte("v"), 300); err != nil {
+		t.Errorf("put() = %v", err)
+	}
+	lease, err := api("Lease/LeaseGrant", "08d804", "0a040801180910ac0218d804").grant(t.Context(), 600)
+	if lease != 300 || err != nil {
+		t.Errorf("grant() = %d, %v; want 300", lease, err)
+	}
+}
