@@ -96,14 +96,15 @@ func (m module) testModule(path, dir string) (map[string]string, error) {
 	language := slices.MaxFunc([]string{goVersion, cmp.Or(m.Go, goVersion)}, func(a, b string) int {
 		return version.Compare("go"+a, "go"+b)
 	})
-	files := map[string]string{"go.mod": fmt.Sprintf(`// The test has a module of its own, so that the program does not depend on Tribune.
+	files := map[string]string{}
+	files["go.mod"] = fmt.Sprintf(`// The test has a module of its own, so that the program does not depend on Tribune.
 module %s
 
 go %s
 
 // The harness builds the program with the versions in the go.mod of this folder.
 replace %s => %s/
-`, path, language, m.Module.Path, filepath.ToSlash(root))}
+`, path, language, m.Module.Path, filepath.ToSlash(root))
 	if m.inWorkspace() {
 		files["go.work"] = fmt.Sprintf("// Keeps the test out of the program's workspace.\ngo %s\n\nuse .\n", language)
 	}

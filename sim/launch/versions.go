@@ -276,7 +276,8 @@ func (t *tool) pinned(v *versions, dir string) (*tool, error) {
 		sums = append(append(sums, text...), '\n')
 	}
 	pinned.modfile = filepath.Join(dir, "go.mod")
-	return pinned, errors.Join(os.WriteFile(pinned.modfile, text, 0o644), os.WriteFile(filepath.Join(dir, "go.sum"), sums, 0o644))
+	return pinned, errors.Join(os.WriteFile(pinned.modfile, text, 0o644),
+		os.WriteFile(filepath.Join(dir, "go.sum"), sums, 0o644))
 }
 
 // withVersions builds with the programs' own versions of their libraries, as far as the test builds with
