@@ -83,6 +83,9 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	if o.Logf == nil {
 		o.Logf = func(string, ...any) {}
 	}
+	if worker.Requested() {
+		all.serveCampaign(system, s, o)
+	}
 	counted, err := all.withCounters(o.Cover)
 	if err != nil {
 		return nil, err
@@ -92,9 +95,6 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	f := &Finding{}
 	var failed *explore.Run[Case]
 	p := newProgress(system, s, o)
-	if worker.Requested() {
-		all.serveCampaign(subject{all, s, system, o.Folder, o.Bounds, p, ""}, o)
-	}
 	const twice = 50 // of so many cases, one runs twice
 	options := explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: twice,
 		Unguided: o.Unguided, Branch: o.Branch}

@@ -18,24 +18,26 @@ import (
 var serving sync.Mutex
 
 // serveCampaign runs cases for the campaign that has started this test binary, and ends the process.
-func (all Systems) serveCampaign(sub subject, o Search) {
+func (all Systems) serveCampaign(name string, s System, o Search) {
 	serving.Lock()
-	sub.dir = "" // the campaign keeps the cases
+	if o.Unguided || o.Branch || len(o.Cover) > 0 {
+		fmt.Fprintln(os.Stderr, "harness: a campaign ignores Unguided, Branch and Cover of the search")
+	}
 	build, err := launch.Identity("")
 	if err == nil {
 		err = worker.Search[Case]{
-			Name: sub.name, Build: build, Input: fmt.Sprintf("%s %+v", sub.name, o.Bounds),
-			Subject: tolerant{sub},
+			Name: name, Build: build, Input: fmt.Sprintf("%s %+v", name, o.Bounds),
+			Subject: tolerant{subject{all: all, system: s, name: name, bounds: o.Bounds, progress: newProgress(name, s, o)}},
 			Format: func(c Case, comment string) []byte {
 				c.Allow.MissedFaults = true // as for all generated cases, which a file does not mark
 				return casefile.Write(c, Case{}, comment)
 			},
 			Parse: func(text []byte) (c Case, err error) {
-				if _, err = casefile.Read("case", text, &c); err == nil && c.System != sub.name {
+				if _, err = casefile.Read("case", text, &c); err == nil && c.System != name {
 					err = fmt.Errorf("the case is of system %q", c.System)
 				}
 				if err == nil {
-					err = sub.system.validCase(c)
+					err = s.validCase(c)
 				}
 				return c, err
 			},

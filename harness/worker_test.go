@@ -41,7 +41,8 @@ func startWorker(t *testing.T, binary, test string) (worker.Hello, func(worker.R
 	return hello, func(r worker.Request) (response worker.Response) {
 		t.Helper()
 		r.ID = 1
-		if err := errors.Join(json.NewEncoder(requests).Encode(r), in.Decode(&response)); err != nil || response.Error != "" {
+		err := errors.Join(json.NewEncoder(requests).Encode(r), in.Decode(&response))
+		if err != nil || response.Error != "" {
 			t.Fatalf("response to %+v = %+v, %v", r, response, err)
 		}
 		return response
@@ -61,14 +62,15 @@ func TestWorksForCampaign(t *testing.T) {
 	} {
 		t.Run(test.system, func(t *testing.T) {
 			if worker.Requested() {
-				_, err := systems().Find(t.Context(), test.system, harness.Search{Bounds: harness.Bounds{Clients: [2]int{2, 2}}})
+				search := harness.Search{Bounds: harness.Bounds{Clients: [2]int{2, 2}}}
+				_, err := systems().Find(t.Context(), test.system, search)
 				t.Fatalf("Find returned in a worker: %v", err)
 			}
 			hello, call := startWorker(t, binary, t.Name())
 			failure := call(worker.Request{Run: 2}).Run.Failure
 			if hello.Name != test.system || failure == nil || failure.Cause != test.cause ||
 				!strings.Contains(failure.Case, "clients: 2\n") || failure.Command != binary+" -harness.case" {
-				t.Fatalf("case 2 of %s = %+v, want a failure with 2 clients and the cause %q", hello.Name, failure, test.cause)
+				t.Fatalf("case 2 of %s = %+v, want 2 clients and the cause %q", hello.Name, failure, test.cause)
 			}
 			file := filepath.Join(t.TempDir(), "case.yaml")
 			err := os.WriteFile(file, []byte(failure.Case), 0o644)
@@ -77,7 +79,7 @@ func TestWorksForCampaign(t *testing.T) {
 			}
 			shrunk := call(worker.Request{Shrink: &worker.Shrink{Failure: *failure, Limit: time.Hour}}).Shrunk
 			if !strings.Contains(shrunk.Case, test.shrunk) || !strings.Contains(shrunk.Description, test.description) {
-				t.Errorf("shrunk = %+v, want %q in the case and %q in the description", shrunk, test.shrunk, test.description)
+				t.Errorf("shrunk = %+v, want %q in Case and %q in Description", shrunk, test.shrunk, test.description)
 			}
 		})
 	}
