@@ -52,7 +52,7 @@ func BenchmarkCoordination(b *testing.B) {
 // BenchmarkAgainstExplore runs b.N cases with simctl explore and with simctl campaign, both at once so that they meet
 // the same load. Only the seed of the scenario is varied, which makes the cases of both equally long on average.
 func BenchmarkAgainstExplore(b *testing.B) {
-	const scenario = "default-reads"
+	const scenario = "encryption-rollout"
 	dir := b.TempDir()
 	simctl := filepath.Join(dir, "simctl")
 	for _, args := range [][]string{
@@ -80,7 +80,7 @@ func BenchmarkAgainstExplore(b *testing.B) {
 				campaigned = b.Elapsed()
 			}
 		}
-		explore.wantExit(exitOK, "")
+		explore.wantExit(exitOK, "only the seed")
 		campaign.wantExit(exitOK, "")
 		b.ReportMetric(explore.processorTime().Seconds()/float64(b.N), "explore-cpu-s/case")
 		b.ReportMetric(campaign.processorTime().Seconds()/explore.processorTime().Seconds(), "cpu-ratio")

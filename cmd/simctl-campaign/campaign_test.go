@@ -89,7 +89,7 @@ func TestEnds(t *testing.T) {
 		{"huge", "-cases 2", exitOK, `(?s)omitting a case.*2 cases in \S+; 0 states`},
 		{"", "-results", exitInput, "there is no campaign fake-test"},
 		{"", "-junit none/junit.xml", exitInput, "-junit: open none/junit.xml"},
-		{"", "-url nats://user:secret@%", exitInput, "^simctl campaign: -url is malformed; give URLs such as nats://host:4222\n$"},
+		{"", "-url nats://user:secret@%", exitInput, "^[^@]*-url is malformed[^@]*$"},
 		{"", "true", exitInput, "before it began to search"},
 	} {
 		t.Run(test.file+test.options, func(t *testing.T) {

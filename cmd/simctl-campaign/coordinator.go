@@ -55,7 +55,7 @@ func (c *coordinator) load(ctx context.Context) error {
 	if err := c.store.open(ctx); err != nil {
 		return err
 	}
-	l, err := loadLedger(ctx, c.store)
+	l, err := openLedger(ctx, c.store)
 	switch {
 	case err != nil:
 		return err
@@ -75,6 +75,10 @@ func (c *coordinator) load(ctx context.Context) error {
 		return err
 	}
 	c.claimed, c.saved = l.revision, time.Now()
+	// This takes long enough for a running coordinator to save again, so it must follow the claim.
+	if err := l.load(ctx); err != nil {
+		return err
+	}
 	if err := c.store.setLease(ctx, c.options.Lease); err != nil {
 		return err
 	}

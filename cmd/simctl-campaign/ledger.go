@@ -26,22 +26,26 @@ type point struct {
 	States int
 }
 
-func loadLedger(ctx context.Context, s *store) (l *ledger, err error) {
+// openLedger reads only the state; see load.
+func openLedger(ctx context.Context, s *store) (l *ledger, err error) {
 	l = &ledger{store: s, findings: map[string]finding{}, features: map[string]bool{}}
-	if l.state, l.revision, err = get[state](ctx, s, stateKey); err != nil {
-		return nil, err
-	}
+	l.state, l.revision, err = get[state](ctx, s, stateKey)
+	return l, err
+}
+
+// load reads the findings and the corpus.
+func (l *ledger) load(ctx context.Context) error {
 	for _, c := range l.state.Causes {
-		f, revision, err := get[finding](ctx, s, findingKey+c.Finding)
+		f, revision, err := get[finding](ctx, l.store, findingKey+c.Finding)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if revision == 0 { // on this replica, so far
-			return nil, fmt.Errorf("the finding %s is missing", c.Finding)
+			return fmt.Errorf("the finding %s is missing", c.Finding)
 		}
 		l.findings[c.Finding] = f
 	}
-	return l, s.readCorpus(ctx, new(uint64), func(e worker.Entry) error {
+	return l.store.readCorpus(ctx, new(uint64), func(e worker.Entry) error {
 		l.learn(e)
 		return nil
 	})
@@ -60,7 +64,6 @@ func (l *ledger) save(ctx context.Context) error {
 // renew begins the search of another identity. It keeps the corpus, and goes on with new numbers.
 func (l *ledger) renew(id identity) {
 	l.state = state{Identity: id, Last: l.state.Last, Outstanding: l.state.Outstanding}
-	clear(l.findings)
 }
 
 // record adds a result, and reports whether it counted a case. It ignores a result that it has already.

@@ -174,12 +174,15 @@ func results(ctx context.Context, o campaignflags.Options, s *store, out *consol
 	var l *ledger
 	err = retry(ctx, out, func() (err error) {
 		if err = s.open(ctx); err == nil {
-			l, err = loadLedger(ctx, s)
+			l, err = openLedger(ctx, s)
 		}
 		if isAbsent(err) || err == nil && l.revision == 0 {
 			return badInput("there is no campaign %s at %s", o.Name, s.address())
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		return l.load(ctx)
 	})
 	if err != nil {
 		return err

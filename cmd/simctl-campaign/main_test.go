@@ -229,7 +229,8 @@ func (f fake) awaitBlocked(p *process) {
 func (f fake) wantComplete(p *process, n int) {
 	t := p.t
 	t.Helper()
-	p.wantExit(exitFailed, fmt.Sprintf(`fake-test: %d cases in \S+; %d states reached, %[2]d cases kept; 5 findings`, n, n/2))
+	p.wantExit(exitFailed,
+		fmt.Sprintf(`fake-test: %d cases in \S+; %d states reached, %[2]d cases kept; 5 findings`, n, n/2))
 	text, err := os.ReadFile(filepath.Join(f.dir, "junit.xml"))
 	var junit junitSuites
 	if err := errors.Join(err, xml.Unmarshal(text, &junit)); err != nil || junit.Suite.Failures != 5 {

@@ -89,7 +89,7 @@ func lockFolder(dir string) (*os.File, error) {
 	}
 	_ = lock.Close() // never written
 	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return nil, badInput("a running campaign uses %s; reach it with the -url that it printed, or give another -data", dir)
+		return nil, badInput("a running campaign uses %s; give the -url that it printed, or another -data", dir)
 	}
 	return nil, fmt.Errorf("lock %s: %w", dir, err)
 }

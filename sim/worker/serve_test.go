@@ -105,7 +105,8 @@ func TestResponses(t *testing.T) {
 		want    Response
 	}{
 		{Request{Run: 2}, Response{Run: &Result{Entry: &Entry{2, "2 #", []string{"thousands 0"}}}}},
-		{Request{Run: failing}, Response{Run: &Result{Failure: &Failure{"unlucky", "13 #unlucky", "run -twice=false", false}}}},
+		{Request{Run: failing},
+			Response{Run: &Result{Failure: &Failure{"unlucky", "13 #unlucky", "run -twice=false", false}}}},
 		{Request{Run: diverging}, Response{Run: &Result{Failure: &Failure{"one case gave two different runs",
 			"100 #one case gave two different runs", "run -twice=true", true}}}},
 		{Request{Run: broken}, Response{Error: "case 14: cannot fork"}},

@@ -73,8 +73,8 @@ with its data in a folder. The same command continues the campaign. See docs/cam
 	if err != nil {
 		return err
 	}
-	err = syscall.Exec(program, slices.Concat([]string{program}, campaignflags.Args(f), []string{"--"}, subject), os.Environ())
-	return fmt.Errorf("start %s: %w", program, err)
+	argv := slices.Concat([]string{program}, campaignflags.Args(f), []string{"--"}, subject)
+	return fmt.Errorf("start %s: %w", program, syscall.Exec(program, argv, os.Environ()))
 }
 
 // scenarioSubject returns the command that runs the cases of a scenario. A mutant's build serves them itself, so that
@@ -140,7 +140,8 @@ func (c *Console) buildCampaignProgram(ctx context.Context, dir string) (string,
 		select {
 		case <-time.After(2 * time.Second):
 			line.Show(func() string {
-				return fmt.Sprintf("building %s and NATS, only this once: %.0f s", campaignProgram, time.Since(start).Seconds())
+				return fmt.Sprintf("building %s and NATS (later runs start at once): %.0f s", campaignProgram,
+					time.Since(start).Seconds())
 			})
 		case err := <-done:
 			if ctx.Err() != nil {
