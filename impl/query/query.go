@@ -47,7 +47,10 @@ type prefixKey struct{}
 // FromObject implements memdb.SingleIndexer.
 func (prefixKey) FromObject(r any) (bool, []byte, error) {
 	q := r.(*row)
-	return q.Template.Type != "", []byte("=" + strings.ToLower(q.Name)), nil
+	if q.Template.Type == "" {
+		return false, nil, nil // if an update returned the old key, memdb would keep the old row under it
+	}
+	return true, []byte("=" + strings.ToLower(q.Name)), nil
 }
 
 // FromArgs implements memdb.Indexer.

@@ -54,6 +54,19 @@ func template(id, name string) api.PreparedQuery {
 	return q
 }
 
+func TestTemplateThatBecomesAPlainQueryMatchesNoPrefix(t *testing.T) {
+	s := fresh(t)
+	if err := apply(s, 1, api.QueryCreate, template("id", "web")); err != nil {
+		t.Fatal(err)
+	}
+	if err := apply(s, 2, api.QueryUpdate, named("id", "web")); err != nil {
+		t.Fatal(err)
+	}
+	if q := resolve(t, s, "web-1"); q != nil {
+		t.Errorf("Resolve(web-1) = %+v, want nil", q)
+	}
+}
+
 func TestInvalidQueries(t *testing.T) {
 	for _, c := range []struct {
 		change func(*api.PreparedQuery)
