@@ -471,6 +471,34 @@ func TestLeaderKeepsNodeDetails(t *testing.T) {
 	}
 }
 
+func TestReadByIDWakesWhenTheIDChanges(t *testing.T) {
+	const id, other = "aa000000-0000-0000-0000-000000000001", "bb000000-0000-0000-0000-000000000002"
+	s := newStore(t)
+	for i, given := range []string{other, id, other} {
+		ws := store.WatchSet{}
+		if _, _, _, err := catalog.NodeByNameOrID(s.Read(), ws, id); err != nil {
+			t.Fatal(err)
+		}
+		want := uint64(i + 1)
+		if err := register(s, want, api.RegisterRequest{Node: "one", Address: "1", ID: given}); err != nil {
+			t.Fatal(err)
+		}
+		woke := false
+		for changed := range ws {
+			select {
+			case <-changed:
+				woke = true
+			default:
+			}
+		}
+		index, n, _, err := catalog.NodeByNameOrID(s.Read(), nil, id)
+		if err != nil || !woke || index != want || (n != nil) != (given == id) {
+			t.Errorf("after the node got the ID %s: NodeByNameOrID(%s) = %d, %v, %v, woke: %t; want index %d and a wake-up",
+				given, id, index, n, err, woke, want)
+		}
+	}
+}
+
 func TestNodeByNameOrIDPrefix(t *testing.T) {
 	s := newStore(t)
 	for i, r := range []api.RegisterRequest{

@@ -221,6 +221,22 @@ func Named(tx *store.Txn, nameOrID string) (string, error) {
 	return found[0].Node, nil
 }
 
+// NodeByNameOrID is Node for a name, or for a unique prefix of an ID. A change of any node can give an ID another
+// meaning, so the index of such a result is at least that of all nodes.
+func NodeByNameOrID(tx *store.Txn, ws store.WatchSet, nameOrID string) (uint64, *api.Node, []api.NodeService, error) {
+	name, err := Named(tx, nameOrID)
+	if err != nil {
+		return 0, nil, nil, err
+	}
+	index, n, found, err := Node(tx, ws, name)
+	mayBeID := len(nameOrID) >= minIDPrefix && strings.Trim(nameOrID, "0123456789abcdefABCDEF-") == ""
+	if err != nil || !mayBeID || n != nil && strings.EqualFold(n.Node, nameOrID) {
+		return index, n, found, err
+	}
+	anyNode, err := tx.Watch(ws, nodes)
+	return max(index, anyNode), n, found, err
+}
+
 // Find returns a node, nil if it does not exist.
 func Find(tx *store.Txn, name string) (*api.Node, error) {
 	return first[api.Node](tx, nodes, "id", name)

@@ -178,11 +178,7 @@ func (s *Server) nodeServices(ctx context.Context, c *call, r api.CatalogRequest
 	var resp api.NodeServicesResponse
 	err = s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
-			name, err := catalog.Named(tx, r.Node)
-			if err != nil {
-				return 0, false, err
-			}
-			index, resp.Node, resp.Services, err = catalog.Node(tx, ws, name)
+			index, resp.Node, resp.Services, err = catalog.NodeByNameOrID(tx, ws, r.Node)
 			if resp.Node != nil && !authz.NodeVisible(c.rights, resp.Node) {
 				resp.Node, resp.Services = nil, nil
 				authz.MarkFiltered(c.rights, &resp.QueryMeta)
