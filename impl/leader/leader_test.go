@@ -119,8 +119,8 @@ func TestSilentServerDelaysNoSessionEnd(t *testing.T) {
 		duties, end := lead(t, s, s.state.Store())
 		defer end()
 		time.Sleep(15 * time.Second)
-		if found, err := duties.RenewSession("renewed"); err != nil || found == nil {
-			t.Errorf("a live session was not renewed: %v, %v", found, err)
+		if found, err := duties.RenewSession("Renewed"); err != nil || found == nil {
+			t.Errorf("RenewSession(Renewed) = %v, %v; want the session, since IDs ignore case", found, err)
 		}
 		time.Sleep(7 * time.Second) // a session lasts for twice its TTL
 		all, err := session.All(s.state.Store().Read())

@@ -3,6 +3,7 @@ package leader
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -44,7 +45,7 @@ func (d *Duties) expireSessions(ctx context.Context) (done bool) {
 // being committed, RenewSession returns fault.Unknown.
 func (d *Duties) RenewSession(id string) (*api.Session, error) {
 	find := func() (*api.Session, error) { return session.Find(d.State.Read(), id) }
-	return d.leases.renew(id, find, time.Now())
+	return d.leases.renew(strings.ToLower(id), find, time.Now())
 }
 
 // Sessions returns the number of sessions with a TTL.
@@ -56,7 +57,7 @@ func (d *Duties) Sessions() int { return d.leases.count() }
 // Sessions).
 type leases struct {
 	mu  sync.Mutex
-	due map[string]time.Time // by session ID; zero: its end is being committed
+	due map[string]time.Time // by session ID, which is in lower case; zero: its end is being committed
 }
 
 // lease returns the time for which a session lasts without a renewal; 0: no limit.
