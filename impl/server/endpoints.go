@@ -7,6 +7,7 @@ import (
 	"tribune/impl/internal/authz"
 	"tribune/impl/internal/overview"
 	"tribune/impl/internal/request"
+	"tribune/impl/metrics"
 	"tribune/impl/rpc"
 	"tribune/impl/store"
 )
@@ -108,6 +109,7 @@ type endpoint struct {
 	allowed func(*store.Txn, *call) error  // nil: no token is needed
 	execute func(context.Context, *call) error
 	expose  func(*Server, origin) rpc.Method
+	handled metrics.Counter
 }
 
 // handle returns a row of the table. The handler runs on the server that the request is routed to.
@@ -177,6 +179,7 @@ func (s *Server) serve() {
 	var methods []rpc.Method
 	s.endpoints = map[string]*endpoint{}
 	for _, e := range s.table() {
+		e.handled = s.metrics.handled(e.Name)
 		s.endpoints[e.Name] = &e
 		methods = append(methods, e.expose(s, fromAgent), e.expose(s, fromFollower), e.expose(s, fromRemote))
 	}

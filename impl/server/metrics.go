@@ -17,7 +17,8 @@ import (
 
 // serverMetrics are the server's metrics.
 type serverMetrics struct {
-	answered   map[string]metrics.Times // by the leader, by method
+	answered   map[string]metrics.Times            // by the leader, by method
+	handled    func(method string) metrics.Counter // adds the counter of a method
 	queries    metrics.Counter
 	crossDC    metrics.Counter
 	blocking   atomic.Int64
@@ -30,8 +31,11 @@ type serverMetrics struct {
 func newServerMetrics(r *metrics.Registry) *serverMetrics {
 	f := &serverMetrics{
 		answered: map[string]metrics.Times{},
-		queries:  r.Counter("rpc.query", "reads that this server answered", nil),
-		crossDC:  r.Counter("rpc.cross-dc", "requests that this server forwarded to other datacenters", nil),
+		handled: func(method string) metrics.Counter {
+			return r.Counter("rpc.handled", "requests that this server handled itself", metrics.Labels{"method": method})
+		},
+		queries: r.Counter("rpc.query", "reads that this server answered", nil),
+		crossDC: r.Counter("rpc.cross-dc", "requests that this server forwarded to other datacenters", nil),
 		consistent: r.Times("rpc.consistentRead",
 			"how long it took to make sure, before a consistent read, that this server leads"),
 		applied: r.Counter("raft.apply", "commands that this server, as the leader, had replicated", nil),

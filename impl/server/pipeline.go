@@ -88,5 +88,6 @@ func (s *Server) execute(ctx context.Context, c *call, ended <-chan struct{}) er
 			return err
 		}
 	}
+	c.endpoint.handled.Inc()
 	return c.endpoint.execute(ctx, c)
 }

@@ -10,6 +10,8 @@ package store
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"sync/atomic"
 
 	"github.com/hashicorp/go-memdb"
@@ -66,6 +68,9 @@ func New(tables ...*memdb.TableSchema) (*Store, error) {
 	s.state.Store(&state{db, make(chan struct{})})
 	return s, nil
 }
+
+// Tables returns the names of the tables, sorted.
+func (s *Store) Tables() []string { return slices.Sorted(maps.Keys(s.schema.Tables)) }
 
 // Read returns a read transaction on the current state; it needs no Abort.
 func (s *Store) Read() *Txn { return &Txn{tx: s.state.Load().db.Txn(false), committed: true} }
