@@ -1,0 +1,319 @@
+package apimodel
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	passing, warning, critical = "passing", "warning", "critical"
+
+	serfHealth = "serfHealth" // the check that says whether a node's agent is alive
+)
+
+var (
+	errNoNode    = errors.New("Missing node registration")
+	errNoService = errors.New("Missing service registration")
+)
+
+type node struct {
+	ID, Node, Address, Datacenter string
+	TaggedAddresses, Meta         map[string]string
+	indexes
+}
+
+type service struct {
+	ID, Service       string
+	Tags              []string
+	Address           string
+	TaggedAddresses   map[string]serviceAddress
+	Meta              map[string]string
+	Port              int
+	SocketPath        string
+	Weights           weights
+	EnableTagOverride bool
+	indexes
+}
+
+type serviceAddress struct {
+	Address string
+	Port    int
+}
+
+type weights struct{ Passing, Warning int }
+
+type check struct {
+	Node, CheckID, Name     string
+	Status, Notes, Output   string
+	ServiceID, ServiceName  string
+	ServiceTags             []string
+	Type, Interval, Timeout string
+	Definition              definition
+	indexes
+}
+
+type definition struct {
+	HTTP, TCP                                string
+	Interval, DeregisterCriticalServiceAfter duration `json:",omitzero"`
+}
+
+// duration is text in JSON, and a number in the log.
+type duration time.Duration
+
+// MarshalJSON implements json.Marshaler.
+func (d duration) MarshalJSON() ([]byte, error) { return marshal(time.Duration(d).String()), nil }
+
+// withDefaults returns the check as the HTTP API completes it.
+func (c check) withDefaults() check {
+	c.CheckID = cmp.Or(c.CheckID, c.Name)
+	switch {
+	case c.Type != "":
+	case c.Definition.HTTP != "":
+		c.Type = "http"
+	case c.Definition.TCP != "":
+		c.Type = "tcp"
+	}
+	return c
+}
+
+// onNode is the key of a service or a check.
+type onNode struct{ node, id string }
+
+func on(node, id string) onNode { return onNode{fold(node), fold(id)} }
+
+func sortedKeys[V any](table map[onNode]V) []onNode {
+	return slices.SortedFunc(maps.Keys(table), func(a, b onNode) int {
+		return cmp.Or(strings.Compare(a.node, b.node), strings.Compare(a.id, b.id))
+	})
+}
+
+// same reports whether two objects have the same fields. It does not tell nil from empty.
+func same[T any](a, b T) bool { return fmt.Sprintf("%+v", a) == fmt.Sprintf("%+v", b) }
+
+type register struct {
+	ID, Node, Address         string
+	TaggedAddresses, NodeMeta map[string]string
+	SkipNodeUpdate            bool
+	Service                   *service
+	Check                     *check
+	Checks                    []check
+}
+
+func (r register) encode() message { return put("/v1/catalog/register", r) }
+
+func (r register) signature() string {
+	r.Check, r.Checks = nil, r.allChecks()
+	return "register " + canonical(marshal(r))
+}
+
+func (r register) allChecks() []check {
+	var all []check
+	for _, c := range r.Checks {
+		all = append(all, c.withDefaults())
+	}
+	if r.Check != nil {
+		all = append(all, r.Check.withDefaults())
+	}
+	return all
+}
+
+func (r register) apply(s *step) response {
+	if err := s.atomically(func(s *step) error { return s.register(r) }); err != nil {
+		return refuse("%v", err)
+	}
+	return ok(true)
+}
+
+// atomically keeps the changes of f only if it succeeds.
+func (s *step) atomically(f func(*step) error) error {
+	trial := *s
+	trial.state = s.clone()
+	err := f(&trial)
+	if err == nil {
+		*s = trial
+	}
+	return err
+}
+
+func (s *step) register(r register) error {
+	switch old, found := s.nodes[fold(r.Node)]; {
+	case old.hasOtherID(r.ID) && s.alive(r.Node) && r.SkipNodeUpdate:
+		return reserved(r.Node, old)
+	case !found || !r.SkipNodeUpdate:
+		n := node{ID: r.ID, Node: r.Node, Address: r.Address, TaggedAddresses: r.TaggedAddresses, Meta: r.NodeMeta}
+		if err := s.putNode(n); err != nil {
+			return err
+		}
+	}
+	if r.Service != nil {
+		s.putService(r.Node, *r.Service)
+	}
+	for _, c := range r.allChecks() {
+		if c.Node = cmp.Or(c.Node, r.Node); !strings.EqualFold(c.Node, r.Node) {
+			return fmt.Errorf("check node %q does not match node %q", c.Node, r.Node)
+		}
+		if err := s.putCheck(c); err != nil {
+			return err
+		}
+	}
+	s.dropDependents()
+	return nil
+}
+
+func (s state) nodeByID(id string) (node, bool) {
+	for _, n := range s.nodes {
+		if id != "" && strings.EqualFold(n.ID, id) {
+			return n, true
+		}
+	}
+	return node{}, false
+}
+
+func (s state) alive(name string) bool {
+	c, found := s.checks[on(name, serfHealth)]
+	return found && c.Status != critical
+}
+
+func (n node) hasOtherID(id string) bool { return n.ID != "" && id != "" && !strings.EqualFold(n.ID, id) }
+
+func reserved(name string, by node) error {
+	return fmt.Errorf("Node name %s is reserved by node %s with name %s (%s)", name, by.ID, by.Node, by.Address)
+}
+
+// putNode creates, updates or renames a node. A node whose agent is alive keeps both its name and its ID.
+func (s *step) putNode(n node) error {
+	old, exists := s.nodes[fold(n.Node)]
+	former, renamed := s.nodeByID(n.ID)
+	renamed = renamed && !strings.EqualFold(former.Node, n.Node)
+	switch {
+	case renamed && s.alive(former.Node):
+		return fmt.Errorf("Node ID %s is in use by node %s (%s), which is alive; %s needs an ID of its own", n.ID,
+			former.Node, former.Address, n.Node)
+	case (renamed || old.hasOtherID(n.ID)) && s.alive(n.Node):
+		return reserved(n.Node, old)
+	case renamed:
+		s.deleteNode(former.Node)
+		old.CreateIndex = cmp.Or(old.CreateIndex, former.CreateIndex)
+	}
+	if n.ID == "" || strings.EqualFold(n.ID, old.ID) {
+		n.ID = old.ID
+	}
+	n.Datacenter, n.indexes = datacenter, old.indexes
+	if !exists || !same(n, old) {
+		n.indexes = s.stamp(old.indexes)
+		s.nodes[fold(n.Node)] = n
+		s.touch(n.Node, "")
+	}
+	return nil
+}
+
+// touch raises the indexes of a node and of its instance with an ID, or without an ID of all its instances.
+func (s *step) touch(name, serviceID string) {
+	s.nodeIndex[fold(name)] = s.index
+	for key, v := range s.services {
+		if key.node == fold(name) && (serviceID == "" || key.id == fold(serviceID)) {
+			s.serviceIndex[fold(v.Service)] = s.index
+		}
+	}
+}
+
+func (s *step) putService(name string, v service) service {
+	v.ID = cmp.Or(v.ID, v.Service)
+	if v.Weights == (weights{}) {
+		v.Weights = weights{1, 1}
+	}
+	key := on(name, v.ID)
+	old := s.services[key]
+	if v.indexes = old.indexes; same(v, old) {
+		return old
+	}
+	s.touch(name, v.ID) // the instance may leave its service
+	v.indexes = s.stamp(old.indexes)
+	s.services[key] = v
+	s.touch(name, v.ID)
+	for k, c := range s.checks {
+		if on(k.node, c.ServiceID) == key && (c.ServiceName != v.Service || !slices.Equal(c.ServiceTags, v.Tags)) {
+			c.ServiceName, c.ServiceTags, c.ModifyIndex = v.Service, v.Tags, s.index
+			s.checks[k] = c
+		}
+	}
+	return v
+}
+
+func (s *step) putCheck(c check) error {
+	v, found := s.services[on(c.Node, c.ServiceID)]
+	if c.ServiceID != "" && !found {
+		return errNoService
+	}
+	c.Node, c.Status = s.nodes[fold(c.Node)].Node, cmp.Or(c.Status, critical)
+	c.ServiceName, c.ServiceTags = v.Service, v.Tags
+	key := on(c.Node, c.CheckID)
+	old, exists := s.checks[key]
+	if c.indexes = old.indexes; same(c, old) {
+		return nil
+	}
+	if exists {
+		s.touch(c.Node, old.ServiceID)
+	}
+	c.indexes = s.stamp(old.indexes)
+	s.checks[key] = c
+	s.touch(c.Node, c.ServiceID)
+	return nil
+}
+
+type deregister struct{ Node, ServiceID, CheckID string }
+
+func (d deregister) signature() string { return "deregister " + string(marshal(d)) }
+func (d deregister) encode() message   { return put("/v1/catalog/deregister", d) }
+
+func (d deregister) apply(s *step) response {
+	switch {
+	case d.ServiceID != "":
+		s.deleteService(on(d.Node, d.ServiceID))
+	case d.CheckID != "":
+		s.deleteCheck(on(d.Node, d.CheckID))
+	default:
+		s.deleteNode(d.Node)
+	}
+	s.dropDependents()
+	return ok(true)
+}
+
+func (s *step) deleteCheck(key onNode) {
+	if c := s.checks[key]; remove(s, s.checks, key) {
+		s.touch(key.node, c.ServiceID)
+	}
+}
+
+func (s *step) deleteService(key onNode) {
+	if _, found := s.services[key]; !found {
+		return
+	}
+	s.touch(key.node, key.id)
+	remove(s, s.services, key)
+	maps.DeleteFunc(s.checks, func(k onNode, c check) bool { return on(k.node, c.ServiceID) == key })
+}
+
+func (s *step) deleteNode(name string) {
+	if !remove(s, s.nodes, fold(name)) {
+		return
+	}
+	s.touch(name, "")
+	maps.DeleteFunc(s.services, func(k onNode, _ service) bool { return k.node == fold(name) })
+	maps.DeleteFunc(s.checks, func(k onNode, _ check) bool { return k.node == fold(name) })
+	delete(s.coordinates, fold(name))
+}
+
+// dropDependents ends the sessions that have lost their node or a check.
+func (s *step) dropDependents() {
+	for _, n := range s.sessions {
+		if s.supports(n) != nil {
+			s.endSession(n.ID)
+		}
+	}
+}

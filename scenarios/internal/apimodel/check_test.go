@@ -1,0 +1,270 @@
+package apimodel
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+)
+
+const second = time.Second
+
+type fields = map[string]any
+
+// script builds a history in which each operation takes a millisecond.
+type script struct {
+	History
+	now time.Duration
+}
+
+// commit appends an entry, and returns its index.
+func (s *script) commit(kind byte, cmd fields) uint64 {
+	var body []byte
+	if err := codec.NewEncoderBytes(&body, &codec.MsgpackHandle{WriteExt: true}).Encode(cmd); err != nil {
+		panic(err)
+	}
+	index := uint64(len(s.Log) + 1)
+	s.Log = append(s.Log, Entry{Index: index, Term: 1, Command: append([]byte{kind}, body...), Committed: s.now})
+	return index
+}
+
+// op appends an operation. The pointer is valid until the next call.
+func (s *script) op(r request, status int, body string) *Op {
+	s.Ops = append(s.Ops, Op{Request: Request{request: r}, Call: s.now, Return: s.now + time.Millisecond, Status: status,
+		Body: []byte(body)})
+	s.now += 2 * time.Millisecond
+	return &s.Ops[len(s.Ops)-1]
+}
+
+const keyA = KeyPrefix + "a"
+
+func (s *script) commitKV(w kvWrite) uint64 {
+	return s.commit(kvCommand, fields{"Op": w.Verb, "AsOf": len(s.Log),
+		"Entry": fields{"Key": w.Key, "Value": w.Value, "Session": w.Session}})
+}
+
+func setA(value string) kvWrite { return kvWrite{Verb: "set", Key: keyA, Value: []byte(value)} }
+func lockA(id string) kvWrite   { return kvWrite{Verb: "lock", Key: keyA, Session: id} }
+
+// write appends a write that succeeds.
+func (s *script) write(w kvWrite) uint64 {
+	index := s.commitKV(w)
+	s.op(w, 200, "true")
+	return index
+}
+
+func (s *script) read(mode, value string, index uint64) *Op {
+	o := s.op(kvRead{key: keyA, form: "raw"}, 200, value)
+	o.mode, o.Index = mode, index
+	return o
+}
+
+// block appends a blocking query that waits up to 10 s, and leaves the time at its call.
+func (s *script) block(after uint64, took time.Duration, value string, index uint64) {
+	o := s.read(Consistent, value, index)
+	o.Request, o.Return = o.Blocking(after, 10*second), o.Call+took
+}
+
+// session creates a session with a lock-delay of 5 s.
+func (s *script) session(id, ttl string) {
+	const name = NodePrefix + "a"
+	s.commit(registerCommand, fields{"Node": name, "Address": "a"})
+	s.op(register{Node: name, Address: "a"}, 200, "true")
+	s.commit(sessionCommand, fields{"Op": "create", "Session": fields{"ID": id, "Name": id}})
+	s.op(sessionCreate{Name: id, Node: name, TTL: ttl, LockDelay: "5s", NodeChecks: []string{}}, 200, `{"ID":"`+id+`"}`)
+}
+
+func (s *script) expire(id string) {
+	s.commit(sessionCommand, fields{"Op": "destroy", "Session": fields{"ID": id}})
+}
+
+// loseLock has one session lose the lock, and creates the session y.
+func (s *script) loseLock() {
+	s.session("x", "")
+	s.session("y", "")
+	s.write(lockA("x"))
+	s.commit(sessionCommand, fields{"Op": "destroy", "Datacenter": datacenter, "Session": fields{"ID": "x"}})
+	s.op(sessionDestroy{"x"}, 200, "true")
+}
+
+// token creates a token that expires after a minute, and returns it in JSON.
+func (s *script) token() string {
+	created := s.Clocks.Epoch.Add(s.now)
+	index := s.commit(aclCommand, fields{"Op": "create",
+		"ACLToken": fields{"AccessorID": "t", "SecretID": "u", "Description": Marker, "CreateTime": created}})
+	body := string(marshal(token{AccessorID: "t", SecretID: "u", Description: Marker, CreateTime: created,
+		ExpirationTime: created.Add(time.Minute), indexes: indexes{index, index}}))
+	s.op(tokenWrite{aclTarget{kind: "token"}, token{Description: Marker}, duration(time.Minute)}, 200, body)
+	return body
+}
+
+func (s *script) disturb() { s.Disturbed = []Span{{0, time.Hour}} }
+
+func TestCheck(t *testing.T) {
+	tests := map[string]struct {
+		script func(*script)
+		want   string // a part of the only violation; empty: there is none
+	}{
+		"read of the last write": {func(s *script) { s.read(Consistent, "1", s.write(setA("1"))) }, ""},
+		"consistent read of an old value": {func(s *script) {
+			s.write(setA("1"))
+			s.write(setA("2"))
+			s.read(Consistent, "1", 1)
+		}, "got 200 1, want 200 2"},
+		"stale read of an old value": {func(s *script) {
+			s.write(setA("1"))
+			s.write(setA("2"))
+			s.read(Stale, "1", 1)
+		}, ""},
+		"stale read of a later value": {func(s *script) {
+			s.read(Stale, "1", 1)
+			s.write(setA("1"))
+		}, "fits no state"},
+		"reads that go back during a write": {func(s *script) {
+			s.disturb()
+			s.write(setA("1"))
+			s.op(setA("2"), 0, "timeout")
+			s.read(Consistent, "2", s.commitKV(setA("2")))
+			s.read(Consistent, "1", 1)
+		}, "got 200 1, want 200 2"},
+		"unknown outcomes": {func(s *script) {
+			s.disturb()
+			s.op(setA("late"), 500, "leadership lost")
+			s.op(setA("never"), 0, "timeout")
+			s.read(Consistent, "1", s.write(setA("1")))
+			s.read(Consistent, "late", s.commitKV(setA("late")))
+		}, ""},
+		"lost write": {func(s *script) { s.op(setA("1"), 200, "true") }, "not the next one in the log"},
+		"write applied twice": {func(s *script) {
+			s.write(setA("1"))
+			s.write(setA("2"))
+			s.commitKV(setA("1"))
+		}, "once more than it was sent"},
+		"wrong result of a write": {func(s *script) {
+			s.commitKV(setA("1"))
+			s.op(setA("1"), 200, "false")
+		}, "got 200 false, want 200 true"},
+		"field that the model lacks": {func(s *script) {
+			s.write(setA(""))
+			s.op(kvRead{key: keyA}, 200, `[{"Key":"`+keyA+`","Extra":1,"CreateIndex":1,"ModifyIndex":1}]`).Index = 1
+		}, "Extra"},
+		"index that rises without a change": {func(s *script) {
+			s.write(setA("1"))
+			s.read(Consistent, "1", s.write(setA("1")))
+		}, "X-Consul-Index is 2, want 1"},
+		"index that misses a deletion": {func(s *script) {
+			s.write(setA("1"))
+			s.write(kvWrite{Verb: "delete", Key: keyA})
+			s.op(kvRead{key: keyA}, 404, "").Index = 1
+		}, "the result changed at index 2"},
+		"error without a fault":   {func(s *script) { s.op(setA("1"), 500, "No cluster leader") }, "got 500 No cluster leader"},
+		"timeout without a fault": {func(s *script) { s.op(setA("1"), 0, "timeout") }, "failed without a fault"},
+
+		"query that waits":          {func(s *script) { s.block(s.write(setA("1")), 10*second, "1", 1) }, ""},
+		"query that returns early":  {func(s *script) { s.block(s.write(setA("1")), 9*second, "1", 1) }, "returned early"},
+		"query that waits too long": {func(s *script) { s.block(s.write(setA("1")), 13*second, "1", 1) }, "took more than"},
+		"query on a fast clock": {func(s *script) {
+			s.Clocks.Fastest = 1.2
+			s.block(s.write(setA("1")), 9*second, "1", 1)
+		}, ""},
+		"query that wakes late": {func(s *script) {
+			s.block(s.write(setA("1")), 5*second, "2", 2)
+			s.write(setA("2"))
+		}, "slept through"},
+		"query that never wakes, during faults": {func(s *script) {
+			s.disturb()
+			s.block(s.write(setA("1")), 10*second, "1", 1)
+			s.write(setA("2"))
+		}, "slept through"},
+
+		"session that expires in time": {func(s *script) { s.session("x", "10s"); s.now += 21 * second; s.expire("x") }, ""},
+		"session that expires early":   {func(s *script) { s.session("x", "10s"); s.now += 19 * second; s.expire("x") }, "expired by"},
+		"session without a TTL":        {func(s *script) { s.session("x", ""); s.expire("x") }, "expired by"},
+		"session that stays":           {func(s *script) { s.session("x", "10s") }, "still existed"},
+		"session that stays in faults": {func(s *script) { s.disturb(); s.session("x", "10s") }, ""},
+		"lock after its delay":         {func(s *script) { s.loseLock(); s.now += 5 * second; s.write(lockA("y")) }, ""},
+		"lock during its delay":        {func(s *script) { s.loseLock(); s.now += 4 * second; s.write(lockA("y")) }, "locked again"},
+		"refusal during a lock-delay":  {func(s *script) { s.loseLock(); s.op(lockA("y"), 200, "false") }, ""},
+		"refusal after a lock-delay": {func(s *script) {
+			s.loseLock()
+			s.now += 8 * second
+			s.op(lockA("y"), 200, "false")
+		}, "got 200 false"},
+		"token that expires early": {func(s *script) { s.token(); s.op(tokenGet{accessor: "t"}, 403, "ACL not found") }, "got 403"},
+		"token that is deleted early": {func(s *script) {
+			s.token()
+			s.commit(aclBatchCommand, fields{"DeleteTokens": []string{"t"}})
+		}, "before it expired"},
+		"token that stays": {func(s *script) {
+			body := s.token()
+			s.now += 61 * second
+			s.op(tokenGet{accessor: "t"}, 200, body).Index = 1
+		}, "want 403"},
+		"token on a slow clock": {func(s *script) {
+			body := s.token()
+			s.now, s.Clocks.Offset = s.now+61*second, 2*second
+			s.op(tokenGet{accessor: "t"}, 200, body).Index = 1
+		}, ""},
+		"restore": {func(s *script) {
+			saved := s.write(setA("1"))
+			s.write(setA("2"))
+			s.Log = append(s.Log, Entry{Index: 50, Term: 1, Committed: s.now, Restored: &saved})
+			s.read(Consistent, "1", 50)
+		}, ""},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			s := &script{History: History{End: 100 * second,
+				Clocks: Clocks{Epoch: time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC), Slowest: 1, Fastest: 1}}}
+			test.script(s)
+			got, err := s.Check()
+			if err != nil || len(got) != min(len(test.want), 1) || len(got) > 0 && !strings.Contains(got[0].Text, test.want) {
+				t.Errorf("Check() = %v, %v; want %q", got, err, test.want)
+			}
+		})
+	}
+}
+
+// TestGeneratorIsEffective guards against a generator whose writes of some kind are all refused, or all accepted. The
+// model plays the server.
+func TestGeneratorIsEffective(t *testing.T) {
+	g := NewGenerator(rand.New(rand.NewPCG(1, 1)), Features{ACLs: true, Autopilot: true})
+	s := &step{state: state{}.clone()}
+	all, changes := map[string]int{}, map[string]int{}
+	requests := map[string]string{} // by signature
+	for i := range uint64(3000) {
+		r := g.Next()
+		s.changed, s.inputs = false, inputs{index: i + 1, asOf: i, id: g.unique(), secret: g.unique(), now: time.Unix(1, 0)}
+		resp := r.request.apply(s)
+		if len(resp.bodies) > 0 {
+			g.Learn(Op{Request: r, Status: resp.status, Body: resp.bodies[0]})
+		}
+		w, isWrite := r.request.(write)
+		if _, later := w.(coordinate); !isWrite || later {
+			continue
+		}
+		kind := reflect.TypeOf(w).Name()
+		if kv, isKV := w.(kvWrite); isKV {
+			kind = kv.Verb
+		}
+		all[kind]++
+		if s.changed {
+			changes[kind]++
+		}
+		if _, isRegister := w.(register); !isRegister { // Check and Checks mean the same
+			if earlier, seen := requests[w.signature()]; seen && earlier != r.String() {
+				t.Errorf("the requests %s and %s have the same signature", earlier, r)
+			}
+			requests[w.signature()] = r.String()
+		}
+	}
+	t.Logf("writes: %v; those that change the state: %v", all, changes)
+	for kind, n := range all {
+		if 10*changes[kind] < n || changes[kind] == n {
+			t.Errorf("%d of %d requests %s change the state, want at least a tenth but not all", changes[kind], n, kind)
+		}
+	}
+}

@@ -1,0 +1,33 @@
+// Package apimodel is a sequential model of the replicated HTTP API, a generator of requests for it, and a checker
+// of histories. It imports no package of the agent.
+//
+// # Model
+//
+// A request is a value that can write itself as HTTP and apply itself to the model's state (state.go). There is a
+// file for each part of the API: kv.go, session.go, catalog.go, health.go, txn.go, query.go, acl.go and operator.go.
+// The model knows only the objects that its own requests create. All their names contain [Marker], and the
+// objects of other clients are removed from lists before they are compared.
+//
+// # Generator
+//
+// A [Generator] draws requests on a few names, so that features collide. It learns IDs and indexes from responses.
+//
+// # Checker
+//
+// Most writes do not return their raft index, so [History.Check] looks them up in the committed log (log.go). The log
+// supplies the order and indexes of writes, the values that the leader chooses (IDs and times), and the leader's own
+// writes, such as the expiry of a session. It does not supply the content of a client's write or any result. Applying
+// the requests in that order gives a sequence of versions of the state.
+//
+// Every response must then be that of the model at some version (response.go), and porcupine decides whether the
+// versions can be chosen in an order that respects the times of calls and returns (order.go). Last come the
+// promises about time (timing.go).
+package apimodel
+
+// Marker is part of the name of every object of the model.
+const Marker = "model"
+
+// KeyPrefix is the prefix of the model's keys in the KV store.
+const KeyPrefix = Marker + "/"
+
+const datacenter = "dc1"

@@ -1,0 +1,269 @@
+package apimodel
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+)
+
+// Features says which parts of the API a [Generator] uses beside those that are always there.
+type Features struct {
+	ACLs      bool
+	Autopilot bool // its settings are still the defaults, and nobody else changes them
+}
+
+// A Generator draws the requests of all clients of one history. It is not safe for concurrent use.
+type Generator struct {
+	rng      *rand.Rand
+	features Features
+	serial   int
+
+	ids     map[string][]string // the newest IDs that responses had, by kind of object
+	indexes map[string]uint64   // the last ModifyIndex that a response had, by the name of the object
+	holders map[string]string   // the last session that a response had, by key
+
+	// Registrations differ from the previous one in a single field, or in none.
+	nodes    map[string]node
+	services map[string]service
+	checks   map[string]check
+}
+
+// NewGenerator returns a generator that draws from rng.
+func NewGenerator(rng *rand.Rand, f Features) *Generator {
+	return &Generator{
+		rng: rng, features: f, ids: map[string][]string{}, indexes: map[string]uint64{}, holders: map[string]string{},
+		nodes: map[string]node{}, services: map[string]service{}, checks: map[string]check{},
+	}
+}
+
+// choice is a way to draw a request, with its relative frequency.
+type choice struct {
+	weight int
+	draw   func() request
+}
+
+func (g *Generator) choose(choices ...choice) request {
+	total := 0
+	for _, c := range choices {
+		total += c.weight
+	}
+	n := g.rng.IntN(total)
+	for n >= choices[0].weight {
+		n, choices = n-choices[0].weight, choices[1:]
+	}
+	return choices[0].draw()
+}
+
+func weightIf(enabled bool, weight int) int {
+	if enabled {
+		return weight
+	}
+	return 0
+}
+
+// Next draws a request that does not block.
+func (g *Generator) Next() Request {
+	if g.oneIn(3) {
+		return g.withMode(g.choose(choice{12, g.watchable}, choice{1, g.readTxn}, choice{2, g.executeQuery}))
+	}
+	return Request{request: g.choose(
+		choice{24, func() request { return g.kvWrite() }},
+		choice{14, g.writeTxn},
+		choice{10, g.createSession},
+		choice{3, func() request { return sessionDestroy{g.anyCase(g.id("session"))} }},
+		choice{4, func() request { return sessionRenew{g.anyCase(g.id("session"))} }},
+		choice{16, g.register},
+		choice{4, g.deregister},
+		choice{6, g.writeQuery},
+		choice{2, g.updateCoordinate},
+		choice{4, g.stateless},
+		choice{weightIf(g.features.ACLs, 14), g.writeACL},
+		choice{weightIf(g.features.Autopilot, 2), g.autopilot},
+	)}
+}
+
+// Watch draws a read that can be repeated as a blocking query.
+func (g *Generator) Watch() Request { return g.withMode(g.watchable()) }
+
+func (g *Generator) watchable() request {
+	return g.choose(
+		choice{8, g.kvRead},
+		choice{3, g.readSessions},
+		choice{9, g.readCatalog},
+		choice{1, func() request { return queryRead{pick(g, "", g.id("query"))} }},
+		choice{1, func() request { return coordinateRead{pick(g, "", g.nodeName())} }},
+		choice{weightIf(g.features.ACLs, 5), g.readACL},
+	)
+}
+
+func (g *Generator) withMode(r request) Request {
+	return Request{request: r, mode: pick(g, Consistent, Consistent, Default, Stale)}
+}
+
+// Audit returns consistent reads that show the whole state.
+func (g *Generator) Audit() []Request {
+	reads := []request{
+		kvRead{key: KeyPrefix, form: "recurse"}, sessionRead{}, queryRead{}, coordinateRead{},
+		catalogRead{route: "catalog/nodes"}, catalogRead{route: "health/state/", name: "any"},
+	}
+	for _, name := range serviceNames {
+		reads = append(reads, catalogRead{route: "catalog/service/", name: name})
+	}
+	if g.features.ACLs {
+		reads = append(reads, aclList{kinds: "policies"}, aclList{kinds: "roles"}, aclList{kinds: "tokens"})
+	}
+	var all []Request
+	for _, r := range reads {
+		all = append(all, Request{request: r, mode: Consistent})
+	}
+	return all
+}
+
+// Learn takes IDs and indexes from the response to an operation, so that later requests can refer to them.
+func (g *Generator) Learn(o Op) {
+	var body any
+	if o.Status != http.StatusOK || json.Unmarshal(o.Body, &body) != nil {
+		return
+	}
+	switch r := o.request.(type) {
+	case stateless:
+	case sessionCreate:
+		g.remember("session", field(body, "ID"))
+	case sessionDestroy:
+		if !g.oneIn(4) {
+			g.forget("session", fold(r.id))
+		}
+	case sessionRead:
+		if r == (sessionRead{}) && o.mode != Stale {
+			g.ids["session"] = nil // most have ended
+		}
+		g.learn(body)
+	case queryWrite:
+		g.remember("query", field(body, "ID"))
+	case policyWrite:
+		g.remember("policy", field(body, "ID"))
+		g.learn(body)
+	case roleWrite:
+		g.remember("role", field(body, "ID"))
+		g.learn(body)
+	default:
+		g.learn(body)
+	}
+}
+
+func field(object any, name string) string {
+	fields, _ := object.(map[string]any)
+	text, _ := fields[name].(string)
+	return text
+}
+
+// learn reads the objects in a JSON value. It goes by the fields' order, so that equal runs learn the same.
+func (g *Generator) learn(v any) {
+	switch v := v.(type) {
+	case []any:
+		for _, item := range v {
+			g.learn(item)
+		}
+	case map[string]any:
+		for _, name := range []string{"Results", "KV", "Node", "Service", "Services", "Check", "Checks"} {
+			g.learn(v[name])
+		}
+		index, _ := v["ModifyIndex"].(float64)
+		for _, name := range []string{"Key", "CheckID", "AccessorID", "UpgradeVersionTag", "Address", "ID"} {
+			if text := field(v, name); text != "" && index > 0 {
+				g.indexes[subject(v, name)] = uint64(index)
+				break
+			}
+		}
+		switch {
+		case field(v, "Key") != "":
+			g.holders[field(v, "Key")] = field(v, "Session")
+		case v["Behavior"] != nil && strings.Contains(field(v, "Name"), Marker):
+			g.remember("session", field(v, "ID"))
+		case v["DNS"] != nil && strings.Contains(field(v["Service"], "Service"), Marker):
+			g.remember("query", field(v, "ID"))
+		case strings.Contains(field(v, "Description"), Marker):
+			g.remember("token", field(v, "AccessorID"))
+			g.remember("secret", field(v, "SecretID"))
+		}
+	}
+}
+
+// subject returns the name under which the index of an object is kept, given the first of its fields that is set.
+func subject(object map[string]any, name string) string {
+	switch {
+	case name == "UpgradeVersionTag":
+		return "autopilot"
+	case name == "Address" && field(object, "Service") != "":
+		name = "ID"
+	case name == "Address":
+		name = "Node"
+	}
+	return fold(field(object, name))
+}
+
+func (g *Generator) remember(kind, id string) {
+	const kept = 3
+	if ids := g.ids[kind]; id != "" && !slices.Contains(ids, id) {
+		g.ids[kind] = append(ids[max(len(ids)+1-kept, 0):], id)
+	}
+}
+
+func (g *Generator) forget(kind, id string) {
+	g.ids[kind] = slices.DeleteFunc(g.ids[kind], func(known string) bool { return known == id })
+}
+
+// unknownID is the ID of no object.
+const unknownID = "dead0000-0000-4000-8000-000000000000"
+
+// id draws the ID of an object that probably exists.
+func (g *Generator) id(kind string) string {
+	if len(g.ids[kind]) == 0 || g.oneIn(25) {
+		return unknownID
+	}
+	return pick(g, g.ids[kind]...)
+}
+
+// index draws an index for a check-and-set: mostly the last one seen, or one that is wrong in either direction.
+func (g *Generator) index(name string) uint64 {
+	seen := g.indexes[fold(name)]
+	return pick(g, seen, seen, seen, seen, 0, max(seen, 1)-1, seen+1, 1<<40)
+}
+
+// unique returns a name that no other request has.
+func (g *Generator) unique() string {
+	g.serial++
+	return fmt.Sprint(Marker, "-", g.serial)
+}
+
+func (g *Generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
+
+// anyCase sometimes spells a name with capitals.
+func (g *Generator) anyCase(name string) string {
+	if !g.oneIn(10) {
+		return name
+	}
+	return strings.Replace(strings.ToUpper(name), strings.ToUpper(NodePrefix), NodePrefix, 1)
+}
+
+func pick[T any](g *Generator, items ...T) T { return items[g.rng.IntN(len(items))] }
+
+// rarely returns unusual once in n times, and otherwise usual.
+func rarely[T any](g *Generator, n int, unusual, usual T) T {
+	if g.oneIn(n) {
+		return unusual
+	}
+	return usual
+}
+
+// some draws up to two items, which may be equal.
+func some[T any](g *Generator, items ...T) []T {
+	var drawn []T
+	for range g.rng.IntN(3) {
+		drawn = append(drawn, pick(g, items...))
+	}
+	return drawn
+}

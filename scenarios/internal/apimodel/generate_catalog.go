@@ -1,0 +1,237 @@
+package apimodel
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// NodePrefix begins the names of the model's nodes, which have no agents.
+const NodePrefix = "ext-" + Marker + "-"
+
+var (
+	nodeIDs      = []string{"a1000000-0000-4000-8000-00000000000a", "a2000000-0000-4000-8000-00000000000b"}
+	serviceNames = []string{Marker + "-web", Marker + "-db"}
+	serviceIDs   = []string{"i1", "i2", serviceNames[0]}
+	checkIDs     = []string{"c1", "c1", "c2", "c3", serfHealth}
+)
+
+func (g *Generator) nodeName() string {
+	return g.anyCase(NodePrefix + pick(g, "a", "a", "a", "b", "ab"))
+}
+
+// serviceName sometimes has a capital, as long as the name keeps the marker.
+func (g *Generator) serviceName() string {
+	name := pick(g, serviceNames...)
+	return rarely(g, 12, Marker+strings.ToUpper(name[len(Marker):]), name)
+}
+
+func (g *Generator) meta() map[string]string {
+	return pick(g, nil, map[string]string{"rack": filterRack}, map[string]string{"rack": "r2", "os": "linux"})
+}
+
+func (g *Generator) tags() []string { return some(g, filterTag, filterTag, "Blue", "green") }
+
+func (g *Generator) node() node {
+	name := g.nodeName()
+	n := g.nodes[fold(name)]
+	switch g.rng.IntN(12) {
+	case 0:
+		n.Address = pick(g, "192.0.2.7", "192.0.2.8")
+	case 1:
+		n.Meta = g.meta()
+	case 2:
+		n.TaggedAddresses = pick(g, nil, map[string]string{"lan": "192.0.2.9"})
+	case 3, 4:
+		n.ID = ""
+	}
+	n.Node, n.Address = name, cmp.Or(n.Address, "192.0.2.7")
+	if g.nodes[fold(name)] = n; g.oneIn(6) {
+		n.ID = g.anyCase(pick(g, nodeIDs...)) // which renames a node that has it
+	}
+	return n
+}
+
+func (g *Generator) service() service {
+	id := pick(g, serviceIDs...)
+	v := g.services[id]
+	switch v.Service = cmp.Or(v.Service, g.serviceName()); g.rng.IntN(12) {
+	case 0:
+		v.Service = g.serviceName()
+	case 1, 2:
+		v.Tags = g.tags()
+	case 3:
+		v.Address = pick(g, "", "192.0.2.10")
+	case 4:
+		v.TaggedAddresses = pick(g, nil, map[string]serviceAddress{"lan": {"192.0.2.11", 81}})
+	case 5:
+		v.Meta = g.meta()
+	case 6:
+		v.Port = pick(g, 0, 80, 443)
+	case 7:
+		v.SocketPath = pick(g, "", "/run/a.sock")
+	case 8:
+		v.Weights = pick(g, weights{}, weights{1, 1}, weights{3, 0}, weights{3, 2})
+	case 9:
+		v.EnableTagOverride = !v.EnableTagOverride
+	}
+	if g.services[id] = v; id != v.Service {
+		v.ID = id
+	}
+	return v
+}
+
+func (g *Generator) check() check {
+	id := pick(g, checkIDs...)
+	c, known := g.checks[id]
+	if !known || c.Status != passing && g.oneIn(2) {
+		c.Status = passing
+	}
+	switch n := g.rng.IntN(12); {
+	case n < 3:
+		c.Status = pick(g, passing, warning, warning, critical, critical, "")
+	case n == 3:
+		c.Output = pick(g, "", "ok", "slow")
+	case n == 4:
+		c.Notes = pick(g, "", "note")
+	case n == 5:
+		c.Name = pick(g, "", "name", id)
+	case id == serfHealth:
+	case n < 8:
+		c.ServiceID = pick(g, "", pick(g, serviceIDs...))
+	case n == 8:
+		c.Definition = pick(g, definition{}, definition{HTTP: "http://192.0.2.7/", Interval: duration(time.Second)},
+			definition{TCP: "192.0.2.7:80", DeregisterCriticalServiceAfter: duration(time.Hour)})
+	case n == 9:
+		c.Type, c.Interval, c.Timeout = pick(g, "", "ttl"), pick(g, "", "5s"), pick(g, "", "1s")
+	}
+	if g.checks[id] = c; c.Name != id {
+		c.CheckID = id
+	}
+	return c
+}
+
+func (g *Generator) register() request {
+	n := g.node()
+	r := register{ID: n.ID, Node: n.Node, Address: n.Address, TaggedAddresses: n.TaggedAddresses, NodeMeta: n.Meta,
+		SkipNodeUpdate: g.oneIn(5)}
+	if !g.oneIn(3) {
+		r.Service = new(g.service())
+	}
+	for range g.rng.IntN(3) {
+		c := g.check()
+		c.Node = rarely(g, 4, g.anyCase(rarely(g, 10, g.nodeName(), n.Node)), "")
+		switch {
+		case slices.ContainsFunc(r.allChecks(), func(o check) bool { return o.CheckID == c.withDefaults().CheckID }):
+		case r.Check == nil && g.oneIn(2):
+			r.Check = &c
+		default:
+			r.Checks = append(r.Checks, c)
+		}
+	}
+	return r
+}
+
+func (g *Generator) deregister() request {
+	node, service, check := g.nodeName(), pick(g, serviceIDs...), g.anyCase(pick(g, checkIDs...))
+	return pick(g, deregister{node, "", ""}, deregister{node, service, ""}, deregister{node, service, check},
+		deregister{node, "", check}, deregister{node, "", check})
+}
+
+func (g *Generator) catalogOp(verb string) txnOp {
+	switch g.rng.IntN(5) {
+	case 0:
+		n := g.node()
+		n.ModifyIndex = g.index(n.Node)
+		return txnOp{Node: &nodeOp{verb, n}}
+	case 1, 2:
+		v := g.service()
+		v.ModifyIndex = g.index(cmp.Or(v.ID, v.Service))
+		return txnOp{Service: &serviceOp{verb, g.nodeName(), v}}
+	}
+	c := g.check()
+	c.Node, c.CheckID = g.nodeName(), c.withDefaults().CheckID
+	c.ModifyIndex = g.index(c.CheckID)
+	return txnOp{Check: &checkOp{verb, c}}
+}
+
+func (g *Generator) readCatalog() request {
+	r := catalogRead{filtered: g.oneIn(5), route: pick(g, "catalog/nodes", "catalog/services", "catalog/service/",
+		"catalog/node/", "catalog/node-services/", "health/service/", "health/service/", "health/node/", "health/checks/",
+		"health/state/")}
+	r.effective = strings.HasPrefix(r.route, "health/") && g.oneIn(3)
+	switch r.route {
+	case "catalog/node/", "catalog/node-services/":
+		r.name = rarely(g, 4, pick(g, nodeIDs...), g.nodeName())
+		return r
+	case "health/node/":
+		r.name = g.nodeName()
+		return r
+	case "health/state/":
+		r.name = pick(g, "any", passing, warning, critical)
+	case "health/checks/":
+		r.name = g.serviceName()
+	case "catalog/service/", "health/service/":
+		r.name, r.tags = g.serviceName(), rarely(g, 3, g.tags(), nil)
+		r.passing = r.route == "health/service/" && g.oneIn(3)
+	}
+	r.rack = rarely(g, 4, filterRack, "")
+	if r.route != "catalog/services" && g.oneIn(6) {
+		r.near = g.nodeName()
+	}
+	return r
+}
+
+func (g *Generator) updateCoordinate() request {
+	const dimensions = 8
+	c := coordinate{Node: g.nodeName()}
+	c.Coord.Vec, c.Coord.Error = make([]float64, dimensions), 1.5
+	c.Coord.Vec[0] = float64(g.rng.IntN(8)) // whole seconds, so that equal distances stay equal
+	return c
+}
+
+func (g *Generator) queryName() string {
+	return Marker + pick(g, "-", "-q", "-Q", "-web", "-we", "-db", "-dbx")
+}
+
+func (g *Generator) writeQuery() request {
+	w := queryWrite{verb: pick(g, "create", "create", "update", "update", "delete")}
+	if w.verb != "create" {
+		w.ID = g.id("query")
+	}
+	if w.verb == "delete" {
+		return w
+	}
+	g.serial++
+	w.DNS.TTL = fmt.Sprint(g.serial, "s")
+	w.Name = rarely(g, 6, pick(g, "", "", g.id("query")), g.queryName())
+	w.Session = rarely(g, 3, "", g.id("session"))
+	w.Service = serviceQuery{
+		Service: g.serviceName(), OnlyPassing: g.oneIn(3), IgnoreCheckIDs: some(g, checkIDs...),
+		Tags: rarely(g, 3, some(g, filterTag, "!"+filterTag, "!green"), nil), Near: rarely(g, 6, g.nodeName(), ""),
+		NodeMeta: rarely(g, 5, g.meta(), nil), ServiceMeta: rarely(g, 5, g.meta(), nil),
+	}
+	w.Service.Failover.Datacenters = rarely(g, 6, []string{"nowhere"}, nil)
+	if strings.HasPrefix(w.Name, Marker) && g.oneIn(2) {
+		w.Template = queryTemplate{"name_prefix_match", pick(g, "", "^"+Marker+"-(web|db)"), g.oneIn(2)}
+		w.Service.Service = pick(g, Marker+"-${match(1)}", Marker+"-${name.suffix}", "${name.full}", "${name.prefix}")
+		w.Service.Tags = rarely(g, 3, []string{"${name.suffix}"}, w.Service.Tags)
+	}
+	return w
+}
+
+func (g *Generator) executeQuery() request {
+	return queryExecute{name: rarely(g, 3, g.id("query"), g.queryName()), explain: g.oneIn(4), single: g.oneIn(4)}
+}
+
+func (g *Generator) autopilot() request {
+	if g.oneIn(2) {
+		return autopilotRead{}
+	}
+	return autopilotWrite{
+		autopilot{RedundancyZoneTag: pick(g, "", "zone"), UpgradeVersionTag: g.unique(), DisableUpgradeMigration: g.oneIn(2)},
+		pick(g, nil, new(g.index("autopilot"))),
+	}
+}

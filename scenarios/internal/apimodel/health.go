@@ -1,0 +1,243 @@
+package apimodel
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+)
+
+// catalogRead is a read under /v1/catalog or /v1/health.
+type catalogRead struct {
+	route string // such as "catalog/service/"
+	name  string // of a node, a service or a state, if the route ends in a slash
+
+	tags               []string
+	rack               string // required in the node's metadata
+	near               string
+	passing, effective bool
+	filtered           bool // with the route's expression in filters
+}
+
+// The tag and the rack that filter expressions ask for.
+const filterTag, filterRack = "blue", "r1"
+
+var filters = map[string]string{
+	"catalog/nodes":          `Meta.rack == ` + filterRack,
+	"catalog/services":       filterTag + ` in ServiceTags`,
+	"catalog/service/":       filterTag + ` in ServiceTags`,
+	"catalog/node/":          filterTag + ` in Tags`,
+	"catalog/node-services/": filterTag + ` in Tags`,
+	"health/service/":        filterTag + ` in Service.Tags`,
+	"health/node/":           `Status != passing`,
+	"health/checks/":         `Status != passing`,
+	"health/state/":          `Status != passing`,
+}
+
+func (r catalogRead) encode() message {
+	q := params("near", r.near)
+	for _, tag := range r.tags {
+		q.Add("tag", tag)
+	}
+	if r.rack != "" {
+		q.Set("node-meta", "rack:"+r.rack)
+	}
+	if r.passing {
+		q.Set("passing", "")
+	}
+	if r.effective {
+		q.Set("effective", "true")
+	}
+	if r.filtered {
+		q.Set("filter", filters[r.route])
+	}
+	m := get("/v1/"+r.route+r.name, q)
+	m.shared = r.name == "" || r.route == "health/state/"
+	return m
+}
+
+// instance is a service with its node and the checks of both.
+type instance struct {
+	Node    node
+	Service service
+	Checks  []check
+}
+
+// catalogInstance is an instance in the form of /v1/catalog/service.
+type catalogInstance struct {
+	ID, Node, Address, Datacenter          string
+	TaggedAddresses, NodeMeta              map[string]string
+	ServiceID, ServiceName, ServiceAddress string
+	ServiceTags                            []string
+	ServiceTaggedAddresses                 map[string]serviceAddress
+	ServiceWeights                         weights
+	ServiceMeta                            map[string]string
+	ServicePort                            int
+	ServiceSocketPath                      string
+	ServiceEnableTagOverride               bool
+	indexes
+}
+
+func (i instance) flat() catalogInstance {
+	n, v := i.Node, i.Service
+	return catalogInstance{n.ID, n.Node, n.Address, n.Datacenter, n.TaggedAddresses, n.Meta, v.ID, v.Service, v.Address,
+		v.Tags, v.TaggedAddresses, v.Weights, v.Meta, v.Port, v.SocketPath, v.EnableTagOverride, v.indexes}
+}
+
+// instances returns the instances of a service, or of all if the name is empty, by node and ID.
+func (s state) instances(name string) []instance {
+	var all []instance
+	for _, key := range sortedKeys(s.services) {
+		if v := s.services[key]; name == "" || strings.EqualFold(v.Service, name) {
+			of := func(id string) []check {
+				return s.checksWhere(func(c check) bool { return on(c.Node, c.ServiceID) == on(key.node, id) })
+			}
+			all = append(all, instance{s.nodes[key.node], v, append(of(""), of(v.ID)...)})
+		}
+	}
+	return all
+}
+
+func (s state) checksWhere(keep func(check) bool) []check {
+	var found []check
+	for _, key := range sortedKeys(s.checks) {
+		if c := s.checks[key]; keep(c) {
+			found = append(found, c)
+		}
+	}
+	return found
+}
+
+func hasTag(tags []string, tag string) bool {
+	return slices.ContainsFunc(tags, func(t string) bool { return strings.EqualFold(t, tag) })
+}
+
+func (r catalogRead) apply(s *step) response {
+	resp := r.read(s.state)
+	if r.near != "" {
+		resp.indexed = false // new coordinates change the order, but wake no query
+	}
+	return resp
+}
+
+func (r catalogRead) read(s state) response {
+	switch r.route {
+	case "catalog/nodes":
+		nodes := rows(s.nodes, func(n node) bool { return r.inRack(n) && (!r.filtered || n.Meta["rack"] == filterRack) })
+		return ok(nearestFirst(s, r.near, nodes, func(n node) string { return n.Node })).at(0)
+	case "catalog/services":
+		tags := map[string][]string{}
+		for _, i := range r.instances(s) {
+			name := i.Service.Service
+			tags[name] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(tags[name], i.Service.Tags))))
+		}
+		return ok(tags).at(0)
+	case "catalog/service/":
+		var found []catalogInstance
+		for _, i := range r.instances(s) {
+			found = append(found, i.flat())
+		}
+		return ok(found).at(s.indexOfService(r.name))
+	case "health/service/":
+		return ok(r.instances(s)).at(s.indexOfService(r.name))
+	case "health/node/":
+		return ok(r.checks(s, func(c check) string { return c.Node })).at(s.indexOfNode(r.name))
+	case "health/checks/":
+		return ok(r.checks(s, func(c check) string { return c.ServiceName })).at(s.indexOfService(r.name))
+	case "health/state/":
+		return ok(r.checks(s, func(c check) string { return c.Status })).at(0)
+	}
+	return r.nodeServices(s)
+}
+
+func (s state) indexOfService(name string) uint64 {
+	for _, v := range s.services {
+		if strings.EqualFold(v.Service, name) {
+			return s.serviceIndex[fold(name)]
+		}
+	}
+	return 0
+}
+
+func (s state) indexOfNode(name string) uint64 {
+	if _, found := s.nodes[fold(name)]; !found {
+		return 0
+	}
+	return s.nodeIndex[fold(name)]
+}
+
+func (r catalogRead) inRack(n node) bool { return r.rack == "" || n.Meta["rack"] == r.rack }
+
+func (r catalogRead) instances(s state) []instance {
+	found := slices.DeleteFunc(s.instances(r.name), func(i instance) bool {
+		return !r.inRack(i.Node) || r.filtered && !slices.Contains(i.Service.Tags, filterTag) ||
+			slices.ContainsFunc(r.tags, func(tag string) bool { return !hasTag(i.Service.Tags, tag) }) ||
+			r.passing && slices.ContainsFunc(i.Checks, func(c check) bool { return c.Status != passing })
+	})
+	for _, i := range found {
+		r.makeEffective(s, i.Checks)
+	}
+	return nearestFirst(s, r.near, found, func(i instance) string { return i.Node.Node })
+}
+
+// checks returns the checks that have the name of the request in a field.
+func (r catalogRead) checks(s state, field func(check) string) []check {
+	found := s.checksWhere(func(c check) bool { return r.inRack(s.nodes[fold(c.Node)]) })
+	r.makeEffective(s, found)
+	found = slices.DeleteFunc(found, func(c check) bool {
+		return r.name != "any" && !strings.EqualFold(field(c), r.name) || r.filtered && c.Status == passing
+	})
+	return nearestFirst(s, r.near, found, func(c check) string { return c.Node })
+}
+
+func (r catalogRead) makeEffective(s state, checks []check) {
+	for i, c := range checks {
+		if r.effective && c.Status != critical && s.checks[on(c.Node, serfHealth)].Status == critical {
+			checks[i].Status = critical
+			checks[i].Output = "Agent not live or unreachable; it was " + c.Status + ": " + c.Output
+		}
+	}
+}
+
+// nodeServices reads a node by its name or its ID.
+func (r catalogRead) nodeServices(s state) response {
+	n, found := s.nodes[fold(r.name)]
+	if !found {
+		n, found = s.nodeByID(r.name)
+	}
+	if !found {
+		return ok(struct{}{}).at(0)
+	}
+	var list []service
+	byID := map[string]service{}
+	for _, key := range sortedKeys(s.services) {
+		if v := s.services[key]; key.node == fold(n.Node) && (!r.filtered || slices.Contains(v.Tags, filterTag)) {
+			list, byID[v.ID] = append(list, v), v
+		}
+	}
+	if r.route == "catalog/node/" {
+		return ok(withServices[map[string]service]{n, byID}).at(s.indexOfNode(r.name))
+	}
+	return ok(withServices[[]service]{n, list}).at(s.indexOfNode(r.name))
+}
+
+type withServices[Services any] struct {
+	Node     node
+	Services Services
+}
+
+// nearestFirst sorts items by the distance of their nodes from a node, if one is given.
+func nearestFirst[Item any](s state, from string, items []Item, nodeOf func(Item) string) []Item {
+	distance := func(i Item) float64 {
+		a, b := s.coordinates[fold(from)], s.coordinates[fold(nodeOf(i))]
+		switch {
+		case from == "" || strings.EqualFold(from, nodeOf(i)):
+			return 0
+		case a.Node == "" || b.Node == "":
+			return math.Inf(1)
+		}
+		return math.Abs(a.Coord.Vec[0] - b.Coord.Vec[0]) // all nodes lie on one axis
+	}
+	slices.SortStableFunc(items, func(a, b Item) int { return cmp.Compare(distance(a), distance(b)) })
+	return items
+}

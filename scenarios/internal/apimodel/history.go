@@ -1,0 +1,221 @@
+package apimodel
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+)
+
+// Consistency modes of reads.
+const (
+	Default    = ""
+	Consistent = "consistent"
+	Stale      = "stale"
+)
+
+// Request is a request from a [Generator].
+type Request struct {
+	request request
+	mode    string
+	index   uint64 // of a blocking query
+	wait    time.Duration
+}
+
+// Blocking returns the read r as a query that waits for an index above the given one.
+func (r Request) Blocking(index uint64, wait time.Duration) Request {
+	r.index, r.wait = index, wait
+	return r
+}
+
+// Wait returns the time for which a blocking query waits, or 0.
+func (r Request) Wait() time.Duration { return r.wait }
+
+func (r Request) encode() (message, url.URL) {
+	m := r.request.encode()
+	q := url.Values{}
+	maps.Copy(q, m.query)
+	if r.mode != Default {
+		q.Set(r.mode, "")
+	}
+	if r.wait > 0 {
+		q.Set("index", fmt.Sprint(r.index))
+		q.Set("wait", r.wait.String())
+	}
+	return m, url.URL{Path: m.path, RawQuery: q.Encode()}
+}
+
+// HTTP returns r for the agent at an address. The token must have all rights, unless ACLs are disabled.
+func (r Request) HTTP(ctx context.Context, address, token string) (*http.Request, error) {
+	m, u := r.encode()
+	u.Scheme, u.Host = "http", address
+	req, err := http.NewRequestWithContext(ctx, m.method, u.String(), bytes.NewReader(m.body))
+	if token = cmp.Or(m.token, token); err == nil && token != "" {
+		req.Header.Set("X-Consul-Token", token)
+	}
+	return req, err
+}
+
+// String returns the method, the target and the body.
+func (r Request) String() string {
+	m, u := r.encode()
+	if len(m.body) == 0 {
+		return m.method + " " + u.String()
+	}
+	return m.method + " " + u.String() + " " + abbreviate(canonical(m.body))
+}
+
+// maxShown is the number of bytes of a body that a message shows.
+const maxShown = 500
+
+func abbreviate(text string) string {
+	if len(text) > maxShown {
+		return text[:maxShown] + "..."
+	}
+	return text
+}
+
+// Op is a request with its outcome.
+type Op struct {
+	Request
+	Client, Agent string
+	Call, Return  time.Duration
+
+	Status    int    // 0: there was no response
+	Body      []byte // without a response: the error
+	Index     uint64 // X-Consul-Index
+	Abandoned bool   // the client was stopped before the response
+}
+
+// String says who sent which request, and when.
+func (o Op) String() string {
+	return fmt.Sprintf("%s at %s from %v to %v: %v", o.Client, o.Agent, o.Call, o.Return, o.Request)
+}
+
+// Entry is a committed entry of the raft log.
+type Entry struct {
+	Index     uint64 // as clients see it
+	Term      uint64
+	Command   []byte        // nil for raft's own entries
+	Committed time.Duration // a time by which it was committed
+	Restored  *uint64       // if the entry completes a restore: the index of the snapshot
+}
+
+// Span is a period of true time.
+type Span struct{ From, To time.Duration }
+
+// Clocks bounds the errors of the servers' clocks.
+type Clocks struct {
+	Epoch            time.Time     // the right wall clock at time 0
+	Offset           time.Duration // the largest error of a wall clock
+	Slowest, Fastest float64       // rates
+}
+
+// earliest returns the true time that passes at least while a server measures d.
+func (c Clocks) earliest(d time.Duration) time.Duration {
+	return time.Duration(float64(d)/c.Fastest) - time.Millisecond // for rounding
+}
+
+// latest returns the true time that passes at most while a server measures d.
+func (c Clocks) latest(d time.Duration) time.Duration { return time.Duration(float64(d) / c.Slowest) }
+
+// History is all that happened to the objects of one [Generator].
+type History struct {
+	Ops    []Op
+	Log    []Entry // from the first entry on
+	End    time.Duration
+	Clocks Clocks
+
+	// Disturbed are the periods in which requests may fail or be slow, and default reads may be stale.
+	Disturbed []Span
+	// Stalled are those of them in which a leader may also be late to apply entries, or shut down.
+	Stalled []Span
+}
+
+// A Promise is a kind of property that [History.Check] checks.
+type Promise int
+
+// The promises.
+const (
+	Responses Promise = iota // are those of the model, in a linearizable order
+	Blocking                 // queries return neither early nor late
+	Expiry                   // of sessions, lock-delays and tokens is neither early nor late
+	Available                // without faults, every request gets a response
+)
+
+// Violation is a broken promise.
+type Violation struct {
+	Promise Promise
+	Text    string
+}
+
+type checker struct {
+	History
+	versions   []version
+	ops        []*observation
+	violations []Violation
+}
+
+// Check returns the first violation of each promise. An error means that a part of the history could not be checked.
+func (h History) Check() ([]Violation, error) {
+	c := &checker{History: h}
+	c.addElections()
+	for _, o := range h.Ops {
+		c.observe(o)
+	}
+	if err := c.replay(); err != nil {
+		return nil, err
+	}
+	err := c.checkOrder()
+	if !slices.ContainsFunc(c.violations, func(v Violation) bool { return v.Promise == Responses }) {
+		c.checkTimes() // these compare the model with the clock, so the model must be right
+	}
+	return c.violations, err
+}
+
+func (c *checker) violate(p Promise, format string, args ...any) {
+	if !slices.ContainsFunc(c.violations, func(v Violation) bool { return v.Promise == p }) {
+		c.violations = append(c.violations, Violation{p, fmt.Sprintf(format, args...)})
+	}
+}
+
+// addElections treats each change of leaders as a fault.
+func (c *checker) addElections() {
+	const before, after = 15 * time.Second, 5 * time.Second
+	var elections []Span
+	for i, e := range c.Log {
+		if i > 0 && e.Term != c.Log[i-1].Term {
+			elections = append(elections, Span{e.Committed - before, e.Committed + after})
+		}
+	}
+	c.Disturbed, c.Stalled = slices.Concat(c.Disturbed, elections), slices.Concat(c.Stalled, elections)
+}
+
+func overlaps(spans []Span, from, to time.Duration) bool {
+	return slices.ContainsFunc(spans, func(s Span) bool { return s.From <= to && from <= s.To })
+}
+
+// quiet reports whether nothing disturbed the cluster in a period.
+func (c *checker) quiet(from, to time.Duration) bool { return !overlaps(c.Disturbed, from, to) }
+
+// quietFor returns the end of the first quiet period of length d after a time, if the history has one.
+func (c *checker) quietFor(after, d time.Duration) (end time.Duration, found bool) {
+	starts := []time.Duration{after}
+	for _, s := range c.Disturbed {
+		if s.To >= after && s.To < c.End {
+			starts = append(starts, s.To+1)
+		}
+	}
+	slices.Sort(starts)
+	for _, start := range starts {
+		if start+d <= c.End && c.quiet(start, start+d) {
+			return start + d, true
+		}
+	}
+	return 0, false
+}

@@ -1,0 +1,67 @@
+package apimodel
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// canonical returns JSON with sorted keys and without the fields that are zero or empty. Other text is returned as is.
+func canonical(text []byte) string { return message{}.canonical(text) }
+
+// canonical returns the part of a response that the model describes.
+func (m message) canonical(text []byte) string {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	var v any
+	if d.Decode(&v) != nil || d.More() {
+		return string(text)
+	}
+	switch top := v.(type) {
+	case map[string]any:
+		for key := range top {
+			if slices.Contains(m.ignored, key) || m.shared && !strings.Contains(key, Marker) {
+				delete(top, key)
+			}
+		}
+	case []any:
+		v = slices.DeleteFunc(top, func(item any) bool { return m.shared && !bytes.Contains(marshal(item), []byte(Marker)) })
+	}
+	if prune(v) && v != false {
+		v = nil
+	}
+	return string(marshal(v))
+}
+
+const (
+	opaqueField   = "Hash"  // of an ACL object; its function is not documented
+	shuffledField = "Nodes" // of the result of a prepared query
+)
+
+// prune removes the empty fields in a JSON value, and reports whether the value is then empty itself. Fields begin
+// with a capital, and the keys of the model's maps do not.
+func prune(v any) (empty bool) {
+	switch v := v.(type) {
+	case map[string]any:
+		for key, value := range v {
+			switch empty, isField := prune(value), key != "" && unicode.IsUpper(rune(key[0])); {
+			case empty && isField, key == opaqueField:
+				delete(v, key)
+			case empty:
+				v[key] = nil
+			}
+		}
+		if list, found := v[shuffledField].([]any); found {
+			slices.SortFunc(list, func(a, b any) int { return bytes.Compare(marshal(a), marshal(b)) })
+		}
+		return len(v) == 0
+	case []any:
+		for _, item := range v {
+			prune(item)
+		}
+		return len(v) == 0
+	}
+	return v == nil || v == "" || v == false || v == json.Number("0")
+}

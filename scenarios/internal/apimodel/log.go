@@ -1,0 +1,246 @@
+package apimodel
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+)
+
+// The types of commands: the first byte of an entry, which is followed by msgpack.
+const (
+	registerCommand   = 0
+	deregisterCommand = 1
+	kvCommand         = 2
+	sessionCommand    = 3
+	queryCommand      = 5
+	tombstoneCommand  = 6
+	coordinateCommand = 7
+	txnCommand        = 8
+	autopilotCommand  = 66
+	aclCommand        = 70
+	aclBatchCommand   = 72
+	guardedCommand    = 73 // wraps a command with its token
+
+	optionalCommand = 128 // a flag
+)
+
+// command has the fields of all commands that identify a request or that the leader chooses.
+type command struct {
+	Op, Datacenter     string
+	AsOf, UpTo         uint64
+	ServiceID, CheckID string
+	CloneOf            string
+	Command            []byte
+	DeleteTokens       []string
+
+	Entry struct {
+		Key, Session       string
+		Value              []byte
+		Flags, ModifyIndex uint64
+	}
+	Ops     []struct{ KV struct{ Key string } }
+	Session struct{ ID, Name string }
+	Query   struct {
+		ID  string
+		DNS struct{ TTL string }
+	}
+	Config       struct{ UpgradeVersionTag string }
+	Updates      []coordinate
+	Policy, Role *struct{ ID, Description string }
+	ACLToken     *struct {
+		AccessorID, SecretID, Description string
+		CreateTime                        time.Time
+	}
+	register
+}
+
+// A version is the state after an entry that changed it.
+type version struct {
+	state
+	index                uint64
+	notBefore, committed time.Duration // bounds of the time of the commit
+
+	outcome             // of the client's write; empty if the write is the leader's
+	expired   string    // the ID of the session that expired
+	unchanged []outcome // of the following entries that changed nothing
+}
+
+// outcome is the model's response to an entry.
+type outcome struct {
+	signature string
+	response  response
+}
+
+// replay computes the versions.
+func (c *checker) replay() error {
+	writes := map[string][]*observation{}
+	for _, o := range c.ops {
+		if o.signature != "" {
+			writes[o.signature] = append(writes[o.signature], o)
+		}
+	}
+	handle := &codec.MsgpackHandle{WriteExt: true}
+	c.versions = []version{{state: state{}.clone()}}
+	for _, e := range c.Log {
+		kind, cmd, err := decode(e.Command, handle)
+		if err != nil {
+			return fmt.Errorf("decode the entry at index %d: %w", e.Index, err)
+		}
+		if cmd == nil && e.Restored == nil {
+			continue
+		}
+		last := &c.versions[len(c.versions)-1]
+		s := &step{state: last.clone(), inputs: inputs{index: e.Index}}
+		next := version{index: e.Index, notBefore: last.notBefore, committed: e.Committed}
+		if e.Restored != nil {
+			s.restore(c.versions[c.versionAt(*e.Restored)].state)
+		} else if senders := writes[cmd.identify(kind, &s.inputs)]; len(senders) > 0 {
+			next.outcome = outcome{senders[0].signature, senders[0].request.apply(s)}
+			next.notBefore = firstCall(senders, last.notBefore)
+		} else {
+			next.expired = c.applyLeaders(s, kind, cmd, e, writes)
+		}
+		if next.state = s.state; s.changed {
+			c.versions = append(c.versions, next)
+		} else if next.signature != "" {
+			last.unchanged = append(last.unchanged, next.outcome)
+		}
+	}
+	return nil
+}
+
+// decode returns no command for an entry that cannot concern the model.
+func decode(data []byte, handle *codec.MsgpackHandle) (kind byte, _ *command, _ error) {
+	if len(data) == 0 {
+		return 0, nil, nil
+	}
+	switch kind = data[0] &^ optionalCommand; kind {
+	case registerCommand, deregisterCommand, kvCommand, txnCommand, coordinateCommand, autopilotCommand:
+		if !bytes.Contains(data, []byte(Marker)) {
+			return kind, nil, nil
+		}
+	case sessionCommand, queryCommand, tombstoneCommand, aclCommand, aclBatchCommand, guardedCommand:
+	default:
+		return kind, nil, nil
+	}
+	var cmd command
+	if err := codec.NewDecoderBytes(data[1:], handle).Decode(&cmd); err != nil {
+		return kind, nil, err
+	}
+	if kind == guardedCommand {
+		return decode(cmd.Command, handle)
+	}
+	return kind, &cmd, nil
+}
+
+// identify returns the signature of the request that a command comes from, and copies the leader's choices to in.
+func (cmd *command) identify(kind byte, in *inputs) string {
+	in.asOf = cmd.AsOf
+	switch kind {
+	case registerCommand:
+		if cmd.Check == nil { // a client's is moved to Checks
+			return cmd.register.signature()
+		}
+	case deregisterCommand:
+		return deregister{cmd.Node, cmd.ServiceID, cmd.CheckID}.signature()
+	case kvCommand:
+		e := cmd.Entry
+		return kvWrite{cmd.Op, e.Key, e.Value, e.Flags, e.ModifyIndex, e.Session}.signature()
+	case txnCommand:
+		return txnWrite{txn{{KV: &kvWrite{Key: cmd.Ops[0].KV.Key}}}}.signature()
+	case sessionCommand:
+		if in.id = cmd.Session.ID; cmd.Op == "create" {
+			return sessionCreate{Name: cmd.Session.Name}.signature()
+		} else if cmd.Datacenter != "" {
+			return sessionDestroy{in.id}.signature()
+		}
+	case queryCommand:
+		w := queryWrite{cmd.Op, query{DNS: cmd.Query.DNS}}
+		if in.id = cmd.Query.ID; cmd.Op != "create" {
+			w.ID = in.id
+		}
+		return w.signature()
+	case autopilotCommand:
+		return autopilotWrite{autopilot: autopilot{UpgradeVersionTag: cmd.Config.UpgradeVersionTag}}.signature()
+	case aclCommand:
+		return cmd.identifyACL(in)
+	}
+	return ""
+}
+
+func (cmd *command) identifyACL(in *inputs) string {
+	var kind, description string
+	switch t := cmd.ACLToken; {
+	case t != nil:
+		kind, description, in.id, in.secret, in.now = "token", t.Description, t.AccessorID, t.SecretID, t.CreateTime.UTC()
+	case cmd.Policy != nil:
+		kind, description, in.id = "policy", cmd.Policy.Description, cmd.Policy.ID
+	case cmd.Role != nil:
+		kind, description, in.id = "role", cmd.Role.Description, cmd.Role.ID
+	}
+	switch cmd.Op {
+	case "delete":
+		return aclDelete{kind, in.id}.signature()
+	case "clone":
+		return tokenClone{cmd.CloneOf, description}.signature()
+	}
+	return aclSignature("set", kind, description)
+}
+
+// applyLeaders applies a command that is no request of the history. It returns the ID of a session that expires.
+func (c *checker) applyLeaders(s *step, kind byte, cmd *command, e Entry, writes map[string][]*observation) string {
+	switch kind {
+	case sessionCommand:
+		if cmd.Op == "destroy" {
+			s.endSession(cmd.Session.ID)
+			return cmd.Session.ID
+		}
+	case registerCommand:
+		// The leader takes a node for dead if it has the check serfHealth but no agent.
+		if cmd.Check != nil && cmd.Check.CheckID == serfHealth && cmd.Check.Status == critical {
+			cmd.register.apply(s)
+		}
+	case tombstoneCommand:
+		s.reap(cmd.UpTo)
+	case coordinateCommand:
+		for _, u := range cmd.Updates {
+			if len(writes[u.signature()]) > 0 {
+				s.place(u)
+			}
+		}
+	case aclBatchCommand:
+		for _, id := range cmd.DeleteTokens {
+			if t := s.tokens[id]; remove(s, s.tokens, id) && !t.expired(c.Clocks.Epoch.Add(e.Committed+c.Clocks.Offset)) {
+				c.violate(Expiry, "the leader deleted the token %s at %v, before it expired", id, e.Committed)
+			}
+		}
+	}
+	return ""
+}
+
+// firstCall returns the earliest time at which one of the requests can have been committed, given that this was not
+// before a time.
+func firstCall(senders []*observation, notBefore time.Duration) time.Duration {
+	possible := slices.DeleteFunc(slices.Clone(senders), func(o *observation) bool {
+		return o.definite && o.Return < notBefore
+	})
+	if len(possible) == 0 {
+		return notBefore // checkOrder reports this
+	}
+	return max(notBefore, slices.MinFunc(possible, func(a, b *observation) int { return cmp.Compare(a.Call, b.Call) }).Call)
+}
+
+// versionAt returns the number of the version that was current at an index.
+func (c *checker) versionAt(index uint64) int {
+	return sort.Search(len(c.versions), func(i int) bool { return c.versions[i].index > index }) - 1
+}
+
+// newestAt returns the number of the last version that can have existed at a time.
+func (c *checker) newestAt(t time.Duration) int {
+	return sort.Search(len(c.versions), func(i int) bool { return c.versions[i].notBefore > t }) - 1
+}

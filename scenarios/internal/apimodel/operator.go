@@ -1,0 +1,111 @@
+package apimodel
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+)
+
+// autopilot has the settings that do not affect a cluster. The others keep their defaults.
+type autopilot struct {
+	RedundancyZoneTag, UpgradeVersionTag string
+	DisableUpgradeMigration              bool
+	indexes
+}
+
+const autopilotPath = "/v1/operator/autopilot/configuration"
+
+// autopilotWrite replaces the settings. Its UpgradeVersionTag identifies it.
+type autopilotWrite struct {
+	autopilot
+	cas *uint64
+}
+
+func (w autopilotWrite) signature() string { return "autopilot " + w.UpgradeVersionTag }
+
+func (w autopilotWrite) encode() message {
+	m := put(autopilotPath, w.autopilot)
+	if w.cas != nil {
+		m.query = params("cas", fmt.Sprint(*w.cas))
+	}
+	return m
+}
+
+func (w autopilotWrite) apply(s *step) response {
+	if w.cas != nil && *w.cas != s.autopilot.ModifyIndex {
+		return ok(false)
+	}
+	w.indexes = s.stamp(s.autopilot.indexes)
+	s.autopilot = w.autopilot
+	return ok(true)
+}
+
+type autopilotRead struct{}
+
+func (autopilotRead) encode() message { return get(autopilotPath, nil) }
+
+func (autopilotRead) apply(s *step) response {
+	return ok(struct {
+		CleanupDeadServers                            bool
+		LastContactThreshold, ServerStabilizationTime string
+		MaxTrailingLogs                               int
+		autopilot
+	}{true, "200ms", "10s", 250, s.autopilot})
+}
+
+// coordinate is the position of a node, and the request to set it. Servers commit such requests later, in batches.
+type coordinate struct {
+	Node  string
+	Coord struct {
+		Vec   []float64
+		Error float64
+	}
+}
+
+func (c coordinate) signature() string    { return "coordinate " + string(marshal(c)) }
+func (c coordinate) encode() message      { return put("/v1/coordinate/update", c) }
+func (c coordinate) apply(*step) response { return response{status: http.StatusOK} }
+
+// place commits a coordinate.
+func (s *step) place(c coordinate) {
+	if n, found := s.nodes[fold(c.Node)]; found {
+		c.Node, s.changed = n.Node, true
+		s.coordinates[fold(c.Node)] = c
+	}
+}
+
+// coordinateRead reads the coordinate of a node, or those of all.
+type coordinateRead struct{ node string }
+
+func (r coordinateRead) encode() message {
+	if r.node == "" {
+		return message{method: http.MethodGet, path: "/v1/coordinate/nodes", shared: true}
+	}
+	return get("/v1/coordinate/node/"+r.node, nil)
+}
+
+func (r coordinateRead) apply(s *step) response {
+	found := rows(s.coordinates, func(c coordinate) bool { return r.node == "" || fold(c.Node) == fold(r.node) })
+	if r.node != "" && len(found) == 0 {
+		return response{status: http.StatusNotFound}.at(0)
+	}
+	return ok(found).at(0)
+}
+
+// stateless is a request whose response does not depend on the model's state: it is invalid, or it concerns the
+// cluster itself.
+type stateless struct {
+	method, target, body string
+	status               int
+	text                 string // a part of the error
+}
+
+func (r stateless) encode() message {
+	u, err := url.Parse(r.target)
+	if err != nil {
+		panic(err) // the targets are constants
+	}
+	return message{method: r.method, path: u.Path, query: u.Query(), body: []byte(r.body), opaque: r.text == ""}
+}
+
+func (r stateless) apply(*step) response { return response{status: r.status, text: r.text} }

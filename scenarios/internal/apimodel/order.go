@@ -1,0 +1,138 @@
+package apimodel
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/anishathalye/porcupine"
+)
+
+// An event is an operation for porcupine, whose state is the number of a version.
+type event struct {
+	op      *observation // nil: a write of the leader, or the end of the history
+	version int          // that the leader writes
+}
+
+// ended is the state after the end of the history. Writes that never took effect are ordered there.
+const ended = -1
+
+// maxSteps bounds the search. As the order of writes is given, it needs only a few steps for each operation.
+const maxSteps = 2_000_000
+
+// checkOrder checks all responses.
+func (c *checker) checkOrder() error {
+	logged := map[string]bool{}
+	history := []porcupine.Operation{{Input: event{version: ended}, Call: math.MaxInt64 - 1, Return: math.MaxInt64 - 1}}
+	for i, v := range c.versions[1:] {
+		if logged[v.signature] = true; v.signature == "" {
+			history = append(history, porcupine.Operation{Input: event{version: i + 1}, Call: int64(v.notBefore),
+				Return: math.MaxInt64})
+		}
+	}
+	var unordered []*observation
+	for _, o := range c.ops {
+		switch op := (porcupine.Operation{Input: event{op: o}, Call: int64(o.Call), Return: int64(o.Return)}); {
+		case o.definite && o.ordered:
+			history = append(history, op)
+		case o.definite:
+			unordered = append(unordered, o)
+		case o.signature != "" && logged[o.signature]:
+			op.Return = math.MaxInt64
+			history = append(history, op)
+		}
+	}
+	steps := 0
+	model := porcupine.Model{
+		Init: func() any { return 0 },
+		Step: func(state, input, _ any) (bool, any) {
+			if steps++; steps > maxSteps {
+				return false, state
+			}
+			return c.step(state.(int), input.(event))
+		},
+	}
+	switch result, info := porcupine.CheckOperationsVerbose(model, history, 0); {
+	case result == porcupine.Ok:
+	case steps > maxSteps:
+		return errors.New("the search for an order of the operations took too long")
+	default:
+		c.explain(history, info.PartialLinearizations()[0])
+		return nil
+	}
+	for _, o := range unordered {
+		if !c.fitsAnyState(o) {
+			break
+		}
+	}
+	return nil
+}
+
+func (c *checker) step(at int, e event) (possible bool, next int) {
+	last := len(c.versions) - 1
+	switch o := e.op; {
+	case at == ended:
+		return o != nil && !o.definite, ended
+	case o == nil && e.version == ended:
+		return at == last, ended
+	case o == nil:
+		return e.version == at+1, at + 1
+	case at < last && o.signature != "" && o.signature == c.versions[at+1].signature &&
+		(!o.definite || o.got(c.versions[at+1].response)):
+		return true, at + 1
+	default:
+		return o.definite && c.mismatch(o, at) == "", at
+	}
+}
+
+// explain reports the operation that the longest valid order cannot continue with.
+func (c *checker) explain(history []porcupine.Operation, orders [][]int) {
+	var longest []int
+	at := 0
+	for _, order := range orders {
+		if len(order) > len(longest) || len(order) == len(longest) && slices.Compare(order, longest) < 0 {
+			longest = order
+		}
+	}
+	placed := map[int]bool{}
+	for _, i := range longest {
+		_, at = c.step(at, history[i].Input.(event))
+		placed[i] = true
+	}
+	var stuck *observation
+	for i, op := range history {
+		if o := op.Input.(event).op; !placed[i] && o != nil && o.definite && (stuck == nil || o.Return < stuck.Return) {
+			stuck = o
+		}
+	}
+	switch {
+	case stuck == nil:
+		c.violate(Responses, "the log has a write once more than it was sent, at index %d: %s", c.versions[at+1].index,
+			abbreviate(c.versions[at+1].signature))
+	case at+1 < len(c.versions) && stuck.signature != "" && stuck.signature == c.versions[at+1].signature:
+		c.violate(Responses, "%v: as the write at index %d: %s", stuck, c.versions[at+1].index,
+			stuck.differs(c.versions[at+1].response))
+	default:
+		c.violate(Responses, "%v: fits no state in its time; after index %d: %s", stuck, c.versions[at].index,
+			c.mismatch(stuck, at))
+	}
+}
+
+// fitsAnyState checks a response that may come from any state before its return.
+func (c *checker) fitsAnyState(o *observation) bool {
+	newest := c.newestAt(o.Return)
+	likely := newest
+	if o.Index > 1 {
+		likely = min(c.versionAt(o.Index), newest)
+	}
+	if c.mismatch(o, likely) == "" {
+		return true
+	}
+	for at := newest; at >= 0; at-- {
+		if c.mismatch(o, at) == "" {
+			return true
+		}
+	}
+	c.violate(Responses, "%v: fits no state; after index %d: %s", o, c.versions[likely].index, c.mismatch(o, likely))
+	return false
+}

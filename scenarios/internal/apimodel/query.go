@@ -1,0 +1,211 @@
+package apimodel
+
+import (
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+type query struct {
+	ID, Name, Session string
+	Template          queryTemplate
+	Service           serviceQuery
+	DNS               struct{ TTL string }
+	indexes
+}
+
+type queryTemplate struct {
+	Type, Regexp    string
+	RemoveEmptyTags bool
+}
+
+type serviceQuery struct {
+	Service, Near         string
+	OnlyPassing           bool
+	IgnoreCheckIDs, Tags  []string
+	NodeMeta, ServiceMeta map[string]string
+	Failover              struct{ Datacenters []string } // none of them exists
+}
+
+// queryWrite creates, updates or deletes a query. Its TTL identifies a definition.
+type queryWrite struct {
+	verb string
+	query
+}
+
+func (w queryWrite) signature() string {
+	return strings.Join([]string{w.verb, "query", w.ID, w.DNS.TTL}, " ")
+}
+
+func (w queryWrite) encode() message {
+	switch w.verb {
+	case "create":
+		return message{method: http.MethodPost, path: "/v1/query", body: marshal(w.query)}
+	case "update":
+		return put("/v1/query/"+w.ID, w.query)
+	}
+	return message{method: http.MethodDelete, path: "/v1/query/" + w.ID}
+}
+
+func (w queryWrite) apply(s *step) response {
+	q := w.query
+	old, exists := s.queries[q.ID]
+	unknown := refuse("Cannot modify non-existent prepared query: '%s'", q.ID)
+	if w.verb == "delete" {
+		if !remove(s, s.queries, q.ID) {
+			return unknown
+		}
+		return response{status: http.StatusOK}
+	}
+	namesake, taken := s.queryByName(q.Name)
+	_, aliased := s.queries[q.Name]
+	switch {
+	case q.Name == "" && q.Session == "":
+		return refuse("Must be bound to a session")
+	case w.verb == "update" && !exists && q.Session != "" && s.needSession(q.Session) != nil:
+		return refuse("") // either reason
+	case w.verb == "update" && !exists:
+		return unknown
+	case q.Session != "" && s.needSession(q.Session) != nil:
+		return refuse("%v", s.needSession(q.Session))
+	case taken && namesake.ID != q.ID:
+		return refuse("name '%s' aliases an existing query name", q.Name)
+	case aliased:
+		return refuse("name '%s' aliases an existing query ID", q.Name)
+	}
+	q.indexes = s.stamp(old.indexes)
+	if w.verb == "update" {
+		s.queries[q.ID] = q
+		return response{status: http.StatusOK}
+	}
+	q.ID = s.id
+	s.queries[q.ID] = q
+	return ok(struct{ ID string }{q.ID})
+}
+
+func (s state) queryByName(name string) (query, bool) {
+	for _, q := range s.queries {
+		if name != "" && strings.EqualFold(q.Name, name) {
+			return q, true
+		}
+	}
+	return query{}, false
+}
+
+// queryRead reads a query, or all if it has no ID.
+type queryRead struct{ id string }
+
+func (r queryRead) encode() message {
+	if r.id == "" {
+		return message{method: http.MethodGet, path: "/v1/query", shared: true}
+	}
+	return get("/v1/query/"+r.id, nil)
+}
+
+func (r queryRead) apply(s *step) response {
+	found := rows(s.queries, func(q query) bool { return r.id == "" || q.ID == r.id })
+	if r.id != "" && len(found) == 0 {
+		return fail(http.StatusNotFound, "Query not found")
+	}
+	return ok(found).at(0)
+}
+
+// queryExecute executes or explains the query with a name or an ID.
+type queryExecute struct {
+	name    string
+	explain bool
+	single  bool // with the limit 1
+}
+
+func (e queryExecute) encode() message {
+	m := get("/v1/query/"+e.name+"/execute", nil)
+	if e.explain {
+		m.path = "/v1/query/" + e.name + "/explain"
+	} else if e.single {
+		m.query = params("limit", "1")
+	}
+	m.ignored = metaFields
+	return m
+}
+
+type queryResult struct {
+	Service, Datacenter string
+	Nodes               []instance // in any order; see shuffledField
+	DNS                 struct{ TTL string }
+}
+
+func (e queryExecute) apply(s *step) response {
+	q, byID := s.queries[e.name]
+	if !byID {
+		q = s.resolve(e.name)
+	}
+	switch {
+	case q.ID == "":
+		return fail(http.StatusNotFound, "Query not found")
+	case byID && q.Template.Type != "":
+		return refuse("prepared query templates can only be resolved up by name, not by ID")
+	case e.explain:
+		return ok(struct{ Query query }{q})
+	}
+	found := slices.DeleteFunc(s.instances(q.Service.Service), func(i instance) bool { return !q.Service.selects(i) })
+	result := queryResult{Service: q.Service.Service, Datacenter: datacenter, Nodes: found, DNS: q.DNS}
+	if !e.single || len(found) == 0 {
+		return ok(result)
+	}
+	r := response{status: http.StatusOK}
+	for result.Nodes = range slices.Chunk(found, 1) {
+		r.bodies = append(r.bodies, marshal(result))
+	}
+	return r
+}
+
+// resolve returns the query with a name, or else the template with the longest prefix of it, filled in.
+func (s state) resolve(name string) query {
+	q, found := s.queryByName(name)
+	for _, t := range s.queries {
+		if !found && t.Template.Type != "" && strings.HasPrefix(fold(name), fold(t.Name)) && len(t.Name) > len(q.Name) {
+			q = t
+		}
+	}
+	if q.Template.Type == "" {
+		return q
+	}
+	group := ""
+	if m := regexp.MustCompile(q.Template.Regexp).FindStringSubmatch(name); len(m) > 1 {
+		group = m[1]
+	}
+	fill := strings.NewReplacer("${name.full}", name, "${name.prefix}", q.Name, "${name.suffix}", name[len(q.Name):],
+		"${match(1)}", group).Replace
+	tags := q.Service.Tags
+	q.Service.Service, q.Service.Tags = fill(q.Service.Service), nil
+	for _, tag := range tags {
+		if tag = fill(tag); tag != "" || !q.Template.RemoveEmptyTags {
+			q.Service.Tags = append(q.Service.Tags, tag)
+		}
+	}
+	return q
+}
+
+func (q serviceQuery) selects(i instance) bool {
+	for _, c := range i.Checks {
+		if (c.Status == critical || q.OnlyPassing && c.Status != passing) && !slices.Contains(q.IgnoreCheckIDs, c.CheckID) {
+			return false
+		}
+	}
+	for _, tag := range q.Tags {
+		if tag, excluded := strings.CutPrefix(tag, "!"); hasTag(i.Service.Tags, tag) == excluded {
+			return false
+		}
+	}
+	return includes(i.Node.Meta, q.NodeMeta) && includes(i.Service.Meta, q.ServiceMeta)
+}
+
+func includes(whole, part map[string]string) bool {
+	for key, value := range part {
+		if whole[key] != value {
+			return false
+		}
+	}
+	return true
+}

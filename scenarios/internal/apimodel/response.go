@@ -1,0 +1,189 @@
+package apimodel
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+)
+
+// observation is an operation, prepared for the checker.
+type observation struct {
+	Op
+	message   message
+	signature string // of a write
+	body      string // canonical
+
+	definite bool // the response comes from the state, not from a fault
+	ordered  bool // it must be linearizable
+
+	verdicts map[int]string // results of mismatch, by version
+}
+
+func (c *checker) observe(op Op) {
+	o := &observation{Op: op, message: op.request.encode(), verdicts: map[int]string{}}
+	quiet := c.quiet(o.Call, o.Return)
+	if w, isWrite := o.request.(write); isWrite {
+		o.signature = w.signature()
+	}
+	switch o.Status {
+	case 0:
+		if quiet && !o.Abandoned {
+			c.violate(Available, "%v: failed without a fault: %s", o, o.Body)
+		}
+	case http.StatusOK, http.StatusBadRequest, http.StatusNotFound, http.StatusConflict, http.StatusRequestEntityTooLarge:
+		o.definite = true
+	default:
+		o.definite = quiet // Consul reports most invalid requests with the same status as a lost leader
+	}
+	if o.definite {
+		o.body = o.message.canonical(o.Body)
+	}
+	switch o.request.(type) {
+	case stateless:
+	case sessionRenew:
+		o.ordered = true
+	case txnWrite:
+		o.ordered = quiet || !bytes.Contains(o.Body, []byte("due to lock delay")) // which a deposed leader may report
+	case write:
+		o.ordered = true
+	default:
+		o.ordered = o.mode == Consistent || o.mode == Default && quiet
+	}
+	c.ops = append(c.ops, o)
+}
+
+// got reports whether the operation got the response r, apart from its index.
+func (o *observation) got(r response) bool {
+	switch {
+	case o.Status != r.status:
+		return false
+	case o.message.opaque:
+		return true
+	case r.bodies != nil:
+		return slices.ContainsFunc(r.bodies, func(b []byte) bool { return canonical(b) == o.body })
+	case r.status == http.StatusOK:
+		return string(o.Body) == r.text
+	}
+	return strings.Contains(string(o.Body), r.text)
+}
+
+// differs describes the difference between the operation's response and r.
+func (o *observation) differs(r response) string {
+	want := r.text
+	if r.bodies != nil {
+		want = canonical(r.bodies[0])
+	}
+	got, common := o.body, 0
+	for common < min(len(got), len(want)) && got[common] == want[common] {
+		common++
+	}
+	if skip := common - maxShown/2; skip > 0 {
+		got, want = "..."+got[skip:], "..."+want[skip:]
+	}
+	return fmt.Sprintf("got %d %s, want %d %s", o.Status, abbreviate(got), r.status, abbreviate(want))
+}
+
+func (r response) equal(other response) bool {
+	return r.status == other.status && r.text == other.text && slices.EqualFunc(r.bodies, other.bodies,
+		func(a, b []byte) bool { return bytes.Equal(a, b) || canonical(a) == canonical(b) })
+}
+
+// mismatch returns why an operation cannot have happened at a version without changing it, or "" if it can.
+func (c *checker) mismatch(o *observation, at int) string {
+	reason, known := o.verdicts[at]
+	if known {
+		return reason
+	}
+	v := &c.versions[at]
+	if slices.ContainsFunc(v.unchanged, func(u outcome) bool { return u.signature == o.signature && o.got(u.response) }) {
+		return ""
+	}
+	for _, in := range slices.Backward(c.possibleInputs(o, v)) {
+		switch r, changed := c.evaluate(o, at, in); {
+		case !o.got(r):
+			reason = o.differs(r)
+		case changed:
+			reason = "the write was acknowledged, but it is not the next one in the log"
+		default:
+			reason = c.wrongIndex(o, at, in, r)
+		}
+		if reason == "" {
+			break
+		}
+	}
+	o.verdicts[at] = reason
+	return reason
+}
+
+// evaluate returns the model's response to an operation at a version.
+func (c *checker) evaluate(o *observation, at int, in inputs) (_ response, changed bool) {
+	s := &step{state: c.versions[at].state, inputs: in}
+	if o.signature != "" {
+		s.state = s.clone()
+	}
+	r := o.request.apply(s)
+	return r, s.changed
+}
+
+// possibleInputs returns one value for each way in which a server's clock can have affected an operation.
+func (c *checker) possibleInputs(o *observation, v *version) []inputs {
+	from, to := c.Clocks.Epoch.Add(o.Call-c.Clocks.Offset), c.Clocks.Epoch.Add(o.Return+c.Clocks.Offset)
+	usual := inputs{index: v.index + 1, id: "new", secret: "new secret", now: from, asOf: math.MaxUint64}
+	all := []inputs{usual}
+	if strings.HasPrefix(o.message.path, "/v1/acl/token") {
+		for _, t := range rows(v.tokens, func(t token) bool { return t.expired(to) && !t.expired(from) }) {
+			in := usual
+			in.now = t.ExpirationTime
+			all = append(all, in)
+		}
+	}
+	for key, l := range v.lost {
+		w, _ := o.request.(kvWrite)
+		if (w.Verb == "lock" && w.Key == key || bytes.Contains(o.Body, bytes.Trim(marshal(lockDelayError(key)), `"`))) &&
+			c.mayLast(l, o.Call) {
+			usual.delayed = append(usual.delayed, key)
+		}
+	}
+	if usual.delayed != nil {
+		all = append(all, usual)
+	}
+	return all
+}
+
+// mayLast reports whether a lock-delay can have lasted until a time. A server that restarts measures it anew.
+func (c *checker) mayLast(l lostLock, t time.Duration) bool {
+	limit := c.Clocks.latest(l.delay) + latency
+	end, found := c.quietFor(c.versions[c.versionAt(l.index)].committed, limit)
+	return !found || t <= end || !c.quiet(t-limit, t+limit)
+}
+
+// wrongIndex checks X-Consul-Index. A client that blocks on it must miss no change and see none twice: so the result
+// is that of all versions since this index.
+func (c *checker) wrongIndex(o *observation, at int, in inputs, r response) string {
+	v := &c.versions[at]
+	switch {
+	case !r.indexed:
+		return ""
+	case o.Index == 0:
+		return "the response has no X-Consul-Index"
+	case c.versionAt(o.Index) > at:
+		return fmt.Sprintf("X-Consul-Index is %d, which belongs to a later state", o.Index)
+	case r.index != 0:
+		// After a restore all indexes are at least that of the restore, except the ModifyIndex of a single key.
+		read, isKV := o.request.(kvRead)
+		if o.Index == max(r.index, v.restored) || o.Index == r.index && isKV && !read.lists() {
+			return ""
+		}
+		return fmt.Sprintf("X-Consul-Index is %d, want %d", o.Index, max(r.index, v.restored))
+	}
+	for i := at; i > c.versionAt(max(o.Index, v.reaped)); i-- {
+		if earlier, _ := c.evaluate(o, i-1, in); !earlier.equal(r) {
+			return fmt.Sprintf("X-Consul-Index is %d, but the result changed at index %d", o.Index, c.versions[i].index)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,185 @@
+package apimodel
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A request is an operation of the API with its parameters.
+type request interface {
+	// encode returns the HTTP request, without the parameters for consistency and blocking.
+	encode() message
+	// apply executes the request. It changes nothing if it returns an error.
+	apply(*step) response
+}
+
+// A write is a request that may appear in the log.
+type write interface {
+	request
+	// signature identifies the request in the log. Different requests of a history have different signatures.
+	signature() string
+}
+
+// message is an HTTP request, with the parts of its response that the model does not describe.
+type message struct {
+	method, path string
+	query        url.Values
+	body         []byte
+	token        string // if not the client's own
+
+	shared  bool     // the response lists objects of other clients, too
+	ignored []string // fields of the response
+	opaque  bool     // only the status is known
+}
+
+func get(path string, query url.Values) message {
+	return message{method: http.MethodGet, path: path, query: query}
+}
+
+func put[Body any](path string, body Body) message {
+	return message{method: http.MethodPut, path: path, body: marshal(body)}
+}
+
+func marshal[T any](v T) []byte {
+	b, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // all types of this package have a JSON form
+	}
+	return b
+}
+
+// params returns the parameters in a list of names and values whose value is not empty.
+func params(pairs ...string) url.Values {
+	q := url.Values{}
+	for pair := range slices.Chunk(pairs, 2) {
+		if pair[1] != "" {
+			q.Add(pair[0], pair[1])
+		}
+	}
+	return q
+}
+
+// response is the model's response to a request.
+type response struct {
+	status int
+	bodies [][]byte // in JSON; any of them is right
+	text   string   // without bodies: the body, or a part of it if it is an error
+
+	indexed bool   // X-Consul-Index must rise with every change of the response
+	index   uint64 // its value; 0 if that depends on objects of other clients
+}
+
+func ok[Body any](body Body) response {
+	return response{status: http.StatusOK, bodies: [][]byte{marshal(body)}}
+}
+
+func fail(status int, format string, args ...any) response {
+	return response{status: status, text: fmt.Sprintf(format, args...)}
+}
+
+// refuse returns the usual response to an invalid request, which has status 500 in Consul.
+func refuse(format string, args ...any) response {
+	return fail(http.StatusInternalServerError, format, args...)
+}
+
+// at returns r as the response to a query that can block.
+func (r response) at(index uint64) response {
+	r.indexed, r.index = true, index
+	return r
+}
+
+type indexes struct{ CreateIndex, ModifyIndex uint64 }
+
+// state is the replicated state. Its values are replaced, never modified, so a shallow copy of the maps is a snapshot.
+// Names in the catalog ignore case, and are in lower case where they are keys.
+type state struct {
+	keys       map[string]entry
+	tombstones map[string]uint64 // index of the deletion of a key or a tree
+	lost       map[string]lostLock
+	lockMarks  map[string]uint64 // highest LockIndex of a key before a restore
+	sessions   map[string]session
+
+	nodes        map[string]node
+	services     map[onNode]service
+	checks       map[onNode]check
+	coordinates  map[string]coordinate
+	nodeIndex    map[string]uint64 // last change of a node, its services or its checks
+	serviceIndex map[string]uint64 // last change of a service's instances, their nodes or their checks
+
+	queries   map[string]query
+	policies  map[string]policy
+	roles     map[string]role
+	tokens    map[string]token
+	autopilot autopilot
+
+	restored uint64 // index of the last restore
+	reaped   uint64 // index up to which tombstones were removed
+}
+
+func (s state) clone() state {
+	s.keys, s.tombstones, s.lost, s.lockMarks = clone(s.keys), clone(s.tombstones), clone(s.lost), clone(s.lockMarks)
+	s.sessions, s.queries, s.coordinates = clone(s.sessions), clone(s.queries), clone(s.coordinates)
+	s.nodes, s.services, s.checks = clone(s.nodes), clone(s.services), clone(s.checks)
+	s.nodeIndex, s.serviceIndex = clone(s.nodeIndex), clone(s.serviceIndex)
+	s.policies, s.roles, s.tokens = clone(s.policies), clone(s.roles), clone(s.tokens)
+	return s
+}
+
+func clone[K comparable, V any](m map[K]V) map[K]V {
+	if m == nil {
+		return map[K]V{}
+	}
+	return maps.Clone(m)
+}
+
+// A step is the execution of one request.
+type step struct {
+	state
+	inputs
+	changed bool
+}
+
+// inputs is what the outcome of a request depends on, beside the state.
+type inputs struct {
+	index      uint64    // of the write
+	id, secret string    // for a new object
+	now        time.Time // by the server's clock
+	asOf       uint64    // the leader knew of the locks that were lost up to this index
+	delayed    []string  // keys whose lock-delay has not passed, by the leader's clock
+}
+
+// stamp returns the indexes of an object that is written now.
+func (s *step) stamp(old indexes) indexes {
+	s.changed = true
+	return indexes{cmp.Or(old.CreateIndex, s.index), s.index}
+}
+
+// remove deletes an object and reports whether it existed.
+func remove[K comparable, V any](s *step, table map[K]V, key K) bool {
+	_, found := table[key]
+	delete(table, key)
+	s.changed = s.changed || found
+	return found
+}
+
+// rows returns the values of a table that satisfy keep, in the order of their keys.
+func rows[V any](table map[string]V, keep func(V) bool) []V {
+	var found []V
+	for _, key := range slices.Sorted(maps.Keys(table)) {
+		if keep(table[key]) {
+			found = append(found, table[key])
+		}
+	}
+	return found
+}
+
+func every[V any](V) bool { return true }
+
+func fold(name string) string { return strings.ToLower(name) }

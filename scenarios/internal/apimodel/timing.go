@@ -1,0 +1,116 @@
+package apimodel
+
+import (
+	"net/http"
+	"slices"
+	"time"
+)
+
+// latency bounds the time that an undisturbed cluster needs beyond what it promises: for the network, for a commit,
+// and for the period of a task of the leader.
+const latency = 2 * time.Second
+
+// checkTimes checks the promises about time. The end of a lock-delay and the expiry of a token show in responses, and
+// are checked with them.
+func (c *checker) checkTimes() {
+	c.checkLockDelays()
+	if c.versions[len(c.versions)-1].restored > 0 {
+		return // a restore ends all blocking queries, and starts a grace period for sessions
+	}
+	for _, o := range c.ops {
+		if o.wait > 0 && o.definite {
+			c.checkBlocking(o)
+		}
+	}
+	for i, v := range c.versions[1:] {
+		for _, n := range rows(v.sessions, func(n session) bool { return n.CreateIndex == v.index }) {
+			c.checkSession(n, c.versions[i+1:])
+		}
+	}
+}
+
+func (c *checker) checkBlocking(o *observation) {
+	took := o.Return - o.Call
+	quiet := c.quiet(o.Call, o.Return)
+	if limit := c.Clocks.latest(o.wait+o.wait/16) + latency; quiet && took > limit {
+		c.violate(Blocking, "%v: took more than %v", o, limit)
+	}
+	in := inputs{now: c.Clocks.Epoch.Add(o.Call - c.Clocks.Offset)}
+	seen, _ := c.evaluate(o, c.versionAt(o.index), in)
+	if !seen.indexed || o.Status != http.StatusOK && len(o.Body) > 0 {
+		return
+	}
+	// A follower ends a stale query when it installs a snapshot.
+	timedOut := o.Index <= o.index && o.mode != Stale && !overlaps(c.Stalled, o.Call, o.Return)
+	if timedOut && took < c.Clocks.earliest(o.wait) {
+		c.violate(Blocking, "%v: returned early, with the index %d", o, o.Index)
+	}
+	change := c.lastingChange(o, in, seen)
+	switch {
+	case change == nil:
+	case quiet && o.Return > max(o.Call, change.committed)+latency,
+		timedOut && o.mode == Consistent && change.committed+latency < o.Call+c.Clocks.earliest(o.wait):
+		c.violate(Blocking, "%v: slept through the change at index %d, which was committed by %v", o, change.index,
+			change.committed)
+	}
+}
+
+// lastingChange returns the first version that a blocking query must notice: the result differs from the one that
+// the client has seen, and does not return to it before the server can look.
+func (c *checker) lastingChange(o *observation, in inputs, seen response) (change *version) {
+	for at := c.versionAt(o.index) + 1; at <= c.newestAt(o.Return); at++ {
+		v := &c.versions[at]
+		if change != nil && v.notBefore > max(o.Call, change.committed)+latency {
+			break
+		}
+		if r, _ := c.evaluate(o, at, in); r.equal(seen) {
+			change = nil
+		} else if change == nil {
+			change = v
+		}
+	}
+	return change
+}
+
+// checkSession checks that a session expires two TTLs after its last renewal. The first version is its creation.
+func (c *checker) checkSession(n session, versions []version) {
+	earliest, latest := versions[0].notBefore, versions[0].committed // bounds of the last renewal
+	for _, o := range c.ops {
+		if r, renews := o.request.(sessionRenew); renews && fold(r.id) == n.ID && o.Status != http.StatusNotFound {
+			if latest = max(latest, o.Return); o.Status == http.StatusOK {
+				earliest = max(earliest, o.Call)
+			}
+		}
+	}
+	aliveAt := c.End - latency
+	if i := slices.IndexFunc(versions, func(v version) bool { return v.sessions[n.ID].ID == "" }); i >= 0 {
+		end := versions[i]
+		if aliveAt = end.notBefore; end.expired == n.ID {
+			aliveAt = end.committed - latency
+			if n.ttl() == 0 || end.committed < earliest+c.Clocks.earliest(2*n.ttl()) {
+				c.violate(Expiry, "the session %s with the TTL %q was created or renewed at %v, and expired by %v", n.ID,
+					n.TTL, earliest, end.committed)
+			}
+		}
+	}
+	if due, found := c.quietFor(latest, c.Clocks.latest(2*n.ttl()+time.Second)+latency); found && n.ttl() > 0 && aliveAt > due {
+		c.violate(Expiry, "the session %s with the TTL %s was not renewed after %v, and still existed at %v", n.ID, n.TTL,
+			latest, aliveAt)
+	}
+}
+
+// checkLockDelays checks that no key is locked during its lock-delay.
+func (c *checker) checkLockDelays() {
+	for i, v := range c.versions[1:] {
+		for _, e := range rows(v.keys, every) {
+			l, found := c.versions[i].lost[e.Key]
+			if !found || l.over || !v.lost[e.Key].over || e.Session == "" || l.index < v.restored || v.signature == "" {
+				continue
+			}
+			if lost := c.versions[c.versionAt(l.index)].notBefore; v.committed < lost+c.Clocks.earliest(l.delay) {
+				c.violate(Expiry, "%s lost its lock after %v with a lock-delay of %v, and was locked again by %v", e.Key, lost,
+					l.delay, v.committed)
+			}
+		}
+	}
+}
