@@ -112,7 +112,7 @@ func stormBounds() spec.Explore {
 		Datacenters: []int{1, 3},
 	}
 	for _, g := range workload.Groups() {
-		e.Groups = e.Groups.With(g.Key, []int{0, g.Most})
+		e.Groups = e.Groups.With(g.Key, []int{g.Least, g.Most})
 	}
 	return e
 }

@@ -160,8 +160,8 @@ func TestRestorersRunAlone(t *testing.T) {
 	s.Explore.Groups[spec.Restorers] = []int{1, 1}
 	for seed := range uint64(20) {
 		got := draw.Scenario(s, seed)
-		if !reflect.DeepEqual(got.Workload.Groups, spec.Sizes{spec.Restorers: 1}) || got.Topology.Agents+len(got.Datacenters) > 0 {
-			t.Errorf("Scenario(seed %d) =\n%swant a restorer, and no other group, client agent or datacenter", seed, format.Write(got, ""))
+		if !reflect.DeepEqual(got.Workload.Groups.With(spec.Fuzzers, 0), spec.Sizes{spec.Restorers: 1}) || got.Topology.Agents+len(got.Datacenters) > 0 {
+			t.Errorf("Scenario(seed %d) =\n%swant a restorer, and no other group but fuzzers, no client agent or datacenter", seed, format.Write(got, ""))
 		}
 	}
 }

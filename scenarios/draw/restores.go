@@ -7,7 +7,7 @@ import (
 )
 
 // restores settles the conflict between restorers and all that they would undo. Unless the file asks for
-// restorers, most scenarios go without them; those that have them have nothing else.
+// restorers, most scenarios go without them; those that have them have nothing else but fuzzers.
 func (d *generator) restores() {
 	w := &d.s.Workload
 	n := w.Groups[spec.Restorers]
@@ -21,7 +21,7 @@ func (d *generator) restores() {
 		w.Groups = w.Groups.With(spec.Restorers, 0)
 		return
 	}
-	w.Groups = spec.Sizes{spec.Restorers: n}
+	w.Groups = spec.Sizes{spec.Restorers: n}.With(spec.Fuzzers, w.Groups[spec.Fuzzers])
 	d.s.Topology.Agents = 0
 	d.s.Datacenters = nil
 }

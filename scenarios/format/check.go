@@ -161,7 +161,8 @@ func (c *checker) groups() {
 			c.needsAgents(key, fmt.Sprint(n))
 		}
 	}
-	if w.Groups[spec.Restorers] > 0 && (len(w.Groups) > 1 || c.scenario.Topology.Agents > 0 || len(c.scenario.Datacenters) > 0) {
+	others := w.Groups.With(spec.Restorers, 0).With(spec.Fuzzers, 0)
+	if w.Groups[spec.Restorers] > 0 && (len(others) > 0 || c.scenario.Topology.Agents > 0 || len(c.scenario.Datacenters) > 0) {
 		c.fail("workload.restorers", "workload.restorers: a restore undoes the work of other groups of clients, "+
 			"client agents and further datacenters; remove those")
 	}

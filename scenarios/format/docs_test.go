@@ -85,7 +85,7 @@ func TestDocsListEachGroupOfClients(t *testing.T) {
 			t.Errorf("the nodes of %s and %s have the same names: %s1", g.Key, other, g.Nodes)
 		}
 		nodes[g.Nodes] = g.Key
-		row := fmt.Sprintf("| `%s` | `%s1` | %s | 0 to %d |\n", spec.FileKey(g.Key), g.Nodes, g.Does, g.Most)
+		row := fmt.Sprintf("| `%s` | `%s1` | %s | %d to %d |\n", spec.FileKey(g.Key), g.Nodes, g.Does, g.Least, g.Most)
 		if !strings.Contains(text, row) {
 			t.Errorf("docs/scenario-reference.md lacks this line under Groups of clients:\n%s", row)
 		}

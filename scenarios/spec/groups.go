@@ -35,8 +35,9 @@ func with[M ~map[string]V, V any](m M, group string, v V, gone bool) M {
 // The groups that checks, faults and other clients depend on.
 const (
 	Contenders = "contenders" // for a lock
+	Fuzzers    = "fuzzers"    // of the whole API
 	Tellers    = "tellers"    // use transactions
-	Restorers  = "restorers"  // of snapshots; they exclude all other groups
+	Restorers  = "restorers"  // of snapshots; they exclude all other groups but fuzzers
 	Renamers   = "renamers"   // of nodes in the catalog
 	Viewers    = "viewers"    // of the web UI
 )

@@ -55,6 +55,9 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 		// Any run with snapshots has this gap.
 		e.Add(exercise.Note, true, "not checked: exactly-once application, since the log could not be replayed")
 	}
+	if r.ModelSkipped != "" {
+		e.Add(exercise.Warning, s.Allow.Weakened, "not checked: reference model: %s", r.ModelSkipped)
+	}
 	if s.Strict {
 		e.Strict()
 	}

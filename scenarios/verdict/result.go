@@ -52,6 +52,8 @@ type Result struct {
 	Picture      string // porcupine's, an HTML page; only if the history is not linearizable
 
 	Weakened []string `json:",omitempty"` // checks that were completed only in a weaker form
+	// ModelSkipped says why the responses of fuzzers were not checked against the reference model.
+	ModelSkipped string `json:",omitempty"`
 }
 
 // Facts are the name and the extent of a run.

@@ -36,7 +36,8 @@ const (
 func canaries() map[string]func(*run) {
 	all := map[string]func(*run){}
 	for _, some := range []map[string]func(*run){clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(), viewerCanaries(),
-		serviceCanaries(), dnsCanaries(), wanCanaries(), backupCanaries(), tenantCanaries(), encryptionCanaries()} {
+		serviceCanaries(), dnsCanaries(), wanCanaries(), backupCanaries(), tenantCanaries(), encryptionCanaries(),
+		fuzzerCanaries()} {
 		maps.Copy(all, some)
 	}
 	return all

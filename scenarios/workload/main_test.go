@@ -26,6 +26,9 @@ func TestMain(m *testing.M) {
 		"canaries":   func(_ []byte, out io.Writer) { canary.World(out, plant(canaries)) },
 		"innocents":  func(_ []byte, out io.Writer) { canary.World(out, plant(controls)) },
 		"recoveries": func(_ []byte, out io.Writer) { canary.World(out, recoveries) },
+
+		"usage":               func(_ []byte, out io.Writer) { canary.World(out, usageOfAll) },
+		"usage with restores": func(_ []byte, out io.Writer) { canary.World(out, usageWithRestores) },
 	})
 	launch.Ensure("tribune/scenarios/workload", true)
 	os.Exit(m.Run())

@@ -64,7 +64,7 @@ const (
 )
 
 // restorers is the workload of clients that restore snapshots. A restore undoes the writes of everybody
-// else, so a scenario has no other groups beside it, and the clients of keys wait for EndRestores.
+// else, so a scenario has no other groups but fuzzers, and the clients of keys wait for EndRestores.
 type restorers struct {
 	*shared
 	plain

@@ -9,8 +9,11 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
+	"tribune/impl/api"
+	"tribune/impl/catalog"
 	"tribune/impl/fsm"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/apimodel"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
@@ -71,7 +74,7 @@ func newRestoreLog(w *sim.World) *restoreLog {
 
 // wrote checks the state after any command but the end of a restore.
 func (l *restoreLog) wrote(index uint64, state *fsm.State) {
-	for _, e := range state.KV.Entries {
+	for _, e := range unmodeled(state.KV.Entries, func(e *api.DirEntry) string { return e.Key }) {
 		if e.ModifyIndex != index || e.Session == "" { // restorers write a lock only to acquire it
 			continue
 		}
@@ -114,7 +117,24 @@ func (l *restoreLog) checkAcknowledged(acknowledged map[uint64]int) {
 
 // userData returns the rows that a restore must bring back exactly.
 func userData(s *fsm.State) []any {
-	return []any{s.KV.Entries, s.Sessions.Sessions, s.Catalog.Nodes, s.Catalog.Services, s.Catalog.Checks}
+	return []any{
+		unmodeled(s.KV.Entries, func(e *api.DirEntry) string { return e.Key }),
+		unmodeled(s.Sessions.Sessions, func(n api.Session) string { return n.Node }),
+		unmodeled(s.Catalog.Nodes, func(n api.Node) string { return n.Node }),
+		unmodeled(s.Catalog.Services, func(v catalog.ServiceOf) string { return v.Node }),
+		unmodeled(s.Catalog.Checks, func(c api.HealthCheck) string { return c.Node }),
+	}
+}
+
+// unmodeled drops the rows of fuzzers. The reference model checks those as clients see them, and a restore may change
+// what clients cannot see, such as the capitals in a service's reference to its node.
+func unmodeled[Row any](rows []Row, name func(Row) string) (kept []Row) {
+	for _, r := range rows {
+		if !strings.Contains(name(r), apimodel.Marker) {
+			kept = append(kept, r)
+		}
+	}
+	return kept
 }
 
 func countImported(s *fsm.State) (n int) {

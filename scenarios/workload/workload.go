@@ -25,6 +25,7 @@
 //   - tenants.go: access control; tenants_admin.go changes tokens, tenants_requests.go uses them, and tenants_check.go
 //     holds the responses against package aclmodel.
 //   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and lost majorities.
+//   - fuzzers.go: every kind of request; fuzzers_check.go holds the responses against package apimodel.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -72,6 +73,7 @@ func table() []row {
 		{new: newRecoverers, groups: []Group{recoverersGroup}, invariants: recoverersInvariants},
 		{new: newRestorers, groups: []Group{restorersGroup}, invariants: restorersInvariants},
 		{new: newViewers, groups: []Group{viewersGroup}, invariants: viewersInvariants, working: true},
+		{new: newFuzzers, groups: []Group{fuzzersGroup}, invariants: fuzzersInvariants},
 	}
 }
 
@@ -79,7 +81,8 @@ func table() []row {
 type Group struct {
 	Key    string // in a scenario, such as prefix_watchers
 	Nodes  string // the beginning of the names of its clients
-	Most   int    // clients in a storm
+	Least  int    // clients in a storm
+	Most   int
 	Agents bool   // its clients work with client agents
 	Does   string // its clients do this
 }

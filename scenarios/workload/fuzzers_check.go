@@ -1,0 +1,173 @@
+package workload
+
+import (
+	"errors"
+	"math"
+	"net/http"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+
+	"tribune/impl/fsm"
+	"tribune/linearizability/raftsafety"
+	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/apimodel"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+)
+
+var fuzzersInvariants = []verdict.Invariant{
+	{
+		Names:  "reference model",
+		Means:  "every response, with its indexes, is that of the reference model, in a linearizable order",
+		Source: "Consul's API documentation; Herlihy and Wing 1990",
+	},
+	{
+		Names:  "wait of a blocking query",
+		Means:  "a blocking query returns when its result changes, and otherwise neither before nor long after its wait",
+		Source: "Consul, \"Blocking queries\"",
+	},
+	{
+		Names:  "expiry",
+		Means:  "a session expires two TTLs after its last renewal; no lock-delay and no token ends early",
+		Source: "Consul, \"Sessions\" and \"ACL Token HTTP API\"",
+	},
+	{
+		Names: "response without faults",
+		Means: "without faults, every request of a fuzzer gets a response",
+	},
+}
+
+// Report implements Workload.
+func (w *fuzzers) Report(r *verdict.Result) {
+	if len(w.nodes) == 0 {
+		return
+	}
+	h := apimodel.History{Ops: w.ops, End: w.World.Now(), Clocks: w.clocks()}
+	h.Disturbed, h.Stalled = w.disturbances()
+	var err error
+	if h.Log, err = w.log(); err == nil {
+		err = w.check(h)
+	}
+	if err != nil {
+		r.ModelSkipped = err.Error()
+	}
+}
+
+func (w *fuzzers) check(h apimodel.History) error {
+	if !slices.ContainsFunc(h.Ops, func(o apimodel.Op) bool { return o.Status == http.StatusOK }) {
+		return errors.New("no request of a fuzzer succeeded")
+	}
+	violations, err := h.Check()
+	for _, v := range violations {
+		w.violate(v)
+	}
+	return err
+}
+
+func (w *fuzzers) violate(v apimodel.Violation) {
+	switch v.Promise {
+	case apimodel.Responses:
+		w.World.Violate("reference model", "%s", v.Text)
+	case apimodel.Blocking:
+		w.World.Violate("wait of a blocking query", "%s", v.Text)
+	case apimodel.Expiry:
+		w.World.Violate("expiry", "%s", v.Text)
+	case apimodel.Available:
+		w.World.Violate("response without faults", "%s", v.Text)
+	}
+}
+
+// log returns the committed entries.
+func (w *fuzzers) log() ([]apimodel.Entry, error) {
+	entries, commits := w.monitor.Entries(), w.monitor.Commits()
+	if entries == nil {
+		return nil, errors.New("an entry was compacted before it was observed")
+	}
+	log := make([]apimodel.Entry, len(entries))
+	for i, e := range entries {
+		index := uint64(i + 1)
+		at := sort.Search(int(w.World.Now()), func(t int) bool { return commits.By(time.Duration(t)) >= index })
+		if log[i] = (apimodel.Entry{Index: index, Term: e.Term, Committed: time.Duration(at)}); e.Command {
+			log[i].Command = e.Data
+		}
+	}
+	if w.Plan.Scenario.Workload.Groups[spec.Restorers] == 0 {
+		return log, nil
+	}
+	return log, markRestores(log, entries)
+}
+
+// markRestores finds the entries that complete a restore, and the indexes that clients see after them.
+func markRestores(log []apimodel.Entry, entries []raftsafety.Entry) error {
+	last := ""
+	_, err := cluster.Replay(entries, func(index uint64, f *fsm.FSM) error {
+		e := &log[index-1]
+		if e.Index = f.StateIndex(index); fsm.Type(e.Command[0]) != fsm.RestoreType {
+			return nil
+		}
+		state, err := fsm.Export(f.Store().Read())
+		if err != nil || state.Restore.Last.ID == last {
+			return err
+		}
+		last = state.Restore.Last.ID
+		var command struct{ Index uint64 }
+		if err := codec.NewDecoderBytes(e.Command[1:], &codec.MsgpackHandle{}).Decode(&command); err != nil {
+			return err
+		}
+		if e.Restored = &command.Index; command.Index == consulSnapshotIndex {
+			e.Restored = new(uint64) // it has no object of the model
+		}
+		return nil
+	})
+	return err
+}
+
+// clocks bounds the errors of the servers' clocks over the whole run.
+func (w *fuzzers) clocks() apimodel.Clocks {
+	c := apimodel.Clocks{Epoch: w.epoch, Slowest: 1, Fastest: 1}
+	for _, s := range w.Plan.Servers {
+		c.Offset, c.Slowest, c.Fastest = max(c.Offset, s.Skew.Abs()), min(c.Slowest, s.Rate), max(c.Fastest, s.Rate)
+	}
+	for _, s := range w.Plan.Strikes {
+		switch s.Kind {
+		case "clock-jump":
+			c.Offset += min(s.By.Abs(), math.MaxInt64/2-c.Offset)
+		case "clock-drift":
+			c.Slowest, c.Fastest = min(c.Slowest, s.Rate), max(c.Fastest, s.Rate)
+		}
+	}
+	const rounding = 1e-4 // of a rate
+	c.Slowest, c.Fastest = c.Slowest-rounding, c.Fastest+rounding
+	c.Offset += time.Duration(max(1-c.Slowest, c.Fastest-1) * float64(w.World.Now()))
+	return c
+}
+
+// disturbances returns the periods of apimodel.History. Faults of clocks are none: the promises hold despite them.
+func (w *fuzzers) disturbances() (disturbed, stalled []apimodel.Span) {
+	s, faults, clocks := w.Plan.Scenario, w.faultLog(), w.clocks()
+	always := []apimodel.Span{{To: math.MaxInt64}}
+	if s.Agent.Encryption != "" {
+		return always, always // its workload restarts agents
+	}
+	disturbed = []apimodel.Span{{To: faults.started()}}
+	if !hasWANBounds(s) || clocks.Slowest < 0.8 || clocks.Fastest > 1.25 || s.Workload.Groups[spec.Restorers] > 0 {
+		disturbed = always
+	}
+	abrupt := []string{"partition", "flap", "loss", "slow-link", "gray", "reset", "forget", "kill", "power"}
+	for _, f := range faults.faults {
+		if f.Kind == "clock-jump" || f.Kind == "clock-drift" {
+			continue
+		}
+		span := apimodel.Span{From: f.At, To: f.Until + s.Recovery.Write.Duration}
+		if f.Until == 0 {
+			span.To = math.MaxInt64
+		}
+		if disturbed = append(disturbed, span); !slices.Contains(abrupt, f.Kind) {
+			stalled = append(stalled, span)
+		}
+	}
+	return disturbed, stalled
+}

@@ -1,0 +1,16 @@
+package workload
+
+import "tribune/scenarios/internal/apimodel"
+
+// fuzzerCanaries only show that violations are reported. The histories that must be rejected are in the tests of
+// package apimodel.
+func fuzzerCanaries() map[string]func(*run) {
+	all := map[string]func(*run){}
+	for name, promise := range map[string]apimodel.Promise{
+		"reference model": apimodel.Responses, "wait of a blocking query": apimodel.Blocking,
+		"expiry": apimodel.Expiry, "response without faults": apimodel.Available,
+	} {
+		all[name] = func(r *run) { (&fuzzers{shared: r.shared}).violate(apimodel.Violation{Promise: promise}) }
+	}
+	return all
+}
