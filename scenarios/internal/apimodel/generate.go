@@ -20,6 +20,7 @@ type Generator struct {
 	rng      *rand.Rand
 	features Features
 	serial   int
+	turn     int // of the stateless requests
 
 	ids     map[string][]string // the newest IDs that responses had, by kind of object
 	indexes map[string]uint64   // the last ModifyIndex that a response had, by the name of the object
@@ -34,7 +35,8 @@ type Generator struct {
 // NewGenerator returns a generator that draws from rng.
 func NewGenerator(rng *rand.Rand, f Features) *Generator {
 	return &Generator{
-		rng: rng, features: f, ids: map[string][]string{}, indexes: map[string]uint64{}, holders: map[string]string{},
+		rng: rng, features: f, turn: rng.IntN(100),
+		ids: map[string][]string{}, indexes: map[string]uint64{}, holders: map[string]string{},
 		nodes: map[string]node{}, services: map[string]service{}, checks: map[string]check{},
 	}
 }
@@ -79,7 +81,7 @@ func (g *Generator) Next() Request {
 		choice{4, g.deregister},
 		choice{6, g.writeQuery},
 		choice{2, g.updateCoordinate},
-		choice{4, g.stateless},
+		choice{6, g.stateless},
 		choice{weightIf(g.features.ACLs, 14), g.writeACL},
 		choice{weightIf(g.features.Autopilot, 2), g.autopilot},
 	)}

@@ -2,7 +2,7 @@ package apimodel
 
 import "strings"
 
-// stateless draws an invalid request, or one about the cluster.
+// stateless returns an invalid request, or one about the cluster. They take turns, so that a run sends them all.
 func (g *Generator) stateless() request {
 	const key = "/v1/kv/" + KeyPrefix + "a"
 	const node = `"Node":"` + NodePrefix + `a"`
@@ -48,5 +48,6 @@ func (g *Generator) stateless() request {
 			stateless{"DELETE", "/v1/acl/token/00000000-0000-0000-0000-000000000002", "", 500, "not permitted"},
 		)
 	}
-	return pick(g, all...)
+	g.turn++
+	return all[g.turn%len(all)]
 }
