@@ -71,9 +71,9 @@ func resolveLinks[T linkable](table map[string]T, kind string, links []link) ([]
 		case found:
 			resolved = append(resolved, object.link())
 		case l.ID != "":
-			return nil, fmt.Errorf("No such ACL %s with ID %q", kind, l.ID)
+			return nil, apiError("No such ACL %s with ID %q", kind, l.ID)
 		default:
-			return nil, fmt.Errorf("No such ACL %s with name %q", kind, l.Name)
+			return nil, apiError("No such ACL %s with name %q", kind, l.Name)
 		}
 	}
 	return distinct(resolved), nil

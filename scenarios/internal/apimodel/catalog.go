@@ -2,7 +2,6 @@ package apimodel
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,8 +16,8 @@ const (
 )
 
 var (
-	errNoNode    = errors.New("Missing node registration")
-	errNoService = errors.New("Missing service registration")
+	errNoNode    = apiError("Missing node registration")
+	errNoService = apiError("Missing service registration")
 )
 
 type node struct {
@@ -179,10 +178,12 @@ func (s state) alive(name string) bool {
 	return found && c.Status != critical
 }
 
-func (n node) hasOtherID(id string) bool { return n.ID != "" && id != "" && !strings.EqualFold(n.ID, id) }
+func (n node) hasOtherID(id string) bool {
+	return n.ID != "" && id != "" && !strings.EqualFold(n.ID, id)
+}
 
 func reserved(name string, by node) error {
-	return fmt.Errorf("Node name %s is reserved by node %s with name %s (%s)", name, by.ID, by.Node, by.Address)
+	return apiError("Node name %s is reserved by node %s with name %s (%s)", name, by.ID, by.Node, by.Address)
 }
 
 // putNode creates, updates or renames a node. A node whose agent is alive keeps both its name and its ID.
@@ -192,7 +193,7 @@ func (s *step) putNode(n node) error {
 	renamed = renamed && !strings.EqualFold(former.Node, n.Node)
 	switch {
 	case renamed && s.alive(former.Node):
-		return fmt.Errorf("Node ID %s is in use by node %s (%s), which is alive; %s needs an ID of its own", n.ID,
+		return apiError("Node ID %s is in use by node %s (%s), which is alive; %s needs an ID of its own", n.ID,
 			former.Node, former.Address, n.Node)
 	case (renamed || old.hasOtherID(n.ID)) && s.alive(n.Node):
 		return reserved(n.Node, old)

@@ -235,7 +235,7 @@ func TestGeneratorIsEffective(t *testing.T) {
 	s := &step{state: state{}.clone()}
 	all, changes := map[string]int{}, map[string]int{}
 	requests := map[string]string{} // by signature
-	for i := range uint64(3000) {
+	for i := range uint64(10_000) {
 		r := g.Next()
 		s.changed, s.inputs = false, inputs{index: i + 1, asOf: i, id: g.unique(), secret: g.unique(), now: time.Unix(1, 0)}
 		resp := r.request.apply(s)
@@ -263,8 +263,8 @@ func TestGeneratorIsEffective(t *testing.T) {
 	}
 	t.Logf("writes: %v; those that change the state: %v", all, changes)
 	for kind, n := range all {
-		if 10*changes[kind] < n || changes[kind] == n {
-			t.Errorf("%d of %d requests %s change the state, want at least a tenth but not all", changes[kind], n, kind)
+		if 20*changes[kind] < n || changes[kind] == n {
+			t.Errorf("%d of %d requests %s change the state, want at least 5 %% but not all", changes[kind], n, kind)
 		}
 	}
 }

@@ -86,9 +86,9 @@ func (s state) supports(n session) error {
 	for _, id := range ids {
 		switch c, found := s.checks[on(n.Node, id)]; {
 		case !found:
-			return fmt.Errorf("Missing check '%s' registration", id)
+			return apiError("Missing check '%s' registration", id)
 		case c.Status == critical:
-			return fmt.Errorf("Check '%s' is in critical state", id)
+			return apiError("Check '%s' is in critical state", id)
 		}
 	}
 	return nil

@@ -89,6 +89,9 @@ func refuse(format string, args ...any) response {
 	return fail(http.StatusInternalServerError, format, args...)
 }
 
+// apiError returns an error with the API's text, which may begin with a capital.
+func apiError(format string, args ...any) error { return fmt.Errorf(format, args...) }
+
 // at returns r as the response to a query that can block.
 func (r response) at(index uint64) response {
 	r.indexed, r.index = true, index
