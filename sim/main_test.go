@@ -96,7 +96,7 @@ func testCases() map[string]testCase {
 		"failed syncs": failedSyncs, "maps on a full disk": mapsOnFullDisk, "maps in a crash": mapsInCrash,
 		"raw clocks": rawClocks, "half open": halfOpen, "shared port": sharedPort, "small flags": smallFlags,
 		"map faults": mapFaults,
-		"talk": talk(false), "talk, and one draws more": talk(true),
+		"talk":       talk(false), "talk, and one draws more": talk(true),
 	}
 }
 

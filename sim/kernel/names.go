@@ -215,7 +215,7 @@ func renameat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EEXIST
 	case fromErr != 0:
 		return 0, fromErr
-	case toErr != 0 && toErr != unix.ENOENT:
+	case toErr != 0 && toErr != unix.ENOENT, path.Dir(to.name) == removedDir:
 		return 0, toErr
 	case toErr == 0 && keep:
 		return 0, unix.EEXIST
