@@ -51,12 +51,13 @@ func (o *generateOptions) define(f *flag.FlagSet) {
 
 // checkGenerate checks the options that depend on -generate.
 func (o mutantsOptions) checkGenerate(f *flag.FlagSet, names []string) (err error) {
+	own := []string{"sample", "seed", "storms", "only", "results"}
+	shared := []string{"generate", "scenarios", "list", "parallel", "bound", "rates", "update"}
 	f.Visit(func(given *flag.Flag) {
 		switch {
-		case o.generate && slices.Contains([]string{"rate", "plain", "guided", "starts", "from", "branch", "coverage",
-			"shipped"}, given.Name):
+		case o.generate && !slices.Contains(own, given.Name) && !slices.Contains(shared, given.Name):
 			err = fmt.Errorf("%w: -%s does not apply to -generate", errInput, given.Name)
-		case !o.generate && slices.Contains([]string{"sample", "seed", "storms", "only", "results"}, given.Name):
+		case !o.generate && slices.Contains(own, given.Name):
 			err = fmt.Errorf("%w: -%s needs -generate", errInput, given.Name)
 		case len(names) > 0 && o.generate && slices.Contains([]string{"sample", "seed", "update"}, given.Name):
 			err = fmt.Errorf("%w: -%s is for a sample; give it or names, not both", errInput, given.Name)

@@ -25,6 +25,7 @@ func TestGenerateRejectsBadInput(t *testing.T) {
 		"-generate blind-cas":             `no generated mutant "blind-cas"`,
 		"-generate -rate 3":               "-rate does not apply",
 		"-generate -seed 2 " + name:       "-seed is for a sample",
+		"-generate -starts 3":             "-starts does not apply",
 		"-generate -sample 0":             "at least 1",
 		"-generate -storms -1":            "between 0 and",
 		"-generate -update":               "give -update and -rates",
