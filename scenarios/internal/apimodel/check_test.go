@@ -114,6 +114,18 @@ func TestCheck(t *testing.T) {
 			s.write(setA("2"))
 			s.read(Consistent, "1", 1)
 		}, "got 200 1, want 200 2"},
+		"old value after too many concurrent reads for a search": {func(s *script) {
+			s.write(setA("1"))
+			for range 24 {
+				s.read(Consistent, "1", 1).Call = 2 * time.Millisecond
+			}
+			for i := range s.Ops[1:] {
+				s.Ops[1+i].Return = s.now
+			}
+			s.now += second
+			s.write(setA("2"))
+			s.read(Consistent, "1", 1)
+		}, "got 200 1, want 200 2"},
 		"stale read of an old value": {func(s *script) {
 			s.write(setA("1"))
 			s.write(setA("2"))

@@ -1,9 +1,11 @@
 package apimodel
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
+	"sort"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -17,7 +19,7 @@ type event struct {
 // ended is the state after the end of the history. Writes that never took effect are ordered there.
 const ended = -1
 
-// maxSteps bounds the search. As the order of writes is given, it needs only a few steps for each operation.
+// maxSteps bounds the search. As the order of writes is given, a valid history needs a few steps for each operation.
 const maxSteps = 2_000_000
 
 // checkOrder checks all responses.
@@ -54,6 +56,8 @@ func (c *checker) checkOrder() error {
 	}
 	switch result, info := porcupine.CheckOperationsVerbose(model, history, 0); {
 	case result == porcupine.Ok:
+	case steps > maxSteps && c.refuteOrder():
+		return nil
 	case steps > maxSteps:
 		return errors.New("the search for an order of the operations took too long")
 	default:
@@ -83,6 +87,32 @@ func (c *checker) step(at int, e event) (possible bool, next int) {
 	default:
 		return o.definite && c.mismatch(o, at) == "", at
 	}
+}
+
+// refuteOrder looks for an operation that fits no version as new as those that had been seen before its call. This finds
+// most violations without a search, which takes long to fail if many operations are concurrent.
+func (c *checker) refuteOrder() (refuted bool) {
+	ops := slices.DeleteFunc(slices.Clone(c.ops), func(o *observation) bool { return !o.definite || !o.ordered })
+	slices.SortStableFunc(ops, func(a, b *observation) int { return cmp.Compare(a.Return, b.Return) })
+	seen := []int{0} // seen[i] is the oldest version that is possible after ops[:i]
+	for i, o := range ops {
+		oldest := seen[sort.Search(i, func(k int) bool { return ops[k].Return >= o.Call })]
+		for at := oldest; ; at++ {
+			if possible, next := c.step(at, event{op: o}); possible {
+				if c.mismatch(o, at) == "" {
+					next = at
+				}
+				seen = append(seen, max(seen[i], next))
+				break
+			}
+			if at == len(c.versions)-1 {
+				c.violate(Responses, "%v: fits no state in its time; after index %d: %s", o, c.versions[oldest].index,
+					c.mismatch(o, oldest))
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // explain reports the operation that the longest valid order cannot continue with.
