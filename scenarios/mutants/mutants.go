@@ -16,6 +16,7 @@
 //   - wan.go: requests between datacenters.
 //   - encryption.go: gossip keys, TLS and reloads.
 //   - acl.go: access control.
+//   - api.go: rarely used parts of the API.
 //   - backup.go: snapshots, restores and recoveries.
 //   - leaks.go: resources that are never released.
 //
@@ -118,7 +119,7 @@ func All() []Mutant {
 		futureCertificate(),
 		leakedWatch(),
 		oldVersionsKept(),
-	}, wanMutants(), backupMutants(), aclMutants())
+	}, wanMutants(), backupMutants(), aclMutants(), apiMutants())
 }
 
 // Escaped returns the mutants that no scenario catches within reasonable time.
