@@ -21,7 +21,7 @@ func TestAddOperations(t *testing.T) {
 	}
 	done := attempts(2, exercise.Attempt{Succeeded: true})
 	broken := attempts(5, exercise.Attempt{Healthy: true})
-	refused := attempts(3, exercise.Attempt{Succeeded: true, Refused: true})
+	refused := attempts(5, exercise.Attempt{Succeeded: true, Refused: true})
 	const never = "no put succeeded: 5 tried, the last failed with: timeout"
 	for _, c := range []struct {
 		name     string
@@ -38,8 +38,9 @@ func TestAddOperations(t *testing.T) {
 			gap(exercise.Warning, never)},
 		{"stops working", slices.Concat(done, broken), nil, "2 put",
 			gap(exercise.Warning, "no put succeeded outside of faults: 5 tried, the last failed with: timeout")},
-		{"is always refused", refused, nil, "3 put", gap(exercise.Warning, "no put took effect: all 3 were refused")},
-		{"is often refused", slices.Concat(refused, done), nil, "5 put", nil},
+		{"is always refused", refused, nil, "5 put", gap(exercise.Warning, "no put took effect: all 5 were refused")},
+		{"is often refused", slices.Concat(refused, done), nil, "7 put", nil},
+		{"is rare, and refused", refused[:1], nil, "1 put", nil},
 	} {
 		var s exercise.Summary
 		s.AddOperations(c.attempts, exercise.Allow{Failing: c.allowed})

@@ -14,7 +14,7 @@ type Attempt struct {
 	Error     string // if it did not succeed
 }
 
-// conclusive is the number of failed attempts in a healthy system that cannot be blamed on bad luck.
+// conclusive is the number of failed or refused attempts that cannot be blamed on bad luck.
 const conclusive = 5
 
 // tally counts the attempts of one kind.
@@ -65,7 +65,7 @@ func (s *Summary) AddOperations(attempts []Attempt, allow Allow) {
 		case t.healthy >= conclusive && t.healthySucceeded == 0:
 			s.Add(Warning, allowed, "no %s succeeded outside of faults: %d tried, the last failed with: %s", kind,
 				t.healthy, t.lastError)
-		case t.refused == t.succeeded:
+		case t.refused == t.succeeded && t.refused >= conclusive:
 			s.Add(Warning, allowed, "no %s took effect: all %d were refused", kind, t.refused)
 		}
 	}
