@@ -55,7 +55,7 @@ type costMeter struct {
 // written.
 const logSize = 4 << 20
 
-func newScales(dir string) (*costMeter, error) {
+func newCostMeter(dir string) (*costMeter, error) {
 	f, err := os.Create(filepath.Join(dir, "fsync"))
 	if err != nil {
 		return nil, err

@@ -205,7 +205,7 @@ func (r *reality) removeNamespaces() error {
 // probeMain takes the measurements. The agents are child processes, and end with it.
 func probeMain(ctx context.Context, r reality) (found realResults, err error) {
 	r.running = map[string]*exec.Cmd{}
-	if r.costMeter, err = newScales(r.Dir); err != nil {
+	if r.costMeter, err = newCostMeter(r.Dir); err != nil {
 		return found, err
 	}
 	logf := func(format string, args ...any) {

@@ -19,7 +19,7 @@ type reduction struct {
 	id   func(i int) int                   // the ID of an operation
 	call func(i int) time.Duration         // the call of an operation
 	end  func(i int) (time.Duration, bool) // false: its outcome is unknown
-	// check returns porcupine's answer for the operations as known at a time.
+	// check returns porcupine's result for the operations as known at a time.
 	check func(ops []int, at time.Duration, limit time.Duration) porcupine.CheckResult
 	// idle returns the operations of a set that can be removed.
 	idle func(ops []int) []int
@@ -442,8 +442,8 @@ func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Re
 		})
 	}
 	model := register()
-	answer, info := porcupine.CheckOperationsVerbose(model, operations(prune(knownAt(history, ops, at))), limit)
-	if answer != porcupine.Illegal {
+	result, info := porcupine.CheckOperationsVerbose(model, operations(prune(knownAt(history, ops, at))), limit)
+	if result != porcupine.Illegal {
 		return r
 	}
 	f := Result{Verdict: Violated, Ops: len(ops), Keys: []string{key}, checked: map[string]checked{}}

@@ -92,7 +92,7 @@ type checked struct {
 }
 
 // Check checks a history, key by key: objects that are each linearizable are linearizable
-// together. It skips reads without an answer and writes that failed, since they constrain
+// together. It skips reads without a response and writes that failed, since they constrain
 // nothing. The budget is for each key.
 func Check(history []Op, budget Budget) Result {
 	r := Result{Verdict: Holds, checked: map[string]checked{}}
@@ -125,9 +125,9 @@ func (r *Result) check(name string, model porcupine.Model, operations []porcupin
 	r.add(name, checked{model, info}, result)
 }
 
-// add adds the answer for one object to the result.
-func (r *Result) add(name string, c checked, answer porcupine.CheckResult) {
-	switch answer {
+// add adds the verdict for one object to the result.
+func (r *Result) add(name string, c checked, verdict porcupine.CheckResult) {
+	switch verdict {
 	case porcupine.Illegal:
 		r.Verdict = Violated
 		r.Keys = append(r.Keys, name)
@@ -228,7 +228,7 @@ func operations(history []Op) []porcupine.Operation {
 	return all
 }
 
-// entry is the state of a key. Its index is that of the last write. The answer to a write
+// entry is the state of a key. Its index is that of the last write. The response to a write
 // does not contain the index, so it is 0, unknown, until the first read.
 type entry struct {
 	exists bool

@@ -69,7 +69,7 @@ func lockCalls(history []LockOp) ([]call, sessionFacts) {
 	var all []call
 	for _, o := range history {
 		if o.Outcome == Failed || o.Outcome == Unknown && o.Kind != LockAcquire && o.Kind != LockRelease {
-			continue // a destroy without an answer is covered: sessions may end by themselves
+			continue // a destroy without a response is covered: sessions may end by themselves
 		}
 		for _, s := range []string{o.Session, o.Holder} {
 			if s != "" && w.number[s] == 0 {
@@ -91,7 +91,7 @@ func lockCalls(history []LockOp) ([]call, sessionFacts) {
 	return all, w
 }
 
-// Alive returns the session that an answer proves to be alive; "" if there is none.
+// Alive returns the session that a response proves to be alive; "" if there is none.
 func (o LockOp) Alive() string {
 	switch {
 	case o.Outcome != OK:
@@ -105,7 +105,7 @@ func (o LockOp) Alive() string {
 
 // sessionFacts are the sessions of a history, numbered from 1, and facts that make the search
 // short: the session seen with each token, the sorted tokens of all reads, and the number of
-// answers that prove each session alive. Only the session seen with a token can have acquired
+// responses that prove each session alive. Only the session seen with a token can have acquired
 // it. A token can only be issued after all reads of earlier ones. A session can only end after
 // the last proof that it is alive. Without these facts, the search tries all subsets of the
 // acquisitions with an unknown outcome before it reaches the read or renewal that rules them out.
@@ -160,7 +160,7 @@ func (l lock) prove(session int) (lock, bool) {
 	return l.put(session, proofs(int(binary.BigEndian.Uint32([]byte(is)))-1)), true
 }
 
-// end ends a session, and reports whether it can: no later answer proves it alive.
+// end ends a session, and reports whether it can: no later response proves it alive.
 func (l lock) end(session int) (lock, bool) {
 	if is := l.of(session); is != sessionEnded && is != proofs(0) {
 		return l, false

@@ -67,7 +67,7 @@ func CheckTxns(history []Txn, budget Budget) Result {
 }
 
 // group groups transactions by connected keys. It skips transactions without an effect, and
-// reads without an answer, since they constrain nothing.
+// reads without a response, since they constrain nothing.
 func group(history []Txn) map[string][]Txn {
 	root := map[string]string{} // union-find over keys
 	var find func(string) string
@@ -230,7 +230,7 @@ func (l txnState) step(t Txn) []txnState {
 func (l txnState) attempt(t Txn) (done []txnState, refused bool) {
 	now := l
 	now.entries = slices.Clone(l.entries)
-	written := map[int]uint64{} // the transaction's index by key, as far as its answer contains it
+	written := map[int]uint64{} // the transaction's index by key, as far as its response contains it
 	for _, s := range t.Steps {
 		i, _ := slices.BinarySearch(l.keys, s.Key)
 		_, own := written[i]

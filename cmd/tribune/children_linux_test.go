@@ -25,7 +25,7 @@ func (o *output) await(t *testing.T, line string) {
 	t.Helper()
 	eventually(t, line, func() error {
 		if got := o.String(); !strings.Contains(got, line) {
-			return fmt.Errorf("%q", got)
+			return fmt.Errorf("output = %q, want %q in it", got, line)
 		}
 		return nil
 	})

@@ -52,7 +52,7 @@ func single(t *testing.T) verbs {
 	v := verbs{binary, fmt.Sprintf("127.0.0.1:%d", ports[0])}
 	eventually(t, "the first write", func() error {
 		if out, status := v.run("", "kv", "put", "ready"); status != 0 {
-			return fmt.Errorf("%s", out)
+			return fmt.Errorf("kv put: exit status %d, want 0: %s", status, out)
 		}
 		return nil
 	})

@@ -99,17 +99,22 @@ func (m *Machine) Do(f func()) {
 	f()
 }
 
-// Cut cuts the machine off from the other machines until Mend is called.
+// Cut cuts the machine off from the other machines until Heal is called.
 func (m *Machine) Cut() {
 	name := m.Name()
-	m.Mend()
+	m.Heal()
 	m.heal = m.lab.Net().Add(simnet.Block("cut "+name, func(p *simnet.Packet) bool {
 		return p.From != p.To && (p.From == name || p.To == name)
 	}))
 }
 
 // Mend ends a Cut.
-func (m *Machine) Mend() {
+//
+// Deprecated: Use [Machine.Heal].
+func (m *Machine) Mend() { m.Heal() }
+
+// Heal ends a Cut.
+func (m *Machine) Heal() {
 	if m.heal != nil {
 		m.heal()
 		m.heal = nil

@@ -59,7 +59,7 @@ func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 			if output, err := get(); err == nil {
 				t.Errorf("%q from a machine that is cut off", output)
 			}
-			server.Mend()
+			server.Heal()
 			if output, err := get(); output != "hello" || err != nil {
 				t.Errorf("get() = %q, %v; want hello", output, err)
 			}

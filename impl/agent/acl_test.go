@@ -359,7 +359,7 @@ func TestTokenReplication(t *testing.T) {
 		two.expect(unknownSecret, "PUT /v1/kv/a", 403, "ACL not found")
 		two.expect(root, "PUT /v1/acl/token {}", 500, "")
 		two.expect(anonymous, "GET /v1/acl/replication", 200, "failed to retrieve remote ACL")
-		one.box.Mend()
+		one.box.Heal()
 		time.Sleep(time.Minute)
 		two.expect(global.SecretID, "PUT /v1/kv/a", 403, "ACL not found")
 		two.expect(local, "PUT /v1/kv/a", 200, "true")
@@ -387,7 +387,7 @@ func TestSecondaryWithoutTokenReplication(t *testing.T) {
 		time.Sleep(time.Minute)
 		two.expect(token.SecretID, "PUT /v1/kv/a", 200, "true")
 		two.expect(unknownSecret, "PUT /v1/kv/a", 403, "primary-dc-down")
-		one.box.Mend()
+		one.box.Heal()
 		two.expect(token.SecretID, "GET /v1/kv/a?index=9999&wait=1m", 403, "ACL not found")
 	})
 }

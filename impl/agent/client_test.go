@@ -188,10 +188,10 @@ func TestClientAgentSurvivesDeathOfServer(t *testing.T) {
 			if took := time.Since(start); took > 10*time.Second {
 				w.Errorf("without server %d a read took %v", i+1, took)
 			}
-			machines[i].box.Mend()
+			machines[i].box.Heal()
 			w.eventually(time.Minute, func() error {
 				if peers := servers[(i+1)%3].Members(); peers[i].Status != 1 {
-					return fmt.Errorf("%+v", peers[i])
+					return fmt.Errorf("member = %+v, want it alive", peers[i])
 				}
 				return nil
 			})

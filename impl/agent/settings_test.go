@@ -69,7 +69,7 @@ func TestWithoutHTTPAPI(t *testing.T) {
 		knows := func(service string) func() error {
 			return func() error {
 				if got := m.resolve(a, service+".service.consul.", dns.TypeA); len(got.Answer) != 1 {
-					return fmt.Errorf("%v", got)
+					return fmt.Errorf("lookup of %s = %v, want one address", service, got)
 				}
 				return nil
 			}

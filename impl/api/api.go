@@ -41,7 +41,7 @@ type QueryOptions struct {
 	Cache CacheOptions `codec:"-"` // for the first agent only
 }
 
-// CacheOptions control answers from an agent's cache (Consul API: Agent Caching).
+// CacheOptions control responses from an agent's cache (Consul API: Agent Caching).
 type CacheOptions struct {
 	Use            bool
 	MaxAge         time.Duration // 0: any age

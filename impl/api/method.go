@@ -1,6 +1,6 @@
 package api
 
-// The requests from agents to servers, by name, with the types of request and answer.
+// The requests from agents to servers, by name, with the types of request and response.
 const (
 	MethodRegister              = "Catalog.Register"           // RegisterRequest, WriteResponse
 	MethodDeregister            = "Catalog.Deregister"         // DeregisterRequest, WriteResponse

@@ -16,8 +16,8 @@ type agingResult struct {
 }
 
 // age reads a result of the kind that ages.
-func age[Answer any](ctx context.Context, c *Cache, kind string, r api.CatalogRequest,
-	f fetch[Answer]) (Answer, api.QueryMeta, error) {
+func age[Response any](ctx context.Context, c *Cache, kind string, r api.CatalogRequest,
+	f fetch[Response]) (Response, api.QueryMeta, error) {
 	id := key(kind, r)
 	started := time.Now()
 	known, found := c.known(id, started)
@@ -25,7 +25,7 @@ func age[Answer any](ctx context.Context, c *Cache, kind string, r api.CatalogRe
 	wanted := r.Cache
 	if found && !wanted.MustRevalidate && (wanted.MaxAge == 0 || old <= wanted.MaxAge) &&
 		known.meta.Index > r.MinQueryIndex {
-		return known.response.(Answer), hit(known.meta, old), nil
+		return known.response.(Response), hit(known.meta, old), nil
 	}
 	a, meta, err := once(ctx, c, r, f)
 	switch {
@@ -34,7 +34,7 @@ func age[Answer any](ctx context.Context, c *Cache, kind string, r api.CatalogRe
 		c.forget(id)
 		return a, meta, err
 	case found && old <= wanted.StaleIfError:
-		return known.response.(Answer), hit(known.meta, old), nil
+		return known.response.(Response), hit(known.meta, old), nil
 	default:
 		return a, meta, err
 	}

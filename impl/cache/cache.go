@@ -135,11 +135,11 @@ func (c *Cache) Services(ctx context.Context, r api.CatalogRequest) (api.Service
 }
 
 // fetch queries the source. It returns the response, and a pointer to the response's metadata.
-type fetch[Answer any] func(context.Context, api.CatalogRequest) (Answer, *api.QueryMeta, error)
+type fetch[Response any] func(context.Context, api.CatalogRequest) (Response, *api.QueryMeta, error)
 
 // once fetches and counts a result.
-func once[Answer any](ctx context.Context, c *Cache, r api.CatalogRequest,
-	f fetch[Answer]) (Answer, api.QueryMeta, error) {
+func once[Response any](ctx context.Context, c *Cache, r api.CatalogRequest,
+	f fetch[Response]) (Response, api.QueryMeta, error) {
 	o := r.QueryOptions
 	r.QueryOptions = api.QueryOptions{
 		Datacenter: o.Datacenter, Token: o.Token, Filter: o.Filter, AllowStale: true, MinQueryIndex: o.MinQueryIndex,

@@ -31,8 +31,8 @@ func (e *refreshedResult) wake() {
 }
 
 // follow reads a refreshed result; the first read starts the refreshing.
-func follow[Answer any](ctx context.Context, c *Cache, kind string, r api.CatalogRequest,
-	f fetch[Answer]) (Answer, api.QueryMeta, error) {
+func follow[Response any](ctx context.Context, c *Cache, kind string, r api.CatalogRequest,
+	f fetch[Response]) (Response, api.QueryMeta, error) {
 	id := key(kind, r)
 	c.mu.Lock()
 	if c.closed {
@@ -49,7 +49,7 @@ func follow[Answer any](ctx context.Context, c *Cache, kind string, r api.Catalo
 	e.used = time.Now()
 	response, meta, err := c.await(ctx, e, r.QueryOptions)
 	c.mu.Unlock()
-	a, _ := response.(Answer)
+	a, _ := response.(Response)
 	return a, meta, err
 }
 
@@ -108,7 +108,7 @@ func isUnreachable(err error) bool {
 // refresh follows a result until the cache closes, until it has no more readers, until the very
 // first fetch fails, or until a server refuses a later one. The fetch after a failed one does not
 // block, because its response shows at once that servers are back.
-func refresh[Answer any](c *Cache, id string, e *refreshedResult, r api.CatalogRequest, f fetch[Answer]) {
+func refresh[Response any](c *Cache, id string, e *refreshedResult, r api.CatalogRequest, f fetch[Response]) {
 	r.MinQueryIndex = 0
 	r.MaxQueryTime = api.MaxWait
 	pause := firstPause

@@ -73,7 +73,7 @@ func TestGRPCServerPassesRightAfterRestart(t *testing.T) {
 func TestGRPCTimeout(t *testing.T) {
 	for what, prepare := range map[string]func(*world){
 		"silent server":      func(w *world) { w.accept(":1000") },
-		"unreachable server": func(w *world) { w.target.Cut(); w.Cleanup(func() { w.target.Mend() }) },
+		"unreachable server": func(w *world) { w.target.Cut(); w.Cleanup(func() { w.target.Heal() }) },
 	} {
 		t.Run(what, func(t *testing.T) {
 			inWorld(t, func(w *world) {

@@ -41,7 +41,7 @@ func (c Config) http(d api.CheckDefinition) probe {
 		defer a.Body.Close()
 		body := tail{limit: c.outputMaxSize(d)}
 		if _, err := io.Copy(&body, a.Body); err != nil {
-			c.Logger.Warn("check could not read the body of an answer", "error", err)
+			c.Logger.Warn("check could not read the response body", "error", err)
 		}
 		return result{statusOf(a.StatusCode), fmt.Sprintf("HTTP %s %s: %s Output: %s", r.Method, d.HTTP, a.Status,
 			body.kept)}

@@ -144,7 +144,7 @@ func TestHTTPWithoutServer(t *testing.T) {
 		w.target.Cut()
 		w.want(w.first(api.CheckDefinition{HTTP: url}), api.HealthCritical,
 			`Get "`+url+`": context deadline exceeded`)
-		w.target.Mend()
+		w.target.Heal()
 	})
 }
 
@@ -193,7 +193,7 @@ func TestStopHTTPCheckDuringRequest(t *testing.T) {
 		{"of a handshake", "https://10.0.0.2:80/", func(w *world) { w.accept(":80") }},
 		{"of dialling", url, func(w *world) {
 			w.target.Cut()
-			w.Cleanup(func() { w.target.Mend() })
+			w.Cleanup(func() { w.target.Heal() })
 		}},
 	} {
 		t.Run(c.what, func(t *testing.T) {

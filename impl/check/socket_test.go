@@ -30,7 +30,7 @@ func TestTCPTimeout(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.accept(":1000")
 		w.target.Cut()
-		defer w.target.Mend()
+		defer w.target.Heal()
 		k := w.start(api.CheckDefinition{TCP: "10.0.0.2:1000", Interval: time.Second, Timeout: 5 * time.Second})
 		last := <-w.reports
 		w.want(last, api.HealthCritical, "dial tcp 10.0.0.2:1000: i/o timeout")

@@ -223,7 +223,7 @@ func (c *command) prepare() (*flag.FlagSet, *call, func([]string) error) {
 	f.SetOutput(io.Discard)
 	k := &call{Env: c.env}
 	if !c.verb.local {
-		f.BoolVar(&k.stale, "stale", false, "let any server answer, with what it has")
+		f.BoolVar(&k.stale, "stale", false, "let any server respond, possibly with stale data")
 		given := clientFlags(f)
 		k.config = func() *capi.Config {
 			config := capi.DefaultConfig() // from the environment

@@ -33,7 +33,7 @@ func execVerb() verb {
 		synopsis: "Executes a command on nodes of the cluster",
 		about: "Runs COMMAND, or with \"-\" the script on standard input, on all agents of the datacenter\n" +
 			"or on those that the expressions choose, if their configuration allows that\n" +
-			"(disable_remote_exec = false), and prints what they answer.",
+			"(disable_remote_exec = false), and prints their output.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o execOptions
 			f.StringVar(&o.node, "node", "", "regular `EXPRESSION`: only agents with such a name")
@@ -41,7 +41,7 @@ func execVerb() verb {
 			f.StringVar(&o.tag, "tag", "", "regular `EXPRESSION`: with -service, only if it has such a tag")
 			f.StringVar(&o.prefix, "prefix", "_rexec", "`PREFIX` of the keys through which it goes")
 			f.BoolVar(&o.verbose, "verbose", false, "tell what is being done")
-			f.DurationVar(&o.wait, "wait", 2*time.Second, "`TIME` without an answer after which no more is waited for")
+			f.DurationVar(&o.wait, "wait", 2*time.Second, "`TIME` to wait for a further response before giving up")
 			f.DurationVar(&o.replication, "wait-repl", 200*time.Millisecond,
 				"`TIME` for the job to reach all servers before agents are called")
 			inShell := f.Bool("shell", true, "have a shell run COMMAND")
@@ -144,7 +144,7 @@ type results struct {
 	failed      bool
 }
 
-// follow prints answers until none has arrived for the waiting time, which is twice as long while
+// follow prints responses until none has arrived for the waiting time, which is twice as long while
 // an agent has acknowledged the job and not finished. Status 2 means that a command failed, or did
 // not finish.
 func (r *results) follow(ctx context.Context) error {

@@ -21,7 +21,7 @@ const (
 )
 
 // textBufferFull is the error for a refused response.
-const textBufferFull = "clients of this agent read too many large answers too slowly: try again later, or read less at a time"
+const textBufferFull = "clients of this agent read too many large responses too slowly: try again later, or read less at a time"
 
 // keep counts the entries of a response until the request ends. It returns an error of kind
 // fault.Busy if the agent holds too much already.

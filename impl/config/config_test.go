@@ -372,7 +372,7 @@ datacenter: "a b" may hold only letters, 0-9, _ and -
 service "mail": Missing service name
 encrypt: illegal base64 data at input byte 0; create a key with: tribune keygen`
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Error(diff)
+		t.Errorf("errors of the configuration (-want +got):\n%s", diff)
 	}
 }
 

@@ -259,7 +259,7 @@ func limitSettings() []setting {
 		{"limits.rpc_max_burst", "", "for clients: requests to servers that may come at once under limits.rpc_rate",
 			func(c *Config) any { return &c.RPC.Burst }},
 		{"limits.rpc_client_timeout", "",
-			"for clients: how long a server may take for an answer, without the wait of a blocking query; after 15s a " +
+			"for clients: how long a server may take to respond, without the wait of a blocking query; after 15s a " +
 				"read is sent to another server", func(c *Config) any { return &c.RPC.Timeout }},
 		{"limits.rpc_max_conns_per_client", "",
 			"for servers: most connections of one address to the server port; 0: no limit",

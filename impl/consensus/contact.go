@@ -16,7 +16,7 @@ import (
 // round: the leader tells without being asked). A promise has three parts.
 //
 //   - Its time. A leader numbers its messages to a follower, and names the latest number
-//     that the follower has answered. The promise is younger than that answer, and the
+//     that the follower has answered. The promise is younger than that response, and the
 //     follower knows the time of its response by its own clock. No delay, retransmission
 //     or sleep on the way can make the promise look younger.
 //   - Proof of leadership. The leader gives the time, by its own clock, since the last

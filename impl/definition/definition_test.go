@@ -203,6 +203,6 @@ func TestServiceMeshFieldsAreKept(t *testing.T) {
 		},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Error(diff)
+		t.Errorf("decoded definition (-want +got):\n%s", diff)
 	}
 }

@@ -97,7 +97,7 @@ func answered(t *testing.T, forms []form) {
 			}, func(w *world) {
 				m, _ := w.exchange(query(c.name, c.qtype).SetEdns0(4096, false), false)
 				if diff := cmp.Diff(c.want, of(m)); diff != "" {
-					t.Error(diff)
+					t.Errorf("response for %s (-want +got):\n%s", c.name, diff)
 				}
 			})
 		})

@@ -33,24 +33,24 @@ type Type byte
 
 // The commands.
 const (
-	RegisterType     Type = 0  // api.RegisterRequest; answers nil or error
-	DeregisterType   Type = 1  // api.DeregisterRequest; answers nil or error
-	KVSType          Type = 2  // api.KVApplyRequest; answers bool or error
-	SessionType      Type = 3  // api.SessionApplyRequest; answers nil or error
-	QueryType        Type = 5  // api.QueryApplyRequest; answers nil or error
-	TombstoneType    Type = 6  // ReapRequest; answers nil or error
-	CoordinateType   Type = 7  // api.CoordinateBatch; answers nil or error
-	TxnType          Type = 8  // api.TxnRequest; answers api.TxnResponse or error
-	CriticalTimeType Type = 64 // api.CriticalTimeRequest; answers nil or error
-	AuthorityType    Type = 65 // api.CAInstallRequest; answers nil or error
-	AutopilotType    Type = 66 // api.AutopilotApplyRequest; answers bool or error
+	RegisterType     Type = 0  // api.RegisterRequest; returns nil or error
+	DeregisterType   Type = 1  // api.DeregisterRequest; returns nil or error
+	KVSType          Type = 2  // api.KVApplyRequest; returns bool or error
+	SessionType      Type = 3  // api.SessionApplyRequest; returns nil or error
+	QueryType        Type = 5  // api.QueryApplyRequest; returns nil or error
+	TombstoneType    Type = 6  // ReapRequest; returns nil or error
+	CoordinateType   Type = 7  // api.CoordinateBatch; returns nil or error
+	TxnType          Type = 8  // api.TxnRequest; returns api.TxnResponse or error
+	CriticalTimeType Type = 64 // api.CriticalTimeRequest; returns nil or error
+	AuthorityType    Type = 65 // api.CAInstallRequest; returns nil or error
+	AutopilotType    Type = 66 // api.AutopilotApplyRequest; returns bool or error
 
-	ACLType          Type = 70 // api.ACLApplyRequest; answers api.ACLApplyResponse or error
-	ACLBootstrapType Type = 71 // aclstate.Bootstrap; answers api.ACLApplyResponse or error
-	ACLBatchType     Type = 72 // aclstate.Batch; answers nil or error
-	GuardedType      Type = 73 // Guarded; answers as the command within
+	ACLType          Type = 70 // api.ACLApplyRequest; returns api.ACLApplyResponse or error
+	ACLBootstrapType Type = 71 // aclstate.Bootstrap; returns api.ACLApplyResponse or error
+	ACLBatchType     Type = 72 // aclstate.Batch; returns nil or error
+	GuardedType      Type = 73 // Guarded; returns what the inner command returns
 
-	RestoreType Type = 80 // restore.Command; answers nil or error
+	RestoreType Type = 80 // restore.Command; returns nil or error
 )
 
 // IgnoreUnknown, added to a type, lets servers skip the command if they do not know the type.

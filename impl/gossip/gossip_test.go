@@ -213,7 +213,7 @@ func TestSilentAgentFailsAndReturns(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		w.sees(1, alive(1, 2)+" node03:failed")
 		w.sees(3, "node01:failed node02:failed node03:alive")
-		w.machine(3).Mend()
+		w.machine(3).Heal()
 		time.Sleep(2 * time.Minute)
 		for i := 1; i <= 3; i++ {
 			w.sees(i, alive(1, 2, 3))

@@ -54,7 +54,7 @@ func TestSeparateHalvesMeet(t *testing.T) {
 		w.start(3)
 		time.Sleep(time.Minute)
 		w.sees(3, alive(3))
-		w.machine(3).Mend()
+		w.machine(3).Heal()
 		w.start(4)
 		time.Sleep(2 * time.Minute)
 		for i := 1; i <= 4; i++ {
@@ -115,7 +115,7 @@ func TestCloseDuringDial(t *testing.T) {
 		if took := time.Since(start); took > time.Second {
 			w.Errorf("it took %v", took)
 		}
-		w.machine(2).Mend()
+		w.machine(2).Heal()
 	})
 }
 

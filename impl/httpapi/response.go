@@ -89,7 +89,7 @@ func (s *server) writeList(w http.ResponseWriter, r *http.Request, status int, l
 	for next := 0; next < list.Len(); {
 		var err error
 		if next, err = s.fill(piece, list, next, between, pretty); err != nil {
-			s.Logger.Error("could not encode an answer", "url", r.URL.Path, "error", err)
+			s.Logger.Error("could not encode a response", "url", r.URL.Path, "error", err)
 			panic(http.ErrAbortHandler) // the client must not take a part for the whole
 		}
 		if _, err := w.Write(piece.Bytes()); err != nil {

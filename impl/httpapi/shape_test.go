@@ -114,7 +114,7 @@ func TestTypeOfCheck(t *testing.T) {
 		got = append(got, c.Type)
 	}
 	if diff := cmp.Diff([]string{"tcp", "http", "own", ""}, got); diff != "" {
-		t.Error(diff)
+		t.Errorf("types of the checks (-want +got):\n%s", diff)
 	}
 }
 

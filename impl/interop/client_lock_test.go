@@ -144,7 +144,7 @@ func semaphore(t *testing.T, c cluster) {
 	eventually(t, "the third queues up", func() error {
 		waiting, _, err := c.client.KV().Keys("slots/", "", nil)
 		if err == nil && len(waiting) != 4 { // three contenders and the semaphore itself
-			err = fmt.Errorf("%q", waiting)
+			err = fmt.Errorf("Keys(slots/) = %q, want 4 keys", waiting)
 		}
 		return err
 	})

@@ -17,8 +17,8 @@ import (
 func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
 	c := startCluster(t, "", "enable_script_checks = true")
 	for _, area := range []struct {
-		name  string
-		story func(*testing.T, cluster)
+		name string
+		test func(*testing.T, cluster)
 	}{
 		{"snapshots", snapshots}, {"keyring", keyring},
 		{"kv", keys}, {"reads", reads}, {"transactions", transactions}, {"catalog", catalog}, {"health", health},
@@ -26,7 +26,7 @@ func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
 		{"sessions", sessions}, {"lock", lock}, {"semaphore", semaphore}, {"watches", watches},
 		{"queries", queries}, {"coordinates", coordinates}, {"events", events}, {"agent", itself}, {"members", members},
 	} {
-		t.Run(area.name, func(t *testing.T) { area.story(t, c) })
+		t.Run(area.name, func(t *testing.T) { area.test(t, c) })
 	}
 	if strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
 		return // some areas did not run

@@ -287,7 +287,7 @@ func steps() *rapid.Generator[[]step] {
 	return rapid.SliceOfN(rapid.Custom(func(rt *rapid.T) step {
 		return step{
 			what: rapid.SampledFrom([]string{"add", "remove", "find", "uncheck", "restart", "stray", "lose", "fail",
-				"mend", "pause", "wait"}).Draw(rt, "what"),
+				"heal", "pause", "wait"}).Draw(rt, "what"),
 			id:     rapid.SampledFrom([]string{"a", "b", "c"}).Draw(rt, "id"),
 			number: rapid.IntRange(0, 2).Draw(rt, "number"),
 		}
@@ -345,7 +345,7 @@ func (m model) do(a *agent, s step) error {
 		_, _ = a.catalog.Deregister(ctx, api.DeregisterRequest{Node: node, ServiceID: []string{"", "a", "b"}[s.number]})
 	case "fail":
 		a.catalog.fail(fault.New(fault.NoLeader, "No cluster leader"))
-	case "mend":
+	case "heal":
 		a.catalog.fail(nil)
 	case "pause": // in the middle of a write
 		time.Sleep(time.Duration(s.number*5) * time.Millisecond)

@@ -117,8 +117,8 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 // Call sends a request to the server at address and returns its response. An error has the fault.Kind
 // set by the server; fault.Unavailable if the request certainly did not reach the server;
 // fault.Unknown if it may have.
-func Call[Answer any](ctx context.Context, c *Client, address, method string, request any) (Answer, error) {
-	var resp Answer
+func Call[Response any](ctx context.Context, c *Client, address, method string, request any) (Response, error) {
+	var resp Response
 	err := c.Invoke(ctx, address, method, request, &resp)
 	return resp, err
 }

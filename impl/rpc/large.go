@@ -27,7 +27,7 @@ const (
 )
 
 // textBusy is the error for a refused large response.
-const textBusy = "too many large answers are being sent by this server: try again later, or read less at a time"
+const textBusy = "this server is sending too many large responses: try again later, or read less at a time"
 
 // sendSlots limits the large responses in transmission.
 type sendSlots chan struct{}

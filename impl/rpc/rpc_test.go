@@ -182,7 +182,7 @@ func TestUnavailableAndUnknown(t *testing.T) {
 		if _, err := p.call(t.Context(), Question{}); fault.Of(err) != fault.Unavailable {
 			t.Errorf("no way to the server: %v: %v", fault.Of(err), err)
 		}
-		p.here.Mend()
+		p.here.Heal()
 	})
 }
 
@@ -219,7 +219,7 @@ func TestKeepalive(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.here.Cut()
-		defer p.here.Mend()
+		defer p.here.Heal()
 		start := time.Now()
 		_, err := p.call(t.Context(), Question{})
 		if fault.Of(err) != fault.Unknown {

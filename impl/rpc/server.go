@@ -47,7 +47,7 @@ type Method struct {
 }
 
 // Handle returns an entry of the table: f answers the requests to name, such as "KV.Get".
-func Handle[Request, Answer any](name string, f func(context.Context, Request) (Answer, error)) Method {
+func Handle[Request, Response any](name string, f func(context.Context, Request) (Response, error)) Method {
 	if open, ok := any(f).(func(context.Context, Request) (Stream, error)); ok {
 		return handleStream(name, open)
 	}

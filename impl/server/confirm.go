@@ -17,7 +17,7 @@ import (
 // So the leader, which has applied all writes that it acknowledged, knows every write acknowledged
 // before. (Ongaro's thesis, section 6.4.)
 //
-// raft.VerifyLeader makes the same promise but can break it: it also counts answers of followers
+// raft.VerifyLeader makes the same promise but can break it: it also counts responses of followers
 // that were sent before its call. A leader that was paused finds such responses in its sockets when
 // it resumes.
 

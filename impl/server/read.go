@@ -95,7 +95,7 @@ func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 var errTooStale = errors.New("the state of this server is too old")
 
 // unknownAge is the assumed age of a state that is no newer than at the server's start, or older than
-// answers that the leader has given for this server: more than any useful limit.
+// responses that the leader has given for this server: more than any useful limit.
 const unknownAge = 365 * 24 * time.Hour
 
 // age returns the maximum time for which this server's state may lack an acknowledged write. It is

@@ -278,7 +278,7 @@ func TestIsolatedLeaderRefusesReads(t *testing.T) {
 		if _, _, err := w.get(old, "key", o); err == nil {
 			w.Error("a stale read took more than the staleness it allows")
 		}
-		w.machine(old).Mend()
+		w.machine(old).Heal()
 		time.Sleep(5 * time.Second)
 		for _, o := range []api.QueryOptions{{}, consistent(), stale(), o} {
 			w.wantGet(old, "key", o, "new")
@@ -333,7 +333,7 @@ func TestHedgeBoundsDelayByFollower(t *testing.T) {
 			if r.err != nil || r.value != "v" || r.took > 100*time.Millisecond {
 				w.Errorf("with server %d cut off: %+v", i, r)
 			}
-			w.machine(i).Mend()
+			w.machine(i).Heal()
 			time.Sleep(10 * time.Second)
 		}
 	})

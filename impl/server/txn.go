@@ -43,7 +43,7 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 	}
 	resp, ok := response.(api.TxnResponse)
 	if !ok {
-		return api.TxnResponse{}, fault.New(fault.Internal, "a transaction was answered with a %T", response)
+		return api.TxnResponse{}, fault.New(fault.Internal, "a transaction returned a %T", response)
 	}
 	if c.stored == nil { // else the state machine has filtered, with the rights of that moment
 		resp.Results = authz.Filter(c.rights, new(api.QueryMeta), resp.Results, authz.TxnResultVisible)

@@ -85,7 +85,7 @@ func TestWriteOfIsolatedLeaderHasUnknownOutcome(t *testing.T) {
 			w.Errorf("%v: %v", fault.Of(err), err)
 		}
 		time.Sleep(10 * time.Second) // two servers elect a leader
-		w.machine(old).Mend()
+		w.machine(old).Heal()
 		time.Sleep(10 * time.Second)
 		w.wantGet(w.leader(), "key", consistent(), "")
 	})
@@ -105,7 +105,7 @@ func TestForwardedWriteToLostLeader(t *testing.T) {
 		if took := time.Since(start); took > 20*time.Second {
 			w.Errorf("it took %v to know that", took)
 		}
-		w.machine(leader).Mend()
+		w.machine(leader).Heal()
 		time.Sleep(10 * time.Second)
 	})
 }
