@@ -127,9 +127,14 @@ func (r *recorder) record(ctx context.Context) {
 		if period.Err() != nil {
 			return
 		}
+		// Folders are named by the second, so no sample may come within a second of the last one.
+		var next <-chan time.Time
+		if end, _ := period.Deadline(); time.Until(end) > r.Interval+time.Second {
+			next = time.After(r.Interval)
+		}
 		select {
 		case <-period.Done():
-		case <-time.After(r.Interval):
+		case <-next:
 		}
 		if ctx.Err() != nil {
 			return
