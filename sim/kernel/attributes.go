@@ -32,11 +32,11 @@ func faccessat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Number == unix.SYS_FACCESSAT {
 		c = c.Set(3, 0)
 	}
-	if uint32(c.Args[2])&^(unix.R_OK|unix.W_OK|unix.X_OK) != 0 {
+	if uint32(c.Args[2])&^(accessRead|accessWrite|accessExecute) != 0 {
 		return 0, unix.EINVAL
 	}
 	about, _, err := p.lookupAt(c, c.Args[3])
-	if err == 0 && c.Args[2]&unix.X_OK != 0 && about.mode&0o111 == 0 && !about.isDir() {
+	if err == 0 && c.Args[2]&accessExecute != 0 && about.mode&0o111 == 0 && !about.isDir() {
 		err = unix.EACCES
 	}
 	return 0, err

@@ -9,6 +9,18 @@ import (
 	"tribune/sim/detrt"
 )
 
+// Constants of Linux that older releases of x/sys lack. The kernel is compiled with the release that the
+// program under test requires.
+const (
+	accessExecute   = 1
+	accessWrite     = 2
+	accessRead      = 4
+	mremapMayMove   = 1
+	mremapFixed     = 2
+	mremapDontUnmap = 4
+	sysFchmodat2    = 452
+)
+
 // support says what the kernel does with a flag or an option. docs/kernel.md lists all that are not simulated.
 type support uint8
 
@@ -120,9 +132,9 @@ var (
 		{"MAP_GROWSDOWN", unix.MAP_GROWSDOWN, refused},
 	}
 	remapFlags = []flag{
-		{"MREMAP_MAYMOVE", unix.MREMAP_MAYMOVE, simulated},
-		{"MREMAP_DONTUNMAP", unix.MREMAP_DONTUNMAP, refused},
-		{"MREMAP_FIXED", unix.MREMAP_FIXED, refused},
+		{"MREMAP_MAYMOVE", mremapMayMove, simulated},
+		{"MREMAP_DONTUNMAP", mremapDontUnmap, refused},
+		{"MREMAP_FIXED", mremapFixed, refused},
 	}
 	msyncFlags = []flag{
 		{"MS_SYNC", unix.MS_SYNC, simulated},
@@ -166,7 +178,7 @@ var flagArguments = [len(handlers)]*flagArgument{
 	unix.SYS_OPENAT:            {2, openFlags, true},
 	unix.SYS_NEWFSTATAT:        {3, statFlags, false},
 	unix.SYS_FACCESSAT2:        {3, accessFlags, false},
-	unix.SYS_FCHMODAT2:         {3, pathFlags, false},
+	sysFchmodat2:               {3, pathFlags, false},
 	unix.SYS_FCHOWNAT:          {4, pathFlags, false},
 	unix.SYS_UTIMENSAT:         {3, pathFlags, false},
 	unix.SYS_LINKAT:            {4, linkFlags, false},

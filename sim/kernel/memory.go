@@ -210,10 +210,10 @@ func mremap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	to, how := at, 0
 	if next, _ := p.within(at+old, size-old); len(next) > 0 || !p.owns(at, size) {
 		var err syscall.Errno
-		if to, err = p.vacancy(size); err != 0 || c.Args[3]&unix.MREMAP_MAYMOVE == 0 {
+		if to, err = p.vacancy(size); err != 0 || c.Args[3]&mremapMayMove == 0 {
 			return 0, unix.ENOMEM
 		}
-		how = unix.MREMAP_MAYMOVE | unix.MREMAP_FIXED
+		how = mremapMayMove | mremapFixed
 	}
 	if _, _, err := syscall.Syscall6(unix.SYS_MREMAP, at, old, size, uintptr(how), to, 0); err != 0 {
 		return 0, err

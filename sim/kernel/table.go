@@ -55,7 +55,7 @@ var handlers = [...]handler{
 	unix.SYS_RENAMEAT2:         renameat,
 	unix.SYS_TRUNCATE:          truncate,
 	unix.SYS_FCHMODAT:          fchmodat,
-	unix.SYS_FCHMODAT2:         fchmodat,
+	sysFchmodat2:               fchmodat,
 	unix.SYS_FCHOWNAT:          fchownat,
 	unix.SYS_UTIMENSAT:         utimensat,
 	unix.SYS_FCHMOD:            fchmod,
