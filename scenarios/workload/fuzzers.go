@@ -75,7 +75,7 @@ func (w *fuzzers) startFuzzer(n *sim.Node, run func(context.Context, *fuzzer)) {
 			sleep(ctx, retryEvery) // until a tenant has bootstrapped
 		}
 		c := &client{shared: w.shared, name: n.Name(), agents: w.Plan.Endpoints(), rng: w.World.Stream("client " + n.Name())}
-		run(ctx, &fuzzer{client: c, group: w, transport: transport})
+		run(ctx, &fuzzer{client: c, group: w, transport: w.counted(n.Name(), transport)})
 		return nil
 	})
 }
