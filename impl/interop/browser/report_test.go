@@ -69,15 +69,15 @@ func TestTheReportOfAFailedRun(t *testing.T) {
 // findings opens the findings.
 func findings(b *tab) {
 	t := b.t
-	if got := b.text("#outcome"); got != "1 of 7 checks failed" {
-		t.Errorf("the outcome is %q", got)
+	if got := b.text("#outcome"); got != "1 of 8 checks failed" {
+		t.Errorf("outcome = %q, want 1 of 8 checks failed", got)
 	}
 	if got := ask[float64](b, "report.chart.getBoundingClientRect().top"); got > 600 {
 		t.Errorf("the timeline begins %.0f pixels below the top: on a small screen nobody sees it", got)
 	}
 	if got := b.text("#verdicts .quiet > summary"); !strings.Contains(got,
-		"6 checks are as expected") || !strings.Contains(got, "durable") {
-		t.Errorf("of the other checks it says %q", got)
+		"7 checks are as expected") || !strings.Contains(got, "durable") {
+		t.Errorf("summary of the other checks = %q, want 7 as expected, with durable", got)
 	}
 	first := b.text("[data-finding]")
 	if !strings.Contains(first, "stale read") || !strings.Contains(first, "was overwritten by") {
