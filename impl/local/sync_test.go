@@ -181,6 +181,20 @@ func TestOutputOfCheckMayLag(t *testing.T) {
 	})
 }
 
+func TestFirstOutputOfFailingCheckDoesNotLag(t *testing.T) {
+	lagging(t, func(a *agent) {
+		a.must(a.AddService(web(http("up")), false))
+		a.settle()
+		a.catalog.took()
+		a.UpdateCheck("up", api.HealthCritical, "connection refused")
+		a.wrote("register up critical")
+		for _, output := range []string{"timeout", "", "timeout"} {
+			a.UpdateCheck("up", api.HealthCritical, output)
+			a.wrote("")
+		}
+	})
+}
+
 // lagging is inBubble for an agent with an OutputDelay.
 func lagging(t *testing.T, f func(a *agent)) {
 	t.Helper()

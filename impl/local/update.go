@@ -27,8 +27,10 @@ func (s *State) UpdateCheck(id, status, output string) {
 	if c == nil || c.deleted || c.Status == status && c.Output == output {
 		return
 	}
+	// A new check is critical, so one that never passes never changes its status. Its first output says why.
+	firstCause := status != api.HealthPassing && c.Output == "" && c.due.IsZero()
 	c.Output = output
-	if c.Status == status && s.config.OutputDelay > 0 {
+	if c.Status == status && s.config.OutputDelay > 0 && !firstCause {
 		if c.due.IsZero() {
 			delay := s.config.OutputDelay
 			s.setDue(c, time.Now().Add(delay/2+rand.N(delay)))
