@@ -33,7 +33,8 @@ func plantedSystems() harness.Systems {
 	return harness.Systems{
 		"window":  system(planted.Window),
 		"repair":  system(planted.Repair),
-		"ladder":  system(planted.Ladder),
+		"ladder":  system(planted.Ladder(100)),
+		"stairs":  system(planted.Ladder(40)),
 		"standby": system(planted.Standby("10.0.0.2"), planted.Standby("10.0.0.1")),
 	}
 }
@@ -85,12 +86,24 @@ func TestLongBranchesAndCountersFindADeepBug(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")
 	}
-	f, err := systems().Find(t.Context(), "ladder", harness.Search{Last: 1000, Branch: true, Cover: []string{plantedPackage}})
-	if err != nil || f == nil || len(f.Found.Branches) == 0 {
-		t.Fatalf("Find = %v, %v; want a finding with branches", f, err)
+	// Whether a branch or another case finds the bug first is chance, which every change of the runtime draws again.
+	const starts, bound = 30, 200
+	for i := range uint64(starts) {
+		f, err := systems().Find(t.Context(), "stairs", harness.Search{
+			First: i*bound + 1, Last: (i + 1) * bound, Parallel: 1, Branch: true, Cover: []string{plantedPackage},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f == nil || len(f.Found.Branches) == 0 {
+			continue
+		}
+		t.Logf("search %d found the bug in a branch, after %d cases", i+1, f.Cases)
+		r, err := systems().Run(t.Context(), loadCase(t, string(f.File())))
+		if want := "the third step breaks"; err != nil || !strings.Contains(r.Problem, want) {
+			t.Errorf("Run of\n%s\nhas the problem %q (%v), want %q", f.File(), r.Problem, err, want)
+		}
+		return
 	}
-	r, err := systems().Run(t.Context(), loadCase(t, string(f.File())))
-	if want := "the third step breaks"; err != nil || !strings.Contains(r.Problem, want) {
-		t.Errorf("Run of\n%s\nhas the problem %q (%v), want %q", f.File(), r.Problem, err, want)
-	}
+	t.Errorf("none of %d searches had a finding with branches", starts)
 }

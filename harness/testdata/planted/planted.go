@@ -61,19 +61,21 @@ func Repair(_ context.Context, h host.Host, _ *slog.Logger) error {
 	}
 }
 
-// Ladder needs three unlikely things in turn, and no fault.
-func Ladder(context.Context, host.Host, *slog.Logger) error {
-	for step := 0; ; time.Sleep(time.Second) {
-		if rand.IntN(100) != 0 {
-			continue
-		}
-		switch step++; step {
-		case 1:
-			time.Sleep(time.Second)
-		case 2:
-			time.Sleep(2 * time.Second)
-		default:
-			panic("the third step breaks")
+// Ladder needs three unlikely things in turn, and no fault. Each has a chance of one in odds every second.
+func Ladder(odds int) func(context.Context, host.Host, *slog.Logger) error {
+	return func(context.Context, host.Host, *slog.Logger) error {
+		for step := 0; ; time.Sleep(time.Second) {
+			if rand.IntN(odds) != 0 {
+				continue
+			}
+			switch step++; step {
+			case 1:
+				time.Sleep(time.Second)
+			case 2:
+				time.Sleep(2 * time.Second)
+			default:
+				panic("the third step breaks")
+			}
 		}
 	}
 }
