@@ -55,6 +55,7 @@ type model struct {
 	cache  []byte   // the content that programs see
 	synced []byte   // the content at the last sync
 	was    [][]byte // all contents since then, the synced one first
+	cut    [][]byte // these contents after a later truncation, which may survive without the writes before it
 	grew   [][2]int // old and new length of each growth since then
 }
 
@@ -71,7 +72,7 @@ func (m *model) possible(content []byte) error {
 	}
 	for at := 0; at < len(content); at += sector {
 		got := content[at:min(at+sector, len(content))]
-		ok := slices.ContainsFunc(m.was, func(w []byte) bool {
+		ok := slices.ContainsFunc(slices.Concat(m.was, m.cut), func(w []byte) bool {
 			padded := make([]byte, at+sector)
 			copy(padded, w[:min(len(w), at+sector)])
 			return bytes.Equal(padded[at:at+len(got)], got)
@@ -107,6 +108,9 @@ func TestSyncedDataSurvivesCrash(t *testing.T) {
 			case "truncate":
 				size := rapid.IntRange(0, 6000).Draw(t, "size")
 				must(t, f.Truncate(int64(size)))
+				for _, w := range m.was {
+					m.cut = append(m.cut, w[:min(size, len(w))])
+				}
 				next := make([]byte, size)
 				copy(next, m.cache)
 				m.cache = next
@@ -115,7 +119,7 @@ func TestSyncedDataSurvivesCrash(t *testing.T) {
 				must(t, f.Sync())
 				m.synced = m.cache
 				m.was = [][]byte{m.cache}
-				m.grew = nil
+				m.cut, m.grew = nil, nil
 			}
 		}
 		seen, err := host.ReadFile(d, "f")
