@@ -22,7 +22,8 @@ type Options struct {
 //
 // With "shuffle", or "", the next goroutine is drawn uniformly from the runnable ones whenever a
 // goroutine waits or yields. A goroutine keeps running until then, so its work between two waits is
-// one step in each such schedule.
+// one step in each such schedule. Only a busy loop is preempted, in every kind: 100,000 operations on
+// locks or channels at one moment of virtual time cost 10 ms and the turn.
 //
 // The other kinds also have scheduling points, at which a goroutine can lose its turn: before it
 // locks a mutex, sends, receives, closes or selects, even if it would not have to wait. Between two

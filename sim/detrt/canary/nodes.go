@@ -20,6 +20,7 @@ func nodeCanaries() []canary {
 		{"monotonic", monotonic},
 		{"busy-loop", busyLoop},
 		{"busy-others", busyOthers},
+		{"busy-locks", busyLocks},
 		{"busy-yield", busyYield},
 		{"streams", streams},
 		{"pause", pause},
@@ -138,6 +139,29 @@ func busyOthers(out io.Writer) {
 		}
 		fmt.Fprintln(out, time.Now().Format(time.RFC3339Nano))
 	})
+}
+
+// busyLocks polls under a lock, without reading the clock, for another goroutine and then for a timer.
+func busyLocks(out io.Writer) {
+	detrt.NewNode("busy", 1).Go(func() {
+		var mu sync.Mutex
+		steps := 0
+		add := func(n int) int {
+			mu.Lock()
+			defer mu.Unlock()
+			steps += n
+			return steps
+		}
+		go add(1)
+		time.AfterFunc(25*time.Millisecond, func() { add(1) })
+		for tries := 0; add(0) < 2; tries++ {
+			if tries == 1_000_000 {
+				panic("the loop holds its turn, or virtual time")
+			}
+		}
+		fmt.Fprintln(out, time.Now().Format(time.RFC3339Nano))
+	})
+	time.Sleep(time.Second)
 }
 
 // busyYield yields in a loop until the timer of another goroutine fires.
