@@ -45,6 +45,20 @@ func newRemoteMonitors(c *Cluster) (all []*Monitor) {
 	return all
 }
 
+// Separated returns the last time at which the servers of the datacenters had not yet all seen each other: the
+// present if they still have not, and 0 for a single datacenter.
+func (m *Monitor) Separated() time.Duration { return m.separated }
+
+func (m *Monitor) pollFederation() {
+	if len(m.remote) == 0 || m.met {
+		return
+	}
+	m.separated = m.cluster.World.Now()
+	if ok, _ := m.members.agree(m.servers); ok {
+		m.met, _ = m.federated()
+	}
+}
+
 // federated reports whether all servers see each other as alive, in their LAN pools and the WAN pool.
 func (m *Monitor) federated() (bool, string) {
 	for _, r := range m.remote {

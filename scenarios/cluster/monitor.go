@@ -39,6 +39,9 @@ type Monitor struct {
 	replica  *fsm.FSM // the state after the entries; nil before the replay
 	shrunk   bool     // the raft group is too small, which was reported
 
+	met       bool          // the servers of all datacenters have seen each other once
+	separated time.Duration // the last time before that
+
 	leaderless []outage.Span
 	since      time.Duration // the begin of the present time without a leader
 	led        bool          // there is a leader
@@ -109,6 +112,7 @@ func (m *Monitor) Look() {
 		r.see()
 	}
 	m.members.poll()
+	m.pollFederation()
 	for _, r := range m.replicas {
 		r.compare()
 	}

@@ -21,17 +21,23 @@ func hasWANBounds(s spec.Scenario) bool {
 // faultLog tells from the faults injected so far what an operation that has just returned could
 // expect. Each method takes the time of its call.
 type faultLog struct {
-	scenario spec.Scenario
-	faults   []nemesis.Struck
+	scenario  spec.Scenario
+	faults    []nemesis.Struck
+	separated time.Duration // see cluster.Monitor.Separated
 }
 
-func (s *shared) faultLog() faultLog { return faultLog{s.Plan.Scenario, s.Nemesis.Log()} }
+func (s *shared) faultLog() faultLog {
+	return faultLog{s.Plan.Scenario, s.Nemesis.Log(), s.monitor.Separated()}
+}
 
 func lastedUntil(f nemesis.Struck, t time.Duration) bool { return f.Until == 0 || f.Until >= t }
 
-// started returns the time by which a cluster without faults works.
+// started returns the time by which a cluster without faults works. Gossip can miss a server when the datacenters
+// first meet, so for that only the scenario's limit for memberships holds.
 func (l faultLog) started() time.Duration {
-	return linkSettles * time.Duration(l.scenario.Agent.RaftMultiplier)
+	const firstProbe = 3 * time.Second
+	linked := min(l.separated+firstProbe, l.scenario.Recovery.Members.Duration)
+	return max(linkSettles*time.Duration(l.scenario.Agent.RaftMultiplier), linked)
 }
 
 // calm reports whether a datacenter has started, and has had time to recover from the faults inside it.

@@ -15,8 +15,12 @@ import (
 func cutLink(until time.Duration) faultLog {
 	s := spec.Defaults()
 	s.Datacenters = []spec.Datacenter{{Region: "us-east-1"}, {Region: "eu-west-1"}, {Region: "ap-south-1"}}
-	return faultLog{s, []nemesis.Struck{{At: 20 * second, Until: until, Kind: "partition", Sites: []string{"dc1", "dc2"}}}}
+	cut := nemesis.Struck{At: 20 * second, Until: until, Kind: "partition", Sites: []string{"dc1", "dc2"}}
+	return faultLog{scenario: s, faults: []nemesis.Struck{cut}}
 }
+
+// lateMeeting returns the log of a run without faults, in which the datacenters first met at 15 s.
+func lateMeeting() faultLog { return faultLog{scenario: cutLink(0).scenario, separated: 15 * second} }
 
 func failedRequest(log faultLog, to int, call, took time.Duration) func(*run) {
 	return func(r *run) {
@@ -41,6 +45,7 @@ func wanCanaries() map[string]func(*run) {
 		"dead link fails fast":            failedRequest(cutLink(0), 1, 30*second, 5*second),
 		"healed link works":               failedRequest(cutLink(30*second), 1, 41*second, 0),
 		"healed link works, another link": failedRequest(cutLink(0), 2, 21*second, 0),
+		"healed link works, first use":    failedRequest(lateMeeting(), 1, 19*second, 0),
 		"nearest failover, too far":       failoverTo(cutLink(30*second), failoverAddress(2)),
 		"nearest failover, timeout":       failoverTo(cutLink(0), "i/o timeout"),
 	}
@@ -51,6 +56,7 @@ func wanInnocents() map[string]func(*run) {
 		"hang on a link that just died":      failedRequest(cutLink(0), 1, 29*second, 5*second),
 		"quick failure on a dead link":       failedRequest(cutLink(0), 1, 30*second, second),
 		"failure on a link that just healed": failedRequest(cutLink(30*second), 1, 39*second, 0),
+		"failure before the datacenters met": failedRequest(lateMeeting(), 1, 14*second, 0),
 		"failover around a dead link":        failoverTo(cutLink(0), failoverAddress(2)),
 	}
 }
