@@ -37,7 +37,7 @@ func (s *Server) readStale(ctx context.Context, c *call) error {
 	}
 	err := s.forwardToLeader(ctx, c)
 	if err == nil && errors.Is(local, errUnknownHere) {
-		s.noteLeaderRead(time.Now()) // the client asked for no limit of age, and has now seen a newer state
+		s.noteLeaderRead(time.Now()) // the client has now seen a state that this server lacks
 	}
 	return err
 }
