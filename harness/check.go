@@ -159,15 +159,15 @@ func validateHistory(history []linearizability.Op) error {
 	wrote := map[string]int{} // by key and value
 	for _, o := range history {
 		if !slices.Contains(kinds, o.Kind) {
-			return fmt.Errorf("an operation of kind %q is drawn, which the default check does not support: draw %v, or give "+
-				"the system a Check of its own", o.Kind, kinds)
+			return fmt.Errorf("an operation of kind %q was generated, which the default check does not support: "+
+				"generate %v, or give the system a Check of its own", o.Kind, kinds)
 		}
 		if o.Kind != linearizability.Put && o.Kind != linearizability.CAS {
 			continue
 		}
 		k := o.Key + "\x00" + o.Value
 		if first, twice := wrote[k]; twice {
-			return fmt.Errorf("clients %d and %d both write %s=%s: Draw must draw values that differ, so that a read "+
+			return fmt.Errorf("clients %d and %d both write %s=%s: Draw must generate unique values, so that a read "+
 				"says which write it saw", first, o.Client, o.Key, o.Value)
 		}
 		wrote[k] = o.Client

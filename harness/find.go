@@ -302,7 +302,7 @@ func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 // broken writes a case without a result to a file, since a varied case cannot be drawn
 // again from its seed. It returns an error with the command that runs the case again.
 func (s subject) broken(c Case) error {
-	text := casefile.Write(c, Case{}, "This case came to no result.")
+	text := casefile.Write(c, Case{}, "This case has no result.")
 	if s.dir == "" {
 		return fmt.Errorf("the case, as a file for -%s:\n%s", caseFlag, text)
 	}

@@ -234,7 +234,7 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 		"draw-panics": "client1 ends in Draw or Do, and must not: panic: nothing to draw",
 		"do-stays":    "client1 does not return from Do", "check-panics": "the system's Check panics: cannot count",
 		"names-none": "the system's Anomalies names operation ",
-		"strange":    `an operation of kind "take" is drawn`, "repeats": "both write cell=1",
+		"strange":    `an operation of kind "take" was generated`, "repeats": "both write cell=1",
 	} {
 		_, err := systems().Find(t.Context(), system, harness.Search{Last: 1})
 		if err == nil || !strings.Contains(err.Error(), want) {

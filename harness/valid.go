@@ -143,7 +143,8 @@ func (s System) validPoints() error {
 	}
 	if len(points) == 0 {
 		if s.Faults.Aimed > 0 {
-			return fmt.Errorf("Faults.Aimed is %d, and Faults.Points is empty: leave the points out to have all", s.Faults.Aimed)
+			return fmt.Errorf("Faults.Aimed is %d, and Faults.Points is empty: omit Points to use all triggers",
+				s.Faults.Aimed)
 		}
 		return nil
 	}
@@ -153,15 +154,16 @@ func (s System) validPoints() error {
 	}
 	for _, p := range points {
 		if !slices.Contains(known, p.Name) {
-			return fmt.Errorf("Faults.Points: no point is called %q; there are %s%s", p.Name, strings.Join(known, ", "),
+			return fmt.Errorf("Faults.Points: no trigger is called %q; there are %s%s", p.Name,
+				strings.Join(known, ", "),
 				casefile.DidYouMean(p.Name, known))
 		}
 	}
 	always := nemesis.Mix{Kinds: []string{"kill"}, Percent: 100, Aimed: 100, Points: points, Shapes: nemesis.Shapes(),
 		Targets: []string{"random"}}
 	if f := nemesis.Random(sim.Stream(0, "points"), time.Minute, always); f[0].On == "" {
-		return errors.New("Faults.Points: no fault is drawn for these points: each needs a file or a line, happens " +
-			"with every packet, or is another fault")
+		return errors.New("Faults.Points: no fault can be generated for these triggers: each needs a file or a " +
+			"line, happens with every packet, or is another fault")
 	}
 	return nil
 }

@@ -49,9 +49,9 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 			s.Faults.Aimed = 30
 			s.Faults.Points = []nemesis.Point{}
 		},
-		`no point is called "process-strat"; there are `: points(nemesis.Point{Name: "process-strat"}),
-		"no fault is drawn for these points":             points(needsFile),
-		`trigger "": it needs a name`:                    points(nemesis.Point{Event: event}),
+		`no trigger is called "process-strat"; there are `: points(nemesis.Point{Name: "process-strat"}),
+		"no fault can be generated for these triggers":     points(needsFile),
+		`trigger "": it needs a name`:                      points(nemesis.Point{Event: event}),
 		`trigger "x": two triggers have this name`: points(nemesis.Point{Name: "x", Event: event},
 			nemesis.Point{Name: "x", Event: event}),
 		"it has Agree, and one node":                func(s *System) { s.Agree = []linearizability.Op{{Kind: "get"}} },

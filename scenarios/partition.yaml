@@ -1,6 +1,6 @@
 name: partition
 about: >
-  The network splits between two halves of the servers, again and again, each time drawn anew. The
+  The network splits between two halves of the servers, again and again, each time differently. The
   minority must refuse consistent reads and writes.
 topology: {servers: 5, clients: 5}
 workload: {rate: 50, keys: 5}

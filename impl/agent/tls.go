@@ -53,7 +53,7 @@ func (a *Agent) openTLS() error {
 	}
 	a.tls = tlsconfig.NewStore(bundle)
 	a.metrics.Gauge("agent.tls.cert.expiry",
-		"seconds until the first of the agent's certificate files or their authorities expires; 0 without any", nil,
+		"seconds until the first of the agent's certificates or CA certificates expires; 0 without any", nil,
 		func() float64 {
 			if expiries := a.tls.Bundle().Expiries(); len(expiries) > 0 {
 				return time.Until(expiries[0].At).Seconds()

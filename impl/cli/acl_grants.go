@@ -50,7 +50,7 @@ type grantFlags struct {
 	template *templateFlags
 }
 
-const repeatable = "; may be given many times"
+const repeatable = "; may be repeated"
 
 // defineGrantFlags defines the flags for the grants of a token or role, with a prefix before each name.
 func defineGrantFlags(f *flag.FlagSet, holder aclKind, prefix string, template *templateFlags) *grantFlags {

@@ -7,7 +7,7 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-const descriptionUsage = "`TEXT` that says what it is for"
+const descriptionUsage = "`TEXT` that describes its purpose"
 
 func tokenCreateVerb() verb {
 	return verb{

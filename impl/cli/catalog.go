@@ -76,11 +76,11 @@ func catalogNodesVerb() verb {
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			detailed := f.Bool("detailed", false, "show whole IDs, tagged addresses and metadata")
 			filter := f.String("filter", "",
-				"show only nodes that fulfil the `EXPRESSION`; - stands for the standard input, @FILE for a file")
+				"show only nodes that match the `EXPRESSION`; - stands for the standard input, @FILE for a file")
 			near := f.String("near", "", "sort by the distance from this `NODE`; _agent is the agent's own")
 			service := f.String("service", "", "show only nodes with this `SERVICE`")
 			meta := pairs{}
-			f.Var(meta, "node-meta", "show only nodes with this metadata, `KEY=VALUE`; may be given many times")
+			f.Var(meta, "node-meta", "show only nodes with this metadata, `KEY=VALUE`; may be repeated")
 			return func(args []string) error {
 				client, err := c.noArguments(args)
 				if err != nil {
@@ -151,7 +151,7 @@ func catalogServicesVerb() verb {
 			node := f.String("node", "", "show only services of the `NODE` with this name or ID")
 			tags := f.Bool("tags", false, "show the tags of each service")
 			meta := pairs{}
-			f.Var(meta, "node-meta", "show only services on nodes with this metadata, `KEY=VALUE`; may be given many times")
+			f.Var(meta, "node-meta", "show only services on nodes with this metadata, `KEY=VALUE`; may be repeated")
 			return func(args []string) error {
 				client, err := c.noArguments(args)
 				if err != nil {

@@ -138,9 +138,9 @@ func commands() map[string]verb {
 		"monitor":     monitorVerb(),
 		"reload":      reloadVerb(),
 		"services":    servicesVerb(),
-		"catalog": {usage: "<subcommand> [options] [args]", synopsis: "Interact with the catalog",
+		"catalog": {usage: "<subcommand> [options] [args]", synopsis: "Interacts with the catalog",
 			about: "Lists what the catalog holds: datacenters, nodes and services."},
-		"kv": {usage: "<subcommand> [options] [args]", synopsis: "Interact with the key-value store",
+		"kv": {usage: "<subcommand> [options] [args]", synopsis: "Interacts with the key-value store",
 			about: "Reads, writes, deletes, exports and imports entries of the key-value store."},
 		"kv get":    kvGetVerb(),
 		"kv put":    kvPutVerb(),
@@ -247,20 +247,21 @@ func (c *command) prepare() (*flag.FlagSet, *call, func([]string) error) {
 func clientFlags(f *flag.FlagSet) map[string]*string {
 	return map[string]*string{
 		"http-addr": f.String("http-addr", "",
-			"`ADDRESS` of the agent's HTTP API, with http://, https:// or unix:// in front of it if need be; default: "+
+			"`ADDRESS` of the agent's HTTP API, optionally with http://, https:// or unix://; default: "+
 				"CONSUL_HTTP_ADDR, or 127.0.0.1:8500"),
 		"token": f.String("token", "", "ACL `TOKEN`; default: CONSUL_HTTP_TOKEN"),
 		"token-file": f.String("token-file", "",
-			"`FILE` with the ACL token, which goes before -token; default: CONSUL_HTTP_TOKEN_FILE"),
-		"datacenter": f.String("datacenter", "", "`NAME` of the datacenter to ask; default: the agent's"),
+			"`FILE` with the ACL token, which overrides -token; default: CONSUL_HTTP_TOKEN_FILE"),
+		"datacenter": f.String("datacenter", "", "`NAME` of the datacenter to query; default: the agent's"),
 		"ca-file": f.String("ca-file", "",
-			"`FILE` with certificates of authorities that may vouch for the agent; default: CONSUL_CACERT"),
-		"ca-path": f.String("ca-path", "", "`DIR` with such files; default: CONSUL_CAPATH"),
+			"`FILE` with the CA certificates that verify the agent; default: CONSUL_CACERT"),
+		"ca-path": f.String("ca-path", "", "`DIR` with such CA files; default: CONSUL_CAPATH"),
 		"client-cert": f.String("client-cert", "",
-			"`FILE` with the certificate to show to the agent; default: CONSUL_CLIENT_CERT"),
-		"client-key": f.String("client-key", "", "`FILE` with the key to -client-cert; default: CONSUL_CLIENT_KEY"),
+			"`FILE` with the client certificate; default: CONSUL_CLIENT_CERT"),
+		"client-key": f.String("client-key", "",
+			"`FILE` with the private key of -client-cert; default: CONSUL_CLIENT_KEY"),
 		"tls-server-name": f.String("tls-server-name", "",
-			"`NAME` that the agent's certificate must be for; default: CONSUL_TLS_SERVER_NAME"),
+			"`NAME` to verify in the agent's certificate; default: CONSUL_TLS_SERVER_NAME"),
 	}
 }
 

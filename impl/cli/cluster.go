@@ -19,15 +19,15 @@ func membersVerb() verb {
 	return verb{
 		usage:    "[options]",
 		synopsis: "Lists the members of a cluster",
-		about:    "Lists the agents that this agent's gossip pool knows, those that failed too.",
+		about:    "Lists the members of this agent's gossip pool, including failed ones.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			detailed := f.Bool("detailed", false, "show all tags")
 			pattern := f.String("status", ".*", "show only members whose status matches the regular `EXPRESSION`")
 			o := capi.MembersOpts{Segment: capi.AllSegments}
 			f.BoolVar(&o.WAN, "wan", false, "show the servers of all datacenters")
 			segment := f.String("segment", "",
-				"show only members of the network segment `NAME`; all are in the one without a name")
-			f.StringVar(&o.Filter, "filter", "", "show only members that fulfil the `EXPRESSION`")
+				"show only members of the network segment `NAME`; Tribune has only the default segment")
+			f.StringVar(&o.Filter, "filter", "", "show only members that match the `EXPRESSION`")
 			return func([]string) error {
 				if *segment != "" && *segment != capi.AllSegments {
 					return status(2) // as for any other filter without a match
@@ -158,7 +158,7 @@ func leaveVerb() verb {
 	return verb{
 		usage:    "[options]",
 		synopsis: "Gracefully leaves the cluster and shuts down",
-		about:    "Has the agent leave the cluster for good and stop.",
+		about:    "Makes the agent leave the cluster gracefully and shut down.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
 				client, err := c.noArguments(args)
@@ -179,10 +179,10 @@ func forceLeaveVerb() verb {
 	return verb{
 		usage:    "[options] NODE",
 		synopsis: "Forces a member of the cluster to enter the \"left\" state",
-		about: "Moves a member that failed to \"left\", so that nobody waits for it. A member that\n" +
-			"is alive will join again.",
+		about: "Moves a failed member to the state \"left\", so that agents stop reconnecting to it.\n" +
+			"A member that is alive rejoins.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			prune := f.Bool("prune", false, "forget the member altogether")
+			prune := f.Bool("prune", false, "remove the member from the member list")
 			wan := f.Bool("wan", false, "NODE is a member of the WAN pool, or a datacenter for all its servers")
 			return func(args []string) error {
 				if len(args) != 1 {

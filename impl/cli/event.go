@@ -13,14 +13,15 @@ func eventVerb() verb {
 	return verb{
 		usage:    "[options] -name NAME [PAYLOAD]",
 		synopsis: "Fires a new event",
-		about: "Fires an event to all agents of the datacenter, or to those that the expressions\n" +
-			"choose. Name and payload together have room for some 400 bytes.",
+		about: "Fires an event on all agents of the datacenter, or on those that match the filters.\n" +
+			"Name and payload together may have about 400 bytes.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var ev capi.UserEvent
 			f.StringVar(&ev.Name, "name", "", "`NAME` of the event")
-			f.StringVar(&ev.NodeFilter, "node", "", "regular `EXPRESSION`: only agents with such a name")
-			f.StringVar(&ev.ServiceFilter, "service", "", "regular `EXPRESSION`: only agents with such a service")
-			f.StringVar(&ev.TagFilter, "tag", "", "regular `EXPRESSION`: with -service, only if it has such a tag")
+			f.StringVar(&ev.NodeFilter, "node", "", "regular `EXPRESSION`: only agents whose name matches")
+			f.StringVar(&ev.ServiceFilter, "service", "", "regular `EXPRESSION`: only agents with a matching service")
+			f.StringVar(&ev.TagFilter, "tag", "",
+				"regular `EXPRESSION`: only services with a matching tag; needs -service")
 			return func(args []string) error {
 				if len(args) > 1 {
 					return fmt.Errorf("too many arguments (expected 1, got %d)", len(args))

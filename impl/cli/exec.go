@@ -32,19 +32,19 @@ func execVerb() verb {
 		usage:    "[options] [-|COMMAND...]",
 		synopsis: "Executes a command on nodes of the cluster",
 		about: "Runs COMMAND, or with \"-\" the script on standard input, on all agents of the datacenter\n" +
-			"or on those that the expressions choose, if their configuration allows that\n" +
+			"or on those that match the filters, if their configuration allows that\n" +
 			"(disable_remote_exec = false), and prints their output.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o execOptions
-			f.StringVar(&o.node, "node", "", "regular `EXPRESSION`: only agents with such a name")
-			f.StringVar(&o.service, "service", "", "regular `EXPRESSION`: only agents with such a service")
-			f.StringVar(&o.tag, "tag", "", "regular `EXPRESSION`: with -service, only if it has such a tag")
-			f.StringVar(&o.prefix, "prefix", "_rexec", "`PREFIX` of the keys through which it goes")
-			f.BoolVar(&o.verbose, "verbose", false, "tell what is being done")
+			f.StringVar(&o.node, "node", "", "regular `EXPRESSION`: only agents whose name matches")
+			f.StringVar(&o.service, "service", "", "regular `EXPRESSION`: only agents with a matching service")
+			f.StringVar(&o.tag, "tag", "", "regular `EXPRESSION`: only services with a matching tag; needs -service")
+			f.StringVar(&o.prefix, "prefix", "_rexec", "`PREFIX` of the keys that hold the job and its results")
+			f.BoolVar(&o.verbose, "verbose", false, "print each step")
 			f.DurationVar(&o.wait, "wait", 2*time.Second, "`TIME` to wait for a further response before giving up")
 			f.DurationVar(&o.replication, "wait-repl", 200*time.Millisecond,
-				"`TIME` for the job to reach all servers before agents are called")
-			inShell := f.Bool("shell", true, "have a shell run COMMAND")
+				"`TIME` for the job to reach all servers before agents are notified")
+			inShell := f.Bool("shell", true, "run COMMAND in a shell")
 			return func(args []string) error {
 				job := rexec.Job{Wait: o.wait}
 				var err error

@@ -43,7 +43,7 @@ func initVerb() verb {
 // agentsFlag defines the flag -server or -client.
 func agentsFlag(f *flag.FlagSet, agents *[]scaffold.Agent, role string) {
 	n := 0
-	f.Func(role, "IP `ADDRESS` of a "+role+" agent, or NAME=ADDRESS; may be given many times", func(value string) error {
+	f.Func(role, "IP `ADDRESS` of a "+role+" agent, or NAME=ADDRESS; may be repeated", func(value string) error {
 		n++
 		name, host, named := strings.Cut(value, "=")
 		if !named {

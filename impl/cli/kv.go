@@ -27,7 +27,7 @@ func kvGetVerb() verb {
 	return verb{
 		usage:    "[options] KEY_OR_PREFIX",
 		synopsis: "Retrieves or lists data from the KV store",
-		about:    "Prints the value of a key, or with -recurse or -keys what lies under a prefix.",
+		about:    "Prints the value of a key, or with -recurse or -keys the entries under a prefix.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o getOptions
 			f.BoolVar(&o.base64, "base64", false, "print values in base64")
@@ -35,7 +35,8 @@ func kvGetVerb() verb {
 			f.BoolVar(&o.keys, "keys", false,
 				"print the keys under the prefix, and with -recurse those below the next slash, too")
 			f.BoolVar(&o.recurse, "recurse", false, "print all keys under the prefix with their values")
-			f.StringVar(&o.separator, "separator", "/", "with -keys: `TEXT` after which keys are cut; empty cuts nothing")
+			f.StringVar(&o.separator, "separator", "/",
+				"with -keys: `TEXT` after which keys are truncated; empty for whole keys")
 			consistent := f.Bool("consistent", false, "have the leader confirm its leadership first")
 			return func(args []string) error {
 				if len(args) > 1 {
@@ -128,15 +129,15 @@ func kvPutVerb() verb {
 	return verb{
 		usage:    "[options] KEY [DATA]",
 		synopsis: "Sets or updates data in the KV store",
-		about: "Sets a key to DATA; \"@FILE\" is what the file holds, \"-\" what is on standard input,\n" +
-			"and nothing is an empty value.",
+		about: "Sets a key to DATA. \"@FILE\" reads DATA from a file, \"-\" from standard input.\n" +
+			"Without DATA the value is empty.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			cas := f.Bool("cas", false, "set the key only if its ModifyIndex is that of -modify-index; 0: only if it is absent")
 			encoded := f.Bool("base64", false, "DATA is in base64")
 			index := f.Uint64("modify-index", 0, "`INDEX` for -cas")
 			flags := f.Uint64("flags", 0, "`NUMBER` to keep with the value, for applications")
 			acquire := f.Bool("acquire", false, "lock the key for the session of -session")
-			release := f.Bool("release", false, "give up the lock that the session of -session has on the key")
+			release := f.Bool("release", false, "release the lock that the session of -session has on the key")
 			session := f.String("session", "", "`ID` of the session for -acquire and -release")
 			return func(args []string) error {
 				switch {

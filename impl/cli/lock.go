@@ -38,21 +38,21 @@ func lockVerb() verb {
 		usage:    "[options] PREFIX CHILD...",
 		synopsis: "Executes a command holding a lock",
 		about: "Takes the lock PREFIX/.lock, or with -n one of several slots under PREFIX, runs the\n" +
-			"command CHILD, and gives the lock up. If the lock is lost, or a signal asks tribune to\n" +
+			"command CHILD, and releases the lock. If the lock is lost, or a signal asks tribune to\n" +
 			"stop, CHILD is sent SIGTERM and killed after 5 seconds, or at a second\n" +
 			"signal. CHILD finds CONSUL_LOCK_HELD=true in its environment.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o lockOptions
 			f.BoolVar(&o.childExit, "child-exit-code", false,
 				"exit with status 2 if CHILD fails, other than by a signal to stop")
-			f.IntVar(&o.limit, "n", 1, "`NUMBER` of holders that there may be; all must say the same")
+			f.IntVar(&o.limit, "n", 1, "`NUMBER` of concurrent holders (a semaphore); all holders must use the same")
 			f.IntVar(&o.retries, "monitor-retry", 3,
-				"`NUMBER` of times to ask again when the agent cannot tell whether the lock is held")
-			f.StringVar(&o.name, "name", "", "`NAME` of the session; default: what is run and where")
-			f.BoolVar(&o.passStdin, "pass-stdin", false, "give CHILD the standard input")
-			f.DurationVar(&o.timeout, "timeout", 0, "`TIME` to wait for the lock; 0: for ever")
+				"`NUMBER` of retries after an error while monitoring the lock")
+			f.StringVar(&o.name, "name", "", "`NAME` of the session; default: derived from CHILD and PREFIX")
+			f.BoolVar(&o.passStdin, "pass-stdin", false, "pass standard input to CHILD")
+			f.DurationVar(&o.timeout, "timeout", 0, "`TIME` to wait for the lock; 0: no limit")
 			f.DurationVar(&o.timeout, "try", 0, "`TIME` to wait for the lock: the old name of -timeout")
-			f.BoolVar(&o.verbose, "verbose", false, "tell what is being done")
+			f.BoolVar(&o.verbose, "verbose", false, "print each step")
 			inShell := f.Bool("shell", true, "run CHILD in a shell, $SHELL or /bin/sh")
 			return func(args []string) error {
 				switch {

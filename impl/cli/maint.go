@@ -13,12 +13,13 @@ func maintVerb() verb {
 	return verb{
 		usage:    "[options]",
 		synopsis: "Controls node or service maintenance mode",
-		about: "Puts the agent's node, or a service of the agent, out of use or in use again: while\n" +
-			"in maintenance it is shown as critical. Without -enable and -disable, tells what is\nin maintenance.",
+		about: "Enables or disables maintenance mode for the agent's node or one of its services.\n" +
+			"In maintenance mode it is critical. Without -enable and -disable, lists what is\n" +
+			"in maintenance mode.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			enable := f.Bool("enable", false, "enter maintenance")
 			disable := f.Bool("disable", false, "leave maintenance")
-			reason := f.String("reason", "", "`TEXT` for people, with -enable")
+			reason := f.String("reason", "", "`TEXT` that explains the maintenance; needs -enable")
 			service := f.String("service", "", "`ID` of the service; default: the node")
 			return func(args []string) error {
 				switch {

@@ -12,7 +12,8 @@ func monitorVerb() verb {
 	return verb{
 		usage:    "[options]",
 		synopsis: "Streams logs from an agent",
-		about:    "Prints what a running agent logs from now on, at a level of its own, until it is\nstopped.",
+		about: "Streams the log of a running agent until interrupted. The level is independent of\n" +
+			"the agent's log_level.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			level := f.String("log-level", "INFO", "`LEVEL`: trace, debug, info, warn or err")
 			asJSON := f.Bool("log-json", false, "print log lines as JSON")

@@ -29,8 +29,8 @@ func operatorCommands() map[string]verb {
 		"operator raft list-peers":      listPeersVerb(),
 		"operator raft remove-peer":     removePeerVerb(),
 		"operator raft transfer-leader": transferLeaderVerb(),
-		"operator autopilot": group("Provides tools for the care of the raft group",
-			"Shows how the servers do, and changes how the leader looks after them."),
+		"operator autopilot": group("Provides tools for autopilot",
+			"Shows the health of the servers, and shows and changes the autopilot configuration."),
 		"operator autopilot get-config": getConfigVerb(),
 		"operator autopilot set-config": setConfigVerb(),
 		"operator autopilot state":      stateVerb(),
@@ -48,7 +48,7 @@ func listPeersVerb() verb {
 	return verb{
 		usage:    "[options]",
 		synopsis: "Displays the servers of the raft group",
-		about:    "Lists the servers of the raft group with their roles, and how far their logs have come.",
+		about:    "Lists the servers of the raft group with their roles, and the last index of their logs.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
 				client, err := c.noArguments(args)
@@ -96,8 +96,8 @@ func removePeerVerb() verb {
 	return verb{
 		usage:    "[options]",
 		synopsis: "Removes a server from the raft group",
-		about: "Takes a server out of the raft group that will not come back. One that is alive comes\n" +
-			"back by itself: have it leave instead.",
+		about: "Removes a server that will not return from the raft group. A live server is added\n" +
+			"again automatically; use `tribune leave` for it instead.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			address := f.String("address", "", "`IP:PORT` of the server")
 			id := f.String("id", "", "`ID` of the server")
@@ -130,9 +130,9 @@ func transferLeaderVerb() verb {
 	return verb{
 		usage:    "[options]",
 		synopsis: "Transfers leadership to another server",
-		about:    "Has another server lead.",
+		about:    "Transfers raft leadership to another server.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			id := f.String("id", "", "`ID` of the server that is to lead; default: the one that has most of the log")
+			id := f.String("id", "", "`ID` of the new leader; default: the most up-to-date server")
 			return func(args []string) error {
 				client, err := c.noArguments(args)
 				if err != nil {
@@ -151,8 +151,8 @@ func transferLeaderVerb() verb {
 func getConfigVerb() verb {
 	return verb{
 		usage:    "[options]",
-		synopsis: "Displays how the leader looks after the raft group",
-		about:    "Prints the settings by which the leader looks after the raft group.",
+		synopsis: "Displays the autopilot configuration",
+		about:    "Prints the settings of autopilot, which adds and removes the servers of the raft group.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
 				client, err := c.noArguments(args)
@@ -177,22 +177,23 @@ func getConfigVerb() verb {
 func setConfigVerb() verb {
 	return verb{
 		usage:    "[options]",
-		synopsis: "Changes how the leader looks after the raft group",
+		synopsis: "Changes the autopilot configuration",
 		about:    "Changes the settings that are given and leaves the others as they are.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var changes []func(*capi.AutopilotConfiguration)
 			add := func(change func(*capi.AutopilotConfiguration)) { changes = append(changes, change) }
-			f.Func("cleanup-dead-servers", "take servers out of the group that failed: `true|false`", func(text string) error {
-				v, err := strconv.ParseBool(text)
-				add(func(s *capi.AutopilotConfiguration) { s.CleanupDeadServers = v })
-				return err
-			})
-			f.Func("max-trailing-logs", "`ENTRIES` that a healthy server may lack", func(text string) error {
+			f.Func("cleanup-dead-servers", "remove failed servers from the raft group: `true|false`",
+				func(text string) error {
+					v, err := strconv.ParseBool(text)
+					add(func(s *capi.AutopilotConfiguration) { s.CleanupDeadServers = v })
+					return err
+				})
+			f.Func("max-trailing-logs", "`ENTRIES` by which a healthy server may lag", func(text string) error {
 				v, err := strconv.ParseUint(text, 10, 64)
 				add(func(s *capi.AutopilotConfiguration) { s.MaxTrailingLogs = v })
 				return err
 			})
-			f.Func("min-quorum", "`VOTERS` that the group keeps", func(text string) error {
+			f.Func("min-quorum", "`VOTERS` below which failed servers are not removed", func(text string) error {
 				v, err := strconv.ParseUint(text, 10, 31)
 				add(func(s *capi.AutopilotConfiguration) { s.MinQuorum = uint(v) })
 				return err
@@ -203,7 +204,7 @@ func setConfigVerb() verb {
 			}{
 				"last-contact-threshold": {"`TIME` since the leader's last message after which a server counts " +
 					"as unhealthy", func(s *capi.AutopilotConfiguration) **capi.ReadableDuration { return &s.LastContactThreshold }},
-				"server-stabilization-time": {"`TIME` for which a new server must have been well before it votes",
+				"server-stabilization-time": {"`TIME` for which a new server must be healthy before it votes",
 					func(s *capi.AutopilotConfiguration) **capi.ReadableDuration { return &s.ServerStabilizationTime }},
 			} {
 				f.Func(name, d.doc, func(text string) error {
@@ -245,8 +246,8 @@ func setConfig(operator *capi.Operator, out io.Writer, changes []func(*capi.Auto
 func stateVerb() verb {
 	return verb{
 		usage:    "[options]",
-		synopsis: "Displays how the servers do",
-		about:    "Shows how the servers of the raft group do, and how many of them may fail.",
+		synopsis: "Displays the health of the servers",
+		about:    "Shows the health of the servers in the raft group, and how many of them may fail.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			format := f.String("format", "pretty", "`pretty|json`")
 			return func(args []string) error {

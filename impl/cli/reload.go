@@ -9,7 +9,7 @@ func reloadVerb() verb {
 	return verb{
 		usage:    "[options]",
 		synopsis: "Triggers the agent to reload configuration files",
-		about:    "Has a running agent read its configuration files again.",
+		about:    "Makes a running agent reload its configuration files.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
 				client, err := c.noArguments(args)

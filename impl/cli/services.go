@@ -17,7 +17,7 @@ import (
 func servicesVerb() verb {
 	return verb{
 		usage:    "<subcommand> [options] [args]",
-		synopsis: "Interact with services",
+		synopsis: "Interacts with services",
 		about:    "Registers services with the agent, and deregisters them.",
 	}
 }
@@ -27,7 +27,7 @@ func servicesRegisterVerb() verb {
 		usage:    "[options] [FILE-OR-DIRECTORY...]",
 		synopsis: "Registers services with the agent",
 		about: "Registers the services that files define, JSON or HCL as in the agent's configuration\n" +
-			"(\"service\" or \"services\"; what else is set there is for the agent), or without\n" +
+			"(\"service\" or \"services\"; other settings are ignored), or without\n" +
 			"files the one that the options describe.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var s api.ServiceDefinition
@@ -36,8 +36,8 @@ func servicesRegisterVerb() verb {
 			f.StringVar(&s.Address, "address", "", "`ADDRESS` of the service; default: the agent's")
 			f.IntVar(&s.Port, "port", 0, "`PORT` of the service")
 			f.StringVar(&s.SocketPath, "socket", "", "`PATH` of the service's Unix socket")
-			f.Var((*stringList)(&s.Tags), "tag", "`TAG` of the service; may be given many times")
-			f.Func("meta", "`KEY=VALUE` about the service; may be given many times", func(text string) error {
+			f.Var((*stringList)(&s.Tags), "tag", "`TAG` of the service; may be repeated")
+			f.Func("meta", "`KEY=VALUE` with metadata of the service; may be repeated", func(text string) error {
 				key, value, err := pair(text)
 				if s.Meta == nil {
 					s.Meta = map[string]string{}
@@ -45,7 +45,7 @@ func servicesRegisterVerb() verb {
 				s.Meta[key] = value
 				return err
 			})
-			f.Func("tagged-address", "`NAME=ADDRESS:PORT` of the service for some purpose; may be given many times",
+			f.Func("tagged-address", "`NAME=ADDRESS:PORT` of a tagged address, such as wan; may be repeated",
 				func(text string) error {
 					name, value, err := pair(text)
 					if err != nil {

@@ -77,7 +77,8 @@ func snapshotSaveVerb() verb {
 	return verb{
 		usage:    "[options] FILE",
 		synopsis: "Saves a snapshot of the state",
-		about: "Saves the leader's state to FILE and verifies it. With -stale any server\nanswers, even without a " +
+		about: "Saves the leader's state to FILE and verifies it. With -stale any server\n" +
+			"responds, even without a " +
 			"leader. The file holds secrets, such as ACL tokens.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			fields := f.String("append-filename", "",
@@ -144,7 +145,7 @@ func (c *call) appendToName(client *capi.Client, name string, fields []string) (
 	return name + ext, nil
 }
 
-const graceUsage = "`DURATION` for which the snapshot's nodes may stay away, and its sessions need no renewal"
+const graceUsage = "`DURATION` for which the snapshot's nodes need not join, and its sessions need no renewal"
 
 func snapshotRestoreVerb() verb {
 	return verb{

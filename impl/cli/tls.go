@@ -21,7 +21,7 @@ func securityCommands() map[string]verb {
 		"init":    initVerb(),
 		"keygen":  keygenVerb(),
 		"keyring": keyringVerb(),
-		"tls": {usage: group, synopsis: "Builtin helpers for creating CAs and certificates",
+		"tls": {usage: group, synopsis: "Creates CAs and certificates",
 			about: "Creates a certificate authority, and certificates for agents and commands."},
 		"tls ca":          {usage: group, synopsis: "Helpers for CAs", about: "Creates a certificate authority."},
 		"tls cert":        {usage: group, synopsis: "Helpers for certificates", about: "Creates certificates."},
@@ -42,7 +42,7 @@ func validity(days int) (time.Duration, error) {
 
 // dnsNamesFlag defines a repeatable flag whose values are names in a certificate.
 func dnsNamesFlag(f *flag.FlagSet, names *[]string, name, usage string) {
-	f.Func(name, usage+"; may be given many times", func(value string) error {
+	f.Func(name, usage+"; may be repeated", func(value string) error {
 		if value = strings.TrimSpace(value); value != "" {
 			*names = append(*names, value)
 		}
@@ -53,7 +53,7 @@ func dnsNamesFlag(f *flag.FlagSet, names *[]string, name, usage string) {
 func caCreateVerb() verb {
 	return verb{
 		usage:    "[options]",
-		synopsis: "Create a new CA",
+		synopsis: "Creates a certificate authority",
 		about:    "Writes DOMAIN-agent-ca.pem and DOMAIN-agent-ca-key.pem to the current directory.",
 		local:    true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
@@ -106,7 +106,7 @@ type certCreateCommand struct {
 func certCreateVerb() verb {
 	return verb{
 		usage:    "-server|-client|-cli [options]",
-		synopsis: "Create a new certificate",
+		synopsis: "Creates a certificate",
 		about:    "Writes DC-ROLE-DOMAIN-N.pem and its key to the current directory, with the first free N.",
 		local:    true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
@@ -121,7 +121,7 @@ func certCreateVerb() verb {
 			f.StringVar(&k.keyFile, "key", "", "`FILE` with the CA's key; default: DOMAIN-agent-ca-key.pem")
 			f.IntVar(&k.days, "days", 365, "`NUMBER` of days for which the certificate is valid, at most as long as the CA")
 			dnsNamesFlag(f, &k.additional.DNSNames, "additional-dnsname", "another DNS `NAME`")
-			f.Func("additional-ipaddress", "another IP `ADDRESS`; may be given many times", func(value string) error {
+			f.Func("additional-ipaddress", "another IP `ADDRESS`; may be repeated", func(value string) error {
 				ip := net.ParseIP(strings.TrimSpace(value))
 				if ip == nil {
 					return errors.New("not an IP address")

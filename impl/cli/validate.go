@@ -13,13 +13,14 @@ import (
 func validateVerb() verb {
 	return verb{
 		usage:    "[options] FILE-OR-DIRECTORY...",
-		synopsis: "Validate config files/directories",
-		about: "Reads configuration files and directories as an agent would and says what is wrong\n" +
-			"with them, definitions of services and checks included. The exit status is 0 if\nan agent could run with them.",
+		synopsis: "Validates configuration files and directories",
+		about: "Reads configuration files and directories as an agent would and reports their errors,\n" +
+			"including those in definitions of services and checks. The exit status is 0 if\nan agent could " +
+			"run with them.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			format := f.String("config-format", "", "`FORMAT` of all files, json or hcl, whatever their names are")
-			quiet := f.Bool("quiet", false, "print nothing if all is well")
+			quiet := f.Bool("quiet", false, "print nothing if the configuration is valid")
 			return func(args []string) error { return c.validate(args, *format, *quiet) }
 		},
 	}

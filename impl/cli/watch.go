@@ -31,10 +31,10 @@ func watchVerb() verb {
 	return verb{
 		usage:    "[options] [HANDLER...]",
 		synopsis: "Watches for changes in the cluster",
-		about: "Prints as JSON what -type names; or, with a HANDLER, runs that command with the JSON\n" +
-			"on its standard input, at once and whenever it changes, until it fails. CONSUL_INDEX\n" +
-			"is its index, CONSUL_PREVIOUS_INDEX that of what the handler was given before. When a\n" +
-			"signal asks tribune to stop, a HANDLER that runs is sent SIGTERM and killed\n" +
+		about: "Prints the data that -type selects as JSON. With a HANDLER, runs that command with the\n" +
+			"JSON on its standard input, at once and after each change, until it fails. CONSUL_INDEX\n" +
+			"is the index of the data, CONSUL_PREVIOUS_INDEX that of the previous run. When a\n" +
+			"signal asks tribune to stop, a running HANDLER is sent SIGTERM and killed\n" +
 			"after 5 seconds, or at a second signal.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			params := map[string]*string{
@@ -45,10 +45,10 @@ func watchVerb() verb {
 				"passingonly": f.String("passingonly", "", "`true` to watch only instances whose checks pass, for -type=service"),
 				"state":       f.String("state", "", "`STATE` of the checks to watch, for -type=checks"),
 				"name":        f.String("name", "", "`NAME` of the events to watch, for -type=event"),
-				"filter":      f.String("filter", "", "`EXPRESSION` that what is watched must fulfil"),
+				"filter":      f.String("filter", "", "`EXPRESSION` that filters the watched result"),
 			}
 			var tags stringList
-			f.Var(&tags, "tag", "`TAG` that instances must have, for -type=service; may be given many times")
+			f.Var(&tags, "tag", "`TAG` that instances must have, for -type=service; may be repeated")
 			inShell := f.Bool("shell", true, "run HANDLER in a shell, $SHELL or /bin/sh")
 			return func(args []string) error {
 				settings := map[string]any{}

@@ -55,22 +55,22 @@ func define(fs *flag.FlagSet, l *commandLine) {
 		l.files = append(l.files, name)
 		return nil
 	}
-	fs.Func("config-file", "`FILE` with settings, JSON or HCL; may be given many times", file)
+	fs.Func("config-file", "`FILE` with settings, JSON or HCL; may be repeated", file)
 	fs.Func("config-dir",
-		"`DIR` whose .json and .hcl files are read in the order of their names; may be given many times", file)
-	fs.Func("config-format", "`FORMAT` of all files, json or hcl, whatever their names are", func(name string) error {
+		"`DIR` whose .json and .hcl files are read in the order of their names; may be repeated", file)
+	fs.Func("config-format", "`FORMAT` of all files, json or hcl, regardless of their names", func(name string) error {
 		if name != "json" && name != "hcl" {
 			return fmt.Errorf("%q is neither json nor hcl", name)
 		}
 		l.format = name
 		return nil
 	})
-	fs.Func("hcl", "`TEXT` with settings in HCL, which override all else; may be given many times",
+	fs.Func("hcl", "`TEXT` with settings in HCL, which override files and flags; may be repeated",
 		func(text string) error {
 			l.fragments = append(l.fragments, text)
 			return nil
 		})
-	fs.BoolFunc("dev", "a server to try things out: leads alone, listens on 127.0.0.1, keeps nothing",
+	fs.BoolFunc("dev", "development mode: a single server on 127.0.0.1 that keeps no data",
 		func(text string) (err error) {
 			l.dev, err = strconv.ParseBool(text)
 			return err
@@ -165,8 +165,8 @@ func (c *Config) complete() {
 	}
 	if c.given["start_join"] {
 		c.Warnings = append(c.Warnings,
-			"start_join (-join) is deprecated and means retry_join (-retry-join), as in Consul: the agent starts also if "+
-				"nobody answers, and tries again")
+			"start_join (-join) is deprecated and means retry_join (-retry-join), as in Consul: the agent "+
+				"starts even if no member responds, and retries")
 	}
 }
 

@@ -64,8 +64,9 @@ type tlsKey struct {
 
 func tlsKeys() []tlsKey {
 	return []tlsKey{
-		{"ca_file", "PEM file with the trusted authorities", func(e *TLSEndpoint) any { return &e.CAFile }},
-		{"ca_path", "directory of such files, used without ca_file", func(e *TLSEndpoint) any { return &e.CAPath }},
+		{"ca_file", "PEM file with the trusted CA certificates", func(e *TLSEndpoint) any { return &e.CAFile }},
+		{"ca_path", "directory of CA certificates, used if ca_file is not set",
+			func(e *TLSEndpoint) any { return &e.CAPath }},
 		{"cert_file", "PEM file with the agent's certificate, followed by any intermediates",
 			func(e *TLSEndpoint) any { return &e.CertFile }},
 		{"key_file", "PEM file with the key of cert_file", func(e *TLSEndpoint) any { return &e.KeyFile }},
@@ -121,7 +122,7 @@ func securitySettings() []setting {
 		{"ports.https", "https-port", "port of the HTTP API with TLS; 0 or less: none",
 			func(c *Config) any { return &c.Ports.HTTPS }},
 		{"addresses.https", "", "addresses for HTTPS; default: client_addr", func(c *Config) any { return &c.Addresses.HTTPS }},
-		{"enable_agent_tls_for_checks", "", "health checks use the agent's authorities and certificate",
+		{"enable_agent_tls_for_checks", "", "health checks use the agent's CAs and certificate",
 			func(c *Config) any { return &c.TLS.ForChecks }},
 		{"auto_encrypt.tls", "", "for clients: get a certificate from the servers; implies verify_outgoing",
 			func(c *Config) any { return &c.AutoEncrypt.TLS }},

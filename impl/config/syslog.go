@@ -22,9 +22,9 @@ func (s Syslog) FacilityNumber() int {
 
 func syslogSettings() []setting {
 	return []setting{
-		{"enable_syslog", "syslog", "send the log to the system's log, too",
+		{"enable_syslog", "syslog", "also send the log to syslog",
 			func(c *Config) any { return &c.Syslog.Enabled }},
-		{"syslog_facility", "", "facility of these messages, such as DAEMON or LOCAL0 to LOCAL7",
+		{"syslog_facility", "", "syslog facility, such as DAEMON or LOCAL0 to LOCAL7",
 			func(c *Config) any { return &c.Syslog.Facility }},
 	}
 }

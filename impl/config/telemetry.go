@@ -20,7 +20,7 @@ func telemetrySettings() []setting {
 		{"telemetry.dogstatsd_tags", "", "more tags of the metrics for DogStatsD",
 			func(c *Config) any { return &c.Telemetry.Tags }},
 		{"telemetry.disable_hostname", "",
-			"leave the host's name out of the names of gauges for statsd, statsite and JSON; in JSON gauges have both " +
-				"names without it", func(c *Config) any { return &c.Telemetry.NoHostName }},
+			"omit the host name from gauge names for statsd, statsite and JSON; if false, JSON has each gauge " +
+				"under both names", func(c *Config) any { return &c.Telemetry.NoHostName }},
 	}
 }

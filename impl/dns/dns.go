@@ -19,17 +19,7 @@
 // answer.go makes records; fit.go makes a message within the client's limits. settings.go has the settings that they
 // use, and chooses the TTL.
 //
-// Intended differences from Consul:
-//
-//   - A name with only other names below it, such as "service.consul.", exists. Its
-//     answer is empty and not NXDOMAIN, which would tell resolvers that minimise their
-//     queries that no name below it exists (RFC 8020, RFC 9156).
-//   - Only the domain has SOA and NS records. Empty answers for other names include
-//     the SOA.
-//   - No answer exceeds the client's limit, and over UDP the TC bit (with
-//     EnableTruncate) marks every shortened answer.
-//   - A question for one of our names in any other form is answered at once, and never
-//     sent to a recursor.
+// docs/consul-differences.md lists the intended differences from Consul.
 package dns
 
 import (

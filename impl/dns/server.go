@@ -63,8 +63,8 @@ func newServerMetrics(c Config) serverMetrics {
 		r = metrics.New()
 	}
 	return serverMetrics{
-		domain:  r.Times("dns.domain_query", "how long DNS queries took, for names of the agent's domain and of others"),
-		reverse: r.Times("dns.ptr_query", "how long reverse DNS queries took"),
+		domain:  r.Times("dns.domain_query", "duration of DNS queries, for names of the agent's domain and of others"),
+		reverse: r.Times("dns.ptr_query", "duration of reverse DNS queries"),
 		stale: r.Counter("dns.stale_queries",
 			"lookups for DNS whose answer was more than five seconds behind the leader", nil),
 	}

@@ -231,10 +231,11 @@ func counters(c Config) map[serf.EventType]metrics.Counter {
 	}
 	return map[serf.EventType]metrics.Counter{
 		serf.EventMemberJoin: r.Counter("serf.member.join",
-			"times that members came into the gossip pool, or came back", network),
-		serf.EventMemberLeave:  r.Counter("serf.member.left", "times that members left the gossip pool for good", network),
-		serf.EventMemberFailed: r.Counter("serf.member.failed", "times that members of the gossip pool failed", network),
-		serf.EventUser:         r.Counter("serf.events", "events that agents fired", network),
+			"members that joined or rejoined the gossip pool", network),
+		serf.EventMemberLeave: r.Counter("serf.member.left", "members that left the gossip pool gracefully", network),
+		serf.EventMemberFailed: r.Counter("serf.member.failed",
+			"members of the gossip pool that were declared failed", network),
+		serf.EventUser: r.Counter("serf.events", "events that agents fired", network),
 	}
 }
 

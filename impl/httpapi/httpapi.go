@@ -117,7 +117,7 @@ func New(c Config) http.Handler {
 	s := &server{Config: c, exact: map[string]endpoint{}}
 	s.encoding = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	s.latency = c.Metrics.TimesBy("api.http",
-		"how long requests to the HTTP API took, blocking queries with their wait", "method", "path")
+		"duration of HTTP requests, including the wait of blocking queries", "method", "path")
 	for _, e := range s.endpoints() {
 		if strings.HasSuffix(e.path, "/") {
 			s.prefix = append(s.prefix, e)

@@ -34,12 +34,12 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 		handled: func(method string) metrics.Counter {
 			return r.Counter("rpc.handled", "requests that this server handled itself", metrics.Labels{"method": method})
 		},
-		queries: r.Counter("rpc.query", "reads that this server answered", nil),
+		queries: r.Counter("rpc.query", "reads that this server served", nil),
 		crossDC: r.Counter("rpc.cross-dc", "requests that this server forwarded to other datacenters", nil),
 		consistent: r.Times("rpc.consistentRead",
-			"how long it took to make sure, before a consistent read, that this server leads"),
-		applied: r.Counter("raft.apply", "commands that this server, as the leader, had replicated", nil),
-		commit:  r.Times("raft.commitTime", "how long it took until a command was committed and applied on the leader"),
+			"time to confirm leadership before a consistent read"),
+		applied: r.Counter("raft.apply", "commands that this server submitted to raft as the leader", nil),
+		commit:  r.Times("raft.commitTime", "time until a command was committed and applied on the leader"),
 		led:     r.Counter("raft.state.leader", "how often this server became the leader", nil),
 	}
 	for _, m := range []struct{ method, name, what string }{
@@ -48,7 +48,7 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 		{api.MethodTxnRead, "txn.read", "a transaction that only reads"},
 		{api.MethodRegister, "catalog.register", "a registration in the catalog"},
 		{api.MethodDeregister, "catalog.deregister", "a deregistration in the catalog"},
-		{api.MethodSessionApply, "session.apply", "making or destroying a session"},
+		{api.MethodSessionApply, "session.apply", "creating or destroying a session"},
 		{api.MethodSessionRenew, "session.renew", "renewing a session"},
 		{api.MethodQueryApply, "prepared-query.apply", "a change of a prepared query"},
 		{api.MethodQueryExecute, "prepared-query.execute", "a run of a prepared query"},
@@ -76,7 +76,7 @@ func (s *Server) confirmed(ctx context.Context, ended <-chan struct{}) error {
 // measure adds the gauges, which read the server's state.
 func (f *serverMetrics) measure(s *Server) {
 	r := s.config.Metrics
-	r.Gauge("server.isLeader", "1 if this server leads, else 0", nil, func() float64 {
+	r.Gauge("server.isLeader", "1 if this server is the leader, else 0", nil, func() float64 {
 		if _, leads := s.leads(); leads {
 			return 1
 		}
@@ -85,10 +85,10 @@ func (f *serverMetrics) measure(s *Server) {
 	r.Gauge("rpc.queries_blocking", "blocking queries that wait on this server", nil, func() float64 {
 		return float64(f.blocking.Load())
 	})
-	r.Gauge("state.watched", "channels of the state on which blocking queries wait (not in Consul)", nil, func() float64 {
+	r.Gauge("state.watched", "watch channels on which blocking queries wait (not in Consul)", nil, func() float64 {
 		return float64(s.Watched())
 	})
-	r.Gauge("session_ttl.active", "sessions with a TTL that this server, as the leader, looks after", nil, func() float64 {
+	r.Gauge("session_ttl.active", "sessions whose TTL this server tracks as the leader", nil, func() float64 {
 		if _, leads := s.leads(); !leads {
 			return 0
 		}

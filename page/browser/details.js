@@ -93,7 +93,7 @@ class Details {
       || lines.find((line) => line.includes(" -harness.debug "))?.replace("goto 0s", `goto ${middle}`);
     return make("div", {},
       ...section("Every event at that time", command("trace") && `${command("trace")} -from ${at(from)} -to ${at(until)}`),
-      ...section("Look into the nodes then", debug));
+      ...section("Inspect the nodes at that time", debug));
   }
 
   finding(f) {
@@ -101,9 +101,9 @@ class Details {
       heading(f.kind, "finding of the check " + f.check),
       make("div", { class: "wrong" }, f.text),
       f.expected ? make("p", {}, "The scenario expects this check to fail.") : null,
-      make("h3", {}, f.ops.length > 0 ? "The operations in question" : ""),
+      make("h3", {}, f.ops.length > 0 ? "Operations involved" : ""),
       this.list(f.ops.slice(0, 20).map((i) => this.app.run.ops[i]).map((o) => [o.call, `${this.name(o.node)}: ${o.what}${o.answer ? " → " + o.answer : ""}${o.server >= 0 ? ", asked " + this.name(o.server) : ""}`, o, 0])),
-      make("h3", {}, "What was the matter then"),
+      make("h3", {}, "Faults and leader at that time"),
       this.list(this.at(f.at)),
       this.trace(f.at - 0.2 * SECOND, f.at + 0.2 * SECOND),
     ].filter(Boolean);
@@ -144,7 +144,7 @@ class Details {
     return [
       heading(`${this.name(r.node)} is the ${r.role}`, r.term > 0 ? `term ${r.term}` : "role"),
       facts([["first seen", seconds(r.from)], ["last seen", seconds(r.until)], ["for", span(r.until - r.from)], ["server", this.node_(r.node)]]),
-      make("p", {}, "Nodes are looked at twenty times a second. One that is paused does not know that it is deposed."),
+      make("p", {}, "Nodes are polled every 50 ms. A paused leader does not know that it is deposed."),
       this.zoomTo(r.from, r.until),
       ...this.logs(this.app.run.nodes[r.node]),
     ];
@@ -203,7 +203,7 @@ class Details {
     const shown = 300;
     const range = `${seconds(Math.max(from, 0), 2)} to ${seconds(Math.min(until, this.app.run.end), 2)}`;
     return [
-      make("h3", {}, `What ${node.name} logged and met, ${range}` + (lines.length > shown ? ` (the first ${shown} of ${lines.length})` : "")),
+      make("h3", {}, `Log lines and events of ${node.name}, ${range}` + (lines.length > shown ? ` (the first ${shown} of ${lines.length})` : "")),
       this.list(lines.slice(0, shown).map((e) => [e.at, e.text, e, e.level])),
     ];
   }
@@ -221,7 +221,7 @@ class Details {
       return svg;
     };
     const rows = [...OUTCOMES.map((o) => [outcomeShape(o), "operation: " + o]),
-      [[["rect", { x: 2, y: 1, width: 24, height: 12, rx: 4, fill: "none", stroke: "var(--bad)", "stroke-width": 2 }]], "an operation that cannot be"],
+      [[["rect", { x: 2, y: 1, width: 24, height: 12, rx: 4, fill: "none", stroke: "var(--bad)", "stroke-width": 2 }]], "operation in a finding"],
       [[["rect", { x: 0, y: 1, width: 28, height: 12, rx: 3, fill: "var(--leader)" }]], "leads, with its term"],
       [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--up)" }], ["path", { d: "M0 14L14 0M7 14L21 0M14 14L28 0M21 14L28 7M0 7L7 0", stroke: "var(--paused)", "stroke-width": 1.6 }]], "paused"],
       [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--up)" }], ["path", { d: "M0 14L14 0M4 14L18 0M8 14L22 0M12 14L26 0M16 14L28 2M20 14L28 6M0 10L10 0M0 6L6 0", stroke: "var(--down)", "stroke-width": 1.6 }]], "down"],

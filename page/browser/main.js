@@ -290,7 +290,7 @@ function writeSample(app) {
   const parts = [];
   const some = (kept, all, what) => `${kept.toLocaleString("en")} of ${all.toLocaleString("en")} ${what}`;
   if (!sample.all_messages) parts.push(some(messages.length, sample.messages, `messages, of ${sample.windows.length} windows around findings, elections and faults`));
-  if (!sample.all_events) parts.push(some(events.length, sample.events, "log lines and events, the gravest and those around findings first"));
+  if (!sample.all_events) parts.push(some(events.length, sample.events, "log lines and events, the most severe and those around findings first"));
   if (ops.length < sample.ops) parts.push(some(ops.length, sample.ops, "operations"));
   document.getElementById("sampled").textContent = parts.length > 0 ? `To stay small this page has ${parts.join("; ")}. trace.bin has all.` : "";
 }

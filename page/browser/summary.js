@@ -22,7 +22,7 @@ function writeSummary(app) {
     ["outcome unknown", r.unknown.toLocaleString("en")],
     ["faults", String(run.faults.length)],
     ["elections", run.reigns.some((r) => r.term > 0) ? String(run.reigns.length) : ""],
-    ["healed at", r.healed > 0 ? seconds(r.healed, 1) : ""],
+    ["faults ended at", r.healed > 0 ? seconds(r.healed, 1) : ""],
     ["memory", r.memory > 0 ? `${(r.memory / 1048576).toFixed(0)} MB` : ""],
     ["fingerprint", r.fingerprint ? make("code", { title: r.fingerprint }, r.fingerprint.slice(0, 16) + "…") : ""],
   ];
@@ -102,17 +102,17 @@ function writeMore(app) {
   const more = document.getElementById("more");
   const fold = (title, open, ...content) => more.append(make("details", { open }, make("summary", {}, title), ...content));
   if (run.died) fold("Output of the crashed process", true,
-    make("p", {}, `${run.died.end}. The timeline above is from the trace, as far as it goes. died.txt, in the same folder, has all that was said.`),
+    make("p", {}, `${run.died.end}. The timeline above is from the trace, as far as it goes. died.txt, in the same folder, has the complete output.`),
     make("pre", { class: "output" }, run.died.output));
-  if (run.picture) fold("Porcupine's picture of the history that is not linearizable", false,
-    make("p", {}, "Clients from top to bottom, operations in the order of time, and the longest valid order found. A picture of a key ends where its history becomes impossible; reads long before that are left out."),
+  if (run.picture) fold("Porcupine's diagram of the history that is not linearizable", false,
+    make("p", {}, "Clients from top to bottom, operations in the order of time, and the longest valid order found. The diagram of a key ends where its history becomes impossible; reads long before that are left out."),
     pictureFrame(run.picture));
-  if (run.picture_file) fold("Porcupine's picture", false, make("p", {}, `It is too large for this page: ${run.picture_file}, in the same folder.`));
+  if (run.picture_file) fold("Porcupine's diagram", false, make("p", {}, `It is too large for this page: ${run.picture_file}, in the same folder.`));
   fold("Replay", true, make("div", { class: "commands" }, ...run.replay.map((c) => make("div", {}, make("code", {}, c.line), make("span", {}, c.about))),
     run.run.fingerprint ? make("div", {}, "Fingerprint ", make("code", {}, run.run.fingerprint)) : ""));
   if (run.faults.length > 0) fold(`Faults (${run.faults.length})`, false, faultTable(app));
   if (run.reigns.length > 0) fold(`Leaders and other roles (${run.reigns.length})`, false, termTable(app));
-  fold("Settings, with everything that the seed has drawn", false, make("pre", {}, run.settings));
+  fold("Settings, with all generated values", false, make("pre", {}, run.settings));
   if (run.plan) fold("The plan in words", false, make("pre", {}, run.plan));
 }
 

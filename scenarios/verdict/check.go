@@ -36,7 +36,8 @@ func (r *Result) Check(c spec.Checks) {
 	if limit := c.Outage.Duration; limit > 0 {
 		longest := outage.Longest(r.attempts(), r.writes(), r.Healed)
 		r.within("outage", longest.To-longest.From, limit,
-			fmt.Sprintf("at most %v in which a write was wanted and none done, from %v on", longest.To-longest.From,
+			fmt.Sprintf("at most %v in which writes were attempted and none succeeded, from %v "+
+				"on", longest.To-longest.From,
 				longest.From))
 	}
 	if limit := c.Behind.Duration; limit > 0 {

@@ -44,7 +44,8 @@ to the next hit of that one; simctl triggers lists the triggers.
 			listCommand},
 		{"filter", "[PREDICATE]", "make step, back and list show only matching events",
 			"Without a predicate they show all events.\n\n" + trace.PredicateHelp, filterCommand},
-		{"where", "", "show the position, and the last leader", "The leader comes from the result of the run; nodes looks.",
+		{"where", "", "show the position, and the last leader",
+			"The leader comes from the result of the run; the command nodes asks the nodes themselves.",
 			whereCommand},
 		{"faults", "", "list the active faults", "", faultsCommand},
 	}

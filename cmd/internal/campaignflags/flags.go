@@ -58,7 +58,7 @@ func (o *Options) Define(f *flag.FlagSet) {
 
 	f.StringVar(&o.URL, "url", "", "`URLS` of NATS servers with JetStream, separated by commas (default: embed one)")
 	f.StringVar(&o.Creds, "creds", "", "`FILE` with NATS credentials; a password or token goes into the URL")
-	f.StringVar(&o.CA, "tls-ca", "", "`FILE` with the authority of the NATS servers' certificates")
+	f.StringVar(&o.CA, "tls-ca", "", "`FILE` with the CA of the NATS servers' certificates")
 	f.StringVar(&o.Cert, "tls-cert", "", "`FILE` with a client certificate for NATS")
 	f.StringVar(&o.Key, "tls-key", "", "`FILE` with the key of that certificate")
 	f.IntVar(&o.Replicas, "replicas", 0, "keep `N` copies of the data (default: 3 in a NATS cluster, otherwise 1)")

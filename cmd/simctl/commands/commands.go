@@ -66,7 +66,7 @@ func commands() []command {
 		{"prove", "[options] FILE", "prove that runs are deterministic: the same seeds under perturbations",
 			(*Console).prove},
 		{"explore", "[options] FILE...", "search for runs that fail, guided by the states reached", (*Console).explore},
-		{"campaign", "[options] FILE|TEST", "explore in a search that can be continued, and that other machines can join",
+		{"campaign", "[options] FILE|TEST", "run a resumable search that other machines can join",
 			(*Console).runCampaign},
 		{"shrink", "[options] FILE", "make a failing scenario smaller, as long as it still fails", (*Console).shrink},
 		{"mutants", "[options] [NAME...]", "build agents with deliberate bugs and check that scenarios catch them",
@@ -203,7 +203,7 @@ func flags(name, usage, text string) *flag.FlagSet {
 		_, _ = fmt.Fprintf(f.Output(), "Usage: simctl %s %s\n\n%s\n\nOptions:\n", name, usage, text)
 		f.PrintDefaults()
 	}
-	f.BoolFunc("h", "explain the command", func(string) error { return flag.ErrHelp })
+	f.BoolFunc("h", "print this help", func(string) error { return flag.ErrHelp })
 	return f
 }
 

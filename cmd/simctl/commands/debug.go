@@ -34,7 +34,7 @@ inspection the run is replayed to there. Commands come from the terminal, from -
 from the standard input; help lists them.
 
 `+trace.PredicateHelp)
-	f.Uint64Var(&o.seed, "seed", 0, "`N`: of a scenario's run (default: the file's, or 1)")
+	f.Uint64Var(&o.seed, "seed", 0, "`N`: the seed of a scenario's run (default: the file's, or 1)")
 	durationVar(f, &o.duration)
 	f.BoolVar(&o.verbose, "v", false, "record debug logs in the trace (changes the fingerprint)")
 	mutantVar(f, &o.mutant)

@@ -39,10 +39,10 @@ type exploreOptions struct {
 func (c *Console) explore(ctx context.Context, args []string) error {
 	var o exploreOptions
 	f := flags("explore", "[options] FILE...",
-		`Looks for runs that fail: draws faults, topologies and workloads from each file, and
-varies those that reached states no run had reached before. A file's key explore says
-from what (docs/scenario-reference.md). Each failure is one line with the command that runs it
-again.`)
+		`Looks for runs that fail: generates faults, topologies and workloads from each file, and
+varies those that reached states no run had reached before. The file's key explore sets
+the bounds (docs/scenario-reference.md). Each failure is one line with the command that
+repeats it.`)
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: numbers of the cases (default: from 1 until interrupted)")
 	timeVar(f, &o.limit, "for", "`TIME`, such as 10m: real time for each file")
 	parallelVar(f, &o.parallel)

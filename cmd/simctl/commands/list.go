@@ -12,8 +12,8 @@ import (
 )
 
 func (c *Console) list(_ context.Context, args []string) error {
-	f := flags("list", "[DIR...]", "Lists the scenarios that have a name, each in one sentence: the folder "+
-		"scenarios, and the\nscenarios in simctl. With DIR: the scenario files there.")
+	f := flags("list", "[DIR...]", "Lists the scenarios that can be run by name, each in one sentence: those in\n"+
+		"./scenarios and those that come with simctl. With DIR: the scenario files there.")
 	dirs, err := parse(f, args)
 	if err != nil {
 		return err
@@ -81,7 +81,7 @@ func firstSentence(text string) string {
 
 func (c *Console) explain(_ context.Context, args []string) error {
 	f := flags("explain", "[options] FILE", "Prints the plan of a run in words, without running it.")
-	seed := f.Uint64("seed", 0, "`N`: the seed that the plan is drawn from (default: the file's, or 1)")
+	seed := f.Uint64("seed", 0, "`N`: the seed from which the plan is generated (default: the file's, or 1)")
 	var o runOptions
 	durationVar(f, &o.duration)
 	scheduleVar(f, &o)

@@ -49,8 +49,8 @@ all scenarios and storms are tried against them.`)
 		"release or of -rates, and run nothing")
 	f.IntVar(&o.parallel, "parallel", runtime.NumCPU(), "`N` parallel runs")
 	f.IntVar(&o.rate, "rate", 0, "run `N` seeds of each, and say how many of them catch it")
-	f.StringVar(&o.rates, "rates", "", "`FILE`: rates measured before; one that is half of that or less, and "+
-		"significantly lower, fails")
+	f.StringVar(&o.rates, "rates", "",
+		"`FILE`: earlier detection rates; a rate that falls significantly, to half or less, fails")
 	f.BoolVar(&o.update, "update", false, "save the measurements to the file instead: first catches, and with "+
 		"-rate the rates; with -generate, the score")
 	f.BoolVar(&o.plain, "plain", false, "also try randomly generated storms")

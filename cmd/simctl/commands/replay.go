@@ -20,9 +20,9 @@ import (
 func (c *Console) replay(ctx context.Context, args []string) error {
 	f := flags("replay", "[options] REPORT",
 		`Replays the run of a report, with the mutant that its agents had, and compares
-the fingerprints. When they differ, the first event that does is named: the harness is at
-fault then, or the program was changed, which is noted first. A run that crashed must crash
-again, in the same way.`)
+the fingerprints. If they differ, it names the first event that differs. Then either the
+program has changed, which a warning says, or the simulator has a bug. A run that crashed
+must crash again, in the same way.`)
 	verbose := f.Bool("v", false, "print debug logs, if the run was recorded with -v")
 	var mutant string
 	mutantVar(f, &mutant)

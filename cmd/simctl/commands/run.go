@@ -51,11 +51,11 @@ and writes a report when a check fails or when -report is given without -brief.`
 	f.StringVar(&o.report, "report", "", "`DIR`: write reports there (default: runs, for failed runs only, "+
 		"as -brief does)")
 	f.StringVar(&o.junit, "junit", "", "`FILE`: write verdicts there as JUnit XML")
-	f.StringVar(&o.json, "json", "", "`FILE`: write verdicts there as JSON Lines, an object a run")
+	f.StringVar(&o.json, "json", "", "`FILE`: write verdicts there as JSON Lines, one object per run")
 	f.StringVar(&o.cover, "cover", "", "`FILE`: write the agent's coverage in all runs there, for go tool cover")
 	mutantVar(f, &o.mutant)
-	f.IntVar(&o.futures, "likelihood", 0, "`N`: plot how likely a failure was over time, from N futures of each of "+
-		"up to 16 moments")
+	f.IntVar(&o.futures, "likelihood", 0,
+		"`N`: plot how likely a failure was over time, from N futures of each of up to 16 moments")
 	f.BoolVar(&o.verbose, "v", false, "print debug logs (changes the fingerprint)")
 	f.BoolVar(&o.brief, "brief", false, "for many seeds: print only runs that fail; progress goes to "+
 		"standard error")
@@ -135,10 +135,10 @@ func (c *Console) warn(files []string, all []*spec.Scenario) {
 
 // scheduleVar defines the options -schedule and -plain of run, prove and explain.
 func scheduleVar(f *flag.FlagSet, o *runOptions) {
-	f.StringVar(&o.schedule, "schedule", "", "`KIND`: in which order goroutines run: shuffle, walk, pct:DEPTH or "+
+	f.StringVar(&o.schedule, "schedule", "", "`KIND`: the goroutine schedule: shuffle, walk, pct:DEPTH or "+
 		"pct:DEPTH:WINDOW, instead of the file's")
-	f.BoolVar(&o.plain, "plain", false, "agents and clients use packages net and os, as on a real machine; that "+
-		"changes the fingerprint")
+	f.BoolVar(&o.plain, "plain", false,
+		"clients use packages net and os, as the agents always do (changes the fingerprint)")
 }
 
 // load reads scenarios like the function load, and applies the options -schedule and -plain.

@@ -87,7 +87,7 @@ func findings(b *tab) {
 	// A click on the finding goes to the operation.
 	b.do(chromedp.Click(chromedp.CSS("[data-finding]")))
 	if got := b.text("#details"); !strings.Contains(got, "was overwritten by") || !strings.Contains(got,
-		"The operations in question") {
+		"Operations involved") {
 		t.Errorf("the details of the finding are %q", got)
 	}
 	type place struct{ X, Y, From, Until, Call float64 }
