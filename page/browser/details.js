@@ -222,7 +222,7 @@ class Details {
     };
     const rows = [...OUTCOMES.map((o) => [outcomeShape(o), "operation: " + o]),
       [[["rect", { x: 2, y: 1, width: 24, height: 12, rx: 4, fill: "none", stroke: "var(--bad)", "stroke-width": 2 }]], "operation in a finding"],
-      [[["rect", { x: 0, y: 1, width: 28, height: 12, rx: 3, fill: "var(--leader)" }]], "leads, with its term"],
+      [[["rect", { x: 0, y: 1, width: 28, height: 12, rx: 3, fill: "var(--leader)" }]], "leader, with its term"],
       [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--up)" }], ["path", { d: "M0 14L14 0M7 14L21 0M14 14L28 0M21 14L28 7M0 7L7 0", stroke: "var(--paused)", "stroke-width": 1.6 }]], "paused"],
       [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--up)" }], ["path", { d: "M0 14L14 0M4 14L18 0M8 14L22 0M12 14L26 0M16 14L28 2M20 14L28 6M0 10L10 0M0 6L6 0", stroke: "var(--down)", "stroke-width": 1.6 }]], "down"],
       ...["network", "process", "disk", "clock"].map((c) => [[["rect", { x: 0, y: 1, width: 28, height: 12, fill: `var(--${c})`, opacity: 0.3 }], ["rect", { x: 0, y: 1, width: 3, height: 12, fill: `var(--${c})` }]], `fault of the ${c}`]),
@@ -230,7 +230,7 @@ class Details {
       [[["path", { d: "M9 2L19 2L14 12Z", fill: "var(--disk)" }]], "error of a disk"],
     ];
     return [
-      heading("Nothing is chosen", ""),
+      heading("Nothing is selected", ""),
       make("p", {}, "Click an operation, a fault, a server's name, a message: its details appear here."),
       make("h3", {}, "Legend"),
       make("div", { class: "legend" }, ...rows.flatMap(([shapes, text]) => [swatch(shapes), make("span", {}, text)])),

@@ -113,7 +113,7 @@ func findings(b *tab) {
 
 	// A click on the operation in the picture shows its details.
 	b.do(chromedp.KeyEvent(kb.Escape))
-	if got := b.text("#details"); !strings.Contains(got, "Nothing is chosen") {
+	if got := b.text("#details"); !strings.Contains(got, "Nothing is selected") {
 		t.Errorf("after Escape the details are %q", got)
 	}
 	p = ask[place](b, "report.locate("+failing+")")
