@@ -76,12 +76,12 @@ func (s *costMeter) measure(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	answer, err := s.client.Do(request)
+	response, err := s.client.Do(request)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(io.Discard, answer.Body)
-	if cerr := answer.Body.Close(); err == nil {
+	_, err = io.Copy(io.Discard, response.Body)
+	if cerr := response.Body.Close(); err == nil {
 		err = cerr
 	}
 	if err != nil {

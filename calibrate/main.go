@@ -60,7 +60,7 @@ func main() {
 		os.Exit(exitInput)
 	}
 	launch.Ensure("tribune/calibrate", false)
-	if reason := unable(); reason != "" && o.known == "" {
+	if reason := unsupported(); reason != "" && o.known == "" {
 		fmt.Printf("calibrate: SKIPPED: %s\n", reason)
 		return
 	}

@@ -70,7 +70,7 @@ func TestRouter(t *testing.T) {
 	now := time.Now()
 	const count = 4000
 	for i := range count {
-		r.take(header(protocolTCP, a, b, 1, 2), now.Add(time.Duration(i)*time.Microsecond))
+		r.route(header(protocolTCP, a, b, 1, 2), now.Add(time.Duration(i)*time.Microsecond))
 	}
 	if n := len(r.waiting); math.Abs(float64(n)/count-0.75) > 0.03 {
 		t.Errorf("%d of %d packets arrive", n, count)
@@ -85,7 +85,7 @@ func TestRouter(t *testing.T) {
 	}
 	const udp = 17
 	for range count {
-		r.take(header(udp, a, b, 1, 2), now)
+		r.route(header(udp, a, b, 1, 2), now)
 	}
 	overtaken := false
 	for last = (packet{}); r.waiting.Len() > 0; {
@@ -97,7 +97,7 @@ func TestRouter(t *testing.T) {
 		t.Error("no datagram overtook another")
 	}
 	for _, data := range [][]byte{nil, {0x60}, header(udp, a, "224.0.0.1", 1, 2)} {
-		r.take(data, now)
+		r.route(data, now)
 	}
 	if len(r.waiting) > 0 {
 		t.Error("a packet to an unknown address was not dropped")

@@ -22,7 +22,7 @@ type machines interface {
 	Start(node string) error
 	// Kill kills a node's agent (kill -9), and returns after its end.
 	Kill(node string) error
-	// Weigh measures the machine's present costs of a message to a node and of an fsync.
+	// Weigh measures the current cost of a message to a node, and of an fsync.
 	Weigh(ctx context.Context, node string) error
 }
 

@@ -41,7 +41,7 @@ type Measurement string
 
 // The measurements.
 const (
-	// Ask is a request that the leader serves without other servers.
+	// Ask is a round trip: a request that the leader serves without other servers.
 	Ask Measurement = "ask"
 	// Put is a write of a small value at the leader.
 	Put Measurement = "put"

@@ -102,8 +102,8 @@ const prefix = "tribune-calibrate-"
 // namespaces is the folder in which `ip netns` keeps namespaces.
 const namespaces = "/run/netns"
 
-// unable returns the reason if this machine cannot run the real measurements; "" if it can.
-func unable() string {
+// unsupported returns the reason if this machine cannot run the real measurements; "" if it can.
+func unsupported() string {
 	if os.Getuid() != 0 {
 		return "network namespaces need root"
 	}

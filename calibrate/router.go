@@ -173,12 +173,12 @@ func (r *router) read(device int) {
 		if err != nil || n <= 0 {
 			return // no more packets, or the device is not up yet
 		}
-		r.take(r.buffer[:n], time.Now())
+		r.route(r.buffer[:n], time.Now())
 	}
 }
 
-// take schedules or drops a packet.
-func (r *router) take(data []byte, now time.Time) {
+// route schedules or drops a packet.
+func (r *router) route(data []byte, now time.Time) {
 	from, to, s, ok := parse(data)
 	device, known := r.at[to]
 	if !ok || !known {

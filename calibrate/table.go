@@ -103,15 +103,15 @@ func write(out io.Writer, rows []comparison) error {
 func explanations(rows []comparison) string {
 	var b strings.Builder
 	for _, c := range rows {
-		if reason := c.why(); c.verdict != same {
+		if reason := c.reason(); c.verdict != same {
 			fmt.Fprintf(&b, "%s, %s (%s): %s\n", c.plan.Link, c.what, c.verdict, reason)
 		}
 	}
 	return b.String()
 }
 
-// why returns the known reason of a measurement's difference.
-func (c comparison) why() string {
+// reason returns the known reason of a measurement's difference.
+func (c comparison) reason() string {
 	switch {
 	case c.what == Election || c.what == Detection:
 		return "unknown: raft's and gossip's timers decide this in both worlds; first check the load of this machine"

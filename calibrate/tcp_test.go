@@ -45,7 +45,7 @@ func (c *counter) Lost(*rand.Rand) bool {
 // TestLinuxRetransmissionTimes measures the kernel's times for the cases of
 // TestRetransmissionTimes in sim/simnet.
 func TestLinuxRetransmissionTimes(t *testing.T) {
-	if why := unable(); why != "" {
+	if why := unsupported(); why != "" {
 		t.Skip(why)
 	}
 	const handshake = 2 // number of packets before the first one with data

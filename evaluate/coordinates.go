@@ -37,14 +37,14 @@ func (s serfEstimator) Update(name string, other position.Told, rtt time.Duratio
 // trial is a run of coordinates over a matrix of round-trip times.
 type trial struct {
 	truth [][]float64 // seconds; 0: not measured
-	// Each member probes a random one in a cycle. memberlist has a cycle a second.
+	// Each member probes a random one in a cycle. memberlist has one cycle per second.
 	cycles int
 	serf   coordinate.Config        // of serf's members
 	ours   func(member int) bool    // members with Tribune's estimator
-	lies   func(member int) bool    // members that tell a random coordinate
+	lies   func(member int) bool    // members that report a random coordinate
 	loss   float64                  // share of probes that are lost
 	jitter float64                  // mean of an exponential delay on top, in seconds
-	noisy  bool                     // measurements are as unsteady as Seattle's
+	noisy  bool                     // measurements are as noisy as Seattle's
 	change func(cycle int, t trial) // may change truth before a cycle
 	scored func(i, j int) bool      // pairs that count
 	marks  []float64                // cycles after which the error is taken
@@ -171,7 +171,7 @@ func measured(name string) [][]float64 {
 	return m.Seconds
 }
 
-// spread puts members into some regions of AWS, each as many.
+// spread distributes members evenly over some regions of AWS.
 func spread(regions []int, members int) [][]float64 {
 	aws := measured("aws")
 	truth := make([][]float64, len(regions)*members)
@@ -261,10 +261,10 @@ func coordinateCases(quick bool) (cases []Case) {
 		name string
 		ours func(int) bool
 	}{{"serf", nobody}, {"mixed", half}} {
-		unsteady := plainTrial(measured("seattle"), 1000, kind.ours)
-		unsteady.noisy = true
-		unsteady.scored = func(i, j int) bool { return !half(i) && !half(j) }
-		add("unsteady "+kind.name, seeds, unsteady)
+		noisy := plainTrial(measured("seattle"), 1000, kind.ours)
+		noisy.noisy = true
+		noisy.scored = func(i, j int) bool { return !half(i) && !half(j) }
+		add("unsteady "+kind.name, seeds, noisy)
 	}
 	dabek := plainTrial(measured("planetlab"), 400, nobody)
 	dabek.serf.Dimensionality, dabek.serf.AdjustmentWindowSize, dabek.serf.LatencyFilterSize = 2, 0, 1

@@ -56,7 +56,7 @@ func (d detector) configure(c *memberlist.Config, w *wire) {
 	w.mu.Unlock()
 }
 
-// failure is one member's word that another has failed.
+// failure is one member's report that another has failed.
 type failure struct {
 	by, of string
 	at     time.Duration
@@ -99,7 +99,7 @@ func (d detector) pool(w *sim.World, members int) (pool, *failures, error) {
 }
 
 // anomalies is the Interval experiment of the Lifeguard paper: some members send and receive
-// nothing for a while, again and again.
+// nothing for repeated periods.
 type anomalies struct {
 	members, slow int
 	blocked, open time.Duration
@@ -227,7 +227,7 @@ func detectionCases(quick bool) (cases []Case) {
 }
 
 // measureDetection kills members one by one and measures when the first of the others, and when all
-// of them, take it for dead.
+// of them, declare it dead.
 func measureDetection(w *sim.World, d detector, members, count int) (Series, error) {
 	p, found, err := d.pool(w, members)
 	if err != nil {

@@ -39,7 +39,7 @@ func charted() map[string][]float64 {
 // all is for sums over all settings.
 func (anomalies) all() bool { return true }
 
-// sum adds up a figure of a detector over some settings, seed by seed.
+// sum adds up a metric of a detector over some settings, seed by seed.
 func sum(r *Results, d detector, figure string, of func(anomalies) bool) []float64 {
 	var total []float64
 	for _, a := range settings(r.Quick) {
@@ -60,7 +60,7 @@ func sum(r *Results, d detector, figure string, of func(anomalies) bool) []float
 func reportDetection(r *Results) paper.Section {
 	s := paper.Section{
 		Method: []string{
-			"SWIM suspects a member that answers no probe and declares it dead unless it refutes in time. A member that " +
+			"SWIM suspects a member that responds to no probe and declares it dead unless it refutes in time. A member that " +
 				"is slow itself takes healthy members for dead. Lifeguard has three remedies: a member that hears little " +
 				"probes less often (LHA-Probe), a suspicion lasts longer until others confirm it (LHA-Suspicion), and a " +
 				"suspect learns of the suspicion with the next probe (Buddy System).",

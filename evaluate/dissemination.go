@@ -55,7 +55,7 @@ func (d dissemination) multiplier() int {
 // dead is the number of members that die.
 func (d dissemination) dead() int { return int(d.failed * float64(d.members)) }
 
-// lose has the network lose a share of all packets from now on.
+// lose makes the network lose a share of all packets from now on.
 func lose(w *sim.World, share float64) {
 	if share > 0 {
 		w.Net().Add(simnet.Lose("loss", nil, netmodel.Bernoulli(share)))
@@ -70,7 +70,7 @@ const (
 	gridSteps  = 30
 )
 
-// arrivals are the times at which members heard of events.
+// arrivals are the times at which members received events.
 type arrivals struct {
 	mu    sync.Mutex
 	times map[string]map[string]time.Duration // by event and member

@@ -200,7 +200,7 @@ func (c comparison) diedOut() (text string, shown bool) {
 		"reaches a share of %s", epidemic.Limit(retransmitMult, c.members), fixed(share)), predicted && share >= reachesAll
 }
 
-// reachesAll is the share of members from which on an event counts as known to all.
+// reachesAll is the share of members above which an event counts as known to all.
 const reachesAll = .998
 
 // relayClaim compares a pool of memberlist alone with one of serf.
@@ -265,7 +265,7 @@ func curveFigure(all []comparison) paper.Figure {
 		loss := fmt.Sprintf("%.0f %% loss", c.loss*100)
 		l := band(c.results, c.name(), "time", "curve")
 		l.Name, l.Colour = "measured, "+loss, colour
-		if c.probeless { // the curve with messages about suspects stands beside it, and has the models
+		if c.probeless { // the curve with messages about suspects is shown beside it, and has the models
 			l.Name += ", no probes"
 			f.Lines = append(f.Lines, l)
 			colour++
@@ -305,7 +305,7 @@ func sizeFigure(all []comparison) paper.Figure {
 	return f
 }
 
-// epidemicClaims hold the pure models against the theory they are named after.
+// epidemicClaims compare the pure models with the theory they are named after.
 func epidemicClaims() (claims []paper.Claim) {
 	const n, runs = 1000, 100
 	for _, c := range []struct {

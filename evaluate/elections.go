@@ -18,7 +18,7 @@ import (
 	"tribune/sim"
 )
 
-// group is a raft group. Its leader is killed again and again.
+// group is a raft group. Its leader is killed repeatedly.
 type group struct {
 	world   *sim.World
 	servers []*sim.Node
@@ -33,7 +33,7 @@ const (
 
 func serverAddress(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 2, 0, byte(i + 1)}) }
 
-// stream is raft's way to the network.
+// stream connects raft to the simulated network.
 type stream struct {
 	net.Listener
 	network host.Network

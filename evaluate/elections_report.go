@@ -16,7 +16,7 @@ func electionStudy() Study {
 	return Study{Name: "election", Title: "Elections", Cases: electionCases, Report: reportElections}
 }
 
-// model draws the time without a leader of hashicorp/raft as coded.
+// model samples the time without a leader of hashicorp/raft as coded.
 func model(servers int) []float64 {
 	r := rand.New(rand.NewPCG(uint64(servers), 1))
 	times := make([]float64, 20_000)

@@ -2,7 +2,7 @@
 // network coordinates and elections, and reports each claim beside the value found here.
 //
 // A [Study] is a list of cases and a function that turns their results into a section of
-// the report. Each case runs in simulated worlds of package sim, one process a seed, with
+// the report. Each case runs in simulated worlds of package sim, one process per seed, with
 // the libraries as they are. The same seeds give the same numbers.
 //
 //   - evaluate.go: studies and their results; run.go: running them in child processes;
@@ -41,14 +41,15 @@ type Case struct {
 	Seeds int
 	Model netmodel.Model // of the network; nil: netmodel.LAN
 	Run   func(w *sim.World) (Series, error)
-	// Usual is about the processor time of a run; 0: a second. The remaining time is estimated from it, and long runs begin
-	// first.
+	// Usual is the expected processor time of a run; 0 means a second. The remaining time is estimated from
+	// it, and long runs begin first.
 	Usual time.Duration
-	// Memory is the limit in bytes for a run that needs more than the usual 3 GiB. Such runs take place one by one.
+	// Memory is the limit in bytes for a run that needs more than the usual 3 GiB. Such runs are executed one
+	// at a time.
 	Memory uint64
 }
 
-// eachMember is about the processor time of a run for each member of its pool.
+// eachMember is the approximate processor time of a run for each member of its pool.
 const eachMember = 10 * time.Millisecond
 
 // Series are measured values by name.
@@ -70,7 +71,7 @@ func (r *Results) All(name string) []Series {
 	return all
 }
 
-// Each returns a figure of a case, one value a seed.
+// Each returns a metric of a case, one value per seed.
 func (r *Results) Each(name string, figure func(Series) float64) []float64 {
 	var values []float64
 	for _, s := range r.All(name) {

@@ -20,7 +20,7 @@ const (
 	crcHeader   = 5 // bytes: the type and a CRC-32, which receivers do not insist on
 )
 
-// wire is a member's way to the network, on which an experiment can act.
+// wire is a member's transport, with which an experiment can block or filter packets.
 type wire struct {
 	memberlist.NodeAwareTransport
 	packets chan *memberlist.Packet
@@ -60,8 +60,8 @@ func (w *wire) receive() {
 	}
 }
 
-// block has all that the member sends and receives wait until the returned function is called;
-// with cut, packets are lost instead.
+// block holds back all that the member sends and receives until the returned function is called. With cut,
+// packets are dropped instead.
 func (w *wire) block(cut bool) (release func()) {
 	c := make(chan struct{})
 	w.mu.Lock()
@@ -126,7 +126,7 @@ func (w *wire) Shutdown() error {
 	return w.NodeAwareTransport.Shutdown()
 }
 
-// filter takes messages out of a packet; nothing may be left.
+// filter removes messages from a packet; the result may be empty.
 func (w *wire) filter(b []byte) []byte {
 	if w.only == nil && !w.alone {
 		return b
@@ -156,7 +156,7 @@ func (w *wire) filter(b []byte) []byte {
 	return join(kept)
 }
 
-// split takes a compound packet apart: its type, the number of messages, their lengths in
+// split decodes a compound packet: its type, the number of messages, their lengths in
 // two bytes each, the messages.
 func split(b []byte) (all [][]byte) {
 	count := int(b[1])

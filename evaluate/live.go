@@ -16,9 +16,9 @@ import (
 	"tribune/sim"
 )
 
-// live runs the agents' own gossip pools on a measured network, a member a host, and takes
-// the error of their coordinates. It adds the parts that the studies without a network leave out:
-// the probes of memberlist and the wire format.
+// live runs the agents' own gossip pools on a measured network, one member per host, and measures the error
+// of their coordinates. It adds the parts that the studies without a network leave out: the probes of
+// memberlist and the wire format.
 func live(network string, lasts time.Duration) Case {
 	truth, err := netmodel.Measured(network)
 	if err != nil {

@@ -24,7 +24,7 @@ func (l lossy) name() string {
 	return fmt.Sprintf("%d members, %.0f %% loss, suspicion mult %d", l.members, l.loss*100, l.alpha)
 }
 
-// run counts the living members that count as dead.
+// run counts the live members that count as dead.
 func (l lossy) run(w *sim.World) (Series, error) {
 	const lasts = 3 * time.Minute
 	p, found, err := lifeguard(l.alpha).pool(w, l.members)
@@ -35,7 +35,7 @@ func (l lossy) run(w *sim.World) (Series, error) {
 	time.Sleep(lasts)
 	found.mu.Lock()
 	defer found.mu.Unlock()
-	// Each incident is reported to all members; it counts once a minute and victim.
+	// Each incident is reported to all members; it counts once per minute and member.
 	incidents := map[string]bool{}
 	for _, f := range found.all {
 		incidents[fmt.Sprint(f.of, f.at/time.Minute)] = true

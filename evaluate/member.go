@@ -45,7 +45,7 @@ func newPool(w *sim.World, n int, start func(m *member, name string) error) (poo
 	return p, p.introduceAll(w)
 }
 
-// startPool starts members one by one: start makes each member's library once its wire is there.
+// startPool starts members one by one: start creates each member's serf or memberlist once its wire exists.
 func startPool(w *sim.World, n int, start func(m *member, name string) error) (pool, error) {
 	var p pool
 	r := w.Stream("starts")
@@ -142,7 +142,7 @@ type serfMembers struct{ *serf.Serf }
 
 func (s serfMembers) NumMembers() int { return s.NumNodes() }
 
-// join has the member's own process join another one.
+// join makes the member join another one, from its own process.
 func (m *member) join(to *member) error {
 	done := make(chan error, 1)
 	m.node.Go(func() {
@@ -158,7 +158,7 @@ func (m *member) join(to *member) error {
 	return <-done
 }
 
-// fire has the member fire an event.
+// fire makes the member send an event.
 func (m *member) fire(event string) error {
 	if m.relay != nil {
 		m.relay.fire(event)

@@ -14,7 +14,7 @@ type Progress struct {
 	Left      time.Duration // about; 0: not known yet
 }
 
-// job is a run that has to be made, and the place of its measurements.
+// job is a pending run, and where to store its measurements.
 type job struct {
 	runRequest
 	large    bool          // it needs much memory
@@ -25,7 +25,7 @@ type job struct {
 	took    time.Duration // 0: it has not ended
 }
 
-// queue makes runs in parallel, the longest first.
+// queue executes runs in parallel, the longest first.
 type queue struct {
 	parallel int
 	journal  *Journal // may be nil
@@ -36,7 +36,7 @@ type queue struct {
 	failure error // the first one
 }
 
-// run makes all runs and shows the progress every second. The first failure ends all runs, and is the result.
+// run executes all runs and shows the progress every second. The first failure ends all runs, and is the result.
 func (q *queue) run(ctx context.Context, show func(Progress)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -72,7 +72,7 @@ func (q *queue) run(ctx context.Context, show func(Progress)) error {
 	var workers sync.WaitGroup
 	for i := range q.parallel {
 		workers.Go(func() {
-			if i == 0 { // so they take place one by one
+			if i == 0 { // so they run one at a time
 				for _, j := range large {
 					q.do(ctx, cancel, j)
 				}

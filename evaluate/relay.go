@@ -23,7 +23,7 @@ type relay struct {
 
 var _ memberlist.Delegate = (*relay)(nil)
 
-// eventSize is the size of an event's message in bytes. The event's name stands at its start.
+// eventSize is the size of an event's message in bytes. The event's name is at its start.
 const eventSize = 80
 
 func newRelay(pool int, c *memberlist.Config, heard func(event string)) *relay {

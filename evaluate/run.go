@@ -26,7 +26,7 @@ type Options struct {
 	Quick    bool
 	Seeds    []uint64 // empty: the case's own number of seeds, from 1
 	Parallel int      // processes at a time; 0: one
-	// Journal, if set, gets the measurements of each finished run. Runs that it has already are not made again.
+	// Journal, if set, gets the measurements of each finished run. Runs that it has already are not repeated.
 	Journal *Journal
 	// Progress, if set, is called every second.
 	Progress func(Progress)
@@ -58,7 +58,7 @@ func Children() map[string]launch.Main {
 	}}
 }
 
-// child makes one run, in a process of its own.
+// child executes one run, in a process of its own.
 func child(in []byte, out io.Writer) error {
 	var o runRequest
 	if err := json.Unmarshal(in, &o); err != nil {
@@ -113,7 +113,7 @@ func find(o runRequest) (Case, error) {
 // the garbage of a large pool takes more than the usual minute.
 const watchdogTimeout = 10 * time.Minute
 
-// spawn makes one run in a child process.
+// spawn executes one run in a child process.
 func spawn(ctx context.Context, o runRequest) (found outcome, err error) {
 	in, err := json.Marshal(o)
 	if err != nil {
@@ -176,7 +176,7 @@ func Run(ctx context.Context, studies []Study, o Options) ([]paper.Section, erro
 	return sections, nil
 }
 
-// plan returns the places for the measurements of a case, one a seed, and the runs that have to be made.
+// plan returns the slots for the measurements of a case, one per seed, and the runs that are still needed.
 func plan(s Study, c Case, o Options) (all []Series, jobs []*job) {
 	seeds := o.Seeds
 	if len(seeds) == 0 {

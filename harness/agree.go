@@ -27,7 +27,7 @@ type comparisonState struct {
 
 // lastFaultEnd returns the time after which no fault is active any more, at the latest the end of the fault phase.
 // Branches after that time do not count, since they must not change the run before them.
-func (c Case) lastFaultEnd(injections []nemesis.Strike) time.Duration {
+func (c Case) lastFaultEnd(injections []nemesis.Injection) time.Duration {
 	at := lastEnd(injections, 0, c.Duration.Duration)
 	for i, b := range c.Branches {
 		if b.At.Duration <= at {
@@ -37,8 +37,8 @@ func (c Case) lastFaultEnd(injections []nemesis.Strike) time.Duration {
 	return at
 }
 
-// lastEnd returns the end of the injections that are drawn by the time from, within from and end.
-func lastEnd(injections []nemesis.Strike, from, end time.Duration) time.Duration {
+// lastEnd returns the time at which the last injection known at from ends, clamped to [from, end].
+func lastEnd(injections []nemesis.Injection, from, end time.Duration) time.Duration {
 	at := from
 	for _, s := range injections {
 		switch {
@@ -62,7 +62,7 @@ func (r *run) scheduleComparison() {
 	go func() {
 		time.Sleep(c.at)
 		c.active = true
-		for waited := time.Duration(0); c.writes > 0 && waited <= r.system.Patience; waited += pollInterval {
+		for waited := time.Duration(0); c.writes > 0 && waited <= r.system.Timeout; waited += pollInterval {
 			time.Sleep(pollInterval)
 		}
 		// Nodes that need more time get a second Settle, as they do for the comparison at the end.
@@ -73,7 +73,7 @@ func (r *run) scheduleComparison() {
 				break
 			}
 		}
-		if slices.ContainsFunc(r.nemesis.Log(), func(f nemesis.Struck) bool { return f.At > c.at }) {
+		if slices.ContainsFunc(r.nemesis.Log(), func(f nemesis.FaultRecord) bool { return f.At > c.at }) {
 			r.result.AfterFaults = nil // a later branch has added a fault, during which the nodes may differ
 		}
 		c.active = false
@@ -94,7 +94,7 @@ func (r *run) compareAtEnd() {
 		return
 	}
 	time.Sleep(r.system.Settle)
-	r.result.AtEnd = r.queryNodes(r.keep)
+	r.result.AtEnd = r.queryNodes(r.appendHistory)
 }
 
 // queryNodes has an extra client send each request to each node. It passes each attempt through record.
@@ -115,23 +115,24 @@ func (r *run) queryNodes(record func(linearizability.Op) linearizability.Op) (al
 			all = append(all, last)
 		}
 	})
-	r.await(time.Duration(len(r.system.Agree)*len(r.system.Nodes))*r.attempts(), client)
+	r.await(time.Duration(len(r.system.Agree)*len(r.system.Nodes))*r.clientTimeLimit(), client)
 	return all
 }
 
-// anomalies compares the responses of all nodes to each request. The kinds of the anomalies end in when.
+// anomalies compares the responses of all nodes to each request. The suffix when is appended to the kind of
+// each anomaly.
 func (all responses) anomalies(when string) (list []linearizability.Anomaly) {
 	for _, ops := range all {
 		var first *linearizability.Op // that succeeded
 		for _, o := range ops {
 			switch {
 			case o.Outcome != linearizability.OK:
-				list = append(list, linearizability.Anomaly{Kind: linearizability.AnomalyKind("a node does not answer " + when),
+				list = append(list, linearizability.Anomaly{Kind: linearizability.AnomalyKind("a node does not respond " + when),
 					At: o.Call, Ops: []int{o.ID}, Text: fmt.Sprintf("%s on %s: %s", request(o), o.ServedBy, o.Error)})
 			case first == nil:
 				first = &o
 			case o.Found != first.Found || o.Seen != first.Seen:
-				one, other := excerpts(found(*first), found(o))
+				one, other := excerpts(describeResponse(*first), describeResponse(o))
 				list = append(list, linearizability.Anomaly{Kind: linearizability.AnomalyKind("the nodes disagree " + when),
 					At: o.Call, Ops: []int{o.ID, first.ID},
 					Text: fmt.Sprintf("%s returns %s on %s, and %s on %s", request(o), one, first.ServedBy, other, o.ServedBy)})
@@ -151,9 +152,9 @@ func (all responses) withoutFailures(skip func(node string) bool) (rest response
 	return rest
 }
 
-// disagreements returns the anomalies of the comparison at the end, or else of the one after the faults. The operations
-// of that one are appended to the history only if they disagree, and after the system's own check: it may take the extra
-// client's reads for the final state.
+// disagreements returns the anomalies of the final comparison, or else those of the comparison after the
+// faults. The operations of the latter are appended to the history only if they disagree, and only after the
+// system's own check has run, which could mistake the extra client's reads for the final state.
 func (r *Result) disagreements(down []string) []linearizability.Anomaly {
 	atEnd := r.atEnd.withoutFailures(func(node string) bool { return slices.Contains(down, node) })
 	if all := atEnd.anomalies("in the end"); len(all) > 0 {

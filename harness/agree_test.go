@@ -14,8 +14,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// copies are systems of two nodes with a common request. By name: the responses of both nodes to it, and
-// the problem of a run.
+// copies are two-node systems with one request in Agree. Each entry has the responses of both nodes, and the
+// expected problem.
 var copies = map[string]struct {
 	respond func(c *harness.Client, o *linearizability.Op) error
 	problem string
@@ -41,7 +41,7 @@ var copies = map[string]struct {
 			return errors.New("no answer")
 		}
 		return nil
-	}, "a node does not answer in the end: get all on b: no answer"},
+	}, "a node does not respond in the end: get all on b: no answer"},
 	"copies-hesitate": {func(c *harness.Client, _ *linearizability.Op) error {
 		if c.Operations%3 != 0 {
 			return errors.New("not yet")
@@ -59,8 +59,8 @@ func copying() harness.Systems {
 	for name, c := range copies {
 		all[name] = harness.System{
 			Nodes: []string{"a", "b"}, Clients: 1, Duration: time.Second, Settle: time.Second,
-			Program: running(func(ctx context.Context, h host.Host) error { return cell(h, func() {}, ctx) }),
-			Draw:    func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: "get", Key: "one"} },
+			Program:  running(func(ctx context.Context, h host.Host) error { return cell(h, func() {}, ctx) }),
+			Generate: func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: "get", Key: "one"} },
 			Do: func(_ context.Context, client *harness.Client, o *linearizability.Op) error {
 				if o.Key == "one" {
 					return nil
@@ -101,7 +101,7 @@ func replicating(repair time.Duration) harness.System {
 			<-ctx.Done()
 			return nil
 		}),
-		Draw: draw,
+		Generate: generate,
 		Do: func(_ context.Context, c *harness.Client, o *linearizability.Op) error {
 			if o.Kind == linearizability.Get {
 				o.Found, o.Seen = true, values[c.At]

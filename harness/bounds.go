@@ -12,21 +12,21 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Bounds are the bounds from which a search draws cases, besides the mix of faults in System.Faults. A pair is
+// Bounds limit the cases that a search generates; System.Faults configures their faults. A pair is
 // the minimum and the maximum. Without bounds, a value is the system's.
 type Bounds struct {
 	Clients  [2]int
 	Duration [2]time.Duration // of the fault phase
 	Every    [2]time.Duration // mean time between two operations of a client
-	Faults   [2]int           // their number; if the minimum is 0, every other case has none
+	Faults   [2]int           // their number; if the minimum is 0, half of the cases have none
 
 	Network  []string         // one of these models
 	Sync     [2]time.Duration // median time of an fsync
-	Skew     [2]time.Duration // by which clocks are off, either way; every other case has right clocks
+	Skew     [2]time.Duration // by which clocks are off, either way; half of the cases have no skew
 	Schedule []string         // order in which goroutines run: one of shuffle, walk, pct, pct:DEPTH
 }
 
-// Surroundings are the parts of a case that bounds can vary. Zero values are those of the system.
+// Surroundings are the environment of a case: the settings that Bounds can vary. Zero values are those of the system.
 type Surroundings struct {
 	Every    nemesis.Duration `yaml:"every"`    // mean time between two operations of a client
 	Network  string           `yaml:"network"`  // network model
@@ -35,7 +35,7 @@ type Surroundings struct {
 	Schedule sim.Schedule     `yaml:"schedule"` // order in which goroutines run
 }
 
-// maxFaults is the maximum number of drawn faults.
+// maxFaults is the maximum number of generated faults.
 const maxFaults = 100
 
 func (b Bounds) valid() error {
@@ -57,7 +57,7 @@ func (b Bounds) valid() error {
 	return errors.Join(all...)
 }
 
-// pair checks a pair of the bounds. Zeros are no bounds.
+// pair validates a minimum and a maximum. Two zeros mean that there are no bounds.
 func pair[T cmp.Ordered](field string, between [2]T, lo, hi T) error {
 	var none [2]T
 	if between != none && (between[0] < lo || between[0] > between[1] || between[1] > hi) {
@@ -67,9 +67,9 @@ func pair[T cmp.Ordered](field string, between [2]T, lo, hi T) error {
 	return nil
 }
 
-// draw draws the case of a number, without faults. Each value has its own random numbers, so that removing a bound
-// leaves all other draws as they were.
-func (b Bounds) draw(c *Case, number uint64) {
+// generate generates the case with the given number, without faults. Each value has its own random stream, so
+// that removing a bound leaves all other values unchanged.
+func (b Bounds) generate(c *Case, number uint64) {
 	stream := func(value string) *rand.Rand { return sim.Stream(number, "draw "+value) }
 	span := func(value string, between [2]time.Duration, into *time.Duration) {
 		if between[1] > 0 {
@@ -93,7 +93,7 @@ func (b Bounds) draw(c *Case, number uint64) {
 	}
 }
 
-// faults draws the faults of a case.
+// faults generates the faults of a case.
 func (b Bounds) faults(number uint64, c Case, m nemesis.Mix) []nemesis.Fault {
 	r := sim.Stream(number, "faults")
 	if b.Faults[1] == 0 {
@@ -103,7 +103,7 @@ func (b Bounds) faults(number uint64, c Case, m nemesis.Mix) []nemesis.Fault {
 	return nemesis.Some(r, n, c.Duration.Duration, m)
 }
 
-// vary changes a variation of a case: it has the number of faults that the bounds ask for, and sometimes the
+// vary adjusts a variation of a case to the bounds on the number of faults, and sometimes gives it the
 // environment of a fresh case.
 func (b Bounds) vary(number uint64, c *Case, fresh Case) {
 	r := sim.Stream(number, "vary surroundings")
@@ -116,16 +116,16 @@ func (b Bounds) vary(number uint64, c *Case, fresh Case) {
 	}
 }
 
-// in returns the system in the environment of a case.
-func (s System) in(around Surroundings) System {
-	if around.Every.Duration > 0 {
-		s.Every = around.Every.Duration
+// withEnvironment returns the system with the environment of a case applied.
+func (s System) withEnvironment(env Surroundings) System {
+	if env.Every.Duration > 0 {
+		s.Every = env.Every.Duration
 	}
-	if around.Network != "" {
-		s.Network = around.Network
+	if env.Network != "" {
+		s.Network = env.Network
 	}
-	if around.Sync.Duration > 0 {
-		s.Disk.Sync = netmodel.LogNormal(around.Sync.Duration, 0.4)
+	if env.Sync.Duration > 0 {
+		s.Disk.Sync = netmodel.LogNormal(env.Sync.Duration, 0.4)
 	}
 	return s
 }
@@ -142,7 +142,7 @@ func (a Surroundings) valid() error {
 		at("skew", notNegative("skew", a.Skew.Duration)))
 }
 
-// clock is the clock of a node at the beginning.
+// clock returns the initial clock of a node.
 func (c Case) clock(node string) sim.Clock {
 	off, _ := nemesis.Clock(c.Seed, node, c.Skew.Duration, nil)
 	return sim.Clock{Skew: off}

@@ -34,7 +34,7 @@ const lossyCase = "system: right\nseed: 3\nfaults: [{kind: loss, at: 1s, every: 
 func TestBranchOfACase(t *testing.T) {
 	run := func(text string) (harness.Result, *trace.Reader) {
 		var events bytes.Buffer
-		r, err := systems().Story(t.Context(), loadCase(t, text), harness.Told{Every: &events})
+		r, err := systems().Replay(t.Context(), loadCase(t, text), harness.ReplayOptions{Every: &events})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -69,14 +69,14 @@ func TestErrorInABranchNamesItsLine(t *testing.T) {
 	}
 }
 
-const tossTime = 700500 * time.Microsecond
+const decisionTime = 700500 * time.Microsecond
 
-// tossed is a cell that draws a number early. One time in sixteen, it panics two seconds later.
-func tossed(s *harness.System) {
+// randomPanic is a cell that draws a number early. One time in sixteen, it panics two seconds later.
+func randomPanic(s *harness.System) {
 	s.Duration, s.Every, s.Clients = 3*time.Second, 500*time.Millisecond, 1
 	s.Faults.Kinds = []string{}
 	s.Program = running(func(ctx context.Context, h host.Host) error {
-		time.AfterFunc(tossTime, func() {
+		time.AfterFunc(decisionTime, func() {
 			if rand.IntN(16) == 0 {
 				time.Sleep(2 * time.Second)
 				panic("unlucky")
@@ -92,13 +92,13 @@ func TestLikelihoodRisesAtTheCause(t *testing.T) {
 		t.Fatalf("Find = %v, %v; want a finding", f, err)
 	}
 	var page bytes.Buffer
-	r, err := systems().Story(t.Context(), f.Found, harness.Told{Page: &page, Futures: 8})
+	r, err := systems().Replay(t.Context(), f.Found, harness.ReplayOptions{Page: &page, Futures: 8})
 	if err != nil || r.Problem == "" {
-		t.Fatalf("Story: problem %q, error %v; want a problem", r.Problem, err)
+		t.Fatalf("Replay: problem %q, error %v; want a problem", r.Problem, err)
 	}
 	from, to, ok := r.Likelihood.Rise()
-	if !ok || from.At > tossTime || to.At < tossTime || to.At-from.At > 100*time.Millisecond {
-		t.Errorf("Rise() = %v, %v, %t; want a short time around %v\n%s", from, to, ok, tossTime, r.Likelihood.Table())
+	if !ok || from.At > decisionTime || to.At < decisionTime || to.At-from.At > 100*time.Millisecond {
+		t.Errorf("Rise() = %v, %v, %t; want a short time around %v\n%s", from, to, ok, decisionTime, r.Likelihood.Table())
 	}
 	if want := r.Likelihood.Summary(); !strings.Contains(page.String(), want) {
 		t.Errorf("the page lacks %q", want)

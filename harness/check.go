@@ -26,7 +26,7 @@ func (r *Result) check(s System) (err error) {
 		r.Problem, err = callChecker("Check", s.Check, r.History)
 	case s.Anomalies != nil:
 		if r.Anomalies, err = callChecker("Anomalies", s.Anomalies, r.History); err == nil {
-			err = r.named()
+			err = r.adoptAnomalies()
 		}
 	default:
 		err = r.linearizable()
@@ -42,9 +42,8 @@ func (r *Result) check(s System) (err error) {
 	return err
 }
 
-// named checks the findings of the system's own Anomalies, and makes the first one the
-// problem.
-func (r *Result) named() error {
+// adoptAnomalies validates the anomalies that System.Anomalies returned, and makes the first one the run's problem.
+func (r *Result) adoptAnomalies() error {
 	calls := map[int]time.Duration{} // by ID
 	for _, o := range r.History {
 		calls[o.ID] = o.Call
@@ -90,7 +89,7 @@ func (r *Result) last() []linearizability.Op {
 	return slices.DeleteFunc(r.generatedOps(), func(o linearizability.Op) bool { return o.Call < r.Healed })
 }
 
-// generatedOps returns the operations that Draw has drawn, without those of System.Agree.
+// generatedOps returns the operations that Generate returned, without those of System.Agree.
 func (r *Result) generatedOps() []linearizability.Op {
 	return slices.DeleteFunc(slices.Clone(r.History), func(o linearizability.Op) bool { return o.Client > r.Case.Clients })
 }
@@ -112,7 +111,7 @@ func (r *Result) diagnose() string {
 	return text
 }
 
-// callChecker calls a check of the system's own. A panic in it is a bug in the test, and
+// callChecker calls a check that the user supplied. A panic in it is a bug in the test, and
 // must not end the whole search.
 func callChecker[T any](name string, check func([]linearizability.Op) T, history []linearizability.Op) (found T,
 	err error) {
@@ -167,7 +166,7 @@ func validateHistory(history []linearizability.Op) error {
 		}
 		k := o.Key + "\x00" + o.Value
 		if first, twice := wrote[k]; twice {
-			return fmt.Errorf("clients %d and %d both write %s=%s: Draw must generate unique values, so that a read "+
+			return fmt.Errorf("clients %d and %d both write %s=%s: Generate must return unique values, so that a read "+
 				"says which write it saw", first, o.Client, o.Key, o.Value)
 		}
 		wrote[k] = o.Client

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// processStart returns when this process began. It may have become another program since, the
-// test binary with the deterministic runtime: then the environment knows, from the first call.
+// processStart returns the time at which this process started. The first call stores it in the environment,
+// so that it survives the exec of the test binary with the deterministic runtime.
 func processStart() time.Time {
 	const variable = "TRIBUNE_TEST_BEGAN"
 	pid := strconv.Itoa(os.Getpid())
@@ -24,9 +24,9 @@ func processStart() time.Time {
 	return now
 }
 
-// inTime ends a context before go test ends the test program because of its -timeout: a
-// tenth of that time before, and at most half a minute.
-func inTime(ctx context.Context) (context.Context, context.CancelFunc) {
+// withTestDeadline returns a context that ends before the -timeout of go test does: earlier by a tenth of the timeout,
+// but by at most 30 seconds.
+func withTestDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	f := flag.Lookup("test.timeout")
 	if f == nil { // not in a test program
 		return context.WithCancel(ctx)

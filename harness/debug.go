@@ -14,7 +14,8 @@ import (
 )
 
 // Debug runs a case and opens it in the debugger, which steps through its events, forwards and backwards, and
-// shows the state of all nodes at any moment. It reads commands from in, a terminal or one a line, until "quit".
+// shows the state of all nodes at any moment. It reads commands from in, which is a terminal or has one
+// command per line, until "quit".
 func (all Systems) Debug(ctx context.Context, c Case, in io.Reader, out io.Writer) error {
 	return all.debug(ctx, c, "", in, out)
 }
@@ -45,7 +46,7 @@ func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Rea
 	if len(events) == 0 {
 		return rerr
 	}
-	run := debugger.Run{Events: events, Faults: r.Faults, Passages: r.hits}
+	run := debugger.Run{Events: events, Faults: r.Faults, Passages: r.maxHits}
 	run.Look = func(ctx context.Context, at look.Stop) (look.Seen, error) {
 		return runs.LookAt(ctx, rerun, at, runs.Listener[any]{})
 	}
@@ -53,29 +54,29 @@ func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Rea
 		run.Terms = append(run.Terms, debugger.Term{At: h.At, Role: h.Role, Node: h.Node, Number: h.Term})
 	}
 	r.explain()
-	if err != nil { // a run without a result can be looked into as well
+	if err != nil { // a run without a result can be inspected too
 		fmt.Fprintln(out, err)
 	}
-	fmt.Fprintf(out, "%s, seed %d: %d events, %v\n%s", c.System, c.Seed, len(events), events[len(events)-1].At, r.Words())
+	fmt.Fprintf(out, "%s, seed %d: %d events, %v\n%s", c.System, c.Seed, len(events), events[len(events)-1].At, r.Describe())
 	return debugger.New(run, s.program(), out).Serve(ctx, commands, in)
 }
 
 // program describes the system's program to the debugger.
 func (s System) program() debugger.Program {
-	p := debugger.Program{Triggers: s.topology().AllPoints()}
+	p := debugger.Program{Triggers: s.topology().AllTriggers()}
 	if s.State == nil {
 		return p
 	}
 	p.Columns = []any{"ROLE", "TERM"}
 	p.Cells = func(n *look.Node) []any {
-		if state := look.Part[State](n, stateOf); state != nil && state.Term > 0 {
+		if state := look.Part[State](n, statePart); state != nil && state.Term > 0 {
 			return []any{state.Role, state.Term}
 		} else if state != nil {
 			return []any{state.Role, ""}
 		}
 		return []any{"", ""}
 	}
-	p.Commands = []debugger.Command{{Name: stateOf, Args: "NODE", About: "the state that a node's program reports",
+	p.Commands = []debugger.Command{{Name: statePart, Args: "NODE", About: "the state that a node's program reports",
 		Do: stateCommand}}
 	return p
 }
@@ -84,7 +85,7 @@ func (s System) program() debugger.Program {
 type encoded struct{ Details json.RawMessage }
 
 func stateCommand(ctx context.Context, s *debugger.Session, arg string) error {
-	state, _, err := debugger.Part[encoded](ctx, s, arg, stateOf)
+	state, _, err := debugger.Part[encoded](ctx, s, arg, statePart)
 	if err != nil {
 		return err
 	}

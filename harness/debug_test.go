@@ -18,7 +18,7 @@ import (
 )
 
 // elections gives a system two nodes that lead in turn, for three seconds each. A node that is not the leader
-// answers as well.
+// responds too.
 func elections(s *harness.System) {
 	s.Nodes = []string{"m", "n"}
 	leads := func(node string) (term uint64, leads bool) {
@@ -35,7 +35,7 @@ func elections(s *harness.System) {
 		return state
 	}
 	s.Roles = map[string]func() string{"leader": nil}
-	s.Faults.Points = append(nemesis.Points(), nemesis.Point{
+	s.Faults.Triggers = append(nemesis.Triggers(), nemesis.Trigger{
 		Name: "elected", About: "becomes the leader", Event: nemesis.EventMatch{Kind: trace.Log, Text: `new term leads=true`},
 	})
 	s.Program = func(node string) sim.Program {
@@ -57,8 +57,8 @@ func TestStateIsRecorded(t *testing.T) {
 	kill := nemesis.Fault{Kind: "kill", Target: "leader"}
 	kill.At.Duration = 4 * time.Second
 	var page strings.Builder
-	r, err := systems().Story(t.Context(), harness.Case{System: "elected", Seed: 1, Faults: []nemesis.Fault{kill}},
-		harness.Told{Page: &page})
+	r, err := systems().Replay(t.Context(), harness.Case{System: "elected", Seed: 1, Faults: []nemesis.Fault{kill}},
+		harness.ReplayOptions{Page: &page})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func TestSurroundingsOfACase(t *testing.T) {
 	c.Every.Duration = time.Second
 	c.Schedule.Kind = "pct"
 	var page strings.Builder
-	r, err := systems().Story(t.Context(), c, harness.Told{Page: &page})
+	r, err := systems().Replay(t.Context(), c, harness.ReplayOptions{Page: &page})
 	if err != nil {
 		t.Fatal(err)
 	}

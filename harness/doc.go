@@ -11,7 +11,7 @@
 //	func TestMain(m *testing.M) { systems().Main(m) }
 //
 // A run is given by a [Case] and has a process of its own: the same case is the same run.
-// [Systems.Find] draws cases until one fails, and shrinks it. [Systems.Run] runs one case,
+// [Systems.Find] generates cases until one fails, and shrinks it. [Systems.Run] runs one case,
 // such as one that was loaded from a file.
 //
 // The folder examples/notes has a program with a bug, and the test that finds it.

@@ -12,7 +12,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// readEvents returns the events of a recording that a replay prints: all but those of packets and disks that work.
+// readEvents returns the events of a recording that a replay prints: all except those of packets and of
+// successful disk operations.
 func readEvents(recording []byte) ([]trace.Event, error) {
 	if len(recording) == 0 {
 		return nil, nil
@@ -107,7 +108,7 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 	return kept
 }
 
-// problemTime returns the time at which the problem showed, unless it showed only at the end of the run.
+// problemTime returns the time at which the problem appeared, unless it appeared only at the end of the run.
 func (r Result) problemTime() (at time.Duration, known bool) {
 	switch {
 	case len(r.Violations) > 0:
@@ -123,7 +124,7 @@ func (r Result) problemTime() (at time.Duration, known bool) {
 	return at, at > 0
 }
 
-// maxLineLength is the length of a line about an event. A page and the file of all events have the whole text.
+// maxLineLength is the maximum length of a printed event. The page and the trace have the whole text.
 const maxLineLength = 600
 
 // shorten cuts a line that is too long to read, such as one with the whole response of a service.

@@ -59,13 +59,13 @@ func idling(with func(func(*harness.System)) harness.System) harness.Systems {
 				if o.Kind == linearizability.Put {
 					return errors.New("read-only")
 				}
-				return use(ctx, c, o)
+				return doCell(ctx, c, o)
 			}
 		}),
 		"pair-strict": pair(func(s *harness.System) { s.Strict = true }),
 		"pair-untriggered": pair(func(s *harness.System) {
-			s.Faults = nemesis.Mix{Kinds: []string{"kill"}, Percent: 100, Aimed: 100,
-				Points: slices.DeleteFunc(nemesis.Points(), func(p nemesis.Point) bool { return p.Name != "disk-failure" })}
+			s.Faults = nemesis.Mix{Kinds: []string{"kill"}, Percent: 100, Triggered: 100,
+				Triggers: slices.DeleteFunc(nemesis.Triggers(), func(p nemesis.Trigger) bool { return p.Name != "disk-failure" })}
 		}),
 		"pair-dates": pair(func(s *harness.System) {
 			s.Do = func(_ context.Context, _ *harness.Client, o *linearizability.Op) error {
@@ -156,10 +156,10 @@ func TestBriefReplay(t *testing.T) {
 	kill := nemesis.Fault{Kind: "kill", Target: "n"}
 	kill.At.Duration, kill.Every.Duration = time.Second, 2*time.Second
 	var out strings.Builder
-	r, err := systems().Story(t.Context(), harness.Case{System: "forgets", Seed: 1, Faults: []nemesis.Fault{kill}},
-		harness.Told{Lines: &out, Brief: true})
+	r, err := systems().Replay(t.Context(), harness.Case{System: "forgets", Seed: 1, Faults: []nemesis.Fault{kill}},
+		harness.ReplayOptions{Lines: &out, Brief: true})
 	if err != nil || len(r.Anomalies) == 0 {
-		t.Fatalf("Story() = %q, %v; want anomalies", r.Problem, err)
+		t.Fatalf("Replay() = %q, %v; want anomalies", r.Problem, err)
 	}
 	want := []string{"kill -9 of n", "start 2", "the cell opens", "-harness.all prints"}
 	for _, id := range r.Anomalies[0].Ops {
@@ -168,10 +168,10 @@ func TestBriefReplay(t *testing.T) {
 	}
 	for _, text := range want {
 		if !strings.Contains(out.String(), text) {
-			t.Errorf("Story() printed\n%swant %q in it", &out, text)
+			t.Errorf("Replay() printed\n%swant %q in it", &out, text)
 		}
 	}
 	if n := strings.Count(out.String(), "\n"); n > 60 {
-		t.Errorf("Story() printed %d lines for %d operations, want at most 60", n, len(r.History))
+		t.Errorf("Replay() printed %d lines for %d operations, want at most 60", n, len(r.History))
 	}
 }

@@ -33,11 +33,12 @@ type Search struct {
 	// replaces a file of an earlier search only if that case still fails in the same way. With ""
 	// no file is written.
 	Folder string
-	// Bounds limit the drawn cases.
+	// Bounds limit the generated cases.
 	Bounds Bounds
 	// Unguided generates every case from scratch.
 	Unguided bool
-	// Branch returns to the moments at which runs reached rare states, and tries short futures from them.
+	// Branch returns to the moments at which runs reached rare states, and tries short continuations with
+	// other random numbers.
 	Branch bool
 	// Cover has patterns of packages, as for go test -coverpkg, whose blocks of code count as states. The search builds
 	// the test program again for that. Code in test files has no counters.
@@ -53,7 +54,7 @@ type Finding struct {
 	Cases    int    // tried, including this one
 	Tries    int    // runs for shrinking
 	Stopped  bool   // shrinking ran out of time
-	Name     string // of the file with the smallest case; without a Folder, a proposal
+	Name     string // of the file with the smallest case; without a Folder, a suggested name
 }
 
 // ErrDiverged means that two runs of one case differ: the program depends on something that
@@ -90,12 +91,12 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := inTime(ctx)
+	ctx, cancel := withTestDeadline(ctx)
 	defer cancel()
 	f := &Finding{}
 	var failed *explore.Run[Case]
 	p := newProgress(system, s, o)
-	const twice = 50 // of so many cases, one runs twice
+	const twice = 50 // one case in this many runs twice
 	options := explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: twice,
 		Unguided: o.Unguided, Branch: o.Branch}
 	e := explore.New(subject{all, s, system, o.Folder, o.Bounds, p, counted}, options, func(r explore.Run[Case]) {
@@ -116,21 +117,21 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 		return nil, all.diverged(context.WithoutCancel(ctx), failed.Case)
 	}
 	o.Logf("%s: case %d fails: %s", system, failed.Number, failed.Outcome.Failure)
-	return f, all.keep(ctx, s, failed, o, f)
+	return f, all.shrinkAndSave(ctx, s, failed, o, f)
 }
 
 // diverged describes the difference between two runs of a case.
 func (all Systems) diverged(ctx context.Context, c Case) error {
-	err := all.same(ctx, c)
+	err := all.checkDeterminism(ctx, c)
 	if !errors.Is(err, ErrDiverged) { // this time they were equal, or failed
 		err = errors.Join(fmt.Errorf("%w: %s", ErrDiverged, oneLine(c)), err)
 	}
 	return err
 }
 
-// keep shrinks the case that failed, and fills in the finding. It writes the file at once
-// and again with each smaller case, so that no end of the test program loses it.
-func (all Systems) keep(ctx context.Context, s System, failed *explore.Run[Case], o Search, f *Finding) error {
+// shrinkAndSave shrinks the case that failed, and fills in the finding. It writes the file at once
+// and again with each smaller case, so that it survives if the test program is killed.
+func (all Systems) shrinkAndSave(ctx context.Context, s System, failed *explore.Run[Case], o Search, f *Finding) error {
 	f.Found = failed.Case
 	f.Smallest = Result{Case: failed.Case, Problem: failed.Outcome.Failure}
 	f.Name = fmt.Sprintf("%s-%d.yaml", failed.Case.System, failed.Number)
@@ -181,7 +182,7 @@ func (all Systems) failsAgain(ctx context.Context, name, failure string) bool {
 	if err != nil {
 		return false
 	}
-	r, _, err := all.run(ctx, c, runs.Options{Passages: hits})
+	r, _, err := all.run(ctx, c, runs.Options{Passages: maxHits})
 	return err == nil && signature(r.Problem) == failure
 }
 
@@ -255,7 +256,7 @@ func smaller(s System, c Case) []shrink.Candidate[Case] {
 	return l.All
 }
 
-// subject is a system for package explore.
+// subject adapts a system to explore.Subject.
 type subject struct {
 	all      Systems
 	system   System
@@ -269,7 +270,7 @@ type subject struct {
 func (s subject) Fresh(number uint64) Case {
 	c := Case{System: s.name, Seed: number, Clients: s.system.Clients, generated: true}
 	c.Duration.Duration = s.system.Duration
-	s.bounds.draw(&c, number)
+	s.bounds.generate(&c, number)
 	c.Faults = s.bounds.faults(number, c, s.system.Faults)
 	return c
 }
@@ -293,16 +294,16 @@ func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 	r, err := s.run(ctx, c)
 	s.progress.add(r)
 	if err != nil && ctx.Err() == nil {
-		err = errors.Join(err, s.broken(c))
+		err = errors.Join(err, s.saveBroken(c))
 	}
 	return explore.Outcome{Features: r.Reached, Failure: signature(r.Problem), Fingerprint: r.Fingerprint,
-		Moments: append(nemesis.Moments(r.hits, r.Faults), r.blocks...), Horizon: r.Case.end()}, err
+		Moments: append(nemesis.Moments(r.maxHits, r.Faults), r.blocks...), Horizon: r.Case.end()}, err
 }
 
-// broken writes a case without a result to a file, since a varied case cannot be drawn
-// again from its seed. It returns an error with the command that runs the case again.
-func (s subject) broken(c Case) error {
-	text := casefile.Write(c, Case{}, "This case has no result.")
+// saveBroken writes a case without a result to a file, since a varied case cannot be generated again from its
+// seed. It returns an error with the command that runs the case again.
+func (s subject) saveBroken(c Case) error {
+	text := casefile.Write(c, Case{}, "This case ended without a result.")
 	if s.dir == "" {
 		return fmt.Errorf("the case, as a file for -%s:\n%s", caseFlag, text)
 	}
@@ -335,7 +336,7 @@ func oneLine(c Case) string {
 // String describes the finding: the problem, the faults, and the case as a file.
 func (f *Finding) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n", f.Smallest.Words())
+	fmt.Fprintf(&b, "%s\n", f.Smallest.Describe())
 	for _, s := range f.Smallest.Faults {
 		fmt.Fprintf(&b, "%9.3fs to %9.3fs  %s\n", s.At.Seconds(), s.Until.Seconds(), s.Words())
 	}

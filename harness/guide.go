@@ -51,7 +51,7 @@ func (all Systems) withCounters(patterns []string) (binary string, err error) {
 func (s subject) run(ctx context.Context, c Case) (r Result, err error) {
 	c.binary = s.counted
 	run := func(ctx context.Context) {
-		r, _, err = s.all.run(ctx, c, runs.Options{Passages: hits, Blocks: s.counted != ""})
+		r, _, err = s.all.run(ctx, c, runs.Options{Passages: maxHits, Blocks: s.counted != ""})
 	}
 	if s.counted == "" {
 		run(ctx)

@@ -24,10 +24,10 @@ func plantedSystems() harness.Systems {
 			Nodes:   []string{"a", "b"}[:len(programs)],
 			Program: func(node string) sim.Program { return programs[node[0]-'a'] },
 			Clients: 1, Every: time.Second, Settle: time.Second,
-			Draw:   func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: linearizability.Get} },
-			Do:     func(context.Context, *harness.Client, *linearizability.Op) error { return nil },
-			Check:  func([]linearizability.Op) string { return "" },
-			Faults: nemesis.Mix{Kinds: []string{"kill", "pause", "partition", "slow-link", "clock-jump"}},
+			Generate: func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: linearizability.Get} },
+			Do:       func(context.Context, *harness.Client, *linearizability.Op) error { return nil },
+			Check:    func([]linearizability.Op) string { return "" },
+			Faults:   nemesis.Mix{Kinds: []string{"kill", "pause", "partition", "slow-link", "clock-jump"}},
 		}
 	}
 	return harness.Systems{
@@ -86,7 +86,7 @@ func TestLongBranchesAndCountersFindADeepBug(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")
 	}
-	// Whether a branch or another case finds the bug first is chance, which every change of the runtime draws again.
+	// Whether a branch or another case finds the bug first is a matter of chance, and can change with the runtime.
 	const starts, bound = 30, 200
 	for i := range uint64(starts) {
 		f, err := systems().Find(t.Context(), "stairs", harness.Search{

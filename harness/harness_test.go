@@ -27,7 +27,7 @@ import (
 
 func TestMain(m *testing.M) { systems().Main(m) }
 
-// cell keeps one value: "=v" sets it, "?" asks for it, a line each.
+// cell keeps one value: "=v" sets it, "?" reads it, a line each.
 func cell(h host.Host, connection func(), ctx context.Context) error {
 	l, err := h.Network().Listen(ctx, "tcp", ":1")
 	if err != nil {
@@ -53,11 +53,11 @@ func cell(h host.Host, connection func(), ctx context.Context) error {
 	}
 }
 
-// use sets or asks.
-func use(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
+// doCell sets or reads the value.
+func doCell(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	conn, err := c.Host.Network().Dial(ctx, "tcp", net.JoinHostPort(c.At, "1"))
 	if err != nil {
-		return fmt.Errorf("%w: %w", harness.ErrUntouched, err)
+		return fmt.Errorf("%w: %w", harness.ErrNotApplied, err)
 	}
 	defer func() { _ = conn.Close() }() // only read
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
@@ -77,8 +77,8 @@ func use(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	return nil
 }
 
-func draw(c *harness.Client) linearizability.Op {
-	if c.Draws.IntN(2) == 0 {
+func generate(c *harness.Client) linearizability.Op {
+	if c.Rand().IntN(2) == 0 {
 		return linearizability.Op{Kind: linearizability.Get, Key: "cell"}
 	}
 	return linearizability.Op{Kind: linearizability.Put, Key: "cell", Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
@@ -87,14 +87,14 @@ func draw(c *harness.Client) linearizability.Op {
 // startTime is when the test program began, in real time.
 var startTime = time.Now()
 
-// useByStartTime waits for as long as a package-level variable says, which no world decides.
+// useByStartTime waits for a time that depends on startTime, which the simulation does not control.
 func useByStartTime(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	time.Sleep(time.Duration(startTime.Nanosecond()/1000%1000) * time.Millisecond)
-	return use(ctx, c, o)
+	return doCell(ctx, c, o)
 }
 
-// brittle finds something wrong in every history that it can check.
-func brittle(history []linearizability.Op) string {
+// failingCheck reports a problem in every history that it can check.
+func failingCheck(history []linearizability.Op) string {
 	if len(history) < 200 {
 		panic("cannot check so few")
 	}
@@ -111,7 +111,7 @@ func running(run func(ctx context.Context, h host.Host) error) func(string) sim.
 	}
 }
 
-// hangs is a cell that answers forty times.
+// hangs is a cell that hangs after forty responses.
 func hangs(ctx context.Context, h host.Host) error {
 	busy := 0
 	return cell(h, func() {
@@ -121,8 +121,8 @@ func hangs(ctx context.Context, h host.Host) error {
 	}, ctx)
 }
 
-// namesNone finds fault with an operation that is not there.
-func namesNone(history []linearizability.Op) []linearizability.Anomaly {
+// unknownOpCheck reports an anomaly with an operation that does not exist.
+func unknownOpCheck(history []linearizability.Op) []linearizability.Anomaly {
 	return []linearizability.Anomaly{{Kind: "wrong", Ops: []int{len(history)}}}
 }
 
@@ -132,7 +132,7 @@ func panicking([]linearizability.Op) string { panic("cannot count") }
 // systems has a correct system that keeps its value in memory, and systems with one bug each.
 func systems() harness.Systems {
 	right := harness.System{
-		Nodes: []string{"n"}, Draw: draw, Do: use, Duration: 10 * time.Second, Settle: time.Second,
+		Nodes: []string{"n"}, Generate: generate, Do: doCell, Duration: 10 * time.Second, Settle: time.Second,
 		Program: running(func(ctx context.Context, h host.Host) error { return cell(h, func() {}, ctx) }),
 		Faults:  nemesis.Mix{Kinds: []string{"loss", "slow-link"}},
 	}
@@ -160,7 +160,7 @@ func systems() harness.Systems {
 		"ends": with(func(s *harness.System) {
 			s.Program = running(func(context.Context, host.Host) error { return errors.New("no settings") })
 		}),
-		"names-none": with(func(s *harness.System) { s.Anomalies = namesNone }),
+		"names-none": with(func(s *harness.System) { s.Anomalies = unknownOpCheck }),
 		"exits": with(func(s *harness.System) {
 			s.Program = running(func(context.Context, host.Host) error { os.Exit(3); return nil })
 		}),
@@ -168,20 +168,20 @@ func systems() harness.Systems {
 			s.Program = running(func(context.Context, host.Host) error { return syscall.Exec("/bin/ls", nil, nil) })
 		}),
 		"no-text": with(func(s *harness.System) {
-			s.Draw = func(c *harness.Client) linearizability.Op {
+			s.Generate = func(c *harness.Client) linearizability.Op {
 				return linearizability.Op{Kind: linearizability.Put, Key: "cell", Value: string([]byte{0xff, byte(c.Operations)})}
 			}
 		}),
-		"draw-panics": with(func(s *harness.System) {
-			s.Draw = func(*harness.Client) linearizability.Op { panic("nothing to draw") }
+		"generate-panics": with(func(s *harness.System) {
+			s.Generate = func(*harness.Client) linearizability.Op { panic("nothing to generate") }
 		}),
 		"do-stays": with(func(s *harness.System) {
 			s.Do = func(context.Context, *harness.Client, *linearizability.Op) error { select {} }
 		}),
 		"check-panics": with(func(s *harness.System) { s.Check = panicking }),
-		"brittle":      with(func(s *harness.System) { s.Check = brittle }),
+		"brittle":      with(func(s *harness.System) { s.Check = failingCheck }),
 		"real":         with(func(s *harness.System) { s.Do = useByStartTime }),
-		"tossed":       with(tossed),
+		"tossed":       with(randomPanic),
 		"elected":      with(elections),
 		"on-loopback": with(func(s *harness.System) {
 			s.Program = running(func(ctx context.Context, h host.Host) error {
@@ -211,10 +211,10 @@ func invalid(with func(func(*harness.System)) harness.System) harness.Systems {
 		"no-shape":   with(func(s *harness.System) { s.Faults.Shapes = []string{"round"} }),
 		"no-target":  with(func(s *harness.System) { s.Faults.Targets = []string{"leader"} }),
 		"strange": with(func(s *harness.System) {
-			s.Draw = func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: "take"} }
+			s.Generate = func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: "take"} }
 		}),
 		"repeats": with(func(s *harness.System) {
-			s.Draw = func(*harness.Client) linearizability.Op {
+			s.Generate = func(*harness.Client) linearizability.Op {
 				return linearizability.Op{Kind: linearizability.Put, Key: "cell", Value: "1"}
 			}
 		}),
@@ -225,14 +225,14 @@ func invalid(with func(func(*harness.System)) harness.System) harness.Systems {
 func TestInvalidSystemsAreRefused(t *testing.T) {
 	for system, want := range map[string]string{
 		"rihgt": `there is no system "rihgt"; there are brittle, check-panics`,
-		"empty": "it has no Nodes, no Main, no Draw, no Do",
+		"empty": "it has no Nodes, no Main, no Generate, no Do",
 		"twins": "two nodes are called n", "client": "a node cannot be called client2",
 		"no-network": `no network model is called "wlan"`,
 		"no-kind":    `no fault is called "partitoin"`, "no-shape": `no partition is called "round"`,
 		"no-target": `there is no server "leader"`,
 		"execs":     "node n leaves the simulated world: execve /bin/ls, by syscall.Exec", "no-text": `with value "\xff`,
-		"draw-panics": "client1 ends in Draw or Do, and must not: panic: nothing to draw",
-		"do-stays":    "client1 does not return from Do", "check-panics": "the system's Check panics: cannot count",
+		"generate-panics": "client1 exited in Generate or Do: panic: nothing to generate",
+		"do-stays":        "client1 does not return from Do", "check-panics": "the system's Check panics: cannot count",
 		"names-none": "the system's Anomalies names operation ",
 		"strange":    `an operation of kind "take" was generated`, "repeats": "both write cell=1",
 	} {
@@ -282,7 +282,7 @@ func TestUnexpectedExitIsAProblem(t *testing.T) {
 		if len(r.Ends) == 0 || r.Ends[0].Node != "n" {
 			t.Errorf("%s: no process exited: %+v", system, r.Ends)
 		}
-		words := r.Words()
+		words := r.Describe()
 		if system == "panics" && (!strings.Contains(words, "forty are too many") || strings.Count(words, "panics: ") > 2 ||
 			!strings.Contains(words, "harness_test.go")) {
 			t.Errorf("the words do not say where the panic was: %s", words)
@@ -290,7 +290,7 @@ func TestUnexpectedExitIsAProblem(t *testing.T) {
 	}
 }
 
-// TestACaseWithoutAResultIsKept: a varied case does not follow from its seed.
+// A varied case cannot be generated again from its seed, so it must be saved.
 func TestACaseWithoutAResultIsKept(t *testing.T) {
 	dir := t.TempDir()
 	_, err := systems().Find(t.Context(), "execs", harness.Search{Last: 1, Folder: dir})
@@ -448,17 +448,17 @@ func TestFindingIsWrittenAndDescribed(t *testing.T) {
 		t.Fatalf("Load(%s) = %v, want a valid case in %s", f.Name, err, dir)
 	}
 	var events, every, page strings.Builder
-	r, err := systems().Story(t.Context(), c, harness.Told{Lines: &events, Every: &every, Page: &page, File: f.Name})
+	r, err := systems().Replay(t.Context(), c, harness.ReplayOptions{Lines: &events, Every: &every, Page: &page, File: f.Name})
 	if err != nil || r.Problem != f.Smallest.Problem || r.Fingerprint != f.Smallest.Fingerprint {
-		t.Errorf("Story() diverged from the original run: %q, %v", r.Problem, err)
+		t.Errorf("Replay() diverged from the original run: %q, %v", r.Problem, err)
 	}
 	for _, want := range []string{"life     start 1", "the cell opens", "fault    ", "op       n put cell"} {
 		if !strings.Contains(events.String(), want) {
-			t.Errorf("the output of Story() lacks %q", want)
+			t.Errorf("the output of Replay() lacks %q", want)
 		}
 	}
 	if strings.Contains(events.String(), "deliver") {
-		t.Error("the output of Story() includes packets")
+		t.Error("the output of Replay() includes packets")
 	}
 	all := trace.NewReader(strings.NewReader(every.String()))
 	var kinds []trace.Kind

@@ -11,8 +11,8 @@ import (
 	"tribune/linearizability"
 )
 
-// Kept is a check for System.Anomalies that fits most services over HTTP. It finds accepted writes that a node has
-// lost, and requests of the test that do not fit the service.
+// Kept is a durability check for System.Anomalies that fits most HTTP services. It finds accepted writes that
+// a node has lost, and requests of the test that do not fit the service.
 //
 // Do must set ServedBy, Done of a write that was accepted, and Found and Seen of a successful read. Reads have the kind
 // get or GET. A read must show the Value of the last write to the same key on the same node, unless another write to
@@ -151,7 +151,7 @@ func added(r linearizability.Op, history []linearizability.Op) (last []lineariza
 	return last[max(len(last)-few, 0):]
 }
 
-// refused reports that no request was accepted, or no write.
+// refused reports an anomaly if no request, or no write, was accepted.
 func refused(history []linearizability.Op) []linearizability.Anomaly {
 	for _, c := range []struct {
 		kind linearizability.AnomalyKind
@@ -201,7 +201,7 @@ func lastWrite(r linearizability.Op, history []linearizability.Op) (last lineari
 }
 
 // maxRequestDelay is the time for which a request can still reach a service after its client gave up: TCP
-// repeats it once the network is whole again.
+// retransmits it once the network has healed.
 const maxRequestDelay = 15 * time.Second
 
 // related reports whether one path is the other one, or beneath it.

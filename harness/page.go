@@ -47,7 +47,7 @@ func (r Result) show(s System, file string, recording []byte, to io.Writer) erro
 		p.Ops = append(p.Ops, page.OfKey(clientName(o.Client), o))
 	}
 	for _, f := range r.Faults {
-		p.Faults = append(p.Faults, page.Strike{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes, Text: f.Words()})
+		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes, Text: f.Words()})
 	}
 	for _, node := range s.Nodes {
 		if off := r.Case.clock(node).Skew; off != 0 {
@@ -108,7 +108,7 @@ func (r Result) pageVerdict() page.Verdict {
 		v.Findings = append(v.Findings, page.Finding{Kind: string(a.Kind), Text: a.Text, At: int64(a.At), Ops: a.Ops})
 	}
 	if len(v.Findings) > 0 {
-		if len(r.Anomalies) == 0 || formatAnomaly(r.Anomalies[0]) != r.Problem { // which stands there already
+		if len(r.Anomalies) == 0 || formatAnomaly(r.Anomalies[0]) != r.Problem { // which is already listed
 			v.Text = r.Problem
 		}
 		return v

@@ -16,7 +16,7 @@ import (
 // progress logs the progress of a search.
 type progress struct {
 	system   string
-	kinds    []string // of the faults that are drawn
+	kinds    []string // of the generated faults
 	cases    uint64   // in all
 	finished int      // cases that are done
 	logf     func(format string, args ...any)
@@ -109,7 +109,7 @@ func (p *progress) logPass() {
 	if len(p.exercised.Faults) == 0 && len(p.kinds) > 0 {
 		warnings = append(warnings, "no fault was injected in any case")
 	}
-	p.logf("%s: %s: %s", p.system, passed(len(warnings)), p.rate())
+	p.logf("%s: %s: %s", p.system, passText(len(warnings)), p.rate())
 	p.logf("%s: operations: %d done (%s), %d that did not take effect, %d with unknown outcome", p.system,
 		p.ops[linearizability.OK], exercise.List(p.exercised.Operations), p.ops[linearizability.Failed],
 		p.ops[linearizability.Unknown])

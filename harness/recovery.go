@@ -10,7 +10,7 @@ import (
 	"tribune/sim/simnet"
 )
 
-// health is what a run saw of the processes of a node.
+// health records the observed behavior of a node's processes.
 type health struct {
 	Node    string
 	Started time.Duration // of its last process
@@ -82,7 +82,7 @@ func (r *Result) checkRecovery(s System, allow exercise.Allow) {
 			case o.ServedBy != h.Node:
 			case o.Outcome == linearizability.OK:
 				served, timeouts = true, 0
-			case o.Return-o.Call >= s.Patience:
+			case o.Return-o.Call >= s.Timeout:
 				timeouts++
 			default:
 				timeouts = 0

@@ -17,14 +17,14 @@ import (
 	"tribune/sim/trace"
 )
 
-// Told has the writers for the events of a run. Nil writers are skipped.
-type Told struct {
+// ReplayOptions configures the output of [Systems.Replay]. Nil writers are skipped.
+type ReplayOptions struct {
 	// Lines gets a line for each start and end of a process, fault, log line and client
 	// operation.
 	Lines io.Writer
 	// Brief limits Lines to the faults, the nodes' processes, and the operations and log lines around the problem.
 	Brief bool
-	// Every gets all events, including packets and disk writes, in the format of
+	// Every gets the whole trace, including packets and disk writes, in the format of
 	// trace.NewReader and simctl trace.
 	Every io.Writer
 	// Page gets a page for a browser, a single file that needs no network: the problem, and
@@ -37,9 +37,9 @@ type Told struct {
 	Futures int
 }
 
-// Story runs a case like Run, and writes its events.
-func (all Systems) Story(ctx context.Context, c Case, to Told) (Result, error) {
-	r, recording, err := all.run(ctx, c, runs.Options{Passages: hits, Trace: true})
+// Replay runs a case like Run, and writes its events.
+func (all Systems) Replay(ctx context.Context, c Case, to ReplayOptions) (Result, error) {
+	r, recording, err := all.run(ctx, c, runs.Options{Passages: maxHits, Trace: true})
 	r.explain()
 	if to.Lines != nil {
 		if terr := r.writeEvents(recording, to.Brief, to.Lines); err == nil {
@@ -53,7 +53,7 @@ func (all Systems) Story(ctx context.Context, c Case, to Told) (Result, error) {
 		r.Likelihood, err = all.likelihood(ctx, r, to.Futures)
 	}
 	if to.Page != nil && err == nil {
-		err = r.show(all[c.System], to.File, recording, to.Page)
+		err = r.show(all[c.System].withCurrentNames(), to.File, recording, to.Page)
 	}
 	return r, err
 }
@@ -95,7 +95,7 @@ func flags() *options {
 	return &o
 }
 
-// show runs a case for a person, and returns the exit status of the process: like that of
+// show runs a case, prints its events, and returns the exit status of the process: like that of
 // a test, 1 for a problem or an error.
 func (all Systems) show(ctx context.Context, o options, to io.Writer) int {
 	c, err := Load(o.file)
@@ -118,14 +118,14 @@ var errWrong = errors.New("FAIL")
 
 func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) error {
 	var events, page bytes.Buffer
-	out := Told{Lines: to, Brief: !o.all, File: o.file, Futures: int(o.futures)}
+	out := ReplayOptions{Lines: to, Brief: !o.all, File: o.file, Futures: int(o.futures)}
 	if o.every != "" {
 		out.Every = &events
 	}
 	if o.page != "" {
 		out.Page = &page
 	}
-	r, err := all.Story(ctx, c, out)
+	r, err := all.Replay(ctx, c, out)
 	if err != nil {
 		return err
 	}
@@ -144,18 +144,18 @@ func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) 
 		fmt.Fprintf(to, "the timeline, for a browser: %s\n", o.page)
 	}
 	if r.Problem == "" {
-		fmt.Fprintln(to, passed(len(r.Exercised.Texts(exercise.Warning))))
+		fmt.Fprintln(to, passText(len(r.Exercised.Texts(exercise.Warning))))
 		return nil
 	}
-	fmt.Fprint(to, r.Words())
+	fmt.Fprint(to, r.Describe())
 	if len(r.Likelihood) > 0 {
 		fmt.Fprintf(to, "%s  %s\n", r.Likelihood.Table(), r.Likelihood.Summary())
 	}
 	return errWrong
 }
 
-// passed is the verdict without a problem.
-func passed(warnings int) string {
+// passText is the verdict without a problem.
+func passText(warnings int) string {
 	if warnings > 0 {
 		return "nothing is wrong, with " + text.Count(warnings, "warning")
 	}
@@ -165,8 +165,8 @@ func passed(warnings int) string {
 // maxAnomalies is the number of anomalies that are printed.
 const maxAnomalies = 3
 
-// Words describe the problem, with the anomalies of the history; "" if there is none.
-func (r Result) Words() string {
+// Describe describes the problem, with the anomalies of the history; "" if there is none.
+func (r Result) Describe() string {
 	if r.Problem == "" {
 		return ""
 	}
@@ -187,10 +187,13 @@ func (r Result) Words() string {
 	return b.String()
 }
 
-// stack is the stack of the first panic.
+// Stderr returns the standard error of the run, with the stacks of panics.
+func (r Result) Stderr() string { return r.Said }
+
+// stack returns the stack of the first panic.
 func (r Result) stack() string {
 	const begin = "tribune: node "
-	first, _, _ := strings.Cut(strings.TrimPrefix(r.Said, begin), "\n"+begin)
+	first, _, _ := strings.Cut(strings.TrimPrefix(r.Stderr(), begin), "\n"+begin)
 	return first
 }
 
@@ -199,14 +202,14 @@ func replayCommand(file string) string {
 	return fmt.Sprintf("%s -v %s -%s %s", launch.TestCommand(), launch.TestPackage(), caseFlag, file)
 }
 
-// same runs a case twice. If the runs differ, the error wraps ErrDiverged and names the
+// checkDeterminism runs a case twice. If the runs differ, the error wraps ErrDiverged and names the
 // first event that differs.
-func (all Systems) same(ctx context.Context, c Case) error {
-	_, one, err := all.run(ctx, c, runs.Options{Passages: hits, Trace: true})
+func (all Systems) checkDeterminism(ctx context.Context, c Case) error {
+	_, one, err := all.run(ctx, c, runs.Options{Passages: maxHits, Trace: true})
 	if err != nil {
 		return err
 	}
-	_, other, err := all.run(ctx, c, runs.Options{Passages: hits, Trace: true})
+	_, other, err := all.run(ctx, c, runs.Options{Passages: maxHits, Trace: true})
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// run is a run of a case, in its own process. It is a system for package runs.
+// run is the state of a run in its child process. It implements runs.System.
 type run struct {
 	system     System
 	c          Case
@@ -49,11 +49,11 @@ const restartDelay = time.Second
 const lastOperations = 5
 
 // newRun adds the nodes to the world, and arms the faults.
-func newRun(w *sim.World, s System, c Case, injections []nemesis.Strike) *run {
+func newRun(w *sim.World, s System, c Case, injections []nemesis.Injection) *run {
 	r := &run{system: s, c: c, world: w, down: map[string]int{}, stop: make(chan struct{})}
 	r.roles = roles{world: w, system: s, reports: map[string]*report{}}
 	r.nemesis = nemesis.New(w, s.topology(), r)
-	r.nemesis.Aim(injections)
+	r.nemesis.Arm(injections)
 	r.comparison.at = c.lastFaultEnd(injections)
 	for i, name := range s.Nodes {
 		r.nodes = append(r.nodes, health{Node: name})
@@ -74,7 +74,7 @@ func (r *run) Start() {
 		r.clients = append(r.clients, r.startClient(i+1, r.runClient))
 	}
 	r.scheduleComparison()
-	if r.system.Look != nil || r.system.State != nil || len(r.system.Roles) > 0 {
+	if r.system.Invariants != nil || r.system.State != nil || len(r.system.Roles) > 0 {
 		go r.poll()
 	}
 }
@@ -87,7 +87,7 @@ func (r *run) Recover(time.Duration) {
 	r.awaitComparison()
 	time.Sleep(r.system.Settle)
 	r.draining = true
-	r.await(r.attempts(), r.clients...)
+	r.await(r.clientTimeLimit(), r.clients...)
 	r.result.Loopback = r.loopback()
 	r.compareAtEnd()
 	r.inspectNodes()
@@ -120,10 +120,10 @@ func (r *run) shutDown() {
 	wait.Wait()
 }
 
-// attempts is the longest time that a client needs for its last operations, which is also that for
+// clientTimeLimit returns the longest time that a client needs for its last operations. The same limit applies to
 // all attempts of one operation.
-func (r *run) attempts() time.Duration {
-	return lastOperations * (2*r.system.Every + r.system.Patience)
+func (r *run) clientTimeLimit() time.Duration {
+	return lastOperations * (2*r.system.Every + r.system.Timeout)
 }
 
 // await waits for the end of clients. Without their last operations a run cannot show a problem,
@@ -140,7 +140,7 @@ func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 		select {
 		case <-done:
 			if err := n.Err(); err != nil {
-				r.result.Broken = fmt.Sprintf("%s ends in Draw or Do, and must not: %v", n.Name(), err)
+				r.result.Broken = fmt.Sprintf("%s exited in Generate or Do: %v", n.Name(), err)
 				return
 			}
 		case <-late:
@@ -172,7 +172,7 @@ func (r *run) loopback() string {
 	return ""
 }
 
-// pollInterval is the interval at which Roles, State and Look are called.
+// pollInterval is the interval at which Roles, State and Invariants are called.
 const pollInterval = 50 * time.Millisecond
 
 func (r *run) poll() {
@@ -182,8 +182,8 @@ func (r *run) poll() {
 			return
 		case <-t:
 			r.roles.poll()
-			if r.system.Look != nil {
-				r.system.Look(r.world)
+			if r.system.Invariants != nil {
+				r.system.Invariants(r.world)
 			}
 		}
 	}
@@ -198,7 +198,7 @@ func isClient(name string) bool {
 	return err == nil
 }
 
-// addresses returns those of a machine: 10.0.0.1 and fd00::1 for the first node, 10.0.1.1 and fd00::1:1 for
+// addresses returns a machine's addresses: 10.0.0.1 and fd00::1 for the first node, 10.0.1.1 and fd00::1:1 for
 // the first client.
 func (s System) addresses(net, n int) []netip.Addr {
 	all := []netip.Addr{netip.AddrFrom4([4]byte{10, 0, byte(net), byte(n)})}
@@ -209,17 +209,17 @@ func (s System) addresses(net, n int) []netip.Addr {
 }
 
 // customTriggers lists the program's own triggers.
-func (s System) customTriggers() []nemesis.Point {
-	builtin := nemesis.Points()
-	return slices.DeleteFunc(slices.Clone(s.Faults.Points), func(p nemesis.Point) bool {
-		known := slices.ContainsFunc(builtin, func(of nemesis.Point) bool { return of.Name == p.Name })
+func (s System) customTriggers() []nemesis.Trigger {
+	builtin := nemesis.Triggers()
+	return slices.DeleteFunc(slices.Clone(s.Faults.Triggers), func(p nemesis.Trigger) bool {
+		known := slices.ContainsFunc(builtin, func(of nemesis.Trigger) bool { return of.Name == p.Name })
 		return known || p.Event.Kind == trace.KindNone && p.Disk.Op == ""
 	})
 }
 
 // topology lists the possible targets of faults.
-func (s System) topology() nemesis.Cast {
-	c := nemesis.Cast{Servers: s.Nodes, Points: s.customTriggers()}
+func (s System) topology() nemesis.Topology {
+	c := nemesis.Topology{Servers: s.Nodes, Points: s.customTriggers()}
 	for _, name := range slices.Sorted(maps.Keys(s.Roles)) {
 		c.Roles = append(c.Roles, nemesis.Role{Name: name, Words: "the " + name + " of that time"})
 	}
@@ -283,16 +283,16 @@ func (r *run) Up(node string) {
 func (r *run) Repair(*sim.Node) {}
 
 // Begin implements nemesis.Cluster: the harness adds no kinds of faults.
-func (r *run) Begin(nemesis.Strike, []string) (end func()) { return func() {} }
+func (r *run) Begin(nemesis.Injection, []string) (end func()) { return func() {} }
 
-// record records an operation in the trace, without the empty words.
+// record records an operation in the trace, omitting empty fields.
 func (r *run) record(client, node string, words ...string) {
 	output := slices.DeleteFunc(words, func(w string) bool { return w == "" })
 	r.world.Recordf(trace.Op, client, node, "%s", strings.Join(output, " "))
 }
 
-// found describes the response of an operation.
-func found(o linearizability.Op) string {
+// describeResponse describes the response of an operation.
+func describeResponse(o linearizability.Op) string {
 	if o.Outcome == linearizability.OK && o.Kind == linearizability.Get && !o.Found {
 		return "nothing"
 	}
@@ -309,7 +309,7 @@ func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.
 	}
 	begin := func(ctx context.Context, h host.Host) {
 		c := &Client{Number: number, Name: name, Host: h, Nodes: r.system.Nodes, Draws: r.world.Stream("client " + name)}
-		c.At = c.Nodes[c.Draws.IntN(len(c.Nodes))]
+		c.At = c.Nodes[c.Rand().IntN(len(c.Nodes))]
 		work(ctx, c)
 	}
 	if r.system.Main != nil {
@@ -326,51 +326,51 @@ func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.
 // runClient executes a client's operations, one after the other.
 func (r *run) runClient(ctx context.Context, c *Client) {
 	for last := 0; last < lastOperations; {
-		// An even spread around the mean: clients do not move in step.
-		time.Sleep(time.Duration((0.5 + c.Draws.Float64()) * float64(r.system.Every)))
+		// Uniform jitter around the mean keeps clients from running in lockstep.
+		time.Sleep(time.Duration((0.5 + c.Rand().Float64()) * float64(r.system.Every)))
 		if r.draining {
 			last++
 		}
 		c.Operations++
-		o := r.system.Draw(c)
+		o := r.system.Generate(c)
 		if reads(o) {
-			r.keep(r.operate(ctx, c, o))
+			r.appendHistory(r.operate(ctx, c, o))
 			continue
 		}
 		if r.comparison.active {
 			r.awaitComparison()
 		}
 		r.comparison.writes++
-		r.keep(r.operate(ctx, c, o))
+		r.appendHistory(r.operate(ctx, c, o))
 		r.comparison.writes--
 	}
 }
 
-// operate does an operation, and returns it with its response.
+// operate executes an operation, and returns it with its response.
 func (r *run) operate(ctx context.Context, c *Client, o linearizability.Op) linearizability.Op {
 	if !utf8.ValidString(o.Key) || !utf8.ValidString(o.Value) { // JSON would make different values equal
-		r.result.Broken = fmt.Sprintf("Draw gives %s an operation on %q with value %q: both must be UTF-8; give "+
+		r.result.Broken = fmt.Sprintf("Generate gives %s an operation on %q with value %q: both must be UTF-8; give "+
 			"others in hexadecimal", c.Name, o.Key, o.Value)
 	}
 	o.Client, o.ServedBy, o.Call = c.Number, c.At, r.world.Now()
 	r.record(c.Name, c.At, string(o.Kind), o.Key, o.Value)
-	ctx, cancel := context.WithTimeout(ctx, r.system.Patience)
+	ctx, cancel := context.WithTimeout(ctx, r.system.Timeout)
 	err := r.system.Do(ctx, c, &o)
 	cancel()
 	o.Return, o.Outcome = r.world.Now(), linearizability.OK
 	if err != nil {
 		o.Error, o.Outcome = err.Error(), linearizability.Unknown
-		if errors.Is(err, ErrUntouched) {
+		if errors.Is(err, ErrNotApplied) {
 			o.Outcome = linearizability.Failed
 		}
-		c.At = c.Nodes[c.Draws.IntN(len(c.Nodes))]
+		c.At = c.Nodes[c.Rand().IntN(len(c.Nodes))]
 	}
-	r.record(c.Name, o.ServedBy, string(o.Kind), o.Key, "returns", string(o.Outcome), found(o), o.Error)
+	r.record(c.Name, o.ServedBy, string(o.Kind), o.Key, "returns", string(o.Outcome), describeResponse(o), o.Error)
 	return o
 }
 
-// keep adds an operation to the history, and returns it with its ID.
-func (r *run) keep(o linearizability.Op) linearizability.Op {
+// appendHistory adds an operation to the history, and returns it with its ID.
+func (r *run) appendHistory(o linearizability.Op) linearizability.Op {
 	o.ID = len(r.result.History)
 	r.result.History = append(r.result.History, o)
 	return o

@@ -8,7 +8,7 @@ import (
 	"tribune/sim/runs"
 )
 
-// attempts are the runs of a search for a smaller case.
+// attempts tracks the runs of a search for a smaller case.
 type attempts struct {
 	all     Systems
 	search  Search
@@ -21,7 +21,7 @@ type attempts struct {
 
 // fails reports whether a case fails in the same way. An error is not the same failure.
 func (a *attempts) fails(ctx context.Context, c Case) (bool, error) {
-	r, _, err := a.all.run(ctx, c, runs.Options{Passages: hits})
+	r, _, err := a.all.run(ctx, c, runs.Options{Passages: maxHits})
 	fails := err == nil && signature(r.Problem) == a.failure
 	if fails {
 		a.mu.Lock()
@@ -42,7 +42,7 @@ func (a *attempts) tried(c Case, what string, fails bool) {
 	clear(a.failing)
 	a.mu.Unlock()
 	if a.search.Folder != "" {
-		_ = a.finding.write() // keep writes it again, and returns the error
+		_ = a.finding.write() // shrinkAndSave writes it again, and returns the error
 	}
 	a.search.Logf("%s: still fails with %s", c.System, what)
 }
@@ -56,12 +56,12 @@ func (a *attempts) anchor(ctx context.Context, smallest Case) error {
 	}
 	var last Case
 	_, err := nemesis.Anchoring{
-		Passages: func(ctx context.Context, faults []nemesis.Fault) ([]nemesis.Passage, bool) {
+		Passages: func(ctx context.Context, faults []nemesis.Fault) ([]nemesis.Hit, bool) {
 			if r := a.finding.Smallest; r.Fingerprint != "" { // it is the last case that failed
-				return r.hits, true
+				return r.maxHits, true
 			}
-			r, _, err := a.all.run(ctx, with(faults), runs.Options{Passages: hits})
-			return r.hits, err == nil
+			r, _, err := a.all.run(ctx, with(faults), runs.Options{Passages: maxHits})
+			return r.maxHits, err == nil
 		},
 		Fails: func(ctx context.Context, faults []nemesis.Fault) (bool, error) {
 			last = with(faults)

@@ -26,7 +26,7 @@ type roles struct {
 	world   *sim.World
 	system  System
 	reports map[string]*report // by node, the latest
-	held    []Held             // Until is 0 while it lasts
+	held    []RoleInterval     // Until is 0 while it lasts
 }
 
 // report is a call of System.State.
@@ -43,19 +43,19 @@ func (r *roles) poll() {
 		for _, name := range r.system.Nodes {
 			r.query(r.world.Node(name))
 		}
-		time.Sleep(time.Nanosecond) // after which all responses that need no time are there
+		time.Sleep(time.Nanosecond) // by then every query that does not block has returned
 	}
-	var now []Held
+	var now []RoleInterval
 	for _, role := range r.system.topology().Roles {
 		if get := r.system.Roles[role.Name]; get != nil {
 			if node := get(); node != "" {
-				now = append(now, Held{Role: role.Name, Node: node})
+				now = append(now, RoleInterval{Role: role.Name, Node: node})
 			}
 		}
 	}
 	for _, name := range r.system.Nodes {
 		if a := r.reports[name]; a != nil && a.state.Role != "" {
-			now = append(now, Held{Role: a.state.Role, Node: name, Term: a.state.Term})
+			now = append(now, RoleInterval{Role: a.state.Role, Node: name, Term: a.state.Term})
 		}
 	}
 	r.update(at, now)
@@ -82,14 +82,14 @@ func (r *roles) query(n *sim.Node) {
 }
 
 // update ends the roles that are over, and begins the new ones. A process that was restarted begins a new interval.
-func (r *roles) update(at time.Duration, now []Held) {
+func (r *roles) update(at time.Duration, now []RoleInterval) {
 	for i := range now {
 		if n := r.world.Node(now[i].Node); n != nil {
 			now[i].incarnation = n.Starts()
 		}
 	}
-	same := func(a Held) func(Held) bool {
-		return func(b Held) bool {
+	same := func(a RoleInterval) func(RoleInterval) bool {
+		return func(b RoleInterval) bool {
 			return a.Role == b.Role && a.Node == b.Node && a.Term == b.Term && a.incarnation == b.incarnation
 		}
 	}
@@ -114,7 +114,7 @@ func (r *roles) holder(role string) string {
 	if get := r.system.Roles[role]; get != nil {
 		return get()
 	}
-	latest := Held{}
+	latest := RoleInterval{}
 	for _, h := range r.held {
 		if h.Role == role && h.Until == 0 && cmp.Or(cmp.Compare(h.Term, latest.Term), cmp.Compare(h.At, latest.At)) >= 0 {
 			latest = h
@@ -124,20 +124,20 @@ func (r *roles) holder(role string) string {
 }
 
 // end ends all roles, and returns them.
-func (r *roles) end() []Held {
+func (r *roles) end() []RoleInterval {
 	r.update(r.world.Now(), nil)
 	return r.held
 }
 
-// stateOf is the part of a node's state in the debugger.
-const stateOf = "state"
+// statePart is the key of a node's state in the debugger.
+const statePart = "state"
 
 // Questions implements runs.System.
 func (r *run) Questions(n *sim.Node) []look.Question {
 	if r.system.State == nil || !slices.Contains(r.system.Nodes, n.Name()) {
 		return nil
 	}
-	return []look.Question{{Part: stateOf, Ask: func(respond func(any)) {
+	return []look.Question{{Part: statePart, Ask: func(respond func(any)) {
 		if !n.Paused() || r.system.Main == nil {
 			respond(r.system.State(n.Name()).encoded())
 		} else if last := r.roles.reports[n.Name()]; last != nil { // its variables are out of reach

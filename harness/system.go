@@ -29,10 +29,10 @@ type System struct {
 	Nodes []string
 	// Main returns the program of a node: an ordinary func main, such as that of the tested
 	// package, with its arguments and environment. It is called at each start of a
-	// process. Each process, also of a client, has its own package-level variables.
+	// process. Each process, including those of clients, has its own package-level variables.
 	Main func(node string) sim.Main
-	// Program is Main for a program that takes its network and disk from a host.Host. A system
-	// has one of the two.
+	// Program is the alternative to Main for a program that takes its network and disk from a host.Host.
+	// Exactly one of the two must be set.
 	Program func(node string) sim.Program
 	// MayPanic allows the program to panic when it cannot go on, for example without its
 	// disk. Otherwise a panic of a node is a problem.
@@ -46,28 +46,28 @@ type System struct {
 	// package-level variables of that process. It must not change anything. It may be nil.
 	State func(node string) State
 
-	// Look checks the world every 50 ms of virtual time, and reports violations with
+	// Invariants checks the world every 50 ms of virtual time, and reports violations with
 	// World.Violate. It may be nil.
-	Look func(w *sim.World)
+	Invariants func(w *sim.World)
 
 	// Clients is the number of clients; 0: three.
 	Clients int
-	// Draw draws a client's next operation. Each written value must be unique.
-	Draw func(c *Client) linearizability.Op
+	// Generate returns a client's next operation. Each written value must be unique.
+	Generate func(c *Client) linearizability.Op
 	// Do executes an operation and fills in the response; for a cas and a delete-cas that
 	// includes Done. After an error the operation may have taken effect, now or later, or
-	// not. An error that wraps ErrUntouched means that it has not, and never will.
+	// not. An error that wraps ErrNotApplied means that it has not, and never will.
 	Do func(ctx context.Context, c *Client, o *linearizability.Op) error
 	// Every is the mean time between two operations of a client; 0: 100 ms.
 	Every time.Duration
-	// Patience is the timeout of an operation; 0: 2 s.
-	Patience time.Duration
+	// Timeout limits each call of Do; 0: 2 s.
+	Timeout time.Duration
 
-	// Faults are drawn from this mix. Its zero fields have defaults: the kinds and shapes of
-	// nemesis.Stormy, 50 percent, all points for 25 percent of the faults, and the targets
-	// random, majority and all roles. With Kinds that are empty but not nil there are no
-	// faults. With Points that are empty but not nil, all faults wait for a time. Points may
-	// include triggers of the program's own, such as a line of its log.
+	// Faults configures the generated faults. Its zero fields have defaults: the kinds and shapes of
+	// nemesis.Stormy, each kind in 50 percent of the cases, any trigger for 25 percent of the faults, and the
+	// targets random, majority and all roles. If Kinds is empty but not nil, there are no faults. If Triggers
+	// is empty but not nil, all faults start at fixed times. Triggers may include custom ones, such as a line
+	// of the program's log.
 	Faults nemesis.Mix
 	// Network is the name of the network model; "": lan.
 	Network string
@@ -85,10 +85,11 @@ type System struct {
 	// Start is the time at which a run begins, in the years 2000 to 2060; zero: the start of 2026 in UTC.
 	Start time.Time
 
-	// Agree are read requests that all nodes must respond to alike. A further client sends each of them to each node by
-	// Do, at two points. The first is Settle after the last fault has ended; from that end until the responses have
-	// come, operations other than get and GET wait, so that they cannot overwrite a difference. The second is Settle
-	// after the clients are done. Its operations are the last ones of the history, for Anomalies and Check.
+	// Agree lists read requests to which all nodes must give the same response. An extra client sends each of
+	// them to each node with Do, twice. The first time is Settle after the last fault has ended; from that
+	// end until the responses arrive, operations other than get and GET are held back, so that they cannot
+	// overwrite a difference. The second time is Settle after the clients are done. Only these last requests
+	// are in the history that Anomalies and Check get, at its end.
 	Agree []linearizability.Op
 
 	// Allow lists what a run need not exercise. Without it, a node that keeps failing after the faults, a kind of
@@ -105,31 +106,45 @@ type System struct {
 	// if a node panicked, or if no operation succeeds any more after all faults have ended.
 	// Several goroutines may call it at once.
 	Anomalies func(history []linearizability.Op) []linearizability.Anomaly
-	// Check is Anomalies for a check that names no operations: it returns a text, empty if
-	// all is well. Equal problems begin with the same words, up to a colon. A system has
-	// one of the two.
+	// Check is a simpler alternative to Anomalies that identifies no operations. It returns a description of
+	// the problem, or "" if there is none. Descriptions of the same problem must be equal up to the first
+	// colon. At most one of Check and Anomalies may be set.
 	Check func([]linearizability.Op) string
+
+	// Draw is an older name of Generate. It applies if Generate is nil.
+	Draw func(c *Client) linearizability.Op
+	// Look is an older name of Invariants. It applies if Invariants is nil.
+	//
+	// Deprecated: Use Invariants.
+	Look func(w *sim.World)
+	// Patience is an older name of Timeout. It applies if Timeout is 0.
+	//
+	// Deprecated: Use Timeout.
+	Patience time.Duration
 }
 
-// ErrUntouched means that an operation did not take effect and never will.
-var ErrUntouched = errors.New("the operation did not take effect")
+// ErrNotApplied means that an operation did not take effect and never will.
+var ErrNotApplied = errors.New("the operation did not take effect")
 
 // Client is one client of a system.
 type Client struct {
 	Number int // from 1
 	Name   string
 	Host   host.Host // its machine
-	// Draws are its random numbers, the only ones that Draw and Do may use.
+	// Draws is the client's random number generator, which [Client.Rand] returns.
 	Draws *rand.Rand
-	// Nodes are the nodes of the system. At is the one to ask; it changes after an
+	// Nodes are the nodes of the system. At is the one to send requests to; it changes after an
 	// operation that failed.
 	Nodes []string
 	At    string
-	// Operations is the number of operations drawn so far.
+	// Operations is the number of operations generated so far.
 	Operations int
-	// Memory is free for Draw and Do, to remember things about this client.
+	// Memory holds any state that Generate and Do keep for this client.
 	Memory any
 }
+
+// Rand returns the client's random number generator, the only one that Generate and Do may use.
+func (c *Client) Rand() *rand.Rand { return c.Draws }
 
 // Systems are the systems of a test program, by name.
 type Systems map[string]System
@@ -142,12 +157,13 @@ func (all Systems) get(name string) (System, error) {
 		return s, fmt.Errorf("there is no system %q; there are %s%s", name, strings.Join(names, ", "),
 			casefile.DidYouMean(name, names))
 	}
+	s = s.withCurrentNames()
 	if err := s.valid(); err != nil {
 		return s, fmt.Errorf("system %q: %w", name, err)
 	}
 	s.Clients = cmp.Or(s.Clients, 3)
 	s.Every = cmp.Or(s.Every, 100*time.Millisecond)
-	s.Patience = cmp.Or(s.Patience, 2*time.Second)
+	s.Timeout = cmp.Or(s.Timeout, 2*time.Second)
 	s.Network = cmp.Or(s.Network, "lan")
 	s.Duration = cmp.Or(s.Duration, 30*time.Second)
 	s.Settle = cmp.Or(s.Settle, 10*time.Second)
@@ -163,10 +179,10 @@ func (all Systems) get(name string) (System, error) {
 		s.Faults.Shapes = stormy.Shapes
 	}
 	s.Faults.Percent = cmp.Or(s.Faults.Percent, 50)
-	if s.Faults.Points == nil {
-		s.Faults.Points = s.topology().AllPoints()
+	if s.Faults.Triggers == nil {
+		s.Faults.Triggers = s.topology().AllTriggers()
 	}
-	s.Faults.Aimed = cmp.Or(s.Faults.Aimed, 25)
+	s.Faults.Triggered = cmp.Or(s.Faults.Triggered, 25)
 	if len(s.Faults.Targets) == 0 {
 		s.Faults.Targets = []string{"random", "random", "majority"}
 		s.Faults.Targets = append(s.Faults.Targets, slices.Sorted(maps.Keys(s.Roles))...)

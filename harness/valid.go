@@ -16,13 +16,13 @@ import (
 )
 
 // valid returns an error for missing fields and for values that would be ignored. It is
-// called before anything runs: a system without Draw would do nothing and look free of bugs.
+// called before anything runs: a system without Generate would do nothing and look free of bugs.
 func (s System) valid() error {
 	var missing []string
 	for _, m := range []struct {
 		name string
 		is   bool
-	}{{"Nodes", len(s.Nodes) > 0}, {"Main", s.Program != nil || s.Main != nil}, {"Draw", s.Draw != nil},
+	}{{"Nodes", len(s.Nodes) > 0}, {"Main", s.Program != nil || s.Main != nil}, {"Generate", s.Generate != nil},
 		{"Do", s.Do != nil}} {
 		if !m.is {
 			missing = append(missing, m.name)
@@ -68,15 +68,15 @@ func (s System) valid() error {
 		between("len(Nodes)", len(s.Nodes), 1, maxMachines),
 		between("Clients", s.Clients, 0, maxMachines),
 		notNegative("Every", s.Every),
-		notNegative("Patience", s.Patience),
+		notNegative("Timeout", s.Timeout),
 		notNegative("Duration", s.Duration),
 		notNegative("Settle", s.Settle),
 		between("Faults.Percent", s.Faults.Percent, 0, 100),
-		between("Faults.Aimed", s.Faults.Aimed, 0, 100),
+		between("Faults.Triggered", s.Faults.Triggered, 0, 100),
 		between("Faults.Together", s.Faults.Together, 0, 100),
-		s.topology().CheckPoints(),
+		s.topology().CheckTriggers(),
 		s.validMix(),
-		s.validPoints(),
+		s.validTriggers(),
 	)
 }
 
@@ -135,34 +135,33 @@ func (s System) validMix() error {
 	return nil
 }
 
-// validPoints returns an error for points of the mix that would have no effect.
-func (s System) validPoints() error {
-	points := s.Faults.Points
-	if points == nil {
+// validTriggers returns an error for triggers of the mix that would have no effect.
+func (s System) validTriggers() error {
+	triggers := s.Faults.Triggers
+	if triggers == nil {
 		return nil
 	}
-	if len(points) == 0 {
-		if s.Faults.Aimed > 0 {
-			return fmt.Errorf("Faults.Aimed is %d, and Faults.Points is empty: omit Points to use all triggers",
-				s.Faults.Aimed)
+	if len(triggers) == 0 {
+		if s.Faults.Triggered > 0 {
+			return fmt.Errorf("Faults.Triggered is %d, and Faults.Triggers is empty: leave it nil to use all triggers",
+				s.Faults.Triggered)
 		}
 		return nil
 	}
 	var known []string
-	for _, p := range s.topology().AllPoints() {
+	for _, p := range s.topology().AllTriggers() {
 		known = append(known, p.Name)
 	}
-	for _, p := range points {
+	for _, p := range triggers {
 		if !slices.Contains(known, p.Name) {
-			return fmt.Errorf("Faults.Points: no trigger is called %q; there are %s%s", p.Name,
-				strings.Join(known, ", "),
-				casefile.DidYouMean(p.Name, known))
+			return fmt.Errorf("Faults.Triggers: no trigger is called %q; there are %s%s", p.Name,
+				strings.Join(known, ", "), casefile.DidYouMean(p.Name, known))
 		}
 	}
-	always := nemesis.Mix{Kinds: []string{"kill"}, Percent: 100, Aimed: 100, Points: points, Shapes: nemesis.Shapes(),
-		Targets: []string{"random"}}
+	always := nemesis.Mix{Kinds: []string{"kill"}, Percent: 100, Triggered: 100, Triggers: triggers,
+		Shapes: nemesis.Shapes(), Targets: []string{"random"}}
 	if f := nemesis.Random(sim.Stream(0, "points"), time.Minute, always); f[0].On == "" {
-		return errors.New("Faults.Points: no fault can be generated for these triggers: each needs a file or a " +
+		return errors.New("Faults.Triggers: no fault can be generated for these triggers: each needs a file or a " +
 			"line, happens with every packet, or is another fault")
 	}
 	return nil

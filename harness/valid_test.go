@@ -17,10 +17,10 @@ import (
 // systemWith returns a valid system with one change applied.
 func systemWith(change func(*System)) Systems {
 	s := System{
-		Nodes:   []string{"a"},
-		Program: func(string) sim.Program { return nil },
-		Draw:    func(*Client) linearizability.Op { return linearizability.Op{} },
-		Do:      func(context.Context, *Client, *linearizability.Op) error { return nil },
+		Nodes:    []string{"a"},
+		Program:  func(string) sim.Program { return nil },
+		Generate: func(*Client) linearizability.Op { return linearizability.Op{} },
+		Do:       func(context.Context, *Client, *linearizability.Op) error { return nil },
 	}
 	change(&s)
 	return Systems{"s": s}
@@ -28,32 +28,32 @@ func systemWith(change func(*System)) Systems {
 
 func TestInvalidFieldsAreRefused(t *testing.T) {
 	event := nemesis.EventMatch{Kind: trace.Log}
-	points := func(all ...nemesis.Point) func(*System) { return func(s *System) { s.Faults.Points = all } }
-	needsFile := nemesis.Points()[len(nemesis.Points())-1]
+	triggers := func(all ...nemesis.Trigger) func(*System) { return func(s *System) { s.Faults.Triggers = all } }
+	needsFile := nemesis.Triggers()[len(nemesis.Triggers())-1]
 	for want, change := range map[string]func(*System){
 		"Clients is -1, and must be between 0 and 254":        func(s *System) { s.Clients = -1 },
 		"Clients is 255, and must be":                         func(s *System) { s.Clients = 255 },
 		"Every is -1s, and must not be negative":              func(s *System) { s.Every = -time.Second },
-		"Patience is -1s":                                     func(s *System) { s.Patience = -time.Second },
+		"Timeout is -1s":                                      func(s *System) { s.Timeout = -time.Second },
 		"Duration is -1s":                                     func(s *System) { s.Duration = -time.Second },
 		"Settle is -1s":                                       func(s *System) { s.Settle = -time.Second },
 		"Faults.Percent is -5, and must be between 0 and 100": func(s *System) { s.Faults.Percent = -5 },
 		"Faults.Percent is 500":                               func(s *System) { s.Faults.Percent = 500 },
-		"Faults.Aimed is 101":                                 func(s *System) { s.Faults.Aimed = 101 },
+		"Faults.Triggered is 101":                             func(s *System) { s.Faults.Triggered = 101 },
 		"Faults.Together is -1":                               func(s *System) { s.Faults.Together = -1 },
 		"Faults.Shapes are those of partitions": func(s *System) {
 			s.Faults.Kinds = []string{"kill"}
 			s.Faults.Shapes = []string{"ring"}
 		},
-		"Faults.Aimed is 30, and Faults.Points is empty": func(s *System) {
-			s.Faults.Aimed = 30
-			s.Faults.Points = []nemesis.Point{}
+		"Faults.Triggered is 30, and Faults.Triggers is empty": func(s *System) {
+			s.Faults.Triggered = 30
+			s.Faults.Triggers = []nemesis.Trigger{}
 		},
-		`no trigger is called "process-strat"; there are `: points(nemesis.Point{Name: "process-strat"}),
-		"no fault can be generated for these triggers":     points(needsFile),
-		`trigger "": it needs a name`:                      points(nemesis.Point{Event: event}),
-		`trigger "x": two triggers have this name`: points(nemesis.Point{Name: "x", Event: event},
-			nemesis.Point{Name: "x", Event: event}),
+		`no trigger is called "process-strat"; there are `: triggers(nemesis.Trigger{Name: "process-strat"}),
+		"no fault can be generated for these triggers":     triggers(needsFile),
+		`trigger "": it needs a name`:                      triggers(nemesis.Trigger{Event: event}),
+		`trigger "x": two triggers have this name`: triggers(nemesis.Trigger{Name: "x", Event: event},
+			nemesis.Trigger{Name: "x", Event: event}),
 		"it has Agree, and one node":                func(s *System) { s.Agree = []linearizability.Op{{Kind: "get"}} },
 		`role "leader" needs a name and a function`: func(s *System) { s.Roles = map[string]func() string{"leader": nil} },
 		"it has both a Check and Anomalies": func(s *System) {
@@ -67,7 +67,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 	}
 }
 
-// TestErrorInFileNamesItsLine: of a case that was read from a file, each error names the line of its cause.
+// For a case that was read from a file, each error names the line of its cause.
 func TestErrorInFileNamesItsLine(t *testing.T) {
 	for text, want := range map[string]string{
 		"seed: 1\nsystem: left":             `:2: there is no system "left"`,
@@ -111,7 +111,7 @@ func TestInvalidSearchesAreRefused(t *testing.T) {
 }
 
 func TestASearchEndsBeforeItsTest(t *testing.T) {
-	ctx, cancel := inTime(context.Background())
+	ctx, cancel := withTestDeadline(context.Background())
 	defer cancel()
 	up, limited := ctx.Deadline()
 	end, timed := t.Deadline()
@@ -120,7 +120,7 @@ func TestASearchEndsBeforeItsTest(t *testing.T) {
 	}
 }
 
-func TestDrawnFaultsFollowTheMix(t *testing.T) {
+func TestGeneratedFaultsFollowTheMix(t *testing.T) {
 	type condition func(waits, faults int) bool
 	var (
 		someWait  condition = func(waits, faults int) bool { return waits > 0 && waits < faults/2 }
@@ -132,11 +132,11 @@ func TestDrawnFaultsFollowTheMix(t *testing.T) {
 		mix   nemesis.Mix
 		holds condition
 	}{
-		"a quarter waits for a point": {nemesis.Mix{}, someWait},
-		"all wait for a point":        {nemesis.Mix{Aimed: 100}, allWait},
-		"none waits for a point":      {nemesis.Mix{Points: []nemesis.Point{}}, noneWaits},
-		"points without a percentage": {nemesis.Mix{Points: nemesis.Points()}, someWait},
-		"no faults":                   {nemesis.Mix{Kinds: []string{}}, noFaults},
+		"a quarter waits for a trigger": {nemesis.Mix{}, someWait},
+		"all wait for a trigger":        {nemesis.Mix{Triggered: 100}, allWait},
+		"none waits for a trigger":      {nemesis.Mix{Triggers: []nemesis.Trigger{}}, noneWaits},
+		"triggers without a percentage": {nemesis.Mix{Triggers: nemesis.Triggers()}, someWait},
+		"no faults":                     {nemesis.Mix{Kinds: []string{}}, noFaults},
 	} {
 		s, err := systemWith(func(s *System) { s.Faults = c.mix }).get("s")
 		if err != nil {
@@ -154,7 +154,7 @@ func TestDrawnFaultsFollowTheMix(t *testing.T) {
 			}
 		}
 		if !c.holds(waits, faults) {
-			t.Errorf("%s: %d faults, %d of them wait for a point", name, faults, waits)
+			t.Errorf("%s: %d faults, %d of them wait for a trigger", name, faults, waits)
 		}
 	}
 }

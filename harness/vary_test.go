@@ -12,11 +12,11 @@ import (
 // made to wait for a process instead.
 func TestVariedCasesAreValid(t *testing.T) {
 	all := Systems{"any": {
-		Nodes:   []string{"a", "b"},
-		Program: func(string) sim.Program { return nil },
-		Draw:    func(*Client) linearizability.Op { return linearizability.Op{} },
-		Do:      func(context.Context, *Client, *linearizability.Op) error { return nil },
-		Roles:   map[string]func() string{"leader": func() string { return "" }},
+		Nodes:    []string{"a", "b"},
+		Program:  func(string) sim.Program { return nil },
+		Generate: func(*Client) linearizability.Op { return linearizability.Op{} },
+		Do:       func(context.Context, *Client, *linearizability.Op) error { return nil },
+		Roles:    map[string]func() string{"leader": func() string { return "" }},
 	}}
 	system, err := all.get("any")
 	if err != nil {

@@ -52,7 +52,7 @@ func (all Systems) serveCampaign(name string, s System, o Search) {
 	os.Exit(0)
 }
 
-// tolerant makes a case without a result a failure. As an error it would end each worker that takes it.
+// tolerant reports a case without a result as a failure. An error would end every worker that takes the case.
 type tolerant struct{ subject }
 
 func (t tolerant) Run(ctx context.Context, c Case) (explore.Outcome, error) {
@@ -63,7 +63,7 @@ func (t tolerant) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 	return outcome, err
 }
 
-// shrinkForCampaign makes one run at a time, since it has one of a worker's processors.
+// shrinkForCampaign executes one run at a time, since it has only one of a worker's processors.
 func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string, limit time.Duration) (Case, string, error) {
 	r, err := all.Run(ctx, c)
 	if err != nil {
@@ -84,7 +84,7 @@ func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string, 
 		r = f.Smallest
 		r.explain()
 	}
-	return r.Case, r.Words(), nil
+	return r.Case, r.Describe(), nil
 }
 
 // buildFlag defines the flag that copies this test binary and ends the process. The binary has the patched runtime by

@@ -58,7 +58,7 @@ func TestWorksForCampaign(t *testing.T) {
 	}
 	for _, test := range []struct{ system, cause, shrunk, description string }{
 		{"panics", "a node panics", "duration: 2s\n", "forty are too many"},
-		{"draw-panics", "a run has no result", "", "nothing to draw"},
+		{"generate-panics", "a run has no result", "", "nothing to generate"},
 	} {
 		t.Run(test.system, func(t *testing.T) {
 			if worker.Requested() {

@@ -44,7 +44,7 @@ const maxAnomalies = 200
 // Explain describes the contradictions in a history that Check found not to be
 // linearizable. For each key of the result it lists contradictions between few operations,
 // in the order of their time. If it finds none, it searches for a small set of operations
-// without a valid order, for up to limit of real time a key.
+// without a valid order, for up to limit of real time per key.
 func Explain(history []Op, r Result, limit time.Duration) []Anomaly {
 	var all []Anomaly
 	for _, key := range r.Keys {
@@ -133,7 +133,7 @@ func value(o Op) string {
 	return ""
 }
 
-// anomalies lists the contradictions, at most one a read. Reads contradicted by acknowledged
+// anomalies lists the contradictions, at most one per read. Reads contradicted by acknowledged
 // writes are no evidence against other reads: otherwise one stale read would make the later
 // correct ones look wrong.
 func (r *reader) anomalies() []Anomaly {
@@ -141,7 +141,7 @@ func (r *reader) anomalies() []Anomaly {
 		if r.history[i].Found {
 			return r.value(i, r.writes)
 		}
-		return r.nothing(i, r.writes)
+		return r.notFound(i, r.writes)
 	})
 	wrong := map[int]bool{} // by ID
 	for _, a := range byWrites {
@@ -155,7 +155,7 @@ func (r *reader) anomalies() []Anomaly {
 		case r.history[i].Found:
 			return r.value(i, r.reads)
 		}
-		return r.nothing(i, r.reads)
+		return r.notFound(i, r.reads)
 	})
 	for _, a := range byReads {
 		wrong[a.Ops[0]] = true
@@ -194,13 +194,13 @@ func (r *reader) value(i int, by evidence) *Anomaly {
 	w, written := r.writers[o.Seen]
 	if !written {
 		if f, ok := r.refused[o.Seen]; ok {
-			return r.anomaly(NeverWritten, []int{i, f}, "%s, though the %s that wrote it was refused", r.did(i),
+			return r.anomaly(NeverWritten, []int{i, f}, "%s, though the %s that wrote it was refused", r.describeRead(i),
 				r.history[f].Kind)
 		}
-		return r.anomaly(NeverWritten, []int{i}, "%s; no client ever wrote that value", r.did(i))
+		return r.anomaly(NeverWritten, []int{i}, "%s; no client ever wrote that value", r.describeRead(i))
 	}
 	if by := r.history[w]; by.Call > o.Return {
-		return r.anomaly(TooEarly, []int{i, w}, "%s; client %d began to write it only at %s", r.did(i), by.Client,
+		return r.anomaly(TooEarly, []int{i, w}, "%s; client %d began to write it only at %s", r.describeRead(i), by.Client,
 			seconds(by.Call))
 	}
 	// The value existed once its writer, or the first read of it, had returned. A different
@@ -229,7 +229,7 @@ func (r *reader) staleRead(i, there, x int) *Anomaly {
 		had = fmt.Sprintf(", which client %d had read by %s,", before.Client, seconds(before.Return))
 	}
 	if after.Kind == Get {
-		return r.anomaly(StaleRead, ops, "%s; %s%s was gone by then: %s by %s", r.did(i), o.Seen, had, r.also(x),
+		return r.anomaly(StaleRead, ops, "%s; %s%s was gone by then: %s by %s", r.describeRead(i), o.Seen, had, r.describeEvidence(x),
 			seconds(after.Return))
 	}
 	kind := StaleRead
@@ -238,12 +238,12 @@ func (r *reader) staleRead(i, there, x int) *Anomaly {
 		kind = LostWrite
 		note = ", and was never seen"
 	}
-	return r.anomaly(kind, ops, "%s; %s%s was %s, acknowledged at %s%s", r.did(i), o.Seen, had, r.replaced(x),
+	return r.anomaly(kind, ops, "%s; %s%s was %s, acknowledged at %s%s", r.describeRead(i), o.Seen, had, r.describeOverwrite(x),
 		seconds(after.Return), note)
 }
 
-// nothing checks a read that found no entry: is there an earlier value, and no delete since?
-func (r *reader) nothing(i int, by evidence) *Anomaly {
+// notFound checks a read that found no entry: is there an earlier value, and no delete since?
+func (r *reader) notFound(i int, by evidence) *Anomaly {
 	o := r.history[i]
 	var last time.Duration = -1 // the return of the last delete that may have taken effect
 	for _, d := range r.deletes {
@@ -262,15 +262,15 @@ func (r *reader) nothing(i int, by evidence) *Anomaly {
 	}
 	shown := r.history[x]
 	if shown.Kind == Get {
-		return r.anomaly(StaleRead, []int{i, x}, "%s; by %s %s, and no client deleted it since", r.did(i),
-			seconds(shown.Return), r.also(x))
+		return r.anomaly(StaleRead, []int{i, x}, "%s; by %s %s, and no client deleted it since", r.describeRead(i),
+			seconds(shown.Return), r.describeEvidence(x))
 	}
 	kind := StaleRead
 	if r.unread(x, o.Return) {
 		kind = LostWrite
 	}
 	return r.anomaly(kind, []int{i, x}, "%s; client %d had written %s, acknowledged at %s, and no client deleted it since",
-		r.did(i), shown.Client, shown.Value, seconds(shown.Return))
+		r.describeRead(i), shown.Client, shown.Value, seconds(shown.Return))
 }
 
 // unread reports whether no read returned the write's value, or a later one, by a given time.
@@ -291,8 +291,8 @@ func (r *reader) unread(write int, by time.Duration) bool {
 	return true
 }
 
-// did describes a read and its result.
-func (r *reader) did(i int) string {
+// describeRead describes a read and its result.
+func (r *reader) describeRead(i int) string {
 	o := r.history[i]
 	from := ""
 	if o.ServedBy != "" {
@@ -304,8 +304,8 @@ func (r *reader) did(i int) string {
 	return fmt.Sprintf("client %d read %s=%s at %s%s", o.Client, o.Key, o.Seen, seconds(o.Call), from)
 }
 
-// also describes an earlier read as evidence.
-func (r *reader) also(i int) string {
+// describeEvidence describes an earlier read as evidence.
+func (r *reader) describeEvidence(i int) string {
 	o := r.history[i]
 	seen := o.Seen
 	if !o.Found {
@@ -317,8 +317,8 @@ func (r *reader) also(i int) string {
 	return fmt.Sprintf("client %d had read %s", o.Client, seen)
 }
 
-// replaced describes a write as the end of the value before it.
-func (r *reader) replaced(i int) string {
+// describeOverwrite describes a write as the end of the value before it.
+func (r *reader) describeOverwrite(i int) string {
 	o := r.history[i]
 	if o.Kind == Delete {
 		return fmt.Sprintf("deleted by client %d", o.Client)

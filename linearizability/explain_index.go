@@ -69,15 +69,15 @@ func (r *reader) indexes(wrong map[int]bool) []Anomaly {
 			byIndex[o.SeenAt] = p.op
 		} else if r.history[other].Seen != o.Seen && len(all) < maxAnomalies {
 			all = append(all,
-				*r.anomaly(IndexShared, []int{p.op, other}, "%s with index %d; with that index %s", r.did(p.op), o.SeenAt,
-					r.also(other)))
+				*r.anomaly(IndexShared, []int{p.op, other}, "%s with index %d; with that index %s", r.describeRead(p.op), o.SeenAt,
+					r.describeEvidence(other)))
 		}
 		if other, ok := byValue[o.Seen]; !ok {
 			byValue[o.Seen] = p.op
 		} else if r.history[other].SeenAt != o.SeenAt && len(all) < maxAnomalies {
 			all = append(all,
-				*r.anomaly(IndexChanged, []int{p.op, other}, "%s with index %d; %s with index %d", r.did(p.op), o.SeenAt,
-					r.also(other), r.history[other].SeenAt))
+				*r.anomaly(IndexChanged, []int{p.op, other}, "%s with index %d; %s with index %d", r.describeRead(p.op), o.SeenAt,
+					r.describeEvidence(other), r.history[other].SeenAt))
 		}
 	}
 	for _, p := range r.reads {
@@ -94,7 +94,7 @@ func (r *reader) indexes(wrong map[int]bool) []Anomaly {
 		if before := r.history[highest[n-1]]; before.SeenAt > o.SeenAt {
 			all = append(all,
 				*r.anomaly(IndexWentBack, []int{p.op, highest[n-1]}, "%s with index %d; before that, by %s, %s with index %d",
-					r.did(p.op), o.SeenAt, seconds(before.Return), r.also(highest[n-1]), before.SeenAt))
+					r.describeRead(p.op), o.SeenAt, seconds(before.Return), r.describeEvidence(highest[n-1]), before.SeenAt))
 		}
 	}
 	return all
@@ -129,7 +129,7 @@ func (r *reader) conditions() []Anomaly {
 				all = append(all,
 					*r.anomaly(StaleCAS, []int{i, x},
 						"client %d changed %s at %s on the condition that its index is %d; before that, by %s, %s with index %d",
-						o.Client, r.key, seconds(o.Call), o.Index, seconds(r.history[x].Return), r.also(x), r.history[x].SeenAt))
+						o.Client, r.key, seconds(o.Call), o.Index, seconds(r.history[x].Return), r.describeEvidence(x), r.history[x].SeenAt))
 			}
 		}
 	}

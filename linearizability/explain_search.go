@@ -394,13 +394,13 @@ func lockAnomalies(history []LockOp) []Anomaly {
 
 func abbreviated(session string) string { return session[:min(len(session), 8)] }
 
-// Limits of a picture that a person can read.
+// Limits that keep the visualization readable.
 const (
 	maxVisualizedOps = 600
 	visualizeTimeout = 2 * time.Second
 )
 
-// Focus returns a result with a smaller picture. Its history ends where the anomalies prove the
+// Focus returns a result with a smaller visualization. Its history ends where the anomalies prove the
 // contradiction, and has no reads long before that. Focus checks the smaller history again, for
 // up to limit of real time. It returns the original result if that search does not finish, or if
 // there are no anomalies.

@@ -59,7 +59,7 @@ type Op struct {
 	Seen     string `json:"seen,omitempty"`      // its value
 	SeenAt   uint64 `json:"seen_at,omitempty"`   // its index; 0: the client did not see it
 	ServedBy string `json:"served_by,omitempty"` // the server that answered
-	Life     int    `json:"life,omitempty"`      // of a get: the number of the server's process; 0: not known
+	Life     int    `json:"life,omitempty"`      // of a get: the incarnation of the server; 0 if unknown
 
 	// The age of a get's result, according to the server.
 	Contact     time.Duration `json:"contact,omitempty"`   // time since the server's last contact with the leader

@@ -79,7 +79,7 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// history draws a history of a correct register: each operation takes effect at a random moment
+// history generates a history of a correct register: each operation takes effect at a random moment
 // between its call and its return.
 func history(t *rapid.T) []op {
 	type live struct {

@@ -128,7 +128,7 @@ type lock struct {
 	token   uint64
 	delayed bool   // the lock-delay may still last
 	reads   int    // number of reads so far
-	left    string // perSession bytes for each session: its remaining proofs of life, or over
+	left    string // perSession bytes for each session: its remaining proofs that it is alive, or over
 	closed  bool
 }
 

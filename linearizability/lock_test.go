@@ -95,9 +95,9 @@ func TestLockVerdicts(t *testing.T) {
 	}
 }
 
-// turns draws a history of a correct lock: each operation takes effect at a random moment between
+// lockHistory generates a history of a correct lock: each operation takes effect at a random moment between
 // its call and its return, and sessions end between operations.
-func turns(t *rapid.T) []lockOp {
+func lockHistory(t *rapid.T) []lockOp {
 	holder := ""
 	token := uint64(0)
 	delayed := false
@@ -154,7 +154,7 @@ func turns(t *rapid.T) []lockOp {
 
 func TestLockIsLinearizable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		h := turns(t)
+		h := lockHistory(t)
 		if r := linearizability.CheckLock(h, linearizability.DefaultBudget); r.Verdict != linearizability.Holds {
 			t.Fatalf("CheckLock() = %s, want %s; history:\n%+v", r.Verdict, linearizability.Holds, h)
 		}
@@ -179,7 +179,7 @@ func TestSearchIsShortWithManyUnknownAcquisitions(t *testing.T) {
 		lost.Done, lost.Outcome = false, unknown
 		history = append(history, lost)
 	}
-	// An unknown one of them had the second token.
+	// One of them, it is unknown which, had the second token.
 	history = append(history, acquire(1, "last", 10, 11), read("last", 3, 12, 13))
 	if r := linearizability.CheckLock(history, 10_000); r.Verdict != linearizability.Holds {
 		t.Errorf("the verdict is %s", r.Verdict)

@@ -107,7 +107,7 @@ func (t Txn) writes() bool {
 	})
 }
 
-// closing is an operation after all operations that returned. Before it, an operation with an
+// closing is a sentinel operation after all operations that returned. Before it, an operation with an
 // unknown outcome took effect; after it, such an operation is unconstrained. So the search need
 // not place ineffective operations among all the moments at which they could have been tried.
 type closing struct{}
@@ -251,13 +251,13 @@ func (l txnState) attempt(t Txn) (done []txnState, refused bool) {
 		}
 		index = cmp.Or(index, at)
 	}
-	now.sign(written, index)
+	now.stampWrites(written, index)
 	return []txnState{now}, refused
 }
 
-// sign marks the entries that a transaction wrote with its index if that is known, and
+// stampWrites marks the entries that a transaction wrote with its index if that is known, and
 // otherwise with a number that connects them.
-func (l *txnState) sign(written map[int]uint64, index uint64) {
+func (l *txnState) stampWrites(written map[int]uint64, index uint64) {
 	writer := 1
 	for _, e := range l.entries {
 		writer = max(writer, e.writer+1)
@@ -268,12 +268,12 @@ func (l *txnState) sign(written map[int]uint64, index uint64) {
 			e.writer = writer
 		}
 	}
-	l.settle(writer, index)
+	l.resolveIndex(writer, index)
 }
 
-// settle sets the index of a writer's entries, and the bounds that follow for other writers'
+// resolveIndex sets the index of a writer's entries, and the bounds that follow for other writers'
 // entries. Index 0 changes nothing.
-func (l *txnState) settle(writer int, index uint64) {
+func (l *txnState) resolveIndex(writer int, index uint64) {
 	if index == 0 {
 		return
 	}
@@ -291,8 +291,8 @@ func (l *txnState) settle(writer int, index uint64) {
 	l.latest = max(l.latest, index)
 }
 
-// apply runs one step on the i-th key, and tells if it can succeed and if it can fail.
-// own says that the transaction already wrote the key.
+// apply runs one step on the i-th key, and reports whether it can succeed and whether it can fail. own
+// indicates that the transaction already wrote the key.
 func (l *txnState) apply(i int, s Step, t Txn, own bool) (works, fails bool) {
 	e := &l.entries[i]
 	switch s.Verb {
@@ -345,7 +345,7 @@ func (l *txnState) learn(i int, index uint64) bool {
 	case index <= e.latest || e.before != 0 && index >= e.before:
 		return false
 	}
-	l.settle(e.writer, index)
+	l.resolveIndex(e.writer, index)
 	return true
 }
 

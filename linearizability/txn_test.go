@@ -163,7 +163,7 @@ func (b bank) apply(t *txn, index uint64) {
 	}
 }
 
-// transactions draws a history of a correct store: each transaction takes effect at a random moment
+// transactions generates a history of a correct store: each transaction takes effect at a random moment
 // between its call and its return.
 func transactions(t *rapid.T) []txn {
 	b := bank{}

@@ -84,7 +84,7 @@ func Sum(parts ...Dist) Dist {
 	})
 }
 
-// Loss decides for each packet if it is lost. It may depend on earlier packets, so each link
+// Loss decides for each packet whether it is lost. It may depend on earlier packets, so each link
 // direction needs its own Chain.
 type Loss interface {
 	// Start returns a new chain.

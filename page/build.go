@@ -36,7 +36,7 @@ const PictureFile = "linearizability.html"
 func Build(r Run, from io.Reader) (Data, error) {
 	b := &builder{run: r, nodes: map[string]int{}, texts: map[string]int{}}
 	b.data = Data{
-		Version: Version, Run: r.Facts, Nodes: []Node{}, Faults: []Fault{}, Reigns: []Reign{}, Texts: []string{},
+		Version: Version, Run: r.Facts, Nodes: []Node{}, Faults: []Fault{}, Reigns: []RoleInterval{}, Texts: []string{},
 		Died: r.Died, Settings: r.Settings, Plan: r.Plan, Replay: append([]Command{}, r.Replay...),
 		Likelihood: likelihoodOf(r.Likelihood),
 	}
@@ -57,7 +57,7 @@ func Build(r Run, from io.Reader) (Data, error) {
 		})
 	}
 	for _, l := range r.Reigns {
-		b.data.Reigns = append(b.data.Reigns, Reign{
+		b.data.Reigns = append(b.data.Reigns, RoleInterval{
 			Node:  b.node(l.Node),
 			From:  int64(l.At),
 			Until: int64(max(l.Until, l.At)),
@@ -106,9 +106,9 @@ func (b *builder) indexesOf(names []string) []int {
 	return indexes
 }
 
-// lanes sorts the nodes for display: by group, then servers, client agents, clients and all others,
+// sortLanes sorts the nodes for display: by group, then servers, client agents, clients and all others,
 // with s2 before s10.
-func (b *builder) lanes(seen map[string]bool) {
+func (b *builder) sortLanes(seen map[string]bool) {
 	rank := map[string]int{"server": 0, "agent": 1, "client": 2, "other": 3}
 	for name := range seen {
 		n := Node{Name: name, Role: b.run.Role(name)}
@@ -155,7 +155,7 @@ func (b *builder) read(from io.Reader) error {
 		}
 		b.tables.add(e)
 	}
-	b.lanes(seen)
+	b.sortLanes(seen)
 	b.data.Lives = b.stateIntervals()
 	b.data.Clocks = b.clocks()
 	return nil

@@ -8,37 +8,37 @@ const Version = 1
 // the world, unless stated otherwise. Nodes, texts and operations are referred to by their indices
 // in Nodes, Texts and Ops.
 type Data struct {
-	Version     int       `json:"version"`
-	Run         Facts     `json:"run"`
-	Verdicts    []Verdict `json:"verdicts"`
-	Nodes       []Node    `json:"nodes"`
-	Faults      []Fault   `json:"faults"`
-	Lives       []Life    `json:"lives"`
-	Reigns      []Reign   `json:"reigns"`
-	Clocks      []Clock   `json:"clocks"`
-	Ops         Table     `json:"ops"`
-	Events      Table     `json:"events"`
-	Messages    Table     `json:"messages"`
-	Sample      Sample    `json:"sample"`
-	Texts       []string  `json:"texts"`
-	Settings    string    `json:"settings"` // the scenario as YAML, with all drawn values
-	Plan        string    `json:"plan"`     // a description of the scenario, with the planned faults
-	Replay      []Command `json:"replay"`
-	Picture     string    `json:"picture,omitempty"`      // porcupine's HTML page
-	PictureFile string    `json:"picture_file,omitempty"` // its file name, if it is too large for the page
-	Died        *Death    `json:"died,omitempty"`         // the reason for a missing result
+	Version     int             `json:"version"`
+	Run         Facts           `json:"run"`
+	Verdicts    []Verdict       `json:"verdicts"`
+	Nodes       []Node          `json:"nodes"`
+	Faults      []Fault         `json:"faults"`
+	Lives       []StateInterval `json:"lives"`  // the states of the nodes' processes over time
+	Reigns      []RoleInterval  `json:"reigns"` // the roles of the nodes, such as leadership terms
+	Clocks      []Clock         `json:"clocks"`
+	Ops         Table           `json:"ops"`
+	Events      Table           `json:"events"`
+	Messages    Table           `json:"messages"`
+	Sample      Sample          `json:"sample"`
+	Texts       []string        `json:"texts"`
+	Settings    string          `json:"settings"` // the scenario as YAML, with all generated values
+	Plan        string          `json:"plan"`     // a description of the scenario, with the planned faults
+	Replay      []Command       `json:"replay"`
+	Picture     string          `json:"picture,omitempty"`      // porcupine's HTML page
+	PictureFile string          `json:"picture_file,omitempty"` // its file name, if it is too large for the page
+	Died        *Death          `json:"died,omitempty"`         // the reason for a missing result
 
 	Likelihood *Likelihood `json:"likelihood,omitempty"` // of the failure, if it was measured
 }
 
-// Death describes the end of a run without a result.
+// Death describes a run whose process crashed or was killed before it had a result.
 type Death struct {
 	Cause  string `json:"cause"`  // one line
 	End    string `json:"end"`    // the end of the process
 	Output string `json:"output"` // the beginning and the end of the process's output
 }
 
-// Facts are statistics of a run.
+// Facts are the statistics of a run.
 type Facts struct {
 	Scenario    string `json:"scenario"`
 	About       string `json:"about"`
@@ -90,8 +90,8 @@ type Fault struct {
 	Nodes []int  `json:"nodes"`
 }
 
-// Life is an interval in which a node was in one state: up, paused or down.
-type Life struct {
+// StateInterval is an interval in which a node was in one state: up, paused or down.
+type StateInterval struct {
 	Node  int    `json:"node"`
 	From  int64  `json:"from"`
 	Until int64  `json:"until"`
@@ -99,8 +99,8 @@ type Life struct {
 	Why   string `json:"why"` // the event that caused it
 }
 
-// Reign is an interval in which a node had a role, such as a leadership term.
-type Reign struct {
+// RoleInterval is an interval in which a node had a role, such as a leadership term.
+type RoleInterval struct {
 	Node  int    `json:"node"`
 	From  int64  `json:"from"`
 	Until int64  `json:"until"`
@@ -155,7 +155,7 @@ func opColumns() []string {
 // The level of an event is 0 for debugging, 1 for information, 2 for a warning and 3 for an error.
 func eventColumns() []string { return []string{"at", "node", "kind", "level", "text"} }
 
-// The fate of a message is the reason of its loss, or -1 if it arrived.
+// The column "fate" of a message is the reason for its loss, or -1 if it arrived.
 func messageColumns() []string {
 	return []string{"sent", "took", "from", "to", "bytes", "protocol", "fate"}
 }

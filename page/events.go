@@ -33,9 +33,9 @@ func (t *eventTables) add(e trace.Event) {
 	}
 }
 
-// stateIntervals converts the begins and ends of processes to intervals.
-func (b *builder) stateIntervals() []Life {
-	intervals := []Life{}
+// stateIntervals converts the starts and exits of processes to intervals.
+func (b *builder) stateIntervals() []StateInterval {
+	intervals := []StateInterval{}
 	open := map[string]int{} // by node: its last stretch
 	end := b.run.Facts.Virtual
 	for _, e := range b.tables.lifecycle {
@@ -48,7 +48,7 @@ func (b *builder) stateIntervals() []Life {
 			intervals[i].Until = int64(e.At)
 		}
 		open[e.Node] = len(intervals)
-		intervals = append(intervals, Life{Node: b.node(e.Node), From: int64(e.At), Until: end, State: state, Why: e.Text})
+		intervals = append(intervals, StateInterval{Node: b.node(e.Node), From: int64(e.At), Until: end, State: state, Why: e.Text})
 	}
 	kept := intervals[:0]
 	for _, l := range intervals {

@@ -9,7 +9,8 @@ type Likelihood struct {
 	Rise    *Window  `json:"rise,omitempty"` // in which the run went wrong
 }
 
-// Chance has the futures of one moment, and the 95 % confidence interval for the probability of the failure.
+// Chance is the failure rate of the runs that branch from one moment, with the 95 % confidence interval for
+// the probability of the failure.
 type Chance struct {
 	At     int64   `json:"at"`
 	Failed int     `json:"failed"`

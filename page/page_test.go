@@ -46,7 +46,7 @@ func TestEmptyRunHasEmptyLists(t *testing.T) {
 func TestUnfinishedFaultLastsUntilEnd(t *testing.T) {
 	r := page.Run{
 		Role: server, Facts: page.Facts{Virtual: int64(3 * time.Second)},
-		Faults: []page.Strike{{At: time.Second, Nodes: []string{"b", "unknown"}}},
+		Faults: []page.Injection{{At: time.Second, Nodes: []string{"b", "unknown"}}},
 	}
 	d, err := page.Build(r, recorded(t, trace.Event{
 		Node: "a", Kind: trace.Life, Text: "start 1",

@@ -15,8 +15,8 @@ type Run struct {
 	Facts    Facts
 	Verdicts []Verdict
 	Ops      []Op
-	Faults   []Strike
-	Reigns   []Lead
+	Faults   []Injection
+	Reigns   []Lead // the roles of the nodes, such as leadership terms
 	Clocks   []Start
 	// Role returns the role of a node: server, agent, client or other. Lanes are sorted in this
 	// order.
@@ -115,16 +115,16 @@ func describeOp(o linearizability.Op) (what, answer string) {
 	return what, answer
 }
 
-// Strike describes an injected fault. Until is 0 if it lasted until the end of the run.
-type Strike struct {
+// Injection describes an injected fault. Until is 0 if it lasted until the end of the run.
+type Injection struct {
 	At, Until time.Duration
 	Kind      string
 	Nodes     []string
 	Text      string
 }
 
-// Lead is an interval in which a node had a role, such as leader. Term is 0 for systems without
-// terms.
+// Lead is an interval in which a node had a role, such as leader: the input for a [RoleInterval]. Term is 0
+// for systems without terms.
 type Lead struct {
 	Node, Role string
 	At, Until  time.Duration

@@ -35,13 +35,13 @@ func (b *builder) sample() {
 
 func (b *builder) message(e trace.Event) []int64 {
 	protocol := b.text(e.Text)
-	fate := int64(-1)
+	dropReason := int64(-1)
 	if e.Kind == trace.NetDrop {
 		protocol = -1
-		fate = b.text(e.Text)
+		dropReason = b.text(e.Text)
 	}
 	return []int64{
-		int64(e.At - e.After), int64(e.After), int64(b.node(e.Peer)), int64(b.node(e.Node)), e.Size, protocol, fate,
+		int64(e.At - e.After), int64(e.After), int64(b.node(e.Peer)), int64(b.node(e.Node)), e.Size, protocol, dropReason,
 	}
 }
 
@@ -52,9 +52,9 @@ func (b *builder) candidates() []Window {
 	add := func(from, until time.Duration, reason string) {
 		all = append(all, Window{int64(max(from, 0)), int64(min(until, time.Duration(b.run.Facts.Virtual))), reason})
 	}
-	const telling = 10 // number of findings to use of each check; further ones are often similar
+	const findingsPerCheck = 10 // number of findings to use of each check; further ones are often similar
 	for _, v := range b.data.Verdicts {
-		for _, f := range v.Findings[:min(len(v.Findings), telling)] {
+		for _, f := range v.Findings[:min(len(v.Findings), findingsPerCheck)] {
 			at := time.Duration(f.At)
 			add(at-near, at+near, "a finding of the check "+v.Check)
 			for _, op := range f.Ops[:min(len(f.Ops), 2)] {

@@ -62,7 +62,7 @@ func WithoutAgents(s Scenario) Scenario { return draw.WithoutAgents(s) }
 func ParseSchedule(text string) (Schedule, error) { return spec.ParseSchedule(text) }
 
 // Deprecated: Use [spec.Triggers].
-func Points() []nemesis.Point { return spec.Triggers() }
+func Points() []nemesis.Trigger { return spec.Triggers() }
 
 // Deprecated: Use [format.Write].
 func Write(s Scenario, comment string) []byte { return format.Write(s, comment) }

@@ -46,7 +46,7 @@ func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
 	}
 }
 
-// TestEarlyRestartIsNoLeak holds that servers which were down early are not measured then.
+// TestEarlyRestartIsNoLeak checks that servers which were down early are not measured then.
 func TestEarlyRestartIsNoLeak(t *testing.T) {
 	t.Parallel()
 	s, err := format.Parse("early.yaml", []byte("duration: 20s\nfaults: [{kind: kill, target: all, at: 2s, for: 5s}]\n"))

@@ -32,7 +32,7 @@ func TestLongRecordingTriggersDoesNotChangeARun(t *testing.T) {
 			t.Errorf("%s, seed %d has a different fingerprint", kind, seed)
 		}
 		for _, trigger := range []string{"elected", "log-synced"} { // of events, and of disks
-			if !slices.ContainsFunc(r.Passages, func(p nemesis.Passage) bool { return p.Point == trigger && p.Nth == 1 }) {
+			if !slices.ContainsFunc(r.Passages, func(p nemesis.Hit) bool { return p.Point == trigger && p.Nth == 1 }) {
 				t.Errorf("%s, seed %d: no hit of %s: %v", kind, seed, trigger, r.Passages)
 			}
 		}

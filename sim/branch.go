@@ -8,7 +8,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// Branch is a moment from which a run has other random numbers. Before it, the run is the same as without the
+// Branch is a moment at which a run's random streams are reseeded. Before it, the run is the same as without the
 // branch, event by event.
 type Branch struct {
 	At   time.Duration // more than zero
@@ -22,7 +22,7 @@ func (w *World) scheduleBranches() {
 	}
 }
 
-// reseed starts all random streams again, from another seed. Streams that are made later derive from it too.
+// reseed reseeds all random streams. Streams that are created later derive from the new seed too.
 func (w *World) reseed(seed uint64) {
 	w.Recordf(trace.Fault, "", "", "branch: other random numbers from here on")
 	w.seed.Store(seed)

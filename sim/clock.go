@@ -53,7 +53,7 @@ func ClockAt(rate float64) Clock {
 	return c
 }
 
-// Right reports whether the clock runs at the rate of true time.
+// Right reports whether the clock has no drift, that is, runs at the rate of true time.
 func (c Clock) Right() bool { return c.Num == c.Den }
 
 // Rate formats the clock's rate relative to true time.
@@ -78,7 +78,7 @@ func (c clock) skew(now time.Duration) time.Duration {
 	return c.Skew + time.Duration(gone/c.Den*faster+gone%c.Den*faster/c.Den)
 }
 
-// Clock returns the present offset and rate of the node's clock.
+// Clock returns the current offset and rate of the node's clock.
 func (n *Node) Clock() Clock {
 	n.mu.Lock()
 	defer n.mu.Unlock()

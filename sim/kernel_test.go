@@ -18,7 +18,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// The test cases in this file cover what the differential test cannot ask of the real machine: faults and long times.
+// The test cases in this file cover what the differential test cannot do on the real machine: faults and long times.
 
 func expect[T comparable](s *fixture, what string, got, want T) {
 	if got != want {

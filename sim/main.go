@@ -32,7 +32,7 @@ type Main struct {
 	Env  []string // KEY=VALUE, in addition to HOME, PATH and TZ
 	Dir  string   // working directory, created if missing; "": /
 	// Files are contents by name, such as a configuration. A relative name is in Dir. They are on the disk,
-	// and durable, before the process starts. A later process of the node gets a file anew only if its
+	// and durable, before the process starts. A later process of the node gets a new copy of a file only if its
 	// content here has changed; otherwise it finds what earlier processes and faults have left.
 	Files map[string]string
 }
@@ -144,7 +144,7 @@ func (n *Node) effects(p *process, print func(string)) kernel.Effects {
 	}
 }
 
-// leave ends a process on behalf of one of its own goroutines. It does not return.
+// leave exits a process on behalf of one of its own goroutines. It does not return.
 func (n *Node) leave(p *process, err error) {
 	n.world.After(0, func() { n.exit(p, err) })
 	p.tag.Pause()

@@ -88,7 +88,7 @@ func testCases() map[string]testCase {
 	return map[string]testCase{
 		"exit": exit, "stop": stop, "kill": kill, "power": power, "pause": pause, "panic": panics,
 		"panic and more": panicsAndMore, "clocks": clocks,
-		"log": logs, "violations": violations, "streams": streams, "agenda": eventOrder, "many lives": manyRestarts,
+		"log": logs, "violations": violations, "streams": streams, "event order": eventOrder, "many restarts": manyRestarts,
 		"weighed": memoryReleased,
 		"signals": signals, "harmless": harmless, "mains": mains, "ends": ends, "plain files": plainFiles, "leaks": leaks,
 		"programs": linkedPrograms, "initializers": initializers, "given files": givenFiles,

@@ -74,7 +74,7 @@ func exit(s *fixture) {
 	n.Start(forever)
 }
 
-// stop tests that a process ends in order when asked to, or that Stop reports a timeout.
+// stop tests that a process shuts down gracefully on request, or that Stop reports a timeout.
 func stop(s *fixture) {
 	n := s.node("n")
 	s.must(n.Stop(time.Second)) // without a process

@@ -21,7 +21,7 @@ func notified(ctx context.Context) error {
 	signal.Notify(c, syscall.SIGTERM, os.Interrupt)
 	select {
 	case <-c:
-		time.Sleep(time.Second) // the time of an orderly end
+		time.Sleep(time.Second) // the time of a graceful shutdown
 		return errSignaled
 	case <-ctx.Done():
 		return ctx.Err()

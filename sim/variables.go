@@ -21,9 +21,9 @@ func isolateVariables() error {
 var shared = []string{"tribune/harness", "tribune/linearizability", "tribune/netmodel", "tribune/page", "tribune/sim",
 	"gonum.org", "golang.org/x/text"}
 
-// registers lists packages of the standard library that keep settings of the program, such as
+// registries lists packages of the standard library that keep settings of the program, such as
 // handlers and flags, or data about the machine.
-var registers = []string{
+var registries = []string{
 	"archive/zip", "crypto/x509", "database/sql", "database/sql/driver", "encoding/gob", "expvar", "flag",
 	"html/template", "image", "log", "log/internal", "log/slog", "math/rand", "mime", "net", "net/http",
 	"net/http/internal/http2", "net/http/pprof", "net/rpc", "os", "os/exec", "os/user", "runtime/pprof", "syscall",
@@ -42,7 +42,7 @@ func isPerProcess(pkg string) bool {
 		return false
 	}
 	first, _, _ := strings.Cut(pkg, "/")
-	return pkg == "main" || strings.Contains(first, ".") || !standard(first) || slices.Contains(registers, pkg)
+	return pkg == "main" || strings.Contains(first, ".") || !standard(first) || slices.Contains(registries, pkg)
 }
 
 // standard reports whether paths with this first element belong to the standard library.

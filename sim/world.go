@@ -42,7 +42,7 @@ type Options struct {
 	Start time.Time
 	// Schedule decides the order in which the goroutines of a node run.
 	Schedule Schedule
-	// Branches are the moments from which the run has other random numbers.
+	// Branches are the moments at which the random streams are reseeded.
 	Branches []Branch
 	// Trace records all events. If it is nil, the world only computes their fingerprint.
 	Trace *trace.Recording
@@ -61,10 +61,11 @@ type Options struct {
 	Plain bool
 	// Mains must be set if nodes run a Main. It gives each process its own package-level variables.
 	Mains bool
-	// Visits lets goroutines enter other nodes (Node.Enter). Each goroutine can use the open files and sockets of all
-	// processes then, as a test does that holds values of several machines. Mains must not be set.
+	// Visits allows goroutines to enter other nodes (Node.Enter). Any goroutine can then use the open files
+	// and sockets of all processes, as a test needs that holds objects of several machines. Mains must not be
+	// set.
 	Visits bool
-	// Pulse is the longest time after which the world notices that a process has panicked; 0: a tenth of a second. A
+	// Pulse is the interval at which an idle world checks for panicked processes; 0 means 100 ms. A
 	// longer one lets hours without events pass faster.
 	Pulse time.Duration
 	// Sample, if not nil, is called after each Pulse. It does not change the run, and must not block.
@@ -78,7 +79,7 @@ type Stop struct {
 	// between that event and the stop.
 	Event uint64
 	After time.Duration
-	// Do is called on a goroutine of the world, after all other goroutines have come to rest. It
+	// Do is called on a goroutine of the world, after all other goroutines have blocked. It
 	// changes the rest of the run, so it should end the process.
 	Do func()
 }
@@ -122,15 +123,16 @@ const (
 // allocates about 2 MB, as much as a loaded cluster does in that many events.
 const startWeight = 200
 
-// Rest waits about a nanosecond, until all other goroutines are blocked: on a later time, a packet, a disk, or forever.
+// Rest waits until the world is idle, which takes about a nanosecond: all other goroutines are then blocked
+// on a timer, a packet or a disk, or forever.
 func (w *World) Rest() {
 	time.Sleep(time.Nanosecond)
-	rested := make(chan struct{})
+	idle := make(chan struct{})
 	w.loop.After(0, func() { // on the goroutine that also collects garbage, since two cannot wait at once
 		synctest.Wait()
-		close(rested)
+		close(idle)
 	})
-	<-rested
+	<-idle
 }
 
 // Live collects garbage and returns the number of bytes in use, for all nodes and the world
@@ -163,7 +165,7 @@ func ParseSchedule(text string) (Schedule, error) { return detrt.ParseSchedule(t
 // Turns summarizes the turns that goroutines took in a run.
 type Turns = detrt.Turns
 
-// Features is a set of features of these turns.
+// Features is a set of hashed scheduling sequences, see [detrt.Features].
 type Features = detrt.Features
 
 // World is a simulated world.
@@ -312,8 +314,9 @@ func (w *World) Record(e trace.Event) {
 	}
 }
 
-// Aside calls f as code of the world. The run continues as if f had drawn no random numbers, not
-// even for a map that it makes. Observers use it in order not to change the run. f must not block.
+// Aside calls f without side effects on the run's random streams. The run continues as if f had drawn no
+// random numbers, not even for a map that it makes. Observers use it in order not to change the run. f must
+// not block.
 func (w *World) Aside(f func()) { detrt.Aside(f) }
 
 // Observe calls f for each event of the trace as it happens, and for each log line of nodes at or
@@ -355,7 +358,7 @@ func (w *World) logged(level slog.Level, e trace.Event) {
 	}
 }
 
-// Recordf records an event at the present time.
+// Recordf records an event at the current time.
 func (w *World) Recordf(kind trace.Kind, node, peer, format string, args ...any) {
 	w.Record(trace.Event{At: w.Now(), Node: node, Kind: kind, Peer: peer, Text: fmt.Sprintf(format, args...)})
 }

@@ -248,16 +248,16 @@ func talk(more bool) testCase {
 			return nil
 		})
 		for _, n := range nodes {
-			n.Start(talker(names))
+			n.Start(noisyProgram(names))
 		}
 		time.Sleep(2 * time.Second)
 		nodes[0].Kill()
 		resume := nodes[1].Pause()
 		nodes[2].Crash()
 		time.Sleep(time.Second)
-		nodes[0].Start(talker(names))
+		nodes[0].Start(noisyProgram(names))
 		resume()
-		nodes[2].Start(talker(names))
+		nodes[2].Start(noisyProgram(names))
 		time.Sleep(2 * time.Second)
 		if count := strings.Count(s.lines(trace.Log), "INFO heard"); count < 100 {
 			s.errorf("only %d lines: the nodes stopped talking", count)
@@ -265,8 +265,8 @@ func talk(more bool) testCase {
 	}
 }
 
-// talker is a program with random numbers in every step.
-func talker(names []string) sim.Program {
+// noisyProgram is a program with random numbers in every step.
+func noisyProgram(names []string) sim.Program {
 	return func(ctx context.Context, h host.Host, log *slog.Logger) error {
 		conn, err := h.Network().ListenPacket(ctx, "udp", ":7")
 		if err != nil {

@@ -53,7 +53,7 @@ func decimals(x float64) int { return max(0, int(-math.Floor(math.Log10(x)+1e-6)
 // labelledDecades is the length of a logarithmic axis in powers of ten up to which all its ticks have labels.
 const labelledDecades = 2.5
 
-// roundLogAxis does the same for a logarithmic axis: ticks stand at 1, 2 and 5 times the powers of ten.
+// roundLogAxis does the same for a logarithmic axis: ticks are at 1, 2 and 5 times the powers of ten.
 func roundLogAxis(a *plot.Axis) {
 	a.Scale = plot.LogScale{}
 	const slack = 1e-6

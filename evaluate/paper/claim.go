@@ -35,8 +35,8 @@ type Claim struct {
 	Published string    // the expected value, whatever the Kind
 	Values    []float64 // here, one a seed
 	Format    string    // of a value, such as "%.2f s"; empty: "%.3f"
-	// The mean must lie between Low and High. Tolerance says why there. "At most High" is the text for a Low of 0
-	// or of negative infinity.
+	// The mean must lie between Low and High. Tolerance justifies these bounds. "At most High" is the text
+	// for a Low of 0 or of negative infinity.
 	Low, High float64
 	Tolerance string
 	// Explanation is the stated difference between the library and the source that makes
@@ -46,7 +46,7 @@ type Claim struct {
 	Kind        Kind
 }
 
-// Name writes the statement and its subject.
+// Name formats the statement and its subject.
 func (c Claim) Name() string {
 	if c.Of == "" {
 		return c.Text
@@ -76,7 +76,7 @@ func (c Claim) Verdict() Verdict {
 	return Differs
 }
 
-// Here writes the mean and its confidence interval.
+// Here formats the measured value: the mean and its confidence interval.
 func (c Claim) Here() string {
 	if len(c.Values) == 0 {
 		return "never"
@@ -89,7 +89,7 @@ func (c Claim) Here() string {
 	return fmt.Sprintf("%s [%s, %s]", text, c.format(low), c.format(high))
 }
 
-// Accepted writes the range in which the mean must lie.
+// Accepted formats the range in which the mean must lie.
 func (c Claim) Accepted() string {
 	if c.Low == 0 || math.IsInf(c.Low, -1) {
 		return "at most " + c.format(c.High)
@@ -123,7 +123,7 @@ func Interval(values []float64) (low, high float64) {
 	return stat.Quantile(.025, stat.Empirical, means, nil), stat.Quantile(.975, stat.Empirical, means, nil)
 }
 
-// Reason is why the tolerance is as it is, and where the value lies outside, why that is.
+// Reason justifies the tolerance and, if the value lies outside it, explains the difference.
 func (c Claim) Reason() string {
 	if c.Verdict() == Explained {
 		return c.Tolerance + ". " + c.Explanation

@@ -52,7 +52,7 @@ func (s Section) statements() (groups [][]Claim) {
 type row struct {
 	Head         bool
 	Text, Source string
-	Why          string // the accepted range is as it is, or the value lies outside
+	Why          string // the reason for the accepted range, or for a value outside it
 	Claim        Claim
 }
 

@@ -20,8 +20,8 @@ func newLegend(style plot.Legend) *legend {
 }
 
 // add adds an entry. Entries fill the rows from left to right.
-func (l *legend) add(name string, thumbs ...plot.Thumbnailer) {
-	l.columns[l.entries%2].Add(name, thumbs...)
+func (l *legend) add(name string, thumbnails ...plot.Thumbnailer) {
+	l.columns[l.entries%2].Add(name, thumbnails...)
 	l.entries++
 }
 

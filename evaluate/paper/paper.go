@@ -32,7 +32,7 @@ type Section struct {
 	Claims      []Claim
 	Figures     []Figure
 	Tables      []Table
-	Limits      []string // paragraphs: how far the results reach
+	Limits      []string // paragraphs: the limits of the results
 }
 
 // Table is a table of the report and a CSV file.

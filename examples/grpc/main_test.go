@@ -26,8 +26,8 @@ func systems() harness.Systems {
 	})
 	s.Do = do
 	s.IPv6 = true
-	s.Draw = func(c *harness.Client) linearizability.Op {
-		o := client.Draw(c)
+	s.Generate = func(c *harness.Client) linearizability.Op {
+		o := client.Generate(c)
 		o.Key = "value"
 		return o
 	}

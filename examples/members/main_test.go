@@ -21,15 +21,15 @@ func systems() harness.Systems {
 		return sim.Main{Func: main, Args: []string{"-name", node, "-peers", strings.Join(nodes, ",")}}
 	})
 	s.Settle = time.Minute
-	s.Draw = func(*harness.Client) linearizability.Op {
+	s.Generate = func(*harness.Client) linearizability.Op {
 		return linearizability.Op{Kind: linearizability.Get, Key: "members"}
 	}
-	s.Anomalies = apart
+	s.Anomalies = checkMembers
 	return harness.Systems{"members": s}
 }
 
-// apart finds nodes with an incomplete member list a minute after the end of all faults.
-func apart(history []linearizability.Op) (wrong []linearizability.Anomaly) {
+// checkMembers finds nodes with an incomplete member list a minute after the end of all faults.
+func checkMembers(history []linearizability.Op) (wrong []linearizability.Anomaly) {
 	last := history[len(history)-1].Call - 2*time.Second
 	for i, o := range history {
 		if o.Call > last && o.Outcome == linearizability.OK && o.Seen != strings.Join(nodes, ",") {

@@ -19,18 +19,18 @@ func TestMain(m *testing.M) { systems().Main(m) }
 func systems() harness.Systems {
 	notes := func(args ...string) harness.System {
 		return harness.System{
-			Nodes: []string{"a", "b"},
-			Main:  func(string) sim.Main { return sim.Main{Func: main, Args: args, Dir: "/notes"} },
-			Draw:  draw,
-			Do:    do,
+			Nodes:    []string{"a", "b"},
+			Main:     func(string) sim.Main { return sim.Main{Func: main, Args: args, Dir: "/notes"} },
+			Generate: generate,
+			Do:       do,
 		}
 	}
 	return harness.Systems{"notes": notes(), "synced": notes("-sync")}
 }
 
-// draw reads or writes a note. Each node has its own.
-func draw(c *harness.Client) linearizability.Op {
-	if c.Draws.IntN(2) == 0 {
+// generate reads or writes a note. Each node has its own.
+func generate(c *harness.Client) linearizability.Op {
+	if c.Rand().IntN(2) == 0 {
 		return linearizability.Op{Kind: linearizability.Get, Key: c.At}
 	}
 	return linearizability.Op{Kind: linearizability.Put, Key: c.At, Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}

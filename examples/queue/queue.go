@@ -3,7 +3,7 @@
 //
 // A worker takes a job for a limited time, the lease, and reports when it is done. After the lease
 // another worker gets the job. The queue writes each change as a line to the disk, and syncs it
-// before it answers. But it keeps leases only in memory, which is the bug: a restarted process has
+// before it responds. But it keeps leases only in memory, which is the bug: a restarted process has
 // forgotten them, and hands out jobs that are still in progress.
 package queue
 
@@ -75,8 +75,8 @@ func Run(ctx context.Context, h host.Host, log *slog.Logger) error {
 	return nil
 }
 
-// open reads the file, which has a line "+NAME" or "-NAME" for each change. A torn last line was
-// never answered. It is removed, so that the next line does not continue it.
+// open reads the file, which has a line "+NAME" or "-NAME" for each change. A torn last line was never
+// acknowledged. It is removed, so that the next line does not continue it.
 func (q *Queue) open(fs host.FS) error {
 	if err := host.MakeDir(fs, dir, 0o755); err != nil {
 		return err

@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) { systems().Main(m) }
 
-// The operations. The default check does not know them.
+// The kinds of operations. The default check does not support them.
 const (
 	add  linearizability.Kind = "add"
 	take linearizability.Kind = "take"
@@ -33,21 +33,21 @@ func systems() harness.Systems {
 		Program: func(string) sim.Program {
 			return func(ctx context.Context, h host.Host, log *slog.Logger) error { return queue.Run(ctx, h, log) }
 		},
-		Draw:      draw,
+		Generate:  generate,
 		Do:        do,
 		Anomalies: check,
 		Faults:    nemesis.Mix{Kinds: []string{"loss", "pause", "kill", "power", "disk-slow"}},
 	}}
 }
 
-// draw draws an operation: add a job, take one, or report one as done. The client's memory has its
+// generate returns an operation: add a job, take one, or report one as done. The client's memory has its
 // current job.
-func draw(c *harness.Client) linearizability.Op {
-	if job, working := c.Memory.(string); working && c.Draws.IntN(4) == 0 {
+func generate(c *harness.Client) linearizability.Op {
+	if job, working := c.Memory.(string); working && c.Rand().IntN(4) == 0 {
 		c.Memory = nil
 		return linearizability.Op{Kind: done, Value: job}
 	}
-	if c.Draws.IntN(2) == 0 {
+	if c.Rand().IntN(2) == 0 {
 		return linearizability.Op{Kind: add, Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
 	}
 	return linearizability.Op{Kind: take}

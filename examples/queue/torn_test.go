@@ -9,22 +9,22 @@ import (
 	"tribune/impl/host"
 )
 
-// rooted is the file system below a directory.
-type rooted struct {
+// subFS is the file system below a directory.
+type subFS struct {
 	host.FS
 	at string
 }
 
-func (r rooted) OpenFile(name string, flag int, perm fs.FileMode) (host.File, error) {
+func (r subFS) OpenFile(name string, flag int, perm fs.FileMode) (host.File, error) {
 	return r.FS.OpenFile(r.at+name, flag, perm)
 }
 
-func (r rooted) MkdirAll(name string, perm fs.FileMode) error { return r.FS.MkdirAll(r.at+name, perm) }
-func (r rooted) Stat(name string) (fs.FileInfo, error)        { return r.FS.Stat(r.at + name) }
-func (r rooted) SyncDir(name string) error                    { return r.FS.SyncDir(r.at + name) }
+func (r subFS) MkdirAll(name string, perm fs.FileMode) error { return r.FS.MkdirAll(r.at+name, perm) }
+func (r subFS) Stat(name string) (fs.FileInfo, error)        { return r.FS.Stat(r.at + name) }
+func (r subFS) SyncDir(name string) error                    { return r.FS.SyncDir(r.at + name) }
 
 func TestTornLineIsRemoved(t *testing.T) {
-	disk := rooted{host.Real().FS(), t.TempDir()}
+	disk := subFS{host.Real().FS(), t.TempDir()}
 	if err := host.MakeDir(disk, dir, 0o755); err != nil {
 		t.Fatal(err)
 	}

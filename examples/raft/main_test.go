@@ -51,7 +51,7 @@ func TestLeadersAreReported(t *testing.T) {
 	pause.For.Duration = 8 * time.Second
 	r, err := systems().Run(t.Context(), harness.Case{System: "raft", Seed: 1, Faults: []nemesis.Fault{pause}})
 	if err != nil || r.Problem != "" {
-		t.Fatalf("Run() = %s, %v; want a passing run", r.Words(), err)
+		t.Fatalf("Run() = %s, %v; want a passing run", r.Describe(), err)
 	}
 	if len(r.Roles) < 2 || r.Roles[0].Node == r.Roles[1].Node || r.Roles[0].Term >= r.Roles[1].Term {
 		t.Errorf("another server leads while the first leader is paused: %+v", r.Roles)

@@ -1,10 +1,10 @@
 // Package register is a small service with a deliberate bug: one value, stored by a primary and a
 // backup. register_test.go shows how the harness finds the bug.
 //
-// The primary answers reads and writes, and sends each write to the backup before it answers. A
+// The primary serves reads and writes, and sends each write to the backup before it responds. A
 // backup that hears nothing from the primary for some time takes over with a higher epoch. A node
 // that sees a higher epoch than its own becomes backup. But a primary continues alone if the backup
-// does not answer, which is the bug: it cannot distinguish a dead node from an unreachable one, so
+// does not respond, which is the bug: it cannot distinguish a dead node from an unreachable one, so
 // during a partition both nodes are primary.
 package register
 
@@ -31,7 +31,7 @@ const (
 
 // State is the state of a node.
 type State struct {
-	Epoch   int // number of the present primary's term
+	Epoch   int // number of the current primary's term
 	Primary string
 	Value   string
 }
@@ -80,13 +80,13 @@ func (n *Node) read(w http.ResponseWriter, _ *http.Request) {
 	n.respond(w)
 }
 
-// write stores a value, sends it to the backup, and answers.
+// write stores a value, sends it to the backup, and responds.
 func (n *Node) write(w http.ResponseWriter, r *http.Request) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.state.Primary == n.name {
 		n.state.Value = r.URL.Query().Get("v")
-		_ = n.replicate(r.Context()) // the bug: a backup that does not answer is considered dead
+		_ = n.replicate(r.Context()) // the bug: a backup that does not respond is considered dead
 	}
 	n.respond(w)
 }
@@ -127,7 +127,7 @@ func (n *Node) replicate(ctx context.Context) error {
 	return nil
 }
 
-// merge adopts the other node's state if it is newer, and answers with its own. It does not wait
+// merge adopts the other node's state if it is newer, and responds with its own. It does not wait
 // for the lock: two nodes with simultaneous requests would deadlock.
 func (n *Node) merge(w http.ResponseWriter, r *http.Request) {
 	var theirs State

@@ -34,8 +34,8 @@ func systems() harness.Systems {
 				return register.Run(ctx, h, log, node, other, nodes[0])
 			}
 		},
-		Draw: func(c *harness.Client) linearizability.Op {
-			if c.Draws.IntN(2) == 0 {
+		Generate: func(c *harness.Client) linearizability.Op {
+			if c.Rand().IntN(2) == 0 {
 				return linearizability.Op{Kind: linearizability.Get, Key: "value"}
 			}
 			return linearizability.Op{Kind: linearizability.Put, Key: "value", Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
@@ -62,7 +62,7 @@ func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	}
 	defer func() { _ = resp.Body.Close() }() // the response is only read
 	if resp.StatusCode == http.StatusMisdirectedRequest {
-		return fmt.Errorf("%s: %w", resp.Status, harness.ErrUntouched)
+		return fmt.Errorf("%s: %w", resp.Status, harness.ErrNotApplied)
 	}
 	var s register.State
 	if err := json.NewDecoder(resp.Body).Decode(&s); err != nil {
@@ -94,7 +94,7 @@ func TestStoredCaseStillFails(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Different builds draw different reads, so some seeds may miss the stale value.
+	// Different builds generate different reads, so some seeds may miss the stale value.
 	var r harness.Result
 	for ; r.Problem == "" && c.Seed <= 10; c.Seed++ {
 		if r, err = systems().Run(t.Context(), c); err != nil {

@@ -14,7 +14,7 @@ type Store interface {
 	Put(key, value string) error
 }
 
-// ErrElsewhere reports that this node did nothing and that another node must get the request.
+// ErrElsewhere reports that this node did not apply the request, which must be sent to another node.
 var ErrElsewhere = errors.New("ask another node")
 
 // Serve serves a store on port 8080.

@@ -42,7 +42,7 @@ func (p *Program) call(c *ast.CallExpr) {
 	}
 }
 
-// field notes a text in a struct that has a name in JSON.
+// field records a string field of a struct that has a JSON name.
 func (p *Program) field(f *ast.Field) {
 	kind, _ := f.Type.(*ast.Ident)
 	if kind == nil || kind.Name != "string" || f.Tag == nil {
@@ -88,7 +88,7 @@ func (p *Program) listens(address string) bool {
 	return true
 }
 
-// fixed takes an address that no flag sets. Other machines cannot reach a loopback address.
+// fixed records an address that no flag sets. Other machines cannot reach a loopback address.
 func (p *Program) fixed(address string) {
 	known := p.Port != ""
 	host, _, _ := net.SplitHostPort(address) // listens checks the address
@@ -122,7 +122,7 @@ func (p *Program) route(method, pattern string) {
 	p.Requests = append(p.Requests, Request{method, strings.Join(parts, "/")})
 }
 
-// word notes HTTP methods that the source names, such as http.MethodPost or "POST", and addresses.
+// word records HTTP methods that the source names, such as http.MethodPost or "POST", and addresses.
 func (p *Program) word(n ast.Node) {
 	name := ""
 	switch n := n.(type) {

@@ -15,13 +15,13 @@ import (
 	"strings"
 )
 
-// Program describes a command, as far as its source does.
+// Program describes a command, as far as its source reveals.
 type Program struct {
 	Dir      string    // its folder
 	Port     string    // its port; "": the source names none
 	Args     []string  // arguments with which it listens on all addresses
 	Env      []string  // KEY=VALUE, for the same purpose
-	Loopback string    // a fixed address on which only the own machine reaches the program; "": none
+	Loopback string    // a fixed address that is reachable only from the same machine; "": none
 	Requests []Request // HTTP requests for its routes
 	Tests    string    // the file that has a TestMain already; "": none
 	// Import is the program's import path, for a test in another folder; "": the test is beside it.
@@ -123,7 +123,7 @@ func function(files []source, name string, test bool) string {
 	return ""
 }
 
-// Look reads the source of the command in a folder.
+// Look analyzes the source of the command in a folder.
 func Look(dir string) (Program, error) {
 	p := Program{Dir: dir}
 	files, err := sources(dir)

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// probeWords are parts of paths that tell about a process, and not about its data.
+// probeWords are parts of paths that report on the process rather than on its data.
 var probeWords = []string{
 	"alive", "health", "healthcheck", "healthy", "healthz", "live", "liveness", "livez", "metrics", "ping", "readiness",
 	"ready", "readyz", "stats", "status", "varz", "version",
@@ -38,7 +38,7 @@ func (r Request) internal() bool {
 		slices.ContainsFunc(r.segments(), func(s string) bool { return slices.Contains(internalWords, s) })
 }
 
-// url notes a string literal that may be part of a URL to which the program sends requests, such as
+// url records a string literal that may be part of a URL to which the program sends requests, such as
 // "http://%s/copy" or the end of peer + "/copy".
 func (p *Program) url(n ast.Node) {
 	switch n := n.(type) {

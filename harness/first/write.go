@@ -18,7 +18,7 @@ import (
 // File is the usual name of the test.
 const File = "world_test.go"
 
-// About describes Write for the help of a command.
+// About is the help text of a command that calls Write.
 const About = `Writes a first test for the command in a folder: it runs the command on two nodes of a
 simulated world, under faults, with clients that use the HTTP routes in its source.
 If the command's module has libraries or an older version of Go, the test gets a module of
@@ -151,7 +151,7 @@ func (p Program) instructions(name string, layout Layout) string {
 			p.Loopback, p.Port)
 	}
 	if _, omitted := p.forClients(); len(omitted) > 0 {
-		fmt.Fprintln(&b, "routes that seem to be for other nodes, operators or probes are comments in the function draw")
+		fmt.Fprintln(&b, "routes that seem to be for other nodes, operators or probes are comments in the function generate")
 	}
 	fmt.Fprintf(&b, "%s is written. To run it:\n\n", name)
 	if p.Dir != "." {

@@ -14,7 +14,7 @@
 //		})
 //	}
 //
-// The network loses and delays nothing by itself; all faults of package sim are at hand. To test whole programs under
+// The network loses and delays nothing by itself; all faults of package sim are available. To test whole programs under
 // faults that the seed chooses, use package harness.
 package lab
 
@@ -52,7 +52,7 @@ func (l *Lab) run(ctx context.Context, c host.Command) (int, error) {
 	return l.Commands(ctx, c)
 }
 
-// Machine is a machine of a lab. Its fields Disk and Stack have its faults.
+// Machine is a machine of a lab. Use its fields Disk and Stack to inject faults.
 type Machine struct {
 	*sim.Node
 	lab  *Lab
@@ -85,7 +85,7 @@ func (m *Machine) watch() {
 	}
 }
 
-// Rest waits for a hundredth of a second, and then until all other goroutines are blocked on a later time, or forever.
+// Rest waits until the world is idle: it sleeps for 10 ms, and then until all other goroutines are blocked.
 func (l *Lab) Rest() {
 	time.Sleep(10 * time.Millisecond)
 	l.World.Rest()

@@ -41,12 +41,12 @@ func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 		get := func() (string, error) {
 			c := http.Client{Timeout: time.Minute}
 			defer c.CloseIdleConnections()
-			answer, err := c.Get("http://server/greeting")
+			response, err := c.Get("http://server/greeting")
 			if err != nil {
 				return "", err
 			}
-			b, err := io.ReadAll(answer.Body)
-			return string(b), errors.Join(err, answer.Body.Close())
+			b, err := io.ReadAll(response.Body)
+			return string(b), errors.Join(err, response.Body.Close())
 		}
 		client.Do(func() {
 			if _, err := os.Stat("/greeting"); !errors.Is(err, os.ErrNotExist) {
@@ -70,7 +70,7 @@ func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 	})
 }
 
-// failing are tests that do not pass, with a part of what they must say.
+// failing are tests that do not pass, with a part of their expected output.
 func failing() map[string]struct {
 	test func(t *testing.T, l *lab.Lab)
 	want string
@@ -83,7 +83,7 @@ func failing() map[string]struct {
 		"panic": {func(*testing.T, *lab.Lab) { panic("oh") }, "node test panics: oh"},
 		"left": {func(_ *testing.T, l *lab.Lab) {
 			l.Machine("m", "10.0.0.1").Do(func() { go func() { select {} }() })
-		}, "goroutines are left"},
+		}, "goroutines are still running"},
 	}
 }
 

@@ -28,7 +28,7 @@ func Main(m *testing.M) {
 
 // Prepare is for a TestMain that runs the tests itself. It must be the first call there.
 func Prepare(m *testing.M) {
-	launch.ChildMain(map[string]launch.Main{child: func(in []byte, _ io.Writer) { os.Exit(alone(m, in)) }})
+	launch.ChildMain(map[string]launch.Main{child: func(in []byte, _ io.Writer) { os.Exit(runSingle(m, in)) }})
 	launch.Ensure(launch.TestPackage(), true)
 }
 
@@ -38,8 +38,8 @@ const child = "lab"
 // childEnv is the environment variable of such a process.
 const childEnv = "TRIBUNE_LAB"
 
-// Test runs f as a subtest in a lab of its own. It starts on a machine without a name for the other machines. As with
-// testing/synctest, all goroutines that the test starts must end.
+// Test runs f as a subtest in a lab of its own. It starts on a machine that the other machines cannot address
+// by name. As with testing/synctest, all goroutines that the test starts must end.
 func Test(t *testing.T, f func(t *testing.T, l *Lab)) {
 	t.Helper()
 	if !detrt.Enabled() {
@@ -85,8 +85,8 @@ func run(t *testing.T, f func(t *testing.T, l *Lab)) {
 			})
 		})
 		l.Rest()
-		if left := l.left(); left != "" {
-			t.Errorf("goroutines are left when the test has ended:\n%s", left)
+		if left := l.leakedStacks(); left != "" {
+			t.Errorf("goroutines are still running at the end of the test:\n%s", left)
 		}
 	})
 	if err != nil {
@@ -94,8 +94,8 @@ func run(t *testing.T, f func(t *testing.T, l *Lab)) {
 	}
 }
 
-// left returns the stacks of the goroutines that belong to a machine.
-func (l *Lab) left() string {
+// leakedStacks returns the stacks of the goroutines that belong to a machine.
+func (l *Lab) leakedStacks() string {
 	running := 0
 	for _, n := range l.Nodes() {
 		running += n.Goroutines()
@@ -114,15 +114,15 @@ func (l *Lab) left() string {
 	return b.String()
 }
 
-// seed returns other random numbers for each test.
+// seed returns a different seed for each test.
 func seed(name string) uint64 {
 	h := fnv.New64a()
 	_, _ = io.WriteString(h, name) // never fails
 	return h.Sum64()
 }
 
-// alone runs one test of a binary and returns the exit status of the process.
-func alone(m *testing.M, in []byte) int {
+// runSingle runs one test of a binary and returns the exit status of the process.
+func runSingle(m *testing.M, in []byte) int {
 	const output = 4 // the descriptor that the parent reads
 	for _, standard := range []int{1, 2} {
 		if err := syscall.Dup3(output, standard, 0); err != nil {
@@ -148,7 +148,7 @@ func alone(m *testing.M, in []byte) int {
 // call has the arguments and the environment of a process that runs a single test.
 type call struct{ Args, Env []string }
 
-// arguments are the ones of a process that runs a single test. Options of the test's own stay.
+// arguments returns the arguments of a process that runs a single test. The test's own flags are kept.
 func arguments(name string, all []string) []string {
 	var exact []string
 	for part := range strings.SplitSeq(name, "/") {

@@ -2,7 +2,7 @@
 // (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, 2014, figure 3),
 // and against the conditions of its proof: votes, terms and entries stay on a server's disk.
 //
-// Its input is the visible state of all servers at one moment, again and again. It misses a
+// Its input is the visible state of all servers at one moment, sampled repeatedly. It misses a
 // state that comes and goes between two observations; but a vote stays until the next one, and
 // an entry until it is compacted.
 package raftsafety
@@ -30,7 +30,7 @@ type Entry struct {
 type Observation struct {
 	Server string // its name
 	ID     string // its ID in the group; a server that lost its disk gets a new one
-	Life   int    // the number of its process
+	Life   int    // its incarnation: the number of its process
 
 	Leader    bool
 	Term      uint64
@@ -156,9 +156,8 @@ func (m *Monitor) checkIndexes(l *incarnation, o Observation) {
 	l.applied = o.Applied
 }
 
-// checkPersistence checks that a server's term and votes survive its processes, and that it votes
-// once a term. It may forget a first term that ended with an empty log, since no other server knew
-// it.
+// checkPersistence checks that a server's term and votes survive its processes, and that it votes once per
+// term. It may forget a first term that ended with an empty log, since no other server knew it.
 func (m *Monitor) checkPersistence(o Observation) {
 	d := m.disks[o.ID]
 	if o.Term < d.term && d.term > 1 {

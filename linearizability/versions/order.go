@@ -20,7 +20,7 @@ import (
 //   - Consistent reads are monotonic over all servers.
 //   - In all reads, a version of a key has one value, and a value has one version.
 //
-// Operations with Life 0 do not count for a server.
+// Operations whose incarnation (Op.Life) is 0 are left out of the checks per server.
 func Order(history []linearizability.Op) []string {
 	violations := unique(history)
 	lines := map[string][]linearizability.Op{}

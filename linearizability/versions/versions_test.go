@@ -40,7 +40,7 @@ func get(mode, value string, version uint64, call, ret time.Duration) op {
 	}
 }
 
-// from is a stale read answered by one process of a server, with the time since its last contact
+// from is a stale read served by one process of a server, with the time since its last contact
 // with the leader.
 func from(server string, incarnation int, contact time.Duration, o op) op {
 	o.ServedBy = server
@@ -260,7 +260,7 @@ func TestOfTransactions(t *testing.T) {
 	}
 }
 
-// replica draws a history of a store with a replica: writes take effect at a random moment between
+// replica generates a history of a store with a replica: writes take effect at a random moment between
 // call and return, and stale reads return the state of `behind` ago.
 func replica(t *rapid.T, behind time.Duration) []op {
 	type written struct {

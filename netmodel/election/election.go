@@ -8,9 +8,9 @@ import (
 	"slices"
 )
 
-// Expiry draws when a follower of hashicorp/raft gives its leader up, after the last
-// heartbeat. The follower's timer fires every U(T, 2T), whatever it heard meanwhile, and it
-// becomes a candidate only if the last heartbeat is T old then.
+// Expiry samples the time from the last heartbeat until a follower of hashicorp/raft times out. The
+// follower's timer fires every U(T, 2T), regardless of heartbeats, and it becomes a candidate only if the
+// last heartbeat is T old then.
 func Expiry(r *rand.Rand) float64 {
 	at := -20 - 2*r.Float64() // the timer has run for long, so that its phase is random
 	for at < 1 {
@@ -19,9 +19,9 @@ func Expiry(r *rand.Rand) float64 {
 	return at
 }
 
-// Leaderless draws the time from the crash of the leader of a group to the election of the
-// next one in hashicorp/raft, without the time that messages take. A follower that has not
-// given up its leader refuses its vote, so a majority must have done so.
+// Leaderless samples the time from the crash of the leader of a group to the election of the next one in
+// hashicorp/raft, without the time that messages take. A follower that still knows a leader refuses its vote,
+// so a majority must have timed out.
 func Leaderless(r *rand.Rand, servers int) float64 {
 	expiries := make([]float64, servers-1)
 	for i := range expiries {
@@ -31,7 +31,7 @@ func Leaderless(r *rand.Rand, servers int) float64 {
 	return expiries[servers/2]
 }
 
-// heartbeatAge draws how old the last heartbeat is at a random moment. The leader sends one
+// heartbeatAge samples the age of the last heartbeat at a random moment. The leader sends one
 // every U(T/10, T/5).
 func heartbeatAge(r *rand.Rand) float64 {
 	for {

@@ -21,7 +21,7 @@ func samples(n int, draw func(r *rand.Rand) float64) []float64 {
 	return all
 }
 
-// expired is the probability that a follower has given up its leader at a time after the
+// expired is the probability that a follower has timed out at a time after the
 // last heartbeat, by renewal theory.
 func expired(x float64) float64 {
 	// The time x from a random moment to the next firing has the density min(1, 2-x)/1.5.
@@ -86,7 +86,7 @@ func combinations(n, k int) float64 {
 	return combinations(n-1, k-1) * float64(n) / float64(k)
 }
 
-// TestOngarosFormula holds it to the examples of the dissertation.
+// TestOngarosFormula compares the formula with the examples of the dissertation.
 func TestOngarosFormula(t *testing.T) {
 	for _, c := range []struct {
 		n, available  int

@@ -91,7 +91,7 @@ func TestRumours(t *testing.T) {
 	}
 }
 
-// TestConvergence holds the formula to the figures on serf's page.
+// TestConvergence compares the formula with the values on serf's page.
 func TestConvergence(t *testing.T) {
 	for _, c := range []struct {
 		n, fanout    int

@@ -7,12 +7,12 @@ import (
 	"slices"
 )
 
-// Gossip is push gossip as memberlist has it. In each interval, at a moment of its own, a member that knows an event
-// tells Fanout different random members. There are no rounds: a member that learned the event may tell it a moment
-// later.
+// Gossip is push gossip as memberlist implements it. In each interval, at a moment of its own, a member that
+// knows an event tells Fanout different random members. There are no rounds: a member that learned the event
+// may tell it a moment later.
 type Gossip struct {
 	Members int
-	Failed  int     // members that died; the living send to them, too
+	Failed  int     // members that died; live members still send to them
 	Fanout  int     // messages of a member in an interval
 	Limit   int     // messages of a member about the event
 	Loss    float64 // share of messages that get lost
@@ -25,7 +25,7 @@ type Gossip struct {
 // Limit is the number of messages that each of n members sends about an event in memberlist (util.go).
 func Limit(multiplier, n int) int { return multiplier * int(math.Ceil(math.Log10(float64(n+1)))) }
 
-// Run spreads an event from one member. It returns the times at which living members learned it, in order and in
+// Run spreads an event from one member. It returns the times at which live members learned it, in order and in
 // intervals. Members that never learn it are missing.
 func (g Gossip) Run(r *rand.Rand) (times []float64) {
 	living := g.Members - g.Failed

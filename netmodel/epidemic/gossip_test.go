@@ -38,7 +38,7 @@ func TestGossipTakesTheExpectedTime(t *testing.T) {
 	}
 }
 
-// TestGossipStops compares the share of the living members that know at the end with the final size of an epidemic: a
+// TestGossipStops compares the share of the live members that know at the end with the final size of an epidemic: a
 // member is missed by all messages with probability e^-(limit x members that know / members).
 func TestGossipStops(t *testing.T) {
 	const members, failed, runs = 1000, 200, 50

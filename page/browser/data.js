@@ -6,13 +6,13 @@ function load(text) {
   const raw = JSON.parse(text);
   const word = (i) => (i < 0 ? "" : raw.texts[i]);
   const run = { ...raw, end: Math.max(raw.run.virtual, 1) };
-  run.nodes = raw.nodes.map((n, id) => ({ ...n, id, type: "node", lives: [], reigns: [], clocks: [], ops: [], events: [], faults: [] }));
+  run.nodes = raw.nodes.map((n, id) => ({ ...n, id, type: "node", states: [], terms: [], clocks: [], ops: [], events: [], faults: [] }));
   run.ops = objects(raw.ops, { kind: word, key: word, outcome: word, what: word, answer: word, error: word }, "op");
   run.events = objects(raw.events, { kind: word, text: word }, "event");
   run.messages = objects(raw.messages, { protocol: word, fate: word }, "message");
   run.faults = raw.faults.map((f, id) => ({ ...f, id, type: "fault", class: faultClass(f.kind) }));
-  run.lives = raw.lives.map((l, id) => ({ ...l, id, type: "life" }));
-  run.reigns = raw.reigns.map((r, id) => ({ ...r, id, type: "reign" }));
+  run.states = raw.lives.map((l, id) => ({ ...l, id, type: "stateInterval" }));
+  run.terms = raw.reigns.map((r, id) => ({ ...r, id, type: "roleInterval" }));
   run.findings = raw.verdicts.flatMap((v) => (v.findings || []).map((f) => ({ ops: [], ...f, type: "finding", check: v.check, expected: v.ok })));
   connect(run);
   return run;
@@ -35,8 +35,8 @@ function connect(run) {
   give("ops", [...run.ops].sort((a, b) => a.call - b.call));
   give("events", run.events);
   run.worldEvents = run.events.filter((e) => e.node < 0);
-  give("lives", run.lives);
-  give("reigns", run.reigns);
+  give("states", run.states);
+  give("terms", run.terms);
   give("clocks", run.clocks);
   run.faults.forEach((f) => f.nodes.forEach((n) => run.nodes[n].faults.push(f)));
   run.findings.forEach((f, i) => {
@@ -68,13 +68,13 @@ function offsetAt(node, at) {
 }
 
 // inTerm describes the term of a node's role, if there is one.
-function inTerm(reign) {
-  return reign.term > 0 ? ` in term ${reign.term}` : "";
+function inTerm(interval) {
+  return interval.term > 0 ? ` in term ${interval.term}` : "";
 }
 
 // stateAt returns a node's state at a time.
 function stateAt(node, at) {
-  return node.lives.find((l) => l.from <= at && at < l.until);
+  return node.states.find((l) => l.from <= at && at < l.until);
 }
 
 // firstFrom returns the first item with a value at or above a limit, by bisection.

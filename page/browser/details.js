@@ -31,7 +31,7 @@ class Details {
   }
 
   show(item) {
-    const form = { op: "operation", fault: "fault", life: "life", reign: "reign", message: "message", event: "event", node: "node", finding: "finding" };
+    const form = { op: "operation", fault: "fault", stateInterval: "stateInterval", roleInterval: "roleInterval", message: "message", event: "event", node: "node", finding: "finding" };
     const content = item ? this[form[item.type]](item) : this.legend();
     this.element.replaceChildren(...content);
     this.element.dataset.type = item ? item.type : "";
@@ -111,11 +111,11 @@ class Details {
 
   // at lists the faults, the leader and the unavailable nodes at a time.
   at(time) {
-    const { faults, reigns, lives, nodes } = this.app.run;
+    const { faults, terms, states, nodes } = this.app.run;
     return [
-      ...reigns.filter((r) => r.from <= time && time <= r.until).map((r) => [r.from, `${this.name(r.node)} was the ${r.role}${inTerm(r)}`, r, 0]),
+      ...terms.filter((r) => r.from <= time && time <= r.until).map((r) => [r.from, `${this.name(r.node)} was the ${r.role}${inTerm(r)}`, r, 0]),
       ...faults.filter((f) => f.from <= time && time <= f.until).map((f) => [f.from, f.text, f, 2]),
-      ...lives.filter((l) => l.state !== "up" && l.from <= time && time < l.until && nodes[l.node].role !== "client").map((l) => [l.from, `${this.name(l.node)} is ${l.state} (${l.why})`, l, 2]),
+      ...states.filter((l) => l.state !== "up" && l.from <= time && time < l.until && nodes[l.node].role !== "client").map((l) => [l.from, `${this.name(l.node)} is ${l.state} (${l.why})`, l, 2]),
     ];
   }
 
@@ -131,7 +131,7 @@ class Details {
     ];
   }
 
-  life(l) {
+  stateInterval(l) {
     return [
       heading(`${this.name(l.node)} is ${l.state}`, "state"),
       facts([["node", this.node_(l.node)], ["from", seconds(l.from)], ["until", seconds(l.until)], ["for", span(l.until - l.from)], ["since", l.why]]),
@@ -140,7 +140,7 @@ class Details {
     ];
   }
 
-  reign(r) {
+  roleInterval(r) {
     return [
       heading(`${this.name(r.node)} is the ${r.role}`, r.term > 0 ? `term ${r.term}` : "role"),
       facts([["first seen", seconds(r.from)], ["last seen", seconds(r.until)], ["for", span(r.until - r.from)], ["server", this.node_(r.node)]]),
@@ -181,7 +181,7 @@ class Details {
         ["at", `${seconds(middle)} (the middle of the window)`],
         ["state", state ? `${state.state} (${state.why})` : ""],
         ["clock", n.role === "server" && offset !== null ? (Math.round(offset) === 0 ? "right" : `off by ${span(Math.round(offset))}`) : ""],
-        ["terms led", n.reigns.map((r) => r.term).filter((t) => t > 0).join(", ")],
+        ["terms led", n.terms.map((r) => r.term).filter((t) => t > 0).join(", ")],
         ["operations", n.ops.length > 0 ? n.ops.length.toLocaleString("en") : ""],
         ["faults", n.faults.length > 0 ? String(n.faults.length) : ""],
       ]),

@@ -131,27 +131,27 @@ function faultLabel(scene, f, room) {
 // drawMachine draws the lane of a server or client agent: its states, faults, leadership terms and
 // clock.
 function drawMachine(scene, lane) {
-  for (const life of lane.node.lives) drawLife(scene, lane, life);
+  for (const interval of lane.node.states) drawState(scene, lane, interval);
   drawInjectedFaults(scene, lane);
-  if (scene.filter.kinds.has("leaders")) for (const reign of lane.node.reigns) drawTerm(scene, lane, reign);
+  if (scene.filter.kinds.has("leaders")) for (const interval of lane.node.terms) drawTerm(scene, lane, interval);
   if (scene.filter.kinds.has("clocks")) drawClock(scene, lane);
 }
 
-function drawLife(scene, lane, life) {
+function drawState(scene, lane, interval) {
   const { ctx, view, colors } = scene;
-  const b = bar(view, life.from, life.until);
+  const b = bar(view, interval.from, interval.until);
   if (!b) return;
   const y = lane.y + 2;
   const height = lane.height - 4;
   ctx.fillStyle = colors.up;
   ctx.fillRect(b.x, y, b.width, height);
-  if (life.state !== "up") {
-    ctx.fillStyle = hatch(ctx, colors, life.state, life.state === "down" ? 3 : 6);
+  if (interval.state !== "up") {
+    ctx.fillStyle = hatch(ctx, colors, interval.state, interval.state === "down" ? 3 : 6);
     ctx.fillRect(b.x, y, b.width, height);
     ctx.fillStyle = colors.ink;
-    if (b.width > 60) plate(scene, life.state, b.x + 6, lane.y + lane.height / 2);
+    if (b.width > 60) plate(scene, interval.state, b.x + 6, lane.y + lane.height / 2);
   }
-  hit(scene, b.x, y, b.width, height, life);
+  hit(scene, b.x, y, b.width, height, interval);
 }
 
 // plate draws a readable text on a hatched background.
@@ -182,9 +182,9 @@ function drawInjectedFaults(scene, lane) {
   }
 }
 
-function drawTerm(scene, lane, reign) {
+function drawTerm(scene, lane, interval) {
   const { ctx, view, colors } = scene;
-  const b = bar(view, reign.from, reign.until, 2);
+  const b = bar(view, interval.from, interval.until, 2);
   if (!b) return;
   const y = lane.y + 5;
   ctx.fillStyle = colors.leader;
@@ -192,8 +192,8 @@ function drawTerm(scene, lane, reign) {
   ctx.roundRect(b.x, y, b.width, 16, Math.min(4, b.width / 2));
   ctx.fill();
   ctx.fillStyle = colors["leader-ink"];
-  label(ctx, reign.term === 0 ? reign.role : b.width > 110 ? `${reign.role}, term ${reign.term}` : `term ${reign.term}`, b.x + 6, y + 8.5, b.width - 8);
-  hit(scene, b.x, y, b.width, 16, reign);
+  label(ctx, interval.term === 0 ? interval.role : b.width > 110 ? `${interval.role}, term ${interval.term}` : `term ${interval.term}`, b.x + 6, y + 8.5, b.width - 8);
+  hit(scene, b.x, y, b.width, 16, interval);
 }
 
 // drawClock draws the offset of a clock, scaled to its range in the whole run.
@@ -386,7 +386,7 @@ function moment(item) {
   if (item.type === "op") return item.call;
   if (item.type === "message") return item.sent;
   if (item.type === "finding" || item.type === "event") return item.at;
-  if (item.type === "fault" || item.type === "reign" || item.type === "life") return item.from;
+  if (item.type === "fault" || item.type === "roleInterval" || item.type === "stateInterval") return item.from;
   return null;
 }
 

@@ -80,7 +80,7 @@ class App {
     }
     const at = moment(item);
     if (at === null || (at >= this.view.from && at <= this.view.until)) return;
-    const until = { op: item.end, fault: item.until, reign: item.until, life: item.until }[item.type] || at;
+    const until = { op: item.end, fault: item.until, roleInterval: item.until, stateInterval: item.until }[item.type] || at;
     const half = Math.max(this.view.length / 2, (until - at) * 1.2);
     this.view.set(at - half, at + half);
   }
@@ -211,8 +211,8 @@ function brief(run, item) {
   switch (item.type) {
     case "op": return `${name(item.node)}: ${item.what}${item.answer ? " → " + item.answer : ""} · ${item.outcome} · ${span(item.took)}${item.findings.length > 0 ? " · " + item.findings[0].kind : ""}`;
     case "fault": return `${item.text} · ${span(item.until - item.from)}`;
-    case "reign": return `${name(item.node)} is the ${item.role}${inTerm(item)} · ${span(item.until - item.from)}`;
-    case "life": return `${name(item.node)} is ${item.state} · ${item.why}`;
+    case "roleInterval": return `${name(item.node)} is the ${item.role}${inTerm(item)} · ${span(item.until - item.from)}`;
+    case "stateInterval": return `${name(item.node)} is ${item.state} · ${item.why}`;
     case "message": return `${name(item.from)} → ${name(item.to)} · ${item.bytes} bytes · ${item.fate || item.protocol + ", " + span(item.took)}`;
     case "event": return `${item.kind} · ${item.text}`;
     case "finding": return `${item.kind}: ${item.text}`;

@@ -21,7 +21,7 @@ function writeSummary(app) {
     ["refused", r.refused.toLocaleString("en")],
     ["outcome unknown", r.unknown.toLocaleString("en")],
     ["faults", String(run.faults.length)],
-    ["elections", run.reigns.some((r) => r.term > 0) ? String(run.reigns.length) : ""],
+    ["elections", run.terms.some((r) => r.term > 0) ? String(run.terms.length) : ""],
     ["faults ended at", r.healed > 0 ? seconds(r.healed, 1) : ""],
     ["memory", r.memory > 0 ? `${(r.memory / 1048576).toFixed(0)} MB` : ""],
     ["fingerprint", r.fingerprint ? make("code", { title: r.fingerprint }, r.fingerprint.slice(0, 16) + "…") : ""],
@@ -111,7 +111,7 @@ function writeMore(app) {
   fold("Replay", true, make("div", { class: "commands" }, ...run.replay.map((c) => make("div", {}, make("code", {}, c.line), make("span", {}, c.about))),
     run.run.fingerprint ? make("div", {}, "Fingerprint ", make("code", {}, run.run.fingerprint)) : ""));
   if (run.faults.length > 0) fold(`Faults (${run.faults.length})`, false, faultTable(app));
-  if (run.reigns.length > 0) fold(`Leaders and other roles (${run.reigns.length})`, false, termTable(app));
+  if (run.terms.length > 0) fold(`Leaders and other roles (${run.terms.length})`, false, termTable(app));
   fold("Settings, with all generated values", false, make("pre", {}, run.settings));
   if (run.plan) fold("The plan in words", false, make("pre", {}, run.plan));
 }
@@ -140,6 +140,6 @@ function faultTable(app) {
 }
 
 function termTable(app) {
-  return table(["#first seen", "#last seen", "#for", "role", "#term", "node"], app.run.reigns.map((r) => [
+  return table(["#first seen", "#last seen", "#for", "role", "#term", "node"], app.run.terms.map((r) => [
     seconds(r.from), seconds(r.until), span(r.until - r.from), r.role, r.term > 0 ? String(r.term) : "", make("button", { class: "link", onclick: () => app.choose(r, true) }, app.run.nodes[r.node].name)]));
 }

@@ -60,7 +60,7 @@ func Plant(w *sim.World, canaries map[string]func()) map[string][]string {
 	return found
 }
 
-// Answer starts this program again as a child, and returns the result that World wrote there.
+// Answer returns the result of World in a child process, for which it starts this program again.
 func Answer[T any](ctx context.Context, program string) (found T, err error) {
 	child, err := launch.Spawn(ctx, launch.Spec{Main: program})
 	if err != nil {
@@ -108,7 +108,7 @@ func Calls(dirs []string, functions ...string) ([]Call, error) {
 	return all, nil
 }
 
-// calls is true for a call of one of the functions with arguments.
+// calls reports whether a call is of one of the functions with arguments.
 func calls(call *ast.CallExpr, functions []string) bool {
 	f, ok := call.Fun.(*ast.SelectorExpr)
 	return ok && len(call.Args) > 0 && slices.Contains(functions, f.Sel.Name)

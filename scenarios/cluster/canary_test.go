@@ -67,16 +67,16 @@ func TestDetectionTime(t *testing.T) {
 	}
 }
 
-// deaths has a member die, be detected, come back, and die again for too short a time.
+// deaths makes a member die, be detected, come back, and die again for too short a time.
 func deaths(w *sim.World) verdict.Detection {
 	m := newMembers(idle(w))
 	s1 := &member{dead: true, died: w.Now()}
-	m.sees(s1, gossip.StatusAlive)
+	m.observe(s1, gossip.StatusAlive)
 	time.Sleep(4 * time.Second)
-	m.sees(s1, gossip.StatusFailed)
-	m.sees(s1, gossip.StatusFailed)
+	m.observe(s1, gossip.StatusFailed)
+	m.observe(s1, gossip.StatusFailed)
 	*s1 = member{dead: true, died: w.Now()}
-	m.sees(s1, gossip.StatusFailed)
+	m.observe(s1, gossip.StatusFailed)
 	return m.result()
 }
 

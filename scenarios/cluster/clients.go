@@ -8,7 +8,7 @@ import (
 	"tribune/sim"
 )
 
-// Timeout is the time after which a client gives up an operation.
+// Timeout is the time after which a client abandons an operation.
 func (c *Cluster) Timeout() time.Duration { return c.Plan.Scenario.Workload.Timeout.Duration }
 
 // Works reports whether the client on a node runs, if there is such a node. A client that has ended
@@ -41,7 +41,7 @@ func (c *Cluster) StopClient(n *sim.Node) {
 	c.panicked(n.Name(), n.Err())
 }
 
-// panicked is true if a process ended by a panic, which is a violation.
+// panicked reports whether a process ended by a panic, which is a violation.
 func (c *Cluster) panicked(name string, err error) bool {
 	var p *sim.PanicError
 	if !errors.As(err, &p) {

@@ -39,7 +39,7 @@ type Cluster struct {
 
 	agents    map[string]*agent.Agent         // running and started
 	configure map[string]func(*config.Config) // client agents
-	leave     map[string]func()               // has the agent leave the cluster
+	leave     map[string]func()               // makes the agent leave the cluster
 	down      map[string]int                  // number of faults that keep the process down
 	stop      chan struct{}                   // closed by Close
 	closed    bool
@@ -47,9 +47,9 @@ type Cluster struct {
 
 // Lock is a lock that clients of the run compete for.
 type Lock interface {
-	// Holder is the node of the client that holds the lock by its own belief; "": none.
+	// Holder is the node of the client that believes that it holds the lock; "": none.
 	Holder() string
-	// DestroySession has an operator destroy the session that holds the lock.
+	// DestroySession makes an operator destroy the session that holds the lock.
 	DestroySession()
 }
 
@@ -65,8 +65,8 @@ func New(w *sim.World, p spec.Plan) *Cluster {
 		down:      map[string]int{},
 		stop:      make(chan struct{}),
 	}
-	c.Nemesis = nemesis.New(w, p.Scenario.Cast(), c)
-	c.Nemesis.Aim(p.Strikes)
+	c.Nemesis = nemesis.New(w, p.Scenario.FaultTopology(), c)
+	c.Nemesis.Arm(p.Strikes)
 	for i, s := range p.Servers {
 		w.AddNode(sim.NodeConfig{Name: s.Name, Addrs: Address(0, i+1), Disk: p.Scenario.Disk.Build(), Clock: s.Clock()})
 	}
@@ -89,7 +89,7 @@ func (c *Cluster) Close() {
 	close(c.stop)
 }
 
-// Closed is true after Close.
+// Closed reports whether Close has been called.
 func (c *Cluster) Closed() bool { return c.closed }
 
 // Every calls f at intervals until Close.

@@ -51,7 +51,7 @@ func (c *Cluster) Up(name string) {
 }
 
 // Begin implements nemesis.Cluster.
-func (c *Cluster) Begin(s nemesis.Strike, nodes []string) (end func()) {
+func (c *Cluster) Begin(s nemesis.Injection, nodes []string) (end func()) {
 	for _, k := range faults.Kinds() {
 		if k.Name == s.Kind {
 			return k.Begin(c, nodes)
@@ -96,10 +96,10 @@ func (c *Cluster) Repair(node *sim.Node) {
 	c.Up(name)
 }
 
-// Struck reports whether a fault of a kind has affected one of the nodes and lasted until a time or
+// Struck reports whether a fault of a kind was injected into one of the nodes and lasted until a time or
 // longer.
 func (c *Cluster) Struck(kind string, until time.Duration, nodes ...string) bool {
-	return slices.ContainsFunc(c.Nemesis.Log(), func(s nemesis.Struck) bool {
+	return slices.ContainsFunc(c.Nemesis.Log(), func(s nemesis.FaultRecord) bool {
 		lasted := s.Until == 0 || s.Until >= until
 		return s.Kind == kind && lasted && slices.ContainsFunc(s.Nodes,
 			func(n string) bool { return slices.Contains(nodes, n) })

@@ -73,7 +73,7 @@ func (m *members) poll() {
 		seen := statuses(a)
 		for i, name := range c.Plan.MemberNames() {
 			if status, known := seen[name]; known {
-				m.sees(&m.all[i], status)
+				m.observe(&m.all[i], status)
 				if renamers && status != gossip.StatusAlive {
 					m.suspectedAt[name] = c.World.Now()
 				}
@@ -90,10 +90,10 @@ func (m *members) suspected(name string) bool {
 	return ok && m.cluster.World.Now()-at <= suspicionPeriod
 }
 
-// sees records the status that a live server gives a member. A member that left in order needs no
+// observe records the status that a live server gives a member. A member that left gracefully needs no
 // detection. One that is seen as failed in the moment of its death has died before, and was back
 // only for a short time.
-func (m *members) sees(x *member, status int) {
+func (m *members) observe(x *member, status int) {
 	if !x.dead || status == gossip.StatusAlive {
 		return
 	}
@@ -112,8 +112,8 @@ func statuses(a *agent.Agent) map[string]int {
 	return all
 }
 
-// agree reports whether every agent sees every other one as alive. The one that was mistaken the last time is
-// asked first: in a large cluster it takes long to ask all.
+// agree reports whether every agent sees every other one as alive. The one that disagreed the last time is
+// queried first, since it takes long to query all agents of a large cluster.
 func (m *members) agree(names []string) (bool, string) {
 	if slices.Contains(names, m.lastMismatch) {
 		names = append([]string{m.lastMismatch}, names...)

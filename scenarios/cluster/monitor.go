@@ -19,7 +19,7 @@ import (
 	"tribune/sim"
 )
 
-// LookEvery is the interval at which the monitor looks at the servers.
+// LookEvery is the interval at which the monitor polls the servers.
 const LookEvery = 50 * time.Millisecond
 
 // CheckEvery is the interval of checks that read the catalog.
@@ -43,7 +43,7 @@ type Monitor struct {
 	separated time.Duration // the last time before that
 
 	leaderless []outage.Span
-	since      time.Duration // the begin of the present time without a leader
+	since      time.Duration // the start of the current period without a leader
 	led        bool          // there is a leader
 }
 
@@ -59,7 +59,7 @@ func NewMonitor(c *Cluster) *Monitor {
 	return m
 }
 
-// Start looks at the servers until the cluster is closed.
+// Start polls the servers until the cluster is closed.
 func (m *Monitor) Start() { m.cluster.Every(LookEvery, m.Look) }
 
 // StartLevels begins to measure the resources of all agents. Their nodes must exist. It also checks network
@@ -83,7 +83,7 @@ func (m *Monitor) StartLevels() {
 	m.cluster.Every(CheckEvery, m.coordinates)
 }
 
-// Levels waits until all agents have released their resources. It looks once a second, and less often at more
+// Levels waits until all agents have released their resources. It polls once a second, and less often at more
 // than 100 client agents: counting the goroutines of each node costs the square of the number of nodes.
 func (m *Monitor) Levels() (l levels.Levels) {
 	pause := time.Second * time.Duration(1+len(m.cluster.Plan.AgentNames())/100)
@@ -105,11 +105,11 @@ func kindOf(w *sim.World, name string, nodes []string) levels.Kind {
 	return k
 }
 
-// Look checks the present state of all servers.
+// Look polls and checks the current state of all servers.
 func (m *Monitor) Look() {
-	m.see()
+	m.checkRaft()
 	for _, r := range m.remote {
-		r.see()
+		r.checkRaft()
 	}
 	m.members.poll()
 	m.pollFederation()
@@ -126,14 +126,14 @@ func (m *Monitor) Members() (bool, string) {
 	return m.federated()
 }
 
-// Doubted reports whether a live member seemed dead, now or shortly before.
+// Doubted reports whether a live member was falsely suspected to be dead, now or shortly before.
 func (m *Monitor) Doubted(name string) bool { return m.members.suspected(name) }
 
-// Doubt records that a live member seems dead. The monitor itself only sees the members in gossip.
+// Doubt records that a live member is falsely suspected to be dead. The monitor itself only sees the members in gossip.
 func (m *Monitor) Doubt(name string) { m.members.suspectedAt[name] = m.cluster.World.Now() }
 
-// see compares the raft state of the servers with each other and with earlier states.
-func (m *Monitor) see() {
+// checkRaft compares the raft state of the servers with each other and with earlier states.
+func (m *Monitor) checkRaft() {
 	c, names := m.cluster, m.servers
 	seen := make([]raftsafety.Observation, 0, len(names))
 	nodes := make([]*consensus.Node, 0, len(names))
@@ -291,7 +291,7 @@ func (m *Monitor) Report(r *verdict.Result) {
 	r.Figures.Detection = m.members.result()
 }
 
-// Equal is true if all servers have applied the same entries and have the same state. Otherwise it names a
+// Equal reports whether all servers have applied the same entries and have the same state. Otherwise it names a
 // difference.
 func (m *Monitor) Equal() (bool, string) {
 	for _, group := range append([]*Monitor{m}, m.remote...) {

@@ -38,7 +38,7 @@ func (m *Monitor) replay(applied func() (index uint64, digest string, err error)
 		if err != nil {
 			return false, fmt.Sprintf("the servers are not equal: %v", err)
 		}
-		m.see() // entries that were committed since the last look
+		m.checkRaft() // entries that were committed since the last poll
 		var entries []raftsafety.Entry
 		if entries, gap = m.raft.Committed(index); gap != nil {
 			return true, ""
@@ -82,7 +82,7 @@ func Replay(entries []raftsafety.Entry, each func(index uint64, f *fsm.FSM) erro
 
 // Entries returns the entries committed until now; nil if the monitor has not seen all.
 func (m *Monitor) Entries() []raftsafety.Entry {
-	m.see()
+	m.checkRaft()
 	entries, _ := m.raft.Committed(m.commits.By(m.cluster.World.Now())) // Replay reports a missing entry
 	return entries
 }
@@ -108,7 +108,7 @@ func copyOf(f *fsm.FSM) (*fsm.FSM, error) {
 	return c, c.Restore(io.NopCloser(&s))
 }
 
-// sink takes a snapshot.
+// sink receives a snapshot.
 type sink struct{ bytes.Buffer }
 
 func (*sink) ID() string    { return "" }

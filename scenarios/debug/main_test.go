@@ -15,7 +15,7 @@ import (
 )
 
 // TestMain makes this test binary one with the deterministic runtime, and each run and
-// each look a process of its own.
+// each inspection a process of its own.
 func TestMain(m *testing.M) {
 	launch.ChildMain(runner.Children())
 	launch.Ensure("tribune/scenarios/debug", true)
@@ -59,8 +59,8 @@ func commandOutput(t *testing.T, s *debugger.Session, out *bytes.Buffer, command
 	return note.ReplaceAllString(out.String(), "")
 }
 
-// TestLooking goes through a run. A replay that diverged would print a warning.
-func TestLooking(t *testing.T) {
+// TestInspection steps through a run. A replay that diverged would print a warning.
+func TestInspection(t *testing.T) {
 	r := recorded(t)
 	var out bytes.Buffer
 	s := New(r, &out)

@@ -1,6 +1,6 @@
 // Package debug opens runs of scenarios in the debugger (package debugger).
 //
-//   - record.go: a run with its trace, made now or read from a report.
+//   - record.go: a run with its trace, executed now or read from a report.
 //   - agent.go: the commands that show the state of agents.
 package debug
 
@@ -29,7 +29,7 @@ type Recorded struct {
 	Events []trace.Event
 }
 
-// Record makes a run and keeps its trace, and the hits of triggers.
+// Record executes a run and keeps its trace, and the hits of triggers.
 func Record(ctx context.Context, binary string, o runner.Order, l runner.Listener) (Recorded, error) {
 	var kept bytes.Buffer
 	o.Trace = true
@@ -65,7 +65,7 @@ func Open(dir string) (Recorded, error) {
 // New begins a session at the first event of a run. It writes to out.
 func New(r Recorded, out io.Writer) *debugger.Session { return debugger.New(r.run(), agents(), out) }
 
-// run returns the run for the debugger, which repeats it to look at a moment.
+// run returns the run for the debugger, which repeats it to inspect a moment.
 func (r Recorded) run() debugger.Run {
 	run := debugger.Run{
 		Events:   r.Events,

@@ -47,7 +47,7 @@ func fakeRun() Recorded {
 		},
 		Result: verdict.Result{
 			Leaders: []verdict.Leader{{At: at(1.55), Term: 2, Server: "s1"}, {At: at(7.05), Term: 3, Server: "s2"}},
-			Passages: []nemesis.Passage{{At: at(1.5), Point: "elected", Node: "s1"},
+			Passages: []nemesis.Hit{{At: at(1.5), Point: "elected", Node: "s1"},
 				{At: at(3), Point: "candidate", Node: "s2"}, {At: at(7), Point: "elected", Node: "s2"}},
 			Faults: []verdict.Fault{{At: at(5), Until: at(9), Text: "pause s1"}},
 		},
@@ -99,7 +99,7 @@ func parts(t *testing.T, all map[string]any) map[string]json.RawMessage {
 	return texts
 }
 
-// seen is the look at the run, after 7 s.
+// seen is the snapshot of the run after 7 s.
 func seen(t *testing.T) look.Seen {
 	t.Helper()
 	leads := state.Raft{
@@ -147,7 +147,7 @@ func seen(t *testing.T) look.Seen {
 var rewrite = flag.Bool("rewrite", false, "write down what the sessions print now")
 
 // play runs the commands of a written session, lines that begin with "$ ", and returns the session with the
-// present output.
+// current output.
 func play(t *testing.T, s *debugger.Session, out *bytes.Buffer, written string) string {
 	t.Helper()
 	for line := range strings.Lines(written) {

@@ -1,6 +1,6 @@
 package draw
 
-// acls draws the settings of access control, after the datacenters. They matter only with tenants.
+// acls generates the settings of access control, after the datacenters. They matter only with tenants.
 func (d *generator) acls() {
 	a := &d.s.Agent
 	if r := d.stream("acls"); d.s.Storm {

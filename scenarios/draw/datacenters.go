@@ -8,8 +8,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// datacenters draws the datacenters. They make a run expensive, so if the bounds allow a single
-// one, three scenarios of four have that.
+// datacenters generates the datacenters. They make a run expensive, so if the bounds allow a single
+// one, three scenarios in four have only one.
 func (d *generator) datacenters() {
 	between, r := d.bounds.Datacenters, d.stream("datacenters")
 	if len(between) != 2 || len(d.from.Datacenters) > 0 && len(d.from.Explore.Datacenters) == 0 {
@@ -33,7 +33,7 @@ func (d *generator) datacenters() {
 	}
 }
 
-// wanCandidates draws faults of whole datacenters, and of the links between them.
+// wanCandidates generates faults of whole datacenters, and of the links between them.
 func (d *generator) wanCandidates(kinds []string, round int) (all []candidate) {
 	n := len(d.s.Datacenters)
 	if n == 0 || len(d.bounds.Targets) > 0 {

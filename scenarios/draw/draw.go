@@ -1,4 +1,4 @@
-// Package draw draws scenarios from a seed: storms, and scenarios near another one or within its bounds.
+// Package draw generates scenarios from a seed: storms, and scenarios near another one or within its bounds.
 package draw
 
 import (
@@ -19,7 +19,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Plan draws everything in a run of a scenario that the seed decides. For a storm that is the scenario as well.
+// Plan generates everything in a run of a scenario that the seed decides. For a storm that is the scenario as well.
 func Plan(s spec.Scenario, seed uint64) spec.Plan {
 	if s.Storm {
 		s = storm(s, seed)
@@ -27,9 +27,9 @@ func Plan(s spec.Scenario, seed uint64) spec.Plan {
 	return spec.NewPlan(s, seed)
 }
 
-// Scenario draws a complete scenario near s from the seed: a storm, if s is one; otherwise within the
+// Scenario generates a complete scenario near s from the seed: a storm, if s is one; otherwise within the
 // bounds in s.Explore, with defaults near the values of s. If the expected results of s depend on
-// its clients and faults (Delicate), only values with bounds in s.Explore are drawn.
+// its clients and faults (Delicate), only values with bounds in s.Explore are generated.
 func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 	if s.Storm {
 		s = storm(s, seed)
@@ -43,14 +43,14 @@ func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 	return s
 }
 
-// storm draws a scenario: the times of faults and the settings themselves, such as the kinds of
+// storm generates a scenario: the times of faults and the settings themselves, such as the kinds of
 // faults, their number and strength, the number of servers, and the work of the clients (Groce et
 // al., Swarm Testing, 2012: runs that each leave something out find more than runs that all have
 // everything).
 func storm(s spec.Scenario, seed uint64) spec.Scenario {
 	d := generator{seed: seed, from: s, s: s, bounds: bounds(s)}
 	d.s.Explore = spec.Explore{}
-	d.wild()
+	d.stormSettings()
 	return d.all()
 }
 
@@ -146,9 +146,9 @@ func near(s spec.Scenario) spec.Explore {
 	return e
 }
 
-// Delicate reports whether the expected results depend on the clients and the times of faults:
-// because of the checks, because of renamers, which need faults that spare client agents, or
-// because of a fault that a cluster survives only a few times.
+// Delicate reports whether a scenario must not be varied freely, since its expected results depend on the
+// clients and the times of faults: because of the checks, because of renamers, which need faults that spare
+// client agents, or because of a fault that a cluster survives only a few times.
 func Delicate(s spec.Scenario) bool {
 	for _, f := range s.Faults {
 		if f.Kind == "bit-rot" || delicate(f.Kind) {
@@ -190,8 +190,8 @@ func fill(set, defaults reflect.Value) {
 	}
 }
 
-// generator draws a scenario. Each value has its own random numbers, so that removing a bound
-// leaves all other draws as they were.
+// generator generates a scenario. Each value has its own random stream, so that removing a bound leaves all
+// other values unchanged.
 type generator struct {
 	seed   uint64
 	from   spec.Scenario // the file
@@ -240,16 +240,16 @@ func (d *generator) all() spec.Scenario {
 		d.s = WithoutAgents(d.s)
 	}
 	if d.s.Schedule.Kind == "" && (d.s.Storm || !Delicate(d.from)) {
-		d.s.Schedule = drawnSchedule(d.seed)
+		d.s.Schedule = randomSchedule(d.seed)
 	}
 	d.acls()
 	d.faults()
 	d.checks()
-	d.s.Allow.MissedFaults = true // drawn faults, times and nodes need not fit each other
+	d.s.Allow.MissedFaults = true // generated faults, times and nodes need not fit each other
 	return d.s
 }
 
-// checks removes expectations about clients that were not drawn, and the one that default reads
+// checks removes expectations about clients that were not generated, and the one that default reads
 // are linearizable: they may be stale if a leader is paused or its clock is slow.
 func (d *generator) checks() {
 	if limit := &d.s.Recovery.Members.Duration; *limit == spec.DefaultMembers(d.from.Topology) {
@@ -260,7 +260,7 @@ func (d *generator) checks() {
 		c.Exclusive = spec.Holds
 		c.Locks = spec.Holds
 	}
-	if w.Groups[spec.Tellers] == 0 {
+	if w.Groups[spec.BankClients] == 0 {
 		c.Transactions = spec.Holds
 	}
 	if w.Reads != "default" {
@@ -278,7 +278,7 @@ func (d *generator) multiply(by int) {
 	d.s.Agent.RaftMultiplier = by
 }
 
-// servers draws the number of servers: an odd one, since an even number tolerates no more failures.
+// servers chooses the number of servers: an odd one, since an even number tolerates no more failures.
 func (d *generator) servers() {
 	if len(d.bounds.Servers) != 2 {
 		return
@@ -307,8 +307,8 @@ func (d *generator) span(value string, between []spec.Duration, into *spec.Durat
 	}
 }
 
-// wild draws the settings that only storms draw.
-func (d *generator) wild() {
+// stormSettings generates the settings that vary only in storms.
+func (d *generator) stormSettings() {
 	if r := d.stream("snapshots"); r.IntN(2) == 0 {
 		// Snapshots during the run, and followers that need one.
 		d.s.Agent.SnapshotThreshold = 100
@@ -352,7 +352,7 @@ func WithoutAgents(s spec.Scenario) spec.Scenario {
 	return s
 }
 
-// faults draws the faults of the kinds in the bounds. The scenario's faults of other kinds stay
+// faults generates the faults of the kinds in the bounds. The scenario's faults of other kinds stay
 // as they are; in a storm, all.
 func (d *generator) faults() {
 	kept := slices.DeleteFunc(format.Fitting(d.s, d.s.Faults), func(f spec.Fault) bool {
@@ -377,11 +377,11 @@ func (d *generator) faults() {
 type candidate struct {
 	spec.Fault
 	place int     // in the order of kinds
-	rank  float64 // if a number of faults is drawn, the lowest ranks are taken
+	rank  float64 // if a number of faults is chosen, the lowest ranks are taken
 	taken bool    // otherwise
 }
 
-// pool draws candidates: one of each kind, or as many of each as the drawn number needs.
+// pool generates candidates: one of each kind, or as many of each as the chosen number needs.
 func (d *generator) pool() []candidate {
 	var all []candidate
 	m := Mix(d.s, d.from)
@@ -412,12 +412,12 @@ func (d *generator) pool() []candidate {
 	return all
 }
 
-// kindsForAgents are the kinds of faults that are drawn for client agents.
+// kindsForAgents are the kinds of faults that are generated for client agents.
 func kindsForAgents() []string {
 	return []string{"partition", "reset", "kill", "power", "restart", "pause"}
 }
 
-// candidate draws a fault of a kind; none if the kind is not valid in the scenario.
+// candidate generates a fault of a kind; none if the kind is not valid in the scenario.
 func (d *generator) candidate(m nemesis.Mix, kind, targets string, round int) []candidate {
 	r := d.stream(fmt.Sprintf("fault %s of %s %d", kind, targets, round))
 	c := candidate{rank: r.Float64(), taken: r.IntN(100) < m.Percent}
@@ -435,16 +435,16 @@ func (d *generator) candidate(m nemesis.Mix, kind, targets string, round int) []
 	return nil
 }
 
-// Mix describes the faults that are drawn or varied for a scenario that was drawn from the bounds
+// Mix describes the faults that are generated or varied for a scenario that was generated from the bounds
 // of another. It has no kinds if the faults are to stay.
 func Mix(s, from spec.Scenario) nemesis.Mix {
 	m, e := nemesis.Stormy(), bounds(from)
 	m.Kinds = e.Kinds
-	m.Points = s.Cast().AllPoints()
+	m.Points = s.FaultTopology().AllTriggers()
 	m.Aimed = 40
 	m.Together = 10
 	if len(e.On) > 0 {
-		m.Points = slices.DeleteFunc(m.Points, func(p nemesis.Point) bool { return !slices.Contains(e.On, p.Name) })
+		m.Points = slices.DeleteFunc(m.Points, func(p nemesis.Trigger) bool { return !slices.Contains(e.On, p.Name) })
 	}
 	if !from.Storm {
 		m.Percent = 70
@@ -467,8 +467,8 @@ func Mix(s, from spec.Scenario) nemesis.Mix {
 	return m
 }
 
-// drawnSchedule draws the order in which goroutines run: each kind of schedule finds other bugs.
-func drawnSchedule(seed uint64) spec.Schedule {
+// randomSchedule chooses the order in which goroutines run: each kind of schedule finds other bugs.
+func randomSchedule(seed uint64) spec.Schedule {
 	r := sim.Stream(seed, "schedule")
 	depth := 1 + r.IntN(4)
 	switch r.IntN(10) {

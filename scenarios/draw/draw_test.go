@@ -58,7 +58,7 @@ func TestDefaultTimeForMembers(t *testing.T) {
 	}
 }
 
-// bounded is a scenario that says all bounds there are.
+// bounded is a scenario that sets every bound.
 func bounded(t *testing.T) spec.Scenario {
 	t.Helper()
 	s, err := format.Parse("bounded.yaml", []byte(`
@@ -172,7 +172,7 @@ func TestWithoutAgentsIsValid(t *testing.T) {
 	}
 }
 
-func TestDrawnScenarioWithoutClientsIsValid(t *testing.T) {
+func TestGeneratedScenarioWithoutClientsIsValid(t *testing.T) {
 	s, err := format.Parse("x.yaml", []byte(`
 workload: {contenders: 1, tellers: 1, reads: default}
 checks: {exclusive: violated, locks: violated, transactions: violated, behind: 1s}
@@ -186,7 +186,7 @@ explore: {contenders: [0, 0], tellers: [0, 0], reads: [stale]}
 	}
 }
 
-func TestDrawnDefaultReadsNeedNotBeLinearizable(t *testing.T) {
+func TestGeneratedDefaultReadsNeedNotBeLinearizable(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"explore: {reads: [default]}", "either"},
 		{"explore: {reads: [consistent]}", "holds"},
@@ -261,7 +261,7 @@ func TestRemovedKindLeavesOtherFaults(t *testing.T) {
 }
 
 // TestDelicateScenariosKeepTheirFaults: if a scenario expects an anomaly or a short outage, only the
-// parts named by its bounds are drawn.
+// parts named by its bounds are generated.
 func TestDelicateScenariosKeepTheirFaults(t *testing.T) {
 	for _, file := range []string{"stale-lease.yaml", "disk-stalled.yaml", "service-dies.yaml",
 		"returning-follower.yaml", "default-reads.yaml", "bit-rot.yaml", "renames.yaml"} {

@@ -23,7 +23,7 @@ func load(t *testing.T, name string) spec.Scenario {
 	return *s
 }
 
-// TestScheduleChangesNothingElse holds that a storm draws the schedule from its own random numbers, and
+// TestScheduleChangesNothingElse checks that a storm draws the schedule from its own random numbers, and
 // that a schedule in the file wins.
 func TestScheduleChangesNothingElse(t *testing.T) {
 	drawn := map[string]bool{}
@@ -75,7 +75,7 @@ func TestRemovedFaultLeavesOtherDraws(t *testing.T) {
 		}
 		less := s
 		less.Faults = slices.Concat(s.Faults[:out], s.Faults[out+1:])
-		var kept []spec.Strike
+		var kept []spec.Injection
 		for _, st := range with.Strikes {
 			if st.ID != nemesis.IDs(s.Faults)[out] {
 				kept = append(kept, st)

@@ -6,8 +6,8 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// restores settles the conflict between restorers and all that they would undo. Unless the file asks for
-// restorers, most scenarios go without them; those that have them have nothing else but fuzzers.
+// restores resolves the conflict between restorers and the clients whose writes they would undo. Unless the
+// file asks for restorers, most scenarios have none; those that have them have no other groups but fuzzers.
 func (d *generator) restores() {
 	w := &d.s.Workload
 	n := w.Groups[spec.Restorers]

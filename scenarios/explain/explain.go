@@ -28,7 +28,7 @@ func Plan(p spec.Plan) string {
 	if s.Schedule.Kind != "" && s.Schedule.Kind != "shuffle" {
 		fmt.Fprintf(&b, "Goroutines run in the order of the schedule %v.\n\n", s.Schedule)
 	}
-	b.WriteString(p.Scenario.Cast().Plan(p.Strikes, s.End()))
+	b.WriteString(p.Scenario.FaultTopology().Plan(p.Strikes, s.End()))
 	b.WriteString(nemesis.DescribeBranches(s.Branches))
 	fmt.Fprintf(&b, "\nThen all faults end. There must be a leader within %v, a write within %v, and equal "+
 		"state\nmachines within %v.\n",
@@ -89,7 +89,7 @@ func checks(s spec.Scenario) string {
 	fmt.Fprintf(&b, "Expected: linearizable %s, sequential %s, staleness %s (with a lag of %v), durable "+
 		"%s,\ninvariants %s, recovery %s, leaks %s.\n",
 		c.Linearizable, c.Sequential, c.Staleness, c.Lag, c.Durable, c.Invariants, c.Recovery, c.Leaks)
-	if s.Workload.Groups[spec.Tellers] > 0 {
+	if s.Workload.Groups[spec.BankClients] > 0 {
 		fmt.Fprintf(&b, "Transactions are linearizable: %s.\n", c.Transactions)
 	}
 	if s.Workload.Groups[spec.Contenders] > 0 {

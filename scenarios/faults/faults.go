@@ -20,8 +20,8 @@ const Leave = "leave"
 // Kind is a kind of fault: its parameters, its description, and its effect.
 type Kind struct {
 	nemesis.Kind
-	// Delicate says that a cluster survives only a few such faults, and only if little else
-	// is broken.
+	// Delicate marks a fault that must not be repeated freely, since a cluster survives only a few such
+	// faults, and only if little else is broken.
 	Delicate bool
 	// Begin injects the fault into the nodes and returns the function that ends the fault.
 	Begin func(c Cluster, nodes []string) (end func())
@@ -29,10 +29,10 @@ type Kind struct {
 
 // Cluster is the part of a running cluster that these faults need.
 type Cluster interface {
-	// Leave has an agent leave the cluster and keeps its process down until Return.
+	// Leave makes an agent leave the cluster and keeps its process down until Return.
 	Leave(agent string)
 	Return(agent string)
-	// DestroySession has an operator destroy the session that holds the lock.
+	// DestroySession makes an operator destroy the session that holds the lock.
 	DestroySession()
 }
 

@@ -9,25 +9,25 @@ import (
 
 // Triggers lists the events of an agent that can trigger a fault. They are found
 // in the log lines of raft, serf and the agent, and in the names of the files that these write.
-func Triggers() []nemesis.Point {
+func Triggers() []nemesis.Trigger {
 	return slices.Concat(electionTriggers(), logTriggers(), snapshotTriggers(), memberTriggers())
 }
 
-func line(name, about, text string) nemesis.Point {
-	return nemesis.Point{Name: name, About: about, Event: nemesis.EventMatch{Kind: trace.Log, Text: text}}
+func line(name, about, text string) nemesis.Trigger {
+	return nemesis.Trigger{Name: name, About: about, Event: nemesis.EventMatch{Kind: trace.Log, Text: text}}
 }
 
-func debugLine(name, about, text string) nemesis.Point {
+func debugLine(name, about, text string) nemesis.Trigger {
 	p := line(name, about, text)
 	p.Event.Debug = true
 	return p
 }
 
-func before(name, about, op, file string) nemesis.Point {
-	return nemesis.Point{Name: name, About: about, Disk: nemesis.DiskMatch{Op: op, File: file}}
+func before(name, about, op, file string) nemesis.Trigger {
+	return nemesis.Trigger{Name: name, About: about, Disk: nemesis.DiskMatch{Op: op, File: file}}
 }
 
-func after(name, about, op, file string) nemesis.Point {
+func after(name, about, op, file string) nemesis.Trigger {
 	p := before(name, about, op, file)
 	p.Disk.After = true
 	return p
@@ -41,14 +41,14 @@ const (
 	byOrigin = `from=(?P<peer>[0-9.:]+)`
 )
 
-func electionTriggers() []nemesis.Point {
+func electionTriggers() []nemesis.Trigger {
 	const term, vote = `"CurrentTerm": "([^"]*)"`, `"LastVoteCand": "([^"]*)"`
-	changed := func(p nemesis.Point, what, in string) nemesis.Point {
+	changed := func(p nemesis.Trigger, what, in string) nemesis.Trigger {
 		p.Disk.Changed = what
 		p.Disk.In = in
 		return p
 	}
-	return []nemesis.Point{
+	return []nemesis.Trigger{
 		line("heartbeat-timeout", "misses the leader's heartbeats",
 			`^WARN heartbeat timeout reached, starting election`),
 		line("pre-vote-won", "wins a pre-vote and starts an election", `^INFO pre-vote successful`),
@@ -77,8 +77,8 @@ func electionTriggers() []nemesis.Point {
 	}
 }
 
-func logTriggers() []nemesis.Point {
-	return []nemesis.Point{
+func logTriggers() []nemesis.Trigger {
+	return []nemesis.Trigger{
 		before("log-write", "is about to write entries to the raft log", "write", "*.wal"),
 		after("log-written", "has written entries to the raft log, without syncing them", "write", "*.wal"),
 		before("log-sync", "is about to sync the raft log", "sync", "*.wal"),
@@ -93,8 +93,8 @@ func logTriggers() []nemesis.Point {
 	}
 }
 
-func snapshotTriggers() []nemesis.Point {
-	return []nemesis.Point{
+func snapshotTriggers() []nemesis.Trigger {
+	return []nemesis.Trigger{
 		line("snapshot-begins", "starts to take a snapshot", `^INFO starting snapshot up to`),
 		before("snapshot-write", "is about to write to a snapshot, its own or the leader's", "write", "*.writing"),
 		after("snapshot-written", "has synced a snapshot, its own or the leader's, without renaming it", "sync",
@@ -111,10 +111,10 @@ func snapshotTriggers() []nemesis.Point {
 	}
 }
 
-func memberTriggers() []nemesis.Point {
-	return []nemesis.Point{
+func memberTriggers() []nemesis.Trigger {
+	return []nemesis.Trigger{
 		line("member-joined", "learns that a member has joined", `^INFO serf: EventMemberJoin: `+byName),
-		line("member-suspected", "gets no answer from a member and suspects it",
+		line("member-suspected", "gets no response from a member and suspects it",
 			`^INFO memberlist: Suspect `+byName+`has failed`),
 		line("member-failed", "declares a member failed", `^INFO serf: EventMemberFailed: `+byName),
 		line("member-left", "learns that a member has left", `^INFO serf: EventMemberLeave: `+byName),

@@ -17,7 +17,7 @@ func invalidBranches() []invalid {
 		{"an invalid fault of a branch", "branches:\n  - at: 5s\n    faults:\n      - {kind: kill, target: s9}\n",
 			`x.yaml:4: target: there is no server "s9"`},
 		{"faults in a branch of a storm", "storm: true\nbranches:\n  - {at: 5s, faults: [{kind: kill}]}\n",
-			"x.yaml:3: faults: a storm draws its nodes"},
+			"x.yaml:3: faults: a storm generates its nodes"},
 	}
 }
 

@@ -28,7 +28,7 @@ func Check(s spec.Scenario) error {
 
 // Fitting lists the faults that are valid in a scenario.
 func Fitting(s spec.Scenario, faults []spec.Fault) []spec.Fault {
-	topology := s.Cast()
+	topology := s.FaultTopology()
 	return slices.DeleteFunc(slices.Clone(faults), func(f spec.Fault) bool {
 		c := checker{file: s.Name, scenario: &s}
 		c.fault(topology, "", f)
@@ -109,7 +109,7 @@ func (c *checker) check() {
 	if c.err != nil {
 		return // as in explore
 	}
-	topology := s.Cast()
+	topology := s.FaultTopology()
 	for i, f := range s.Faults {
 		c.fault(topology, fmt.Sprintf("faults[%d]", i), f)
 	}
@@ -292,7 +292,7 @@ func (c *checker) subjects() {
 	}{
 		{"exclusive", e.Exclusive, spec.Contenders},
 		{"locks", e.Locks, spec.Contenders},
-		{"transactions", e.Transactions, spec.Tellers},
+		{"transactions", e.Transactions, spec.BankClients},
 	} {
 		if check.expected == spec.Violated && w.Groups[check.clients] == 0 {
 			c.fail("checks."+check.name, "checks.%s: violated requires clients, and workload.%s is 0", check.name,
@@ -307,7 +307,7 @@ func (c *checker) subjects() {
 	}
 }
 
-// explore checks the bounds from which scenarios are drawn.
+// explore checks the bounds from which scenarios are generated.
 func (c *checker) explore() {
 	e := c.scenario.Explore
 	c.bounds("servers", e.Servers, 1, 21)
@@ -339,9 +339,9 @@ func (c *checker) explore() {
 		}
 	}
 	if c.err != nil {
-		return // Cast names every node, so the numbers must be valid
+		return // The topology names every node, so the numbers must be valid
 	}
-	topology := c.scenario.Cast()
+	topology := c.scenario.FaultTopology()
 	for _, words := range []struct {
 		key          string
 		value, known []string
@@ -349,7 +349,7 @@ func (c *checker) explore() {
 		{"reads", e.Reads, readModes()},
 		{"kinds", e.Kinds, topology.KindNames()},
 		{"targets", e.Targets, c.targets()},
-		{"on", e.On, topology.NotablePoints()},
+		{"on", e.On, topology.NotableTriggers()},
 	} {
 		for _, word := range words.value {
 			c.oneOf("explore."+words.key, word, words.known)
@@ -368,7 +368,7 @@ func (c *checker) targets() []string {
 	}
 	words := []string{"random", faults.Leader, nemesis.Follower().Name, "minority", "majority", "all", faults.Holder,
 		faults.Agent, Link}
-	return append(words, largest.Cast().Servers...)
+	return append(words, largest.FaultTopology().Servers...)
 }
 
 // bounds checks a pair of a minimum and a maximum.
@@ -384,7 +384,7 @@ func ordered[N int | float64](pair []N) bool {
 	return len(pair) == 0 || len(pair) == 2 && pair[0] <= pair[1]
 }
 
-func (c *checker) fault(topology nemesis.Cast, path string, f spec.Fault) {
+func (c *checker) fault(topology nemesis.Topology, path string, f spec.Fault) {
 	var bad *nemesis.Problem
 	switch err := topology.Check(f, c.scenario.Duration.Duration); {
 	case errors.As(err, &bad) && bad.Field != "":

@@ -20,8 +20,8 @@ func TestOlderKeys(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := s.Workload.Groups; len(got) != 2 || got[spec.Tellers] != 2 {
-			t.Errorf("Parse(%q): groups = %v, want two, with %s: 2", text, got, spec.Tellers)
+		if got := s.Workload.Groups; len(got) != 2 || got[spec.BankClients] != 2 {
+			t.Errorf("Parse(%q): groups = %v, want two, with %s: 2", text, got, spec.BankClients)
 		}
 		for _, line := range current {
 			if got := string(format.Write(*s, "")); !strings.Contains(got, line) {

@@ -10,7 +10,7 @@ import (
 	"tribune/scenarios/format"
 )
 
-// TestErrorsNameTheExpectedValue holds that a message names the key and its type.
+// TestErrorsNameTheExpectedValue checks that a message names the key and its type.
 func TestErrorsNameTheExpectedValue(t *testing.T) {
 	for text, want := range map[string]string{
 		"storm: perhaps\n": `x.yaml:1: storm takes true or false, not "perhaps"`,
@@ -49,7 +49,7 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 	}
 }
 
-// TestSpelling holds that letter case, spaces and quotation marks do not change the meaning.
+// TestSpelling checks that letter case, spaces and quotation marks do not change the meaning.
 func TestSpelling(t *testing.T) {
 	const clean = "storm: true\nnetwork: {loss: 0.05}\nfaults: [{kind: kill, target: s1, for: 5s}]\nexplore: " +
 		"{targets: [leader]}\n"
@@ -72,7 +72,7 @@ func TestSpelling(t *testing.T) {
 	}
 }
 
-// FuzzParse holds that any bytes lead to a scenario with a plan, or to an error of one line.
+// FuzzParse checks that any bytes lead to a scenario with a plan, or to an error of one line.
 // The fuzzer itself reports an input that takes ten seconds.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{

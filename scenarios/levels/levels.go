@@ -60,7 +60,7 @@ const (
 	Limit = 90 * time.Second
 	// Goroutines and Streams are the allowed growth of a level, and PeerGoroutines and PeerStreams the
 	// additional growth for each server: a server that has led since keeps up to three idle streams to
-	// each other one (raft's pool), with a goroutine each, and a leader has a few for its duties; a client
+	// each other one (raft's pool), with a goroutine each, and a leader has a few for its background tasks; a client
 	// agent keeps a connection to each server that it has asked, for which gRPC has six goroutines. A leak
 	// grows with each request, connection or fault, of which there are hundreds.
 	Goroutines, Streams, PeerGoroutines, PeerStreams = 12, 4, 6, 4
@@ -69,20 +69,20 @@ const (
 	ClientGoroutines, ClientStreams = 4, 1
 )
 
-// Watch looks at processes from outside. It is used by one goroutine at a time.
+// Watch observes processes from outside. It is used by one goroutine at a time.
 type Watch struct {
 	kinds   []Kind
 	servers int
 	start   map[string]Level
 }
 
-// New returns a watch over nodes, which keep connections with so many servers.
+// New returns a watch over nodes, which keep connections with the given number of servers.
 func New(servers int, kinds ...Kind) *Watch {
 	return &Watch{kinds: kinds, servers: servers, start: map[string]Level{}}
 }
 
-// Look records the levels at a time of the run, if the cluster has settled and no fault was injected yet, or if
-// it is the first look. A kind has not settled if one of its processes is down or was restarted. Call Look
+// Look records the levels at a time of the run, if the cluster has settled and no fault was injected yet, or
+// if it is the first call. A kind has not settled if one of its processes is down or was restarted. Call Look
 // about once a second.
 func (w *Watch) Look(now time.Duration, injected bool) {
 	if now < From || now > To || len(w.start) > 0 && injected {
@@ -117,7 +117,7 @@ func (w *Watch) highest() map[string]Level {
 	return high
 }
 
-// Back reports whether the levels are back, and records the present ones as the last.
+// Back reports whether the levels are back, and records the current ones as the last.
 func (w *Watch) Back(r *Levels) (bool, string) {
 	r.Asked, r.Start, r.End = len(w.start) > 0, w.start, w.highest()
 	r.Text = Higher(r.Start, r.End, w.servers, w.agents())
@@ -134,9 +134,9 @@ func growth(kind string, servers, agents int) Level {
 	return g
 }
 
-// Higher describes a level that has grown by more than is allowed with these numbers of servers and client agents,
-// or a watch channel that is still in use. Nodes that were not measured in the beginning may only not have watch
-// channels.
+// Higher describes a level that has grown by more than is allowed with these numbers of servers and client
+// agents, or a watch channel that is still in use. Nodes that were not measured in the beginning are only
+// checked for watch channels.
 func Higher(start, end map[string]Level, servers, agents int) string {
 	for _, kind := range []string{Server, Agent} {
 		s, seen := start[kind]
@@ -157,7 +157,7 @@ const (
 	Agent  = "agent"
 )
 
-// One is the words for one node of a kind.
+// One returns the name of a single node of a kind, for messages.
 func One(kind string) string {
 	if kind == Agent {
 		return "a client agent"

@@ -198,7 +198,7 @@ func (m *Machine) Up(service string) bool {
 	return m.JobUp
 }
 
-// Well reports whether an agent and its job have been up for longer than a time.
+// Well reports whether a machine is healthy, that is, its agent and its job have been up for longer than a time.
 func (m *Machine) Well(now, since time.Duration) bool {
 	return m.Stopped == 0 && m.JobUp && now-m.Changed[Job] > since
 }

@@ -268,7 +268,7 @@ func (r Rates) WithFirst(m Mutant, trials []Trial) Rates {
 	return r
 }
 
-// WriteFile writes the rates with one field a line, for readable diffs.
+// WriteFile writes the rates with one field per line, for readable diffs.
 func (r Rates) WriteFile(file string) error {
 	b, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {

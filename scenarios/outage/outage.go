@@ -23,8 +23,8 @@ const After = 3 * time.Second
 // Span is a time from one moment to a later one, both since the run began.
 type Span struct{ From, To time.Duration }
 
-// Strike is a single injection of a fault.
-type Strike struct {
+// Injection is a single injection of a fault.
+type Injection struct {
 	Kind string
 	Span
 }
@@ -83,7 +83,7 @@ func Longest(wanted []Span, done []time.Duration, end time.Duration) Span {
 // ByKind returns the outages by kind of fault, sorted by kind, after one for all of
 // them; none if no fault was injected. The times without a leader and without a write are
 // each in order and do not overlap. An injection without effect counts as zero.
-func ByKind(injections []Strike, leaderless, writeless []Span) []Outage {
+func ByKind(injections []Injection, leaderless, writeless []Span) []Outage {
 	type times struct{ leader, write []time.Duration }
 	kinds := map[string]*times{}
 	for _, s := range injections {

@@ -11,7 +11,7 @@ import (
 const s = time.Second
 
 func TestOutageByKind(t *testing.T) {
-	injections := []outage.Strike{
+	injections := []outage.Injection{
 		{Kind: "pause", Span: outage.Span{From: 10 * s, To: 12 * s}},
 		{Kind: "kill", Span: outage.Span{From: 30 * s, To: 31 * s}},
 		{Kind: "kill", Span: outage.Span{From: 50 * s, To: 51 * s}},

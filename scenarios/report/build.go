@@ -16,8 +16,8 @@ import (
 	"tribune/sim/likelihood"
 )
 
-// Build returns the data of a page for a run and its trace. The commands on the page use the folder, the
-// future place of the report.
+// Build returns the data of a page for a run and its trace. The commands on the page use the folder in which
+// the report will be.
 func Build(r Run, dir string, from io.Reader) (page.Data, error) {
 	x := r.Result
 	p := page.Run{
@@ -32,7 +32,7 @@ func Build(r Run, dir string, from io.Reader) (page.Data, error) {
 		}
 	}
 	for _, f := range x.Faults {
-		p.Faults = append(p.Faults, page.Strike{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes, Text: f.Words()})
+		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes, Text: f.Words()})
 	}
 	for _, l := range x.Leaders {
 		p.Reigns = append(p.Reigns, page.Lead{Node: l.Server, Role: "leader", At: l.At, Until: l.Until, Term: l.Term})
@@ -59,7 +59,7 @@ func facts(run Run) page.Facts {
 }
 
 // settings returns the scenario file of the run. In it the seed decides only the times and targets of
-// faults. For a storm it is the drawn scenario.
+// faults. For a storm it is the generated scenario.
 func settings(p spec.Plan) string {
 	s := p.Scenario
 	s.Storm = false
@@ -92,7 +92,7 @@ func (r Run) rerunCommand(more ...string) string {
 	return strings.Join(slices.Concat(words, r.seed(), r.Flags, more, []string{r.File}), " ")
 }
 
-// explain is the command that describes the drawn plan. The log level does not change it.
+// explain is the command that describes the generated plan. The log level does not change it.
 func (r Run) explain() string {
 	drawn := slices.DeleteFunc(slices.Clone(r.Flags), func(flag string) bool { return flag == "-v" })
 	return strings.Join(slices.Concat([]string{"simctl explain"}, r.seed(), drawn, []string{r.File}), " ")

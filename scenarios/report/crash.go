@@ -19,7 +19,7 @@ import (
 // recovered returns the part of the result that the trace of a crashed run contains. It has no
 // fingerprint.
 func recovered(r Run, from io.Reader) (verdict.Result, error) {
-	s := newTraceSalvager(r.Plan)
+	s := newTraceParser(r.Plan)
 	events := trace.NewReader(from)
 	for {
 		e, err := events.Next()
@@ -61,27 +61,27 @@ func bothEnds(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// traceSalvager reads the parts of a result from a trace.
-type traceSalvager struct {
+// traceParser reads the parts of a result from a trace.
+type traceParser struct {
 	plan        spec.Plan
 	result      verdict.Result
 	open        map[int]int    // by client: its unfinished operation
-	leaderTerms map[string]int // by server: its present term as the leader
+	leaderTerms map[string]int // by server: its current term as the leader
 	terms       map[string]uint64
 
 	begins, returns *regexp.Regexp // of lines of operations
 }
 
-func newTraceSalvager(p spec.Plan) *traceSalvager {
+func newTraceParser(p spec.Plan) *traceParser {
 	const op = `^(get|put|cas|delete|delete-cas) (\S+) `
-	return &traceSalvager{
+	return &traceParser{
 		plan: p, open: map[int]int{}, leaderTerms: map[string]int{}, terms: map[string]uint64{},
 		begins:  regexp.MustCompile(op + `(.*)$`),
 		returns: regexp.MustCompile(op + `returns (\S+) done=(true|false) found=(true|false) (\S*)@(\d+) ?(.*)$`),
 	}
 }
 
-func (s *traceSalvager) see(e trace.Event) {
+func (s *traceParser) see(e trace.Event) {
 	r := &s.result
 	r.Virtual = e.At
 	switch e.Kind {
@@ -104,7 +104,7 @@ func (s *traceSalvager) see(e trace.Event) {
 	}
 }
 
-func (s *traceSalvager) fault(e trace.Event) {
+func (s *traceParser) fault(e trace.Event) {
 	r := &s.result
 	over, isOver := strings.CutPrefix(e.Text, "over: ")
 	switch {
@@ -138,7 +138,7 @@ func (s *traceSalvager) fault(e trace.Event) {
 }
 
 // log records changes of the leader.
-func (s *traceSalvager) log(e trace.Event) {
+func (s *traceParser) log(e trace.Event) {
 	if _, after, ok := strings.Cut(e.Text, " election won "); ok {
 		if _, term, ok := strings.Cut(after, " term="); ok {
 			term, _, _ = strings.Cut(term, " ")
@@ -156,7 +156,7 @@ func (s *traceSalvager) log(e trace.Event) {
 }
 
 // op records operations on keys. The trace has only free text about other operations.
-func (s *traceSalvager) op(e trace.Event) {
+func (s *traceParser) op(e trace.Event) {
 	client := s.number(e.Node)
 	if client == 0 {
 		return
@@ -189,7 +189,7 @@ func (s *traceSalvager) op(e trace.Event) {
 }
 
 // number returns the number of a client, 0 for an unknown name.
-func (s *traceSalvager) number(name string) int {
+func (s *traceParser) number(name string) int {
 	const further = 2 // the probe and the reader
 	for n := 1; n <= s.plan.Scenario.Topology.Clients+further; n++ {
 		if s.plan.ClientName(n) == name {
@@ -200,7 +200,7 @@ func (s *traceSalvager) number(name string) int {
 }
 
 // end completes the operations that the end of the run interrupted.
-func (s *traceSalvager) end() {
+func (s *traceParser) end() {
 	r := &s.result
 	for _, i := range s.open {
 		r.History[i].Return = r.Virtual

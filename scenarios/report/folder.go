@@ -25,13 +25,13 @@ const (
 	TraceFile   = "trace.bin"
 	PictureFile = page.PictureFile // only if it is too large for the page
 	DeathFile   = "died.txt"       // output of the process, only after a crash
-	TurnsFile   = "turns.json"     // the sets of the goroutines' turns, which are long and for programs alone
+	TurnsFile   = "turns.json"     // the sets of the goroutines' turns, which are long and not meant for reading
 )
 
 // files lists the names of all files of a report.
 var files = [...]string{PageFile, TextFile, OrderFile, ResultFile, TraceFile, PictureFile, DeathFile, TurnsFile}
 
-// Folder returns the folder of a report whether name is one of the report's files. Other names are returned
+// Folder returns the folder of a report if name is one of the report's files. Other names are returned
 // unchanged.
 func Folder(name string) string {
 	if slices.Contains(files[:], filepath.Base(name)) {
@@ -53,7 +53,7 @@ func NoReport(dir, name string) error {
 	return fmt.Errorf("%s is not the folder of a report; take one of those in it: %s", dir, strings.Join(inside, " "))
 }
 
-// ErrAnother says that a report was written by another version of this program.
+// ErrAnother means that a report was written by another version of this program.
 var ErrAnother = errors.New("it was made by another version of this program")
 
 // Read returns the order and the result, without the picture and the sets of turns. After a crash the result

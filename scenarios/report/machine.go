@@ -14,8 +14,8 @@ import (
 	"tribune/sim/exercise"
 )
 
-// Judged is the summary of a run for other programs: a line of `simctl run -json`.
-type Judged struct {
+// Summary is the summary of a run for other programs: a line of `simctl run -json`.
+type Summary struct {
 	Scenario    string         `json:"scenario"`
 	File        string         `json:"file"`
 	Seed        uint64         `json:"seed,string"` // text, since many JSON parsers keep only 53 bits of a number
@@ -38,12 +38,12 @@ type Judged struct {
 	Replay      string         `json:"replay"`               // command
 }
 
-// Judge returns the summary of a run. dir is the directory of its report, or "". err, if not nil, is
+// Summarize returns the summary of a run. dir is the directory of its report, or "". err, if not nil, is
 // why there is no result.
-func Judge(r Run, dir string, err error) Judged {
+func Summarize(r Run, dir string, err error) Summary {
 	p := r.Plan
 	x := r.Result
-	j := Judged{
+	j := Summary{
 		Scenario: p.Scenario.Name, File: r.File, Seed: p.Seed, OK: x.OK() && err == nil, Verdicts: verdicts(x),
 		Done: x.Ops.OK, Refused: x.Ops.Failed, Unknown: x.Ops.Unknown, Faults: len(x.Faults), Elections: len(x.Leaders),
 		Virtual: x.Virtual, Took: r.Took, Happened: x.Events, Memory: x.PeakMemory, Fingerprint: x.Fingerprint,
@@ -60,7 +60,7 @@ func Judge(r Run, dir string, err error) Judged {
 }
 
 // WriteJSON writes runs as JSON Lines, with an object for each run.
-func WriteJSON(to io.Writer, runs []Judged) error {
+func WriteJSON(to io.Writer, runs []Summary) error {
 	e := json.NewEncoder(to)
 	for _, r := range runs {
 		if err := e.Encode(r); err != nil {
@@ -108,7 +108,7 @@ type (
 // WriteJUnit writes runs as JUnit XML, with a testsuite for each scenario, and a testcase for each check
 // and seed. The real time of a run counts for its first check. The text of a failure ends with the command
 // that repeats the run.
-func WriteJUnit(to io.Writer, runs []Judged) error {
+func WriteJUnit(to io.Writer, runs []Summary) error {
 	var all testSuites
 	suites := map[string]int{}
 	var total time.Duration
@@ -153,7 +153,7 @@ func WriteJUnit(to io.Writer, runs []Judged) error {
 func inSeconds(t time.Duration) string { return fmt.Sprintf("%.3f", t.Seconds()) }
 
 // cases are the testcases of a run.
-func (r Judged) cases() []testCase {
+func (r Summary) cases() []testCase {
 	name := func(check string) string { return fmt.Sprintf("%s, seed %d", check, r.Seed) }
 	again := fmt.Sprintf("run it again: %s\n", r.Replay)
 	if r.Report != "" {
@@ -168,7 +168,7 @@ func (r Judged) cases() []testCase {
 		broken("report", "the report could not be written", r.Unreported)
 	}
 	if r.Error != "" {
-		broken("run", "the run came to no result", r.Error)
+		broken("run", "the run ended without a result", r.Error)
 	}
 	for _, v := range r.Verdicts {
 		c := testCase{Class: r.Scenario, Name: name(v.Check), Time: inSeconds(0), Output: v.Text}

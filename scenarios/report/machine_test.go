@@ -14,10 +14,10 @@ import (
 )
 
 // summaries are two runs: one with failed checks, and one without a result.
-func summaries() []report.Judged {
+func summaries() []report.Summary {
 	r, _ := tiny()
 	broken := report.Run{File: "scenarios/other.yaml", Plan: draw.Plan(spec.Scenario{Name: "other"}, 1<<63)}
-	return []report.Judged{report.Judge(r, "runs/tiny-7", nil), report.Judge(broken, "", errors.New("a panic <&>"))}
+	return []report.Summary{report.Summarize(r, "runs/tiny-7", nil), report.Summarize(broken, "", errors.New("a panic <&>"))}
 }
 
 func TestVerdictsAsJSON(t *testing.T) {
@@ -29,7 +29,7 @@ func TestVerdictsAsJSON(t *testing.T) {
 	if len(lines) != 2 {
 		t.Fatalf("%d lines", len(lines))
 	}
-	var back report.Judged
+	var back report.Summary
 	if err := json.Unmarshal([]byte(lines[0]), &back); err != nil {
 		t.Fatal(err)
 	}

@@ -56,7 +56,7 @@ func tinyHistory() []linearizability.Op {
 func tiny() (report.Run, []trace.Event) {
 	s := spec.Scenario{Name: "tiny", About: "A run of <two> seconds."}
 	s.Topology.Servers, s.Topology.Clients = 2, 2
-	s.Workload.Groups = spec.Sizes{spec.Contenders: 1, spec.Tellers: 1}
+	s.Workload.Groups = spec.Sizes{spec.Contenders: 1, spec.BankClients: 1}
 	s.Duration.Duration = time.Second
 	const ms = time.Millisecond
 	plan := draw.Plan(s, 7)
@@ -327,7 +327,7 @@ func TestCommandsMakeTheSameRun(t *testing.T) {
 			t.Errorf("no command %s in %q", want, lines)
 		}
 	}
-	if got := report.Judge(r, "", nil).Replay; got != "simctl run -mutant blind-cas -seed 7 -duration 20s "+
+	if got := report.Summarize(r, "", nil).Replay; got != "simctl run -mutant blind-cas -seed 7 -duration 20s "+
 		"scenarios/tiny.yaml" {
 		t.Errorf("a program is told to run %s", got)
 	}
@@ -395,7 +395,7 @@ func dead(t *testing.T) (r report.Run, recording []byte) {
 	r.Died = &runner.Death{Name: "tiny", Seed: 7, Err: errors.New("exit status 2"),
 		Output: "panic: <no> lock\n\ngoroutine 1:\n" + strings.Repeat("more\n", 900) + "the last line"}
 	const ms = time.Millisecond
-	r.Plan.Strikes = []spec.Strike{{Fault: spec.Fault{Kind: "partition"}, Begin: 250 * ms}}
+	r.Plan.Strikes = []spec.Injection{{Fault: spec.Fault{Kind: "partition"}, Begin: 250 * ms}}
 	events = append(events[:4],
 		trace.Event{At: 100 * ms, Node: "c1", Kind: trace.Op, Peer: "s1", Text: "put k c1-1"},
 		trace.Event{At: 110 * ms, Node: "c1", Kind: trace.Op, Peer: "s1", Text: "put k returns ok done=false " +
@@ -483,7 +483,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 			t.Errorf("the text has %d lines of what the process said", lines)
 		}
 	}
-	if j := report.Judge(r, dir, r.Died); j.OK || j.Error != "exit status 2: panic: <no> lock" {
+	if j := report.Summarize(r, dir, r.Died); j.OK || j.Error != "exit status 2: panic: <no> lock" {
 		t.Errorf("a program is told %+v", j)
 	}
 }

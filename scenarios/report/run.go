@@ -9,7 +9,7 @@ import (
 	"tribune/sim/likelihood"
 )
 
-// Made is the data for a replay.
+// Made records how a run was executed, for a replay.
 type Made struct {
 	runner.Order
 	Mutant  string `json:",omitempty"` // the deliberate bug that the agents had; "": none
@@ -24,7 +24,7 @@ type Run struct {
 	Took   time.Duration // real time
 	File   string        // of the scenario, to be named in commands
 	Flags  []string      // further flags of simctl run, for a repetition
-	// Died is the reason if there is no result. The report then uses the trace alone.
+	// Died is the error of a run that ended without a result. The report then uses the trace alone.
 	Died *runner.Death
 	// Likelihood shows how likely the failure was over time; it may be empty.
 	Likelihood likelihood.Curve

@@ -8,7 +8,7 @@ import (
 	"tribune/page"
 )
 
-// Text is a report without a browser.
+// Text returns the report as plain text.
 func Text(run Run, d page.Data) string {
 	r := run.Result
 	var b strings.Builder

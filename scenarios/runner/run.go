@@ -74,7 +74,7 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 	}
 	return runs.Plan{
 		World:    world,
-		Cast:     p.Scenario.Cast(),
+		Cast:     p.Scenario.FaultTopology(),
 		Faults:   p.Scenario.Faults,
 		Branches: p.Scenario.Branches,
 		Strikes:  p.Strikes,

@@ -17,14 +17,14 @@ import (
 	"tribune/sim/runs"
 )
 
-// Order describes a run of a scenario.
+// Order is the specification of a run of a scenario.
 type Order struct {
 	Scenario  spec.Scenario
 	Seed      uint64
 	Trace     bool // send the whole trace
 	Verbose   bool // send the servers' debug logs, which changes the run's fingerprint
 	Unchecked bool `json:"Unjudged"` // only the fingerprint is needed
-	// Passages is the number of hits to record of each trigger, server and client agent.
+	// Passages is the number of trigger hits to record for each trigger, server and client agent.
 	Passages int
 	// Blocks records when blocks of code ran. The program must have coverage counters.
 	Blocks bool `json:",omitempty"`
@@ -33,7 +33,7 @@ type Order struct {
 	Unjudged bool `json:"-"`
 }
 
-// Progress is the present state of a run.
+// Progress is the current state of a run.
 type Progress struct {
 	At       time.Duration
 	Ops      int
@@ -55,7 +55,7 @@ const child = "scenario"
 // Children is the table for launch.ChildMain of a program that runs scenarios.
 func Children() map[string]launch.Main { return map[string]launch.Main{child: runs.Child(plan)} }
 
-// run is the order for package runs. The binary is the program that makes the run; "": this one.
+// run is the order for package runs. The binary is the program that executes the run; "": this one.
 func (o Order) run(binary string) runs.Order {
 	return runs.Order{
 		Name:    o.Scenario.Name,

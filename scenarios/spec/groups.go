@@ -9,7 +9,7 @@ type Sizes map[string]int
 // With returns the sizes with another number of clients in one group.
 func (s Sizes) With(group string, n int) Sizes { return with(s, group, n, n == 0) }
 
-// Bounds are the bounds from which these numbers are drawn: the least and the most. A group without bounds has no
+// Bounds are the bounds from which these numbers are chosen: the minimum and the maximum. A group without bounds has no
 // entry.
 type Bounds map[string][]int
 
@@ -34,19 +34,19 @@ func with[M ~map[string]V, V any](m M, group string, v V, gone bool) M {
 
 // The groups that checks, faults and other clients depend on.
 const (
-	Contenders = "contenders" // for a lock
-	Fuzzers    = "fuzzers"    // of the whole API
-	Tellers    = "tellers"    // use transactions
-	Restorers  = "restorers"  // of snapshots; they exclude all other groups but fuzzers
-	Renamers   = "renamers"   // of nodes in the catalog
-	Viewers    = "viewers"    // of the web UI
+	Contenders  = "contenders" // for a lock
+	Fuzzers     = "fuzzers"    // of the whole API
+	BankClients = "tellers"    // use transactions
+	Restorers   = "restorers"  // of snapshots; they exclude all other groups but fuzzers
+	Renamers    = "renamers"   // of nodes in the catalog
+	Viewers     = "viewers"    // of the web UI
 )
 
 // FileKey returns the documented key of a group in scenario files. For two groups it differs from the
 // key in Sizes and Bounds, which programs and saved reports use, and which files may use too.
 func FileKey(group string) string {
 	switch group {
-	case Tellers:
+	case BankClients:
 		return "bank_clients"
 	case "heralds":
 		return "event_senders"

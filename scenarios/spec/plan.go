@@ -15,14 +15,14 @@ type Plan struct {
 	Scenario Scenario
 	Seed     uint64
 	Servers  []ServerPlan
-	Strikes  []Strike // in the order of their time
+	Strikes  []Injection // the injections, sorted by time
 
 	serverNames []string
 	agentNames  []string
 	memberNames []string
 }
 
-// ServerPlan is the drawn part of a server.
+// ServerPlan is the randomly generated part of a server.
 type ServerPlan struct {
 	Name string
 	Skew time.Duration
@@ -36,10 +36,10 @@ func (s ServerPlan) Clock() sim.Clock {
 	return c
 }
 
-// Strike is a single injection of a fault.
-type Strike = nemesis.Strike
+// Injection is a single injection of a fault.
+type Injection = nemesis.Injection
 
-// NewPlan draws everything that the seed decides. A storm is drawn before (package draw).
+// NewPlan generates everything that the seed decides. A storm must be generated first (package draw).
 func NewPlan(s Scenario, seed uint64) Plan {
 	p := Plan{Scenario: s, Seed: seed, serverNames: serverNames(s.Topology.Servers),
 		agentNames: agentNames(s.Topology.Agents)}
@@ -48,7 +48,7 @@ func NewPlan(s Scenario, seed uint64) Plan {
 		skew, rate := nemesis.Clock(seed, name, s.Clocks.Skew.Duration, s.Clocks.Rates)
 		p.Servers = append(p.Servers, ServerPlan{Name: name, Skew: skew, Rate: rate})
 	}
-	p.Strikes = s.Cast().DrawBranched(s.Faults, seed, s.Duration.Duration, s.Branches)
+	p.Strikes = s.FaultTopology().DrawBranched(s.Faults, seed, s.Duration.Duration, s.Branches)
 	return p
 }
 
@@ -58,9 +58,9 @@ func (s Scenario) AllFaults() []Fault { return nemesis.AllFaults(s.Faults, s.Bra
 // End is the end of the fault phase: Duration, unless a branch ends it earlier.
 func (s Scenario) End() time.Duration { return nemesis.End(s.Duration.Duration, s.Branches) }
 
-// Cast lists the nodes, roles, kinds and triggers of faults in this scenario.
-func (s Scenario) Cast() nemesis.Cast {
-	c := nemesis.Cast{
+// FaultTopology returns the nodes, roles, kinds and triggers of faults in this scenario.
+func (s Scenario) FaultTopology() nemesis.Topology {
+	c := nemesis.Topology{
 		Servers: serverNames(s.Topology.Servers),
 		Others:  agentNames(s.Topology.Agents),
 		Other:   faults.Agent,
@@ -74,12 +74,12 @@ func (s Scenario) Cast() nemesis.Cast {
 	return c
 }
 
-// Triggers lists the moments that can set off a fault, sorted by name.
-func Triggers() []nemesis.Point { return Scenario{}.Cast().AllPoints() }
+// Triggers lists the events that can trigger a fault, sorted by name.
+func Triggers() []nemesis.Trigger { return Scenario{}.FaultTopology().AllTriggers() }
 
 // Kinds lists the kinds of faults, sorted by name.
 func Kinds() []nemesis.Kind {
-	all := slices.Concat(nemesis.Kinds(), Scenario{}.Cast().Kinds)
+	all := slices.Concat(nemesis.Kinds(), Scenario{}.FaultTopology().Kinds)
 	slices.SortFunc(all, func(a, b nemesis.Kind) int { return cmp.Compare(a.Name, b.Name) })
 	return all
 }

@@ -16,7 +16,7 @@ import (
 type Scenario struct {
 	Name        string         `yaml:"name" example:"partition"`
 	About       string         `yaml:"about"`
-	Storm       bool           `yaml:"storm"` // the seed draws the nodes, the faults and more (Draw)
+	Storm       bool           `yaml:"storm"` // the seed chooses the nodes, the faults and more (package draw)
 	Topology    Topology       `yaml:"topology"`
 	Datacenters []Datacenter   `yaml:"datacenters"` // none: there is one
 	Network     Network        `yaml:"network"`
@@ -57,9 +57,8 @@ type Topology struct {
 	Clients int `yaml:"clients" example:"5"`
 }
 
-// Explore holds the bounds from which `simctl explore` and storms draw scenarios. A pair is
-// the least and the most; if the least is 0, every other scenario has none. Draw describes the
-// defaults.
+// Explore holds the bounds from which `simctl explore` and storms generate scenarios. A pair is the minimum
+// and the maximum; if the minimum is 0, half of the scenarios have none. Package draw has the defaults.
 type Explore struct {
 	Servers []int `yaml:"servers" example:"[3, 7]"` // odd numbers, if there are any between
 	Agents  []int `yaml:"agents" example:"[0, 4]"`
@@ -74,11 +73,11 @@ type Explore struct {
 
 	Network []string   `yaml:"network" takes:"word" example:"[lan, wan]"` // one of these models
 	Sync    []Duration `yaml:"sync" example:"[1ms, 20ms]"`                // median of an fsync
-	Skew    []Duration `yaml:"skew" example:"[1s, 10m]"`                  // of clocks; every other scenario has none
+	Skew    []Duration `yaml:"skew" example:"[1s, 10m]"`                  // of clocks; half of the scenarios have none
 
 	Faults []int    `yaml:"faults" example:"[0, 6]"`                    // their number
 	Kinds  []string `yaml:"kinds" takes:"word" example:"[kill, pause]"` // of faults
-	// Targets are the targets of faults. A repeated word is drawn more often; "link" is a
+	// Targets are the targets of faults. A repeated word is chosen more often; "link" is a
 	// single link.
 	Targets []string `yaml:"targets" takes:"word" example:"[leader, random]"`
 	On      []string `yaml:"on" takes:"word" example:"[elected]"` // triggers of some of the faults
@@ -147,7 +146,7 @@ func (d Disk) Build() (o simdisk.Options) {
 type Clocks struct {
 	Start string    `yaml:"start" example:"2038-01-19"`                 // see sim.ParseStart
 	Skew  Duration  `yaml:"skew"`                                       // each is off by up to this, either way
-	Rates []float64 `yaml:"rates" takes:"factor" example:"[0.8, 1.25]"` // least and most: each goes at a rate between
+	Rates []float64 `yaml:"rates" takes:"factor" example:"[0.8, 1.25]"` // minimum and maximum rate of each
 }
 
 // Workload is the work of the clients.
@@ -220,8 +219,8 @@ type Checks struct {
 	// Bounds requires that dead services and dead nodes are detected in time, also during
 	// faults; "" does not. It is checked as an invariant.
 	Bounds string `yaml:"bounds" takes:"word"`
-	// Reigns requires that a leader keeps leading unless a fault names it; "" does not. It
-	// is checked as an invariant.
+	// Reigns is the check stable_leader: it requires that a leader keeps leading unless a fault targets it;
+	// "" does not. It is checked as an invariant.
 	Reigns string   `yaml:"stable_leader" alias:"reigns" takes:"word"`
 	Outage Duration `yaml:"outage"` // the longest time without a write during the faults; 0: not checked
 	Behind Duration `yaml:"behind"` // the greatest age of default reads; 0: not checked

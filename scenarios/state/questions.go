@@ -16,8 +16,8 @@ import (
 // logTail is the number of entries that are read from a raft log.
 const logTail = 1000
 
-// Questions lists the questions for an agent. Each has its own goroutine, so that a blocked one does not delay the
-// rest.
+// Questions lists the debugger's queries to an agent. Each has its own goroutine, so that a blocked one does
+// not delay the rest.
 func Questions(a *agent.Agent) []look.Question {
 	all := []look.Question{
 		question(PartMembers, list(a.Members)),
@@ -52,7 +52,7 @@ func question[T any](part string, get func() T) look.Question {
 	return look.Question{Part: part, Ask: func(response func(any)) { response(get()) }}
 }
 
-// list turns a nil list into an empty one: in JSON, nil says that there was no answer.
+// list turns a nil list into an empty one: in JSON, null means that there was no response.
 func list[T any](f func() []T) func() []T {
 	return func() []T { return append([]T{}, f()...) }
 }
@@ -77,7 +77,7 @@ func raft(s *server.Server) Raft {
 	return r
 }
 
-// tail reads the end of the log, from the last entry backwards. If the disk stops answering, the entries so
+// tail reads the end of the log, from the last entry backwards. If the disk stops responding, the entries so
 // far remain.
 func tail(s *server.Server, response func(any)) {
 	l := &Log{Err: "the disk does not answer"}

@@ -1,7 +1,7 @@
-// Package state has the state of an agent as the debugger shows it, and the questions that ask for it.
+// Package state has the state of an agent as the debugger shows it, and the queries that read it.
 //
 //   - state.go: the parts of the state.
-//   - questions.go: asking an agent, in the run's process.
+//   - questions.go: querying an agent, in the run's process.
 package state
 
 import (

@@ -66,9 +66,9 @@ func (r *Result) locks(expected string) {
 // measure fills in the measurements that every report has.
 func (r *Result) measure() {
 	r.Figures.Staleness = versions.Measure(r.History)
-	var injections []outage.Strike
+	var injections []outage.Injection
 	for _, f := range r.Faults {
-		injections = append(injections, outage.Strike{Kind: f.Kind, Span: outage.Span{From: f.At, To: f.Until}})
+		injections = append(injections, outage.Injection{Kind: f.Kind, Span: outage.Span{From: f.At, To: f.Until}})
 	}
 	end := time.Duration(0) // of the last operation: only checks come after it
 	for _, o := range r.History {

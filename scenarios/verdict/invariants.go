@@ -38,7 +38,7 @@ func raftInvariants() []Invariant {
 		},
 		{
 			Names:  "monotonic commit index, monotonic applied index",
-			Means:  "they never decrease during the life of a process",
+			Means:  "they never decrease within one process",
 			Source: "ibid., figure 2",
 		},
 		{

@@ -36,12 +36,12 @@ type Result struct {
 	Ops          Counts
 	Verdicts     []Verdict
 	Faults       []Fault
-	Missed       []nemesis.Miss    `json:",omitempty"` // faults that were never injected
-	Requests     []Requests        `json:",omitempty"` // of the groups of clients
-	Exercised    exercise.Summary  `json:",omitzero"`
-	Passages     []nemesis.Passage // hits of triggers, if the order asks for them
-	Blocks       []explore.Moment  `json:"-"` // when blocks of code ran, likewise
-	Leaders      []Leader          `json:"Reigns"`
+	Missed       []nemesis.Miss   `json:",omitempty"` // faults that were never injected
+	Requests     []Requests       `json:",omitempty"` // of the groups of clients
+	Exercised    exercise.Summary `json:",omitzero"`
+	Passages     []nemesis.Hit    // hits of triggers, if the order asks for them
+	Blocks       []explore.Moment `json:"-"` // when blocks of code ran, likewise
+	Leaders      []Leader         `json:"Reigns"`
 	Recovery     Recovered
 	Violations   []Violation
 	Unread       string // the error of a key that could not be read at the end
@@ -65,7 +65,7 @@ type Facts struct {
 	Events      uint64        // of the world's event queue
 	Carried     uint64        // bytes that the network delivered
 	PeakMemory  uint64        // bytes of the run's process, resident
-	Healed      time.Duration // the begin of the phase without faults
+	Healed      time.Duration // the end of the fault phase
 }
 
 // OK reports whether all verdicts are as the scenario expects.
@@ -97,7 +97,7 @@ func (c *Counts) Add(o linearizability.Outcome) {
 type Violation = sim.Violation
 
 // Fault is an injected fault.
-type Fault = nemesis.Struck
+type Fault = nemesis.FaultRecord
 
 // Leader is a leadership term: the first and the last time at which the server was seen leading.
 type Leader struct {
@@ -146,7 +146,7 @@ func (c Recovered) Missing() []string {
 	return names
 }
 
-// Reached says if and when a condition was reached.
+// Reached records whether and when a condition was reached.
 type Reached struct {
 	Asked bool // the condition applies to the scenario
 	OK    bool
@@ -169,7 +169,7 @@ type Detection struct {
 	Missed int           `json:"missed"` // members that were back before any server did
 }
 
-// Figures are measurements of the run.
+// Figures are the metrics of a run.
 type Figures struct {
 	Staleness  map[string]versions.Staleness // of KV reads, by consistency mode
 	Outages    []outage.Outage               // by kind of fault, all of them first

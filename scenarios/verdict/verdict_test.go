@@ -101,13 +101,13 @@ func TestEachVerdictRejectsItsCanary(t *testing.T) {
 			t.Errorf("%q has no canary", name)
 		}
 	}
-	innocent := passingRun()
-	innocent.Check(strict(second, second))
-	innocent.CheckExercised(spec.Defaults())
-	if len(innocent.Verdicts) != len(names) {
-		t.Errorf("%d verdicts on a correct run, want %d", len(innocent.Verdicts), len(names))
+	correct := passingRun()
+	correct.Check(strict(second, second))
+	correct.CheckExercised(spec.Defaults())
+	if len(correct.Verdicts) != len(names) {
+		t.Errorf("%d verdicts on a correct run, want %d", len(correct.Verdicts), len(names))
 	}
-	for _, v := range innocent.Verdicts {
+	for _, v := range correct.Verdicts {
 		if !v.OK {
 			t.Errorf("in a correct run %s is %s: %s", v.Check, v.Got, v.Text)
 		}

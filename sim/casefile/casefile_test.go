@@ -47,7 +47,7 @@ func usual() file {
 	return file{Name: "usual", Wait: casefile.Duration{Duration: time.Second}, Count: 3, One: part{Kind: "plain"}}
 }
 
-// text draws ordinary texts, and texts that YAML may read as another type.
+// text generates ordinary texts, and texts that YAML may read as another type.
 var text = rapid.OneOf(
 	rapid.StringMatching(`[a-z][a-z-]{0,8}`),
 	rapid.SampledFrom([]string{
@@ -58,31 +58,31 @@ var text = rapid.OneOf(
 	rapid.String(),
 )
 
-func drawPart(t *rapid.T) part {
-	return part{strings.ToLower(text.Draw(t, "kind")), drawDuration(t)}
+func genPart(t *rapid.T) part {
+	return part{strings.ToLower(text.Draw(t, "kind")), genDuration(t)}
 }
 
-func drawDuration(t *rapid.T) casefile.Duration {
+func genDuration(t *rapid.T) casefile.Duration {
 	return casefile.Duration{Duration: time.Duration(rapid.Int64Range(-1e13, 1e13).Draw(t, "time"))}
 }
 
-func drawFile(t *rapid.T) file {
+func genFile(t *rapid.T) file {
 	return file{
-		Name: text.Draw(t, "name"), Wait: drawDuration(t), Count: rapid.Int().Draw(t, "count"),
+		Name: text.Draw(t, "name"), Wait: genDuration(t), Count: rapid.Int().Draw(t, "count"),
 		Seed:  rapid.Uint64().Draw(t, "seed"),
 		Share: rapid.Float64Range(-1e9, 1e9).Draw(t, "share"), Loud: rapid.Bool().Draw(t, "loud"),
 		Places: rapid.SliceOfN(text, 0, 3).Draw(t, "places"),
-		Pause:  rapid.SliceOfN(rapid.Custom(drawDuration), 0, 3).Draw(t, "pause"),
+		Pause:  rapid.SliceOfN(rapid.Custom(genDuration), 0, 3).Draw(t, "pause"),
 		Mix:    rapid.MapOfN(rapid.StringMatching(`[a-z][a-z-]{0,5}`), rapid.IntRange(-5, 5), 0, 3).Draw(t, "mix"),
 		Pair:   [2]float64{rapid.Float64Range(0, 2).Draw(t, "low"), rapid.Float64Range(0, 2).Draw(t, "high")},
-		One:    drawPart(t), Many: rapid.SliceOfN(rapid.Custom(drawPart), 0, 3).Draw(t, "many"),
+		One:    genPart(t), Many: rapid.SliceOfN(rapid.Custom(genPart), 0, 3).Draw(t, "many"),
 		Inline: Inline{text.Draw(t, "last")},
 	}
 }
 
 func TestWrittenFileReadsBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want := drawFile(t)
+		want := genFile(t)
 		written := casefile.Write(want, usual(), "What this is,\nin two lines.")
 		got := usual()
 		if _, err := casefile.Read("x.yaml", written, &got); err != nil && len(strings.TrimSpace(string(written))) > 0 {
@@ -152,7 +152,7 @@ func TestInvalidFiles(t *testing.T) {
 		"one:\n\tkind: a\n": "f.yaml:2: there is a tab in the indentation; YAML takes spaces",
 		"one: &a {<<: *a}\n": "f.yaml:1: lists and maps are nested more than 50 deep here, or aliases repeat " +
 			"more than 100000 values",
-		bomb(): "f.yaml:1: lists and maps are nested more than 50 deep here, or aliases repeat " +
+		aliasBomb(): "f.yaml:1: lists and maps are nested more than 50 deep here, or aliases repeat " +
 			"more than 100000 values",
 		"name: *a\n": "f.yaml:1: no anchor is called &a",
 		"- name\n": "f.yaml:1: a file takes keys and values, such as {name: word, wait: 10s}, not " +
@@ -176,8 +176,8 @@ func TestInvalidFiles(t *testing.T) {
 	}
 }
 
-// bomb is a file with aliases for 2^40 empty maps.
-func bomb() string {
+// aliasBomb is a file with aliases for 2^40 empty maps.
+func aliasBomb() string {
 	var b strings.Builder
 	b.WriteString("many: [&a0 {}")
 	for i := range 40 {

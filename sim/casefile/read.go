@@ -63,7 +63,7 @@ func read(file []byte, into any) (Lines, error) {
 	return d.lines, d.value("", document, reflect.ValueOf(into).Elem(), "")
 }
 
-// Lines maps places, such as faults[0].kind, to line numbers.
+// Lines maps paths, such as faults[0].kind, to line numbers.
 type Lines map[string]int
 
 // Of returns the line of a path or of its nearest parent in the file; 0 if there is none.

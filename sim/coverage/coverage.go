@@ -2,7 +2,7 @@
 //
 // A binary that was built with launch.Options.Cover writes Go's coverage data when a run's process exits. A process
 // that dies writes no counters. [Measure] returns the counters of one run, for a search; a [Collector] merges any
-// number of runs into a profile, for people. Such a binary prints a warning if it runs without either.
+// number of runs into a coverage profile. Such a binary prints a warning if it runs without either.
 package coverage
 
 import (

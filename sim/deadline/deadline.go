@@ -90,7 +90,7 @@ func (d *Deadline) Wait() <-chan struct{} {
 	return d.expired
 }
 
-// Passed is true after the deadline.
+// Passed reports whether the deadline has passed.
 func (d *Deadline) Passed() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

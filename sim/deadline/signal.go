@@ -20,5 +20,5 @@ func (s *Signal) Broadcast() {
 	}
 }
 
-// Awaited is true if Wait was called since the last Broadcast.
+// Awaited reports whether Wait was called since the last Broadcast.
 func (s *Signal) Awaited() bool { return s.c != nil }

@@ -174,7 +174,7 @@ func (s *Session) Complete(line string) []string {
 		}
 	}
 	if strings.Contains(c.Args, "TRIGGER") {
-		words = append(append(words, point), s.points...)
+		words = append(append(words, point), s.triggers...)
 	}
 	if c.Name == "goto" {
 		words = append(words, "start", "end")

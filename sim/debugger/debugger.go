@@ -6,7 +6,7 @@
 //   - inspect.go: replaying to a position; node.go and machine.go: the commands that show the world.
 //   - goroutine.go: a dump of goroutines, parsed and grouped.
 //
-// Moving only reads the trace. A look makes the run again, up to the position, in a process that then ends,
+// Moving only reads the trace. An inspection replays the run up to the position, in a process that then exits,
 // so it never changes later events. The fingerprint proves that the run was the same up to there.
 //
 // The debugger knows the program of the nodes only by the parts of its state (package look). A [Program] adds the
@@ -31,16 +31,17 @@ import (
 	"tribune/sim/trace"
 )
 
-// Passages is the number of recorded hits of each trigger and node: all, in any run of a size to step through.
+// Passages is the number of hits to record per trigger and node. It is large enough for all hits of any run
+// that one would step through.
 const Passages = 1 << 16
 
 // Run is a recorded run.
 type Run struct {
 	Events   []trace.Event // all; at least one
-	Faults   []nemesis.Struck
-	Passages []nemesis.Passage // hits of triggers; nil if they were not recorded
-	Terms    []Term            // in the order of At
-	// Look makes the run again up to a moment, and returns the state of the world there.
+	Faults   []nemesis.FaultRecord
+	Passages []nemesis.Hit // hits of triggers; nil if they were not recorded
+	Terms    []Term        // in the order of At
+	// Look replays the run up to a moment, and returns the state of the world there.
 	Look func(context.Context, look.Stop) (look.Seen, error)
 }
 
@@ -53,7 +54,7 @@ type Term struct {
 
 // Program describes the program of the nodes to a session.
 type Program struct {
-	Triggers []nemesis.Point // that its faults can have
+	Triggers []nemesis.Trigger // that its faults can have
 	// Columns are the names of the program's columns in the table of nodes. Cells returns their
 	// values for a node that reports a state.
 	Columns  []any
@@ -61,15 +62,15 @@ type Program struct {
 	Commands []Command
 }
 
-// Session is a position in a run, with the commands to move and look.
+// Session is a position in a run, with the commands to move and to inspect the world.
 type Session struct {
 	run     Run
 	program Program
 	out     io.Writer
 	notes   io.Writer // about the looks
 	nodes   []string
-	// points are the names of all triggers.
-	points []string
+	// triggers are the names of all triggers.
+	triggers []string
 
 	at         position
 	filter     trace.Predicate // of the events for step, back and list; nil: all
@@ -104,7 +105,7 @@ func New(r Run, p Program, out io.Writer) *Session {
 	slices.SortFunc(s.nodes, func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b)) })
 	slices.SortStableFunc(s.nodes, func(a, b string) int { return strings.Compare(letters(a), letters(b)) })
 	for _, t := range p.Triggers {
-		s.points = append(s.points, t.Name)
+		s.triggers = append(s.triggers, t.Name)
 	}
 	return s
 }
@@ -236,7 +237,7 @@ func (s *Session) roles() {
 	}
 }
 
-// faultsCommand uses the result of the run, which has the begin and the end of each fault.
+// faultsCommand uses the result of the run, which has the start and the end of each fault.
 func faultsCommand(_ context.Context, s *Session, _ string) error {
 	n := 0
 	for _, f := range s.run.Faults {

@@ -16,11 +16,11 @@ import (
 // maxSnapshots is the number of states to keep, so that going back and forth costs nothing.
 const maxSnapshots = 8
 
-// slow is the real time after which a look prints its duration.
+// slow is the real time after which an inspection prints its duration.
 const slow = time.Second
 
-// see returns the state of the world at the present position.
-func (s *Session) see(ctx context.Context) (look.Seen, error) {
+// current returns the state of the world at the current position.
+func (s *Session) current(ctx context.Context) (look.Seen, error) {
 	for _, old := range s.seen {
 		if old.position == s.at {
 			return old.Seen, nil
@@ -48,13 +48,13 @@ func (s *Session) see(ctx context.Context) (look.Seen, error) {
 	return seen, nil
 }
 
-// node looks at a node. Its name is the first word of arg, and rest the remaining ones.
+// node returns the state of a node. Its name is the first word of arg, and rest the remaining ones.
 func (s *Session) node(ctx context.Context, arg string) (n *look.Node, rest string, err error) {
 	name, rest, _ := strings.Cut(arg, " ")
 	if !slices.Contains(s.nodes, name) {
 		return nil, "", fmt.Errorf("there is no node %s; there are %s", name, strings.Join(s.nodes, " "))
 	}
-	seen, err := s.see(ctx)
+	seen, err := s.current(ctx)
 	if err != nil {
 		return nil, "", err
 	}
@@ -64,7 +64,7 @@ func (s *Session) node(ctx context.Context, arg string) (n *look.Node, rest stri
 	return n, strings.TrimSpace(rest), nil
 }
 
-// Part looks at a part of the state that the program of a node reports. The node's name is the first word of arg,
+// Part returns a part of the state that the program of a node reports. The node's name is the first word of arg,
 // and rest the remaining ones.
 func Part[T any](ctx context.Context, s *Session, arg, part string) (v *T, rest string, err error) {
 	n, rest, err := s.node(ctx, arg)
@@ -82,23 +82,23 @@ func Part[T any](ctx context.Context, s *Session, arg, part string) (v *T, rest 
 	if !slices.Contains(n.Silent, part) {
 		return nil, "", fmt.Errorf("%s has no %s", n.Name, part)
 	}
-	reason := "the question waits for a lock, a goroutine or the disk"
+	reason := "the query waits for a lock, a goroutine or the disk"
 	switch {
 	case n.Paused:
 		reason = "it is paused"
 	case s.starts(n.Name):
 		reason = "it has just started"
 	}
-	return nil, "", fmt.Errorf("%s does not answer: %s. See goroutines %s", n.Name, reason, n.Name)
+	return nil, "", fmt.Errorf("%s does not respond: %s. See goroutines %s", n.Name, reason, n.Name)
 }
 
 // fingerprint returns the fingerprint of the first n events.
 func (r Run) fingerprint(n uint64) string {
-	again := trace.NewRecording(nil, 0)
+	prefix := trace.NewRecording(nil, 0)
 	for _, e := range r.Events[:min(n, uint64(len(r.Events)))] {
-		again.Record(e)
+		prefix.Record(e)
 	}
-	return again.Fingerprint()
+	return prefix.Fingerprint()
 }
 
 // ReadAll reads all events of a trace. A trace without events is an error.

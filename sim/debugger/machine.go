@@ -79,7 +79,7 @@ func goroutinesCommand(ctx context.Context, s *Session, arg string) error {
 	if err != nil {
 		return err
 	}
-	seen, err := s.see(ctx)
+	seen, err := s.current(ctx)
 	if err != nil {
 		return err
 	}

@@ -187,7 +187,7 @@ func (s *Session) Until(predicate string) error {
 func nextCommand(_ context.Context, s *Session, arg string) error { return s.kindOrNode(arg, false) }
 func prevCommand(_ context.Context, s *Session, arg string) error { return s.kindOrNode(arg, true) }
 
-// point in a command is any trigger.
+// The word "point" in a command stands for any trigger.
 const point = "point"
 
 // kindOrNode goes to an event of a kind or of a node, or to a hit of a trigger.
@@ -195,8 +195,8 @@ func (s *Session) kindOrNode(arg string, back bool) error {
 	if slices.Contains(s.nodes, arg) {
 		return s.seek(func(_ uint64, e trace.Event) bool { return e.Node == arg || e.Peer == arg }, back)
 	}
-	if arg == point || slices.Contains(s.points, arg) {
-		return s.pass(arg, back)
+	if arg == point || slices.Contains(s.triggers, arg) {
+		return s.seekHit(arg, back)
 	}
 	k, err := trace.ParseKind(arg)
 	if err != nil {
@@ -206,8 +206,8 @@ func (s *Session) kindOrNode(arg string, back bool) error {
 	return s.seek(func(_ uint64, e trace.Event) bool { return e.Kind == k }, back)
 }
 
-// pass goes to the next or the previous hit of a trigger. The result of the run contains the hits.
-func (s *Session) pass(name string, back bool) error {
+// seekHit goes to the next or the previous hit of a trigger. The result of the run contains the hits.
+func (s *Session) seekHit(name string, back bool) error {
 	passed := s.run.Passages
 	if len(passed) == 0 {
 		return errors.New("this run has no record of trigger hits; debug records them when it starts from a file")

@@ -11,7 +11,7 @@ import (
 )
 
 func nodesCommand(ctx context.Context, s *Session, _ string) error {
-	seen, err := s.see(ctx)
+	seen, err := s.current(ctx)
 	if err != nil {
 		return err
 	}
@@ -43,9 +43,9 @@ func nodesCommand(ctx context.Context, s *Session, _ string) error {
 		}
 		switch {
 		case len(n.Silent) > 0 && s.starts(n.Name):
-			s.Printf("%s starts, and does not answer yet\n", n.Name)
+			s.Printf("%s starts, and does not respond yet\n", n.Name)
 		case len(n.Silent) > 0:
-			s.Printf("%s does not answer about %s; see goroutines %s\n", n.Name, strings.Join(n.Silent, ", "), n.Name)
+			s.Printf("%s does not respond to the query for %s; see goroutines %s\n", n.Name, strings.Join(n.Silent, ", "), n.Name)
 		}
 	}
 	return nil

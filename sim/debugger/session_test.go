@@ -15,7 +15,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// fakeRun is a run of two nodes. A look sees both, the second one with a file.
+// fakeRun is a run of two nodes. An inspection shows both, the second one with a file.
 func fakeRun() Run {
 	r := Run{Events: []trace.Event{
 		{Node: "s1", Kind: trace.Life, Text: "start 1"},
@@ -41,7 +41,7 @@ func diverged() Run {
 	return r
 }
 
-func TestLookAtAnotherRunWarns(t *testing.T) {
+func TestDivergedReplayWarns(t *testing.T) {
 	var out bytes.Buffer
 	s := New(diverged(), Program{}, &out)
 	if err := s.Serve(t.Context(), "nodes", nil); !errors.Is(err, ErrAnother) ||
@@ -62,12 +62,12 @@ func TestDiffExcludesWarning(t *testing.T) {
 	}
 }
 
-func TestLooksAreCached(t *testing.T) {
+func TestInspectionsAreCached(t *testing.T) {
 	r := fakeRun()
-	looks := 0
+	inspections := 0
 	once := r.Look
 	r.Look = func(ctx context.Context, at look.Stop) (look.Seen, error) {
-		looks++
+		inspections++
 		return once(ctx, at)
 	}
 	s := New(r, Program{}, io.Discard)
@@ -77,13 +77,13 @@ func TestLooksAreCached(t *testing.T) {
 			t.Fatalf("%s: %v", c, err)
 		}
 	}
-	if looks != 4 {
-		t.Errorf("%d looks at 4 positions", looks)
+	if inspections != 4 {
+		t.Errorf("%d looks at 4 positions", inspections)
 	}
 }
 
 func TestWordsAreCompleted(t *testing.T) {
-	own := Program{Triggers: []nemesis.Point{{Name: "elected"}}, Commands: []Command{{Name: "raft", Args: "NODE"}}}
+	own := Program{Triggers: []nemesis.Trigger{{Name: "elected"}}, Commands: []Command{{Name: "raft", Args: "NODE"}}}
 	s := New(fakeRun(), own, io.Discard)
 	for line, want := range map[string][]string{
 		"ra": {"raft"}, "li": {"list"}, "c": {"clock", "conns"}, "diff f": {"faults", "files", "filter"},

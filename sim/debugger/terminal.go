@@ -39,7 +39,7 @@ func terminal(f any) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
-// script runs the commands in in, one a line, and prints each before its output.
+// script runs the commands in in, one per line, and prints each before its output.
 func (s *Session) script(ctx context.Context, in io.Reader) error {
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
@@ -162,7 +162,7 @@ func (s *Session) startHint() string {
 	return "This is the start of the run, and the nodes do not work yet. To go on: " + ways + ".\n"
 }
 
-// readLine reads a line. Only during that time is the terminal in raw mode, so that a look can be
+// readLine reads a line. Only during that time is the terminal in raw mode, so that an inspection can be
 // interrupted.
 func readLine(in *os.File, t *term.Terminal, prompt string) (string, error) {
 	fd := int(in.Fd())

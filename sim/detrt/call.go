@@ -38,7 +38,7 @@ const (
 // finalizer has closed.
 const FirstDescriptor = 1 << 20
 
-// Kernel answers a system call. It runs on the caller's goroutine, but as code of the world: its
+// Kernel executes a system call. It runs on the caller's goroutine, but as code of the world: its
 // own system calls go to the real machine. Other goroutines run only while it waits.
 type Kernel func(Call) (result uintptr, errno syscall.Errno)
 
@@ -79,7 +79,7 @@ func (c Call) Bytes(arg int, n uintptr) []byte {
 	return c.memory(arg, n)
 }
 
-// Room returns a buffer for n bytes of result at an address. Call Fill after writing to it.
+// Room returns an output buffer for n bytes of result at an address. Call Fill after writing to it.
 func (c Call) Room(arg int, n uintptr) []byte {
 	if c.stack[arg] != nil {
 		return make([]byte, n)

@@ -21,7 +21,7 @@ func simHandles(node unsafe.Pointer, sig int) bool
 //go:linkname simDeliver os/signal.simDeliver
 func simDeliver(sig int)
 
-// SetKernel makes k answer all later system calls of the node's goroutines. Without a kernel they
+// SetKernel makes k execute all later system calls of the node's goroutines. Without a kernel they
 // go to the real machine.
 func (n *Node) SetKernel(k Kernel) {
 	simNodeKernel(n.tag, func(trap uintptr, a [6]uintptr, p [6]unsafe.Pointer) (r, errno uintptr) {

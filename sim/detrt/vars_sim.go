@@ -71,6 +71,6 @@ func Own(program int) { simOwn(program) }
 // the running process.
 func Init(program int) { simInit(program) }
 
-// Aloof declares that the running goroutine uses none of the variables of SetVariables. Then its
+// Aloof is a hint that the running goroutine uses none of the variables of SetVariables. Then its
 // turns do not cost an exchange of variables.
 func Aloof() { simAloof() }

@@ -100,7 +100,7 @@ func (l *Loop) After(d time.Duration, f func()) *Event {
 	e.seq = l.seq
 	l.queue.add(e)
 	if e.index == 0 && e.at < l.idle {
-		// Aside, since the timer belongs to the world and not to the calling node.
+		// Use detrt.Aside, since the timer belongs to the world and not to the calling node.
 		l.idle = e.at
 		l.wait = e.at - now
 		detrt.Aside(l.reset)

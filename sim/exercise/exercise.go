@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Summary is what a run exercised.
+// Summary describes what a run exercised.
 type Summary struct {
 	Operations []Count // that succeeded; a kind that was only tried has a count of 0
 	Faults     []Count // injections

@@ -54,10 +54,10 @@ func TestAddOperations(t *testing.T) {
 }
 
 func TestAddFaults(t *testing.T) {
-	loss := []nemesis.Struck{{Kind: "loss"}}
+	loss := []nemesis.FaultRecord{{Kind: "loss"}}
 	const named, optional = "fault 2 (kill) was never injected: why", "optional faults that were never injected: 1 kill"
 	for _, c := range []struct {
-		injected []nemesis.Struck
+		injected []nemesis.FaultRecord
 		miss     nemesis.Miss
 		allow    exercise.Allow
 		want     []exercise.Gap
@@ -95,7 +95,7 @@ func TestMerge(t *testing.T) {
 	if got, want := total.String(), "no operations; faults: none"; got != want {
 		t.Errorf("String() = %q, want %q", got, want)
 	}
-	run.AddFaults([]nemesis.Struck{{Kind: "pause"}, {Kind: "kill"}, {Kind: "pause"}}, nil, exercise.Allow{})
+	run.AddFaults([]nemesis.FaultRecord{{Kind: "pause"}, {Kind: "kill"}, {Kind: "pause"}}, nil, exercise.Allow{})
 	run.AddOperations([]exercise.Attempt{{Kind: "get", Succeeded: true}}, exercise.Allow{})
 	total.Merge(run)
 	total.Merge(run)

@@ -10,7 +10,7 @@ import (
 //
 // Whether a trigger fires or a role has a holder may depend on the seed, so such a gap is a warning. It is a failure
 // if no seed could inject the fault, or if it leaves the run without any fault.
-func (s *Summary) AddFaults(injected []nemesis.Struck, missed []nemesis.Miss, allow Allow) {
+func (s *Summary) AddFaults(injected []nemesis.FaultRecord, missed []nemesis.Miss, allow Allow) {
 	for _, f := range injected {
 		s.Faults = add(s.Faults, Count{f.Kind, 1})
 	}

@@ -138,7 +138,7 @@ func (all objects) follow(links []link, from part, perProcess bool) {
 	}
 }
 
-// initialized sets the initial values of variables of unknown packages to their present values.
+// initialized sets the initial values of variables of unknown packages to their current values.
 // Package initialization has written to some of them. If it runs again in each process, it writes
 // the same values again.
 func initialized(pieces []detrt.Piece, unknown []part) {

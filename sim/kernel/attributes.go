@@ -27,7 +27,7 @@ func fstat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, err
 }
 
-// faccessat answers faccessat and faccessat2. As for root, only the permission to execute can be missing.
+// faccessat handles faccessat and faccessat2. As for root, only the permission to execute can be missing.
 func faccessat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Number == unix.SYS_FACCESSAT {
 		c = c.Set(3, 0)
@@ -54,7 +54,7 @@ func (p *Process) setAttributes(f *simdisk.File, set func()) syscall.Errno {
 	return 0
 }
 
-// fchmodat answers fchmodat and fchmodat2.
+// fchmodat handles fchmodat and fchmodat2.
 func fchmodat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Number == unix.SYS_FCHMODAT {
 		c = c.Set(3, 0)
@@ -131,7 +131,7 @@ func utimensat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, p.setAttributes(f, func() { f.SetTimes(times[0], times[1]) })
 }
 
-// statfs answers statfs and fstatfs. There is one file system.
+// statfs handles statfs and fstatfs. There is one file system.
 func statfs(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	const block, endless = 4096, 1 << 40
 	var err syscall.Errno

@@ -14,7 +14,7 @@ import (
 // call describes a system call in an error.
 type call struct {
 	name      string
-	formatArg func(detrt.Call) string // formats the most telling argument; nil: none
+	formatArg func(detrt.Call) string // formats the most informative argument; nil: none
 	lacks     string                  // the missing feature, unless the handler names it; "": the call itself
 }
 
@@ -80,7 +80,7 @@ func address(c detrt.Call) string {
 	return netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:])), binary.BigEndian.Uint16(b[2:])).String()
 }
 
-// describe returns the name of a call with its most telling argument.
+// describe returns the name of a call with its most informative argument.
 func describe(c detrt.Call) string {
 	known, ok := calls[c.Number]
 	switch {

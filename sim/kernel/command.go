@@ -75,7 +75,7 @@ func (s stream) Read(b []byte) (int, error) {
 	if s.d == nil {
 		return 0, io.EOF
 	}
-	n, err := s.blocking().take(b)
+	n, err := s.blocking().readFrom(b)
 	switch {
 	case err != 0:
 		return n, err
@@ -90,7 +90,7 @@ func (s stream) Write(b []byte) (int, error) {
 	if s.d == nil {
 		return len(b), nil
 	}
-	if n, err := s.blocking().give(b); err != 0 {
+	if n, err := s.blocking().writeTo(b); err != 0 {
 		return n, err
 	}
 	return len(b), nil

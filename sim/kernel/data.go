@@ -33,8 +33,8 @@ func (d *descriptor) retryBlocking(write, now bool, call func() syscall.Errno) s
 	}
 }
 
-// take reads from a descriptor.
-func (d *descriptor) take(b []byte) (n int, err syscall.Errno) {
+// readFrom reads from a descriptor.
+func (d *descriptor) readFrom(b []byte) (n int, err syscall.Errno) {
 	if !d.allows(false) {
 		return 0, unix.EBADF
 	}
@@ -48,8 +48,8 @@ func (d *descriptor) take(b []byte) (n int, err syscall.Errno) {
 	return n, err
 }
 
-// give writes to a descriptor. In blocking mode it writes all of b, or fails.
-func (d *descriptor) give(b []byte) (n int, err syscall.Errno) {
+// writeTo writes to a descriptor. In blocking mode it writes all of b, or fails.
+func (d *descriptor) writeTo(b []byte) (n int, err syscall.Errno) {
 	if !d.allows(true) {
 		return 0, unix.EBADF
 	}
@@ -83,7 +83,7 @@ func read(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	b := c.Room(1, c.Args[2])
-	n, err := d.take(b)
+	n, err := d.readFrom(b)
 	c.Fill(1, b[:n])
 	return uintptr(n), err
 }
@@ -93,7 +93,7 @@ func write(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	return written(d.give(c.Bytes(1, c.Args[2])))
+	return written(d.writeTo(c.Bytes(1, c.Args[2])))
 }
 
 func readv(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -102,7 +102,7 @@ func readv(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	b := make([]byte, room(vectors(c, 1, c.Args[2])))
-	n, err := d.take(b)
+	n, err := d.readFrom(b)
 	scatter(vectors(c, 1, c.Args[2]), b[:n])
 	return uintptr(n), err
 }
@@ -112,7 +112,7 @@ func writev(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	return written(d.give(gather(vectors(c, 1, c.Args[2]))))
+	return written(d.writeTo(gather(vectors(c, 1, c.Args[2]))))
 }
 
 // vectors returns pieces of the caller's memory. They must not outlive the call or be stored on the

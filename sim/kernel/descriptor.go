@@ -55,10 +55,10 @@ type descriptors struct {
 	first    int
 	later    []*descriptor // numbers from first on
 	open     int           // number of open ones
-	reused   int           // index of the last number that was given again
+	reused   int           // index of the last number that was reused
 }
 
-// maxDescriptors is the largest number of descriptors that a process uses once before it gives numbers again.
+// maxDescriptors is the largest number of descriptors that a process allocates before it reuses numbers.
 // Together with those of earlier processes, they fit into the range of a machine.
 const maxDescriptors = detrt.FirstDescriptor / 2
 
@@ -69,7 +69,7 @@ func (d *descriptors) begin(next, machine int) {
 	}
 }
 
-// at returns the place of a descriptor, or nil for a number that was never used.
+// at returns the slot of a descriptor, or nil for a number that was never used.
 func (d *descriptors) at(fd int) **descriptor {
 	switch later := fd - d.first; {
 	case fd >= 0 && fd < len(d.standard):

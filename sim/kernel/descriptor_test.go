@@ -2,7 +2,7 @@ package kernel
 
 import "testing"
 
-// TestNumbersAreNotReusedSoon holds that a closed file's number goes to another file only after all other free ones.
+// TestNumbersAreNotReusedSoon checks that a closed file's number goes to another file only after all other free ones.
 func TestNumbersAreNotReusedSoon(t *testing.T) {
 	d := descriptors{first: 1000}
 	open := d.add(&descriptor{})

@@ -9,7 +9,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// control answers fcntl.
+// control handles fcntl.
 func control(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {
@@ -71,7 +71,7 @@ const (
 	fioasync = 0x5452
 )
 
-// ioctl answers the requests that every descriptor has. No file is a terminal, and the file system has no requests of
+// ioctl handles the requests that every descriptor has. No file is a terminal, and the file system has no requests of
 // its own.
 func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	const socketRequests = 0x89

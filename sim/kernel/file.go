@@ -177,7 +177,7 @@ func pwrite(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return written(d.write(c.Bytes(1, c.Args[2])))
 }
 
-// seek answers lseek.
+// seek handles lseek.
 func seek(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {
@@ -194,7 +194,7 @@ func seek(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return uintptr(at), err
 }
 
-// fsync answers fsync and fdatasync.
+// fsync handles fsync and fdatasync.
 func fsync(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {
@@ -220,7 +220,7 @@ func ftruncate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, errno(r.file.Truncate(int64(c.Args[1])))
 }
 
-// hint answers fadvise, readahead and sync_file_range. The last makes no data safe: it leaves out the file's size and
+// hint handles fadvise, readahead and sync_file_range. The last makes no data safe: it leaves out the file's size and
 // the disk's own cache.
 func hint(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	d, err := p.find(c, 0)

@@ -21,7 +21,7 @@ const (
 	sysFchmodat2    = 452
 )
 
-// support says what the kernel does with a flag or an option. docs/kernel.md lists all that are not simulated.
+// support describes what the kernel does with a flag or an option. docs/kernel.md lists all that are not simulated.
 type support uint8
 
 const (

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestDocsListWhatIsNotSimulated holds that each flag and option that the kernel accepts without simulating it stands
-// in the right section of the docs, and that each simulated socket option is named.
+// TestDocsListWhatIsNotSimulated checks that each flag and option that the kernel accepts without simulating
+// it is in the right section of the docs, and that each simulated socket option is named.
 func TestDocsListWhatIsNotSimulated(t *testing.T) {
 	page, err := os.ReadFile("../../docs/kernel.md")
 	if err != nil {

@@ -5,9 +5,9 @@
 // packages net and os, and everything built on them, work unchanged. The errors are those of Linux:
 // the tests of package sim run the same programs and random calls on both. A call or flag that is not
 // simulated ends the run with a [Refusal], which names the call and the caller. The real machine
-// would answer it differently in each run, and without faults.
+// would give a different result in each run, and without faults.
 //
-//   - table.go: the function that answers each call; flags.go: the flags that it takes.
+//   - table.go: the function that handles each call; flags.go: the flags that it takes.
 //   - descriptor.go, data.go, fcntl.go: descriptors, reads and writes; poll.go: waiting.
 //   - path.go, names.go, attributes.go, file.go, directory.go, lock.go: the disk.
 //   - memory.go, pagecache.go: memory maps.
@@ -124,17 +124,17 @@ func (p *Process) Next() int { return p.descriptors.next() }
 // none is the result of a failed call.
 const none = ^uintptr(0)
 
-// Answer answers a system call. It is a detrt.Kernel.
+// Answer executes a system call. It is a detrt.Kernel.
 func (p *Process) Answer(c detrt.Call) (uintptr, syscall.Errno) {
 	defer func() {
 		if problem := recover(); problem != nil {
 			detrt.Abort(fmt.Sprintf("the kernel of node %s in system call %d", p.Name, c.Number), problem)
 		}
 	}()
-	answer := handlerOf(c)
-	if answer == nil { // a call that a newer one replaces has no handler of its own
+	handle := handlerOf(c)
+	if handle == nil { // a call that a newer one replaces has no handler of its own
 		c = modern(c)
-		if answer = handlerOf(c); answer == nil {
+		if handle = handlerOf(c); handle == nil {
 			return p.refuse(c)
 		}
 	}
@@ -145,7 +145,7 @@ func (p *Process) Answer(c detrt.Call) (uintptr, syscall.Errno) {
 		p.view.CollectIfShort()
 		p.checkStores()
 	}
-	n, err := answer(p, c)
+	n, err := handle(p, c)
 	p.checkStores()
 	if err != 0 {
 		return none, err

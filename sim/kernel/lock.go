@@ -67,7 +67,7 @@ func flock(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, p.lock(l, c.Args[1]&unix.LOCK_NB == 0)
 }
 
-// rangeLock answers fcntl for the locks of the process and of open file descriptions.
+// rangeLock handles fcntl for the locks of the process and of open file descriptions.
 func rangeLock(p *Process, c detrt.Call, d *descriptor) syscall.Errno {
 	command, how := c.Args[1], *(*unix.Flock_t)(c.Pointer(2))
 	l := wholeLock(d.description, nil, false)

@@ -48,8 +48,8 @@ func (p *Process) owns(at, size uintptr) bool {
 	return at >= p.lowest() && size <= addresses && at-p.lowest() <= addresses-size
 }
 
-// vacancy returns the lowest address with room for size bytes.
-func (p *Process) vacancy(size uintptr) (uintptr, syscall.Errno) {
+// findFree returns the lowest address with room for size bytes.
+func (p *Process) findFree(size uintptr) (uintptr, syscall.Errno) {
 	at := p.lowest()
 	for _, r := range p.regions {
 		if r.from-at >= size {
@@ -126,7 +126,7 @@ func mmap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case flags&unix.MAP_SYNC != 0:
 		return 0, unix.EOPNOTSUPP
 	case flags&unix.MAP_FIXED == 0:
-		at, err = p.vacancy(size)
+		at, err = p.findFree(size)
 	case !p.owns(at, size):
 		return 0, p.refuseFeature(c, "memory at addresses chosen by the program")
 	}
@@ -210,7 +210,7 @@ func mremap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	to, how := at, 0
 	if next, _ := p.within(at+old, size-old); len(next) > 0 || !p.owns(at, size) {
 		var err syscall.Errno
-		if to, err = p.vacancy(size); err != 0 || c.Args[3]&mremapMayMove == 0 {
+		if to, err = p.findFree(size); err != 0 || c.Args[3]&mremapMayMove == 0 {
 			return 0, unix.ENOMEM
 		}
 		how = mremapMayMove | mremapFixed

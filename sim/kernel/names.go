@@ -87,8 +87,8 @@ func (p *Process) openSynthetic(o object, flags int) (uintptr, syscall.Errno) {
 	return p.add(o, flags), 0
 }
 
-// vacant resolves the name of a new entry. Only that of a directory may end with a slash.
-func (p *Process) vacant(c detrt.Call, dir, name int, isDir bool) (string, syscall.Errno) {
+// resolveNew resolves the name of a new entry. Only that of a directory may end with a slash.
+func (p *Process) resolveNew(c detrt.Call, dir, name int, isDir bool) (string, syscall.Errno) {
 	l, err := p.locate(c, dir, name, entry)
 	if err != 0 {
 		return "", err
@@ -110,7 +110,7 @@ func linkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	to, err := p.vacant(c, 2, 3, false)
+	to, err := p.resolveNew(c, 2, 3, false)
 	if err != 0 {
 		return 0, err
 	}
@@ -125,14 +125,14 @@ func symlinkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case len(target) >= unix.PathMax:
 		return 0, unix.ENAMETOOLONG
 	}
-	name, err := p.vacant(c, 1, 2, false)
+	name, err := p.resolveNew(c, 1, 2, false)
 	if err != 0 {
 		return 0, err
 	}
 	return 0, errno(p.Disk.Make(name, simdisk.Symlink(target)))
 }
 
-// readlinkat also answers /proc/self/exe, the file of the program.
+// readlinkat also handles /proc/self/exe, the file of the program.
 func readlinkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if int32(c.Args[3]) <= 0 {
 		return 0, unix.EINVAL
@@ -156,7 +156,7 @@ func readlinkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func mkdirat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	name, err := p.vacant(c, 0, 1, true)
+	name, err := p.resolveNew(c, 0, 1, true)
 	if err != 0 {
 		return 0, err
 	}
@@ -190,7 +190,7 @@ func unlinkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, errno(p.Disk.Remove(l.name))
 }
 
-// renameat answers renameat and renameat2.
+// renameat handles renameat and renameat2.
 func renameat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Number == unix.SYS_RENAMEAT {
 		c = c.Set(4, 0)

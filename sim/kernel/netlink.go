@@ -66,7 +66,7 @@ func (n *netlink) send(b, _ []byte) (int, syscall.Errno) {
 	return len(b), 0
 }
 
-// netlinkReply builds the answer to a request, see rtnetlink(7).
+// netlinkReply builds the response to a request, see rtnetlink(7).
 type netlinkReply struct {
 	sequence uint32
 	all      []byte

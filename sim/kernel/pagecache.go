@@ -97,8 +97,9 @@ func (c *pageCache) Scan(at, size int64, visit func(page []byte, at int64)) {
 // NoSpace implements simdisk.Mapping.
 func (c *pageCache) NoSpace() { c.process.noSpace = c.file }
 
-// checkStores ends the process if a store to a map has found no space on the disk. Linux raises SIGBUS at the store,
-// and a Go program exits with status 2. Here that happens at its next system call, before it can tell anybody.
+// checkStores ends the process if a store to a map has found no space on the disk. Linux raises SIGBUS at the
+// store, and a Go program exits with status 2. Here that happens at its next system call, before it can have
+// any visible effect.
 func (p *Process) checkStores() {
 	if p.noSpace == nil {
 		return

@@ -9,7 +9,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// polled answers the calls that package internal/poll makes to the runtime's poller.
+// polled handles the calls that package internal/poll makes to the runtime's poller.
 func polled(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Number == detrt.Spawn {
 		return spawn(p, c)

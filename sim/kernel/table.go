@@ -8,7 +8,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// handler answers a system call.
+// handler handles a system call.
 type handler func(*Process, detrt.Call) (uintptr, syscall.Errno)
 
 // handlers has the simulated system calls, by number. The numbers depend on the architecture.
@@ -131,14 +131,14 @@ func number(n uintptr) handler {
 	return func(*Process, detrt.Call) (uintptr, syscall.Errno) { return n, 0 }
 }
 
-// nothing answers calls that have no effect here.
+// nothing handles calls that have no effect here.
 func nothing(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, 0 }
 
-// missing answers like an older kernel that does not have the call. Callers then use another
+// missing fails like an older kernel that does not have the call. Callers then use another
 // method.
 func missing(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, unix.ENOSYS }
 
-// unsupportedSplice answers splice as for files that do not support it.
+// unsupportedSplice handles splice as for files that do not support it.
 func unsupportedSplice(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, unix.EINVAL }
 
 // pass sends a call about memory of this process to the real machine.

@@ -172,7 +172,7 @@ func copyFile(to, from string) error {
 
 // await locks a folder as soon as it is free, unless ctx ends before.
 func await(ctx context.Context, line *progress.Line, dir string, how int) (unlock func(), err error) {
-	const again = 100 * time.Millisecond
+	const retryInterval = 100 * time.Millisecond
 	for {
 		unlock, err := lock(dir, how|syscall.LOCK_NB)
 		if !errors.Is(err, syscall.EWOULDBLOCK) {
@@ -184,7 +184,7 @@ func await(ctx context.Context, line *progress.Line, dir string, how int) (unloc
 		select {
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
-		case <-time.After(again):
+		case <-time.After(retryInterval):
 		}
 	}
 }

@@ -107,10 +107,10 @@ func testCommand(settings []debug.BuildSetting) string {
 	return strings.Join(words, " ")
 }
 
-// world lists packages with goroutines that share memory without locks, since only one runs at a
+// simulatorPackages lists packages with goroutines that share memory without locks, since only one runs at a
 // time. They are built without the race detector, so that it only reports races of the program
 // under test.
-var world = []string{"harness", "linearizability/...", "netmodel", "scenarios/...", "sim/..."}
+var simulatorPackages = []string{"harness", "linearizability/...", "netmodel", "scenarios/...", "sim/..."}
 
 // sameBuild returns the flags and environment variables of a build with the given settings.
 func sameBuild(settings []debug.BuildSetting) (flags, env []string) {
@@ -143,7 +143,7 @@ func sameBuild(settings []debug.BuildSetting) (flags, env []string) {
 		}
 	}
 	if race { // after other -gcflags, since the last matching one counts
-		for _, pkg := range world {
+		for _, pkg := range simulatorPackages {
 			flags = append(flags, "-gcflags="+ownModule+"/"+pkg+"=-race=false")
 		}
 	}

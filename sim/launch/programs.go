@@ -125,7 +125,7 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 		text := string(b)
 		parsed, err := parser.ParseFile(token.NewFileSet(), file, b, parser.PackageClauseOnly)
 		if err != nil || !slices.Contains([]string{"main", "main_test"}, parsed.Name.Name) {
-			continue // the compiler complains if it uses the file
+			continue // the compiler reports an error if it uses the file
 		}
 		at := int(parsed.Name.Pos()) - 1
 		patches = append(patches, overlay.Patch{

@@ -2,8 +2,8 @@
 // patches change no result of a library, which `make libraries` tests. They add a file to each library, which calls this
 // module.
 //
-// Agents gossip through hashicorp/serf and hashicorp/memberlist. While a large pool starts, every agent hears
-// of every other one dozens of times, and most of the processor time is theirs.
+// Agents gossip through hashicorp/serf and hashicorp/memberlist. While a large pool starts, every agent
+// receives messages about every other one dozens of times, and most of the processor time is theirs.
 package libraries
 
 import (

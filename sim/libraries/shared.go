@@ -33,7 +33,7 @@ func (s *Shared[T]) Value(text []byte) (T, error) {
 	}
 	var value T
 	var err error
-	// Aside, since the random numbers of a node must not depend on the messages of other nodes.
+	// Use detrt.Aside, since the random numbers of a node must not depend on the messages of other nodes.
 	detrt.Aside(func() { value, err = s.decode(text) })
 	if err == nil {
 		slot.Store(&message[T]{bytes.Clone(text), value})

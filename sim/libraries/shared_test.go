@@ -22,7 +22,7 @@ func decoded(text []byte) (uint64, error) {
 	return n / 2, nil
 }
 
-// TestSharedReturnsTheValueOfEachMessage uses more messages than there are places for them.
+// TestSharedReturnsTheValueOfEachMessage uses more messages than there are slots for them.
 func TestSharedReturnsTheValueOfEachMessage(t *testing.T) {
 	shared := libraries.NewShared(decoded)
 	text := make([]byte, 8) // used again for each message, like a buffer for packets

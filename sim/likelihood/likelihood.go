@@ -1,8 +1,8 @@
 // Package likelihood estimates how likely the failure of a run was over time.
 //
-// From each of several moments of the run it tries futures with other random numbers, and counts those that fail in
-// the same way. The share rises where something happened that the failure needs, which can be long before a check
-// notices it.
+// From each of several moments of the run it tries futures, which are continuations of the run with other
+// random numbers, and counts those that fail in the same way. The share rises where something happened that
+// the failure needs, which can be long before a check notices it.
 package likelihood
 
 import (
@@ -22,7 +22,7 @@ import (
 // MaxMoments is the maximum number of moments in a Curve.
 const MaxMoments = 16
 
-// UsualFutures is a number of futures that shows a clear rise.
+// UsualFutures is a default for Options.Futures that is large enough to show a clear rise.
 const UsualFutures = 12
 
 const (
@@ -38,14 +38,14 @@ type Options struct {
 	Futures int
 	// Parallel is the number of parallel runs; 0: one.
 	Parallel int
-	// Fails makes the run with other random numbers from a moment on, selected by a seed that is not 0. It reports
+	// Fails repeats the run with other random numbers from a moment on, selected by a seed that is not 0. It reports
 	// whether that run fails in the same way. It is called from several goroutines at once.
 	Fails func(ctx context.Context, at time.Duration, seed uint64) (bool, error)
 	// Tried is called after each future, by one goroutine at a time. It may be nil.
 	Tried func(at time.Duration)
 }
 
-// A Point has the futures of one moment.
+// A Point has the results of the futures from one moment.
 type Point struct {
 	At           time.Duration
 	Failed, Runs int

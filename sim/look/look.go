@@ -2,7 +2,7 @@
 // the state that their programs report.
 //
 //   - look.go: the snapshot, which is plain data and leaves the process of the run.
-//   - take.go: taking it, in the run's process, from a world at rest.
+//   - take.go: taking it, in the run's process, from an idle world.
 package look
 
 import (
@@ -14,19 +14,19 @@ import (
 	"tribune/sim/simnet"
 )
 
-// Stop says when to look.
+// Stop is the moment at which to take a snapshot.
 type Stop struct {
 	Event uint64        // the number of the last event before, counted from 0
 	After time.Duration // since that event
 }
 
-// Seen is the state of a run at one moment.
+// Seen is a snapshot: the state of a run at one moment.
 type Seen struct {
 	At          time.Duration // true virtual time since the world began
 	Events      uint64        // recorded until then
 	Fingerprint string        // of these
 	Nodes       []Node        // sorted by name
-	Goroutines  string        // a dump of all, as runtime.Stack makes it
+	Goroutines  string        // a dump of all, in the format of runtime.Stack
 }
 
 // Node returns the node of a name, nil if there is none.
@@ -49,9 +49,9 @@ type Node struct {
 	Clock   sim.Clock
 	Files   []simdisk.FileInfo
 	Sockets []simnet.Socket
-	// State is the state of the program by part, as JSON; nil if there were no questions for it.
+	// State is the state of the program by part, as JSON; nil if it was not queried.
 	State map[string]json.RawMessage
-	// Silent are the parts without a complete answer: the question waits for a lock, a goroutine or the disk.
+	// Silent lists the parts whose query has not completed, because it waits for a lock, a goroutine or the disk.
 	Silent []string
 }
 

@@ -7,27 +7,27 @@ import (
 	"tribune/sim"
 )
 
-// Question asks the program of a node for a part of its state.
+// Question is a query to the program of a node for a part of its state.
 type Question struct {
 	Part string
-	// Ask calls answer with the part. It has its own goroutine in the node's process, since the answer may depend
-	// on the node's clock, and may wait forever. The answer is encoded once the world is at rest: if Ask
-	// still fills it in then, it is incomplete.
-	Ask func(answer func(any))
+	// Ask passes the part to its callback. It runs on its own goroutine in the node's process, since the
+	// result may depend on the node's clock, and may block forever. The result is encoded once the world is
+	// idle: if Ask is still filling it in then, it is incomplete.
+	Ask func(result func(any))
 }
 
-// pendingQuery is a question in progress.
+// pendingQuery is a query in progress.
 type pendingQuery struct {
 	Question
 	node   int // its index in Seen.Nodes
-	answer any
+	result any
 	done   bool
 }
 
-// Take takes a snapshot of a world at rest (sim.World.Settle). Questions lists the questions for the program of a
-// running node; nil: none. The snapshot changes the world: a question may be counted, or wait forever.
+// Take takes a snapshot of an idle world (sim.World.Settle). Questions lists the queries to the program of a
+// running node; nil: none. The snapshot changes the world: a query may change counters, or block forever.
 func Take(w *sim.World, questions func(*sim.Node) []Question) Seen {
-	// Goroutines first, since the questions start some.
+	// Goroutines first, since the queries start some.
 	seen := Seen{At: w.Now(), Goroutines: goroutines()}
 	var all []*pendingQuery
 	for i, n := range w.Nodes() {
@@ -58,10 +58,10 @@ func Take(w *sim.World, questions func(*sim.Node) []Question) Seen {
 	return seen
 }
 
-// start asks from the node. The goroutines of a paused node do not run, but its memory can be read.
+// start runs the query on the node. The goroutines of a paused node do not run, but its memory can be read.
 func (a *pendingQuery) start(n *sim.Node) {
 	f := func() {
-		a.Ask(func(v any) { a.answer = v })
+		a.Ask(func(v any) { a.result = v })
 		a.done = true
 	}
 	if n.Paused() || !n.Go(f) {
@@ -69,15 +69,15 @@ func (a *pendingQuery) start(n *sim.Node) {
 	}
 }
 
-// keep adds the answer to the node's state.
+// keep adds the result to the node's state.
 func (a *pendingQuery) keep(to *Node) {
 	if !a.done {
 		to.Silent = append(to.Silent, a.Part)
 	}
-	if a.answer == nil {
+	if a.result == nil {
 		return
 	}
-	text, err := json.Marshal(a.answer)
+	text, err := json.Marshal(a.result)
 	if err != nil {
 		text, _ = json.Marshal(err.Error()) // a string can be encoded
 	}

@@ -17,8 +17,8 @@ const (
 // Anchoring gives the faults of a failing run triggers instead of times, as long as the run still fails in the same
 // way. Such a case survives changes of the program that shift all events by some milliseconds.
 type Anchoring struct {
-	// Passages makes the run with these faults and returns the hits of triggers; false: it ended without a result.
-	Passages func(context.Context, []Fault) ([]Passage, bool)
+	// Passages returns the trigger hits of a run with these faults, and reports whether the run had a result.
+	Passages func(context.Context, []Fault) ([]Hit, bool)
 	// Fails reports whether the run still fails with these faults. Faults that are not valid do not fail.
 	Fails func(context.Context, []Fault) (bool, error)
 	// Tried is called for each trigger that was tried; it may be nil.
@@ -58,7 +58,7 @@ func (a Anchoring) Anchor(ctx context.Context, faults []Fault) ([]Fault, error) 
 }
 
 // anchored lists ways to tie a fault that fires once to a trigger that was hit before.
-func anchored(f Fault, hits []Passage) []Fault {
+func anchored(f Fault, hits []Hit) []Fault {
 	all := Anchors(f, f.At.Duration, f.Target, hits, maxAnchorDelay)
 	for i := range all {
 		all[i].After.Duration = all[i].After.Round(time.Millisecond)
@@ -66,8 +66,9 @@ func anchored(f Fault, hits []Passage) []Fault {
 	return all[:min(len(all), maxAnchors)]
 }
 
-// WithoutAnchoring leaves a quarter of the time for Anchoring: a case with faults at fixed times, however small, breaks
-// with the next change of the program.
+// WithoutAnchoring returns a context for shrinking, with three quarters of the time that ctx has left. The
+// rest is reserved for Anchoring, since a case with faults at fixed times, however small, breaks with the
+// next change of the program.
 func WithoutAnchoring(ctx context.Context) (context.Context, context.CancelFunc) {
 	end, limited := ctx.Deadline()
 	if !limited {

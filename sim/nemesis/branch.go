@@ -55,8 +55,8 @@ func End(duration time.Duration, branches []Branch) time.Duration {
 	return duration
 }
 
-// Reseeds returns the branches for the world of a case. Each seed depends on all earlier ones, so that no part of a
-// run repeats the random numbers of another.
+// Reseeds converts the branches of a case for sim.Options.Branches. Each seed depends on all earlier ones, so
+// that no part of a run repeats the random numbers of another.
 func Reseeds(seed uint64, branches []Branch) []sim.Branch {
 	var all []sim.Branch
 	for _, b := range branches {
@@ -81,7 +81,7 @@ func Rerolled(branches []Branch, at time.Duration, seed uint64) []Branch {
 }
 
 // CheckBranches returns the first error in the branches of a case as a *Problem, whose Field is a path such as
-// branches[0].at. It does not check their faults: Cast.Check does.
+// branches[0].at. It does not check their faults: Topology.Check does.
 func CheckBranches(branches []Branch, duration time.Duration) error {
 	if len(branches) > MaxBranches {
 		return &Problem{"branches", fmt.Sprintf("branches: %d are more than %d", len(branches), MaxBranches)}
@@ -107,13 +107,13 @@ func CheckBranches(branches []Branch, duration time.Duration) error {
 	return nil
 }
 
-// DrawBranched is Draw for a case with branches. The result has all injections of Draw, also those that a branch
+// DrawBranched is like Draw for a case with branches. The result has all injections of Draw, also those that a branch
 // has cancelled: they wait on goroutines, without which the run would differ from the beginning.
-func (c Cast) DrawBranched(faults []Fault, seed uint64, duration time.Duration, branches []Branch) []Strike {
+func (c Topology) DrawBranched(faults []Fault, seed uint64, duration time.Duration, branches []Branch) []Injection {
 	all := c.Draw(faults, seed, duration)
 	for i, reseed := range Reseeds(seed, branches) {
 		b := branches[i]
-		var next []Strike
+		var next []Injection
 		for j, s := range all {
 			if s.Until != 0 || s.On == "" && s.Begin < reseed.At {
 				continue
@@ -130,15 +130,15 @@ func (c Cast) DrawBranched(faults []Fault, seed uint64, duration time.Duration, 
 		for j := range next {
 			next[j].From = reseed.At
 		}
-		all = slices.DeleteFunc(all, func(s Strike) bool { return s.From > 0 && s.cancelled() })
+		all = slices.DeleteFunc(all, func(s Injection) bool { return s.From > 0 && s.cancelled() })
 		all = append(all, next...)
 	}
-	slices.SortStableFunc(all, func(a, b Strike) int { return cmp.Compare(a.Begin, b.Begin) })
+	slices.SortStableFunc(all, func(a, b Injection) int { return cmp.Compare(a.Begin, b.Begin) })
 	return all
 }
 
 // redraw draws the nodes and the jitter of an injection again, given that it has not begun before at.
-func (c Cast) redraw(s Strike, at time.Duration, r *rand.Rand) Strike {
+func (c Topology) redraw(s Injection, at time.Duration, r *rand.Rand) Injection {
 	c.drawNodes(&s, r)
 	jitter := s.Jitter.Duration
 	due := s.At.Duration + time.Duration(s.Turn)*s.Every.Duration
@@ -153,15 +153,15 @@ func (c Cast) redraw(s Strike, at time.Duration, r *rand.Rand) Strike {
 }
 
 // cancelled reports whether a branch comes before the time of an injection without a trigger.
-func (s Strike) cancelled() bool { return s.On == "" && s.Until != 0 }
+func (s Injection) cancelled() bool { return s.On == "" && s.Until != 0 }
 
 // armedAt reports whether a hit of the injection's trigger counts at a time.
-func (s Strike) armedAt(now time.Duration) bool {
+func (s Injection) armedAt(now time.Duration) bool {
 	return now >= max(s.Begin, s.From) && (s.Until == 0 || now < s.Until)
 }
 
 // between describes the branches between which a triggered injection is armed.
-func (s Strike) between() string {
+func (s Injection) between() string {
 	switch {
 	case s.From > 0 && s.Until > 0:
 		return fmt.Sprintf(", between the branches at %v and %v", s.From, s.Until)

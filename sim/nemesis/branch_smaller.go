@@ -8,9 +8,9 @@ import (
 	"tribune/sim/shrink"
 )
 
-// Unbranched returns faults that repeat the injections of a case with branches (Cast.DrawBranched) in a case
+// Unbranched returns faults that repeat the injections of a case with branches (Topology.DrawBranched) in a case
 // without any. The fault phase ends at end. The random numbers differ, so the run is only similar.
-func Unbranched(injections []Strike, end time.Duration) []Fault {
+func Unbranched(injections []Injection, end time.Duration) []Fault {
 	var faults []Fault
 	listed := map[string]bool{}
 	for _, s := range injections {

@@ -16,9 +16,9 @@ func seconds(n float64) nemesis.Duration {
 	return nemesis.Duration{Duration: time.Duration(n * float64(time.Second))}
 }
 
-// happening returns the injections without a trigger that take place in an interval, without their branches.
-func happening(all []nemesis.Strike, from, until time.Duration) []nemesis.Strike {
-	return slices.DeleteFunc(slices.Clone(all), func(s nemesis.Strike) bool {
+// scheduledIn returns the injections without a trigger that take place in an interval, without their branches.
+func scheduledIn(all []nemesis.Injection, from, until time.Duration) []nemesis.Injection {
+	return slices.DeleteFunc(slices.Clone(all), func(s nemesis.Injection) bool {
 		return s.On != "" || s.Until != 0 || s.Begin < from || s.Begin >= until
 	})
 }
@@ -39,11 +39,11 @@ func TestBranchKeepsEarlierInjectionsAndMakesEachLaterOneOnce(t *testing.T) {
 				t.Fatalf("CheckBranches(%v) = %v", branches, err)
 			}
 			after := c.DrawBranched(faults, seed, end, branches)
-			if got, want := happening(after, 0, at), happening(before, 0, at); len(got)+len(want) > 0 &&
+			if got, want := scheduledIn(after, 0, at), scheduledIn(before, 0, at); len(got)+len(want) > 0 &&
 				!reflect.DeepEqual(got, want) {
 				t.Fatalf("injections before the branch at %v = %v, want %v", at, got, want)
 			}
-			if got, want := len(happening(after, at, 2*end)), len(happening(before, at, 2*end)); got != want {
+			if got, want := len(scheduledIn(after, at, 2*end)), len(scheduledIn(before, at, 2*end)); got != want {
 				t.Fatalf("%d injections after the branch at %v, want %d", got, at, want)
 			}
 		}
@@ -55,7 +55,7 @@ func TestBranchDrawsTargetsAgain(t *testing.T) {
 	targets, times := map[string]bool{}, map[time.Duration]bool{}
 	for seed := range uint64(50) {
 		all := topology().DrawBranched(faults, 1, time.Minute, []nemesis.Branch{{At: seconds(5), Seed: seed}})
-		for _, s := range happening(all, 10*time.Second, 14*time.Second) {
+		for _, s := range scheduledIn(all, 10*time.Second, 14*time.Second) {
 			targets[s.Hits[0]], times[s.Begin] = true, true
 		}
 	}

@@ -24,7 +24,7 @@ type Problem struct {
 func (p *Problem) Error() string { return p.Text }
 
 // Check returns the first error in a fault as a *Problem. The fault phase ends at end.
-func (c Cast) Check(f Fault, end time.Duration) error {
+func (c Topology) Check(f Fault, end time.Duration) error {
 	ch := checker{topology: c, fault: f}
 	ch.all(end)
 	if ch.found == nil {
@@ -35,7 +35,7 @@ func (c Cast) Check(f Fault, end time.Duration) error {
 
 // checker keeps the first problem.
 type checker struct {
-	topology Cast
+	topology Topology
 	fault    Fault
 	found    *Problem
 }
@@ -120,10 +120,10 @@ func (c *checker) times(end time.Duration) {
 		}
 	}
 	if f.At.Duration >= end {
-		c.fail("at", "at: %v is not before the end of the phase with faults, %v", f.At.Duration, end)
+		c.fail("at", "at: %v is not before the end of the fault phase, %v", f.At.Duration, end)
 	}
 	if f.Jitter.Duration > end {
-		c.fail("jitter", "jitter: %v is longer than the phase with faults, %v", f.Jitter, end)
+		c.fail("jitter", "jitter: %v is longer than the fault phase, %v", f.Jitter, end)
 	}
 	if every := f.Every.Duration; every > 0 &&
 		(every < time.Millisecond || end < math.MaxInt64 && end/every > maxInjections) {
@@ -191,10 +191,10 @@ func (c *checker) target() {
 	}
 }
 
-// CheckPoints returns an error for an error in the cluster's own triggers.
-func (c Cast) CheckPoints() error {
+// CheckTriggers returns an error if one of the cluster's own triggers is invalid.
+func (c Topology) CheckTriggers() error {
 	known := map[string]bool{}
-	for _, p := range slices.Concat(Points(), c.Points) {
+	for _, p := range slices.Concat(Triggers(), c.Points) {
 		if err := p.check(); err != nil {
 			return fmt.Errorf("trigger %q: %w", p.Name, err)
 		}
@@ -206,7 +206,7 @@ func (c Cast) CheckPoints() error {
 	return nil
 }
 
-func (p Point) check() error {
+func (p Trigger) check() error {
 	if p.Name == "" {
 		return errors.New("it needs a name")
 	}

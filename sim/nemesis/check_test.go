@@ -59,9 +59,9 @@ func TestCheckTimesAndAmounts(t *testing.T) {
 	jittery.Jitter.Duration = 2 * time.Minute
 	checkInvalid(t, []invalidFault{
 		{`for: -1s is negative`, lasting("kill", "n1", 0, -time.Second)},
-		{`at: 1m0s is not before the end of the phase with faults, 1m0s`, late},
+		{`at: 1m0s is not before the end of the fault phase, 1m0s`, late},
 		{`every: 1µs is too often: a fault fires at most every millisecond and 10000 times in a run`, often},
-		{`jitter: 2m0s is longer than the phase with faults, 1m0s`, jittery},
+		{`jitter: 2m0s is longer than the fault phase, 1m0s`, jittery},
 		{`rate: NaN is not a probability between 0 and 1`, lasting("disk-error", "n1", 0, 0, rate(math.NaN()))},
 		{`rate: NaN of true time is not between 0.1 and 10`, lasting("clock-drift", "n1", 0, 0, rate(math.NaN()))},
 		{`by: 1000000h0m0s is more than 100 years`, lasting("clock-jump", "n1", 0, 0, by(1000000*time.Hour))},
@@ -138,11 +138,11 @@ func TestDescriptions(t *testing.T) {
 
 func TestHowLong(t *testing.T) {
 	for want, f := range map[string]nemesis.Fault{
-		"for 10s": lasting("pause", "n1", time.Second, 10*time.Second),
-		"until the phase with faults ends at 1m0s":  lasting("pause", "n1", time.Second, 0),
-		"until the phase with faults ends at 1m0s ": lasting("pause", "n1", time.Second, 500*time.Second),
-		"started again at once":                     lasting("kill", "n1", time.Second, 0),
-		"":                                          lasting("reset", "n1", time.Second, 0),
+		"for 10s":                             lasting("pause", "n1", time.Second, 10*time.Second),
+		"until the fault phase ends at 1m0s":  lasting("pause", "n1", time.Second, 0),
+		"until the fault phase ends at 1m0s ": lasting("pause", "n1", time.Second, 500*time.Second),
+		"started again at once":               lasting("kill", "n1", time.Second, 0),
+		"":                                    lasting("reset", "n1", time.Second, 0),
 	} {
 		s := topology().Draw([]nemesis.Fault{f}, 1, time.Minute)[0]
 		if got := topology().HowLong(s, time.Minute); got != strings.TrimSpace(want) {

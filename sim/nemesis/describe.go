@@ -7,7 +7,7 @@ import (
 )
 
 // Plan describes injections in lines, the ones with triggers last. The fault phase ends at end.
-func (c Cast) Plan(injections []Strike, end time.Duration) string {
+func (c Topology) Plan(injections []Injection, end time.Duration) string {
 	var timed, triggered strings.Builder
 	for _, s := range injections {
 		if s.cancelled() || s.On == "" && s.Begin >= end {
@@ -34,7 +34,7 @@ func (c Cast) Plan(injections []Strike, end time.Duration) string {
 }
 
 // roleAtStart returns the role that an injection needs before any node has started; "" for none.
-func (c Cast) roleAtStart(s Strike) string {
+func (c Topology) roleAtStart(s Injection) string {
 	for _, hit := range s.Hits {
 		if _, role := c.role(hit); role && s.On == "" && s.Begin == 0 {
 			return hit
@@ -45,7 +45,7 @@ func (c Cast) roleAtStart(s Strike) string {
 
 // HowLong describes the duration of an injection, such as "for 10s", if the fault phase ends at
 // end. It returns "" for an instant fault.
-func (c Cast) HowLong(s Strike, end time.Duration) string {
+func (c Topology) HowLong(s Injection, end time.Duration) string {
 	kind, _ := c.kind(s.Kind)
 	switch {
 	case kind.Instant:
@@ -53,13 +53,13 @@ func (c Cast) HowLong(s Strike, end time.Duration) string {
 	case kind.Restarts && s.For == 0:
 		return "started again at once"
 	case s.For == untilHealed || s.On == "" && s.Begin+s.For >= end:
-		return fmt.Sprintf("until the phase with faults ends at %v", end)
+		return fmt.Sprintf("until the fault phase ends at %v", end)
 	}
 	return fmt.Sprintf("for %v", s.For.Round(time.Millisecond))
 }
 
-// called describes a target.
-func (c Cast) called(word string) string {
+// targetName describes a target.
+func (c Topology) targetName(word string) string {
 	if r, ok := c.role(word); ok {
 		return r.Words
 	}
@@ -72,7 +72,7 @@ func (c Cast) called(word string) string {
 	return word
 }
 
-// location is where an injection happens, in words.
+// location has the phrases that describe where an injection happens.
 type location struct {
 	hits    []string
 	target  string // all of them
@@ -90,7 +90,7 @@ func (p location) verb(one, many string) string {
 }
 
 // Describe describes an injection on the given nodes.
-func (c Cast) Describe(s Strike, hits []string) string {
+func (c Topology) Describe(s Injection, hits []string) string {
 	if s.Groups != "" {
 		return c.describeSides(s.Groups) + s.only()
 	}
@@ -102,15 +102,15 @@ func (c Cast) Describe(s Strike, hits []string) string {
 	return kind.describe(s, at)
 }
 
-func (c Cast) location(s Strike, hits []string) location {
-	at := location{hits: hits, target: c.called(strings.Join(hits, ", "))}
+func (c Topology) location(s Injection, hits []string) location {
+	at := location{hits: hits, target: c.targetName(strings.Join(hits, ", "))}
 	if s.otherEnd() == "" {
 		at.links = "the links of " + at.target
 		at.packets = "to and from " + at.target
 		return at
 	}
-	one := c.called(hits[0])
-	other := c.called(hits[1])
+	one := c.targetName(hits[0])
+	other := c.targetName(hits[1])
 	at.single = true
 	at.packets = fmt.Sprintf("between %s and %s", one, other)
 	if s.To != "" {
@@ -121,7 +121,7 @@ func (c Cast) location(s Strike, hits []string) location {
 }
 
 // only names the protocol to which an injection is limited.
-func (s Strike) only() string {
+func (s Injection) only() string {
 	if s.Protocol == "" {
 		return ""
 	}

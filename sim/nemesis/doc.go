@@ -1,9 +1,9 @@
-// Package nemesis injects faults into a simulated world: partitions, crashes, pauses, wrong
-// clocks, disk errors. It knows the world (package sim), but not the program that runs in it. A
-// Cast tells it the nodes and their roles, and a Cluster manages their processes.
+// Package nemesis injects faults into a simulated world: partitions, crashes, pauses, wrong clocks, disk
+// errors. It depends on the world (package sim), but not on the program that runs in it. A Topology describes
+// the nodes and their roles, and a Cluster manages their processes.
 //
-// A user of the package checks the faults (Cast.Check) and draws injections from them (Cast.Draw).
-// In a new world it makes a Nemesis, calls Aim before it adds the first node and Schedule after
+// A user of the package checks the faults (Topology.Check) and generates injections from them (Topology.Draw).
+// In a new world it creates a Nemesis, calls Arm before it adds the first node and Schedule after
 // the last, and calls Heal at the end of the fault phase.
 //
 //   - fault.go: a fault in a scenario file.
@@ -11,7 +11,7 @@
 //     and kinds_disk.go have one value for each.
 //   - topology.go, check.go: the possible targets, and the validation of faults.
 //   - link.go: faults of a single link; groups.go: partitions with named sides.
-//   - draw.go, random.go: a Strike is a fault at one time. All random choices are drawn in
+//   - draw.go, random.go: an Injection is a fault at one time. All random choices are drawn in
 //     advance, from streams named after the fault.
 //   - points.go, trigger.go: faults that wait for an event.
 //   - register.go, reached.go, vary.go, smaller.go: the triggers hit in a run, and variations and

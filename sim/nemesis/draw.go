@@ -11,8 +11,8 @@ import (
 	"tribune/sim"
 )
 
-// Strike is a single injection of a fault.
-type Strike struct {
+// Injection is a single injection of a fault.
+type Injection struct {
 	Fault
 	Begin time.Duration // its time; for a triggered fault, hits before it do not count
 	For   time.Duration // untilHealed if the fault has no duration
@@ -33,8 +33,8 @@ type Strike struct {
 // untilHealed is longer than any run: the injection ends with Nemesis.Heal.
 const untilHealed = time.Duration(1 << 62)
 
-// lasts returns the duration of a fault's injections.
-func (c Cast) lasts(f Fault) time.Duration {
+// duration returns the duration of a fault's injections.
+func (c Topology) duration(f Fault) time.Duration {
 	if kind, _ := c.kind(f.Kind); f.For.Duration > 0 || kind.Instant || kind.Restarts {
 		return f.For.Duration
 	}
@@ -42,7 +42,7 @@ func (c Cast) lasts(f Fault) time.Duration {
 }
 
 // cuts returns the direction that an injection of a one-way partition blocks.
-func (s Strike) cuts() string {
+func (s Injection) cuts() string {
 	switch {
 	case s.Cuts != "":
 		return s.Cuts
@@ -52,18 +52,18 @@ func (s Strike) cuts() string {
 	return outward
 }
 
-// Draw draws the times and targets of all injections before end from the seed, sorted by time. Each
+// Draw generates the times and targets of all injections before end from the seed, sorted by time. Each
 // fault draws from its own stream, so removing one fault does not change other injections.
-func (c Cast) Draw(faults []Fault, seed uint64, end time.Duration) []Strike {
-	var all []Strike
+func (c Topology) Draw(faults []Fault, seed uint64, end time.Duration) []Injection {
+	var all []Injection
 	for i, id := range IDs(faults) {
 		all = append(all, c.injections(id, faults[i], sim.Stream(seed, "planner "+id), end)...)
 	}
-	slices.SortStableFunc(all, func(a, b Strike) int { return cmp.Compare(a.Begin, b.Begin) })
+	slices.SortStableFunc(all, func(a, b Injection) int { return cmp.Compare(a.Begin, b.Begin) })
 	return all
 }
 
-// IDs returns IDs that depend on the faults' fields, and not on their places in the list. Equal
+// IDs returns IDs that depend on the faults' fields, and not on their positions in the list. Equal
 // faults are numbered.
 func IDs(faults []Fault) []string {
 	seen := map[string]int{}
@@ -85,13 +85,13 @@ func IDs(faults []Fault) []string {
 	return ids
 }
 
-func (c Cast) injections(id string, f Fault, r *rand.Rand, end time.Duration) []Strike {
+func (c Topology) injections(id string, f Fault, r *rand.Rand, end time.Duration) []Injection {
 	if f.On != "" {
 		return c.triggered(id, f, r)
 	}
-	var all []Strike
+	var all []Injection
 	for at := f.At.Duration; at <= end; at += f.Every.Duration {
-		st := Strike{Fault: f, Begin: at, For: c.lasts(f), ID: id, Turn: len(all)}
+		st := Injection{Fault: f, Begin: at, For: c.duration(f), ID: id, Turn: len(all)}
 		c.drawNodes(&st, r)
 		if f.Jitter.Duration > 0 {
 			st.Begin += time.Duration(r.Int64N(int64(f.Jitter.Duration)))
@@ -106,13 +106,13 @@ func (c Cast) injections(id string, f Fault, r *rand.Rand, end time.Duration) []
 	return all
 }
 
-// triggered draws the injections of a fault with a trigger.
-func (c Cast) triggered(id string, f Fault, r *rand.Rand) []Strike {
+// triggered generates the injections of a fault with a trigger.
+func (c Topology) triggered(id string, f Fault, r *rand.Rand) []Injection {
 	f.Nth = max(f.Nth, 1)
 	f.Times = max(f.Times, 1)
-	var all []Strike
+	var all []Injection
 	for turn := range f.Times {
-		st := Strike{Fault: f, Begin: f.At.Duration, For: c.lasts(f), Later: f.After.Duration, ID: id, Turn: turn}
+		st := Injection{Fault: f, Begin: f.At.Duration, For: c.duration(f), Later: f.After.Duration, ID: id, Turn: turn}
 		c.drawNodes(&st, r)
 		if f.Jitter.Duration > 0 {
 			st.Later += time.Duration(r.Int64N(int64(f.Jitter.Duration)))
@@ -122,8 +122,8 @@ func (c Cast) triggered(id string, f Fault, r *rand.Rand) []Strike {
 	return all
 }
 
-// drawNodes draws the nodes of an injection.
-func (c Cast) drawNodes(s *Strike, r *rand.Rand) {
+// drawNodes chooses the nodes of an injection.
+func (c Topology) drawNodes(s *Injection, r *rand.Rand) {
 	for _, word := range s.nodeWords() {
 		if role, _ := c.role(word); role.Unless != "" {
 			s.Candidates = shuffle(c.Servers, r)
@@ -133,12 +133,12 @@ func (c Cast) drawNodes(s *Strike, r *rand.Rand) {
 		s.Hits, s.Spare = c.ends(s.Fault, r)
 		return
 	}
-	s.Hits = c.hits(s.Fault, r)
+	s.Hits = c.chooseTargets(s.Fault, r)
 	s.Order = c.order(s.Fault, r)
 }
 
-// order draws the halves of a bridge partition.
-func (c Cast) order(f Fault, r *rand.Rand) (order [2][]string) {
+// order chooses the halves of a bridge partition.
+func (c Topology) order(f Fault, r *rand.Rand) (order [2][]string) {
 	if f.Shape == "bridge" {
 		order = [2][]string{shuffle(c.Servers, r), shuffle(c.Others, r)}
 	}
@@ -151,8 +151,8 @@ func shuffle(names []string, r *rand.Rand) []string {
 	return names
 }
 
-// hits draws the nodes of a fault.
-func (c Cast) hits(f Fault, r *rand.Rand) []string {
+// chooseTargets chooses the target nodes of a fault.
+func (c Topology) chooseTargets(f Fault, r *rand.Rand) []string {
 	shuffled := shuffle(c.Servers, r)
 	kind, _ := c.kind(f.Kind)
 	_, role := c.role(f.Target)

@@ -22,9 +22,9 @@ func TestRandomFaultsAreValid(t *testing.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
 		mix := nemesis.Stormy()
 		mix.Links = 40
-		mix.Aimed = 40
+		mix.Triggered = 40
 		mix.Together = 40
-		mix.Points = c.AllPoints()
+		mix.Triggers = c.AllTriggers()
 		mix.Kinds = append(mix.Kinds, "bit-rot")
 		faults := nemesis.Random(rand.New(rand.NewPCG(seed, 1)), end, mix)
 		for _, f := range faults {
@@ -78,9 +78,9 @@ func TestVariedFaultsAreValid(t *testing.T) {
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		mix := nemesis.Stormy()
 		mix.Links = 40
-		mix.Aimed = 40
+		mix.Triggered = 40
 		mix.Together = 40
-		mix.Points = c.AllPoints()
+		mix.Triggers = c.AllTriggers()
 		faults := slices.Concat(nemesis.Random(r, end, mix), []nemesis.Fault{
 			fault("kill", "peer", "greets", 0),
 			fault("kill", "here", "file-sync-before", 0, file("count")),
@@ -133,9 +133,9 @@ func TestBridgeIsOneNode(t *testing.T) {
 }
 
 func TestBridgeHalvesServersAndOthersAtRandom(t *testing.T) {
-	c := nemesis.Cast{Servers: []string{"s1", "s2", "s3", "s4", "s5"}, Others: []string{"a1", "a2", "a3", "a4", "a5"}}
+	c := nemesis.Topology{Servers: []string{"s1", "s2", "s3", "s4", "s5"}, Others: []string{"a1", "a2", "a3", "a4", "a5"}}
 	for _, bridge := range []string{"s1", "a1"} {
-		parted := map[string]bool{}
+		partitioned := map[string]bool{}
 		for seed := range uint64(20) {
 			s := c.Draw([]nemesis.Fault{{Kind: "partition", Shape: "bridge", Target: bridge}}, seed, time.Minute)[0]
 			cuts := simnet.Bridge(s.Hits[0], s.Order[:]...)
@@ -156,10 +156,10 @@ func TestBridgeHalvesServersAndOthersAtRandom(t *testing.T) {
 			if got := [2]int{len(links[0]), len(links[1])}; got != want {
 				t.Errorf("seed %d: the bridge %s cuts %v", seed, bridge, links)
 			}
-			parted[fmt.Sprint(links)] = true
+			partitioned[fmt.Sprint(links)] = true
 		}
-		if len(parted) < 5 {
-			t.Errorf("20 draws gave only the halves %v", parted)
+		if len(partitioned) < 5 {
+			t.Errorf("20 draws gave only the halves %v", partitioned)
 		}
 	}
 }

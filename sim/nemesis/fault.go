@@ -14,13 +14,13 @@ type Duration = casefile.Duration
 type Fault struct {
 	Kind string   `yaml:"kind" takes:"word" example:"kill" hint:"type,fault,action"`
 	At   Duration `yaml:"at" example:"10s" hint:"start,from,time,when"` // time of the first injection
-	// For is the duration; 0: see Cast.HowLong.
+	// For is the duration; 0: see Topology.HowLong.
 	For    Duration `yaml:"for" takes:"positive" example:"5s" hint:"duration,until,end,length"`
 	Every  Duration `yaml:"every" hint:"interval,repeat"` // time between injections; 0: one injection
 	Jitter Duration `yaml:"jitter"`                       // maximum random delay of each injection
 	// Optional states that a run is valid even if the fault is never injected, for lack of a target or a trigger.
 	Optional bool `yaml:"optional"`
-	// Target is a node, "random", "minority", "majority" or "all", or another word of the Cast.
+	// Target is a node, "random", "minority", "majority" or "all", or another word of the Topology.
 	Target string `yaml:"target" example:"random" hint:"node,nodes,targets,server,servers"`
 	// With and To name the other end of a single link, for faults of links: With affects both
 	// directions, To only packets from the target.
@@ -65,7 +65,7 @@ func (f Fault) kindFields() map[string]bool {
 	return given
 }
 
-// dividesAll reports a partition with a place for every member, and so without a target.
+// dividesAll reports whether the fault is a partition that assigns every member to a side, and so has no target.
 func (f Fault) dividesAll() bool {
 	return f.Kind == "partition" && (f.Shape == "halves" || f.Shape == "ring")
 }

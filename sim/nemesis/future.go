@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// maxFutureFaults is the maximum number of faults in a branch that Future draws.
+// maxFutureFaults is the maximum number of faults in a branch that Future generates.
 const maxFutureFaults = 3
 
 // Before returns the branches before a moment: those on which the run up to it depends.
@@ -14,11 +14,11 @@ func Before(branches []Branch, at time.Duration) []Branch {
 	return slices.DeleteFunc(slices.Clone(branches), func(b Branch) bool { return b.At.Duration >= at })
 }
 
-// Future draws a short future for a moment in the fault phase of a case with the given duration. Most futures have
-// faults of the mix, no more than limit, which come soon after the moment.
+// Future generates a short branch from a moment in the fault phase of a case with the given duration. Most
+// branches have faults of the mix, no more than limit, which come soon after the moment.
 func Future(r *rand.Rand, at, duration time.Duration, m Mix, limit int) Branch {
 	b := Branch{At: Duration{Duration: at}, Seed: uint64(r.Uint32()), Replace: r.IntN(2) == 0}
-	starting := max(min(firstStorm, duration/2)-at, 0)
+	starting := max(min(earliestFault, duration/2)-at, 0)
 	span := max(LogUniform(r, duration/10, duration/3), 2*time.Millisecond)
 	b.For.Duration = min((starting + span).Truncate(time.Millisecond), duration-at)
 	if len(m.Kinds) == 0 || limit <= 0 || r.IntN(5) == 0 {

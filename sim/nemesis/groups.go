@@ -53,7 +53,7 @@ func (g Groups) named() (sides [][]string) {
 }
 
 // sides returns the nodes on each side of a partition, including the side of those that are not named.
-func (c Cast) sides(g Groups) [][]string {
+func (c Topology) sides(g Groups) [][]string {
 	sides := g.named()
 	for i := range sides {
 		sides[i] = c.expand(sides[i])
@@ -65,7 +65,7 @@ func (c Cast) sides(g Groups) [][]string {
 }
 
 // describeSides describes a partition with named sides.
-func (c Cast) describeSides(g Groups) string {
+func (c Topology) describeSides(g Groups) string {
 	var parts []string
 	for _, side := range g.named() {
 		parts = append(parts, "{"+strings.Join(side, ", ")+"}")

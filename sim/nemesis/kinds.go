@@ -2,12 +2,12 @@ package nemesis
 
 import "time"
 
-// Kind is a kind of fault: one value has all that is known of it. To add a kind for any cluster,
-// write its value in kinds_network.go, kinds_process.go, kinds_clock.go or kinds_disk.go, and add it
-// to Kinds. Its begin changes the network (sim/simnet), the disk (sim/simdisk/faults.go) or the process (sim/node.go).
-// To let random faults have it, also add its name to Stormy in random.go. Add a test case in nemesis_test.go, and
-// describe it in docs/scenario-reference.md; go test ./scenarios/format names the lines that are missing there. Faults that only
-// Tribune's agents have are in scenarios/faults.
+// Kind defines a kind of fault. To add a kind for any cluster, write its value in kinds_network.go,
+// kinds_process.go, kinds_clock.go or kinds_disk.go, and add it to Kinds. Its function begin changes the network
+// (sim/simnet), the disk (sim/simdisk/faults.go) or the process (sim/node.go). To let random faults have it,
+// also add its name to Stormy in random.go. Add a test case in nemesis_test.go, and describe it in
+// docs/scenario-reference.md; go test ./scenarios/format names the lines that are missing there. Faults that
+// only Tribune's agents have are in scenarios/faults.
 type Kind struct {
 	Name string
 	// Takes lists the fields of a Fault that this kind accepts, besides kind and times.
@@ -15,7 +15,7 @@ type Kind struct {
 	Takes []string
 	// Role is the default target of a cluster's own kind.
 	Role string
-	// Words describes the fault; %s is the target.
+	// Words is the format of the fault's description; %s is the target.
 	Words string
 	// Instant marks a fault without a duration.
 	Instant bool
@@ -25,13 +25,13 @@ type Kind struct {
 
 	// begin injects the fault into nodes and returns the function that ends the fault; nil for a cluster's own
 	// kind, see Cluster.Begin.
-	begin func(n *Nemesis, s Strike, hits []string) (end func())
+	begin func(n *Nemesis, s Injection, hits []string) (end func())
 	// describe replaces Words if the description depends on the fault's fields.
-	describe func(s Strike, at location) string
+	describe func(s Injection, at location) string
 	// check reports wrong values of the fields; may be nil.
 	check func(c *checker)
-	// draw sets the fields of a random fault; may be nil.
-	draw func(f *Fault, d randomParams)
+	// randomize sets the fields of a random fault; may be nil.
+	randomize func(f *Fault, d randomParams)
 }
 
 // randomParams has the random values of a fault. They are the same for every kind, so that the kinds do not

@@ -12,11 +12,11 @@ const maxJump = 100 * 365 * 24 * time.Hour
 func clockJump() Kind {
 	return Kind{
 		Name: "clock-jump", Takes: []string{"target!", "by!"}, Instant: true,
-		begin: onEach(func(_ *Nemesis, s Strike, node *sim.Node) func() {
+		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			node.Jump(s.By.Duration)
 			return func() {}
 		}),
-		describe: func(s Strike, at location) string {
+		describe: func(s Injection, at location) string {
 			return fmt.Sprintf("the clock of %s jumps by %v", at.target, s.By.Round(time.Millisecond))
 		},
 		check: func(c *checker) {
@@ -24,7 +24,7 @@ func clockJump() Kind {
 				c.fail("by", "by: %v is more than 100 years", c.fault.By)
 			}
 		},
-		draw: func(f *Fault, d randomParams) {
+		randomize: func(f *Fault, d randomParams) {
 			f.By = d.between(time.Second, 10*time.Minute)
 			if d.back {
 				f.By.Duration = -f.By.Duration
@@ -36,11 +36,11 @@ func clockJump() Kind {
 func clockDrift() Kind {
 	return Kind{
 		Name: "clock-drift", Takes: []string{"target!", "rate!"},
-		begin: onEach(func(_ *Nemesis, s Strike, node *sim.Node) func() {
+		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			c := sim.ClockAt(s.Rate)
 			return node.Drift(c.Num, c.Den)
 		}),
-		describe: func(s Strike, at location) string {
+		describe: func(s Injection, at location) string {
 			return fmt.Sprintf("the clock of %s goes at %s of true time", at.target, sim.ClockAt(s.Rate).Rate())
 		},
 		check: func(c *checker) {
@@ -51,7 +51,7 @@ func clockDrift() Kind {
 				c.fail("rate", "rate: %v of true time is true time: clocks go at a whole number of hundred-thousandths", rate)
 			}
 		},
-		draw: func(f *Fault, d randomParams) {
+		randomize: func(f *Fault, d randomParams) {
 			f.Rate = 0.9 + 0.2*d.strength
 			if sim.ClockAt(f.Rate).Right() {
 				f.Rate = 1.1 // a right clock is no fault

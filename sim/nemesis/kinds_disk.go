@@ -15,7 +15,7 @@ const maxBits = 1_000_000 // flipped at once
 func diskFull() Kind {
 	return Kind{
 		Name: "disk-full", Takes: []string{"target!"}, Words: "the disk of %s is full",
-		begin: onEach(func(_ *Nemesis, _ Strike, node *sim.Node) func() {
+		begin: onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() {
 			return node.Disk().Limit(node.Disk().Used() + 1)
 		}),
 	}
@@ -24,28 +24,28 @@ func diskFull() Kind {
 func diskSlow() Kind {
 	return Kind{
 		Name: "disk-slow", Takes: []string{"target!", "by!"},
-		begin: onEach(func(_ *Nemesis, s Strike, node *sim.Node) func() {
+		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			return node.Disk().Slow(netmodel.LogNormal(s.By.Duration, 0.5))
 		}),
-		describe: func(s Strike, at location) string {
+		describe: func(s Injection, at location) string {
 			return fmt.Sprintf("an fsync of %s takes %v in the median", at.target, s.By.Round(time.Millisecond))
 		},
-		check: (*checker).delay,
-		draw:  func(f *Fault, d randomParams) { f.By = d.between(5*time.Millisecond, 300*time.Millisecond) },
+		check:     (*checker).delay,
+		randomize: func(f *Fault, d randomParams) { f.By = d.between(5*time.Millisecond, 300*time.Millisecond) },
 	}
 }
 
 func diskStall() Kind {
 	return Kind{
 		Name: "disk-stall", Takes: []string{"target!"}, Words: "the disk of %s does not answer",
-		begin: onEach(func(_ *Nemesis, _ Strike, node *sim.Node) func() { return node.Disk().Stall() }),
+		begin: onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.Disk().Stall() }),
 	}
 }
 
 func diskError() Kind {
 	return Kind{
 		Name: "disk-error", Takes: []string{"target!", "rate!", "file"},
-		begin: onEach(func(_ *Nemesis, s Strike, node *sim.Node) func() {
+		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			fail := func(name, op string) func() {
 				return node.Disk().Fail(simdisk.FailRule{Name: name, Op: op, Glob: s.File, Probability: s.Rate})
 			}
@@ -56,18 +56,18 @@ func diskError() Kind {
 				names()
 			}
 		}),
-		describe: func(s Strike, at location) string {
+		describe: func(s Injection, at location) string {
 			return fmt.Sprintf("syncs of %s fail with probability %.3f", at.target, s.Rate)
 		},
-		check: func(c *checker) { c.probability("rate", c.fault.Rate) },
-		draw:  func(f *Fault, d randomParams) { f.Rate = 0.001 + 0.02*d.strength },
+		check:     func(c *checker) { c.probability("rate", c.fault.Rate) },
+		randomize: func(f *Fault, d randomParams) { f.Rate = 0.001 + 0.02*d.strength },
 	}
 }
 
 func bitRot() Kind {
 	return Kind{
 		Name: "bit-rot", Takes: []string{"target!", "size!", "file"},
-		begin: onEach(func(n *Nemesis, s Strike, node *sim.Node) func() {
+		begin: onEach(func(n *Nemesis, s Injection, node *sim.Node) func() {
 			// Flipped bits take effect when the file is read again.
 			n.cluster.Down(node.Name(), node.Kill)
 			flipped := node.Disk().Rot(s.File, s.Size)
@@ -75,7 +75,7 @@ func bitRot() Kind {
 			n.cluster.Up(node.Name())
 			return func() { n.repair(node) }
 		}),
-		describe: func(s Strike, at location) string {
+		describe: func(s Injection, at location) string {
 			return fmt.Sprintf("%d bits flip on the disk of %s, which is killed and starts again", s.Size, at.target)
 		},
 		check: func(c *checker) {
@@ -86,6 +86,6 @@ func bitRot() Kind {
 				c.fail("size", "size: %d bits are more than %d", size, maxBits)
 			}
 		},
-		draw: func(f *Fault, d randomParams) { f.Size = 1 + int(20*d.strength) },
+		randomize: func(f *Fault, d randomParams) { f.Size = 1 + int(20*d.strength) },
 	}
 }

@@ -30,9 +30,9 @@ type packets struct {
 	cut      simnet.Match // that a partition blocks
 }
 
-// onNetwork returns the begin of a kind that adds rules to the network.
-func onNetwork(rules func(*Nemesis, Strike, packets) []simnet.Rule) func(*Nemesis, Strike, []string) func() {
-	return func(n *Nemesis, s Strike, hits []string) func() {
+// onNetwork returns the begin function of a kind that adds rules to the network.
+func onNetwork(rules func(*Nemesis, Injection, packets) []simnet.Rule) func(*Nemesis, Injection, []string) func() {
+	return func(n *Nemesis, s Injection, hits []string) func() {
 		var removes []func()
 		for _, r := range rules(n, s, s.packets(n.topology, hits)) {
 			removes = append(removes, n.world.Net().Add(r))
@@ -45,7 +45,7 @@ func onNetwork(rules func(*Nemesis, Strike, packets) []simnet.Rule) func(*Nemesi
 	}
 }
 
-func (s Strike) packets(c Cast, hits []string) packets {
+func (s Injection) packets(c Topology, hits []string) packets {
 	names := c.members()
 	p := packets{links: simnet.Between(hits, names), cut: s.cut(hits, names)}
 	if c.isSite(s.Target) {
@@ -73,7 +73,7 @@ func (s Strike) packets(c Cast, hits []string) packets {
 }
 
 // link matches the packets of an injection's single link.
-func (s Strike) link(one, other []string) simnet.Match {
+func (s Injection) link(one, other []string) simnet.Match {
 	if s.To != "" {
 		return simnet.OneWay(one, other)
 	}
@@ -82,7 +82,7 @@ func (s Strike) link(one, other []string) simnet.Match {
 
 // cut matches the packets that a partition blocks. Nodes outside the topology, such as clients, still
 // reach all nodes.
-func (s Strike) cut(hits, names []string) simnet.Match {
+func (s Injection) cut(hits, names []string) simnet.Match {
 	rest := except(names, hits)
 	switch s.Shape {
 	case "halves":
@@ -105,16 +105,16 @@ func (s Strike) cut(hits, names []string) simnet.Match {
 func partition() Kind {
 	return Kind{
 		Name: "partition", Takes: []string{"shape!", "groups", "target", "with", "to", "cuts", "protocol"},
-		begin: onNetwork(func(_ *Nemesis, s Strike, p packets) []simnet.Rule {
+		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Block(s.name(), p.cut)}
 		}),
-		describe: func(s Strike, at location) string {
+		describe: func(s Injection, at location) string {
 			if at.single {
 				return at.links + " is cut" + s.only()
 			}
 			return s.describePartition(at) + s.only()
 		},
-		draw: func(f *Fault, d randomParams) {
+		randomize: func(f *Fault, d randomParams) {
 			f.Shape = d.shape
 			if d.shape == "bridge" {
 				f.Target = "random"
@@ -126,7 +126,7 @@ func partition() Kind {
 	}
 }
 
-func (s Strike) describePartition(at location) string {
+func (s Injection) describePartition(at location) string {
 	switch s.Shape {
 	case "halves":
 		half := len(at.hits) / 2
@@ -148,10 +148,10 @@ func (s Strike) describePartition(at location) string {
 func flap() Kind {
 	return Kind{
 		Name: "flap", Takes: []string{"target!", "with", "to", "by!", "period!"},
-		begin: onNetwork(func(n *Nemesis, s Strike, p packets) []simnet.Rule {
+		begin: onNetwork(func(n *Nemesis, s Injection, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Flap(s.name(), p.links, n.world.Now(), s.By.Duration, s.Period.Duration)}
 		}),
-		describe: func(s Strike, at location) string {
+		describe: func(s Injection, at location) string {
 			return fmt.Sprintf("%s %s for %v of every %v", at.links, at.verb("fails", "fail"), s.By.Round(time.Millisecond),
 				s.Period.Round(time.Millisecond))
 		},
@@ -161,7 +161,7 @@ func flap() Kind {
 				c.fail("by", "by: links that are down for %v of every %v are never up", f.By, f.Period)
 			}
 		},
-		draw: func(f *Fault, d randomParams) {
+		randomize: func(f *Fault, d randomParams) {
 			f.Period = d.between(2*time.Second, 300*time.Millisecond)
 			f.By = Duration{Duration: f.Period.Duration / 2}
 		},
@@ -171,7 +171,7 @@ func flap() Kind {
 func loss() Kind {
 	return Kind{
 		Name: "loss", Takes: []string{"rate", "duplicate", "reorder", "by", "protocol", "target", "with", "to"},
-		begin: onNetwork(func(_ *Nemesis, s Strike, p packets) []simnet.Rule {
+		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
 			spread := max(s.By.Duration, 10*time.Millisecond)
 			return []simnet.Rule{
 				simnet.Lose(s.name()+" loss", p.toOthers, netmodel.Bernoulli(s.Rate)),
@@ -179,7 +179,7 @@ func loss() Kind {
 				simnet.Reorder(s.name()+" reorder", p.toOthers, s.Reorder, spread),
 			}
 		}),
-		describe: func(s Strike, at location) string {
+		describe: func(s Injection, at location) string {
 			what := "links of %s lose %.1f %%, duplicate %.1f %% and reorder %.1f %% of packets%s"
 			where := at.target
 			if at.single {
@@ -198,7 +198,7 @@ func loss() Kind {
 			}
 			c.delay()
 		},
-		draw: func(f *Fault, d randomParams) {
+		randomize: func(f *Fault, d randomParams) {
 			f.Rate = 0.02 + 0.25*d.strength
 			f.Duplicate = 0.2 * d.strength
 			f.Reorder = 0.3 * d.strength
@@ -211,24 +211,24 @@ func loss() Kind {
 func slowLink() Kind {
 	return Kind{
 		Name: "slow-link", Takes: []string{"target!", "with", "to", "by!"},
-		begin: onNetwork(func(_ *Nemesis, s Strike, p packets) []simnet.Rule {
+		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Slow(s.name(), p.links, netmodel.LogNormal(s.By.Duration, 0.3))}
 		}),
-		describe: func(s Strike, at location) string {
+		describe: func(s Injection, at location) string {
 			return fmt.Sprintf("%s %s slower by %v", at.links, at.verb("is", "are"), s.By.Round(time.Millisecond))
 		},
-		check: (*checker).delay,
-		draw:  func(f *Fault, d randomParams) { f.By = d.between(10*time.Millisecond, 600*time.Millisecond) },
+		check:     (*checker).delay,
+		randomize: func(f *Fault, d randomParams) { f.By = d.between(10*time.Millisecond, 600*time.Millisecond) },
 	}
 }
 
 func gray() Kind {
 	return Kind{
 		Name: "gray", Takes: []string{"target!", "with", "to", "size!"},
-		begin: onNetwork(func(_ *Nemesis, s Strike, p packets) []simnet.Rule {
+		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Gray(s.name(), p.links, s.Size)}
 		}),
-		describe: func(s Strike, at location) string {
+		describe: func(s Injection, at location) string {
 			return fmt.Sprintf("packets of more than %d bytes %s are lost", s.Size, at.packets)
 		},
 		check: func(c *checker) {
@@ -239,7 +239,7 @@ func gray() Kind {
 				c.fail("size", "size: no packet has more than %d bytes, so none would be lost", maxPacketSize)
 			}
 		},
-		draw: func(f *Fault, d randomParams) { f.Size = 1400 - int(1000*d.strength) },
+		randomize: func(f *Fault, d randomParams) { f.Size = 1400 - int(1000*d.strength) },
 	}
 }
 
@@ -249,10 +249,10 @@ const minBandwidth = 1000
 func throttle() Kind {
 	return Kind{
 		Name: "throttle", Takes: []string{"target!", "with", "to", "bandwidth!"},
-		begin: onNetwork(func(_ *Nemesis, s Strike, p packets) []simnet.Rule {
+		begin: onNetwork(func(_ *Nemesis, s Injection, p packets) []simnet.Rule {
 			return []simnet.Rule{simnet.Throttle(s.name(), p.links, s.Bandwidth)}
 		}),
-		describe: func(s Strike, at location) string {
+		describe: func(s Injection, at location) string {
 			return fmt.Sprintf("%s %s at most %g kbit/s", at.links, at.verb("carries", "carry"), float64(s.Bandwidth)/1000)
 		},
 		check: func(c *checker) {
@@ -261,14 +261,14 @@ func throttle() Kind {
 			}
 		},
 		// 20 kbit/s, which heartbeats alone can fill, to 2 Mbit/s.
-		draw: func(f *Fault, d randomParams) { f.Bandwidth = 1000 * int64(20*math.Pow(100, 1-d.strength)) },
+		randomize: func(f *Fault, d randomParams) { f.Bandwidth = 1000 * int64(20*math.Pow(100, 1-d.strength)) },
 	}
 }
 
 func reset() Kind {
 	return Kind{
 		Name: "reset", Takes: []string{"target!"}, Instant: true, Words: "all connections of %s are reset",
-		begin: func(n *Nemesis, _ Strike, hits []string) func() {
+		begin: func(n *Nemesis, _ Injection, hits []string) func() {
 			for _, h := range hits {
 				n.world.Net().ResetConns(h)
 			}
@@ -277,12 +277,12 @@ func reset() Kind {
 	}
 }
 
-// forget is a firewall that restarts and drops the packets of connections that it does not know. Unlike after a reset,
-// neither end is notified.
+// forget simulates a firewall that restarts and drops the packets of connections that it does not know.
+// Unlike after a reset, neither end is notified.
 func forget() Kind {
 	return Kind{
 		Name: "forget", Takes: []string{"target!"}, Words: "the network forgets the connections of %s: their packets are lost",
-		begin: func(n *Nemesis, s Strike, hits []string) func() {
+		begin: func(n *Nemesis, s Injection, hits []string) func() {
 			return n.world.Net().Add(simnet.Block(s.name(), n.world.Net().Streams(hits...)))
 		},
 	}

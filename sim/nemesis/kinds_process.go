@@ -10,9 +10,9 @@ import (
 // stopLimit is the timeout for a graceful stop, after which the process is killed.
 const stopLimit = 30 * time.Second
 
-// onEach returns the begin of a kind that affects each node separately.
-func onEach(begin func(*Nemesis, Strike, *sim.Node) (end func())) func(*Nemesis, Strike, []string) func() {
-	return func(n *Nemesis, s Strike, hits []string) func() {
+// onEach returns the begin function of a kind that affects each node separately.
+func onEach(begin func(*Nemesis, Injection, *sim.Node) (end func())) func(*Nemesis, Injection, []string) func() {
+	return func(n *Nemesis, s Injection, hits []string) func() {
 		var ends []func()
 		for _, h := range hits {
 			ends = append(ends, begin(n, s, n.world.Node(h)))
@@ -28,7 +28,7 @@ func onEach(begin func(*Nemesis, Strike, *sim.Node) (end func())) func(*Nemesis,
 func kill() Kind {
 	return Kind{
 		Name: "kill", Takes: []string{"target!"}, Restarts: true, Words: "kill -9 of %s",
-		begin: onEach(func(n *Nemesis, _ Strike, node *sim.Node) func() {
+		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
 			n.cluster.Down(node.Name(), node.Kill)
 			return func() { n.cluster.Up(node.Name()) }
 		}),
@@ -38,7 +38,7 @@ func kill() Kind {
 func power() Kind {
 	return Kind{
 		Name: "power", Takes: []string{"target!"}, Restarts: true, Words: "power failure of %s",
-		begin: onEach(func(n *Nemesis, _ Strike, node *sim.Node) func() {
+		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
 			n.cluster.Down(node.Name(), func() {
 				node.Crash()
 				n.lost(node.Name(), node.Disk().Losses())
@@ -51,7 +51,7 @@ func power() Kind {
 func restart() Kind {
 	return Kind{
 		Name: "restart", Takes: []string{"target!"}, Restarts: true, Words: "%s stops in order and is started again",
-		begin: onEach(func(n *Nemesis, _ Strike, node *sim.Node) func() {
+		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
 			n.world.Go(func() {
 				n.cluster.Down(node.Name(), func() {
 					if err := node.Stop(stopLimit); errors.Is(err, sim.ErrStopTimeout) {
@@ -67,6 +67,6 @@ func restart() Kind {
 func pause() Kind {
 	return Kind{
 		Name: "pause", Takes: []string{"target!"}, Words: "%s is paused",
-		begin: onEach(func(_ *Nemesis, _ Strike, node *sim.Node) func() { return node.Pause() }),
+		begin: onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.Pause() }),
 	}
 }

@@ -21,8 +21,10 @@ func (f Fault) nodeWords() iter.Seq2[string, string] {
 	}
 }
 
-// drawn reports whether a word stands for a random node.
-func (c Cast) drawn(word string) bool { return word == "random" || word != "" && word == c.Other }
+// isRandom reports whether a word stands for a random node.
+func (c Topology) isRandom(word string) bool {
+	return word == "random" || word != "" && word == c.Other
+}
 
 // link checks a fault of a single link.
 func (c *checker) link() {
@@ -47,25 +49,25 @@ func (c *checker) link() {
 	case f.Target == "":
 		c.fail("", "a fault of a single link needs target, the other end")
 	case f.Target == f.otherEnd() &&
-		!c.topology.drawn(f.Target), f.Target == "random" && f.otherEnd() == "random" && len(c.topology.Servers) < 2,
+		!c.topology.isRandom(f.Target), f.Target == "random" && f.otherEnd() == "random" && len(c.topology.Servers) < 2,
 		f.Target == c.topology.Other && f.otherEnd() == c.topology.Other && len(c.topology.Others) < 2:
 		c.fail("target", "target: both ends of the link are %s", f.Target)
 	}
 }
 
 // endWords lists the valid ends of a link.
-func (c Cast) endWords() []string {
+func (c Topology) endWords() []string {
 	return slices.DeleteFunc(c.words(), func(word string) bool {
 		r, role := c.role(word)
 		return c.isMinority(word) || word == "majority" || word == "all" || word == servers || role && r.Outside
 	})
 }
 
-// ends draws the nodes at the ends of a link, and a spare one.
-func (c Cast) ends(f Fault, r *rand.Rand) (ends []string, spare string) {
+// ends chooses the nodes at the ends of a link, and a spare one.
+func (c Topology) ends(f Fault, r *rand.Rand) (ends []string, spare string) {
 	all := map[string][]string{"random": shuffle(c.Servers, r), c.Other: shuffle(c.Others, r)}
 	end := func(word string, not ...string) string {
-		if !c.drawn(word) {
+		if !c.isRandom(word) {
 			return word
 		}
 		i := slices.IndexFunc(all[word], func(node string) bool { return !slices.Contains(not, node) })
@@ -77,15 +79,15 @@ func (c Cast) ends(f Fault, r *rand.Rand) (ends []string, spare string) {
 	one := end(f.Target, f.otherEnd())
 	other := end(f.otherEnd(), one)
 	switch {
-	case c.drawn(f.otherEnd()):
+	case c.isRandom(f.otherEnd()):
 		spare = end(f.otherEnd(), one, other)
-	case c.drawn(f.Target):
+	case c.isRandom(f.Target):
 		spare = end(f.Target, one, other)
 	}
 	return []string{one, other}, spare
 }
 
-// narrow limits a link fault to a single link between its target and a drawn node.
+// narrow limits a link fault to a single link between its target and a random node.
 func (f *Fault) narrow(oneWay bool) {
 	if !slices.Contains(linkKinds(), f.Kind) {
 		return
@@ -126,7 +128,7 @@ func linkKinds() []string {
 
 // Narrower lists variations with one fault on fewer links: a single link instead of all links of a
 // node, and one direction of a link instead of both.
-func (c Cast) Narrower(faults []Fault) []shrink.Candidate[[]Fault] {
+func (c Topology) Narrower(faults []Fault) []shrink.Candidate[[]Fault] {
 	s := smaller{faults: faults}
 	for i, f := range faults {
 		switch {

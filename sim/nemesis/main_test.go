@@ -41,7 +41,7 @@ type fixture struct {
 	nemesis *nemesis.Nemesis
 	events  []trace.Event
 	// hits are the recorded hits of a test case with a register.
-	hits []nemesis.Passage
+	hits []nemesis.Hit
 	out  io.Writer
 }
 
@@ -119,12 +119,12 @@ type cluster struct {
 	program sim.Program
 }
 
-func topology() nemesis.Cast {
-	return nemesis.Cast{
+func topology() nemesis.Topology {
+	return nemesis.Topology{
 		Servers: []string{"n1", "n2", "n3"},
 		Roles:   []nemesis.Role{{Name: "first", Words: "the first that runs"}, {Name: "rest", Unless: "first"}},
 		Kinds:   []nemesis.Kind{{Name: "broken", Instant: true, Words: "the code of the fault panics"}},
-		Points: []nemesis.Point{{
+		Points: []nemesis.Trigger{{
 			Name: "greets", About: "greets another",
 			Event: nemesis.EventMatch{Kind: trace.Log, Text: `^DEBUG hello (?P<peer>\S+)`, Debug: true},
 		}},
@@ -156,16 +156,16 @@ func (c *cluster) Repair(node *sim.Node) {
 	c.world.Recordf(trace.Fault, "", "", "%s is repaired", node.Name())
 }
 
-func (c *cluster) Begin(s nemesis.Strike, _ []string) func() {
+func (c *cluster) Begin(s nemesis.Injection, _ []string) func() {
 	if s.Kind == "broken" {
 		panic("no such file")
 	}
 	return func() {}
 }
 
-// crowd is a program with eight busy goroutines, most of which have lost a scheduling decision at
+// busyProgram is a program with eight busy goroutines, most of which are preempted at
 // any time.
-func crowd(ctx context.Context, h host.Host, log *slog.Logger) error {
+func busyProgram(ctx context.Context, h host.Host, log *slog.Logger) error {
 	ended := make(chan error)
 	for i := range 8 {
 		go func() { ended <- countIn(ctx, fmt.Sprint("/count", i), h, log) }()
@@ -247,10 +247,10 @@ func chat(ctx context.Context, h host.Host, log *slog.Logger) error {
 			return err
 		}
 		log.Info("connected")
-		for answer := make([]byte, 1); err == nil; time.Sleep(100 * time.Millisecond) {
+		for response := make([]byte, 1); err == nil; time.Sleep(100 * time.Millisecond) {
 			_ = c.SetDeadline(time.Now().Add(time.Second))
 			if _, err = c.Write([]byte("x")); err == nil {
-				_, err = c.Read(answer)
+				_, err = c.Read(response)
 			}
 		}
 		_ = c.Close()
@@ -282,7 +282,7 @@ func childMain(test testCase) launch.Main {
 					register.Attach(w)
 				}
 				injections := topology().Draw(test.faults, seed, 8*time.Second)
-				s.nemesis.Aim(injections)
+				s.nemesis.Arm(injections)
 				for i, name := range topology().Servers {
 					addr := netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})
 					n := w.AddNode(sim.NodeConfig{
@@ -294,7 +294,7 @@ func childMain(test testCase) launch.Main {
 				time.Sleep(8 * time.Second)
 				s.nemesis.Heal()
 				time.Sleep(2050 * time.Millisecond)
-				s.events, s.hits = recording.Recent(), register.Passages()
+				s.events, s.hits = recording.Recent(), register.Hits()
 				for _, name := range topology().Servers {
 					if n := w.Node(name); !n.Running() || n.Paused() {
 						s.errorf("%s does not run after Heal", name)

@@ -13,8 +13,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// Struck describes an injected fault.
-type Struck struct {
+// FaultRecord describes an injected fault.
+type FaultRecord struct {
 	At, Until time.Duration // Until is 0 while it lasts
 	Kind      string        // the fault's kind
 	Shape     string        `json:",omitempty"` // the shape of a partition
@@ -25,8 +25,8 @@ type Struck struct {
 	Lost      []string `json:",omitempty"` // after a power failure: by node, what its disk lost
 }
 
-// Words describes the fault and its effects on disks.
-func (s Struck) Words() string {
+// Words returns a description of the fault and its effects on disks.
+func (s FaultRecord) Words() string {
 	const limit = 3 // nodes
 	words := slices.Concat([]string{s.Text}, s.Lost[:min(limit, len(s.Lost))])
 	if more := len(s.Lost) - limit; more > 0 {
@@ -38,13 +38,13 @@ func (s Struck) Words() string {
 // Nemesis injects faults into a world. Call its methods from goroutines of the world.
 type Nemesis struct {
 	world    *sim.World
-	topology Cast
+	topology Topology
 	cluster  Cluster
 	triggers *triggers      // nil before Aim
 	active   map[int]func() // injections in progress, with functions that end them
 	next     int
 	repairs  []chan struct{} // closed when done
-	log      []Struck
+	log      []FaultRecord
 	injected []string // for each entry of the log, the ID of its fault
 	skipped  []skip
 	ended    bool
@@ -56,32 +56,32 @@ const (
 )
 
 // New returns a Nemesis without injections.
-func New(w *sim.World, c Cast, cluster Cluster) *Nemesis {
+func New(w *sim.World, c Topology, cluster Cluster) *Nemesis {
 	return &Nemesis{world: w, topology: c, cluster: cluster, active: map[int]func(){}}
 }
 
 // Schedule starts the injections without a trigger at their times. Call it once all nodes of the topology
 // exist.
-func (n *Nemesis) Schedule(injections []Strike) {
+func (n *Nemesis) Schedule(injections []Injection) {
 	for _, s := range injections {
 		switch {
 		case s.On != "":
 		case s.From > 0: // a goroutine that waited from now on would change the run before the branch
-			n.world.After(s.Begin-n.world.Now(), func() { n.world.Go(func() { n.Strike(s) }) })
+			n.world.After(s.Begin-n.world.Now(), func() { n.world.Go(func() { n.Inject(s) }) })
 		default:
 			n.world.Go(func() {
 				time.Sleep(s.Begin)
 				if !s.cancelled() {
-					n.Strike(s)
+					n.Inject(s)
 				}
 			})
 		}
 	}
 }
 
-// Strike starts a fault now and ends it after its time. It does nothing after Heal, or if no node
+// Inject starts a fault now and ends it after its time. It does nothing after Heal, or if no node
 // has the role of its target.
-func (n *Nemesis) Strike(s Strike) {
+func (n *Nemesis) Inject(s Injection) {
 	if n.ended {
 		return
 	}
@@ -97,7 +97,7 @@ func (n *Nemesis) Strike(s Strike) {
 	}
 	n.announce(s, text)
 	entry := len(n.log)
-	n.log = append(n.log, Struck{
+	n.log = append(n.log, FaultRecord{
 		At: n.world.Now(), Kind: s.Kind, Shape: s.Shape, Protocol: s.Protocol, Text: text,
 		Nodes: n.topology.expand(hits), Sites: n.topology.onlySites(hits),
 	})
@@ -122,9 +122,9 @@ func (n *Nemesis) Strike(s Strike) {
 	})
 }
 
-// announce records the begin or the end of an injection, and passes the event to faults that wait for it.
+// announce records the start or the end of an injection, and passes the event to faults that wait for it.
 // The injection's own fault does not see it, so that it cannot trigger itself.
-func (n *Nemesis) announce(s Strike, text string) {
+func (n *Nemesis) announce(s Injection, text string) {
 	e := trace.Event{At: n.world.Now(), Kind: trace.Fault, Text: text}
 	n.world.Record(e)
 	if n.triggers != nil {
@@ -134,7 +134,7 @@ func (n *Nemesis) announce(s Strike, text string) {
 
 // targets returns the nodes of an injection. It returns none if both ends of a link are the same node, or
 // if no node has the target's role, which it returns then.
-func (n *Nemesis) targets(s Strike) (hits []string, vacant string) {
+func (n *Nemesis) targets(s Injection) (hits []string, vacant string) {
 	hits = slices.Clone(s.Hits)
 	for i, hit := range hits {
 		role, ok := n.topology.role(hit)
@@ -149,7 +149,7 @@ func (n *Nemesis) targets(s Strike) (hits []string, vacant string) {
 		if s.Spare == "" {
 			return nil, ""
 		}
-		if n.topology.drawn(s.otherEnd()) {
+		if n.topology.isRandom(s.otherEnd()) {
 			hits[1] = s.Spare
 		} else {
 			hits[0] = s.Spare
@@ -222,9 +222,9 @@ func (n *Nemesis) lost(node string, l simdisk.Losses) {
 }
 
 // Log lists all injections in order.
-func (n *Nemesis) Log() []Struck { return slices.Clone(n.log) }
+func (n *Nemesis) Log() []FaultRecord { return slices.Clone(n.log) }
 
-func (n *Nemesis) begin(s Strike, hits []string) (end func()) {
+func (n *Nemesis) begin(s Injection, hits []string) (end func()) {
 	defer s.abort()
 	if s.otherEnd() == "" { // a link keeps its two ends apart
 		hits = n.topology.expand(hits)
@@ -236,11 +236,11 @@ func (n *Nemesis) begin(s Strike, hits []string) (end func()) {
 }
 
 // abort, a deferred function, ends the run if the code of the injection's kind panics.
-func (s Strike) abort() {
+func (s Injection) abort() {
 	if problem := recover(); problem != nil {
 		detrt.Abort("the fault "+s.Kind, problem)
 	}
 }
 
 // name identifies an injection's rules and their random streams.
-func (s Strike) name() string { return fmt.Sprintf("%s/%d", s.ID, s.Turn) }
+func (s Injection) name() string { return fmt.Sprintf("%s/%d", s.ID, s.Turn) }

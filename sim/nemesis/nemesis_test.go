@@ -61,8 +61,8 @@ func missCases() map[string]testCase {
 		"observes all log lines":     {faults: []nemesis.Fault{fault("kill", "here", "greets", 0, nth(1000))}},
 		"observes some log lines":    {faults: []nemesis.Fault{fault("kill", "here", "logged", 0, line("^INFO nothing"))}},
 		"observes nothing":           {},
-		"is paused":                  {program: crowd, faults: pauses()},
-		"is paused, with a register": {program: crowd, faults: pauses(), registered: true},
+		"is paused":                  {program: busyProgram, faults: pauses()},
+		"is paused, with a register": {program: busyProgram, faults: pauses(), registered: true},
 		"has a register": {registered: true, check: func(s *fixture) {
 			var greeted []string
 			for _, p := range s.hits {
@@ -345,7 +345,7 @@ func TestAnchors(t *testing.T) {
 	f.At.Duration = time.Second
 	f.Every.Duration = time.Minute
 	f.For.Duration = 5 * time.Second
-	hits := []nemesis.Passage{
+	hits := []nemesis.Hit{
 		{At: time.Second, Point: "often", Node: "n1", Nth: 40}, {At: 1900 * ms, Point: "seldom", Node: "n2", Nth: 2},
 		{At: 1950 * ms, Point: "often", Node: "n2", Nth: 41}, {At: 2001 * ms, Point: "too late", Node: "n2", Nth: 1},
 		{At: ms, Point: "too early", Node: "n2", Nth: 1},
@@ -362,9 +362,9 @@ func TestAnchors(t *testing.T) {
 
 func TestPointsAreUniqueAndComplete(t *testing.T) {
 	seen := map[string]bool{}
-	for _, p := range topology().AllPoints() {
+	for _, p := range topology().AllTriggers() {
 		if seen[p.Name] || p.About == "" || (p.Event.Kind == trace.KindNone) == (p.Disk.Op == "") {
-			t.Errorf("AllPoints() has %+v, want a unique name, a description, and either an event or a disk operation",
+			t.Errorf("AllTriggers() has %+v, want a unique name, a description, and either an event or a disk operation",
 				p)
 		}
 		seen[p.Name] = true
@@ -372,8 +372,8 @@ func TestPointsAreUniqueAndComplete(t *testing.T) {
 }
 
 func TestSentResetIsNoLostConnection(t *testing.T) {
-	points := nemesis.Points()
-	i := slices.IndexFunc(points, func(p nemesis.Point) bool { return p.Name == "connection-reset" })
+	points := nemesis.Triggers()
+	i := slices.IndexFunc(points, func(p nemesis.Trigger) bool { return p.Name == "connection-reset" })
 	watch := nemesis.NewWatch(points[i], "", "")
 	for text, want := range map[string]bool{"lost": true, "sent": false} {
 		peer, hit := watch.Event(trace.Event{Kind: trace.NetReset, Node: "n1", Peer: "n2", Text: text})
@@ -437,7 +437,7 @@ func TestFewerKinds(t *testing.T) {
 }
 
 func TestWordsOfLosses(t *testing.T) {
-	injected := nemesis.Struck{Text: "power failure of a, b"}
+	injected := nemesis.FaultRecord{Text: "power failure of a, b"}
 	for _, want := range []string{
 		"power failure of a, b",
 		"power failure of a, b; x0 lost y",
@@ -453,11 +453,11 @@ func TestWordsOfLosses(t *testing.T) {
 }
 
 func TestReached(t *testing.T) {
-	passed := []nemesis.Passage{
+	passed := []nemesis.Hit{
 		{At: 2 * time.Second, Point: "elected"}, {At: 2*time.Second + 50*ms, Point: "restored"},
 		{At: 9 * time.Second, Point: "elected"},
 	}
-	injected := []nemesis.Struck{
+	injected := []nemesis.FaultRecord{
 		{At: time.Second, Until: 3 * time.Second, Kind: "partition", Shape: "halves"},
 		{At: 5 * time.Second, Until: 6 * time.Second, Kind: "partition", Shape: "ring"},
 		{At: 8 * time.Second, Kind: "kill"},

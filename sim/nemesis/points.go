@@ -11,9 +11,9 @@ import (
 	"tribune/sim/trace"
 )
 
-// Point is a trigger: an event at which a fault may fire. It matches an event of the trace or a
+// Trigger is a trigger: an event at which a fault may fire. It matches an event of the trace or a
 // disk operation, both visible to the world, so that the program needs no hooks.
-type Point struct {
+type Trigger struct {
 	Name  string
 	About string // a verb phrase with the node as its subject; for a World trigger, a sentence
 	Takes string // "file" or "line", a field that selects events, with "!" if it is required; empty: none
@@ -45,16 +45,16 @@ type DiskMatch struct {
 	In      string
 }
 
-// Points lists the triggers for any program.
-func Points() []Point {
-	event := func(name, about string, m EventMatch) Point { return Point{Name: name, About: about, Event: m} }
-	disk := func(name, op, before, after string) []Point {
-		return []Point{
+// Triggers lists the triggers for any program.
+func Triggers() []Trigger {
+	event := func(name, about string, m EventMatch) Trigger { return Trigger{Name: name, About: about, Event: m} }
+	disk := func(name, op, before, after string) []Trigger {
+		return []Trigger{
 			{Name: name + "-before", About: "is about to " + before, Takes: "file!", Disk: DiskMatch{Op: op}},
 			{Name: name + "-after", About: "has " + after, Takes: "file!", Disk: DiskMatch{Op: op, After: true}},
 		}
 	}
-	return slices.Concat([]Point{
+	return slices.Concat([]Trigger{
 		event("process-start", "starts its process", EventMatch{Kind: trace.Life, Text: `^start `}),
 		event("process-stop", "is asked to stop", EventMatch{Kind: trace.Life, Text: `^stop$`}),
 		event("process-exit", "has a process that exits by itself", EventMatch{Kind: trace.Life, Text: `^(exit|panic)`}),
@@ -92,34 +92,34 @@ func Points() []Point {
 		disk("dir-sync", "syncdir", "sync a directory", "synced a directory"))
 }
 
-// AllPoints lists all triggers for faults of the topology, sorted by name.
-func (c Cast) AllPoints() []Point {
-	all := slices.Concat(Points(), c.Points)
-	slices.SortFunc(all, func(a, b Point) int { return strings.Compare(a.Name, b.Name) })
+// AllTriggers lists all triggers for faults of the topology, sorted by name.
+func (c Topology) AllTriggers() []Trigger {
+	all := slices.Concat(Triggers(), c.Points)
+	slices.SortFunc(all, func(a, b Trigger) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
 
 // notable reports whether random faults use the trigger: it needs no file or line, and is not hit
 // by every packet.
-func (p Point) notable() bool {
+func (p Trigger) notable() bool {
 	return !p.World && p.Takes == "" && p.Event.Kind != trace.NetDeliver && p.Event.Kind != trace.NetDrop
 }
 
-func (c Cast) point(name string) (Point, bool) {
-	for _, points := range [][]Point{Points(), c.Points} {
-		if i := slices.IndexFunc(points, func(p Point) bool { return p.Name == name }); i >= 0 {
+func (c Topology) point(name string) (Trigger, bool) {
+	for _, points := range [][]Trigger{Triggers(), c.Points} {
+		if i := slices.IndexFunc(points, func(p Trigger) bool { return p.Name == name }); i >= 0 {
 			return points[i], true
 		}
 	}
-	return Point{}, false
+	return Trigger{}, false
 }
 
 // HasPeer reports whether the event has a node on the other side.
-func (p Point) HasPeer() bool { return p.Event.Peer || strings.Contains(p.Event.Text, "(?P<peer>") }
+func (p Trigger) HasPeer() bool { return p.Event.Peer || strings.Contains(p.Event.Text, "(?P<peer>") }
 
-// Watch finds the hits of one trigger, optionally limited to some files or lines.
+// Watch detects the hits of one trigger, optionally limited to some files or lines.
 type Watch struct {
-	point      Point
+	point      Trigger
 	file       string
 	text, line *regexp.Regexp
 	changed    *regexp.Regexp
@@ -128,7 +128,7 @@ type Watch struct {
 
 // NewWatch returns a watch for a trigger, a file pattern and a regular expression for lines; both
 // may be empty. It panics if an expression is invalid; Check finds such errors.
-func NewWatch(p Point, file, line string) *Watch {
+func NewWatch(p Trigger, file, line string) *Watch {
 	w := &Watch{point: p, file: p.Disk.File, last: map[string]string{}}
 	if file != "" && p.Takes == "file!" {
 		w.file = file

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -19,14 +20,21 @@ type Mix struct {
 	// Links is the percentage of link faults that affect a single link.
 	Links int
 
-	Aimed  int     // percentage of faults with a trigger instead of a time
-	Points []Point // their triggers; only the notable ones are used
+	// Triggered is the percentage of faults that wait for a trigger instead of a time.
+	Triggered int
+	// Triggers are the triggers of those faults. Only those of [Topology.NotableTriggers] are used.
+	Triggers []Trigger
 	// Together is the percentage of faults that fire when another one begins. In reality, faults
 	// with a common cause, such as a broken switch, happen together.
 	Together int
+
+	// Aimed is an older name of Triggered. It applies if Triggered is 0.
+	Aimed int
+	// Points is an older name of Triggers. It applies if Triggers is nil.
+	Points []Trigger
 }
 
-// Stormy is a mix of all kinds of faults that any cluster should survive.
+// Stormy returns the default mix, which has all kinds of faults that any cluster should survive.
 func Stormy() Mix {
 	// New kinds go last: Random draws them in this order, so the faults before them stay the same.
 	kinds := []string{
@@ -37,11 +45,11 @@ func Stormy() Mix {
 	return Mix{Kinds: kinds, Percent: 35, Targets: []string{"random", "leader", "random", "majority"}, Shapes: Shapes()}
 }
 
-// firstStorm is the earliest time of a random fault, if end is at least twice as late. Before it, a
+// earliestFault is the earliest time of a random fault, if end is at least twice as late. Before it, a
 // cluster is still starting.
-const firstStorm = 5 * time.Second
+const earliestFault = 5 * time.Second
 
-// Random draws the kinds of faults, their times before end and their strength. Leaving out some
+// Random generates faults: their kinds, their times before end and their strength. Leaving out some
 // kinds in each run finds more bugs than using all of them (Groce et al., Swarm Testing, 2012). It
 // draws all values for each kind, used or not, so that the kinds do not influence each other.
 func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
@@ -49,23 +57,23 @@ func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
 	for _, kind := range m.Kinds {
 		f := Fault{Kind: kind}
 		taken := r.IntN(100) < m.Percent
-		f.At.Duration = min(firstStorm, end/2) + time.Duration(r.Int64N(max(int64(end/3), 1)))
+		f.At.Duration = min(earliestFault, end/2) + time.Duration(r.Int64N(max(int64(end/3), 1)))
 		f.Every.Duration = LogUniform(r, end/12, end/2)
 		f.For.Duration = LogUniform(r, end/100, end/6)
 		f.Jitter.Duration = f.Every.Duration / 4
 		f.Target = m.Targets[r.IntN(len(m.Targets))]
 		d := randomParams{strength: r.Float64(), shape: m.Shapes[r.IntN(len(m.Shapes))], back: r.IntN(2) == 0}
-		if known, _ := (Cast{}).kind(kind); known.draw != nil {
-			known.draw(&f, d)
+		if known, _ := (Topology{}).kind(kind); known.randomize != nil {
+			known.randomize(&f, d)
 		}
 		if m.Links > 0 {
 			if single, oneWay := r.IntN(100) < m.Links, r.IntN(2) == 0; single {
 				f.narrow(oneWay)
 			}
 		}
-		f.drawTrigger(m, r)
+		f.maybeAddTrigger(m, r)
 		if f.On == "" {
-			f.drawTogether(m, r)
+			f.maybeCorrelate(m, r)
 		}
 		if taken && f.At.Duration < end {
 			faults = append(faults, f)
@@ -74,7 +82,7 @@ func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
 	return faults
 }
 
-// Some draws n faults of the mix.
+// Some generates n faults of the mix.
 func Some(r *rand.Rand, n int, end time.Duration, m Mix) []Fault {
 	m.Percent = 100
 	var all []Fault
@@ -87,7 +95,8 @@ func Some(r *rand.Rand, n int, end time.Duration, m Mix) []Fault {
 	return all[:min(n, len(all))]
 }
 
-// Within adds some of more to the faults if they are fewer than lo, and removes some if they are more than hi.
+// Within returns between lo and hi faults: it adds some from more if there are too few, and removes random
+// ones if there are too many.
 func Within(r *rand.Rand, faults, more []Fault, lo, hi int) []Fault {
 	for len(faults) < lo && len(more) > 0 {
 		faults = append(faults, more[0])
@@ -100,7 +109,7 @@ func Within(r *rand.Rand, faults, more []Fault, lo, hi int) []Fault {
 	return faults
 }
 
-// Clock draws the clock of a node that is wrong from the beginning: off by up to skew, either way, and with a rate
+// Clock generates the initial skew and drift of a node's clock: it is off by up to skew, either way, and with a rate
 // between the two rates, if there are any.
 func Clock(seed uint64, node string, skew time.Duration, rates []float64) (off time.Duration, rate float64) {
 	r := sim.Stream(seed, "clock "+node)
@@ -114,12 +123,16 @@ func Clock(seed uint64, node string, skew time.Duration, rates []float64) (off t
 	return off, rate
 }
 
-func (m Mix) notable() []Point {
-	return slices.DeleteFunc(slices.Clone(m.Points), func(p Point) bool { return !p.notable() })
+func (m Mix) notable() []Trigger {
+	triggers := m.Triggers
+	if triggers == nil {
+		triggers = m.Points
+	}
+	return slices.DeleteFunc(slices.Clone(triggers), func(p Trigger) bool { return !p.notable() })
 }
 
-// drawTogether makes some of the faults fire when another one begins.
-func (f *Fault) drawTogether(m Mix, r *rand.Rand) {
+// maybeCorrelate makes some of the faults fire when another one begins.
+func (f *Fault) maybeCorrelate(m Mix, r *rand.Rand) {
 	if m.Together == 0 {
 		return
 	}
@@ -139,15 +152,15 @@ func (f *Fault) drawTogether(m Mix, r *rand.Rand) {
 	}
 }
 
-// drawTrigger gives some of the faults a trigger. They fire only a few times, since their injections
+// maybeAddTrigger gives some of the faults a trigger. They fire only a few times, since their injections
 // may follow each other closely.
-func (f *Fault) drawTrigger(m Mix, r *rand.Rand) {
+func (f *Fault) maybeAddTrigger(m Mix, r *rand.Rand) {
 	points := m.notable()
 	if len(points) == 0 {
 		return
 	}
 	p := points[r.IntN(len(points))]
-	triggered := r.IntN(100) < m.Aimed
+	triggered := r.IntN(100) < cmp.Or(m.Triggered, m.Aimed)
 	end := r.IntN(4)
 	nth := 1 + r.IntN(3)
 	times := 1 + r.IntN(3)
@@ -173,7 +186,7 @@ func (f *Fault) drawTrigger(m Mix, r *rand.Rand) {
 	}
 }
 
-// Uniform draws a number between two. If the lower one is 0, half of all draws are.
+// Uniform returns a random number in [low, high]. If low is 0 and high is positive, it returns 0 half of the time.
 func Uniform(r *rand.Rand, low, high int) int {
 	if low == 0 && high > 0 {
 		if r.IntN(2) == 0 {

@@ -14,7 +14,7 @@ const successionWindow = 100 * time.Millisecond
 // Reached names the states that a run reached, sorted: faults and triggers with the power of two
 // below their count, triggers hit during a fault, and pairs of triggers hit soon after each other.
 // Partitions differ by shape.
-func Reached(passed []Passage, injected []Struck) []string {
+func Reached(passed []Hit, injected []FaultRecord) []string {
 	names := []string{}
 	for _, m := range Moments(passed, injected) {
 		names = append(names, m.Features...)
@@ -24,7 +24,7 @@ func Reached(passed []Passage, injected []Struck) []string {
 }
 
 // Moments returns the states of Reached, with the moments just after the run reached them.
-func Moments(passed []Passage, injected []Struck) []explore.Moment {
+func Moments(passed []Hit, injected []FaultRecord) []explore.Moment {
 	var all []explore.Moment
 	known := map[string]bool{}
 	reach := func(at time.Duration, state string) {
@@ -39,17 +39,17 @@ func Moments(passed []Passage, injected []Struck) []explore.Moment {
 		last.Features = append(last.Features, state)
 	}
 	count := map[string]int{}
-	again := func(at time.Duration, what string) {
+	repeated := func(at time.Duration, what string) {
 		count[what]++
 		if n := count[what]; n&(n-1) == 0 {
 			reach(at, fmt.Sprintf("%s ×%d", what, n))
 		}
 	}
 	for _, s := range injected {
-		again(s.At, "fault "+s.label())
+		repeated(s.At, "fault "+s.label())
 	}
 	for i, p := range passed {
-		again(p.At, p.Point)
+		repeated(p.At, p.Point)
 		for _, s := range injected {
 			if s.At <= p.At && (p.At <= s.Until || s.Until == 0) {
 				reach(p.At, p.Point+" during "+s.label())
@@ -63,7 +63,7 @@ func Moments(passed []Passage, injected []Struck) []explore.Moment {
 }
 
 // label returns the kind of fault, with its shape.
-func (s Struck) label() string {
+func (s FaultRecord) label() string {
 	if s.Shape == "" {
 		return s.Kind
 	}

@@ -12,15 +12,15 @@ import (
 	"tribune/sim/trace"
 )
 
-// Passage is a hit of a trigger by a node.
-type Passage struct {
+// Hit records that a node hit a trigger.
+type Hit struct {
 	At    time.Duration
 	Point string // the trigger's name
 	Node  string
 	Nth   int // the number of this node's hits of the trigger, from 1
 }
 
-// Register records the hits of triggers. They measure the states that a run reaches, and replace
+// Register is a recorder for the hits of triggers. They measure the states that a run reaches, and replace
 // the times of faults (Anchors).
 type Register struct {
 	nodes   []string
@@ -29,15 +29,15 @@ type Register struct {
 
 	mu     detrt.Mutex
 	counts [][]int // by watch and node
-	hits   []Passage
+	hits   []Hit
 }
 
-// NewRegister returns a register of the topology's notable triggers (Cast.NotablePoints). It records
+// NewRegister returns a register of the topology's notable triggers (Topology.NotableTriggers). It records
 // the first limit hits of each trigger and node. Create it before the world, so that it does not
 // change the run.
-func NewRegister(c Cast, limit int) *Register {
+func NewRegister(c Topology, limit int) *Register {
 	r := &Register{nodes: c.members(), limit: limit}
-	for _, p := range c.AllPoints() {
+	for _, p := range c.AllTriggers() {
 		if p.notable() {
 			r.watches = append(r.watches, NewWatch(p, "", ""))
 			r.counts = append(r.counts, make([]int, len(r.nodes)))
@@ -57,8 +57,8 @@ func (r *Register) Attach(w *sim.World) {
 	})
 }
 
-// Passages lists all recorded hits in order.
-func (r *Register) Passages() []Passage {
+// Hits lists all recorded hits in order.
+func (r *Register) Hits() []Hit {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.hits)
@@ -93,22 +93,21 @@ func (r *Register) note(watch int, at time.Duration, node string) {
 		return
 	}
 	if r.counts[watch][i]++; r.counts[watch][i] <= r.limit {
-		r.hits = append(r.hits, Passage{at, r.watches[watch].point.Name, node, r.counts[watch][i]})
+		r.hits = append(r.hits, Hit{at, r.watches[watch].point.Name, node, r.counts[watch][i]})
 	}
 }
 
-// Anchors replaces the time of a fault by triggers. The fault was injected once, at the given time, and
-// its target was the node hit. Each result has one of the triggers hit at most limit before. Rare
-// triggers come first, then the nearest ones. If the node hit the trigger itself, the target is
-// "here".
-func Anchors(f Fault, injected time.Duration, hit string, hits []Passage, limit time.Duration) []Fault {
-	var near []Passage
+// Anchors replaces the time of a fault by triggers. The fault was injected once, at the given time, and its
+// target was the given node. Each result has one of the triggers hit at most limit before. Rare triggers come
+// first, then the nearest ones. If the node hit the trigger itself, the target is "here".
+func Anchors(f Fault, injected time.Duration, hit string, hits []Hit, limit time.Duration) []Fault {
+	var near []Hit
 	for _, p := range hits {
 		if after := injected - p.At; after >= 0 && after <= limit {
 			near = append(near, p)
 		}
 	}
-	slices.SortStableFunc(near, func(a, b Passage) int {
+	slices.SortStableFunc(near, func(a, b Hit) int {
 		return cmp.Or(cmp.Compare(a.Nth, b.Nth), cmp.Compare(b.At, a.At))
 	})
 	var anchored []Fault

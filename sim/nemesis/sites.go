@@ -7,15 +7,15 @@ import "slices"
 // the site; any other fault affects each of its nodes.
 type Site struct {
 	Name  string
-	Nodes []string // may include nodes that are in neither Cast.Servers nor Cast.Others
+	Nodes []string // may include nodes that are in neither Topology.Servers nor Topology.Others
 }
 
-func (c Cast) isSite(word string) bool {
+func (c Topology) isSite(word string) bool {
 	return slices.ContainsFunc(c.Sites, func(s Site) bool { return s.Name == word })
 }
 
 // expand replaces the names of sites by their nodes.
-func (c Cast) expand(words []string) (nodes []string) {
+func (c Topology) expand(words []string) (nodes []string) {
 	for _, word := range words {
 		if i := slices.IndexFunc(c.Sites, func(s Site) bool { return s.Name == word }); i >= 0 {
 			nodes = append(nodes, c.Sites[i].Nodes...)
@@ -27,7 +27,7 @@ func (c Cast) expand(words []string) (nodes []string) {
 }
 
 // onlySites returns words if all of them are sites, and otherwise nil.
-func (c Cast) onlySites(words []string) []string {
+func (c Topology) onlySites(words []string) []string {
 	if slices.ContainsFunc(words, func(word string) bool { return !c.isSite(word) }) {
 		return nil
 	}
@@ -35,7 +35,9 @@ func (c Cast) onlySites(words []string) []string {
 }
 
 // BetweenSites reports whether the fault affects only packets from one site to another.
-func (s Struck) BetweenSites() bool { return len(s.Sites) > 0 && slices.Contains(linkKinds(), s.Kind) }
+func (s FaultRecord) BetweenSites() bool {
+	return len(s.Sites) > 0 && slices.Contains(linkKinds(), s.Kind)
+}
 
 // except returns the names that are not among drop.
 func except(names, drop []string) []string {

@@ -12,7 +12,7 @@ import (
 
 // Smaller lists reductions of faults, the largest first: the results of FewerKinds, Fewer, Narrower
 // and Plainer. Pass the seed and end of the run.
-func (c Cast) Smaller(faults []Fault, seed uint64, end time.Duration) []shrink.Candidate[[]Fault] {
+func (c Topology) Smaller(faults []Fault, seed uint64, end time.Duration) []shrink.Candidate[[]Fault] {
 	return slices.Concat(FewerKinds(faults), c.Fewer(faults, seed, end), c.Narrower(faults), Plainer(faults))
 }
 
@@ -44,7 +44,7 @@ func FewerKinds(faults []Fault) []shrink.Candidate[[]Fault] {
 
 // Fewer lists variations with fewer faults, and variations that split a repeated fault into single
 // ones, each of which can be removed later.
-func (c Cast) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink.Candidate[[]Fault] {
+func (c Topology) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink.Candidate[[]Fault] {
 	s := smaller{faults: faults}
 	for _, rest := range shrink.Without(faults) {
 		s.add(fmt.Sprintf("%d of %d faults", len(rest), len(faults)), rest)
@@ -53,12 +53,12 @@ func (c Cast) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink.Can
 	return s.all
 }
 
-// Plainer lists variations with the same number of faults that are weaker, shorter, earlier or have
+// Plainer lists simpler variations with the same number of faults that are weaker, shorter, earlier or have
 // rounder numbers. No number grows, so a search cannot cycle.
 func Plainer(faults []Fault) []shrink.Candidate[[]Fault] {
 	s := smaller{faults: faults}
 	s.simpler()
-	s.milder()
+	s.weaker()
 	s.sooner()
 	s.rounder()
 	return s.all
@@ -81,7 +81,7 @@ func (s *smaller) change(i int, f Fault, what string) {
 }
 
 // splitRepeated replaces a repeated fault by its injections.
-func (s *smaller) splitRepeated(injections []Strike) {
+func (s *smaller) splitRepeated(injections []Injection) {
 	for i, id := range IDs(s.faults) {
 		if s.faults[i].Every.Duration <= 0 {
 			continue
@@ -100,7 +100,7 @@ func (s *smaller) splitRepeated(injections []Strike) {
 // Once returns a fault that repeats this injection alone: at the same time, on the same node, in the
 // same direction. The members of a majority or of a partition's halves, and the lost packets, are
 // drawn again, since it is a different fault.
-func (s Strike) Once() Fault {
+func (s Injection) Once() Fault {
 	f := s.Fault
 	f.At.Duration = s.Begin
 	f.Every.Duration = 0
@@ -124,7 +124,7 @@ func (s Strike) Once() Fault {
 // minDuration is the minimum duration of a shortened fault.
 const minDuration = 10 * time.Millisecond
 
-func (s *smaller) milder() {
+func (s *smaller) weaker() {
 	for i, f := range s.faults {
 		whole := f.For.Duration
 		for _, length := range []time.Duration{minDuration, whole / 4, whole / 2} {
@@ -163,8 +163,8 @@ func (s *smaller) simpler() {
 func (s *smaller) sooner() {
 	for i, f := range s.faults {
 		whole := f.At.Duration
-		for _, at := range []time.Duration{firstStorm, whole / 2, whole * 3 / 4} {
-			if at >= firstStorm && at < whole {
+		for _, at := range []time.Duration{earliestFault, whole / 2, whole * 3 / 4} {
+			if at >= earliestFault && at < whole {
 				f.At.Duration = at
 				s.change(i, f, fmt.Sprintf("at %v", at))
 			}

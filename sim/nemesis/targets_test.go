@@ -86,12 +86,12 @@ func (s *fixture) expectTargets(want ...string) {
 
 func TestMinority(t *testing.T) {
 	for servers, want := range map[int]int{3: 1, 4: 1, 5: 2, 7: 3} {
-		c := nemesis.Cast{Servers: []string{"a", "b", "c", "d", "e", "f", "g"}[:servers]}
+		c := nemesis.Topology{Servers: []string{"a", "b", "c", "d", "e", "f", "g"}[:servers]}
 		if got := c.Draw([]nemesis.Fault{{Kind: "kill", Target: "minority"}}, 1, time.Second)[0].Hits; len(got) != want {
 			t.Errorf("a minority of %d servers is %q, want %d of them", servers, got, want)
 		}
 	}
-	if err := (nemesis.Cast{Servers: []string{"a", "b"}}).Check(nemesis.Fault{Kind: "kill", Target: "minority"}, 1); err == nil {
+	if err := (nemesis.Topology{Servers: []string{"a", "b"}}).Check(nemesis.Fault{Kind: "kill", Target: "minority"}, 1); err == nil {
 		t.Error("Check() accepts a minority of two servers")
 	}
 }

@@ -6,15 +6,16 @@ import (
 	"tribune/sim"
 )
 
-// Cast lists the possible targets and the vocabulary. It is the same for every run of a cluster.
-type Cast struct {
+// Topology describes a cluster to the nemesis: its nodes and roles, and its own kinds of faults and triggers.
+// It is the same for every run of a cluster.
+type Topology struct {
 	Servers []string // the nodes that "random", "majority" and "all" refer to
 	Others  []string // further nodes that communicate with each other and the servers
 	Other   string   // the word for a random one of them
 	Sites   []Site
 	Roles   []Role
-	Kinds   []Kind  // the cluster's own kinds of faults
-	Points  []Point // the cluster's own triggers
+	Kinds   []Kind    // the cluster's own kinds of faults
+	Points  []Trigger // the cluster's own triggers
 }
 
 // Role is a temporary role of a node, such as leader.
@@ -48,11 +49,11 @@ type Cluster interface {
 	// fault. It may take some time, with other faults in progress.
 	Repair(node *sim.Node)
 	// Begin starts a fault of the cluster's own kind, and returns a function that ends it.
-	Begin(s Strike, hits []string) (end func())
+	Begin(s Injection, hits []string) (end func())
 }
 
 // members lists all nodes that communicate with each other.
-func (c Cast) members() []string {
+func (c Topology) members() []string {
 	all := slices.Concat(c.Servers, c.Others)
 	for _, s := range c.Sites {
 		all = append(all, except(s.Nodes, all)...)
@@ -60,7 +61,7 @@ func (c Cast) members() []string {
 	return all
 }
 
-func (c Cast) role(name string) (Role, bool) {
+func (c Topology) role(name string) (Role, bool) {
 	i := slices.IndexFunc(c.Roles, func(r Role) bool { return r.Name == name })
 	if i < 0 {
 		return Role{}, false
@@ -68,7 +69,7 @@ func (c Cast) role(name string) (Role, bool) {
 	return c.Roles[i], true
 }
 
-func (c Cast) kind(name string) (Kind, bool) {
+func (c Topology) kind(name string) (Kind, bool) {
 	all := slices.Concat(Kinds(), c.Kinds)
 	i := slices.IndexFunc(all, func(k Kind) bool { return k.Name == name })
 	if i < 0 {
@@ -81,13 +82,13 @@ func (c Cast) kind(name string) (Kind, bool) {
 const minority = "minority"
 
 // isMinority reports whether a target means a minority, and not a node or a role of that name.
-func (c Cast) isMinority(target string) bool {
+func (c Topology) isMinority(target string) bool {
 	_, role := c.role(target)
 	return target == minority && !role && !slices.Contains(c.members(), target)
 }
 
 // words lists all valid targets.
-func (c Cast) words() []string {
+func (c Topology) words() []string {
 	words := slices.Concat([]string{"random", minority, "majority", "all", here, peer, servers}, c.members())
 	for _, r := range c.Roles {
 		words = append(words, r.Name)
@@ -101,19 +102,19 @@ func (c Cast) words() []string {
 	return words
 }
 
-func (c Cast) triggerNames() []string {
+func (c Topology) triggerNames() []string {
 	var names []string
-	for _, p := range c.AllPoints() {
+	for _, p := range c.AllTriggers() {
 		names = append(names, p.Name)
 	}
 	return names
 }
 
-// NotablePoints lists the names of the triggers that random faults use: they need no file or
+// NotableTriggers lists the names of the triggers that random faults use: they need no file or
 // line, and are not hit by every packet.
-func (c Cast) NotablePoints() []string {
+func (c Topology) NotableTriggers() []string {
 	var names []string
-	for _, p := range c.AllPoints() {
+	for _, p := range c.AllTriggers() {
 		if p.notable() {
 			names = append(names, p.Name)
 		}
@@ -122,7 +123,7 @@ func (c Cast) NotablePoints() []string {
 }
 
 // KindNames lists the names of all kinds of faults, sorted.
-func (c Cast) KindNames() []string {
+func (c Topology) KindNames() []string {
 	var names []string
 	for _, k := range slices.Concat(Kinds(), c.Kinds) {
 		names = append(names, k.Name)

@@ -17,10 +17,10 @@ import (
 	"tribune/sim/trace"
 )
 
-// Aim is the trigger of a fault, which replaces its time. Events before Fault.At do not count.
+// Aim is the trigger condition of a fault, which replaces its start time. Events before Fault.At do not count.
 type Aim struct {
 	On string `yaml:"on" takes:"word" hint:"trigger"` // the trigger (Points)
-	// Of is the node that must hit the trigger, "servers" or another word of the Cast; "" for any
+	// Of is the node that must hit the trigger, "servers" or another word of the Topology; "" for any
 	// node of the topology.
 	Of    string   `yaml:"of"`
 	Nth   int      `yaml:"nth" takes:"positive"`   // fire at the nth hit; 0 counts as 1
@@ -37,13 +37,13 @@ const (
 	servers = "servers"
 )
 
-// armed is a triggered fault that waits.
+// armed is a fault that waits for its trigger.
 type armed struct {
 	fault   string // its ID
 	watch   *Watch
-	nodes   []string // the nodes that count
-	role    string   // or the role of the node that counts
-	waiting []Strike // in the order of their hits; once for each part of the run between branches
+	nodes   []string    // the nodes that count
+	role    string      // or the role of the node that counts
+	waiting []Injection // in the order of their hits; once for each part of the run between branches
 	hits    int
 }
 
@@ -54,9 +54,9 @@ type triggers struct {
 	all     []*armed
 }
 
-// Aim arms the injections with a trigger. It makes the world report only the events that they need.
+// Arm arms the injections with a trigger. It makes the world report only the events that they need.
 // Call it once, before the first node starts.
-func (n *Nemesis) Aim(injections []Strike) {
+func (n *Nemesis) Arm(injections []Injection) {
 	t := &triggers{nemesis: n}
 	byFault := map[string]*armed{}
 	level := slog.LevelInfo
@@ -93,7 +93,7 @@ func (n *Nemesis) Aim(injections []Strike) {
 	}
 }
 
-func (c Cast) arm(s Strike) *armed {
+func (c Topology) arm(s Injection) *armed {
 	p, ok := c.point(s.On)
 	if !ok {
 		panic(fmt.Sprintf("nemesis: unknown trigger %q: the fault was not checked", s.On))
@@ -104,7 +104,7 @@ func (c Cast) arm(s Strike) *armed {
 }
 
 // nodesOf returns the nodes that Aim.Of stands for, or the role.
-func (c Cast) nodesOf(of string) (nodes []string, role string) {
+func (c Topology) nodesOf(of string) (nodes []string, role string) {
 	if _, ok := c.role(of); ok {
 		return nil, of
 	}
@@ -136,7 +136,7 @@ func (t *triggers) observe(e trace.Event, fault string) {
 		}
 		if word, ok := m.watch.Event(e); ok {
 			if s, ok := t.hit(m, e.Node, word); ok {
-				t.inject(s.Later, []Strike{s}, nil)
+				t.inject(s.Later, []Injection{s}, nil)
 			}
 		}
 	}
@@ -150,14 +150,14 @@ func (t *triggers) operation(node *sim.Node, o simdisk.Operation) <-chan struct{
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var now []Strike
+	var now []Injection
 	for _, m := range t.all {
 		if len(m.waiting) == 0 || !m.watch.Operation(o, node.Disk()) {
 			continue
 		}
 		switch s, ok := t.hit(m, o.Disk, ""); {
 		case ok && s.Later > 0:
-			t.inject(s.Later, []Strike{s}, nil)
+			t.inject(s.Later, []Injection{s}, nil)
 		case ok:
 			now = append(now, s)
 		}
@@ -172,12 +172,12 @@ func (t *triggers) operation(node *sim.Node, o simdisk.Operation) <-chan struct{
 
 // inject starts injections on a goroutine of the world, since the node that hit the trigger may be
 // their target.
-func (t *triggers) inject(later time.Duration, injections []Strike, done chan<- struct{}) {
+func (t *triggers) inject(later time.Duration, injections []Injection, done chan<- struct{}) {
 	w := t.nemesis.world
 	w.After(later, func() {
 		w.Go(func() {
 			for _, s := range injections {
-				t.nemesis.Strike(s)
+				t.nemesis.Inject(s)
 			}
 			if done != nil {
 				close(done)
@@ -187,10 +187,10 @@ func (t *triggers) inject(later time.Duration, injections []Strike, done chan<- 
 }
 
 // hit counts a hit by a node, and returns the injection that is due.
-func (t *triggers) hit(m *armed, node, word string) (s Strike, due bool) {
+func (t *triggers) hit(m *armed, node, word string) (s Injection, due bool) {
 	n := t.nemesis
 	now := n.world.Now()
-	first := slices.IndexFunc(m.waiting, func(s Strike) bool { return s.armedAt(now) })
+	first := slices.IndexFunc(m.waiting, func(s Injection) bool { return s.armedAt(now) })
 	if first < 0 || !m.counts(n, node) {
 		return s, false
 	}
@@ -212,7 +212,7 @@ func (t *triggers) hit(m *armed, node, word string) (s Strike, due bool) {
 	if m.hits++; m.hits < s.Nth {
 		return s, false
 	}
-	m.waiting = slices.DeleteFunc(m.waiting, func(other Strike) bool { return other.Turn == s.Turn })
+	m.waiting = slices.DeleteFunc(m.waiting, func(other Injection) bool { return other.Turn == s.Turn })
 	return s, true
 }
 
@@ -290,7 +290,7 @@ func (c *checker) trigger() {
 }
 
 // takes checks the file or line of a trigger.
-func (c *checker) takes(field, value string, p Point) {
+func (c *checker) takes(field, value string, p Trigger) {
 	switch {
 	case value == "" && p.Takes == field+"!":
 		c.fail("", "a fault on %s needs %s", p.Name, field)
@@ -300,7 +300,7 @@ func (c *checker) takes(field, value string, p Point) {
 }
 
 // When describes the trigger of an injection.
-func (c Cast) When(s Strike) string {
+func (c Topology) When(s Injection) string {
 	p, _ := c.point(s.On)
 	subject := s.Of
 	switch r, role := c.role(s.Of); {

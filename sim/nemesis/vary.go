@@ -9,7 +9,7 @@ import (
 // maxChanges is the maximum number of changes by Vary.
 const maxChanges = 4
 
-// Vary draws a variation of faults. It removes faults, adds new ones or ones from a second list, and
+// Vary generates a variation of faults. It removes faults, adds new ones or ones from a second list, and
 // changes times, durations, targets and triggers.
 func Vary(r *rand.Rand, faults, others []Fault, end time.Duration, m Mix) []Fault {
 	varied := slices.Clone(faults)
@@ -48,7 +48,7 @@ func (f Fault) altered(r *rand.Rand, end time.Duration, m Mix) Fault {
 	}
 	switch r.IntN(4) {
 	case 0:
-		f.At.Duration = min(firstStorm, end/2) + time.Duration(r.Int64N(max(int64(end-firstStorm), 1)))
+		f.At.Duration = min(earliestFault, end/2) + time.Duration(r.Int64N(max(int64(end-earliestFault), 1)))
 	case 1:
 		f.For.Duration = LogUniform(r, max(f.For.Duration/4, time.Millisecond), max(f.For.Duration*4, 2*time.Millisecond))
 	case 2:
@@ -87,7 +87,7 @@ func (f Fault) alterTrigger(r *rand.Rand, m Mix) Fault {
 
 // waitFor sets another trigger, and clears fields that only the old one needed. Random triggers
 // take neither line nor file.
-func (f *Fault) waitFor(p Point) {
+func (f *Fault) waitFor(p Trigger) {
 	f.On = p.Name
 	f.Line = ""
 	if !p.HasPeer() && (f.Target == peer || f.otherEnd() == peer) {

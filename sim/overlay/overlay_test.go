@@ -182,7 +182,7 @@ func TestPatchThatDoesNotFit(t *testing.T) {
 }
 
 // Another process may build from the folder at the same time.
-func TestWriteLeavesEqualFilesUntouched(t *testing.T) {
+func TestWriteSkipsUnchangedFiles(t *testing.T) {
 	roots, out := sources(t)
 	patches := []Patch{
 		{"own", "because", "mine/kv/kv.go", "x = 1", "x = 2", 0},

@@ -264,7 +264,7 @@ func (w *writer) copyModule(to, from string) error {
 	})
 }
 
-// writeFile writes a file atomically, for concurrent readers, and leaves it untouched if it already
+// writeFile writes a file atomically, for concurrent readers, and leaves it unchanged if it already
 // has the text.
 func writeFile(name, text string) error {
 	if old, err := os.ReadFile(name); err == nil && string(old) == text {

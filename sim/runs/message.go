@@ -25,7 +25,7 @@ const (
 	partTrace    = 't'
 	partFacts    = 'f'
 	partResult   = 'r' // the system's; after it the run is complete
-	partLook     = 's' // a look.Seen, instead of a result
+	partSnapshot = 's' // a look.Seen, instead of a result
 	partRefused  = 'x' // a program made a system call that is not simulated
 )
 
@@ -49,10 +49,10 @@ func (w partWriter) Write(b []byte) (int, error) { return w.output.write(w.kind,
 
 func (o *Output) part(kind byte) io.Writer { return partWriter{o, kind} }
 
-// Line sends a line for people. It ignores errors: a parent that has ended does not need the line.
+// Line sends a human-readable line. It ignores errors: a parent that has ended does not need the line.
 func (o *Output) Line(text string) { _, _ = o.write(partLine, []byte(text)) }
 
-// Progress sends the present state of the run, as JSON. It ends the process if the parent has
+// Progress sends the current state of the run, as JSON. It ends the process if the parent has
 // ended.
 func (o *Output) Progress(state any) {
 	if err := o.json(partProgress, state); errors.Is(err, syscall.EPIPE) {
@@ -110,14 +110,14 @@ func receive[P any](from io.Reader, l Listener[P], result any) (f Facts, err err
 		case partResult:
 			complete = true
 			err = json.Unmarshal(b, result)
-		case partLook:
+		case partSnapshot:
 			complete = true
 			var s look.Seen
 			if err = json.Unmarshal(b, &s); err == nil {
 				l.look(s)
 			}
 		default:
-			err = l.take(head[0], b)
+			err = l.dispatch(head[0], b)
 		}
 		if err != nil {
 			return f, err
@@ -125,8 +125,8 @@ func receive[P any](from io.Reader, l Listener[P], result any) (f Facts, err err
 	}
 }
 
-// take passes on a part that comes while the run goes on.
-func (l Listener[P]) take(part byte, b []byte) error {
+// dispatch dispatches a part that arrives during the run.
+func (l Listener[P]) dispatch(part byte, b []byte) error {
 	switch part {
 	case partProgress:
 		if l.Progress != nil {

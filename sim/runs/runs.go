@@ -1,4 +1,4 @@
-// Package runs makes runs of a system in the simulated world, each run in a process of its own.
+// Package runs executes runs of a system in the simulated world, each run in a process of its own.
 //
 //   - runs.go: starts the process and receives its output.
 //   - system.go: the run itself, in its process, and the interface of the system.
@@ -25,12 +25,12 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Order describes a run to be made.
+// Order is the specification of a run.
 type Order struct {
 	Name string // of the system, for errors
 	Seed uint64 // likewise
 
-	Binary  string // the program that makes the run; "": the running program
+	Binary  string // the program that executes the run; "": the running program
 	Child   string // the name of its function in the table for launch.ChildMain, see Child
 	Input   any    // of that function, as JSON
 	Perturb launch.Perturb
@@ -43,7 +43,7 @@ type Order struct {
 type Options struct {
 	Trace    bool       // send all events
 	Passages int        // number of hits to record of each trigger and node
-	Look     *look.Stop `json:",omitempty"` // ends the run at a moment, to look at its world
+	Look     *look.Stop `json:",omitempty"` // ends the run at a moment, to take a snapshot
 	Blocks   bool       `json:",omitempty"` // record when blocks of code ran; the binary must have coverage counters
 }
 
@@ -55,17 +55,17 @@ type Facts struct {
 	Events      uint64        // of the world's event queue
 	Carried     uint64        // bytes that the network delivered
 	PeakMemory  uint64        // bytes of the run's process, resident
-	Faults      []nemesis.Struck
-	Missed      []nemesis.Miss    // faults that were never injected
-	Passages    []nemesis.Passage // hits of triggers
-	Blocks      []explore.Moment  `json:",omitempty"` // with Options.Blocks
+	Faults      []nemesis.FaultRecord
+	Missed      []nemesis.Miss   // faults that were never injected
+	Passages    []nemesis.Hit    // hits of triggers
+	Blocks      []explore.Moment `json:",omitempty"` // with Options.Blocks
 	Violations  []sim.Violation
 	Turns       sim.Turns
 	Stderr      string // of the run's process, with the stacks of nodes that panicked
 }
 
-// Death is the error of a run whose process ended without a result: after a panic, for lack of memory,
-// because its virtual time did not advance, or by a signal.
+// Death is the error of a run whose process ended without a result: after a panic, for
+// lack of memory, because its virtual time did not advance, or by a signal.
 type Death struct {
 	Name   string // of the system
 	Seed   uint64
@@ -90,7 +90,7 @@ func (d *Death) Cause() string {
 	return first
 }
 
-// Run makes a run, and decodes the system's result into result, a pointer. If the process ends without a result,
+// Run executes a run, and decodes the system's result into result, a pointer. If the process ends without a result,
 // the error is a *Death. An error of the listener, such as a full disk for the trace, ends the run, too.
 func Run[P any](ctx context.Context, o Order, l Listener[P], result any) (Facts, error) {
 	in := input{Options: o.Options}
@@ -128,8 +128,8 @@ func Run[P any](ctx context.Context, o Order, l Listener[P], result any) (Facts,
 	return facts, nil
 }
 
-// LookAt makes a run up to a moment, and returns the state of the world there. Up to that moment the run is the
-// same as without a look. A moment after the end of the run is its end.
+// LookAt executes a run up to a moment, and returns a snapshot of the world. Up to that moment the run is the
+// same as a complete one. A moment after the end of the run is its end.
 func LookAt[P any](ctx context.Context, o Order, at look.Stop, l Listener[P]) (look.Seen, error) {
 	var seen look.Seen
 	o.Look = &at

@@ -23,30 +23,30 @@ type System interface {
 	Nemesis() *nemesis.Nemesis
 	// Start starts the nodes and their clients.
 	Start()
-	// Calm is called at the end of the fault phase, just before the faults end.
+	// Calm is a hook that is called at the end of the fault phase, just before the faults end.
 	Calm()
 	// Recover is the phase after all faults have ended. It returns when the clients are done.
 	Recover(healed time.Duration)
 	// Result returns the system's part of the result, which is sent as JSON. The run is over then.
 	Result() any
 
-	// Questions lists the questions for the state of the program on a running node, for the debugger.
+	// Questions lists the queries for the state of the program on a running node, for the debugger.
 	Questions(*sim.Node) []look.Question
 }
 
 // Plan describes a run before its world exists.
 type Plan struct {
-	World    sim.Options      // the run sets Trace, Stop and Refused
-	Cast     nemesis.Cast     // the run records its triggers
-	Faults   []nemesis.Fault  // the run reports those that were never injected
-	Branches []nemesis.Branch // with further faults
-	Strikes  []nemesis.Strike // drawn from them
-	Duration time.Duration    // of the fault phase
+	World    sim.Options         // the run sets Trace, Stop and Refused
+	Cast     nemesis.Topology    // the topology; the run records the hits of its triggers
+	Faults   []nemesis.Fault     // the run reports those that were never injected
+	Branches []nemesis.Branch    // with further faults
+	Strikes  []nemesis.Injection // the injections, generated from Faults
+	Duration time.Duration       // of the fault phase
 	// New creates the nodes, and the faults with their triggers armed (nemesis.Aim).
 	New func(*sim.World) System
 }
 
-// Child returns a function for the table of launch.ChildMain. It makes the run that plan describes for an Order's
+// Child returns a function for the table of launch.ChildMain. It executes the run that plan describes for an Order's
 // Input. Plan may keep the output, for progress and lines.
 func Child(plan func(in []byte, out *Output) (Plan, error)) launch.Main {
 	return func(text []byte, to io.Writer) {
@@ -89,7 +89,7 @@ func (r *run) main() error {
 	options.Trace = r.recording
 	options.Refused = r.refused
 	if at := r.options.Look; at != nil {
-		options.Stop = &sim.Stop{Event: at.Event, After: at.After, Do: r.look}
+		options.Stop = &sim.Stop{Event: at.Event, After: at.After, Do: r.sendSnapshot}
 	}
 	var timeline *coverage.Timeline
 	if r.options.Blocks {
@@ -106,10 +106,10 @@ func (r *run) main() error {
 		}
 		r.system = r.plan.New(w)
 		r.phases()
-		r.facts.Passages = register.Passages()
+		r.facts.Passages = register.Hits()
 		if r.options.Look != nil {
 			w.Settle()
-			r.look()
+			r.sendSnapshot()
 		}
 		r.facts.Fingerprint = w.Fingerprint()
 		r.facts.Virtual = w.Now()
@@ -139,7 +139,7 @@ func (r *run) main() error {
 	return r.out.json(partResult, r.result)
 }
 
-// phases is the run: a fault phase, and a phase in which the system must recover.
+// phases executes a fault phase, and a phase in which the system must recover.
 func (r *run) phases() {
 	n := r.system.Nemesis()
 	r.system.Start()
@@ -153,14 +153,14 @@ func (r *run) phases() {
 	r.facts.Violations = r.world.Violations()
 }
 
-// look sends the present state and ends the process.
-func (r *run) look() {
+// sendSnapshot sends the current state and ends the process.
+func (r *run) sendSnapshot() {
 	events := r.recording.Count()
 	fingerprint := r.world.Fingerprint()
 	seen := look.Take(r.world, r.questions)
 	seen.Events = events
 	seen.Fingerprint = fingerprint
-	if err := r.out.json(partLook, seen); err != nil {
+	if err := r.out.json(partSnapshot, seen); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

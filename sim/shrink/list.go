@@ -9,7 +9,7 @@ import (
 // List collects smaller cases of one case, the largest reduction first, for Options.Candidates.
 type List[C any] struct {
 	From C
-	// Seed returns the place of a case's seed.
+	// Seed returns a pointer to a case's seed.
 	Seed func(*C) *uint64
 	// Seeds is the number of seeds with which each added case is listed; 0: its own seed alone. Large
 	// cases are chaotic: an unrelated change can hide a failure. So a large step is worth several seeds.
@@ -60,7 +60,7 @@ func Shorter(d, minimum time.Duration) []time.Duration {
 	return all
 }
 
-// Shorter adds a case for each [Shorter] phase of faults.
+// Shorter adds a case for each [Shorter] duration of the fault phase.
 func (l *List[C]) Shorter(minimum time.Duration, of func(*C) *time.Duration) {
 	for _, part := range Shorter(*of(&l.From), minimum) {
 		l.Add(fmt.Sprintf("faults for %v", part), func(c *C) { *of(c) = part })
@@ -83,11 +83,11 @@ func (l *List[C]) Fewer(what string, minimum, n int, set func(c *C, n int)) {
 
 // Part is a part of a case that has a default.
 type Part[C any] struct {
-	What string       // the default in words: "the default network"
+	What string       // a description of the default: "the default network"
 	Of   func(*C) any // a pointer to the part
 }
 
-// Usual adds a case for each part that differs from its default, with the default.
+// Usual resets parts to their defaults: it adds a case for each part that differs from its default.
 func (l *List[C]) Usual(defaults C, parts []Part[C]) {
 	for _, part := range parts {
 		value := reflect.ValueOf(part.Of(&l.From)).Elem()

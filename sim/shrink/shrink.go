@@ -39,16 +39,16 @@ type Options[C any] struct {
 func Smallest[C any](ctx context.Context, start C, o Options[C]) (C, error) {
 	best := start
 	tried := map[string]bool{o.Key(start): true}
-	// After a success the search continues at the same place of the list: earlier candidates have
+	// After a success the search continues at the same position in the list: earlier candidates have
 	// mostly failed to help. It returns to the beginning once at the end.
-	at, futile := 0, 0
+	at, rejected := 0, 0
 	for ctx.Err() == nil {
 		all := o.Candidates(best)
-		if len(all) == 0 || futile >= len(all) {
+		if len(all) == 0 || rejected >= len(all) {
 			return best, nil
 		}
 		at %= len(all)
-		batch, passed := fresh(all, at, len(all)-futile, max(o.Parallel, 1), tried, o.Key)
+		batch, passed := fresh(all, at, len(all)-rejected, max(o.Parallel, 1), tried, o.Key)
 		taken, err := firstThatFails(ctx, batch, o)
 		if err != nil || ctx.Err() != nil {
 			if ctx.Err() != nil {
@@ -69,10 +69,10 @@ func Smallest[C any](ctx context.Context, start C, o Options[C]) (C, error) {
 		if taken >= 0 {
 			best = batch[taken].Case
 			at = batch[taken].at
-			futile = 0
+			rejected = 0
 			continue
 		}
-		at, futile = at+passed, futile+passed
+		at, rejected = at+passed, rejected+passed
 	}
 	return best, nil
 }
@@ -82,8 +82,7 @@ type indexed[C any] struct {
 	at int
 }
 
-// fresh returns up to limit untried candidates from a place on, within a limit, and the number of
-// candidates passed.
+// fresh returns up to limit untried candidates from a position on, and the number of candidates that it has examined.
 func fresh[C any](all []Candidate[C], from, limit, maximum int, tried map[string]bool,
 	key func(C) string) (batch []indexed[C], passed int) {
 	for passed < limit && len(batch) < maximum {

@@ -155,5 +155,5 @@ func (v View) Space() (capacity, used int64) {
 	d := v.disk
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.now().Capacity, d.used
+	return d.effective().Capacity, d.used
 }

@@ -158,9 +158,9 @@ func (n *inode) resize(size int64) {
 	n.size = size
 }
 
-// Rot flips bits in files that match a pattern (Matches), at places drawn from the seed. It returns
-// the number of flipped bits. That is lower than bits if a drawn page lies beyond a file's end, and
-// 0 if there is no matching file with content.
+// Rot simulates bit rot: it flips bits in files that match a pattern (Matches), at offsets drawn from the
+// seed. It returns the number of flipped bits. That is lower than bits if a drawn page lies beyond a file's
+// end, and 0 if there is no matching file with content.
 func (d *Disk) Rot(glob string, bits int) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -154,7 +154,7 @@ func (d *Disk) enter(op, name string, takes func(Options) netmodel.Dist) error {
 	err := d.inject(op, name)
 	var wait time.Duration
 	if takes != nil {
-		if dist := takes(d.now()); dist != nil {
+		if dist := takes(d.effective()); dist != nil {
 			wait = dist.Draw(d.delays)
 		}
 	}

@@ -52,8 +52,8 @@ func (f *faults) alter(change func(*Options)) (undo func()) {
 	}
 }
 
-// now returns the options with all changes by faults.
-func (f *faults) now() Options {
+// effective returns the options with all changes by faults.
+func (f *faults) effective() Options {
 	o := f.options
 	for _, change := range f.changes {
 		(*change)(&o)

@@ -75,7 +75,7 @@ func (d *Disk) collectAll() {
 
 // beforeAllocation gives earlier stores their space before an operation takes some.
 func (d *Disk) beforeAllocation() {
-	if len(d.mapped) > 0 && d.now().Capacity > 0 {
+	if len(d.mapped) > 0 && d.effective().Capacity > 0 {
 		d.collectAll()
 	}
 }
@@ -89,7 +89,7 @@ func (v View) CollectIfShort() {
 	for _, n := range d.mapped {
 		holes += pagesIn(n.size) - int64(len(n.pages))
 	}
-	if capacity := d.now().Capacity; capacity > 0 && holes > 0 && d.used+holes*pageSize > capacity {
+	if capacity := d.effective().Capacity; capacity > 0 && holes > 0 && d.used+holes*pageSize > capacity {
 		d.collectAll()
 	}
 }

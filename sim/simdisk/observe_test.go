@@ -16,18 +16,18 @@ import (
 
 func TestObserverSeesEveryChangeTwice(t *testing.T) {
 	d := newDisk(1)
-	var told []string
+	var observed []string
 	d.Observe(func(o simdisk.Operation) <-chan struct{} {
 		when := "before"
 		if o.After {
 			when = "after"
 		}
-		told = append(told, fmt.Sprintf("%s %s %s%s%s", when, o.Op, o.Name, o.From, o.Data))
+		observed = append(observed, fmt.Sprintf("%s %s %s%s%s", when, o.Op, o.Name, o.From, o.Data))
 		if o.Op == "write" {
-			told = append(told, fmt.Sprintf("the file has %q", d.Content(o.Name)))
+			observed = append(observed, fmt.Sprintf("the file has %q", d.Content(o.Name)))
 		}
 		if o.Err != nil {
-			told = append(told, "failed")
+			observed = append(observed, "failed")
 		}
 		return nil
 	})
@@ -57,8 +57,8 @@ func TestObserverSeesEveryChangeTwice(t *testing.T) {
 		"before rename /a/c/a/b", "after rename /a/c/a/b", "before syncdir /a", "after syncdir /a",
 		"before remove /a/c", "after remove /a/c", "before remove /a", "after remove /a",
 	}
-	if !slices.Equal(told, want) {
-		t.Errorf("got\n%q\nwant\n%q", told, want)
+	if !slices.Equal(observed, want) {
+		t.Errorf("got\n%q\nwant\n%q", observed, want)
 	}
 	if d.Content("/a/c") != nil {
 		t.Error("a missing file has content")
@@ -70,10 +70,10 @@ func TestObserverDelaysOperation(t *testing.T) {
 	f, err := d.OpenFile("/a", os.O_CREATE|os.O_RDWR, 0o600)
 	must(t, err)
 	hold, done := make(chan struct{}), make(chan error)
-	asked := make(chan struct{})
+	consulted := make(chan struct{})
 	d.Observe(func(o simdisk.Operation) <-chan struct{} {
 		if o.Op == "write" && !o.After {
-			close(asked)
+			close(consulted)
 			return hold
 		}
 		return nil
@@ -82,7 +82,7 @@ func TestObserverDelaysOperation(t *testing.T) {
 		_, err := f.Write([]byte("x"))
 		done <- err
 	}()
-	<-asked
+	<-consulted
 	if len(d.Content("/a")) != 0 {
 		t.Error("the operation ran before the observer's channel closed")
 	}

@@ -50,7 +50,7 @@ type call struct {
 	data            []byte
 }
 
-func drawCall(t *rapid.T) call {
+func genCall(t *rapid.T) call {
 	names := rapid.SampledFrom([]string{"f", "g", "a", "a/f", "a/g", "a/b", "a/b/f", "no/f", "f/g"})
 	access := rapid.SampledFrom([]int{os.O_RDONLY, os.O_WRONLY, os.O_RDWR, os.O_RDWR, os.O_RDWR}).Draw(t, "access")
 	flag := access
@@ -171,7 +171,7 @@ func TestParityWithRealDisk(t *testing.T) {
 		must(t, real.fs.MkdirAll(real.root, 0o700))
 		must(t, simulated.fs.MkdirAll(simulated.root, 0o700))
 		for i := range rapid.IntRange(1, 40).Draw(t, "calls") {
-			c := drawCall(t)
+			c := genCall(t)
 			want, got := real.do(c), simulated.do(c)
 			if got != want {
 				t.Fatalf("call %d, %+v:\n the real disk: %s\n this disk:     %s", i, c, want, got)

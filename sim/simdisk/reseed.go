@@ -1,6 +1,6 @@
 package simdisk
 
-// Reseed starts all random streams of the disk again, from another seed.
+// Reseed reseeds all random streams of the disk.
 func (d *Disk) Reseed(seed uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -76,7 +76,7 @@ func (f *File) Allocate(at, size int64, extend bool) error {
 		old, space := n.reserved, n.space()
 		n.reserved = add(old, span{at / pageSize, pagesIn(at+size) - 1})
 		more := n.space() - space
-		if capacity := d.now().Capacity; more > 0 && !n.unlinked && capacity > 0 && d.used+more*pageSize > capacity {
+		if capacity := d.effective().Capacity; more > 0 && !n.unlinked && capacity > 0 && d.used+more*pageSize > capacity {
 			n.reserved = old
 			d.record(trace.DiskFail, name, size, 0, "allocate: "+syscall.ENOSPC.Error())
 			return syscall.ENOSPC

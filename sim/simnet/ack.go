@@ -13,7 +13,7 @@ type ack struct {
 	next      uint64        // all bytes before it have arrived
 	window    uint64        // the receive window
 	ahead     []span        // data received beyond gaps (SACK, RFC 2018)
-	duplicate bool          // it answers a duplicate (D-SACK, RFC 2883)
+	duplicate bool          // it acknowledges a duplicate (D-SACK, RFC 2883)
 	stamp     uint64        // its number among the acknowledgements of that end
 }
 
@@ -38,7 +38,7 @@ func (x *inbox) drop() {
 func (c *conn) acknowledge() {
 	i := &c.in
 	n := c.stack.net
-	again := i.nxt == i.acked
+	duplicate := i.nxt == i.acked
 	i.acked = i.nxt
 	i.offered = uint64(max(c.receiveBuffer()-i.size, 0))
 	i.stamp++
@@ -48,7 +48,7 @@ func (c *conn) acknowledge() {
 	at := c.far
 	if !arrives {
 		if at != nil {
-			at.out.board.lossHorizon = max(at.out.board.lossHorizon, a.next)
+			at.out.scoreboard.lossHorizon = max(at.out.scoreboard.lossHorizon, a.next)
 			at.arm()
 		}
 		return
@@ -56,7 +56,7 @@ func (c *conn) acknowledge() {
 	a.at = n.sched.Now() + f.after
 	// A repeated acknowledgement or one with gaps indicates a loss, or opens the window. It needs
 	// an event at its arrival.
-	if again || a.ahead != nil || at == nil || at.state != established || c.peer.down || at.urgent() {
+	if duplicate || a.ahead != nil || at == nil || at.state != established || c.peer.down || at.urgent() {
 		p, a := p, a // copies, so that only this branch allocates
 		n.sched.After(f.after, func() {
 			n.mu.Lock()
@@ -145,7 +145,7 @@ func (c *conn) acknowledged(a ack) {
 	}
 	o.acks.stamp = a.stamp
 	o.tries = 0 // the other end is alive
-	news, took := o.board.take(a, o.rtt.minRTT)
+	newlyAcked, took := o.scoreboard.processAck(a, o.rtt.minRTT)
 	if took > 0 {
 		o.rtt.measure(took)
 	}
@@ -155,8 +155,8 @@ func (c *conn) acknowledged(a ack) {
 	if moved {
 		c.progress(a)
 	}
-	if o.board.arrived > 0 || o.una < o.recover || o.board.lossCheckAt > 0 {
-		o.detectLosses(a.at, news, moved)
+	if o.scoreboard.arrived > 0 || o.una < o.recover || o.scoreboard.lossCheckAt > 0 {
+		o.detectLosses(a.at, newlyAcked, moved)
 	}
 	c.transmit()
 	c.linger()
@@ -182,12 +182,12 @@ func (c *conn) progress(a ack) {
 }
 
 // detectLosses marks overdue segments as lost, and reduces the congestion window.
-func (o *sender) detectLosses(now time.Duration, news uint64, moved bool) {
-	found := o.board.markOverdue(now, o.reorderWindow())
+func (o *sender) detectLosses(now time.Duration, newlyAcked uint64, moved bool) {
+	found := o.scoreboard.markOverdue(now, o.reorderWindow())
 	if found > 0 {
 		o.congested()
 	}
-	o.reduce(news, moved, found > 0)
+	o.reduce(newlyAcked, moved, found > 0)
 }
 
 // measure updates the smoothed round-trip time and its deviation (RFC 6298, section 2).

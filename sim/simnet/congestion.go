@@ -29,7 +29,7 @@ func (n *Network) segmentSize(from, to *Stack) uint64 {
 	return segmentSize
 }
 
-// mss returns the present maximum segment size of a stream. It is one packet if a rule decides for
+// mss returns the current maximum segment size of a stream. It is one packet if a rule decides for
 // each packet.
 func (n *Network) mss(c *conn) uint64 {
 	if c.maxSegment == minSegment || c.stack == c.peer {
@@ -46,9 +46,9 @@ func (n *Network) mss(c *conn) uint64 {
 	return c.maxSegment
 }
 
-// grow increases the congestion window: by the acknowledged bytes in slow start, and later by one
-// packet a round trip (RFC 5681, section 3.1). It does so only if the program writes enough to use
-// the window (RFC 7661).
+// grow increases the congestion window: by the acknowledged bytes in slow start, and later by one packet per
+// round trip (RFC 5681, section 3.1). It does so only if the program writes enough to use the window (RFC
+// 7661).
 func (o *sender) grow(arrived uint64) {
 	switch {
 	case o.una < o.recover && !o.slowStart || 2*(o.nxt-o.una) <= o.cwnd:
@@ -71,19 +71,19 @@ type rateReduction struct {
 // congested halves the slow start threshold after a loss, once for all data in flight at that time
 // (RFC 5681, section 3.2).
 func (o *sender) congested() {
-	o.board.probe = probe{}
+	o.scoreboard.probe = probe{}
 	if o.una < o.recover {
 		return
 	}
 	o.recover = o.nxt
-	o.board.cut = rateReduction{from: o.cwnd}
+	o.scoreboard.cut = rateReduction{from: o.cwnd}
 	o.ssthresh = max(o.cwnd/2, 2*minSegment)
 }
 
 // reduce updates the congestion window during loss recovery, after an acknowledgement or a decision
 // about late segments.
 func (o *sender) reduce(arrived uint64, moved, more bool) {
-	k := &o.board.cut
+	k := &o.scoreboard.cut
 	way := o.inFlight()
 	if o.una >= o.recover || o.slowStart || arrived == 0 {
 		return
@@ -91,7 +91,7 @@ func (o *sender) reduce(arrived uint64, moved, more bool) {
 	k.arrived += arrived
 	var allowed uint64
 	if way > o.ssthresh {
-		allowed = whole(o.ssthresh * k.arrived / k.from)
+		allowed = roundUp(o.ssthresh * k.arrived / k.from)
 		allowed -= min(k.sent, allowed)
 	} else {
 		allowed = max(k.arrived-min(k.sent, k.arrived), arrived)
@@ -106,8 +106,8 @@ func (o *sender) reduce(arrived uint64, moved, more bool) {
 	o.cwnd = way + allowed
 }
 
-// whole rounds a number of bytes up to full packets.
-func whole(bytes uint64) uint64 { return (bytes + minSegment - 1) / minSegment * minSegment }
+// roundUp rounds a number of bytes up to full packets.
+func roundUp(bytes uint64) uint64 { return (bytes + minSegment - 1) / minSegment * minSegment }
 
 // recovered ends loss recovery.
 func (o *sender) recovered() {

@@ -213,7 +213,7 @@ type handshake struct{ *conn }
 func (h handshake) syn() {
 	n := h.stack.net
 	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
-	n.send(h.stack, h.peer, &p, 0, &h.out.flow, func() { h.peer.answer(h.conn) })
+	n.send(h.stack, h.peer, &p, 0, &h.out.flow, func() { h.peer.handleSyn(h.conn) })
 	wait, expires := synRetry<<h.out.tries, false
 	if left := h.out.waiting + h.options.UserTimeout - n.sched.Now(); h.options.UserTimeout > 0 && left <= wait {
 		wait, expires = max(left, 0), true
@@ -264,8 +264,8 @@ func (h handshake) await(ctx context.Context) error {
 	}
 }
 
-// answer handles a SYN.
-func (s *Stack) answer(from *conn) {
+// handleSyn handles a SYN.
+func (s *Stack) handleSyn(from *conn) {
 	c := s.conns[tuple{from.remote, from.local}]
 	switch {
 	case from.state != synSent: // a duplicate, or the dialler has given up
@@ -298,7 +298,7 @@ func (s *Stack) answer(from *conn) {
 	}
 }
 
-// synAck answers a SYN.
+// synAck responds to a SYN.
 func (h handshake) synAck() {
 	n := h.stack.net
 	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
@@ -362,7 +362,7 @@ func (c *conn) open() {
 		c.out.rto = c.out.timeout()
 	}
 	c.out.tries = 0
-	c.keep(c.options.KeepIdle)
+	c.armKeepalive(c.options.KeepIdle)
 }
 
 // leaveHandshake removes the stream from the listener's half-open ones.

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// keep sets the keepalive timer, or stops it if the stream has no keepalive.
-func (c *conn) keep(after time.Duration) {
+// armKeepalive sets the keepalive timer, or stops it if the stream has no keepalive.
+func (c *conn) armKeepalive(after time.Duration) {
 	if c.keepalive != nil {
 		c.keepalive.Cancel()
 		c.keepalive = nil
@@ -32,15 +32,15 @@ func (c *conn) probeIdle() {
 	silence := c.stack.net.sched.Now() - c.in.lastReceived
 	switch {
 	case c.out.nxt > c.out.una || len(c.out.data) > 0:
-		c.keep(o.KeepIdle)
+		c.armKeepalive(o.KeepIdle)
 	case silence < o.KeepIdle:
-		c.keep(o.KeepIdle - silence)
+		c.armKeepalive(o.KeepIdle - silence)
 	case o.UserTimeout > 0 && silence >= o.UserTimeout && c.in.probes > 0, o.UserTimeout == 0 && c.in.probes >= o.KeepCount:
 		c.sendReset()
 		c.fail(syscall.ETIMEDOUT)
 	default:
 		c.in.probes++
 		c.packet(0, 0, func(at *conn) { at.acknowledge() })
-		c.keep(o.KeepInterval)
+		c.armKeepalive(o.KeepInterval)
 	}
 }

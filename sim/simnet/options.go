@@ -50,7 +50,7 @@ func (e *Endpoint) SetOptions(o Options) {
 		c := e.stream.c
 		c.options = o
 		if o.Keepalive != old.Keepalive || o.KeepIdle != old.KeepIdle {
-			c.keep(o.KeepIdle)
+			c.armKeepalive(o.KeepIdle)
 		}
 		if o.SendBuffer != old.SendBuffer {
 			c.writable.Broadcast()

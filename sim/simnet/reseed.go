@@ -1,6 +1,6 @@
 package simnet
 
-// Reseed starts the random streams of all links and rules again, from another seed.
+// Reseed reseeds the random streams of all links and rules.
 func (n *Network) Reseed(seed uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -174,13 +174,13 @@ func Slow(name string, m Match, extra netmodel.Dist) Rule {
 // datagram is duplicated only if all fragments are. Streams drop the copies, as TCP does.
 func Duplicate(name string, m Match, p float64, spread time.Duration) Rule {
 	return Rule{Name: name, Match: m, Each: true, Start: always(func(k *Packet, _ time.Duration, r *rand.Rand) Verdict {
-		again := true
+		duplicated := true
 		after := time.Duration(0)
 		for range k.parts() {
-			again = r.Float64() < p && again
+			duplicated = r.Float64() < p && duplicated
 			after = max(after, time.Duration(r.Float64()*float64(spread)))
 		}
-		if again {
+		if duplicated {
 			return Copy(after)
 		}
 		return Pass()

@@ -56,15 +56,15 @@ func (i *receiver) spans() []span {
 	return all
 }
 
-// take processes an acknowledgement. It returns the number of newly acknowledged bytes, and the
+// processAck processes an acknowledgement. It returns the number of newly acknowledged bytes, and the
 // round-trip time of the last ones sent. That is 0 if one of them was retransmitted (Karn's
 // algorithm, RFC 6298, section 3).
-func (b *scoreboard) take(a ack, minRTT time.Duration) (news uint64, rtt time.Duration) {
+func (b *scoreboard) processAck(a ack, minRTT time.Duration) (newlyAcked uint64, rtt time.Duration) {
 	known := 0
 	for known < len(b.sent) && b.sent[known].end <= a.next {
 		f := &b.sent[known]
 		if !f.arrived {
-			news += f.size()
+			newlyAcked += f.size()
 			rtt = b.markDelivered(f, a.at, minRTT)
 		}
 		b.forget(f)
@@ -72,7 +72,7 @@ func (b *scoreboard) take(a ack, minRTT time.Duration) (news uint64, rtt time.Du
 	}
 	b.sent = append(b.sent[:0], b.sent[known:]...)
 	if len(b.sent) > 0 && b.sent[0].seq < a.next {
-		news += b.shorten(a.next)
+		newlyAcked += b.shorten(a.next)
 	}
 	at := 0
 	for _, s := range a.ahead {
@@ -81,7 +81,7 @@ func (b *scoreboard) take(a ack, minRTT time.Duration) (news uint64, rtt time.Du
 			if f.seq < s.seq || f.arrived {
 				continue
 			}
-			news += f.size()
+			newlyAcked += f.size()
 			if t := b.markDelivered(f, a.at, minRTT); rtt == 0 {
 				rtt = t
 			}
@@ -91,19 +91,19 @@ func (b *scoreboard) take(a ack, minRTT time.Duration) (news uint64, rtt time.Du
 			b.count(f)
 		}
 	}
-	return news, rtt
+	return newlyAcked, rtt
 }
 
 // shorten removes the acknowledged beginning of the first segment.
-func (b *scoreboard) shorten(next uint64) (news uint64) {
+func (b *scoreboard) shorten(next uint64) (newlyAcked uint64) {
 	f := &b.sent[0]
 	b.forget(f)
 	if !f.arrived {
-		news = next - f.seq
+		newlyAcked = next - f.seq
 	}
 	f.seq = next
 	b.count(f)
-	return news
+	return newlyAcked
 }
 
 // next returns the number of the next transmission.
@@ -134,7 +134,7 @@ func (b *scoreboard) forget(f *sentSegment) {
 }
 
 // markDelivered records the arrival of a segment, and returns its round-trip time. If the response to a
-// retransmission is too early, it answers the original.
+// retransmission is too early, it acknowledges the original.
 func (b *scoreboard) markDelivered(f *sentSegment, now, minRTT time.Duration) time.Duration {
 	took := now - f.sent
 	if f.retransmitted && took < minRTT {
@@ -195,12 +195,12 @@ func (b *scoreboard) split(i int, size uint64) {
 }
 
 // inFlight returns the number of bytes in flight, as far as the sender knows.
-func (o *sender) inFlight() uint64 { return o.nxt - o.una - o.board.arrived - o.board.lost }
+func (o *sender) inFlight() uint64 { return o.nxt - o.una - o.scoreboard.arrived - o.scoreboard.lost }
 
 // reorderWindow returns the time allowed for reordered segments. It is 0 if later packets leave hardly a
 // doubt about the loss.
 func (o *sender) reorderWindow() time.Duration {
-	if o.una < o.recover || o.board.packets >= 3 {
+	if o.una < o.recover || o.scoreboard.packets >= 3 {
 		return 0
 	}
 	return min(o.rtt.minRTT/4, o.rtt.srtt)
@@ -223,15 +223,15 @@ func (o *sender) allows(size uint64) uint64 {
 // repair retransmits lost segments, as far as the congestion window allows.
 func (c *conn) repair() {
 	o := &c.out
-	if o.board.lost == 0 {
+	if o.scoreboard.lost == 0 {
 		return
 	}
 	longest := c.stack.net.mss(c)
-	for i := 0; o.board.lost > 0 && i < len(o.board.sent); i++ {
-		if !o.board.sent[i].lost {
+	for i := 0; o.scoreboard.lost > 0 && i < len(o.scoreboard.sent); i++ {
+		if !o.scoreboard.sent[i].lost {
 			continue
 		}
-		limit := o.allows(min(o.board.sent[i].size(), longest))
+		limit := o.allows(min(o.scoreboard.sent[i].size(), longest))
 		if limit == 0 {
 			return
 		}
@@ -243,15 +243,15 @@ func (c *conn) repair() {
 func (c *conn) resend(i int, limit uint64) {
 	o := &c.out
 	now := c.stack.net.sched.Now()
-	if o.board.sent[i].size() > limit {
-		o.board.split(i, limit)
+	if o.scoreboard.sent[i].size() > limit {
+		o.scoreboard.split(i, limit)
 	}
-	f := &o.board.sent[i]
-	o.board.forget(f)
+	f := &o.scoreboard.sent[i]
+	o.scoreboard.forget(f)
 	f.lost = false
 	f.retransmitted = true
 	f.sent = now
-	f.order = o.board.next()
+	f.order = o.scoreboard.next()
 	if i == 0 {
 		o.moved = now
 	}

@@ -71,24 +71,24 @@ func (c *conn) sendNext(data []byte) {
 		o.waiting = o.moved
 	}
 	o.nxt = g.end()
-	o.board.sent = append(o.board.sent, sentSegment{
+	o.scoreboard.sent = append(o.scoreboard.sent, sentSegment{
 		seq:   g.seq,
 		end:   o.nxt,
 		sent:  c.stack.net.sched.Now(),
-		order: o.board.next(),
+		order: o.scoreboard.next(),
 	})
 	c.sendSegment(g)
 }
 
 func (c *conn) sendSegment(g segment) {
-	c.out.board.cut.sent += g.end() - g.seq
+	c.out.scoreboard.cut.sent += g.end() - g.seq
 	if !c.packet(len(g.data), c.stack.net.sums.of(g.data), func(at *conn) { at.receive(g) }) {
-		c.out.board.lossHorizon = max(c.out.board.lossHorizon, g.end())
+		c.out.scoreboard.lossHorizon = max(c.out.scoreboard.lossHorizon, g.end())
 	}
 }
 
 // packet sends a packet to the other end, and reports whether it will arrive. At its arrival,
-// arrive is called with the other end, or that host answers with a reset if it has forgotten the
+// arrive is called with the other end, or that host responds with a reset if it has forgotten the
 // stream.
 func (c *conn) packet(size int, sum uint64, arrive func(at *conn)) bool {
 	n := c.stack.net
@@ -105,7 +105,7 @@ func (c *conn) packet(size int, sum uint64, arrive func(at *conn)) bool {
 	})
 }
 
-// replyReset answers a packet of an unknown stream with a reset.
+// replyReset responds to a packet of an unknown stream with a reset.
 func (c *conn) replyReset() {
 	n := c.stack.net
 	p := Packet{Protocol: TCP, FromPort: c.remote.Port(), ToPort: c.local.Port(), Size: tcpHeader}

@@ -4,7 +4,7 @@
 //
 // Each step of a packet is an event in the world's event queue. The network has no goroutines, and no
 // timers besides the deadlines that a program sets on its own sockets, which run on that program's
-// clock. Sockets belong to the host's kernel: they answer, buffer and retransmit while their
+// clock. Sockets belong to the host's kernel: they acknowledge, buffer and retransmit while their
 // process is paused, and outlive it for as long as a real kernel would keep them.
 //
 //   - network.go: hosts, links, and the path of every packet.

@@ -439,7 +439,7 @@ func TestRulesDoNotAffectOtherLinks(t *testing.T) {
 }
 
 // TestDropsDoNotAffectLaterRules puts a flapping rule before another one: the packets that it
-// passes have the same fate as without it.
+// passes are treated the same as without it.
 func TestDropsDoNotAffectLaterRules(t *testing.T) {
 	for seed := range uint64(20) {
 		loss := simnet.Lose("loss", nil, netmodel.Bernoulli(0.3))

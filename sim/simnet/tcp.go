@@ -54,17 +54,17 @@ type conn struct {
 
 // sender is the sending half.
 type sender struct {
-	data   []byte // unacknowledged data, from una on; its bytes never change
-	una    uint64 // first unacknowledged byte
-	nxt    uint64 // first unsent byte
-	window uint64 // the other end's receive window, from una on
-	fin    bool   // the stream ends
-	finAt  uint64 // number of the FIN, which follows the last byte
-	waits  bool   // closed only at this end: see linger
-	flow   time.Duration
-	rtt    rtt
-	board  scoreboard
-	acks   inbox
+	data       []byte // unacknowledged data, from una on; its bytes never change
+	una        uint64 // first unacknowledged byte
+	nxt        uint64 // first unsent byte
+	window     uint64 // the other end's receive window, from una on
+	fin        bool   // the stream ends
+	finAt      uint64 // number of the FIN, which follows the last byte
+	waits      bool   // closed only at this end: see linger
+	flow       time.Duration
+	rtt        rtt
+	scoreboard scoreboard
+	acks       inbox
 	congestion
 	retransmission
 }
@@ -216,7 +216,7 @@ func (c *conn) forget() {
 		c.out.timer = nil
 	}
 	c.out.acks.drop()
-	c.keep(0)
+	c.armKeepalive(0)
 }
 
 // vanish forgets the stream of a host that lost power.

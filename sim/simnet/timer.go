@@ -54,7 +54,9 @@ func (c *conn) arm() {
 
 // mayFireEarly reports whether the timer may have to fire before the full timeout. Without a loss, an
 // earlier check would have no effect.
-func (o *sender) mayFireEarly() bool { return o.una < o.board.lossHorizon || o.board.lossCheckAt > 0 }
+func (o *sender) mayFireEarly() bool {
+	return o.una < o.scoreboard.lossHorizon || o.scoreboard.lossCheckAt > 0
+}
 
 // deadline returns the time at which the sender acts or the user timeout expires.
 func (c *conn) deadline() time.Duration {
@@ -72,11 +74,11 @@ func (o *sender) deadline() time.Duration {
 	if !o.mayFireEarly() {
 		return at
 	}
-	if o.board.lossCheckAt > 0 {
-		at = min(at, o.board.lossCheckAt)
+	if o.scoreboard.lossCheckAt > 0 {
+		at = min(at, o.scoreboard.lossCheckAt)
 	}
-	if o.probes() && (o.nxt-o.una > minSegment || len(o.board.sent) > 1) {
-		last := o.board.sent[len(o.board.sent)-1]
+	if o.probes() && (o.nxt-o.una > minSegment || len(o.scoreboard.sent) > 1) {
+		last := o.scoreboard.sent[len(o.scoreboard.sent)-1]
 		at = min(at, max(o.moved, last.sent)+2*o.rtt.srtt+minTimeout)
 	}
 	return at
@@ -92,12 +94,12 @@ func (c *conn) onTimeout() {
 	case limit > 0 && now >= o.waiting+limit:
 		c.fail(syscall.ETIMEDOUT)
 		return
-	case o.board.lossCheckAt > 0 && now >= o.board.lossCheckAt:
-		var news uint64
+	case o.scoreboard.lossCheckAt > 0 && now >= o.scoreboard.lossCheckAt:
+		var newlyAcked uint64
 		if o.una >= o.recover {
-			news = minSegment // the first step of the reduction
+			newlyAcked = minSegment // the first step of the reduction
 		}
-		o.detectLosses(now, news, false)
+		o.detectLosses(now, newlyAcked, false)
 		c.transmit()
 		return
 	case o.probes():
@@ -115,7 +117,7 @@ func (c *conn) onTimeout() {
 		return
 	}
 	o.congested()
-	o.board.markAllLost(now)
+	o.scoreboard.markAllLost(now)
 	o.slowStart = true
 	o.cwnd = o.inFlight() + minSegment
 	c.repair()
@@ -131,7 +133,7 @@ type probe struct {
 // probes reports whether to send a probe instead of retransmitting all: there is no known loss and
 // no earlier probe.
 func (o *sender) probes() bool {
-	b := &o.board
+	b := &o.scoreboard
 	return o.nxt > o.una && b.probe.end == 0 && b.arrived == 0 && o.una >= o.recover && o.rtt.srtt > 0
 }
 
@@ -139,30 +141,30 @@ func (c *conn) sendProbe() {
 	o := &c.out
 	sent := o.nxt - o.una
 	fresh := uint64(len(o.data)) - min(sent, uint64(len(o.data)))
-	if o.board.probe.retransmitted = fresh == 0 || sent >= o.window; o.board.probe.retransmitted {
-		last := len(o.board.sent) - 1
-		if f := o.board.sent[last]; f.size() > minSegment {
-			o.board.split(last, f.size()-minSegment)
+	if o.scoreboard.probe.retransmitted = fresh == 0 || sent >= o.window; o.scoreboard.probe.retransmitted {
+		last := len(o.scoreboard.sent) - 1
+		if f := o.scoreboard.sent[last]; f.size() > minSegment {
+			o.scoreboard.split(last, f.size()-minSegment)
 			last++
 		}
 		c.resend(last, minSegment)
 	} else {
 		c.sendNext(o.data[sent : sent+min(fresh, o.window-sent, minSegment)])
 	}
-	o.board.probe.end = o.nxt
+	o.scoreboard.probe.end = o.nxt
 	o.moved = c.stack.net.sched.Now()
 }
 
-// probed checks if an acknowledgement answers the probe. If the probe repaired a loss, it
+// probed checks whether an acknowledgement covers the probe. If the probe repaired a loss, it
 // reduces the congestion window.
 func (o *sender) probed(a ack) {
-	p := o.board.probe
+	p := o.scoreboard.probe
 	switch {
 	case p.end == 0 || a.next < p.end:
 	case !p.retransmitted || a.duplicate || a.next == p.end && a.next == o.una:
-		o.board.probe = probe{}
+		o.scoreboard.probe = probe{}
 	case a.next > p.end:
-		o.board.probe = probe{}
+		o.scoreboard.probe = probe{}
 		o.ssthresh = max(o.cwnd/2, 2*minSegment)
 		o.cwnd = o.ssthresh
 	}

@@ -74,9 +74,9 @@ func oneLine(r rune) rune {
 //	term   = field operator value .
 type parser struct {
 	text string
-	rest int    // offset after the present word
-	word string // the present word; "" at the end
-	at   int    // offset of the present word
+	rest int    // offset after the current word
+	word string // the current word; "" at the end
+	at   int    // offset of the current word
 }
 
 // fail ends the parsing with an error.
@@ -122,7 +122,7 @@ func (p *parser) next() {
 	p.rest += length
 }
 
-// take skips the present word if it equals the given one.
+// take skips the current word if it equals the given one.
 func (p *parser) take(word string) bool {
 	if p.word != word {
 		return false

@@ -24,7 +24,7 @@ func TestPredicate(t *testing.T) {
 		"at!=12.5s": false,
 		"size>1000": false, "size>=1000": true, "number=500": true, "number<500": false,
 		"kind=log or node=s2": true, "kind=log and node=s2": false, "not kind=log": true, "not not kind=log": false,
-		// and binds closer than or.
+		// "and" binds tighter than "or".
 		"node=s2 or kind=log and kind=life":   true,
 		"(node=s2 or kind=log) and kind=life": false,
 		"not (node=s2 and peer=s3)":           false,

@@ -17,7 +17,7 @@ import (
 	"tribune/sim/trace"
 )
 
-func drawEvents(t *rapid.T) []trace.Event {
+func genEvents(t *rapid.T) []trace.Event {
 	var at time.Duration
 	var events []trace.Event
 	name := rapid.SampledFrom([]string{"", "s1", "s2", "c1", "a rather long name"})
@@ -60,7 +60,7 @@ func readAll(t interface{ Fatal(...any) }, b []byte) []trace.Event {
 
 func TestReaderReturnsRecordedEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		events := drawEvents(t)
+		events := genEvents(t)
 		r, b := record(events, 10)
 		if d := cmp.Diff(events, readAll(t, b)); d != "" {
 			t.Fatalf("events read back (-want +got):\n%s", d)
@@ -73,7 +73,7 @@ func TestReaderReturnsRecordedEvents(t *testing.T) {
 
 func TestFingerprintDiffersForEveryDifference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		events := drawEvents(t)
+		events := genEvents(t)
 		one, a := record(events, 0)
 		two, _ := record(events, 5)
 		if one.Fingerprint() != two.Fingerprint() {

@@ -1,8 +1,9 @@
 // Package worker lets a program run the cases of a campaign (docs/campaigns.md).
 //
-// A campaign is a search that outlives a process and a machine. The program simctl-campaign stores and distributes its
-// work, and knows no simulator: to it a case is the text of a file. It starts the program that does know, such as
-// simctl or a test binary, with [Variable] in its environment. That program calls [Search.Serve].
+// A campaign is a search that outlives a process and a machine. The program simctl-campaign stores and
+// distributes its work, and does not depend on the simulator: it treats a case as the text of a file. It
+// starts the program that runs the cases, such as simctl or a test binary, with [Variable] in its
+// environment. That program calls [Search.Serve].
 //
 // The two exchange lines of JSON. The started program writes a [Hello] to file descriptor 4. It then reads values of
 // [Request] from descriptor 3, works on them concurrently, and writes a [Response] for each one that has an ID. When

@@ -22,14 +22,14 @@ import (
 	"tribune/sim/progress"
 )
 
-// job is one run to make.
+// job is one run to execute.
 type job struct {
 	scenario spec.Scenario
 	file     string
 	seed     uint64
 }
 
-// batch makes many runs in parallel, and prints only the failed ones.
+// batch executes many runs in parallel, and prints only the failed ones.
 type batch struct {
 	options runOptions
 	jobs    []job
@@ -38,32 +38,31 @@ type batch struct {
 	printing sync.Mutex // held while a run is repeated for its report, before mu
 	line     *progress.Line
 
-	mu        sync.Mutex       // guards the fields below
-	summaries []*report.Judged // of each job; nil: not run
+	mu        sync.Mutex        // guards the fields below
+	summaries []*report.Summary // of each job; nil: not run
 	done      int
 	failed    int
 	virtual   time.Duration
 }
 
-// run makes the runs and returns their summaries in the order of the jobs, without the ones that the end of
-// the context prevented.
-func (b *batch) run(ctx context.Context, jobs []job) ([]report.Judged, error) {
+// run executes the runs and returns their summaries in the order of the jobs, without those that were canceled.
+func (b *batch) run(ctx context.Context, jobs []job) ([]report.Summary, error) {
 	b.jobs = jobs
 	b.started = time.Now()
-	b.summaries = make([]*report.Judged, len(jobs))
+	b.summaries = make([]*report.Summary, len(jobs))
 	b.line = progress.New(b.options.Err)
 	b.options.printf("%s, %d in parallel\n", text.Count(len(b.jobs), "run"), b.options.parallel)
 	var group errgroup.Group
 	group.SetLimit(b.options.parallel)
 	for i := 0; i < len(jobs) && ctx.Err() == nil; i++ {
 		group.Go(func() error {
-			b.one(ctx, i)
+			b.runJob(ctx, i)
 			return ctx.Err()
 		})
 	}
 	err := cmp.Or(group.Wait(), ctx.Err())
 	b.summary()
-	var all []report.Judged
+	var all []report.Summary
 	for _, j := range b.summaries {
 		if j != nil {
 			all = append(all, *j)
@@ -72,8 +71,8 @@ func (b *batch) run(ctx context.Context, jobs []job) ([]report.Judged, error) {
 	return all, err
 }
 
-// one makes a run without a trace. A failed run is repeated with one.
-func (b *batch) one(ctx context.Context, i int) {
+// runJob executes a run without a trace. A failed run is repeated with a trace.
+func (b *batch) runJob(ctx context.Context, i int) {
 	j := b.jobs[i]
 	order := runner.Order{Scenario: j.scenario, Seed: j.seed, Verbose: b.options.verbose}
 	begin := time.Now()
@@ -81,7 +80,7 @@ func (b *batch) one(ctx context.Context, i int) {
 	if ctx.Err() != nil {
 		return
 	}
-	summary := report.Judge(report.Run{
+	summary := report.Summarize(report.Run{
 		Made: report.Made{Order: order, Mutant: b.options.mutant}, Plan: draw.Plan(j.scenario,
 			j.seed), File: j.file, Result: r, Took: time.Since(begin), Flags: b.options.flags(),
 	}, "", err)
@@ -104,19 +103,19 @@ func (b *batch) one(ctx context.Context, i int) {
 }
 
 // rerun repeats a failed run for its report, while other runs continue.
-func (b *batch) rerun(ctx context.Context, j job, summary report.Judged) report.Judged {
+func (b *batch) rerun(ctx context.Context, j job, summary report.Summary) report.Summary {
 	b.printing.Lock()
 	defer b.printing.Unlock()
 	b.line.Clear()
-	rerun, err := b.options.one(ctx, j)
+	rerun, err := b.options.runJob(ctx, j)
 	summary, more := repeated(summary, rerun, cmp.Or(ctx.Err(), err))
 	b.options.print(more)
 	return summary
 }
 
-// repeated chooses the summary to keep of a failed run and of its repetition, which has printed its output,
-// and returns further lines to print. The error is the one of the repetition.
-func repeated(first, rerun report.Judged, err error) (keep report.Judged, more string) {
+// repeated chooses between the summaries of a failed run and of its repetition, which has already printed its
+// output, and returns further lines to print. The error is that of the repetition.
+func repeated(first, rerun report.Summary, err error) (keep report.Summary, more string) {
 	if died := (*runner.Death)(nil); err != nil && !errors.As(err, &died) && rerun.Unreported == "" {
 		return first, fmt.Sprintf("  FAILED %s\n  it could not be rerun for its report: %v\n", firstFailure(first), err)
 	}
@@ -125,7 +124,7 @@ func repeated(first, rerun report.Judged, err error) (keep report.Judged, more s
 		more = fmt.Sprintf("  FAILED the report: %s\n", rerun.Unreported)
 	}
 	if rerun.Fingerprint != first.Fingerprint || (rerun.Error == "") != (first.Error == "") {
-		text := fmt.Sprintf("fingerprint %s, which failed with %s, became %s; a bug of the harness: simctl prove "+
+		text := fmt.Sprintf("fingerprint %s, which failed with %s, became %s; a bug in the simulator: simctl prove "+
 			"-seeds %d..%d %s names the first event that differs",
 			first.Fingerprint, firstFailure(first), rerun.Fingerprint, first.Seed, first.Seed, first.File)
 		rerun.Verdicts = append(rerun.Verdicts,
@@ -137,7 +136,7 @@ func repeated(first, rerun report.Judged, err error) (keep report.Judged, more s
 }
 
 // firstFailure describes the first failure of a run.
-func firstFailure(j report.Judged) string {
+func firstFailure(j report.Summary) string {
 	i := slices.IndexFunc(j.Verdicts, func(v page.Verdict) bool { return !v.OK })
 	if i < 0 {
 		return j.Error
@@ -172,7 +171,7 @@ func (b *batch) summary() {
 
 // printWarnings prints the number of runs with warnings, and the first warning.
 func (b *batch) printWarnings() {
-	warned := slices.DeleteFunc(slices.Clone(b.summaries), func(j *report.Judged) bool {
+	warned := slices.DeleteFunc(slices.Clone(b.summaries), func(j *report.Summary) bool {
 		return j == nil || len(j.Warnings) == 0
 	})
 	if len(warned) > 0 {

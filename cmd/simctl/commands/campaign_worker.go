@@ -47,7 +47,7 @@ func parseCampaignCase(text []byte) (spec.Scenario, error) {
 	return *s, nil
 }
 
-// shrinkCampaignCase makes one run at a time, since it has one of a worker's processors.
+// shrinkCampaignCase executes one run at a time, since it has only one of a worker's processors.
 func shrinkCampaignCase(ctx context.Context, s spec.Scenario, _ string, limit time.Duration) (spec.Scenario, string, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

@@ -1,4 +1,4 @@
-// Package commands has the commands of simctl, mostly one a file. input.go and files.go find scenarios and check
+// Package commands has the commands of simctl, mostly one per file. input.go and files.go find scenarios and check
 // the options that several commands have.
 package commands
 
@@ -32,7 +32,7 @@ const (
 // errInput marks an error in the user's input.
 var errInput = errors.New("bad input")
 
-// errFailed says that a check failed, which was printed.
+// errFailed means that a check failed. The failure has already been printed.
 var errFailed = errors.New("a check failed")
 
 // Console is the input and output of a command.
@@ -73,12 +73,12 @@ func commands() []command {
 			(*Console).mutants},
 		{"evaluate", "[options] [STUDY...]", "measure what papers claim about gossip, coordinates and elections",
 			standard(evaluateVerb)},
-		{"new", "[-o FILE] [DIR]", "write a first test for a program of your own", standard(newVerb)},
+		{"new", "[-o FILE] [DIR]", "write a first test for a program of your own", standard(newCommand)},
 		{"build", "[-o FILE]", "build simctl itself with the deterministic runtime", (*Console).build},
 	}
 }
 
-// standard is a command that always uses the standard output.
+// standard adapts a command that always uses the standard output.
 func standard(run func(ctx context.Context, args []string) error) func(*Console, context.Context, []string) error {
 	return func(_ *Console, ctx context.Context, args []string) error { return run(ctx, args) }
 }
@@ -207,12 +207,12 @@ func flags(name, usage, text string) *flag.FlagSet {
 	return f
 }
 
-// parse parses a command's options, which may stand before, between and after its arguments.
+// parse parses a command's options, which may come before, between and after its arguments.
 func parse(f *flag.FlagSet, args []string) ([]string, error) {
 	var rest []string
 	for {
 		if err := text.ParseFlags(f, args); err != nil {
-			if !strings.HasSuffix(err.Error(), flag.ErrHelp.Error()) { // the flag package adds words
+			if !strings.HasSuffix(err.Error(), flag.ErrHelp.Error()) { // the flag package adds a prefix
 				return nil, fmt.Errorf("%w: %w", errInput, err)
 			}
 			var explained strings.Builder

@@ -200,7 +200,7 @@ func TestSeedRangeUpToTheGreatest(t *testing.T) {
 	}
 }
 
-// TestPartsOfJoinedErrors holds that an interrupted command still reports its other errors.
+// TestPartsOfJoinedErrors checks that an interrupted command still reports its other errors.
 func TestPartsOfJoinedErrors(t *testing.T) {
 	lost := fmt.Errorf("%w: of the list: %w", errors.New("x"), fs.ErrPermission)
 	got := parts(errors.Join(context.Canceled, errors.Join(lost, io.EOF)))

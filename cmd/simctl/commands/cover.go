@@ -26,7 +26,7 @@ func (o runOptions) checkCover() error {
 	return writable("-cover", o.cover)
 }
 
-// buildAgent returns the program that makes the runs; "": this one.
+// buildAgent returns the program that executes the runs; "": this one.
 func (o runOptions) buildAgent() (binary string, err error) {
 	if o.cover == "" {
 		return buildMutant(o.mutant)
@@ -35,15 +35,15 @@ func (o runOptions) buildAgent() (binary string, err error) {
 		Progress: progress.New(o.Err)})
 }
 
-// runFunc makes runs and returns their summaries.
-type runFunc func(context.Context, []job) ([]report.Judged, error)
+// runFunc executes runs and returns their summaries.
+type runFunc func(context.Context, []job) ([]report.Summary, error)
 
 // covering wraps run to write the profile of -cover, if that option is given.
 func (o runOptions) covering(run runFunc) runFunc {
 	if o.cover == "" {
 		return run
 	}
-	return func(ctx context.Context, jobs []job) ([]report.Judged, error) {
+	return func(ctx context.Context, jobs []job) ([]report.Summary, error) {
 		collector, err := coverage.NewCollector()
 		if err != nil {
 			return nil, err

@@ -69,7 +69,7 @@ from the standard input; help lists them.
 	return err
 }
 
-// record reads a report, or makes the run of a scenario.
+// record reads a report, or runs a scenario.
 func (c *Console) record(ctx context.Context, o debugOptions, name string) (debug.Recorded, error) {
 	var none debug.Recorded
 	name = report.Folder(name)

@@ -113,8 +113,8 @@ func (o runOptions) start(ctx context.Context, jobs []job) <-chan *execution {
 }
 
 // each runs the jobs and prints their results in order, and then a verdict.
-func (o runOptions) each(ctx context.Context, jobs []job) ([]report.Judged, error) {
-	var all []report.Judged
+func (o runOptions) each(ctx context.Context, jobs []job) ([]report.Summary, error) {
+	var all []report.Summary
 	started := time.Now()
 	for e := range o.start(ctx, jobs) {
 		if ctx.Err() != nil {
@@ -140,15 +140,15 @@ func (o runOptions) each(ctx context.Context, jobs []job) ([]report.Judged, erro
 	return all, ctx.Err()
 }
 
-// one runs a job and prints the result.
-func (o runOptions) one(ctx context.Context, j job) (report.Judged, error) {
+// runJob runs a job and prints the result.
+func (o runOptions) runJob(ctx context.Context, j job) (report.Summary, error) {
 	e := o.newExecution(j)
 	go e.execute(ctx, o.binary)
 	return o.finish(ctx, e, "")
 }
 
-// finish waits for an execution, prints its result, writes its report whether one is due, and closes it.
-func (o runOptions) finish(ctx context.Context, e *execution, position string) (report.Judged, error) {
+// finish waits for an execution, prints its result, writes its report if one is due, and closes it.
+func (o runOptions) finish(ctx context.Context, e *execution, position string) (report.Summary, error) {
 	defer e.close()
 	s, seed := e.run.Plan.Scenario, e.run.Plan.Seed
 	size := text.Count(s.Topology.Servers+len(e.run.Plan.RemoteServers()), "server")
@@ -168,10 +168,10 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 	case ctx.Err() == nil && errors.As(err, &run.Died):
 		o.printDeath(run.Died)
 	default:
-		return report.Judge(run, "", err), err
+		return report.Summarize(run, "", err), err
 	}
 	if err == nil && run.Result.OK() && o.report == "" {
-		return report.Judge(run, "", nil), nil
+		return report.Summarize(run, "", nil), nil
 	}
 	switch {
 	case err == nil && run.Result.OK():
@@ -183,11 +183,11 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 	name := strings.TrimSuffix(filepath.Base(run.File), filepath.Ext(run.File))
 	dir := filepath.Join(cmp.Or(o.report, reportDir), fmt.Sprintf("%s-%d", name, seed))
 	if werr := writeReport(dir, o.binary, run, e.trace); werr != nil {
-		summary := report.Judge(run, "", err)
+		summary := report.Summarize(run, "", err)
 		summary.Unreported = werr.Error()
 		summary.OK = false
 		return summary, errors.Join(err, fmt.Errorf("the report: %w", werr))
 	}
 	o.printf("  report       %s\n", filepath.Join(dir, report.PageFile))
-	return report.Judge(run, dir, err), err
+	return report.Summarize(run, dir, err), err
 }

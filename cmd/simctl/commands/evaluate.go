@@ -40,7 +40,7 @@ func evaluateVerb(ctx context.Context, args []string) error {
 		}
 	}
 	if *dir != "" {
-		if err := takesFiles("-report", *dir); err != nil {
+		if err := checkWritableDir("-report", *dir); err != nil {
 			return err
 		}
 	} else if *resume {
@@ -68,7 +68,7 @@ func evaluateVerb(ctx context.Context, args []string) error {
 	return nil
 }
 
-// measure makes the runs of some studies. With a folder, finished runs are kept there.
+// measure executes the runs of some studies. With a folder, finished runs are kept there.
 func measure(ctx context.Context, studies []evaluate.Study, o evaluate.Options, dir string, resume bool) (
 	[]paper.Section, error) {
 	if dir != "" {
@@ -95,7 +95,7 @@ func measure(ctx context.Context, studies []evaluate.Study, o evaluate.Options, 
 	sections, err := evaluate.Run(ctx, studies, o)
 	line.Clear()
 	if err != nil && o.Journal != nil {
-		fmt.Fprintln(os.Stderr, "The finished runs are kept: the same command with -continue makes the others.")
+		fmt.Fprintln(os.Stderr, "The finished runs are kept: the same command with -continue runs the others.")
 	}
 	return sections, err
 }

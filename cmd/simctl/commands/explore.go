@@ -68,7 +68,7 @@ repeats it.`)
 		return fmt.Errorf("%w: the first of %d files would be explored without end; give -for or -seeds", errInput,
 			len(files))
 	}
-	for _, err := range []error{writable("-corpus", o.corpus), takesFiles("-report", o.dir)} {
+	for _, err := range []error{writable("-corpus", o.corpus), checkWritableDir("-report", o.dir)} {
 		if err != nil {
 			return err
 		}
@@ -133,7 +133,7 @@ type exploration struct {
 
 	cases int // the most that it tries; 0: no limit
 	exploreStats
-	groups  map[string][]string // files of failures that are alike
+	groups  map[string][]string // files of similar failures
 	differs *spec.Scenario      // the case that gave two different runs
 	line    *progress.Line
 	corpus  *corpus // nil: new cases are not kept
@@ -169,7 +169,7 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 	x.explorer = explore.New(x.subject, explore.Options{
 		First: first, Last: last, Parallel: o.parallel, Unguided: o.unguided, Again: o.repeatEvery, KeepGoing: o.goOn,
 		Branch: o.guide.branch,
-	}, x.learn)
+	}, x.record)
 	if o.corpus != "" {
 		if err := x.loadCorpus(); err != nil {
 			return err
@@ -223,8 +223,8 @@ func (x *exploration) loadCorpus() error {
 	return nil
 }
 
-// learn records the result of a run. It is called for every run, in their order.
-func (x *exploration) learn(r explore.Run[spec.Scenario]) {
+// record records the result of a run. It is called for every run, in their order.
+func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	x.runs++
 	x.reached += len(r.New)
 	x.blocks += r.NewBlocks
@@ -238,7 +238,7 @@ func (x *exploration) learn(r explore.Run[spec.Scenario]) {
 	switch {
 	case r.Differs:
 		x.differs = &r.Case
-		x.fail(r, "a bug of the harness itself: one case gave two different runs",
+		x.fail(r, "a bug in the simulator: one case gave two different runs",
 			fmt.Sprintf("prove -seeds %d..%d", r.Case.Seed, r.Case.Seed))
 	case r.Outcome.Failure != "":
 		file := x.fail(r, r.Outcome.Failure, "run")
@@ -289,7 +289,7 @@ func writeUnique(dir, name string, text []byte) (file string, err error) {
 	}
 }
 
-// diverged repeats a case that gave two different runs. It makes two runs with traces, to find the
+// diverged repeats a case that gave two different runs. It executes two runs with traces, to find the
 // first event that differs.
 func (x *exploration) diverged(ctx context.Context) error {
 	binary, err := buildMutant(x.options.mutant) // without counters
@@ -339,12 +339,12 @@ func (x *exploration) summary() {
 			x.printf("  %6d  %s\n", hits[name], name)
 		}
 	}
-	var alike []string
+	var similar []string
 	for what := range x.groups {
-		alike = append(alike, what)
+		similar = append(similar, what)
 	}
-	slices.Sort(alike)
-	for _, what := range alike {
+	slices.Sort(similar)
+	for _, what := range similar {
 		x.printf("  %d times: %s\n", len(x.groups[what]), what)
 		x.printf("    to shrink it: simctl shrink%s %s\n", mutantOption(x.options.mutant), x.groups[what][0])
 	}

@@ -29,7 +29,7 @@ func explored(t *testing.T, text string) *exploration {
 		begin: time.Now(), line: progress.New(io.Discard)}
 	x.options.dir = t.TempDir()
 	x.subject = search.Subject{From: *s}
-	x.explorer = explore.New(x.subject, explore.Options{}, x.learn)
+	x.explorer = explore.New(x.subject, explore.Options{}, x.record)
 	return x
 }
 
@@ -42,14 +42,14 @@ func TestFailureLine(t *testing.T) {
 		{"a check fails", explore.Run[spec.Scenario]{Number: 4, Outcome: explore.Outcome{Failure: "linearizable"}},
 			"FAILED case 4: linearizable: simctl run -mutant blind-cas "},
 		{"two runs differ", explore.Run[spec.Scenario]{Number: 4, Differs: true},
-			"FAILED case 4: a bug of the harness itself: one case gave two different runs: simctl prove -seeds 9..9 " +
+			"FAILED case 4: a bug in the simulator: one case gave two different runs: simctl prove -seeds 9..9 " +
 				"-mutant blind-cas "},
 	} {
 		x := explored(t, "duration: 5s\n")
 		x.options.mutant = "blind-cas"
 		c.run.Case = x.scenario
 		c.run.Case.Seed = 9
-		x.learn(c.run)
+		x.record(c.run)
 		text := x.Out.(*strings.Builder).String()
 		file := filepath.Join(x.options.dir, "tiny-blind-cas-4.yaml")
 		if text != c.want+file+"\n" || x.err != nil {
@@ -112,7 +112,7 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 	if names, _ := x.explorer.Reached(); !slices.Equal(names, []string{"reached by tiny"}) {
 		t.Errorf("it begins with what reached %q", names)
 	}
-	x.learn(explore.Run[spec.Scenario]{Number: 1, Case: x.scenario, Kept: true})
+	x.record(explore.Run[spec.Scenario]{Number: 1, Case: x.scenario, Kept: true})
 	if err := x.corpus.file.Close(); err != nil || x.err != nil {
 		t.Fatalf("closing the corpus: %v; writing it: %v; want no errors", err, x.err)
 	}

@@ -28,7 +28,7 @@ func (o *guideOptions) define(f *flag.FlagSet) {
 // given reports whether any of the options is set.
 func (o guideOptions) given() bool { return o != guideOptions{} }
 
-// subject returns the subject for a scenario, with the program that makes its runs. The mutant may be "". The
+// subject returns the subject for a scenario, with the program that executes its runs. The mutant may be "". The
 // seed is that of the shipped scenarios.
 func (o guideOptions) subject(from spec.Scenario, mutant string, seed uint64, to io.Writer) (search.Subject, error) {
 	s := search.Subject{From: from, Counters: o.coverage}

@@ -42,7 +42,7 @@ func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 			}
 			if never := lateFaults(*s); len(never) > 0 && len(never) == len(s.Faults) {
 				return nil, fmt.Errorf("%w: %s: within %v none of its faults fires: %s; give a longer -duration",
-					errInput, file, duration, inWords(never))
+					errInput, file, duration, describeFaults(never))
 			}
 		}
 		all = append(all, s)
@@ -50,8 +50,8 @@ func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 	return all, nil
 }
 
-// lateFaults lists the faults that cannot fire, because they are due after the fault phase. A
-// storm draws its faults to fit.
+// lateFaults lists the faults that cannot fire, because they are due after the fault phase. A storm generates
+// its faults to fit.
 func lateFaults(s spec.Scenario) []spec.Fault {
 	if s.Storm {
 		return nil
@@ -66,13 +66,13 @@ func (c *Console) warnLateFaults(files []string, all []*spec.Scenario) {
 	for i, s := range all {
 		if never := lateFaults(*s); len(never) > 0 {
 			fmt.Fprintf(c.Err, "WARNING %s: within %v these of its %d faults never fire: %s; a longer -duration includes them\n",
-				files[i], s.Duration, len(s.Faults), inWords(never))
+				files[i], s.Duration, len(s.Faults), describeFaults(never))
 		}
 	}
 }
 
-// inWords lists faults with their kind and time.
-func inWords(faults []spec.Fault) string {
+// describeFaults lists faults with their kind and time.
+func describeFaults(faults []spec.Fault) string {
 	var all []string
 	for _, f := range faults {
 		all = append(all, fmt.Sprintf("%s at %v", f.Kind, f.At.Duration+f.After.Duration))
@@ -171,11 +171,11 @@ func checkCreatable(option, name string) error {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return fmt.Errorf("%w: %s %s: there is no such folder", errInput, option, name)
 	}
-	return takesFiles(option, dir)
+	return checkWritableDir(option, dir)
 }
 
-// takesFiles checks that a folder exists, or can be made, and takes files.
-func takesFiles(option, dir string) error {
+// checkWritableDir checks that a folder exists or can be created, and is writable.
+func checkWritableDir(option, dir string) error {
 	at := dir
 	for {
 		_, err := os.Stat(at)

@@ -74,7 +74,7 @@ func (h *campaign) run(ctx context.Context) error {
 	for range min(h.options.parallel, len(h.wanted)) {
 		wait.Go(func() {
 			for i := next.Add(1) - 1; i < int64(len(results)); i = next.Add(1) - 1 {
-				results[i] <- h.one(ctx, h.wanted[i])
+				results[i] <- h.testMutant(ctx, h.wanted[i])
 			}
 		})
 	}
@@ -112,8 +112,8 @@ func (h *campaign) save(c mutantResult) error {
 	return h.measured.WriteFile(h.options.rates)
 }
 
-// one tests a mutant.
-func (h *campaign) one(ctx context.Context, m mutants.Mutant) mutantResult {
+// testMutant tests a mutant.
+func (h *campaign) testMutant(ctx context.Context, m mutants.Mutant) mutantResult {
 	c := mutantResult{mutant: m, err: ctx.Err()}
 	if c.err != nil {
 		return c

@@ -143,7 +143,7 @@ func (c *Console) generated(ctx context.Context, o mutantsOptions, names []strin
 		return err
 	}
 	if !o.list {
-		if err := takesFiles("-results", o.results); err != nil {
+		if err := checkWritableDir("-results", o.results); err != nil {
 			return err
 		}
 		ensure()
@@ -185,7 +185,7 @@ func (c *Console) generated(ctx context.Context, o mutantsOptions, names []strin
 	return errors.Join(err, journal.Close())
 }
 
-// score makes the measurement, prints it and, with -update, records it. Only a sample has a score.
+// score runs the measurement, prints it and, with -update, records it. Only a sample has a score.
 func (c *Console) score(ctx context.Context, o mutantsOptions, m *scoring.Measurement, runs []scoring.Run,
 	wanted []mutate.Mutant, sample bool) error {
 	out := newScorePrinter(c, m, len(runs), wanted)

@@ -16,8 +16,8 @@ import (
 	"tribune/sim/progress"
 )
 
-// startsApart is the distance between the numbers of the first cases of two starts, and so the limit of -bound.
-const startsApart = 1_000_000
+// startSpacing is the distance between the numbers of the first cases of two starts, and so the limit of -bound.
+const startSpacing = 1_000_000
 
 // checkStarts checks the options of a comparison of searches.
 func (o mutantsOptions) checkStarts() error {
@@ -26,8 +26,8 @@ func (o mutantsOptions) checkStarts() error {
 		return fmt.Errorf("%w: -branch, -coverage, -shipped and -from belong to -starts; give that too", errInput)
 	case o.starts == 0:
 		return nil
-	case o.starts < 0 || o.bound > startsApart:
-		return fmt.Errorf("%w: -starts must be at least 1, and -bound at most %d", errInput, startsApart)
+	case o.starts < 0 || o.bound > startSpacing:
+		return fmt.Errorf("%w: -starts must be at least 1, and -bound at most %d", errInput, startSpacing)
 	case !o.plain && !o.guided:
 		return fmt.Errorf("%w: -starts measures searches; give -plain, -guided or both", errInput)
 	case o.guide.given() && !o.guided:
@@ -38,7 +38,7 @@ func (o mutantsOptions) checkStarts() error {
 	return nil
 }
 
-// comparison measures the processor time that searches need to find mutants. It makes one search at a time.
+// comparison measures the processor time that searches need to find mutants. It runs one search at a time.
 type comparison struct {
 	*Console
 	options mutantsOptions
@@ -75,7 +75,7 @@ func (x comparison) mutant(ctx context.Context, m mutants.Mutant) error {
 				continue
 			}
 			label := fmt.Sprintf("  start %d, %-7s", start+1, kind.name+":")
-			cost, err := x.search(ctx, m, start*startsApart+1, kind.costs == &guided, label)
+			cost, err := x.search(ctx, m, start*startSpacing+1, kind.costs == &guided, label)
 			x.line.Clear()
 			if err != nil {
 				return err
@@ -104,7 +104,7 @@ func compared(plain, guided explore.Costs) string {
 	return b.String()
 }
 
-// search makes one search, with an empty corpus. Builds do not count.
+// search runs one search, with an empty corpus. Builds do not count.
 func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, guided bool,
 	label string) (explore.Cost, error) {
 	var guide guideOptions

@@ -37,12 +37,12 @@ func (s *storms) corpus(ctx context.Context) ([]explore.Run[stormCase], error) {
 // explore keeps the runs that reached new states. Runs that are not deterministic are an error, since they
 // say nothing about mutants.
 func (s *storms) explore(ctx context.Context, subject explore.Subject[stormCase]) (err error) {
-	const twice = 50 // the first case, and one in so many
+	const twice = 50 // the first case, and one in this many
 	options := explore.Options{First: 1, Last: s.bound, Parallel: s.parallel, KeepGoing: true, Again: twice}
 	e := explore.New(subject, options, func(r explore.Run[stormCase]) {
 		switch {
 		case r.Differs:
-			err = fmt.Errorf("a bug of the harness itself: one case gave two different runs, seed %d", r.Case.Seed)
+			err = fmt.Errorf("a bug in the simulator: one case gave two different runs, seed %d", r.Case.Seed)
 		case len(r.New) > 0 && r.Outcome.Failure == "":
 			s.baseline = append(s.baseline, r)
 		}
@@ -62,7 +62,7 @@ func (s *storms) search(ctx context.Context, binary string, corpus []explore.Run
 		t := subject.trial(r.Number)
 		virtual += t.Virtual
 		if r.Outcome.Failure != "" {
-			check := r.Outcome.Failure // of a run that came to no result
+			check := r.Outcome.Failure // of a run that ended without a result
 			if len(t.Checks) > 0 {
 				check = t.Checks[0]
 			}

@@ -22,7 +22,7 @@ type campaignTable struct {
 	started  time.Time
 
 	mu      sync.Mutex // guards the fields below
-	now     []string   // the mutants that are being hunted
+	now     []string   // the mutants that are being tested
 	done    int
 	runs    int
 	virtual time.Duration

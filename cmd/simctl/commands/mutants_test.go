@@ -122,7 +122,7 @@ func (r *nondeterministic) Run(context.Context, stormCase) (explore.Outcome, err
 func TestNondeterministicCorpusIsAnError(t *testing.T) {
 	s := storms{bound: 3, parallel: 1}
 	err := s.explore(t.Context(), &nondeterministic{})
-	if want := "a bug of the harness itself: one case gave two different runs, seed 5"; err == nil ||
+	if want := "a bug in the simulator: one case gave two different runs, seed 5"; err == nil ||
 		err.Error() != want || len(s.baseline) > 0 {
 		t.Errorf("%v with %d cases, want %s", err, len(s.baseline), want)
 	}

@@ -8,8 +8,8 @@ import (
 	"tribune/harness/first"
 )
 
-// newVerb writes a first test for a user's program.
-func newVerb(_ context.Context, args []string) error {
+// newCommand writes a first test for a user's program.
+func newCommand(_ context.Context, args []string) error {
 	f := flags("new", "[-o FILE] [DIR]", first.About)
 	var o first.Options
 	f.StringVar(&o.File, "o", first.File, "`FILE` to write, in that folder")

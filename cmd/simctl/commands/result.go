@@ -129,7 +129,7 @@ func (o runOptions) printWords(label string, words []string) {
 // printDeath prints the beginning of the output of a crashed process.
 func (c *Console) printDeath(d *runner.Death) {
 	const limit = 12
-	c.printf("  FAILED the run came to no result: %v\n", d.Err)
+	c.printf("  FAILED the run ended without a result: %v\n", d.Err)
 	lines := strings.Split(d.Output, "\n")
 	for _, line := range lines[:min(len(lines), limit)] {
 		c.printf("    %s\n", line)
@@ -140,8 +140,8 @@ func (c *Console) printDeath(d *runner.Death) {
 }
 
 // printSummary prints the verdict of all runs, and how to see the report of the first that failed, or else of the first.
-func (o runOptions) printSummary(all []report.Judged) {
-	failed := slices.DeleteFunc(slices.Clone(all), func(j report.Judged) bool { return j.OK })
+func (o runOptions) printSummary(all []report.Summary) {
+	failed := slices.DeleteFunc(slices.Clone(all), func(j report.Summary) bool { return j.OK })
 	o.println()
 	if len(all) > 1 {
 		o.printf("%d of %d runs as expected\n", len(all)-len(failed), len(all))
@@ -169,7 +169,7 @@ func (o runOptions) printSummary(all []report.Judged) {
 }
 
 // warningsOf counts the warnings of runs.
-func warningsOf(all []report.Judged) (n int) {
+func warningsOf(all []report.Summary) (n int) {
 	for _, j := range all {
 		n += len(j.Warnings)
 	}

@@ -69,7 +69,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/partition.yaml", errInput)
 	}
 	for _, err := range []error{writable("-junit", o.junit), writable("-json", o.json), o.checkCover(),
-		o.checkLikelihood(), takesFiles("-report", cmp.Or(o.report, reportDir))} {
+		o.checkLikelihood(), checkWritableDir("-report", cmp.Or(o.report, reportDir))} {
 		if err != nil {
 			return err
 		}
@@ -100,7 +100,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	if err := errors.Join(err, o.write(summary)); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(summary, func(j report.Judged) bool { return !j.OK }) {
+	if slices.ContainsFunc(summary, func(j report.Summary) bool { return !j.OK }) {
 		return errFailed
 	}
 	return nil
@@ -126,7 +126,7 @@ func (c *Console) warn(files []string, all []*spec.Scenario) {
 	for i, s := range all {
 		for _, f := range s.Faults {
 			if f.For.Duration > s.Duration.Duration {
-				fmt.Fprintf(c.Err, "WARNING %s: %s for %v ends with the phase with faults, which lasts %v\n",
+				fmt.Fprintf(c.Err, "WARNING %s: %s for %v ends with the fault phase, which lasts %v\n",
 					files[i], f.Kind, f.For, s.Duration)
 			}
 		}
@@ -184,8 +184,8 @@ func (o runOptions) flags() []string {
 // reportDir is the default folder for reports.
 const reportDir = "runs"
 
-// write writes the files for programs.
-func (o runOptions) write(summary []report.Judged) error {
+// write writes the machine-readable results.
+func (o runOptions) write(summary []report.Summary) error {
 	return errors.Join(
 		writeFile(o.junit, func(w io.Writer) error { return report.WriteJUnit(w, summary) }),
 		writeFile(o.json, func(w io.Writer) error { return report.WriteJSON(w, summary) }),
@@ -204,7 +204,7 @@ func writeFile(name string, write func(io.Writer) error) error {
 	return errors.Join(write(f), f.Close())
 }
 
-// writeReport writes the report of a run. The binary is the program that made the run; "": this one.
+// writeReport writes the report of a run. The binary is the program that executed the run; "": this one.
 func writeReport(dir, binary string, run report.Run, recording *os.File) (err error) {
 	if run.Program, err = launch.Identity(binary); err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 
 func (c *Console) shrink(ctx context.Context, args []string) error {
 	f := flags("shrink", "[options] FILE",
-		`Makes a scenario that fails smaller as long as it still fails in the same way: fewer
+		`Shrinks a failing scenario as long as it still fails in the same way: fewer
 faults, nodes and operations, shorter, with rounder numbers. The result is a scenario
 file that describes the failure.`)
 	seed := f.Uint64("seed", 0, "`N`: the seed of the run that fails (default: the file's, or 1)")
@@ -66,13 +66,13 @@ file that describes the failure.`)
 	if err != nil && !stopped {
 		return err
 	}
-	story := search.Story(r)
-	if err := c.writeShrunk(*out, format.Write(smallest, story)); err != nil {
+	summary := search.Story(r)
+	if err := c.writeShrunk(*out, format.Write(smallest, summary)); err != nil {
 		return err
 	}
 	c.printf("%s, %s, %s, %v, after %s\n\n%s\n  simctl run%s %s\n", text.Count(len(smallest.AllFaults()), "fault"),
 		text.Count(smallest.Topology.Servers, "server"), text.Count(smallest.Topology.Clients, "client"),
-		smallest.End(), text.Count(tries.done, "run"), story, mutantOption(mutant), *out)
+		smallest.End(), text.Count(tries.done, "run"), summary, mutantOption(mutant), *out)
 	if stopped {
 		reason := "It ended early"
 		switch {

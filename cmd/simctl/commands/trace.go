@@ -83,7 +83,7 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	return nil
 }
 
-// printTrace prints the events that are chosen, a line an event, until the context ends.
+// printTrace prints the events that are selected, one per line, until the context ends.
 func (c *Console) printTrace(ctx context.Context, r *trace.Reader, chosen func(n uint64, e trace.Event) bool,
 	text func(trace.Event) ([]byte, error)) error {
 	out := bufio.NewWriter(c.Out)

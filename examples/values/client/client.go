@@ -18,21 +18,22 @@ import (
 
 // System describes nodes that share one store. Each key must be linearizable.
 func System(nodes []string, main func(node string) sim.Main) harness.System {
-	return harness.System{Nodes: nodes, Main: main, Draw: Draw, Do: do}
+	// With the older field Draw, callers can override either it or System.Generate.
+	return harness.System{Nodes: nodes, Main: main, Draw: Generate, Do: do}
 }
 
 // Alone describes independent nodes. Each node has a key of its own.
 func Alone(nodes []string, main func(node string) sim.Main) harness.System {
 	s := System(nodes, main)
 	s.Draw = func(c *harness.Client) linearizability.Op {
-		o := Draw(c)
+		o := Generate(c)
 		o.Key = c.At
 		return o
 	}
 	return s
 }
 
-// Holds runs cases of a system, and fails the test if one of them fails.
+// Holds asserts that a system is correct: it runs cases, and fails the test if one of them fails.
 func Holds(t *testing.T, all harness.Systems, system string, cases uint64) {
 	t.Helper()
 	f, err := all.Find(t.Context(), system, harness.Search{Last: cases, Logf: t.Logf, Shrink: time.Minute})
@@ -44,8 +45,8 @@ func Holds(t *testing.T, all harness.Systems, system string, cases uint64) {
 	}
 }
 
-// Finds fails the test if no case of a system fails. With FIXED=1 in the environment, it fails the
-// test if a case does fail.
+// Finds asserts that a search finds a bug: it fails the test if no case of a system fails. With FIXED=1 in
+// the environment, it fails the test if a case does fail.
 func Finds(t *testing.T, all harness.Systems, system string) {
 	t.Helper()
 	if os.Getenv("FIXED") != "" {
@@ -63,14 +64,17 @@ func Finds(t *testing.T, all harness.Systems, system string) {
 	t.Log(f)
 }
 
-// Draw reads or writes one of three keys.
-func Draw(c *harness.Client) linearizability.Op {
-	key := []string{"x", "y", "z"}[c.Draws.IntN(3)]
-	if c.Draws.IntN(2) == 0 {
+// Generate reads or writes one of three keys.
+func Generate(c *harness.Client) linearizability.Op {
+	key := []string{"x", "y", "z"}[c.Rand().IntN(3)]
+	if c.Rand().IntN(2) == 0 {
 		return linearizability.Op{Kind: linearizability.Get, Key: key}
 	}
 	return linearizability.Op{Kind: linearizability.Put, Key: key, Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
 }
+
+// Deprecated: Use [Generate].
+func Draw(c *harness.Client) linearizability.Op { return Generate(c) }
 
 func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	method := http.MethodGet
@@ -95,7 +99,7 @@ func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 		o.Found, o.Seen = o.Kind == linearizability.Get, string(b)
 	case http.StatusNotFound:
 	case http.StatusMisdirectedRequest:
-		return fmt.Errorf("%s: %w", b, harness.ErrUntouched)
+		return fmt.Errorf("%s: %w", b, harness.ErrNotApplied)
 	default:
 		return fmt.Errorf("%s: %s", resp.Status, b)
 	}

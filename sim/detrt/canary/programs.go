@@ -292,7 +292,7 @@ func compute(out io.Writer) {
 	}
 }
 
-// wait calls synctest.Wait, which must find all other goroutines at rest, even paused ones, without
+// wait calls synctest.Wait, which must find all other goroutines blocked, even paused ones, without
 // an advance of time.
 func wait(out io.Writer) {
 	ran := 0

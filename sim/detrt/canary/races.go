@@ -23,7 +23,7 @@ type race struct {
 func races() []race {
 	return []race{
 		{"starved-start", "a helper is used before its initialisation, which takes 60 steps (depth 1)", starvedStart},
-		{"early-answer", "an answer arrives before its request is registered (depth 1)", earlyAnswer},
+		{"early-answer", "a response arrives before its request is registered (depth 1)", earlyAnswer},
 		{"lost-update", "a counter is read and written in two critical sections (depth 2)", lostUpdate},
 		{"check-then-act", "two goroutines withdraw from one account, with a wait between check and withdrawal (depth 2)",
 			checkThenAct},

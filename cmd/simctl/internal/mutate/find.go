@@ -36,7 +36,7 @@ type finder struct {
 	fset *token.FileSet
 	info *types.Info
 
-	// The place of the walk.
+	// The current position of the walk.
 	file     string
 	source   *source
 	function string // "kv.Set"

@@ -1,9 +1,9 @@
 // Package mutate makes mechanical mutants of Go packages.
 //
-// [Load] finds all mutants of some packages, and [Sample] draws from them. A build for each would take far longer than
-// its runs, so [Schemata] compiles any number of them into one binary, each behind a switch (Untch, Offutt and
-// Harrold: Mutation analysis using mutant schemata, ISSTA 1993). Its processes select a mutant when they start, and
-// can count how often they reach each one.
+// [Load] finds all mutants of some packages, and [Sample] selects some at random. A build for each would take
+// far longer than its runs, so [Schemata] compiles any number of them into one binary, each behind a switch
+// (Untch, Offutt and Harrold: Mutation analysis using mutant schemata, ISSTA 1993). Its processes select a
+// mutant when they start, and can count how often they reach each one.
 package mutate
 
 import (
@@ -108,7 +108,7 @@ func (m Mutant) Diff() string {
 	return b.String()
 }
 
-// Sample returns a uniform sample of n mutants, or all if there are fewer, in random order. The place of a mutant in
+// Sample returns a uniform sample of n mutants, or all if there are fewer, in random order. The position of a mutant in
 // that order depends only on its name and the seed. So a larger sample begins with the smaller one, and an edit
 // elsewhere leaves most of a sample as it is.
 func Sample(all []Mutant, n int, seed uint64) []Mutant {

@@ -63,7 +63,7 @@ func OpenJournal(dir string, sources fs.FS, packages []string) (*Journal, error)
 	return j, nil
 }
 
-// read reads all lines. It skips one that a crash has cut short, so that its run is made again.
+// read reads all lines. It skips one that a crash has cut short, so that its run is repeated.
 func (j *Journal) read() error {
 	text, err := io.ReadAll(j.file)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Processes is the Executor that makes each run in a process of a binary with mutate.Schemata.
+// Processes is the Executor that executes each run in a process of a binary with mutate.Schemata.
 type Processes struct {
 	// Binary returns the binary. It is called for each run, so a measurement that needs none builds nothing.
 	Binary func() (string, error)
@@ -35,7 +35,7 @@ func (p Processes) Baseline(ctx context.Context, r Run) (Trial, error) {
 		return err
 	})
 	t.Events = result.Events
-	t.ClockJump = slices.ContainsFunc(result.Faults, func(f nemesis.Struck) bool { return f.Kind == "clock-jump" })
+	t.ClockJump = slices.ContainsFunc(result.Faults, func(f nemesis.FaultRecord) bool { return f.Kind == "clock-jump" })
 	for _, h := range hits {
 		t.Reached, t.Changed = append(t.Reached, h.Reached), append(t.Changed, h.Changed)
 	}
@@ -82,9 +82,9 @@ func trialOf(result verdict.Result, err error, end exit, limit time.Duration) (T
 	case err == nil:
 		t.Passed = result.OK()
 		// Whether a trigger fires is a matter of luck, which even a harmless mutant changes.
-		unlucky := len(result.Faults) == 0 && len(result.Missed) > 0
+		missedTrigger := len(result.Faults) == 0 && len(result.Missed) > 0
 		for _, v := range result.Verdicts {
-			if !v.OK && v.Got == spec.Violated && !(unlucky && v.Check == verdict.Exercised) {
+			if !v.OK && v.Got == spec.Violated && !(missedTrigger && v.Check == verdict.Exercised) {
 				t.Violated = append(t.Violated, v.Check)
 			}
 		}

@@ -1,8 +1,8 @@
 // Package scoring runs scenarios against generated mutants.
 //
-// A baseline makes each run once without a mutant, and counts where each mutant would have made a difference. Since runs
-// are deterministic, a run without such a place is the same run with the mutant, and need not be made. Of the others
-// the most promising come first, until one fails.
+// A baseline executes each run once without a mutant, and counts where each mutant would have made a
+// difference. Since runs are deterministic, a run without such a place is the same run with the mutant, and
+// can be skipped. Of the others the most promising come first, until one fails.
 package scoring
 
 import (
@@ -47,25 +47,25 @@ type Trial struct {
 	Reached, Changed []uint64 `json:",omitempty"` // mutate.Hits of each mutant
 }
 
-// An Executor makes runs. Its methods are called concurrently.
+// An Executor executes runs. Its methods are called concurrently.
 type Executor interface {
-	// Baseline makes a run without a mutant.
+	// Baseline executes a run without a mutant.
 	Baseline(ctx context.Context, r Run) (Trial, error)
-	// Mutant makes a run with the mutant of that number, within a limit of processor time.
+	// Mutant executes a run with the mutant of that number, within a limit of processor time.
 	Mutant(ctx context.Context, r Run, n int, limit time.Duration) (Trial, error)
 }
 
 // cpuLimit returns the processor time after which a run with a mutant counts as hung.
 func cpuLimit(baseline time.Duration) time.Duration { return 5*baseline + 10*time.Second }
 
-// A Measurement makes the runs for a score. Call Baseline before Test.
+// A Measurement executes the runs for a score. Call Baseline before Test.
 type Measurement struct {
 	All      []mutate.Mutant // of the executor's binary, by number
 	Executor Executor
-	Journal  *Journal // runs that it has are not made again
+	Journal  *Journal // runs that it has are not repeated
 	Bound    int      // maximum number of runs for a mutant
 	Parallel int
-	// Ran is called after each run that was made, concurrently.
+	// Ran is called after each run that was executed, concurrently.
 	Ran func()
 
 	passed []baseline
@@ -77,8 +77,8 @@ type baseline struct {
 	Trial
 }
 
-// Baseline makes the runs without a mutant, and calls done after each, one call at a time. Only runs that pass are used
-// against mutants.
+// Baseline executes the runs without a mutant, and calls done after each, one call at a time. Only runs that
+// pass are used against mutants.
 func (m *Measurement) Baseline(ctx context.Context, runs []Run, done func(Run, Trial)) error {
 	all := make([]baseline, len(runs))
 	err := each(ctx, m.Parallel, len(runs), func(ctx context.Context, i int) (err error) {
@@ -90,12 +90,12 @@ func (m *Measurement) Baseline(ctx context.Context, runs []Run, done func(Run, T
 	return err
 }
 
-// A Result says what the runs did to a mutant.
+// A Result is the outcome of the runs against a mutant.
 type Result struct {
 	Mutant  mutate.Mutant
 	Outcome mutants.Outcome
-	// Reached is the number of runs that reach its code, Candidates the number in which it makes a difference, and Tried
-	// the number of those that were made with it.
+	// Reached is the number of runs that reach its code, Candidates the number in which it makes a
+	// difference, and Tried the number of those that were executed with it.
 	Reached, Candidates, Tried int
 	// Diverged is the number of tried runs whose events differ from those without it. If none does, no check that
 	// watches the agent from outside can catch it with these runs.
@@ -156,9 +156,9 @@ func (m *Measurement) test(ctx context.Context, n int) (Result, error) {
 	return r, nil
 }
 
-// candidates returns the runs in which mutant n makes a difference, the most promising first: those with the most
-// differences for their cost. A clock mutant shows only if a wall clock jumps, so such runs precede all others. Storms and
-// other scenarios take turns, lest many similar runs use up the bound.
+// candidates returns the runs in which mutant n makes a difference, the most promising first: those with the
+// most differences for their cost. A clock mutant shows only if a wall clock jumps, so such runs precede all
+// others. Storms and other scenarios take turns, so that many similar runs do not use up the bound.
 func (m *Measurement) candidates(n int) []baseline {
 	runs := slices.DeleteFunc(slices.Clone(m.passed), func(b baseline) bool { return b.Changed[n] == 0 })
 	density := func(b baseline) float64 { return float64(b.Changed[n]) / float64(max(b.Events, 1)) }

@@ -1,0 +1,10 @@
+package page
+
+// Deprecated: Use [StateInterval].
+type Life = StateInterval
+
+// Deprecated: Use [RoleInterval].
+type Reign = RoleInterval
+
+// Deprecated: Use [Injection].
+type Strike = Injection

@@ -1,0 +1,4 @@
+package outage
+
+// Deprecated: Use [Injection].
+type Strike = Injection
