@@ -43,7 +43,7 @@ func TestSimulationIsCompleteAndDeterministic(t *testing.T) {
 		}
 		for _, d := range first.Samples[what] {
 			if d < minimum[what] || d > 20*minimum[what] {
-				t.Errorf("%s took %v", what, d)
+				t.Errorf("%s took %v, want 1 to 20 times %v", what, d, minimum[what])
 			}
 		}
 	}
@@ -131,7 +131,7 @@ func TestVerdicts(t *testing.T) {
 			t.Errorf("distance %.3f: %s, want %s", got.distance, got.verdict, c.want)
 		}
 		if explained := explanations([]comparison{got}) != ""; explained == (c.want == same) {
-			t.Errorf("%s: explained: %t", got.verdict, explained)
+			t.Errorf("explanations() of the verdict %s is not empty: %t; want the opposite", got.verdict, explained)
 		}
 	}
 }
@@ -145,7 +145,7 @@ func TestTableIsMarkdown(t *testing.T) {
 	}
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 	if len(lines) != 3 {
-		t.Fatalf("%d lines:\n%s", len(lines), out.String())
+		t.Fatalf("the table has %d lines, want 3:\n%s", len(lines), out.String())
 	}
 	for _, word := range []string{"5ms ± 1ms, 2 % loss", "get", "1.5 ms", "2.00 s", "0.00", "same"} {
 		if !strings.Contains(lines[2], word) {

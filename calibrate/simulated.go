@@ -37,7 +37,7 @@ type outcome struct {
 
 const childName = "calibrate"
 
-// children is the table for launch.ChildMain.
+// children returns the table for launch.ChildMain.
 func children() map[string]launch.Main {
 	return map[string]launch.Main{childName: func(in []byte, out io.Writer) {
 		if err := execute(in, out); err != nil {

@@ -157,7 +157,7 @@ func (t trial) errors(all []estimator) (errs []float64) {
 	return errs
 }
 
-// last is the value of a series at its end.
+// last returns the value of a series at its end.
 func last(name string) func(Series) float64 {
 	return func(s Series) float64 { return s[name][len(s[name])-1] }
 }
@@ -190,7 +190,7 @@ const liveDuration = 300
 // clusterJitter is the delay on top in synthetic clusters, in seconds.
 const clusterJitter = .0001
 
-// networks are the networks on which both estimators are compared.
+// networks returns the networks on which both estimators are compared.
 func networks() []string {
 	return []string{"planetlab", "seattle", "aws", "gcp", "sites", "lan"}
 }

@@ -10,7 +10,7 @@ import (
 	"tribune/evaluate/paper"
 )
 
-// coordinates is the study of network coordinates.
+// coordinates returns the study of network coordinates.
 func coordinates() Study {
 	return Study{Name: "coordinates", Title: "Network coordinates", Cases: coordinateCases, Report: reportCoordinates}
 }
@@ -155,7 +155,7 @@ func difference(a, b []float64) []float64 {
 	return values
 }
 
-// at is the value of a series at a cycle.
+// at returns the value of a series at a cycle.
 func at(name string, cycle float64) func(Series) float64 {
 	return func(s Series) float64 {
 		for i, c := range s["cycle"] {

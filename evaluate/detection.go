@@ -155,7 +155,7 @@ func volume(p pool) (n int) {
 	return n
 }
 
-// settings are the anomalies over which false positives are summed: the paper's ones, with members open for a
+// settings returns the anomalies over which false positives are summed: the paper's ones, with members open for a
 // quarter of a second in between. A quick study has a single one.
 func settings(quick bool) (all []anomalies) {
 	if quick {

@@ -40,13 +40,13 @@ func charted() map[string][]float64 {
 func (anomalies) all() bool { return true }
 
 // sum adds up a metric of a detector over some settings, seed by seed.
-func sum(r *Results, d detector, figure string, of func(anomalies) bool) []float64 {
+func sum(r *Results, d detector, metric string, of func(anomalies) bool) []float64 {
 	var total []float64
 	for _, a := range settings(r.Quick) {
 		if !of(a) {
 			continue
 		}
-		values := r.Each(a.name()+" "+d.name, last(figure))
+		values := r.Each(a.name()+" "+d.name, last(metric))
 		if total == nil {
 			total = make([]float64, len(values))
 		}
@@ -89,8 +89,8 @@ func reportDetection(r *Results) paper.Section {
 
 func detectionClaims(r *Results) (claims []paper.Claim) {
 	swim := detectors()[0]
-	relative := func(d detector, figure string) []float64 {
-		return ratio(sum(r, d, figure, anomalies.all), sum(r, swim, figure, anomalies.all))
+	relative := func(d detector, metric string) []float64 {
+		return ratio(sum(r, d, metric, anomalies.all), sum(r, swim, metric, anomalies.all))
 	}
 	within := func(a anomalies, d detector) float64 { // the ratio of false positives in one setting
 		return stat.Mean(ratio(r.Each(a.name()+" "+d.name, last("false")), r.Each(a.name()+" "+swim.name, last("false"))), nil)
@@ -118,14 +118,14 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 	}
 	guard := detectors()[4]
 	for _, c := range []struct {
-		text, figure string
+		text, metric string
 		published    float64
 	}{{"packets", "packets", lifeguardTable()["Lifeguard"].packets},
 		{"bytes", "bytes", lifeguardTable()["Lifeguard"].bytes}} {
 		claims = append(claims, paper.Claim{
 			Text: "traffic of Lifeguard relative to SWIM", Of: c.text, Source: lifeguardPaper,
 			Published: fmt.Sprintf("%.3f", c.published),
-			Values:    relative(guard, c.figure), Low: c.published - .15, High: c.published + .15,
+			Values:    relative(guard, c.metric), Low: c.published - .15, High: c.published + .15,
 			Tolerance: "the paper's agents send other traffic, too",
 		})
 	}
@@ -155,8 +155,8 @@ func detectionTable(r *Results) paper.Table {
 	for _, d := range detectors() {
 		row := []string{d.name}
 		paper, known := lifeguardTable()[d.name]
-		for i, figure := range []string{"false", "healthy", "packets", "bytes"} {
-			mean, base := stat.Mean(sum(r, d, figure, anomalies.all), nil), stat.Mean(sum(r, swim, figure, anomalies.all), nil)
+		for i, metric := range []string{"false", "healthy", "packets", "bytes"} {
+			mean, base := stat.Mean(sum(r, d, metric, anomalies.all), nil), stat.Mean(sum(r, swim, metric, anomalies.all), nil)
 			text := fmt.Sprintf("%.3f", mean/max(base, 1))
 			if d == swim {
 				text = fmt.Sprintf("%.0f", mean)

@@ -52,7 +52,7 @@ func (d dissemination) multiplier() int {
 	return retransmitMult
 }
 
-// dead is the number of members that die.
+// dead returns the number of members that die.
 func (d dissemination) dead() int { return int(d.failed * float64(d.members)) }
 
 // lose makes the network lose a share of all packets from now on.

@@ -118,12 +118,12 @@ func (d dissemination) predict() Series {
 	return summarize(events, d.members-d.dead())
 }
 
-// formula is the time that serf's simulator gives until a share of the members knows.
+// formula returns the time that serf's simulator gives until a share of the members knows.
 func (d dissemination) formula(share float64) float64 {
 	return float64(epidemic.ConvergenceRound(d.members, gossipNodes, d.loss, d.failed, share)) * gossipInterval
 }
 
-// measured are the values of a series, of all events.
+// measured returns the values of a series, of all events.
 func (c comparison) measured(series string) []float64 { return c.results.Pooled(c.name(), series) }
 
 func (c comparison) claims() (claims []paper.Claim) {
@@ -161,7 +161,7 @@ func (c comparison) claims() (claims []paper.Claim) {
 	return claims
 }
 
-// reached is the mean share of the members that an event reached in a case.
+// reached returns the mean share of the members that an event reached in a case.
 func (c comparison) reached(d dissemination) float64 {
 	return stat.Mean(c.results.Each(d.name(), last("reached")), nil)
 }

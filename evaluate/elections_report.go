@@ -96,10 +96,10 @@ func reportElections(r *Results) paper.Section {
 	return s
 }
 
-// distance is the largest difference of two sorted samples' distributions (Kolmogorov-Smirnov).
+// distance returns the largest difference of two sorted samples' distributions (Kolmogorov-Smirnov).
 func distance(a, b []float64) float64 { return stat.KolmogorovSmirnov(a, nil, b, nil) }
 
-// cumulative is the distribution of a sorted sample.
+// cumulative returns the distribution of a sorted sample.
 func cumulative(name string, colour int, sorted []float64, model bool) paper.Line {
 	l := paper.Line{Name: name, Colour: colour, Model: model}
 	for i := range 101 {

@@ -72,10 +72,10 @@ func (r *Results) All(name string) []Series {
 }
 
 // Each returns a metric of a case, one value per seed.
-func (r *Results) Each(name string, figure func(Series) float64) []float64 {
+func (r *Results) Each(name string, metric func(Series) float64) []float64 {
 	var values []float64
 	for _, s := range r.All(name) {
-		values = append(values, figure(s))
+		values = append(values, metric(s))
 	}
 	return values
 }
@@ -99,7 +99,7 @@ func Studies() []Study {
 	return []Study{coordinates(), disseminationStudy(), detectionStudy(), electionStudy(), wanStudy()}
 }
 
-// Paper is the report of some studies. The command gives the same numbers again.
+// Paper returns the report of some studies. The command gives the same numbers again.
 func Paper(command string, sections []paper.Section) paper.Report {
 	return paper.Report{
 		Title:    "Gossip, failure detection, coordinates and elections, measured",

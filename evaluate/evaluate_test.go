@@ -47,7 +47,7 @@ func TestNames(t *testing.T) {
 		{"electoin", -1}, {"all x", -1}} {
 		found, err := evaluate.Named(strings.Fields(c.names))
 		if c.want < 0 != (err != nil) || err == nil && len(found) != c.want {
-			t.Errorf("%q: %d studies, %v", c.names, len(found), err)
+			t.Errorf("Named(%q) = %d studies, %v; want %d (negative: an error)", c.names, len(found), err, c.want)
 		}
 	}
 }

@@ -186,7 +186,7 @@ func join(all [][]byte) []byte {
 	return b
 }
 
-// subject is the member that a probe or a suspicion is about.
+// subject returns the member that a probe or a suspicion is about.
 func subject(message []byte) string {
 	var m struct{ Node string }
 	if codec.NewDecoderBytes(message[1:], &codec.MsgpackHandle{}).Decode(&m) != nil {

@@ -113,7 +113,7 @@ func (j *Journal) read(text []byte, own journalHead) error {
 	return nil
 }
 
-// Len is the number of finished runs that the journal had when it was opened.
+// Len returns the number of finished runs that the journal had when it was opened.
 func (j *Journal) Len() int { return len(j.found) }
 
 // add appends a finished run.

@@ -39,7 +39,7 @@ func TestContinue(t *testing.T) {
 	}
 	want, all := found, linesOf(t, file)
 	if len(all) != 1+4+1 {
-		t.Fatalf("lines %q", all)
+		t.Fatalf("lines of the journal = %q, want a head, four runs and the end", all)
 	}
 	replaceLines(t, file, append(all[:3:3], all[3][:20]))
 	if n, err := measure(true, 1, 2); n != 2 || err != nil || !reflect.DeepEqual(found, want) {

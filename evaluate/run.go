@@ -48,7 +48,7 @@ type outcome struct {
 
 const childName = "evaluate"
 
-// Children is the table for launch.ChildMain.
+// Children returns the table for launch.ChildMain.
 func Children() map[string]launch.Main {
 	return map[string]launch.Main{childName: func(in []byte, out io.Writer) {
 		if err := child(in, out); err != nil {

@@ -29,7 +29,7 @@ const (
 	wanProbe    = 5 * time.Second // memberlist's probe interval in a WAN pool
 )
 
-// wanMinutes are the times at which coordinates are asked for the nearest datacenter.
+// wanMinutes returns the times at which coordinates are asked for the nearest datacenter.
 func wanMinutes() []float64 { return []float64{1, 2, 5, 10, 15, 30, 60} }
 
 // placement puts datacenters into random regions of a cloud. Server i is in datacenter i/serversEach.

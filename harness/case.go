@@ -39,7 +39,7 @@ type Case struct {
 	binary    string // the program that executes the run; "": this one
 }
 
-// end is the end of the fault phase.
+// end returns the end of the fault phase.
 func (c Case) end() time.Duration { return nemesis.End(c.Duration.Duration, c.Branches) }
 
 // injections generates the injections of the case's faults.
@@ -170,7 +170,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, r
 
 const child = "harness"
 
-// children is the table for launch.ChildMain.
+// children returns the table for launch.ChildMain.
 func (all Systems) children() map[string]launch.Main {
 	return map[string]launch.Main{child: runs.Child(all.plan)}
 }

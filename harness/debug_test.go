@@ -74,7 +74,7 @@ func TestStateIsRecorded(t *testing.T) {
 	}
 	// m is killed in its term, and leads again after its restart.
 	if got := strings.Join(terms, " "); !strings.HasPrefix(got, "n m m n m") {
-		t.Errorf("leaders: %s", got)
+		t.Errorf("leaders = %s, want n m m n m first", got)
 	}
 	for _, want := range []string{`"term":2,"role":"leader"`,
 		`For 10s faults are injected:\n      4.000s  kill -9 of the leader of that time`} {
@@ -121,7 +121,7 @@ func debugging(t *testing.T, c harness.Case, commands ...string) string {
 	t.Helper()
 	var out strings.Builder
 	if err := systems().Debug(t.Context(), c, strings.NewReader(strings.Join(commands, "\n")), &out); err != nil {
-		t.Errorf("%v\n%s", err, out.String())
+		t.Errorf("Debug() failed: %v\n%s", err, out.String())
 	}
 	return out.String()
 }

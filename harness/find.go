@@ -355,5 +355,5 @@ func (f *Finding) String() string {
 	return b.String()
 }
 
-// File is the smallest case as the text of a file that Load reads.
+// File returns the smallest case as the text of a file that Load reads.
 func (f *Finding) File() []byte { return casefile.Write(f.Smallest.Case, Case{}, f.Smallest.Problem) }

@@ -296,7 +296,7 @@ func TestACaseWithoutAResultIsKept(t *testing.T) {
 	_, err := systems().Find(t.Context(), "execs", harness.Search{Last: 1, Folder: dir})
 	name := filepath.Join(dir, "execs-1-broken.yaml")
 	if err == nil || !strings.Contains(err.Error(), "-harness.case "+name) {
-		t.Errorf("it does not say how to run the case again: %v", err)
+		t.Errorf("Find() = %v, want the command that runs the case again", err)
 	}
 	if c, lerr := harness.Load(name); lerr != nil || c.System != "execs" || len(c.Faults) == 0 {
 		t.Errorf("kept is %+v: %v", c, lerr)
@@ -313,7 +313,7 @@ func TestAProgramThatHangsAfterItHasWorkedIsAProblem(t *testing.T) {
 		t.Errorf("Run(hangs): problem = %q, %v; want a liveness failure", r.Problem, err)
 	}
 	if !slices.ContainsFunc(r.History, func(o linearizability.Op) bool { return o.Outcome == linearizability.OK }) {
-		t.Error("it never worked")
+		t.Error("no operation succeeded, want some before the program hangs")
 	}
 }
 
@@ -361,7 +361,7 @@ func TestSearchWithoutFailureLogsASummary(t *testing.T) {
 	for _, want := range []string{"nothing is wrong: 3 cases of 3, ", "times real time", "fault and event combinations",
 		"operations: "} {
 		if !strings.Contains(out.String(), want) {
-			t.Errorf("it does not say %q:\n%s", want, out.String())
+			t.Errorf("the log lacks %q:\n%s", want, out.String())
 		}
 	}
 }
@@ -382,7 +382,7 @@ func TestFindingSurvivesTheEndOfTheSearch(t *testing.T) {
 		t.Errorf("kept with %d faults of %d: %v", len(c.Faults), len(f.Found.Faults), err)
 	}
 	if !strings.Contains(f.String(), "it may get smaller yet") {
-		t.Errorf("it does not say that it was stopped:\n%s", f)
+		t.Errorf("the finding does not say that shrinking was stopped:\n%s", f)
 	}
 	if f, err := systems().Find(ctx, "forgets", harness.Search{}); f != nil || !errors.Is(err, context.Canceled) {
 		t.Errorf("a search without time: %v, %v", f, err)
@@ -400,7 +400,7 @@ func TestEachSmallerCaseIsKeptAtOnce(t *testing.T) {
 		}
 		c, err := harness.Load(filepath.Join(dir, "forgets-1.yaml"))
 		if err != nil {
-			t.Errorf("%s: %v", line, err)
+			t.Errorf("Load() after the log line %q failed: %v", line, err)
 		}
 		kept = append(kept, len(c.Faults))
 	}
@@ -434,11 +434,11 @@ func TestFindingIsWrittenAndDescribed(t *testing.T) {
 	text := f.String()
 	for _, want := range []string{"not linearizable", "of n", "go test -v tribune/harness -harness.case " + f.Name} {
 		if !strings.Contains(text, want) {
-			t.Errorf("it does not say %q:\n%s", want, text)
+			t.Errorf("the finding lacks %q:\n%s", want, text)
 		}
 	}
 	if len(f.Smallest.Anomalies) == 0 || !strings.Contains(text, f.Smallest.Anomalies[0].Text) {
-		t.Errorf("it does not say what a client saw:\n%s", text)
+		t.Errorf("the finding lacks the first anomaly:\n%s", text)
 	}
 	if faults := f.Smallest.Case.Faults; !f.Stopped && (len(faults) != 1 || faults[0].On == "") {
 		t.Errorf("the fault has no trigger: %+v", faults)

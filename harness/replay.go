@@ -113,8 +113,8 @@ func (all Systems) show(ctx context.Context, o options, to io.Writer) int {
 	return 0
 }
 
-// errWrong is returned for a run with a problem, which was printed already.
-var errWrong = errors.New("FAIL")
+// errFailed is returned for a run with a problem, which was printed already.
+var errFailed = errors.New("FAIL")
 
 func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) error {
 	var events, page bytes.Buffer
@@ -151,10 +151,10 @@ func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) 
 	if len(r.Likelihood) > 0 {
 		fmt.Fprintf(to, "%s  %s\n", r.Likelihood.Table(), r.Likelihood.Summary())
 	}
-	return errWrong
+	return errFailed
 }
 
-// passText is the verdict without a problem.
+// passText returns the verdict without a problem.
 func passText(warnings int) string {
 	if warnings > 0 {
 		return "nothing is wrong, with " + text.Count(warnings, "warning")

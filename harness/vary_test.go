@@ -27,7 +27,7 @@ func TestVariedCasesAreValid(t *testing.T) {
 		c, other := s.Fresh(number), s.Fresh(number+1)
 		for n := range uint64(20) {
 			if err := system.validCase(c); err != nil {
-				t.Fatalf("%v: %s", err, oneLine(c))
+				t.Fatalf("validCase(%s) = %v, want nil", oneLine(c), err)
 			}
 			c, other = s.Vary(100+20*number+n, c, other), c
 		}

@@ -122,7 +122,7 @@ func (o Op) refused() bool {
 	return (o.Kind == CAS || o.Kind == DeleteCAS) && o.Outcome == OK && !o.Done
 }
 
-// value is the key's content right after an operation, "" for no entry.
+// value returns the key's content right after an operation, "" for no entry.
 func value(o Op) string {
 	if o.Kind == Get && o.Found {
 		return "=" + o.Seen
@@ -216,7 +216,7 @@ func (r *reader) value(i int, by evidence) *Anomaly {
 	return nil
 }
 
-// staleRead is the anomaly of a read that returned a replaced value: operation there proves that
+// staleRead returns the anomaly of a read that returned a replaced value: operation there proves that
 // the value existed, and the later operation x that it was replaced.
 func (r *reader) staleRead(i, there, x int) *Anomaly {
 	o := r.history[i]

@@ -250,7 +250,7 @@ func TestFocusEndsPictureAtContradiction(t *testing.T) {
 	f := r.Focus(h, all, time.Minute)
 	// The last two of 38 seconds remain, and the operations of the anomaly.
 	if f.Verdict != linearizability.Violated || f.Ops < 200 || f.Ops > 220 {
-		t.Errorf("%s, %d operations", f.Verdict, f.Ops)
+		t.Errorf("Focus() = %s with %d operations, want violated with 200 to 220", f.Verdict, f.Ops)
 	}
 	if !strings.Contains(f.Picture(), "1500") {
 		t.Error("the picture has no stale read")

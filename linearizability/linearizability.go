@@ -58,7 +58,7 @@ type Op struct {
 	Found    bool   `json:"found,omitempty"`     // of a get: there is an entry
 	Seen     string `json:"seen,omitempty"`      // its value
 	SeenAt   uint64 `json:"seen_at,omitempty"`   // its index; 0: the client did not see it
-	ServedBy string `json:"served_by,omitempty"` // the server that answered
+	ServedBy string `json:"served_by,omitempty"` // the server that responded
 	Life     int    `json:"life,omitempty"`      // of a get: the incarnation of the server; 0 if unknown
 
 	// The age of a get's result, according to the server.

@@ -136,7 +136,7 @@ func TestRegisterIsLinearizable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := history(t)
 		if r := linearizability.Check(h, linearizability.DefaultBudget); r.Verdict != linearizability.Holds {
-			t.Fatalf("keys %v: %s\n%+v", r.Keys, r.Verdict, h)
+			t.Fatalf("Check() of a correct history: keys %v are %s, want holds\n%+v", r.Keys, r.Verdict, h)
 		}
 	})
 }
@@ -184,7 +184,7 @@ func TestPictureShowsViolatedKey(t *testing.T) {
 		op{Client: 1, Key: "y", Kind: linearizability.Put, Value: "y1", Outcome: ok, Call: 0, Return: 1},
 		op{Client: 1, Key: "y", Kind: linearizability.Get, Found: true, Seen: "another", Outcome: ok, Call: 2, Return: 3})
 	if picture := linearizability.Check(h, 10_000).Picture(); !strings.Contains(picture, "another at 0") {
-		t.Error("it shows another key")
+		t.Error("Picture() does not show the expected key")
 	}
 }
 

@@ -214,7 +214,7 @@ func TestTxnStoreIsLinearizable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := transactions(t)
 		if r := linearizability.CheckTxns(h, linearizability.DefaultBudget); r.Verdict != linearizability.Holds {
-			t.Fatalf("groups %v: %s\n%+v", r.Keys, r.Verdict, h)
+			t.Fatalf("CheckTxns() of a correct history: groups %v are %s, want holds\n%+v", r.Keys, r.Verdict, h)
 		}
 	})
 }

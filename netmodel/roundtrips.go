@@ -47,7 +47,7 @@ func Measured(name string) (*RoundTrips, error) {
 	return nil, fmt.Errorf("no measured network is called %q; there are planetlab, seattle, aws and gcp", name)
 }
 
-// roundTrips are the average times between regions.
+// roundTrips returns the average times between regions.
 func (m *Matrix) roundTrips(name string) *RoundTrips {
 	r := &RoundTrips{Called: name}
 	for _, from := range m.regions {

@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// anyPort is the loopback address with a port that the kernel chooses. Sequences send only to ports that they hold.
+// anyPort returns the loopback address with a port that the kernel chooses. Sequences send only to ports that
+// they hold.
 func anyPort() *unix.SockaddrInet4 { return &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}} }
 
 func newSocket(kind int) int {

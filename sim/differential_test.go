@@ -28,7 +28,7 @@ import (
 
 var firstSequence = flag.Uint64("first-sequence", 1, "the seed of the first sequence of the differential test")
 
-// families are the generators of sequences.
+// families returns the generators of sequences.
 func families() map[string]func(*sequence) {
 	return map[string]func(*sequence){
 		"names": nameCalls, "data": dataCalls, "locks": lockCalls, "maps": mapCalls,

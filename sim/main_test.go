@@ -28,7 +28,7 @@ type fixture struct {
 	out       io.Writer
 }
 
-// errorf reports a failure at the present virtual time.
+// errorf reports a failure at the current virtual time.
 func (s *fixture) errorf(format string, args ...any) {
 	fmt.Fprintf(s.out, "%v: %s\n", s.Now(), fmt.Sprintf(format, args...))
 }

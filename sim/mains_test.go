@@ -126,7 +126,7 @@ func ends(s *fixture) {
 		n.Exec(sim.Main{Func: f})
 		n.Wait()
 		if got := fmt.Sprint(n.Err()); got != want && !strings.HasPrefix(got, want+"/") {
-			s.errorf("%q, not %q", got, want)
+			s.errorf("Err() = %q, want %q", got, want)
 		}
 	}
 }

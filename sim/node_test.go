@@ -54,7 +54,7 @@ func exit(s *fixture) {
 	}
 	n.Wait()
 	if s.Now() != 5*time.Second+time.Millisecond || n.Running() || !errors.Is(n.Err(), errBroken) {
-		s.errorf("running: %t, %v", n.Running(), n.Err())
+		s.errorf("Running(), Err() = %t, %v; want false and the program's error", n.Running(), n.Err())
 	}
 	time.Sleep(10 * time.Second)
 	if count != 5 {
@@ -84,10 +84,10 @@ func stop(s *fixture) {
 		return errBroken
 	})
 	if err := n.Stop(time.Second); !errors.Is(err, sim.ErrStopTimeout) || !n.Running() || s.Now() != time.Second {
-		s.errorf("running: %t, %v", n.Running(), err)
+		s.errorf("Running(), Stop() = %t, %v; want true and ErrStopTimeout after 1s", n.Running(), err)
 	}
 	if err := n.Stop(time.Minute); !errors.Is(err, errBroken) || n.Running() || s.Now() != 3*time.Second {
-		s.errorf("running: %t, %v", n.Running(), err)
+		s.errorf("Running(), Stop() = %t, %v; want false and the program's error at 3s", n.Running(), err)
 	}
 	n.Start(forever)
 	s.After(time.Second, n.Kill)
@@ -140,7 +140,7 @@ func kill(s *fixture) {
 		n.Kill() // has no effect
 		for _, name := range []string{"synced", "written"} {
 			if b, err := host.ReadFile(n.Disk(), name); err != nil || string(b) != name {
-				s.errorf("%s: %q, %v", name, b, err)
+				s.errorf("ReadFile(%q) = %q, %v; want %[1]q", name, b, err)
 			}
 		}
 	}
@@ -165,7 +165,7 @@ func power(s *fixture) {
 		wrote(s, n)
 		n.Crash()
 		if b, err := host.ReadFile(n.Disk(), "synced"); err != nil || string(b) != "synced" {
-			s.errorf("synced: %q, %v", b, err)
+			s.errorf("the synced file = %q, %v; want it intact", b, err)
 		}
 		switch b, err := host.ReadFile(n.Disk(), "written"); {
 		case errors.Is(err, fs.ErrNotExist) || err == nil && len(b) == 0:
@@ -173,7 +173,7 @@ func power(s *fixture) {
 		case err == nil && string(b) == "written":
 			kept++
 		case err != nil || !strings.HasPrefix("written", strings.TrimRight(string(b), "\x00")):
-			s.errorf("written: %q, %v", b, err)
+			s.errorf("the unsynced file = %q, %v; want a part of what was written", b, err)
 		}
 		s.must(n.Disk().RemoveAll("written"))
 		s.must(n.Disk().SyncDir("/"))
@@ -282,7 +282,7 @@ func panics(s *fixture) {
 	n.Wait()
 	var panicked *sim.PanicError
 	if err := n.Err(); !errors.As(err, &panicked) || !strings.Contains(panicked.Text, "no way out") || !m.Running() {
-		s.errorf("%v", err)
+		s.errorf("Err() = %v, other node running: %t; want the panic, and true", err, m.Running())
 	}
 	if now := s.Now(); now < time.Minute || now > time.Minute+time.Second {
 		s.errorf("the panic was noticed at %v", now)

@@ -388,7 +388,7 @@ func (w *World) After(d time.Duration, f func()) { w.loop.After(d, f) }
 // Go runs f in a goroutine of the world. The goroutine ends with the world at the latest.
 func (w *World) Go(f func()) { go f() }
 
-// Net is the network.
+// Net returns the network.
 func (w *World) Net() *simnet.Network { return w.net }
 
 // Stream returns the random numbers for a purpose, such as "planner". They depend only on the seed,

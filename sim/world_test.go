@@ -120,10 +120,10 @@ func violations(s *fixture) {
 	s.Violate("one leader", "in term %d", 8)
 	want := []sim.Violation{{0, "one leader", "in term 7"}, {time.Second, "one leader", "in term 8"}}
 	if got := s.Violations(); !slices.Equal(got, want) {
-		s.errorf("%v", got)
+		s.errorf("Violations() = %v, want %v", got, want)
 	}
 	if got := s.lines(trace.Check); got != "0s  one leader: in term 7\n1s  one leader: in term 8\n" {
-		s.errorf("%s", got)
+		s.errorf("check events = %q, want one for each of %v", got, want)
 	}
 }
 
@@ -135,7 +135,7 @@ func streams(s *fixture) {
 	}
 	one := draw("one")
 	if draw("two") == one || draw("one") != one {
-		s.errorf("%v", one)
+		s.errorf("Stream(one) drew %v; want the same again, and other numbers from Stream(two)", one)
 	}
 }
 
@@ -154,10 +154,10 @@ func eventOrder(s *fixture) {
 	})
 	time.Sleep(4 * time.Second)
 	if got := strings.Join(order, ", "); got != "1s a, 2s b, 2s c, 3s d" {
-		s.errorf("%s", got)
+		s.errorf("events ran as %q, want them by time and then by creation", got)
 	}
 	if before := s.Events(); before < 3 {
-		s.errorf("%d events", before)
+		s.errorf("Events() = %d, want at least 3", before)
 	}
 	for _, name := range []string{"z", "a", "m"} {
 		s.node(name)
@@ -167,7 +167,7 @@ func eventOrder(s *fixture) {
 		names = append(names, n.Name())
 	}
 	if !slices.Equal(names, []string{"a", "m", "z"}) {
-		s.errorf("%v", names)
+		s.errorf("Nodes() = %v, want [a m z]", names)
 	}
 }
 
@@ -221,7 +221,7 @@ func memoryReleased(s *fixture) {
 	before, at := s.Live(), s.Now()
 	n.Kill()
 	if free := before - s.Live(); free < 2*many*size || free > 3*many*size {
-		s.errorf("of %d bytes in %d objects, %d bytes became free", 2*many*size, 2*many, free)
+		s.errorf("of %d bytes in %d objects, %d bytes became free; want about all", 2*many*size, 2*many, free)
 	}
 	if s.Now() != at {
 		s.errorf("the measurement took %v", s.Now()-at)

@@ -79,7 +79,8 @@ func TestSignalsReachChild(t *testing.T) {
 				}
 				err := cmd.Wait()
 				if errors.Is(err, exec.ErrWaitDelay) || cmd.ProcessState.ExitCode() != c.status || out.String() != c.want {
-					t.Errorf("status %d, %q, %v", cmd.ProcessState.ExitCode(), out.String(), err)
+					t.Errorf("status, output = %d, %q (%v); want %d, %q",
+						cmd.ProcessState.ExitCode(), out.String(), err, c.status, c.want)
 				}
 			})
 		}

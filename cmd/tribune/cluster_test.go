@@ -255,7 +255,7 @@ func TestInvalidInputIsOneLineAndStatusOne(t *testing.T) {
 			}
 			text := strings.TrimSpace(stderr.String())
 			if !strings.Contains(text, c.want) || strings.Contains(text, "\n") {
-				t.Errorf("it says\n%s\nwant one line with %s", text, c.want)
+				t.Errorf("the output is\n%s\nwant one line with %s", text, c.want)
 			}
 		})
 	}

@@ -64,7 +64,7 @@ func TestAgentSurvivesEndOfLogReader(t *testing.T) {
 	}
 	_ = agent.Wait() // the status is checked below
 	if status := agent.ProcessState.ExitCode(); status != 1 {
-		t.Errorf("it ended with status %d", status)
+		t.Errorf("the agent exited with status %d, want 1", status)
 	}
 }
 
@@ -78,7 +78,7 @@ func TestOtherCommandsEndWithTheirReader(t *testing.T) {
 	version.Stdout = write
 	err = version.Run()
 	if status, _ := version.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGPIPE {
-		t.Errorf("it ended with %v", err)
+		t.Errorf("tribune version ended with %v, want SIGPIPE", err)
 	}
 	_ = write.Close()
 }

@@ -23,7 +23,7 @@ func drawPlot(p *plot.Plot, c draw.Canvas) {
 	c.FillText(style, vg.Point{X: c.Min.X + height - style.FontExtents().Descent, Y: data.Center().Y}, label)
 }
 
-// steps are the round values up to a power of ten.
+// steps returns the round values up to a power of ten.
 func steps() []float64 { return []float64{1, 2, 5, 10} }
 
 // maxIntervals is the largest number of intervals between the ticks of a linear axis.
@@ -47,7 +47,7 @@ func roundAxis(a *plot.Axis) {
 	a.Tick.Marker = ticks
 }
 
-// decimals is the number of decimals of 1, 2 or 5 times a power of ten.
+// decimals returns the number of decimals of 1, 2 or 5 times a power of ten.
 func decimals(x float64) int { return max(0, int(-math.Floor(math.Log10(x)+1e-6))) }
 
 // labelledDecades is the length of a logarithmic axis in powers of ten up to which all its ticks have labels.

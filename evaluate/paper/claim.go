@@ -107,7 +107,7 @@ func (c Claim) format(x float64) string {
 // resamples is the number of bootstrap samples.
 const resamples = 2000
 
-// Interval is the 95 % confidence interval of the mean: the percentile bootstrap (Efron
+// Interval returns the 95 % confidence interval of the mean: the percentile bootstrap (Efron
 // 1979) with a fixed seed.
 func Interval(values []float64) (low, high float64) {
 	r := rand.New(rand.NewPCG(1, uint64(len(values))))

@@ -25,7 +25,7 @@ func (l *legend) add(name string, thumbnails ...plot.Thumbnailer) {
 	l.entries++
 }
 
-// height is the height of the legend with space below it.
+// height returns the height of the legend with space below it.
 func (l *legend) height() vg.Length {
 	return (vg.Length((l.entries+1)/2) + .7) * (fontSize*1.1 + legendPadding)
 }

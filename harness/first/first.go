@@ -46,7 +46,8 @@ func (p Program) Writes() bool { return slices.ContainsFunc(p.Requests, Request.
 // Flags lists the program's flags; "" if the source has none.
 func (p Program) Flags() string { return strings.Join(p.flags, ", ") }
 
-// Body is the Go expression for the body of a request: the value of an operation, in JSON if the source reads that.
+// Body returns the Go expression for the body of a request: the value of an operation, in JSON if the source
+// reads that.
 func (p Program) Body() string {
 	if len(p.fields) == 0 {
 		return "o.Value"
@@ -58,7 +59,7 @@ func (p Program) Body() string {
 	return "`{" + b.String() + "}`"
 }
 
-// Example is the path of a request that reads data; "/" if there is none.
+// Example returns the path of a request that reads data; "/" if there is none.
 func (p Program) Example() string { return cmp.Or(p.dataPath(), "/") }
 
 // source is a file of a package.

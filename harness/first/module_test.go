@@ -60,7 +60,7 @@ func TestLayouts(t *testing.T) {
 				}
 				for _, want := range []string{"cd '" + filepath.Join(dir, filepath.Dir(name)) + "'\n", "-run '^TestFaults$'"} {
 					if !strings.Contains(output.String(), want) {
-						t.Errorf("it says:\n%s\nwithout: %s", output.String(), want)
+						t.Errorf("the output\n%s\nlacks %q", output.String(), want)
 					}
 				}
 			}

@@ -39,11 +39,11 @@ func TestWrittenTestCompiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := "go mod edit -require tribune@v0.0.0 -replace tribune=" + sources; !strings.Contains(output.String(), want) {
-		t.Errorf("it says:\n%s\nwithout: %s", output.String(), want)
+		t.Errorf("the output\n%s\nlacks %q", output.String(), want)
 	}
 	c := exec.CommandContext(t.Context(), "go", "vet", ".")
 	c.Dir = dir
 	if out, err := c.CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("%v failed: %v\n%s", c, err, out)
 	}
 }

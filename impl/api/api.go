@@ -1,4 +1,4 @@
-// Package api is the dictionary: one Go type for each concept that the agent stores, sends to
+// Package api defines one Go type for each concept that the agent stores, sends to
 // another agent and shows to a user, in the JSON spelling of Consul's HTTP API
 // (developer.hashicorp.com/consul/api-docs). State, RPC and HTTP use the same types, so that a
 // concept has one definition.
@@ -20,12 +20,12 @@ type QueryOptions struct {
 	Datacenter string // empty: the agent's own
 	Token      string
 
-	// AllowStale lets any server answer from its own state.
+	// AllowStale lets any server serve the read from its own state.
 	AllowStale bool
-	// RequireConsistent makes the leader confirm its leadership with a quorum before it answers.
-	// Without this and AllowStale, the leader answers under its lease.
+	// RequireConsistent makes the leader confirm its leadership with a quorum before it responds.
+	// Without this and AllowStale, the leader responds under its lease.
 	RequireConsistent bool
-	// MaxStaleDuration, when positive, forwards a stale read to the leader if the answering server
+	// MaxStaleDuration, when positive, forwards a stale read to the leader if the responding server
 	// has not heard from it for longer.
 	MaxStaleDuration time.Duration
 
@@ -46,7 +46,7 @@ type CacheOptions struct {
 	Use            bool
 	MaxAge         time.Duration // 0: any age
 	MustRevalidate bool          // no cached result
-	StaleIfError   time.Duration // accept this age if no server answers
+	StaleIfError   time.Duration // accept this age if no server responds
 	Rights         uint64        // version of the token's rights; results are cached for each
 }
 

@@ -41,7 +41,7 @@ type ServiceProxy struct {
 	Expose                 Expose
 }
 
-// MeshGateway configures a proxy's way to other datacenters.
+// MeshGateway configures how a proxy reaches other datacenters.
 type MeshGateway struct {
 	Mode string `json:",omitempty"`
 }

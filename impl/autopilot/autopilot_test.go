@@ -32,7 +32,7 @@ func TestApply(t *testing.T) {
 		}
 		changed, err := autopilot.Apply(tx, c.index, r)
 		if err != nil || changed != c.want {
-			t.Errorf("at %d: %t, %v", c.index, changed, err)
+			t.Errorf("Apply() at index %d = %t, %v; want %t", c.index, changed, err, c.want)
 		}
 		tx.Commit()
 		if got, _, err := autopilot.Read(s.Read()); err != nil || got.MinQuorum != c.quorum ||
@@ -48,6 +48,6 @@ func TestApply(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, set, err := autopilot.Read(s.Read()); err != nil || !set || got != kept {
-		t.Errorf("restored: %+v, %v", got, err)
+		t.Errorf("Read() after Import() = %+v, %v; want %+v", got, err, kept)
 	}
 }

@@ -1,11 +1,11 @@
-// Package cache answers catalog reads on the agent, without a request to a server each time (Consul
+// Package cache serves catalog reads on the agent, without a request to a server each time (Consul
 // API: Agent Caching).
 //
 // There are two kinds of results:
 //
 //   - Refreshed results: after the first read, the agent follows the result with one
-//     blocking query at a time for all its readers, and answers later reads from
-//     memory. The age is 0 while servers answer, else the time since the last response.
+//     blocking query at a time for all its readers, and serves later reads from
+//     memory. The age is 0 while servers respond, else the time since the last response.
 //     Readers may wait for a change as on a server. See refresh.go.
 //   - Aging results: the agent stores a result, and fetches it again for a reader that
 //     wants a newer one. See age.go.

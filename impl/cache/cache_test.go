@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// catalog is a source with one answer to every request: the index is the name of a node and of a
+// catalog is a source with one response to every request: the index is the name of a node and of a
 // service. It blocks like a server.
 type catalog struct {
 	mu      sync.Mutex
@@ -60,7 +60,7 @@ func (c *catalog) read(ctx context.Context, r api.CatalogRequest) (string, api.Q
 	c.asked++
 	c.last = r
 	limit := time.After(r.MaxQueryTime)
-	from := c.index // a restored server answers waiting requests
+	from := c.index // a restored server serves waiting requests
 	for over := false; c.err == nil && r.MinQueryIndex >= c.index && c.index >= from && !over; {
 		changed := c.changed
 		c.mu.Unlock()
@@ -143,7 +143,7 @@ func (w world) health(change ...func(*api.CatalogRequest)) result {
 		got.name += item.Node.Node
 	}
 	if err == nil && !a.Cache.Used {
-		w.Error("the answer does not say that the cache was used")
+		w.Error("the response does not say that the cache was used")
 	}
 	return got
 }
@@ -194,7 +194,7 @@ func TestReadersShareJSON(t *testing.T) {
 		read := func() *atomic.Pointer[[]byte] {
 			a, err := w.cache.HealthOfService(w.Context(), cached())
 			if err != nil || len(a.Items) != 1 || a.Items[0].JSON == nil {
-				w.Fatalf("%+v, %v", a.Items, err)
+				w.Fatalf("HealthOfService() = %+v, %v; want one item with its JSON", a.Items, err)
 			}
 			return a.Items[0].JSON
 		}
@@ -235,7 +235,7 @@ func TestMaxQueryTime(t *testing.T) {
 		started := time.Now()
 		w.want(w.health(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = 16 * time.Second }), result{name: "10"})
 		if took := time.Since(started); took < 16*time.Second || took > 17*time.Second {
-			w.Errorf("it waited for %v", took)
+			w.Errorf("the read waited for %v, want 16s to 17s", took)
 		}
 	})
 }
@@ -247,7 +247,7 @@ func TestReadReturnsWhenIndexDecreases(t *testing.T) {
 		started := time.Now()
 		w.want(w.health(waitFor(10)), result{name: "3"})
 		if took := time.Since(started); took != time.Second {
-			w.Errorf("it waited for %v", took)
+			w.Errorf("the read waited for %v, want 1s", took)
 		}
 	})
 }
@@ -284,7 +284,7 @@ func TestAgeOfBlockingReadWithoutServers(t *testing.T) {
 		time.Sleep(time.Minute)
 		got := w.health(waitFor(10), func(r *api.CatalogRequest) { r.MaxQueryTime = 16 * time.Second })
 		if got.age < 76*time.Second || got.age > 77*time.Second {
-			w.Errorf("its age is %v", got.age)
+			w.Errorf("age = %v, want 76s to 77s", got.age)
 		}
 		w.want(got, result{name: "10", hit: true, age: got.age})
 		time.AfterFunc(time.Second, func() { w.catalog.set(11, nil) })
@@ -373,12 +373,12 @@ func TestReadersGetCopies(t *testing.T) {
 		for range 2 {
 			a, err := w.cache.ServiceNodes(w.Context(), cached())
 			if err != nil || a.Items[0].Node != "10" {
-				w.Fatalf("%+v, %v", a, err)
+				w.Fatalf("cached read = %+v, %v; want node 10", a, err)
 			}
 			a.Items[0].Node = "mine"
 			s, err := w.cache.Services(w.Context(), cached())
 			if err != nil || len(s.Services) != 1 {
-				w.Fatalf("%+v, %v", s, err)
+				w.Fatalf("Services() = %+v, %v; want one service", s, err)
 			}
 			s.Services["mine"] = nil
 		}
@@ -426,7 +426,7 @@ func TestReadWithoutCache(t *testing.T) {
 			b, err2 := w.cache.ServiceNodes(w.Context(), api.CatalogRequest{})
 			c, err3 := w.cache.Services(w.Context(), api.CatalogRequest{})
 			if err := errors.Join(err, err2, err3); err != nil || a.Cache.Used || b.Cache.Used || c.Cache.Used {
-				w.Errorf("%v %v %v, %v", a, b, c, err)
+				w.Errorf("reads = %v %v %v, %v; want none to use the cache", a, b, c, err)
 			}
 		}
 		if n := w.catalog.times(); n != 6 || w.cache.Len() != 0 {

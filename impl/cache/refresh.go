@@ -19,7 +19,7 @@ const (
 type refreshedResult struct {
 	response         any // nil until the first response
 	meta             api.QueryMeta
-	unreachableSince time.Time     // start of the time without a response of a server; zero: servers answer
+	unreachableSince time.Time     // start of the time without a response of a server; zero: servers respond
 	stopErr          error         // reason why the refreshing has ended
 	changed          chan struct{} // closed when any of these fields changes
 	used             time.Time
@@ -53,7 +53,7 @@ func follow[Response any](ctx context.Context, c *Cache, kind string, r api.Cata
 	return a, meta, err
 }
 
-// await returns a result once there is one. Like a server, it answers a read with MinQueryIndex
+// await returns a result once there is one. Like a server, it serves a read with MinQueryIndex
 // when the result's index is greater, when the wait expires, or when the index has decreased. The
 // caller holds the mutex, so that no change is missed; await releases it while it waits.
 func (c *Cache) await(ctx context.Context, e *refreshedResult, o api.QueryOptions) (any, api.QueryMeta, error) {
@@ -147,9 +147,9 @@ func (c *Cache) fetched(id string, e *refreshedResult, a any, meta api.QueryMeta
 			e.unreachableSince = time.Now()
 		}
 	default:
-		news := e.response == nil || meta.Index != e.meta.Index
+		changed := e.response == nil || meta.Index != e.meta.Index
 		e.response, e.meta, e.unreachableSince = a, meta, time.Time{}
-		if news {
+		if changed {
 			e.wake()
 		}
 	}

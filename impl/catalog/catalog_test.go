@@ -137,8 +137,8 @@ func inJSON(v any) string {
 
 func plain(v any) string { return fmt.Sprintf("%+v", v) }
 
-// answers returns the results of all reads.
-func answers(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
+// results returns the results of all reads.
+func results(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
 	tx := s.Read()
 	all := map[string]result{}
 	take := func(name string, read func(ws store.WatchSet) (uint64, any, error)) {
@@ -255,7 +255,7 @@ func (m model) expected() map[string]string {
 	return all
 }
 
-// change draws a registration or a removal.
+// change generates a registration or a removal.
 func change(t *rapid.T) (*api.RegisterRequest, api.DeregisterRequest) {
 	node := rapid.SampledFrom(nodeNames).Draw(t, "node")
 	id := rapid.SampledFrom(serviceIDs).Draw(t, "service ID")
@@ -291,7 +291,7 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)
 		m := newModel()
-		before := answers(t, s)
+		before := results(t, s)
 		for i := range rapid.IntRange(1, 25).Draw(t, "changes") {
 			r, d := change(t)
 			next := m.clone()
@@ -306,7 +306,7 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 				deregister(t, s, uint64(i+1), d)
 				next.deregister(d)
 			}
-			after := answers(t, s)
+			after := results(t, s)
 			want := next.expected()
 			for _, name := range slices.Sorted(maps.Keys(after)) {
 				a, b := after[name], before[name]
@@ -314,7 +314,7 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 					t.Fatalf("%s:\n%s\nwant\n%s", name, a.text, want[name])
 				}
 				if a.index < b.index || a.text != b.text && a.index == b.index {
-					t.Fatalf("%s: index %d, before %d, answer\n%s\nbefore\n%s", name, a.index, b.index, a.text, b.text)
+					t.Fatalf("%s: index %d, before %d, result\n%s\nbefore\n%s", name, a.index, b.index, a.text, b.text)
 				}
 				if node := strings.TrimPrefix(strings.TrimPrefix(name, "node "), "checks of "); slices.Contains(nodeNames,
 					node) && !strings.EqualFold(node, touched) {
@@ -388,7 +388,7 @@ func TestExportAndImport(t *testing.T) {
 		if !reflect.DeepEqual(d, again) {
 			t.Errorf("%+v\nwant\n%+v", again, d)
 		}
-		was, is := answers(t, s), answers(t, other)
+		was, is := results(t, s), results(t, other)
 		for name := range was {
 			if was[name].text != is[name].text || was[name].index != is[name].index {
 				t.Errorf("%s: %s at %d, want %s at %d", name, is[name].text, is[name].index, was[name].text, was[name].index)

@@ -67,7 +67,7 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 				n.CriticalTime = api.CriticalTime{Since: rapid.SampledFrom([]uint64{old.criticalTime.Since,
 					old.criticalTime.Since, 0,
 					1}).Draw(t, "since"), Lasted: time.Duration(i) * time.Second}
-				before := answers(t, s)
+				before := results(t, s)
 				touched := note(t, s, index, n)
 				current := there && n.CriticalTime.Since != 0 && n.CriticalTime.Since == old.criticalTime.Since
 				switch {
@@ -78,13 +78,14 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 					m[node] = old
 				}
 				if gone := slices.Equal(touched, []string{node}); gone != (current && n.Over) {
-					t.Fatalf("%+v touched %v", n, touched)
+					t.Fatalf("the note %+v changed the nodes %v, want its node only if it is current and over the limit",
+						n, touched)
 				}
 				if current && n.Over {
 					break
 				}
 				for name, a := range before {
-					if after := answers(t, s)[name]; isWoken(a.ws) || after.index != a.index || after.text != a.text {
+					if after := results(t, s)[name]; isWoken(a.ws) || after.index != a.index || after.text != a.text {
 						t.Fatalf("a note changed %s: %+v, before %+v", name, after, a)
 					}
 				}
@@ -113,7 +114,7 @@ func compareCriticalTimes(t *rapid.T, s *store.Store, m map[string]modelCheck) {
 	}
 }
 
-// TestChecksOnDeadNodeAreCritical draws the status of all checks of two nodes, one of which may
+// TestChecksOnDeadNodeAreCritical generates the status of all checks of two nodes, one of which may
 // have no agent.
 func TestChecksOnDeadNodeAreCritical(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

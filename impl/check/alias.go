@@ -111,7 +111,7 @@ func (a *alias) fetch(ctx context.Context, r api.CatalogRequest) (uint64, result
 }
 
 // exists reports whether the node has the service; for a request without a service, if the node exists.
-// It returns true if the catalog cannot answer.
+// It returns true if the catalog cannot respond.
 func (a *alias) exists(ctx context.Context, r api.CatalogRequest) bool {
 	r.MinQueryIndex = 0
 	node, err := a.config.Catalog.NodeServices(ctx, r)
@@ -145,8 +145,8 @@ func (a *alias) mirror(checks []api.HealthCheck, found bool) result {
 	return sum
 }
 
-// failing describes a failing mirrored check. The output of an alias is left out: aliases in a
-// circle would repeat each other's output forever.
+// failing describes a failing mirrored check. The output of an alias is left out: aliases in a cycle would
+// repeat each other's output forever.
 func (a *alias) failing(h api.HealthCheck) string {
 	if h.Type == typeAlias || a.config.PrivateOutput && a.d.AliasNode == "" {
 		return fmt.Sprintf("Aliased check %q failing", h.Name)

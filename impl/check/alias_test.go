@@ -306,7 +306,7 @@ func TestAliasRecoversSoonAfterServers(t *testing.T) {
 		start := time.Now()
 		w.want(<-w.reports, api.HealthPassing, "No checks found.")
 		if took := time.Since(start); took > 2*time.Second {
-			t.Errorf("it took %v", took)
+			t.Errorf("took %v, want at most 2s", took)
 		}
 		w.promptly(k)
 	})

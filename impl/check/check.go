@@ -29,8 +29,7 @@ import (
 // Sink receives the results of checks, including unchanged ones. Each check makes one call at a
 // time. The Sink must call neither Stop nor Touch of that check.
 type Sink interface {
-	// UpdateCheck takes a status (api.HealthPassing, Warning or Critical) and an output for people
-	// to read.
+	// UpdateCheck takes a status (api.HealthPassing, Warning or Critical) and a human-readable output.
 	UpdateCheck(id, status, output string)
 }
 

@@ -60,7 +60,7 @@ func TestInvalidDefinitions(t *testing.T) {
 		{TTL: second, FailuresBeforeWarning: 2, FailuresBeforeCritical: 2, OutputMaxSize: 1},
 	} {
 		if err := (check.Config{Scripts: true}).Validate(d); err != nil {
-			t.Errorf("%+v: %v", d, err)
+			t.Errorf("Validate(%+v) = %v, want nil", d, err)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func TestGRPCStatus(t *testing.T) {
 		w.serve(":2000", nil)
 		r = w.first(api.CheckDefinition{GRPC: "10.0.0.2:2000"})
 		if r.status != api.HealthCritical || !strings.HasPrefix(r.output, "rpc error: ") {
-			t.Errorf("it does not speak gRPC: %+v", r)
+			t.Errorf("result for a server without gRPC = %+v, want critical with an rpc error", r)
 		}
 		w.want(w.first(api.CheckDefinition{GRPC: at + "/other"}), api.HealthCritical,
 			"rpc error: code = NotFound desc = unknown service")

@@ -164,7 +164,7 @@ func TestHTTPOverTLS(t *testing.T) {
 		w.want(w.first(api.CheckDefinition{HTTP: url}), api.HealthPassing, ok)
 		w.want(w.first(api.CheckDefinition{HTTP: url, TLSServerName: "web.test"}), api.HealthPassing, ok)
 		if protocol != "HTTP/2.0" {
-			t.Errorf("it spoke %s", protocol)
+			t.Errorf("protocol = %s, want HTTP/2.0", protocol)
 		}
 		if r := w.first(api.CheckDefinition{HTTP: url,
 			TLSServerName: "other.test"}); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
@@ -181,10 +181,10 @@ func TestStopHTTPCheckDuringRequest(t *testing.T) {
 		what, url string
 		prepare   func(*world)
 	}{
-		{"of waiting for an answer", url, func(w *world) {
+		{"of waiting for a response", url, func(w *world) {
 			w.serve(":80", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 		}},
-		{"of an answer", url, func(w *world) {
+		{"of a response", url, func(w *world) {
 			w.serve(":80", func(a http.ResponseWriter, r *http.Request) {
 				_ = http.NewResponseController(a).Flush()
 				<-r.Context().Done()

@@ -58,7 +58,7 @@ func TestTail(t *testing.T) {
 		out := tail{limit: limit}
 		for _, s := range rapid.SliceOf(rapid.StringMatching("[a-z]{0,30}")).Draw(t, "writes") {
 			if n, err := out.Write([]byte(s)); n != len(s) || err != nil {
-				t.Fatalf("writing %q: %d, %v", s, n, err)
+				t.Fatalf("Write(%q) = %d, %v; want its length", s, n, err)
 			}
 			written += s
 			want := written
@@ -69,7 +69,7 @@ func TestTail(t *testing.T) {
 				t.Fatalf("after %q: %q, want %q", written, got, want)
 			}
 			if got := out.below(); got != strings.TrimRight("\n\n"+want, "\n") {
-				t.Fatalf("below: %q", got)
+				t.Fatalf("below() = %q, want %q as a paragraph", got, want)
 			}
 		}
 	})

@@ -87,7 +87,7 @@ func (c Config) probeUDP(ctx context.Context, address string) error {
 	return err
 }
 
-// h2ping is passing if the server answers an HTTP/2 PING frame.
+// h2ping is passing if the server responds to an HTTP/2 PING frame.
 func (c Config) h2ping(d api.CheckDefinition) probe {
 	var secure *tls.Config
 	if d.H2PingUseTLS == nil || *d.H2PingUseTLS {

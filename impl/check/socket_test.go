@@ -115,7 +115,7 @@ func TestH2PINGTimeout(t *testing.T) {
 	})
 }
 
-// A server may send other frames first, and may never answer the PING.
+// A server may send other frames first, and may never acknowledge the PING.
 func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 	inWorld(t, func(w *world) {
 		plain := false
@@ -149,13 +149,13 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 				"HTTP2 ping failed: EOF"},
 			"too long frame": {func(f *http2.Framer) error { return f.WriteRawFrame(200, 0, 0, make([]byte, 1<<14+1)) },
 				api.HealthCritical, "HTTP2 ping failed: http2: frame too large"},
-			"much, then the answer": {func(f *http2.Framer) error {
+			"much, then the acknowledgement": {func(f *http2.Framer) error {
 				err := errors.Join(f.WriteSettings(http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: 3}),
 					f.WriteSettingsAck(),
 					f.WriteRawFrame(200, 0, 0, []byte("unknown frame type")), f.WriteGoAway(0, http2.ErrCodeNo, nil),
 					f.WritePing(true, data))
 				if frame, readErr := f.ReadFrame(); readErr != nil || !frame.(*http2.SettingsFrame).IsAck() {
-					w.Errorf("the settings were answered with %v, %v", frame, readErr)
+					w.Errorf("the response to the settings is %v, %v", frame, readErr)
 				}
 				return err
 			}, api.HealthPassing, "HTTP2 ping was successful"},

@@ -16,7 +16,7 @@ func TestTTLExpires(t *testing.T) {
 		r := <-w.reports
 		w.want(r, api.HealthCritical, "TTL expired")
 		if r.at != ttl {
-			t.Errorf("after %v", r.at)
+			t.Errorf("the check expired after %v, want %v", r.at, ttl)
 		}
 		time.Sleep(time.Hour)
 		w.silent() // a single report is enough
@@ -33,7 +33,7 @@ func TestTTLExpires(t *testing.T) {
 		}
 		reported := <-w.reports
 		if r = <-w.reports; r.at-reported.at != ttl {
-			t.Errorf("after %v", r.at-reported.at)
+			t.Errorf("the check expired %v after the update, want %v", r.at-reported.at, ttl)
 		}
 		w.want(r, api.HealthCritical, "TTL expired (last output before timeout follows): well")
 		w.promptly(k)
@@ -92,12 +92,12 @@ func TestTouchErrors(t *testing.T) {
 		}
 		k.Stop()
 		if _, err := k.Touch(api.HealthPassing, ""); fault.Of(err) != fault.NotFound {
-			t.Errorf("it was stopped: %v", err)
+			t.Errorf("Touch() of a stopped check = %v, want fault.NotFound", err)
 		}
 		k = w.start(api.CheckDefinition{CheckID: "web", TCP: "10.0.0.2:80", Interval: time.Minute})
 		if _, err := k.Touch(api.HealthPassing, ""); err == nil ||
 			err.Error() != `CheckID "web" does not have associated TTL` {
-			t.Errorf("it looks for itself: %v", err)
+			t.Errorf("Touch() of a check without a TTL = %v, want Consul's error", err)
 		}
 		w.promptly(k)
 	})

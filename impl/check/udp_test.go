@@ -27,7 +27,7 @@ func TestUDP(t *testing.T) {
 	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if f := udpOn(t, short, address); f != success {
-		t.Errorf("no answer: %+v", f)
+		t.Errorf("result without a response = %+v, want passing", f)
 	}
 	from := make(chan net.Addr, 2)
 	go func() {

@@ -15,15 +15,15 @@ const (
 )
 
 // withACLs runs a test with a bootstrapped agent.
-func withACLs(t *testing.T, f func(*home)) {
+func withACLs(t *testing.T, f func(*localAgent)) {
 	t.Setenv("CONSUL_HTTP_TOKEN", managementSecret)
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		h.mustRun("acl bootstrap " + managementSecret)
 		f(h)
 	}, func(c *config.Config) { c.ACL.Enabled, c.ACL.DefaultPolicy = true, "deny" })
 }
 
-func (h *home) mustRun(line string) string {
+func (h *localAgent) mustRun(line string) string {
 	h.Helper()
 	status, stdout, stderr := h.run(line, 0)
 	if status != 0 {
@@ -32,7 +32,7 @@ func (h *home) mustRun(line string) string {
 	return stdout
 }
 
-func (h *home) writeFile(name, content string) {
+func (h *localAgent) writeFile(name, content string) {
 	h.Helper()
 	if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
 		h.Fatal(err)
@@ -46,7 +46,7 @@ func TestACLCommandsMatchConsul(t *testing.T) {
 		t.Fatal(err)
 	}
 	varying := regexp.MustCompile(`[0-9a-f][0-9a-f-]{31,}|\d{4}-\d\d-\d\d[T ][\d:.]+|ndex"?: \d+|"Hash": .*`)
-	withACLs(t, func(h *home) {
+	withACLs(t, func(h *localAgent) {
 		h.writeFile("/data/rules.hcl", `key_prefix "x/" { policy = "read" }`)
 		for _, m := range regexp.MustCompile(`(?s)\$ consul (.*?)\n(.*?)exit (\d)`).FindAllStringSubmatch(string(recording), -1) {
 			line, want, wantStatus := m[1], m[2], int(m[3][0]-'0')
@@ -63,7 +63,7 @@ func TestACLCommandsMatchConsul(t *testing.T) {
 
 func TestACLUpdates(t *testing.T) {
 	const update = "acl token update -accessor-id 99619 "
-	withACLs(t, func(h *home) {
+	withACLs(t, func(h *localAgent) {
 		h.writeFile("/data/t.hcl", "\ufeffTemplatedPolicy \"builtin/node\" { Name = \"n1\" }\r\nTemplatedPolicy \"builtin/dns\" {}\r\n")
 		h.writeFile("/data/t.json", `{"TemplatedPolicy": {"builtin/service": [{"Name": "s1"}, {"Name": "s2"}]}}`)
 		for _, step := range []struct{ line, has, lacks string }{
@@ -115,15 +115,15 @@ func TestACLRequests(t *testing.T) {
 	const policy = "/v1/acl/policy/" + testAccessor
 	checkAll(t, []use{
 		{line: "acl policy update -description new -id " + testAccessor,
-			answers: []string{`200 {"SourceDatacenter":"east"}`, `200 {"ID":"` + testAccessor + `","ModifyIndex":5}`, "400 changed"},
-			asked: []string{"GET /v1/acl/replication", "GET " + policy + "?dc=east", "PUT " + policy + `?cas=5 {"ID":"` + testAccessor +
+			responses: []string{`200 {"SourceDatacenter":"east"}`, `200 {"ID":"` + testAccessor + `","ModifyIndex":5}`, "400 changed"},
+			requests: []string{"GET /v1/acl/replication", "GET " + policy + "?dc=east", "PUT " + policy + `?cas=5 {"ID":"` + testAccessor +
 				`","Name":"","Description":"new","Rules":"","Datacenters":null,"Hash":null,"CreateIndex":0,"ModifyIndex":5}` + "\n"},
 			status: 1, stderr: "400 (changed)"},
 		{line: "acl set-agent-token recovery -", stdin: "\xff\xfes\x00\r\x00\n\x00",
-			asked:  []string{`PUT /v1/agent/token/agent_recovery {"Token":"s"}` + "\n"},
-			stdout: "ACL token \"recovery\" set successfully\n"},
-		{line: "acl token delete -accessor-id a", answers: []string{`200 [{"AccessorID":"a1"},{"AccessorID":"a2"}]`},
-			asked: []string{"GET /v1/acl/tokens"}, status: 1, stderr: "not unique"},
+			requests: []string{`PUT /v1/agent/token/agent_recovery {"Token":"s"}` + "\n"},
+			stdout:   "ACL token \"recovery\" set successfully\n"},
+		{line: "acl token delete -accessor-id a", responses: []string{`200 [{"AccessorID":"a1"},{"AccessorID":"a2"}]`},
+			requests: []string{"GET /v1/acl/tokens"}, status: 1, stderr: "not unique"},
 	})
 }
 

@@ -87,7 +87,7 @@ func TestSignalsAndLeave(t *testing.T) {
 					"Client Addr: [127.0.0.1] (HTTP: 8500, DNS: 8600)\n", "Cluster Addr: 10.0.0.1 (Server: 8300, LAN: 8301, WAN: 8302)\n",
 				} {
 					if !strings.Contains(out, want) {
-						t.Errorf("%s\nwithout %s", out, want)
+						t.Errorf("the output\n%s\nlacks %q", out, want)
 					}
 				}
 				if strings.Index(out, "raft_prevote_disabled") < strings.Index(out, "==> Log data") {
@@ -127,7 +127,7 @@ func TestAddressesAndPIDFile(t *testing.T) {
 			"-pid-file", "/run/agent.pid",
 			"-hcl", `addresses { http = "10.0.0.1" dns = "10.0.0.1" }`)
 		if status != 1 || stderr != "" {
-			t.Errorf("status %d, %s", status, stderr)
+			t.Errorf("agent = status %d, stderr %q; want 1 and no errors", status, stderr)
 		}
 		if left, err := disk.ReadDir("/run"); err != nil || len(left) > 0 {
 			t.Errorf("left behind: %v, %v", left, err)
@@ -145,7 +145,7 @@ func TestAddressesAndPIDFile(t *testing.T) {
 		status, _, stderr = runAgent(cli.Terminate, "-server", "-bootstrap", "-data-dir", "/data",
 			"-pid-file", "/none/agent.pid")
 		if status != 1 || !strings.Contains(stderr, "Error! pid_file: ") {
-			t.Errorf("status %d, %s", status, stderr)
+			t.Errorf("agent = status %d, stderr %q; want 1 and an error about pid_file", status, stderr)
 		}
 	})
 }
@@ -184,7 +184,8 @@ func TestStopDuringStart(t *testing.T) {
 		time.AfterFunc(2*time.Minute, m.Disk().Stall())
 		status, out, stderr := runAgent(cli.Interrupt, "-server", "-data-dir", "/data", "-log-level", "error")
 		if status != 1 || stderr != "" || !strings.HasSuffix(out, "==> Stopped.\n") {
-			t.Errorf("status %d\n%s\n%s", status, out, stderr)
+			t.Errorf("agent = status %d, output\n%s\n%s\nwant 1, no errors, and Stopped at the end",
+				status, out, stderr)
 		}
 	})
 }
@@ -192,9 +193,9 @@ func TestStopDuringStart(t *testing.T) {
 // hangup requests one reload after a time, or at once.
 func hangup(d time.Duration) func() <-chan struct{} {
 	return func() <-chan struct{} {
-		asked := make(chan struct{}, 1)
-		time.AfterFunc(d, func() { asked <- struct{}{} })
-		return asked
+		requests := make(chan struct{}, 1)
+		time.AfterFunc(d, func() { requests <- struct{}{} })
+		return requests
 	}
 }
 
@@ -209,7 +210,7 @@ func TestReloadDuringStart(t *testing.T) {
 		}, "-server", "-bootstrap", "-data-dir", "/data")
 		if status != 1 || stderr != "" || strings.Count(out, "==> Reloading configuration...\n") != 1 ||
 			strings.Count(out, "the configuration was reloaded") != 1 {
-			t.Errorf("status %d, %s\n%s", status, stderr, out)
+			t.Errorf("agent = status %d, stderr %q, output\n%s\nwant 1, no errors, and one reload", status, stderr, out)
 		}
 	})
 }
@@ -219,7 +220,7 @@ func TestJSONLogIsOnlyOutput(t *testing.T) {
 		status, out, stderr := runAgentWith(cli.Interrupt, hangup(time.Second), "-server", "-bootstrap",
 			"-data-dir", "/data", "-log-json", "-hcl", "skip_leave_on_interrupt = false")
 		if status != 0 || stderr != "" || !strings.Contains(out, "the configuration was reloaded") {
-			t.Errorf("status %d, %s\n%s", status, stderr, out)
+			t.Errorf("agent = status %d, stderr %q, output\n%s\nwant 0, no errors, and a reload", status, stderr, out)
 		}
 		for line := range strings.Lines(out) {
 			if !json.Valid([]byte(line)) {
@@ -243,7 +244,7 @@ func TestFailedReloadIsLogged(t *testing.T) {
 			"-server", "-bootstrap", "-data-dir", "/data", "-config-file", "/settings.hcl", "-log-file", "/agent.log",
 			"-log-level", "error")
 		if status != 1 || stderr != "" {
-			t.Errorf("status %d, %s", status, stderr)
+			t.Errorf("agent = status %d, stderr %q; want 1 and no errors", status, stderr)
 		}
 		file, err := host.ReadFile(disk, "/agent.log")
 		if err != nil {
@@ -262,7 +263,8 @@ func TestDevAgentReload(t *testing.T) {
 		status, out, stderr := runAgentWith(cli.Terminate, hangup(time.Second), "-dev", "-log-level", "info")
 		if status != 1 || stderr != "" || !strings.Contains(out, "the configuration was reloaded") ||
 			strings.Contains(out, "waits for the next start") {
-			t.Errorf("status %d, %s\n%s", status, stderr, out)
+			t.Errorf("agent = status %d, stderr %q, output\n%s\nwant 1, no errors, and a reload that needs no restart",
+				status, stderr, out)
 		}
 	})
 }
@@ -274,7 +276,8 @@ func TestDevAgent(t *testing.T) {
 		status, out, stderr := runAgent(cli.Terminate, "-dev", "-log-level", "info")
 		if status != 1 || stderr != "" || !strings.Contains(out, "agent.server: cluster leadership acquired") ||
 			strings.Contains(out, "[WARN]  agent.server: bootstrap") {
-			t.Errorf("status %d, %s\n%s", status, stderr, out)
+			t.Errorf("agent = status %d, stderr %q, output\n%s\nwant 1, no errors, and a leader without a warning",
+				status, stderr, out)
 		}
 		if line := regexp.MustCompile(`(\S+) .*leadership acquired`).FindStringSubmatch(out); line != nil {
 			leads, err := time.Parse("2006-01-02T15:04:05.000Z0700", line[1])

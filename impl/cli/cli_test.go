@@ -34,8 +34,8 @@ var rewrite = flag.Bool("rewrite", false, "write what the verbs print into testd
 
 // fake is an agent's HTTP API that records its requests and returns the responses of a test.
 type fake struct {
-	answers []string // each a status and a body; none: 200
-	asked   []string
+	responses []string // each a status and a body; none: 200
+	requests  []string
 }
 
 func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -46,15 +46,15 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if body, _ := io.ReadAll(r.Body); len(body) > 0 { // a client that disconnects early is another test's subject
 		line += " " + string(body)
 	}
-	f.asked = append(f.asked, line)
+	f.requests = append(f.requests, line)
 	status := http.StatusOK
 	body := ""
-	if len(f.answers) > 0 {
-		text, rest, _ := strings.Cut(f.answers[0], " ")
+	if len(f.responses) > 0 {
+		text, rest, _ := strings.Cut(f.responses[0], " ")
 		if _, err := fmt.Sscan(text, &status); err != nil {
-			panic(fmt.Sprintf("the answer %q begins with no status", f.answers[0]))
+			panic(fmt.Sprintf("the response %q begins with no status", f.responses[0]))
 		}
-		body, f.answers = rest, f.answers[1:]
+		body, f.responses = rest, f.responses[1:]
 	}
 	w.Header().Set("X-Consul-Index", "7")
 	w.WriteHeader(status)
@@ -63,18 +63,18 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // use is one use of the command line with its expected results.
 type use struct {
-	line    string // split at spaces; '' is an empty argument
-	stdin   string
-	answers []string
-	asked   []string // requests to the agent
-	status  int
-	stdout  string // "@NAME": the content of a file in testdata
-	stderr  string // a part of it
+	line      string // split at spaces; '' is an empty argument
+	stdin     string
+	responses []string
+	requests  []string // requests to the agent
+	status    int
+	stdout    string // "@NAME": the content of a file in testdata
+	stderr    string // a part of it
 }
 
 func (u use) check(t *testing.T) {
 	t.Helper()
-	agent := &fake{answers: u.answers}
+	agent := &fake{responses: u.responses}
 	server := httptest.NewServer(agent)
 	t.Setenv("CONSUL_HTTP_ADDR", server.URL)
 	args := strings.Fields(strings.ReplaceAll(u.line, "SERVER", server.URL))
@@ -91,8 +91,8 @@ func (u use) check(t *testing.T) {
 	if status != u.status {
 		t.Errorf("tribune %s: status %d, want %d", u.line, status, u.status)
 	}
-	if !slices.Equal(agent.asked, u.asked) {
-		t.Errorf("tribune %s asked\n%q\nwant\n%q", u.line, agent.asked, u.asked)
+	if !slices.Equal(agent.requests, u.requests) {
+		t.Errorf("tribune %s asked\n%q\nwant\n%q", u.line, agent.requests, u.requests)
 	}
 	if want := u.printed(t, stdout.String()); stdout.String() != want {
 		t.Errorf("tribune %s printed\n%s\nwant\n%s", u.line, stdout.String(), want)
@@ -142,16 +142,16 @@ func TestClientFlagsOfAllCommands(t *testing.T) {
 	t.Setenv("CONSUL_HTTP_TOKEN", "from-the-environment")
 	one := []string{`200 [{"Key":"a","Value":"MQ=="}]`}
 	checkAll(t, []use{
-		{line: "kv get a", answers: one, asked: []string{"GET /v1/kv/a as from-the-environment"}, stdout: "1\n"},
-		{line: "kv get -token=mine -datacenter dc2 -stale a", answers: one,
-			asked: []string{"GET /v1/kv/a?dc=dc2&stale= as mine"}, stdout: "1\n"},
-		{line: "members -token mine", asked: []string{"GET /v1/agent/members?segment=_all as mine"},
-			answers: []string{"200 []"}, status: 2},
+		{line: "kv get a", responses: one, requests: []string{"GET /v1/kv/a as from-the-environment"}, stdout: "1\n"},
+		{line: "kv get -token=mine -datacenter dc2 -stale a", responses: one,
+			requests: []string{"GET /v1/kv/a?dc=dc2&stale= as mine"}, stdout: "1\n"},
+		{line: "members -token mine", requests: []string{"GET /v1/agent/members?segment=_all as mine"},
+			responses: []string{"200 []"}, status: 2},
 		{line: "kv get -http-addr 127.0.0.1:1 a", status: 1, stderr: "Error! Querying agent: "},
-		{line: "kv get -http-addr SERVER a", answers: one, asked: []string{"GET /v1/kv/a as from-the-environment"},
+		{line: "kv get -http-addr SERVER a", responses: one, requests: []string{"GET /v1/kv/a as from-the-environment"},
 			stdout: "1\n"},
-		{line: "kv get -token-file testdata/token -token mine a", answers: one,
-			asked: []string{"GET /v1/kv/a as from-a-file"}, stdout: "1\n"},
+		{line: "kv get -token-file testdata/token -token mine a", responses: one,
+			requests: []string{"GET /v1/kv/a as from-a-file"}, stdout: "1\n"},
 		{line: "kv get -token-file testdata/none a", status: 1, stderr: "Error loading token file testdata/none"},
 		{line: "kv get -nonsense a", status: 1,
 			stderr: "flag provided but not defined: -nonsense\n\nRun 'tribune kv get -h' for its options."},
@@ -242,7 +242,7 @@ func TestTLS(t *testing.T) {
 			var stdout, stderr bytes.Buffer
 			status := cli.Run(cli.Env{Stdout: &stdout, Stderr: &stderr, Signals: noSignal}, args)
 			if status != c.status {
-				t.Errorf("status %d\n%s%s", status, stdout.String(), stderr.String())
+				t.Errorf("status = %d, want %d\n%s%s", status, c.status, stdout.String(), stderr.String())
 			}
 		})
 	}
@@ -254,7 +254,7 @@ func TestUnixSocket(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	agent := &fake{answers: []string{`200 [{"Key":"a","Value":"MQ=="}]`}}
+	agent := &fake{responses: []string{`200 [{"Key":"a","Value":"MQ=="}]`}}
 	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: agent}}
 	server.Start()
 	defer server.Close()
@@ -263,6 +263,6 @@ func TestUnixSocket(t *testing.T) {
 	status := cli.Run(cli.Env{Stdout: &stdout, Stderr: &stderr, Signals: noSignal},
 		[]string{"kv", "get", "-http-addr", "unix://" + name, "a"})
 	if status != 0 || stdout.String() != "1\n" {
-		t.Errorf("status %d, %s%s", status, stdout.String(), stderr.String())
+		t.Errorf("status, output = %d, %s%s; want 0, 1", status, stdout.String(), stderr.String())
 	}
 }

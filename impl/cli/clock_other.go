@@ -2,5 +2,5 @@
 
 package cli
 
-// monotonic is for systemd, which runs on Linux only.
+// monotonic returns 0. Only systemd needs the time, and it runs only on Linux.
 func monotonic() int64 { return 0 }

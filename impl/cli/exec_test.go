@@ -19,7 +19,7 @@ import (
 func remoteExec(c *config.Config) { c.DisableRemoteExec = false }
 
 func TestExec(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		script := ""
 		h.commands = func(_ context.Context, c system.Command) (int, error) {
 			if b, err := host.ReadFile(h.FS(), c.Args[len(c.Args)-1]); err == nil {
@@ -55,7 +55,7 @@ func TestExec(t *testing.T) {
 }
 
 func TestExecStatus(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		h.commands = func(ctx context.Context, c system.Command) (int, error) {
 			if c.Args[2] == "hang" {
 				<-ctx.Done()
@@ -93,14 +93,14 @@ func TestExecStatus(t *testing.T) {
 }
 
 func TestExecIsDisabledByDefault(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		h.commands = func(context.Context, system.Command) (int, error) {
-			h.Error("it was run")
+			h.Error("the command was run, want it ignored")
 			return 0, nil
 		}
 		if status, out, stderr := h.run("exec true", 0); status != 0 ||
 			out != "0 / 0 node(s) completed / acknowledged\n" || stderr != "" {
-			h.Errorf("status %d, %q, %q", status, out, stderr)
+			h.Errorf("exec = %d, %q, %q; want 0, and no node that acknowledged", status, out, stderr)
 		}
 	})
 }
@@ -114,8 +114,8 @@ func TestExecErrors(t *testing.T) {
 		{line: "exec -node ( true", status: 1, stderr: "Error! Failed to compile node filter expression: "},
 		{line: "exec -wait 0s true", status: 1,
 			stderr: "Error! -prefix cannot be empty, -wait must be positive and -wait-repl cannot be negative\n"},
-		{line: "exec true", answers: []string{"500 no leader"},
-			asked:  []string{`PUT /v1/session/create {"Behavior":"delete","Name":"Remote Exec","TTL":"15s"}` + "\n"},
-			status: 1, stderr: "Error! Failed to create session: "},
+		{line: "exec true", responses: []string{"500 no leader"},
+			requests: []string{`PUT /v1/session/create {"Behavior":"delete","Name":"Remote Exec","TTL":"15s"}` + "\n"},
+			status:   1, stderr: "Error! Failed to create session: "},
 	})
 }

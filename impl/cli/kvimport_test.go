@@ -10,7 +10,7 @@ import (
 )
 
 // prints requires that a command succeeds with some output.
-func (h *home) prints(line, want string) {
+func (h *localAgent) prints(line, want string) {
 	h.Helper()
 	if status, stdout, stderr := h.run(line, 0); status != 0 || stdout != want {
 		h.Errorf("tribune %.80s: status %d, output %q, errors %q; want output %q", line, status, stdout, stderr, want)
@@ -24,7 +24,7 @@ func exportEntry(key string, size int) string {
 func smallLimits(c *config.Config) { c.KVMaxValueSize, c.HTTP.MaxTxnLen = 5000, 5000 }
 
 func TestKVImportChecksAllFirst(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		for entry, want := range map[string]string{
 			`null`:                    "Entry 201 has no key",
 			`{"key":"/b"}`:            `Entry 201, key "/b": a key must not begin`,
@@ -42,7 +42,7 @@ func TestKVImportChecksAllFirst(t *testing.T) {
 }
 
 func TestKVImportAdaptsToLimits(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		entries := []string{exportEntry("big", 5000)}
 		keys := "big\n"
 		for i := range 200 {
@@ -55,7 +55,7 @@ func TestKVImportAdaptsToLimits(t *testing.T) {
 }
 
 func TestKVWithUnusualKeys(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		h.prints(`kv import -prefix /a//b/ [{"key":"/c","value":"MQ=="},{"key":"d/","value":null}]`,
 			"Imported: a/b/c\nImported: a/b/d/\n")
 		h.prints("kv get a//b//c", "1\n")

@@ -22,25 +22,25 @@ import (
 	"tribune/impl/system"
 )
 
-// home is an agent, with the machine that runs it and the commands.
-type home struct {
+// localAgent is an agent, with the machine that runs it and the commands.
+type localAgent struct {
 	*testing.T
 	host.Host
 	agent    *agent.Agent
 	commands func(context.Context, system.Command) (int, error) // runs the commands of the machine
 }
 
-const homeAddress = "127.0.0.1"
+const localAddress = "127.0.0.1"
 
-// atHome runs a test in a bubble with a single server.
-func atHome(t *testing.T, f func(h *home), change ...func(*config.Config)) {
+// withLocalAgent runs a test in a bubble with a single server.
+func withLocalAgent(t *testing.T, f func(h *localAgent), change ...func(*config.Config)) {
 	t.Helper()
-	t.Setenv("CONSUL_HTTP_ADDR", homeAddress+":8500")
+	t.Setenv("CONSUL_HTTP_ADDR", localAddress+":8500")
 	t.Setenv("SHELL", "/bin/sh")
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		m := l.Machine("m1", "10.0.0.1")
 		m.Enter()
-		h := &home{T: t, Host: m.Host()}
+		h := &localAgent{T: t, Host: m.Host()}
 		l.Commands = func(ctx context.Context, c system.Command) (int, error) { return h.commands(ctx, c) }
 		c := config.Default()
 		c.DataDir = "/data"
@@ -63,7 +63,7 @@ func atHome(t *testing.T, f func(h *home), change ...func(*config.Config)) {
 	})
 }
 
-func (h *home) client() *capi.Client {
+func (h *localAgent) client() *capi.Client {
 	h.Helper()
 	c := capi.DefaultConfig()
 	c.HttpClient = &http.Client{Transport: &http.Transport{DialContext: h.Network().Dial, DisableKeepAlives: true}}
@@ -75,7 +75,7 @@ func (h *home) client() *capi.Client {
 }
 
 // run runs a command, with a signal after some time, and a second one a second later; 0: none.
-func (h *home) run(line string, signal time.Duration) (status int, stdout, stderr string) {
+func (h *localAgent) run(line string, signal time.Duration) (status int, stdout, stderr string) {
 	var out, errOut lab.Output
 	until := func(ctx context.Context) context.Context {
 		if signal > 0 {
@@ -101,7 +101,7 @@ func (h *home) run(line string, signal time.Duration) (status int, stdout, stder
 }
 
 // sessions returns the number of sessions.
-func (h *home) sessions() int {
+func (h *localAgent) sessions() int {
 	h.Helper()
 	l, _, err := h.client().Session().List(nil)
 	if err != nil {
@@ -111,10 +111,10 @@ func (h *home) sessions() int {
 }
 
 // endSession ends the only session.
-func (h *home) endSession() {
+func (h *localAgent) endSession() {
 	l, _, err := h.client().Session().List(nil)
 	if err != nil || len(l) != 1 {
-		h.Errorf("%+v, %v", l, err)
+		h.Errorf("List() = %+v, %v; want one session", l, err)
 		return
 	}
 	if _, err := h.client().Session().Destroy(l[0].ID, nil); err != nil {
@@ -122,7 +122,7 @@ func (h *home) endSession() {
 	}
 }
 
-func (h *home) keys(prefix string) []string {
+func (h *localAgent) keys(prefix string) []string {
 	h.Helper()
 	keys, _, err := h.client().KV().Keys(prefix, "", nil)
 	if err != nil {
@@ -132,7 +132,7 @@ func (h *home) keys(prefix string) []string {
 }
 
 func TestSecondSignalEndsGrace(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		for _, line := range []string{"lock app child", "watch -type nodes handler"} {
 			var grace time.Duration
 			h.commands = func(ctx context.Context, c system.Command) (int, error) {
@@ -156,7 +156,7 @@ func read(input io.Reader) string {
 }
 
 func TestLock(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		for _, n := range []string{"", "-n 2 "} {
 			h.commands = func(_ context.Context, c system.Command) (int, error) {
 				_, err := fmt.Fprintln(c.Stdout, strings.Join(c.Args, " "), c.Env[len(c.Env)-1], read(c.Stdin) != "", len(h.keys("app/")),
@@ -186,12 +186,12 @@ func TestLock(t *testing.T) {
 }
 
 func TestLockVerbose(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		h.commands = func(context.Context, system.Command) (int, error) { return 0, nil }
 		want := "Attempting lock acquisition\nStarting handler '/bin/sh -c true'\nChild terminated, releasing lock\n" +
 			"Cleanup succeeded\n"
 		if status, out, stderr := h.run("lock -verbose app true", 0); status != 0 || out != want || stderr != "" {
-			h.Errorf("status %d, %q, %q", status, out, stderr)
+			h.Errorf("lock -verbose = %d, %q, %q; want 0, %q and no errors", status, out, stderr, want)
 		}
 		if status, out, stderr := h.run("lock -shell=false -child-exit-code app /none/true", 0); status != 2 || out != "" ||
 			!strings.HasPrefix(stderr, "Error running handler: ") {
@@ -206,7 +206,7 @@ func TestLockLimit(t *testing.T) {
 		peak    int
 	}{{"", 1}, {"-n 3", 3}} {
 		t.Run(c.options, func(t *testing.T) {
-			atHome(t, func(h *home) {
+			withLocalAgent(t, func(h *localAgent) {
 				var mu sync.Mutex
 				now, peak, ran := 0, 0, 0
 				count := func(n int) {
@@ -229,7 +229,7 @@ func TestLockLimit(t *testing.T) {
 				}
 				for range 6 {
 					if got := <-done; got != "0" {
-						h.Errorf("%s: %s", c.options, got)
+						h.Errorf("lock %s: status and stderr = %q, want \"0\"", c.options, got)
 					}
 				}
 				if peak != c.peak || ran != 6 {
@@ -241,7 +241,7 @@ func TestLockLimit(t *testing.T) {
 }
 
 func TestChildIsStopped(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		var grace time.Duration
 		h.commands = func(ctx context.Context, c system.Command) (int, error) {
 			<-ctx.Done()
@@ -268,7 +268,7 @@ func TestChildIsStopped(t *testing.T) {
 }
 
 func TestStatusOfStoppedChild(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		for _, c := range []struct {
 			code    int
 			stopErr error // error of Run for a stopped child
@@ -293,14 +293,14 @@ func TestStatusOfStoppedChild(t *testing.T) {
 			}
 			status, _, stderr := h.run("lock -child-exit-code app x", signal)
 			if lost := stderr == "Lock lost, stopping child\n"; status != c.want || lost != c.lost {
-				h.Errorf("%+v: status %d, %q", c, status, stderr)
+				h.Errorf("lock with %+v = status %d, stderr %q; want status %d", c, status, stderr, c.want)
 			}
 		}
 	})
 }
 
 func TestLockTimeout(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		stop := make(chan struct{})
 		h.commands = func(context.Context, system.Command) (int, error) {
 			<-stop
@@ -341,7 +341,7 @@ func TestLockTimeout(t *testing.T) {
 func TestDialTimeout(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		l.Machine("away", "10.0.0.9").Cut()
-		h := &home{T: t}
+		h := &localAgent{T: t}
 		start := time.Now()
 		status, _, stderr := h.run("kv get -http-addr 10.0.0.9:8500 a", 0)
 		if took := time.Since(start); status != 1 || !strings.HasPrefix(stderr, "Error! Querying agent: ") ||
@@ -358,8 +358,8 @@ func TestLockErrors(t *testing.T) {
 		{line: "lock -n 0 app x", status: 1, stderr: "Error! Lock holder limit must be positive\n"},
 		{line: "lock -timeout -1s app x", status: 1, stderr: "Error! Timeout must be positive\n"},
 		{line: "lock -monitor-retry -1 app x", status: 1, stderr: "Error! Number for -monitor-retry must be >= 0\n"},
-		{line: "lock app x", answers: []string{"500 no leader"},
-			asked: []string{`PUT /v1/session/create {"Behavior":"release","Name":"Consul lock for 'x' at 'app'",` +
+		{line: "lock app x", responses: []string{"500 no leader"},
+			requests: []string{`PUT /v1/session/create {"Behavior":"release","Name":"Consul lock for 'x' at 'app'",` +
 				`"TTL":"15s"}` + "\n"}, status: 1,
 			stderr: "Error! Lock acquisition failed: failed to create session: "},
 	})
@@ -367,7 +367,7 @@ func TestLockErrors(t *testing.T) {
 
 func TestLockStopsWaitingAtSignal(t *testing.T) {
 	for _, holders := range []int{1, 2} {
-		atHome(t, func(h *home) {
+		withLocalAgent(t, func(h *localAgent) {
 			h.commands = func(context.Context, system.Command) (int, error) {
 				time.Sleep(time.Minute)
 				return 3, nil

@@ -24,7 +24,7 @@ func (c agentCall) notifier(log *slog.Logger) notifier {
 
 const (
 	notifyTimeout = time.Second
-	// While no member of the cluster answers, the start may take longer than systemd's
+	// While no member of the cluster responds, the start may take longer than systemd's
 	// TimeoutStartSec, so the agent requests startExtension every extendInterval.
 	extendInterval = 30 * time.Second
 	startExtension = 90 * time.Second

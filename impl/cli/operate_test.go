@@ -13,18 +13,18 @@ import (
 func TestEvent(t *testing.T) {
 	done := []string{`200 {"ID":"an-id"}`}
 	checkAll(t, []use{
-		{line: "event -name deploy", answers: done, asked: []string{"PUT /v1/event/fire/deploy"},
+		{line: "event -name deploy", responses: done, requests: []string{"PUT /v1/event/fire/deploy"},
 			stdout: "Event ID: an-id\n"},
-		{line: "event -name=deploy -node=^web -service=web -tag=v1 -datacenter=dc2 -token=t payload", answers: done,
-			asked:  []string{"PUT /v1/event/fire/deploy?dc=dc2&node=%5Eweb&service=web&tag=v1 as t payload"},
-			stdout: "Event ID: an-id\n"},
+		{line: "event -name=deploy -node=^web -service=web -tag=v1 -datacenter=dc2 -token=t payload", responses: done,
+			requests: []string{"PUT /v1/event/fire/deploy?dc=dc2&node=%5Eweb&service=web&tag=v1 as t payload"},
+			stdout:   "Event ID: an-id\n"},
 		{line: "event -name a b c", status: 1, stderr: "Error! Too many arguments (expected 1, got 2)\n"},
 		{line: "event", status: 1, stderr: "Error! Event name is required\n"},
 		{line: "event -name a -node (", status: 1, stderr: "Error! Failed to compile node filter expression: "},
 		{line: "event -name a -service (", status: 1, stderr: "Error! Failed to compile service filter expression: "},
 		{line: "event -name a -service s -tag (", status: 1, stderr: "Error! Failed to compile tag filter expression: "},
 		{line: "event -name a -tag t", status: 1, stderr: "Error! Cannot provide tag filter without service filter\n"},
-		{line: "event -name a", answers: []string{"413 too large"}, asked: []string{"PUT /v1/event/fire/a"},
+		{line: "event -name a", responses: []string{"413 too large"}, requests: []string{"PUT /v1/event/fire/a"},
 			status: 1, stderr: "Error! Firing event: Unexpected response code: 413 (too large)"},
 	})
 }
@@ -34,25 +34,25 @@ func TestMaint(t *testing.T) {
 "_service_maintenance:web":{"CheckID":"_service_maintenance:web","Node":"n1","ServiceID":"web","Notes":"upgrade"},
 "_node_maintenance":{"CheckID":"_node_maintenance","Node":"n1","Notes":"disk"}}`
 	checkAll(t, []use{
-		{line: "maint", answers: []string{checks}, asked: []string{"GET /v1/agent/checks"},
+		{line: "maint", responses: []string{checks}, requests: []string{"GET /v1/agent/checks"},
 			stdout: "Node:\n  Name:   n1\n  Reason: disk\n\nService:\n  ID:     web\n  Reason: upgrade\n\n"},
-		{line: "maint", answers: []string{`200 {}`}, asked: []string{"GET /v1/agent/checks"}},
-		{line: "maint -enable -reason disk", asked: []string{"PUT /v1/agent/maintenance?enable=true&reason=disk"},
+		{line: "maint", responses: []string{`200 {}`}, requests: []string{"GET /v1/agent/checks"}},
+		{line: "maint -enable -reason disk", requests: []string{"PUT /v1/agent/maintenance?enable=true&reason=disk"},
 			stdout: "Node maintenance is now enabled\n"},
-		{line: "maint -disable", asked: []string{"PUT /v1/agent/maintenance?enable=false"},
+		{line: "maint -disable", requests: []string{"PUT /v1/agent/maintenance?enable=false"},
 			stdout: "Node maintenance is now disabled\n"},
 		{line: "maint -enable -service web",
-			asked:  []string{"PUT /v1/agent/service/maintenance/web?enable=true&reason="},
-			stdout: "Service maintenance is now enabled for \"web\"\n"},
-		{line: "maint -disable -service web", asked: []string{"PUT /v1/agent/service/maintenance/web?enable=false"},
+			requests: []string{"PUT /v1/agent/service/maintenance/web?enable=true&reason="},
+			stdout:   "Service maintenance is now enabled for \"web\"\n"},
+		{line: "maint -disable -service web", requests: []string{"PUT /v1/agent/service/maintenance/web?enable=false"},
 			stdout: "Service maintenance is now disabled for \"web\"\n"},
 		{line: "maint -enable -disable", status: 1, stderr: "Error! Only one of -enable or -disable may be provided\n"},
 		{line: "maint -reason x", status: 1, stderr: "Error! Reason may only be provided with -enable\n"},
 		{line: "maint -disable -reason x", status: 1, stderr: "Error! Reason may only be provided with -enable\n"},
 		{line: "maint -service web", status: 1, stderr: "Error! Service requires either -enable or -disable\n"},
 		{line: "maint now", status: 1, stderr: "Error! Too many arguments (expected 0, got 1)\n"},
-		{line: "maint -enable -service none", answers: []string{"404 Unknown service"},
-			asked: []string{"PUT /v1/agent/service/maintenance/none?enable=true&reason="}, status: 1,
+		{line: "maint -enable -service none", responses: []string{"404 Unknown service"},
+			requests: []string{"PUT /v1/agent/service/maintenance/none?enable=true&reason="}, status: 1,
 			stderr: "404 (Unknown service)"},
 	})
 }
@@ -60,22 +60,23 @@ func TestMaint(t *testing.T) {
 func TestMonitor(t *testing.T) {
 	ended := "Error! Remote side ended the monitor"
 	checkAll(t, []use{
-		{line: "monitor", answers: []string{"200 one\n\ntwo\n"},
-			asked: []string{"GET /v1/agent/monitor?loglevel=INFO"}, stdout: "one\n \ntwo\n", status: 1, stderr: ended},
-		{line: "monitor -log-level debug -log-json", answers: []string{"200 {}\n"},
-			asked: []string{"GET /v1/agent/monitor?logjson=true&loglevel=debug"}, stdout: "{}\n", status: 1, stderr: ended},
-		{line: "monitor -log-level loud", answers: []string{"400 Unknown log level: loud"},
-			asked: []string{"GET /v1/agent/monitor?loglevel=loud"}, status: 1,
+		{line: "monitor", responses: []string{"200 one\n\ntwo\n"},
+			requests: []string{"GET /v1/agent/monitor?loglevel=INFO"}, stdout: "one\n \ntwo\n", status: 1, stderr: ended},
+		{line: "monitor -log-level debug -log-json", responses: []string{"200 {}\n"},
+			requests: []string{"GET /v1/agent/monitor?logjson=true&loglevel=debug"}, stdout: "{}\n", status: 1,
+			stderr: ended},
+		{line: "monitor -log-level loud", responses: []string{"400 Unknown log level: loud"},
+			requests: []string{"GET /v1/agent/monitor?loglevel=loud"}, status: 1,
 			stderr: "Error! Starting monitor: Unexpected response code: 400 (Unknown log level: loud)"},
 		{line: "monitor now", status: 1, stderr: "Error! Too many arguments (expected 0, got 1)\n"},
 	})
 }
 
 func TestReload(t *testing.T) {
-	asked := []string{"PUT /v1/agent/reload"}
+	requests := []string{"PUT /v1/agent/reload"}
 	checkAll(t, []use{
-		{line: "reload", asked: asked, stdout: "Configuration reload triggered\n"},
-		{line: "reload", answers: []string{"500 line 3: no"}, asked: asked, status: 1,
+		{line: "reload", requests: requests, stdout: "Configuration reload triggered\n"},
+		{line: "reload", responses: []string{"500 line 3: no"}, requests: requests, status: 1,
 			stderr: "Error! Reloading: Unexpected response code: 500 (line 3: no)"},
 		{line: "reload now", status: 1, stderr: "Error! Too many arguments (expected 0, got 1)\n"},
 	})
@@ -134,17 +135,17 @@ func TestServices(t *testing.T) {
 		`"Checks":[{"CheckID":"up","HTTP":"http://localhost","Header":{"x-a":["b"]},"TLSSkipVerify":true}]}`
 	const db = `{"Name":"db","Check":null,"Checks":null}`
 	checkAll(t, []use{
-		{line: "services register -name web", asked: asks(`{"Name":"web","Check":null,"Checks":null}`),
+		{line: "services register -name web", requests: asks(`{"Name":"web","Check":null,"Checks":null}`),
 			stdout: "Registered service: web\n"},
 		{line: "services register -name web -id w1 -address 10.0.0.1 -port 80 -tag a -tag b -meta k=v=w -meta l= " +
 			"-tagged-address lan=10.0.0.2:81 -tagged-address wan=example.com",
-			asked: asks(`{"ID":"w1","Name":"web","Tags":["a","b"],"Port":80,"Address":"10.0.0.1",` +
+			requests: asks(`{"ID":"w1","Name":"web","Tags":["a","b"],"Port":80,"Address":"10.0.0.1",` +
 				`"TaggedAddresses":{"lan":{"Address":"10.0.0.2","Port":81},"wan":{"Address":"example.com","Port":0}},` +
 				`"Meta":{"k":"v=w","l":""},"Check":null,"Checks":null}`),
 			stdout: "Registered service: web\n"},
-		{line: "services register " + dir + "/one.json " + dir + "/two.hcl", asked: asks(web, web1, db),
+		{line: "services register " + dir + "/one.json " + dir + "/two.hcl", requests: asks(web, web1, db),
 			stdout: "Registered service: web\nRegistered service: web\nRegistered service: db\n"},
-		{line: "services register " + dir + "/agent.json " + dir + "/agent.hcl", asked: asks(db, db),
+		{line: "services register " + dir + "/agent.json " + dir + "/agent.hcl", requests: asks(db, db),
 			stdout: "Registered service: db\nRegistered service: db\n"},
 		{line: "services register " + dir + "/unknown.json", status: 1, stderr: "Error! Reading definitions: " + dir +
 			"/unknown.json: line 1: service \"web\": unknown key \"prot\" (did you mean \"port\"?)\n"},
@@ -162,23 +163,24 @@ func TestServices(t *testing.T) {
 		{line: "services register", status: 1, stderr: "Error! Service registration requires -name or a file\n"},
 		{line: "services register -name web -meta k", status: 1, stderr: `"k" is not KEY=VALUE`},
 		{line: "services register -name web -tagged-address lan=a:b", status: 1, stderr: `"b" is no port`},
-		{line: "services register -name web", answers: []string{"400 no"},
-			asked: asks(`{"Name":"web","Check":null,"Checks":null}`), status: 1, stderr: "Error! Registering service \"web\": "},
+		{line: "services register -name web", responses: []string{"400 no"},
+			requests: asks(`{"Name":"web","Check":null,"Checks":null}`), status: 1,
+			stderr: "Error! Registering service \"web\": "},
 
-		{line: "services deregister -id w1", asked: []string{"PUT /v1/agent/service/deregister/w1"},
+		{line: "services deregister -id w1", requests: []string{"PUT /v1/agent/service/deregister/w1"},
 			stdout: "Deregistered service: w1\n"},
-		{line: "services deregister " + dir + "/two.hcl", asked: []string{"PUT /v1/agent/service/deregister/web-1",
+		{line: "services deregister " + dir + "/two.hcl", requests: []string{"PUT /v1/agent/service/deregister/web-1",
 			"PUT /v1/agent/service/deregister/db"}, stdout: "Deregistered service: web-1\nDeregistered service: db\n"},
 		{line: "services deregister", status: 1, stderr: "Error! Service deregistration requires either -id or files\n"},
 		{line: "services deregister -id a " + dir + "/two.hcl", status: 1,
 			stderr: "Error! Service deregistration requires either -id or files\n"},
-		{line: "services deregister -id none", answers: []string{"404 Unknown service ID"},
-			asked: []string{"PUT /v1/agent/service/deregister/none"}, status: 1, stderr: "404 (Unknown service ID)"},
+		{line: "services deregister -id none", responses: []string{"404 Unknown service ID"},
+			requests: []string{"PUT /v1/agent/service/deregister/none"}, status: 1, stderr: "404 (Unknown service ID)"},
 	})
 }
 
 func TestServicesFromDirectory(t *testing.T) {
-	atHome(t, func(h *home) {
+	withLocalAgent(t, func(h *localAgent) {
 		err := os.Mkdir("/defs", 0o700)
 		for name, text := range map[string]string{
 			"a.json":   `{"service": [{"name": "a", "weights": [{"passing": 2}]}]}`,

@@ -36,7 +36,7 @@ func openSyslog(sockets []string, facility int, tag string, console io.Writer) (
 	return nil, first
 }
 
-// syslogSockets are the usual paths of the socket on Linux, BSD and macOS.
+// syslogSockets returns the usual paths of the socket on Linux, BSD and macOS.
 func syslogSockets() []string { return []string{"/dev/log", "/var/run/log", "/var/run/syslog"} }
 
 // Write implements io.Writer. The other writer receives everything, even if syslog does not.

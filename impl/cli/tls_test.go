@@ -58,13 +58,16 @@ func TestKeyringCommand(t *testing.T) {
 		{"Datacenter":"dc1","Messages":{"n":"Failed"},"Keys":{"a":2},"PrimaryKeys":{"a":2},"NumNodes":2}]`}
 	const lan = "\ndc1 (LAN):\n  ===> n: Failed\n  a [2/2]\n"
 	for _, u := range []use{
-		{line: "keyring -list -relay-factor 2", answers: pools, asked: []string{"GET" + path + "?relay-factor=2"},
+		{line: "keyring -list -relay-factor 2", responses: pools, requests: []string{"GET" + path + "?relay-factor=2"},
 			stdout: "==> Gathering installed encryption keys...\n\nWAN:\n  a [1/1]\n  b [1/1]\n" + lan},
-		{line: "keyring -list-primary", answers: pools, asked: []string{"GET" + path},
+		{line: "keyring -list-primary", responses: pools, requests: []string{"GET" + path},
 			stdout: "==> Gathering installed primary encryption keys...\n\nWAN:\n  a [1/1]\n" + lan},
-		{line: "keyring -install k", asked: []string{"POST" + path + key}, stdout: "==> Installing new gossip encryption key...\n"},
-		{line: "keyring -use k", asked: []string{"PUT" + path + key}, stdout: "==> Changing primary gossip encryption key...\n"},
-		{line: "keyring -remove k", asked: []string{"DELETE" + path + key}, stdout: "==> Removing gossip encryption key...\n"},
+		{line: "keyring -install k", requests: []string{"POST" + path + key},
+			stdout: "==> Installing new gossip encryption key...\n"},
+		{line: "keyring -use k", requests: []string{"PUT" + path + key},
+			stdout: "==> Changing primary gossip encryption key...\n"},
+		{line: "keyring -remove k", requests: []string{"DELETE" + path + key},
+			stdout: "==> Removing gossip encryption key...\n"},
 		{line: "keyring", status: 1, stderr: "exactly one of"},
 		{line: "keyring -install k -use k", status: 1, stderr: "exactly one of"},
 		{line: "keyring -use k -local-only", status: 1, stderr: "only be set for list"},

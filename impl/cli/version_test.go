@@ -46,12 +46,13 @@ func TestVersionForPrograms(t *testing.T) {
 		}
 		if err := json.Unmarshal([]byte(out.String()), &got); err != nil || status != 0 || got.Version != want ||
 			got.RPC.Max != 3 {
-			t.Errorf("%s: status %d, %v\n%s", program, status, err, out.String())
+			t.Errorf("%s version = status %d, %v\n%s\nwant JSON with the version %s",
+				program, status, err, out.String(), want)
 		}
 	}
 	var stderr lab.Output
 	if status := cli.Run(cli.Env{Stdout: &stderr, Stderr: &stderr}, []string{"version",
 		"-format=xml"}); status != 1 || !strings.Contains(stderr.String(), `"xml" is neither pretty nor json`) {
-		t.Errorf("status %d, %s", status, stderr.String())
+		t.Errorf("version -format=xml = status %d, %s; want 1 and the valid formats", status, stderr.String())
 	}
 }

@@ -25,7 +25,7 @@ func TestCancelledRequestIsNoFailureOfServer(t *testing.T) {
 		description string
 		ctx         context.Context
 		other       bool
-	}{{"cancelled request", gone, false}, {"no answer in time", late, true}, {"no server", t.Context(), true}} {
+	}{{"cancelled request", gone, false}, {"no response in time", late, true}, {"no server", t.Context(), true}} {
 		before := k.servers.pick()
 		err := k.send(c.ctx, request.Register().NewCall(&api.RegisterRequest{}, &api.WriteResponse{}))
 		if after := k.servers.pick(); err == nil || (after != before) != c.other {

@@ -1,4 +1,4 @@
-// Package client answers the requests of a client agent by requests to servers, which it finds
+// Package client serves the requests of a client agent by requests to servers, which it finds
 // through the LAN gossip pool. It keeps no state of the cluster.
 //
 //   - client.go starts and stops the parts.

@@ -18,7 +18,7 @@ type servers struct {
 	since time.Time
 }
 
-// set updates the list. Remaining servers keep their places.
+// set updates the list. Remaining servers keep their positions.
 func (s *servers) set(usable []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -44,7 +44,7 @@ func (s *servers) pick() string {
 	return s.list[0]
 }
 
-// failed moves a server that did not answer to the end.
+// failed moves a server that did not respond to the end.
 func (s *servers) failed(address string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -117,7 +117,7 @@ type LogFile struct {
 
 // RPC limits a client agent's requests to servers.
 type RPC struct {
-	Rate    float64 // requests a second; 0 or less: unlimited
+	Rate    float64 // requests per second; 0 or less: unlimited
 	Burst   int
 	Timeout time.Duration // for responses, except to blocking queries
 }
@@ -128,7 +128,7 @@ type PortLimits struct {
 	Handshake    time.Duration
 }
 
-// Requests limits the requests to a server, in requests a second; less than 0: unlimited.
+// Requests limits the requests to a server, in requests per second; less than 0: unlimited.
 type Requests struct {
 	Mode        string // disabled, permissive or enforcing
 	Read, Write float64
@@ -181,7 +181,7 @@ type Ports struct {
 
 // Join lists the agents to contact at the start.
 type Join struct {
-	Retry    []string // until one answers
+	Retry    []string // until one responds
 	Interval time.Duration
 	Max      int  // attempts; 0: unlimited
 	Again    bool // also the members from before the agent left
@@ -208,8 +208,8 @@ type HTTP struct {
 	Blocked   []string          // prefixes of blocked paths
 	Writers   []string          // networks of clients that may write; none: all
 	MaxHeader int               // bytes of a request's header; 0: 1 MiB
-	Cache     bool              // reads may be answered from the agent's cache
-	MaxStale  time.Duration     // of catalog reads without a consistency mode; 0: only the leader answers
+	Cache     bool              // reads may be served from the agent's cache
+	MaxStale  time.Duration     // of catalog reads without a consistency mode; 0: only the leader responds
 	Profiles  bool              // serve net/http/pprof
 
 	WriteOrigins []string // origins of other web pages that may write

@@ -72,7 +72,7 @@ func TestDefinitionsAddUp(t *testing.T) {
 		t.Errorf("services %s, checks %+v", got, c.Checks)
 	}
 	if c.NodeMeta["rack"] != "r2" || c.NodeMeta["room"] != "7" {
-		t.Errorf("metadata %v", c.NodeMeta)
+		t.Errorf("NodeMeta = %v, want rack r2 and room 7", c.NodeMeta)
 	}
 }
 
@@ -293,7 +293,7 @@ func addressTemplates(t *testing.T) {
 		t.Errorf("retry_join %s", got)
 	}
 	if got := strings.Join(own.DNS.Recursors, ","); got != "10.0.0.1,10.0.0.7,10.0.0.7:54" {
-		t.Errorf("recursors %s", got)
+		t.Errorf("Recursors = %s, want 10.0.0.1,10.0.0.7,10.0.0.7:54", got)
 	}
 	if given[0] != "{{ GetPrivateIP }}:8301" || recursors[1] != "{{ GetPrivateIP }} {{ GetPrivateIP }}:54" {
 		t.Errorf("the configuration that it was made from says %q, %q", given, recursors)
@@ -405,7 +405,7 @@ func TestEncodingsOfFiles(t *testing.T) {
 	for _, name := range []string{"a.json", "a.hcl"} {
 		for _, text := range []string{"", "\r\n", "\uFEFF"} {
 			if _, err := load(t, "-data-dir", "/d", "-config-file", file(t, name, text)); err != nil {
-				t.Errorf("%s with %q: %v", name, text, err)
+				t.Errorf("Load() of %s with %q failed: %v", name, text, err)
 			}
 		}
 	}

@@ -22,7 +22,7 @@ func TestTLSInheritance(t *testing.T) {
 	} {
 		c, err := config.Load([]string{"-data-dir", "/d", "-hcl", tt.hcl})
 		if err != nil {
-			t.Errorf("%s: %v", tt.hcl, err)
+			t.Errorf("Load(-hcl %q) failed: %v", tt.hcl, err)
 		} else if c.TLS.InternalRPC != tt.rpc || c.TLS.HTTPS != tt.https {
 			t.Errorf("%s:\n got %+v and %+v\nwant %+v and %+v", tt.hcl, c.TLS.InternalRPC, c.TLS.HTTPS, tt.rpc, tt.https)
 		}

@@ -1,10 +1,10 @@
 // Package connlimit limits the connections of a client, that is an IP address, to an HTTP server
 // (Consul documentation: Agent Configuration, limits.http_max_conns_per_client).
 //
-// A connection counts from its accept until its close. A connection over the limit gets status 429
-// with the limit and the time to wait, is then closed, and does not count. The HTTP server answers
-// up to a hundred of them at a time for each client, after their request. Further ones get the same
-// response at once and unread, which costs the agent almost nothing; only TLS clients cannot read it.
+// A connection counts from its accept until its close. A connection over the limit gets status 429 with the
+// limit and the time to wait, is then closed, and does not count. The HTTP server responds to up to a hundred
+// of them at a time for each client, after their request. Further ones get the same response at once and
+// unread, which costs the agent almost nothing; only TLS clients cannot read it.
 package connlimit
 
 import (
@@ -24,7 +24,7 @@ import (
 const (
 	maxRefusing    = 100                   // connections of a client that the HTTP server refuses at a time
 	retryAfter     = "1"                   // seconds
-	refusalTimeout = 10 * time.Millisecond // to answer a connection without reading its request
+	refusalTimeout = 10 * time.Millisecond // to respond to a connection without reading its request
 )
 
 // Settings are the limit and its exception.
@@ -104,7 +104,7 @@ func (l listener) Accept() (net.Conn, error) {
 	}
 }
 
-// refuse answers a connection over the limit without reading its request, and closes it. An error
+// refuse responds to a connection over the limit without reading its request, and closes it. An error
 // means that the client has gone.
 func refuse(c net.Conn, limit int) {
 	text := refusal(limit)
@@ -193,7 +193,7 @@ func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	return ctx
 }
 
-// Handler answers requests on a connection over the limit with status 429, and passes the
+// Handler serves requests on a connection over the limit with status 429, and passes the
 // rest to next.
 func Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

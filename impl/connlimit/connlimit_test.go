@@ -124,11 +124,11 @@ func TestConnectionOverLimit(t *testing.T) {
 		r, text := w.request(third)
 		if r.StatusCode != 429 || r.Header.Get("Retry-After") != "1" || !r.Close ||
 			!strings.Contains(text, "the agent allows 2 (limits.http_max_conns_per_client)") {
-			w.Errorf("%+v %s", r, text)
+			w.Errorf("response over the limit = %+v %s, want 429 with Retry-After and the limit", r, text)
 		}
 		for _, c := range []net.Conn{first, second, elsewhere, first} {
 			if r, text := w.request(c); r.StatusCode != 200 || text != "fine" {
-				w.Errorf("%d %s", r.StatusCode, text)
+				w.Errorf("response within the limit = %d %s, want 200 fine", r.StatusCode, text)
 			}
 		}
 		w.close(second)
@@ -206,12 +206,12 @@ func TestManyConnectionsOverLimit(t *testing.T) {
 			responses[r.StatusCode]++
 			if r.StatusCode == 429 && (r.Header.Get("Retry-After") != "1" || !r.Close ||
 				!strings.HasSuffix(text, "or try again later.\n")) {
-				w.Fatalf("%+v %s", r, text)
+				w.Fatalf("refusal = %+v %s, want Retry-After, a closed connection and advice", r, text)
 			}
 			_ = c.Close() // an error means that the server has closed it
 		}
 		if responses[200] != 200 || responses[429] != 1800 {
-			w.Errorf("answers by status: %v", responses)
+			w.Errorf("responses by status: %v", responses)
 		}
 	})
 }

@@ -231,7 +231,7 @@ func (n *Node) settings(c Config) *raft.Config {
 func (n *Node) HadState() bool { return n.hadState }
 
 // Close stops this server's part in the raft group and waits for its end. Callers that wait for an
-// entry are answered first: when raft 1.8 stops, it forgets committed entries that are not applied
+// entry are released first: when raft 1.8 stops, it forgets committed entries that are not applied
 // yet, and their callers would wait forever. A leader without followers gives up uncommitted
 // entries within its lease.
 func (n *Node) Close() error {
@@ -270,7 +270,7 @@ func (n *Node) Failed() <-chan error { return n.log.failed }
 func (n *Node) Leadership() <-chan bool { return n.leader }
 
 // Apply commits a command and returns its raft index and the FSM's response. The context's deadline
-// bounds the wait for a place in raft's queue. After that, a command ends at the latest when the
+// bounds the wait for a slot in raft's queue. After that, a command ends at the latest when the
 // leader finds that it no longer leads. Errors: ErrNotLeader, ErrUnknownOutcome.
 func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, response any, err error) {
 	if !n.call() {

@@ -85,7 +85,7 @@ func lead(t *testing.T, n *consensus.Node) {
 	select {
 	case leads := <-n.Leadership():
 		if !leads {
-			t.Fatal("it lost leadership")
+			t.Fatal("the server lost its leadership")
 		}
 	case <-time.After(30 * time.Second):
 		t.Fatal("no leader")
@@ -96,7 +96,7 @@ func apply(t *testing.T, n *consensus.Node, from, to int) {
 	t.Helper()
 	for i := from; i < to; i++ {
 		if _, response, err := n.Apply(context.Background(), fmt.Appendf(nil, "command %d", i)); err != nil || response != i+1 {
-			t.Fatalf("command %d: %v, %v", i, response, err)
+			t.Fatalf("Apply(command %d) = %v, %v; want %d", i, response, err, i+1)
 		}
 	}
 }
@@ -163,7 +163,7 @@ func TestReopenedServerHasEveryCommand(t *testing.T) {
 			t.Errorf("the last entry is %q of term %d (%v)", e.Data, e.Term, err)
 		}
 		if _, self := n.Leader(); n.Vote() != (consensus.Vote{Term: n.Status().Term, For: self}) {
-			t.Errorf("its vote is %+v, and it leads in term %d at %s", n.Vote(), n.Status().Term, self)
+			t.Errorf("Vote() = %+v, want term %d for %s", n.Vote(), n.Status().Term, self)
 		}
 		stop(t, n)
 		if len(f.applied) != 60 || f.applied[7] != "command 7" {
@@ -210,7 +210,7 @@ func TestDamagedDiskErrorNamesFileAndChangesNothing(t *testing.T) {
 			n, _, err := open(t, dir, &recordingFSM{})
 			if err == nil {
 				stop(t, n)
-				t.Fatal("it was opened")
+				t.Fatal("Open() succeeded, want an error")
 			}
 			if text := err.Error(); !strings.Contains(text, c.want) || strings.Contains(text, "\n") {
 				t.Errorf("the error is\n%s\nwant one line with %s", text, c.want)
@@ -292,7 +292,7 @@ func TestCloseAnswersPendingCalls(t *testing.T) {
 		select {
 		case <-answered:
 		case <-timeout:
-			t.Fatalf("%d of %d calls were not answered", callers-i, callers)
+			t.Fatalf("%d of %d calls did not return", callers-i, callers)
 		}
 	}
 	if _, _, err := n.Apply(t.Context(), nil); !errors.Is(err, consensus.ErrNotLeader) {

@@ -9,11 +9,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// How old may a server's data be? raft's LastContact does not tell. It counts heartbeats, which
-// bring neither entries nor the commit index. It also counts messages that lay in a socket while
-// the server slept, and those of a leader deposed long ago. So leaders send a freshness promise
-// with every AppendEntries request, heartbeats included (Ongaro's thesis, section 6.4, turned
-// round: the leader tells without being asked). A promise has three parts.
+// raft's LastContact does not bound the age of a server's data. It counts heartbeats, which bring neither
+// entries nor the commit index. It also counts messages that waited in a socket while the server was paused,
+// and those of a leader deposed long ago. So leaders send a freshness promise with every AppendEntries
+// request, heartbeats included (Ongaro's thesis, section 6.4, reversed: the leader sends it without being
+// asked). A promise has three parts.
 //
 //   - Its time. A leader numbers its messages to a follower, and names the latest number
 //     that the follower has answered. The promise is younger than that response, and the

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// followerContact is the contact of a follower that has applied entries up to an index.
+// followerContact returns the contact of a follower that has applied entries up to an index.
 func followerContact(applied *uint64) *contact {
 	return &contact{has: func(index uint64) bool { return index <= *applied }}
 }
@@ -16,7 +16,7 @@ func followerContact(applied *uint64) *contact {
 func TestPromiseRoundTrip(t *testing.T) {
 	for _, p := range []promise{{1, 0, 7, unknown}, {1 << 40, 1<<40 - 1, 12, 83 * time.Millisecond}} {
 		if got, ok := decodePromise(p.encode()); !ok || got != p {
-			t.Errorf("%+v became %+v, %t", p, got, ok)
+			t.Errorf("decodePromise() of the encoded %+v = %+v, %t; want the same promise", p, got, ok)
 		}
 	}
 	for _, b := range []string{"", "10.0.0.1:8300", "[fe80::1234:5678:9abc:def0%e]:8300"[:promiseSize]} {
@@ -50,7 +50,7 @@ func TestFreshnessIsAgeOfLastResponse(t *testing.T) {
 		"unapplied entries do not count": {
 			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{2, 1, 5, 0}},
 				{30 * ms, 1, promise{3, 2, 6, 0}}}, 5, 10 * ms},
-		"an answer of another term is none": {
+		"a response of another term does not count": {
 			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 2, promise{2, 1, 5, 0}}}, 9, -1},
 		"nor is one long forgotten": {
 			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{1 + recent, 0, 5, 0}},
@@ -123,7 +123,7 @@ func TestLeaderPromisesOnlyConfirmedState(t *testing.T) {
 		c.settle(3)
 		want("itself and two followers", at(10), "a")
 		want("itself, one other and the follower", at(20), "a", "e")
-		want("itself and a follower that answered", at(20), "a", "b")
+		want("itself and a follower that responded", at(20), "a", "b")
 		want("itself alone", time.Time{})
 		c.recordResponse("b", 3, number("b"), at(40))
 		c.recordResponse("b", 3, 1, at(30)) // a response that was overtaken
@@ -132,7 +132,7 @@ func TestLeaderPromisesOnlyConfirmedState(t *testing.T) {
 			t.Errorf("the next message is %+v", p)
 		}
 		c.recordResponse("d", 2, 9, at(90))
-		want("an answer to an earlier term", at(20), "a")
+		want("a response to an earlier term", at(20), "a")
 		if _, ok := c.next("b", 2); ok {
 			t.Error("a leader of an earlier term promises something")
 		}

@@ -163,7 +163,7 @@ func includes(got, want []string) bool {
 	return len(want) == 0
 }
 
-// TestPowerFailureLosesNoAcknowledgedCommand has the disk refuse all operations from some point on,
+// TestPowerFailureLosesNoAcknowledgedCommand makes the disk refuse all operations from some point on,
 // for each operation in turn. Then the process starts again on the state that programs see (kill
 // -9), stops at another operation, and the power fails.
 func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
@@ -198,7 +198,7 @@ func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
 	})
 }
 
-// TestServerRecoversFromAnyDiskState starts a server again and again, and stops it each time at a
+// TestServerRecoversFromAnyDiskState starts a server repeatedly, and stops it each time at a
 // random operation, with or without a power failure.
 func TestServerRecoversFromAnyDiskState(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
@@ -284,7 +284,7 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 				}
 				acknowledged = append(acknowledged, s.work(24, 24)...)
 				if len(acknowledged) != 48 {
-					t.Fatalf("%d commands", len(acknowledged))
+					t.Fatalf("%d commands were acknowledged, want 48", len(acknowledged))
 				}
 				newest := last(t, s.disk, "/data/raft/snapshots", ".snap")
 				flip(t, s.disk, newest, 300)
@@ -297,7 +297,7 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 				err := s.start()
 				if err == nil {
 					s.stop()
-					t.Fatal("it was opened")
+					t.Fatal("the server started, want an error")
 				}
 				if text := err.Error(); !strings.Contains(text, c.want) || !strings.Contains(text, newest) ||
 					strings.Contains(text, "\n") {
@@ -341,7 +341,7 @@ func TestLogWithoutMetaFileIsNotTouched(t *testing.T) {
 			t.Errorf("the error is %v", err)
 		}
 		if after := last(t, s.disk, "/data/raft/wal", ".wal"); after != before {
-			t.Errorf("%s, before %s", after, before)
+			t.Errorf("the last segment is %s, want %s as before", after, before)
 		}
 	})
 }
@@ -359,7 +359,7 @@ func TestSetCompactionChangesTrailingLog(t *testing.T) {
 			}
 		}
 		if err := s.node.SetCompaction(consensus.Compaction{Interval: time.Millisecond}); err == nil {
-			t.Error("it looks every millisecond")
+			t.Error("SetCompaction() with an interval of 1ms = nil, want an error")
 		}
 		if err := s.node.SetCompaction(consensus.Compaction{Threshold: 1 << 40, Trailing: 4}); err != nil {
 			t.Error(err)

@@ -13,10 +13,10 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 )
 
-// guard stands between raft and its log. After the first failed write the log is not used again: a
-// failed fsync leaves the content of the disk unknown, and a failed write makes raft-wal's idea of
-// its last entry wrong. The owner of the Node is notified and must close it; a restarted Node reads the
-// log from disk. Checksums verify each entry that is read.
+// guard stands between raft and its log. After the first failed write the log is not used again: a failed
+// fsync leaves the content of the disk unknown, and a failed write leaves raft-wal with a wrong last entry.
+// The owner of the Node is notified and must close it; a restarted Node reads the log from disk. Checksums
+// verify each entry that is read.
 type guard struct {
 	*wal.WAL
 	dir     string
@@ -159,7 +159,7 @@ func (g *guard) GetLog(index uint64, l *raft.Log) error {
 	return nil
 }
 
-// checksum is the CRC-32C of an entry's content. It follows the entry's extensions. raft-wal does
+// checksum returns the CRC-32C of an entry's content. It follows the entry's extensions. raft-wal does
 // not check entries once they are written, and a leader sends the entries that it reads to the
 // followers.
 func checksum(l *raft.Log) uint32 {

@@ -61,7 +61,7 @@ func formerID(c Config, group []raft.Server) string {
 	return string(group[here].ID)
 }
 
-// ID is the server's ID in the raft group.
+// ID returns the server's ID in the raft group.
 func (n *Node) ID() string { return n.id }
 
 // verify returns an error if a response came from another server than the addressed one. A new

@@ -100,8 +100,8 @@ type change struct {
 	next modelLog
 }
 
-// draw draws a change for a log that equals the model.
-func draw(t *rapid.T, model modelLog, fill byte) change {
+// genChange generates a change for a log that equals the model.
+func genChange(t *rapid.T, model modelLog, fill byte) change {
 	kind := rapid.SampledFrom([]string{"store", "store", "store", "cut the end", "cut the start", "nothing"}).Draw(
 		t, "change")
 	switch {
@@ -130,7 +130,7 @@ func draw(t *rapid.T, model modelLog, fill byte) change {
 	return change{func(*guard) error { return nil }, model}
 }
 
-// interrupt has the disk refuse all operations from a random one on, if drawn.
+// interrupt makes the disk refuse all operations from a random one on, if drawn.
 func interrupt(t *rapid.T, disk *simdisk.Disk) (heal func()) {
 	if rapid.IntRange(0, 3).Draw(t, "interrupted") > 0 {
 		return nil
@@ -160,7 +160,7 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 			defer func() { _ = g.Close() }()
 			model := modelLog{first: 1}
 			for i := range rapid.IntRange(1, 30).Draw(t, "changes") {
-				c := draw(t, model, 'a'+byte(i%26))
+				c := genChange(t, model, 'a'+byte(i%26))
 				heal := interrupt(t, disk)
 				if err := c.do(g); err == nil {
 					model = c.next
@@ -175,7 +175,7 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 					}
 					again, err := openTest("/wal")
 					if err != nil {
-						t.Fatalf("it cannot be opened: %v", err)
+						t.Fatalf("opening the log failed: %v", err)
 					}
 					g = again
 				}
@@ -187,7 +187,7 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 					model = c.next
 				}
 				if !got.is(model) {
-					t.Fatalf("it holds %v, want %v or %v", got, model, c.next)
+					t.Fatalf("the log holds %v, want %v or %v", got, model, c.next)
 				}
 			}
 		})

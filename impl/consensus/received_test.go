@@ -141,7 +141,7 @@ func (d *lockedFSM) has(t *testing.T, want ...string) {
 			return
 		}
 	}
-	t.Fatalf("it has %q, want %q", got, want)
+	t.Fatalf("applied commands = %q, want %q", got, want)
 }
 
 // In a cluster: interrupted-snapshots, seed 3, where a snapshot delayed by a partition arrived
@@ -240,11 +240,11 @@ func failedLog(t *testing.T, l *lab.Lab) {
 	heal()
 	const reason = "cannot be written"
 	if ok, err := b.tryAppend(2, 3, 2, 3, nil); ok || err == nil || !strings.Contains(err.Error(), reason) {
-		t.Errorf("a heartbeat is answered with %t, %v", ok, err)
+		t.Errorf("response to a heartbeat = %t, %v", ok, err)
 	}
 	for range 2 { // each message is read to its end, so the second finds the connection in order
 		if ok, err := b.tryInstall(2, 10, 2, "one"); ok || err == nil || !strings.Contains(err.Error(), reason) {
-			t.Errorf("a snapshot is answered with %t, %v", ok, err)
+			t.Errorf("response to a snapshot = %t, %v", ok, err)
 		}
 	}
 	f.has(t, "1 of 2", "2 of 2", "3 of 2")

@@ -115,7 +115,7 @@ func WritePeers(dir string, group []Server) (string, error) {
 }
 
 // parsePeers reads peers.json. It holds objects with id, address and non_voter, or only addresses,
-// as in raft protocol 2; their IDs then come from the present group.
+// as in raft protocol 2; their IDs then come from the current group.
 func parsePeers(b []byte, present []raft.Server) (raft.Configuration, error) {
 	var next raft.Configuration
 	b, err := text.Decode(b)

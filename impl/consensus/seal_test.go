@@ -16,7 +16,7 @@ func TestMissingEntriesAfterStop(t *testing.T) {
 		n, _, err := open(t, dir, &recordingFSM{})
 		if err == nil {
 			stop(t, n)
-			t.Fatal("it was opened")
+			t.Fatal("Open() succeeded, want an error")
 		}
 		if text := err.Error(); !strings.Contains(text, "1 entries are missing or damaged") ||
 			!strings.Contains(text, "peers.json") {

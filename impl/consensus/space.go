@@ -24,9 +24,9 @@ func Full(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// Room returns an error if the disk accepts no more data. Full tells a lack of space from other
-// causes. (The log's error does not tell: raft-wal begins its next file in the background, and
-// its caller gets another error.)
+// Room checks for free space: it returns an error if the disk accepts no more data. Full distinguishes a lack
+// of space from other causes. (The log's own error does not: raft-wal begins its next file in the background,
+// and its caller gets another error.)
 func (n *Node) Room() (err error) {
 	c := n.config
 	name := path.Join(c.Dir, spaceProbeFile)

@@ -33,7 +33,7 @@ var _ raft.BatchingFSM = (*state)(nil)
 // Apply implements raft.FSM.
 func (s *state) Apply(l *raft.Log) any { return s.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch implements raft.BatchingFSM. raft answers the callers after it has returned.
+// ApplyBatch implements raft.BatchingFSM. raft responds to the callers after it has returned.
 func (s *state) ApplyBatch(logs []*raft.Log) []any {
 	s.handed = logs[len(logs)-1].Index
 	known := 0

@@ -37,7 +37,7 @@ func (t serialTransport) close() {
 	t.relay.Wait()
 }
 
-// SetHeartbeatHandler ignores the handler, so heartbeats take the common way.
+// SetHeartbeatHandler ignores the handler, so heartbeats take the same path as other messages.
 func (serialTransport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // Consumer returns the messages of other servers.

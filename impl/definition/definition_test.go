@@ -70,10 +70,10 @@ func TestServiceInHCLAndBothSpellingsOfJSON(t *testing.T) {
 		}
 		got, err := definition.Service(tree, from)
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Service(%s) failed: %v", name, err)
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("%s:\n%s", name, diff)
+			t.Errorf("Service(%s) differs (-want +got):\n%s", name, diff)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"tribune/impl/text"
 )
 
-// Mistake is an error in a definition of a file.
+// Mistake is a validation error in a definition from a file.
 type Mistake struct {
 	// Path leads to the error from the root: keys as written, and indexes of lists.
 	Path []string
@@ -61,7 +61,7 @@ func (m *errorList) err() error {
 	return errors.Join(m.errs...)
 }
 
-// add records an error in the value of a key. Mistakes that have their own path keep it.
+// add records an error in the value of a key. An error that has its own path keeps it.
 func (m *errorList) add(key string, err error) {
 	for _, e := range fault.All(err) {
 		switch _, inner := e.(*Mistake); {

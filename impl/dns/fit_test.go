@@ -15,8 +15,8 @@ import (
 	"tribune/impl/dns"
 )
 
-// drawn is a random service with a question about it.
-type drawn struct {
+// randomService is a random service with a question about it.
+type randomService struct {
 	instances []api.CheckServiceNode
 	settings  dns.Settings
 	qtype     uint16
@@ -24,9 +24,9 @@ type drawn struct {
 	edns      int // bytes, 0 for none
 }
 
-func draw(rt *rapid.T) drawn {
+func draw(rt *rapid.T) randomService {
 	status := rapid.SampledFrom([]string{api.HealthPassing, api.HealthPassing, api.HealthWarning, api.HealthCritical})
-	d := drawn{settings: dns.DefaultSettings()}
+	d := randomService{settings: dns.DefaultSettings()}
 	n := rapid.SampledFrom([]int{0, 1, 2, 3, 4, 8, 30, 120}).Draw(rt, "instances")
 	for i := range n {
 		on := rapid.IntRange(0, n).Draw(rt, "node") // determines everything about the node
@@ -57,7 +57,7 @@ func draw(rt *rapid.T) drawn {
 }
 
 // healthy is the model of health: no check is critical and, with OnlyPassing, none is a warning.
-func (d drawn) healthy() []api.CheckServiceNode {
+func (d randomService) healthy() []api.CheckServiceNode {
 	var found []api.CheckServiceNode
 	for _, i := range d.instances {
 		bad := false
@@ -72,7 +72,7 @@ func (d drawn) healthy() []api.CheckServiceNode {
 }
 
 // expected is the model of a complete answer: its records, and the additional ones.
-func (d drawn) expected() (records, additional map[string]bool) {
+func (d randomService) expected() (records, additional map[string]bool) {
 	records = map[string]bool{}
 	additional = map[string]bool{}
 	for _, i := range d.healthy() {
@@ -127,7 +127,7 @@ func summarize(m *miekg.Msg) (records, additional []string) {
 }
 
 // limit returns the number of bytes that the client accepts.
-func (d drawn) limit() int {
+func (d randomService) limit() int {
 	switch {
 	case d.tcp:
 		return 65535
@@ -142,7 +142,7 @@ func TestAnswersEqualModelAndFitClient(t *testing.T) {
 	inWorld(t, catalog, nil, func(w *world) { rapid.Check(w.T, func(rt *rapid.T) { answersFit(rt, w, catalog) }) })
 }
 
-// answersFit compares the answers to a query for drawn instances with the model.
+// answersFit compares the answers to a query for generated instances with the model.
 func answersFit(rt *rapid.T, w *world, catalog *fake) {
 	d := draw(rt)
 	q := query("web.service.consul", d.qtype)
@@ -161,7 +161,7 @@ func answersFit(rt *rapid.T, w *world, catalog *fake) {
 		wantRcode = miekg.RcodeNameError
 	}
 	if m.Rcode != wantRcode {
-		rt.Fatalf("rcode %s", miekg.RcodeToString[m.Rcode])
+		rt.Fatalf("rcode = %s, want %s", miekg.RcodeToString[m.Rcode], miekg.RcodeToString[wantRcode])
 	}
 	if (len(records) == 0) != (len(m.Ns) == 1 && m.Ns[0].Header().Rrtype == miekg.TypeSOA) {
 		rt.Fatalf("SOA beside %d records: %v", len(records), m.Ns)
@@ -212,8 +212,8 @@ func subset(some []string, whole map[string]bool) bool {
 	return true
 }
 
-// mass returns a service with n instances.
-func mass(n int) *fake {
+// manyServiceInstances returns a service with n instances.
+func manyServiceInstances(n int) *fake {
 	f := &fake{}
 	for i := range n {
 		on := api.Node{Node: fmt.Sprintf("n%d", i), Address: fmt.Sprintf("10.1.%d.%d", i/256, i%256)}
@@ -224,7 +224,7 @@ func mass(n int) *fake {
 }
 
 func TestAnswerLongerThanStreamAllows(t *testing.T) {
-	inWorld(t, mass(3000), func(c *dns.Config) { c.Settings.EnableTruncate = true }, func(w *world) {
+	inWorld(t, manyServiceInstances(3000), func(c *dns.Config) { c.Settings.EnableTruncate = true }, func(w *world) {
 		m, size := w.exchange(query("web.service.consul", miekg.TypeSRV), true)
 		if size > 65535 || size < 65535-200 || m.Truncated || len(m.Answer) != len(m.Extra) {
 			t.Errorf("%d bytes, TC %v, %d answers, %d additional", size, m.Truncated, len(m.Answer), len(m.Extra))
@@ -248,7 +248,7 @@ func TestLongMetadataIsShortened(t *testing.T) {
 		}
 		if m, _ = w.exchange(query("big.node.consul", miekg.TypeTXT), true); len(m.Answer) != 2 ||
 			strings.Join(m.Answer[1].(*miekg.TXT).Txt, "") != "b="+strings.Repeat("b", 300) {
-			t.Errorf("metadata: %v", m)
+			t.Errorf("TXT query: response = %v, want two records, the second with 300 letters", m)
 		}
 	})
 }
@@ -270,7 +270,7 @@ func TestLongDomainWithoutSOA(t *testing.T) {
 
 func TestAnswerMayReachExactLimit(t *testing.T) {
 	for _, plain := range []bool{false, true} {
-		inWorld(t, mass(40), func(c *dns.Config) {
+		inWorld(t, manyServiceInstances(40), func(c *dns.Config) {
 			c.Settings.EnableTruncate = true
 			c.Settings.DisableCompression = plain
 		}, func(w *world) {
@@ -305,7 +305,7 @@ func TestSOAOfLongDomainWithoutServers(t *testing.T) {
 }
 
 func TestAtMostThreeNameServers(t *testing.T) {
-	servers := mass(5)
+	servers := manyServiceInstances(5)
 	for i := range servers.instances {
 		servers.instances[i].Service.Service = "consul"
 	}

@@ -94,17 +94,17 @@ func TestRecursionUsesSameTransport(t *testing.T) {
 			m, _ := w.exchange(query("Example.com", miekg.TypeA), tcp)
 			if text(m.Answer) != "example.com. 60 A 192.0.2.1" || !m.RecursionAvailable || m.Authoritative ||
 				m.Question[0].Name != "Example.com." {
-				t.Errorf("TCP %v: %v", tcp, m)
+				t.Errorf("TCP %v: response = %v, want the recursor's answer, not authoritative", tcp, m)
 			}
 		}
 		if want := []string{"udp Example.com. A", "tcp Example.com. A"}; !slices.Equal(u.received(), want) {
-			t.Errorf("asked %q", u.received())
+			t.Errorf("the recursor received %q, want %q", u.received(), want)
 		}
 		if m := w.ask("web.service.consul", miekg.TypeA); !m.RecursionAvailable || !m.Authoritative {
-			t.Errorf("own: %v", m)
+			t.Errorf("query for an own name: response = %v, want it authoritative, with recursion available", m)
 		}
 		if m := w.ask("missing.service.consul", miekg.TypeA); m.Rcode != miekg.RcodeNameError {
-			t.Errorf("own: %v", m)
+			t.Errorf("query for a missing own name: response = %v, want NXDOMAIN", m)
 		}
 		if len(u.received()) != 2 {
 			t.Errorf("asked for names of ours: %q", u.received())
@@ -133,7 +133,7 @@ func TestRecursorsInOrder(t *testing.T) {
 				started := time.Now()
 				m := w.ask("example.com", miekg.TypeA)
 				if got := miekg.RcodeToString[m.Rcode]; got != c.want || time.Since(started) != c.took || !m.RecursionAvailable {
-					t.Errorf("after %v: %v", time.Since(started), m)
+					t.Errorf("response after %v = %v, want %s after %v", time.Since(started), m, c.want, c.took)
 				}
 				for i, u := range us {
 					if len(u.received()) != c.asked[i] {
@@ -216,7 +216,7 @@ func TestRecursiveAnswerFitsClient(t *testing.T) {
 		w.recursor("10.0.5.1", respondWith(0, records...))
 		m, size := w.exchange(query("example.com", miekg.TypeTXT), false)
 		if size > 512 || !m.Truncated || len(m.Answer) == 0 {
-			t.Errorf("%d bytes: %v", size, m)
+			t.Errorf("response of %d bytes = %v, want a truncated answer within 512", size, m)
 		}
 		if m, _ = w.exchange(query("example.com", miekg.TypeTXT), true); m.Truncated || len(m.Answer) != 60 {
 			t.Errorf("over TCP: %v", m)

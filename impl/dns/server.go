@@ -70,7 +70,7 @@ func newServerMetrics(c Config) serverMetrics {
 	}
 }
 
-// Start binds UDP and TCP and answers until Close. The context bounds the start
+// Start binds UDP and TCP and serves until Close. The context bounds the start
 // alone.
 func Start(ctx context.Context, c Config) (*Server, error) {
 	s := &Server{config: c, metrics: newServerMetrics(c)}

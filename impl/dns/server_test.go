@@ -53,7 +53,8 @@ func TestRcodesOfInvalidQueries(t *testing.T) {
 					}
 					m := new(miekg.Msg)
 					if err := m.Unpack(b); err != nil || m.Rcode != c.want || m.Id != q.Id || m.Opcode != q.Opcode {
-						t.Errorf("TCP %v: %v %v", tcp, err, m)
+						t.Errorf("TCP %v: response = %v %v, want rcode %d with the query's ID and opcode",
+							tcp, err, m, c.want)
 					}
 				}
 			})
@@ -71,7 +72,7 @@ func TestOPTRecord(t *testing.T) {
 				}
 			}
 			if m := w.ask(name, miekg.TypeA); m.IsEdns0() != nil {
-				t.Errorf("%s, unasked: %v", name, m)
+				t.Errorf("query for %s without EDNS: response = %v, want no OPT record", name, m)
 			}
 		}
 	})
@@ -174,10 +175,10 @@ func (w *world) flood() net.Conn {
 }
 
 func TestClientWithoutReadsIsDisconnected(t *testing.T) {
-	inWorld(t, mass(3000), nil, func(w *world) {
+	inWorld(t, manyServiceInstances(3000), nil, func(w *world) {
 		defer w.flood().Close()
 		if n := w.home.Stack().Streams(); n != 1 {
-			t.Fatalf("%d streams", n)
+			t.Fatalf("the server has %d streams, want 1", n)
 		}
 		time.Sleep(5*time.Second + 1)
 		if n := w.home.Stack().Streams(); n != 0 {
@@ -203,7 +204,7 @@ func TestWildcardListenerKnowsOwnAddresses(t *testing.T) {
 }
 
 func TestCloseDoesNotWaitForClients(t *testing.T) {
-	catalog := mass(3000)
+	catalog := manyServiceInstances(3000)
 	inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
 		w.recursor("10.0.5.1", silence)
 		c, err := w.client.Dial(w.Context(), "tcp", serverAddr.String())

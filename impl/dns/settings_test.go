@@ -361,7 +361,7 @@ func TestLookupTimeout(t *testing.T) {
 		started := time.Now()
 		if m := w.ask("web.service.consul", miekg.TypeA); m.Rcode != miekg.RcodeServerFailure ||
 			time.Since(started) > 5*time.Second {
-			t.Errorf("after %v: %v", time.Since(started), m)
+			t.Errorf("response after %v = %v, want SERVFAIL within 5s", time.Since(started), m)
 		}
 	})
 }

@@ -63,7 +63,7 @@ func TestInvalidExpressionWithoutItems(t *testing.T) {
 		`Lid.Tags.0 == "x" or Count == 1`,
 	} {
 		if _, err := filter.By[crate](expression); err != nil {
-			t.Errorf("%s: %v", expression, err)
+			t.Errorf("By(%q) failed: %v", expression, err)
 		}
 	}
 }
@@ -113,7 +113,7 @@ func TestFieldOfObjectsInList(t *testing.T) {
 	} {
 		keep, err := filter.By[crate](expression)
 		if err != nil {
-			t.Errorf("%s: %v", expression, err)
+			t.Errorf("By(%q) failed: %v", expression, err)
 			continue
 		}
 		kept, err := keep(all)
@@ -162,7 +162,7 @@ func TestMissingMapKey(t *testing.T) {
 	} {
 		keep, err := filter.By[place](expression)
 		if err != nil {
-			t.Errorf("%s: %v", expression, err)
+			t.Errorf("By(%q) failed: %v", expression, err)
 			continue
 		}
 		kept, err := keep(all)

@@ -47,11 +47,11 @@ func (s *sink) Cancel() error {
 	return nil
 }
 
-// drawLogs draws commands of all kinds.
-func drawLogs(t *rapid.T, f *fsm.FSM) []*raft.Log {
+// genLogs generates commands of all kinds.
+func genLogs(t *rapid.T, f *fsm.FSM) []*raft.Log {
 	var logs []*raft.Log
 	for i := range rapid.IntRange(1, 40).Draw(t, "commands") {
-		if kind, request := drawOther(t); request != nil {
+		if kind, request := genOther(t); request != nil {
 			b, err := f.Encode(kind, request)
 			if err != nil {
 				t.Fatal(err)
@@ -70,8 +70,8 @@ func drawLogs(t *rapid.T, f *fsm.FSM) []*raft.Log {
 	return logs
 }
 
-// drawOther draws a command outside the key/value store, or none.
-func drawOther(t *rapid.T) (fsm.Type, any) {
+// genOther generates a command outside the key/value store, or none.
+func genOther(t *rapid.T) (fsm.Type, any) {
 	node := rapid.SampledFrom([]string{"n1", "n2"}).Draw(t, "node")
 	id := rapid.SampledFrom([]string{"s1", "s2"}).Draw(t, "session")
 	status := rapid.SampledFrom([]string{"passing", "critical"}).Draw(t, "status")
@@ -125,14 +125,14 @@ func digest(t interface{ Fatal(...any) }, f *fsm.FSM) string {
 func TestBatchSizeDoesNotMatter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		one, many := newFSM(t), newFSM(t)
-		logs := drawLogs(t, one)
+		logs := genLogs(t, one)
 		for _, l := range logs {
 			one.Apply(l)
 		}
 		for rest := logs; len(rest) > 0; {
 			n := rapid.IntRange(1, len(rest)).Draw(t, "batch")
 			if responses := many.ApplyBatch(rest[:n]); len(responses) != n {
-				t.Fatalf("%d commands, %d answers", n, len(responses))
+				t.Fatalf("%d commands have %d responses", n, len(responses))
 			}
 			rest = rest[n:]
 		}
@@ -147,7 +147,7 @@ func TestRefusedCommandChangesNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFSM(t)
 		before := digest(t, f)
-		for _, l := range drawLogs(t, f) {
+		for _, l := range genLogs(t, f) {
 			response := f.Apply(l)
 			after := digest(t, f)
 			_, refused := response.(error)
@@ -165,7 +165,7 @@ func TestRefusedCommandChangesNothing(t *testing.T) {
 func TestSnapshotAndRestore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFSM(t)
-		logs := drawLogs(t, f)
+		logs := genLogs(t, f)
 		f.ApplyBatch(logs)
 		want := digest(t, f)
 		s, err := f.Snapshot()
@@ -178,7 +178,7 @@ func TestSnapshotAndRestore(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !strings.HasPrefix(to.String(), "tribune state 1\n") {
-			t.Fatalf("it begins with %q", to.Bytes()[:16])
+			t.Fatalf("the snapshot begins with %q, want \"tribune state 1\"", to.Bytes()[:16])
 		}
 		other := newFSM(t)
 		if err := other.Restore(io.NopCloser(&to)); err != nil {
@@ -243,7 +243,7 @@ func TestUnknownCommandType(t *testing.T) {
 	f := newFSM(t)
 	if got := f.Apply(&raft.Log{Index: 1, Type: raft.LogCommand,
 		Data: []byte{byte(100 | fsm.IgnoreUnknown)}}); got != nil {
-		t.Errorf("an unknown command that may be ignored answers %v", got)
+		t.Errorf("Apply() of an unknown command that may be ignored = %v, want nil", got)
 	}
 	defer func() {
 		if recover() == nil {

@@ -27,7 +27,7 @@ func (f *FSM) applyTxn(index uint64, body []byte) any {
 	return a
 }
 
-// ReadTxn answers a read-only transaction.
+// ReadTxn serves a read-only transaction.
 func (f *FSM) ReadTxn(tx *store.Txn, ops []api.TxnOp) api.TxnResponse { return f.steps(tx, 0, ops, 0) }
 
 func (f *FSM) steps(tx *store.Txn, index uint64, ops []api.TxnOp, asOf uint64) api.TxnResponse {

@@ -49,7 +49,7 @@ func TestTooLargeEvent(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.start(1)
 		if err := w.at(1).Fire("large", make([]byte, 512)); fault.Of(err) != fault.TooLarge {
-			w.Errorf("%v", err)
+			w.Errorf("Fire() of 512 bytes = %v, want fault.TooLarge", err)
 		}
 		if err := w.at(1).Fire("small", make([]byte, 400)); err != nil {
 			w.Error(err)

@@ -114,10 +114,10 @@ type Pool struct {
 	codec       *pack.Codec
 	admission   *admission
 	keys        *keys
-	large       atomic.Bool // more than crowd members, as maintain saw
+	large       atomic.Bool // more than crowd members at the last check by maintain
 	position    *position.Client
 	coordinates coordinateCache
-	answered    atomic.Int64  // probes, since watchReach looked
+	answered    atomic.Int64  // probes, since watchReach last checked
 	reconnect   time.Duration // see Settings
 	self        string
 	log         *slog.Logger
@@ -134,7 +134,7 @@ type Pool struct {
 	shutdownMu  sync.Mutex // serializes Leave and Close
 }
 
-// Start opens the gossip port and starts to answer. The pool has one member until Join, or until
+// Start opens the gossip port and starts to serve it. The pool has one member until Join, or until
 // members from the last run are reached.
 func Start(ctx context.Context, c Config) (*Pool, error) {
 	keys, err := newKeys(c)
@@ -292,7 +292,7 @@ func (p *Pool) report() {
 	signal(p.wake)
 }
 
-// signal wakes the reader of a channel, or makes it look again if it is busy.
+// signal wakes the reader of a channel, or makes it check again if it is busy.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:

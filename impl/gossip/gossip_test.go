@@ -62,7 +62,7 @@ func (w *world) machine(i int) *lab.Machine {
 	return w.machines[i]
 }
 
-// at returns the pool of a running agent. The test goes on at its machine.
+// at returns the pool of a running agent. The test continues on that agent's machine.
 func (w *world) at(i int) *gossip.Pool {
 	w.machine(i).Enter()
 	return w.pools[i]
@@ -169,7 +169,7 @@ func TestJoin(t *testing.T) {
 	})
 }
 
-// TestJoinOfLargePoolAsksOneMember joins a pool through two members, the second of which cannot answer.
+// TestJoinOfLargePoolAsksOneMember joins a pool through two members, the second of which cannot respond.
 func TestJoinOfLargePoolAsksOneMember(t *testing.T) {
 	for members, joined := range map[int]int{5: 1, 40: 2} {
 		inWorld(t, func(w *world) {
@@ -179,7 +179,7 @@ func TestJoinOfLargePoolAsksOneMember(t *testing.T) {
 			w.machine(2).Cut()
 			n, err := w.at(members+1).Join(w.Context(), []string{addr(1).String(), addr(2).String()})
 			if n != joined || err != nil {
-				w.Errorf("of a pool of %d agents, %d of two joined, error %v", members, n, err)
+				w.Errorf("Join() of a pool of %d agents = %d, %v; want %d", members, n, err, joined)
 			}
 		})
 	}
@@ -191,7 +191,7 @@ func TestFailedJoin(t *testing.T) {
 		for _, addresses := range [][]string{{"10.0.0.9"}, {"no-such-host"}, {"10.0.0.9:1", "[fd00::1]:2"}} {
 			n, err := w.at(1).Join(w.Context(), addresses)
 			if n != 0 || err == nil || !strings.Contains(err.Error(), addresses[0]) || strings.Contains(err.Error(), "\n") {
-				w.Errorf("joining %q: %d, %v", addresses, n, err)
+				w.Errorf("Join(%q) = %d, %v; want 0 and an error of one line with the address", addresses, n, err)
 			}
 		}
 		if n, err := w.at(1).Join(w.Context(), nil); n != 0 || err != nil {
@@ -199,7 +199,7 @@ func TestFailedJoin(t *testing.T) {
 		}
 		w.start(2)
 		if n, err := w.at(1).Join(w.Context(), []string{"10.0.0.9", "10.0.0.2:8301"}); n != 1 || err != nil {
-			w.Errorf("one of two answers: %d, %v", n, err)
+			w.Errorf("Join() with one of two members up = %d, %v; want 1", n, err)
 		}
 		w.sees(1, alive(1, 2))
 	})
@@ -299,7 +299,7 @@ func TestFailedAgentReturnsWithNewAddress(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		w.sees(1, alive(1, 2))
 		if m := w.at(1).Members()[1]; m.Addr != addr(7).String() {
-			w.Errorf("it is shown at %s", m.Addr)
+			w.Errorf("the member's address = %s, want %s", m.Addr, addr(7))
 		}
 	})
 }
@@ -360,7 +360,7 @@ func TestAdmit(t *testing.T) {
 		w.join(3, 1)
 		if _, err := w.at(1).Join(w.Context(), []string{addr(2).String()}); err == nil ||
 			!strings.Contains(err.Error(), "two is not one of us") {
-			w.Errorf("%v", err)
+			w.Errorf("Join() = %v, want the error of Admit", err)
 		}
 		w.join(3, 2) // nor through another member
 		time.Sleep(10 * time.Second)
@@ -453,7 +453,7 @@ func TestPortInUse(t *testing.T) {
 			Logger: slog.New(slog.DiscardHandler),
 		})
 		if err == nil || !strings.Contains(err.Error(), "the gossip port 10.0.0.1:8301") {
-			w.Errorf("%v", err)
+			w.Errorf("Start() = %v, want an error that names the gossip port", err)
 		}
 	})
 }

@@ -61,7 +61,7 @@ func (p ping) NotifyPingComplete(other *memberlist.Node, rtt time.Duration, payl
 	p.others.put(other.Name, &advertised)
 }
 
-// withResets adds a figure that serf reports only for its own coordinates.
+// withResets adds a statistic that serf reports only for its own coordinates.
 func withResets(stats map[string]string, resets int) map[string]string {
 	stats = maps.Clone(stats)
 	stats["coordinate_resets"] = strconv.Itoa(resets)

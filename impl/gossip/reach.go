@@ -8,7 +8,7 @@ import (
 )
 
 // memberlist probes a member each second and expects the response within half a second. With a packet
-// loss of 30 %, only half of the probes are answered in time, and the failure detector begins to
+// loss of 30 %, only half of the probes are acknowledged in time, and the failure detector begins to
 // have false positives (`simctl evaluate detection`).
 const (
 	reachPeriod = time.Minute
@@ -18,7 +18,7 @@ const (
 	reachPeriods = 2
 )
 
-// watchReach warns if so few probes are answered that healthy members may be declared failed.
+// watchReach warns if so few probes are acknowledged that healthy members may be declared failed.
 // interval is the time between two probes.
 func (p *Pool) watchReach(ctx context.Context, interval time.Duration) {
 	ticker := time.NewTicker(reachPeriod)

@@ -54,7 +54,7 @@ func TestWarningOfUnansweredProbes(t *testing.T) {
 				}
 				time.Sleep(time.Minute)
 				if got := strings.Contains(logged.String(), "few gossip probes"); got != c.warns {
-					t.Errorf("warned: %t\n%s", got, logged.String())
+					t.Errorf("warned = %t, want %t\n%s", got, c.warns, logged.String())
 				}
 			})
 		})

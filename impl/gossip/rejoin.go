@@ -28,7 +28,7 @@ const (
 	lastWord  = 5 * time.Minute
 )
 
-// crowd is the number of members above which a pool is large, as in memberlist's pushPullScale. If many agents
+// crowd is the threshold, in members, above which a pool is large, as in memberlist's pushPullScale. If many agents
 // start at once, the messages and the work of a large pool would grow with the square of their number. So a new
 // agent does not repeat its announcement, and one that was a member before repeats it once, unless it left: its file
 // of members says so, or another member when it joins. And one report stands for all changes of members within a time

@@ -113,7 +113,7 @@ func TestCloseDuringDial(t *testing.T) {
 		start := time.Now()
 		w.close(1)
 		if took := time.Since(start); took > time.Second {
-			w.Errorf("it took %v", took)
+			w.Errorf("took %v, want at most 1s", took)
 		}
 		w.machine(2).Heal()
 	})
@@ -136,7 +136,7 @@ func TestCloseDuringJoinOfSilentMember(t *testing.T) {
 		start := time.Now()
 		w.close(1)
 		if took := time.Since(start); took > time.Second {
-			w.Errorf("it took %v", took)
+			w.Errorf("took %v, want at most 1s", took)
 		}
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"tribune/impl/gossip/position"
 )
 
-// tagPool tells the members of the WAN pool from those of a LAN pool, so that a join to the wrong
+// tagPool distinguishes the members of the WAN pool from those of a LAN pool, so that a join to the wrong
 // port cannot merge the two.
 const (
 	tagPool = "pool"

@@ -149,7 +149,7 @@ func TestReplaceFileIsAtomicForReaders(t *testing.T) {
 	for range 500 {
 		got, err := host.ReadFile(fsys, name)
 		if err != nil || !bytes.Equal(got, contents[0]) && !bytes.Equal(got, contents[1]) {
-			t.Fatalf("%d bytes, %v", len(got), err)
+			t.Fatalf("ReadFile() = %d bytes, %v; want one of the two contents", len(got), err)
 		}
 	}
 	wait.Wait()
@@ -174,7 +174,7 @@ func TestFailedReplaceFileKeepsOldFile(t *testing.T) {
 	// After a failed sync of the directory, the new name may or may not survive a crash: an error.
 	name := path.Join(t.TempDir(), "f")
 	if err := host.ReplaceFile(broken{host.Real().FS(), "syncdir", syscall.EIO}, name, nil); !errors.Is(err, syscall.EIO) {
-		t.Errorf("syncdir: %v", err)
+		t.Errorf("ReplaceFile() with a failing SyncDir = %v, want EIO", err)
 	}
 }
 
@@ -209,7 +209,7 @@ func TestReadFile(t *testing.T) {
 	wantContent(t, name, long)
 	if _, err := host.ReadFile(fsys, dir); !errors.Is(err, syscall.EISDIR) ||
 		!strings.HasPrefix(err.Error(), "reading "+dir+": ") {
-		t.Errorf("a directory: %v", err)
+		t.Errorf("ReadFile() of a directory = %v, want EISDIR with its name", err)
 	}
 	if _, err := host.ReadFile(broken{fsys, "read", syscall.EIO}, name); !errors.Is(err, syscall.EIO) {
 		t.Errorf("a disk that cannot read: %v", err)
@@ -362,7 +362,7 @@ func TestNetworkErrors(t *testing.T) {
 
 func TestHostNamesAndAddresses(t *testing.T) {
 	if name, err := host.Real().Hostname(); err != nil || name == "" {
-		t.Errorf("hostname %q, %v", name, err)
+		t.Errorf("Hostname() = %q, %v; want a name", name, err)
 	}
 	network := host.Real().Network()
 	for _, ip := range []string{"127.0.0.1", "::1"} {

@@ -14,32 +14,32 @@ import (
 	"github.com/hashicorp/serf/serf"
 )
 
-// itself covers an agent's information about itself, and its commands for operators.
-func itself(t *testing.T, c cluster) {
+// agentSelf covers an agent's information about itself, and its commands for operators.
+func agentSelf(t *testing.T, c cluster) {
 	own := c.client.Agent()
 	self, err := own.Self()
 	if err != nil || self["Config"]["Datacenter"] != "dc1" || self["Config"]["NodeName"] != "c1" ||
 		self["Config"]["Server"] != false {
-		t.Errorf("self: %v, %v", self, err)
+		t.Errorf("Self() = %v, %v; want the client agent c1 in dc1", self, err)
 	}
 	if name, err := own.NodeName(); err != nil || name != "c1" {
 		t.Errorf("node name: %s, %v", name, err)
 	}
 	if host, err := own.Host(); err != nil || host["Host"] == nil {
-		t.Errorf("host: %v, %v", host, err)
+		t.Errorf("Host() = %v, %v; want a description of the host", host, err)
 	}
 	if version, err := own.Version(); err != nil || version["HumanVersion"] != self["Config"]["Version"] {
-		t.Errorf("version: %v, %v", version, err)
+		t.Errorf("Version() = %v, %v; want the version of Self()", version, err)
 	}
-	if figures, err := own.Metrics(); err != nil || len(figures.Gauges) == 0 || len(figures.Counters) == 0 ||
-		len(figures.Samples) == 0 {
-		t.Errorf("metrics: %+v, %v", figures, err)
+	if metrics, err := own.Metrics(); err != nil || len(metrics.Gauges) == 0 || len(metrics.Counters) == 0 ||
+		len(metrics.Samples) == 0 {
+		t.Errorf("Metrics() = %+v, %v; want gauges, counters and samples", metrics, err)
 	}
 	if leader, err := c.client.Status().Leader(); err != nil || leader == "" {
-		t.Errorf("leader: %q, %v", leader, err)
+		t.Errorf("Leader() = %q, %v; want an address", leader, err)
 	}
 	if peers, err := c.client.Status().Peers(); err != nil || len(peers) != 1 {
-		t.Errorf("peers: %q, %v", peers, err)
+		t.Errorf("Peers() = %q, %v; want one", peers, err)
 	}
 	if _, err := own.UpdateDefaultACLToken("secret", nil); err == nil ||
 		!strings.Contains(err.Error(), "ACL support disabled") {
@@ -81,19 +81,19 @@ func operator(t *testing.T, c cluster) {
 		t.Errorf("raft group: %+v, %v", raft, err)
 	}
 	if state, err := group.AutopilotState(nil); err != nil || !state.Healthy || len(state.Voters) != 1 {
-		t.Errorf("state: %+v, %v", state, err)
+		t.Errorf("AutopilotState() = %+v, %v; want one healthy voter", state, err)
 	}
 	if health, err := group.AutopilotServerHealth(nil); err != nil || !health.Healthy {
-		t.Errorf("health: %+v, %v", health, err)
+		t.Errorf("AutopilotServerHealth() = %+v, %v; want healthy", health, err)
 	}
 	settings, err := group.AutopilotGetConfiguration(nil)
 	ok(t, err)
 	settings.MaxTrailingLogs = 300
 	if done, err := group.AutopilotCASConfiguration(settings, nil); err != nil || !done {
-		t.Errorf("autopilot: %t, %v", done, err)
+		t.Errorf("AutopilotCASConfiguration() = %t, %v; want true", done, err)
 	}
 	if usage, _, err := group.Usage(nil); err != nil || usage.Usage["dc1"].Nodes == 0 {
-		t.Errorf("usage: %+v, %v", usage, err)
+		t.Errorf("Usage() = %+v, %v; want nodes in dc1", usage, err)
 	}
 }
 
@@ -104,7 +104,7 @@ func certificates(t *testing.T, c cluster) {
 	own, _, err := c.client.Agent().ConnectCARoots(nil)
 	ok(t, err)
 	if len(roots.Roots) != 1 || own.ActiveRootID != roots.ActiveRootID {
-		t.Fatalf("roots: %+v, %+v", roots, own)
+		t.Fatalf("roots of the server and of the agent = %+v, %+v; want the same single root", roots, own)
 	}
 	leaf, _, err := c.client.Agent().ConnectCALeaf("web", nil)
 	ok(t, err)

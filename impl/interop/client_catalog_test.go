@@ -37,8 +37,8 @@ func deregister(t *testing.T, c cluster, nodes ...string) {
 
 // catalog covers a node without an agent.
 func catalog(t *testing.T, c cluster) {
-	face := c.client.Catalog()
-	_, err := face.Register(&api.CatalogRegistration{
+	client := c.client.Catalog()
+	_, err := client.Register(&api.CatalogRegistration{
 		Node: "db1", Address: "192.0.2.7", NodeMeta: map[string]string{"rack": "r1"},
 		Service: &api.AgentService{ID: "pg-1", Service: "pg", Tags: []string{"primary", "v15"}, Port: 5432,
 			Weights: api.AgentWeights{Passing: 5, Warning: 2}},
@@ -46,41 +46,41 @@ func catalog(t *testing.T, c cluster) {
 	ok(t, err)
 	register(t, c, "db2", "192.0.2.8", "pg", 5433, "", "v15")
 	defer deregister(t, c, "db1")
-	if dcs, err := face.Datacenters(); err != nil || !slices.Equal(dcs, []string{"dc1"}) {
-		t.Errorf("datacenters: %q, %v", dcs, err)
+	if dcs, err := client.Datacenters(); err != nil || !slices.Equal(dcs, []string{"dc1"}) {
+		t.Errorf("Datacenters() = %q, %v; want [dc1]", dcs, err)
 	}
-	if nodes, _, err := face.Nodes(&api.QueryOptions{NodeMeta: map[string]string{"rack": "r1"}}); err != nil ||
+	if nodes, _, err := client.Nodes(&api.QueryOptions{NodeMeta: map[string]string{"rack": "r1"}}); err != nil ||
 		len(nodes) != 1 || nodes[0].Node != "db1" {
-		t.Errorf("nodes: %+v, %v", nodes, err)
+		t.Errorf("Nodes(rack=r1) = %+v, %v; want db1", nodes, err)
 	}
-	if all, _, err := face.Services(nil); err != nil || !slices.Equal(all["pg"], []string{"primary", "v15"}) ||
+	if all, _, err := client.Services(nil); err != nil || !slices.Equal(all["pg"], []string{"primary", "v15"}) ||
 		all["consul"] == nil {
-		t.Errorf("services: %q, %v", all, err)
+		t.Errorf("Services() = %q, %v; want consul, and pg with its tags", all, err)
 	}
-	if found, _, err := face.Service("pg", "primary", nil); err != nil || len(found) != 1 ||
+	if found, _, err := client.Service("pg", "primary", nil); err != nil || len(found) != 1 ||
 		found[0].ServicePort != 5432 || found[0].ServiceWeights.Passing != 5 {
 		t.Errorf("a service by tag: %+v, %v", found, err)
 	}
-	if found, _, err := face.ServiceMultipleTags("pg", []string{"v15", "primary"}, nil); err != nil || len(found) != 1 {
+	if found, _, err := client.ServiceMultipleTags("pg", []string{"v15", "primary"}, nil); err != nil || len(found) != 1 {
 		t.Errorf("a service by two tags: %+v, %v", found, err)
 	}
-	if found, _, err := face.Service("pg", "", &api.QueryOptions{Filter: "ServicePort == 5433"}); err != nil ||
+	if found, _, err := client.Service("pg", "", &api.QueryOptions{Filter: "ServicePort == 5433"}); err != nil ||
 		len(found) != 1 || found[0].Node != "db2" {
 		t.Errorf("a service by a filter: %+v, %v", found, err)
 	}
-	if node, _, err := face.Node("db1", nil); err != nil || node.Node.Address != "192.0.2.7" ||
+	if node, _, err := client.Node("db1", nil); err != nil || node.Node.Address != "192.0.2.7" ||
 		node.Services["pg-1"].Port != 5432 {
-		t.Errorf("a node: %+v, %v", node, err)
+		t.Errorf("Node(db1) = %+v, %v; want the node with pg-1", node, err)
 	}
-	if list, _, err := face.NodeServiceList("db1", nil); err != nil || len(list.Services) != 1 ||
+	if list, _, err := client.NodeServiceList("db1", nil); err != nil || len(list.Services) != 1 ||
 		list.Services[0].ID != "pg-1" {
 		t.Errorf("services of a node: %+v, %v", list, err)
 	}
-	_, meta, err := face.Service("pg", "", nil)
+	_, meta, err := client.Service("pg", "", nil)
 	ok(t, err)
 	woken := make(chan string, 1)
 	go func() {
-		found, _, err := face.Service("pg", "", &api.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: stepTimeout})
+		found, _, err := client.Service("pg", "", &api.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: stepTimeout})
 		woken <- fmt.Sprint(len(found), err)
 	}()
 	deregister(t, c, "db2")
@@ -94,30 +94,30 @@ func health(t *testing.T, c cluster) {
 	register(t, c, "h1", "192.0.2.1", "shop", 80, api.HealthPassing, "v1")
 	register(t, c, "h2", "192.0.2.2", "shop", 80, api.HealthCritical, "v1", "v2")
 	defer deregister(t, c, "h1", "h2")
-	face := c.client.Health()
-	if found, _, err := face.Service("shop", "", false, nil); err != nil || len(found) != 2 {
+	client := c.client.Health()
+	if found, _, err := client.Service("shop", "", false, nil); err != nil || len(found) != 2 {
 		t.Errorf("all instances: %+v, %v", found, err)
 	}
-	if found, _, err := face.Service("shop", "v1", true, nil); err != nil || len(found) != 1 ||
+	if found, _, err := client.Service("shop", "v1", true, nil); err != nil || len(found) != 1 ||
 		found[0].Node.Node != "h1" || found[0].Checks.AggregatedStatus() != api.HealthPassing {
 		t.Errorf("healthy instances: %+v, %v", found, err)
 	}
-	if found, _, err := face.ServiceMultipleTags("shop", []string{"v1", "v2"}, false, nil); err != nil ||
+	if found, _, err := client.ServiceMultipleTags("shop", []string{"v1", "v2"}, false, nil); err != nil ||
 		len(found) != 1 || found[0].Node.Node != "h2" {
 		t.Errorf("instances with two tags: %+v, %v", found, err)
 	}
-	if found, _, err := face.Node("h2", nil); err != nil || len(found) != 1 || found[0].Status != api.HealthCritical {
+	if found, _, err := client.Node("h2", nil); err != nil || len(found) != 1 || found[0].Status != api.HealthCritical {
 		t.Errorf("checks of a node: %+v, %v", found, err)
 	}
-	if found, _, err := face.Checks("shop", nil); err != nil || len(found) != 2 {
+	if found, _, err := client.Checks("shop", nil); err != nil || len(found) != 2 {
 		t.Errorf("checks of a service: %+v, %v", found, err)
 	}
-	if found, _, err := face.State(api.HealthCritical, nil); err != nil || len(found) != 1 || found[0].Node != "h2" {
+	if found, _, err := client.State(api.HealthCritical, nil); err != nil || len(found) != 1 || found[0].Node != "h2" {
 		t.Errorf("critical checks: %+v, %v", found, err)
 	}
-	if found, _, err := face.Service("consul", "", true,
+	if found, _, err := client.Service("consul", "", true,
 		&api.QueryOptions{Filter: `Node.Node == "s1"`}); err != nil || len(found) != 1 {
-		t.Errorf("servers: %+v, %v", found, err)
+		t.Errorf("Service(consul) with a filter = %+v, %v; want one", found, err)
 	}
 }
 
@@ -163,10 +163,10 @@ func services(t *testing.T, c cluster) {
 		t.Errorf("the blocking query returned %s", got)
 	}
 	if all, err := own.ServicesWithFilter("Port == 8081"); err != nil || len(all) != 1 || all["web-1"] == nil {
-		t.Errorf("services: %+v, %v", all, err)
+		t.Errorf("ServicesWithFilter() = %+v, %v; want web-1", all, err)
 	}
 	if all, err := own.Services(); err != nil || len(all) != 1 {
-		t.Errorf("services: %+v, %v", all, err)
+		t.Errorf("Services() = %+v, %v; want one", all, err)
 	}
 	ok(t, own.UpdateTTL("web-alive", "fine", api.HealthPassing))
 	if status, info, err := own.AgentHealthServiceByID("web-1"); err != nil || status != api.HealthPassing ||

@@ -32,7 +32,7 @@ func checks(t *testing.T, c cluster) {
 		c.seen(t, "told", step.want)
 		if all, err := own.ChecksWithFilter(`CheckID == "told-up"`); err != nil || len(all) != 1 ||
 			all["told-up"].Output != "because" {
-			t.Errorf("checks: %+v, %v", all, err)
+			t.Errorf("ChecksWithFilter() = %+v, %v; want one check with its output", all, err)
 		}
 	}
 	ok(t, own.UpdateTTL("told-up", "fine", api.HealthPassing))

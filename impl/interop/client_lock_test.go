@@ -13,26 +13,26 @@ import (
 
 // sessions covers a session with a locked key.
 func sessions(t *testing.T, c cluster) {
-	face := c.client.Session()
+	client := c.client.Session()
 	kv := c.client.KV()
-	id, _, err := face.Create(&api.SessionEntry{Name: "mine", TTL: "10s", LockDelay: time.Millisecond,
+	id, _, err := client.Create(&api.SessionEntry{Name: "mine", TTL: "10s", LockDelay: time.Millisecond,
 		Behavior: api.SessionBehaviorDelete}, nil)
 	ok(t, err)
-	if s, _, err := face.Info(id, nil); err != nil || s.Name != "mine" || s.Node != "c1" || s.TTL != "10s" {
-		t.Errorf("info: %+v, %v", s, err)
+	if s, _, err := client.Info(id, nil); err != nil || s.Name != "mine" || s.Node != "c1" || s.TTL != "10s" {
+		t.Errorf("Info() = %+v, %v; want the created session", s, err)
 	}
-	if all, _, err := face.Node("c1", nil); err != nil || len(all) != 1 || all[0].ID != id {
-		t.Errorf("of the node: %+v, %v", all, err)
+	if all, _, err := client.Node("c1", nil); err != nil || len(all) != 1 || all[0].ID != id {
+		t.Errorf("Node(c1) = %+v, %v; want the session", all, err)
 	}
-	if all, _, err := face.List(nil); err != nil || len(all) != 1 {
-		t.Errorf("all: %+v, %v", all, err)
+	if all, _, err := client.List(nil); err != nil || len(all) != 1 {
+		t.Errorf("List() = %+v, %v; want one session", all, err)
 	}
-	if s, _, err := face.Renew(id, nil); err != nil || s.ID != id {
-		t.Errorf("renewed: %+v, %v", s, err)
+	if s, _, err := client.Renew(id, nil); err != nil || s.ID != id {
+		t.Errorf("Renew() = %+v, %v; want the session", s, err)
 	}
 	held := &api.KVPair{Key: "held", Session: id}
 	if got, _, err := kv.Acquire(held, nil); !got || err != nil {
-		t.Errorf("acquire: %t, %v", got, err)
+		t.Errorf("Acquire() = %t, %v; want true", got, err)
 	}
 	other, _, err := c.server.Session().CreateNoChecks(nil, nil)
 	ok(t, err)
@@ -40,20 +40,20 @@ func sessions(t *testing.T, c cluster) {
 		t.Errorf("acquire another session's lock: %t, %v", got, err)
 	}
 	if got, _, err := kv.Release(held, nil); !got || err != nil {
-		t.Errorf("release: %t, %v", got, err)
+		t.Errorf("Release() = %t, %v; want true", got, err)
 	}
 	if got, _, err := kv.Acquire(held, nil); !got || err != nil {
 		t.Errorf("acquire again: %t, %v", got, err)
 	}
-	_, err = face.Destroy(id, nil)
+	_, err = client.Destroy(id, nil)
 	ok(t, err)
 	if p, _, err := kv.Get("held", nil); p != nil || err != nil {
 		t.Errorf("the key of a session with the behaviour delete that has ended: %+v, %v", p, err)
 	}
-	if _, _, err := face.Renew(id, nil); err != nil { // the client takes 404 for no session
+	if _, _, err := client.Renew(id, nil); err != nil { // the client takes 404 for no session
 		t.Error(err)
 	}
-	_, err = face.Destroy(other, nil)
+	_, err = client.Destroy(other, nil)
 	ok(t, err)
 }
 

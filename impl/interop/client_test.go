@@ -24,7 +24,7 @@ func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
 		{"kv", keys}, {"reads", reads}, {"transactions", transactions}, {"catalog", catalog}, {"health", health},
 		{"services", services}, {"checks", checks}, {"probes", probes}, {"maintenance", maintenance},
 		{"sessions", sessions}, {"lock", lock}, {"semaphore", semaphore}, {"watches", watches},
-		{"queries", queries}, {"coordinates", coordinates}, {"events", events}, {"agent", itself}, {"members", members},
+		{"queries", queries}, {"coordinates", coordinates}, {"events", events}, {"agent", agentSelf}, {"members", members},
 	} {
 		t.Run(area.name, func(t *testing.T) { area.test(t, c) })
 	}
@@ -64,16 +64,16 @@ func keys(t *testing.T, c cluster) {
 	put("other", "", 0)
 	a, meta, err := kv.Get("site/a", nil)
 	if err != nil || string(a.Value) != "1" || a.Flags != 42 || meta.LastIndex < a.ModifyIndex || !meta.KnownLeader {
-		t.Errorf("get: %+v, %+v, %v", a, meta, err)
+		t.Errorf("Get() = %+v, %+v, %v; want the value 1 with flags 42", a, meta, err)
 	}
 	if none, _, err := kv.Get("site/none", nil); none != nil || err != nil {
 		t.Errorf("get of no key: %+v, %v", none, err)
 	}
 	if all, _, err := kv.List("site/", nil); err != nil || len(all) != 2 || all[1].Key != "site/b/c" {
-		t.Errorf("list: %+v, %v", all, err)
+		t.Errorf("List() = %+v, %v; want two entries, site/b/c last", all, err)
 	}
 	if folders, _, err := kv.Keys("site/", "/", nil); err != nil || !slices.Equal(folders, []string{"site/a", "site/b/"}) {
-		t.Errorf("keys: %q, %v", folders, err)
+		t.Errorf("Keys() = %q, %v; want [site/a site/b/]", folders, err)
 	}
 	stale := *a
 	a.Value = []byte("3")
@@ -115,14 +115,14 @@ func reads(t *testing.T, c cluster) {
 	}
 	_, meta, err := kv.Get("r", nil)
 	ok(t, err)
-	type answer struct {
+	type response struct {
 		pair *api.KVPair
 		err  error
 	}
-	woken := make(chan answer, 1)
+	woken := make(chan response, 1)
 	go func() {
 		p, _, err := kv.Get("r", &api.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: stepTimeout})
-		woken <- answer{p, err}
+		woken <- response{p, err}
 	}()
 	if _, _, err := kv.Get("r", &api.QueryOptions{WaitIndex: meta.LastIndex,
 		WaitTime: 100 * time.Millisecond}); err != nil {
@@ -143,7 +143,7 @@ func transactions(t *testing.T, c cluster) {
 	set := func(key string) *api.TxnOp {
 		return &api.TxnOp{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key, Value: []byte("v")}}
 	}
-	done, answer, _, err := c.client.Txn().Txn(api.TxnOps{
+	done, response, _, err := c.client.Txn().Txn(api.TxnOps{
 		set("t/1"), set("t/2"),
 		{Node: &api.NodeTxnOp{Verb: api.NodeSet, Node: api.Node{Node: "txn", Address: "192.0.2.1"}}},
 		{Service: &api.ServiceTxnOp{Verb: api.ServiceSet, Node: "txn", Service: api.AgentService{ID: "s",
@@ -151,13 +151,13 @@ func transactions(t *testing.T, c cluster) {
 		{Check: &api.CheckTxnOp{Verb: api.CheckSet, Check: api.HealthCheck{Node: "txn", CheckID: "up", Name: "up",
 			Status: api.HealthPassing}}},
 	}, nil)
-	if !done || err != nil || len(answer.Results) != 5 {
-		t.Errorf("Txn() = %t, %+v, %v; want success with 5 results", done, answer, err)
+	if !done || err != nil || len(response.Results) != 5 {
+		t.Errorf("Txn() = %t, %+v, %v; want success with 5 results", done, response, err)
 	}
-	done, answer, _, err = c.client.Txn().Txn(api.TxnOps{set("t/3"),
+	done, response, _, err = c.client.Txn().Txn(api.TxnOps{set("t/3"),
 		{KV: &api.KVTxnOp{Verb: api.KVCheckNotExists, Key: "t/1"}}}, nil)
-	if done || err != nil || len(answer.Errors) != 1 || answer.Errors[0].OpIndex != 1 {
-		t.Errorf("one that must be rolled back: %t, %+v, %v", done, answer, err)
+	if done || err != nil || len(response.Errors) != 1 || response.Errors[0].OpIndex != 1 {
+		t.Errorf("one that must be rolled back: %t, %+v, %v", done, response, err)
 	}
 	done, kvs, _, err := c.client.KV().Txn(api.KVTxnOps{{Verb: api.KVGetTree, Key: "t/"},
 		{Verb: api.KVDeleteTree, Key: "t/"}}, nil)
@@ -191,10 +191,10 @@ func queries(t *testing.T, c cluster) {
 		t.Errorf("executed by ID: %+v, %v", r, err)
 	}
 	if found, _, err := prepared.Get(q.ID, nil); err != nil || len(found) != 1 || found[0].Service.Tags[0] != "v2" {
-		t.Errorf("read: %+v, %v", found, err)
+		t.Errorf("Get() = %+v, %v; want the query with the tag v2", found, err)
 	}
 	if all, _, err := prepared.List(nil); err != nil || len(all) != 1 || all[0].ID != q.ID {
-		t.Errorf("listed: %+v, %v", all, err)
+		t.Errorf("List() = %+v, %v; want the query", all, err)
 	}
 	_, err = prepared.Delete(q.ID, nil)
 	ok(t, err)
@@ -210,7 +210,7 @@ func queries(t *testing.T, c cluster) {
 	var explained struct{ Query api.PreparedQueryDefinition }
 	if _, err := c.client.Raw().Query("/v1/query/by-tag-v1/explain", &explained, nil); err != nil ||
 		explained.Query.Service.Tags[0] != "v1" {
-		t.Errorf("explained: %+v, %v", explained, err)
+		t.Errorf("explain = %+v, %v; want the query with the tag v1", explained, err)
 	}
 	_, err = prepared.Delete(template.ID, nil)
 	ok(t, err)
@@ -238,10 +238,10 @@ func coordinates(t *testing.T, c cluster) {
 		return err
 	})
 	if far, _, err := c.client.Coordinate().Node("far", nil); err != nil || len(far) != 1 {
-		t.Errorf("of a node: %+v, %v", far, err)
+		t.Errorf("Coordinate().Node(far) = %+v, %v; want one", far, err)
 	}
 	if dcs, err := c.client.Coordinate().Datacenters(); err != nil || len(dcs) != 1 || dcs[0].Datacenter != "dc1" {
-		t.Errorf("of datacenters: %+v, %v", dcs, err)
+		t.Errorf("Coordinate().Datacenters() = %+v, %v; want dc1", dcs, err)
 	}
 	nodes, _, err := c.client.Catalog().Nodes(&api.QueryOptions{Near: "far"})
 	if err != nil || nodes[0].Node != "far" {

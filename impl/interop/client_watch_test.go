@@ -90,8 +90,8 @@ func watches(t *testing.T, c cluster) {
 func follow(t *testing.T, a *agent, params map[string]any, change func() error, seen func(any) bool) {
 	plan, err := watch.Parse(params)
 	ok(t, err)
-	answers, ended := make(chan any, 100), make(chan error, 1)
-	plan.Handler = func(_ uint64, v any) { answers <- v }
+	results, ended := make(chan any, 100), make(chan error, 1)
+	plan.Handler = func(_ uint64, v any) { results <- v }
 	go func() { ended <- plan.RunWithClientAndHclog(a.Client, hclog.NewNullLogger()) }()
 	defer func() {
 		plan.Stop()
@@ -99,10 +99,10 @@ func follow(t *testing.T, a *agent, params map[string]any, change func() error, 
 			t.Error(err)
 		}
 	}()
-	if v := within(t, "the first answer", answers); seen(v) {
+	if v := within(t, "the first result", results); seen(v) {
 		t.Fatalf("seen before it happened: %+v", v)
 	}
 	ok(t, change())
-	for !seen(within(t, "the change", answers)) {
+	for !seen(within(t, "the change", results)) {
 	}
 }

@@ -15,23 +15,23 @@ import (
 	"github.com/miekg/dns"
 )
 
-// dug is dig's output for a response. Records are in dig's format, with single spaces, in
+// digOutput is dig's output for a response. Records are in dig's format, with single spaces, in
 // alphabetical order.
-type dug struct {
+type digOutput struct {
 	status, flags, transport      string
 	answer, authority, additional []string
 	raw                           string
 }
 
 // dig queries the DNS server on a port of loopback.
-func dig(t *testing.T, port int, args ...string) dug {
+func dig(t *testing.T, port int, args ...string) digOutput {
 	t.Helper()
 	args = append([]string{"@127.0.0.1", "-p", fmt.Sprint(port), "+time=5", "+tries=3"}, args...)
 	out, err := exec.Command("dig", args...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("dig %q: %v\n%s", args, err, out)
 	}
-	d := dug{raw: string(out)}
+	d := digOutput{raw: string(out)}
 	sections := map[string]*[]string{"ANSWER": &d.answer, "AUTHORITY": &d.authority, "ADDITIONAL": &d.additional,
 		"": new([]string)}
 	into := sections[""]
@@ -215,7 +215,7 @@ func digNothing(t *testing.T, c cluster) {
 	d := dig(t, c.client.dns, "consul", "SOA")
 	if len(d.answer) != 1 || !strings.HasSuffix(d.answer[0], " 3600 600 86400 30") ||
 		!slices.Equal(d.authority, []string{"consul. 5 IN NS s1.node.dc1.consul."}) {
-		t.Errorf("SOA:\n%s", d.raw)
+		t.Errorf("dig SOA: want one SOA record and the name server s1\n%s", d.raw)
 	}
 }
 

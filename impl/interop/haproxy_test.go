@@ -56,8 +56,8 @@ func TestHAProxyFindsItsServersByDNS(t *testing.T) {
 	ok(t, os.WriteFile(file, fmt.Appendf(nil, balancing, c.client.dns, port), 0o600))
 	start(t, program, "-db", "-f", file)
 
-	// answering waits until exactly the wanted servers answer.
-	answering := func(want string) {
+	// awaitServers waits until exactly the wanted servers respond.
+	awaitServers := func(want string) {
 		t.Helper()
 		eventually(t, "requests reach "+want, func() error {
 			seen := map[string]bool{}
@@ -74,12 +74,12 @@ func TestHAProxyFindsItsServersByDNS(t *testing.T) {
 				seen[string(body)] = true
 			}
 			if len(seen) != len(want) || !seen[want[:1]] || !seen[want[len(want)-1:]] {
-				return fmt.Errorf("answered by %v", seen)
+				return fmt.Errorf("served by %v", seen)
 			}
 			return nil
 		})
 	}
-	answering("ab")
+	awaitServers("ab")
 	ok(t, c.client.Agent().ServiceDeregister("a"))
-	answering("b")
+	awaitServers("b")
 }

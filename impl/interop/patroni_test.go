@@ -92,7 +92,7 @@ func TestPatroniFailsOver(t *testing.T) {
 	leads("two")
 }
 
-// stop has Patroni end with its database, which would outlive it otherwise.
+// stop makes Patroni shut down with its database, which would outlive it otherwise.
 func stop(p *process) {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may be gone already
 	<-p.ended

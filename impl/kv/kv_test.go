@@ -83,7 +83,7 @@ func (r reference) list(prefix string) []string {
 
 var keys = []string{"a", "a/", "a/b", "a/b/c", "ab", "b//x", "b/../y", "\x00", "z"}
 
-func drawWrite(t *rapid.T, r reference) (api.KVOp, api.DirEntry) {
+func genWrite(t *rapid.T, r reference) (api.KVOp, api.DirEntry) {
 	op := rapid.SampledFrom([]api.KVOp{api.KVSet, api.KVSet, api.KVSet, api.KVCAS, api.KVDelete, api.KVDeleteCAS,
 		api.KVDeleteTree}).Draw(t, "op")
 	e := api.DirEntry{
@@ -105,10 +105,10 @@ func TestStoreEqualsReference(t *testing.T) {
 		r := reference{}
 		highest := map[string]uint64{}
 		for i := range rapid.IntRange(1, 60).Draw(t, "writes") {
-			op, e := drawWrite(t, r)
+			op, e := genWrite(t, r)
 			index := uint64(i + 1)
 			if got, want := apply(t, s, index, op, e), r.apply(index, op, e); got != want {
-				t.Fatalf("write %d: %s %+v answers %t, want %t", index, op, e, got, want)
+				t.Fatalf("write %d: %s %+v = %t, want %t", index, op, e, got, want)
 			}
 			for _, prefix := range append(keys, "") {
 				at, found, err := kv.List(s.Read(), nil, prefix)
@@ -178,7 +178,7 @@ func TestWatchWakesOnlyForItsKey(t *testing.T) {
 	}
 	apply(t, s, 5, api.KVSet, api.DirEntry{Key: "a/x", Value: []byte("2")})
 	if !woken() {
-		t.Error("its key changed, and it sleeps")
+		t.Error("the watch did not fire after its key changed")
 	}
 }
 
@@ -208,7 +208,7 @@ func TestExportAndImport(t *testing.T) {
 		s := newStore(t)
 		r := reference{}
 		for i := range rapid.IntRange(0, 30).Draw(t, "writes") {
-			op, e := drawWrite(t, r)
+			op, e := genWrite(t, r)
 			apply(t, s, uint64(i+1), op, e)
 			r.apply(uint64(i+1), op, e)
 		}
@@ -281,7 +281,7 @@ func TestCheckAndSet(t *testing.T) {
 				c.want && c.op == api.KVDeleteCAS && e != nil,
 				!c.want && c.there && (e == nil || string(e.Value) != "old" || e.ModifyIndex != 5),
 				!c.want && !c.there && e != nil:
-				t.Errorf("it is %+v now", e)
+				t.Errorf("entry after the write = %+v, which does not match its result", e)
 			}
 		})
 	}

@@ -96,7 +96,7 @@ func TestEndOfSessionReleasesLocks(t *testing.T) {
 		}
 		index, left, err := kv.Keys(s.Read(), nil, "", "")
 		if err != nil || index != 4 || !slices.Equal(left, want) {
-			t.Errorf("%s: %v at %d, %v", behavior, left, index, err)
+			t.Errorf("%s: entries = %v at index %d, %v; want %v at 4", behavior, left, index, err, want)
 		}
 		if _, e, _ := kv.Get(s.Read(), nil, "other"); e.Session != "theirs" {
 			t.Errorf("%s: the other lock is %+v", behavior, e)

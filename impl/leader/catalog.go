@@ -87,7 +87,7 @@ func (d *Duties) warn(others []api.Member) {
 }
 
 // handleAbsence handles a node with the check serfHealth that gossip does not list. It returns false
-// until the case is clear.
+// until it is known whether the node is dead or was removed.
 func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck) (done bool) {
 	if c.CreateIndex < d.graceIndex() {
 		return true // its agent may not have moved to this cluster yet

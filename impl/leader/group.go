@@ -58,7 +58,7 @@ func (g *group) apply(c change) error {
 	return g.Server.SetServer(c.server)
 }
 
-// admissible checks a server's raft group before the server is added. A server that does not answer
+// admissible checks a server's raft group before the server is added. A server that does not respond
 // would only make majorities harder to reach. A server with a group of entirely other servers
 // belongs to another cluster, and would lose its data here.
 func (g *group) admissible(ctx context.Context, members []consensus.Server, c change) bool {

@@ -1,11 +1,11 @@
-// Package leader has the duties of the server that leads: all that it does beside answering
-// requests. They begin with a leadership term and end with it.
+// Package leader has the leader's background tasks, called duties: all that it does besides serving requests. They
+// begin with a leadership term and end with it.
 //
 // The table in leader.go lists them. Each duty has a file:
 //
 //   - group.go syncs the raft group with the servers in gossip (Consul: autopilot); plan.go
 //     decides about the changes.
-//   - catalog.go syncs the catalog's nodes with the members in gossip; census.go tells former
+//   - catalog.go syncs the catalog's nodes with the members in gossip; census.go distinguishes former
 //     members from nodes that this server has not seen yet; newcomers.go adds new ones.
 //   - sessions.go ends sessions that were not renewed.
 //   - services.go removes services that have been critical for too long.
@@ -104,7 +104,7 @@ type duty struct {
 
 const retryPause = 2 * time.Second
 
-// table lists the duties. They run concurrently: a server that does not answer delays the changes
+// table lists the duties. They run concurrently: a server that does not respond delays the changes
 // of the raft group, but not the end of a session.
 func (d *Duties) table() []duty {
 	all := []duty{
@@ -121,7 +121,7 @@ func (d *Duties) table() []duty {
 }
 
 // Begin prepares a leadership term. The server calls it once the previous Run has returned and all entries of earlier
-// terms have been applied, and before it answers requests as the leader.
+// terms have been applied, and before it serves requests as the leader.
 func (d *Duties) Begin() {
 	d.leases.begin()
 	d.orphanedUpload = d.restoreStatus().Upload.ID

@@ -24,8 +24,7 @@ import (
 	"tribune/impl/store"
 )
 
-// server is the only server of a raft group. Another server is in its gossip pool, and does not
-// answer.
+// server is the only server of a raft group. Another server is in its gossip pool, and does not respond.
 type server struct {
 	mu    sync.Mutex // guards state and index
 	state *fsm.FSM

@@ -66,9 +66,9 @@ func lease(s api.Session) time.Duration {
 	return 2 * ttl
 }
 
-// renew restarts the time of a session that find reads from the state. It holds the lock meanwhile, since due and
-// the state together tell if the session can still be renewed: due marks an end until it is committed, and then the
-// state lacks the session.
+// renew restarts the time of a session that find reads from the state. It holds the lock meanwhile, since due
+// and the state together determine whether the session can still be renewed: due marks an end until it is
+// committed, and then the state lacks the session.
 func (l *leases) renew(id string, find func() (*api.Session, error), now time.Time) (*api.Session, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -19,13 +19,13 @@ func TestSessionAfterFailedEndCanBeRenewed(t *testing.T) {
 	renewed(now)
 	now = now.Add(20 * time.Second)
 	if !l.end("x", now) || renewed(now) {
-		t.Error("it is renewed while it ends")
+		t.Error("a session was renewed while its end was being committed")
 	}
 	l.restore("x", now)
 	if due := l.expired([]api.Session{s}, now); len(due) != 1 {
-		t.Error("its end is not tried again")
+		t.Error("the end of the session is not retried")
 	}
 	if !renewed(now) || l.end("x", now) {
-		t.Error("it cannot be renewed")
+		t.Error("the session cannot be renewed")
 	}
 }

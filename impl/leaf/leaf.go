@@ -40,12 +40,12 @@ func New(a Authority, times api.QueryTimes) *Certificates {
 	return &Certificates{authority: a, times: times, certs: map[string]*cachedCert{}}
 }
 
-// retry is the pause before the next request to servers that did not answer.
+// retry is the pause before the next request to servers that did not respond.
 const retry = time.Second
 
 // Leaf returns the certificate of a service, which need not be registered. If the options have the
 // index of a certificate, Leaf waits for the next one: until the old one is due for renewal, or
-// another root signs. While no server answers, it returns the old one.
+// another root signs. While no server responds, it returns the old one.
 func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOptions) (api.CALeaf, error) {
 	h := c.of(service)
 	until := time.Now().Add(c.times.Wait(o.MaxQueryTime))

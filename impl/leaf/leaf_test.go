@@ -44,7 +44,7 @@ func (a *authority) fail(down bool) {
 	a.down = down
 }
 
-var errDown = errors.New("no server answers")
+var errDown = errors.New("no server responds")
 
 func (a *authority) CARoots(ctx context.Context, o api.QueryOptions) (api.CARootsResponse, error) {
 	a.mu.Lock()

@@ -6,7 +6,7 @@
 //     configuration and the data directory; maintenance.go has the checks that take
 //     an instance out of service by hand.
 //   - update.go handles the results of checks.
-//   - table.go holds the state; read.go answers queries about it.
+//   - table.go holds the state; read.go serves queries about it.
 //   - sync.go schedules anti-entropy; diff.go finds differences, push.go writes them.
 //   - files.go keeps registrations across restarts; stored.go also reads Consul's.
 //

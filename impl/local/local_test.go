@@ -88,7 +88,7 @@ func TestReplaceExistingChecks(t *testing.T) {
 		a.must(a.ServiceMaintenance("web1", true, "", ""))
 		a.must(a.AddService(web(ttl("one")), false))
 		if n := len(a.Checks()); n != 3 {
-			t.Errorf("%d checks", n)
+			t.Errorf("Checks() has %d checks, want 3", n)
 		}
 		a.must(a.AddService(web(ttl("one")), true))
 		var ids []string

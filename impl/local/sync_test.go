@@ -85,22 +85,22 @@ func TestFlushWaitsForCatalog(t *testing.T) {
 		a.must(a.AddCheck(api.CheckDefinition{Name: "x", TTL: time.Minute})) // while the service is written
 		took()
 		if got := a.catalog.took(); got != "register web1 with alive critical, register x critical" {
-			t.Errorf("it waited for: %s", got)
+			t.Errorf("writes before Flush() returned = %q, want the service and both checks", got)
 		}
 		if d := took(); d != 0 {
-			t.Errorf("it waited %v for nothing", d)
+			t.Errorf("Flush() without changes took %v, want 0", d)
 		}
 		a.catalog.fail(fault.New(fault.NoLeader, "No cluster leader"))
 		a.must(a.RemoveCheck("x"))
 		if d := took(); d > 10*time.Second {
-			t.Errorf("it waited %v for a catalog that takes nothing", d)
+			t.Errorf("Flush() with a failing catalog took %v, want at most 10s", d)
 		}
 		a.catalog.fail(nil)
 		took()
 		a.catalog.slow = time.Minute
 		a.must(a.RemoveService("web1"))
 		if d := took(); d != 10*time.Second {
-			t.Errorf("it waited %v for a catalog that does not answer", d)
+			t.Errorf("Flush() with a catalog that does not respond took %v, want 10s", d)
 		}
 		a.StopSync()
 		if d := took(); d != 0 {
@@ -260,7 +260,7 @@ func TestNodeMetaAndDiscardOutputMayChange(t *testing.T) {
 			a.SetDiscardOutput(discard)
 			a.UpdateCheck("up", api.HealthPassing, "noise")
 			if got := a.Checks()[0].Output; (got == "") != discard {
-				t.Errorf("discard %t: %q", discard, got)
+				t.Errorf("with discard %t the output = %q, want it empty only if discarded", discard, got)
 			}
 		}
 		time.Sleep(2 * time.Minute)
@@ -280,11 +280,11 @@ func TestDeregisterCriticalServiceAfter(t *testing.T) {
 		a.must(a.Touch("alive", api.HealthCritical, ""))
 		time.Sleep(9 * time.Minute)
 		if len(a.Services()) != 1 {
-			t.Fatal("it went too soon")
+			t.Fatal("the service was deregistered too early")
 		}
 		time.Sleep(2 * time.Minute)
 		if len(a.Services()) != 0 {
-			t.Error("it stays")
+			t.Error("the service is still registered, want it deregistered")
 		}
 		a.catalog.took()
 	})

@@ -21,7 +21,7 @@ func TestListen(t *testing.T) {
 	stop()
 	log.Debug("after")
 	if got := b.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "[WARN]  agent.raft: two\n") {
-		t.Errorf("logged: %s", got)
+		t.Errorf("the handler got %q, want only the warning", got)
 	}
 	var received []string
 	for len(lines) > 0 {
@@ -29,7 +29,7 @@ func TestListen(t *testing.T) {
 	}
 	if len(received) != 2 || !strings.Contains(received[0], `"@message":"one","@module":"agent.raft"`) ||
 		!strings.HasSuffix(received[1], "\n") {
-		t.Errorf("heard: %q", received)
+		t.Errorf("the listener got %q, want two lines of JSON", received)
 	}
 }
 

@@ -12,14 +12,14 @@ import (
 // rootModule is the module of lines that belong to no part of the agent.
 const rootModule = "agent"
 
-// Handler writes log lines for people, in the format of Consul's log:
+// Handler writes human-readable log lines, in the format of Consul's log:
 //
 //	2026-12-19T18:34:55.376Z [INFO]  agent.server.raft: entering leader state: term=2
 func Handler(w io.Writer, minLevel slog.Level) slog.Handler {
 	return newLineHandler(w, minLevel, false)
 }
 
-// JSON writes log lines for programs, with the keys of Consul's log_json.
+// JSON writes machine-readable log lines, with the keys of Consul's log_json.
 func JSON(w io.Writer, minLevel slog.Level) slog.Handler { return newLineHandler(w, minLevel, true) }
 
 // lineHandler is a slog.Handler over hclog, which has Consul's formats.

@@ -145,12 +145,12 @@ func TestPart(t *testing.T) {
 [INFO]  agent: d`)
 
 	if got := part.Named("snapshot").Name(); got != "raft.snapshot" {
-		t.Errorf("its name is %s", got)
+		t.Errorf("Name() = %s, want raft.snapshot", got)
 	}
 	one, other := part.With("x", 1), part.With("x", 2)
 	for l, want := range map[hclog.Logger]string{root: "[]", part: "[id 7]", one: "[id 7 x 1]", other: "[id 7 x 2]"} {
 		if got := fmt.Sprint(l.ImpliedArgs()); got != want {
-			t.Errorf("it was given %s, want %s", got, want)
+			t.Errorf("ImpliedArgs() = %s, want %s", got, want)
 		}
 	}
 }

@@ -5,7 +5,7 @@
 // Each agent has a Registry of its own, since many agents run in one process. A metric stays
 // from its first registration on. Gauges are read by a function on request, so they neither
 // age nor vanish. Durations are histograms, in milliseconds as in Consul: unlike Consul's
-// summaries they can be added over agents, and they are numbers even without an event.
+// summaries they can be aggregated across agents, and are not NaN without observations.
 //
 // raft, serf and memberlist report to the global instance of hashicorp/go-metrics, which
 // drops everything by default. CollectProcess adds their metrics and the metrics of the
@@ -51,12 +51,12 @@ type Definition struct {
 	Labels []string // names, sorted
 }
 
-// Prometheus is the name in Prometheus' form.
+// Prometheus returns the name in Prometheus' form.
 func (d Definition) Prometheus() string {
 	return strings.NewReplacer(".", "_", "-", "_").Replace(d.Name)
 }
 
-// Labels tell apart metrics of one name.
+// Labels distinguish metrics of one name.
 type Labels = prometheus.Labels
 
 // Registry holds the metrics of an agent. Adding a metric twice, or by a name that
@@ -124,19 +124,19 @@ func (r *Registry) Gauge(name, help string, labels Labels, read func() float64) 
 		ConstLabels: labels}, read))
 }
 
-// bounds are the upper bounds of the buckets of times, in milliseconds. The last
+// bounds returns the upper bounds of the buckets of times, in milliseconds. The last
 // two are for blocking queries, which wait for up to ten minutes.
 func bounds() []float64 {
 	return []float64{0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10000, 60000, 600000}
 }
 
-// Times are how long something took.
+// Times is a histogram of durations.
 type Times struct {
 	observer prometheus.Observer
 	sender   sender
 }
 
-// Took adds a duration.
+// Took records a duration.
 func (t Times) Took(d time.Duration) {
 	t.observer.Observe(float64(d) / float64(time.Millisecond))
 	t.sender.observe(d)

@@ -99,7 +99,7 @@ func TestRegistriesShareNothing(t *testing.T) {
 	}
 	for _, g := range must(t, one).Gauges {
 		if !strings.HasPrefix(g.Name, "consul.runtime.total_gc_") && g.Value <= 0 && g.Name != "consul.runtime.free_count" {
-			t.Errorf("%s is %v", g.Name, g.Value)
+			t.Errorf("gauge %s = %v, want a positive value", g.Name, g.Value)
 		}
 	}
 }
@@ -118,7 +118,7 @@ func TestDuplicateMetricPanics(t *testing.T) {
 	r.Counter("a", "a", nil)
 	defer func() {
 		if recover() == nil {
-			t.Error("it was taken")
+			t.Error("the metric was accepted, want a panic")
 		}
 	}()
 	r.Counter("a", "a", nil)

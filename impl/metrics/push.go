@@ -98,7 +98,7 @@ func (s sender) is(value float64) {
 	})
 }
 
-// PushGauges sends the present values of all gauges. It first retries an address that could not be
+// PushGauges sends the current values of all gauges. It first retries an address that could not be
 // resolved.
 func (r *Registry) PushGauges() {
 	if r.pushed.Load() == nil {

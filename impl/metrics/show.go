@@ -146,7 +146,7 @@ func sampled(h *dto.Histogram) Sample {
 	return s
 }
 
-// Dump writes the Summary as text, one metric a line, in the format that Consul prints on SIGUSR1.
+// Dump writes the Summary as text, one metric per line, in the format that Consul prints on SIGUSR1.
 func (r *Registry) Dump(w io.Writer) error {
 	s, err := r.Summary()
 	if err != nil {

@@ -72,7 +72,7 @@ func TestServiceCertificateEndsWithItsRoot(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c, err := pki.Parse(leaf.Cert); err != nil || !c.NotAfter.Equal(r.NotAfter) {
-		t.Errorf("it ends at %v, its root at %v, %v", c.NotAfter, r.NotAfter, err)
+		t.Errorf("NotAfter = %v, want the root's %v (error: %v)", c.NotAfter, r.NotAfter, err)
 	}
 }
 

@@ -147,7 +147,7 @@ func TestUpdateKeepsCreateIndex(t *testing.T) {
 	index, found, err := query.Read(s.Read(), nil, api.QueryRequest{ID: "1"})
 	if err != nil || index != 8 || len(found) != 1 ||
 		found[0].RaftIndex != (api.RaftIndex{CreateIndex: 7, ModifyIndex: 8}) {
-		t.Errorf("at %d %+v, %v", index, found, err)
+		t.Errorf("Read() = index %d, %+v, %v; want one query, created at 7 and modified at 8", index, found, err)
 	}
 }
 
@@ -195,7 +195,7 @@ func TestLongestTemplateWins(t *testing.T) {
 				return strings.ToLower(o.Name) == lower && (q.Name != "" || q.Template.Type != "" && o.Template.Type != "")
 			})
 			if err := apply(s, uint64(i+1), api.QueryCreate, q); (err == nil) == taken {
-				t.Fatalf("%+v beside %+v: %v", q, all, err)
+				t.Fatalf("creating %+v beside %+v = %v, want an error only if its name is taken", q, all, err)
 			}
 			if !taken {
 				all = append(all, q)
@@ -264,7 +264,7 @@ func TestEndSessionDeletesQueries(t *testing.T) {
 	tx.Commit()
 	index, left, err := query.Read(s.Read(), nil, api.QueryRequest{})
 	if err != nil || index != 9 || len(left) != 2 || left[0].ID != "id-2" || left[1].ID != "id-3" {
-		t.Errorf("at %d %+v, %v", index, left, err)
+		t.Errorf("Read() = index %d, %+v, %v; want id-2 and id-3 at index 9", index, left, err)
 	}
 }
 
@@ -287,7 +287,7 @@ func TestExportAndImport(t *testing.T) {
 	}
 	tx.Commit()
 	if again, err := query.Export(other.Read()); err != nil || fmt.Sprint(again) != fmt.Sprint(dump) || again.Index != 3 {
-		t.Errorf("%+v became %+v, %v", dump, again, err)
+		t.Errorf("Export() after Import(%+v) = %+v, %v; want the same", dump, again, err)
 	}
 	if q := resolve(t, other, "web-db"); q == nil || q.Service.Service != "db" {
 		t.Errorf("resolve(web-db) = %+v, want a query for db", q)

@@ -1,4 +1,4 @@
-// Package quota limits the requests a second to a server, with separate limits for reads and writes
+// Package quota limits the requests per second to a server, with separate limits for reads and writes
 // (Consul documentation: Agent Configuration, limits.request_limits). A write rate of 0 stops all
 // writes while reads continue, for example during a migration to other servers.
 package quota
@@ -22,7 +22,7 @@ const (
 	Enforcing  Mode = "enforcing"  // refuse them
 )
 
-// Limits are numbers of requests a second; less than 0: unlimited. The empty Mode is Disabled.
+// Limits are numbers of requests per second; less than 0: unlimited. The empty Mode is Disabled.
 type Limits struct {
 	Mode        Mode
 	Read, Write float64
@@ -69,7 +69,7 @@ func (q *Quota) Set(l Limits) {
 }
 
 // Take counts a request. Over the limit, it returns an error of kind fault.Busy, or of kind
-// fault.Later if no other server could answer either; leads reports whether this server is the leader.
+// fault.Later if no other server could serve it either; leads reports whether this server is the leader.
 func (q *Quota) Take(write bool, leads func() bool) error {
 	q.mu.Lock()
 	mode, limit := q.mode, q.read

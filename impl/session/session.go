@@ -74,7 +74,7 @@ func list(tx *store.Txn, by, arg string) ([]api.Session, error) {
 	return found, nil
 }
 
-// Read answers a request for sessions, with the index for a blocking query. It adds the channels to
+// Read serves a request for sessions, with the index for a blocking query. It adds the channels to
 // watch to ws.
 func Read(tx *store.Txn, ws store.WatchSet, r api.SessionRequest) (uint64, []api.Session, error) {
 	index, err := tx.Watch(ws, sessions)

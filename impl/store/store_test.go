@@ -84,7 +84,7 @@ func (q query) match(r row) bool {
 	return strings.HasPrefix(r.Key, q.arg)
 }
 
-// runQuery answers a query, with the channel that closes when the result changes.
+// runQuery serves a query, with the channel that closes when the result changes.
 func runQuery(t *rapid.T, tx *store.Txn, q query) ([]row, <-chan struct{}) {
 	found := []row(nil)
 	if q.index == "id" {
@@ -137,7 +137,7 @@ var (
 	groups = []string{"red", "reds", "blue"}
 )
 
-// change draws one change and applies it to both.
+// change generates one change and applies it to both.
 func change(t *rapid.T, tx *store.Txn, to reference, index uint64) {
 	name := rapid.SampledFrom(tables).Draw(t, "table")
 	key := rapid.SampledFrom(keys).Draw(t, "key")
@@ -281,7 +281,7 @@ func (m *machine) restore(t *rapid.T) {
 		return broken
 	})
 	if !errors.Is(err, broken) {
-		t.Fatalf("restoring: %v", err)
+		t.Fatalf("Restore() = %v, want the error of fill", err)
 	}
 	if told := (watch{changed: abandoned}).fired(); told != (broken == nil) {
 		t.Fatalf("restore returned %v, watchers notified: %t", broken, told)

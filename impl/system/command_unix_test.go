@@ -29,7 +29,8 @@ func TestRunCommand(t *testing.T) {
 	c.Stderr = &errs
 	status, err := system.Run(t.Context(), c)
 	if err != nil || status != 3 || out.String() != "in\nme\n" || errs.String() != "oops\n" {
-		t.Errorf("status %d, %v, %q, %q", status, err, out.String(), errs.String())
+		t.Errorf("Run() = %d, %v with the output %q, %q; want 3 with \"in\nme\n\", \"oops\n\"",
+			status, err, out.String(), errs.String())
 	}
 }
 
@@ -85,7 +86,7 @@ func TestRunKillsDescendants(t *testing.T) {
 		t.Errorf("a command that took too long: %v", err)
 	}
 	if took := time.Since(start); took > 30*time.Second {
-		t.Errorf("it was waited for for %v", took)
+		t.Errorf("Run() took %v, want at most 30s", took)
 	}
 }
 
@@ -120,7 +121,8 @@ func TestGrace(t *testing.T) {
 		start := time.Now()
 		status, err := system.Run(ctx, command)
 		if !errors.Is(err, c.err) || status != c.status || out.all.String() != c.want {
-			t.Errorf("%s: status %d, %v, %q", c.script, status, err, out.all.String())
+			t.Errorf("Run(%q) = %d, %v with the output %q; want %d, %v with %q",
+				c.script, status, err, out.all.String(), c.status, c.err, c.want)
 		}
 		if took := time.Since(start); took > 30*time.Second {
 			t.Errorf("%s: it was waited for for %v", c.script, took)

@@ -70,7 +70,7 @@ func Addrs() ([]netip.Addr, error) {
 	return addrs, nil
 }
 
-// Proxy returns the proxy for a request according to the present environment (HTTP_PROXY, HTTPS_PROXY, NO_PROXY), which
+// Proxy returns the proxy for a request according to the current environment (HTTP_PROXY, HTTPS_PROXY, NO_PROXY), which
 // package net/http reads only once; nil: none.
 func Proxy(r *http.Request) (*url.URL, error) { return httpproxy.FromEnvironment().ProxyFunc()(r.URL) }
 

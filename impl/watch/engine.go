@@ -148,9 +148,9 @@ func (e *Engine) start(id string, w *Watch) {
 	}()
 }
 
-// self sends requests to the agent itself, with the watch's token if any. Consul's client adds
-// settings of the environment: a namespace, another scheme, a token, a file with one. That suits a
-// person's commands, but the watches of an agent depend on its configuration alone.
+// self sends requests to the agent itself, with the watch's token if any. Consul's client adds settings of
+// the environment: a namespace, another scheme, a token, a file with one. That suits interactive commands,
+// but the watches of an agent depend on its configuration alone.
 type self struct {
 	token string
 	next  http.RoundTripper

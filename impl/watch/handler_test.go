@@ -67,7 +67,7 @@ func TestHTTPHandlerUsesProxy(t *testing.T) {
 		e.Close()
 		// requests to the agent itself bypass the proxy
 		if want := []string{"http://hooks.example/hook", "http://hooks.example/hook"}; !slices.Equal(got, want) {
-			w.Errorf("it was asked for %q, want %q", got, want)
+			w.Errorf("the proxy got %q, want %q", got, want)
 		}
 	})
 }

@@ -93,24 +93,24 @@ func (q *Query) Follow(ctx context.Context, c capi.Config, last Seen, log *slog.
 	defer stop()
 	var failure error
 	plan.HybridHandler = func(at plans.BlockingParamVal, found any) {
-		change, news, err := q.change(client, last, at, found)
-		if err == nil && news && ctx.Err() == nil {
+		change, changed, err := q.change(client, last, at, found)
+		if err == nil && changed && ctx.Err() == nil {
 			err = handle(change)
 		}
 		if err != nil {
 			failure = err
 			plan.Stop()
 		}
-		if news {
+		if changed {
 			last = change.Seen
 		}
 	}
 	return errors.Join(plan.RunWithClientAndHclog(client, logging.HCLog(log)), failure)
 }
 
-// change turns a plan's result into a Change; news is false if nothing changed.
+// change turns a plan's result into a Change; changed is false if nothing changed.
 func (q *Query) change(client *capi.Client, last Seen, at plans.BlockingParamVal,
-	found any) (change Change, news bool, err error) {
+	found any) (change Change, changed bool, err error) {
 	if events, ok := found.([]*capi.UserEvent); ok {
 		events = fresh(client, last, events)
 		if len(events) == 0 && last.Hash != "" {

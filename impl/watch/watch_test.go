@@ -38,7 +38,7 @@ type world struct {
 
 	mu       sync.Mutex
 	changed  chan struct{}
-	there    map[string]string // answers by path
+	there    map[string]string // responses by path
 	index    map[string]uint64
 	requests []string
 	down     bool
@@ -62,7 +62,7 @@ func inWorld(t *testing.T, f func(w *world)) {
 	})
 }
 
-// serve answers HTTP on a host until the function is called.
+// serve serves HTTP on a host until the function is called.
 func (w *world) serve(n host.Network, address string, handler http.Handler) (stop func()) {
 	l, err := n.Listen(w.Context(), "tcp", address)
 	if err != nil {
@@ -100,7 +100,7 @@ func (w *world) breakDown(down bool) {
 	w.mu.Unlock()
 }
 
-// ServeHTTP answers as an agent does, with blocking queries.
+// ServeHTTP responds as an agent does, with blocking queries.
 func (w *world) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -191,7 +191,7 @@ func (w *world) parse(text string) *watch.Watch {
 	return parsed
 }
 
-// key is the watch of a key, and pair its response.
+// key returns the watch of a key, and pair returns its response.
 func (w *world) key() *watch.Watch { return w.parse(`type = "key", key = "a", args = ["h"]`) }
 
 func (w *world) put(value string, index uint64) {
@@ -221,8 +221,7 @@ func TestHandlerRunsAtStartAndAtChanges(t *testing.T) {
 	})
 }
 
-// TestEnvironmentDoesNotAffectWatches: the environment's settings are meant for a person's
-// commands.
+// TestEnvironmentDoesNotAffectWatches: the environment's settings are meant for interactive commands.
 func TestEnvironmentDoesNotAffectWatches(t *testing.T) {
 	for name, value := range map[string]string{
 		"CONSUL_HTTP_SSL": "true", "CONSUL_NAMESPACE": "team", "CONSUL_PARTITION": "east",
@@ -240,7 +239,7 @@ func TestEnvironmentDoesNotAffectWatches(t *testing.T) {
 				e.Close()
 				slices.Sort(w.requests)
 				if want := []string{"/v1/kv/a? ", "/v1/kv/b? t"}; !slices.Equal(w.requests, want) {
-					w.Errorf("it asked %q, want %q", w.requests, want)
+					w.Errorf("requests = %q, want %q", w.requests, want)
 				}
 			})
 		})

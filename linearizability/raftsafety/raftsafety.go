@@ -208,8 +208,8 @@ func (m *Monitor) checkLeader(l *incarnation, o Observation) bool {
 	return true
 }
 
-// recordCommit records the commit index that a server knows. The server learned it in its present
-// term or before, so the entries were committed by that term.
+// recordCommit records the commit index that a server knows. The server learned it in its current term or
+// before, so the entries were committed by that term.
 func (m *Monitor) recordCommit(o Observation) {
 	n := len(m.commits)
 	switch {

@@ -12,7 +12,7 @@ import (
 
 func TestQuantilesAreMeasuredValues(t *testing.T) {
 	if s := spread.Of(nil); s != (spread.Spread{}) || s.String() != "none" {
-		t.Errorf("of nothing: %+v, %v", s, s)
+		t.Errorf("Of(nil) = %+v, %v; want zero and none", s, s)
 	}
 	var all []time.Duration
 	for i := 100; i > 0; i-- {
@@ -23,7 +23,7 @@ func TestQuantilesAreMeasuredValues(t *testing.T) {
 		Max: 100 * time.Millisecond,
 	}
 	if s := spread.Of(all); s != want {
-		t.Errorf("of 1 to 100 ms: %+v, want %+v", s, want)
+		t.Errorf("Of(1 to 100 ms) = %+v, want %+v", s, want)
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		ds := rapid.SliceOfN(rapid.Int64Range(0, 1<<40), 1, 50).Draw(t, "durations")
@@ -38,7 +38,7 @@ func TestQuantilesAreMeasuredValues(t *testing.T) {
 			}
 		}
 		if s.P50 > s.P90 || s.P90 > s.P99 || s.P99 > s.Max || s.Max != slices.Max(all) {
-			t.Fatalf("%+v of %v", s, all)
+			t.Fatalf("summary = %+v of %v, want ascending quantiles and the maximum", s, all)
 		}
 	})
 }

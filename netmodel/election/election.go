@@ -42,7 +42,7 @@ func heartbeatAge(r *rand.Rand) float64 {
 	}
 }
 
-// SplitRate is the probability of a split vote in Ongaro's model (dissertation, chapter 9):
+// SplitRate returns the probability of a split vote in Ongaro's model (dissertation, chapter 9):
 // servers of a group of n are available, and a message takes latency.
 func SplitRate(n, available int, latency float64) float64 {
 	needed := available - n/2 // other candidates within the latency that split the vote
@@ -53,7 +53,7 @@ func SplitRate(n, available int, latency float64) float64 {
 	return sum
 }
 
-// Downtime is the expected time without a leader in Ongaro's model, in which each heartbeat
+// Downtime returns the expected time without a leader in Ongaro's model, in which each heartbeat
 // restarts the followers' timers. broadcast is the time in which heartbeats reach them all.
 func Downtime(n, available int, latency, broadcast float64) float64 {
 	p := SplitRate(n, available, latency)

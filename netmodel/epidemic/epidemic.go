@@ -70,7 +70,7 @@ func other(r *rand.Rand, n, i int) int {
 	return k
 }
 
-// Rounds is the expected number of rounds until n members know, without the terms that stay
+// Rounds returns the expected number of rounds until n members know, without the terms that stay
 // bounded: log2 n + ln n for push, log2 n + log2 ln n for pull, log3 n + log2 ln n for both.
 func Rounds(n int, d Direction) float64 {
 	x := float64(n)
@@ -83,7 +83,7 @@ func Rounds(n int, d Direction) float64 {
 	return math.Log(x)/math.Log(3) + math.Log2(math.Log(x))
 }
 
-// Next is the expected share of members that do not know an update after a round of push or
+// Next returns the expected share of members that do not know an update after a round of push or
 // pull, if the share was p before: p (1-1/n)^(n(1-p)) and p² (Demers et al., section 1.3).
 func Next(p float64, n int, d Direction) float64 {
 	pushed := math.Pow(1-1/float64(n), float64(n)*(1-p))
@@ -96,7 +96,7 @@ func Next(p float64, n int, d Direction) float64 {
 	return p * p * pushed
 }
 
-// Convergence is the share of n members that know an event after x rounds of gossip by
+// Convergence returns the share of n members that know an event after x rounds of gossip by
 // serf's published formula: a logistic curve. Each member tells fanout members a
 // round; loss and failed are shares of packets and of members.
 func Convergence(n, fanout int, loss, failed, x float64) float64 {
@@ -105,7 +105,7 @@ func Convergence(n, fanout int, loss, failed, x float64) float64 {
 	return 1 / (1 + (size+1)*math.Exp(-contact*size*x))
 }
 
-// ConvergenceRound is the first whole round after which a share of the members knows.
+// ConvergenceRound returns the first whole round after which a share of the members knows.
 func ConvergenceRound(n, fanout int, loss, failed, share float64) int {
 	x := 0
 	for Convergence(n, fanout, loss, failed, float64(x)) < share {

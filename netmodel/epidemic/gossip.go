@@ -22,7 +22,7 @@ type Gossip struct {
 	Helpers int
 }
 
-// Limit is the number of messages that each of n members sends about an event in memberlist (util.go).
+// Limit returns the number of messages that each of n members sends about an event in memberlist (util.go).
 func Limit(multiplier, n int) int { return multiplier * int(math.Ceil(math.Log10(float64(n+1)))) }
 
 // Run spreads an event from one member. It returns the times at which live members learned it, in order and in

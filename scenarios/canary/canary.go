@@ -114,7 +114,7 @@ func calls(call *ast.CallExpr, functions []string) bool {
 	return ok && len(call.Args) > 0 && slices.Contains(functions, f.Sel.Name)
 }
 
-// literal is the value of a string literal, or of a sum of them; "" for other expressions.
+// literal returns the value of a string literal, or of a sum of them; "" for other expressions.
 func literal(e ast.Expr) string {
 	if sum, ok := e.(*ast.BinaryExpr); ok {
 		return literal(sum.X) + literal(sum.Y)
@@ -130,7 +130,7 @@ func literal(e ast.Expr) string {
 	return text
 }
 
-// Checks are the names of the checks in calls, sorted.
+// Checks returns the names of the checks in calls, sorted.
 func Checks(calls []Call) []string {
 	var names []string
 	for _, c := range calls {

@@ -26,7 +26,7 @@ func (c *Cluster) Agent(name string) *agent.Agent { return c.agents[name] }
 // Agents returns the running agents by name. The caller must not change the map.
 func (c *Cluster) Agents() map[string]*agent.Agent { return c.agents }
 
-// Leader is the server that leads in the highest term; "" if none leads.
+// Leader returns the server that leads in the highest term; "" if none leads.
 func (c *Cluster) Leader() string {
 	leader, term := "", uint64(0)
 	for _, name := range c.Plan.ServerNames() {
@@ -40,7 +40,7 @@ func (c *Cluster) Leader() string {
 	return leader
 }
 
-// LeadingAgent is the agent of the leader; nil if none leads.
+// LeadingAgent returns the agent of the leader; nil if none leads.
 func (c *Cluster) LeadingAgent() *agent.Agent { return c.agents[c.Leader()] }
 
 // errNoLeader means that no server leads, or that the leader's process ended before its response.
@@ -97,7 +97,7 @@ func (c *Cluster) settings(name string) *config.Config {
 	return s
 }
 
-// joins are the servers that an agent joins.
+// joins returns the servers that an agent joins.
 func (c *Cluster) joins(name string) []string {
 	if c.Plan.Scenario.Agent.JoinOnce && c.World.Node(name).Starts() > 1 {
 		return nil

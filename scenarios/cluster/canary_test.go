@@ -63,7 +63,7 @@ func TestDetectionTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got.Time.Count != 1 || got.Time.Max != 4*time.Second || got.Missed != 0 {
-		t.Errorf("of two deaths, one of which was detected after 4 s, the detection is %+v", got)
+		t.Errorf("detection = %+v, want one death detected after 4s and none missed", got)
 	}
 }
 

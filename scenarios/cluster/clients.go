@@ -8,7 +8,7 @@ import (
 	"tribune/sim"
 )
 
-// Timeout is the time after which a client abandons an operation.
+// Timeout returns the time after which a client abandons an operation.
 func (c *Cluster) Timeout() time.Duration { return c.Plan.Scenario.Workload.Timeout.Duration }
 
 // Works reports whether the client on a node runs, if there is such a node. A client that has ended

@@ -77,7 +77,7 @@ func New(w *sim.World, p spec.Plan) *Cluster {
 // ClientNetworks is the first network of clients. Agents and their machines are in earlier ones.
 const ClientNetworks = 16
 
-// Address is the address of host n, counted from 1, in network net.
+// Address returns the address of host n, counted from 1, in network net.
 func Address(net, n int) []netip.Addr {
 	const limit = 250 // hosts with the same second byte
 	return []netip.Addr{netip.AddrFrom4([4]byte{10, byte((n - 1) / limit), byte(net), byte((n-1)%limit + 1)})}

@@ -45,8 +45,8 @@ func newRemoteMonitors(c *Cluster) (all []*Monitor) {
 	return all
 }
 
-// Separated returns the last time at which the servers of the datacenters had not yet all seen each other: the
-// present if they still have not, and 0 for a single datacenter.
+// Separated returns the last time at which the servers of the datacenters had not yet all seen each other:
+// the current time if they still have not, and 0 for a single datacenter.
 func (m *Monitor) Separated() time.Duration { return m.separated }
 
 func (m *Monitor) pollFederation() {

@@ -103,7 +103,7 @@ func (m *members) observe(x *member, status int) {
 	x.dead = false
 }
 
-// statuses are the members as an agent sees them.
+// statuses returns the members as an agent sees them.
 func statuses(a *agent.Agent) map[string]int {
 	all := map[string]int{}
 	for _, m := range a.Members() {

@@ -96,7 +96,7 @@ func (m *Monitor) Levels() (l levels.Levels) {
 	}
 }
 
-// kindOf is the kind of agents on the nodes with these names.
+// kindOf returns the kind of agents on the nodes with these names.
 func kindOf(w *sim.World, name string, nodes []string) levels.Kind {
 	k := levels.Kind{Name: name}
 	for _, n := range nodes {
@@ -240,7 +240,7 @@ func (c *Cluster) Entry(server string, n *consensus.Node, i uint64) (e consensus
 	return e, err
 }
 
-// voters are the IDs of the raft group as a server knows it.
+// voters returns the IDs of the raft group as a server knows it.
 func voters(n *consensus.Node) (ids []string) {
 	group, err := n.Servers()
 	if err != nil {
@@ -254,7 +254,7 @@ func voters(n *consensus.Node) (ids []string) {
 	return ids
 }
 
-// hostOf is the host of an address with a port; "" for an invalid one.
+// hostOf returns the host of an address with a port; "" for an invalid one.
 func hostOf(address string) string {
 	a, err := netip.ParseAddrPort(address)
 	if err != nil {
@@ -302,7 +302,7 @@ func (m *Monitor) Equal() (bool, string) {
 	return true, ""
 }
 
-// applied is the last index that all servers have applied, and the digest of their state. An error
+// applied returns the last index that all servers have applied, and the digest of their state. An error
 // names the servers that differ.
 func (m *Monitor) applied() (index uint64, digest string, err error) {
 	first := ""

@@ -87,7 +87,7 @@ func (m *Monitor) Entries() []raftsafety.Entry {
 	return entries
 }
 
-// Commits are the commit indexes that the monitor saw.
+// Commits returns the commit indexes that the monitor saw.
 func (m *Monitor) Commits() Commits { return m.commits }
 
 // copyOf returns a state machine with the state of another one and nothing else, such as memory that

@@ -45,7 +45,7 @@ faults:
 	return r
 }
 
-// commandOutput is the output of a command.
+// commandOutput returns the output of a command.
 func commandOutput(t *testing.T, s *debugger.Session, out *bytes.Buffer, command string) string {
 	t.Helper()
 	out.Reset()
@@ -103,7 +103,7 @@ func TestInspection(t *testing.T) {
 	})
 	t.Run("nothing is not silence", func(t *testing.T) {
 		if text := run("sessions s1") + run("kv s1 nosuch"); strings.Count(text, "none") != 2 {
-			t.Errorf("where there is nothing it says: %s", text)
+			t.Errorf("output for an empty result = %q", text)
 		}
 	})
 	t.Run("a disk that stalls holds nobody up who looks", func(t *testing.T) {

@@ -99,7 +99,7 @@ func parts(t *testing.T, all map[string]any) map[string]json.RawMessage {
 	return texts
 }
 
-// seen is the snapshot of the run after 7 s.
+// seen returns the snapshot of the run after 7 s.
 func seen(t *testing.T) look.Seen {
 	t.Helper()
 	leads := state.Raft{

@@ -54,7 +54,7 @@ func storm(s spec.Scenario, seed uint64) spec.Scenario {
 	return d.all()
 }
 
-// bounds are the bounds of the file, completed by defaults.
+// bounds returns the bounds of the file, completed by defaults.
 func bounds(s spec.Scenario) spec.Explore {
 	if s.Storm {
 		return orElse(s.Explore, stormBounds())
@@ -66,7 +66,7 @@ func bounds(s spec.Scenario) spec.Explore {
 	return e
 }
 
-// survivable are the kinds of faults that a cluster survives in any number.
+// survivable returns the kinds of faults that a cluster survives in any number.
 func survivable() []string {
 	kinds := nemesis.Stormy().Kinds
 	for _, k := range faults.Kinds() {
@@ -77,7 +77,7 @@ func survivable() []string {
 	return kinds
 }
 
-// kinds are the survivable kinds of the scenario's faults; if it has none, all survivable kinds.
+// kinds returns the survivable kinds of the scenario's faults; if it has none, all survivable kinds.
 func kinds(s spec.Scenario) []string {
 	stormy := survivable()
 	var kinds []string
@@ -336,7 +336,7 @@ func (d *generator) stormSettings() {
 	}
 }
 
-// WithoutAgents is the scenario without client agents and without the clients that need one.
+// WithoutAgents returns the scenario without client agents and without the clients that need one.
 func WithoutAgents(s spec.Scenario) spec.Scenario {
 	defaults := spec.Defaults().Workload
 	s.Topology.Agents = 0
@@ -412,7 +412,7 @@ func (d *generator) pool() []candidate {
 	return all
 }
 
-// kindsForAgents are the kinds of faults that are generated for client agents.
+// kindsForAgents returns the kinds of faults that are generated for client agents.
 func kindsForAgents() []string {
 	return []string{"partition", "reset", "kill", "power", "restart", "pause"}
 }

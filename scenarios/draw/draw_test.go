@@ -31,7 +31,7 @@ func TestDefaultLag(t *testing.T) {
 			want = 1100 * time.Millisecond // a wide network doubles raft's times
 		}
 		if got := drawn.Checks.Lag.Duration; got != want {
-			t.Errorf("with %q and a raft multiplier of %d the lag is drawn as %v, want %v", text,
+			t.Errorf("with %q and a raft multiplier of %d the generated lag = %v, want %v", text,
 				drawn.Agent.RaftMultiplier, got, want)
 		}
 	}
@@ -201,7 +201,7 @@ func TestGeneratedDefaultReadsNeedNotBeLinearizable(t *testing.T) {
 		}
 		drawn := draw.Scenario(*s, 1)
 		if got := drawn.Checks.Linearizable; got != c.want {
-			t.Errorf("of what is drawn from %q linearizable is to be %q, want %q", c.text, got, c.want)
+			t.Errorf("Scenario(%q): Checks.Linearizable = %q, want %q", c.text, got, c.want)
 		}
 		if err := format.Check(drawn); err != nil {
 			t.Error(err)
@@ -233,7 +233,7 @@ func TestRemovedBoundLeavesOtherDraws(t *testing.T) {
 			}
 		}
 		if !differs {
-			t.Errorf("explore: %s has no effect on the drawn scenarios; see draw.Scenario", bound)
+			t.Errorf("explore: %s has no effect on the generated scenarios; see draw.Scenario", bound)
 		}
 	}
 }
@@ -270,7 +270,7 @@ func TestDelicateScenariosKeepTheirFaults(t *testing.T) {
 		s.Seed = 5
 		s.Allow.MissedFaults = true // another seed may not fire a trigger
 		if !reflect.DeepEqual(drawn, s) {
-			t.Errorf("%s became\n%s", file, format.Write(drawn, ""))
+			t.Errorf("Scenario() changed %s to\n%s", file, format.Write(drawn, ""))
 		}
 		s.Explore.Clients = []int{50, 50}
 		s.Explore.Faults = []int{4, 4}

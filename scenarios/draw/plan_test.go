@@ -34,7 +34,7 @@ func TestScheduleChangesNothingElse(t *testing.T) {
 		s.Schedule = spec.Schedule{Kind: "pct", Depth: 9}
 		named := draw.Plan(s, seed)
 		if named.Scenario.Schedule != s.Schedule {
-			t.Errorf("seed %d: %v", seed, named.Scenario.Schedule)
+			t.Errorf("seed %d: schedule = %v, want %v from the file", seed, named.Scenario.Schedule, s.Schedule)
 		}
 		named.Scenario.Schedule = with.Scenario.Schedule
 		if !reflect.DeepEqual(with, named) {

@@ -90,7 +90,7 @@ func TestClockRatesToAHundredThousandth(t *testing.T) {
 		}
 		mentioned := strings.Contains(explain.Plan(plan), "The clock of s1 goes at "+c.text+" of true time.")
 		if mentioned != (c.text != "") {
-			t.Errorf("of a rate of %v it says\n%s", c.rate, explain.Plan(plan))
+			t.Errorf("Plan() with a rate of %v is\n%s", c.rate, explain.Plan(plan))
 		}
 	}
 }

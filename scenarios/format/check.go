@@ -360,7 +360,7 @@ func (c *checker) explore() {
 // Link in explore.targets is one link between two servers.
 const Link = "link"
 
-// targets are the words that explore.targets may have.
+// targets returns the words that explore.targets may have.
 func (c *checker) targets() []string {
 	largest := *c.scenario
 	for _, n := range largest.Explore.Servers {

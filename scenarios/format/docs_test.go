@@ -56,7 +56,7 @@ func TestDocumentedFileHasAllKeys(t *testing.T) {
 	text := documented(t)
 	s, err := format.Parse("docs.yaml", []byte(text))
 	if err != nil {
-		t.Fatalf("%v\n%s", err, text)
+		t.Fatalf("Parse() of the documented example failed: %v\n%s", err, text)
 	}
 	if s.Name != "partition" || len(s.Faults) != 1 {
 		t.Errorf("docs/scenario-reference.md: the example under File format is read as %+v", s)

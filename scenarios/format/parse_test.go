@@ -65,7 +65,7 @@ func TestSpelling(t *testing.T) {
 	} {
 		got, err := format.Parse("x.yaml", []byte(text))
 		if err != nil {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("Parse(%q) failed: %v", text, err)
 		} else if !reflect.DeepEqual(got, want) {
 			t.Errorf("%q is read as\n%s\nwant\n%s", text, format.Write(*got, ""), format.Write(*want, ""))
 		}

@@ -30,7 +30,7 @@ func TestWriteAndParse(t *testing.T) {
 		text := format.Write(s, "first line\n\nlast line")
 		again, err := format.Parse(file, text)
 		if err != nil {
-			t.Fatalf("%v\n%s", err, text)
+			t.Fatalf("Parse() of the output of Write() failed: %v\n%s", err, text)
 		}
 		if !reflect.DeepEqual(*again, s) {
 			t.Errorf("%s\nis read as\n%+v\nand was\n%+v", text, *again, s)
@@ -47,7 +47,7 @@ func TestWriteAndParse(t *testing.T) {
 		text := format.Write(s, "")
 		again, err := format.Parse("x.yaml", text)
 		if err != nil {
-			t.Fatalf("%v\n%s", err, text)
+			t.Fatalf("Parse() of the output of Write() failed: %v\n%s", err, text)
 		}
 		if !reflect.DeepEqual(*again, s) {
 			t.Errorf("%s\nis read as\n%+v\nand was\n%+v", text, *again, s)

@@ -96,7 +96,7 @@ func (w *Watch) Look(now time.Duration, injected bool) {
 	}
 }
 
-// agents is the number of client agents.
+// agents returns the number of client agents.
 func (w *Watch) agents() (n int) {
 	for _, k := range w.kinds {
 		if k.Name == Agent {
@@ -106,7 +106,7 @@ func (w *Watch) agents() (n int) {
 	return n
 }
 
-// highest are the levels now, by kind.
+// highest returns the levels now, by kind.
 func (w *Watch) highest() map[string]Level {
 	high := map[string]Level{}
 	for _, k := range w.kinds {
@@ -124,7 +124,7 @@ func (w *Watch) Back(r *Levels) (bool, string) {
 	return r.Text == "" || !r.Asked, r.Text
 }
 
-// growth is the allowed growth of a level with these numbers of servers and client agents.
+// growth returns the allowed growth of a level with these numbers of servers and client agents.
 func growth(kind string, servers, agents int) Level {
 	g := Level{Goroutines: Goroutines + servers*PeerGoroutines, Streams: Streams + servers*PeerStreams}
 	if kind == Server {

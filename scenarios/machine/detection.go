@@ -19,7 +19,7 @@ const (
 	Detection = checkInterval + checkTimeout + syncTime
 )
 
-// SuspicionBound is the longest time from the death of one of n members until gossip sees it as dead
+// SuspicionBound returns the longest time from the death of one of n members until gossip sees it as dead
 // (memberlist's LAN settings: a probe a second, each member in turn), and the catalog does.
 func SuspicionBound(n int) time.Duration {
 	turn := time.Duration(2*n) * ProbeEvery // until it is probed, in the worst order
@@ -29,7 +29,7 @@ func SuspicionBound(n int) time.Duration {
 // ProbeEvery is the interval at which a member probes another one.
 const ProbeEvery = time.Second
 
-// SuspicionAtMost is the longest time from a suspicion in a cluster of n members until the catalog
+// SuspicionAtMost returns the longest time from a suspicion in a cluster of n members until the catalog
 // shows the suspected member as dead (memberlist's LAN settings: suspicion mult 4, at most 6 times
 // the least; Lifeguard, Dadgar et al. 2018, section IV).
 func SuspicionAtMost(n int) time.Duration {

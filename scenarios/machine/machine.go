@@ -82,7 +82,7 @@ func (s *Set) Add(i int) {
 	m.web = s.cluster.World.AddNode(sim.NodeConfig{Name: fmt.Sprint("web", i+1), Addrs: at})
 }
 
-// ServiceName is the name of a service on the agents of a group, such as web for the first and web-2 for the
+// ServiceName returns the name of a service on the agents of a group, such as web for the first and web-2 for the
 // second. Its ID is the same in all groups.
 func ServiceName(id string, group int) string {
 	if group == 0 {
@@ -91,7 +91,7 @@ func ServiceName(id string, group int) string {
 	return fmt.Sprintf("%s-%d", id, group+1)
 }
 
-// ServiceNames are the names of the services of all groups.
+// ServiceNames returns the names of the services of all groups.
 func (s *Set) ServiceNames() (names []string) {
 	for group := range s.Groups {
 		names = append(names, ServiceName(Web, group), ServiceName(Job, group))
@@ -131,7 +131,7 @@ func (m *Machine) serve(ctx context.Context, h host.Host, _ *slog.Logger) error 
 	return nil
 }
 
-// script is the outcome of the check of the job.
+// script returns the outcome of the check of the job.
 func (m *Machine) script(ctx context.Context, c host.Command) (int, error) {
 	select {
 	case <-ctx.Done():
@@ -221,7 +221,7 @@ func (s *Set) Restarted(agent string, running bool) {
 	}
 }
 
-// Addresses are the machines of a group on which a service is up, sorted.
+// Addresses returns the machines of a group on which a service is up, sorted.
 func (s *Set) Addresses(service string, group int) []string {
 	up := []string{}
 	for _, m := range s.Groups[group] {

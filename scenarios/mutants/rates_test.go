@@ -71,7 +71,7 @@ func TestHalvedNeedsSignificance(t *testing.T) {
 		{what: "grown", baseline: 3, baselineRuns: 15, now: 15, nowOf: 15},
 	} {
 		if got := mutants.Halved(rate(c.baseline, c.baselineRuns), rate(c.now, c.nowOf)); got != c.halved {
-			t.Errorf("%s: halved %v", c.what, got)
+			t.Errorf("%s: Halved() = %v, want %v", c.what, got, c.halved)
 		}
 	}
 }
@@ -114,7 +114,7 @@ func TestMissedMutantsCountAsLatest(t *testing.T) {
 		{[]time.Duration{3, 1, 2}, 7, 0, false},
 	} {
 		if got, ok := mutants.Median(c.caught, c.of); got != c.want || ok != c.ok {
-			t.Errorf("%v of %d: %d, %v", c.caught, c.of, got, ok)
+			t.Errorf("Median(%v, %d) = %d, %v; want %d, %v", c.caught, c.of, got, ok, c.want, c.ok)
 		}
 	}
 }

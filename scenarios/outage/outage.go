@@ -112,7 +112,7 @@ func order(kind string) int {
 	return 1
 }
 
-// longest is the length of the longest of the spans that overlap a window, the part
+// longest returns the length of the longest of the spans that overlap a window, the part
 // outside the window included.
 func longest(spans []Span, window Span) time.Duration {
 	peak := time.Duration(0)

@@ -100,7 +100,7 @@ func (r Run) explain() string {
 
 func (r Run) seed() []string { return []string{"-seed", strconv.FormatUint(r.Plan.Seed, 10)} }
 
-// ops are the operations of all histories, one history after the other.
+// ops returns the operations of all histories, one history after the other.
 func ops(run Run) []page.Op {
 	r := run.Result
 	name := run.Plan.ClientName
@@ -137,7 +137,7 @@ func ops(run Run) []page.Op {
 	return all
 }
 
-// verdicts are the verdicts of a result in words.
+// verdicts returns the verdicts of a result in words.
 func verdicts(r verdict.Result) []page.Verdict {
 	all := []page.Verdict{}
 	for _, v := range r.Verdicts {

@@ -209,7 +209,7 @@ func (s *traceParser) end() {
 	}
 }
 
-// crashFinding is the finding for a run without a result: the end of its trace.
+// crashFinding returns the finding for a run without a result: the end of its trace.
 func crashFinding(r verdict.Result, v verdict.Verdict) page.Finding {
 	return page.Finding{Kind: "the end", Text: fmt.Sprintf("the trace ends at %.3f s: %s", r.Virtual.Seconds(),
 		v.Text), At: int64(r.Virtual)}

@@ -20,7 +20,7 @@ func TestReportReplacesAnEarlierOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, report.DeathFile)); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("the report of a run that ended says that it died: %v", err)
+		t.Errorf("the report of a run that ended has a crash: %v", err)
 	}
 }
 

@@ -27,7 +27,7 @@ func TestVerdictsAsJSON(t *testing.T) {
 	}
 	lines := strings.Split(strings.TrimSpace(b.String()), "\n")
 	if len(lines) != 2 {
-		t.Fatalf("%d lines", len(lines))
+		t.Fatalf("WriteJSON() wrote %d lines, want 2", len(lines))
 	}
 	var back report.Summary
 	if err := json.Unmarshal([]byte(lines[0]), &back); err != nil {

@@ -277,7 +277,7 @@ func TestPageOfALongRun(t *testing.T) {
 		t.Errorf("%d of %d messages", len(d.Messages.Rows), d.Sample.Messages)
 	}
 	if len(d.Ops.Rows) != 30_000 {
-		t.Errorf("%d operations", len(d.Ops.Rows))
+		t.Errorf("the page has %d operations, want 30000", len(d.Ops.Rows))
 	}
 	f := d.Verdicts[0].Findings[0]
 	near := 0
@@ -338,11 +338,11 @@ func TestFolderWithoutAReportIsRefused(t *testing.T) {
 	dir := reported(t, r, recorded(t, events).Bytes())
 	if _, _, err := report.Read(filepath.Dir(dir)); err == nil ||
 		!strings.Contains(err.Error(), "take one of those in it: "+dir) {
-		t.Errorf("of the folder of a folder: %v", err)
+		t.Errorf("error for the parent of a report = %v, want it to name the report", err)
 	}
 	if _, _, err := report.Read(t.TempDir()); err == nil ||
 		!strings.Contains(err.Error(), "is not the folder of a report: it has no") {
-		t.Errorf("of an empty folder: %v", err)
+		t.Errorf("error for an empty folder = %v, want \"not the folder of a report\"", err)
 	}
 }
 
@@ -355,7 +355,7 @@ func TestWriteAndRead(t *testing.T) {
 	}
 	r.Result.Picture = "" // it is in the page
 	if diff := cmp.Diff(r.Made, made) + cmp.Diff(r.Result, result); diff != "" {
-		t.Error(diff)
+		t.Errorf("Read() differs from what was written (-want +got):\n%s", diff)
 	}
 	text, err := os.ReadFile(filepath.Join(dir, report.TextFile))
 	if err != nil {
@@ -387,7 +387,7 @@ func TestFindingsOfTheRecovery(t *testing.T) {
 	}
 }
 
-// dead is the tiny run with a crash when the lock was requested. Its trace ends within an event.
+// dead returns the tiny run with a crash when the lock was requested. Its trace ends within an event.
 func dead(t *testing.T) (r report.Run, recording []byte) {
 	t.Helper()
 	r, events := tiny()
@@ -462,7 +462,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 		},
 	}
 	if diff := cmp.Diff(want, result); diff != "" {
-		t.Error(diff)
+		t.Errorf("the result from the trace differs (-want +got):\n%s", diff)
 	}
 	for file, says := range map[string][]string{
 		report.DeathFile: {"panic: <no> lock\n", "the last line"},
@@ -480,7 +480,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 			}
 		}
 		if lines := strings.Count(string(text), "more\n"); file == report.TextFile && lines > 500 {
-			t.Errorf("the text has %d lines of what the process said", lines)
+			t.Errorf("the text has %d lines of the process's output", lines)
 		}
 	}
 	if j := report.Summarize(r, dir, r.Died); j.OK || j.Error != "exit status 2: panic: <no> lock" {

@@ -65,7 +65,7 @@ func Text(run Run, d page.Data) string {
 	return b.String()
 }
 
-// measured is the part of a report that only a complete run has.
+// measured returns the part of a report that only a complete run has.
 func measured(run Run) string {
 	r := run.Result
 	return fmt.Sprintf("Fingerprint %s\nSchedule %v: %d turns of goroutines, %d of them preempted; about %.0f "+

@@ -37,7 +37,7 @@ const (
 	memoryPerAgent = 16 << 20
 )
 
-// plan is the run of an Order in JSON.
+// plan decodes an Order from JSON, and returns the plan of its run.
 func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 	var o Order
 	if err := json.Unmarshal(in, &o); err != nil {

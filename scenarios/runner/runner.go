@@ -52,10 +52,10 @@ type Death = runs.Death
 
 const child = "scenario"
 
-// Children is the table for launch.ChildMain of a program that runs scenarios.
+// Children returns the table for launch.ChildMain of a program that runs scenarios.
 func Children() map[string]launch.Main { return map[string]launch.Main{child: runs.Child(plan)} }
 
-// run is the order for package runs. The binary is the program that executes the run; "": this one.
+// run returns the order for package runs. The binary is the program that executes the run; "": this one.
 func (o Order) run(binary string) runs.Order {
 	return runs.Order{
 		Name:    o.Scenario.Name,

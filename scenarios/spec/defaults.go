@@ -10,7 +10,7 @@ const (
 	minute = time.Minute
 )
 
-// Defaults is the scenario of a file that sets nothing.
+// Defaults returns the scenario of a file that sets nothing.
 func Defaults() Scenario {
 	s := Scenario{
 		Topology: Topology{Servers: 5, Clients: 5},

@@ -24,17 +24,17 @@ func numbered(prefix string, n int) []string {
 	return names
 }
 
-// ServerNames are the names of the servers. The caller must not change the slice.
+// ServerNames returns the names of the servers. The caller must not change the slice.
 func (p *Plan) ServerNames() []string { return p.serverNames }
 
-// AgentNames are the names of the client agents. The caller must not change the slice.
+// AgentNames returns the names of the client agents. The caller must not change the slice.
 func (p *Plan) AgentNames() []string { return p.agentNames }
 
-// MemberNames are the names of all agents, which gossip with each other. The caller must not
+// MemberNames returns the names of all agents, which gossip with each other. The caller must not
 // change the slice.
 func (p *Plan) MemberNames() []string { return p.memberNames }
 
-// Endpoints are the agents that serve the clients.
+// Endpoints returns the agents that serve the clients.
 func (p *Plan) Endpoints() []string {
 	if p.Scenario.Workload.Via == "agents" {
 		return p.agentNames
@@ -42,7 +42,7 @@ func (p *Plan) Endpoints() []string {
 	return p.serverNames
 }
 
-// Role is the role of a node: "server", "agent" (a client agent), "client" (its operations are
+// Role returns the role of a node: "server", "agent" (a client agent), "client" (its operations are
 // checked) or "other" (a watcher, a registrar, the operator, ...).
 func (p Plan) Role(node string) string {
 	switch {
@@ -64,7 +64,7 @@ func (p Plan) Role(node string) string {
 	return "other"
 }
 
-// ClientName is the node of the client with this number in the histories.
+// ClientName returns the node of the client with this number in the histories.
 func (p Plan) ClientName(number int) string {
 	clients, contenders := p.Scenario.Topology.Clients, p.Scenario.Workload.Groups[Contenders]
 	switch after := number - clients; {

@@ -29,7 +29,7 @@ type ServerPlan struct {
 	Rate float64 // of its clock
 }
 
-// Clock is the server's clock.
+// Clock returns the server's clock.
 func (s ServerPlan) Clock() sim.Clock {
 	c := sim.ClockAt(s.Rate)
 	c.Skew = s.Skew
@@ -55,7 +55,7 @@ func NewPlan(s Scenario, seed uint64) Plan {
 // AllFaults lists the faults of the scenario and of its branches.
 func (s Scenario) AllFaults() []Fault { return nemesis.AllFaults(s.Faults, s.Branches) }
 
-// End is the end of the fault phase: Duration, unless a branch ends it earlier.
+// End returns the end of the fault phase: Duration, unless a branch ends it earlier.
 func (s Scenario) End() time.Duration { return nemesis.End(s.Duration.Duration, s.Branches) }
 
 // FaultTopology returns the nodes, roles, kinds and triggers of faults in this scenario.
@@ -84,7 +84,7 @@ func Kinds() []nemesis.Kind {
 	return all
 }
 
-// Earliest is the true time that passes at least until d has passed by the clock of any server.
+// Earliest returns the true time that passes at least until d has passed by the clock of any server.
 func (s Scenario) Earliest(d time.Duration) time.Duration {
 	fastest := 1.0
 	if rates := s.Clocks.Rates; len(rates) == 2 {
@@ -99,7 +99,7 @@ func (s Scenario) Earliest(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * float64(c.Den) / float64(c.Num))
 }
 
-// Latest is the true time until d has passed by the clocks of all servers, without faults that
+// Latest returns the true time until d has passed by the clocks of all servers, without faults that
 // slow clocks down.
 func (s Scenario) Latest(d time.Duration) time.Duration {
 	slowest := 1.0

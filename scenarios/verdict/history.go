@@ -77,7 +77,7 @@ func (r *Result) measure() {
 	r.Figures.Outages = outage.ByKind(injections, r.Figures.Leaderless, outage.Between(r.writes(), end))
 }
 
-// writes are the return times of successful writes.
+// writes returns the return times of successful writes.
 func (r *Result) writes() (at []time.Duration) {
 	for _, o := range r.History {
 		if o.Kind != linearizability.Get && o.Outcome == linearizability.OK {
@@ -87,7 +87,7 @@ func (r *Result) writes() (at []time.Duration) {
 	return at
 }
 
-// attempts are the times of all writes, successful or not.
+// attempts returns the times of all writes, successful or not.
 func (r *Result) attempts() (times []outage.Span) {
 	for _, o := range r.History {
 		if o.Kind != linearizability.Get {

@@ -68,7 +68,7 @@ func canaries() map[string]Result {
 	}
 }
 
-// strict are the usual checks with limits of outages and the age of reads.
+// strict returns the usual checks with limits of outages and the age of reads.
 func strict(outage, behind time.Duration) spec.Checks {
 	c := spec.Defaults().Checks
 	c.Outage.Duration = outage

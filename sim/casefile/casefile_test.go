@@ -219,7 +219,7 @@ func TestRead(t *testing.T) {
 			want.Many = []part{{Kind: "kill", At: casefile.Duration{Duration: time.Second}}}
 		}
 		if _, err := casefile.Read("f.yaml", []byte(text), &got); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("Read(%s) failed: %v", name, err)
 		} else if d := cmp.Diff(want, got); d != "" {
 			t.Errorf("%s (-want +got)\n%s", name, d)
 		}

@@ -113,7 +113,7 @@ func New(r Run, p Program, out io.Writer) *Session {
 // letters returns the common part of names such as s10 and s9.
 func letters(name string) string { return strings.TrimRight(name, "0123456789") }
 
-// Prompt is the prompt, with the position.
+// Prompt returns the prompt, with the position.
 func (s *Session) Prompt() string { return fmt.Sprintf("(%v #%d) ", s.now(), s.at.event) }
 
 func (s *Session) now() time.Duration { return s.run.Events[s.at.event].At + s.at.after }

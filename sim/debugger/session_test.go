@@ -58,7 +58,7 @@ func TestDiffExcludesWarning(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text := out.String(); !s.diverged || !strings.Contains(text, "REPLAY DIVERGED") || strings.Contains(text, "- !!!") {
-		t.Errorf("diverged: %t\n%s", s.diverged, text)
+		t.Errorf("diverged = %t, want true and a warning outside the difference\n%s", s.diverged, text)
 	}
 }
 
@@ -103,7 +103,7 @@ func TestEveryCommandIsExplained(t *testing.T) {
 		out.Reset()
 		if err := s.Do(t.Context(), "help "+c.Name); err != nil || !strings.HasPrefix(out.String(), c.Name) ||
 			!strings.Contains(out.String(), c.About) {
-			t.Errorf("help %s: %v\n%s", c.Name, err, out.String())
+			t.Errorf("help %s = %v, want the command's name and summary\n%s", c.Name, err, out.String())
 		}
 	}
 }

@@ -17,7 +17,7 @@ func TestScriptContinuesAfterAnError(t *testing.T) {
 		t.Errorf("Serve() = %v, want ErrCommand naming frob", err)
 	}
 	if s.Prompt() != "(1s #2) " {
-		t.Errorf("it is at %s", s.Prompt())
+		t.Errorf("Prompt() = %q, want \"(1s #2) \"", s.Prompt())
 	}
 	if err := s.Serve(t.Context(), "back;quit;frob", nil); err != nil {
 		t.Errorf("commands after quit: %v", err)

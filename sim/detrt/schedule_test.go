@@ -47,7 +47,7 @@ func TestFeaturesAreCountedAndJoined(t *testing.T) {
 	a, b := detrt.Features{0b0011, 0}, detrt.Features{0b0110, 1}
 	union, added := a.Join(b)
 	if added != 2 || union.Len() != 4 || a.Len() != 2 {
-		t.Errorf("%b, %d added", union, added)
+		t.Errorf("Join() = %b, %d; want 4 bits, 2 of them added", union, added)
 	}
 	if e := union.Estimate(); math.Abs(e-16*math.Log(16.0/12)) > 1e-9 {
 		t.Errorf("the estimate for 4 of 16 bits is %.2f features", e)

@@ -63,7 +63,7 @@ func TestAfterWakesSleepingLoop(t *testing.T) {
 		done := make(chan time.Duration, 1)
 		loop.After(time.Second, func() { done <- loop.Now() })
 		if at := <-done; at != time.Second {
-			t.Errorf("it ran at %v", at)
+			t.Errorf("the event ran at %v, want 1s", at)
 		}
 		cancel()
 		<-ended

@@ -43,7 +43,7 @@ func polled(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, 0
 }
 
-// limit returns the index of a direction in the limits.
+// limit returns the index of a direction's deadline in descriptor.limits.
 func limit(write bool) int {
 	if write {
 		return 1

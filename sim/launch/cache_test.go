@@ -32,7 +32,7 @@ func TestUsedBinaryStays(t *testing.T) {
 		}
 	}
 	if again := made("used"); again != used {
-		t.Errorf("%s became %s", used, again)
+		t.Errorf("the path of the binary changed from %s to %s", used, again)
 	}
 	made("another")
 	if _, err := os.Stat(used); err != nil {

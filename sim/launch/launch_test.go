@@ -64,7 +64,7 @@ func TestOutputPassesInputAndOutput(t *testing.T) {
 	in := bytes.Repeat([]byte("0123456789abcdef"), 1<<12)
 	out, err := launch.Output(t.Context(), launch.Spec{Main: "echo", Input: in})
 	if err != nil || !bytes.Equal(out, bytes.Repeat(in, 100)) {
-		t.Errorf("%d bytes, %v", len(out), err)
+		t.Errorf("Output() = %d bytes, %v; want the input 100 times", len(out), err)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestRemovedProgramStartsItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := cmd.Wait(); err != nil {
-		t.Errorf("%v\n%s", err, output.String())
+		t.Errorf("%v failed: %v\n%s", cmd, err, output.String())
 	}
 }
 

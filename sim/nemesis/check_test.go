@@ -103,7 +103,7 @@ func TestCheckTriggers(t *testing.T) {
 		fault("kill", "random", "fault-ends", 0, line("paused")),
 	} {
 		if err := topology().Check(f, time.Minute); err != nil {
-			t.Errorf("%+v: %v", f, err)
+			t.Errorf("Check(%+v) = %v, want nil", f, err)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func TestRandomFaultsAreValid(t *testing.T) {
 		faults := nemesis.Random(rand.New(rand.NewPCG(seed, 1)), end, mix)
 		for _, f := range faults {
 			if err := c.Check(f, end); err != nil {
-				t.Errorf("%+v: %v", f, err)
+				t.Errorf("Check(%+v) = %v, want nil", f, err)
 			}
 		}
 		for _, s := range c.Draw(faults, seed, end) {
@@ -93,7 +93,7 @@ func TestVariedFaultsAreValid(t *testing.T) {
 		for range 20 {
 			for _, f := range faults {
 				if err := c.Check(f, end); err != nil {
-					t.Fatalf("%+v: %v", f, err)
+					t.Fatalf("Check(%+v) = %v, want nil", f, err)
 				}
 			}
 			faults = nemesis.Vary(r, faults, faults, end, mix)
@@ -110,7 +110,7 @@ func TestOnceRepeatsInjection(t *testing.T) {
 	for _, s := range topology().Draw([]nemesis.Fault{f}, 1, time.Minute) {
 		once := s.Once()
 		if err := topology().Check(once, time.Minute); err != nil {
-			t.Errorf("%+v: %v", once, err)
+			t.Errorf("Check(%+v) = %v, want nil", once, err)
 		}
 		alone := topology().Draw([]nemesis.Fault{once}, 1, time.Minute)
 		want := topology().Describe(s, s.Hits)

@@ -98,7 +98,7 @@ func injectionCases() map[string]testCase {
 				s.expect("300ms power failure of n2, on file-write-after")
 				for _, e := range s.after("", "power failure of n2, on file-write-after") {
 					if e.Node == "n2" && e.Kind == trace.DiskSync && e.At < 800*ms {
-						s.errorf("it synced at %v, without power", e.At)
+						s.errorf("n2 synced at %v, without power", e.At)
 					}
 				}
 				s.lost("n2")
@@ -110,7 +110,7 @@ func injectionCases() map[string]testCase {
 				s.expect("300ms kill -9 of n2, on file-write-before")
 				// Two before, and one each 100 ms from 900 ms on.
 				if n := len(s.World.Node("n2").Disk().Content("/count")); n != 2+92 {
-					s.errorf("it has written %d times", n)
+					s.errorf("n2 has written %d times, want 94", n)
 				}
 			},
 		},
@@ -121,12 +121,12 @@ func injectionCases() map[string]testCase {
 				for _, e := range s.after("n3", "pause") {
 					if e.Node == "n3" && e.Kind == trace.DiskSync {
 						if e.At < 2100*ms {
-							s.errorf("it synced at %v, while it was paused", e.At)
+							s.errorf("the node synced at %v, while it was paused", e.At)
 						}
 						return
 					}
 				}
-				s.errorf("it never synced again")
+				s.errorf("the node never synced again")
 			},
 		},
 		"nth, times, at and after": {
@@ -326,7 +326,7 @@ func TestObserversDoNotChangeRun(t *testing.T) {
 		want := runCase(t, "observes a disk", seed)
 		for _, other := range []string{"observes all log lines", "observes some log lines"} {
 			if runCase(t, other, seed) != want {
-				t.Errorf("seed %d: a story that %s is a different run", seed, other)
+				t.Errorf("seed %d: the test case that %s is a different run", seed, other)
 			}
 		}
 		if runCase(t, "has a register", seed) != runCase(t, "observes nothing", seed) {
@@ -395,7 +395,7 @@ func TestNarrower(t *testing.T) {
 		faults = nil
 		for _, c := range all {
 			if err := topology().Check(c.Case[0], time.Minute); err != nil {
-				t.Errorf("%s: %v", c.What, err)
+				t.Errorf("Check() of the candidate %q = %v, want nil", c.What, err)
 			}
 			got, faults = append(got, c.What), c.Case
 		}

@@ -28,7 +28,7 @@ type Role struct {
 	Unless string
 }
 
-// Follower is the role of the servers that do not have the role "leader".
+// Follower returns the role of the servers that do not have the role "leader".
 func Follower() Role {
 	return Role{Name: "follower", Words: "a follower of that time", Unless: "leader"}
 }

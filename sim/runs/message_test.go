@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// written is the output of a process that write fills.
+// written returns the output of a process that write fills.
 func written(write func(*Output) error) *bytes.Buffer {
 	var b bytes.Buffer
 	if err := write(&Output{&b}); err != nil {

@@ -81,7 +81,7 @@ func (d *Death) Error() string {
 // Unwrap returns the end of the process.
 func (d *Death) Unwrap() error { return d.Err }
 
-// Cause is the cause in one line: the first line of the output, or else the end of the process.
+// Cause returns the cause in one line: the first line of the output, or else the end of the process.
 func (d *Death) Cause() string {
 	first, _, _ := strings.Cut(d.Output, "\n")
 	if first = strings.TrimSpace(first); first == "" {

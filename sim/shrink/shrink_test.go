@@ -59,7 +59,7 @@ func TestResultHasOnlyRelevantElements(t *testing.T) {
 		return at >= 0 && slices.IndexFunc(list[at+1:], func(v int) bool { return v >= 57 }) >= 0
 	})
 	if got := smallest(t, start, o); !slices.Equal(got, []int{13, 57}) {
-		t.Errorf("left: %v", got)
+		t.Errorf("Smallest() = %v, want [13 57]", got)
 	}
 	if tries > 200 {
 		t.Errorf("%d tries for a hundred elements", tries)

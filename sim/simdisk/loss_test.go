@@ -175,7 +175,7 @@ func TestLossesAreCompleteAndTrue(t *testing.T) {
 		d.Crash()
 		lost := d.Losses()
 		if after := contents(t, d); (before == after) != (len(lost) == 0) {
-			t.Fatalf("lost %q:\n%s\n%s", lost, before, after)
+			t.Fatalf("Losses() = %q, want some exactly if these differ:\n%s\n%s", lost, before, after)
 		}
 	})
 }

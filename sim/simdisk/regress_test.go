@@ -184,7 +184,7 @@ func TestMatches(t *testing.T) {
 		{"/data/*", "/data/raft/1.wal", false}, {"raft/*", "/data/raft/1.wal", false}, {"[", "[", false},
 	} {
 		if got := simdisk.Matches(c.pattern, c.name); got != c.want {
-			t.Errorf("%q matches %q: %t", c.pattern, c.name, got)
+			t.Errorf("Matches(%q, %q) = %t, want %t", c.pattern, c.name, got, c.want)
 		}
 	}
 }

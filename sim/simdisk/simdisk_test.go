@@ -156,7 +156,7 @@ func TestReplaceIsAtomicInCrash(t *testing.T) {
 		got, err := host.ReadFile(d, "f")
 		must(t, err)
 		if string(got) != "old" && string(got) != "new" {
-			t.Fatalf("seed %d: %q", seed, got)
+			t.Fatalf("seed %d: content = %q, want old or new", seed, got)
 		}
 	}
 }

@@ -142,7 +142,7 @@ func TestStreamStallsDuringPartition(t *testing.T) {
 			t.Errorf("transfer() = %q, %v; want hello", got, err)
 		}
 		if took := time.Since(start); took < 4*time.Second {
-			t.Errorf("it took %v, less than the partition", took)
+			t.Errorf("the transfer took %v, want at least the 4s of the partition", took)
 		}
 	})
 }
@@ -194,7 +194,7 @@ func TestReopenedHostResetsOldStreams(t *testing.T) {
 		}
 		_ = c.SetReadDeadline(time.Now().Add(5 * time.Second))
 		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("a crashed host must not answer: %v", err)
+			t.Errorf("a crashed host must not respond: %v", err)
 		}
 		hosts["a"].Reopen()
 		_ = c.SetReadDeadline(time.Time{})
@@ -270,10 +270,10 @@ func TestKeepaliveEndsHalfOpenStream(t *testing.T) {
 		hosts["a"].Crash()
 		start := time.Now()
 		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ETIMEDOUT) {
-			t.Errorf("read: %v", err)
+			t.Errorf("Read() = %v, want ETIMEDOUT", err)
 		}
 		if took := time.Since(start); took < 2*time.Minute || took > 4*time.Minute {
-			t.Errorf("it took %v", took)
+			t.Errorf("the read failed after %v, want 2m to 4m", took)
 		}
 	})
 }

@@ -60,7 +60,7 @@ func (s *Stack) empty() {
 	s.bound = nil
 }
 
-// Name is the host's name.
+// Name returns the host's name.
 func (s *Stack) Name() string { return s.name }
 
 // Crash removes the host from the network at once. Its sockets vanish without a packet to their
@@ -181,7 +181,7 @@ func (s *Stack) source(to netip.Addr) netip.Addr {
 
 func localhost() netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0, 1}) }
 
-// IPv6Only is the local address of a socket for all IPv6 addresses of its host. A socket that is
+// IPv6Only returns the local address of a socket for all IPv6 addresses of its host. A socket that is
 // bound to [::] also receives IPv4 packets.
 func IPv6Only() netip.Addr { return netip.IPv6Unspecified().WithZone(only) }
 

@@ -39,7 +39,7 @@ func (e *Endpoint) Status() Status {
 		return Status{State: Listening, Unread: len(e.listener.queue)}
 	case e.packet != nil && len(e.packet.queue) > 0:
 		return Status{State: Closed, Unread: len(e.packet.queue[0].data)}
-	case e.unknown && !e.answered:
+	case e.unknown && !e.timedOut:
 		return Status{State: SynSent}
 	case e.stream == nil:
 		return Status{State: Closed}

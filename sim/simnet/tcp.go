@@ -18,7 +18,7 @@ type state uint8
 
 const (
 	synSent     state = iota // a SYN was sent
-	synReceived              // a SYN was answered, and the response is not yet acknowledged
+	synReceived              // a SYN-ACK was sent and is not yet acknowledged
 	established              // including the states of closing, which have flags of their own
 	gone                     // forgotten by the kernel
 )

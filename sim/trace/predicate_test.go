@@ -34,7 +34,7 @@ func TestPredicate(t *testing.T) {
 	} {
 		p, err := trace.ParsePredicate(text)
 		if err != nil {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("ParsePredicate(%q) failed: %v", text, err)
 		} else if got := p(number, e); got != want {
 			t.Errorf("predicate %s = %t, want %t", text, got, want)
 		}
@@ -75,7 +75,8 @@ func TestPredicateErrorShowsColumn(t *testing.T) {
 			continue
 		}
 		if wrong.Column != utf8.RuneCountInString(c.mark) || !strings.Contains(wrong.Reason, c.reason) {
-			t.Errorf("%q: column %d, %s", c.text, wrong.Column, wrong.Reason)
+			t.Errorf("ParsePredicate(%q) fails at column %d with %q, want after %q with %q",
+				c.text, wrong.Column, wrong.Reason, c.mark, c.reason)
 		}
 	}
 	_, err := trace.ParsePredicate("kind=log and size>big")
@@ -97,7 +98,7 @@ func FuzzPredicate(f *testing.F) {
 			p(1, trace.Event{Kind: trace.Log, Node: "s1"})
 			not, err := trace.ParsePredicate("not (" + text + ")")
 			if err != nil || not(1, trace.Event{Kind: trace.Log}) == p(1, trace.Event{Kind: trace.Log}) {
-				t.Errorf("%q, negated: %v", text, err)
+				t.Errorf("the negation of %q has the same result, or fails: %v", text, err)
 			}
 			return
 		}

@@ -255,7 +255,7 @@ func TestLongTextIsOneReadableLine(t *testing.T) {
 		0)
 	events := readAll(t, b)
 	if len(events) != 2 || events[1].Text != "a\nb\r" {
-		t.Fatalf("%d events", len(events))
+		t.Fatalf("read %d events, want 2, the second with its line ends", len(events))
 	}
 	if line := trace.Format(events[1]); strings.ContainsAny(line, "\n\r") {
 		t.Errorf("Format() = %q, want a single line", line)

@@ -48,7 +48,7 @@ func TestRepeatedFailure(t *testing.T) {
 	} {
 		keep, more := repeated(first, c.rerun, c.err)
 		if (more == "") != (c.wantOutput == "") || !strings.Contains(more, c.wantOutput) {
-			t.Errorf("%s: it says %q, want %q", c.what, more, c.wantOutput)
+			t.Errorf("%s: output = %q, want %q", c.what, more, c.wantOutput)
 		}
 		last := keep.Verdicts[len(keep.Verdicts)-1]
 		if keep.OK || last.OK || last.Check != c.check || !strings.Contains(last.Text, c.text) {

@@ -83,7 +83,7 @@ func standard(run func(ctx context.Context, args []string) error) func(*Console,
 	return func(_ *Console, ctx context.Context, args []string) error { return run(ctx, args) }
 }
 
-// Children is the table for launch.ChildMain of a program with these commands.
+// Children returns the table for launch.ChildMain of a program with these commands.
 func Children() map[string]launch.Main {
 	children := runner.Children()
 	maps.Copy(children, evaluate.Children())

@@ -64,7 +64,7 @@ func TestHelpSpellings(t *testing.T) {
 	}
 }
 
-// traced is the file of a trace of three events.
+// traced returns the file of a trace of three events.
 func traced(t *testing.T) (name string) {
 	t.Helper()
 	name = filepath.Join(t.TempDir(), "trace.bin")
@@ -127,12 +127,12 @@ func simctl(args ...string) (out, stderr string, status int) {
 	return o.String(), e.String(), status
 }
 
-// printed is the output of a command that must succeed.
+// printed returns the output of a command that must succeed.
 func printed(t *testing.T, args []string) string {
 	t.Helper()
 	out, stderr, status := simctl(args...)
 	if status != exitOK {
-		t.Fatalf("%v: status %d: %s", args, status, stderr)
+		t.Fatalf("simctl %v = status %d, want 0: %s", args, status, stderr)
 	}
 	return out
 }
@@ -188,7 +188,7 @@ func TestMistypedCommand(t *testing.T) {
 func TestListOfMutantsHasItsMeasurements(t *testing.T) {
 	got := printed(t, []string{"mutants", "-list", "blind-cas"})
 	if !strings.Contains(got, "| partition | linearizable | 1 | 1m0s |") {
-		t.Errorf("it prints\n%s", got)
+		t.Errorf("the output lacks the mutant's row:\n%s", got)
 	}
 }
 
@@ -215,7 +215,7 @@ func TestShrunkScenarioIsPrintedIfItCannotBeWritten(t *testing.T) {
 		t.Errorf("on a full disk: %v", err)
 	}
 	if !strings.Contains(out.String(), "name: small\n") {
-		t.Errorf("it prints %q", out.String())
+		t.Errorf("output = %q, want the scenario", out.String())
 	}
 }
 
@@ -268,7 +268,7 @@ func TestExplainEachScenario(t *testing.T) {
 		t.Fatalf("no scenarios: %v", err)
 	}
 	if _, _, got := simctl(append([]string{"explain", "-seed", "3"}, files...)...); got != exitOK {
-		t.Errorf("status %d", got)
+		t.Errorf("simctl explain = status %d, want 0", got)
 	}
 }
 

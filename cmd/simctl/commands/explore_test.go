@@ -59,7 +59,7 @@ func TestFailureLine(t *testing.T) {
 		_, line, _ := strings.Cut(text, "simctl ")
 		_, stderr, _ := simctl(append(strings.Fields(line), "-frob")...)
 		if !strings.Contains(stderr, "-frob") {
-			t.Errorf("%s: simctl %s: %s", c.what, line, stderr)
+			t.Errorf("%s: simctl %s printed %q, want only -frob to be unknown", c.what, line, stderr)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 		t.Fatal(err)
 	}
 	if names, _ := x.explorer.Reached(); !slices.Equal(names, []string{"reached by tiny"}) {
-		t.Errorf("it begins with what reached %q", names)
+		t.Errorf("Reached() = %q, want only the state from this scenario's corpus", names)
 	}
 	x.record(explore.Run[spec.Scenario]{Number: 1, Case: x.scenario, Kept: true})
 	if err := x.corpus.file.Close(); err != nil || x.err != nil {

@@ -149,7 +149,7 @@ func (o mutantsOptions) loadBaseline() (mutants.Rates, error) {
 // stormFile is the scenario that -plain and -guided run.
 const stormFile = "storm.yaml"
 
-// files are the scenarios that the wanted mutants need.
+// files returns the scenarios that the wanted mutants need.
 func (o mutantsOptions) files(wanted []mutants.Mutant) []string {
 	var names []string
 	for _, m := range wanted {
@@ -192,7 +192,7 @@ func buildMutant(name string) (binary string, err error) {
 	return launch.Build(launch.Options{Package: simctlPackage, Patches: m.Patches})
 }
 
-// mutantOf is the mutant of a name.
+// mutantOf returns the mutant of a name.
 func mutantOf(name string) (mutants.Mutant, error) {
 	var known []string
 	for _, m := range append(mutants.All(), mutants.Escaped()...) {

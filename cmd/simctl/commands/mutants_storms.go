@@ -153,7 +153,7 @@ func (s *stormSubject) Run(ctx context.Context, c stormCase) (explore.Outcome, e
 	return outcome, nil
 }
 
-// trial is the result of a case.
+// trial returns the result of a case.
 func (s *stormSubject) trial(number uint64) mutants.Trial {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -102,7 +102,7 @@ func TestMissingRatesFile(t *testing.T) {
 		}
 	}
 	if _, _, got := simctl("mutants", "-list", "-rates", none); got != exitInput {
-		t.Errorf("status %d", got)
+		t.Errorf("simctl mutants -list -rates = status %d, want %d", got, exitInput)
 	}
 }
 

@@ -37,6 +37,6 @@ func TestNewWritesOneTest(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, stderr, status := simctl("new", dir); status != exitInput || !strings.Contains(stderr, moved) {
-		t.Errorf("status %d, %s", status, stderr)
+		t.Errorf("simctl new = status %d, %q; want %d and %q", status, stderr, exitInput, moved)
 	}
 }

@@ -106,7 +106,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	return nil
 }
 
-// jobs are the wanted runs: each scenario with all seeds, or with one.
+// jobs returns the wanted runs: each scenario with all seeds, or with one.
 func (o runOptions) jobs(all []*spec.Scenario, files []string, seeds []uint64) (jobs []job) {
 	for i, s := range all {
 		own := seeds

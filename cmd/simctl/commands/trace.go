@@ -62,21 +62,21 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	if *asJSON {
 		text = trace.JSON
 	}
-	met := map[string]bool{}
-	noting := func(n uint64, e trace.Event) bool {
-		met[e.Node] = true // not e.Peer, which may be a file
+	seen := map[string]bool{}
+	observe := func(n uint64, e trace.Event) bool {
+		seen[e.Node] = true // not e.Peer, which may be a file
 		return chosen(n, e)
 	}
-	switch err := c.printTrace(ctx, trace.NewReader(in), noting, text); {
+	switch err := c.printTrace(ctx, trace.NewReader(in), observe, text); {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
 		return fmt.Errorf("%w: %s: %w", errInput, rest[0], err)
 	}
 	for _, name := range filter.Nodes {
-		if name != "-" && !met[name] { // - is the world itself
-			delete(met, "") // the world again
-			known := slices.Sorted(maps.Keys(met))
+		if name != "-" && !seen[name] { // - is the world itself
+			delete(seen, "") // the world again
+			known := slices.Sorted(maps.Keys(seen))
 			return fmt.Errorf("%w: -node: there is no node %q; there are %s", errInput, name, strings.Join(known, ", "))
 		}
 	}

@@ -190,7 +190,7 @@ func (f *fit) slope(p *peer) (slope [unknowns]float64, length float64) {
 	length = math.Sqrt(length)
 	for x := range f.at {
 		// At the same place there is no direction, so only the offset can change.
-		slope[x] /= max(length, nothing)
+		slope[x] /= max(length, shortestRTT)
 	}
 	return slope, length
 }

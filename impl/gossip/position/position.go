@@ -30,8 +30,8 @@ const (
 	// maxProbeError bounds the error of one probe for Vivaldi, in seconds, which limits the harm by a
 	// member with a false coordinate.
 	maxProbeError = 1
-	// nothing is the shortest round trip, in seconds. Clocks may measure 0.
-	nothing = 1e-6
+	// shortestRTT is the shortest round trip, in seconds. Clocks may measure 0.
+	shortestRTT = 1e-6
 
 	// compareWindow is the number of probes on which the estimators are compared, and
 	// minCompared the number needed for a first choice.
@@ -45,7 +45,7 @@ const (
 	errorMax = 1.5 // serf's limit
 )
 
-// Told is a member's advertised coordinates.
+// Told holds the coordinates that a member advertises.
 type Told struct {
 	// Coordinate is Vivaldi's.
 	coordinate.Coordinate
@@ -89,7 +89,7 @@ func (c *Client) Coordinate() *coordinate.Coordinate {
 	return advertised.best()
 }
 
-// Told returns the message to the other members.
+// Told returns the coordinates to advertise to the other members.
 func (c *Client) Told() Told {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -131,7 +131,7 @@ func (c *Client) Update(name string, advertised Told, rtt time.Duration) error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	t := max(rtt.Seconds(), nothing)
+	t := max(rtt.Seconds(), shortestRTT)
 	own := c.vivaldi.GetCoordinate()
 	if !own.IsCompatibleWith(&advertised.Coordinate) || !own.IsCompatibleWith(other) {
 		return errors.New("dimensions aren't compatible")

@@ -52,7 +52,7 @@ func serfs(t *testing.T) estimator {
 // network is a table of round-trip times in seconds.
 type network [][]float64
 
-// internet returns members at random places on a sphere of 100 ms, each behind an access path, with
+// internet returns members at random points on a sphere of 100 ms, each behind an access path, with
 // detours: the round trip of a fifth of the pairs takes up to twice as long as their places imply.
 func internet(n int) network {
 	r := rand.New(rand.NewPCG(1, 2))
@@ -216,7 +216,7 @@ func TestRefusals(t *testing.T) {
 	} {
 		e := ours(t)
 		if e.Update("x", position.Told{Coordinate: *c.other}, c.rtt) == nil {
-			t.Errorf("%s: accepted", c.name)
+			t.Errorf("Update() with %s = nil, want an error", c.name)
 		}
 		if got := e.Coordinate(); !slices.Equal(got.Vec, good.Vec) {
 			t.Errorf("%s: the coordinate moved to %v", c.name, got)
@@ -274,7 +274,7 @@ func TestWireFormat(t *testing.T) {
 		var back position.Told
 		pass(advertised, &back)
 		if !reflect.DeepEqual(back, advertised) {
-			t.Errorf("%+v became %+v", advertised, back)
+			t.Errorf("%+v was decoded as %+v", advertised, back)
 		}
 	}
 	var back position.Told

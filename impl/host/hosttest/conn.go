@@ -51,7 +51,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for {
-		apart := n.apart(c.local.Addr(), c.remote.Addr())
+		apart := n.disconnected(c.local.Addr(), c.remote.Addr())
 		switch {
 		case c.closed:
 			return 0, opError("read", "tcp", c.remote, net.ErrClosed)
@@ -82,7 +82,7 @@ func (c *conn) Write(b []byte) (int, error) {
 			return written, opError("write", "tcp", c.remote, net.ErrClosed)
 		case c.writing.passed():
 			return written, opError("write", "tcp", c.remote, os.ErrDeadlineExceeded)
-		case c.peer.closed && !n.apart(c.local.Addr(), c.remote.Addr()):
+		case c.peer.closed && !n.disconnected(c.local.Addr(), c.remote.Addr()):
 			return written, opError("write", "tcp", c.remote, syscall.EPIPE)
 		}
 		room := min(window-len(c.peer.received), len(b)-written)
@@ -186,7 +186,7 @@ func (p *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	if p.closed {
 		return 0, opError("write", "udp", at, net.ErrClosed)
 	}
-	if other := p.net.packets[at]; other != nil && !p.net.apart(p.addr.Addr(), at.Addr()) {
+	if other := p.net.packets[at]; other != nil && !p.net.disconnected(p.addr.Addr(), at.Addr()) {
 		other.waiting = append(other.waiting, packet{p.addr, append([]byte(nil), b...)})
 		p.net.change.Broadcast()
 	}

@@ -114,7 +114,7 @@ func TestNamesNeedSyncDir(t *testing.T) {
 		case "new":
 			renamed++
 		default:
-			t.Fatalf("seed %d: %q, %v", seed, got, err)
+			t.Fatalf("seed %d: content = %q, %v; want the old or the new one", seed, got, err)
 		}
 	}
 	if lost == 0 || renamed == 0 {
@@ -181,7 +181,7 @@ func TestReplaceFileSurvivesPowerFailure(t *testing.T) {
 		func(d *hosttest.Disk, done bool) {
 			got, err := host.ReadFile(d, "/f")
 			if err != nil || string(got) != long && (done || string(got) != "old") {
-				t.Fatalf("done %t: %.20q, %v", done, got, err)
+				t.Fatalf("done %t: content = %.20q, %v; want the new one or, if not done, the old one", done, got, err)
 			}
 			if err := host.ReplaceFile(d, "/f", []byte("next")); err != nil {
 				t.Fatalf("the state after the power failure prevents a retry: %v", err)

@@ -74,7 +74,7 @@ func (n *Network) Cut(a netip.Addr) {
 	n.cut[a] = true
 }
 
-// Mend reconnects a host.
+// Mend heals a Cut: it reconnects a host.
 func (n *Network) Mend(a netip.Addr) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -95,8 +95,8 @@ func (n *Network) Conns(a netip.Addr) int {
 	return open
 }
 
-// apart reports whether two hosts are disconnected. The caller holds mu.
-func (n *Network) apart(a, b netip.Addr) bool { return a != b && (n.cut[a] || n.cut[b]) }
+// disconnected reports whether two hosts are disconnected. The caller holds mu.
+func (n *Network) disconnected(a, b netip.Addr) bool { return a != b && (n.cut[a] || n.cut[b]) }
 
 type machine struct {
 	name  string
@@ -180,7 +180,7 @@ func (s stack) Dial(ctx context.Context, network, address string) (net.Conn, err
 	defer stop()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for n.apart(s.addr, to.Addr()) {
+	for n.disconnected(s.addr, to.Addr()) {
 		if ctx.Err() != nil {
 			return nil, opError("dial", network, to, ctx.Err())
 		}

@@ -27,8 +27,8 @@ type record struct {
 
 func (s *record) at(name string) string { return path.Join(s.dir, name) }
 
-// tell adds a line: an operation with its result.
-func (s *record) tell(what string, outcome any) {
+// add adds a line: an operation with its result.
+func (s *record) add(what string, outcome any) {
 	if err, ok := outcome.(error); ok || outcome == nil {
 		outcome = kind(err)
 	}
@@ -70,7 +70,7 @@ func (s *record) opening(what, name string, flag int) {
 	if err == nil {
 		err = f.Close()
 	}
-	s.tell(what, err)
+	s.add(what, err)
 }
 
 // write creates a file.
@@ -95,17 +95,17 @@ func (s *record) mkdir(name string) {
 func (s *record) holds(name string) {
 	b, err := host.ReadFile(s.FS, s.at(name))
 	if err != nil {
-		s.tell(name, err)
+		s.add(name, err)
 		return
 	}
-	s.tell(name, fmt.Sprintf("%q", b))
+	s.add(name, fmt.Sprintf("%q", b))
 }
 
 // lists records the entries of a directory.
 func (s *record) lists(name string) {
 	entries, err := s.ReadDir(s.at(name))
 	if err != nil {
-		s.tell("list "+name, err)
+		s.add("list "+name, err)
 		return
 	}
 	found := []string{}
@@ -116,12 +116,12 @@ func (s *record) lists(name string) {
 			found = append(found, e.Name())
 		}
 	}
-	s.tell("list "+name, found)
+	s.add("list "+name, found)
 }
 
 // io records the result of a read or write.
 func (s *record) io(what string, n int, err error) {
-	s.tell(what, fmt.Sprintf("%d, %s", n, kind(err)))
+	s.add(what, fmt.Sprintf("%d, %s", n, kind(err)))
 }
 
 var recordings = []struct {
@@ -168,7 +168,7 @@ list .: [f]`},
 		n, err = f.ReadAt(b, 20)
 		do("read behind the end", n, err)
 		n, err = f.ReadAt(b, -1)
-		s.tell("read before the beginning", n == 0 && err != nil)
+		s.add("read before the beginning", n == 0 && err != nil)
 		at, err := f.Seek(-3, io.SeekEnd)
 		do("seek from the end", int(at), err)
 		n, err = f.Read(b)
@@ -176,23 +176,23 @@ list .: [f]`},
 		n, err = f.Read(b)
 		do("read on", n, err)
 		_, err = f.Seek(-1, io.SeekStart)
-		s.tell("seek before the beginning", err)
+		s.add("seek before the beginning", err)
 		at, err = f.Seek(-2, io.SeekCurrent)
 		do("seek from here", int(at), err)
-		s.tell("cut", f.Truncate(3))
-		s.tell("lengthen", f.Truncate(5))
-		s.tell("cut more than all", f.Truncate(-1))
+		s.add("cut", f.Truncate(3))
+		s.add("lengthen", f.Truncate(5))
+		s.add("cut more than all", f.Truncate(-1))
 		s.holds("f")
 		info, err := f.Stat()
-		s.tell("describe", fmt.Sprintf("%s %d %t %v %s %t", info.Name(), info.Size(), info.IsDir(), info.Mode(),
+		s.add("describe", fmt.Sprintf("%s %d %t %v %s %t", info.Name(), info.Size(), info.IsDir(), info.Mode(),
 			kind(err), f.Name() == s.at("f")))
-		s.tell("close", errors.Join(f.Sync(), f.Close()))
+		s.add("close", errors.Join(f.Sync(), f.Close()))
 		n, err = f.Read(b)
 		do("read a closed file", n, err)
 		n, err = f.Write(b)
 		do("write a closed file", n, err)
-		s.tell("sync a closed file", f.Sync())
-		s.tell("close it again", f.Close())
+		s.add("sync a closed file", f.Sync())
+		s.add("close it again", f.Close())
 	}, `
 read an empty file: 0, end of file
 write past the end: 5, done
@@ -225,20 +225,20 @@ close it again: closed`},
 		s.io("write", n, err)
 		n, err = f.WriteAt(b, 0)
 		s.io("write somewhere", n, err)
-		s.tell("cut", f.Truncate(0))
-		s.tell("close", f.Close())
+		s.add("cut", f.Truncate(0))
+		s.add("close", f.Close())
 		f = s.open("f", os.O_WRONLY)
 		n, err = f.Read(b)
 		s.io("read", n, err)
 		n, err = f.ReadAt(b, 0)
 		s.io("read somewhere", n, err)
-		s.tell("close", f.Close())
+		s.add("close", f.Close())
 		f = s.open("f", os.O_WRONLY|os.O_APPEND)
 		n, err = f.Write([]byte(" and new"))
 		s.io("append", n, err)
 		_, err = f.WriteAt(b, 0)
-		s.tell("append somewhere", err != nil)
-		s.tell("close", f.Close())
+		s.add("append somewhere", err != nil)
+		s.add("close", f.Close())
 		s.holds("f")
 		s.opening("empty it", "f", os.O_RDWR|os.O_TRUNC)
 		s.holds("f")
@@ -258,25 +258,25 @@ empty it: done
 f: ""`},
 
 	{"directories", func(s *record) {
-		s.tell("make", s.MkdirAll(s.at("a/b"), 0o700))
-		s.tell("make again", s.MkdirAll(s.at("a/b"), 0o700))
+		s.add("make", s.MkdirAll(s.at("a/b"), 0o700))
+		s.add("make again", s.MkdirAll(s.at("a/b"), 0o700))
 		s.write("a/f", "x")
-		s.tell("make where a file is", s.MkdirAll(s.at("a/f"), 0o700))
-		s.tell("make below a file", s.MkdirAll(s.at("a/f/g"), 0o700))
+		s.add("make where a file is", s.MkdirAll(s.at("a/f"), 0o700))
+		s.add("make below a file", s.MkdirAll(s.at("a/f/g"), 0o700))
 		s.write("a/e", "")
 		s.write("a/b/deep", "")
 		s.lists("a")
 		s.lists("none")
 		s.lists("a/f")
-		s.tell("sync", s.SyncDir(s.at("a")))
-		s.tell("sync a missing directory", s.SyncDir(s.at("none")))
+		s.add("sync", s.SyncDir(s.at("a")))
+		s.add("sync a missing directory", s.SyncDir(s.at("none")))
 		s.holds("a")
 		info, err := s.Stat(s.at("a"))
-		s.tell("describe", fmt.Sprintf("%s %t %v %s", info.Name(), info.IsDir(), info.Mode(), kind(err)))
+		s.add("describe", fmt.Sprintf("%s %t %v %s", info.Name(), info.IsDir(), info.Mode(), kind(err)))
 		_, err = s.Stat(s.at("none"))
-		s.tell("describe a missing file", err)
+		s.add("describe a missing file", err)
 		_, err = s.Stat(s.at("a/f/g"))
-		s.tell("describe a path below a file", err)
+		s.add("describe a path below a file", err)
 	}, `
 make: done
 make again: done
@@ -295,21 +295,21 @@ describe a path below a file: not a directory`},
 	{"removing", func(s *record) {
 		s.mkdir("a/b")
 		s.write("a/f", "")
-		s.tell("a missing file", s.Remove(s.at("none")))
-		s.tell("a directory that is not empty", s.Remove(s.at("a")))
-		s.tell("a file", s.Remove(s.at("a/f")))
-		s.tell("an empty directory", s.Remove(s.at("a/b")))
+		s.add("a missing file", s.Remove(s.at("none")))
+		s.add("a directory that is not empty", s.Remove(s.at("a")))
+		s.add("a file", s.Remove(s.at("a/f")))
+		s.add("an empty directory", s.Remove(s.at("a/b")))
 		s.lists("a")
 		s.mkdir("a/b/c")
-		s.tell("a tree", s.RemoveAll(s.at("a")))
-		s.tell("a missing tree", s.RemoveAll(s.at("a")))
+		s.add("a tree", s.RemoveAll(s.at("a")))
+		s.add("a missing tree", s.RemoveAll(s.at("a")))
 		s.lists(".")
 		s.write("open", "still there")
 		f := s.open("open", os.O_RDONLY)
-		s.tell("an open file", s.Remove(s.at("open")))
+		s.add("an open file", s.Remove(s.at("open")))
 		b, err := io.ReadAll(f)
-		s.tell("which still holds", fmt.Sprintf("%q %s", b, kind(err)))
-		s.tell("close", f.Close())
+		s.add("which still holds", fmt.Sprintf("%q %s", b, kind(err)))
+		s.add("close", f.Close())
 	}, `
 a missing file: does not exist
 a directory that is not empty: not empty
@@ -327,16 +327,16 @@ close: done`},
 		s.write("f", "new")
 		s.write("g", "old")
 		s.mkdir("d/in")
-		s.tell("a missing file", s.Rename(s.at("none"), s.at("h")))
-		s.tell("into a missing directory", s.Rename(s.at("f"), s.at("none/f")))
-		s.tell("over a directory", s.Rename(s.at("f"), s.at("d")))
+		s.add("a missing file", s.Rename(s.at("none"), s.at("h")))
+		s.add("into a missing directory", s.Rename(s.at("f"), s.at("none/f")))
+		s.add("over a directory", s.Rename(s.at("f"), s.at("d")))
 		old := s.open("g", os.O_RDONLY)
-		s.tell("over a file", s.Rename(s.at("f"), s.at("g")))
+		s.add("over a file", s.Rename(s.at("f"), s.at("g")))
 		b, err := io.ReadAll(old)
-		s.tell("which, still open, holds", fmt.Sprintf("%q %s", b, kind(errors.Join(err, old.Close()))))
+		s.add("which, still open, holds", fmt.Sprintf("%q %s", b, kind(errors.Join(err, old.Close()))))
 		s.holds("f")
 		s.holds("g")
-		s.tell("to itself", s.Rename(s.at("g"), s.at("g")))
+		s.add("to itself", s.Rename(s.at("g"), s.at("g")))
 		s.holds("g")
 		s.lists(".")
 	}, `
@@ -353,19 +353,19 @@ list .: [d/ g]`},
 
 	{"locks", func(s *record) {
 		_, err := s.Lock(s.at("none/lock"))
-		s.tell("without its directory", err)
+		s.add("without its directory", err)
 		held, err := s.Lock(s.at("lock"))
-		s.tell("take", err)
+		s.add("take", err)
 		_, err = s.Lock(s.at("lock"))
-		s.tell("take it again", err)
+		s.add("take it again", err)
 		other, err := s.Lock(s.at("other"))
-		s.tell("take another", err)
-		s.tell("give both back", errors.Join(held.Close(), other.Close()))
+		s.add("take another", err)
+		s.add("give both back", errors.Join(held.Close(), other.Close()))
 		s.lists(".")
 		held, err = s.Lock(s.at("lock"))
-		s.tell("take a released lock", err)
-		s.tell("give it back", held.Close())
-		s.tell("twice", held.Close())
+		s.add("take a released lock", err)
+		s.add("give it back", held.Close())
+		s.add("twice", held.Close())
 	}, `
 without its directory: does not exist
 take: done

@@ -15,8 +15,8 @@ import (
 	"tribune/impl/store"
 )
 
-// drawState returns a store with objects whose IDs, names and secrets collide with those of others.
-func drawState(t *rapid.T) *store.Store {
+// genState returns a store with objects whose IDs, names and secrets collide with those of others.
+func genState(t *rapid.T) *store.Store {
 	var b aclstate.Batch
 	for i, name := range rapid.SliceOfDistinct(rapid.SampledFrom([]string{"a", "b", "c"}), rapid.ID).Draw(t, "names") {
 		id := strconv.Itoa(i)
@@ -42,7 +42,7 @@ func commit(s *store.Store, b aclstate.Batch) error {
 
 func TestOneRoundCopiesAnyState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		primary, secondary := drawState(t), drawState(t)
+		primary, secondary := genState(t), genState(t)
 		r := New(Config{
 			Tokens: true, State: secondary, Secret: func() string { return "secret" },
 			Commit: func(_ context.Context, b aclstate.Batch) error { return commit(secondary, b) },

@@ -21,7 +21,7 @@ func ByAccessor(tx *store.Txn, accessor string) *Token { return tokens.get(tx, a
 
 // Resolve combines BySecret and Token.Authorizer. It returns nil for an unknown secret.
 //
-// Unless there is something to watch, the result is memoized. The memo hangs on the row of the change
+// Unless there is something to watch, the result is memoized. The memo is attached to the row of the change
 // index, which every ACL write replaces, so a transaction never sees the rights of another state.
 func Resolve(tx *store.Txn, ws store.WatchSet, realm acl.Realm, secret string) (*Token, *acl.Authorizer) {
 	if ws != nil {

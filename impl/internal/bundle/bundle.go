@@ -65,8 +65,8 @@ type recorder struct {
 	failures []string
 }
 
-// Record creates dir and fills it, until the duration is over or ctx ends. An agent in trouble may
-// answer only some requests, so most failures are reported and listed in index.json, not returned.
+// Record creates dir and fills it, until the duration is over or ctx ends. An agent in trouble may respond to
+// only some requests, so most failures are reported and listed in index.json, not returned.
 func Record(ctx context.Context, client *capi.Client, dir string, o Options) error {
 	ctx, cancel := context.WithTimeout(ctx, o.Duration+10*time.Second) // the CPU profile arrives after its duration
 	defer cancel()

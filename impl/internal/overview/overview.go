@@ -1,4 +1,4 @@
-// Package overview summarizes the catalog and the sessions for people: what is not passing, and the
+// Package overview summarizes the catalog and the sessions for display: what is not passing, and the
 // health of each service, node and instance. Servers search, sort and paginate, so that the size of
 // a response does not grow with the cluster.
 package overview

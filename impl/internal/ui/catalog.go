@@ -55,7 +55,7 @@ func (v *visit) missing(kind, name string) error {
 
 // Dashboard returns the URL of a service's dashboard, or "" if none is configured.
 func (v *visit) Dashboard(service string) string {
-	// The placeholders may stand in the path or in the query.
+	// The placeholders may occur in the path or in the query.
 	escaped := func(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 	target := strings.NewReplacer(
 		"{{Service.Name}}", escaped(service), "{{Datacenter}}", escaped(v.Datacenter),

@@ -78,7 +78,7 @@ func clip(n int, s string) string {
 	return strings.ToValidUTF8(s[:n/2], "") + " … " + strings.ToValidUTF8(s[len(s)-n/2:], "")
 }
 
-// age formats a duration in its largest units. The script has a twin of this function.
+// age formats a duration in its largest units. The script has an equivalent function.
 func age(d time.Duration) string {
 	s := max(int64(d.Seconds()), 0)
 	switch {

@@ -44,7 +44,7 @@ const (
 )
 
 // Failover returns the instances of the first datacenter in order that has any, with its position
-// in order; the position is -1 if none has. It asks one datacenter at a time while they answer
+// in order; the position is -1 if none has. It asks one datacenter at a time while they respond
 // quickly. The function ask must return when its context ends.
 func Failover(ctx context.Context, order []string,
 	ask func(ctx context.Context, datacenter string) []api.CheckServiceNode) (int, []api.CheckServiceNode) {

@@ -132,7 +132,7 @@ func (l *link) describeOneWay(cause string) string {
 		l.datacenter, l.home, cause, l.self)
 }
 
-// HandleProbe answers the probe of a server in another datacenter.
+// HandleProbe responds to the probe of a server in another datacenter.
 func (r *Router) HandleProbe(req request.ProbeRequest, hasLeader bool) request.ProbeResponse {
 	resp := request.ProbeResponse{Datacenter: r.config.Datacenter, HasLeader: hasLeader}
 	if l := r.link(req.From); l != nil {

@@ -13,7 +13,7 @@ import (
 	"tribune/impl/rpc"
 )
 
-// A link probes the server in use every probeInterval. If that one does not answer, it probes all
+// A link probes the server in use every probeInterval. If that one does not respond, it probes all
 // servers at once. So it notices a dead link after three probeTimeouts at most, and a healed one
 // after one probeTimeout and a handshake.
 const (
@@ -27,9 +27,9 @@ const (
 
 // state is what a link knows about its datacenter.
 type state struct {
-	server string        // address for requests; empty if no server answers
-	err    error         // why none answers
-	rtt    time.Duration // 0 until a probe has been answered
+	server string        // address for requests; empty if no server responds
+	err    error         // why none responds
+	rtt    time.Duration // 0 until a probe has succeeded
 }
 
 // link is the connection to another datacenter.
@@ -110,7 +110,7 @@ func (l *link) run() {
 	}
 }
 
-// check keeps the server in use while it answers and knows a leader, and otherwise looks for another.
+// check keeps the server in use while it responds and knows a leader, and otherwise looks for another.
 func (l *link) check() {
 	l.mu.Lock()
 	servers, inUse := l.servers, l.state.server
@@ -127,7 +127,7 @@ func (l *link) check() {
 	l.search(servers)
 }
 
-// search probes all servers. It uses the first that answers, until one answers that knows a leader.
+// search probes all servers. It uses the first that responds, until one responds that knows a leader.
 func (l *link) search(servers []string) {
 	results := make(chan probe)
 	for _, address := range servers {
@@ -176,7 +176,7 @@ func (l *link) probe(address string) probe {
 	return p
 }
 
-// use sends further requests to the server that answered p.
+// use sends further requests to the server that responded to p.
 func (l *link) use(p probe) {
 	l.rtts = append(l.rtts, p.rtt)
 	l.rtts = l.rtts[max(0, len(l.rtts)-rttSamples):]

@@ -81,7 +81,7 @@ func (r *Router) followMembers() {
 }
 
 // update gives each other datacenter a link with its servers. Servers that gossip considers failed
-// count too: the probes decide whether they answer.
+// count too: the probes decide whether they respond.
 func (r *Router) update() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -166,8 +166,8 @@ func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(
 type Datacenter struct {
 	Name      string
 	Reachable bool
-	// RTT is the measured round-trip time, or an estimate from the coordinates if no probe has been
-	// answered yet. Coordinates need minutes to settle, and cannot express every detour of a route.
+	// RTT is the measured round-trip time, or an estimate from the coordinates if no probe has succeeded yet.
+	// Coordinates need minutes to settle, and cannot express every detour of a route.
 	RTT time.Duration
 }
 

@@ -59,7 +59,7 @@ func made(t *testing.T, scenario string, args ...string) string {
 	return file
 }
 
-// TestTheReportOfAFailedRun uses the page as a person does.
+// TestTheReportOfAFailedRun uses the page as a user does.
 func TestTheReportOfAFailedRun(t *testing.T) {
 	file := made(t, "canary")
 	t.Run("what went wrong", func(t *testing.T) { findings(open(t, file)) })
@@ -158,7 +158,7 @@ func timeline(b *tab) {
 		t.Errorf("a drag moves the window from %v to %v", from, got)
 	}
 
-	// Words choose operations.
+	// A search filters operations.
 	b.do(chromedp.KeyEvent("0"), chromedp.SendKeys(chromedp.CSS("#search"), "put c8-5"))
 	type shown struct{ Found, All int }
 	s := ask[shown](b, "({ found: report.filter.found, all: report.run.ops.length })")
@@ -186,8 +186,8 @@ func timeline(b *tab) {
 	}
 }
 
-// TestColoursFollowThePersonAndThePaper holds light, dark and print.
-func TestColoursFollowThePersonAndThePaper(t *testing.T) {
+// TestColoursFollowThemeAndPrint checks the light, dark and print themes.
+func TestColoursFollowThemeAndPrint(t *testing.T) {
 	b := open(t, made(t, "partition", "-duration", "20s"))
 	if got := b.text("#outcome"); got != "all as expected" {
 		t.Errorf("the outcome is %q", got)
@@ -200,7 +200,7 @@ func TestColoursFollowThePersonAndThePaper(t *testing.T) {
 	}
 	pdf, err := chromedp.Run(b.ctx, chromedp.PrintToPDF())
 	if err != nil || !strings.HasPrefix(string(pdf), "%PDF") {
-		t.Errorf("it does not print: %v", err)
+		t.Errorf("printing to PDF failed: %v", err)
 	}
 }
 

@@ -130,7 +130,7 @@ func TestEachVariantTypeChecks(t *testing.T) {
 	all, check := load(t, ".", sample), checker(t, sample)
 	for _, m := range all {
 		if err := check(m.Patches()); err != nil {
-			t.Errorf("%s: %v", describe(m), err)
+			t.Errorf("mutant %s does not type-check: %v", describe(m), err)
 		}
 	}
 	if err := check(Schemata(all)); err != nil {
