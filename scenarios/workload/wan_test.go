@@ -25,6 +25,7 @@ func lateMeeting() faultLog { return faultLog{scenario: cutLink(0).scenario, sep
 func failedRequest(log faultLog, to int, call, took time.Duration) func(*run) {
 	return func(r *run) {
 		o := linearizability.Op{Call: call, Return: call + took, Outcome: linearizability.Unknown}
+		o.Error = "called at " + call.String() // the world drops a violation with the text of an earlier one
 		(&wan{shared: r.shared}).checkResponse(log, route{0, to}, o)
 	}
 }
