@@ -88,6 +88,8 @@ func (c *Cluster) settings(name string) *config.Config {
 	scenario := c.Plan.Scenario
 	s.Server = true
 	c.federate(s)
+	s.ReapCriticalServices = scenario.HasAudit(spec.AuditExternalServices)
+	s.WAN.Translate = scenario.HasAudit(spec.AuditTranslation)
 	s.Raft.Multiplier = scenario.Agent.RaftMultiplier
 	if scenario.Agent.SnapshotThreshold > 0 {
 		s.Raft.SnapshotThreshold = scenario.Agent.SnapshotThreshold

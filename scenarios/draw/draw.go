@@ -147,7 +147,7 @@ func near(s spec.Scenario) spec.Explore {
 }
 
 // Delicate reports whether a scenario must not be varied freely, since its expected results depend on the
-// clients and the times of faults: because of the checks, because of renamers, which need faults that spare
+// clients and the times of faults: because of the checks or of audits, because of renamers, which need faults that spare
 // client agents, or because of a fault that a cluster survives only a few times.
 func Delicate(s spec.Scenario) bool {
 	for _, f := range s.Faults {
@@ -161,6 +161,7 @@ func Delicate(s spec.Scenario) bool {
 		c.Transactions, c.Locks, c.Invariants, c.Recovery, c.Exclusive,
 	}
 	return slices.Contains(expected, spec.Violated) || s.Workload.Groups[spec.Renamers] > 0 ||
+		len(s.Workload.Audits) > 0 ||
 		c.Bounds != "" || c.Reigns != "" || c.Outage.Duration > 0 || c.Behind.Duration > 0
 }
 

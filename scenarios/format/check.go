@@ -98,6 +98,7 @@ func (c *checker) check() {
 	c.between("seeds", s.Seeds, 1, 1000)
 	c.workload()
 	c.groups()
+	c.audits()
 	c.times()
 	c.clocks()
 	if err := s.Schedule.Check(); err != nil {

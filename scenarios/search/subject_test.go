@@ -129,7 +129,9 @@ func TestDrawnAndVariedCasesAreWithinTheBounds(t *testing.T) {
 		if from.Storm {
 			from.Faults = nil
 		}
-		from.Explore = anyBounds(t)
+		if len(from.Workload.Audits) == 0 { // audits allow no bounds
+			from.Explore = anyBounds(t)
+		}
 		// The file's own faults of other kinds stay, so they are the minimum; and a fault without its
 		// target may be left out.
 		if pair := from.Explore.Faults; len(pair) == 2 {

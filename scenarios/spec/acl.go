@@ -5,4 +5,6 @@ package spec
 const Tenants = "tenants"
 
 // HasACLs reports whether the agents enforce ACLs.
-func (s Scenario) HasACLs() bool { return s.Workload.Groups[Tenants] > 0 }
+func (s Scenario) HasACLs() bool {
+	return s.Workload.Groups[Tenants] > 0 || s.HasAudit(AuditAgentRights)
+}

@@ -166,6 +166,8 @@ type Workload struct {
 	Groups    Sizes    `yaml:",inline"`
 	Sessions  string   `yaml:"sessions" takes:"word"` // of the contenders: ttl, or health of a client agent
 	LockDelay Duration `yaml:"lock_delay"`            // of their sessions
+
+	Audits []string `yaml:"audits" takes:"word" example:"[members]" json:",omitempty"` // run one after the other
 }
 
 // The values of Workload.Sessions.

@@ -37,7 +37,7 @@ func canaries() map[string]func(*run) {
 	all := map[string]func(*run){}
 	for _, some := range []map[string]func(*run){clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(), viewerCanaries(),
 		serviceCanaries(), dnsCanaries(), wanCanaries(), backupCanaries(), tenantCanaries(), encryptionCanaries(),
-		fuzzerCanaries()} {
+		fuzzerCanaries(), auditCanaries()} {
 		maps.Copy(all, some)
 	}
 	return all

@@ -72,7 +72,7 @@ func (k *keys) work(ctx context.Context, c *client) {
 		if ctx.Err() != nil {
 			return
 		}
-		if len(k.restorers) > 0 {
+		if len(k.restorers) > 0 || k.importing {
 			continue
 		}
 		o := c.operate(ctx, c.draw())

@@ -12,6 +12,7 @@ import (
 type record struct {
 	registered map[string]*registration // by service ID, of registrars
 	renamed    bool                     // another node may have taken the agent's name while gossip saw it as dead
+	forcedOut  bool                     // by force-leave
 	claims     map[string]bool          // IDs of nodes that may have the agent's name, or may still get it
 }
 

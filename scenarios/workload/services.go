@@ -195,7 +195,7 @@ func (s *services) lost(nodes []api.Node, index uint64) {
 	for _, name := range s.Plan.AgentNames() {
 		at, known := s.enrolled[name]
 		switch _, there := slices.BinarySearchFunc(nodes, name, byName); {
-		case s.records[name].renamed:
+		case s.records[name].renamed, s.records[name].forcedOut:
 		case there:
 			s.enrolled[name] = max(at, index)
 		case known && index >= at: // the leader is not behind
@@ -376,17 +376,24 @@ func (s *services) unchanged(since, end uint64, at func(uint64) ([]byte, error))
 			!slices.Contains([]fsm.Type{fsm.RegisterType, fsm.DeregisterType}, fsm.Type(command[0])) {
 			continue
 		}
-		var about struct{ Node string }
-		if err := codec.NewDecoderBytes(command[1:],
-			&codec.MsgpackHandle{}).Decode(&about); err == nil && s.machines.ByAgent[about.Node] != nil {
+		if node := nodeOfCommand(command); s.machines.ByAgent[node] != nil {
 			n++
-			example = fmt.Sprintf("that of %s at %d", about.Node, i)
+			example = fmt.Sprintf("that of %s at %d", node, i)
 		}
 	}
 	if n > 0 {
 		s.World.Violate("anti-entropy comes to rest",
 			"%d registrations were written although nothing had changed, such as %s", n, example)
 	}
+}
+
+// nodeOfCommand returns the node that a command of the catalog names, or "".
+func nodeOfCommand(command []byte) string {
+	var about struct{ Node string }
+	if codec.NewDecoderBytes(command[1:], &codec.MsgpackHandle{}).Decode(&about) != nil {
+		return ""
+	}
+	return about.Node
 }
 
 // differs returns a difference between an agent, the catalog and the true state; "" if there is none.

@@ -34,6 +34,7 @@ type shared struct {
 	records  map[string]*record // by agent
 
 	restorers []*sim.Node // empty once no restore can undo a write
+	importing bool        // an audit has yet to restore a snapshot
 
 	history      []linearizability.Op  // of keys, in the order of their return
 	failed       int                   // operations in the history that did not succeed

@@ -26,6 +26,7 @@
 //     holds the responses against package aclmodel.
 //   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and lost majorities.
 //   - fuzzers.go: every kind of request; fuzzers_check.go holds the responses against package apimodel.
+//   - audits.go: scripted checks of single features (audit_*.go) in a cluster without faults; auditor.go: their client.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -74,6 +75,7 @@ func table() []row {
 		{new: newRestorers, groups: []Group{restorersGroup}, invariants: restorersInvariants},
 		{new: newViewers, groups: []Group{viewersGroup}, invariants: viewersInvariants, working: true},
 		{new: newFuzzers, groups: []Group{fuzzersGroup}, invariants: fuzzersInvariants},
+		{new: newAudits, invariants: auditsInvariants, describe: describeAudits, working: true},
 	}
 }
 

@@ -1,0 +1,9 @@
+about: >
+  An agent with ACLs checks the rights to its registrations, reverts changes in the catalog, and ends
+  TTLs and critical services on time, although its clock jumps.
+topology: {servers: 1, agents: 1, clients: 1}
+workload: {rate: 1, keys: 1, audits: [agent-rights, anti-entropy]}
+duration: 140s
+faults:
+  - {kind: clock-jump, target: a1, at: 16s, by: 10m}
+  - {kind: clock-jump, target: a1, at: 70s, by: -20m}

@@ -1,0 +1,9 @@
+about: >
+  A snapshot of Consul is imported with a grace period. Its session and its node end after that period,
+  although the clock jumps.
+topology: {servers: 1, clients: 1}
+workload: {rate: 0.5, keys: 1, audits: [grace]}
+duration: 180s
+faults:
+  - {kind: clock-jump, target: s1, at: 18s, by: 10m}
+  - {kind: clock-jump, target: s1, at: 80s, by: 10m}

@@ -1,0 +1,7 @@
+about: >
+  Servers give the WAN addresses of nodes and services in other datacenters, and the LAN addresses in
+  their own.
+topology: {servers: 1, clients: 1}
+datacenters: [{region: europe-west1}, {region: europe-north1, servers: 1}]
+workload: {rate: 1, keys: 1, audits: [translation]}
+duration: 50s

@@ -1,0 +1,78 @@
+package format
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"tribune/scenarios/spec"
+	"tribune/scenarios/workload"
+)
+
+// audits checks that nothing in the scenario could make an audit of a correct agent fail.
+func (c *checker) audits() {
+	const key = "workload.audits"
+	s := c.scenario
+	if len(s.Workload.Audits) == 0 {
+		return
+	}
+	var known []string
+	needed := workload.AuditsBegin
+	for _, a := range workload.Audits() {
+		known = append(known, a.Name)
+		if !s.HasAudit(a.Name) {
+			continue
+		}
+		needed += a.Takes
+		if !a.Needs.Met(*s) {
+			c.fail(key, "%s: %s requires %s", key, a.Name, a.Needs.Text)
+		}
+	}
+	for i, name := range s.Workload.Audits {
+		c.oneOf(key, name, known)
+		if slices.Index(s.Workload.Audits, name) < i {
+			c.fail(key, "%s: %s is given twice", key, name)
+		}
+	}
+	if s.End() < needed {
+		c.fail("duration", "duration: %v is too short for the audits, which may take %v", s.End(), needed)
+	}
+	if obstacle := auditObstacle(*s); obstacle != "" {
+		c.fail(key, "%s: audits check exact times and results, so a scenario cannot also have %s", key, obstacle)
+	}
+}
+
+// auditObstacle returns a part of the scenario that could disturb an audit or be disturbed by it, or "".
+func auditObstacle(s spec.Scenario) string {
+	for _, f := range s.AllFaults() {
+		if f.Kind != "clock-jump" || f.By.Abs() > time.Hour {
+			return "faults other than clock jumps of up to 1h"
+		}
+	}
+	defaults := spec.Defaults()
+	// The clients of further datacenters expect a cluster that no audit disturbs.
+	translationAlone := slices.Equal(s.Workload.Audits, []string{spec.AuditTranslation})
+	for _, part := range []struct {
+		text string
+		used bool
+	}{
+		{"storm: true", s.Storm},
+		{"explore", !reflect.ValueOf(s.Explore).IsZero()},
+		{"groups of clients", len(s.Workload.Groups) > 0},
+		{"datacenters, except for translation alone", len(s.Datacenters) > 0 && !translationAlone},
+		{"workload.via: agents", s.Workload.Via != defaults.Workload.Via},
+		{"checks.bounds", s.Checks.Bounds != ""},
+		{"checks.stable_leader", s.Checks.Reigns != ""},
+		{"agent.encryption", s.Agent.Encryption != ""},
+		{"agent.acl_bootstrap", s.Agent.ACLBootstrap},
+		{"agent.raft_multiplier", s.Agent.RaftMultiplier != defaults.Agent.RaftMultiplier},
+		{"network", s.Network != defaults.Network},
+		{"disk", s.Disk != defaults.Disk},
+		{"clocks.rates", len(s.Clocks.Rates) > 0},
+	} {
+		if part.used {
+			return part.text
+		}
+	}
+	return ""
+}

@@ -1,0 +1,41 @@
+package format_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"tribune/scenarios/format"
+	"tribune/scenarios/workload"
+)
+
+func TestInvalidAudits(t *testing.T) {
+	const valid = "workload: {audits: [connections]}\n"
+	for text, want := range map[string]string{
+		"workload: {audits: [conections]}":               `did you mean "connections"`,
+		"workload: {audits: [connections, connections]}": "connections is given twice",
+		"workload: {audits: [event-filters]}":            "event-filters requires client agents",
+		"workload: {audits: [connections], listers: 1}":  "cannot also have groups of clients",
+
+		valid + "duration: 5s":                                            "x.yaml:2: duration: 5s is too short for the audits",
+		valid + "faults: [{kind: kill, target: s1}]":                      "cannot also have faults other than",
+		valid + "faults: [{kind: clock-jump, target: s1, by: -2h}]":       "cannot also have faults other than",
+		valid + "datacenters: [{region: us-east1}, {region: asia-east1}]": "cannot also have datacenters",
+		valid + "explore: {servers: [3, 5]}":                              "cannot also have explore",
+		valid + "network: {loss: 1%}":                                     "cannot also have network",
+	} {
+		if _, err := format.Parse("x.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Parse(%q) = %v, want an error with %q", text, err, want)
+		}
+	}
+}
+
+func TestDocsListEachAudit(t *testing.T) {
+	text := manual(t)
+	for _, a := range workload.Audits() {
+		row := fmt.Sprintf("| `%s` | %s | %s | %.0f s |\n", a.Name, a.Checks, a.Needs.Text, a.Takes.Seconds())
+		if row = strings.ReplaceAll(row, "|  |", "| |"); !strings.Contains(text, row) {
+			t.Errorf("docs/scenario-reference.md lacks this line under Audits:\n%s", row)
+		}
+	}
+}

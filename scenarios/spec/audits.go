@@ -1,0 +1,13 @@
+package spec
+
+import "slices"
+
+// The audits that change the configuration of the agents.
+const (
+	AuditAgentRights      = "agent-rights"      // ACLs
+	AuditExternalServices = "external-services" // reap_critical_services
+	AuditTranslation      = "translation"       // translate_wan_addrs
+)
+
+// HasAudit reports whether the scenario runs an audit.
+func (s Scenario) HasAudit(name string) bool { return slices.Contains(s.Workload.Audits, name) }

@@ -1,0 +1,99 @@
+package workload
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+)
+
+var eventFiltersAudit = Audit{
+	Name: "event-filters", Needs: needsAgents, Takes: 80 * time.Second, run: auditEventFilters,
+	Checks: "an event reaches exactly the agents that match its filters for node, service and tag; lists select, block " +
+		"and keep the last 256 events",
+}
+
+func auditEventFilters(a *auditor) {
+	a.put(auditedAgent, "/v1/agent/service/register", api.AgentServiceRegistration{Name: "db", Tags: []string{"x", "main"}})
+	a.put(auditedAgent, "/v1/agent/service/register", api.AgentServiceRegistration{Name: "cache", Tags: []string{"spare"}})
+	members, only := a.Plan.MemberNames(), []string{auditedAgent}
+	want := map[string][]string{} // payloads, by agent
+	for _, c := range []struct {
+		filter   string
+		matching []string
+	}{
+		{"node=^nobody", nil},
+		{"service=^nothing", nil},
+		{"service=^db$&tag=spare", nil}, // the tag of another service
+		{"service=^db$&node=^s", nil},
+		{"node=^s", a.Plan.ServerNames()},
+		{"node=^a1$", only},
+		{"service=^web", a.Plan.AgentNames()},
+		{"service=^d", only},
+		{"service=.&tag=^mai", only},
+		{"node=^a&service=cache&tag=spare", only},
+		{"node=", members},
+	} {
+		a.put(oneOf(a, members...), "/v1/event/fire/filtered?"+c.filter, c.filter)
+		for _, agent := range c.matching {
+			want[agent] = append(want[agent], c.filter)
+		}
+		a.sleep(auditPoll)
+	}
+	for _, invalid := range []string{"tag=main", "node=(", "service=(", "service=db&tag=("} {
+		a.expect(http.StatusInternalServerError, auditedAgent, "PUT /v1/event/fire/filtered?"+invalid, nil)
+	}
+	// Gossip may miss an agent. It then gets the event with a later exchange of the full state.
+	a.within(resyncLimit, "each agent has its events", func() bool {
+		return !slices.ContainsFunc(members, func(m string) bool { return len(a.payloads(m, "")) < len(want[m]) })
+	})
+	for _, m := range members {
+		a.equal("events on "+m, slices.Sorted(slices.Values(a.payloads(m, ""))), slices.Sorted(slices.Values(want[m])))
+	}
+	a.auditEventList("s1")
+}
+
+func (a *auditor) payloads(agent, query string) (all []string) {
+	for _, e := range fetch[[]api.UserEvent](a, agent, "/v1/event/list?"+query) {
+		all = append(all, string(e.Payload))
+	}
+	return all
+}
+
+// auditEventList uses events that an agent fires for itself, which it gets in order.
+func (a *auditor) auditEventList(agent string) {
+	var fired []string
+	fire := func(name string) {
+		fired = append(fired, fmt.Sprint(len(fired)))
+		a.put(agent, fmt.Sprintf("/v1/event/fire/%s?node=^%s$", name, agent), fired[len(fired)-1])
+	}
+	// The pauses let the agent take its own events from gossip.
+	const pause = 50 * time.Millisecond
+	fire("first")
+	a.sleep(pause)
+	list := a.expect(http.StatusOK, agent, "GET /v1/event/list?name=first", nil)
+	first := decoded[[]api.UserEvent](a, list)
+	if len(first) != 1 {
+		a.failf("%s lists %d events of a name that was fired once", agent, len(first))
+		return
+	}
+	start := a.World.Now()
+	a.World.Go(func() {
+		for _, name := range []string{"second", "first"} {
+			time.Sleep(time.Second)
+			fire(name)
+		}
+	})
+	woken := a.payloads(agent, "name=first&wait=10s&index="+list.header.Get("X-Consul-Index"))
+	a.equal("events of a blocking list", woken, []string{"0", "2"})
+	a.equal("duration of a blocking list", (a.World.Now() - start).Truncate(time.Second), 2*time.Second)
+	a.equal("events since the first", a.payloads(agent, fmt.Sprint("since-ltime=", first[0].LTime)), []string{"1", "2"})
+
+	for range eventsKept {
+		fire("many")
+	}
+	a.sleep(pause)
+	a.equal("events on "+agent, a.payloads(agent, ""), fired[len(fired)-eventsKept:])
+}

@@ -1,0 +1,111 @@
+package workload
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/impl/fsm"
+	"tribune/scenarios/cluster"
+)
+
+var sessionsAudit = Audit{
+	Name: "sessions", Needs: needsServers, Takes: 70 * time.Second, run: auditSessions,
+	Checks: "a session ends two TTLs after its last renewal, in whichever case its ID was spelled, or after a " +
+		"change of leaders",
+}
+
+func auditSessions(a *auditor) {
+	const ttl, noticed = 10 * time.Second, 3 * time.Second
+	expiry := func(what, id string, after time.Duration) deadline {
+		return deadline{what + " expired", after + 2*ttl, after + 2*ttl + noticed, func() bool {
+			return len(fetch[[]api.SessionEntry](a, "s1", "/v1/session/info/"+id)) == 0
+		}}
+	}
+	create := func() string { return a.newSession(map[string]string{"TTL": ttl.String()}) }
+	start := a.World.Now()
+	idle, lower, upper := create(), create(), create()
+	a.sleep(ttl)
+	a.put("s2", "/v1/session/renew/"+lower, nil)
+	a.put("s3", "/v1/session/renew/"+strings.ToUpper(upper), nil)
+	a.await(start, expiry("a session without a renewal", idle, 0), expiry("a renewed session", lower, ttl),
+		expiry("a session that was renewed in capitals", upper, ttl))
+	a.expect(http.StatusNotFound, "s1", "PUT /v1/session/renew/"+idle, nil)
+
+	start, idle = a.World.Now(), create()
+	a.sleep(ttl)
+	a.transferLeadership()
+	a.await(start, expiry("a session of the former leader", idle, ttl))
+}
+
+func (a *auditor) newSession(fields map[string]string) string {
+	return decoded[struct{ ID string }](a, a.put("s1", "/v1/session/create", fields)).ID
+}
+
+var tombstonesAudit = Audit{
+	Name: "tombstones", Takes: 970 * time.Second, run: auditTombstones,
+	Checks: "servers forget deleted keys and lost locks after 15 minutes, and the index of their prefix does not go back",
+}
+
+func auditTombstones(a *auditor) {
+	const (
+		kept     = 15 * time.Minute
+		interval = 30 * time.Second // of the leader's checks: one notices a deletion, and another one its age
+		prefix   = "audit/"
+	)
+	index := func() uint64 {
+		header := a.expect(http.StatusNotFound, "s1", "GET /v1/kv/"+prefix+"old?recurse", nil).header
+		index, _ := strconv.ParseUint(header.Get("X-Consul-Index"), 10, 64) // 0 if there is none
+		return index
+	}
+	// remove leaves a tombstone and a lost lock.
+	remove := func(key string) {
+		session := a.newSession(map[string]string{"Behavior": api.SessionBehaviorDelete})
+		a.put("s1", "/v1/kv/"+prefix+key+"?acquire="+session, "1")
+		a.put("s1", "/v1/session/destroy/"+session, nil)
+	}
+	start := a.World.Now()
+	remove("old")
+	deleted := index()
+	a.sleep(3 * interval)
+	remove("recent")
+
+	a.sleep(start + kept - time.Second - a.World.Now())
+	a.expectRemembered(prefix, "old", "recent")
+	a.sleep(2*interval + 3*time.Second)
+	a.expectRemembered(prefix, "recent")
+	if now := index(); now < deleted {
+		a.failf("the index of a prefix went from %d to %d when its tombstone was removed", deleted, now)
+	}
+}
+
+// expectRemembered requires the committed state to have tombstones and lost locks for exactly these keys below a prefix.
+func (a *auditor) expectRemembered(prefix string, want ...string) {
+	f, err := cluster.Replay(a.monitor.Entries(), func(uint64, *fsm.FSM) error { return nil })
+	var state *fsm.State
+	if err == nil {
+		state, err = fsm.Export(f.Store().Read())
+	}
+	if err != nil {
+		a.failf("replay the log: %v", err)
+		return
+	}
+	below := func(keys []string, key string) []string {
+		if name, ok := strings.CutPrefix(key, prefix); ok {
+			return append(keys, name)
+		}
+		return keys
+	}
+	var deleted, freed []string
+	for _, t := range state.KV.Tombstones {
+		deleted = below(deleted, t.Key)
+	}
+	for _, l := range state.KV.Freed {
+		freed = below(freed, l.Key)
+	}
+	a.equal("tombstones", deleted, want)
+	a.equal("lost locks", freed, want)
+}

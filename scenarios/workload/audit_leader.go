@@ -1,0 +1,172 @@
+package workload
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/impl/fsm"
+	"tribune/impl/httpapi"
+	"tribune/scenarios/machine"
+	"tribune/scenarios/spec"
+)
+
+var membersAudit = Audit{
+	Name: "members", Needs: needsServers, Takes: 145 * time.Second, run: auditMembers,
+	Checks: "the leader repairs the servers' entries in the catalog, and otherwise leaves them alone",
+}
+
+func auditMembers(a *auditor) {
+	const id = "consul"
+	servers := a.Plan.ServerNames()
+	entries := map[string]api.AgentService{}
+	for _, name := range servers {
+		entries[name] = a.catalogServices(name)[id]
+		a.equal("port of the service consul on "+name, entries[name].Port, serverPort)
+	}
+	start := a.World.Now()
+	change := func(verb api.ServiceOp, node string, edit func(*api.AgentService)) deadline {
+		s := entries[node]
+		edit(&s)
+		a.put("s1", "/v1/txn", api.TxnOps{{Service: &api.ServiceTxnOp{Verb: verb, Node: node, Service: s}}})
+		return deadline{"the leader repaired the service consul on " + node, 0, resyncLimit, func() bool {
+			got := a.catalogServices(node)[id]
+			return got.Port == serverPort && maps.Equal(got.Meta, entries[node].Meta)
+		}}
+	}
+	a.await(start,
+		change(api.ServiceSet, "s1", func(s *api.AgentService) { s.Port++ }),
+		change(api.ServiceSet, "s2", func(s *api.AgentService) { s.Meta = nil }),
+		change(api.ServiceDelete, "s3", func(*api.AgentService) {}))
+
+	// The next repair is for s1 alone.
+	a.put("s1", "/v1/catalog/deregister", api.CatalogDeregistration{Node: "s1", CheckID: "serfHealth"})
+	since := len(a.monitor.Entries())
+	a.within(resyncLimit, "the leader repaired serfHealth", func() bool {
+		return a.catalogCheck("s1", "serfHealth").Status == api.HealthPassing
+	})
+	a.sleep(time.Second)
+	log := a.monitor.Entries() // an identical registration changes no index, so only the log shows it
+	for _, e := range log[min(since, len(log)):] {
+		if e.Command && fsm.Type(e.Data[0]) == fsm.RegisterType && slices.Contains(servers[1:], nodeOfCommand(e.Data)) {
+			a.failf("%s was registered again although nothing had changed", nodeOfCommand(e.Data))
+		}
+	}
+}
+
+var forceLeaveAudit = Audit{
+	Name: "force-leave", Takes: 100 * time.Second, run: auditForceLeave,
+	Needs: Requirement{"client agents, and at most 10 agents in all", func(s spec.Scenario) bool {
+		return needsAgents.Met(s) && s.Topology.Servers+s.Topology.Agents <= 10
+	}},
+	Checks: "`force-leave` removes a failed agent from the catalog, and with `prune` from the members; the agent can return",
+}
+
+func auditForceLeave(a *auditor) {
+	const (
+		left, unlisted = 3, -1            // statuses of a member
+		fullExchange   = 35 * time.Second // in which gossip compares all members
+	)
+	leader := a.Leader()
+	status := func() int {
+		for _, m := range fetch[[]api.AgentMember](a, leader, "/v1/agent/members") {
+			if m.Name == auditedAgent {
+				return m.Status
+			}
+		}
+		return unlisted
+	}
+	health := func(want string) func() bool {
+		return func() bool { return a.catalogCheck(auditedAgent, "serfHealth").Status == want }
+	}
+	a.expect(http.StatusInternalServerError, "s1", "PUT /v1/agent/force-leave/nobody", nil)
+	a.records[auditedAgent].forcedOut = true
+	a.Down(auditedAgent, a.World.Node(auditedAgent).Kill)
+	a.within(machine.SuspicionBound(len(a.Plan.MemberNames())), "a dead agent failed", health(api.HealthCritical))
+
+	a.sleep(2 * time.Second) // until all servers have heard of it
+	a.put(leader, "/v1/agent/force-leave/"+auditedAgent, nil)
+	a.within(time.Second, "the leader deregistered the agent", health(""))
+	a.equal("services of an agent that left", len(a.catalogServices(auditedAgent)), 0)
+	a.equal("status of an agent that left", status(), left)
+	a.put(leader, "/v1/agent/force-leave/"+auditedAgent+"?prune", nil)
+	a.equal("status of a pruned agent", status(), unlisted)
+
+	a.sleep(2 * time.Second)
+	a.resume(auditedAgent)
+	a.within(fullExchange, "the agent is back in the catalog", health(api.HealthPassing))
+}
+
+var externalServicesAudit = Audit{
+	Name: spec.AuditExternalServices, Needs: needsServers, Takes: 120 * time.Second, run: auditExternalServices,
+	Checks: "with `reap_critical_services`, the leader removes a critical service on time, despite a change of leaders",
+}
+
+func auditExternalServices(a *auditor) {
+	const node = externalNode + "audited"
+	set := func(id, status string, limit time.Duration) {
+		a.put("s1", "/v1/catalog/register", api.CatalogRegistration{
+			Node: node, Address: "192.0.2.1", Service: &api.AgentService{ID: id, Service: id},
+			Check: &api.AgentCheck{CheckID: id, Name: id, ServiceID: id, Status: status, Output: a.World.Now().String(),
+				Definition: api.HealthCheckDefinition{DeregisterCriticalServiceAfterDuration: limit}},
+		})
+	}
+	start := a.World.Now()
+	set("brief", api.HealthCritical, time.Second) // a shorter limit counts as a minute
+	set("doomed", api.HealthCritical, 80*time.Second)
+	set("revived", api.HealthCritical, time.Minute)
+	set("unlimited", api.HealthCritical, 0)
+	set("warning", api.HealthWarning, time.Minute)
+
+	a.sleep(50 * time.Second)
+	set("doomed", api.HealthCritical, 80*time.Second) // new output does not restart the time
+	set("revived", api.HealthPassing, time.Minute)
+	set("revived", api.HealthCritical, time.Minute)
+	a.transferLeadership()
+
+	removal := func(id string, limit time.Duration) deadline {
+		const slack = 20 * time.Second // the leader looks every 5 s: at first, for each record of the time, and at last
+		return deadline{"the critical service " + id + " was removed", limit, limit + limit/8 + slack, func() bool {
+			return a.catalogServices(node)[id].ID == ""
+		}}
+	}
+	a.await(start, removal("brief", time.Minute), removal("doomed", 80*time.Second))
+	services := a.catalogServices(node)
+	for _, id := range []string{"revived", "unlimited", "warning"} {
+		if services[id].ID == "" && (id != "revived" || a.World.Now() < start+110*time.Second) {
+			a.failf("the service %s was removed before its time", id)
+		}
+	}
+}
+
+var graceAudit = Audit{
+	Name: "grace", Takes: 170 * time.Second, run: auditGrace,
+	Needs: Requirement{"no client agents and no other audit", func(s spec.Scenario) bool {
+		return s.Topology.Agents == 0 && len(s.Workload.Audits) == 1
+	}},
+	Checks: "after an import, sessions expire and absent nodes fail when the grace period has ended, and not before",
+}
+
+func auditGrace(a *auditor) {
+	const (
+		grace = 25 * time.Second
+		ends  = grace + 10*time.Second // the leader looks every 5 s, both for its start and for its end
+		ttl   = 10 * time.Second       // of the imported session
+		// An absent node fails a minute after the leader's periodic check has missed it.
+		absence = time.Minute
+	)
+	start := a.World.Now()
+	a.header = http.Header{httpapi.RestoreGraceHeader: {grace.String()}}
+	a.put("s1", "/v1/snapshot", string(consulSnapshot))
+	a.header, a.importing = nil, false
+	deleted := func(key string) func() bool {
+		return func() bool { return a.try("s1", "GET /v1/kv/"+importedPrefix+key, nil).status == http.StatusNotFound }
+	}
+	a.await(start,
+		deadline{"an imported session expired", grace + ttl, ends + 2*ttl + 3*time.Second, deleted("ttl")},
+		deadline{"an imported node failed", grace + absence, ends + resyncLimit + absence, deleted("node")})
+	a.expect(http.StatusOK, "s1", "GET /v1/kv/"+importedPrefix+"plain", nil)
+}

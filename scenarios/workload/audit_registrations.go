@@ -1,0 +1,299 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/sim"
+)
+
+var registrationsAudit = Audit{
+	Name: "registrations", Needs: needsAgents, Takes: 50 * time.Second, run: auditRegistrations,
+	Checks: "after each of 240 random changes of an agent's services, checks, TTL results and maintenance modes, agent " +
+		"and catalog equal a model; so they do after a stop, a kill and a power failure",
+}
+
+const (
+	auditedAgent = "a1"
+	ownedPrefix  = "own-" // of the services and checks of the audit
+	endlessTTL   = "87600h"
+)
+
+// ownedService and ownedCheck are the fields that the model predicts.
+type (
+	ownedService struct {
+		Name, Address string
+		Port          int
+		Tags          []string
+		Meta          map[string]string
+		Weights       api.AgentWeights
+	}
+	ownedCheck struct {
+		Name, Notes, ServiceID, ServiceName, Type string
+		checkResult
+	}
+	checkResult struct{ Status, Output string }
+)
+
+// registry is a sequential model of the registrations of one agent, by ID (Consul: "Agent HTTP API").
+type registry struct {
+	*auditor
+	services map[string]ownedService
+	checks   map[string]ownedCheck
+	updates  map[string]checkResult // the last update of each TTL check, which survives a restart
+}
+
+func auditRegistrations(a *auditor) {
+	r := &registry{a, map[string]ownedService{}, map[string]ownedCheck{}, map[string]checkResult{}}
+	changes := []func(){
+		r.addService, r.addService, r.addService, r.removeService, r.addCheck, r.addCheck, r.removeCheck,
+		r.update, r.update, r.update, r.serviceMaintenance, r.nodeMaintenance,
+	}
+	for round := range 6 {
+		for range 40 {
+			oneOf(a, changes...)()
+			r.compare(r.inAgent, "agent")
+			r.compare(r.inCatalog, "catalog") // an acknowledged change is there already
+			r.compareHealth()
+			a.sleep(50 * time.Millisecond)
+		}
+		r.reboot(round % 3)
+	}
+	for _, id := range slices.Sorted(maps.Keys(r.checks)) { // a critical check of the node would hide its other services
+		r.change(true, "check/deregister/"+id, nil)
+	}
+}
+
+func oneOf[T any](a *auditor, items ...T) T { return items[a.rng.IntN(len(items))] }
+
+func (r *registry) serviceID() string { return fmt.Sprint(ownedPrefix, r.rng.IntN(3)) }
+
+func (r *registry) status() string {
+	return oneOf(r.auditor, api.HealthPassing, api.HealthPassing, api.HealthWarning, api.HealthCritical)
+}
+
+// checkID draws the ID of a check that may exist.
+func (r *registry) checkID() string {
+	return oneOf(r.auditor, append(slices.Sorted(maps.Keys(r.checks)), ownedPrefix+"check")...)
+}
+
+// change sends a change of something that may not exist, and reports whether it does.
+func (r *registry) change(exists bool, path string, body any) bool {
+	status := http.StatusNotFound
+	if exists {
+		status = http.StatusOK
+	}
+	r.expect(status, auditedAgent, "PUT /v1/agent/"+path, body)
+	return exists
+}
+
+func (r *registry) hasService(id string) bool { return r.services[id].Name != "" }
+
+func (r *registry) addService() {
+	a := r.auditor
+	d := api.AgentServiceRegistration{
+		ID: r.serviceID(), Name: ownedPrefix + oneOf(a, "x", "y"), Address: oneOf(a, "", "192.0.2.1", "2001:db8::1"),
+		Port: oneOf(a, 1, 2), Tags: oneOf(a, nil, []string{"a"}), Meta: oneOf(a, nil, map[string]string{"k": "v"}),
+		Weights: oneOf(a, nil, &api.AgentWeights{Passing: 3, Warning: 2}),
+	}
+	named := map[string]bool{api.ServiceMaintPrefix + d.ID: true}
+	for i, n := 0, r.rng.IntN(3); i < n; i++ {
+		c := &api.AgentServiceCheck{TTL: endlessTTL, Status: oneOf(a, "", r.status()), Notes: oneOf(a, "", "note")}
+		id := "service:" + d.ID
+		if n > 1 {
+			id += fmt.Sprint(":", i+1)
+		}
+		d.Checks, named[id] = append(d.Checks, c), true
+		r.setCheck(id, ownedCheck{Name: "Service '" + d.Name + "' check", Notes: c.Notes, ServiceID: d.ID, Type: "ttl"},
+			c.Status)
+	}
+	replace := oneOf(a, true, false)
+	r.change(true, fmt.Sprint("service/register?replace-existing-checks=", replace), d)
+	r.services[d.ID] = ownedService{d.Name, d.Address, d.Port, d.Tags, d.Meta,
+		*cmp.Or(d.Weights, &api.AgentWeights{Passing: 1, Warning: 1})}
+	r.dropChecks(func(id string, c ownedCheck) bool { return replace && c.ServiceID == d.ID && !named[id] })
+}
+
+// setCheck defines a check. One that exists keeps its result.
+func (r *registry) setCheck(id string, c ownedCheck, initial string) {
+	c.checkResult = cmp.Or(r.checks[id].checkResult, checkResult{Status: cmp.Or(initial, api.HealthCritical)})
+	r.checks[id] = c
+}
+
+func (r *registry) dropChecks(drop func(id string, c ownedCheck) bool) {
+	maps.DeleteFunc(r.checks, drop)
+	maps.DeleteFunc(r.updates, func(id string, _ checkResult) bool { return r.checks[id].Name == "" })
+}
+
+func (r *registry) dropCheck(id string) {
+	r.dropChecks(func(other string, _ ownedCheck) bool { return other == id })
+}
+
+func (r *registry) removeService() {
+	if id := r.serviceID(); r.change(r.hasService(id), "service/deregister/"+id, nil) {
+		delete(r.services, id)
+		r.dropChecks(func(_ string, c ownedCheck) bool { return c.ServiceID == id })
+	}
+}
+
+func (r *registry) addCheck() {
+	a := r.auditor
+	d := api.AgentCheckRegistration{
+		ID: oneOf(a, "", ownedPrefix+"id"), Name: ownedPrefix + oneOf(a, "disk", "load"), Notes: oneOf(a, "", "note"),
+		ServiceID:         oneOf(a, "", r.serviceID()),
+		AgentServiceCheck: api.AgentServiceCheck{TTL: endlessTTL, Status: oneOf(a, "", r.status())},
+	}
+	if invalid := d; r.rng.IntN(6) == 0 {
+		oneOf(a, func() { invalid.Name = "" }, func() { invalid.Status = "fine" }, func() { invalid.TTL = "" })()
+		invalid.ServiceID = ""
+		r.expect(http.StatusBadRequest, auditedAgent, "PUT /v1/agent/check/register", invalid)
+		return
+	}
+	if r.change(d.ServiceID == "" || r.hasService(d.ServiceID), "check/register", d) {
+		r.setCheck(cmp.Or(d.ID, d.Name), ownedCheck{Name: d.Name, Notes: d.Notes, ServiceID: d.ServiceID, Type: "ttl"},
+			d.Status)
+	}
+}
+
+func (r *registry) removeCheck() {
+	if id := r.checkID(); r.change(r.checks[id].Name != "", "check/deregister/"+id, nil) {
+		r.dropCheck(id)
+	}
+}
+
+func (r *registry) update() { r.updateCheck(r.checkID()) }
+
+// updateCheck reports a result. Its output goes with its status: new output alone reaches the catalog only later.
+func (r *registry) updateCheck(id string) {
+	c, result := r.checks[id], checkResult{Status: r.status()}
+	if result.Output = fmt.Sprint("result ", r.rng.IntN(100)); result.Status == c.Status {
+		result.Output = c.Output
+	}
+	if c.Type == "maintenance" {
+		r.expect(http.StatusInternalServerError, auditedAgent, "PUT /v1/agent/check/update/"+id, result)
+	} else if r.change(c.Name != "", "check/update/"+id, result) {
+		c.checkResult = result
+		r.checks[id], r.updates[id] = c, result
+	}
+}
+
+func (r *registry) serviceMaintenance() {
+	id := r.serviceID()
+	r.maintain(r.hasService(id), "service/maintenance/"+id, api.ServiceMaintPrefix+id,
+		ownedCheck{Name: "Service Maintenance Mode", ServiceID: id})
+}
+
+func (r *registry) nodeMaintenance() {
+	r.maintain(true, "maintenance", api.NodeMaint, ownedCheck{Name: "Node Maintenance Mode"})
+}
+
+// maintain turns a maintenance mode on or off. Turning it on again keeps the first reason.
+func (r *registry) maintain(exists bool, path, id string, c ownedCheck) {
+	on := r.rng.IntN(3) == 0
+	c.Notes, c.Type = oneOf(r.auditor, "upgrade", "repair"), "maintenance"
+	switch {
+	case !r.change(exists, fmt.Sprintf("%s?enable=%t&reason=%s", path, on, c.Notes), nil):
+	case !on:
+		r.dropCheck(id)
+	case r.checks[id].Name == "":
+		r.setCheck(id, c, api.HealthCritical)
+	}
+}
+
+// reboot restarts the agent in one of three ways. Checks are then critical, unless they have had an update.
+func (r *registry) reboot(how int) {
+	const powerFailure = 2
+	r.restart(auditedAgent, []func(*sim.Node){
+		func(n *sim.Node) { r.equal("error of an orderly stop", n.Stop(stopTimeout), nil) },
+		(*sim.Node).Kill,
+		powerFailure: (*sim.Node).Crash,
+	}[how])
+	_, found := r.inAgent()
+	for _, id := range slices.Sorted(maps.Keys(r.checks)) {
+		c := r.checks[id]
+		c.checkResult = cmp.Or(r.updates[id], checkResult{Status: api.HealthCritical})
+		uncertain := how == powerFailure && c.Type == "ttl" // updates are not synced to disk
+		if uncertain {
+			c.checkResult = found[id].checkResult
+		}
+		r.checks[id] = c
+		if uncertain {
+			r.updateCheck(id)
+		}
+	}
+	r.compare(r.inAgent, "restarted agent")
+	r.within(auditTimeout, "the restarted agent is in sync", func() bool {
+		agent := r.Agent(auditedAgent)
+		return agent != nil && agent.Local().InSync()
+	})
+	r.compare(r.inCatalog, "catalog after a restart")
+}
+
+func (r *registry) compare(read func() (map[string]ownedService, map[string]ownedCheck), where string) {
+	for id, c := range r.checks {
+		c.ServiceName = r.services[c.ServiceID].Name
+		r.checks[id] = c
+	}
+	services, checks := read()
+	r.equal("services in the "+where, services, r.services)
+	r.equal("checks in the "+where, checks, r.checks)
+}
+
+func (r *registry) inAgent() (map[string]ownedService, map[string]ownedCheck) {
+	checks := fetch[map[string]api.HealthCheck](r.auditor, auditedAgent, "/v1/agent/checks")
+	return owned(fetch[map[string]api.AgentService](r.auditor, auditedAgent, "/v1/agent/services"),
+		slices.Collect(maps.Values(checks)))
+}
+
+func (r *registry) inCatalog() (map[string]ownedService, map[string]ownedCheck) {
+	return owned(r.catalogServices(auditedAgent), fetch[[]api.HealthCheck](r.auditor, "s1", "/v1/health/node/"+auditedAgent))
+}
+
+func (a *auditor) catalogServices(node string) map[string]api.AgentService {
+	return fetch[struct{ Services map[string]api.AgentService }](a, "s1", "/v1/catalog/node/"+node).Services
+}
+
+// owned returns the services and checks that belong to the audit, in the form of the model.
+func owned(services map[string]api.AgentService, checks []api.HealthCheck) (map[string]ownedService, map[string]ownedCheck) {
+	ownServices, ownChecks := map[string]ownedService{}, map[string]ownedCheck{}
+	for id, s := range services {
+		if strings.HasPrefix(id, ownedPrefix) {
+			ownServices[id] = ownedService{s.Service, s.Address, s.Port, s.Tags, s.Meta, s.Weights}
+		}
+	}
+	for _, c := range checks {
+		if strings.Contains(c.CheckID, ownedPrefix) || c.CheckID == api.NodeMaint {
+			ownChecks[c.CheckID] = ownedCheck{c.Name, c.Notes, c.ServiceID, c.ServiceName, c.Type, checkResult{c.Status, c.Output}}
+		}
+	}
+	return ownServices, ownChecks
+}
+
+// compareHealth checks the status of a service, which is the worst of its own checks and the node's.
+func (r *registry) compareHealth() {
+	id := r.serviceID()
+	request := "GET /v1/agent/health/service/id/" + id
+	if !r.hasService(id) {
+		r.expect(http.StatusNotFound, auditedAgent, request, nil)
+		return
+	}
+	var checks api.HealthChecks
+	for checkID, c := range r.checks {
+		if c.ServiceID == "" || c.ServiceID == id {
+			checks = append(checks, &api.HealthCheck{CheckID: checkID, Status: c.Status})
+		}
+	}
+	want := checks.AggregatedStatus()
+	status := map[string]int{api.HealthPassing: http.StatusOK, api.HealthWarning: http.StatusTooManyRequests}[want]
+	response := r.expect(cmp.Or(status, http.StatusServiceUnavailable), auditedAgent, request, nil)
+	got := decoded[api.AgentServiceChecksInfo](r.auditor, response)
+	r.equal("status of "+id, got.AggregatedStatus, want)
+	r.equal("number of checks of "+id, len(got.Checks), len(checks))
+}

@@ -1,0 +1,208 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/scenarios/spec"
+	"tribune/sim"
+)
+
+const serverPort = 8300
+
+var compactionAudit = Audit{
+	Name: "compaction", Takes: 90 * time.Second, run: auditCompaction,
+	Needs: Requirement{
+		"three servers or more, and `raft_snapshot_threshold` and `raft_trailing_logs` of 20 to 100",
+		func(s spec.Scenario) bool {
+			threshold, trailing := s.Agent.SnapshotThreshold, s.Agent.TrailingLogs
+			return needsServers.Met(s) && min(threshold, trailing) >= 20 && max(threshold, trailing) <= 100
+		},
+	},
+	Checks: "every server takes snapshots, keeps the two newest and shortens its log to the trailing entries; one that " +
+		"restarts has all keys",
+}
+
+func auditCompaction(a *auditor) {
+	const (
+		due      = 11 * time.Second // raft checks its threshold after one to two intervals of 5 s
+		retained = 2
+	)
+	settings, servers := a.Plan.Scenario.Agent, a.Plan.ServerNames()
+	// logOf returns the first and last index of a server's log.
+	logOf := func(name string) (first, last uint64) {
+		if agent := a.Agent(name); agent != nil {
+			s := agent.Server().Raft().Status()
+			return s.First, s.Last
+		}
+		return 0, 0
+	}
+	var keys []string
+	for round := range retained + 1 {
+		_, before := logOf(a.Leader())
+		for i := range settings.SnapshotThreshold + settings.TrailingLogs + 1 {
+			keys = append(keys, fmt.Sprintf("audit/%d/%03d", round, i))
+			a.put("s1", "/v1/kv/"+keys[len(keys)-1], "1")
+			a.sleep(20 * time.Millisecond)
+		}
+		a.within(due, "every server has compacted its log", func() bool {
+			return !slices.ContainsFunc(servers, func(name string) bool {
+				first, _ := logOf(name)
+				return first <= before
+			})
+		})
+		for _, name := range servers {
+			if first, last := logOf(name); last+1-first < uint64(settings.TrailingLogs) {
+				a.failf("%s has the entries %d to %d, want at least %d", name, first, last, settings.TrailingLogs)
+			}
+		}
+	}
+	for _, name := range servers {
+		a.within(time.Second, name+" has only its two newest snapshots", func() bool {
+			files, err := a.World.Node(name).Disk().ReadDir("/data/raft/snapshots")
+			return err == nil && len(files) == retained
+		})
+	}
+	follower := servers[slices.IndexFunc(servers, func(name string) bool { return name != a.Leader() })]
+	a.restart(follower, (*sim.Node).Crash)
+	a.sleep(5 * time.Second) // at first the leader answers its stale reads
+	listed := fetch[[]string](a, follower, "/v1/kv/audit/?keys&stale")
+	if !slices.Equal(listed, keys) {
+		a.failf("%s lists %d keys after a restart, which are not the %d that were written", follower, len(listed), len(keys))
+	}
+}
+
+var translationAudit = Audit{
+	Name: spec.AuditTranslation, Takes: 40 * time.Second, run: auditTranslation,
+	Needs:  Requirement{"several datacenters", func(s spec.Scenario) bool { return len(s.Datacenters) > 1 }},
+	Checks: "with `translate_wan_addrs`, reads return WAN addresses from other datacenters, and LAN addresses from their own",
+}
+
+// location is the addresses of an instance and of its node.
+type location struct {
+	node, service string
+	port          int
+}
+
+func auditTranslation(a *auditor) {
+	remote := a.Plan.Scenario.ServersOf(1)[0]
+	a.within(30*time.Second, "dc1 reaches dc2", func() bool {
+		return a.try("s1", "GET /v1/catalog/nodes?dc=dc2", nil).status == http.StatusOK
+	})
+	lan := location{"192.0.2.1", "192.0.2.2", 1}
+	for _, c := range []struct {
+		tag string
+		wan location
+	}{
+		{"wan", location{"198.51.100.1", "198.51.100.2", 2}},
+		{"wan_ipv4", location{"198.51.100.3", "198.51.100.4", 3}},
+		{"other", lan},
+	} {
+		name := externalNode + c.tag
+		a.put(remote, "/v1/catalog/register", api.CatalogRegistration{
+			Node: name, Address: lan.node, TaggedAddresses: map[string]string{c.tag: c.wan.node},
+			Service: &api.AgentService{ID: name, Service: name, Address: lan.service, Port: lan.port,
+				TaggedAddresses: map[string]api.ServiceAddress{c.tag: {Address: c.wan.service, Port: c.wan.port}}},
+		})
+		query := api.PreparedQueryDefinition{Name: name, Service: api.ServiceQuery{Service: name}}
+		a.expect(http.StatusOK, remote, "POST /v1/query", query)
+		a.expectLocation("s1", name, c.wan)
+		a.expectLocation(remote, name, lan)
+
+		query.Service.Failover.Datacenters = []string{"dc2"}
+		a.expect(http.StatusOK, "s1", "POST /v1/query", query)
+		found := fetch[api.PreparedQueryExecuteResponse](a, "s1", "/v1/query/"+name+"/execute")
+		a.equal("instances of "+name+" after a failover", locations(found.Nodes), []location{c.wan})
+	}
+}
+
+// expectLocation reads a node of dc2 and its service of the same name in every way.
+func (a *auditor) expectLocation(agent, name string, want location) {
+	check := func(path string, read func(path string) []location) {
+		a.equal(fmt.Sprintf("addresses in %s on %s", path, agent), read(path+"?dc=dc2"), []location{want})
+	}
+	check("/v1/health/service/"+name, func(path string) []location {
+		return locations(fetch[[]api.ServiceEntry](a, agent, path))
+	})
+	check("/v1/query/"+name+"/execute", func(path string) []location {
+		return locations(fetch[api.PreparedQueryExecuteResponse](a, agent, path).Nodes)
+	})
+	check("/v1/catalog/node/"+name, func(path string) []location {
+		found := fetch[api.CatalogNode](a, agent, path)
+		return locations([]api.ServiceEntry{{Node: found.Node, Service: found.Services[name]}})
+	})
+	check("/v1/catalog/service/"+name, func(path string) (all []location) {
+		for _, s := range fetch[[]api.CatalogService](a, agent, path) {
+			all = append(all, location{s.Address, s.ServiceAddress, s.ServicePort})
+		}
+		return all
+	})
+	check("/v1/catalog/nodes", func(path string) (all []location) {
+		for _, n := range fetch[[]api.Node](a, agent, path) {
+			if n.Node == name {
+				all = append(all, location{n.Address, want.service, want.port})
+			}
+		}
+		return all
+	})
+}
+
+func locations(instances []api.ServiceEntry) (all []location) {
+	for _, i := range instances {
+		if i.Node != nil && i.Service != nil {
+			all = append(all, location{i.Node.Address, i.Service.Address, i.Service.Port})
+		}
+	}
+	return all
+}
+
+var connectionsAudit = Audit{
+	Name: "connections", Takes: 20 * time.Second, run: auditConnections,
+	Checks: "the server port accepts 100 connections of one address at a time, and closes those that stay silent for 5 s",
+}
+
+func auditConnections(a *auditor) {
+	const limit, handshake = 100, 5 * time.Second
+	a.node.Do(func() {
+		for range 2 { // closed connections must not count
+			var conns []net.Conn
+			for range limit + 1 {
+				c, err := a.node.Host().Network().Dial(context.Background(), "tcp", fmt.Sprint("s1:", serverPort))
+				if err != nil {
+					a.failf("connect to the server port: %v", err)
+					break
+				}
+				conns = append(conns, c)
+				time.Sleep(2 * time.Millisecond) // so that they arrive in order
+			}
+			time.Sleep(time.Second)
+			a.equal("open connections beyond the limit", countOpen(conns[min(limit, len(conns)):]), 0)
+			time.Sleep(handshake - 2*time.Second)
+			a.equal("open connections before the handshake timeout", countOpen(conns), limit)
+			time.Sleep(2 * time.Second)
+			a.equal("open connections after the handshake timeout", countOpen(conns), 0)
+			for _, c := range conns {
+				_ = c.Close() // nothing was written
+			}
+		}
+	})
+}
+
+// countOpen counts the connections that their peer has not closed.
+func countOpen(conns []net.Conn) (n int) {
+	for _, c := range conns {
+		_ = c.SetReadDeadline(time.Now().Add(time.Microsecond)) // fails only if c is closed, as Read then does
+		if _, err := c.Read(make([]byte, 1)); errors.Is(err, os.ErrDeadlineExceeded) {
+			n++
+		}
+	}
+	return n
+}

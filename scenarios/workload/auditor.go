@@ -1,0 +1,188 @@
+package workload
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/sim"
+	"tribune/sim/trace"
+)
+
+const (
+	auditTimeout = 15 * time.Second // of a request; longer than an agent waits for the catalog
+	auditPoll    = 500 * time.Millisecond
+	// resyncLimit is the time in which a periodic task of a minute has run, with its jitter. Both anti-entropy and
+	// the leader's repair of the catalog are such tasks.
+	resyncLimit = 70 * time.Second
+)
+
+// auditor is the client of one audit. After the first failure its methods do nothing, so an audit needs no error
+// handling of its own.
+type auditor struct {
+	*shared
+	node   *sim.Node
+	rng    *rand.Rand
+	token  string      // of its requests; "": none
+	header http.Header // likewise
+	err    error       // the first failure
+}
+
+func (a *auditor) failf(format string, args ...any) {
+	if a.err == nil {
+		a.err = fmt.Errorf(format, args...)
+	}
+}
+
+// equal requires two values to print alike. So a nil slice or map equals an empty one.
+func (a *auditor) equal(what string, got, want any) {
+	if fmt.Sprintf("%+v", got) != fmt.Sprintf("%+v", want) {
+		a.failf("%s = %+v, want %+v", what, got, want)
+	}
+}
+
+// auditResponse is an HTTP response. Its status is 0 if there was none.
+type auditResponse struct {
+	status int
+	header http.Header
+	body   []byte
+}
+
+// try sends a request such as "GET /v1/kv/a". A body other than nil or a string is sent as JSON.
+func (a *auditor) try(agent, request string, body any) (r auditResponse) {
+	if a.err != nil {
+		return r
+	}
+	content, err := json.Marshal(body)
+	if text, ok := body.(string); ok || body == nil {
+		content = []byte(text)
+	}
+	if err == nil {
+		a.node.Do(func() { r, err = a.exchange(agent, request, content) })
+	}
+	if err != nil {
+		r = auditResponse{body: []byte(err.Error())}
+	}
+	a.World.Recordf(trace.Op, a.node.Name(), agent, "%s %.200q returns %d: %.200q", request, content, r.status, r.body)
+	return r
+}
+
+func (a *auditor) exchange(agent, request string, body []byte) (auditResponse, error) {
+	method, path, _ := strings.Cut(request, " ")
+	r, err := http.NewRequest(method, fmt.Sprintf("http://%s:%d%s", agent, httpPort, path), bytes.NewReader(body))
+	if err != nil {
+		return auditResponse{}, err
+	}
+	maps.Copy(r.Header, a.header)
+	if a.token != "" {
+		r.Header.Set("X-Consul-Token", a.token)
+	}
+	transport := &http.Transport{DialContext: a.node.Host().Network().Dial, DisableKeepAlives: true,
+		DisableCompression: true}
+	response, err := (&http.Client{Transport: transport, Timeout: auditTimeout}).Do(r)
+	if err != nil {
+		return auditResponse{}, err
+	}
+	content, err := io.ReadAll(response.Body)
+	return auditResponse{response.StatusCode, response.Header, content}, errors.Join(err, response.Body.Close())
+}
+
+// expect sends a request, and requires a status.
+func (a *auditor) expect(status int, agent, request string, body any) auditResponse {
+	r := a.try(agent, request, body)
+	if r.status != status {
+		a.failf("%s on %s: status = %d (%.200s), want %d", request, agent, r.status, bytes.TrimSpace(r.body), status)
+	}
+	return r
+}
+
+func (a *auditor) put(agent, path string, body any) auditResponse {
+	return a.expect(http.StatusOK, agent, "PUT "+path, body)
+}
+
+// fetch returns the decoded result of a read that must succeed.
+func fetch[T any](a *auditor, agent, path string) T {
+	return decoded[T](a, a.expect(http.StatusOK, agent, "GET "+path, nil))
+}
+
+func decoded[T any](a *auditor, r auditResponse) (v T) {
+	if err := json.Unmarshal(r.body, &v); err != nil {
+		a.failf("decode the response %.200q: %v", r.body, err)
+	}
+	return v
+}
+
+func (a *auditor) sleep(d time.Duration) {
+	if a.err == nil {
+		time.Sleep(d)
+	}
+}
+
+// deadline is something that must happen within a span of time.
+type deadline struct {
+	what             string
+	earliest, latest time.Duration
+	happened         func() bool
+}
+
+// await polls until all deadlines are met. Their times count from start, which must precede their cause.
+func (a *auditor) await(start time.Duration, pending ...deadline) {
+	for a.err == nil {
+		pending = slices.DeleteFunc(pending, func(d deadline) bool {
+			asked := a.World.Now() - start
+			happened := d.happened()
+			switch answered := a.World.Now() - start; {
+			case happened && answered < d.earliest:
+				a.failf("%s after %v, want at least %v", d.what, answered, d.earliest)
+			case !happened && asked > d.latest:
+				a.failf("still waiting after %v, want within %v: %s", asked, d.latest, d.what)
+			}
+			return happened
+		})
+		if len(pending) == 0 {
+			return
+		}
+		a.sleep(auditPoll)
+	}
+}
+
+// within waits for something that must happen within a time from now.
+func (a *auditor) within(limit time.Duration, what string, happened func() bool) {
+	a.await(a.World.Now(), deadline{what, 0, limit, happened})
+}
+
+// restart ends an agent's process, and waits until the next one reaches the leader.
+func (a *auditor) restart(agent string, end func(*sim.Node)) {
+	if a.err != nil {
+		return
+	}
+	a.Down(agent, func() { end(a.World.Node(agent)) })
+	time.Sleep(auditPoll)
+	a.resume(agent)
+}
+
+// resume starts an agent that is down, and waits until it reaches the leader.
+func (a *auditor) resume(agent string) {
+	a.Up(agent)
+	a.within(auditTimeout, agent+" works again", func() bool {
+		return a.try(agent, "GET /v1/catalog/nodes?consistent", nil).status == http.StatusOK
+	})
+}
+
+// transferLeadership has another server lead.
+func (a *auditor) transferLeadership() {
+	former := a.Leader()
+	a.expect(http.StatusOK, "s1", "POST /v1/operator/raft/transfer-leader", nil)
+	a.sleep(2 * time.Second)
+	if a.Leader() == former {
+		a.failf("%s still leads after a transfer of its leadership", former)
+	}
+}

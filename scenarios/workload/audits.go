@@ -1,0 +1,120 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim"
+	"tribune/sim/trace"
+)
+
+var auditsInvariants = []verdict.Invariant{
+	{
+		Names: "audit",
+		Means: "each audit in `workload.audits` gets the documented results, within the documented times",
+	},
+}
+
+// AuditsBegin is the time of the first audit, by which a cluster without faults works.
+const AuditsBegin = 10 * time.Second
+
+// An Audit takes one feature through its documented behaviour, in a cluster that nothing else disturbs. So it can
+// require exact results and deadlines, which the other workloads cannot do during faults.
+type Audit struct {
+	Name   string
+	Checks string // what it requires of the agent
+	Needs  Requirement
+	Takes  time.Duration // at most
+	run    func(*auditor)
+}
+
+// A Requirement is a condition on a scenario. Every scenario meets the zero value.
+type Requirement struct {
+	Text string
+	met  func(spec.Scenario) bool
+}
+
+// Met reports whether a scenario meets the requirement.
+func (r Requirement) Met(s spec.Scenario) bool { return r.met == nil || r.met(s) }
+
+var (
+	needsAgents  = Requirement{"client agents", func(s spec.Scenario) bool { return s.Topology.Agents > 0 }}
+	needsServers = Requirement{"three servers or more", func(s spec.Scenario) bool { return s.Topology.Servers >= 3 }}
+)
+
+// Audits lists the audits.
+func Audits() []Audit {
+	return []Audit{
+		registrationsAudit, antiEntropyAudit, agentRightsAudit, eventFiltersAudit, forceLeaveAudit, membersAudit,
+		sessionsAudit, tombstonesAudit, externalServicesAudit, compactionAudit, graceAudit, translationAudit, connectionsAudit,
+	}
+}
+
+// audits is the workload that runs the audits of a scenario, one after the other.
+type audits struct {
+	*shared
+	plain
+	node    *sim.Node
+	running string // the audit that has not finished; "" after the last one
+}
+
+func newAudits(s *shared) Workload {
+	w := &audits{shared: s}
+	if len(s.Plan.Scenario.Workload.Audits) > 0 {
+		w.node = s.addNode("auditor")
+		s.importing = s.Plan.Scenario.HasAudit(graceAudit.Name)
+	}
+	return w
+}
+
+func describeAudits(s spec.Scenario) string {
+	var lines []string
+	for _, name := range s.Workload.Audits {
+		lines = append(lines, fmt.Sprintf("The audit %s requires that %s.", name, findAudit(name).Checks))
+	}
+	return strings.ReplaceAll(strings.Join(lines, "\n"), "`", "")
+}
+
+// findAudit returns an audit of a valid scenario.
+func findAudit(name string) Audit {
+	all := Audits()
+	return all[slices.IndexFunc(all, func(a Audit) bool { return a.Name == name })]
+}
+
+// Start implements Workload. Audits run in the world, so that they see true time and can restart agents; only their
+// requests run on the node.
+func (w *audits) Start() []*sim.Node {
+	if w.node == nil {
+		return nil
+	}
+	w.node.Boot()
+	w.World.Go(func() {
+		time.Sleep(AuditsBegin)
+		for _, w.running = range w.Plan.Scenario.Workload.Audits {
+			a := &auditor{shared: w.shared, node: w.node, rng: w.World.Stream("audit " + w.running)}
+			findAudit(w.running).run(a)
+			w.finished(a.err)
+		}
+		w.running = ""
+	})
+	return nil
+}
+
+func (w *audits) finished(err error) {
+	if err != nil {
+		w.World.Violate("audit", "%s: %v", w.running, err)
+		return
+	}
+	w.World.Recordf(trace.Op, "auditor", "", "the audit %s passed", w.running)
+}
+
+// Settle implements Workload.
+func (w *audits) Settle(*verdict.Recovered) {
+	if w.running != "" {
+		w.finished(fmt.Errorf("still running at %v", w.World.Now()))
+	}
+}
