@@ -4,8 +4,7 @@ import "tribune/sim/overlay"
 
 // apiMutants returns small bugs in rarely used parts of the API, for the reference model to catch.
 func apiMutants() []Mutant {
-	var all []Mutant
-	for _, m := range []struct{ name, area, scenario, bug, file, old, new string }{
+	return fromEdits([]edit{
 		{
 			"flags-not-compared", "state store", "api-model.yaml",
 			"a write that changes only a key's flags is dropped",
@@ -27,9 +26,34 @@ func apiMutants() []Mutant {
 			"session/session.go", "	return Dump{found, index}, err",
 			"	for i := range found {\n		found[i].Behavior = api.SessionRelease\n	}\n	return Dump{found, index}, err",
 		},
-	} {
+		// The reference model found these three in the agent.
+		{
+			"template-outlives-update", "prepared queries", "api-model.yaml",
+			"a query template that is updated to a plain query still matches prefixes",
+			"query/query.go", "return false, nil, nil // if an update",
+			`return false, []byte("=" + strings.ToLower(q.Name)), nil // if an update`,
+		},
+		{
+			"node-id-unwatched", "blocking queries", "api-model.yaml",
+			"a read of a node by its ID keeps its index when the ID changes",
+			"catalog/read.go", "if err != nil || !mayBeID || n != nil &&", "if true || !mayBeID || n != nil &&",
+		},
+		{
+			"renewal-in-capitals", "sessions", "audit-leader.yaml",
+			"a session expires although it was renewed, if the request had its ID in capitals",
+			"leader/sessions.go", "d.leases.renew(strings.ToLower(id),", "d.leases.renew(strings.Clone(id),",
+		},
+	})
+}
+
+// edit is a mutant that replaces one piece of a file in impl.
+type edit struct{ name, area, scenario, bug, file, old, new string }
+
+func fromEdits(edits []edit) []Mutant {
+	var all []Mutant
+	for _, m := range edits {
 		all = append(all, Mutant{
-			Name: m.name, Area: m.area, Bug: m.bug, Scenario: m.scenario, MaxSeeds: 10,
+			Name: m.name, Area: m.area, Bug: m.bug, Scenario: m.scenario, MaxSeeds: 40,
 			Patches: []overlay.Patch{{Name: m.name, Why: m.bug, File: "tribune/impl/" + m.file, Old: m.old, New: m.new}},
 		})
 	}

@@ -17,6 +17,7 @@
 //   - encryption.go: gossip keys, TLS and reloads.
 //   - acl.go: access control.
 //   - api.go: rarely used parts of the API.
+//   - audits.go: features that only audits check.
 //   - backup.go: snapshots, restores and recoveries.
 //   - leaks.go: resources that are never released.
 //
@@ -119,7 +120,7 @@ func All() []Mutant {
 		futureCertificate(),
 		leakedWatch(),
 		oldVersionsKept(),
-	}, wanMutants(), backupMutants(), aclMutants(), apiMutants())
+	}, wanMutants(), backupMutants(), aclMutants(), apiMutants(), auditMutants())
 }
 
 // Escaped returns the mutants that no scenario catches within reasonable time.

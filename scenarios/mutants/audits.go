@@ -1,0 +1,27 @@
+package mutants
+
+// auditMutants returns bugs in features that only audits check.
+func auditMutants() []Mutant {
+	return fromEdits([]edit{
+		{
+			"snapshots-cancelled", "snapshots", "audit-servers.yaml",
+			"a server cancels each of its snapshots, so its log grows forever",
+			"fsm/snapshot.go", "	return sink.Close()\n", "	_ = sink.Cancel()\n	return io.ErrShortWrite\n",
+		},
+		{
+			"volatile-check", "anti-entropy", "audit-agent.yaml",
+			"a check that was registered without a service is gone after a restart",
+			"local/register.go", "if err := s.files.keepCheck(c); err != nil {", "if err := s.files.keepChecks(nil); err != nil {",
+		},
+		{
+			"endless-grace", "backup", "audit-grace.yaml",
+			"the grace period of a restore never ends",
+			"leader/restore.go", "if status.Last.ID != r.graceID {", "if status.Last.ID != \"\" {",
+		},
+		{
+			"check-id-stolen", "access control", "audit-anti-entropy.yaml",
+			"a token may replace the check of another service by registering its ID",
+			"local/authorize.go", "if !c.deleted && strings.EqualFold(taken, id) {", "if c.deleted && strings.EqualFold(taken, id) {",
+		},
+	})
+}
