@@ -99,8 +99,10 @@ func (o mutantsOptions) generatedRuns() ([]scoring.Run, error) {
 			}
 		}
 	}
-	if o.only != "" {
-		nameOf := func(file string) string { return strings.TrimSuffix(filepath.Base(file), scenarioExt) }
+	nameOf := func(file string) string { return strings.TrimSuffix(filepath.Base(file), scenarioExt) }
+	if o.only == "" {
+		files = slices.DeleteFunc(files, func(file string) bool { return nameOf(file) == "canary" }) // it fails on purpose
+	} else {
 		var known, wanted []string
 		for _, file := range files {
 			known = append(known, nameOf(file))

@@ -105,3 +105,14 @@ func TestScoreIsPrintedAndRecorded(t *testing.T) {
 		}
 	}
 }
+
+func TestGenerateLeavesOutTheCanary(t *testing.T) {
+	for only, want := range map[string]bool{"": false, "canary": true} {
+		o := mutantsOptions{dir: scenarioDir, generateOptions: generateOptions{only: only}}
+		runs, err := o.generatedRuns()
+		got := slices.ContainsFunc(runs, func(r scoring.Run) bool { return r.Order.Scenario.Name == "canary" })
+		if err != nil || got != want {
+			t.Errorf("generatedRuns with -only %q has the canary: %v, error %v; want %v", only, got, err, want)
+		}
+	}
+}
