@@ -7,7 +7,7 @@ func backupMutants() []Mutant {
 	var all []Mutant
 	for _, m := range []struct{ name, scenario, bug, file, old, new string }{
 		{
-			"save-from-follower", "backups.yaml", "any server answers a request for a snapshot, even one that lags",
+			"save-from-follower", "backups.yaml", "any server serves a request for a snapshot, even one that lags",
 			"httpapi/snapshot.go", "	stream, err := request.SnapshotSave()", "	o.AllowStale = true\n	stream, err := request.SnapshotSave()",
 		},
 		{

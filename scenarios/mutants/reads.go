@@ -6,7 +6,7 @@ func staleConsistentRead() Mutant {
 	return Mutant{
 		Name:     "stale-consistent-read",
 		Area:     "consistent reads",
-		Bug:      "consistent reads are answered without confirming leadership",
+		Bug:      "consistent reads are served without confirming leadership",
 		Origin:   "etcd-io/etcd#741",
 		Scenario: "consistent-under-drift.yaml",
 		MaxSeeds: 20,
@@ -24,7 +24,7 @@ func serveBeforeBarrier() Mutant {
 	return Mutant{
 		Name:     "serve-before-barrier",
 		Area:     "consistent reads",
-		Bug:      "a new leader answers before it has applied all committed entries",
+		Bug:      "a new leader serves reads before it has applied all committed entries",
 		Origin:   "hashicorp/consul#2644",
 		Scenario: "new-leader.yaml",
 		MaxSeeds: 10,
@@ -43,7 +43,7 @@ func trustedVerifyLeader() Mutant {
 	return Mutant{
 		Name:     "trusted-verify-leader",
 		Area:     "consistent reads",
-		Bug:      "leadership is confirmed by answers that followers sent before the request",
+		Bug:      "leadership is confirmed by responses that followers sent before the request",
 		Scenario: "leader-naps.yaml",
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{

@@ -31,7 +31,7 @@ var bankInvariants = []verdict.Invariant{
 	},
 	{
 		Names:  "answers to transactions",
-		Means:  "an answer names the failed step, or has the result of each step, in order",
+		Means:  "a response names the failed step, or has the result of each step, in order",
 		Source: "Consul, \"Transactions\"",
 	},
 }

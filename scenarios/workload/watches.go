@@ -18,7 +18,7 @@ var watchesInvariants = []verdict.Invariant{
 	},
 	{
 		Names:  "one answer an index",
-		Means:  "a key or a prefix has one answer per index",
+		Means:  "a key or a prefix has one result per index",
 		Source: "ibid.",
 	},
 	{
