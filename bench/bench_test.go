@@ -205,7 +205,7 @@ func checked(b *testing.B, text string, traced bool) {
 }
 
 // BenchmarkStart measures the start of a run's process and of a world with five servers and ten
-// clients. It includes a look at the world after its first event, and the end of the process.
+// clients. It includes a snapshot of the world after its first event, and the end of the process.
 func BenchmarkStart(b *testing.B) {
 	order := runner.Order{Scenario: parse(b, "topology: {servers: 5, clients: 10}\nduration: 1s\n")}
 	begin := cpu(b, syscall.RUSAGE_CHILDREN)

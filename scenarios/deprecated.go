@@ -27,7 +27,7 @@ type (
 	Recovery   = spec.Recovery
 	Schedule   = spec.Schedule
 	ServerPlan = spec.ServerPlan
-	Strike     = spec.Strike
+	Strike     = spec.Injection
 	Topology   = spec.Topology
 	Workload   = spec.Workload
 )

@@ -98,7 +98,7 @@ type operation struct {
 	do      func(i int) error
 }
 
-// repeat has the clients do n operations together, and returns the time that they took.
+// repeat makes the clients do n operations together, and returns the time that they took.
 func (o operation) repeat(b *testing.B, n int) time.Duration {
 	started := time.Now()
 	var clients sync.WaitGroup
@@ -132,7 +132,7 @@ func compare(b *testing.B, baseline, protected operation) {
 	b.ReportMetric(0, "ns/op") // the sum of both says nothing
 }
 
-// operations returns the requests of the other benchmarks, sent with a token on kept connections.
+// operations returns the requests of the other benchmarks, sent with a token on persistent connections.
 func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.CertPool) []operation {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 64}
 	b.Cleanup(transport.CloseIdleConnections)

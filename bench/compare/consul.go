@@ -56,7 +56,7 @@ func (c consul) command(cluster []server, i int) []string {
 		"-http-port", port(portHTTP), "-dns-port", port(portDNS),
 		"-server-port", port(portServer), "-serf-lan-port", port(portGossip),
 		"-retry-join", cluster[0].at(portGossip), "-retry-interval", "1s", "-log-level", "warn",
-		// The fastest election timeout, as recommended for production; no connection to the makers.
+		// The fastest election timeout, as recommended for production; no update check.
 		"-hcl", "performance { raft_multiplier = 1 } disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// exchange is a connection that expects one request, and answers it. Both are in hexadecimal, as
+// exchange is a connection that expects one request, and responds to it. Both are in hexadecimal, as
 // go.etcd.io/etcd/api/v3 encodes them.
 type exchange struct {
 	grpc.ClientConnInterface

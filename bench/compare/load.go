@@ -101,7 +101,7 @@ func (o outcome) quantile(p float64) float64 {
 	return stat.Quantile(p, stat.Empirical, o.latencies, nil)
 }
 
-// repeat has clients send requests, each one at a time and at least one, while a condition holds.
+// repeat makes clients send requests, each one at a time and at least one, while a condition holds.
 func (l *load) repeat(ctx context.Context, op operation, clients []client, more func() bool) (all outcome) {
 	each := make([]outcome, len(clients))
 	var wait sync.WaitGroup

@@ -51,7 +51,7 @@ func (s *study) withVersion(name string) string {
 	return strings.TrimSpace(name + " " + regexp.MustCompile(`\d+(\.\d+)+`).FindString(s.versions[i]))
 }
 
-// compared are the metrics with ratios.
+// compared returns the metrics with ratios.
 func compared() []metric { return []metric{rate, cpuTime, median} }
 
 func plural(servers int) string {
@@ -240,7 +240,7 @@ func (s *study) failed(system string) (sum float64) {
 	return sum
 }
 
-// backgroundLoad is the median number of cores that other programs used during the measurements.
+// backgroundLoad returns the median number of cores that other programs used during the measurements.
 func (s *study) backgroundLoad() float64 {
 	var all []float64
 	for k, values := range s.results {

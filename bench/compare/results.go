@@ -92,7 +92,7 @@ func skipped(values int) int {
 	return max(k-1, 0)
 }
 
-// covers is the probability that the interval of this many rounds covers the median.
+// covers returns the probability that the interval of this many rounds covers the median.
 func covers(rounds int) float64 {
 	return 1 - 2*distuv.Binomial{N: float64(rounds), P: .5}.CDF(float64(skipped(rounds)))
 }

@@ -28,7 +28,7 @@ type study struct {
 	results  results
 }
 
-// sizes are the numbers of servers.
+// sizes returns the numbers of servers.
 func sizes() []int { return []int{1, 3} }
 
 // selectedOperations returns the operations to measure.

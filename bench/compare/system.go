@@ -56,7 +56,7 @@ type system interface {
 	connect(to server) (client, error)
 }
 
-// server is the place of a server: an address with free ports, and a folder for its data.
+// server is the location of a server: an address with free ports, and a folder for its data.
 type server struct {
 	name  string
 	ip    netip.Addr

@@ -27,10 +27,10 @@ const (
 func connect(o campaignflags.Options, out *console) (*store, error) {
 	options := []nats.Option{
 		nats.Name(clientName + o.Name),
-		nats.Timeout(30 * time.Second), // a machine whose cores are all busy is slow to shake hands
+		nats.Timeout(30 * time.Second), // a machine whose cores are all busy is slow to complete the handshake
 		nats.MaxReconnects(-1),
 		nats.ReconnectWait(250 * time.Millisecond),
-		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { out.trouble(err) }),
+		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { out.warn(err) }),
 	}
 	if o.Creds != "" {
 		options = append(options, nats.UserCredentials(o.Creds))
@@ -97,7 +97,7 @@ func retry(ctx context.Context, out *console, op func() error) error {
 		case time.Since(since) > maxOutage:
 			return fmt.Errorf("NATS has failed for %v: %w", maxOutage, err)
 		}
-		out.trouble(err)
+		out.warn(err)
 		if err := sleep(ctx, 500*time.Millisecond); err != nil {
 			return err
 		}

@@ -14,8 +14,8 @@ type console struct {
 	stdout, stderr io.Writer
 	line           *progress.Line
 
-	mu       sync.Mutex // serializes output, and guards troubled
-	troubled time.Time  // when trouble last printed
+	mu          sync.Mutex // serializes output, and guards lastWarning
+	lastWarning time.Time  // when trouble last printed
 }
 
 func newConsole(stdout, stderr io.Writer) *console {
@@ -38,12 +38,12 @@ func (c *console) progress(text func() string) {
 	c.line.Show(text)
 }
 
-// trouble prints an error of NATS that may pass. It omits most, since every goroutine meets the same outage.
-func (c *console) trouble(err error) {
+// warn prints a transient error of NATS. It omits most, since every goroutine meets the same outage.
+func (c *console) warn(err error) {
 	c.mu.Lock()
-	due := time.Since(c.troubled) >= 10*time.Second
+	due := time.Since(c.lastWarning) >= 10*time.Second
 	if due {
-		c.troubled = time.Now()
+		c.lastWarning = time.Now()
 	}
 	c.mu.Unlock()
 	if due {

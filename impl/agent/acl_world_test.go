@@ -109,7 +109,7 @@ func (s secured) expect(secret, line string, status int, part string) aclRespons
 	return r
 }
 
-// lacks checks that a request is denied for want of a right, such as `'key:read' on "a"`.
+// lacks checks that a request is denied for lack of a right, such as `'key:read' on "a"`.
 func (s secured) lacks(secret, line, right string) {
 	s.Helper()
 	s.expect(secret, line, http.StatusForbidden, "lacks permission "+right)

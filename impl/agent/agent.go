@@ -127,7 +127,7 @@ func (e *onceAction) do(f func() error) error {
 	return e.err
 }
 
-// ErrNotJoined means that no agent answered within the allowed attempts.
+// ErrNotJoined means that no agent responded within the allowed attempts.
 var ErrNotJoined = errors.New("no agent to join answered")
 
 // New starts an agent. If a part cannot start, New stops the others and returns the error. Log gets
@@ -235,7 +235,7 @@ func (a *Agent) open(ctx context.Context) error {
 	return nil
 }
 
-// retryJoin tries to join the cluster until an agent answers.
+// retryJoin tries to join the cluster until an agent responds.
 func (a *Agent) retryJoin() {
 	j := a.config.Join
 	for attempt := 1; ; attempt++ {

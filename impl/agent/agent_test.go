@@ -172,10 +172,10 @@ func TestRestart(t *testing.T) {
 		before := m.self(a)
 		c := before.Config
 		if c.NodeName != "m1" || !c.Server || c.Datacenter != "dc1" || c.Version != api.ConsulVersion || len(c.NodeID) != 36 {
-			w.Errorf("it says of itself: %+v", c)
+			w.Errorf("Self().Config = %+v, want the server m1 in dc1 with a node ID", c)
 		}
 		if before.Member.Name != "m1" || before.Member.Addr != m.addr.String() || before.Member.Port != 8301 {
-			w.Errorf("it says of its membership: %+v", before.Member)
+			w.Errorf("Self().Member = %+v, want m1 at its address and port 8301", before.Member)
 		}
 		if a.HTTPAddr() != "127.0.0.1:8500" || a.Config().NodeID != c.NodeID {
 			w.Errorf("HTTP at %s, configured %+v", a.HTTPAddr(), a.Config())
@@ -190,7 +190,7 @@ func TestRestart(t *testing.T) {
 		m.ready(a)
 		m.want(a, "GET", "/v1/kv/a?raw", "", "one")
 		if after := m.self(a).Config; after != c {
-			w.Errorf("it was %+v\nand is %+v", c, after)
+			w.Errorf("Self().Config changed from %+v\nto %+v", c, after)
 		}
 		w.close(a)
 	})
@@ -236,12 +236,12 @@ func (m machine) idle() {
 	m.Helper()
 	for _, port := range []string{"8300", "8301", "8500"} {
 		if l, err := m.Network().Listen(m.Context(), "tcp", "0.0.0.0:"+port); err != nil {
-			m.Errorf("it holds its TCP port: %v", err)
+			m.Errorf("the agent still holds its TCP port: %v", err)
 		} else if err := l.Close(); err != nil {
 			m.Error(err)
 		}
 		if c, err := m.Network().ListenPacket(m.Context(), "udp", "0.0.0.0:"+port); err != nil {
-			m.Errorf("it holds its UDP port: %v", err)
+			m.Errorf("the agent still holds its UDP port: %v", err)
 		} else if err := c.Close(); err != nil {
 			m.Error(err)
 		}
@@ -251,7 +251,7 @@ func (m machine) idle() {
 		return // the data directory does not exist either
 	}
 	if err != nil {
-		m.Errorf("it holds its lock: %v", err)
+		m.Errorf("the agent still holds its lock: %v", err)
 	} else if err := lock.Close(); err != nil {
 		m.Error(err)
 	}
@@ -266,7 +266,7 @@ func (m machine) refused(want string, change ...func(*config.Config)) error {
 	a, err := m.new(change...)
 	if err == nil {
 		m.close(a)
-		m.Fatalf("it started, want: %s", want)
+		m.Fatalf("the agent started, want the error %q", want)
 	}
 	if !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 		m.Errorf("refused with: %v\nwant one line with: %s", err, want)
@@ -406,7 +406,7 @@ func TestRetryJoin(t *testing.T) {
 			w.Errorf("no agent to join: %v", err)
 		}
 		if took := time.Since(start); took < 20*time.Second || took > 40*time.Second {
-			w.Errorf("it gave up after %v", took)
+			w.Errorf("the agent gave up after %v, want 20s to 40s", took)
 		}
 
 		b = m.start(retry(0))
@@ -417,7 +417,7 @@ func TestRetryJoin(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		m.ready(b)
 		if n := len(b.Server().Members()); n != 2 {
-			w.Errorf("%d members", n)
+			w.Errorf("Members() has %d members, want 2", n)
 		}
 		w.close(b)
 		w.close(a)
@@ -436,7 +436,7 @@ func TestWait(t *testing.T) {
 		ctx, cancel := context.WithCancel(w.Context())
 		cancel()
 		if err := a.Run(ctx); err != nil {
-			w.Errorf("it was stopped: %v", err)
+			w.Errorf("Run() after a stop = %v, want nil", err)
 		}
 		m.idle()
 
@@ -444,7 +444,7 @@ func TestWait(t *testing.T) {
 		m.ready(a)
 		m.want(a, "PUT", "/v1/agent/leave", "", "")
 		if err := a.Run(w.Context()); err != nil {
-			w.Errorf("it left: %v", err)
+			w.Errorf("Run() after a leave = %v, want nil", err)
 		}
 		m.idle()
 	})
@@ -457,10 +457,10 @@ func TestBrokenDiskStopsAgent(t *testing.T) {
 		m.ready(a)
 		heal := m.breaks("sync", syscall.EIO)
 		if status, response, err := m.ask(a, "PUT", "/v1/kv/a", "lost"); status == http.StatusOK {
-			w.Errorf("acknowledged: %s, %v", response, err)
+			w.Errorf("PUT /v1/kv/a was acknowledged: %s, %v; want an error", response, err)
 		}
 		if err := a.Wait(w.Context()); !errors.Is(err, syscall.EIO) {
-			w.Errorf("its disk broke, and it ended with: %v", err)
+			w.Errorf("Wait() with a broken disk = %v, want EIO", err)
 		}
 		heal()
 		w.close(a)

@@ -19,7 +19,7 @@ import (
 	"tribune/impl/server"
 )
 
-// backend answers requests: a server itself or through other servers, a client by requests to
+// backend serves requests: a server itself or through other servers, a client by requests to
 // servers.
 type backend interface {
 	request.Backend

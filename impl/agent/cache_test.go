@@ -46,16 +46,16 @@ func TestCachedResponseWithoutServers(t *testing.T) {
 		time.Sleep(time.Second)
 		read(2, true, 0)
 		if _, meta, err := c.Catalog().Service("web", "", cached); err != nil || meta.CacheHit {
-			w.Errorf("%+v, %v", meta, err)
+			w.Errorf("first cached Service() = %+v, %v; want a miss", meta, err)
 		}
 		if _, meta, err := c.Catalog().Services(cached); err != nil || meta.CacheHit {
-			w.Errorf("%+v, %v", meta, err)
+			w.Errorf("first cached Services() = %+v, %v; want a miss", meta, err)
 		}
 		w.close(server)
 		time.Sleep(10 * time.Minute)
 		read(2, true, 10*time.Minute)
 		if _, meta, err := c.Catalog().Services(cached); err != nil || !meta.CacheHit {
-			w.Errorf("%+v, %v", meta, err)
+			w.Errorf("cached Services() = %+v, %v; want a hit", meta, err)
 		}
 		fresh := &capi.QueryOptions{UseCache: true, MaxAge: time.Minute}
 		if _, _, err := c.Catalog().Services(fresh); err == nil {
@@ -63,11 +63,11 @@ func TestCachedResponseWithoutServers(t *testing.T) {
 		}
 		fresh.StaleIfError = time.Hour
 		if _, meta, err := c.Catalog().Services(fresh); err != nil || meta.CacheAge < 9*time.Minute {
-			w.Errorf("%+v, %v", meta, err)
+			w.Errorf("cached Services() = %+v, %v; want an age of at least 9 minutes", meta, err)
 		}
 		if status, response, _ := two.ask(client, "GET", "/v1/health/service/web?cached&consistent",
 			""); status != 400 || response != "Cannot specify ?cached with ?consistent, conflicting semantics." {
-			w.Errorf("%d %s", status, response)
+			w.Errorf("GET with ?cached&consistent = %d %s, want 400 for the conflict", status, response)
 		}
 		w.close(client)
 	})
@@ -103,7 +103,7 @@ func TestReadersDoNotChangeSharedData(t *testing.T) {
 				wait.Go(func() {
 					status, response, err := m.ask(a, "GET", path+how, "")
 					if responses[i][reader] = response; err != nil || status != 200 {
-						w.Errorf("%s: %d %s, %v", path+how, status, response, err)
+						w.Errorf("GET %s = %d %s, %v; want 200", path+how, status, response, err)
 					}
 				})
 			}

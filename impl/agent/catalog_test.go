@@ -37,28 +37,28 @@ func TestCatalogWithOfficialClient(t *testing.T) {
 		catalog := c.Catalog()
 		health := c.Health()
 		if dcs, err := catalog.Datacenters(); err != nil || !slices.Equal(dcs, []string{"dc1"}) {
-			w.Errorf("datacenters: %v, %v", dcs, err)
+			w.Errorf("Datacenters() = %v, %v; want [dc1]", dcs, err)
 		}
 		registerDatabase(w, catalog)
 		nodes, meta, err := catalog.Nodes(&capi.QueryOptions{NodeMeta: map[string]string{"rack": "r1"}})
 		if err != nil || len(nodes) != 1 || nodes[0].Node != "db1" ||
 			nodes[0].TaggedAddresses["lan"] != "192.0.2.7" || meta.LastIndex == 0 {
-			w.Errorf("nodes: %+v, %+v, %v", nodes, meta, err)
+			w.Errorf("Nodes() = %+v, %+v, %v; want db1 with its tagged address, and an index", nodes, meta, err)
 		}
 		services, _, err := catalog.Services(nil)
 		if err != nil || !slices.Equal(services["pg"], []string{"primary", "v15"}) || services["consul"] == nil {
-			w.Errorf("services: %v, %v", services, err)
+			w.Errorf("Services() = %v, %v; want consul, and pg with its tags", services, err)
 		}
 		instances, _, err := catalog.ServiceMultipleTags("pg", []string{"v15", "PRIMARY"}, nil)
 		if err != nil || len(instances) != 1 || instances[0].ServicePort != 5432 ||
 			instances[0].ServiceWeights.Passing != 5 || instances[0].NodeMeta["rack"] != "r1" ||
 			instances[0].Datacenter != "dc1" {
-			w.Errorf("instances: %+v, %v", instances, err)
+			w.Errorf("Service() = %+v, %v; want the registered instance", instances, err)
 		}
 		for _, name := range []string{"DB1", "c0ffee00-0000-0000-0000-000000000001", "C0FFEE"} {
 			node, _, err := catalog.Node(name, nil)
 			if err != nil || node == nil || node.Node.Address != "192.0.2.7" || node.Services["pg-1"].Meta["v"] != "15" {
-				w.Errorf("node %s: %+v, %v", name, node, err)
+				w.Errorf("Node(%q) = %+v, %v; want the node with pg-1", name, node, err)
 			}
 			list, _, err := catalog.NodeServiceList(name, nil)
 			if err != nil || len(list.Services) != 1 || list.Services[0].ID != "pg-1" {
@@ -72,7 +72,7 @@ func TestCatalogWithOfficialClient(t *testing.T) {
 		filtered, _, err := health.Service("pg", "", false,
 			&capi.QueryOptions{Filter: `Service.Meta.v == "15" and primary in Service.Tags`})
 		if err != nil || len(filtered) != 1 {
-			w.Errorf("filtered: %+v, %v", filtered, err)
+			w.Errorf("filtered read = %+v, %v; want one result", filtered, err)
 		}
 		if _, err := catalog.Deregister(&capi.CatalogDeregistration{Node: "db1", ServiceID: "pg-1"}, nil); err != nil {
 			w.Error(err)
@@ -119,7 +119,7 @@ func countChecks(w world, health *capi.Health) {
 		},
 	} {
 		if n, err := read(); n != 2 || err != nil {
-			w.Errorf("%s: %d, %v", what, n, err)
+			w.Errorf("%s = %d checks, %v; want 2", what, n, err)
 		}
 	}
 }
@@ -156,7 +156,7 @@ func TestBlockingQueryIgnoresOtherServices(t *testing.T) {
 			WaitTime: time.Minute})
 		if waited := time.Since(start); err != nil || waited < 9*time.Second || waited > 11*time.Second ||
 			after.LastIndex <= meta.LastIndex || found[0].Service.Tags[0] != "2" {
-			w.Errorf("after %v: %+v, %v", waited, after, err)
+			w.Errorf("the blocking query returned after %v with %+v, %v; want the change after 10s", waited, after, err)
 		}
 	})
 }
@@ -227,7 +227,7 @@ func TestCheckDefinitionWithOfficialClient(t *testing.T) {
 		}
 		checks, _, err := c.Health().Checks("pg", nil)
 		if err != nil || len(checks) != 1 {
-			w.Fatalf("%+v, %v", checks, err)
+			w.Fatalf("checks = %+v, %v; want one", checks, err)
 		}
 		got := checks[0].Definition
 		if got.HTTP != want.HTTP || got.Header["A"][0] != "b" || got.Method != "PUT" || !got.TLSSkipVerify ||

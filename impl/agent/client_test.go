@@ -48,7 +48,7 @@ func (w world) eventually(limit time.Duration, f func() error) {
 			return
 		}
 		if time.Since(start) > limit {
-			w.Fatalf("after %v: %v", limit, err)
+			w.Fatalf("the condition did not hold within %v: %v", limit, err)
 		}
 	}
 }
@@ -83,22 +83,22 @@ func TestClientAgentAnswersAllRequests(t *testing.T) {
 		c := m.client(a)
 		if self, err := c.Agent().Self(); err != nil || self["Config"]["Server"] != false ||
 			self["Stats"]["consul"].(map[string]any)["known_servers"] != "1" {
-			w.Errorf("%v, %v", self, err)
+			w.Errorf("Self() = %v, %v; want a client agent that knows one server", self, err)
 		}
 		if _, err := c.KV().Put(&capi.KVPair{Key: "k", Value: []byte("v")}, nil); err != nil {
 			w.Error(err)
 		}
 		if p, _, err := c.KV().Get("k", &capi.QueryOptions{AllowStale: true}); err != nil || string(p.Value) != "v" {
-			w.Errorf("%+v, %v", p, err)
+			w.Errorf("stale Get(k) = %+v, %v; want the value v", p, err)
 		}
 		if keys, _, err := c.KV().Keys("", "", nil); err != nil || strings.Join(keys, " ") != "k ready" {
-			w.Errorf("%v, %v", keys, err)
+			w.Errorf("Keys() = %v, %v; want [k ready]", keys, err)
 		}
 		if leader, err := c.Status().Leader(); err != nil || leader != "10.0.0.1:8300" {
-			w.Errorf("%s, %v", leader, err)
+			w.Errorf("Leader() = %s, %v; want 10.0.0.1:8300", leader, err)
 		}
 		if peers, err := c.Status().Peers(); err != nil || len(peers) != 1 {
-			w.Errorf("%s, %v", peers, err)
+			w.Errorf("Peers() = %s, %v; want one", peers, err)
 		}
 		w.eventually(10*time.Second, func() error {
 			_, _, err := c.Session().Create(&capi.SessionEntry{}, nil) // on this node, once the leader knows that it is alive
@@ -107,12 +107,12 @@ func TestClientAgentAnswersAllRequests(t *testing.T) {
 		ok, response, _, err := c.Txn().Txn(capi.TxnOps{{KV: &capi.KVTxnOp{Verb: capi.KVSet, Key: "t",
 			Value: []byte("1")}}}, nil)
 		if !ok || err != nil || len(response.Results) != 1 {
-			w.Errorf("%t, %+v, %v", ok, response, err)
+			w.Errorf("Txn() = %t, %+v, %v; want success with one result", ok, response, err)
 		}
 		time.Sleep(5 * time.Second) // the agents are in the catalog, and there are no further changes
 		nodes, meta, err := c.Catalog().Nodes(nil)
 		if err != nil || len(nodes) != 2 || nodes[1].Node != "m9" || nodes[1].Meta["consul-version"] != api.ConsulVersion {
-			w.Errorf("%+v, %v", nodes, err)
+			w.Errorf("Nodes() = %+v, %v; want two, the second m9 with consul-version", nodes, err)
 		}
 		start := time.Now()
 		if _, _, err := c.Catalog().Nodes(&capi.QueryOptions{WaitIndex: meta.LastIndex,
@@ -120,7 +120,7 @@ func TestClientAgentAnswersAllRequests(t *testing.T) {
 			w.Errorf("a blocking query took %v, %v", time.Since(start), err)
 		}
 		if members, err := c.Agent().Members(false); err != nil || len(members) != 2 || members[1].Tags["role"] != "node" {
-			w.Errorf("%+v, %v", members, err)
+			w.Errorf("Members() = %+v, %v; want two, the second with the role node", members, err)
 		}
 		if err := a.Leave(w.Context()); err != nil {
 			w.Error(err)
@@ -210,16 +210,16 @@ func TestClientAgentWithoutServers(t *testing.T) {
 		start := time.Now()
 		status, response, err := m.ask(a, "GET", "/v1/kv/x", "")
 		if status != http.StatusInternalServerError || response != "No known Consul servers" || err != nil {
-			w.Errorf("%d %q, %v", status, response, err)
+			w.Errorf("response = %d %q, %v; want 500 No known Consul servers", status, response, err)
 		}
 		if took := time.Since(start); took < 6*time.Second || took > 8*time.Second {
-			w.Errorf("it took %v", took)
+			w.Errorf("the request took %v, want 6s to 8s", took)
 		}
 		w.close(a)
 	})
 }
 
-// page starts a web server on port 7000 of a machine that answers with a status.
+// page starts a web server on port 7000 of a machine that responds with a status.
 func (m machine) page(status *int) *http.Server {
 	m.Helper()
 	l, err := m.Network().Listen(m.Context(), "tcp", ":7000")
@@ -333,7 +333,7 @@ func TestAgentServicesWithOfficialClient(t *testing.T) {
 			s, _, err := own.Service("web1", nil)
 			if err != nil || s.Service != "web" || s.Weights.Passing != 3 || s.ContentHash == "" ||
 				s.TaggedAddresses["lan"].Port != 7000 {
-				w.Errorf("%+v, %v", s, err)
+				w.Errorf("Service() = %+v, %v; want the registered service with a content hash", s, err)
 			}
 			start := time.Now()
 			again, _, err := own.Service("web1", &capi.QueryOptions{WaitHash: s.ContentHash, WaitTime: 20 * time.Second})
@@ -341,28 +341,28 @@ func TestAgentServicesWithOfficialClient(t *testing.T) {
 				w.Errorf("a wait for another hash: %+v, %v after %v", again, err, time.Since(start))
 			}
 			if s, err := own.ServicesWithFilter(`"v1" in Tags`); err != nil || len(s) != 1 {
-				w.Errorf("%+v, %v", s, err)
+				w.Errorf("ServicesWithFilter(v1) = %+v, %v; want one", s, err)
 			}
 			if s, err := own.ServicesWithFilter(`"v2" in Tags`); err != nil || len(s) != 0 {
-				w.Errorf("%+v, %v", s, err)
+				w.Errorf("ServicesWithFilter(v2) = %+v, %v; want none", s, err)
 			}
 			w.must(own.UpdateTTL("alive", "well", "pass"))
 			if s, info, err := own.AgentHealthServiceByID("web1"); err != nil || s != "passing" || info.Service.ID != "web1" {
-				w.Errorf("%s, %+v, %v", s, info, err)
+				w.Errorf("AgentHealthServiceByID(web1) = %s, %+v, %v; want passing", s, info, err)
 			}
 			if s, _, err := own.AgentHealthServiceByName("none"); err != nil || s != "critical" {
-				w.Errorf("%s, %v", s, err)
+				w.Errorf("AgentHealthServiceByName(none) = %s, %v; want critical", s, err)
 			}
 			check := &capi.AgentCheckRegistration{ID: "tcp", Name: "tcp", ServiceID: "web1",
 				AgentServiceCheck: capi.AgentServiceCheck{TCP: "10.0.0.9:7000", Interval: "2s"}}
 			w.must(own.CheckRegister(check))
 			if all, err := own.Checks(); err != nil || len(all) != 3 || all["tcp"].Type != "tcp" ||
 				all["tcp"].ServiceName != "web" {
-				w.Errorf("%+v, %v", all, err)
+				w.Errorf("Checks() = %+v, %v; want three, with tcp on web", all, err)
 			}
 			w.must(own.CheckDeregister("tcp"))
 			if all, err := own.Checks(); err != nil || len(all) != 2 {
-				w.Errorf("%+v, %v", all, err)
+				w.Errorf("Checks() = %+v, %v; want two", all, err)
 			}
 		})
 	})

@@ -20,14 +20,14 @@ func TestCoordinatesWithOfficialClient(t *testing.T) {
 		time.Sleep(40 * time.Second) // twice 15 s, and the delay of the server
 		nodes, meta, err := c.Nodes(nil)
 		if err != nil || len(nodes) != 1 || nodes[0].Node != "m1" || len(nodes[0].Coord.Vec) != 8 || meta.LastIndex < 2 {
-			w.Fatalf("%+v, %+v, %v", nodes, meta, err)
+			w.Fatalf("Nodes() = %+v, %+v, %v; want m1 with 8 dimensions", nodes, meta, err)
 		}
 		if self := m.self(a); self.Coord == nil || len(self.Coord.Vec) != 8 {
 			w.Errorf("the agent says of itself that it is at %+v", self.Coord)
 		}
 		if dcs, err := c.Datacenters(); err != nil || len(dcs) != 1 || dcs[0].Datacenter != "dc1" ||
 			dcs[0].AreaID != "wan" || len(dcs[0].Coordinates) != 1 || dcs[0].Coordinates[0].Node != "m1" {
-			w.Errorf("%+v, %v", dcs, err)
+			w.Errorf("Datacenters() = %+v, %v; want m1 in dc1 of the area wan", dcs, err)
 		}
 		if _, err := m.client(a).Catalog().Register(&capi.CatalogRegistration{Node: "db1", Address: "192.0.2.7"},
 			nil); err != nil {
@@ -44,10 +44,10 @@ func TestCoordinatesWithOfficialClient(t *testing.T) {
 		later, _, err := c.Node("db1", &capi.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: time.Minute})
 		if err != nil || len(later) != 1 || later[0].Node != "db1" || later[0].Coord.Vec[0] != 0.25 ||
 			later[0].Coord.Height != 0.5 {
-			w.Errorf("%+v, %v", later, err)
+			w.Errorf("coordinates after the update = %+v, %v; want the one that was set for db1", later, err)
 		}
 		if nodes, _, err := c.Nodes(nil); err != nil || len(nodes) != 2 || nodes[0].Node != "db1" {
-			w.Errorf("%+v, %v", nodes, err)
+			w.Errorf("Nodes() = %+v, %v; want two, db1 first", nodes, err)
 		}
 	})
 }
@@ -63,7 +63,7 @@ func TestDisableCoordinates(t *testing.T) {
 		for _, path := range []string{"/v1/coordinate/nodes", "/v1/coordinate/node/n1", "/v1/coordinate/datacenters"} {
 			if status, response, err := m.ask(a, "GET", path, ""); err != nil || status != 401 ||
 				response != "Coordinate support disabled" {
-				w.Errorf("%s: %d %q, %v", path, status, response, err)
+				w.Errorf("GET %s = %d %q, %v; want 401 Coordinate support disabled", path, status, response, err)
 			}
 		}
 		if self := m.self(a); self.Coord != nil {
@@ -122,15 +122,15 @@ func TestClientAgentSendsCoordinate(t *testing.T) {
 		time.Sleep(40 * time.Second)
 		nodes, _, err := m.client(a).Coordinate().Nodes(nil)
 		if err != nil || len(nodes) != 2 || nodes[0].Node != "m1" || nodes[1].Node != "m9" {
-			w.Errorf("%+v, %v", nodes, err)
+			w.Errorf("Nodes() = %+v, %v; want m1 and m9", nodes, err)
 		}
 		if dcs, err := m.client(a).Coordinate().Datacenters(); err != nil || len(dcs) != 1 ||
 			len(dcs[0].Coordinates) != 1 || dcs[0].Coordinates[0].Node != "m1" {
-			w.Errorf("%+v, %v", dcs, err)
+			w.Errorf("Datacenters() = %+v, %v; want only the server m1", dcs, err)
 		}
 		if near, _, err := m.client(a).Catalog().Nodes(&capi.QueryOptions{Near: "_agent"}); err != nil ||
 			len(near) != 2 || near[0].Node != "m9" {
-			w.Errorf("near: %+v, %v", near, err)
+			w.Errorf("Nodes(near=_agent) = %+v, %v; want two, m9 first", near, err)
 		}
 		q := m.client(a).PreparedQuery()
 		id, _, err := q.Create(&capi.PreparedQueryDefinition{Name: "q", Service: capi.ServiceQuery{Service: "consul",
@@ -139,7 +139,7 @@ func TestClientAgentSendsCoordinate(t *testing.T) {
 			w.Fatal(err)
 		}
 		if r, _, err := q.Execute("q", nil); err != nil || nodesOf(r) != "m1" {
-			w.Errorf("executed: %+v, %v", r, err)
+			w.Errorf("Execute(q) = %+v, %v; want m1", r, err)
 		}
 		m.want(a, "DELETE", "/v1/query/"+id, "", "")
 		if _, _, err := q.Execute("q", nil); err == nil {

@@ -35,10 +35,10 @@ func TestEventsWithOfficialClient(t *testing.T) {
 		list, meta, err := there.List("deploy", nil)
 		if err != nil || len(list) != 1 || list[0].ID != first || string(list[0].Payload) != "v1" ||
 			list[0].LTime == 0 || list[0].Version != 1 || meta.LastIndex != there.IDToIndex(first) {
-			w.Fatalf("%+v, %+v, %v", list, meta, err)
+			w.Fatalf("List() = %+v, %+v, %v; want the first event, with the index of its ID", list, meta, err)
 		}
 		if list, _, err := here.List("deploy", nil); err != nil || len(list) != 2 {
-			w.Errorf("%+v, %v", list, err)
+			w.Errorf("List(deploy) = %+v, %v; want two events", list, err)
 		}
 		time.AfterFunc(30*time.Second, func() {
 			if _, _, err := here.Fire(&capi.UserEvent{Name: "deploy"}, nil); err != nil {
@@ -49,7 +49,7 @@ func TestEventsWithOfficialClient(t *testing.T) {
 		list, meta, err = there.List("deploy", &capi.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: time.Minute})
 		if took := time.Since(start); err != nil || len(list) != 2 ||
 			meta.LastIndex != there.IDToIndex(list[1].ID) || took < 30*time.Second || took > 40*time.Second {
-			w.Errorf("%+v, %+v, %v after %v", list, meta, err, took)
+			w.Errorf("blocking List() = %+v, %+v, %v after %v; want two events after 30s to 40s", list, meta, err, took)
 		}
 		if _, _, err := here.Fire(&capi.UserEvent{Name: "large", Payload: slices.Repeat([]byte("x"), 512)},
 			nil); err == nil || !strings.Contains(err.Error(), "413") {

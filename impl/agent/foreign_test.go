@@ -58,7 +58,7 @@ func TestForeignDataIsNotChanged(t *testing.T) {
 				t.Errorf("%v, want %s", err, c.want)
 			}
 			if after := tree(t, dir); !maps.Equal(before, after) {
-				t.Errorf("%v became %v", before, after)
+				t.Errorf("the directory changed from %v to %v", before, after)
 			}
 		})
 	}

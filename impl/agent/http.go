@@ -87,7 +87,7 @@ func httpSettings(c *config.Config) httpapi.Settings {
 	}
 }
 
-// catalog is the catalog, with some reads answered by the agent's cache.
+// catalog is the catalog, with some reads served by the agent's cache.
 type catalog struct {
 	httpapi.Catalog
 	cache *cache.Cache

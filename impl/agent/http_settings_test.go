@@ -111,7 +111,8 @@ func TestHTTPSettings(t *testing.T) {
 			w.must(response.Body.Close())
 			if got := response.Header.Get("X-Consul-Effective-Consistency"); response.StatusCode != c.want ||
 				got != c.consistency || response.Header.Get("X-Frame-Options") != "DENY" {
-				w.Errorf("%s %s: %s, %v", c.method, c.path, response.Status, response.Header)
+				w.Errorf("%s %s = %s, %v; want %d, consistency %q and X-Frame-Options",
+					c.method, c.path, response.Status, response.Header, c.want, c.consistency)
 			}
 		}
 		w.close(a)
@@ -141,7 +142,7 @@ func TestNodeIDFromMachineID(t *testing.T) {
 		a := m.start(func(c *config.Config) { c.RandomNodeID = false })
 		sum := sha512.Sum512([]byte("01234567-89ab-cdef-0123-456789abcdef"))
 		if got := strings.ReplaceAll(a.Config().NodeID, "-", ""); got != hex.EncodeToString(sum[:16]) {
-			w.Errorf("%s", got)
+			w.Errorf("node ID = %s, want %x", got, sum[:16])
 		}
 		w.close(a)
 	})

@@ -320,7 +320,7 @@ func TestInvalidRequests(t *testing.T) {
 			_, path, _ := strings.Cut(served, " ")
 			if status, got, err := m.ask(a, "PATCH", path, ""); status != 405 || got != "method PATCH not allowed" ||
 				err != nil {
-				w.Errorf("PATCH %s: %d %q, %v", path, status, got, err)
+				w.Errorf("PATCH %s = %d %q, %v; want 405", path, status, got, err)
 			}
 		}
 	})

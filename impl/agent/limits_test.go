@@ -68,14 +68,14 @@ func TestTooLargeValueHasErrorTextForVault(t *testing.T) {
 		_, err := c.KV().Put(&capi.KVPair{Key: "key", Value: value}, nil)
 		if err == nil || !strings.Contains(err.Error(), "413") ||
 			!strings.Contains(err.Error(), "Value exceeds 10 byte limit") {
-			w.Errorf("%v", err)
+			w.Errorf("writing a large value = %v, want 413 with the limit", err)
 		}
 		_, _, _, err = c.Txn().Txn(capi.TxnOps{{KV: &capi.KVTxnOp{Verb: capi.KVSet, Key: "key", Value: value}}}, nil)
 		if err == nil || !strings.Contains(err.Error(), "is too large") {
-			w.Errorf("%v", err)
+			w.Errorf("a large transaction = %v, want \"is too large\"", err)
 		}
 		if _, err := c.KV().Put(&capi.KVPair{Key: "key", Value: value[1:]}, nil); err != nil {
-			w.Errorf("of the size that is allowed: %v", err)
+			w.Errorf("Put() of the largest allowed value failed: %v", err)
 		}
 	})
 }
@@ -90,18 +90,18 @@ func TestSelfHasFieldsForOtherTools(t *testing.T) {
 			w.Fatal(err)
 		}
 		if got := self["Config"]["Datacenter"]; got != "dc1" { // Prometheus
-			w.Errorf("%v", got)
+			w.Errorf("Config.Datacenter = %v, want dc1", got)
 		}
 		if got := self["Config"]["SessionTTLMin"]; got != 1e10 { // Patroni, in nanoseconds
-			w.Errorf("%v", got)
+			w.Errorf("Config.SessionTTLMin = %v, want 1e10", got)
 		}
 		if got := self["Member"]["Addr"]; got != "10.0.0.1" { // Vault
-			w.Errorf("%v", got)
+			w.Errorf("Member.Addr = %v, want 10.0.0.1", got)
 		}
 		telemetry, _ := self["DebugConfig"]["Telemetry"].(map[string]any) // Netdata
 		if options, _ := telemetry["PrometheusOpts"].(map[string]any); telemetry["MetricsPrefix"] != "consul" ||
 			options["Expiration"] != "876000h0m0s" {
-			w.Errorf("%v", telemetry)
+			w.Errorf("telemetry = %v, want the prefix consul and an expiration of 876000h", telemetry)
 		}
 		for key, want := range map[string]any{"NodeName": "m1", "ServerMode": true, "HTTPPort": 8500.0,
 			"SessionTTLMin": "10s", "RaftSnapshotInterval": "30s", "AdvertiseAddrLAN": "10.0.0.1"} {

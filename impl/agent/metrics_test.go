@@ -23,7 +23,7 @@ func (m machine) scrape(a *agent.Agent) map[string]*dto.MetricFamily {
 	m.Helper()
 	status, response, err := m.ask(a, "GET", "/v1/agent/metrics?format=prometheus", "")
 	if err != nil || status != 200 {
-		m.Fatalf("%d %s, %v", status, response, err)
+		m.Fatalf("scrape = %d %s, %v; want 200", status, response, err)
 	}
 	if strings.Contains(response, "NaN") {
 		m.Errorf("not all are numbers: %s", response)
@@ -47,7 +47,7 @@ func (m machine) servesAndAsks(a *agent.Agent) {
 		{"PUT", "/v1/session/create", `{"TTL": "60s"}`},
 	} {
 		if _, response, err := m.ask(a, r.method, r.path, r.body); err != nil {
-			m.Fatalf("%s: %s, %v", r.path, response, err)
+			m.Fatalf("request to %s failed: %s, %v", r.path, response, err)
 		}
 	}
 }
@@ -61,7 +61,8 @@ func TestPrometheusMetrics(t *testing.T) {
 		families := m.scrape(a)
 		for name, f := range families {
 			if !model.LegacyValidation.IsValidMetricName(name) || !strings.HasPrefix(name, "consul_") || f.GetHelp() == "" {
-				w.Errorf("%s: %s", name, f.GetHelp())
+				w.Errorf("metric %s with help %q: want a valid name that begins with consul_, and a help text",
+					name, f.GetHelp())
 			}
 		}
 		for name, want := range map[string]float64{
@@ -76,7 +77,7 @@ func TestPrometheusMetrics(t *testing.T) {
 			}
 		}
 		if f := families["consul_raft_state_leader"]; f.GetMetric()[0].GetCounter().GetValue() != 1 {
-			w.Errorf("%v", f)
+			w.Errorf("consul_raft_state_leader = %v, want 1", f)
 		}
 		for _, name := range []string{"consul_kvs_apply", "consul_catalog_register", "consul_session_apply",
 			"consul_rpc_consistentRead", "consul_raft_commitTime"} {
@@ -110,14 +111,14 @@ func TestMetricsWithOfficialClient(t *testing.T) {
 		}
 		if gauges["consul.runtime.num_goroutines"] < 10 || gauges["consul.raft.applied_index"] < 5 ||
 			gauges["consul.raft.last_index"] < 5 {
-			w.Errorf("%v", gauges)
+			w.Errorf("gauges = %v, want at least 10 goroutines and raft indexes of at least 5", gauges)
 		}
 		if samples["consul.kvs.apply"] != 3 || samples["consul.api.httpGETv1_kv_"] != 2 ||
 			samples["consul.api.httpPUTv1_catalog_register"] != 1 {
-			w.Errorf("%v", samples)
+			w.Errorf("samples = %v, want 3 KV applies, 2 KV reads and 1 registration", samples)
 		}
 		if len(info.Counters) == 0 || info.Points == nil || info.Timestamp == "" {
-			w.Errorf("%+v", info)
+			w.Errorf("metrics = %+v, want counters, points and a timestamp", info)
 		}
 		w.close(a)
 	})

@@ -46,7 +46,7 @@ func TestConsulConfigurations(t *testing.T) {
 		w.awaitHealth(time.Minute, c, "postgres", "app-1=critical")
 		nodes, _, err := c.Catalog().Nodes(nil)
 		if err != nil || len(nodes) != 2 || nodes[0].Meta["rack"] != "r7" {
-			w.Errorf("%+v, %v", nodes, err)
+			w.Errorf("Nodes() = %+v, %v; want two, the first in rack r7", nodes, err)
 		}
 		w.close(client)
 		w.close(server)

@@ -63,7 +63,7 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 		}
 		if list, meta, err := c.List(nil); err != nil || len(list) != 1 || list[0].Name != "the-web" ||
 			list[0].Session != session || list[0].Service.Failover.NearestN != 2 || meta.LastIndex < 2 {
-			w.Errorf("listed %+v, %+v, %v", list, meta, err)
+			w.Errorf("List() = %+v, %+v, %v; want the created query", list, meta, err)
 		}
 		r, _, err := c.Execute("the-WEB", nil)
 		if err != nil || nodesOf(r) != "n1 n3 n2" || r.Service != "web" || r.Datacenter != "dc1" ||
@@ -83,7 +83,7 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 		}
 		if found, _, err := c.Get(q.ID, nil); err != nil || len(found) != 1 ||
 			!slices.Equal(found[0].Service.Tags, q.Service.Tags) {
-			w.Errorf("read %+v, %v", found, err)
+			w.Errorf("Get() = %+v, %v; want the query with its current tags", found, err)
 		}
 		if _, err := m.client(a).Session().Destroy(session, nil); err != nil {
 			w.Fatal(err)
@@ -131,7 +131,7 @@ func TestPreparedQuerySpellings(t *testing.T) {
 		create := func(body string) string {
 			status, response, err := m.ask(a, "POST", "/v1/query", body)
 			if err != nil || status != 200 || !strings.HasPrefix(response, `{"ID":"`) {
-				w.Fatalf("%s: %d %s, %v", body, status, response, err)
+				w.Fatalf("creating %s = %d %s, %v; want 200 with an ID", body, status, response, err)
 			}
 			return strings.Split(response, `"`)[3]
 		}

@@ -73,7 +73,7 @@ func TestReloadDefinitions(t *testing.T) {
 		w.awaitHealth(time.Second, c, "new", "m1=passing")
 		w.awaitHealth(time.Second, c, "web", "m1=passing") // without another TTL update
 		if s, _, err := c.Agent().Service("web", nil); err != nil || s.Port != 81 {
-			w.Errorf("%+v, %v", s, err)
+			w.Errorf("Service(web) = %+v, %v; want port 81", s, err)
 		}
 		time.Sleep(time.Second)
 		if nodes, _, err := c.Catalog().Nodes(&capi.QueryOptions{NodeMeta: map[string]string{"x": "y",
@@ -81,11 +81,11 @@ func TestReloadDefinitions(t *testing.T) {
 			w.Errorf("nodes with the new metadata: %v, %v", nodes, err)
 		}
 		if self, err := c.Agent().Self(); err != nil || self["Meta"]["x"] != "y" {
-			w.Errorf("self: %v, %v", self["Meta"], err)
+			w.Errorf("Self() has the metadata %v, %v; want x=y", self["Meta"], err)
 		}
 		close(stop)
 		if len(lines) != 1 || !strings.Contains(<-lines, "setting=reconnect_timeout") {
-			w.Errorf("%d lines", len(lines))
+			w.Errorf("logged %d lines, want one about reconnect_timeout", len(lines))
 		}
 
 		m.file("/etc/a.hcl", "service { name = \"web\"\n port = \"eighty\" }")
@@ -116,7 +116,7 @@ func TestReloadRecursorTemplate(t *testing.T) {
 		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55 {{ GetPrivateIP }}:54"]`)
 		w.must(a.Reload())
 		if got := m.resolve(a, "example.com.", dns.TypeA); got.Rcode != dns.RcodeNameError {
-			w.Errorf("of the recursor: %v", got)
+			w.Errorf("query for the recursor: response = %v, want NXDOMAIN", got)
 		}
 		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPublicIP }}"]`)
 		if err := a.Reload(); err == nil || !strings.Contains(err.Error(), `recursors: this host has no address for the template "{{ GetPublicIP }}"`) {
@@ -173,7 +173,7 @@ func TestReloadSnapshotSettings(t *testing.T) {
 		w.must(a.Reload())
 		time.Sleep(time.Minute) // the interval in progress, and one more
 		if n := snapshots(); n != 1 {
-			w.Errorf("%d snapshots", n)
+			w.Errorf("found %d snapshots, want 1", n)
 		}
 		if strings.Contains(log.String(), "waits for the next start") {
 			w.Error(log.String())
@@ -200,7 +200,7 @@ func TestHostDescription(t *testing.T) {
 		about := got["Host"].(map[string]any)
 		if memory["total"] != 1024000.0 || memory["usedPercent"] != 75.0 || about["hostname"] != "m1" ||
 			about["uptime"] != 71.0 {
-			w.Errorf("%v", got)
+			w.Errorf("host = %v, want the memory, name and uptime of the machine", got)
 		}
 		if s := fmt.Sprint(got["CPU"]); !strings.Contains(s, "mhz:12.5 modelName:X") || len(got["CPU"].([]any)) != 2 {
 			w.Error(s)

@@ -25,22 +25,22 @@ func TestSessionsWithOfficialClient(t *testing.T) {
 		s, meta, err := sessions.Info(id, nil)
 		if err != nil || s.Name != "mine" || s.Node != "m1" || s.TTL != "30s" || s.LockDelay != 5*time.Second ||
 			s.Behavior != "delete" || len(s.NodeChecks) != 1 || s.NodeChecks[0] != "serfHealth" || meta.LastIndex == 0 {
-			w.Errorf("%+v, %+v, %v", s, meta, err)
+			w.Errorf("Info() = %+v, %+v, %v; want the created session", s, meta, err)
 		}
 		if s, _, err := sessions.Renew(id, nil); err != nil || s.ID != id {
-			w.Errorf("renewed: %+v, %v", s, err)
+			w.Errorf("Renew() = %+v, %v; want the session", s, err)
 		}
 		if l, _, err := sessions.Node("M1", nil); err != nil || len(l) != 1 {
-			w.Errorf("of the node: %+v, %v", l, err)
+			w.Errorf("Node(M1) = %+v, %v; want one session", l, err)
 		}
 		if l, _, err := sessions.List(nil); err != nil || len(l) != 1 {
-			w.Errorf("all: %+v, %v", l, err)
+			w.Errorf("List() = %+v, %v; want one session", l, err)
 		}
 		if _, err := sessions.Destroy(id, nil); err != nil {
 			w.Error(err)
 		}
 		if s, _, err := sessions.Info(id, nil); s != nil || err != nil {
-			w.Errorf("destroyed: %+v, %v", s, err)
+			w.Errorf("Info() after Destroy() = %+v, %v; want nil", s, err)
 		}
 		if s, _, err := sessions.Renew(id, nil); s != nil || err != nil {
 			w.Errorf("renewed after its end: %+v, %v", s, err)
@@ -91,7 +91,7 @@ func TestLockWithOfficialClient(t *testing.T) {
 		lost := <-second
 		pair, _, err := c.KV().Get("service/leader", nil)
 		if err != nil || string(pair.Value) != "second" || pair.LockIndex != 2 {
-			w.Errorf("%+v, %v", pair, err)
+			w.Errorf("Get() = %+v, %v; want the value second with LockIndex 2", pair, err)
 		}
 		if _, err := c.Session().Destroy(pair.Session, nil); err != nil {
 			w.Fatal(err)
@@ -126,7 +126,8 @@ func TestSessionSpellings(t *testing.T) {
 		} {
 			status, response, err := m.ask(a, "PUT", "/v1/session/create", body)
 			if err != nil || (status == 200) != (want != "") {
-				w.Errorf("%s: %d %s, %v", body, status, response, err)
+				w.Errorf("creating a session with %s = %d %s, %v; want success: %t",
+					body, status, response, err, want != "")
 			}
 			if want == "" || status != 200 {
 				continue

@@ -45,7 +45,7 @@ func listensAtSeveralAddresses(t *testing.T) {
 	}
 	for _, address := range []string{"127.0.0.152", "127.0.0.153"} {
 		for _, network := range []string{"udp", "tcp"} {
-			client := dns.Client{Net: network, Timeout: 10 * time.Second} // the server answers once it leads
+			client := dns.Client{Net: network, Timeout: 10 * time.Second} // the server responds once it leads
 			if _, _, err := client.Exchange(new(dns.Msg).SetQuestion("none.service.consul.", dns.TypeA),
 				address+":8600"); err != nil {
 				t.Error(err)
@@ -101,7 +101,8 @@ func TestAddressTemplate(t *testing.T) {
 			c.ClientAddr = "{{ GetPrivateIP }}"
 		})
 		if a.Advertise() != "10.0.0.3" || a.Config().ClientAddr != "10.0.0.3" {
-			w.Errorf("%s, %s", a.Advertise(), a.Config().ClientAddr)
+			w.Errorf("advertised address, client address = %s, %s; want 10.0.0.3 for both",
+				a.Advertise(), a.Config().ClientAddr)
 		}
 		w.close(a)
 		_ = m.refused(`bind_addr: this host has no address for the template "{{ GetPublicIP }}"`, func(c *config.Config) {
@@ -221,7 +222,7 @@ func TestRPCLimits(t *testing.T) {
 			case err == nil && status == http.StatusTooManyRequests && response == "RPC rate limit exceeded":
 				refused++
 			default:
-				w.Errorf("%d %s, %v", status, response, err)
+				w.Errorf("response = %d %s, %v; want 200, or 429 for the rate limit", status, response, err)
 			}
 		}
 		if answered == 0 || answered > 6 || refused == 0 {
@@ -229,7 +230,7 @@ func TestRPCLimits(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		if status, response, err := m.ask(a, "GET", "/v1/kv/ready", ""); status != http.StatusOK {
-			w.Errorf("%d %s, %v", status, response, err)
+			w.Errorf("GET /v1/kv/ready = %d %s, %v; want 200", status, response, err)
 		}
 		w.close(a)
 		w.close(servers[0])
@@ -273,7 +274,7 @@ func TestHealthOfUnknownService(t *testing.T) {
 		}
 		if status, info, err := m.client(a).Agent().AgentHealthServiceByID("none"); err != nil ||
 			status != "critical" || info != nil {
-			w.Errorf("%s, %v, %v", status, info, err)
+			w.Errorf("AgentHealthServiceByID(none) = %s, %v, %v; want critical and no service", status, info, err)
 		}
 		w.close(a)
 	})
@@ -331,7 +332,7 @@ func TestDNSWithoutLeader(t *testing.T) {
 				w.close(agents[2])
 				time.Sleep(time.Minute)
 				if leader, err := m.client(a).Status().Leader(); err == nil && leader != "" {
-					w.Errorf("%s leads", leader)
+					w.Errorf("Leader() = %s, want none", leader)
 				}
 				questions["consul."] = dns.TypeNS
 				for name, kind := range questions {

@@ -41,7 +41,8 @@ func TestTransactionsWithOfficialClient(t *testing.T) {
 		if !ok || len(response.Results) != 3 || string(response.Results[2].KV.Value) != "1" ||
 			response.Results[0].KV.Value != nil ||
 			response.Results[0].KV.ModifyIndex != response.Results[1].KV.ModifyIndex {
-			w.Errorf("%t, %+v", ok, response)
+			w.Errorf("Txn() = %t, %+v; want three results, with a value only for the read and one index for the writes",
+				ok, response)
 		}
 		// A failed operation undoes the whole transaction, including the end of a session and the
 		// loss of its lock.
@@ -59,14 +60,14 @@ func TestTransactionsWithOfficialClient(t *testing.T) {
 		)
 		if ok || len(response.Results) != 0 || len(response.Errors) != 2 || response.Errors[0].OpIndex != 1 ||
 			response.Errors[1].OpIndex != 4 {
-			w.Errorf("%t, %+v", ok, response)
+			w.Errorf("Txn() = %t, %+v; want a rollback with errors for operations 1 and 4", ok, response)
 		}
 		ok, response = do(
 			kv(capi.KVGet, "a", "", 0), kv(capi.KVGet, "b", "", 0),
 			&capi.TxnOp{KV: &capi.KVTxnOp{Verb: capi.KVCheckSession, Key: "lock", Session: id}},
 		)
 		if !ok || string(response.Results[0].KV.Value)+string(response.Results[1].KV.Value) != "12" {
-			w.Errorf("%t, %+v", ok, response)
+			w.Errorf("Txn() = %t, %+v; want the values 1 and 2", ok, response)
 		}
 	})
 }
@@ -91,7 +92,7 @@ func TestTransactionsChangeTheCatalog(t *testing.T) {
 		if !ok || len(response.Results) != 4 || response.Results[0].Node.Node != "ext" ||
 			response.Results[0].Node.Datacenter != "dc1" || response.Results[2].Check.ServiceName != "web" ||
 			response.Results[3].Service.Port != 80 {
-			w.Errorf("%t, %+v", ok, response)
+			w.Errorf("Txn() = %t, %+v; want four results with the node, the check and the service", ok, response)
 		}
 		index := response.Results[2].Check.ModifyIndex
 		for _, c := range []struct {
@@ -141,7 +142,7 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 			check(capi.CheckSet, capi.HealthCheck{Name: "disk", Status: "passing"}),
 		)
 		if !ok || response.Results[2].Check.CheckID != "http" {
-			w.Fatalf("%t, %+v", ok, response)
+			w.Fatalf("Txn() = %t, %+v; want the check http as the third result", ok, response)
 		}
 		has := func() string {
 			checks, _, err := m.client(a).Health().Node("ext", nil)
@@ -214,7 +215,7 @@ func TestInvalidTransactions(t *testing.T) {
 			}
 		}
 		if status, response, err := m.ask(a, "GET", "/v1/txn", ""); status != 405 || err != nil {
-			w.Errorf("GET: %d %s, %v", status, response, err)
+			w.Errorf("GET /v1/txn = %d %s, %v; want 405", status, response, err)
 		}
 	})
 }

@@ -75,7 +75,7 @@ func TestConfiguredWatch(t *testing.T) {
 		m.want(a, "PUT", "/v1/kv/k", "two", "true")
 		time.Sleep(time.Second)
 		if got := ran.took(); len(got) != 1 || !strings.HasPrefix(got[0], "on-change < ") {
-			w.Errorf("it ran: %q", got)
+			w.Errorf("handlers = %q, want on-change once", got)
 		}
 		m.file("/etc/a.hcl", "")
 		w.must(m.client(a).Agent().Reload())
@@ -117,7 +117,7 @@ func TestReloadDuringStart(t *testing.T) {
 		m.want(a, "PUT", "/v1/kv/k", "one", "true")
 		time.Sleep(time.Minute)
 		if got := ran.took(); len(got) == 0 || !strings.Contains(got[len(got)-1], `"Value":"b25l"`) {
-			w.Errorf("it ran: %q", got)
+			w.Errorf("handlers = %q, want the last one with the value one", got)
 		}
 		w.close(a)
 	})

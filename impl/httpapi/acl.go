@@ -66,7 +66,7 @@ func (h aclAPI) endpoints() []endpoint {
 	}
 }
 
-// refused answers requests to a disabled part of the API.
+// refused serves requests to a disabled part of the API.
 func refused(text string) handler {
 	return func(w http.ResponseWriter, _ *http.Request) (any, error) {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")

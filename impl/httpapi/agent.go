@@ -120,7 +120,7 @@ func (s agentAPI) leave(w http.ResponseWriter, r *http.Request) (any, error) {
 
 func (s agentAPI) host(http.ResponseWriter, *http.Request) (any, error) { return s.Agent.Host(), nil }
 
-// version answers `consul version`.
+// version serves `consul version`.
 func (s agentAPI) version(http.ResponseWriter, *http.Request) (any, error) {
 	c := s.Identity()
 	return map[string]string{"SHA": "", "BuildDate": "", "HumanVersion": c.Version, "FIPS": "",

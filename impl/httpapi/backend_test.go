@@ -10,7 +10,7 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// backend answers every request with one item of each kind, or with an error.
+// backend responds to every request with one item of each kind, or with an error.
 type backend struct{ *fake }
 
 func one[Item any](b backend, item Item) (api.List[Item], error) {

@@ -43,7 +43,7 @@ func TestUnknownKeys(t *testing.T) {
 	}
 	w := put("PUT /v1/txn", `[{"KV": {"Verb": "set", "Key": "a", "Flag": 1}}]`)
 	if w.Code != 400 || w.Body.String() != `Failed to parse body: json: unknown field "Flag"` {
-		t.Errorf("a transaction: %d %s", w.Code, w.Body)
+		t.Errorf("transaction with an unknown field = %d %s, want 400 with its name", w.Code, w.Body)
 	}
 }
 

@@ -123,7 +123,7 @@ func (s catalogAPI) request(r *http.Request, prefix, what string) (request api.C
 	return request, name, nil
 }
 
-// found answers with a list; an empty one is never null.
+// found responds with a list; an empty one is never null.
 func found[Item any](w http.ResponseWriter, a api.List[Item], err error) (any, error) {
 	writeMeta(w, a.QueryMeta)
 	return nonNil(a.Items), err

@@ -31,7 +31,8 @@ func TestKeysWithParentPaths(t *testing.T) {
 				h.ServeHTTP(w, httptest.NewRequest(method, "/v1/kv/"+key+"?recurse", nil))
 				refused := w.Code == 500 && strings.HasPrefix(w.Body.String(), "invalid key name ")
 				if want := check && i >= len(good); refused != want || want && (f.get.Recurse || f.applied.Op != "") {
-					t.Errorf("%s %s, checked %t: %d %s", method, key, check, w.Code, w.Body)
+					t.Errorf("%s %s with the check of keys %t = %d %s; want refused: %t",
+						method, key, check, w.Code, w.Body, want)
 				}
 			}
 		}
@@ -172,7 +173,7 @@ func TestLimitsOfHeaders(t *testing.T) {
 func TestRedirectKeepsMethod(t *testing.T) {
 	r := do(&fake{}, "PUT", "/v1/kv?cas=3", "")
 	if got := r.Header.Get("Location"); r.StatusCode != http.StatusTemporaryRedirect || got != "/v1/kv/?cas=3" {
-		t.Errorf("%d to %q", r.StatusCode, got)
+		t.Errorf("response = %d to %q, want 307 to /v1/kv/?cas=3", r.StatusCode, got)
 	}
 }
 

@@ -52,7 +52,7 @@ func FuzzRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, method, target, body string, outcome byte) {
 		u, err := url.ParseRequestURI(target)
 		if err != nil {
-			return // net/http answers it
+			return // net/http responds to it
 		}
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel() // nothing blocks
@@ -65,7 +65,7 @@ func FuzzRequest(f *testing.F) {
 		w := httptest.NewRecorder()
 		handler(failures()[int(outcome)%len(failures())]).ServeHTTP(w, r)
 		if w.Code < 200 || w.Code > 599 {
-			t.Errorf("status %d", w.Code)
+			t.Errorf("status = %d, want 200 to 599", w.Code)
 		}
 		if w.Code >= 500 && strings.TrimSpace(w.Body.String()) == "" {
 			t.Errorf("status %d without a word", w.Code)

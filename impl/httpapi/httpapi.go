@@ -75,7 +75,7 @@ type Config struct {
 type Settings struct {
 	MaxValueSize int            // largest KV value, in bytes
 	MaxTxnLen    int            // largest transaction, in bytes, if that is more
-	QueryTimes   api.QueryTimes // of blocking queries answered by the agent itself
+	QueryTimes   api.QueryTimes // of blocking queries served by the agent itself
 	Pretty       bool           // always indent JSON
 	CheckKeys    bool           // refuse keys that look like paths to a parent folder
 	AnyCharacter bool           // accept unprintable characters in paths
@@ -86,7 +86,7 @@ type Settings struct {
 	NoCoordinates bool
 }
 
-// handler answers a request with a value to send as JSON, or with an error. A nil value means that
+// handler responds to a request with a value to send as JSON, or with an error. A nil value means that
 // the handler has sent the response itself.
 type handler func(w http.ResponseWriter, r *http.Request) (any, error)
 
@@ -279,7 +279,7 @@ const (
 	textIndex      = "Consul Agent: this is Tribune, with its UI disabled. To enable it, start the agent with -ui."
 )
 
-// unknownPath answers requests for unknown paths.
+// unknownPath serves requests for unknown paths.
 func (s *server) unknownPath(w http.ResponseWriter, r *http.Request) {
 	path := r.URL.Path
 	if _, ok := s.find(path + "/"); ok {
@@ -297,7 +297,7 @@ func (s *server) unknownPath(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// done answers a request without a result.
+// done responds to a request without a result.
 func done(w http.ResponseWriter, err error) (any, error) {
 	if err == nil {
 		w.Header().Set("Content-Type", "application/json")

@@ -297,7 +297,7 @@ func TestParametersOfKV(t *testing.T) {
 func TestOptions(t *testing.T) {
 	r := do(&fake{}, "OPTIONS", "/v1/kv/a", "")
 	if got := r.Header.Get("Allow"); r.StatusCode != 200 || got != "OPTIONS,GET,PUT,DELETE" {
-		t.Errorf("%d, Allow: %q", r.StatusCode, got)
+		t.Errorf("OPTIONS = %d with Allow %q, want 200 with OPTIONS,GET,PUT,DELETE", r.StatusCode, got)
 	}
 }
 

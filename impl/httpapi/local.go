@@ -71,7 +71,7 @@ func decodeTree(r *http.Request) (map[string]any, error) {
 	return tree, err
 }
 
-// flushed answers a changing request once the catalog is updated.
+// flushed responds to a changing request once the catalog is updated.
 func (s localAPI) flushed(w http.ResponseWriter, r *http.Request, err error) (any, error) {
 	if err == nil {
 		s.Flush(r.Context())
@@ -264,7 +264,7 @@ func (s localAPI) checks(w http.ResponseWriter, r *http.Request) (any, error) {
 	return shown, err
 }
 
-// service answers at once, or when the hash of the service differs from the request's (Consul API:
+// service responds at once, or when the hash of the service differs from the request's (Consul API:
 // Hash-based Blocking Queries).
 func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
 	id, err := named(r, "/v1/agent/service/", "service ID")
@@ -371,7 +371,7 @@ func (s localAPI) healthOf(r *http.Request, fits func(api.AgentService) bool) []
 	return list
 }
 
-// health answers with a status for load balancers: 200 for passing, 429 for warning, 503 for any
+// health responds with a status for load balancers: 200 for passing, 429 for warning, 503 for any
 // other status, 404 without a service.
 func (s localAPI) health(w http.ResponseWriter, r *http.Request, found []serviceHealth, nothing string,
 	shown any) (any, error) {

@@ -16,7 +16,7 @@ func (s metricsAPI) endpoints() []endpoint {
 	return []endpoint{{"/v1/agent/metrics", []string{"GET"}, agentRead, s.metrics}}
 }
 
-// metrics answers in Prometheus' format if the request asks for it, for example by Prometheus'
+// metrics responds in Prometheus' format if the request asks for it, for example by Prometheus'
 // Accept header, and otherwise in Consul's JSON.
 func (s metricsAPI) metrics(w http.ResponseWriter, r *http.Request) (any, error) {
 	if r.URL.Query().Get("format") != "prometheus" && !strings.Contains(r.Header.Get("Accept"),

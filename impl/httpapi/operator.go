@@ -108,7 +108,7 @@ func (s operatorAPI) autopilot(_ http.ResponseWriter, r *http.Request) (any, err
 	return a.OK, err
 }
 
-// health answers with status 429 if a server is unhealthy, as load balancers and scripts expect.
+// health responds with status 429 if a server is unhealthy, as load balancers and scripts expect.
 func (s operatorAPI) health(_ http.ResponseWriter, r *http.Request) (any, error) {
 	o, err := options(r)
 	if err != nil {

@@ -99,7 +99,7 @@ func TestServiceMeshRegistrationIsKept(t *testing.T) {
 		}
 		for key := range want {
 			if diff := cmp.Diff(want[key], fields[key]); diff != "" {
-				t.Errorf("%s, %s:\n%s", name, key, diff)
+				t.Errorf("%s: field %s differs (-want +got):\n%s", name, key, diff)
 			}
 		}
 	}

@@ -42,7 +42,7 @@ func joinWAN(w http.ResponseWriter, r *http.Request, pool WAN, address string) (
 }
 
 // addRemoteUsage adds the datacenters that usage lacks. As in Consul, it leaves out those that do
-// not answer.
+// not respond.
 func (s operatorAPI) addRemoteUsage(ctx context.Context, o api.QueryOptions, usage map[string]api.Usage) error {
 	names, err := s.WAN.Datacenters(ctx)
 	responses := make([]api.UsageResponse, len(names))

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// message has a field of each shape used in requests and answers.
+// message has a field of each shape used in requests and responses.
 type message struct {
 	Text  string
 	Bytes []byte
@@ -59,7 +59,7 @@ func FuzzCodec(f *testing.F) {
 			t.Fatalf("%+v cannot be read back: %v", m, err)
 		}
 		if len(m.Table) < 2 && !bytes.Equal(once, encode(t, again)) {
-			t.Fatalf("%+v became %+v", m, again)
+			t.Fatalf("%+v was decoded as %+v", m, again)
 		}
 	})
 }

@@ -20,11 +20,11 @@ func TestLargeResponsesWaitForSlots(t *testing.T) {
 		started := time.Now()
 		for range 20 {
 			if a, err := p.call(t.Context(), large); err != nil || len(a.List) != 2000 {
-				t.Fatalf("%d rows, %v", len(a.List), err)
+				t.Fatalf("call() = %d rows, %v; want 2000", len(a.List), err)
 			}
 		}
 		if took := time.Since(started); took > time.Second {
-			t.Errorf("it took %v: answers that are sent keep their turns", took)
+			t.Errorf("the calls took %v, want at most 1s: a response that is sent must free its slot", took)
 		}
 		far := l.Machine("slow", addr(3).String())
 		slow := rpc.NewClient()

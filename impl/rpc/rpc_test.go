@@ -226,7 +226,7 @@ func TestKeepalive(t *testing.T) {
 			t.Errorf("call() = kind %v (%v), want fault.Unknown", fault.Of(err), err)
 		}
 		if took := time.Since(start); took > 20*time.Second {
-			t.Errorf("it took %v to notice", took)
+			t.Errorf("the failure was noticed after %v, want at most 20s", took)
 		}
 	})
 }
@@ -380,17 +380,17 @@ func TestMuteRaft(t *testing.T) {
 			t.Error("a raft connection is still open")
 		}
 		if _, err := p.port.Raft().Dial("10.0.0.2:8300", time.Second); err == nil {
-			t.Error("it dials")
+			t.Error("Dial() on a muted port succeeded, want an error")
 		}
 		again, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second)
 		if err == nil {
 			_, err = again.Read(make([]byte, 1))
 		}
 		if err == nil {
-			t.Error("it takes a raft connection")
+			t.Error("a muted port accepted a raft connection")
 		}
 		if _, err := p.call(t.Context(), Question{}); err != nil {
-			t.Errorf("a request: %v", err)
+			t.Errorf("call() failed: %v", err)
 		}
 		p.port.MuteRaft(false)
 		if _, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second); err != nil {

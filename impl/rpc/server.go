@@ -46,7 +46,7 @@ type Method struct {
 	stream *grpc.StreamDesc // replaces desc if the response is a Stream
 }
 
-// Handle returns an entry of the table: f answers the requests to name, such as "KV.Get".
+// Handle returns an entry of the table: f serves the requests to name, such as "KV.Get".
 func Handle[Request, Response any](name string, f func(context.Context, Request) (Response, error)) Method {
 	if open, ok := any(f).(func(context.Context, Request) (Stream, error)); ok {
 		return handleStream(name, open)
@@ -72,14 +72,14 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 	return Method{desc: grpc.MethodDesc{MethodName: name, Handler: handler}}
 }
 
-// Server answers requests that come in on a Port.
+// Server serves requests that come in on a Port.
 type Server struct {
 	grpc  *grpc.Server
 	slots sendSlots
 	wait  sync.WaitGroup
 }
 
-// Serve starts to answer requests.
+// Serve starts to serve requests.
 func Serve(p *Port, methods ...Method) *Server {
 	s := &Server{slots: newSendSlots(), grpc: grpc.NewServer(
 		grpc.Creds(portCredentials{insecure.NewCredentials()}),

@@ -33,7 +33,7 @@ func unverified(e tlsconfig.Endpoint) tlsconfig.Endpoint {
 	return e
 }
 
-// serveTLS starts a server that tells callers whether it takes them for servers.
+// serveTLS starts a server that tells callers whether it trusts them as servers.
 func serveTLS(t *testing.T, host int, store *tlsconfig.Store) (port *rpc.Port, stop func()) {
 	t.Helper()
 	enroll := func(_ context.Context, e rpc.Enrollment) (string, error) { return "for " + e.Node, nil }
@@ -53,7 +53,7 @@ func serveTLS(t *testing.T, host int, store *tlsconfig.Store) (port *rpc.Port, s
 	}
 }
 
-// role returns what the first host takes a client for: server, client or refused.
+// role returns how the first host classifies a client: server, client or refused.
 func role(t *testing.T, c *rpc.Client) string {
 	t.Helper()
 	role, err := rpc.Call[string](t.Context(), c, at(1).String(), "Role", struct{}{})

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// primaryTimeout bounds a question to the primary datacenter about a token that the replica lacks.
+	// primaryTimeout bounds a request to the primary datacenter about a token that the replica lacks.
 	primaryTimeout = 2 * time.Second
 	// replicaWait bounds the wait for a change in the primary datacenter to be replicated.
 	replicaWait = time.Second

@@ -176,7 +176,7 @@ func (s *Server) commitAs(ctx context.Context, c *call, t fsm.Type, req any) (ui
 		r.AsWriteOptions().Token = ""
 	}
 	if c.stored == nil {
-		return s.commit(ctx, t, req) // this log has no say about the token
+		return s.commit(ctx, t, req) // this datacenter's log does not store the token
 	}
 	command, err := s.fsm.Encode(t, req)
 	if err != nil {

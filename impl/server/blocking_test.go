@@ -60,7 +60,7 @@ func TestDeletionReachesClientOfLaggingServer(t *testing.T) {
 		}
 		<-r.done
 		if r.err != nil || r.took > 2*time.Second || r.value != "" {
-			w.Errorf("%+v", r)
+			w.Errorf("blocking read = %+v, want no value within 2s", r)
 		}
 	})
 }

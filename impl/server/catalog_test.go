@@ -200,18 +200,18 @@ func TestRegister(t *testing.T) {
 			QueryOptions: consistent()})
 		if err != nil || len(found.Items) != 1 || found.Items[0].Node.Datacenter != "dc1" ||
 			found.Items[0].Checks[0].CheckID != "ping" {
-			w.Errorf("%+v, %v", found, err)
+			w.Errorf("HealthOfService() = %+v, %v; want one instance in dc1 with the check ping", found, err)
 		}
 		o := consistent()
 		o.Filter = `Node.Address == "192.0.2.1" and Service.Port != 80`
 		if found, err := w.at(at).HealthOfService(w.Context(), api.CatalogRequest{Service: "web",
 			QueryOptions: o}); err != nil || len(found.Items) != 0 {
-			w.Errorf("filtered: %+v, %v", found, err)
+			w.Errorf("HealthOfService() with a filter = %+v, %v; want none", found, err)
 		}
 		o.Filter = "nonsense ("
 		if _, err := w.at(at).HealthOfService(w.Context(), api.CatalogRequest{Service: "web",
 			QueryOptions: o}); err == nil || !strings.Contains(err.Error(), "Failed to create boolean expression evaluator") {
-			w.Errorf("nonsense: %v", err)
+			w.Errorf("HealthOfService() with an invalid filter = %v, want the parser's error", err)
 		}
 		if _, err := w.at(at).Deregister(w.Context(), api.DeregisterRequest{Node: "EXT"}); err != nil {
 			w.Error(err)

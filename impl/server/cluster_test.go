@@ -66,10 +66,10 @@ func TestBootstrapWaitsForExpectedServers(t *testing.T) {
 		w.join(2, 1)
 		time.Sleep(time.Minute)
 		if got := w.ids(1) + w.ids(2); got != "" {
-			w.Errorf("a group: %q", got)
+			w.Errorf("raft group = %q, want none", got)
 		}
 		if _, err := w.put(w.Context(), 1, "key", "v"); fault.Of(err) != fault.NoLeader {
-			w.Errorf("%v", err)
+			w.Errorf("put() = %v, want fault.NoLeader", err)
 		}
 		w.start(3)
 		w.join(3, 2)
@@ -86,7 +86,7 @@ func TestBootstrapExpectMustAgree(t *testing.T) {
 		w.join(3, 1)
 		time.Sleep(time.Minute)
 		if got := w.ids(1) + w.ids(2) + w.ids(3); got != "" {
-			w.Errorf("a group: %q", got)
+			w.Errorf("raft group = %q, want none", got)
 		}
 	})
 }
@@ -96,7 +96,7 @@ func TestServerWithoutBootstrapExpect(t *testing.T) {
 		w.start(2, func(c *server.Config) { c.BootstrapExpect = 0 })
 		time.Sleep(time.Minute)
 		if got := w.ids(2); got != "" {
-			w.Errorf("a group: %q", got)
+			w.Errorf("raft group = %q, want none", got)
 		}
 		w.start(1, func(c *server.Config) { c.BootstrapExpect, c.Bootstrap = 0, true })
 		w.leader()
@@ -127,7 +127,7 @@ func TestLeaveAndRejoin(t *testing.T) {
 			w.start(goes)
 			time.Sleep(20 * time.Second)
 			if got := w.ids(rest[0]); got != want {
-				w.Errorf("it came back unasked: %q", got)
+				w.Errorf("raft group = %q, want %q without the former server", got, want)
 			}
 			w.join(goes, rest[0])
 			w.becomes(goes, "1 2 3")
@@ -273,11 +273,11 @@ func TestAgentOfOtherDatacenterIsRefused(t *testing.T) {
 		w.start(2, func(c *server.Config) { c.Datacenter = "dc2" })
 		_, err := w.at(2).Join(w.Context(), []string{addr(1).String()})
 		if err == nil || !strings.Contains(err.Error(), "wrong datacenter") {
-			w.Errorf("%v", err)
+			w.Errorf("Join() = %v, want \"wrong datacenter\"", err)
 		}
 		time.Sleep(5 * time.Second)
 		if n := len(w.at(1).Members()); n != 1 {
-			w.Errorf("%d members", n)
+			w.Errorf("Members() has %d members, want 1", n)
 		}
 	})
 }
@@ -292,7 +292,7 @@ func TestForwardedRequestIsNotForwardedAgain(t *testing.T) {
 			_, err := rpc.Call[api.KVResponse](w.Context(), client, addr(at).String()+":8300", "Forwarded.KV.Get",
 				api.KVRequest{Key: "k", QueryOptions: o})
 			if fault.Of(err) != fault.NotLeader {
-				w.Errorf("%+v: %v: %v", o, fault.Of(err), err)
+				w.Errorf("request with %+v = %v: %v; want fault.NotLeader", o, fault.Of(err), err)
 			}
 		}
 		if _, err := rpc.Call[api.KVResponse](w.Context(), client, addr(at).String()+":8300", "Forwarded.KV.Get",
@@ -301,7 +301,7 @@ func TestForwardedRequestIsNotForwardedAgain(t *testing.T) {
 		}
 		servers, err := rpc.Call[[]consensus.Server](w.Context(), client, addr(at).String()+":8300", "Raft.Group", struct{}{})
 		if err != nil || len(servers) != 3 {
-			w.Errorf("%v, %v", servers, err)
+			w.Errorf("servers = %v, %v; want three", servers, err)
 		}
 		if err := client.Close(); err != nil {
 			w.Error(err)

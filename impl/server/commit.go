@@ -12,7 +12,7 @@ import (
 	"tribune/impl/fsm"
 )
 
-// enqueueTimeout bounds a command's wait for a place in raft's queue.
+// enqueueTimeout bounds a command's wait for a slot in raft's queue.
 const enqueueTimeout = 30 * time.Second
 
 // commit replicates and applies a command. An error of the state machine means that

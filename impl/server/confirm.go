@@ -39,11 +39,10 @@ type quorum struct {
 	mu         sync.Mutex
 	next       *round
 	kick       chan struct{}
-	responsive []string // servers that answered the last round; only for askQuorum
+	responsive []string // servers that responded in the last round; only for askQuorum
 }
 
-// hedgeDelay is the time after which all other servers are asked too, if the first ones have not
-// answered.
+// hedgeDelay is the time after which all other servers are asked too, if the first ones have not responded.
 const hedgeDelay = 50 * time.Millisecond
 
 func (q *quorum) join() *round {
@@ -152,7 +151,7 @@ func (s *Server) confirmTerm() uint64 {
 	return term
 }
 
-// electorate returns the servers to ask, starting with the last ones to answer, and the number of
+// electorate returns the servers to ask, starting with the last ones to respond, and the number of
 // responses that form a majority together with this server.
 func (s *Server) electorate() (others []consensus.Server, needed int, err error) {
 	group, err := s.Raft().Servers()
@@ -174,7 +173,7 @@ func (s *Server) electorate() (others []consensus.Server, needed int, err error)
 	return others, voters/2 + 1 - self, err
 }
 
-// term answers a leader that checks its leadership.
+// term responds to a leader that checks its leadership.
 func (s *Server) term(context.Context, *call, nothing) (vote, error) {
 	return vote{s.Raft().ID(), s.Raft().Status().Term, !s.Raft().CaughtUp()}, nil
 }

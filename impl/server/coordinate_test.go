@@ -64,7 +64,7 @@ func TestRemovedNodeLosesCoordinate(t *testing.T) {
 		}
 		time.Sleep(6 * time.Second)
 		if got := w.coordinates(1, stale()); len(got) != 2 {
-			w.Fatalf("%v", got)
+			w.Fatalf("coordinates = %v, want two", got)
 		}
 		if _, err := s.Deregister(w.Context(), api.DeregisterRequest{Node: "a"}); err != nil {
 			w.Fatal(err)

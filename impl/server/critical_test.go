@@ -58,13 +58,13 @@ func TestExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
 		at = w.leader()
 		for time.Since(start) < 4*time.Minute-time.Second {
 			if got := w.web(at); got != "dead flapping well" {
-				w.Fatalf("after %v: %s", time.Since(start), got)
+				w.Fatalf("nodes with the service after %v = %q, want all three", time.Since(start), got)
 			}
 			time.Sleep(5 * time.Second)
 		}
 		w.within(75*time.Second, "the dead service goes", func() bool { return w.web(at) == "flapping well" })
 		if a, err := w.at(at).NodeServices(w.Context(), api.CatalogRequest{Node: "dead"}); err != nil || a.Node == nil {
-			w.Errorf("its node is gone too: %+v, %v", a, err)
+			w.Errorf("NodeServices(dead) = %+v, %v; want the node to remain", a, err)
 		}
 		w.within(3*time.Minute, "the other dead service goes", func() bool { return w.web(at) == "well" })
 		if took := time.Since(start); took < 6*time.Minute {
@@ -84,7 +84,7 @@ func TestExternalServicesStayByDefault(t *testing.T) {
 		w.registerCritical(1, "dead", api.HealthCritical)
 		time.Sleep(time.Hour)
 		if got := w.web(1); got != "dead" {
-			w.Errorf("%q", got)
+			w.Errorf("nodes with the service = %q, want \"dead\"", got)
 		}
 	})
 }
@@ -161,7 +161,7 @@ func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 			w.Errorf("as Consul tells it: %s", got)
 		}
 		if got := reads("critical", true); got != critical {
-			w.Errorf("effectively: %s", got)
+			w.Errorf("effective statuses = %s, want %s", got, critical)
 		}
 		if got := reads("passing", false); got != passing {
 			w.Errorf("after reads of the effective status: %s", got)

@@ -109,7 +109,7 @@ func errFull() error {
 // (hashicorp/raft #503, #614), and the leader would not notice the end of its lease.
 //
 // So a leader that has had an entry to write for stallTimeout, and has written none in that time,
-// goes silent: it stops answering as the leader, and its followers, without heartbeats, elect
+// goes silent: it stops responding as the leader, and its followers, without heartbeats, elect
 // another one. When its disk continues, it finds that it no longer leads, and resumes sending.
 const stallTimeout = 10 * time.Second
 

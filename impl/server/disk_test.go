@@ -102,7 +102,7 @@ func TestSlowDiskKeepsLeadership(t *testing.T) {
 		start := time.Now()
 		w.mustPut(1, "key", "v")
 		if took := time.Since(start); took < time.Minute {
-			w.Errorf("it took %v", took)
+			w.Errorf("took %v, want at least 1m", took)
 		}
 		w.wantGet(1, "key", consistent(), "v") // a single server cannot hand over
 	})

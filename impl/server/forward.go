@@ -24,7 +24,7 @@ func (c *call) retryable(err error) bool {
 	return kind == fault.NoLeader || kind == fault.NotLeader || c.Retryable(err)
 }
 
-// forwardToLeader has the leader handle c, which may be this server. While there is no leader it
+// forwardToLeader sends c to the leader, which may be this server. While there is no leader it
 // holds the request.
 func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 	hold := time.Now().Add(holdTimeout)

@@ -9,7 +9,7 @@ import (
 // leadership is the state of this server's own leadership term.
 type leadership struct {
 	mu        sync.Mutex
-	term      uint64        // in which the server leads and may answer reads; 0: none
+	term      uint64        // in which the server leads and may serve reads; 0: none
 	ended     chan struct{} // closed at the end of the term
 	epoch     int           // counts raft's reports of changes
 	forfeited bool          // the server has given up this epoch's leadership
@@ -66,7 +66,7 @@ func (t *leadership) forfeit(epoch int, f func()) {
 	}
 }
 
-// now returns the term in which the server may answer as the leader, 0 if there is none, and a
+// now returns the term in which the server may respond as the leader, 0 if there is none, and a
 // channel that closes at its end.
 func (t *leadership) now() (term uint64, ended <-chan struct{}) {
 	t.mu.Lock()

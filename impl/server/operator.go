@@ -26,7 +26,7 @@ type progress struct {
 	Ran      time.Time // see Server.ran
 }
 
-// progress answers a server that asks for this one's position.
+// progress responds to a server that asks for this one's position.
 func (s *Server) progress(context.Context, *call, nothing) (progress, error) {
 	raft := s.Raft()
 	now := raft.Status()
@@ -255,7 +255,7 @@ func statusName(status int) string {
 	return "none"
 }
 
-// ran is the time until which this server is known to have run: now after a long uptime, else its last
+// ran returns the time until which this server is known to have run: now after a long uptime, else its last
 // run before this start.
 func (s *Server) ran() time.Time {
 	if time.Since(s.Raft().Opened()) > longUptime {

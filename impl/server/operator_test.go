@@ -20,11 +20,11 @@ func TestOperator(t *testing.T) {
 		o := w.at(at).Operator()
 		group, err := o.RaftConfiguration(w.Context(), api.QueryOptions{})
 		if err != nil || len(group.Servers) != 3 {
-			w.Fatalf("%+v, %v", group, err)
+			w.Fatalf("RaftConfiguration() = %+v, %v; want three servers", group, err)
 		}
 		for _, s := range group.Servers {
 			if s.Leader != (s.ID == id(leader)) || !s.Voter || s.LastIndex == 0 || s.Node == "" {
-				w.Errorf("%+v", s)
+				w.Errorf("server = %+v, want a voter with a name, an index and the right value of Leader", s)
 			}
 		}
 		next := 6 - leader - at
@@ -71,7 +71,7 @@ func TestAutopilotSettings(t *testing.T) {
 			o := w.at(leader).Operator()
 			c, err := o.Autopilot(w.Context(), api.QueryOptions{})
 			if want := api.DefaultAutopilot(); err != nil || c != want {
-				w.Errorf("%+v, %v", c, err)
+				w.Errorf("Autopilot() = %+v, %v; want %+v", c, err, want)
 			}
 			c.MinQuorum = minimum
 			if a, err := o.SetAutopilot(w.Context(), api.AutopilotApplyRequest{Config: c, CAS: true}); err != nil || !a.OK {
@@ -96,7 +96,7 @@ func TestQuota(t *testing.T) {
 		s.Quota().Set(quota.Limits{Mode: quota.Enforcing, Read: 1, Write: 0})
 		if _, err := w.put(w.Context(), 1, "a", "c"); fault.Of(err) != fault.Later ||
 			!strings.Contains(err.Error(), "rate limit exceeded for operation") {
-			w.Errorf("a write: %v", err)
+			w.Errorf("put() = %v, want fault.Later for the rate limit", err)
 		}
 		refused := 0
 		for range 15 {

@@ -15,7 +15,7 @@ const (
 	fromSelf     origin = iota // this process
 	fromAgent                  // another agent of this datacenter
 	fromRemote                 // a server of another datacenter; it stays in this one
-	fromFollower               // a server that takes this one for the leader; it goes no further
+	fromFollower               // a server that considers this one the leader; it goes no further
 )
 
 // prefix returns what precedes the name of a request on the wire.

@@ -43,7 +43,7 @@ func TestPreparedQueriesOnAllServers(t *testing.T) {
 		created, err := s.QueryApply(w.Context(), api.QueryApplyRequest{Op: api.QueryCreate,
 			Query: api.PreparedQuery{Name: "q", Service: api.ServiceQuery{Service: "web", Near: api.NearIP}}})
 		if err != nil || len(created.ID) != 36 {
-			w.Fatalf("%+v, %v", created, err)
+			w.Fatalf("QueryApply() = %+v, %v; want a UUID", created, err)
 		}
 		time.Sleep(10 * time.Second)
 		for i := 1; i <= 3; i++ {
@@ -65,7 +65,7 @@ func TestPreparedQueriesOnAllServers(t *testing.T) {
 			}
 			if _, err := w.at(i).QueryExecute(w.Context(),
 				api.QueryExecuteRequest{QueryIDOrName: "none"}); fault.Of(err) != fault.NotFound {
-				w.Errorf("server %d: %v", i, err)
+				w.Errorf("QueryExecute(none) on server %d = %v, want fault.NotFound", i, err)
 			}
 		}
 		w.equal(1, 2, 3)
@@ -91,7 +91,7 @@ func TestOrderWithoutSourceIsRandom(t *testing.T) {
 			orders[w.found(1, api.QueryExecuteRequest{QueryIDOrName: "q"})] = true
 		}
 		if len(orders) != 6 || !orders["abc"] || !orders["cba"] {
-			w.Errorf("%v", orders)
+			w.Errorf("orders of the instances = %v, want all six", orders)
 		}
 	})
 }

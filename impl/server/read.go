@@ -16,7 +16,7 @@ import (
 // the result, and found if there is a result.
 type lookup func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error)
 
-// readStale handles a stale read from this server's state, or has the leader handle it if that
+// readStale handles a stale read from this server's state, or forwards it to the leader if that
 // state is too old.
 func (s *Server) readStale(ctx context.Context, c *call) error {
 	if s.returning() {
@@ -43,8 +43,8 @@ func (s *Server) readStale(ctx context.Context, c *call) error {
 }
 
 // returning reports whether this server has just started and may lack acknowledged writes. Healthy
-// services would seem to be missing, so the leader also answers stale reads meanwhile. If there is
-// no leader, this server answers from the state on its disk, if any.
+// services would seem to be missing, so the leader also serves stale reads meanwhile. If there is
+// no leader, this server responds from the state on its disk, if any.
 func (s *Server) returning() bool {
 	if s.Raft().CaughtUp() {
 		return false
@@ -53,7 +53,7 @@ func (s *Server) returning() bool {
 	return leader != "" || !s.Raft().HadState() || time.Since(s.Raft().Opened()) < holdTimeout
 }
 
-// noteLeaderRead records the time of a stale read that the leader answered for this server. Of
+// noteLeaderRead records the time of a stale read that the leader served for this server. Of
 // concurrent responses the latest counts.
 func (s *Server) noteLeaderRead(now time.Time) {
 	for {
@@ -64,10 +64,10 @@ func (s *Server) noteLeaderRead(now time.Time) {
 	}
 }
 
-// catchUpWithLeaderReads waits until this server's state is as new as the stale reads that the
-// leader answered for it, so that its clients do not see older data than before. That takes a
-// fraction of a second, after the start and after a read with a new token. Without contact to the leader
-// it gives up after holdTimeout, since old data are better than none; their age is then unknownAge.
+// catchUpWithLeaderReads waits until this server's state is as new as the stale reads that the leader served
+// for it, so that its clients do not see older data than before. That takes a fraction of a second, after the
+// start and after a read with a new token. Without contact to the leader it gives up after holdTimeout, since
+// old data are better than none; their age is then unknownAge.
 func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 	const pause = 10 * time.Millisecond
 	for {

@@ -83,7 +83,7 @@ func TestBlockingQueryTime(t *testing.T) {
 			r := w.wait(1, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: c.ask})
 			<-r.done
 			if r.err != nil || r.value != "v" || r.meta.Index != index {
-				w.Errorf("wait %v: %+v", c.ask, r)
+				w.Errorf("read with a wait of %v = %+v, want the unchanged value and index", c.ask, r)
 			}
 			if limit := c.least + c.least/16 + time.Millisecond; r.took < c.least || r.took > limit {
 				w.Errorf("wait %v: took %v, want %v to %v", c.ask, r.took, c.least, limit)
@@ -104,7 +104,7 @@ func TestIndexIsNeverZero(t *testing.T) {
 		index := w.mustPut(1, "key", "v")
 		<-r.done
 		if r.value != "v" || r.meta.Index != index {
-			w.Errorf("%+v", r)
+			w.Errorf("blocking read = %+v, want the value v at index %d", r, index)
 		}
 		r = w.wait(1, "key", api.QueryOptions{MinQueryIndex: index - 1})
 		<-r.done
@@ -141,10 +141,10 @@ func TestBlockingQueryOfMissingKey(t *testing.T) {
 		w.mustPut(1, "dir/a", "here")
 		<-r.done
 		if r.value != "here" {
-			w.Errorf("%+v", r)
+			w.Errorf("blocking read = %+v, want the value \"here\"", r)
 		}
 		if a := <-list; len(a.Entries) != 1 || a.Entries[0].Key != "dir/a" {
-			w.Errorf("%+v", a)
+			w.Errorf("blocking list = %+v, want only dir/a", a)
 		}
 	})
 }
@@ -204,7 +204,7 @@ func TestBlockingQuerySurvivesLeader(t *testing.T) {
 			index = w.mustPut(at, "key", "new")
 			time.Sleep(time.Second)
 			if !r.endTerm() || r.err != nil || r.value != "new" || r.meta.Index != index {
-				w.Errorf("%+v", r)
+				w.Errorf("blocking read = %+v, want the value \"new\" at index %d", r, index)
 			}
 		})
 	}
@@ -220,7 +220,7 @@ func TestBlockingQueryKeepsTimeWithoutLeader(t *testing.T) {
 		r := w.wait(at, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: asked})
 		time.Sleep(asked - 10*time.Second)
 		if r.endTerm() {
-			w.Fatalf("it ended early: %+v", r)
+			w.Fatalf("the blocking read returned early: %+v", r)
 		}
 		w.close(old)
 		<-r.done
@@ -245,7 +245,7 @@ func TestCloseEndsBlockingQueries(t *testing.T) {
 			<-r.done
 		}
 		if took := time.Since(start); took > time.Second {
-			w.Errorf("it took %v", took)
+			w.Errorf("took %v, want at most 1s", took)
 		}
 	})
 }
@@ -264,14 +264,14 @@ func TestIsolatedLeaderRefusesReads(t *testing.T) {
 		w.mustPut(next, "key", "new")
 		<-r.done
 		if fault.Of(r.err) != fault.NoLeader || !strings.HasPrefix(r.err.Error(), fault.TextNoLeader) {
-			w.Errorf("consistent: %+v", r)
+			w.Errorf("consistent read = %+v, want fault.NoLeader", r)
 		}
 		if _, _, err := w.get(old, "key", api.QueryOptions{}); fault.Of(err) != fault.NoLeader {
 			w.Errorf("default, after the lease: %v", err)
 		}
 		m := w.wantGet(old, "key", stale(), "old")
 		if m.KnownLeader || m.LastContact < 4*time.Second {
-			w.Errorf("stale: %+v", m)
+			w.Errorf("metadata of a stale read = %+v, want no leader and no contact for 4s", m)
 		}
 		o := stale()
 		o.MaxStaleDuration = time.Second
@@ -294,7 +294,7 @@ func TestStaleReadReturnsAge(t *testing.T) {
 		time.Sleep(time.Second)
 		if m := w.wantGet(at, "key", stale(), "v"); m.LastContact > time.Second || !m.KnownLeader ||
 			m.ConsistencyLevel != "stale" {
-			w.Errorf("%+v", m)
+			w.Errorf("metadata of a stale read = %+v, want a known leader and a contact within 1s", m)
 		}
 	})
 }
@@ -312,7 +312,7 @@ func TestConcurrentConsistentReads(t *testing.T) {
 		for _, r := range reads {
 			<-r.done
 			if r.err != nil || r.value != "v" || r.took > time.Second {
-				w.Fatalf("%+v", r)
+				w.Fatalf("read = %+v, want the value v within 1s", r)
 			}
 		}
 	})

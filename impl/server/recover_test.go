@@ -13,7 +13,7 @@ import (
 	"tribune/impl/server"
 )
 
-// disk is a path in the data directory of a server. The test goes on at its machine.
+// disk is a path in the data directory of a server. The test continues on that server's machine.
 func (w *world) disk(i int, name string) string {
 	w.machine(i).Enter()
 	return path.Join(dataDir, name)
@@ -88,7 +88,7 @@ func TestSnapshotWithoutItsLogIsRefused(t *testing.T) {
 		_, err := server.New(w.Context(), w.config(1))
 		if err == nil || !strings.Contains(err.Error(), "has a snapshot up to entry") ||
 			!strings.Contains(err.Error(), "peers.json") {
-			w.Errorf("%v", err)
+			w.Errorf("start = %v, want an error about the snapshot that names peers.json", err)
 		}
 	})
 }

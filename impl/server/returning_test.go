@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The leader answers the first stale reads after a restart. The follower's state lacks
+// The leader serves the first stale reads after a restart. The follower's state lacks
 // the writes that it does not know to be committed.
 func TestStaleReadsNeverGoBackAfterRestart(t *testing.T) {
 	inWorld(t, 3, func(w *world) {

@@ -1,9 +1,9 @@
 // Package server implements a server agent: it combines gossip, raft, the state machine and the
-// server port, and answers requests.
+// server port, and serves requests.
 //
 //   - server.go starts and stops the parts; startup.go checks first that this server may take part.
 //   - bootstrap.go creates the first raft group from the servers in gossip.
-//   - leadership.go decides from when on this server may answer as the leader, and runs the
+//   - leadership.go decides from when on this server may respond as the leader, and runs the
 //     leader's duties (package leader); duties.go gives them access to the server.
 //   - disk.go opens the server's part in the raft group, and reopens it after a full disk.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
@@ -133,7 +133,7 @@ type Server struct {
 
 	leadership leadership
 	quorum     quorum
-	// lastLeaderRead is the time of the last stale read that the leader answered for this server;
+	// lastLeaderRead is the time of the last stale read that the leader served for this server;
 	// nil: this server's state is at least as new.
 	lastLeaderRead atomic.Pointer[time.Time]
 

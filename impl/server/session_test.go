@@ -38,7 +38,7 @@ func (w *world) holder(at int, key string) string {
 	w.Helper()
 	a, err := w.at(at).KVGet(w.Context(), api.KVRequest{Key: key, QueryOptions: consistent()})
 	if err != nil || len(a.Entries) != 1 {
-		w.Fatalf("%s: %+v, %v", key, a, err)
+		w.Fatalf("KVGet(%q) = %+v, %v; want one entry", key, a, err)
 	}
 	return a.Entries[0].Session
 }
@@ -120,7 +120,7 @@ func TestEndOfSession(t *testing.T) {
 				}
 				id := w.session(1, on)
 				if !w.lock(1, "k", id) || w.holder(1, "k") != id {
-					w.Fatal("it cannot lock")
+					w.Fatal("locking a free key failed")
 				}
 				end(w, id)
 				if holder := w.holder(1, "k"); holder != "" {
@@ -128,7 +128,7 @@ func TestEndOfSession(t *testing.T) {
 				}
 				if left, err := w.at(1).SessionRead(w.Context(), api.SessionRequest{ID: id}); err != nil ||
 					len(left.Items) != 0 {
-					w.Errorf("%+v, %v", left, err)
+					w.Errorf("SessionRead() = %+v, %v; want no session", left, err)
 				}
 			})
 		})
@@ -148,7 +148,7 @@ func TestLockDelaySurvivesNewLeader(t *testing.T) {
 		first := w.session(1, delayed)
 		second := w.session(1, func(s *api.Session) { s.NodeChecks = nil })
 		if !w.lock(1, "k", first) {
-			w.Fatal("it cannot lock")
+			w.Fatal("locking a free key failed")
 		}
 		if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
 			Session: api.Session{ID: first}}); err != nil {
@@ -183,7 +183,7 @@ func TestIsolatedLeaderConfirmsNoSession(t *testing.T) {
 		first := w.session(1, delayed)
 		second := w.session(1, delayed)
 		if !w.lock(1, "k", first) {
-			w.Fatal("it cannot lock")
+			w.Fatal("locking a free key failed")
 		}
 		if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
 			Session: api.Session{ID: first}}); err != nil {
@@ -194,13 +194,13 @@ func TestIsolatedLeaderConfirmsNoSession(t *testing.T) {
 		var asked sync.WaitGroup
 		asked.Go(func() {
 			if a, err := w.at(old).SessionRenew(w.Context(), api.SessionRequest{ID: second}); err == nil {
-				w.Errorf("renewed: %+v", a.Items)
+				w.Errorf("SessionRenew() on the old leader = %+v, want an error", a.Items)
 			}
 		})
 		asked.Go(func() {
 			if a, err := w.at(old).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: "k",
 				Session: second}}); err == nil {
-				w.Errorf("locked: %t", a.OK)
+				w.Errorf("KVApply(lock) on the old leader = %t, want an error", a.OK)
 			}
 		})
 		asked.Wait()
@@ -220,7 +220,7 @@ func TestOldLockDelaysAreRemoved(t *testing.T) {
 		first := w.session(1, delayed)
 		second := w.session(1, delayed)
 		if !w.lock(1, "k", first) {
-			w.Fatal("it cannot lock")
+			w.Fatal("locking a free key failed")
 		}
 		if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
 			Session: api.Session{ID: first}}); err != nil {
@@ -262,7 +262,7 @@ func TestSessionExpires(t *testing.T) {
 			return err == nil && len(a.Items) == 0
 		})
 		if after := time.Since(renewed); after < ttl || after > 2*ttl+2*time.Second {
-			w.Errorf("it ended after %v", after)
+			w.Errorf("the session ended %v after its renewal, want one to two TTLs", after)
 		}
 		if a, err := w.at(at).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil || len(a.Items) != 0 {
 			w.Errorf("renewed after its end: %+v, %v", a, err)

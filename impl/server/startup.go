@@ -58,7 +58,7 @@ type claim struct{ ID, Address string }
 // claimTimeout is the time limit for a response from a server's former address.
 const claimTimeout = 2 * time.Second
 
-// checkCopy returns an error if a live server with this server's ID answers at the address in the
+// checkCopy returns an error if a live server with this server's ID responds at the address in the
 // raft group. This server then runs on a copy of that one's data directory.
 func (s *Server) checkCopy(ctx context.Context) error {
 	group, err := s.Raft().Servers()
@@ -80,7 +80,7 @@ func (s *Server) checkCopy(ctx context.Context) error {
 	return copied(self.ID, known.Address, self.Address)
 }
 
-// claimed answers a server that claims this one's address as its former one.
+// claimed responds to a server that claims this one's address as its former one.
 func (s *Server) claimed(_ context.Context, _ *call, other claim) (claim, error) {
 	self := claim{s.Raft().ID(), s.config.RPC.Advertise.String()}
 	if other.ID == self.ID && other.Address != self.Address {

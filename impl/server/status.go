@@ -69,7 +69,7 @@ func (s *Server) Stats() map[string]map[string]string {
 // Advertise returns the address at which other agents reach this one.
 func (s *Server) Advertise() string { return s.config.RPC.Advertise.Addr().String() }
 
-// explainNoLeader adds the way out to an error about a missing leader, if too few servers are alive to
+// explainNoLeader adds advice on recovery to an error about a missing leader, if too few servers are alive to
 // elect one.
 func (s *Server) explainNoLeader(err error) error {
 	group, groupErr := s.Raft().Servers()

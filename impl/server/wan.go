@@ -115,7 +115,7 @@ func (s *Server) ForceLeaveWAN(name string, prune bool) error {
 	return s.wan.router.ForceLeave(name, prune)
 }
 
-// forwardToDatacenter has a server of another datacenter handle c. It sets no timeout: that server
+// forwardToDatacenter sends c to a server of another datacenter. It sets no timeout: that server
 // bounds its own wait for a leader, and the router ends the request if the server goes silent.
 func (s *Server) forwardToDatacenter(ctx context.Context, c *call) error {
 	if c.origin == fromRemote || c.origin == fromFollower {

@@ -38,7 +38,7 @@ type world struct {
 	servers  map[int]*server.Server
 }
 
-// at returns a running server. The calling goroutine goes on at its machine.
+// at returns a running server. The calling goroutine continues on that server's machine.
 func (w *world) at(i int) *server.Server {
 	w.machine(i).Enter()
 	w.mu.Lock()
@@ -83,7 +83,7 @@ func addr(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 0, byte(i)})
 
 func id(i int) string { return fmt.Sprintf("00000000-0000-0000-0000-%012d", i) }
 
-// config is the usual configuration of a server. The test goes on at its machine.
+// config returns the usual configuration of a server. The test continues on that server's machine.
 func (w *world) config(i int) server.Config {
 	w.machine(i).Enter()
 	rpc := netip.AddrPortFrom(addr(i), 8300)
@@ -153,7 +153,7 @@ func (w *world) within(limit time.Duration, what string, holds func() bool) {
 	}
 }
 
-// leader waits until one server, apart from the exceptions, answers as the leader and returns its
+// leader waits until one server, apart from the exceptions, responds as the leader and returns its
 // number.
 func (w *world) leader(except ...int) int {
 	w.Helper()

@@ -32,7 +32,7 @@ func TestInvalidWrites(t *testing.T) {
 				WriteOptions: api.WriteOptions{Datacenter: "dc2"}}, fault.Internal, "No path to datacenter"},
 		} {
 			if _, err := w.at(1).KVApply(w.Context(), c.r); fault.Of(err) != c.kind || err.Error() != c.text {
-				w.Errorf("%s: %v: %v", c.name, fault.Of(err), err)
+				w.Errorf("KVApply(%s) = %v: %v; want %v: %s", c.name, fault.Of(err), err, c.kind, c.text)
 			}
 		}
 		if _, err := w.at(1).KVGet(w.Context(), api.KVRequest{Key: "k",
@@ -103,7 +103,7 @@ func TestForwardedWriteToLostLeader(t *testing.T) {
 			w.Errorf("%v: %v", fault.Of(err), err)
 		}
 		if took := time.Since(start); took > 20*time.Second {
-			w.Errorf("it took %v to know that", took)
+			w.Errorf("the write returned after %v, want at most 20s", took)
 		}
 		w.machine(leader).Heal()
 		time.Sleep(10 * time.Second)
@@ -134,7 +134,7 @@ func TestRequestWithoutLeader(t *testing.T) {
 			w.Errorf("%v: %v", fault.Of(err), err)
 		}
 		if took := time.Since(start); took < 5*time.Second || took > 7*time.Second {
-			w.Errorf("it was held for %v", took)
+			w.Errorf("the request was held for %v, want 5s to 7s", took)
 		}
 		ctx, cancel := context.WithTimeout(w.Context(), time.Second)
 		defer cancel()

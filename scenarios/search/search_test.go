@@ -64,7 +64,7 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 		text := format.Write(s, summary)
 		again, err := format.Parse("taken", text)
 		if err != nil {
-			t.Fatalf("%v:\n%s", err, text)
+			t.Fatalf("Parse() failed: %v\n%s", err, text)
 		}
 		return *again
 	}
@@ -79,9 +79,9 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 		t.Errorf("the cause is gone:\n%s", format.Write(smallest, ""))
 	}
 	if smallest.Duration.Duration > kept.Duration.Duration || smallest.Workload.Rate > kept.Workload.Rate {
-		t.Errorf("it has grown:\n%s", format.Write(smallest, ""))
+		t.Errorf("the shrunk scenario is larger:\n%s", format.Write(smallest, ""))
 	}
-	last := read(smallest, search.Story(r))
+	last := read(smallest, search.Describe(r))
 	again, err := runner.Run(ctx, "", runner.Order{Scenario: last, Seed: last.Seed}, launch.Perturb{},
 		runner.Listener{})
 	if err != nil {
@@ -107,7 +107,7 @@ func needsEachFault(t *testing.T, s spec.Scenario, signature []string) {
 			t.Fatal(err)
 		}
 		if slices.Equal(search.Signature(without), signature) {
-			t.Errorf("it fails without the %s as well:\n%s", f.Kind, format.Write(s, ""))
+			t.Errorf("the scenario fails without the %s as well:\n%s", f.Kind, format.Write(s, ""))
 		}
 	}
 }

@@ -85,10 +85,10 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 	last, end := untilInterrupted(ctx)
 	defer end()
 	if r, err = o.run(last, smallest, 0); last.Err() != nil {
-		r.Verdicts = []verdict.Verdict{{Check: verdict.Run, Text: "It fails with: " + inWords(wanted)}}
+		r.Verdicts = []verdict.Verdict{{Check: verdict.Run, Text: "It fails with: " + formatSignature(wanted)}}
 	} else if err != nil {
 		r.Verdicts = append(r.Verdicts, verdict.Verdict{Check: verdict.Run, Expected: "a result", Got: "without one",
-			Text: inWords(wanted)})
+			Text: formatSignature(wanted)})
 	}
 	return smallest, r, stopped
 }
@@ -113,7 +113,7 @@ func (o Shrinking) anchor(ctx context.Context, s spec.Scenario, wanted []string)
 		return less
 	}
 	faults, err := nemesis.Anchoring{
-		Passages: func(ctx context.Context, faults []spec.Fault) ([]nemesis.Passage, bool) {
+		Passages: func(ctx context.Context, faults []spec.Fault) ([]nemesis.Hit, bool) {
 			r, err := o.run(ctx, with(faults), maxHits)
 			return r.Passages, err == nil
 		},
@@ -128,7 +128,7 @@ func (o Shrinking) anchor(ctx context.Context, s spec.Scenario, wanted []string)
 	return with(faults), err
 }
 
-// cut ends the phase of faults soon after the first thing that went wrong, if the
+// cut ends the fault phase soon after the first thing that went wrong, if the
 // scenario still fails then.
 func (o Shrinking) cut(ctx context.Context, s spec.Scenario, r verdict.Result, wanted []string) (spec.Scenario, error) {
 	first := s.Duration.Duration
@@ -166,7 +166,7 @@ func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) 
 	known := false
 	r, err := runner.Run(running, o.Binary, runner.Order{Scenario: s, Seed: s.Seed}, launch.Perturb{}, runner.Listener{
 		Progress: func(p runner.Progress) {
-			if !known && (alike(p.Violated, wanted) || alike(missing(p.Missing), wanted)) {
+			if !known && (overlap(p.Violated, wanted) || overlap(missing(p.Missing), wanted)) {
 				known = true
 				stop()
 			}
@@ -179,7 +179,7 @@ func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) 
 	case known:
 		return true, nil
 	}
-	return err == nil && alike(failed, wanted), err
+	return err == nil && overlap(failed, wanted), err
 }
 
 func (o Shrinking) run(ctx context.Context, s spec.Scenario, limit int) (verdict.Result, error) {
@@ -187,11 +187,11 @@ func (o Shrinking) run(ctx context.Context, s spec.Scenario, limit int) (verdict
 		runner.Listener{})
 }
 
-// maxAnomalies limits the anomalies that Story lists for a check.
+// maxAnomalies limits the anomalies that Describe lists for a check.
 const maxAnomalies = 3
 
-// Story describes a failing run in a few lines: the failed checks, the faults, and the leaders.
-func Story(r verdict.Result) string {
+// Describe describes a failing run in a few lines: the failed checks, the faults, and the leaders.
+func Describe(r verdict.Result) string {
 	var b strings.Builder
 	for _, v := range r.Verdicts {
 		switch {

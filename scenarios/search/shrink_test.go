@@ -10,7 +10,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-func TestStory(t *testing.T) {
+func TestDescribe(t *testing.T) {
 	r := verdict.Result{
 		Verdicts: []verdict.Verdict{
 			{Check: "durable", Expected: "holds", Got: "holds", OK: true},
@@ -22,7 +22,7 @@ func TestStory(t *testing.T) {
 		},
 		Leaders: []verdict.Leader{{At: time.Second, Term: 2, Server: "s1"},
 			{At: 4 * time.Second, Term: 3, Server: "s2"}},
-		Faults: []nemesis.Struck{{At: 2 * time.Second, Until: 3 * time.Second, Text: "kill -9 of s1"}},
+		Faults: []nemesis.FaultRecord{{At: 2 * time.Second, Until: 3 * time.Second, Text: "kill -9 of s1"}},
 	}
 	const want = `linearizable is violated, expected holds: 7 operations
   stale read: one
@@ -33,7 +33,7 @@ func TestStory(t *testing.T) {
     2.000s  kill -9 of s1, until 3.000s
     4.000s  s2 leads in term 3
 `
-	if got := search.Story(r); got != want {
+	if got := search.Describe(r); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

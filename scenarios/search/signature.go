@@ -37,7 +37,7 @@ func Signature(r verdict.Result) []string {
 	return slices.Compact(parts)
 }
 
-// missing are the parts of a signature for conditions that a healed cluster did not reach.
+// missing returns the parts of a signature for conditions that a healed cluster did not reach.
 func missing(what []string) []string {
 	var parts []string
 	for _, w := range what {
@@ -46,7 +46,7 @@ func missing(what []string) []string {
 	return parts
 }
 
-// signatureOf is the signature of a run that may have ended without a result, which is a bug as well. Any other
+// signatureOf returns the signature of a run that may have ended without a result, which is a bug as well. Any other
 // error is returned.
 func signatureOf(r verdict.Result, err error) ([]string, error) {
 	died := (*runner.Death)(nil)
@@ -59,10 +59,10 @@ func signatureOf(r verdict.Result, err error) ([]string, error) {
 	return nil, err
 }
 
-// alike reports whether two signatures have a part in common.
-func alike(a, b []string) bool {
+// overlap reports whether two signatures have a part in common.
+func overlap(a, b []string) bool {
 	return slices.ContainsFunc(a, func(part string) bool { return slices.Contains(b, part) })
 }
 
-// inWords is a signature as text.
-func inWords(signature []string) string { return strings.Join(signature, ", ") }
+// formatSignature is a signature as text.
+func formatSignature(signature []string) string { return strings.Join(signature, ", ") }

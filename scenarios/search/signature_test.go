@@ -66,7 +66,7 @@ func TestRunThatCannotStartIsAnError(t *testing.T) {
 	s := plain(t)
 	const nowhere = "/does/not/exist"
 	if got, err := (search.Subject{From: s, Binary: nowhere}).Run(t.Context(), s); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("explored: %q, %v", got.Failure, err)
+		t.Errorf("Run() with a missing binary = %q, %v; want fs.ErrNotExist", got.Failure, err)
 	}
 	if _, _, err := (search.Shrinking{Binary: nowhere}).Shrink(t.Context(), s); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("made smaller: %v", err)

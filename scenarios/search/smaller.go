@@ -29,12 +29,12 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	l.Shorter(minDuration, func(s *spec.Scenario) *time.Duration { return &s.Duration.Duration })
 	l.without()
 	l.Seeds = largeStepSeeds // also for few faults: one may matter only for the timing
-	l.faults(s.Cast().Fewer(s.Faults, s.Seed, s.Duration.Duration))
+	l.faults(s.FaultTopology().Fewer(s.Faults, s.Seed, s.Duration.Duration))
 	l.Seeds = 1
 	l.fewerNodes()
 	l.lessWork()
 	l.Usual(spec.Defaults(), defaultParts())
-	l.faults(s.Cast().Narrower(s.Faults))
+	l.faults(s.FaultTopology().Narrower(s.Faults))
 	l.faults(nemesis.Plainer(s.Faults))
 	return l.All
 }

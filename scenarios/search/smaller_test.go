@@ -21,7 +21,7 @@ import (
 	"tribune/sim/shrink"
 )
 
-// plain is the scenario of a file that sets nothing.
+// plain returns the scenario of a file that sets nothing.
 func plain(t interface{ Fatal(...any) }) spec.Scenario {
 	s, err := format.Parse("plain.yaml", []byte("name: plain"))
 	if err != nil {
@@ -30,7 +30,7 @@ func plain(t interface{ Fatal(...any) }) spec.Scenario {
 	return *s
 }
 
-// anyScenario draws a scenario in which anything may be said that is not a check.
+// anyScenario generates a scenario with arbitrary values for all keys but the checks.
 func anyScenario(t *rapid.T) spec.Scenario {
 	s := plain(t)
 	number := func(what string, low, high int) int { return rapid.IntRange(low, high).Draw(t, what) }
@@ -79,7 +79,7 @@ func anyScenario(t *rapid.T) spec.Scenario {
 	span("duration", &s.Duration, 5*time.Second, time.Minute)
 	s.Seed = rapid.Uint64().Draw(t, "seed")
 	m := draw.Mix(s, s)
-	m.Targets = append(slices.Clone(m.Targets), s.Cast().Servers...)
+	m.Targets = append(slices.Clone(m.Targets), s.FaultTopology().Servers...)
 	s.Faults = format.Fitting(s, nemesis.Random(sim.Stream(s.Seed, "faults"), s.Duration.Duration, m)) // expel takes no target
 	if w.Groups[spec.Contenders] > 0 {
 		s.Faults = append(s.Faults, spec.Fault{Kind: "expel"}, spec.Fault{Kind: "pause", Target: "holder"})
@@ -131,8 +131,7 @@ func unusual(value, defaults reflect.Value) int {
 	return n
 }
 
-// size measures a scenario: of two, the one is smaller that is less in the first number
-// in which they differ.
+// size measures a scenario. Sizes are compared lexicographically.
 func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 	w := s.Workload
 	var again, triggered, links, length float64
@@ -235,7 +234,7 @@ func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
 	}
 }
 
-// TestEachPartOfAWorkloadCanBeRemovedAlone also holds that anyScenario draws every part of a workload.
+// TestEachPartOfAWorkloadCanBeRemovedAlone also checks that anyScenario generates every part of a workload.
 func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
 	defaults := plain(t).Workload
 	had := map[string]bool{}
@@ -265,10 +264,9 @@ func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
 	}
 }
 
-// TestSeedsOfBoldSteps: in a storm of many faults half of them go with
-// several seeds, the own one first, and one goes with the own one; of few faults each goes
-// with several.
-func TestSeedsOfBoldSteps(t *testing.T) {
+// With many faults, removing half of them is tried with several seeds, the case's own first, and removing one
+// with its own seed alone. With few faults, each removal is tried with several seeds.
+func TestSeedsOfLargeSteps(t *testing.T) {
 	seeds := func(faults, left int) (all []uint64) {
 		s := plain(t)
 		s.Seed = 9

@@ -21,14 +21,14 @@ import (
 )
 
 // Subject is a scenario file to explore. The cases of an exploration are scenarios without open choices: each
-// value is drawn.
+// value is fixed.
 type Subject struct {
 	From spec.Scenario
 	// Binary is the program with the agents; "": this one.
 	Binary string
-	// Judged is called after each run with a verdict, by several goroutines at once; it may be nil.
+	// Judged is a callback that is called after each run with a verdict, by several goroutines at once; it may be nil.
 	Judged func(spec.Scenario, verdict.Result)
-	// Counters says that Binary has coverage counters, which then guide the search too.
+	// Counters indicates that Binary has coverage counters, which then guide the search too.
 	Counters bool
 	// Related are further scenarios whose runs are in the exploration, see Seeds. Their descendants stay within the
 	// bounds of their own files.
@@ -102,7 +102,7 @@ func exchange(part int, c *spec.Scenario, from spec.Scenario) {
 	}
 }
 
-// faults varies the faults of the drawn kinds, within the bounds.
+// faults varies the faults of the generated kinds, within the bounds.
 func (s Subject) faults(r *rand.Rand, c, other, fresh spec.Scenario) []spec.Fault {
 	m := draw.Mix(c, s.From)
 	if len(m.Kinds) == 0 {
@@ -131,7 +131,7 @@ func (s Subject) faults(r *rand.Rand, c, other, fresh spec.Scenario) []spec.Faul
 // maxHits is the number of hits of a trigger by one node that count as states.
 const maxHits = 64
 
-// variations is the number of attempts to draw a valid variation.
+// variations is the number of attempts to generate a valid variation.
 const variations = 10
 
 // Run implements explore.Subject. A run that ends without a result has failed. A run
@@ -148,7 +148,7 @@ func (s Subject) Run(ctx context.Context, c spec.Scenario) (explore.Outcome, err
 	if err != nil {
 		return explore.Outcome{}, err
 	}
-	return explore.Outcome{Features: nemesis.Reached(r.Passages, r.Faults), Failure: inWords(failed),
+	return explore.Outcome{Features: nemesis.Reached(r.Passages, r.Faults), Failure: formatSignature(failed),
 		Fingerprint: r.Fingerprint, Seen: r.Figures.Turns.Windows,
 		Moments: append(nemesis.Moments(r.Passages, r.Faults), r.Blocks...), Horizon: c.End()}, nil
 }

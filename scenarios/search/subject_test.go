@@ -80,7 +80,7 @@ func fair(t *rapid.T, c, from spec.Scenario) {
 	}
 }
 
-// anyBounds draws bounds.
+// anyBounds generates bounds.
 func anyBounds(t *rapid.T) spec.Explore {
 	pair := func(what string, low, high int) []int {
 		if rapid.Bool().Draw(t, "no "+what) {
@@ -110,8 +110,8 @@ func anyBounds(t *rapid.T) spec.Explore {
 	return e
 }
 
-// TestDrawnAndVariedCasesAreWithinTheBounds holds for any file and any bounds.
-func TestDrawnAndVariedCasesAreWithinTheBounds(t *testing.T) {
+// TestGeneratedAndVariedCasesAreWithinTheBounds holds for any file and any bounds.
+func TestGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 	files, err := filepath.Glob("../*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scenarios: %v", err)
@@ -142,12 +142,12 @@ func TestDrawnAndVariedCasesAreWithinTheBounds(t *testing.T) {
 		c, other := subject.Fresh(number), subject.Fresh(number+1)
 		for n := range uint64(8) {
 			if err := format.Check(c); err != nil {
-				t.Fatalf("%v:\n%s", err, format.Write(c, ""))
+				t.Fatalf("Check() = %v, want nil for\n%s", err, format.Write(c, ""))
 			}
 			within(t, c, from)
 			text := format.Write(c, "")
 			if _, err := format.Parse("again.yaml", text); err != nil {
-				t.Fatalf("%v:\n%s", err, text)
+				t.Fatalf("Parse() failed: %v\n%s", err, text)
 			}
 			c, other = subject.Vary(number+2+n, c, other), c
 		}

@@ -2,11 +2,11 @@ package spec
 
 import "tribune/sim/nemesis"
 
-// Strike is an older name of [Injection].
+// Deprecated: Use [Injection].
 type Strike = Injection
 
-// Tellers is an older name of [BankClients].
+// Deprecated: Use [BankClients].
 const Tellers = BankClients
 
-// Cast is an older name of [Scenario.FaultTopology].
+// Deprecated: Use [Scenario.FaultTopology].
 func (s Scenario) Cast() nemesis.Topology { return s.FaultTopology() }

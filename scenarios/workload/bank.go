@@ -19,7 +19,7 @@ import (
 )
 
 var bankClientsGroup = Group{
-	Key: spec.Tellers, Nodes: "t", Most: 2,
+	Key: spec.BankClients, Nodes: "t", Most: 2,
 	Does: "transfer money between accounts, with transactions",
 }
 
@@ -79,7 +79,7 @@ type account struct {
 	index   uint64 // 0: there is no entry
 }
 
-// bankAccounts are the keys of a bank, in random order.
+// bankAccounts returns the keys of a bank, in random order.
 func bankAccounts(bank int, rng *rand.Rand) []string {
 	keys := make([]string, accounts)
 	for i := range keys {
@@ -137,7 +137,7 @@ func balance(text string) int {
 }
 
 // transfer returns the steps of a transfer from the first account to the second; the third is only
-// read. The conditions on the accounts use every verb that there is.
+// read. The conditions on the accounts use every verb.
 func (t *bankClient) transfer(keys []string) []linearizability.Step {
 	t.writes++
 	sum := 1 + t.rng.IntN(3)
@@ -185,7 +185,7 @@ func (t *bankClient) transact(ctx context.Context, steps []linearizability.Step)
 	o := linearizability.Txn{ID: t.newID(), Client: t.number, Steps: steps, Call: t.World.Now()}
 	t.World.Recordf(trace.Op, t.name, server, "txn %v", steps)
 	ctx, cancel := context.WithTimeout(ctx, t.Timeout())
-	err := t.ask(ctx, &o)
+	err := t.send(ctx, &o)
 	cancel()
 	o.Return = t.World.Now()
 	o.Outcome = outcome(err)
@@ -198,8 +198,8 @@ func (t *bankClient) transact(ctx context.Context, steps []linearizability.Step)
 	return o
 }
 
-// ask sends a transaction and fills in the response.
-func (t *bankClient) ask(ctx context.Context, o *linearizability.Txn) error {
+// send sends a transaction and fills in the response.
+func (t *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 	var ops api.TxnOps
 	for _, s := range o.Steps {
 		ops = append(ops, &api.TxnOp{KV: &api.KVTxnOp{Verb: api.KVOp(s.Verb), Key: s.Key, Value: []byte(s.Value),
@@ -248,7 +248,7 @@ func (t *bankClient) wrong(format string, args ...any) error {
 
 // readBanks reads all banks once more at the end, so that lost transfers show.
 func (c *client) readBanks(ctx context.Context) error {
-	if c.Plan.Scenario.Workload.Groups[spec.Tellers] == 0 {
+	if c.Plan.Scenario.Workload.Groups[spec.BankClients] == 0 {
 		return nil
 	}
 	t := &bankClient{client: c, known: map[string]account{}}

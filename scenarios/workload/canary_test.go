@@ -92,8 +92,8 @@ func controls() map[string]func(*run) {
 	}
 	maps.Copy(all, lockControls())
 	maps.Copy(all, watchControls())
-	maps.Copy(all, wanInnocents())
-	maps.Copy(all, tenantInnocents())
+	maps.Copy(all, wanControls())
+	maps.Copy(all, tenantControls())
 	return all
 }
 
@@ -159,18 +159,18 @@ func (r *run) renameFrom(name string) {
 	k := &renamer{client: r.client(), called: name}
 	k.rng = r.World.Stream(k.name)
 	k.agents = []string{"s1"}
-	k.servers = []*capi.Client{answering(http.StatusOK, `[{"Node": {"Node": "`+name+`"}}, {"Node": {"Node": "ext"}}]`)}
+	k.servers = []*capi.Client{stubClient(http.StatusOK, `[{"Node": {"Node": "`+name+`"}}, {"Node": {"Node": "ext"}}]`)}
 	k.rename(context.Background())
 }
 
 func bankCanaries() map[string]func(*run) {
-	// transact has a bank client read two accounts with a transaction that gets a response.
+	// transact makes a bank client read two accounts with a transaction that gets a response.
 	transact := func(status int, text string) func(*run) {
 		return func(r *run) {
 			t := &bankClient{r.client(), map[string]account{}}
 			t.rng = r.World.Stream("bank")
 			t.agents = []string{"s1"}
-			t.servers = []*capi.Client{answering(status, text)}
+			t.servers = []*capi.Client{stubClient(status, text)}
 			t.audit(context.Background(), []string{"a", "b"})
 		}
 	}
@@ -189,8 +189,8 @@ func bankCanaries() map[string]func(*run) {
 	}
 }
 
-// answering is a client of a server that gives the same response to every request.
-func answering(status int, text string) *capi.Client {
+// stubClient is a client of a server that gives the same response to every request.
+func stubClient(status int, text string) *capi.Client {
 	c, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: reply{status, text}}})
 	if err != nil {
 		panic(err)
@@ -211,9 +211,9 @@ func (a reply) RoundTrip(*http.Request) (*http.Response, error) {
 func lockCanaries() map[string]func(*run) {
 	return map[string]func(*run){
 		"fencing tokens": func(r *run) {
-			r.lock.took("h1", 2, r.World.Now())
+			r.lock.recordAcquisition("h1", 2, r.World.Now())
 			time.Sleep(time.Second)
-			r.lock.took("h2", 2, r.World.Now())
+			r.lock.recordAcquisition("h2", 2, r.World.Now())
 		},
 		"fencing tokens, two at once": func(r *run) {
 			r.lock.write("h1", "s", 2)
@@ -230,7 +230,7 @@ func lockCanaries() map[string]func(*run) {
 		"session TTL, of a contender that asks for the lock": func(r *run) {
 			k := r.contender(0)
 			k.trust = lockTTL
-			k.servers = []*capi.Client{answering(http.StatusInternalServerError, "invalid session")}
+			k.servers = []*capi.Client{stubClient(http.StatusInternalServerError, "invalid session")}
 			if _, err := k.acquire(context.Background()); err == nil {
 				panic("the session exists")
 			}
@@ -263,7 +263,7 @@ func (r *run) contender(ago time.Duration) *contender {
 	return &contender{client: r.client(), lock: r.lock, session: "s", renewed: time.Now().Add(-ago)}
 }
 
-// handOver has the lock change its holder: a time after the first acquisition and some operations later, with a
+// handOver makes the lock change its holder: a time after the first acquisition and some operations later, with a
 // lock-delay of 15 s.
 func (r *run) handOver(after time.Duration, between ...linearizability.LockOp) {
 	r.Plan.Scenario.Workload.LockDelay.Duration = 15 * second
@@ -307,11 +307,11 @@ func lockControls() map[string]func(*run) {
 			r.Plan.Scenario.Workload.LockDelay.Duration = 15 * second
 			c := r.client()
 			take := func(session string) {
-				_ = r.lock.did(c, linearizability.LockAcquire, session,
+				_ = r.lock.record(c, linearizability.LockAcquire, session,
 					func(o *linearizability.LockOp) error { o.Done = true; return nil })
 			}
 			take("s")
-			_ = r.lock.did(c, linearizability.LockRelease, "s", func(o *linearizability.LockOp) error {
+			_ = r.lock.record(c, linearizability.LockRelease, "s", func(o *linearizability.LockOp) error {
 				time.Sleep(time.Second)
 				take("t")
 				r.lock.tooEarly("h2")
@@ -324,7 +324,7 @@ func lockControls() map[string]func(*run) {
 			k := r.contender(lockTTL / 2)
 			k.maker = "s1"
 			k.made = r.World.Now()
-			r.Nemesis.Strike(nemesis.Strike{Fault: nemesis.Fault{Kind: faults.Leave, Target: "s1"}, For: second,
+			r.Nemesis.Inject(nemesis.Injection{Fault: nemesis.Fault{Kind: faults.Leave, Target: "s1"}, For: second,
 				Hits: []string{"s1"}})
 			k.ended()
 			time.Sleep(2 * second)

@@ -32,7 +32,7 @@ type client struct {
 	agents  []string      // the agents that it talks to
 	servers []*api.Client // one for each agent
 	rng     *rand.Rand
-	at      int               // the index of its present agent
+	at      int               // the index of its current agent
 	seen    map[string]uint64 // the last ModifyIndex by key
 	writes  int
 	indexes map[string]uint64 // the last X-Consul-Index, see forward
@@ -41,7 +41,7 @@ type client struct {
 	answered time.Duration // the time of their last response
 }
 
-// start starts a client on each node, and has it live until it is stopped. first is the number of the first one in
+// start starts a client on each node, which runs until it is stopped. first is the number of the first one in
 // the histories (spec.Plan.ClientName), or 0 if they record no operations there.
 func (s *shared) start(nodes []*sim.Node, first int, live func(context.Context, *client)) []*sim.Node {
 	for i, n := range nodes {
@@ -215,11 +215,11 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 }
 
 // cutOff is the X-Consul-LastContact of a server that has had no contact since its start, or that
-// lost it again at once. The leader answers stale reads after a start, and the server's own state
+// lost it again at once. The leader serves stale reads after a start, and the server's own state
 // may be older.
 const cutOff = 365 * 24 * time.Hour
 
-// forwarded reports whether another server than the asked one may answer a read of a mode: the
+// forwarded reports whether a server other than the contacted one may serve a read of a mode: the
 // leader, if the data are too old, or any server that a client agent asks.
 func (c *client) forwarded(mode string) bool {
 	w := c.Plan.Scenario.Workload
@@ -240,7 +240,7 @@ func (c *client) forward(o linearizability.Op, index uint64) {
 	c.indexes[where] = index
 }
 
-// outcome is the outcome of an operation that returned an error, or nil.
+// outcome returns the outcome of an operation that returned an error, or nil.
 func outcome(err error) linearizability.Outcome {
 	switch {
 	case err == nil:

@@ -39,7 +39,7 @@ type contender struct {
 	machine *machine.Machine // its sessions depend on this machine's health; nil: they have a TTL
 }
 
-// compete is the program of a node that wants the lock again and again.
+// compete is the program of a node that wants the lock repeatedly.
 func (l *lock) compete(i, number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		k, err := l.newContender(i, number, name, h.Network())
@@ -96,7 +96,7 @@ func (l *lock) newContender(i, number int, name string, n host.Network) (*conten
 // turn makes a session, waits for the lock, holds it for a while and releases it.
 func (k *contender) turn(ctx context.Context) error {
 	if k.machine != nil && k.session != "" {
-		// The session has no TTL: it would keep the lock for as long as all is well.
+		// The session has no TTL: it would keep the lock for as long as its checks pass.
 		if err := k.end(ctx); err != nil {
 			return err
 		}
@@ -120,7 +120,7 @@ func (k *contender) turn(ctx context.Context) error {
 		k.lock.holder = ""
 	}
 	options := (&api.WriteOptions{}).WithContext(ctx)
-	err = k.lock.did(k.client, linearizability.LockRelease, id, func(o *linearizability.LockOp) (err error) {
+	err = k.lock.record(k.client, linearizability.LockRelease, id, func(o *linearizability.LockOp) (err error) {
 		o.Done, _, err = k.servers[k.at].KV().Release(&api.KVPair{Key: lockKey, Value: []byte("free"), Session: id},
 			options)
 		return err
@@ -158,7 +158,7 @@ func (k *contender) create(ctx context.Context) (string, error) {
 }
 
 func (k *contender) destroySession(ctx context.Context, session string) error {
-	return k.lock.did(k.client, linearizability.LockDestroy, session, func(o *linearizability.LockOp) (err error) {
+	return k.lock.record(k.client, linearizability.LockDestroy, session, func(o *linearizability.LockOp) (err error) {
 		o.Done = true
 		_, err = k.servers[k.at].Session().Destroy(session, (&api.WriteOptions{}).WithContext(ctx))
 		return err
@@ -171,7 +171,7 @@ func (k *contender) acquire(ctx context.Context) (uint64, error) {
 	for k.renew(ctx) {
 		started := k.World.Now()
 		var asked *linearizability.LockOp
-		err := k.lock.did(k.client, linearizability.LockAcquire, k.session, func(o *linearizability.LockOp) (err error) {
+		err := k.lock.record(k.client, linearizability.LockAcquire, k.session, func(o *linearizability.LockOp) (err error) {
 			o.Done, _, err = kv.Acquire(&api.KVPair{Key: lockKey, Value: []byte(k.name), Session: k.session},
 				(&api.WriteOptions{}).WithContext(ctx))
 			asked = o
@@ -191,7 +191,7 @@ func (k *contender) acquire(ctx context.Context) (uint64, error) {
 		if err != nil || holder != k.session {
 			return 0, err
 		}
-		k.lock.took(k.name, token, started)
+		k.lock.recordAcquisition(k.name, token, started)
 		return token, nil
 	}
 	return 0, nil
@@ -199,7 +199,7 @@ func (k *contender) acquire(ctx context.Context) (uint64, error) {
 
 // read returns the session that holds the lock, and its token.
 func (k *contender) read(ctx context.Context) (holder string, token uint64, err error) {
-	err = k.lock.did(k.client, linearizability.LockRead, "", func(o *linearizability.LockOp) error {
+	err = k.lock.record(k.client, linearizability.LockRead, "", func(o *linearizability.LockOp) error {
 		pair, _, err := k.servers[k.at].KV().Get(lockKey, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 		if err == nil && pair != nil {
 			o.Holder = pair.Session
@@ -219,7 +219,7 @@ func (k *contender) renew(ctx context.Context) bool {
 		asked := time.Now()
 		at := k.World.Now()
 		alive := false
-		err := k.lock.did(k.client, linearizability.LockRenew, k.session, func(o *linearizability.LockOp) error {
+		err := k.lock.record(k.client, linearizability.LockRenew, k.session, func(o *linearizability.LockOp) error {
 			var s *api.SessionEntry
 			var err error
 			if k.machine == nil {
@@ -271,7 +271,7 @@ func (k *contender) ended() {
 	}
 }
 
-// endedInHealth reports a session that ended although its agent and job were well since it was seen
+// endedInHealth reports a session that ended although its agent and job were healthy since it was seen
 // last.
 func (k *contender) endedInHealth() {
 	m := k.machine
@@ -283,7 +283,7 @@ func (k *contender) endedInHealth() {
 	}
 }
 
-// hold writes to the resource while the lock is held. A write on its way cannot be called back.
+// hold writes to the resource while the lock is held. A write in flight cannot be canceled.
 func (k *contender) hold(ctx context.Context, token uint64) {
 	until := time.Now().Add(time.Duration(k.rng.Int64N(int64(maxHold))))
 	for time.Now().Before(until) && k.renew(ctx) {

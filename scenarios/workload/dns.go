@@ -30,7 +30,7 @@ const (
 	// maxResolvedAgents is the number of agents asked in a turn. Of many agents it is one in resolveShare.
 	maxResolvedAgents = 12
 	resolveShare      = 20
-	// dnsLag is the time by which the answering server may be behind the leader while nothing
+	// dnsLag is the time by which the responding server may be behind the leader while nothing
 	// is broken.
 	dnsLag = time.Second
 	// dnsSilence is the longest time without an answer while nothing is broken: an answer may
@@ -97,7 +97,7 @@ func (s *resolver) resolve(ctx context.Context, h host.Host, _ *slog.Logger) err
 	}
 }
 
-// perTurn is the number of agents asked in a turn.
+// perTurn returns the number of agents asked in a turn.
 func (s *resolver) perTurn() int {
 	n := len(s.Plan.AgentNames())
 	return min(n, max(maxResolvedAgents, n/resolveShare))
@@ -107,7 +107,7 @@ func (s *resolver) perTurn() int {
 func (s *resolver) ask(ctx context.Context, n host.Network, agent string, id uint16) {
 	for _, q := range questions(s.machines.ByAgent[agent].Group) {
 		asked := s.World.Now()
-		found, err := lookUp(ctx, n, agent, q.name, id)
+		found, err := lookup(ctx, n, agent, q.name, id)
 		if err != nil {
 			continue // the agent is down, or an answer was lost
 		}
@@ -119,7 +119,7 @@ func (s *resolver) ask(ctx context.Context, n host.Network, agent string, id uin
 	}
 }
 
-// silence is the longest time without an answer of one agent: agents take turns.
+// silence returns the longest time without an answer of one agent: agents take turns.
 func (s *resolver) silence() time.Duration {
 	return dnsSilence + time.Duration((len(s.Plan.AgentNames())-1)/s.perTurn())*2*resolveEvery
 }
@@ -148,8 +148,8 @@ func (s *resolver) prepare(ctx context.Context, h host.Host) error {
 	return nil
 }
 
-// lookUp asks an agent for the addresses of a name.
-func lookUp(ctx context.Context, n host.Network, agent, name string, id uint16) ([]string, error) {
+// lookup asks an agent for the addresses of a name.
+func lookup(ctx context.Context, n host.Network, agent, name string, id uint16) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, resolveLimit)
 	defer cancel()
 	c, err := n.Dial(ctx, "udp", net.JoinHostPort(agent, fmt.Sprint(dnsPort)))
@@ -290,7 +290,7 @@ func (v versions) had(found []string, low, high uint64) bool {
 	return len(found) == 0
 }
 
-// truth is the versions of services that entries lead to.
+// truth returns the versions of services that entries lead to.
 func truth(entries []raftsafety.Entry, services []string) (map[string]versions, error) {
 	all := map[string]versions{}
 	watched := map[string]watchSet{}

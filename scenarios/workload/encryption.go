@@ -151,7 +151,7 @@ func (e *encryption) disturbedSince(t time.Duration) bool {
 	heavyLoss := slices.ContainsFunc(e.Plan.Scenario.AllFaults(), func(f spec.Fault) bool {
 		return f.Kind == "loss" && f.Rate > lightLoss
 	})
-	return slices.ContainsFunc(e.Nemesis.Log(), func(f nemesis.Struck) bool {
+	return slices.ContainsFunc(e.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
 		return lastedUntil(f, t) && (f.Kind != "loss" || heavyLoss)
 	})
 }

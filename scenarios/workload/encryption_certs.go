@@ -132,7 +132,7 @@ type validityProbe struct {
 }
 
 // probeValidity connects to servers with certificates whose validity begins or ends near the
-// server's present time.
+// server's current time.
 func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	rng, servers := e.World.Stream("validity probes"), e.Plan.ServerNames()
 	ports := []struct {

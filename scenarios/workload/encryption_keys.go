@@ -13,14 +13,14 @@ import (
 	"tribune/sim/trace"
 )
 
-// keyCensus is the sum of the keyrings of all pools.
-type keyCensus struct {
+// keyCounts is the sum of the keyrings of all pools.
+type keyCounts struct {
 	keyrings           int
 	installed, primary map[string]int
 }
 
-func countKeys(pools []*api.KeyringResponse) keyCensus {
-	c := keyCensus{installed: map[string]int{}, primary: map[string]int{}}
+func countKeys(pools []*api.KeyringResponse) keyCounts {
+	c := keyCounts{installed: map[string]int{}, primary: map[string]int{}}
 	for _, pool := range pools {
 		c.keyrings += pool.NumNodes
 		for key, n := range pool.Keys {
@@ -31,7 +31,7 @@ func countKeys(pools []*api.KeyringResponse) keyCensus {
 	return c
 }
 
-// rotateKeys replaces the gossip key again and again. As docs/security.md says, it takes the next step
+// rotateKeys replaces the gossip key repeatedly. As docs/security.md says, it takes the next step
 // only when the list shows the previous one on all agents.
 func (e *encryption) rotateKeys(ctx context.Context, c *client) {
 	all := len(e.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two
@@ -68,7 +68,7 @@ func (e *encryption) rotateKeys(ctx context.Context, c *client) {
 	}
 }
 
-func (e *encryption) checkKeys(census keyCensus, everywhere string) {
+func (e *encryption) checkKeys(census keyCounts, everywhere string) {
 	if n := census.installed[everywhere]; everywhere != "" && n < census.keyrings {
 		e.World.Violate("durable gossip keys", "all agents had the key %s, and now %d of %d keyrings do",
 			everywhere, n, census.keyrings)

@@ -46,7 +46,7 @@ type events struct {
 
 	settling     bool                       // events must reach every agent
 	last         []string                   // payloads of these events
-	received     map[string]map[string]bool // payloads by agent, of its present process
+	received     map[string]map[string]bool // payloads by agent, of its current process
 	incarnations map[string]int             // the number of that process
 }
 

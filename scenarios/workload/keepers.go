@@ -31,7 +31,7 @@ const (
 	maxKeyChecks = 8 // the most looks at a key
 )
 
-// keepers is the workload of clients with keys that are deleted with a session, as services announce themselves.
+// keepers is the workload of clients with ephemeral keys, which are deleted with their session.
 type keepers struct {
 	*shared
 	plain
@@ -68,7 +68,7 @@ func (k *keeper) keep(ctx context.Context) {
 	}
 }
 
-// turn makes a session and its key, looks at both for a while, and destroys the session.
+// turn creates a session and its key, reads both for a while, and destroys the session.
 func (k *keeper) turn(ctx context.Context) error {
 	write := (&api.WriteOptions{}).WithContext(ctx)
 	wanted := &api.SessionEntry{TTL: keeperTTL.String(), Behavior: api.SessionBehaviorDelete}

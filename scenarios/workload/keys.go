@@ -75,15 +75,15 @@ func (k *keys) work(ctx context.Context, c *client) {
 		if len(k.restorers) > 0 || k.importing {
 			continue
 		}
-		o := c.operate(ctx, c.draw())
+		o := c.operate(ctx, c.generate())
 		if o.Kind != linearizability.Get && w.Twice > 0 && c.rng.Float64() < w.Twice {
 			c.operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: o.Key, Value: c.value()})
 		}
 	}
 }
 
-// draw draws the next operation.
-func (c *client) draw() linearizability.Op {
+// generate returns the next operation.
+func (c *client) generate() linearizability.Op {
 	w := c.Plan.Scenario.Workload
 	o := linearizability.Op{Key: fmt.Sprintf("k%d", c.rng.IntN(w.Keys)), Mode: w.Reads}
 	total := 0

@@ -80,7 +80,7 @@ func (l *locks) Start() []*sim.Node {
 		n.Start(l.compete(i, first+i, n.Name()))
 	}
 	if l.onHealth() && l.Plan.Scenario.Checks.Bounds != "" {
-		l.Every(cluster.CheckEvery, l.look)
+		l.Every(cluster.CheckEvery, l.checkSessions)
 	}
 	return append([]*sim.Node{l.operator}, l.contenders...)
 }
@@ -145,14 +145,14 @@ func (l *lock) DestroySession() {
 	}
 }
 
-// handedOut reports whether a contender got the lock since all was healed.
+// handedOut reports whether a contender got the lock since the faults ended.
 func (l *lock) handedOut() (bool, string) {
 	n := len(l.acquired)
 	return n > 0 && l.acquired[n-1].returned > l.healed, "no contender gets it"
 }
 
-// did does an operation on the lock or a session and adds it to the history.
-func (l *lock) did(c *client, kind linearizability.LockKind, session string,
+// record executes an operation on the lock or a session and adds it to the history.
+func (l *lock) record(c *client, kind linearizability.LockKind, session string,
 	f func(*linearizability.LockOp) error) error {
 	o := linearizability.LockOp{ID: l.newID(), Client: c.number, Kind: kind, Session: session, Call: l.World.Now()}
 	switch kind { // each may take effect long before its response arrives
@@ -187,8 +187,8 @@ type acquisition struct {
 	returned time.Duration
 }
 
-// took records an acquisition that began at a time: its token must be higher than all earlier ones.
-func (l *lock) took(client string, token uint64, started time.Duration) {
+// recordAcquisition records an acquisition that began at a time: its token must be higher than all earlier ones.
+func (l *lock) recordAcquisition(client string, token uint64, started time.Duration) {
 	for _, a := range l.acquired {
 		if a.returned < started && a.token >= token {
 			l.World.Violate("fencing tokens", "%s got %d, and %d was handed out before", client, token, a.token)

@@ -157,7 +157,7 @@ func TestLateDeathsCoverTheFailureDetector(t *testing.T) {
 		least := time.Duration(c.AwarenessMaxMultiplier)*c.ProbeInterval + time.Duration(suspicion) + time.Second
 		set := &services{shared: &shared{Cluster: &cluster.Cluster{Plan: spec.NewPlan(s, 1)}}}
 		if got := set.lateDeaths(); got < least {
-			t.Errorf("of %d members for %v, and one may come after %v", members, got, least)
+			t.Errorf("lateDeaths() for %d members = %v, want at least %v", members, got, least)
 		}
 	}
 }

@@ -109,7 +109,7 @@ func (w *programs) Settle(r *verdict.Recovered) {
 	}
 }
 
-// settled reports whether every program has had the lock and a slot since all was healed, and finds the services
+// settled reports whether every program has had the lock and a slot since the faults ended, and finds the services
 // of all programs.
 func (w *programs) settled() (bool, string) {
 	var names []string
@@ -200,7 +200,7 @@ func (p *program) find(_ uint64, result any) {
 	p.World.Recordf(trace.Op, p.name, "", "watch plan: %v", p.found)
 }
 
-// compete takes a slot again and again, holds it for a while, and releases it. holding counts slots for the end of
+// compete takes a slot repeatedly, holds it for a while, and releases it. holding counts slots for the end of
 // the program.
 func (p *program) compete(ctx context.Context, s *slots, got *time.Duration, holding *sync.WaitGroup,
 	acquire func(stop <-chan struct{}) (lost <-chan struct{}, err error), release func() error,

@@ -41,7 +41,7 @@ const (
 	mergeTime    = 3 * time.Second // in which a leader would add a server that has joined
 )
 
-// recoverers is the workload of clients that rehearse the loss of a majority. They work on copies and on
+// recoverers is the workload of clients that simulate the loss of a majority. They work on copies and on
 // their own loopback addresses, so the cluster and its other clients are not affected.
 type recoverers struct {
 	*shared

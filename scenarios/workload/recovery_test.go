@@ -89,7 +89,7 @@ func (h *healed) missing() string {
 
 func (h *healed) leads() (bool, string) { return h.Leader() != "", "no server leads" }
 
-// failureReason is the reason if a condition is not reached now.
+// failureReason returns the reason if a condition is not reached now.
 func failureReason(reached func() (bool, string)) string {
 	ok, text := reached()
 	if ok {
@@ -119,7 +119,7 @@ func (h *healed) without(reached func() (bool, string)) func() string {
 	}
 }
 
-// errors are the errors, by the part of the recovery that must reject each.
+// errors returns the errors, by the part of the recovery that must reject each.
 func (h *healed) errors() map[string]func() string {
 	larger := h.Plan.Scenario
 	larger.Topology.Agents++
@@ -205,7 +205,7 @@ func (h *healed) registrations() map[string]func() string {
 	}
 }
 
-// ask has a client send a request to a server, and waits for the response.
+// ask makes a client send a request to a server, and waits for the response.
 func (h *healed) ask(request func(c *capi.Client) error) {
 	n := h.addNode(fmt.Sprint("asks", len(h.World.Nodes())))
 	n.Start(func(_ context.Context, host host.Host, _ *slog.Logger) error {

@@ -63,7 +63,7 @@ func (r *renames) Start() []*sim.Node {
 type renamer struct {
 	*client
 	incarnation int    // number of earlier nodes: after an unknown outcome it takes another one
-	renames     int    // of the present node
+	renames     int    // of the current node
 	called      string // the node's name; "": it has none yet
 }
 
@@ -97,7 +97,7 @@ func (k *renamer) rename(ctx context.Context) {
 		return
 	}
 	k.called = name
-	k.look(ctx)
+	k.readNodes(ctx)
 }
 
 // taken handles the outcome of a request for the name of an agent, and reports that the agent was alive. An agent
@@ -195,8 +195,8 @@ func (k *renamer) inSteps(ctx context.Context, name string) error {
 	return err
 }
 
-// look reads the nodes that have the service.
-func (k *renamer) look(ctx context.Context) {
+// readNodes reads the nodes that have the service.
+func (k *renamer) readNodes(ctx context.Context) {
 	q := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
 	found, _, err := k.servers[k.at].Health().Service(k.service(), "", true, q)
 	if err != nil {

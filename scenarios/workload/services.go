@@ -102,7 +102,7 @@ func (s *services) Start() []*sim.Node {
 	}
 	if len(s.machines.ByAgent) > 0 {
 		s.dns.node.Start(s.dns.resolve)
-		s.Every(cluster.CheckEvery, s.look)
+		s.Every(cluster.CheckEvery, s.checkGroup)
 	}
 	for _, n := range s.registrars {
 		n.Start(s.registrar(n.Name()))
@@ -114,9 +114,9 @@ func catalogRequest(node string) api.CatalogRequest {
 	return api.CatalogRequest{Node: node, QueryOptions: api.QueryOptions{AllowStale: true}}
 }
 
-// look checks a group of agents in the leader's catalog while the run goes on. Groups take turns, so the cost
+// checkGroup checks a group of agents in the leader's catalog while the run goes on. Groups take turns, so the cost
 // does not grow with their number.
-func (s *services) look() {
+func (s *services) checkGroup() {
 	if s.Plan.Scenario.Workload.Groups[spec.Renamers] > 0 {
 		s.extendSuspicions()
 	}
@@ -188,7 +188,7 @@ func (s *services) unchecked(found []api.CheckServiceNode) {
 // lost reports agents that have disappeared from the catalog without leaving: even a dead one stays
 // there for three days. The nodes are sorted by name.
 func (s *services) lost(nodes []api.Node, index uint64) {
-	if slices.ContainsFunc(s.Plan.Strikes, func(s spec.Strike) bool { return s.Kind == faults.Leave }) {
+	if slices.ContainsFunc(s.Plan.Strikes, func(s spec.Injection) bool { return s.Kind == faults.Leave }) {
 		return
 	}
 	byName := func(n api.Node, name string) int { return strings.Compare(n.Node, name) }
@@ -239,9 +239,9 @@ func (s *services) Settle(r *verdict.Recovered) {
 	}
 }
 
-// whole is settled, and reports also if the catalog has all data of the agents' nodes. After a late message about an
-// agent that left, or if a renamer took its name, the leader registers its node again, without its tagged addresses.
-// The agent adds them at its next full sync.
+// whole is like settled, but also reports whether the catalog has all data of the agents' nodes. After a late
+// message about an agent that left, or if a renamer took its name, the leader registers its node again,
+// without its tagged addresses. The agent adds them at its next full sync.
 func (s *services) whole() (bool, string) {
 	for _, name := range s.Plan.AgentNames() {
 		a := s.Agent(name)
@@ -321,7 +321,7 @@ func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 // restTime is longer than the interval of a full anti-entropy sync.
 const restTime = 70 * time.Second
 
-// lateDeaths is the time after the end of all faults in which the failure detector may still have a
+// lateDeaths returns the time after the end of all faults in which the failure detector may still have a
 // false positive. A probe that began during the faults may fail later: it takes up to eight times as
 // long where many have failed. And a suspected member refutes only once, which may be lost.
 func (s *services) lateDeaths() time.Duration {
@@ -344,7 +344,7 @@ func (s *services) rest(settled func() (bool, string)) {
 	}
 }
 
-// committed is the leader's commit index.
+// committed returns the leader's commit index.
 func (s *services) committed() uint64 {
 	if leader := s.LeadingAgent(); leader != nil {
 		return leader.Server().Raft().Status().Committed

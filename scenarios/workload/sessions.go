@@ -23,8 +23,8 @@ const healthTrust = 4 * time.Second
 // onHealth reports whether sessions depend on health checks.
 func (l *lock) onHealth() bool { return l.Plan.Scenario.Workload.Sessions == spec.SessionsHealth }
 
-// look checks the sessions and the lock in the leader's state.
-func (l *lock) look() {
+// checkSessions checks the sessions and the lock in the leader's state.
+func (l *lock) checkSessions() {
 	now := l.World.Now()
 	stale := api.QueryOptions{AllowStale: true}
 	for _, name := range l.Plan.AgentNames() {

@@ -140,7 +140,7 @@ func (t *tenant) upToDate(ctx context.Context, at int) bool {
 	return len(decisions) == 1 && decisions[0].Allowed
 }
 
-// agentFor draws an agent that knows the tokens of a datacenter. Those of the first are global.
+// agentFor picks an agent that knows the tokens of a datacenter. Those of the first are global.
 func (t *tenant) agentFor(home int) int {
 	if home == 0 {
 		return t.rng.IntN(len(t.agents))

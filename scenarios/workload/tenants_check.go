@@ -147,7 +147,7 @@ func (l faultLog) restartsAgents() bool {
 
 // leasesHold reports whether no fault can have kept a deposed leader from stepping down in time.
 func (l faultLog) leasesHold() bool {
-	return !slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
+	return !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		return f.Kind == "pause" || f.Kind == "clock-drift" || strings.HasPrefix(f.Kind, "disk-")
 	})
 }
@@ -156,7 +156,7 @@ func (l faultLog) leasesHold() bool {
 func (l faultLog) quiet(from, to time.Duration) bool {
 	s := l.scenario
 	return hasWANBounds(s) && !l.restartsAgents() && from >= l.started() && l.replicaReady() &&
-		!slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
+		!slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 			return f.At <= to && lastedUntil(f, from-s.Recovery.Write.Duration-cluster.TokenTTL)
 		})
 }

@@ -61,7 +61,7 @@ func tenantCanaries() map[string]func(*run) {
 	}
 }
 
-func tenantInnocents() map[string]func(*run) {
+func tenantControls() map[string]func(*run) {
 	return map[string]func(*run){
 		"rights as old as the stale data":       tokenUsed("s1", modeStale, 29*second, allowedKey("a", 5*second)),
 		"deletion not replicated while cut off": tokenUsed("dc2-s1", modeConsistent, 29*second, allowedKey("a", 0)),

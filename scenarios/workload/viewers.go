@@ -159,7 +159,7 @@ func (v viewer) register(ctx context.Context, version string) error {
 // problemHeading matches the status and the name of a problem on the page.
 var problemHeading = regexp.MustCompile(`(?s)<article .*?"status (\w+)".*?<h2>.*?>(.*?)</a>`)
 
-// compare checks a page against the checks of the instance, judged by Consul's client.
+// compare checks a page against the checks of the instance, as evaluated by Consul's client.
 func (v viewer) compare(page string, checks api.HealthChecks) {
 	status := checks.AggregatedStatus()
 	got, want := map[string]string{}, map[string]string{}

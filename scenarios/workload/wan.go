@@ -190,7 +190,7 @@ func (w *wan) checkWrittenOnce(pairs api.KVPairs) {
 	}
 }
 
-// checkResponse holds an operation against the promises about time.
+// checkResponse checks an operation against the timing guarantees.
 func (w *wan) checkResponse(faults faultLog, r route, o linearizability.Op) {
 	took := o.Return - o.Call
 	failed := o.Outcome != linearizability.OK

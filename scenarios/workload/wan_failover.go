@@ -18,7 +18,7 @@ import (
 // failoverNode is the external node that holds a datacenter's instances of all failover services.
 const failoverNode = externalNode + "failover"
 
-// failoverAddress is the address of that node, by which a response shows its datacenter.
+// failoverAddress returns the address of that node, by which a response shows its datacenter.
 func failoverAddress(dc int) string { return fmt.Sprint("192.0.2.", dc+1) }
 
 // failoverQuery is a prepared query in one datacenter, for a service of the same name that is
@@ -50,7 +50,7 @@ func failoverQueries(s spec.Scenario) (all []failoverQuery) {
 	return all
 }
 
-// resolveFailovers sets up the client's datacenter, and then resolves its queries again and again.
+// resolveFailovers sets up the client's datacenter, and then resolves its queries repeatedly.
 func (w *wan) resolveFailovers(ctx context.Context, c *client, n host.Network) {
 	home := spec.DatacenterOf(c.name)
 	queries := failoverQueries(w.Plan.Scenario)
@@ -64,7 +64,7 @@ func (w *wan) resolveFailovers(ctx context.Context, c *client, n host.Network) {
 	c.repeat(ctx, retryEvery, func(ctx context.Context) {
 		q, agent := queries[c.rng.IntN(len(queries))], c.agents[c.rng.IntN(len(c.agents))]
 		call := w.World.Now()
-		found, err := lookUp(ctx, n, agent, q.name+".query", uint16(c.rng.Uint32()))
+		found, err := lookup(ctx, n, agent, q.name+".query", uint16(c.rng.Uint32()))
 		response := strings.Join(found, " ")
 		if err != nil {
 			response = err.Error()

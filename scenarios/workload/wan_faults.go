@@ -11,7 +11,7 @@ import (
 // linkSettles is the time that agents have to notice that a link has died or healed.
 const linkSettles = 10 * time.Second
 
-// hasWANBounds reports whether a datacenter without faults is fast enough for promises about time.
+// hasWANBounds reports whether a datacenter without faults is fast enough for timing guarantees.
 func hasWANBounds(s spec.Scenario) bool {
 	return s.Network == spec.Network{Model: "lan"} &&
 		s.Disk.Sync.Duration+s.Disk.Write.Duration <= 25*time.Millisecond &&
@@ -22,7 +22,7 @@ func hasWANBounds(s spec.Scenario) bool {
 // expect. Each method takes the time of its call.
 type faultLog struct {
 	scenario  spec.Scenario
-	faults    []nemesis.Struck
+	faults    []nemesis.FaultRecord
 	separated time.Duration // see cluster.Monitor.Separated
 }
 
@@ -30,7 +30,7 @@ func (s *shared) faultLog() faultLog {
 	return faultLog{s.Plan.Scenario, s.Nemesis.Log(), s.monitor.Separated()}
 }
 
-func lastedUntil(f nemesis.Struck, t time.Duration) bool { return f.Until == 0 || f.Until >= t }
+func lastedUntil(f nemesis.FaultRecord, t time.Duration) bool { return f.Until == 0 || f.Until >= t }
 
 // started returns the time by which a cluster without faults works. Gossip can miss a server when the datacenters
 // first meet, so for that only the scenario's limit for memberships holds.
@@ -43,7 +43,7 @@ func (l faultLog) started() time.Duration {
 // calm reports whether a datacenter has started, and has had time to recover from the faults inside it.
 func (l faultLog) calm(dc int, call time.Duration) bool {
 	started := call >= l.started() && (dc == 0 || l.replicaReady())
-	return hasWANBounds(l.scenario) && started && !slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
+	return hasWANBounds(l.scenario) && started && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		inside := slices.ContainsFunc(f.Nodes, func(node string) bool { return spec.DatacenterOf(node) == dc })
 		everywhere := f.Kind == "loss" // if it has no target
 		return !f.BetweenSites() && (inside || everywhere) && lastedUntil(f, call-l.scenario.Recovery.Write.Duration)
@@ -51,7 +51,7 @@ func (l faultLog) calm(dc int, call time.Duration) bool {
 }
 
 // crosses reports whether f is a fault of the link that a route takes.
-func (r route) crosses(f nemesis.Struck) bool {
+func (r route) crosses(f nemesis.FaultRecord) bool {
 	return r.from != r.to && f.BetweenSites() && !slices.ContainsFunc(f.Sites, func(site string) bool {
 		return site != spec.DatacenterName(r.from) && site != spec.DatacenterName(r.to)
 	})
@@ -61,14 +61,14 @@ func (r route) crosses(f nemesis.Struck) bool {
 func (l faultLog) healthy(r route, call time.Duration) bool {
 	// A fault before the datacenters have met delays their first join, for which there is no bound.
 	met := call >= l.scenario.Recovery.Members.Duration || len(l.faults) == 0 || l.faults[0].At >= linkSettles/2
-	return met && l.calm(r.from, call) && l.calm(r.to, call) && !slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
+	return met && l.calm(r.from, call) && l.calm(r.to, call) && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		return r.crosses(f) && lastedUntil(f, call-linkSettles)
 	})
 }
 
 // dead reports whether a request on a route must fail quickly.
 func (l faultLog) dead(r route, call time.Duration) bool {
-	return slices.ContainsFunc(l.faults, func(f nemesis.Struck) bool {
+	return slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		cut := r.crosses(f) && f.Kind == "partition" && f.Protocol != "udp"
 		down := slices.Equal(f.Sites, []string{spec.DatacenterName(r.to)}) && (f.Kind == "kill" || f.Kind == "power")
 		return (cut || down) && f.At <= call-linkSettles && f.Until == 0

@@ -15,8 +15,8 @@ import (
 func cutLink(until time.Duration) faultLog {
 	s := spec.Defaults()
 	s.Datacenters = []spec.Datacenter{{Region: "us-east-1"}, {Region: "eu-west-1"}, {Region: "ap-south-1"}}
-	cut := nemesis.Struck{At: 20 * second, Until: until, Kind: "partition", Sites: []string{"dc1", "dc2"}}
-	return faultLog{scenario: s, faults: []nemesis.Struck{cut}}
+	cut := nemesis.FaultRecord{At: 20 * second, Until: until, Kind: "partition", Sites: []string{"dc1", "dc2"}}
+	return faultLog{scenario: s, faults: []nemesis.FaultRecord{cut}}
 }
 
 // lateMeeting returns the log of a run without faults, in which the datacenters first met at 15 s.
@@ -52,7 +52,7 @@ func wanCanaries() map[string]func(*run) {
 	}
 }
 
-func wanInnocents() map[string]func(*run) {
+func wanControls() map[string]func(*run) {
 	return map[string]func(*run){
 		"hang on a link that just died":      failedRequest(cutLink(0), 1, 29*second, 5*second),
 		"quick failure on a dead link":       failedRequest(cutLink(0), 1, 30*second, second),

@@ -90,7 +90,7 @@ func (h *healthWatcher) wrong(now, since time.Duration) string {
 		h.critical, changed, m.JobUp)
 }
 
-// inTime reports watchers that did not see a change in time. Their first server may not answer.
+// inTime reports watchers that did not see a change in time. Their first server may not respond.
 func (w *healthWatchers) inTime(now time.Duration) {
 	for _, h := range w.all {
 		if !h.known && now-h.started <= w.clientTimeout(healthWait)+machine.Detection {

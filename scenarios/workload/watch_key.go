@@ -73,7 +73,7 @@ func (k *keyWatcher) turn(ctx context.Context) error {
 	return nil
 }
 
-// saw compares a response with the last one: an index has one answer.
+// saw compares a response with the last one: an index has one result.
 func (k *keyWatcher) saw(index uint64, value string) {
 	k.World.Recordf(trace.Op, k.name, "", "watch %s: %q at %d", k.key, value, index)
 	if index == k.index && value != k.value {

@@ -62,7 +62,7 @@ func (w *prefixWatchers) clients() (all []*client) {
 	return all
 }
 
-// source is the source of the next response.
+// source returns the source of the next response.
 func (p *prefixWatcher) source() string {
 	switch {
 	case !p.stale:
@@ -111,7 +111,7 @@ func (p *prefixWatcher) turn(ctx context.Context) error {
 	return nil
 }
 
-// saw compares a response with the last one: the index does not go back, and an index has one answer, since
+// saw compares a response with the last one: the index does not go back, and an index has one result, since
 // the client that waits for the next index would not see a second one.
 func (p *prefixWatcher) saw(index uint64, list string) {
 	p.World.Recordf(trace.Op, p.name, "", "watch %s*: at %d %s", watchedPrefix, index, list)

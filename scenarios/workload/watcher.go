@@ -43,7 +43,7 @@ func (s *shared) watch(name string, wait time.Duration,
 	}
 }
 
-// clientTimeout is the time for which a client waits for the response to a blocking query.
+// clientTimeout returns the time for which a client waits for the response to a blocking query.
 func (s *shared) clientTimeout(wait time.Duration) time.Duration {
 	return s.Plan.Scenario.Latest(wait) + s.Timeout()
 }
@@ -61,8 +61,8 @@ func (c *client) missed(start time.Duration, watching string, is func(key string
 		if !watched || o.Outcome != linearizability.OK || o.Call <= start || o.Return >= end || !changes(o, there) {
 			continue
 		}
-		// A paused leader may have queries that end while it is paused. When it resumes, it answers
-		// them with its old state before it notices that another server leads.
+		// A paused leader may have queries that end while it is paused. When it resumes, it responds to them
+		// with its old state before it notices that another server leads.
 		if !c.Struck("pause", start, c.Plan.ServerNames()...) {
 			c.World.Violate("wake-up", "%s waited from %v to %v for %s, and a %s of %s was done there at %v", c.name,
 				start, now, watching, o.Kind, o.Key, o.Return)

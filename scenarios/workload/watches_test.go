@@ -94,7 +94,7 @@ func watchControls() map[string]func(*run) {
 			n := r.World.Node("s2")
 			n.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error { <-ctx.Done(); return nil })
 			r.watchKey("", idleServer{wrote: put("x"), meanwhile: func() {
-				r.Nemesis.Strike(nemesis.Strike{Fault: nemesis.Fault{Kind: "pause"}, For: second, Hits: []string{"s2"}})
+				r.Nemesis.Inject(nemesis.Injection{Fault: nemesis.Fault{Kind: "pause"}, For: second, Hits: []string{"s2"}})
 			}})
 			n.Kill()
 		},
@@ -128,7 +128,7 @@ func written(key string, kind linearizability.Kind, done bool) linearizability.O
 	return linearizability.Op{Key: key, Kind: kind, Outcome: linearizability.OK, Done: done}
 }
 
-// watchKey has the watcher of a key with a value wait once.
+// watchKey makes the watcher of a key with a value wait once.
 func (r *run) watchKey(value string, server idleServer) {
 	k := &keyWatcher{client: r.waiting(), key: "x", index: 7, value: value}
 	k.servers = []*capi.Client{server.client(r, k.key, value)}
@@ -140,7 +140,7 @@ func (r *run) watchKey(value string, server idleServer) {
 	}
 }
 
-// watchPrefix has the watcher of a prefix with one key wait once.
+// watchPrefix makes the watcher of a prefix with one key wait once.
 func (r *run) watchPrefix(stale bool, server idleServer) {
 	p := &prefixWatcher{client: r.waiting(), stale: stale, index: 7, list: "k1=old@7 "}
 	p.agents = []string{"s3"}
@@ -154,12 +154,12 @@ func (r *run) watchPrefix(stale bool, server idleServer) {
 	}
 }
 
-// idleServer lets a query wait until its wait expires, and answers that nothing has changed.
+// idleServer lets a query wait until its wait expires, and responds that nothing has changed.
 type idleServer struct {
 	run        *run
 	key, value string
 	wrote      linearizability.Op // meanwhile
-	later      time.Duration      // from the begin of the query to the write
+	later      time.Duration      // from the start of the query to the write
 	meanwhile  func()             // if not nil, happens too
 }
 

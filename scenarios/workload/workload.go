@@ -23,9 +23,9 @@
 //   - wan.go: requests between datacenters; wan_failover.go: prepared queries; wan_faults.go: what they may expect.
 //   - encryption.go: the roll-out of encryption; encryption_keys.go and encryption_certs.go: rotation and reloads.
 //   - tenants.go: access control; tenants_admin.go changes tokens, tenants_requests.go uses them, and tenants_check.go
-//     holds the responses against package aclmodel.
+//     checks the responses against package aclmodel.
 //   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and lost majorities.
-//   - fuzzers.go: every kind of request; fuzzers_check.go holds the responses against package apimodel.
+//   - fuzzers.go: every kind of request; fuzzers_check.go checks the responses against package apimodel.
 //   - audits.go: scripted checks of single features (audit_*.go) in a cluster without faults; auditor.go: their client.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
@@ -118,7 +118,7 @@ func Promise(name string) string {
 	return ""
 }
 
-// String is the name of the group in a sentence, such as "prefix watchers".
+// String returns the name of the group in a sentence, such as "prefix watchers".
 func (g Group) String() string { return strings.ReplaceAll(spec.FileKey(g.Key), "_", " ") }
 
 // Describe describes the clients of a scenario in sentences.
@@ -165,7 +165,7 @@ func (s *Set) Start() {
 	}
 }
 
-// Operations are the numbers of operations on keys so far, and of the failed ones.
+// Operations returns the numbers of operations on keys so far, and of the failed ones.
 func (s *Set) Operations() (all, failed int) { return len(s.history), s.failed }
 
 // Calm ends the changes to services, at the end of the fault phase.

@@ -9,7 +9,7 @@ import (
 
 // A Brancher is a Subject whose cases can change from a moment on, see Options.Branch.
 type Brancher[C any] interface {
-	// Branch draws a case whose run is that of parent up to a moment, and has another future.
+	// Branch generates a case whose run is that of parent up to a moment, and has another future.
 	Branch(number uint64, parent C, at time.Duration) C
 }
 
@@ -69,10 +69,10 @@ func (o *origin[C]) before(other *origin[C]) bool {
 	return o.at < other.at
 }
 
-// lottery returns the origins, also the late ones or not, each weighted by its rarest state. A branch reaches
+// sampler returns the origins, with or without the late ones, each weighted by its rarest state. A branch reaches
 // all states up to its origin again, so an origin loses weight with each use.
-func (a *archive[K, C]) lottery(late bool) lottery[C] {
-	var l lottery[C]
+func (a *archive[K, C]) sampler(late bool) sampler[C] {
+	var l sampler[C]
 	rarest := map[*origin[C]]int{}
 	for _, c := range a.cells {
 		if c.origin == nil || c.origin.late && !late {
@@ -92,15 +92,15 @@ func (a *archive[K, C]) lottery(late bool) lottery[C] {
 	return l
 }
 
-// lottery draws origins by their weights.
-type lottery[C any] struct {
+// sampler chooses origins by their weights.
+type sampler[C any] struct {
 	origins []*origin[C]
 	sums    []float64 // of the weights up to each origin
 }
 
-func (l lottery[C]) empty() bool { return len(l.origins) == 0 }
+func (l sampler[C]) empty() bool { return len(l.origins) == 0 }
 
-func (l lottery[C]) draw(rng *rand.Rand) *origin[C] {
+func (l sampler[C]) draw(rng *rand.Rand) *origin[C] {
 	i, _ := slices.BinarySearch(l.sums, rng.Float64()*l.sums[len(l.sums)-1])
 	return l.origins[i]
 }

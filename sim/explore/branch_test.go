@@ -13,16 +13,16 @@ import (
 	"tribune/sim/explore"
 )
 
-// tosses is a subject that throws a die each second, and fails after six sixes at the start. A case is its throws.
+// dice is a subject that throws a die each second, and fails after six sixes at the start. A case is its throws.
 // A variation throws all of them again, as another seed does.
-type tosses struct{ asBlocks bool }
+type dice struct{ asBlocks bool }
 
 const throws = 6
 
-func (s tosses) Fresh(number uint64) string             { return s.Branch(number, "", 0) }
-func (s tosses) Vary(number uint64, _, _ string) string { return s.Fresh(number) }
+func (s dice) Fresh(number uint64) string             { return s.Branch(number, "", 0) }
+func (s dice) Vary(number uint64, _, _ string) string { return s.Fresh(number) }
 
-func (tosses) Branch(number uint64, parent string, at time.Duration) string {
+func (dice) Branch(number uint64, parent string, at time.Duration) string {
 	c, rng := parent[:at/time.Second], rand.New(rand.NewPCG(number, 1))
 	for len(c) < throws {
 		c += fmt.Sprint(1 + rng.IntN(6))
@@ -30,7 +30,7 @@ func (tosses) Branch(number uint64, parent string, at time.Duration) string {
 	return c
 }
 
-func (s tosses) Run(_ context.Context, c string) (explore.Outcome, error) {
+func (s dice) Run(_ context.Context, c string) (explore.Outcome, error) {
 	o := explore.Outcome{Fingerprint: c, Horizon: throws * time.Second}
 	sixes := len(c) - len(strings.TrimLeft(c, "6"))
 	for n := 1; n <= sixes; n++ {
@@ -62,7 +62,7 @@ func allRuns(t *testing.T, s explore.Subject[string], o explore.Options, seeds .
 
 // One fresh case in 46,656 fails.
 func TestBranchesKeepWhatWasReached(t *testing.T) {
-	for _, s := range []tosses{{asBlocks: false}, {asBlocks: true}} {
+	for _, s := range []dice{{asBlocks: false}, {asBlocks: true}} {
 		for first := uint64(1); first < 5000; first += 1000 {
 			o := explore.Options{First: first, Last: first + 499, Branch: true}
 			all := allRuns(t, s, o)
@@ -81,16 +81,16 @@ func TestBranchesKeepWhatWasReached(t *testing.T) {
 }
 
 // early is tosses with a horizon before all of its moments.
-type early struct{ tosses }
+type early struct{ dice }
 
 func (s early) Run(ctx context.Context, c string) (explore.Outcome, error) {
-	o, err := s.tosses.Run(ctx, c)
+	o, err := s.dice.Run(ctx, c)
 	o.Horizon = time.Second
 	return o, err
 }
 
 func TestNoBranchAtTheHorizon(t *testing.T) {
-	all := allRuns(t, early{tosses{asBlocks: true}}, explore.Options{First: 1, Last: 200, Branch: true})
+	all := allRuns(t, early{dice{asBlocks: true}}, explore.Options{First: 1, Last: 200, Branch: true})
 	if slices.ContainsFunc(all, func(r explore.Run[string]) bool { return r.Branched }) ||
 		!slices.ContainsFunc(all, func(r explore.Run[string]) bool { return r.Kept && r.NewBlocks > 0 }) {
 		t.Errorf("runs = %+v, want no branch, and a case that is kept for its blocks", all)
@@ -99,7 +99,7 @@ func TestNoBranchAtTheHorizon(t *testing.T) {
 
 func TestSeedsAreEveryOtherCase(t *testing.T) {
 	var got []string
-	for _, r := range allRuns(t, tosses{}, explore.Options{First: 1, Last: 40}, "111111", "666661") {
+	for _, r := range allRuns(t, dice{}, explore.Options{First: 1, Last: 40}, "111111", "666661") {
 		if r.Seeded {
 			got = append(got, fmt.Sprint(r.Number, " ", r.Case, " ", r.Kept))
 		}

@@ -1,6 +1,6 @@
 // Package explore searches for failing runs, guided by the states that runs reach.
 //
-// A case determines a run. The explorer does not know its content: a [Subject] draws, varies and
+// A case determines a run. The explorer does not know its content: a [Subject] generates, varies and
 // runs cases. A run reaches features, which are names of states, such as "a snapshot was installed
 // during a partition". A case with a new feature joins the corpus. Cases of the corpus are varied
 // further, more often if their features are rare (Böhme, Pham, Roychoudhury: Coverage-based Greybox
@@ -16,7 +16,7 @@
 // inherits nothing of it, and every new seed reaches new sequences. Keeping cases with new
 // sequences did not find the bugs in sim/detrt/canary sooner.
 //
-// Cases are drawn in rounds. All cases of a round are drawn from the corpus at its beginning, and
+// Cases are generated in rounds. All cases of a round are generated from the corpus at its beginning, and
 // their results are processed in the same order. So an exploration depends only on the subject and
 // the number of its first case, and not on the number of parallel runs or their durations.
 package explore

@@ -13,9 +13,9 @@ import (
 // Subject is the system to explore. Run is called from several goroutines at once, the other
 // methods from one.
 type Subject[C any] interface {
-	// Fresh draws a new case that depends only on its number.
+	// Fresh generates a new case that depends only on its number.
 	Fresh(number uint64) C
-	// Vary draws a variation of parent with a part of other, which may be the same case.
+	// Vary generates a variation of parent with a part of other, which may be the same case.
 	Vary(number uint64, parent, other C) C
 	// Run runs a case. An error is not a failure of the case; it ends the exploration.
 	Run(ctx context.Context, c C) (Outcome, error)
@@ -50,8 +50,8 @@ type Options struct {
 	// Branch returns to the moments at which runs reached rare states, and tries other futures from there. The
 	// subject must be a Brancher.
 	Branch bool
-	// Again runs the first case and every Again-th one twice and compares the fingerprints, since
-	// an exploration needs reproducible runs. 0: never.
+	// Again checks determinism: it runs the first case and every Again-th one twice and compares the
+	// fingerprints, since an exploration needs reproducible runs. 0: never.
 	Again uint64
 	// KeepGoing continues after a failure.
 	KeepGoing bool
@@ -63,16 +63,16 @@ type Run[C any] struct {
 	Case    C
 	Varied  bool // a variation of a case in the corpus
 	Outcome Outcome
-	// Branched says that the case has another future of an earlier one, and Seeded that it was given to Seed.
+	// Branched reports that the case has another future of an earlier one, and Seeded that it was given to Seed.
 	Branched, Seeded bool
 	// New are the features that no earlier case reached, and NewBlocks is the number of such Moment.Blocks.
 	New       []string
 	NewBlocks int
 	// Novel is the number of bits of Outcome.Seen that no earlier case set.
 	Novel int
-	// Kept says that the case joined the corpus.
+	// Kept reports that the case joined the corpus.
 	Kept bool
-	// Differs says that a repetition of the case had another fingerprint.
+	// Differs reports that a repetition of the case had another fingerprint.
 	Differs bool
 }
 
@@ -134,7 +134,7 @@ func (e *Explorer[C]) Reached() ([]string, map[string]int) {
 	return names, e.hits
 }
 
-// Explore draws and runs cases until the last number, a failure (unless KeepGoing is set), a run
+// Explore generates and runs cases until the last number, a failure (unless KeepGoing is set), a run
 // that is not reproducible, or the end of the context. The end of the context is not an error.
 // Interrupted runs are not reported.
 func (e *Explorer[C]) Explore(ctx context.Context) error {
@@ -151,10 +151,10 @@ func (e *Explorer[C]) Explore(ctx context.Context) error {
 	return nil
 }
 
-// generate draws the cases of a round.
+// generate generates the cases of a round.
 func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 	var round []*Run[C]
-	byBlocks := e.blocks.lottery(true)
+	byBlocks := e.blocks.sampler(true)
 	origins := e.origins()
 	for ; len(round) < perRound && (e.options.Last == 0 || number <= e.options.Last); number++ {
 		r := &Run[C]{Number: number}
@@ -181,16 +181,16 @@ func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 	return round
 }
 
-// origins returns the moments to branch from. Features and blocks have a lottery each, since there are far more of
+// origins returns the moments to branch from. Features and blocks have a sampler each, since there are far more of
 // one than of the other.
-func (e *Explorer[C]) origins() []lottery[C] {
+func (e *Explorer[C]) origins() []sampler[C] {
 	if !e.options.Branch {
 		return nil
 	}
-	return slices.DeleteFunc([]lottery[C]{e.features.lottery(false), e.blocks.lottery(false)}, lottery[C].empty)
+	return slices.DeleteFunc([]sampler[C]{e.features.sampler(false), e.blocks.sampler(false)}, sampler[C].empty)
 }
 
-// choose draws a case of the corpus. Rare features make it more likely.
+// choose picks a case of the corpus. Rare features make it more likely.
 func (e *Explorer[C]) choose(rng *rand.Rand) C {
 	weights := make([]float64, len(e.corpus))
 	var total float64

@@ -203,7 +203,7 @@ func TestAddUsesEarlierCorpus(t *testing.T) {
 	}
 	names, hits := e.Reached()
 	if !slices.IsSorted(names) || hits["7 letters"] < 2 {
-		t.Errorf("reached %s", strings.Join(names, ", "))
+		t.Errorf("Reached() = %s, want sorted names, with \"7 letters\" reached twice", strings.Join(names, ", "))
 	}
 }
 
@@ -233,6 +233,6 @@ func TestContextEndsExploration(t *testing.T) {
 		}
 	})
 	if err := e.Explore(ctx); err != nil || n != 20 {
-		t.Errorf("%d runs, %v", n, err)
+		t.Errorf("Explore() made %d runs, %v; want 20", n, err)
 	}
 }

@@ -1,37 +1,37 @@
 package nemesis
 
-// Strike is an older name of [Injection].
+// Deprecated: Use [Injection].
 type Strike = Injection
 
-// Struck is an older name of [FaultRecord].
+// Deprecated: Use [FaultRecord].
 type Struck = FaultRecord
 
-// Cast is an older name of [Topology].
+// Deprecated: Use [Topology].
 type Cast = Topology
 
-// Passage is an older name of [Hit].
+// Deprecated: Use [Hit].
 type Passage = Hit
 
-// Point is an older name of [Trigger].
+// Deprecated: Use [Trigger].
 type Point = Trigger
 
-// Points is an older name of [Triggers].
+// Deprecated: Use [Triggers].
 func Points() []Trigger { return Triggers() }
 
-// AllPoints is an older name of [Topology.AllTriggers].
+// Deprecated: Use [Topology.AllTriggers].
 func (c Topology) AllPoints() []Trigger { return c.AllTriggers() }
 
-// NotablePoints is an older name of [Topology.NotableTriggers].
+// Deprecated: Use [Topology.NotableTriggers].
 func (c Topology) NotablePoints() []string { return c.NotableTriggers() }
 
-// CheckPoints is an older name of [Topology.CheckTriggers].
+// Deprecated: Use [Topology.CheckTriggers].
 func (c Topology) CheckPoints() error { return c.CheckTriggers() }
 
-// Strike is an older name of [Nemesis.Inject].
+// Deprecated: Use [Nemesis.Inject].
 func (n *Nemesis) Strike(s Injection) { n.Inject(s) }
 
-// Aim is an older name of [Nemesis.Arm].
+// Deprecated: Use [Nemesis.Arm].
 func (n *Nemesis) Aim(injections []Injection) { n.Arm(injections) }
 
-// Passages is an older name of [Register.Hits].
+// Deprecated: Use [Register.Hits].
 func (r *Register) Passages() []Hit { return r.Hits() }

@@ -53,7 +53,7 @@ func shrinkCampaignCase(ctx context.Context, s spec.Scenario, _ string, limit ti
 	defer cancel()
 	smallest, r, err := search.Shrinking{Parallel: 1}.Shrink(ctx, s)
 	if errors.Is(err, search.ErrStopped) {
-		return smallest, search.Story(r) + "\nShrinking ended early; simctl shrink continues it.", nil
+		return smallest, search.Describe(r) + "\nShrinking ended early; simctl shrink continues it.", nil
 	}
-	return smallest, search.Story(r), err
+	return smallest, search.Describe(r), err
 }

@@ -66,7 +66,7 @@ file that describes the failure.`)
 	if err != nil && !stopped {
 		return err
 	}
-	summary := search.Story(r)
+	summary := search.Describe(r)
 	if err := c.writeShrunk(*out, format.Write(smallest, summary)); err != nil {
 		return err
 	}

@@ -79,7 +79,7 @@ func resolveLinks[T linkable](table map[string]T, kind string, links []link) ([]
 	return distinct(resolved), nil
 }
 
-// currentLinks returns the links to objects that still exist, with their present names.
+// currentLinks returns the links to objects that still exist, with their current names.
 func currentLinks[T linkable](table map[string]T, links []link) []link {
 	var current []link
 	for _, l := range links {

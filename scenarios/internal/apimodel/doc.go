@@ -10,7 +10,7 @@
 //
 // # Generator
 //
-// A [Generator] draws requests on a few names, so that features collide. It learns IDs and indexes from responses.
+// A [Generator] generates requests on a few names, so that features collide. It learns IDs and indexes from responses.
 //
 // # Checker
 //
@@ -19,9 +19,9 @@
 // writes, such as the expiry of a session. It does not supply the content of a client's write or any result. Applying
 // the requests in that order gives a sequence of versions of the state.
 //
-// Every response must then be that of the model at some version (response.go), and porcupine decides whether the
-// versions can be chosen in an order that respects the times of calls and returns (order.go). Last come the
-// promises about time (timing.go).
+// Every response must then be that of the model at some version (response.go), and porcupine decides whether
+// the versions can be chosen in an order that respects the times of calls and returns (order.go). Last come
+// the timing guarantees (timing.go).
 package apimodel
 
 // Marker is part of the name of every object of the model.

@@ -15,7 +15,7 @@ type Features struct {
 	Autopilot bool // its settings are still the defaults, and nobody else changes them
 }
 
-// A Generator draws the requests of all clients of one history. It is not safe for concurrent use.
+// A Generator generates the requests of all clients of one history. It is not safe for concurrent use.
 type Generator struct {
 	rng      *rand.Rand
 	features Features
@@ -41,7 +41,7 @@ func NewGenerator(rng *rand.Rand, f Features) *Generator {
 	}
 }
 
-// choice is a way to draw a request, with its relative frequency.
+// choice is a way to generate a request, with its relative frequency.
 type choice struct {
 	weight int
 	draw   func() request
@@ -66,7 +66,7 @@ func weightIf(enabled bool, weight int) int {
 	return 0
 }
 
-// Next draws a request that does not block.
+// Next generates a request that does not block.
 func (g *Generator) Next() Request {
 	if g.oneIn(3) {
 		return g.withMode(g.choose(choice{12, g.watchable}, choice{1, g.readTxn}, choice{2, g.executeQuery}))
@@ -87,7 +87,7 @@ func (g *Generator) Next() Request {
 	)}
 }
 
-// Watch draws a read that can be repeated as a blocking query.
+// Watch generates a read that can be repeated as a blocking query.
 func (g *Generator) Watch() Request { return g.withMode(g.watchable()) }
 
 func (g *Generator) watchable() request {
@@ -221,7 +221,7 @@ func (g *Generator) forget(kind, id string) {
 // unknownID is the ID of no object.
 const unknownID = "dead0000-0000-4000-8000-000000000000"
 
-// id draws the ID of an object that probably exists.
+// id picks the ID of an object that probably exists.
 func (g *Generator) id(kind string) string {
 	if len(g.ids[kind]) == 0 || g.oneIn(25) {
 		return unknownID
@@ -229,7 +229,7 @@ func (g *Generator) id(kind string) string {
 	return pick(g, g.ids[kind]...)
 }
 
-// index draws an index for a check-and-set: mostly the last one seen, or one that is wrong in either direction.
+// index picks an index for a check-and-set: mostly the last one seen, or one that is wrong in either direction.
 func (g *Generator) index(name string) uint64 {
 	seen := g.indexes[fold(name)]
 	return pick(g, seen, seen, seen, seen, 0, max(seen, 1)-1, seen+1, 1<<40)
@@ -261,7 +261,7 @@ func rarely[T any](g *Generator, n int, unusual, usual T) T {
 	return usual
 }
 
-// some draws up to two items, which may be equal.
+// some picks up to two items, which may be equal.
 func some[T any](g *Generator, items ...T) []T {
 	var drawn []T
 	for range g.rng.IntN(3) {
