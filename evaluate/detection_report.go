@@ -184,7 +184,7 @@ func detectionFigure(r *Results) paper.Figure {
 	}
 	for i, d := range detectors()[2:] {
 		here := paper.Line{Name: d.name, Colour: i, Points: true}
-		there := paper.Line{Name: d.name + ", published", Colour: i, Model: true}
+		published := paper.Line{Name: d.name + ", published", Colour: i, Model: true}
 		for k, slow := range concurrent() {
 			of := func(a anomalies) bool { return a.slow == slow }
 			found, swim := stat.Mean(sum(r, d, "false", of), nil), stat.Mean(sum(r, detectors()[0], "false", of), nil)
@@ -192,10 +192,10 @@ func detectionFigure(r *Results) paper.Figure {
 				here.X = append(here.X, float64(slow))
 				here.Y = append(here.Y, found/swim)
 			}
-			there.X = append(there.X, float64(slow))
-			there.Y = append(there.Y, charted()[d.name][k]/charted()["SWIM"][k])
+			published.X = append(published.X, float64(slow))
+			published.Y = append(published.Y, charted()[d.name][k]/charted()["SWIM"][k])
 		}
-		f.Lines = append(f.Lines, here, there)
+		f.Lines = append(f.Lines, here, published)
 	}
 	return f
 }

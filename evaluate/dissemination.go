@@ -64,7 +64,7 @@ func lose(w *sim.World, share float64) {
 
 const (
 	eventCount = 10
-	eventPause = time.Second            // between two events; gossip to dead members goes on for 30 s
+	eventPause = time.Second            // between two events; gossip to dead members continues for 30 s
 	eventWait  = 3 * time.Second        // after the last one
 	gridStep   = 100 * time.Millisecond // of the curve
 	gridSteps  = 30

@@ -13,7 +13,7 @@ import (
 
 func TestFailedRunEndsOthersWithItsError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		broken := errors.New("no member answers")
+		broken := errors.New("no member responds")
 		var ended atomic.Int32
 		q := &queue{parallel: 3, make: func(ctx context.Context, o runRequest) (outcome, error) {
 			if o.Seed == 2 {

@@ -73,7 +73,7 @@ type Result struct {
 	missed             []nemesis.Miss
 	broken             bool   // the run has no verdict
 	loopback           string // why clients may not reach a node
-	maxHits            []nemesis.Hit
+	hits               []nemesis.Hit
 	blocks             []explore.Moment
 	verdict            linearizability.Result
 	took               time.Duration // real time
@@ -151,7 +151,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, r
 	r = Result{
 		Case: c, Fingerprint: facts.Fingerprint, Reached: nemesis.Reached(facts.Passages, facts.Faults),
 		Virtual: facts.Virtual, Healed: facts.Healed, History: a.History, Faults: facts.Faults, Roles: a.Roles,
-		Violations: facts.Violations, Ends: a.Ends, Said: facts.Stderr, maxHits: facts.Passages, took: time.Since(start),
+		Violations: facts.Violations, Ends: a.Ends, Said: facts.Stderr, hits: facts.Passages, took: time.Since(start),
 		afterFaults: a.AfterFaults, atEnd: a.AtEnd, health: a.Health, missed: facts.Missed, loopback: a.Loopback,
 		blocks: facts.Blocks,
 	}

@@ -46,7 +46,7 @@ func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Rea
 	if len(events) == 0 {
 		return rerr
 	}
-	run := debugger.Run{Events: events, Faults: r.Faults, Passages: r.maxHits}
+	run := debugger.Run{Events: events, Faults: r.Faults, Passages: r.hits}
 	run.Look = func(ctx context.Context, at look.Stop) (look.Seen, error) {
 		return runs.LookAt(ctx, rerun, at, runs.Listener[any]{})
 	}

@@ -96,8 +96,8 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	f := &Finding{}
 	var failed *explore.Run[Case]
 	p := newProgress(system, s, o)
-	const twice = 50 // one case in this many runs twice
-	options := explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: twice,
+	const repeatEvery = 50 // one case in this many runs twice
+	options := explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: repeatEvery,
 		Unguided: o.Unguided, Branch: o.Branch}
 	e := explore.New(subject{all, s, system, o.Folder, o.Bounds, p, counted}, options, func(r explore.Run[Case]) {
 		f.Cases++
@@ -191,11 +191,11 @@ func (f *Finding) write() error {
 	if err := os.MkdirAll(filepath.Dir(f.Name), 0o755); err != nil {
 		return err
 	}
-	whole := f.Name + ".new"
-	if err := os.WriteFile(whole, f.File(), 0o644); err != nil {
+	temporary := f.Name + ".new"
+	if err := os.WriteFile(temporary, f.File(), 0o644); err != nil {
 		return err
 	}
-	return os.Rename(whole, f.Name)
+	return os.Rename(temporary, f.Name)
 }
 
 // shrink looks for smaller cases that fail in the same way.
@@ -205,12 +205,12 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 	}
 	limited, cancel := context.WithTimeout(ctx, o.Shrink)
 	defer cancel()
-	cutting, stop := nemesis.WithoutAnchoring(limited)
+	shrinking, stop := nemesis.WithoutAnchoring(limited)
 	defer stop()
 	// A sync.Map here would be compiled without the race detector for the whole program, since
 	// this package is (see sim/launch).
 	t := &attempts{all: all, search: o, finding: f, failure: f.Smallest.Problem, failing: map[string]Result{}}
-	smallest, err := shrink.Smallest(cutting, f.Found, shrink.Options[Case]{
+	smallest, err := shrink.Smallest(shrinking, f.Found, shrink.Options[Case]{
 		Candidates: func(c Case) []shrink.Candidate[Case] { return smaller(s, c) },
 		Fails:      t.fails,
 		Key:        oneLine,
@@ -220,7 +220,7 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 	if err == nil {
 		err = t.anchor(limited, smallest)
 	}
-	f.Stopped = cutting.Err() != nil || limited.Err() != nil
+	f.Stopped = shrinking.Err() != nil || limited.Err() != nil
 	return err
 }
 
@@ -297,7 +297,7 @@ func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 		err = errors.Join(err, s.saveBroken(c))
 	}
 	return explore.Outcome{Features: r.Reached, Failure: signature(r.Problem), Fingerprint: r.Fingerprint,
-		Moments: append(nemesis.Moments(r.maxHits, r.Faults), r.blocks...), Horizon: r.Case.end()}, err
+		Moments: append(nemesis.Moments(r.hits, r.Faults), r.blocks...), Horizon: r.Case.end()}, err
 }
 
 // saveBroken writes a case without a result to a file, since a varied case cannot be generated again from its
@@ -308,8 +308,8 @@ func (s subject) saveBroken(c Case) error {
 		return fmt.Errorf("the case, as a file for -%s:\n%s", caseFlag, text)
 	}
 	name := unusedName(filepath.Join(s.dir, fmt.Sprintf("%s-%d-broken.yaml", c.System, c.Seed)), func(name string) bool {
-		there, err := os.ReadFile(name)
-		return err == nil && bytes.Equal(there, text)
+		existing, err := os.ReadFile(name)
+		return err == nil && bytes.Equal(existing, text)
 	})
 	if err := errors.Join(os.MkdirAll(s.dir, 0o755), os.WriteFile(name, text, 0o644)); err != nil {
 		return fmt.Errorf("the case, which could not be kept (%w):\n%s", err, text)

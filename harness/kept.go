@@ -69,8 +69,8 @@ func comparisons(history []linearizability.Op) (all []comparison) {
 			continue
 		}
 		writes := added(r, history)
-		there := slices.DeleteFunc(slices.Clone(writes), func(w linearizability.Op) bool { return !shows(r.Seen, w.Value) })
-		if lists[r.Key] = lists[r.Key] || len(there) > 1; !lists[r.Key] {
+		present := slices.DeleteFunc(slices.Clone(writes), func(w linearizability.Op) bool { return !shows(r.Seen, w.Value) })
+		if lists[r.Key] = lists[r.Key] || len(present) > 1; !lists[r.Key] {
 			writes = nil
 			if w, certain := lastWrite(r, history); certain {
 				writes = append(writes, w)

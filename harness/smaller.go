@@ -58,10 +58,10 @@ func (a *attempts) anchor(ctx context.Context, smallest Case) error {
 	_, err := nemesis.Anchoring{
 		Passages: func(ctx context.Context, faults []nemesis.Fault) ([]nemesis.Hit, bool) {
 			if r := a.finding.Smallest; r.Fingerprint != "" { // it is the last case that failed
-				return r.maxHits, true
+				return r.hits, true
 			}
 			r, _, err := a.all.run(ctx, with(faults), runs.Options{Passages: maxHits})
-			return r.maxHits, err == nil
+			return r.hits, err == nil
 		},
 		Fails: func(ctx context.Context, faults []nemesis.Fault) (bool, error) {
 			last = with(faults)

@@ -34,7 +34,7 @@ type System struct {
 	// Program is the alternative to Main for a program that takes its network and disk from a host.Host.
 	// Exactly one of the two must be set.
 	Program func(node string) sim.Program
-	// MayPanic allows the program to panic when it cannot go on, for example without its
+	// MayPanic allows the program to panic when it cannot continue, for example without its
 	// disk. Otherwise a panic of a node is a problem.
 	MayPanic bool
 	// Roles are the roles that faults may target, such as "leader". A function returns the node

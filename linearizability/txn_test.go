@@ -36,7 +36,7 @@ func casStep(key, value string, index, at uint64) step {
 	return step{Verb: linearizability.StepCAS, Key: key, Value: value, Index: index, SeenAt: at}
 }
 
-func is(key string, index uint64) step {
+func checkIndex(key string, index uint64) step {
 	return step{Verb: linearizability.StepCheckIndex, Key: key, Index: index}
 }
 
@@ -71,12 +71,12 @@ func TestTxnVerdicts(t *testing.T) {
 			done(3, 10, 11, get("x", "x1", 5), get("y", "y2", 6)),
 		}},
 		{"refused transaction has no effect", holds,
-			[]txn{both, refused(done(2, 2, 3, set("x", "x2", 0), is("y", 4))), done(2, 4, 5, get("x", "x1", 5))}},
+			[]txn{both, refused(done(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4))), done(2, 4, 5, get("x", "x1", 5))}},
 		{"refused transaction leaves its first step", violated,
-			[]txn{both, refused(done(2, 2, 3, set("x", "x2", 0), is("y", 4))), done(2, 4, 5, get("x", "x2", 6))}},
+			[]txn{both, refused(done(2, 2, 3, set("x", "x2", 0), checkIndex("y", 4))), done(2, 4, 5, get("x", "x2", 6))}},
 		{"refused though its conditions hold", violated,
-			[]txn{both, refused(done(2, 2, 3, is("x", 5), casStep("y", "y2", 5, 0)))}},
-		{"done though a condition fails", violated, []txn{both, done(2, 2, 3, is("x", 4), set("y", "y2", 6))}},
+			[]txn{both, refused(done(2, 2, 3, checkIndex("x", 5), casStep("y", "y2", 5, 0)))}},
+		{"done though a condition fails", violated, []txn{both, done(2, 2, 3, checkIndex("x", 4), set("y", "y2", 6))}},
 		{"two successful CAS from one index", violated, []txn{
 			both, done(1, 2, 9, casStep("x", "x2", 5, 6), set("y", "y2", 6)),
 			done(2, 2, 9, casStep("x", "x3", 5, 7), set("y", "y3", 7)),
@@ -103,7 +103,7 @@ func TestTxnVerdictsWithUnknownOutcomes(t *testing.T) {
 		{"takes effect in part", violated, []txn{both, done(2, 4, 5, get("x", "x1", 5), get("y", "", 0))}},
 		{"two indexes in one transaction", violated,
 			[]txn{both, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("y", "y1", 6))}},
-		{"one index in one transaction", holds, []txn{both, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, is("y", 5))}},
+		{"one index in one transaction", holds, []txn{both, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, checkIndex("y", 5))}},
 		{"CAS gets an index below the required one", violated, []txn{both, done(2, 2, 3, casStep("x", "x2", 9, 8))}},
 		{"CAS gets the next index", holds, []txn{both, done(2, 2, 3, casStep("x", "x2", 8, 9))}},
 		{"earlier write has the higher index", violated, []txn{
@@ -111,7 +111,7 @@ func TestTxnVerdictsWithUnknownOutcomes(t *testing.T) {
 		}},
 		{"later write has the lower index", violated, []txn{
 			lost(done(1, 0, 1, set("x", "x1", 0))), done(2, 2, 3, get("x", "x1", 0)),
-			lost(done(3, 4, 5, set("y", "y2", 0), is("x", 7))), done(2, 6, 7, get("y", "y2", 6)),
+			lost(done(3, 4, 5, set("y", "y2", 0), checkIndex("x", 7))), done(2, 6, 7, get("y", "y2", 6)),
 		}},
 		{"writes below an index that it read", violated,
 			[]txn{both, done(2, 2, 3, get("x", "x1", 5)), done(2, 4, 5, get("x", "x1", 5), set("z", "z1", 4))}},

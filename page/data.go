@@ -45,11 +45,11 @@ type Facts struct {
 	Seed        uint64 `json:"seed,string"` // a string, since a number in JSON has only 53 bits
 	OK          bool   `json:"ok"`
 	Fingerprint string `json:"fingerprint"`
-	Virtual     int64  `json:"virtual"` // duration of the run
-	Healed      int64  `json:"healed"`  // begin of the second phase
-	Took        int64  `json:"took"`    // real time
-	Happened    uint64 `json:"happened"`
-	Memory      uint64 `json:"memory"` // bytes
+	Virtual     int64  `json:"virtual"`  // duration of the run
+	Healed      int64  `json:"healed"`   // the end of the fault phase
+	Took        int64  `json:"took"`     // real time
+	Happened    uint64 `json:"happened"` // number of events in the trace
+	Memory      uint64 `json:"memory"`   // bytes
 	Done        int    `json:"done"`
 	Refused     int    `json:"refused"`
 	Unknown     int    `json:"unknown"`

@@ -262,18 +262,18 @@ func namesOutlive(s *fixture) {
 		check("sync", errors.Join(err, d.Sync()))
 		check("remove", os.Remove("/tmp/file")) // not synced: a power failure may undo it
 	})
-	look := func() {
+	observe := func() {
 		_, err := net.Listen("unix", "/tmp/socket")
 		fmt.Println(errors.Is(err, syscall.EADDRINUSE))
 		b, err := os.ReadFile("/tmp/link")
 		fmt.Println(string(b), err)
 	}
 	const want = "true\ntext <nil>"
-	if output := s.run(n, look); output != want {
+	if output := s.run(n, observe); output != want {
 		s.errorf("the next process prints %q", output)
 	}
 	n.Crash()
-	if output := s.run(n, look); output != want {
+	if output := s.run(n, observe); output != want {
 		s.errorf("after the power failure: %q", output)
 	}
 }

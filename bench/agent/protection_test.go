@@ -177,12 +177,12 @@ func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.Cert
 		{"agent-service", 1, func(i int) error { return cmp.Or(register(i), deregister(i)) }},
 	}
 	if scheme == "http" {
-		all = append(all, operation{"dns", 1, lookUp(b, c.leader, "few.service.consul.")})
+		all = append(all, operation{"dns", 1, lookup(b, c.leader, "few.service.consul.")})
 	}
 	return all
 }
 
-func lookUp(b *testing.B, m *member, name string) func(int) error {
+func lookup(b *testing.B, m *member, name string) func(int) error {
 	conn, err := dns.Dial("udp", m.dns)
 	if err != nil {
 		b.Fatal(err)

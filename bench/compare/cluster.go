@@ -130,7 +130,7 @@ func isFree(at netip.AddrPort) bool {
 type usage struct {
 	cpuSeconds float64 // seconds
 	memory     float64 // bytes now
-	highest    float64 // the most bytes since the start
+	peakMemory float64 // the most bytes since the start
 	others     float64 // seconds of processor time of all programs but the servers and this one
 }
 
@@ -163,7 +163,7 @@ func (c *cluster) usage() (sum usage, err error) {
 		}
 		sum.cpuSeconds += stat.CPUTime()
 		sum.memory += float64(status.VmRSS)
-		sum.highest += float64(status.VmHWM)
+		sum.peakMemory += float64(status.VmHWM)
 	}
 	sum.others = all - own.CPUTime() - sum.cpuSeconds
 	return sum, nil

@@ -101,7 +101,7 @@ func (s *study) measure(ctx context.Context, one system, servers int) (err error
 		}
 	}
 	if used, err = c.usage(); err == nil {
-		keep("", highest, used.highest)
+		keep("", highest, used.peakMemory)
 	}
 	return err
 }

@@ -61,7 +61,7 @@ func (l *ledger) save(ctx context.Context) error {
 	return nil
 }
 
-// renew begins the search of another identity. It keeps the corpus, and goes on with new numbers.
+// renew begins the search of another identity. It keeps the corpus, and continues with new numbers.
 func (l *ledger) renew(id identity) {
 	l.state = state{Identity: id, Last: l.state.Last, Outstanding: l.state.Outstanding}
 }

@@ -67,7 +67,7 @@ func servePage(address string, r *report) (*page, error) {
 	p := &page{url: "http://" + l.Addr().String() + "/"}
 	p.server.Handler = pageHandler(r.latest, l.Addr().(*net.TCPAddr).IP.IsLoopback())
 	p.server.ReadHeaderTimeout = time.Minute
-	p.serving.Go(func() { _ = p.server.Serve(l) }) // the campaign goes on without its page
+	p.serving.Go(func() { _ = p.server.Serve(l) }) // the campaign continues without its page
 	return p, nil
 }
 

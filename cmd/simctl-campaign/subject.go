@@ -94,7 +94,7 @@ func (s *subject) receive(responses *os.File, greeted chan<- struct{}) {
 	}
 	_ = responses.Close() // only read
 	if errors.Is(err, io.EOF) {
-		_ = s.cmd.Wait() // ProcessState has the same
+		_ = s.cmd.Wait() // ProcessState has the exit status
 		s.err = fmt.Errorf("%s ended (%v)", s.cmd.Path, s.cmd.ProcessState)
 		return
 	}
@@ -103,7 +103,8 @@ func (s *subject) receive(responses *os.File, greeted chan<- struct{}) {
 	s.err = fmt.Errorf("%s broke the protocol (%w)", s.cmd.Path, err)
 }
 
-// close ends the process, which abandons its work. It is killed if it is slow to: a checker cannot be interrupted.
+// close ends the process, which abandons its work. It is killed if it is slow to exit, since a checker cannot
+// be interrupted.
 func (s *subject) close() {
 	_ = s.requests.Close()
 	kill := time.AfterFunc(3*time.Second, func() { _ = s.cmd.Process.Kill() })

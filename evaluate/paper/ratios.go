@@ -29,17 +29,17 @@ type intervals struct {
 
 // addPoints adds a line of a figure with named rows: points with horizontal error bars.
 func addPoints(p *plot.Plot, names *legend, l Line) error {
-	var with intervals
+	var points intervals
 	for i, x := range l.X {
-		with.XYs = append(with.XYs, plotter.XY{X: x, Y: l.Y[i]})
-		with.XErrors = append(with.XErrors, struct{ Low, High float64 }{x - l.Low[i], l.High[i] - x})
+		points.XYs = append(points.XYs, plotter.XY{X: x, Y: l.Y[i]})
+		points.XErrors = append(points.XErrors, struct{ Low, High float64 }{x - l.Low[i], l.High[i] - x})
 	}
-	bars, err := plotter.NewXErrorBars(with)
+	bars, err := plotter.NewXErrorBars(points)
 	if err != nil {
 		return err
 	}
 	bars.Color, bars.Width, bars.CapWidth = palette(l.Colour), vg.Points(1.4), vg.Points(5)
-	marks, err := plotter.NewScatter(with.XYs)
+	marks, err := plotter.NewScatter(points.XYs)
 	if err != nil {
 		return err
 	}

@@ -88,7 +88,7 @@ func (m machine) new(change ...func(*config.Config)) (*agent.Agent, error) {
 
 // run starts an agent with a configuration.
 func (m machine) run(c *config.Config, log slog.Handler) (a *agent.Agent, err error) {
-	m.box.Enter() // the test goes on there
+	m.box.Enter() // the test continues there
 	a, err = agent.New(m.Context(), c, slog.New(log))
 	m.homes[a] = m.box
 	return a, err
@@ -109,8 +109,8 @@ func (m machine) breaks(op string, err error) (heal func()) {
 	return m.disk.Fail(simdisk.FailRule{Name: op, Op: op, Err: err})
 }
 
-// ask sends a request to an agent's HTTP API from its own machine.
-func (m machine) ask(a *agent.Agent, method, path, body string) (status int, response string, err error) {
+// request sends a request to an agent's HTTP API from its own machine.
+func (m machine) request(a *agent.Agent, method, path, body string) (status int, response string, err error) {
 	c := http.Client{Transport: &http.Transport{DialContext: m.Network().Dial, DisableKeepAlives: true}}
 	r, err := http.NewRequestWithContext(m.Context(), method, "http://"+a.HTTPAddr()+path, strings.NewReader(body))
 	if err != nil {
@@ -126,7 +126,7 @@ func (m machine) ask(a *agent.Agent, method, path, body string) (status int, res
 
 func (m machine) want(a *agent.Agent, method, path, body, want string) {
 	m.Helper()
-	if status, got, err := m.ask(a, method, path, body); err != nil || status != http.StatusOK || got != want {
+	if status, got, err := m.request(a, method, path, body); err != nil || status != http.StatusOK || got != want {
 		m.Errorf("%s %s: %d %q, %v; want %q", method, path, status, got, err, want)
 	}
 }
@@ -135,7 +135,7 @@ func (m machine) want(a *agent.Agent, method, path, body, want string) {
 func (m machine) ready(a *agent.Agent) {
 	m.Helper()
 	for start := time.Now(); ; time.Sleep(100 * time.Millisecond) {
-		status, response, err := m.ask(a, "PUT", "/v1/kv/ready", "")
+		status, response, err := m.request(a, "PUT", "/v1/kv/ready", "")
 		if status == http.StatusOK {
 			return
 		}
@@ -147,7 +147,7 @@ func (m machine) ready(a *agent.Agent) {
 
 func (m machine) self(a *agent.Agent) (self api.AgentSelf) {
 	m.Helper()
-	_, response, err := m.ask(a, "GET", "/v1/agent/self", "")
+	_, response, err := m.request(a, "GET", "/v1/agent/self", "")
 	if err := errors.Join(err, json.Unmarshal([]byte(response), &self)); err != nil {
 		m.Fatal(err)
 	}
@@ -181,7 +181,7 @@ func TestRestart(t *testing.T) {
 			w.Errorf("HTTP at %s, configured %+v", a.HTTPAddr(), a.Config())
 		}
 		w.close(a)
-		if _, _, err := m.ask(a, "GET", "/v1/kv/a?raw", ""); !errors.Is(err, syscall.ECONNREFUSED) {
+		if _, _, err := m.request(a, "GET", "/v1/kv/a?raw", ""); !errors.Is(err, syscall.ECONNREFUSED) {
 			w.Errorf("a closed agent answers: %v", err)
 		}
 		w.close(a) // no effect the second time
@@ -456,7 +456,7 @@ func TestBrokenDiskStopsAgent(t *testing.T) {
 		a := m.start()
 		m.ready(a)
 		heal := m.breaks("sync", syscall.EIO)
-		if status, response, err := m.ask(a, "PUT", "/v1/kv/a", "lost"); status == http.StatusOK {
+		if status, response, err := m.request(a, "PUT", "/v1/kv/a", "lost"); status == http.StatusOK {
 			w.Errorf("PUT /v1/kv/a was acknowledged: %s, %v; want an error", response, err)
 		}
 		if err := a.Wait(w.Context()); !errors.Is(err, syscall.EIO) {
@@ -478,7 +478,7 @@ func TestCloseAnswersBlockingQueries(t *testing.T) {
 		m.want(a, "PUT", "/v1/kv/a", "one", "true")
 		answered := make(chan string, 1)
 		go func() {
-			status, response, err := m.ask(a, "GET", "/v1/kv/a?raw&wait=10m&index=1000", "")
+			status, response, err := m.request(a, "GET", "/v1/kv/a?raw&wait=10m&index=1000", "")
 			answered <- fmt.Sprint(status, " ", response, " ", err)
 		}()
 		time.Sleep(time.Second)

@@ -69,13 +69,13 @@ func TestSnapshotThroughEveryAgent(t *testing.T) {
 			defer w.close(a)
 			m.wantCommand("snapshot save -stale -append-filename dc /a.snap", 0, "Saved and verified snapshot to index")
 			m.wantCommand("snapshot inspect -verify /a-dc1.snap", 0, "keys: 2")
-			_, good, _ := m.ask(a, "GET", "/v1/snapshot", "")
+			_, good, _ := m.request(a, "GET", "/v1/snapshot", "")
 			m.want(a, "DELETE", "/v1/kv/large", "", "true")
 			for body, want := range map[string]string{
 				good[:len(good)/2]:  "failed to read snapshot file: failed to read or write snapshot data: unexpected EOF",
 				"x" + string(large): "failed to decompress snapshot: gzip: invalid header",
 			} {
-				if status, got, err := m.ask(a, "PUT", "/v1/snapshot", body); status != 500 || got != want {
+				if status, got, err := m.request(a, "PUT", "/v1/snapshot", body); status != 500 || got != want {
 					w.Errorf("PUT /v1/snapshot = %d %q, %v; want 500 %q", status, got, err, want)
 				}
 			}
@@ -98,7 +98,7 @@ func TestSlowRestoreInAnotherDatacenter(t *testing.T) {
 		far.ready(b)
 		near.wantCommand("join -wan 10.0.0.2", 0)
 		time.Sleep(5 * time.Second)
-		_, saved, _ := near.ask(a, "GET", "/v1/snapshot?dc=dc2", "")
+		_, saved, _ := near.request(a, "GET", "/v1/snapshot?dc=dc2", "")
 		far.want(b, "DELETE", "/v1/kv/ready", "", "true")
 		body, send := io.Pipe()
 		go func() {
@@ -288,8 +288,8 @@ func TestDebugArchiveHasNoSecrets(t *testing.T) {
 		defer w.close(a)
 		m.ready(a)
 		time.AfterFunc(3*time.Second, func() {
-			m.ask(a, "PUT", "/v1/kv/logged?token="+token, password)
-			m.ask(a, "GET", "/v1/query/"+token, "")
+			m.request(a, "PUT", "/v1/kv/logged?token="+token, password)
+			m.request(a, "GET", "/v1/query/"+token, "")
 		})
 		m.wantCommand("debug -capture disk", 1, "target not found: disk")
 		m.wantCommand("debug -duration 10s -interval 5s -output /d", 0, "enable_debug", "Saved debug archive: /d.tar.gz")
@@ -348,10 +348,10 @@ func TestGraceSuspendsOnlyRestoredSessions(t *testing.T) {
 		defer w.close(a)
 		m.ready(a)
 		time.Sleep(time.Second) // the leader registers its node
-		m.ask(a, "PUT", "/v1/session/create", `{"Name": "restored", "TTL": "10s"}`)
+		m.request(a, "PUT", "/v1/session/create", `{"Name": "restored", "TTL": "10s"}`)
 		m.wantCommand("snapshot save /a.snap", 0)
 		m.wantCommand("snapshot restore -grace 1m /a.snap", 0)
-		m.ask(a, "PUT", "/v1/session/create", `{"Name": "new", "TTL": "10s"}`)
+		m.request(a, "PUT", "/v1/session/create", `{"Name": "new", "TTL": "10s"}`)
 		for i, want := range []int{2, 1, 0} {
 			if got, _, err := m.client(a).Session().List(nil); len(got) != want || err != nil {
 				w.Errorf("after %d minutes: %d sessions, %v; want %d", i, len(got), err, want)

@@ -65,7 +65,7 @@ func TestCachedResponseWithoutServers(t *testing.T) {
 		if _, meta, err := c.Catalog().Services(fresh); err != nil || meta.CacheAge < 9*time.Minute {
 			w.Errorf("cached Services() = %+v, %v; want an age of at least 9 minutes", meta, err)
 		}
-		if status, response, _ := two.ask(client, "GET", "/v1/health/service/web?cached&consistent",
+		if status, response, _ := two.request(client, "GET", "/v1/health/service/web?cached&consistent",
 			""); status != 400 || response != "Cannot specify ?cached with ?consistent, conflicting semantics." {
 			w.Errorf("GET with ?cached&consistent = %d %s, want 400 for the conflict", status, response)
 		}
@@ -101,7 +101,7 @@ func TestReadersDoNotChangeSharedData(t *testing.T) {
 			how := []string{"", "&cached"}[reader%2]
 			for i, path := range paths {
 				wait.Go(func() {
-					status, response, err := m.ask(a, "GET", path+how, "")
+					status, response, err := m.request(a, "GET", path+how, "")
 					if responses[i][reader] = response; err != nil || status != 200 {
 						w.Errorf("GET %s = %d %s, %v; want 200", path+how, status, response, err)
 					}

@@ -196,7 +196,7 @@ func TestInvalidRegistrations(t *testing.T) {
 			{"GET", "/v1/catalog/node/none", "", 200, "null"},
 			{"GET", "/v1/health/state/any?node-meta=a:b", "", 200, "[]"},
 		} {
-			status, response, err := m.ask(a, c.method, c.path, c.body)
+			status, response, err := m.request(a, c.method, c.path, c.body)
 			if err != nil || status != c.status || !strings.HasPrefix(response, c.want) {
 				w.Errorf("%s %s: %d %.100q, %v; want %d %q", c.method, c.path, status, response, err, c.status, c.want)
 			}
@@ -238,7 +238,7 @@ func TestCheckDefinitionWithOfficialClient(t *testing.T) {
 		for query, status := range map[string]string{"": "passing", "?effective": "critical",
 			"?effective=false": "passing", "?effective=1": "critical"} {
 			for _, path := range []string{"checks/pg", "service/pg", "node/db1"} {
-				_, response, err := m.ask(a, "GET", "/v1/health/"+path+query, "")
+				_, response, err := m.request(a, "GET", "/v1/health/"+path+query, "")
 				if i := strings.Index(response, `"CheckID":"up"`); err != nil || i < 0 ||
 					!strings.Contains(response[i:], `"Name":"up","Status":"`+status+`"`) {
 					w.Errorf("%s%s: %s, %v; want %s", path, query, response, err, status)

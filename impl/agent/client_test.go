@@ -208,7 +208,7 @@ func TestClientAgentWithoutServers(t *testing.T) {
 		m := w.machine(9)
 		a := m.start(func(c *config.Config) { c.Server, c.BootstrapExpect = false, 0 })
 		start := time.Now()
-		status, response, err := m.ask(a, "GET", "/v1/kv/x", "")
+		status, response, err := m.request(a, "GET", "/v1/kv/x", "")
 		if status != http.StatusInternalServerError || response != "No known Consul servers" || err != nil {
 			w.Errorf("response = %d %q, %v; want 500 No known Consul servers", status, response, err)
 		}
@@ -312,13 +312,13 @@ func TestRegistrationReturnsAfterCatalogUpdate(t *testing.T) {
 			{"service/deregister/web", "", `[]`},
 		} {
 			m.want(a, "PUT", "/v1/agent/"+c.path, c.body, "")
-			_, response, err := m.ask(a, "GET", "/v1/health/service/web", "")
+			_, response, err := m.request(a, "GET", "/v1/health/service/web", "")
 			if err != nil || !strings.Contains(response, c.shows) ||
 				strings.HasPrefix(c.path, "check/deregister") && strings.Contains(response, `"c"`) {
 				w.Errorf("after %s: %s, %v; want %s", c.path, response, err, c.shows)
 			}
 			if c.path == "check/register" {
-				if status, response, err := m.ask(a, "PUT", "/v1/session/create", `{"NodeChecks": ["n"]}`); err != nil ||
+				if status, response, err := m.request(a, "PUT", "/v1/session/create", `{"NodeChecks": ["n"]}`); err != nil ||
 					status != http.StatusOK {
 					w.Errorf("a session on the check: %d %s, %v", status, response, err)
 				}
@@ -401,7 +401,7 @@ func TestInvalidRegistrationStatus(t *testing.T) {
 			{"check/update/none", `{"Status": "fine"}`, 400, "Invalid check status: 'fine'"},
 			{"maintenance", ``, 400, "Missing value for enable"},
 		} {
-			status, got, err := m.ask(a, "PUT", "/v1/agent/"+c.path, c.body)
+			status, got, err := m.request(a, "PUT", "/v1/agent/"+c.path, c.body)
 			if status != c.status || !strings.Contains(got, c.text) || err != nil {
 				w.Errorf("%s %.80s: %d %q, %v; want %d %q", c.path, c.body, status, got, err, c.status, c.text)
 			}

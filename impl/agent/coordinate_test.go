@@ -61,7 +61,7 @@ func TestDisableCoordinates(t *testing.T) {
 		m.ready(a)
 		time.Sleep(40 * time.Second)
 		for _, path := range []string{"/v1/coordinate/nodes", "/v1/coordinate/node/n1", "/v1/coordinate/datacenters"} {
-			if status, response, err := m.ask(a, "GET", path, ""); err != nil || status != 401 ||
+			if status, response, err := m.request(a, "GET", path, ""); err != nil || status != 401 ||
 				response != "Coordinate support disabled" {
 				w.Errorf("GET %s = %d %q, %v; want 401 Coordinate support disabled", path, status, response, err)
 			}
@@ -96,14 +96,14 @@ func TestCoordinateSpellings(t *testing.T) {
 			{"PUT", "/v1/coordinate/update?dc=far", `{"Node": "m1"}`, 500, "No path to datacenter"},
 			{"PUT", "/v1/coordinate/update", `{"node": "m1", "coord": {"vec": [1, 2, 3, 4, 5, 6, 7, 8]}}`, 200, ""},
 		} {
-			if status, response, err := m.ask(a, c.method, c.path, c.body); err != nil || status != c.status || response != c.want {
+			if status, response, err := m.request(a, c.method, c.path, c.body); err != nil || status != c.status || response != c.want {
 				w.Errorf("%s %s %s: %d %q, %v; want %d %q", c.method, c.path, c.body, status, response, err, c.status, c.want)
 			}
 		}
 		time.Sleep(6 * time.Second)
 		m.want(a, "GET", "/v1/coordinate/node/M1", "",
 			`[{"Node":"m1","Segment":"","Coord":{"Vec":[1,2,3,4,5,6,7,8],"Error":0,"Adjustment":0,"Height":0}}]`)
-		if status, _, err := m.ask(a, "GET", "/v1/coordinate/node/m1?segment=other", ""); err != nil || status != 404 {
+		if status, _, err := m.request(a, "GET", "/v1/coordinate/node/m1?segment=other", ""); err != nil || status != 404 {
 			w.Errorf("in another segment: %d, %v", status, err)
 		}
 	})

@@ -291,7 +291,7 @@ func TestInvalidRequests(t *testing.T) {
 		m.ready(a)
 		m.want(a, "PUT", "/v1/agent/service/register", `{"Name": "web", "Check": {"CheckID": "c", "TTL": "1h"}}`, "")
 		w.eventually(30*time.Second, func() error {
-			if !strings.Contains(fmt.Sprint(m.ask(a, "GET", "/v1/catalog/service/web", "")), "m1") {
+			if !strings.Contains(fmt.Sprint(m.request(a, "GET", "/v1/catalog/service/web", "")), "m1") {
 				return errors.New("the service is not in the catalog")
 			}
 			return nil
@@ -300,7 +300,7 @@ func TestInvalidRequests(t *testing.T) {
 		for _, c := range inputs() {
 			method, target, _ := strings.Cut(c.request, " ")
 			before := m.everything(a)
-			status, got, err := m.ask(a, method, target, c.body)
+			status, got, err := m.request(a, method, target, c.body)
 			if status != c.status || !strings.Contains(got, c.text) || err != nil {
 				w.Errorf("%s %.80s: %d %.200q, %v; want %d %q", c.request, c.body, status, got, err, c.status, c.text)
 			}
@@ -318,7 +318,7 @@ func TestInvalidRequests(t *testing.T) {
 		}
 		for _, served := range httpapi.Paths() {
 			_, path, _ := strings.Cut(served, " ")
-			if status, got, err := m.ask(a, "PATCH", path, ""); status != 405 || got != "method PATCH not allowed" ||
+			if status, got, err := m.request(a, "PATCH", path, ""); status != 405 || got != "method PATCH not allowed" ||
 				err != nil {
 				w.Errorf("PATCH %s = %d %q, %v; want 405", path, status, got, err)
 			}

@@ -21,7 +21,7 @@ import (
 // scrape reads the agent's metrics like Prometheus.
 func (m machine) scrape(a *agent.Agent) map[string]*dto.MetricFamily {
 	m.Helper()
-	status, response, err := m.ask(a, "GET", "/v1/agent/metrics?format=prometheus", "")
+	status, response, err := m.request(a, "GET", "/v1/agent/metrics?format=prometheus", "")
 	if err != nil || status != 200 {
 		m.Fatalf("scrape = %d %s, %v; want 200", status, response, err)
 	}
@@ -46,7 +46,7 @@ func (m machine) servesAndAsks(a *agent.Agent) {
 		{"PUT", "/v1/catalog/register", `{"Node": "n", "Address": "10.9.9.9", "Service": {"Service": "web"}}`},
 		{"PUT", "/v1/session/create", `{"TTL": "60s"}`},
 	} {
-		if _, response, err := m.ask(a, r.method, r.path, r.body); err != nil {
+		if _, response, err := m.request(a, r.method, r.path, r.body); err != nil {
 			m.Fatalf("request to %s failed: %s, %v", r.path, response, err)
 		}
 	}

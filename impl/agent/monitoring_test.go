@@ -25,7 +25,7 @@ func TestMonitoringFilesUseExistingMetrics(t *testing.T) {
 			a := m.start(role)
 			defer w.close(a)
 			m.ready(a)
-			_, page, _ := m.ask(a, "GET", "/v1/agent/metrics?format=prometheus", "")
+			_, page, _ := m.request(a, "GET", "/v1/agent/metrics?format=prometheus", "")
 			exposed += page
 		}
 		for file, names := range used {

@@ -129,7 +129,7 @@ func TestPreparedQuerySpellings(t *testing.T) {
 		m.ready(a)
 		time.Sleep(time.Second) // the leader registers its own node
 		create := func(body string) string {
-			status, response, err := m.ask(a, "POST", "/v1/query", body)
+			status, response, err := m.request(a, "POST", "/v1/query", body)
 			if err != nil || status != 200 || !strings.HasPrefix(response, `{"ID":"`) {
 				w.Fatalf("creating %s = %d %s, %v; want 200 with an ID", body, status, response, err)
 			}
@@ -170,7 +170,7 @@ func TestPreparedQuerySpellings(t *testing.T) {
 			{"GET", "/v1/query/none/execute", "", 404, "Query not found"},
 			{"GET", "/v1/query/none/explain", "", 404, "Query not found"},
 		} {
-			if status, response, err := m.ask(a, c.method, c.path, c.body); err != nil || status != c.status || response != c.want {
+			if status, response, err := m.request(a, c.method, c.path, c.body); err != nil || status != c.status || response != c.want {
 				w.Errorf("%s %s %s: %d %q, %v; want %d %q", c.method, c.path, c.body, status, response, err, c.status, c.want)
 			}
 		}
@@ -180,7 +180,7 @@ func TestPreparedQuerySpellings(t *testing.T) {
 			"/v1/query/q/execute":       `"Tags":null,`,
 			"/v1/query/" + id + "?dc=x": "No path to datacenter",
 		} {
-			if _, response, err := m.ask(a, "GET", path, ""); err != nil || !strings.Contains(response, want) {
+			if _, response, err := m.request(a, "GET", path, ""); err != nil || !strings.Contains(response, want) {
 				w.Errorf("%s: %s, %v; want %s", path, response, err, want)
 			}
 		}

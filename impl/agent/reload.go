@@ -140,7 +140,7 @@ const configPollInterval = 2 * time.Second
 // followFiles reloads the configuration when its files have changed. It waits until two checks find
 // the same content, so that it reads no half-written file. Each error is logged once.
 func (l *loaded) followFiles() {
-	look := func() (loaded, now string) {
+	contents := func() (loaded, now string) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		loaded, now, err := l.config.Files()
@@ -158,7 +158,7 @@ func (l *loaded) followFiles() {
 			return
 		case <-time.After(configPollInterval):
 		}
-		loaded, now := look()
+		loaded, now := contents()
 		if now != loaded && now == before && now != refused {
 			l.agent.log.Info("files of the configuration have changed")
 			if l.agent.Reload() != nil {

@@ -124,7 +124,7 @@ func TestSessionSpellings(t *testing.T) {
 			`{"ServiceChecks": [{"ID": "none"}]}`:  "",
 			`{"Node": "m1", "Behavior": "delete"}`: `"Behavior":"delete"`,
 		} {
-			status, response, err := m.ask(a, "PUT", "/v1/session/create", body)
+			status, response, err := m.request(a, "PUT", "/v1/session/create", body)
 			if err != nil || (status == 200) != (want != "") {
 				w.Errorf("creating a session with %s = %d %s, %v; want success: %t",
 					body, status, response, err, want != "")
@@ -133,7 +133,7 @@ func TestSessionSpellings(t *testing.T) {
 				continue
 			}
 			id := strings.Split(response, `"`)[3]
-			if _, info, err := m.ask(a, "GET", "/v1/session/info/"+id, ""); err != nil || !strings.Contains(info, want) {
+			if _, info, err := m.request(a, "GET", "/v1/session/info/"+id, ""); err != nil || !strings.Contains(info, want) {
 				w.Errorf("%s made %s, %v; want %s", body, info, err, want)
 			}
 		}
@@ -151,7 +151,7 @@ func TestSessionSpellings(t *testing.T) {
 			{"PUT", "/v1/kv/k?acquire", 500, "raft apply failed: missing session"},
 			{"PUT", "/v1/kv/k?release=none", 200, "false"},
 		} {
-			if status, response, err := m.ask(a, c.method, c.path, ""); err != nil || status != c.status || response != c.want {
+			if status, response, err := m.request(a, c.method, c.path, ""); err != nil || status != c.status || response != c.want {
 				w.Errorf("%s %s: %d %q, %v; want %d %q", c.method, c.path, status, response, err, c.status, c.want)
 			}
 		}

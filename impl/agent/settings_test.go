@@ -196,7 +196,7 @@ func TestQueryTimes(t *testing.T) {
 			for wait, want := range map[string]time.Duration{"": 16 * time.Second, "&wait=1s": time.Second,
 				"&wait=1h": 32 * time.Second} {
 				start := time.Now()
-				status, _, err := m.ask(a, "GET", path+wait, "")
+				status, _, err := m.request(a, "GET", path+wait, "")
 				if took := time.Since(start); err != nil || status != http.StatusOK || took < want ||
 					took > want+want/16+time.Second/10 {
 					w.Errorf("%s%s: %d after %v, %v; want %v", path, wait, status, took, err, want)
@@ -216,7 +216,7 @@ func TestRPCLimits(t *testing.T) {
 		time.Sleep(time.Minute)
 		var refused, answered int
 		for range 10 {
-			switch status, response, err := m.ask(a, "GET", "/v1/kv/ready", ""); {
+			switch status, response, err := m.request(a, "GET", "/v1/kv/ready", ""); {
 			case err == nil && status == http.StatusOK:
 				answered++
 			case err == nil && status == http.StatusTooManyRequests && response == "RPC rate limit exceeded":
@@ -229,7 +229,7 @@ func TestRPCLimits(t *testing.T) {
 			w.Errorf("%d were answered and %d refused", answered, refused)
 		}
 		time.Sleep(3 * time.Second)
-		if status, response, err := m.ask(a, "GET", "/v1/kv/ready", ""); status != http.StatusOK {
+		if status, response, err := m.request(a, "GET", "/v1/kv/ready", ""); status != http.StatusOK {
 			w.Errorf("GET /v1/kv/ready = %d %s, %v; want 200", status, response, err)
 		}
 		w.close(a)
@@ -267,7 +267,7 @@ func TestHealthOfUnknownService(t *testing.T) {
 			"/v1/agent/health/service/name/none":             "[]",
 			"/v1/agent/health/service/name/none?format=text": "ServiceName none Not Found",
 		} {
-			if status, response, err := m.ask(a, "GET", path, ""); err != nil || status != http.StatusNotFound ||
+			if status, response, err := m.request(a, "GET", path, ""); err != nil || status != http.StatusNotFound ||
 				strings.TrimSpace(response) != want {
 				w.Errorf("%s: %d %q, %v; want 404 %q", path, status, response, err, want)
 			}

@@ -64,7 +64,7 @@ func openStored(m machine, archive []byte, recorded map[string]any) {
 
 	check := func(a *agent.Agent, path string, want any, ignored ...string) {
 		var got any
-		_, body, err := m.ask(a, "GET", path, "")
+		_, body, err := m.request(a, "GET", path, "")
 		if err := errors.Join(err, json.Unmarshal([]byte(body), &got)); err != nil {
 			m.Fatalf("GET %s: %v: %s", path, err, body)
 		}

@@ -209,12 +209,12 @@ func TestInvalidTransactions(t *testing.T) {
 			{`[{"Session":{"Verb":"make"}}]`, 409,
 				`{"Results":null,"Errors":[{"OpIndex":0,"What":"unknown Session verb \"make\""}]}`},
 		} {
-			if status, response, err := m.ask(a, "PUT", "/v1/txn", c.body); err != nil || status != c.status ||
+			if status, response, err := m.request(a, "PUT", "/v1/txn", c.body); err != nil || status != c.status ||
 				!strings.HasPrefix(response, c.want) {
 				w.Errorf("%.60s: %d %.200q, %v; want %d %q", c.body, status, response, err, c.status, c.want)
 			}
 		}
-		if status, response, err := m.ask(a, "GET", "/v1/txn", ""); status != 405 || err != nil {
+		if status, response, err := m.request(a, "GET", "/v1/txn", ""); status != 405 || err != nil {
 			w.Errorf("GET /v1/txn = %d %s, %v; want 405", status, response, err)
 		}
 	})

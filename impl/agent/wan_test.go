@@ -40,7 +40,7 @@ func (s site) stop() {
 func (s site) expect(method, path, body string, status int, part string) {
 	s.Helper()
 	s.box.Enter()
-	if code, got, err := s.ask(s.agent, method, path, body); err != nil || code != status || !strings.Contains(got, part) {
+	if code, got, err := s.request(s.agent, method, path, body); err != nil || code != status || !strings.Contains(got, part) {
 		s.Errorf("%s %s = %d %q, %v; want %d with %q", method, path, code, got, err, status, part)
 	}
 }

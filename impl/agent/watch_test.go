@@ -59,7 +59,7 @@ func TestConfiguredWatch(t *testing.T) {
 		m.want(a, "PUT", "/v1/kv/k", "one", "true")
 		w.eventually(time.Minute, func() error {
 			if got := ran.took(); len(got) == 0 || !strings.Contains(got[len(got)-1], `"Value":"b25l"`) {
-				return fmt.Errorf("it ran: %q", got)
+				return fmt.Errorf("the handler received %q, want the value \"one\" last", got)
 			}
 			return nil
 		})

@@ -219,8 +219,8 @@ func (m model) expected() map[string]string {
 		}
 		var own []api.NodeService
 		for _, id := range serviceIDs {
-			s, there := m.services[n][id]
-			if !there {
+			s, exists := m.services[n][id]
+			if !exists {
 				continue
 			}
 			own = append(own, s)
@@ -318,13 +318,13 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 				}
 				if node := strings.TrimPrefix(strings.TrimPrefix(name, "node "), "checks of "); slices.Contains(nodeNames,
 					node) && !strings.EqualFold(node, touched) {
-					_, there := m.nodes[node]
+					_, exists := m.nodes[node]
 					_, left := next.nodes[touched]
 					_, was := m.nodes[touched]
-					if a.index != b.index && (there || left || !was) {
+					if a.index != b.index && (exists || left || !was) {
 						t.Fatalf("%s: the index went from %d to %d by a change of %s", name, b.index, a.index, touched)
 					}
-					if there && isWoken(b.ws) {
+					if exists && isWoken(b.ws) {
 						t.Fatalf("%s was woken by a change of %s", name, touched)
 					}
 				}

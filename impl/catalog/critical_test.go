@@ -39,7 +39,7 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 		for i := range rapid.IntRange(1, 40).Draw(t, "changes") {
 			index := uint64(i + 1)
 			node := rapid.SampledFrom([]string{"n1", "n2"}).Draw(t, "node")
-			old, there := m[node]
+			old, exists := m[node]
 			switch rapid.SampledFrom([]string{"check", "check", "check", "note", "note", "goes"}).Draw(t, "change") {
 			case "check":
 				p := modelCheck{critical: rapid.Bool().Draw(t, "critical"), limited: rapid.IntRange(0, 3).Draw(t, "limited") > 0}
@@ -69,7 +69,7 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 					1}).Draw(t, "since"), Lasted: time.Duration(i) * time.Second}
 				before := results(t, s)
 				touched := note(t, s, index, n)
-				current := there && n.CriticalTime.Since != 0 && n.CriticalTime.Since == old.criticalTime.Since
+				current := exists && n.CriticalTime.Since != 0 && n.CriticalTime.Since == old.criticalTime.Since
 				switch {
 				case current && n.Over:
 					delete(m, node)

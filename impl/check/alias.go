@@ -110,7 +110,7 @@ func (a *alias) fetch(ctx context.Context, r api.CatalogRequest) (uint64, result
 	return checks.Index, a.mirror(checks.Items, found || a.exists(ctx, r)), nil
 }
 
-// exists reports whether the node has the service; for a request without a service, if the node exists.
+// exists reports whether the node has the service; for a request without a service, whether the node exists.
 // It returns true if the catalog cannot respond.
 func (a *alias) exists(ctx context.Context, r api.CatalogRequest) bool {
 	r.MinQueryIndex = 0

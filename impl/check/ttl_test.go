@@ -88,7 +88,7 @@ func TestTouchErrors(t *testing.T) {
 		k := w.start(api.CheckDefinition{TTL: time.Minute})
 		if _, err := k.Touch("fine", ""); err == nil || err.Error() != "Invalid check status: 'fine'" ||
 			fault.Of(err) != fault.Invalid {
-			t.Errorf("no such status: %v", err)
+			t.Errorf("Touch() with an invalid status = %v, want Consul's error", err)
 		}
 		k.Stop()
 		if _, err := k.Touch(api.HealthPassing, ""); fault.Of(err) != fault.NotFound {

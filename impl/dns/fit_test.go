@@ -24,7 +24,7 @@ type randomService struct {
 	edns      int // bytes, 0 for none
 }
 
-func draw(rt *rapid.T) randomService {
+func genService(rt *rapid.T) randomService {
 	status := rapid.SampledFrom([]string{api.HealthPassing, api.HealthPassing, api.HealthWarning, api.HealthCritical})
 	d := randomService{settings: dns.DefaultSettings()}
 	n := rapid.SampledFrom([]int{0, 1, 2, 3, 4, 8, 30, 120}).Draw(rt, "instances")
@@ -144,7 +144,7 @@ func TestAnswersEqualModelAndFitClient(t *testing.T) {
 
 // answersFit compares the answers to a query for generated instances with the model.
 func answersFit(rt *rapid.T, w *world, catalog *fake) {
-	d := draw(rt)
+	d := genService(rt)
 	q := query("web.service.consul", d.qtype)
 	if d.edns > 0 {
 		q.SetEdns0(uint16(d.edns), false)
@@ -181,12 +181,12 @@ func answersFit(rt *rapid.T, w *world, catalog *fake) {
 		rt.Fatalf("%d answers over TCP of %d", len(whole.Answer), limit)
 	}
 	limited := !d.tcp && d.limit() == 512 && d.settings.UDPAnswerLimit > 0 && limit > d.settings.UDPAnswerLimit
-	left := len(gotRecords) < limit || len(gotAdditional) < len(additional)
-	if left != (limited || wholeSize > d.limit()) {
-		rt.Fatalf("left something out: %v, of %d bytes for a client that takes %d", left, wholeSize, d.limit())
+	omitted := len(gotRecords) < limit || len(gotAdditional) < len(additional)
+	if omitted != (limited || wholeSize > d.limit()) {
+		rt.Fatalf("left something out: %v, of %d bytes for a client that takes %d", omitted, wholeSize, d.limit())
 	}
-	if m.Truncated != (left && d.settings.EnableTruncate && !d.tcp) {
-		rt.Fatalf("TC is %v, left something out: %v", m.Truncated, left)
+	if m.Truncated != (omitted && d.settings.EnableTruncate && !d.tcp) {
+		rt.Fatalf("TC is %v, left something out: %v", m.Truncated, omitted)
 	}
 	if limit > 0 && len(gotRecords) == 0 {
 		rt.Fatal("truncated to nothing")
@@ -195,7 +195,7 @@ func answersFit(rt *rapid.T, w *world, catalog *fake) {
 		if srv, ok := rr.(*miekg.SRV); ok && !slices.ContainsFunc(m.Extra, func(e miekg.RR) bool {
 			return e.Header().Name == srv.Target
 		}) {
-			rt.Fatalf("%v goes without its address", srv)
+			rt.Fatalf("%v has no address in the additional section", srv)
 		}
 	}
 }
@@ -240,11 +240,11 @@ func TestLongMetadataIsShortened(t *testing.T) {
 	inWorld(t, catalog, func(c *dns.Config) { c.Settings.EnableTruncate = true }, func(w *world) {
 		m, _ := w.exchange(query("web.service.consul", miekg.TypeSRV), false)
 		if len(m.Answer) != 1 || len(m.Extra) != 2 || !m.Truncated {
-			t.Errorf("over UDP: %v", m)
+			t.Errorf("SRV over UDP = %v, want 1 answer, 2 additional records and TC", m)
 		}
 		m, _ = w.exchange(query("web.service.consul", miekg.TypeSRV), true)
 		if len(m.Answer) != 1 || len(m.Extra) != 3 || m.Truncated {
-			t.Errorf("over TCP: %v", m)
+			t.Errorf("SRV over TCP = %v, want 1 answer, 3 additional records and no TC", m)
 		}
 		if m, _ = w.exchange(query("big.node.consul", miekg.TypeTXT), true); len(m.Answer) != 2 ||
 			strings.Join(m.Answer[1].(*miekg.TXT).Txt, "") != "b="+strings.Repeat("b", 300) {
@@ -295,11 +295,11 @@ func TestSOAOfLongDomainWithoutServers(t *testing.T) {
 		api.HealthPassing)}}
 	inWorld(t, catalog, func(c *dns.Config) { c.Domain, c.Settings.DisableCompression = domain, true }, func(w *world) {
 		if m, _ := w.exchange(query(domain, miekg.TypeSOA), true); len(m.Answer) != 1 || len(m.Ns) != 1 || len(m.Extra) != 1 {
-			t.Errorf("over TCP: %v", m)
+			t.Errorf("SOA over TCP = %v, want one record in each section", m)
 		}
 		if m, _ := w.exchange(query(domain, miekg.TypeSOA).SetEdns0(900, false), false); len(m.Answer) != 1 ||
 			len(m.Ns) != 0 || m.Truncated {
-			t.Errorf("over UDP: %v", m)
+			t.Errorf("SOA over UDP = %v, want 1 answer, no authority record and no TC", m)
 		}
 	})
 }

@@ -36,7 +36,7 @@ type request struct {
 	alone bool     // no recursor answered
 }
 
-// accept decides about a message by its header. Answers are ignored, so that two servers cannot
+// accept decides about a message by its header. Responses are ignored, so that two servers cannot
 // send messages to each other forever.
 func accept(h dns.Header) dns.MsgAcceptAction {
 	const response, opcode = 1 << 15, 0xf << 11

@@ -30,7 +30,7 @@ func (t Type) String() string {
 	case TxnType:
 		return "txn"
 	case CriticalTimeType:
-		return "spell"
+		return "critical time"
 	case AuthorityType:
 		return "root certificate"
 	case AutopilotType:

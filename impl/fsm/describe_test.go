@@ -31,7 +31,7 @@ func TestDescribe(t *testing.T) {
 		"tombstone up to 9":      {fsm.TombstoneType, fsm.ReapRequest{UpTo: 9}},
 		"coordinates of 2 nodes": {fsm.CoordinateType, api.CoordinateBatch{Updates: make([]api.NodeCoordinate, 2)}},
 		"txn of 3 operations":    {fsm.TxnType, api.TxnRequest{Ops: make([]api.TxnOp, 3)}},
-		"spell":                  {fsm.CriticalTimeType, api.CriticalTimeRequest{}},
+		"critical time":          {fsm.CriticalTimeType, api.CriticalTimeRequest{}},
 		"type 250":               {250, 1},
 	} {
 		b, err := f.Encode(c.kind, c.request)

@@ -106,7 +106,7 @@ type exchange struct {
 	want                       string
 }
 
-func answers(t *testing.T, exchanges ...exchange) {
+func checkExchanges(t *testing.T, exchanges ...exchange) {
 	for _, c := range exchanges {
 		t.Run(c.name, func(t *testing.T) {
 			r := do(&c.fake, c.method, c.target, c.body)
@@ -122,7 +122,7 @@ func TestReads(t *testing.T) {
 	entry := api.DirEntry{Key: "a", Value: []byte("hello"), Flags: 3, RaftIndex: api.RaftIndex{CreateIndex: 7,
 		ModifyIndex: 9}}
 	empty := api.DirEntry{Key: "b", Value: []byte{}}
-	answers(t, []exchange{
+	checkExchanges(t, []exchange{
 		{"an entry", "GET", "/v1/kv/a", "", fake{entries: []api.DirEntry{entry}}, 200,
 			`[{"LockIndex":0,"Key":"a","Flags":3,"Value":"aGVsbG8=","CreateIndex":7,"ModifyIndex":9}]`},
 		{"an empty value is null", "GET", "/v1/kv/b", "", fake{entries: []api.DirEntry{empty}}, 200,
@@ -158,7 +158,7 @@ func TestReads(t *testing.T) {
 }
 
 func TestWrites(t *testing.T) {
-	answers(t, []exchange{
+	checkExchanges(t, []exchange{
 		{"put", "PUT", "/v1/kv/a", "v", fake{}, 200, "true"},
 		{"a CAS that is refused", "PUT", "/v1/kv/a?cas=3", "v", fake{refuse: true}, 200, "false"},
 		{"a bad CAS", "PUT", "/v1/kv/a?cas=x", "v", fake{}, 500, `strconv.ParseUint: parsing "x": invalid syntax`},
@@ -185,7 +185,7 @@ func TestWrites(t *testing.T) {
 }
 
 func TestAgentEndpoints(t *testing.T) {
-	answers(t, []exchange{
+	checkExchanges(t, []exchange{
 		{"leader", "GET", "/v1/status/leader", "", fake{}, 200, `"10.0.0.1:8300"`},
 		{"peers", "GET", "/v1/status/peers", "", fake{}, 200, `["10.0.0.1:8300","10.0.0.2:8300"]`},
 		{"join", "PUT", "/v1/agent/join/10.0.0.9", "", fake{}, 200, ""},

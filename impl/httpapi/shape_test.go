@@ -16,8 +16,8 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// ask sends a request to the whole API over a backend.
-func ask(method, target, body string) *httptest.ResponseRecorder {
+// serveRequest sends a request to the whole API over a backend.
+func serveRequest(method, target, body string) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
 	handler(nil).ServeHTTP(w, httptest.NewRequest(method, target, strings.NewReader(body)))
 	return w
@@ -32,7 +32,7 @@ func TestEmptyValues(t *testing.T) {
 		"/v1/query/q/execute":    {`"KnownLeader":false`, `"ResultsFilteredByACLs":false`, `"PeerName":""`},
 		"/v1/connect/ca/roots":   {`"IntermediateCerts":null`, `"Active":false`},
 	} {
-		got := ask("GET", target, "").Body.String()
+		got := serveRequest("GET", target, "").Body.String()
 		for _, part := range parts {
 			if !strings.Contains(got, part) {
 				t.Errorf("%s: no %s in\n%s", target, part, got)

@@ -132,7 +132,7 @@ func (c cluster) seen(t *testing.T, service, want string) {
 			got = append(got, e.Checks.AggregatedStatus())
 		}
 		if err == nil && strings.Join(got, " ") != want {
-			err = fmt.Errorf("it is %q", got)
+			err = fmt.Errorf("statuses = %q, want %q", got, want)
 		}
 		return err
 	})

@@ -247,11 +247,11 @@ func TestDeleteEverythingKeepsIndex(t *testing.T) {
 
 func TestCheckAndSet(t *testing.T) {
 	for _, c := range []struct {
-		name  string
-		op    api.KVOp
-		there bool // the key, with index 5
-		index uint64
-		want  bool
+		name   string
+		op     api.KVOp
+		exists bool // the key, with index 5
+		index  uint64
+		want   bool
 	}{
 		{"creates a missing key", api.KVCAS, false, 0, true},
 		{"does not create with an index", api.KVCAS, false, 5, false},
@@ -265,7 +265,7 @@ func TestCheckAndSet(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newStore(t)
-			if c.there {
+			if c.exists {
 				apply(t, s, 5, api.KVSet, api.DirEntry{Key: "k", Value: []byte("old")})
 			}
 			if got := apply(t, s, 9, c.op, api.DirEntry{Key: "k", Value: []byte("new"),
@@ -279,8 +279,8 @@ func TestCheckAndSet(t *testing.T) {
 			switch {
 			case c.want && c.op == api.KVCAS && (e == nil || string(e.Value) != "new" || e.ModifyIndex != 9),
 				c.want && c.op == api.KVDeleteCAS && e != nil,
-				!c.want && c.there && (e == nil || string(e.Value) != "old" || e.ModifyIndex != 5),
-				!c.want && !c.there && e != nil:
+				!c.want && c.exists && (e == nil || string(e.Value) != "old" || e.ModifyIndex != 5),
+				!c.want && !c.exists && e != nil:
 				t.Errorf("entry after the write = %+v, which does not match its result", e)
 			}
 		})

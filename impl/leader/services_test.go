@@ -15,7 +15,7 @@ func TestCriticalTimeContinuesAfterNewLeader(t *testing.T) {
 	c.Definition.DeregisterCriticalServiceAfter = api.Duration(8 * time.Minute)
 	start := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 	w := criticalChecks{}
-	look := func(after time.Duration) string {
+	notesAfter := func(after time.Duration) string {
 		var text []string
 		notes := w.notes([]api.HealthCheck{c}, start.Add(after))
 		for _, n := range notes {
@@ -43,7 +43,7 @@ func TestCriticalTimeContinuesAfterNewLeader(t *testing.T) {
 		{2 * time.Hour, "", nil},
 		{2*time.Hour + 7*time.Minute, "9 7m0s false", nil},
 	} {
-		if got := look(s.after); got != s.want {
+		if got := notesAfter(s.after); got != s.want {
 			t.Errorf("after %v: %q, want %q", s.after, got, s.want)
 		}
 		if s.then != nil {

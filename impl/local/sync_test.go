@@ -327,10 +327,10 @@ func (m model) do(a *agent, s step) error {
 		return a.AddService(api.ServiceDefinition{Name: s.id, Port: s.number, Check: &api.CheckDefinition{CheckID: c,
 			TTL: time.Hour}}, false)
 	case "remove":
-		_, there := m.services[s.id]
+		_, exists := m.services[s.id]
 		delete(m.services, s.id)
 		delete(m.checks, c)
-		if err := a.RemoveService(s.id); (err == nil) != there {
+		if err := a.RemoveService(s.id); (err == nil) != exists {
 			return fmt.Errorf("removing %s: %w", s.id, err)
 		}
 	case "find":
@@ -340,9 +340,9 @@ func (m model) do(a *agent, s step) error {
 			m.checks[c] = status
 		}
 	case "uncheck":
-		there := m.checks[c] != ""
+		exists := m.checks[c] != ""
 		delete(m.checks, c)
-		if err := a.RemoveCheck(c); (err == nil) != there {
+		if err := a.RemoveCheck(c); (err == nil) != exists {
 			return fmt.Errorf("removing %s: %w", c, err)
 		}
 	case "restart":

@@ -31,8 +31,8 @@ func (w *world) ids(i int) string {
 	return strings.Join(s, " ")
 }
 
-// becomes waits until a server knows a raft group of the given servers.
-func (w *world) becomes(i int, want string) {
+// waitForGroup waits until a server knows a raft group of the given servers.
+func (w *world) waitForGroup(i int, want string) {
 	w.Helper()
 	got := ""
 	for start := time.Now(); got != want; time.Sleep(100 * time.Millisecond) {
@@ -52,7 +52,7 @@ func TestAdditionalServersJoinGroup(t *testing.T) {
 			w.join(i, 1)
 		}
 		for i := 1; i <= 5; i++ {
-			w.becomes(i, "1 2 3 4 5")
+			w.waitForGroup(i, "1 2 3 4 5")
 		}
 		w.mustPut(5, "key", "v")
 		w.equal(1, 2, 3, 4, 5)
@@ -101,7 +101,7 @@ func TestServerWithoutBootstrapExpect(t *testing.T) {
 		w.start(1, func(c *server.Config) { c.BootstrapExpect, c.Bootstrap = 0, true })
 		w.leader()
 		w.join(2, 1)
-		w.becomes(2, "1 2")
+		w.waitForGroup(2, "1 2")
 	})
 }
 
@@ -109,29 +109,29 @@ func TestLeaveAndRejoin(t *testing.T) {
 	for _, who := range []string{"leader", "follower"} {
 		inWorld(t, 3, func(w *world) {
 			w.cluster(3)
-			goes := w.leader()
+			leaver := w.leader()
 			if who == "follower" {
-				goes = w.follower()
+				leaver = w.follower()
 			}
-			w.mustPut(goes, "key", "v")
-			if err := w.at(goes).Leave(w.Context()); err != nil {
+			w.mustPut(leaver, "key", "v")
+			if err := w.at(leaver).Leave(w.Context()); err != nil {
 				w.Fatal(err)
 			}
-			w.close(goes)
-			rest := slices.DeleteFunc([]int{1, 2, 3}, func(i int) bool { return i == goes })
-			want := map[int]string{1: "2 3", 2: "1 3", 3: "1 2"}[goes]
+			w.close(leaver)
+			rest := slices.DeleteFunc([]int{1, 2, 3}, func(i int) bool { return i == leaver })
+			want := map[int]string{1: "2 3", 2: "1 3", 3: "1 2"}[leaver]
 			for _, i := range rest {
-				w.becomes(i, want)
+				w.waitForGroup(i, want)
 				w.mustPut(i, "key", "w")
 			}
-			w.start(goes)
+			w.start(leaver)
 			time.Sleep(20 * time.Second)
 			if got := w.ids(rest[0]); got != want {
 				w.Errorf("raft group = %q, want %q without the former server", got, want)
 			}
-			w.join(goes, rest[0])
-			w.becomes(goes, "1 2 3")
-			w.wantGet(goes, "key", consistent(), "w")
+			w.join(leaver, rest[0])
+			w.waitForGroup(leaver, "1 2 3")
+			w.wantGet(leaver, "key", consistent(), "w")
 			w.equal(1, 2, 3)
 		})
 	}
@@ -162,7 +162,7 @@ func TestFailedServerIsReplaced(t *testing.T) {
 		}
 		w.start(4)
 		w.join(4, 1)
-		w.becomes(1, "1 2 4")
+		w.waitForGroup(1, "1 2 4")
 		w.mustPut(4, "key", "v")
 	})
 }
@@ -171,14 +171,14 @@ func TestForceLeaveWithPrune(t *testing.T) {
 	for _, prune := range []bool{false, true} {
 		inWorld(t, 3, func(w *world) {
 			w.cluster(3)
-			forfeited := w.follower()
-			w.close(forfeited)
+			failed := w.follower()
+			w.close(failed)
 			time.Sleep(time.Minute)
 			leader := w.leader()
-			if err := w.at(leader).ForceLeave("s"+string(rune('0'+forfeited)), prune); err != nil {
+			if err := w.at(leader).ForceLeave("s"+string(rune('0'+failed)), prune); err != nil {
 				w.Fatal(err)
 			}
-			w.becomes(leader, map[int]string{1: "2 3", 2: "1 3", 3: "1 2"}[forfeited])
+			w.waitForGroup(leader, map[int]string{1: "2 3", 2: "1 3", 3: "1 2"}[failed])
 		})
 	}
 }
@@ -193,7 +193,7 @@ func TestServerWithLostDiskGetsNewID(t *testing.T) {
 		w.start(lost, func(c *server.Config) { c.NodeID = id(9) })
 		leader := w.leader()
 		w.join(lost, leader)
-		w.becomes(leader, map[int]string{1: "2 3 9", 2: "1 3 9", 3: "1 2 9"}[lost])
+		w.waitForGroup(leader, map[int]string{1: "2 3 9", 2: "1 3 9", 3: "1 2 9"}[lost])
 		w.wantGet(lost, "key", consistent(), "v")
 		w.equal(1, 2, 3)
 	})
@@ -203,13 +203,13 @@ func TestServerWithNewAddress(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
 		w.mustPut(1, "key", "v")
-		moves := w.follower()
-		w.close(moves)
+		moved := w.follower()
+		w.close(moved)
 		w.mustPut(w.leader(), "key", "w")
-		w.copyFiles(moves, 7, dataDir)
+		w.copyFiles(moved, 7, dataDir)
 		w.start(7, func(c *server.Config) {
-			c.NodeName = "s" + string(rune('0'+moves))
-			c.NodeID = id(moves)
+			c.NodeName = "s" + string(rune('0'+moved))
+			c.NodeID = id(moved)
 		})
 		w.within(3*time.Minute, "the new address", func() bool {
 			peers, err := w.at(w.leader()).RaftPeers(w.Context(), api.QueryOptions{})
@@ -262,7 +262,7 @@ func TestClustersDoNotMerge(t *testing.T) {
 		w.wantGet(1, "key", consistent(), "one")
 		w.wantGet(2, "key", consistent(), "two")
 		if w.ids(1) != "1" || w.ids(2) != "2" {
-			w.Errorf("groups %q and %q", w.ids(1), w.ids(2))
+			w.Errorf("raft groups = %q and %q, want 1 and 2", w.ids(1), w.ids(2))
 		}
 	})
 }
@@ -317,7 +317,7 @@ func TestFailedStartReleasesEverything(t *testing.T) {
 				w.Fatal(err)
 			}
 			if _, err := server.New(w.Context(), w.config(1)); err == nil || !strings.Contains(err.Error(), "10.0.0.1:"+port) {
-				w.Errorf("port %s in use: %v", port, err)
+				w.Errorf("New() with port %s in use = %v, want an error that names the address", port, err)
 			}
 			if err := l.Close(); err != nil {
 				w.Error(err)
@@ -339,7 +339,7 @@ func TestStatusAndStats(t *testing.T) {
 			}
 			if _, err := w.at(i).RaftLeader(context.Background(),
 				api.QueryOptions{Datacenter: "dc2"}); err == nil || err.Error() != fault.TextNoPath {
-				w.Errorf("another datacenter: %v", err)
+				w.Errorf("RaftLeader() of another datacenter = %v, want the error for no path", err)
 			}
 			s := w.at(i).Stats()
 			for section, key := range map[string]string{"raft": "commit_index", "serf_lan": "members",
@@ -349,7 +349,7 @@ func TestStatusAndStats(t *testing.T) {
 				}
 			}
 			if got := s["consul"]["leader"] == "true"; got != (i == leader) {
-				w.Errorf("server %d leads: %v", i, got)
+				w.Errorf("server %d: leader = %v, want %v", i, got, i == leader)
 			}
 		}
 	})

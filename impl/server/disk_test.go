@@ -10,8 +10,8 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// stall blocks syncs on the disk of a server, of files with a suffix, until goOn is called.
-func (w *world) stall(i int, suffix string) (goOn func()) {
+// stall blocks syncs on the disk of a server, of files with a suffix, until resume is called.
+func (w *world) stall(i int, suffix string) (resume func()) {
 	end := make(chan struct{})
 	w.machine(i).Disk().Observe(func(o simdisk.Operation) <-chan struct{} {
 		if o.Op == "sync" && !o.After && strings.HasSuffix(o.Name, suffix) {
@@ -28,7 +28,7 @@ func TestStalledDiskEndsLeadership(t *testing.T) {
 		old := w.leader()
 		at := w.follower()
 		w.mustPut(at, "key", "before")
-		goOn := w.stall(old, "")
+		resume := w.stall(old, "")
 		stuck := make(chan error, 1)
 		go func() {
 			_, err := w.put(w.Context(), old, "key", "stuck")
@@ -44,7 +44,7 @@ func TestStalledDiskEndsLeadership(t *testing.T) {
 		if len(stuck) > 0 {
 			w.Errorf("a write ended that cannot know how: %v", <-stuck)
 		}
-		goOn()
+		resume()
 		if err := <-stuck; fault.Of(err) != fault.Unknown {
 			w.Errorf("%v: %v", fault.Of(err), err)
 		}
@@ -62,10 +62,10 @@ func TestDiskStallsDuringElection(t *testing.T) {
 		w.mustPut(old, "key", "before")
 		w.close(old)
 		time.Sleep(200 * time.Millisecond) // the messages under way are written
-		goOn := map[int]func(){}
+		resume := map[int]func(){}
 		leader := 0
 		for i := range w.servers {
-			goOn[i] = w.stall(i, ".wal") // a vote can be written
+			resume[i] = w.stall(i, ".wal") // a vote can be written
 		}
 		w.within(20*time.Second, "another takes itself for the leader", func() bool {
 			for i, s := range w.servers {
@@ -77,13 +77,13 @@ func TestDiskStallsDuringElection(t *testing.T) {
 		})
 		for i := range w.servers {
 			if i != leader {
-				goOn[i]()
+				resume[i]()
 			}
 		}
 		w.start(old)
 		w.join(old, 6-old-leader)
 		w.mustPut(w.leader(leader), "key", "after")
-		goOn[leader]()
+		resume[leader]()
 		time.Sleep(10 * time.Second)
 		w.wantGet(leader, "key", consistent(), "after")
 		w.equal(1, 2, 3)
@@ -94,10 +94,10 @@ func TestSlowDiskKeepsLeadership(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
 		w.leader()
-		goOn := w.stall(1, "")
+		resume := w.stall(1, "")
 		go func() {
 			time.Sleep(time.Minute)
-			goOn()
+			resume()
 		}()
 		start := time.Now()
 		w.mustPut(1, "key", "v")

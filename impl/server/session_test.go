@@ -286,9 +286,9 @@ func TestRenewalWhileOtherSessionEnds(t *testing.T) {
 		first, second := w.session(1, short), w.session(1, short)
 		first, second = min(first, second), max(first, second)
 		time.Sleep(2*ttl - 2*time.Second)
-		goOn := w.stall(1, "")
+		resume := w.stall(1, "")
 		time.Sleep(4 * time.Second)
-		time.AfterFunc(2*time.Second, goOn)
+		time.AfterFunc(2*time.Second, resume)
 		renew := func(id string) int {
 			a, err := s.SessionRenew(w.Context(), api.SessionRequest{ID: id})
 			if err != nil {

@@ -37,7 +37,7 @@ const restoreChunkSize = 128 << 10
 // maxBackupLag is how far a server may be behind the leader for WriteSnapshot.
 const maxBackupLag = 30 * time.Second
 
-// capture returns the index of the current state, and a function that writes its archive. Writes go on
+// capture returns the index of the current state, and a function that writes its archive. Writes continue
 // in the meantime.
 func (s *Server) capture() (index uint64, write func(io.Writer) error) {
 	var tx *store.Txn

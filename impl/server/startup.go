@@ -43,7 +43,7 @@ func (s *Server) checkAway(ctx context.Context) error {
 	return nil
 }
 
-// ranAfter asks a server if it ran after a time.
+// ranAfter asks a server whether it ran after a time.
 func (s *Server) ranAfter(ctx context.Context, m consensus.Server, t time.Time) bool {
 	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()

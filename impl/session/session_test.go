@@ -70,11 +70,11 @@ func TestSessionsEqualModel(t *testing.T) {
 					ended, err = session.End(tx, index, id)
 					return err
 				})
-				want, there := m.sessions[id]
-				if there != (ended != nil) || there && cmp.Diff(want, *ended) != "" {
+				want, exists := m.sessions[id]
+				if exists != (ended != nil) || exists && cmp.Diff(want, *ended) != "" {
 					t.Fatalf("ended %+v, want %+v", ended, want)
 				}
-				if there {
+				if exists {
 					delete(m.sessions, id)
 					m.index = index
 				}

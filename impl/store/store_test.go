@@ -149,12 +149,12 @@ func change(t *rapid.T, tx *store.Txn, to reference, index uint64) {
 		}
 		to.rows[name][key], to.wrote[name] = r, index
 	case "delete":
-		old, there := to.rows[name][key]
-		if there {
+		old, exists := to.rows[name][key]
+		if exists {
 			to.wrote[name] = index
 		}
-		if err := tx.Delete(name, &row{Key: key, Group: old.Group}); there != (err == nil) {
-			t.Fatalf("deleting %s, which is there %t: %v", key, there, err)
+		if err := tx.Delete(name, &row{Key: key, Group: old.Group}); exists != (err == nil) {
+			t.Fatalf("deleting %s, which is there %t: %v", key, exists, err)
 		}
 		delete(to.rows[name], key)
 	case "prefix":

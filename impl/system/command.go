@@ -28,9 +28,9 @@ type Command struct {
 	Terminal bool
 }
 
-// leftWait bounds the wait for output after a command has ended: a background process may hold the
+// outputWait bounds the wait for output after a command has ended: a background process may hold the
 // output open forever.
-const leftWait = time.Second
+const outputWait = time.Second
 
 // Run runs a command and returns its exit status. Background processes of the command continue;
 // their output is lost after a moment. If the context ends first, Run kills the command with
@@ -50,7 +50,7 @@ func Run(ctx context.Context, c Command) (int, error) {
 	cmd := exec.Command(c.Args[0], c.Args[1:]...)
 	cmd.Env = append(os.Environ(), c.Env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Stdin, c.Stdout, c.Stderr
-	cmd.WaitDelay = leftWait
+	cmd.WaitDelay = outputWait
 	var pipes outputs
 	defer pipes.detach()
 	if err := pipes.connect(cmd); err != nil {

@@ -59,14 +59,14 @@ func (o *output) copy(r *os.File) {
 			return
 		}
 		o.mu.Lock()
-		_, _ = o.to.Write(buf[:n]) // the command goes on without a reader
+		_, _ = o.to.Write(buf[:n]) // the command continues without a reader
 		o.mu.Unlock()
 	}
 }
 
-// detach waits up to leftWait for the rest of the output, and discards what comes later.
+// detach waits up to outputWait for the rest of the output, and discards what comes later.
 func (all *outputs) detach() {
-	ctx, cancel := context.WithTimeout(context.Background(), leftWait)
+	ctx, cancel := context.WithTimeout(context.Background(), outputWait)
 	defer cancel()
 	for _, o := range *all {
 		_ = o.pipe.Close() // this process has written nothing

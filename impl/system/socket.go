@@ -26,23 +26,23 @@ func ListenUnix(path string, o Owner) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := o.take(path); err != nil {
+	if err := o.apply(path); err != nil {
 		_ = l.Close() // the other error is more useful
 		return nil, err
 	}
 	return l, nil
 }
 
-// take gives a file to its owner.
-func (o Owner) take(path string) error {
-	number := func(name string, look func(string) (string, error)) (int, error) {
+// apply sets a file's owner and permissions.
+func (o Owner) apply(path string) error {
+	number := func(name string, lookup func(string) (string, error)) (int, error) {
 		if name == "" {
 			return -1, nil // unchanged
 		}
 		if n, err := strconv.Atoi(name); err == nil {
 			return n, nil
 		}
-		id, err := look(name)
+		id, err := lookup(name)
 		if err != nil {
 			return 0, err
 		}

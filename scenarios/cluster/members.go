@@ -21,7 +21,7 @@ type members struct {
 	times        []time.Duration          // until the detection, by death
 	missed       int                      // deaths that were over before the detection
 	suspectedAt  map[string]time.Duration // the last time at which the member seemed dead, for renamers
-	lastMismatch string                   // the agent that last saw a live one otherwise
+	lastMismatch string                   // the last agent that saw a live member as not alive
 }
 
 // member is the true state of an agent.
@@ -40,7 +40,7 @@ func (m *members) result() verdict.Detection {
 	return verdict.Detection{Time: spread.Of(m.times), Missed: m.missed}
 }
 
-// poll records deaths, detections and returns.
+// poll records deaths, detections and restarts.
 func (m *members) poll() {
 	c := m.cluster
 	for _, name := range c.Plan.MemberNames()[len(m.all):] { // the nodes are added after the monitor

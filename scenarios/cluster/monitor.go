@@ -25,7 +25,7 @@ const LookEvery = 50 * time.Millisecond
 // CheckEvery is the interval of checks that read the catalog.
 const CheckEvery = time.Second / 5
 
-// Monitor checks the invariants of a cluster from outside while the run goes on.
+// Monitor checks the invariants of a cluster from outside during the run.
 type Monitor struct {
 	cluster  *Cluster
 	servers  []string   // of one raft group

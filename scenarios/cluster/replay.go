@@ -15,7 +15,7 @@ import (
 	"tribune/scenarios/verdict"
 )
 
-// replayLimit is the time for which the servers may go on applying committed entries while their
+// replayLimit is the time for which the servers may keep applying committed entries while their
 // state is compared with the replay.
 const replayLimit = 5 * time.Second
 

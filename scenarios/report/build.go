@@ -92,10 +92,10 @@ func (r Run) rerunCommand(more ...string) string {
 	return strings.Join(slices.Concat(words, r.seed(), r.Flags, more, []string{r.File}), " ")
 }
 
-// explain is the command that describes the generated plan. The log level does not change it.
+// explain returns the command that describes the generated plan. The log level does not change it.
 func (r Run) explain() string {
-	drawn := slices.DeleteFunc(slices.Clone(r.Flags), func(flag string) bool { return flag == "-v" })
-	return strings.Join(slices.Concat([]string{"simctl explain"}, r.seed(), drawn, []string{r.File}), " ")
+	flags := slices.DeleteFunc(slices.Clone(r.Flags), func(flag string) bool { return flag == "-v" })
+	return strings.Join(slices.Concat([]string{"simctl explain"}, r.seed(), flags, []string{r.File}), " ")
 }
 
 func (r Run) seed() []string { return []string{"-seed", strconv.FormatUint(r.Plan.Seed, 10)} }

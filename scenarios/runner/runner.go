@@ -44,7 +44,7 @@ type Progress struct {
 	Missing  []string // conditions that the healed cluster did not reach in time
 }
 
-// Listener receives the output of a run while it goes on. Each field may be nil.
+// Listener receives the output of a run while it is in progress. Each field may be nil.
 type Listener = runs.Listener[Progress]
 
 // Death is the error of a run whose process ended without a result.

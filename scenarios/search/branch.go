@@ -23,7 +23,7 @@ func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) s
 	s = s.of(parent)
 	c := parent
 	c.Branches = nemesis.Before(c.Branches, at)
-	c.Allow.MissedFaults, c.Strict = true, false // a short future exercises less
+	c.Allow.MissedFaults, c.Strict = true, false // a short continuation exercises less
 	limit := math.MaxInt
 	if between := s.From.Explore.Faults; len(between) == 2 {
 		limit = between[1] - len(c.AllFaults())

@@ -85,7 +85,7 @@ func (s *resolver) resolve(ctx context.Context, h host.Host, _ *slog.Logger) err
 	next, count := 0, len(agents) // the first turn has all agents connect to their servers
 	for turn := uint16(0); ; turn++ {
 		for range count {
-			s.ask(ctx, h.Network(), agents[next], turn)
+			s.query(ctx, h.Network(), agents[next], turn)
 			next = (next + 1) % len(agents)
 		}
 		count = s.perTurn()
@@ -103,8 +103,8 @@ func (s *resolver) perTurn() int {
 	return min(n, max(maxResolvedAgents, n/resolveShare))
 }
 
-// ask asks the DNS of an agent all questions.
-func (s *resolver) ask(ctx context.Context, n host.Network, agent string, id uint16) {
+// query asks the DNS of an agent all questions.
+func (s *resolver) query(ctx context.Context, n host.Network, agent string, id uint16) {
 	for _, q := range questions(s.machines.ByAgent[agent].Group) {
 		asked := s.World.Now()
 		found, err := lookup(ctx, n, agent, q.name, id)
@@ -195,14 +195,14 @@ func (s *resolver) resolvedInTime(agent string, q question, r resolution) {
 	}
 	dead := machine.SuspicionBound(len(s.Plan.MemberNames())) + dnsLag
 	for _, m := range s.machines.Groups[s.machines.ByAgent[agent].Group] {
-		there := slices.Contains(r.found, m.Address)
+		listed := slices.Contains(r.found, m.Address)
 		changed := m.Changed[q.service]
 		switch {
-		case m.Stopped > 0 && there && r.asked-m.Stopped > dead:
+		case m.Stopped > 0 && listed && r.asked-m.Stopped > dead:
 			s.World.Violate("DNS", "%s names %s of %s at %v, which died at %v", agent, q.name, m.Agent, r.asked, m.Stopped)
-		case m.Stopped == 0 && changed > 0 && r.asked-changed > machine.Detection+dnsLag && there != m.Up(q.service):
+		case m.Stopped == 0 && changed > 0 && r.asked-changed > machine.Detection+dnsLag && listed != m.Up(q.service):
 			s.World.Violate("DNS", "%s names %s of %s at %v: %t, which is up since %v: %t", agent, q.name, m.Agent,
-				r.asked, there, changed, m.Up(q.service))
+				r.asked, listed, changed, m.Up(q.service))
 		}
 	}
 }

@@ -101,9 +101,9 @@ func failureReason(reached func() (bool, string)) string {
 // with changes a value while it asks for the reason.
 func with[T any](value *T, other T, reached func() (bool, string)) func() string {
 	return func() string {
-		was := *value
+		old := *value
 		*value = other
-		defer func() { *value = was }()
+		defer func() { *value = old }()
 		return failureReason(reached)
 	}
 }
@@ -112,9 +112,9 @@ func with[T any](value *T, other T, reached func() (bool, string)) func() string
 func (h *healed) without(reached func() (bool, string)) func() string {
 	return func() string {
 		agents := h.Agents()
-		was := maps.Clone(agents)
+		old := maps.Clone(agents)
 		clear(agents)
-		defer maps.Copy(agents, was)
+		defer maps.Copy(agents, old)
 		return failureReason(reached)
 	}
 }
@@ -133,7 +133,7 @@ func (h *healed) errors() map[string]func() string {
 			return failureReason((&wan{shared: h.shared, routes: []route{{0, 1}}}).settled)
 		},
 		"Converge, a server that lags": func() string {
-			h.ask(func(c *capi.Client) error {
+			h.send(func(c *capi.Client) error {
 				_, err := c.KV().Put(&capi.KVPair{Key: "y"}, nil)
 				return err
 			})
@@ -172,7 +172,7 @@ func (h *healed) errors() map[string]func() string {
 // registrations are errors in the catalog.
 func (h *healed) registrations() map[string]func() string {
 	registered := func(c *capi.CatalogRegistration) string {
-		h.ask(func(k *capi.Client) error {
+		h.send(func(k *capi.Client) error {
 			_, err := k.Catalog().Register(c, nil)
 			return err
 		})
@@ -181,7 +181,7 @@ func (h *healed) registrations() map[string]func() string {
 	on := capi.CatalogRegistration{Node: "a1", SkipNodeUpdate: true}
 	return map[string]func() string{
 		"Services, another node": func() string {
-			defer h.ask(func(c *capi.Client) error {
+			defer h.send(func(c *capi.Client) error {
 				_, err := c.Catalog().Deregister(&capi.CatalogDeregistration{Node: "stranger"}, nil)
 				return err
 			})
@@ -205,8 +205,8 @@ func (h *healed) registrations() map[string]func() string {
 	}
 }
 
-// ask makes a client send a request to a server, and waits for the response.
-func (h *healed) ask(request func(c *capi.Client) error) {
+// send makes a client send a request to a server, and waits for the response.
+func (h *healed) send(request func(c *capi.Client) error) {
 	n := h.addNode(fmt.Sprint("asks", len(h.World.Nodes())))
 	n.Start(func(_ context.Context, host host.Host, _ *slog.Logger) error {
 		c, err := h.newClient(0, n.Name(), host.Network(), h.Timeout())
@@ -225,11 +225,11 @@ func (h *healed) ask(request func(c *capi.Client) error) {
 func (h *healed) setLastResponse(change func(*resolution)) func() string {
 	return func() string {
 		const question = "a1 " + machine.Web + ".service"
-		was := h.services.dns.last[question]
-		other := was
+		old := h.services.dns.last[question]
+		other := old
 		change(&other)
 		h.services.dns.last[question] = other
-		defer func() { h.services.dns.last[question] = was }()
+		defer func() { h.services.dns.last[question] = old }()
 		return failureReason(h.services.settled)
 	}
 }

@@ -114,7 +114,7 @@ func catalogRequest(node string) api.CatalogRequest {
 	return api.CatalogRequest{Node: node, QueryOptions: api.QueryOptions{AllowStale: true}}
 }
 
-// checkGroup checks a group of agents in the leader's catalog while the run goes on. Groups take turns, so the cost
+// checkGroup checks a group of agents in the leader's catalog during the run. Groups take turns, so the cost
 // does not grow with their number.
 func (s *services) checkGroup() {
 	if s.Plan.Scenario.Workload.Groups[spec.Renamers] > 0 {
@@ -194,9 +194,9 @@ func (s *services) lost(nodes []api.Node, index uint64) {
 	byName := func(n api.Node, name string) int { return strings.Compare(n.Node, name) }
 	for _, name := range s.Plan.AgentNames() {
 		at, known := s.enrolled[name]
-		switch _, there := slices.BinarySearchFunc(nodes, name, byName); {
+		switch _, found := slices.BinarySearchFunc(nodes, name, byName); {
 		case s.records[name].renamed, s.records[name].forcedOut:
-		case there:
+		case found:
 			s.enrolled[name] = max(at, index)
 		case known && index >= at: // the leader is not behind
 			delete(s.enrolled, name)
@@ -248,12 +248,12 @@ func (s *services) whole() (bool, string) {
 		if a == nil {
 			return false, name + " does not run"
 		}
-		there, err := cluster.Ask(s.Cluster, (*server.Server).NodeServices, catalogRequest(name))
+		found, err := cluster.Ask(s.Cluster, (*server.Server).NodeServices, catalogRequest(name))
 		if err != nil {
 			return false, err.Error()
 		}
 		own := a.Local().Node().TaggedAddresses
-		if there.Node == nil || !maps.Equal(own, there.Node.TaggedAddresses) {
+		if found.Node == nil || !maps.Equal(own, found.Node.TaggedAddresses) {
 			return false, fmt.Sprintf("the catalog lacks addresses of %s: %v", name, own)
 		}
 	}
@@ -305,15 +305,15 @@ func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 	if err != nil {
 		return false, err.Error()
 	}
-	var there []string
+	var found []string
 	for _, n := range nodes.Items {
 		if !strings.HasPrefix(n.Node, externalNode) {
-			there = append(there, n.Node)
+			found = append(found, n.Node)
 		}
 	}
 	want := slices.Clone(s.Plan.MemberNames())
-	if slices.Sort(want); !slices.Equal(there, want) {
-		return false, fmt.Sprintf("the catalog has the nodes %v", there)
+	if slices.Sort(want); !slices.Equal(found, want) {
+		return false, fmt.Sprintf("the catalog has the nodes %v", found)
 	}
 	return s.dns.resolved()
 }

@@ -29,7 +29,7 @@ func (t *tenant) anyName() string { return t.names()[t.rng.IntN(len(t.names()))]
 // watched returns the name of a key and a service that all the tenant's tokens may read.
 func (t *tenant) watched() string { return "watched-" + t.name }
 
-func (t *tenant) drawRules(n int) (rules aclmodel.Rules) {
+func (t *tenant) randomRules(n int) (rules aclmodel.Rules) {
 	for _, resource := range []string{"key", "service"} {
 		for range n {
 			r := aclmodel.Rule{Resource: resource, Name: t.anyName(), Prefix: t.rng.IntN(2) == 0}
@@ -43,8 +43,8 @@ func (t *tenant) drawRules(n int) (rules aclmodel.Rules) {
 	return rules
 }
 
-// persist repeats a step until it succeeds, and reports whether it did before ctx ended.
-func persist(ctx context.Context, step func(context.Context) error) bool {
+// retryUntilSuccess repeats a step until it succeeds, and reports whether it did before ctx ended.
+func retryUntilSuccess(ctx context.Context, step func(context.Context) error) bool {
 	for ; ctx.Err() == nil; sleep(ctx, retryEvery) {
 		if step(ctx) == nil {
 			return true
@@ -60,13 +60,13 @@ func (t *tenant) asManager(ctx context.Context) *api.WriteOptions {
 }
 
 func (t *tenant) setUp(ctx context.Context) bool {
-	t.baseRules = append(t.drawRules(1),
+	t.baseRules = append(t.randomRules(1),
 		aclmodel.Rule{Resource: "node", Prefix: true, Level: aclmodel.Read},
 		aclmodel.Rule{Resource: "key", Name: t.watched(), Level: aclmodel.Read},
 		aclmodel.Rule{Resource: "service", Name: t.watched(), Level: aclmodel.Read})
 	// The data come before the tokens, so even a stale state that has a token has all data.
-	return persist(ctx, t.bootstrap) && persist(ctx, t.findManagement) && persist(ctx, t.createData) &&
-		persist(ctx, t.createPermanent)
+	return retryUntilSuccess(ctx, t.bootstrap) && retryUntilSuccess(ctx, t.findManagement) && retryUntilSuccess(ctx, t.createData) &&
+		retryUntilSuccess(ctx, t.createPermanent)
 }
 
 // bootstrap asks for the first management token. It returns nil if that exists by now.
@@ -166,7 +166,7 @@ func (t *tenant) cycleToken(ctx context.Context, users *sync.WaitGroup) {
 		}
 		return
 	}
-	at, rules := t.agentFor(0), t.drawRules(2)
+	at, rules := t.agentFor(0), t.randomRules(2)
 	acl := t.servers[at].ACL()
 	policy, _, err := acl.PolicyCreate(&api.ACLPolicy{Name: t.value(), Rules: rules.String()}, t.asManager(ctx))
 	if err != nil {
@@ -200,7 +200,7 @@ func (t *tenant) handOut(ctx context.Context, users *sync.WaitGroup, k *token) {
 func (t *tenant) changeRules(ctx context.Context, users *sync.WaitGroup, k *token, policy *api.ACLPolicy) {
 	for range t.rng.IntN(4) {
 		t.pause(ctx, changePause)
-		at, rules := t.agentFor(0), t.drawRules(2)
+		at, rules := t.agentFor(0), t.randomRules(2)
 		for _, name := range t.names() {
 			users.Go(func() {
 				t.pause(ctx, t.Plan.Scenario.Disk.Sync.Duration+100*time.Microsecond) // to follow the change into the log
@@ -232,7 +232,7 @@ func (t *tenant) revoke(ctx context.Context, users *sync.WaitGroup, k *token) {
 	users.Go(func() { t.use(ctx, k, t.agentFor(k.home), blockingRequest, t.watched()) })
 	t.pause(ctx, changePause)
 	v := t.begin(k, aclmodel.Version{})
-	if !persist(ctx, func(ctx context.Context) error { return t.deleteToken(ctx, k) }) {
+	if !retryUntilSuccess(ctx, func(ctx context.Context) error { return t.deleteToken(ctx, k) }) {
 		return
 	}
 	v.Acknowledged = t.World.Now()

@@ -63,7 +63,7 @@ func (k *keyWatcher) turn(ctx context.Context) error {
 	}
 	k.answered = k.World.Now()
 	if meta.LastIndex == k.index {
-		k.missed(start, k.key, func(key string) (watched, there bool) { return key == k.key, pair != nil })
+		k.missed(start, k.key, func(key string) (watched, exists bool) { return key == k.key, pair != nil })
 	}
 	value := ""
 	if pair != nil {

@@ -98,7 +98,7 @@ func (p *prefixWatcher) turn(ctx context.Context) error {
 		return nil
 	}
 	if !p.stale && meta.LastIndex == p.index {
-		p.missed(start, watchedPrefix+"*", func(key string) (watched, there bool) {
+		p.missed(start, watchedPrefix+"*", func(key string) (watched, exists bool) {
 			return strings.HasPrefix(key, watchedPrefix), slices.ContainsFunc(pairs,
 				func(p *capi.KVPair) bool { return p.Key == key })
 		})

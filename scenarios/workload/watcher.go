@@ -52,13 +52,13 @@ func (s *shared) clientTimeout(wait time.Duration) time.Duration {
 // write was called later, surely changed a watched key, and was acknowledged long enough before the query
 // could end. (The query may seem to end later, if its response was delayed.) For a key, is returns if it is
 // watched, and if the response has it: then no delete can have found it.
-func (c *client) missed(start time.Duration, watching string, is func(key string) (watched, there bool)) {
+func (c *client) missed(start time.Duration, watching string, is func(key string) (watched, exists bool)) {
 	now := c.World.Now()
 	end := min(start+c.Plan.Scenario.Earliest(c.wait), now) - watchSlack
 	for i := len(c.history) - 1; i >= 0 && c.history[i].Return > start; i-- {
 		o := c.history[i]
-		watched, there := is(o.Key)
-		if !watched || o.Outcome != linearizability.OK || o.Call <= start || o.Return >= end || !changes(o, there) {
+		watched, exists := is(o.Key)
+		if !watched || o.Outcome != linearizability.OK || o.Call <= start || o.Return >= end || !changes(o, exists) {
 			continue
 		}
 		// A paused leader may have queries that end while it is paused. When it resumes, it responds to them
@@ -72,16 +72,16 @@ func (c *client) missed(start time.Duration, watching string, is func(key string
 }
 
 // changes reports whether a successful write surely changed its key, which exists afterwards or not.
-func changes(o linearizability.Op, there bool) bool {
+func changes(o linearizability.Op, exists bool) bool {
 	switch o.Kind {
 	case linearizability.Put:
 		return true
 	case linearizability.CAS:
 		return o.Done
 	case linearizability.Delete:
-		return there
+		return exists
 	case linearizability.DeleteCAS:
-		return there && o.Done
+		return exists && o.Done
 	}
 	return false
 }

@@ -22,10 +22,10 @@ type Command struct {
 
 // commands lists all commands: for moving, for the program's state, and for its machines.
 func (s *Session) commands() []Command {
-	return slices.Concat(moving(), s.program.Commands, machines())
+	return slices.Concat(moveCommands(), s.program.Commands, machineCommands())
 }
 
-func moving() []Command {
+func moveCommands() []Command {
 	return []Command{
 		{"goto", "TIME|#N|start|end", "go to a virtual time or an event",
 			"goto 12.5s, goto +2s, goto -100ms, goto #12345, goto start, goto end.\nFor a time, the debugger " +
@@ -51,7 +51,7 @@ to the next hit of that one; simctl triggers lists the triggers.
 	}
 }
 
-func machines() []Command {
+func machineCommands() []Command {
 	return []Command{
 		{"nodes", "", "list the nodes with their state", "", nodesCommand},
 		{"goroutines", "[NODE] [REGEXP]", "list goroutines, with the reason and the start of their wait",
@@ -102,18 +102,18 @@ func (s *Session) Do(ctx context.Context, line string) error {
 
 // lookup returns the command with a name, or with a unique prefix of a name.
 func (s *Session) lookup(name string) (Command, error) {
-	var fit []Command
+	var matches []Command
 	var names []string
 	for _, c := range s.commands() {
 		if c.Name == name {
 			return c, nil
 		}
 		if strings.HasPrefix(c.Name, name) && c.Do != nil {
-			fit = append(fit, c)
+			matches = append(matches, c)
 			names = append(names, c.Name)
 		}
 	}
-	switch len(fit) {
+	switch len(matches) {
 	case 0:
 		names = names[:0]
 		for _, c := range s.commands() {
@@ -121,7 +121,7 @@ func (s *Session) lookup(name string) (Command, error) {
 		}
 		return Command{}, fmt.Errorf("there is no command %q%s; help lists them", name, text.DidYouMean(name, names))
 	case 1:
-		return fit[0], nil
+		return matches[0], nil
 	}
 	return Command{}, fmt.Errorf("%q is ambiguous: %s", name, strings.Join(names, ", "))
 }
@@ -147,19 +147,19 @@ func (s *Session) help(name string) error {
 
 // Complete returns the completions of the last word of a line, sorted: commands, then their arguments.
 func (s *Session) Complete(line string) []string {
-	name, arg, further := strings.Cut(strings.TrimLeft(line, " "), " ")
+	name, arg, hasArg := strings.Cut(strings.TrimLeft(line, " "), " ")
 	var words []string
-	if !further {
+	if !hasArg {
 		for _, c := range s.commands() {
 			words = append(words, c.Name)
 		}
-		return begin(words, name)
+		return withPrefix(words, name)
 	}
 	if name == "help" || name == "diff" && !strings.Contains(strings.TrimLeft(arg, " "), " ") {
 		return s.Complete(strings.TrimLeft(arg, " "))
 	}
 	if name == "diff" {
-		return begin(slices.Clone(s.nodes), arg[strings.LastIndex(arg, " ")+1:])
+		return withPrefix(slices.Clone(s.nodes), arg[strings.LastIndex(arg, " ")+1:])
 	}
 	c, err := s.lookup(name)
 	if err != nil || strings.Contains(strings.TrimLeft(arg, " "), " ") {
@@ -179,11 +179,11 @@ func (s *Session) Complete(line string) []string {
 	if c.Name == "goto" {
 		words = append(words, "start", "end")
 	}
-	return begin(words, strings.TrimLeft(arg, " "))
+	return withPrefix(words, strings.TrimLeft(arg, " "))
 }
 
-func begin(words []string, with string) []string {
-	words = slices.DeleteFunc(words, func(w string) bool { return !strings.HasPrefix(w, with) })
+func withPrefix(words []string, prefix string) []string {
+	words = slices.DeleteFunc(words, func(w string) bool { return !strings.HasPrefix(w, prefix) })
 	slices.Sort(words)
 	return words
 }
@@ -204,11 +204,11 @@ func diffCommand(ctx context.Context, s *Session, arg string) error {
 	var lines [2][]string
 	for i, node := range words[1:] {
 		var b strings.Builder
-		aside := *s
-		aside.out = &b
-		err := c.Do(ctx, &aside, node)
-		s.seen = aside.seen
-		s.diverged = aside.diverged
+		captured := *s
+		captured.out = &b
+		err := c.Do(ctx, &captured, node)
+		s.seen = captured.seen
+		s.diverged = captured.diverged
 		if err != nil {
 			return err
 		}

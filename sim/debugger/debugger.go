@@ -95,10 +95,10 @@ type snapshot struct {
 // New begins a session at the first event of a run. It writes to out.
 func New(r Run, p Program, out io.Writer) *Session {
 	s := &Session{run: r, program: p, out: out, notes: out}
-	there := map[string]bool{}
+	known := map[string]bool{}
 	for _, e := range r.Events {
-		if e.Node != "" && !there[e.Node] {
-			there[e.Node] = true
+		if e.Node != "" && !known[e.Node] {
+			known[e.Node] = true
 			s.nodes = append(s.nodes, e.Node)
 		}
 	}

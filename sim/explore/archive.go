@@ -100,7 +100,7 @@ type sampler[C any] struct {
 
 func (l sampler[C]) empty() bool { return len(l.origins) == 0 }
 
-func (l sampler[C]) draw(rng *rand.Rand) *origin[C] {
+func (l sampler[C]) sample(rng *rand.Rand) *origin[C] {
 	i, _ := slices.BinarySearch(l.sums, rng.Float64()*l.sums[len(l.sums)-1])
 	return l.origins[i]
 }

@@ -166,12 +166,12 @@ func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 		case e.options.Unguided || len(e.corpus) == 0 || rng.IntN(freshOneIn) == 0:
 			r.Case = e.subject.Fresh(number)
 		case len(origins) > 0 && rng.IntN(varyOneIn) != 0:
-			o := origins[rng.IntN(len(origins))].draw(rng)
+			o := origins[rng.IntN(len(origins))].sample(rng)
 			r.Branched = true
 			r.Case = e.subject.(Brancher[C]).Branch(number, o.c, o.at)
 		case !byBlocks.empty() && rng.IntN(2) == 0:
 			r.Varied = true
-			r.Case = e.subject.Vary(number, byBlocks.draw(rng).c, e.choose(rng))
+			r.Case = e.subject.Vary(number, byBlocks.sample(rng).c, e.choose(rng))
 		default:
 			r.Varied = true
 			r.Case = e.subject.Vary(number, e.choose(rng), e.choose(rng))

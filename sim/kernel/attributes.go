@@ -12,17 +12,17 @@ import (
 )
 
 func fstatat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	about, _, err := p.lookupAt(c, c.Args[3])
+	info, _, err := p.lookupAt(c, c.Args[3])
 	if err == 0 {
-		put(c, 2, about.linux())
+		put(c, 2, info.linux())
 	}
 	return 0, err
 }
 
 func fstat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	about, _, err := p.lookupDescriptor(c)
+	info, _, err := p.lookupDescriptor(c)
 	if err == 0 {
-		put(c, 1, about.linux())
+		put(c, 1, info.linux())
 	}
 	return 0, err
 }
@@ -35,8 +35,8 @@ func faccessat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if uint32(c.Args[2])&^(accessRead|accessWrite|accessExecute) != 0 {
 		return 0, unix.EINVAL
 	}
-	about, _, err := p.lookupAt(c, c.Args[3])
-	if err == 0 && c.Args[2]&accessExecute != 0 && about.mode&0o111 == 0 && !about.isDir() {
+	info, _, err := p.lookupAt(c, c.Args[3])
+	if err == 0 && c.Args[2]&accessExecute != 0 && info.mode&0o111 == 0 && !info.isDir() {
 		err = unix.EACCES
 	}
 	return 0, err
@@ -59,11 +59,11 @@ func fchmodat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Number == unix.SYS_FCHMODAT {
 		c = c.Set(3, 0)
 	}
-	about, f, err := p.lookupAt(c, c.Args[3])
+	info, f, err := p.lookupAt(c, c.Args[3])
 	switch {
 	case err != 0:
 		return 0, err
-	case about.mode&unix.S_IFMT == unix.S_IFLNK:
+	case info.mode&unix.S_IFMT == unix.S_IFLNK:
 		return 0, unix.EOPNOTSUPP
 	}
 	mode := fileMode(c.Args[2])

@@ -71,11 +71,11 @@ func inotifyAdd(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	name := l.name
-	about, _, err := p.lookup(name)
+	info, _, err := p.lookup(name)
 	switch {
 	case err != 0:
 		return 0, err
-	case mask&unix.IN_ONLYDIR != 0 && !about.isDir():
+	case mask&unix.IN_ONLYDIR != 0 && !info.isDir():
 		return 0, unix.ENOTDIR
 	case mask&unix.IN_ALL_EVENTS == 0:
 		return 0, unix.EINVAL

@@ -57,10 +57,10 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	old, _ := p.view.Open(l.name) // the disk reports an error again
 	if old != nil {
-		switch about := statOf(old); {
-		case !about.isDir() && flags&unix.O_DIRECTORY != 0:
+		switch info := statOf(old); {
+		case !info.isDir() && flags&unix.O_DIRECTORY != 0:
 			return 0, unix.ENOTDIR
-		case about.isDir() && flags&(unix.O_ACCMODE|unix.O_CREAT|unix.O_TRUNC) == unix.O_RDONLY:
+		case info.isDir() && flags&(unix.O_ACCMODE|unix.O_CREAT|unix.O_TRUNC) == unix.O_RDONLY:
 			return p.add(&directory{file: old}, flags), 0
 		}
 	}
@@ -174,7 +174,7 @@ func unlinkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	rmdir := c.Args[2]&unix.AT_REMOVEDIR != 0
-	switch about, err := p.peek(l.name); {
+	switch info, err := p.peek(l.name); {
 	case err != 0: // the disk reports it
 	case rmdir && l.last == ".":
 		return 0, unix.EINVAL
@@ -182,9 +182,9 @@ func unlinkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.ENOTEMPTY
 	case rmdir && l.name == "/":
 		return 0, unix.EBUSY
-	case about.isDir() && !rmdir:
+	case info.isDir() && !rmdir:
 		return 0, unix.EISDIR
-	case !about.isDir() && (rmdir || l.slash):
+	case !info.isDir() && (rmdir || l.slash):
 		return 0, unix.ENOTDIR
 	}
 	return 0, errno(p.Disk.Remove(l.name))
@@ -207,7 +207,7 @@ func renameat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	about, fromErr := p.peek(from.name)
+	info, fromErr := p.peek(from.name)
 	switch _, toErr := p.peek(to.name); {
 	case from.dots(), to.dots() && !keep:
 		return 0, unix.EBUSY
@@ -219,7 +219,7 @@ func renameat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, toErr
 	case toErr == 0 && keep:
 		return 0, unix.EEXIST
-	case !about.isDir() && (from.slash || to.slash):
+	case !info.isDir() && (from.slash || to.slash):
 		return 0, unix.ENOTDIR
 	}
 	return 0, errno(p.Disk.Move(from.name, to.name))
@@ -250,11 +250,11 @@ func fchdir(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 // change makes the result of a lookup the working directory.
-func (p *Process) change(about fileStat, dir *simdisk.File, err syscall.Errno) syscall.Errno {
+func (p *Process) change(info fileStat, dir *simdisk.File, err syscall.Errno) syscall.Errno {
 	switch {
 	case err != 0:
 		return err
-	case !about.isDir():
+	case !info.isDir():
 		return unix.ENOTDIR
 	}
 	p.dir = dir

@@ -120,8 +120,8 @@ func split(name string) []string {
 
 // isDirectory returns the error of using a name as a directory.
 func (p *Process) isDirectory(name string) syscall.Errno {
-	about, err := p.peek(name)
-	if err == 0 && !about.isDir() {
+	info, err := p.peek(name)
+	if err == 0 && !info.isDir() {
 		return unix.ENOTDIR
 	}
 	return err

@@ -211,7 +211,7 @@ esac
 	}
 	_ = cmd.Wait() // the test in it fails
 	if !strings.Contains(output.String(), "interrupt, build tribune/sim/detrt/canary: context canceled") {
-		t.Errorf("the build said\n%s", output.String())
+		t.Errorf("the build did not report the interrupt:\n%s", output.String())
 	}
 	if err := compiler.SetReadDeadline(time.Now().Add(2 * time.Minute)); err != nil {
 		t.Fatal(err)

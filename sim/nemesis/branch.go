@@ -139,7 +139,7 @@ func (c Topology) DrawBranched(faults []Fault, seed uint64, duration time.Durati
 
 // redraw draws the nodes and the jitter of an injection again, given that it has not begun before at.
 func (c Topology) redraw(s Injection, at time.Duration, r *rand.Rand) Injection {
-	c.drawNodes(&s, r)
+	c.pickNodes(&s, r)
 	jitter := s.Jitter.Duration
 	due := s.At.Duration + time.Duration(s.Turn)*s.Every.Duration
 	switch earliest := max(due, at); {

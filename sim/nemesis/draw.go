@@ -92,7 +92,7 @@ func (c Topology) injections(id string, f Fault, r *rand.Rand, end time.Duration
 	var all []Injection
 	for at := f.At.Duration; at <= end; at += f.Every.Duration {
 		st := Injection{Fault: f, Begin: at, For: c.duration(f), ID: id, Turn: len(all)}
-		c.drawNodes(&st, r)
+		c.pickNodes(&st, r)
 		if f.Jitter.Duration > 0 {
 			st.Begin += time.Duration(r.Int64N(int64(f.Jitter.Duration)))
 		}
@@ -113,7 +113,7 @@ func (c Topology) triggered(id string, f Fault, r *rand.Rand) []Injection {
 	var all []Injection
 	for turn := range f.Times {
 		st := Injection{Fault: f, Begin: f.At.Duration, For: c.duration(f), Later: f.After.Duration, ID: id, Turn: turn}
-		c.drawNodes(&st, r)
+		c.pickNodes(&st, r)
 		if f.Jitter.Duration > 0 {
 			st.Later += time.Duration(r.Int64N(int64(f.Jitter.Duration)))
 		}
@@ -122,8 +122,8 @@ func (c Topology) triggered(id string, f Fault, r *rand.Rand) []Injection {
 	return all
 }
 
-// drawNodes chooses the nodes of an injection.
-func (c Topology) drawNodes(s *Injection, r *rand.Rand) {
+// pickNodes chooses the nodes of an injection.
+func (c Topology) pickNodes(s *Injection, r *rand.Rand) {
 	for _, word := range s.nodeWords() {
 		if role, _ := c.role(word); role.Unless != "" {
 			s.Candidates = shuffle(c.Servers, r)

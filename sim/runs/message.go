@@ -84,7 +84,7 @@ type Listener[P any] struct {
 	Line     func(string)
 	Trace    io.Writer
 
-	look func(look.Seen)
+	onSnapshot func(look.Seen)
 }
 
 // receive reads a run's output to its end.
@@ -114,7 +114,7 @@ func receive[P any](from io.Reader, l Listener[P], result any) (f Facts, err err
 			complete = true
 			var s look.Seen
 			if err = json.Unmarshal(b, &s); err == nil {
-				l.look(s)
+				l.onSnapshot(s)
 			}
 		default:
 			err = l.dispatch(head[0], b)
@@ -125,7 +125,7 @@ func receive[P any](from io.Reader, l Listener[P], result any) (f Facts, err err
 	}
 }
 
-// dispatch dispatches a part that arrives during the run.
+// dispatch passes a part that arrives during the run to its callback.
 func (l Listener[P]) dispatch(part byte, b []byte) error {
 	switch part {
 	case partProgress:

@@ -133,7 +133,7 @@ func Run[P any](ctx context.Context, o Order, l Listener[P], result any) (Facts,
 func LookAt[P any](ctx context.Context, o Order, at look.Stop, l Listener[P]) (look.Seen, error) {
 	var seen look.Seen
 	o.Look = &at
-	l.look = func(s look.Seen) { seen = s }
+	l.onSnapshot = func(s look.Seen) { seen = s }
 	_, err := Run(ctx, o, l, nil)
 	return seen, err
 }

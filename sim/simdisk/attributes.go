@@ -36,8 +36,8 @@ func (a attributes) exported() Attributes {
 	}
 }
 
-// number sets the inode number when the inode gets its first name.
-func (t *tree) number(n *inode) {
+// assignInode sets the inode number when the inode gets its first name.
+func (t *tree) assignInode(n *inode) {
 	if n.inode == 0 {
 		t.inodes++
 		n.inode = t.inodes
@@ -141,7 +141,7 @@ func (v View) Provide(dir string) {
 	for _, p := range parts(dir) {
 		if at.live[p] == nil {
 			next := newDir()
-			d.number(next)
+			d.assignInode(next)
 			next.links = 1
 			at.live[p] = next
 			at.durableEntries[p] = next

@@ -51,9 +51,9 @@ func TestNamesAfterCrash(t *testing.T) {
 		name := rapid.SampledFrom(everywhere)
 		for i := range rapid.IntRange(1, 25).Draw(t, "steps") {
 			one, two := name.Draw(t, "one"), name.Draw(t, "two")
-			_, there := live[one]
+			_, exists := live[one]
 			switch step := rapid.SampledFrom([]string{"create", "create", "rename", "remove", "sync"}).Draw(t, "step"); {
-			case step == "create" && !there:
+			case step == "create" && !exists:
 				live[one] = fmt.Sprint(i)
 				f, err := d.OpenFile(one, os.O_WRONLY|os.O_CREATE, 0o600)
 				must(t, err)
@@ -61,12 +61,12 @@ func TestNamesAfterCrash(t *testing.T) {
 				must(t, err)
 				must(t, f.Sync())
 				changed(one)
-			case step == "rename" && there && one != two:
+			case step == "rename" && exists && one != two:
 				must(t, d.Rename(one, two))
 				live[two] = live[one]
 				delete(live, one)
 				changed(one, two)
-			case step == "remove" && there:
+			case step == "remove" && exists:
 				must(t, d.Remove(one))
 				delete(live, one)
 				changed(one)

@@ -94,7 +94,7 @@ func (d *Disk) change(op, name string, steps ...step) {
 		if s.target == nil {
 			delete(s.dir.live, s.name)
 		} else {
-			d.number(s.target)
+			d.assignInode(s.target)
 			s.target.links++
 			s.target.changed = s.dir.changed
 			s.dir.live[s.name] = s.target
@@ -123,10 +123,10 @@ func (d *Disk) OpenFile(name string, flag int, _ fs.FileMode) (host.File, error)
 // Open is OpenFile for a kernel.
 func (d *Disk) Open(name string, flag int) (*File, error) {
 	op := ""
-	switch there := exists(d, name); {
-	case !there && flag&os.O_CREATE != 0:
+	switch found := exists(d, name); {
+	case !found && flag&os.O_CREATE != 0:
 		op = "create"
-	case there && flag&os.O_TRUNC != 0 && flag&os.O_EXCL == 0:
+	case found && flag&os.O_TRUNC != 0 && flag&os.O_EXCL == 0:
 		op = "truncate"
 	default:
 		return d.open(name, flag)

@@ -24,7 +24,7 @@ func (v View) ProvideFile(name string, content []byte) error {
 		return pathError("provide", name, err)
 	case n == nil:
 		n = newFile()
-		d.number(n)
+		d.assignInode(n)
 		n.links = 1
 		parent.live[last(name)] = n
 	case n.isDir:

@@ -316,9 +316,9 @@ func TestOrderedNames(t *testing.T) {
 			open(t, d, "c", os.O_CREATE)
 			open(t, d, "d", os.O_CREATE)
 			d.Crash()
-			there := func(name string) bool { return simdisk.ViewOf(d).Peek(name) != nil }
-			if !there("a") || !there("b") || there("d") && !there("c") {
-				t.Errorf("seed %d leaves a: %v, b: %v, c: %v, d: %v", seed, there("a"), there("b"), there("c"), there("d"))
+			exists := func(name string) bool { return simdisk.ViewOf(d).Peek(name) != nil }
+			if !exists("a") || !exists("b") || exists("d") && !exists("c") {
+				t.Errorf("seed %d leaves a: %v, b: %v, c: %v, d: %v", seed, exists("a"), exists("b"), exists("c"), exists("d"))
 			}
 		}
 	})

@@ -178,10 +178,10 @@ func (c *conn) storeOutOfOrder(g segment) {
 	if g.end() > c.in.nxt+bufferSize {
 		return // beyond the window
 	}
-	at, there := slices.BinarySearchFunc(c.in.ahead, g.seq, func(a segment, seq uint64) int {
+	at, found := slices.BinarySearchFunc(c.in.ahead, g.seq, func(a segment, seq uint64) int {
 		return cmp.Compare(a.seq, seq)
 	})
-	if there {
+	if found {
 		if g.end() > c.in.ahead[at].end() {
 			c.in.ahead[at] = g
 		}

@@ -60,7 +60,7 @@ with its data in a folder. The same command continues the campaign. See docs/cam
 		if all, err = load(slices.Clone(rest), 0); err != nil {
 			return err
 		}
-		ensure()
+		ensureRuntime()
 		if worker.Requested() {
 			return serveCampaign(ctx, *all[0], mutant)
 		}

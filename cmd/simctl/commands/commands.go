@@ -229,5 +229,5 @@ func parse(f *flag.FlagSet, args []string) ([]string, error) {
 	}
 }
 
-// ensure replaces this process by one with the deterministic runtime. It is called after the input was checked.
-func ensure() { launch.Ensure("tribune/cmd/simctl", false) }
+// ensureRuntime replaces this process by one with the deterministic runtime. It is called after the input was checked.
+func ensureRuntime() { launch.Ensure("tribune/cmd/simctl", false) }

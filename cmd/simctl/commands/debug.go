@@ -82,7 +82,7 @@ func (c *Console) record(ctx context.Context, o debugOptions, name string) (debu
 		if err != nil {
 			return none, fmt.Errorf("%w: %w", errInput, err)
 		}
-		ensure()
+		ensureRuntime()
 		r.Binary, err = c.rebuild(r.Made, o.mutant)
 		c.printRecorded(r)
 		return r, err
@@ -91,7 +91,7 @@ func (c *Console) record(ctx context.Context, o debugOptions, name string) (debu
 	if err != nil {
 		return none, err
 	}
-	ensure()
+	ensureRuntime()
 	c.warn([]string{name}, all)
 	binary, err := buildMutant(o.mutant)
 	if err != nil {

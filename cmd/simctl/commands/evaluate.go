@@ -46,7 +46,7 @@ func evaluateVerb(ctx context.Context, args []string) error {
 	} else if *resume {
 		return fmt.Errorf("%w: -continue needs the -report of the earlier runs", errInput)
 	}
-	ensure()
+	ensureRuntime()
 	sections, err := measure(ctx, studies, o, *dir, *resume)
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ type exploreOptions struct {
 	limit       time.Duration
 	parallel    int
 	unguided    bool
-	goOn        bool
+	keepGoing   bool
 	repeatEvery uint64
 	corpus      string
 	dir         string
@@ -48,7 +48,7 @@ repeats it.`)
 	parallelVar(f, &o.parallel)
 	f.BoolVar(&o.unguided, "unguided", false, "generate every case from scratch")
 	o.guide.define(f)
-	f.BoolVar(&o.goOn, "keep-going", false, "continue after a failure")
+	f.BoolVar(&o.keepGoing, "keep-going", false, "continue after a failure")
 	f.Uint64Var(&o.repeatEvery, "again", 50, "run the first case and one in `N` twice, to check determinism; 0: never")
 	f.StringVar(&o.corpus, "corpus", "", "`FILE`: start from this scenario's cases in that corpus, and save "+
 		"new ones there")
@@ -81,7 +81,7 @@ repeats it.`)
 	if err != nil {
 		return err
 	}
-	ensure()
+	ensureRuntime()
 	var failed bool
 	for _, s := range all {
 		subject, err := o.guide.subject(*s, o.mutant, first, c.Err)
@@ -167,7 +167,7 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 		x.virtual += r.Virtual
 	}
 	x.explorer = explore.New(x.subject, explore.Options{
-		First: first, Last: last, Parallel: o.parallel, Unguided: o.unguided, Again: o.repeatEvery, KeepGoing: o.goOn,
+		First: first, Last: last, Parallel: o.parallel, Unguided: o.unguided, Again: o.repeatEvery, KeepGoing: o.keepGoing,
 		Branch: o.guide.branch,
 	}, x.record)
 	if o.corpus != "" {
@@ -276,13 +276,13 @@ func writeUnique(dir, name string, text []byte) (file string, err error) {
 		return file, err
 	}
 	for n := 2; ; n++ {
-		there, err := os.ReadFile(file)
+		existing, err := os.ReadFile(file)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			return file, os.WriteFile(file, text, 0o644)
 		case err != nil:
 			return file, err
-		case bytes.Equal(there, text):
+		case bytes.Equal(existing, text):
 			return file, nil
 		}
 		file = filepath.Join(dir, fmt.Sprintf("%s-%d.yaml", name, n))
@@ -339,12 +339,12 @@ func (x *exploration) summary() {
 			x.printf("  %6d  %s\n", hits[name], name)
 		}
 	}
-	var similar []string
+	var causes []string
 	for what := range x.groups {
-		similar = append(similar, what)
+		causes = append(causes, what)
 	}
-	slices.Sort(similar)
-	for _, what := range similar {
+	slices.Sort(causes)
+	for _, what := range causes {
 		x.printf("  %d times: %s\n", len(x.groups[what]), what)
 		x.printf("    to shrink it: simctl shrink%s %s\n", mutantOption(x.options.mutant), x.groups[what][0])
 	}

@@ -102,7 +102,7 @@ all scenarios and storms are tried against them.`)
 		}
 		files[name] = *all[0]
 	}
-	ensure()
+	ensureRuntime()
 	return newCampaign(c, o, baseline, wanted, files).run(ctx)
 }
 

@@ -148,7 +148,7 @@ func (c *Console) generated(ctx context.Context, o mutantsOptions, names []strin
 		if err := checkWritableDir("-results", o.results); err != nil {
 			return err
 		}
-		ensure()
+		ensureRuntime()
 	}
 	sources, err := launch.ModuleDir(simctlPackage)
 	if err != nil {

@@ -51,7 +51,7 @@ func (c *Console) compareSearches(ctx context.Context, o mutantsOptions, wanted 
 	if err != nil {
 		return err
 	}
-	ensure()
+	ensureRuntime()
 	x := comparison{c, o, *all[0], progress.New(c.Err)}
 	for _, m := range wanted {
 		c.printf("%s: processor time until found, in at most %d cases of %s\n", m.Name, o.bound, x.from.Name)

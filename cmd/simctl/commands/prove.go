@@ -58,7 +58,7 @@ event that differs is named.`)
 	if len(all) == 0 {
 		return fmt.Errorf("%w: give a scenario file, such as scenarios/storm.yaml", errInput)
 	}
-	ensure()
+	ensureRuntime()
 	c.warn(files, all)
 	if o.binary, err = buildMutant(o.mutant); err != nil {
 		return err

@@ -34,7 +34,7 @@ must crash again, in the same way.`)
 		return fmt.Errorf("%w: give the folder of a report", errInput)
 	}
 	dir := report.Folder(rest[0])
-	made, was, err := report.Read(dir)
+	made, recorded, err := report.Read(dir)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errInput, err)
 	}
@@ -42,18 +42,18 @@ must crash again, in the same way.`)
 		return fmt.Errorf("%w: the run was recorded without -v, which changes the fingerprint; simctl trace -kind log %s "+
 			"prints what was logged", errInput, dir)
 	}
-	ensure()
+	ensureRuntime()
 	binary, err := c.rebuild(made, mutant)
 	if err != nil {
 		return err
 	}
-	now, err := unlinkedTempFile()
+	newTrace, err := unlinkedTempFile()
 	if err != nil {
 		return err
 	}
-	defer func() { _ = now.Close() }() // it has no name
+	defer func() { _ = newTrace.Close() }() // it has no name
 	show := c.newDisplay(draw.Plan(made.Scenario, made.Seed), "")
-	listener := runner.Listener{Progress: show.progress, Trace: now}
+	listener := runner.Listener{Progress: show.progress, Trace: newTrace}
 	if *verbose {
 		listener.Line = show.print
 	}
@@ -62,23 +62,23 @@ must crash again, in the same way.`)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if was.Fingerprint == "" {
+	if recorded.Fingerprint == "" {
 		return c.compareCrashes(dir, err)
 	}
 	if err != nil {
 		return err
 	}
-	if r.Fingerprint == was.Fingerprint {
+	if r.Fingerprint == recorded.Fingerprint {
 		c.printf("the same run: fingerprint %s\n", r.Fingerprint)
 		return nil
 	}
-	c.printf("the run diverged: fingerprint %s, recorded %s\n", r.Fingerprint, was.Fingerprint)
+	c.printf("the run diverged: fingerprint %s, recorded %s\n", r.Fingerprint, recorded.Fingerprint)
 	old, err := openTrace(dir)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = old.Close() }() // only read
-	if err := c.printDifference(old, now); err != nil {
+	if err := c.printDifference(old, newTrace); err != nil {
 		return err
 	}
 	return errFailed
@@ -112,31 +112,31 @@ func (c *Console) compareCrashes(dir string, err error) error {
 	if rerr != nil {
 		return fmt.Errorf("%w: %w", errInput, rerr)
 	}
-	was, _, _ := strings.Cut(string(text), "\n")
+	recorded, _, _ := strings.Cut(string(text), "\n")
 	var died *runner.Death
 	switch {
 	case err == nil:
-		c.printf("the run has a result now; it had died: %s\n", was)
+		c.printf("the run has a result now; it had died: %s\n", recorded)
 		return errFailed
 	case !errors.As(err, &died):
 		return err
-	case died.Cause() != was:
-		c.printf("the run died in another way: %s\nit had died: %s\n", died.Cause(), was)
+	case died.Cause() != recorded:
+		c.printf("the run died in another way: %s\nit had died: %s\n", died.Cause(), recorded)
 		return errFailed
 	}
-	c.printf("the run died again: %s\n", was)
+	c.printf("the run died again: %s\n", recorded)
 	return nil
 }
 
 // printDifference names the first event in which two traces differ.
-func (c *Console) printDifference(was, is *os.File) error {
-	if _, err := is.Seek(0, io.SeekStart); err != nil {
+func (c *Console) printDifference(recorded, replayed *os.File) error {
+	if _, err := replayed.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	if _, err := was.Seek(0, io.SeekStart); err != nil {
+	if _, err := recorded.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	text, err := trace.Difference(was, is)
+	text, err := trace.Difference(recorded, replayed)
 	if text != "" {
 		c.println(text)
 	}

@@ -87,7 +87,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	if err != nil {
 		return err
 	}
-	ensure()
+	ensureRuntime()
 	c.warn(files, all)
 	if o.binary, err = o.buildAgent(); err != nil {
 		return err

@@ -44,7 +44,7 @@ file that describes the failure.`)
 	if err := shrunkFileName(out, files[0]); err != nil {
 		return err
 	}
-	ensure()
+	ensureRuntime()
 	binary, err := buildMutant(mutant)
 	if err != nil {
 		return err

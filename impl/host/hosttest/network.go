@@ -191,13 +191,13 @@ func (s stack) Dial(ctx context.Context, network, address string) (net.Conn, err
 		return nil, opError("dial", network, to, syscall.ECONNREFUSED)
 	}
 	n.port++
-	here := &conn{net: n, local: netip.AddrPortFrom(s.addr, n.port), remote: to}
-	there := &conn{net: n, local: to, remote: here.local, peer: here}
-	here.peer = there
-	n.conns = append(n.conns, here, there)
-	l.waiting = append(l.waiting, there)
+	dialed := &conn{net: n, local: netip.AddrPortFrom(s.addr, n.port), remote: to}
+	accepted := &conn{net: n, local: to, remote: dialed.local, peer: dialed}
+	dialed.peer = accepted
+	n.conns = append(n.conns, dialed, accepted)
+	l.waiting = append(l.waiting, accepted)
 	n.change.Broadcast()
-	return here, nil
+	return dialed, nil
 }
 
 // ListenUnix implements host.Network with an error: this network has no Unix sockets.
