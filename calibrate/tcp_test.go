@@ -18,13 +18,13 @@ import (
 	"tribune/netmodel"
 )
 
-// some loses packets by their numbers, in the direction of the first packet.
-type some struct {
+// selectedLoss loses packets by their numbers, in the direction of the first packet.
+type selectedLoss struct {
 	lost    []int
 	started *bool
 }
 
-func (s some) Start() netmodel.Chain {
+func (s selectedLoss) Start() netmodel.Chain {
 	if *s.started {
 		return netmodel.Bernoulli(0)
 	}
@@ -92,7 +92,7 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 			}
 			var took []time.Duration
 			for range 9 {
-				d, err := retransmitted(some{lost, new(bool)}, c.writes, c.pause)
+				d, err := retransmitted(selectedLoss{lost, new(bool)}, c.writes, c.pause)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -151,10 +151,10 @@ func retransmitted(loss netmodel.Loss, writes []int, pause time.Duration) (took 
 		return 0, err
 	}
 	defer func() { _ = to.Close() }()
-	return written(from, to, writes, pause)
+	return timeWrites(from, to, writes, pause)
 }
 
-func written(from, to net.Conn, writes []int, pause time.Duration) (time.Duration, error) {
+func timeWrites(from, to net.Conn, writes []int, pause time.Duration) (time.Duration, error) {
 	begun, failed := time.Now(), make(chan error, 1)
 	expected := 0
 	for _, size := range writes {

@@ -19,7 +19,7 @@ import (
 // live runs the agents' own gossip pools on a measured network, one member per host, and measures the error
 // of their coordinates. It adds the parts that the studies without a network leave out: the probes of
 // memberlist and the wire format.
-func live(network string, lasts time.Duration) Case {
+func live(network string, duration time.Duration) Case {
 	truth, err := netmodel.Measured(network)
 	if err != nil {
 		panic(err) // the program's own data
@@ -49,7 +49,7 @@ func live(network string, lasts time.Duration) Case {
 				return nil, err
 			}
 		}
-		time.Sleep(lasts)
+		time.Sleep(duration)
 		var errs []float64
 		for i, row := range truth.Seconds {
 			for j := range i {

@@ -27,20 +27,20 @@ func age[Response any](ctx context.Context, c *Cache, kind string, r api.Catalog
 		known.meta.Index > r.MinQueryIndex {
 		return known.response.(Response), hit(known.meta, old), nil
 	}
-	a, meta, err := once(ctx, c, r, f)
+	resp, meta, err := once(ctx, c, r, f)
 	switch {
 	case err == nil:
 	case !isUnreachable(err):
 		c.forget(id)
-		return a, meta, err
+		return resp, meta, err
 	case found && old <= wanted.StaleIfError:
 		return known.response.(Response), hit(known.meta, old), nil
 	default:
-		return a, meta, err
+		return resp, meta, err
 	}
-	c.store(id, agingResult{response: a, meta: meta, fetched: time.Now(), used: started})
+	c.store(id, agingResult{response: resp, meta: meta, fetched: time.Now(), used: started})
 	meta.Cache.Used = true
-	return a, meta, nil
+	return resp, meta, nil
 }
 
 // hit marks a response from the cache.

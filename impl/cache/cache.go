@@ -94,13 +94,13 @@ func (c *Cache) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.
 	}
 	return list(follow(ctx, c, "health", r,
 		func(ctx context.Context, r api.CatalogRequest) (api.List[api.CheckServiceNode], *api.QueryMeta, error) {
-			a, err := c.source.HealthOfService(ctx, r)
-			for i := range a.Items {
-				if a.Items[i].JSON == nil {
-					a.Items[i].JSON = new(atomic.Pointer[[]byte]) // shared by all readers, like the instance
+			resp, err := c.source.HealthOfService(ctx, r)
+			for i := range resp.Items {
+				if resp.Items[i].JSON == nil {
+					resp.Items[i].JSON = new(atomic.Pointer[[]byte]) // shared by all readers, like the instance
 				}
 			}
-			return a, &a.QueryMeta, err
+			return resp, &resp.QueryMeta, err
 		}))
 }
 
@@ -111,14 +111,14 @@ func (c *Cache) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.Lis
 	}
 	return list(follow(ctx, c, "instances", r,
 		func(ctx context.Context, r api.CatalogRequest) (api.List[api.CatalogService], *api.QueryMeta, error) {
-			a, err := c.source.ServiceNodes(ctx, r)
-			return a, &a.QueryMeta, err
+			resp, err := c.source.ServiceNodes(ctx, r)
+			return resp, &resp.QueryMeta, err
 		}))
 }
 
 // list copies the items for a reader.
-func list[Item any](a api.List[Item], meta api.QueryMeta, err error) (api.List[Item], error) {
-	return api.List[Item]{Items: slices.Clone(a.Items), QueryMeta: meta}, err
+func list[Item any](resp api.List[Item], meta api.QueryMeta, err error) (api.List[Item], error) {
+	return api.List[Item]{Items: slices.Clone(resp.Items), QueryMeta: meta}, err
 }
 
 // Services implements Source; the result ages.
@@ -126,12 +126,12 @@ func (c *Cache) Services(ctx context.Context, r api.CatalogRequest) (api.Service
 	if !r.Cache.Use {
 		return c.source.Services(ctx, r)
 	}
-	a, meta, err := age(ctx, c, "services", r,
+	resp, meta, err := age(ctx, c, "services", r,
 		func(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, *api.QueryMeta, error) {
-			a, err := c.source.Services(ctx, r)
-			return a, &a.QueryMeta, err
+			resp, err := c.source.Services(ctx, r)
+			return resp, &resp.QueryMeta, err
 		})
-	return api.ServicesResponse{Services: maps.Clone(a.Services), QueryMeta: meta}, err
+	return api.ServicesResponse{Services: maps.Clone(resp.Services), QueryMeta: meta}, err
 }
 
 // fetch queries the source. It returns the response, and a pointer to the response's metadata.
@@ -145,13 +145,13 @@ func once[Response any](ctx context.Context, c *Cache, r api.CatalogRequest,
 		Datacenter: o.Datacenter, Token: o.Token, Filter: o.Filter, AllowStale: true, MinQueryIndex: o.MinQueryIndex,
 		MaxQueryTime: o.MaxQueryTime,
 	}
-	a, meta, err := f(ctx, r)
+	resp, meta, err := f(ctx, r)
 	if err != nil {
 		c.failure.Inc()
 	} else {
 		c.success.Inc()
 	}
-	return a, *meta, err
+	return resp, *meta, err
 }
 
 // key identifies requests with the same result.

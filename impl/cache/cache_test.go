@@ -137,12 +137,12 @@ func cached(change ...func(*api.CatalogRequest)) api.CatalogRequest {
 
 // health reads a refreshed result.
 func (w world) health(change ...func(*api.CatalogRequest)) result {
-	a, err := w.cache.HealthOfService(w.Context(), cached(change...))
-	got := result{hit: a.Cache.Hit, age: a.Cache.Age, err: err}
-	for _, item := range a.Items {
+	resp, err := w.cache.HealthOfService(w.Context(), cached(change...))
+	got := result{hit: resp.Cache.Hit, age: resp.Cache.Age, err: err}
+	for _, item := range resp.Items {
 		got.name += item.Node.Node
 	}
-	if err == nil && !a.Cache.Used {
+	if err == nil && !resp.Cache.Used {
 		w.Error("the response does not say that the cache was used")
 	}
 	return got
@@ -150,9 +150,9 @@ func (w world) health(change ...func(*api.CatalogRequest)) result {
 
 // services reads an aging result.
 func (w world) services(change ...func(*api.CatalogRequest)) result {
-	a, err := w.cache.Services(w.Context(), cached(change...))
-	got := result{hit: a.Cache.Hit, age: a.Cache.Age, err: err}
-	for name := range a.Services {
+	resp, err := w.cache.Services(w.Context(), cached(change...))
+	got := result{hit: resp.Cache.Hit, age: resp.Cache.Age, err: err}
+	for name := range resp.Services {
 		got.name += name
 	}
 	return got
@@ -192,11 +192,11 @@ func TestRefreshedResult(t *testing.T) {
 func TestReadersShareJSON(t *testing.T) {
 	inWorld(t, func(w world) {
 		read := func() *atomic.Pointer[[]byte] {
-			a, err := w.cache.HealthOfService(w.Context(), cached())
-			if err != nil || len(a.Items) != 1 || a.Items[0].JSON == nil {
-				w.Fatalf("HealthOfService() = %+v, %v; want one item with its JSON", a.Items, err)
+			resp, err := w.cache.HealthOfService(w.Context(), cached())
+			if err != nil || len(resp.Items) != 1 || resp.Items[0].JSON == nil {
+				w.Fatalf("HealthOfService() = %+v, %v; want one item with its JSON", resp.Items, err)
 			}
-			return a.Items[0].JSON
+			return resp.Items[0].JSON
 		}
 		first := read()
 		if read() != first {
@@ -371,11 +371,11 @@ func TestRequestsHaveSeparateResults(t *testing.T) {
 func TestReadersGetCopies(t *testing.T) {
 	inWorld(t, func(w world) {
 		for range 2 {
-			a, err := w.cache.ServiceNodes(w.Context(), cached())
-			if err != nil || a.Items[0].Node != "10" {
-				w.Fatalf("cached read = %+v, %v; want node 10", a, err)
+			resp, err := w.cache.ServiceNodes(w.Context(), cached())
+			if err != nil || resp.Items[0].Node != "10" {
+				w.Fatalf("cached read = %+v, %v; want node 10", resp, err)
 			}
-			a.Items[0].Node = "mine"
+			resp.Items[0].Node = "mine"
 			s, err := w.cache.Services(w.Context(), cached())
 			if err != nil || len(s.Services) != 1 {
 				w.Fatalf("Services() = %+v, %v; want one service", s, err)
@@ -422,11 +422,11 @@ func TestBlockingReadOfAgingResult(t *testing.T) {
 func TestReadWithoutCache(t *testing.T) {
 	inWorld(t, func(w world) {
 		for range 2 {
-			a, err := w.cache.HealthOfService(w.Context(), api.CatalogRequest{})
+			resp, err := w.cache.HealthOfService(w.Context(), api.CatalogRequest{})
 			b, err2 := w.cache.ServiceNodes(w.Context(), api.CatalogRequest{})
 			c, err3 := w.cache.Services(w.Context(), api.CatalogRequest{})
-			if err := errors.Join(err, err2, err3); err != nil || a.Cache.Used || b.Cache.Used || c.Cache.Used {
-				w.Errorf("reads = %v %v %v, %v; want none to use the cache", a, b, c, err)
+			if err := errors.Join(err, err2, err3); err != nil || resp.Cache.Used || b.Cache.Used || c.Cache.Used {
+				w.Errorf("reads = %v %v %v, %v; want none to use the cache", resp, b, c, err)
 			}
 		}
 		if n := w.catalog.times(); n != 6 || w.cache.Len() != 0 {
@@ -443,9 +443,9 @@ func TestCloseEndsReads(t *testing.T) {
 		synctest.Wait()
 		w.cache.Close()
 		w.want(<-done, result{name: "10"})
-		if a, err := w.cache.HealthOfService(w.Context(), cached()); err != nil || a.Items[0].Node.Node != "10" ||
+		if resp, err := w.cache.HealthOfService(w.Context(), cached()); err != nil || resp.Items[0].Node.Node != "10" ||
 			w.cache.Len() != 0 {
-			w.Errorf("after it closed: %+v, %v", a, err)
+			w.Errorf("after it closed: %+v, %v", resp, err)
 		}
 	})
 }

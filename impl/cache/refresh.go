@@ -37,8 +37,8 @@ func follow[Response any](ctx context.Context, c *Cache, kind string, r api.Cata
 	c.mu.Lock()
 	if c.closed {
 		c.mu.Unlock()
-		a, meta, err := f(ctx, r)
-		return a, *meta, err
+		resp, meta, err := f(ctx, r)
+		return resp, *meta, err
 	}
 	e := c.fresh[id]
 	if e == nil {
@@ -49,8 +49,8 @@ func follow[Response any](ctx context.Context, c *Cache, kind string, r api.Cata
 	e.used = time.Now()
 	response, meta, err := c.await(ctx, e, r.QueryOptions)
 	c.mu.Unlock()
-	a, _ := response.(Response)
-	return a, meta, err
+	resp, _ := response.(Response)
+	return resp, meta, err
 }
 
 // await returns a result once there is one. Like a server, it serves a read with MinQueryIndex
@@ -113,12 +113,12 @@ func refresh[Response any](c *Cache, id string, e *refreshedResult, r api.Catalo
 	r.MaxQueryTime = api.MaxWait
 	pause := firstPause
 	for {
-		a, meta, err := once(c.ctx, c, r, f)
+		resp, meta, err := once(c.ctx, c, r, f)
 		if err == nil {
 			r.MinQueryIndex = meta.Index
 			pause = firstPause
 		}
-		if !c.fetched(id, e, a, meta, err) {
+		if !c.fetched(id, e, resp, meta, err) {
 			return
 		}
 		if err == nil {

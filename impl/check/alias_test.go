@@ -112,14 +112,14 @@ func (r *registry) NodeChecks(ctx context.Context, q api.CatalogRequest) (api.Li
 func (r *registry) NodeServices(_ context.Context, q api.CatalogRequest) (api.NodeServicesResponse, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var a api.NodeServicesResponse
+	var resp api.NodeServicesResponse
 	if q.Node == "there" {
-		a.Node = &api.Node{Node: q.Node}
+		resp.Node = &api.Node{Node: q.Node}
 	}
 	for _, s := range r.services {
-		a.Services = append(a.Services, api.NodeService{ID: s})
+		resp.Services = append(resp.Services, api.NodeService{ID: s})
 	}
-	return a, errors.Join(r.err, r.unsure)
+	return resp, errors.Join(r.err, r.unsure)
 }
 
 func (r *registry) requests() []api.CatalogRequest {

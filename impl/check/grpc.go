@@ -34,12 +34,12 @@ func (c Config) grpc(d api.CheckDefinition) probe {
 			return result{api.HealthCritical, err.Error()}
 		}
 		defer client.Close()
-		a, err := health.NewHealthClient(client).Check(ctx, &health.HealthCheckRequest{Service: service})
+		resp, err := health.NewHealthClient(client).Check(ctx, &health.HealthCheckRequest{Service: service})
 		switch {
 		case err != nil:
 			return result{api.HealthCritical, err.Error()}
-		case a.GetStatus() != health.HealthCheckResponse_SERVING:
-			return result{api.HealthCritical, fmt.Sprintf("gRPC %s serving status: %s", d.GRPC, a.GetStatus())}
+		case resp.GetStatus() != health.HealthCheckResponse_SERVING:
+			return result{api.HealthCritical, fmt.Sprintf("gRPC %s serving status: %s", d.GRPC, resp.GetStatus())}
 		}
 		return result{api.HealthPassing, fmt.Sprintf("gRPC check %s: success", d.GRPC)}
 	}

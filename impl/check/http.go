@@ -34,16 +34,16 @@ func (c Config) http(d api.CheckDefinition) probe {
 		if err != nil {
 			return result{api.HealthCritical, err.Error()}
 		}
-		a, err := client.Do(r)
+		resp, err := client.Do(r)
 		if err != nil {
 			return result{api.HealthCritical, err.Error()}
 		}
-		defer a.Body.Close()
+		defer resp.Body.Close()
 		body := tail{limit: c.outputMaxSize(d)}
-		if _, err := io.Copy(&body, a.Body); err != nil {
+		if _, err := io.Copy(&body, resp.Body); err != nil {
 			c.Logger.Warn("check could not read the response body", "error", err)
 		}
-		return result{statusOf(a.StatusCode), fmt.Sprintf("HTTP %s %s: %s Output: %s", r.Method, d.HTTP, a.Status,
+		return result{statusOf(resp.StatusCode), fmt.Sprintf("HTTP %s %s: %s Output: %s", r.Method, d.HTTP, resp.Status,
 			body.kept)}
 	}
 }

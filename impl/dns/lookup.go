@@ -55,10 +55,10 @@ func (r *request) service(q question) (reply, error) {
 func (r *request) instances(name string, tags []string) ([]api.CheckServiceNode, error) {
 	var found []api.CheckServiceNode
 	err := r.read("instances of "+name, func(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
-		a, err := r.config.Catalog.HealthOfService(ctx, api.CatalogRequest{Service: name, Tags: tags, Brief: true,
+		resp, err := r.config.Catalog.HealthOfService(ctx, api.CatalogRequest{Service: name, Tags: tags, Brief: true,
 			QueryOptions: o})
-		found = slices.DeleteFunc(a.Items, func(n api.CheckServiceNode) bool { return !r.healthy(n) })
-		return a.QueryMeta, err
+		found = slices.DeleteFunc(resp.Items, func(n api.CheckServiceNode) bool { return !r.healthy(n) })
+		return resp.QueryMeta, err
 	})
 	rand.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
 	return found, err
@@ -83,9 +83,9 @@ func statusOf(n api.CheckServiceNode) string {
 func (r *request) node(name string) (reply, error) {
 	var found *api.Node
 	err := r.read("node "+name, func(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
-		a, err := r.config.Catalog.NodeServices(ctx, api.CatalogRequest{Node: name, QueryOptions: o})
-		found = a.Node
-		return a.QueryMeta, err
+		resp, err := r.config.Catalog.NodeServices(ctx, api.CatalogRequest{Node: name, QueryOptions: o})
+		found = resp.Node
+		return resp.QueryMeta, err
 	})
 	if err != nil {
 		return reply{}, err

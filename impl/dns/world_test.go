@@ -79,13 +79,13 @@ func (f *fake) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.L
 
 func (f *fake) NodeServices(ctx context.Context, r api.CatalogRequest) (api.NodeServicesResponse, error) {
 	meta, err := f.begin(ctx, r.QueryOptions)
-	a := api.NodeServicesResponse{QueryMeta: meta}
+	resp := api.NodeServicesResponse{QueryMeta: meta}
 	for i := range f.nodes {
 		if strings.EqualFold(f.nodes[i].Node, r.Node) {
-			a.Node = &f.nodes[i]
+			resp.Node = &f.nodes[i]
 		}
 	}
-	return a, err
+	return resp, err
 }
 
 func (f *fake) Nodes(ctx context.Context, r api.CatalogRequest) (api.List[api.Node], error) {
@@ -95,28 +95,28 @@ func (f *fake) Nodes(ctx context.Context, r api.CatalogRequest) (api.List[api.No
 
 func (f *fake) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
 	meta, err := f.begin(ctx, r.QueryOptions)
-	a := api.ServicesResponse{Services: map[string][]string{}, QueryMeta: meta}
+	resp := api.ServicesResponse{Services: map[string][]string{}, QueryMeta: meta}
 	keep, invalid := filter.By[api.CatalogService](r.Filter) // like old servers, it ignores r.Address
 	if invalid != nil {
-		return a, invalid
+		return resp, invalid
 	}
 	for _, i := range f.instances {
 		if kept, _ := keep([]api.CatalogService{{ServiceAddress: i.Service.Address}}); len(kept) > 0 {
-			a.Services[i.Service.Service] = nil
+			resp.Services[i.Service.Service] = nil
 		}
 	}
-	return a, err
+	return resp, err
 }
 
 func (f *fake) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.List[api.CatalogService], error) {
 	meta, err := f.begin(ctx, r.QueryOptions)
-	a := api.List[api.CatalogService]{QueryMeta: meta}
+	resp := api.List[api.CatalogService]{QueryMeta: meta}
 	for _, i := range f.instances {
 		if strings.EqualFold(i.Service.Service, r.Service) {
-			a.Items = append(a.Items, api.CatalogService{ServiceAddress: i.Service.Address})
+			resp.Items = append(resp.Items, api.CatalogService{ServiceAddress: i.Service.Address})
 		}
 	}
-	return a, err
+	return resp, err
 }
 
 // instance returns an instance on a node, with a check in a state.

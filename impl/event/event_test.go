@@ -70,14 +70,14 @@ func fire(t *testing.T, e *event.Events, ev api.UserEvent) api.UserEvent {
 
 func list(t *testing.T, e *event.Events, r api.EventListRequest) (names []string, index uint64) {
 	t.Helper()
-	a, err := e.EventList(t.Context(), r)
+	resp, err := e.EventList(t.Context(), r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, ev := range a.Items {
+	for _, ev := range resp.Items {
 		names = append(names, ev.Name)
 	}
-	return names, a.Index
+	return names, resp.Index
 }
 
 func TestFilters(t *testing.T) {
@@ -163,10 +163,10 @@ func TestWireFormat(t *testing.T) {
 			sent.ID); p.wire[0].Name != "consul:event:deploy" || got != want {
 			t.Errorf("%s: %s, want %s", p.wire[0].Name, got, want)
 		}
-		a, err := e.EventList(t.Context(), api.EventListRequest{})
+		resp, err := e.EventList(t.Context(), api.EventListRequest{})
 		sent.LTime = 1
-		if err != nil || len(a.Items) != 1 || fmt.Sprint(a.Items[0]) != fmt.Sprint(sent) {
-			t.Errorf("%+v, %v; want %+v", a, err, sent)
+		if err != nil || len(resp.Items) != 1 || fmt.Sprint(resp.Items[0]) != fmt.Sprint(sent) {
+			t.Errorf("%+v, %v; want %+v", resp, err, sent)
 		}
 	})
 }
@@ -201,7 +201,7 @@ func TestInvalidPayloadsAreDropped(t *testing.T) {
 		}
 		synctest.Wait()
 		if got, _ := list(t, e, api.EventListRequest{}); !slices.Equal(got, []string{"good"}) {
-			t.Errorf("%q were listed", got)
+			t.Errorf("listed events = %q, want only good", got)
 		}
 	})
 }
@@ -229,7 +229,7 @@ func TestListEqualsModel(t *testing.T) {
 				t.Errorf("%d events: %q, want %q", n, got, model)
 			}
 			if n == 0 && index != 1 {
-				t.Errorf("the index of nothing is %d", index)
+				t.Errorf("index of an empty list = %d, want 1", index)
 			}
 		})
 	})
@@ -247,7 +247,7 @@ func TestInternalEventsDoNotReplaceUserEvents(t *testing.T) {
 		}
 		synctest.Wait()
 		if got, _ := list(t, e, api.EventListRequest{}); !slices.Equal(got, []string{"a"}) || internal != 300 {
-			t.Errorf("%q are listed, it acted %d times", got, internal)
+			t.Errorf("listed %q and handled %d internal events; want a and 300", got, internal)
 		}
 	})
 }
@@ -293,7 +293,7 @@ func TestEventListFilters(t *testing.T) {
 		p.queues[0] <- p.wire[2] // repeated
 		synctest.Wait()
 		if internal != 1 {
-			t.Errorf("an event of the agent's own was acted on %d times", internal)
+			t.Errorf("the internal event was handled %d times, want 1", internal)
 		}
 		for want, r := range map[string]api.EventListRequest{
 			"a b c": {}, "a": {Name: "a"}, "": {Name: "_rexec"}, "b": {Node: "^n"}, "c": {Service: "web"}, "b c": {Since: 1},
@@ -303,7 +303,7 @@ func TestEventListFilters(t *testing.T) {
 			}
 		}
 		if _, err := e.EventList(t.Context(), api.EventListRequest{Tag: "("}); fault.Of(err) != fault.Internal {
-			t.Errorf("an expression that is none: %v", err)
+			t.Errorf("EventList() with an invalid expression = %v, want fault.Internal", err)
 		}
 	})
 }
@@ -314,24 +314,24 @@ func TestBlockingQuery(t *testing.T) {
 		e := p.join(t, event.Config{})
 		wait := func(ctx context.Context, name string, index uint64) (string, time.Duration) {
 			start := time.Now()
-			a, err := e.EventList(ctx, api.EventListRequest{Name: name,
+			resp, err := e.EventList(ctx, api.EventListRequest{Name: name,
 				QueryOptions: api.QueryOptions{MinQueryIndex: index, MaxQueryTime: time.Minute}})
 			if err != nil {
 				t.Error(err)
 			}
-			return fmt.Sprint(len(a.Items)), time.Since(start)
+			return fmt.Sprint(len(resp.Items)), time.Since(start)
 		}
 		first := fire(t, e, api.UserEvent{Name: "a"})
 		time.AfterFunc(5*time.Second, func() { fire(t, e, api.UserEvent{Name: "b"}) })
 		time.AfterFunc(10*time.Second, func() { fire(t, e, api.UserEvent{Name: "a"}) })
 		if n, took := wait(t.Context(), "a", event.Index(first.ID)); n != "2" || took != 10*time.Second {
-			t.Errorf("the next of its name: %s events after %v", n, took)
+			t.Errorf("wait for the next event of a name: %s events after %v, want 2 after 10s", n, took)
 		}
 		if n, took := wait(t.Context(), "a", event.Index(first.ID)); n != "2" || took != 0 {
-			t.Errorf("one that has come already: %s events after %v", n, took)
+			t.Errorf("wait for a past event: %s events after %v, want 2 at once", n, took)
 		}
 		if n, took := wait(t.Context(), "none", 1); n != "0" || took < time.Minute || took > 64*time.Second {
-			t.Errorf("nothing: %s events after %v", n, took)
+			t.Errorf("wait without an event: %s events after %v, want 0 after a minute", n, took)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -349,11 +349,11 @@ func FuzzReceive(f *testing.F) {
 			e := p.join(t, event.Config{Node: "n1"})
 			p.queues[0] <- api.RawEvent{Name: "consul:event:x", Payload: payload}
 			synctest.Wait()
-			a, err := e.EventList(t.Context(), api.EventListRequest{})
+			resp, err := e.EventList(t.Context(), api.EventListRequest{})
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, ev := range a.Items {
+			for _, ev := range resp.Items {
 				if _, err := uuid.ParseUUID(ev.ID); err != nil || ev.Name == "" {
 					t.Errorf("%+v is listed", ev)
 				}

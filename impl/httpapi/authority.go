@@ -37,14 +37,14 @@ func (s authorityAPI) roots(w http.ResponseWriter, r *http.Request) (any, error)
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.Authority.CARoots(r.Context(), o)
-	writeMeta(w, a.QueryMeta)
+	resp, err := s.Authority.CARoots(r.Context(), o)
+	writeMeta(w, resp.QueryMeta)
 	if err != nil || !asPEM {
-		a.Roots = nonNil(a.Roots)
-		return a.CARoots, err
+		resp.Roots = nonNil(resp.Roots)
+		return resp.CARoots, err
 	}
 	w.Header().Set("Content-Type", "application/pem-certificate-chain")
-	for _, root := range a.Roots {
+	for _, root := range resp.Roots {
 		_, _ = io.WriteString(w, root.RootCert) // an error means that the client has gone
 	}
 	return nil, nil

@@ -124,9 +124,9 @@ func (s catalogAPI) request(r *http.Request, prefix, what string) (request api.C
 }
 
 // found responds with a list; an empty one is never null.
-func found[Item any](w http.ResponseWriter, a api.List[Item], err error) (any, error) {
-	writeMeta(w, a.QueryMeta)
-	return nonNil(a.Items), err
+func found[Item any](w http.ResponseWriter, resp api.List[Item], err error) (any, error) {
+	writeMeta(w, resp.QueryMeta)
+	return nonNil(resp.Items), err
 }
 
 // nonNil returns a list for JSON: never nil, which would be null.
@@ -142,8 +142,8 @@ func (s catalogAPI) catalogNodes(w http.ResponseWriter, r *http.Request) (any, e
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.Catalog.Nodes(r.Context(), request)
-	return found(w, a, err)
+	resp, err := s.Catalog.Nodes(r.Context(), request)
+	return found(w, resp, err)
 }
 
 func (s catalogAPI) catalogServices(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -151,18 +151,18 @@ func (s catalogAPI) catalogServices(w http.ResponseWriter, r *http.Request) (any
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.Catalog.Services(r.Context(), request)
+	resp, err := s.Catalog.Services(r.Context(), request)
 	if err != nil {
 		return nil, err
 	}
-	writeMeta(w, a.QueryMeta)
-	for name, tags := range a.Services {
-		a.Services[name] = nonNil(tags)
+	writeMeta(w, resp.QueryMeta)
+	for name, tags := range resp.Services {
+		resp.Services[name] = nonNil(tags)
 	}
-	if a.Services == nil {
-		a.Services = map[string][]string{}
+	if resp.Services == nil {
+		resp.Services = map[string][]string{}
 	}
-	return a.Services, nil
+	return resp.Services, nil
 }
 
 func (s catalogAPI) catalogService(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -171,18 +171,18 @@ func (s catalogAPI) catalogService(w http.ResponseWriter, r *http.Request) (any,
 		return nil, err
 	}
 	request.Service = name
-	a, err := s.Catalog.ServiceNodes(r.Context(), request)
+	resp, err := s.Catalog.ServiceNodes(r.Context(), request)
 	var proxy api.ServiceProxy
 	var connect api.ServiceConnect
-	for i := range a.Items {
-		item := &a.Items[i]
+	for i := range resp.Items {
+		item := &resp.Items[i]
 		item.ServiceTags = nonNil(item.ServiceTags)
 		item.ServiceProxy, item.ServiceConnect = cmp.Or(item.ServiceProxy, &proxy), cmp.Or(item.ServiceConnect, &connect)
 		if item.ServiceMeta == nil {
 			item.ServiceMeta = map[string]string{}
 		}
 	}
-	return found(w, a, err)
+	return found(w, resp, err)
 }
 
 // withMeshObjects adds the service mesh objects that Consul shows even for instances outside a mesh.
@@ -210,42 +210,42 @@ func (s catalogAPI) nodeServices(w http.ResponseWriter, r *http.Request,
 		return api.NodeServicesResponse{}, err
 	}
 	request.Node = name
-	a, err := s.Catalog.NodeServices(r.Context(), request)
+	resp, err := s.Catalog.NodeServices(r.Context(), request)
 	if err != nil {
-		return a, err
+		return resp, err
 	}
-	writeMeta(w, a.QueryMeta)
-	for i, n := range a.Services {
-		a.Services[i] = withMeshObjects(n)
-		a.Services[i].Tags = nonNil(n.Tags)
+	writeMeta(w, resp.QueryMeta)
+	for i, n := range resp.Services {
+		resp.Services[i] = withMeshObjects(n)
+		resp.Services[i].Tags = nonNil(n.Tags)
 	}
-	return a, nil
+	return resp, nil
 }
 
 func (s catalogAPI) catalogNode(w http.ResponseWriter, r *http.Request) (any, error) {
-	a, err := s.nodeServices(w, r, "/v1/catalog/node/")
+	resp, err := s.nodeServices(w, r, "/v1/catalog/node/")
 	if err != nil {
 		return nil, err
 	}
-	if a.Node == nil {
+	if resp.Node == nil {
 		return json.RawMessage("null"), nil
 	}
-	shown := nodeServices{a.Node, map[string]api.NodeService{}}
-	for _, service := range a.Services {
+	shown := nodeServices{resp.Node, map[string]api.NodeService{}}
+	for _, service := range resp.Services {
 		shown.Services[service.ID] = service
 	}
 	return shown, nil
 }
 
 func (s catalogAPI) catalogNodeServices(w http.ResponseWriter, r *http.Request) (any, error) {
-	a, err := s.nodeServices(w, r, "/v1/catalog/node-services/")
+	resp, err := s.nodeServices(w, r, "/v1/catalog/node-services/")
 	if err != nil {
 		return nil, err
 	}
-	if a.Node != nil {
-		a.Services = nonNil(a.Services)
+	if resp.Node != nil {
+		resp.Services = nonNil(resp.Services)
 	}
-	return nodeServiceList{a.Node, a.Services}, nil
+	return nodeServiceList{resp.Node, resp.Services}, nil
 }
 
 func (s catalogAPI) healthNode(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -254,8 +254,8 @@ func (s catalogAPI) healthNode(w http.ResponseWriter, r *http.Request) (any, err
 		return nil, err
 	}
 	request.Node = name
-	a, err := s.Catalog.NodeChecks(r.Context(), request)
-	return checks(w, a, err)
+	resp, err := s.Catalog.NodeChecks(r.Context(), request)
+	return checks(w, resp, err)
 }
 
 func (s catalogAPI) healthChecks(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -264,8 +264,8 @@ func (s catalogAPI) healthChecks(w http.ResponseWriter, r *http.Request) (any, e
 		return nil, err
 	}
 	request.Service = name
-	a, err := s.Catalog.ServiceChecks(r.Context(), request)
-	return checks(w, a, err)
+	resp, err := s.Catalog.ServiceChecks(r.Context(), request)
+	return checks(w, resp, err)
 }
 
 func (s catalogAPI) healthState(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -274,13 +274,13 @@ func (s catalogAPI) healthState(w http.ResponseWriter, r *http.Request) (any, er
 		return nil, err
 	}
 	request.State = name
-	a, err := s.Catalog.ChecksInState(r.Context(), request)
-	return checks(w, a, err)
+	resp, err := s.Catalog.ChecksInState(r.Context(), request)
+	return checks(w, resp, err)
 }
 
-func checks(w http.ResponseWriter, a api.List[api.HealthCheck], err error) (any, error) {
-	tagged(a.Items)
-	return found(w, a, err)
+func checks(w http.ResponseWriter, resp api.List[api.HealthCheck], err error) (any, error) {
+	tagged(resp.Items)
+	return found(w, resp, err)
 }
 
 // tagged makes checks show empty lists instead of null.
@@ -296,8 +296,8 @@ func (s catalogAPI) healthService(w http.ResponseWriter, r *http.Request) (any, 
 		return nil, err
 	}
 	request.Service = name
-	a, err := s.Catalog.HealthOfService(r.Context(), request)
-	return found(w, a, err)
+	resp, err := s.Catalog.HealthOfService(r.Context(), request)
+	return found(w, resp, err)
 }
 
 // instancesJSON encodes a list of instances.

@@ -56,8 +56,8 @@ func (s coordinateAPI) nodes(w http.ResponseWriter, r *http.Request) (any, error
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.Coordinate.CoordinateNodes(r.Context(), api.CoordinateRequest{QueryOptions: o})
-	return found(w, ofSegment(a, r), err)
+	resp, err := s.Coordinate.CoordinateNodes(r.Context(), api.CoordinateRequest{QueryOptions: o})
+	return found(w, ofSegment(resp, r), err)
 }
 
 func (s coordinateAPI) node(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -69,21 +69,21 @@ func (s coordinateAPI) node(w http.ResponseWriter, r *http.Request) (any, error)
 	if name == "" {
 		return nil, fault.New(fault.Invalid, "Missing node name")
 	}
-	a, err := s.Coordinate.CoordinateNode(r.Context(), api.CoordinateRequest{Node: name, QueryOptions: o})
-	if a = ofSegment(a, r); err == nil && len(a.Items) == 0 {
-		writeMeta(w, a.QueryMeta)
+	resp, err := s.Coordinate.CoordinateNode(r.Context(), api.CoordinateRequest{Node: name, QueryOptions: o})
+	if resp = ofSegment(resp, r); err == nil && len(resp.Items) == 0 {
+		writeMeta(w, resp.QueryMeta)
 		w.WriteHeader(http.StatusNotFound)
 		return nil, nil
 	}
-	return found(w, a, err)
+	return found(w, resp, err)
 }
 
 // ofSegment keeps the coordinates of one segment, if the request names one.
-func ofSegment(a api.List[api.NodeCoordinate], r *http.Request) api.List[api.NodeCoordinate] {
+func ofSegment(resp api.List[api.NodeCoordinate], r *http.Request) api.List[api.NodeCoordinate] {
 	if q := r.URL.Query(); q.Has("segment") {
-		a.Items = slices.DeleteFunc(a.Items, func(c api.NodeCoordinate) bool { return c.Segment != q.Get("segment") })
+		resp.Items = slices.DeleteFunc(resp.Items, func(c api.NodeCoordinate) bool { return c.Segment != q.Get("segment") })
 	}
-	return a
+	return resp
 }
 
 func (s coordinateAPI) update(w http.ResponseWriter, r *http.Request) (any, error) {

@@ -73,16 +73,16 @@ func (s eventAPI) eventList(w http.ResponseWriter, r *http.Request) (any, error)
 			return nil, fault.New(fault.Invalid, "Invalid since-ltime")
 		}
 	}
-	var a api.List[api.UserEvent]
+	var resp api.List[api.UserEvent]
 	if s.acls != nil {
-		a, err = s.acls.ListEvents(r.Context(), rightsOf(r), request)
+		resp, err = s.acls.ListEvents(r.Context(), rightsOf(r), request)
 	} else {
-		a, err = s.Events.EventList(r.Context(), request)
+		resp, err = s.Events.EventList(r.Context(), request)
 	}
 	if err != nil {
 		return nil, err
 	}
-	writeFiltered(w, a.QueryMeta)
-	writeIndex(w, a.Index) // the other headers do not apply
-	return a.Items, nil
+	writeFiltered(w, resp.QueryMeta)
+	writeIndex(w, resp.Index) // the other headers do not apply
+	return resp.Items, nil
 }

@@ -16,19 +16,19 @@ import (
 
 // events records its requests.
 type events struct {
-	asked string
-	err   error
+	request string
+	err     error
 }
 
 func (e *events) EventFire(_ context.Context, r api.EventFireRequest) (api.UserEvent, error) {
-	e.asked = fmt.Sprintf("%s %q %s %s %s in %s as %s", r.Event.Name, r.Event.Payload, r.Event.NodeFilter,
+	e.request = fmt.Sprintf("%s %q %s %s %s in %s as %s", r.Event.Name, r.Event.Payload, r.Event.NodeFilter,
 		r.Event.ServiceFilter, r.Event.TagFilter, r.Datacenter, r.Token)
 	r.Event.ID, r.Event.Version = "an-id", 1
 	return r.Event, e.err
 }
 
 func (e *events) EventList(_ context.Context, r api.EventListRequest) (api.List[api.UserEvent], error) {
-	e.asked = fmt.Sprintf("%s %s %s %s %d from %d for %v", r.Name, r.Node, r.Service, r.Tag, r.Since,
+	e.request = fmt.Sprintf("%s %s %s %s %d from %d for %v", r.Name, r.Node, r.Service, r.Tag, r.Since,
 		r.MinQueryIndex, r.MaxQueryTime)
 	return api.List[api.UserEvent]{Items: []api.UserEvent{}, QueryMeta: api.QueryMeta{Index: 7}}, e.err
 }
@@ -40,7 +40,7 @@ func TestEvents(t *testing.T) {
 		method, target, body string
 		err                  error
 		status               int
-		want, asked          string
+		want, request        string
 	}{
 		{"PUT", "/v1/event/fire/deploy", "", nil, 200, fmt.Sprintf(fired, "null", ""), `deploy ""    in  as `},
 		{"PUT", "/v1/event/fire/deploy?node=a&dc=dc2&token=t", "v2", nil, 200, fmt.Sprintf(fired, `"djI="`, "a"),
@@ -64,11 +64,11 @@ func TestEvents(t *testing.T) {
 			httpapi.New(httpapi.Config{Events: e, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w,
 				httptest.NewRequest(c.method, c.target, strings.NewReader(c.body)))
 			b, _ := io.ReadAll(w.Body)
-			if w.Code != c.status || !strings.Contains(string(b), c.want) || e.asked != c.asked {
-				t.Errorf("%d %s, asked %q; want %d %s, asked %q", w.Code, b, e.asked, c.status, c.want, c.asked)
+			if w.Code != c.status || !strings.Contains(string(b), c.want) || e.request != c.request {
+				t.Errorf("got %d %s, request %q; want %d %s, request %q", w.Code, b, e.request, c.status, c.want, c.request)
 			}
 			if index := w.Header().Get("X-Consul-Index"); c.want == "[]" && index != "7" {
-				t.Errorf("the index is %q", index)
+				t.Errorf("X-Consul-Index = %q, want 7", index)
 			}
 		})
 	}

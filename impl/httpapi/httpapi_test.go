@@ -37,11 +37,11 @@ func (f *fake) KVGet(_ context.Context, r api.KVRequest) (api.KVResponse, error)
 	if f.meta != nil {
 		m = *f.meta
 	}
-	a := api.KVResponse{QueryMeta: m}
+	resp := api.KVResponse{QueryMeta: m}
 	for _, e := range f.entries {
-		a.Entries = append(a.Entries, &e)
+		resp.Entries = append(resp.Entries, &e)
 	}
-	return a, f.err
+	return resp, f.err
 }
 
 func (f *fake) KVKeys(_ context.Context, r api.KVKeysRequest) (api.KVKeysResponse, error) {

@@ -38,8 +38,8 @@ func (s *server) kv(w http.ResponseWriter, r *http.Request) (any, error) {
 // refuses, and these must remain readable and removable.
 func (s *server) isStored(r *http.Request, prefix string, o api.QueryOptions) bool {
 	o.MinQueryIndex = 0
-	a, err := s.KV.KVKeys(r.Context(), api.KVKeysRequest{Prefix: prefix, Separator: "/", QueryOptions: o})
-	return err == nil && len(a.Keys) > 0
+	resp, err := s.KV.KVKeys(r.Context(), api.KVKeysRequest{Prefix: prefix, Separator: "/", QueryOptions: o})
+	return err == nil && len(resp.Keys) > 0
 }
 
 // checkKey refuses keys that would be paths to a parent folder, even after being unescaped once
@@ -69,12 +69,12 @@ func (s *server) kvGet(w http.ResponseWriter, r *http.Request, key string, q url
 	if key == "" && !recurse {
 		return nil, fault.New(fault.Invalid, "Missing key name")
 	}
-	a, err := s.KV.KVGet(r.Context(), api.KVRequest{Key: key, Recurse: recurse, QueryOptions: o})
+	resp, err := s.KV.KVGet(r.Context(), api.KVRequest{Key: key, Recurse: recurse, QueryOptions: o})
 	if err != nil {
 		return nil, err
 	}
-	writeMeta(w, a.QueryMeta)
-	if len(a.Entries) == 0 {
+	writeMeta(w, resp.QueryMeta)
+	if len(resp.Entries) == 0 {
 		w.WriteHeader(http.StatusNotFound)
 		return nil, nil
 	}
@@ -83,18 +83,18 @@ func (s *server) kvGet(w http.ResponseWriter, r *http.Request, key string, q url
 		h.Set("Content-Type", "text/plain")
 		h.Set("Content-Security-Policy", "sandbox") // a browser must not run stored scripts
 		h.Set("X-Content-Type-Options", "nosniff")
-		h.Set("Content-Length", fmt.Sprint(len(a.Entries[0].Value)))
-		_, _ = w.Write(a.Entries[0].Value) // an error means that the client has gone
+		h.Set("Content-Length", fmt.Sprint(len(resp.Entries[0].Value)))
+		_, _ = w.Write(resp.Entries[0].Value) // an error means that the client has gone
 		return nil, nil
 	}
-	for i, e := range a.Entries {
+	for i, e := range resp.Entries {
 		if e.Value != nil && len(e.Value) == 0 {
 			empty := *e
 			empty.Value = nil // shown as null
-			a.Entries[i] = &empty
+			resp.Entries[i] = &empty
 		}
 	}
-	return a.Entries, nil
+	return resp.Entries, nil
 }
 
 func (s *server) kvKeys(w http.ResponseWriter, r *http.Request, prefix string, q url.Values,
@@ -103,21 +103,21 @@ func (s *server) kvKeys(w http.ResponseWriter, r *http.Request, prefix string, q
 	if q.Has("separator") {
 		separator = q.Get("separator")
 	}
-	a, err := s.KV.KVKeys(r.Context(), api.KVKeysRequest{Prefix: prefix, Separator: separator, QueryOptions: o})
+	resp, err := s.KV.KVKeys(r.Context(), api.KVKeysRequest{Prefix: prefix, Separator: separator, QueryOptions: o})
 	if err != nil {
 		return nil, err
 	}
-	writeMeta(w, a.QueryMeta)
-	if len(a.Keys) == 0 && prefix != "" {
+	writeMeta(w, resp.QueryMeta)
+	if len(resp.Keys) == 0 && prefix != "" {
 		w.WriteHeader(http.StatusNotFound)
 		return nil, nil
 	}
 	if q.Has("escaped") { // JSON cannot hold a key that is not UTF-8
-		for i, key := range a.Keys {
-			a.Keys[i] = url.PathEscape(key)
+		for i, key := range resp.Keys {
+			resp.Keys[i] = url.PathEscape(key)
 		}
 	}
-	return nonNil(a.Keys), nil
+	return nonNil(resp.Keys), nil
 }
 
 func (s *server) kvPut(r *http.Request, key string, q url.Values, o api.QueryOptions) (any, error) {
@@ -208,11 +208,11 @@ func (s *server) kvDelete(r *http.Request, key string, q url.Values, o api.Query
 }
 
 func (s *server) kvApply(r *http.Request, request api.KVApplyRequest) (any, error) {
-	a, err := s.KV.KVApply(r.Context(), request)
+	resp, err := s.KV.KVApply(r.Context(), request)
 	if err != nil {
 		return nil, err
 	}
-	return a.OK, nil
+	return resp.OK, nil
 }
 
 // exclusive refuses contradictory parameters.

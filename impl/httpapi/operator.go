@@ -104,8 +104,8 @@ func (s operatorAPI) autopilot(_ http.ResponseWriter, r *http.Request) (any, err
 			return nil, fault.New(fault.Invalid, "Error parsing cas value: %w", err)
 		}
 	}
-	a, err := s.Operator.SetAutopilot(r.Context(), request)
-	return a.OK, err
+	resp, err := s.Operator.SetAutopilot(r.Context(), request)
+	return resp.OK, err
 }
 
 // health responds with status 429 if a server is unhealthy, as load balancers and scripts expect.
@@ -186,16 +186,16 @@ func (s operatorAPI) usage(w http.ResponseWriter, r *http.Request) (any, error) 
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.Operator.Usage(r.Context(), o)
+	resp, err := s.Operator.Usage(r.Context(), o)
 	if err == nil && r.URL.Query().Has("global") {
-		err = s.addRemoteUsage(r.Context(), o, a.Usage)
+		err = s.addRemoteUsage(r.Context(), o, resp.Usage)
 	}
 	if err != nil {
 		return nil, err
 	}
-	writeMeta(w, a.QueryMeta)
+	writeMeta(w, resp.QueryMeta)
 	return struct {
 		Usage map[string]api.Usage
 		metaInBody
-	}{a.Usage, bodyMeta(a.QueryMeta)}, nil
+	}{resp.Usage, bodyMeta(resp.QueryMeta)}, nil
 }

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Query is the prepared queries.
+// Query is the backend for prepared queries.
 type Query interface {
 	QueryApply(context.Context, api.QueryApplyRequest) (api.QueryApplyResponse, error)
 	QueryRead(context.Context, api.QueryRequest) (api.List[api.PreparedQuery], error)
@@ -49,8 +49,8 @@ func queryMethods(path string) []string {
 
 func (s queryAPI) all(w http.ResponseWriter, r *http.Request) (any, error) {
 	if r.Method == http.MethodPost {
-		a, err := s.apply(r, api.QueryCreate, "")
-		return map[string]string{"ID": a.ID}, err
+		resp, err := s.apply(r, api.QueryCreate, "")
+		return map[string]string{"ID": resp.ID}, err
 	}
 	return s.read(w, r, "")
 }
@@ -97,8 +97,8 @@ func (s queryAPI) read(w http.ResponseWriter, r *http.Request, id string) (any, 
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.Query.QueryRead(r.Context(), api.QueryRequest{ID: id, QueryOptions: o})
-	return found(w, a, err)
+	resp, err := s.Query.QueryRead(r.Context(), api.QueryRequest{ID: id, QueryOptions: o})
+	return found(w, resp, err)
 }
 
 // executeRequest reads the parameters of an execution.
@@ -141,17 +141,17 @@ func (s queryAPI) execute(w http.ResponseWriter, r *http.Request, name string) (
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.Query.QueryExecute(r.Context(), request)
-	writeMeta(w, a.QueryMeta)
+	resp, err := s.Query.QueryExecute(r.Context(), request)
+	writeMeta(w, resp.QueryMeta)
 	if err != nil {
 		return nil, err
 	}
-	a.Nodes = nonNil(a.Nodes)
-	for i, found := range a.Nodes {
+	resp.Nodes = nonNil(resp.Nodes)
+	for i, found := range resp.Nodes {
 		service := withMeshObjects(*found.Service)
-		a.Nodes[i].Service = &service
+		resp.Nodes[i].Service = &service
 	}
-	return queryExecuteResponse{QueryResult: a.QueryResult, metaInBody: bodyMeta(a.QueryMeta)}, nil
+	return queryExecuteResponse{QueryResult: resp.QueryResult, metaInBody: bodyMeta(resp.QueryMeta)}, nil
 }
 
 func (s queryAPI) explain(w http.ResponseWriter, r *http.Request, name string) (any, error) {
@@ -159,10 +159,10 @@ func (s queryAPI) explain(w http.ResponseWriter, r *http.Request, name string) (
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.Query.QueryExplain(r.Context(), request)
-	writeMeta(w, a.QueryMeta)
+	resp, err := s.Query.QueryExplain(r.Context(), request)
+	writeMeta(w, resp.QueryMeta)
 	if err != nil {
 		return nil, err
 	}
-	return queryExplainResponse{a.Query, bodyMeta(a.QueryMeta)}, nil
+	return queryExplainResponse{resp.Query, bodyMeta(resp.QueryMeta)}, nil
 }

@@ -113,14 +113,14 @@ func (s sessionAPI) sessionCreate(_ http.ResponseWriter, r *http.Request) (any, 
 		return nil, err
 	}
 	q := r.URL.Query()
-	a, err := s.Session.SessionApply(r.Context(), api.SessionApplyRequest{
+	resp, err := s.Session.SessionApply(r.Context(), api.SessionApplyRequest{
 		Op: api.SessionCreate, WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)},
 		Session: api.Session{
 			Name: body.Name, Node: body.Node, Behavior: body.Behavior, TTL: body.TTL, LockDelay: time.Duration(body.LockDelay),
 			NodeChecks: body.nodeChecks(), ServiceChecks: body.ServiceChecks,
 		},
 	})
-	return map[string]string{"ID": a.ID}, err
+	return map[string]string{"ID": resp.ID}, err
 }
 
 // sessionName returns the path after prefix.
@@ -151,15 +151,15 @@ func (s sessionAPI) sessionRenew(_ http.ResponseWriter, r *http.Request) (any, e
 		return nil, err
 	}
 	q := r.URL.Query()
-	a, err := s.Session.SessionRenew(r.Context(),
+	resp, err := s.Session.SessionRenew(r.Context(),
 		api.SessionRequest{ID: id, QueryOptions: api.QueryOptions{Datacenter: datacenter(q), Token: token(r, q)}})
 	if err != nil {
 		return nil, err
 	}
-	if len(a.Items) == 0 {
+	if len(resp.Items) == 0 {
 		return nil, fault.New(fault.NotFound, "Session id '%s' not found", id)
 	}
-	return a.Items, nil
+	return resp.Items, nil
 }
 
 func (s sessionAPI) sessionRead(w http.ResponseWriter, r *http.Request, request api.SessionRequest) (any, error) {
@@ -167,8 +167,8 @@ func (s sessionAPI) sessionRead(w http.ResponseWriter, r *http.Request, request 
 	if request.QueryOptions, err = options(r); err != nil {
 		return nil, err
 	}
-	a, err := s.Session.SessionRead(r.Context(), request)
-	return found(w, a, err)
+	resp, err := s.Session.SessionRead(r.Context(), request)
+	return found(w, resp, err)
 }
 
 func (s sessionAPI) sessionList(w http.ResponseWriter, r *http.Request) (any, error) {

@@ -40,7 +40,7 @@ func (s *server) saveSnapshot(w http.ResponseWriter, r *http.Request, o api.Quer
 	w.Header().Set("Content-Type", "application/x-gzip")
 	if err := stream.Run(r.Context(), http.NoBody, w); err != nil {
 		s.Logger.Warn("could not send a snapshot", "to", r.RemoteAddr, "error", err)
-		panic(http.ErrAbortHandler) // the client must not take a part for the whole
+		panic(http.ErrAbortHandler) // the client must not mistake a truncated archive for a complete one
 	}
 	return nil
 }

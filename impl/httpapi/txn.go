@@ -35,21 +35,21 @@ func (s txnAPI) txn(w http.ResponseWriter, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if a := unknownVerbs(ops); len(a.Errors) > 0 {
+	if resp := unknownVerbs(ops); len(resp.Errors) > 0 {
 		writeFreshness(w, api.QueryMeta{})
-		return statusResponse{http.StatusConflict, txnReadResponse{TxnResponse: a}}, nil
+		return statusResponse{http.StatusConflict, txnReadResponse{TxnResponse: resp}}, nil
 	}
 	if reads(ops) {
 		return s.read(w, r, ops)
 	}
 	q := r.URL.Query()
-	a, err := s.Txn.TxnApply(r.Context(),
+	resp, err := s.Txn.TxnApply(r.Context(),
 		api.TxnRequest{Ops: ops, WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)}})
 	if err != nil {
 		return nil, err
 	}
-	fillEmpty(&a)
-	return statusResponse{txnStatus(a), a}, nil
+	fillEmpty(&resp)
+	return statusResponse{txnStatus(resp), resp}, nil
 }
 
 // txnReadResponse is the response to a read-only transaction.
@@ -65,19 +65,19 @@ func (s txnAPI) read(w http.ResponseWriter, r *http.Request, ops []api.TxnOp) (a
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.Txn.TxnRead(r.Context(), api.TxnReadRequest{Ops: ops, QueryOptions: o})
+	resp, err := s.Txn.TxnRead(r.Context(), api.TxnReadRequest{Ops: ops, QueryOptions: o})
 	if err != nil {
 		return nil, err
 	}
-	writeFreshness(w, a.QueryMeta)
-	fillEmpty(&a.TxnResponse)
-	a.ConsistencyLevel = ""
-	return statusResponse{txnStatus(a.TxnResponse), txnReadResponse{a.TxnResponse, bodyMeta(a.QueryMeta)}}, nil
+	writeFreshness(w, resp.QueryMeta)
+	fillEmpty(&resp.TxnResponse)
+	resp.ConsistencyLevel = ""
+	return statusResponse{txnStatus(resp.TxnResponse), txnReadResponse{resp.TxnResponse, bodyMeta(resp.QueryMeta)}}, nil
 }
 
 // txnStatus returns the status of a response: a failed operation is a conflict.
-func txnStatus(a api.TxnResponse) int {
-	if len(a.Errors) > 0 {
+func txnStatus(resp api.TxnResponse) int {
+	if len(resp.Errors) > 0 {
 		return http.StatusConflict
 	}
 	return http.StatusOK
@@ -85,26 +85,26 @@ func txnStatus(a api.TxnResponse) int {
 
 // fillEmpty makes a response without errors show its list of results, and services with all fields that
 // Consul shows.
-func fillEmpty(a *api.TxnResponse) {
-	if len(a.Errors) == 0 {
-		a.Results = nonNil(a.Results)
+func fillEmpty(resp *api.TxnResponse) {
+	if len(resp.Errors) == 0 {
+		resp.Results = nonNil(resp.Results)
 	}
-	for i, r := range a.Results {
+	for i, r := range resp.Results {
 		if r.Service != nil {
 			service := withMeshObjects(*r.Service)
-			a.Results[i].Service = &service
+			resp.Results[i].Service = &service
 		}
 	}
 }
 
 // unknownVerbs returns the errors for KV operations with unknown verbs.
-func unknownVerbs(ops []api.TxnOp) (a api.TxnResponse) {
+func unknownVerbs(ops []api.TxnOp) (resp api.TxnResponse) {
 	for i, op := range ops {
 		if op.KV != nil && !op.KV.Known() {
-			a.Errors = append(a.Errors, api.TxnError{OpIndex: i, What: "unknown KV operation: " + op.KV.Verb})
+			resp.Errors = append(resp.Errors, api.TxnError{OpIndex: i, What: "unknown KV operation: " + op.KV.Verb})
 		}
 	}
-	return a
+	return resp
 }
 
 func reads(ops []api.TxnOp) bool {

@@ -23,7 +23,7 @@ func agentSelf(t *testing.T, c cluster) {
 		t.Errorf("Self() = %v, %v; want the client agent c1 in dc1", self, err)
 	}
 	if name, err := own.NodeName(); err != nil || name != "c1" {
-		t.Errorf("node name: %s, %v", name, err)
+		t.Errorf("NodeName() = %q, %v; want c1", name, err)
 	}
 	if host, err := own.Host(); err != nil || host["Host"] == nil {
 		t.Errorf("Host() = %v, %v; want a description of the host", host, err)
@@ -43,7 +43,7 @@ func agentSelf(t *testing.T, c cluster) {
 	}
 	if _, err := own.UpdateDefaultACLToken("secret", nil); err == nil ||
 		!strings.Contains(err.Error(), "ACL support disabled") {
-		t.Errorf("a token without access control: %v", err)
+		t.Errorf("UpdateDefaultACLToken() without ACLs = %v, want \"ACL support disabled\"", err)
 	}
 	certificates(t, c)
 	operator(t, c)
@@ -57,9 +57,9 @@ func agentSelf(t *testing.T, c cluster) {
 	ok(t, os.WriteFile(c.client.file, append(text, "\nservice { name = \"from-file\"\n port = 7 }\n"...), 0o600))
 	ok(t, own.Reload())
 	if s, _, err := own.Service("from-file", nil); err != nil || s.Port != 7 {
-		t.Errorf("after a reload: %+v, %v", s, err)
+		t.Errorf("Service() after a reload = %+v, %v; want port 7", s, err)
 	}
-	eventually(t, "the log tells of the reload", func() error {
+	eventually(t, "the log mentions the reload", func() error {
 		select {
 		case line := <-lines:
 			if strings.Contains(line, "eload") {
@@ -78,7 +78,7 @@ func operator(t *testing.T, c cluster) {
 	group := c.client.Operator()
 	raft, err := group.RaftGetConfiguration(nil)
 	if err != nil || len(raft.Servers) != 1 || !raft.Servers[0].Leader {
-		t.Errorf("raft group: %+v, %v", raft, err)
+		t.Errorf("RaftGetConfiguration() = %+v, %v; want one server, the leader", raft, err)
 	}
 	if state, err := group.AutopilotState(nil); err != nil || !state.Healthy || len(state.Voters) != 1 {
 		t.Errorf("AutopilotState() = %+v, %v; want one healthy voter", state, err)
@@ -132,7 +132,7 @@ func members(t *testing.T, c cluster) {
 				}
 			}
 			if err == nil {
-				err = fmt.Errorf("%s is no member of %d", name, len(all))
+				err = fmt.Errorf("%s is not among the %d members", name, len(all))
 			}
 			return err
 		})
@@ -144,7 +144,7 @@ func members(t *testing.T, c cluster) {
 		status(a.name, serf.StatusAlive)
 	}
 	if wan, err := c.client.Agent().Members(true); err != nil || len(wan) != 0 {
-		t.Errorf("members of other datacenters: %+v, %v", wan, err)
+		t.Errorf("Members(wan) = %+v, %v; want none", wan, err)
 	}
 	ok(t, guest.Agent().Leave())
 	status("guest", serf.StatusLeft)
@@ -163,6 +163,6 @@ func members(t *testing.T, c cluster) {
 		return err
 	})
 	if all, err := c.client.Agent().MembersOpts(api.MembersOpts{Segment: api.AllSegments}); err != nil || len(all) < 2 {
-		t.Errorf("members of all segments: %+v, %v", all, err)
+		t.Errorf("members of all segments = %+v, %v; want at least two", all, err)
 	}
 }

@@ -133,8 +133,8 @@ func reads(t *testing.T, c cluster) {
 	}
 	_, err = c.server.KV().Put(&api.KVPair{Key: "r", Value: []byte("2")}, nil)
 	ok(t, err)
-	if a := <-woken; a.err != nil || string(a.pair.Value) != "2" {
-		t.Errorf("a blocking query got %+v, %v", a.pair, a.err)
+	if resp := <-woken; resp.err != nil || string(resp.pair.Value) != "2" {
+		t.Errorf("a blocking query got %+v, %v", resp.pair, resp.err)
 	}
 }
 

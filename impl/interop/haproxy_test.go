@@ -62,14 +62,14 @@ func TestHAProxyFindsItsServersByDNS(t *testing.T) {
 		eventually(t, "requests reach "+want, func() error {
 			seen := map[string]bool{}
 			for range 6 {
-				a, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/", port))
+				resp, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/", port))
 				if err != nil {
 					return err
 				}
-				body, err := io.ReadAll(a.Body)
-				_ = a.Body.Close() // it was read
-				if err != nil || a.StatusCode != http.StatusOK {
-					return fmt.Errorf("status %d, %v", a.StatusCode, err)
+				body, err := io.ReadAll(resp.Body)
+				_ = resp.Body.Close() // it was read
+				if err != nil || resp.StatusCode != http.StatusOK {
+					return fmt.Errorf("status %d, %v", resp.StatusCode, err)
 				}
 				seen[string(body)] = true
 			}

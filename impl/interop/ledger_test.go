@@ -21,8 +21,8 @@ type ledger struct {
 
 // RoundTrip implements http.RoundTripper.
 func (l *ledger) RoundTrip(r *http.Request) (*http.Response, error) {
-	a, err := http.DefaultTransport.RoundTrip(r)
-	if err == nil && a.StatusCode/100 == 2 {
+	resp, err := http.DefaultTransport.RoundTrip(r)
+	if err == nil && resp.StatusCode/100 == 2 {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.good == nil {
@@ -30,7 +30,7 @@ func (l *ledger) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		l.good[r.Method+" "+r.URL.Path] = true
 	}
-	return a, err
+	return resp, err
 }
 
 // endpoint matches a row of a table in impl/httpapi: a path, which stands for all paths below it if

@@ -89,27 +89,27 @@ func (s *shared) Deregister(_ context.Context, r api.DeregisterRequest) (api.Wri
 	})
 }
 
-func (s *shared) NodeServices(_ context.Context, r api.CatalogRequest) (a api.NodeServicesResponse, err error) {
+func (s *shared) NodeServices(_ context.Context, r api.CatalogRequest) (resp api.NodeServicesResponse, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.err != nil {
-		return a, s.err
+		return resp, s.err
 	}
-	_, a.Node, a.Services, err = catalog.Node(s.store.Read(), nil, r.Node)
-	return a, err
+	_, resp.Node, resp.Services, err = catalog.Node(s.store.Read(), nil, r.Node)
+	return resp, err
 }
 
-func (s *shared) NodeChecks(_ context.Context, r api.CatalogRequest) (a api.List[api.HealthCheck], err error) {
+func (s *shared) NodeChecks(_ context.Context, r api.CatalogRequest) (resp api.List[api.HealthCheck], err error) {
 	if s.late != nil {
 		s.late()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.err != nil {
-		return a, s.err
+		return resp, s.err
 	}
-	_, a.Items, err = catalog.ChecksOfNode(s.store.Read(), nil, r.Node)
-	return a, err
+	_, resp.Items, err = catalog.ChecksOfNode(s.store.Read(), nil, r.Node)
+	return resp, err
 }
 
 // took returns the writes since the last call.

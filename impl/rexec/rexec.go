@@ -165,9 +165,9 @@ var errRefused = errors.New("the session has ended")
 // write writes a key of this node, locked by the session.
 func (r *Runner) write(ctx context.Context, call Call, name string, value []byte) error {
 	key := path.Join(call.Prefix, call.Session, r.config.Node, name)
-	a, err := r.config.KV.KVApply(ctx, api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: key,
+	resp, err := r.config.KV.KVApply(ctx, api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: key,
 		Value: value, Session: call.Session}})
-	if err == nil && !a.OK {
+	if err == nil && !resp.OK {
 		err = errRefused
 	}
 	if err != nil {

@@ -44,13 +44,13 @@ type store struct {
 	runner  *rexec.Runner
 }
 
-func (s *store) KVGet(_ context.Context, r api.KVRequest) (a api.KVResponse, err error) {
+func (s *store) KVGet(_ context.Context, r api.KVRequest) (resp api.KVResponse, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e, ok := s.entries[r.Key]; ok && !(s.stale && r.AllowStale) {
-		a.Entries = append(a.Entries, &e)
+		resp.Entries = append(resp.Entries, &e)
 	}
-	return a, nil
+	return resp, nil
 }
 
 func (s *store) KVApply(ctx context.Context, r api.KVApplyRequest) (api.KVApplyResponse, error) {

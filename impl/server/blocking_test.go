@@ -83,20 +83,20 @@ func TestUnknownDatacenter(t *testing.T) {
 func TestWatchOfMissingEntryIgnoresOthers(t *testing.T) {
 	reads := map[string]func(*world, api.QueryOptions) (uint64, error){
 		"a service": func(w *world, o api.QueryOptions) (uint64, error) {
-			a, err := w.at(1).HealthOfService(w.Context(), api.CatalogRequest{Service: "awaited", QueryOptions: o})
-			return a.Index, err
+			resp, err := w.at(1).HealthOfService(w.Context(), api.CatalogRequest{Service: "awaited", QueryOptions: o})
+			return resp.Index, err
 		},
 		"a node": func(w *world, o api.QueryOptions) (uint64, error) {
-			a, err := w.at(1).NodeServices(w.Context(), api.CatalogRequest{Node: "awaited", QueryOptions: o})
-			return a.Index, err
+			resp, err := w.at(1).NodeServices(w.Context(), api.CatalogRequest{Node: "awaited", QueryOptions: o})
+			return resp.Index, err
 		},
 		"the checks of a node": func(w *world, o api.QueryOptions) (uint64, error) {
-			a, err := w.at(1).NodeChecks(w.Context(), api.CatalogRequest{Node: "awaited", QueryOptions: o})
-			return a.Index, err
+			resp, err := w.at(1).NodeChecks(w.Context(), api.CatalogRequest{Node: "awaited", QueryOptions: o})
+			return resp.Index, err
 		},
 		"a coordinate": func(w *world, o api.QueryOptions) (uint64, error) {
-			a, err := w.at(1).CoordinateNode(w.Context(), api.CoordinateRequest{Node: "awaited", QueryOptions: o})
-			return a.Index, err
+			resp, err := w.at(1).CoordinateNode(w.Context(), api.CoordinateRequest{Node: "awaited", QueryOptions: o})
+			return resp.Index, err
 		},
 	}
 	for what, read := range reads {

@@ -106,8 +106,8 @@ func TestMemberWithNewIDKeepsName(t *testing.T) {
 		})
 		w.join(back, w.leader(back))
 		w.within(3*time.Minute, "the new ID in the catalog", func() bool {
-			a, err := w.at(w.leader()).NodeServices(w.Context(), api.CatalogRequest{Node: fmt.Sprintf("s%d", back)})
-			return err == nil && a.Node != nil && a.Node.ID == id(9) && len(a.Services) == 1
+			resp, err := w.at(w.leader()).NodeServices(w.Context(), api.CatalogRequest{Node: fmt.Sprintf("s%d", back)})
+			return err == nil && resp.Node != nil && resp.Node.ID == id(9) && len(resp.Services) == 1
 		})
 	})
 }
@@ -254,9 +254,9 @@ func TestBriefResponsesLackPassingChecks(t *testing.T) {
 				if got := checks(list.Items); err != nil || got != want {
 					w.Errorf("server %d, brief %t:%s, %v; want%s", i, brief, got, err, want)
 				}
-				a, err := w.at(i).QueryExecute(w.Context(), api.QueryExecuteRequest{QueryIDOrName: "q", Brief: brief,
+				resp, err := w.at(i).QueryExecute(w.Context(), api.QueryExecuteRequest{QueryIDOrName: "q", Brief: brief,
 					QueryOptions: consistent()})
-				if got := checks(a.Nodes); err != nil || got != want {
+				if got := checks(resp.Nodes); err != nil || got != want {
 					w.Errorf("server %d executes a query, brief %t:%s, %v; want%s", i, brief, got, err, want)
 				}
 			}
@@ -271,11 +271,11 @@ func TestNewLeaderKeepsUnknownNodes(t *testing.T) {
 		s := w.start(1)
 		w.leader()
 		status := func() string {
-			a, err := s.NodeChecks(w.Context(), api.CatalogRequest{Node: "stranger"})
-			if err != nil || len(a.Items) != 1 {
-				return fmt.Sprint(len(a.Items), " checks, ", err)
+			resp, err := s.NodeChecks(w.Context(), api.CatalogRequest{Node: "stranger"})
+			if err != nil || len(resp.Items) != 1 {
+				return fmt.Sprint(len(resp.Items), " checks, ", err)
 			}
-			return a.Items[0].Status
+			return resp.Items[0].Status
 		}
 		r := api.RegisterRequest{Node: "stranger", Address: "10.0.0.9",
 			Check: &api.HealthCheck{CheckID: api.SerfCheckID, Name: api.SerfCheckName, Status: api.HealthPassing}}

@@ -16,12 +16,12 @@ func at(node string, ms float64) api.CoordinateUpdate {
 // coordinates returns the position of each node in milliseconds along the first axis.
 func (w *world) coordinates(i int, o api.QueryOptions) map[string]float64 {
 	w.Helper()
-	a, err := w.at(i).CoordinateNodes(w.Context(), api.CoordinateRequest{QueryOptions: o})
+	resp, err := w.at(i).CoordinateNodes(w.Context(), api.CoordinateRequest{QueryOptions: o})
 	if err != nil {
 		w.Fatal(err)
 	}
 	found := map[string]float64{}
-	for _, c := range a.Items {
+	for _, c := range resp.Items {
 		found[c.Node] = math.Round(c.Coord.Vec[0] * 1000)
 	}
 	return found
@@ -137,11 +137,11 @@ func TestNearestFirst(t *testing.T) {
 	})
 }
 
-func order[Item any](w *world, what string, from api.Source, a api.List[Item], err error, want string,
+func order[Item any](w *world, what string, from api.Source, resp api.List[Item], err error, want string,
 	name func(Item) string) {
 	w.Helper()
 	got := ""
-	for _, i := range a.Items {
+	for _, i := range resp.Items {
 		got += name(i)
 	}
 	if err != nil || got != want {

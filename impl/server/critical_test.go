@@ -25,12 +25,12 @@ func (w *world) registerCritical(at int, node, status string) {
 // web lists the nodes with the service.
 func (w *world) web(at int) string {
 	w.Helper()
-	a, err := w.at(at).ServiceNodes(w.Context(), api.CatalogRequest{Service: "web", QueryOptions: consistent()})
+	resp, err := w.at(at).ServiceNodes(w.Context(), api.CatalogRequest{Service: "web", QueryOptions: consistent()})
 	if err != nil {
 		w.Fatal(err)
 	}
 	var list []string
-	for _, i := range a.Items {
+	for _, i := range resp.Items {
 		list = append(list, i.Node)
 	}
 	return strings.Join(list, " ")
@@ -63,8 +63,8 @@ func TestExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
 			time.Sleep(5 * time.Second)
 		}
 		w.within(75*time.Second, "the dead service goes", func() bool { return w.web(at) == "flapping well" })
-		if a, err := w.at(at).NodeServices(w.Context(), api.CatalogRequest{Node: "dead"}); err != nil || a.Node == nil {
-			w.Errorf("NodeServices(dead) = %+v, %v; want the node to remain", a, err)
+		if resp, err := w.at(at).NodeServices(w.Context(), api.CatalogRequest{Node: "dead"}); err != nil || resp.Node == nil {
+			w.Errorf("NodeServices(dead) = %+v, %v; want the node to remain", resp, err)
 		}
 		w.within(3*time.Minute, "the other dead service goes", func() bool { return w.web(at) == "well" })
 		if took := time.Since(start); took < 6*time.Minute {
@@ -100,12 +100,12 @@ func (w *world) reads(at int, node, state string, effective bool) string {
 			}
 		}
 	}
-	a, err := w.at(at).ChecksInState(w.Context(), r)
-	add("state", a.Items, err)
-	a, err = w.at(at).ServiceChecks(w.Context(), r)
-	add("service", a.Items, err)
-	a, err = w.at(at).NodeChecks(w.Context(), r)
-	add("node", a.Items, err)
+	resp, err := w.at(at).ChecksInState(w.Context(), r)
+	add("state", resp.Items, err)
+	resp, err = w.at(at).ServiceChecks(w.Context(), r)
+	add("service", resp.Items, err)
+	resp, err = w.at(at).NodeChecks(w.Context(), r)
+	add("node", resp.Items, err)
 	h, err := w.at(at).HealthOfService(w.Context(), r)
 	if err == nil && len(h.Items) == 1 {
 		add("health", h.Items[0].Checks, nil)
@@ -143,13 +143,13 @@ func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 		w.close(dies)
 		at = w.leader()
 		go func() {
-			a, err := w.at(at).ChecksInState(w.Context(), api.CatalogRequest{State: "passing", Effective: true,
+			resp, err := w.at(at).ChecksInState(w.Context(), api.CatalogRequest{State: "passing", Effective: true,
 				QueryOptions: api.QueryOptions{MinQueryIndex: index.Index, MaxQueryTime: 5 * time.Minute}})
 			if err != nil {
 				w.Error(err)
 			}
 			found := ""
-			for _, c := range a.Items {
+			for _, c := range resp.Items {
 				found += c.CheckID + " "
 			}
 			blocked <- found
@@ -199,8 +199,8 @@ func TestServicesWithFilter(t *testing.T) {
 			`ServicePort == 9`:                      "map[]",
 			`ServiceMeta is empty and Node == "n3"`: "map[db:[v1]]",
 		} {
-			a, err := w.at(1).Services(w.Context(), api.CatalogRequest{QueryOptions: api.QueryOptions{Filter: filter}})
-			if got := fmt.Sprint(a.Services); err != nil || got != want {
+			resp, err := w.at(1).Services(w.Context(), api.CatalogRequest{QueryOptions: api.QueryOptions{Filter: filter}})
+			if got := fmt.Sprint(resp.Services); err != nil || got != want {
 				w.Errorf("%s: %s, %v; want %s", filter, got, err, want)
 			}
 		}

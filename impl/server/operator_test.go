@@ -74,8 +74,8 @@ func TestAutopilotSettings(t *testing.T) {
 				w.Errorf("Autopilot() = %+v, %v; want %+v", c, err, want)
 			}
 			c.MinQuorum = minimum
-			if a, err := o.SetAutopilot(w.Context(), api.AutopilotApplyRequest{Config: c, CAS: true}); err != nil || !a.OK {
-				w.Fatal(a, err)
+			if resp, err := o.SetAutopilot(w.Context(), api.AutopilotApplyRequest{Config: c, CAS: true}); err != nil || !resp.OK {
+				w.Fatal(resp, err)
 			}
 			for range 2 {
 				w.close(w.follower())

@@ -12,12 +12,12 @@ import (
 // found executes a query and lists the nodes in its result.
 func (w *world) found(i int, r api.QueryExecuteRequest) string {
 	w.Helper()
-	a, err := w.at(i).QueryExecute(w.Context(), r)
+	resp, err := w.at(i).QueryExecute(w.Context(), r)
 	if err != nil {
 		w.Fatal(err)
 	}
 	names := ""
-	for _, n := range a.Nodes {
+	for _, n := range resp.Nodes {
 		names += n.Node.Node
 	}
 	return names

@@ -122,12 +122,12 @@ func TestBlockingQueryOfMissingKey(t *testing.T) {
 		r := w.wait(1, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: time.Minute})
 		list := make(chan api.KVResponse, 1)
 		go func() {
-			a, err := w.at(1).KVGet(w.Context(), api.KVRequest{Key: "dir/", Recurse: true,
+			resp, err := w.at(1).KVGet(w.Context(), api.KVRequest{Key: "dir/", Recurse: true,
 				QueryOptions: api.QueryOptions{MinQueryIndex: index, MaxQueryTime: time.Minute}})
 			if err != nil {
 				w.Error(err)
 			}
-			list <- a
+			list <- resp
 		}()
 		time.Sleep(time.Second)
 		for _, key := range []string{"neighbour", "kez", "ke", "dis"} {
@@ -143,8 +143,8 @@ func TestBlockingQueryOfMissingKey(t *testing.T) {
 		if r.value != "here" {
 			w.Errorf("blocking read = %+v, want the value \"here\"", r)
 		}
-		if a := <-list; len(a.Entries) != 1 || a.Entries[0].Key != "dir/a" {
-			w.Errorf("blocking list = %+v, want only dir/a", a)
+		if resp := <-list; len(resp.Entries) != 1 || resp.Entries[0].Key != "dir/a" {
+			w.Errorf("blocking list = %+v, want only dir/a", resp)
 		}
 	})
 }
@@ -159,12 +159,12 @@ func TestDeletionWakesAndKeepsIndex(t *testing.T) {
 			w.Helper()
 			done := make(chan api.KVKeysResponse, 1)
 			go func() {
-				a, err := w.at(1).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "dir/",
+				resp, err := w.at(1).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "dir/",
 					QueryOptions: api.QueryOptions{MinQueryIndex: index}})
 				if err != nil {
 					w.Error(err)
 				}
-				done <- a
+				done <- resp
 			}()
 			time.Sleep(time.Second)
 			if _, err := w.at(1).KVApply(w.Context(),
@@ -175,10 +175,10 @@ func TestDeletionWakesAndKeepsIndex(t *testing.T) {
 			if len(done) != 1 {
 				w.Fatalf("%s did not wake", what)
 			}
-			if a := <-done; a.Index <= index {
-				w.Errorf("%s: the index went from %d to %d", what, index, a.Index)
+			if resp := <-done; resp.Index <= index {
+				w.Errorf("%s: the index went from %d to %d", what, index, resp.Index)
 			} else {
-				index = a.Index
+				index = resp.Index
 			}
 		}
 		wakes("deleting the newest key", api.KVDelete, "dir/b")

@@ -16,31 +16,31 @@ func (w *world) session(at int, change func(*api.Session)) string {
 	if change != nil {
 		change(&s)
 	}
-	a, err := w.at(at).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionCreate, Session: s})
+	resp, err := w.at(at).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionCreate, Session: s})
 	if err != nil {
 		w.Fatal(err)
 	}
-	return a.ID
+	return resp.ID
 }
 
 func (w *world) lock(at int, key, session string) bool {
 	w.Helper()
-	a, err := w.at(at).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: key,
+	resp, err := w.at(at).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: key,
 		Session: session}})
 	if err != nil {
 		w.Fatal(err)
 	}
-	return a.OK
+	return resp.OK
 }
 
 // holder returns the session that has locked a key.
 func (w *world) holder(at int, key string) string {
 	w.Helper()
-	a, err := w.at(at).KVGet(w.Context(), api.KVRequest{Key: key, QueryOptions: consistent()})
-	if err != nil || len(a.Entries) != 1 {
-		w.Fatalf("KVGet(%q) = %+v, %v; want one entry", key, a, err)
+	resp, err := w.at(at).KVGet(w.Context(), api.KVRequest{Key: key, QueryOptions: consistent()})
+	if err != nil || len(resp.Entries) != 1 {
+		w.Fatalf("KVGet(%q) = %+v, %v; want one entry", key, resp, err)
 	}
-	return a.Entries[0].Session
+	return resp.Entries[0].Session
 }
 
 // registered waits until the catalog has a node with serfHealth.
@@ -193,14 +193,14 @@ func TestIsolatedLeaderConfirmsNoSession(t *testing.T) {
 		w.machine(old).Cut()
 		var asked sync.WaitGroup
 		asked.Go(func() {
-			if a, err := w.at(old).SessionRenew(w.Context(), api.SessionRequest{ID: second}); err == nil {
-				w.Errorf("SessionRenew() on the old leader = %+v, want an error", a.Items)
+			if resp, err := w.at(old).SessionRenew(w.Context(), api.SessionRequest{ID: second}); err == nil {
+				w.Errorf("SessionRenew() on the old leader = %+v, want an error", resp.Items)
 			}
 		})
 		asked.Go(func() {
-			if a, err := w.at(old).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: "k",
+			if resp, err := w.at(old).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: "k",
 				Session: second}}); err == nil {
-				w.Errorf("KVApply(lock) on the old leader = %t, want an error", a.OK)
+				w.Errorf("KVApply(lock) on the old leader = %t, want an error", resp.OK)
 			}
 		})
 		asked.Wait()
@@ -252,20 +252,20 @@ func TestSessionExpires(t *testing.T) {
 		at := w.follower()
 		for range 10 {
 			time.Sleep(ttl)
-			if a, err := w.at(at).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil || len(a.Items) != 1 {
-				w.Fatalf("renewed in time: %+v, %v", a, err)
+			if resp, err := w.at(at).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil || len(resp.Items) != 1 {
+				w.Fatalf("renewed in time: %+v, %v", resp, err)
 			}
 		}
 		renewed := time.Now()
 		w.within(3*ttl, "its end", func() bool {
-			a, err := w.at(at).SessionRead(w.Context(), api.SessionRequest{ID: id, QueryOptions: consistent()})
-			return err == nil && len(a.Items) == 0
+			resp, err := w.at(at).SessionRead(w.Context(), api.SessionRequest{ID: id, QueryOptions: consistent()})
+			return err == nil && len(resp.Items) == 0
 		})
 		if after := time.Since(renewed); after < ttl || after > 2*ttl+2*time.Second {
 			w.Errorf("the session ended %v after its renewal, want one to two TTLs", after)
 		}
-		if a, err := w.at(at).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil || len(a.Items) != 0 {
-			w.Errorf("renewed after its end: %+v, %v", a, err)
+		if resp, err := w.at(at).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil || len(resp.Items) != 0 {
+			w.Errorf("renewed after its end: %+v, %v", resp, err)
 		}
 		w.equal(1, 2, 3)
 	})
@@ -290,11 +290,11 @@ func TestRenewalWhileOtherSessionEnds(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		time.AfterFunc(2*time.Second, resume)
 		renew := func(id string) int {
-			a, err := s.SessionRenew(w.Context(), api.SessionRequest{ID: id})
+			resp, err := s.SessionRenew(w.Context(), api.SessionRequest{ID: id})
 			if err != nil {
 				w.Errorf("%s: %v", id, err)
 			}
-			return len(a.Items)
+			return len(resp.Items)
 		}
 		if renew(second) != 1 {
 			w.Error("the second could not be renewed before its turn")

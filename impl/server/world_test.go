@@ -190,11 +190,11 @@ func consistent() api.QueryOptions { return api.QueryOptions{RequireConsistent: 
 func stale() api.QueryOptions { return api.QueryOptions{AllowStale: true} }
 
 func (w *world) put(ctx context.Context, i int, key, value string) (uint64, error) {
-	a, err := w.at(i).KVApply(ctx, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: key, Value: []byte(value)}})
-	if err == nil && !a.OK {
+	resp, err := w.at(i).KVApply(ctx, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: key, Value: []byte(value)}})
+	if err == nil && !resp.OK {
 		w.Errorf("setting %s was refused", key)
 	}
-	return a.Index, err
+	return resp.Index, err
 }
 
 func (w *world) mustPut(i int, key, value string) uint64 {
@@ -207,11 +207,11 @@ func (w *world) mustPut(i int, key, value string) uint64 {
 }
 
 func (w *world) get(i int, key string, o api.QueryOptions) (string, api.QueryMeta, error) {
-	a, err := w.at(i).KVGet(w.Context(), api.KVRequest{Key: key, QueryOptions: o})
-	if err != nil || len(a.Entries) == 0 {
-		return "", a.QueryMeta, err
+	resp, err := w.at(i).KVGet(w.Context(), api.KVRequest{Key: key, QueryOptions: o})
+	if err != nil || len(resp.Entries) == 0 {
+		return "", resp.QueryMeta, err
 	}
-	return string(a.Entries[0].Value), a.QueryMeta, nil
+	return string(resp.Entries[0].Value), resp.QueryMeta, nil
 }
 
 func (w *world) wantGet(i int, key string, o api.QueryOptions, want string) api.QueryMeta {

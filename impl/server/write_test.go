@@ -54,14 +54,14 @@ func TestCheckAndSetOnAllServers(t *testing.T) {
 		var wait sync.WaitGroup
 		for i := 1; i <= 3; i++ {
 			wait.Go(func() {
-				a, err := w.at(i).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVCAS,
+				resp, err := w.at(i).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVCAS,
 					Entry: api.DirEntry{Key: "key", Value: []byte{byte('0' + i)}, RaftIndex: api.RaftIndex{ModifyIndex: index}}})
 				if err != nil {
 					w.Error(err)
 				}
 				mu.Lock()
 				defer mu.Unlock()
-				if a.OK {
+				if resp.OK {
 					won++
 				}
 			})
@@ -168,13 +168,13 @@ func TestAcknowledgedWritesSurviveLeaders(t *testing.T) {
 			cancel()
 			writing.Wait()
 			w.start(stopped)
-			if a, err := w.at(at).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "key/",
-				QueryOptions: consistent()}); err != nil || len(a.Keys) < acknowledged {
-				w.Fatalf("round %d: %d keys, %d were acknowledged; %v", round, len(a.Keys), acknowledged, err)
+			if resp, err := w.at(at).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "key/",
+				QueryOptions: consistent()}); err != nil || len(resp.Keys) < acknowledged {
+				w.Fatalf("round %d: %d keys, %d were acknowledged; %v", round, len(resp.Keys), acknowledged, err)
 			}
 			w.within(20*time.Second, "the server that stopped has caught up", func() bool {
-				a, err := w.at(stopped).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "key/", QueryOptions: stale()})
-				return err == nil && len(a.Keys) >= acknowledged
+				resp, err := w.at(stopped).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "key/", QueryOptions: stale()})
+				return err == nil && len(resp.Keys) >= acknowledged
 			})
 		}
 		if acknowledged < 400 {

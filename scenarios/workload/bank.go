@@ -206,19 +206,19 @@ func (t *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 			Index: s.Index}})
 	}
 	// The consistency mode matters only for transactions without writes.
-	done, a, _, err := t.servers[t.at].Txn().Txn(ops, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
+	done, resp, _, err := t.servers[t.at].Txn().Txn(ops, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	if err != nil {
 		return err
 	}
 	o.Done = done
 	if !done {
-		if len(a.Errors) == 0 {
+		if len(resp.Errors) == 0 {
 			return t.wrong("the transaction was refused, and no step failed")
 		}
 		return nil
 	}
 	o.Steps = slices.Clone(o.Steps)
-	results := a.Results
+	results := resp.Results
 	for i := range o.Steps {
 		s := &o.Steps[i]
 		if s.Verb == linearizability.StepDelete || s.Verb == linearizability.StepDeleteCAS ||

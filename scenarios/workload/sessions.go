@@ -28,14 +28,14 @@ func (l *lock) checkSessions() {
 	now := l.World.Now()
 	stale := api.QueryOptions{AllowStale: true}
 	for _, name := range l.Plan.AgentNames() {
-		a, err := cluster.Ask(l.Cluster, (*server.Server).SessionRead, api.SessionRequest{Node: name, QueryOptions: stale})
-		if err == nil && len(a.Items) > 0 {
-			l.sessionInTime(l.machines.ByAgent[name], a.Items[0].ID, now)
+		resp, err := cluster.Ask(l.Cluster, (*server.Server).SessionRead, api.SessionRequest{Node: name, QueryOptions: stale})
+		if err == nil && len(resp.Items) > 0 {
+			l.sessionInTime(l.machines.ByAgent[name], resp.Items[0].ID, now)
 		}
 	}
-	a, err := cluster.Ask(l.Cluster, (*server.Server).KVGet, api.KVRequest{Key: lockKey, QueryOptions: stale})
+	resp, err := cluster.Ask(l.Cluster, (*server.Server).KVGet, api.KVRequest{Key: lockKey, QueryOptions: stale})
 	if err == nil && !l.machines.Calm {
-		l.handedOn(len(a.Entries) > 0 && a.Entries[0].Session != "", now)
+		l.handedOn(len(resp.Entries) > 0 && resp.Entries[0].Session != "", now)
 	}
 }
 

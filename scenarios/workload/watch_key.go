@@ -89,14 +89,14 @@ func (k *keyWatcher) saw(index uint64, value string) {
 // settled implements watchers. All writes are over by then, and all servers equal.
 func (w *keyWatchers) settled() (bool, string) {
 	for _, k := range w.all {
-		a, err := cluster.Ask(w.Cluster, (*server.Server).KVGet,
+		resp, err := cluster.Ask(w.Cluster, (*server.Server).KVGet,
 			api.KVRequest{Key: k.key, QueryOptions: api.QueryOptions{AllowStale: true}})
 		if err != nil {
 			return false, err.Error()
 		}
 		last := ""
-		if len(a.Entries) > 0 {
-			last = string(a.Entries[0].Value)
+		if len(resp.Entries) > 0 {
+			last = string(resp.Entries[0].Value)
 		}
 		if k.value != last {
 			return false, fmt.Sprintf("%s saw %q of %s last, and it is %q", k.name, k.value, k.key, last)

@@ -130,13 +130,13 @@ func (p *prefixWatcher) saw(index uint64, list string) {
 
 // settled implements watchers.
 func (w *prefixWatchers) settled() (bool, string) {
-	a, err := cluster.Ask(w.Cluster, (*server.Server).KVGet,
+	resp, err := cluster.Ask(w.Cluster, (*server.Server).KVGet,
 		api.KVRequest{Key: watchedPrefix, Recurse: true, QueryOptions: api.QueryOptions{AllowStale: true}})
 	if err != nil {
 		return false, err.Error()
 	}
 	var b strings.Builder
-	for _, e := range a.Entries {
+	for _, e := range resp.Entries {
 		fmt.Fprintf(&b, "%s=%s@%d ", e.Key, e.Value, e.ModifyIndex)
 	}
 	for _, p := range w.all {

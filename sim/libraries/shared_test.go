@@ -28,9 +28,9 @@ func TestSharedReturnsTheValueOfEachMessage(t *testing.T) {
 	text := make([]byte, 8) // used again for each message, like a buffer for packets
 	check := func(t rapid.TB, n uint64) {
 		binary.BigEndian.PutUint64(text, n)
-		want, wrong := decoded(text)
-		if got, err := shared.Value(text); got != want || !errors.Is(err, wrong) {
-			t.Fatalf("%d: %d, %v; want %d, %v", n, got, err, want, wrong)
+		want, wantErr := decoded(text)
+		if got, err := shared.Value(text); got != want || !errors.Is(err, wantErr) {
+			t.Fatalf("%d: %d, %v; want %d, %v", n, got, err, want, wantErr)
 		}
 	}
 	for n := range uint64(40_000) {

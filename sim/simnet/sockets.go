@@ -5,7 +5,7 @@ import "net/netip"
 // Socket describes a socket of a host, like an entry in a kernel's list.
 type Socket struct {
 	Protocol string // "tcp" or "udp"
-	// State is "listen", "connecting", "answered", "established", "closed" or "broken" for TCP, and
+	// State is "listen", "connecting", "answered" (SYN-RECEIVED), "established", "closed" or "broken" for TCP, and
 	// "open" for UDP.
 	State  string
 	Local  string // "IP:PORT"
