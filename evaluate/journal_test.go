@@ -71,7 +71,7 @@ func TestContinue(t *testing.T) {
 	}
 	replaceLines(t, file, []string{linesOf(t, file)[0], "{\n", linesOf(t, file)[1]})
 	if _, err := evaluate.OpenJournal(dir, true, true); err == nil || !strings.Contains(err.Error(), "line 2") {
-		t.Errorf("a broken line: %v", err)
+		t.Errorf("OpenJournal() with a corrupt line = %v, want an error that names line 2", err)
 	}
 }
 

@@ -238,7 +238,7 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 	} {
 		_, err := systems().Find(t.Context(), system, harness.Search{Last: 1})
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, and not: %s", system, err, want)
+			t.Errorf("%s: error = %v, want %q", system, err, want)
 		}
 	}
 }
@@ -299,7 +299,7 @@ func TestACaseWithoutAResultIsKept(t *testing.T) {
 		t.Errorf("Find() = %v, want the command that runs the case again", err)
 	}
 	if c, lerr := harness.Load(name); lerr != nil || c.System != "execs" || len(c.Faults) == 0 {
-		t.Errorf("kept is %+v: %v", c, lerr)
+		t.Errorf("saved case = %+v, %v; want a case of execs with faults", c, lerr)
 	}
 	if _, err = systems().Find(t.Context(), "execs", harness.Search{Last: 1}); err == nil ||
 		!strings.Contains(err.Error(), "system: execs\n") {

@@ -62,7 +62,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 		},
 	} {
 		if _, err := systemWith(change).Find(t.Context(), "s", Search{}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, and not: %s", err, want)
+			t.Errorf("Find() = %v, want %q", err, want)
 		}
 	}
 }
@@ -87,7 +87,7 @@ func TestErrorInFileNamesItsLine(t *testing.T) {
 			_, err = systemWith(func(*System) {}).Run(t.Context(), c)
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), file+want) {
-			t.Errorf("%s\n%v, and not: %s", text, err, file+want)
+			t.Errorf("%s\nerror = %v, want the prefix %q", text, err, file+want)
 		}
 	}
 }

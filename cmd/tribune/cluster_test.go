@@ -251,7 +251,7 @@ func TestInvalidInputIsOneLineAndStatusOne(t *testing.T) {
 			cmd.Stderr = &stderr
 			err := cmd.Run()
 			if cmd.ProcessState.ExitCode() != 1 {
-				t.Errorf("exit status %d: %v", cmd.ProcessState.ExitCode(), err)
+				t.Errorf("exit status = %d (%v), want 1", cmd.ProcessState.ExitCode(), err)
 			}
 			text := strings.TrimSpace(stderr.String())
 			if !strings.Contains(text, c.want) || strings.Contains(text, "\n") {

@@ -106,6 +106,6 @@ func TestStoredCaseStillFails(t *testing.T) {
 	}
 	c.Faults = nil
 	if r, err = systems().Run(t.Context(), c); err != nil || r.Problem != "" {
-		t.Errorf("without faults: %q, %v", r.Problem, err)
+		t.Errorf("Run() without faults = %q, %v; want no problem", r.Problem, err)
 	}
 }

@@ -207,13 +207,13 @@ func TestNodeID(t *testing.T) {
 		}
 		made := id()
 		if again := id(); again != made {
-			w.Errorf("made %s, then %s", made, again)
+			w.Errorf("node ID = %s, and %s after a restart; want the same", made, again)
 		}
 		if got := id(func(c *config.Config) { c.NodeID = given }); got != strings.ToLower(given) {
 			w.Errorf("given %s, in effect %s", given, got)
 		}
 		if got := id(); got != strings.ToLower(given) {
-			w.Errorf("given %s, kept %s", given, got)
+			w.Errorf("configured node ID %s became %s, want it in lower case", given, got)
 		}
 		shared := m.config()
 		for i := 2; i <= 3; i++ {
@@ -485,7 +485,7 @@ func TestCloseAnswersBlockingQueries(t *testing.T) {
 		start := time.Now()
 		w.close(a)
 		if took := time.Since(start); took > 3*time.Second {
-			w.Errorf("closing took %v", took)
+			w.Errorf("Close() took %v, want at most 3s", took)
 		}
 		if got := <-answered; got != "200 one <nil>" {
 			w.Errorf("the blocking query returned: %s", got)

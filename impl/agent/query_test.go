@@ -97,7 +97,7 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 			w.Fatal(err)
 		}
 		if r, _, err := c.Execute("t-web-old", nil); err != nil || nodesOf(r) != "n3" || r.Service != "web" {
-			w.Errorf("by a template: %+v, %v", r, err)
+			w.Errorf("Execute() through a template = %+v, %v; want web on n3", r, err)
 		}
 		if _, err := c.Delete(template.ID, nil); err != nil {
 			w.Error(err)

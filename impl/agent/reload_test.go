@@ -111,7 +111,7 @@ func TestReloadRecursorTemplate(t *testing.T) {
 		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55"]`)
 		a := m.startFrom("/etc/a.hcl")
 		if got := m.resolve(a, "example.com.", dns.TypeA); got.Rcode != dns.RcodeServerFailure {
-			w.Errorf("without recursors: %v", got)
+			w.Errorf("response without recursors = %v, want SERVFAIL", got)
 		}
 		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55 {{ GetPrivateIP }}:54"]`)
 		w.must(a.Reload())

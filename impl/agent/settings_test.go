@@ -251,7 +251,7 @@ func TestSessionTTLMin(t *testing.T) {
 		_, _, err := c.Session().Create(&capi.SessionEntry{TTL: "1m"}, nil)
 		w.must(err)
 		if got := m.self(a).Config.SessionTTLMin; got != time.Minute {
-			w.Errorf("self says %v", got)
+			w.Errorf("SessionTTLMin = %v, want 1m", got)
 		}
 		w.close(a)
 	})

@@ -150,10 +150,10 @@ func TestEventFilters(t *testing.T) {
 			time.Sleep(2 * time.Second)
 		}
 		if got := listed(machines[0], server); got != "all=1 node=" {
-			w.Errorf("the server: %s", got)
+			w.Errorf("watches of the server = %q, want all=1 node=", got)
 		}
 		if got := listed(m, client); got != "all=1 service=" {
-			w.Errorf("the client: %s", got)
+			w.Errorf("watches of the client = %q, want all=1 service=", got)
 		}
 		w.close(a)
 		w.close(servers[0])

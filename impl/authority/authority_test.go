@@ -40,7 +40,7 @@ func read(t *testing.T, s *store.Store) ([]api.CAKey, uint64) {
 func TestLastRootSigns(t *testing.T) {
 	s := newStore(t)
 	if all, _ := read(t, s); authority.Active(all).Cert != "" {
-		t.Errorf("there is %v", all)
+		t.Errorf("roots = %v, want no active one", all)
 	}
 	install(t, s, 300, 0, "a")
 	install(t, s, 301, 0, "too late") // by a leader without knowledge of the first

@@ -51,7 +51,7 @@ func TestInvalidDefinitions(t *testing.T) {
 			t.Errorf("%+v: %v; want %s", c.d, err, c.want)
 		}
 		if k, err := (check.Config{}).Start(c.d); k != nil || err == nil {
-			t.Errorf("%+v was started", c.d)
+			t.Errorf("Start(%+v) succeeded, want an error", c.d)
 		}
 	}
 	for _, d := range []api.CheckDefinition{

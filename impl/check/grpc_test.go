@@ -39,7 +39,7 @@ func TestGRPCStatus(t *testing.T) {
 		r := w.first(api.CheckDefinition{GRPC: at})
 		if r.status != api.HealthCritical || !strings.HasPrefix(r.output, "rpc error: code = Unavailable") ||
 			!strings.Contains(r.output, "connection refused") {
-			t.Errorf("no server: %+v", r)
+			t.Errorf("result without a server = %+v, want critical with connection refused", r)
 		}
 		w.serveGRPC(":1000")
 		w.want(w.first(api.CheckDefinition{GRPC: at}), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
@@ -99,13 +99,13 @@ func TestGRPCOverTLS(t *testing.T) {
 		w.serveGRPC(":1000", grpc.Creds(credentials.NewTLS(&tls.Config{Certificates: []tls.Certificate{certificate}})))
 		d := api.CheckDefinition{GRPC: "10.0.0.2:1000", GRPCUseTLS: true}
 		if r := w.first(d); r.status != api.HealthCritical || !strings.Contains(r.output, "certificate") {
-			t.Errorf("unknown authority: %+v", r)
+			t.Errorf("result with an unknown CA = %+v, want a certificate error", r)
 		}
 		w.config.TLS = &tls.Config{RootCAs: pool}
 		w.want(w.first(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
 		d.TLSServerName = "other.test"
 		if r := w.first(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
-			t.Errorf("another name: %+v", r)
+			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
 		d.TLSSkipVerify = true
 		w.want(w.first(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")

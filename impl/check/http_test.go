@@ -157,7 +157,7 @@ func TestHTTPOverTLS(t *testing.T) {
 		ok := "HTTP GET " + url + ": 200 OK Output: "
 		if r := w.first(api.CheckDefinition{HTTP: url}); r.status != api.HealthCritical ||
 			!strings.Contains(r.output, "certificate") {
-			t.Errorf("unknown authority: %+v", r)
+			t.Errorf("result with an unknown CA = %+v, want a certificate error", r)
 		}
 		w.want(w.first(api.CheckDefinition{HTTP: url, TLSSkipVerify: true}), api.HealthPassing, ok)
 		w.config.TLS = &tls.Config{RootCAs: pool}
@@ -168,7 +168,7 @@ func TestHTTPOverTLS(t *testing.T) {
 		}
 		if r := w.first(api.CheckDefinition{HTTP: url,
 			TLSServerName: "other.test"}); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
-			t.Errorf("another name: %+v", r)
+			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
 		if w.config.TLS.ServerName != "" || w.config.TLS.InsecureSkipVerify {
 			t.Error("a check changed the shared TLS configuration")

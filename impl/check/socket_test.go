@@ -49,13 +49,13 @@ func TestTCPOverTLS(t *testing.T) {
 		w.accept(":1000")
 		d := api.CheckDefinition{TCP: "10.0.0.2:443", TCPUseTLS: true}
 		if r := w.first(d); r.status != api.HealthCritical || !strings.Contains(r.output, "certificate") {
-			t.Errorf("unknown authority: %+v", r)
+			t.Errorf("result with an unknown CA = %+v, want a certificate error", r)
 		}
 		w.config.TLS = &tls.Config{RootCAs: pool}
 		w.want(w.first(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
 		d.TLSServerName = "other.test"
 		if r := w.first(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
-			t.Errorf("another name: %+v", r)
+			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
 		d.TLSSkipVerify = true
 		w.want(w.first(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
@@ -91,7 +91,7 @@ func TestH2PINGUsesTLSByDefault(t *testing.T) {
 		w.want(w.first(d), api.HealthPassing, "HTTP2 ping was successful")
 		d.TLSServerName = "other.test"
 		if r := w.first(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
-			t.Errorf("another name: %+v", r)
+			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
 		yes := true
 		d.TLSSkipVerify, d.H2PingUseTLS = true, &yes

@@ -38,7 +38,7 @@ func TestUDP(t *testing.T) {
 				return
 			}
 			if n != 0 {
-				t.Errorf("%d bytes came", n)
+				t.Errorf("received %d bytes, want 0", n)
 			}
 			from <- peer
 			_, _ = p.WriteTo([]byte("yes, and more than one byte"), peer)
@@ -48,7 +48,7 @@ func TestUDP(t *testing.T) {
 	long, cancelLong := context.WithTimeout(t.Context(), time.Minute)
 	defer cancelLong()
 	if f := udpOn(t, long, address); f != success || time.Since(start) > 30*time.Second {
-		t.Errorf("answered: %+v after %v", f, time.Since(start))
+		t.Errorf("result with a reply = %+v after %v, want success within 30s", f, time.Since(start))
 	}
 	if <-from; <-from == nil {
 		t.Error("nothing was sent the second time")
@@ -59,7 +59,7 @@ func TestUDP(t *testing.T) {
 	<-from
 	start = time.Now()
 	if f := udpOn(t, long, address); f.status != api.HealthCritical || time.Since(start) > 30*time.Second {
-		t.Errorf("refused: %+v after %v", f, time.Since(start))
+		t.Errorf("result for a closed port = %+v after %v, want critical within 30s", f, time.Since(start))
 	}
 	if f := udpOn(t, long, "127.0.0.1:none"); f.status != api.HealthCritical {
 		t.Errorf("an address that is none: %+v", f)

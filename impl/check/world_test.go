@@ -119,7 +119,7 @@ func (w *world) promptly(k *check.Check) {
 	start := time.Now()
 	k.Stop()
 	if took := time.Since(start); took != 0 {
-		w.Errorf("stopping took %v", took)
+		w.Errorf("Stop() took %v, want 0", took)
 	}
 	w.silent()
 }

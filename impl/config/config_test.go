@@ -290,7 +290,7 @@ func addressTemplates(t *testing.T) {
 		t.Errorf("expanded configuration = %+v, want the machine's addresses in place of the templates", own)
 	}
 	if got := strings.Join(own.Join.Retry, ","); got != "10.0.0.7:8301,b,10.0.0.7,10.0.0.9" {
-		t.Errorf("retry_join %s", got)
+		t.Errorf("retry_join = %s, want 10.0.0.7:8301,b,10.0.0.7,10.0.0.9", got)
 	}
 	if got := strings.Join(own.DNS.Recursors, ","); got != "10.0.0.1,10.0.0.7,10.0.0.7:54" {
 		t.Errorf("Recursors = %s, want 10.0.0.1,10.0.0.7,10.0.0.7:54", got)
@@ -326,7 +326,7 @@ func TestStartJoinIsDeprecated(t *testing.T) {
 			c.Join.Retry, c.Warnings, err)
 	}
 	if got := config.Default().Fixed(c); !slices.Contains(got, "retry_join") || slices.Contains(got, "start_join") {
-		t.Errorf("changed settings: %v", got)
+		t.Errorf("Fixed() = %v, want retry_join and not start_join", got)
 	}
 }
 

@@ -221,7 +221,7 @@ func TestExemptLoopback(t *testing.T) {
 		inWorld(t, connlimit.Settings{Max: 1, ExemptLoopback: exempt}, func(w *world) {
 			far, farther := w.dial(one), w.dial(one)
 			if r, _ := w.request(farther); r.StatusCode != 429 {
-				w.Errorf("from elsewhere: %d", r.StatusCode)
+				w.Errorf("status for another address = %d, want 429", r.StatusCode)
 			}
 			first, second := w.dial(near), w.dial(near)
 			if r, _ := w.request(second); (r.StatusCode == 200) != exempt {

@@ -167,7 +167,7 @@ func TestReopenedServerHasEveryCommand(t *testing.T) {
 		}
 		stop(t, n)
 		if len(f.applied) != 60 || f.applied[7] != "command 7" {
-			t.Errorf("snapshot %t: %d commands", snapshot, len(f.applied))
+			t.Errorf("snapshot %t: %d commands applied, want 60 in order", snapshot, len(f.applied))
 		}
 	}
 }

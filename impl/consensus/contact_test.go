@@ -21,7 +21,7 @@ func TestPromiseRoundTrip(t *testing.T) {
 	}
 	for _, b := range []string{"", "10.0.0.1:8300", "[fe80::1234:5678:9abc:def0%e]:8300"[:promiseSize]} {
 		if _, ok := decodePromise([]byte(b)); ok {
-			t.Errorf("%q is a promise", b)
+			t.Errorf("decodePromise(%q) succeeded, want a failure", b)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func TestFollowerSlightlyBehindStaysFresh(t *testing.T) {
 				applied = n - 10
 			}
 			if age := time.Since(e.latest()); n > 20 && age > 12*time.Millisecond {
-				t.Fatalf("message %d: %v old", n, age)
+				t.Fatalf("message %d is %v old, want at most 12ms", n, age)
 			}
 			time.Sleep(time.Millisecond)
 		}

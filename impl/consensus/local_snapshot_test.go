@@ -49,10 +49,10 @@ func TestSupersededLocalSnapshotFails(t *testing.T) {
 	}
 	local.Release()
 	if list, err := s.List(); err != nil || len(list) != 1 || list[0].Index != 1011 {
-		t.Errorf("there are %v, %v", list, err)
+		t.Errorf("List() = %v, %v; want the snapshot at index 1011", list, err)
 	}
 	if names, err := s.names(snapshotTemp); err != nil || len(names) > 0 {
-		t.Errorf("%v are left, %v", names, err)
+		t.Errorf("temporary files = %v, %v; want none", names, err)
 	}
 	if err := create(1012).Close(); err != nil {
 		t.Errorf("the next one: %v", err)

@@ -151,7 +151,7 @@ func TestDuplicateRecursor(t *testing.T) {
 		second := w.recursor("10.0.5.2", respondWith(0))
 		w.ask("example.com", miekg.TypeA)
 		if len(first.received()) != 1 || len(second.received()) != 1 {
-			t.Errorf("asked %q and %q", first.received(), second.received())
+			t.Errorf("the recursors received %q and %q, want one query each", first.received(), second.received())
 		}
 	})
 }
@@ -219,7 +219,7 @@ func TestRecursiveAnswerFitsClient(t *testing.T) {
 			t.Errorf("response of %d bytes = %v, want a truncated answer within 512", size, m)
 		}
 		if m, _ = w.exchange(query("example.com", miekg.TypeTXT), true); m.Truncated || len(m.Answer) != 60 {
-			t.Errorf("over TCP: %v", m)
+			t.Errorf("response over TCP = %v, want 60 answers and no TC", m)
 		}
 	})
 }

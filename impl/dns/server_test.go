@@ -232,13 +232,13 @@ func TestCloseDoesNotWaitForClients(t *testing.T) {
 		w.lab.Rest()
 		started := time.Now()
 		if err := w.server.Close(); err != nil || time.Since(started) != 0 {
-			t.Errorf("closed after %v: %v", time.Since(started), err)
+			t.Errorf("Close() took %v and returned %v, want nil at once", time.Since(started), err)
 		}
 		if _, err := w.client.Dial(w.Context(), "tcp", serverAddr.String()); err == nil {
 			t.Error("a closed server accepts streams")
 		}
 		if err := w.server.Close(); err != nil {
-			t.Errorf("closed again: %v", err)
+			t.Errorf("second Close() = %v, want nil", err)
 		}
 	})
 }
@@ -279,7 +279,7 @@ func TestFailedStartReleasesAllSockets(t *testing.T) {
 			t.Fatal(err)
 		}
 		if at := s.Addr(); at.Addr() != serverIP || at.Port() == 0 {
-			t.Errorf("listens on %v", at)
+			t.Errorf("Addr() = %v, want the server's address and a port", at)
 		}
 		if err := s.Close(); err != nil {
 			t.Error(err)

@@ -104,7 +104,7 @@ func TestOnlyPassingLeavesOutWarnings(t *testing.T) {
 	} {
 		inWorld(t, sampleCatalog(), func(c *dns.Config) { c.Settings.OnlyPassing = only }, func(w *world) {
 			if got := text(w.ask("web.service.consul", miekg.TypeA).Answer); got != want {
-				t.Errorf("only_passing %v: %s", only, got)
+				t.Errorf("only_passing %v: answer = %s, want %s", only, got, want)
 			}
 		})
 	}
@@ -180,7 +180,7 @@ func TestApplyWhileRunning(t *testing.T) {
 			t.Fatal(err)
 		}
 		if m := w.ask("web.service.consul", miekg.TypeA); len(m.Answer) != 1 {
-			t.Errorf("after Apply: %v", m)
+			t.Errorf("response after Apply() = %v, want one answer", m)
 		}
 		s.UDPAnswerLimit = -1
 		if err := w.server.Apply(s); err == nil {
@@ -272,7 +272,7 @@ func TestStaleReads(t *testing.T) {
 					got = append(got, o.AllowStale)
 				}
 				if !slices.Equal(got, c.want) {
-					t.Errorf("%s, %s: stale reads %v", c.name, name, got)
+					t.Errorf("%s, %s: stale reads = %v, want %v", c.name, name, got, c.want)
 				}
 				var shown strings.Builder
 				late := c.stale && c.behind > 5*time.Second

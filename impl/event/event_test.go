@@ -355,7 +355,7 @@ func FuzzReceive(f *testing.F) {
 			}
 			for _, ev := range resp.Items {
 				if _, err := uuid.ParseUUID(ev.ID); err != nil || ev.Name == "" {
-					t.Errorf("%+v is listed", ev)
+					t.Errorf("listed event %+v has no valid ID or no name", ev)
 				}
 			}
 		})

@@ -38,7 +38,7 @@ func TestOf(t *testing.T) {
 
 func TestWrap(t *testing.T) {
 	if err := fault.Wrap(fault.Denied, nil); err != nil {
-		t.Errorf("nil became %v", err)
+		t.Errorf("Wrap(nil) = %v, want nil", err)
 	}
 	if err := fault.Wrap(fault.Denied, io.EOF); !errors.Is(err, io.EOF) {
 		t.Errorf("%v lost its cause", err)

@@ -96,7 +96,7 @@ func health(t *testing.T, c cluster) {
 	defer deregister(t, c, "h1", "h2")
 	client := c.client.Health()
 	if found, _, err := client.Service("shop", "", false, nil); err != nil || len(found) != 2 {
-		t.Errorf("all instances: %+v, %v", found, err)
+		t.Errorf("Service(shop) = %+v, %v; want two instances", found, err)
 	}
 	if found, _, err := client.Service("shop", "v1", true, nil); err != nil || len(found) != 1 ||
 		found[0].Node.Node != "h1" || found[0].Checks.AggregatedStatus() != api.HealthPassing {
@@ -113,7 +113,7 @@ func health(t *testing.T, c cluster) {
 		t.Errorf("checks of a service: %+v, %v", found, err)
 	}
 	if found, _, err := client.State(api.HealthCritical, nil); err != nil || len(found) != 1 || found[0].Node != "h2" {
-		t.Errorf("critical checks: %+v, %v", found, err)
+		t.Errorf("State(critical) = %+v, %v; want one check on h2", found, err)
 	}
 	if found, _, err := client.Service("consul", "", true,
 		&api.QueryOptions{Filter: `Node.Node == "s1"`}); err != nil || len(found) != 1 {
@@ -150,7 +150,7 @@ func services(t *testing.T, c cluster) {
 	c.seen(t, "web", api.HealthPassing)
 	s, meta, err := own.Service("web-1", nil)
 	if err != nil || s.Port != 8080 || s.Meta["team"] != "x" || s.ContentHash == "" {
-		t.Errorf("the service: %+v, %v", s, err)
+		t.Errorf("service = %+v, %v; want port 8080, its metadata and a hash", s, err)
 	}
 	woken := make(chan string, 1)
 	go func() {

@@ -132,6 +132,6 @@ func maintenance(t *testing.T, c cluster) {
 	}
 	ok(t, own.ServiceDeregister("kept"))
 	if all, err := own.Checks(); err != nil || len(all) != 0 {
-		t.Errorf("left over: %s, %v", fmt.Sprint(all), err)
+		t.Errorf("Checks() = %s, %v; want none", fmt.Sprint(all), err)
 	}
 }

@@ -43,7 +43,7 @@ func sessions(t *testing.T, c cluster) {
 		t.Errorf("Release() = %t, %v; want true", got, err)
 	}
 	if got, _, err := kv.Acquire(held, nil); !got || err != nil {
-		t.Errorf("acquire again: %t, %v", got, err)
+		t.Errorf("Acquire() by the holder = %t, %v; want true", got, err)
 	}
 	_, err = client.Destroy(id, nil)
 	ok(t, err)

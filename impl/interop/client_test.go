@@ -111,7 +111,7 @@ func reads(t *testing.T, c cluster) {
 	}
 	if _, _, err := kv.Get("r", &api.QueryOptions{Datacenter: "nowhere"}); err == nil ||
 		!strings.Contains(err.Error(), "No path to datacenter") {
-		t.Errorf("another datacenter: %v", err)
+		t.Errorf("Get() in an unknown datacenter = %v, want No path to datacenter", err)
 	}
 	_, meta, err := kv.Get("r", nil)
 	ok(t, err)

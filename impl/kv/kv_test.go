@@ -138,7 +138,7 @@ func TestDeletionRaisesIndexOfPrefix(t *testing.T) {
 	apply(t, s, 9, api.KVDelete, api.DirEntry{Key: "p/b"})
 	index, found, err := kv.List(s.Read(), nil, "p/")
 	if err != nil || index != 9 || len(found) != 1 {
-		t.Errorf("index %d, %d entries, %v", index, len(found), err)
+		t.Errorf("got index %d, %d entries, %v; want 9 and one entry", index, len(found), err)
 	}
 	tx := s.Write()
 	if err := kv.Reap(tx, 9); err != nil {
@@ -235,7 +235,7 @@ func TestDeleteEverythingKeepsIndex(t *testing.T) {
 	apply(t, s, 7, api.KVDeleteTree, api.DirEntry{})
 	for _, prefix := range []string{"", "a", "a/b", "none"} {
 		if index, found, err := kv.List(s.Read(), nil, prefix); err != nil || index != 7 || found != nil {
-			t.Errorf("%q: index %d, %d entries, %v", prefix, index, len(found), err)
+			t.Errorf("List(%q) = index %d, %d entries, %v; want 7 and none", prefix, index, len(found), err)
 		}
 	}
 	apply(t, s, 8, api.KVSet, api.DirEntry{Key: "a"})

@@ -34,6 +34,6 @@ func TestAbsence(t *testing.T) {
 	}
 	c.forget("stranger")
 	if got := c.absence("stranger", start); got != unclear {
-		t.Errorf("a new name: %d", got)
+		t.Errorf("absence() of an unknown name = %d, want unclear", got)
 	}
 }

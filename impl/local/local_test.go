@@ -206,7 +206,7 @@ func TestMaintenanceMode(t *testing.T) {
 		}
 		a.restart(local.Definitions{})
 		if got := status(); got != api.HealthMaintenance {
-			t.Errorf("after a restart: %s", got)
+			t.Errorf("status after a restart = %s, want maintenance", got)
 		}
 		a.must(a.ServiceMaintenance("web1", false, "", ""))
 		a.must(a.NodeMaintenance(false, "", ""))

@@ -65,7 +65,7 @@ func TestLoadConsulRegistrations(t *testing.T) {
 		a.must(a.RemoveCheck("job"))
 		a.restart(local.Definitions{})
 		if got := a.summary(); got != "node[]" {
-			t.Errorf("%s came back", got)
+			t.Errorf("state = %s, want an empty node", got)
 		}
 	})
 }

@@ -53,6 +53,6 @@ func TestSlowListenerDoesNotBlock(t *testing.T) {
 		slog.New(h).Info("again")
 	}
 	if len(lines) == 0 || len(lines) > 1000 {
-		t.Errorf("%d lines wait", len(lines))
+		t.Errorf("%d lines are queued, want 1 to 1000", len(lines))
 	}
 }

@@ -25,7 +25,7 @@ func TestCodecWorksAfterFailure(t *testing.T) {
 	for range 3 {
 		for _, bad := range [][]byte{nil, {}, good[:len(good)-1], {0xc1}, []byte(strings.Repeat("\x91", 5000))} {
 			if err := c.Decode(bad, new(message)); err == nil {
-				t.Errorf("%.20q was understood", bad)
+				t.Errorf("Decode(%.20q) succeeded, want an error", bad)
 			}
 		}
 		if _, err := c.Encode(complex(1, 2)); err == nil {

@@ -135,7 +135,7 @@ func TestRunJob(t *testing.T) {
 			s.stale = true
 			s.command = func(_ context.Context, command system.Command) (int, error) {
 				if !slices.Equal(command.Args, c.args) {
-					s.Errorf("%q was run", command.Args)
+					s.Errorf("command = %q, want %q", command.Args, c.args)
 				}
 				if b, err := host.ReadFile(s.disk, c.args[len(c.args)-1]); c.job.Script != nil &&
 					(err != nil || string(b) != string(c.job.Script)) {
@@ -146,7 +146,7 @@ func TestRunJob(t *testing.T) {
 			}
 			s.wrote(s.call(called), "ack ", "out/00000 outerr", "exit 7")
 			if left, err := s.disk.ReadDir("/data"); err != nil || len(left) > 1 {
-				s.Errorf("%v is left, %v", left, err)
+				s.Errorf("files = %v, %v; want at most one", left, err)
 			}
 		})
 	}
@@ -202,7 +202,7 @@ func TestNewRemovesOldScripts(t *testing.T) {
 	}
 	rexec.New(rexec.Config{Node: "n1", Dir: dir, Logger: slog.New(slog.DiscardHandler)}).Close()
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 || left[0].Name() != "node-id" {
-		t.Errorf("%v is left, %v", left, err)
+		t.Errorf("files = %v, %v; want only node-id", left, err)
 	}
 }
 
@@ -246,7 +246,7 @@ func TestStatusOfFailedStart(t *testing.T) {
 		s.wrote(s.call(called), "ack ", "out/00000 write /data/rexec-"+session+": input/output error", "exit 255")
 		heal()
 		if left, err := s.disk.ReadDir("/data"); err != nil || len(left) > 1 {
-			s.Errorf("%v is left, %v", left, err)
+			s.Errorf("files = %v, %v; want at most one", left, err)
 		}
 	})
 }

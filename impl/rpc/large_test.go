@@ -16,7 +16,7 @@ func TestLargeResponsesWaitForSlots(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)
 		defer p.close(t)
-		large := Question{Text: strings.Repeat("row ", 2000), Body: make([]byte, 3<<20)}
+		large := EchoRequest{Text: strings.Repeat("row ", 2000), Body: make([]byte, 3<<20)}
 		started := time.Now()
 		for range 20 {
 			if a, err := p.call(t.Context(), large); err != nil || len(a.List) != 2000 {
@@ -31,7 +31,9 @@ func TestLargeResponsesWaitForSlots(t *testing.T) {
 		unread := large
 		unread.Wait = time.Second
 		for range 20 {
-			far.Do(func() { go func() { _, _ = rpc.Call[Answer](t.Context(), slow, at(1).String(), "Echo", unread) }() })
+			far.Do(func() {
+				go func() { _, _ = rpc.Call[EchoResponse](t.Context(), slow, at(1).String(), "Echo", unread) }()
+			})
 		}
 		time.Sleep(unread.Wait / 2)
 		far.Cut()

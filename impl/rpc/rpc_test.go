@@ -26,21 +26,21 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// Question and Answer are a request and its response.
-type Question struct {
+// EchoRequest and Answer are a request and its response.
+type EchoRequest struct {
 	Text string
 	Body []byte
 	Wait time.Duration
 	Fail fault.Kind
 }
 
-type Answer struct {
+type EchoResponse struct {
 	Text string
 	Body []byte
 	List []string
 }
 
-func (a Answer) Rows() int { return len(a.List) }
+func (a EchoResponse) Rows() int { return len(a.List) }
 
 // pair is a server and a client on two hosts.
 type pair struct {
@@ -87,23 +87,23 @@ func (p *pair) serve(t *testing.T) {
 	})
 }
 
-func (p *pair) echo(ctx context.Context, q Question) (Answer, error) {
+func (p *pair) echo(ctx context.Context, q EchoRequest) (EchoResponse, error) {
 	p.mu.Lock()
 	p.asked++
 	p.mu.Unlock()
 	if q.Fail != fault.Internal {
-		return Answer{}, fmt.Errorf("echo: %w", fault.New(q.Fail, "refused: %s", q.Text))
+		return EchoResponse{}, fmt.Errorf("echo: %w", fault.New(q.Fail, "refused: %s", q.Text))
 	}
 	select {
 	case <-time.After(q.Wait):
 	case <-ctx.Done():
-		return Answer{}, ctx.Err()
+		return EchoResponse{}, ctx.Err()
 	}
-	return Answer{q.Text, q.Body, strings.Fields(q.Text)}, nil
+	return EchoResponse{q.Text, q.Body, strings.Fields(q.Text)}, nil
 }
 
-func (p *pair) call(ctx context.Context, q Question) (Answer, error) {
-	return rpc.Call[Answer](ctx, p.client, at(1).String(), "Echo", q)
+func (p *pair) call(ctx context.Context, q EchoRequest) (EchoResponse, error) {
+	return rpc.Call[EchoResponse](ctx, p.client, at(1).String(), "Echo", q)
 }
 
 func (p *pair) stopServer(t *testing.T) {
@@ -128,7 +128,7 @@ func TestCall(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)
 		defer p.close(t)
-		for _, q := range []Question{
+		for _, q := range []EchoRequest{
 			{Text: "two words", Body: []byte{0, 1, 255}},
 			{},
 			{Text: "large", Body: bytes.Repeat([]byte("0123456789"), 500_000)},
@@ -150,7 +150,7 @@ func TestErrorsKeepKindAndText(t *testing.T) {
 		p := open(t, l)
 		defer p.close(t)
 		for k := fault.Internal + 1; k.Valid(); k++ {
-			_, err := p.call(t.Context(), Question{Text: "ä\n%", Fail: k})
+			_, err := p.call(t.Context(), EchoRequest{Text: "ä\n%", Fail: k})
 			if fault.Of(err) != k || err.Error() != "echo: refused: ä\n%" {
 				t.Errorf("%v arrived as %v: %v", k, fault.Of(err), err)
 			}
@@ -164,22 +164,22 @@ func TestUnavailableAndUnknown(t *testing.T) {
 		defer p.close(t)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := p.call(ctx, Question{Wait: time.Minute}); fault.Of(err) != fault.Unknown {
+		if _, err := p.call(ctx, EchoRequest{Wait: time.Minute}); fault.Of(err) != fault.Unknown {
 			t.Errorf("the deadline passed while the server worked: %v: %v", fault.Of(err), err)
 		}
-		if _, err := rpc.Call[Answer](t.Context(), p.client, at(3).String(), "Echo",
-			Question{}); fault.Of(err) != fault.Unavailable {
-			t.Errorf("no listener: %v: %v", fault.Of(err), err)
+		if _, err := rpc.Call[EchoResponse](t.Context(), p.client, at(3).String(), "Echo",
+			EchoRequest{}); fault.Of(err) != fault.Unavailable {
+			t.Errorf("Call() without a listener = %v: %v; want fault.Unavailable", fault.Of(err), err)
 		}
-		if _, err := rpc.Call[Answer](t.Context(), p.client, at(1).String(), "Sing",
-			Question{}); fault.Of(err) != fault.Invalid {
+		if _, err := rpc.Call[EchoResponse](t.Context(), p.client, at(1).String(), "Sing",
+			EchoRequest{}); fault.Of(err) != fault.Invalid {
 			t.Errorf("no such method: %v: %v", fault.Of(err), err)
 		}
 		if err := p.client.Keep(nil); err != nil {
 			t.Fatal(err)
 		}
 		p.here.Cut()
-		if _, err := p.call(t.Context(), Question{}); fault.Of(err) != fault.Unavailable {
+		if _, err := p.call(t.Context(), EchoRequest{}); fault.Of(err) != fault.Unavailable {
 			t.Errorf("no way to the server: %v: %v", fault.Of(err), err)
 		}
 		p.here.Heal()
@@ -192,7 +192,7 @@ func TestReconnect(t *testing.T) {
 		defer p.close(t)
 		var wait sync.WaitGroup
 		wait.Go(func() {
-			if _, err := p.call(t.Context(), Question{Wait: time.Minute}); fault.Of(err) == fault.Unavailable || err == nil {
+			if _, err := p.call(t.Context(), EchoRequest{Wait: time.Minute}); fault.Of(err) == fault.Unavailable || err == nil {
 				t.Errorf("the server stopped during the request: %v: %v", fault.Of(err), err)
 			}
 		})
@@ -200,12 +200,12 @@ func TestReconnect(t *testing.T) {
 		p.stopServer(t)
 		wait.Wait()
 		time.Sleep(time.Second)
-		if _, err := p.call(t.Context(), Question{}); fault.Of(err) != fault.Unavailable {
+		if _, err := p.call(t.Context(), EchoRequest{}); fault.Of(err) != fault.Unavailable {
 			t.Errorf("the server is gone: %v: %v", fault.Of(err), err)
 		}
 		p.serve(t)
 		time.Sleep(2 * time.Second)
-		if _, err := p.call(t.Context(), Question{}); err != nil {
+		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
 			t.Errorf("two seconds after the server came back: %v", err)
 		}
 	})
@@ -215,13 +215,13 @@ func TestKeepalive(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)
 		defer p.close(t)
-		if _, err := p.call(t.Context(), Question{}); err != nil {
+		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
 			t.Fatal(err)
 		}
 		p.here.Cut()
 		defer p.here.Heal()
 		start := time.Now()
-		_, err := p.call(t.Context(), Question{})
+		_, err := p.call(t.Context(), EchoRequest{})
 		if fault.Of(err) != fault.Unknown {
 			t.Errorf("call() = kind %v (%v), want fault.Unknown", fault.Of(err), err)
 		}
@@ -237,7 +237,7 @@ func TestCloseCancelsRequests(t *testing.T) {
 		var wait sync.WaitGroup
 		for range 10 {
 			wait.Go(func() {
-				if _, err := p.call(t.Context(), Question{Wait: time.Hour}); err == nil {
+				if _, err := p.call(t.Context(), EchoRequest{Wait: time.Hour}); err == nil {
 					t.Error("answered")
 				}
 			})
@@ -247,7 +247,7 @@ func TestCloseCancelsRequests(t *testing.T) {
 		p.stopServer(t)
 		wait.Wait()
 		if took := time.Since(start); took > time.Second {
-			t.Errorf("closing took %v", took)
+			t.Errorf("Close() took %v, want at most 1s", took)
 		}
 		if p.asked != 10 {
 			t.Errorf("%d requests were asked, not 10: some were sent twice", p.asked)
@@ -255,8 +255,8 @@ func TestCloseCancelsRequests(t *testing.T) {
 		if err := errors.Join(p.client.Close(), p.remote.Close()); err != nil {
 			t.Error(err)
 		}
-		if _, err := p.call(t.Context(), Question{}); fault.Of(err) != fault.Unavailable {
-			t.Errorf("a closed client: %v: %v", fault.Of(err), err)
+		if _, err := p.call(t.Context(), EchoRequest{}); fault.Of(err) != fault.Unavailable {
+			t.Errorf("Call() on a closed client = %v: %v; want fault.Unavailable", fault.Of(err), err)
 		}
 	})
 }
@@ -265,7 +265,7 @@ func TestKeep(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)
 		defer p.close(t)
-		if _, err := p.call(t.Context(), Question{}); err != nil {
+		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
 			t.Fatal(err)
 		}
 		for _, c := range []struct {
@@ -280,7 +280,7 @@ func TestKeep(t *testing.T) {
 				t.Errorf("kept %q: %d connections, want %d", c.keep, n, c.want)
 			}
 		}
-		if _, err := p.call(t.Context(), Question{}); err != nil {
+		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
 			t.Errorf("a server asked again: %v", err)
 		}
 	})
@@ -303,7 +303,7 @@ func TestFirstByte(t *testing.T) {
 		}
 		b := make([]byte, 4)
 		if _, err := io.ReadFull(in, b); err != nil || string(b) != "vote" {
-			t.Errorf("raft got %q, %v", b, err)
+			t.Errorf("raft received %q, %v; want vote", b, err)
 		}
 		if got := p.port.Raft().Addr().String(); got != "10.0.0.1:8300" {
 			t.Errorf("the address for raft is %s", got)
@@ -389,7 +389,7 @@ func TestMuteRaft(t *testing.T) {
 		if err == nil {
 			t.Error("a muted port accepted a raft connection")
 		}
-		if _, err := p.call(t.Context(), Question{}); err != nil {
+		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
 			t.Errorf("call() failed: %v", err)
 		}
 		p.port.MuteRaft(false)

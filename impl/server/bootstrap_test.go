@@ -51,7 +51,7 @@ func TestFounders(t *testing.T) {
 				t.Errorf("group %q, obstacle %q; want %q, %q", got, reason, c.want, c.reason)
 			}
 			if slices.ContainsFunc(others, func(s gossip.Server) bool { return s.ID == "a" }) {
-				t.Errorf("asks itself: %v", others)
+				t.Errorf("other servers = %v, want them without the server itself", others)
 			}
 		})
 	}

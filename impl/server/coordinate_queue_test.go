@@ -31,7 +31,7 @@ func TestCoordinatesEqualMap(t *testing.T) {
 		before := ""
 		for _, b := range batches {
 			if len(b) > coordinateBatchSize {
-				t.Fatalf("a batch of %d", len(b))
+				t.Fatalf("batch size = %d, want at most coordinateBatchSize", len(b))
 			}
 			for _, c := range b {
 				if at, known := last[c.Node]; !known || c.Coord.Height != at || c.Node <= before {

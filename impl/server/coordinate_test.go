@@ -42,7 +42,7 @@ func TestCoordinatesReachAllServers(t *testing.T) {
 		for i := 1; i <= 3; i++ {
 			got := w.coordinates(i, stale())
 			if len(got) != 2 || got["s1"] != 7 || got["s2"] != 2 {
-				w.Errorf("server %d has %v", i, got)
+				w.Errorf("server %d has the coordinates %v, want s1 at 7 and s2 at 2", i, got)
 			}
 		}
 		w.equal(1, 2, 3)

@@ -72,7 +72,7 @@ func TestExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
 		}
 		time.Sleep(10 * time.Minute)
 		if got := w.web(at); got != "well" {
-			w.Errorf("at last %s", got)
+			w.Errorf("final status = %s, want well", got)
 		}
 	})
 }

@@ -45,7 +45,7 @@ func TestPeersFileRecoversALostMajority(t *testing.T) {
 		w.must(os.WriteFile(peers, fmt.Appendf(nil, `[{"id": %q, "address": "10.0.0.1:8300"}]`, id(1)), 0o600))
 		w.start(1)
 		if leader := w.leader(); leader != 1 {
-			w.Errorf("server %d leads", leader)
+			w.Errorf("leader = %d, want 1", leader)
 		}
 		w.wantGet(1, "a", consistent(), "b")
 		if _, err := os.Stat(peers); !errors.Is(err, fs.ErrNotExist) {

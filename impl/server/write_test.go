@@ -68,7 +68,7 @@ func TestCheckAndSetOnAllServers(t *testing.T) {
 		}
 		wait.Wait()
 		if won != 1 {
-			w.Errorf("%d of 3 won", won)
+			w.Errorf("%d of 3 writes succeeded, want 1", won)
 		}
 	})
 }

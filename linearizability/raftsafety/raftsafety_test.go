@@ -234,7 +234,7 @@ func TestCommittedEntriesStartAtIndexOne(t *testing.T) {
 		t.Errorf("%d elected, want 1", len(elected))
 	}
 	if elected := w.See(observation{leading(server(1, 2, 2, 2))}); len(elected) != 0 {
-		t.Errorf("%d elected again", len(elected))
+		t.Errorf("See() of a known leader reported %d elections, want 0", len(elected))
 	}
 	all, err := w.Committed(2)
 	if err != nil || len(all) != 2 || string(all[1].Data) != "2 2" {

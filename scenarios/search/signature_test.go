@@ -69,6 +69,6 @@ func TestRunThatCannotStartIsAnError(t *testing.T) {
 		t.Errorf("Run() with a missing binary = %q, %v; want fs.ErrNotExist", got.Failure, err)
 	}
 	if _, _, err := (search.Shrinking{Binary: nowhere}).Shrink(t.Context(), s); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("made smaller: %v", err)
+		t.Errorf("Shrink() without a binary = %v, want fs.ErrNotExist", err)
 	}
 }

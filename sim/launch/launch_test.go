@@ -189,12 +189,12 @@ func TestUnsuitableGoToolIsReported(t *testing.T) {
 	t.Setenv("PATH", filepath.Dir(fake)+":/bin:/usr/bin")
 	_, err := launch.Build(launch.Options{Package: "tribune/sim/detrt/canary"})
 	if err == nil || !strings.Contains(err.Error(), "not with go1.31.2") {
-		t.Errorf("another version: %v", err)
+		t.Errorf("error for another Go version = %v, want one that names go1.31.2", err)
 	}
 	t.Setenv("PATH", t.TempDir())
 	_, err = launch.Build(launch.Options{Package: "tribune/sim/detrt/canary"})
 	if err == nil || !strings.Contains(err.Error(), "go command is needed") {
-		t.Errorf("no tool: %v", err)
+		t.Errorf("error without a go command = %v, want one that says it is needed", err)
 	}
 }
 

@@ -157,7 +157,7 @@ func TestCrashesOfClonesTearWritesInEveryWay(t *testing.T) {
 		}
 	}
 	if got := slices.Sorted(maps.Keys(seen)); !slices.Equal(got, []string{"nn", "no", "on", "oo"}) {
-		t.Errorf("crashes left %v", got)
+		t.Errorf("states after crashes = %v, want nn, no, on and oo", got)
 	}
 }
 

@@ -151,7 +151,7 @@ func TestErrorsEqualPackageNet(t *testing.T) {
 	world(t, 1, netmodel.LAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
 		ctx := t.Context()
 		if _, err := hosts["b"].Dial(ctx, "tcp", "a:80"); !errors.Is(err, syscall.ECONNREFUSED) {
-			t.Errorf("closed port: %v", err)
+			t.Errorf("Dial() to a closed port = %v, want ECONNREFUSED", err)
 		}
 		l := listen(t, hosts["a"], "10.0.0.1:80")
 		if _, err := hosts["a"].Listen(ctx, "tcp", ":80"); !errors.Is(err, syscall.EADDRINUSE) {

@@ -41,7 +41,7 @@ func TestBadInputStatus(t *testing.T) {
 			"../../../scenarios/storm.yaml"}, {"run", "-junit", "none/v.xml", "../../../scenarios/storm.yaml"},
 	} {
 		if _, _, got := simctl(args...); got != exitInput {
-			t.Errorf("simctl %v: status %d", args, got)
+			t.Errorf("simctl %v: status %d, want that of invalid input", args, got)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func TestHelpStatus(t *testing.T) {
 	for _, args := range [][]string{{}, {"-h"}, {"run", "-h"}, {"prove", "--help"}, {"help", "debug"},
 		{"list", "../../../scenarios"}, {"explain", "../../../scenarios/storm.yaml"}, {"triggers"}} {
 		if _, _, got := simctl(args...); got != exitOK {
-			t.Errorf("simctl %v: status %d", args, got)
+			t.Errorf("simctl %v: status %d, want 0", args, got)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestTraceFormats(t *testing.T) {
 			name},
 	} {
 		if got := printed(t, args); got != want {
-			t.Errorf("%v prints\n%s\nand not\n%s", args, got, want)
+			t.Errorf("%v printed\n%s\nwant\n%s", args, got, want)
 		}
 	}
 }
