@@ -97,9 +97,9 @@ func stop(s *fixture) {
 	}
 }
 
-// wrote starts a program that writes and syncs one file, and writes another without a sync. It
+// startWriter starts a program that writes and syncs one file, and writes another without a sync. It
 // returns after both writes.
-func wrote(s *fixture, n *sim.Node) {
+func startWriter(s *fixture, n *sim.Node) {
 	done := make(chan struct{})
 	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		defer s.errorf("a deferred function of a dead process ran")
@@ -135,7 +135,7 @@ func kill(s *fixture) {
 		s.errorf("the connection to a killed process did not end")
 	}
 	for range 10 {
-		wrote(s, n)
+		startWriter(s, n)
 		n.Kill()
 		n.Kill() // has no effect
 		for _, name := range []string{"synced", "written"} {
@@ -162,7 +162,7 @@ func power(s *fixture) {
 	}
 	lost, kept := 0, 0
 	for range 40 {
-		wrote(s, n)
+		startWriter(s, n)
 		n.Crash()
 		if b, err := host.ReadFile(n.Disk(), "synced"); err != nil || string(b) != "synced" {
 			s.errorf("the synced file = %q, %v; want it intact", b, err)
@@ -183,8 +183,8 @@ func power(s *fixture) {
 		s.errorf("the unsynced file was lost %d times and kept %d times, want both", lost, kept)
 	}
 	for _, want := range []string{"n power failure\n", "n lost the file /written (its directory was not synced since)\n"} {
-		if starts := s.lines(trace.Life); !strings.Contains(starts, want) {
-			s.errorf("the trace does not have %q:\n%s", want, starts)
+		if lifecycle := s.lines(trace.Life); !strings.Contains(lifecycle, want) {
+			s.errorf("the trace does not have %q:\n%s", want, lifecycle)
 		}
 	}
 }
@@ -307,14 +307,14 @@ func panicsAndMore(s *fixture) {
 			}
 			end()
 			want := fmt.Sprint("n panic: ", value, "\n")
-			starts := s.lines(trace.Life)
+			lifecycle := s.lines(trace.Life)
 			if how != "" {
 				want += fmt.Sprintf("%v n %s\n", s.Now(), how)
 			}
 			var panicked *sim.PanicError
 			if n.Running() || !errors.As(n.Err(), &panicked) || panicked.Text != fmt.Sprint(value) ||
-				!strings.HasSuffix(starts, want) {
-				s.errorf("panic %q, then %q: running: %t, error %v, trace:\n%s", value, how, n.Running(), n.Err(), starts)
+				!strings.HasSuffix(lifecycle, want) {
+				s.errorf("panic %q, then %q: running: %t, error %v, trace:\n%s", value, how, n.Running(), n.Err(), lifecycle)
 			}
 			n.Kill()
 		}

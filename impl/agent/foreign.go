@@ -9,9 +9,8 @@ import (
 	"strings"
 )
 
-// refuseForeignData returns an error if a data directory holds data of Consul that the agent cannot
-// continue: the log of a server. It changes nothing. If the
-// directory also has a log of Tribune, Consul's log is ignored.
+// refuseForeignData returns an error if a data directory holds data of Consul that the agent cannot use: the
+// log of a server. It changes nothing. If the directory also has a log of Tribune, Consul's log is ignored.
 func refuseForeignData(dir string, server bool) error {
 	if !server {
 		return nil

@@ -26,7 +26,7 @@ func (m machine) scrape(a *agent.Agent) map[string]*dto.MetricFamily {
 		m.Fatalf("scrape = %d %s, %v; want 200", status, response, err)
 	}
 	if strings.Contains(response, "NaN") {
-		m.Errorf("not all are numbers: %s", response)
+		m.Errorf("a metric is NaN: %s", response)
 	}
 	parser := expfmt.NewTextParser(model.LegacyValidation)
 	families, err := parser.TextToMetricFamilies(strings.NewReader(response))
@@ -36,8 +36,8 @@ func (m machine) scrape(a *agent.Agent) map[string]*dto.MetricFamily {
 	return families
 }
 
-// servesAndAsks makes an agent use all of its parts.
-func (m machine) servesAndAsks(a *agent.Agent) {
+// exercise makes an agent use all of its parts.
+func (m machine) exercise(a *agent.Agent) {
 	m.Helper()
 	m.ready(a)
 	for _, r := range []struct{ method, path, body string }{
@@ -56,7 +56,7 @@ func TestPrometheusMetrics(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
-		m.servesAndAsks(a)
+		m.exercise(a)
 		time.Sleep(2 * time.Second) // the leader registers its own node, and checks the sessions
 		families := m.scrape(a)
 		for name, f := range families {
@@ -82,11 +82,11 @@ func TestPrometheusMetrics(t *testing.T) {
 		for _, name := range []string{"consul_kvs_apply", "consul_catalog_register", "consul_session_apply",
 			"consul_rpc_consistentRead", "consul_raft_commitTime"} {
 			if f := families[name]; f.GetType() != dto.MetricType_HISTOGRAM || f.Metric[0].Histogram.GetSampleCount() == 0 {
-				w.Errorf("%s: %v", name, f)
+				w.Errorf("%s = %v, want a histogram with samples", name, f)
 			}
 		}
 		if again := m.scrape(a); !slices.Equal(slices.Sorted(maps.Keys(again)), slices.Sorted(maps.Keys(families))) {
-			w.Error("other metrics the second time")
+			w.Error("the second scrape has different metrics")
 		}
 		w.close(a)
 	})
@@ -96,7 +96,7 @@ func TestMetricsWithOfficialClient(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
-		m.servesAndAsks(a)
+		m.exercise(a)
 		info, err := m.client(a).Agent().Metrics()
 		if err != nil {
 			w.Fatal(err)

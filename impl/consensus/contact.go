@@ -63,9 +63,9 @@ func decodePromise(b []byte) (p promise, ok bool) {
 	return promise{n(0), n(1), n(2), time.Duration(n(3))}, true
 }
 
-// contact holds how fresh this server's state is, and the servers in its term.
+// contact tracks the freshness of this server's state, and which servers are in its term.
 type contact struct {
-	has func(index uint64) bool // reports that the state machine has applied everything up to the index
+	has func(index uint64) bool // reports whether the state machine has applied everything up to the index
 
 	mu    sync.Mutex
 	fresh time.Time // every write acknowledged before it is applied here

@@ -86,7 +86,7 @@ func (b *addressBook) find(id string) string {
 	return b.byID[id].address
 }
 
-// old reports whether a server at an IP address runs release 0.1.0; without an address, if any server does.
+// old reports whether a server at an IP address runs release 0.1.0; without an address, whether any server does.
 // (Connections may come from another address than the advertised one.)
 func (b *addressBook) old(at netip.Addr) bool {
 	b.mu.Lock()

@@ -48,8 +48,8 @@ var errNoLeader = errors.New("no server leads")
 
 // Ask returns the leader's response to a read request, such as (*server.Server).Nodes. The leader's own process
 // reads: on a goroutine of the world, the server would compare times of two different clocks.
-func Ask[Request, Answer any](c *Cluster, read func(*server.Server, context.Context, Request) (Answer, error),
-	r Request) (response Answer, err error) {
+func Ask[Request, Response any](c *Cluster, read func(*server.Server, context.Context, Request) (Response, error),
+	r Request) (response Response, err error) {
 	if q, ok := any(&r).(interface{ AsQueryOptions() *api.QueryOptions }); ok {
 		q.AsQueryOptions().Token = c.ManagementSecret()
 	}

@@ -13,8 +13,8 @@ import (
 )
 
 func TestReportReplacesAnEarlierOne(t *testing.T) {
-	died, torn := dead(t)
-	dir := reported(t, died, torn)
+	died, torn := crashed(t)
+	dir := writeReport(t, died, torn)
 	r, events := tiny()
 	if err := report.Write(dir, r, recorded(t, events)); err != nil {
 		t.Fatal(err)
@@ -26,7 +26,7 @@ func TestReportReplacesAnEarlierOne(t *testing.T) {
 
 func TestReportOfAnotherVersionIsRefused(t *testing.T) {
 	r, events := tiny()
-	dir := reported(t, r, recorded(t, events).Bytes())
+	dir := writeReport(t, r, recorded(t, events).Bytes())
 	name := filepath.Join(dir, report.OrderFile)
 	text, err := os.ReadFile(name)
 	if err != nil {

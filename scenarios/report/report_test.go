@@ -187,10 +187,10 @@ func TestHostileTextInThePage(t *testing.T) {
 	d := build(t, r, events)
 	whole := string(html(t, d))
 	if strings.Contains(whole, `alert("x")`) || strings.Contains(whole, "<script>alert") {
-		t.Error("text of a run is in the page as it is")
+		t.Error("text of a run is in the page unescaped")
 	}
 	if got, want := strings.Count(whole, "</script>"), 2; got != want {
-		t.Errorf("%d elements end that should be %d", got, want)
+		t.Errorf("the page has %d closing script tags, want %d", got, want)
 	}
 	_, after, _ := strings.Cut(whole, `<script type="application/json" id="data">`)
 	block, _, _ := strings.Cut(after, "</script>")
@@ -265,16 +265,16 @@ func long() page.Data {
 func TestPageOfALongRun(t *testing.T) {
 	d := long()
 	written := html(t, d)
-	// The tests of impl/interop/browser open this artifact, and that of reported.
+	// The tests of impl/interop/browser open this artifact, and that of writeReport.
 	if err := os.WriteFile(filepath.Join(t.ArtifactDir(), report.PageFile), written, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if size := len(written); size > 10<<20 {
-		t.Errorf("the page has %d bytes", size)
+		t.Errorf("the page has %d bytes, want at most 10 MiB", size)
 	}
 	if d.Sample.AllMessages || d.Sample.AllEvents || d.Sample.Messages != 270_000 || len(d.Messages.Rows) > 60_000 ||
 		len(d.Messages.Rows) < 50_000 {
-		t.Errorf("%d of %d messages", len(d.Messages.Rows), d.Sample.Messages)
+		t.Errorf("the page has %d of %d messages, want 50000 to 60000 of 270000", len(d.Messages.Rows), d.Sample.Messages)
 	}
 	if len(d.Ops.Rows) != 30_000 {
 		t.Errorf("the page has %d operations, want 30000", len(d.Ops.Rows))
@@ -299,7 +299,7 @@ func TestPageOfALongRun(t *testing.T) {
 		}
 	}
 	if errorLines != 30 {
-		t.Errorf("%d errors are kept of 30", errorLines)
+		t.Errorf("the page has %d error lines, want 30", errorLines)
 	}
 	for i, w := range d.Sample.Windows {
 		if i > 0 && w.From < d.Sample.Windows[i-1].Until {
@@ -329,13 +329,13 @@ func TestCommandsMakeTheSameRun(t *testing.T) {
 	}
 	if got := report.Summarize(r, "", nil).Replay; got != "simctl run -mutant blind-cas -seed 7 -duration 20s "+
 		"scenarios/tiny.yaml" {
-		t.Errorf("a program is told to run %s", got)
+		t.Errorf("Summary.Replay = %q, want the command with the mutant, the seed and the flags", got)
 	}
 }
 
 func TestFolderWithoutAReportIsRefused(t *testing.T) {
 	r, events := tiny()
-	dir := reported(t, r, recorded(t, events).Bytes())
+	dir := writeReport(t, r, recorded(t, events).Bytes())
 	if _, _, err := report.Read(filepath.Dir(dir)); err == nil ||
 		!strings.Contains(err.Error(), "take one of those in it: "+dir) {
 		t.Errorf("error for the parent of a report = %v, want it to name the report", err)
@@ -348,7 +348,7 @@ func TestFolderWithoutAReportIsRefused(t *testing.T) {
 
 func TestWriteAndRead(t *testing.T) {
 	r, events := tiny()
-	dir := reported(t, r, recorded(t, events).Bytes())
+	dir := writeReport(t, r, recorded(t, events).Bytes())
 	made, result, err := report.Read(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -382,13 +382,13 @@ func TestFindingsOfTheRecovery(t *testing.T) {
 		reflect.ValueOf(&r.Recovery).Elem().Field(i).Set(reflect.ValueOf(verdict.Reached{Asked: true, Text: "not there"}))
 		found := report.Findings(r, verdict.Verdict{Check: "recovery", Got: "violated"})
 		if len(found) != 1 || !strings.Contains(found[0].Text, "in time: not there") {
-			t.Errorf("without %s this is found: %+v", parts.Field(i).Name, found)
+			t.Errorf("Findings() without %s = %+v, want one about the recovery", parts.Field(i).Name, found)
 		}
 	}
 }
 
-// dead returns the tiny run with a crash when the lock was requested. Its trace ends within an event.
-func dead(t *testing.T) (r report.Run, recording []byte) {
+// crashed returns the tiny run with a crash when the lock was requested. Its trace ends within an event.
+func crashed(t *testing.T) (r report.Run, recording []byte) {
 	t.Helper()
 	r, events := tiny()
 	r.Result = verdict.Result{}
@@ -421,8 +421,8 @@ func dead(t *testing.T) (r report.Run, recording []byte) {
 	return r, all[:len(all)-5]
 }
 
-// reported writes a report and returns its folder.
-func reported(t *testing.T, r report.Run, recording []byte) string {
+// writeReport writes a report and returns its folder.
+func writeReport(t *testing.T, r report.Run, recording []byte) string {
 	t.Helper()
 	dir := filepath.Join(t.ArtifactDir(), "tiny-7")
 	if err := report.Write(dir, r, bytes.NewReader(recording)); err != nil {
@@ -432,8 +432,8 @@ func reported(t *testing.T, r report.Run, recording []byte) string {
 }
 
 func TestReportFromTheTraceOfACrash(t *testing.T) {
-	r, events := dead(t)
-	dir := reported(t, r, events)
+	r, events := crashed(t)
+	dir := writeReport(t, r, events)
 	_, result, err := report.Read(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -464,7 +464,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 	if diff := cmp.Diff(want, result); diff != "" {
 		t.Errorf("the result from the trace differs (-want +got):\n%s", diff)
 	}
-	for file, says := range map[string][]string{
+	for file, wants := range map[string][]string{
 		report.DeathFile: {"panic: <no> lock\n", "the last line"},
 		report.TextFile: {"FAILED  the run: without one, expected a result", "exit status 2", "panic: <no> lock",
 			"the last line", "died.txt has", "the network cuts s1 off", "simctl replay " + dir},
@@ -474,7 +474,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, want := range says {
+		for _, want := range wants {
 			if !strings.Contains(string(text), want) {
 				t.Errorf("%s does not say: %s", file, want)
 			}
@@ -484,6 +484,6 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 		}
 	}
 	if j := report.Summarize(r, dir, r.Died); j.OK || j.Error != "exit status 2: panic: <no> lock" {
-		t.Errorf("a program is told %+v", j)
+		t.Errorf("Summarize() = %+v, want a failure with the exit status and the panic", j)
 	}
 }

@@ -34,9 +34,9 @@ func (s *Session) current(ctx context.Context) (look.Seen, error) {
 	if took := time.Since(begin); took > slow {
 		s.note("(replayed up to here, in %v)\n", took.Round(100*time.Millisecond))
 	}
-	if was := s.run.fingerprint(seen.Events); was != seen.Fingerprint {
+	if recorded := s.run.fingerprint(seen.Events); recorded != seen.Fingerprint {
 		s.note("!!! THE REPLAY DIVERGED FROM THE RECORDED RUN before event #%d:\n", seen.Events)
-		s.note("!!! fingerprint %s, recorded %s.\n", seen.Fingerprint, was)
+		s.note("!!! fingerprint %s, recorded %s.\n", seen.Fingerprint, recorded)
 		s.note("!!! Either the program is not the one that made the record, or it depends on\n!!! something outside " +
 			"the simulated world.\n")
 		s.diverged = true
@@ -86,7 +86,7 @@ func Part[T any](ctx context.Context, s *Session, arg, part string) (v *T, rest 
 	switch {
 	case n.Paused:
 		reason = "it is paused"
-	case s.starts(n.Name):
+	case s.justStarted(n.Name):
 		reason = "it has just started"
 	}
 	return nil, "", fmt.Errorf("%s does not respond: %s. See goroutines %s", n.Name, reason, n.Name)

@@ -11,13 +11,13 @@ import (
 )
 
 func nodesCommand(ctx context.Context, s *Session, _ string) error {
-	seen, err := s.current(ctx)
+	snapshot, err := s.current(ctx)
 	if err != nil {
 		return err
 	}
 	var rows, stateless, unused []string
 	for _, name := range s.nodes {
-		n := seen.Node(name)
+		n := snapshot.Node(name)
 		switch {
 		case n == nil:
 		case n.Starts == 0:
@@ -37,12 +37,12 @@ func nodesCommand(ctx context.Context, s *Session, _ string) error {
 	if len(rows) > 0 || len(stateless) == 0 {
 		s.Table(Row(slices.Concat([]any{"NODE", "STATE"}, s.program.Columns, []any{"STARTS"})...), rows...)
 	}
-	for _, n := range seen.Nodes {
+	for _, n := range snapshot.Nodes {
 		if n.Err != "" && !n.Running {
 			s.Printf("%s ended: %s\n", n.Name, n.Err)
 		}
 		switch {
-		case len(n.Silent) > 0 && s.starts(n.Name):
+		case len(n.Silent) > 0 && s.justStarted(n.Name):
 			s.Printf("%s starts, and does not respond yet\n", n.Name)
 		case len(n.Silent) > 0:
 			s.Printf("%s does not respond to the query for %s; see goroutines %s\n", n.Name, strings.Join(n.Silent, ", "), n.Name)
@@ -51,8 +51,8 @@ func nodesCommand(ctx context.Context, s *Session, _ string) error {
 	return nil
 }
 
-// starts reports whether a node has started less than a second ago.
-func (s *Session) starts(node string) bool {
+// justStarted reports whether a node has started less than a second ago.
+func (s *Session) justStarted(node string) bool {
 	for i := s.at.event; i >= 0 && s.now()-s.run.Events[i].At < time.Second; i-- {
 		if e := s.run.Events[i]; e.Node == node && e.Kind == trace.Life && strings.HasPrefix(e.Text, "start ") {
 			return true

@@ -75,17 +75,17 @@ func rangeLock(p *Process, c detrt.Call, d *descriptor) syscall.Errno {
 	if command == unix.F_OFD_GETLK || command == unix.F_OFD_SETLK || command == unix.F_OFD_SETLKW {
 		l.owner = d.description
 	}
-	asks := command == unix.F_GETLK || command == unix.F_OFD_GETLK
+	isQuery := command == unix.F_GETLK || command == unix.F_OFD_GETLK
 	switch err := l.setRange(how, d.object); {
 	case err != 0:
 		return err
-	case how.Type != unix.F_RDLCK && how.Type != unix.F_WRLCK && (how.Type != unix.F_UNLCK || asks):
+	case how.Type != unix.F_RDLCK && how.Type != unix.F_WRLCK && (how.Type != unix.F_UNLCK || isQuery):
 		return unix.EINVAL
-	case !asks && how.Type != unix.F_UNLCK && !d.allows(l.exclusive):
+	case !isQuery && how.Type != unix.F_UNLCK && !d.allows(l.exclusive):
 		return unix.EBADF
 	case l.owner != nil && how.Pid != 0:
 		return unix.EINVAL
-	case asks:
+	case isQuery:
 		how.Type = unix.F_UNLCK
 		if i := slices.IndexFunc(p.locks, l.conflicts); i >= 0 {
 			how = p.locks[i].linux()

@@ -20,7 +20,7 @@ const (
 	Listening   TCPState = 10
 )
 
-// Status is what a program can ask about the state of a socket.
+// Status is the state of a socket as a program can query it.
 type Status struct {
 	State       TCPState
 	Peer        netip.AddrPort // of a stream, even after its end

@@ -133,14 +133,14 @@ func TestLock(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := fsys.Lock(name); !errors.Is(err, syscall.EWOULDBLOCK) {
-			t.Errorf("%T: a second lock: %v", fsys, err)
+			t.Errorf("%T: second Lock() = %v, want EWOULDBLOCK", fsys, err)
 		}
 		if err := held.Close(); err != nil {
 			t.Fatal(err)
 		}
 		again, err := fsys.Lock(name)
 		if err != nil {
-			t.Fatalf("%T: it was given back, and %v", fsys, err)
+			t.Fatalf("%T: Lock() after Close() failed: %v", fsys, err)
 		}
 		if err := again.Close(); err != nil {
 			t.Fatal(err)

@@ -103,7 +103,7 @@ func (c *checker) replay() error {
 			next.outcome = outcome{senders[0].signature, senders[0].request.apply(s)}
 			next.notBefore = firstCall(senders, last.notBefore)
 		} else {
-			next.expired = c.applyLeaders(s, kind, cmd, e, writes)
+			next.expired = c.applyLeaderCommand(s, kind, cmd, e, writes)
 		}
 		if next.state = s.state; s.changed {
 			c.versions = append(c.versions, next)
@@ -192,8 +192,9 @@ func (cmd *command) identifyACL(in *inputs) string {
 	return aclSignature("set", kind, description)
 }
 
-// applyLeaders applies a command that is no request of the history. It returns the ID of a session that expires.
-func (c *checker) applyLeaders(s *step, kind byte, cmd *command, e Entry, writes map[string][]*observation) string {
+// applyLeaderCommand applies a command that the leader issued itself, not a client. It returns the ID of a session
+// that expires.
+func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, writes map[string][]*observation) string {
 	switch kind {
 	case sessionCommand:
 		if cmd.Op == "destroy" {
