@@ -28,7 +28,7 @@ func reportCoordinates(r *Results) paper.Section {
 			"Vivaldi gives each host a point whose distance to other points predicts the round-trip time. serf's client keeps " +
 				"such a coordinate for each member, with 8 dimensions, a height and an adjustment. Tribune's client runs " +
 				"serf's and, beside it, a fit of the coordinate to the last 64 members probed. The one that predicted its own " +
-				"probes better is the member's coordinate. Members tell both, and serf's members see only serf's.",
+				"probes better is the member's coordinate. Members publish both, and serf's members see only serf's.",
 			"Each member probes one random member a cycle; memberlist has a cycle a second. Round trips come from measured " +
 				"matrices. The error of a pair is |estimate - actual| / actual; figures are medians over all pairs.",
 		},

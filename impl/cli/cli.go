@@ -33,7 +33,7 @@ type Env struct {
 	Program        string // name of the called program, with or without a path
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
-	// Alone reports that the process runs only this command line, so that an agent may report the
+	// Alone is set if the process runs only this command line, so that an agent may report the
 	// metrics of the whole process as its own.
 	Alone bool
 	// Signals returns a context that ends at the first signal to stop. The function returns that

@@ -133,8 +133,8 @@ func (c *Config) finish() error {
 	return nil
 }
 
-// note records that a key was set.
-func (c *Config) note(key string) {
+// markSet records that a key was set.
+func (c *Config) markSet(key string) {
 	if c.given == nil {
 		c.given = map[string]bool{}
 	}
@@ -264,7 +264,7 @@ func defineSetting(fs *flag.FlagSet, s setting, l *commandLine) {
 			return err
 		}
 		apply := func(c *Config) error {
-			c.note(s.key)
+			c.markSet(s.key)
 			return assign(s.target(c), text)
 		}
 		if _, list := s.target(&Config{}).(*[]string); list {

@@ -147,7 +147,7 @@ func (m *merger) object(prefix string, path []string, tree map[string]any) {
 		at := append(path, written)
 		if s, ours := m.settings[name]; ours {
 			if value != nil { // a JSON null is ignored
-				m.config.note(name)
+				m.config.markSet(name)
 				known := len(m.config.Join.Retry)
 				err := assignValue(s.target(m.config), value)
 				if err == nil {

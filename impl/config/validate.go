@@ -142,7 +142,7 @@ func (c *Config) addresses() []address {
 	}
 }
 
-// validateHTTP checks the settings of the HTTP API that are no addresses.
+// validateHTTP checks the settings of the HTTP API other than addresses.
 func (c *Config) validateHTTP() error {
 	var errs []error
 	for _, w := range c.HTTP.Writers {
@@ -167,8 +167,7 @@ func (c *Config) validateHTTP() error {
 	return errors.Join(errs...)
 }
 
-// validateDNS checks the settings of DNS, apart from the recursors for which Expand has
-// not put addresses yet.
+// validateDNS checks the settings of DNS, apart from the recursors that Expand has not resolved yet.
 func (c *Config) validateDNS() error {
 	s := c.DNS
 	s.Recursors = slices.DeleteFunc(slices.Clone(s.Recursors), func(r string) bool {
@@ -259,7 +258,7 @@ func (c *Config) validateTimes() error {
 	return errors.Join(errs...)
 }
 
-// minSnapshotInterval is raft's.
+// minSnapshotInterval is the shortest interval that raft accepts.
 const minSnapshotInterval = 5 * time.Millisecond
 
 // addWarnings warns about valid but risky settings, and lists all keys without effect in one line.

@@ -34,7 +34,7 @@ type Config struct {
 	// ID is the ID of the server's node, and its ID in the raft group unless its log was lost: see
 	// identify.
 	ID string
-	// NewID reports that the ID was created at this start, so no group can know it.
+	// NewID is set if the ID was created at this start, so no group can know it.
 	NewID bool
 	// Dir has the log and the snapshots; it is created.
 	Dir string
@@ -55,7 +55,7 @@ type Config struct {
 	// an election timeout of one second and a leader lease of half a second.
 	// Zero counts as 1. (Consul: performance.raft_multiplier)
 	Multiplier int
-	// Alone reports that this server will never have peers. Its timeouts are a twentieth of the
+	// Alone is set if this server will never have peers. Its timeouts are a twentieth of the
 	// normal ones, so it becomes leader almost at once.
 	Alone      bool
 	Compaction Compaction

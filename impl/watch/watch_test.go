@@ -36,14 +36,14 @@ type world struct {
 	lab  *lab.Lab
 	disk *simdisk.Disk
 
-	mu       sync.Mutex
-	changed  chan struct{}
-	there    map[string]string // responses by path
-	index    map[string]uint64
-	requests []string
-	down     bool
-	ran      []string // command, indexes and input of each handler
-	running  func(ctx context.Context) (int, error)
+	mu        sync.Mutex
+	changed   chan struct{}
+	responses map[string]string // responses by path
+	index     map[string]uint64
+	requests  []string
+	down      bool
+	ran       []string // command, indexes and input of each handler
+	running   func(ctx context.Context) (int, error)
 }
 
 const agentAddress = "10.0.0.1:8500"
@@ -54,7 +54,7 @@ func inWorld(t *testing.T, f func(w *world)) {
 		m := l.Machine("m1", "10.0.0.1")
 		m.Enter()
 		w := &world{T: t, lab: l, disk: m.Disk(), changed: make(chan struct{}),
-			there: map[string]string{}, index: map[string]uint64{}}
+			responses: map[string]string{}, index: map[string]uint64{}}
 		l.Commands = w.run
 		stop := w.serve(m.Stack(), agentAddress, w)
 		f(w)
@@ -82,7 +82,7 @@ func (w *world) serve(n host.Network, address string, handler http.Handler) (sto
 // set changes a response of the API.
 func (w *world) set(path, response string, index uint64) {
 	w.mu.Lock()
-	w.there[path], w.index[path] = response, index
+	w.responses[path], w.index[path] = response, index
 	w.wake()
 	w.mu.Unlock()
 	w.lab.Rest()
@@ -93,7 +93,7 @@ func (w *world) wake() {
 	w.changed = make(chan struct{})
 }
 
-func (w *world) breakDown(down bool) {
+func (w *world) setDown(down bool) {
 	w.mu.Lock()
 	w.down = down
 	w.wake()
@@ -129,11 +129,11 @@ func (w *world) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 		return
 	}
 	rw.Header().Set("X-Consul-Index", strconv.FormatUint(max(w.index[r.URL.Path], 1), 10))
-	if w.there[r.URL.Path] == "" {
+	if w.responses[r.URL.Path] == "" {
 		rw.WriteHeader(http.StatusNotFound)
 		return
 	}
-	_, _ = io.WriteString(rw, w.there[r.URL.Path])
+	_, _ = io.WriteString(rw, w.responses[r.URL.Path])
 }
 
 // run runs a command.
@@ -287,18 +287,18 @@ func TestHandlerRunsAgainOnlyAfterChange(t *testing.T) {
 		e = w.engine(w.key()) // a restart with a change
 		w.handled(w.pair("Mw==", 7, 6, 7))
 
-		w.set("/v1/kv/a", w.there["/v1/kv/a"], 8) // another change moved the index
+		w.set("/v1/kv/a", w.responses["/v1/kv/a"], 8) // another change moved the index
 		w.handled()
 
-		w.breakDown(true)
+		w.setDown(true)
 		time.Sleep(time.Minute)
-		w.breakDown(false)
+		w.setDown(false)
 		time.Sleep(5 * time.Minute)
 		w.handled()
-		w.breakDown(true)
+		w.setDown(true)
 		time.Sleep(time.Minute)
 		w.put("NA==", 9)
-		w.breakDown(false)
+		w.setDown(false)
 		time.Sleep(5 * time.Minute)
 		w.handled(w.pair("NA==", 9, 7, 9))
 
@@ -338,7 +338,7 @@ func TestInterruptedHandlerRunsAgain(t *testing.T) {
 	})
 }
 
-func TestHandlersRunWithoutMemoryFile(t *testing.T) {
+func TestHandlersRunWithoutResultFile(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.put("MQ==", 5)
 		for _, text := range []string{"no JSON", "null", "{}"} {
@@ -405,13 +405,13 @@ func TestEventIsHandledOnce(t *testing.T) {
 		step("the second", "[e1]")
 		e.Close()
 		e = w.engine(w.parse(definition))
-		step("the watch began again", "")
+		step("after a restart of the watch", "")
 		fire(0, 3)
 		step("the third", "[e2]")
 		e.Close()
 		fire(0, 0)
 		e = w.engine(w.parse(definition))
-		step("the agent began again", "")
+		step("after a restart of the agent", "")
 		e.Close()
 	})
 }

@@ -59,7 +59,7 @@ func controls() map[string]func(*run) {
 		},
 		"name of an agent that gossip saw as dead": func(r *run) {
 			r.monitor.Doubt("a1")
-			(&renamer{client: r.client()}).taken("a1", nil)
+			(&renamer{client: r.client()}).handleClaim("a1", nil)
 		},
 		"service that stayed with a name that another node took": func(r *run) {
 			r.records["a1"].claims = map[string]bool{"another node": true}
@@ -67,17 +67,17 @@ func controls() map[string]func(*run) {
 		},
 		"name of an agent whose death the monitor sees a little later": func(r *run) {
 			time.AfterFunc(cluster.CheckEvery, func() { r.monitor.Doubt("a1") })
-			(&renamer{client: r.client()}).taken("a1", nil)
+			(&renamer{client: r.client()}).handleClaim("a1", nil)
 		},
 		"name of an agent that was not in the catalog yet": func(r *run) {
 			r.services.extendSuspicions()
-			(&renamer{client: r.client()}).taken("a1", nil)
+			(&renamer{client: r.client()}).handleClaim("a1", nil)
 		},
 		"agent that lost its name, perhaps": func(r *run) {
 			c := r.client()
 			c.servers = []*capi.Client{nil}
 			c.rng = r.World.Stream(c.name)
-			(&renamer{client: c}).taken("a1", context.DeadlineExceeded)
+			(&renamer{client: c}).handleClaim("a1", context.DeadlineExceeded)
 			r.services.enrolled["a1"] = 1
 			r.services.lost([]api.Node{{Node: "s1"}}, math.MaxUint64)
 		},
@@ -118,7 +118,7 @@ func clientCanaries() map[string]func(*run) {
 			r.events.recordEvents("s1", 1, nil)
 		},
 		"renamed nodes": func(r *run) {
-			(&renamer{client: r.client(), called: "ext-2"}).found([]string{"ext-1", "ext-2"})
+			(&renamer{client: r.client(), nodeName: "ext-2"}).checkNodes([]string{"ext-1", "ext-2"})
 		},
 		"renamed nodes, from the name of an agent": func(r *run) {
 			r.renameFrom("a1")
@@ -132,7 +132,7 @@ func clientCanaries() map[string]func(*run) {
 			r.programs.semaphore = slots{name: "semaphore", limit: 2, freed: r.World.Now() - long, calm: true}
 			r.programs.take(&r.programs.semaphore, "u1", r.World.Now()-wakeLimit-1)
 		},
-		"names are kept": func(r *run) { (&renamer{client: r.client()}).taken("a1", nil) },
+		"names are kept": func(r *run) { (&renamer{client: r.client()}).handleClaim("a1", nil) },
 		"own keys, of which a list lacks one": func(r *run) {
 			l := newLister(r.client())
 			l.keys = []string{"own/c/1"}
@@ -156,7 +156,7 @@ func clientCanaries() map[string]func(*run) {
 
 // renameFrom renames a node, and its service stays under the old name.
 func (r *run) renameFrom(name string) {
-	k := &renamer{client: r.client(), called: name}
+	k := &renamer{client: r.client(), nodeName: name}
 	k.rng = r.World.Stream(k.name)
 	k.agents = []string{"s1"}
 	k.servers = []*capi.Client{stubClient(http.StatusOK, `[{"Node": {"Node": "`+name+`"}}, {"Node": {"Node": "ext"}}]`)}

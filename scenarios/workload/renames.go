@@ -53,7 +53,7 @@ func (r *renames) Start() []*sim.Node {
 	return r.start(r.nodes, 0, func(ctx context.Context, c *client) {
 		k := &renamer{client: c}
 		k.repeat(ctx, renameEvery, k.turn)
-		k.giveBack()
+		k.releaseName()
 	})
 }
 
@@ -64,7 +64,7 @@ type renamer struct {
 	*client
 	incarnation int    // number of earlier nodes: after an unknown outcome it takes another one
 	renames     int    // of the current node
-	called      string // the node's name; "": it has none yet
+	nodeName    string // the node's name; "": it has none yet
 }
 
 func (k *renamer) id() string {
@@ -76,10 +76,10 @@ func (k *renamer) service() string {
 
 // turn renames the node. One time in four it tries the name of a client agent, unless it has one.
 func (k *renamer) turn(ctx context.Context) {
-	if agents := k.Plan.AgentNames(); k.called != "" && k.records[k.called] == nil && k.rng.IntN(4) == 0 {
+	if agents := k.Plan.AgentNames(); k.nodeName != "" && k.records[k.nodeName] == nil && k.rng.IntN(4) == 0 {
 		agent := agents[k.rng.IntN(len(agents))]
 		k.records[agent].claims[k.id()] = true
-		k.taken(agent, k.register(ctx, agent))
+		k.handleClaim(agent, k.register(ctx, agent))
 		return
 	}
 	k.rename(ctx)
@@ -96,14 +96,14 @@ func (k *renamer) rename(ctx context.Context) {
 		k.abandonNode()
 		return
 	}
-	k.called = name
+	k.nodeName = name
 	k.readNodes(ctx)
 }
 
-// taken handles the outcome of a request for the name of an agent, and reports that the agent was alive. An agent
-// that gossip saw as dead may lose its name, and gets it back when the node is renamed again. After an unknown
-// outcome it may lose it later.
-func (k *renamer) taken(agent string, err error) {
+// handleClaim handles the outcome of a request for the name of an agent, and reports a violation if it took the
+// name of a live agent. An agent that gossip saw as dead may lose its name, and gets it back when the node is
+// renamed again. After an unknown outcome it may lose it later.
+func (k *renamer) handleClaim(agent string, err error) {
 	r := k.records[agent]
 	if err != nil && strings.Contains(err.Error(), "is reserved by node") {
 		delete(r.claims, k.id())
@@ -119,13 +119,13 @@ func (k *renamer) taken(agent string, err error) {
 		k.World.Violate("names are kept", "%s calls its node %s, which is the name of a live agent", k.name, agent)
 		return
 	}
-	k.called = agent
+	k.nodeName = agent
 }
 
 // lostName ends the node's claim to its last name, and reports whether another node may have taken that name from it.
 // The catalog then keeps the services of both under the name, as Consul does.
 func (k *renamer) lostName() bool {
-	r := k.records[k.called]
+	r := k.records[k.nodeName]
 	if r == nil { // the name was not an agent's
 		return false
 	}
@@ -133,9 +133,9 @@ func (k *renamer) lostName() bool {
 	return len(r.claims) > 0
 }
 
-// giveBack renames the node at the end if it has the name of an agent, which could not register otherwise.
-func (k *renamer) giveBack() {
-	if !slices.Contains(k.Plan.AgentNames(), k.called) {
+// releaseName renames the node at the end if it has the name of an agent, which could not register otherwise.
+func (k *renamer) releaseName() {
+	if !slices.Contains(k.Plan.AgentNames(), k.nodeName) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), k.Timeout())
@@ -150,16 +150,16 @@ func (k *renamer) giveBack() {
 func (k *renamer) abandonNode() {
 	k.incarnation++
 	k.renames = 0
-	k.called = ""
+	k.nodeName = ""
 	k.at = k.rng.IntN(len(k.servers))
 }
 
 // register gives the node a name, with its service and its check; one time in three by a transaction.
 func (k *renamer) register(ctx context.Context, name string) error {
-	by := k.atOnce
+	by := k.registerDirectly
 	how := "at once"
 	if k.renames%3 == 0 {
-		by = k.inSteps
+		by = k.registerInTxn
 		how = "in a transaction"
 	}
 	err := by(ctx, name)
@@ -167,7 +167,7 @@ func (k *renamer) register(ctx context.Context, name string) error {
 	return err
 }
 
-func (k *renamer) atOnce(ctx context.Context, name string) error {
+func (k *renamer) registerDirectly(ctx context.Context, name string) error {
 	_, err := k.servers[k.at].Catalog().Register(&api.CatalogRegistration{
 		ID:      k.id(),
 		Node:    name,
@@ -178,8 +178,8 @@ func (k *renamer) atOnce(ctx context.Context, name string) error {
 	return err
 }
 
-// inSteps also deletes a service and a check without an ID, which do not exist.
-func (k *renamer) inSteps(ctx context.Context, name string) error {
+// registerInTxn also deletes a service and a check without an ID, which do not exist.
+func (k *renamer) registerInTxn(ctx context.Context, name string) error {
 	done, response, _, err := k.servers[k.at].Txn().Txn(api.TxnOps{
 		{Node: &api.NodeTxnOp{Verb: api.NodeSet, Node: api.Node{ID: k.id(), Node: name, Address: renamedAddress}}},
 		{Service: &api.ServiceTxnOp{Verb: api.ServiceSet, Node: name,
@@ -207,12 +207,12 @@ func (k *renamer) readNodes(ctx context.Context) {
 	for _, i := range found {
 		on = append(on, i.Node.Node)
 	}
-	k.found(on)
+	k.checkNodes(on)
 }
 
-// found reports a service that is not on exactly one node, under its last name.
-func (k *renamer) found(on []string) {
-	if !slices.Equal(on, []string{k.called}) {
-		k.World.Violate("renamed nodes", "the service of the node that is called %s now is on %v", k.called, on)
+// checkNodes reports a service that is not on exactly one node, under its last name.
+func (k *renamer) checkNodes(on []string) {
+	if !slices.Equal(on, []string{k.nodeName}) {
+		k.World.Violate("renamed nodes", "the service of the node that is called %s now is on %v", k.nodeName, on)
 	}
 }

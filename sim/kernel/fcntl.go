@@ -47,7 +47,7 @@ func control(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 
 // setFlags changes the flags that can change after open. Linux ignores the others.
 func (p *Process) setFlags(c detrt.Call, d *description, flags int) syscall.Errno {
-	const can = unix.O_APPEND | unix.O_NONBLOCK | unix.O_DIRECT | unix.O_NOATIME
+	const settable = unix.O_APPEND | unix.O_NONBLOCK | unix.O_DIRECT | unix.O_NOATIME
 	r, isFile := d.object.(*regular)
 	switch {
 	case flags&unix.O_ASYNC != 0:
@@ -55,7 +55,7 @@ func (p *Process) setFlags(c detrt.Call, d *description, flags int) syscall.Errn
 	case flags&^d.flags&unix.O_DIRECT != 0 && !isFile:
 		return p.refuseFeature(c, "the flag O_DIRECT for anything but files")
 	}
-	if d.flags = d.flags&^can | flags&can; isFile {
+	if d.flags = d.flags&^settable | flags&settable; isFile {
 		r.flags = d.flags
 		r.file.SetAppend(flags&unix.O_APPEND != 0)
 	}

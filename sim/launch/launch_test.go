@@ -182,8 +182,8 @@ func TestConcurrentBuildsGiveTheSameBinary(t *testing.T) {
 
 func TestUnsuitableGoToolIsReported(t *testing.T) {
 	fake := filepath.Join(t.TempDir(), "go")
-	answer := `{"GOVERSION":"go1.31.2","GOROOT":"/old","GOMOD":"/x/go.mod"}`
-	if err := os.WriteFile(fake, []byte("#!/bin/sh\necho '"+answer+"'\n"), 0o755); err != nil {
+	output := `{"GOVERSION":"go1.31.2","GOROOT":"/old","GOMOD":"/x/go.mod"}`
+	if err := os.WriteFile(fake, []byte("#!/bin/sh\necho '"+output+"'\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", filepath.Dir(fake)+":/bin:/usr/bin")

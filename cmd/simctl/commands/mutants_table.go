@@ -18,19 +18,19 @@ type campaignTable struct {
 	*Console
 	options  mutantsOptions
 	baseline mutants.Rates
-	of       int
+	count    int
 	started  time.Time
 
 	mu      sync.Mutex // guards the fields below
-	now     []string   // the mutants that are being tested
+	running []string   // the mutants that are being tested
 	done    int
 	runs    int
 	virtual time.Duration
 	line    *progress.Line
 }
 
-func newCampaignTable(c *Console, o mutantsOptions, baseline mutants.Rates, of int) *campaignTable {
-	return &campaignTable{Console: c, options: o, baseline: baseline, of: of, started: time.Now(), line: progress.New(c.Err)}
+func newCampaignTable(c *Console, o mutantsOptions, baseline mutants.Rates, count int) *campaignTable {
+	return &campaignTable{Console: c, options: o, baseline: baseline, count: count, started: time.Now(), line: progress.New(c.Err)}
 }
 
 // cells returns a row, with cells as wide as their widest expected content.
@@ -122,14 +122,14 @@ func total(trials []mutants.Trial) (sum time.Duration) {
 func (t *campaignTable) begin(mutant string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.now = append(t.now, mutant)
+	t.running = append(t.running, mutant)
 	t.progress()
 }
 
 func (t *campaignTable) end(mutant string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.now = slices.DeleteFunc(t.now, func(name string) bool { return name == mutant })
+	t.running = slices.DeleteFunc(t.running, func(name string) bool { return name == mutant })
 	t.done++
 	t.progress()
 }
@@ -146,8 +146,8 @@ func (t *campaignTable) progress() {
 	t.line.Show(func() string {
 		took := time.Since(t.started)
 		return fmt.Sprintf("  %d of %d mutants done, %d runs, %.0f times real time; now %s; %s",
-			t.done, t.of, t.runs, t.virtual.Seconds()/took.Seconds(), strings.Join(t.now,
-				", "), cmp.Or(progress.Left(took, t.done, t.of), "no estimate yet"))
+			t.done, t.count, t.runs, t.virtual.Seconds()/took.Seconds(), strings.Join(t.running,
+				", "), cmp.Or(progress.Left(took, t.done, t.count), "no estimate yet"))
 	})
 }
 
