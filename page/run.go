@@ -70,7 +70,7 @@ func Outcome(o linearizability.Outcome, effective bool) string {
 // OfKey converts an operation on a key.
 func OfKey(client string, o linearizability.Op) Op {
 	conditional := o.Kind == linearizability.CAS || o.Kind == linearizability.DeleteCAS
-	what, answer := describeOp(o)
+	what, result := describeOp(o)
 	return Op{
 		ID:      o.ID,
 		Client:  client,
@@ -78,12 +78,12 @@ func OfKey(client string, o linearizability.Op) Op {
 		Kind:    string(o.Kind),
 		Key:     o.Key,
 		Outcome: Outcome(o.Outcome, o.Done || !conditional),
-		Call:    o.Call, Return: o.Return, What: what, Answer: answer, Error: o.Error,
+		Call:    o.Call, Return: o.Return, What: what, Answer: result, Error: o.Error,
 	}
 }
 
 // describeOp describes an operation on a key and its result.
-func describeOp(o linearizability.Op) (what, answer string) {
+func describeOp(o linearizability.Op) (what, result string) {
 	switch o.Kind {
 	case linearizability.Get:
 		what = "get " + o.Key
@@ -105,14 +105,14 @@ func describeOp(o linearizability.Op) (what, answer string) {
 	switch {
 	case o.Outcome != linearizability.OK:
 	case o.Kind == linearizability.Get && !o.Found:
-		answer = "nothing"
+		result = "nothing"
 	default:
-		answer = o.Seen
+		result = o.Seen
 		if o.SeenAt > 0 {
-			answer += fmt.Sprintf(" at index %d", o.SeenAt)
+			result += fmt.Sprintf(" at index %d", o.SeenAt)
 		}
 	}
-	return what, answer
+	return what, result
 }
 
 // Injection describes an injected fault. Until is 0 if it lasted until the end of the run.
