@@ -128,7 +128,7 @@ func auditExternalServices(a *auditor) {
 	a.transferLeadership()
 
 	removal := func(id string, limit time.Duration) deadline {
-		const slack = 20 * time.Second // the leader looks every 5 s: at first, for each record of the time, and at last
+		const slack = 20 * time.Second // the leader checks every 5 s: at first, for each record of the time, and at last
 		return deadline{"the critical service " + id + " was removed", limit, limit + limit/8 + slack, func() bool {
 			return a.catalogServices(node)[id].ID == ""
 		}}
@@ -153,7 +153,7 @@ var graceAudit = Audit{
 func auditGrace(a *auditor) {
 	const (
 		grace = 25 * time.Second
-		ends  = grace + 10*time.Second // the leader looks every 5 s, both for its start and for its end
+		ends  = grace + 10*time.Second // the leader checks every 5 s, both for its start and for its end
 		ttl   = 10 * time.Second       // of the imported session
 		// An absent node fails a minute after the leader's periodic check has missed it.
 		absence = time.Minute

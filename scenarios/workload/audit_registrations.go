@@ -79,7 +79,7 @@ func (r *registry) status() string {
 	return oneOf(r.auditor, api.HealthPassing, api.HealthPassing, api.HealthWarning, api.HealthCritical)
 }
 
-// checkID draws the ID of a check that may exist.
+// checkID picks the ID of a check that may exist.
 func (r *registry) checkID() string {
 	return oneOf(r.auditor, append(slices.Sorted(maps.Keys(r.checks)), ownedPrefix+"check")...)
 }

@@ -73,7 +73,7 @@ func auditCompaction(a *auditor) {
 	}
 	follower := servers[slices.IndexFunc(servers, func(name string) bool { return name != a.Leader() })]
 	a.restart(follower, (*sim.Node).Crash)
-	a.sleep(5 * time.Second) // at first the leader answers its stale reads
+	a.sleep(5 * time.Second) // at first the leader serves its stale reads
 	listed := fetch[[]string](a, follower, "/v1/kv/audit/?keys&stale")
 	if !slices.Equal(listed, keys) {
 		a.failf("%s lists %d keys after a restart, which are not the %d that were written", follower, len(listed), len(keys))

@@ -137,13 +137,13 @@ type deadline struct {
 func (a *auditor) await(start time.Duration, pending ...deadline) {
 	for a.err == nil {
 		pending = slices.DeleteFunc(pending, func(d deadline) bool {
-			asked := a.World.Now() - start
+			called := a.World.Now() - start
 			happened := d.happened()
-			switch answered := a.World.Now() - start; {
-			case happened && answered < d.earliest:
-				a.failf("%s after %v, want at least %v", d.what, answered, d.earliest)
-			case !happened && asked > d.latest:
-				a.failf("still waiting after %v, want within %v: %s", asked, d.latest, d.what)
+			switch returned := a.World.Now() - start; {
+			case happened && returned < d.earliest:
+				a.failf("%s after %v, want at least %v", d.what, returned, d.earliest)
+			case !happened && called > d.latest:
+				a.failf("still waiting after %v, want within %v: %s", called, d.latest, d.what)
 			}
 			return happened
 		})
