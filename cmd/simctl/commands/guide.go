@@ -42,13 +42,9 @@ func (o guideOptions) subject(from spec.Scenario, mutant string, seed uint64, to
 		s.Binary, err = buildMutant(mutant)
 		return s, err
 	}
-	build := launch.Options{Package: "tribune/cmd/simctl", Cover: []string{agentPackages}, Progress: progress.New(to)}
-	if mutant != "" {
-		m, err := mutantOf(mutant)
-		if err != nil {
-			return s, fmt.Errorf("%w: %w", errInput, err)
-		}
-		build.Patches = m.Patches
+	build := launch.Options{Package: simctlPackage, Cover: []string{agentPackages}, Progress: progress.New(to)}
+	if build.Patches, err = mutantPatches(mutant); err != nil {
+		return s, err
 	}
 	s.Binary, err = launch.Build(build)
 	return s, err

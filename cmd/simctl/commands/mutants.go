@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -15,6 +16,8 @@ import (
 	"tribune/scenarios/spec"
 	"tribune/sim/casefile"
 	"tribune/sim/launch"
+	"tribune/sim/overlay"
+	"tribune/sim/progress"
 )
 
 type mutantsOptions struct {
@@ -182,14 +185,30 @@ func buildMutant(name string) (binary string, err error) {
 	if name == "" {
 		return "", nil
 	}
+	patches, err := mutantPatches(name)
+	if err != nil {
+		return "", err
+	}
+	build := launch.Options{Package: simctlPackage, Patches: patches}
+	if _, generated := mutate.PackageOf(name); generated { // written mutants are also built side by side
+		build.Progress = progress.New(os.Stderr)
+	}
+	return launch.Build(build)
+}
+
+// mutantPatches returns the patches of a written or generated mutant, and none for "".
+func mutantPatches(name string) ([]overlay.Patch, error) {
+	if name == "" {
+		return nil, nil
+	}
 	if pkg, generated := mutate.PackageOf(name); generated {
-		return buildGenerated(pkg, name)
+		return generatedPatches(pkg, name)
 	}
 	m, err := mutantOf(name)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", errInput, err)
+		return nil, fmt.Errorf("%w: %w", errInput, err)
 	}
-	return launch.Build(launch.Options{Package: simctlPackage, Patches: m.Patches})
+	return m.Patches, nil
 }
 
 // mutantOf returns the mutant of a name.

@@ -19,6 +19,7 @@ import (
 	"tribune/scenarios/runner"
 	"tribune/sim/casefile"
 	"tribune/sim/launch"
+	"tribune/sim/overlay"
 	"tribune/sim/progress"
 )
 
@@ -258,23 +259,23 @@ func generatedByName(all []mutate.Mutant, names []string) ([]mutate.Mutant, erro
 	return found, nil
 }
 
-// buildGenerated builds the program with a generated mutant of the package with that name.
-func buildGenerated(pkg, name string) (binary string, err error) {
+// generatedPatches returns the patches of a generated mutant of the package with that name.
+func generatedPatches(pkg, name string) ([]overlay.Patch, error) {
 	sources, err := launch.ModuleDir(simctlPackage)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	var all []mutate.Mutant
 	for _, importPath := range mutants.Population() {
 		if path.Base(importPath) == pkg {
 			if all, err = mutate.Load(context.Background(), sources, importPath); err != nil {
-				return "", err
+				return nil, err
 			}
 		}
 	}
 	found, err := generatedByName(all, []string{name})
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	return launch.Build(launch.Options{Package: simctlPackage, Patches: found[0].Patches(), Progress: progress.New(os.Stderr)})
+	return found[0].Patches(), nil
 }

@@ -15,6 +15,7 @@ import (
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
 	"tribune/scenarios/mutants"
+	"tribune/scenarios/spec"
 )
 
 func TestGenerateRejectsBadInput(t *testing.T) {
@@ -42,6 +43,10 @@ func TestGenerateRejectsBadInput(t *testing.T) {
 	for _, name := range []string{name, "nowhere.None-drop-012345"} {
 		if _, err := buildMutant(name); !errors.Is(err, errInput) {
 			t.Errorf("buildMutant(%q) = %v, want bad input", name, err)
+		}
+		_, err := guideOptions{coverage: true}.subject(spec.Scenario{}, name, 1, io.Discard)
+		if !errors.Is(err, errInput) || !strings.Contains(err.Error(), "no generated mutant") {
+			t.Errorf("subject with -coverage and the mutant %s: %v, want no generated mutant of that name", name, err)
 		}
 	}
 }
