@@ -111,6 +111,11 @@ func (l *list) without() {
 			l.Add("no "+g.String(), func(s *spec.Scenario) { resize(s, g, 0) })
 		}
 	}
+	for i, name := range l.From.Workload.Audits {
+		l.Add("without the audit "+name, func(s *spec.Scenario) {
+			s.Workload.Audits = slices.Concat(s.Workload.Audits[:i], s.Workload.Audits[i+1:])
+		})
+	}
 	if l.From.Workload.Via == "agents" {
 		l.Add("clients talk to servers", func(s *spec.Scenario) { s.Workload.Via = spec.Defaults().Workload.Via })
 	}

@@ -238,8 +238,7 @@ func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
 func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
 	defaults := plain(t).Workload
 	had := map[string]bool{}
-	rapid.Check(t, func(t *rapid.T) {
-		s := anyScenario(t)
+	check := func(t rapid.TB, s spec.Scenario) {
 		alone := map[string]bool{}
 		for _, c := range search.Smaller(s) {
 			if changed := unusualFields(c.Case.Workload,
@@ -256,7 +255,11 @@ func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
 				t.Fatalf("nothing takes %s away alone from\n%s", field, format.Write(s, ""))
 			}
 		}
-	})
+	}
+	rapid.Check(t, func(t *rapid.T) { check(t, anyScenario(t)) })
+	audited := plain(t) // audits rule out most other keys
+	audited.Workload.Audits, audited.Duration.Duration = []string{"members", "sessions"}, 5*time.Minute
+	check(t, audited)
 	for _, field := range workloadFields() {
 		if !had[field.Name] {
 			t.Errorf("no scenario had %s: anyScenario must draw it", field.Name)
