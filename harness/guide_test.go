@@ -34,6 +34,7 @@ func plantedSystems() harness.Systems {
 		"window":  system(planted.Window),
 		"repair":  system(planted.Repair),
 		"ladder":  system(planted.Ladder(100)),
+		"tower":   system(planted.Tower),
 		"stairs":  system(planted.Ladder(40)),
 		"standby": system(planted.Standby("10.0.0.2"), planted.Standby("10.0.0.1")),
 	}
@@ -42,12 +43,15 @@ func plantedSystems() harness.Systems {
 // BenchmarkSearch logs the processor time that each kind of search needs to find each planted bug. An iteration is a
 // search from another start, so give their number, as in -benchtime 7x.
 func BenchmarkSearch(b *testing.B) {
-	const bound = 600 // cases of a search
 	cover := []string{plantedPackage}
 	if _, err := systems().Find(b.Context(), "window", harness.Search{Last: 1, Cover: cover}); err != nil { // builds
 		b.Fatal(err)
 	}
-	for _, system := range []string{"window", "repair", "ladder", "standby"} {
+	for _, system := range []string{"window", "repair", "ladder", "standby", "tower"} {
+		bound := uint64(600) // cases of a search
+		if system == "tower" {
+			bound = 1500
+		}
 		for _, kind := range []struct {
 			name   string
 			search harness.Search
@@ -66,7 +70,7 @@ func BenchmarkSearch(b *testing.B) {
 					cost, err := explore.Measure(func() (int, bool, error) {
 						f, err := systems().Find(b.Context(), system, o)
 						if f == nil {
-							return bound, false, err
+							return int(bound), false, err
 						}
 						return f.Cases, true, err
 					})

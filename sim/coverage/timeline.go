@@ -5,24 +5,20 @@ import (
 	"debug/elf"
 	"errors"
 	"fmt"
-	"math/bits"
 	"time"
 	"unsafe"
 
 	"tribune/sim/explore"
 )
 
-// A Timeline records when the blocks of the running program ran first, and for the 2nd, 4th and 8th time. It reads
-// the counters in memory: package runtime/coverage encodes all of them at each call, which is too slow to do ten times
-// in each second of a run.
+// A Timeline records when each block of the running program first ran. It ignores how often: most rare counts are of
+// no interest, and would draw a search away from new code. It reads the counters in memory, since package
+// runtime/coverage encodes all of them at each call, which is too slow to do ten times in each second of a run.
 type Timeline struct {
 	counters []uint32
-	seen     []uint8 // for each counter, the number of its levels that are recorded
+	seen     []bool // for each counter, whether its block is recorded
 	moments  []explore.Moment
 }
-
-// levels is the number of states of a counter: at least 1, 2, 4 and 8.
-const levels = 4
 
 // NewTimeline returns an empty timeline. The running program must have been built with launch.Options.Cover.
 func NewTimeline() (*Timeline, error) {
@@ -31,7 +27,7 @@ func NewTimeline() (*Timeline, error) {
 		return nil, fmt.Errorf("find the coverage counters: %w", err)
 	}
 	counters := unsafe.Slice((*uint32)(unsafe.Add(nil, from)), (to-from)/4)
-	return &Timeline{counters: counters, seen: make([]uint8, len(counters))}, nil
+	return &Timeline{counters: counters, seen: make([]bool, len(counters))}, nil
 }
 
 // counterSection returns the addresses between which the linker has put all counters of a program.
@@ -62,7 +58,7 @@ func counterSection(file string) (from, to uint64, err error) {
 	return from, to, nil
 }
 
-// Sample records the states that the counters have reached since the last call.
+// Sample records the blocks that have first run since the last call.
 func (t *Timeline) Sample(now time.Duration) {
 	// The counters of a function follow three words: their number, the package and the function. All are zero until
 	// it is called (FirstCtrOffset in Go's package internal/coverage).
@@ -76,9 +72,9 @@ func (t *Timeline) Sample(now time.Duration) {
 		}
 		end := min(i+header+n, len(t.counters))
 		for i += header; i < end; i++ {
-			for int(t.seen[i]) < min(bits.Len32(t.counters[i]), levels) {
-				reached = append(reached, uint32(i)*levels+uint32(t.seen[i]))
-				t.seen[i]++
+			if !t.seen[i] && t.counters[i] > 0 {
+				reached = append(reached, uint32(i))
+				t.seen[i] = true
 			}
 		}
 	}
@@ -87,7 +83,7 @@ func (t *Timeline) Sample(now time.Duration) {
 	}
 }
 
-// Moments returns the samples that had new states.
+// Moments returns the samples that had new blocks.
 func (t *Timeline) Moments() []explore.Moment { return t.moments }
 
 // Discard calls run, which starts runs with the given context, and removes the data that they write at their exit.

@@ -7,17 +7,17 @@ import (
 	"tribune/sim/explore"
 )
 
-func TestTimelineRecordsEachLevelOnce(t *testing.T) {
+func TestTimelineRecordsEachBlockOnce(t *testing.T) {
 	// Two functions with two counters and one; the second is called later.
 	counters := []uint32{2, 7, 0, 1, 0, 0, 0, 0, 0}
-	timeline := &Timeline{counters: counters, seen: make([]uint8, len(counters))}
+	timeline := &Timeline{counters: counters, seen: make([]bool, len(counters))}
 	timeline.Sample(1)
 	timeline.Sample(2)
 	copy(counters, []uint32{2, 7, 0, 5, 0, 1, 7, 1, 1000})
 	timeline.Sample(3)
 	counters[3], counters[8] = 7, 5000
 	timeline.Sample(4)
-	want := []explore.Moment{{At: 1, Blocks: []uint32{12}}, {At: 3, Blocks: []uint32{13, 14, 32, 33, 34, 35}}}
+	want := []explore.Moment{{At: 1, Blocks: []uint32{3}}, {At: 3, Blocks: []uint32{8}}}
 	if got := timeline.Moments(); !reflect.DeepEqual(got, want) {
 		t.Errorf("Moments() = %v, want %v", got, want)
 	}

@@ -17,7 +17,7 @@ type Brancher[C any] interface {
 type Moment struct {
 	At       time.Duration
 	Features []string `json:",omitempty"` // those of Outcome.Features
-	// Blocks are states of the program's coverage counters. Their numbers are equal in all runs.
+	// Blocks are blocks of the program's code, from its coverage counters. Their numbers are equal in all runs.
 	Blocks []uint32 `json:",omitempty"`
 }
 

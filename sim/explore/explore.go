@@ -165,8 +165,8 @@ func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 			r.Case, e.seeds = e.seeds[0], e.seeds[1:]
 		case e.options.Unguided || len(e.corpus) == 0 || rng.IntN(freshOneIn) == 0:
 			r.Case = e.subject.Fresh(number)
-		case len(origins) > 0 && rng.IntN(varyOneIn) != 0:
-			o := origins[rng.IntN(len(origins))].sample(rng)
+		case !origins.empty() && rng.IntN(varyOneIn) != 0:
+			o := origins.sample(rng)
 			r.Branched = true
 			r.Case = e.subject.(Brancher[C]).Branch(number, o.c, o.at)
 		case !byBlocks.empty() && rng.IntN(2) == 0:
@@ -181,13 +181,16 @@ func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 	return round
 }
 
-// origins returns the moments to branch from. Features and blocks have a sampler each, since there are far more of
-// one than of the other.
-func (e *Explorer[C]) origins() []sampler[C] {
+// origins returns the moments to branch from. Blocks, if there are any, take the place of features: they show what the
+// program did, while many features only repeat which faults a case has.
+func (e *Explorer[C]) origins() sampler[C] {
 	if !e.options.Branch {
-		return nil
+		return sampler[C]{}
 	}
-	return slices.DeleteFunc([]sampler[C]{e.features.sampler(false), e.blocks.sampler(false)}, sampler[C].empty)
+	if byBlocks := e.blocks.sampler(false); !byBlocks.empty() {
+		return byBlocks
+	}
+	return e.features.sampler(false)
 }
 
 // choose picks a case of the corpus. Rare features make it more likely.

@@ -80,6 +80,25 @@ func Ladder(odds int) func(context.Context, host.Host, *slog.Logger) error {
 	}
 }
 
+// Tower is like Ladder(100) with five steps, which about one random case in 50,000 climbs.
+func Tower(context.Context, host.Host, *slog.Logger) error {
+	unlikely := func() {
+		for time.Sleep(time.Second); rand.IntN(100) != 0; {
+			time.Sleep(time.Second)
+		}
+	}
+	for step := 1; ; step++ {
+		switch unlikely(); step { // each step has a block of its own, as the steps of a protocol do
+		case 1:
+		case 2:
+		case 3:
+		case 4:
+		default:
+			panic("the fifth step breaks")
+		}
+	}
+}
+
 // Standby is a node that watches the heartbeats of a peer. It takes over after two seconds of silence, and hands back
 // when the peer returns. From the second time on, the peer must not fall silent again just then.
 func Standby(peer string) func(context.Context, host.Host, *slog.Logger) error {
