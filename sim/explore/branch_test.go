@@ -97,6 +97,34 @@ func TestNoBranchAtTheHorizon(t *testing.T) {
 	}
 }
 
+// noisy is dice with blocks, and with a feature of its own in every run. It records the moments of its branches.
+type noisy struct {
+	dice
+	moments *[]time.Duration
+}
+
+const noisyMoment = time.Millisecond
+
+func (s noisy) Branch(number uint64, parent string, at time.Duration) string {
+	*s.moments = append(*s.moments, at)
+	return s.dice.Branch(number, parent, at)
+}
+
+func (s noisy) Run(ctx context.Context, c string) (explore.Outcome, error) {
+	o, err := s.dice.Run(ctx, c)
+	o.Features = []string{c}
+	o.Moments = append(o.Moments, explore.Moment{At: noisyMoment, Features: o.Features})
+	return o, err
+}
+
+func TestBlocksReplaceFeaturesAsOrigins(t *testing.T) {
+	var moments []time.Duration
+	allRuns(t, noisy{dice{asBlocks: true}, &moments}, explore.Options{First: 1, Last: 200, Branch: true}, "611111")
+	if len(moments) == 0 || slices.Contains(moments, noisyMoment) {
+		t.Errorf("Explore branched at %v, want branches, and none at %v, which has only features", moments, noisyMoment)
+	}
+}
+
 func TestSeedsAreEveryOtherCase(t *testing.T) {
 	var got []string
 	for _, r := range allRuns(t, dice{}, explore.Options{First: 1, Last: 40}, "111111", "666661") {
