@@ -155,7 +155,7 @@ func (l faultLog) leasesHold() bool {
 // quiet reports whether, between two times, all datacenters had started and recovered from all faults.
 func (l faultLog) quiet(from, to time.Duration) bool {
 	s := l.scenario
-	return hasWANBounds(s) && !l.restartsAgents() && from >= l.started() && l.replicaReady() &&
+	return hasWANBounds(s) && !l.restartsAgents() && from >= l.linked() && l.replicaReady() &&
 		!slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 			return f.At <= to && lastedUntil(f, from-s.Recovery.Write.Duration-cluster.TokenTTL)
 		})
@@ -174,5 +174,5 @@ func (l faultLog) lastQuiet(before time.Duration) (end time.Duration) {
 // replicaReady reports whether secondary datacenters had their first copy of the tokens before any
 // fault. Until then they depend on the primary.
 func (l faultLog) replicaReady() bool {
-	return !l.scenario.HasACLs() || len(l.scenario.Datacenters) == 0 || len(l.faults) == 0 || l.faults[0].At >= l.started()
+	return !l.scenario.HasACLs() || len(l.scenario.Datacenters) == 0 || len(l.faults) == 0 || l.faults[0].At >= l.linked()
 }

@@ -32,17 +32,24 @@ func (s *shared) faultLog() faultLog {
 
 func lastedUntil(f nemesis.FaultRecord, t time.Duration) bool { return f.Until == 0 || f.Until >= t }
 
-// started returns the time by which a cluster without faults works. Gossip can miss a server when the datacenters
-// first meet, so for that only the scenario's limit for memberships holds.
+// started returns the time by which a datacenter without faults works.
 func (l faultLog) started() time.Duration {
+	return linkSettles * time.Duration(l.scenario.Agent.RaftMultiplier)
+}
+
+// linked returns the time by which requests between datacenters work. A fault or a lost message can
+// delay their first meeting, so for that only the scenario's limit for memberships holds.
+func (l faultLog) linked() time.Duration {
 	const firstProbe = 3 * time.Second
-	linked := min(l.separated+firstProbe, l.scenario.Recovery.Members.Duration)
-	return max(linkSettles*time.Duration(l.scenario.Agent.RaftMultiplier), linked)
+	return max(l.started(), min(l.separated+firstProbe, l.scenario.Recovery.Members.Duration))
 }
 
 // calm reports whether a datacenter has started, and has had time to recover from the faults inside it.
 func (l faultLog) calm(dc int, call time.Duration) bool {
-	started := call >= l.started() && (dc == 0 || l.replicaReady())
+	started := call >= l.started()
+	if dc > 0 && l.scenario.HasACLs() {
+		started = call >= l.linked() && l.replicaReady()
+	}
 	return hasWANBounds(l.scenario) && started && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		inside := slices.ContainsFunc(f.Nodes, func(node string) bool { return spec.DatacenterOf(node) == dc })
 		everywhere := f.Kind == "loss" // if it has no target
@@ -59,9 +66,8 @@ func (r route) crosses(f nemesis.FaultRecord) bool {
 
 // healthy reports whether a request on a route must succeed.
 func (l faultLog) healthy(r route, call time.Duration) bool {
-	// A fault before the datacenters have met delays their first join, for which there is no bound.
-	met := call >= l.scenario.Recovery.Members.Duration || len(l.faults) == 0 || l.faults[0].At >= linkSettles/2
-	return met && l.calm(r.from, call) && l.calm(r.to, call) && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
+	linked := r.from == r.to || call >= l.linked()
+	return linked && l.calm(r.from, call) && l.calm(r.to, call) && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		return r.crosses(f) && lastedUntil(f, call-linkSettles)
 	})
 }

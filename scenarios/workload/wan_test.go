@@ -42,13 +42,14 @@ func wanCanaries() map[string]func(*run) {
 		"remote write at most once": func(r *run) {
 			(&wan{shared: r.shared}).checkWrittenOnce(api.KVPairs{{Key: "once/1", CreateIndex: 7, ModifyIndex: 8}})
 		},
-		"local operations undisturbed":    failedRequest(cutLink(0), 0, 21*second, 0),
-		"dead link fails fast":            failedRequest(cutLink(0), 1, 30*second, 5*second),
-		"healed link works":               failedRequest(cutLink(30*second), 1, 41*second, 0),
-		"healed link works, another link": failedRequest(cutLink(0), 2, 21*second, 0),
-		"healed link works, first use":    failedRequest(lateMeeting(), 1, 19*second, 0),
-		"nearest failover, too far":       failoverTo(cutLink(30*second), failoverAddress(2)),
-		"nearest failover, timeout":       failoverTo(cutLink(0), "i/o timeout"),
+		"local operations undisturbed":                             failedRequest(cutLink(0), 0, 21*second, 0),
+		"dead link fails fast":                                     failedRequest(cutLink(0), 1, 30*second, 5*second),
+		"healed link works":                                        failedRequest(cutLink(30*second), 1, 41*second, 0),
+		"healed link works, another link":                          failedRequest(cutLink(0), 2, 21*second, 0),
+		"healed link works, first use":                             failedRequest(lateMeeting(), 1, 19*second, 0),
+		"local operations undisturbed, before the datacenters met": failedRequest(lateMeeting(), 0, 14*second, 0),
+		"nearest failover, too far":                                failoverTo(cutLink(30*second), failoverAddress(2)),
+		"nearest failover, timeout":                                failoverTo(cutLink(0), "i/o timeout"),
 	}
 }
 
