@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 	"tribune/impl/config"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
+	"tribune/sim/simdisk"
 )
 
 var recoverersGroup = Group{
@@ -122,22 +122,18 @@ func (r recoverer) copyDisks() (dirs []string, err error) {
 		err = errors.Join(err, os.MkdirAll(dir+"/raft/wal", 0o700), os.MkdirAll(dir+"/raft/snapshots", 0o700))
 		for _, f := range disk.Inventory() {
 			if file := strings.TrimPrefix(f.Path, "data"); file == "/node-id" || path.Dir(path.Dir(file)) == "/raft" {
-				err = errors.Join(err, os.WriteFile(dir+file, withoutFreeSpace(disk.Content(f.Path)), 0o600))
+				err = errors.Join(err, os.WriteFile(dir+file, withoutFreeSpace(disk, f), 0o600))
 			}
 		}
 	}
 	return dirs, err
 }
 
-// withoutFreeSpace cuts most of the zeros off a preallocated log segment. Copying them would take longer
-// than the rest of a run.
-func withoutFreeSpace(content []byte) []byte {
-	zeros := make([]byte, 64<<10)
-	end := len(content)
-	for bytes.HasSuffix(content[:end], zeros) {
-		end -= len(zeros)
-	}
-	return content[:min(end+len(zeros), len(content))]
+// withoutFreeSpace returns the content of a file with only the start of its preallocated part. Copying all
+// the zeros of a log segment would take longer than the rest of a run.
+func withoutFreeSpace(disk *simdisk.Disk, f simdisk.FileInfo) []byte {
+	content := disk.TrimmedContent(f.Path)
+	return append(content, make([]byte, min(f.Size-int64(len(content)), 64<<10))...)
 }
 
 // startRecovered runs tribune recover and starts the server that it chooses, at another address.

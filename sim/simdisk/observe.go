@@ -50,6 +50,21 @@ func notify(observers []Observer, o Operation) {
 // Content returns a file's content as programs see it, or nil if there is no such file. It takes no
 // time, and observers do not see it.
 func (d *Disk) Content(name string) []byte {
+	return d.content(name, func(n *inode) int64 { return n.size })
+}
+
+// TrimmedContent is like Content, but omits the pages at the end that were never written, such as the
+// preallocated part of a log.
+func (d *Disk) TrimmedContent(name string) []byte {
+	return d.content(name, func(n *inode) (end int64) {
+		for page := range n.pages {
+			end = max(end, (page+1)*pageSize)
+		}
+		return min(end, n.size)
+	})
+}
+
+func (d *Disk) content(name string, length func(*inode) int64) []byte {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	_, n, err := d.walk(name)
@@ -57,7 +72,7 @@ func (d *Disk) Content(name string) []byte {
 		return nil
 	}
 	d.collect(n, 0, n.size)
-	b := make([]byte, n.size)
+	b := make([]byte, length(n))
 	n.read(b, 0)
 	return b
 }

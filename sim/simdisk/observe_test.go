@@ -118,3 +118,24 @@ func TestLatestSlowCounts(t *testing.T) {
 		takes(time.Millisecond)
 	})
 }
+
+func TestTrimmedContentOmitsOnlyTheFinalHole(t *testing.T) {
+	const page = 4096
+	for _, tt := range []struct{ writeAt, size, want int64 }{
+		{0, 1, 1},
+		{0, 100 * page, page},
+		{2 * page, 100 * page, 3 * page},
+		{2 * page, page, 0},
+	} {
+		d := newDisk(1)
+		f, err := d.OpenFile("/log", os.O_CREATE|os.O_RDWR, 0o600)
+		must(t, err)
+		_, err = f.WriteAt([]byte("x"), tt.writeAt)
+		must(t, err)
+		must(t, f.Truncate(tt.size))
+		if got := d.TrimmedContent("/log"); !slices.Equal(got, d.Content("/log")[:tt.want]) {
+			t.Errorf("after a write at %d and Truncate(%d), TrimmedContent has %d bytes, want the first %d of Content",
+				tt.writeAt, tt.size, len(got), tt.want)
+		}
+	}
+}
