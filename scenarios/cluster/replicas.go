@@ -11,6 +11,7 @@ type replicas struct {
 	servers  []string
 	interval time.Duration   // between two comparisons of a server; they cost as much as a snapshot
 	due      []time.Duration // by server: the time of its next comparison
+	compared []uint64        // by server: its index at its last comparison
 	busy     bool            // a difference is being confirmed, or was reported: all later ones may follow from it
 
 	applied func(server string) uint64  // according to raft; 0: the server does not run, or is paused
@@ -30,7 +31,7 @@ const catchingUp = 20
 func newReplicas(c *Cluster, servers []string) *replicas {
 	s := c.Plan.Scenario
 	return &replicas{
-		cluster: c, servers: servers, due: make([]time.Duration, len(servers)),
+		cluster: c, servers: servers, due: make([]time.Duration, len(servers)), compared: make([]uint64, len(servers)),
 		interval: time.Second * time.Duration(1+s.Topology.Agents/10+s.Workload.Keys/100),
 		applied: func(server string) uint64 {
 			if a := c.agents[server]; a != nil && !c.World.Node(server).Paused() {
@@ -103,7 +104,10 @@ func (r *replicas) suspects() (one, other string) {
 	}
 	for i := range states {
 		if states[i].applied == 0 || states[i].applied+catchingUp <= newest {
-			r.due[i] = now
+			r.due[i], r.compared[i] = now, 0
+			continue
+		}
+		if states[i].applied == r.compared[i] {
 			continue
 		}
 		for j := 0; j < len(states) && r.due[i] <= now; j++ {
@@ -113,7 +117,7 @@ func (r *replicas) suspects() (one, other string) {
 			if a, b := digest(i), digest(j); a != b && a != "" && b != "" {
 				return r.servers[i], r.servers[j]
 			}
-			r.due[i] = now + r.interval
+			r.due[i], r.compared[i] = now+r.interval, states[i].applied
 		}
 	}
 	return "", ""
