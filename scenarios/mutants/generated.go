@@ -42,7 +42,7 @@ type Generated struct {
 	Outcome  Outcome `json:"outcome"`
 }
 
-// Outcome says whether a generated mutant was caught, or how close the runs came.
+// Outcome describes whether a generated mutant was caught, or how close the runs came.
 type Outcome string
 
 // The outcomes.
@@ -72,7 +72,7 @@ func Equivalent() map[string]string {
 	return reasons
 }
 
-// tally counts the results of some mutants.
+// tally counts the results of a set of mutants.
 type tally struct {
 	all, caught, equivalent int // only survivors count as equivalent
 	outcomes                map[Outcome]int

@@ -28,7 +28,7 @@ func forgetfulLeader() Mutant {
 		MaxSeeds: 20,
 		Patches: []overlay.Patch{{
 			Name: "forgetful-leader",
-			Why:  "services, sessions and locks of nodes that live are lost",
+			Why:  "services, sessions and locks of live nodes are lost",
 			File: "tribune/impl/leader/census.go",
 			Old:  "	if c.seen[name] {\n",
 			New:  "	if !c.seen[name] || c.seen[name] {\n",

@@ -1,4 +1,4 @@
-// Package mutants has deliberate bugs, which measure the harness's ability to find bugs. A mutant
+// Package mutants defines deliberate bugs, which measure the harness's ability to find bugs. A mutant
 // is a set of source patches (package overlay) for the agent or one of its libraries, with a
 // scenario that must catch it. `simctl mutants` builds each mutant and runs its scenario until a
 // check fails. The same seeds must pass with the correct agent.
@@ -20,6 +20,7 @@
 //   - audits.go: features that only audits check.
 //   - backup.go: snapshots, restores and recoveries.
 //   - leaks.go: resources that are never released.
+//   - ui.go: the web UI.
 //
 // generated.go has the population and the score of generated mutants. table.go writes docs/mutants.md.
 package mutants

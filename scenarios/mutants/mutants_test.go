@@ -64,7 +64,7 @@ func TestLongMutantsCompile(t *testing.T) {
 	}
 	var builds [][]overlay.Patch
 	for _, m := range append(mutants.All(), mutants.Escaped()...) {
-		builds = together(builds, m.Patches)
+		builds = addToBuild(builds, m.Patches)
 	}
 	output := filepath.Join(t.TempDir(), "package")
 	for _, patches := range builds {
@@ -74,8 +74,8 @@ func TestLongMutantsCompile(t *testing.T) {
 	}
 }
 
-// together adds a mutant's patches to the first build that does not patch the same files.
-func together(builds [][]overlay.Patch, patches []overlay.Patch) [][]overlay.Patch {
+// addToBuild adds a mutant's patches to the first build that does not patch the same files.
+func addToBuild(builds [][]overlay.Patch, patches []overlay.Patch) [][]overlay.Patch {
 	for i, all := range builds {
 		if !slices.ContainsFunc(all, func(a overlay.Patch) bool {
 			return slices.ContainsFunc(patches, func(b overlay.Patch) bool { return a.File == b.File })

@@ -114,15 +114,15 @@ func TimeToCatch(trials []Trial) (time.Duration, bool) {
 	return Median(all, len(all))
 }
 
-// Median returns the median virtual time to the first catch of a number of mutants. Mutants without
+// Median returns the median virtual time to the first catch of total mutants. Mutants without
 // a time count as later than all others. For an even number it is the lower of the two middle
 // values. It returns false if that one was not caught.
-func Median(caught []time.Duration, of int) (time.Duration, bool) {
-	at := (of - 1) / 2
-	if at >= len(caught) || of < 1 {
+func Median(caught []time.Duration, total int) (time.Duration, bool) {
+	middle := (total - 1) / 2
+	if middle >= len(caught) || total < 1 {
 		return 0, false
 	}
-	return slices.Sorted(slices.Values(caught))[at], true
+	return slices.Sorted(slices.Values(caught))[middle], true
 }
 
 // Halved reports whether a rate is at most half of an earlier one, and significantly lower: with
@@ -215,7 +215,7 @@ func decode(file string, b []byte) (Rates, error) {
 
 // Of returns the rate of a mutant, or false.
 func (r Rates) Of(mutant string) (Rate, bool) {
-	i := slices.IndexFunc(r.Rates, func(one Rate) bool { return one.Mutant == mutant })
+	i := slices.IndexFunc(r.Rates, func(rate Rate) bool { return rate.Mutant == mutant })
 	if i < 0 {
 		return Rate{}, false
 	}
@@ -234,9 +234,9 @@ func (r Rates) With(others ...Rate) Rates {
 		}
 		all = append(all, o)
 	}
-	for _, one := range r.Rates {
-		if !replaced[one.Mutant] {
-			all = append(all, one)
+	for _, rate := range r.Rates {
+		if !replaced[rate.Mutant] {
+			all = append(all, rate)
 		}
 	}
 	slices.SortFunc(all, func(a, b Rate) int { return strings.Compare(a.Mutant, b.Mutant) })

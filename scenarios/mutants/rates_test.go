@@ -33,7 +33,7 @@ func TestWilson(t *testing.T) {
 	} {
 		low, high := mutants.Wilson(c.caught, c.runs)
 		if math.Abs(low-c.low) > 5e-5 || math.Abs(high-c.high) > 5e-5 {
-			t.Errorf("%d of %d: %.4f to %.4f, want %.4f to %.4f", c.caught, c.runs, low, high, c.low, c.high)
+			t.Errorf("Wilson(%d, %d) = %.4f to %.4f, want %.4f to %.4f", c.caught, c.runs, low, high, c.low, c.high)
 		}
 	}
 }
@@ -63,7 +63,7 @@ func TestHalvedNeedsSignificance(t *testing.T) {
 		{what: "half, then few", baseline: 5, baselineRuns: 10, now: 2, nowOf: 10},
 		{what: "half, then few of many", baseline: 20, baselineRuns: 40, now: 8, nowOf: 40, halved: true},
 		{what: "lower, and not half", baseline: 100, baselineRuns: 100, now: 60, nowOf: 100},
-		{what: "one seed says nothing", baseline: 15, baselineRuns: 15, now: 0, nowOf: 1},
+		{what: "one seed is not significant", baseline: 15, baselineRuns: 15, now: 0, nowOf: 1},
 		{what: "rarely caught, then never in as many", baseline: 3, baselineRuns: 15, now: 0, nowOf: 15},
 		{what: "rarely caught, then never in many", baseline: 3, baselineRuns: 15, now: 0, nowOf: 50, halved: true},
 		{what: "never caught cannot halve", baseline: 0, baselineRuns: 15, now: 0, nowOf: 1000},
@@ -134,7 +134,7 @@ func TestNewRateNamesMostFrequentCheck(t *testing.T) {
 	}
 	tie := mutants.NewRate(mutants.Mutant{}, []mutants.Trial{{Checks: []string{"sequential", "linearizable"}}})
 	if tie.Check != "linearizable" {
-		t.Errorf("two checks that fail equally often: %s", tie.Check)
+		t.Errorf("NewRate(two checks that fail equally often).Check = %s, want linearizable", tie.Check)
 	}
 }
 
@@ -142,7 +142,7 @@ func TestRatesFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "rates.json")
 	baseline, err := mutants.ReadRates(file)
 	if !errors.Is(err, fs.ErrNotExist) {
-		t.Fatalf("a file that does not exist: %+v, %v", baseline, err)
+		t.Fatalf("ReadRates(missing file) = %+v, %v; want fs.ErrNotExist", baseline, err)
 	}
 	a, b := rate(3, 15), rate(5, 15)
 	a.Mutant, b.Mutant = "a", "b"
@@ -187,10 +187,10 @@ func TestStoredRatesAreConsistent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(baseline.Rates) == 0 || baseline.Command == "" || baseline.Machine == "" {
-		t.Error("there are no rates, or no command and machine")
+		t.Error("rates.json lacks rates, a command or a machine")
 	}
 	if !slices.IsSortedFunc(baseline.Rates, func(a, b mutants.Rate) int { return strings.Compare(a.Mutant, b.Mutant) }) {
-		t.Error("not sorted by name")
+		t.Error("the rates in rates.json are not sorted by mutant")
 	}
 	all := append(mutants.All(), mutants.Escaped()...)
 	for _, m := range mutants.All() {
@@ -200,7 +200,8 @@ func TestStoredRatesAreConsistent(t *testing.T) {
 		}
 	}
 	if len(baseline.First) > len(mutants.All()) {
-		t.Error("first catches of unknown mutants")
+		t.Errorf("rates.json has %d first catches, want at most one for each of the %d mutants", len(baseline.First),
+			len(mutants.All()))
 	}
 	for _, r := range baseline.Rates {
 		i := slices.IndexFunc(all, func(m mutants.Mutant) bool { return m.Name == r.Mutant })
@@ -211,7 +212,7 @@ func TestStoredRatesAreConsistent(t *testing.T) {
 			t.Errorf("%s: the rate of %d of %d is not %v, %v", r.Mutant, r.Caught, r.Seeds, r.Rate, r.Interval)
 		}
 		if r.Caught > 0 != (r.Check != "") || r.Caught > 0 != (r.ToCatch != "") {
-			t.Errorf("%s: %d were caught, by %q after %q", r.Mutant, r.Caught, r.Check, r.ToCatch)
+			t.Errorf("%s: %d catches, by %q after %q; want a check and a time exactly if there is a catch", r.Mutant, r.Caught, r.Check, r.ToCatch)
 		}
 	}
 }

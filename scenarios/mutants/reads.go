@@ -12,7 +12,7 @@ func staleConsistentRead() Mutant {
 		MaxSeeds: 20,
 		Patches: []overlay.Patch{{
 			Name: "stale-consistent-read",
-			Why:  "an isolated leader answers with old data",
+			Why:  "an isolated leader returns stale data",
 			File: "tribune/impl/server/read.go",
 			Old:  "case ended != nil && (old || opts.RequireConsistent):",
 			New:  "case ended == nil && (old || opts.RequireConsistent):",
@@ -48,7 +48,7 @@ func trustedVerifyLeader() Mutant {
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "trusted-verify-leader",
-			Why:  "a leader that was paused answers a consistent read with old data",
+			Why:  "a leader that was paused returns stale data for a consistent read",
 			File: "tribune/impl/server/confirm.go",
 			Old:  "	if term == 0 || err != nil {\n		return 0\n	}\n",
 			New: "	if term == 0 || err != nil || s.Raft().VerifyLeader() != nil {\n		return 0\n	}\n	if needed >= 0 {\n" +
@@ -67,7 +67,7 @@ func endlessLease() Mutant {
 		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "endless-lease",
-			Why:  "it answers default reads with old data as long as it is isolated",
+			Why:  "it returns stale data for default reads as long as it is isolated",
 			File: "github.com/hashicorp/raft/raft.go",
 			Old:  "	if contacted < quorum {\n		r.logger.Warn(\"failed to contact quorum of nodes, stepping down\")\n",
 			New:  "	if contacted < 1 && quorum > 0 {\n		r.logger.Warn(\"failed to contact quorum of nodes, stepping down\")\n",
@@ -141,7 +141,7 @@ func endlessWait() Mutant {
 		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "endless-wait",
-			Why:  "the client gets no answer, and cannot distinguish the server from a dead one",
+			Why:  "the client gets no response, and cannot distinguish the server from a dead one",
 			File: "tribune/impl/server/read.go",
 			Old:  "context.WithTimeout(ctx, limit+rand.N(limit/16+1))",
 			New:  "context.WithTimeout(ctx, 1000*time.Hour+limit+rand.N(limit/16+1))",

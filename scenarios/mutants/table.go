@@ -18,37 +18,37 @@ func Table(measured Rates) string {
 	generated(&b, measured.Generated)
 	b.WriteString("\n## Written mutants\n\n")
 	all := All()
-	made := 0
+	withOrigin := 0
 	for _, m := range append(All(), Escaped()...) {
 		if m.Origin != "" {
-			made++
+			withOrigin++
 		}
 	}
 	fmt.Fprintf(&b,
 		"There are %d mutants, %d of them with an origin. The scenarios catch %d and miss %d. \"Seeds\" is the\n"+
 			"number of runs, from seed 1 on, until a check fails; \"time\" is their total virtual time.\n\n",
-		len(all)+len(Escaped()), made, len(all), len(Escaped()))
+		len(all)+len(Escaped()), withOrigin, len(all), len(Escaped()))
 	b.WriteString(Rows(measured, all))
 	var times []time.Duration
 	for _, m := range all {
 		first, _ := measured.FirstOf(m.Name)
-		if after, err := time.ParseDuration(first.Virtual); err == nil {
-			times = append(times, after)
+		if d, err := time.ParseDuration(first.Virtual); err == nil {
+			times = append(times, d)
 		}
 	}
-	if after, enough := Median(times, len(all)); enough {
-		fmt.Fprintf(&b, "\nThe median virtual time to the first catch is %v.\n", after)
+	if median, ok := Median(times, len(all)); ok {
+		fmt.Fprintf(&b, "\nThe median virtual time to the first catch is %v.\n", median)
 	}
 	b.WriteString("\n## Missed\n\nNo scenario catches these mutants within reasonable time.\n\n")
 	b.WriteString(Rows(measured, Escaped()))
-	power(&b, measured)
+	detectionRates(&b, measured)
 	return b.String()
 }
 
-// Rows returns the rows of some mutants: first the caught ones, then the missed ones.
-func Rows(measured Rates, some []Mutant) string {
+// Rows returns the rows of the given mutants: first the caught ones, then the missed ones.
+func Rows(measured Rates, list []Mutant) string {
 	var caught, escaped strings.Builder
-	for _, m := range some {
+	for _, m := range list {
 		b := &caught
 		if m.Escapes != "" {
 			b = &escaped
@@ -96,8 +96,8 @@ func generated(b *strings.Builder, score *Score) {
 		Replace(generatedMethod))
 }
 
-// power writes the detection rates.
-func power(b *strings.Builder, measured Rates) {
+// detectionRates writes the section on detection rates.
+func detectionRates(b *strings.Builder, measured Rates) {
 	if len(measured.Rates) == 0 {
 		return
 	}

@@ -48,8 +48,11 @@ func (s Subject) of(c spec.Scenario) Subject {
 	return s
 }
 
+// Canary is the name of the shipped scenario that fails on purpose.
+const Canary = "canary"
+
 // Seeds reads the scenario files of a folder as cases with which an exploration can begin, and for Subject.Related.
-// It leaves out storms, and the canary, which fails on purpose. Files without a seed get the given one, which also
+// It leaves out storms, and the canary. Files without a seed get the given one, which also
 // decides their order: a short exploration does not get to all.
 func Seeds(folder fs.FS, seed uint64) ([]spec.Scenario, error) {
 	names, err := fs.Glob(folder, "*.yaml")
@@ -66,7 +69,7 @@ func Seeds(folder fs.FS, seed uint64) ([]spec.Scenario, error) {
 		if err != nil {
 			return nil, err
 		}
-		if s.Seed = cmp.Or(s.Seed, seed); !s.Storm && s.Name != "canary" {
+		if s.Seed = cmp.Or(s.Seed, seed); !s.Storm && s.Name != Canary {
 			all = append(all, *s)
 		}
 	}

@@ -51,7 +51,7 @@ all scenarios and storms are tried against them.`)
 	f.BoolVar(&o.list, "list", false, "print them all, or each NAME, as Markdown, with the measurements of this "+
 		"release or of -rates, and run nothing")
 	f.IntVar(&o.parallel, "parallel", runtime.NumCPU(), "`N` parallel runs")
-	f.IntVar(&o.rate, "rate", 0, "run `N` seeds of each, and say how many of them catch it")
+	f.IntVar(&o.rate, "rate", 0, "run `N` seeds of each, and report how many of them catch it")
 	f.StringVar(&o.rates, "rates", "",
 		"`FILE`: earlier detection rates; a rate that falls significantly, to half or less, fails")
 	f.BoolVar(&o.update, "update", false, "save the measurements to the file instead: first catches, and with "+
@@ -106,7 +106,7 @@ all scenarios and storms are tried against them.`)
 		files[name] = *all[0]
 	}
 	ensureRuntime()
-	return newCampaign(c, o, baseline, wanted, files).run(ctx)
+	return newMutantSuite(c, o, baseline, wanted, files).run(ctx)
 }
 
 // check checks the options, and returns the wanted mutants.
@@ -117,7 +117,7 @@ func (o mutantsOptions) check(names []string) ([]mutants.Mutant, error) {
 	case o.rates != "" && o.rate == 0 && !o.list && !o.update:
 		return nil, fmt.Errorf("%w: -rates compares what -rate measures; give that too, or -update", errInput)
 	case o.update && o.rates == "":
-		return nil, fmt.Errorf("%w: -update keeps rates in a file; name it with -rates", errInput)
+		return nil, fmt.Errorf("%w: -update saves rates in a file; name it with -rates", errInput)
 	case len(names) == 0:
 		return mutants.All(), nil
 	}
@@ -130,8 +130,8 @@ func (o mutantsOptions) check(names []string) ([]mutants.Mutant, error) {
 	return slices.DeleteFunc(all, func(m mutants.Mutant) bool { return !slices.Contains(names, m.Name) }), nil
 }
 
-// loadBaseline returns the earlier measurements. Without a file, a list has those of this release, and others
-// have none.
+// loadBaseline returns the earlier measurements. Without a file, these are the ones of this release for -list, and
+// otherwise none.
 func (o mutantsOptions) loadBaseline() (mutants.Rates, error) {
 	switch {
 	case o.rates == "" && o.list:
@@ -190,7 +190,7 @@ func buildMutant(name string) (binary string, err error) {
 		return "", err
 	}
 	build := launch.Options{Package: simctlPackage, Patches: patches}
-	if _, generated := mutate.PackageOf(name); generated { // written mutants are also built side by side
+	if _, generated := mutate.PackageOf(name); generated { // progress of parallel builds of written mutants would interleave
 		build.Progress = progress.New(os.Stderr)
 	}
 	return launch.Build(build)

@@ -17,6 +17,7 @@ import (
 	"tribune/cmd/simctl/internal/scoring"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/runner"
+	"tribune/scenarios/search"
 	"tribune/sim/casefile"
 	"tribune/sim/launch"
 	"tribune/sim/overlay"
@@ -52,13 +53,13 @@ func (o *generateOptions) define(f *flag.FlagSet) {
 
 // checkGenerate checks the options that depend on -generate.
 func (o mutantsOptions) checkGenerate(f *flag.FlagSet, names []string) (err error) {
-	own := []string{"sample", "seed", "storms", "only", "results"}
+	exclusive := []string{"sample", "seed", "storms", "only", "results"}
 	shared := []string{"generate", "scenarios", "list", "parallel", "bound", "rates", "update"}
 	f.Visit(func(given *flag.Flag) {
 		switch {
-		case o.generate && !slices.Contains(own, given.Name) && !slices.Contains(shared, given.Name):
+		case o.generate && !slices.Contains(exclusive, given.Name) && !slices.Contains(shared, given.Name):
 			err = fmt.Errorf("%w: -%s does not apply to -generate", errInput, given.Name)
-		case !o.generate && slices.Contains(own, given.Name):
+		case !o.generate && slices.Contains(exclusive, given.Name):
 			err = fmt.Errorf("%w: -%s needs -generate", errInput, given.Name)
 		case len(names) > 0 && o.generate && slices.Contains([]string{"sample", "seed", "update"}, given.Name):
 			err = fmt.Errorf("%w: -%s is for a sample; give it or names, not both", errInput, given.Name)
@@ -102,7 +103,7 @@ func (o mutantsOptions) generatedRuns() ([]scoring.Run, error) {
 	}
 	nameOf := func(file string) string { return strings.TrimSuffix(filepath.Base(file), scenarioExt) }
 	if o.only == "" {
-		files = slices.DeleteFunc(files, func(file string) bool { return nameOf(file) == "canary" }) // it fails on purpose
+		files = slices.DeleteFunc(files, func(file string) bool { return nameOf(file) == search.Canary })
 	} else {
 		var known, wanted []string
 		for _, file := range files {

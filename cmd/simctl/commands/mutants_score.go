@@ -32,7 +32,7 @@ type scorePrinter struct {
 	mu       sync.Mutex // guards the fields below, which describe the current phase
 	unit     string
 	done, of int
-	saved    int // done before the first run was made; they say nothing about the speed
+	saved    int // done from the journal before the first run; not used for the estimate
 	runs     int
 	started  time.Time
 }

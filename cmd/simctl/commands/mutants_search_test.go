@@ -8,7 +8,7 @@ import (
 	"tribune/sim/explore"
 )
 
-func TestOptionsOfSearchesThatDoNotGoTogether(t *testing.T) {
+func TestConflictingSearchOptions(t *testing.T) {
 	for line, want := range map[string]string{
 		"mutants -guided -branch blind-cas":           "belong to -starts",
 		"mutants -starts 3 blind-cas":                 "give -plain, -guided or both",
@@ -30,7 +30,7 @@ func TestComparisonHasARatioOnlyIfBothMediansAreKnown(t *testing.T) {
 	for _, found := range []bool{true, false} {
 		got := compared(plain, explore.Costs{{Cases: 9, Time: 2 * time.Second, Found: found}})
 		if strings.Contains(got, "guided takes 0.25 times as long") != found {
-			t.Errorf("with a guided search that finds it (%t):\n%s", found, got)
+			t.Errorf("compared(guided search found it: %t) =\n%s\nwant a ratio: %[1]t", found, got)
 		}
 	}
 }

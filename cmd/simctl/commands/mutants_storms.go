@@ -18,7 +18,7 @@ import (
 // storms tests mutants with storms: scenarios that were not written for them.
 type storms struct {
 	from     spec.Scenario
-	bound    uint64 // most runs
+	bound    uint64 // maximum number of runs
 	parallel int
 	ran      func(virtual time.Duration)
 
@@ -34,11 +34,11 @@ func (s *storms) corpus(ctx context.Context) ([]explore.Run[stormCase], error) {
 	return s.baseline, s.failed
 }
 
-// explore keeps the runs that reached new states. Runs that are not deterministic are an error, since they
-// say nothing about mutants.
+// explore keeps the runs that reached new states. A nondeterministic run is an error, since it would
+// invalidate the comparison with a mutant.
 func (s *storms) explore(ctx context.Context, subject explore.Subject[stormCase]) (err error) {
-	const twice = 50 // the first case, and one in this many
-	options := explore.Options{First: 1, Last: s.bound, Parallel: s.parallel, KeepGoing: true, Again: twice}
+	const repeatEvery = 50 // cases, from the first on
+	options := explore.Options{First: 1, Last: s.bound, Parallel: s.parallel, KeepGoing: true, Again: repeatEvery}
 	e := explore.New(subject, options, func(r explore.Run[stormCase]) {
 		switch {
 		case r.Differs:
@@ -47,12 +47,11 @@ func (s *storms) explore(ctx context.Context, subject explore.Subject[stormCase]
 			s.baseline = append(s.baseline, r)
 		}
 	})
-	ended := e.Explore(ctx)
-	return errors.Join(err, ended, ctx.Err())
+	exploreErr := e.Explore(ctx)
+	return errors.Join(err, exploreErr, ctx.Err())
 }
 
-// search runs storms with a mutant to the first that catches it: guided by a corpus
-// or, if there is none, each generated from scratch.
+// search runs storms with a mutant until one catches it. Without a corpus, each storm is generated from scratch.
 func (s *storms) search(ctx context.Context, binary string, corpus []explore.Run[stormCase]) (*mutants.Found, error) {
 	found := &mutants.Found{Runs: int(s.bound)}
 	var virtual time.Duration
@@ -81,7 +80,7 @@ func (s *storms) subject(binary string) *stormSubject {
 	return newStormSubject(search.Subject{From: s.from, Binary: binary}, s.ran)
 }
 
-// stormCase is a storm that knows its number.
+// stormCase is a storm with its number in the search.
 type stormCase struct {
 	number uint64
 	spec.Scenario

@@ -13,8 +13,8 @@ import (
 	"tribune/sim/progress"
 )
 
-// campaignTable prints a row for each mutant, in their order, and below it the progress.
-type campaignTable struct {
+// suiteTable prints a row for each mutant, in their order, and below it the progress.
+type suiteTable struct {
 	*Console
 	options  mutantsOptions
 	baseline mutants.Rates
@@ -29,12 +29,12 @@ type campaignTable struct {
 	line    *progress.Line
 }
 
-func newCampaignTable(c *Console, o mutantsOptions, baseline mutants.Rates, count int) *campaignTable {
-	return &campaignTable{Console: c, options: o, baseline: baseline, count: count, started: time.Now(), line: progress.New(c.Err)}
+func newSuiteTable(c *Console, o mutantsOptions, baseline mutants.Rates, count int) *suiteTable {
+	return &suiteTable{Console: c, options: o, baseline: baseline, count: count, started: time.Now(), line: progress.New(c.Err)}
 }
 
 // cells returns a row, with cells as wide as their widest expected content.
-func (t *campaignTable) cells(mutant, area string, rest ...string) string {
+func (t *suiteTable) cells(mutant, area string, rest ...string) string {
 	row := fmt.Sprintf("%-28s  %-16s", mutant, area)
 	widths := []int{13, 6, 13} // caught by, seeds, virtual time
 	if t.options.rate > 0 {
@@ -50,7 +50,7 @@ func (t *campaignTable) cells(mutant, area string, rest ...string) string {
 	return strings.TrimRight(row, " ")
 }
 
-func (t *campaignTable) head() {
+func (t *suiteTable) head() {
 	names := []string{"caught by", "seeds", "virtual time"}
 	if t.options.rate > 0 {
 		names = []string{"caught by", "caught", "rate", "95 %", "virtual time", "before"}
@@ -65,7 +65,7 @@ func (t *campaignTable) head() {
 }
 
 // row prints the result of a mutant.
-func (t *campaignTable) row(c mutantResult) {
+func (t *suiteTable) row(c mutantResult) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.line.Clear()
@@ -93,13 +93,13 @@ func (t *campaignTable) row(c mutantResult) {
 			t.options.dir, c.mutant.Scenario)
 	}
 	if c.err != nil {
-		first, _, _ := strings.Cut(c.err.Error(), "\n\n") // a process that ends prints all its goroutines
+		first, _, _ := strings.Cut(c.err.Error(), "\n\n") // omits the goroutine dump of a crash
 		t.printf("  FAILED  %s\n", first)
 	}
 }
 
 // before returns the earlier rate.
-func (t *campaignTable) before(c mutantResult) string {
+func (t *suiteTable) before(c mutantResult) string {
 	baseline, known := t.baseline.Of(c.mutant.Name)
 	switch {
 	case !known:
@@ -119,14 +119,14 @@ func total(trials []mutants.Trial) (sum time.Duration) {
 }
 
 // begin, end and ran update the progress.
-func (t *campaignTable) begin(mutant string) {
+func (t *suiteTable) begin(mutant string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.running = append(t.running, mutant)
 	t.progress()
 }
 
-func (t *campaignTable) end(mutant string) {
+func (t *suiteTable) end(mutant string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.running = slices.DeleteFunc(t.running, func(name string) bool { return name == mutant })
@@ -134,7 +134,7 @@ func (t *campaignTable) end(mutant string) {
 	t.progress()
 }
 
-func (t *campaignTable) ran(virtual time.Duration) {
+func (t *suiteTable) ran(virtual time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.runs++
@@ -142,17 +142,17 @@ func (t *campaignTable) ran(virtual time.Duration) {
 	t.progress()
 }
 
-func (t *campaignTable) progress() {
+func (t *suiteTable) progress() {
 	t.line.Show(func() string {
 		took := time.Since(t.started)
 		return fmt.Sprintf("  %d of %d mutants done, %d runs, %.0f times real time; now %s; %s",
-			t.done, t.count, t.runs, t.virtual.Seconds()/took.Seconds(), strings.Join(t.running,
-				", "), cmp.Or(progress.Left(took, t.done, t.count), "no estimate yet"))
+			t.done, t.count, t.runs, t.virtual.Seconds()/took.Seconds(), strings.Join(t.running, ", "),
+			cmp.Or(progress.Left(took, t.done, t.count), "no estimate yet"))
 	})
 }
 
 // summary prints the totals, and returns false if a result is not the expected one.
-func (t *campaignTable) summary(all []mutantResult) bool {
+func (t *suiteTable) summary(all []mutantResult) bool {
 	t.line.Clear()
 	caught, ok := 0, true
 	var after []time.Duration
@@ -170,7 +170,7 @@ func (t *campaignTable) summary(all []mutantResult) bool {
 		}
 		after = append(after, first)
 		if c.mutant.Escapes != "" {
-			t.printf("%s is caught, and the list says that it escapes: %s\n", c.mutant.Name, c.mutant.Escapes)
+			t.printf("%s was caught, although it is listed as escaping: %s\n", c.mutant.Name, c.mutant.Escapes)
 		}
 	}
 	t.printf("%d of %d caught", caught, len(all))

@@ -16,7 +16,7 @@ import (
 	"tribune/sim/explore"
 )
 
-func TestCatchOK(t *testing.T) {
+func TestMutantResultOK(t *testing.T) {
 	caught := mutants.Rate{Seeds: 3, Caught: 1}
 	for _, c := range []struct {
 		what string
@@ -25,11 +25,11 @@ func TestCatchOK(t *testing.T) {
 	}{
 		{"caught", mutantResult{rate: caught}, true},
 		{"not caught", mutantResult{rate: mutants.Rate{Seeds: 3}}, false},
-		{"not caught, as is known", mutantResult{mutant: mutants.Mutant{Escapes: "it is rare"},
+		{"a known escape", mutantResult{mutant: mutants.Mutant{Escapes: "it is rare"},
 			rate: mutants.Rate{Seeds: 3}}, true},
 		{"the agent without the bug fails too", mutantResult{rate: caught, falseAlarms: []uint64{2}}, false},
 		{"caught half as often as before", mutantResult{rate: caught, halved: true}, false},
-		{"a run that could not be made", mutantResult{rate: caught, err: errors.New("no memory")}, false},
+		{"a run that failed to start", mutantResult{rate: caught, err: errors.New("no memory")}, false},
 	} {
 		if got := c.mutantResult.ok(); got != c.ok {
 			t.Errorf("%s: ok() = %v, want %v", c.what, got, c.ok)
@@ -42,9 +42,9 @@ func TestCrashCatchesAMutant(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := campaign{files: map[string]spec.Scenario{"tiny.yaml": *s},
-		table: newCampaignTable(&Console{Err: io.Discard}, mutantsOptions{}, mutants.Rates{}, 1)}
-	got, err := h.trial(t.Context(), "/bin/false", "tiny.yaml", 1)
+	suite := mutantSuite{files: map[string]spec.Scenario{"tiny.yaml": *s},
+		table: newSuiteTable(&Console{Err: io.Discard}, mutantsOptions{}, mutants.Rates{}, 1)}
+	got, err := suite.trial(t.Context(), "/bin/false", "tiny.yaml", 1)
 	if err != nil || !slices.Equal(got.Checks, []string{"the run"}) {
 		t.Errorf("trial(/bin/false) = %+v, %v; want the failed check \"the run\"", got, err)
 	}
@@ -68,16 +68,18 @@ func TestListOfNamedMutants(t *testing.T) {
 		names []string
 		lines int
 	}{
-		{[]string{"blind-cas"}, 3}, {[]string{"lost-fsync", "blind-cas"},
-			4}, {[]string{escaped}, 3}, {[]string{escaped, "blind-cas"}, 7},
+		{[]string{"blind-cas"}, 3},
+		{[]string{"lost-fsync", "blind-cas"}, 4},
+		{[]string{escaped}, 3},
+		{[]string{escaped, "blind-cas"}, 7},
 	} {
 		text := printed(t, append([]string{"mutants", "-list"}, c.names...))
 		if strings.Count(text, "\n") != c.lines {
-			t.Errorf("%q are not %d lines:\n%s", c.names, c.lines, text)
+			t.Errorf("simctl mutants -list %q printed:\n%s\nwant %d lines", c.names, text, c.lines)
 		}
 		for _, name := range c.names {
 			if !strings.Contains(text, "\n| `"+name+"` |") {
-				t.Errorf("%s is missing:\n%s", name, text)
+				t.Errorf("simctl mutants -list %q printed:\n%s\nwant a row for %s", c.names, text, name)
 			}
 		}
 	}
@@ -92,13 +94,13 @@ func TestMissingRatesFile(t *testing.T) {
 	}{
 		{"no file", mutantsOptions{rate: 10}, true},
 		{"the first update", mutantsOptions{rates: none, update: true}, true},
-		{"an update where no file can be", mutantsOptions{rates: "none/rates.json", update: true}, false},
-		{"a comparison with a file that is mistyped", mutantsOptions{rates: none, rate: 10}, false},
-		{"a list with one", mutantsOptions{rates: none, list: true}, false},
+		{"an update in a missing directory", mutantsOptions{rates: "none/rates.json", update: true}, false},
+		{"a comparison with a missing file", mutantsOptions{rates: none, rate: 10}, false},
+		{"a list with a missing file", mutantsOptions{rates: none, list: true}, false},
 	} {
-		if baseline, err := c.mutantsOptions.loadBaseline(); c.ok != (err == nil) || !c.ok && !errors.Is(err,
-			errInput) || len(baseline.Rates) > 0 {
-			t.Errorf("%s: loading rates = %+v, %v; want no rates, success %t", c.what, baseline.Rates, err, c.ok)
+		baseline, err := c.mutantsOptions.loadBaseline()
+		if c.ok != (err == nil) || !c.ok && !errors.Is(err, errInput) || len(baseline.Rates) > 0 {
+			t.Errorf("%s: loadBaseline() = %+v, %v; want no rates, success %t", c.what, baseline.Rates, err, c.ok)
 		}
 	}
 	if _, _, got := simctl("mutants", "-list", "-rates", none); got != exitInput {
@@ -124,6 +126,6 @@ func TestNondeterministicCorpusIsAnError(t *testing.T) {
 	err := s.explore(t.Context(), &nondeterministic{})
 	if want := "a bug in the simulator: one case gave two different runs, seed 5"; err == nil ||
 		err.Error() != want || len(s.baseline) > 0 {
-		t.Errorf("%v with %d cases, want %s", err, len(s.baseline), want)
+		t.Errorf("explore() = %v with %d cases, want %q and none", err, len(s.baseline), want)
 	}
 }

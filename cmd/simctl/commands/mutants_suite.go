@@ -1,0 +1,217 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"tribune/scenarios/mutants"
+	"tribune/scenarios/runner"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim/explore"
+	"tribune/sim/launch"
+)
+
+// mutantSuite runs scenarios with the wanted mutants.
+type mutantSuite struct {
+	options  mutantsOptions
+	baseline mutants.Rates // the earlier measurements
+	wanted   []mutants.Mutant
+	files    map[string]spec.Scenario
+	width    int // number of parallel runs of one mutant
+	storms   *storms
+	table    *suiteTable
+
+	measured mutants.Rates // the baseline plus the new measurements
+
+	mu       sync.Mutex // guards controls
+	controls map[trialKey]func() (mutants.Trial, error)
+}
+
+// trialKey identifies a run without a mutant.
+type trialKey struct {
+	file string
+	seed uint64
+}
+
+// mutantResult is the result of one mutant.
+type mutantResult struct {
+	mutant      mutants.Mutant
+	trials      []mutants.Trial // in the order of the seeds; without -rate up to the first that is caught
+	falseAlarms []uint64        // seeds that fail without the bug too
+	rate        mutants.Rate
+	halved      bool
+	err         error
+}
+
+// ok reports whether the result is the expected one.
+func (c mutantResult) ok() bool {
+	return c.err == nil && len(c.falseAlarms) == 0 && !c.halved && (c.rate.Caught > 0 || c.mutant.Escapes != "")
+}
+
+func newMutantSuite(c *Console, o mutantsOptions, baseline mutants.Rates, wanted []mutants.Mutant,
+	files map[string]spec.Scenario) *mutantSuite {
+	s := &mutantSuite{options: o, baseline: baseline, measured: baseline, wanted: wanted, files: files,
+		controls: map[trialKey]func() (mutants.Trial, error){}}
+	s.width = max(1, o.parallel/len(wanted))
+	s.table = newSuiteTable(c, o, baseline, len(wanted))
+	s.storms = &storms{from: files[stormFile], bound: uint64(o.bound), parallel: s.width, ran: s.table.ran}
+	return s
+}
+
+func (s *mutantSuite) run(ctx context.Context) error {
+	s.table.head()
+	results := make([]chan mutantResult, len(s.wanted))
+	for i := range results {
+		results[i] = make(chan mutantResult, 1)
+	}
+	var wg sync.WaitGroup
+	var next atomic.Int64
+	for range min(s.options.parallel, len(s.wanted)) {
+		wg.Go(func() {
+			for i := next.Add(1) - 1; i < int64(len(results)); i = next.Add(1) - 1 {
+				results[i] <- s.testMutant(ctx, s.wanted[i])
+			}
+		})
+	}
+	var all []mutantResult
+	var failed error
+	for _, result := range results {
+		c := <-result
+		if all = append(all, c); ctx.Err() == nil {
+			s.table.row(c)
+			failed = errors.Join(failed, s.save(c))
+		}
+	}
+	wg.Wait()
+	if err := errors.Join(ctx.Err(), failed); err != nil {
+		return err
+	}
+	if !s.table.summary(all) {
+		return errFailed
+	}
+	return nil
+}
+
+// save writes the measurements of a mutant to the file of -update. It does so after each mutant, since the suite
+// takes long and may be interrupted.
+func (s *mutantSuite) save(c mutantResult) error {
+	if !s.options.update || c.err != nil || len(c.falseAlarms) > 0 {
+		return nil
+	}
+	if s.options.rate > 0 {
+		s.measured = s.measured.With(c.rate)
+		s.measured.Command = s.options.command()
+		s.measured.Machine = machine()
+	}
+	s.measured = s.measured.WithFirst(c.mutant, c.trials)
+	return s.measured.WriteFile(s.options.rates)
+}
+
+// testMutant builds a mutant, and runs its scenario and the storms that the options ask for.
+func (s *mutantSuite) testMutant(ctx context.Context, m mutants.Mutant) mutantResult {
+	c := mutantResult{mutant: m, err: ctx.Err()}
+	if c.err != nil {
+		return c
+	}
+	s.table.begin(m.Name)
+	defer s.table.end(m.Name)
+	binary, err := buildMutant(m.Name)
+	if err != nil {
+		c.err = err
+		return c
+	}
+	last := cmp.Or(s.options.rate, m.MaxSeeds)
+	c.err = s.seeds(ctx, &c, binary, last)
+	c.rate = mutants.NewRate(m, c.trials)
+	if s.options.plain && c.err == nil {
+		c.rate.Plain, c.err = s.storms.search(ctx, binary, nil)
+	}
+	if s.options.guided && c.err == nil {
+		var corpus []explore.Run[stormCase]
+		if corpus, c.err = s.storms.corpus(ctx); c.err == nil {
+			c.rate.Guided, c.err = s.storms.search(ctx, binary, corpus)
+		}
+	}
+	if baseline, known := s.baseline.Of(m.Name); known && !s.options.update && s.options.rate > 0 {
+		c.halved = mutants.Halved(baseline, c.rate)
+	}
+	return c
+}
+
+// seeds runs a mutant's scenario with increasing seeds until one catches it or, with -rate, up to last. Parallel
+// runs are evaluated in the order of their seeds, so parallelism does not change the result.
+func (s *mutantSuite) seeds(ctx context.Context, c *mutantResult, binary string, last int) error {
+	for first := 1; first <= last; first += s.width {
+		batch := make([]mutants.Trial, min(s.width, last-first+1))
+		falseAlarms := make([]bool, len(batch))
+		errs := make([]error, len(batch))
+		var wg sync.WaitGroup
+		for i := range batch {
+			wg.Go(func() {
+				seed := uint64(first + i)
+				if batch[i], errs[i] = s.trial(ctx, binary, c.mutant.Scenario, seed); errs[i] != nil {
+					return
+				}
+				var control mutants.Trial
+				control, errs[i] = s.control(ctx, c.mutant.Scenario, seed)
+				falseAlarms[i] = len(control.Checks) > 0
+			})
+		}
+		wg.Wait()
+		for i, t := range batch {
+			if errs[i] != nil {
+				return fmt.Errorf("seed %d: %w", first+i, errs[i])
+			}
+			if falseAlarms[i] {
+				c.falseAlarms = append(c.falseAlarms, uint64(first+i))
+				t.Checks = nil
+			}
+			c.trials = append(c.trials, t)
+			if len(t.Checks) > 0 && s.options.rate == 0 {
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+// trial runs a scenario with a seed. A crash of its process counts as a failed check.
+func (s *mutantSuite) trial(ctx context.Context, binary, file string, seed uint64) (mutants.Trial, error) {
+	r, err := runner.Run(ctx, binary, runner.Order{Scenario: s.files[file], Seed: seed}, launch.Perturb{},
+		runner.Listener{})
+	s.table.ran(r.Virtual)
+	t := trialOf(r)
+	if died := (*runner.Death)(nil); errors.As(err, &died) && ctx.Err() == nil {
+		t.Checks = append(t.Checks, verdict.Run)
+		err = nil
+	}
+	return t, err
+}
+
+func trialOf(r verdict.Result) mutants.Trial {
+	t := mutants.Trial{Virtual: r.Virtual}
+	for _, v := range r.Verdicts {
+		if !v.OK {
+			t.Checks = append(t.Checks, v.Check)
+		}
+	}
+	return t
+}
+
+// control runs a scenario without a mutant. The result is shared by all mutants of that scenario.
+func (s *mutantSuite) control(ctx context.Context, file string, seed uint64) (mutants.Trial, error) {
+	key := trialKey{file, seed}
+	s.mu.Lock()
+	run, known := s.controls[key]
+	if !known {
+		run = sync.OnceValues(func() (mutants.Trial, error) { return s.trial(ctx, "", file, seed) })
+		s.controls[key] = run
+	}
+	s.mu.Unlock()
+	return run()
+}
