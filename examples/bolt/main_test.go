@@ -11,7 +11,7 @@ import (
 func TestMain(m *testing.M) { systems().Main(m) }
 
 func systems() harness.Systems {
-	return harness.Systems{"bolt": client.Alone([]string{"a", "b"},
+	return harness.Systems{"bolt": client.Independent([]string{"a", "b"},
 		func(string) sim.Main { return sim.Main{Func: main, Dir: "/data"} })}
 }
 

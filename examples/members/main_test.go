@@ -29,15 +29,15 @@ func systems() harness.Systems {
 }
 
 // checkMembers finds nodes with an incomplete member list a minute after the end of all faults.
-func checkMembers(history []linearizability.Op) (wrong []linearizability.Anomaly) {
+func checkMembers(history []linearizability.Op) (anomalies []linearizability.Anomaly) {
 	last := history[len(history)-1].Call - 2*time.Second
 	for i, o := range history {
 		if o.Call > last && o.Outcome == linearizability.OK && o.Seen != strings.Join(nodes, ",") {
-			wrong = append(wrong, linearizability.Anomaly{Kind: "members are missing",
+			anomalies = append(anomalies, linearizability.Anomaly{Kind: "members are missing",
 				Text: fmt.Sprintf("%s sees %s", o.ServedBy, o.Seen), Ops: []int{i}})
 		}
 	}
-	return wrong
+	return anomalies
 }
 
 func TestMembers(t *testing.T) { client.Holds(t, systems(), "members", 5) }

@@ -3,8 +3,8 @@
 //
 // A worker takes a job for a limited time, the lease, and reports when it is done. After the lease
 // another worker gets the job. The queue writes each change as a line to the disk, and syncs it
-// before it responds. But it keeps leases only in memory, which is the bug: a restarted process has
-// forgotten them, and hands out jobs that are still in progress.
+// before it responds. But it keeps leases only in memory, which is the bug: a restarted process has lost them, and
+// hands out jobs that are still in progress.
 package queue
 
 import (
@@ -110,7 +110,7 @@ func (q *Queue) remove(name string) {
 }
 
 // change writes a change to the disk and applies it.
-func (q *Queue) change(w http.ResponseWriter, line string, carryOut func()) {
+func (q *Queue) change(w http.ResponseWriter, line string, apply func()) {
 	_, err := fmt.Fprintln(q.disk, line)
 	if err == nil {
 		err = q.disk.Sync()
@@ -119,7 +119,7 @@ func (q *Queue) change(w http.ResponseWriter, line string, carryOut func()) {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	carryOut()
+	apply()
 }
 
 func (q *Queue) add(w http.ResponseWriter, r *http.Request) {

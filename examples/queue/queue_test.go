@@ -40,7 +40,7 @@ func systems() harness.Systems {
 	}}
 }
 
-// generate returns an operation: add a job, take one, or report one as done. The client's memory has its
+// generate returns an operation: add a job, take one, or report one as done. Client.Memory holds the client's
 // current job.
 func generate(c *harness.Client) linearizability.Op {
 	if job, working := c.Memory.(string); working && c.Rand().IntN(4) == 0 {
@@ -82,33 +82,37 @@ func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 // begins after the call of its take, and the second take hands out the job before it returns, so
 // delays cause no false positives. A fast or jumping clock of the queue would, but the faults here
 // do not change clocks.
-func check(history []linearizability.Op) (wrong []linearizability.Anomaly) {
-	taken := map[string]int{}   // the last take of each job
-	over := map[string]int{}    // the report that a job is done
-	for i, o := range history { // in order of return
+func check(history []linearizability.Op) (anomalies []linearizability.Anomaly) {
+	taken := map[string]int{}    // the last take of each job
+	finished := map[string]int{} // the report that a job is done
+	for i, o := range history {  // in order of return
 		if o.Outcome != linearizability.OK {
 			continue
 		}
 		if o.Kind == done {
-			over[o.Value] = i
+			finished[o.Value] = i
 		}
 		if o.Kind != take || o.Seen == "" {
 			continue
 		}
-		if first, ok := over[o.Seen]; ok && o.Call > history[first].Return {
+		if first, ok := finished[o.Seen]; ok && o.Call > history[first].Return {
 			text := fmt.Sprintf("client %d got %s at %.3f s, done at %.3f s", o.Client, o.Seen, o.Return.Seconds(),
 				history[first].Return.Seconds())
-			wrong = append(wrong, linearizability.Anomaly{Kind: "a job is done twice", Text: text, Ops: []int{i, first}})
+			anomalies = append(anomalies, linearizability.Anomaly{
+				Kind: "a job is done twice", Text: text, Ops: []int{i, first},
+			})
 		}
 		if first, ok := taken[o.Seen]; ok && o.Return < history[first].Call+queue.Lease {
-			was := history[first]
+			previous := history[first]
 			text := fmt.Sprintf("client %d got %s at %.3f s, and client %d had it since %.3f s", o.Client, o.Seen,
-				o.Return.Seconds(), was.Client, was.Return.Seconds())
-			wrong = append(wrong, linearizability.Anomaly{Kind: "two work on one job", Text: text, Ops: []int{i, first}})
+				o.Return.Seconds(), previous.Client, previous.Return.Seconds())
+			anomalies = append(anomalies, linearizability.Anomaly{
+				Kind: "two workers have the same job", Text: text, Ops: []int{i, first},
+			})
 		}
 		taken[o.Seen] = i
 	}
-	return wrong
+	return anomalies
 }
 
 func TestFindFindsQueueBug(t *testing.T) {
@@ -123,7 +127,7 @@ func TestFindFindsQueueBug(t *testing.T) {
 	if n := len(f.Smallest.Case.Faults); n != 1 {
 		t.Errorf("the smallest case has %d faults, want one", n)
 	}
-	if !strings.HasPrefix(f.Smallest.Problem, "two work on one job") {
+	if !strings.HasPrefix(f.Smallest.Problem, "two workers have the same job") {
 		t.Errorf("the smallest case fails for another reason: %s", f.Smallest.Problem)
 	}
 }
@@ -137,8 +141,8 @@ func TestStoredCaseStillFails(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.HasPrefix(r.Problem, "two work on one job") {
-		t.Errorf("the problem is %q", r.Problem)
+	if !strings.HasPrefix(r.Problem, "two workers have the same job") {
+		t.Errorf("Run() = %q, want the anomaly of two workers with the same job", r.Problem)
 	}
 	c.Faults = nil
 	if r, err = systems().Run(t.Context(), c); err != nil || r.Problem != "" {

@@ -54,7 +54,7 @@ func lock(name string, m *sync.Mutex) (unlock func()) {
 	return m.Unlock
 }
 
-// greet passes a text between goroutines that only a pipe orders, which the race detector accepts.
+// greet passes a string between goroutines that are synchronized only by a pipe, which the race detector accepts.
 func greet() {
 	r, w, err := os.Pipe()
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 
 func TestMain(m *testing.M) { systems().Main(m) }
 
-// bugs has the function in which each bug's race is.
+// bugs maps each bug to the function that contains its race.
 var bugs = map[string]string{"values": "read", "counter": "report", "statistics": "write"}
 
 func systems() harness.Systems {
@@ -26,7 +26,7 @@ func systems() harness.Systems {
 }
 
 func system(bug string) harness.System {
-	s := client.Alone([]string{"a", "b"}, func(string) sim.Main {
+	s := client.Independent([]string{"a", "b"}, func(string) sim.Main {
 		return sim.Main{Func: main, Args: []string{"-bug=" + bug}}
 	})
 	s.Check = func([]linearizability.Op) string { return "" } // a restart loses the values

@@ -71,7 +71,7 @@ func (s *server) Put(key, value string) error {
 // refused wraps the errors by which raft reports that it did nothing.
 func refused(err error) error {
 	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrEnqueueTimeout) {
-		return fmt.Errorf("%w: %w", values.ErrElsewhere, err)
+		return fmt.Errorf("%w: %w", values.ErrWrongNode, err)
 	}
 	return err
 }
@@ -88,11 +88,11 @@ func start(fsm raft.FSM) (*raft.Raft, error) {
 	if err := syncDirectory(); err != nil {
 		return nil, err
 	}
-	own, err := net.ResolveTCPAddr("tcp", *name+":7000")
+	advertise, err := net.ResolveTCPAddr("tcp", *name+":7000")
 	if err != nil {
 		return nil, err
 	}
-	transport, err := raft.NewTCPTransport(":7000", own, 3, timeout, os.Stderr)
+	transport, err := raft.NewTCPTransport(":7000", advertise, 3, timeout, os.Stderr)
 	if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,7 @@ func TestLeadersAreReported(t *testing.T) {
 		t.Fatalf("Run() = %s, %v; want a passing run", r.Describe(), err)
 	}
 	if len(r.Roles) < 2 || r.Roles[0].Node == r.Roles[1].Node || r.Roles[0].Term >= r.Roles[1].Term {
-		t.Errorf("another server leads while the first leader is paused: %+v", r.Roles)
+		t.Errorf("Roles = %+v, want a second leader with a higher term while the first is paused", r.Roles)
 	}
 }
 

@@ -2,7 +2,7 @@
 // backup. register_test.go shows how the harness finds the bug.
 //
 // The primary serves reads and writes, and sends each write to the backup before it responds. A
-// backup that hears nothing from the primary for some time takes over with a higher epoch. A node
+// backup that receives nothing from the primary for some time takes over with a higher epoch. A node
 // that sees a higher epoch than its own becomes backup. But a primary continues alone if the backup
 // does not respond, which is the bug: it cannot distinguish a dead node from an unreachable one, so
 // during a partition both nodes are primary.
@@ -46,7 +46,7 @@ type Node struct {
 	lastContact time.Time // last contact with the primary
 }
 
-// Run runs a node on a host until ctx ends. The node first starts as primary.
+// Run runs a node on a host until ctx ends. The node named first is the initial primary.
 func Run(ctx context.Context, h host.Host, log *slog.Logger, name, other, first string) error {
 	n := &Node{
 		name: name, other: other, lastContact: time.Now(), state: State{Epoch: 1, Primary: first},

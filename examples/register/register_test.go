@@ -102,7 +102,7 @@ func TestStoredCaseStillFails(t *testing.T) {
 		}
 	}
 	if !strings.HasPrefix(r.Problem, "not linearizable") {
-		t.Errorf("the problem is %q", r.Problem)
+		t.Errorf("Run() = %q, want a history that is not linearizable", r.Problem)
 	}
 	c.Faults = nil
 	if r, err = systems().Run(t.Context(), c); err != nil || r.Problem != "" {

@@ -14,8 +14,11 @@ type Store interface {
 	Put(key, value string) error
 }
 
-// ErrElsewhere reports that this node did not apply the request, which must be sent to another node.
-var ErrElsewhere = errors.New("ask another node")
+// ErrWrongNode reports that this node did not apply the request, which must be sent to another node.
+var ErrWrongNode = errors.New("ask another node")
+
+// Deprecated: Use [ErrWrongNode], which is the same value.
+var ErrElsewhere = ErrWrongNode
 
 // Serve serves a store on port 8080.
 func Serve(s Store) error {
@@ -35,7 +38,7 @@ func Serve(s Store) error {
 
 func respond(w http.ResponseWriter, value string, err error) {
 	switch {
-	case errors.Is(err, ErrElsewhere):
+	case errors.Is(err, ErrWrongNode):
 		http.Error(w, err.Error(), http.StatusMisdirectedRequest)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusInternalServerError)

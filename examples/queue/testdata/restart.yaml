@@ -1,4 +1,4 @@
-# two work on one job: a process that is started again knows of no lease
+# two workers have the same job: a restarted process has lost all leases
 system: queue
 seed: 1
 clients: 2

@@ -1,4 +1,4 @@
-# not linearizable: each of the two takes the other for dead
+# not linearizable: each node considers the other dead, so both are primary
 system: register
 seed: 1
 clients: 2

@@ -18,12 +18,12 @@ import (
 
 // System describes nodes that share one store. Each key must be linearizable.
 func System(nodes []string, main func(node string) sim.Main) harness.System {
-	// With the older field Draw, callers can override either it or System.Generate.
+	// Set the older field Draw, so that callers can override either Draw or Generate.
 	return harness.System{Nodes: nodes, Main: main, Draw: Generate, Do: do}
 }
 
-// Alone describes independent nodes. Each node has a key of its own.
-func Alone(nodes []string, main func(node string) sim.Main) harness.System {
+// Independent describes independent nodes. Each node has a key of its own.
+func Independent(nodes []string, main func(node string) sim.Main) harness.System {
 	s := System(nodes, main)
 	s.Draw = func(c *harness.Client) linearizability.Op {
 		o := Generate(c)
@@ -71,6 +71,11 @@ func Generate(c *harness.Client) linearizability.Op {
 		return linearizability.Op{Kind: linearizability.Get, Key: key}
 	}
 	return linearizability.Op{Kind: linearizability.Put, Key: key, Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
+}
+
+// Deprecated: Use [Independent].
+func Alone(nodes []string, main func(node string) sim.Main) harness.System {
+	return Independent(nodes, main)
 }
 
 // Deprecated: Use [Generate].
