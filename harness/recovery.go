@@ -55,7 +55,7 @@ func (r *run) health(node string) *health {
 
 // listens reports whether a node has a listening socket.
 func (r *run) listens(node string) (listens bool) {
-	r.world.Aside(func() {
+	r.world.OutOfBand(func() {
 		listens = slices.ContainsFunc(r.world.Node(node).Stack().Sockets(),
 			func(s simnet.Socket) bool { return s.State == "listen" })
 	})

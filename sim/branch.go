@@ -11,7 +11,7 @@ import (
 // Branch is a moment at which a run's random streams are reseeded. Before it, the run is the same as without the
 // branch, event by event.
 type Branch struct {
-	At   time.Duration // more than zero
+	At   time.Duration // must be positive
 	Seed uint64        // replaces Options.Seed
 }
 
@@ -36,11 +36,12 @@ func (w *World) reseed(seed uint64) {
 	}
 }
 
-// source is the source of a World.Stream. The world does not keep its streams, so each notices a branch by itself.
+// source is the source of a World.Stream. The world does not keep its streams, so each source detects a new seed
+// itself.
 type source struct {
 	world   *World
 	purpose uint64
-	seed    uint64 // of pcg
+	seed    uint64 // current seed of pcg
 	pcg     rand.PCG
 }
 

@@ -103,7 +103,7 @@ func latencies(s *fixture) func() any {
 	}
 }
 
-// turnOrder samples the order in which goroutines of a node run that become runnable at once.
+// turnOrder samples the order in which a node's goroutines run after they all become runnable at once.
 func turnOrder(s *fixture) func() any {
 	var order []int
 	var done sync.WaitGroup
@@ -134,16 +134,16 @@ func turnOrder(s *fixture) func() any {
 	}
 }
 
-type probeOrder struct {
+type probeInput struct {
 	Probe    string
 	Branches []sim.Branch
 }
 
-const samples = 60 // one a second
+const samples = 60 // one per second
 
-// branched is a child process that prints the samples of a probe, a line each.
+// branched is a child process that prints the samples of a probe, one per line.
 func branched(in []byte, out io.Writer) {
-	var o probeOrder
+	var o probeInput
 	if err := json.Unmarshal(in, &o); err != nil {
 		panic(err)
 	}
@@ -166,11 +166,12 @@ func TestBranchChangesEveryStreamFromItsMomentOn(t *testing.T) {
 	for name := range probes() {
 		t.Run(name, func(t *testing.T) {
 			run := func(branches ...sim.Branch) []string {
-				in, _ := json.Marshal(probeOrder{name, branches})
+				in, _ := json.Marshal(probeInput{name, branches})
 				out, err := launch.Output(t.Context(), launch.Spec{Main: "branched", Input: in})
 				lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 				if err != nil || len(lines) != samples {
-					t.Fatalf("with %v: %v\n%s", branches, err, out)
+					t.Fatalf("run with branches %v: %d lines, error %v; want %d lines:\n%s",
+						branches, len(lines), err, samples, out)
 				}
 				return lines
 			}
@@ -179,7 +180,7 @@ func TestBranchChangesEveryStreamFromItsMomentOn(t *testing.T) {
 			for _, c := range []struct {
 				what  string
 				other []string
-				equal int // samples
+				equal int // number of leading samples that must be equal
 			}{
 				{"no branch", run(), 20},
 				{"another seed", run(sim.Branch{At: first.At, Seed: 3}), 20},
@@ -190,7 +191,7 @@ func TestBranchChangesEveryStreamFromItsMomentOn(t *testing.T) {
 					t.Errorf("with %s, the first %d samples = %v, want %v", c.what, c.equal, got, want)
 				}
 				if got := c.other[c.equal:]; len(got) > 0 && slices.Equal(got, branch[c.equal:]) {
-					t.Errorf("with %s, the later samples = %v, want others", c.what, got)
+					t.Errorf("with %s, the later samples = %v, want different samples", c.what, got)
 				}
 			}
 		})

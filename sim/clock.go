@@ -22,7 +22,7 @@ func CheckStart(t time.Time) error {
 	return nil
 }
 
-// ParseStart reads the start of a world: a date, which means midnight in UTC, or a time in the format of RFC 3339.
+// ParseStart parses the start time of a world: a date, which means midnight in UTC, or an RFC 3339 time.
 // It returns the zero time for "".
 func ParseStart(text string) (time.Time, error) {
 	if text == "" {
@@ -53,8 +53,8 @@ func ClockAt(rate float64) Clock {
 	return c
 }
 
-// Right reports whether the clock has no drift, that is, runs at the rate of true time.
-func (c Clock) Right() bool { return c.Num == c.Den }
+// HasDrift reports whether the clock runs faster or slower than true time.
+func (c Clock) HasDrift() bool { return c.Num != c.Den }
 
 // Rate formats the clock's rate relative to true time.
 func (c Clock) Rate() string {
@@ -73,9 +73,9 @@ func (c clock) skew(now time.Duration) time.Duration {
 	if c.Num <= 0 || c.Den <= 0 {
 		return c.Skew
 	}
-	gone := int64(now - c.at)
-	faster := c.Num - c.Den
-	return c.Skew + time.Duration(gone/c.Den*faster+gone%c.Den*faster/c.Den)
+	elapsed := int64(now - c.at)
+	drift := c.Num - c.Den
+	return c.Skew + time.Duration(elapsed/c.Den*drift+elapsed%c.Den*drift/c.Den)
 }
 
 // Clock returns the current offset and rate of the node's clock.
@@ -89,11 +89,11 @@ func (n *Node) Clock() Clock {
 
 // uptime returns the machine's monotonic clock, which drifts but never jumps.
 func (n *Node) uptime() time.Duration {
-	const booting = time.Minute // programs may take 0 for a missing time
+	const bootDuration = time.Minute // programs may treat 0 as an unset time
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := n.world.Now()
-	return booting + now + n.clock.skew(now) - n.bootedAt
+	return bootDuration + now + n.clock.skew(now) - n.bootedAt
 }
 
 // resetUptime restarts the monotonic clock at a boot.
@@ -141,15 +141,15 @@ func (n *Node) setRate() {
 		num, den = last.Num, last.Den
 	}
 	now := n.world.Now()
-	changes := n.clock.Num != num || n.clock.Den != den
-	if changes {
+	changed := n.clock.Num != num || n.clock.Den != den
+	if changed {
 		n.clock = clock{Clock{n.clock.skew(now), num, den}, now}
 	}
-	if changes && n.process != nil {
+	if changed && n.process != nil {
 		n.process.tag.SetRate(num, den)
 	}
 	n.mu.Unlock()
-	if changes {
+	if changed {
 		n.world.Recordf(trace.Fault, n.name, "", "clock goes %d/%d", num, den)
 	}
 }

@@ -43,7 +43,7 @@ type at struct {
 
 func (s *sequence) at() at {
 	a := at{-1, unix.AT_FDCWD, s.path()}
-	if s.IntN(4) == 0 && a.path != "" && len(a.path) < unix.PathMax { // the order of two errors is not promised
+	if s.IntN(4) == 0 && a.path != "" && len(a.path) < unix.PathMax { // the precedence of two errors is unspecified
 		a.slot, a.fd = s.slot()
 	}
 	return a
@@ -56,7 +56,7 @@ func (a at) String() string {
 	return fmt.Sprintf("#%d:%.12q(%d)", a.slot, a.path, len(a.path))
 }
 
-// describeStat leaves out the size and the links of a directory, and its inherited setgid bit.
+// describeStat formats a stat result. For a directory it omits the size, the link count and the inherited setgid bit.
 func describeStat(st unix.Stat_t) string {
 	if st.Mode&unix.S_IFMT == unix.S_IFDIR {
 		return fmt.Sprintf("mode %o", st.Mode&^unix.S_ISGID)
@@ -181,7 +181,7 @@ func nameCalls(s *sequence) {
 	})
 }
 
-// sometimesSync keeps the test quick on a real disk.
+// sometimesSync calls fsync only occasionally, to keep the test fast on a real disk.
 func (s *sequence) sometimesSync(fd int) error {
 	if s.IntN(30) > 0 {
 		return nil
@@ -192,7 +192,7 @@ func (s *sequence) sometimesSync(fd int) error {
 // list reads a directory from its beginning.
 func (s *sequence) list() {
 	slot, fd := s.slot()
-	_, _ = unix.Seek(fd, 0, io.SeekStart) // getdents fails too
+	_, _ = unix.Seek(fd, 0, io.SeekStart) // if this fails, so does getdents
 	var names []string
 	for b := make([]byte, 512); ; {
 		n, err := unix.Getdents(fd, b)
@@ -279,7 +279,7 @@ func dataCalls(s *sequence) {
 		slot, fd := s.slot()
 		mode, at, size := pick[uint32](s, 0, unix.FALLOC_FL_KEEP_SIZE), s.offset(), s.offset()
 		err := unix.Fallocate(fd, mode, at, size)
-		if err == unix.EOPNOTSUPP && s.world != nil { // by this file system
+		if err == unix.EOPNOTSUPP && s.world != nil { // the real file system lacks fallocate
 			if err = nil; mode == 0 {
 				err = unix.Ftruncate(fd, max(statOf(fd).Size, at+size))
 			}
@@ -293,16 +293,17 @@ func dataCalls(s *sequence) {
 	}, func() {
 		slot, fd := s.slot()
 		flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
-		own, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0) // fails alike
+		fdFlags, _ := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0) // fails with the same error
 		const compared = unix.O_ACCMODE | unix.O_APPEND | unix.O_NONBLOCK | unix.O_CREAT | unix.O_TRUNC | unix.O_CLOEXEC
-		s.logf("fcntl(#%d, F_GETFL, F_GETFD): %#x, %d, %v; fsync: %v", slot, flags&compared, own, err, s.sometimesSync(fd))
+		s.logf("fcntl(#%d, F_GETFL, F_GETFD): %#x, %d, %v; fsync: %v",
+			slot, flags&compared, fdFlags, err, s.sometimesSync(fd))
 	}, func() {
 		name := pick(s, "f", "g")
 		s.logf("unlink(%s): %v", name, unix.Unlink(name))
 	})
 }
 
-// seekExtent checks what every file system promises: a hole contains only zeros, and the end of the file is a hole.
+// seekExtent checks what every file system guarantees: a hole contains only zeros, and the end of the file is a hole.
 func (s *sequence) seekExtent() {
 	slot, fd := s.slot()
 	from, whence := s.offset(), pick(s, unix.SEEK_DATA, unix.SEEK_HOLE)
@@ -342,21 +343,21 @@ func lockCalls(s *sequence) {
 	fcntl := func() {
 		slot, fd := s.slot()
 		command := pick(s, unix.F_SETLK, unix.F_OFD_SETLK, unix.F_OFD_SETLK, unix.F_GETLK, unix.F_OFD_GETLK)
-		asks := command == unix.F_GETLK || command == unix.F_OFD_GETLK
+		isQuery := command == unix.F_GETLK || command == unix.F_OFD_GETLK
 		l := unix.Flock_t{
 			Type: pick[int16](s, unix.F_RDLCK, unix.F_WRLCK), Start: s.Int64N(12) - 1, Len: s.Int64N(8) - 2,
 			Whence: pick[int16](s, io.SeekStart, io.SeekStart, io.SeekCurrent, io.SeekEnd),
 		}
-		if !asks && s.IntN(3) == 0 {
+		if !isQuery && s.IntN(3) == 0 {
 			l.Type = unix.F_UNLCK
 		}
 		if isDir(fd) {
 			l.Whence = io.SeekStart // the size of a directory differs
 		}
-		given := l
+		request := l
 		err := unix.FcntlFlock(uintptr(fd), command, &l)
 		// F_GETLK may return any of the conflicting locks.
-		s.logf("fcntl(#%d, %d, %v): free %t, %v", slot, command, given, l.Type == unix.F_UNLCK, err)
+		s.logf("fcntl(#%d, %d, %v): free %t, %v", slot, command, request, l.Type == unix.F_UNLCK, err)
 	}
 	s.repeat(5, open)
 	s.repeat(150, open, open, s.close, s.dup, flock, flock, flock, fcntl, fcntl, fcntl, fcntl, fcntl, fcntl, fcntl, func() {
@@ -366,14 +367,14 @@ func lockCalls(s *sequence) {
 	})
 }
 
-// view is a map of a file. It keeps a descriptor to ask for the size.
+// view is a memory mapping of a file. It keeps a descriptor to query the file's size.
 type view struct {
 	address, size uintptr
 	offset        int64
 	fd            int
 }
 
-// touch loads a byte, after storing one unless that is zero. The result is -1 after a fault.
+// touch stores a byte, unless store is zero, and loads it. It returns -1 if the access faults.
 func (v view) touch(at uintptr, store byte) (loaded int) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -433,7 +434,7 @@ func mapCalls(s *sequence) {
 		at := uintptr(s.IntN(int(v.size/page))*page + pick(s, 0, 50, page-1))
 		store := pick(s, 0, s.payload(1)[0])
 		if size, in := statOf(v.fd).Size, v.offset+int64(at); in >= size && in/page == size/page && size%page != 0 {
-			store = 0 // what becomes of a store between the end of the file and the end of its page is unspecified
+			store = 0 // the effect of a store between the end of the file and the end of its page is unspecified
 		}
 		s.logf("map %d at %d, store %d: %d", i, at, store, v.touch(at, store))
 	})
@@ -483,6 +484,6 @@ func mapCalls(s *sequence) {
 	}
 	for _, name := range []string{"f", "g"} {
 		content, err := os.ReadFile(name)
-		s.logf("%s in the end: %d bytes, %x, %v", name, len(content), crc32.ChecksumIEEE(content), err)
+		s.logf("final content of %s: %d bytes, %x, %v", name, len(content), crc32.ChecksumIEEE(content), err)
 	}
 }

@@ -58,18 +58,18 @@ func (s *sequence) socketError() {
 	s.logf("SO_ERROR of #%d: %v, %v; getpeername: %v", slot, unix.Errno(pending), err, peerErr)
 }
 
-// unread describes the bytes that wait in each slot.
+// unread describes the number of unread bytes in each slot.
 func (s *sequence) unread() string {
 	var b strings.Builder
 	for slot, fd := range s.fds {
 		if n, err := unix.IoctlGetUint32(fd, unix.SIOCINQ); err == nil {
-			fmt.Fprintf(&b, " #%d has %d", slot, n)
+			fmt.Fprintf(&b, " #%d has %d unread", slot, n)
 		}
 	}
 	return b.String()
 }
 
-// streams describes all that packets can change about the TCP sockets in the slots.
+// streams describes the state of the TCP sockets in the slots, as far as arriving packets can change it.
 func (s *sequence) streams() string {
 	var b strings.Builder
 	for slot, fd := range s.fds {
@@ -79,12 +79,12 @@ func (s *sequence) streams() string {
 		}
 		switch info.State {
 		case unix.BPF_TCP_LISTEN:
-			fmt.Fprintf(&b, " #%d listens for %d", slot, info.Unacked)
+			fmt.Fprintf(&b, " #%d listens, %d queued", slot, info.Unacked)
 		case unix.BPF_TCP_ESTABLISHED: // its peer may not be in a slot yet
 			unsent, err := unix.IoctlGetUint32(fd, unix.SIOCOUTQ)
-			fmt.Fprintf(&b, " #%d sends %d, %v", slot, unsent, err)
+			fmt.Fprintf(&b, " #%d has %d unsent, %v", slot, unsent, err)
 		case unix.BPF_TCP_FIN_WAIT1, unix.BPF_TCP_FIN_WAIT2: // a delayed acknowledgement would only slow the test
-			fmt.Fprintf(&b, " #%d has finished", slot)
+			fmt.Fprintf(&b, " #%d has sent its FIN", slot)
 		default:
 			fmt.Fprintf(&b, " #%d in state %d", slot, info.State)
 		}
@@ -93,7 +93,7 @@ func (s *sequence) streams() string {
 }
 
 func tcpCalls(s *sequence) {
-	// The slot 0 has the server. It keeps its port to the end, or closes for good.
+	// Slot 0 holds the server. It keeps its port until it is closed, and is never reopened.
 	server := newSocket(unix.SOCK_STREAM)
 	mustDo(unix.SetsockoptInt(server, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1))
 	mustDo(unix.Bind(server, anyPort()))
@@ -175,7 +175,7 @@ func udpCalls(s *sequence) {
 		b := s.payload(pick(s, 1, 5, 20, 65508))
 		n, err := unix.SendmsgN(fd, b, nil, addressOf(target), 0)
 		s.logf("sendmsg(#%d, %.20q, #%d): %d, %v", from, b, to, n, err)
-		if wanted, choosy := peers[to]; err == nil && choosy && wanted != from && connected {
+		if targetPeer, targetConnected := peers[to]; err == nil && targetConnected && targetPeer != from && connected {
 			s.await(func() string { // ICMP
 				pending, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ERROR)
 				return fmt.Sprint("SO_ERROR: ", pending, err)
@@ -183,7 +183,7 @@ func udpCalls(s *sequence) {
 		}
 		s.await(s.unread)
 	}
-	// A rejected datagram of a socket without a peer leaves no sign, so all connect before anything is sent.
+	// An unconnected socket gets no error for a rejected datagram, so all calls of connect precede the first send.
 	s.repeat(3, func() {
 		from, fd := s.slot()
 		to, target := s.slot()
@@ -193,7 +193,7 @@ func udpCalls(s *sequence) {
 	s.repeat(60, send, send, s.receive, s.receive, s.socketError, func() {
 		slot, fd := s.slot()
 		on := s.IntN(2)
-		if n, _ := unix.IoctlGetUint32(fd, unix.SIOCINQ); n == 0 { // the option applies at the arrival
+		if n, _ := unix.IoctlGetUint32(fd, unix.SIOCINQ); n == 0 { // the option applies when a datagram arrives
 			s.logf("IP_PKTINFO of #%d = %d: %v", slot, on, unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_PKTINFO, on))
 		}
 	}, func() {
@@ -205,7 +205,7 @@ func udpCalls(s *sequence) {
 	})
 }
 
-// pairCalls uses pipes and Unix sockets, which need no time.
+// pairCalls uses pipes and Unix sockets, which deliver without delay.
 func pairCalls(s *sequence) {
 	kind := pick(s, 0, unix.SOCK_STREAM, unix.SOCK_STREAM, unix.SOCK_DGRAM, unix.SOCK_SEQPACKET)
 	var pair [2]int
@@ -225,7 +225,7 @@ func pairCalls(s *sequence) {
 			s.logf("lseek, pread, fsync, ftruncate of #%d: %v, %v, %v, %v", slot,
 				err, preadErr, unix.Fsync(fd), unix.Ftruncate(fd, 0))
 		})
-		if kind != unix.SOCK_DGRAM { // what a datagram socket does after the end of its peer is not documented
+		if kind != unix.SOCK_DGRAM { // the behavior of a datagram socket with a closed peer is undocumented
 			s.repeat(1, s.shutdown, s.close)
 		}
 	}
@@ -238,7 +238,7 @@ func bindCalls(s *sequence) {
 	for slot := range 2 {
 		fd := newSocket(kind)
 		s.keep(slot, fd)
-		if slot == 0 { // before the options, which would allow a port of another program
+		if slot == 0 { // before the options, which could select another program's port
 			mustDo(unix.Bind(fd, address))
 			address = addressOf(fd)
 		}
@@ -293,7 +293,7 @@ func optionCalls(s *sequence) {
 		slot, fd := s.slot()
 		name, value := pick(s, unix.SO_RCVTIMEO, unix.SO_SNDTIMEO), unix.Timeval{Sec: s.Int64N(3), Usec: pick[int64](s, 0, 1e6)}
 		err := unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, name, &value)
-		got, _ := unix.GetsockoptTimeval(fd, unix.SOL_SOCKET, name) // fails alike
+		got, _ := unix.GetsockoptTimeval(fd, unix.SOL_SOCKET, name) // fails with the same error
 		s.logf("timeout %d of #%d = %v: %v, %v", name, slot, value, got, err)
 	})
 }

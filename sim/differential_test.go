@@ -23,8 +23,8 @@ import (
 )
 
 // The differential test makes the same random system calls in a simulated world and on Linux, and compares their
-// results. The calls stay in a temporary directory and on the test's own loopback sockets. They leave out what depends
-// on the user, the file system or the timing.
+// results. The calls stay in a temporary directory and on the test's own loopback sockets. They omit results that
+// depend on the user, the file system or the timing.
 
 var firstSequence = flag.Uint64("first-sequence", 1, "the seed of the first sequence of the differential test")
 
@@ -100,7 +100,7 @@ func callsInTheWorld(in []byte, out io.Writer) {
 	_, _ = io.WriteString(out, text)
 }
 
-// mustDo ends a child process if a step fails that is not under test.
+// mustDo ends a child process if a setup step fails.
 func mustDo(err error) {
 	if err != nil {
 		panic(err)
@@ -130,7 +130,7 @@ func runBatch(in []byte) string {
 // sequence is a sequence of calls. Its choices may depend on earlier results, since those were equal.
 type sequence struct {
 	*rand.Rand
-	fds     []int // by slot, since the numbers differ; -1: none
+	fds     []int // descriptors by slot, since their numbers differ between the two systems; -1: none
 	lines   []string
 	world   []string // on Linux: the expected lines
 	differs bool
@@ -145,7 +145,7 @@ func (s *sequence) repeat(times int, steps ...func()) {
 
 func pick[T any](s *sequence, all ...T) T { return all[s.IntN(len(all))] }
 
-// slot returns a slot and its descriptor. It prefers open ones.
+// slot returns a slot and its descriptor. It prefers slots with an open descriptor.
 func (s *sequence) slot() (slot, fd int) {
 	for range 4 {
 		if slot = s.IntN(len(s.fds)); s.fds[slot] >= 0 {
@@ -155,7 +155,7 @@ func (s *sequence) slot() (slot, fd int) {
 	return slot, s.fds[slot]
 }
 
-// keep puts a descriptor into a slot, and closes the one that was there.
+// keep stores a descriptor in a slot, and closes the slot's previous descriptor.
 func (s *sequence) keep(slot, fd int) {
 	if old := s.fds[slot]; old >= 0 {
 		mustDo(unix.Close(old))
@@ -189,8 +189,9 @@ func (s *sequence) logf(format string, args ...any) {
 	}
 }
 
-// await logs a state that packets in flight may still change. The world lets them arrive. Linux does not say when they
-// have, so it waits for the state of the world. Only a test that fails reaches the time limit.
+// await logs a state that packets in flight may still change. In the world, it sleeps until they have arrived.
+// Linux does not signal their arrival, so there it polls until the state equals the world's. Only a failing test
+// reaches the timeout.
 func (s *sequence) await(state func() string) {
 	if s.world == nil {
 		time.Sleep(time.Millisecond)

@@ -18,7 +18,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// The test cases in this file cover what the differential test cannot do on the real machine: faults and long times.
+// The test cases in this file cover what the differential test cannot do on the real machine: faults and long waits.
 
 func expect[T comparable](s *fixture, what string, got, want T) {
 	if got != want {
@@ -93,7 +93,7 @@ func mapsOnFullDisk(s *fixture) {
 	n.Wait()
 	expect(s, "the error of the process", fmt.Sprint(n.Err()),
 		"exit status 2, after: fatal error: fault (SIGBUS): no space on the disk for a store to the map of /sparse")
-	expect(s, "an acknowledgement in the log", strings.Contains(s.lines(trace.Log), "acknowledged"), false)
+	expect(s, "the log contains the acknowledgement", strings.Contains(s.lines(trace.Log), "acknowledged"), false)
 	n.Crash()
 	expect(s, "the allocated file", n.Disk().Content("allocated")[4096], 2)
 	expect(s, "the sparse file", strings.TrimRight(string(n.Disk().Content("sparse")), "\x00"), "\x01\x03")
@@ -122,7 +122,8 @@ func mapFaults(s *fixture) {
 	}
 }
 
-// mapsInCrash tests that stores survive the process, and a power failure only within the range of msync.
+// mapsInCrash tests that all stores survive the end of the process, and that only those in the range of an msync
+// are sure to survive a power failure.
 func mapsInCrash(s *fixture) {
 	n := s.booted("n")
 	n.Do(func() {
@@ -139,7 +140,7 @@ func mapsInCrash(s *fixture) {
 		expect(s, "a synced store after a power failure", d.Content("f")[0], 1)
 		lost = lost || d.Content("f")[4096] == 0
 	}
-	expect(s, "a loss of the unsynced store", lost, true)
+	expect(s, "some power failure loses the unsynced store", lost, true)
 }
 
 // rawClocks tests the clocks of clock_gettime and of files under clock faults.
@@ -230,7 +231,7 @@ func halfOpen(s *fixture) {
 	}
 }
 
-// sharedPort tests that listeners with SO_REUSEPORT share the streams, and that a full backlog delays them.
+// sharedPort tests that listeners with SO_REUSEPORT share the connections, and that a full backlog delays them.
 func sharedPort(s *fixture) {
 	s.booted("n").Do(func() {
 		config := net.ListenConfig{Control: withOption(unix.SOL_SOCKET, unix.SO_REUSEPORT, 1)}
@@ -249,7 +250,7 @@ func sharedPort(s *fixture) {
 			s.must(err)
 		}
 		time.Sleep(time.Second)
-		expect(s, "the streams of two listeners", accepted, [2]int{5, 5})
+		expect(s, "connections accepted by each of two listeners", accepted, [2]int{5, 5})
 
 		fd := newSocket(unix.SOCK_STREAM)
 		s.must(errors.Join(unix.Bind(fd, &unix.SockaddrInet4{Port: 81}), unix.Listen(fd, 1)))
@@ -260,8 +261,8 @@ func sharedPort(s *fixture) {
 	})
 }
 
-// smallFlags tests flags and limits whose effects on Linux depend on the machine or take time.
-func smallFlags(s *fixture) {
+// miscFlags tests flags and limits whose effects on Linux depend on the machine or take time.
+func miscFlags(s *fixture) {
 	s.booted("n").Do(func() {
 		fd, err := unix.Open("f", unix.O_CREAT|unix.O_RDWR|unix.O_DIRECT, 0)
 		s.must(err)
@@ -290,13 +291,13 @@ func smallFlags(s *fixture) {
 		start := time.Now()
 		_, err = unix.Read(pair[0], events)
 		expectError(s, "a read with SO_RCVTIMEO", err, unix.EAGAIN)
-		expect(s, "its duration", time.Since(start), 3*time.Second)
+		expect(s, "the duration of a read with SO_RCVTIMEO", time.Since(start), 3*time.Second)
 
-		const open = 7 // three standard descriptors and those above
+		const open = 7 // three standard descriptors and the four opened above
 		s.must(unix.Prlimit(0, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: open + 1, Max: open + 1}, nil))
 		for _, want := range []error{nil, unix.EMFILE} {
 			_, err = unix.Dup(fd)
-			expectError(s, "dup with room for one descriptor", err, want)
+			expectError(s, "dup with one descriptor left", err, want)
 		}
 	})
 }

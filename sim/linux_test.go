@@ -25,14 +25,13 @@ func programs() map[string]func() {
 	return map[string]func(){
 		"files": files, "directories": directories, "descriptors": descriptors, "locks": fileLocks, "memory": memoryMaps,
 		"tcp": tcp, "tcp errors": tcpErrors, "udp": udp, "http": httpServer, "interfaces": interfaces,
-		"unix sockets": unixSockets, "unix datagrams": unixDatagrams, "links": links, "ipv6": dualStack, "inotify": watched,
-		"identities": identities,
-		"pipes":      pipes, "snapshots": snapshots, "signals": ownSignals, "commands": startedCommands,
-		"environment": environment,
+		"unix sockets": unixSockets, "unix datagrams": unixDatagrams, "links": links, "ipv6": dualStack,
+		"inotify": inotifyEvents, "identities": identities, "pipes": pipes, "snapshots": snapshots,
+		"signals": selfSignals, "commands": startedCommands, "environment": environment,
 	}
 }
 
-// check prints an error of an operation. The text must not depend on the machine.
+// check prints the error of an operation, if any. The text must not depend on the machine.
 func check(what string, err error) {
 	if err != nil {
 		fmt.Println(what+":", err)
@@ -41,16 +40,16 @@ func check(what string, err error) {
 
 // onLinux runs a program on the real machine, in a child process of the test.
 func onLinux(in []byte, _ io.Writer) {
-	var order [2]string // name and working directory of the program
-	if err := json.Unmarshal(in, &order); err != nil {
+	var input [2]string // name and working directory of the program
+	if err := json.Unmarshal(in, &input); err != nil {
 		panic(err)
 	}
-	if err := os.Chdir(order[1]); err != nil {
+	if err := os.Chdir(input[1]); err != nil {
 		panic(err)
 	}
 	os.Stdout = os.Stderr // the test reads only the child's standard error
 	check("PATH", os.Setenv("PATH", "/bin:/usr/bin"))
-	programs()[order[0]]()
+	programs()[input[0]]()
 }
 
 // inTheWorld runs a program in a simulated world.
@@ -94,12 +93,12 @@ func TestProgramsPrintSameInWorldAndOnLinux(t *testing.T) {
 			} else if name == "ipv6" {
 				t.Skip("this machine has no IPv6:", err)
 			}
-			order, err := json.Marshal([2]string{name, t.TempDir()})
+			input, err := json.Marshal([2]string{name, t.TempDir()})
 			if err != nil {
 				t.Fatal(err)
 			}
 			var linux, stderr bytes.Buffer
-			if _, err := launch.Output(t.Context(), launch.Spec{Main: "linux", Input: order, Stderr: &linux}); err != nil {
+			if _, err := launch.Output(t.Context(), launch.Spec{Main: "linux", Input: input, Stderr: &linux}); err != nil {
 				t.Errorf("on Linux: %v", err)
 			}
 			world, err := launch.Output(t.Context(), launch.Spec{Main: "world", Input: []byte(name), Stderr: &stderr})

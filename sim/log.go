@@ -17,7 +17,7 @@ type handler struct {
 }
 
 func (h *handler) Enabled(_ context.Context, l slog.Level) bool {
-	return l >= h.node.world.observed()
+	return l >= h.node.world.minLogLevel()
 }
 
 func (h *handler) Handle(_ context.Context, r slog.Record) error {
@@ -29,7 +29,7 @@ func (h *handler) Handle(_ context.Context, r slog.Record) error {
 	})
 	w := h.node.world
 	at := w.Now()
-	w.logged(r.Level, trace.Event{At: at, Node: h.node.name, Kind: trace.Log, Text: b.String()})
+	w.recordLog(r.Level, trace.Event{At: at, Node: h.node.name, Kind: trace.Log, Text: b.String()})
 	if w.options.Log != nil && r.Level >= w.options.LogLevel {
 		w.options.Log(at, h.node.name, b.String())
 	}

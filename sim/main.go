@@ -31,16 +31,17 @@ type Main struct {
 	Args []string // os.Args[1:]
 	Env  []string // KEY=VALUE, in addition to HOME, PATH and TZ
 	Dir  string   // working directory, created if missing; "": /
-	// Files are contents by name, such as a configuration. A relative name is in Dir. They are on the disk,
-	// and durable, before the process starts. A later process of the node gets a new copy of a file only if its
-	// content here has changed; otherwise it finds what earlier processes and faults have left.
+	// Files maps file names to contents, for example of a configuration file. A relative name is resolved against
+	// Dir. They are on the disk, and durable, before the process starts. A later process of the node gets a new
+	// copy of a file only if its content here has changed; otherwise it sees the file as earlier processes and
+	// faults have left it.
 	Files map[string]string
 }
 
 // ExitError is the error of a process that ended with a status other than 0.
 type ExitError struct {
 	Status int
-	Said   string // last line of its output
+	Said   string // last line that the process printed
 }
 
 // Error implements error.
@@ -58,8 +59,8 @@ type SignalError struct{ Signal syscall.Signal }
 func (e *SignalError) Error() string { return "signal: " + e.Signal.String() }
 
 // Exec runs an ordinary program in a new process on the node's disk. Each line of its output
-// becomes an event of the trace. Exec panics if the node already runs a process, or if a name in Files
-// is that of a directory or beneath a file.
+// becomes an event of the trace. Exec panics if the node already runs a process, or if a name in Files refers to a
+// directory or has a file as its parent.
 func (n *Node) Exec(m Main) {
 	if !n.world.options.Mains {
 		panic("sim: Options.Mains is not set, so all nodes would share their package-level variables")
@@ -69,10 +70,10 @@ func (n *Node) Exec(m Main) {
 	n.provide(m)
 	n.lastLine = ""
 	p := n.begin(func(line string) { n.print(line) })
-	p.plain = true
+	p.isMain = true
 	p.kernel.Enter(m.Dir, m.name())
 	n.run(p, func() error {
-		detrt.Own(environmentInits)
+		detrt.InitProcess(environmentInits)
 		m.setEnvironment()
 		detrt.Init(program)
 		main()
@@ -80,7 +81,7 @@ func (n *Node) Exec(m Main) {
 	})
 }
 
-// provide puts the files of a program on the disk, except for those that the node has been given before.
+// provide writes the files of a program to the disk, except those already provided with the same content.
 func (n *Node) provide(m Main) {
 	for _, name := range slices.Sorted(maps.Keys(m.Files)) {
 		content := m.Files[name]
@@ -112,7 +113,7 @@ func (m Main) setEnvironment() {
 func (n *Node) print(line string) {
 	n.lastLine = line
 	at := n.world.Now()
-	n.world.logged(slog.LevelInfo, trace.Event{At: at, Node: n.name, Kind: trace.Log, Text: line})
+	n.world.recordLog(slog.LevelInfo, trace.Event{At: at, Node: n.name, Kind: trace.Log, Text: line})
 	if n.world.options.Log != nil && slog.LevelInfo >= n.world.options.LogLevel {
 		n.world.options.Log(at, n.name, line)
 	}
@@ -132,11 +133,11 @@ func (n *Node) effects(p *process, print func(string)) kernel.Effects {
 			if status != 0 {
 				err = &ExitError{status, n.lastLine}
 			}
-			n.leave(p, err)
+			n.exitSelf(p, err)
 		},
 		Signal: func(s syscall.Signal) {
 			if n.signal(p, s) {
-				n.leave(p, &SignalError{s})
+				n.exitSelf(p, &SignalError{s})
 			}
 		},
 		Refuse: n.world.refuse,
@@ -144,16 +145,16 @@ func (n *Node) effects(p *process, print func(string)) kernel.Effects {
 	}
 }
 
-// leave exits a process on behalf of one of its own goroutines. It does not return.
-func (n *Node) leave(p *process, err error) {
+// exitSelf ends a process from one of its own goroutines. It does not return.
+func (n *Node) exitSelf(p *process, err error) {
 	n.world.After(0, func() { n.exit(p, err) })
 	p.tag.Pause()
 	select {}
 }
 
-// signal delivers a signal to a process. A result of true means that the signal ends the process;
-// the caller then ends it.
-func (n *Node) signal(p *process, s syscall.Signal) (ends bool) {
+// signal delivers a signal to a process. It reports whether the signal is fatal, in which case the caller must end
+// the process.
+func (n *Node) signal(p *process, s syscall.Signal) (fatal bool) {
 	switch {
 	case s == syscall.SIGKILL, s == syscall.SIGSTOP:
 		return true
@@ -186,10 +187,10 @@ func (w *World) closeLeaked() {
 	}
 }
 
-// owner returns the running process of the node that has a descriptor; nil if there is none.
+// owner returns the running process of the node that owns fd, or nil if there is none.
 func (w *World) owner(fd int) *process {
-	if number := fd/detrt.FirstDescriptor - 1; number < len(w.numbered) {
-		return w.numbered[number].running()
+	if number := fd/detrt.FirstDescriptor - 1; number < len(w.nodesByNumber) {
+		return w.nodesByNumber[number].running()
 	}
 	return nil
 }

@@ -40,7 +40,7 @@ func (s *fixture) must(err error) {
 	}
 }
 
-// node adds a node.
+// node adds a node with the default clock and disk.
 func (s *fixture) node(name string) *sim.Node {
 	return s.nodeWith(name, sim.Clock{}, simdisk.Options{})
 }
@@ -62,14 +62,14 @@ func (s *fixture) lines(kind trace.Kind) string {
 }
 
 const (
-	theEnd    = "the end "
-	remembers = 1 << 16 // events
+	endMarker    = "the end "
+	recentEvents = 1 << 16 // number of events that a recording keeps
 )
 
 // childMain makes a test case the main function of a child process.
 func childMain(test testCase) launch.Main {
 	return func(in []byte, out io.Writer) {
-		recording := trace.NewRecording(nil, remembers)
+		recording := trace.NewRecording(nil, recentEvents)
 		o := sim.Options{Seed: binary.BigEndian.Uint64(in), Model: netmodel.LAN(), Trace: recording, Mains: true}
 		err := sim.Run(o, func(w *sim.World) {
 			test(&fixture{w, recording, out})
@@ -80,28 +80,28 @@ func childMain(test testCase) launch.Main {
 		if err := sim.Run(o, func(*sim.World) {}); err == nil {
 			fmt.Fprintln(out, "a second world started in the same process")
 		}
-		fmt.Fprint(out, theEnd+recording.Fingerprint())
+		fmt.Fprint(out, endMarker+recording.Fingerprint())
 	}
 }
 
 func testCases() map[string]testCase {
 	return map[string]testCase{
 		"exit": exit, "stop": stop, "kill": kill, "power": power, "pause": pause, "panic": panics,
-		"panic and more": panicsAndMore, "clocks": clocks,
+		"panic at kill": panicAtKill, "clocks": clocks,
 		"log": logs, "violations": violations, "streams": streams, "event order": eventOrder, "many restarts": manyRestarts,
-		"weighed": memoryReleased,
-		"signals": signals, "harmless": harmless, "mains": mains, "ends": ends, "plain files": plainFiles, "leaks": leaks,
-		"programs": linkedPrograms, "initializers": initializers, "given files": givenFiles,
-		"ipv6": versions, "names outlive": namesOutlive,
+		"memory released": memoryReleased, "signals": signals, "machine info": machineInfo, "mains": mains,
+		"process exits": processExits, "plain files": plainFiles, "leaks": leaks,
+		"programs": linkedPrograms, "initializers": initializers, "provided files": providedFiles,
+		"ipv6": ipVersions, "names persist": namesPersist,
 		"failed syncs": failedSyncs, "maps on a full disk": mapsOnFullDisk, "maps in a crash": mapsInCrash,
-		"raw clocks": rawClocks, "half open": halfOpen, "shared port": sharedPort, "small flags": smallFlags,
+		"raw clocks": rawClocks, "half open": halfOpen, "shared port": sharedPort, "misc flags": miscFlags,
 		"map faults": mapFaults,
-		"talk":       talk(false), "talk, and one draws more": talk(true),
+		"chatter":    chatter(false), "chatter with extra draws": chatter(true),
 	}
 }
 
 func TestMain(m *testing.M) {
-	mains := map[string]launch.Main{"taped": recorded, "stopped": stopped, "refused": refused, "linux": onLinux,
+	mains := map[string]launch.Main{"recorded": recorded, "stopped": stopped, "refused": refused, "linux": onLinux,
 		"world": inTheWorld, "calls on linux": callsOnLinux, "calls in the world": callsInTheWorld, "branched": branched}
 	for name, s := range testCases() {
 		mains[name] = childMain(s)
@@ -118,9 +118,10 @@ func runCase(t *testing.T, name string, seed uint64, p launch.Perturb) string {
 	var stderr bytes.Buffer
 	spec := launch.Spec{Main: name, Input: binary.BigEndian.AppendUint64(nil, seed), Perturb: p, Stderr: &stderr}
 	out, err := launch.Output(t.Context(), spec)
-	output, fingerprint, ended := strings.Cut(string(out), theEnd)
+	output, fingerprint, ended := strings.Cut(string(out), endMarker)
 	if err != nil || !ended || output != "" {
-		t.Fatalf("seed %d: %v\n%s%s", seed, err, output, stderr.String())
+		t.Fatalf("case %q, seed %d: error %v; want it to finish without output:\n%s%s",
+			name, seed, err, output, stderr.String())
 	}
 	return fingerprint
 }
@@ -138,14 +139,14 @@ func TestWorld(t *testing.T) {
 func TestRunDependsOnlyOnItsSeed(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(4) {
-		want := runCase(t, "talk", seed, launch.Perturb{})
+		want := runCase(t, "chatter", seed, launch.Perturb{})
 		if seen[want] {
 			t.Errorf("seed %d has the fingerprint of another seed", seed)
 		}
 		seen[want] = true
 		for _, p := range []launch.Perturb{{}, {EnvBytes: 1 << 16}, {Ballast: 8 << 20, ExtraGC: 1}, {Hash: true}} {
-			if got := runCase(t, "talk", seed, p); got != want {
-				t.Errorf("seed %d with %+v: got %s, want %s", seed, p, got, want)
+			if got := runCase(t, "chatter", seed, p); got != want {
+				t.Errorf("seed %d with %+v: fingerprint = %s, want %s", seed, p, got, want)
 			}
 		}
 	}
@@ -156,16 +157,16 @@ func TestMainsAreDeterministic(t *testing.T) {
 	want := runCase(t, "mains", 1, launch.Perturb{})
 	for _, p := range []launch.Perturb{{}, {EnvBytes: 1 << 16}, {Ballast: 8 << 20, ExtraGC: 1}, {Hash: true}} {
 		if got := runCase(t, "mains", 1, p); got != want {
-			t.Errorf("with %+v: got %s, want %s", p, got, want)
+			t.Errorf("with %+v: fingerprint = %s, want %s", p, got, want)
 		}
 	}
 }
 
 func TestRandomNumbersOfNodesAreIndependent(t *testing.T) {
 	for seed := range uint64(3) {
-		if a, b := runCase(t, "talk", seed, launch.Perturb{}),
-			runCase(t, "talk, and one draws more", seed, launch.Perturb{}); a != b {
-			t.Errorf("seed %d: %s with fewer draws of one node, %s with more", seed, a, b)
+		if a, b := runCase(t, "chatter", seed, launch.Perturb{}),
+			runCase(t, "chatter with extra draws", seed, launch.Perturb{}); a != b {
+			t.Errorf("seed %d: fingerprint with extra draws on one node = %s, want %s", seed, b, a)
 		}
 	}
 }

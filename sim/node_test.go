@@ -39,7 +39,7 @@ var errBroken = errors.New("broken")
 func exit(s *fixture) {
 	n := s.node("n")
 	if n.Running() || n.Starts() != 0 || n.Err() != nil {
-		s.errorf("a new node has a process")
+		s.errorf("new node: Running(), Starts(), Err() = %t, %d, %v; want false, 0, nil", n.Running(), n.Starts(), n.Err())
 	}
 	n.Wait()
 	count := 0
@@ -50,7 +50,7 @@ func exit(s *fixture) {
 		return errBroken
 	})
 	if !n.Running() || s.Node("n") != n || s.Node("m") != nil {
-		s.errorf("the node does not run, or has another name")
+		s.errorf("Running(), Node(n), Node(m) = %t, %p, %p; want true, %p, nil", n.Running(), s.Node("n"), s.Node("m"), n)
 	}
 	n.Wait()
 	if s.Now() != 5*time.Second+time.Millisecond || n.Running() || !errors.Is(n.Err(), errBroken) {
@@ -58,17 +58,17 @@ func exit(s *fixture) {
 	}
 	time.Sleep(10 * time.Second)
 	if count != 5 {
-		s.errorf("a goroutine or a timer outlived its process: %d", count)
+		s.errorf("count = %d, want 5: a goroutine or a timer outlived its process", count)
 	}
 	n.Start(func(context.Context, host.Host, *slog.Logger) error { return nil })
 	n.Wait()
 	if n.Err() != nil || n.Starts() != 2 {
-		s.errorf("%v after %d starts", n.Err(), n.Starts())
+		s.errorf("Err(), Starts() = %v, %d; want nil, 2", n.Err(), n.Starts())
 	}
 	n.Start(forever)
 	defer func() {
 		if recover() == nil {
-			s.errorf("two processes run on one node")
+			s.errorf("Start() on a running node returned, want a panic")
 		}
 	}()
 	n.Start(forever)
@@ -93,7 +93,7 @@ func stop(s *fixture) {
 	s.After(time.Second, n.Kill)
 	n.Pause()
 	if err := n.Stop(time.Minute); err != nil || s.Now() != 4*time.Second {
-		s.errorf("a paused process that was killed: %v", err)
+		s.errorf("Stop() of a paused process that is killed = %v, want nil at 4s", err)
 	}
 }
 
@@ -152,12 +152,12 @@ func power(s *fixture) {
 	ended := connect(s, n, peer)
 	n.Crash()
 	if n.Running() {
-		s.errorf("the process runs without power")
+		s.errorf("Running() = true after Crash(), want false")
 	}
 	time.Sleep(time.Minute)
 	select {
 	case <-ended:
-		s.errorf("a host without power sent something")
+		s.errorf("the peer's connection ended, want no packet from a host without power")
 	default:
 	}
 	lost, kept := 0, 0
@@ -214,7 +214,7 @@ func connect(s *fixture, n, peer *sim.Node) <-chan time.Duration {
 		_, err = conn.Read(make([]byte, 1))
 		ended <- s.Now()
 		if err == nil || errors.Is(err, syscall.ETIMEDOUT) {
-			s.errorf("the connection ended with %v", err)
+			s.errorf("Read() = %v, want an error other than ETIMEDOUT", err)
 		}
 		return err
 	})
@@ -227,9 +227,9 @@ func connect(s *fixture, n, peer *sim.Node) <-chan time.Duration {
 func pause(s *fixture) {
 	n, m := s.node("n"), s.node("m")
 	var count, other int
-	var late time.Duration
+	var firedAt time.Duration
 	n.Start(func(context.Context, host.Host, *slog.Logger) error {
-		time.AfterFunc(20*time.Second, func() { late = s.Now() })
+		time.AfterFunc(20*time.Second, func() { firedAt = s.Now() })
 		return counting(&count)(nil, nil, nil)
 	})
 	m.Start(counting(&other))
@@ -237,8 +237,9 @@ func pause(s *fixture) {
 	first, second := n.Pause(), n.Pause()
 	time.AfterFunc(20*time.Second, first) // the second pause is still active
 	time.Sleep(30 * time.Second)
-	if count != 10 || other != 40 || late != 0 || !n.Running() {
-		s.errorf("a paused process counted to %d, the other process to %d; its timer fired at %v", count, other, late)
+	if count != 10 || other != 40 || firedAt != 0 || !n.Running() {
+		s.errorf("during the pause: count = %d, other process = %d, timer fired at %v; want 10, 40 and no timer",
+			count, other, firedAt)
 	}
 	first() // has no effect
 	if !n.Paused() {
@@ -247,8 +248,9 @@ func pause(s *fixture) {
 	second()
 	time.Sleep(10 * time.Second)
 	// A ticker drops ticks that are not received: at most one was delivered and one buffered.
-	if count < 20 || count > 22 || other != 50 || late != 40*time.Second+time.Millisecond {
-		s.errorf("afterwards it counted to %d, the other process to %d; its timer fired at %v", count, other, late)
+	if count < 20 || count > 22 || other != 50 || firedAt != 40*time.Second+time.Millisecond {
+		s.errorf("after the pause: count = %d, other process = %d, timer fired at %v; want 20 to 22, 50 and 40.001s",
+			count, other, firedAt)
 	}
 	old := n.Pause()
 	if n.Kill(); n.Running() {
@@ -259,7 +261,7 @@ func pause(s *fixture) {
 	count = 0
 	time.Sleep(5*time.Second + time.Millisecond)
 	if count != 5 {
-		s.errorf("the next process counted to %d", count)
+		s.errorf("the next process counted to %d, want 5", count)
 	}
 	n.Pause()
 	if old(); !n.Paused() {
@@ -275,30 +277,31 @@ func panics(s *fixture) {
 	n.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error {
 		go func() {
 			time.Sleep(time.Minute)
-			panic("no way out")
+			panic("test panic")
 		}()
 		return forever(ctx, nil, nil)
 	})
 	n.Wait()
 	var panicked *sim.PanicError
-	if err := n.Err(); !errors.As(err, &panicked) || !strings.Contains(panicked.Text, "no way out") || !m.Running() {
+	if err := n.Err(); !errors.As(err, &panicked) || !strings.Contains(panicked.Text, "test panic") || !m.Running() {
 		s.errorf("Err() = %v, other node running: %t; want the panic, and true", err, m.Running())
 	}
 	if now := s.Now(); now < time.Minute || now > time.Minute+time.Second {
-		s.errorf("the panic was noticed at %v", now)
+		s.errorf("the panic was detected at %v, want between 1m0s and 1m1s", now)
 	}
 	n.Start(forever)
 	time.Sleep(time.Minute)
 	if !n.Running() || count != 120 && count != 119 {
-		s.errorf("running: %t, and the other process counted to %d", n.Running(), count)
+		s.errorf("after a restart: Running() = %t, the other process counted to %d; want true and 119 or 120",
+			n.Running(), count)
 	}
 }
 
-// panicsAndMore tests that a panic is recorded as the end of a process, for each value and even if
+// panicAtKill tests that a panic is recorded as the end of a process, for each value and even if
 // the process is killed in the same instant.
-func panicsAndMore(s *fixture) {
+func panicAtKill(s *fixture) {
 	n := s.node("n")
-	for _, value := range []any{"no way out", "", errors.New("")} {
+	for _, value := range []any{"test panic", "", errors.New("")} {
 		for how, end := range map[string]func(){"kill": n.Kill, "power failure": n.Crash, "": s.Reap} {
 			n.Start(forever)
 			n.Go(func() { panic(value) })
@@ -314,7 +317,8 @@ func panicsAndMore(s *fixture) {
 			var panicked *sim.PanicError
 			if n.Running() || !errors.As(n.Err(), &panicked) || panicked.Text != fmt.Sprint(value) ||
 				!strings.HasSuffix(lifecycle, want) {
-				s.errorf("panic %q, then %q: running: %t, error %v, trace:\n%s", value, how, n.Running(), n.Err(), lifecycle)
+				s.errorf("panic %q, then %q: Running(), Err() = %t, %v; want false, the panic and the events %q:\n%s",
+					value, how, n.Running(), n.Err(), want, lifecycle)
 			}
 			n.Kill()
 		}

@@ -74,7 +74,7 @@ func unixSockets() {
 	check("write", os.WriteFile("file", nil, 0o600))
 	_, err = net.Dial("unix", "file")
 	fmt.Println(describeError(err))
-	webSocket()
+	httpOverUnixSocket()
 }
 
 // unixPeer reports whether the other end belongs to this process and its user.
@@ -89,8 +89,8 @@ func unixPeer(c *net.UnixConn) (same bool, err error) {
 	return same, err
 }
 
-// webSocket serves HTTP on an abstract Unix socket.
-func webSocket() {
+// httpOverUnixSocket serves HTTP on an abstract Unix socket.
+func httpOverUnixSocket() {
 	l, err := net.Listen("unix", fmt.Sprintf("@tribune-test-%d", os.Getpid()))
 	check("listen", err)
 	s := &http.Server{Handler: http.FileServer(http.Dir("."))}
@@ -127,7 +127,7 @@ func unixDatagrams() {
 		fmt.Printf("%q %v %v\n", b[:n], from, err)
 	}
 	_, err = server.WriteTo([]byte("back"), client.LocalAddr())
-	check("answer", err)
+	check("reply", err)
 	n, err := client.Read(b)
 	fmt.Printf("%q %v\n", b[:n], err)
 	_, err = server.WriteTo(make([]byte, 1<<20), client.LocalAddr())
@@ -183,29 +183,29 @@ func links() {
 	show("missing")
 	_, err = os.OpenFile("dangling", os.O_CREATE|os.O_EXCL, 0o600)
 	fmt.Println(err)
-	real, err := filepath.EvalSymlinks("to-d/e/up")
-	fmt.Println(real, err)
+	resolved, err := filepath.EvalSymlinks("to-d/e/up")
+	fmt.Println(resolved, err)
 	entries, err := os.ReadDir(".")
 	for _, e := range entries {
 		fmt.Println(e.Name(), e.Type(), err)
 	}
 
-	check("link", os.Link("d/file", "again"))
-	check("write", os.WriteFile("again", []byte("changed"), 0o600))
+	check("link", os.Link("d/file", "hardlink"))
+	check("write", os.WriteFile("hardlink", []byte("changed"), 0o600))
 	show("d/file")
-	number := func(name string) (uint64, error) {
+	linkCount := func(name string) (uint64, error) {
 		var st unix.Stat_t
 		err := unix.Stat(name, &st)
 		return uint64(st.Nlink), err
 	}
-	fmt.Println(number("again"))
-	fmt.Println(os.SameFile(must(os.Stat("again")), must(os.Stat("d/file"))))
+	fmt.Println(linkCount("hardlink"))
+	fmt.Println(os.SameFile(must(os.Stat("hardlink")), must(os.Stat("d/file"))))
 	check("remove", os.Remove("d/file"))
-	show("again")
-	fmt.Println(number("again"))
+	show("hardlink")
+	fmt.Println(linkCount("hardlink"))
 	fmt.Println(os.Link("d", "e"))
 	fmt.Println(os.Link("none", "e"))
-	fmt.Println(os.Link("again", "dangling"))
+	fmt.Println(os.Link("hardlink", "dangling"))
 	check("rename", os.Rename("to-d", "moved"))
 	check("chdir", os.Chdir("moved/e"))
 	wd, err := os.Getwd()
@@ -213,7 +213,7 @@ func links() {
 	check("chdir", os.Chdir("../.."))
 	check("remove", os.RemoveAll("moved"))
 	_, err = os.Stat("d/e")
-	fmt.Println("the target is still there:", err)
+	fmt.Println("stat of the link's target:", err)
 }
 
 // dualStack uses IPv6, and sockets that accept both IPv4 and IPv6.
@@ -252,12 +252,12 @@ func dualStack() {
 	for _, to := range []string{"127.0.0.1", "::1"} {
 		c, err := net.Dial("udp", net.JoinHostPort(to, fmt.Sprint(port)))
 		check("dial", err)
-		_, err = c.Write([]byte("question"))
+		_, err = c.Write([]byte("request"))
 		check("write", err)
 		b := make([]byte, 10)
 		n, from, err := packets.ReadFrom(b)
 		fmt.Printf("%q %v %v\n", b[:n], from.(*net.UDPAddr).IP, err)
-		_, err = packets.WriteTo([]byte("answer"), from)
+		_, err = packets.WriteTo([]byte("response"), from)
 		check("write", err)
 		n, err = c.Read(b)
 		fmt.Printf("%q %v\n", b[:n], err)
@@ -286,8 +286,8 @@ func identities() {
 	fmt.Println(int(pid) == os.Getpid(), errno)
 }
 
-// watched prints the events that inotify reports.
-func watched() {
+// inotifyEvents prints the events that inotify reports.
+func inotifyEvents() {
 	check("mkdir", os.Mkdir("d", 0o755))
 	check("write", os.WriteFile("d/old", []byte("old"), 0o600))
 	fd, err := unix.InotifyInit1(unix.IN_NONBLOCK)

@@ -25,12 +25,12 @@ import (
 // unsupportedPrograms lists programs that use features which the simulated machine does not have, and texts that
 // the error must contain.
 func unsupportedPrograms() map[string]struct {
-	call     func()
-	lastLine []string
+	call func()
+	want []string
 } {
 	return map[string]struct {
-		call     func()
-		lastLine []string
+		call func()
+		want []string
 	}{
 		"packet": {func() { _, _ = syscall.Socket(syscall.AF_PACKET, 3, 0) },
 			[]string{"socket 17 3 0, by syscall.Socket", "TCP, UDP and Unix"}},
@@ -53,7 +53,7 @@ func unsupportedPrograms() map[string]struct {
 	}
 }
 
-// refused runs such a program on a node and writes the error.
+// refused runs one of the unsupportedPrograms on a node and writes the error.
 func refused(in []byte, out io.Writer) {
 	o := sim.Options{Seed: 1, Model: netmodel.LAN(), Refused: func(err error) { _, _ = io.WriteString(out, err.Error()) }}
 	err := sim.Run(o, func(w *sim.World) {
@@ -72,15 +72,15 @@ func refused(in []byte, out io.Writer) {
 }
 
 func TestCallThatIsNotSimulatedEndsRun(t *testing.T) {
-	for name, want := range unsupportedPrograms() {
+	for name, program := range unsupportedPrograms() {
 		var stderr bytes.Buffer
 		out, err := launch.Output(t.Context(), launch.Spec{Main: "refused", Input: []byte(name), Stderr: &stderr})
 		if err == nil {
 			t.Errorf("%s: the process ended without an error", name)
 		}
-		for _, words := range append(want.lastLine, "node culprit leaves", "refused_test.go:") {
-			if !strings.Contains(string(out), words) {
-				t.Errorf("%s: the error lacks %q:\n%s\n%s", name, words, out, stderr.String())
+		for _, text := range append(program.want, "node culprit leaves", "refused_test.go:") {
+			if !strings.Contains(string(out), text) {
+				t.Errorf("%s: the error lacks %q:\n%s\n%s", name, text, out, stderr.String())
 			}
 		}
 	}
@@ -91,8 +91,8 @@ func TestCallThatIsNotSimulatedEndsRun(t *testing.T) {
 //go:linkname nanotime runtime.nanotime
 func nanotime() int64
 
-// harmless tests calls that read data of the machine.
-func harmless(s *fixture) {
+// machineInfo tests calls that read information about the machine.
+func machineInfo(s *fixture) {
 	s.node("n").Start(func(context.Context, host.Host, *slog.Logger) error {
 		expect := func(what string, got, want any) {
 			if got != want {
@@ -101,20 +101,20 @@ func harmless(s *fixture) {
 		}
 		name, err := os.Hostname()
 		s.must(err)
-		expect("the machine", name, "n")
+		expect("the host name", name, "n")
 		dir, err := os.Getwd()
 		s.must(err)
-		expect("the folder", dir, "/")
-		expect("the process", os.Getpid(), 2)
-		expect("the variable", os.Getenv("TZ"), "UTC")
+		expect("the working directory", dir, "/")
+		expect("the process ID", os.Getpid(), 2)
+		expect("$TZ", os.Getenv("TZ"), "UTC")
 		port, err := net.LookupPort("tcp", "https")
 		s.must(err)
-		expect("the port", port, 443)
-		expect("the type", mime.TypeByExtension(".svg"), "image/svg+xml")
-		expect("the zone", time.Now().Location().String(), "UTC")
+		expect("the port of https", port, 443)
+		expect("the MIME type of .svg", mime.TypeByExtension(".svg"), "image/svg+xml")
+		expect("the time zone", time.Now().Location().String(), "UTC")
 		_, err = time.LoadLocation("no/such/zone")
 		expect("success of loading a missing zone", err == nil, false)
-		expect("the year for libraries", time.Unix(0, nanotime()).UTC().Year(), 2000)
+		expect("the year of runtime.nanotime", time.Unix(0, nanotime()).UTC().Year(), 2000)
 		_, err = os.Stdout.WriteString("")
 		s.must(err)
 		return nil

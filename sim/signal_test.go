@@ -13,7 +13,7 @@ import (
 	"tribune/sim"
 )
 
-var errSignaled = errors.New("asked to end")
+var errSignaled = errors.New("received a signal")
 
 // notified ends when it receives a signal.
 func notified(ctx context.Context) error {
@@ -37,8 +37,8 @@ func interrupted(ctx context.Context) error {
 
 // signals stops processes that treat SIGTERM in different ways.
 func signals(s *fixture) {
-	program := func(about func(context.Context) error) sim.Program {
-		return func(ctx context.Context, _ host.Host, _ *slog.Logger) error { return about(ctx) }
+	program := func(run func(context.Context) error) sim.Program {
+		return func(ctx context.Context, _ host.Host, _ *slog.Logger) error { return run(ctx) }
 	}
 	programs := map[string]struct {
 		run  func(context.Context) error
@@ -88,7 +88,7 @@ func signals(s *fixture) {
 			return ctx.Err()
 		}))
 		if err := n.Stop(10 * time.Second); !errors.Is(err, context.Canceled) {
-			s.errorf("%s: a process without handlers ended with %v", name, err)
+			s.errorf("%s: a process without handlers ended with %v, want %v", name, err, context.Canceled)
 		}
 	}
 	if !other.Running() {
@@ -100,6 +100,6 @@ func signals(s *fixture) {
 	resume := paused.Pause()
 	s.After(5*time.Second, resume)
 	if err := paused.Stop(10 * time.Second); !errors.Is(err, errSignaled) {
-		s.errorf("a paused process ended with %v", err)
+		s.errorf("a paused process ended with %v, want %v", err, errSignaled)
 	}
 }

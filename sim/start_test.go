@@ -14,7 +14,7 @@ func (s *fixture) output(n *sim.Node, m sim.Main) string {
 	n.Exec(m)
 	n.Wait()
 	if err := n.Err(); err != nil {
-		s.errorf("%s ends with %v", n.Name(), err)
+		s.errorf("%s: Err() = %v, want nil", n.Name(), err)
 	}
 	last := ""
 	for _, e := range s.recording.Recent() {
@@ -25,7 +25,8 @@ func (s *fixture) output(n *sim.Node, m sim.Main) string {
 	return last
 }
 
-// initializers tests that a program's package-level variables see what its func main sees.
+// initializers tests that the initializers of a program's package-level variables see its arguments, environment,
+// directory and files.
 func initializers(s *fixture) {
 	for _, name := range []string{"a", "b"} {
 		got := s.output(s.node(name), sim.Main{
@@ -38,13 +39,13 @@ func initializers(s *fixture) {
 	}
 }
 
-// givenFiles tests Main.Files.
-func givenFiles(s *fixture) {
+// providedFiles tests Main.Files.
+func providedFiles(s *fixture) {
 	n := s.node("a")
 	large := strings.Repeat("0123456789", 1000)
 	for i, c := range []struct{ given, want string }{
 		{"first", "first"},
-		{"first", "changed"}, // by the last process
+		{"first", "changed"}, // the previous process changed the file
 		{"2nd", "2nd"},
 	} {
 		m := sim.Main{Dir: "/data", Files: map[string]string{"conf/small": c.given, "/etc/large": large}, Func: func() {
@@ -55,7 +56,7 @@ func givenFiles(s *fixture) {
 			check("write", os.WriteFile("conf/small", []byte("changed"), 0o644))
 			fmt.Println(string(small), string(text) == large)
 		}}
-		if i == 2 { // a power failure at once loses nothing, in spite of the last process's unsynced write
+		if i == 2 { // newly provided files survive an immediate power failure, despite the last process's unsynced write
 			n.Exec(sim.Main{Dir: m.Dir, Files: m.Files, Func: func() {}})
 			n.Wait()
 			n.Crash()

@@ -16,11 +16,11 @@ import (
 	"tribune/sim/trace"
 )
 
-// recorded writes the trace of a world in which four nodes talk.
+// recorded writes the trace of a world in which four nodes exchange datagrams.
 func recorded(in []byte, out io.Writer) {
-	recording := trace.NewRecording(out, remembers)
+	recording := trace.NewRecording(out, recentEvents)
 	o := sim.Options{Seed: binary.BigEndian.Uint64(in), Model: netmodel.LAN(), Trace: recording}
-	err := sim.Run(o, func(w *sim.World) { talk(false)(&fixture{w, recording, io.Discard}) })
+	err := sim.Run(o, func(w *sim.World) { chatter(false)(&fixture{w, recording, io.Discard}) })
 	if err := errors.Join(err, recording.Flush()); err != nil {
 		panic(err)
 	}
@@ -29,7 +29,7 @@ func recorded(in []byte, out io.Writer) {
 // stopped stops the same world after an event, and writes the time, the number of events and the
 // fingerprint.
 func stopped(in []byte, out io.Writer) {
-	recording := trace.NewRecording(nil, remembers)
+	recording := trace.NewRecording(nil, recentEvents)
 	var w *sim.World
 	o := sim.Options{Seed: binary.BigEndian.Uint64(in), Model: netmodel.LAN(), Trace: recording}
 	o.Stop = &sim.Stop{Event: binary.BigEndian.Uint64(in[8:]), After: time.Duration(binary.BigEndian.Uint64(in[16:])),
@@ -39,7 +39,7 @@ func stopped(in []byte, out io.Writer) {
 		}}
 	err := sim.Run(o, func(world *sim.World) {
 		w = world
-		talk(false)(&fixture{w, recording, io.Discard})
+		chatter(false)(&fixture{w, recording, io.Discard})
 	})
 	fmt.Fprintf(out, "the run did not stop: %v", err)
 }
@@ -47,7 +47,7 @@ func stopped(in []byte, out io.Writer) {
 func TestStopDoesNotChangeRunBeforeIt(t *testing.T) {
 	for seed := range uint64(2) {
 		input := binary.BigEndian.AppendUint64(nil, seed)
-		recording, err := launch.Output(t.Context(), launch.Spec{Main: "taped", Input: input})
+		recording, err := launch.Output(t.Context(), launch.Spec{Main: "recorded", Input: input})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -67,7 +67,7 @@ func TestStopDoesNotChangeRunBeforeIt(t *testing.T) {
 			fingerprints = append(fingerprints, prefix.Fingerprint())
 		}
 		if len(events) < 1000 {
-			t.Fatalf("only %d events", len(events))
+			t.Fatalf("the recording has %d events, want at least 1000", len(events))
 		}
 		for i := range 12 {
 			event, after := i*len(events)/13, time.Duration(i%2)*time.Millisecond
@@ -77,13 +77,13 @@ func TestStopDoesNotChangeRunBeforeIt(t *testing.T) {
 			var count int
 			var fingerprint string
 			if _, serr := fmt.Sscan(string(out), &now, &count, &fingerprint); err != nil || serr != nil {
-				t.Fatalf("event %d: %v, %s", event, err, out)
+				t.Fatalf("stop at event %d: error %v, output %q; want a time, a count and a fingerprint", event, err, out)
 			}
 			if want := events[event].At + after; now < want || now > want+10 {
 				t.Errorf("event %d: the run stopped at %v, want %v", event, now, want)
 			}
 			if count <= event || count < len(events) && events[count].At <= events[event].At+after {
-				t.Errorf("event %d: the run stopped after %d events, before the world was at rest", event, count)
+				t.Errorf("event %d: the run stopped after %d events, before the world was idle", event, count)
 			}
 			if fingerprint != fingerprints[count] {
 				t.Errorf("seed %d, event %d: the run differs before event %d", seed, event, count)

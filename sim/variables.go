@@ -10,14 +10,15 @@ import (
 
 // isolateVariables gives each process of a Main its own package-level variables.
 func isolateVariables() error {
-	v, err := image.Variables("/proc/self/exe", isPerProcess, initializes(linked())...)
+	v, err := image.Variables("/proc/self/exe", isPerProcess, initSelectors(linked())...)
 	if err == nil {
 		detrt.SetVariables(v)
 	}
 	return err
 }
 
-// shared lists modules that the world itself uses while nodes run. They keep no state.
+// shared lists the import path prefixes of packages that the world itself uses while nodes run. All processes share
+// their variables.
 var shared = []string{"tribune/harness", "tribune/linearizability", "tribune/netmodel", "tribune/page", "tribune/sim",
 	"gonum.org", "golang.org/x/text"}
 
@@ -30,7 +31,7 @@ var registries = []string{
 	"text/template",
 }
 
-// isPerProcess reports whether each process has its own variables of a package. Processes share most of the
+// isPerProcess reports whether each process has its own copy of a package's variables. Processes share most of the
 // standard library, because the runtime and its parts can exist only once.
 func isPerProcess(pkg string) bool {
 	if strings.Contains(pkg, "/testdata/") { // a program for tests of this package

@@ -62,7 +62,7 @@ type Options struct {
 	// Mains must be set if nodes run a Main. It gives each process its own package-level variables.
 	Mains bool
 	// Visits allows goroutines to enter other nodes (Node.Enter). Any goroutine can then use the open files
-	// and sockets of all processes, as a test needs that holds objects of several machines. Mains must not be
+	// and sockets of all processes, which a test needs if it holds objects of several machines. Mains must not be
 	// set.
 	Visits bool
 	// Pulse is the interval at which an idle world checks for panicked processes; 0 means 100 ms. A
@@ -88,7 +88,7 @@ type Stop struct {
 // have happened. It does not wait: the goroutine that records the event may hold locks.
 func (w *World) stop() {
 	s := w.options.Stop
-	detrt.Aside(func() {
+	detrt.OutOfBand(func() {
 		time.AfterFunc(s.After+time.Nanosecond, func() {
 			w.Settle()
 			s.Do()
@@ -96,19 +96,19 @@ func (w *World) stop() {
 	})
 }
 
-// Settle waits about a nanosecond, until all other goroutines are blocked: on a later time, a
-// packet, a disk, or forever. It is for a goroutine of the world that inspects the world and then
-// ends the process. After Settle, garbage is no longer collected.
+// Settle waits about a nanosecond, until all other goroutines are blocked on a timer, a packet or a disk, or
+// forever. It is for a goroutine of the world that inspects the world and then ends the process. After Settle,
+// garbage is no longer collected.
 func (w *World) Settle() {
 	w.stopped.Store(true)
 	time.Sleep(time.Nanosecond) // a garbage collection that has begun ends first
 	synctest.Wait()
 }
 
-// collectEvery is the number of events between two garbage collections. Real time and heap size
+// gcInterval is the number of events between two garbage collections. Real time and heap size
 // must not decide, because they differ between runs. With a larger number the heap grows, and the
 // kernel needs more time for its new pages than the collections would take.
-const collectEvery = 10_000
+const gcInterval = 10_000
 
 // In a world of more than largeWorld nodes, a collection takes longer, but an event makes no more
 // garbage. So the number of events between two collections grows with the number of nodes. Members of
@@ -116,19 +116,19 @@ const collectEvery = 10_000
 const (
 	largeWorld    = 100
 	eventsPerNode = 300
-	bytesPerNode  = 128 << 10 // carried by the network
+	bytesPerNode  = 128 << 10 // delivered by the network
 )
 
 // startWeight is the number of events that the start of a process counts for. A starting agent
 // allocates about 2 MB, as much as a loaded cluster does in that many events.
 const startWeight = 200
 
-// Rest waits until the world is idle, which takes about a nanosecond: all other goroutines are then blocked
+// WaitIdle waits until the world is idle, which takes about a nanosecond: all other goroutines are then blocked
 // on a timer, a packet or a disk, or forever.
-func (w *World) Rest() {
+func (w *World) WaitIdle() {
 	time.Sleep(time.Nanosecond)
 	idle := make(chan struct{})
-	w.loop.After(0, func() { // on the goroutine that also collects garbage, since two cannot wait at once
+	w.loop.After(0, func() { // on the goroutine that collects garbage: calls of synctest.Wait must not overlap
 		synctest.Wait()
 		close(idle)
 	})
@@ -152,14 +152,14 @@ func (w *World) Live() (bytes uint64) {
 	return bytes
 }
 
-// tickInterval is the usual time between events that do nothing. They let the world check its nodes when no
+// tickInterval is the default of Options.Pulse, the time between ticks. Ticks let the world check its nodes when no
 // other event happens.
 const tickInterval = 100 * time.Millisecond
 
 // Schedule is a schedule of goroutines; package detrt describes the kinds.
 type Schedule = detrt.Schedule
 
-// ParseSchedule reads a Schedule as its String writes it, such as pct:3.
+// ParseSchedule parses a Schedule in the format of its String method, such as pct:3.
 func ParseSchedule(text string) (Schedule, error) { return detrt.ParseSchedule(text) }
 
 // Turns summarizes the turns that goroutines took in a run.
@@ -178,17 +178,17 @@ type World struct {
 	mu             detrt.Mutex
 	trace          *trace.Recording
 	nodes          map[string]*Node
-	numbered       []*Node // in the order in which they were added
+	nodesByNumber  []*Node // in the order in which they were added
 	violations     []Violation
 	violated       map[string]bool
 	sinceGC        atomic.Uint64 // events since the last garbage collection
 	deliveredBytes atomic.Uint64 // bytes that the network has delivered
-	collected      uint64        // deliveredBytes at the last garbage collection
-	size           atomic.Uint64 // number of nodes
+	bytesAtLastGC  uint64        // deliveredBytes at the last garbage collection
+	nodeCount      atomic.Uint64 // number of nodes
 	panics         int           // panics at the last check
 	stopped        atomic.Bool   // an inspection has begun: no more garbage collections
 	observers      []observer
-	onDisks        []func(*Node, simdisk.Operation) <-chan struct{}
+	diskObservers  []func(*Node, simdisk.Operation) <-chan struct{}
 }
 
 // observer receives events.
@@ -197,7 +197,7 @@ type observer struct {
 	notify   func(trace.Event)
 }
 
-// Violation is a case in which an invariant did not hold.
+// Violation records that an invariant did not hold.
 type Violation struct {
 	At        time.Duration
 	Invariant string
@@ -231,7 +231,7 @@ func Run(o Options, f func(*World)) error {
 		w.scheduleBranches()
 		ended := make(chan struct{})
 		go func() {
-			detrt.Aloof()
+			detrt.NoVariables()
 			w.loop.Run(ctx, w.afterEvent)
 			close(ended)
 		}()
@@ -254,14 +254,14 @@ func (w *World) refuse(r *kernel.Refusal) {
 	os.Exit(1)
 }
 
-// tick repeats itself every tickInterval. It also flushes the trace, so that the trace is complete if
+// tick reschedules itself after each Options.Pulse. It also flushes the trace, so that the trace is complete if
 // the process dies.
 func (w *World) tick() {
 	w.mu.Lock()
 	_ = w.trace.Flush() // the flush at the end returns the error again
 	w.mu.Unlock()
 	if sample := w.options.Sample; sample != nil {
-		w.Aside(func() { sample(w.Now()) })
+		w.OutOfBand(func() { sample(w.Now()) })
 	}
 	w.loop.After(cmp.Or(w.options.Pulse, tickInterval), w.tick)
 }
@@ -271,7 +271,7 @@ func (w *World) afterEvent() {
 	w.Reap()
 	if w.sinceGC.Add(1); w.gcDue() && !w.stopped.Load() {
 		w.sinceGC.Store(0)
-		w.collected = w.deliveredBytes.Load()
+		w.bytesAtLastGC = w.deliveredBytes.Load()
 		synctest.Wait()
 		detrt.Collect()
 		w.closeLeaked()
@@ -280,11 +280,11 @@ func (w *World) afterEvent() {
 
 // gcDue reports whether it is time to collect garbage.
 func (w *World) gcDue() bool {
-	events, size := w.sinceGC.Load(), w.size.Load()
-	if size <= largeWorld {
-		return events >= collectEvery
+	events, nodes := w.sinceGC.Load(), w.nodeCount.Load()
+	if nodes <= largeWorld {
+		return events >= gcInterval
 	}
-	return events >= eventsPerNode*size || w.deliveredBytes.Load()-w.collected >= bytesPerNode*size
+	return events >= eventsPerNode*nodes || w.deliveredBytes.Load()-w.bytesAtLastGC >= bytesPerNode*nodes
 }
 
 // Reap ends the processes that have panicked. The world calls it after every event in the event queue.
@@ -310,14 +310,14 @@ func (w *World) Record(e trace.Event) {
 	}
 	w.mu.Unlock()
 	for _, o := range w.observers {
-		w.Aside(func() { o.notify(e) })
+		w.OutOfBand(func() { o.notify(e) })
 	}
 }
 
-// Aside calls f without side effects on the run's random streams. The run continues as if f had drawn no
-// random numbers, not even for a map that it makes. Observers use it in order not to change the run. f must
+// OutOfBand calls f without side effects on the run's random streams. The run continues as if f had drawn no
+// random numbers, not even for a map that it makes. Observers use it to leave the run unchanged. f must
 // not block.
-func (w *World) Aside(f func()) { detrt.Aside(f) }
+func (w *World) OutOfBand(f func()) { detrt.OutOfBand(f) }
 
 // Observe calls f for each event of the trace as it happens, and for each log line of nodes at or
 // above a level, even if the trace does not record the line. Call Observe before the first node
@@ -333,11 +333,11 @@ func (w *World) Observe(minLevel slog.Level, f func(trace.Event)) {
 // ObserveDisks calls f for each operation of programs on the disks of all nodes, like a
 // simdisk.Observer. Call it before the first node is added.
 func (w *World) ObserveDisks(f func(*Node, simdisk.Operation) (hold <-chan struct{})) {
-	w.onDisks = append(w.onDisks, f)
+	w.diskObservers = append(w.diskObservers, f)
 }
 
-// observed returns the lowest level of log lines that the trace or an observer needs.
-func (w *World) observed() slog.Level {
+// minLogLevel returns the lowest level of log lines that the trace or an observer needs.
+func (w *World) minLogLevel() slog.Level {
 	minLevel := w.options.LogLevel
 	for _, o := range w.observers {
 		minLevel = min(minLevel, o.minLevel)
@@ -345,15 +345,15 @@ func (w *World) observed() slog.Level {
 	return minLevel
 }
 
-// logged records a log line of a node, or passes it only to observers.
-func (w *World) logged(level slog.Level, e trace.Event) {
+// recordLog records a log line of a node, or passes it only to observers.
+func (w *World) recordLog(level slog.Level, e trace.Event) {
 	if level >= w.options.LogLevel {
 		w.Record(e)
 		return
 	}
 	for _, o := range w.observers {
 		if level >= o.minLevel {
-			w.Aside(func() { o.notify(e) })
+			w.OutOfBand(func() { o.notify(e) })
 		}
 	}
 }
@@ -370,14 +370,14 @@ func (w *World) Fingerprint() string {
 	return w.trace.Fingerprint()
 }
 
-// Carried returns the number of bytes that the network has delivered.
-func (w *World) Carried() uint64 { return w.deliveredBytes.Load() }
+// DeliveredBytes returns the number of bytes that the network has delivered.
+func (w *World) DeliveredBytes() uint64 { return w.deliveredBytes.Load() }
 
 // Events returns the number of events in the world's event queue that have run.
 func (w *World) Events() uint64 { return w.loop.Ran() }
 
 // Turns summarizes the turns that the nodes' goroutines have taken so far.
-func (w *World) Turns() Turns { return detrt.Taken() }
+func (w *World) Turns() Turns { return detrt.TurnStats() }
 
 // Now returns the true time since the start of the world.
 func (w *World) Now() time.Duration { return w.loop.Now() }
@@ -397,8 +397,8 @@ func (w *World) Stream(purpose string) *rand.Rand {
 	return rand.New(w.newSource(purpose))
 }
 
-// Stream returns the random numbers for a purpose and a seed, for use before there is a World. Each purpose has
-// its own, so that a fault can be removed from a scenario without a change to all other draws.
+// Stream returns the random numbers for a purpose and a seed, for use before there is a World. Each purpose has its
+// own stream, so that removing a fault from a scenario does not change the other draws.
 func Stream(seed uint64, purpose string) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, hash(purpose)))
 }

@@ -24,7 +24,7 @@ import (
 func clocks(s *fixture) {
 	n := s.nodeWith("n", sim.Clock{Skew: -time.Hour, Num: 5, Den: 4}, simdisk.Options{})
 	begin := time.Now()
-	off := func() time.Duration {
+	offset := func() time.Duration {
 		var wall time.Time
 		n.Start(func(context.Context, host.Host, *slog.Logger) error {
 			wall = time.Now().Round(0)
@@ -34,7 +34,7 @@ func clocks(s *fixture) {
 		return wall.Sub(begin) - s.Now()
 	}
 	expect := func(what string, want time.Duration) {
-		if got := off(); (got - want).Abs() > time.Microsecond {
+		if got := offset(); (got - want).Abs() > time.Microsecond {
 			s.errorf("%s the clock is off by %v, want %v", what, got, want)
 		}
 	}
@@ -61,20 +61,20 @@ func clocks(s *fixture) {
 	time.Sleep(time.Minute)
 	n.Jump(-30 * time.Minute)
 	time.Sleep(29 * time.Minute)
-	straight := n.Drift(1, 1) // 15 minutes have passed
+	undoReset := n.Drift(1, 1) // 15 minutes have passed
 	n.Wait()
 	undo()
 	expectRates(s, n, 1, 1)
-	straight()
+	undoReset()
 	expectRates(s, n, 5, 4)
 	if (took-time.Hour).Abs() > time.Microsecond || (wall-30*time.Minute).Abs() > time.Microsecond ||
 		(slept-75*time.Minute).Abs() > time.Microsecond {
-		s.errorf("an hour took %v, %v by the wall clock, and %v of true time", took, wall, slept)
+		s.errorf("an hour took %v, %v by the wall clock, and %v of true time; want 1h, 30m and 1h15m", took, wall, slept)
 	}
 }
 
-// expectRates tests that overlapping drifts can end in any order, and that the usual rate returns.
-func expectRates(s *fixture, n *sim.Node, baseline, per int64) {
+// expectRates tests that overlapping drifts can end in any order, and that the previous rate then applies again.
+func expectRates(s *fixture, n *sim.Node, baseNum, baseDen int64) {
 	expect := func(num, den int64) {
 		if c := n.Clock(); c.Num != num || c.Den != den {
 			s.errorf("the rate is %d/%d, want %d/%d", c.Num, c.Den, num, den)
@@ -85,7 +85,7 @@ func expectRates(s *fixture, n *sim.Node, baseline, per int64) {
 	first()
 	expect(2, 3)
 	second()
-	expect(baseline, per)
+	expect(baseNum, baseDen)
 }
 
 // logs tests that the trace has the log lines of nodes, with the true time.
@@ -156,8 +156,8 @@ func eventOrder(s *fixture) {
 	if got := strings.Join(order, ", "); got != "1s a, 2s b, 2s c, 3s d" {
 		s.errorf("events ran as %q, want them by time and then by creation", got)
 	}
-	if before := s.Events(); before < 3 {
-		s.errorf("Events() = %d, want at least 3", before)
+	if got := s.Events(); got < 3 {
+		s.errorf("Events() = %d, want at least 3", got)
 	}
 	for _, name := range []string{"z", "a", "m"} {
 		s.node(name)
@@ -195,16 +195,17 @@ func manyRestarts(s *fixture) {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	if m.HeapAlloc > 20*size {
-		s.errorf("after %d processes with %d MB each, %d MB are in use", starts, size>>20, m.HeapAlloc>>20)
+		s.errorf("after %d processes with %d MB each, %d MB are in use, want at most %d",
+			starts, size>>20, m.HeapAlloc>>20, 20*size>>20)
 	}
 }
 
 // memoryReleased tests that the memory of a process is free as soon as the process has ended, even if its
 // goroutines or timers still refer to it.
 func memoryReleased(s *fixture) {
-	const size, many = 1 << 10, 2000
+	const size, objects = 1 << 10, 2000
 	hold := func() (held [][]byte) {
-		for range many {
+		for range objects {
 			held = append(held, make([]byte, size))
 		}
 		return held
@@ -220,17 +221,17 @@ func memoryReleased(s *fixture) {
 	time.Sleep(time.Second)
 	before, at := s.Live(), s.Now()
 	n.Kill()
-	if free := before - s.Live(); free < 2*many*size || free > 3*many*size {
-		s.errorf("of %d bytes in %d objects, %d bytes became free; want about all", 2*many*size, 2*many, free)
+	if free := before - s.Live(); free < 2*objects*size || free > 3*objects*size {
+		s.errorf("of %d bytes in %d objects, %d bytes became free; want about all", 2*objects*size, 2*objects, free)
 	}
 	if s.Now() != at {
-		s.errorf("the measurement took %v", s.Now()-at)
+		s.errorf("Live() took %v of virtual time, want 0", s.Now()-at)
 	}
 }
 
-// talk returns a test case in which nodes send, draw random numbers, write, fail and log. If more is
-// set, one node draws additional numbers.
-func talk(more bool) testCase {
+// chatter returns a test case in which nodes send, draw random numbers, write, fail and log. If extraDraws is set,
+// one node draws additional numbers.
+func chatter(extraDraws bool) testCase {
 	return func(s *fixture) {
 		names := []string{"a", "b", "c", "d"}
 		var nodes []*sim.Node
@@ -241,7 +242,7 @@ func talk(more bool) testCase {
 		quiet := s.node("quiet")
 		quiet.Start(func(context.Context, host.Host, *slog.Logger) error {
 			for range time.Tick(10 * time.Millisecond) {
-				if more {
+				if extraDraws {
 					_ = mathrand.Uint64()
 				}
 			}
@@ -259,8 +260,8 @@ func talk(more bool) testCase {
 		resume()
 		nodes[2].Start(noisyProgram(names))
 		time.Sleep(2 * time.Second)
-		if count := strings.Count(s.lines(trace.Log), "INFO heard"); count < 100 {
-			s.errorf("only %d lines: the nodes stopped talking", count)
+		if count := strings.Count(s.lines(trace.Log), "INFO received"); count < 100 {
+			s.errorf("the nodes received %d datagrams, want at least 100", count)
 		}
 	}
 }
@@ -282,7 +283,7 @@ func noisyProgram(names []string) sim.Program {
 				if err != nil {
 					return
 				}
-				log.Info("heard", "from", from, "text", fmt.Sprintf("%x", b[:n]))
+				log.Info("received", "from", from, "text", fmt.Sprintf("%x", b[:n]))
 				_, werr := f.Write(b[:n])
 				if err := errors.Join(werr, f.Sync()); err != nil {
 					log.Error("not written", "error", err)

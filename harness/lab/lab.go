@@ -88,7 +88,7 @@ func (m *Machine) watch() {
 // Rest waits until the world is idle: it sleeps for 10 ms, and then until all other goroutines are blocked.
 func (l *Lab) Rest() {
 	time.Sleep(10 * time.Millisecond)
-	l.World.Rest()
+	l.World.WaitIdle()
 }
 
 // Do runs f on the machine: f uses the machine's sockets and files, and so do all goroutines that f starts. The calling

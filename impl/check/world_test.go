@@ -105,7 +105,7 @@ func (w *world) want(got report, status, output string) {
 // silent requires that there are no more results.
 func (w *world) silent() {
 	w.Helper()
-	w.lab.World.Rest() // a time to live may end soon
+	w.lab.World.WaitIdle() // a time to live may end soon
 	select {
 	case r := <-w.reports:
 		w.Errorf("unexpected result: %+v", r)

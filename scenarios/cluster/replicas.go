@@ -69,7 +69,7 @@ func (r *replicas) compare() {
 		return
 	}
 	var one, other string
-	r.cluster.World.Aside(func() { one, other = r.suspects() })
+	r.cluster.World.OutOfBand(func() { one, other = r.suspects() })
 	if one != "" {
 		r.busy = true
 		go r.confirm(one, other)

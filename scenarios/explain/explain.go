@@ -75,7 +75,7 @@ func clocks(p spec.Plan) string {
 		if server.Skew != 0 {
 			fmt.Fprintf(&b, "The clock of %s is off by %v.\n", server.Name, server.Skew.Round(time.Millisecond))
 		}
-		if c := server.Clock(); !c.Right() {
+		if c := server.Clock(); c.HasDrift() {
 			fmt.Fprintf(&b, "The clock of %s goes at %s of true time.\n", server.Name, c.Rate())
 		}
 	}

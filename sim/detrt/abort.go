@@ -6,13 +6,13 @@ import (
 	"runtime/debug"
 )
 
-// Abort ends the process after a panic of the simulator's own code, such as an event in the event queue. The
-// first line of the output names the code; the stack follows. Call it in a deferred function with the result of
-// recover. Otherwise the panic would end only the node on whose goroutine the code runs, and leave locks of the
-// world locked.
-func Abort(code string, problem any) {
-	text := fmt.Sprintf("tribune: %s panics: %v\n%s", code, problem, debug.Stack())
-	Aside(func() { // the node's own standard error and exit are simulated
+// Abort ends the process after a panic of the simulator's own code, such as an event in the event queue. The first
+// line of the output names that code; the stack follows. Call it in a deferred function with the result of recover.
+// Otherwise the panic would end only the node on whose goroutine the code runs, and leave locks of the world
+// locked.
+func Abort(code string, value any) {
+	text := fmt.Sprintf("tribune: %s panics: %v\n%s", code, value, debug.Stack())
+	OutOfBand(func() { // the node's own standard error and exit are simulated
 		print(text)
 		os.Exit(2)
 	})

@@ -34,8 +34,8 @@ const (
 	PollTimeout
 )
 
-// FirstDescriptor is the lowest descriptor of a node. Leaked returns descriptors of nodes that a
-// finalizer has closed.
+// FirstDescriptor is the lowest descriptor of a node, apart from the three standard ones. The real process has only
+// lower descriptors.
 const FirstDescriptor = 1 << 20
 
 // Kernel executes a system call. It runs on the caller's goroutine, but as code of the world: its
@@ -79,15 +79,15 @@ func (c Call) Bytes(arg int, n uintptr) []byte {
 	return c.memory(arg, n)
 }
 
-// Room returns an output buffer for n bytes of result at an address. Call Fill after writing to it.
-func (c Call) Room(arg int, n uintptr) []byte {
+// Buffer returns an output buffer for n bytes of result at an address. Call Fill after writing to it.
+func (c Call) Buffer(arg int, n uintptr) []byte {
 	if c.stack[arg] != nil {
 		return make([]byte, n)
 	}
 	return c.memory(arg, n)
 }
 
-// Fill passes the first bytes of a Room to the caller.
+// Fill passes b, a prefix of the result of Buffer, to the caller.
 func (c Call) Fill(arg int, b []byte) {
 	if c.stack[arg] != nil {
 		c.Write(arg, b)
@@ -97,7 +97,7 @@ func (c Call) Fill(arg int, b []byte) {
 // Write copies b to the address in an argument, unless that is nil.
 func (c Call) Write(arg int, b []byte) { copy(c.memory(arg, uintptr(len(b))), b) }
 
-// Text returns the zero-terminated text at an address.
+// Text returns the NUL-terminated string at an address.
 func (c Call) Text(arg int) string {
 	p := c.Pointer(arg)
 	if p == nil {

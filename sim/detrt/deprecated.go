@@ -4,3 +4,18 @@ package detrt
 //
 // Deprecated: [Patches] reports whether a release is supported.
 const GoVersions = "go1.26"
+
+// Deprecated: Use [NoVariables].
+func Aloof() { NoVariables() }
+
+// Deprecated: Use [OutOfBand].
+func Aside(f func()) { OutOfBand(f) }
+
+// Deprecated: Use [InitProcess].
+func Own(program int) { InitProcess(program) }
+
+// Deprecated: Use [TurnStats].
+func Taken() Turns { return TurnStats() }
+
+// Deprecated: Use [Call.Buffer].
+func (c Call) Room(arg int, n uintptr) []byte { return c.Buffer(arg, n) }

@@ -16,7 +16,7 @@
 // paused or frozen.
 //
 // A Schedule decides the order in which the goroutines of a node run; its documentation describes
-// the kinds. Taken summarizes the orders that a run has had.
+// the kinds. TurnStats summarizes the interleavings of a run.
 //
 // Without the overlay (plain go build, go test) the package compiles, but Run returns an error,
 // goroutines of a Node are plain goroutines, and clocks cannot be changed.

@@ -61,7 +61,7 @@ var faster = []overlay.Patch{{
 `,
 }, {
 	Name: "timer-index",
-	Why:  "timer-move needs the place of a timer in the heap",
+	Why:  "timer-move needs the index of a timer in the heap",
 	File: "runtime/time.go",
 	Old: `	rand    uint32 // randomizes order of timers at same instant; only set when isFake
 `,
@@ -70,19 +70,19 @@ var faster = []overlay.Patch{{
 `,
 }, {
 	Name: "timer-index-up",
-	Why:  "stores the place of a timer in the heap",
+	Why:  "stores the index of a timer in the heap",
 	File: "runtime/time.go",
 	Old:  "		heap[i] = heap[p]\n",
 	New:  "		heap[i] = heap[p]\n		heap[i].timer.simIndex = uint32(i)\n",
 }, {
 	Name: "timer-index-down",
-	Why:  "stores the place of a timer in the heap",
+	Why:  "stores the index of a timer in the heap",
 	File: "runtime/time.go",
 	Old:  "		heap[i] = heap[c]\n",
 	New:  "		heap[i] = heap[c]\n		heap[i].timer.simIndex = uint32(i)\n",
 }, {
 	Name: "timer-index-end",
-	Why:  "stores the place of a timer in the heap",
+	Why:  "stores the index of a timer in the heap",
 	File: "runtime/time.go",
 	Old: `	if heap[i].timer != tw.timer {
 		heap[i] = tw

@@ -2,7 +2,7 @@ package detrt
 
 import "tribune/sim/overlay"
 
-var go126 = release{language: "go1.26", newest: "go1.26.8", own: []overlay.Patch{{
+var go126 = release{language: "go1.26", newest: "go1.26.8", patches: []overlay.Patch{{
 	Name: "portable-hash",
 	Why:  "the hash function depends on the CPU's features, and map order on the hash function",
 	File: "runtime/alg.go",
@@ -24,7 +24,7 @@ var go126 = release{language: "go1.26", newest: "go1.26.8", own: []overlay.Patch
 	New: `	a := simIdentity(r8(p))
 	return mix(m5^8`,
 }, {
-	Name: "call-clock-door",
+	Name: "call-clock-decl",
 	Why:  "see call-clock; golang.org/x/sys/unix also calls this function",
 	File: "syscall/syscall_linux_amd64.go",
 	Old:  "//go:noescape\nfunc gettimeofday(tv *Timeval) (err Errno)\n",

@@ -2,7 +2,7 @@ package detrt
 
 import "tribune/sim/overlay"
 
-var go127 = release{language: "go1.27", newest: "go1.27.5", own: []overlay.Patch{{
+var go127 = release{language: "go1.27", newest: "go1.27.5", patches: []overlay.Patch{{
 	Name: "portable-hash",
 	Why:  "the hash function depends on the CPU's features, and map order on the hash function",
 	File: "internal/runtime/maps/runtime_alg.go",
@@ -26,7 +26,7 @@ func memHash64Fallback(k uint64, seed uintptr) uintptr {
 	a := simIdentity(uintptr(k))
 `,
 }, {
-	Name: "call-clock-door",
+	Name: "call-clock-decl",
 	Why:  "see call-clock; golang.org/x/sys/unix also calls this function",
 	File: "syscall/syscall_linux_amd64.go",
 	Old:  "//go:noescape\n//go:linkname gettimeofday\nfunc gettimeofday(tv *Timeval) (err Errno)\n",

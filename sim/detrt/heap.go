@@ -9,7 +9,7 @@ import (
 //go:embed runtime_heap.go.txt
 var runtimeHeap string
 
-// heap has the patches that give a run a part of the heap of its own, so that objects have the same
+// heap has the patches that give a run its own part of the heap, so that objects have the same
 // addresses in each run of a seed. Programs print, sort and hash addresses.
 var heap = []overlay.Patch{{
 	Name: "heap",

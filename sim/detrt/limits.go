@@ -39,7 +39,7 @@ var limits = []overlay.Patch{{
 `,
 }, {
 	Name: "limit-collections",
-	Why:  "a collection outside the world's schedule would run finalizers at the same time as nodes",
+	Why:  "a collection that the world has not scheduled would run finalizers at the same time as nodes",
 	File: "runtime/mgc.go",
 	Old: `func GC() {
 `,

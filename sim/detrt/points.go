@@ -105,7 +105,7 @@ func simMask(d int32)
 `,
 }, {
 	Name: "point-pool",
-	Why:  "the first user after a collection sets up a pool, perhaps outside the bubble, so this must be no point",
+	Why:  "the first user after a collection sets up a pool, perhaps outside the bubble, so its lock must not count",
 	File: "sync/pool.go",
 	Old: `	allPoolsMu.Lock()
 `,

@@ -9,8 +9,8 @@ import (
 //go:embed runtime_race.go.txt
 var runtimeRace string
 
-// processRaces has the patches with which the race detector checks processes that have their own
-// package-level variables, each by itself. In other worlds they change nothing.
+// processRaces has the patches that make the race detector check each process separately if processes have their
+// own package-level variables. Otherwise they have no effect.
 var processRaces = []overlay.Patch{{
 	Name: "race-processes",
 	Why:  "the functions that the other patches for the race detector call",
@@ -60,8 +60,8 @@ func simRaceShow(bool)  {}
 	Why:  whyRaceAccess,
 	File: "runtime/race_amd64.s",
 	Old:  "TEXT	racecalladdr<>(SB), NOSPLIT, $0-0\n",
-	New: `// SIM_ALIAS sets R13 to simRaceAlias(addr), or jumps to other for other memory than
-// package-level variables, or to shared.
+	New: `// SIM_ALIAS sets R13 to simRaceAlias(addr), or jumps to other if addr is not a package-level variable,
+// or to shared if all processes share that variable.
 #define SIM_ALIAS(addr, other, shared) \
 	MOVQ	addr, R13 \
 	SUBQ	runtime·simRace+simRaceTable_from(SB), R13 \
@@ -120,8 +120,8 @@ simsame:
 	Why:  whyRaceAccess,
 	File: "runtime/race_arm64.s",
 	Old:  "TEXT	racecalladdr<>(SB), NOSPLIT, $0-0\n	load_g\n",
-	New: `// SIM_ALIAS sets R13 to simRaceAlias(addr), or jumps to other for other memory than
-// package-level variables, or to shared. It clobbers R10.
+	New: `// SIM_ALIAS sets R13 to simRaceAlias(addr), or jumps to other if addr is not a package-level variable,
+// or to shared if all processes share that variable. It clobbers R10.
 #define SIM_ALIAS(addr, other, shared) \
 	MOVD	runtime·simRace+simRaceTable_from(SB), R10 \
 	SUB	R10, addr, R13 \
@@ -185,6 +185,6 @@ simsame:
 const (
 	whyRaceAccess = "processes would race with each other for their package-level variables, and with the simulator, " +
 		"whose locks are hidden"
-	whyRaceAtomic = "an atomic store of one process would replace the order that the store of another has made. " +
+	whyRaceAtomic = "an atomic store of one process would overwrite the ordering established by another's store. " +
 		"The detector does the operation itself, so the value goes to the process's copy and back"
 )

@@ -3,8 +3,7 @@ package detrt
 import "tribune/sim/overlay"
 
 // races has the patches that hide the simulator's maps from the race detector. The detector sees
-// each use of a map, even in packages that are built without it. Only builds with -race contain
-// this file.
+// each use of a map, even in packages that are built without it. Only builds with -race contain the patched file.
 var races = []overlay.Patch{{
 	Name: "race-read",
 	Why:  "the simulator needs no locks, because one goroutine runs at a time",
@@ -17,7 +16,7 @@ var races = []overlay.Patch{{
 	}
 }
 
-// simCalls reports if the function at pc belongs to the simulator.
+// simCalls reports whether the function at pc belongs to the simulator.
 func simCalls(pc uintptr) bool {
 	f := findfunc(pc)
 	if !f.valid() {

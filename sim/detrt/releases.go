@@ -12,7 +12,7 @@ import (
 type release struct {
 	language string          // as returned by go/version.Lang: "go1.26"
 	newest   string          // the newest tested version: "go1.26.8"
-	own      []overlay.Patch // patches that differ between releases
+	patches  []overlay.Patch // patches that differ between releases
 }
 
 // releases lists the supported releases, the newest last.
@@ -29,7 +29,7 @@ func supported(goVersion string) (release, error) {
 		languages = append(languages, "Go "+strings.TrimPrefix(r.language, "go"))
 	}
 	newest := releases[len(releases)-1].newest
-	return release{}, fmt.Errorf("the deterministic runtime works with %s, not with %s; get a version that works "+
-		"by: export GOTOOLCHAIN=%s",
+	return release{}, fmt.Errorf("the deterministic runtime works with %s, not with %s; to get a supported version, "+
+		"run: export GOTOOLCHAIN=%s",
 		strings.Join(languages, " and "), goVersion, newest)
 }

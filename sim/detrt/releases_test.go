@@ -53,13 +53,13 @@ func TestVersions(t *testing.T) {
 		"go1.27.1-bigcorp":            "go1.27",
 	} {
 		if r, err := supported(version); err != nil || r.language != want {
-			t.Errorf("%s: release %q, error %v", version, r.language, err)
+			t.Errorf("supported(%q) = %q, %v; want %q", version, r.language, err, want)
 		}
 	}
 	for _, version := range []string{"go1.25.3", "go1.28", "devel go1.28-3f2a", ""} {
 		if r, err := supported(version); err == nil || !strings.Contains(err.Error(), "Go 1.26 and Go 1.27") ||
 			!strings.Contains(err.Error(), "GOTOOLCHAIN=go1.27") {
-			t.Errorf("%s: release %q, error %v", version, r.language, err)
+			t.Errorf("supported(%q) = %q, %v; want an error that names the supported releases", version, r.language, err)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 type Options struct {
 	Seed     uint64
 	Schedule Schedule
-	Start    time.Time // of virtual time; if it is earlier than the year 2000, the start of that year
+	Start    time.Time // initial virtual time; times before the year 2000 mean the start of that year
 }
 
 // Schedule decides the order in which the goroutines of a node run. In every kind, the next node to
@@ -35,7 +35,7 @@ type Options struct {
 // and the runnable one with the highest priority runs. At Depth-1 steps, drawn in advance, the
 // priority of the running goroutine falls below all others. A bug that needs Depth steps in a
 // certain order, among n goroutines and k steps, appears with a probability of at least
-// 1/(n*k^(Depth-1)), while a uniform draw must be lucky at each of many turns. Two things differ
+// 1/(n*k^(Depth-1)), whereas a uniform draw must make the right choice at each of many turns. Two things differ
 // from the paper, because these programs do not end:
 //
 //   - Each node has its own priorities. Nodes share no memory. With common priorities most change
@@ -93,12 +93,12 @@ func ParseSchedule(text string) (Schedule, error) {
 	s := Schedule{Kind: parts[0]}
 	numbers := []*int{&s.Depth, &s.Window}
 	if len(parts) > 1+len(numbers) {
-		return s, fmt.Errorf("schedule %q: give a kind, or pct:DEPTH:WINDOW", text)
+		return s, fmt.Errorf("schedule %q: want a kind or pct:DEPTH:WINDOW", text)
 	}
 	for i, part := range parts[1:] {
 		n, err := strconv.Atoi(part)
 		if err != nil || n < 1 {
-			return s, fmt.Errorf("schedule %q: %q is not a number of one or more", text, part)
+			return s, fmt.Errorf("schedule %q: %q is not a positive integer", text, part)
 		}
 		*numbers[i] = n
 	}

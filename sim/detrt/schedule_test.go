@@ -12,7 +12,7 @@ func TestScheduleTextRoundTrip(t *testing.T) {
 	for _, text := range []string{"shuffle", "walk", "pct", "pct:1", "pct:16", "pct:2:64", "pct:3:1000000"} {
 		s, err := detrt.ParseSchedule(text)
 		if err != nil || s.String() != text {
-			t.Errorf("%s is parsed as %v, error %v", text, s, err)
+			t.Errorf("ParseSchedule(%q) = %v, %v; want %[1]s", text, s, err)
 		}
 	}
 	for text, want := range map[string]detrt.Schedule{
@@ -26,19 +26,19 @@ func TestScheduleTextRoundTrip(t *testing.T) {
 }
 
 func TestInvalidSchedulesAreRefused(t *testing.T) {
-	for text, why := range map[string]string{
+	for text, wantErr := range map[string]string{
 		"":               "none of shuffle, walk, pct",
 		"random":         "none of shuffle, walk, pct",
 		"walk:2":         "only pct",
-		"pct:0":          "not a number of one or more",
-		"pct:x":          "not a number",
+		"pct:0":          "not a positive integer",
+		"pct:x":          "not a positive integer",
 		"pct:17":         "not between 1 and 16",
 		"pct:2:99999999": "",
-		"pct:2:1:1":      "give a kind",
+		"pct:2:1:1":      "want a kind",
 	} {
 		_, err := detrt.ParseSchedule(text)
-		if why == "" && err != nil || why != "" && (err == nil || !strings.Contains(err.Error(), why)) {
-			t.Errorf("ParseSchedule(%q) = %v, want error %q", text, err, why)
+		if wantErr == "" && err != nil || wantErr != "" && (err == nil || !strings.Contains(err.Error(), wantErr)) {
+			t.Errorf("ParseSchedule(%q) = %v, want error %q", text, err, wantErr)
 		}
 	}
 }
@@ -50,9 +50,9 @@ func TestFeaturesAreCountedAndJoined(t *testing.T) {
 		t.Errorf("Join() = %b, %d; want 4 bits, 2 of them added", union, added)
 	}
 	if e := union.Estimate(); math.Abs(e-16*math.Log(16.0/12)) > 1e-9 {
-		t.Errorf("the estimate for 4 of 16 bits is %.2f features", e)
+		t.Errorf("Estimate() with 4 of 16 bits set = %.2f, want %.2f", e, 16*math.Log(16.0/12))
 	}
 	if e := (detrt.Features{255}).Estimate(); !math.IsInf(e, 1) {
-		t.Errorf("the estimate for a full set is %v features", e)
+		t.Errorf("Estimate() with all bits set = %v, want +Inf", e)
 	}
 }

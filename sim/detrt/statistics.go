@@ -2,12 +2,12 @@ package detrt
 
 import "tribune/sim/overlay"
 
-// statistics has the patches for what a program reads about its memory, collections and threads. All nodes share one
-// heap, and collections take real time, so a node reads zeros. Many programs publish these statistics, and the
-// responses of two equal runs would differ.
+// statistics has the patches for the statistics that a program reads about its memory, collections and threads. All
+// nodes share one heap, and collections take real time, so a node reads zeros. Many programs publish these
+// statistics, and the responses of two equal runs would differ.
 var statistics = []overlay.Patch{{
 	Name: "statistics-memory",
-	Why:  "runtime.ReadMemStats has the heap of all nodes, and real times",
+	Why:  "runtime.ReadMemStats reports the heap of all nodes, and real times",
 	File: "runtime/mstats.go",
 	Old: `func ReadMemStats(m *MemStats) {
 `,
@@ -19,7 +19,7 @@ var statistics = []overlay.Patch{{
 `,
 }, {
 	Name: "statistics-collections",
-	Why:  "debug.ReadGCStats has real times",
+	Why:  "debug.ReadGCStats reports real times",
 	File: "runtime/mstats.go",
 	Old: `func readGCStats(pauses *[]uint64) {
 `,
@@ -32,7 +32,7 @@ var statistics = []overlay.Patch{{
 `,
 }, {
 	Name: "statistics-metrics",
-	Why:  "package runtime/metrics has the heap of all nodes, and real times",
+	Why:  "package runtime/metrics reports the heap of all nodes, and real times",
 	File: "runtime/metrics.go",
 	Old: `	readMetricsLocked(samplesp, len, cap)
 	metricsUnlock()

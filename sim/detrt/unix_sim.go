@@ -15,7 +15,7 @@ import (
 
 // unixNoError returns the addresses of RawSyscallNoError and SyscallNoError of
 // golang.org/x/sys/unix, and of the function of package syscall that replaces both.
-func unixNoError() (raw, usual, instead uintptr)
+func unixNoError() (raw, plain, replacement uintptr)
 
 //go:linkname nanotime runtime.nanotime
 func nanotime() int64
@@ -23,7 +23,7 @@ func nanotime() int64
 //go:linkname simNanotime runtime.simNanotime
 func simNanotime() int64
 
-// leadAll redirects functions that libraries use without package syscall or package time.
+// redirectAll redirects functions that libraries use without package syscall or package time.
 //
 // Most system calls of golang.org/x/sys/unix use package syscall anyway. Calls that cannot fail, such as
 // unix.Getpid, are written in assembler in a module, which an overlay of the standard library does not
@@ -31,21 +31,21 @@ func simNanotime() int64
 //
 // Some libraries, such as ristretto, read the clock with runtime.nanotime. The runtime itself does not
 // call this function, since the compiler inlines it.
-func leadAll() error {
-	raw, usual, instead := unixNoError()
+func redirectAll() error {
+	raw, plain, replacement := unixNoError()
 	clock, virtual := reflect.ValueOf(nanotime).Pointer(), reflect.ValueOf(simNanotime).Pointer()
-	for _, f := range [][2]uintptr{{raw, instead}, {usual, instead}, {clock, virtual}} {
-		if err := lead(f[0], f[1]); err != nil {
-			return fmt.Errorf("detrt: lead system calls and the clock into the simulation: %w", err)
+	for _, f := range [][2]uintptr{{raw, replacement}, {plain, replacement}, {clock, virtual}} {
+		if err := redirect(f[0], f[1]); err != nil {
+			return fmt.Errorf("detrt: redirect system calls and the clock to the simulation: %w", err)
 		}
 	}
 	return nil
 }
 
-// lead replaces the beginning of a function by a jump to another function with the same parameters.
+// redirect replaces the beginning of a function by a jump to another function with the same parameters.
 // It changes a copy of the page and then replaces the page, because the page may be in use, and
 // processors may have cached it.
-func lead(from, to uintptr) error {
+func redirect(from, to uintptr) error {
 	const page, longest = 4096, 8
 	first := from &^ (page - 1)
 	size := int(from+longest-first+page-1) &^ (page - 1)

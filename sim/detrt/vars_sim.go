@@ -16,16 +16,16 @@ func simInit(program int)
 //go:linkname simAloof runtime.simAloof
 func simAloof()
 
-// SetVariables sets the package-level variables that nodes may have of their own, and their initial
+// SetVariables sets the package-level variables of which each node may have its own copy, and their initial
 // values. Call it once, before Run.
 func SetVariables(v Variables) {
 	const page = 4096
 	first := v.Pieces[0].At &^ (page - 1)
 	last := v.Pieces[len(v.Pieces)-1]
-	own := make([]int, (last.At+last.Size-first)/page+1) // bytes of variables in each page
-	same := make([]bool, len(own))
-	for i := range same {
-		same[i] = true
+	varBytes := make([]int, (last.At+last.Size-first)/page+1) // bytes of variables in each page
+	unchanged := make([]bool, len(varBytes))
+	for i := range unchanged {
+		unchanged[i] = true
 	}
 	var at, size, kept []uintptr
 	var end uintptr
@@ -44,33 +44,33 @@ func SetVariables(v Variables) {
 	i := 0
 	for _, p := range v.Pieces {
 		for done := uintptr(0); done < p.Size; i++ {
-			begins := all[kept[i] : kept[i]+size[i]]
+			initialBytes := all[kept[i] : kept[i]+size[i]]
 			if p.Initial != nil {
-				copy(begins, p.Initial[done:])
+				copy(initialBytes, p.Initial[done:])
 			}
-			now := unsafe.Slice((*byte)(*(*unsafe.Pointer)(unsafe.Pointer(&at[i]))), size[i])
+			current := unsafe.Slice((*byte)(*(*unsafe.Pointer)(unsafe.Pointer(&at[i]))), size[i])
 			number := (at[i] - first) / page
-			own[number] += int(size[i])
-			same[number] = same[number] && string(now) == string(begins)
+			varBytes[number] += int(size[i])
+			unchanged[number] = unchanged[number] && string(current) == string(initialBytes)
 			done += size[i]
 		}
 	}
-	cold := make([]bool, len(own))
+	cold := make([]bool, len(varBytes))
 	for number := range cold {
-		cold[number] = same[number] && own[number] == page
+		cold[number] = unchanged[number] && varBytes[number] == page
 	}
 	simSetVars(at, size, kept, initial, v.Inits, first, cold)
 }
 
-// Own gives the node of the running goroutine its own package-level variables and initializes the
+// InitProcess gives the node of the running goroutine its own package-level variables and initializes the
 // packages of a program, as a process does before main. The program is an index into
 // Variables.Inits.
-func Own(program int) { simOwn(program) }
+func InitProcess(program int) { simOwn(program) }
 
-// Init initializes those packages of a program that Own and earlier calls have not initialized in
+// Init initializes those packages of a program that InitProcess and earlier calls have not initialized in
 // the running process.
 func Init(program int) { simInit(program) }
 
-// Aloof is a hint that the running goroutine uses none of the variables of SetVariables. Then its
+// NoVariables is a hint that the running goroutine uses none of the variables of SetVariables. Then its
 // turns do not cost an exchange of variables.
-func Aloof() { simAloof() }
+func NoVariables() { simAloof() }

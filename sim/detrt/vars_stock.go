@@ -5,11 +5,11 @@ package detrt
 // SetVariables does nothing without the overlay.
 func SetVariables(Variables) {}
 
-// Own does nothing without the overlay.
-func Own(program int) {}
+// InitProcess does nothing without the overlay.
+func InitProcess(program int) {}
 
 // Init does nothing without the overlay.
 func Init(program int) {}
 
-// Aloof does nothing without the overlay.
-func Aloof() {}
+// NoVariables does nothing without the overlay.
+func NoVariables() {}

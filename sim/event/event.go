@@ -100,10 +100,10 @@ func (l *Loop) After(d time.Duration, f func()) *Event {
 	e.seq = l.seq
 	l.queue.add(e)
 	if e.index == 0 && e.at < l.idle {
-		// Use detrt.Aside, since the timer belongs to the world and not to the calling node.
+		// Use detrt.OutOfBand, since the timer belongs to the world and not to the calling node.
 		l.idle = e.at
 		l.wait = e.at - now
-		detrt.Aside(l.reset)
+		detrt.OutOfBand(l.reset)
 	}
 	return e
 }

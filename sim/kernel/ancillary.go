@@ -27,15 +27,15 @@ func controlMessages(d *descriptor, to netip.Addr) (all [][]byte) {
 	return all
 }
 
-// putControl returns control messages from recvmsg, as many as there is room for.
+// putControl writes the control messages of recvmsg to the caller's buffer, as many as fit.
 func putControl(h *unix.Msghdr, all [][]byte) {
-	room, n := unsafe.Slice(h.Control, h.Controllen), 0
+	buf, n := unsafe.Slice(h.Control, h.Controllen), 0
 	for _, m := range all {
-		if len(m) > len(room)-n {
+		if len(m) > len(buf)-n {
 			h.Flags |= unix.MSG_CTRUNC
 			break
 		}
-		n += copy(room[n:], m)
+		n += copy(buf[n:], m)
 	}
 	h.SetControllen(n)
 }
@@ -56,7 +56,7 @@ func (p *Process) source(c detrt.Call) (from netip.Addr, _ syscall.Errno) {
 			from = netip.AddrFrom4([4]byte(m.Data[4:]))
 		case id == ipv6(unix.IPV6_PKTINFO) && len(m.Data) >= unix.SizeofInet6Pktinfo:
 			from = netip.AddrFrom16([16]byte(m.Data)).Unmap()
-		case id == general(unix.SCM_RIGHTS):
+		case id == solSocket(unix.SCM_RIGHTS):
 			return from, p.refuseFeature(c, "descriptors in messages (SCM_RIGHTS)")
 		default:
 			return from, p.refuseFeature(c, fmt.Sprintf("the control message %d of level %d", id.number, id.level))

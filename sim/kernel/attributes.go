@@ -27,7 +27,8 @@ func fstat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, err
 }
 
-// faccessat handles faccessat and faccessat2. As for root, only the permission to execute can be missing.
+// faccessat handles faccessat and faccessat2. Permissions are checked as for root: only execute permission can be
+// denied.
 func faccessat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Number == unix.SYS_FACCESSAT {
 		c = c.Set(3, 0)
@@ -84,16 +85,16 @@ func fchmod(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 
 func fchownat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	_, _, err := p.lookupAt(c, c.Args[4])
-	return 0, cmp.Or(err, mayOwn(c.Args[2]), mayOwn(c.Args[3]))
+	return 0, cmp.Or(err, checkChown(c.Args[2]), checkChown(c.Args[3]))
 }
 
 func fchown(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	_, err := p.find(c, 0)
-	return 0, cmp.Or(err, mayOwn(c.Args[1]), mayOwn(c.Args[2]))
+	return 0, cmp.Or(err, checkChown(c.Args[1]), checkChown(c.Args[2]))
 }
 
-// mayOwn returns the error of giving a file to a user or a group. Only root may give files away.
-func mayOwn(id uintptr) syscall.Errno {
+// checkChown returns EPERM for a change to another user or group, which only root may make.
+func checkChown(id uintptr) syscall.Errno {
 	if int32(id) != -1 && int32(id) != user {
 		return unix.EPERM
 	}
@@ -106,7 +107,7 @@ func utimensat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		given = *(*[2]unix.Timespec)(c.Pointer(2))
 	}
 	if given[0].Nsec == unix.UTIME_OMIT && given[1].Nsec == unix.UTIME_OMIT {
-		return 0, 0 // Linux does not even look for the file
+		return 0, 0 // Linux does not even look up the file
 	}
 	flags := c.Args[3]
 	if c.Args[1] == 0 { // futimens
@@ -133,7 +134,7 @@ func utimensat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 
 // statfs handles statfs and fstatfs. There is one file system.
 func statfs(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	const block, endless = 4096, 1 << 40
+	const block, unlimited = 4096, 1 << 40
 	var err syscall.Errno
 	if c.Number == unix.SYS_FSTATFS {
 		_, err = p.find(c, 0)
@@ -144,7 +145,7 @@ func statfs(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	capacity, used := p.view.Space()
-	capacity = cmp.Or(capacity, endless)
+	capacity = cmp.Or(capacity, unlimited)
 	free := uint64(max(capacity-used, 0) / block)
 	put(c, 1, unix.Statfs_t{
 		Type: unix.EXT4_SUPER_MAGIC, Bsize: block, Frsize: block, Namelen: unix.NAME_MAX,

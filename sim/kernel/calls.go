@@ -15,7 +15,7 @@ import (
 type call struct {
 	name      string
 	formatArg func(detrt.Call) string // formats the most informative argument; nil: none
-	lacks     string                  // the missing feature, unless the handler names it; "": the call itself
+	feature   string                  // the missing feature, unless the handler names it; "": the call itself
 }
 
 // calls describes the calls that are refused, always or with some arguments. Their numbers depend
@@ -82,12 +82,12 @@ func address(c detrt.Call) string {
 
 // describe returns the name of a call with its most informative argument.
 func describe(c detrt.Call) string {
-	known, ok := calls[c.Number]
+	info, ok := calls[c.Number]
 	switch {
 	case !ok:
 		return fmt.Sprintf("system call %d", c.Number)
-	case known.formatArg == nil:
-		return known.name
+	case info.formatArg == nil:
+		return info.name
 	}
-	return strings.TrimSpace(known.name + " " + known.formatArg(c))
+	return strings.TrimSpace(info.name + " " + info.formatArg(c))
 }

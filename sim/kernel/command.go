@@ -15,10 +15,10 @@ import (
 
 // command is a process that the node's process has started. The world simulates it.
 type command struct {
-	signaled context.CancelFunc // it has received a signal
-	kill     func()             // it has received SIGKILL
-	ended    chan struct{}
-	wait     syscall.WaitStatus
+	cancel context.CancelFunc // called for each signal
+	kill   func()             // called for SIGKILL
+	ended  chan struct{}
+	wait   syscall.WaitStatus
 }
 
 // spawn starts a command. Its context ends with the first signal, and host.Command.Hurry is closed by SIGKILL.
@@ -34,30 +34,30 @@ func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	var given [3]stream
-	for i := range given {
+	var stdio [3]stream
+	for i := range stdio {
 		if i >= len(attr.Files) {
 			continue
 		}
 		if d := p.descriptors.get(int(attr.Files[i])); d != nil {
 			d.refs++
-			given[i].d = &descriptor{description: d.description}
+			stdio[i].d = &descriptor{description: d.description}
 		}
 	}
 	ctx, signal := context.WithCancel(context.Background())
 	killed := make(chan struct{})
-	x := &command{signaled: signal, kill: sync.OnceFunc(func() { close(killed) }), ended: make(chan struct{})}
+	x := &command{cancel: signal, kill: sync.OnceFunc(func() { close(killed) }), ended: make(chan struct{})}
 	number := pid + 1 + len(p.commands)
 	p.commands[number] = x
-	h := host.Command{Args: slices.Clone(args), Env: slices.Clone(attr.Env), Stdin: given[0], Stdout: given[1],
-		Stderr: given[2], Hurry: killed}
+	h := host.Command{Args: slices.Clone(args), Env: slices.Clone(attr.Env), Stdin: stdio[0], Stdout: stdio[1],
+		Stderr: stdio[2], Hurry: killed}
 	go func() {
 		status, err := p.Commands(ctx, h)
 		x.wait = syscall.WaitStatus(status << 8)
 		if err != nil {
 			x.wait = syscall.WaitStatus(unix.SIGKILL)
 		}
-		for _, s := range given {
+		for _, s := range stdio {
 			if s.d != nil {
 				_ = p.release(s.d.description) // the command has ended
 			}

@@ -12,15 +12,15 @@ import (
 
 // retryBlocking repeats a call on a descriptor in blocking mode until the call does not need to wait, or until the
 // timeout of a socket.
-func (d *descriptor) retryBlocking(write, now bool, call func() syscall.Errno) syscall.Errno {
+func (d *descriptor) retryBlocking(write, dontWait bool, call func() syscall.Errno) syscall.Errno {
 	var expired <-chan time.Time
 	for {
 		err := call()
 		w, waits := d.object.(waiter)
-		if err != unix.EAGAIN || now || !waits || d.flags&unix.O_NONBLOCK != 0 {
+		if err != unix.EAGAIN || dontWait || !waits || d.flags&unix.O_NONBLOCK != 0 {
 			return err
 		}
-		if timeout := d.settings.timeouts[limit(write)]; timeout != 0 && expired == nil {
+		if timeout := d.settings.timeouts[direction(write)]; timeout != 0 && expired == nil {
 			expired = time.After(timeout)
 		}
 		if wait := w.ready(write); wait != nil {
@@ -57,9 +57,10 @@ func (d *descriptor) writeTo(b []byte) (n int, err syscall.Errno) {
 }
 
 // writeAll writes once, or in blocking mode until all of b is written.
-func (d *descriptor) writeAll(b []byte, now bool, write func([]byte) (int, syscall.Errno)) (n int, err syscall.Errno) {
+func (d *descriptor) writeAll(b []byte, dontWait bool,
+	write func([]byte) (int, syscall.Errno)) (n int, err syscall.Errno) {
 	_, waits := d.object.(waiter)
-	err = d.retryBlocking(true, now, func() syscall.Errno {
+	err = d.retryBlocking(true, dontWait, func() syscall.Errno {
 		done, e := write(b[n:])
 		if n += done; e == 0 && n < len(b) && waits {
 			return unix.EAGAIN
@@ -82,7 +83,7 @@ func read(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	b := c.Room(1, c.Args[2])
+	b := c.Buffer(1, c.Args[2])
 	n, err := d.readFrom(b)
 	c.Fill(1, b[:n])
 	return uintptr(n), err
@@ -101,7 +102,7 @@ func readv(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	b := make([]byte, room(vectors(c, 1, c.Args[2])))
+	b := make([]byte, totalLen(vectors(c, 1, c.Args[2])))
 	n, err := d.readFrom(b)
 	scatter(vectors(c, 1, c.Args[2]), b[:n])
 	return uintptr(n), err
@@ -115,7 +116,7 @@ func writev(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return written(d.writeTo(gather(vectors(c, 1, c.Args[2]))))
 }
 
-// vectors returns pieces of the caller's memory. They must not outlive the call or be stored on the
+// vectors returns the caller's I/O vectors. They must not outlive the call or be stored on the
 // heap.
 func vectors(c detrt.Call, arg int, n uintptr) []unix.Iovec {
 	if n == 0 {
@@ -124,23 +125,23 @@ func vectors(c detrt.Call, arg int, n uintptr) []unix.Iovec {
 	return unsafe.Slice((*unix.Iovec)(c.Pointer(arg)), n)
 }
 
-func room(all []unix.Iovec) (n int) {
+func totalLen(all []unix.Iovec) (n int) {
 	for _, v := range all {
 		n += int(v.Len)
 	}
 	return n
 }
 
-// gather returns a copy of the content of all pieces.
+// gather returns a copy of the content of all vectors.
 func gather(all []unix.Iovec) []byte {
-	b := make([]byte, 0, room(all))
+	b := make([]byte, 0, totalLen(all))
 	for _, v := range all {
 		b = append(b, unsafe.Slice(v.Base, v.Len)...)
 	}
 	return b
 }
 
-// scatter copies b into the pieces.
+// scatter copies b into the vectors.
 func scatter(all []unix.Iovec, b []byte) {
 	for _, v := range all {
 		b = b[copy(unsafe.Slice(v.Base, v.Len), b):]

@@ -22,7 +22,7 @@ type object interface {
 // waiter is an object with reads and writes that may have to wait.
 type waiter interface {
 	// ready returns nil if a read or a write would not wait. Otherwise it returns a channel that
-	// closes when a new attempt makes sense.
+	// is closed when the call should be retried.
 	ready(write bool) <-chan struct{}
 }
 
@@ -34,7 +34,7 @@ type description struct {
 	settings socketSettings
 }
 
-// allows reports whether the description was opened for writing, or else for reading.
+// allows reports whether the description was opened for writing or, if write is false, for reading.
 func (d *description) allows(write bool) bool {
 	mode := d.flags & unix.O_ACCMODE
 	return mode == unix.O_RDWR || write && mode == unix.O_WRONLY || !write && mode == unix.O_RDONLY
@@ -45,16 +45,16 @@ type descriptor struct {
 	*description
 	closeOnExec bool // only reported: a command gets just its three standard descriptors
 	closing     bool // the program has started to close it
-	limits      [2]deadline.Deadline
+	deadlines   [2]deadline.Deadline
 }
 
 // descriptors are the descriptors of a process, by number. They are not in a map, because the race
-// detector would take its uses for uses by the program.
+// detector would attribute accesses to the map to the program.
 type descriptors struct {
 	standard [3]*descriptor
 	first    int
 	later    []*descriptor // numbers from first on
-	open     int           // number of open ones
+	open     int           // number of open descriptors
 	reused   int           // index of the last number that was reused
 }
 
@@ -62,7 +62,8 @@ type descriptors struct {
 // Together with those of earlier processes, they fit into the range of a machine.
 const maxDescriptors = detrt.FirstDescriptor / 2
 
-// begin sets the first number: next, if the machine's earlier processes have left enough numbers.
+// begin sets the first descriptor number: next if the machine's earlier processes have left enough numbers, and
+// otherwise machine, the start of the machine's range.
 func (d *descriptors) begin(next, machine int) {
 	if d.first = machine; next > machine && next < machine+maxDescriptors-1 {
 		d.first = next
@@ -103,7 +104,7 @@ func (d *descriptors) add(x *descriptor) int {
 			return d.first + d.reused
 		}
 	}
-	panic(fmt.Sprintf("%d descriptors are open", maxDescriptors)) // Answer ends the run with it
+	panic(fmt.Sprintf("%d descriptors are open", maxDescriptors)) // Syscall aborts the run
 }
 
 // next returns the number of the next descriptor.
@@ -111,8 +112,8 @@ func (d *descriptors) next() int { return d.first + len(d.later) }
 
 // open returns a new descriptor for an object.
 func open(o object, flags int) *descriptor {
-	const once = unix.O_CLOEXEC | unix.O_CREAT | unix.O_EXCL | unix.O_NOCTTY | unix.O_TRUNC
-	d := &description{object: o, flags: flags &^ once, refs: 1}
+	const creationFlags = unix.O_CLOEXEC | unix.O_CREAT | unix.O_EXCL | unix.O_NOCTTY | unix.O_TRUNC
+	d := &description{object: o, flags: flags &^ creationFlags, refs: 1}
 	return &descriptor{description: d, closeOnExec: flags&unix.O_CLOEXEC != 0}
 }
 
@@ -136,8 +137,8 @@ func (p *Process) drop(fd int, d *descriptor) syscall.Errno {
 	if len(p.locks) > 0 { // closing any descriptor of a file releases the locks of the process
 		p.unlock(wholeLock(d.description, nil, false))
 	}
-	d.limits[0].Stop()
-	d.limits[1].Stop()
+	d.deadlines[0].Stop()
+	d.deadlines[1].Stop()
 	return p.release(d.description)
 }
 
@@ -156,7 +157,7 @@ func (p *Process) release(d *description) syscall.Errno {
 	return d.object.close()
 }
 
-func closing(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+func closeFD(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {
 		return 0, err

@@ -2,7 +2,8 @@ package kernel
 
 import "testing"
 
-// TestNumbersAreNotReusedSoon checks that a closed file's number goes to another file only after all other free ones.
+// TestNumbersAreNotReusedSoon checks that a closed file's number goes to another file only after all other free
+// numbers.
 func TestNumbersAreNotReusedSoon(t *testing.T) {
 	d := descriptors{first: 1000}
 	open := d.add(&descriptor{})
@@ -14,6 +15,6 @@ func TestNumbersAreNotReusedSoon(t *testing.T) {
 		*d.at(number) = nil
 	}
 	if d.get(open) == nil {
-		t.Error("the file that stayed open is gone")
+		t.Errorf("get(%d) = nil, want the descriptor that stayed open", open)
 	}
 }

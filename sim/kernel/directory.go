@@ -32,7 +32,7 @@ func (d *directory) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }
 func (d *directory) close() syscall.Errno              { return 0 }
 func (d *directory) stat() fileStat                    { return statOf(d.file) }
 
-// seek goes to a position that getdents has returned. At the beginning, the next read sees the current entries.
+// seek moves to a position that getdents has returned. At the beginning, the next read sees the current entries.
 func (d *directory) seek(offset int64, whence int) (int64, syscall.Errno) {
 	if whence == io.SeekCurrent {
 		offset += int64(d.next)
@@ -59,7 +59,7 @@ func (p *Process) list(d *directory) syscall.Errno {
 	parent, _ := p.peek(path.Dir(name)) // exists, since the directory does
 	d.entries = []dirent{{".", d.stat().inode, unix.DT_DIR}, {"..", parent.inode, unix.DT_DIR}}
 	for _, e := range all {
-		info, _ := e.Info() // the disk has it at hand
+		info, _ := e.Info() // never fails: the entry holds its FileInfo
 		x := dirent{e.Name(), inodeOf(info), unix.DT_REG}
 		switch e.Type() {
 		case fs.ModeDir:
@@ -91,7 +91,7 @@ func getdents(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			return 0, err
 		}
 	}
-	b := c.Room(1, c.Args[2])
+	b := c.Buffer(1, c.Args[2])
 	n := 0
 	for ; dir.next < len(dir.entries); dir.next++ {
 		e := dir.entries[dir.next]

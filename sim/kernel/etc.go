@@ -11,37 +11,39 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fixed is a file with content from the kernel.
-type fixed struct {
-	name string
-	mode uint32
-	rest *strings.Reader
+// staticFile is a read-only file whose content the kernel generates.
+type staticFile struct {
+	name    string
+	mode    uint32
+	content *strings.Reader
 }
 
-func text(name, content string) *fixed { return &fixed{name, 0o444, strings.NewReader(content)} }
+func textFile(name, content string) *staticFile {
+	return &staticFile{name, 0o444, strings.NewReader(content)}
+}
 
-func (f *fixed) read(b []byte) (int, syscall.Errno) {
-	n, _ := f.rest.Read(b) // at the end of the text n is 0
+func (f *staticFile) read(b []byte) (int, syscall.Errno) {
+	n, _ := f.content.Read(b) // at the end of the text n is 0
 	return n, 0
 }
 
-func (f *fixed) seek(offset int64, whence int) (int64, syscall.Errno) {
-	at, err := f.rest.Seek(offset, whence)
+func (f *staticFile) seek(offset int64, whence int) (int64, syscall.Errno) {
+	at, err := f.content.Seek(offset, whence)
 	if err != nil {
 		return 0, unix.EINVAL
 	}
 	return at, 0
 }
 
-func (f *fixed) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }
-func (f *fixed) close() syscall.Errno              { return 0 }
+func (f *staticFile) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }
+func (f *staticFile) close() syscall.Errno              { return 0 }
 
-func (f *fixed) stat() fileStat {
-	return fileStat{mode: unix.S_IFREG | f.mode, size: f.rest.Size()}
+func (f *staticFile) stat() fileStat {
+	return fileStat{mode: unix.S_IFREG | f.mode, size: f.content.Size()}
 }
 
 // syntheticFile returns the file for a name that exists on every machine, such as /etc/hosts. It returns
-// nil if there is no such file, or if the disk has its own. It does not wait for the disk, because
+// nil if there is no such file, or if the disk has a file of that name. It does not wait for the disk, because
 // package net holds a lock while it reads these files.
 func (p *Process) syntheticFile(name string) object {
 	o := p.synthesize(name)
@@ -60,26 +62,26 @@ func (p *Process) synthesize(name string) object {
 	case "/dev/stderr":
 		return p.objectOf(2)
 	case "/proc/sys/net/core/somaxconn": // package net would listen with a backlog of 128
-		return text(name, "4096\n")
+		return textFile(name, "4096\n")
 	case "/etc/hosts":
-		return text(name, p.hosts())
+		return textFile(name, p.hosts())
 	case "/etc/nsswitch.conf":
-		return text(name, "hosts: files\n")
+		return textFile(name, "hosts: files\n")
 	case "/etc/hostname":
-		return text(name, p.Name+"\n")
+		return textFile(name, p.Name+"\n")
 	case "/etc/passwd":
-		return text(name, fmt.Sprintf("root:x:0:0::/:/bin/sh\nuser:x:%d:%d::/:/bin/sh\n", user, user))
+		return textFile(name, fmt.Sprintf("root:x:0:0::/:/bin/sh\nuser:x:%d:%d::/:/bin/sh\n", user, user))
 	case "/etc/group":
-		return text(name, fmt.Sprintf("root:x:0:\nuser:x:%d:\n", user))
+		return textFile(name, fmt.Sprintf("root:x:0:\nuser:x:%d:\n", user))
 	case p.program:
-		return &fixed{name, 0o755, strings.NewReader("")}
+		return &staticFile{name, 0o755, strings.NewReader("")}
 	}
 	switch {
 	case path.Dir(name) == "/bin" && p.Commands != nil:
-		return &fixed{name, 0o755, strings.NewReader("")}
+		return &staticFile{name, 0o755, strings.NewReader("")}
 	case strings.Contains(name, "/zoneinfo"): // time zone files are the same on all machines
 		if content := realFile(name); content != "" {
-			return text(name, content)
+			return textFile(name, content)
 		}
 	}
 	return nil
@@ -93,14 +95,14 @@ func (p *Process) objectOf(fd int) object {
 	return nil
 }
 
-// realFile returns the content of a file of the real machine, or "" if there is none. Package os
+// realFile returns the content of a file of the real machine, or "" if there is none. It avoids package os, which
 // would start the real poller.
 func realFile(name string) string {
 	fd, err := syscall.Open(name, unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return ""
 	}
-	defer func() { _ = syscall.Close(fd) }() // only read
+	defer func() { _ = syscall.Close(fd) }() // the file was only read
 	var all []byte
 	for b := make([]byte, 1<<16); ; {
 		n, err := syscall.Read(fd, b)
@@ -159,8 +161,8 @@ func (c *console) write(b []byte) (int, syscall.Errno) {
 	}
 	c.line = append(c.line, b...)
 	for {
-		line, rest, whole := bytes.Cut(c.line, []byte("\n"))
-		if !whole {
+		line, rest, found := bytes.Cut(c.line, []byte("\n"))
+		if !found {
 			return len(b), 0
 		}
 		c.process.Print(strings.TrimSuffix(string(line), "\r"))

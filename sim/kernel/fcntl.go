@@ -9,14 +9,13 @@ import (
 	"tribune/sim/detrt"
 )
 
-// control handles fcntl.
-func control(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+func fcntl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {
 		return 0, err
 	}
 	switch c.Args[1] {
-	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC: // numbers are above any usual minimum
+	case unix.F_DUPFD, unix.F_DUPFD_CLOEXEC: // the minimum is ignored: descriptors start above any usual one
 		return p.duplicate(d, c.Args[1] == unix.F_DUPFD_CLOEXEC), 0
 	case unix.F_GETFD:
 		if d.closeOnExec {
@@ -33,7 +32,7 @@ func control(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case unix.F_GETLK, unix.F_SETLK, unix.F_SETLKW, unix.F_OFD_GETLK, unix.F_OFD_SETLK, unix.F_OFD_SETLKW:
 		return 0, rangeLock(p, c, d)
 	case unix.F_GETPIPE_SZ, unix.F_SETPIPE_SZ:
-		e, ok := d.object.(*end)
+		e, ok := d.object.(*pipeEnd)
 		if !ok {
 			return 0, unix.EBADF
 		}
@@ -53,7 +52,7 @@ func (p *Process) setFlags(c detrt.Call, d *description, flags int) syscall.Errn
 	case flags&unix.O_ASYNC != 0:
 		return p.refuseFeature(c, "the flag O_ASYNC")
 	case flags&^d.flags&unix.O_DIRECT != 0 && !isFile:
-		return p.refuseFeature(c, "the flag O_DIRECT for anything but files")
+		return p.refuseFeature(c, "the flag O_DIRECT for anything but regular files")
 	}
 	if d.flags = d.flags&^settable | flags&settable; isFile {
 		r.flags = d.flags
@@ -71,8 +70,8 @@ const (
 	fioasync = 0x5452
 )
 
-// ioctl handles the requests that every descriptor has. No file is a terminal, and the file system has no requests of
-// its own.
+// ioctl handles the generic requests for descriptors. No file is a terminal, and the file system has no specific
+// requests.
 func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	const socketRequests = 0x89
 	d, err := p.find(c, 0)

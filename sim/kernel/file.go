@@ -67,7 +67,7 @@ func (r *regular) writeAt(b []byte, at int64) (n int, _ syscall.Errno) {
 		return 0, unix.EINVAL
 	}
 	var err error
-	if r.flags&unix.O_APPEND != 0 { // as on Linux, against POSIX
+	if r.flags&unix.O_APPEND != 0 { // as on Linux, contrary to POSIX
 		n, err = r.file.Append(b)
 		at = r.stat().size - int64(n)
 	} else {
@@ -152,13 +152,13 @@ func pread(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	b := c.Room(1, c.Args[2])
+	b := c.Buffer(1, c.Args[2])
 	var n int
 	switch o := d.object.(type) {
 	case *regular:
 		n, err = o.readAt(b, at)
-	case *fixed:
-		n, _ = o.rest.ReadAt(b, at) // fails only at the end
+	case *staticFile:
+		n, _ = o.content.ReadAt(b, at) // fails only at the end
 	default:
 		n, err = o.read(b)
 	}
@@ -220,8 +220,8 @@ func ftruncate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, errno(r.file.Truncate(int64(c.Args[1])))
 }
 
-// hint handles fadvise, readahead and sync_file_range. The last makes no data safe: it leaves out the file's size and
-// the disk's own cache.
+// hint handles fadvise, readahead and sync_file_range. The last makes nothing durable: on Linux it flushes neither
+// the file's size nor the disk's write cache.
 func hint(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	d, err := p.find(c, 0)
 	if err != 0 {

@@ -42,8 +42,8 @@ type flag struct {
 type flagArgument struct {
 	arg   int
 	flags []flag
-	// lenient is set if Linux ignores flags that it does not know. A newer Linux may know them, so they are refused.
-	// Other calls fail with EINVAL, which tells the program.
+	// lenient is set if Linux ignores unknown flags. A newer Linux may implement them, so they are refused.
+	// Other calls report an unknown flag to the program with EINVAL.
 	lenient bool
 }
 
@@ -98,7 +98,7 @@ var (
 		{"FALLOC_FL_ZERO_RANGE", unix.FALLOC_FL_ZERO_RANGE, unavailable},
 	}
 	watchFlags = []flag{
-		{"IN_ALL_EVENTS", reported, simulated},
+		{"IN_ALL_EVENTS", reportedEvents, simulated},
 		{"IN_DONT_FOLLOW", unix.IN_DONT_FOLLOW, simulated},
 		{"IN_MASK_ADD", unix.IN_MASK_ADD, simulated},
 		{"IN_MASK_CREATE", unix.IN_MASK_CREATE, simulated},

@@ -49,7 +49,7 @@ func TestFlagsOfCallDoNotOverlap(t *testing.T) {
 		var seen uintptr
 		for _, f := range a.flags {
 			if f.bits == 0 || seen&f.bits != 0 {
-				t.Errorf("%s of system call %d is %#x, want bits apart from %#x", f.name, number, f.bits, seen)
+				t.Errorf("%s of system call %d is %#x, want nonzero bits disjoint from %#x", f.name, number, f.bits, seen)
 			}
 			seen |= f.bits
 		}

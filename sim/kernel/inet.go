@@ -11,10 +11,10 @@ import (
 )
 
 // inet is an IP socket. With IPv6, it returns IPv4 addresses in the form ::ffff:10.0.0.1, and also
-// receives IPv4 packets unless only is set.
+// receives IPv4 packets unless v6only is set.
 type inet struct {
 	*simnet.Endpoint
-	ipv6, only bool
+	ipv6, v6only bool
 }
 
 func (s *inet) read(b []byte) (int, syscall.Errno)  { return s.Read(b) }
@@ -22,7 +22,7 @@ func (s *inet) write(b []byte) (int, syscall.Errno) { return s.Write(b) }
 func (s *inet) ready(write bool) <-chan struct{}    { return s.Ready(write) }
 func (s *inet) stat() fileStat                      { return fileStat{mode: unix.S_IFSOCK | 0o777} }
 func (s *inet) close() syscall.Errno                { return s.Close() }
-func (s *inet) own() []byte                         { return s.encode(s.Local()) }
+func (s *inet) localAddr() []byte                   { return s.encode(s.Local()) }
 func (s *inet) failure() syscall.Errno              { return s.Failure() }
 
 func (s *inet) shutdown(receiving, sending bool) syscall.Errno { return s.Shutdown(receiving, sending) }
@@ -44,7 +44,7 @@ func (s *inet) kind() int32 {
 // anyAddress returns the address of a socket that the program has not bound.
 func (s *inet) anyAddress() netip.Addr {
 	switch {
-	case s.only:
+	case s.v6only:
 		return simnet.IPv6Only()
 	case s.ipv6:
 		return netip.IPv6Unspecified()
@@ -52,8 +52,8 @@ func (s *inet) anyAddress() netip.Addr {
 	return netip.IPv4Unspecified()
 }
 
-func (s *inet) bind(own []byte) syscall.Errno {
-	a, err := s.parse(own)
+func (s *inet) bind(address []byte) syscall.Errno {
+	a, err := s.parse(address)
 	if err != 0 {
 		return err
 	}
@@ -63,8 +63,8 @@ func (s *inet) bind(own []byte) syscall.Errno {
 	return s.Bind(a)
 }
 
-// bound binds a socket to a free port, unless it is already bound.
-func (s *inet) bound() syscall.Errno {
+// autobind binds a socket to a free port, unless it is already bound.
+func (s *inet) autobind() syscall.Errno {
 	if s.Local().IsValid() {
 		return 0
 	}
@@ -75,7 +75,7 @@ func (s *inet) listen(backlog int) syscall.Errno {
 	if s.Datagram() {
 		return unix.EOPNOTSUPP
 	}
-	if err := s.bound(); err != 0 {
+	if err := s.autobind(); err != 0 {
 		return err
 	}
 	err := s.Listen()
@@ -93,7 +93,7 @@ func (s *inet) accept() (socketObject, syscall.Errno) {
 		return nil, unix.EOPNOTSUPP
 	}
 	accepted, err := s.Accept()
-	return &inet{Endpoint: accepted, ipv6: s.ipv6, only: s.only}, err
+	return &inet{Endpoint: accepted, ipv6: s.ipv6, v6only: s.v6only}, err
 }
 
 func (s *inet) connect(to []byte) syscall.Errno {
@@ -116,7 +116,7 @@ func (s *inet) sendFrom(b []byte, from netip.Addr, to []byte) (int, syscall.Errn
 	}
 	a, err := s.parse(to)
 	if err == 0 {
-		err = s.bound()
+		err = s.autobind()
 	}
 	if err != 0 {
 		return 0, err
@@ -144,7 +144,7 @@ func (s *inet) parse(b []byte) (a netip.AddrPort, err syscall.Errno) {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:])), port), 0
 	case s.ipv6 && family == unix.AF_INET6:
 		ip := netip.AddrFrom16([16]byte(b[8:])).Unmap()
-		if s.only && ip.Is4() {
+		if s.v6only && ip.Is4() {
 			return a, unix.ENETUNREACH
 		}
 		return netip.AddrPortFrom(ip, port), 0

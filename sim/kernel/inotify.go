@@ -33,8 +33,8 @@ type watch struct {
 	mask   uint32
 }
 
-// reported lists the events that are reported. Reading or opening a file causes none.
-const reported = unix.IN_CREATE | unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CLOSE_WRITE | unix.IN_DELETE |
+// reportedEvents lists the events that are reported. Reading or opening a file causes none.
+const reportedEvents = unix.IN_CREATE | unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CLOSE_WRITE | unix.IN_DELETE |
 	unix.IN_DELETE_SELF | unix.IN_MOVED_FROM | unix.IN_MOVED_TO | unix.IN_MOVE_SELF
 
 func inotifyInit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -104,7 +104,7 @@ func inotifyRemove(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if i < 0 {
 		return 0, unix.EINVAL
 	}
-	n.forget(n.watches[i])
+	n.removeWatch(n.watches[i])
 	return 0, 0
 }
 
@@ -160,15 +160,15 @@ func (n *inotify) removed(name string, dir bool) {
 	for _, w := range slices.Clone(n.watches) {
 		if w.name == name {
 			if !dir {
-				n.event(w, unix.IN_ATTRIB, 0, "") // its number of names has changed
+				n.event(w, unix.IN_ATTRIB, 0, "") // its link count has changed
 			}
 			n.event(w, unix.IN_DELETE_SELF, 0, "")
-			n.forget(w)
+			n.removeWatch(w)
 		}
 	}
 }
 
-func (n *inotify) forget(w *watch) {
+func (n *inotify) removeWatch(w *watch) {
 	if i := slices.Index(n.watches, w); i >= 0 {
 		n.watches = slices.Delete(n.watches, i, i+1)
 		w.mask = unix.IN_IGNORED
@@ -213,7 +213,7 @@ func (n *inotify) event(w *watch, mask, cookie uint32, name string) {
 		n.change.Broadcast()
 	}
 	if w.mask&unix.IN_ONESHOT != 0 {
-		n.forget(w)
+		n.removeWatch(w)
 	}
 }
 

@@ -43,7 +43,7 @@ import (
 // Machine describes the machine of a process.
 type Machine struct {
 	Name   string
-	Number int // index of the node, from 0; less than MostMachines
+	Number int // index of the node, from 0; less than MaxMachines
 	Net    *simnet.Stack
 	Disk   *simdisk.Disk
 	// Hosts returns the names and the addresses in /etc/hosts.
@@ -54,9 +54,9 @@ type Machine struct {
 	Uptime func() time.Duration
 }
 
-// MostMachines is the maximum number of machines: each has its own range of descriptors, and a
+// MaxMachines is the maximum number of machines: each has its own range of descriptors, and a
 // descriptor has 31 bits.
-const MostMachines = 1<<31/detrt.FirstDescriptor - 2
+const MaxMachines = 1<<31/detrt.FirstDescriptor - 2
 
 // Effects are the functions through which the kernel acts on the world.
 type Effects struct {
@@ -102,7 +102,7 @@ func New(m Machine, e Effects, next int) *Process {
 	p.descriptors.open = len(p.descriptors.standard)
 	p.descriptors.begin(next, (m.Number+1)*detrt.FirstDescriptor+1)
 	p.descriptors.standard = [3]*descriptor{
-		open(text("/dev/stdin", ""), unix.O_RDONLY),
+		open(textFile("/dev/stdin", ""), unix.O_RDONLY),
 		open(&console{process: p, fd: 1}, unix.O_WRONLY),
 		open(&console{process: p, fd: 2}, unix.O_WRONLY),
 	}
@@ -121,34 +121,34 @@ func (p *Process) Enter(dir, program string) {
 // finalizer cannot close a descriptor of another process.
 func (p *Process) Next() int { return p.descriptors.next() }
 
-// none is the result of a failed call.
-const none = ^uintptr(0)
+// failedResult is the result of a failed call.
+const failedResult = ^uintptr(0)
 
-// Answer executes a system call. It is a detrt.Kernel.
-func (p *Process) Answer(c detrt.Call) (uintptr, syscall.Errno) {
+// Syscall executes a system call. It is a detrt.Kernel.
+func (p *Process) Syscall(c detrt.Call) (uintptr, syscall.Errno) {
 	defer func() {
-		if problem := recover(); problem != nil {
-			detrt.Abort(fmt.Sprintf("the kernel of node %s in system call %d", p.Name, c.Number), problem)
+		if value := recover(); value != nil {
+			detrt.Abort(fmt.Sprintf("the kernel of node %s in system call %d", p.Name, c.Number), value)
 		}
 	}()
 	handle := handlerOf(c)
-	if handle == nil { // a call that a newer one replaces has no handler of its own
-		c = modern(c)
+	if handle == nil { // a legacy call is handled as its successor
+		c = modernize(c)
 		if handle = handlerOf(c); handle == nil {
 			return p.refuse(c)
 		}
 	}
 	if err := cmp.Or(p.checkFlags(c), p.checkOpenFiles(c)); err != 0 {
-		return none, err
+		return failedResult, err
 	}
 	if len(p.caches) > 0 && c.Number < detrt.PollOpen {
-		p.view.CollectIfShort()
+		p.view.CollectIfLowOnSpace()
 		p.checkStores()
 	}
 	n, err := handle(p, c)
 	p.checkStores()
 	if err != 0 {
-		return none, err
+		return failedResult, err
 	}
 	return n, 0
 }
@@ -158,7 +158,7 @@ func handlerOf(c detrt.Call) handler {
 	case c.Number < uintptr(len(handlers)):
 		return handlers[c.Number]
 	case c.Number >= detrt.PollOpen:
-		return polled
+		return handlePoll
 	}
 	return nil
 }

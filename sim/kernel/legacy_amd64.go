@@ -24,8 +24,8 @@ var legacyCalls = map[uintptr]uintptr{
 	unix.SYS_LCHOWN:   unix.SYS_FCHOWNAT,
 }
 
-// modern converts a call without a directory argument to its successor.
-func modern(c detrt.Call) detrt.Call {
+// modernize converts a call without a directory argument to its successor.
+func modernize(c detrt.Call) detrt.Call {
 	switch c.Number {
 	case unix.SYS_INOTIFY_INIT:
 		c = c.Set(0, 0)
@@ -40,12 +40,12 @@ func modern(c detrt.Call) detrt.Call {
 		c.Number = unix.SYS_PRLIMIT64
 		return c
 	}
-	now, ok := legacyCalls[c.Number]
+	successor, ok := legacyCalls[c.Number]
 	if !ok {
 		return c
 	}
 	old := c.Number
-	c.Number = now
+	c.Number = successor
 	if old == unix.SYS_SYMLINK {
 		return c.Shift(1).Set(1, cwd)
 	}

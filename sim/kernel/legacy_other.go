@@ -4,5 +4,5 @@ package kernel
 
 import "tribune/sim/detrt"
 
-// modern returns the call: other architectures have no such older calls.
-func modern(c detrt.Call) detrt.Call { return c }
+// modernize returns c unchanged: only amd64 has legacy calls.
+func modernize(c detrt.Call) detrt.Call { return c }

@@ -41,7 +41,7 @@ func prlimit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if resource >= resources {
 		return 0, unix.EINVAL
 	}
-	if of := int32(c.Args[0]); of != 0 && of != pid {
+	if target := int32(c.Args[0]); target != 0 && target != pid {
 		return 0, p.refuseFeature(c, "limits of other processes")
 	}
 	old := p.limits[resource]

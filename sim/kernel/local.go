@@ -23,14 +23,14 @@ const (
 // local is a Unix socket (AF_UNIX), which connects processes of one machine. It ends with its
 // process, but its name on the disk remains.
 type local struct {
-	process *Process
-	sort    int32  // SOCK_STREAM, SOCK_DGRAM or SOCK_SEQPACKET
-	name    string // "" if unnamed; abstract names begin with a zero byte
-	key     any    // key in Process.locals
-	remote  *local // the other end
+	process  *Process
+	sockType int32  // SOCK_STREAM, SOCK_DGRAM or SOCK_SEQPACKET
+	name     string // "" if unnamed; abstract names begin with a zero byte
+	key      any    // key in Process.locals
+	remote   *local // the other end
 
 	listens bool
-	backlog int           // limits waiting
+	backlog int           // maximum length of waiting
 	waiting []*local      // streams not yet accepted
 	queue   []unixMessage // not yet received
 	size    int           // bytes in queue
@@ -39,7 +39,7 @@ type local struct {
 	readClosed, writeClosed bool // the receiving or the sending half is shut down
 	closed                  bool
 	err                     syscall.Errno // for the next call
-	full                    *local        // a receiver without space
+	full                    *local        // the receiver whose full queue blocked the last call
 }
 
 // unixMessage is a datagram, or a part of a stream.
@@ -57,17 +57,17 @@ func socketpair(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Args[0] != unix.AF_UNIX || !localKind(c.Args[1]&socketType) {
 		return 0, unix.EOPNOTSUPP
 	}
-	one := &local{process: p, sort: int32(c.Args[1] & socketType)}
-	other := &local{process: p, sort: one.sort, remote: one}
+	one := &local{process: p, sockType: int32(c.Args[1] & socketType)}
+	other := &local{process: p, sockType: one.sockType, remote: one}
 	one.remote = other
 	flags := unix.O_RDWR | int(int32(c.Args[1]))&^socketType
 	put(c, 3, [2]int32{int32(p.add(one, flags)), int32(p.add(other, flags))})
 	return 0, 0
 }
 
-func (s *local) kind() int32    { return s.sort }
-func (s *local) stat() fileStat { return fileStat{mode: unix.S_IFSOCK | 0o777} }
-func (s *local) own() []byte    { return encodeLocal(s.name) }
+func (s *local) kind() int32       { return s.sockType }
+func (s *local) stat() fileStat    { return fileStat{mode: unix.S_IFSOCK | 0o777} }
+func (s *local) localAddr() []byte { return encodeLocal(s.name) }
 
 func (s *local) read(b []byte) (int, syscall.Errno) {
 	r, err := s.receive(b, false)
@@ -77,7 +77,7 @@ func (s *local) read(b []byte) (int, syscall.Errno) {
 func (s *local) listening() bool { return s.listens }
 
 func (s *local) unread() int {
-	if s.sort == unix.SOCK_DGRAM && len(s.queue) > 0 {
+	if s.sockType == unix.SOCK_DGRAM && len(s.queue) > 0 {
 		return len(s.queue[0].data)
 	}
 	return s.size
@@ -119,8 +119,8 @@ func parseLocal(b []byte) (name string, err syscall.Errno) {
 	return name, 0
 }
 
-func (s *local) bind(own []byte) syscall.Errno {
-	name, err := parseLocal(own)
+func (s *local) bind(address []byte) syscall.Errno {
+	name, err := parseLocal(address)
 	if err != 0 {
 		return err
 	}
@@ -161,8 +161,8 @@ func inodeOf(info fs.FileInfo) uint64 {
 	return a.Inode
 }
 
-// at returns the socket with an address.
-func (s *local) at(address []byte) (*local, syscall.Errno) {
+// lookupPeer returns the socket with an address.
+func (s *local) lookupPeer(address []byte) (*local, syscall.Errno) {
 	name, err := parseLocal(address)
 	if err != 0 || name == "" {
 		return nil, unix.EINVAL
@@ -186,7 +186,7 @@ func (s *local) at(address []byte) (*local, syscall.Errno) {
 	switch {
 	case found == nil:
 		return nil, unix.ECONNREFUSED
-	case found.sort != s.sort:
+	case found.sockType != s.sockType:
 		return nil, unix.EPROTOTYPE
 	}
 	return found, 0
@@ -194,7 +194,7 @@ func (s *local) at(address []byte) (*local, syscall.Errno) {
 
 func (s *local) listen(backlog int) syscall.Errno {
 	switch {
-	case s.sort == unix.SOCK_DGRAM:
+	case s.sockType == unix.SOCK_DGRAM:
 		return unix.EOPNOTSUPP
 	case s.name == "" || s.remote != nil:
 		return unix.EINVAL
@@ -205,7 +205,7 @@ func (s *local) listen(backlog int) syscall.Errno {
 
 func (s *local) accept() (socketObject, syscall.Errno) {
 	switch {
-	case s.sort == unix.SOCK_DGRAM:
+	case s.sockType == unix.SOCK_DGRAM:
 		return nil, unix.EOPNOTSUPP
 	case !s.listens || s.readClosed:
 		return nil, unix.EINVAL
@@ -219,19 +219,19 @@ func (s *local) accept() (socketObject, syscall.Errno) {
 }
 
 func (s *local) connect(to []byte) syscall.Errno {
-	if s.sort != unix.SOCK_DGRAM && s.remote != nil {
+	if s.sockType != unix.SOCK_DGRAM && s.remote != nil {
 		return unix.EISCONN
 	}
 	if s.listens {
 		return unix.EINVAL
 	}
-	other, err := s.at(to)
+	other, err := s.lookupPeer(to)
 	switch {
 	case err != 0:
 		return err
-	case s.sort == unix.SOCK_DGRAM && other.remote != nil && other.remote != s:
+	case s.sockType == unix.SOCK_DGRAM && other.remote != nil && other.remote != s:
 		return unix.EPERM
-	case s.sort == unix.SOCK_DGRAM:
+	case s.sockType == unix.SOCK_DGRAM:
 		s.remote = other
 		return 0
 	case !other.listens || other.readClosed:
@@ -240,7 +240,7 @@ func (s *local) connect(to []byte) syscall.Errno {
 		s.full = other
 		return unix.EAGAIN
 	}
-	s.remote = &local{process: s.process, sort: s.sort, name: other.name, remote: s}
+	s.remote = &local{process: s.process, sockType: s.sockType, name: other.name, remote: s}
 	other.waiting = append(other.waiting, s.remote)
 	other.change.Broadcast()
 	return 0
@@ -263,18 +263,18 @@ func (s *local) ready(write bool) <-chan struct{} {
 
 // ended reports whether no more data can arrive.
 func (s *local) ended() bool {
-	return s.closed || s.readClosed || s.sort != unix.SOCK_DGRAM && !s.listens &&
+	return s.closed || s.readClosed || s.sockType != unix.SOCK_DGRAM && !s.listens &&
 		(s.remote == nil || s.remote.closed || s.remote.writeClosed)
 }
 
 func (s *local) receive(b []byte, peek bool) (r received, _ syscall.Errno) {
-	if s.sort == unix.SOCK_STREAM && s.remote == nil {
+	if s.sockType == unix.SOCK_STREAM && s.remote == nil {
 		return r, unix.EINVAL
 	}
-	if s.sort == unix.SOCK_SEQPACKET && s.remote == nil {
+	if s.sockType == unix.SOCK_SEQPACKET && s.remote == nil {
 		return r, unix.ENOTCONN
 	}
-	if len(s.queue) == 0 || s.sort != unix.SOCK_STREAM {
+	if len(s.queue) == 0 || s.sockType != unix.SOCK_STREAM {
 		if err := s.failure(); err != 0 {
 			return r, err
 		}
@@ -288,11 +288,11 @@ func (s *local) receive(b []byte, peek bool) (r received, _ syscall.Errno) {
 	if sender := s.queue[0].from; sender != "" {
 		r.from = encodeLocal(sender)
 	}
-	if s.sort != unix.SOCK_STREAM {
+	if s.sockType != unix.SOCK_STREAM {
 		copy(b, s.queue[0].data)
 		r.size = len(s.queue[0].data)
 	}
-	for i := 0; s.sort == unix.SOCK_STREAM && i < len(s.queue) && r.size < len(b); i++ {
+	for i := 0; s.sockType == unix.SOCK_STREAM && i < len(s.queue) && r.size < len(b); i++ {
 		r.size += copy(b[r.size:], s.queue[i].data)
 	}
 	if !peek {
@@ -306,7 +306,7 @@ func (s *local) consume(n int) {
 	s.size -= n
 	for len(s.queue) > 0 && n >= len(s.queue[0].data) {
 		n -= len(s.queue[0].data)
-		if s.queue = s.queue[1:]; s.sort != unix.SOCK_STREAM {
+		if s.queue = s.queue[1:]; s.sockType != unix.SOCK_STREAM {
 			break
 		}
 	}
@@ -322,36 +322,36 @@ func (s *local) send(b, to []byte) (int, syscall.Errno) {
 	case len(to) == 0 && other == nil:
 		return 0, unix.ENOTCONN
 	case len(to) == 0:
-	case s.sort != unix.SOCK_DGRAM && other == nil:
+	case s.sockType != unix.SOCK_DGRAM && other == nil:
 		return 0, unix.EOPNOTSUPP
-	case s.sort != unix.SOCK_DGRAM:
+	case s.sockType != unix.SOCK_DGRAM:
 		return 0, unix.EISCONN
 	default:
 		var err syscall.Errno
-		if other, err = s.at(to); err != 0 {
+		if other, err = s.lookupPeer(to); err != 0 {
 			return 0, err
 		}
 		if other.remote != nil && other.remote != s {
 			return 0, unix.EPERM
 		}
 	}
-	if s.sort != unix.SOCK_STREAM && s.err != 0 {
+	if s.sockType != unix.SOCK_STREAM && s.err != 0 {
 		return 0, s.failure()
 	}
 	switch {
-	case s.sort == unix.SOCK_DGRAM && other.closed:
+	case s.sockType == unix.SOCK_DGRAM && other.closed:
 		return 0, unix.ECONNREFUSED
 	case s.writeClosed || other.closed || other.readClosed:
 		return 0, unix.EPIPE
-	case s.sort != unix.SOCK_STREAM && len(b) > localBuffer:
+	case s.sockType != unix.SOCK_STREAM && len(b) > localBuffer:
 		return 0, unix.EMSGSIZE
 	case !other.hasSpace():
 		s.full = other
 		return 0, unix.EAGAIN
-	case s.sort == unix.SOCK_STREAM:
+	case s.sockType == unix.SOCK_STREAM:
 		b = b[:min(len(b), localBuffer-other.size)]
 	}
-	if len(b) > 0 || s.sort != unix.SOCK_STREAM {
+	if len(b) > 0 || s.sockType != unix.SOCK_STREAM {
 		other.queue = append(other.queue, unixMessage{slices.Clone(b), s.name})
 		other.size += len(b)
 		other.change.Broadcast()
@@ -360,7 +360,7 @@ func (s *local) send(b, to []byte) (int, syscall.Errno) {
 }
 
 func (s *local) shutdown(receiving, sending bool) syscall.Errno {
-	if s.sort != unix.SOCK_DGRAM && s.remote == nil && !s.listens {
+	if s.sockType != unix.SOCK_DGRAM && s.remote == nil && !s.listens {
 		return unix.ENOTCONN
 	}
 	s.readClosed, s.writeClosed = s.readClosed || receiving, s.writeClosed || sending
@@ -381,7 +381,7 @@ func (s *local) close() syscall.Errno {
 		c.close()
 	}
 	if s.remote != nil {
-		if len(s.queue) > 0 && s.sort != unix.SOCK_DGRAM {
+		if len(s.queue) > 0 && s.sockType != unix.SOCK_DGRAM {
 			s.remote.err = unix.ECONNRESET
 		}
 		s.remote.change.Broadcast()

@@ -11,8 +11,8 @@ import (
 	"tribune/sim/detrt"
 )
 
-// lock is an advisory lock on a range of a file. Most locks belong to an open file description, so a process can lock
-// itself out.
+// lock is an advisory lock on a range of a file. Most locks belong to an open file description, so two descriptions
+// in one process can conflict.
 type lock struct {
 	file      lockedFile
 	owner     *description // nil: the process, for F_SETLK
@@ -164,7 +164,7 @@ func (p *Process) lock(l lock, wait bool) syscall.Errno {
 	return 0
 }
 
-// unlock releases what the owner of l holds in its range.
+// unlock releases the locks that the owner of l holds in the range of l.
 func (p *Process) unlock(l lock) {
 	var rest []lock
 	for _, x := range p.locks {

@@ -14,7 +14,7 @@ import (
 // chooses.
 const (
 	firstAddress = uintptr(1) << 44
-	addresses    = uintptr(1) << 35 // per machine
+	addressSpace = uintptr(1) << 35 // per machine
 	page         = 4096
 )
 
@@ -41,23 +41,23 @@ func (r region) part(from, to uintptr) region {
 
 func roundUp(size uintptr) uintptr { return (size + page - 1) &^ (page - 1) }
 
-func (p *Process) lowest() uintptr { return firstAddress + uintptr(p.Number)*addresses }
+func (p *Process) baseAddress() uintptr { return firstAddress + uintptr(p.Number)*addressSpace }
 
-// owns reports whether a range lies in the machine's addresses.
+// owns reports whether a range lies in the machine's address range.
 func (p *Process) owns(at, size uintptr) bool {
-	return at >= p.lowest() && size <= addresses && at-p.lowest() <= addresses-size
+	return at >= p.baseAddress() && size <= addressSpace && at-p.baseAddress() <= addressSpace-size
 }
 
-// findFree returns the lowest address with room for size bytes.
+// findFree returns the lowest address with size free bytes.
 func (p *Process) findFree(size uintptr) (uintptr, syscall.Errno) {
-	at := p.lowest()
+	at := p.baseAddress()
 	for _, r := range p.regions {
 		if r.from-at >= size {
 			break
 		}
 		at = r.to
 	}
-	if size == 0 || !p.owns(at, size) { // 0 after an overflow
+	if size == 0 || !p.owns(at, size) { // size is 0 after an overflow
 		return 0, unix.ENOMEM
 	}
 	return at, 0
@@ -193,7 +193,7 @@ func mremap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EINVAL
 	}
 	if old == 0 {
-		return 0, p.refuseFeature(c, "copies of maps by a size of 0")
+		return 0, p.refuseFeature(c, "mremap with an old size of 0")
 	}
 	parts, all := p.within(at, old)
 	switch {
@@ -235,7 +235,7 @@ func mprotect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		}
 		r.cache.writable = true
 	}
-	return pass(p, c)
+	return passThrough(p, c)
 }
 
 // msync makes the range durable with MS_SYNC. Otherwise it has nothing to do, since maps are coherent with the page
@@ -263,12 +263,12 @@ func msync(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 func madvise(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	switch c.Args[2] {
 	case unix.MADV_DONTNEED:
-		return pass(p, c)
+		return passThrough(p, c)
 	case unix.MADV_NORMAL, unix.MADV_RANDOM, unix.MADV_SEQUENTIAL, unix.MADV_WILLNEED, unix.MADV_FREE, unix.MADV_COLD,
 		unix.MADV_PAGEOUT, unix.MADV_HUGEPAGE, unix.MADV_NOHUGEPAGE, unix.MADV_MERGEABLE, unix.MADV_UNMERGEABLE,
 		unix.MADV_DONTDUMP, unix.MADV_DODUMP, unix.MADV_DONTFORK, unix.MADV_DOFORK, unix.MADV_WIPEONFORK,
 		unix.MADV_KEEPONFORK, unix.MADV_POPULATE_READ, unix.MADV_POPULATE_WRITE:
-		return pass(p, c.Set(2, unix.MADV_NORMAL)) // checks the range
+		return passThrough(p, c.Set(2, unix.MADV_NORMAL)) // checks the range
 	case unix.MADV_REMOVE:
 		return 0, p.refuseFeature(c, "the advice MADV_REMOVE")
 	}
@@ -278,6 +278,6 @@ func madvise(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 // unmapAll frees all memory at the end of the process. Stores to maps of files reach the page cache.
 func (p *Process) unmapAll() {
 	if len(p.regions) > 0 {
-		p.unmap(p.lowest(), addresses)
+		p.unmap(p.baseAddress(), addressSpace)
 	}
 }

@@ -22,7 +22,7 @@ func sendto(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		func(b []byte) (int, syscall.Errno) { return t.send(b, to) }))
 }
 
-func (d *descriptor) receives(t socketObject, b []byte, flags uintptr) (r received, err syscall.Errno) {
+func (d *descriptor) receiveBlocking(t socketObject, b []byte, flags uintptr) (r received, err syscall.Errno) {
 	err = d.retryBlocking(false, flags&unix.MSG_DONTWAIT != 0, func() (e syscall.Errno) {
 		r, e = t.receive(b, flags&unix.MSG_PEEK != 0)
 		return e
@@ -35,8 +35,8 @@ func recvfrom(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	b := c.Room(1, c.Args[2])
-	r, err := d.receives(t, b, c.Args[3])
+	b := c.Buffer(1, c.Args[2])
+	r, err := d.receiveBlocking(t, b, c.Args[3])
 	if err != 0 {
 		return 0, err
 	}
@@ -50,7 +50,7 @@ func recvfrom(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 // which may move, so callers read them again after a call that may wait.
 func header(c detrt.Call) *unix.Msghdr { return (*unix.Msghdr)(c.Pointer(1)) }
 
-func pieces(c detrt.Call) []unix.Iovec {
+func messageVectors(c detrt.Call) []unix.Iovec {
 	if h := header(c); h.Iovlen > 0 {
 		return unsafe.Slice(h.Iov, h.Iovlen)
 	}
@@ -70,7 +70,8 @@ func sendmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if h := header(c); h.Name != nil {
 		to = append(to, unsafe.Slice(h.Name, h.Namelen)...)
 	}
-	return written(d.writeAll(gather(pieces(c)), c.Args[2]&unix.MSG_DONTWAIT != 0, func(b []byte) (int, syscall.Errno) {
+	dontWait := c.Args[2]&unix.MSG_DONTWAIT != 0
+	return written(d.writeAll(gather(messageVectors(c)), dontWait, func(b []byte) (int, syscall.Errno) {
 		if s, ok := t.(*inet); ok {
 			return s.sendFrom(b, from, to)
 		}
@@ -83,13 +84,13 @@ func recvmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err != 0 {
 		return 0, err
 	}
-	b := make([]byte, room(pieces(c)))
-	r, err := d.receives(t, b, c.Args[2])
+	b := make([]byte, totalLen(messageVectors(c)))
+	r, err := d.receiveBlocking(t, b, c.Args[2])
 	if err != 0 {
 		return 0, err
 	}
 	n := min(r.size, len(b))
-	scatter(pieces(c), b[:n])
+	scatter(messageVectors(c), b[:n])
 	h := header(c)
 	h.Flags = 0
 	if r.size > n {

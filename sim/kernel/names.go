@@ -55,7 +55,7 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if o := p.syntheticFile(l.name); o != nil {
 		return p.openSynthetic(o, flags)
 	}
-	old, _ := p.view.Open(l.name) // the disk reports an error again
+	old, _ := p.view.Open(l.name) // Disk.Open below returns the same error
 	if old != nil {
 		switch info := statOf(old); {
 		case !info.isDir() && flags&unix.O_DIRECTORY != 0:
@@ -75,7 +75,7 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func (p *Process) openSynthetic(o object, flags int) (uintptr, syscall.Errno) {
-	_, readOnly := o.(*fixed)
+	_, readOnly := o.(*staticFile)
 	switch {
 	case flags&(unix.O_CREAT|unix.O_EXCL) == unix.O_CREAT|unix.O_EXCL:
 		return 0, unix.EEXIST
@@ -87,7 +87,7 @@ func (p *Process) openSynthetic(o object, flags int) (uintptr, syscall.Errno) {
 	return p.add(o, flags), 0
 }
 
-// resolveNew resolves the name of a new entry. Only that of a directory may end with a slash.
+// resolveNew resolves the name of a new entry. Only a directory's name may end with a slash.
 func (p *Process) resolveNew(c detrt.Call, dir, name int, isDir bool) (string, syscall.Errno) {
 	l, err := p.locate(c, dir, name, entry)
 	if err != 0 {
@@ -242,15 +242,15 @@ func truncate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func chdir(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	return 0, p.change(p.lookupAt(inCwd(c), 0))
+	return 0, p.setCwd(p.lookupAt(inCwd(c), 0))
 }
 
 func fchdir(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	return 0, p.change(p.lookupDescriptor(c))
+	return 0, p.setCwd(p.lookupDescriptor(c))
 }
 
-// change makes the result of a lookup the working directory.
-func (p *Process) change(info fileStat, dir *simdisk.File, err syscall.Errno) syscall.Errno {
+// setCwd makes the result of a lookup the working directory.
+func (p *Process) setCwd(info fileStat, dir *simdisk.File, err syscall.Errno) syscall.Errno {
 	switch {
 	case err != 0:
 		return err

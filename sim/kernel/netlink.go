@@ -21,7 +21,7 @@ func (n *netlink) close() syscall.Errno                { return 0 }
 func (n *netlink) bind([]byte) syscall.Errno           { return 0 }
 func (n *netlink) kind() int32                         { return unix.SOCK_RAW }
 
-func (n *netlink) own() []byte {
+func (n *netlink) localAddr() []byte {
 	b := make([]byte, unix.SizeofSockaddrNetlink)
 	binary.NativeEndian.PutUint16(b, unix.AF_NETLINK)
 	binary.NativeEndian.PutUint32(b[4:], pid)
@@ -43,14 +43,14 @@ func (n *netlink) receive(b []byte, peek bool) (received, syscall.Errno) {
 	return r, 0
 }
 
-// send takes a request: a header with its type in bytes 4 and 5, and its sequence number in bytes 8
+// send handles a request: a header with its type in bytes 4 and 5, and its sequence number in bytes 8
 // to 11.
 func (n *netlink) send(b, _ []byte) (int, syscall.Errno) {
 	if len(b) < unix.SizeofNlMsghdr {
 		return 0, unix.EINVAL
 	}
 	a := netlinkReply{sequence: binary.NativeEndian.Uint32(b[8:])}
-	own, _ := n.process.Net.Addrs() // never fails
+	addrs, _ := n.process.Net.Addrs() // never fails
 	loopback := []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
 	switch binary.NativeEndian.Uint16(b[4:]) {
 	case unix.RTM_GETLINK:
@@ -59,7 +59,7 @@ func (n *netlink) send(b, _ []byte) (int, syscall.Errno) {
 		a.link(2, "eth0", up|unix.IFF_BROADCAST|unix.IFF_MULTICAST)
 	case unix.RTM_GETADDR:
 		a.addresses(1, loopback)
-		a.addresses(2, own)
+		a.addresses(2, addrs)
 	}
 	a.message(unix.NLMSG_DONE, make([]byte, 4))
 	n.reply = a.all

@@ -17,19 +17,18 @@ import (
 // optionID identifies an option of a socket.
 type optionID struct{ level, number int32 }
 
-func general(number int32) optionID { return optionID{unix.SOL_SOCKET, number} }
-func tcp(number int32) optionID     { return optionID{unix.IPPROTO_TCP, number} }
-func ip(number int32) optionID      { return optionID{unix.IPPROTO_IP, number} }
-func ipv6(number int32) optionID    { return optionID{unix.IPPROTO_IPV6, number} }
+func solSocket(number int32) optionID { return optionID{unix.SOL_SOCKET, number} }
+func tcp(number int32) optionID       { return optionID{unix.IPPROTO_TCP, number} }
+func ip(number int32) optionID        { return optionID{unix.IPPROTO_IP, number} }
+func ipv6(number int32) optionID      { return optionID{unix.IPPROTO_IPV6, number} }
 
-// option describes an option with an integer value. Options that are missing from the table are refused too.
+// option describes an option with an integer value. Options that are missing from the table are refused.
 type option struct {
 	optionID
 	name    string
 	support support
 	initial int32
-	// accept returns the value that the socket gets, or false if the given one is invalid. If it is nil, the socket
-	// gets the given one.
+	// accept validates a value and returns the value to store. If accept is nil, any value is stored unchanged.
 	accept func(int32) (int32, bool)
 	apply  func(o *simnet.Options, value int) // for IP sockets; nil: the kernel reads the value itself
 }
@@ -40,24 +39,24 @@ func between(low, high int32) func(int32) (int32, bool) {
 	return func(v int32) (int32, bool) { return v, low <= v && v <= high }
 }
 
-// defaultBuffer is the default and the maximum that a program may ask for (net.core.rmem_default, rmem_max).
+// defaultBuffer is the default and the maximum that a program may request (net.core.rmem_default, rmem_max).
 const defaultBuffer = 208 << 10
 
 // buffer doubles a size, as Linux does.
-func buffer(least int32) func(int32) (int32, bool) {
-	return func(v int32) (int32, bool) { return max(2*int32(min(uint32(v), defaultBuffer)), least), true }
+func buffer(minimum int32) func(int32) (int32, bool) {
+	return func(v int32) (int32, bool) { return max(2*int32(min(uint32(v), defaultBuffer)), minimum), true }
 }
 
 var options = []option{
-	{general(unix.SO_KEEPALIVE), "SO_KEEPALIVE", simulated, 0, boolean,
+	{solSocket(unix.SO_KEEPALIVE), "SO_KEEPALIVE", simulated, 0, boolean,
 		func(o *simnet.Options, v int) { o.Keepalive = v != 0 }},
-	{general(unix.SO_REUSEADDR), "SO_REUSEADDR", simulated, 0, boolean,
+	{solSocket(unix.SO_REUSEADDR), "SO_REUSEADDR", simulated, 0, boolean,
 		func(o *simnet.Options, v int) { o.ReuseAddr = v != 0 }},
-	{general(unix.SO_REUSEPORT), "SO_REUSEPORT", simulated, 0, boolean,
+	{solSocket(unix.SO_REUSEPORT), "SO_REUSEPORT", simulated, 0, boolean,
 		func(o *simnet.Options, v int) { o.ReusePort = v != 0 }},
-	{general(unix.SO_RCVBUF), "SO_RCVBUF", simulated, defaultBuffer, buffer(2304),
+	{solSocket(unix.SO_RCVBUF), "SO_RCVBUF", simulated, defaultBuffer, buffer(2304),
 		func(o *simnet.Options, v int) { o.ReceiveBuffer = v }},
-	{general(unix.SO_SNDBUF), "SO_SNDBUF", simulated, defaultBuffer, buffer(4608),
+	{solSocket(unix.SO_SNDBUF), "SO_SNDBUF", simulated, defaultBuffer, buffer(4608),
 		func(o *simnet.Options, v int) { o.SendBuffer = v }},
 	{tcp(unix.TCP_KEEPIDLE), "TCP_KEEPIDLE", simulated, 7200, between(1, math.MaxInt16),
 		func(o *simnet.Options, v int) { o.KeepIdle = time.Duration(v) * time.Second }},
@@ -71,8 +70,8 @@ var options = []option{
 	{ipv6(unix.IPV6_RECVPKTINFO), "IPV6_RECVPKTINFO", simulated, 0, boolean, nil},
 	{ipv6(unix.IPV6_V6ONLY), "IPV6_V6ONLY", simulated, 0, boolean, nil},
 
-	{general(unix.SO_BROADCAST), "SO_BROADCAST", inert, 0, boolean, nil},
-	{general(unix.SO_PRIORITY), "SO_PRIORITY", inert, 0, nil, nil},
+	{solSocket(unix.SO_BROADCAST), "SO_BROADCAST", inert, 0, boolean, nil},
+	{solSocket(unix.SO_PRIORITY), "SO_PRIORITY", inert, 0, nil, nil},
 	{tcp(unix.TCP_NODELAY), "TCP_NODELAY", inert, 0, boolean, nil},
 	{tcp(unix.TCP_QUICKACK), "TCP_QUICKACK", inert, 1, boolean, nil},
 	{tcp(unix.TCP_FASTOPEN), "TCP_FASTOPEN", inert, 0, between(0, math.MaxInt32), nil},
@@ -88,12 +87,12 @@ var options = []option{
 	{ipv6(unix.IPV6_MULTICAST_LOOP), "IPV6_MULTICAST_LOOP", inert, 1, boolean, nil},
 	{ipv6(unix.IPV6_MULTICAST_HOPS), "IPV6_MULTICAST_HOPS", inert, 1, nil, nil},
 
-	{optionID: general(unix.SO_BINDTODEVICE), name: "SO_BINDTODEVICE", support: refused},
-	{optionID: general(unix.SO_MARK), name: "SO_MARK", support: refused},
-	{optionID: general(unix.SO_PASSCRED), name: "SO_PASSCRED", support: refused},
-	{optionID: general(unix.SO_RCVLOWAT), name: "SO_RCVLOWAT", support: refused},
-	{optionID: general(unix.SO_TIMESTAMP), name: "SO_TIMESTAMP", support: refused},
-	{optionID: general(unix.SO_ZEROCOPY), name: "SO_ZEROCOPY", support: refused},
+	{optionID: solSocket(unix.SO_BINDTODEVICE), name: "SO_BINDTODEVICE", support: refused},
+	{optionID: solSocket(unix.SO_MARK), name: "SO_MARK", support: refused},
+	{optionID: solSocket(unix.SO_PASSCRED), name: "SO_PASSCRED", support: refused},
+	{optionID: solSocket(unix.SO_RCVLOWAT), name: "SO_RCVLOWAT", support: refused},
+	{optionID: solSocket(unix.SO_TIMESTAMP), name: "SO_TIMESTAMP", support: refused},
+	{optionID: solSocket(unix.SO_ZEROCOPY), name: "SO_ZEROCOPY", support: refused},
 	{optionID: tcp(unix.TCP_CONGESTION), name: "TCP_CONGESTION", support: refused},
 	{optionID: tcp(unix.TCP_CORK), name: "TCP_CORK", support: refused},
 	{optionID: tcp(unix.TCP_DEFER_ACCEPT), name: "TCP_DEFER_ACCEPT", support: refused},
@@ -180,7 +179,7 @@ func setsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.ENOPROTOOPT
 	case !hasLevel(t, id.level):
 		return 0, unix.EOPNOTSUPP
-	case id == general(unix.SO_LINGER):
+	case id == solSocket(unix.SO_LINGER):
 		l, err := optionValue[unix.Linger](c)
 		if err != 0 {
 			return 0, err
@@ -189,16 +188,16 @@ func setsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			return 0, p.refuseFeature(c, "the socket option SO_LINGER with a time")
 		}
 		if d.settings.linger = (unix.Linger{Onoff: l.Onoff}); isInet {
-			s.Abrupt(l.Onoff != 0)
+			s.SetResetOnClose(l.Onoff != 0)
 		}
 		return 0, 0
-	case id == general(unix.SO_RCVTIMEO), id == general(unix.SO_SNDTIMEO):
+	case id == solSocket(unix.SO_RCVTIMEO), id == solSocket(unix.SO_SNDTIMEO):
 		v, err := optionValue[unix.Timeval](c)
 		if err == 0 && (v.Usec < 0 || v.Usec >= 1e6) {
 			err = unix.EDOM
 		}
 		if err == 0 {
-			d.settings.timeouts[limit(id.number == unix.SO_SNDTIMEO)] = time.Duration(v.Nano())
+			d.settings.timeouts[direction(id.number == unix.SO_SNDTIMEO)] = time.Duration(v.Nano())
 		}
 		return 0, err
 	default:
@@ -227,7 +226,7 @@ func (p *Process) setInteger(c detrt.Call, d *descriptor, id optionID) syscall.E
 	d.settings.set(id, value)
 	switch {
 	case id == ipv6(unix.IPV6_V6ONLY):
-		s.only = value != 0
+		s.v6only = value != 0
 	case isInet && o.apply != nil:
 		all := s.Options()
 		o.apply(&all, int(value))
@@ -236,7 +235,7 @@ func (p *Process) setInteger(c detrt.Call, d *descriptor, id optionID) syscall.E
 	return 0
 }
 
-// putOption returns a value from getsockopt, or as much of it as there is room for.
+// putOption writes the result of getsockopt to the caller's buffer, truncated to its size.
 func putOption[T any](c detrt.Call, value T) {
 	size := min(uint32(unsafe.Sizeof(value)), *(*uint32)(c.Pointer(4)))
 	c.Write(3, unsafe.Slice((*byte)(unsafe.Pointer(&value)), size))
@@ -253,26 +252,26 @@ func getsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EOPNOTSUPP
 	}
 	switch id {
-	case general(unix.SO_ERROR):
+	case solSocket(unix.SO_ERROR):
 		putOption(c, int32(t.failure()))
-	case general(unix.SO_TYPE):
+	case solSocket(unix.SO_TYPE):
 		putOption(c, t.kind())
-	case general(unix.SO_DOMAIN):
-		putOption(c, int32(addressFamily(t.own())))
-	case general(unix.SO_PROTOCOL):
+	case solSocket(unix.SO_DOMAIN):
+		putOption(c, int32(addressFamily(t.localAddr())))
+	case solSocket(unix.SO_PROTOCOL):
 		putOption(c, protocolOf(t))
-	case general(unix.SO_ACCEPTCONN):
+	case solSocket(unix.SO_ACCEPTCONN):
 		var listens int32
 		if t.listening() {
 			listens = 1
 		}
 		putOption(c, listens)
-	case general(unix.SO_PEERCRED):
+	case solSocket(unix.SO_PEERCRED):
 		putOption(c, unix.Ucred{Pid: pid, Uid: user, Gid: user})
-	case general(unix.SO_LINGER):
+	case solSocket(unix.SO_LINGER):
 		putOption(c, d.settings.linger)
-	case general(unix.SO_RCVTIMEO), general(unix.SO_SNDTIMEO):
-		putOption(c, unix.NsecToTimeval(int64(d.settings.timeouts[limit(id.number == unix.SO_SNDTIMEO)])))
+	case solSocket(unix.SO_RCVTIMEO), solSocket(unix.SO_SNDTIMEO):
+		putOption(c, unix.NsecToTimeval(int64(d.settings.timeouts[direction(id.number == unix.SO_SNDTIMEO)])))
 	case tcp(unix.TCP_INFO):
 		putOption(c, tcpInfo(t.(*inet).Status()))
 	default:

@@ -34,7 +34,7 @@ func (p *Process) cacheOf(r *regular) *pageCache {
 	return c
 }
 
-// release drops a reference. After the last one, the disk has all stores.
+// release drops a reference. Dropping the last one writes all stores to the disk's page cache.
 func (c *pageCache) release() {
 	if c.refs--; c.refs > 0 {
 		return

@@ -18,17 +18,17 @@ const cwd = ^uintptr(-unix.AT_FDCWD - 1)
 // removedDir stands for the name of a removed directory. No file can have it, so everything below it is missing.
 const removedDir = "/\x00"
 
-// lastPart says how to resolve the last part of a path, see path_resolution(7).
+// lastPart specifies how to resolve the last part of a path, see path_resolution(7).
 type lastPart uint8
 
 const (
 	follow   lastPart = iota // follow a symbolic link
-	noFollow                 // only if the path ends with a slash
+	noFollow                 // follow a symbolic link only if the path ends with a slash
 	create                   // follow a symbolic link, and reject a slash at the end
 	entry                    // never follow: the call changes the entry of a directory
 )
 
-// followUnless returns noFollow if the flags of a call have a bit.
+// followUnless returns noFollow if bit is set in flags, and follow otherwise.
 func followUnless(flags, bit uintptr) lastPart {
 	if flags&bit != 0 {
 		return noFollow
@@ -46,7 +46,7 @@ type location struct {
 // dots reports whether the path names a directory without naming its entry.
 func (l location) dots() bool { return l.last == "." || l.last == ".." || l.last == "" }
 
-// locate resolves a name in a directory, both arguments of a call.
+// locate resolves the name in argument name of a call, relative to the directory in argument dir.
 func (p *Process) locate(c detrt.Call, dir, name int, how lastPart) (location, syscall.Errno) {
 	text := c.Text(name)
 	if text == "" {
@@ -127,7 +127,8 @@ func (p *Process) isDirectory(name string) syscall.Errno {
 	return err
 }
 
-// peek returns the metadata of a name on the disk. Unlike lookup it is no operation of the disk, and has no faults.
+// peek returns the metadata of a name on the disk. Unlike lookup it is not a disk operation, so faults do not
+// affect it.
 func (p *Process) peek(name string) (fileStat, syscall.Errno) {
 	f, err := p.view.Open(name)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// The capacity of a pipe in bytes, at first and at most.
+// The initial and the maximum capacity of a pipe, in bytes.
 const (
 	pipeSize    = 64 << 10
 	maxPipeSize = 1 << 20
@@ -20,26 +20,26 @@ const (
 type pipe struct {
 	data             []byte
 	size             int // capacity
-	needs            int // room for the last write that did not fit
+	needs            int // size of the last atomic write that did not fit
 	readers, writers int
 	change           deadline.Signal
 }
 
-// end is one end of a pipe.
-type end struct {
+// pipeEnd is one end of a pipe.
+type pipeEnd struct {
 	*pipe
 	writes bool
 }
 
 func pipe2(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	both := &pipe{size: pipeSize, readers: 1, writers: 1}
+	shared := &pipe{size: pipeSize, readers: 1, writers: 1}
 	flags := int(int32(c.Args[1]))
-	from, to := p.add(&end{both, false}, unix.O_RDONLY|flags), p.add(&end{both, true}, unix.O_WRONLY|flags)
+	from, to := p.add(&pipeEnd{shared, false}, unix.O_RDONLY|flags), p.add(&pipeEnd{shared, true}, unix.O_WRONLY|flags)
 	put(c, 0, [2]int32{int32(from), int32(to)})
 	return 0, 0
 }
 
-func (e *end) read(b []byte) (int, syscall.Errno) {
+func (e *pipeEnd) read(b []byte) (int, syscall.Errno) {
 	switch {
 	case len(e.data) > 0:
 		n := copy(b, e.data)
@@ -52,7 +52,7 @@ func (e *end) read(b []byte) (int, syscall.Errno) {
 	return 0, unix.EAGAIN
 }
 
-func (e *end) write(b []byte) (int, syscall.Errno) {
+func (e *pipeEnd) write(b []byte) (int, syscall.Errno) {
 	n := min(len(b), e.size-len(e.data))
 	switch {
 	case len(b) == 0:
@@ -71,7 +71,7 @@ func (e *end) write(b []byte) (int, syscall.Errno) {
 	return n, 0
 }
 
-func (e *end) ready(write bool) <-chan struct{} {
+func (e *pipeEnd) ready(write bool) <-chan struct{} {
 	if write && (e.readers == 0 || e.size-len(e.data) >= max(e.needs, 1)) || !write && (e.writers == 0 || len(e.data) > 0) {
 		return nil
 	}
@@ -92,10 +92,10 @@ func (p *pipe) resize(wanted uint32) syscall.Errno {
 	return 0
 }
 
-func (e *end) unread() int    { return len(e.data) }
-func (e *end) stat() fileStat { return fileStat{mode: unix.S_IFIFO | 0o600} }
+func (e *pipeEnd) unread() int    { return len(e.data) }
+func (e *pipeEnd) stat() fileStat { return fileStat{mode: unix.S_IFIFO | 0o600} }
 
-func (e *end) close() syscall.Errno {
+func (e *pipeEnd) close() syscall.Errno {
 	if e.writes {
 		e.writers--
 	} else {

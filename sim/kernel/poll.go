@@ -9,8 +9,8 @@ import (
 	"tribune/sim/detrt"
 )
 
-// polled handles the calls that package internal/poll makes to the runtime's poller.
-func polled(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+// handlePoll handles the calls that package internal/poll makes to the runtime's poller.
+func handlePoll(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if c.Number == detrt.Spawn {
 		return spawn(p, c)
 	}
@@ -26,8 +26,8 @@ func polled(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		}
 	case detrt.PollUnblock:
 		d.closing = true
-		for i := range d.limits {
-			d.limits[i].In(-1) // ends all waits
+		for i := range d.deadlines {
+			d.deadlines[i].In(-1) // ends all waits
 		}
 	case detrt.PollReset:
 		return d.state(write), 0
@@ -36,15 +36,15 @@ func polled(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case detrt.PollDeadline:
 		for i, mode := range []uintptr{'r', 'w'} {
 			if c.Args[1] == mode || c.Args[1] == 'r'+'w' {
-				d.limits[i].In(time.Duration(c.Args[2]))
+				d.deadlines[i].In(time.Duration(c.Args[2]))
 			}
 		}
 	}
 	return 0, 0
 }
 
-// limit returns the index of a direction's deadline in descriptor.limits.
-func limit(write bool) int {
+// direction returns the index of a direction's deadline in descriptor.deadlines.
+func direction(write bool) int {
 	if write {
 		return 1
 	}
@@ -56,7 +56,7 @@ func (d *descriptor) state(write bool) uintptr {
 	if d.closing {
 		return detrt.PollClosing
 	}
-	if d.limits[limit(write)].Passed() {
+	if d.deadlines[direction(write)].Passed() {
 		return detrt.PollTimeout
 	}
 	return detrt.PollReady
@@ -74,7 +74,7 @@ func (d *descriptor) wait(write bool) uintptr {
 		}
 		select {
 		case <-wait:
-		case <-d.limits[limit(write)].Wait():
+		case <-d.deadlines[direction(write)].Wait():
 		}
 	}
 }

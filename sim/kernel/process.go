@@ -72,7 +72,7 @@ func (p *Process) kill(to int, s syscall.Signal) syscall.Errno {
 		return unix.ESRCH
 	case s == 0:
 	case command != nil:
-		command.signaled()
+		command.cancel()
 		if s == unix.SIGKILL {
 			command.kill()
 		}

@@ -22,10 +22,10 @@ type Refusal struct {
 	Call    string  // such as openat /etc/passwd
 	Through string  // the function of the standard library that the program called, such as os.ReadFile
 	Callers []Frame // innermost first, without the standard library and the simulator
-	Instead string  // the feature that the simulated machine lacks
+	Instead string  // a sentence that names the feature that the simulated machine lacks
 }
 
-// Frame is a place in the program or in one of its libraries.
+// Frame is a call site in the program or in one of its libraries.
 type Frame struct {
 	Function string
 	Place    string // file:line
@@ -47,7 +47,7 @@ func (r *Refusal) Error() string {
 
 // refuse ends the run with an error that names the call and its caller.
 func (p *Process) refuse(c detrt.Call) (uintptr, syscall.Errno) {
-	return 0, p.refuseFeature(c, cmp.Or(calls[c.Number].lacks, "such a call"))
+	return 0, p.refuseFeature(c, cmp.Or(calls[c.Number].feature, "such a call"))
 }
 
 // refuseFeature is refuse for a call that uses a feature, such as a flag, which is not simulated.
@@ -108,7 +108,7 @@ func callers(dump string, modules []string) (through string, program []Frame) {
 				program = append(program, Frame{strings.ReplaceAll(f.Function, dot, "."), f.Place})
 			}
 		}
-		goroutine = starter(dump, goroutine)
+		goroutine = creator(dump, goroutine)
 	}
 	return through, program
 }
@@ -121,8 +121,8 @@ func standard(pkg string, modules []string) bool {
 		!slices.ContainsFunc(modules, func(module string) bool { return within(pkg, module) })
 }
 
-// starter returns the part of a dump for the goroutine that started another one.
-func starter(dump, goroutine string) string {
+// creator returns the part of a dump for the goroutine that started another one.
+func creator(dump, goroutine string) string {
 	_, number, ok := strings.Cut(goroutine, " in goroutine ")
 	if !ok {
 		return ""
@@ -147,9 +147,9 @@ func frames(goroutine string) (list []Frame) {
 // function is named after the caller: main.run.ReadFile.1 in os/file.go is os.ReadFile. With
 // -trimpath, files of the library have no directory before their import path.
 func (f *Frame) inlined(library string, modules []string) {
-	file, is := strings.CutPrefix(f.Place, library)
+	file, ok := strings.CutPrefix(f.Place, library)
 	pkg := path.Dir(file)
-	if !is || path.IsAbs(file) || !standard(pkg, modules) || packageOf(f.Function) == pkg {
+	if !ok || path.IsAbs(file) || !standard(pkg, modules) || packageOf(f.Function) == pkg {
 		return
 	}
 	parts := strings.Split(f.Function, ".")

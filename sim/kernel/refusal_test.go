@@ -6,7 +6,7 @@ import (
 )
 
 func TestCallers(t *testing.T) {
-	const door = `goroutine 7 [running, synctest bubble 1, node a]:
+	const prefix = `goroutine 7 [running, synctest bubble 1, node a]:
 tribune/sim/kernel.stacks(...)
 	/tribune/sim/kernel/refusal.go:60
 syscall.simSyscall(0x101, 0xffffffffffffff9c)
@@ -20,7 +20,7 @@ syscall.Syscall6(...)
 		through string
 		program []Frame
 	}{
-		"library": {door + `os.OpenFile({0xc000012345, 0x4}, 0x0)
+		"library": {prefix + `os.OpenFile({0xc000012345, 0x4}, 0x0)
 	/go/src/os/file.go:410 +0x3e
 gopkg.in/yaml%2ev3.(*parser).read(0xc000012345, {0x1, 0x2})
 	/mod/gopkg.in/yaml.v3@v3.0.1/a folder/yaml.go:12 +0x3e
@@ -34,7 +34,7 @@ created by tribune/sim.(*Node).Start in goroutine 1
 			{"gopkg.in/yaml.v3.(*parser).read", "/mod/gopkg.in/yaml.v3@v3.0.1/a folder/yaml.go:12"},
 			{"example.com/mine.Run.func1", "/home/me/mine/run.go:31"},
 		}},
-		"a goroutine of the standard library": {door + `net/http.(*Transport).dialConnFor(0xc0001, 0xc0002)
+		"a goroutine of the standard library": {prefix + `net/http.(*Transport).dialConnFor(0xc0001, 0xc0002)
 	/go/src/net/http/transport.go:1500 +0x3e
 created by net/http.(*Transport).startDialConnForLocked in goroutine 9
 	/go/src/net/http/transport.go:1480 +0x3e
@@ -51,12 +51,12 @@ net/http.Get(...)
 main.ask(0x1)
 	/home/me/main.go:8 +0x3e
 `, "net/http.Get", []Frame{{"main.ask", "/home/me/main.go:8"}}},
-		"a function of the standard library as a goroutine": {door + `net/http.ListenAndServe({0x1, 0x2}, {0x0, 0x0})
+		"a function of the standard library as a goroutine": {prefix + `net/http.ListenAndServe({0x1, 0x2}, {0x0, 0x0})
 	/go/src/net/http/server.go:3600 +0x3e
 created by example.com/mine_test.start in goroutine 3
 	/home/me/mine/run_test.go:5 +0x3e
 `, "net/http.ListenAndServe", []Frame{{"example.com/mine_test.start", "/home/me/mine/run_test.go:5"}}},
-		"nobody": {door, "syscall.Syscall6", nil},
+		"no caller": {prefix, "syscall.Syscall6", nil},
 	} {
 		through, program := callers(c.dump, modules)
 		if through != c.through || !reflect.DeepEqual(program, c.program) {

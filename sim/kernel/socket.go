@@ -14,7 +14,7 @@ import (
 // socketObject is a socket. Addresses are encoded as in struct sockaddr.
 type socketObject interface {
 	object
-	bind(own []byte) syscall.Errno
+	bind(address []byte) syscall.Errno
 	listen(backlog int) syscall.Errno
 	listening() bool
 	// accept and connect never wait. If connect returns EINPROGRESS, the socket becomes ready for
@@ -22,10 +22,10 @@ type socketObject interface {
 	accept() (socketObject, syscall.Errno)
 	connect(to []byte) syscall.Errno
 	shutdown(receiving, sending bool) syscall.Errno
-	own() []byte
+	localAddr() []byte
 	peer() []byte // nil if not connected
 	send(b, to []byte) (int, syscall.Errno)
-	receive(b []byte, peek bool) (received, syscall.Errno) // with peek the data stays for the next call
+	receive(b []byte, peek bool) (received, syscall.Errno) // peek leaves the data in the queue
 	kind() int32                                           // such as SOCK_STREAM
 	failure() syscall.Errno                                // SO_ERROR
 }
@@ -55,13 +55,13 @@ func socket(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case domain == unix.AF_NETLINK && protocol == unix.NETLINK_ROUTE:
 		return p.add(&netlink{process: p}, flags), 0
 	case domain == unix.AF_UNIX && localKind(kind):
-		return p.add(&local{process: p, sort: int32(kind)}, flags), 0
+		return p.add(&local{process: p, sockType: int32(kind)}, flags), 0
 	case internet && kind == unix.SOCK_STREAM && (protocol == 0 || protocol == unix.IPPROTO_TCP):
 		return p.add(&inet{Endpoint: p.Net.NewEndpoint(false), ipv6: domain == unix.AF_INET6}, flags), 0
 	case internet && kind == unix.SOCK_DGRAM && (protocol == 0 || protocol == unix.IPPROTO_UDP):
 		return p.add(&inet{Endpoint: p.Net.NewEndpoint(true), ipv6: domain == unix.AF_INET6}, flags), 0
 	case internet && kind == unix.SOCK_RAW:
-		return 0, unix.EPERM // only root may
+		return 0, unix.EPERM // raw sockets require root
 	}
 	return p.refuse(c)
 }
@@ -84,8 +84,8 @@ func writeAddress(c detrt.Call, arg, length int, a []byte) {
 	if c.Args[arg] == 0 || c.Args[length] == 0 {
 		return
 	}
-	room := *(*uint32)(c.Pointer(length))
-	c.Write(arg, a[:min(uint32(len(a)), room)])
+	capacity := *(*uint32)(c.Pointer(length))
+	c.Write(arg, a[:min(uint32(len(a)), capacity)])
 	put(c, length, uint32(len(a)))
 }
 
@@ -153,7 +153,7 @@ func connect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 func getsockname(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	t, _, err := p.socketObject(c)
 	if err == 0 {
-		writeAddress(c, 1, 2, t.own())
+		writeAddress(c, 1, 2, t.localAddr())
 	}
 	return 0, err
 }

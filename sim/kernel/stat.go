@@ -82,7 +82,7 @@ func (f fileStat) linux() unix.Stat_t {
 		Dev: 1, Ino: f.inode + 1, Mode: f.mode, Uid: user, Gid: user, Size: f.size, Blksize: page, Blocks: f.space / block,
 		Atim: timespec(f.accessed), Mtim: timespec(f.modified), Ctim: timespec(f.changed),
 	}
-	count(&s.Nlink, 1+f.links)
+	setCount(&s.Nlink, 1+f.links)
 	return s
 }
 
@@ -94,5 +94,5 @@ func timespec(t time.Time) unix.Timespec {
 	return unix.Timespec{Sec: t.Unix(), Nsec: int64(t.Nanosecond())}
 }
 
-// count sets a number. Its type depends on the architecture.
-func count[T uint32 | uint64](to *T, n int) { *to = T(n) }
+// setCount sets a field whose type depends on the architecture.
+func setCount[T uint32 | uint64](to *T, n int) { *to = T(n) }

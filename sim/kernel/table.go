@@ -20,9 +20,9 @@ var handlers = [...]handler{
 	unix.SYS_PREAD64:    pread,
 	unix.SYS_PWRITE64:   pwrite,
 	unix.SYS_LSEEK:      seek,
-	unix.SYS_CLOSE:      closing,
+	unix.SYS_CLOSE:      closeFD,
 	unix.SYS_DUP:        dup,
-	unix.SYS_FCNTL:      control,
+	unix.SYS_FCNTL:      fcntl,
 	unix.SYS_IOCTL:      ioctl,
 	unix.SYS_FSTAT:      fstat,
 	unix.SYS_FSYNC:      fsync,
@@ -35,12 +35,12 @@ var handlers = [...]handler{
 	unix.SYS_GETDENTS64: getdents,
 
 	// Packages os and net work without these calls.
-	unix.SYS_SENDFILE:        missing,
+	unix.SYS_SENDFILE:        notImplemented,
 	unix.SYS_SPLICE:          unsupportedSplice,
-	unix.SYS_COPY_FILE_RANGE: missing,
-	unix.SYS_OPENAT2:         missing,
-	unix.SYS_PIDFD_OPEN:      missing,
-	unix.SYS_WAITID:          missing,
+	unix.SYS_COPY_FILE_RANGE: notImplemented,
+	unix.SYS_OPENAT2:         notImplemented,
+	unix.SYS_PIDFD_OPEN:      notImplemented,
+	unix.SYS_WAITID:          notImplemented,
 
 	unix.SYS_OPENAT:            openat,
 	unix.SYS_NEWFSTATAT:        fstatat,
@@ -78,8 +78,8 @@ var handlers = [...]handler{
 	unix.SYS_MSYNC:    msync,
 	unix.SYS_MADVISE:  madvise,
 	unix.SYS_MPROTECT: mprotect,
-	unix.SYS_MLOCK:    nothing,
-	unix.SYS_MUNLOCK:  nothing,
+	unix.SYS_MLOCK:    noop,
+	unix.SYS_MUNLOCK:  noop,
 
 	unix.SYS_SOCKET:      socket,
 	unix.SYS_SOCKETPAIR:  socketpair,
@@ -97,17 +97,17 @@ var handlers = [...]handler{
 	unix.SYS_SENDMSG:     sendmsg,
 	unix.SYS_RECVMSG:     recvmsg,
 
-	unix.SYS_GETPID:          number(pid),
-	unix.SYS_GETTID:          number(pid),
-	unix.SYS_GETPPID:         number(ppid),
-	unix.SYS_GETPGID:         number(pid),
-	unix.SYS_GETUID:          number(user),
-	unix.SYS_GETEUID:         number(user),
-	unix.SYS_GETGID:          number(user),
-	unix.SYS_GETEGID:         number(user),
-	unix.SYS_GETGROUPS:       nothing,
-	unix.SYS_SETPGID:         nothing,
-	unix.SYS_SETPRIORITY:     nothing,
+	unix.SYS_GETPID:          constant(pid),
+	unix.SYS_GETTID:          constant(pid),
+	unix.SYS_GETPPID:         constant(ppid),
+	unix.SYS_GETPGID:         constant(pid),
+	unix.SYS_GETUID:          constant(user),
+	unix.SYS_GETEUID:         constant(user),
+	unix.SYS_GETGID:          constant(user),
+	unix.SYS_GETEGID:         constant(user),
+	unix.SYS_GETGROUPS:       noop,
+	unix.SYS_SETPGID:         noop,
+	unix.SYS_SETPRIORITY:     noop,
 	unix.SYS_UNAME:           uname,
 	unix.SYS_SYSINFO:         sysinfo,
 	unix.SYS_GETRUSAGE:       getrusage,
@@ -118,7 +118,7 @@ var handlers = [...]handler{
 	unix.SYS_GETTIMEOFDAY:    gettimeofday,
 	unix.SYS_NANOSLEEP:       nanosleep,
 	unix.SYS_CLOCK_NANOSLEEP: clockNanosleep,
-	unix.SYS_SCHED_YIELD:     nothing,
+	unix.SYS_SCHED_YIELD:     noop,
 	unix.SYS_EXIT_GROUP:      exit,
 	unix.SYS_KILL:            kill,
 	unix.SYS_TGKILL:          tgkill,
@@ -126,23 +126,22 @@ var handlers = [...]handler{
 	unix.SYS_WAIT4:           wait4,
 }
 
-// number returns a handler that returns n.
-func number(n uintptr) handler {
+// constant returns a handler that returns n.
+func constant(n uintptr) handler {
 	return func(*Process, detrt.Call) (uintptr, syscall.Errno) { return n, 0 }
 }
 
-// nothing handles calls that have no effect here.
-func nothing(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, 0 }
+// noop handles calls that have no effect here.
+func noop(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, 0 }
 
-// missing fails like an older kernel that does not have the call. Callers then use another
-// method.
-func missing(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, unix.ENOSYS }
+// notImplemented fails like an older kernel that does not have the call. Callers then fall back to other calls.
+func notImplemented(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, unix.ENOSYS }
 
 // unsupportedSplice handles splice as for files that do not support it.
 func unsupportedSplice(*Process, detrt.Call) (uintptr, syscall.Errno) { return 0, unix.EINVAL }
 
-// pass sends a call about memory of this process to the real machine.
-func pass(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
+// passThrough forwards a call on this process's memory to the real machine.
+func passThrough(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	n, _, err := syscall.Syscall6(c.Number, c.Args[0], c.Args[1], c.Args[2], c.Args[3], c.Args[4], c.Args[5])
 	return n, err
 }

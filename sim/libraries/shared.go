@@ -33,8 +33,8 @@ func (s *Shared[T]) Value(text []byte) (T, error) {
 	}
 	var value T
 	var err error
-	// Use detrt.Aside, since the random numbers of a node must not depend on the messages of other nodes.
-	detrt.Aside(func() { value, err = s.decode(text) })
+	// Use detrt.OutOfBand, since the random numbers of a node must not depend on the messages of other nodes.
+	detrt.OutOfBand(func() { value, err = s.decode(text) })
 	if err == nil {
 		slot.Store(&message[T]{bytes.Clone(text), value})
 	}

@@ -47,13 +47,13 @@ func clockDrift() Kind {
 			rate := c.fault.Rate
 			if !(rate >= 0.1 && rate <= 10) { // this form also rejects NaN
 				c.fail("rate", "rate: %v of true time is not between 0.1 and 10", rate)
-			} else if sim.ClockAt(rate).Right() {
+			} else if !sim.ClockAt(rate).HasDrift() {
 				c.fail("rate", "rate: %v of true time is true time: clocks go at a whole number of hundred-thousandths", rate)
 			}
 		},
 		randomize: func(f *Fault, d randomParams) {
 			f.Rate = 0.9 + 0.2*d.strength
-			if sim.ClockAt(f.Rate).Right() {
+			if !sim.ClockAt(f.Rate).HasDrift() {
 				f.Rate = 1.1 // a correct clock is no fault
 			}
 		},

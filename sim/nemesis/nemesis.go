@@ -128,7 +128,7 @@ func (n *Nemesis) announce(s Injection, text string) {
 	e := trace.Event{At: n.world.Now(), Kind: trace.Fault, Text: text}
 	n.world.Record(e)
 	if n.triggers != nil {
-		n.world.Aside(func() { n.triggers.observe(e, s.ID) })
+		n.world.OutOfBand(func() { n.triggers.observe(e, s.ID) })
 	}
 }
 

@@ -69,7 +69,7 @@ func (n *Nemesis) Arm(injections []Injection) {
 		m := byFault[s.ID]
 		if m == nil {
 			if s.From > 0 { // the run before the branch must not depend on it
-				n.world.Aside(func() { m = n.topology.arm(s) })
+				n.world.OutOfBand(func() { m = n.topology.arm(s) })
 			} else {
 				m = n.topology.arm(s)
 			}

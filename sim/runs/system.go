@@ -114,9 +114,9 @@ func (r *run) main() error {
 		r.facts.Fingerprint = w.Fingerprint()
 		r.facts.Virtual = w.Now()
 		r.facts.Events = w.Events()
-		r.facts.Carried = w.Carried()
+		r.facts.Carried = w.DeliveredBytes()
 		r.facts.Turns = w.Turns()
-		w.Aside(func() { r.facts.Missed = r.system.Nemesis().Missed(r.plan.Faults, r.plan.Branches) })
+		w.OutOfBand(func() { r.facts.Missed = r.system.Nemesis().Missed(r.plan.Faults, r.plan.Branches) })
 		r.result = r.system.Result()
 	})
 	if err != nil {

@@ -73,8 +73,8 @@ func (f *File) SetTimes(accessed, modified time.Time) {
 	f.node.changed = f.disk.clock()
 }
 
-// View reads and changes a disk's metadata as a kernel does, without an operation. It takes no time
-// and cannot fail.
+// View reads and changes a disk's metadata as a kernel does, without an operation. Its methods take no time, and
+// faults do not affect them.
 type View struct{ disk *Disk }
 
 // ViewOf returns the view of a disk.
@@ -100,8 +100,8 @@ func (v View) Peek(name string) fs.FileInfo {
 	return n.info(last(name))
 }
 
-// Open returns whatever has a name, such as a directory or a symbolic link, for its attributes. The result need not
-// be closed.
+// Open returns a handle for the attributes of any named object, including a directory or a symbolic link. The
+// result need not be closed.
 func (v View) Open(name string) (*File, error) {
 	d := v.disk
 	d.mu.Lock()

@@ -71,7 +71,7 @@ type FileInfo struct {
 	Size     int64  // bytes, as programs see it
 	Durable  int64  // bytes in stable storage
 	Unsynced int64  // bytes in sectors that were written and are not yet durable
-	// Unnamed marks a name that is not durable: a power failure may undo the file's creation or
+	// Unnamed is set if the file's name is not durable: a power failure may undo the file's creation or
 	// renaming.
 	Unnamed bool
 }

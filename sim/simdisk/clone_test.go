@@ -38,17 +38,17 @@ func TestNamesAfterCrash(t *testing.T) {
 		must(t, d.MkdirAll("a", 0o700))
 		must(t, d.MkdirAll("b", 0o700))
 		must(t, d.SyncDir("/"))
-		everywhere := []string{"a/x", "a/y", "b/x", "b/y"}
+		allNames := []string{"a/x", "a/y", "b/x", "b/y"}
 		live := map[string]string{}
-		was := map[string][]string{} // all files that each name referred to
-		durable := map[string]int{}  // index of the first one possible after a crash
+		history := map[string][]string{} // all files that each name referred to
+		durable := map[string]int{}      // index of the first one possible after a crash
 		changed := func(names ...string) {
 			for _, name := range names {
-				was[name] = append(was[name], live[name])
+				history[name] = append(history[name], live[name])
 			}
 		}
-		changed(everywhere...)
-		name := rapid.SampledFrom(everywhere)
+		changed(allNames...)
+		name := rapid.SampledFrom(allNames)
 		for i := range rapid.IntRange(1, 25).Draw(t, "steps") {
 			one, two := name.Draw(t, "one"), name.Draw(t, "two")
 			_, exists := live[one]
@@ -72,9 +72,9 @@ func TestNamesAfterCrash(t *testing.T) {
 				changed(one)
 			case step == "sync":
 				must(t, d.SyncDir(path.Dir(one)))
-				for name := range was {
+				for name := range history {
 					if path.Dir(name) == path.Dir(one) {
-						durable[name] = len(was[name]) - 1
+						durable[name] = len(history[name]) - 1
 					}
 				}
 			}
@@ -84,9 +84,9 @@ func TestNamesAfterCrash(t *testing.T) {
 			c.Crash()
 			got := names(t, c)
 			files := map[string]string{}
-			for _, name := range everywhere {
+			for _, name := range allNames {
 				file := got[name]
-				if possible := was[name][durable[name]:]; !slices.Contains(possible, file) {
+				if possible := history[name][durable[name]:]; !slices.Contains(possible, file) {
 					t.Fatalf("seed %d: after the crash %s refers to %q, want one of %q", seed, name, file, possible)
 				}
 				if other := files[file]; file != "" && other != "" {
@@ -111,7 +111,7 @@ func TestNamesBecomeDurableSeparately(t *testing.T) {
 	for _, name := range []string{"a/f", "a/g", "b/f"} {
 		open(t, d, name, os.O_RDWR|os.O_CREATE)
 	}
-	left := func() string {
+	survivors := func() string {
 		seen := map[string]bool{}
 		for seed := range uint64(64) {
 			c := d.Clone(seed)
@@ -124,12 +124,12 @@ func TestNamesBecomeDurableSeparately(t *testing.T) {
 		}
 		return strings.Join(slices.Sorted(maps.Keys(seen)), " ")
 	}
-	if got := left(); got != " a/f a/f+a/g a/f+a/g+b/f a/f+b/f a/g a/g+b/f b/f" {
-		t.Errorf("crashes left %q", got)
+	if got, want := survivors(), " a/f a/f+a/g a/f+a/g+b/f a/f+b/f a/g a/g+b/f b/f"; got != want {
+		t.Errorf("crashes left %q, want %q", got, want)
 	}
 	must(t, d.SyncDir("b"))
-	if got := left(); got != "a/f+a/g+b/f a/f+b/f a/g+b/f b/f" {
-		t.Errorf("after the sync of b crashes left %q", got)
+	if got, want := survivors(), "a/f+a/g+b/f a/f+b/f a/g+b/f b/f"; got != want {
+		t.Errorf("after the sync of b, crashes left %q, want %q", got, want)
 	}
 }
 
@@ -150,9 +150,9 @@ func TestCrashesOfClonesTearWritesInEveryWay(t *testing.T) {
 		must(t, err)
 		seen[strings.ReplaceAll(strings.ReplaceAll(string(b), strings.Repeat("o", sector), "o"), strings.Repeat("n", sector),
 			"n")] = true
-		again := d.Clone(seed)
-		again.Crash()
-		if same, err := host.ReadFile(again, "f"); err != nil || string(same) != string(b) {
+		second := d.Clone(seed)
+		second.Crash()
+		if same, err := host.ReadFile(second, "f"); err != nil || string(same) != string(b) {
 			t.Fatalf("seed %d: two different crashes with one seed", seed)
 		}
 	}
@@ -192,7 +192,7 @@ func TestLengthsAfterCrash(t *testing.T) {
 // A failed sync neither makes a length durable nor removes a durable one.
 func TestFailedSyncDoesNotChangeDurableLengths(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
-		d := simdisk.New("d", loop, ignore{}, 1, simdisk.Options{Sync: netmodel.Constant(time.Second)})
+		d := simdisk.New("d", loop, discardTrace{}, 1, simdisk.Options{Sync: netmodel.Constant(time.Second)})
 		f := open(t, d, "f", os.O_WRONLY|os.O_CREATE|os.O_APPEND)
 		must(t, d.SyncDir("/"))
 		lengths := func() string {
@@ -227,7 +227,7 @@ func TestFailedSyncDoesNotChangeDurableLengths(t *testing.T) {
 		synctest.Wait()
 		write("d")
 		if err := <-failed; err == nil {
-			t.Fatal("no error")
+			t.Fatal("Sync() = nil, want the injected error")
 		}
 		expect("after a sync that failed", "[0 1 2 3 4]")
 		must(t, <-good)
@@ -254,7 +254,8 @@ func TestRemovingRuleDoesNotAffectOthers(t *testing.T) {
 	}
 	alone, together := injections(false), injections(true)
 	if len(alone) == 0 || len(together) == 0 || len(together) >= len(alone) {
-		t.Fatalf("%d failures alone, %d behind another rule", len(alone), len(together))
+		t.Fatalf("%d failures alone, %d after another rule; want some, and fewer after the rule",
+			len(alone), len(together))
 	}
 	for _, i := range together {
 		if !slices.Contains(alone, i) {
@@ -301,7 +302,7 @@ func TestSectorsAfterCrash(t *testing.T) {
 			case "fail":
 				remove := d.Fail(simdisk.FailRule{Op: "sync"})
 				if f.Sync() == nil {
-					t.Fatal("no error")
+					t.Fatal("Sync() = nil, want the injected error")
 				}
 				remove()
 				dirty = [sectors]bool{}

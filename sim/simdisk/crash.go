@@ -11,9 +11,9 @@ import (
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
 // crash replaces the content that programs see by the one in stable storage. It is called for each name
-// of a file; damages has the files of earlier calls, and gets the damage of this one.
+// of a file; damages records the damage of each file, and marks the files already visited.
 func (n *inode) crash(d *Disk, damages map[*inode]damage) {
-	if _, again := damages[n]; again {
+	if _, visited := damages[n]; visited {
 		n.links++
 		return
 	}
@@ -46,8 +46,7 @@ func (n *inode) crash(d *Disk, damages map[*inode]damage) {
 
 // loseSectors undoes an arbitrary part of the writes since the last sync.
 func (n *inode) loseSectors(d *Disk) {
-	// From the latest to the earliest: a pending sync writes older data than was written after its
-	// begin.
+	// From the latest to the earliest: a pending sync writes older data than the writes after its start.
 	n.tear(d, n.undo)
 	for _, s := range slices.Backward(n.syncing) {
 		n.tear(d, s.old)
@@ -75,16 +74,16 @@ func (n *inode) length(rng *rand.Rand) int64 {
 }
 
 // add adds a span to a list of disjoint spans.
-func add(spans []span, more span) []span {
+func add(spans []span, added span) []span {
 	var all []span
 	for _, s := range spans {
-		if s.from <= more.to && more.from <= s.to {
-			more = span{min(s.from, more.from), max(s.to, more.to)}
+		if s.from <= added.to && added.from <= s.to {
+			added = span{min(s.from, added.from), max(s.to, added.to)}
 		} else {
 			all = append(all, s)
 		}
 	}
-	return append(all, more)
+	return append(all, added)
 }
 
 // grow sets the length after a write that began at an offset. The growth may reach stable storage in

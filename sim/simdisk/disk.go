@@ -138,7 +138,7 @@ func (d *Disk) Used() int64 {
 // enter begins an operation. It waits for the end of a stall and for the operation's duration. It
 // returns an injected error, or fs.ErrClosed if the process ended meanwhile. The caller must not
 // hold the lock.
-func (d *Disk) enter(op, name string, takes func(Options) netmodel.Dist) error {
+func (d *Disk) enter(op, name string, latency func(Options) netmodel.Dist) error {
 	d.mu.Lock()
 	epoch := d.epoch
 	for d.stalled != nil {
@@ -153,8 +153,8 @@ func (d *Disk) enter(op, name string, takes func(Options) netmodel.Dist) error {
 	}
 	err := d.inject(op, name)
 	var wait time.Duration
-	if takes != nil {
-		if dist := takes(d.effective()); dist != nil {
+	if latency != nil {
+		if dist := latency(d.effective()); dist != nil {
 			wait = dist.Draw(d.delays)
 		}
 	}

@@ -100,7 +100,7 @@ func TestTruncationIsAtomicInCrash(t *testing.T) {
 
 func TestTruncationDuringSync(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
-		d := simdisk.New("d", loop, ignore{}, 1, simdisk.Options{Sync: netmodel.Constant(time.Second)})
+		d := simdisk.New("d", loop, discardTrace{}, 1, simdisk.Options{Sync: netmodel.Constant(time.Second)})
 		f := durableFile(t, d, 1000)
 		fill(t, f, "b", 0, 2000)
 		synced := make(chan error)
@@ -130,7 +130,8 @@ func TestSyncCoversOnlyEarlierNames(t *testing.T) {
 		sync    string
 	}{{false, "/"}, {true, "/"}, {true, "early"}} {
 		inBubble(t, func(t *testing.T, loop *event.Loop) {
-			d := simdisk.New("d", loop, ignore{}, 1, simdisk.Options{Sync: netmodel.Constant(time.Second), Ordered: c.ordered})
+			d := simdisk.New("d", loop, discardTrace{}, 1,
+				simdisk.Options{Sync: netmodel.Constant(time.Second), Ordered: c.ordered})
 			open(t, d, "early", os.O_CREATE)
 			f, err := simdisk.ViewOf(d).Open(c.sync)
 			must(t, err)
@@ -148,7 +149,7 @@ func TestSyncCoversOnlyEarlierNames(t *testing.T) {
 
 func TestSyncOfNewDirectory(t *testing.T) {
 	for ordered, want := range map[bool][]string{false: {"", "d d/x"}, true: {"d d/x"}} {
-		d := simdisk.New("d", atOnce{}, ignore{}, 1, simdisk.Options{Ordered: ordered})
+		d := simdisk.New("d", immediate{}, discardTrace{}, 1, simdisk.Options{Ordered: ordered})
 		must(t, d.MkdirAll("d", 0o700))
 		open(t, d, "d/x", os.O_CREATE)
 		must(t, d.SyncDir("d"))
@@ -160,7 +161,7 @@ func TestSyncOfNewDirectory(t *testing.T) {
 
 func TestAllocateReservesSpace(t *testing.T) {
 	const page = 4096
-	d := simdisk.New("d", atOnce{}, ignore{}, 1, simdisk.Options{Capacity: 4 * page})
+	d := simdisk.New("d", immediate{}, discardTrace{}, 1, simdisk.Options{Capacity: 4 * page})
 	f := durableFile(t, d, 1)
 	expect := func(what string, err, wantErr error, pages int64) {
 		t.Helper()

@@ -16,15 +16,15 @@ import (
 type faults struct {
 	disk    *Disk
 	options Options           // without the changes by faults
-	changes []*func(*Options) // by current faults, oldest first
+	changes []*func(*Options) // made by current faults, oldest first
 	rules   []*failRule
 	added   map[string]int // number of rules ever added, by name
 	stalled chan struct{}  // closed at the end of the last stall; nil: none
 	stalls  int            // number of current stalls
 }
 
-// Limit sets the capacity, which must be positive, until undo is called. Among several limits the
-// lowest counts. Stored data stays, even above the limit.
+// Limit sets the capacity, which must be positive, until undo is called. Among several limits the lowest applies.
+// Stored data stays, even above the limit.
 func (f *faults) Limit(bytes int64) (undo func()) {
 	return f.alter(func(o *Options) {
 		if o.Capacity == 0 || bytes < o.Capacity {
@@ -33,7 +33,7 @@ func (f *faults) Limit(bytes int64) (undo func()) {
 	})
 }
 
-// Slow sets the duration of syncs until undo is called. Among several changes the latest counts.
+// Slow sets the duration of syncs until undo is called. Among several changes the latest applies.
 func (f *faults) Slow(syncs netmodel.Dist) (undo func()) {
 	return f.alter(func(o *Options) { o.Sync = syncs })
 }

@@ -10,7 +10,7 @@ type Special interface {
 	inode(t *tree) (*inode, error)
 }
 
-// HardLink is the name of an existing file, which gets another one.
+// HardLink is the name of the existing file to which a new hard link refers.
 type HardLink string
 
 // Symlink is the target of a symbolic link. The disk does not follow links: that is up to the kernel,

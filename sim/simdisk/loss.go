@@ -115,10 +115,10 @@ type comparison struct {
 	damages       map[*inode]damage
 	moved         map[*inode]string // names that exist only after the power failure
 	found         Losses
-	covered       map[string]int // by name: the index of its loss, which includes all names in a directory, or unsized
+	covered       map[string]int // index in found of the loss that covers a name or its directory, or unsized
 }
 
-// unsized stands for the loss of removals.
+// unsized marks, in comparison.covered, names whose removal was undone. That loss has no size.
 const unsized = -1
 
 // compare lists the losses of a power failure, from the names before and after it.
@@ -130,18 +130,18 @@ func compare(before, after map[string]*inode, damages map[*inode]damage) Losses 
 		}
 	}
 	for _, name := range sortedKeys(before) {
-		c.seen(name)
+		c.compareName(name)
 	}
 	c.removals()
 	slices.SortStableFunc(c.found, func(a, b Loss) int { return cmp.Compare(b.Size, a.Size) })
 	return c.found
 }
 
-// unnamed is the reason for the loss of a name.
-const unnamed = " (its directory was not synced since)"
+// dirNotSynced is the reason for the loss of a name.
+const dirNotSynced = " (its directory was not synced since)"
 
-// seen compares a name that existed before the power failure.
-func (c *comparison) seen(name string) {
+// compareName compares a name that existed before the power failure.
+func (c *comparison) compareName(name string) {
 	n, now := c.before[name], c.after[name]
 	if c.inside(name, n) {
 		return
@@ -166,7 +166,7 @@ func (c *comparison) seen(name string) {
 	case now != nil:
 		what = "the new version of " + name
 	}
-	c.add(name, what+unnamed, n.size)
+	c.add(name, what+dirNotSynced, n.size)
 	if moved {
 		c.covered[old] = c.covered[name]
 	}
@@ -184,9 +184,10 @@ func (c *comparison) removals() {
 	switch len(names) {
 	case 0:
 	case 1:
-		c.found = append(c.found, Loss{What: "the removal of " + names[0] + unnamed})
+		c.found = append(c.found, Loss{What: "the removal of " + names[0] + dirNotSynced})
 	default:
-		c.found = append(c.found, Loss{What: fmt.Sprintf("%d removals, such as that of %s%s", len(names), names[0], unnamed)})
+		what := fmt.Sprintf("%d removals, such as that of %s%s", len(names), names[0], dirNotSynced)
+		c.found = append(c.found, Loss{What: what})
 	}
 }
 

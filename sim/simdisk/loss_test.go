@@ -95,7 +95,7 @@ func TestLossesNameTheLostChange(t *testing.T) {
 			}
 			want := slices.Sorted(slices.Values(append(c.losses, "")))
 			if got := slices.Sorted(maps.Keys(seen)); !slices.Equal(got, want) {
-				t.Errorf("reported are %q, want %q", got, want)
+				t.Errorf("Losses() over all seeds = %q, want %q", got, want)
 			}
 		})
 	}
@@ -117,7 +117,7 @@ func TestOnlyTheLargestLossesAreNamed(t *testing.T) {
 		sizes := func(a, b simdisk.Loss) int { return int(b.Size - a.Size) }
 		d.Crash()
 		if lost := d.Losses(); !slices.IsSortedFunc(lost, sizes) {
-			t.Fatalf("seed %d: the largest is not the first: %+v", seed, lost)
+			t.Fatalf("seed %d: Losses() = %+v, want them sorted by descending size", seed, lost)
 		}
 	}
 }
@@ -142,8 +142,8 @@ func contents(t rapid.TB, d *simdisk.Disk) string {
 	return b.String()
 }
 
-// TestLossesAreCompleteAndTrue: a power failure reports losses exactly if programs see another disk.
-func TestLossesAreCompleteAndTrue(t *testing.T) {
+// TestLossesMatchChanges checks that a power failure reports losses if and only if it changes what programs see.
+func TestLossesMatchChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := newDisk(rapid.Uint64().Draw(t, "seed"))
 		must(t, d.MkdirAll("/d", 0o700))
@@ -175,7 +175,7 @@ func TestLossesAreCompleteAndTrue(t *testing.T) {
 		d.Crash()
 		lost := d.Losses()
 		if after := contents(t, d); (before == after) != (len(lost) == 0) {
-			t.Fatalf("Losses() = %q, want some exactly if these differ:\n%s\n%s", lost, before, after)
+			t.Fatalf("Losses() = %q, want losses if and only if these differ:\n%s\n%s", lost, before, after)
 		}
 	})
 }

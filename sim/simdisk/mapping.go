@@ -35,7 +35,7 @@ func (f *File) Map(m Mapping) {
 	}
 }
 
-// Unmap collects the last stores of the file's mapping, and forgets the mapping.
+// Unmap collects the last stores of the file's mapping, and detaches the mapping.
 func (f *File) Unmap() {
 	d, n := f.disk, f.node
 	d.mu.Lock()
@@ -73,15 +73,15 @@ func (d *Disk) collectAll() {
 	}
 }
 
-// beforeAllocation gives earlier stores their space before an operation takes some.
+// beforeAllocation allocates the space for earlier stores to mappings, before an operation can use it up.
 func (d *Disk) beforeAllocation() {
 	if len(d.mapped) > 0 && d.effective().Capacity > 0 {
 		d.collectAll()
 	}
 }
 
-// CollectIfShort collects the stores of all mappings if the disk may lack the space for them.
-func (v View) CollectIfShort() {
+// CollectIfLowOnSpace collects the stores of all mappings if the disk may lack the space for them.
+func (v View) CollectIfLowOnSpace() {
 	d := v.disk
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -13,7 +13,7 @@ type Operation struct {
 
 // Observer is called before and after each operation, by the goroutine that runs it. It must not
 // use the same disk. If it returns a channel, the operation waits until the channel is closed.
-// Virtual time passes only if that takes some.
+// The observer itself takes no virtual time.
 type Observer func(Operation) (hold <-chan struct{})
 
 // Observe adds an observer for all further operations.

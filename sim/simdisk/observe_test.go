@@ -58,10 +58,10 @@ func TestObserverSeesEveryChangeTwice(t *testing.T) {
 		"before remove /a/c", "after remove /a/c", "before remove /a", "after remove /a",
 	}
 	if !slices.Equal(observed, want) {
-		t.Errorf("got\n%q\nwant\n%q", observed, want)
+		t.Errorf("observed operations:\n%q\nwant\n%q", observed, want)
 	}
 	if d.Content("/a/c") != nil {
-		t.Error("a missing file has content")
+		t.Errorf("Content() of a removed file = %q, want nil", d.Content("/a/c"))
 	}
 }
 
@@ -93,13 +93,13 @@ func TestObserverDelaysOperation(t *testing.T) {
 	}
 }
 
-func TestLatestSlowCounts(t *testing.T) {
+func TestLatestSlowApplies(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
 		defaults := simdisk.Options{Sync: netmodel.Constant(time.Millisecond)}
-		d := simdisk.New("d", loop, ignore{}, 1, defaults)
+		d := simdisk.New("d", loop, discardTrace{}, 1, defaults)
 		f, err := d.OpenFile("/a", os.O_CREATE|os.O_RDWR, 0o600)
 		must(t, err)
-		takes := func(want time.Duration) {
+		expectSyncTime := func(want time.Duration) {
 			t.Helper()
 			start := time.Now()
 			must(t, f.Sync())
@@ -107,15 +107,15 @@ func TestLatestSlowCounts(t *testing.T) {
 				t.Errorf("a sync takes %v, want %v", got, want)
 			}
 		}
-		takes(time.Millisecond)
+		expectSyncTime(time.Millisecond)
 		first := d.Slow(netmodel.Constant(time.Second))
-		takes(time.Second)
+		expectSyncTime(time.Second)
 		second := d.Slow(netmodel.Constant(time.Minute))
-		takes(time.Minute)
+		expectSyncTime(time.Minute)
 		first()
-		takes(time.Minute)
+		expectSyncTime(time.Minute)
 		second()
-		takes(time.Millisecond)
+		expectSyncTime(time.Millisecond)
 	})
 }
 

@@ -97,7 +97,7 @@ func (s *side) do(c call) string {
 	case "removeall":
 		return class(s.fs.RemoveAll(s.at(c.name)))
 	case "stat":
-		return about(s.fs.Stat(s.at(c.name)))
+		return describeInfo(s.fs.Stat(s.at(c.name)))
 	case "list":
 		if info, err := s.fs.Stat(s.at(c.name)); err == nil && !info.IsDir() {
 			return "a file"
@@ -115,7 +115,7 @@ func (s *side) do(c call) string {
 	return onFile(s.open[c.handle%len(s.open)], c)
 }
 
-func about(info fs.FileInfo, err error) string {
+func describeInfo(info fs.FileInfo, err error) string {
 	if err != nil {
 		return class(err)
 	}

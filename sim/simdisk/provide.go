@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// ProvideFile makes a durable file with a content, and its directories, like Provide. An existing file gets
+// ProvideFile creates a durable file with the given content, and its directories as Provide does. An existing file gets
 // that content. The file takes its space even on a full disk.
 func (v View) ProvideFile(name string, content []byte) error {
 	name = path.Clean("/" + name)
@@ -34,9 +34,9 @@ func (v View) ProvideFile(name string, content []byte) error {
 	}
 	parent.durableEntries[last(name)] = n
 	d.updateUsage(n, -n.space())
-	known := n.attributes
+	attrs := n.attributes
 	*n = *newFile() // without the history of unsynced writes
-	n.attributes = known
+	n.attributes = attrs
 	d.stamp(n)
 	for at := 0; at < len(content); at += pageSize {
 		page := new([pageSize]byte)

@@ -72,7 +72,7 @@ func TestTruncatedBytesReadAsZeroAfterCrash(t *testing.T) {
 // its data must be durable.
 func TestSyncAfterFailedSyncWritesNewData(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
-		d := simdisk.New("d", loop, ignore{}, 1, simdisk.Options{Sync: netmodel.Constant(time.Second)})
+		d := simdisk.New("d", loop, discardTrace{}, 1, simdisk.Options{Sync: netmodel.Constant(time.Second)})
 		f := open(t, d, "f", os.O_RDWR|os.O_CREATE)
 		must(t, d.SyncDir("/"))
 		_, err := f.WriteAt([]byte("one"), 0)
@@ -90,14 +90,14 @@ func TestSyncAfterFailedSyncWritesNewData(t *testing.T) {
 		must(t, f.Sync())
 		d.Crash()
 		if got, err := host.ReadFile(d, "f"); err != nil || string(got) != "two" {
-			t.Errorf("after a successful sync and a crash the file has %q, %v", got, err)
+			t.Errorf("after a successful sync and a crash the file has %q, %v; want two", got, err)
 		}
 	})
 }
 
 func TestSyncFailsIfAnotherSyncLostItsData(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
-		d := simdisk.New("d", loop, ignore{}, 1, simdisk.Options{Sync: netmodel.Constant(2 * time.Second)})
+		d := simdisk.New("d", loop, discardTrace{}, 1, simdisk.Options{Sync: netmodel.Constant(2 * time.Second)})
 		f := open(t, d, "f", os.O_RDWR|os.O_CREATE)
 		must(t, d.SyncDir("/"))
 		_, err := f.WriteAt([]byte("one"), 0)
@@ -114,14 +114,14 @@ func TestSyncFailsIfAnotherSyncLostItsData(t *testing.T) {
 		d.Crash()
 		got, rerr := host.ReadFile(d, "f")
 		if err == nil && (rerr != nil || string(got) != "one") {
-			t.Errorf("after a successful sync and a crash the file has %q, %v", got, rerr)
+			t.Errorf("after a successful sync and a crash the file has %q, %v; want one", got, rerr)
 		}
 	})
 }
 
 func TestConcurrentAppendsLoseNothing(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
-		d := simdisk.New("d", loop, ignore{}, 1, simdisk.Options{Write: netmodel.Constant(time.Second)})
+		d := simdisk.New("d", loop, discardTrace{}, 1, simdisk.Options{Write: netmodel.Constant(time.Second)})
 		done := make(chan error)
 		for range 2 {
 			f := open(t, d, "f", os.O_WRONLY|os.O_CREATE|os.O_APPEND)
@@ -146,7 +146,7 @@ func TestSpaceOfRemovedOpenFile(t *testing.T) {
 	must(t, d.Remove("f"))
 	must(t, f.Truncate(0))
 	if used := d.Used(); used != 0 {
-		t.Errorf("%d bytes are used", used)
+		t.Errorf("Used() = %d, want 0", used)
 	}
 }
 
@@ -200,36 +200,36 @@ func TestFaultsInDirectory(t *testing.T) {
 	}
 	if n := d.Rot("/a/*", 5); n != 5 || !bytes.Equal(d.Content("/f"), make([]byte, 100)) ||
 		bytes.Equal(d.Content("/a/f"), make([]byte, 100)) {
-		t.Errorf("%d bits flipped", n)
+		t.Errorf("Rot(/a/*, 5) = %d, want 5 flipped bits, all in /a/f", n)
 	}
 	if n := d.Rot("/b/*", 5); n != 0 {
-		t.Errorf("%d bits flipped in missing files", n)
+		t.Errorf("Rot(/b/*, 5) without matching files = %d, want 0", n)
 	}
 	d.Fail(simdisk.FailRule{Op: "sync", Glob: "/a/*"})
 	if err := f.Sync(); !errors.Is(err, syscall.EIO) {
-		t.Errorf("a rule for a directory's files: %v", err)
+		t.Errorf("Sync() of a file that matches the rule = %v, want EIO", err)
 	}
 	must(t, g.Sync())
 }
 
-func TestLowestLimitCounts(t *testing.T) {
-	d := simdisk.New("d", atOnce{}, ignore{}, 1, simdisk.Options{Capacity: 5 * 4096})
+func TestLowestLimitApplies(t *testing.T) {
+	d := simdisk.New("d", immediate{}, discardTrace{}, 1, simdisk.Options{Capacity: 5 * 4096})
 	f := open(t, d, "f", os.O_RDWR|os.O_CREATE)
-	holds := func(pages int) {
+	expectCapacity := func(pages int) {
 		t.Helper()
 		must(t, f.Truncate(0))
 		n, err := f.WriteAt(make([]byte, 6*4096), 0)
 		if n != pages*4096 || !errors.Is(err, syscall.ENOSPC) {
-			t.Errorf("%d bytes fit, want %d pages: %v", n, pages, err)
+			t.Errorf("WriteAt() = %d, %v; want %d, ENOSPC", n, err, pages*4096)
 		}
 	}
-	holds(5)
+	expectCapacity(5)
 	first, second := d.Limit(2*4096), d.Limit(3*4096)
-	holds(2)
+	expectCapacity(2)
 	first()
-	holds(3)
+	expectCapacity(3)
 	second()
-	holds(5)
+	expectCapacity(5)
 }
 
 func TestReleasedLockCannotReleaseNextOne(t *testing.T) {
@@ -241,7 +241,7 @@ func TestReleasedLockCannotReleaseNextOne(t *testing.T) {
 	must(t, err)
 	_ = one.Close() // the second time
 	if _, err := d.Lock("lock"); err == nil {
-		t.Error("two locks are held at once")
+		t.Error("Lock() of a held lock = nil, want an error")
 	}
 }
 
@@ -250,24 +250,24 @@ func TestInvalidOperations(t *testing.T) {
 	must(t, d.MkdirAll("a/b", 0o700))
 	open(t, d, "f", os.O_RDWR|os.O_CREATE)
 	if err := d.Rename("a", "a/b/c"); !errors.Is(err, syscall.EINVAL) {
-		t.Errorf("a directory was moved into itself: %v", err)
+		t.Errorf("Rename() of a directory into itself = %v, want EINVAL", err)
 	}
 	if err := d.Rename("a", "f"); !errors.Is(err, syscall.ENOTDIR) {
-		t.Errorf("a directory replaced a file: %v", err)
+		t.Errorf("Rename() of a directory over a file = %v, want ENOTDIR", err)
 	}
 	w := open(t, d, "f", os.O_WRONLY)
 	if _, err := w.ReadAt(make([]byte, 1), 0); !errors.Is(err, syscall.EBADF) {
-		t.Errorf("a file open for writing was read: %v", err)
+		t.Errorf("ReadAt() on a write-only file = %v, want EBADF", err)
 	}
 	r := open(t, d, "f", os.O_RDONLY)
 	if err := r.Truncate(5); !errors.Is(err, syscall.EINVAL) {
-		t.Errorf("a file open for reading was cut: %v", err)
+		t.Errorf("Truncate() on a read-only file = %v, want EINVAL", err)
 	}
 	if n, err := r.ReadAt(nil, 0); n != 0 || err != nil {
-		t.Errorf("an empty read: %d, %v", n, err)
+		t.Errorf("ReadAt(nil, 0) = %d, %v; want 0, nil", n, err)
 	}
 	if _, err := r.Read(make([]byte, 1)); err != io.EOF {
-		t.Errorf("the end of a file: %v", err)
+		t.Errorf("Read() at the end of the file = %v, want EOF", err)
 	}
 }
 
@@ -284,7 +284,7 @@ func TestOperationFailsIfItsProcessEnds(t *testing.T) {
 		d.Kill()
 		resume()
 		if err := <-done; !errors.Is(err, fs.ErrClosed) {
-			t.Errorf("an ended process created a file: %v", err)
+			t.Errorf("OpenFile() of a killed process = %v, want ErrClosed", err)
 		}
 	})
 }
@@ -297,7 +297,7 @@ func TestFailRuleSkipAndTimes(t *testing.T) {
 	for i, want := range []error{nil, nil, syscall.EIO, nil} {
 		must(t, g.Sync())
 		if _, err := g.Write([]byte("x")); err != nil {
-			t.Errorf("another file: %v", err)
+			t.Errorf("Write() to a file without a rule = %v, want nil", err)
 		}
 		if _, err := f.Write([]byte("x")); !errors.Is(err, want) {
 			t.Errorf("write %d: %v, want %v", i+1, err, want)
@@ -305,12 +305,12 @@ func TestFailRuleSkipAndTimes(t *testing.T) {
 	}
 }
 
-// TestOrderedNames: with an ordered journal a power failure leaves the names of the first changes,
-// and a sync of any file makes all names durable.
+// TestOrderedNames checks that with an ordered journal a power failure keeps a prefix of the changes of names, and
+// that a sync of any file makes all names durable.
 func TestOrderedNames(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
 		for seed := range uint64(20) {
-			d := simdisk.New("d", loop, ignore{}, seed, simdisk.Options{Ordered: true})
+			d := simdisk.New("d", loop, discardTrace{}, seed, simdisk.Options{Ordered: true})
 			open(t, d, "a", os.O_CREATE)
 			must(t, open(t, d, "b", os.O_CREATE|os.O_WRONLY).Sync())
 			open(t, d, "c", os.O_CREATE)
@@ -318,7 +318,8 @@ func TestOrderedNames(t *testing.T) {
 			d.Crash()
 			exists := func(name string) bool { return simdisk.ViewOf(d).Peek(name) != nil }
 			if !exists("a") || !exists("b") || exists("d") && !exists("c") {
-				t.Errorf("seed %d leaves a: %v, b: %v, c: %v, d: %v", seed, exists("a"), exists("b"), exists("c"), exists("d"))
+				t.Errorf("seed %d: a, b, c, d exist = %v, %v, %v, %v; want a and b, and d only with c",
+					seed, exists("a"), exists("b"), exists("c"), exists("d"))
 			}
 		}
 	})

@@ -21,22 +21,22 @@ import (
 	"tribune/sim/trace"
 )
 
-type ignore struct{}
+type discardTrace struct{}
 
-func (ignore) Record(trace.Event) {}
+func (discardTrace) Record(trace.Event) {}
 
-// atOnce is an event queue without time, which is enough for a disk without latency.
-type atOnce struct{}
+// immediate is an event queue without time, which is enough for a disk without latency.
+type immediate struct{}
 
-func (atOnce) Now() time.Duration { return 0 }
+func (immediate) Now() time.Duration { return 0 }
 
-func (atOnce) After(_ time.Duration, f func()) *event.Event {
+func (immediate) After(_ time.Duration, f func()) *event.Event {
 	f()
 	return nil
 }
 
 func newDisk(seed uint64) *simdisk.Disk {
-	return simdisk.New("d", atOnce{}, ignore{}, seed, simdisk.Options{})
+	return simdisk.New("d", immediate{}, discardTrace{}, seed, simdisk.Options{})
 }
 
 func must(t interface {
@@ -52,11 +52,11 @@ func must(t interface {
 // model is the model of a file: the contents that it may have after a crash, and the one that
 // programs see.
 type model struct {
-	cache  []byte   // the content that programs see
-	synced []byte   // the content at the last sync
-	was    [][]byte // all contents since then, the synced one first
-	cut    [][]byte // these contents after a later truncation, which may survive without the writes before it
-	grew   [][2]int // old and new length of each growth since then
+	cache     []byte   // the content that programs see
+	synced    []byte   // the content at the last sync
+	versions  [][]byte // all contents since then, the synced one first
+	truncated [][]byte // these contents after a later truncation, which may survive without the writes before it
+	grew      [][2]int // old and new length of each growth since then
 }
 
 const sector = 512
@@ -66,13 +66,14 @@ const sector = 512
 // between two of them during a write.
 func (m *model) possible(content []byte) error {
 	n := len(content)
-	had := slices.ContainsFunc(m.was, func(w []byte) bool { return len(w) == n })
-	if !had && !slices.ContainsFunc(m.grew, func(g [2]int) bool { return g[0] <= n && n <= g[1] }) {
-		return fmt.Errorf("%d bytes; synced were %d, and programs saw %d", n, len(m.synced), len(m.cache))
+	isOldLength := slices.ContainsFunc(m.versions, func(w []byte) bool { return len(w) == n })
+	if !isOldLength && !slices.ContainsFunc(m.grew, func(g [2]int) bool { return g[0] <= n && n <= g[1] }) {
+		return fmt.Errorf("the file has %d bytes, a length that it never had (synced: %d, cached: %d)",
+			n, len(m.synced), len(m.cache))
 	}
 	for at := 0; at < len(content); at += sector {
 		got := content[at:min(at+sector, len(content))]
-		ok := slices.ContainsFunc(slices.Concat(m.was, m.cut), func(w []byte) bool {
+		ok := slices.ContainsFunc(slices.Concat(m.versions, m.truncated), func(w []byte) bool {
 			padded := make([]byte, at+sector)
 			copy(padded, w[:min(len(w), at+sector)])
 			return bytes.Equal(padded[at:at+len(got)], got)
@@ -91,7 +92,7 @@ func TestSyncedDataSurvivesCrash(t *testing.T) {
 		must(t, err)
 		must(t, f.Sync())
 		must(t, d.SyncDir("/"))
-		m := &model{was: [][]byte{nil}}
+		m := &model{versions: [][]byte{nil}}
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
 			switch rapid.SampledFrom([]string{"write", "write", "write", "sync", "truncate"}).Draw(t, "step") {
 			case "write":
@@ -104,22 +105,22 @@ func TestSyncedDataSurvivesCrash(t *testing.T) {
 				copy(next[at:], b)
 				m.grew = append(m.grew, [2]int{max(at, len(m.cache)), len(next)})
 				m.cache = next
-				m.was = append(m.was, next)
+				m.versions = append(m.versions, next)
 			case "truncate":
 				size := rapid.IntRange(0, 6000).Draw(t, "size")
 				must(t, f.Truncate(int64(size)))
-				for _, w := range m.was {
-					m.cut = append(m.cut, w[:min(size, len(w))])
+				for _, w := range m.versions {
+					m.truncated = append(m.truncated, w[:min(size, len(w))])
 				}
 				next := make([]byte, size)
 				copy(next, m.cache)
 				m.cache = next
-				m.was = append(m.was, next)
+				m.versions = append(m.versions, next)
 			case "sync":
 				must(t, f.Sync())
 				m.synced = m.cache
-				m.was = [][]byte{m.cache}
-				m.cut, m.grew = nil, nil
+				m.versions = [][]byte{m.cache}
+				m.truncated, m.grew = nil, nil
 			}
 		}
 		seen, err := host.ReadFile(d, "f")
@@ -133,11 +134,11 @@ func TestSyncedDataSurvivesCrash(t *testing.T) {
 		if err := m.possible(after); err != nil {
 			t.Fatal(err)
 		}
-		if len(m.was) == 1 && !bytes.Equal(after, m.synced) {
+		if len(m.versions) == 1 && !bytes.Equal(after, m.synced) {
 			t.Fatalf("%d of %d synced bytes survived", len(after), len(m.synced))
 		}
 		if _, err := f.Write([]byte("x")); !errors.Is(err, fs.ErrClosed) {
-			t.Fatalf("a handle is valid after the process's end: %v", err)
+			t.Fatalf("Write() on a handle from before the crash = %v, want ErrClosed", err)
 		}
 	})
 }
@@ -181,7 +182,7 @@ func TestNamesNeedSyncDir(t *testing.T) {
 		}
 	}
 	if lost == 0 || lost == 50 {
-		t.Errorf("%d of 50 unsynced names are lost", lost)
+		t.Errorf("%d of 50 unsynced names are lost, want some but not all", lost)
 	}
 }
 
@@ -194,7 +195,7 @@ func TestKillLosesNoData(t *testing.T) {
 	_, err = d.Lock("lock")
 	must(t, err)
 	if _, err := d.Lock("lock"); err == nil {
-		t.Error("two locks are held at once")
+		t.Error("Lock() of a held lock = nil, want an error")
 	}
 	d.Kill()
 	got, err := host.ReadFile(d, "f")
@@ -202,7 +203,7 @@ func TestKillLosesNoData(t *testing.T) {
 		t.Errorf("ReadFile() = %q, %v; want hello", got, err)
 	}
 	if _, err := d.Lock("lock"); err != nil {
-		t.Errorf("a lock is held after its process's end: %v", err)
+		t.Errorf("Lock() after Kill() = %v, want nil", err)
 	}
 }
 
@@ -225,14 +226,14 @@ func TestFaultsReturnSystemErrors(t *testing.T) {
 	d.Limit(8192)
 	n, err := f.Write(make([]byte, 20000))
 	if !errors.Is(err, syscall.ENOSPC) || n != 8192 {
-		t.Errorf("%d bytes on a disk of 8192: %v", n, err)
+		t.Errorf("Write() on a disk of 8192 bytes = %d, %v; want 8192, ENOSPC", n, err)
 	}
 	if _, err := f.ReadAt(make([]byte, 1), 8192); !errors.Is(err, io.EOF) {
 		t.Errorf("ReadAt() past the end = %v, want EOF", err)
 	}
 	must(t, d.Remove("f"))
 	if used := d.Used(); used != 0 {
-		t.Errorf("%d bytes are used after all files were removed", used)
+		t.Errorf("Used() after all files were removed = %d, want 0", used)
 	}
 }
 
@@ -248,34 +249,34 @@ func TestLaterSyncDoesNotRepairFailedOne(t *testing.T) {
 	must(t, err)
 	remove := d.Fail(simdisk.FailRule{Op: "sync"})
 	if err := f.Sync(); err == nil {
-		t.Fatal("no error")
+		t.Fatal("Sync() = nil, want the injected error")
 	}
 	remove()
 	must(t, f.Sync())
 	d.Crash()
 	got, err := host.ReadFile(d, "f")
 	if err != nil || string(got) != "old" {
-		t.Errorf("%q, %v: data with a failed sync returned", got, err)
+		t.Errorf("ReadFile() after a failed sync and a crash = %q, %v; want old", got, err)
 	}
 }
 
-func TestCrashDuringSlowSyncLosesData(t *testing.T) {
+func TestSyncWaitsForLatencyAndStall(t *testing.T) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
-		d := simdisk.New("d", loop, ignore{}, 1, simdisk.Options{Sync: netmodel.Constant(time.Second)})
+		d := simdisk.New("d", loop, discardTrace{}, 1, simdisk.Options{Sync: netmodel.Constant(time.Second)})
 		f, err := d.OpenFile("f", os.O_RDWR|os.O_CREATE, 0o600)
 		must(t, err)
 		start := time.Now()
 		must(t, f.Sync())
 		must(t, d.SyncDir("/"))
 		if took := time.Since(start); took != 2*time.Second {
-			t.Errorf("two syncs of a second took %v", took)
+			t.Errorf("two syncs of a second took %v, want 2s", took)
 		}
 		resume := d.Stall()
 		time.AfterFunc(5*time.Second, resume)
 		start = time.Now()
 		must(t, f.Sync())
 		if took := time.Since(start); took != 6*time.Second {
-			t.Errorf("a sync on a stalled disk took %v", took)
+			t.Errorf("a sync on a stalled disk took %v, want 6s", took)
 		}
 	})
 }

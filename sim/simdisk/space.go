@@ -75,13 +75,14 @@ func (f *File) Allocate(at, size int64, extend bool) error {
 		d.beforeAllocation()
 		old, space := n.reserved, n.space()
 		n.reserved = add(old, span{at / pageSize, pagesIn(at+size) - 1})
-		more := n.space() - space
-		if capacity := d.effective().Capacity; more > 0 && !n.unlinked && capacity > 0 && d.used+more*pageSize > capacity {
+		added := n.space() - space
+		capacity := d.effective().Capacity
+		if added > 0 && !n.unlinked && capacity > 0 && d.used+added*pageSize > capacity {
 			n.reserved = old
 			d.record(trace.DiskFail, name, size, 0, "allocate: "+syscall.ENOSPC.Error())
 			return syscall.ENOSPC
 		}
-		d.updateUsage(n, more)
+		d.updateUsage(n, added)
 		if extend && at+size > n.size {
 			d.truncate(name, n, at+size)
 		}
@@ -89,8 +90,8 @@ func (f *File) Allocate(at, size int64, extend bool) error {
 	})
 }
 
-// SeekExtent moves the position to the first byte from an offset on that is data, or else that lies in a hole. The end
-// of the file counts as a hole. The error is ENXIO if there is no such byte.
+// SeekExtent moves the position to the first byte at or after an offset that is data or, if data is false, that
+// lies in a hole. The end of the file counts as a hole. The error is ENXIO if there is no such byte.
 func (f *File) SeekExtent(at int64, data bool) (int64, error) {
 	if err := f.check("seek"); err != nil {
 		return 0, err

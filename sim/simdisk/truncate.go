@@ -11,7 +11,7 @@ import (
 
 // cut is a truncation that a power failure may undo.
 type cut struct {
-	sector int64  // the first one that it changed
+	sector int64  // first sector that the truncation changed
 	tail   *inode // the file before the truncation, with only the sectors from there on
 }
 
@@ -72,8 +72,8 @@ func (d *Disk) truncate(name string, n *inode, size int64) {
 	d.record(trace.DiskMeta, name, size, 0, "truncate")
 }
 
-// cut moves all that a file knows about its bytes from size on to a new cut. What remains describes the file for the
-// case that the truncation reaches stable storage.
+// cut moves the content and the undo state of the bytes from size on to a new cut. The remaining state describes
+// the file if the truncation reaches stable storage.
 func (n *inode) cut(size int64) {
 	tail := &inode{
 		pages: map[int64]*[pageSize]byte{}, size: n.size, durable: n.durable, lengths: n.lengths, syncs: n.syncs,
@@ -116,7 +116,7 @@ func splitSectors(saved map[int64]sector, size int64) map[int64]sector {
 	return tail
 }
 
-// flushCuts applies the end of a sync to the cuts. It makes those durable that are older than the sync.
+// flushCuts applies the end of a sync to the cuts. A successful sync makes the cuts before its start durable.
 func (n *inode) flushCuts(number int, err error) {
 	n.cuts = slices.DeleteFunc(n.cuts, func(c cut) bool { return err == nil && c.tail.syncs < number })
 	for _, c := range n.cuts {

@@ -9,24 +9,24 @@ import (
 
 // ack is an acknowledgement.
 type ack struct {
-	at        time.Duration // time of arrival
-	next      uint64        // all bytes before it have arrived
-	window    uint64        // the receive window
-	ahead     []span        // data received beyond gaps (SACK, RFC 2018)
-	duplicate bool          // it acknowledges a duplicate (D-SACK, RFC 2883)
-	stamp     uint64        // its number among the acknowledgements of that end
+	at         time.Duration // time of arrival
+	next       uint64        // all bytes before it have arrived
+	window     uint64        // the receive window
+	outOfOrder []span        // data received beyond gaps (SACK, RFC 2018)
+	duplicate  bool          // it acknowledges a duplicate (D-SACK, RFC 2883)
+	serial     uint64        // position among the acknowledgements that its sender has sent
 }
 
-// inbox holds acknowledgements that no pending work depends on. The stream handles them the next
+// pendingAcks holds acknowledgements that no pending work depends on. The stream handles them the next
 // time it is used, with their times of arrival. So most acknowledgements need no event in
-// the world's event queue. If work begins to depend on them, wakeUp is an event in time.
-type inbox struct {
+// the world's event queue. If work begins to depend on them, wakeUp is scheduled for the next arrival.
+type pendingAcks struct {
 	inFlight []ack
-	stamp    uint64 // number of the latest handled one
+	serial   uint64 // serial of the latest acknowledgement handled
 	wakeUp   *event.Event
 }
 
-func (x *inbox) drop() {
+func (x *pendingAcks) drop() {
 	x.inFlight = nil
 	if x.wakeUp != nil {
 		x.wakeUp.Cancel()
@@ -41,22 +41,22 @@ func (c *conn) acknowledge() {
 	duplicate := i.nxt == i.acked
 	i.acked = i.nxt
 	i.offered = uint64(max(c.receiveBuffer()-i.size, 0))
-	i.stamp++
-	a := ack{next: i.nxt, window: i.offered, ahead: i.spans(), duplicate: i.duplicate, stamp: i.stamp}
+	i.serial++
+	a := ack{next: i.nxt, window: i.offered, outOfOrder: i.spans(), duplicate: i.duplicate, serial: i.serial}
 	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: tcpHeader}
 	f, arrives := n.decide(c.stack, c.peer, &p, 0, &c.out.flow)
-	at := c.far
+	far := c.far
 	if !arrives {
-		if at != nil {
-			at.out.scoreboard.lossHorizon = max(at.out.scoreboard.lossHorizon, a.next)
-			at.arm()
+		if far != nil {
+			far.out.scoreboard.lossHorizon = max(far.out.scoreboard.lossHorizon, a.next)
+			far.arm()
 		}
 		return
 	}
 	a.at = n.sched.Now() + f.after
 	// A repeated acknowledgement or one with gaps indicates a loss, or opens the window. It needs
 	// an event at its arrival.
-	if duplicate || a.ahead != nil || at == nil || at.state != established || c.peer.down || at.urgent() {
+	if duplicate || a.outOfOrder != nil || far == nil || far.state != established || c.peer.down || far.urgent() {
 		p, a := p, a // copies, so that only this branch allocates
 		n.sched.After(f.after, func() {
 			n.mu.Lock()
@@ -65,19 +65,19 @@ func (c *conn) acknowledge() {
 				n.lose(&p, 0, "host down")
 				return
 			}
-			if at == nil || at.state == gone {
+			if far == nil || far.state == removed {
 				c.replyReset()
 				return
 			}
-			at.acknowledged(a)
+			far.handleAck(a)
 		})
 		return
 	}
-	at.out.acks.inFlight = append(at.out.acks.inFlight, a)
-	if a.next == at.out.nxt && at.out.timer != nil {
+	far.out.acks.inFlight = append(far.out.acks.inFlight, a)
+	if a.next == far.out.nxt && far.out.timer != nil {
 		// All sent data will be acknowledged.
-		at.out.timer.Cancel()
-		at.out.timer = nil
+		far.out.timer.Cancel()
+		far.out.timer = nil
 	}
 }
 
@@ -88,8 +88,8 @@ func (c *conn) urgent() bool {
 	return o.fin || c.writable.Awaited() || o.una < o.recover || uint64(len(o.data)) > o.nxt-o.una
 }
 
-// settle handles the acknowledgements that have arrived.
-func (c *conn) settle() {
+// processAcks handles the acknowledgements that have arrived.
+func (c *conn) processAcks() {
 	x := &c.out.acks
 	if len(x.inFlight) == 0 {
 		return
@@ -108,14 +108,14 @@ func (c *conn) settle() {
 			return
 		}
 		x.inFlight = slices.Delete(x.inFlight, first, first+1)
-		c.acknowledged(a)
+		c.handleAck(a)
 	}
 }
 
-// expect schedules an event for the next pending acknowledgement if it is urgent.
-func (c *conn) expect() {
+// scheduleAckEvent schedules an event for the next pending acknowledgement if it is urgent.
+func (c *conn) scheduleAckEvent() {
 	x := &c.out.acks
-	if x.wakeUp != nil || len(x.inFlight) == 0 || !c.urgent() || c.state == gone {
+	if x.wakeUp != nil || len(x.inFlight) == 0 || !c.urgent() || c.state == removed {
 		return
 	}
 	first := x.inFlight[0].at
@@ -127,43 +127,43 @@ func (c *conn) expect() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		x.wakeUp = nil
-		c.settle()
-		c.expect()
+		c.processAcks()
+		c.scheduleAckEvent()
 	})
 }
 
-// acknowledged handles an acknowledgement.
-func (c *conn) acknowledged(a ack) {
+// handleAck handles an acknowledgement.
+func (c *conn) handleAck(a ack) {
 	if c.state == synReceived {
 		c.establish()
 	}
 	o := &c.out
 	c.in.lastReceived = max(c.in.lastReceived, a.at)
 	c.in.probes = 0
-	if c.state != established || a.stamp <= o.acks.stamp || a.next < o.una || a.next > o.nxt {
+	if c.state != established || a.serial <= o.acks.serial || a.next < o.una || a.next > o.nxt {
 		return // invalid or outdated
 	}
-	o.acks.stamp = a.stamp
+	o.acks.serial = a.serial
 	o.tries = 0 // the other end is alive
 	newlyAcked, took := o.scoreboard.processAck(a, o.rtt.minRTT)
 	if took > 0 {
 		o.rtt.measure(took)
 	}
 	o.window = a.window
-	o.probed(a)
-	moved := a.next > o.una
-	if moved {
-		c.progress(a)
+	o.checkProbe(a)
+	advanced := a.next > o.una
+	if advanced {
+		c.advance(a)
 	}
 	if o.scoreboard.arrived > 0 || o.una < o.recover || o.scoreboard.lossCheckAt > 0 {
-		o.detectLosses(a.at, newlyAcked, moved)
+		o.detectLosses(a.at, newlyAcked, advanced)
 	}
 	c.transmit()
 	c.linger()
 }
 
-// progress removes acknowledged data from the buffer.
-func (c *conn) progress(a ack) {
+// advance removes acknowledged data from the buffer.
+func (c *conn) advance(a ack) {
 	o := &c.out
 	o.grow(a.next - o.una)
 	o.data = o.data[min(a.next-o.una, uint64(len(o.data))):]
@@ -172,22 +172,22 @@ func (c *conn) progress(a ack) {
 	}
 	repairing := o.una < o.recover
 	o.una = a.next
-	o.moved = max(o.moved, a.at)
-	o.waiting = max(o.waiting, a.at)
+	o.timerStart = max(o.timerStart, a.at)
+	o.waitingSince = max(o.waitingSince, a.at)
 	o.rto = o.timeout()
 	if repairing && o.una >= o.recover {
-		o.recovered()
+		o.exitRecovery()
 	}
 	c.writable.Broadcast()
 }
 
 // detectLosses marks overdue segments as lost, and reduces the congestion window.
-func (o *sender) detectLosses(now time.Duration, newlyAcked uint64, moved bool) {
+func (o *sender) detectLosses(now time.Duration, newlyAcked uint64, advanced bool) {
 	found := o.scoreboard.markOverdue(now, o.reorderWindow())
 	if found > 0 {
-		o.congested()
+		o.enterRecovery()
 	}
-	o.reduce(newlyAcked, moved, found > 0)
+	o.reduce(newlyAcked, advanced, found > 0)
 }
 
 // measure updates the smoothed round-trip time and its deviation (RFC 6298, section 2).

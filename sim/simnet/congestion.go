@@ -9,7 +9,7 @@ import (
 // initialWindow is the initial congestion window, and the one after an idle time (RFC 6928).
 const initialWindow = 10 * minSegment
 
-// congestion limits the data in flight to a size that the network seems to carry.
+// congestion limits the data in flight to a size that the network is estimated to carry.
 type congestion struct {
 	cwnd      uint64 // the congestion window
 	ssthresh  uint64 // the slow start threshold
@@ -68,49 +68,49 @@ type rateReduction struct {
 	sent    uint64 // bytes sent since then
 }
 
-// congested halves the slow start threshold after a loss, once for all data in flight at that time
+// enterRecovery halves the slow start threshold after a loss, once for all data in flight at that time
 // (RFC 5681, section 3.2).
-func (o *sender) congested() {
+func (o *sender) enterRecovery() {
 	o.scoreboard.probe = probe{}
 	if o.una < o.recover {
 		return
 	}
 	o.recover = o.nxt
-	o.scoreboard.cut = rateReduction{from: o.cwnd}
+	o.scoreboard.reduction = rateReduction{from: o.cwnd}
 	o.ssthresh = max(o.cwnd/2, 2*minSegment)
 }
 
 // reduce updates the congestion window during loss recovery, after an acknowledgement or a decision
 // about late segments.
-func (o *sender) reduce(arrived uint64, moved, more bool) {
-	k := &o.scoreboard.cut
-	way := o.inFlight()
+func (o *sender) reduce(arrived uint64, advanced, newLoss bool) {
+	r := &o.scoreboard.reduction
+	inFlight := o.inFlight()
 	if o.una >= o.recover || o.slowStart || arrived == 0 {
 		return
 	}
-	k.arrived += arrived
+	r.arrived += arrived
 	var allowed uint64
-	if way > o.ssthresh {
-		allowed = roundUp(o.ssthresh * k.arrived / k.from)
-		allowed -= min(k.sent, allowed)
+	if inFlight > o.ssthresh {
+		allowed = roundUp(o.ssthresh * r.arrived / r.from)
+		allowed -= min(r.sent, allowed)
 	} else {
-		allowed = max(k.arrived-min(k.sent, k.arrived), arrived)
-		if moved && !more {
+		allowed = max(r.arrived-min(r.sent, r.arrived), arrived)
+		if advanced && !newLoss {
 			allowed += minSegment
 		}
-		allowed = min(allowed, o.ssthresh-way)
+		allowed = min(allowed, o.ssthresh-inFlight)
 	}
-	if k.sent == 0 {
+	if r.sent == 0 {
 		allowed = max(allowed, minSegment)
 	}
-	o.cwnd = way + allowed
+	o.cwnd = inFlight + allowed
 }
 
 // roundUp rounds a number of bytes up to full packets.
 func roundUp(bytes uint64) uint64 { return (bytes + minSegment - 1) / minSegment * minSegment }
 
-// recovered ends loss recovery.
-func (o *sender) recovered() {
+// exitRecovery ends loss recovery.
+func (o *sender) exitRecovery() {
 	if !o.slowStart {
 		o.cwnd = o.ssthresh
 	}
@@ -123,7 +123,7 @@ func (o *sender) restart(now time.Duration) {
 	if o.nxt > o.una || len(o.data) == 0 { // not idle, or nothing to send
 		return
 	}
-	for idle := now - o.moved; idle > o.rto && o.cwnd > initialWindow; idle -= o.rto {
+	for idle := now - o.timerStart; idle > o.rto && o.cwnd > initialWindow; idle -= o.rto {
 		o.cwnd = max(o.cwnd/2, initialWindow)
 	}
 }

@@ -88,11 +88,11 @@ func (l *listener) Close() error {
 	if l.closed {
 		return opError("close", "tcp", nil, l.addr, net.ErrClosed)
 	}
-	l.shut()
+	l.close()
 	return nil
 }
 
-func (l *listener) shut() {
+func (l *listener) close() {
 	l.closed = true
 	port := l.local.Port()
 	rest := slices.DeleteFunc(l.stack.listeners[port], func(x *listener) bool { return x == l })
@@ -101,17 +101,17 @@ func (l *listener) shut() {
 	}
 	for _, c := range l.queue {
 		if c.broken {
-			c.shut()
+			c.close()
 			continue
 		}
 		c.sendReset()
-		c.forget()
+		c.remove()
 	}
 	l.queue = nil
 	for _, c := range l.stack.sortedConns() {
 		if c.owner == l && c.state == synReceived {
 			c.sendReset()
-			c.forget()
+			c.remove()
 		}
 	}
 	l.acceptable.Broadcast()
@@ -152,10 +152,10 @@ const arpTimeout = 3 * time.Second
 
 // unreachable waits for the error of dialling an unknown address.
 func (s *Stack) unreachable(ctx context.Context) error {
-	over := make(chan struct{})
-	e := s.net.sched.After(arpTimeout, func() { close(over) })
+	expired := make(chan struct{})
+	e := s.net.sched.After(arpTimeout, func() { close(expired) })
 	select {
-	case <-over:
+	case <-expired:
 		return os.NewSyscallError("connect", syscall.EHOSTUNREACH)
 	case <-ctx.Done():
 		e.Cancel()
@@ -200,8 +200,8 @@ func (s *Stack) connect(to, from netip.AddrPort, o Options) *conn {
 		port = s.ephemeral(func(p uint16) bool { return s.conns[tuple{netip.AddrPortFrom(source, p), to}] != nil })
 	}
 	c := newConn(s, peer, netip.AddrPortFrom(source, port), to, o)
-	c.out.moved = s.net.sched.Now()
-	c.out.waiting = c.out.moved
+	c.out.timerStart = s.net.sched.Now()
+	c.out.waitingSince = c.out.timerStart
 	handshake{c}.syn()
 	return c
 }
@@ -215,7 +215,7 @@ func (h handshake) syn() {
 	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
 	n.send(h.stack, h.peer, &p, 0, &h.out.flow, func() { h.peer.handleSyn(h.conn) })
 	wait, expires := synRetry<<h.out.tries, false
-	if left := h.out.waiting + h.options.UserTimeout - n.sched.Now(); h.options.UserTimeout > 0 && left <= wait {
+	if left := h.out.waitingSince + h.options.UserTimeout - n.sched.Now(); h.options.UserTimeout > 0 && left <= wait {
 		wait, expires = max(left, 0), true
 	}
 	h.out.timer = n.sched.After(wait, func() {
@@ -241,7 +241,7 @@ func (h handshake) await(ctx context.Context) error {
 		switch {
 		case h.failure != nil:
 			err := os.NewSyscallError("connect", h.failure)
-			h.shut()
+			h.close()
 			n.mu.Unlock()
 			return err
 		case h.shutDown: // the process was killed, or the host lost its power
@@ -257,7 +257,7 @@ func (h handshake) await(ctx context.Context) error {
 		case <-wait:
 		case <-ctx.Done():
 			n.mu.Lock()
-			h.shut()
+			h.close()
 			n.mu.Unlock()
 			return dialError(ctx)
 		}
@@ -270,7 +270,7 @@ func (s *Stack) handleSyn(from *conn) {
 	switch {
 	case from.state != synSent: // a duplicate, or the dialler has given up
 	case c != nil && c.far != from:
-		// An old stream with the same ports, forgotten by its other end. The acknowledgement
+		// An old stream with the same ports, which its other end no longer has. The acknowledgement
 		// provokes a reset, and the next SYN finds the ports free (RFC 9293, section 3.5.1,
 		// figure 9).
 		c.acknowledge()
@@ -292,7 +292,7 @@ func (s *Stack) handleSyn(from *conn) {
 		c.state = synReceived
 		c.owner = l
 		c.far = from
-		c.out.moved = s.net.sched.Now()
+		c.out.timerStart = s.net.sched.Now()
 		handshake{c}.synAck()
 		handshake{c}.awaitAck()
 	}
@@ -303,12 +303,12 @@ func (h handshake) synAck() {
 	n := h.stack.net
 	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
 	n.send(h.stack, h.peer, &p, 0, &h.out.flow, func() {
-		switch at := h.far; {
-		case h.state == gone:
-		case at.state == synSent:
-			at.connected(h.conn)
-		case at.state == established && at.far == h.conn:
-			at.acknowledge() // the acknowledgement was lost
+		switch far := h.far; {
+		case h.state == removed:
+		case far.state == synSent:
+			far.connected(h.conn)
+		case far.state == established && far.far == h.conn:
+			far.acknowledge() // the acknowledgement was lost
 		default:
 			h.replyReset()
 		}
@@ -323,7 +323,7 @@ func (h handshake) awaitAck() {
 		defer n.mu.Unlock()
 		h.out.timer = nil
 		if h.out.tries++; h.out.tries > synAckTries {
-			h.forget()
+			h.remove()
 			return
 		}
 		h.synAck()
@@ -358,14 +358,14 @@ func (c *conn) open() {
 	c.state = established
 	c.in.lastReceived = now
 	if c.out.tries == 0 {
-		c.out.rtt.measure(now - c.out.moved)
+		c.out.rtt.measure(now - c.out.timerStart)
 		c.out.rto = c.out.timeout()
 	}
 	c.out.tries = 0
 	c.armKeepalive(c.options.KeepIdle)
 }
 
-// leaveHandshake removes the stream from the listener's half-open ones.
+// leaveHandshake removes the stream from the listener's count of half-open streams.
 func (c *conn) leaveHandshake() {
 	if c.state == synReceived {
 		c.owner.waiting--

@@ -19,7 +19,7 @@ func (c *conn) armKeepalive(after time.Duration) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		c.keepalive = nil
-		c.settle()
+		c.processAcks()
 		if c.state == established && !c.finished() {
 			c.probeIdle()
 		}
@@ -29,18 +29,18 @@ func (c *conn) armKeepalive(after time.Duration) {
 // probeIdle sends a keepalive probe if the stream is idle, or gives up. Data in flight has a timer of its own.
 func (c *conn) probeIdle() {
 	o := c.options
-	silence := c.stack.net.sched.Now() - c.in.lastReceived
+	idle := c.stack.net.sched.Now() - c.in.lastReceived
 	switch {
 	case c.out.nxt > c.out.una || len(c.out.data) > 0:
 		c.armKeepalive(o.KeepIdle)
-	case silence < o.KeepIdle:
-		c.armKeepalive(o.KeepIdle - silence)
-	case o.UserTimeout > 0 && silence >= o.UserTimeout && c.in.probes > 0, o.UserTimeout == 0 && c.in.probes >= o.KeepCount:
+	case idle < o.KeepIdle:
+		c.armKeepalive(o.KeepIdle - idle)
+	case o.UserTimeout > 0 && idle >= o.UserTimeout && c.in.probes > 0, o.UserTimeout == 0 && c.in.probes >= o.KeepCount:
 		c.sendReset()
 		c.fail(syscall.ETIMEDOUT)
 	default:
 		c.in.probes++
-		c.packet(0, 0, func(at *conn) { at.acknowledge() })
+		c.packet(0, 0, func(far *conn) { far.acknowledge() })
 		c.armKeepalive(o.KeepInterval)
 	}
 }

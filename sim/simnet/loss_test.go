@@ -33,10 +33,10 @@ func TestRetransmissionTimes(t *testing.T) {
 		lost   []int         // numbers of the lost packets, among those with data
 		want   time.Duration // since the first write
 	}{
-		{"alone", []int{1}, 0, []int{1}, rto + oneWay},
+		{"only packet", []int{1}, 0, []int{1}, rto + oneWay},
 		// The first retransmission is a probe, which does not double the timeout.
-		{"alone twice", []int{1}, 0, []int{1, 2}, 2*rto + oneWay},
-		{"alone thrice", []int{1}, 0, []int{1, 2, 3}, 4*rto + oneWay},
+		{"only packet twice", []int{1}, 0, []int{1, 2}, 2*rto + oneWay},
+		{"only packet three times", []int{1}, 0, []int{1, 2, 3}, 4*rto + oneWay},
 		// The second packet arrives at 25 ms, and its acknowledgement at 30 ms.
 		{"before another", []int{1, 1}, 20 * time.Millisecond, []int{1}, 30*time.Millisecond + oneWay},
 		// The acknowledgement of the first packet at 10 ms restarts the timer.
@@ -161,7 +161,7 @@ func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 				t.Fatal(err)
 			}
 			largest := 0
-			n.Add(simnet.Rule{Name: "look", Start: func() simnet.Decide {
+			n.Add(simnet.Rule{Name: "measure", Start: func() simnet.Decide {
 				return func(p *simnet.Packet, _ time.Duration, _ *rand.Rand) simnet.Verdict {
 					largest = max(largest, p.Size)
 					return simnet.Pass()
@@ -188,8 +188,8 @@ func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 			largest = 0
 			go write()
 			if after := pass(); before <= packet || with > packet != c.large || after <= packet {
-				t.Errorf("%s: the largest packets were of %d bytes before, %d with it and %d after", c.rule.Name, before, with,
-					after)
+				t.Errorf("%s: largest packet before, with and after the rule = %d, %d, %d; want above %d: true, %t, true",
+					c.rule.Name, before, with, after, packet, c.large)
 			}
 		})
 	}
@@ -198,7 +198,7 @@ func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 // TestRulesApplyToEachFragment counts lost, duplicated and delayed datagrams of ten
 // fragments.
 func TestRulesApplyToEachFragment(t *testing.T) {
-	const of, p, fragments = 20_000, 0.2, 10
+	const trials, p, fragments = 20_000, 0.2, 10
 	for _, c := range []struct {
 		rule simnet.Rule
 		want float64
@@ -210,13 +210,13 @@ func TestRulesApplyToEachFragment(t *testing.T) {
 		decide := c.rule.Start()
 		r := rand.New(rand.NewPCG(1, 1))
 		hit := 0
-		for range of {
+		for range trials {
 			if !reflect.DeepEqual(decide(&simnet.Packet{Size: 1500 * fragments}, 0, r), simnet.Pass()) {
 				hit++
 			}
 		}
-		if got := float64(hit) / of; math.Abs(got-c.want) > 0.02 {
-			t.Errorf("%s: a share of %.3f, want %.3f", c.rule.Name, got, c.want)
+		if got := float64(hit) / trials; math.Abs(got-c.want) > 0.02 {
+			t.Errorf("%s: share of affected datagrams = %.3f, want %.3f", c.rule.Name, got, c.want)
 		}
 	}
 }
@@ -233,17 +233,17 @@ func TestSlowStart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, c := range []struct{ silence, want time.Duration }{
+		for _, c := range []struct{ idle, want time.Duration }{
 			{0, 7 * oneWay}, {300 * time.Millisecond, 3 * oneWay}, {500 * time.Millisecond, 5 * oneWay},
 		} {
-			time.Sleep(c.silence)
+			time.Sleep(c.idle)
 			started := time.Now()
 			go func() { _, _ = from.Write(make([]byte, size)) }() // the reader notices a failure
 			if _, err := io.ReadFull(to, make([]byte, size)); err != nil {
 				t.Fatal(err)
 			}
 			if took := time.Since(started); took != c.want {
-				t.Errorf("after an idle time of %v it took %v, want %v", c.silence, took, c.want)
+				t.Errorf("after an idle time of %v it took %v, want %v", c.idle, took, c.want)
 			}
 		}
 	})
@@ -253,9 +253,10 @@ func TestSlowStart(t *testing.T) {
 // packet with data, and a large value one more for each acknowledgement that allows more data to be
 // sent.
 func TestStreamWithoutLossNeedsFewEvents(t *testing.T) {
-	const rounds, oneWay, some = 500, 5 * time.Millisecond, 10
+	const rounds, oneWay, slack = 500, 5 * time.Millisecond, 10
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
-		n := simnet.New(loop, ignore{}, 1, netmodel.Uniform{Each: netmodel.Link{Latency: netmodel.Normal(oneWay, oneWay/5)}})
+		n := simnet.New(loop, discardTrace{}, 1,
+			netmodel.Uniform{Each: netmodel.Link{Latency: netmodel.Normal(oneWay, oneWay/5)}})
 		a := n.AddHost("a", netip.MustParseAddr("10.0.0.1"))
 		b := n.AddHost("b", netip.MustParseAddr("10.0.0.2"))
 		l := listen(t, a, ":80")
@@ -275,8 +276,8 @@ func TestStreamWithoutLossNeedsFewEvents(t *testing.T) {
 				}
 			}
 		}
-		if events := loop.Ran() - before; events > 2*rounds+some {
-			t.Errorf("%d requests and responses took %d events", rounds, events)
+		if events := loop.Ran() - before; events > 2*rounds+slack {
+			t.Errorf("%d requests and responses took %d events, want at most %d", rounds, events, 2*rounds+slack)
 		}
 		seen := 0
 		n.Add(simnet.Rule{Name: "count", Start: func() simnet.Decide {
@@ -290,8 +291,8 @@ func TestStreamWithoutLossNeedsFewEvents(t *testing.T) {
 		if _, err := io.ReadFull(to, make([]byte, 10<<20)); err != nil {
 			t.Fatal(err)
 		}
-		if events := loop.Ran() - before; events > uint64(seen)+some {
-			t.Errorf("%d packets of a large value took %d events", seen, events)
+		if events := loop.Ran() - before; events > uint64(seen)+slack {
+			t.Errorf("%d packets of a large value took %d events, want at most %d", seen, events, seen+slack)
 		}
 	})
 }

@@ -39,9 +39,9 @@ type write struct {
 }
 
 type fault struct {
-	kind string
-	at   time.Duration
-	last time.Duration
+	kind     string
+	at       time.Duration
+	duration time.Duration
 }
 
 func genStreamCase(t *rapid.T) streamCase {
@@ -103,7 +103,6 @@ func (f fault) rule(i int) simnet.Rule {
 }
 
 // outcome is the result of a streamCase at both ends.
-
 type outcome struct {
 	sent, got         []byte
 	writeErr, readErr error
@@ -120,12 +119,12 @@ func pattern(size, from int) []byte {
 
 func (s streamCase) run(t *testing.T) (o outcome) {
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
-		n := simnet.New(loop, ignore{}, s.seed, netmodel.Uniform{Called: "drawn", Each: s.link})
+		n := simnet.New(loop, discardTrace{}, s.seed, netmodel.Uniform{Called: "drawn", Each: s.link})
 		a := n.AddHost("a", netip.MustParseAddr("10.0.0.1"))
 		b := n.AddHost("b", netip.MustParseAddr("10.0.0.2"))
 		injections := func() {
 			for i, f := range s.faults {
-				loop.After(f.at, func() { loop.After(f.last, n.Add(f.rule(i))) })
+				loop.After(f.at, func() { loop.After(f.duration, n.Add(f.rule(i))) })
 			}
 		}
 		if s.early {
@@ -159,10 +158,10 @@ func (s streamCase) inject(n *simnet.Network, loop *event.Loop, a, b *simnet.Sta
 		n.ResetConns("a")
 	case "crash a":
 		a.Crash()
-		loop.After(s.end.last, a.Reopen)
+		loop.After(s.end.duration, a.Reopen)
 	case "crash b":
 		b.Crash()
-		loop.After(s.end.last, b.Reopen)
+		loop.After(s.end.duration, b.Reopen)
 	case "kill a":
 		a.Kill()
 	case "kill b":

@@ -43,11 +43,11 @@ type ends struct{ from, to *Stack }
 type link struct {
 	ends
 	netmodel.Link
-	loss   netmodel.Chain
-	source rand.PCG
-	rng    rand.Rand // from source
-	wire   wire
-	rules  map[*installed]*applied // nil until the first rule applies
+	loss       netmodel.Chain
+	source     rand.PCG
+	rng        rand.Rand // draws from source
+	bottleneck bottleneck
+	rules      map[*installed]*applied // nil until the first rule applies
 }
 
 // New returns a network without hosts. Its links follow the model.
@@ -64,7 +64,7 @@ func (n *Network) AddHost(name string, addrs ...netip.Addr) *Stack {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.hosts[name] != nil || len(addrs) == 0 {
-		panic(fmt.Sprintf("simnet: host %q is there already, or has no address", name))
+		panic(fmt.Sprintf("simnet: host %q already exists, or has no address", name))
 	}
 	s := newStack(n, name, slices.Clone(addrs))
 	n.hosts[name] = s
@@ -140,7 +140,7 @@ func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, flow *time.Dura
 	}
 	if l.Bandwidth > 0 {
 		var full bool
-		if latency, full = l.wire.pass(p.Size, l.Bandwidth, now, latency); full {
+		if latency, full = l.bottleneck.pass(p.Size, l.Bandwidth, now, latency); full {
 			lost = "link queue"
 		}
 	}
@@ -160,8 +160,8 @@ func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, flow *time.Dura
 	return delivery{latency, v.copies}, true
 }
 
-// wire is the queue before a bottleneck.
-type wire struct {
+// bottleneck is the queue of a link with limited bandwidth.
+type bottleneck struct {
 	busy time.Duration // end of the transmission of all queued packets
 }
 
@@ -170,7 +170,7 @@ const maxQueueDelay = time.Second
 
 // pass adds the packet's waiting and transmission time to its latency, and reports whether the
 // queue is full.
-func (w *wire) pass(size int, bandwidth int64, now, latency time.Duration) (time.Duration, bool) {
+func (w *bottleneck) pass(size int, bandwidth int64, now, latency time.Duration) (time.Duration, bool) {
 	if w.busy-now > maxQueueDelay {
 		return latency, true
 	}
@@ -226,8 +226,8 @@ func (n *Network) deliver(after time.Duration, to *Stack, p *Packet, sum uint64,
 	})
 }
 
-// ResetConns resets all streams of a host at both ends, like a firewall that rejects connections it does not know. It
-// returns the number of streams.
+// ResetConns resets all streams of a host at both ends, like a firewall that rejects connections it has no state
+// for. It returns the number of streams.
 func (n *Network) ResetConns(name string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -237,7 +237,7 @@ func (n *Network) ResetConns(name string) int {
 	}
 	reset := 0
 	for _, c := range host.sortedConns() {
-		if c.state == gone {
+		if c.state == removed {
 			continue // the other end of a stream within the host
 		}
 		reset++

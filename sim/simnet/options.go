@@ -9,15 +9,15 @@ import (
 
 // Options are the options of a socket, see socket(7) and tcp(7). An accepted stream inherits those of its listener.
 type Options struct {
-	ReuseAddr bool // SO_REUSEADDR
-	ReusePort bool // SO_REUSEPORT
-	Abrupt    bool // SO_LINGER with a time of 0: Close resets the stream
+	ReuseAddr    bool // SO_REUSEADDR
+	ReusePort    bool // SO_REUSEPORT
+	ResetOnClose bool // SO_LINGER with a time of 0: Close resets the stream
 
 	Keepalive    bool          // SO_KEEPALIVE
-	KeepIdle     time.Duration // TCP_KEEPIDLE: the silence before the first probe
+	KeepIdle     time.Duration // TCP_KEEPIDLE: the idle time before the first probe
 	KeepInterval time.Duration // TCP_KEEPINTVL: the time between probes
 	KeepCount    int           // TCP_KEEPCNT: the number of unanswered probes after which the stream fails
-	UserTimeout  time.Duration // TCP_USER_TIMEOUT: how long data may stay unacknowledged; 0: by retransmissions
+	UserTimeout  time.Duration // TCP_USER_TIMEOUT: how long data may stay unacknowledged; 0: not set
 
 	SendBuffer, ReceiveBuffer int // bytes; 0: the default
 }
@@ -68,7 +68,7 @@ func shares(a, b Options, listens bool) bool {
 	return a.ReusePort && b.ReusePort || a.ReuseAddr && b.ReuseAddr && !listens
 }
 
-// inUse reports whether a TCP socket with some options cannot have an address because of another socket than self.
+// inUse reports whether a TCP socket with options o cannot bind to a because of a socket other than self.
 func (s *Stack) inUse(a netip.AddrPort, o Options, self *Endpoint) bool {
 	conflicts := func(local netip.AddrPort, other Options, listens bool) bool {
 		return overlaps(local, a) && !shares(o, other, listens)
@@ -92,12 +92,12 @@ func (s *Stack) bindStream(a netip.AddrPort, o Options) (netip.AddrPort, error) 
 	return s.bind(a, func(a netip.AddrPort) bool { return s.inUse(a, o, nil) })
 }
 
-// choose returns the socket that gets a packet: among those with the highest positive rank the last one, or with
-// SO_REUSEPORT one that depends on the sender. It returns nil if no socket has a positive rank.
+// choose returns the socket that receives a packet. Among the sockets with the highest positive rank it picks the
+// last or, with SO_REUSEPORT, one by the sender's address. It returns nil if no socket has a positive rank.
 func choose[S any](all []*S, from netip.AddrPort, rank func(*S) (rank int, reusePort bool)) *S {
 	var last *S
-	var room [4]*S
-	best, group := 1, room[:0]
+	var buf [4]*S
+	best, group := 1, buf[:0]
 	for _, s := range all {
 		r, reusePort := rank(s)
 		if r < best {

@@ -44,9 +44,9 @@ type network interface {
 // A parityTest runs on the real network and on the simulated one. The program must see the same
 // results.
 type parityTest struct {
-	t   *testing.T
-	net network
-	saw []string
+	t       *testing.T
+	net     network
+	results []string
 }
 
 func (s *parityTest) note(what string, err error) {
@@ -57,9 +57,9 @@ func (s *parityTest) note(what string, err error) {
 	}
 	var ne net.Error
 	if errors.As(err, &ne) && ne.Timeout() {
-		text += ", a time-out"
+		text += ", a timeout"
 	}
-	s.saw = append(s.saw, text)
+	s.results = append(s.results, text)
 }
 
 // class returns the part of an error that programs may depend on.
@@ -119,7 +119,7 @@ func (s *parityTest) write(who string, c io.Writer, text string) {
 func (s *parityTest) close(who string, c io.Closer) { s.note(who+" closes", c.Close()) }
 
 func (s *parityTest) closeWrite(who string, c net.Conn) {
-	s.note(who+" ends", c.(interface{ CloseWrite() error }).CloseWrite())
+	s.note(who+" closes for writing", c.(interface{ CloseWrite() error }).CloseWrite())
 }
 
 var parityTests = []struct {
@@ -140,31 +140,31 @@ var parityTests = []struct {
 		_, err := s.net.Listen(s.t.Context(), "tcp", l.Addr().String())
 		s.note("in use", err)
 		_, err = s.net.Listen(s.t.Context(), "tcp", "192.0.2.1:0")
-		s.note("not ours", err)
+		s.note("foreign address", err)
 		_, err = s.net.Listen(s.t.Context(), "tcp", "127.0.0.1")
 		s.note("no port", err)
-		_, err = s.net.Listen(s.t.Context(), "smoke", "127.0.0.1:0")
-		s.note("no network", err)
-		_, err = s.net.Dial(s.t.Context(), "smoke", "127.0.0.1:1")
-		s.note("no network", err)
+		_, err = s.net.Listen(s.t.Context(), "bogus", "127.0.0.1:0")
+		s.note("unknown network", err)
+		_, err = s.net.Dial(s.t.Context(), "bogus", "127.0.0.1:1")
+		s.note("unknown network", err)
 		cancelled, cancel := context.WithCancel(s.t.Context())
 		cancel()
 		_, err = s.net.Dial(cancelled, "tcp", l.Addr().String())
 		s.note("cancelled", err)
 		c := must(s.dial(l.Addr()))
-		at := must(l.Accept())
-		s.saw = append(s.saw, fmt.Sprintf("%T %T %v %v", c.LocalAddr(), c.RemoteAddr(),
-			c.LocalAddr().String() == at.RemoteAddr().String(), at.LocalAddr().String() == l.Addr().String()))
+		server := must(l.Accept())
+		s.results = append(s.results, fmt.Sprintf("%T %T %v %v", c.LocalAddr(), c.RemoteAddr(),
+			c.LocalAddr().String() == server.RemoteAddr().String(), server.LocalAddr().String() == l.Addr().String()))
 		s.close("listener", l)
 		s.write("client", c, "still")
-		s.read("server", at, 10)
+		s.read("server", server, 10)
 		s.close("client", c)
-		s.close("server", at)
+		s.close("server", server)
 	}},
 	{"deadlines", func(s *parityTest) {
-		c, at := s.pair()
+		c, server := s.pair()
 		s.note("past", c.SetReadDeadline(time.Unix(1, 0)))
-		s.write("server", at, "ab")
+		s.write("server", server, "ab")
 		s.read("client", c, 1)
 		s.note("none", c.SetReadDeadline(time.Time{}))
 		s.read("client", c, 1)
@@ -173,36 +173,36 @@ var parityTests = []struct {
 		s.read("client", c, 1)
 		s.read("client", c, 1)
 		s.note("later", c.SetReadDeadline(time.Now().Add(time.Hour)))
-		s.write("server", at, "c")
+		s.write("server", server, "c")
 		s.read("client", c, 1)
 		s.note("past", c.SetWriteDeadline(time.Unix(1, 0)))
 		s.write("client", c, "x")
 		s.close("client", c)
 		s.note("deadline of a closed stream", c.SetDeadline(time.Time{}))
-		s.close("server", at)
+		s.close("server", server)
 	}},
-	{"closed here", func(s *parityTest) {
-		c, at := s.pair()
+	{"closed locally", func(s *parityTest) {
+		c, server := s.pair()
 		s.close("client", c)
 		s.read("client", c, 1)
 		s.read("client", c, 0)
 		s.write("client", c, "x")
 		s.close("client", c)
 		s.closeWrite("client", c)
-		s.read("server", at, 1)
-		s.read("server", at, 1)
-		s.close("server", at)
+		s.read("server", server, 1)
+		s.read("server", server, 1)
+		s.close("server", server)
 	}},
-	{"closed there", func(s *parityTest) {
-		c, at := s.pair()
-		s.write("server", at, "bye")
-		s.close("server", at)
+	{"closed by the peer", func(s *parityTest) {
+		c, server := s.pair()
+		s.write("server", server, "bye")
+		s.close("server", server)
 		s.read("client", c, 2)
 		s.read("client", c, 2)
 		s.read("client", c, 2)
 		for {
 			if _, err := c.Write([]byte("x")); err != nil {
-				s.note("writing on", err)
+				s.note("repeated writes", err)
 				break
 			}
 			time.Sleep(time.Millisecond) // the reset is in flight
@@ -212,11 +212,11 @@ var parityTests = []struct {
 		s.close("client", c)
 	}},
 	{"closed with unread bytes", func(s *parityTest) {
-		c, at := s.pair()
+		c, server := s.pair()
 		s.write("client", c, "hello")
-		s.read("server", at, 2)
-		s.write("server", at, "abc")
-		s.close("server", at)
+		s.read("server", server, 2)
+		s.write("server", server, "abc")
+		s.close("server", server)
 		s.read("client", c, 9)
 		s.read("client", c, 9)
 		s.read("client", c, 9)
@@ -225,15 +225,15 @@ var parityTests = []struct {
 		s.close("client", c)
 	}},
 	{"closed in one direction", func(s *parityTest) {
-		c, at := s.pair()
-		s.write("client", c, "question")
+		c, server := s.pair()
+		s.write("client", c, "request")
 		s.closeWrite("client", c)
 		s.write("client", c, "x")
-		s.read("server", at, 20)
-		s.read("server", at, 20)
-		s.write("server", at, "answer")
+		s.read("server", server, 20)
+		s.read("server", server, 20)
+		s.write("server", server, "response")
 		s.read("client", c, 20)
-		s.close("server", at)
+		s.close("server", server)
 		s.read("client", c, 20)
 		s.close("client", c)
 	}},
@@ -256,20 +256,20 @@ var parityTests = []struct {
 		s.packet("server", p, 3)
 		s.packet("server", p, 9)
 		_, err := p.WriteTo([]byte("back"), c.LocalAddr())
-		s.note("server answers", err)
+		s.note("server replies", err)
 		s.read("client", c, 9)
 		other := must(s.packets())
 		_, err = other.WriteTo([]byte("not for you"), c.LocalAddr())
-		s.note("stranger writes", err)
+		s.note("third socket writes", err)
 		_, err = c.(net.PacketConn).WriteTo([]byte("x"), other.LocalAddr())
-		s.note("write to another than the peer", err)
+		s.note("write to an address other than the peer", err)
 		_, err = other.(net.Conn).Write([]byte("x"))
-		s.note("write to no peer", err)
+		s.note("write without a peer", err)
 		_ = c.SetReadDeadline(time.Now().Add(10 * time.Millisecond))
 		s.read("client", c, 20)
 		s.write("client", c, string(make([]byte, 65508)))
-		s.saw = append(s.saw, fmt.Sprintf("%T %T", c.LocalAddr(), c.RemoteAddr()))
-		s.close("stranger", other)
+		s.results = append(s.results, fmt.Sprintf("%T %T", c.LocalAddr(), c.RemoteAddr()))
+		s.close("third socket", other)
 		s.close("server", p)
 		_ = c.SetReadDeadline(time.Time{})
 		s.write("client", c, "closed port")
@@ -284,11 +284,11 @@ var parityTests = []struct {
 		_, err := s.net.ListenPacket(s.t.Context(), "udp", p.LocalAddr().String())
 		s.note("in use", err)
 		_, err = s.net.ListenPacket(s.t.Context(), "udp", "192.0.2.1:0")
-		s.note("not ours", err)
-		_, err = s.net.ListenPacket(s.t.Context(), "smoke", "127.0.0.1:0")
-		s.note("no network", err)
+		s.note("foreign address", err)
+		_, err = s.net.ListenPacket(s.t.Context(), "bogus", "127.0.0.1:0")
+		s.note("unknown network", err)
 		_, err = p.WriteTo([]byte("x"), &net.UDPAddr{IP: net.IPv4(192, 0, 2, 1), Port: 9})
-		s.note("from loopback to far away", err)
+		s.note("from loopback to a remote address", err)
 		s.note("past", p.SetReadDeadline(time.Unix(1, 0)))
 		s.packet("server", p, 1)
 		s.close("server", p)
@@ -317,9 +317,9 @@ func TestParityWithRealNetwork(t *testing.T) {
 				simulated.t, simulated.net = t, hosts["a"]
 				st.run(&simulated)
 			})
-			if !slices.Equal(real.saw, simulated.saw) {
-				for i := range max(len(real.saw), len(simulated.saw)) {
-					t.Errorf("step %d: real %q, simulated %q", i, at(real.saw, i), at(simulated.saw, i))
+			if !slices.Equal(real.results, simulated.results) {
+				for i := range max(len(real.results), len(simulated.results)) {
+					t.Errorf("step %d: real %q, simulated %q", i, at(real.results, i), at(simulated.results, i))
 				}
 			}
 		})

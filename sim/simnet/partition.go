@@ -18,13 +18,13 @@ func OneWay(from, to []string) Match {
 // Groups matches packets between hosts of different groups, which are the packets that a partition
 // drops. It ignores hosts in no group.
 func Groups(groups ...[]string) Match {
-	of := map[string]int{}
+	groupOf := map[string]int{}
 	for i, g := range groups {
 		for _, host := range g {
-			of[host] = i + 1
+			groupOf[host] = i + 1
 		}
 	}
-	return func(p *Packet) bool { a, b := of[p.From], of[p.To]; return a != 0 && b != 0 && a != b }
+	return func(p *Packet) bool { a, b := groupOf[p.From], groupOf[p.To]; return a != 0 && b != 0 && a != b }
 }
 
 // Bridge halves each set of hosts, and matches packets between the two groups of halves. The host
@@ -43,14 +43,14 @@ func Bridge(bridge string, sets ...[]string) Match {
 // host reaches a majority, and no two hosts reach the same one. Below four hosts, all are
 // neighbours.
 func Ring(hosts []string) Match {
-	at := map[string]int{}
+	position := map[string]int{}
 	for i, h := range hosts {
-		at[h] = i + 1
+		position[h] = i + 1
 	}
 	reach := (len(hosts)/2 + 1) / 2 // neighbours on either side; with the host itself, a majority
 	return func(p *Packet) bool {
-		a := at[p.From]
-		b := at[p.To]
+		a := position[p.From]
+		b := position[p.To]
 		if a == 0 || b == 0 {
 			return false
 		}

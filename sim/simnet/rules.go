@@ -122,8 +122,8 @@ func (l *link) applyRule(n *Network, r *installed, p *Packet, now time.Duration)
 
 // abort, a deferred function, ends the run if the rule panics. Rules run on the goroutine of the sending node.
 func (r *installed) abort(p *Packet) {
-	if problem := recover(); problem != nil {
-		detrt.Abort(fmt.Sprintf("the network rule %s for a packet from %s to %s", r.Name, p.From, p.To), problem)
+	if value := recover(); value != nil {
+		detrt.Abort(fmt.Sprintf("the network rule %s for a packet from %s to %s", r.Name, p.From, p.To), value)
 	}
 }
 
@@ -218,7 +218,7 @@ func Gray(name string, m Match, limit int) Rule {
 // is full, as on a link with this Bandwidth in its model.
 func Throttle(name string, m Match, bandwidth int64) Rule {
 	return Rule{Name: name, Match: m, Each: true, Start: func() Decide {
-		var w wire
+		var w bottleneck
 		return func(p *Packet, now time.Duration, _ *rand.Rand) Verdict {
 			wait, full := w.pass(p.Size, bandwidth, now, 0)
 			if full {

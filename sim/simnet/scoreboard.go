@@ -24,19 +24,19 @@ func (f *sentSegment) packets() uint64 { return (f.size() + minSegment - 1) / mi
 // acknowledgements (RFC 2018), and detects losses by comparing the send times of missing and
 // received segments (RACK, RFC 8985, section 6).
 type scoreboard struct {
-	sent        []sentSegment // by sequence number
-	arrived     uint64        // number of bytes that have arrived
-	packets     uint64        // number of packets that have arrived
-	lost        uint64        // number of lost bytes
-	orders      uint64        // number of transmissions so far
-	latest      uint64        // order of the latest transmission that has arrived
-	rtt         time.Duration // its round-trip time
-	lossCheckAt time.Duration // time of the next decision about losses; 0: no segment is in doubt
-	// lossHorizon is the end of the last data with a lost packet or acknowledgement. Only the simulator
-	// can know it; see deadline.
+	sent          []sentSegment // by sequence number
+	arrived       uint64        // number of bytes that have arrived
+	packets       uint64        // number of packets that have arrived
+	lost          uint64        // number of lost bytes
+	transmissions uint64        // number of transmissions so far
+	latest        uint64        // order of the latest transmission that has arrived
+	rtt           time.Duration // its round-trip time
+	lossCheckAt   time.Duration // time of the next decision about losses; 0: no segment is in doubt
+	// lossHorizon is the end of the last data with a lost packet or acknowledgement. A real sender cannot know it;
+	// see deadline.
 	lossHorizon uint64
 	probe       probe
-	cut         rateReduction
+	reduction   rateReduction
 }
 
 // span is a range of received data beyond a gap.
@@ -46,7 +46,7 @@ type span struct{ seq, end uint64 }
 // three latest ranges, but together convey the same.
 func (i *receiver) spans() []span {
 	var all []span
-	for _, g := range i.ahead {
+	for _, g := range i.outOfOrder {
 		if n := len(all); n > 0 && g.seq <= all[n-1].end {
 			all[n-1].end = max(all[n-1].end, g.end())
 			continue
@@ -60,22 +60,22 @@ func (i *receiver) spans() []span {
 // round-trip time of the last ones sent. That is 0 if one of them was retransmitted (Karn's
 // algorithm, RFC 6298, section 3).
 func (b *scoreboard) processAck(a ack, minRTT time.Duration) (newlyAcked uint64, rtt time.Duration) {
-	known := 0
-	for known < len(b.sent) && b.sent[known].end <= a.next {
-		f := &b.sent[known]
+	acked := 0
+	for acked < len(b.sent) && b.sent[acked].end <= a.next {
+		f := &b.sent[acked]
 		if !f.arrived {
 			newlyAcked += f.size()
 			rtt = b.markDelivered(f, a.at, minRTT)
 		}
-		b.forget(f)
-		known++
+		b.uncount(f)
+		acked++
 	}
-	b.sent = append(b.sent[:0], b.sent[known:]...)
+	b.sent = append(b.sent[:0], b.sent[acked:]...)
 	if len(b.sent) > 0 && b.sent[0].seq < a.next {
 		newlyAcked += b.shorten(a.next)
 	}
 	at := 0
-	for _, s := range a.ahead {
+	for _, s := range a.outOfOrder {
 		for ; at < len(b.sent) && b.sent[at].end <= s.end; at++ {
 			f := &b.sent[at]
 			if f.seq < s.seq || f.arrived {
@@ -85,7 +85,7 @@ func (b *scoreboard) processAck(a ack, minRTT time.Duration) (newlyAcked uint64,
 			if t := b.markDelivered(f, a.at, minRTT); rtt == 0 {
 				rtt = t
 			}
-			b.forget(f)
+			b.uncount(f)
 			f.lost = false
 			f.arrived = true
 			b.count(f)
@@ -97,7 +97,7 @@ func (b *scoreboard) processAck(a ack, minRTT time.Duration) (newlyAcked uint64,
 // shorten removes the acknowledged beginning of the first segment.
 func (b *scoreboard) shorten(next uint64) (newlyAcked uint64) {
 	f := &b.sent[0]
-	b.forget(f)
+	b.uncount(f)
 	if !f.arrived {
 		newlyAcked = next - f.seq
 	}
@@ -108,11 +108,11 @@ func (b *scoreboard) shorten(next uint64) (newlyAcked uint64) {
 
 // next returns the number of the next transmission.
 func (b *scoreboard) next() uint64 {
-	b.orders++
-	return b.orders
+	b.transmissions++
+	return b.transmissions
 }
 
-// count adds a segment to the sums, and forget removes it.
+// count adds a segment to the sums, and uncount subtracts it.
 func (b *scoreboard) count(f *sentSegment) {
 	switch {
 	case f.arrived:
@@ -123,7 +123,7 @@ func (b *scoreboard) count(f *sentSegment) {
 	}
 }
 
-func (b *scoreboard) forget(f *sentSegment) {
+func (b *scoreboard) uncount(f *sentSegment) {
 	switch {
 	case f.arrived:
 		b.arrived -= f.size()
@@ -185,7 +185,7 @@ func (b *scoreboard) markAllLost(now time.Duration) {
 
 // split divides a segment in two; the first has the given size.
 func (b *scoreboard) split(i int, size uint64) {
-	b.forget(&b.sent[i])
+	b.uncount(&b.sent[i])
 	first := b.sent[i]
 	first.end = first.seq + size
 	b.sent[i].seq = first.end
@@ -197,8 +197,8 @@ func (b *scoreboard) split(i int, size uint64) {
 // inFlight returns the number of bytes in flight, as far as the sender knows.
 func (o *sender) inFlight() uint64 { return o.nxt - o.una - o.scoreboard.arrived - o.scoreboard.lost }
 
-// reorderWindow returns the time allowed for reordered segments. It is 0 if later packets leave hardly a
-// doubt about the loss.
+// reorderWindow returns the time allowed for reordered segments. It is 0 during loss recovery, and once three later
+// packets have arrived.
 func (o *sender) reorderWindow() time.Duration {
 	if o.una < o.recover || o.scoreboard.packets >= 3 {
 		return 0
@@ -209,19 +209,19 @@ func (o *sender) reorderWindow() time.Duration {
 // allows returns how many of size bytes fit into the congestion window: all of them, or a number of
 // full packets.
 func (o *sender) allows(size uint64) uint64 {
-	way := o.inFlight()
-	switch room := o.cwnd - min(way, o.cwnd); {
-	case size <= room:
+	inFlight := o.inFlight()
+	switch available := o.cwnd - min(inFlight, o.cwnd); {
+	case size <= available:
 		return size
-	case way == 0:
-		return min(size, max(room/minSegment, 1)*minSegment)
+	case inFlight == 0:
+		return min(size, max(available/minSegment, 1)*minSegment)
 	default:
-		return room / minSegment * minSegment
+		return available / minSegment * minSegment
 	}
 }
 
-// repair retransmits lost segments, as far as the congestion window allows.
-func (c *conn) repair() {
+// retransmitLost retransmits lost segments, as far as the congestion window allows.
+func (c *conn) retransmitLost() {
 	o := &c.out
 	if o.scoreboard.lost == 0 {
 		return
@@ -247,13 +247,13 @@ func (c *conn) resend(i int, limit uint64) {
 		o.scoreboard.split(i, limit)
 	}
 	f := &o.scoreboard.sent[i]
-	o.scoreboard.forget(f)
+	o.scoreboard.uncount(f)
 	f.lost = false
 	f.retransmitted = true
 	f.sent = now
 	f.order = o.scoreboard.next()
 	if i == 0 {
-		o.moved = now
+		o.timerStart = now
 	}
 	from := min(f.seq-o.una, uint64(len(o.data)))
 	g := segment{seq: f.seq, data: o.data[from:min(f.end-o.una, uint64(len(o.data)))]}

@@ -43,7 +43,7 @@ func (c *conn) transmit() {
 		return
 	}
 	o.restart(c.stack.net.sched.Now())
-	c.repair()
+	c.retransmitLost()
 	longest := c.stack.net.mss(c)
 	for {
 		sent := o.nxt - o.una
@@ -58,7 +58,7 @@ func (c *conn) transmit() {
 		c.sendNext(nil)
 	}
 	c.arm()
-	c.expect()
+	c.scheduleAckEvent()
 }
 
 // sendNext sends the next bytes of the stream for the first time.
@@ -67,8 +67,8 @@ func (c *conn) sendNext(data []byte) {
 	g := segment{seq: o.nxt, data: data}
 	g.fin = o.fin && g.end() == o.finAt
 	if o.nxt == o.una {
-		o.moved = c.stack.net.sched.Now()
-		o.waiting = o.moved
+		o.timerStart = c.stack.net.sched.Now()
+		o.waitingSince = o.timerStart
 	}
 	o.nxt = g.end()
 	o.scoreboard.sent = append(o.scoreboard.sent, sentSegment{
@@ -81,27 +81,26 @@ func (c *conn) sendNext(data []byte) {
 }
 
 func (c *conn) sendSegment(g segment) {
-	c.out.scoreboard.cut.sent += g.end() - g.seq
-	if !c.packet(len(g.data), c.stack.net.sums.of(g.data), func(at *conn) { at.receive(g) }) {
+	c.out.scoreboard.reduction.sent += g.end() - g.seq
+	if !c.packet(len(g.data), c.stack.net.sums.of(g.data), func(far *conn) { far.receive(g) }) {
 		c.out.scoreboard.lossHorizon = max(c.out.scoreboard.lossHorizon, g.end())
 	}
 }
 
 // packet sends a packet to the other end, and reports whether it will arrive. At its arrival,
-// arrive is called with the other end, or that host responds with a reset if it has forgotten the
-// stream.
-func (c *conn) packet(size int, sum uint64, arrive func(at *conn)) bool {
+// arrive is called with the other end, or that host responds with a reset if it no longer has the stream.
+func (c *conn) packet(size int, sum uint64, arrive func(far *conn)) bool {
 	n := c.stack.net
 	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: size + tcpHeader}
 	return n.send(c.stack, c.peer, &p, sum, &c.out.flow, func() {
-		at := c.far
-		if at == nil || at.state == gone {
+		far := c.far
+		if far == nil || far.state == removed {
 			c.replyReset()
 			return
 		}
-		at.in.lastReceived = n.sched.Now()
-		at.in.probes = 0
-		arrive(at)
+		far.in.lastReceived = n.sched.Now()
+		far.in.probes = 0
+		arrive(far)
 	})
 }
 
@@ -118,8 +117,8 @@ func (c *conn) sendReset() {
 	c.stack.record(trace.NetReset, c.peer.name, "sent")
 	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: tcpHeader}
 	n.send(c.stack, c.peer, &p, 0, &c.out.flow, func() {
-		if at := c.peer.conns[tuple{c.remote, c.local}]; at != nil && at.far == c {
-			at.reset()
+		if far := c.peer.conns[tuple{c.remote, c.local}]; far != nil && far.far == c {
+			far.reset()
 		}
 	})
 }
@@ -144,7 +143,7 @@ func (c *conn) receive(g segment) {
 	}
 	if c.shutDown && g.end() > c.in.nxt && len(g.data) > 0 {
 		c.sendReset() // no program will read the data
-		c.forget()
+		c.remove()
 		return
 	}
 	if c.in.closed && c.out.fin && g.end() > c.in.nxt && len(g.data) > 0 {
@@ -159,12 +158,12 @@ func (c *conn) receive(g segment) {
 	case g.seq > i.nxt:
 		c.storeOutOfOrder(g)
 	default:
-		c.take(g)
-		for len(i.ahead) > 0 && i.ahead[0].seq <= i.nxt {
-			next := i.ahead[0]
-			i.ahead = i.ahead[1:]
+		c.appendInOrder(g)
+		for len(i.outOfOrder) > 0 && i.outOfOrder[0].seq <= i.nxt {
+			next := i.outOfOrder[0]
+			i.outOfOrder = i.outOfOrder[1:]
 			if next.end() > i.nxt {
-				c.take(next)
+				c.appendInOrder(next)
 			}
 		}
 		c.readable.Broadcast()
@@ -178,23 +177,23 @@ func (c *conn) storeOutOfOrder(g segment) {
 	if g.end() > c.in.nxt+bufferSize {
 		return // beyond the window
 	}
-	at, found := slices.BinarySearchFunc(c.in.ahead, g.seq, func(a segment, seq uint64) int {
+	at, found := slices.BinarySearchFunc(c.in.outOfOrder, g.seq, func(a segment, seq uint64) int {
 		return cmp.Compare(a.seq, seq)
 	})
 	if found {
-		if g.end() > c.in.ahead[at].end() {
-			c.in.ahead[at] = g
+		if g.end() > c.in.outOfOrder[at].end() {
+			c.in.outOfOrder[at] = g
 		}
 		return
 	}
-	c.in.ahead = slices.Insert(c.in.ahead, at, g)
+	c.in.outOfOrder = slices.Insert(c.in.outOfOrder, at, g)
 }
 
-func (c *conn) take(g segment) {
+func (c *conn) appendInOrder(g segment) {
 	i := &c.in
 	fresh := g.data[min(i.nxt-g.seq, uint64(len(g.data))):]
 	if i.size+len(fresh) > 2*bufferSize {
-		return // beyond the window: the sender repeats it
+		return // beyond the window: the sender retransmits it
 	}
 	if len(fresh) > 0 {
 		i.chunks = append(i.chunks, fresh)
@@ -208,27 +207,26 @@ func (c *conn) take(g segment) {
 // (net.ipv4.tcp_fin_timeout).
 const finWait = time.Minute
 
-// linger forgets a closed stream once both ends have received everything, or after finWait. There
-// is no TIME-WAIT. If the last acknowledgement is lost, the other end gets a reset, but its program
-// cannot see that any more. Old packets cannot enter a new stream with the same ports, since each
-// packet knows its stream.
+// linger removes a closed stream once both ends have received everything, or after finWait. There is no TIME-WAIT.
+// If the last acknowledgement is lost, the other end gets a reset, but its program cannot see that any more. Old
+// packets cannot enter a new stream with the same ports, since each packet refers to its stream.
 func (c *conn) linger() {
 	o := &c.out
 	if c.state != established || !c.shutDown || !o.fin || o.una <= o.finAt {
 		return
 	}
 	if c.in.ended {
-		c.forget()
+		c.remove()
 		return
 	}
-	if o.waits {
+	if o.lingering {
 		return
 	}
-	o.waits = true
+	o.lingering = true
 	n := c.stack.net
 	n.sched.After(finWait, func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		c.forget()
+		c.remove()
 	})
 }

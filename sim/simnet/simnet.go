@@ -12,9 +12,9 @@
 //   - stack.go: a host's sockets, and the host.Network of its programs.
 //   - endpoint.go, options.go: sockets for a kernel, and their options.
 //   - udp.go: datagrams.
-//   - stream.go: the program's side of a TCP stream. tcp.go, handshake.go, segment.go, ack.go: the
-//     kernel's side, a small version of RFC 9293 with sequence numbers, acknowledgements, windows,
-//     keepalive and resets, but without TIME-WAIT.
+//   - stream.go: the program's side of a TCP stream. tcp.go, handshake.go, segment.go, ack.go,
+//     keepalive.go: the kernel's side, a small version of RFC 9293 with sequence numbers,
+//     acknowledgements, windows, keepalive and resets, but without TIME-WAIT.
 //   - scoreboard.go: loss detection (SACK, RFC 2018; RACK, RFC 8985). timer.go: retransmission
 //     timeouts (RFC 6298) and tail loss probes (RFC 8985). congestion.go: the congestion window
 //     (RFC 5681, RFC 6937).

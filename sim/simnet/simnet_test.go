@@ -24,9 +24,9 @@ import (
 	"tribune/sim/trace"
 )
 
-type ignore struct{}
+type discardTrace struct{}
 
-func (ignore) Record(trace.Event) {}
+func (discardTrace) Record(trace.Event) {}
 
 // inBubble runs f in a synctest bubble with an event queue.
 func inBubble(t *testing.T, f func(t *testing.T, loop *event.Loop)) {
@@ -47,7 +47,7 @@ func world(t *testing.T, seed uint64, model netmodel.Model,
 	f func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack)) {
 	t.Helper()
 	inBubble(t, func(t *testing.T, loop *event.Loop) {
-		n := simnet.New(loop, ignore{}, seed, model)
+		n := simnet.New(loop, discardTrace{}, seed, model)
 		hosts := map[string]*simnet.Stack{}
 		for i, name := range []string{"a", "b", "c"} {
 			hosts[name] = n.AddHost(name, netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)}))
@@ -109,7 +109,7 @@ func transfer(t *testing.T, hosts map[string]*simnet.Stack, data []byte) ([]byte
 	return r.got, r.err
 }
 
-func bytes16(n int) []byte {
+func testBytes(n int) []byte {
 	b := make([]byte, n)
 	for i := range b {
 		b[i] = byte(i * 31 >> 3)
@@ -123,7 +123,7 @@ func TestStreamSurvivesLossReorderingAndDuplication(t *testing.T) {
 			n.Add(simnet.Lose("loss", nil, netmodel.Bernoulli(0.2)))
 			n.Add(simnet.Duplicate("twice", nil, 0.2, 50*time.Millisecond))
 			n.Add(simnet.Reorder("late", nil, 0.3, 200*time.Millisecond))
-			sent := bytes16(1 << 20)
+			sent := testBytes(1 << 20)
 			got, err := transfer(t, hosts, sent)
 			if err != nil || !bytes.Equal(got, sent) {
 				t.Errorf("seed %d: %d of %d bytes arrived, error %v", seed, len(got), len(sent), err)
@@ -155,31 +155,31 @@ func TestErrorsEqualPackageNet(t *testing.T) {
 		}
 		l := listen(t, hosts["a"], "10.0.0.1:80")
 		if _, err := hosts["a"].Listen(ctx, "tcp", ":80"); !errors.Is(err, syscall.EADDRINUSE) {
-			t.Errorf("address in use: %v", err)
+			t.Errorf("Listen() on an address in use = %v, want EADDRINUSE", err)
 		}
 		if _, err := hosts["a"].Listen(ctx, "tcp", "10.0.0.9:80"); !errors.Is(err, syscall.EADDRNOTAVAIL) {
-			t.Errorf("address of another host: %v", err)
+			t.Errorf("Listen() on a foreign address = %v, want EADDRNOTAVAIL", err)
 		}
 		c := dial(t, hosts["b"], "10.0.0.1:80")
 		_ = c.SetReadDeadline(time.Now().Add(time.Second))
 		_, err := c.Read(make([]byte, 1))
 		var ne net.Error
 		if !errors.Is(err, os.ErrDeadlineExceeded) || !errors.As(err, &ne) || !ne.Timeout() {
-			t.Errorf("read past the deadline: %v", err)
+			t.Errorf("Read() past the deadline = %v, want ErrDeadlineExceeded as a timeout", err)
 		}
 		_ = c.Close()
 		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, net.ErrClosed) {
-			t.Errorf("read after close: %v", err)
+			t.Errorf("Read() after Close() = %v, want ErrClosed", err)
 		}
 		_ = l.Close()
 		if _, err := l.Accept(); !errors.Is(err, net.ErrClosed) {
-			t.Errorf("accept after close: %v", err)
+			t.Errorf("Accept() after Close() = %v, want ErrClosed", err)
 		}
 		n.Add(simnet.Block("cut", simnet.Between([]string{"a"}, []string{"b"})))
 		short, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		if _, err := hosts["b"].Dial(short, "tcp", "a:80"); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("dial into a partition: %v", err)
+			t.Errorf("Dial() across a partition = %v, want ErrDeadlineExceeded", err)
 		}
 	})
 }
@@ -190,16 +190,16 @@ func TestReopenedHostResetsOldStreams(t *testing.T) {
 		c := dial(t, hosts["b"], "a:80")
 		hosts["a"].Crash()
 		if _, err := c.Write([]byte("x")); err != nil {
-			t.Errorf("a write to a crashed host must be buffered: %v", err)
+			t.Errorf("Write() to a crashed host = %v, want nil", err)
 		}
 		_ = c.SetReadDeadline(time.Now().Add(5 * time.Second))
 		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("a crashed host must not respond: %v", err)
+			t.Errorf("Read() from a crashed host = %v, want ErrDeadlineExceeded", err)
 		}
 		hosts["a"].Reopen()
 		_ = c.SetReadDeadline(time.Time{})
 		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
-			t.Errorf("a reopened host must reset the stream: %v", err)
+			t.Errorf("Read() from a reopened host = %v, want ECONNRESET", err)
 		}
 	})
 }
@@ -213,10 +213,10 @@ func TestKillEndsStreams(t *testing.T) {
 		}
 		hosts["a"].Kill()
 		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-			t.Errorf("read from a killed process: %v", err)
+			t.Errorf("Read() from a killed process = %v, want EOF", err)
 		}
 		if _, err := hosts["b"].Dial(t.Context(), "tcp", "a:80"); !errors.Is(err, syscall.ECONNREFUSED) {
-			t.Errorf("dial to a killed process: %v", err)
+			t.Errorf("Dial() to a killed process = %v, want ECONNREFUSED", err)
 		}
 	})
 }
@@ -229,12 +229,12 @@ func TestResetConnsResetsAllStreamsOfHost(t *testing.T) {
 			dial(t, hosts["b"], "a:80"), dial(t, hosts["c"], "a:80"), dial(t, hosts["a"], "a:80"), dial(t, hosts["b"], "c:80"),
 		}
 		if reset := n.ResetConns("a"); reset != 3 {
-			t.Errorf("%d streams were reset", reset)
+			t.Errorf("ResetConns(a) = %d, want 3", reset)
 		}
 		for i, c := range conns {
 			_ = c.SetReadDeadline(time.Now().Add(time.Second))
 			if _, err := c.Read(make([]byte, 1)); errors.Is(err, syscall.ECONNRESET) == (i == 3) {
-				t.Errorf("stream %d, from %s to %s: %v", i, c.LocalAddr(), c.RemoteAddr(), err)
+				t.Errorf("Read() from %s at %s = %v, want ECONNRESET: %t", c.RemoteAddr(), c.LocalAddr(), err, i != 3)
 			}
 		}
 	})
@@ -254,10 +254,11 @@ func TestStreamsMatchesPresentStreamsOfHost(t *testing.T) {
 			port uint16
 			want bool
 		}{{"b", early, true}, {"c", other, false}, {"b", late, false}} {
-			there := simnet.Packet{From: c.from, FromPort: c.port, To: "a", ToPort: 80, Protocol: simnet.TCP}
-			back := simnet.Packet{From: "a", FromPort: 80, To: c.from, ToPort: c.port, Protocol: simnet.TCP}
-			if match(&there) != c.want || match(&back) != c.want {
-				t.Errorf("%+v: match %t, answers %t", c, match(&there), match(&back))
+			request := simnet.Packet{From: c.from, FromPort: c.port, To: "a", ToPort: 80, Protocol: simnet.TCP}
+			response := simnet.Packet{From: "a", FromPort: 80, To: c.from, ToPort: c.port, Protocol: simnet.TCP}
+			if match(&request) != c.want || match(&response) != c.want {
+				t.Errorf("%s:%d: match(request), match(response) = %t, %t; want %t",
+					c.from, c.port, match(&request), match(&response), c.want)
 			}
 		}
 	})
@@ -289,7 +290,7 @@ func TestWriterWaitsForSlowReader(t *testing.T) {
 		_ = c.SetWriteDeadline(time.Now().Add(10 * time.Second))
 		n, err := c.Write(make([]byte, 8<<20))
 		if !errors.Is(err, os.ErrDeadlineExceeded) || n > 1<<20 {
-			t.Errorf("%d bytes were written without a reader: %v", n, err)
+			t.Errorf("Write() without a reader = %d, %v; want at most 1 MiB and ErrDeadlineExceeded", n, err)
 		}
 		got := make(chan int64)
 		go func() {
@@ -298,11 +299,11 @@ func TestWriterWaitsForSlowReader(t *testing.T) {
 		}()
 		_ = c.SetWriteDeadline(time.Time{})
 		if _, err := c.Write(make([]byte, 1<<20)); err != nil {
-			t.Errorf("after the reader resumed: %v", err)
+			t.Errorf("Write() after the reader resumed = %v, want nil", err)
 		}
 		_ = c.Close()
 		if m := <-got; m != int64(n+1<<20) {
-			t.Errorf("%d bytes arrived of %d", m, n+1<<20)
+			t.Errorf("%d bytes arrived, want %d", m, n+1<<20)
 		}
 	})
 }
@@ -365,10 +366,10 @@ func TestDatagramsArriveWholeOrNotAtAll(t *testing.T) {
 			}
 		}
 		if got < 420 || got > 580 {
-			t.Errorf("%d of 1000 arrived through a loss of one half", got)
+			t.Errorf("%d of 1000 datagrams arrived with 50%% loss, want 420 to 580", got)
 		}
 		if _, err := pb.WriteTo(make([]byte, 70000), to); !errors.Is(err, syscall.EMSGSIZE) {
-			t.Errorf("an oversized datagram: %v", err)
+			t.Errorf("WriteTo() of an oversized datagram = %v, want EMSGSIZE", err)
 		}
 	})
 }
@@ -411,8 +412,7 @@ func arrivals(t *testing.T, seed uint64, rules []simnet.Rule) map[string][]strin
 	return got
 }
 
-// TestRulesDoNotAffectOtherLinks adds rules for one link, and rules that are removed before any
-// packet.
+// TestRulesDoNotAffectOtherLinks checks that a rule for one link does not change the arrivals on another link.
 func TestRulesDoNotAffectOtherLinks(t *testing.T) {
 	onlyA := simnet.Between([]string{"a"}, []string{"b"})
 	everywhere := []simnet.Rule{
@@ -429,7 +429,8 @@ func TestRulesDoNotAffectOtherLinks(t *testing.T) {
 		} {
 			got := arrivals(t, seed, slices.Concat([]simnet.Rule{r}, everywhere))
 			if !slices.Equal(got["c"], want["c"]) {
-				t.Errorf("seed %d: with %q from a to b, from c to b\n%v\nwant\n%v", seed, r.Name, got["c"], want["c"])
+				t.Errorf("seed %d: with the rule %q between a and b, arrivals from c =\n%v\nwant\n%v",
+					seed, r.Name, got["c"], want["c"])
 			}
 			if slices.Equal(got["a"], want["a"]) {
 				t.Errorf("seed %d: %q has no effect", seed, r.Name)
@@ -447,11 +448,12 @@ func TestDropsDoNotAffectLaterRules(t *testing.T) {
 		both := arrivals(t, seed, []simnet.Rule{simnet.Flap("flap", nil, 0, 10*time.Millisecond, 20*time.Millisecond), loss})
 		for from, got := range both {
 			if len(got) == 0 || len(got) >= len(alone[from]) {
-				t.Errorf("seed %d: of %d packets the flap lets %d pass", seed, len(alone[from]), len(got))
+				t.Errorf("seed %d: %d packets arrive without the flap and %d with it, want fewer but some",
+					seed, len(alone[from]), len(got))
 			}
 			for _, one := range got {
 				if !slices.Contains(alone[from], one) {
-					t.Errorf("seed %d: from %s arrives %s, which is lost without the flap", seed, from, one)
+					t.Errorf("seed %d: from %s, packet %s arrives only with the flap", seed, from, one)
 				}
 			}
 		}
@@ -465,7 +467,7 @@ func TestFlapBeginsDown(t *testing.T) {
 		for at := since; at < since+time.Second; at += time.Millisecond {
 			down := (at-since)%(30*time.Millisecond) < 10*time.Millisecond
 			if got := !reflect.DeepEqual(decide(nil, at, nil), simnet.Pass()); got != down {
-				t.Fatalf("a flap since %v is down at %v: %t", since, at, got)
+				t.Fatalf("flap since %v: down at %v = %t, want %t", since, at, got, down)
 			}
 		}
 	}

@@ -78,11 +78,11 @@ func TestBrokenStreamCountsUntilClosed(t *testing.T) {
 			c.breaks(n, hosts)
 			broken := slices.DeleteFunc(b.Sockets(), func(s simnet.Socket) bool { return s.State != "broken" })
 			if b.Streams() != 2 || len(broken) != 2 {
-				t.Errorf("%s: b holds %d broken streams, and lists %+v", c.name, b.Streams(), broken)
+				t.Errorf("%s: Streams() = %d, broken sockets = %+v; want 2 of each", c.name, b.Streams(), broken)
 			}
 			c.release(l, dialled, b)
 			if b.Streams() != c.left {
-				t.Errorf("%s: finally b holds %d streams, want %d", c.name, b.Streams(), c.left)
+				t.Errorf("%s: Streams() after the release = %d, want %d", c.name, b.Streams(), c.left)
 			}
 		})
 	}
@@ -91,10 +91,10 @@ func TestBrokenStreamCountsUntilClosed(t *testing.T) {
 func TestFailedDialLeavesNoStream(t *testing.T) {
 	world(t, 1, netmodel.LAN(), func(t *testing.T, _ *simnet.Network, hosts map[string]*simnet.Stack) {
 		if c, err := hosts["b"].Dial(t.Context(), "tcp", "a:80"); err == nil {
-			t.Errorf("%v was dialled though no host listens", c.RemoteAddr())
+			t.Errorf("Dial() without a listener connected to %v, want an error", c.RemoteAddr())
 		}
 		if got := hosts["b"].Streams(); got != 0 {
-			t.Errorf("%d streams are left", got)
+			t.Errorf("Streams() = %d, want 0", got)
 		}
 	})
 }
@@ -135,7 +135,7 @@ func TestResetEvents(t *testing.T) {
 			func(n *simnet.Network, _ *simnet.Stack, _ net.Conn) { n.ResetConns("a") },
 			resets{"a: with b lost", "b: with a lost"},
 		},
-		{"a silence", func(_ *simnet.Network, a *simnet.Stack, _ net.Conn) {
+		{"keepalive timeout", func(_ *simnet.Network, a *simnet.Stack, _ net.Conn) {
 			a.Crash()
 			time.Sleep(time.Hour)
 		}, resets{"b: with a sent"}}, // when keepalive gives up
@@ -154,7 +154,7 @@ func TestResetEvents(t *testing.T) {
 			c.ends(n, a, dialled)
 			time.Sleep(time.Second)
 			if slices.Sort(got); !slices.Equal(got, c.want) {
-				t.Errorf("%s: %q, want %q", c.name, got, c.want)
+				t.Errorf("%s: reset events = %q, want %q", c.name, got, c.want)
 			}
 		})
 	}

@@ -48,11 +48,11 @@ const (
 
 func newStack(n *Network, name string, addrs []netip.Addr) *Stack {
 	s := &Stack{net: n, name: name, addrs: addrs, nextPort: firstPort}
-	s.empty()
+	s.clearSockets()
 	return s
 }
 
-func (s *Stack) empty() {
+func (s *Stack) clearSockets() {
 	s.listeners = map[uint16][]*listener{}
 	s.datagrams = map[uint16][]*packetConn{}
 	s.conns = map[tuple]*conn{}
@@ -70,7 +70,7 @@ func (s *Stack) Crash() {
 	defer s.net.mu.Unlock()
 	s.down = true
 	for _, c := range s.sortedConns() {
-		c.vanish()
+		c.discard()
 	}
 	for _, port := range sortedPorts(s.listeners) {
 		for _, l := range s.listeners[port] {
@@ -79,7 +79,7 @@ func (s *Stack) Crash() {
 		}
 	}
 	s.closeDatagrams()
-	s.empty()
+	s.clearSockets()
 }
 
 func (s *Stack) closeDatagrams() {
@@ -107,11 +107,11 @@ func (s *Stack) Kill() {
 	defer s.net.mu.Unlock()
 	for _, port := range sortedPorts(s.listeners) {
 		for _, l := range slices.Clone(s.listeners[port]) {
-			l.shut()
+			l.close()
 		}
 	}
 	for _, c := range s.sortedConns() {
-		c.shut()
+		c.close()
 	}
 	s.bound = nil
 	s.closeDatagrams()
@@ -169,7 +169,7 @@ func (s *Stack) route(to netip.Addr) (*Stack, netip.Addr) {
 	}
 }
 
-// source returns the first own address of the same version of IP; invalid if there is none.
+// source returns the host's first address with the IP version of to, or an invalid address if there is none.
 func (s *Stack) source(to netip.Addr) netip.Addr {
 	for _, a := range s.addrs {
 		if a.Is4() == to.Is4() {
@@ -183,13 +183,13 @@ func localhost() netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0, 1}) }
 
 // IPv6Only returns the local address of a socket for all IPv6 addresses of its host. A socket that is
 // bound to [::] also receives IPv4 packets.
-func IPv6Only() netip.Addr { return netip.IPv6Unspecified().WithZone(only) }
+func IPv6Only() netip.Addr { return netip.IPv6Unspecified().WithZone(v6onlyZone) }
 
-const only = "only"
+const v6onlyZone = "only"
 
 // wildcard reports whether a socket that is bound to an address receives packets for several
 // addresses.
-func wildcard(a netip.Addr) bool { return a.IsUnspecified() || a.Zone() == only }
+func wildcard(a netip.Addr) bool { return a.IsUnspecified() || a.Zone() == v6onlyZone }
 
 // ephemeral returns a free port.
 func (s *Stack) ephemeral(taken func(uint16) bool) uint16 {
@@ -226,14 +226,14 @@ func overlaps(a, b netip.AddrPort) bool {
 
 // covers reports whether a socket bound to local receives packets for address.
 func covers(local netip.AddrPort, address netip.Addr) bool {
-	own := local.Addr()
-	if own == address || !wildcard(own) {
-		return own == address
+	bound := local.Addr()
+	if bound == address || !wildcard(bound) {
+		return bound == address
 	}
 	if address.Is4() {
-		return own.Zone() != only
+		return bound.Zone() != v6onlyZone
 	}
-	return own.Is6()
+	return bound.Is6()
 }
 
 // resolve parses "HOST:PORT". HOST is an IP address, a host's name, or empty for any address.
@@ -318,8 +318,8 @@ func (s *Stack) record(kind trace.Kind, peer, text string) {
 
 // opError returns an error like the errors of package net.
 func opError(op, network string, local, remote net.Addr, err error) error {
-	var already *net.OpError
-	if errors.As(err, &already) {
+	var opErr *net.OpError
+	if errors.As(err, &opErr) {
 		return err
 	}
 	return &net.OpError{Op: op, Net: network, Source: local, Addr: remote, Err: err}

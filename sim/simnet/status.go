@@ -45,7 +45,7 @@ func (e *Endpoint) Status() Status {
 		return Status{State: Closed}
 	}
 	c := e.stream.c
-	c.settle()
+	c.processAcks()
 	return Status{c.tcpState(), c.remote, c.in.size, len(c.out.data), c.out.rtt.srtt, c.out.rtt.rttvar, c.out.rto}
 }
 

@@ -97,11 +97,11 @@ func (s *stream) tryWrite(b []byte) (int, <-chan struct{}, error) {
 	case c.broken || c.out.fin:
 		return 0, nil, c.err("write", os.NewSyscallError("write", syscall.EPIPE))
 	}
-	c.settle()
+	c.processAcks()
 	take := min(max(c.sendBuffer()-len(c.out.data), 0), len(b))
 	if take > 0 {
 		if len(c.out.data) == 0 {
-			c.out.waiting = c.stack.net.sched.Now()
+			c.out.waitingSince = c.stack.net.sched.Now()
 		}
 		c.out.data = append(c.out.data, b[:take]...)
 		c.transmit()
@@ -110,7 +110,7 @@ func (s *stream) tryWrite(b []byte) (int, <-chan struct{}, error) {
 		return take, nil, nil
 	}
 	wait := c.writable.Wait()
-	c.expect()
+	c.scheduleAckEvent()
 	return take, wait, nil
 }
 
@@ -124,7 +124,7 @@ func (s *stream) Close() error {
 	if c.shutDown {
 		return c.err("close", net.ErrClosed)
 	}
-	c.shut()
+	c.close()
 	return nil
 }
 

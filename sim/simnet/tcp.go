@@ -20,7 +20,7 @@ const (
 	synSent     state = iota // a SYN was sent
 	synReceived              // a SYN-ACK was sent and is not yet acknowledged
 	established              // including the states of closing, which have flags of their own
-	gone                     // forgotten by the kernel
+	removed                  // removed from the kernel's table
 )
 
 const (
@@ -38,7 +38,7 @@ type conn struct {
 
 	// Guarded by stack.net.mu.
 	state      state
-	far        *conn     // the other end, as this end knows it; nil before its response
+	far        *conn     // the other end; nil before its response
 	owner      *listener // the listener that accepts the stream; nil at the dialling end
 	maxSegment uint64    // maximum size of a segment, unless a rule lowers it: see Network.mss
 	options    Options
@@ -54,17 +54,17 @@ type conn struct {
 
 // sender is the sending half.
 type sender struct {
-	data       []byte // unacknowledged data, from una on; its bytes never change
-	una        uint64 // first unacknowledged byte
-	nxt        uint64 // first unsent byte
-	window     uint64 // the other end's receive window, from una on
-	fin        bool   // the stream ends
-	finAt      uint64 // number of the FIN, which follows the last byte
-	waits      bool   // closed only at this end: see linger
-	flow       time.Duration
+	data       []byte        // unacknowledged data, from una on; its bytes never change
+	una        uint64        // first unacknowledged byte
+	nxt        uint64        // first unsent byte
+	window     uint64        // the other end's receive window, from una on
+	fin        bool          // the stream ends
+	finAt      uint64        // number of the FIN, which follows the last byte
+	lingering  bool          // closed only at this end: see linger
+	flow       time.Duration // arrival time of the last packet: see Network.decide
 	rtt        rtt
 	scoreboard scoreboard
-	acks       inbox
+	acks       pendingAcks
 	congestion
 	retransmission
 }
@@ -81,13 +81,13 @@ type receiver struct {
 	chunks       [][]byte // received data in order, not yet read
 	size         int      // number of bytes in chunks
 	nxt          uint64   // next expected byte
-	ahead        []segment
+	outOfOrder   []segment
 	duplicate    bool          // the last segment was a duplicate
 	ended        bool          // the end of the stream was received
 	closed       bool          // the program has shut down this half
 	offered      uint64        // receive window in the last acknowledgement
 	acked        uint64        // nxt in the last acknowledgement
-	stamp        uint64        // number of acknowledgements sent
+	serial       uint64        // number of acknowledgements sent
 	lastReceived time.Duration // time of the last packet from the other end
 	probes       int           // number of keepalive probes without a response
 }
@@ -141,9 +141,9 @@ func (i *receiver) peek(b []byte) (n int) {
 // finished reports whether both ends have closed their sending halves, and this end's data is acknowledged.
 func (c *conn) finished() bool { return c.in.ended && c.out.fin && c.out.una > c.out.finAt }
 
-// shut closes a socket that no program holds any more. If there is unread data, it sends a reset
+// close closes a socket that no program holds any more. If there is unread data, it sends a reset
 // (RFC 1122, 4.2.2.13).
-func (c *conn) shut() {
+func (c *conn) close() {
 	if c.shutDown {
 		return
 	}
@@ -154,10 +154,10 @@ func (c *conn) shut() {
 	c.readable.Broadcast()
 	c.writable.Broadcast()
 	switch {
-	case c.state == gone:
+	case c.state == removed:
 	case c.state == synSent || c.state == synReceived || c.in.size > 0:
 		c.sendReset()
-		c.forget()
+		c.remove()
 	default:
 		c.stack.record(trace.NetClose, c.peer.name, "")
 		c.finish()
@@ -175,7 +175,7 @@ func (c *conn) finish() {
 
 // fail breaks the stream at this end. Received data can still be read.
 func (c *conn) fail(err syscall.Errno) {
-	if c.state == gone {
+	if c.state == removed {
 		return
 	}
 	if err == syscall.ECONNRESET && c.state == established && !c.shutDown {
@@ -189,7 +189,7 @@ func (c *conn) fail(err syscall.Errno) {
 	if !c.shutDown && c.state != synReceived {
 		c.stack.broken = append(c.stack.broken, c)
 	}
-	c.forget()
+	c.remove()
 	c.readable.Broadcast()
 	c.writable.Broadcast()
 }
@@ -201,16 +201,16 @@ func (c *conn) takeFailure(call string) error {
 	return c.err(call, os.NewSyscallError(call, err))
 }
 
-// forget removes the stream from the kernel's table.
-func (c *conn) forget() {
-	if c.state == gone {
+// remove removes the stream from the kernel's table.
+func (c *conn) remove() {
+	if c.state == removed {
 		return
 	}
 	c.leaveHandshake()
-	c.state = gone
+	c.state = removed
 	delete(c.stack.conns, tuple{c.local, c.remote})
 	c.out.data = nil
-	c.in.ahead = nil
+	c.in.outOfOrder = nil
 	if c.out.timer != nil {
 		c.out.timer.Cancel()
 		c.out.timer = nil
@@ -219,9 +219,9 @@ func (c *conn) forget() {
 	c.armKeepalive(0)
 }
 
-// vanish forgets the stream of a host that lost power.
-func (c *conn) vanish() {
-	c.forget()
+// discard removes the stream of a host that lost power.
+func (c *conn) discard() {
+	c.remove()
 	c.shutDown = true
 	c.readable.Broadcast()
 	c.writable.Broadcast()

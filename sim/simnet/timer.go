@@ -13,16 +13,16 @@ const minTimeout = 2 * time.Millisecond
 
 // retransmission is the timer for packets without a response.
 type retransmission struct {
-	timer   *event.Event
-	moved   time.Duration // start of the current timeout: see arm
-	waiting time.Duration // since when data has waited without progress, for Options.UserTimeout
-	due     time.Duration // time of the timer's event
-	rto     time.Duration // the retransmission timeout
-	tries   int           // number of retransmissions without a response
+	timer        *event.Event
+	timerStart   time.Duration // start of the current timeout: see arm
+	waitingSince time.Duration // time of the last progress while data is pending, for Options.UserTimeout
+	due          time.Duration // time of the timer's event
+	rto          time.Duration // the retransmission timeout
+	tries        int           // number of retransmissions without a response
 }
 
 // arm starts the timer for retransmissions and for probes of a closed window. Each acknowledgement
-// of new data restarts the timeout (RFC 6298, section 5.3). It only sets moved, and the timer
+// of new data restarts the timeout (RFC 6298, section 5.3). It only sets timerStart, and the timer
 // checks that when it fires, so that acknowledgements need no event.
 func (c *conn) arm() {
 	o := &c.out
@@ -36,19 +36,19 @@ func (c *conn) arm() {
 		}
 		o.timer.Cancel()
 	} else if o.nxt == o.una {
-		o.moved = sched.Now()
+		o.timerStart = sched.Now()
 	}
 	o.due = c.deadline()
 	o.timer = sched.After(o.due-sched.Now(), func() {
 		c.stack.net.mu.Lock()
 		defer c.stack.net.mu.Unlock()
 		o.timer = nil
-		c.settle()
+		c.processAcks()
 		if c.state == established && sched.Now() >= c.deadline() && (o.nxt > o.una || len(o.data) > 0) {
 			c.onTimeout()
 		}
 		c.arm()
-		c.expect()
+		c.scheduleAckEvent()
 	})
 }
 
@@ -61,16 +61,16 @@ func (o *sender) mayFireEarly() bool {
 // deadline returns the time at which the sender acts or the user timeout expires.
 func (c *conn) deadline() time.Duration {
 	if limit := c.options.UserTimeout; limit > 0 {
-		return min(c.out.deadline(), c.out.waiting+limit)
+		return min(c.out.deadline(), c.out.waitingSince+limit)
 	}
 	return c.out.deadline()
 }
 
 // deadline returns the time of the next action without an acknowledgement. Linux sends a probe
 // after each flight. A probe without a loss has no visible effect, so the simulator omits it if all
-// packets will arrive, which only it can know.
+// packets will arrive, which a real sender cannot know.
 func (o *sender) deadline() time.Duration {
-	at := o.moved + o.rto
+	at := o.timerStart + o.rto
 	if !o.mayFireEarly() {
 		return at
 	}
@@ -79,7 +79,7 @@ func (o *sender) deadline() time.Duration {
 	}
 	if o.probes() && (o.nxt-o.una > minSegment || len(o.scoreboard.sent) > 1) {
 		last := o.scoreboard.sent[len(o.scoreboard.sent)-1]
-		at = min(at, max(o.moved, last.sent)+2*o.rtt.srtt+minTimeout)
+		at = min(at, max(o.timerStart, last.sent)+2*o.rtt.srtt+minTimeout)
 	}
 	return at
 }
@@ -91,7 +91,7 @@ func (c *conn) onTimeout() {
 	now := c.stack.net.sched.Now()
 	limit := c.options.UserTimeout
 	switch {
-	case limit > 0 && now >= o.waiting+limit:
+	case limit > 0 && now >= o.waitingSince+limit:
 		c.fail(syscall.ETIMEDOUT)
 		return
 	case o.scoreboard.lossCheckAt > 0 && now >= o.scoreboard.lossCheckAt:
@@ -111,19 +111,19 @@ func (c *conn) onTimeout() {
 		return
 	}
 	o.rto = min(o.rto*2, maxRTO)
-	o.moved = now
+	o.timerStart = now
 	if o.nxt == o.una { // the receive window is closed: probe it
-		c.packet(0, 0, func(at *conn) { at.acknowledge() })
+		c.packet(0, 0, func(far *conn) { far.acknowledge() })
 		return
 	}
-	o.congested()
+	o.enterRecovery()
 	o.scoreboard.markAllLost(now)
 	o.slowStart = true
 	o.cwnd = o.inFlight() + minSegment
-	c.repair()
+	c.retransmitLost()
 }
 
-// probe is a tail loss probe: a repetition of the last packet of a flight, or the next new one. Its
+// probe is a tail loss probe: a retransmission of the last packet of a flight, or the next new one. Its
 // acknowledgement reveals earlier losses (RFC 8985, section 7).
 type probe struct {
 	end           uint64 // end of all data sent, including the probe; 0: no probe
@@ -152,12 +152,12 @@ func (c *conn) sendProbe() {
 		c.sendNext(o.data[sent : sent+min(fresh, o.window-sent, minSegment)])
 	}
 	o.scoreboard.probe.end = o.nxt
-	o.moved = c.stack.net.sched.Now()
+	o.timerStart = c.stack.net.sched.Now()
 }
 
-// probed checks whether an acknowledgement covers the probe. If the probe repaired a loss, it
+// checkProbe checks whether an acknowledgement covers the probe. If the probe repaired a loss, it
 // reduces the congestion window.
-func (o *sender) probed(a ack) {
+func (o *sender) checkProbe(a ack) {
 	p := o.scoreboard.probe
 	switch {
 	case p.end == 0 || a.next < p.end:

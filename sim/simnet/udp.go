@@ -133,7 +133,7 @@ func (c *packetConn) tryRead(peek bool) (datagram, <-chan struct{}, error) {
 		d := c.queue[0]
 		c.queue[0] = datagram{}
 		if len(c.queue) == 1 {
-			c.queue = c.queue[:0] // keeps room for the next one
+			c.queue = c.queue[:0] // keeps the capacity for the next one
 		} else {
 			c.queue = c.queue[1:]
 		}
@@ -243,7 +243,7 @@ func (s *Stack) receive(from *packetConn, to netip.AddrPort, d datagram) {
 	if !from.peer.IsValid() || from.closed {
 		return
 	}
-	// The port is closed: tell a connected sender (ICMP).
+	// The port is closed: notify a connected sender (ICMP).
 	p := Packet{Protocol: UDP, FromPort: to.Port(), ToPort: d.from.Port(), Size: 56}
 	s.net.send(s, from.stack, &p, 0, nil, func() {
 		from.refused = true

@@ -21,8 +21,8 @@ import (
 
 func callCanaries() []canary {
 	return []canary{
-		{"calls", systemCalls}, {"signals", signals}, {"polls", polls}, {"variables", ownVariables}, {"limits", limits},
-		{"statistics", statistics},
+		{"calls", systemCalls}, {"signals", signals}, {"polls", polls}, {"variables", perNodeVariables},
+		{"limits", limits}, {"statistics", statistics},
 	}
 }
 
@@ -33,7 +33,7 @@ func systemCalls(out io.Writer) {
 	n.SetKernel(func(c detrt.Call) (uintptr, syscall.Errno) {
 		switch c.Number {
 		case syscall.SYS_EXIT_GROUP:
-			fmt.Fprintln(out, "it exits with", c.Args[0])
+			fmt.Fprintln(out, "exit with status", c.Args[0])
 			os.Exit(0)
 		case syscall.SYS_WRITE: // prints to out
 			n, err := syscall.Write(int(c.Args[0]), c.Bytes(1, c.Args[2]))
@@ -43,10 +43,10 @@ func systemCalls(out io.Writer) {
 			return uintptr(n), 0
 		case detrt.Spawn:
 			_, args, _ := c.Command()
-			fmt.Fprintln(out, "it starts", args)
+			fmt.Fprintln(out, "spawn", args)
 			return 0, syscall.ENOEXEC
 		}
-		fmt.Fprintln(out, "it calls", c.Number, "with", c.Args[1])
+		fmt.Fprintln(out, "system call", c.Number, "with", c.Args[1])
 		return 7, syscall.EPROTO
 	})
 	fmt.Fprintln(out, "the real process:", os.Getpid() > 7, syscall.Fchmod(-1, 1))
@@ -60,7 +60,7 @@ func systemCalls(out io.Writer) {
 		_, _, errno := syscall.AllThreadsSyscall(syscall.SYS_GETPID, 0, 0, 0)
 		fmt.Fprintln(out, "a call for all threads:", errno)
 		_, _, errno = syscall.AllThreadsSyscall6(syscall.SYS_GETPID, 0, 0, 0, 0, 0, 0)
-		fmt.Fprintln(out, "one with six arguments:", errno)
+		fmt.Fprintln(out, "a call for all threads with six arguments:", errno)
 		fmt.Fprintln(out, "the time:", syscall.Gettimeofday(&syscall.Timeval{}))
 		_, err = syscall.ForkExec("/bin/true", []string{"true"}, nil)
 		fmt.Fprintln(out, "a command:", err)
@@ -74,20 +74,20 @@ func systemCalls(out io.Writer) {
 func polls(out io.Writer) {
 	const fd = detrt.FirstDescriptor
 	n := detrt.NewNode("n", 1)
-	there := make(chan bool)
+	arrived := make(chan bool)
 	n.SetKernel(func(c detrt.Call) (uintptr, syscall.Errno) {
 		switch c.Number {
 		case syscall.SYS_FCNTL:
 			return syscall.O_NONBLOCK, 0
 		case syscall.SYS_READ:
 			select {
-			case <-there:
+			case <-arrived:
 				return 1, 0
 			default:
 				return 0, syscall.EAGAIN
 			}
 		case detrt.PollWait:
-			<-there
+			<-arrived
 		case syscall.SYS_WRITE: // prints to out
 			n, err := syscall.Write(int(c.Args[0]), c.Bytes(1, c.Args[2]))
 			if err != nil {
@@ -107,7 +107,7 @@ func polls(out io.Writer) {
 		}
 	})
 	time.Sleep(time.Second)
-	close(there)
+	close(arrived)
 	time.Sleep(time.Second)
 }
 
@@ -117,12 +117,12 @@ var (
 	gate    sync.Mutex
 )
 
-// ownVariables has nodes change a variable, and wait for a lock in another one.
-func ownVariables(out io.Writer) {
+// perNodeVariables has nodes change a variable, and wait for a lock in another one.
+func perNodeVariables(out io.Writer) {
 	for i := range 3 {
 		n := detrt.NewNode(fmt.Sprint(i), uint64(i))
 		n.Go(func() {
-			detrt.Own(0)
+			detrt.InitProcess(0)
 			for range 2 {
 				go func() {
 					gate.Lock()
@@ -138,8 +138,8 @@ func ownVariables(out io.Writer) {
 	fmt.Fprintln(out, "the world has counted", counter)
 }
 
-// signals has two nodes handle, ignore and reset signals. The world sends
-// some, and the real process sends some.
+// signals has two nodes handle, ignore and reset signals. One signal is simulated, and another is sent to the real
+// process.
 func signals(out io.Writer) {
 	one, other := detrt.NewNode("one", 1), detrt.NewNode("other", 2)
 	for _, n := range []*detrt.Node{one, other} { // their output goes to out
@@ -177,8 +177,8 @@ func limits(out io.Writer) {
 	detrt.NewNode("n", 1).Go(func() {
 		fmt.Fprintln(out, runtime.GOMAXPROCS(2), runtime.GOMAXPROCS(1))
 		fmt.Fprintln(out, debug.SetGCPercent(50), debug.SetGCPercent(-1))
-		const most = 1 << 40
-		fmt.Fprintln(out, debug.SetMemoryLimit(most), debug.SetMemoryLimit(math.MaxInt64))
+		const limit = 1 << 40
+		fmt.Fprintln(out, debug.SetMemoryLimit(limit), debug.SetMemoryLimit(math.MaxInt64))
 		var before, after debug.GCStats
 		debug.ReadGCStats(&before)
 		runtime.GC()

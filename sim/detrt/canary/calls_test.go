@@ -18,7 +18,7 @@ func init() {
 		"call-exit":                    "calls",
 		"call-threads":                 "calls",
 		"call-threads-six":             "calls",
-		"call-clock call-clock-door":   "calls", // neither compiles without the other
+		"call-clock call-clock-decl":   "calls", // neither compiles without the other
 		"call-spawn":                   "calls",
 		"call-fcntl call-fcntl-import": "polls", // neither compiles without the other
 		"poll":                         "polls",
@@ -42,7 +42,7 @@ func init() {
 		"signal-ignored":               "signals",
 	})
 	if runtime.GOARCH != "amd64" {
-		delete(neededBy, "call-clock call-clock-door")
+		delete(neededBy, "call-clock call-clock-decl")
 	}
 	delete(neededBy, "call-no-error-"+map[string]string{"amd64": "arm64", "arm64": "amd64"}[runtime.GOARCH])
 }

@@ -51,8 +51,8 @@ var perturbations = []struct {
 		Hash: true}},
 }
 
-// fingerprints runs a canary once under each perturbation, and returns the perturbations of each
-// outcome. A run hangs if virtual time stands still for watch.
+// fingerprints runs a canary once under each perturbation, and returns the names of the perturbations by outcome. A
+// run counts as hung if virtual time does not advance for the duration watch.
 func fingerprints(t *testing.T, binary, name string, seed uint64, schedule detrt.Schedule,
 	watch time.Duration) map[string][]string {
 	t.Helper()
@@ -81,7 +81,7 @@ func fingerprints(t *testing.T, binary, name string, seed uint64, schedule detrt
 // TestCanariesAreEqualUnderPerturbations tests the determinism of the patched runtime.
 func TestCanariesAreEqualUnderPerturbations(t *testing.T) {
 	binary := build(t)
-	stop := hog()
+	stop := loadCPU()
 	defer stop()
 	schedules := []detrt.Schedule{{}, {Kind: "pct", Window: 64}, {Kind: "walk"}}
 	for _, c := range append(canaries(), canary{name: "race-check-then-act"}) {
@@ -102,8 +102,8 @@ func TestCanariesAreEqualUnderPerturbations(t *testing.T) {
 	}
 }
 
-// hog keeps a CPU busy while the children run.
-func hog() (stop func()) {
+// loadCPU keeps a CPU busy while the children run.
+func loadCPU() (stop func()) {
 	end, ended := make(chan bool), make(chan bool)
 	go func() {
 		defer close(ended)
@@ -148,7 +148,7 @@ func TestWatchdogNamesStuckNode(t *testing.T) {
 	if err == nil {
 		t.Error("the run ended without an error")
 	}
-	for _, want := range []string{"virtual time stands still at 0 ns", "node culprit", "main.spinForEver"} {
+	for _, want := range []string{"virtual time stands still at 0 ns", "node culprit", "main.spinForever"} {
 		if !strings.Contains(stderr.String(), want) {
 			t.Errorf("the report lacks %q:\n%s", want, stderr.String())
 		}
@@ -200,11 +200,11 @@ func TestStoppedNodesHoldNoLocks(t *testing.T) {
 	for _, schedule := range []detrt.Schedule{{Kind: "walk"}, {Kind: "pct", Depth: 2, Window: 64},
 		{Kind: "pct", Depth: 3}} {
 		for seed := range uint64(5) {
-			out, err := launch.Output(t.Context(), launch.Spec{Binary: binary, Main: "halfway", Input: input(seed, schedule),
-				Stderr: &bytes.Buffer{}})
+			out, err := launch.Output(t.Context(), launch.Spec{Binary: binary, Main: "stop-with-lock",
+				Input: input(seed, schedule), Stderr: &bytes.Buffer{}})
 			const want = "pause loses the lock 0 times\nfreeze loses the lock 0 times\npanic loses the lock 0 times\n"
 			if err != nil || string(out) != want {
-				t.Errorf("%v, seed %d: %v\n%s", schedule, seed, err, out)
+				t.Errorf("schedule %v, seed %d: output = %q, %v; want %q", schedule, seed, out, err, want)
 			}
 		}
 	}
@@ -225,7 +225,7 @@ func TestChildEndsWithItsContext(t *testing.T) {
 	}
 }
 
-// neededBy names a canary for each patch, which shows its effect. The list omits patches that
+// neededBy maps each patch to a canary that shows its effect. The list omits patches that
 // others need in order to compile.
 var neededBy = map[string]string{
 	"process-seed":                "process-seed",

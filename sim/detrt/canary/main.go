@@ -16,7 +16,7 @@ import (
 	"tribune/sim/launch"
 )
 
-// canary is one of these programs. Its output to out is its fingerprint.
+// canary is one of these programs. What it writes to out is its fingerprint.
 type canary struct {
 	name string
 	run  func(out io.Writer)
@@ -61,7 +61,7 @@ func main() {
 		}
 	}
 	if len(os.Args) < 2 || len(os.Args) > 3 || table[os.Args[1]] == nil {
-		fmt.Fprintln(os.Stderr, "usage: canary NAME [SCHEDULE], a name of:")
+		fmt.Fprintln(os.Stderr, "usage: canary NAME [SCHEDULE], where NAME is one of:")
 		for _, c := range all() {
 			fmt.Fprintln(os.Stderr, "  "+c.name)
 		}

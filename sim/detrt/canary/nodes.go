@@ -26,7 +26,7 @@ func nodeCanaries() []canary {
 		{"pause", pause},
 		{"freeze", freeze},
 		{"dead-waiter", deadWaiter},
-		{"halfway", halfway},
+		{"stop-with-lock", stopWithLock},
 		{"memory", memory},
 		{"stuck", stuck},
 		{"idle", idle},
@@ -43,22 +43,22 @@ func clocks(out io.Writer) {
 		n.SetRate(int64(4+i), 5)
 		n.Go(func() {
 			t0 := time.Now()
-			say := func(what string) {
+			report := func(what string) {
 				fmt.Fprintln(out, i, what, time.Now().Format(time.RFC3339Nano), time.Since(t0),
 					detrt.Now().Format(time.RFC3339Nano))
 			}
 			time.Sleep(time.Second)
-			say("slept")
+			report("slept")
 			timer := time.NewTimer(time.Second)
 			<-timer.C
-			say("timer")
+			report("timer")
 			timer.Reset(2 * time.Second)
 			<-timer.C
-			say("reset")
-			time.AfterFunc(time.Second, func() { say("func"); go say("child of func") })
+			report("reset")
+			time.AfterFunc(time.Second, func() { report("func"); go report("child of func") })
 			tick := time.NewTicker(time.Second)
 			for range 3 {
-				say((<-tick.C).Format(time.RFC3339Nano))
+				report((<-tick.C).Format(time.RFC3339Nano))
 			}
 		})
 	}
@@ -156,7 +156,7 @@ func busyLocks(out io.Writer) {
 		time.AfterFunc(25*time.Millisecond, func() { add(1) })
 		for tries := 0; add(0) < 2; tries++ {
 			if tries == 1_000_000 {
-				panic("the loop holds its turn, or virtual time")
+				panic("the loop keeps its turn, or virtual time does not advance")
 			}
 		}
 		fmt.Fprintln(out, time.Now().Format(time.RFC3339Nano))
@@ -203,19 +203,19 @@ func streams(out io.Writer) {
 // worker is a node that does all kinds of work.
 func worker(name string, out io.Writer) *detrt.Node {
 	n := detrt.NewNode(name, 1)
-	say := func(what string) { fmt.Fprintln(out, detrt.Now().Format("05.000"), name, what) }
+	report := func(what string) { fmt.Fprintln(out, detrt.Now().Format("05.000"), name, what) }
 	n.Go(func() {
 		go func() {
 			for range time.Tick(900 * time.Millisecond) {
-				say("tick")
+				report("tick")
 			}
 		}()
-		var again func()
-		again = func() { say("func"); time.AfterFunc(800*time.Millisecond, again) }
-		again()
+		var rearm func()
+		rearm = func() { report("func"); time.AfterFunc(800*time.Millisecond, rearm) }
+		rearm()
 		for {
 			time.Sleep(700 * time.Millisecond)
-			say("slept")
+			report("slept")
 		}
 	})
 	return n
@@ -265,9 +265,9 @@ func deadWaiter(out io.Writer) {
 	fmt.Fprintln(out, "over")
 }
 
-// halfway pauses, kills and panics nodes whose goroutines keep taking locks of the whole process.
+// stopWithLock pauses, kills and panics nodes whose goroutines repeatedly take locks that all nodes share.
 // No such node may keep a lock, because no other node could take it then.
-func halfway(out io.Writer) {
+func stopWithLock(out io.Writer) {
 	var outer, inner sync.Mutex
 	taken := 0
 	stops := []struct {
@@ -319,11 +319,11 @@ func halfway(out io.Writer) {
 // memory shows that the goroutines and timers of a frozen node do nothing, and that their memory is
 // free from that moment on.
 func memory(out io.Writer) {
-	type thing struct{ p *int }
+	type object struct{ p *int }
 	freed := 0
-	track := func() *thing {
-		t := &thing{new(int)}
-		runtime.SetFinalizer(t, func(*thing) { freed++ })
+	track := func() *object {
+		t := &object{new(int)}
+		runtime.SetFinalizer(t, func(*object) { freed++ })
 		return t
 	}
 	n := detrt.NewNode("dead", 1)
@@ -354,12 +354,12 @@ func memory(out io.Writer) {
 
 // stuck never ends. The watchdog must print the goroutine and its node.
 func stuck(out io.Writer) {
-	detrt.NewNode("culprit", 1).Go(spinForEver)
+	detrt.NewNode("culprit", 1).Go(spinForever)
 	time.Sleep(time.Second)
 	fmt.Fprintln(out, "not reached")
 }
 
-func spinForEver() {
+func spinForever() {
 	for n := 0; n >= 0; n = n*5 + 1&7 {
 		if n > 1000 {
 			n = 0
@@ -367,8 +367,7 @@ func spinForEver() {
 	}
 }
 
-// panics has one node panic. The world and the other node continue, and the world learns of the
-// panic.
+// panics has one node panic. The world and the other node continue, and the world can read the panic's text.
 func panics(out io.Writer) {
 	bad, good := detrt.NewNode("bad", 1), detrt.NewNode("good", 2)
 	bad.Go(func() {

@@ -32,7 +32,7 @@ func canaries() []canary {
 		{"order", order},
 		{"yield", yield},
 		{"outside", outside},
-		{"crowd", crowd},
+		{"many-goroutines", manyGoroutines},
 		{"no-preemption", compute},
 		{"one-cpu", func(out io.Writer) { fmt.Fprintln(out, runtime.NumCPU()) }},
 		{"wait", wait},
@@ -42,8 +42,8 @@ func canaries() []canary {
 	}, slices.Concat(nodeCanaries(), libraryCanaries(), pointCanaries(), callCanaries())...)
 }
 
-// before is made before the run, so its seed and the hashes of its keys belong to the process.
-var before = func() map[string]int {
+// preexisting is made before the run, so its seed and the hashes of its keys belong to the process.
+var preexisting = func() map[string]int {
 	m := map[string]int{}
 	for i := range 100 {
 		m[fmt.Sprint("key", i)] = i
@@ -52,7 +52,7 @@ var before = func() map[string]int {
 }()
 
 func processSeed(out io.Writer) {
-	for k := range before {
+	for k := range preexisting {
 		fmt.Fprint(out, k, " ")
 	}
 }
@@ -155,8 +155,8 @@ func identity(out io.Writer) {
 	}
 }
 
-// identityReuse collects garbage between generations of keys, so that addresses are reused. Keys
-// that live on must still be found: places in tiny, small and large objects.
+// identityReuse collects garbage between generations of keys, so that addresses are reused. Surviving keys, which
+// point into tiny, small and large objects, must still be found.
 func identityReuse(out io.Writer) {
 	kept := map[*byte]bool{}
 	for range 5 {
@@ -249,8 +249,8 @@ func outside(out io.Writer) {
 	}
 }
 
-// crowd has more runnable goroutines than a P's own queue holds.
-func crowd(out io.Writer) {
+// manyGoroutines has more runnable goroutines than a P's own queue holds.
+func manyGoroutines(out io.Writer) {
 	var mu sync.Mutex
 	var ran []int
 	for i := range 3000 {
@@ -346,17 +346,16 @@ func mutexClock(out io.Writer) {
 	wg.Wait()
 }
 
-// finalizers runs finalizers and cleanups. Each must run at the first collection after the end of
-// its object.
+// finalizers runs finalizers and cleanups. Each must run at the first collection after its object became unreachable.
 func finalizers(out io.Writer) {
-	type thing struct{ p *int }
+	type object struct{ p *int }
 	var mu sync.Mutex
 	ran := 0
 	for range 5 {
 		for range 10 {
-			t := &thing{new(int)}
-			runtime.SetFinalizer(t, func(*thing) { mu.Lock(); ran++; mu.Unlock() })
-			u := &thing{new(int)}
+			t := &object{new(int)}
+			runtime.SetFinalizer(t, func(*object) { mu.Lock(); ran++; mu.Unlock() })
+			u := &object{new(int)}
 			runtime.AddCleanup(u, func(int) { mu.Lock(); ran++; mu.Unlock() }, 0)
 		}
 		detrt.Collect()

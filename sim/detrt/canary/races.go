@@ -15,15 +15,15 @@ import (
 // and channels protect all shared data. It returns true if the bug had an effect, and does not
 // return if the bug makes it wait forever.
 type race struct {
-	name  string
-	about string
-	run   func(n *noise) (bug bool)
+	name        string
+	description string
+	run         func(n *noise) (bug bool)
 }
 
 func races() []race {
 	return []race{
 		{"starved-start", "a helper is used before its initialisation, which takes 60 steps (depth 1)", starvedStart},
-		{"early-answer", "a response arrives before its request is registered (depth 1)", earlyAnswer},
+		{"early-response", "a response arrives before its request is registered (depth 1)", earlyResponse},
 		{"lost-update", "a counter is read and written in two critical sections (depth 2)", lostUpdate},
 		{"check-then-act", "two goroutines withdraw from one account, with a wait between check and withdrawal (depth 2)",
 			checkThenAct},
@@ -89,21 +89,21 @@ func starvedStart(n *noise) bool {
 	return !ready.get()
 }
 
-func earlyAnswer(n *noise) bool {
+func earlyResponse(n *noise) bool {
 	var pending cell[bool]
-	questions, answers := make(chan int, 1), make(chan int, 1)
+	requests, responses := make(chan int, 1), make(chan int, 1)
 	go func() {
 		n.wait()
-		<-questions
-		answers <- 1
+		<-requests
+		responses <- 1
 	}()
 	lost := make(chan bool)
 	go func() {
-		<-answers
+		<-responses
 		lost <- !pending.get()
 	}()
 	n.wait()
-	questions <- 1
+	requests <- 1
 	n.steps(3)
 	pending.set(true)
 	return <-lost
@@ -258,8 +258,8 @@ func aba(n *noise) bool {
 	return free[head]
 }
 
-// lease has a former lock holder write, because it still believes that it has the lock, between the
-// read and the write of the new holder. The bug is the loss of the first write.
+// lease has a former lock holder write under an expired lease, between the read and the write of the new holder.
+// The bug is the loss of the first write.
 func lease(n *noise) bool {
 	var holder, x cell[int]
 	var wg sync.WaitGroup
@@ -285,8 +285,8 @@ func lease(n *noise) bool {
 	return wrote && x.get() == 1
 }
 
-// tried is the result of the trials of a race.
-type tried struct {
+// trialResults is the result of the trials of a race.
+type trialResults struct {
 	Bugs   []int // trials in which the bug appeared
 	Orders int   // different interleavings
 	Turns  detrt.Turns
@@ -297,7 +297,7 @@ type tried struct {
 func raceMain(r race) func(io.Writer) {
 	return func(out io.Writer) {
 		const trials, rounds = 200, 10
-		var t tried
+		var t trialResults
 		orders := map[uint64]bool{}
 		for i := range trials {
 			bug, ended := false, false
@@ -319,7 +319,7 @@ func raceMain(r race) func(io.Writer) {
 			orders[node.Order()] = true
 		}
 		t.Orders = len(orders)
-		t.Turns = detrt.Taken()
+		t.Turns = detrt.TurnStats()
 		if err := json.NewEncoder(out).Encode(t); err != nil {
 			fail(err)
 		}

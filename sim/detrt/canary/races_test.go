@@ -11,8 +11,8 @@ import (
 	"tribune/sim/launch"
 )
 
-// try runs the trials of a race under a schedule.
-func try(t *testing.T, binary, name, schedule string) tried {
+// runTrials runs the trials of a race under a schedule.
+func runTrials(t *testing.T, binary, name, schedule string) trialResults {
 	t.Helper()
 	s, err := detrt.ParseSchedule(schedule)
 	if err != nil {
@@ -22,7 +22,7 @@ func try(t *testing.T, binary, name, schedule string) tried {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var got tried
+	var got trialResults
 	if err := json.Unmarshal(out, &got); err != nil {
 		t.Fatal(err)
 	}
@@ -37,9 +37,9 @@ func TestSchedulesFindRaces(t *testing.T) {
 	found, orders := map[string]int{}, map[string]int{}
 	table := "| bug | " + strings.Join(schedules, " | ") + " |\n|---" + strings.Repeat("|---", len(schedules)) + "|\n"
 	for _, r := range races() {
-		table += "| " + r.about
+		table += "| " + r.description
 		for _, s := range schedules {
-			got := try(t, binary, r.name, s)
+			got := runTrials(t, binary, r.name, s)
 			found[r.name+" "+s] = len(got.Bugs)
 			orders[s] += got.Orders
 			table += fmt.Sprintf(" | %d", len(got.Bugs))
@@ -52,7 +52,7 @@ func TestSchedulesFindRaces(t *testing.T) {
 	}
 	t.Logf("trials of 200 that found the bug:\n%s |", table)
 	for _, hit := range []string{
-		"starved-start pct:1", "early-answer pct:2", "lost-update pct:2", "check-then-act pct:2", "lock-order pct:2",
+		"starved-start pct:1", "early-response pct:2", "lost-update pct:2", "check-then-act pct:2", "lock-order pct:2",
 		"missed-wakeup pct:2", "closing pct:3", "lease pct:3", "lost-update walk", "lease walk",
 	} {
 		if n, ok := found[hit]; !ok || n == 0 {
@@ -60,11 +60,12 @@ func TestSchedulesFindRaces(t *testing.T) {
 		}
 	}
 	if n := found["lost-update shuffle"]; n != 0 {
-		t.Errorf("shuffle found lost-update %d times, want 0: it must not take turns away", n)
+		t.Errorf("shuffle found lost-update %d times, want 0: it must not preempt goroutines", n)
 	}
-	for _, more := range []string{"walk", "pct:3"} {
-		if orders[more] <= orders["shuffle"] {
-			t.Errorf("%s has %d interleavings, want more than the %d of shuffle", more, orders[more], orders["shuffle"])
+	for _, preempting := range []string{"walk", "pct:3"} {
+		if orders[preempting] <= orders["shuffle"] {
+			t.Errorf("%s has %d interleavings, want more than the %d of shuffle",
+				preempting, orders[preempting], orders["shuffle"])
 		}
 	}
 }
