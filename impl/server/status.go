@@ -33,7 +33,7 @@ func (s *Server) raftPeers(context.Context, *call, api.QueryOptions) ([]string, 
 }
 
 // group returns the raft group known to this server, for other servers.
-func (s *Server) group(context.Context, *call, nothing) ([]consensus.Server, error) {
+func (s *Server) group(context.Context, *call, empty) ([]consensus.Server, error) {
 	servers, err := s.Raft().Servers()
 	return servers, err
 }
@@ -42,13 +42,17 @@ func (s *Server) group(context.Context, *call, nothing) ([]consensus.Server, err
 func (s *Server) Stats() map[string]map[string]string {
 	_, leads := s.leads()
 	_, leader := s.Raft().Leader()
+	acls := "disabled"
+	if s.config.ACL.Enabled {
+		acls = "enabled"
+	}
 	stats := map[string]map[string]string{
 		"build": {"prerelease": "", "revision": "", "version": s.config.Build, "version_metadata": ""},
 		"consul": {
 			"server": "true", "leader": strconv.FormatBool(leads), "leader_addr": leader,
 			"bootstrap": strconv.FormatBool(!s.config.Raft.Alone &&
 				(s.config.Bootstrap || s.config.BootstrapExpect == 1)),
-			"acl":               "disabled",
+			"acl":               acls,
 			"known_datacenters": strconv.Itoa(1 + len(s.otherDatacenters())),
 			"known_servers":     strconv.Itoa(len(s.servers())),
 		},
