@@ -1,7 +1,7 @@
 // Package authority stores the root certificates of the built-in certificate authority, with their
 // private keys: its table, and the rules for changing and reading it within a store transaction.
-// The leader makes certificates and keys (package pki) and replicates them, so that all servers
-// have the same.
+// The leader creates certificates and keys (package pki) and replicates them, so that all servers
+// have the same ones.
 package authority
 
 import (

@@ -43,13 +43,13 @@ func TestLastRootSigns(t *testing.T) {
 		t.Errorf("roots = %v, want no active one", all)
 	}
 	install(t, s, 300, 0, "a")
-	install(t, s, 301, 0, "too late") // by a leader without knowledge of the first
+	install(t, s, 301, 0, "too late") // by a leader that has not seen the first
 	if all, index := read(t, s); len(all) != 1 || authority.Active(all).Cert != "a" || index != 300 {
-		t.Errorf("after the first: %v at %d", all, index)
+		t.Errorf("Read() after the first root = %v at index %d, want only a at 300", all, index)
 	}
 	install(t, s, 70000, 300, "b")
 	if all, index := read(t, s); len(all) != 2 || authority.Active(all).Cert != "b" || index != 70000 {
-		t.Errorf("after the second: %v at %d", all, index)
+		t.Errorf("Read() after the second root = %v at index %d, want a and b at 70000", all, index)
 	}
 }
 
@@ -67,6 +67,6 @@ func TestDumpHoldsEverything(t *testing.T) {
 	want, wantIndex := read(t, s)
 	got, index := read(t, restored)
 	if diff := cmp.Diff(want, got); diff != "" || index != wantIndex {
-		t.Errorf("index %d, want %d\n%s", index, wantIndex, diff)
+		t.Errorf("Read() after Import() = index %d, want %d; roots (-want +got):\n%s", index, wantIndex, diff)
 	}
 }

@@ -53,15 +53,15 @@ func Read(tx *store.Txn) (c api.AutopilotConfig, set bool, err error) {
 	return c, false, nil
 }
 
-// Settings returns the stored configuration. Without one it returns own, the configuration of this
-// server's agent, or Consul's defaults if own is zero.
-func Settings(tx *store.Txn, own api.AutopilotConfig) (api.AutopilotConfig, error) {
+// Settings returns the stored configuration. Without one it returns local, the configuration of this
+// server's agent, or Consul's defaults if local is zero.
+func Settings(tx *store.Txn, local api.AutopilotConfig) (api.AutopilotConfig, error) {
 	c, set, err := Read(tx)
 	switch {
 	case err != nil || set:
 		return c, err
-	case own != (api.AutopilotConfig{}):
-		return own, nil
+	case local != (api.AutopilotConfig{}):
+		return local, nil
 	}
 	return api.DefaultAutopilot(), nil
 }

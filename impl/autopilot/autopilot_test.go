@@ -37,17 +37,18 @@ func TestApply(t *testing.T) {
 		tx.Commit()
 		if got, _, err := autopilot.Read(s.Read()); err != nil || got.MinQuorum != c.quorum ||
 			changed && (got.ModifyIndex != c.index || got.CreateIndex != 6) {
-			t.Errorf("at %d there is %+v, %v", c.index, got, err)
+			t.Errorf("Read() after index %d = %+v, %v; want MinQuorum %d and current indexes",
+				c.index, got, err, c.quorum)
 		}
 	}
-	kept, _, err := autopilot.Read(s.Read())
+	saved, _, err := autopilot.Read(s.Read())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Restore(func(tx *store.Txn) error { return autopilot.Import(tx, kept) }); err != nil {
+	if err := s.Restore(func(tx *store.Txn) error { return autopilot.Import(tx, saved) }); err != nil {
 		t.Fatal(err)
 	}
-	if got, set, err := autopilot.Read(s.Read()); err != nil || !set || got != kept {
-		t.Errorf("Read() after Import() = %+v, %v; want %+v", got, err, kept)
+	if got, set, err := autopilot.Read(s.Read()); err != nil || !set || got != saved {
+		t.Errorf("Read() after Import() = %+v, %v; want %+v", got, err, saved)
 	}
 }

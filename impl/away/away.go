@@ -44,8 +44,8 @@ func LastRun(dir string, log *slog.Logger) (time.Time, error) {
 	return time.Unix(last.Unix, 0), nil
 }
 
-// Keep records the time periodically, until the context ends.
-func Keep(ctx context.Context, dir string, log *slog.Logger) {
+// Record writes the current time to the data directory every hour, until the context ends.
+func Record(ctx context.Context, dir string, log *slog.Logger) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
@@ -63,3 +63,6 @@ func Keep(ctx context.Context, dir string, log *slog.Logger) {
 		}
 	}
 }
+
+// Deprecated: Use [Record].
+func Keep(ctx context.Context, dir string, log *slog.Logger) { Record(ctx, dir, log) }

@@ -35,7 +35,7 @@ func TestRunningServerRecordsItsTime(t *testing.T) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			away.Keep(ctx, dir, slog.New(slog.DiscardHandler))
+			away.Record(ctx, dir, slog.New(slog.DiscardHandler))
 		}()
 		time.Sleep(100*time.Hour + time.Minute)
 		stop()

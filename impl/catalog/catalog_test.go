@@ -130,7 +130,7 @@ type result struct {
 	ws    store.WatchSet
 }
 
-func inJSON(v any) string {
+func toJSON(v any) string {
 	b, err := json.Marshal(v)
 	return fmt.Sprint(string(b), err)
 }
@@ -141,7 +141,7 @@ func plain(v any) string { return fmt.Sprintf("%+v", v) }
 func results(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
 	tx := s.Read()
 	all := map[string]result{}
-	take := func(name string, read func(ws store.WatchSet) (uint64, any, error)) {
+	record := func(name string, read func(ws store.WatchSet) (uint64, any, error)) {
 		ws := store.WatchSet{}
 		index, found, err := read(ws)
 		if err != nil {
@@ -149,44 +149,45 @@ func results(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
 		}
 		all[name] = result{plain(found), index, ws}
 	}
-	take("nodes", func(ws store.WatchSet) (uint64, any, error) {
+	record("nodes", func(ws store.WatchSet) (uint64, any, error) {
 		i, found, err := catalog.Nodes(tx, ws, nil)
 		for n := range found {
 			found[n].RaftIndex = api.RaftIndex{}
 		}
 		return i, found, err
 	})
-	take("services", func(ws store.WatchSet) (uint64, any, error) { return strip3(catalog.Services(tx, ws, nil)) })
+	record("services", func(ws store.WatchSet) (uint64, any, error) { return asAny(catalog.Services(tx, ws, nil)) })
 	for _, state := range append(states, api.HealthAny) {
-		take("state "+state, func(ws store.WatchSet) (uint64, any, error) {
+		record("state "+state, func(ws store.WatchSet) (uint64, any, error) {
 			i, found, err := catalog.ChecksInState(tx, ws, state, nil)
-			return i, bare(found), err
+			return i, summarize(found), err
 		})
 	}
 	for _, n := range nodeNames {
-		take("node "+n, func(ws store.WatchSet) (uint64, any, error) {
+		record("node "+n, func(ws store.WatchSet) (uint64, any, error) {
 			i, node, found, err := catalog.Node(tx, ws, n)
 			for j := range found {
 				found[j].RaftIndex = api.RaftIndex{}
 			}
 			return i, fmt.Sprintf("%t %+v", node != nil, found), err
 		})
-		take("checks of "+n, func(ws store.WatchSet) (uint64, any, error) {
+		record("checks of "+n, func(ws store.WatchSet) (uint64, any, error) {
 			i, found, err := catalog.ChecksOfNode(tx, ws, n)
-			return i, bare(found), err
+			return i, summarize(found), err
 		})
 	}
-	changing := s.Write() // its reads share no results
-	defer changing.Abort()
+	writeTx := s.Write() // its reads share no results
+	defer writeTx.Abort()
 	for _, name := range serviceNames {
-		take("health "+name, func(ws store.WatchSet) (uint64, any, error) {
+		record("health "+name, func(ws store.WatchSet) (uint64, any, error) {
 			i, found, err := catalog.Health(tx, ws, strings.ToUpper(name), nil, nil, false)
-			if _, own, _ := catalog.Health(changing, nil, name, nil, nil, false); inJSON(found) != inJSON(own) {
-				t.Fatal(fmt.Sprintf("%s: the shared result is\n%s\nwant\n%s", name, inJSON(found), inJSON(own)))
+			if _, unshared, _ := catalog.Health(writeTx, nil, name, nil, nil, false); toJSON(found) != toJSON(unshared) {
+				t.Fatal(fmt.Sprintf("%s: the shared result is\n%s\nwant\n%s", name, toJSON(found), toJSON(unshared)))
 			}
 			var lines []string
 			for _, f := range found {
-				lines = append(lines, fmt.Sprint(f.Node.Node, f.Node.Address, f.Service.ID, f.Service.Tags, bare(f.Checks)))
+				lines = append(lines,
+					fmt.Sprint(f.Node.Node, f.Node.Address, f.Service.ID, f.Service.Tags, summarize(f.Checks)))
 			}
 			return i, lines, err
 		})
@@ -194,9 +195,9 @@ func results(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
 	return all
 }
 
-func strip3[T any](i uint64, v T, err error) (uint64, any, error) { return i, v, err }
+func asAny[T any](i uint64, v T, err error) (uint64, any, error) { return i, v, err }
 
-func bare(checks []api.HealthCheck) []string {
+func summarize(checks []api.HealthCheck) []string {
 	var lines []string
 	for _, c := range checks {
 		lines = append(lines, fmt.Sprint(c.Node, c.CheckID, c.Status, c.ServiceID, c.ServiceName, c.ServiceTags))
@@ -217,23 +218,23 @@ func (m model) expected() map[string]string {
 		if known {
 			nodes = append(nodes, node)
 		}
-		var own []api.NodeService
+		var instances []api.NodeService
 		for _, id := range serviceIDs {
 			s, exists := m.services[n][id]
 			if !exists {
 				continue
 			}
-			own = append(own, s)
+			instances = append(instances, s)
 			tags := append(services[s.Service], s.Tags...)
 			slices.Sort(tags)
 			services[s.Service] = append([]string{}, slices.Compact(tags)...)
-			var indexCheck []api.HealthCheck
+			var applicable []api.HealthCheck
 			for _, c := range m.checks[n] {
 				if c.ServiceID == "" || c.ServiceID == id {
-					indexCheck = append(indexCheck, c)
+					applicable = append(applicable, c)
 				}
 			}
-			health[s.Service] = append(health[s.Service], fmt.Sprint(n, node.Address, id, s.Tags, bare(indexCheck)))
+			health[s.Service] = append(health[s.Service], fmt.Sprint(n, node.Address, id, s.Tags, summarize(applicable)))
 		}
 		var checks []api.HealthCheck
 		for _, c := range m.checks[n] {
@@ -241,13 +242,13 @@ func (m model) expected() map[string]string {
 			byState[c.Status] = append(byState[c.Status], c)
 			byState[api.HealthAny] = append(byState[api.HealthAny], c)
 		}
-		all["node "+n] = fmt.Sprintf("%t %+v", known, own)
-		all["checks of "+n] = plain(bare(checks))
+		all["node "+n] = fmt.Sprintf("%t %+v", known, instances)
+		all["checks of "+n] = plain(summarize(checks))
 	}
 	all["nodes"] = plain(nodes)
 	all["services"] = plain(services)
 	for _, state := range append(states, api.HealthAny) {
-		all["state "+state] = plain(bare(byState[state]))
+		all["state "+state] = plain(summarize(byState[state]))
 	}
 	for _, name := range serviceNames {
 		all["health "+name] = plain(health[name])
@@ -260,13 +261,13 @@ func change(t *rapid.T) (*api.RegisterRequest, api.DeregisterRequest) {
 	node := rapid.SampledFrom(nodeNames).Draw(t, "node")
 	id := rapid.SampledFrom(serviceIDs).Draw(t, "service ID")
 	check := rapid.SampledFrom(checkIDs).Draw(t, "check ID")
-	switch rapid.SampledFrom([]string{"node", "service", "service", "check", "check", "node goes", "service goes",
-		"check goes"}).Draw(t, "change") {
-	case "node goes":
+	switch rapid.SampledFrom([]string{"node", "service", "service", "check", "check", "remove node", "remove service",
+		"remove check"}).Draw(t, "change") {
+	case "remove node":
 		return nil, api.DeregisterRequest{Node: node}
-	case "service goes":
+	case "remove service":
 		return nil, api.DeregisterRequest{Node: node, ServiceID: id}
-	case "check goes":
+	case "remove check":
 		return nil, api.DeregisterRequest{Node: node, CheckID: check}
 	case "service":
 		return &api.RegisterRequest{Node: node, Address: "10.0.0.1", SkipNodeUpdate: rapid.Bool().Draw(t, "skip"),
@@ -300,7 +301,7 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 				touched = r.Node
 				want := next.register(*r)
 				if got := register(s, uint64(i+1), *r); fmt.Sprint(got) != fmt.Sprint(want) {
-					t.Fatalf("%+v: %v, want %v", r, got, want)
+					t.Fatalf("Register(%+v) = %v, want %v", r, got, want)
 				}
 			} else {
 				deregister(t, s, uint64(i+1), d)
@@ -319,9 +320,9 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 				if node := strings.TrimPrefix(strings.TrimPrefix(name, "node "), "checks of "); slices.Contains(nodeNames,
 					node) && !strings.EqualFold(node, touched) {
 					_, exists := m.nodes[node]
-					_, left := next.nodes[touched]
-					_, was := m.nodes[touched]
-					if a.index != b.index && (exists || left || !was) {
+					_, remains := next.nodes[touched]
+					_, existed := m.nodes[touched]
+					if a.index != b.index && (exists || remains || !existed) {
 						t.Fatalf("%s: the index went from %d to %d by a change of %s", name, b.index, a.index, touched)
 					}
 					if exists && isWoken(b.ws) {
@@ -342,8 +343,8 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 
 // has reports whether a service has instances, on one node or on any.
 func (m model) has(service, node string) bool {
-	for n, own := range m.services {
-		for _, s := range own {
+	for n, instances := range m.services {
+		for _, s := range instances {
 			if s.Service == service && (node == "" || node == n) {
 				return true
 			}
@@ -381,17 +382,18 @@ func TestExportAndImport(t *testing.T) {
 		if err := other.Restore(func(tx *store.Txn) error { return catalog.Import(tx, d) }); err != nil {
 			t.Fatal(err)
 		}
-		again, err := catalog.Export(other.Read())
+		got, err := catalog.Export(other.Read())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !reflect.DeepEqual(d, again) {
-			t.Errorf("%+v\nwant\n%+v", again, d)
+		if !reflect.DeepEqual(d, got) {
+			t.Errorf("Export() after Import() =\n%+v\nwant\n%+v", got, d)
 		}
-		was, is := results(t, s), results(t, other)
-		for name := range was {
-			if was[name].text != is[name].text || was[name].index != is[name].index {
-				t.Errorf("%s: %s at %d, want %s at %d", name, is[name].text, is[name].index, was[name].text, was[name].index)
+		before, after := results(t, s), results(t, other)
+		for name := range before {
+			if before[name].text != after[name].text || before[name].index != after[name].index {
+				t.Errorf("%s: %s at %d, want %s at %d",
+					name, after[name].text, after[name].index, before[name].text, before[name].index)
 			}
 		}
 	})
@@ -411,7 +413,7 @@ func TestWeights(t *testing.T) {
 		}
 		_, _, found, err := catalog.Node(s.Read(), nil, "a")
 		if err != nil || len(found) != 1 || found[0].Weights != want {
-			t.Errorf("%+v: %+v, %v; want %+v", given, found, err, want)
+			t.Errorf("service registered with weights %+v = %+v, %v; want weights %+v", given, found, err, want)
 		}
 	}
 }
@@ -451,16 +453,16 @@ func TestReadFilters(t *testing.T) {
 			names = append(names, f.Node.Node)
 		}
 		if got := strings.Join(names, " "); err != nil || got != c.want {
-			t.Errorf("%s: %q, %v, want %q", c.name, got, err, c.want)
+			t.Errorf("%s: Health() = %q, %v; want %q", c.name, got, err, c.want)
 		}
 	}
 }
 
 func TestLeaderKeepsNodeDetails(t *testing.T) {
 	s := newStore(t)
-	own := api.RegisterRequest{ID: "a", Node: "n1", Address: "1", NodeMeta: map[string]string{"rack": "7"},
+	original := api.RegisterRequest{ID: "a", Node: "n1", Address: "1", NodeMeta: map[string]string{"rack": "7"},
 		TaggedAddresses: map[string]string{"lan": "1"}}
-	for i, r := range []api.RegisterRequest{own, {ID: "a", Node: "n1", Address: "2", KeepMeta: true}} {
+	for i, r := range []api.RegisterRequest{original, {ID: "a", Node: "n1", Address: "2", KeepMeta: true}} {
 		if err := register(s, uint64(i+1), r); err != nil {
 			t.Fatal(err)
 		}
@@ -511,13 +513,13 @@ func TestNodeByNameOrIDPrefix(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for meant, want := range map[string]string{
+	for nameOrID, want := range map[string]string{
 		"ONE": "ONE", "AA00": "one", "aa0": "one", "aa000000-0000-0000-0000-000000000001": "one",
 		"aa000000-0000-0000-0000-0000000000012": "aa000000-0000-0000-0000-0000000000012",
 		"ab000000-0000-0000-0000-000000000003":  "three", "ab": "ab", "a": "a", "aa": "aa", "": "", "unknown": "unknown",
 	} {
-		if got, err := catalog.Named(s.Read(), meant); got != want || err != nil {
-			t.Errorf("%q means %q, %v; want %q", meant, got, err, want)
+		if got, err := catalog.ResolveNodeName(s.Read(), nameOrID); got != want || err != nil {
+			t.Errorf("ResolveNodeName(%q) = %q, %v; want %q", nameOrID, got, err, want)
 		}
 	}
 }

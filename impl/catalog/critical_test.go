@@ -19,7 +19,7 @@ type modelCheck struct {
 	criticalTime      api.CriticalTime
 }
 
-func note(t interface{ Fatal(...any) }, s *store.Store, index uint64, n api.CriticalTimeNote) []string {
+func recordTime(t interface{ Fatal(...any) }, s *store.Store, index uint64, n api.CriticalTimeNote) []string {
 	tx := s.Write()
 	defer tx.Abort()
 	touched, err := catalog.RecordCriticalTimes(tx, index, []api.CriticalTimeNote{n})
@@ -40,7 +40,7 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 			index := uint64(i + 1)
 			node := rapid.SampledFrom([]string{"n1", "n2"}).Draw(t, "node")
 			old, exists := m[node]
-			switch rapid.SampledFrom([]string{"check", "check", "check", "note", "note", "goes"}).Draw(t, "change") {
+			switch rapid.SampledFrom([]string{"check", "check", "check", "note", "note", "remove"}).Draw(t, "change") {
 			case "check":
 				p := modelCheck{critical: rapid.Bool().Draw(t, "critical"), limited: rapid.IntRange(0, 3).Draw(t, "limited") > 0}
 				c := api.HealthCheck{CheckID: "k", Status: api.HealthPassing, ServiceID: "web", Output: fmt.Sprint(i)}
@@ -68,7 +68,7 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 					old.criticalTime.Since, 0,
 					1}).Draw(t, "since"), Lasted: time.Duration(i) * time.Second}
 				before := results(t, s)
-				touched := note(t, s, index, n)
+				touched := recordTime(t, s, index, n)
 				current := exists && n.CriticalTime.Since != 0 && n.CriticalTime.Since == old.criticalTime.Since
 				switch {
 				case current && n.Over:
@@ -89,7 +89,7 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 						t.Fatalf("a note changed %s: %+v, before %+v", name, after, a)
 					}
 				}
-			case "goes":
+			case "remove":
 				deregister(t, s, index, api.DeregisterRequest{Node: node, CheckID: "k"})
 				delete(m, node)
 			}
@@ -126,20 +126,20 @@ func TestChecksOnDeadNodeAreCritical(t *testing.T) {
 			put := func(id, status string) {
 				index++
 				if err := register(s, index, api.RegisterRequest{Node: node, Address: "a",
-					Check: &api.HealthCheck{CheckID: id, Status: status, Output: "said " + status}}); err != nil {
+					Check: &api.HealthCheck{CheckID: id, Status: status, Output: "output " + status}}); err != nil {
 					t.Fatal(err)
 				}
 			}
 			if serf != "" {
 				put(api.SerfCheckID, serf)
-				want[node+api.SerfCheckID] = serf + " said " + serf
+				want[node+api.SerfCheckID] = serf + " output " + serf
 			}
 			for _, id := range []string{"a", "b"} {
 				status := rapid.SampledFrom(states).Draw(t, "status")
 				put(id, status)
-				want[node+id] = status + " said " + status
+				want[node+id] = status + " output " + status
 				if serf == api.HealthCritical && status != api.HealthCritical {
-					want[node+id] = "critical Agent not live or unreachable; it was " + status + ": said " + status
+					want[node+id] = "critical Agent not live or unreachable; it was " + status + ": output " + status
 				}
 			}
 		}

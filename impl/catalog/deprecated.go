@@ -12,3 +12,11 @@ func Note(tx *store.Txn, index uint64, notes []api.CriticalTimeNote) (touched []
 
 // Deprecated: Use [CriticalChecks].
 func Spells(tx *store.Txn) ([]api.HealthCheck, error) { return CriticalChecks(tx) }
+
+// Deprecated: Use [CheckRequirements].
+func Support(tx *store.Txn, node string, required []string) error {
+	return CheckRequirements(tx, node, required)
+}
+
+// Deprecated: Use [ResolveNodeName].
+func Named(tx *store.Txn, nameOrID string) (string, error) { return ResolveNodeName(tx, nameOrID) }

@@ -26,34 +26,34 @@ func Deregister(tx *store.Txn, index uint64, r api.DeregisterRequest) error {
 	return removeNode(tx, index, r.Node)
 }
 
-func drop(tx *store.Txn, index uint64, table string, row any, moved ...string) error {
+func drop(tx *store.Txn, index uint64, table string, row any, bumped ...string) error {
 	if err := tx.Delete(table, row); err != nil {
 		return fmt.Errorf("catalog: remove from %s: %w", table, err)
 	}
-	return move(tx, index, append(moved, table)...)
+	return bumpIndexes(tx, index, append(bumped, table)...)
 }
 
 func removeCheck(tx *store.Txn, index uint64, c *api.HealthCheck) error {
-	if err := drop(tx, index, checks, c, of(nodes, c.Node)); err != nil {
+	if err := drop(tx, index, checks, c, indexName(nodes, c.Node)); err != nil {
 		return err
 	}
-	return indexCheck(tx, index, *c)
+	return bumpForCheck(tx, index, *c)
 }
 
 func removeService(tx *store.Txn, index uint64, s *instance) error {
-	own, err := all[api.HealthCheck](tx, checks, "service", s.Node, s.ID)
+	serviceChecks, err := all[api.HealthCheck](tx, checks, "service", s.Node, s.ID)
 	if err != nil {
 		return err
 	}
-	for _, c := range own {
+	for _, c := range serviceChecks {
 		if err := removeCheck(tx, index, c); err != nil {
 			return err
 		}
 	}
-	if err := drop(tx, index, services, s, of(nodes, s.Node)); err != nil {
+	if err := drop(tx, index, services, s, indexName(nodes, s.Node)); err != nil {
 		return err
 	}
-	return indexRemoved(tx, index, s.Service)
+	return bumpForRemoval(tx, index, s.Service)
 }
 
 func removeNode(tx *store.Txn, index uint64, name string) error {
@@ -61,20 +61,20 @@ func removeNode(tx *store.Txn, index uint64, name string) error {
 	if err != nil || node == nil {
 		return err
 	}
-	own, err := all[instance](tx, services, "id_prefix", name)
+	instances, err := all[instance](tx, services, "id_prefix", name)
 	if err != nil {
 		return err
 	}
-	for _, s := range own {
+	for _, s := range instances {
 		if err := removeService(tx, index, s); err != nil {
 			return err
 		}
 	}
-	rest, err := all[api.HealthCheck](tx, checks, "id_prefix", name)
+	nodeChecks, err := all[api.HealthCheck](tx, checks, "id_prefix", name)
 	if err != nil {
 		return err
 	}
-	for _, c := range rest {
+	for _, c := range nodeChecks {
 		if err := drop(tx, index, checks, c); err != nil {
 			return err
 		}
@@ -82,8 +82,8 @@ func removeNode(tx *store.Txn, index uint64, name string) error {
 	if err := drop(tx, index, nodes, node); err != nil {
 		return err
 	}
-	if err := tx.DropIndex(of(nodes, name)); err != nil {
+	if err := tx.DropIndex(indexName(nodes, name)); err != nil {
 		return err
 	}
-	return move(tx, index, gone)
+	return bumpIndexes(tx, index, nodeRemovals)
 }

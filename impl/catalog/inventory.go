@@ -61,14 +61,14 @@ func InventoriesWith(tx *store.Txn, ws store.WatchSet, service string) (uint64, 
 	}
 	var found []Inventory
 	for i, s := range rows {
-		if i > 0 && of(nodes, s.Node) == of(nodes, rows[i-1].Node) {
+		if i > 0 && indexName(nodes, s.Node) == indexName(nodes, rows[i-1].Node) {
 			continue
 		}
-		one, err := inventories(tx, s.Node)
+		inv, err := inventories(tx, s.Node)
 		if err != nil {
 			return 0, nil, err
 		}
-		found = append(found, one...)
+		found = append(found, inv...)
 	}
 	return index, found, nil
 }
@@ -81,7 +81,7 @@ func inventories(tx *store.Txn, name ...any) ([]Inventory, error) {
 	}
 	found := make([]Inventory, len(rows))
 	for i, n := range rows {
-		found[i], err = store.Derive(tx, of(nodes, n.Node), func() (Inventory, error) { return inventory(tx, n) })
+		found[i], err = store.Derive(tx, indexName(nodes, n.Node), func() (Inventory, error) { return inventory(tx, n) })
 		if err != nil {
 			return nil, err
 		}
@@ -100,8 +100,8 @@ func inventory(tx *store.Txn, n *api.Node) (Inventory, error) {
 		byService[id] = append(byService[id], c)
 	}
 	checksOf := func(serviceID string) CheckSet {
-		own := byService[strings.ToLower(serviceID)]
-		return CheckSet{own, health.Worst(own)}
+		list := byService[strings.ToLower(serviceID)]
+		return CheckSet{list, health.Worst(list)}
 	}
 	instances, err := all[instance](tx, services, "id_prefix", n.Node)
 	inv := Inventory{n, checksOf(""), make([]CheckedService, len(instances))}

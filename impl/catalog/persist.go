@@ -59,12 +59,13 @@ func Export(tx *store.Txn) (Dump, error) {
 
 // IndexNames returns the names of the indexes that belong to the Dump's nodes and services, sorted.
 func (d Dump) IndexNames() []string {
-	names := append(make([]string, 0, 5+len(d.Nodes)+len(d.Services)), nodes, services, checks, extinct, gone)
+	names := make([]string, 0, 5+len(d.Nodes)+len(d.Services))
+	names = append(names, nodes, services, checks, serviceRemovals, nodeRemovals)
 	for _, n := range d.Nodes {
-		names = append(names, of(nodes, n.Node))
+		names = append(names, indexName(nodes, n.Node))
 	}
 	for _, s := range d.Services {
-		names = append(names, of(services, s.Service))
+		names = append(names, indexName(services, s.Service))
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
@@ -89,7 +90,7 @@ func Import(tx *store.Txn, d Dump) error {
 		}
 	}
 	for _, i := range d.Indexes {
-		if err := move(tx, i.Index, i.Name); err != nil {
+		if err := bumpIndexes(tx, i.Index, i.Name); err != nil {
 			return err
 		}
 	}

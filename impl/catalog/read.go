@@ -10,8 +10,9 @@ import (
 	"tribune/impl/store"
 )
 
-// Nodes lists the nodes with all of meta, by name, with the index for a blocking query. Like all
-// reads, it adds the channels to watch to ws.
+// Nodes lists the nodes that match meta, that is, whose metadata includes all of it. It sorts them by name
+// and returns them with the index for a blocking query. Like all reads, it adds the channels to watch to
+// ws.
 func Nodes(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, []api.Node, error) {
 	return nodesBy(tx, ws, meta, "id_prefix")
 }
@@ -35,17 +36,17 @@ func nodesBy(tx *store.Txn, ws store.WatchSet, meta map[string]string,
 	return index, found, nil
 }
 
-// includes reports whether whole contains all of part.
-func includes(whole, part map[string]string) bool {
-	for k, v := range part {
-		if has, there := whole[k]; !there || has != v {
+// includes reports whether m contains all of subset.
+func includes(m, subset map[string]string) bool {
+	for k, v := range subset {
+		if got, ok := m[k]; !ok || got != v {
 			return false
 		}
 	}
 	return true
 }
 
-// Services returns the tags of each service with instances on nodes with all of meta, by name.
+// Services returns the tags of each service with instances on nodes that match meta, by name.
 func Services(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, map[string][]string, error) {
 	names := []string{services}
 	if len(meta) > 0 {
@@ -72,11 +73,11 @@ func Services(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64,
 		}
 		byName[s.Service] = append(byName[s.Service], s.Tags...)
 	}
-	return index, once(byName), nil
+	return index, dedupeTags(byName), nil
 }
 
-// once sorts the tags of each service and removes duplicates.
-func once(byName map[string][]string) map[string][]string {
+// dedupeTags sorts the tags of each service and removes duplicates.
+func dedupeTags(byName map[string][]string) map[string][]string {
 	for name, tags := range byName {
 		slices.Sort(tags)
 		byName[name] = slices.Compact(tags)
@@ -84,7 +85,7 @@ func once(byName map[string][]string) map[string][]string {
 	return byName
 }
 
-// AllInstances lists the instances of all services on nodes with all of meta, by node and ID.
+// AllInstances lists the instances of all services on nodes that match meta, by node and ID.
 func AllInstances(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, []api.CatalogService, error) {
 	return instancesBy(tx, ws, meta, "id_prefix")
 }
@@ -118,29 +119,29 @@ func TagsByName(found []api.CatalogService) map[string][]string {
 	for _, s := range found {
 		byName[s.ServiceName] = append(byName[s.ServiceName], s.ServiceTags...)
 	}
-	return once(byName)
+	return dedupeTags(byName)
 }
 
 // watchService watches a service and returns the index for a blocking query.
 func watchService(tx *store.Txn, ws store.WatchSet, name string) (uint64, error) {
-	index, err := tx.Watch(ws, of(services, name))
+	index, err := tx.Watch(ws, indexName(services, name))
 	if err != nil || index > 0 {
 		return index, err
 	}
-	return tx.Index(extinct)
+	return tx.Index(serviceRemovals)
 }
 
 // watchNode watches a node with its services and checks, and returns the index for a blocking
 // query.
 func watchNode(tx *store.Txn, ws store.WatchSet, name string) (uint64, error) {
-	index, err := tx.Watch(ws, of(nodes, name))
+	index, err := tx.Watch(ws, indexName(nodes, name))
 	if err != nil || index > 0 {
 		return index, err
 	}
-	return tx.Index(gone)
+	return tx.Index(nodeRemovals)
 }
 
-// Instances lists the instances of a service with all of the tags, on nodes with all of meta, by
+// Instances lists the instances of a service with all of the tags, on nodes that match meta, by
 // node and ID.
 func Instances(tx *store.Txn, ws store.WatchSet, name string, tags []string,
 	meta map[string]string) (uint64, []api.CatalogService, error) {
@@ -207,9 +208,9 @@ func Node(tx *store.Txn, ws store.WatchSet, name string) (uint64, *api.Node, []a
 // Consul.
 const minIDPrefix = 2
 
-// Named returns the name of a node, given its name or a unique prefix of its ID. Any other text is
+// ResolveNodeName returns the name of a node, given its name or a unique prefix of its ID. Any other text is
 // returned as the name of a missing node.
-func Named(tx *store.Txn, nameOrID string) (string, error) {
+func ResolveNodeName(tx *store.Txn, nameOrID string) (string, error) {
 	n, err := Find(tx, nameOrID)
 	if err != nil || n != nil || len(nameOrID) < minIDPrefix {
 		return nameOrID, err
@@ -224,7 +225,7 @@ func Named(tx *store.Txn, nameOrID string) (string, error) {
 // NodeByNameOrID is Node for a name, or for a unique prefix of an ID. A change of any node can give an ID another
 // meaning, so the index of such a result is at least that of all nodes.
 func NodeByNameOrID(tx *store.Txn, ws store.WatchSet, nameOrID string) (uint64, *api.Node, []api.NodeService, error) {
-	name, err := Named(tx, nameOrID)
+	name, err := ResolveNodeName(tx, nameOrID)
 	if err != nil {
 		return 0, nil, nil, err
 	}
@@ -242,9 +243,9 @@ func Find(tx *store.Txn, name string) (*api.Node, error) {
 	return first[api.Node](tx, nodes, "id", name)
 }
 
-// Support checks the requirements of a session: the node must exist, and each of the checks must be
+// CheckRequirements checks the requirements of a session: the node must exist, and each of the checks must be
 // on it and not critical. The errors are Consul's.
-func Support(tx *store.Txn, node string, needed []string) error {
+func CheckRequirements(tx *store.Txn, node string, required []string) error {
 	n, err := Find(tx, node)
 	if err != nil {
 		return err
@@ -252,7 +253,7 @@ func Support(tx *store.Txn, node string, needed []string) error {
 	if n == nil {
 		return errNoNode
 	}
-	for _, id := range needed {
+	for _, id := range required {
 		c, err := first[api.HealthCheck](tx, checks, "id", node, id)
 		switch {
 		case err != nil:
@@ -291,7 +292,7 @@ func values[Row any](lists ...[]*Row) []Row {
 	return found
 }
 
-// ChecksOfService lists the checks of all instances of a service on nodes with all of meta, by node
+// ChecksOfService lists the checks of all instances of a service on nodes that match meta, by node
 // and ID.
 func ChecksOfService(tx *store.Txn, ws store.WatchSet, name string,
 	meta map[string]string) (uint64, []api.HealthCheck, error) {
@@ -307,7 +308,7 @@ func ChecksOfService(tx *store.Txn, ws store.WatchSet, name string,
 	return index, found, err
 }
 
-// ChecksInState lists the checks in a state, or in any, on nodes with all of meta.
+// ChecksInState lists the checks in a state, or in any, on nodes that match meta.
 func ChecksInState(tx *store.Txn, ws store.WatchSet, state string,
 	meta map[string]string) (uint64, []api.HealthCheck, error) {
 	names := []string{checks}
@@ -331,7 +332,7 @@ func ChecksInState(tx *store.Txn, ws store.WatchSet, state string,
 	return index, found, err
 }
 
-// onNodes returns the checks on nodes with all of meta.
+// onNodes returns the checks on nodes that match meta.
 func onNodes(tx *store.Txn, rows []*api.HealthCheck, meta map[string]string) ([]api.HealthCheck, error) {
 	if len(meta) == 0 {
 		return values(rows), nil
@@ -350,7 +351,7 @@ func onNodes(tx *store.Txn, rows []*api.HealthCheck, meta map[string]string) ([]
 }
 
 // Health lists the instances of a service like Instances, each with its node and the checks of
-// both. With passing, it includes only instances with no other than passing checks. Other readers
+// both. With passing, it includes only instances whose checks all pass. Other readers
 // share the checks: the caller must not change them.
 func Health(tx *store.Txn, ws store.WatchSet, name string, tags []string, meta map[string]string,
 	passing bool) (uint64, []api.CheckServiceNode, error) {
@@ -378,9 +379,9 @@ func passes(checks []api.HealthCheck) bool {
 }
 
 // healthOf lists all instances of a service as in Health. All readers share the result until the
-// index of the service moves, so the critical times of its checks may be old.
+// index of the service advances, so the critical times of its checks may be old.
 func healthOf(tx *store.Txn, name string) ([]api.CheckServiceNode, error) {
-	return store.Derive(tx, of(services, name), func() ([]api.CheckServiceNode, error) {
+	return store.Derive(tx, indexName(services, name), func() ([]api.CheckServiceNode, error) {
 		rows, err := all[instance](tx, services, "name", name)
 		if err != nil {
 			return nil, err
@@ -391,16 +392,17 @@ func healthOf(tx *store.Txn, name string) ([]api.CheckServiceNode, error) {
 			if err != nil {
 				return nil, err
 			}
-			ofNode, err := all[api.HealthCheck](tx, checks, "service", s.Node, "")
+			nodeChecks, err := all[api.HealthCheck](tx, checks, "service", s.Node, "")
 			if err != nil {
 				return nil, err
 			}
-			own, err := all[api.HealthCheck](tx, checks, "service", s.Node, s.ID)
+			serviceChecks, err := all[api.HealthCheck](tx, checks, "service", s.Node, s.ID)
 			if err != nil {
 				return nil, err
 			}
 			found = append(found, api.CheckServiceNode{
-				Node: n, Service: &s.NodeService, Checks: values(ofNode, own), JSON: new(atomic.Pointer[[]byte]),
+				Node: n, Service: &s.NodeService, Checks: values(nodeChecks, serviceChecks),
+				JSON: new(atomic.Pointer[[]byte]),
 			})
 		}
 		return found, nil

@@ -30,14 +30,14 @@ func Register(tx *store.Txn, index uint64, r api.RegisterRequest) (touched []str
 		s.ID = s.Service
 		r.Service = &s
 	}
-	if err := refuse(tx, r); err != nil {
+	if err := validate(tx, r); err != nil {
 		return nil, err
 	}
 	touched = []string{r.Node}
-	if _, before, err := conflictingNodes(tx, r); err != nil {
+	if _, renamed, err := conflictingNodes(tx, r); err != nil {
 		return nil, err
-	} else if before != nil {
-		touched = append(touched, before.Node)
+	} else if renamed != nil {
+		touched = append(touched, renamed.Node)
 	}
 	if err := ensureNode(tx, index, r); err != nil {
 		return nil, err
@@ -67,29 +67,29 @@ func checksOf(r api.RegisterRequest) []api.HealthCheck {
 	return all
 }
 
-// refuse returns the reason to refuse a registration, if there is one. Several commands share a
+// validate returns the reason to refuse a registration, if there is one. Several commands share a
 // transaction, so this check precedes all changes.
-func refuse(tx *store.Txn, r api.RegisterRequest) error {
-	holder, before, err := conflictingNodes(tx, r)
+func validate(tx *store.Txn, r api.RegisterRequest) error {
+	holder, renamed, err := conflictingNodes(tx, r)
 	if err != nil {
 		return err
 	}
-	if before != nil {
-		alive, err := Alive(tx, before.Node)
+	if renamed != nil {
+		alive, err := Alive(tx, renamed.Node)
 		if err != nil {
 			return err
 		}
 		if alive {
 			return refusal(fmt.Sprintf("Node ID %s is in use by node %s (%s), which is alive; %s needs an ID of its own",
-				r.ID, before.Node, before.Address, r.Node))
+				r.ID, renamed.Node, renamed.Address, r.Node))
 		}
 	}
-	if r.Replace && r.SkipNodeUpdate && isOther(holder, r.ID) {
+	if r.Replace && r.SkipNodeUpdate && hasOtherID(holder, r.ID) {
 		// The agent must register its node again, and all its services.
 		return refusal(fmt.Sprintf("Node name %s was taken by node %s (%s)", r.Node, holder.ID, holder.Address))
 	}
-	if before != nil || isOther(holder, r.ID) {
-		if err := reserved(tx, r.Node, holder); err != nil {
+	if renamed != nil || hasOtherID(holder, r.ID) {
+		if err := checkNameFree(tx, r.Node, holder); err != nil {
 			return err
 		}
 	}
@@ -111,25 +111,25 @@ func refuse(tx *store.Txn, r api.RegisterRequest) error {
 
 // conflictingNodes returns the node with the name of a registration, and the node with its ID (in any
 // case) but another name.
-func conflictingNodes(tx *store.Txn, r api.RegisterRequest) (holder, before *api.Node, err error) {
+func conflictingNodes(tx *store.Txn, r api.RegisterRequest) (holder, renamed *api.Node, err error) {
 	if holder, err = first[api.Node](tx, nodes, "id", r.Node); err != nil {
 		return nil, nil, err
 	}
 	if r.ID == "" || holder != nil && (r.SkipNodeUpdate || strings.EqualFold(holder.ID, r.ID)) {
 		return holder, nil, nil
 	}
-	before, err = first[api.Node](tx, nodes, "uuid", r.ID)
-	return holder, before, err
+	renamed, err = first[api.Node](tx, nodes, "uuid", r.ID)
+	return holder, renamed, err
 }
 
-// isOther reports whether a node exists and has another ID.
-func isOther(n *api.Node, id string) bool {
+// hasOtherID reports whether a node exists and has another ID.
+func hasOtherID(n *api.Node, id string) bool {
 	return n != nil && n.ID != "" && id != "" && !strings.EqualFold(n.ID, id)
 }
 
-// reserved returns an error if the holder of a name is not known to be down: that node keeps the
+// checkNameFree returns an error if the holder of a name is not known to be down: that node keeps the
 // name.
-func reserved(tx *store.Txn, name string, holder *api.Node) error {
+func checkNameFree(tx *store.Txn, name string, holder *api.Node) error {
 	if holder == nil {
 		return nil
 	}
@@ -170,15 +170,15 @@ func all[Row any](tx *store.Txn, table, index string, args ...any) ([]*Row, erro
 	return found, nil
 }
 
-// put inserts a row and moves indexes.
-func put(tx *store.Txn, index uint64, table string, row any, moved ...string) error {
+// put inserts a row and bumps indexes.
+func put(tx *store.Txn, index uint64, table string, row any, bumped ...string) error {
 	if err := tx.Insert(table, row); err != nil {
 		return fmt.Errorf("catalog: write %s: %w", table, err)
 	}
-	return move(tx, index, append(moved, table)...)
+	return bumpIndexes(tx, index, append(bumped, table)...)
 }
 
-func move(tx *store.Txn, index uint64, names ...string) error {
+func bumpIndexes(tx *store.Txn, index uint64, names ...string) error {
 	for _, name := range names {
 		if err := tx.SetIndex(name, index); err != nil {
 			return err
@@ -210,17 +210,17 @@ func inherit(n api.Node, old *api.Node, keepMeta bool) api.Node {
 func ensureNode(tx *store.Txn, index uint64, r api.RegisterRequest) error {
 	n := requestedNode(r)
 	n.RaftIndex = api.RaftIndex{CreateIndex: index, ModifyIndex: index}
-	old, before, err := conflictingNodes(tx, r)
+	old, renamed, err := conflictingNodes(tx, r)
 	if err != nil || old != nil && r.SkipNodeUpdate {
 		return err
 	}
-	if before != nil { // the node has a new name
-		n.CreateIndex = before.CreateIndex
-		if err := removeNode(tx, index, before.Node); err != nil {
+	if renamed != nil { // the node has a new name
+		n.CreateIndex = renamed.CreateIndex
+		if err := removeNode(tx, index, renamed.Node); err != nil {
 			return err
 		}
 	}
-	if r.Replace && isOther(old, r.ID) {
+	if r.Replace && hasOtherID(old, r.ID) {
 		if err := removeNode(tx, index, old.Node); err != nil {
 			return err
 		}
@@ -232,10 +232,10 @@ func ensureNode(tx *store.Txn, index uint64, r api.RegisterRequest) error {
 			return nil
 		}
 	}
-	if err := put(tx, index, nodes, &n, of(nodes, n.Node)); err != nil {
+	if err := put(tx, index, nodes, &n, indexName(nodes, n.Node)); err != nil {
 		return err
 	}
-	return moveServicesOf(tx, index, n.Node)
+	return bumpServicesOf(tx, index, n.Node)
 }
 
 func sameNode(a, b api.Node) bool {
@@ -243,14 +243,14 @@ func sameNode(a, b api.Node) bool {
 		maps.Equal(a.TaggedAddresses, b.TaggedAddresses) && maps.Equal(a.Meta, b.Meta)
 }
 
-// moveServicesOf moves the indexes of all services of a node.
-func moveServicesOf(tx *store.Txn, index uint64, node string) error {
+// bumpServicesOf bumps the indexes of all services of a node.
+func bumpServicesOf(tx *store.Txn, index uint64, node string) error {
 	rows, err := all[instance](tx, services, "id_prefix", node)
 	if err != nil {
 		return err
 	}
 	for _, i := range rows {
-		if err := move(tx, index, of(services, i.Service)); err != nil {
+		if err := bumpIndexes(tx, index, indexName(services, i.Service)); err != nil {
 			return err
 		}
 	}
@@ -258,7 +258,7 @@ func moveServicesOf(tx *store.Txn, index uint64, node string) error {
 }
 
 func ensureService(tx *store.Txn, index uint64, node string, s api.NodeService) error {
-	on, err := first[api.Node](tx, nodes, "id", node)
+	n, err := first[api.Node](tx, nodes, "id", node)
 	if err != nil {
 		return err
 	}
@@ -266,7 +266,7 @@ func ensureService(tx *store.Txn, index uint64, node string, s api.NodeService) 
 		s.Weights = api.Weights{Passing: 1, Warning: 1}
 	}
 	s.Weights = api.Weights{Passing: max(s.Weights.Passing, 1), Warning: max(s.Weights.Warning, 0)}
-	row := instance{on.Node, s}
+	row := instance{n.Node, s}
 	row.RaftIndex = api.RaftIndex{CreateIndex: index, ModifyIndex: index}
 	old, err := first[instance](tx, services, "id", node, s.ID)
 	if err != nil {
@@ -278,7 +278,7 @@ func ensureService(tx *store.Txn, index uint64, node string, s api.NodeService) 
 			return nil
 		}
 	}
-	if err := put(tx, index, services, &row, of(services, s.Service), of(nodes, node)); err != nil {
+	if err := put(tx, index, services, &row, indexName(services, s.Service), indexName(nodes, node)); err != nil {
 		return err
 	}
 	if old == nil || old.Service == s.Service && slices.Equal(old.Tags, s.Tags) {
@@ -288,7 +288,7 @@ func ensureService(tx *store.Txn, index uint64, node string, s api.NodeService) 
 		return err
 	}
 	if !strings.EqualFold(old.Service, s.Service) {
-		return indexRemoved(tx, index, old.Service)
+		return bumpForRemoval(tx, index, old.Service)
 	}
 	return nil
 }
@@ -311,29 +311,29 @@ func updateLabels(tx *store.Txn, index uint64, s *instance) error {
 	return nil
 }
 
-// indexRemoved moves the index of a service that lost an instance. After the last instance, it
+// bumpForRemoval bumps the index of a service that lost an instance. After the last instance, it
 // removes the service's index.
-func indexRemoved(tx *store.Txn, index uint64, service string) error {
-	left, err := first[instance](tx, services, "name", service)
+func bumpForRemoval(tx *store.Txn, index uint64, service string) error {
+	remaining, err := first[instance](tx, services, "name", service)
 	if err != nil {
 		return err
 	}
-	if left != nil {
-		return move(tx, index, of(services, service), services)
+	if remaining != nil {
+		return bumpIndexes(tx, index, indexName(services, service), services)
 	}
-	if err := tx.DropIndex(of(services, service)); err != nil {
+	if err := tx.DropIndex(indexName(services, service)); err != nil {
 		return err
 	}
-	return move(tx, index, extinct, services)
+	return bumpIndexes(tx, index, serviceRemovals, services)
 }
 
 func ensureCheck(tx *store.Txn, index uint64, c api.HealthCheck) error {
-	on, err := first[api.Node](tx, nodes, "id", c.Node)
+	n, err := first[api.Node](tx, nodes, "id", c.Node)
 	if err != nil {
 		return err
 	}
 	c.Status = cmp.Or(c.Status, api.HealthCritical)
-	c.Node = on.Node
+	c.Node = n.Node
 	c.ServiceName = ""
 	c.ServiceTags = nil
 	if c.ServiceID != "" {
@@ -355,15 +355,15 @@ func ensureCheck(tx *store.Txn, index uint64, c api.HealthCheck) error {
 			return nil
 		}
 	}
-	if err := put(tx, index, checks, &c, of(nodes, c.Node)); err != nil {
+	if err := put(tx, index, checks, &c, indexName(nodes, c.Node)); err != nil {
 		return err
 	}
 	if old != nil && old.ServiceName != c.ServiceName {
-		if err := indexCheck(tx, index, *old); err != nil {
+		if err := bumpForCheck(tx, index, *old); err != nil {
 			return err
 		}
 	}
-	return indexCheck(tx, index, c)
+	return bumpForCheck(tx, index, c)
 }
 
 func sameCheck(a, b api.HealthCheck) bool {
@@ -376,10 +376,10 @@ func sameCheck(a, b api.HealthCheck) bool {
 		a.Interval == b.Interval && a.Timeout == b.Timeout && reflect.DeepEqual(a.Definition, b.Definition)
 }
 
-// indexCheck moves the indexes of the services that a check affects: one, or all of its node.
-func indexCheck(tx *store.Txn, index uint64, c api.HealthCheck) error {
+// bumpForCheck bumps the indexes of the services that a check affects: one, or all of its node.
+func bumpForCheck(tx *store.Txn, index uint64, c api.HealthCheck) error {
 	if c.ServiceID == "" {
-		return moveServicesOf(tx, index, c.Node)
+		return bumpServicesOf(tx, index, c.Node)
 	}
-	return move(tx, index, of(services, c.ServiceName))
+	return bumpIndexes(tx, index, indexName(services, c.ServiceName))
 }

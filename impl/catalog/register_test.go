@@ -7,7 +7,7 @@ import (
 	"tribune/impl/catalog"
 )
 
-// A registration changes only its own node, and an ID is the same in another case.
+// A registration changes only its own node, and IDs ignore case.
 func TestRegistrationChangesOnlyItsNode(t *testing.T) {
 	s := newStore(t)
 	both := []api.RegisterRequest{
@@ -32,7 +32,7 @@ func TestRegistrationChangesOnlyItsNode(t *testing.T) {
 	} {
 		err := register(s, 9, c.r)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || err.Error() != c.want) {
-			t.Errorf("%+v: %v, want %q", c.r, err, c.want)
+			t.Errorf("Register(%+v) = %v, want %q", c.r, err, c.want)
 		}
 	}
 	_, nodes, err := catalog.Nodes(s.Read(), nil, nil)
@@ -77,7 +77,7 @@ func TestNodeKeepsNameWhileAlive(t *testing.T) {
 			err := register(s, 6, c.second)
 			if c.want != "" {
 				if err == nil || err.Error() != c.want {
-					t.Errorf("%v, want %s", err, c.want)
+					t.Errorf("Register() = %v, want %s", err, c.want)
 				}
 				return
 			}
@@ -111,10 +111,10 @@ func TestAgentReplacesNodeWithItsName(t *testing.T) {
 	}
 	_, all, err := catalog.AllInstances(s.Read(), nil, nil)
 	if err != nil || len(all) != 2 || all[0].Node+all[0].ServiceID != "a1web" || all[1].Node+all[1].ServiceID != "bdb" {
-		t.Errorf("%+v, %v; want web on a1 and db on b", all, err)
+		t.Errorf("AllInstances() = %+v, %v; want web on a1 and db on b", all, err)
 	}
 	_, checks, err := catalog.ChecksOfNode(s.Read(), nil, "a1")
 	if err != nil || len(checks) != 2 {
-		t.Errorf("%+v, %v; want the checks web and disk on a1", checks, err)
+		t.Errorf("ChecksOfNode(a1) = %+v, %v; want the checks web and disk on a1", checks, err)
 	}
 }

@@ -4,10 +4,10 @@
 // Names of nodes and services and IDs ignore case in lookups, and keep it in results.
 //
 // Blocking queries wait on named raft indexes: one for all nodes, all services and all checks, and
-// one for each node and each service. The index of a service moves when one of its instances
+// one for each node and each service. The index of a service advances when one of its instances
 // changes, or the node or a check of an instance, so changes of a service do not wake watchers of
 // another one. When a service loses its last instance, its index is removed. The index "extinct"
-// takes its place, and moves whenever a service disappears. For nodes, that index is called "gone".
+// takes its place, and advances whenever a service disappears. For nodes, that index is called "gone".
 package catalog
 
 import (
@@ -20,15 +20,15 @@ import (
 )
 
 const (
-	nodes    = "nodes"
-	services = "services"
-	checks   = "checks"
-	extinct  = "extinct"
-	gone     = "gone"
+	nodes           = "nodes"
+	services        = "services"
+	checks          = "checks"
+	serviceRemovals = "extinct"
+	nodeRemovals    = "gone"
 )
 
-// of returns the name of the index of one node or one service.
-func of(table, name string) string { return table + "." + strings.ToLower(name) }
+// indexName returns the name of the index of one node or one service.
+func indexName(table, name string) string { return table + "." + strings.ToLower(name) }
 
 // instance is a row of the table of services. Rows never change once inserted.
 type instance struct {
@@ -40,30 +40,34 @@ type instance struct {
 func Tables() []*memdb.TableSchema {
 	return []*memdb.TableSchema{
 		{Name: nodes, Indexes: map[string]*memdb.IndexSchema{
-			"id":      unique(func(row any) []string { return []string{row.(*api.Node).Node} }),
-			"address": shared("address", func(row any) []string { return given(canonicalIP(row.(*api.Node).Address)) }),
+			"id": unique(func(row any) []string { return []string{row.(*api.Node).Node} }),
+			"address": nonUnique("address", func(row any) []string {
+				return optionalKey(canonicalIP(row.(*api.Node).Address))
+			}),
 			"uuid": {Name: "uuid", AllowMissing: true,
-				Indexer: prefixKey{func(row any) []string { return given(row.(*api.Node).ID) }}},
+				Indexer: prefixKey{func(row any) []string { return optionalKey(row.(*api.Node).ID) }}},
 		}},
 		{Name: services, Indexes: map[string]*memdb.IndexSchema{
-			"id":      unique(func(row any) []string { i := row.(*instance); return []string{i.Node, i.ID} }),
-			"address": shared("address", func(row any) []string { return given(canonicalIP(row.(*instance).Address)) }),
-			"name":    shared("name", func(row any) []string { return []string{row.(*instance).Service} }),
+			"id": unique(func(row any) []string { i := row.(*instance); return []string{i.Node, i.ID} }),
+			"address": nonUnique("address", func(row any) []string {
+				return optionalKey(canonicalIP(row.(*instance).Address))
+			}),
+			"name": nonUnique("name", func(row any) []string { return []string{row.(*instance).Service} }),
 		}},
 		{Name: checks, Indexes: map[string]*memdb.IndexSchema{
 			"id": unique(func(row any) []string { c := row.(*api.HealthCheck); return []string{c.Node, c.CheckID} }),
-			"service": shared("service", func(row any) []string {
+			"service": nonUnique("service", func(row any) []string {
 				c := row.(*api.HealthCheck)
 				return []string{c.Node, c.ServiceID}
 			}),
-			"name":  shared("name", func(row any) []string { return given(row.(*api.HealthCheck).ServiceName) }),
-			"state": shared("state", func(row any) []string { return []string{row.(*api.HealthCheck).Status} }),
+			"name":  nonUnique("name", func(row any) []string { return optionalKey(row.(*api.HealthCheck).ServiceName) }),
+			"state": nonUnique("state", func(row any) []string { return []string{row.(*api.HealthCheck).Status} }),
 		}},
 	}
 }
 
-// given returns a key of one part, or none if the part is empty.
-func given(part string) []string {
+// optionalKey returns a key of one part, or none if the part is empty.
+func optionalKey(part string) []string {
 	if part == "" {
 		return nil
 	}
@@ -74,7 +78,7 @@ func unique(k key) *memdb.IndexSchema {
 	return &memdb.IndexSchema{Name: "id", Unique: true, Indexer: k}
 }
 
-func shared(name string, k key) *memdb.IndexSchema {
+func nonUnique(name string, k key) *memdb.IndexSchema {
 	return &memdb.IndexSchema{Name: name, AllowMissing: true, Indexer: k}
 }
 
@@ -105,8 +109,8 @@ type prefixKey struct{ key }
 
 // PrefixFromArgs implements memdb.PrefixIndexer.
 func (b prefixKey) PrefixFromArgs(args ...any) ([]byte, error) {
-	whole, err := b.FromArgs(args...)
-	return bytes.TrimSuffix(whole, []byte{0}), err
+	full, err := b.FromArgs(args...)
+	return bytes.TrimSuffix(full, []byte{0}), err
 }
 
 func join(parts []string) []byte {

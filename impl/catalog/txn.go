@@ -12,7 +12,7 @@ import (
 // and remove it.
 type target struct {
 	what     string // "node", "service" or "check", with its name
-	there    bool
+	exists   bool
 	modified uint64
 	set      func() ([]string, error)
 	remove   func() error
@@ -48,14 +48,14 @@ func Step(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, t
 	if err != nil {
 		return nil, nil, err
 	}
-	stale := !t.there && modified != 0 || t.there && t.modified != modified
+	stale := !t.exists && modified != 0 || t.exists && t.modified != modified
 	switch {
-	case verb == api.TxnGet && !t.there:
+	case verb == api.TxnGet && !t.exists:
 		return nil, nil, refusal(t.what + " doesn't exist")
 	case verb == api.TxnGet:
 	case verb == api.TxnSet, verb == api.TxnCAS && !stale:
 		touched, err = t.set()
-	case verb == api.TxnDelete, verb == api.TxnDeleteCAS && t.there && !stale:
+	case verb == api.TxnDelete, verb == api.TxnDeleteCAS && t.exists && !stale:
 		return nil, nil, t.remove()
 	case verb == api.TxnCAS:
 		return nil, nil, refusal("failed to set " + t.what + ", index is stale")
@@ -79,12 +79,12 @@ func nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, e
 		}
 		return named()
 	}
-	look := named // an ID is assigned to a node, but not compared (as in Consul)
+	lookup := named // an ID is assigned to a node, but not compared (as in Consul)
 	if verb == api.TxnGet {
-		look = find
+		lookup = find
 	}
-	old, err := look()
-	t := target{what: fmt.Sprintf("node %q", n.Node), there: old != nil}
+	old, err := lookup()
+	t := target{what: fmt.Sprintf("node %q", n.Node), exists: old != nil}
 	if old != nil {
 		t.modified = old.ModifyIndex
 	}
@@ -96,8 +96,8 @@ func nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, e
 	}
 	t.remove = func() error { return removeNode(tx, index, n.Node) }
 	t.result = func() (api.TxnResult, error) {
-		now, err := find()
-		return api.TxnResult{Node: now}, err
+		row, err := find()
+		return api.TxnResult{Node: row}, err
 	}
 	return t, err
 }
@@ -106,12 +106,12 @@ func serviceTarget(tx *store.Txn, index uint64, node string, s api.NodeService) 
 	s.ID = cmp.Or(s.ID, s.Service)
 	find := func() (*instance, error) { return first[instance](tx, services, "id", node, s.ID) }
 	old, err := find()
-	t := target{what: fmt.Sprintf("service %q on node %q", s.ID, node), there: old != nil}
+	t := target{what: fmt.Sprintf("service %q on node %q", s.ID, node), exists: old != nil}
 	if old != nil {
 		t.modified = old.ModifyIndex
 	}
 	t.set = func() ([]string, error) {
-		if err := Support(tx, node, nil); err != nil {
+		if err := CheckRequirements(tx, node, nil); err != nil {
 			return nil, err
 		}
 		return Register(tx, index, api.RegisterRequest{Node: node, SkipNodeUpdate: true, Service: &s})
@@ -123,11 +123,11 @@ func serviceTarget(tx *store.Txn, index uint64, node string, s api.NodeService) 
 		return removeService(tx, index, old)
 	}
 	t.result = func() (api.TxnResult, error) {
-		now, err := find()
+		row, err := find()
 		if err != nil {
 			return api.TxnResult{}, err
 		}
-		return api.TxnResult{Service: &now.NodeService}, nil
+		return api.TxnResult{Service: &row.NodeService}, nil
 	}
 	return t, err
 }
@@ -137,12 +137,12 @@ func checkTarget(tx *store.Txn, index uint64, c api.HealthCheck) (target, error)
 		return first[api.HealthCheck](tx, checks, "id", c.Node, c.CheckID)
 	}
 	old, err := find()
-	t := target{what: fmt.Sprintf("check %q on node %q", c.CheckID, c.Node), there: old != nil}
+	t := target{what: fmt.Sprintf("check %q on node %q", c.CheckID, c.Node), exists: old != nil}
 	if old != nil {
 		t.modified = old.ModifyIndex
 	}
 	t.set = func() ([]string, error) {
-		if err := Support(tx, c.Node, nil); err != nil {
+		if err := CheckRequirements(tx, c.Node, nil); err != nil {
 			return nil, err
 		}
 		return Register(tx, index, api.RegisterRequest{Node: c.Node, SkipNodeUpdate: true, Check: &c})
@@ -154,8 +154,8 @@ func checkTarget(tx *store.Txn, index uint64, c api.HealthCheck) (target, error)
 		return removeCheck(tx, index, old)
 	}
 	t.result = func() (api.TxnResult, error) {
-		now, err := find()
-		return api.TxnResult{Check: now}, err
+		row, err := find()
+		return api.TxnResult{Check: row}, err
 	}
 	return t, err
 }

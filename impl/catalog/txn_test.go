@@ -8,8 +8,8 @@ import (
 	"tribune/impl/catalog"
 )
 
-// Only the deletion of a node deletes nodes, even for commands from before the check for missing
-// IDs.
+// Only the deletion of a node deletes nodes, even in commands that an earlier release logged without
+// checking for a missing ID.
 func TestStepWithoutIDsDeletesNothing(t *testing.T) {
 	for _, op := range []api.TxnOp{
 		{Service: &api.TxnServiceOp{Verb: api.TxnDelete, Node: "n"}},
@@ -46,7 +46,7 @@ func TestNodeIsComparedByName(t *testing.T) {
 		{api.TxnDeleteCAS, api.Node{Node: "other", ID: "a", RaftIndex: api.RaftIndex{ModifyIndex: 6}}, false},
 	} {
 		s := newStore(t)
-		for i, n := range []api.RegisterRequest{{Node: "own", ID: "a", Address: "1"}, {Node: "other", Address: "1"}} {
+		for i, n := range []api.RegisterRequest{{Node: "first", ID: "a", Address: "1"}, {Node: "other", Address: "1"}} {
 			if err := register(s, uint64(i+5), n); err != nil {
 				t.Fatal(err)
 			}

@@ -23,9 +23,9 @@ const (
 // textBufferFull is the error for a refused response.
 const textBufferFull = "clients of this agent read too many large responses too slowly: try again later, or read less at a time"
 
-// keep counts the entries of a response until the request ends. It returns an error of kind
+// reserve counts the entries of a response until the request ends. It returns an error of kind
 // fault.Busy if the agent holds too much already.
-func (h *responseBudget) keep(ctx context.Context, entries []*api.DirEntry) error {
+func (b *responseBudget) reserve(ctx context.Context, entries []*api.DirEntry) error {
 	if len(entries) < largeRows {
 		return nil
 	}
@@ -33,16 +33,16 @@ func (h *responseBudget) keep(ctx context.Context, entries []*api.DirEntry) erro
 	for _, e := range entries {
 		size += rowSize + len(e.Key) + len(e.Value)
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.bytes > 0 && h.bytes+size > maxBufferedBytes {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.bytes > 0 && b.bytes+size > maxBufferedBytes {
 		return fault.New(fault.Busy, textBufferFull)
 	}
-	h.bytes += size
+	b.bytes += size
 	context.AfterFunc(ctx, func() {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		h.bytes -= size
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.bytes -= size
 	})
 	return nil
 }

@@ -25,7 +25,7 @@ const (
 	textTooMany   = "RPC rate limit exceeded"
 )
 
-// Do sends a request to one server after another, as far as it may be retried. The time limit
+// Do sends a request to one server after another, as long as it may be retried. The time limit
 // begins with the first failure, since a blocking query may have waited long before.
 func (k *Client) Do(ctx context.Context, c *request.Call) error {
 	if !k.rate.Allow() {
@@ -36,7 +36,7 @@ func (k *Client) Do(ctx context.Context, c *request.Call) error {
 	for {
 		err := k.send(ctx, c)
 		if resp, ok := c.Response.(*api.KVResponse); ok && err == nil {
-			return k.budget.keep(ctx, resp.Entries)
+			return k.budget.reserve(ctx, resp.Entries)
 		}
 		if !c.Retryable(err) {
 			return err
@@ -79,7 +79,7 @@ func (k *Client) send(ctx context.Context, c *request.Call) error {
 	}
 	k.requests.Inc()
 	err := k.rpc.Invoke(limited, address, c.Name, c.Request, c.Response)
-	if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // or the caller has cancelled the request
+	if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // a cancelled request is not the server's failure
 		k.failed.Inc()
 		switch fault.Of(err) {
 		case fault.Unavailable, fault.Unknown, fault.NoLeader: // another server may still know the leader

@@ -11,25 +11,26 @@ import (
 	"tribune/impl/rpc"
 )
 
-// TestCancelledRequestIsNoFailureOfServer sends requests to servers that do not run.
-func TestCancelledRequestIsNoFailureOfServer(t *testing.T) {
+// TestCancelledRequestIsNotServerFailure sends requests to servers that do not run.
+func TestCancelledRequestIsNotServerFailure(t *testing.T) {
 	registry := metrics.New()
-	k := &Client{rpc: rpc.NewClient(), requests: registry.Counter("asked", "", nil),
+	k := &Client{rpc: rpc.NewClient(), requests: registry.Counter("requests", "", nil),
 		failed: registry.Counter("failed", "", nil)}
 	k.servers.set([]string{"127.0.0.1:1", "127.0.0.1:2"})
-	gone, leave := context.WithCancel(t.Context())
-	leave()
-	late, cancel := context.WithDeadline(t.Context(), time.Now())
+	cancelled, cancelNow := context.WithCancel(t.Context())
+	cancelNow()
+	expired, cancel := context.WithDeadline(t.Context(), time.Now())
 	defer cancel()
 	for _, c := range []struct {
 		description string
 		ctx         context.Context
-		other       bool
-	}{{"cancelled request", gone, false}, {"no response in time", late, true}, {"no server", t.Context(), true}} {
+		switches    bool
+	}{{"cancelled request", cancelled, false}, {"no response in time", expired, true}, {"no server", t.Context(), true}} {
 		before := k.servers.pick()
 		err := k.send(c.ctx, request.Register().NewCall(&api.RegisterRequest{}, &api.WriteResponse{}))
-		if after := k.servers.pick(); err == nil || (after != before) != c.other {
-			t.Errorf("%s: %v; first %s is asked and then %s", c.description, err, before, after)
+		if after := k.servers.pick(); err == nil || (after != before) != c.switches {
+			t.Errorf("%s: send() = %v, server %s, then %s; want an error, and another server: %t",
+				c.description, err, before, after, c.switches)
 		}
 	}
 	if err := k.rpc.Close(); err != nil {

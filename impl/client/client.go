@@ -1,4 +1,4 @@
-// Package client serves the requests of a client agent by requests to servers, which it finds
+// Package client forwards the requests of a client agent to servers, which it finds
 // through the LAN gossip pool. It keeps no state of the cluster.
 //
 //   - client.go starts and stops the parts.
@@ -52,7 +52,7 @@ type Config struct {
 
 // RPCConfig limits the requests to servers.
 type RPCConfig struct {
-	Rate    float64       // a second; 0 or less: unlimited
+	Rate    float64       // requests per second; 0 or less: unlimited
 	Burst   int           // requests allowed at once
 	Timeout time.Duration // for responses other than those of blocking queries; 0: none for writes, readTimeout for reads
 }
@@ -121,7 +121,7 @@ func (c RPCConfig) limit() rate.Limit {
 	return rate.Limit(c.Rate)
 }
 
-// Limit changes the limits on requests to servers.
+// Limit changes the rate limit on requests to servers. It ignores c.Timeout.
 func (k *Client) Limit(c RPCConfig) {
 	k.rate.SetLimit(c.limit())
 	k.rate.SetBurst(c.Burst)
@@ -154,7 +154,7 @@ func (k *Client) updateServers() {
 	}
 }
 
-// Close stops the client without a message to other agents, and waits for its end.
+// Close stops the client without notifying other agents, and waits until it has stopped.
 func (k *Client) Close() error {
 	k.close.Do(func() {
 		k.stop()

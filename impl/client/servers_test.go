@@ -13,33 +13,33 @@ func TestServersEqualModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := servers{since: time.Now()}
 		names := []string{"a", "b", "c", "d"}
-		var there []string
+		var usable []string
 		rt.Repeat(map[string]func(*rapid.T){
 			"set": func(rt *rapid.T) {
-				there = rapid.SliceOfNDistinct(rapid.SampledFrom(names), 0, 4, rapid.ID).Draw(rt, "there")
+				usable = rapid.SliceOfNDistinct(rapid.SampledFrom(names), 0, 4, rapid.ID).Draw(rt, "usable")
 				before := slices.Clone(s.list)
-				s.set(there)
-				kept := slices.DeleteFunc(before, func(a string) bool { return !slices.Contains(there, a) })
-				places := slices.DeleteFunc(slices.Clone(s.list), func(a string) bool { return !slices.Contains(kept, a) })
-				if !slices.Equal(kept, places) {
-					rt.Fatalf("remaining servers changed places: %v, then %v", kept, places)
+				s.set(usable)
+				kept := slices.DeleteFunc(before, func(a string) bool { return !slices.Contains(usable, a) })
+				order := slices.DeleteFunc(slices.Clone(s.list), func(a string) bool { return !slices.Contains(kept, a) })
+				if !slices.Equal(kept, order) {
+					rt.Fatalf("order of the remaining servers after set() = %v, want %v", order, kept)
 				}
 			},
 			"failed": func(rt *rapid.T) {
 				a := rapid.SampledFrom(names).Draw(rt, "server")
 				s.failed(a)
-				if slices.Contains(there, a) && s.list[len(s.list)-1] != a {
-					rt.Fatalf("%s failed, and the list is %v", a, s.list)
+				if slices.Contains(usable, a) && s.list[len(s.list)-1] != a {
+					rt.Fatalf("after failed(%s): list = %v, want that server last", a, s.list)
 				}
 			},
 			"": func(rt *rapid.T) {
 				got := slices.Sorted(slices.Values(s.list))
-				want := slices.Sorted(slices.Values(there))
+				want := slices.Sorted(slices.Values(usable))
 				if !slices.Equal(got, want) || s.count() != len(want) {
-					rt.Fatalf("the list is %v, there are %v", got, want)
+					rt.Fatalf("list = %v, want %v", got, want)
 				}
 				if first := s.pick(); len(want) == 0 && first != "" || len(want) > 0 && first != s.list[0] {
-					rt.Fatalf("%q is asked, of %v", first, s.list)
+					rt.Fatalf("pick() = %q, want the first of %v", first, s.list)
 				}
 			},
 		})
@@ -50,18 +50,18 @@ func TestClientChangesServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s servers
 		s.set([]string{"a", "b", "c"})
-		asked := map[string]bool{}
+		picked := map[string]bool{}
 		for range 60 {
 			first := s.pick()
 			time.Sleep(rebalanceInterval / 2)
-			if again := s.pick(); again != first && len(asked) == 0 {
-				t.Errorf("%s was asked, and %s soon after", first, again)
+			if next := s.pick(); next != first && len(picked) == 0 {
+				t.Errorf("pick() within the interval = %s, want still %s", next, first)
 			}
-			asked[first] = true
+			picked[first] = true
 			time.Sleep(rebalanceInterval)
 		}
-		if len(asked) != 3 {
-			t.Errorf("in hours only %v were asked", asked)
+		if len(picked) != 3 {
+			t.Errorf("pick() returned only %v in three hours, want all three servers", picked)
 		}
 	})
 }

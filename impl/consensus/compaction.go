@@ -12,23 +12,23 @@ type Compaction struct {
 	Trailing  uint64        // entries kept in the log behind a snapshot; 0: 10240
 }
 
-func (c Compaction) complete() Compaction {
+func (c Compaction) withDefaults() Compaction {
 	return Compaction{cmp.Or(c.Threshold, 16384), cmp.Or(c.Interval, 30*time.Second), cmp.Or(c.Trailing, 10240)}
 }
 
-// SetCompaction changes when snapshots replace the log. The running interval ends first. If the new
-// interval is too short, SetCompaction returns an error and changes nothing.
+// SetCompaction changes when snapshots replace the log. The change applies after the current interval. If
+// the new interval is too short, SetCompaction returns an error and changes nothing.
 func (n *Node) SetCompaction(c Compaction) error {
-	c = c.complete()
+	c = c.withDefaults()
 	rc := n.raft.ReloadableConfig() // only this function changes it
 	rc.SnapshotThreshold = c.Threshold
 	rc.SnapshotInterval = c.Interval
 	rc.TrailingLogs = c.Trailing
 	err := n.raft.ReloadConfig(rc)
 	if err == nil {
-		n.gate.Lock()
+		n.callsMu.Lock()
 		n.config.Compaction = c
-		n.gate.Unlock()
+		n.callsMu.Unlock()
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-// Package consensus runs hashicorp/raft. The replicated log lies in raft-wal segments,
+// Package consensus runs hashicorp/raft. The replicated log is stored in raft-wal segments,
 // with the snapshots in files beside it.
 //
 // A Node is one server's part in the raft group. Raft's guarantees (Ongaro, Ousterhout: In Search
@@ -36,7 +36,7 @@ type Config struct {
 	ID string
 	// NewID is set if the ID was created at this start, so no group can know it.
 	NewID bool
-	// Dir has the log and the snapshots; it is created.
+	// Dir holds the log and the snapshots; Open creates it if needed.
 	Dir string
 	// FSM applies committed entries.
 	FSM raft.FSM
@@ -63,7 +63,7 @@ type Config struct {
 	SegmentSize int
 }
 
-// Errors that callers tell apart.
+// Errors that callers check for.
 var (
 	// ErrNotLeader is returned by a server that is not the leader; nothing was done.
 	ErrNotLeader = errors.New("node is not the leader")
@@ -97,8 +97,8 @@ type Node struct {
 	contact   contact
 	lease     time.Duration
 
-	gate  sync.Mutex     // guards calls: no new call once log.closing is closed
-	calls sync.WaitGroup // callers that wait for an entry
+	callsMu sync.Mutex     // guards calls: no new call once log.closing is closed
+	calls   sync.WaitGroup // callers that wait for an entry
 }
 
 // Open starts the server's part in the raft group from the state on its disk. If a log or snapshot
@@ -109,7 +109,7 @@ func Open(c Config) (*Node, error) {
 
 // open starts a Node. A Node that succeeds another one on the same disk takes over its state
 // machine and the age of its state.
-func open(c Config, last *Node) (*Node, error) {
+func open(c Config, previous *Node) (*Node, error) {
 	hc := logging.HCLog(c.Logger)
 	dir := path.Join(c.Dir, "wal")
 	for _, d := range []string{c.Dir, dir} {
@@ -126,11 +126,11 @@ func open(c Config, last *Node) (*Node, error) {
 		return nil, fmt.Errorf("the raft log in %s cannot be opened: %w", dir, err)
 	}
 	n := &Node{stored: stored{log: newGuard(log, c.Dir), snapshots: snapshots}, config: c, opened: time.Now(),
-		leader: last.leader, state: last.state}
+		leader: previous.leader, state: previous.state}
 	n.Group = Group{n}
-	n.contact.has = n.has
-	n.contact.fresh = last.contact.fresh
-	n.caughtUp.Store(last.caughtUp.Load())
+	n.contact.hasApplied = n.hasApplied
+	n.contact.fresh = previous.contact.fresh
+	n.caughtUp.Store(previous.caughtUp.Load())
 	if err := n.start(c); err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
@@ -157,9 +157,8 @@ func (n *Node) start(c Config) error {
 	logger := logging.HCLog(c.Logger)
 	n.transport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: c.Stream, MaxPool: connectionPool, Timeout: ioTimeout, Logger: logger.Named("transport"),
-		// No pipeline. In raft 1.8 a sender may wait forever for its turn in a pipeline that the
-		// reader of the responses has given up. That follower then gets no more entries, and the
-		// server cannot stop.
+		// No pipeline. In raft 1.8 a sender may block forever on a pipeline that the reader of the
+		// responses has abandoned. That follower then gets no more entries, and the server cannot stop.
 		MaxRPCsInFlight:       1,
 		ServerAddressProvider: addressProvider{c.Address},
 	})
@@ -176,9 +175,9 @@ func (n *Node) start(c Config) error {
 type addressProvider struct{ address func(id string) string }
 
 // ServerAddr implements raft.ServerAddressProvider.
-func (w addressProvider) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
-	if w.address != nil {
-		if a := w.address(string(id)); a != "" {
+func (p addressProvider) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
+	if p.address != nil {
+		if a := p.address(string(id)); a != "" {
 			return raft.ServerAddress(a), nil
 		}
 	}
@@ -219,7 +218,7 @@ func (n *Node) settings(c Config) *raft.Config {
 	rc.NotifyCh = n.leader
 	rc.ShutdownOnRemove = false
 	rc.NoSnapshotRestoreOnStart = n.state.resumes
-	compact := c.Compaction.complete()
+	compact := c.Compaction.withDefaults()
 	rc.SnapshotThreshold = compact.Threshold
 	rc.SnapshotInterval = compact.Interval
 	rc.TrailingLogs = compact.Trailing
@@ -230,19 +229,19 @@ func (n *Node) settings(c Config) *raft.Config {
 // must not bootstrap.
 func (n *Node) HadState() bool { return n.hadState }
 
-// Close stops this server's part in the raft group and waits for its end. Callers that wait for an
+// Close stops this server's part in the raft group and waits until it has stopped. Callers that wait for an
 // entry are released first: when raft 1.8 stops, it forgets committed entries that are not applied
 // yet, and their callers would wait forever. A leader without followers gives up uncommitted
 // entries within its lease.
 func (n *Node) Close() error {
-	n.gate.Lock()
+	n.callsMu.Lock()
 	if n.Closed() {
-		n.gate.Unlock()
+		n.callsMu.Unlock()
 		return nil
 	}
 	err := n.transport.Close()
 	close(n.log.closing)
-	n.gate.Unlock()
+	n.callsMu.Unlock()
 	n.calls.Wait()
 	err = errors.Join(err, n.raft.Shutdown().Error())
 	n.transport.CloseStreams() // connections to other servers, which its Close leaves open
@@ -261,19 +260,19 @@ func (n *Node) Closed() bool {
 	}
 }
 
-// Failed receives the error with which the disk refused a write, at most once. The Node then no
-// longer takes part in the group and should be closed.
+// Failed returns a channel that receives the error with which the disk refused a write, at most once. The
+// Node then no longer takes part in the group and should be closed.
 func (n *Node) Failed() <-chan error { return n.log.failed }
 
-// Leadership reports each time this server becomes the leader or ceases to be. It must have a
-// single reader.
+// Leadership returns a channel that receives true when this server becomes the leader, and false when it
+// loses leadership. It must have a single reader.
 func (n *Node) Leadership() <-chan bool { return n.leader }
 
 // Apply commits a command and returns its raft index and the FSM's response. The context's deadline
 // bounds the wait for a slot in raft's queue. After that, a command ends at the latest when the
 // leader finds that it no longer leads. Errors: ErrNotLeader, ErrUnknownOutcome.
 func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, response any, err error) {
-	if !n.call() {
+	if !n.beginCall() {
 		return 0, nil, errClosed
 	}
 	defer n.calls.Done()
@@ -287,11 +286,11 @@ func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, respons
 // errClosed is returned by a closed Node; nothing was done.
 var errClosed = fmt.Errorf("%w: it is closed", ErrNotLeader)
 
-// call registers a caller that waits for an entry; the caller then calls calls.Done. It returns
+// beginCall registers a caller that waits for an entry; the caller then calls calls.Done. It returns
 // false if the Node is closing.
-func (n *Node) call() bool {
-	n.gate.Lock()
-	defer n.gate.Unlock()
+func (n *Node) beginCall() bool {
+	n.callsMu.Lock()
+	defer n.callsMu.Unlock()
 	if n.Closed() {
 		return false
 	}
@@ -301,19 +300,20 @@ func (n *Node) call() bool {
 
 // Barrier returns once every earlier committed entry has been applied here.
 func (n *Node) Barrier(ctx context.Context) error {
-	if !n.call() {
+	if !n.beginCall() {
 		return errClosed
 	}
 	defer n.calls.Done()
 	term := n.raft.CurrentTerm()
 	err := n.raft.Barrier(remaining(ctx)).Error()
 	if err == nil {
-		n.contact.settle(term)
+		n.contact.recordBarrier(term)
 	}
 	return wrap(err)
 }
 
-// VerifyLeader returns nil if a majority confirmed, after the call, that this server leads.
+// VerifyLeader returns nil if a majority confirms that this server leads. raft may count responses that
+// were sent before the call, so this is not enough for a linearizable read.
 func (n *Node) VerifyLeader() error { return wrap(n.raft.VerifyLeader().Error()) }
 
 // remaining returns the time until the context's deadline, or zero (raft's "no limit") without a

@@ -79,8 +79,8 @@ func open(t *testing.T, dir string, fsm raft.FSM) (*consensus.Node, string, erro
 	return n, l.Addr().String(), err
 }
 
-// lead waits until the server is the leader.
-func lead(t *testing.T, n *consensus.Node) {
+// waitForLeadership waits until the server is the leader.
+func waitForLeadership(t *testing.T, n *consensus.Node) {
 	t.Helper()
 	select {
 	case leads := <-n.Leadership():
@@ -104,18 +104,18 @@ func apply(t *testing.T, n *consensus.Node, from, to int) {
 func stop(t *testing.T, n *consensus.Node) {
 	t.Helper()
 	if n.Closed() {
-		t.Error("a server that runs is closed")
+		t.Error("Closed() before Close() = true, want false")
 	}
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if !n.Closed() {
-		t.Error("a server that was closed is not")
+		t.Error("Closed() after Close() = false, want true")
 	}
 }
 
-// filled returns a directory with the log of a server that applied some commands.
-func filled(t *testing.T, commands int, snapshot bool) string {
+// dirWithCommands returns a directory with the log of a server that applied some commands.
+func dirWithCommands(t *testing.T, commands int, snapshot bool) string {
 	t.Helper()
 	dir := t.TempDir()
 	n, address, err := open(t, dir, &recordingFSM{})
@@ -123,12 +123,12 @@ func filled(t *testing.T, commands int, snapshot bool) string {
 		t.Fatal(err)
 	}
 	if n.HadState() {
-		t.Error("an empty directory had state")
+		t.Error("HadState() in an empty directory = true, want false")
 	}
 	if err := n.Bootstrap([]consensus.Server{{ID: "s1", Address: address, Voter: true}}); err != nil {
 		t.Fatal(err)
 	}
-	lead(t, n)
+	waitForLeadership(t, n)
 	apply(t, n, 0, commands)
 	if snapshot {
 		if err := n.Snapshot(); err != nil {
@@ -141,26 +141,26 @@ func filled(t *testing.T, commands int, snapshot bool) string {
 
 func TestReopenedServerHasEveryCommand(t *testing.T) {
 	for _, snapshot := range []bool{false, true} {
-		dir := filled(t, 50, snapshot)
+		dir := dirWithCommands(t, 50, snapshot)
 		var f recordingFSM
 		n, _, err := open(t, dir, &f)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !n.HadState() {
-			t.Error("the server has forgotten that it had state")
+			t.Error("HadState() after reopening = false, want true")
 		}
 		if v := n.Vote(); v.Term == 0 || v.For == "" {
-			t.Errorf("the server has forgotten its vote: %+v", v)
+			t.Errorf("Vote() after reopening = %+v, want the earlier vote", v)
 		}
-		lead(t, n)
+		waitForLeadership(t, n)
 		apply(t, n, 50, 60)
 		if s := n.Status(); !s.Leader || s.Applied < 60 || s.Committed < s.Applied {
 			t.Errorf("Status() = %+v, want a leader with at least 60 entries committed and applied", s)
 		}
 		e, err := n.Entry(n.Status().Last)
 		if err != nil || e.Term != n.Status().Term || !e.Command || string(e.Data) != "command 59" {
-			t.Errorf("the last entry is %q of term %d (%v)", e.Data, e.Term, err)
+			t.Errorf("Entry(last) = %q in term %d, %v; want command 59 in the current term", e.Data, e.Term, err)
 		}
 		if _, self := n.Leader(); n.Vote() != (consensus.Vote{Term: n.Status().Term, For: self}) {
 			t.Errorf("Vote() = %+v, want term %d for %s", n.Vote(), n.Status().Term, self)
@@ -196,12 +196,12 @@ func TestDamagedDiskErrorNamesFileAndChangesNothing(t *testing.T) {
 		at            func(int) int
 		want          string
 	}{
-		{"the log's head", "raft/wal/*.wal", func(int) int { return 1 }, "wal cannot be opened"},
-		{"the small file beside it", "raft/wal/meta.json", func(n int) int { return n / 2 },
+		{"segment header", "raft/wal/*.wal", func(int) int { return 1 }, "wal cannot be opened"},
+		{"meta file", "raft/wal/meta.json", func(n int) int { return n / 2 },
 			"meta.json is corrupt: checksum mismatch"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := filled(t, 20, false)
+			dir := dirWithCommands(t, 20, false)
 			file := damage(t, filepath.Join(dir, strings.TrimPrefix(c.pattern, "raft/")), c.at)
 			before, err := os.ReadFile(file)
 			if err != nil {
@@ -224,20 +224,20 @@ func TestDamagedDiskErrorNamesFileAndChangesNothing(t *testing.T) {
 }
 
 func TestDamagedSnapshotIsNotUsed(t *testing.T) {
-	dir := filled(t, 20, true)
+	dir := dirWithCommands(t, 20, true)
 	damage(t, filepath.Join(dir, "snapshots", "*.snap"), func(n int) int { return n - 20 })
 	var f recordingFSM
 	n, _, err := open(t, dir, &f)
 	if err != nil {
 		return // refused: better than a corrupt state
 	}
-	lead(t, n)
+	waitForLeadership(t, n)
 	if err := n.Barrier(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	stop(t, n)
 	if len(f.applied) != 20 {
-		t.Errorf("%d commands of 20 came back: %q", len(f.applied), f.applied)
+		t.Errorf("%d commands were applied after the restart, want 20: %q", len(f.applied), f.applied)
 	}
 }
 
@@ -248,10 +248,10 @@ func TestFollowerRefusesCommands(t *testing.T) {
 	}
 	defer stop(t, n)
 	if _, _, err := n.Apply(context.Background(), []byte("x")); err == nil {
-		t.Error("a server without a group took a command")
+		t.Error("Apply() without a group succeeded, want an error")
 	}
 	if err := n.VerifyLeader(); err == nil {
-		t.Error("a server without a group leads")
+		t.Error("VerifyLeader() without a group succeeded, want an error")
 	}
 }
 
@@ -263,7 +263,7 @@ func (s *slowFSM) Apply(l *raft.Log) any {
 	return s.recordingFSM.Apply(l)
 }
 
-func TestCloseAnswersPendingCalls(t *testing.T) {
+func TestCloseReleasesPendingCalls(t *testing.T) {
 	n, address, err := open(t, t.TempDir(), &slowFSM{})
 	if err != nil {
 		t.Fatal(err)
@@ -271,36 +271,36 @@ func TestCloseAnswersPendingCalls(t *testing.T) {
 	if err := n.Bootstrap([]consensus.Server{{ID: "s1", Address: address, Voter: true}}); err != nil {
 		t.Fatal(err)
 	}
-	lead(t, n)
+	waitForLeadership(t, n)
 	const callers = 400
 	started := make(chan bool, callers)
-	answered := make(chan bool, callers)
+	returned := make(chan bool, callers)
 	for i := range callers {
 		go func() {
 			started <- true
 			_, _, _ = n.Apply(t.Context(), []byte(fmt.Sprint(i))) // any outcome is fine
-			answered <- true
+			returned <- true
 		}()
 	}
 	for range callers {
 		<-started
 	}
-	<-answered
+	<-returned
 	stop(t, n)
 	timeout := time.After(time.Minute)
 	for i := 1; i < callers; i++ {
 		select {
-		case <-answered:
+		case <-returned:
 		case <-timeout:
 			t.Fatalf("%d of %d calls did not return", callers-i, callers)
 		}
 	}
 	if _, _, err := n.Apply(t.Context(), nil); !errors.Is(err, consensus.ErrNotLeader) {
-		t.Errorf("a node that is closed: %v", err)
+		t.Errorf("Apply() after Close() = %v, want ErrNotLeader", err)
 	}
 }
 
-func TestNodeAnswersWhileClosing(t *testing.T) {
+func TestStatusWhileClosing(t *testing.T) {
 	dir := t.TempDir()
 	for range 40 {
 		n, _, err := open(t, dir, &recordingFSM{})
@@ -308,9 +308,9 @@ func TestNodeAnswersWhileClosing(t *testing.T) {
 			t.Fatal(err)
 		}
 		stopped := make(chan bool)
-		var asking sync.WaitGroup
+		var wg sync.WaitGroup
 		for range 4 {
-			asking.Go(func() {
+			wg.Go(func() {
 				for {
 					select {
 					case <-stopped:
@@ -323,6 +323,6 @@ func TestNodeAnswersWhileClosing(t *testing.T) {
 		}
 		stop(t, n)
 		close(stopped)
-		asking.Wait()
+		wg.Wait()
 	}
 }

@@ -16,14 +16,14 @@ import (
 // asked). A promise has three parts.
 //
 //   - Its time. A leader numbers its messages to a follower, and names the latest number
-//     that the follower has answered. The promise is younger than that response, and the
+//     that the follower has responded to. The promise is younger than that response, and the
 //     follower knows the time of its response by its own clock. No delay, retransmission
 //     or sleep on the way can make the promise look younger.
 //   - Proof of leadership. The leader gives the time, by its own clock, since the last
 //     moment at which each server of a majority was in its term: the moment it sent a
-//     message that they answered in that term. The follower counts as one of them, since
-//     it answered too. No later leader was elected before that moment, since two
-//     majorities have a server in common.
+//     message that they responded to in that term. The follower counts as one of them, since it has also
+//     responded. No later leader was elected before that moment, since two majorities have a server in
+//     common.
 //   - The last acknowledged entry: the last index applied by the leader's state machine,
 //     since no write is acknowledged earlier. A leader promises nothing before it has
 //     applied all committed entries of earlier terms.
@@ -33,20 +33,20 @@ import (
 
 // promise is a leader's statement to a follower about its own state.
 type promise struct {
-	number   uint64        // number of the message that carries it; each term counts from 1
-	answered uint64        // the latest message that the follower has answered; 0: none
-	index    uint64        // no entry beyond it was acknowledged
-	age      time.Duration // time for which that has held in the whole group; unknown: no promise
+	number uint64        // number of the message that carries it; each term counts from 1
+	acked  uint64        // the latest message that the follower has responded to; 0: none
+	index  uint64        // no entry beyond it was acknowledged
+	age    time.Duration // time for which that has held in the whole group; unknownAge: no promise
 }
 
-const unknown = -1
+const unknownAge = -1
 
 // encode returns the promise in its wire format. raft's only free field is the leader's address of
 // earlier versions, which is ignored while the header has the address. No address begins with a
 // zero byte.
 func (p promise) encode() []byte {
 	b := make([]byte, 1, promiseSize)
-	for _, n := range []uint64{p.number, p.answered, p.index, uint64(p.age)} {
+	for _, n := range []uint64{p.number, p.acked, p.index, uint64(p.age)} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
 	return b
@@ -65,27 +65,27 @@ func decodePromise(b []byte) (p promise, ok bool) {
 
 // contact tracks the freshness of this server's state, and which servers are in its term.
 type contact struct {
-	has func(index uint64) bool // reports whether the state machine has applied everything up to the index
+	hasApplied func(index uint64) bool // reports whether the state machine has applied everything up to the index
 
 	mu    sync.Mutex
 	fresh time.Time // every write acknowledged before it is applied here
 
 	// As a leader.
-	leads   uint64 // term of peers
-	settled uint64 // term in which all entries committed by earlier terms were applied
-	peers   map[raft.ServerID]*peer
+	leaderTerm  uint64 // term of peers
+	barrierTerm uint64 // term in which all entries committed by earlier terms were applied
+	peers       map[raft.ServerID]*peer
 
 	// As a follower.
-	follows uint64          // term of handled
-	handled [recent]receipt // the latest messages, each at its number modulo recent
-	open    []pendingPromise
+	followerTerm uint64               // term of handled
+	handled      [maxInFlight]receipt // the latest messages, each at its number modulo maxInFlight
+	pending      []pendingPromise
 }
 
 // peer is a server that receives this leader's messages.
 type peer struct {
-	sent     uint64    // the number of the last message
-	answered uint64    // the latest number answered in the term
-	inTerm   time.Time // send time of the latest message answered in the term
+	sent   uint64    // the number of the last message
+	acked  uint64    // the latest message that it responded to in the term
+	inTerm time.Time // send time of the latest message that it responded to in the term
 }
 
 // receipt is the arrival of a message.
@@ -101,17 +101,17 @@ type pendingPromise struct {
 }
 
 const (
-	recent     = 32 // messages that a leader may have under way to one server
-	maxPending = 64 // limit on pending promises; beyond it, the last one waits for newer indexes
+	maxInFlight = 32 // messages that a leader may have in flight to one server
+	maxPending  = 64 // limit on pending promises; beyond it, the last one waits for newer indexes
 )
 
 // peer returns the state of a server in a term, nil if the term is over.
 func (c *contact) peer(id raft.ServerID, term uint64) *peer {
-	if term < c.leads {
+	if term < c.leaderTerm {
 		return nil
 	}
-	if term > c.leads {
-		c.leads = term
+	if term > c.leaderTerm {
+		c.leaderTerm = term
 		c.peers = map[raft.ServerID]*peer{}
 	}
 	p := c.peers[id]
@@ -122,7 +122,8 @@ func (c *contact) peer(id raft.ServerID, term uint64) *peer {
 	return p
 }
 
-// next begins a message to a server. It returns its promise, still empty.
+// next numbers the next message to a server, and returns its promise without an index and an age. It
+// returns false if the term is over.
 func (c *contact) next(to raft.ServerID, term uint64) (promise, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -131,26 +132,26 @@ func (c *contact) next(to raft.ServerID, term uint64) (promise, bool) {
 		return promise{}, false
 	}
 	p.sent++
-	return promise{number: p.sent, answered: p.answered, age: unknown}, true
+	return promise{number: p.sent, acked: p.acked, age: unknownAge}, true
 }
 
-// recordResponse records that a server answered, in the term, a message with the given send time.
+// recordResponse records that a server responded, in the term, to a message with the given send time.
 func (c *contact) recordResponse(from raft.ServerID, term, number uint64, sent time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if p := c.peer(from, term); p != nil {
-		p.answered = max(p.answered, number)
+		p.acked = max(p.acked, number)
 		if sent.After(p.inTerm) {
 			p.inTerm = sent
 		}
 	}
 }
 
-// settle records that all entries committed before a term are applied.
-func (c *contact) settle(term uint64) {
+// recordBarrier records that all entries committed before a term are applied.
+func (c *contact) recordBarrier(term uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.settled = max(c.settled, term)
+	c.barrierTerm = max(c.barrierTerm, term)
 }
 
 // confirmed returns the latest moment at which each server of a majority was in a term. It is zero
@@ -159,7 +160,7 @@ func (c *contact) settle(term uint64) {
 func (c *contact) confirmed(term uint64, voters []raft.ServerID, now time.Time, present ...raft.ServerID) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.settled != term || len(voters) == 0 {
+	if c.barrierTerm != term || len(voters) == 0 {
 		return time.Time{}
 	}
 	moments := make([]time.Time, 0, len(voters))
@@ -167,7 +168,7 @@ func (c *contact) confirmed(term uint64, voters []raft.ServerID, now time.Time, 
 		moment := time.Time{}
 		if p := c.peers[id]; slices.Contains(present, id) {
 			moment = now
-		} else if p != nil && c.leads == term {
+		} else if p != nil && c.leaderTerm == term {
 			moment = p.inTerm
 		}
 		moments = append(moments, moment)
@@ -180,10 +181,10 @@ func (c *contact) confirmed(term uint64, voters []raft.ServerID, now time.Time, 
 func (c *contact) advance(to time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.pass(to)
+	c.advanceLocked(to)
 }
 
-func (c *contact) pass(to time.Time) {
+func (c *contact) advanceLocked(to time.Time) {
 	if to.After(c.fresh) {
 		c.fresh = to
 	}
@@ -193,38 +194,38 @@ func (c *contact) pass(to time.Time) {
 func (c *contact) handlePromise(term uint64, p promise, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if term < c.follows {
+	if term < c.followerTerm {
 		return
 	}
-	if term > c.follows {
-		c.follows = term
-		c.handled = [recent]receipt{}
+	if term > c.followerTerm {
+		c.followerTerm = term
+		c.handled = [maxInFlight]receipt{}
 	}
-	answered := c.handled[p.answered%recent]
-	c.handled[p.number%recent] = receipt{p.number, now}
-	if p.age < 0 || p.answered == 0 || answered.number != p.answered {
+	acked := c.handled[p.acked%maxInFlight]
+	c.handled[p.number%maxInFlight] = receipt{p.number, now}
+	if p.age < 0 || p.acked == 0 || acked.number != p.acked {
 		return
 	}
-	next := pendingPromise{answered.at.Add(-p.age), p.index}
+	next := pendingPromise{acked.at.Add(-p.age), p.index}
 	c.dropReached()
-	last := len(c.open) - 1
+	last := len(c.pending) - 1
 	switch {
-	case last >= 0 && (c.open[last].index == next.index || len(c.open) == maxPending):
-		if next.fresh.After(c.open[last].fresh) {
-			c.open[last] = next
+	case last >= 0 && (c.pending[last].index == next.index || len(c.pending) == maxPending):
+		if next.fresh.After(c.pending[last].fresh) {
+			c.pending[last] = next
 		}
 	default:
-		c.open = append(c.open, next)
+		c.pending = append(c.pending, next)
 	}
 }
 
-// dropReached drops the pending promises that have come true.
+// dropReached drops the pending promises whose index has been applied.
 func (c *contact) dropReached() {
-	c.open = slices.DeleteFunc(c.open, func(p pendingPromise) bool {
-		if !c.has(p.index) {
+	c.pending = slices.DeleteFunc(c.pending, func(p pendingPromise) bool {
+		if !c.hasApplied(p.index) {
 			return false
 		}
-		c.pass(p.fresh)
+		c.advanceLocked(p.fresh)
 		return true
 	})
 }

@@ -10,11 +10,11 @@ import (
 
 // followerContact returns the contact of a follower that has applied entries up to an index.
 func followerContact(applied *uint64) *contact {
-	return &contact{has: func(index uint64) bool { return index <= *applied }}
+	return &contact{hasApplied: func(index uint64) bool { return index <= *applied }}
 }
 
 func TestPromiseRoundTrip(t *testing.T) {
-	for _, p := range []promise{{1, 0, 7, unknown}, {1 << 40, 1<<40 - 1, 12, 83 * time.Millisecond}} {
+	for _, p := range []promise{{1, 0, 7, unknownAge}, {1 << 40, 1<<40 - 1, 12, 83 * time.Millisecond}} {
 		if got, ok := decodePromise(p.encode()); !ok || got != p {
 			t.Errorf("decodePromise() of the encoded %+v = %+v, %t; want the same promise", p, got, ok)
 		}
@@ -38,24 +38,24 @@ func TestFreshnessIsAgeOfLastResponse(t *testing.T) {
 		applied  uint64
 		want     time.Duration // since the start; negative: never
 	}{
-		"the first message tells nothing": {[]message{{0, 1, promise{1, 0, 5, 0}}}, 9, -1},
-		"the second that the first is over": {[]message{{10 * ms, 1, promise{1, 0, 5, 0}},
+		"the first message proves nothing": {[]message{{0, 1, promise{1, 0, 5, 0}}}, 9, -1},
+		"the second message proves the first": {[]message{{10 * ms, 1, promise{1, 0, 5, 0}},
 			{90 * ms, 1, promise{2, 1, 5, 0}}}, 9, 10 * ms},
-		"less the age of the majority": {[]message{{30 * ms, 1, promise{1, 0, 5, 0}},
+		"the promise's age is subtracted": {[]message{{30 * ms, 1, promise{1, 0, 5, 0}},
 			{90 * ms, 1, promise{2, 1, 5, 20 * ms}}}, 9, 10 * ms},
-		"a message that was late is no newer": {[]message{{10 * ms, 1, promise{1, 0, 5, 0}},
+		"a delayed message is no fresher": {[]message{{10 * ms, 1, promise{1, 0, 5, 0}},
 			{20 * ms, 1, promise{2, 1, 5, 0}}, {9000 * ms, 1, promise{3, 1, 5, 0}}}, 9, 10 * ms},
 		"isolated leader promises nothing": {
-			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{2, 1, 5, unknown}}}, 9, -1},
+			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{2, 1, 5, unknownAge}}}, 9, -1},
 		"unapplied entries do not count": {
 			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{2, 1, 5, 0}},
 				{30 * ms, 1, promise{3, 2, 6, 0}}}, 5, 10 * ms},
 		"a response of another term does not count": {
 			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 2, promise{2, 1, 5, 0}}}, 9, -1},
-		"nor is one long forgotten": {
-			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{1 + recent, 0, 5, 0}},
-				{30 * ms, 1, promise{2 + recent, 1, 5, 0}}}, 9, -1},
-		"an old leader's message tells nothing": {
+		"an evicted receipt does not count": {
+			[]message{{10 * ms, 1, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{1 + maxInFlight, 0, 5, 0}},
+				{30 * ms, 1, promise{2 + maxInFlight, 1, 5, 0}}}, 9, -1},
+		"an old leader's message is ignored": {
 			[]message{{10 * ms, 2, promise{1, 0, 5, 0}}, {20 * ms, 1, promise{2, 1, 5, 0}}}, 9, -1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -92,8 +92,9 @@ func TestFollowerSlightlyBehindStaysFresh(t *testing.T) {
 		for n := uint64(10000); n < 20000; n++ {
 			e.handlePromise(1, promise{n, n - 1, n, 0}, time.Now())
 		}
-		if len(e.open) > maxPending || !e.latest().Equal(stuck) {
-			t.Errorf("%d promises are kept, fresh until %v", len(e.open), e.latest())
+		if len(e.pending) > maxPending || !e.latest().Equal(stuck) {
+			t.Errorf("%d pending promises, latest() = %v; want at most %d, %v",
+				len(e.pending), e.latest(), maxPending, stuck)
 		}
 	})
 }
@@ -107,37 +108,37 @@ func TestLeaderPromisesOnlyConfirmedState(t *testing.T) {
 		want := func(what string, want time.Time, present ...raft.ServerID) {
 			t.Helper()
 			if got := c.confirmed(3, voters, at(time.Second), present...); !got.Equal(want) {
-				t.Errorf("%s: %v, want %v", what, got, want)
+				t.Errorf("%s: confirmed() = %v, want %v", what, got, want)
 			}
 		}
 		number := func(id raft.ServerID) uint64 {
 			p, ok := c.next(id, 3)
 			if !ok {
-				t.Fatal("no message")
+				t.Fatalf("next(%s, 3) failed, want a promise", id)
 			}
 			return p.number
 		}
 		c.recordResponse("b", 3, number("b"), at(10))
 		c.recordResponse("c", 3, number("c"), at(20))
 		want("entries of earlier terms not applied yet", time.Time{}, "a")
-		c.settle(3)
+		c.recordBarrier(3)
 		want("itself and two followers", at(10), "a")
 		want("itself, one other and the follower", at(20), "a", "e")
 		want("itself and a follower that responded", at(20), "a", "b")
 		want("itself alone", time.Time{})
 		c.recordResponse("b", 3, number("b"), at(40))
-		c.recordResponse("b", 3, 1, at(30)) // a response that was overtaken
-		want("the second best", at(20), "a")
-		if p, _ := c.next("b", 3); p.number != 3 || p.answered != 2 || p.age != unknown {
-			t.Errorf("the next message is %+v", p)
+		c.recordResponse("b", 3, 1, at(30)) // a reordered response
+		want("the older of two responses", at(20), "a")
+		if p, _ := c.next("b", 3); p.number != 3 || p.acked != 2 || p.age != unknownAge {
+			t.Errorf("next(b, 3) = %+v, want number 3, acked 2 and an unknown age", p)
 		}
 		c.recordResponse("d", 2, 9, at(90))
 		want("a response to an earlier term", at(20), "a")
 		if _, ok := c.next("b", 2); ok {
-			t.Error("a leader of an earlier term promises something")
+			t.Error("next() in an earlier term succeeded, want a failure")
 		}
-		if p, _ := c.next("b", 4); p.number != 1 || p.answered != 0 {
-			t.Errorf("the first message of the next term is %+v", p)
+		if p, _ := c.next("b", 4); p.number != 1 || p.acked != 0 {
+			t.Errorf("next(b, 4) = %+v, want number 1 and acked 0", p)
 		}
 		want("the term is over", time.Time{}, "a")
 	})

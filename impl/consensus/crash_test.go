@@ -133,8 +133,8 @@ func (s *server) work(next, commands int) (acknowledged []string) {
 	return acknowledged
 }
 
-// remembers starts a single server and returns its applied commands once it leads.
-func (s *server) remembers() []string {
+// appliedAfterRestart starts a single server and returns its applied commands once it leads.
+func (s *server) appliedAfterRestart() []string {
 	t := s.group.t
 	t.Helper()
 	if err := s.start(); err != nil {
@@ -164,17 +164,17 @@ func includes(got, want []string) bool {
 }
 
 // TestPowerFailureLosesNoAcknowledgedCommand makes the disk refuse all operations from some point on,
-// for each operation in turn. Then the process starts again on the state that programs see (kill
-// -9), stops at another operation, and the power fails.
+// for each operation in turn. Then the process restarts with the page cache intact, as after kill -9, stops
+// at another operation, and the power fails.
 func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		for at, whole := 0, false; !whole; at++ {
+		for at, completed := 0, false; !completed; at++ {
 			g := newGroup(t, l, 1, func(c *consensus.Config) { c.Compaction.Trailing = 4 })
 			s := g.servers[0]
 			r := rand.New(rand.NewPCG(uint64(at), 7))
 			ops := 0
 			heal := func() {}
-			cut := func(limit int) {
+			failAfter := func(limit int) {
 				heal()
 				ops = 0
 				heal = s.disk.Fail(simdisk.FailRule{Choose: func(op, _ string) bool {
@@ -182,16 +182,16 @@ func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
 					return ops > limit && op != "read"
 				}})
 			}
-			cut(at)
+			failAfter(at)
 			acknowledged := s.work(0, 24)
-			whole = ops <= at
+			completed = ops <= at
 			if r.IntN(2) == 0 {
-				cut(r.IntN(40))
+				failAfter(r.IntN(40))
 				acknowledged = append(acknowledged, s.work(1000, 4)...)
 			}
 			heal()
 			s.disk.Crash()
-			if got := s.remembers(); !includes(got, acknowledged) {
+			if got := s.appliedAfterRestart(); !includes(got, acknowledged) {
 				t.Fatalf("power failed at operation %d: acknowledged:\n%q\nafter the restart:\n%q", at, acknowledged, got)
 			}
 		}
@@ -220,15 +220,15 @@ func TestServerRecoversFromAnyDiskState(t *testing.T) {
 					s.disk.Crash()
 				}
 			}
-			if got := s.remembers(); !includes(got, acknowledged) {
+			if got := s.appliedAfterRestart(); !includes(got, acknowledged) {
 				t.Fatalf("seed %d: acknowledged:\n%q\nafter the restart:\n%q", seed, acknowledged, got)
 			}
 		}
 	})
 }
 
-// last returns the last file of a directory with the suffix.
-func last(t *testing.T, fsys host.FS, dir, suffix string) string {
+// lastFile returns the last file of a directory with the suffix.
+func lastFile(t *testing.T, fsys host.FS, dir, suffix string) string {
 	t.Helper()
 	entries, err := fsys.ReadDir(dir)
 	if err != nil {
@@ -269,16 +269,16 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 		missing  bool // the older snapshot is missing
 		want     string
 	}{
-		{"the log leads from the older one beyond it", 1000, false, ""},
+		{"the log continues from the older snapshot", 1000, false, ""},
 		{"the log begins at the start", 1000, true, ""},
-		{"the log begins after it", 1, false, ".snap is corrupt: checksum mismatch"},
+		{"the log begins after the older snapshot", 1, false, ".snap is corrupt: checksum mismatch"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			lab.Test(t, func(t *testing.T, l *lab.Lab) {
 				s := newGroup(t, l, 1, func(conf *consensus.Config) { conf.Compaction.Trailing = c.trailing }).servers[0]
 				acknowledged := s.work(0, 24)
 				if c.missing {
-					if err := s.disk.Remove(last(t, s.disk, "/data/raft/snapshots", ".snap")); err != nil {
+					if err := s.disk.Remove(lastFile(t, s.disk, "/data/raft/snapshots", ".snap")); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -286,10 +286,10 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 				if len(acknowledged) != 48 {
 					t.Fatalf("%d commands were acknowledged, want 48", len(acknowledged))
 				}
-				newest := last(t, s.disk, "/data/raft/snapshots", ".snap")
+				newest := lastFile(t, s.disk, "/data/raft/snapshots", ".snap")
 				flip(t, s.disk, newest, 300)
 				if c.want == "" {
-					if got := s.remembers(); !includes(got, acknowledged) {
+					if got := s.appliedAfterRestart(); !includes(got, acknowledged) {
 						t.Errorf("acknowledged:\n%q\nafter the restart:\n%q", acknowledged, got)
 					}
 					return
@@ -301,7 +301,7 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 				}
 				if text := err.Error(); !strings.Contains(text, c.want) || !strings.Contains(text, newest) ||
 					strings.Contains(text, "\n") {
-					t.Errorf("the error is\n%s", text)
+					t.Errorf("start() = %q, want one line with %q and %s", text, c.want, newest)
 				}
 			})
 		})
@@ -313,14 +313,14 @@ func TestTruncatedLogNeedsSnapshot(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		s := newGroup(t, l, 1, func(c *consensus.Config) { c.Compaction.Trailing = 1 }).servers[0]
 		if len(s.work(0, 10)) != 10 {
-			t.Fatal("the server does not work")
+			t.Fatal("not all 10 commands were acknowledged")
 		}
-		if err := s.disk.Remove(last(t, s.disk, "/data/raft/snapshots", ".snap")); err != nil {
+		if err := s.disk.Remove(lastFile(t, s.disk, "/data/raft/snapshots", ".snap")); err != nil {
 			t.Fatal(err)
 		}
 		if err := s.start(); err == nil || !strings.Contains(err.Error(), "holds no snapshot up to entry") {
 			s.stop()
-			t.Errorf("the error is %v", err)
+			t.Errorf("start() = %v, want an error about the missing snapshot", err)
 		}
 	})
 }
@@ -330,17 +330,17 @@ func TestLogWithoutMetaFileIsNotTouched(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		s := newGroup(t, l, 1, nil).servers[0]
 		if len(s.work(0, 10)) != 10 {
-			t.Fatal("the server does not work")
+			t.Fatal("not all 10 commands were acknowledged")
 		}
 		if err := s.disk.Remove("/data/raft/wal/meta.json"); err != nil {
 			t.Fatal(err)
 		}
-		before := last(t, s.disk, "/data/raft/wal", ".wal")
+		before := lastFile(t, s.disk, "/data/raft/wal", ".wal")
 		if err := s.start(); err == nil || !strings.Contains(err.Error(), "meta.json is missing") {
 			s.stop()
-			t.Errorf("the error is %v", err)
+			t.Errorf("start() = %v, want an error about the missing meta.json", err)
 		}
-		if after := last(t, s.disk, "/data/raft/wal", ".wal"); after != before {
+		if after := lastFile(t, s.disk, "/data/raft/wal", ".wal"); after != before {
 			t.Errorf("the last segment is %s, want %s as before", after, before)
 		}
 	})
@@ -368,7 +368,7 @@ func TestSetCompactionChangesTrailingLog(t *testing.T) {
 			t.Error(err)
 		}
 		if st := s.node.Status(); st.Last < 30 || st.First != st.Last-3 {
-			t.Errorf("the log holds entries %d to %d", st.First, st.Last)
+			t.Errorf("the log holds entries %d to %d, want the last 4 of at least 30", st.First, st.Last)
 		}
 	})
 }

@@ -24,13 +24,13 @@ type guard struct {
 	closing chan struct{}
 	running atomic.Bool // raft has started
 
-	voting uint64 // the term of the vote that raft is about to write; only raft uses it
-	vote   atomic.Pointer[Vote]
+	pendingVoteTerm uint64 // the term of the vote that raft is about to write; only raft uses it
+	vote            atomic.Pointer[Vote]
 
 	mu  sync.Mutex
 	err error // the first failure
 
-	// reading is held by readers. raft-wal gives up its state when it is closed, so a concurrent
+	// reading is held by readers. raft-wal releases its state when it is closed, so a concurrent
 	// reader would find none.
 	reading sync.RWMutex
 }
@@ -69,7 +69,7 @@ func (g *guard) readVote() error {
 	if err != nil {
 		return err
 	}
-	g.voting = term
+	g.pendingVoteTerm = term
 	g.vote.Store(&Vote{term, string(candidate)})
 	return nil
 }
@@ -159,7 +159,7 @@ func (g *guard) GetLog(index uint64, l *raft.Log) error {
 	return nil
 }
 
-// checksum returns the CRC-32C of an entry's content. It follows the entry's extensions. raft-wal does
+// checksum returns the CRC-32C of an entry's content. It is stored after the entry's extensions. raft-wal does
 // not check entries once they are written, and a leader sends the entries that it reads to the
 // followers.
 func checksum(l *raft.Log) uint32 {
@@ -175,17 +175,17 @@ func (g *guard) DeleteRange(first, last uint64) error {
 	if err := g.firstErr(); err != nil {
 		return err
 	}
-	if err := g.settle(); err != nil {
+	if err := g.awaitRotation(); err != nil {
 		return err
 	}
 	return g.recordErr(g.WAL.DeleteRange(first, last))
 }
 
-// settle waits until raft-wal has begun its next segment, if one is due. raft-wal does this in the
-// background, and mistakes the wrong segment for the full one if the log is truncated meanwhile.
+// awaitRotation waits until raft-wal has begun its next segment, if one is due. raft-wal does this in the
+// background, and seals the wrong segment if the log is truncated meanwhile.
 // Only StoreLogs waits for it. raft-wal then refuses the entry with index 0, unless the log is
 // empty; but then no segment is full.
-func (g *guard) settle() error {
+func (g *guard) awaitRotation() error {
 	last, err := g.LastIndex()
 	if err != nil {
 		return err
@@ -198,26 +198,26 @@ func (g *guard) settle() error {
 
 // Set implements raft.StableStore.
 func (g *guard) Set(key, value []byte) error {
-	err := g.stable(func() error { return g.WAL.Set(key, value) })
+	err := g.writeStable(func() error { return g.WAL.Set(key, value) })
 	if err == nil && string(key) == voteCandidate {
-		g.vote.Store(&Vote{g.voting, string(value)})
+		g.vote.Store(&Vote{g.pendingVoteTerm, string(value)})
 	}
 	return err
 }
 
 // SetUint64 implements raft.StableStore.
 func (g *guard) SetUint64(key []byte, value uint64) error {
-	err := g.stable(func() error { return g.WAL.SetUint64(key, value) })
+	err := g.writeStable(func() error { return g.WAL.SetUint64(key, value) })
 	if err == nil && string(key) == voteTerm {
-		g.voting = value
+		g.pendingVoteTerm = value
 	}
 	return err
 }
 
-// stable writes a term or a vote. raft panics if that fails; startRaft recovers from it at the
-// start. Later, stable blocks until the Node closes. The transport is closed by then, so the
+// writeStable writes a term or a vote. raft panics if that fails; startRaft recovers from it at the
+// start. Later, writeStable blocks until the Node closes. The transport is closed by then, so the
 // unwritten term or vote reaches no other server.
-func (g *guard) stable(write func() error) error {
+func (g *guard) writeStable(write func() error) error {
 	err := g.firstErr()
 	if err == nil {
 		err = g.recordErr(write())

@@ -20,12 +20,12 @@ const identityKey = "ServerID"
 //
 // The group is the one named by the log and the snapshot.
 func (s *stored) identify(c Config, group []raft.Server) error {
-	kept, err := s.log.Get([]byte(identityKey))
+	storedID, err := s.log.Get([]byte(identityKey))
 	if err != nil {
 		return fmt.Errorf("read the server's ID in %s: %w", c.Dir, err)
 	}
-	if len(kept) > 0 {
-		s.id = string(kept)
+	if len(storedID) > 0 {
+		s.id = string(storedID)
 		return nil
 	}
 	s.id = c.ID
@@ -50,34 +50,34 @@ func formerID(c Config, group []raft.Server) string {
 	if len(group) == 0 || slices.ContainsFunc(group, func(s raft.Server) bool { return string(s.ID) == c.ID }) {
 		return c.ID
 	}
-	here := slices.IndexFunc(group, func(s raft.Server) bool { return string(s.Address) == c.Stream.Addr().String() })
-	if here < 0 {
+	i := slices.IndexFunc(group, func(s raft.Server) bool { return string(s.Address) == c.Stream.Addr().String() })
+	if i < 0 {
 		c.Logger.Error("the raft log does not know this node's ID; if the file node-id was lost, restore it from a backup",
 			"id", c.ID, "group", fmt.Sprint(group))
 		return c.ID
 	}
 	c.Logger.Warn("the file node-id was lost; this server keeps its ID in the raft group", "node", c.ID, "server",
-		string(group[here].ID))
-	return string(group[here].ID)
+		string(group[i].ID))
+	return string(group[i].ID)
 }
 
 // ID returns the server's ID in the raft group.
 func (n *Node) ID() string { return n.id }
 
-// verify returns an error if a response came from another server than the addressed one. A new
+// verify returns an error if a response came from a server other than the addressed one. A new
 // server may have taken over the address, and would be counted in the old one's place.
-func (serialTransport) verify(asked raft.ServerID, at raft.ServerAddress, response raft.RPCHeader) error {
-	if len(response.ID) == 0 || raft.ServerID(response.ID) == asked {
+func (serialTransport) verify(want raft.ServerID, at raft.ServerAddress, response raft.RPCHeader) error {
+	if len(response.ID) == 0 || raft.ServerID(response.ID) == want {
 		return nil
 	}
-	return fmt.Errorf("%w: request for %s at %s was answered by %s", errUnexpectedServer, asked, at, response.ID)
+	return fmt.Errorf("%w: request for %s at %s was answered by %s", errUnexpectedServer, want, at, response.ID)
 }
 
 // errUnexpectedServer refuses a message from an unexpected server.
 var errUnexpectedServer = errors.New("another server has this address")
 
-// refused returns the reason to refuse a message of another server, nil to accept it.
-func (t serialTransport) refused(rpc raft.RPC) error {
+// admit returns the reason to refuse a message of another server, nil to accept it.
+func (t serialTransport) admit(rpc raft.RPC) error {
 	from, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok || t.node.config.Admit == nil {
 		return nil

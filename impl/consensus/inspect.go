@@ -47,15 +47,15 @@ func Inspect(dir string, fsm raft.FSM) (_ Disk, err error) {
 }
 
 func (s *stored) inspect(dir string, fsm raft.FSM) (Disk, error) {
-	held, err := s.checkLog(dir)
+	contents, err := s.checkLog(dir)
 	if err != nil {
 		return Disk{}, err
 	}
-	newest, err := s.snapshots.check(held.first, held.last)
+	newest, err := s.snapshots.check(contents.first, contents.last)
 	if err != nil {
 		return Disk{}, err
 	}
-	if err := s.dropOld(held.first, held.last, newest); err != nil {
+	if err := s.dropDivergedLog(contents.first, contents.last, newest); err != nil {
 		return Disk{}, err
 	}
 	last, err := s.log.LastIndex()
@@ -77,7 +77,7 @@ func (s *stored) inspect(dir string, fsm raft.FSM) (Disk, error) {
 	}
 	d := Disk{
 		ID: string(id), LastIndex: newest.Index, LastTerm: newest.Term, SnapshotIndex: newest.Index,
-		Incomplete: s.complete(dir, newest) != nil,
+		Incomplete: s.checkComplete(dir, newest) != nil,
 	}
 	group := newest.Configuration
 	for i := newest.Index + 1; i <= last; i++ {

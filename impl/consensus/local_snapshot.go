@@ -6,18 +6,17 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// localSnapshot is a snapshot that this server takes of its own state, concurrently with all other work. raft
-// 1.8 takes it for the newest as soon as it is written, even if the leader's snapshot of a later
-// state was installed meanwhile (hashicorp/raft#248). The server would then end its log where its
-// local snapshot ends, refuse all entries of the leader, and could vote for a candidate with an older
-// log. So
+// localSnapshot is a snapshot that this server takes of its own state, concurrently with all other work.
+// raft 1.8 treats it as the newest as soon as it is written, even if the leader's snapshot of a later state
+// was installed meanwhile (hashicorp/raft#248). The server would then end its log where its local snapshot
+// ends, refuse all entries of the leader, and could vote for a candidate with an older log. So
 //
 //   - a local snapshot that was superseded fails, and
-//   - from the moment a local snapshot gets its name until raft knows of it and releases
-//     it, no other snapshot gets a name.
+//   - from the moment a local snapshot is renamed into place until raft has recorded and released it, no
+//     other snapshot can be renamed.
 type localSnapshot struct {
 	raft.FSMSnapshot
-	names *snapshotStore // the store with its naming lock held; nil: none
+	locked *snapshotStore // the store whose renameMu it holds; nil: none
 }
 
 // errSuperseded refuses a local snapshot.
@@ -33,8 +32,8 @@ func (o *localSnapshot) Persist(sink raft.SnapshotSink) error {
 
 // Release implements raft.FSMSnapshot. raft always calls it last.
 func (o *localSnapshot) Release() {
-	if o.names != nil {
-		o.names.naming.Unlock()
+	if o.locked != nil {
+		o.locked.renameMu.Unlock()
 	}
 	o.FSMSnapshot.Release()
 }

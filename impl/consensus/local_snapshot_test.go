@@ -33,7 +33,7 @@ func snapshots(t *testing.T) (*snapshotStore, func(index uint64) raft.SnapshotSi
 	}
 }
 
-// In a cluster, for both: scenarios/overtaken-snapshots.yaml.
+// scenarios/overtaken-snapshots.yaml covers this test and the next in a cluster.
 func TestSupersededLocalSnapshotFails(t *testing.T) {
 	s, create := snapshots(t)
 	local := &localSnapshot{FSMSnapshot: textSnapshot("mine")}
@@ -45,7 +45,7 @@ func TestSupersededLocalSnapshotFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := k.Close(); !errors.Is(err, errSuperseded) {
-		t.Errorf("the error is %v", err)
+		t.Errorf("Close() of the superseded snapshot = %v, want errSuperseded", err)
 	}
 	local.Release()
 	if list, err := s.List(); err != nil || len(list) != 1 || list[0].Index != 1011 {
@@ -55,7 +55,7 @@ func TestSupersededLocalSnapshotFails(t *testing.T) {
 		t.Errorf("temporary files = %v, %v; want none", names, err)
 	}
 	if err := create(1012).Close(); err != nil {
-		t.Errorf("the next one: %v", err)
+		t.Errorf("Close() of the next snapshot = %v, want nil", err)
 	}
 }
 
@@ -69,8 +69,8 @@ func TestInstallationWaitsForLocalSnapshot(t *testing.T) {
 	if err := k.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if s.naming.TryLock() {
-		t.Error("another one may get its name")
+	if s.renameMu.TryLock() {
+		t.Error("renameMu is free before Release(), want it held")
 	}
 	local.Release()
 	if err := create(1011).Close(); err != nil {

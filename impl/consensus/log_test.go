@@ -34,8 +34,8 @@ func (s modelLog) String() string {
 	return fmt.Sprintf("from %d: %v", s.first, lengths)
 }
 
-// is reports whether a log equals the model; an empty log has no first entry.
-func (s modelLog) is(model modelLog) bool {
+// equal reports whether a log equals the model; an empty log has no first entry.
+func (s modelLog) equal(model modelLog) bool {
 	return slices.Equal(s.entries, model.entries) && (s.first == model.first || len(s.entries) == 0)
 }
 
@@ -102,7 +102,7 @@ type change struct {
 
 // genChange generates a change for a log that equals the model.
 func genChange(t *rapid.T, model modelLog, fill byte) change {
-	kind := rapid.SampledFrom([]string{"store", "store", "store", "cut the end", "cut the start", "nothing"}).Draw(
+	kind := rapid.SampledFrom([]string{"store", "store", "store", "truncate end", "truncate start", "nothing"}).Draw(
 		t, "change")
 	switch {
 	case kind == "store":
@@ -114,13 +114,13 @@ func genChange(t *rapid.T, model modelLog, fill byte) change {
 			func(g *guard) error { return g.StoreLogs(batchOf(model.last()+1, data...)) },
 			modelLog{model.first, slices.Concat(model.entries, data)},
 		}
-	case kind == "cut the end" && len(model.entries) > 0:
+	case kind == "truncate end" && len(model.entries) > 0:
 		from := rapid.Uint64Range(model.first, model.last()).Draw(t, "from")
 		return change{
 			func(g *guard) error { return g.DeleteRange(from, model.last()) },
 			modelLog{model.first, slices.Clone(model.entries[:from-model.first])},
 		}
-	case kind == "cut the start" && len(model.entries) > 0:
+	case kind == "truncate start" && len(model.entries) > 0:
 		to := rapid.Uint64Range(model.first, model.last()).Draw(t, "to")
 		return change{
 			func(g *guard) error { return g.DeleteRange(model.first, to) },
@@ -130,7 +130,8 @@ func genChange(t *rapid.T, model modelLog, fill byte) change {
 	return change{func(*guard) error { return nil }, model}
 }
 
-// interrupt makes the disk refuse all operations from a random one on, if drawn.
+// interrupt makes the disk refuse all operations from a random one on. Most of the time it does nothing and
+// returns nil.
 func interrupt(t *rapid.T, disk *simdisk.Disk) (heal func()) {
 	if rapid.IntRange(0, 3).Draw(t, "interrupted") > 0 {
 		return nil
@@ -173,20 +174,20 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 					if rapid.Bool().Draw(t, "power fails") {
 						disk.Crash()
 					}
-					again, err := openTest("/wal")
+					reopened, err := openTest("/wal")
 					if err != nil {
 						t.Fatalf("opening the log failed: %v", err)
 					}
-					g = again
+					g = reopened
 				}
 				got, err := read(g)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if got.is(c.next) { // an interrupted change may or may not have happened
+				if got.equal(c.next) { // an interrupted change may or may not have happened
 					model = c.next
 				}
-				if !got.is(model) {
+				if !got.equal(model) {
 					t.Fatalf("the log holds %v, want %v or %v", got, model, c.next)
 				}
 			}
@@ -213,7 +214,7 @@ func bitFlips(t *testing.T, l *lab.Lab) {
 		}
 		stored.entries = append(stored.entries, d)
 	}
-	if err := g.settle(); err != nil {
+	if err := g.awaitRotation(); err != nil {
 		t.Fatal(err)
 	}
 	if err := g.Close(); err != nil {
@@ -221,9 +222,9 @@ func bitFlips(t *testing.T, l *lab.Lab) {
 	}
 	entries, err := disk.ReadDir("/wal")
 	if err != nil || len(entries) != 3 {
-		t.Fatalf("want two segments and a meta file: %v, %v", entries, err)
+		t.Fatalf("ReadDir() = %v, %v; want two segments and a meta file", entries, err)
 	}
-	found, crashes := 0, 0
+	detected, crashes := 0, 0
 	for _, e := range entries {
 		name := "/wal/" + e.Name()
 		f, err := disk.OpenFile(name, os.O_RDWR, 0)
@@ -234,12 +235,12 @@ func bitFlips(t *testing.T, l *lab.Lab) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		whole := make([]byte, info.Size())
-		if _, err := f.ReadAt(whole, 0); err != nil {
+		original := make([]byte, info.Size())
+		if _, err := f.ReadAt(original, 0); err != nil {
 			t.Fatal(err)
 		}
-		for at := range bytes.TrimRight(whole, "\x00") {
-			flipped := slices.Clone(whole)
+		for at := range bytes.TrimRight(original, "\x00") {
+			flipped := slices.Clone(original)
 			flipped[at] ^= 1 << (at % 8)
 			if _, err := f.WriteAt(flipped, 0); err != nil {
 				t.Fatal(err)
@@ -247,20 +248,20 @@ func bitFlips(t *testing.T, l *lab.Lab) {
 			got, err := reread()
 			switch {
 			case err != nil:
-				found++
+				detected++
 			case slices.Equal(got.entries, stored.entries): // in the padding between frames
 			case slices.Equal(got.entries, stored.entries[:len(stored.entries)-1]):
 				crashes++
 			default:
 				t.Errorf("bit %d of byte %d of %s is flipped: %v, want %v", at%8, at, name, got, stored)
 			}
-			if _, err := f.WriteAt(whole, 0); err != nil {
+			if _, err := f.WriteAt(original, 0); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	if found < 1000 || crashes == 0 {
-		t.Errorf("%d found, %d took for a crash", found, crashes)
+	if detected < 1000 || crashes == 0 {
+		t.Errorf("%d bit flips were detected and %d looked like a crash, want at least 1000 and 1", detected, crashes)
 	}
 }
 
@@ -306,7 +307,7 @@ func FuzzReadSegment(f *testing.F) {
 	f.Add(b)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if found, err := scan(b); err == nil && found.end > len(b) {
-			t.Errorf("%d bytes of %d", found.end, len(b))
+			t.Errorf("scan() ends at byte %d, want at most %d", found.end, len(b))
 		}
 	})
 }

@@ -53,7 +53,7 @@ const changeTimeout = 5 * time.Second
 
 // AddVoter adds a server to the group, or changes its address.
 func (g Group) AddVoter(id, address string) error {
-	if !g.node.call() {
+	if !g.node.beginCall() {
 		return errClosed
 	}
 	defer g.node.calls.Done()
@@ -62,7 +62,7 @@ func (g Group) AddVoter(id, address string) error {
 
 // AddNonvoter adds a server without a vote to the group, or changes its address.
 func (g Group) AddNonvoter(id, address string) error {
-	if !g.node.call() {
+	if !g.node.beginCall() {
 		return errClosed
 	}
 	defer g.node.calls.Done()
@@ -71,7 +71,7 @@ func (g Group) AddNonvoter(id, address string) error {
 
 // RemoveServer removes a server from the group.
 func (g Group) RemoveServer(id string) error {
-	if !g.node.call() {
+	if !g.node.beginCall() {
 		return errClosed
 	}
 	defer g.node.calls.Done()
@@ -89,13 +89,13 @@ type Status struct {
 	Term      uint64
 	First     uint64 // first index of the log
 	Last      uint64 // last index of the log
-	End       uint64 // of the log and the newest snapshot together, by raft's count
+	End       uint64 // last index of the log or the newest snapshot, whichever is higher
 	Committed uint64
 	Applied   uint64
 }
 
-// Status returns the server's view of itself. Its fields are read one after the other; Leader
-// belongs to Term.
+// Status returns the server's view of itself. Its fields are read one after the other; Leader is consistent
+// with Term.
 func (n *Node) Status() Status {
 	term := n.raft.CurrentTerm()
 	state := n.raft.State()
@@ -127,5 +127,5 @@ func (g Group) TransferTo(id, address string) error {
 	return wrap(g.node.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(address)).Error())
 }
 
-// Contact returns the time since this server last heard from the leader.
+// Contact returns the time since this server last had contact with the leader.
 func (n *Node) Contact() time.Duration { return time.Since(n.raft.LastContact()) }

@@ -52,7 +52,7 @@ func (m *metaStore) Load(dir string) (types.PersistentState, error) {
 	b, err := os.ReadFile(m.file)
 	if errors.Is(err, fs.ErrNotExist) {
 		m.meta = meta{Stable: map[string][]byte{}}
-		return m.meta.Log, m.unused(dir)
+		return m.meta.Log, m.checkNoSegments(dir)
 	}
 	if err != nil {
 		return types.PersistentState{}, err
@@ -66,9 +66,9 @@ func (m *metaStore) Load(dir string) (types.PersistentState, error) {
 	return m.meta.Log, nil
 }
 
-// unused returns an error if a directory without a meta file holds segments: raft-wal would delete
+// checkNoSegments returns an error if a directory without a meta file holds segments: raft-wal would delete
 // them.
-func (m *metaStore) unused(dir string) error {
+func (m *metaStore) checkNoSegments(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -81,10 +81,10 @@ func (m *metaStore) unused(dir string) error {
 	return nil
 }
 
-// recoverTail repairs the last segment. If it is full, recoverTail completes the change of segments
-// that raft-wal had begun. raft-wal first makes the segment full on disk, and then records in the
-// meta file that it is full and that another one follows. If only the first step was done, raft-wal
-// would open the segment for writing and refuse every write.
+// recoverTail repairs the last segment. If it is full, recoverTail completes the rotation
+// that raft-wal had begun. raft-wal first seals the segment on disk, and then records in the meta file that
+// it is sealed and that another one follows. If only the first step was done, raft-wal would open the
+// segment for writing and refuse every write.
 func (m *metaStore) recoverTail(dir string) error {
 	s := m.meta.Log
 	if len(s.Segments) == 0 {

@@ -9,10 +9,9 @@ import (
 )
 
 // receivedSnapshot is a snapshot sent by a leader to this server. A snapshot delayed by the network may
-// arrive after the leader has given it up and sent a newer one. raft 1.8 would install the old one
-// too and lose every later entry, acknowledged ones included. The paper has the server keep its
-// newer state (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, section
-// 7).
+// arrive after the leader has abandoned it and sent a newer one. raft 1.8 would install the old one anyway
+// and lose every later entry, acknowledged ones included. The paper has the server keep its newer state
+// (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, section 7).
 type receivedSnapshot struct {
 	io.Reader
 	node        *Node
@@ -22,76 +21,77 @@ type receivedSnapshot struct {
 // errAlreadyCovered refuses to install a snapshot that this server already covers. The leader is notified that the
 // installation succeeded: the response to an earlier attempt may have been lost, and the leader would
 // retry forever.
-var errAlreadyCovered = errors.New("this server has what the snapshot stands for")
+var errAlreadyCovered = errors.New("this server already has the entries in the snapshot")
 
 // Read implements io.Reader. raft's main goroutine calls it, so no entry is appended or applied
 // meanwhile.
-func (a receivedSnapshot) Read(b []byte) (int, error) {
-	reason := a.node.log.firstErr()
-	if reason == nil && a.node.holds(a.index, a.term) {
+func (s receivedSnapshot) Read(b []byte) (int, error) {
+	reason := s.node.log.firstErr()
+	if reason == nil && s.node.hasEntry(s.index, s.term) {
 		reason = errAlreadyCovered
 	}
 	if reason == nil {
-		return a.Reader.Read(b)
+		return s.Reader.Read(b)
 	}
-	_, err := io.Copy(io.Discard, a.Reader)
+	_, err := io.Copy(io.Discard, s.Reader)
 	return 0, errors.Join(reason, err)
 }
 
-// content returns the channel for raft's response to a snapshot, and forwards it.
-func (t serialTransport) content(to chan<- raft.RPCResponse) chan<- raft.RPCResponse {
+// confirmCovered returns a channel for raft's response to a snapshot. It forwards that response to the
+// channel to, and turns errAlreadyCovered into success.
+func (t serialTransport) confirmCovered(to chan<- raft.RPCResponse) chan<- raft.RPCResponse {
 	responses := make(chan raft.RPCResponse, 1)
 	t.relay.Go(func() {
 		select {
-		case a := <-responses:
-			if r, ok := a.Response.(*raft.InstallSnapshotResponse); ok && errors.Is(a.Error, errAlreadyCovered) {
+		case resp := <-responses:
+			if r, ok := resp.Response.(*raft.InstallSnapshotResponse); ok && errors.Is(resp.Error, errAlreadyCovered) {
 				r.Success = true
-				a.Error = nil
+				resp.Error = nil
 			}
-			to <- a // there is room for it
+			to <- resp // the channel is buffered
 		case <-t.stop:
 		}
 	})
 	return responses
 }
 
-// skip removes the entries that this server's snapshot covers from a request. The previous entry
+// trimCovered removes the entries that this server's snapshot covers from a request. The previous entry
 // needs no comparison: a snapshot holds only committed entries, which the leader has too. raft 1.8
 // looks for that entry in its log, where it no longer is, and refuses the request. The leader then
 // goes back until it sends its snapshot, and starts over.
-func (n *Node) skip(a *raft.AppendEntriesRequest) {
-	if !n.log.running.Load() || a.PrevLogEntry == 0 && len(a.Entries) == 0 {
+func (n *Node) trimCovered(req *raft.AppendEntriesRequest) {
+	if !n.log.running.Load() || req.PrevLogEntry == 0 && len(req.Entries) == 0 {
 		return
 	}
-	if first, err := n.entries.FirstIndex(); err != nil || first > 0 && first <= a.PrevLogEntry {
+	if first, err := n.entries.FirstIndex(); err != nil || first > 0 && first <= req.PrevLogEntry {
 		return
 	}
 	index := n.lastSnapshot()
-	if a.PrevLogEntry > index {
+	if req.PrevLogEntry > index {
 		return
 	}
-	known := min(index-a.PrevLogEntry, uint64(len(a.Entries)))
-	a.PrevLogEntry = 0
-	a.PrevLogTerm = 0
-	a.Entries = a.Entries[known:]
+	covered := min(index-req.PrevLogEntry, uint64(len(req.Entries)))
+	req.PrevLogEntry = 0
+	req.PrevLogTerm = 0
+	req.Entries = req.Entries[covered:]
 }
 
 // limitCommit limits the commit index of a request to the last entry that is known to equal the
 // leader's once the request is executed (section 5.3 and figure 2 of the paper). raft 1.8
 // commits everything up to the leader's commit index. Behind the entries of the request, the log
 // may still hold entries of an earlier leader that no other server has.
-func limitCommit(a *raft.AppendEntriesRequest) {
-	a.LeaderCommitIndex = min(a.LeaderCommitIndex, a.PrevLogEntry+uint64(len(a.Entries)))
+func limitCommit(req *raft.AppendEntriesRequest) {
+	req.LeaderCommitIndex = min(req.LeaderCommitIndex, req.PrevLogEntry+uint64(len(req.Entries)))
 }
 
 // lastSnapshot returns the index of the last entry in raft's newest snapshot, 0 without a snapshot.
 func (n *Node) lastSnapshot() uint64 {
-	index, _ := strconv.ParseUint(n.raft.Stats()["last_snapshot_index"], 10, 64) // raft wrote it so
+	index, _ := strconv.ParseUint(n.raft.Stats()["last_snapshot_index"], 10, 64) // raft formats it as a decimal number
 	return index
 }
 
-// holds reports whether this server has applied an entry, or has it in its log.
-func (n *Node) holds(index, term uint64) bool {
+// hasEntry reports whether this server has applied an entry, or has it in its log.
+func (n *Node) hasEntry(index, term uint64) bool {
 	if !n.log.running.Load() || index <= n.raft.AppliedIndex() {
 		return true
 	}

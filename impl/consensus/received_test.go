@@ -24,21 +24,21 @@ import (
 // fakeLeader leads a group in which the tested server follows. The test decides which messages it
 // sends.
 type fakeLeader struct {
-	t      *testing.T
-	to     raft.ServerAddress
-	sends  *raft.NetworkTransport
-	header raft.RPCHeader
+	t         *testing.T
+	to        raft.ServerAddress
+	transport *raft.NetworkTransport
+	header    raft.RPCHeader
 }
 
 // follower opens a server without a leader, and a fake leader for it. Both end with the test.
 func follower(t *testing.T) (*lockedFSM, fakeLeader) {
 	t.Helper()
-	n, f, b := followerOn(t, t.TempDir())
+	n, f, leader := followerOn(t, t.TempDir())
 	t.Cleanup(func() { stop(t, n) })
-	return f, b
+	return f, leader
 }
 
-// followerOn is follower with a directory. The test stops the server.
+// followerOn is like follower, but uses dir. The test stops the server.
 func followerOn(t *testing.T, dir string) (*consensus.Node, *lockedFSM, fakeLeader) {
 	t.Helper()
 	f := &lockedFSM{}
@@ -50,20 +50,20 @@ func followerOn(t *testing.T, dir string) (*consensus.Node, *lockedFSM, fakeLead
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := fakeLeader{t: t, to: raft.ServerAddress(address), sends: raft.NewNetworkTransport(loopback{l}, 1,
+	leader := fakeLeader{t: t, to: raft.ServerAddress(address), transport: raft.NewNetworkTransport(loopback{l}, 1,
 		10*time.Second, io.Discard)}
-	b.header = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("boss"),
+	leader.header = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"),
 		Addr: []byte(l.Addr().String())}
 	t.Cleanup(func() {
-		b.sends.CloseStreams() // Close leaves them open, and the server's goroutines would wait for more
-		if err := b.sends.Close(); err != nil {
+		leader.transport.CloseStreams() // Close leaves them open, and the server's goroutines would wait for more
+		if err := leader.transport.Close(); err != nil {
 			t.Error(err)
 		}
 	})
-	return n, f, b
+	return n, f, leader
 }
 
-// entries are commands with the indexes from first to last, written in a term.
+// entries returns commands with the indexes from first to last, written in a term.
 func entries(term, first, last uint64) []*raft.Log {
 	var all []*raft.Log
 	for i := first; i <= last; i++ {
@@ -72,39 +72,39 @@ func entries(term, first, last uint64) []*raft.Log {
 	return all
 }
 
-// append sends entries that follow one of a term, and reports whether they were taken.
-func (b fakeLeader) append(term, previous, previousTerm, commit uint64, entries []*raft.Log) bool {
-	b.t.Helper()
-	ok, err := b.tryAppend(term, previous, previousTerm, commit, entries)
+// append sends entries that follow the entry previous, and reports whether they were accepted.
+func (leader fakeLeader) append(term, previous, previousTerm, commit uint64, entries []*raft.Log) bool {
+	leader.t.Helper()
+	ok, err := leader.tryAppend(term, previous, previousTerm, commit, entries)
 	if err != nil {
-		b.t.Fatal(err)
+		leader.t.Fatal(err)
 	}
 	return ok
 }
 
-func (b fakeLeader) tryAppend(term, previous, previousTerm, commit uint64, entries []*raft.Log) (bool, error) {
+func (leader fakeLeader) tryAppend(term, previous, previousTerm, commit uint64, entries []*raft.Log) (bool, error) {
 	var response raft.AppendEntriesResponse
-	err := b.sends.AppendEntries("s1", b.to, &raft.AppendEntriesRequest{
-		RPCHeader: b.header, Term: term, PrevLogEntry: previous, PrevLogTerm: previousTerm, Entries: entries,
+	err := leader.transport.AppendEntries("s1", leader.to, &raft.AppendEntriesRequest{
+		RPCHeader: leader.header, Term: term, PrevLogEntry: previous, PrevLogTerm: previousTerm, Entries: entries,
 		LeaderCommitIndex: commit,
 	}, &response)
 	return response.Success, err
 }
 
 // install sends a snapshot, and reports whether the server accepted it.
-func (b fakeLeader) install(term, index, indexTerm uint64, state string) bool {
-	b.t.Helper()
-	ok, err := b.tryInstall(term, index, indexTerm, state)
+func (leader fakeLeader) install(term, index, indexTerm uint64, state string) bool {
+	leader.t.Helper()
+	ok, err := leader.tryInstall(term, index, indexTerm, state)
 	if err != nil {
-		b.t.Fatal(err)
+		leader.t.Fatal(err)
 	}
 	return ok
 }
 
-func (b fakeLeader) tryInstall(term, index, indexTerm uint64, state string) (bool, error) {
+func (leader fakeLeader) tryInstall(term, index, indexTerm uint64, state string) (bool, error) {
 	var response raft.InstallSnapshotResponse
-	err := b.sends.InstallSnapshot("s1", b.to, &raft.InstallSnapshotRequest{
-		RPCHeader: b.header, SnapshotVersion: raft.SnapshotVersionMax, Term: term, LastLogIndex: index,
+	err := leader.transport.InstallSnapshot("s1", leader.to, &raft.InstallSnapshotRequest{
+		RPCHeader: leader.header, SnapshotVersion: raft.SnapshotVersionMax, Term: term, LastLogIndex: index,
 		LastLogTerm:   indexTerm,
 		Configuration: raft.EncodeConfiguration(raft.Configuration{}), Size: int64(len(state)),
 	}, &response, strings.NewReader(state))
@@ -129,8 +129,8 @@ func (d *lockedFSM) Restore(r io.ReadCloser) error {
 	return d.recordingFSM.Restore(r)
 }
 
-// has waits until exactly these commands were applied.
-func (d *lockedFSM) has(t *testing.T, want ...string) {
+// waitFor waits until exactly these commands were applied.
+func (d *lockedFSM) waitFor(t *testing.T, want ...string) {
 	t.Helper()
 	var got []string
 	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
@@ -147,33 +147,33 @@ func (d *lockedFSM) has(t *testing.T, want ...string) {
 // In a cluster: interrupted-snapshots, seed 3, where a snapshot delayed by a partition arrived
 // after a newer one.
 func TestOldSnapshotIsNotInstalled(t *testing.T) {
-	f, b := follower(t)
-	if !b.append(2, 0, 0, 3, entries(2, 1, 3)) {
+	f, leader := follower(t)
+	if !leader.append(2, 0, 0, 3, entries(2, 1, 3)) {
 		t.Fatal("the first entries are refused")
 	}
-	f.has(t, "1 of 2", "2 of 2", "3 of 2")
-	if !b.install(2, 2, 2, "old state") {
-		t.Error("the leader hears that the server does not have the snapshot")
+	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2")
+	if !leader.install(2, 2, 2, "old state") {
+		t.Error("InstallSnapshot() of a covered snapshot was refused, want success")
 	}
-	if !b.append(2, 3, 2, 4, entries(2, 4, 4)) {
+	if !leader.append(2, 3, 2, 4, entries(2, 4, 4)) {
 		t.Error("the next entry is refused")
 	}
-	f.has(t, "1 of 2", "2 of 2", "3 of 2", "4 of 2")
+	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2", "4 of 2")
 }
 
 // In a cluster: scenarios/lost-answers.yaml, where the response to a snapshot was lost and the leader
 // sent it forever.
 func TestRepeatedSnapshotIsConfirmed(t *testing.T) {
-	f, b := follower(t)
+	f, leader := follower(t)
 	for range 3 {
-		if !b.install(2, 10, 2, "one\ntwo") {
-			t.Fatal("the leader hears that the server does not have the snapshot")
+		if !leader.install(2, 10, 2, "one\ntwo") {
+			t.Fatal("InstallSnapshot() of a covered snapshot was refused, want success")
 		}
 	}
-	if !b.append(2, 10, 2, 12, entries(2, 11, 12)) {
-		t.Error("the entries after it are refused")
+	if !leader.append(2, 10, 2, 12, entries(2, 11, 12)) {
+		t.Error("the entries after the snapshot are refused")
 	}
-	f.has(t, "one", "two", "11 of 2", "12 of 2")
+	f.waitFor(t, "one", "two", "11 of 2", "12 of 2")
 }
 
 func TestEntriesOverlappingSnapshotAreAppended(t *testing.T) {
@@ -183,42 +183,42 @@ func TestEntriesOverlappingSnapshotAreAppended(t *testing.T) {
 	}{
 		"from the first entry on": {1, 12, []string{"one", "11 of 2", "12 of 2"}},
 		"from the middle on":      {6, 12, []string{"one", "11 of 2", "12 of 2"}},
-		"all of them before it":   {3, 8, []string{"one"}},
-		"up to it":                {3, 10, []string{"one"}},
-		"after it":                {11, 12, []string{"one", "11 of 2", "12 of 2"}},
+		"all within the snapshot": {3, 8, []string{"one"}},
+		"up to its last entry":    {3, 10, []string{"one"}},
+		"after the snapshot":      {11, 12, []string{"one", "11 of 2", "12 of 2"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, b := follower(t)
-			if !b.install(2, 10, 2, "one") {
+			f, leader := follower(t)
+			if !leader.install(2, 10, 2, "one") {
 				t.Fatal("the snapshot is refused")
 			}
 			previousTerm := uint64(2)
 			if r.first == 1 {
 				previousTerm = 0
 			}
-			if !b.append(2, r.first-1, previousTerm, r.last, entries(2, r.first, r.last)) {
+			if !leader.append(2, r.first-1, previousTerm, r.last, entries(2, r.first, r.last)) {
 				t.Fatal("the entries are refused")
 			}
-			f.has(t, r.want...)
+			f.waitFor(t, r.want...)
 		})
 	}
 }
 
 func TestEntriesAfterSnapshotCanBeRepeated(t *testing.T) {
-	f, b := follower(t)
-	if !b.install(2, 10, 2, "one") {
+	f, leader := follower(t)
+	if !leader.install(2, 10, 2, "one") {
 		t.Fatal("the snapshot is refused")
 	}
 	for _, last := range []uint64{13, 12, 10} {
-		if !b.append(2, 10, 2, 11, entries(2, 11, last)) {
+		if !leader.append(2, 10, 2, 11, entries(2, 11, last)) {
 			t.Fatalf("entries up to %d are refused", last)
 		}
 	}
-	f.has(t, "one", "11 of 2")
-	if !b.append(3, 10, 2, 12, append(entries(2, 11, 11), entries(3, 12, 12)...)) {
+	f.waitFor(t, "one", "11 of 2")
+	if !leader.append(3, 10, 2, 12, append(entries(2, 11, 11), entries(3, 12, 12)...)) {
 		t.Fatal("the entries of another leader are refused")
 	}
-	f.has(t, "one", "11 of 2", "12 of 3")
+	f.waitFor(t, "one", "11 of 2", "12 of 3")
 }
 
 // Closing may take a while. Until then the server must not vote or acknowledge entries.
@@ -227,27 +227,27 @@ func TestServerWithFailedLogStopsTakingPart(t *testing.T) { lab.Test(t, failedLo
 func failedLog(t *testing.T, l *lab.Lab) {
 	m := l.Machine("m", "10.0.0.1")
 	m.Enter()
-	n, f, b := followerOn(t, "/raft")
+	n, f, leader := followerOn(t, "/raft")
 	defer stop(t, n)
-	if !b.append(2, 0, 0, 3, entries(2, 1, 3)) {
+	if !leader.append(2, 0, 0, 3, entries(2, 1, 3)) {
 		t.Fatal("the first entries are refused")
 	}
-	f.has(t, "1 of 2", "2 of 2", "3 of 2")
+	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2")
 	heal := m.Disk().Fail(simdisk.FailRule{Op: "sync", Glob: "*.wal"})
-	if ok, err := b.tryAppend(2, 3, 2, 4, entries(2, 4, 4)); ok {
+	if ok, err := leader.tryAppend(2, 3, 2, 4, entries(2, 4, 4)); ok {
 		t.Errorf("the server acknowledged entries that it cannot store: %v", err)
 	}
 	heal()
 	const reason = "cannot be written"
-	if ok, err := b.tryAppend(2, 3, 2, 3, nil); ok || err == nil || !strings.Contains(err.Error(), reason) {
-		t.Errorf("response to a heartbeat = %t, %v", ok, err)
+	if ok, err := leader.tryAppend(2, 3, 2, 3, nil); ok || err == nil || !strings.Contains(err.Error(), reason) {
+		t.Errorf("response to a heartbeat = %t, %v; want the log's error", ok, err)
 	}
-	for range 2 { // each message is read to its end, so the second finds the connection in order
-		if ok, err := b.tryInstall(2, 10, 2, "one"); ok || err == nil || !strings.Contains(err.Error(), reason) {
-			t.Errorf("response to a snapshot = %t, %v", ok, err)
+	for range 2 { // each message is read to its end, so the second finds the connection usable
+		if ok, err := leader.tryInstall(2, 10, 2, "one"); ok || err == nil || !strings.Contains(err.Error(), reason) {
+			t.Errorf("response to a snapshot = %t, %v; want the log's error", ok, err)
 		}
 	}
-	f.has(t, "1 of 2", "2 of 2", "3 of 2")
+	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2")
 	if err := <-n.Failed(); !errors.Is(err, syscall.EIO) {
 		t.Errorf("Failed() delivered %v, want EIO", err)
 	}
@@ -259,13 +259,13 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 		term uint64 // of the snapshot of entries 1 to 10
 		log  uint64 // the last entry of the log, all of term 2
 	}{
-		"the log ends before it":               {2, 5},
-		"the log continues from other entries": {3, 12},
+		"the log ends before the snapshot":    {2, 5},
+		"the log conflicts with the snapshot": {3, 12},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			n, _, b := followerOn(t, dir)
-			if !b.append(2, 0, 0, 0, entries(2, 1, r.log)) {
+			n, _, leader := followerOn(t, dir)
+			if !leader.append(2, 0, 0, 0, entries(2, 1, r.log)) {
 				t.Fatal("the first entries are refused")
 			}
 			stop(t, n)
@@ -273,38 +273,38 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 			if err := os.CopyFS(before, os.DirFS(filepath.Join(dir, "wal"))); err != nil {
 				t.Fatal(err)
 			}
-			n, _, b = followerOn(t, dir)
-			if !b.install(3, 10, r.term, "one") {
+			n, _, leader = followerOn(t, dir)
+			if !leader.install(3, 10, r.term, "one") {
 				t.Fatal("the snapshot is refused")
 			}
 			stop(t, n)
-			// The snapshot is there, and the log is unchanged.
+			// The snapshot exists, and the log is unchanged.
 			if err := errors.Join(os.RemoveAll(filepath.Join(dir, "wal")), os.CopyFS(filepath.Join(dir, "wal"),
 				os.DirFS(before))); err != nil {
 				t.Fatal(err)
 			}
-			n, f, b := followerOn(t, dir)
+			n, f, leader := followerOn(t, dir)
 			defer stop(t, n)
-			if !b.append(3, 10, r.term, 12, entries(3, 11, 12)) {
-				t.Fatal("the entries after it are refused")
+			if !leader.append(3, 10, r.term, 12, entries(3, 11, 12)) {
+				t.Fatal("the entries after the snapshot are refused")
 			}
-			f.has(t, "one", "11 of 3", "12 of 3")
+			f.waitFor(t, "one", "11 of 3", "12 of 3")
 		})
 	}
 }
 
 // The entries of an old leader are still in the log when a new leader repeats the common ones.
 func TestFollowerCommitsOnlyEntriesOfItsLeader(t *testing.T) {
-	f, b := follower(t)
-	if !b.append(2, 0, 0, 2, entries(2, 1, 5)) {
+	f, leader := follower(t)
+	if !leader.append(2, 0, 0, 2, entries(2, 1, 5)) {
 		t.Fatal("the first entries are refused")
 	}
-	f.has(t, "1 of 2", "2 of 2")
-	if !b.append(3, 0, 0, 9, entries(2, 1, 3)) {
-		t.Fatal("entries that it has are refused")
+	f.waitFor(t, "1 of 2", "2 of 2")
+	if !leader.append(3, 0, 0, 9, entries(2, 1, 3)) {
+		t.Fatal("entries that are already in the log are refused")
 	}
-	if !b.append(3, 3, 2, 9, entries(3, 4, 6)) {
+	if !leader.append(3, 3, 2, 9, entries(3, 4, 6)) {
 		t.Fatal("entries that replace older ones were refused")
 	}
-	f.has(t, "1 of 2", "2 of 2", "3 of 2", "4 of 3", "5 of 3", "6 of 3")
+	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2", "4 of 3", "5 of 3", "6 of 3")
 }

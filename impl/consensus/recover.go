@@ -20,14 +20,14 @@ import (
 // documentation: Outage Recovery, "Manual recovery using peers.json").
 const peersFile = "peers.json"
 
-// recover makes the group of peers.json, if that file exists, the raft group, and removes the file.
+// recover replaces the raft group with the one in peers.json, if that file exists, and removes the file.
 // All entries of the log then count as committed. Without the file, recover refuses a snapshot
 // without a log: the votes and the later entries are lost.
 func (s *stored) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta, group []raft.Server) error {
 	file := path.Join(c.Dir, peersFile)
 	b, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return s.complete(c.Dir, newest)
+		return s.checkComplete(c.Dir, newest)
 	}
 	if err != nil {
 		return err
@@ -60,20 +60,20 @@ func (s *stored) recover(c Config, settings *raft.Config, newest raft.SnapshotMe
 	return errors.Join(os.Remove(file), system.SyncDir(c.Dir))
 }
 
-// complete returns an error if there is a snapshot but no log. The log holds the server's term from
+// checkComplete returns an error if there is a snapshot but no log. The log holds the server's term from
 // its first vote on.
-func (s *stored) complete(dir string, newest raft.SnapshotMeta) error {
+func (s *stored) checkComplete(dir string, newest raft.SnapshotMeta) error {
 	term, err := s.log.GetUint64([]byte(termKey))
 	if err != nil {
 		return err
 	}
 	if term > 0 || newest.Index == 0 {
-		return s.whole(dir, newest)
+		return s.checkSealedEnd(dir, newest)
 	}
 	return fmt.Errorf("%s has a snapshot up to entry %d and no log: what was written after it is missing, and so "+
 		"are the server's votes. "+
 		"Restore %s from a backup. If other servers run, empty the data directory instead: they have everything. "+
-		"If this is the only copy, write %s to go on with the snapshot", dir, newest.Index, path.Join(dir, "wal"),
+		"If this is the only copy, write %s to continue from the snapshot", dir, newest.Index, path.Join(dir, "wal"),
 		path.Join(dir, peersFile))
 }
 
@@ -116,7 +116,7 @@ func WritePeers(dir string, group []Server) (string, error) {
 
 // parsePeers reads peers.json. It holds objects with id, address and non_voter, or only addresses,
 // as in raft protocol 2; their IDs then come from the current group.
-func parsePeers(b []byte, present []raft.Server) (raft.Configuration, error) {
+func parsePeers(b []byte, current []raft.Server) (raft.Configuration, error) {
 	var next raft.Configuration
 	b, err := text.Decode(b)
 	if err != nil {
@@ -126,11 +126,11 @@ func parsePeers(b []byte, present []raft.Server) (raft.Configuration, error) {
 	var addresses []raft.ServerAddress
 	if json.Unmarshal(b, &addresses) == nil {
 		for _, a := range addresses {
-			at := slices.IndexFunc(present, func(s raft.Server) bool { return s.Address == a })
+			at := slices.IndexFunc(current, func(s raft.Server) bool { return s.Address == a })
 			if at < 0 {
-				return next, fmt.Errorf("no server of the group was at %s; it was %s", a, describe(present))
+				return next, fmt.Errorf("no server of the group was at %s; it was %s", a, describe(current))
 			}
-			next.Servers = append(next.Servers, raft.Server{ID: present[at].ID, Address: a})
+			next.Servers = append(next.Servers, raft.Server{ID: current[at].ID, Address: a})
 		}
 		return next, nil
 	}

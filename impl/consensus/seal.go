@@ -12,8 +12,8 @@ import (
 // server records the end of its log when it stops. If entries are missing later, they were
 // acknowledged, and the server must not vote without them.
 
-// endKey is the key of the last entry's index at an orderly stop; 0: the server is running, or did
-// not stop in order.
+// endKey is the key of the last entry's index at an orderly stop; 0: the server is running, or did not stop
+// cleanly.
 const endKey = "LastEntry"
 
 // seal records the end of the log.
@@ -37,9 +37,9 @@ func (g *guard) unseal() error {
 	return g.SetUint64([]byte(endKey), 0)
 }
 
-// whole returns an error if the log and the snapshot lack entries that existed when the server
+// checkSealedEnd returns an error if the log and the snapshot lack entries that existed when the server
 // stopped.
-func (s *stored) whole(dir string, newest raft.SnapshotMeta) error {
+func (s *stored) checkSealedEnd(dir string, newest raft.SnapshotMeta) error {
 	end, err := s.log.GetUint64([]byte(endKey))
 	if err != nil {
 		return err
@@ -54,6 +54,6 @@ func (s *stored) whole(dir string, newest raft.SnapshotMeta) error {
 	return fmt.Errorf("the raft log in %s ended at entry %d when the server stopped, and ends at entry %d now: %d "+
 		"entries are missing or damaged. "+
 		"Restore it from a backup. If other servers run, empty the data directory instead: they have everything. "+
-		"If this is the only copy, write %s to go on without these entries", dir, end, last, end-last, path.Join(dir,
+		"If this is the only copy, write %s to continue without these entries", dir, end, last, end-last, path.Join(dir,
 		peersFile))
 }

@@ -10,7 +10,7 @@ import (
 // TestMissingEntriesAfterStop damages the last entry, which looks like an interrupted write. The
 // server starts without it only if an operator confirms that.
 func TestMissingEntriesAfterStop(t *testing.T) {
-	dir := filled(t, 20, false)
+	dir := dirWithCommands(t, 20, false)
 	damage(t, filepath.Join(dir, "wal/*.wal"), func(size int) int { return size - 12 })
 	for range 2 {
 		n, _, err := open(t, dir, &recordingFSM{})
@@ -20,7 +20,7 @@ func TestMissingEntriesAfterStop(t *testing.T) {
 		}
 		if text := err.Error(); !strings.Contains(text, "1 entries are missing or damaged") ||
 			!strings.Contains(text, "peers.json") {
-			t.Errorf("the error is %s", text)
+			t.Errorf("Open() = %q, want an error about one missing entry that names peers.json", text)
 		}
 	}
 	if err := os.WriteFile(filepath.Join(dir, "peers.json"), []byte(`[{"id": "s1", "address": "127.0.0.1:1"}]`),

@@ -27,8 +27,8 @@ func openLog(dir string, segmentSize int, logger hclog.Logger) (*wal.WAL, error)
 		wal.WithLogger(logger))
 }
 
-// filer opens segments that are full but lack an index. When raft-wal truncates the last segment,
-// it marks the segment as full without writing an index, and refuses it at the next start. filer
+// filer opens segments that are sealed but lack an index. When raft-wal truncates the last segment,
+// it marks the segment as sealed without writing an index, and refuses it at the next start. filer
 // reads such a segment entry by entry.
 type filer struct{ *segment.Filer }
 
@@ -43,7 +43,7 @@ func (f filer) Open(info types.SegmentInfo) (types.SegmentReader, error) {
 // repair rewrites the last segment without the remains of an interrupted batch, and returns its
 // content. raft-wal leaves those remains in place, to be read as part of a later batch. repair also
 // writes all complete batches once more. The process may have ended because a sync failed: the data
-// may then lie only in the page cache, marked as clean, and another sync would not write it to the
+// may then exist only in the page cache, marked as clean, and another sync would not write it to the
 // disk (Rebello et al., Can Applications Recover from fsync Failures?, 2020).
 func repair(name string) (found batch, err error) {
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
@@ -51,7 +51,7 @@ func repair(name string) (found batch, err error) {
 		return batch{}, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	b, err := written(f)
+	b, err := readWritten(f)
 	if err != nil {
 		return batch{}, fmt.Errorf("read %s: %w", name, err)
 	}
@@ -69,10 +69,10 @@ func repair(name string) (found batch, err error) {
 	return found, system.SyncDir(path.Dir(name))
 }
 
-// written returns the written part of a segment. A segment has its full size from the start, and is
+// readWritten returns the written part of a segment. A segment has its full size from the start, and is
 // mostly zeros at first. Trailing zeros are left out, in steps that are a multiple of a frame
 // header's size.
-func written(f *os.File) ([]byte, error) {
+func readWritten(f *os.File) ([]byte, error) {
 	const step = 64 << 10
 	info, err := f.Stat()
 	if err != nil {
@@ -116,8 +116,8 @@ const (
 // batch is a run of frames up to a commit frame, or several such runs.
 type batch struct {
 	end     int    // in bytes
-	entries uint64 // how many
-	index   uint64 // start of the segment's index if it is full, else 0
+	entries uint64 // number of entry frames
+	index   uint64 // start of the segment's index if it is sealed, else 0
 }
 
 // readBatch reads the batch whose frames begin at an offset; its checksum includes the bytes from
@@ -146,19 +146,20 @@ func readBatch(b []byte, start, at int) (batch, bool) {
 // by a crash, since each batch is durable before the next one begins. Any other incomplete batch is
 // damage. Damage to the last batch looks the same as a crash.
 func scan(b []byte) (batch, error) {
-	var whole batch
+	var complete batch
 	b = b[:min(len(b), len(bytes.TrimRight(b, "\x00"))+frameHeader)] // a checksum may end in zeros
-	for at := segmentHeader; ; at = whole.end {
-		next, ok := readBatch(b, whole.end, at)
+	for at := segmentHeader; ; at = complete.end {
+		next, ok := readBatch(b, complete.end, at)
 		if !ok {
 			break
 		}
-		whole = batch{next.end, whole.entries + next.entries, next.index}
+		complete = batch{next.end, complete.entries + next.entries, next.index}
 	}
-	for at := max(whole.end, segmentHeader); at+frameHeader <= len(b); at += frameHeader {
+	for at := max(complete.end, segmentHeader); at+frameHeader <= len(b); at += frameHeader {
 		if later, ok := readBatch(b, at, at); ok && later.entries > 0 {
-			return batch{}, fmt.Errorf("unreadable data at byte %d, with valid data after it at byte %d", whole.end, later.end)
+			return batch{}, fmt.Errorf("unreadable data at byte %d, with valid data after it at byte %d",
+				complete.end, later.end)
 		}
 	}
-	return whole, nil
+	return complete, nil
 }

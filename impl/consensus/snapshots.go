@@ -39,8 +39,8 @@ type snapshotStore struct {
 	dir string
 	log *slog.Logger
 
-	naming sync.Mutex // held while a snapshot gets its name; see localSnapshot
-	newest uint64     // the highest index of a named snapshot
+	renameMu sync.Mutex // held while a snapshot is renamed into place; see localSnapshot
+	newest   uint64     // the highest index of a renamed snapshot
 }
 
 const retainedSnapshots = 2
@@ -59,7 +59,8 @@ func openSnapshots(dir string, log *slog.Logger) (*snapshotStore, error) {
 			return nil, fmt.Errorf("remove an incomplete snapshot: %w", err)
 		}
 	}
-	// The newest snapshot may have kept its name only because a sync failed.
+	// The newest snapshot's name may not be durable: the process may have ended because the sync of its
+	// directory failed.
 	return s, system.SyncDir(dir)
 }
 
@@ -95,13 +96,13 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 	if err != nil {
 		return nil, err
 	}
-	k := &snapshotSink{store: s, id: meta.ID, index: index, file: f, sum: crc32.New(castagnoli())}
-	k.out = bufio.NewWriterSize(io.MultiWriter(f, k.sum), 1<<16)
+	sink := &snapshotSink{store: s, id: meta.ID, index: index, file: f, sum: crc32.New(castagnoli())}
+	sink.out = bufio.NewWriterSize(io.MultiWriter(f, sink.sum), 1<<16)
 	head := binary.BigEndian.AppendUint32([]byte(snapshotMagic), uint32(len(description)))
-	if _, err := k.out.Write(append(head, description...)); err != nil {
-		return nil, errors.Join(err, k.Cancel())
+	if _, err := sink.out.Write(append(head, description...)); err != nil {
+		return nil, errors.Join(err, sink.Cancel())
 	}
-	return k, nil
+	return sink, nil
 }
 
 type snapshotSink struct {
@@ -115,73 +116,75 @@ type snapshotSink struct {
 	size  uint64
 }
 
-func (k *snapshotSink) ID() string { return k.id }
+func (sink *snapshotSink) ID() string { return sink.id }
 
-func (k *snapshotSink) Write(p []byte) (int, error) {
-	n, err := k.out.Write(p)
-	k.size += uint64(n)
+func (sink *snapshotSink) Write(p []byte) (int, error) {
+	n, err := sink.out.Write(p)
+	sink.size += uint64(n)
 	return n, err
 }
 
-func (k *snapshotSink) path(suffix string) string { return path.Join(k.store.dir, k.id+suffix) }
+func (sink *snapshotSink) path(suffix string) string {
+	return path.Join(sink.store.dir, sink.id+suffix)
+}
 
-// Close makes the snapshot durable and gives it its name. After an error no file is left.
-func (k *snapshotSink) Close() error {
-	if k.file == nil {
+// Close makes the snapshot durable and gives it its final name. After an error no file is left.
+func (sink *snapshotSink) Close() error {
+	if sink.file == nil {
 		return nil
 	}
-	err := k.write()
+	err := sink.write()
 	if err == nil {
-		err = k.name()
+		err = sink.rename()
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("write snapshot %s: %w", k.id, err), k.Cancel())
+		return errors.Join(fmt.Errorf("write snapshot %s: %w", sink.id, err), sink.Cancel())
 	}
-	k.store.reap()
+	sink.store.reap()
 	return nil
 }
 
 // write completes the file and makes it durable.
-func (k *snapshotSink) write() error {
-	if err := k.out.Flush(); err != nil {
+func (sink *snapshotSink) write() error {
+	if err := sink.out.Flush(); err != nil {
 		return err
 	}
-	trailer := binary.BigEndian.AppendUint64(nil, k.size)
-	trailer = binary.BigEndian.AppendUint32(trailer, k.sum.Sum32())
-	if _, err := k.file.Write(trailer); err != nil {
+	trailer := binary.BigEndian.AppendUint64(nil, sink.size)
+	trailer = binary.BigEndian.AppendUint32(trailer, sink.sum.Sum32())
+	if _, err := sink.file.Write(trailer); err != nil {
 		return err
 	}
-	if err := k.file.Sync(); err != nil {
+	if err := sink.file.Sync(); err != nil {
 		return err
 	}
-	return k.file.Close()
+	return sink.file.Close()
 }
 
-// name gives the snapshot its name.
-func (k *snapshotSink) name() error {
-	s := k.store
-	s.naming.Lock()
-	if k.local == nil {
-		defer s.naming.Unlock()
-	} else if k.local.names = s; k.index < s.newest {
+// rename gives the snapshot its final name.
+func (sink *snapshotSink) rename() error {
+	s := sink.store
+	s.renameMu.Lock()
+	if sink.local == nil {
+		defer s.renameMu.Unlock()
+	} else if sink.local.locked = s; sink.index < s.newest {
 		return errSuperseded
 	}
-	if err := system.Rename(k.path(snapshotTemp), k.path(snapshotSuffix)); err != nil {
+	if err := system.Rename(sink.path(snapshotTemp), sink.path(snapshotSuffix)); err != nil {
 		return err
 	}
-	k.file = nil
-	s.newest = max(s.newest, k.index)
+	sink.file = nil
+	s.newest = max(s.newest, sink.index)
 	return system.SyncDir(s.dir)
 }
 
 // Cancel drops the snapshot.
-func (k *snapshotSink) Cancel() error {
-	if k.file == nil {
+func (sink *snapshotSink) Cancel() error {
+	if sink.file == nil {
 		return nil
 	}
-	_ = k.file.Close() // it may be closed already, and is removed next
-	k.file = nil
-	return os.Remove(k.path(snapshotTemp))
+	_ = sink.file.Close() // it may be closed already, and is removed next
+	sink.file = nil
+	return os.Remove(sink.path(snapshotTemp))
 }
 
 // reap removes all but the newest snapshots. A failure to remove one costs only disk space.
@@ -209,7 +212,7 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 			continue
 		}
 		list = append(list, meta)
-		_ = r.Close() // only read
+		_ = r.Close() // opened read-only
 	}
 	return list, nil
 }
@@ -218,18 +221,18 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 // not form a complete state. raft can do without a corrupt snapshot if the log continues from an
 // older one, or from the start, beyond it. check returns the newest intact snapshot, with index 0
 // if there is none.
-func (s *snapshotStore) check(first, last uint64) (whole raft.SnapshotMeta, err error) {
+func (s *snapshotStore) check(first, last uint64) (intact raft.SnapshotMeta, err error) {
 	names, err := s.names(snapshotSuffix)
 	if err != nil {
-		return whole, err
+		return intact, err
 	}
 	var lost uint64 // last entry of a corrupt newer snapshot
 	var corrupt error
 	for _, name := range names {
 		meta, r, err := s.Open(strings.TrimSuffix(name, snapshotSuffix))
 		if err == nil {
-			_ = r.Close() // only read
-			whole = *meta
+			_ = r.Close() // opened read-only
+			intact = *meta
 			break
 		}
 		if corrupt != nil {
@@ -237,16 +240,16 @@ func (s *snapshotStore) check(first, last uint64) (whole raft.SnapshotMeta, err 
 		}
 		corrupt = err
 		if _, err := fmt.Sscanf(name, "%x-%x", new(uint64), &lost); err != nil {
-			return whole, fmt.Errorf("%s: invalid snapshot name", path.Join(s.dir, name))
+			return intact, fmt.Errorf("%s: invalid snapshot name", path.Join(s.dir, name))
 		}
 	}
 	switch {
-	case corrupt != nil && (first == 0 || first > whole.Index+1 || last < lost):
-		return whole, corrupt
-	case first > whole.Index+1:
-		return whole, fmt.Errorf("%s holds no snapshot up to entry %d, where the log begins", s.dir, first)
+	case corrupt != nil && (first == 0 || first > intact.Index+1 || last < lost):
+		return intact, corrupt
+	case first > intact.Index+1:
+		return intact, fmt.Errorf("%s holds no snapshot up to entry %d, where the log begins", s.dir, first)
 	}
-	return whole, nil
+	return intact, nil
 }
 
 // Open implements raft.SnapshotStore. It verifies the whole file before it returns the first byte.
@@ -258,7 +261,7 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	}
 	meta, start, err := checkSnapshot(f)
 	if err != nil {
-		_ = f.Close() // only read
+		_ = f.Close() // opened read-only
 		return nil, nil, fmt.Errorf("%s is corrupt: %w", name, err)
 	}
 	state := io.NewSectionReader(f, start, meta.Size)

@@ -19,15 +19,15 @@ const (
 	minFreeBytes   = 1 << 20 // bytes that must be free
 )
 
-// Full reports whether an error means a full disk.
-func Full(err error) bool {
+// IsDiskFull reports whether an error means a full disk.
+func IsDiskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// Room checks for free space: it returns an error if the disk accepts no more data. Full distinguishes a lack
+// CheckFreeSpace returns an error if the disk accepts no more data. IsDiskFull distinguishes a lack
 // of space from other causes. (The log's own error does not: raft-wal begins its next file in the background,
 // and its caller gets another error.)
-func (n *Node) Room() (err error) {
+func (n *Node) CheckFreeSpace() (err error) {
 	c := n.config
 	name := path.Join(c.Dir, spaceProbeFile)
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
@@ -44,7 +44,7 @@ func (n *Node) Room() (err error) {
 // Reopen restarts the server's part after the Node was closed, with its former state. The stream
 // carries the connections from now on.
 func (n *Node) Reopen(stream raft.StreamLayer) (*Node, error) {
-	if err := n.Room(); err != nil {
+	if err := n.CheckFreeSpace(); err != nil {
 		return nil, err
 	}
 	c := n.config

@@ -10,22 +10,22 @@ import (
 )
 
 // state is the state machine, with the index of its last applied entry. raft's own applied index is
-// that of the last entry handed over.
+// that of the last entry that it has queued for the state machine.
 type state struct {
 	raft.FSM
-	changing sync.Mutex    // held while the state machine and index disagree
-	index    atomic.Uint64 // of the last applied entry, or of the snapshot
+	applyMu sync.Mutex    // held while the state machine and index disagree
+	index   atomic.Uint64 // of the last applied entry, or of the snapshot
 
 	// After a full disk, a server still has its state machine. raft begins with the snapshot and
-	// hands over the later entries again.
-	resumes bool
-	handed  uint64 // the index of the last entry handed over by raft
+	// delivers the later entries again.
+	resumes   bool
+	delivered uint64 // the index of the last entry that raft has delivered
 }
 
 // resume prepares for a raft that begins with a snapshot up to an index.
 func (s *state) resume(snapshot uint64) {
 	s.resumes = s.index.Load() > 0 && s.index.Load() >= snapshot
-	s.handed = snapshot
+	s.delivered = snapshot
 }
 
 var _ raft.BatchingFSM = (*state)(nil)
@@ -35,21 +35,21 @@ func (s *state) Apply(l *raft.Log) any { return s.ApplyBatch([]*raft.Log{l})[0] 
 
 // ApplyBatch implements raft.BatchingFSM. raft responds to the callers after it has returned.
 func (s *state) ApplyBatch(logs []*raft.Log) []any {
-	s.handed = logs[len(logs)-1].Index
-	known := 0
-	for known < len(logs) && logs[known].Index <= s.index.Load() {
-		known++
+	s.delivered = logs[len(logs)-1].Index
+	duplicates := 0
+	for duplicates < len(logs) && logs[duplicates].Index <= s.index.Load() {
+		duplicates++
 	}
-	if known == len(logs) {
-		return make([]any, known)
+	if duplicates == len(logs) {
+		return make([]any, duplicates)
 	}
-	return append(make([]any, known), s.apply(logs[known:])...)
+	return append(make([]any, duplicates), s.apply(logs[duplicates:])...)
 }
 
 // apply passes new entries to the state machine.
 func (s *state) apply(logs []*raft.Log) []any {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
 	defer s.index.Store(logs[len(logs)-1].Index)
 	if b, ok := s.FSM.(raft.BatchingFSM); ok {
 		return b.ApplyBatch(logs)
@@ -65,7 +65,7 @@ func (s *state) apply(logs []*raft.Log) []any {
 
 // Snapshot implements raft.FSM.
 func (s *state) Snapshot() (raft.FSMSnapshot, error) {
-	if s.handed < s.index.Load() {
+	if s.delivered < s.index.Load() {
 		return nil, raft.ErrNothingNewToSnapshot // the state is newer than raft assumes
 	}
 	from, err := s.FSM.Snapshot()
@@ -77,8 +77,8 @@ func (s *state) Snapshot() (raft.FSMSnapshot, error) {
 
 // Restore implements raft.FSM. It reads the index from the snapshot, which raft has wrapped.
 func (s *state) Restore(from io.ReadCloser) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
 	if err := s.FSM.Restore(from); err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func (s *state) Restore(from io.ReadCloser) error {
 		switch r := from.(type) {
 		case *snapshotReader:
 			s.index.Store(r.index)
-			s.handed = r.index
+			s.delivered = r.index
 			return nil
 		case raft.ReadCloserWrapper:
 			from = r.WrappedReadCloser()
@@ -99,14 +99,14 @@ func (s *state) Restore(from io.ReadCloser) error {
 // Capture calls f with the index of the last applied entry. No entry is applied until f returns, so
 // f should only take a reference to the state.
 func (n *Node) Capture(f func(index uint64)) {
-	n.state.changing.Lock()
-	defer n.state.changing.Unlock()
+	n.state.applyMu.Lock()
+	defer n.state.applyMu.Unlock()
 	f(n.state.index.Load())
 }
 
-// has reports whether the state machine has applied everything up to an index. Raft's own entries
+// hasApplied reports whether the state machine has applied everything up to an index. Raft's own entries
 // do not reach it.
-func (n *Node) has(index uint64) bool {
+func (n *Node) hasApplied(index uint64) bool {
 	at := n.state.index.Load()
 	if at >= index {
 		return true

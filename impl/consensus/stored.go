@@ -18,17 +18,17 @@ type stored struct {
 // load checks the stored state and determines this server's ID. It returns the newest snapshot and
 // the raft group.
 func (s *stored) load(c Config) (newest raft.SnapshotMeta, group []raft.Server, err error) {
-	held, err := s.checkLog(c.Dir)
+	contents, err := s.checkLog(c.Dir)
 	if err != nil {
 		return newest, nil, err
 	}
-	newest, err = s.snapshots.check(held.first, held.last)
+	newest, err = s.snapshots.check(contents.first, contents.last)
 	if err != nil {
 		return newest, nil, err
 	}
-	if err := s.dropOld(held.first, held.last, newest); err != nil {
+	if err := s.dropDivergedLog(contents.first, contents.last, newest); err != nil {
 		return newest, nil,
-			fmt.Errorf("the raft log in %s does not lead on from the snapshot, and cannot be dropped: %w", c.Dir, err)
+			fmt.Errorf("the raft log in %s does not continue from the snapshot, and cannot be dropped: %w", c.Dir, err)
 	}
 	if err := s.undoBootstrap(); err != nil {
 		return newest, nil, err
@@ -40,7 +40,7 @@ func (s *stored) load(c Config) (newest raft.SnapshotMeta, group []raft.Server, 
 	if err != nil {
 		return newest, nil, fmt.Errorf("the raft log in %s cannot be read: %w", c.Dir, err)
 	}
-	group = held.group
+	group = contents.group
 	if len(group) == 0 {
 		group = newest.Configuration.Servers
 	}
@@ -49,8 +49,8 @@ func (s *stored) load(c Config) (newest raft.SnapshotMeta, group []raft.Server, 
 
 // logContents is the content of the log.
 type logContents struct {
-	first, last uint64        // index; 0 and 0 of an empty log
-	group       []raft.Server // by the last entry about it; nil: none
+	first, last uint64        // indexes; both 0 for an empty log
+	group       []raft.Server // from the last configuration entry; nil: none
 }
 
 // checkLog reads the whole log once, so that a damaged segment is found at the start and not when
@@ -78,12 +78,12 @@ func (s *stored) checkLog(dir string) (h logContents, err error) {
 	return h, nil
 }
 
-// dropOld drops the log, with the entries from first to last, if it does not continue the newest
+// dropDivergedLog drops the log, with the entries from first to last, if it does not continue the newest
 // snapshot: if it ends earlier, or holds another entry in the place of the snapshot's last (section
 // 7 of the paper, steps 6 and 7 in figure 13). This happens if the process ended after a leader's
-// snapshot got its name and before the log was dropped. raft 1.8 does not check for it, and would
+// snapshot was renamed into place and before the log was dropped. raft 1.8 does not check for it, and would
 // append after a gap, which raft-wal refuses.
-func (s *stored) dropOld(first, last uint64, newest raft.SnapshotMeta) error {
+func (s *stored) dropDivergedLog(first, last uint64, newest raft.SnapshotMeta) error {
 	if last == 0 || first > newest.Index {
 		return nil
 	}
@@ -101,7 +101,7 @@ func (s *stored) dropOld(first, last uint64, newest raft.SnapshotMeta) error {
 
 // undoBootstrap removes an interrupted bootstrap. raft writes term 1 first and then the group, as
 // the first entry. A server with only the term would refuse to bootstrap again and would never join
-// a group. Elections begin with term 2, so no other server has heard of term 1.
+// a group. Elections begin with term 2, so no other server has seen term 1.
 func (s *stored) undoBootstrap() error {
 	last, err := s.log.LastIndex()
 	if err != nil {

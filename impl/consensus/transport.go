@@ -11,9 +11,9 @@ import (
 )
 
 // serialTransport makes raft handle heartbeats with all other messages. By default raft 1.8 handles them
-// beside its main goroutine, to stay quick while that waits for the disk. A heartbeat of an old
-// leader may then write its term while the main goroutine begins an election in the next one. That
-// sets the term back, in memory and on disk.
+// outside its main goroutine, to stay responsive while that waits for the disk. A heartbeat of an old
+// leader may then write its term while the main goroutine begins an election in the next one. That sets the
+// term back, in memory and on disk.
 //
 // serialTransport also carries the promises of contact.go.
 type serialTransport struct {
@@ -52,21 +52,21 @@ func (t serialTransport) listen() {
 		case <-t.stop:
 			return
 		case rpc := <-t.NetworkTransport.Consumer():
-			if err := errors.Join(t.node.log.firstErr(), t.refused(rpc)); err != nil && rpc.Reader == nil {
+			if err := errors.Join(t.node.log.firstErr(), t.admit(rpc)); err != nil && rpc.Reader == nil {
 				rpc.Respond(nil, err)
 				continue
 			}
 			switch c := rpc.Command.(type) {
 			case *raft.AppendEntriesRequest:
-				//lint:ignore SA1019 it is free, see encode
+				//lint:ignore SA1019 raft ignores the field, see encode
 				if p, ok := decodePromise(c.Leader); ok {
 					t.node.contact.handlePromise(c.Term, p, time.Now())
 				}
 				limitCommit(c)
-				t.node.skip(c)
+				t.node.trimCovered(c)
 			case *raft.InstallSnapshotRequest:
 				rpc.Reader = receivedSnapshot{rpc.Reader, t.node, c.LastLogIndex, c.LastLogTerm}
-				rpc.RespChan = t.content(rpc.RespChan)
+				rpc.RespChan = t.confirmCovered(rpc.RespChan)
 			}
 			select {
 			case t.inbox <- rpc:
@@ -91,7 +91,7 @@ func (t serialTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 		p.age = now.Sub(since)
 	}
 	message := *args // heartbeats reuse one request
-	//lint:ignore SA1019 it is free, see encode
+	//lint:ignore SA1019 raft ignores the field, see encode
 	message.Leader = p.encode()
 	if err := t.NetworkTransport.AppendEntries(id, target, &message, resp); err != nil {
 		return err

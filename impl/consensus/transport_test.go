@@ -15,7 +15,7 @@ func TestOnlyCurrentLeaderSendsSnapshots(t *testing.T) {
 	} {
 		serial := serialTransport{node: &Node{stored: stored{log: &guard{}}}}
 		if err := serial.InstallSnapshot("s3", "10.0.0.3:8300", &r, nil, nil); !errors.Is(err, errNoSnapshot) {
-			t.Errorf("%s: the error is %v", name, err)
+			t.Errorf("InstallSnapshot(%s) = %v, want errNoSnapshot", name, err)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"tribune/impl/system"
 )
 
-// vfs is raft-wal's view of the disk. Unlike its own, it works on Windows, and syncs the name of a file with its first
-// bytes.
+// vfs is raft-wal's view of the disk. Unlike its own, it works on Windows, and syncs the directory at the
+// first sync of a new file.
 type vfs struct{}
 
 var _ types.VFS = vfs{}
@@ -57,14 +57,14 @@ func (vfs) OpenWriter(dir, name string) (types.WritableFile, error) {
 	return os.OpenFile(path.Join(dir, name), os.O_RDWR, 0)
 }
 
-// segmentFile is a new file of the log. Its name becomes durable with its first bytes, and is not
+// segmentFile is a new file of the log. Its name becomes durable at its first Sync, and is not
 // relied on before.
 type segmentFile struct {
 	*os.File
 	dir string
 
-	mu    sync.Mutex
-	named bool
+	mu        sync.Mutex
+	dirSynced bool
 }
 
 func (s *segmentFile) Sync() error {
@@ -73,12 +73,12 @@ func (s *segmentFile) Sync() error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.named {
+	if s.dirSynced {
 		return nil
 	}
 	if err := system.SyncDir(s.dir); err != nil {
 		return err
 	}
-	s.named = true
+	s.dirSynced = true
 	return nil
 }

@@ -23,7 +23,7 @@ import (
 
 const (
 	coordinates = "coordinates"
-	gone        = "coordinates gone" // the index for nodes without coordinates
+	removals    = "coordinates gone" // the index for nodes without coordinates
 )
 
 // indexName returns the name of one node's index.
@@ -35,8 +35,8 @@ type row struct {
 	api.NodeCoordinate
 }
 
-// of returns the common prefix of a node's keys.
-func of(node string) string { return node + "\x00" }
+// keyPrefix returns the common prefix of a node's keys.
+func keyPrefix(node string) string { return node + "\x00" }
 
 // Tables returns the schema of this package's table.
 func Tables() []*memdb.TableSchema {
@@ -80,8 +80,8 @@ func Distance(a, b []api.NodeCoordinate) time.Duration {
 
 // Put stores the coordinate of a node.
 func Put(tx *store.Txn, index uint64, c api.NodeCoordinate) error {
-	if err := tx.Insert(coordinates, &row{of(c.Node) + c.Segment, c}); err != nil {
-		return fmt.Errorf("coordinate: store that of %q: %w", c.Node, err)
+	if err := tx.Insert(coordinates, &row{keyPrefix(c.Node) + c.Segment, c}); err != nil {
+		return fmt.Errorf("coordinate: store the coordinate of %q: %w", c.Node, err)
 	}
 	if err := tx.SetIndex(indexName(c.Node), index); err != nil {
 		return err
@@ -91,19 +91,19 @@ func Put(tx *store.Txn, index uint64, c api.NodeCoordinate) error {
 
 // Forget removes the coordinates of a node.
 func Forget(tx *store.Txn, index uint64, node string) error {
-	found, err := list(tx, of(node))
+	found, err := list(tx, keyPrefix(node))
 	if err != nil || len(found) == 0 {
 		return err
 	}
 	for _, c := range found {
-		if err := tx.Delete(coordinates, &row{of(c.Node) + c.Segment, c}); err != nil {
-			return fmt.Errorf("coordinate: remove that of %q: %w", node, err)
+		if err := tx.Delete(coordinates, &row{keyPrefix(c.Node) + c.Segment, c}); err != nil {
+			return fmt.Errorf("coordinate: remove the coordinate of %q: %w", node, err)
 		}
 	}
 	if err := tx.DropIndex(indexName(node)); err != nil {
 		return err
 	}
-	if err := tx.SetIndex(gone, index); err != nil {
+	if err := tx.SetIndex(removals, index); err != nil {
 		return err
 	}
 	return tx.SetIndex(coordinates, index)
@@ -136,7 +136,7 @@ func Nodes(tx *store.Txn, ws store.WatchSet) (uint64, []api.NodeCoordinate, erro
 func Node(tx *store.Txn, ws store.WatchSet, node string) (uint64, []api.NodeCoordinate, error) {
 	index, err := tx.Watch(ws, indexName(node))
 	if err == nil && index == 0 {
-		index, err = tx.Index(gone)
+		index, err = tx.Index(removals)
 	}
 	if err != nil {
 		return 0, nil, err
@@ -146,14 +146,14 @@ func Node(tx *store.Txn, ws store.WatchSet, node string) (uint64, []api.NodeCoor
 }
 
 // Find lists the coordinates of a node, without an index.
-func Find(tx *store.Txn, node string) ([]api.NodeCoordinate, error) { return list(tx, of(node)) }
+func Find(tx *store.Txn, node string) ([]api.NodeCoordinate, error) { return list(tx, keyPrefix(node)) }
 
 // Dump is the complete content of the table, sorted by node.
 type Dump struct {
 	Coordinates []api.NodeCoordinate
 	Indexes     []uint64 // of the node of each coordinate, for blocking queries
 	Index       uint64
-	Gone        uint64
+	Gone        uint64 // index of the last removal of a node's coordinates
 }
 
 // Export returns the content of the table.
@@ -167,7 +167,7 @@ func Export(tx *store.Txn) (Dump, error) {
 		}
 	}
 	if err == nil {
-		d.Gone, err = tx.Index(gone)
+		d.Gone, err = tx.Index(removals)
 	}
 	return d, err
 }
@@ -182,7 +182,7 @@ func Import(tx *store.Txn, d Dump) error {
 			return err
 		}
 	}
-	if err := tx.SetIndex(gone, d.Gone); err != nil {
+	if err := tx.SetIndex(removals, d.Gone); err != nil {
 		return err
 	}
 	return tx.SetIndex(coordinates, d.Index)

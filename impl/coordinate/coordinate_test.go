@@ -30,18 +30,18 @@ func TestInvalidCoordinates(t *testing.T) {
 		c    *api.Coordinate
 		want string
 	}{
-		{"one", at(1), ""},
+		{"valid", at(1), ""},
 		{"none", nil, "invalid coordinate"},
 		{"not a number", changed(func(c *api.Coordinate) { c.Vec[3] = math.NaN() }), "invalid coordinate"},
-		{"an endless height", changed(func(c *api.Coordinate) { c.Height = math.Inf(1) }), "invalid coordinate"},
-		{"an endless adjustment", changed(func(c *api.Coordinate) { c.Adjustment = math.Inf(-1) }), "invalid coordinate"},
+		{"an infinite height", changed(func(c *api.Coordinate) { c.Height = math.Inf(1) }), "invalid coordinate"},
+		{"an infinite adjustment", changed(func(c *api.Coordinate) { c.Adjustment = math.Inf(-1) }), "invalid coordinate"},
 		{"an error that is not a number", changed(func(c *api.Coordinate) { c.Error = math.NaN() }), "invalid coordinate"},
 		{"too few dimensions", changed(func(c *api.Coordinate) { c.Vec = c.Vec[:7] }), "incompatible coordinate"},
 		{"no dimensions", &api.Coordinate{}, "incompatible coordinate"},
 		{"too many dimensions", changed(func(c *api.Coordinate) { c.Vec = append(c.Vec, 0) }), "incompatible coordinate"},
 	} {
 		if err := coordinate.Check(c.c); c.want == "" && err != nil || c.want != "" && (err == nil || err.Error() != c.want) {
-			t.Errorf("%s: %v, want %q", c.what, err, c.want)
+			t.Errorf("%s: Check() = %v, want %q", c.what, err, c.want)
 		}
 	}
 }
@@ -61,16 +61,16 @@ func TestDistance(t *testing.T) {
 	}{
 		{"along an axis", list(in("", at(1))), list(in("", at(11))), 10 * time.Millisecond},
 		{"with heights", list(in("", at(1))), list(in("", high)), 4 * time.Millisecond},
-		{"nowhere", list(in("", at(1))), nil, coordinate.Unknown},
+		{"no coordinate", list(in("", at(1))), nil, coordinate.Unknown},
 		{"other segments", list(in("a", at(1))), list(in("b", at(2))), coordinate.Unknown},
 		{"the shared segment", list(in("a", at(1)), in("b", at(5))), list(in("b", at(7)), in("c", at(1))),
 			2 * time.Millisecond},
-		{"none in it", list(in("", nil)), list(in("", at(1))), coordinate.Unknown},
+		{"nil coordinate", list(in("", nil)), list(in("", at(1))), coordinate.Unknown},
 		{"other dimensions", list(in("", at(1))), list(in("", &api.Coordinate{Vec: []float64{1}})), coordinate.Unknown},
 		{"more than a time.Duration", list(in("", at(1))), list(in("", huge)), coordinate.Unknown},
 	} {
 		if got := coordinate.Distance(c.a, c.b); got.Round(time.Microsecond) != c.want.Round(time.Microsecond) {
-			t.Errorf("%s: %v, want %v", c.what, got, c.want)
+			t.Errorf("%s: Distance() = %v, want %v", c.what, got, c.want)
 		}
 	}
 }
@@ -91,25 +91,25 @@ func woken(ws store.WatchSet) bool {
 // snapshot.
 func TestTableEqualsMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := fresh(t)
+		s := newStore(t)
 		model := map[string]float64{}
-		last, gone := uint64(0), uint64(0)
-		moved := map[string]uint64{}
+		last, removed := uint64(0), uint64(0)
+		modified := map[string]uint64{}
 		for index := range uint64(rapid.IntRange(1, 30).Draw(t, "steps")) {
 			node := rapid.SampledFrom([]string{"a", "A", "ab", "b"}).Draw(t, "node")
 			tx := s.Write()
 			_, known := model[strings.ToLower(node)]
 			if rapid.Bool().Draw(t, "put") {
 				ms := float64(rapid.IntRange(0, 9).Draw(t, "ms"))
-				ok(t, coordinate.Put(tx, index+1, api.NodeCoordinate{Node: node, Coord: at(ms)}))
+				must(t, coordinate.Put(tx, index+1, api.NodeCoordinate{Node: node, Coord: at(ms)}))
 				model[strings.ToLower(node)] = ms
 				last = index + 1
-				moved[strings.ToLower(node)] = index + 1
+				modified[strings.ToLower(node)] = index + 1
 			} else {
-				ok(t, coordinate.Forget(tx, index+1, node))
+				must(t, coordinate.Forget(tx, index+1, node))
 				delete(model, strings.ToLower(node))
 				if known {
-					last, gone = index+1, index+1
+					last, removed = index+1, index+1
 				}
 			}
 			others := map[string]store.WatchSet{}
@@ -117,7 +117,7 @@ func TestTableEqualsMap(t *testing.T) {
 				if !strings.EqualFold(node, other) {
 					others[other] = store.WatchSet{}
 					_, _, err := coordinate.Node(s.Read(), others[other], other)
-					ok(t, err)
+					must(t, err)
 				}
 			}
 			tx.Commit()
@@ -128,20 +128,20 @@ func TestTableEqualsMap(t *testing.T) {
 			}
 		}
 		dump, err := coordinate.Export(s.Read())
-		ok(t, err)
-		restored := fresh(t)
+		must(t, err)
+		restored := newStore(t)
 		tx := restored.Write()
-		ok(t, coordinate.Import(tx, dump))
+		must(t, coordinate.Import(tx, dump))
 		tx.Commit()
 		for _, s := range []*store.Store{s, restored} {
 			index, all, err := coordinate.Nodes(s.Read(), nil)
-			if ok(t, err); index != last || len(all) != len(model) {
-				t.Fatalf("at %d %v, want at %d %v", index, all, last, model)
+			if must(t, err); index != last || len(all) != len(model) {
+				t.Fatalf("Nodes() = index %d, %v; want index %d, %v", index, all, last, model)
 			}
 			for _, node := range []string{"a", "ab", "b"} {
-				want := gone
+				want := removed
 				if _, known := model[node]; known {
-					want = moved[node]
+					want = modified[node]
 				}
 				if got, _, err := coordinate.Node(s.Read(), nil, node); err != nil || got != want {
 					t.Fatalf("the index of %s is %d, %v; want %d", node, got, err, want)
@@ -149,22 +149,22 @@ func TestTableEqualsMap(t *testing.T) {
 			}
 			for _, c := range all {
 				_, one, err := coordinate.Node(s.Read(), nil, strings.ToUpper(c.Node))
-				if ok(t, err); fmt.Sprint(one) != fmt.Sprint([]api.NodeCoordinate{c}) ||
+				if must(t, err); fmt.Sprint(one) != fmt.Sprint([]api.NodeCoordinate{c}) ||
 					c.Coord.Vec[0] != model[strings.ToLower(c.Node)]/1000 {
-					t.Fatalf("%v, alone %v, want %v", c, one, model)
+					t.Fatalf("Nodes() has %v and Node() = %v; want both to match %v", c, one, model)
 				}
 			}
 		}
 	})
 }
 
-func fresh(t *rapid.T) *store.Store {
+func newStore(t *rapid.T) *store.Store {
 	s, err := store.New(coordinate.Tables()...)
-	ok(t, err)
+	must(t, err)
 	return s
 }
 
-func ok(t *rapid.T, err error) {
+func must(t *rapid.T, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}

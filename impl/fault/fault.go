@@ -23,7 +23,7 @@ const (
 	Unavailable Kind = 7  // the server could not be reached; nothing was done
 	Unknown     Kind = 8  // no response: the request may or may not have taken effect
 	Busy        Kind = 9  // over a limit; nothing was done
-	Later       Kind = 10 // the same, and no other server could help
+	Later       Kind = 10 // like Busy, but no other server can serve the request either: retry later
 )
 
 // Texts that clients match on.
@@ -87,7 +87,7 @@ func All(err error) []error {
 		return nil
 	}
 	joined, ok := err.(interface{ Unwrap() []error })
-	if !ok || err.Error() != errors.Join(joined.Unwrap()...).Error() { // fmt.Errorf wraps several, too
+	if !ok || err.Error() != errors.Join(joined.Unwrap()...).Error() { // fmt.Errorf can also wrap several errors
 		return []error{err}
 	}
 	var all []error

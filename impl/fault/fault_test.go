@@ -27,10 +27,10 @@ func TestOf(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := fault.Of(c.err); got != c.want {
-				t.Errorf("kind %v, want %v", got, c.want)
+				t.Errorf("Of() = %v, want %v", got, c.want)
 			}
 			if c.err != nil && c.err.Error() != c.text {
-				t.Errorf("text %q, want %q", c.err, c.text)
+				t.Errorf("Error() = %q, want %q", c.err, c.text)
 			}
 		})
 	}
@@ -52,11 +52,11 @@ func TestKinds(t *testing.T) {
 	seen := map[string]bool{}
 	for k := fault.Internal; k <= fault.Later; k++ {
 		if !k.Valid() || k.String() == "" || seen[k.String()] {
-			t.Errorf("kind %d: valid %v, name %q", uint8(k), k.Valid(), k)
+			t.Errorf("kind %d: valid %v, name %q; want a valid kind with a unique name", uint8(k), k.Valid(), k)
 		}
 		seen[k.String()] = true
 	}
 	if beyond := fault.Later + 1; beyond.Valid() {
-		t.Errorf("%v is taken for a kind", beyond)
+		t.Errorf("%v: Valid() = true, want false", beyond)
 	}
 }

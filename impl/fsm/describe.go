@@ -68,7 +68,7 @@ func describe(t Type, d *codec.Decoder) (string, error) {
 	case RegisterType:
 		var r api.RegisterRequest
 		err := d.Decode(&r)
-		return registration(r), err
+		return describeRegistration(r), err
 	case DeregisterType:
 		var r api.DeregisterRequest
 		err := d.Decode(&r)
@@ -76,7 +76,7 @@ func describe(t Type, d *codec.Decoder) (string, error) {
 	case KVSType:
 		var r api.KVApplyRequest
 		err := d.Decode(&r)
-		return write(r), err
+		return describeWrite(r), err
 	case SessionType:
 		var r api.SessionApplyRequest
 		err := d.Decode(&r)
@@ -117,7 +117,7 @@ func describe(t Type, d *codec.Decoder) (string, error) {
 	return "", nil
 }
 
-func registration(r api.RegisterRequest) string {
+func describeRegistration(r api.RegisterRequest) string {
 	parts := []string{r.Node}
 	if r.Service != nil {
 		parts = append(parts, named("service", r.Service.ID))
@@ -132,7 +132,7 @@ func registration(r api.RegisterRequest) string {
 	return join(parts...)
 }
 
-func write(r api.KVApplyRequest) string {
+func describeWrite(r api.KVApplyRequest) string {
 	text := join(string(r.Op), r.Entry.Key)
 	if r.Op == api.KVCAS || r.Op == api.KVDeleteCAS {
 		text += fmt.Sprintf(" if at %d", r.Entry.ModifyIndex)
@@ -148,11 +148,11 @@ func named(what, name string) string {
 }
 
 func join(parts ...string) string {
-	var there []string
+	var nonEmpty []string
 	for _, p := range parts {
 		if p != "" {
-			there = append(there, p)
+			nonEmpty = append(nonEmpty, p)
 		}
 	}
-	return strings.Join(there, " ")
+	return strings.Join(nonEmpty, " ")
 }

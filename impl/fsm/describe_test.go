@@ -39,7 +39,7 @@ func TestDescribe(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := fsm.Describe(b); got != want {
-			t.Errorf("%q is described as %q", want, got)
+			t.Errorf("Describe() = %q, want %q", got, want)
 		}
 	}
 	if got := fsm.Describe(nil); got != "empty" {

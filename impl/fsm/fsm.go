@@ -66,34 +66,36 @@ type rule func(f *FSM, tx *store.Txn, index uint64, body []byte) any
 
 // FSM is the replicated state machine. It implements raft.BatchingFSM.
 type FSM struct {
-	store  *store.Store
-	handle *codec.MsgpackHandle
-	coders *pack.Codec // with this handle
-	rules  map[Type]rule
-	log    *slog.Logger
-	freed  func(key string, delay time.Duration)
-	lost   []lostLock    // by commands that are not committed to the store yet
-	stamp  time.Time     // when the leader appended those commands
-	offset atomic.Uint64 // copy of restore.Record.Offset
+	store        *store.Store
+	handle       *codec.MsgpackHandle
+	coders       *pack.Codec // with this handle
+	rules        map[Type]rule
+	log          *slog.Logger
+	setLockDelay func(key string, delay time.Duration)
+	delayChanges []delayChange // made by commands that are not committed to the store yet
+	stamp        time.Time     // when the leader appended those commands
+	offset       atomic.Uint64 // copy of restore.Record.Offset
 }
 
-// taken ends the lock-delay of a newly locked key. A server that applies old commands starts delays
+// endLockDelay ends the lock-delay of a newly locked key. A server that applies old commands starts delays
 // that have already ended.
-func (f *FSM) taken(key string) { f.lost = append(f.lost, lostLock{key: key}) }
+func (f *FSM) endLockDelay(key string) {
+	f.delayChanges = append(f.delayChanges, delayChange{key: key})
+}
 
-// lostLock is a key whose lock was lost at the end of a session, or a newly locked key, which has
-// no delay.
-type lostLock struct {
+// delayChange starts the lock-delay of a key whose session has ended, or, with a zero delay, ends that of a
+// newly locked key.
+type delayChange struct {
 	key   string
 	delay time.Duration
 }
 
 var _ raft.BatchingFSM = (*FSM)(nil)
 
-// New returns a state machine with an empty store. It calls freed for each key that loses its lock
+// New returns a state machine with an empty store. It calls setLockDelay for each key that loses its lock
 // at the end of a session, with the session's lock-delay, and with zero for each newly locked key.
 // Lock-delays are not part of the replicated state: each server measures them by its own clock.
-func New(log *slog.Logger, freed func(key string, delay time.Duration)) (*FSM, error) {
+func New(log *slog.Logger, setLockDelay func(key string, delay time.Duration)) (*FSM, error) {
 	s, err := newStore()
 	if err != nil {
 		return nil, err
@@ -109,7 +111,7 @@ func New(log *slog.Logger, freed func(key string, delay time.Duration)) (*FSM, e
 			ACLType: aclRule(aclstate.Apply), ACLBootstrapType: aclRule(aclstate.ApplyBootstrap),
 			ACLBatchType: applyACLBatch,
 		},
-		log: log, freed: freed,
+		log: log, setLockDelay: setLockDelay,
 	}, nil
 }
 
@@ -203,12 +205,12 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 }
 
 // commit reports lost locks and then makes the changes visible, so that a client that sees a free
-// lock also meets its lock-delay.
+// lock is also subject to its lock-delay.
 func (f *FSM) commit(tx *store.Txn) {
-	for _, l := range f.lost {
-		f.freed(l.key, l.delay)
+	for _, l := range f.delayChanges {
+		f.setLockDelay(l.key, l.delay)
 	}
-	f.lost = nil
+	f.delayChanges = nil
 	if err := since.Record(tx, f.stamp); err != nil {
 		f.log.Error("could not record the times of changes", "error", err)
 	}

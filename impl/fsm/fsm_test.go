@@ -132,12 +132,12 @@ func TestBatchSizeDoesNotMatter(t *testing.T) {
 		for rest := logs; len(rest) > 0; {
 			n := rapid.IntRange(1, len(rest)).Draw(t, "batch")
 			if responses := many.ApplyBatch(rest[:n]); len(responses) != n {
-				t.Fatalf("%d commands have %d responses", n, len(responses))
+				t.Fatalf("ApplyBatch() of %d commands returned %d responses", n, len(responses))
 			}
 			rest = rest[n:]
 		}
 		if digest(t, one) != digest(t, many) {
-			t.Fatal("the states differ")
+			t.Fatal("the state after ApplyBatch() differs from the state after Apply()")
 		}
 	})
 }
@@ -155,7 +155,7 @@ func TestRefusedCommandChangesNothing(t *testing.T) {
 				refused = len(txn.Errors) > 0
 			}
 			if refused && before != after {
-				t.Fatalf("%+v, and the state is another one", response)
+				t.Fatalf("Apply() = %+v, but the state changed", response)
 			}
 			before = after
 		}
@@ -185,7 +185,7 @@ func TestSnapshotAndRestore(t *testing.T) {
 			t.Fatal(err)
 		}
 		if digest(t, other) != want {
-			t.Fatal("the restored state is another one")
+			t.Fatal("the restored state differs from the state at Snapshot()")
 		}
 	})
 }
@@ -196,10 +196,10 @@ func TestDamagedSnapshot(t *testing.T) {
 	want := digest(t, f)
 	for _, text := range []string{"", "tribune", "tribune state 3\n\x80", "tribune state 1\n", "tribune state 1\n\xc1\xc1"} {
 		if err := f.Restore(io.NopCloser(strings.NewReader(text))); err == nil {
-			t.Errorf("%q is taken for a snapshot", text)
+			t.Errorf("Restore(%q) succeeded, want an error", text)
 		}
 		if digest(t, f) != want {
-			t.Errorf("%q changed the state", text)
+			t.Errorf("Restore(%q) changed the state", text)
 		}
 	}
 }
@@ -247,7 +247,7 @@ func TestUnknownCommandType(t *testing.T) {
 	}
 	defer func() {
 		if recover() == nil {
-			t.Error("an unknown command was passed over")
+			t.Error("Apply() of an unknown command returned, want a panic")
 		}
 	}()
 	f.Apply(&raft.Log{Index: 2, Type: raft.LogCommand, Data: []byte{100}})
@@ -262,15 +262,15 @@ func TestReapTombstones(t *testing.T) {
 		t.Fatal(err)
 	}
 	if last, _ := kv.LastReapable(f.Store().Read()); last != 2 {
-		t.Errorf("the last tombstone is that of %d", last)
+		t.Errorf("LastReapable() = %d, want 2", last)
 	}
 	f.Apply(&raft.Log{Index: 3, Type: raft.LogCommand, Data: b})
 	if last, _ := kv.LastReapable(f.Store().Read()); last != 0 {
-		t.Errorf("after the reap there is a tombstone of %d", last)
+		t.Errorf("LastReapable() after reaping = %d, want 0", last)
 	}
 }
 
-// TestQueryEndsWithSession: the session ends with a check of its node.
+// TestQueryEndsWithSession: the session ends when a check of its node turns critical.
 func TestQueryEndsWithSession(t *testing.T) {
 	f := newFSM(t)
 	index := uint64(0)
@@ -288,7 +288,7 @@ func TestQueryEndsWithSession(t *testing.T) {
 	create := api.QueryApplyRequest{Op: api.QueryCreate, Query: api.PreparedQuery{ID: "q", Session: "s",
 		Service: api.ServiceQuery{Service: "web"}}}
 	if err, _ := do(fsm.QueryType, create).(error); err == nil || err.Error() != `raft apply failed: invalid session "s"` {
-		t.Errorf("a query of a session that is not there: %v", err)
+		t.Errorf("creating a query with an unknown session = %v, want \"invalid session\"", err)
 	}
 	for _, response := range []any{
 		do(fsm.RegisterType, check(api.HealthPassing)),
@@ -305,7 +305,7 @@ func TestQueryEndsWithSession(t *testing.T) {
 	}
 	do(fsm.RegisterType, check(api.HealthCritical))
 	if q, err := query.Resolve(f.Store().Read(), "q"); q != nil || err != nil {
-		t.Errorf("after the session ended: %+v, %v", q, err)
+		t.Errorf("Resolve(q) after the session ended = %+v, %v; want nil", q, err)
 	}
 }
 
@@ -316,16 +316,16 @@ func FuzzApply(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if len(b) > 0 && b[0]&^byte(fsm.IgnoreUnknown) != byte(fsm.KVSType) &&
 			b[0]&^byte(fsm.IgnoreUnknown) != byte(fsm.TombstoneType) {
-			return // stops the server, see above
+			return // an unknown type panics, see TestUnknownCommandType
 		}
 		newFSM(t).Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: b})
 	})
 }
 
 func TestNewLockEndsLockDelay(t *testing.T) {
-	told := []string{}
+	reported := []string{}
 	f, err := fsm.New(slog.New(slog.DiscardHandler), func(key string, delay time.Duration) {
-		told = append(told, key+" "+delay.String())
+		reported = append(reported, key+" "+delay.String())
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -354,7 +354,7 @@ func TestNewLockEndsLockDelay(t *testing.T) {
 	apply(fsm.SessionType, api.SessionApplyRequest{Op: api.SessionCreate, Session: api.Session{ID: "s3", Node: "n"}})
 	apply(fsm.TxnType, api.TxnRequest{AsOf: index,
 		Ops: []api.TxnOp{{KV: &api.TxnKVOp{Verb: api.TxnLock, Key: "k", Session: "s3"}}}})
-	if got := strings.Join(told, ", "); got != "k 0s, k 1s, k 0s, k 1s, k 0s" {
+	if got := strings.Join(reported, ", "); got != "k 0s, k 1s, k 0s, k 1s, k 0s" {
 		t.Errorf("reported lock delays = %q, want 0s, 1s, 0s, 1s, 0s for k", got)
 	}
 }

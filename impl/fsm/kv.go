@@ -17,21 +17,21 @@ func applyKVS(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 	}
 	if r.Op == api.KVLock {
 		if err := sessionExists(tx, r.Entry.Session); err != nil {
-			return refused(err)
+			return applyFailed(err)
 		}
 	}
 	ok, err := kv.Apply(tx, index, r)
 	if err != nil {
-		return refused(err)
+		return applyFailed(err)
 	}
 	if ok && r.Op == api.KVLock {
-		f.taken(r.Entry.Key)
+		f.endLockDelay(r.Entry.Key)
 	}
 	return ok
 }
 
-// refused returns Consul's error for a refused write of a key or a prepared query.
-func refused(err error) error { return fmt.Errorf("raft apply failed: %w", err) }
+// applyFailed returns Consul's error for a refused write of a key or a prepared query.
+func applyFailed(err error) error { return fmt.Errorf("raft apply failed: %w", err) }
 
 func reapTombstones(f *FSM, tx *store.Txn, _ uint64, body []byte) any {
 	var r ReapRequest

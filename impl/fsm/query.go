@@ -25,7 +25,7 @@ func applyQuery(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 	case errors.Is(err, query.ErrUnknown):
 		return err
 	case err != nil:
-		return refused(err)
+		return applyFailed(err)
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
 	}
 	index := max(f.StateIndex(raftIndex), c.Index+1)
 	next.Restore = restore.Status{Last: restore.Record{ID: c.ID, Index: index, Offset: index - raftIndex, Grace: c.Grace}}
-	// Lock requests carry the index of the sessions, to show which lost locks the leader knew of.
+	// Lock requests carry the index of the sessions, which shows whether the leader had seen a lock being lost.
 	next.Sessions.Index = index
 	lockDelays := map[string]time.Duration{}
 	for _, s := range old.Sessions.Sessions {
@@ -82,7 +82,7 @@ func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
 			return err
 		}
 		for _, l := range slices.Concat(next.KV.Freed, lost) {
-			f.freed(l.Key, l.Delay)
+			f.setLockDelay(l.Key, l.Delay)
 		}
 		f.offset.Store(next.Restore.Last.Offset)
 		return nil

@@ -145,7 +145,7 @@ func TestInterruptedRestoreChangesNothing(t *testing.T) {
 	}
 }
 
-func TestRestoreKeepsPromisesToLockHolders(t *testing.T) {
+func TestRestoreKeepsLockGuarantees(t *testing.T) {
 	r := newReplica(t)
 	r.apply(fsm.RegisterType, api.RegisterRequest{Node: "n", Address: "10.0.0.1"})
 	r.apply(fsm.SessionType, api.SessionApplyRequest{

@@ -19,22 +19,22 @@ func applySession(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 	var err error
 	switch r.Op {
 	case api.SessionCreate:
-		if err = catalog.Support(tx, r.Session.Node, needed(r.Session)); err == nil {
+		if err = catalog.CheckRequirements(tx, r.Session.Node, requiredChecks(r.Session)); err == nil {
 			err = session.Create(tx, index, r.Session)
 		}
 	case api.SessionDestroy:
-		err = f.end(tx, index, r.Session.ID)
+		err = f.endSession(tx, index, r.Session.ID)
 	default:
 		err = fmt.Errorf("unknown session operation %q", r.Op)
 	}
 	if err != nil {
-		return fmt.Errorf("apply failed: %w", err) // Consul's words
+		return fmt.Errorf("apply failed: %w", err) // Consul's text
 	}
 	return nil
 }
 
-// needed returns the checks that a session depends on.
-func needed(s api.Session) []string {
+// requiredChecks returns the checks that a session depends on.
+func requiredChecks(s api.Session) []string {
 	ids := append([]string{}, s.NodeChecks...)
 	for _, c := range s.ServiceChecks {
 		ids = append(ids, c.ID)
@@ -54,10 +54,10 @@ func (f *FSM) endSessionsOf(tx *store.Txn, index uint64, nodes ...string) error 
 			return err
 		}
 		for _, s := range found {
-			if catalog.Support(tx, node, needed(s)) == nil {
+			if catalog.CheckRequirements(tx, node, requiredChecks(s)) == nil {
 				continue
 			}
-			if err := f.end(tx, index, s.ID); err != nil {
+			if err := f.endSession(tx, index, s.ID); err != nil {
 				return err
 			}
 		}
@@ -65,8 +65,8 @@ func (f *FSM) endSessionsOf(tx *store.Txn, index uint64, nodes ...string) error 
 	return nil
 }
 
-// end ends a session, with its prepared queries and its locks.
-func (f *FSM) end(tx *store.Txn, index uint64, id string) error {
+// endSession ends a session, with its prepared queries and its locks.
+func (f *FSM) endSession(tx *store.Txn, index uint64, id string) error {
 	s, err := session.End(tx, index, id)
 	if err != nil || s == nil {
 		return err
@@ -76,13 +76,13 @@ func (f *FSM) end(tx *store.Txn, index uint64, id string) error {
 	}
 	keys, err := kv.EndLocks(tx, index, *s)
 	for _, key := range keys {
-		f.lost = append(f.lost, lostLock{key, s.LockDelay})
+		f.delayChanges = append(f.delayChanges, delayChange{key, s.LockDelay})
 	}
 	return err
 }
 
-// sessionExists returns an error if the session for a lock or a prepared query does not exist. Three commands call it:
-// KVS, PreparedQuery, and Txn in txn.go.
+// sessionExists returns an error if the session for a lock or a prepared query does not exist. It is used
+// by KVSType, QueryType and TxnType commands.
 func sessionExists(tx *store.Txn, id string) error {
 	if id == "" {
 		return nil // optional for queries; package kv refuses locks without a session

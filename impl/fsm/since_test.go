@@ -29,7 +29,7 @@ func TestTimesOfChanges(t *testing.T) {
 		name    string
 		command fsm.Type
 		request any
-		want    []int64 // of the check, the lock and the session, as far as they exist
+		want    []int64 // of the check, the lock and the session, if they exist
 	}{
 		{"new check", fsm.RegisterType, check("passing", ""), []int64{1}},
 		{"new status", fsm.RegisterType, check("critical", "a"), []int64{2}},
@@ -42,7 +42,7 @@ func TestTimesOfChanges(t *testing.T) {
 		{"deletion of the tree", fsm.KVSType, write(api.KVDeleteTree, ""), []int64{2, 4}},
 		{"deletion of the node", fsm.DeregisterType, api.DeregisterRequest{Node: "n"}, nil},
 	} {
-		f, restored, timeless := newFSM(t), newFSM(t), newFSM(t)
+		f, restored, withoutTimes := newFSM(t), newFSM(t), newFSM(t)
 		data, err := f.Encode(step.command, step.request)
 		if err != nil {
 			t.Fatal(err)
@@ -50,7 +50,7 @@ func TestTimesOfChanges(t *testing.T) {
 		stamped = append(stamped, &raft.Log{Index: uint64(i + 1), Data: data, AppendedAt: time.Unix(int64(i+1), 0)})
 		unstamped = append(unstamped, &raft.Log{Index: uint64(i + 1), Data: data})
 		f.ApplyBatch(stamped)
-		timeless.ApplyBatch(unstamped)
+		withoutTimes.ApplyBatch(unstamped)
 
 		var saved sink
 		snapshot, err := f.Snapshot()
@@ -72,7 +72,7 @@ func TestTimesOfChanges(t *testing.T) {
 			t.Errorf("after %s and a snapshot: times = %v, %v; want %v", step.name, got, err, step.want)
 		}
 		with, _ := f.Digest()
-		if without, err := timeless.Digest(); err != nil || with != without {
+		if without, err := withoutTimes.Digest(); err != nil || with != without {
 			t.Errorf("after %s: digest without times = %s, %v; want %s", step.name, without, err, with)
 		}
 	}

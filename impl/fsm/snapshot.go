@@ -90,7 +90,7 @@ func (f *FSM) load(tx *store.Txn, from io.Reader) error {
 		return err
 	}
 	for _, lost := range s.KV.Freed {
-		f.freed(lost.Key, lost.Delay)
+		f.setLockDelay(lost.Key, lost.Delay)
 	}
 	f.offset.Store(s.Restore.Last.Offset)
 	return nil

@@ -18,44 +18,46 @@ func (f *FSM) applyTxn(index uint64, body []byte) any {
 	}
 	tx := f.store.Write()
 	defer tx.Abort()
-	a := f.steps(tx, index, r.Ops, r.AsOf)
-	if len(a.Errors) > 0 {
-		f.lost = nil
-		return a
+	resp := f.applyOps(tx, index, r.Ops, r.AsOf)
+	if len(resp.Errors) > 0 {
+		f.delayChanges = nil
+		return resp
 	}
 	f.commit(tx)
-	return a
+	return resp
 }
 
 // ReadTxn serves a read-only transaction.
-func (f *FSM) ReadTxn(tx *store.Txn, ops []api.TxnOp) api.TxnResponse { return f.steps(tx, 0, ops, 0) }
-
-func (f *FSM) steps(tx *store.Txn, index uint64, ops []api.TxnOp, asOf uint64) api.TxnResponse {
-	var a api.TxnResponse
-	for i, op := range ops {
-		results, err := f.step(tx, index, op, asOf)
-		if err != nil {
-			a.Errors = append(a.Errors, api.TxnError{OpIndex: i, What: err.Error()})
-		}
-		a.Results = append(a.Results, results...)
-	}
-	if len(a.Errors) > 0 {
-		a.Results = nil
-	}
-	return a
+func (f *FSM) ReadTxn(tx *store.Txn, ops []api.TxnOp) api.TxnResponse {
+	return f.applyOps(tx, 0, ops, 0)
 }
 
-func (f *FSM) step(tx *store.Txn, index uint64, op api.TxnOp, asOf uint64) ([]api.TxnResult, error) {
+func (f *FSM) applyOps(tx *store.Txn, index uint64, ops []api.TxnOp, asOf uint64) api.TxnResponse {
+	var resp api.TxnResponse
+	for i, op := range ops {
+		results, err := f.applyOp(tx, index, op, asOf)
+		if err != nil {
+			resp.Errors = append(resp.Errors, api.TxnError{OpIndex: i, What: err.Error()})
+		}
+		resp.Results = append(resp.Results, results...)
+	}
+	if len(resp.Errors) > 0 {
+		resp.Results = nil
+	}
+	return resp
+}
+
+func (f *FSM) applyOp(tx *store.Txn, index uint64, op api.TxnOp, asOf uint64) ([]api.TxnResult, error) {
 	switch {
 	case op.KV != nil:
-		if op.KV.Verb == api.TxnLock { // the command KVS has the same check
+		if op.KV.Verb == api.TxnLock { // applyKVS has the same check
 			if err := sessionExists(tx, op.KV.Session); err != nil {
 				return nil, err
 			}
 		}
 		entries, err := kv.Step(tx, index, *op.KV, asOf)
 		if err == nil && op.KV.Verb == api.TxnLock {
-			f.taken(op.KV.Key)
+			f.endLockDelay(op.KV.Key)
 		}
 		var results []api.TxnResult
 		for i := range entries {
@@ -63,7 +65,7 @@ func (f *FSM) step(tx *store.Txn, index uint64, op api.TxnOp, asOf uint64) ([]ap
 		}
 		return results, err
 	case op.Session != nil && op.Session.Verb == api.TxnDelete:
-		return nil, f.end(tx, index, op.Session.Session.ID)
+		return nil, f.endSession(tx, index, op.Session.Session.ID)
 	case op.Session != nil:
 		return nil, fmt.Errorf("unknown Session verb %q", op.Session.Verb)
 	}

@@ -14,7 +14,7 @@ type entry = api.DirEntry
 
 // Apply applies a write at a raft index and reports whether it took effect. It does not if a
 // check-and-set finds another ModifyIndex, or if a lock is acquired or released for a session and another one holds it
-// (lock.go). Other writes ignore locks. That the session exists was checked before, by package fsm. An error means an
+// (lock.go). Other writes ignore locks. The caller must check that the session exists. An error means an
 // invalid request; nothing was changed.
 func Apply(tx *store.Txn, index uint64, r api.KVApplyRequest) (bool, error) {
 	op, e := r.Op, r.Entry
@@ -100,11 +100,11 @@ func removeCAS(tx *store.Txn, index uint64, e api.DirEntry) (bool, error) {
 }
 
 func removeTree(tx *store.Txn, index uint64, prefix string) error {
-	any, err := tx.DeletePrefix(entries, prefix)
+	deleted, err := tx.DeletePrefix(entries, prefix)
 	if err != nil {
 		return fmt.Errorf("kv: delete all of %q: %w", prefix, err)
 	}
-	if !any {
+	if !deleted {
 		return nil
 	}
 	// The new tombstone covers all tombstones under the prefix.
@@ -182,7 +182,7 @@ func deletedUnder(tx *store.Txn, prefix string) (uint64, error) {
 	return highest, nil
 }
 
-// Keys returns the keys with a prefix, sorted. Each is cut after the first separator behind the
+// Keys returns the keys with a prefix, sorted. Each is cut after the first separator after the
 // prefix, and duplicates are removed. An empty separator cuts nothing. The index is that of List.
 func Keys(tx *store.Txn, ws store.WatchSet, prefix, separator string) (uint64, []string, error) {
 	index, found, err := List(tx, ws, prefix)

@@ -138,7 +138,7 @@ func TestDeletionRaisesIndexOfPrefix(t *testing.T) {
 	apply(t, s, 9, api.KVDelete, api.DirEntry{Key: "p/b"})
 	index, found, err := kv.List(s.Read(), nil, "p/")
 	if err != nil || index != 9 || len(found) != 1 {
-		t.Errorf("got index %d, %d entries, %v; want 9 and one entry", index, len(found), err)
+		t.Errorf("List(p/) = index %d, %d entries, %v; want 9 and one entry", index, len(found), err)
 	}
 	tx := s.Write()
 	if err := kv.Reap(tx, 9); err != nil {
@@ -146,7 +146,7 @@ func TestDeletionRaisesIndexOfPrefix(t *testing.T) {
 	}
 	tx.Commit()
 	if index, _, _ := kv.List(s.Read(), nil, "p/"); index != 5 {
-		t.Errorf("once the tombstone is reaped the index is %d", index)
+		t.Errorf("index after reaping the tombstone = %d, want 5", index)
 	}
 }
 
@@ -170,11 +170,11 @@ func TestWatchWakesOnlyForItsKey(t *testing.T) {
 	}
 	apply(t, s, 3, api.KVSet, api.DirEntry{Key: "b/x", Value: []byte("2")})
 	if woken() {
-		t.Error("another key woke it")
+		t.Error("the watch fired after another key changed")
 	}
 	apply(t, s, 4, api.KVSet, api.DirEntry{Key: "a/x", Value: []byte("1")})
 	if woken() {
-		t.Error("a write that changed nothing woke it")
+		t.Error("the watch fired after a write that changed nothing")
 	}
 	apply(t, s, 5, api.KVSet, api.DirEntry{Key: "a/x", Value: []byte("2")})
 	if !woken() {
@@ -198,7 +198,7 @@ func TestKeysWithSeparator(t *testing.T) {
 	} {
 		_, got, err := kv.Keys(s.Read(), nil, c.prefix, c.separator)
 		if err != nil || !slices.Equal(got, c.want) {
-			t.Errorf("%q by %q: %q, want %q (%v)", c.prefix, c.separator, got, c.want, err)
+			t.Errorf("Keys(%q, %q) = %q, %v; want %q", c.prefix, c.separator, got, err, c.want)
 		}
 	}
 }
@@ -220,9 +220,9 @@ func TestExportAndImport(t *testing.T) {
 		if err := other.Restore(func(tx *store.Txn) error { return kv.Import(tx, d) }); err != nil {
 			t.Fatal(err)
 		}
-		again, err := kv.Export(other.Read())
-		if err != nil || fmt.Sprint(again) != fmt.Sprint(d) {
-			t.Fatalf("%v\nis not\n%v\n%v", again, d, err)
+		got, err := kv.Export(other.Read())
+		if err != nil || fmt.Sprint(got) != fmt.Sprint(d) {
+			t.Fatalf("Export() after Import() = %v, %v; want %v", got, err, d)
 		}
 	})
 }
@@ -241,7 +241,7 @@ func TestDeleteEverythingKeepsIndex(t *testing.T) {
 	apply(t, s, 8, api.KVSet, api.DirEntry{Key: "a"})
 	if index, found, err := kv.List(s.Read(), nil, "a"); err != nil || index != 8 || len(found) != 1 ||
 		found[0].CreateIndex != 8 {
-		t.Errorf("a new key after a deletion: index %d, %+v, %v", index, found, err)
+		t.Errorf("List(a) after recreating the key = index %d, %+v, %v; want one entry, created at 8", index, found, err)
 	}
 }
 
@@ -260,7 +260,7 @@ func TestCheckAndSet(t *testing.T) {
 		{"does not create an existing key", api.KVCAS, true, 0, false},
 		{"deletes at its index", api.KVDeleteCAS, true, 5, true},
 		{"does not delete at another", api.KVDeleteCAS, true, 4, false},
-		{"does not delete with nought", api.KVDeleteCAS, true, 0, false},
+		{"does not delete with index 0", api.KVDeleteCAS, true, 0, false},
 		{"succeeds for a missing key", api.KVDeleteCAS, false, 5, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -270,7 +270,7 @@ func TestCheckAndSet(t *testing.T) {
 			}
 			if got := apply(t, s, 9, c.op, api.DirEntry{Key: "k", Value: []byte("new"),
 				RaftIndex: api.RaftIndex{ModifyIndex: c.index}}); got != c.want {
-				t.Errorf("%t, want %t", got, c.want)
+				t.Errorf("Apply() = %t, want %t", got, c.want)
 			}
 			_, e, err := kv.Get(s.Read(), nil, "k")
 			if err != nil {

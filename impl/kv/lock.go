@@ -15,8 +15,8 @@ import (
 // errNoSession refuses a lock without a session. Clients match on the text.
 var errNoSession = errors.New("missing session")
 
-// heldBy indexes the entries by the session that holds their lock.
-func heldBy() *memdb.IndexSchema {
+// sessionIndex indexes the entries by the session that holds their lock.
+func sessionIndex() *memdb.IndexSchema {
 	return &memdb.IndexSchema{Name: "session", AllowMissing: true,
 		Indexer: &memdb.StringFieldIndex{Field: "Session", Lowercase: true}}
 }
@@ -63,7 +63,7 @@ func acquire(tx *store.Txn, index uint64, e api.DirEntry, asOf uint64) (bool, er
 		}
 	}
 	if old == nil || old.Session == "" {
-		if err := passLockMark(tx, &e); err != nil {
+		if err := consumeLockMark(tx, &e); err != nil {
 			return false, err
 		}
 	}

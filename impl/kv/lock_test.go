@@ -18,7 +18,7 @@ func TestLockAndUnlock(t *testing.T) {
 	for _, step := range []struct {
 		op      api.KVOp
 		session string
-		took    bool
+		ok      bool
 		after   string // value, session, LockIndex, ModifyIndex
 	}{
 		{api.KVUnlock, "a", false, "none"},
@@ -34,9 +34,9 @@ func TestLockAndUnlock(t *testing.T) {
 		{api.KVLock, "b", true, "lock b 1 21"},
 	} {
 		index++
-		if took := apply(t, s, index, step.op, api.DirEntry{Key: "k", Value: []byte(step.op),
-			Session: step.session}); took != step.took {
-			t.Errorf("%s by %q at %d: %t", step.op, step.session, index, took)
+		if ok := apply(t, s, index, step.op, api.DirEntry{Key: "k", Value: []byte(step.op),
+			Session: step.session}); ok != step.ok {
+			t.Errorf("%s by %q at %d = %t, want %t", step.op, step.session, index, ok, step.ok)
 		}
 		_, e, err := kv.Get(s.Read(), nil, "k")
 		if err != nil {
@@ -61,7 +61,7 @@ func TestRepeatedLockWakesOnlyForNewValue(t *testing.T) {
 	}{{"v", 1, 1}, {"v", 1, 1}, {"v", 2, 3}, {"w", 2, 4}, {"w", 2, 4}} {
 		if !apply(t, s, uint64(i+1), api.KVLock, api.DirEntry{Key: "k", Value: []byte(step.value), Flags: step.flags,
 			Session: "a"}) {
-			t.Errorf("step %d: refused", i)
+			t.Errorf("step %d: the lock was refused, want success", i)
 		}
 		if index, _, err := kv.List(s.Read(), nil, ""); err != nil || index != step.want {
 			t.Errorf("step %d: the index is %d, %v, want %d", i, index, err, step.want)
@@ -99,7 +99,7 @@ func TestEndOfSessionReleasesLocks(t *testing.T) {
 			t.Errorf("%s: entries = %v at index %d, %v; want %v at 4", behavior, left, index, err, want)
 		}
 		if _, e, _ := kv.Get(s.Read(), nil, "other"); e.Session != "theirs" {
-			t.Errorf("%s: the other lock is %+v", behavior, e)
+			t.Errorf("%s: the other session's entry = %+v, want it still locked", behavior, e)
 		}
 	}
 }
@@ -134,10 +134,10 @@ func TestLockProposedBeforeEndOfSession(t *testing.T) {
 	}
 	for _, s := range []*store.Store{s, restored} {
 		if lock(s, 8, 6) {
-			t.Error("locked, though the leader did not know of the end")
+			t.Error("a lock proposed before the session ended succeeded, want a refusal")
 		}
 		if !lock(s, 9, 7) {
-			t.Error("not locked, though the leader knew")
+			t.Error("a lock proposed after the session ended was refused, want success")
 		}
 		if d, err := kv.Export(s.Read()); err != nil || len(d.Freed) != 0 {
 			t.Errorf("lost locks are still recorded: %+v, %v", d.Freed, err)

@@ -16,10 +16,10 @@ type LockMark struct {
 	LockIndex uint64
 }
 
-// Supersede carries the promises made to lock holders over a restore at an index. The transaction
+// Supersede preserves the guarantees of locks across a restore at an index. The transaction
 // holds the restored state, and old is the state that it replaces. A holder that loses its lock by
-// the restore is protected by its session's lock-delay, as if the session had ended; lockDelays has
-// those by session ID, in lower case. Supersede returns the locks lost in this way.
+// the restore is protected by its session's lock-delay, as if the session had ended; lockDelays holds the
+// delays by session ID, in lower case. Supersede returns the locks lost in this way.
 func Supersede(tx *store.Txn, index uint64, old Dump, lockDelays map[string]time.Duration) ([]Freed, error) {
 	var lost []Freed
 	marks := slices.Clone(old.LockMarks)
@@ -56,8 +56,8 @@ func raiseLockMark(tx *store.Txn, m LockMark) error {
 	return nil
 }
 
-// passLockMark raises the LockIndex of a newly locked entry above its key's mark, and removes the mark.
-func passLockMark(tx *store.Txn, e *entry) error {
+// consumeLockMark raises the LockIndex of a newly locked entry above its key's mark, and removes the mark.
+func consumeLockMark(tx *store.Txn, e *entry) error {
 	m, err := findLockMark(tx, e.Key)
 	if err != nil || m == nil {
 		return err

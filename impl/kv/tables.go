@@ -32,7 +32,7 @@ func Tables() []*memdb.TableSchema {
 		}
 	}
 	rows := byKey()
-	rows["session"] = heldBy()
+	rows["session"] = sessionIndex()
 	return []*memdb.TableSchema{
 		{Name: entries, Indexes: rows},
 		{Name: tombstones, Indexes: byKey()},

@@ -20,7 +20,7 @@ func failed(format string, args ...any) error { return failure(fmt.Sprintf(forma
 func Step(tx *store.Txn, index uint64, op api.TxnKVOp, asOf uint64) ([]api.DirEntry, error) {
 	switch op.Verb {
 	case api.TxnGet, api.TxnGetOrEmpty, api.TxnGetTree:
-		return look(tx, op)
+		return get(tx, op)
 	case api.TxnCheckIndex, api.TxnCheckSession, api.TxnCheckNotExists:
 		return check(tx, op)
 	}
@@ -49,10 +49,10 @@ func Step(tx *store.Txn, index uint64, op api.TxnKVOp, asOf uint64) ([]api.DirEn
 	if err != nil {
 		return nil, err
 	}
-	return []api.DirEntry{bare(*e)}, nil
+	return []api.DirEntry{withoutValue(*e)}, nil
 }
 
-func bare(e api.DirEntry) api.DirEntry {
+func withoutValue(e api.DirEntry) api.DirEntry {
 	e.Value = nil
 	return e
 }
@@ -69,7 +69,7 @@ func refused(op api.KVOp, key string) error {
 	return failed("failed to set key %q, index is stale", key)
 }
 
-func look(tx *store.Txn, op api.TxnKVOp) ([]api.DirEntry, error) {
+func get(tx *store.Txn, op api.TxnKVOp) ([]api.DirEntry, error) {
 	if op.Verb == api.TxnGetTree {
 		_, found, err := List(tx, nil, op.Key)
 		var tree []api.DirEntry
@@ -108,5 +108,5 @@ func check(tx *store.Txn, op api.TxnKVOp) ([]api.DirEntry, error) {
 	case op.Verb == api.TxnCheckIndex && e.ModifyIndex != op.Index:
 		return nil, failed("failed index check for key %q, current modify index %d != %d", op.Key, e.ModifyIndex, op.Index)
 	}
-	return []api.DirEntry{bare(*e)}, nil
+	return []api.DirEntry{withoutValue(*e)}, nil
 }

@@ -59,7 +59,7 @@ func TestTransactionVerbs(t *testing.T) {
 			got = append(got, fmt.Sprintf("%s=%s@%d", e.Key, e.Value, e.ModifyIndex))
 		}
 		if strings.Join(got, " ") != c.want || (err == nil) != (c.error == "") || err != nil && err.Error() != c.error {
-			t.Errorf("%+v: %q, %v; want %q, %s", c.op, got, err, c.want, c.error)
+			t.Errorf("Step(%+v) = %q, %v; want %q, %q", c.op, got, err, c.want, c.error)
 		}
 	}
 }

@@ -22,7 +22,7 @@ import (
 // checks, unless a current member or a node without an agent has its name, ignoring case.
 func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 	listed := d.Server.Members()
-	d.census.record(listed)
+	d.memberHistory.record(listed)
 	listed = slices.DeleteFunc(slices.Clone(listed), func(m api.Member) bool { return m.Tags["dc"] != d.Datacenter })
 	members := slices.DeleteFunc(slices.Clone(listed), func(m api.Member) bool { return m.Status == gossip.StatusLeft })
 	nodes, checks, err := d.readCatalog()
@@ -32,19 +32,19 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 	}
 	done = true
 	known := folded(listed)
-	enrolled := map[string]bool{} // nodes with the check serfHealth, by folded name
+	hasSerfCheck := map[string]bool{} // nodes with the check serfHealth, by folded name
 	for _, c := range checks {
 		if c.CheckID != api.SerfCheckID {
 			continue
 		}
-		enrolled[fold(c.Node)] = true
+		hasSerfCheck[fold(c.Node)] = true
 		if !known[fold(c.Node)] {
 			done = d.handleAbsence(ctx, c) && done
 		}
 	}
-	rightful, others := claims(members, nodes)
-	d.warn(others)
-	taken := folded(rightful)
+	winners, others := resolveConflicts(members, nodes)
+	d.warnExcluded(others)
+	taken := folded(winners)
 	for _, m := range listed {
 		name := fold(m.Name)
 		leaving := m.Status == gossip.StatusLeft && m.Name == d.NodeName // the next leader removes this one
@@ -52,15 +52,15 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 			continue
 		}
 		// A node without an agent may have the name by now.
-		if enrolled[name] || nodes[name].ID == m.Tags["id"] {
+		if hasSerfCheck[name] || nodes[name].ID == m.Tags["id"] {
 			done = d.deregister(ctx, m.Name) && done
 		}
 	}
-	due := d.awaitNewcomers(rightful, nodes)
+	due := d.awaitNewcomers(winners, nodes)
 	for _, m := range due {
 		done = d.register(ctx, m) && done
 	}
-	return done && len(due) == len(rightful)
+	return done && len(due) == len(winners)
 }
 
 // fold returns the catalog's key for a name. Gossip distinguishes names that differ only in case;
@@ -76,12 +76,13 @@ func folded(members []api.Member) map[string]bool {
 	return names
 }
 
-// warn logs, once, live agents that stay out of the catalog.
-func (d *Duties) warn(others []api.Member) {
+// warnExcluded logs, once, live agents that stay out of the catalog.
+func (d *Duties) warnExcluded(others []api.Member) {
 	alive := slices.DeleteFunc(slices.Clone(others), func(m api.Member) bool { return m.Status != gossip.StatusAlive })
-	for _, m := range d.census.exclude(alive) {
-		d.Logger.Warn("an agent has the node ID of another, or its name in other capitals, and stays out of the catalog; "+
-			"give it a name of its own, or if it is a copy, delete node-id in its data directory; then start it again",
+	for _, m := range d.memberHistory.exclude(alive) {
+		d.Logger.Warn("an agent has the node ID of another, or a name that differs only in case, "+
+			"and stays out of the catalog; give it a name of its own, or if it is a copy, "+
+			"delete node-id in its data directory; then start it again",
 			"agent", m.Name, "address", m.Addr, "id", m.Tags["id"])
 	}
 }
@@ -92,7 +93,7 @@ func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck) (done boo
 	if c.CreateIndex < d.graceIndex() {
 		return true // its agent may not have moved to this cluster yet
 	}
-	switch d.census.absence(c.Node, time.Now()) {
+	switch d.memberHistory.absence(c.Node, time.Now()) {
 	case removed:
 		return d.deregister(ctx, c.Node)
 	case dead:
@@ -127,12 +128,12 @@ func (d *Duties) readCatalog() (map[string]api.Node, []api.HealthCheck, error) {
 	return nodes, checks, err
 }
 
-// claims decides which members represent their node ID and their name in the catalog. Several
+// resolveConflicts decides which members represent their node ID and their name in the catalog. Several
 // members may have one ID: a copied machine, or an agent before and after it was renamed. Names may
-// differ only in case. A live member comes before a dead one; among equals, the catalog's current
-// holder of the ID, and then the first by name. So a copy never takes a node from its live holder,
-// and a former name does not return.
-func claims(members []api.Member, nodes map[string]api.Node) (rightful, others []api.Member) {
+// differ only in case. A live member wins over a dead one. Ties go to the catalog's current holder of the
+// ID, and then to the first by name. So a copy never takes a node from its live holder, and a former name
+// does not return.
+func resolveConflicts(members []api.Member, nodes map[string]api.Node) (winners, others []api.Member) {
 	rank := func(m api.Member) int {
 		rank := 0
 		if m.Status != gossip.StatusFailed {
@@ -147,51 +148,51 @@ func claims(members []api.Member, nodes map[string]api.Node) (rightful, others [
 	slices.SortStableFunc(best, func(a, b api.Member) int { return rank(b) - rank(a) })
 	ids := map[string]bool{}
 	names := map[string]bool{}
-	stands := map[string]bool{}
+	won := map[string]bool{}
 	for _, m := range best {
 		if id, name := m.Tags["id"], fold(m.Name); !ids[id] && !names[name] {
 			ids[id] = id != ""
 			names[name] = true
-			stands[m.Name] = true
+			won[m.Name] = true
 		}
 	}
 	for _, m := range members {
-		if stands[m.Name] {
-			rightful = append(rightful, m)
+		if won[m.Name] {
+			winners = append(winners, m)
 		} else {
 			others = append(others, m)
 		}
 	}
-	return rightful, others
+	return winners, others
 }
 
 // register registers a member, unless the catalog is up to date.
 func (d *Duties) register(ctx context.Context, m api.Member) (done bool) {
-	err := d.enter(ctx, d.registration(m))
+	err := d.commitRegistration(ctx, d.registration(m))
 	if err != nil && ctx.Err() == nil {
 		d.Logger.Error("could not register a member", "member", m.Name, "error", err)
 	}
 	return err == nil
 }
 
-// enter commits the registration of a member, unless the catalog is up to date.
-func (d *Duties) enter(ctx context.Context, r api.RegisterRequest) error {
-	node, alive, err := d.holder(r.Node)
+// commitRegistration commits the registration of a member, unless the catalog is up to date.
+func (d *Duties) commitRegistration(ctx context.Context, r api.RegisterRequest) error {
+	node, alive, err := d.findNode(r.Node)
 	if err != nil {
 		return err
 	}
 	switch {
 	case node == nil:
 	case node.ID != "" && node.ID != r.ID:
-		// This member has the name (see claims), so the node that had it no longer exists. If it seems dead, the
-		// member's agent may have registered itself by now: then Replace removes nothing.
+		// This member has the name (see resolveConflicts), so the node that had it no longer exists. If it
+		// seems dead, the member's agent may have registered itself by now: then Replace removes nothing.
 		if alive || !r.Replace {
 			if err := d.remove(ctx, r.Node); err != nil {
 				return fmt.Errorf("deregister the former node of that name: %w", err)
 			}
 		}
 	default:
-		if same, err := recorded(d.State.Read(), r); same || err != nil {
+		if same, err := upToDate(d.State.Read(), r); same || err != nil {
 			return err
 		}
 	}
@@ -203,8 +204,8 @@ func (d *Duties) enter(ctx context.Context, r api.RegisterRequest) error {
 	return d.commit(ctx, fsm.RegisterType, r)
 }
 
-// holder returns the node with a name, nil if there is none, and reports whether its agent is alive.
-func (d *Duties) holder(name string) (node *api.Node, alive bool, err error) {
+// findNode returns the node with a name, nil if there is none, and reports whether its agent is alive.
+func (d *Duties) findNode(name string) (node *api.Node, alive bool, err error) {
 	tx := d.State.Read()
 	if node, err = catalog.Find(tx, name); err == nil {
 		alive, err = catalog.Alive(tx, name)
@@ -231,7 +232,7 @@ func (d *Duties) registration(m api.Member) api.RegisterRequest {
 		r.Check.Output = api.SerfFailedOutput
 	}
 	if _, ok := gossip.ServerOf(m, d.Datacenter); ok {
-		port, _ := strconv.Atoi(m.Tags["port"]) // a tag written by ourselves
+		port, _ := strconv.Atoi(m.Tags["port"]) // the server formats this tag as a number
 		r.Service = &api.NodeService{
 			ID: api.ServerServiceName, Service: api.ServerServiceName, Port: port, Weights: api.Weights{Passing: 1, Warning: 1},
 			Meta: map[string]string{
@@ -244,8 +245,8 @@ func (d *Duties) registration(m api.Member) api.RegisterRequest {
 	return r
 }
 
-// recorded reports whether the catalog equals a registration.
-func recorded(tx *store.Txn, r api.RegisterRequest) (bool, error) {
+// upToDate reports whether the catalog equals a registration.
+func upToDate(tx *store.Txn, r api.RegisterRequest) (bool, error) {
 	_, node, services, err := catalog.Node(tx, nil, r.Node)
 	if err != nil || node == nil || node.Node != r.Node || node.ID != r.ID || node.Address != r.Address {
 		return false, err
@@ -285,6 +286,6 @@ func (d *Duties) remove(ctx context.Context, name string) error {
 	if err := d.commit(ctx, fsm.DeregisterType, api.DeregisterRequest{Node: name}); err != nil {
 		return err
 	}
-	d.census.forget(name)
+	d.memberHistory.forget(name)
 	return nil
 }

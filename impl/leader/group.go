@@ -81,7 +81,7 @@ func (g *group) admissible(ctx context.Context, members []consensus.Server, c ch
 
 // promote gives a vote to servers without one, once they have all writes acknowledged before their
 // start. (A voter without these entries would help to lose them; Ongaro's thesis, section 4.2.1.)
-// If there are enough voters, they must also have been healthy for the time stabilization. promote
+// If there are enough voters, they must also have been healthy for the stabilization period. promote
 // is done if all servers have a vote.
 func (g *group) promote(ctx context.Context, stabilization time.Duration) (done bool) {
 	members, err := g.Server.Group()

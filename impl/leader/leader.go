@@ -1,11 +1,11 @@
-// Package leader has the leader's background tasks, called duties: all that it does besides serving requests. They
-// begin with a leadership term and end with it.
+// Package leader implements the leader's background tasks, called duties: everything it does besides
+// serving requests. They begin with a leadership term and end with it.
 //
 // The table in leader.go lists them. Each duty has a file:
 //
 //   - group.go syncs the raft group with the servers in gossip (Consul: autopilot); plan.go
 //     decides about the changes.
-//   - catalog.go syncs the catalog's nodes with the members in gossip; census.go distinguishes former
+//   - catalog.go syncs the catalog's nodes with the members in gossip; member_history.go distinguishes former
 //     members from nodes that this server has not seen yet; newcomers.go adds new ones.
 //   - sessions.go ends sessions that were not renewed.
 //   - services.go removes services that have been critical for too long.
@@ -27,11 +27,11 @@ import (
 	"tribune/impl/store"
 )
 
-// Server is a server, as its duties need it.
+// Server is the part of a server that the duties use.
 type Server interface {
 	// Commit replicates and applies a command.
 	Commit(ctx context.Context, t fsm.Type, request any) error
-	// Replaces reports whether all servers know api.RegisterRequest.Replace.
+	// Replaces reports whether all servers support api.RegisterRequest.Replace.
 	Replaces() bool
 
 	// Members lists the members of the gossip pool.
@@ -48,8 +48,8 @@ type Server interface {
 
 	// GroupOf asks the server at an address for its raft group.
 	GroupOf(ctx context.Context, address string) ([]consensus.Server, error)
-	// CaughtUp asks a server if it has all writes acknowledged before its start. It returns false
-	// without a response.
+	// CaughtUp reports whether a server has all writes acknowledged before its start. It returns false if
+	// the server does not respond.
 	CaughtUp(context.Context, consensus.Server) bool
 }
 
@@ -73,13 +73,13 @@ type Config struct {
 // Duties are the duties of a server in all its leadership terms.
 type Duties struct {
 	Config
-	census    census
-	newcomers newcomers
-	leases    leases
+	memberHistory memberHistory
+	newcomers     newcomers
+	leases        leases
 
 	orphanedUpload string // the restore that was unfinished when this term began
 
-	// Both receive at changes of the members.
+	// Both are signalled when the members change.
 	groupDue   chan struct{}
 	catalogDue chan struct{}
 }
@@ -87,19 +87,19 @@ type Duties struct {
 // New returns the duties of a server that does not lead yet.
 func New(c Config) *Duties {
 	return &Duties{
-		Config:     c,
-		census:     newCensus(c.Reconnect),
-		leases:     leases{due: map[string]time.Time{}},
-		groupDue:   make(chan struct{}, 1),
-		catalogDue: make(chan struct{}, 1),
+		Config:        c,
+		memberHistory: newMemberHistory(c.Reconnect),
+		leases:        leases{due: map[string]time.Time{}},
+		groupDue:      make(chan struct{}, 1),
+		catalogDue:    make(chan struct{}, 1),
 	}
 }
 
 // duty is a task that is repeated during a leadership term.
 type duty struct {
-	do    func(context.Context) (done bool) // if not done, it is repeated after retryPause
-	every time.Duration
-	due   <-chan struct{} // receives when the task is due earlier; may be nil
+	run      func(context.Context) (done bool) // if not done, it is repeated after retryPause
+	interval time.Duration
+	due      <-chan struct{} // receives when the task is due earlier; may be nil
 }
 
 const retryPause = 2 * time.Second
@@ -108,14 +108,14 @@ const retryPause = 2 * time.Second
 // of the raft group, but not the end of a session.
 func (d *Duties) table() []duty {
 	all := []duty{
-		{do: newGroup(d).sync, every: time.Minute, due: d.groupDue},
-		{do: d.syncCatalog, every: time.Minute, due: d.catalogDue},
-		{do: d.expireSessions, every: time.Second},
-		{do: newTombstones(d).remove, every: 30 * time.Second},
-		{do: (&restoreCleanup{Duties: d}).run, every: 5 * time.Second},
+		{run: newGroup(d).sync, interval: time.Minute, due: d.groupDue},
+		{run: d.syncCatalog, interval: time.Minute, due: d.catalogDue},
+		{run: d.expireSessions, interval: time.Second},
+		{run: newTombstones(d).remove, interval: 30 * time.Second},
+		{run: (&restoreCleanup{Duties: d}).run, interval: 5 * time.Second},
 	}
 	if d.ReapServices {
-		all = append(all, duty{do: newCriticalServices(d).remove, every: 5 * time.Second})
+		all = append(all, duty{run: newCriticalServices(d).remove, interval: 5 * time.Second})
 	}
 	return all
 }
@@ -146,8 +146,8 @@ func (t duty) repeat(ctx context.Context) {
 		case <-t.due:
 		case <-next.C:
 		}
-		pause := t.every
-		if !t.do(ctx) {
+		pause := t.interval
+		if !t.run(ctx) {
 			pause = min(pause, retryPause)
 		}
 		next.Reset(pause)
@@ -166,7 +166,7 @@ func (d *Duties) commit(ctx context.Context, t fsm.Type, request any) error {
 // MembersChanged records the current members, and makes the duties that depend on them due. The
 // server calls it in all its states, since a future leader must know the former members.
 func (d *Duties) MembersChanged(members []api.Member) {
-	d.census.record(members)
+	d.memberHistory.record(members)
 	for _, due := range []chan struct{}{d.groupDue, d.catalogDue} {
 		select {
 		case due <- struct{}{}:

@@ -129,13 +129,13 @@ func TestSilentServerDelaysNoSessionEnd(t *testing.T) {
 	})
 }
 
-// interrupted is a server that loses its leadership while a session's end is being committed.
-type interrupted struct {
+// interruptedServer is a server that loses its leadership while a session's end is being committed.
+type interruptedServer struct {
 	*server
 	applied bool // the next leader commits the end
 }
 
-func (s interrupted) Commit(ctx context.Context, t fsm.Type, request any) error {
+func (s interruptedServer) Commit(ctx context.Context, t fsm.Type, request any) error {
 	<-ctx.Done()
 	if s.applied {
 		if err := s.server.Commit(ctx, t, request); err != nil {
@@ -150,39 +150,40 @@ func TestRenewalWhileLeadershipChanges(t *testing.T) {
 	for name, applied := range map[string]bool{"the end was committed": true, "the end was lost": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := interrupted{newServer(t, "x"), applied}
+				s := interruptedServer{newServer(t, "x"), applied}
 				duties, end := lead(t, s, s.state.Store())
 				time.Sleep(25 * time.Second)
 				if found, err := duties.RenewSession("x"); fault.Of(err) != fault.Unknown {
-					t.Errorf("renewed while it ends: %v, %v", found, err)
+					t.Errorf("RenewSession() while its end is being committed = %v, %v; want fault.Unknown", found, err)
 				}
 				end()
 				if found, err := duties.RenewSession("x"); fault.Of(err) != fault.Unknown {
-					t.Errorf("renewed before it is known if it ended: %v, %v", found, err)
+					t.Errorf("RenewSession() between the terms = %v, %v; want fault.Unknown", found, err)
 				}
 				duties.Begin()
 				if found, err := duties.RenewSession("x"); err != nil || (found == nil) != applied {
-					t.Errorf("renewed in the next term: %v, %v", found, err)
+					t.Errorf("RenewSession() in the next term = %v, %v; want a session: %t", found, err, !applied)
 				}
 			})
 		})
 	}
 }
 
-// brief is a server that loses its leadership with the first command. Gossip has two members that the catalog lacks.
-type brief struct {
+// shortTermServer is a server that loses its leadership with the first command. Gossip has two members that
+// the catalog lacks.
+type shortTermServer struct {
 	*server
 	lose    context.CancelFunc
 	commits atomic.Int32
 }
 
-func (s *brief) Commit(ctx context.Context, t fsm.Type, request any) error {
+func (s *shortTermServer) Commit(ctx context.Context, t fsm.Type, request any) error {
 	s.commits.Add(1)
 	s.lose()
 	return s.server.Commit(ctx, t, request)
 }
 
-func (s *brief) Members() []api.Member {
+func (s *shortTermServer) Members() []api.Member {
 	member := func(name string) api.Member {
 		return api.Member{Name: name, Status: gossip.StatusAlive, Tags: map[string]string{"dc": "dc1", "id": name}}
 	}
@@ -191,42 +192,42 @@ func (s *brief) Members() []api.Member {
 
 func TestNoCommandAfterTerm(t *testing.T) {
 	term, lose := context.WithCancel(t.Context())
-	s := &brief{server: newServer(t), lose: lose}
+	s := &shortTermServer{server: newServer(t), lose: lose}
 	duties := newDuties(s, s.state.Store())
 	duties.Begin()
 	duties.Run(term)
 	if n := s.commits.Load(); n != 1 {
-		t.Errorf("%d commands, want 1", n)
+		t.Errorf("%d commands were committed, want 1", n)
 	}
 }
 
-// overtaken is a server that applies the registration of an agent just before the leader's first command.
-type overtaken struct {
+// racingServer is a server that applies the registration of an agent just before the leader's first command.
+type racingServer struct {
 	*server
 	agent api.RegisterRequest
 	once  sync.Once
 }
 
-func (s *overtaken) Commit(ctx context.Context, t fsm.Type, request any) error {
+func (s *racingServer) Commit(ctx context.Context, t fsm.Type, request any) error {
 	var err error
 	s.once.Do(func() { err = s.server.Commit(ctx, fsm.RegisterType, s.agent) })
 	return errors.Join(err, s.server.Commit(ctx, t, request))
 }
 
-func (s *overtaken) Members() []api.Member {
+func (s *racingServer) Members() []api.Member {
 	return []api.Member{{Name: s.agent.Node, Addr: s.agent.Address, Status: gossip.StatusAlive,
 		Tags: map[string]string{"dc": "dc1", "id": s.agent.ID}}}
 }
 
 // TestRebuiltAgentKeepsFirstRegistration: an agent with a new ID registers its service at the same time as the leader
-// registers its node. The catalog still has the node of its past.
+// registers its node. The catalog still has the node with its former ID.
 func TestRebuiltAgentKeepsFirstRegistration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &overtaken{server: newServer(t), agent: api.RegisterRequest{ID: "2", Node: "a", Address: "10.0.0.9",
+		s := &racingServer{server: newServer(t), agent: api.RegisterRequest{ID: "2", Node: "a", Address: "10.0.0.9",
 			Service: &api.NodeService{Service: "web"}, Replace: true}}
-		past := api.RegisterRequest{ID: "1", Node: "a", Address: "10.0.0.9", Service: &api.NodeService{Service: "old"},
+		former := api.RegisterRequest{ID: "1", Node: "a", Address: "10.0.0.9", Service: &api.NodeService{Service: "old"},
 			Check: &api.HealthCheck{CheckID: api.SerfCheckID, Status: api.HealthCritical}}
-		if err := s.server.Commit(t.Context(), fsm.RegisterType, past); err != nil {
+		if err := s.server.Commit(t.Context(), fsm.RegisterType, former); err != nil {
 			t.Fatal(err)
 		}
 		_, end := lead(t, s, s.state.Store())
@@ -235,10 +236,10 @@ func TestRebuiltAgentKeepsFirstRegistration(t *testing.T) {
 		tx := s.state.Store().Read()
 		_, node, services, err := catalog.Node(tx, nil, "a")
 		if err != nil || node == nil || node.ID != "2" || len(services) != 1 || services[0].Service != "web" {
-			t.Errorf("%+v with %+v, %v; want the ID 2 with the service web", node, services, err)
+			t.Errorf("Node(a) = %+v with %+v, %v; want the ID 2 with the service web", node, services, err)
 		}
 		if alive, err := catalog.Alive(tx, "a"); !alive || err != nil {
-			t.Errorf("the node is alive: %t, %v", alive, err)
+			t.Errorf("Alive(a) = %t, %v; want true", alive, err)
 		}
 	})
 }
@@ -281,7 +282,7 @@ func TestNodeWithNameOfFormerMember(t *testing.T) {
 					synctest.Wait()
 					node, err := catalog.Find(s.state.Store().Read(), "a")
 					if err != nil || (node != nil) != c.stays {
-						t.Errorf("%+v, %v; want a node: %t", node, err, c.stays)
+						t.Errorf("Find(a) = %+v, %v; want a node: %t", node, err, c.stays)
 					}
 				})
 			})

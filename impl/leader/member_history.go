@@ -8,10 +8,10 @@ import (
 	"tribune/impl/api"
 )
 
-// census records which nodes were ever members. Gossip lists the current members and, for 72 hours,
+// memberHistory records which nodes were ever members. Gossip lists the current members and, for 72 hours,
 // failed ones. If it does not list a node of the catalog, it has either removed the node or never
 // known it. A server that has just started knows no members yet, and may already be the leader.
-type census struct {
+type memberHistory struct {
 	mu        sync.Mutex
 	reconnect time.Duration        // time after which gossip removes a failed member
 	seen      map[string]bool      // listed since this server started; by folded name
@@ -19,25 +19,25 @@ type census struct {
 	excluded  map[string]bool      // members outside the catalog at the last check, with gossip's spelling
 }
 
-func newCensus(reconnect time.Duration) census {
-	return census{reconnect: reconnect, seen: map[string]bool{}, missing: map[string]time.Time{}}
+func newMemberHistory(reconnect time.Duration) memberHistory {
+	return memberHistory{reconnect: reconnect, seen: map[string]bool{}, missing: map[string]time.Time{}}
 }
 
-// absence is the meaning of a node's absence from gossip.
+// absence classifies a node's absence from gossip.
 type absence int
 
 const (
-	unclear absence = iota // the node may still appear
-	dead                   // this server has never seen the node, which is presumed dead
-	removed                // the node was a member, and is to be removed from the catalog
+	undecided absence = iota // the node may still appear
+	dead                     // this server has never seen the node, which is presumed dead
+	removed                  // the node was a member, and is to be removed from the catalog
 )
 
 // A node that does not appear counts as dead after deadAfterAbsence, which is longer than gossip
-// takes to tell a new server all members. It is removed when gossip would remove a failed member.
+// takes to send the member list to a new server. It is removed when gossip would remove a failed member.
 const deadAfterAbsence = time.Minute
 
 // record records the listed members.
-func (c *census) record(members []api.Member) {
+func (c *memberHistory) record(members []api.Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, m := range members {
@@ -46,8 +46,8 @@ func (c *census) record(members []api.Member) {
 	}
 }
 
-// absence returns the meaning of the absence of a node that is not listed now.
-func (c *census) absence(name string, now time.Time) absence {
+// absence classifies a node that is not listed now.
+func (c *memberHistory) absence(name string, now time.Time) absence {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	name = fold(name)
@@ -57,19 +57,19 @@ func (c *census) absence(name string, now time.Time) absence {
 	since, known := c.missing[name]
 	if !known {
 		c.missing[name] = now
-		return unclear
+		return undecided
 	}
-	switch away := now.Sub(since); {
-	case away >= c.reconnect:
+	switch absent := now.Sub(since); {
+	case absent >= c.reconnect:
 		return removed
-	case away >= deadAfterAbsence:
+	case absent >= deadAfterAbsence:
 		return dead
 	}
-	return unclear
+	return undecided
 }
 
 // forget removes a node that is no longer in the catalog.
-func (c *census) forget(name string) {
+func (c *memberHistory) forget(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.seen, fold(name))
@@ -78,13 +78,13 @@ func (c *census) forget(name string) {
 
 // exclude records the members outside the catalog, and returns the ones that are new since the last
 // check.
-func (c *census) exclude(members []api.Member) []api.Member {
+func (c *memberHistory) exclude(members []api.Member) []api.Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	before := c.excluded
+	previous := c.excluded
 	c.excluded = map[string]bool{}
 	for _, m := range members {
 		c.excluded[m.Name] = true
 	}
-	return slices.DeleteFunc(members, func(m api.Member) bool { return before[m.Name] })
+	return slices.DeleteFunc(members, func(m api.Member) bool { return previous[m.Name] })
 }

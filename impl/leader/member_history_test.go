@@ -9,7 +9,7 @@ import (
 
 func TestAbsence(t *testing.T) {
 	start := time.Now()
-	c := newCensus(72 * time.Hour)
+	c := newMemberHistory(72 * time.Hour)
 	c.record([]api.Member{{Name: "known"}})
 	for _, step := range []struct {
 		after time.Duration
@@ -18,22 +18,22 @@ func TestAbsence(t *testing.T) {
 	}{
 		{0, "known", removed},
 		{0, "KNOWN", removed}, // the catalog ignores case
-		{0, "stranger", unclear},
-		{59 * time.Second, "stranger", unclear},
-		{time.Minute, "stranger", dead},
-		{71 * time.Hour, "stranger", dead},
-		{72 * time.Hour, "stranger", removed},
+		{0, "new", undecided},
+		{59 * time.Second, "new", undecided},
+		{time.Minute, "new", dead},
+		{71 * time.Hour, "new", dead},
+		{72 * time.Hour, "new", removed},
 	} {
 		if got := c.absence(step.name, start.Add(step.after)); got != step.want {
-			t.Errorf("%s after %v: %d, want %d", step.name, step.after, got, step.want)
+			t.Errorf("absence(%s) after %v = %d, want %d", step.name, step.after, got, step.want)
 		}
 	}
-	c.record([]api.Member{{Name: "stranger"}})
-	if got := c.absence("stranger", start); got != removed {
-		t.Errorf("named at last, and then not any more: %d", got)
+	c.record([]api.Member{{Name: "new"}})
+	if got := c.absence("new", start); got != removed {
+		t.Errorf("absence() of a node that was listed later = %d, want removed", got)
 	}
-	c.forget("stranger")
-	if got := c.absence("stranger", start); got != unclear {
-		t.Errorf("absence() of an unknown name = %d, want unclear", got)
+	c.forget("new")
+	if got := c.absence("new", start); got != undecided {
+		t.Errorf("absence() of an unknown name = %d, want undecided", got)
 	}
 }

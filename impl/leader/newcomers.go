@@ -30,12 +30,12 @@ type newcomer struct {
 func (d *Duties) awaitNewcomers(members []api.Member, nodes map[string]api.Node) (rest []api.Member) {
 	d.newcomers.mu.Lock()
 	defer d.newcomers.mu.Unlock()
-	before := d.newcomers.byName
+	previous := d.newcomers.byName
 	d.newcomers.byName = map[string]newcomer{}
 	for _, m := range members {
 		_, known := nodes[fold(m.Name)]
 		if d.Node != nil && !known && m.Status == gossip.StatusAlive && m.Name != d.NodeName {
-			since := cmp.Or(before[m.Name].since, time.Now())
+			since := cmp.Or(previous[m.Name].since, time.Now())
 			d.newcomers.byName[m.Name] = newcomer{m, since}
 			if time.Since(since) < newcomerWait {
 				continue
@@ -55,7 +55,7 @@ func (d *Duties) Register(r api.RegisterRequest, commit func(api.RegisterRequest
 	if !ok || r.ID != n.member.Tags["id"] {
 		return commit(r)
 	}
-	if node, _, err := d.holder(r.Node); node != nil || err != nil {
+	if node, _, err := d.findNode(r.Node); node != nil || err != nil {
 		return commit(r)
 	}
 	entry := d.registration(n.member)

@@ -9,7 +9,7 @@ import (
 	"tribune/impl/gossip"
 )
 
-// history is the leader's memory of the servers between its checks. It includes former servers,
+// history is what the leader records about the servers between its checks. It includes former servers,
 // since gossip keeps no trace of removed members.
 type history struct {
 	known   map[string]gossip.Server // by ID
@@ -63,13 +63,13 @@ type change struct {
 func (h *history) plan(group []consensus.Server, seen []gossip.Server, self string, want size,
 	now time.Time) []change {
 	byID := map[string]gossip.Server{}
-	living := map[string]bool{}
+	isAlive := map[string]bool{}
 	for _, s := range seen {
 		// A renamed server is listed twice for a while.
-		if old, twice := byID[s.ID]; !twice || old.Status != gossip.StatusAlive {
+		if old, listed := byID[s.ID]; !listed || old.Status != gossip.StatusAlive {
 			byID[s.ID] = s
 		}
-		living[s.ID] = living[s.ID] || s.Status == gossip.StatusAlive
+		isAlive[s.ID] = isAlive[s.ID] || s.Status == gossip.StatusAlive
 	}
 	plan := additions(group, seen, byID, self)
 	voters := 0
@@ -77,7 +77,7 @@ func (h *history) plan(group []consensus.Server, seen []gossip.Server, self stri
 	for _, m := range group {
 		if m.Voter {
 			voters++
-			if living[m.ID] {
+			if isAlive[m.ID] {
 				alive++
 			}
 		}
@@ -87,13 +87,13 @@ func (h *history) plan(group []consensus.Server, seen []gossip.Server, self stri
 		s, present := byID[m.ID]
 		reason := ""
 		switch {
-		case m.ID == self || living[m.ID] || m.Voter && alive < (voters-1)/2+1:
+		case m.ID == self || isAlive[m.ID] || m.Voter && alive < (voters-1)/2+1:
 			continue
 		case present && s.Status == gossip.StatusLeft:
 			reason = "it left"
 		case !present && h.known[m.ID].ID != "":
 			s = h.known[m.ID]
-			reason = "it is no member any more"
+			reason = "it is no longer a member"
 		case present && s.Status == gossip.StatusFailed && want.expect > 0 && !m.Voter:
 			reason = "it failed before it got a vote"
 		case present && s.Status == gossip.StatusFailed && want.expect > 0 && voters > max(want.expect, want.minVoters):
@@ -114,7 +114,7 @@ func (h *history) plan(group []consensus.Server, seen []gossip.Server, self stri
 	return plan
 }
 
-// removableDead returns two voters that have failed for long, if the group without them is at least
+// removableDead returns two voters that failed at least deadAfter ago, if the group without them is at least
 // a majority of the intended size. Of five servers a third one may then fail without stopping
 // writes. A single failed server stays: four servers tolerate no more failures than five of which
 // one has failed.
@@ -122,7 +122,7 @@ func (h *history) removableDead(group []consensus.Server, byID map[string]gossip
 	now time.Time) []string {
 	var dead []string
 	voters := 0
-	before := h.failed
+	previous := h.failed
 	h.failed = map[string]time.Time{}
 	for _, m := range group {
 		if !m.Voter {
@@ -132,7 +132,7 @@ func (h *history) removableDead(group []consensus.Server, byID map[string]gossip
 		if byID[m.ID].Status != gossip.StatusFailed {
 			continue
 		}
-		since, known := before[m.ID]
+		since, known := previous[m.ID]
 		if !known {
 			since = now
 		}
@@ -188,14 +188,16 @@ func additions(group []consensus.Server, seen []gossip.Server, byID map[string]g
 		if !progress && outdated >= 0 {
 			m := group[outdated]
 			group = slices.Delete(group, outdated, outdated+1)
-			plan = append(plan, change{server: m, remove: true, name: byID[m.ID].Name, reason: "another has its address"})
+			plan = append(plan, change{
+				server: m, remove: true, name: byID[m.ID].Name, reason: "another server has its address",
+			})
 			progress = true
 		}
 	}
 	return plan
 }
 
-// disjoint reports whether two groups have no server in common; an empty group is disjoint to none.
+// disjoint reports whether two groups have no server in common; it returns false if either is empty.
 func disjoint(a, b []consensus.Server) bool {
 	for _, x := range a {
 		for _, y := range b {

@@ -62,23 +62,23 @@ func TestPlan(t *testing.T) {
 		expect                   int
 		want                     string
 	}{
-		{"all is well", "a b c", "a b c", "", 3, ""},
-		{"new servers come in", "a", "a b c", "", 1, "+b@b +c@c"},
+		{"no change", "a b c", "a b c", "", 3, ""},
+		{"new servers join", "a", "a b c", "", 1, "+b@b +c@c"},
 		{"one moved", "a b c", "a b@9 c", "", 3, "+b@9"},
 		{"the leader moved", "a b c", "a@9 b c", "", 3, "+a@9"},
 		{"one left", "a b c", "a b:left c", "", 3, "-b"},
 		{"one is leaving: not yet", "a b c", "a b:leaving c", "", 3, ""},
 		{"one failed: it may come back", "a b c", "a b:failed c", "", 3, ""},
 		{"one failed and another took its place", "a b c d", "a b:failed c d", "", 3, "-b"},
-		{"two failed, one was replaced: one goes", "a b c d e f", "a b:failed c:failed d e f", "", 5, "-b"},
+		{"two failed, one was replaced: one is removed", "a b c d e f", "a b:failed c:failed d e f", "", 5, "-b"},
 		{"one of four failed after bootstrap", "a b c d", "a b:failed c d", "", 0, "-b"},
 		{"two of five failed in a group that grew from one", "a b c d e", "a b:failed c:failed d e", "", 1, "-b -c"},
 		{"a non-voter that failed", "a b c d?", "a b c d:failed", "", 3, "-d"},
 		{"failed ones stay in a group that grew from one", "a b c", "a b:failed c", "", 1, ""},
 		{"a lost disk: the same address, another identity", "a b c", "a x@b c", "", 3, "-b +x@b"},
 		{"one moved to where another had been", "a b c", "a b@c c@9", "", 3, "+c@9 +b@c"},
-		{"two changed places", "a b c", "a b@c c@b", "", 3, "-b +c@b +b@c"},
-		{"two claim one address: it must clear up", "a b c", "a b c x@b", "", 3, ""},
+		{"two swapped addresses", "a b c", "a b@c c@b", "", 3, "-b +c@b +b@c"},
+		{"two claim one address: wait", "a b c", "a b c x@b", "", 3, ""},
 		{"its old name failed", "a b c", "a b:failed x@b c", "", 3, "-b +x@b"},
 		{"forgotten by gossip", "a b c d", "a c d", "b:failed", 3, "-b"},
 		{"not seen yet: the leader has just started", "a b c", "a", "", 3, ""},
@@ -86,7 +86,7 @@ func TestPlan(t *testing.T) {
 		{"renamed: its old name comes last", "a b c", "a b c b:failed", "", 3, ""},
 		{"two claim one identity: the first counts", "a b c", "a b b@9 c", "", 3, ""},
 		{"the leader never removes itself", "a b c", "a:left b c", "", 3, ""},
-		{"a removal that no living majority could carry out", "a b c", "a b:left c:failed", "", 3, ""},
+		{"no live majority for a removal", "a b c", "a b:left c:failed", "", 3, ""},
 		{"a non-voter that left", "a b? c", "a b:left c", "", 3, "-b"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -94,7 +94,7 @@ func TestPlan(t *testing.T) {
 			want := wantedSize(c.expect, api.AutopilotConfig{CleanupDeadServers: true})
 			h.plan(nil, seen(c.known), "a", want, time.Now())
 			if got := show(h.plan(voters(c.group), seen(c.seen), "a", want, time.Now())); got != c.want {
-				t.Errorf("got %q, want %q", got, c.want)
+				t.Errorf("plan() = %q, want %q", got, c.want)
 			}
 		})
 	}
@@ -118,23 +118,23 @@ func TestDeadServersAreRemovedInPairs(t *testing.T) {
 		want := size{expect: c.expect}
 		now := time.Now()
 		if got := show(h.plan(voters(c.group), seen(c.seen), "a", want, now)); got != "" {
-			t.Errorf("%s: %q at once", c.name, got)
+			t.Errorf("%s: first plan() = %q, want no changes", c.name, got)
 		}
 		if got := show(h.plan(voters(c.group), seen(c.seen), "a", want, now.Add(deadAfter))); got != c.want {
-			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+			t.Errorf("%s: plan() after deadAfter = %q, want %q", c.name, got, c.want)
 		}
 	}
 }
 
 // For any changes of the servers, the plan never removes a live server that gossip knows under its
-// address, and repeated application ends.
-func TestPlanKeepsLiveServersAndEnds(t *testing.T) {
+// address, and repeated planning converges.
+func TestPlanKeepsLiveServersAndConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		states := []string{"alive", "failed", "left", "leaving"}
 		h := newHistory()
 		group := voters("a b c")
 		want := size{expect: rapid.SampledFrom([]int{0, 1, 3, 5}).Draw(t, "expected")}
-		for range rapid.IntRange(1, 6).Draw(t, "looks") {
+		for range rapid.IntRange(1, 6).Draw(t, "rounds") {
 			now := "a"
 			for _, id := range strings.Fields("b c d e f") {
 				if rapid.Bool().Draw(t, id+" is a member") {
@@ -148,7 +148,7 @@ func TestPlanKeepsLiveServersAndEnds(t *testing.T) {
 					break
 				}
 				if pass == 10 {
-					t.Fatalf("no end: %q with %v: %q", now, group, show(plan))
+					t.Fatalf("members %q, group %v: plan() = %q after 10 passes, want no changes", now, group, show(plan))
 				}
 				for _, p := range plan {
 					group = apply(t, group, seen(now), p)

@@ -26,7 +26,7 @@ type criticalServices struct {
 	checks criticalChecks
 }
 
-// criticalChecks is the leader's memory of the critical checks.
+// criticalChecks holds the critical checks that the leader has observed.
 type criticalChecks map[checkKey]observed
 
 type checkKey struct{ node, check string }
@@ -49,55 +49,55 @@ func (s *criticalServices) remove(ctx context.Context) (done bool) {
 		return false
 	}
 	now := time.Now()
-	notes := s.checks.notes(all, now)
-	if len(notes) == 0 {
+	updates := s.checks.updates(all, now)
+	if len(updates) == 0 {
 		return true
 	}
-	for _, n := range notes {
+	for _, n := range updates {
 		if n.Over {
 			s.Logger.Info("deregistering a service whose check was critical for too long", "node", n.Node, "check",
 				n.CheckID, "critical", n.CriticalTime.Lasted)
 		}
 	}
-	if err := s.commit(ctx, fsm.CriticalTimeType, api.CriticalTimeRequest{Notes: notes}); err != nil {
+	if err := s.commit(ctx, fsm.CriticalTimeType, api.CriticalTimeRequest{Notes: updates}); err != nil {
 		if ctx.Err() == nil {
 			s.Logger.Warn("could not record critical checks, retrying at the next check", "error", err)
 		}
 		return false
 	}
-	s.checks.noted(notes, now)
+	s.checks.markRecorded(updates, now)
 	return true
 }
 
-// notes compares all critical checks with the memory and returns the updates to record.
-func (c criticalChecks) notes(all []api.HealthCheck, now time.Time) []api.CriticalTimeNote {
-	var notes []api.CriticalTimeNote
-	there := map[checkKey]bool{}
+// updates compares all critical checks with the observed ones and returns the updates to record.
+func (c criticalChecks) updates(all []api.HealthCheck, now time.Time) []api.CriticalTimeNote {
+	var updates []api.CriticalTimeNote
+	present := map[checkKey]bool{}
 	for _, check := range all {
 		key := checkKey{check.Node, check.CheckID}
-		there[key] = true
+		present[key] = true
 		if c[key].critical != check.CriticalTime {
 			c[key] = observed{check.CriticalTime, now}
 		}
 		limit := max(time.Duration(check.Definition.DeregisterCriticalServiceAfter), minCriticalLimit)
-		note := api.CriticalTimeNote{Node: check.Node, CheckID: check.CheckID, CriticalTime: check.CriticalTime}
+		update := api.CriticalTimeNote{Node: check.Node, CheckID: check.CheckID, CriticalTime: check.CriticalTime}
 		elapsed := now.Sub(c[key].at)
-		note.CriticalTime.Lasted += elapsed
-		if note.Over = note.CriticalTime.Lasted >= limit; note.Over || elapsed >= limit/criticalParts {
-			notes = append(notes, note)
+		update.CriticalTime.Lasted += elapsed
+		if update.Over = update.CriticalTime.Lasted >= limit; update.Over || elapsed >= limit/criticalParts {
+			updates = append(updates, update)
 		}
 	}
 	for key := range c {
-		if !there[key] {
+		if !present[key] {
 			delete(c, key)
 		}
 	}
-	return notes
+	return updates
 }
 
-// noted stores recorded updates, with the time to which they apply.
-func (c criticalChecks) noted(notes []api.CriticalTimeNote, at time.Time) {
-	for _, n := range notes {
+// markRecorded stores recorded updates, with the time to which they apply.
+func (c criticalChecks) markRecorded(updates []api.CriticalTimeNote, at time.Time) {
+	for _, n := range updates {
 		c[checkKey{n.Node, n.CheckID}] = observed{n.CriticalTime, at}
 	}
 }

@@ -15,14 +15,14 @@ func TestCriticalTimeContinuesAfterNewLeader(t *testing.T) {
 	c.Definition.DeregisterCriticalServiceAfter = api.Duration(8 * time.Minute)
 	start := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 	w := criticalChecks{}
-	notesAfter := func(after time.Duration) string {
+	updatesAfter := func(after time.Duration) string {
 		var text []string
-		notes := w.notes([]api.HealthCheck{c}, start.Add(after))
-		for _, n := range notes {
+		updates := w.updates([]api.HealthCheck{c}, start.Add(after))
+		for _, n := range updates {
 			text = append(text, fmt.Sprint(n.CriticalTime.Since, " ", n.CriticalTime.Lasted, " ", n.Over))
 			c.CriticalTime = n.CriticalTime
 		}
-		w.noted(notes, start.Add(after))
+		w.markRecorded(updates, start.Add(after))
 		return strings.Join(text, ", ")
 	}
 	for _, s := range []struct {
@@ -38,13 +38,13 @@ func TestCriticalTimeContinuesAfterNewLeader(t *testing.T) {
 		{time.Hour, "", nil},
 		{time.Hour + 5*time.Minute, "7 7m5s false", nil},
 		{time.Hour + 5*time.Minute + 54*time.Second, "", nil},
-		// it had recovered, and failed again
+		// After this step, the check recovers and fails again.
 		{time.Hour + 5*time.Minute + 55*time.Second, "7 8m0s true", func() { c.CriticalTime = api.CriticalTime{Since: 9} }},
 		{2 * time.Hour, "", nil},
 		{2*time.Hour + 7*time.Minute, "9 7m0s false", nil},
 	} {
-		if got := notesAfter(s.after); got != s.want {
-			t.Errorf("after %v: %q, want %q", s.after, got, s.want)
+		if got := updatesAfter(s.after); got != s.want {
+			t.Errorf("updates() after %v = %q, want %q", s.after, got, s.want)
 		}
 		if s.then != nil {
 			s.then()

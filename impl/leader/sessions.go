@@ -20,8 +20,8 @@ func (d *Duties) expireSessions(ctx context.Context) (done bool) {
 		d.Logger.Error("could not read the sessions", "error", err)
 		return false
 	}
-	graced := d.graceIndex()
-	all = slices.DeleteFunc(all, func(s api.Session) bool { return s.CreateIndex < graced })
+	graceIndex := d.graceIndex()
+	all = slices.DeleteFunc(all, func(s api.Session) bool { return s.CreateIndex < graceIndex })
 	for _, id := range d.leases.expired(all, time.Now()) {
 		if !d.leases.end(id, time.Now()) {
 			continue
@@ -52,7 +52,7 @@ func (d *Duties) RenewSession(id string) (*api.Session, error) {
 func (d *Duties) Sessions() int { return d.leases.count() }
 
 // leases hold the times at which sessions end without a renewal. Only the leader keeps them; a new
-// leader gives every session its full time again. A session lasts for twice its TTL, so that a slow
+// leader restarts the lease of every session. A session lasts for twice its TTL, so that a slow
 // network or a new leader does not end a session that is renewed in time (Consul documentation:
 // Sessions).
 type leases struct {
@@ -66,13 +66,13 @@ func lease(s api.Session) time.Duration {
 	return 2 * ttl
 }
 
-// renew restarts the time of a session that find reads from the state. It holds the lock meanwhile, since due
+// renew restarts the lease of a session that find reads from the state. It holds the lock meanwhile, since due
 // and the state together determine whether the session can still be renewed: due marks an end until it is
 // committed, and then the state lacks the session.
 func (l *leases) renew(id string, find func() (*api.Session, error), now time.Time) (*api.Session, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if due, there := l.due[id]; there && due.IsZero() {
+	if due, ok := l.due[id]; ok && due.IsZero() {
 		return nil, fault.New(fault.Unknown, "session '%s' was not renewed in time, and may have ended", id)
 	}
 	s, err := find()
@@ -85,8 +85,8 @@ func (l *leases) renew(id string, find func() (*api.Session, error), now time.Ti
 	return s, nil
 }
 
-// end reports whether the time of a session is over, which may have changed while earlier sessions were
-// ended. From then on the session cannot be renewed.
+// end reports whether the lease of a session has expired, which may have changed while earlier sessions were
+// ended. If so, from then on the session cannot be renewed.
 func (l *leases) end(id string, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -110,34 +110,34 @@ func (l *leases) count() int {
 	return len(l.due)
 }
 
-// begin discards the times of an earlier term. By then the ends that were being committed in it have been applied,
-// or never will be.
+// begin discards the leases of an earlier term. By then the ends that were being committed in it have been
+// applied, or never will be.
 func (l *leases) begin() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.due = map[string]time.Time{}
 }
 
-// expired returns the IDs of the sessions whose time is over.
+// expired returns the IDs of the sessions whose leases have expired.
 func (l *leases) expired(all []api.Session, now time.Time) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var over []string
+	var ids []string
 	known := map[string]time.Time{}
 	for _, s := range all {
 		d := lease(s)
 		if d == 0 {
 			continue
 		}
-		due, there := l.due[s.ID]
-		if !there {
+		due, ok := l.due[s.ID]
+		if !ok {
 			due = now.Add(d)
 		}
 		known[s.ID] = due
 		if !due.After(now) {
-			over = append(over, s.ID)
+			ids = append(ids, s.ID)
 		}
 	}
 	l.due = known
-	return over
+	return ids
 }

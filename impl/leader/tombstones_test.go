@@ -26,7 +26,7 @@ func TestTombstonesAreDueAfterTheirTTL(t *testing.T) {
 	} {
 		got := old.due(start.Add(c.after), c.latest)
 		if got != c.want {
-			t.Errorf("after %v, latest %d: due %d, want %d", c.after, c.latest, got, c.want)
+			t.Errorf("due(after %v, latest %d) = %d, want %d", c.after, c.latest, got, c.want)
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package pack converts plain Go structs to msgpack and back, in memory. It reuses the coders of
-// the library, which are larger than most messages.
+// Package pack converts plain Go structs to msgpack and back, in memory. It reuses the library's encoders
+// and decoders, which are larger than most messages.
 package pack
 
 import (
@@ -20,7 +20,7 @@ func New(h *codec.MsgpackHandle) *Codec {
 	return c
 }
 
-// encoder has the memory for a message, which grows to the size of the longest.
+// encoder is a codec.Encoder with a buffer, which grows to the size of the longest message.
 type encoder struct {
 	*codec.Encoder
 	message []byte
@@ -46,7 +46,7 @@ func (c *Codec) Decode(b []byte, v any) error {
 	d := c.decoders.Get().(*codec.Decoder)
 	d.ResetBytes(b)
 	err := d.Decode(v)
-	d.ResetBytes([]byte{}) // the coder would keep the message
+	d.ResetBytes([]byte{}) // the decoder would keep the message
 	c.decoders.Put(d)
 	return err
 }

@@ -29,23 +29,23 @@ func TestCodecWorksAfterFailure(t *testing.T) {
 			}
 		}
 		if _, err := c.Encode(complex(1, 2)); err == nil {
-			t.Error("a complex number was encoded")
+			t.Error("Encode() of a complex number succeeded, want an error")
 		}
 		var got message
 		if err := c.Decode(good, &got); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%+v came back as %+v: %v", want, got, err)
+			t.Errorf("Decode() = %+v, %v; want %+v", got, err, want)
 		}
-		if again, err := c.Encode(want); err != nil || string(again) != string(good) {
-			t.Errorf("%q the second time, %q the first: %v", again, good, err)
+		if second, err := c.Encode(want); err != nil || string(second) != string(good) {
+			t.Errorf("second Encode() = %q, %v; want %q", second, err, good)
 		}
 	}
 }
 
 func TestConcurrentUse(t *testing.T) {
 	c := New(&codec.MsgpackHandle{WriteExt: true})
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range 8 {
-		wait.Go(func() {
+		wg.Go(func() {
 			want := message{Text: strings.Repeat("x", i*100), Bytes: []byte(strings.Repeat("y", i))}
 			b, err := c.Encode(want)
 			if err != nil {
@@ -54,19 +54,19 @@ func TestConcurrentUse(t *testing.T) {
 			for range 100 {
 				var got message
 				if err := c.Decode(b, &got); err != nil || got.Text != want.Text || string(got.Bytes) != string(want.Bytes) {
-					t.Errorf("%+v came back as %+v: %v", want, got, err)
+					t.Errorf("Decode() = %+v, %v; want %+v", got, err, want)
 				}
 				text := append([]byte{}, b...)
-				var mine message
-				if err := c.Decode(text, &mine); err != nil {
+				var decoded message
+				if err := c.Decode(text, &decoded); err != nil {
 					t.Error(err)
 				}
 				clear(text)
-				if mine.Text != want.Text || string(mine.Bytes) != string(want.Bytes) {
-					t.Errorf("the decoded value shares memory with its input: %+v", mine)
+				if decoded.Text != want.Text || string(decoded.Bytes) != string(want.Bytes) {
+					t.Errorf("the decoded value shares memory with its input: %+v", decoded)
 				}
 			}
 		})
 	}
-	wait.Wait()
+	wg.Wait()
 }

@@ -23,15 +23,15 @@ func Choose(q api.ServiceQuery, all []api.CheckServiceNode) []api.CheckServiceNo
 // eligible reports whether the checks of an instance allow a query to return it.
 func eligible(q api.ServiceQuery, checks []api.HealthCheck) bool {
 	return !slices.ContainsFunc(checks, func(c api.HealthCheck) bool {
-		bad := c.Status == api.HealthCritical || q.OnlyPassing && c.Status != api.HealthPassing
-		return bad && !slices.Contains(q.IgnoreCheckIDs, c.CheckID)
+		unhealthy := c.Status == api.HealthCritical || q.OnlyPassing && c.Status != api.HealthPassing
+		return unhealthy && !slices.Contains(q.IgnoreCheckIDs, c.CheckID)
 	})
 }
 
-// includes reports whether whole contains all of part.
-func includes(whole, part map[string]string) bool {
-	for k, v := range part {
-		if had, ok := whole[k]; !ok || had != v {
+// includes reports whether m contains all of subset.
+func includes(m, subset map[string]string) bool {
+	for k, v := range subset {
+		if got, ok := m[k]; !ok || got != v {
 			return false
 		}
 	}

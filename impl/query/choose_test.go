@@ -28,16 +28,16 @@ func TestChoose(t *testing.T) {
 	}{
 		{"not critical", api.ServiceQuery{}, "abd"},
 		{"passing instances", api.ServiceQuery{OnlyPassing: true}, "ad"},
-		{"but for one check", api.ServiceQuery{IgnoreCheckIDs: []string{"load"}}, "abcd"},
+		{"ignoring the failing check", api.ServiceQuery{IgnoreCheckIDs: []string{"load"}}, "abcd"},
 		{"passing except for one check", api.ServiceQuery{OnlyPassing: true, IgnoreCheckIDs: []string{"load"}}, "abcd"},
-		{"but for another check", api.ServiceQuery{IgnoreCheckIDs: []string{"up"}}, "abd"},
+		{"ignoring another check", api.ServiceQuery{IgnoreCheckIDs: []string{"up"}}, "abd"},
 		{"with a tag", api.ServiceQuery{Tags: []string{"PRIMARY"}}, "ab"},
 		{"without a tag", api.ServiceQuery{Tags: []string{"!Old"}}, "a"},
 		{"with one and without another", api.ServiceQuery{Tags: []string{"primary", "!old"}}, "a"},
 		{"with an empty tag", api.ServiceQuery{Tags: []string{""}}, ""},
-		{"on nodes of a kind", api.ServiceQuery{NodeMeta: map[string]string{"rack": "r1"}}, "ab"},
-		{"of a kind", api.ServiceQuery{ServiceMeta: map[string]string{"version": "2"}}, "bd"},
-		{"with metadata that none has", api.ServiceQuery{NodeMeta: map[string]string{"none": ""}}, ""},
+		{"with node metadata", api.ServiceQuery{NodeMeta: map[string]string{"rack": "r1"}}, "ab"},
+		{"with service metadata", api.ServiceQuery{ServiceMeta: map[string]string{"version": "2"}}, "bd"},
+		{"with unknown metadata", api.ServiceQuery{NodeMeta: map[string]string{"none": ""}}, ""},
 		{"in the mesh", api.ServiceQuery{Connect: true}, ""},
 	} {
 		got := ""
@@ -45,7 +45,7 @@ func TestChoose(t *testing.T) {
 			got += i.Node.Node
 		}
 		if got != c.want {
-			t.Errorf("%s: %q, want %q", c.what, got, c.want)
+			t.Errorf("%s: Choose() = %q, want %q", c.what, got, c.want)
 		}
 	}
 }

@@ -1,7 +1,7 @@
 // Package query stores prepared queries: their table, and Consul's rules for changing, finding and
 // executing them within a store transaction (Consul API: Prepared Queries).
 //
-//   - query.go has the table, and finds the query for a name: by ID, by name, or the
+//   - query.go defines the table, and finds the query for a name: by ID, by name, or the
 //     template with the longest matching prefix. Case is ignored.
 //   - check.go validates queries; template.go expands templates.
 //   - choose.go selects the instances of a service for a query.

@@ -19,7 +19,7 @@ type tb interface {
 	Fatalf(string, ...any)
 }
 
-func fresh(t tb) *store.Store {
+func newStore(t tb) *store.Store {
 	t.Helper()
 	s, err := store.New(query.Tables()...)
 	if err != nil {
@@ -55,7 +55,7 @@ func template(id, name string) api.PreparedQuery {
 }
 
 func TestTemplateThatBecomesAPlainQueryMatchesNoPrefix(t *testing.T) {
-	s := fresh(t)
+	s := newStore(t)
 	if err := apply(s, 1, api.QueryCreate, template("id", "web")); err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestInvalidQueries(t *testing.T) {
 		q := named("", "q")
 		c.change(&q)
 		if err := query.Check(q); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%+v: %v, want %q", q, err, c.want)
+			t.Errorf("Check(%+v) = %v, want %q", q, err, c.want)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func TestInvalidQueries(t *testing.T) {
 // TestNamesAreUnique: a change that would give two queries one name is refused, and changes
 // nothing.
 func TestNamesAreUnique(t *testing.T) {
-	s := fresh(t)
+	s := newStore(t)
 	for i, c := range []struct {
 		op   api.QueryOp
 		q    api.PreparedQuery
@@ -129,16 +129,17 @@ func TestNamesAreUnique(t *testing.T) {
 		before, _ := query.Export(s.Read())
 		err := apply(s, uint64(i+1), c.op, c.q)
 		if (err == nil) != (c.want == "") || err != nil && err.Error() != c.want {
-			t.Errorf("%s %+v: %v, want %q", c.op, c.q, err, c.want)
+			t.Errorf("Apply(%s %+v) = %v, want %q", c.op, c.q, err, c.want)
 		}
 		if after, _ := query.Export(s.Read()); (fmt.Sprint(before) == fmt.Sprint(after)) != (err != nil) {
-			t.Errorf("%s %+v: %v, and %+v became %+v", c.op, c.q, err, before, after)
+			t.Errorf("Apply(%s %+v) = %v, and %+v became %+v; want a change only after success",
+				c.op, c.q, err, before, after)
 		}
 	}
 }
 
 func TestUpdateKeepsCreateIndex(t *testing.T) {
-	s := fresh(t)
+	s := newStore(t)
 	for i, op := range []api.QueryOp{api.QueryCreate, api.QueryUpdate} {
 		if err := apply(s, uint64(7+i), op, named("1", "a")); err != nil {
 			t.Fatal(err)
@@ -152,7 +153,7 @@ func TestUpdateKeepsCreateIndex(t *testing.T) {
 }
 
 func TestResolve(t *testing.T) {
-	s := fresh(t)
+	s := newStore(t)
 	for i, q := range []api.PreparedQuery{named("id-1", "web"), template("id-2", "we"), template("id-3", "web-"),
 		named("id-4", "web-x"), template("id-5", "Straße")} {
 		if err := apply(s, uint64(i+1), api.QueryCreate, q); err != nil {
@@ -169,11 +170,11 @@ func TestResolve(t *testing.T) {
 			got = q.ID
 		}
 		if got != want {
-			t.Errorf("%q is %q, want %q", name, got, want)
+			t.Errorf("Resolve(%q) = %q, want %q", name, got, want)
 		}
 	}
 	if q, err := query.Resolve(s.Read(), "id-2"); err == nil {
-		t.Errorf("a template was found by its ID: %+v", q)
+		t.Errorf("Resolve() of a template's ID = %+v, want an error", q)
 	}
 }
 
@@ -181,7 +182,7 @@ func TestResolve(t *testing.T) {
 func TestLongestTemplateWins(t *testing.T) {
 	name := rapid.StringOfN(rapid.SampledFrom([]rune("abABİſ")), 0, 5, -1)
 	rapid.Check(t, func(t *rapid.T) {
-		s := fresh(t)
+		s := newStore(t)
 		var all []api.PreparedQuery
 		for i := range rapid.IntRange(0, 8).Draw(t, "queries") {
 			q := named(fmt.Sprint("id-", i), name.Draw(t, "name"))
@@ -208,48 +209,49 @@ func TestLongestTemplateWins(t *testing.T) {
 			}
 			all = slices.Delete(all, i, i+1)
 		}
-		asked := name.Draw(t, "asked")
-		want := expected(all, asked)
+		requested := name.Draw(t, "requested")
+		want := expected(all, requested)
 		got := ""
-		if q := resolve(t, s, asked); q != nil {
+		if q := resolve(t, s, requested); q != nil {
 			got = q.ID + " " + q.Service.Service
 		}
 		if got != want {
-			t.Fatalf("%q is %q, want %q", asked, got, want)
+			t.Fatalf("Resolve(%q) = %q, want %q", requested, got, want)
 		}
 	})
 }
 
 // expected returns the ID and the service that a name should resolve to.
-func expected(all []api.PreparedQuery, asked string) string {
-	if asked == "" {
+func expected(all []api.PreparedQuery, requested string) string {
+	if requested == "" {
 		return ""
 	}
 	length, best := -1, ""
 	for _, q := range all {
-		own := []rune(strings.ToLower(q.Name))
-		lower := []rune(strings.ToLower(asked))
-		if q.Name != "" && string(own) == string(lower) {
+		queryName := []rune(strings.ToLower(q.Name))
+		lower := []rune(strings.ToLower(requested))
+		if q.Name != "" && string(queryName) == string(lower) {
 			length = 100
 			best = q.ID + " web"
 		}
-		if q.Template.Type == "" || len(own) > len(lower) || string(lower[:len(own)]) != string(own) {
+		if q.Template.Type == "" || len(queryName) > len(lower) || string(lower[:len(queryName)]) != string(queryName) {
 			continue
 		}
 		second := ""
 		if len(lower) > 1 {
-			second = string([]rune(asked)[1])
+			second = string([]rune(requested)[1])
 		}
-		if full := len(own) == len(lower); len(own) > length || full {
-			length = len(own)
-			best = fmt.Sprintf("%s %s|%s|%s|%s", q.ID, asked, q.Name, string([]rune(asked)[len(own):]), second)
+		if full := len(queryName) == len(lower); len(queryName) > length || full {
+			length = len(queryName)
+			best = fmt.Sprintf("%s %s|%s|%s|%s",
+				q.ID, requested, q.Name, string([]rune(requested)[len(queryName):]), second)
 		}
 	}
 	return best
 }
 
 func TestEndSessionDeletesQueries(t *testing.T) {
-	s := fresh(t)
+	s := newStore(t)
 	for i, session := range []string{"s1", "S1", "s2", ""} {
 		q := named(fmt.Sprint("id-", i), fmt.Sprint("q", i))
 		q.Session = session
@@ -269,7 +271,7 @@ func TestEndSessionDeletesQueries(t *testing.T) {
 }
 
 func TestExportAndImport(t *testing.T) {
-	s := fresh(t)
+	s := newStore(t)
 	q := template("id-1", "web-")
 	q.Template.Regexp = "^web-(.*)$"
 	q.Service.Service = "${match(1)}"
@@ -280,14 +282,14 @@ func TestExportAndImport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	other := fresh(t)
+	other := newStore(t)
 	tx := other.Write()
 	if err := query.Import(tx, dump); err != nil {
 		t.Fatal(err)
 	}
 	tx.Commit()
-	if again, err := query.Export(other.Read()); err != nil || fmt.Sprint(again) != fmt.Sprint(dump) || again.Index != 3 {
-		t.Errorf("Export() after Import(%+v) = %+v, %v; want the same", dump, again, err)
+	if got, err := query.Export(other.Read()); err != nil || fmt.Sprint(got) != fmt.Sprint(dump) || got.Index != 3 {
+		t.Errorf("Export() after Import(%+v) = %+v, %v; want the same", dump, got, err)
 	}
 	if q := resolve(t, other, "web-db"); q == nil || q.Service.Service != "db" {
 		t.Errorf("resolve(web-db) = %+v, want a query for db", q)

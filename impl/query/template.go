@@ -11,8 +11,8 @@ import (
 	"tribune/impl/api"
 )
 
-// compile returns the regular expression of a template, nil if it has none, and an error in
-// Consul's words if the template cannot be expanded.
+// compile returns the regular expression of a template, nil if it has none, and Consul's error if the
+// template cannot be expanded.
 func compile(q api.PreparedQuery) (*regexp.Regexp, error) {
 	switch q.Template.Type {
 	case "":
@@ -32,7 +32,7 @@ func compile(q api.PreparedQuery) (*regexp.Regexp, error) {
 	return match, err
 }
 
-// render expands a template for a name: it replaces ${...} in each text of the service. The
+// render expands a template for a name: it replaces ${...} in each string of the service. The
 // template is not changed.
 func render(q api.PreparedQuery, match *regexp.Regexp, name string) (api.PreparedQuery, error) {
 	values := map[string]string{"name.full": name, "name.prefix": q.Name, "name.suffix": suffix(name, q.Name),
@@ -41,46 +41,46 @@ func render(q api.PreparedQuery, match *regexp.Regexp, name string) (api.Prepare
 	if match != nil {
 		groups = match.FindStringSubmatch(name)
 	}
-	var failed error
-	fill := func(text string) string {
+	var firstErr error
+	expand := func(text string) string {
 		filled, err := interpolate(text, values, groups)
-		if err != nil && failed == nil {
-			failed = refuse("Bad format '%s' in Service: %v", text, err)
+		if err != nil && firstErr == nil {
+			firstErr = refuse("Bad format '%s' in Service: %v", text, err)
 		}
 		return filled
 	}
 	s := &q.Service
-	s.Service, s.Near = fill(s.Service), fill(s.Near)
-	s.Tags, s.IgnoreCheckIDs, s.Failover.Datacenters = filled(s.Tags, fill), filled(s.IgnoreCheckIDs, fill),
-		filled(s.Failover.Datacenters, fill)
-	s.NodeMeta, s.ServiceMeta = filledMap(s.NodeMeta, fill), filledMap(s.ServiceMeta, fill)
+	s.Service, s.Near = expand(s.Service), expand(s.Near)
+	s.Tags, s.IgnoreCheckIDs, s.Failover.Datacenters = expandList(s.Tags, expand), expandList(s.IgnoreCheckIDs, expand),
+		expandList(s.Failover.Datacenters, expand)
+	s.NodeMeta, s.ServiceMeta = expandMap(s.NodeMeta, expand), expandMap(s.ServiceMeta, expand)
 	s.Failover.Targets = slices.Clone(s.Failover.Targets)
 	for i, t := range s.Failover.Targets {
-		s.Failover.Targets[i] = api.QueryFailoverTarget{Peer: fill(t.Peer), Datacenter: fill(t.Datacenter)}
+		s.Failover.Targets[i] = api.QueryFailoverTarget{Peer: expand(t.Peer), Datacenter: expand(t.Datacenter)}
 	}
 	if q.Template.RemoveEmptyTags {
 		s.Tags = slices.DeleteFunc(s.Tags, func(tag string) bool { return tag == "" })
 	}
-	return q, failed
+	return q, firstErr
 }
 
-func filled(list []string, fill func(string) string) []string {
+func expandList(list []string, expand func(string) string) []string {
 	list = slices.Clone(list)
 	for i := range list {
-		list[i] = fill(list[i])
+		list[i] = expand(list[i])
 	}
 	return list
 }
 
-func filledMap(m map[string]string, fill func(string) string) map[string]string {
+func expandMap(m map[string]string, expand func(string) string) map[string]string {
 	if m == nil {
 		return nil
 	}
-	other := map[string]string{}
+	expanded := map[string]string{}
 	for k, v := range m {
-		other[k] = fill(v)
+		expanded[k] = expand(v)
 	}
-	return other
+	return expanded
 }
 
 // suffix returns the rest of a name after a prefix. It ignores case, which may change the number of

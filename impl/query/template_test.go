@@ -14,7 +14,7 @@ import (
 )
 
 func TestAllTextsOfServiceAreExpanded(t *testing.T) {
-	s := fresh(t)
+	s := newStore(t)
 	q := template("id", "geo-")
 	q.Template.Regexp = `^geo-(\w+)-?(\w*)$`
 	q.Template.RemoveEmptyTags = true
@@ -40,12 +40,12 @@ func TestAllTextsOfServiceAreExpanded(t *testing.T) {
 			"map[segment:[]] false   false}",
 	} {
 		if got := fmt.Sprint(resolve(t, s, name).Service); got != want {
-			t.Errorf("%s:\n%s, want\n%s", name, got, want)
+			t.Errorf("Resolve(%s):\n%s, want\n%s", name, got, want)
 		}
 	}
-	_, kept, err := query.Read(s.Read(), nil, api.QueryRequest{ID: "id"})
-	if err != nil || fmt.Sprint(kept[0].Service) != fmt.Sprint(q.Service) {
-		t.Errorf("the template became %+v, %v", kept, err)
+	_, stored, err := query.Read(s.Read(), nil, api.QueryRequest{ID: "id"})
+	if err != nil || fmt.Sprint(stored[0].Service) != fmt.Sprint(q.Service) {
+		t.Errorf("Read() after Resolve() = %+v, %v; want the template unchanged", stored, err)
 	}
 }
 
@@ -66,15 +66,15 @@ func TestInvalidTemplates(t *testing.T) {
 	} {
 		q := template("id", "n")
 		c.change(&q)
-		if err := apply(fresh(t), 1, api.QueryCreate, q); err == nil || !strings.HasPrefix(err.Error(), c.want) {
-			t.Errorf("%+v: %v, want %q", q, err, c.want)
+		if err := apply(newStore(t), 1, api.QueryCreate, q); err == nil || !strings.HasPrefix(err.Error(), c.want) {
+			t.Errorf("creating %+v = %v, want %q", q, err, c.want)
 		}
 	}
 	q := named("id", "n")
 	q.Service.Service = "${name.none}"
-	s := fresh(t)
+	s := newStore(t)
 	if err := apply(s, 1, api.QueryCreate, q); err != nil || resolve(t, s, "n").Service.Service != "${name.none}" {
-		t.Errorf("a query that is no template was taken for one: %v", err)
+		t.Errorf("a plain query with ${...} was refused or expanded: error %v", err)
 	}
 }
 
@@ -100,12 +100,12 @@ func TestInterpolate(t *testing.T) {
 		}
 		q := template("id", "ab-")
 		q.Template.Regexp, q.Service.Service = "b(-)c", text
-		s := fresh(t)
+		s := newStore(t)
 		if err := apply(s, 1, api.QueryCreate, q); err != nil {
 			t.Fatal(err)
 		}
 		if got := resolve(t, s, "ab-cd").Service.Service; got != want {
-			t.Fatalf("%q became %q, want %q", text, got, want)
+			t.Fatalf("%q expanded to %q, want %q", text, got, want)
 		}
 	})
 }
@@ -116,21 +116,21 @@ func FuzzTemplate(f *testing.F) {
 	f.Add("", "", "$${${name.full}", "x")
 	f.Add("é", "(", "${", "\xff")
 	f.Add("a", "(?i)A", "${match(99999999999999999999)}", "")
-	f.Fuzz(func(t *testing.T, name, expression, text, more string) {
+	f.Fuzz(func(t *testing.T, name, expression, text, suffix string) {
 		if !utf8.ValidString(name) {
-			return // it was JSON
+			return // names come from JSON, so they are valid UTF-8
 		}
 		q := template("id", name)
 		q.Template.Regexp = expression
 		q.Service.Service = text
 		q.Service.Tags = []string{text}
-		s := fresh(t)
+		s := newStore(t)
 		if apply(s, 1, api.QueryCreate, q) != nil {
 			return
 		}
-		if asked := name + more; asked != "" && strings.ToLower(asked) != q.ID {
-			if got := resolve(t, s, asked); got == nil || got.Service.Tags[0] != got.Service.Service {
-				t.Fatalf("resolve(%q) = %+v, want a tag equal to the service name", asked, got)
+		if requested := name + suffix; requested != "" && strings.ToLower(requested) != q.ID {
+			if got := resolve(t, s, requested); got == nil || got.Service.Tags[0] != got.Service.Service {
+				t.Fatalf("resolve(%q) = %+v, want a tag equal to the service name", requested, got)
 			}
 		}
 	})

@@ -15,7 +15,7 @@ import (
 // Mode is the treatment of requests over a limit.
 type Mode string
 
-// The modes, in Consul's words.
+// The modes, with Consul's names.
 const (
 	Disabled   Mode = "disabled"
 	Permissive Mode = "permissive" // count them
@@ -55,11 +55,11 @@ func New(l Limits, r *metrics.Registry) *Quota {
 
 // Set changes the limits.
 func (q *Quota) Set(l Limits) {
-	limiter := func(each float64) *rate.Limiter {
-		if each < 0 {
+	limiter := func(perSecond float64) *rate.Limiter {
+		if perSecond < 0 {
 			return rate.NewLimiter(rate.Inf, 0)
 		}
-		return rate.NewLimiter(rate.Limit(each), int(burst*each))
+		return rate.NewLimiter(rate.Limit(perSecond), int(burst*perSecond))
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -41,7 +41,8 @@ func TestQuota(t *testing.T) {
 			reads, writes := admitted(false), admitted(true)
 			time.Sleep(time.Second)
 			if later := admitted(true); reads != c.reads || writes != c.writes || later != c.later {
-				t.Errorf("%+v: %d reads, %d writes, later %d", c.limits, reads, writes, later)
+				t.Errorf("limits %+v admitted %d reads, %d writes and %d later writes; want %d, %d and %d",
+					c.limits, reads, writes, later, c.reads, c.writes, c.later)
 			}
 		})
 	}

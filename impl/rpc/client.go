@@ -20,7 +20,7 @@ import (
 	"tribune/impl/internal/tlsconfig"
 )
 
-// Client sends requests to other servers. It keeps one connection to each, and restores lost ones.
+// Client sends requests to other servers. It keeps one connection to each, and reconnects if it is lost.
 type Client struct {
 	codec  msgpack
 	dialer dialer
@@ -98,7 +98,7 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 		grpc.WithDisableServiceConfig(),
 		grpc.WithDisableRetry(), // the caller decides about retries
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(c.codec), grpc.MaxCallRecvMsgSize(maxResponseSize),
-			grpc.MaxCallSendMsgSize(maxRequest)),
+			grpc.MaxCallSendMsgSize(maxRequestSize)),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: keepaliveTimeout,
 			PermitWithoutStream: true}),
 		grpc.WithConnectParams(grpc.ConnectParams{

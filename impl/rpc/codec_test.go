@@ -53,13 +53,13 @@ func FuzzCodec(f *testing.F) {
 		if err != nil {
 			return
 		}
-		once := encode(t, m)
-		again, err := decode(once)
+		encoded := encode(t, m)
+		decoded, err := decode(encoded)
 		if err != nil {
 			t.Fatalf("%+v cannot be read back: %v", m, err)
 		}
-		if len(m.Table) < 2 && !bytes.Equal(once, encode(t, again)) {
-			t.Fatalf("%+v was decoded as %+v", m, again)
+		if len(m.Table) < 2 && !bytes.Equal(encoded, encode(t, decoded)) {
+			t.Fatalf("%+v was decoded as %+v", m, decoded)
 		}
 	})
 }
@@ -71,21 +71,21 @@ func TestFromWireOfGRPCErrors(t *testing.T) {
 		sent bool
 		want fault.Kind
 	}{
-		{"never left", status.Error(codes.Unavailable, "no connection"), false, fault.Unavailable},
-		{"cut off", status.Error(codes.Unavailable, "transport is closing"), true, fault.Unknown},
-		{"given up", status.FromContextError(io.ErrUnexpectedEOF).Err(), true, fault.Unknown},
+		{"not sent", status.Error(codes.Unavailable, "no connection"), false, fault.Unavailable},
+		{"connection lost", status.Error(codes.Unavailable, "transport is closing"), true, fault.Unknown},
+		{"context error", status.FromContextError(io.ErrUnexpectedEOF).Err(), true, fault.Unknown},
 		{"over the limit", status.Error(codes.ResourceExhausted, "too large"), true, fault.TooLarge},
 		{"unknown method", status.Error(codes.Unimplemented, "no"), true, fault.Invalid},
 		{"a kind", status.Error(firstCode+codes.Code(fault.Denied), "no"), true, fault.Denied},
-		{"no kind of ours", status.Error(firstCode+99, "no"), true, fault.Unknown},
+		{"an unknown kind", status.Error(firstCode+99, "no"), true, fault.Unknown},
 		{"a number that would wrap around to one", status.Error(firstCode+256+codes.Code(fault.Denied), "no"), true,
 			fault.Unknown},
 	} {
 		if got := fault.Of(fromWire(c.err, c.sent)); got != c.want {
-			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+			t.Errorf("%s: kind of fromWire() = %v, want %v", c.name, got, c.want)
 		}
 	}
 	if toWire(nil) != nil || fromWire(nil, true) != nil {
-		t.Error("no error became one")
+		t.Error("toWire(nil) or fromWire(nil) returned an error, want nil")
 	}
 }

@@ -35,13 +35,14 @@ func TestRaftConnectionsOfConsulAreRefused(t *testing.T) {
 			}
 			return p
 		}
-		now := open(1, func(a netip.Addr) bool { return !a.IsValid() || a == addr(2) })
-		before := open(2, func(netip.Addr) bool { return true }) // it knows no other first byte
-		for _, way := range [][2]*rpc.Port{{now, before}, {before, now}} {
-			if _, err := way[0].Raft().Dial(raft.ServerAddress(way[1].Raft().Addr().String()), time.Second); err != nil {
+		current := open(1, func(a netip.Addr) bool { return !a.IsValid() || a == addr(2) })
+		legacy := open(2, func(netip.Addr) bool { return true }) // it knows no other first byte
+		for _, direction := range [][2]*rpc.Port{{current, legacy}, {legacy, current}} {
+			from, to := direction[0], direction[1]
+			if _, err := from.Raft().Dial(raft.ServerAddress(to.Raft().Addr().String()), time.Second); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := way[1].Raft().Accept(); err != nil {
+			if _, err := to.Raft().Accept(); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -56,7 +57,7 @@ func TestRaftConnectionsOfConsulAreRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := c.Read(make([]byte, 1)); err != io.EOF {
-				t.Errorf("%v, want the connection closed", err)
+				t.Errorf("Read() = %v, want io.EOF", err)
 			}
 			if err := c.Close(); err != nil {
 				t.Error(err)
@@ -65,9 +66,9 @@ func TestRaftConnectionsOfConsulAreRefused(t *testing.T) {
 		}
 		if text := output.String(); strings.Count(text, "refused an agent of Consul") != 1 ||
 			!strings.Contains(text, "from=10.0.0.3") {
-			t.Errorf("the log says %q", text)
+			t.Errorf("log = %q, want one line about the refused agent at 10.0.0.3", text)
 		}
-		if err := errors.Join(now.Close(), before.Close(), alone.Close()); err != nil {
+		if err := errors.Join(current.Close(), legacy.Close(), alone.Close()); err != nil {
 			t.Error(err)
 		}
 	})

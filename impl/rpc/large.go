@@ -13,17 +13,17 @@ import (
 
 // The rows of a large response are shared with the server's state, but its encoded form takes memory
 // and time. A hundred clients that read 100,000 keys at once would use gigabytes, and keep a leader
-// busy until it loses its leadership. So a server encodes only a few large responses at a time, until
-// they are sent. Further ones wait, and are refused after a time limit.
+// busy until it loses its leadership. So a server encodes and sends only a few large responses at a time.
+// Further ones wait, and are refused after a time limit.
 
 // counted is a response that may have many rows.
-type counted interface{ Rows() int }
+type rowCounter interface{ Rows() int }
 
 const (
 	manyRows    = 1000
 	slotWait    = 4 * time.Second  // wait for a slot: less than the caller's time limit
 	slotTimeout = 10 * time.Second // after which a slow reader loses its slot
-	minSlotTime = 2
+	minSlots    = 2
 )
 
 // textBusy is the error for a refused large response.
@@ -32,23 +32,23 @@ const textBusy = "this server is sending too many large responses: try again lat
 // sendSlots limits the large responses in transmission.
 type sendSlots chan struct{}
 
-func newSendSlots() sendSlots { return make(sendSlots, max(minSlotTime, runtime.GOMAXPROCS(0))) }
+func newSendSlots() sendSlots { return make(sendSlots, max(minSlots, runtime.GOMAXPROCS(0))) }
 
 // take waits for a slot. The returned function frees it, as does its timeout.
-func (t sendSlots) take(ctx context.Context) (done func(), err error) {
+func (s sendSlots) take(ctx context.Context) (done func(), err error) {
 	timeout := time.NewTimer(slotWait)
 	defer timeout.Stop()
 	select {
-	case t <- struct{}{}:
+	case s <- struct{}{}:
 	case <-timeout.C:
 		return nil, fault.New(fault.Busy, textBusy)
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	end := sync.OnceFunc(func() { <-t })
-	late := time.AfterFunc(slotTimeout, end)
+	end := sync.OnceFunc(func() { <-s })
+	timer := time.AfterFunc(slotTimeout, end)
 	return func() {
-		late.Stop()
+		timer.Stop()
 		end()
 	}, nil
 }
@@ -60,25 +60,25 @@ type sendSlot struct {
 }
 
 // marshal encodes the response. The slot is freed when gRPC releases the bytes.
-func (t *sendSlot) marshal(m msgpack) (mem.BufferSlice, error) {
-	b, err := m.Encode(t.response)
+func (s *sendSlot) marshal(m msgpack) (mem.BufferSlice, error) {
+	b, err := m.Encode(s.response)
 	if err != nil || mem.IsBelowBufferPoolingThreshold(cap(b)) {
-		t.done()
+		s.done()
 		return mem.BufferSlice{mem.SliceBuffer(b)}, err
 	}
-	return mem.BufferSlice{mem.NewBuffer(&b, sent(t.done))}, nil
+	return mem.BufferSlice{mem.NewBuffer(&b, releaseFunc(s.done))}, nil
 }
 
-// sent is called once a message has been written to its connection or dropped.
-type sent func()
+// releaseFunc is called once a message has been written to its connection or dropped.
+type releaseFunc func()
 
-var _ mem.BufferPool = sent(nil)
+var _ mem.BufferPool = releaseFunc(nil)
 
 // Get implements mem.BufferPool.
-func (sent) Get(length int) *[]byte {
+func (releaseFunc) Get(length int) *[]byte {
 	b := make([]byte, length)
 	return &b
 }
 
 // Put implements mem.BufferPool.
-func (s sent) Put(*[]byte) { s() }
+func (s releaseFunc) Put(*[]byte) { s() }

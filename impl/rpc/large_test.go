@@ -39,7 +39,7 @@ func TestLargeResponsesWaitForSlots(t *testing.T) {
 		far.Cut()
 		time.Sleep(unread.Wait)
 		if _, err := p.call(t.Context(), large); fault.Of(err) != fault.Busy {
-			t.Errorf("while unread answers were pending: %v", err)
+			t.Errorf("call() while unread responses are pending = %v, want fault.Busy", err)
 		}
 		far.Do(func() {
 			if err := slow.Close(); err != nil {

@@ -15,11 +15,11 @@ import (
 // one is closed. So a peer that lost its power without closing its connections can reconnect.
 const maxPerPeer = 100
 
-// silence is the longest silence of a live connection. Idle raft connections may be silent for
+// maxSilence is the longest silence of a live connection. Idle raft connections may be silent for
 // longer; raft replaces them if they are closed.
-const silence = keepaliveTime + keepaliveTimeout
+const maxSilence = keepaliveTime + keepaliveTimeout
 
-// links holds a port's connections, in the order of their start.
+// links holds a port's connections, oldest first.
 type links struct {
 	mu     sync.Mutex
 	open   []*link
@@ -27,7 +27,7 @@ type links struct {
 	closed bool
 }
 
-// link is a connection that its port closes at the latest.
+// link is a connection owned by a port, which closes it unless its user does so first.
 type link struct {
 	net.Conn
 	all      *links
@@ -42,7 +42,7 @@ type link struct {
 }
 
 // errTooMany means that a peer has reached the limit of its connections.
-var errTooMany = errors.New("its peer has as many as it may have")
+var errTooMany = errors.New("too many connections from this address")
 
 // add registers a connection, and closes a silent one if its peer has too many. Errors: errTooMany;
 // net.ErrClosed if the port is closed. The connection is closed then.
@@ -53,9 +53,9 @@ func (s *links) add(c net.Conn, peer netip.Addr, limit int) (l *link, dropped bo
 	s.mu.Lock()
 	oldest, n := s.longestIdle(peer)
 	switch {
-	case n >= limit && now.Sub(*oldest.lastRead.Load()) < silence:
+	case n >= limit && now.Sub(*oldest.lastRead.Load()) < maxSilence:
 		err = errTooMany
-	case !s.take(l):
+	case !s.register(l):
 		err = net.ErrClosed
 	}
 	s.mu.Unlock()
@@ -89,7 +89,7 @@ func (s *links) longestIdle(peer netip.Addr) (oldest *link, n int) {
 func (s *links) addDialled(c net.Conn) *link {
 	l := &link{Conn: c, all: s, dialled: true, raft: true}
 	s.mu.Lock()
-	ok := !s.muted && s.take(l)
+	ok := !s.muted && s.register(l)
 	s.mu.Unlock()
 	if !ok {
 		_ = c.Close() // not in use yet
@@ -98,16 +98,16 @@ func (s *links) addDialled(c net.Conn) *link {
 	return l
 }
 
-// take registers a link unless the port is closed. The caller holds mu.
-func (s *links) take(l *link) bool {
+// register registers a link unless the port is closed. The caller holds mu.
+func (s *links) register(l *link) bool {
 	if !s.closed {
 		s.open = append(s.open, l)
 	}
 	return !s.closed
 }
 
-// forRaft marks a link as raft's, and returns false if raft connections are refused.
-func (s *links) forRaft(l *link) bool {
+// markRaft marks a link as raft's, and returns false if raft connections are refused.
+func (s *links) markRaft(l *link) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	l.raft = !s.muted

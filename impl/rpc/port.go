@@ -1,4 +1,4 @@
-// Package rpc is the communication between servers: one port shared by raft and gRPC, distinguished
+// Package rpc implements the communication between servers: one port shared by raft and gRPC, distinguished
 // by the first byte of a connection; gRPC with a msgpack codec for plain Go structs; and a client
 // that keeps a connection per server.
 //
@@ -29,15 +29,15 @@ const (
 	raftByte = 'T'
 	grpcByte = 8
 
-	oldRaftByte = 1 // of Tribune 0.1.0, and of Consul
-	lastConsul  = 8 // Consul's bytes are 0 to 8
+	legacyRaftByte = 1 // of Tribune 0.1.0, and of Consul
+	lastConsulByte = 8 // Consul's bytes are 0 to 8
 )
 
 const (
-	helloTimeout = 5 * time.Second
-	acceptPause  = 100 * time.Millisecond
-	logInterval  = time.Minute      // between log lines about the same agent of Consul
-	logGrace     = 10 * time.Second // before the first of them
+	handshakeTimeout = 5 * time.Second
+	acceptPause      = 100 * time.Millisecond
+	logInterval      = time.Minute      // between log lines about the same agent of Consul
+	logGrace         = 10 * time.Second // before the first of them
 )
 
 // Port is the server port.
@@ -49,7 +49,7 @@ type Port struct {
 	mu         sync.Mutex
 	raft       *queue // guarded by mu
 	links      links
-	old        func(netip.Addr) bool    // reports a server of release 0.1.0 at an address, or anywhere for none
+	isLegacy   func(netip.Addr) bool    // see Listen
 	limits     Limits                   // guarded by mu
 	lastLogged map[netip.Addr]time.Time // guarded by mu: last log line about an agent of Consul, by address
 	ctx        context.Context          // ends when the port closes
@@ -73,32 +73,33 @@ type Limits struct {
 func (p *Port) Limit(l Limits) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.limits = Limits{cmp.Or(l.ConnsPerPeer, maxPerPeer), cmp.Or(l.Handshake, helloTimeout)}
+	p.limits = Limits{cmp.Or(l.ConnsPerPeer, maxPerPeer), cmp.Or(l.Handshake, handshakeTimeout)}
 }
 
-func (p *Port) limited() Limits {
+func (p *Port) currentLimits() Limits {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.limits
 }
 
-// Listen opens the server port; advertise is its address for other servers. The function old
-// reports whether a server of release 0.1.0 is at an address: its raft connections begin like those of
-// Consul.
-func Listen(bind string, advertise netip.AddrPort, old func(netip.Addr) bool, log *slog.Logger) (*Port, error) {
-	return Security{}.Listen(bind, advertise, old, log)
+// Listen opens the server port; advertise is its address for other servers. The function isLegacy reports
+// whether a server of release 0.1.0 is at an address or, for the zero address, anywhere: its raft
+// connections begin like those of Consul.
+func Listen(bind string, advertise netip.AddrPort, isLegacy func(netip.Addr) bool, log *slog.Logger) (*Port, error) {
+	return Security{}.Listen(bind, advertise, isLegacy, log)
 }
 
 // Listen is like the function Listen, for a port that these rules protect.
-func (s Security) Listen(bind string, advertise netip.AddrPort, old func(netip.Addr) bool, log *slog.Logger) (*Port, error) {
+func (s Security) Listen(bind string, advertise netip.AddrPort, isLegacy func(netip.Addr) bool,
+	log *slog.Logger) (*Port, error) {
 	l, err := net.Listen("tcp", bind)
 	if err != nil {
 		return nil, fmt.Errorf("open the server port %s: %w", bind, err)
 	}
 	p := &Port{
-		listener: l, addr: net.TCPAddrFromAddrPort(advertise), log: log, old: old,
+		listener: l, addr: net.TCPAddrFromAddrPort(advertise), log: log, isLegacy: isLegacy,
 		lastLogged: map[netip.Addr]time.Time{},
-		limits:     Limits{maxPerPeer, helloTimeout},
+		limits:     Limits{maxPerPeer, handshakeTimeout},
 		security:   s,
 		refusals:   rate.Sometimes{First: 10, Interval: 10 * time.Second},
 	}
@@ -135,21 +136,22 @@ func (p *Port) accept() {
 			}
 			continue
 		}
-		limit := p.limited().ConnsPerPeer
+		limit := p.currentLimits().ConnsPerPeer
 		l, dropped, err := p.links.add(c, remote(c), limit)
 		switch {
 		case errors.Is(err, net.ErrClosed):
 			return
 		case err != nil:
 			p.refusals.Do(func() {
-				p.log.Warn("refused a connection to the server port", "error", err, "from", c.RemoteAddr().String(), "most", limit)
+				p.log.Warn("refused a connection to the server port", "error", err,
+					"from", c.RemoteAddr().String(), "limit", limit)
 			})
 			continue
 		case dropped:
 			p.log.Warn("dropped a silent connection to the server port: its peer has too many", "from",
-				c.RemoteAddr().String(), "most", limit)
+				c.RemoteAddr().String(), "limit", limit)
 		}
-		p.wait.Go(func() { p.sort(l) })
+		p.wait.Go(func() { p.route(l) })
 	}
 }
 
@@ -161,9 +163,9 @@ func remote(c net.Conn) netip.Addr {
 	return a.Addr()
 }
 
-// sort authenticates a connection and passes it to the handler of its protocol.
-func (p *Port) sort(l *link) {
-	_ = l.SetDeadline(time.Now().Add(p.limited().Handshake)) // fails only if l is closed
+// route authenticates a connection and passes it to the handler of its protocol.
+func (p *Port) route(l *link) {
+	_ = l.SetDeadline(time.Now().Add(p.currentLimits().Handshake)) // fails only if l is closed
 	conn, protocol, err := p.handshake(l)
 	if err == nil {
 		err = l.SetDeadline(time.Time{})
@@ -171,13 +173,13 @@ func (p *Port) sort(l *link) {
 	ok := false
 	switch {
 	case err != nil:
-	case protocol == raftByte, protocol == oldRaftByte && p.old(netip.Addr{}):
-		ok = p.links.forRaft(l) && p.raftQueue().put(conn)
+	case protocol == raftByte, protocol == legacyRaftByte && p.isLegacy(netip.Addr{}):
+		ok = p.links.markRaft(l) && p.raftQueue().put(conn)
 	case protocol == grpcByte:
 		ok = p.grpc.put(accepted{conn, l})
 	case protocol == enrollByte && p.security.Enroll != nil:
 		err = p.serveEnrollment(conn)
-	case protocol <= lastConsul:
+	case protocol <= lastConsulByte:
 		p.refuseConsul(remote(l))
 	default:
 		err = fmt.Errorf("unknown protocol %d", protocol)
@@ -243,8 +245,8 @@ func (r *raftLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	first := byte(raftByte)
-	if at, err := netip.ParseAddrPort(string(address)); err == nil && r.port.old(at.Addr()) {
-		first = oldRaftByte
+	if at, err := netip.ParseAddrPort(string(address)); err == nil && r.port.isLegacy(at.Addr()) {
+		first = legacyRaftByte
 	}
 	c, err := dialer{owner: r.port.ctx, tls: r.port.security.TLS}.dial(ctx, string(address), first)
 	if err != nil {
@@ -257,7 +259,7 @@ func (r *raftLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net
 }
 
 // queue is a net.Listener for the connections put into it. It is closed by its user and not with
-// the port: an earlier error of Accept would be a failure to raft.
+// the port: an earlier error of Accept would look like a failure to raft.
 type queue struct {
 	port   *Port
 	conns  chan net.Conn

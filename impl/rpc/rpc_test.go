@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// EchoRequest and Answer are a request and its response.
+// EchoRequest and EchoResponse are a request and its response.
 type EchoRequest struct {
 	Text string
 	Body []byte
@@ -44,14 +44,14 @@ func (a EchoResponse) Rows() int { return len(a.List) }
 
 // pair is a server and a client on two hosts.
 type pair struct {
-	here   *lab.Machine // of the server
-	there  *lab.Machine // of the client, and of the test
-	port   *rpc.Port
-	server *rpc.Server
-	remote *rpc.Port
-	client *rpc.Client
-	mu     sync.Mutex
-	asked  int
+	serverHost *lab.Machine // of the server
+	clientHost *lab.Machine // of the client, and of the test
+	port       *rpc.Port
+	server     *rpc.Server
+	remote     *rpc.Port
+	client     *rpc.Client
+	mu         sync.Mutex
+	requests   int
 }
 
 func addr(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}) }
@@ -71,9 +71,9 @@ func listen(t *testing.T, at netip.AddrPort) *rpc.Port {
 
 func open(t *testing.T, l *lab.Lab) *pair {
 	t.Helper()
-	p := &pair{here: l.Machine("a", addr(1).String()), there: l.Machine("b", addr(2).String())}
+	p := &pair{serverHost: l.Machine("a", addr(1).String()), clientHost: l.Machine("b", addr(2).String())}
 	p.serve(t)
-	p.there.Enter()
+	p.clientHost.Enter()
 	p.remote = listen(t, at(2))
 	p.client = rpc.NewClient()
 	return p
@@ -81,7 +81,7 @@ func open(t *testing.T, l *lab.Lab) *pair {
 
 func (p *pair) serve(t *testing.T) {
 	t.Helper()
-	p.here.Do(func() {
+	p.serverHost.Do(func() {
 		p.port = listen(t, at(1))
 		p.server = rpc.Serve(p.port, rpc.Handle("Echo", p.echo))
 	})
@@ -89,7 +89,7 @@ func (p *pair) serve(t *testing.T) {
 
 func (p *pair) echo(ctx context.Context, q EchoRequest) (EchoResponse, error) {
 	p.mu.Lock()
-	p.asked++
+	p.requests++
 	p.mu.Unlock()
 	if q.Fail != fault.Internal {
 		return EchoResponse{}, fmt.Errorf("echo: %w", fault.New(q.Fail, "refused: %s", q.Text))
@@ -108,7 +108,7 @@ func (p *pair) call(ctx context.Context, q EchoRequest) (EchoResponse, error) {
 
 func (p *pair) stopServer(t *testing.T) {
 	t.Helper()
-	p.here.Do(func() {
+	p.serverHost.Do(func() {
 		p.server.Close()
 		if err := p.port.Close(); err != nil {
 			t.Error(err)
@@ -165,7 +165,7 @@ func TestUnavailableAndUnknown(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, err := p.call(ctx, EchoRequest{Wait: time.Minute}); fault.Of(err) != fault.Unknown {
-			t.Errorf("the deadline passed while the server worked: %v: %v", fault.Of(err), err)
+			t.Errorf("call() past its deadline = %v: %v; want fault.Unknown", fault.Of(err), err)
 		}
 		if _, err := rpc.Call[EchoResponse](t.Context(), p.client, at(3).String(), "Echo",
 			EchoRequest{}); fault.Of(err) != fault.Unavailable {
@@ -173,16 +173,16 @@ func TestUnavailableAndUnknown(t *testing.T) {
 		}
 		if _, err := rpc.Call[EchoResponse](t.Context(), p.client, at(1).String(), "Sing",
 			EchoRequest{}); fault.Of(err) != fault.Invalid {
-			t.Errorf("no such method: %v: %v", fault.Of(err), err)
+			t.Errorf("Call() of an unknown method = %v: %v; want fault.Invalid", fault.Of(err), err)
 		}
 		if err := p.client.Keep(nil); err != nil {
 			t.Fatal(err)
 		}
-		p.here.Cut()
+		p.serverHost.Cut()
 		if _, err := p.call(t.Context(), EchoRequest{}); fault.Of(err) != fault.Unavailable {
-			t.Errorf("no way to the server: %v: %v", fault.Of(err), err)
+			t.Errorf("call() to an unreachable server = %v: %v; want fault.Unavailable", fault.Of(err), err)
 		}
-		p.here.Heal()
+		p.serverHost.Heal()
 	})
 }
 
@@ -190,23 +190,24 @@ func TestReconnect(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)
 		defer p.close(t)
-		var wait sync.WaitGroup
-		wait.Go(func() {
+		var wg sync.WaitGroup
+		wg.Go(func() {
 			if _, err := p.call(t.Context(), EchoRequest{Wait: time.Minute}); fault.Of(err) == fault.Unavailable || err == nil {
-				t.Errorf("the server stopped during the request: %v: %v", fault.Of(err), err)
+				t.Errorf("call() while the server stops = %v: %v; want an error other than fault.Unavailable",
+					fault.Of(err), err)
 			}
 		})
 		time.Sleep(time.Second)
 		p.stopServer(t)
-		wait.Wait()
+		wg.Wait()
 		time.Sleep(time.Second)
 		if _, err := p.call(t.Context(), EchoRequest{}); fault.Of(err) != fault.Unavailable {
-			t.Errorf("the server is gone: %v: %v", fault.Of(err), err)
+			t.Errorf("call() to a stopped server = %v: %v; want fault.Unavailable", fault.Of(err), err)
 		}
 		p.serve(t)
 		time.Sleep(2 * time.Second)
 		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
-			t.Errorf("two seconds after the server came back: %v", err)
+			t.Errorf("call() 2s after the restart = %v, want success", err)
 		}
 	})
 }
@@ -218,8 +219,8 @@ func TestKeepalive(t *testing.T) {
 		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
 			t.Fatal(err)
 		}
-		p.here.Cut()
-		defer p.here.Heal()
+		p.serverHost.Cut()
+		defer p.serverHost.Heal()
 		start := time.Now()
 		_, err := p.call(t.Context(), EchoRequest{})
 		if fault.Of(err) != fault.Unknown {
@@ -234,23 +235,23 @@ func TestKeepalive(t *testing.T) {
 func TestCloseCancelsRequests(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)
-		var wait sync.WaitGroup
+		var wg sync.WaitGroup
 		for range 10 {
-			wait.Go(func() {
+			wg.Go(func() {
 				if _, err := p.call(t.Context(), EchoRequest{Wait: time.Hour}); err == nil {
-					t.Error("answered")
+					t.Error("call() during Close() succeeded, want an error")
 				}
 			})
 		}
 		time.Sleep(time.Second)
 		start := time.Now()
 		p.stopServer(t)
-		wait.Wait()
+		wg.Wait()
 		if took := time.Since(start); took > time.Second {
 			t.Errorf("Close() took %v, want at most 1s", took)
 		}
-		if p.asked != 10 {
-			t.Errorf("%d requests were asked, not 10: some were sent twice", p.asked)
+		if p.requests != 10 {
+			t.Errorf("the server received %d requests, want 10", p.requests)
 		}
 		if err := errors.Join(p.client.Close(), p.remote.Close()); err != nil {
 			t.Error(err)
@@ -276,12 +277,12 @@ func TestKeep(t *testing.T) {
 				t.Error(err)
 			}
 			l.Rest()
-			if n := p.here.Stack().Streams(); n != c.want {
-				t.Errorf("kept %q: %d connections, want %d", c.keep, n, c.want)
+			if n := p.serverHost.Stack().Streams(); n != c.want {
+				t.Errorf("after Keep(%q): %d connections, want %d", c.keep, n, c.want)
 			}
 		}
 		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
-			t.Errorf("a server asked again: %v", err)
+			t.Errorf("call() after its connection was closed = %v, want success", err)
 		}
 	})
 }
@@ -306,7 +307,7 @@ func TestFirstByte(t *testing.T) {
 			t.Errorf("raft received %q, %v; want vote", b, err)
 		}
 		if got := p.port.Raft().Addr().String(); got != "10.0.0.1:8300" {
-			t.Errorf("the address for raft is %s", got)
+			t.Errorf("Raft().Addr() = %s, want 10.0.0.1:8300", got)
 		}
 		l.Machine("c", addr(3).String()).Enter()
 		for _, first := range []string{"\x02", "G", "\x00", ""} {
@@ -322,7 +323,7 @@ func TestFirstByte(t *testing.T) {
 				t.Errorf("first byte %q: %v, want the connection closed", first, err)
 			}
 			if took := time.Since(start); (took == 0) != (first != "") || took > 5*time.Second {
-				t.Errorf("first byte %q: closed after %v", first, took)
+				t.Errorf("first byte %q: closed after %v, want at once, or within 5s without a byte", first, took)
 			}
 			if err := c.Close(); err != nil {
 				t.Error(err)
@@ -348,18 +349,18 @@ func TestCloseEndsRaftConnections(t *testing.T) {
 				t.Error("a connection outlived its port")
 			}
 		}
-		if n := p.here.Stack().Streams() + p.there.Stack().Streams(); n != 0 {
+		if n := p.serverHost.Stack().Streams() + p.clientHost.Stack().Streams(); n != 0 {
 			t.Errorf("%d connections are still open", n)
 		}
 		if _, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second); err == nil {
-			t.Error("a closed port dials")
+			t.Error("Dial() on a closed port succeeded, want an error")
 		}
 		layer := p.port.Raft()
 		if err := layer.Close(); err != nil {
 			t.Error(err)
 		}
 		if _, err := layer.Accept(); err == nil {
-			t.Error("a closed layer accepts")
+			t.Error("Accept() on a closed layer succeeded, want an error")
 		}
 	})
 }
@@ -382,9 +383,9 @@ func TestMuteRaft(t *testing.T) {
 		if _, err := p.port.Raft().Dial("10.0.0.2:8300", time.Second); err == nil {
 			t.Error("Dial() on a muted port succeeded, want an error")
 		}
-		again, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second)
+		redialled, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second)
 		if err == nil {
-			_, err = again.Read(make([]byte, 1))
+			_, err = redialled.Read(make([]byte, 1))
 		}
 		if err == nil {
 			t.Error("a muted port accepted a raft connection")
@@ -439,7 +440,7 @@ func TestMaxConnectionsPerPeer(t *testing.T) {
 		l.Rest()
 		late := dial(3)
 		if _, err := late.Read(make([]byte, 1)); err != io.EOF {
-			t.Errorf("one more while all have just spoken: %v", err)
+			t.Errorf("Read() on a connection over the limit while none is idle = %v, want io.EOF", err)
 		}
 		time.Sleep(30 * time.Second)
 		// The first one sends data; the second one is now silent for the longest time.
@@ -452,11 +453,11 @@ func TestMaxConnectionsPerPeer(t *testing.T) {
 		l.Rest()
 		dial(3)
 		l.Rest()
-		if n := p.here.Stack().Streams(); n != 101 {
+		if n := p.serverHost.Stack().Streams(); n != 101 {
 			t.Errorf("the port has %d connections, want 101", n)
 		}
 		if _, err := conns[1].Read(make([]byte, 1)); err != io.EOF {
-			t.Errorf("the silent connection: %v", err)
+			t.Errorf("Read() on the longest idle connection = %v, want io.EOF", err)
 		}
 		for _, c := range []io.ReadWriter{conns[0], conns[2], other} {
 			if _, err := c.Write([]byte{7}); err != nil {
@@ -470,7 +471,7 @@ func TestPortInUse(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)
 		defer p.close(t)
-		p.here.Enter()
+		p.serverHost.Enter()
 		_, err := rpc.Listen(at(1).String(), at(1), never, slog.New(slog.DiscardHandler))
 		if err == nil || !strings.Contains(err.Error(), "the server port 10.0.0.1:8300") {
 			t.Errorf("Listen() = %v, want an error that names the server port", err)

@@ -12,10 +12,10 @@ import (
 
 const service = "tribune"
 
-// maxRequest and maxResponseSize limit messages, in bytes. A request writes at most about one value; a
+// maxRequestSize and maxResponseSize limit messages, in bytes. A request writes at most about one value; a
 // response may list many values.
 const (
-	maxRequest      = 64 << 20
+	maxRequestSize  = 64 << 20
 	maxResponseSize = 1 << 30
 )
 
@@ -36,9 +36,9 @@ const (
 	keepaliveTimeout = 5 * time.Second
 )
 
-// anyTime accepts pings at any rate. After a pause of this process, the delayed ones arrive at
+// anyPingRate accepts pings at any rate. After a pause of this process, the delayed ones arrive at
 // once, which is no reason to close a connection with all its requests.
-const anyTime = -1
+const anyPingRate = -1
 
 // Method is an entry of a server's table of endpoints.
 type Method struct {
@@ -56,18 +56,18 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 		if err := decode(&r); err != nil {
 			return nil, err
 		}
-		a, err := f(ctx, r)
+		resp, err := f(ctx, r)
 		if err != nil {
 			return nil, toWire(err)
 		}
-		if c, ok := any(a).(counted); ok && c.Rows() > manyRows {
+		if c, ok := any(resp).(rowCounter); ok && c.Rows() > manyRows {
 			done, err := server.(*Server).slots.take(ctx)
 			if err != nil {
 				return nil, toWire(err)
 			}
-			return &sendSlot{&a, done}, nil
+			return &sendSlot{&resp, done}, nil
 		}
-		return &a, nil
+		return &resp, nil
 	}
 	return Method{desc: grpc.MethodDesc{MethodName: name, Handler: handler}}
 }
@@ -84,13 +84,13 @@ func Serve(p *Port, methods ...Method) *Server {
 	s := &Server{slots: newSendSlots(), grpc: grpc.NewServer(
 		grpc.Creds(portCredentials{insecure.NewCredentials()}),
 		grpc.ForceServerCodecV2(newCodec()),
-		grpc.MaxRecvMsgSize(maxRequest),
+		grpc.MaxRecvMsgSize(maxRequestSize),
 		grpc.MaxSendMsgSize(maxResponseSize),
 		grpc.MaxConcurrentStreams(maxStreams),
 		grpc.InitialWindowSize(streamWindow),
 		grpc.InitialConnWindowSize(connWindow),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: keepaliveTime, Timeout: keepaliveTimeout}),
-		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: anyTime, PermitWithoutStream: true}),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: anyPingRate, PermitWithoutStream: true}),
 		grpc.WaitForHandlers(true),
 	)}
 	desc := grpc.ServiceDesc{ServiceName: service, HandlerType: (*any)(nil)}

@@ -13,9 +13,9 @@ import (
 	"tribune/impl/fault"
 )
 
-// Stream is the response to a request that transfers more data than fit in a message. Opening a
-// stream has no effect, so the request is routed, retried and timed out like any other. The data
-// move when the receiver of the response calls Run, which it must do exactly once.
+// Stream is the response to a request that transfers more data than fits in a message. Opening a
+// stream has no effect, so the request is routed, retried and timed out like any other. The data is
+// transferred when the receiver of the response calls Run, which it must do exactly once.
 type Stream struct {
 	Meta api.QueryMeta
 	// Run sends all of in to the handler, and then copies the handler's output to out. It has no time
@@ -23,7 +23,7 @@ type Stream struct {
 	Run func(ctx context.Context, in io.Reader, out io.Writer) error
 }
 
-// chunkSize is the most data in one message of a stream.
+// chunkSize is the maximum size of the data in one message of a stream.
 const chunkSize = 128 << 10
 
 // handleStream returns the table entry for a request whose response is a Stream.

@@ -55,7 +55,7 @@ type tlsConn struct{ *tls.Conn }
 
 func (c tlsConn) Close() error { return c.NetConn().Close() }
 
-// prefixedConn reads again what was already taken from a connection.
+// prefixedConn replays bytes that were already read from a connection.
 type prefixedConn struct {
 	net.Conn
 	reader io.Reader
@@ -99,7 +99,7 @@ func (p *Port) admit(l *link, chain []*x509.Certificate, protocol byte) error {
 	defer p.admitting.RUnlock()
 	return p.authorize(l, admission{
 		caller: tlsconfig.Caller{Chain: chain, Connected: time.Now()},
-		raft:   protocol == raftByte || protocol == oldRaftByte,
+		raft:   protocol == raftByte || protocol == legacyRaftByte,
 	})
 }
 
@@ -142,7 +142,7 @@ func (p *Port) refuse(l *link, reason error) {
 	_ = l.Close()
 }
 
-// portCredentials tells gRPC about connections that the Port has already authenticated.
+// portCredentials gives gRPC the identity of connections that the Port has already authenticated.
 type portCredentials struct {
 	credentials.TransportCredentials
 }

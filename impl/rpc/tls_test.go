@@ -33,7 +33,7 @@ func unverified(e tlsconfig.Endpoint) tlsconfig.Endpoint {
 	return e
 }
 
-// serveTLS starts a server that tells callers whether it trusts them as servers.
+// serveTLS starts a server that reports to callers whether it trusts them as servers.
 func serveTLS(t *testing.T, host int, store *tlsconfig.Store) (port *rpc.Port, stop func()) {
 	t.Helper()
 	enroll := func(_ context.Context, e rpc.Enrollment) (string, error) { return "for " + e.Node, nil }
@@ -76,7 +76,7 @@ func inTLSLab(t *testing.T, f func(t *testing.T, ca tlstest.CA, strict *tlsconfi
 
 func TestWhoCanCallWhom(t *testing.T) {
 	inTLSLab(t, func(t *testing.T, ca tlstest.CA, strict *tlsconfig.Store) {
-		stranger := newStore(t, ca.Write("/", tlstest.NewCA(t).Issue("server.dc1.consul")))
+		untrusted := newStore(t, ca.Write("/", tlstest.NewCA(t).Issue("server.dc1.consul")))
 		client := newStore(t, ca.Write("/", ca.Issue("client.dc1.consul")))
 		lax := newStore(t, unverified(ca.Write("/", ca.Issue("server.dc1.consul"))))
 		caOnly := newStore(t, ca.Write("/", pki.Pair{}))
@@ -94,10 +94,10 @@ func TestWhoCanCallWhom(t *testing.T) {
 			{"lax to strict", lax, strict, "dc1", "server"},
 			{"plaintext to strict", nil, strict, "dc1", "refused"},
 			{"CA only to strict", caOnly, strict, "dc1", "refused"},
-			{"another authority to strict", stranger, strict, "dc1", "refused"},
+			{"another authority to strict", untrusted, strict, "dc1", "refused"},
 			{"client to strict", client, strict, "dc1", "client"},
 			{"strict to a client's certificate", strict, client, "dc1", "refused"},
-			{"strict to another authority", strict, stranger, "dc1", "refused"},
+			{"strict to another authority", strict, untrusted, "dc1", "refused"},
 			{"to another datacenter", strict, remote, "dc2", "server"},
 			{"to the wrong datacenter", strict, remote, "dc3", "refused"},
 		} {

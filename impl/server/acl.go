@@ -108,7 +108,7 @@ func (s *Server) aclApply(ctx context.Context, c *call, r api.ACLApplyRequest) (
 	return resp, err
 }
 
-// readACLs runs a read that any change of an ACL object may affect.
+// readACLs runs a read that depends on all ACL objects.
 func (s *Server) readACLs(ctx context.Context, c *call, meta *api.QueryMeta, read func(*store.Txn) error) error {
 	return s.run(ctx, c, meta, func(tx *store.Txn, ws store.WatchSet) (uint64, bool, error) {
 		index, err := aclstate.Index(tx, ws)

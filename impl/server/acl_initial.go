@@ -18,8 +18,8 @@ type InitialToken struct {
 	Policies    []api.ACLPolicy // created first, for Grants to link to
 }
 
-// createInitialTokens precedes the creation of the management token, so the next leader completes
-// what this one leaves undone. The state machine creates each secret only once.
+// createInitialTokens creates the initial tokens. It runs before the management token is created, so if
+// this leader fails, the next one finishes the job. The state machine creates each secret only once.
 func (s *Server) createInitialTokens(ctx context.Context) error {
 	for _, t := range s.config.ACL.InitialTokens {
 		if aclstate.Seeded(s.fsm.Store().Read(), t.Secret) {

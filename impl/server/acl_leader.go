@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	aclUpkeepInterval = time.Second
-	maxExpiredBatch   = 4096 // tokens that one command deletes
+	aclMaintenanceInterval = time.Second
+	maxExpiredBatch        = 4096 // tokens that one command deletes
 )
 
 // leadACLs does the leader's ACL work until ctx ends. It starts over after a restore, which may
@@ -36,9 +36,9 @@ func (s *Server) leadACLs(ctx context.Context) {
 }
 
 // maintainACLs activates ACLs as soon as possible, and deletes expired tokens. The state machine has
-// no clock, so for it a token expires by that command.
+// no clock, so it accepts a token until the command that deletes it.
 func (s *Server) maintainACLs(ctx context.Context) {
-	tick := time.NewTicker(aclUpkeepInterval)
+	tick := time.NewTicker(aclMaintenanceInterval)
 	defer tick.Stop()
 	logged := ""
 	for {
@@ -59,8 +59,8 @@ func (s *Server) maintainACLs(ctx context.Context) {
 	}
 }
 
-// activateACLs creates the built-in objects and the initial management token, as far as they are
-// missing. A secondary datacenter gets them by replication.
+// activateACLs creates the built-in objects and the initial management token, if they are missing. A
+// secondary datacenter gets them by replication.
 func (s *Server) activateACLs(ctx context.Context) error {
 	if !s.config.ACL.Enabled || s.secondary() {
 		return nil

@@ -14,17 +14,17 @@ import (
 )
 
 // ACLs are enabled one server at a time, and until the last has restarted some servers ignore them.
-// Those may even be of a release that would stop at an ACL command. So the log gets its first ACL
+// Those may even run a release that would panic on an ACL command. So the log gets its first ACL
 // command, and the cluster its first token, only when all servers enforce ACLs.
 
 // The gossip tags of servers.
 const (
 	tagEnforcesACLs = "acls"   // "1" or "0", as in Consul
-	tagKnowsACLs    = "ft_acl" // "1" if the server can apply ACL commands
+	tagSupportsACLs = "ft_acl" // "1" if the server can apply ACL commands
 )
 
 func (c ACLConfig) announce(tags map[string]string) {
-	tags[tagKnowsACLs], tags[tagEnforcesACLs] = "1", "0"
+	tags[tagSupportsACLs], tags[tagEnforcesACLs] = "1", "0"
 	if c.Enabled {
 		tags[tagEnforcesACLs] = "1"
 	}
@@ -101,14 +101,14 @@ func (s *Server) checkGroupEnforces() error {
 	return nil
 }
 
-// eligibleServers is servers without those that must not be added to the raft group: once the state
+// eligibleServers is like servers, but omits those that must not be added to the raft group: once the state
 // has ACL data, they could not read it, or would serve it to anyone.
 func (s *Server) eligibleServers() []gossip.Server {
 	servers := s.servers()
 	if !aclstate.Active(s.fsm.Store().Read()) {
 		return servers
 	}
-	required := tagKnowsACLs
+	required := tagSupportsACLs
 	if s.config.ACL.Enabled {
 		required = tagEnforcesACLs
 	}

@@ -138,8 +138,8 @@ func (s *Server) relayReadUnless(replicated func(*store.Txn) bool) relay {
 	}
 }
 
-// relayWrite is the relay for all ACL writes but those of local tokens. It waits for the write to
-// come back, so that the client can read it here.
+// relayWrite is the relay for all ACL writes but those of local tokens. It waits for the write to be
+// replicated to this datacenter, so that the client can read it here.
 func (s *Server) relayWrite(ctx context.Context, c *call) (bool, error) {
 	r := *c.Request.(*api.ACLApplyRequest)
 	if r.Relayed {

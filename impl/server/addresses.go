@@ -16,8 +16,7 @@ import (
 //
 // A server ID belongs to one address. If live servers at two addresses have the same ID, one of
 // them runs on a copy of the other's data directory: a cloned machine, or a backup in the wrong
-// place. Both could vote under that ID, but their logs differ. So the book keeps the address that
-// it knew first.
+// place. Both could vote under that ID, but their logs differ. So the book keeps the address that it saw first.
 type addressBook struct {
 	log *slog.Logger
 
@@ -30,11 +29,11 @@ type addressBook struct {
 type addressEntry struct {
 	address string
 	alive   bool
-	old     bool // runs release 0.1.0
+	legacy  bool // runs release 0.1.0
 }
 
-// begin adds the addresses from the raft group.
-func (b *addressBook) begin(group []consensus.Server) {
+// init adds the addresses from the raft group.
+func (b *addressBook) init(group []consensus.Server) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.byID = map[string]addressEntry{}
@@ -43,16 +42,16 @@ func (b *addressBook) begin(group []consensus.Server) {
 	}
 }
 
-// write records the servers' current addresses, and returns the servers without copies.
-func (b *addressBook) write(servers []gossip.Server) []gossip.Server {
+// update records the servers' current addresses, and returns servers with the copies removed.
+func (b *addressBook) update(servers []gossip.Server) []gossip.Server {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	byID := map[string]addressEntry{}
 	for _, s := range servers {
-		here := addressEntry{s.Address, s.Status == gossip.StatusAlive, s.Old}
+		entry := addressEntry{s.Address, s.Status == gossip.StatusAlive, s.Old}
 		// A renamed server is listed twice for a while.
-		if known, twice := byID[s.ID]; !twice || here.alive && (!known.alive || b.byID[s.ID].address == s.Address) {
-			byID[s.ID] = here
+		if known, listed := byID[s.ID]; !listed || entry.alive && (!known.alive || b.byID[s.ID].address == s.Address) {
+			byID[s.ID] = entry
 		}
 	}
 	b.byID = byID
@@ -79,20 +78,21 @@ func (b *addressBook) logDuplicate(id, address string) {
 		"id", id, "server", b.byID[id].address, "refused", address)
 }
 
-// find returns the address of a server's port, "" if unknown.
-func (b *addressBook) find(id string) string {
+// lookup returns the address of a server's port, "" if unknown.
+func (b *addressBook) lookup(id string) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.byID[id].address
 }
 
-// old reports whether a server at an IP address runs release 0.1.0; without an address, whether any server does.
-// (Connections may come from another address than the advertised one.)
-func (b *addressBook) old(at netip.Addr) bool {
+// hasLegacy reports whether the server at ip runs release 0.1.0. For the zero ip it reports whether any
+// server does, since a connection may come from an address other than the advertised one.
+func (b *addressBook) hasLegacy(ip netip.Addr) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, p := range b.byID {
-		if here, err := netip.ParseAddrPort(p.address); p.old && err == nil && (!at.IsValid() || here.Addr() == at) {
+	for _, entry := range b.byID {
+		addrPort, err := netip.ParseAddrPort(entry.address)
+		if entry.legacy && err == nil && (!ip.IsValid() || addrPort.Addr() == ip) {
 			return true
 		}
 	}
@@ -108,11 +108,11 @@ func (b *addressBook) admit(id, address string) error {
 		return nil
 	}
 	b.logDuplicate(id, address)
-	return copied(id, known.address, address)
+	return errDuplicateID(id, known.address, address)
 }
 
-// copied returns the error for a refused server.
-func copied(id, address, refused string) error {
+// errDuplicateID returns the error for a refused server.
+func errDuplicateID(id, address, refused string) error {
 	return fmt.Errorf("conflicting node ID %s: the server at %s has it, so the one at %s runs on a copy of its "+
 		"data directory; start that one with an empty data directory", id, address, refused)
 }

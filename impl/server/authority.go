@@ -34,9 +34,9 @@ func (s *Server) caRoots(ctx context.Context, c *call, _ api.QueryOptions) (api.
 	return resp, err
 }
 
-// describeRoots returns root certificates without their keys.
-func describeRoots(all []api.CAKey, a *api.CARoots) error {
-	a.Roots = nil
+// describeRoots fills in out with the root certificates, without their keys.
+func describeRoots(all []api.CAKey, out *api.CARoots) error {
+	out.Roots = nil
 	active := authority.Active(all)
 	for _, k := range all {
 		c, err := pki.Parse(k.Cert)
@@ -51,10 +51,10 @@ func describeRoots(all []api.CAKey, a *api.CARoots) error {
 			PrivateKeyType: "ec", PrivateKeyBits: 256, RaftIndex: k.RaftIndex,
 		}
 		if root.Active {
-			a.ActiveRootID = root.ID
-			a.TrustDomain = pki.TrustDomain(k.Domain)
+			out.ActiveRootID = root.ID
+			out.TrustDomain = pki.TrustDomain(k.Domain)
 		}
-		a.Roots = append(a.Roots, root)
+		out.Roots = append(out.Roots, root)
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ func (s *Server) caSign(ctx context.Context, _ *call, r api.CASignRequest) (api.
 }
 
 // signer returns the signing root. If there is none, or if it would expire before a new
-// certificate, this server creates another one; it must be the leader.
+// certificate, signer creates a new one; this server must be the leader.
 func (s *Server) signer(ctx context.Context) (api.CAKey, error) {
 	all, _, err := authority.Read(s.fsm.Store().Read(), nil)
 	if err != nil {
@@ -96,7 +96,7 @@ func (s *Server) signer(ctx context.Context) (api.CAKey, error) {
 	} else if c, err := pki.Parse(old.Cert); err != nil || time.Until(c.NotAfter) > api.CALeafTTL {
 		return old, err
 	}
-	if err := s.allKnowCertificates(); err != nil {
+	if err := s.checkCertificateSupport(); err != nil {
 		return api.CAKey{}, err
 	}
 	s.log.Info("creating a root certificate for services", "cluster", domain)
@@ -113,9 +113,9 @@ func (s *Server) signer(ctx context.Context) (api.CAKey, error) {
 	return authority.Active(all), err
 }
 
-// allKnowCertificates returns an error while a server runs a release that would stop at a root
+// checkCertificateSupport returns an error while a server runs a release that would panic on a root
 // certificate in the log.
-func (s *Server) allKnowCertificates() error {
+func (s *Server) checkCertificateSupport() error {
 	for _, m := range s.pool.Members() {
 		if _, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Status != gossip.StatusLeft &&
 			m.Tags["build"] != s.config.Build {

@@ -30,14 +30,14 @@ type ACLConfig struct {
 	InitialTokens     []InitialToken
 	Primary           string // datacenter; empty: this one
 	TokenReplication  bool
-	Tokens            *agenttoken.Store // has the replication token; required in a secondary datacenter
+	Tokens            *agenttoken.Store // holds the replication token; required in a secondary datacenter
 }
 
 // accessControl is a server's ACL state outside the store.
 type accessControl struct {
 	realm        acl.Realm
 	unrestricted *acl.Authorizer
-	// unprotected has the names of the live servers that ignore ACLs, by address.
+	// unprotected holds the names of the live servers that ignore ACLs, by address.
 	unprotected atomic.Pointer[map[string]string]
 	activating  sync.Mutex
 
@@ -80,7 +80,7 @@ func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store
 		if c.Query == nil || c.Query.MinQueryIndex == 0 {
 			ws = nil // nothing will wait
 		}
-		known := c.stored != nil // then a follower has seen the deletion itself
+		known := c.stored != nil // if the token is gone now, this server has applied its deletion
 		c.principal, err = s.resolve(ctx, tx, ws, c.endpoint.secret(tx, c))
 		if acl.IsNotFound(err) && c.ended == nil && !known {
 			err = errUnknownHere
@@ -89,7 +89,7 @@ func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store
 	if err == nil {
 		err = c.endpoint.allowed(tx, c)
 	}
-	// A deposed leader may not know a new token or policy, so it asks a majority before it denies a
+	// A deposed leader may not know a new token or policy, so it confirms its leadership before it denies a
 	// write or declares a token unknown.
 	if err != nil && c.ended != nil && (c.Writes() || acl.IsNotFound(err)) {
 		return cmp.Or(s.confirm(ctx, c.ended), err)

@@ -35,7 +35,7 @@ func TestIndexAheadOfStore(t *testing.T) {
 		changed := w.mustPut(1, "key", "w")
 		<-r.done
 		if r.err != nil || r.took < 10*time.Second || r.took > 11*time.Second || r.meta.Index != changed || r.value != "w" {
-			t.Errorf("%+v, want index %d after ten seconds", r, changed)
+			t.Errorf("blocking read = %+v, want index %d after ten seconds", r, changed)
 		}
 	})
 }
@@ -49,7 +49,7 @@ func TestDeletionReachesClientOfLaggingServer(t *testing.T) {
 		index := w.mustPut(1, "other", "v")
 		r := w.wait(1, "key", api.QueryOptions{MinQueryIndex: index + 1, MaxQueryTime: time.Minute})
 		time.Sleep(time.Second)
-		// the next index
+		// Use up the next index.
 		if _, err := w.at(1).Register(w.Context(), api.RegisterRequest{Node: "n", Address: "10.0.0.1"}); err != nil {
 			w.Fatal(err)
 		}
@@ -104,7 +104,7 @@ func TestWatchOfMissingEntryIgnoresOthers(t *testing.T) {
 			inWorld(t, 1, func(w *world) {
 				w.start(1)
 				w.leader()
-				w.registered(1, "s1")
+				w.waitForNode(1, "s1")
 				change := func(name string) {
 					r := api.RegisterRequest{Node: name, Address: "192.0.2.1", Service: &api.NodeService{Service: name},
 						Check: &api.HealthCheck{Name: "c"}}
@@ -128,14 +128,16 @@ func TestWatchOfMissingEntryIgnoresOthers(t *testing.T) {
 					go change(string(rune('x' + i)))
 					if index, err = read(w, api.QueryOptions{MinQueryIndex: index,
 						MaxQueryTime: 10 * time.Second}); err != nil || time.Since(start) < 10*time.Second {
-						w.Fatalf("wait %d ended after %v: %v", i, time.Since(start), err)
+						w.Fatalf("blocking read %d returned after %v with error %v, want a timeout after 10s",
+							i, time.Since(start), err)
 					}
 				}
 				start := time.Now()
 				go change("awaited")
 				if _, err = read(w, api.QueryOptions{MinQueryIndex: index, MaxQueryTime: time.Minute}); err != nil ||
 					time.Since(start) > 10*time.Second {
-					w.Errorf("it was there for %v: %v", time.Since(start), err)
+					w.Errorf("blocking read returned %v after the entry was added, with error %v; want success within 10s",
+						time.Since(start), err)
 				}
 				time.Sleep(10 * time.Second)
 			})

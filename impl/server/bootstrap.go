@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	statusTimeout = 5 * time.Second
-	bootstrapWait = time.Second // pause between attempts
+	statusTimeout          = 5 * time.Second
+	bootstrapRetryInterval = time.Second // pause between attempts
 )
 
 // tryBootstrap creates the first raft group if it is time to. It reports whether the decision is
@@ -20,7 +20,7 @@ const (
 // The method is Consul's. Once the expected number of servers see each other, and all of them
 // report that they have no group, each writes the same first configuration. If one server already
 // has a group, its leader will add the rest.
-func (s *Server) tryBootstrap() (settled bool) {
+func (s *Server) tryBootstrap() (done bool) {
 	if s.Raft().HadState() || s.config.BootstrapExpect == 0 && !s.config.Bootstrap {
 		return true
 	}
@@ -31,20 +31,20 @@ func (s *Server) tryBootstrap() (settled bool) {
 	if s.config.Bootstrap {
 		expect = 1
 	}
-	group, others, reason := initialVoters(s.servers(), s.Raft().ID(), expect)
-	if reason != "" {
-		s.log.Error("bootstrap waits: a server has another value of bootstrap_expect", "server", reason, "ours", expect)
+	group, others, conflict := initialVoters(s.servers(), s.Raft().ID(), expect)
+	if conflict != "" {
+		s.log.Error("bootstrap waits: a server has another value of bootstrap_expect", "server", conflict, "ours", expect)
 		return false
 	}
 	if len(group) < expect {
 		return false
 	}
 	for _, other := range others {
-		known, ok := s.knowsGroup(other)
+		exists, ok := s.hasGroup(other)
 		if !ok {
 			return false
 		}
-		if known {
+		if exists {
 			s.log.Info("a raft group exists already; waiting to be added to it", "server", other.Name)
 			return true
 		}
@@ -57,9 +57,10 @@ func (s *Server) tryBootstrap() (settled bool) {
 
 // initialVoters returns the members of the first group: the expected number of servers, with the
 // lowest IDs, so that all servers choose the same ones even if they see more. It also returns the
-// servers to query first. A server with another expected number is an obstacle.
+// servers to query first. If a server has a different bootstrap_expect, it returns only that server's name,
+// as conflict.
 func initialVoters(seen []gossip.Server, self string, expect int) (group []consensus.Server, others []gossip.Server,
-	reason string) {
+	conflict string) {
 	if expect == 1 {
 		seen = slices.DeleteFunc(slices.Clone(seen), func(s gossip.Server) bool { return s.ID != self })
 	}
@@ -79,9 +80,9 @@ func initialVoters(seen []gossip.Server, self string, expect int) (group []conse
 	return group[:min(len(group), max(expect, 1))], others, ""
 }
 
-// knowsGroup asks a server if it has a raft group; ok is false without a response.
-func (s *Server) knowsGroup(other gossip.Server) (known, ok bool) {
-	group, err := leading{s}.GroupOf(s.ctx, other.Address)
+// hasGroup reports whether another server has a raft group; ok is false if it does not respond.
+func (s *Server) hasGroup(other gossip.Server) (exists, ok bool) {
+	group, err := dutyServer{s}.GroupOf(s.ctx, other.Address)
 	if err != nil {
 		s.log.Warn("bootstrap waits: a server does not answer", "server", other.Name, "error", err)
 		return false, false

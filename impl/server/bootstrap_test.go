@@ -22,13 +22,13 @@ func expecting(expect int, text string) []gossip.Server {
 	return servers
 }
 
-func TestFounders(t *testing.T) {
+func TestInitialVoters(t *testing.T) {
 	for _, c := range []struct {
-		name   string
-		seen   []gossip.Server
-		expect int
-		want   string
-		reason string
+		name     string
+		seen     []gossip.Server
+		expect   int
+		want     string
+		conflict string
 	}{
 		{"too few", expecting(3, "a b"), 3, "a b", ""},
 		{"enough", expecting(3, "c b a"), 3, "a b c", ""},
@@ -39,7 +39,7 @@ func TestFounders(t *testing.T) {
 		{"a single server, regardless of others", expecting(1, "b a"), 1, "a", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			group, others, reason := initialVoters(c.seen, "a", c.expect)
+			group, others, conflict := initialVoters(c.seen, "a", c.expect)
 			var ids []string
 			for _, m := range group {
 				if !m.Voter || m.Address != m.ID {
@@ -47,8 +47,8 @@ func TestFounders(t *testing.T) {
 				}
 				ids = append(ids, m.ID)
 			}
-			if got := strings.Join(ids, " "); reason != c.reason || got != c.want {
-				t.Errorf("group %q, obstacle %q; want %q, %q", got, reason, c.want, c.reason)
+			if got := strings.Join(ids, " "); conflict != c.conflict || got != c.want {
+				t.Errorf("initialVoters() = group %q, conflict %q; want %q, %q", got, conflict, c.want, c.conflict)
 			}
 			if slices.ContainsFunc(others, func(s gossip.Server) bool { return s.ID == "a" }) {
 				t.Errorf("other servers = %v, want them without the server itself", others)

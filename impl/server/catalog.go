@@ -57,7 +57,7 @@ func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 	}
 	r.Checks = checks
 	r.Datacenter = cmp.Or(r.Datacenter, s.config.Datacenter)
-	r.Replace = r.Replace && s.replaces()
+	r.Replace = r.Replace && s.supportsReplace()
 	return nil
 }
 
@@ -70,8 +70,9 @@ func (s *Server) register(ctx context.Context, c *call, r api.RegisterRequest) (
 	return resp, err
 }
 
-// replaces reports whether all servers know RegisterRequest.Replace: their state machines must do the same.
-func (s *Server) replaces() bool { return !s.book.old(netip.Addr{}) }
+// supportsReplace reports whether all servers support RegisterRequest.Replace. If only some did, their
+// states would diverge.
+func (s *Server) supportsReplace() bool { return !s.addressBook.hasLegacy(netip.Addr{}) }
 
 // checkNodeID refuses an ID that is neither empty nor a UUID.
 func checkNodeID(id string) error {
@@ -151,7 +152,7 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 				index, all, err = catalog.AllInstances(tx, ws, r.NodeMeta)
 			}
 			if err == nil {
-				// The filter could probe nodes, so these must be visible too.
+				// The filter could probe nodes, so these must be visible as well.
 				all, err = keep(authz.Filter(c.rights, &resp.QueryMeta, all, authz.InstanceVisible))
 			}
 			resp.Services = catalog.TagsByName(all)
@@ -244,22 +245,22 @@ func (s *Server) healthOfService(ctx context.Context, c *call,
 			return index, found, nil
 		})
 	if r.Brief {
-		shorten(resp.Items)
+		dropPassingChecks(resp.Items)
 	}
 	return resp, err
 }
 
-// shorten removes the checks that pass; see CatalogRequest.Brief.
-func shorten(instances []api.CheckServiceNode) {
+// dropPassingChecks removes the checks that pass; see CatalogRequest.Brief.
+func dropPassingChecks(instances []api.CheckServiceNode) {
 	for i := range instances {
 		n := &instances[i]
-		var rest []api.HealthCheck
+		var failing []api.HealthCheck
 		for k := range n.Checks { // checks are large to copy
 			if n.Checks[k].Status != api.HealthPassing {
-				rest = append(rest, n.Checks[k])
+				failing = append(failing, n.Checks[k])
 			}
 		}
-		n.Checks, n.JSON = rest, nil
+		n.Checks, n.JSON = failing, nil
 	}
 }
 

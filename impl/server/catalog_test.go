@@ -43,7 +43,7 @@ func (w *world) state(i int) string {
 	return strings.Join(lines, "\n")
 }
 
-func (w *world) catalogBecomes(i int, want ...string) {
+func (w *world) waitForCatalog(i int, want ...string) {
 	w.Helper()
 	var got string
 	for start := time.Now(); time.Since(start) < 2*time.Minute; time.Sleep(100 * time.Millisecond) {
@@ -60,35 +60,35 @@ func TestMembersInCatalog(t *testing.T) {
 	const alive, failed = " serfHealth=passing consul:8300", " serfHealth=critical consul:8300"
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
-		w.catalogBecomes(1, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
-		fails := w.leader()
-		w.close(fails)
+		w.waitForCatalog(1, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
+		failing := w.leader()
+		w.close(failing)
 		other := w.leader()
 		var want []string
 		for i := 1; i <= 3; i++ {
 			line := fmt.Sprintf("s%d@10.0.0.%d", i, i)
-			if i == fails {
+			if i == failing {
 				want = append(want, line+failed)
 			} else {
 				want = append(want, line+alive)
 			}
 		}
-		w.catalogBecomes(other, want...)
-		w.start(fails)
-		w.join(fails, other)
-		w.catalogBecomes(other, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
-		leaves := w.follower()
-		if err := w.at(leaves).Leave(w.Context()); err != nil {
+		w.waitForCatalog(other, want...)
+		w.start(failing)
+		w.join(failing, other)
+		w.waitForCatalog(other, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
+		leaving := w.follower()
+		if err := w.at(leaving).Leave(w.Context()); err != nil {
 			w.Fatal(err)
 		}
-		w.close(leaves)
+		w.close(leaving)
 		want = nil
 		for i := 1; i <= 3; i++ {
-			if i != leaves {
+			if i != leaving {
 				want = append(want, fmt.Sprintf("s%d@10.0.0.%d", i, i)+alive)
 			}
 		}
-		w.catalogBecomes(w.leader(), want...)
+		w.waitForCatalog(w.leader(), want...)
 	})
 }
 
@@ -97,16 +97,16 @@ func TestMemberWithNewIDKeepsName(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
 		const alive = " serfHealth=passing consul:8300"
-		w.catalogBecomes(1, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
-		back := w.follower()
-		w.close(back)
-		w.start(back, func(c *server.Config) {
+		w.waitForCatalog(1, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
+		rebuilt := w.follower()
+		w.close(rebuilt)
+		w.start(rebuilt, func(c *server.Config) {
 			c.NodeID = id(9)
 			c.DataDir = w.T.TempDir()
 		})
-		w.join(back, w.leader(back))
+		w.join(rebuilt, w.leader(rebuilt))
 		w.within(3*time.Minute, "the new ID in the catalog", func() bool {
-			resp, err := w.at(w.leader()).NodeServices(w.Context(), api.CatalogRequest{Node: fmt.Sprintf("s%d", back)})
+			resp, err := w.at(w.leader()).NodeServices(w.Context(), api.CatalogRequest{Node: fmt.Sprintf("s%d", rebuilt)})
 			return err == nil && resp.Node != nil && resp.Node.ID == id(9) && len(resp.Services) == 1
 		})
 	})
@@ -115,30 +115,30 @@ func TestMemberWithNewIDKeepsName(t *testing.T) {
 // TestLeaveKeepsNodeWhoseNameDiffersInCase: an agent returns under a name that differs only in
 // case, which makes it a new member for gossip.
 func TestLeaveKeepsNodeWhoseNameDiffersInCase(t *testing.T) {
-	for name, with := range map[string]string{"with its ID": id(3), "with another ID": id(9)} {
+	for name, nodeID := range map[string]string{"with its ID": id(3), "with another ID": id(9)} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 3, func(w *world) {
 				w.cluster(3)
 				const alive = " serfHealth=passing consul:8300"
-				w.catalogBecomes(1, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
+				w.waitForCatalog(1, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive, "s3@10.0.0.3"+alive)
 				if err := w.at(3).Leave(w.Context()); err != nil {
 					w.Fatal(err)
 				}
 				w.close(3)
 				w.start(3, func(c *server.Config) {
 					c.NodeName = "S3"
-					c.NodeID = with
+					c.NodeID = nodeID
 					c.DataDir = w.T.TempDir()
 				})
 				w.join(3, w.leader(3))
-				w.catalogBecomes(1, "S3@10.0.0.3"+alive, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive)
+				w.waitForCatalog(1, "S3@10.0.0.3"+alive, "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive)
 				at := w.leader()
 				web := api.RegisterRequest{Node: "S3", SkipNodeUpdate: true, Service: &api.NodeService{Service: "web", Port: 80}}
 				if _, err := w.at(at).Register(w.Context(), web); err != nil {
 					w.Fatal(err)
 				}
 				time.Sleep(5 * time.Minute)
-				w.catalogBecomes(1, "S3@10.0.0.3"+alive+" web:80", "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive)
+				w.waitForCatalog(1, "S3@10.0.0.3"+alive+" web:80", "s1@10.0.0.1"+alive, "s2@10.0.0.2"+alive)
 			})
 		})
 	}
@@ -153,7 +153,7 @@ func TestAgentsWhoseNamesDifferInCase(t *testing.T) {
 		w.start(2, func(c *server.Config) { c.NodeName, c.BootstrapExpect = "db", 0 })
 		w.join(2, 1)
 		const alive = " serfHealth=passing consul:8300"
-		w.catalogBecomes(1, "db@10.0.0.2"+alive, "s1@10.0.0.1"+alive)
+		w.waitForCatalog(1, "db@10.0.0.2"+alive, "s1@10.0.0.1"+alive)
 		if _, err := s.Register(w.Context(), api.RegisterRequest{Node: "db", SkipNodeUpdate: true,
 			Service: &api.NodeService{Service: "web", Port: 80}}); err != nil {
 			w.Fatal(err)
@@ -161,9 +161,9 @@ func TestAgentsWhoseNamesDifferInCase(t *testing.T) {
 		w.start(3, func(c *server.Config) { c.NodeName, c.BootstrapExpect = "DB", 0 })
 		w.join(3, 1)
 		time.Sleep(5 * time.Minute)
-		w.catalogBecomes(1, "db@10.0.0.2"+alive+" web:80", "s1@10.0.0.1"+alive)
+		w.waitForCatalog(1, "db@10.0.0.2"+alive+" web:80", "s1@10.0.0.1"+alive)
 		if n := strings.Count(output.String(), "stays out of the catalog"); n != 1 {
-			w.Errorf("logged %d times:\n%s", n, output.String())
+			w.Errorf("the conflict was logged %d times, want once:\n%s", n, output.String())
 		}
 	})
 }
@@ -179,21 +179,21 @@ func TestRegister(t *testing.T) {
 			r    api.RegisterRequest
 			want string
 		}{
-			{"whole", web, ""},
+			{"complete", web, ""},
 			{"no node", api.RegisterRequest{Address: "192.0.2.1"}, "Must provide node"},
 			{"no address", api.RegisterRequest{Node: "x"}, "Must provide address if SkipNodeUpdate is not set"},
 			{"a service without a name", api.RegisterRequest{Node: "x", Address: "a",
 				Service: &api.NodeService{ID: "i"}}, "Must provide service name with ID"},
-			{"a check of a service that is not there", api.RegisterRequest{Node: "x", Address: "a",
+			{"a check of a missing service", api.RegisterRequest{Node: "x", Address: "a",
 				Check: &api.HealthCheck{Name: "c", ServiceID: "none"}}, "Missing service registration"},
 			{"a check of another node", api.RegisterRequest{Node: "x", Address: "a", Check: &api.HealthCheck{Name: "c",
 				Node: "ext"}}, `check node "ext" does not match node "x"`},
-			{"a status of its own", api.RegisterRequest{Node: "x", Address: "a", Check: &api.HealthCheck{Name: "c",
+			{"a custom status", api.RegisterRequest{Node: "x", Address: "a", Check: &api.HealthCheck{Name: "c",
 				Status: "fine"}}, ""},
 		} {
 			_, err := w.at(at).Register(w.Context(), c.r)
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
-				w.Errorf("%s: %v, want %q", c.name, err, c.want)
+				w.Errorf("Register(%s) = %v, want %q", c.name, err, c.want)
 			}
 		}
 		found, err := w.at(at).HealthOfService(w.Context(), api.CatalogRequest{Service: "web", Passing: true,
@@ -216,14 +216,14 @@ func TestRegister(t *testing.T) {
 		if _, err := w.at(at).Deregister(w.Context(), api.DeregisterRequest{Node: "EXT"}); err != nil {
 			w.Error(err)
 		}
-		w.equal(1, 2, 3)
+		w.waitForEqualStates(1, 2, 3)
 		if s := w.state(at); strings.Contains(s, "ext@") {
-			w.Errorf("after its removal:\n%s", s)
+			w.Errorf("catalog after Deregister(EXT):\n%s\nwant no node ext", s)
 		}
 	})
 }
 
-// TestBriefResponsesLackPassingChecks asks each server, since a follower forwards some requests.
+// TestBriefResponsesLackPassingChecks queries each server, since a follower forwards some requests.
 func TestBriefResponsesLackPassingChecks(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
@@ -252,12 +252,12 @@ func TestBriefResponsesLackPassingChecks(t *testing.T) {
 				list, err := w.at(i).HealthOfService(w.Context(), api.CatalogRequest{Service: "web", Brief: brief,
 					QueryOptions: consistent()})
 				if got := checks(list.Items); err != nil || got != want {
-					w.Errorf("server %d, brief %t:%s, %v; want%s", i, brief, got, err, want)
+					w.Errorf("HealthOfService() on server %d, brief %t: checks%s, %v; want%s", i, brief, got, err, want)
 				}
 				resp, err := w.at(i).QueryExecute(w.Context(), api.QueryExecuteRequest{QueryIDOrName: "q", Brief: brief,
 					QueryOptions: consistent()})
 				if got := checks(resp.Nodes); err != nil || got != want {
-					w.Errorf("server %d executes a query, brief %t:%s, %v; want%s", i, brief, got, err, want)
+					w.Errorf("QueryExecute() on server %d, brief %t: checks%s, %v; want%s", i, brief, got, err, want)
 				}
 			}
 		}
@@ -271,24 +271,24 @@ func TestNewLeaderKeepsUnknownNodes(t *testing.T) {
 		s := w.start(1)
 		w.leader()
 		status := func() string {
-			resp, err := s.NodeChecks(w.Context(), api.CatalogRequest{Node: "stranger"})
+			resp, err := s.NodeChecks(w.Context(), api.CatalogRequest{Node: "unknown"})
 			if err != nil || len(resp.Items) != 1 {
 				return fmt.Sprint(len(resp.Items), " checks, ", err)
 			}
 			return resp.Items[0].Status
 		}
-		r := api.RegisterRequest{Node: "stranger", Address: "10.0.0.9",
+		r := api.RegisterRequest{Node: "unknown", Address: "10.0.0.9",
 			Check: &api.HealthCheck{CheckID: api.SerfCheckID, Name: api.SerfCheckName, Status: api.HealthPassing}}
 		if _, err := s.Register(w.Context(), r); err != nil {
 			w.Fatal(err)
 		}
 		time.Sleep(50 * time.Second)
 		if got := status(); got != api.HealthPassing {
-			w.Errorf("soon after the start: %s", got)
+			w.Errorf("serfHealth after 50s = %s, want passing", got)
 		}
 		time.Sleep(90 * time.Second)
 		if got := status(); got != api.HealthCritical {
-			w.Errorf("when it has not turned up: %s", got)
+			w.Errorf("serfHealth after 140s without gossip = %s, want critical", got)
 		}
 	})
 }

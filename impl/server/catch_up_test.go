@@ -49,7 +49,7 @@ func TestStaleReadsNeverGoBackAfterRestart(t *testing.T) {
 			w.Error(err)
 		}
 		if last < "0000100" {
-			w.Errorf("the last read returned %q", last)
+			w.Errorf("the last read returned %q, want at least 0000100", last)
 		}
 	})
 }

@@ -55,7 +55,7 @@ func TestAdditionalServersJoinGroup(t *testing.T) {
 			w.waitForGroup(i, "1 2 3 4 5")
 		}
 		w.mustPut(5, "key", "v")
-		w.equal(1, 2, 3, 4, 5)
+		w.waitForEqualStates(1, 2, 3, 4, 5)
 	})
 }
 
@@ -132,7 +132,7 @@ func TestLeaveAndRejoin(t *testing.T) {
 			w.join(leaver, rest[0])
 			w.waitForGroup(leaver, "1 2 3")
 			w.wantGet(leaver, "key", consistent(), "w")
-			w.equal(1, 2, 3)
+			w.waitForEqualStates(1, 2, 3)
 		})
 	}
 }
@@ -158,7 +158,7 @@ func TestFailedServerIsReplaced(t *testing.T) {
 		w.close(3)
 		time.Sleep(5 * time.Minute)
 		if got := w.ids(1); got != "1 2 3" {
-			w.Errorf("the group shrank to %q", got)
+			w.Errorf("raft group = %q, want 1 2 3", got)
 		}
 		w.start(4)
 		w.join(4, 1)
@@ -195,7 +195,7 @@ func TestServerWithLostDiskGetsNewID(t *testing.T) {
 		w.join(lost, leader)
 		w.waitForGroup(leader, map[int]string{1: "2 3 9", 2: "1 3 9", 3: "1 2 9"}[lost])
 		w.wantGet(lost, "key", consistent(), "v")
-		w.equal(1, 2, 3)
+		w.waitForEqualStates(1, 2, 3)
 	})
 }
 
@@ -216,7 +216,7 @@ func TestServerWithNewAddress(t *testing.T) {
 			return err == nil && slices.Contains(peers, addr(7).String()+":8300") && len(peers) == 3
 		})
 		w.wantGet(7, "key", consistent(), "w")
-		w.equal(slices.Collect(maps.Keys(w.servers))...)
+		w.waitForEqualStates(slices.Collect(maps.Keys(w.servers))...)
 	})
 }
 
@@ -297,7 +297,7 @@ func TestForwardedRequestIsNotForwardedAgain(t *testing.T) {
 		}
 		if _, err := rpc.Call[api.KVResponse](w.Context(), client, addr(at).String()+":8300", "Forwarded.KV.Get",
 			api.KVRequest{Key: "k", QueryOptions: stale()}); err != nil {
-			w.Errorf("a stale read: %v", err)
+			w.Errorf("forwarded stale read = %v, want success", err)
 		}
 		servers, err := rpc.Call[[]consensus.Server](w.Context(), client, addr(at).String()+":8300", "Raft.Group", struct{}{})
 		if err != nil || len(servers) != 3 {
@@ -328,6 +328,17 @@ func TestFailedStartReleasesEverything(t *testing.T) {
 	}
 }
 
+func TestStatsReportACLs(t *testing.T) {
+	for enabled, want := range map[bool]string{false: "disabled", true: "enabled"} {
+		inWorld(t, 1, func(w *world) {
+			s := w.start(1, func(c *server.Config) { c.ACL.Enabled = enabled })
+			if got := s.Stats()["consul"]["acl"]; got != want {
+				w.Errorf("Stats() with ACL.Enabled = %t has acl = %q, want %q", enabled, got, want)
+			}
+		})
+	}
+}
+
 func TestStatusAndStats(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
@@ -335,7 +346,7 @@ func TestStatusAndStats(t *testing.T) {
 		for i := 1; i <= 3; i++ {
 			a, err := w.at(i).RaftLeader(context.Background(), api.QueryOptions{})
 			if err != nil || a != addr(leader).String()+":8300" {
-				w.Errorf("server %d: the leader is %q, %v", i, a, err)
+				w.Errorf("RaftLeader() on server %d = %q, %v; want server %d", i, a, err, leader)
 			}
 			if _, err := w.at(i).RaftLeader(context.Background(),
 				api.QueryOptions{Datacenter: "dc2"}); err == nil || err.Error() != fault.TextNoPath {

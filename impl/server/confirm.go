@@ -11,21 +11,21 @@ import (
 	"tribune/impl/rpc"
 )
 
-// A consistent read asks a majority of the servers for their terms after it was called. If none of
-// their terms is later than the leader's, no later leader had been elected when the read was
-// called: a majority would have entered its term first, and two majorities have a server in common.
-// So the leader, which has applied all writes that it acknowledged, knows every write acknowledged
-// before. (Ongaro's thesis, section 6.4.)
+// After a consistent read arrives, the leader requests the current term from a majority of the servers. If
+// none of their terms is later than the leader's, no later leader had been elected when the read arrived: a
+// majority would have entered its term first, and two majorities have a server in common. So the leader,
+// which has applied all writes that it acknowledged, knows every write acknowledged before. (Ongaro's
+// thesis, section 6.4.)
 //
 // raft.VerifyLeader makes the same promise but can break it: it also counts responses of followers
 // that were sent before its call. A leader that was paused finds such responses in its sockets when
 // it resumes.
 
 // vote is a server's response to a request for its term.
-type vote struct {
+type termResponse struct {
 	ID     string
 	Term   uint64
-	Behind bool // some writes acknowledged before its start are missing
+	Behind bool // the server lacks writes that were acknowledged before it started
 }
 
 // round is one request to a majority. All reads that arrive before it begins share it.
@@ -39,10 +39,10 @@ type quorum struct {
 	mu         sync.Mutex
 	next       *round
 	kick       chan struct{}
-	responsive []string // servers that responded in the last round; only for askQuorum
+	responsive []string // servers that responded in the last round; used only by runQuorumRounds
 }
 
-// hedgeDelay is the time after which all other servers are asked too, if the first ones have not responded.
+// hedgeDelay is how long a round waits for the first servers before it also queries the rest.
 const hedgeDelay = 50 * time.Millisecond
 
 func (q *quorum) join() *round {
@@ -66,8 +66,8 @@ func (q *quorum) take() *round {
 	return r
 }
 
-// confirm returns nil if a majority confirmed, after the call, that this server leads, in the
-// leadership term of the channel ended.
+// confirm returns nil if a majority confirmed, after the call, that this server is still the leader in the
+// term that the channel ended belongs to.
 func (s *Server) confirm(ctx context.Context, ended <-chan struct{}) error {
 	r := s.quorum.join()
 	select {
@@ -78,15 +78,15 @@ func (s *Server) confirm(ctx context.Context, ended <-chan struct{}) error {
 		return fault.Wrap(fault.Unknown, ctx.Err())
 	}
 	if isClosed(r.done) && r.term != 0 {
-		if term, now := s.leadership.now(); now == ended && term == r.term {
+		if term, current := s.leadership.currentTerm(); current == ended && term == r.term {
 			return nil
 		}
 	}
 	return fault.New(fault.NotLeader, "%w", consensus.ErrNotLeader)
 }
 
-// askQuorum runs the rounds.
-func (s *Server) askQuorum() {
+// runQuorumRounds runs the rounds.
+func (s *Server) runQuorumRounds() {
 	for {
 		select {
 		case <-s.ctx.Done():
@@ -101,59 +101,59 @@ func (s *Server) askQuorum() {
 }
 
 // confirmTerm returns the term in which this server leads if no majority has a later term, else 0.
-// It first asks as many servers as needed, and the rest if the responses take too long.
+// It first queries only as many servers as needed, and the rest if the responses take too long.
 func (s *Server) confirmTerm() uint64 {
-	term, ended := s.leadership.now()
-	others, needed, err := s.electorate()
+	term, ended := s.leadership.currentTerm()
+	others, needed, err := s.otherVoters()
 	if term == 0 || err != nil {
 		return 0
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, statusTimeout)
-	var asking sync.WaitGroup
-	defer asking.Wait()
+	var wg sync.WaitGroup
+	defer wg.Wait()
 	defer cancel()
-	votes := make(chan vote, len(others)) // refusals have no ID
-	asked := 0
-	ask := func(n int) {
-		for ; asked < min(n, len(others)); asked++ {
-			m := others[asked]
-			asking.Go(func() {
-				v, err := rpc.Call[vote](ctx, s.client, m.Address, methodTerm, nothing{})
+	responses := make(chan termResponse, len(others)) // refusals have no ID
+	sent := 0
+	sendUpTo := func(n int) {
+		for ; sent < min(n, len(others)); sent++ {
+			m := others[sent]
+			wg.Go(func() {
+				v, err := rpc.Call[termResponse](ctx, s.client, m.Address, methodTerm, empty{})
 				if err != nil || v.ID != m.ID || v.Term > term {
-					v = vote{}
+					v = termResponse{}
 				}
-				votes <- v
+				responses <- v
 			})
 		}
 	}
-	ask(needed)
-	late := time.NewTimer(hedgeDelay)
-	defer late.Stop()
-	var yes []string
-	for no := 0; len(yes) < needed; {
+	sendUpTo(needed)
+	hedge := time.NewTimer(hedgeDelay)
+	defer hedge.Stop()
+	var confirmed []string
+	for refusals := 0; len(confirmed) < needed; {
 		select {
-		case v := <-votes:
+		case v := <-responses:
 			if v.ID != "" {
-				yes = append(yes, v.ID)
+				confirmed = append(confirmed, v.ID)
 				continue
 			}
-			if no++; no > len(others)-needed {
+			if refusals++; refusals > len(others)-needed {
 				return 0
 			}
-			ask(asked + 1)
-		case <-late.C:
-			ask(len(others))
+			sendUpTo(sent + 1)
+		case <-hedge.C:
+			sendUpTo(len(others))
 		case <-ended:
 			return 0
 		}
 	}
-	s.quorum.responsive = yes
+	s.quorum.responsive = confirmed
 	return term
 }
 
-// electorate returns the servers to ask, starting with the last ones to respond, and the number of
-// responses that form a majority together with this server.
-func (s *Server) electorate() (others []consensus.Server, needed int, err error) {
+// otherVoters returns the servers to query, starting with those that responded in the last round, and the
+// number of responses that form a majority together with this server.
+func (s *Server) otherVoters() (others []consensus.Server, needed int, err error) {
 	group, err := s.Raft().Servers()
 	voters := 0
 	self := 0
@@ -174,6 +174,6 @@ func (s *Server) electorate() (others []consensus.Server, needed int, err error)
 }
 
 // term responds to a leader that checks its leadership.
-func (s *Server) term(context.Context, *call, nothing) (vote, error) {
-	return vote{s.Raft().ID(), s.Raft().Status().Term, !s.Raft().CaughtUp()}, nil
+func (s *Server) term(context.Context, *call, empty) (termResponse, error) {
+	return termResponse{s.Raft().ID(), s.Raft().Status().Term, !s.Raft().CaughtUp()}, nil
 }

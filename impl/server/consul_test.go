@@ -50,10 +50,10 @@ func TestEntriesOfConsulAreRefused(t *testing.T) {
 			Entries: entries, LeaderCommitIndex: 1,
 		}, &response)
 		if err == nil || response.Success {
-			w.Errorf("the entries were taken: %+v", response)
+			w.Errorf("AppendEntries() = %+v, %v; want an error", response, err)
 		}
 		if at := s.Raft().Status(); at.Term != 0 || at.Last != 0 {
-			w.Errorf("the server has entry %d of term %d", at.Last, at.Term)
+			w.Errorf("Status() has last index %d and term %d, want 0 and 0", at.Last, at.Term)
 		}
 		if err := leader.Close(); err != nil {
 			w.Error(err)
@@ -65,10 +65,10 @@ func TestEntriesOfConsulAreRefused(t *testing.T) {
 func TestConsulGetsNoEntries(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
-		forfeited := w.follower()
-		w.close(forfeited)
-		listener, err := w.machine(forfeited).Stack().Listen(w.Context(), "tcp",
-			addr(forfeited).String()+":8300")
+		failed := w.follower()
+		w.close(failed)
+		listener, err := w.machine(failed).Stack().Listen(w.Context(), "tcp",
+			addr(failed).String()+":8300")
 		if err != nil {
 			w.Fatal(err)
 		}
@@ -96,7 +96,7 @@ func TestConsulGetsNoEntries(t *testing.T) {
 		for b := range first {
 			calls++
 			if b == 1 {
-				w.Fatal("Consul was called as a member of the raft group")
+				w.Fatal("a connection began with Consul's raft byte 1, want another byte")
 			}
 		}
 		if calls == 0 {

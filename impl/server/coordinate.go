@@ -20,50 +20,50 @@ import (
 )
 
 // A server collects coordinates and commits them every coordinatePeriod, in few commands, since there
-// are many and none is urgent (Consul: its defaults).
+// are many and none is urgent. The values are Consul's defaults.
 const (
 	coordinatePeriod     = 5 * time.Second
 	coordinateBatchSize  = 128 // nodes in a command
-	maxCoordinateBatches = 5   // commands in a period; further nodes have to send again
+	maxCoordinateBatches = 5   // commands in a period; further coordinates are dropped, and their agents resend them
 )
 
 // coordinateQueue holds the received coordinates that are not committed yet.
 type coordinateQueue struct {
-	mu     sync.Mutex
-	latest map[string]api.NodeCoordinate
-	missed int // dropped for lack of space
+	mu      sync.Mutex
+	latest  map[string]api.NodeCoordinate
+	dropped int // dropped for lack of space
 }
 
 // add records a coordinate, and replaces an older one of that node.
-func (p *coordinateQueue) add(c api.NodeCoordinate) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (q *coordinateQueue) add(c api.NodeCoordinate) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 	key := strings.ToLower(c.Node) + "\x00" + c.Segment
-	if _, known := p.latest[key]; !known && len(p.latest) == coordinateBatchSize*maxCoordinateBatches {
-		p.missed++
+	if _, known := q.latest[key]; !known && len(q.latest) == coordinateBatchSize*maxCoordinateBatches {
+		q.dropped++
 		return
 	}
-	if p.latest == nil {
-		p.latest = map[string]api.NodeCoordinate{}
+	if q.latest == nil {
+		q.latest = map[string]api.NodeCoordinate{}
 	}
-	p.latest[key] = c
+	q.latest[key] = c
 }
 
 // take returns all coordinates, sorted by node, and removes them.
-func (p *coordinateQueue) take() (batches [][]api.NodeCoordinate, missed int) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (q *coordinateQueue) take() (batches [][]api.NodeCoordinate, dropped int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 	var all []api.NodeCoordinate
-	for _, c := range p.latest {
+	for _, c := range q.latest {
 		all = append(all, c)
 	}
 	slices.SortFunc(all, func(a, b api.NodeCoordinate) int {
 		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Segment, b.Segment))
 	})
-	missed = p.missed
-	p.latest = nil
-	p.missed = 0
-	return slices.Collect(slices.Chunk(all, coordinateBatchSize)), missed
+	dropped = q.dropped
+	q.latest = nil
+	q.dropped = 0
+	return slices.Collect(slices.Chunk(all, coordinateBatchSize)), dropped
 }
 
 // commitCoordinates commits the received coordinates periodically.
@@ -76,9 +76,9 @@ func (s *Server) commitCoordinates() {
 			return
 		case <-tick.C:
 		}
-		batches, missed := s.coordinates.take()
-		if missed > 0 {
-			s.log.Warn("dropped coordinates: too many at once", "dropped", missed)
+		batches, dropped := s.coordinates.take()
+		if dropped > 0 {
+			s.log.Warn("dropped coordinates: too many at once", "dropped", dropped)
 		}
 		ctx, cancel := context.WithTimeout(s.ctx, coordinatePeriod)
 		for _, b := range batches {
@@ -139,13 +139,13 @@ func coordinates(ctx context.Context, s *Server, c *call,
 }
 
 // coordinateDatacenters lists the coordinates of the servers of each datacenter. Without a WAN pool
-// these are the LAN coordinates of this one's.
+// it lists the LAN coordinates of this datacenter's servers.
 func (s *Server) coordinateDatacenters(context.Context, *call, api.QueryOptions) ([]api.DatacenterCoordinates, error) {
 	if s.wan.err == nil {
 		return s.wan.router.Coordinates(), nil
 	}
 	tx := s.fsm.Store().Read()
-	own := api.DatacenterCoordinates{Datacenter: s.config.Datacenter, AreaID: api.WANArea,
+	local := api.DatacenterCoordinates{Datacenter: s.config.Datacenter, AreaID: api.WANArea,
 		Coordinates: []api.NodeCoordinate{}}
 	_, servers, err := catalog.Instances(tx, nil, api.ServerServiceName, nil, nil)
 	if err != nil {
@@ -156,16 +156,16 @@ func (s *Server) coordinateDatacenters(context.Context, *call, api.QueryOptions)
 		if err != nil {
 			return nil, err
 		}
-		own.Coordinates = append(own.Coordinates, found...)
+		local.Coordinates = append(local.Coordinates, found...)
 	}
-	return []api.DatacenterCoordinates{own}, nil
+	return []api.DatacenterCoordinates{local}, nil
 }
 
 // Coordinate returns this agent's coordinate in the gossip pool, nil if unknown.
 func (s *Server) Coordinate() *api.Coordinate { return s.pool.Coordinate() }
 
 // sortNear sorts items by the round trip time of their nodes from a source; the source's own node
-// comes first. Nodes without a coordinate come last, and equals keep their order.
+// comes first. Nodes without a coordinate come last, and ties keep their order.
 func sortNear[Item any](tx *store.Txn, from api.Source, items []Item) error {
 	name, err := sourceNode(tx, from)
 	if err != nil || name == "" {

@@ -12,40 +12,42 @@ import (
 // TestCoordinatesEqualMap compares the collected coordinates with a map, within the limit.
 func TestCoordinatesEqualMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var p coordinateQueue
+		var q coordinateQueue
 		last := map[string]float64{}
-		missed := 0
+		wantDropped := 0
 		for i := range rapid.IntRange(0, 3*coordinateBatchSize*maxCoordinateBatches).Draw(t, "updates") {
 			node := fmt.Sprint("n", rapid.IntRange(0, 2*coordinateBatchSize*maxCoordinateBatches).Draw(t, "node"))
 			if _, known := last[node]; known || len(last) < coordinateBatchSize*maxCoordinateBatches {
 				last[node] = float64(i)
 			} else {
-				missed++
+				wantDropped++
 			}
-			p.add(api.NodeCoordinate{Node: node, Coord: &api.Coordinate{Height: float64(i)}})
+			q.add(api.NodeCoordinate{Node: node, Coord: &api.Coordinate{Height: float64(i)}})
 		}
-		batches, dropped := p.take()
-		if dropped != missed || len(batches) > maxCoordinateBatches {
-			t.Fatalf("%d batches, and %d were dropped; want %d", len(batches), dropped, missed)
+		batches, dropped := q.take()
+		if dropped != wantDropped || len(batches) > maxCoordinateBatches {
+			t.Fatalf("take() = %d batches, %d dropped; want at most maxCoordinateBatches, %d dropped",
+				len(batches), dropped, wantDropped)
 		}
-		before := ""
+		previous := ""
 		for _, b := range batches {
 			if len(b) > coordinateBatchSize {
 				t.Fatalf("batch size = %d, want at most coordinateBatchSize", len(b))
 			}
 			for _, c := range b {
-				if at, known := last[c.Node]; !known || c.Coord.Height != at || c.Node <= before {
-					t.Fatalf("after %q comes %q at %v, want %v", before, c.Node, c.Coord.Height, at)
+				if at, known := last[c.Node]; !known || c.Coord.Height != at || c.Node <= previous {
+					t.Fatalf("take(): %q is followed by %q with height %v, want sorted nodes and height %v",
+						previous, c.Node, c.Coord.Height, at)
 				}
-				before = c.Node
+				previous = c.Node
 				delete(last, c.Node)
 			}
 		}
 		if len(last) > 0 {
-			t.Fatalf("not sent: %v", last)
+			t.Fatalf("take() omitted the coordinates %v", last)
 		}
-		if again, _ := p.take(); len(again) > 0 {
-			t.Fatalf("sent twice: %v", again)
+		if rest, _ := q.take(); len(rest) > 0 {
+			t.Fatalf("second take() = %v, want none", rest)
 		}
 	})
 }

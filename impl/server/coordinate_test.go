@@ -45,7 +45,7 @@ func TestCoordinatesReachAllServers(t *testing.T) {
 				w.Errorf("server %d has the coordinates %v, want s1 at 7 and s2 at 2", i, got)
 			}
 		}
-		w.equal(1, 2, 3)
+		w.waitForEqualStates(1, 2, 3)
 	})
 }
 
@@ -70,7 +70,7 @@ func TestRemovedNodeLosesCoordinate(t *testing.T) {
 			w.Fatal(err)
 		}
 		if got := w.coordinates(1, stale()); len(got) != 1 || got["b"] != 1 {
-			w.Errorf("after the node went: %v", got)
+			w.Errorf("coordinates after deregistering a = %v, want only b", got)
 		}
 		// The node gets a new name without a coordinate.
 		if _, err := s.Register(w.Context(), api.RegisterRequest{ID: id(100 + 'b'), Node: "c",
@@ -78,12 +78,12 @@ func TestRemovedNodeLosesCoordinate(t *testing.T) {
 			w.Fatal(err)
 		}
 		if got := w.coordinates(1, stale()); len(got) != 0 {
-			w.Errorf("after it got another name: %v", got)
+			w.Errorf("coordinates after renaming b = %v, want none", got)
 		}
 	})
 }
 
-// TestNearestFirst has nodes along a line, and one without a coordinate.
+// TestNearestFirst places nodes along a line, and adds one without a coordinate.
 func TestNearestFirst(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		s := w.start(1)
@@ -123,21 +123,22 @@ func TestNearestFirst(t *testing.T) {
 			r := api.CatalogRequest{Service: "web", State: api.HealthPassing, Source: c.from,
 				QueryOptions: api.QueryOptions{Filter: `Node != "s1"`}}
 			nodes, err := s.Nodes(w.Context(), r)
-			order(w, "nodes", c.from, nodes, err, c.want, func(n api.Node) string { return n.Node })
+			checkOrder(w, "nodes", c.from, nodes, err, c.want, func(n api.Node) string { return n.Node })
 			instances, err := s.ServiceNodes(w.Context(), r)
-			order(w, "instances", c.from, instances, err, c.want, func(i api.CatalogService) string { return i.Node })
+			checkOrder(w, "instances", c.from, instances, err, c.want, func(i api.CatalogService) string { return i.Node })
 			checks, err := s.ServiceChecks(w.Context(), r)
-			order(w, "checks", c.from, checks, err, c.want, func(c api.HealthCheck) string { return c.Node })
+			checkOrder(w, "checks", c.from, checks, err, c.want, func(c api.HealthCheck) string { return c.Node })
 			checks, err = s.ChecksInState(w.Context(), r)
-			order(w, "checks in a state", c.from, checks, err, c.want, func(c api.HealthCheck) string { return c.Node })
+			checkOrder(w, "checks in a state", c.from, checks, err, c.want,
+				func(c api.HealthCheck) string { return c.Node })
 			r.Filter = ""
 			health, err := s.HealthOfService(w.Context(), r)
-			order(w, "health", c.from, health, err, c.want, func(n api.CheckServiceNode) string { return n.Node.Node })
+			checkOrder(w, "health", c.from, health, err, c.want, func(n api.CheckServiceNode) string { return n.Node.Node })
 		}
 	})
 }
 
-func order[Item any](w *world, what string, from api.Source, resp api.List[Item], err error, want string,
+func checkOrder[Item any](w *world, what string, from api.Source, resp api.List[Item], err error, want string,
 	name func(Item) string) {
 	w.Helper()
 	got := ""

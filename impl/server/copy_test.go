@@ -57,16 +57,17 @@ func TestServerOnCopiedDataIsRefused(t *testing.T) {
 			_, err := server.New(w.Context(), c)
 			if err == nil || !strings.Contains(err.Error(), addr(source).String()) ||
 				!strings.Contains(err.Error(), addr(victim).String()) {
-				w.Errorf("a copy of server %d starts as %d: %v", source, victim, err)
+				w.Errorf("New() with a copy of server %d's data on machine %d = %v, want an error with both addresses",
+					source, victim, err)
 			}
 			w.mustPut(leader, "a", "b")
 		})
 	}
 }
 
-// TestCopyStartedFirstKeepsItsPlace starts the copy while the original server is down. Its peers
+// TestCopyStartedFirstKeepsItsID starts the copy while the original server is down. Its peers
 // refuse the original one when it returns.
-func TestCopyStartedFirstKeepsItsPlace(t *testing.T) {
+func TestCopyStartedFirstKeepsItsID(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
 		leader := w.leader()
@@ -88,7 +89,7 @@ func TestCopyStartedFirstKeepsItsPlace(t *testing.T) {
 			time.Sleep(200 * time.Millisecond)
 		}
 		if now := w.leader(source); now != leader {
-			w.Errorf("server %d led, and now %d does", leader, now)
+			w.Errorf("leader = %d, want still %d", now, leader)
 		}
 	})
 }

@@ -48,7 +48,7 @@ func TestExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
 		w.join(3, 1)
 		at := w.leader()
 		w.registerCritical(at, "dead", api.HealthCritical)
-		w.registerCritical(at, "well", api.HealthPassing)
+		w.registerCritical(at, "healthy", api.HealthPassing)
 		w.registerCritical(at, "flapping", api.HealthCritical)
 		start := time.Now()
 		time.Sleep(2 * time.Minute)
@@ -57,22 +57,22 @@ func TestExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
 		w.close(at)
 		at = w.leader()
 		for time.Since(start) < 4*time.Minute-time.Second {
-			if got := w.web(at); got != "dead flapping well" {
+			if got := w.web(at); got != "dead flapping healthy" {
 				w.Fatalf("nodes with the service after %v = %q, want all three", time.Since(start), got)
 			}
 			time.Sleep(5 * time.Second)
 		}
-		w.within(75*time.Second, "the dead service goes", func() bool { return w.web(at) == "flapping well" })
+		w.within(75*time.Second, "removal of the dead service", func() bool { return w.web(at) == "flapping healthy" })
 		if resp, err := w.at(at).NodeServices(w.Context(), api.CatalogRequest{Node: "dead"}); err != nil || resp.Node == nil {
 			w.Errorf("NodeServices(dead) = %+v, %v; want the node to remain", resp, err)
 		}
-		w.within(3*time.Minute, "the other dead service goes", func() bool { return w.web(at) == "well" })
+		w.within(3*time.Minute, "removal of the flapping service", func() bool { return w.web(at) == "healthy" })
 		if took := time.Since(start); took < 6*time.Minute {
-			w.Errorf("a flapping service was removed after %v", took)
+			w.Errorf("a flapping service was removed after %v, want at least 6m", took)
 		}
 		time.Sleep(10 * time.Minute)
-		if got := w.web(at); got != "well" {
-			w.Errorf("final status = %s, want well", got)
+		if got := w.web(at); got != "healthy" {
+			w.Errorf("nodes with the service at the end = %q, want only healthy", got)
 		}
 	})
 }
@@ -117,9 +117,9 @@ func (w *world) reads(at int, node, state string, effective bool) string {
 func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
-		w.registered(w.leader(), "s1")
-		dies := w.follower()
-		node := "s" + string(rune('0'+dies))
+		w.waitForNode(w.leader(), "s1")
+		victim := w.follower()
+		node := "s" + string(rune('0'+victim))
 		w.within(time.Minute, node+" in the catalog", func() bool { return strings.Contains(w.state(w.leader()), node+"@") })
 		_, err := w.at(w.leader()).Register(w.Context(), api.RegisterRequest{
 			Node: node, SkipNodeUpdate: true, Service: &api.NodeService{Service: "web"},
@@ -133,14 +133,14 @@ func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 		const passing, critical = "state passing, service passing, node passing, " +
 			"health passing", "state critical, service critical, node critical, health critical"
 		if got := reads("passing", true); got != passing {
-			w.Errorf("while it is alive: %s", got)
+			w.Errorf("effective statuses while the agent is alive = %s, want %s", got, passing)
 		}
 		blocked := make(chan string, 1)
 		index, err := w.at(at).ChecksInState(w.Context(), api.CatalogRequest{State: "passing", Effective: true})
 		if err != nil {
 			w.Fatal(err)
 		}
-		w.close(dies)
+		w.close(victim)
 		at = w.leader()
 		go func() {
 			resp, err := w.at(at).ChecksInState(w.Context(), api.CatalogRequest{State: "passing", Effective: true,
@@ -154,26 +154,26 @@ func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 			}
 			blocked <- found
 		}()
-		w.within(2*time.Minute, "its death in the catalog", func() bool {
+		w.within(2*time.Minute, "a critical serfHealth in the catalog", func() bool {
 			return strings.Contains(w.state(at), node+"@10.0.0."+node[1:]+" serfHealth=critical")
 		})
 		if got := reads("passing", false); got != passing {
-			w.Errorf("as Consul tells it: %s", got)
+			w.Errorf("stored statuses = %s, want %s", got, passing)
 		}
 		if got := reads("critical", true); got != critical {
 			w.Errorf("effective statuses = %s, want %s", got, critical)
 		}
 		if got := reads("passing", false); got != passing {
-			w.Errorf("after reads of the effective status: %s", got)
+			w.Errorf("stored statuses after reading the effective ones = %s, want %s", got, passing)
 		}
 		if got := reads("any", true); got != critical {
-			w.Errorf("effectively, in any state: %s", got)
+			w.Errorf("effective statuses for the state any = %s, want %s", got, critical)
 		}
 		if got := reads("passing", true); strings.Contains(got, "state") {
 			w.Errorf("the check is listed as passing: %s", got)
 		}
 		if found := <-blocked; strings.Contains(found, "up") {
-			w.Errorf("the blocking query returned %s", found)
+			w.Errorf("the blocking query returned %q, want no check up", found)
 		}
 	})
 }
@@ -182,7 +182,7 @@ func TestServicesWithFilter(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
 		w.leader()
-		w.registered(1, "s1")
+		w.waitForNode(1, "s1")
 		for _, n := range []struct{ node, service, tag, rack string }{{"n1", "web", "v1", "a"},
 			{"n2", "web", "v2", "b"}, {"n3", "db", "v1", "b"}} {
 			_, err := w.at(1).Register(w.Context(), api.RegisterRequest{Node: n.node, Address: "192.0.2.1",
@@ -201,7 +201,7 @@ func TestServicesWithFilter(t *testing.T) {
 		} {
 			resp, err := w.at(1).Services(w.Context(), api.CatalogRequest{QueryOptions: api.QueryOptions{Filter: filter}})
 			if got := fmt.Sprint(resp.Services); err != nil || got != want {
-				w.Errorf("%s: %s, %v; want %s", filter, got, err, want)
+				w.Errorf("Services(filter %s) = %s, %v; want %s", filter, got, err, want)
 			}
 		}
 		for filter, want := range map[string]string{"(": "Failed to create boolean expression evaluator",
@@ -209,7 +209,7 @@ func TestServicesWithFilter(t *testing.T) {
 			if _, err := w.at(1).Services(w.Context(),
 				api.CatalogRequest{QueryOptions: api.QueryOptions{Filter: filter}}); err == nil ||
 				!strings.Contains(err.Error(), want) {
-				w.Errorf("%s: %v", filter, err)
+				w.Errorf("Services(filter %s) = %v, want an error with %q", filter, err, want)
 			}
 		}
 	})

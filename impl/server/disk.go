@@ -15,11 +15,11 @@ import (
 // server refuses writes, another server leads, and stale reads return the last state. It is opened
 // again once there is free space.
 type membership struct {
-	node    atomic.Pointer[consensus.Node]
-	failed  chan error     // receives the error that stops the server
-	keeping sync.WaitGroup // waits for keepRaft, the only writer of node
-	stable  stability
-	lastRun time.Time // before this start; zero: unknown
+	node       atomic.Pointer[consensus.Node]
+	failed     chan error     // receives the error that stops the server
+	supervisor sync.WaitGroup // waits for superviseRaft, the only writer of node
+	stable     stability
+	lastRun    time.Time // when the server last ran before this start; zero: unknown
 }
 
 // diskPollInterval is the time between checks for free space on a full disk.
@@ -32,14 +32,14 @@ func (s *Server) openRaft(ctx context.Context) error {
 		node, err := consensus.Open(consensus.Config{
 			ID: c.NodeID, NewID: c.Raft.NewID, Dir: path.Join(c.DataDir, "raft"), FSM: s.fsm,
 			Stream:  s.port.Raft(),
-			Address: s.book.find, Admit: s.book.admit, Logger: s.log, Multiplier: c.Raft.Multiplier,
+			Address: s.addressBook.lookup, Admit: s.addressBook.admit, Logger: s.log, Multiplier: c.Raft.Multiplier,
 			Alone: c.Raft.Alone, Compaction: c.Raft.Compaction,
 		})
 		if err == nil {
 			s.raft.node.Store(node)
 			return nil
 		}
-		if !consensus.Full(err) {
+		if !consensus.IsDiskFull(err) {
 			return err
 		}
 		if !logged {
@@ -53,8 +53,8 @@ func (s *Server) openRaft(ctx context.Context) error {
 	}
 }
 
-// keepRaft reopens the server's part in the raft group after the disk was full.
-func (s *Server) keepRaft() {
+// superviseRaft reopens the server's part in the raft group after the disk was full.
+func (s *Server) superviseRaft() {
 	for {
 		var err error
 		select {
@@ -62,7 +62,7 @@ func (s *Server) keepRaft() {
 			return
 		case err = <-s.Raft().Failed():
 		}
-		if !consensus.Full(err) && !consensus.Full(s.Raft().Room()) {
+		if !consensus.IsDiskFull(err) && !consensus.IsDiskFull(s.Raft().CheckFreeSpace()) {
 			s.raft.failed <- err
 			return
 		}
@@ -92,14 +92,14 @@ func (s *Server) awaitDiskSpace() error {
 			s.log.Info("the disk has free space: this server takes part in the raft group again")
 			return nil
 		}
-		if !consensus.Full(err) {
+		if !consensus.IsDiskFull(err) {
 			return err
 		}
 	}
 }
 
-// errFull refuses requests that need a leader while the disk is full.
-func errFull() error {
+// errDiskFull refuses requests that need a leader while the disk is full.
+func errDiskFull() error {
 	return fault.New(fault.Unavailable,
 		"the disk of this server is full: it answers only stale reads until there is free space")
 }
@@ -110,15 +110,15 @@ func errFull() error {
 //
 // So a leader that has had an entry to write for stallTimeout, and has written none in that time,
 // goes silent: it stops responding as the leader, and its followers, without heartbeats, elect
-// another one. When its disk continues, it finds that it no longer leads, and resumes sending.
+// another one. When its disk recovers, it finds that it no longer leads, and resumes sending.
 const stallTimeout = 10 * time.Second
 
 // watchStall watches an entry that is about to be written. The caller calls done after the write.
 func (s *Server) watchStall() (done func() bool) {
-	epoch := s.leadership.current()
-	before := s.Raft().Status().Last
+	epoch := s.leadership.currentEpoch()
+	lastIndex := s.Raft().Status().Last
 	return time.AfterFunc(stallTimeout, func() {
-		if s.Raft().Status().Last > before {
+		if s.Raft().Status().Last > lastIndex {
 			return // only the other servers are slow
 		}
 		if _, servers, err := s.inGroup(); err != nil || servers < 2 {
@@ -132,8 +132,8 @@ func (s *Server) watchStall() (done func() bool) {
 	}).Stop
 }
 
-// watched writes an internal entry under the watch of watchStall.
-func (s *Server) watched(write func() error) error {
+// withStallWatch calls write, which writes an internal raft entry, under watchStall.
+func (s *Server) withStallWatch(write func() error) error {
 	done := s.watchStall()
 	defer done()
 	return write()

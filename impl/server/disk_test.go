@@ -39,19 +39,19 @@ func TestStalledDiskEndsLeadership(t *testing.T) {
 		w.mustPut(next, "key", "after")
 		w.mustPut(at, "another", "after")
 		if _, _, err := w.get(old, "key", api.QueryOptions{}); fault.Of(err) != fault.NoLeader {
-			w.Errorf("the silent leader answers: %v", err)
+			w.Errorf("read on the stalled leader = %v, want fault.NoLeader", err)
 		}
 		if len(stuck) > 0 {
-			w.Errorf("a write ended that cannot know how: %v", <-stuck)
+			w.Errorf("the write returned %v during the stall, want it to block", <-stuck)
 		}
 		resume()
 		if err := <-stuck; fault.Of(err) != fault.Unknown {
-			w.Errorf("%v: %v", fault.Of(err), err)
+			w.Errorf("stalled write = %v: %v; want fault.Unknown", fault.Of(err), err)
 		}
 		time.Sleep(10 * time.Second)
 		w.wantGet(old, "key", consistent(), "after")
 		w.mustPut(old, "key", "later")
-		w.equal(1, 2, 3)
+		w.waitForEqualStates(1, 2, 3)
 	})
 }
 
@@ -61,13 +61,13 @@ func TestDiskStallsDuringElection(t *testing.T) {
 		old := w.leader()
 		w.mustPut(old, "key", "before")
 		w.close(old)
-		time.Sleep(200 * time.Millisecond) // the messages under way are written
+		time.Sleep(200 * time.Millisecond) // the messages in flight are written
 		resume := map[int]func(){}
 		leader := 0
 		for i := range w.servers {
 			resume[i] = w.stall(i, ".wal") // a vote can be written
 		}
-		w.within(20*time.Second, "another takes itself for the leader", func() bool {
+		w.within(20*time.Second, "a new raft leader", func() bool {
 			for i, s := range w.servers {
 				if s.Raft().IsLeader() {
 					leader = i
@@ -86,7 +86,7 @@ func TestDiskStallsDuringElection(t *testing.T) {
 		resume[leader]()
 		time.Sleep(10 * time.Second)
 		w.wantGet(leader, "key", consistent(), "after")
-		w.equal(1, 2, 3)
+		w.waitForEqualStates(1, 2, 3)
 	})
 }
 

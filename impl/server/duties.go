@@ -15,7 +15,7 @@ import (
 // newDuties returns the duties of this server as the leader. The raft group must be open.
 func newDuties(s *Server) *leader.Duties {
 	return leader.New(leader.Config{
-		Server:       leading{s},
+		Server:       dutyServer{s},
 		State:        s.fsm.Store(),
 		Logger:       s.log,
 		RaftID:       s.Raft().ID(),
@@ -29,52 +29,52 @@ func newDuties(s *Server) *leader.Duties {
 	})
 }
 
-// leading is a server as its duties see it. It implements leader.Server.
-type leading struct{ server *Server }
+// dutyServer adapts a Server to leader.Server.
+type dutyServer struct{ server *Server }
 
 // Commit implements leader.Server.
-func (l leading) Commit(ctx context.Context, t fsm.Type, request any) error {
+func (l dutyServer) Commit(ctx context.Context, t fsm.Type, request any) error {
 	_, _, err := l.server.commit(ctx, t, request)
 	return err
 }
 
 // Replaces implements leader.Server.
-func (l leading) Replaces() bool { return l.server.replaces() }
+func (l dutyServer) Replaces() bool { return l.server.supportsReplace() }
 
 // Members implements leader.Server.
-func (l leading) Members() []api.Member { return l.server.pool.Members() }
+func (l dutyServer) Members() []api.Member { return l.server.pool.Members() }
 
 // Servers implements leader.Server.
-func (l leading) Servers() []gossip.Server { return l.server.eligibleServers() }
+func (l dutyServer) Servers() []gossip.Server { return l.server.eligibleServers() }
 
 // Group implements leader.Server.
-func (l leading) Group() ([]consensus.Server, error) { return l.server.Raft().Servers() }
+func (l dutyServer) Group() ([]consensus.Server, error) { return l.server.Raft().Servers() }
 
 // SetServer implements leader.Server.
-func (l leading) SetServer(m consensus.Server) error {
+func (l dutyServer) SetServer(m consensus.Server) error {
 	set := l.server.Raft().AddNonvoter
 	if m.Voter {
 		set = l.server.Raft().AddVoter
 	}
-	return l.server.watched(func() error { return set(m.ID, m.Address) })
+	return l.server.withStallWatch(func() error { return set(m.ID, m.Address) })
 }
 
 // RemoveServer implements leader.Server.
-func (l leading) RemoveServer(id string) error {
-	return l.server.watched(func() error { return l.server.Raft().RemoveServer(id) })
+func (l dutyServer) RemoveServer(id string) error {
+	return l.server.withStallWatch(func() error { return l.server.Raft().RemoveServer(id) })
 }
 
 // GroupOf implements leader.Server.
-func (l leading) GroupOf(ctx context.Context, address string) ([]consensus.Server, error) {
+func (l dutyServer) GroupOf(ctx context.Context, address string) ([]consensus.Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	return rpc.Call[[]consensus.Server](ctx, l.server.client, address, methodGroup, nothing{})
+	return rpc.Call[[]consensus.Server](ctx, l.server.client, address, methodGroup, empty{})
 }
 
 // CaughtUp implements leader.Server.
-func (l leading) CaughtUp(ctx context.Context, m consensus.Server) bool {
+func (l dutyServer) CaughtUp(ctx context.Context, m consensus.Server) bool {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	v, err := rpc.Call[vote](ctx, l.server.client, m.Address, methodTerm, nothing{})
+	v, err := rpc.Call[termResponse](ctx, l.server.client, m.Address, methodTerm, empty{})
 	return err == nil && v.ID == m.ID && !v.Behind
 }

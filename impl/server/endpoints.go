@@ -20,8 +20,8 @@ const (
 	methodProgress = "Raft.Progress"
 )
 
-// nothing is an empty request.
-type nothing struct{}
+// empty is an empty request.
+type empty struct{}
 
 // peerMethod declares a request between servers that is never forwarded to the leader.
 func peerMethod[Req, Resp any](name string) request.Method[Req, Resp] {
@@ -92,29 +92,29 @@ func (s *Server) table() []endpoint {
 		handle(request.GroupHealth(), operatorRead, s.groupHealth),
 		handle(request.Usage(), operatorRead, s.usage),
 
-		public(peerMethod[nothing, []consensus.Server](methodGroup), s.group).duringStart(),
-		public(peerMethod[nothing, vote](methodTerm), s.term).duringStart(),
-		public(peerMethod[claim, claim](methodClaim), s.claimed).duringStart(),
-		public(peerMethod[nothing, progress](methodProgress), s.progress).duringStart(),
+		public(peerMethod[empty, []consensus.Server](methodGroup), s.group).duringStart(),
+		public(peerMethod[empty, termResponse](methodTerm), s.term).duringStart(),
+		public(peerMethod[claim, claim](methodClaim), s.handleClaim).duringStart(),
+		public(peerMethod[empty, progress](methodProgress), s.progress).duringStart(),
 	)
 }
 
 // endpoint is a row of the table, with the types of request and response erased.
 type endpoint struct {
 	request.Spec
-	early   bool // served while the server is still starting
-	prepare func(*call) error
-	relay   relay                          // in a secondary datacenter; may be nil
-	secret  func(*store.Txn, *call) string // whose rights count
-	allowed func(*store.Txn, *call) error  // nil: no token is needed
-	execute func(context.Context, *call) error
-	expose  func(*Server, origin) rpc.Method
-	handled metrics.Counter
+	servesDuringStart bool // served while the server is still starting
+	prepare           func(*call) error
+	relay             relay                          // in a secondary datacenter; may be nil
+	secret            func(*store.Txn, *call) string // returns the token secret that authorizes the request
+	allowed           func(*store.Txn, *call) error  // nil: no token is needed
+	execute           func(context.Context, *call) error
+	expose            func(*Server, origin) rpc.Method
+	handled           metrics.Counter
 }
 
 // handle returns a row of the table. The handler runs on the server that the request is routed to.
-// The functions prepare validate and complete the request on each server of its datacenter that it
-// passes, so that an invalid one does not wait for a leader.
+// The prepare functions validate the request and set its defaults on each server of its datacenter that it
+// passes through, so that an invalid one does not wait for a leader.
 func handle[Req, Resp any](
 	m request.Method[Req, Resp],
 	allowed right[Req],
@@ -127,7 +127,7 @@ func handle[Req, Resp any](
 	return e
 }
 
-// public is handle for a request that needs no token.
+// public is like handle, for a request that needs no token.
 func public[Req, Resp any](
 	m request.Method[Req, Resp],
 	handler func(context.Context, *call, Req) (Resp, error),
@@ -170,7 +170,7 @@ func (e endpoint) relayedBy(r relay) endpoint {
 }
 
 func (e endpoint) duringStart() endpoint {
-	e.early = true
+	e.servesDuringStart = true
 	return e
 }
 

@@ -13,8 +13,9 @@ const (
 	// holdTimeout is how long a request waits for a leader before it is refused (Consul:
 	// limits.rpc_hold_timeout).
 	holdTimeout = 7 * time.Second
-	// leaderTimeout is the leader's time for a retryable request, beyond the wait of a blocking
-	// query. A write waits as long as the connection lives, since giving up leaves its outcome unknown.
+	// leaderTimeout is how long the leader may take for a retryable request, in addition to the wait of a
+	// blocking query. A write waits as long as the connection lives, since giving up leaves its outcome
+	// unknown.
 	leaderTimeout = 5 * time.Second
 )
 
@@ -56,7 +57,7 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 	}
 }
 
-// tryLeader sends c once to the presumed leader, which may block on it for the time wait.
+// tryLeader sends c once to the presumed leader, which may block for up to wait.
 func (s *Server) tryLeader(ctx context.Context, c *call, wait time.Duration) error {
 	if ended, leads := s.leads(); leads {
 		defer s.metrics.observeLatency(c.Name, time.Now())
@@ -66,7 +67,7 @@ func (s *Server) tryLeader(ctx context.Context, c *call, wait time.Duration) err
 		return fault.New(fault.NotLeader, "this server does not lead")
 	}
 	if s.Raft().Closed() && s.ctx.Err() == nil {
-		return errFull()
+		return errDiskFull()
 	}
 	id, address := s.Raft().Leader()
 	if address == "" || id == s.Raft().ID() {

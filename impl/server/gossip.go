@@ -29,7 +29,7 @@ func (s *Server) ForceLeave(name string, prune bool) error { return s.pool.Remov
 // Fire sends an event to all agents of the LAN pool, see gossip.Pool.
 func (s *Server) Fire(name string, payload []byte) error { return s.pool.Fire(name, payload) }
 
-// removalTimeout is the time that a leaving server waits for its removal from the raft group
+// removalTimeout is how long a leaving server waits for its removal from the raft group
 // (Consul: raftRemoveGracePeriod).
 const (
 	removalTimeout = 5 * time.Second

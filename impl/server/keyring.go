@@ -9,7 +9,7 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// keyringTimeout is below the time for which a client agent waits, so that its caller learns which
+// keyringTimeout is shorter than a client agent's timeout, so that its caller learns which
 // members did not respond.
 const keyringTimeout = 13 * time.Second
 
@@ -25,9 +25,9 @@ func (s *Server) keyring(ctx context.Context, _ *call, r keyring.Request) ([]key
 			pools = append(pools, keyring.Response{Datacenter: dc.Name})
 		}
 	}
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, pool := range pools {
-		wait.Go(func() {
+		wg.Go(func() {
 			switch {
 			case pool.WAN:
 				pools[i] = s.wan.pool.Keyring(ctx, r)
@@ -39,7 +39,7 @@ func (s *Server) keyring(ctx context.Context, _ *call, r keyring.Request) ([]key
 			pools[i].Datacenter, pools[i].WAN = pool.Datacenter, pool.WAN
 		})
 	}
-	wait.Wait()
+	wg.Wait()
 	return pools, nil
 }
 

@@ -63,7 +63,7 @@ func (s *Server) kvApply(ctx context.Context, c *call, r api.KVApplyRequest) (ap
 		if r.AsOf, err = session.Index(s.fsm.Store().Read()); err != nil {
 			return api.KVApplyResponse{}, err
 		}
-		if s.delays.active(r.Entry.Key) {
+		if s.lockDelays.active(r.Entry.Key) {
 			return api.KVApplyResponse{}, s.confirm(ctx, c.ended) // another leader may have released the lock
 		}
 	}

@@ -9,7 +9,7 @@ import (
 // leadership is the state of this server's own leadership term.
 type leadership struct {
 	mu        sync.Mutex
-	term      uint64        // in which the server leads and may serve reads; 0: none
+	term      uint64        // the term in which the server leads and may serve reads; 0: none
 	ended     chan struct{} // closed at the end of the term
 	epoch     int           // counts raft's reports of changes
 	forfeited bool          // the server has given up this epoch's leadership
@@ -29,7 +29,7 @@ func (t *leadership) begin(ctx context.Context, term uint64) bool {
 	return true
 }
 
-// end handles raft's report of a change: the previous state is over.
+// end ends the current term and epoch. It is called whenever raft reports a change of leadership.
 func (t *leadership) end() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -47,8 +47,8 @@ func (t *leadership) endTerm() {
 	}
 }
 
-// current returns the current epoch, which may lag behind raft.
-func (t *leadership) current() int {
+// currentEpoch returns the current epoch, which may lag behind raft.
+func (t *leadership) currentEpoch() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.epoch
@@ -66,9 +66,9 @@ func (t *leadership) forfeit(epoch int, f func()) {
 	}
 }
 
-// now returns the term in which the server may respond as the leader, 0 if there is none, and a
+// currentTerm returns the term in which the server may respond as the leader, 0 if there is none, and a
 // channel that closes at its end.
-func (t *leadership) now() (term uint64, ended <-chan struct{}) {
+func (t *leadership) currentTerm() (term uint64, ended <-chan struct{}) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.term, t.ended
@@ -78,7 +78,7 @@ func (t *leadership) now() (term uint64, ended <-chan struct{}) {
 // term. It checks raft's state each time: leadership may have been lost, and won again in a later
 // term, before watchLeadership was notified.
 func (s *Server) leads() (ended <-chan struct{}, ok bool) {
-	term, ended := s.leadership.now()
+	term, ended := s.leadership.currentTerm()
 	st := s.Raft().Status()
 	return ended, term != 0 && st.Leader && st.Term == term
 }
@@ -87,18 +87,18 @@ func (s *Server) leads() (ended <-chan struct{}, ok bool) {
 // lost. It never waits for them, since raft waits for watchLeadership; new duties wait for the end
 // of the previous ones.
 func (s *Server) watchLeadership() {
-	retire := func() {}
+	stopDuties := func() {}
 	last := make(chan struct{})
 	close(last)
 	for {
 		select {
 		case <-s.ctx.Done():
-			retire()
+			stopDuties()
 			s.leadership.end()
 			<-last
 			return
 		case leads := <-s.Raft().Leadership():
-			retire()
+			stopDuties()
 			s.leadership.end()
 			s.port.MuteRaft(false)
 			if !leads {
@@ -106,15 +106,15 @@ func (s *Server) watchLeadership() {
 				continue
 			}
 			s.log.Info("cluster leadership acquired")
-			s.metrics.led.Inc()
+			s.metrics.becameLeader.Inc()
 			ctx, cancel := context.WithCancel(s.ctx)
-			retire = cancel
-			before := last
+			stopDuties = cancel
+			previous := last
 			done := make(chan struct{})
 			last = done
 			s.wait.Go(func() {
 				defer close(done)
-				<-before
+				<-previous
 				if s.establish(ctx) {
 					var acls sync.WaitGroup
 					acls.Go(func() { s.leadACLs(ctx) })
@@ -137,7 +137,7 @@ func (s *Server) establish(ctx context.Context) bool {
 	for {
 		term := s.Raft().Status().Term
 		barrier, cancel := context.WithTimeout(ctx, barrierTimeout)
-		err := s.watched(func() error { return s.Raft().Barrier(barrier) })
+		err := s.withStallWatch(func() error { return s.Raft().Barrier(barrier) })
 		cancel()
 		if st := s.Raft().Status(); err == nil && st.Leader && st.Term == term {
 			_ = s.activateACLs(ctx) // so that the first request finds its token; maintainACLs retries and logs

@@ -17,20 +17,20 @@ import (
 
 // serverMetrics are the server's metrics.
 type serverMetrics struct {
-	answered   map[string]metrics.Times            // by the leader, by method
-	handled    func(method string) metrics.Counter // adds the counter of a method
-	queries    metrics.Counter
-	crossDC    metrics.Counter
-	blocking   atomic.Int64
-	consistent metrics.Times
-	applied    metrics.Counter
-	commit     metrics.Times
-	led        metrics.Counter
+	latency      map[string]metrics.Times            // of requests on the leader, by method
+	handled      func(method string) metrics.Counter // adds the counter of a method
+	queries      metrics.Counter
+	crossDC      metrics.Counter
+	blocking     atomic.Int64
+	consistent   metrics.Times
+	applied      metrics.Counter
+	commit       metrics.Times
+	becameLeader metrics.Counter
 }
 
 func newServerMetrics(r *metrics.Registry) *serverMetrics {
-	f := &serverMetrics{
-		answered: map[string]metrics.Times{},
+	sm := &serverMetrics{
+		latency: map[string]metrics.Times{},
 		handled: func(method string) metrics.Counter {
 			return r.Counter("rpc.handled", "requests that this server handled itself", metrics.Labels{"method": method})
 		},
@@ -38,9 +38,9 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 		crossDC: r.Counter("rpc.cross-dc", "requests that this server forwarded to other datacenters", nil),
 		consistent: r.Times("rpc.consistentRead",
 			"time to confirm leadership before a consistent read"),
-		applied: r.Counter("raft.apply", "commands that this server submitted to raft as the leader", nil),
-		commit:  r.Times("raft.commitTime", "time until a command was committed and applied on the leader"),
-		led:     r.Counter("raft.state.leader", "how often this server became the leader", nil),
+		applied:      r.Counter("raft.apply", "commands that this server submitted to raft as the leader", nil),
+		commit:       r.Times("raft.commitTime", "time until a command was committed and applied on the leader"),
+		becameLeader: r.Counter("raft.state.leader", "how often this server became the leader", nil),
 	}
 	for _, m := range []struct{ method, name, what string }{
 		{api.MethodKVApply, "kvs.apply", "a write to the KV store"},
@@ -54,27 +54,27 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 		{api.MethodQueryExecute, "prepared-query.execute", "a run of a prepared query"},
 		{api.MethodQueryExplain, "prepared-query.explain", "an explanation of a prepared query"},
 	} {
-		f.answered[m.method] = r.Times(m.name, "how long "+m.what+" took the leader")
+		sm.latency[m.method] = r.Times(m.name, "how long "+m.what+" took the leader")
 	}
-	return f
+	return sm
 }
 
-// observeLatency records the leader's time for a request, for selected methods.
-func (f *serverMetrics) observeLatency(method string, started time.Time) {
-	if t, kept := f.answered[method]; kept {
+// observeLatency records how long the leader took for a request, for selected methods.
+func (sm *serverMetrics) observeLatency(method string, started time.Time) {
+	if t, ok := sm.latency[method]; ok {
 		t.Took(time.Since(started))
 	}
 }
 
-// confirmed is confirm, and records its time.
-func (s *Server) confirmed(ctx context.Context, ended <-chan struct{}) error {
+// timedConfirm calls confirm and records its duration.
+func (s *Server) timedConfirm(ctx context.Context, ended <-chan struct{}) error {
 	started := time.Now()
 	defer func() { s.metrics.consistent.Took(time.Since(started)) }()
 	return s.confirm(ctx, ended)
 }
 
-// measure adds the gauges, which read the server's state.
-func (f *serverMetrics) measure(s *Server) {
+// registerGauges adds the gauges, which read the server's state.
+func (sm *serverMetrics) registerGauges(s *Server) {
 	r := s.config.Metrics
 	r.Gauge("server.isLeader", "1 if this server is the leader, else 0", nil, func() float64 {
 		if _, leads := s.leads(); leads {
@@ -83,7 +83,7 @@ func (f *serverMetrics) measure(s *Server) {
 		return 0
 	})
 	r.Gauge("rpc.queries_blocking", "blocking queries that wait on this server", nil, func() float64 {
-		return float64(f.blocking.Load())
+		return float64(sm.blocking.Load())
 	})
 	r.Gauge("state.watched", "watch channels on which blocking queries wait (not in Consul)", nil, func() float64 {
 		return float64(s.Watched())
@@ -110,10 +110,10 @@ func (f *serverMetrics) measure(s *Server) {
 	r.Gauge("wan.unreachable", "datacenters that this server cannot reach (not in Consul)", nil, func() float64 {
 		return float64(len(slices.DeleteFunc(s.otherDatacenters(), func(dc wan.Datacenter) bool { return dc.Reachable })))
 	})
-	here := metrics.Labels{"datacenter": s.config.Datacenter}
-	r.Gauge("members.servers", "servers in the gossip pool", here, func() float64 { return float64(alive(s, true)) })
-	r.Gauge("members.clients", "client agents in the gossip pool", here,
-		func() float64 { return float64(alive(s, false)) })
+	labels := metrics.Labels{"datacenter": s.config.Datacenter}
+	r.Gauge("members.servers", "servers in the gossip pool", labels, func() float64 { return float64(countAlive(s, true)) })
+	r.Gauge("members.clients", "client agents in the gossip pool", labels,
+		func() float64 { return float64(countAlive(s, false)) })
 	for _, g := range []struct {
 		name, help string
 		count      func(*store.Txn) (int, error)
@@ -123,7 +123,7 @@ func (f *serverMetrics) measure(s *Server) {
 		{"state.service_instances", "instances of services in the catalog", catalog.CountInstances},
 		{"state.kv_entries", "entries of the KV store", kv.Count},
 	} {
-		r.Gauge(g.name, g.help, here, func() float64 {
+		r.Gauge(g.name, g.help, labels, func() float64 {
 			n, err := g.count(s.fsm.Store().Read())
 			if err != nil {
 				s.log.Warn("could not count a part of the state", "metric", g.name, "error", err)
@@ -133,8 +133,8 @@ func (f *serverMetrics) measure(s *Server) {
 	}
 }
 
-// alive returns the number of live members of the pool, servers or clients.
-func alive(s *Server, servers bool) int {
+// countAlive returns the number of live members of the pool, servers or clients.
+func countAlive(s *Server, servers bool) int {
 	n := 0
 	for _, m := range s.pool.Members() {
 		if _, server := gossip.ServerOf(m, s.config.Datacenter); server == servers && m.Status == gossip.StatusAlive {

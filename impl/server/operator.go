@@ -23,15 +23,18 @@ type progress struct {
 	LastTerm uint64 // of the last entry
 	Last     uint64 // index of the last entry
 	Contact  time.Duration
-	Ran      time.Time // see Server.ran
+	Ran      time.Time // see Server.lastRunTime
 }
 
-// progress responds to a server that asks for this one's position.
-func (s *Server) progress(context.Context, *call, nothing) (progress, error) {
+// progress returns the position of this server's log to another server.
+func (s *Server) progress(context.Context, *call, empty) (progress, error) {
 	raft := s.Raft()
-	now := raft.Status()
-	p := progress{ID: raft.ID(), Term: now.Term, LastTerm: now.Term, Last: now.End, Contact: raft.Contact(), Ran: s.ran()}
-	if last, err := raft.Entry(now.Last); err == nil {
+	status := raft.Status()
+	p := progress{
+		ID: raft.ID(), Term: status.Term, LastTerm: status.Term, Last: status.End, Contact: raft.Contact(),
+		Ran: s.lastRunTime(),
+	}
+	if last, err := raft.Entry(status.Last); err == nil {
 		p.LastTerm = last.Term
 	}
 	return p, nil
@@ -53,7 +56,7 @@ func (p peer) nodeID() string {
 	return p.member.Tags["id"]
 }
 
-// peers asks all servers of the raft group for their positions, concurrently.
+// peers requests the log positions of all servers of the raft group, concurrently.
 func (s *Server) peers(ctx context.Context) ([]peer, error) {
 	group, err := s.Raft().Servers()
 	if err != nil {
@@ -64,7 +67,7 @@ func (s *Server) peers(ctx context.Context) ([]peer, error) {
 	members := s.pool.Members()
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, m := range group {
 		all[i] = peer{Server: m, leads: m.ID == leader}
 		for _, known := range members {
@@ -73,18 +76,18 @@ func (s *Server) peers(ctx context.Context) ([]peer, error) {
 				all[i].member = known
 			}
 		}
-		asking.Go(func() {
+		wg.Go(func() {
 			if m.ID == s.Raft().ID() {
-				all[i].progress, _ = s.progress(ctx, nil, nothing{}) // it cannot fail
+				all[i].progress, _ = s.progress(ctx, nil, empty{}) // it cannot fail
 				return
 			}
-			p, err := rpc.Call[progress](ctx, s.client, m.Address, methodProgress, nothing{})
+			p, err := rpc.Call[progress](ctx, s.client, m.Address, methodProgress, empty{})
 			if err == nil && p.ID == m.ID {
 				all[i].progress = p
 			}
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 	return all, nil
 }
 
@@ -93,14 +96,14 @@ func (s *Server) raftConfiguration(ctx context.Context, c *call, _ api.QueryOpti
 	all, err := s.peers(ctx)
 	var resp api.RaftConfiguration
 	for _, p := range all {
-		shown := api.RaftServer{
+		server := api.RaftServer{
 			ID: p.nodeID(), Node: p.member.Name, Address: p.Address, Leader: p.leads, ProtocolVersion: "3",
 			Voter: p.Voter, LastIndex: p.progress.Last,
 		}
-		if shown.Node == "" {
-			shown.Node = "(unknown)"
+		if server.Node == "" {
+			server.Node = "(unknown)"
 		}
-		resp.Servers = append(resp.Servers, shown)
+		resp.Servers = append(resp.Servers, server)
 	}
 	return resp, err
 }
@@ -128,7 +131,7 @@ func (s *Server) removePeer(ctx context.Context, _ *call, r api.RaftPeerRequest)
 		return api.WriteResponse{}, err
 	}
 	s.log.Info("removing a server from the raft group for an operator", "id", p.ID, "address", p.Address)
-	return api.WriteResponse{}, s.watched(func() error { return s.Raft().RemoveServer(p.ID) })
+	return api.WriteResponse{}, s.withStallWatch(func() error { return s.Raft().RemoveServer(p.ID) })
 }
 
 func (s *Server) transferLeadership(ctx context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
@@ -183,8 +186,8 @@ type condition struct {
 	since   time.Time
 }
 
-// note records a server's current health, and returns the time of its last change.
-func (s *stability) note(id string, healthy bool) time.Time {
+// record records a server's current health, and returns the time of its last change.
+func (s *stability) record(id string, healthy bool) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.known == nil {
@@ -197,7 +200,7 @@ func (s *stability) note(id string, healthy bool) time.Time {
 }
 
 // groupHealth returns the health of the servers in the raft group, by the rules of Consul's autopilot: a
-// healthy server is alive, hears from the leader, is in its term and does not lag behind.
+// healthy server is alive, has recent contact with the leader, is in its term and does not lag behind.
 func (s *Server) groupHealth(ctx context.Context, c *call, _ api.QueryOptions) (api.GroupHealth, error) {
 	all, err := s.peers(ctx)
 	if err != nil {
@@ -210,10 +213,10 @@ func (s *Server) groupHealth(ctx context.Context, c *call, _ api.QueryOptions) (
 	leader := s.Raft().Status()
 	resp := api.GroupHealth{Healthy: true}
 	voters := 0
-	well := 0
+	healthyVoters := 0
 	for _, p := range all {
 		h := p.health(settings, leader.Term, leader.End)
-		h.StableSince = s.raft.stable.note(p.ID, h.Healthy)
+		h.StableSince = s.raft.stable.record(p.ID, h.Healthy)
 		if _, node, _, err := catalog.Node(s.fsm.Store().Read(), nil, p.member.Name); err == nil && node != nil {
 			h.Meta = node.Meta
 		}
@@ -223,10 +226,10 @@ func (s *Server) groupHealth(ctx context.Context, c *call, _ api.QueryOptions) (
 			voters++
 		}
 		if p.Voter && h.Healthy {
-			well++
+			healthyVoters++
 		}
 	}
-	resp.FailureTolerance = max(well-(voters/2+1), 0)
+	resp.FailureTolerance = max(healthyVoters-(voters/2+1), 0)
 	return resp, nil
 }
 
@@ -255,9 +258,9 @@ func statusName(status int) string {
 	return "none"
 }
 
-// ran returns the time until which this server is known to have run: now after a long uptime, else its last
-// run before this start.
-func (s *Server) ran() time.Time {
+// lastRunTime returns the time until which this server is known to have run: now after a long uptime, else
+// its last run before this start.
+func (s *Server) lastRunTime() time.Time {
 	if time.Since(s.Raft().Opened()) > longUptime {
 		return time.Now()
 	}

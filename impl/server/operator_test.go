@@ -32,7 +32,7 @@ func TestOperator(t *testing.T) {
 			w.Error(err)
 		}
 		if now := w.leader(); now != next {
-			w.Errorf("server %d leads, not %d", now, next)
+			w.Errorf("leader after TransferLeadership() = %d, want %d", now, next)
 		}
 		health := func() api.GroupHealth {
 			h, err := o.Health(w.Context(), api.QueryOptions{})
@@ -51,18 +51,18 @@ func TestOperator(t *testing.T) {
 			w.Error(err)
 		}
 		if n := w.group(next); n != 2 {
-			w.Errorf("%d servers are left", n)
+			w.Errorf("the group has %d servers after RemovePeer(), want 2", n)
 		}
 		for want, r := range map[string]api.RaftPeerRequest{`id "x" was not found`: {ID: "x"},
 			`address "1.2.3.4:8300" was not found`: {Address: "1.2.3.4:8300"}} {
 			if _, err := o.RemovePeer(w.Context(), r); err == nil || !strings.Contains(err.Error(), want) {
-				w.Errorf("%v, want %q", err, want)
+				w.Errorf("RemovePeer(%+v) = %v, want %q", r, err, want)
 			}
 		}
 	})
 }
 
-// TestAutopilotSettings: by an operator's settings, failed servers stay in the group.
+// TestAutopilotSettings checks that min_quorum keeps failed servers in the group.
 func TestAutopilotSettings(t *testing.T) {
 	for _, minimum := range []uint{0, 5} {
 		inWorld(t, 5, func(w *world) {
@@ -75,7 +75,7 @@ func TestAutopilotSettings(t *testing.T) {
 			}
 			c.MinQuorum = minimum
 			if resp, err := o.SetAutopilot(w.Context(), api.AutopilotApplyRequest{Config: c, CAS: true}); err != nil || !resp.OK {
-				w.Fatal(resp, err)
+				w.Fatalf("SetAutopilot() = %+v, %v; want OK", resp, err)
 			}
 			for range 2 {
 				w.close(w.follower())
@@ -105,7 +105,7 @@ func TestQuota(t *testing.T) {
 			}
 		}
 		if refused != 5 {
-			w.Errorf("%d of 15 reads were refused", refused)
+			w.Errorf("%d of 15 reads were refused, want 5", refused)
 		}
 		s.Quota().Set(quota.Limits{Mode: quota.Permissive, Read: 0, Write: 0})
 		w.mustPut(1, "a", "d")

@@ -18,7 +18,7 @@ const (
 	fromFollower               // a server that considers this one the leader; it goes no further
 )
 
-// prefix returns what precedes the name of a request on the wire.
+// prefix returns the prefix of the request's name on the wire.
 func (o origin) prefix() string {
 	switch o {
 	case fromRemote:
@@ -43,8 +43,8 @@ type call struct {
 // Do executes a request of this process.
 func (s *Server) Do(ctx context.Context, c *request.Call) error { return s.dispatch(ctx, c, fromSelf) }
 
-// dispatch is the path of every request: to its datacenter, through validation and the rate limits,
-// to the server that may handle it.
+// dispatch routes a request to its datacenter, validates it, applies the rate limits, and passes it to the
+// server that may handle it.
 func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) error {
 	c := &call{Call: rc, endpoint: s.endpoints[rc.Name], origin: from}
 	if c.endpoint == nil {
@@ -53,7 +53,7 @@ func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) er
 	if err := c.checkCaller(ctx); err != nil {
 		return err
 	}
-	if !s.started.Load() && !c.endpoint.early {
+	if !s.started.Load() && !c.endpoint.servesDuringStart {
 		return fault.New(fault.Unavailable, "this server is starting")
 	}
 	if c.Datacenter != "" && c.Datacenter != s.config.Datacenter {
@@ -83,7 +83,7 @@ func (s *Server) execute(ctx context.Context, c *call, ended <-chan struct{}) er
 			return err
 		}
 	}
-	if c.Kind != request.BlockingRead { // run authorizes those, with each state that they read
+	if c.Kind != request.BlockingRead { // Server.run authorizes blocking reads against each state that they read
 		if err := s.authorize(ctx, c, s.fsm.Store().Read(), nil); err != nil {
 			return err
 		}

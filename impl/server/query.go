@@ -67,8 +67,8 @@ func (s *Server) queryRead(ctx context.Context, c *call, r api.QueryRequest) (ap
 	return resp, err
 }
 
-// queryExplain returns the query for a name. A name without a query returns fault.NotFound, here
-// and in QueryExecute.
+// queryExplain returns the query for a name. A name without a query returns fault.NotFound, here and in
+// queryExecute.
 func (s *Server) queryExplain(ctx context.Context, c *call,
 	r api.QueryExecuteRequest) (api.QueryExplainResponse, error) {
 	var resp api.QueryExplainResponse
@@ -142,7 +142,7 @@ func matchingInstances(tx *store.Txn, rights *acl.Authorizer, meta *api.QueryMet
 		nodes = nodes[:min(r.Limit, len(nodes))]
 	}
 	if r.Brief {
-		shorten(nodes)
+		dropPassingChecks(nodes)
 	}
 	return nodes, nil
 }

@@ -9,8 +9,8 @@ import (
 	"tribune/impl/fault"
 )
 
-// found executes a query and lists the nodes in its result.
-func (w *world) found(i int, r api.QueryExecuteRequest) string {
+// queryNodes executes a query and lists the nodes in its result.
+func (w *world) queryNodes(i int, r api.QueryExecuteRequest) string {
 	w.Helper()
 	resp, err := w.at(i).QueryExecute(w.Context(), r)
 	if err != nil {
@@ -59,8 +59,8 @@ func TestPreparedQueriesOnAllServers(t *testing.T) {
 				{api.QueryExecuteRequest{QueryIDOrName: "q", Source: api.Source{Node: "c"}, QueryOptions: stale()}, "cab"},
 				{api.QueryExecuteRequest{QueryIDOrName: "q", Source: api.Source{Node: "c"}, QueryOptions: consistent()}, "cab"},
 			} {
-				if got := w.found(i, c.r); got != c.want {
-					w.Errorf("server %d, %+v: %s, want %s", i, c.r, got, c.want)
+				if got := w.queryNodes(i, c.r); got != c.want {
+					w.Errorf("server %d: QueryExecute(%+v) = %s, want %s", i, c.r, got, c.want)
 				}
 			}
 			if _, err := w.at(i).QueryExecute(w.Context(),
@@ -68,7 +68,7 @@ func TestPreparedQueriesOnAllServers(t *testing.T) {
 				w.Errorf("QueryExecute(none) on server %d = %v, want fault.NotFound", i, err)
 			}
 		}
-		w.equal(1, 2, 3)
+		w.waitForEqualStates(1, 2, 3)
 	})
 }
 
@@ -88,7 +88,7 @@ func TestOrderWithoutSourceIsRandom(t *testing.T) {
 		}
 		orders := map[string]bool{}
 		for range 1000 { // the chance that one of the 6 orders is missing is 1e-78
-			orders[w.found(1, api.QueryExecuteRequest{QueryIDOrName: "q"})] = true
+			orders[w.queryNodes(1, api.QueryExecuteRequest{QueryIDOrName: "q"})] = true
 		}
 		if len(orders) != 6 || !orders["abc"] || !orders["cba"] {
 			w.Errorf("orders of the instances = %v, want all six", orders)

@@ -12,18 +12,18 @@ import (
 	"tribune/impl/store"
 )
 
-// lookup reads from a consistent view and adds the channels to watch to ws. It returns the index of
-// the result, and found if there is a result.
+// lookup reads from a consistent view and adds the channels to watch to ws. It returns the index of the
+// result and reports whether anything was found.
 type lookup func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error)
 
 // readStale handles a stale read from this server's state, or forwards it to the leader if that
 // state is too old.
 func (s *Server) readStale(ctx context.Context, c *call) error {
-	if s.returning() {
+	if s.catchingUp() {
 		err := s.forwardToLeader(ctx, c)
 		switch {
 		case err == nil:
-			s.noteLeaderRead(time.Now())
+			s.recordLeaderRead(time.Now())
 		case c.retryable(err) && s.Raft().HadState() && c.origin != fromFollower:
 			return s.execute(ctx, c, nil) // better than an error
 		}
@@ -37,15 +37,15 @@ func (s *Server) readStale(ctx context.Context, c *call) error {
 	}
 	err := s.forwardToLeader(ctx, c)
 	if err == nil && errors.Is(local, errUnknownHere) {
-		s.noteLeaderRead(time.Now()) // the client has now seen a state that this server lacks
+		s.recordLeaderRead(time.Now()) // the client has now seen a state that this server lacks
 	}
 	return err
 }
 
-// returning reports whether this server has just started and may lack acknowledged writes. Healthy
+// catchingUp reports whether this server has just started and may lack acknowledged writes. Healthy
 // services would seem to be missing, so the leader also serves stale reads meanwhile. If there is
 // no leader, this server responds from the state on its disk, if any.
-func (s *Server) returning() bool {
+func (s *Server) catchingUp() bool {
 	if s.Raft().CaughtUp() {
 		return false
 	}
@@ -53,9 +53,9 @@ func (s *Server) returning() bool {
 	return leader != "" || !s.Raft().HadState() || time.Since(s.Raft().Opened()) < holdTimeout
 }
 
-// noteLeaderRead records the time of a stale read that the leader served for this server. Of
-// concurrent responses the latest counts.
-func (s *Server) noteLeaderRead(now time.Time) {
+// recordLeaderRead records the time of a stale read that the leader served for this server. Of concurrent
+// calls, the latest time wins.
+func (s *Server) recordLeaderRead(now time.Time) {
 	for {
 		last := s.lastLeaderRead.Load()
 		if last != nil && last.After(now) || s.lastLeaderRead.CompareAndSwap(last, &now) {
@@ -67,7 +67,7 @@ func (s *Server) noteLeaderRead(now time.Time) {
 // catchUpWithLeaderReads waits until this server's state is as new as the stale reads that the leader served
 // for it, so that its clients do not see older data than before. That takes a fraction of a second, after the
 // start and after a read with a new token. Without contact to the leader it gives up after holdTimeout, since
-// old data are better than none; their age is then unknownAge.
+// old data is better than none; its age is then unknownAge.
 func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 	const pause = 10 * time.Millisecond
 	for {
@@ -95,11 +95,11 @@ func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 var errTooStale = errors.New("the state of this server is too old")
 
 // unknownAge is the assumed age of a state that is no newer than at the server's start, or older than
-// responses that the leader has given for this server: more than any useful limit.
+// reads that the leader has served for this server. It exceeds any useful limit.
 const unknownAge = 365 * 24 * time.Hour
 
-// age returns the maximum time for which this server's state may lack an acknowledged write. It is
-// 0 for a leader with a majority within its lease.
+// age returns the maximum time for which this server's state may lack an acknowledged write. It is 0 for a
+// leader that has had contact with a majority within its lease.
 func (s *Server) age() time.Duration {
 	leads := s.Raft().IsLeader()
 	fresh := s.Raft().Fresh()
@@ -115,10 +115,10 @@ func (s *Server) age() time.Duration {
 
 // run executes q in the consistency mode of c, and fills in meta. For a blocking query it repeats q
 // until the index passes MinQueryIndex or the wait expires. Each time it resolves the token in the
-// transaction of q, so data and rights are of one moment, and a revocation ends the wait.
+// transaction of q, so data and rights come from the same state, and a revocation ends the wait.
 func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup) error {
 	opts, ended := *c.Query, c.ended
-	wait := ctx
+	waitCtx := ctx
 	s.metrics.queries.Inc()
 	blocks := opts.MinQueryIndex > 0
 	if blocks {
@@ -129,20 +129,20 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		defer cancel()
 		stop := context.AfterFunc(s.ctx, cancel)
 		defer stop()
-		wait = limited
+		waitCtx = limited
 	}
-	after := opts.MinQueryIndex
+	minIndex := opts.MinQueryIndex
 	absent, replaced := false, false
 	for {
 		age := time.Duration(0)
 		if opts.AllowStale {
 			age = s.age() // before the state is read, which can only be newer
 		}
-		switch old := opts.MaxStaleDuration > 0 && age > opts.MaxStaleDuration; {
-		case old && ended == nil:
+		switch tooOld := opts.MaxStaleDuration > 0 && age > opts.MaxStaleDuration; {
+		case tooOld && ended == nil:
 			return errTooStale
-		case ended != nil && (old || opts.RequireConsistent):
-			if err := s.confirmed(ctx, ended); err != nil {
+		case ended != nil && (tooOld || opts.RequireConsistent):
+			if err := s.timedConfirm(ctx, ended); err != nil {
 				return err
 			}
 		}
@@ -165,17 +165,17 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 			return err
 		}
 		meta.Index = max(index, 1) // zero would make a client's next read return at once, forever
-		s.describe(opts, ended, age, meta)
+		s.setMeta(opts, ended, age, meta)
 		if !found && absent {
-			after = max(after, meta.Index) // still missing: an unrelated change moved the index
+			minIndex = max(minIndex, meta.Index) // still missing: an unrelated change moved the index
 		}
 		absent = !found && meta.Index >= opts.MinQueryIndex // with a lower index, the client may have seen the entry since
-		if !blocks || meta.Index > after {
+		if !blocks || meta.Index > minIndex {
 			return nil
 		}
 		ws.Add(abandoned)
 		ws.Add(ended)
-		if s.awaitChange(wait, c, ws) != nil {
+		if s.awaitChange(waitCtx, c, ws) != nil {
 			if s.ctx.Err() != nil && c.origin == fromFollower {
 				return fault.New(fault.NotLeader, "this server is shutting down") // another server can continue
 			}
@@ -203,7 +203,7 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-func (s *Server) describe(opts api.QueryOptions, ended <-chan struct{}, age time.Duration, meta *api.QueryMeta) {
+func (s *Server) setMeta(opts api.QueryOptions, ended <-chan struct{}, age time.Duration, meta *api.QueryMeta) {
 	_, address := s.Raft().Leader()
 	meta.KnownLeader = address != ""
 	meta.LastContact = 0

@@ -9,8 +9,8 @@ import (
 	"tribune/impl/fault"
 )
 
-// wait is a blocking read in progress.
-type wait struct {
+// pendingRead is a blocking read in progress.
+type pendingRead struct {
 	value string
 	meta  api.QueryMeta
 	err   error
@@ -18,8 +18,8 @@ type wait struct {
 	done  chan struct{}
 }
 
-func (w *world) wait(i int, key string, o api.QueryOptions) *wait {
-	r := &wait{done: make(chan struct{})}
+func (w *world) wait(i int, key string, o api.QueryOptions) *pendingRead {
+	r := &pendingRead{done: make(chan struct{})}
 	start := time.Now()
 	go func() {
 		defer close(r.done)
@@ -29,7 +29,7 @@ func (w *world) wait(i int, key string, o api.QueryOptions) *wait {
 	return r
 }
 
-func (r *wait) endTerm() bool {
+func (r *pendingRead) finished() bool {
 	select {
 	case <-r.done:
 		return true
@@ -48,7 +48,7 @@ func TestBlockingQueryWakesOnlyForItsResult(t *testing.T) {
 					at = w.follower()
 				}
 				index := w.mustPut(at, "key", "old")
-				w.within(time.Second, "the value is everywhere", func() bool {
+				w.within(time.Second, "replication of the value", func() bool {
 					v, _, err := w.get(at, "key", mode)
 					return err == nil && v == "old"
 				})
@@ -59,13 +59,13 @@ func TestBlockingQueryWakesOnlyForItsResult(t *testing.T) {
 				w.mustPut(at, "key", "old") // the same value is no change
 				w.mustPut(at, "key/below", "1")
 				time.Sleep(10 * time.Second)
-				if r.endTerm() {
-					w.Errorf("%+v on a %s: woke for nothing: %+v", mode, where, r)
+				if r.finished() {
+					w.Errorf("read with %+v on a %s returned %+v without a change, want it to block", mode, where, r)
 				}
 				index = w.mustPut(at, "key", "new")
 				time.Sleep(time.Second)
-				if !r.endTerm() || r.err != nil || r.value != "new" || r.meta.Index != index {
-					w.Errorf("%+v on a %s: %+v, index %d", mode, where, r, index)
+				if !r.finished() || r.err != nil || r.value != "new" || r.meta.Index != index {
+					w.Errorf("read with %+v on a %s = %+v, want the value \"new\" at index %d", mode, where, r, index)
 				}
 			})
 		}
@@ -73,20 +73,20 @@ func TestBlockingQueryWakesOnlyForItsResult(t *testing.T) {
 }
 
 func TestBlockingQueryTime(t *testing.T) {
-	for _, c := range []struct{ ask, least time.Duration }{
+	for _, c := range []struct{ requested, minWait time.Duration }{
 		{0, 5 * time.Minute}, {time.Second, time.Second}, {time.Hour, 10 * time.Minute},
 	} {
 		inWorld(t, 1, func(w *world) {
 			w.start(1)
 			w.leader()
 			index := w.mustPut(1, "key", "v")
-			r := w.wait(1, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: c.ask})
+			r := w.wait(1, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: c.requested})
 			<-r.done
 			if r.err != nil || r.value != "v" || r.meta.Index != index {
-				w.Errorf("read with a wait of %v = %+v, want the unchanged value and index", c.ask, r)
+				w.Errorf("read with a wait of %v = %+v, want the unchanged value and index", c.requested, r)
 			}
-			if limit := c.least + c.least/16 + time.Millisecond; r.took < c.least || r.took > limit {
-				w.Errorf("wait %v: took %v, want %v to %v", c.ask, r.took, c.least, limit)
+			if limit := c.minWait + c.minWait/16 + time.Millisecond; r.took < c.minWait || r.took > limit {
+				w.Errorf("wait %v: took %v, want %v to %v", c.requested, r.took, c.minWait, limit)
 			}
 		})
 	}
@@ -97,7 +97,7 @@ func TestIndexIsNeverZero(t *testing.T) {
 		w.start(1)
 		w.leader()
 		if _, meta, err := w.get(1, "key", api.QueryOptions{}); err != nil || meta.Index != 1 {
-			w.Errorf("an empty store: index %d, %v", meta.Index, err)
+			w.Errorf("read of an empty store = index %d, %v; want index 1", meta.Index, err)
 		}
 		r := w.wait(1, "key", api.QueryOptions{MinQueryIndex: 1, MaxQueryTime: time.Minute})
 		time.Sleep(time.Second)
@@ -109,7 +109,7 @@ func TestIndexIsNeverZero(t *testing.T) {
 		r = w.wait(1, "key", api.QueryOptions{MinQueryIndex: index - 1})
 		<-r.done
 		if r.took != 0 || r.value != "v" {
-			w.Errorf("an older index: %+v", r)
+			w.Errorf("read with an older index = %+v, want the value v at once", r)
 		}
 	})
 }
@@ -134,7 +134,7 @@ func TestBlockingQueryOfMissingKey(t *testing.T) {
 			w.mustPut(1, key, "2")
 		}
 		time.Sleep(time.Second)
-		if r.endTerm() || len(list) > 0 {
+		if r.finished() || len(list) > 0 {
 			w.Error("a change of other keys woke the watcher of a missing key")
 		}
 		w.mustPut(1, "key", "here")
@@ -173,10 +173,10 @@ func TestDeletionWakesAndKeepsIndex(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 			if len(done) != 1 {
-				w.Fatalf("%s did not wake", what)
+				w.Fatalf("%s did not wake the blocking query", what)
 			}
 			if resp := <-done; resp.Index <= index {
-				w.Errorf("%s: the index went from %d to %d", what, index, resp.Index)
+				w.Errorf("%s: the index went from %d to %d, want an increase", what, index, resp.Index)
 			} else {
 				index = resp.Index
 			}
@@ -198,12 +198,12 @@ func TestBlockingQuerySurvivesLeader(t *testing.T) {
 			w.close(w.leader())
 			w.leader()
 			time.Sleep(5 * time.Second)
-			if r.endTerm() {
-				w.Fatalf("ended with its leader: %+v", r)
+			if r.finished() {
+				w.Fatalf("the blocking read returned %+v when the leader stopped, want it to keep waiting", r)
 			}
 			index = w.mustPut(at, "key", "new")
 			time.Sleep(time.Second)
-			if !r.endTerm() || r.err != nil || r.value != "new" || r.meta.Index != index {
+			if !r.finished() || r.err != nil || r.value != "new" || r.meta.Index != index {
 				w.Errorf("blocking read = %+v, want the value \"new\" at index %d", r, index)
 			}
 		})
@@ -216,16 +216,17 @@ func TestBlockingQueryKeepsTimeWithoutLeader(t *testing.T) {
 		old := w.leader()
 		at := w.follower()
 		index := w.mustPut(at, "key", "v")
-		const asked = 5 * time.Minute
-		r := w.wait(at, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: asked})
-		time.Sleep(asked - 10*time.Second)
-		if r.endTerm() {
+		const requested = 5 * time.Minute
+		r := w.wait(at, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: requested})
+		time.Sleep(requested - 10*time.Second)
+		if r.finished() {
 			w.Fatalf("the blocking read returned early: %+v", r)
 		}
 		w.close(old)
 		<-r.done
-		if limit := asked + asked/16 + 10*time.Second; r.err != nil || r.value != "v" || r.took < asked || r.took > limit {
-			w.Errorf("after %v, at most %v: %q, %v", r.took, limit, r.value, r.err)
+		limit := requested + requested/16 + 10*time.Second
+		if r.err != nil || r.value != "v" || r.took < requested || r.took > limit {
+			w.Errorf("blocking read = %+v, want the value v after %v to %v", r, requested, limit)
 		}
 	})
 }
@@ -237,7 +238,7 @@ func TestCloseEndsBlockingQueries(t *testing.T) {
 		index := w.mustPut(1, "key", "v")
 		o := stale()
 		o.MinQueryIndex = index
-		reads := []*wait{w.wait(1, "key", o), w.wait(1, "key", api.QueryOptions{MinQueryIndex: index})}
+		reads := []*pendingRead{w.wait(1, "key", o), w.wait(1, "key", api.QueryOptions{MinQueryIndex: index})}
 		time.Sleep(time.Second)
 		start := time.Now()
 		w.close(1)
@@ -258,7 +259,7 @@ func TestIsolatedLeaderRefusesReads(t *testing.T) {
 		time.Sleep(time.Second)
 		w.machine(old).Cut()
 		r := w.wait(old, "key", consistent())
-		w.wantGet(old, "key", api.QueryOptions{}, "old") // the lease
+		w.wantGet(old, "key", api.QueryOptions{}, "old") // within the lease
 		time.Sleep(5 * time.Second)
 		next := w.leader(old)
 		w.mustPut(next, "key", "new")
@@ -267,7 +268,7 @@ func TestIsolatedLeaderRefusesReads(t *testing.T) {
 			w.Errorf("consistent read = %+v, want fault.NoLeader", r)
 		}
 		if _, _, err := w.get(old, "key", api.QueryOptions{}); fault.Of(err) != fault.NoLeader {
-			w.Errorf("default, after the lease: %v", err)
+			w.Errorf("default read after the lease = %v, want fault.NoLeader", err)
 		}
 		m := w.wantGet(old, "key", stale(), "old")
 		if m.KnownLeader || m.LastContact < 4*time.Second {
@@ -276,7 +277,7 @@ func TestIsolatedLeaderRefusesReads(t *testing.T) {
 		o := stale()
 		o.MaxStaleDuration = time.Second
 		if _, _, err := w.get(old, "key", o); err == nil {
-			w.Error("a stale read took more than the staleness it allows")
+			w.Error("a read of a state older than MaxStaleDuration succeeded, want an error")
 		}
 		w.machine(old).Heal()
 		time.Sleep(5 * time.Second)
@@ -303,7 +304,7 @@ func TestConcurrentConsistentReads(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
 		w.mustPut(1, "key", "v")
-		var reads []*wait
+		var reads []*pendingRead
 		for range 200 {
 			for i := 1; i <= 3; i++ {
 				reads = append(reads, w.wait(i, "key", consistent()))
@@ -331,7 +332,7 @@ func TestHedgeBoundsDelayByFollower(t *testing.T) {
 			r := w.wait(leader, "key", consistent())
 			<-r.done
 			if r.err != nil || r.value != "v" || r.took > 100*time.Millisecond {
-				w.Errorf("with server %d cut off: %+v", i, r)
+				w.Errorf("consistent read with server %d cut off = %+v, want the value v within 100ms", i, r)
 			}
 			w.machine(i).Heal()
 			time.Sleep(10 * time.Second)

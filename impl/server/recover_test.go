@@ -13,7 +13,7 @@ import (
 	"tribune/impl/server"
 )
 
-// disk is a path in the data directory of a server. The test continues on that server's machine.
+// disk returns a path in the data directory of a server. The test continues on that server's machine.
 func (w *world) disk(i int, name string) string {
 	w.machine(i).Enter()
 	return path.Join(dataDir, name)
@@ -40,7 +40,7 @@ func TestPeersFileRecoversALostMajority(t *testing.T) {
 		peers := w.disk(1, "raft/peers.json")
 		w.must(os.WriteFile(peers, []byte(`[{"id": "wrong", "address": "10.0.0.1:8300"}]`), 0o600))
 		if _, err := server.New(w.Context(), w.config(1)); err == nil || !strings.Contains(err.Error(), id(1)) {
-			w.Errorf("with a wrong ID: %v", err)
+			w.Errorf("New() with a wrong ID in peers.json = %v, want an error with the server's ID", err)
 		}
 		w.must(os.WriteFile(peers, fmt.Appendf(nil, `[{"id": %q, "address": "10.0.0.1:8300"}]`, id(1)), 0o600))
 		w.start(1)
@@ -49,7 +49,7 @@ func TestPeersFileRecoversALostMajority(t *testing.T) {
 		}
 		w.wantGet(1, "a", consistent(), "b")
 		if _, err := os.Stat(peers); !errors.Is(err, fs.ErrNotExist) {
-			w.Errorf("the file is still there: %v", err)
+			w.Errorf("Stat(peers.json) = %v, want fs.ErrNotExist", err)
 		}
 		for i := 2; i <= 3; i++ {
 			w.start(i)
@@ -103,11 +103,11 @@ func TestRejoinAge(t *testing.T) {
 			limited := func(c *server.Config) { c.Times.RejoinAge = 168 * time.Hour }
 			for i := 1; i <= 3; i++ {
 				w.close(i)
-				away := 200 * time.Hour
+				downtime := 200 * time.Hour
 				if otherRan && i == 2 {
-					away = time.Hour
+					downtime = time.Hour
 				}
-				last := fmt.Appendf(nil, `{"last_seen_unix":%d}`, time.Now().Add(-away).Unix())
+				last := fmt.Appendf(nil, `{"last_seen_unix":%d}`, time.Now().Add(-downtime).Unix())
 				w.must(os.WriteFile(w.disk(i, "server_metadata.json"), last, 0o600))
 			}
 			w.start(2, limited)
@@ -122,7 +122,7 @@ func TestRejoinAge(t *testing.T) {
 				w.wantGet(w.leader(), "a", consistent(), "b")
 			}
 			if refused := err != nil && strings.Contains(err.Error(), "the server at 10.0.0.2:8300 ran"); refused != otherRan {
-				w.Errorf("another server ran: %t; %v", otherRan, err)
+				w.Errorf("New() = %v, want a refusal: %t", err, otherRan)
 			}
 		})
 	}

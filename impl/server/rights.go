@@ -10,7 +10,7 @@ import (
 	"tribune/impl/store"
 )
 
-// A right returns an error if a token may not make a request. Those of replicated writes are in
+// A right returns an error if a token may not make a request. The rights for replicated writes are in
 // package authz, since the state machine checks them too.
 type right[Req any] = func(*store.Txn, *acl.Authorizer, Req) error
 

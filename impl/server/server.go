@@ -3,7 +3,7 @@
 //
 //   - server.go starts and stops the parts; startup.go checks first that this server may take part.
 //   - bootstrap.go creates the first raft group from the servers in gossip.
-//   - leadership.go decides from when on this server may respond as the leader, and runs the
+//   - leadership.go decides when this server may respond as the leader, and runs the
 //     leader's duties (package leader); duties.go gives them access to the server.
 //   - disk.go opens the server's part in the raft group, and reopens it after a full disk.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
@@ -13,8 +13,8 @@
 //     policies, their replication and their roll-out.
 //   - read.go implements reads: the three consistency modes and blocking queries;
 //     confirm.go confirms the leadership for consistent reads.
-//   - addresses.go knows the addresses of the other servers.
-//   - metrics.go has the server's metrics.
+//   - addresses.go tracks the addresses of the other servers.
+//   - metrics.go defines the server's metrics.
 package server
 
 import (
@@ -86,14 +86,14 @@ type Addresses struct {
 	Advertise netip.AddrPort // for other agents
 }
 
-// Times limit the times that clients request.
+// Times holds the server's time limits.
 type Times struct {
 	Query         api.QueryTimes
 	SessionTTLMin time.Duration // shortest TTL of a session; 0: api.MinSessionTTL
 	RejoinAge     time.Duration // longest absence after which the server may rejoin; 0: no limit
 }
 
-// RaftConfig are raft's settings; zero means the default of consensus.Config.
+// RaftConfig holds raft's settings; zero means the default of consensus.Config.
 type RaftConfig struct {
 	NewID      bool // NodeID was created at this start
 	Multiplier int
@@ -129,7 +129,7 @@ type Server struct {
 	endpoints map[string]*endpoint // by the name of the request
 	started   atomic.Bool          // all parts are open
 	quota     *quota.Quota
-	lists     chan struct{} // limits the lists of keys that are read at a time
+	lists     chan struct{} // semaphore for concurrent reads of large lists
 
 	leadership leadership
 	quorum     quorum
@@ -137,8 +137,8 @@ type Server struct {
 	// nil: this server's state is at least as new.
 	lastLeaderRead atomic.Pointer[time.Time]
 
-	book        addressBook
-	delays      delays
+	addressBook addressBook
+	lockDelays  lockDelays
 	coordinates coordinateQueue
 	duties      *leader.Duties
 	acl         accessControl
@@ -151,12 +151,12 @@ type Server struct {
 	close   closing
 }
 
-// Quota limits the requests that the server accepts.
+// Quota returns the limiter of the requests that the server accepts.
 func (s *Server) Quota() *quota.Quota { return s.quota }
 
 // Limits limits the requests of clients and other agents.
 type Limits struct {
-	MaxValueSize int // most bytes of a KV value; 0: DefaultMaxValueSize
+	MaxValueSize int // maximum size of a KV value in bytes; 0: DefaultMaxValueSize
 	Requests     quota.Limits
 	Port         PortLimits
 }
@@ -164,7 +164,7 @@ type Limits struct {
 // PortLimits limits the connections to the server port.
 type PortLimits = rpc.Limits
 
-// closing is an action that runs once.
+// closing makes Close run once, and holds its result.
 type closing struct {
 	once sync.Once
 	err  error
@@ -174,8 +174,10 @@ type closing struct {
 func New(ctx context.Context, c Config) (*Server, error) {
 	c.Limits.MaxValueSize = cmp.Or(c.Limits.MaxValueSize, DefaultMaxValueSize)
 	c.Times.SessionTTLMin = cmp.Or(c.Times.SessionTTLMin, api.MinSessionTTL)
-	s := &Server{config: c, log: c.Logger, quorum: quorum{kick: make(chan struct{}, 1)}, book: addressBook{log: c.Logger},
-		raft: membership{failed: make(chan error, 1)}}
+	s := &Server{
+		config: c, log: c.Logger, quorum: quorum{kick: make(chan struct{}, 1)},
+		addressBook: addressBook{log: c.Logger}, raft: membership{failed: make(chan error, 1)},
+	}
 	s.Stubs = request.NewStubs(s)
 	s.deprecatedFields = newDeprecatedFields(s)
 	if c.Metrics == nil {
@@ -189,24 +191,24 @@ func New(ctx context.Context, c Config) (*Server, error) {
 		return nil, errors.Join(err, s.Close())
 	}
 	s.started.Store(true)
-	s.metrics.measure(s)
-	s.raft.keeping.Go(s.keepRaft)
+	s.metrics.registerGauges(s)
+	s.raft.supervisor.Go(s.superviseRaft)
 	s.wait.Go(s.watchMembers)
 	s.wait.Go(s.watchLeadership)
-	s.wait.Go(s.askQuorum)
+	s.wait.Go(s.runQuorumRounds)
 	s.wait.Go(s.commitCoordinates)
-	s.wait.Go(func() { away.Keep(s.ctx, c.DataDir, s.log) })
+	s.wait.Go(func() { away.Record(s.ctx, c.DataDir, s.log) })
 	return s, nil
 }
 
-// open opens the parts, and gossip last: it tells other agents that the server is ready.
+// open opens the parts, and gossip last, since it announces to other agents that the server is ready.
 func (s *Server) open(ctx context.Context) error {
 	var err error
 	c := s.config
-	if s.fsm, err = fsm.New(s.log, s.delays.add); err != nil {
+	if s.fsm, err = fsm.New(s.log, s.lockDelays.add); err != nil {
 		return err
 	}
-	if s.port, err = s.security().Listen(c.RPC.Bind, c.RPC.Advertise, s.book.old, s.log); err != nil {
+	if s.port, err = s.security().Listen(c.RPC.Bind, c.RPC.Advertise, s.addressBook.hasLegacy, s.log); err != nil {
 		return err
 	}
 	s.port.Limit(c.Limits.Port)
@@ -217,7 +219,7 @@ func (s *Server) open(ctx context.Context) error {
 	}
 	s.duties = newDuties(s)
 	s.openACLs()
-	if err := s.checkAway(ctx); err != nil {
+	if err := s.checkRejoinAge(ctx); err != nil {
 		return err
 	}
 	s.serve()
@@ -267,14 +269,14 @@ func (s *Server) watchMembers() {
 	s.duties.MembersChanged(s.pool.Members())
 	done := s.tryBootstrap()
 	for {
-		var again <-chan time.Time
+		var retry <-chan time.Time
 		if !done {
-			again = time.After(bootstrapWait)
+			retry = time.After(bootstrapRetryInterval)
 		}
 		select {
 		case <-s.ctx.Done():
 			return
-		case <-again:
+		case <-retry:
 		case <-s.pool.Changed():
 			s.servers()
 			s.trackUnprotected()
@@ -292,7 +294,7 @@ func (s *Server) watchMembers() {
 // servers lists the servers of this datacenter among the members, including this one, sorted by name.
 // It leaves out copies, see addressBook.
 func (s *Server) servers() []gossip.Server {
-	return s.book.write(s.pool.Servers(s.config.Datacenter))
+	return s.addressBook.update(s.pool.Servers(s.config.Datacenter))
 }
 
 // addresses returns the addresses of other servers, including those that may return. Gossip and
@@ -315,7 +317,7 @@ func (s *Server) addresses() []string {
 	return append(found, leader)
 }
 
-// Close stops the server without a message to other agents, and waits for its end. All acknowledged
+// Close stops the server without notifying other agents, and waits until it has stopped. All acknowledged
 // writes are on disk.
 //
 // The port closes before raft, so that raft's last messages are not sent. Raft closes before the
@@ -330,7 +332,7 @@ func (s *Server) Close() error {
 		if s.port != nil {
 			errs = append(errs, s.port.Close())
 		}
-		s.raft.keeping.Wait()
+		s.raft.supervisor.Wait()
 		if s.Raft() != nil {
 			errs = append(errs, s.Raft().Close())
 		}
@@ -356,9 +358,9 @@ func (s *Server) Raft() *consensus.Node { return s.raft.node.Load() }
 // the same entries.
 func (s *Server) StateDigest() (string, error) { return s.fsm.Digest() }
 
-// Watched returns the number of channels of the state with waiting blocking queries.
+// Watched returns the number of watch channels on which blocking queries wait.
 func (s *Server) Watched() int { return s.fsm.Store().Watched() }
 
-// Failed receives the error that stops the server, such as a broken disk; the caller should then
-// close the server.
+// Failed returns a channel that receives the error that stops the server, such as a broken disk; the caller
+// should then close the server.
 func (s *Server) Failed() <-chan error { return s.raft.failed }

@@ -36,7 +36,7 @@ func TestThreeServers(t *testing.T) {
 				w.wantGet(j, "key", api.QueryOptions{}, string(rune('0'+i)))
 			}
 			if n := w.group(i); n != 3 {
-				w.Errorf("server %d counts %d servers", i, n)
+				w.Errorf("server %d has %d servers in its raft group, want 3", i, n)
 			}
 		}
 	})

@@ -82,9 +82,10 @@ func (s *Server) sessionRead(ctx context.Context, c *call, r api.SessionRequest)
 	return resp, err
 }
 
-// sessionRenew restarts the TTL of a session and returns the session, none if it has ended. If the
-// session's end is being committed, SessionRenew waits for that. A leader that was paused must not
-// confirm a session that another leader has ended, so it asks a majority first; Consul's does not.
+// sessionRenew restarts the TTL of a session and returns the session, none if it has ended. While the
+// session's end is being committed, it returns fault.Unknown, and the request is retried. A leader that was
+// paused must not confirm a session that another leader has ended, so it confirms its leadership first;
+// Consul's does not.
 func (s *Server) sessionRenew(ctx context.Context, c *call, r api.SessionRequest) (api.List[api.Session], error) {
 	if err := s.confirm(ctx, c.ended); err != nil {
 		return api.List[api.Session]{}, err
@@ -96,15 +97,15 @@ func (s *Server) sessionRenew(ctx context.Context, c *call, r api.SessionRequest
 	return api.List[api.Session]{Items: []api.Session{*found}}, nil
 }
 
-// delays holds the keys under a lock-delay: the session that had locked them ended, and its holder
+// lockDelays holds the keys under a lock-delay: the session that had locked them ended, and its holder
 // may not know yet.
-type delays struct {
+type lockDelays struct {
 	mu    sync.Mutex
 	until map[string]time.Time
 }
 
 // add restarts the delay of a key; zero ends it.
-func (d *delays) add(key string, delay time.Duration) {
+func (d *lockDelays) add(key string, delay time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if delay <= 0 {
@@ -124,7 +125,7 @@ func (d *delays) add(key string, delay time.Duration) {
 }
 
 // active reports whether a key is still under a lock-delay.
-func (d *delays) active(key string) bool {
+func (d *lockDelays) active(key string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.until[key].After(time.Now())

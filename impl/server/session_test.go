@@ -43,8 +43,8 @@ func (w *world) holder(at int, key string) string {
 	return resp.Entries[0].Session
 }
 
-// registered waits until the catalog has a node with serfHealth.
-func (w *world) registered(at int, node string) {
+// waitForNode waits until the catalog has a node with serfHealth.
+func (w *world) waitForNode(at int, node string) {
 	w.Helper()
 	w.within(time.Minute, node+" in the catalog", func() bool {
 		return strings.Contains(w.state(at), node+"@10.0.0.1 serfHealth=passing")
@@ -55,7 +55,7 @@ func TestInvalidSessions(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
 		w.leader()
-		w.registered(1, "s1")
+		w.waitForNode(1, "s1")
 		for want, s := range map[string]api.Session{
 			"Must provide Node":                           {},
 			"Invalid Behavior setting 'explode'":          {Node: "s1", Behavior: "explode"},
@@ -68,13 +68,13 @@ func TestInvalidSessions(t *testing.T) {
 		} {
 			if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionCreate,
 				Session: s}); err == nil || !strings.Contains(err.Error(), want) {
-				w.Errorf("%+v: %v, want %s", s, err, want)
+				w.Errorf("creating session %+v = %v, want %s", s, err, want)
 			}
 		}
 		if _, err := w.at(1).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock,
 			Entry: api.DirEntry{Key: "k", Session: "none"}}); err == nil ||
 			err.Error() != `raft apply failed: invalid session "none"` {
-			w.Errorf("a lock without a session: %v", err)
+			w.Errorf("lock with an unknown session = %v, want \"invalid session\"", err)
 		}
 	})
 }
@@ -96,11 +96,13 @@ func TestEndOfSession(t *testing.T) {
 	}
 	for name, end := range map[string]func(w *world, id string){
 		"a check turns critical": func(w *world, _ string) { register(w, "critical") },
-		"a check goes": func(w *world, _ string) {
+		"a check is removed": func(w *world, _ string) {
 			deregister(w, api.DeregisterRequest{Node: "ext", CheckID: "up"})
 		},
-		"a service goes": func(w *world, _ string) { deregister(w, api.DeregisterRequest{Node: "ext", ServiceID: "web"}) },
-		"the node goes":  func(w *world, _ string) { deregister(w, api.DeregisterRequest{Node: "ext"}) },
+		"a service is removed": func(w *world, _ string) {
+			deregister(w, api.DeregisterRequest{Node: "ext", ServiceID: "web"})
+		},
+		"the node is removed": func(w *world, _ string) { deregister(w, api.DeregisterRequest{Node: "ext"}) },
 		"it is destroyed": func(w *world, id string) {
 			if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
 				Session: api.Session{ID: id}}); err != nil {
@@ -113,18 +115,18 @@ func TestEndOfSession(t *testing.T) {
 				w.start(1)
 				w.leader()
 				register(w, "warning") // a warning does not end the session
-				on := func(s *api.Session) {
+				onExternalNode := func(s *api.Session) {
 					s.Node = "ext"
 					s.NodeChecks = []string{"up"}
 					s.ServiceChecks = []api.ServiceCheck{{ID: "web-up"}}
 				}
-				id := w.session(1, on)
+				id := w.session(1, onExternalNode)
 				if !w.lock(1, "k", id) || w.holder(1, "k") != id {
 					w.Fatal("locking a free key failed")
 				}
 				end(w, id)
 				if holder := w.holder(1, "k"); holder != "" {
-					w.Errorf("the lock is held by %q", holder)
+					w.Errorf("the lock is held by %q, want it released", holder)
 				}
 				if left, err := w.at(1).SessionRead(w.Context(), api.SessionRequest{ID: id}); err != nil ||
 					len(left.Items) != 0 {
@@ -140,7 +142,7 @@ func TestEndOfSession(t *testing.T) {
 func TestLockDelaySurvivesNewLeader(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
-		w.registered(1, "s1")
+		w.waitForNode(1, "s1")
 		delayed := func(s *api.Session) {
 			s.LockDelay = 30 * time.Second
 			s.NodeChecks = nil
@@ -157,16 +159,16 @@ func TestLockDelaySurvivesNewLeader(t *testing.T) {
 		ended := time.Now()
 		leader := w.leader()
 		if w.lock(leader, "k", second) {
-			w.Error("locked within the delay")
+			w.Error("lock within the lock-delay succeeded, want a refusal")
 		}
 		w.close(leader)
 		next := w.leader()
 		if w.lock(next, "k", second) {
-			w.Errorf("locked within the delay, %v after the session ended, by another leader", time.Since(ended))
+			w.Errorf("the new leader granted the lock %v after the session ended, want a refusal", time.Since(ended))
 		}
 		time.Sleep(31 * time.Second) // a new leader may learn of the end only when it begins to lead
 		if !w.lock(next, "k", second) {
-			w.Error("not locked after the delay")
+			w.Error("lock after the lock-delay was refused, want success")
 		}
 	})
 }
@@ -175,7 +177,7 @@ func TestLockDelaySurvivesNewLeader(t *testing.T) {
 func TestIsolatedLeaderConfirmsNoSession(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
-		w.registered(1, "s1")
+		w.waitForNode(1, "s1")
 		delayed := func(s *api.Session) {
 			s.LockDelay = 30 * time.Second
 			s.NodeChecks = nil
@@ -191,19 +193,19 @@ func TestIsolatedLeaderConfirmsNoSession(t *testing.T) {
 		}
 		old := w.leader()
 		w.machine(old).Cut()
-		var asked sync.WaitGroup
-		asked.Go(func() {
+		var wg sync.WaitGroup
+		wg.Go(func() {
 			if resp, err := w.at(old).SessionRenew(w.Context(), api.SessionRequest{ID: second}); err == nil {
 				w.Errorf("SessionRenew() on the old leader = %+v, want an error", resp.Items)
 			}
 		})
-		asked.Go(func() {
+		wg.Go(func() {
 			if resp, err := w.at(old).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: "k",
 				Session: second}}); err == nil {
 				w.Errorf("KVApply(lock) on the old leader = %t, want an error", resp.OK)
 			}
 		})
-		asked.Wait()
+		wg.Wait()
 	})
 }
 
@@ -212,7 +214,7 @@ func TestOldLockDelaysAreRemoved(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
 		w.leader()
-		w.registered(1, "s1")
+		w.waitForNode(1, "s1")
 		delayed := func(s *api.Session) {
 			s.LockDelay = time.Minute
 			s.NodeChecks = nil
@@ -244,7 +246,7 @@ func TestSessionExpires(t *testing.T) {
 	const ttl = 20 * time.Second
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
-		w.registered(1, "s1")
+		w.waitForNode(1, "s1")
 		id := w.session(1, func(s *api.Session) {
 			s.TTL = ttl.String()
 			s.NodeChecks = nil
@@ -253,11 +255,11 @@ func TestSessionExpires(t *testing.T) {
 		for range 10 {
 			time.Sleep(ttl)
 			if resp, err := w.at(at).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil || len(resp.Items) != 1 {
-				w.Fatalf("renewed in time: %+v, %v", resp, err)
+				w.Fatalf("timely SessionRenew() = %+v, %v; want the session", resp, err)
 			}
 		}
 		renewed := time.Now()
-		w.within(3*ttl, "its end", func() bool {
+		w.within(3*ttl, "the end of the session", func() bool {
 			resp, err := w.at(at).SessionRead(w.Context(), api.SessionRequest{ID: id, QueryOptions: consistent()})
 			return err == nil && len(resp.Items) == 0
 		})
@@ -265,20 +267,20 @@ func TestSessionExpires(t *testing.T) {
 			w.Errorf("the session ended %v after its renewal, want one to two TTLs", after)
 		}
 		if resp, err := w.at(at).SessionRenew(w.Context(), api.SessionRequest{ID: id}); err != nil || len(resp.Items) != 0 {
-			w.Errorf("renewed after its end: %+v, %v", resp, err)
+			w.Errorf("SessionRenew() after the expiry = %+v, %v; want no session", resp, err)
 		}
-		w.equal(1, 2, 3)
+		w.waitForEqualStates(1, 2, 3)
 	})
 }
 
-// TestRenewalWhileOtherSessionEnds: the times of two sessions end at once, and a slow disk delays
+// TestRenewalWhileOtherSessionEnds: two sessions expire at once, and a slow disk delays
 // the end of the first one.
 func TestRenewalWhileOtherSessionEnds(t *testing.T) {
 	const ttl = 10 * time.Second
 	inWorld(t, 1, func(w *world) {
 		s := w.start(1)
 		w.leader()
-		w.registered(1, "s1")
+		w.waitForNode(1, "s1")
 		short := func(s *api.Session) {
 			s.TTL = ttl.String()
 			s.NodeChecks = nil
@@ -292,19 +294,19 @@ func TestRenewalWhileOtherSessionEnds(t *testing.T) {
 		renew := func(id string) int {
 			resp, err := s.SessionRenew(w.Context(), api.SessionRequest{ID: id})
 			if err != nil {
-				w.Errorf("%s: %v", id, err)
+				w.Errorf("SessionRenew(%s) = %v, want success", id, err)
 			}
 			return len(resp.Items)
 		}
 		if renew(second) != 1 {
-			w.Error("the second could not be renewed before its turn")
+			w.Error("the second session could not be renewed while the first was being ended")
 		}
 		if renew(first) != 0 {
-			w.Error("the first was renewed while it was ended")
+			w.Error("the first session was renewed while it was being ended")
 		}
 		time.Sleep(ttl)
 		if renew(second) != 1 {
-			w.Error("the second was renewed and has ended")
+			w.Error("the second session ended although it was renewed")
 		}
 	})
 }

@@ -54,7 +54,7 @@ func (s *Server) capture() (index uint64, write func(io.Writer) error) {
 }
 
 // WriteSnapshot writes an archive of this server's state. It fails if the server has lost touch with
-// the leader, so that an outdated state does not pass for a new backup.
+// the leader, so that an outdated state is not mistaken for a new backup.
 func (s *Server) WriteSnapshot(w io.Writer) error {
 	if s.age() > maxBackupLag {
 		return fmt.Errorf("this server has not been in step with a leader for more than %v", maxBackupLag)
@@ -93,7 +93,7 @@ func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) 
 			return err
 		}
 		// The token may have been revoked during the upload, which the client can stretch at will. The
-		// state machine checks it again too, but only if this datacenter stores it.
+		// state machine checks it as well, but only if this datacenter stores it.
 		if err := s.authorize(ctx, c, s.fsm.Store().Read(), nil); err != nil {
 			return err
 		}
@@ -112,7 +112,7 @@ func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) 
 	}}, nil
 }
 
-// adopt fits a state that may come from another cluster to this one.
+// adopt adapts a state that may come from another cluster to this one.
 func (s *Server) adopt(state *fsm.State) (err error) {
 	for i := range state.Catalog.Nodes {
 		if n := &state.Catalog.Nodes[i]; n.Datacenter != "" {

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	longUptime = 24 * time.Hour
-	sameOutage = 2 * time.Hour // between the last runs of servers that stopped together
+	longUptime = 24 * time.Hour // after which a running server counts as up to date
+	sameOutage = 2 * time.Hour  // between the last runs of servers that stopped together
 )
 
-// checkAway returns an error if this server was away for too long while another server of its group
+// checkRejoinAge returns an error if this server was down for too long while another server of its group
 // ran. After an outage of the whole group, every server may return.
-func (s *Server) checkAway(ctx context.Context) error {
+func (s *Server) checkRejoinAge(ctx context.Context) error {
 	last, err := away.LastRun(s.config.DataDir, s.log)
 	if err != nil {
 		return err
@@ -43,16 +43,16 @@ func (s *Server) checkAway(ctx context.Context) error {
 	return nil
 }
 
-// ranAfter asks a server whether it ran after a time.
+// ranAfter reports whether the server m is known to have run after t.
 func (s *Server) ranAfter(ctx context.Context, m consensus.Server, t time.Time) bool {
 	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
-	p, err := rpc.Call[progress](ctx, s.client, m.Address, methodProgress, nothing{})
+	p, err := rpc.Call[progress](ctx, s.client, m.Address, methodProgress, empty{})
 	return err == nil && p.ID == m.ID && p.Ran.After(t)
 }
 
-// claim is a server's message to the address where its group knows it, sent at a start under
-// another address.
+// claim identifies a server. A server that starts at a new address sends it to its address in the raft
+// group, to find out whether a server with its ID still runs there.
 type claim struct{ ID, Address string }
 
 // claimTimeout is the time limit for a response from a server's former address.
@@ -65,7 +65,7 @@ func (s *Server) checkCopy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.book.begin(group)
+	s.addressBook.init(group)
 	self := claim{s.Raft().ID(), s.config.RPC.Advertise.String()}
 	at := slices.IndexFunc(group, func(m consensus.Server) bool { return m.ID == self.ID })
 	if at < 0 || group[at].Address == self.Address {
@@ -77,11 +77,11 @@ func (s *Server) checkCopy(ctx context.Context) error {
 	if err != nil || known.ID != self.ID || known == self {
 		return nil // this server has moved, or now has another address as well
 	}
-	return copied(self.ID, known.Address, self.Address)
+	return errDuplicateID(self.ID, known.Address, self.Address)
 }
 
-// claimed responds to a server that claims this one's address as its former one.
-func (s *Server) claimed(_ context.Context, _ *call, other claim) (claim, error) {
+// handleClaim responds to a server that claims this one's address as its former one.
+func (s *Server) handleClaim(_ context.Context, _ *call, other claim) (claim, error) {
 	self := claim{s.Raft().ID(), s.config.RPC.Advertise.String()}
 	if other.ID == self.ID && other.Address != self.Address {
 		s.log.Error("refused a server that runs on a copy of this one's data directory", "id", self.ID, "server",

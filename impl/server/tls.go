@@ -16,7 +16,7 @@ import (
 	"tribune/impl/rpc"
 )
 
-// security returns the rules of the server port.
+// security returns the security settings of the server port.
 func (s *Server) security() rpc.Security {
 	security := rpc.Security{TLS: s.config.TLS, Enroll: s.enroll}
 	if s.config.AutoEncrypt {

@@ -34,7 +34,7 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 	if r.AsOf, err = session.Index(s.fsm.Store().Read()); err != nil {
 		return api.TxnResponse{}, err
 	}
-	if refused := s.refuseTxn(r.Ops); len(refused) > 0 {
+	if refused := s.validateTxn(r.Ops); len(refused) > 0 {
 		return api.TxnResponse{Errors: refused}, nil
 	}
 	_, response, err := s.commitAs(ctx, c, fsm.TxnType, &r)
@@ -45,36 +45,36 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 	if !ok {
 		return api.TxnResponse{}, fault.New(fault.Internal, "a transaction returned a %T", response)
 	}
-	if c.stored == nil { // else the state machine has filtered, with the rights of that moment
+	if c.stored == nil { // otherwise the state machine has filtered, with the rights at commit time
 		resp.Results = authz.Filter(c.rights, new(api.QueryMeta), resp.Results, authz.TxnResultVisible)
 	}
 	return resp, nil
 }
 
-// refuseTxn returns the errors of operations that the leader can detect before the replication.
-func (s *Server) refuseTxn(ops []api.TxnOp) []api.TxnError {
+// validateTxn returns the errors of operations that the leader can detect before it replicates them.
+func (s *Server) validateTxn(ops []api.TxnOp) []api.TxnError {
 	var refused []api.TxnError
 	sets := func(verb string) bool { return verb == api.TxnSet || verb == api.TxnCAS }
 	for i, op := range ops {
-		what := ""
+		reason := ""
 		switch {
 		case op.KV != nil && op.KV.Key == "" && op.KV.Verb != api.TxnDeleteTree && op.KV.Verb != api.TxnGetTree:
-			what = "Must provide key"
-		case op.KV != nil && op.KV.Verb == api.TxnLock && s.delays.active(op.KV.Key):
-			what = fmt.Sprintf("failed to lock key %q due to lock delay", op.KV.Key)
+			reason = "Must provide key"
+		case op.KV != nil && op.KV.Verb == api.TxnLock && s.lockDelays.active(op.KV.Key):
+			reason = fmt.Sprintf("failed to lock key %q due to lock delay", op.KV.Key)
 		case op.Node != nil && op.Node.Node.Node == "" && !op.Reads():
-			what = "Must provide node"
+			reason = "Must provide node"
 		case op.Node != nil && !op.Reads() && checkNodeID(op.Node.Node.ID) != nil:
-			what = checkNodeID(op.Node.Node.ID).Error()
+			reason = checkNodeID(op.Node.Node.ID).Error()
 		case op.Service != nil && op.Service.Service.Service == "" && sets(op.Service.Verb):
-			what = "Must provide service name (Service.Service) when adding a service"
+			reason = "Must provide service name (Service.Service) when adding a service"
 		case op.Service != nil && api.AnyAddress(op.Service.Service.Address) && sets(op.Service.Verb):
-			what = errAnyAddress
+			reason = errAnyAddress
 		case op.Check != nil && op.Check.Check.CheckID == "" && sets(op.Check.Verb):
-			what = errNoCheckID
+			reason = errNoCheckID
 		}
-		if what != "" {
-			refused = append(refused, api.TxnError{OpIndex: i, What: what})
+		if reason != "" {
+			refused = append(refused, api.TxnError{OpIndex: i, What: reason})
 		}
 	}
 	return refused

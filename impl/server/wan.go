@@ -60,7 +60,7 @@ func (s *Server) openWANPool(ctx context.Context, lanTags map[string]string) {
 	wan.Announce(lanTags, c.WAN.Bind, c.LAN.Advertise.Addr())
 }
 
-// startRouter starts to reach other datacenters. Both pools must be open.
+// startRouter starts the router to other datacenters. Both pools must be open.
 func (s *Server) startRouter() {
 	c := s.config
 	s.wan.router = wan.Start(wan.Config{

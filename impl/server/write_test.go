@@ -37,10 +37,10 @@ func TestInvalidWrites(t *testing.T) {
 		}
 		if _, err := w.at(1).KVGet(w.Context(), api.KVRequest{Key: "k",
 			QueryOptions: api.QueryOptions{Datacenter: "dc2"}}); err == nil || err.Error() != fault.TextNoPath {
-			w.Errorf("reading from another datacenter: %v", err)
+			w.Errorf("KVGet() in another datacenter = %v, want the error for no path", err)
 		}
 		if _, err := w.put(w.Context(), 1, "k", "0123456789"); err != nil {
-			w.Errorf("a value of the largest size: %v", err)
+			w.Errorf("put() with a value of the maximum size = %v, want success", err)
 		}
 	})
 }
@@ -51,9 +51,9 @@ func TestCheckAndSetOnAllServers(t *testing.T) {
 		index := w.mustPut(1, "key", "0")
 		var mu sync.Mutex
 		won := 0
-		var wait sync.WaitGroup
+		var wg sync.WaitGroup
 		for i := 1; i <= 3; i++ {
-			wait.Go(func() {
+			wg.Go(func() {
 				resp, err := w.at(i).KVApply(w.Context(), api.KVApplyRequest{Op: api.KVCAS,
 					Entry: api.DirEntry{Key: "key", Value: []byte{byte('0' + i)}, RaftIndex: api.RaftIndex{ModifyIndex: index}}})
 				if err != nil {
@@ -66,7 +66,7 @@ func TestCheckAndSetOnAllServers(t *testing.T) {
 				}
 			})
 		}
-		wait.Wait()
+		wg.Wait()
 		if won != 1 {
 			w.Errorf("%d of 3 writes succeeded, want 1", won)
 		}
@@ -82,7 +82,7 @@ func TestWriteOfIsolatedLeaderHasUnknownOutcome(t *testing.T) {
 		w.machine(old).Cut()
 		_, err := w.put(w.Context(), old, "key", "lost")
 		if fault.Of(err) != fault.Unknown {
-			w.Errorf("%v: %v", fault.Of(err), err)
+			w.Errorf("put() = %v: %v; want fault.Unknown", fault.Of(err), err)
 		}
 		time.Sleep(10 * time.Second) // two servers elect a leader
 		w.machine(old).Heal()
@@ -100,7 +100,7 @@ func TestForwardedWriteToLostLeader(t *testing.T) {
 		w.machine(leader).Cut()
 		start := time.Now()
 		if _, err := w.put(w.Context(), at, "key", "lost"); fault.Of(err) != fault.Unknown {
-			w.Errorf("%v: %v", fault.Of(err), err)
+			w.Errorf("put() = %v: %v; want fault.Unknown", fault.Of(err), err)
 		}
 		if took := time.Since(start); took > 20*time.Second {
 			w.Errorf("the write returned after %v, want at most 20s", took)
@@ -131,7 +131,7 @@ func TestRequestWithoutLeader(t *testing.T) {
 		start := time.Now()
 		_, err := w.put(w.Context(), 1, "key", "v")
 		if fault.Of(err) != fault.NoLeader || !strings.HasPrefix(err.Error(), "No cluster leader") {
-			w.Errorf("%v: %v", fault.Of(err), err)
+			w.Errorf("put() = %v: %v; want fault.NoLeader", fault.Of(err), err)
 		}
 		if took := time.Since(start); took < 5*time.Second || took > 7*time.Second {
 			w.Errorf("the request was held for %v, want 5s to 7s", took)
@@ -140,7 +140,7 @@ func TestRequestWithoutLeader(t *testing.T) {
 		defer cancel()
 		start = time.Now()
 		if _, err := w.put(ctx, 1, "key", "v"); err == nil || time.Since(start) > time.Second {
-			w.Errorf("a client that waits one second: %v after %v", err, time.Since(start))
+			w.Errorf("put() with a timeout of 1s = %v after %v, want an error within 1s", err, time.Since(start))
 		}
 	})
 }
@@ -170,7 +170,7 @@ func TestAcknowledgedWritesSurviveLeaders(t *testing.T) {
 			w.start(stopped)
 			if resp, err := w.at(at).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "key/",
 				QueryOptions: consistent()}); err != nil || len(resp.Keys) < acknowledged {
-				w.Fatalf("round %d: %d keys, %d were acknowledged; %v", round, len(resp.Keys), acknowledged, err)
+				w.Fatalf("round %d: KVKeys() = %d keys, %v; want at least %d", round, len(resp.Keys), err, acknowledged)
 			}
 			w.within(20*time.Second, "the server that stopped has caught up", func() bool {
 				resp, err := w.at(stopped).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "key/", QueryOptions: stale()})
@@ -178,14 +178,14 @@ func TestAcknowledgedWritesSurviveLeaders(t *testing.T) {
 			})
 		}
 		if acknowledged < 400 {
-			w.Errorf("only %d writes went through", acknowledged)
+			w.Errorf("%d writes were acknowledged, want at least 400", acknowledged)
 		}
-		w.equal(1, 2, 3)
+		w.waitForEqualStates(1, 2, 3)
 	})
 }
 
-// equal checks that servers have equal states.
-func (w *world) equal(servers ...int) {
+// waitForEqualStates waits until the servers have equal states.
+func (w *world) waitForEqualStates(servers ...int) {
 	w.Helper()
 	digests := map[string]string{}
 	w.within(10*time.Second, "equal state machines", func() bool {
@@ -218,7 +218,7 @@ func TestRestartOfAllServers(t *testing.T) {
 		}
 		time.Sleep(10 * time.Second)
 		if m := w.at(1).Members(); len(m) != 3 {
-			w.Errorf("server 1 sees %d members", len(m))
+			w.Errorf("server 1 sees %d members, want 3", len(m))
 		}
 	})
 }
@@ -235,16 +235,16 @@ func TestOldTombstonesAreRemovedOnEveryServer(t *testing.T) {
 		index := w.at(1).Raft().Status().Last
 		time.Sleep(14 * time.Minute)
 		if now := w.at(1).Raft().Status().Last; now != index {
-			w.Errorf("an idle cluster wrote %d entries", now-index)
+			w.Errorf("an idle cluster wrote %d entries, want 0", now-index)
 		}
 		time.Sleep(3 * time.Minute)
 		if now := w.at(1).Raft().Status().Last; now != index+1 {
-			w.Errorf("%d entries were written to reap once", now-index)
+			w.Errorf("reaping wrote %d entries, want 1", now-index)
 		}
-		w.equal(1, 2, 3)
+		w.waitForEqualStates(1, 2, 3)
 		time.Sleep(20 * time.Minute)
 		if now := w.at(1).Raft().Status().Last; now != index+1 {
-			w.Errorf("reaped again and again: %d entries", now-index)
+			w.Errorf("%d entries were written long after the reaping, want still 1", now-index)
 		}
 	})
 }
@@ -255,7 +255,7 @@ func TestErrorTextOfLeaderIsForwarded(t *testing.T) {
 		_, err := w.at(w.follower()).KVApply(w.Context(), api.KVApplyRequest{Op: "swap",
 			Entry: api.DirEntry{Key: strings.Repeat("k", 1000)}})
 		if fault.Of(err) != fault.Internal || err.Error() != `raft apply failed: kv: unknown operation "swap"` {
-			w.Errorf("%v: %v", fault.Of(err), err)
+			w.Errorf("KVApply(swap) = %v: %v; want the leader's error", fault.Of(err), err)
 		}
 	})
 }

@@ -24,7 +24,7 @@ func newStore(t rapid.TB) *store.Store {
 	return s
 }
 
-// model models sessions as a map with the index of the last change.
+// model holds the sessions in a map, with the index of the last change.
 type model struct {
 	sessions map[string]api.Session // by ID
 	index    uint64
@@ -72,7 +72,7 @@ func TestSessionsEqualModel(t *testing.T) {
 				})
 				want, exists := m.sessions[id]
 				if exists != (ended != nil) || exists && cmp.Diff(want, *ended) != "" {
-					t.Fatalf("ended %+v, want %+v", ended, want)
+					t.Fatalf("End() = %+v, want %+v", ended, want)
 				}
 				if exists {
 					delete(m.sessions, id)
@@ -101,10 +101,10 @@ func TestSessionsEqualModel(t *testing.T) {
 				} {
 					at, got, err := session.Read(s.Read(), nil, c.r)
 					if err != nil || at != m.index {
-						t.Fatalf("%+v: index %d, %v, want %d", c.r, at, err, m.index)
+						t.Fatalf("Read(%+v) = index %d, %v; want %d", c.r, at, err, m.index)
 					}
 					if d := cmp.Diff(m.of(c.chosen), got, cmpopts.EquateEmpty()); d != "" {
-						t.Fatalf("%+v: (-want +got)\n%s", c.r, d)
+						t.Fatalf("Read(%+v) (-want +got)\n%s", c.r, d)
 					}
 				}
 			},
@@ -114,8 +114,8 @@ func TestSessionsEqualModel(t *testing.T) {
 
 func TestWatchWakesAtNextChange(t *testing.T) {
 	for what, change := range map[string]func(tx *store.Txn) error{
-		"one more": func(tx *store.Txn) error { return session.Create(tx, 2, api.Session{ID: "b", Node: "n"}) },
-		"one less": func(tx *store.Txn) error { _, err := session.End(tx, 2, "a"); return err },
+		"create": func(tx *store.Txn) error { return session.Create(tx, 2, api.Session{ID: "b", Node: "n"}) },
+		"end":    func(tx *store.Txn) error { _, err := session.End(tx, 2, "a"); return err },
 	} {
 		s := newStore(t)
 		tx := s.Write()

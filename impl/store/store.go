@@ -119,7 +119,7 @@ func (s *Store) Watched() int { return int(s.watched.Load()) }
 // Txn is a transaction: a consistent view, with the writer's own changes.
 type Txn struct {
 	tx        *memdb.Txn
-	committed bool // without changes of its own
+	committed bool // a read transaction, which sees only committed data
 }
 
 // Commit makes all changes visible at once and wakes their watchers.
@@ -204,8 +204,8 @@ func (t *Txn) DropIndex(table string) error {
 
 // SetIndex records that a table changed at a raft index; the recorded index never decreases.
 func (t *Txn) SetIndex(table string, index uint64) error {
-	now, err := t.Index(table)
-	if err != nil || now >= index {
+	current, err := t.Index(table)
+	if err != nil || current >= index {
 		return err
 	}
 	if err := t.tx.Insert(indexTable, &tableIndex{Table: table, Index: index}); err != nil {
@@ -214,8 +214,8 @@ func (t *Txn) SetIndex(table string, index uint64) error {
 	return nil
 }
 
-// Derive returns the result of compute, which may read only data whose changes move the named index.
-// Until the index moves, all readers of committed states share one result and must not change it.
+// Derive returns the result of compute, which may read only data whose changes advance the named index.
+// Until the index advances, all readers of committed states share one result and must not change it.
 func Derive[Result any](t *Txn, name string, compute func() (Result, error)) (Result, error) {
 	_, found, err := t.First(indexTable, "id", name)
 	if err != nil {

@@ -88,12 +88,12 @@ func (q query) match(r row) bool {
 func runQuery(t *rapid.T, tx *store.Txn, q query) ([]row, <-chan struct{}) {
 	found := []row(nil)
 	if q.index == "id" {
-		changed, one, err := tx.First(q.table, "id", q.arg)
+		changed, r, err := tx.First(q.table, "id", q.arg)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if one != nil {
-			found = append(found, *one.(*row))
+		if r != nil {
+			found = append(found, *r.(*row))
 		}
 		return found, changed
 	}
@@ -101,14 +101,14 @@ func runQuery(t *rapid.T, tx *store.Txn, q query) ([]row, <-chan struct{}) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for one := all.Next(); one != nil; one = all.Next() {
-		found = append(found, *one.(*row))
+	for r := all.Next(); r != nil; r = all.Next() {
+		found = append(found, *r.(*row))
 	}
 	return found, all.WatchCh()
 }
 
-// same reports the differences between a transaction's view and the reference.
-func same(t *rapid.T, tx *store.Txn, want reference) {
+// checkEqual reports the differences between a transaction's view and the reference.
+func checkEqual(t *rapid.T, tx *store.Txn, want reference) {
 	t.Helper()
 	for _, name := range tables {
 		queries := []query{{name, "id_prefix", ""}, {name, "id_prefix", "a"}, {name, "id_prefix", "ab"}}
@@ -120,15 +120,15 @@ func same(t *rapid.T, tx *store.Txn, want reference) {
 		}
 		for _, q := range queries {
 			if got, _ := runQuery(t, tx, q); !slices.Equal(got, want.find(name, q.match)) {
-				t.Fatalf("%v: the store has %v, the reference %v", q, got, want.find(name, q.match))
+				t.Fatalf("query %v = %v, want %v", q, got, want.find(name, q.match))
 			}
 		}
 		if got, err := tx.Index(name); err != nil || got != want.index[name] {
-			t.Fatalf("index of %s: %d, %v; the reference says %d", name, got, err, want.index[name])
+			t.Fatalf("Index(%s) = %d, %v; want %d", name, got, err, want.index[name])
 		}
 	}
 	if got, err := tx.Index(tables...); err != nil || got != max(want.index["left"], want.index["right"]) {
-		t.Fatalf("index of both: %d, %v; the reference says %v", got, err, want.index)
+		t.Fatalf("Index(left, right) = %d, %v; want the maximum of %v", got, err, want.index)
 	}
 }
 
@@ -154,16 +154,16 @@ func change(t *rapid.T, tx *store.Txn, to reference, index uint64) {
 			to.wrote[name] = index
 		}
 		if err := tx.Delete(name, &row{Key: key, Group: old.Group}); exists != (err == nil) {
-			t.Fatalf("deleting %s, which is there %t: %v", key, exists, err)
+			t.Fatalf("Delete(%s) = %v, want success: %t", key, err, exists)
 		}
 		delete(to.rows[name], key)
 	case "prefix":
 		q := query{name, "id_prefix", key}
-		any, err := tx.DeletePrefix(name, key)
-		if err != nil || any != (len(to.find(name, q.match)) > 0) {
-			t.Fatalf("deleting the prefix %s of %v: %t, %v", key, to.rows[name], any, err)
+		deleted, err := tx.DeletePrefix(name, key)
+		if err != nil || deleted != (len(to.find(name, q.match)) > 0) {
+			t.Fatalf("DeletePrefix(%s) of %v = %t, %v; want whether a row matched", key, to.rows[name], deleted, err)
 		}
-		if any {
+		if deleted {
 			to.wrote[name] = index
 		}
 		maps.DeleteFunc(to.rows[name], func(_ string, r row) bool { return q.match(r) })
@@ -207,11 +207,11 @@ type machine struct {
 	index   uint64
 }
 
-// settle checks every watch against the changes of one step. A watch on an existing row is exact:
+// checkWatches checks every watch against the changes of one step. A watch on an existing row is exact:
 // its channel closes when the row is written or removed, and at no other time. Watches on a range
 // or an absent row miss no change, and ignore changes of other tables.
-func (m *machine) settle(t *rapid.T, before reference) {
-	left := m.watches[:0]
+func (m *machine) checkWatches(t *rapid.T, before reference) {
+	pending := m.watches[:0]
 	for _, w := range m.watches {
 		response := m.now.find(w.table, w.match)
 		changed := !slices.Equal(w.response, response)
@@ -223,10 +223,10 @@ func (m *machine) settle(t *rapid.T, before reference) {
 		case fired && (exact || quiet) && !changed:
 			t.Fatalf("notified of a change of %v, which is still %v", w.query, response)
 		case !fired:
-			left = append(left, w)
+			pending = append(pending, w)
 		}
 	}
-	m.watches = left
+	m.watches = pending
 }
 
 // write runs a transaction to its commit or its abort.
@@ -239,16 +239,16 @@ func (m *machine) write(t *rapid.T) {
 		m.index++ // every insert writes a new value
 		change(t, tx, after, m.index)
 	}
-	same(t, tx, after)
-	same(t, m.store.Read(), before)
-	m.settle(t, before)
+	checkEqual(t, tx, after)
+	checkEqual(t, m.store.Read(), before)
+	m.checkWatches(t, before)
 	if rapid.Bool().Draw(t, "commit") {
 		tx.Commit()
 		m.now = after
 	} else {
 		tx.Abort()
 	}
-	m.settle(t, before)
+	m.checkWatches(t, before)
 }
 
 func (m *machine) read(*rapid.T) {
@@ -283,11 +283,11 @@ func (m *machine) restore(t *rapid.T) {
 	if !errors.Is(err, broken) {
 		t.Fatalf("Restore() = %v, want the error of fill", err)
 	}
-	if told := (watch{changed: abandoned}).fired(); told != (broken == nil) {
-		t.Fatalf("restore returned %v, watchers notified: %t", broken, told)
+	if notified := (watch{changed: abandoned}).fired(); notified != (broken == nil) {
+		t.Fatalf("Restore() = %v, watchers notified: %t; want a notification only after success", broken, notified)
 	}
 	if (watch{changed: m.store.Abandoned()}).fired() {
-		t.Fatal("the state is abandoned that was just restored")
+		t.Fatal("Abandoned() is closed for the current state, want it open")
 	}
 	if broken == nil {
 		m.now, m.watches = after, nil // the watches are abandoned
@@ -301,9 +301,9 @@ func TestStoreEqualsReference(t *testing.T) {
 			"write": m.write, "write again": m.write, "read": m.read, "watch": m.watch, "watch another": m.watch,
 			"restore": m.restore,
 			"": func(t *rapid.T) {
-				same(t, m.store.Read(), m.now)
+				checkEqual(t, m.store.Read(), m.now)
 				for _, v := range m.views {
-					same(t, v.tx, v.want)
+					checkEqual(t, v.tx, v.want)
 				}
 			},
 		})
@@ -311,9 +311,9 @@ func TestStoreEqualsReference(t *testing.T) {
 }
 
 func TestTransactionsAreAtomic(t *testing.T) {
-	const writers, each = 4, 50
+	const writers, writesEach = 4, 50
 	s := newStore(t)
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	written := func(tx *store.Txn) (sum uint64) {
 		for _, name := range tables {
 			if _, r, err := tx.First(name, "id", "a"); err != nil {
@@ -325,8 +325,8 @@ func TestTransactionsAreAtomic(t *testing.T) {
 		return sum
 	}
 	for range writers {
-		wait.Go(func() {
-			for range each {
+		wg.Go(func() {
+			for range writesEach {
 				tx := s.Write()
 				next := written(tx)/2 + 1
 				for _, name := range tables {
@@ -337,20 +337,21 @@ func TestTransactionsAreAtomic(t *testing.T) {
 				tx.Commit()
 			}
 		})
-		wait.Go(func() {
-			for last := uint64(0); last < 2*writers*each; {
+		wg.Go(func() {
+			for last := uint64(0); last < 2*writers*writesEach; {
 				tx := s.Read()
 				sum := written(tx)
 				index, err := tx.Index(tables...)
 				if err != nil || sum != 2*index || sum < last {
-					t.Errorf("the rows say %d, the index %d (%v), and before it was %d", sum, index, err, last)
+					t.Errorf("sum of the rows = %d at index %d (%v); want twice the index, and at least %d",
+						sum, index, err, last)
 					return
 				}
 				last = sum
 			}
 		})
 	}
-	wait.Wait()
+	wg.Wait()
 }
 
 func TestInvalidSchema(t *testing.T) {
@@ -363,7 +364,7 @@ func TestInvalidSchema(t *testing.T) {
 		{[]*memdb.TableSchema{{Name: "bare"}}, "store: "},
 	} {
 		if _, err := store.New(c.tables...); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%v, want %s", err, c.want)
+			t.Errorf("New() = %v, want %s", err, c.want)
 		}
 	}
 }
@@ -451,7 +452,7 @@ func TestDerive(t *testing.T) {
 	tx.Commit()
 	failure := errors.New("no result")
 	if _, err := store.Derive(s.Read(), "left", func() (int, error) { return 0, failure }); !errors.Is(err, failure) {
-		t.Errorf("%v, want %v", err, failure)
+		t.Errorf("Derive() = %v, want %v", err, failure)
 	}
 	expect("read after an error", derive(s.Read()), 4, 1)
 }

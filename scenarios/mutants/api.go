@@ -18,7 +18,7 @@ func apiMutants() []Mutant {
 		{
 			"only-keys-consistent", "consistent reads", "api-deposed-leader.yaml",
 			"the leader confirms its leadership only for consistent reads of the KV store",
-			"server/read.go", "(old || opts.RequireConsistent)", "(old || opts.RequireConsistent && c.Name == api.MethodKVGet)",
+			"server/read.go", "(tooOld || opts.RequireConsistent)", "(tooOld || opts.RequireConsistent && c.Name == api.MethodKVGet)",
 		},
 		{
 			"snapshot-forgets-behavior", "snapshots", "api-model.yaml",

@@ -29,7 +29,7 @@ func forgetfulLeader() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "forgetful-leader",
 			Why:  "services, sessions and locks of live nodes are lost",
-			File: "tribune/impl/leader/census.go",
+			File: "tribune/impl/leader/member_history.go",
 			Old:  "	if c.seen[name] {\n",
 			New:  "	if !c.seen[name] || c.seen[name] {\n",
 		}},

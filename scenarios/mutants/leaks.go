@@ -13,13 +13,13 @@ func leakedWatch() Mutant {
 			Name: "leaked-watch",
 			Why:  "the watched data may never change again",
 			File: "tribune/impl/server/read.go",
-			Old:  "		if s.awaitChange(wait, c, ws) != nil {\n",
+			Old:  "		if s.awaitChange(waitCtx, c, ws) != nil {\n",
 			New: `		woken, over := make(chan error, 1), error(nil)
 		go func() { woken <- s.fsm.Store().Wait(context.Background(), ws) }()
 		select {
 		case over = <-woken:
-		case <-wait.Done():
-			over = wait.Err()
+		case <-waitCtx.Done():
+			over = waitCtx.Err()
 		}
 		if over != nil {
 `,

@@ -60,7 +60,7 @@ func unsyncedSnapshot() Mutant {
 			Name: "unsynced-snapshot",
 			Why:  "after a power failure both the snapshot and its entries are missing",
 			File: "tribune/impl/consensus/snapshots.go",
-			Old:  "	if err := k.file.Sync(); err != nil {\n		return err\n	}\n",
+			Old:  "	if err := sink.file.Sync(); err != nil {\n		return err\n	}\n",
 			New:  "",
 		}},
 	}

@@ -87,8 +87,8 @@ func stalledLeader() Mutant {
 			Name: "stalled-leader",
 			Why:  "no other server can lead until it is restarted",
 			File: "tribune/impl/server/disk.go",
-			Old:  "		if s.Raft().Status().Last > before {\n",
-			New:  "		if s.Raft().Status().Last >= before {\n",
+			Old:  "		if s.Raft().Status().Last > lastIndex {\n",
+			New:  "		if s.Raft().Status().Last >= lastIndex {\n",
 		}},
 	}
 }
@@ -181,7 +181,7 @@ func unheardSnapshot() Mutant {
 			Name: "unheard-snapshot",
 			Why:  "the server gets no entries until the leader has a newer snapshot",
 			File: "tribune/impl/consensus/transport.go",
-			Old:  "				rpc.RespChan = t.content(rpc.RespChan)\n",
+			Old:  "				rpc.RespChan = t.confirmCovered(rpc.RespChan)\n",
 			New:  "",
 		}},
 	}

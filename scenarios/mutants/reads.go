@@ -14,8 +14,8 @@ func staleConsistentRead() Mutant {
 			Name: "stale-consistent-read",
 			Why:  "an isolated leader returns stale data",
 			File: "tribune/impl/server/read.go",
-			Old:  "case ended != nil && (old || opts.RequireConsistent):",
-			New:  "case ended == nil && (old || opts.RequireConsistent):",
+			Old:  "case ended != nil && (tooOld || opts.RequireConsistent):",
+			New:  "case ended == nil && (tooOld || opts.RequireConsistent):",
 		}},
 	}
 }
@@ -32,7 +32,7 @@ func serveBeforeBarrier() Mutant {
 			Name: "serve-before-barrier",
 			Why:  "a read misses a write acknowledged by the previous leader",
 			File: "tribune/impl/server/leadership.go",
-			Old:  "		err := s.watched(func() error { return s.Raft().Barrier(barrier) })\n",
+			Old:  "		err := s.withStallWatch(func() error { return s.Raft().Barrier(barrier) })\n",
 			New:  "		err := barrier.Err()\n",
 		}},
 	}
@@ -184,9 +184,9 @@ func missedFlip() Mutant {
 			Name: "missed-flip",
 			Why:  "a healthy instance is not used",
 			File: "tribune/impl/catalog/register.go",
-			Old:  "	return move(tx, index, of(services, c.ServiceName))\n",
+			Old:  "	return bumpIndexes(tx, index, indexName(services, c.ServiceName))\n",
 			New: "	if c.Status == api.HealthPassing {\n		return nil\n	}\n" +
-				"	return move(tx, index, of(services, c.ServiceName))\n",
+				"	return bumpIndexes(tx, index, indexName(services, c.ServiceName))\n",
 		}},
 	}
 }
@@ -221,8 +221,8 @@ func queryIncludesCritical() Mutant {
 			Name: "query-includes-critical",
 			Why:  "clients use a service that is down",
 			File: "tribune/impl/query/choose.go",
-			Old:  "		bad := c.Status == api.HealthCritical || ",
-			New:  "		bad := ",
+			Old:  "		unhealthy := c.Status == api.HealthCritical || ",
+			New:  "		unhealthy := ",
 		}},
 	}
 }

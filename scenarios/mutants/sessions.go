@@ -13,8 +13,8 @@ func ignoredLockDelay() Mutant {
 			Name: "ignored-lock-delay",
 			Why:  "a holder that does not know of its session's end writes concurrently with the next one",
 			File: "tribune/impl/server/kv.go",
-			Old:  "if s.delays.active(r.Entry.Key) {",
-			New:  "if r.Entry.Key == \"\" && s.delays.active(r.Entry.Key) {",
+			Old:  "if s.lockDelays.active(r.Entry.Key) {",
+			New:  "if r.Entry.Key == \"\" && s.lockDelays.active(r.Entry.Key) {",
 		}},
 	}
 }
@@ -36,9 +36,9 @@ func expiredWithoutDelay() Mutant {
 			Name: "expired-without-delay",
 			Why:  "a holder that cannot renew its session writes concurrently with the next one",
 			File: "tribune/impl/fsm/session.go",
-			Old:  "		err = f.end(tx, index, r.Session.ID)\n",
-			New: "		err = f.end(tx, index, r.Session.ID)\n		for i := range f.lost {\n			if r.Session.Name == \"expired\" {\n" +
-				"				f.lost[i].delay = 0\n			}\n		}\n",
+			Old:  "		err = f.endSession(tx, index, r.Session.ID)\n",
+			New: "		err = f.endSession(tx, index, r.Session.ID)\n		for i := range f.delayChanges {\n			if r.Session.Name == \"expired\" {\n" +
+				"				f.delayChanges[i].delay = 0\n			}\n		}\n",
 		}},
 	}
 }
@@ -54,7 +54,7 @@ func lockDelayForgotten() Mutant {
 			Name: "lock-delay-forgotten",
 			Why:  "as leader it grants a lock before the last holder knows of its session's end",
 			File: "tribune/impl/fsm/snapshot.go",
-			Old:  "	for _, lost := range s.KV.Freed {\n		f.freed(lost.Key, lost.Delay)\n	}\n",
+			Old:  "	for _, lost := range s.KV.Freed {\n		f.setLockDelay(lost.Key, lost.Delay)\n	}\n",
 			New:  "",
 		}},
 	}
@@ -111,8 +111,8 @@ func sessionOutlivesCheck() Mutant {
 			Name: "session-outlives-check",
 			Why:  "a holder keeps the lock though its service is down",
 			File: "tribune/impl/fsm/session.go",
-			Old:  "if catalog.Support(tx, node, needed(s)) == nil {",
-			New:  "if catalog.Support(tx, node, nil) == nil {",
+			Old:  "if catalog.CheckRequirements(tx, node, requiredChecks(s)) == nil {",
+			New:  "if catalog.CheckRequirements(tx, node, nil) == nil {",
 		}},
 	}
 }

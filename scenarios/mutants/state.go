@@ -31,8 +31,8 @@ func twoNames() Mutant {
 			Name: "two-names",
 			Why:  "clients use a node that does not exist any more",
 			File: "tribune/impl/catalog/register.go",
-			Old:  "	if before != nil { // the node has a new name\n		n.CreateIndex = before.CreateIndex\n",
-			New:  "	if before != nil && before.Node == \"\" {\n		n.CreateIndex = before.CreateIndex\n",
+			Old:  "	if renamed != nil { // the node has a new name\n		n.CreateIndex = renamed.CreateIndex\n",
+			New:  "	if renamed != nil && renamed.Node == \"\" {\n		n.CreateIndex = renamed.CreateIndex\n",
 		}},
 	}
 }
@@ -65,8 +65,8 @@ func txnHalfway() Mutant {
 			Name: "txn-halfway",
 			Why:  "money leaves one account and never reaches the other",
 			File: "tribune/impl/fsm/txn.go",
-			Old:  "		f.lost = nil\n		return a\n",
-			New:  "		f.commit(tx)\n		return a\n",
+			Old:  "		f.delayChanges = nil\n		return resp\n",
+			New:  "		f.commit(tx)\n		return resp\n",
 		}},
 	}
 }
