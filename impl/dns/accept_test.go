@@ -34,7 +34,7 @@ func TestAcceptErrorsAreRetriedWithPause(t *testing.T) {
 			}
 		}
 		if full.tried < 2 || full.tried > 100 {
-			t.Errorf("tried %d times in a second", full.tried)
+			t.Errorf("Accept was called %d times in a second, want 2 to 100", full.tried)
 		}
 	})
 }

@@ -25,36 +25,35 @@ type reply struct {
 // entry is a part of the answer with its additional records. Additional records of earlier entries
 // are not repeated.
 type entry struct {
-	answer, more []dns.RR
+	answer, extra []dns.RR
 }
 
-// location says where an instance is: an address, which may have a name, or a name alone that
-// another resolver may know.
+// location is where an instance is reached: an IP address, which may have a name, or only a host name to resolve.
 type location struct {
 	name string
 	ip   netip.Addr
 }
 
-// answer answers with instances, in their order.
-func (r *request) answer(found []api.CheckServiceNode, ttl time.Duration) reply {
+// answer returns the records for instances, in the given order.
+func (r *request) answer(instances []api.CheckServiceNode, ttl time.Duration) reply {
 	if r.q.Qtype == dns.TypeSRV {
-		return reply{entries: r.servers(found, ttl)}
+		return reply{entries: r.srvRecords(instances, ttl)}
 	}
-	return reply{entries: r.addresses(found, ttl)}
+	return reply{entries: r.addresses(instances, ttl)}
 }
 
-// servers returns SRV records for instances, each with the addresses of its target and the metadata
+// srvRecords returns SRV records for instances, each with the addresses of its target and the metadata
 // of its node.
-func (r *request) servers(found []api.CheckServiceNode, ttl time.Duration) []entry {
+func (r *request) srvRecords(instances []api.CheckServiceNode, ttl time.Duration) []entry {
 	type target struct {
 		name string
 		port int
 	}
-	listed := make(map[target]bool, len(found))
-	seen := make(map[string]bool, len(found)) // names with additional records
-	described := map[string]bool{}            // nodes with their metadata
-	entries := make([]entry, 0, len(found))
-	for _, n := range found {
+	listed := make(map[target]bool, len(instances))
+	seen := make(map[string]bool, len(instances)) // names with additional records
+	described := map[string]bool{}                // nodes with their metadata
+	entries := make([]entry, 0, len(instances))
+	for _, n := range instances {
 		p := r.namedLocation(n)
 		t := target{p.name, n.Service.Port}
 		if p.name == "" || listed[t] {
@@ -68,15 +67,15 @@ func (r *request) servers(found []api.CheckServiceNode, ttl time.Duration) []ent
 		if !seen[p.name] {
 			seen[p.name] = true
 			if p.ip.IsValid() {
-				e.more = append(e.more, addressRecord(p.name, dns.TypeANY, p.ip, ttl))
+				e.extra = append(e.extra, addressRecord(p.name, dns.TypeANY, p.ip, ttl))
 			} else {
-				e.more = append(e.more, r.resolve(p.name, ttl)...)
+				e.extra = append(e.extra, r.resolve(p.name, ttl)...)
 			}
 		}
 		if r.NodeMetaTXT && len(n.Node.Meta) > 0 && !described[n.Node.Node] {
 			described[n.Node.Node] = true
 			if name, ok := r.canonical(n.Node.Node, "node"); ok {
-				e.more = append(e.more, metadata(name, n.Node.Meta, ttl)...)
+				e.extra = append(e.extra, metadata(name, n.Node.Meta, ttl)...)
 			}
 		}
 		entries = append(entries, e)
@@ -87,16 +86,16 @@ func (r *request) servers(found []api.CheckServiceNode, ttl time.Duration) []ent
 // addresses returns address records for instances, or a CNAME record if all of them have a host
 // name as address. A CNAME record must be the only record, so addresses of the other family also
 // exclude it.
-func (r *request) addresses(found []api.CheckServiceNode, ttl time.Duration) []entry {
-	listed := make(map[netip.Addr]bool, len(found))
-	var hostLocation string
-	var addressed bool // some have an address of either family
-	entries := make([]entry, 0, len(found))
-	for _, n := range found {
+func (r *request) addresses(instances []api.CheckServiceNode, ttl time.Duration) []entry {
+	listed := make(map[netip.Addr]bool, len(instances))
+	var hostName string
+	var addressed bool // an instance has an IP address of either family
+	entries := make([]entry, 0, len(instances))
+	for _, n := range instances {
 		p, _ := r.location(n, r.q.Qtype)
 		addressed = addressed || r.hasAddress(n, dns.TypeA) || r.hasAddress(n, dns.TypeAAAA)
-		if p.name != "" && !p.ip.IsValid() && hostLocation == "" {
-			hostLocation = p.name
+		if p.name != "" && !p.ip.IsValid() && hostName == "" {
+			hostName = p.name
 		}
 		if rr := addressRecord(r.q.Name, r.q.Qtype, p.ip, ttl); rr != nil && !listed[p.ip] {
 			listed[p.ip] = true
@@ -106,8 +105,8 @@ func (r *request) addresses(found []api.CheckServiceNode, ttl time.Duration) []e
 			break
 		}
 	}
-	if !addressed && hostLocation != "" {
-		entries = []entry{r.alias(hostLocation, ttl)}
+	if !addressed && hostName != "" {
+		entries = []entry{r.alias(hostName, ttl)}
 	}
 	return entries
 }
@@ -119,7 +118,7 @@ func (r *request) alias(name string, ttl time.Duration) entry {
 	return entry{answer: append([]dns.RR{cname}, r.resolve(name, ttl)...)}
 }
 
-// namedLocation returns the location of an instance for an SRV record, where an address has a name, too.
+// namedLocation returns the location of an instance for an SRV record, whose target must be a name.
 func (r *request) namedLocation(n api.CheckServiceNode) location {
 	p, ofNode := r.location(n, dns.TypeSRV)
 	if !p.ip.IsValid() {
@@ -140,17 +139,19 @@ func (r *request) hasAddress(n api.CheckServiceNode, qtype uint16) bool {
 // location returns an instance's own address, or else that of its node: an IP address without a name, a
 // host name, or neither. The type of the question selects between IPv4 and IPv6.
 func (r *request) location(n api.CheckServiceNode, qtype uint16) (p location, ofNode bool) {
-	own := r.pick(qtype, n.Service.Address, func(name string) string { return n.Service.TaggedAddresses[name].Address })
-	of := r.nodeAddress(qtype, n.Node)
-	nodeIP, isIP := parseIP(of)
-	if ip, ok := parseIP(own); ok {
+	serviceAddr := r.pick(qtype, n.Service.Address,
+		func(name string) string { return n.Service.TaggedAddresses[name].Address })
+	nodeAddr := r.nodeAddress(qtype, n.Node)
+	nodeIP, isIP := parseIP(nodeAddr)
+	if ip, ok := parseIP(serviceAddr); ok {
 		return location{ip: ip}, false
 	}
-	if own != "" && !(isIP && dns.CanonicalName(own) == r.name) { // a service with its own name as address is on its node
-		return hostLocation(own), false
+	// A service whose address is its own name is on its node.
+	if serviceAddr != "" && !(isIP && dns.CanonicalName(serviceAddr) == r.name) {
+		return hostLocation(serviceAddr), false
 	}
 	if !isIP {
-		return hostLocation(of), true
+		return hostLocation(nodeAddr), true
 	}
 	return location{ip: nodeIP}, true
 }
@@ -176,7 +177,7 @@ func parseIP(text string) (netip.Addr, bool) {
 	return ip.Unmap().WithZone(""), err == nil
 }
 
-// addressName returns the name that spells an address.
+// addressName returns the HEX.addr name of an address.
 func (r *request) addressName(ip netip.Addr) string {
 	return hex.EncodeToString(ip.AsSlice()) + ".addr." + r.datacenter + "." + r.domain
 }
@@ -214,7 +215,7 @@ func (r *request) answerNode(n api.Node) reply {
 			a.entries = append(a.entries, entry{answer: []dns.RR{rr}})
 		}
 	case r.NodeMetaTXT && len(a.entries) > 0:
-		a.entries[0].more = meta
+		a.entries[0].extra = meta
 	}
 	return a
 }
@@ -244,7 +245,7 @@ func weight(n api.CheckServiceNode) uint16 {
 	return uint16(min(max(w, 0), 1<<16-1))
 }
 
-// verbatim is the prefix of metadata keys that are left out of the answer: it has only their values.
+// verbatim is the prefix of metadata keys that are omitted from the record, which then holds only the value.
 const verbatim = "rfc1035-"
 
 // metadata returns a TXT record for each key, as "KEY=VALUE" in the form of RFC 1464, where "`"

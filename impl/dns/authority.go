@@ -11,7 +11,7 @@ import (
 // maxNameServers is the number of servers listed as name servers.
 const maxNameServers = 3
 
-// soa returns the SOA record of the domain in the question. Its TTL and its last number both limit
+// soa returns the SOA record of the domain in the question. Its TTL and its MINIMUM field both limit
 // the caching of negative answers (RFC 2308, 3).
 func (r *request) soa() dns.RR {
 	s := r.SOA
@@ -46,7 +46,7 @@ func (r *request) apex() (reply, error) {
 	a := reply{}
 	for _, s := range servers {
 		a.authority = append(a.authority, s.answer...)
-		soa.more = append(soa.more, s.more...)
+		soa.extra = append(soa.extra, s.extra...)
 	}
 	a.entries = []entry{soa}
 	return a, nil
@@ -66,7 +66,7 @@ func (r *request) nameServers() ([]entry, error) {
 		}
 		e := entry{answer: []dns.RR{&dns.NS{Hdr: header(r.domain, dns.TypeNS, r.NodeTTL), Ns: name}}}
 		if ip, ok := parseIP(n.Node.Address); ok {
-			e.more = []dns.RR{addressRecord(name, dns.TypeANY, ip, r.NodeTTL)}
+			e.extra = []dns.RR{addressRecord(name, dns.TypeANY, ip, r.NodeTTL)}
 		}
 		entries = append(entries, e)
 	}

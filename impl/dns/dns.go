@@ -7,7 +7,7 @@
 //	[TAG.]NAME.service.DC.DOMAIN        healthy instances of a service
 //	_NAME._TAG[.service].DC.DOMAIN      the same (RFC 2782); _tcp is any tag
 //	NAME.node.DC.DOMAIN                 a node
-//	HEX.addr.DC.DOMAIN                  the address spelled by HEX
+//	HEX.addr.DC.DOMAIN                  the address encoded by HEX
 //	NAME.query.DC.DOMAIN                the result of a prepared query
 //	_NAME._tcp.query.DC.DOMAIN          the same
 //	DOMAIN                              SOA and NS: the servers
@@ -32,7 +32,7 @@ import (
 	"tribune/impl/metrics"
 )
 
-// Catalog has the nodes and services.
+// Catalog provides the nodes and services.
 type Catalog interface {
 	HealthOfService(context.Context, api.CatalogRequest) (api.List[api.CheckServiceNode], error)
 	NodeServices(context.Context, api.CatalogRequest) (api.NodeServicesResponse, error)
@@ -48,7 +48,7 @@ type Execute func(ctx context.Context, name string, client netip.Addr, o api.Que
 // Executed is the result of a prepared query.
 type Executed struct {
 	Instances  []api.CheckServiceNode // best first
-	Datacenter string                 // of the instances; empty: the one that was asked
+	Datacenter string                 // of the instances; empty: the datacenter of the query
 	TTL        time.Duration          // set by the query; negative: none
 	api.QueryMeta
 }

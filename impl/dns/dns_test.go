@@ -72,22 +72,22 @@ type answer struct {
 	Answer, Authority, Extra string
 }
 
-func of(m *miekg.Msg) answer {
+func answerOf(m *miekg.Msg) answer {
 	return answer{miekg.RcodeToString[m.Rcode], text(m.Answer), text(m.Ns), text(m.Extra)}
 }
 
-// form is a question with its expected answer.
-type form struct {
+// testCase is a question with its expected answer.
+type testCase struct {
 	name  string
 	qtype uint16
 	want  answer
 }
 
-const ok, none = "NOERROR", "NXDOMAIN"
+const ok, nxdomain = "NOERROR", "NXDOMAIN"
 
-// answered asks questions about the sample catalog.
-func answered(t *testing.T, forms []form) {
-	for _, c := range forms {
+// checkAnswers sends the questions to a server with the sample catalog, and compares the answers.
+func checkAnswers(t *testing.T, cases []testCase) {
+	for _, c := range cases {
 		t.Run(c.name+" "+miekg.TypeToString[c.qtype], func(t *testing.T) {
 			inWorld(t, sampleCatalog(), func(d *dns.Config) {
 				d.Settings.NodeTTL = 7 * time.Second
@@ -96,7 +96,7 @@ func answered(t *testing.T, forms []form) {
 				d.Execute = execute
 			}, func(w *world) {
 				m, _ := w.exchange(query(c.name, c.qtype).SetEdns0(4096, false), false)
-				if diff := cmp.Diff(c.want, of(m)); diff != "" {
+				if diff := cmp.Diff(c.want, answerOf(m)); diff != "" {
 					t.Errorf("response for %s (-want +got):\n%s", c.name, diff)
 				}
 			})
@@ -108,7 +108,7 @@ func TestServiceNames(t *testing.T) {
 	web := func(name string) string {
 		return name + " 0 A 10.0.0.1\n" + name + " 0 A 10.1.0.2"
 	}
-	answered(t, []form{
+	checkAnswers(t, []testCase{
 		{"web.service.consul", miekg.TypeA, answer{ok, web("web.service.consul."), "", ""}},
 		{"WEB.Service.dc1.CONSUL", miekg.TypeA, answer{ok, web("WEB.Service.dc1.CONSUL."), "", ""}},
 		{"web.service.DC1.dc.consul", miekg.TypeA, answer{ok, web("web.service.DC1.dc.consul."), "", ""}},
@@ -118,17 +118,17 @@ func TestServiceNames(t *testing.T) {
 		{"blue.web.service.consul", miekg.TypeSRV,
 			answer{ok, blueSRV, "", "0a010002.addr.dc1.consul. 0 A 10.1.0.2\nn1.node.dc1.consul. 0 A 10.0.0.1" + n1Meta}},
 		{"v1.2.web.service.consul", miekg.TypeA, answer{ok, "v1.2.web.service.consul. 0 A 10.0.0.1", "", ""}},
-		{"fast.blue.web.service.consul", miekg.TypeA, answer{none, "", soa, ""}},
+		{"fast.blue.web.service.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
 		{"odd.service.consul", miekg.TypeSRV, answer{ok, "odd.service.consul. 0 SRV 1 3 7 0a000005.addr.dc1.consul.",
 			"", "0a000005.addr.dc1.consul. 0 A 10.0.0.5"}},
 		{"_web._fast.service.consul", miekg.TypeA, answer{ok, "_web._fast.service.consul. 0 A 10.1.0.2", "", ""}},
 		{"_db._tcp.service.consul", miekg.TypeA, answer{ok, "_db._tcp.service.consul. 0 A 10.0.0.1", "", ""}},
 		{"_db._tcp.dc1.consul", miekg.TypeSRV, answer{ok, "_db._tcp.dc1.consul. 0 SRV 1 3 5432 n1.node.dc1.consul.",
 			"", "n1.node.dc1.consul. 0 A 10.0.0.1" + n1Meta}},
-		{"_db._udp.service.consul", miekg.TypeA, answer{none, "", soa, ""}},
-		{"sick.service.consul", miekg.TypeA, answer{none, "", soa, ""}},
-		{"missing.service.consul", miekg.TypeA, answer{none, "", soa, ""}},
-		{"web.service.dc2.consul", miekg.TypeA, answer{none, "", soa, ""}},
+		{"_db._udp.service.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"sick.service.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"missing.service.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"web.service.dc2.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
 		{"db.service.consul", miekg.TypeAAAA, answer{ok, "", soa, ""}},
 		{"db.service.consul", miekg.TypeTXT, answer{ok, "", soa, ""}},
 		{"db.service.consul", miekg.TypeSOA, answer{ok, "", soa, ""}},
@@ -136,7 +136,7 @@ func TestServiceNames(t *testing.T) {
 }
 
 func TestHostNameAsAddressIsAlias(t *testing.T) {
-	answered(t, []form{
+	checkAnswers(t, []testCase{
 		{"far.service.consul", miekg.TypeA, answer{ok, "far.service.consul. 0 CNAME far.example.com.", "", ""}},
 		{"far.service.consul", miekg.TypeSRV, answer{ok, "far.service.consul. 0 SRV 1 3 443 far.example.com.", "",
 			strings.TrimPrefix(n1Meta, "\n")}},
@@ -148,8 +148,8 @@ func TestHostNameAsAddressIsAlias(t *testing.T) {
 	})
 }
 
-func TestNameWithAddressesIsNoAlias(t *testing.T) {
-	answered(t, []form{
+func TestNameWithAddressesIsNotAlias(t *testing.T) {
+	checkAnswers(t, []testCase{
 		{"mixed.service.consul", miekg.TypeA, answer{ok, "mixed.service.consul. 0 A 10.1.0.7", "", ""}},
 		{"mixed.service.consul", miekg.TypeAAAA, answer{ok, "", soa, ""}},
 		{"mixed.service.consul", miekg.TypeTXT, answer{ok, "", soa, ""}},
@@ -161,7 +161,7 @@ func TestNameWithAddressesIsNoAlias(t *testing.T) {
 }
 
 func TestNodeAndAddressNames(t *testing.T) {
-	answered(t, []form{
+	checkAnswers(t, []testCase{
 		{"n1.node.consul", miekg.TypeA, answer{ok, "n1.node.consul. 7 A 10.0.0.1", "",
 			"n1.node.consul. 7 TXT \"as `it` is\"\nn1.node.consul. 7 TXT \"rack=a=7\""}},
 		{"n1.node.dc1.dc.consul", miekg.TypeTXT,
@@ -172,32 +172,32 @@ func TestNodeAndAddressNames(t *testing.T) {
 		{"n3.node.consul", miekg.TypeA, answer{ok, "", soa, ""}},
 		{"host.example.com.node.consul", miekg.TypeA,
 			answer{ok, "host.example.com.node.consul. 7 CNAME elsewhere.example.com.", "", ""}},
-		{"n9.node.consul", miekg.TypeA, answer{none, "", soa, ""}},
-		{"n1.node.dc2.consul", miekg.TypeA, answer{none, "", soa, ""}},
+		{"n9.node.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"n1.node.dc2.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
 		{"0a000001.addr.consul", miekg.TypeA, answer{ok, "0a000001.addr.consul. 7 A 10.0.0.1", "", ""}},
 		{"0A000001.addr.dc1.consul", miekg.TypeA, answer{ok, "0A000001.addr.dc1.consul. 7 A 10.0.0.1", "", ""}},
 		{"0a000001.addr.consul", miekg.TypeAAAA, answer{ok, "", soa, ""}},
 		{"fd000000000000000000000000000003.addr.consul", miekg.TypeAAAA,
 			answer{ok, "fd000000000000000000000000000003.addr.consul. 7 AAAA fd00::3", "", ""}},
-		{"0a0001.addr.consul", miekg.TypeA, answer{none, "", soa, ""}},
-		{"invalid.addr.consul", miekg.TypeA, answer{none, "", soa, ""}},
-		{"a.0a000001.addr.consul", miekg.TypeA, answer{none, "", soa, ""}},
+		{"0a0001.addr.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"invalid.addr.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"a.0a000001.addr.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
 	})
 }
 
 func TestPreparedQueries(t *testing.T) {
-	answered(t, []form{
+	checkAnswers(t, []testCase{
 		{"best.query.consul", miekg.TypeA, answer{ok, "best.query.consul. 12 A 10.0.0.1", "", ""}},
 		{"_best._tcp.query.dc1.consul", miekg.TypeA, answer{ok, "_best._tcp.query.dc1.consul. 12 A 10.0.0.1", "", ""}},
 		{"dotted.name.query.consul", miekg.TypeA, answer{ok, "dotted.name.query.consul. 5 A 10.0.0.1", "", ""}},
-		{"empty.query.consul", miekg.TypeA, answer{none, "", soa, ""}},
-		{"missing.query.consul", miekg.TypeA, answer{none, "", soa, ""}},
+		{"empty.query.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"missing.query.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
 		{"broken.query.consul", miekg.TypeA, answer{"SERVFAIL", "", "", ""}},
 	})
 }
 
 func TestDomainAndEmptyNames(t *testing.T) {
-	answered(t, []form{
+	checkAnswers(t, []testCase{
 		{"consul", miekg.TypeSOA, answer{ok, soa, "consul. 7 NS n1.node.dc1.consul.", "n1.node.dc1.consul. 7 A 10.0.0.1"}},
 		{"consul", miekg.TypeNS, answer{ok, "consul. 7 NS n1.node.dc1.consul.", "", "n1.node.dc1.consul. 7 A 10.0.0.1"}},
 		{"consul", miekg.TypeANY, answer{ok, "consul. 30 SOA ns.consul. hostmaster.consul. 1 3600 600 86400 30\n" +
@@ -212,21 +212,22 @@ func TestDomainAndEmptyNames(t *testing.T) {
 		{"dc1.dc.consul", miekg.TypeA, answer{ok, "", soa, ""}},
 		{"service.dc1.dc.consul", miekg.TypeA, answer{ok, "", soa, ""}},
 		{"_tcp.service.consul", miekg.TypeA, answer{ok, "", soa, ""}},
-		{"service.dc2.consul", miekg.TypeA, answer{none, "", soa, ""}},
-		{"unknown.consul", miekg.TypeA, answer{none, "", soa, ""}},
-		{"web.connect.consul", miekg.TypeA, answer{none, "", soa, ""}},
-		{"web.virtual.consul", miekg.TypeA, answer{none, "", soa, ""}},
-		{"web.ingress.consul", miekg.TypeA, answer{none, "", soa, ""}},
+		{"service.dc2.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"unknown.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"web.connect.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"web.virtual.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
+		{"web.ingress.consul", miekg.TypeA, answer{nxdomain, "", soa, ""}},
 	})
 }
 
 func TestForeignNames(t *testing.T) {
-	answered(t, []form{
+	checkAnswers(t, []testCase{
 		{"1.0.0.10.in-addr.arpa", miekg.TypePTR, answer{ok, "1.0.0.10.in-addr.arpa. 7 PTR n1.node.dc1.consul.", "", ""}},
-		{"2.0.1.10.in-addr.arpa", miekg.TypePTR, answer{ok, "2.0.1.10.in-addr.arpa. 7 PTR Web.service.dc1.consul.", "", ""}},
+		{"2.0.1.10.in-addr.arpa", miekg.TypePTR,
+			answer{ok, "2.0.1.10.in-addr.arpa. 7 PTR Web.service.dc1.consul.", "", ""}},
 		{"3.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa", miekg.TypePTR, answer{ok,
 			"3.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa. 7 PTR n3.node.dc1.consul.", "", ""}},
-		{"9.0.0.10.in-addr.arpa", miekg.TypePTR, answer{none, "", soa, ""}},
+		{"9.0.0.10.in-addr.arpa", miekg.TypePTR, answer{nxdomain, "", soa, ""}},
 		{"fd00::3.in-addr.arpa", miekg.TypePTR, answer{"REFUSED", "", "", ""}},
 		{"0.0.10.in-addr.arpa", miekg.TypePTR, answer{"REFUSED", "", "", ""}},
 		{"1.0.0.10.in-addr.arpa", miekg.TypeA, answer{"REFUSED", "", "", ""}},
@@ -235,7 +236,7 @@ func TestForeignNames(t *testing.T) {
 	})
 }
 
-// execute knows a few prepared queries.
+// execute implements a few prepared queries.
 func execute(_ context.Context, name string, _ netip.Addr, _ api.QueryOptions) (dns.Executed, error) {
 	found := []api.CheckServiceNode{instance(n1, api.NodeService{ID: "db", Service: "db", Port: 5432}, api.HealthPassing)}
 	switch name {
@@ -246,7 +247,7 @@ func execute(_ context.Context, name string, _ netip.Addr, _ api.QueryOptions) (
 	case "empty":
 		return dns.Executed{}, nil
 	case "broken":
-		return dns.Executed{}, errors.New("no luck")
+		return dns.Executed{}, errors.New("query failed")
 	}
 	return dns.Executed{}, fault.New(fault.NotFound, "Query not found")
 }

@@ -7,16 +7,16 @@ import (
 )
 
 // opt returns the OPT record of the answer, if the query had one (RFC 6891, 6.1.1). It repeats the
-// client's network, and states if the answer is meant for that network alone (RFC 7871, 7.2.1).
+// client's network, and states whether the answer is meant for that network alone (RFC 7871, 7.2.1).
 func (r *request) opt(forSubnet bool) []dns.RR {
-	asked := r.msg.IsEdns0()
-	if asked == nil {
+	queryOPT := r.msg.IsEdns0()
+	if queryOPT == nil {
 		return nil
 	}
 	o := &dns.OPT{Hdr: dns.RR_Header{Name: ".", Rrtype: dns.TypeOPT}}
 	o.SetUDPSize(queryMaxSize)
-	o.SetDo(asked.Do())
-	if s := subnet(asked); s != nil {
+	o.SetDo(queryOPT.Do())
+	if s := subnet(queryOPT); s != nil {
 		echo := *s
 		echo.SourceScope = 0
 		if forSubnet {

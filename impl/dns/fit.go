@@ -29,17 +29,17 @@ func (r *request) fit(a reply) *dns.Msg {
 	m.Compress = !r.DisableCompression
 	m.Authoritative = a.authoritative
 	m.RecursionAvailable = len(r.recursors) > 0
-	shown := a.entries
+	entries := a.entries
 	if r.UDPAnswerLimit > 0 && r.limit() == dns.MinMsgSize {
-		shown = shown[:min(len(shown), r.UDPAnswerLimit)]
+		entries = entries[:min(len(entries), r.UDPAnswerLimit)]
 	}
-	whole := pack(m, shown, a.authority, r.opt(a.subnet), r.limit())
-	m.Truncated = r.EnableTruncate && !r.tcp && (!whole || len(shown) < len(a.entries))
+	complete := pack(m, entries, a.authority, r.opt(a.subnet), r.limit())
+	m.Truncated = r.EnableTruncate && !r.tcp && (!complete || len(entries) < len(a.entries))
 	return m
 }
 
 // pack fills a message up to the limit, and reports whether everything fitted. Entries are left out from
-// the end, each with its additional records: without them a client would have to ask again. If not
+// the end, each with its additional records: without them a client would need another query. If not
 // even the first entry fits, its additional records are left out one by one, and then the authority
 // section.
 func pack(m *dns.Msg, entries []entry, authority, opt []dns.RR, limit int) bool {
@@ -47,7 +47,7 @@ func pack(m *dns.Msg, entries []entry, authority, opt []dns.RR, limit int) bool 
 		m.Answer, m.Ns, m.Extra = make([]dns.RR, 0, len(entries)), authority, nil
 		for _, e := range entries {
 			m.Answer = append(m.Answer, e.answer...)
-			m.Extra = append(m.Extra, e.more...)
+			m.Extra = append(m.Extra, e.extra...)
 		}
 		m.Extra = append(m.Extra, opt...)
 		return m.Len() <= limit
@@ -58,9 +58,9 @@ func pack(m *dns.Msg, entries []entry, authority, opt []dns.RR, limit int) bool 
 	n := sort.Search(len(entries), func(n int) bool { return !put(entries[:n+1], authority) })
 	if n == 0 && len(entries) > 0 {
 		first := entries[0]
-		some := func(n int) []entry { return []entry{{first.answer, first.more[:n]}} }
-		n := sort.Search(len(first.more), func(n int) bool { return !put(some(n+1), authority) })
-		if put(some(n), authority) || put(some(0), nil) {
+		firstWith := func(n int) []entry { return []entry{{first.answer, first.extra[:n]}} }
+		n := sort.Search(len(first.extra), func(n int) bool { return !put(firstWith(n+1), authority) })
+		if put(firstWith(n), authority) || put(firstWith(0), nil) {
 			return false
 		}
 	}

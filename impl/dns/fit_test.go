@@ -29,14 +29,16 @@ func genService(rt *rapid.T) randomService {
 	d := randomService{settings: dns.DefaultSettings()}
 	n := rapid.SampledFrom([]int{0, 1, 2, 3, 4, 8, 30, 120}).Draw(rt, "instances")
 	for i := range n {
-		on := rapid.IntRange(0, n).Draw(rt, "node") // determines everything about the node
+		nodeID := rapid.IntRange(0, n).Draw(rt, "node") // determines everything about the node
 		node := api.Node{
-			Node: fmt.Sprintf("node%d", on), Address: fmt.Sprintf("10.1.0.%d", on),
-			Meta: map[string]string{"role": strings.Repeat("x", on)},
+			Node: fmt.Sprintf("node%d", nodeID), Address: fmt.Sprintf("10.1.0.%d", nodeID),
+			Meta: map[string]string{"role": strings.Repeat("x", nodeID)},
 		}
-		s := api.NodeService{ID: fmt.Sprint(i), Service: "web", Port: rapid.IntRange(1, 3).Draw(rt, "port"), Weights: weights}
+		s := api.NodeService{ID: fmt.Sprint(i), Service: "web", Port: rapid.IntRange(1, 3).Draw(rt, "port"),
+			Weights: weights}
 		if rapid.Bool().Draw(rt, "has an address") {
-			s.Address = fmt.Sprintf(rapid.SampledFrom([]string{"10.2.0.%d", "10.3.0.%d", "fd00::%x"}).Draw(rt, "address"), on)
+			s.Address = fmt.Sprintf(rapid.SampledFrom([]string{"10.2.0.%d", "10.3.0.%d", "fd00::%x"}).Draw(rt,
+				"address"), nodeID)
 		}
 		c := instance(node, s, status.Draw(rt, "status"))
 		if rapid.IntRange(0, 9).Draw(rt, "node is down") == 0 {
@@ -164,32 +166,32 @@ func answersFit(rt *rapid.T, w *world, catalog *fake) {
 		rt.Fatalf("rcode = %s, want %s", miekg.RcodeToString[m.Rcode], miekg.RcodeToString[wantRcode])
 	}
 	if (len(records) == 0) != (len(m.Ns) == 1 && m.Ns[0].Header().Rrtype == miekg.TypeSOA) {
-		rt.Fatalf("SOA beside %d records: %v", len(records), m.Ns)
+		rt.Fatalf("authority with %d expected records = %v, want a SOA only without records", len(records), m.Ns)
 	}
 	if size > d.limit() {
-		rt.Fatalf("%d bytes for a client that takes %d", size, d.limit())
+		rt.Fatalf("response has %d bytes, want at most %d", size, d.limit())
 	}
 	gotRecords, gotAdditional := summarize(m)
 	if !subset(gotRecords, records) || !subset(gotAdditional, additional) {
-		rt.Fatalf("got  %v and %v\nfrom %v and %v", gotRecords, gotAdditional, records, additional)
+		rt.Fatalf("records = %v and %v\nwant distinct ones from %v and %v", gotRecords, gotAdditional, records, additional)
 	}
 	limit := len(records)
 	if d.settings.ARecordLimit > 0 && d.qtype != miekg.TypeSRV {
 		limit = min(limit, d.settings.ARecordLimit)
 	}
 	if len(whole.Answer) != limit || whole.Truncated {
-		rt.Fatalf("%d answers over TCP of %d", len(whole.Answer), limit)
+		rt.Fatalf("%d answers over TCP, want %d without TC", len(whole.Answer), limit)
 	}
 	limited := !d.tcp && d.limit() == 512 && d.settings.UDPAnswerLimit > 0 && limit > d.settings.UDPAnswerLimit
 	omitted := len(gotRecords) < limit || len(gotAdditional) < len(additional)
 	if omitted != (limited || wholeSize > d.limit()) {
-		rt.Fatalf("left something out: %v, of %d bytes for a client that takes %d", omitted, wholeSize, d.limit())
+		rt.Fatalf("records omitted = %t, want %t (%d bytes, limit %d)", omitted, !omitted, wholeSize, d.limit())
 	}
 	if m.Truncated != (omitted && d.settings.EnableTruncate && !d.tcp) {
-		rt.Fatalf("TC is %v, left something out: %v", m.Truncated, omitted)
+		rt.Fatalf("TC = %t, want %t (records omitted: %t)", m.Truncated, !m.Truncated, omitted)
 	}
 	if limit > 0 && len(gotRecords) == 0 {
-		rt.Fatal("truncated to nothing")
+		rt.Fatal("the response has no records, want at least one")
 	}
 	for _, rr := range m.Answer {
 		if srv, ok := rr.(*miekg.SRV); ok && !slices.ContainsFunc(m.Extra, func(e miekg.RR) bool {
@@ -200,10 +202,10 @@ func answersFit(rt *rapid.T, w *world, catalog *fake) {
 	}
 }
 
-// subset reports whether all elements of some are in whole, without repetition.
-func subset(some []string, whole map[string]bool) bool {
+// subset reports whether all elements of list are in whole, without repetition.
+func subset(list []string, whole map[string]bool) bool {
 	seen := map[string]bool{}
-	for _, s := range some {
+	for _, s := range list {
 		if !whole[s] || seen[s] {
 			return false
 		}
@@ -216,8 +218,8 @@ func subset(some []string, whole map[string]bool) bool {
 func manyServiceInstances(n int) *fake {
 	f := &fake{}
 	for i := range n {
-		on := api.Node{Node: fmt.Sprintf("n%d", i), Address: fmt.Sprintf("10.1.%d.%d", i/256, i%256)}
-		f.instances = append(f.instances, instance(on, api.NodeService{Service: "web", Port: 80, Weights: weights},
+		node := api.Node{Node: fmt.Sprintf("n%d", i), Address: fmt.Sprintf("10.1.%d.%d", i/256, i%256)}
+		f.instances = append(f.instances, instance(node, api.NodeService{Service: "web", Port: 80, Weights: weights},
 			api.HealthPassing))
 	}
 	return f
@@ -227,7 +229,8 @@ func TestAnswerLongerThanStreamAllows(t *testing.T) {
 	inWorld(t, manyServiceInstances(3000), func(c *dns.Config) { c.Settings.EnableTruncate = true }, func(w *world) {
 		m, size := w.exchange(query("web.service.consul", miekg.TypeSRV), true)
 		if size > 65535 || size < 65535-200 || m.Truncated || len(m.Answer) != len(m.Extra) {
-			t.Errorf("%d bytes, TC %v, %d answers, %d additional", size, m.Truncated, len(m.Answer), len(m.Extra))
+			t.Errorf("%d bytes, TC %v, %d answers, %d additional; want nearly 65535 bytes, no TC, equal counts",
+				size, m.Truncated, len(m.Answer), len(m.Extra))
 		}
 	})
 }
@@ -261,7 +264,7 @@ func TestLongDomainWithoutSOA(t *testing.T) {
 		c.Settings.DisableCompression = true
 		c.Settings.EnableTruncate = true
 	}, func(w *world) {
-		m := w.ask("x.node."+domain, miekg.TypeA)
+		m := w.lookup("x.node."+domain, miekg.TypeA)
 		if m.Rcode != miekg.RcodeNameError || len(m.Ns) != 0 || !m.Truncated {
 			t.Errorf("A query: response = %v, want a truncated NXDOMAIN without SOA", m)
 		}
@@ -279,8 +282,8 @@ func TestAnswerMayReachExactLimit(t *testing.T) {
 				for _, size := range []int{whole - 1, whole, whole + 1} {
 					m, got := w.exchange(query("web.service.consul", qtype).SetEdns0(uint16(size), false), false)
 					if m.Truncated != (size < whole) || got > size || size >= whole && got != whole {
-						t.Errorf("type %d, plain %v: %d bytes of %d for a client that takes %d, TC %v", qtype, plain, got, whole,
-							size, m.Truncated)
+						t.Errorf("type %d, plain %v, limit %d: got %d of %d bytes, TC %v; want truncation only if needed",
+							qtype, plain, size, got, whole, m.Truncated)
 					}
 				}
 			}
@@ -294,7 +297,8 @@ func TestSOAOfLongDomainWithoutServers(t *testing.T) {
 	catalog := &fake{instances: []api.CheckServiceNode{instance(n1, api.NodeService{Service: "consul"},
 		api.HealthPassing)}}
 	inWorld(t, catalog, func(c *dns.Config) { c.Domain, c.Settings.DisableCompression = domain, true }, func(w *world) {
-		if m, _ := w.exchange(query(domain, miekg.TypeSOA), true); len(m.Answer) != 1 || len(m.Ns) != 1 || len(m.Extra) != 1 {
+		if m, _ := w.exchange(query(domain, miekg.TypeSOA),
+			true); len(m.Answer) != 1 || len(m.Ns) != 1 || len(m.Extra) != 1 {
 			t.Errorf("SOA over TCP = %v, want one record in each section", m)
 		}
 		if m, _ := w.exchange(query(domain, miekg.TypeSOA).SetEdns0(900, false), false); len(m.Answer) != 1 ||

@@ -16,7 +16,7 @@ func FuzzDatagram(f *testing.F) {
 		inWorld(t, sampleCatalog(), func(c *dns.Config) { c.Execute = execute }, func(w *world) {
 			got := w.send(b, false)
 			if expected := len(b) >= header && b[2]&response == 0; expected != (got != nil) {
-				t.Fatalf("answer expected: %v, came: %x", expected, got)
+				t.Fatalf("response = %x, want a response: %t", got, expected)
 			}
 			if got == nil {
 				return
@@ -27,7 +27,7 @@ func FuzzDatagram(f *testing.F) {
 				limit = max(limit, int(q.IsEdns0().UDPSize()))
 			}
 			if err := m.Unpack(got); err != nil || !m.Response || got[0] != b[0] || got[1] != b[1] || len(got) > limit {
-				t.Fatalf("%d bytes for a client that takes %d: %v: %v", len(got), limit, err, m)
+				t.Fatalf("response of %d bytes = %v, %v; want a valid one within %d bytes", len(got), m, err, limit)
 			}
 		})
 	})

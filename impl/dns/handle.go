@@ -12,7 +12,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// transport answers the queries of UDP or TCP.
+// transport handles the queries that arrive over UDP or TCP.
 type transport struct {
 	*Server
 	tcp bool
@@ -32,11 +32,11 @@ type request struct {
 
 	datacenter string // that the answer is about
 
-	chain []string // earlier names of a chain: each has a host name as address
-	alone bool     // no recursor answered
+	chain           []string // the names whose CNAME records led to this one
+	recursorsFailed bool     // no recursor answered
 }
 
-// accept decides about a message by its header. Responses are ignored, so that two servers cannot
+// accept accepts, rejects or ignores a message by its header. Responses are ignored, so that two servers cannot
 // send messages to each other forever.
 func accept(h dns.Header) dns.MsgAcceptAction {
 	const response, opcode = 1 << 15, 0xf << 11
@@ -52,34 +52,34 @@ func accept(h dns.Header) dns.MsgAcceptAction {
 }
 
 // ServeDNS implements dns.Handler.
-func (f transport) ServeDNS(w dns.ResponseWriter, msg *dns.Msg) {
+func (t transport) ServeDNS(w dns.ResponseWriter, msg *dns.Msg) {
 	if len(msg.Question) == 0 { // the header announced a question that is missing
-		f.write(w, new(dns.Msg).SetRcode(msg, dns.RcodeFormatError))
+		t.write(w, new(dns.Msg).SetRcode(msg, dns.RcodeFormatError))
 		return
 	}
 	started := time.Now()
-	ctx, cancel := context.WithTimeout(f.ctx, lookupLimit)
+	ctx, cancel := context.WithTimeout(t.ctx, lookupTimeout)
 	defer cancel()
 	r := &request{
-		Server: f.Server, rules: f.rules.Load(), ctx: ctx, msg: msg, q: msg.Question[0],
-		name: dns.CanonicalName(msg.Question[0].Name), client: addrPort(w.RemoteAddr()).Addr(), tcp: f.tcp,
-		datacenter: f.config.Datacenter,
+		Server: t.Server, rules: t.rules.Load(), ctx: ctx, msg: msg, q: msg.Question[0],
+		name: dns.CanonicalName(msg.Question[0].Name), client: addrPort(w.RemoteAddr()).Addr(), tcp: t.tcp,
+		datacenter: t.config.Datacenter,
 	}
-	r.domain = f.domainOf(r.name)
+	r.domain = t.domainOf(r.name)
 	m := r.respond()
-	f.write(w, m)
+	t.write(w, m)
 	if _, reverse := arpa(r.name); reverse {
-		f.metrics.reverse.Took(time.Since(started))
+		t.metrics.reverse.Took(time.Since(started))
 	} else {
-		f.metrics.domain.Took(time.Since(started))
+		t.metrics.domain.Took(time.Since(started))
 	}
-	f.config.Logger.Debug("DNS query answered", "name", r.q.Name, "type", dns.TypeToString[r.q.Qtype], "client", r.client,
+	t.config.Logger.Debug("DNS query answered", "name", r.q.Name, "type", dns.TypeToString[r.q.Qtype], "client", r.client,
 		"rcode", dns.RcodeToString[m.Rcode], "answers", len(m.Answer), "truncated", m.Truncated, "took", time.Since(started))
 }
 
-func (f transport) write(w dns.ResponseWriter, m *dns.Msg) {
+func (t transport) write(w dns.ResponseWriter, m *dns.Msg) {
 	if err := w.WriteMsg(m); err != nil {
-		f.config.Logger.Warn("DNS answer not sent", "client", w.RemoteAddr().String(), "question", m.Question, "error", err)
+		t.config.Logger.Warn("DNS answer not sent", "client", w.RemoteAddr().String(), "question", m.Question, "error", err)
 	}
 }
 

@@ -21,17 +21,17 @@ const staleAfter = 5 * time.Second
 
 // read reads the catalog from any server if the settings allow it, and from the leader if that
 // answer is too old.
-func (r *request) read(what string, from func(context.Context, api.QueryOptions) (api.QueryMeta, error)) error {
+func (r *request) read(what string, fetch func(context.Context, api.QueryOptions) (api.QueryMeta, error)) error {
 	o := api.QueryOptions{AllowStale: r.AllowStale, MaxStaleDuration: r.MaxStale}
 	if r.remote() {
 		o.Datacenter = r.datacenter
 	}
-	meta, err := from(r.ctx, o)
+	meta, err := fetch(r.ctx, o)
 	if err == nil && r.AllowStale && meta.LastContact > staleAfter {
 		r.metrics.stale.Inc()
 	}
 	if err == nil && r.AllowStale && meta.LastContact > r.MaxStale {
-		_, err = from(r.ctx, api.QueryOptions{Datacenter: o.Datacenter})
+		_, err = fetch(r.ctx, api.QueryOptions{Datacenter: o.Datacenter})
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
@@ -96,7 +96,7 @@ func (r *request) node(name string) (reply, error) {
 	return r.answerNode(*found), nil
 }
 
-// address answers with the address spelled by a name.
+// address answers with the address encoded in a HEX.addr name.
 func (r *request) address(addressName string) reply {
 	b, err := hex.DecodeString(addressName)
 	ip, ok := netip.AddrFromSlice(b)

@@ -10,7 +10,7 @@ import (
 type kind uint8
 
 const (
-	nothing          kind = iota // the name does not exist
+	nonexistent      kind = iota // the name does not exist
 	emptyNonTerminal             // a name without records, but with names below it
 	apex                         // the domain itself
 	service                      // NAME.service

@@ -79,19 +79,19 @@ func (r *request) queryRecords(name string, qtype uint16) []dns.RR {
 		}
 		return found
 	}
-	if r.alone || len(r.recursors) == 0 {
+	if r.recursorsFailed || len(r.recursors) == 0 {
 		return nil
 	}
 	m, err := r.exchange(r.ctx, new(dns.Msg).SetQuestion(name, qtype).SetEdns0(queryMaxSize, false))
 	if err != nil {
-		r.alone = true
+		r.recursorsFailed = true
 		r.config.Logger.Warn("no recursor answered", "name", name, "type", dns.TypeToString[qtype], "error", err)
 		return nil
 	}
 	return m.Answer
 }
 
-// exchange queries the recursors in turn until one knows if the name exists. It uses the client's
+// exchange queries the recursors in turn until one responds with NOERROR or NXDOMAIN. It uses the client's
 // transport.
 func (r *request) exchange(ctx context.Context, query *dns.Msg) (*dns.Msg, error) {
 	order := slices.Clone(r.recursors)
@@ -100,7 +100,7 @@ func (r *request) exchange(ctx context.Context, query *dns.Msg) (*dns.Msg, error
 	}
 	var errs []error
 	for _, at := range order {
-		answer, err := r.ask(ctx, at, query)
+		answer, err := r.queryRecursor(ctx, at, query)
 		switch {
 		case err != nil:
 			errs = append(errs, fmt.Errorf("%v: %w", at, err))
@@ -113,8 +113,8 @@ func (r *request) exchange(ctx context.Context, query *dns.Msg) (*dns.Msg, error
 	return nil, errors.Join(errs...)
 }
 
-// ask queries one recursor. The query gets a new ID, which no other host knows.
-func (r *request) ask(ctx context.Context, at netip.AddrPort, query *dns.Msg) (*dns.Msg, error) {
+// queryRecursor queries one recursor. The query gets a new random ID, against forged responses.
+func (r *request) queryRecursor(ctx context.Context, at netip.AddrPort, query *dns.Msg) (*dns.Msg, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.RecursorTimeout)
 	defer cancel()
 	network := "udp"
@@ -140,15 +140,15 @@ func (r *request) ask(ctx context.Context, at netip.AddrPort, query *dns.Msg) (*
 		if err != nil {
 			return nil, errors.Join(err, ctx.Err())
 		}
-		if answers(answer, query) {
+		if isResponseTo(answer, query) {
 			return answer, nil
 		}
 	}
 }
 
-// answers reports whether a message is the answer to a query, and not a late answer to another one or a
+// isResponseTo reports whether a message is the answer to a query, and not a late answer to another one or a
 // forged one.
-func answers(m, query *dns.Msg) bool {
+func isResponseTo(m, query *dns.Msg) bool {
 	if !m.Response || m.Id != query.Id || len(m.Question) != 1 {
 		return false
 	}

@@ -15,26 +15,26 @@ import (
 	"tribune/impl/dns"
 )
 
-// upstream is a recursor that answers by a function; nil: it stays silent.
+// upstream records the queries that a test recursor receives.
 type upstream struct {
-	mu    sync.Mutex
-	asked []string // "udp NAME TYPE"
+	mu      sync.Mutex
+	queries []string // "udp NAME TYPE"
 }
 
-func (u *upstream) ask(what string) {
+func (u *upstream) record(what string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.asked = append(u.asked, what)
+	u.queries = append(u.queries, what)
 }
 
 // received lists the queries that it received.
 func (u *upstream) received() []string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return slices.Clone(u.asked)
+	return slices.Clone(u.queries)
 }
 
-// recursor starts a recursor on its own host.
+// recursor starts a recursor on its own host. If answer returns nil, it does not respond.
 func (w *world) recursor(ip string, answer func(q *miekg.Msg) *miekg.Msg) *upstream {
 	u := &upstream{}
 	h := w.lab.Machine(ip, ip).Stack()
@@ -48,7 +48,7 @@ func (w *world) recursor(ip string, answer func(q *miekg.Msg) *miekg.Msg) *upstr
 	}
 	handle := func(transport string) miekg.HandlerFunc {
 		return func(rw miekg.ResponseWriter, q *miekg.Msg) {
-			u.ask(transport + " " + q.Question[0].Name + " " + miekg.TypeToString[q.Question[0].Qtype])
+			u.record(transport + " " + q.Question[0].Name + " " + miekg.TypeToString[q.Question[0].Qtype])
 			if m := answer(q); m != nil {
 				_ = rw.WriteMsg(m)
 			}
@@ -100,14 +100,14 @@ func TestRecursionUsesSameTransport(t *testing.T) {
 		if want := []string{"udp Example.com. A", "tcp Example.com. A"}; !slices.Equal(u.received(), want) {
 			t.Errorf("the recursor received %q, want %q", u.received(), want)
 		}
-		if m := w.ask("web.service.consul", miekg.TypeA); !m.RecursionAvailable || !m.Authoritative {
-			t.Errorf("query for an own name: response = %v, want it authoritative, with recursion available", m)
+		if m := w.lookup("web.service.consul", miekg.TypeA); !m.RecursionAvailable || !m.Authoritative {
+			t.Errorf("query in our domain: response = %v, want it authoritative, with recursion available", m)
 		}
-		if m := w.ask("missing.service.consul", miekg.TypeA); m.Rcode != miekg.RcodeNameError {
-			t.Errorf("query for a missing own name: response = %v, want NXDOMAIN", m)
+		if m := w.lookup("missing.service.consul", miekg.TypeA); m.Rcode != miekg.RcodeNameError {
+			t.Errorf("query for a missing name in our domain: response = %v, want NXDOMAIN", m)
 		}
 		if len(u.received()) != 2 {
-			t.Errorf("asked for names of ours: %q", u.received())
+			t.Errorf("the recursor received %q, want no query in our domain", u.received())
 		}
 	})
 }
@@ -117,27 +117,29 @@ func TestRecursorsInOrder(t *testing.T) {
 		name                 string
 		first, second, third func(*miekg.Msg) *miekg.Msg
 		want                 string // rcode
-		asked                [3]int
+		queries              [3]int
 		took                 time.Duration
 	}{
-		{"the first knows", respondWith(0), respondWith(0), respondWith(0), "NOERROR", [3]int{1, 0, 0}, 0},
-		{"NXDOMAIN is knowledge", respondWith(miekg.RcodeNameError), respondWith(0), respondWith(0), "NXDOMAIN", [3]int{1, 0, 0}, 0},
-		{"the first refuses", respondWith(miekg.RcodeRefused), respondWith(0), respondWith(0), "NOERROR", [3]int{1, 1, 0}, 0},
+		{"the first responds", respondWith(0), respondWith(0), respondWith(0), "NOERROR", [3]int{1, 0, 0}, 0},
+		{"NXDOMAIN is final", respondWith(miekg.RcodeNameError), respondWith(0), respondWith(0), "NXDOMAIN",
+			[3]int{1, 0, 0}, 0},
+		{"the first refuses", respondWith(miekg.RcodeRefused), respondWith(0), respondWith(0), "NOERROR",
+			[3]int{1, 1, 0}, 0},
 		{"two are silent", silence, silence, respondWith(0), "NOERROR", [3]int{1, 1, 1}, 4 * time.Second},
-		{"none knows", silence, respondWith(miekg.RcodeServerFailure), silence, "SERVFAIL", [3]int{1, 1, 1}, 4 * time.Second},
+		{"all fail", silence, respondWith(miekg.RcodeServerFailure), silence, "SERVFAIL", [3]int{1, 1, 1}, 4 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, sampleCatalog(), recursors("10.0.5.1", "10.0.5.2:53", "10.0.5.3"), func(w *world) {
 				us := []*upstream{w.recursor("10.0.5.1", c.first), w.recursor("10.0.5.2", c.second),
 					w.recursor("10.0.5.3", c.third)}
 				started := time.Now()
-				m := w.ask("example.com", miekg.TypeA)
+				m := w.lookup("example.com", miekg.TypeA)
 				if got := miekg.RcodeToString[m.Rcode]; got != c.want || time.Since(started) != c.took || !m.RecursionAvailable {
 					t.Errorf("response after %v = %v, want %s after %v", time.Since(started), m, c.want, c.took)
 				}
 				for i, u := range us {
-					if len(u.received()) != c.asked[i] {
-						t.Errorf("recursor %d was asked %q", i, u.received())
+					if len(u.received()) != c.queries[i] {
+						t.Errorf("recursor %d received %q, want %d queries", i, u.received(), c.queries[i])
 					}
 				}
 			})
@@ -149,7 +151,7 @@ func TestDuplicateRecursor(t *testing.T) {
 	inWorld(t, sampleCatalog(), recursors("10.0.5.1", "10.0.5.1:53", "10.0.5.1", "10.0.5.2"), func(w *world) {
 		first := w.recursor("10.0.5.1", silence)
 		second := w.recursor("10.0.5.2", respondWith(0))
-		w.ask("example.com", miekg.TypeA)
+		w.lookup("example.com", miekg.TypeA)
 		if len(first.received()) != 1 || len(second.received()) != 1 {
 			t.Errorf("the recursors received %q and %q, want one query each", first.received(), second.received())
 		}
@@ -164,10 +166,11 @@ func TestRecursorsInRandomOrder(t *testing.T) {
 		a := w.recursor("10.0.5.1", respondWith(0))
 		b := w.recursor("10.0.5.2", respondWith(0))
 		for range 100 {
-			w.ask("example.com", miekg.TypeA)
+			w.lookup("example.com", miekg.TypeA)
 		}
 		if len(a.received()) == 0 || len(b.received()) == 0 || len(a.received())+len(b.received()) != 100 {
-			t.Errorf("asked %d and %d times", len(a.received()), len(b.received()))
+			t.Errorf("the recursors received %d and %d queries, want 100 shared by both",
+				len(a.received()), len(b.received()))
 		}
 	})
 }
@@ -201,7 +204,7 @@ func TestAnswerToOtherQueryIsIgnored(t *testing.T) {
 				_, _ = p.WriteTo(packed, from)
 			}
 		}()
-		if m := w.ask("example.com", miekg.TypeA); text(m.Answer) != "example.com. 60 A 192.0.2.1" {
+		if m := w.lookup("example.com", miekg.TypeA); text(m.Answer) != "example.com. 60 A 192.0.2.1" {
 			t.Errorf("A example.com: response = %v, want 192.0.2.1", m)
 		}
 	})
@@ -262,9 +265,10 @@ func TestUnresolvedHostName(t *testing.T) {
 	inWorld(t, sampleCatalog(), recursors("10.0.5.1"), func(w *world) {
 		u := w.recursor("10.0.5.1", silence)
 		started := time.Now()
-		if m := w.ask("far.service.consul", miekg.TypeSRV); len(m.Answer) != 1 ||
+		if m := w.lookup("far.service.consul", miekg.TypeSRV); len(m.Answer) != 1 ||
 			time.Since(started) != 2*time.Second || len(u.received()) != 1 {
-			t.Errorf("after %v and %q: %v", time.Since(started), u.received(), m)
+			t.Errorf("after %v and the queries %q: response = %v, want one answer after 2s and one query",
+				time.Since(started), u.received(), m)
 		}
 	})
 }
@@ -288,11 +292,11 @@ func TestLimitOfAliasChain(t *testing.T) {
 func TestUnknownReverseLookupIsForwarded(t *testing.T) {
 	inWorld(t, sampleCatalog(), recursors("10.0.5.1"), func(w *world) {
 		u := w.recursor("10.0.5.1", respondWith(0, "9.0.0.10.in-addr.arpa. 60 PTR printer.example.com."))
-		if m := w.ask("9.0.0.10.in-addr.arpa",
+		if m := w.lookup("9.0.0.10.in-addr.arpa",
 			miekg.TypePTR); text(m.Answer) != "9.0.0.10.in-addr.arpa. 60 PTR printer.example.com." {
 			t.Errorf("PTR 10.0.0.9: response = %v, want printer.example.com from the recursor", m)
 		}
-		if m := w.ask("1.0.0.10.in-addr.arpa",
+		if m := w.lookup("1.0.0.10.in-addr.arpa",
 			miekg.TypePTR); text(m.Answer) != "1.0.0.10.in-addr.arpa. 0 PTR n1.node.dc1.consul." || len(u.received()) != 1 {
 			t.Errorf("PTR 10.0.0.1: response = %v, want n1.node.dc1.consul without recursion", m)
 		}

@@ -38,7 +38,7 @@ func arpa(name string) (netip.Addr, bool) {
 }
 
 // Most reverse queries are for addresses outside the catalog. If there are recursors, such a query
-// must not fail or wait long because the servers do.
+// must not fail or wait long when the servers are unavailable.
 const (
 	reverseTimeout  = time.Second
 	isolatedTimeout = 20 * time.Millisecond // while no server is alive

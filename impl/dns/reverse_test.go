@@ -27,11 +27,11 @@ func TestReverseLookupAmongManyServices(t *testing.T) {
 		for ip, want := range map[string]string{
 			"10.1.0.99": "v4-99", "fd00::a00": "v6-10", "fd00::": "v6-0", "10.2.0.1": "mapped",
 		} {
-			catalog.asked = nil
+			catalog.reads = nil
 			name, _ := miekg.ReverseAddr(ip)
-			got := text(w.ask(name, miekg.TypePTR).Answer)
-			if !strings.Contains(got, " "+want+".service.") || len(catalog.asked) > 4 {
-				t.Errorf("PTR of %s = %q after %d reads, want %s after at most 4", ip, got, len(catalog.asked), want)
+			got := text(w.lookup(name, miekg.TypePTR).Answer)
+			if !strings.Contains(got, " "+want+".service.") || len(catalog.reads) > 4 {
+				t.Errorf("PTR of %s = %q after %d reads, want %s after at most 4", ip, got, len(catalog.reads), want)
 			}
 		}
 	})
@@ -47,7 +47,7 @@ func TestReverseLookupWithoutServers(t *testing.T) {
 		inWorld(t, &fake{hang: true}, set, func(w *world) {
 			w.recursor("10.0.5.1", respondWith(0, record))
 			start := time.Now()
-			got := text(w.ask("9.0.0.10.in-addr.arpa", miekg.TypePTR).Answer)
+			got := text(w.lookup("9.0.0.10.in-addr.arpa", miekg.TypePTR).Answer)
 			if took := time.Since(start); got != record || took > limit {
 				t.Errorf("isolated %t: PTR = %q after %v, want %q within %v", isolated, got, took, record, limit)
 			}

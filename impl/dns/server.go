@@ -19,12 +19,12 @@ import (
 
 // Time limits for clients and the catalog.
 const (
-	firstQuery   = 5 * time.Second  // from a TCP connection to its first query
-	nextQuery    = 10 * time.Second // between queries (RFC 7766, 6.2.3)
-	writeLimit   = 5 * time.Second  // to send an answer over TCP
-	lookupLimit  = 5 * time.Second  // to find an answer; resolvers do not wait longer
-	acceptPause  = 50 * time.Millisecond
-	queryMaxSize = 4096 // largest query over UDP, in bytes, as announced in our OPT records
+	firstQueryTimeout = 5 * time.Second  // from a TCP connection to its first query
+	idleTimeout       = 10 * time.Second // between queries (RFC 7766, 6.2.3)
+	writeTimeout      = 5 * time.Second  // to send an answer over TCP
+	lookupTimeout     = 5 * time.Second  // to find an answer; resolvers do not wait longer
+	acceptPause       = 50 * time.Millisecond
+	queryMaxSize      = 4096 // largest query over UDP, in bytes, as announced in our OPT records
 )
 
 // Server answers DNS queries over UDP and TCP.
@@ -70,8 +70,7 @@ func newServerMetrics(c Config) serverMetrics {
 	}
 }
 
-// Start binds UDP and TCP and serves until Close. The context bounds the start
-// alone.
+// Start binds UDP and TCP and serves until Close. The context applies only to startup.
 func Start(ctx context.Context, c Config) (*Server, error) {
 	s := &Server{config: c, metrics: newServerMetrics(c)}
 	for _, domain := range []string{cmp.Or(c.Domain, "consul."), c.AltDomain} {
@@ -105,8 +104,8 @@ func (s *Server) start(ctx context.Context) error {
 			{PacketConn: at.udp, Handler: transport{s, false}, UDPSize: queryMaxSize},
 			{Listener: listener{at.tcp, s.ctx}, Handler: transport{s, true}},
 		} {
-			d.ReadTimeout = firstQuery
-			d.IdleTimeout = func() time.Duration { return nextQuery }
+			d.ReadTimeout = firstQueryTimeout
+			d.IdleTimeout = func() time.Duration { return idleTimeout }
 			d.MsgAcceptFunc = accept
 			if err := s.serve(d); err != nil {
 				return err
@@ -149,9 +148,9 @@ func (s *Server) Apply(settings Settings) error {
 		return err
 	}
 	for _, at := range r.recursors {
-		if own, err := s.listensOn(at); err != nil {
+		if isSelf, err := s.listensOn(at); err != nil {
 			return err
-		} else if own {
+		} else if isSelf {
 			return fmt.Errorf("recursors: %v is this server itself", at)
 		}
 	}
@@ -162,8 +161,8 @@ func (s *Server) Apply(settings Settings) error {
 // listensOn reports whether this server listens at an address.
 func (s *Server) listensOn(at netip.AddrPort) (bool, error) {
 	for _, b := range s.sockets {
-		if own, err := s.reaches(at, addrPort(b.tcp.Addr())); own || err != nil {
-			return own, err
+		if isSelf, err := s.reaches(at, addrPort(b.tcp.Addr())); isSelf || err != nil {
+			return isSelf, err
 		}
 	}
 	return false, nil
@@ -195,7 +194,7 @@ func (s *Server) reaches(at, bound netip.AddrPort) (bool, error) {
 	return false, nil
 }
 
-// Addr returns the server's address; of several, the first.
+// Addr returns the server's first address.
 func (s *Server) Addr() netip.AddrPort { return addrPort(s.sockets[0].tcp.Addr()) }
 
 func addrPort(a net.Addr) netip.AddrPort {
@@ -206,7 +205,7 @@ func addrPort(a net.Addr) netip.AddrPort {
 	return netip.AddrPortFrom(at.Addr().Unmap().WithZone(""), at.Port())
 }
 
-// Close stops the server and waits for its end. Queries in progress may remain unanswered.
+// Close stops the server and waits for it to finish. Queries in progress may remain unanswered.
 func (s *Server) Close() error {
 	s.close.Do(func() {
 		s.stop()
@@ -216,9 +215,9 @@ func (s *Server) Close() error {
 		}
 		// Sockets that were not yet handed to a server.
 		for _, at := range s.sockets {
-			errs = append(errs, closed(at.tcp.Close()))
+			errs = append(errs, ignoreClosed(at.tcp.Close()))
 			if at.udp != nil {
-				errs = append(errs, closed(at.udp.Close()))
+				errs = append(errs, ignoreClosed(at.udp.Close()))
 			}
 		}
 		s.wait.Wait()
@@ -227,8 +226,8 @@ func (s *Server) Close() error {
 	return s.closeErr
 }
 
-// closed ignores the error of a repeated Close.
-func closed(err error) error {
+// ignoreClosed ignores the error of a repeated Close.
+func ignoreClosed(err error) error {
 	if errors.Is(err, net.ErrClosed) {
 		return nil
 	}
@@ -266,13 +265,13 @@ type stream struct {
 // Write closes the stream if it fails: the library would continue with the next query, though part
 // of an answer may have been sent.
 func (s *stream) Write(b []byte) (int, error) {
-	err := s.SetWriteDeadline(time.Now().Add(writeLimit))
+	err := s.SetWriteDeadline(time.Now().Add(writeTimeout))
 	n := 0
 	if err == nil {
 		n, err = s.Conn.Write(b)
 	}
 	if err != nil {
-		err = errors.Join(err, closed(s.Conn.Close()))
+		err = errors.Join(err, ignoreClosed(s.Conn.Close()))
 	}
 	return n, err
 }

@@ -24,16 +24,17 @@ func TestRcodesOfInvalidQueries(t *testing.T) {
 		set  func(*miekg.Msg)
 		want int // -1: no answer
 	}{
-		{"another operation", func(m *miekg.Msg) { m.Opcode = miekg.OpcodeUpdate }, miekg.RcodeNotImplemented},
-		{"a notification", func(m *miekg.Msg) { m.Opcode = miekg.OpcodeNotify }, miekg.RcodeNotImplemented},
+		{"opcode UPDATE", func(m *miekg.Msg) { m.Opcode = miekg.OpcodeUpdate }, miekg.RcodeNotImplemented},
+		{"opcode NOTIFY", func(m *miekg.Msg) { m.Opcode = miekg.OpcodeNotify }, miekg.RcodeNotImplemented},
 		{"no question", func(m *miekg.Msg) { m.Question = nil }, miekg.RcodeFormatError},
 		{"two questions", func(m *miekg.Msg) { m.Question = append(m.Question, m.Question[0]) }, miekg.RcodeFormatError},
 		{"two OPT records", func(m *miekg.Msg) { m.SetEdns0(512, false).SetEdns0(512, false) }, miekg.RcodeFormatError},
-		{"a class of old", func(m *miekg.Msg) { m.Question[0].Qclass = miekg.ClassCHAOS }, miekg.RcodeRefused},
+		{"class CHAOS", func(m *miekg.Msg) { m.Question[0].Qclass = miekg.ClassCHAOS }, miekg.RcodeRefused},
 		{"any class", func(m *miekg.Msg) { m.Question[0].Qclass = miekg.ClassANY }, miekg.RcodeSuccess},
-		{"a transfer", func(m *miekg.Msg) { m.Question[0].Qtype = miekg.TypeAXFR }, miekg.RcodeNotImplemented},
-		{"EDNS to come", func(m *miekg.Msg) { m.SetEdns0(512, false); m.IsEdns0().SetVersion(1) }, miekg.RcodeBadVers},
-		{"an answer", func(m *miekg.Msg) { m.Response = true }, -1},
+		{"zone transfer", func(m *miekg.Msg) { m.Question[0].Qtype = miekg.TypeAXFR }, miekg.RcodeNotImplemented},
+		{"unknown EDNS version", func(m *miekg.Msg) { m.SetEdns0(512, false); m.IsEdns0().SetVersion(1) },
+			miekg.RcodeBadVers},
+		{"a response", func(m *miekg.Msg) { m.Response = true }, -1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, sampleCatalog(), nil, func(w *world) {
@@ -47,7 +48,7 @@ func TestRcodesOfInvalidQueries(t *testing.T) {
 					b := w.send(packed, tcp)
 					if b == nil {
 						if c.want != -1 {
-							t.Errorf("TCP %v: no answer", tcp)
+							t.Errorf("TCP %v: no response, want rcode %d", tcp, c.want)
 						}
 						continue
 					}
@@ -71,7 +72,7 @@ func TestOPTRecord(t *testing.T) {
 					t.Errorf("%s: response = %v, want OPT version 0 with size 4096 and DO %t", name, m, do)
 				}
 			}
-			if m := w.ask(name, miekg.TypeA); m.IsEdns0() != nil {
+			if m := w.lookup(name, miekg.TypeA); m.IsEdns0() != nil {
 				t.Errorf("query for %s without EDNS: response = %v, want no OPT record", name, m)
 			}
 		}
@@ -80,10 +81,10 @@ func TestOPTRecord(t *testing.T) {
 
 func TestPreparedQueryGetsClientAddress(t *testing.T) {
 	var from []netip.Addr
-	var asked []api.QueryOptions
+	var options []api.QueryOptions
 	set := func(c *dns.Config) {
 		c.Execute = func(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (dns.Executed, error) {
-			from, asked = append(from, client), append(asked, o)
+			from, options = append(from, client), append(options, o)
 			found, err := execute(ctx, name, client, o)
 			found.TTL = -1
 			return found, err
@@ -115,7 +116,7 @@ func TestPreparedQueryGetsClientAddress(t *testing.T) {
 			}
 			m, _ := w.exchange(q, false)
 			if c.want.IsValid() && (len(from) != 1 || from[0] != c.want || m.Answer[0].Header().Ttl != 8) {
-				t.Errorf("from %v instead of %v: %v", from, c.want, m)
+				t.Errorf("client address = %v, response = %v; want %v and TTL 8", from, m, c.want)
 			}
 			if c.subnet == nil {
 				continue
@@ -126,8 +127,8 @@ func TestPreparedQueryGetsClientAddress(t *testing.T) {
 					c.name, o, c.scope, c.subnet.SourceNetmask)
 			}
 		}
-		if o := asked[0]; !o.AllowStale || o.MaxStaleDuration != time.Minute {
-			t.Errorf("the query was executed with %+v", o)
+		if o := options[0]; !o.AllowStale || o.MaxStaleDuration != time.Minute {
+			t.Errorf("query options = %+v, want a stale read of at most 1m", o)
 		}
 	})
 }
@@ -152,7 +153,7 @@ func TestSeveralQueriesOnStream(t *testing.T) {
 		}
 		started := time.Now()
 		if _, err := c.Read(make([]byte, 1)); err != io.EOF || time.Since(started) > 10*time.Second {
-			t.Errorf("a silent stream: %v after %v", err, time.Since(started))
+			t.Errorf("Read() on an idle stream = %v after %v, want EOF within 10s", err, time.Since(started))
 		}
 	})
 }
@@ -177,27 +178,27 @@ func (w *world) flood() net.Conn {
 func TestClientWithoutReadsIsDisconnected(t *testing.T) {
 	inWorld(t, manyServiceInstances(3000), nil, func(w *world) {
 		defer w.flood().Close()
-		if n := w.home.Stack().Streams(); n != 1 {
+		if n := w.machine.Stack().Streams(); n != 1 {
 			t.Fatalf("the server has %d streams, want 1", n)
 		}
 		time.Sleep(5*time.Second + 1)
-		if n := w.home.Stack().Streams(); n != 0 {
-			t.Errorf("%d streams after five seconds", n)
+		if n := w.machine.Stack().Streams(); n != 0 {
+			t.Errorf("the server has %d streams after five seconds, want 0", n)
 		}
 	})
 }
 
-func TestWildcardListenerKnowsOwnAddresses(t *testing.T) {
+func TestWildcardListenerRejectsItselfAsRecursor(t *testing.T) {
 	everywhere := func(c *dns.Config) { c.Bind = []string{"0.0.0.0:8600"} }
 	inWorld(t, sampleCatalog(), everywhere, func(w *world) {
-		for recursor, own := range map[string]bool{
+		for recursor, isSelf := range map[string]bool{
 			"127.0.0.1:8600": true, "[::1]:8600": true, serverAddr.String(): true, "0.0.0.0:8600": true,
 			"10.0.5.1:8600": false, "127.0.0.1": false,
 		} {
 			s := dns.DefaultSettings()
 			s.Recursors = []string{recursor}
-			if err := w.server.Apply(s); (err != nil) != own {
-				t.Errorf("%s is own: %v, got %v", recursor, own, err)
+			if err := w.server.Apply(s); (err != nil) != isSelf {
+				t.Errorf("Apply() with recursor %s = %v, want an error: %t", recursor, err, isSelf)
 			}
 		}
 	})
@@ -255,7 +256,7 @@ func TestFailedStartReleasesAllSockets(t *testing.T) {
 				Datacenter: "dc1", Catalog: sampleCatalog(), Settings: dns.DefaultSettings()}
 		}
 		if _, err := dns.Start(t.Context(), config()); err == nil {
-			t.Error("started without UDP")
+			t.Error("Start() succeeded although the UDP port is in use")
 		}
 		if err := taken.Close(); err != nil {
 			t.Fatal(err)

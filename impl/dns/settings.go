@@ -25,7 +25,7 @@ type Settings struct {
 
 	OnlyPassing        bool // exclude instances with a warning
 	EnableTruncate     bool // set the TC bit
-	UDPAnswerLimit     int  // records to a client that takes 512 bytes; 0: no limit
+	UDPAnswerLimit     int  // records for a client limited to 512 bytes; 0: no limit
 	ARecordLimit       int  // addresses in an answer; 0: no limit
 	DisableCompression bool // of names
 	NodeMetaTXT        bool // add the metadata of nodes to other answers

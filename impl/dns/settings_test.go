@@ -33,7 +33,7 @@ func TestSettings(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		set   func(*dns.Settings)
-		ask   string
+		qname string
 		qtype uint16
 		check func(*miekg.Msg) bool
 	}{
@@ -72,7 +72,7 @@ func TestSettings(t *testing.T) {
 		{"node_ttl in whole seconds", func(s *dns.Settings) { s.NodeTTL = 1900 * time.Millisecond },
 			"na.node.consul", miekg.TypeA,
 			func(m *miekg.Msg) bool { return m.Answer[0].Header().Ttl == 1 }},
-		{"node_ttl as long as a record can say", func(s *dns.Settings) { s.NodeTTL = 200 * 365 * 24 * time.Hour },
+		{"node_ttl above the largest TTL", func(s *dns.Settings) { s.NodeTTL = 200 * 365 * 24 * time.Hour },
 			"na.node.consul", miekg.TypeA,
 			func(m *miekg.Msg) bool { return m.Answer[0].Header().Ttl == 1<<31-1 }},
 		{"the SOA's numbers", func(s *dns.Settings) {
@@ -82,8 +82,8 @@ func TestSettings(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, manyInstances(5), func(d *dns.Config) { c.set(&d.Settings) }, func(w *world) {
-				if m := w.ask(c.ask, c.qtype); !c.check(m) {
-					t.Errorf("query for %s: response = %v, want it to reflect the setting", c.ask, m)
+				if m := w.lookup(c.qname, c.qtype); !c.check(m) {
+					t.Errorf("query for %s: response = %v, want it to reflect the setting", c.qname, m)
 				}
 			})
 		})
@@ -103,7 +103,7 @@ func TestOnlyPassingLeavesOutWarnings(t *testing.T) {
 		false: "web.service.consul. 0 A 10.0.0.1\nweb.service.consul. 0 A 10.1.0.2", true: "web.service.consul. 0 A 10.0.0.1",
 	} {
 		inWorld(t, sampleCatalog(), func(c *dns.Config) { c.Settings.OnlyPassing = only }, func(w *world) {
-			if got := text(w.ask("web.service.consul", miekg.TypeA).Answer); got != want {
+			if got := text(w.lookup("web.service.consul", miekg.TypeA).Answer); got != want {
 				t.Errorf("only_passing %v: answer = %s, want %s", only, got, want)
 			}
 		})
@@ -113,11 +113,11 @@ func TestOnlyPassingLeavesOutWarnings(t *testing.T) {
 func TestMetadataInOtherAnswers(t *testing.T) {
 	for on, want := range map[bool]int{true: 2, false: 0} {
 		inWorld(t, sampleCatalog(), func(c *dns.Config) { c.Settings.NodeMetaTXT = on }, func(w *world) {
-			if m := w.ask("n1.node.consul", miekg.TypeA); len(m.Extra) != want {
-				t.Errorf("node_meta_txt %v: %v", on, m)
+			if m := w.lookup("n1.node.consul", miekg.TypeA); len(m.Extra) != want {
+				t.Errorf("node_meta_txt %v: A response = %v, want %d additional records", on, m, want)
 			}
-			if m := w.ask("n1.node.consul", miekg.TypeTXT); len(m.Answer) != 2 {
-				t.Errorf("node_meta_txt %v, asked: %v", on, m)
+			if m := w.lookup("n1.node.consul", miekg.TypeTXT); len(m.Answer) != 2 {
+				t.Errorf("node_meta_txt %v: TXT response = %v, want 2 answers", on, m)
 			}
 		})
 	}
@@ -143,11 +143,11 @@ func TestMetadataFollowsRFC1464(t *testing.T) {
 	} {
 		catalog := &fake{nodes: []api.Node{{Node: "n", Address: "10.0.0.1", Meta: map[string]string{key: c.value}}}}
 		inWorld(t, catalog, nil, func(w *world) {
-			m := w.ask("n.node.consul", miekg.TypeTXT)
+			m := w.lookup("n.node.consul", miekg.TypeTXT)
 			got := strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\009`,
 				"\t").Replace(strings.Join(m.Answer[0].(*miekg.TXT).Txt, ""))
 			if got != c.want {
-				t.Errorf("%q: %q is %q and not %q", key, c.value, got, c.want)
+				t.Errorf("TXT record of %q: %q = %q, want %q", key, c.value, got, c.want)
 			}
 		})
 	}
@@ -161,7 +161,7 @@ func TestSeveralTags(t *testing.T) {
 			"fast.web.service.consul":      "10.1.0.2",
 			"v1.2.web.service.consul":      "",
 		} {
-			m := w.ask(name, miekg.TypeA)
+			m := w.lookup(name, miekg.TypeA)
 			if want == "" && m.Rcode == miekg.RcodeNameError {
 				continue
 			}
@@ -179,15 +179,15 @@ func TestApplyWhileRunning(t *testing.T) {
 		if err := w.server.Apply(s); err != nil {
 			t.Fatal(err)
 		}
-		if m := w.ask("web.service.consul", miekg.TypeA); len(m.Answer) != 1 {
+		if m := w.lookup("web.service.consul", miekg.TypeA); len(m.Answer) != 1 {
 			t.Errorf("response after Apply() = %v, want one answer", m)
 		}
 		s.UDPAnswerLimit = -1
 		if err := w.server.Apply(s); err == nil {
-			t.Error("a negative limit was taken")
+			t.Error("Apply() accepted a negative limit")
 		}
-		if m := w.ask("web.service.consul", miekg.TypeA); len(m.Answer) != 1 {
-			t.Errorf("after a refused Apply: %v", m)
+		if m := w.lookup("web.service.consul", miekg.TypeA); len(m.Answer) != 1 {
+			t.Errorf("response after a failed Apply() = %v, want one answer", m)
 		}
 	})
 }
@@ -217,7 +217,7 @@ func TestInvalidSettings(t *testing.T) {
 		s := dns.DefaultSettings()
 		s.Recursors = []string{"10.0.0.1", "::1", "[::1]", "[fd00::1]:53", serverIP.String()}
 		if err := w.server.Apply(s); err != nil {
-			t.Errorf("all of these make sense: %v", err)
+			t.Errorf("Apply() with valid recursors = %v, want nil", err)
 		}
 	})
 }
@@ -226,10 +226,10 @@ func TestInstancesAreShuffled(t *testing.T) {
 	inWorld(t, manyInstances(4), nil, func(w *world) {
 		first := map[string]bool{}
 		for range 200 { // the chance that one of four is never first is 10^-24
-			first[w.ask("web.service.consul", miekg.TypeA).Answer[0].(*miekg.A).A.String()] = true
+			first[w.lookup("web.service.consul", miekg.TypeA).Answer[0].(*miekg.A).A.String()] = true
 		}
 		if len(first) != 4 {
-			t.Errorf("first were only %v", slices.Sorted(maps.Keys(first)))
+			t.Errorf("addresses that came first = %v, want all 4", slices.Sorted(maps.Keys(first)))
 		}
 	})
 }
@@ -237,25 +237,27 @@ func TestInstancesAreShuffled(t *testing.T) {
 func TestStaleReads(t *testing.T) {
 	const hour = time.Hour
 	for _, c := range []struct {
-		name             string
-		stale            bool
-		maxStale, behind time.Duration
-		want             []bool // AllowStale of each read
+		name                string
+		stale               bool
+		maxStale, staleness time.Duration
+		want                []bool // AllowStale of each read
 	}{
 		{"consistent", false, hour, 2 * hour, []bool{false}},
 		{"fresh enough", true, hour, hour, []bool{true}},
 		{"too stale", true, hour, hour + 1, []bool{true, false}},
 		{"not stale at all", true, 0, 1, []bool{true, false}},
 	} {
-		for _, name := range []string{"web.service.consul", "n1.node.consul", "1.0.0.10.in-addr.arpa", "best.query.consul"} {
+		for _, name := range []string{"web.service.consul", "n1.node.consul", "1.0.0.10.in-addr.arpa",
+			"best.query.consul"} {
 			catalog := sampleCatalog()
-			catalog.behind = c.behind
+			catalog.staleness = c.staleness
 			reg := metrics.New()
 			set := func(d *dns.Config) {
 				d.Settings.AllowStale = c.stale
 				d.Settings.MaxStale = c.maxStale
 				d.Metrics = reg
-				d.Execute = func(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (dns.Executed, error) {
+				d.Execute = func(ctx context.Context, name string, client netip.Addr,
+					o api.QueryOptions) (dns.Executed, error) {
 					found, err := execute(ctx, name, client, o)
 					if err == nil {
 						found.QueryMeta, err = catalog.begin(ctx, o)
@@ -264,22 +266,22 @@ func TestStaleReads(t *testing.T) {
 				}
 			}
 			inWorld(t, catalog, set, func(w *world) {
-				if m := w.ask(name, miekg.TypeANY); len(m.Answer) == 0 {
+				if m := w.lookup(name, miekg.TypeANY); len(m.Answer) == 0 {
 					t.Errorf("%s: response = %v, want an answer", c.name, m)
 				}
 				var got []bool
-				for _, o := range catalog.asked {
+				for _, o := range catalog.reads {
 					got = append(got, o.AllowStale)
 				}
 				if !slices.Equal(got, c.want) {
 					t.Errorf("%s, %s: stale reads = %v, want %v", c.name, name, got, c.want)
 				}
-				var shown strings.Builder
-				late := c.stale && c.behind > 5*time.Second
-				if err := reg.WriteText(&shown); err != nil ||
-					strings.Contains(shown.String(), "consul_dns_stale_queries 1\n") != late {
+				var out strings.Builder
+				late := c.stale && c.staleness > 5*time.Second
+				if err := reg.WriteText(&out); err != nil ||
+					strings.Contains(out.String(), "consul_dns_stale_queries 1\n") != late {
 					t.Errorf("%s, %s: metrics = %s, %v; want a stale query counted: %t",
-						c.name, name, shown.String(), err, late)
+						c.name, name, out.String(), err, late)
 				}
 			})
 		}
@@ -297,10 +299,10 @@ func TestRcodesOfErrors(t *testing.T) {
 		{fault.Denied, miekg.RcodeRefused},
 	} {
 		catalog := sampleCatalog()
-		catalog.err = fault.New(c.kind, "as the test says")
+		catalog.err = fault.New(c.kind, "injected error")
 		inWorld(t, catalog, nil, func(w *world) {
 			for _, name := range []string{"web.service.consul", "n1.node.consul", "consul"} {
-				m := w.ask(name, miekg.TypeANY)
+				m := w.lookup(name, miekg.TypeANY)
 				if negative := c.want == miekg.RcodeNameError; m.Rcode != c.want || m.Authoritative != negative ||
 					(len(m.Ns) == 1) != negative {
 					t.Errorf("%v, %s: response = %v, want rcode %d, authoritative with SOA: %t",
@@ -315,31 +317,31 @@ func TestReverseLookupWithFailedCatalog(t *testing.T) {
 	catalog := sampleCatalog()
 	catalog.err = fault.New(fault.NoLeader, fault.TextNoLeader)
 	inWorld(t, catalog, nil, func(w *world) {
-		if m := w.ask("1.0.0.10.in-addr.arpa", miekg.TypePTR); m.Rcode != miekg.RcodeServerFailure {
+		if m := w.lookup("1.0.0.10.in-addr.arpa", miekg.TypePTR); m.Rcode != miekg.RcodeServerFailure {
 			t.Errorf("PTR 10.0.0.1: response = %v, want SERVFAIL", m)
 		}
 	})
 }
 
 func TestInvalidHostNamesInCatalog(t *testing.T) {
-	for _, odd := range []string{"a..b", ".", "..", " ", "x\\", "\\1", "\\300", "é", "\x00", "\"",
+	for _, invalid := range []string{"a..b", ".", "..", " ", "x\\", "\\1", "\\300", "é", "\x00", "\"",
 		strings.Repeat("l", 64), strings.Repeat("l.", 130), "10.0.0.1:80"} {
-		bad := api.Node{Node: odd, Address: "10.0.0.1", Meta: map[string]string{odd: odd}}
-		catalog := &fake{nodes: []api.Node{bad, {Node: "lost", Address: odd, Meta: bad.Meta}},
+		bad := api.Node{Node: invalid, Address: "10.0.0.1", Meta: map[string]string{invalid: invalid}}
+		catalog := &fake{nodes: []api.Node{bad, {Node: "lost", Address: invalid, Meta: bad.Meta}},
 			instances: []api.CheckServiceNode{
 				instance(bad, api.NodeService{Service: "web", Port: 80, Weights: weights}, api.HealthPassing),
-				instance(n1, api.NodeService{Service: "web", Port: 1 << 20, Address: odd,
+				instance(n1, api.NodeService{Service: "web", Port: 1 << 20, Address: invalid,
 					Weights: api.Weights{Passing: 1 << 20}}, api.HealthPassing),
 				instance(bad, api.NodeService{Service: "consul", Port: 8300, Weights: weights}, api.HealthPassing),
-				instance(n1, api.NodeService{Service: odd, Address: "10.0.0.9", Weights: weights}, api.HealthPassing),
+				instance(n1, api.NodeService{Service: invalid, Address: "10.0.0.9", Weights: weights}, api.HealthPassing),
 			}}
 		inWorld(t, catalog, nil, func(w *world) {
 			m, _ := w.exchange(query("web.service.consul", miekg.TypeSRV), true)
 			if len(m.Answer) == 0 {
-				t.Errorf("SRV query with %q in the catalog: response = %v, want an answer", odd, m)
+				t.Errorf("SRV query with %q in the catalog: response = %v, want an answer", invalid, m)
 			}
 			for _, name := range []string{"lost.node.consul", "consul", "1.0.0.10.in-addr.arpa", "9.0.0.10.in-addr.arpa"} {
-				w.ask(name, miekg.TypeANY)
+				w.lookup(name, miekg.TypeANY)
 			}
 		})
 	}
@@ -347,7 +349,7 @@ func TestInvalidHostNamesInCatalog(t *testing.T) {
 
 func TestInnermostDomainWins(t *testing.T) {
 	inWorld(t, sampleCatalog(), func(c *dns.Config) { c.AltDomain = "inner.consul" }, func(w *world) {
-		if m := w.ask("db.service.inner.consul", miekg.TypeSRV); len(m.Answer) != 1 ||
+		if m := w.lookup("db.service.inner.consul", miekg.TypeSRV); len(m.Answer) != 1 ||
 			m.Answer[0].(*miekg.SRV).Target != "n1.node.dc1.inner.consul." {
 			t.Errorf("SRV query: response = %v, want the target n1.node.dc1.inner.consul", m)
 		}
@@ -359,7 +361,7 @@ func TestLookupTimeout(t *testing.T) {
 	catalog.hang = true
 	inWorld(t, catalog, nil, func(w *world) {
 		started := time.Now()
-		if m := w.ask("web.service.consul", miekg.TypeA); m.Rcode != miekg.RcodeServerFailure ||
+		if m := w.lookup("web.service.consul", miekg.TypeA); m.Rcode != miekg.RcodeServerFailure ||
 			time.Since(started) > 5*time.Second {
 			t.Errorf("response after %v = %v, want SERVFAIL within 5s", time.Since(started), m)
 		}

@@ -37,14 +37,14 @@ type fake struct {
 	nodes     []api.Node
 	instances []api.CheckServiceNode
 	err       error
-	behind    time.Duration // age of stale answers
-	asked     []api.QueryOptions
+	staleness time.Duration // age of stale answers
+	reads     []api.QueryOptions
 	hang      bool // until the context ends
 }
 
 func (f *fake) begin(ctx context.Context, o api.QueryOptions) (api.QueryMeta, error) {
 	f.mu.Lock()
-	f.asked = append(f.asked, o)
+	f.reads = append(f.reads, o)
 	hang := f.hang
 	f.mu.Unlock()
 	if hang {
@@ -52,12 +52,12 @@ func (f *fake) begin(ctx context.Context, o api.QueryOptions) (api.QueryMeta, er
 		return api.QueryMeta{}, ctx.Err()
 	}
 	if o.AllowStale {
-		return api.QueryMeta{LastContact: f.behind}, f.err
+		return api.QueryMeta{LastContact: f.staleness}, f.err
 	}
 	return api.QueryMeta{}, f.err
 }
 
-func has(tags, want []string) bool {
+func hasTags(tags, want []string) bool {
 	for _, w := range want {
 		if !slices.ContainsFunc(tags, func(t string) bool { return strings.EqualFold(t, w) }) {
 			return false
@@ -70,7 +70,7 @@ func (f *fake) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.L
 	meta, err := f.begin(ctx, r.QueryOptions)
 	var found []api.CheckServiceNode
 	for _, i := range f.instances {
-		if strings.EqualFold(i.Service.Service, r.Service) && has(i.Service.Tags, r.Tags) {
+		if strings.EqualFold(i.Service.Service, r.Service) && hasTags(i.Service.Tags, r.Tags) {
 			found = append(found, i)
 		}
 	}
@@ -133,20 +133,21 @@ var (
 	serverAddr = netip.MustParseAddrPort("10.0.9.1:8600")
 )
 
-// world is a server in a bubble, with a catalog, and a client.
+// world is a simulated server with a catalog, and a client.
 type world struct {
 	*testing.T
 	lab     *lab.Lab
-	home    *lab.Machine
+	machine *lab.Machine
 	client  host.Network
 	catalog *fake
 	server  *dns.Server
 }
 
-// inWorld runs a test in a bubble; set changes the default configuration.
+// inWorld runs a test in a simulated world; set changes the default configuration.
 func inWorld(t *testing.T, catalog *fake, set func(*dns.Config), f func(*world)) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		w := &world{T: t, lab: l, home: l.Machine("server", serverIP.String()), client: l.Machine("client", clientIP.String()).Stack(),
+		w := &world{T: t, lab: l, machine: l.Machine("server", serverIP.String()),
+			client:  l.Machine("client", clientIP.String()).Stack(),
 			catalog: catalog}
 		c := dns.Config{
 			Bind:       []string{serverAddr.String()},
@@ -156,7 +157,7 @@ func inWorld(t *testing.T, catalog *fake, set func(*dns.Config), f func(*world))
 		if set != nil {
 			set(&c)
 		}
-		w.home.Enter()
+		w.machine.Enter()
 		var err error
 		if w.server, err = dns.Start(t.Context(), c); err != nil {
 			t.Fatal(err)
@@ -174,8 +175,8 @@ func query(name string, qtype uint16) *miekg.Msg {
 	return new(miekg.Msg).SetQuestion(miekg.Fqdn(name), qtype)
 }
 
-// ask sends a query over UDP.
-func (w *world) ask(name string, qtype uint16) *miekg.Msg {
+// lookup sends a query over UDP.
+func (w *world) lookup(name string, qtype uint16) *miekg.Msg {
 	w.Helper()
 	m, _ := w.exchange(query(name, qtype), false)
 	return m
@@ -197,7 +198,7 @@ func (w *world) exchange(m *miekg.Msg, tcp bool) (*miekg.Msg, int) {
 		w.Fatal(err)
 	}
 	if a.Id != m.Id || !a.Response {
-		w.Fatalf("not an answer: %v", a)
+		w.Fatalf("received %v, want a response with ID %d", a, m.Id)
 	}
 	return a, len(b)
 }
@@ -246,7 +247,7 @@ func (w *world) send(packed []byte, tcp bool) []byte {
 	return b[:n]
 }
 
-// text formats records one a line, sorted, without class: "NAME TTL TYPE DATA".
+// text formats records one per line, sorted, without class: "NAME TTL TYPE DATA".
 func text(rrs []miekg.RR) string {
 	var lines []string
 	for _, rr := range rrs {
