@@ -26,7 +26,7 @@ type Data struct {
 	Replay      []Command       `json:"replay"`
 	Picture     string          `json:"picture,omitempty"`      // porcupine's HTML page
 	PictureFile string          `json:"picture_file,omitempty"` // its file name, if it is too large for the page
-	Died        *Death          `json:"died,omitempty"`         // the reason for a missing result
+	Died        *Death          `json:"died,omitempty"`         // set if the process ended without a result
 
 	Likelihood *Likelihood `json:"likelihood,omitempty"` // of the failure, if it was measured
 }
@@ -34,7 +34,7 @@ type Data struct {
 // Death describes a run whose process crashed or was killed before it had a result.
 type Death struct {
 	Cause  string `json:"cause"`  // one line
-	End    string `json:"end"`    // the end of the process
+	End    string `json:"end"`    // how the process ended
 	Output string `json:"output"` // the beginning and the end of the process's output
 }
 
@@ -81,7 +81,7 @@ type Node struct {
 	Group string `json:"group,omitempty"`
 }
 
-// Fault is a fault that happened.
+// Fault is an injected fault.
 type Fault struct {
 	From  int64  `json:"from"`
 	Until int64  `json:"until"`

@@ -36,7 +36,7 @@ func (t *eventTables) add(e trace.Event) {
 // stateIntervals converts the starts and exits of processes to intervals.
 func (b *builder) stateIntervals() []StateInterval {
 	intervals := []StateInterval{}
-	open := map[string]int{} // by node: its last stretch
+	open := map[string]int{} // index of each node's last interval
 	end := b.run.Facts.Virtual
 	for _, e := range b.tables.lifecycle {
 		state := StateAfter(e.Text)

@@ -6,7 +6,7 @@ import "tribune/sim/likelihood"
 type Likelihood struct {
 	Summary string   `json:"summary"`
 	Points  []Chance `json:"points"`         // sorted by time
-	Rise    *Window  `json:"rise,omitempty"` // in which the run went wrong
+	Rise    *Window  `json:"rise,omitempty"` // the interval in which the failure became likely
 }
 
 // Chance is the failure rate of the runs that branch from one moment, with the 95 % confidence interval for

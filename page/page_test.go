@@ -55,7 +55,7 @@ func TestUnfinishedFaultLastsUntilEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	if f := d.Faults[0]; f.Until != int64(3*time.Second) || len(f.Nodes) != 1 || d.Nodes[f.Nodes[0]].Name != "b" {
-		t.Errorf("the fault is %+v, the nodes are %+v", f, d.Nodes)
+		t.Errorf("fault = %+v, nodes = %+v; want it to last until 3s on node b", f, d.Nodes)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestOpDescriptions(t *testing.T) {
 	} {
 		p := page.OfKey("client1", o)
 		if got := p.What + ": " + p.Answer + ", " + p.Outcome; got != want {
-			t.Errorf("%+v is %q, want %q", o, got, want)
+			t.Errorf("OfKey(%+v) = %q, want %q", o, got, want)
 		}
 	}
 }

@@ -42,7 +42,7 @@ type Op struct {
 	Kind, Key      string
 	Outcome        string // one of the constants
 	Call, Return   time.Duration
-	What, Answer   string
+	What, Answer   string // descriptions of the request and of its result
 	Error          string
 }
 
@@ -131,8 +131,7 @@ type Lead struct {
 	Term       uint64
 }
 
-// Start is the initial offset of a node's clock, and its rate relative to true time, if the clock
-// is wrong.
+// Start is the initial state of a node's skewed clock: its offset, and its rate relative to true time.
 type Start struct {
 	Node   string
 	Offset time.Duration

@@ -117,13 +117,13 @@ func without(w Window, taken []Window) []Window {
 
 // count returns the number of messages in a window.
 func (b *builder) count(w Window) int {
-	place := func(at int64) int {
+	search := func(at int64) int {
 		i, _ := slices.BinarySearchFunc(b.tables.messages, at, func(e trace.Event, at int64) int {
 			return cmp.Compare(int64(e.At), at)
 		})
 		return i
 	}
-	return place(w.Until) - place(w.From)
+	return search(w.Until) - search(w.From)
 }
 
 func within(windows []Window, at time.Duration) bool {

@@ -4,12 +4,12 @@
 // numbers become objects with field names.
 function load(text) {
   const raw = JSON.parse(text);
-  const word = (i) => (i < 0 ? "" : raw.texts[i]);
+  const lookup = (i) => (i < 0 ? "" : raw.texts[i]);
   const run = { ...raw, end: Math.max(raw.run.virtual, 1) };
   run.nodes = raw.nodes.map((n, id) => ({ ...n, id, type: "node", states: [], terms: [], clocks: [], ops: [], events: [], faults: [] }));
-  run.ops = objects(raw.ops, { kind: word, key: word, outcome: word, what: word, answer: word, error: word }, "op");
-  run.events = objects(raw.events, { kind: word, text: word }, "event");
-  run.messages = objects(raw.messages, { protocol: word, fate: word }, "message");
+  run.ops = objects(raw.ops, { kind: lookup, key: lookup, outcome: lookup, what: lookup, answer: lookup, error: lookup }, "op");
+  run.events = objects(raw.events, { kind: lookup, text: lookup }, "event");
+  run.messages = objects(raw.messages, { protocol: lookup, fate: lookup }, "message");
   run.faults = raw.faults.map((f, id) => ({ ...f, id, type: "fault", class: faultClass(f.kind) }));
   run.states = raw.lives.map((l, id) => ({ ...l, id, type: "stateInterval" }));
   run.terms = raw.reigns.map((r, id) => ({ ...r, id, type: "roleInterval" }));
@@ -28,22 +28,22 @@ function objects(table, decode, type) {
 
 // connect links each node to its events, and operations to the findings that name them.
 function connect(run) {
-  const give = (list, items) => items.forEach((x) => { if (x.node >= 0) run.nodes[x.node][list].push(x); });
+  const assign = (list, items) => items.forEach((x) => { if (x.node >= 0) run.nodes[x.node][list].push(x); });
   run.ops.forEach((o) => { o.end = o.call + o.took; o.findings = []; });
   run.messages.forEach((m) => { m.arrived = m.sent + m.took; });
   // Rows are sorted by their end, but drawing searches them by their beginning.
-  give("ops", [...run.ops].sort((a, b) => a.call - b.call));
-  give("events", run.events);
+  assign("ops", [...run.ops].sort((a, b) => a.call - b.call));
+  assign("events", run.events);
   run.worldEvents = run.events.filter((e) => e.node < 0);
-  give("states", run.states);
-  give("terms", run.terms);
-  give("clocks", run.clocks);
+  assign("states", run.states);
+  assign("terms", run.terms);
+  assign("clocks", run.clocks);
   run.faults.forEach((f) => f.nodes.forEach((n) => run.nodes[n].faults.push(f)));
   run.findings.forEach((f, i) => {
     f.id = i;
     f.ops.forEach((op) => run.ops[op].findings.push(f));
   });
-  run.nodes.forEach((n) => { n.longest = n.ops.reduce((most, o) => Math.max(most, o.took), 0); });
+  run.nodes.forEach((n) => { n.longest = n.ops.reduce((max, o) => Math.max(max, o.took), 0); });
   run.findings.sort((a, b) => a.at - b.at);
 }
 

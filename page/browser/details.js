@@ -1,6 +1,6 @@
 "use strict";
 
-// make creates an element. Texts of a run are only set as text, never as HTML, since a key may have any
+// make creates an element. Strings from a run are only set as text, never as HTML, since a key may have any
 // name.
 function make(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
@@ -19,8 +19,8 @@ function facts(pairs) {
 }
 
 // heading shows the name and the kind of an item.
-function heading(text, sort) {
-  return make("h2", {}, text, make("small", {}, sort));
+function heading(text, kind) {
+  return make("h2", {}, text, make("small", {}, kind));
 }
 
 // Details shows the selected item at the side.
@@ -44,21 +44,21 @@ class Details {
     return make("button", { class: "link", onclick: () => this.app.choose(item, true) }, text);
   }
 
-  node_(i) { return i >= 0 ? this.link(this.name(i), this.app.run.nodes[i]) : ""; }
+  nodeLink(i) { return i >= 0 ? this.link(this.name(i), this.app.run.nodes[i]) : ""; }
 
   operation(op) {
     return [
       heading(op.what, "operation"),
-      ...op.findings.slice(0, 5).map((f) => this.wrong(f)),
+      ...op.findings.slice(0, 5).map((f) => this.findingBox(f)),
       facts([
-        ["client", this.node_(op.node)],
-        ["asked", this.node_(op.server)],
+        ["client", this.nodeLink(op.node)],
+        ["server", this.nodeLink(op.server)],
         ["key", op.key],
         ["outcome", op.outcome],
         ["response", op.answer],
         ["error", op.error],
         ["called", seconds(op.call, 6)],
-        [op.outcome === "unknown" ? "given up" : "returned", seconds(op.end, 6)],
+        [op.outcome === "unknown" ? "abandoned" : "returned", seconds(op.end, 6)],
         ["took", span(op.took)],
       ]),
       ...this.around(op),
@@ -66,11 +66,11 @@ class Details {
     ];
   }
 
-  wrong(finding) {
+  findingBox(finding) {
     return make("div", { class: "wrong" }, make("b", {}, finding.kind), ": " + finding.text, " ", this.link("show it", finding));
   }
 
-  // around lists operations on the same key near a time.
+  // around lists the writes to the same key near an operation.
   around(op) {
     const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !o.what.startsWith("get"));
     if (same.length === 0) return [];
@@ -102,7 +102,7 @@ class Details {
       make("div", { class: "wrong" }, f.text),
       f.expected ? make("p", {}, "The scenario expects this check to fail.") : null,
       make("h3", {}, f.ops.length > 0 ? "Operations involved" : ""),
-      this.list(f.ops.slice(0, 20).map((i) => this.app.run.ops[i]).map((o) => [o.call, `${this.name(o.node)}: ${o.what}${o.answer ? " → " + o.answer : ""}${o.server >= 0 ? ", asked " + this.name(o.server) : ""}`, o, 0])),
+      this.list(f.ops.slice(0, 20).map((i) => this.app.run.ops[i]).map((o) => [o.call, `${this.name(o.node)}: ${o.what}${o.answer ? " → " + o.answer : ""}${o.server >= 0 ? ", via " + this.name(o.server) : ""}`, o, 0])),
       make("h3", {}, "Faults and leader at that time"),
       this.list(this.at(f.at)),
       this.trace(f.at - 0.2 * SECOND, f.at + 0.2 * SECOND),
@@ -124,7 +124,7 @@ class Details {
       heading(f.text, f.kind),
       facts([
         ["began", seconds(f.from)], ["ended", seconds(f.until)], ["lasted", span(f.until - f.from)],
-        ["targets", make("span", {}, ...f.nodes.flatMap((n, i) => [i > 0 ? ", " : "", this.node_(n)]))],
+        ["targets", make("span", {}, ...f.nodes.flatMap((n, i) => [i > 0 ? ", " : "", this.nodeLink(n)]))],
       ]),
       this.zoomTo(f.from, f.until),
       this.trace(f.from - 0.05 * SECOND, f.until + 0.05 * SECOND),
@@ -134,7 +134,7 @@ class Details {
   stateInterval(l) {
     return [
       heading(`${this.name(l.node)} is ${l.state}`, "state"),
-      facts([["node", this.node_(l.node)], ["from", seconds(l.from)], ["until", seconds(l.until)], ["for", span(l.until - l.from)], ["since", l.why]]),
+      facts([["node", this.nodeLink(l.node)], ["from", seconds(l.from)], ["until", seconds(l.until)], ["for", span(l.until - l.from)], ["cause", l.why]]),
       this.zoomTo(l.from, l.until),
       ...this.logs(this.app.run.nodes[l.node]),
     ];
@@ -143,7 +143,7 @@ class Details {
   roleInterval(r) {
     return [
       heading(`${this.name(r.node)} is the ${r.role}`, r.term > 0 ? `term ${r.term}` : "role"),
-      facts([["first seen", seconds(r.from)], ["last seen", seconds(r.until)], ["for", span(r.until - r.from)], ["server", this.node_(r.node)]]),
+      facts([["first seen", seconds(r.from)], ["last seen", seconds(r.until)], ["for", span(r.until - r.from)], ["server", this.nodeLink(r.node)]]),
       make("p", {}, "Nodes are polled every 50 ms. A paused leader does not know that it is deposed."),
       this.zoomTo(r.from, r.until),
       ...this.logs(this.app.run.nodes[r.node]),
@@ -154,8 +154,8 @@ class Details {
     return [
       heading(`${this.name(m.from)} → ${this.name(m.to)}`, "message"),
       facts([
-        ["sent", seconds(m.sent, 6)], [m.fate ? "lost" : "arrived", m.fate || seconds(m.arrived, 6)], ["on its way", m.fate ? "" : span(m.took)],
-        ["bytes", m.bytes.toLocaleString("en")], ["protocol", m.protocol], ["from", this.node_(m.from)], ["to", this.node_(m.to)],
+        ["sent", seconds(m.sent, 6)], [m.fate ? "lost" : "arrived", m.fate || seconds(m.arrived, 6)], ["latency", m.fate ? "" : span(m.took)],
+        ["bytes", m.bytes.toLocaleString("en")], ["protocol", m.protocol], ["from", this.nodeLink(m.from)], ["to", this.nodeLink(m.to)],
       ]),
       this.trace(m.sent - 0.01 * SECOND, m.arrived + 0.01 * SECOND),
     ];
@@ -165,7 +165,7 @@ class Details {
     return [
       heading(e.kind === "log" ? ["debug", "info", "warning", "error"][e.level] : e.kind, "event"),
       make("p", {}, e.text),
-      facts([["at", seconds(e.at, 6)], ["node", this.node_(e.node)]]),
+      facts([["at", seconds(e.at, 6)], ["node", this.nodeLink(e.node)]]),
       ...(e.node >= 0 ? this.logs(this.app.run.nodes[e.node], e) : []),
     ];
   }
@@ -180,7 +180,7 @@ class Details {
       facts([
         ["at", `${seconds(middle)} (the middle of the window)`],
         ["state", state ? `${state.state} (${state.why})` : ""],
-        ["clock", n.role === "server" && offset !== null ? (Math.round(offset) === 0 ? "right" : `off by ${span(Math.round(offset))}`) : ""],
+        ["clock", n.role === "server" && offset !== null ? (Math.round(offset) === 0 ? "accurate" : `off by ${span(Math.round(offset))}`) : ""],
         ["terms led", n.terms.map((r) => r.term).filter((t) => t > 0).join(", ")],
         ["operations", n.ops.length > 0 ? n.ops.length.toLocaleString("en") : ""],
         ["faults", n.faults.length > 0 ? String(n.faults.length) : ""],
@@ -225,9 +225,9 @@ class Details {
       [[["rect", { x: 0, y: 1, width: 28, height: 12, rx: 3, fill: "var(--leader)" }]], "leader, with its term"],
       [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--up)" }], ["path", { d: "M0 14L14 0M7 14L21 0M14 14L28 0M21 14L28 7M0 7L7 0", stroke: "var(--paused)", "stroke-width": 1.6 }]], "paused"],
       [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--up)" }], ["path", { d: "M0 14L14 0M4 14L18 0M8 14L22 0M12 14L26 0M16 14L28 2M20 14L28 6M0 10L10 0M0 6L6 0", stroke: "var(--down)", "stroke-width": 1.6 }]], "down"],
-      ...["network", "process", "disk", "clock"].map((c) => [[["rect", { x: 0, y: 1, width: 28, height: 12, fill: `var(--${c})`, opacity: 0.3 }], ["rect", { x: 0, y: 1, width: 3, height: 12, fill: `var(--${c})` }]], `fault of the ${c}`]),
-      [[["path", { d: "M0 12L10 4L28 8", stroke: "var(--clock)", "stroke-width": 1.6, fill: "none" }]], "how far a server's clock is off"],
-      [[["path", { d: "M9 2L19 2L14 12Z", fill: "var(--disk)" }]], "error of a disk"],
+      ...["network", "process", "disk", "clock"].map((c) => [[["rect", { x: 0, y: 1, width: 28, height: 12, fill: `var(--${c})`, opacity: 0.3 }], ["rect", { x: 0, y: 1, width: 3, height: 12, fill: `var(--${c})` }]], `${c} fault`]),
+      [[["path", { d: "M0 12L10 4L28 8", stroke: "var(--clock)", "stroke-width": 1.6, fill: "none" }]], "offset of a server's clock"],
+      [[["path", { d: "M9 2L19 2L14 12Z", fill: "var(--disk)" }]], "disk error"],
     ];
     return [
       heading("Nothing is selected", ""),

@@ -50,11 +50,11 @@ function itemAt(scene, x, y) {
 
 // bar returns the pixels of an interval, cut at the edges of the timeline and wide enough to be visible;
 // null if it is outside the window.
-function bar(view, from, until, least = 1) {
+function bar(view, from, until, minWidth = 1) {
   if (until < view.from || from > view.until) return null;
   const x = Math.max(view.x(from), view.left);
   const end = Math.min(view.x(until), view.width);
-  return { x, width: Math.max(end - x, least) };
+  return { x, width: Math.max(end - x, minWidth) };
 }
 
 // label draws a text within a width, shortened if necessary.
@@ -123,9 +123,9 @@ function drawFaults(scene, lane) {
 }
 
 // faultLabel returns the longest name of a fault that fits.
-function faultLabel(scene, f, room) {
-  const who = f.nodes.length < 4 ? f.nodes.map((n) => scene.run.nodes[n].name).join(" ") : "";
-  return [f.text, `${f.kind} ${who}`, f.kind, who || f.kind].find((t) => scene.ctx.measureText(t).width <= room) || f.kind;
+function faultLabel(scene, f, width) {
+  const targets = f.nodes.length < 4 ? f.nodes.map((n) => scene.run.nodes[n].name).join(" ") : "";
+  return [f.text, `${f.kind} ${targets}`, f.kind, targets || f.kind].find((t) => scene.ctx.measureText(t).width <= width) || f.kind;
 }
 
 // drawMachine draws the lane of a server or client agent: its states, faults, leadership terms and
@@ -164,7 +164,7 @@ function plate(scene, text, x, y) {
   ctx.fillText(text, x + 4, y);
 }
 
-// drawInjectedFaults colours a node during its faults, with one stripe a class at the lower edge.
+// drawInjectedFaults colours a node during its faults, with one stripe per class at the lower edge.
 function drawInjectedFaults(scene, lane) {
   const { ctx, view, colors } = scene;
   const order = ["network", "process", "disk", "clock", "other"];
@@ -212,7 +212,7 @@ function drawClock(scene, lane) {
   ctx.stroke();
 }
 
-// clockRange returns the minimum and maximum offset of a clock; null for a right clock.
+// clockRange returns the minimum and maximum offset of a clock; null for an accurate clock.
 function clockRange(run, node) {
   if (node.range !== undefined) return node.range;
   const offsets = node.clocks.flatMap((c, i) => {
@@ -381,7 +381,7 @@ function drawArc(scene, from, to) {
   ctx.restore();
 }
 
-// moment returns the time of the selected item; null for an interval.
+// moment returns the time at which an item begins; null for a node.
 function moment(item) {
   if (item.type === "op") return item.call;
   if (item.type === "message") return item.sent;
@@ -390,7 +390,7 @@ function moment(item) {
   return null;
 }
 
-// drawOverview draws the whole run: the number of operations, faults, findings, and the present window.
+// drawOverview draws the whole run: the number of operations, faults, findings, and the current window.
 function drawOverview(ctx, scene, height) {
   const { run, view, colors } = scene;
   const all = new View(run.end, () => {});

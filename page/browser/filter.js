@@ -38,10 +38,10 @@ class Filter {
         this.matches(o.what, o.answer, o.error, o.outcome, name(o.node), name(o.server));
       this.found += o.shown;
     });
-    // Words without a matching fault refer to other items, with all faults as their context.
-    const meant = this.run.faults.some((f) => this.matches(f.text, f.kind));
+    // If no fault matches the search, all faults stay visible as context.
+    const anyMatch = this.run.faults.some((f) => this.matches(f.text, f.kind));
     this.run.faults.forEach((f) => {
-      f.shown = this.kinds.has("faults") && (!meant || this.matches(f.text, f.kind)) && (!this.node || f.nodes.some((n) => name(n) === this.node));
+      f.shown = this.kinds.has("faults") && (!anyMatch || this.matches(f.text, f.kind)) && (!this.node || f.nodes.some((n) => name(n) === this.node));
     });
     this.run.events.forEach((e) => {
       e.shown = this.kinds.has(eventGroup(e)) && this.matches(e.text, e.kind, name(e.node)) && (!this.node || name(e.node) === this.node);

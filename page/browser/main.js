@@ -11,7 +11,7 @@ class App {
     this.details = new Details(document.getElementById("details"), this);
     this.theme = "system";
     this.chosen = null;
-    this.longestFlight = run.messages.reduce((most, m) => Math.max(most, m.took), 0);
+    this.longestFlight = run.messages.reduce((max, m) => Math.max(max, m.took), 0);
     this.overviewOps = [...run.ops].sort((a, b) => a.call - b.call);
     this.colors = applyTheme(this.theme);
     this.resize();
@@ -57,17 +57,17 @@ class App {
     if (this.chosen && this.chosen.type === "node") this.details.show(this.chosen);
   }
 
-  // choose shows the details of an item; with travel the window moves there.
-  choose(item, travel = false) {
+  // choose shows the details of an item; with reveal the window moves to it.
+  choose(item, reveal = false) {
     this.chosen = item;
     this.details.show(item);
     document.querySelectorAll("[data-finding]").forEach((b) => b.classList.toggle("chosen", item !== null && item.type === "finding" && b.dataset.finding === String(item.id)));
-    if (item && travel) this.travel(item);
+    if (item && reveal) this.reveal(item);
     this.redraw();
   }
 
-  // travel moves the window to an item, and narrows it if the item would be too small.
-  travel(item) {
+  // reveal moves the window to an item, and narrows it if the item would be too small.
+  reveal(item) {
     if (item.type === "finding") {
       const ops = item.ops.slice(0, 3).map((i) => this.run.ops[i]);
       const from = Math.min(item.at, ...ops.map((o) => o.call));
@@ -227,7 +227,7 @@ function keys(app) {
     "+": () => app.zoom(0.5), "=": () => app.zoom(0.5), "-": () => app.zoom(2), "0": () => view.set(0, view.end),
     ArrowLeft: () => view.move(-view.length / 5), ArrowRight: () => view.move(view.length / 5),
     n: () => app.step(1), p: () => app.step(-1),
-    m: () => choice(document.getElementById("messages"), ["", "servers", "all"]),
+    m: () => cycle(document.getElementById("messages"), ["", "servers", "all"]),
     "/": () => document.getElementById("search").focus(),
     Escape: () => app.choose(null),
   };
@@ -240,8 +240,8 @@ function keys(app) {
   });
 }
 
-// choice selects the next value of a list.
-function choice(select, values) {
+// cycle selects the next value of a list.
+function cycle(select, values) {
   select.value = values[(values.indexOf(select.value) + 1) % values.length];
   select.dispatchEvent(new Event("change"));
 }
@@ -288,10 +288,10 @@ function toggles(app, id, names, chosen) {
 function writeSample(app) {
   const { sample, messages, events, ops } = app.run;
   const parts = [];
-  const some = (kept, all, what) => `${kept.toLocaleString("en")} of ${all.toLocaleString("en")} ${what}`;
-  if (!sample.all_messages) parts.push(some(messages.length, sample.messages, `messages, of ${sample.windows.length} windows around findings, elections and faults`));
-  if (!sample.all_events) parts.push(some(events.length, sample.events, "log lines and events, the most severe and those around findings first"));
-  if (ops.length < sample.ops) parts.push(some(ops.length, sample.ops, "operations"));
+  const fraction = (kept, all, what) => `${kept.toLocaleString("en")} of ${all.toLocaleString("en")} ${what}`;
+  if (!sample.all_messages) parts.push(fraction(messages.length, sample.messages, `messages, of ${sample.windows.length} windows around findings, elections and faults`));
+  if (!sample.all_events) parts.push(fraction(events.length, sample.events, "log lines and events, the most severe and those around findings first"));
+  if (ops.length < sample.ops) parts.push(fraction(ops.length, sample.ops, "operations"));
   document.getElementById("sampled").textContent = parts.length > 0 ? `To stay small this page has ${parts.join("; ")}. trace.bin has all.` : "";
 }
 

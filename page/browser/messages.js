@@ -1,7 +1,7 @@
 "use strict";
 
 // Maximum number of arrows that a reader can distinguish.
-const MOST_ARROWS = 1500;
+const MAX_ARROWS = 1500;
 
 // drawMessages draws packets as arrows from sender to receiver, if they are enabled and the window has few
 // enough. Otherwise it shows the reason.
@@ -10,7 +10,7 @@ function drawMessages(scene) {
   if (!filter.messages) return;
   drawGaps(scene);
   const messages = visibleMessages(scene);
-  if (messages.length > MOST_ARROWS) {
+  if (messages.length > MAX_ARROWS) {
     return notice(scene, `${messages.length.toLocaleString("en")} messages in this window: zoom in to see them`);
   }
   if (messages.length === 0) notice(scene, "no messages here");

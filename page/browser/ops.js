@@ -18,20 +18,20 @@ function drawDensity(scene, lane, ops, first, last) {
   const pixels = 3;
   const columns = Math.ceil((view.width - view.left) / pixels) + 1;
   const counts = OUTCOMES.map(() => new Uint16Array(columns));
-  let most = 1;
+  let maxCount = 1;
   for (let i = first; i < last; i++) {
     const column = Math.floor((view.x(ops[i].call) - view.left) / pixels);
     if (column < 0 || column >= columns) continue;
     const kind = OUTCOMES.indexOf(ops[i].outcome);
-    most = Math.max(most, ++counts[kind][column]);
+    maxCount = Math.max(maxCount, ++counts[kind][column]);
   }
-  const room = lane.height - 6;
+  const available = lane.height - 6;
   for (let column = 0; column < columns; column++) {
     let y = lane.y + lane.height - 3;
     OUTCOMES.forEach((outcome, kind) => {
       const n = counts[kind][column];
       if (n === 0) return;
-      const height = Math.max((n / most) * room * 0.75, kind === 0 ? 1.5 : 4);
+      const height = Math.max((n / maxCount) * available * 0.75, kind === 0 ? 1.5 : 4);
       y -= height;
       ctx.fillStyle = colors[outcomeColor(outcome)];
       ctx.fillRect(view.left + column * pixels, Math.max(y, lane.y + 2), pixels - 0.6, height);

@@ -1,6 +1,6 @@
 "use strict";
 
-// With this number the timeline begins on the first screen of a small display.
+// Findings shown initially: few enough for the timeline to begin on the first screen of a small display.
 const FIRST_FINDINGS = 3;
 
 // writeSummary fills in the part above the timeline.
@@ -27,9 +27,9 @@ function writeSummary(app) {
     ["fingerprint", r.fingerprint ? make("code", { title: r.fingerprint }, r.fingerprint.slice(0, 16) + "…") : ""],
   ];
   document.getElementById("facts").append(...pairs.filter(([, v]) => v !== "").map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value))));
-  const telling = run.verdicts.filter((v) => !v.ok || run.findings.some((f) => f.check === v.check));
-  const quiet = run.verdicts.filter((v) => !telling.includes(v));
-  document.getElementById("verdicts").append(...telling.map((v) => verdictCard(app, v)), ...quietVerdicts(app, quiet, telling.length === 0));
+  const notable = run.verdicts.filter((v) => !v.ok || run.findings.some((f) => f.check === v.check));
+  const quiet = run.verdicts.filter((v) => !notable.includes(v));
+  document.getElementById("verdicts").append(...notable.map((v) => verdictCard(app, v)), ...quietVerdicts(app, quiet, notable.length === 0));
 }
 
 // quietVerdicts shows the number of passed checks, and their list on request.
@@ -44,10 +44,10 @@ function quietVerdicts(app, verdicts, open) {
 
 function verdictCard(app, v) {
   const asExpected = v.got === "violated" ? "violated, as expected" : v.got;
-  const said = v.ok ? asExpected : `${v.got}, expected ${v.expected}`;
+  const status = v.ok ? asExpected : `${v.got}, expected ${v.expected}`;
   const findings = app.run.findings.filter((f) => f.check === v.check);
   return make("div", { class: "verdict" + (v.ok ? "" : " bad") + (findings.length > 0 ? " long" : "") },
-    make("div", {}, make("span", { class: "mark" }, v.ok ? "✓" : "✗"), make("span", { class: "name" }, v.check), ` ${said}`, v.text ? make("span", { class: "text" }, " · " + v.text) : ""),
+    make("div", {}, make("span", { class: "mark" }, v.ok ? "✓" : "✗"), make("span", { class: "name" }, v.check), ` ${status}`, v.text ? make("span", { class: "text" }, " · " + v.text) : ""),
     make("div", { class: "means" }, v.means),
     findings.length > 0 ? findingList(app, findings) : "");
 }
@@ -56,7 +56,7 @@ function verdictCard(app, v) {
 function findingList(app, findings) {
   const groups = grouped(findings);
   const list = make("ul", { class: "findings" });
-  const add = (some) => list.append(...some.map((g) => make("li", {}, findingGroup(app, g))));
+  const add = (batch) => list.append(...batch.map((g) => make("li", {}, findingGroup(app, g))));
   add(groups.slice(0, FIRST_FINDINGS));
   const shown = groups.slice(0, FIRST_FINDINGS).reduce((n, g) => n + g.length, 0);
   if (shown === findings.length) return list;
@@ -113,7 +113,7 @@ function writeMore(app) {
   if (run.faults.length > 0) fold(`Faults (${run.faults.length})`, false, faultTable(app));
   if (run.terms.length > 0) fold(`Leaders and other roles (${run.terms.length})`, false, termTable(app));
   fold("Settings, with all generated values", false, make("pre", {}, run.settings));
-  if (run.plan) fold("The plan in words", false, make("pre", {}, run.plan));
+  if (run.plan) fold("Plan", false, make("pre", {}, run.plan));
 }
 
 // pictureFrame shows porcupine's page in a sandboxed frame. Its script can access neither this page nor

@@ -56,7 +56,7 @@ function ticks(view, pixels) {
 }
 
 // roundStep returns the next round step: 1, 2 or 5 times a power of ten.
-function roundStep(least) {
-  const power = 10 ** Math.floor(Math.log10(least));
-  return [1, 2, 5, 10].map((n) => n * power).find((n) => n >= least);
+function roundStep(min) {
+  const power = 10 ** Math.floor(Math.log10(min));
+  return [1, 2, 5, 10].map((n) => n * power).find((n) => n >= min);
 }
