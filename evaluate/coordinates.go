@@ -18,8 +18,8 @@ import (
 // estimator is the client of a member's network coordinate: serf's or Tribune's.
 type estimator interface {
 	Coordinate() *coordinate.Coordinate
-	Told() position.Told
-	Update(name string, other position.Told, rtt time.Duration) error
+	Advertisement() position.Advertisement
+	Update(name string, other position.Advertisement, rtt time.Duration) error
 }
 
 // serfEstimator is serf's client.
@@ -27,9 +27,11 @@ type serfEstimator struct{ *coordinate.Client }
 
 func (s serfEstimator) Coordinate() *coordinate.Coordinate { return s.GetCoordinate() }
 
-func (s serfEstimator) Told() position.Told { return position.Told{Coordinate: *s.GetCoordinate()} }
+func (s serfEstimator) Advertisement() position.Advertisement {
+	return position.Advertisement{Coordinate: *s.GetCoordinate()}
+}
 
-func (s serfEstimator) Update(name string, other position.Told, rtt time.Duration) error {
+func (s serfEstimator) Update(name string, other position.Advertisement, rtt time.Duration) error {
 	_, err := s.Client.Update(name, &other.Coordinate, rtt)
 	return err
 }
@@ -110,7 +112,7 @@ func (t trial) probe(r *rand.Rand, all []estimator) {
 		if i == j || t.truth[i][j] == 0 || lost {
 			continue
 		}
-		advertised := all[j].Told()
+		advertised := all[j].Advertisement()
 		if t.lies(j) {
 			advertised.Fitted = nil
 			for k := range advertised.Vec {

@@ -14,16 +14,16 @@ import (
 	"tribune/impl/pack"
 )
 
-// admission decides which agents may be members. memberlist asks for each message about a live member, and
-// thousands of them arrive when a large pool starts. In such a pool admission remembers the tags that it has
-// admitted, since decoding them takes longer than all else that happens to such a message.
+// admission decides which agents may be members. memberlist calls it for each message about a live member, and
+// thousands of them arrive when a large pool starts. In such a pool admission caches the tags that it has
+// admitted, since decoding them is the main cost of such a message.
 type admission struct {
 	codec *pack.Codec
 	self  string                 // name of this agent
 	admit func(api.Member) error // may be nil
 	moves *moves
 
-	returned atomic.Bool // a member that this agent joined knows that it left before
+	returned atomic.Bool // a member that this agent joined lists this agent as left
 
 	mu       sync.Mutex
 	admitted map[string][]byte // encoded tags by member; nil in a small pool
@@ -53,10 +53,10 @@ func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
 			a.returned.Store(true)
 		}
 	}
-	if len(nodes) <= crowd {
+	if len(nodes) <= largePool {
 		return a.check(nodes)
 	}
-	a.remember()
+	a.enableCache()
 	var unknown []*memberlist.Node
 	for _, n := range nodes {
 		if !a.known(n) {
@@ -66,8 +66,8 @@ func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
 	return a.check(unknown)
 }
 
-// remember makes admission remember tags from now on.
-func (a *admission) remember() {
+// enableCache turns on the cache of admitted tags.
+func (a *admission) enableCache() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.admitted == nil {
@@ -83,7 +83,7 @@ func (a *admission) known(n *memberlist.Node) bool {
 	return ok && bytes.Equal(tags, n.Meta)
 }
 
-// check returns the reason if one of the members must be refused.
+// check returns an error if one of the members must be refused.
 func (a *admission) check(nodes []*memberlist.Node) error {
 	members := make([]*serf.Member, len(nodes))
 	for i, n := range nodes {
@@ -97,7 +97,7 @@ func (a *admission) check(nodes []*memberlist.Node) error {
 		members[i] = &serf.Member{Name: n.Name, Addr: n.Addr, Port: n.Port, Tags: tags}
 	}
 	for _, m := range members {
-		if err := foreign(m); err != nil {
+		if err := refuseConsul(m); err != nil {
 			return err
 		}
 		if a.admit == nil {

@@ -22,11 +22,11 @@ func node(t *testing.T, name string, tags map[string]string) *memberlist.Node {
 	return &memberlist.Node{Name: name, Addr: net.IP{10, 0, 0, 1}, Port: 8301, Meta: b.Bytes()}
 }
 
-// TestAdmissionOfLargePool has members that are admitted without a question until their tags change.
+// TestAdmissionOfLargePool checks that Admit is not called again for a member until its tags change.
 func TestAdmissionOfLargePool(t *testing.T) {
-	asked := 0
+	calls := 0
 	a := gossip.NewAdmission(func(m api.Member) error {
-		asked++
+		calls++
 		if m.Tags["dc"] != "dc1" {
 			return errors.New("wrong datacenter")
 		}
@@ -47,8 +47,8 @@ func TestAdmissionOfLargePool(t *testing.T) {
 			}
 		}
 	}
-	if asked != n {
-		t.Errorf("%d questions about %d members", asked, n)
+	if calls != n {
+		t.Errorf("Admit was called %d times, want %d", calls, n)
 	}
 	for name, bad := range map[string]*memberlist.Node{
 		"other tags":         node(t, "a1", map[string]string{"dc": "dc2"}),
@@ -62,7 +62,7 @@ func TestAdmissionOfLargePool(t *testing.T) {
 			t.Errorf("%s: the member was admitted, want an error", name)
 		}
 		if err := a.NotifyAlive(all[1]); err != nil {
-			t.Errorf("%s: the member before is refused: %v", name, err)
+			t.Errorf("%s: NotifyAlive() of an admitted member = %v, want nil", name, err)
 		}
 	}
 }

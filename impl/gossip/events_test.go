@@ -26,22 +26,22 @@ func TestFire(t *testing.T) {
 		}
 		time.Sleep(10 * time.Second)
 		if len(got[1]) != 50 {
-			w.Errorf("the sender of 50 events received %d", len(got[1]))
+			w.Errorf("the sender received %d events, want 50", len(got[1]))
 		}
 		for i := range 50 {
 			if e := <-got[1]; e.Name != fmt.Sprint("event", i) || string(e.Payload) != "payload" || e.LTime == 0 {
-				w.Errorf("event %d is %+v", i, e)
+				w.Errorf("event %d = %+v, want event%[1]d with its payload and a Lamport time", i, e)
 			}
 		}
-		<-got[2] // it had room for one, and still receives new ones
+		<-got[2] // its channel held one event; new ones must still arrive
 		if err := w.at(3).Fire("last", nil); err != nil {
 			w.Error(err)
 		}
 		time.Sleep(5 * time.Second)
 		if e := <-got[2]; e.Name != "last" {
-			w.Errorf("after many were lost came %+v", e)
+			w.Errorf("event after the channel overflowed = %+v, want last", e)
 		}
-		w.sees(1, alive(1, 2, 3))
+		w.wantView(1, alive(1, 2, 3))
 	})
 }
 

@@ -37,7 +37,7 @@ import (
 	"tribune/impl/system"
 )
 
-// Config holds the settings and dependencies of the agent's part in the pool.
+// Config holds the settings and dependencies of a Pool.
 type Config struct {
 	Name      string
 	Bind      string         // "IP:PORT", TCP and UDP
@@ -58,7 +58,7 @@ type Config struct {
 	Metrics *metrics.Registry
 }
 
-// Settings can be set by users.
+// Settings are the options that users can configure.
 type Settings struct {
 	// Reconnect is the time for which the agent tries to reach failed members, and members known
 	// from its last run. After that they are removed. 0: DefaultReconnect.
@@ -81,8 +81,8 @@ type Timing struct {
 	SuspicionMult  int
 }
 
-// into applies the values to the settings of memberlist.
-func (t Timing) into(c *memberlist.Config) {
+// applyTo applies the values to the settings of memberlist.
+func (t Timing) applyTo(c *memberlist.Config) {
 	c.GossipInterval = cmp.Or(t.GossipInterval, c.GossipInterval)
 	c.ProbeInterval = cmp.Or(t.ProbeInterval, c.ProbeInterval)
 	c.ProbeTimeout = cmp.Or(t.ProbeTimeout, c.ProbeTimeout)
@@ -105,19 +105,19 @@ const (
 const (
 	leavePropagation = 3 * time.Second
 	eventBuffer      = 256
-	queueWarning     = 1000000 // messages that wait to be sent; serf's 128 are usual in a large pool
+	queueWarning     = 1000000 // queued messages; a large pool routinely exceeds serf's default of 128
 )
 
-// Pool is the agent's part in a gossip pool.
+// Pool is the agent's membership in a gossip pool.
 type Pool struct {
 	serf        *serf.Serf
 	codec       *pack.Codec
 	admission   *admission
 	keys        *keys
-	large       atomic.Bool // more than crowd members at the last check by maintain
+	large       atomic.Bool // more than largePool members at the last check by maintain
 	position    *position.Client
 	coordinates coordinateCache
-	answered    atomic.Int64  // probes, since watchReach last checked
+	acked       atomic.Int64  // probes acknowledged since watchReach last checked
 	reconnect   time.Duration // see Settings
 	self        string
 	log         *slog.Logger
@@ -198,7 +198,7 @@ func (p *Pool) settings(c Config, t memberlist.Transport) *serf.Config {
 	}
 	mc.Merge = p.admission
 	mc.Alive = p.admission
-	c.Timing.into(mc)
+	c.Timing.applyTo(mc)
 	c.Encryption.configure(mc, p.keys.ring)
 	for _, n := range c.Allowed {
 		mc.CIDRsAllowed = append(mc.CIDRsAllowed, net.IPNet{
@@ -206,7 +206,7 @@ func (p *Pool) settings(c Config, t memberlist.Transport) *serf.Config {
 		})
 	}
 	mc.Transport = t
-	mc.Ping = ping{p.position, &p.coordinates, &p.answered, p.codec, c.Logger}
+	mc.Ping = ping{p.position, &p.coordinates, &p.acked, p.codec, c.Logger}
 	// memberlist would compress each message, and use 80 KB of memory to make a ping smaller. That
 	// is useless in a local network.
 	mc.EnableCompression = c.WAN
@@ -242,8 +242,8 @@ func counters(c Config) map[serf.EventType]metrics.Counter {
 // watch reports changes of members, and forwards fired events, until serf has shut down. It never
 // calls serf, which holds its locks while it waits to deliver an event.
 func (p *Pool) watch() {
-	alive := 0                  // members, about
-	var gather <-chan time.Time // ends the time for which a report waits; nil: none waits
+	alive := 0                    // approximate number of live members
+	var coalesce <-chan time.Time // fires when a delayed notification is due; nil: none is pending
 	for {
 		select {
 		case e := <-p.events:
@@ -272,22 +272,22 @@ func (p *Pool) watch() {
 				}
 			}
 			switch {
-			case alive <= crowd && !p.large.Load():
-				p.report()
-			case gather == nil:
-				gather = time.After(min(time.Duration(alive)*gatherPerMember, time.Second))
+			case alive <= largePool && !p.large.Load():
+				p.notifyChanged()
+			case coalesce == nil:
+				coalesce = time.After(min(time.Duration(alive)*coalescePerMember, time.Second))
 			}
-		case <-gather:
-			gather = nil
-			p.report()
+		case <-coalesce:
+			coalesce = nil
+			p.notifyChanged()
 		case <-p.serf.ShutdownCh():
 			return
 		}
 	}
 }
 
-// report tells the pool's user, and maintain, that members have changed.
-func (p *Pool) report() {
+// notifyChanged notifies the pool's user, and maintain, that members have changed.
+func (p *Pool) notifyChanged() {
 	signal(p.changed)
 	signal(p.wake)
 }
@@ -312,7 +312,7 @@ func (p *Pool) forget(e serf.MemberEvent) {
 	}
 }
 
-// forwardEvent forwards a fired event, if there is room.
+// forwardEvent forwards a fired event, unless the channel is full.
 func (p *Pool) forwardEvent(e serf.UserEvent) {
 	if p.fired == nil {
 		return
@@ -395,8 +395,8 @@ func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
 	}
 	n := 0
 	for _, a := range targets {
-		if n > 0 && p.Size() > crowd && p.sees(a) {
-			n++ // a response lists all members, which is long in a large pool: do not ask for it again
+		if n > 0 && p.Size() > largePool && p.isLiveMember(a) {
+			n++ // a join transfers all members, which is costly in a large pool: do not repeat it
 			continue
 		}
 		if _, err := p.serf.Join([]string{a}, true); err != nil {
@@ -408,22 +408,22 @@ func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
 	if n > 0 || len(addresses) == 0 {
 		return n, nil
 	}
-	return 0, fmt.Errorf("joining %s: %w", strings.Join(addresses, ", "), oneLine(failures))
+	return 0, fmt.Errorf("joining %s: %w", strings.Join(addresses, ", "), joinInOneLine(failures))
 }
 
-// sees reports whether the agent with a gossip address is a live member.
-func (p *Pool) sees(a string) bool {
+// isLiveMember reports whether the agent with a gossip address is a live member.
+func (p *Pool) isLiveMember(a string) bool {
 	return slices.ContainsFunc(p.serf.Members(), func(m serf.Member) bool {
 		return m.Status == serf.StatusAlive && address(m) == a
 	})
 }
 
-// oneLine joins errors in one line; serf's errors are lists themselves.
-func oneLine(errs []error) error {
+// joinInOneLine joins errors in one line; serf's errors are lists themselves.
+func joinInOneLine(errs []error) error {
 	var all error
 	for _, err := range errs {
 		if list, ok := err.(interface{ WrappedErrors() []error }); ok {
-			err = oneLine(list.WrappedErrors())
+			err = joinInOneLine(list.WrappedErrors())
 		}
 		if all == nil {
 			all = err
@@ -454,7 +454,7 @@ func (p *Pool) resolve(ctx context.Context, address string) ([]string, error) {
 	return ips, nil
 }
 
-// Leave announces that this agent leaves for good, waits until the message has spread, and forgets
+// Leave announces that this agent leaves permanently, waits until the message has spread, and forgets
 // the members: an agent that left does not rejoin automatically. Close must follow.
 func (p *Pool) Leave() error {
 	p.shutdownMu.Lock()
@@ -484,7 +484,8 @@ func (p *Pool) Remove(name string, prune bool) error {
 	case status == StatusAlive && othersAlive == 0:
 		// serf would not notify the member, so it could not refute, and would be shown as leaving
 		// forever.
-		return fmt.Errorf("agent: node '%s' is alive as far as this agent knows; it can be removed when it has failed", name)
+		return fmt.Errorf("agent: node '%s' is alive as far as this agent knows; it can be removed when it has failed",
+			name)
 	case prune && status != StatusAlive:
 		return p.serf.RemoveFailedNodePrune(name)
 	}

@@ -36,7 +36,7 @@ type world struct {
 	events chan<- api.RawEvent
 }
 
-// inWorld runs a test in a bubble and closes the remaining pools.
+// inWorld runs a test in a simulated world and closes the remaining pools.
 func inWorld(t *testing.T, f func(w *world)) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		w := &world{T: t, lab: l, machines: map[int]*lab.Machine{}, pools: map[int]*gossip.Pool{}}
@@ -106,12 +106,12 @@ func (w *world) close(i int) {
 func (w *world) join(i, to int) {
 	w.Helper()
 	if n, err := w.at(i).Join(w.Context(), []string{addr(to).String()}); n != 1 || err != nil {
-		w.Fatalf("%s joined %d agents, error %v", name(i), n, err)
+		w.Fatalf("%s: Join() = %d, %v; want 1", name(i), n, err)
 	}
 }
 
-// together starts n agents, which all join the first one.
-func (w *world) together(n int) {
+// startJoined starts n agents, which all join the first one.
+func (w *world) startJoined(n int) {
 	w.Helper()
 	for i := 1; i <= n; i++ {
 		w.start(i)
@@ -131,7 +131,7 @@ func (w *world) view(i int) string {
 	return strings.Join(seen, " ")
 }
 
-func (w *world) sees(i int, want string) {
+func (w *world) wantView(i int, want string) {
 	w.Helper()
 	if got := w.view(i); got != want {
 		w.Errorf("%s sees %q, want %q", name(i), got, want)
@@ -155,11 +155,11 @@ func TestJoin(t *testing.T) {
 		w.join(3, 2)
 		time.Sleep(5 * time.Second)
 		for i := 1; i <= 3; i++ {
-			w.sees(i, alive(1, 2, 3))
+			w.wantView(i, alive(1, 2, 3))
 		}
 		m := w.at(1).Members()[2]
 		if m.Addr != "10.0.0.3" || m.Port != 8301 || m.Tags["id"] != "3" || m.Tags["dc"] != "dc1" {
-			w.Errorf("node03 is shown as %+v", m)
+			w.Errorf("Members()[2] = %+v, want node03 with its address and tags", m)
 		}
 		select {
 		case <-w.at(1).Changed():
@@ -169,11 +169,11 @@ func TestJoin(t *testing.T) {
 	})
 }
 
-// TestJoinOfLargePoolAsksOneMember joins a pool through two members, the second of which cannot respond.
-func TestJoinOfLargePoolAsksOneMember(t *testing.T) {
+// TestJoinOfLargePoolContactsOneMember joins a pool through two members, the second of which cannot respond.
+func TestJoinOfLargePoolContactsOneMember(t *testing.T) {
 	for members, joined := range map[int]int{5: 1, 40: 2} {
 		inWorld(t, func(w *world) {
-			w.together(members)
+			w.startJoined(members)
 			time.Sleep(10 * time.Second)
 			w.start(members + 1)
 			w.machine(2).Cut()
@@ -195,50 +195,50 @@ func TestFailedJoin(t *testing.T) {
 			}
 		}
 		if n, err := w.at(1).Join(w.Context(), nil); n != 0 || err != nil {
-			w.Errorf("joining no one: %d, %v", n, err)
+			w.Errorf("Join(nil) = %d, %v; want 0 and no error", n, err)
 		}
 		w.start(2)
 		if n, err := w.at(1).Join(w.Context(), []string{"10.0.0.9", "10.0.0.2:8301"}); n != 1 || err != nil {
 			w.Errorf("Join() with one of two members up = %d, %v; want 1", n, err)
 		}
-		w.sees(1, alive(1, 2))
+		w.wantView(1, alive(1, 2))
 	})
 }
 
 func TestSilentAgentFailsAndReturns(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.together(3)
+		w.startJoined(3)
 		time.Sleep(5 * time.Second)
 		w.machine(3).Cut()
 		time.Sleep(30 * time.Second)
-		w.sees(1, alive(1, 2)+" node03:failed")
-		w.sees(3, "node01:failed node02:failed node03:alive")
+		w.wantView(1, alive(1, 2)+" node03:failed")
+		w.wantView(3, "node01:failed node02:failed node03:alive")
 		w.machine(3).Heal()
 		time.Sleep(2 * time.Minute)
 		for i := 1; i <= 3; i++ {
-			w.sees(i, alive(1, 2, 3))
+			w.wantView(i, alive(1, 2, 3))
 		}
 	})
 }
 
 func TestLeave(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.together(3)
+		w.startJoined(3)
 		time.Sleep(5 * time.Second)
 		if err := w.at(3).Leave(); err != nil {
 			w.Error(err)
 		}
 		w.close(3)
-		w.sees(1, alive(1, 2)+" node03:left")
-		w.sees(2, alive(1, 2)+" node03:left")
+		w.wantView(1, alive(1, 2)+" node03:left")
+		w.wantView(2, alive(1, 2)+" node03:left")
 		w.start(3)
 		time.Sleep(time.Minute)
-		w.sees(3, alive(3))
+		w.wantView(3, alive(3))
 		// After another join it is alive, though all members have recorded its leave.
 		w.join(3, 1)
 		time.Sleep(10 * time.Second)
 		for i := 1; i <= 3; i++ {
-			w.sees(i, alive(1, 2, 3))
+			w.wantView(i, alive(1, 2, 3))
 		}
 	})
 }
@@ -255,8 +255,8 @@ func TestRejoinAfterLeave(t *testing.T) {
 		w.close(2)
 		w.startWith(2, gossip.Settings{Rejoin: true})
 		time.Sleep(10 * time.Second)
-		w.sees(2, alive(1, 2))
-		w.sees(1, alive(1, 2))
+		w.wantView(2, alive(1, 2))
+		w.wantView(1, alive(1, 2))
 	})
 }
 
@@ -270,9 +270,9 @@ func TestReconnectTimeout(t *testing.T) {
 			w.close(2)
 			want := cmp.Or(timeout, 72*time.Hour)
 			time.Sleep(want - time.Minute)
-			w.sees(1, alive(1)+" node02:failed")
+			w.wantView(1, alive(1)+" node02:failed")
 			time.Sleep(2 * time.Minute)
-			w.sees(1, alive(1))
+			w.wantView(1, alive(1))
 		})
 	}
 }
@@ -297,7 +297,7 @@ func TestFailedAgentReturnsWithNewAddress(t *testing.T) {
 		w.pools[7] = p
 		w.join(7, 1)
 		time.Sleep(2 * time.Minute)
-		w.sees(1, alive(1, 2))
+		w.wantView(1, alive(1, 2))
 		if m := w.at(1).Members()[1]; m.Addr != addr(7).String() {
 			w.Errorf("the member's address = %s, want %s", m.Addr, addr(7))
 		}
@@ -306,7 +306,7 @@ func TestFailedAgentReturnsWithNewAddress(t *testing.T) {
 
 func TestForceLeave(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.together(5)
+		w.startJoined(5)
 		time.Sleep(5 * time.Second)
 		w.close(4)
 		w.close(5)
@@ -316,13 +316,13 @@ func TestForceLeave(t *testing.T) {
 			prune bool
 		}{{name(4), false}, {name(5), true}, {name(2), false}, {name(3), true}} {
 			if err := w.at(1).Remove(r.name, r.prune); err != nil {
-				w.Errorf("%s: %v", r.name, err)
+				w.Errorf("Remove(%s, %t) = %v, want nil", r.name, r.prune, err)
 			}
 			time.Sleep(5 * time.Second) // a live member refutes it before the next step
 		}
 		time.Sleep(10 * time.Second)
 		for i := 1; i <= 3; i++ {
-			w.sees(i, alive(1, 2, 3)+" node04:left") // the live ones have refuted it
+			w.wantView(i, alive(1, 2, 3)+" node04:left") // the live ones have refuted it
 		}
 	})
 }
@@ -333,15 +333,15 @@ func TestForceLeaveErrors(t *testing.T) {
 		w.start(2)
 		w.join(2, 1)
 		time.Sleep(5 * time.Second)
-		for who, want := range map[string]string{
+		for member, want := range map[string]string{
 			"unknown": "agent: No node found with name 'unknown'",
 			name(2):   "agent: node 'node02' is alive as far as this agent knows; it can be removed when it has failed",
 		} {
-			if err := w.at(1).Remove(who, false); err == nil || err.Error() != want {
-				w.Errorf("%s: %v", who, err)
+			if err := w.at(1).Remove(member, false); err == nil || err.Error() != want {
+				w.Errorf("Remove(%s) = %v, want %s", member, err, want)
 			}
 		}
-		w.sees(1, alive(1, 2))
+		w.wantView(1, alive(1, 2))
 	})
 }
 
@@ -349,7 +349,7 @@ func TestAdmit(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.admit = func(m api.Member) error {
 			if m.Tags["id"] == "2" {
-				return errors.New("two is not one of us")
+				return errors.New("node 2 is not allowed")
 			}
 			return nil
 		}
@@ -359,12 +359,12 @@ func TestAdmit(t *testing.T) {
 		w.start(3)
 		w.join(3, 1)
 		if _, err := w.at(1).Join(w.Context(), []string{addr(2).String()}); err == nil ||
-			!strings.Contains(err.Error(), "two is not one of us") {
+			!strings.Contains(err.Error(), "node 2 is not allowed") {
 			w.Errorf("Join() = %v, want the error of Admit", err)
 		}
-		w.join(3, 2) // nor through another member
+		w.join(3, 2) // node 2 must not enter through another member either
 		time.Sleep(10 * time.Second)
-		w.sees(1, alive(1, 3))
+		w.wantView(1, alive(1, 3))
 	})
 }
 
@@ -383,7 +383,7 @@ func TestRestartOfManyAgents(t *testing.T) {
 			for i := range n {
 				all = append(all, i)
 			}
-			w.sees(0, alive(all...))
+			w.wantView(0, alive(all...))
 			if round == 2 {
 				break
 			}
@@ -438,7 +438,7 @@ func TestManyAgentsLeaveAndReturn(t *testing.T) {
 			}
 			time.Sleep(time.Minute)
 			for i := range n {
-				w.sees(i, alive(all...))
+				w.wantView(i, alive(all...))
 			}
 		})
 	}
@@ -469,7 +469,7 @@ func TestStats(t *testing.T) {
 			}
 		}
 		if len(missing) > 0 || s["members"] != "1" {
-			w.Errorf("missing %q in %v", slices.Sorted(slices.Values(missing)), s)
+			w.Errorf("Stats() = %v, missing %q; want all keys and one member", s, slices.Sorted(slices.Values(missing)))
 		}
 	})
 }

@@ -13,8 +13,8 @@ import (
 )
 
 // Keys are changed by a query of this package instead of serf's KeyManager, which rewrites the
-// keyring file in place and responds without syncing it: a crash could lose every key, or one that
-// the other members go on to use.
+// keyring file in place and responds without syncing it: a crash could lose every key, or a key that the other
+// members then use.
 const (
 	keyQueryName   = "tribune:keyring"
 	keyQueryRounds = 4  // queries and responses are datagrams
@@ -127,8 +127,8 @@ func (p *Pool) superseded(q *serf.Query) bool {
 	return err == nil && uint64(q.LTime)+1 < next
 }
 
-// Keyring performs an operation on the keyrings of all live members. A change that one of them would
-// refuse is made by none. The caller fills in the fields of the response that name the pool.
+// Keyring performs an operation on the keyrings of all live members. If any member would refuse a change, no
+// member makes it. The caller fills in the fields of the response that name the pool.
 func (p *Pool) Keyring(ctx context.Context, r keyring.Request) keyring.Response {
 	if p.keys.ring == nil {
 		return keyring.Response{Error: textNoKeyring}

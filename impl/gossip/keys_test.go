@@ -65,7 +65,8 @@ func TestAdjacentRolloutStagesCanJoin(t *testing.T) {
 			for j, second := range stages {
 				n += 2
 				w.startWith(n, gossip.Settings{Encryption: first})
-				_, err := w.startWith(n+1, gossip.Settings{Encryption: second}).Join(w.Context(), []string{addr(n).String()})
+				_, err := w.startWith(n+1, gossip.Settings{Encryption: second}).Join(w.Context(),
+					[]string{addr(n).String()})
 				if want := i-j <= 1 && j-i <= 1; (err == nil) != want {
 					w.Errorf("stage %d joins stage %d: error = %v, want success: %t", j, i, err, want)
 				}
@@ -81,8 +82,8 @@ func TestWrongKeyCanBeCorrected(t *testing.T) {
 		if _, err := w.at(2).Join(w.Context(), []string{addr(1).String()}); err == nil {
 			w.Error("Join with another key succeeded")
 		}
-		w.sees(1, alive(1))
-		w.sees(2, alive(2))
+		w.wantView(1, alive(1))
+		w.wantView(2, alive(2))
 		w.close(2)
 		w.startEncrypted(2, keyA)
 		w.join(2, 1)

@@ -15,7 +15,7 @@ import (
 	"tribune/impl/logging"
 )
 
-// consul imitates the gossip pool of an agent of Consul in its refusal of members: every member
+// consul imitates the way a Consul agent refuses members: every member
 // must be in its own network segment, which is empty (agent/consul/merge.go).
 type consul struct {
 	pool   *serf.Serf
@@ -80,16 +80,16 @@ func TestConsulAndTribuneRefuseEachOther(t *testing.T) {
 			for _, want := range []string{"tribune migrate",
 				map[bool]string{true: "10.0.0.2:8301", false: "10.0.0.1:8301"}[tribuneJoins]} {
 				if err == nil || !strings.Contains(err.Error(), want) {
-					w.Errorf("the error of the one that joins does not name %q: %v", want, err)
+					w.Errorf("Join() = %v, want an error containing %q", err, want)
 				}
 			}
 			if !strings.Contains(c.reason, "10.0.0.1:8301") || !strings.Contains(c.reason, "tribune migrate") {
-				w.Errorf("Consul says %q", c.reason)
+				w.Errorf("Consul's error = %q, want Tribune's address and the migrate command", c.reason)
 			}
 			time.Sleep(30 * time.Second)
-			w.sees(1, alive(1))
+			w.wantView(1, alive(1))
 			if members := c.pool.Members(); len(members) != 1 {
-				w.Errorf("Consul lists %v", members)
+				w.Errorf("Consul's members = %v, want only itself", members)
 			}
 			if err := c.pool.Shutdown(); err != nil {
 				w.Error(err)
@@ -98,12 +98,12 @@ func TestConsulAndTribuneRefuseEachOther(t *testing.T) {
 	}
 }
 
-// TestTagsFitIntoMessage has a server with long values: memberlist allows 512 bytes.
+// TestTagsFitIntoMessage starts a server with long tag values: memberlist allows 512 bytes.
 func TestTagsFitIntoMessage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		id := "00000000-0000-0000-0000-000000000001"
-		far := netip.MustParseAddrPort("[2001:db8:1234:5678:9abc:def0:1234:5678]:18301")
-		w.tags = gossip.Tags(strings.Repeat("d", 40), id, "1.21.4", far, "18300")
+		longAddr := netip.MustParseAddrPort("[2001:db8:1234:5678:9abc:def0:1234:5678]:18301")
+		w.tags = gossip.Tags(strings.Repeat("d", 40), id, "1.21.4", longAddr, "18300")
 		gossip.SetServerID(w.tags, id)
 		w.tags["raft_vsn"] = "3"
 		w.tags["expect"] = "5"

@@ -55,8 +55,7 @@ func (m *moves) record(e serf.MemberEvent) {
 	}
 }
 
-// checkReclaim returns an error if n takes the name of another node that has just failed, and may
-// only be cut off.
+// checkReclaim returns an error if n takes the name of another node that has just failed, and may only be partitioned.
 func (a *admission) checkReclaim(n *memberlist.Node) error {
 	a.moves.mu.Lock()
 	f, ok := a.moves.failed[n.Name]
@@ -64,7 +63,8 @@ func (a *admission) checkReclaim(n *memberlist.Node) error {
 	if !ok || time.Since(f.at) > reclaimAfter || f.address == n.Address() || a.hasID(n, f.id) {
 		return nil
 	}
-	return fmt.Errorf("the name is reserved for node %s at %s, which failed less than %v ago", f.id, f.address, reclaimAfter)
+	return fmt.Errorf("the name is reserved for node %s at %s, which failed less than %v ago", f.id, f.address,
+		reclaimAfter)
 }
 
 // detectMove notes whether n, an entry in another member's list, is this agent at an old address.
@@ -91,7 +91,7 @@ func (p *Pool) announceMove(ctx context.Context, isServer bool) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(time.Duration(min(1+p.Size()/crowd, 10)) * time.Second): // a join sends all members
+		case <-time.After(time.Duration(min(1+p.Size()/largePool, 10)) * time.Second): // a join sends all members
 		}
 		peers := slices.DeleteFunc(p.members(), func(m serf.Member) bool {
 			return m.Status != serf.StatusAlive || address(m) == p.self

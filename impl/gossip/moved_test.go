@@ -22,7 +22,7 @@ func TestRestartWithNewAddress(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
-				w.together(3)
+				w.startJoined(3)
 				time.Sleep(time.Minute)
 				w.close(3)
 				time.Sleep(tt.down)

@@ -13,12 +13,12 @@ import (
 )
 
 // peers is the file with the addresses of the other members, as a JSON list. A second file has the
-// members from before the agent left, which are used only if the settings say so. It must have one
+// members from before the agent left, which are used only with Settings.Rejoin. It must have one
 // caller at a time.
 type peers struct {
 	file string // "": no file
-	last []byte // its text; nil: there is none
-	left bool   // before this start
+	last []byte // the file's content; nil: it does not exist
+	left bool   // the agent left the pool before this start
 }
 
 func (p *peers) save(addresses []string) error {
@@ -39,8 +39,8 @@ func (p *peers) save(addresses []string) error {
 // noPeers is the text of a file without addresses.
 const noPeers = "[]"
 
-// beforeLeaving is appended to the file's name.
-const beforeLeaving = ".left"
+// leftSuffix is appended to the file's name for the second file.
+const leftSuffix = ".left"
 
 // load returns the addresses. With rejoin, if there are none, it returns the addresses from
 // before the agent left.
@@ -53,7 +53,7 @@ func (p *peers) load(rejoin bool) (addresses []string, err error) {
 	if err != nil || len(addresses) > 0 || !rejoin {
 		return addresses, err
 	}
-	addresses, _, err = p.read(p.file + beforeLeaving)
+	addresses, _, err = p.read(p.file + leftSuffix)
 	return addresses, err
 }
 
@@ -89,7 +89,7 @@ func parsePeers(b []byte) ([]string, error) {
 // forget empties the file, and moves its content to the second one.
 func (p *peers) forget() error {
 	if p.last != nil && string(p.last) != noPeers {
-		if err := system.ReplaceFile(p.file+beforeLeaving, p.last); err != nil {
+		if err := system.ReplaceFile(p.file+leftSuffix, p.last); err != nil {
 			return err
 		}
 	}

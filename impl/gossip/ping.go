@@ -13,7 +13,7 @@ import (
 	"tribune/impl/pack"
 )
 
-// pingVersion is the first byte of an ack's payload, serf's PingVersion. A position.Told follows in
+// pingVersion is the first byte of an ack's payload, serf's PingVersion. A position.Advertisement follows in
 // msgpack: serf's coordinate and a field that serf ignores.
 const pingVersion = 1
 
@@ -22,7 +22,7 @@ const pingVersion = 1
 type ping struct {
 	position *position.Client
 	others   *coordinateCache
-	answered *atomic.Int64 // counts the responses
+	acked    *atomic.Int64 // counts acknowledged probes
 	codec    *pack.Codec
 	log      *slog.Logger
 }
@@ -31,7 +31,7 @@ var _ memberlist.PingDelegate = ping{}
 
 // AckPayload implements memberlist.PingDelegate.
 func (p ping) AckPayload() []byte {
-	c, err := p.codec.Encode(p.position.Told())
+	c, err := p.codec.Encode(p.position.Advertisement())
 	if err != nil {
 		p.log.Error("could not encode the network coordinate", "error", err)
 		return nil
@@ -41,7 +41,7 @@ func (p ping) AckPayload() []byte {
 
 // NotifyPingComplete implements memberlist.PingDelegate.
 func (p ping) NotifyPingComplete(other *memberlist.Node, rtt time.Duration, payload []byte) {
-	p.answered.Add(1)
+	p.acked.Add(1)
 	if len(payload) == 0 {
 		return // a member without coordinates
 	}
@@ -49,7 +49,7 @@ func (p ping) NotifyPingComplete(other *memberlist.Node, rtt time.Duration, payl
 		p.log.Error("unsupported version of a network coordinate", "member", other.Name, "version", payload[0])
 		return
 	}
-	var advertised position.Told
+	var advertised position.Advertisement
 	if err := p.codec.Decode(payload[1:], &advertised); err != nil {
 		p.log.Error("could not decode a network coordinate", "member", other.Name, "error", err)
 		return

@@ -82,7 +82,7 @@ func TestCoordinatesWithSerfMembers(t *testing.T) {
 		}
 		for _, p := range pools {
 			if got := p.Stats()["coordinate_resets"]; got != "0" {
-				t.Errorf("coordinate_resets is %q", got)
+				t.Errorf("coordinate_resets = %q, want 0", got)
 			}
 			if err := p.Close(); err != nil {
 				t.Error(err)

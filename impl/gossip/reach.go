@@ -12,7 +12,7 @@ import (
 // have false positives (`simctl evaluate detection`).
 const (
 	reachPeriod = time.Minute
-	reachShare  = .5
+	minAckRatio = .5
 	// reachPeriods is the number of bad periods in a row before the warning: dead members are also
 	// probed until they are declared failed.
 	reachPeriods = 2
@@ -30,8 +30,8 @@ func (p *Pool) watchReach(ctx context.Context, interval time.Duration) {
 			return
 		case <-ticker.C:
 		}
-		share := float64(p.answered.Swap(0)) * float64(interval) / float64(reachPeriod)
-		if share >= reachShare || p.alone() {
+		share := float64(p.acked.Swap(0)) * float64(interval) / float64(reachPeriod)
+		if share >= minAckRatio || p.alone() {
 			bad = 0
 			continue
 		}

@@ -15,49 +15,51 @@ import (
 // intervals, until it has met each of them or they are due for removal. One member is not enough:
 // after an outage of all agents, two groups that were started separately would never meet.
 const (
-	firstPause = time.Second
-	longPause  = 30 * time.Second // serf's own interval for failed members
+	minRejoinBackoff = time.Second
+	maxRejoinBackoff = 30 * time.Second // serf's own interval for failed members
 )
 
 // An agent that left and returned repeats its announcement a few times, at growing intervals. serf
 // remembers for five minutes that an unknown member left, and may then show it as leaving forever,
 // though it is alive (hashicorp/serf#662). The reason is the Lamport time of the first
-// announcement: it was too low, since the agent had not yet heard of its own leave.
+// announcement: it was too low, since the agent had not yet received its own leave message.
 const (
-	firstWord = 15 * time.Second
-	lastWord  = 5 * time.Minute
+	firstReannounce  = 15 * time.Second
+	reannouncePeriod = 5 * time.Minute
 )
 
-// crowd is the threshold, in members, above which a pool is large, as in memberlist's pushPullScale. If many agents
-// start at once, the messages and the work of a large pool would grow with the square of their number. So a new
-// agent does not repeat its announcement, and one that was a member before repeats it once, unless it left: its file
-// of members says so, or another member when it joins. And one report stands for all changes of members within a time
-// of gatherPerMember for each member. The file of members is written even less often.
+// largePool is the number of members above which a pool is large, as in memberlist's pushPullScale. If many
+// agents start at once, the messages and the work would grow with the square of their number. So in a large pool:
+//
+//   - A new agent does not repeat its announcement, and a former member repeats it only once. The exception is an
+//     agent that left, according to its peers file or to a member that it joins.
+//   - Notifications of changes are coalesced over coalescePerMember times the number of members.
+//   - The peers file is written at most once in savePerMember times the number of members.
 const (
-	crowd           = 32
-	gatherPerMember = time.Millisecond
-	savePerMember   = 50 * gatherPerMember
+	largePool         = 32
+	coalescePerMember = time.Millisecond
+	savePerMember     = 50 * coalescePerMember
 )
 
-// maintain updates the file of members, tries to reach the lost ones, and repeats the agent's
+// maintain updates the peers file, tries to reach the members of the last run (lost), and repeats the agent's
 // announcement.
 func (p *Pool) maintain(ctx context.Context, lost []string) {
 	start := time.Now()
-	known := len(lost) > 0 // other members may remember this agent, which an operator may have removed
-	pause := firstPause
+	wasMember := len(lost) > 0 // other members may remember this agent, which an operator may have removed
+	backoff := minRejoinBackoff
 	next := time.NewTimer(0)
 	defer next.Stop()
-	word := time.NewTimer(firstWord)
-	defer word.Stop()
+	reannounce := time.NewTimer(firstReannounce)
+	defer reannounce.Stop()
 	var save <-chan time.Time // nil: members of a large pool have not changed since the file was written
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-p.wake:
-			if n := p.serf.Memberlist().NumMembers(); n > crowd {
+			if n := p.serf.Memberlist().NumMembers(); n > largePool {
 				p.large.Store(true)
-				p.admission.remember()
+				p.admission.enableCache()
 				if save == nil {
 					save = time.After(time.Duration(n) * savePerMember)
 				}
@@ -67,16 +69,16 @@ func (p *Pool) maintain(ctx context.Context, lost []string) {
 			save = nil
 		case <-next.C:
 			p.joinLost(ctx, lost)
-			next.Reset(pause + rand.N(pause/4))
-			pause = min(2*pause, longPause)
-		case <-word.C:
-			small := p.serf.Memberlist().NumMembers() <= crowd
-			again := small || p.peers.left || p.admission.returned.Load()
-			if again || known {
+			next.Reset(backoff + rand.N(backoff/4))
+			backoff = min(2*backoff, maxRejoinBackoff)
+		case <-reannounce.C:
+			small := p.serf.Memberlist().NumMembers() <= largePool
+			repeat := small || p.peers.left || p.admission.returned.Load()
+			if repeat || wasMember {
 				p.announce()
 			}
-			if age := time.Since(start); again && age < lastWord {
-				word.Reset(age)
+			if age := time.Since(start); repeat && age < reannouncePeriod {
+				reannounce.Reset(age)
 			}
 		}
 		if time.Since(start) > p.reconnect {
@@ -114,14 +116,14 @@ func (p *Pool) joinLost(ctx context.Context, lost []string) {
 // announce joins an existing member. Both exchange their Lamport times, and serf then announces
 // this agent to all members, with a later time than both.
 func (p *Pool) announce() {
-	there := addresses(slices.DeleteFunc(p.members(), func(m serf.Member) bool {
+	live := addresses(slices.DeleteFunc(p.members(), func(m serf.Member) bool {
 		return m.Status != serf.StatusAlive || address(m) == p.self
 	}))
-	if len(there) == 0 {
+	if len(live) == 0 {
 		return
 	}
 	// Events fired meanwhile are not old: ignoring them would also lose the next ones.
-	if _, err := p.serf.Join(there[rand.IntN(len(there)):][:1], false); err != nil {
+	if _, err := p.serf.Join(live[rand.IntN(len(live)):][:1], false); err != nil {
 		p.log.Info("a member does not answer", "error", err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 func TestReconnectAfterTotalOutage(t *testing.T) {
 	for _, order := range [][]int{{1, 2, 3, 4, 5}, {5, 4, 3, 2, 1}, {3, 1, 5, 2, 4}} {
 		inWorld(t, func(w *world) {
-			w.together(5)
+			w.startJoined(5)
 			time.Sleep(10 * time.Second)
 			for i := 1; i <= 5; i++ {
 				w.close(i)
@@ -24,7 +24,7 @@ func TestReconnectAfterTotalOutage(t *testing.T) {
 				time.Sleep(10 * time.Second)
 			}
 			for i := 1; i <= 5; i++ {
-				w.sees(i, alive(1, 2, 3, 4, 5))
+				w.wantView(i, alive(1, 2, 3, 4, 5))
 			}
 		})
 	}
@@ -32,19 +32,19 @@ func TestReconnectAfterTotalOutage(t *testing.T) {
 
 func TestSeparateHalvesMeet(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.together(4)
+		w.startJoined(4)
 		time.Sleep(10 * time.Second)
 		for i := 1; i <= 4; i++ {
 			w.close(i)
 		}
-		// Both halves are stable on their own, and are restarted once more: their knowledge of the
-		// other half must survive that.
+		// Both halves are stable on their own, and are restarted once more: they must keep the addresses of the
+		// other half.
 		for range 2 {
 			w.machine(3).Cut()
 			w.start(1)
 			w.start(2)
 			time.Sleep(3 * time.Minute)
-			w.sees(1, alive(1, 2))
+			w.wantView(1, alive(1, 2))
 			w.close(1)
 			w.close(2)
 		}
@@ -53,12 +53,12 @@ func TestSeparateHalvesMeet(t *testing.T) {
 		time.Sleep(time.Minute)
 		w.start(3)
 		time.Sleep(time.Minute)
-		w.sees(3, alive(3))
+		w.wantView(3, alive(3))
 		w.machine(3).Heal()
 		w.start(4)
 		time.Sleep(2 * time.Minute)
 		for i := 1; i <= 4; i++ {
-			w.sees(i, alive(1, 2, 3, 4))
+			w.wantView(i, alive(1, 2, 3, 4))
 		}
 	})
 }
@@ -71,13 +71,13 @@ func TestFailedMemberIsSaved(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		w.close(2)
 		time.Sleep(time.Minute)
-		w.sees(1, alive(1)+" node02:failed")
+		w.wantView(1, alive(1)+" node02:failed")
 		w.close(1)
 		w.start(1)
 		time.Sleep(time.Minute)
 		w.start(2)
 		time.Sleep(time.Minute)
-		w.sees(1, alive(1, 2))
+		w.wantView(1, alive(1, 2))
 	})
 }
 
@@ -91,11 +91,11 @@ func TestCorruptPeersFile(t *testing.T) {
 			w.start(2)
 			w.join(1, 2)
 			time.Sleep(5 * time.Second)
-			w.sees(1, alive(1, 2))
+			w.wantView(1, alive(1, 2))
 			w.close(1)
 			w.start(1)
 			time.Sleep(5 * time.Second)
-			w.sees(1, alive(1, 2))
+			w.wantView(1, alive(1, 2))
 		})
 	}
 }
@@ -113,7 +113,7 @@ func TestCloseDuringDial(t *testing.T) {
 		start := time.Now()
 		w.close(1)
 		if took := time.Since(start); took > time.Second {
-			w.Errorf("took %v, want at most 1s", took)
+			w.Errorf("Close() took %v, want at most 1s", took)
 		}
 		w.machine(2).Heal()
 	})
@@ -136,7 +136,7 @@ func TestCloseDuringJoinOfSilentMember(t *testing.T) {
 		start := time.Now()
 		w.close(1)
 		if took := time.Since(start); took > time.Second {
-			w.Errorf("took %v, want at most 1s", took)
+			w.Errorf("Close() took %v, want at most 1s", took)
 		}
 	})
 }
@@ -151,7 +151,7 @@ func FuzzPeersFile(f *testing.F) {
 		}
 		for _, a := range addresses {
 			if _, err := netip.ParseAddrPort(a); err != nil {
-				t.Errorf("%q was taken for an address", a)
+				t.Errorf("ParsePeers() accepted the invalid address %q", a)
 			}
 		}
 	})
@@ -180,7 +180,7 @@ func TestRepeatedAnnouncementLosesNoEvent(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		for i := 1; i <= 3; i++ {
 			if len(got[i]) != fired {
-				w.Errorf("%d of %d events reached %d", len(got[i]), fired, i)
+				w.Errorf("%s received %d events, want %d", name(i), len(got[i]), fired)
 			}
 		}
 	})

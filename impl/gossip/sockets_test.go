@@ -18,15 +18,15 @@ import (
 	"tribune/impl/gossip"
 )
 
-// distance returns the round-trip time of two members: places on a plane of 100 ms, with an access
-// path of their own and one pair in five that takes a detour.
+// distance returns the round-trip time of two members: points on a square of 100 ms, each with its own access
+// delay. One pair in five takes a detour.
 func distance(a, b int) time.Duration {
-	place := func(i int) (x, y, access float64) {
+	point := func(i int) (x, y, access float64) {
 		r := rand.New(rand.NewPCG(1, uint64(i)))
 		return r.Float64() * 100, r.Float64() * 100, r.ExpFloat64() * 5
 	}
-	ax, ay, aa := place(a)
-	bx, by, ba := place(b)
+	ax, ay, aa := point(a)
+	bx, by, ba := point(b)
 	r := rand.New(rand.NewPCG(uint64(min(a, b)), uint64(max(a, b))))
 	ms := math.Hypot(ax-bx, ay-by) + aa + ba
 	if r.Float64() < .2 {
@@ -123,14 +123,14 @@ func TestCoordinatesOverSockets(t *testing.T) {
 		t.Skip("takes eight minutes: set TRIBUNE_SOCKETS=1")
 	}
 	const members = 30
-	const settles, measured, pause = 5 * time.Minute, 3 * time.Minute, 5 * time.Second
+	const warmUp, measured, pause = 5 * time.Minute, 3 * time.Minute, 5 * time.Second
 	ours := func(i int) bool { return i%2 == 0 }
-	nobody := func(int) bool { return false }
+	none := func(int) bool { return false }
 	t.Cleanup(func() { time.Sleep(10 * time.Second) }) // memberlist does not wait for pending probes
 	clusters := []func() []*coordinate.Coordinate{
-		coordinates(t, 1, members, nobody), coordinates(t, 2, members, nobody), coordinates(t, 3, members, ours),
+		coordinates(t, 1, members, none), coordinates(t, 2, members, none), coordinates(t, 3, members, ours),
 	}
-	time.Sleep(settles)
+	time.Sleep(warmUp)
 	// Relative errors by cluster, and by the number of members of a pair that are ours in the mixed one.
 	var errs [3][3][]float64
 	for range int(measured / pause) {

@@ -33,7 +33,7 @@ const (
 // the address of its gossip port for other agents.
 func Tags(datacenter, id, build string, at netip.AddrPort, port string) map[string]string {
 	tags := map[string]string{tagRole: roleClient, tagDatacenter: datacenter, tagID: id, "build": build,
-		"vsn": "2", "vsn_min": "2", "vsn_max": "3", tagSegment: notConsul(at)}
+		"vsn": "2", "vsn_min": "2", "vsn_max": "3", tagSegment: segmentTag(at)}
 	if port != "" {
 		tags[tagRole] = roleServer
 		tags[tagPort] = port
@@ -74,18 +74,18 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 // other's pool. Consul refuses members of another network segment, with a message in its log and to
 // the user who runs the join: "Member 's1' part of wrong segment 'Tribune at 10.0.0.1:8301 ...'".
 // All members of Consul have the tag; members of Tribune 0.1.0 do not.
-const ours = "Tribune at "
+const segmentPrefix = "Tribune at "
 
-// notConsul returns the segment of an agent: the text that users see on Consul's side.
-func notConsul(at netip.AddrPort) string {
-	return ours + at.String() +
+// segmentTag returns the segment of an agent: the text that users see on Consul's side.
+func segmentTag(at netip.AddrPort) string {
+	return segmentPrefix + at.String() +
 		", which is not Consul: run it as a cluster of its own and move data with 'tribune migrate'"
 }
 
-// foreign returns an error for an agent of Consul.
-func foreign(m *serf.Member) error {
+// refuseConsul returns an error for a Consul agent.
+func refuseConsul(m *serf.Member) error {
 	segment, found := m.Tags[tagSegment]
-	if !found || strings.HasPrefix(segment, ours) {
+	if !found || strings.HasPrefix(segment, segmentPrefix) {
 		return nil
 	}
 	return fmt.Errorf("member '%s' at %s is an agent of Consul: it cannot be in one cluster with Tribune. "+
@@ -95,7 +95,7 @@ func foreign(m *serf.Member) error {
 
 // ForConsul returns a member with its tags in the form that Consul's tools expect.
 func ForConsul(m api.Member) api.Member {
-	if strings.HasPrefix(m.Tags[tagSegment], ours) {
+	if strings.HasPrefix(m.Tags[tagSegment], segmentPrefix) {
 		m.Tags = maps.Clone(m.Tags)
 		m.Tags[tagSegment] = ""
 	}

@@ -22,7 +22,7 @@ func TestServerOf(t *testing.T) {
 		other := maps.Clone(tags)
 		other[key] = value
 		if _, ok := gossip.ServerOf(api.Member{Tags: other}, "dc1"); ok {
-			t.Errorf("%s=%q is a server", key, value)
+			t.Errorf("ServerOf() with %s=%q: ok = true, want false", key, value)
 		}
 	}
 }

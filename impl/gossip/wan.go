@@ -22,7 +22,8 @@ func SetWAN(tags map[string]string) { tags[tagPool] = poolWAN }
 
 // OnlyWAN is a Config.Admit that refuses all but the servers of a WAN pool.
 func OnlyWAN(m api.Member) error {
-	if m.Tags[tagPool] != poolWAN || m.Tags[tagRole] != roleServer || !strings.HasSuffix(m.Name, "."+m.Tags[tagDatacenter]) {
+	if m.Tags[tagPool] != poolWAN || m.Tags[tagRole] != roleServer || !strings.HasSuffix(m.Name,
+		"."+m.Tags[tagDatacenter]) {
 		return fmt.Errorf("member '%s' belongs to a LAN pool: join the WAN port of a server (ports.serf_wan)", m.Name)
 	}
 	return nil
@@ -45,7 +46,7 @@ type coordinateCache struct {
 	byName map[string]*api.Coordinate
 }
 
-func (c *coordinateCache) put(name string, advertised *position.Told) {
+func (c *coordinateCache) put(name string, advertised *position.Advertisement) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.byName != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	dimensions = 8 // serf's
+	dimensions = 8 // as in serf
 	unknowns   = dimensions + 1
 
 	maxPeers = 64  // members that a coordinate is fitted to
@@ -28,11 +28,11 @@ const (
 	coarseEvery = 4
 
 	gravity   = 150   // serf's pull to the origin
-	heightMin = 10e-6 // serf's
+	heightMin = 10e-6 // as in serf
 
 	// After this many residuals in a row with the same sign, older probes are dropped: the member's
 	// own paths have changed.
-	changed = 8
+	shiftWindow = 8
 )
 
 // fit solves for the coordinate that best explains the last probes: after each probe, it takes one
@@ -42,7 +42,7 @@ type fit struct {
 	at     [dimensions]float64
 	offset float64 // serf's height and adjustment together
 	peers  []peer
-	now    int       // probes
+	probes int       // number of probes so far
 	recent []float64 // relative residuals, with their signs
 	err    float64   // mean relative residual over the peers
 }
@@ -53,7 +53,7 @@ type peer struct {
 	at     [dimensions]float64
 	offset float64
 	rtts   [3]float64 // the last round trips, newest first
-	count  int        // of them
+	count  int        // number of valid entries in rtts
 	rtt    float64    // their median
 	last   int        // number of its last probe
 }
@@ -78,8 +78,8 @@ func (f *fit) forget(name string) {
 	f.peers = slices.DeleteFunc(f.peers, func(p peer) bool { return p.name == name })
 }
 
-func (f *fit) remember(name string, c *coordinate.Coordinate, rtt float64) {
-	f.now++
+func (f *fit) addProbe(name string, c *coordinate.Coordinate, rtt float64) {
+	f.probes++
 	f.detectShift((rtt - f.distance(c)) / max(rtt, minRTT))
 	i := slices.IndexFunc(f.peers, func(p peer) bool { return p.name == name })
 	switch {
@@ -99,7 +99,7 @@ func (f *fit) remember(name string, c *coordinate.Coordinate, rtt float64) {
 	p := &f.peers[i]
 	copy(p.at[:], c.Vec)
 	p.offset = c.Height + c.Adjustment
-	p.last = f.now
+	p.last = f.probes
 	copy(p.rtts[1:], p.rtts[:])
 	p.rtts[0] = rtt
 	p.count = min(p.count+1, len(p.rtts))
@@ -110,57 +110,57 @@ func (f *fit) remember(name string, c *coordinate.Coordinate, rtt float64) {
 
 // detectShift drops old probes once the last residuals show that the member's own paths have changed.
 func (f *fit) detectShift(residual float64) {
-	if f.now <= warmUp {
+	if f.probes <= warmUp {
 		return
 	}
 	f.recent = append(f.recent, residual)
-	if len(f.recent) > changed {
+	if len(f.recent) > shiftWindow {
 		f.recent = slices.Delete(f.recent, 0, 1)
 	}
-	if len(f.recent) < changed {
+	if len(f.recent) < shiftWindow {
 		return
 	}
 	sorted := slices.Sorted(slices.Values(f.recent))
-	mixed := sorted[0] < 0 && sorted[changed-1] > 0
-	if mixed || math.Abs(sorted[changed/2]) < max(.05, 1.5*f.err) {
+	mixed := sorted[0] < 0 && sorted[shiftWindow-1] > 0
+	if mixed || math.Abs(sorted[shiftWindow/2]) < max(.05, 1.5*f.err) {
 		return
 	}
 	f.recent = f.recent[:0]
-	f.peers = slices.DeleteFunc(f.peers, func(p peer) bool { return p.last+changed <= f.now })
+	f.peers = slices.DeleteFunc(f.peers, func(p peer) bool { return p.last+shiftWindow <= f.probes })
 	for i := range f.peers {
 		f.peers[i].count = 1
 		f.peers[i].rtt = f.peers[i].rtts[0]
 	}
 }
 
-// improve takes one step.
+// improve takes one Gauss-Newton step.
 func (f *fit) improve() {
 	if len(f.peers) == 0 {
 		return
 	}
-	least := minRTT
-	if f.now%coarseEvery == 0 {
-		least = coarse
+	floor := minRTT
+	if f.probes%coarseEvery == 0 {
+		floor = coarse
 	}
 	var a [unknowns * unknowns]float64
 	var b [unknowns]float64
-	var weights, wrong float64
+	var weights, errSum float64
 	for i := range f.peers {
 		p := &f.peers[i]
 		slope, length := f.slope(p)
-		miss := p.rtt - f.offset - p.offset - length
-		scale := max(p.rtt, least)
-		weight := 1 / (scale*scale*outlierResidual*outlierResidual + miss*miss)
+		residual := p.rtt - f.offset - p.offset - length
+		scale := max(p.rtt, floor)
+		weight := 1 / (scale*scale*outlierResidual*outlierResidual + residual*residual)
 		weights += weight
-		wrong += min(math.Abs(miss)/p.rtt, errorMax)
+		errSum += min(math.Abs(residual)/p.rtt, errorMax)
 		for x := range unknowns {
-			b[x] += weight * slope[x] * miss
+			b[x] += weight * slope[x] * residual
 			for y := x; y < unknowns; y++ {
 				a[x*unknowns+y] += weight * slope[x] * slope[y]
 			}
 		}
 	}
-	f.err = wrong / float64(len(f.peers))
+	f.err = errSum / float64(len(f.peers))
 	for x := range unknowns {
 		a[x*unknowns+x] += damping * weights
 	}
@@ -179,7 +179,7 @@ func (f *fit) improve() {
 	f.offset += step * b[dimensions]
 }
 
-// slope returns the derivative of the distance to a peer by the own coordinate; length is the part
+// slope returns the derivative of the distance to a peer with respect to this member's coordinate; length is the part
 // of the distance without offsets.
 func (f *fit) slope(p *peer) (slope [unknowns]float64, length float64) {
 	slope[dimensions] = 1
@@ -189,7 +189,7 @@ func (f *fit) slope(p *peer) (slope [unknowns]float64, length float64) {
 	}
 	length = math.Sqrt(length)
 	for x := range f.at {
-		// At the same place there is no direction, so only the offset can change.
+		// At the same point there is no direction, so only the offset can change.
 		slope[x] /= max(length, shortestRTT)
 	}
 	return slope, length

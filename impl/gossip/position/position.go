@@ -7,9 +7,9 @@
 // accurate on the Internet, Vivaldi in clusters with a few sites of many members. The
 // member's own coordinate is the one that predicted its recent probes better.
 //
-// A member advertises both (Told). Vivaldi uses only Vivaldi's coordinates, so serf's members and
-// the Vivaldi of these clients are together exactly a cluster of serf. Fitted coordinates
-// would disturb serf's members, since they lack the dynamics that Vivaldi's steps expect.
+// A member advertises both (Advertisement). Vivaldi uses only Vivaldi's coordinates, so it behaves exactly as
+// in a cluster of unmodified serf members. Fitted coordinates would disturb serf's members, since they lack the
+// dynamics that Vivaldi's steps expect.
 //
 // `simctl evaluate coordinates` measures both.
 package position
@@ -45,8 +45,8 @@ const (
 	errorMax = 1.5 // serf's limit
 )
 
-// Told holds the coordinates that a member advertises.
-type Told struct {
+// Advertisement holds the coordinates that a member advertises.
+type Advertisement struct {
 	// Coordinate is Vivaldi's.
 	coordinate.Coordinate
 	// Fitted, if set, is more accurate. serf's members ignore it.
@@ -54,7 +54,7 @@ type Told struct {
 }
 
 // best returns the more accurate coordinate.
-func (t *Told) best() *coordinate.Coordinate {
+func (t *Advertisement) best() *coordinate.Coordinate {
 	if t.Fitted != nil {
 		return t.Fitted
 	}
@@ -67,7 +67,7 @@ type Client struct {
 	vivaldi *coordinate.Client
 	fit     fit
 	fitted  bool // the fit's coordinate is in use
-	seen    int  // probes
+	seen    int  // number of probes so far
 	// Relative errors of the last predictions, oldest first.
 	vivaldiErrors, fitErrors []float64
 }
@@ -89,15 +89,15 @@ func (c *Client) Coordinate() *coordinate.Coordinate {
 	return advertised.best()
 }
 
-// Told returns the coordinates to advertise to the other members.
-func (c *Client) Told() Told {
+// Advertisement returns the coordinates to advertise to the other members.
+func (c *Client) Advertisement() Advertisement {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.advertised()
 }
 
-func (c *Client) advertised() Told {
-	t := Told{Coordinate: *c.vivaldi.GetCoordinate()}
+func (c *Client) advertised() Advertisement {
+	t := Advertisement{Coordinate: *c.vivaldi.GetCoordinate()}
 	if c.fitted {
 		t.Fitted = c.fit.coordinate(t.Error)
 	}
@@ -124,7 +124,7 @@ func (c *Client) Forget(name string) {
 
 // Update takes the result of a probe: what the other member advertised and the round-trip time. It
 // returns an error if it ignored the result.
-func (c *Client) Update(name string, advertised Told, rtt time.Duration) error {
+func (c *Client) Update(name string, advertised Advertisement, rtt time.Duration) error {
 	other := advertised.best()
 	if !plausible(&advertised.Coordinate) || !plausible(other) {
 		return errors.New("coordinate is too far from the origin")
@@ -132,11 +132,11 @@ func (c *Client) Update(name string, advertised Told, rtt time.Duration) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := max(rtt.Seconds(), shortestRTT)
-	own := c.vivaldi.GetCoordinate()
-	if !own.IsCompatibleWith(&advertised.Coordinate) || !own.IsCompatibleWith(other) {
+	local := c.vivaldi.GetCoordinate()
+	if !local.IsCompatibleWith(&advertised.Coordinate) || !local.IsCompatibleWith(other) {
 		return errors.New("dimensions aren't compatible")
 	}
-	expected := own.DistanceTo(&advertised.Coordinate).Seconds()
+	expected := local.DistanceTo(&advertised.Coordinate).Seconds()
 	bounded := rtt
 	if limit := max(t, maxProbeError); expected-t > limit {
 		bounded = time.Duration((expected - limit) * float64(time.Second))
@@ -146,10 +146,10 @@ func (c *Client) Update(name string, advertised Told, rtt time.Duration) error {
 	}
 	c.seen++
 	if c.seen > warmUp {
-		c.vivaldiErrors = keep(c.vivaldiErrors, math.Abs(own.DistanceTo(other).Seconds()-t)/t)
-		c.fitErrors = keep(c.fitErrors, math.Abs(c.fit.distance(other)-t)/t)
+		c.vivaldiErrors = appendWindow(c.vivaldiErrors, math.Abs(local.DistanceTo(other).Seconds()-t)/t)
+		c.fitErrors = appendWindow(c.fitErrors, math.Abs(c.fit.distance(other)-t)/t)
 	}
-	c.fit.remember(name, other, t)
+	c.fit.addProbe(name, other, t)
 	switch {
 	case c.seen == warmUp:
 		c.fit.start(c.vivaldi.GetCoordinate())
@@ -173,7 +173,7 @@ func (c *Client) choose() {
 	}
 }
 
-// plausible reports whether a coordinate is valid and plausible.
+// plausible reports whether a coordinate is finite and within maxDistance of the origin.
 func plausible(c *coordinate.Coordinate) bool {
 	sum := math.Abs(c.Height) + math.Abs(c.Adjustment)
 	for _, x := range c.Vec {
@@ -182,7 +182,7 @@ func plausible(c *coordinate.Coordinate) bool {
 	return sum <= maxDistance // false for NaN
 }
 
-func keep(errs []float64, e float64) []float64 {
+func appendWindow(errs []float64, e float64) []float64 {
 	if len(errs) == compareWindow {
 		copy(errs, errs[1:])
 		errs[compareWindow-1] = e
@@ -192,8 +192,8 @@ func keep(errs []float64, e float64) []float64 {
 }
 
 func median(values []float64) float64 {
-	var room [compareWindow]float64
-	sorted := room[:copy(room[:], values)]
+	var buf [compareWindow]float64
+	sorted := buf[:copy(buf[:], values)]
 	slices.Sort(sorted)
 	return sorted[len(sorted)/2]
 }

@@ -18,22 +18,24 @@ import (
 // estimator is serf's client or ours.
 type estimator interface {
 	Coordinate() *coordinate.Coordinate
-	Told() position.Told
-	Update(name string, other position.Told, rtt time.Duration) error
+	Advertisement() position.Advertisement
+	Update(name string, other position.Advertisement, rtt time.Duration) error
 }
 
 type stock struct{ *coordinate.Client }
 
 func (s stock) Coordinate() *coordinate.Coordinate { return s.GetCoordinate() }
 
-func (s stock) Told() position.Told { return position.Told{Coordinate: *s.GetCoordinate()} }
+func (s stock) Advertisement() position.Advertisement {
+	return position.Advertisement{Coordinate: *s.GetCoordinate()}
+}
 
-func (s stock) Update(name string, other position.Told, rtt time.Duration) error {
+func (s stock) Update(name string, other position.Advertisement, rtt time.Duration) error {
 	_, err := s.Client.Update(name, &other.Coordinate, rtt)
 	return err
 }
 
-func ours(t *testing.T) estimator {
+func newClient(t *testing.T) estimator {
 	c, err := position.NewClient()
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +43,7 @@ func ours(t *testing.T) estimator {
 	return c
 }
 
-func serfs(t *testing.T) estimator {
+func newSerfClient(t *testing.T) estimator {
 	c, err := coordinate.NewClient(coordinate.DefaultConfig())
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +55,7 @@ func serfs(t *testing.T) estimator {
 type network [][]float64
 
 // internet returns members at random points on a sphere of 100 ms, each behind an access path, with
-// detours: the round trip of a fifth of the pairs takes up to twice as long as their places imply.
+// detours: the round trip of a fifth of the pairs takes up to twice as long as their positions imply.
 func internet(n int) network {
 	r := rand.New(rand.NewPCG(1, 2))
 	type point struct{ x, y, z, access float64 }
@@ -98,7 +100,7 @@ func table(n int, rtt func(i, j int) float64) network {
 }
 
 // probe makes every member probe a random one in each cycle, with 0.1 ms of jitter.
-func (n network) probe(all []estimator, cycles int, advertised func(member int) position.Told) {
+func (n network) probe(all []estimator, cycles int, advertised func(member int) position.Advertisement) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range cycles {
 		for i := range all {
@@ -143,22 +145,22 @@ func TestErrorAgainstSerf(t *testing.T) {
 	} {
 		var all, old []estimator
 		for i := range n {
-			old = append(old, serfs(t))
+			old = append(old, newSerfClient(t))
 			if i%c.share == 0 {
-				all = append(all, ours(t))
+				all = append(all, newClient(t))
 			} else {
-				all = append(all, serfs(t))
+				all = append(all, newSerfClient(t))
 			}
 		}
-		c.truth.probe(old, cycles, func(i int) position.Told { return old[i].Told() })
-		c.truth.probe(all, cycles, func(i int) position.Told { return all[i].Told() })
+		c.truth.probe(old, cycles, func(i int) position.Advertisement { return old[i].Advertisement() })
+		c.truth.probe(all, cycles, func(i int) position.Advertisement { return all[i].Advertisement() })
 		before := c.truth.median(old, anyMember)
 		now := c.truth.median(all, anyMember)
 		t.Logf("%s: serf %.4f, ours %.4f", c.name, before, now)
 		if c.share > 1 {
-			// serf's members must not notice ours, but for their own random numbers.
-			serfs := func(i int) bool { return i%c.share != 0 }
-			before, now := c.truth.median(old, serfs), c.truth.median(all, serfs)
+			// Our members must not affect serf's members, apart from random noise.
+			isSerf := func(i int) bool { return i%c.share != 0 }
+			before, now := c.truth.median(old, isSerf), c.truth.median(all, isSerf)
 			t.Logf("%s, among serf's members: %.4f, then %.4f", c.name, before, now)
 			if now > before*1.2+c.slack {
 				t.Errorf("%s: the median error among serf's members is %.4f, without ours %.4f", c.name, now, before)
@@ -177,10 +179,10 @@ func TestFalseCoordinates(t *testing.T) {
 	honest := func(i int) bool { return i%every != 0 }
 	var all []estimator
 	for range n {
-		all = append(all, ours(t))
+		all = append(all, newClient(t))
 	}
-	truth.probe(all, 600, func(i int) position.Told {
-		c := all[i].Told()
+	truth.probe(all, 600, func(i int) position.Advertisement {
+		c := all[i].Advertisement()
 		if !honest(i) {
 			c.Fitted = nil
 			for k := range c.Vec {
@@ -191,12 +193,12 @@ func TestFalseCoordinates(t *testing.T) {
 		return c
 	})
 	if e := truth.median(all, honest); e > .2 {
-		t.Errorf("median error among the honest members: %.3f", e)
+		t.Errorf("median error among the honest members = %.3f, want at most 0.2", e)
 	}
 }
 
 func TestRefusals(t *testing.T) {
-	good := ours(t).Coordinate()
+	good := newClient(t).Coordinate()
 	changed := func(f func(c *coordinate.Coordinate)) *coordinate.Coordinate {
 		c := good.Clone()
 		f(c)
@@ -214,12 +216,12 @@ func TestRefusals(t *testing.T) {
 		{"negative", good, -1},
 		{"long", good, 11 * time.Second},
 	} {
-		e := ours(t)
-		if e.Update("x", position.Told{Coordinate: *c.other}, c.rtt) == nil {
+		e := newClient(t)
+		if e.Update("x", position.Advertisement{Coordinate: *c.other}, c.rtt) == nil {
 			t.Errorf("Update() with %s = nil, want an error", c.name)
 		}
 		if got := e.Coordinate(); !slices.Equal(got.Vec, good.Vec) {
-			t.Errorf("%s: the coordinate moved to %v", c.name, got)
+			t.Errorf("%s: Coordinate() = %v, want it unchanged", c.name, got)
 		}
 	}
 }
@@ -230,10 +232,10 @@ func TestStepChange(t *testing.T) {
 	truth := internet(n)
 	var all []estimator
 	for range n {
-		all = append(all, ours(t))
+		all = append(all, newClient(t))
 	}
 	at := func(i int) *coordinate.Coordinate { return all[i].Coordinate() }
-	advertised := func(i int) position.Told { return all[i].Told() }
+	advertised := func(i int) position.Advertisement { return all[i].Advertisement() }
 	truth.probe(all, 400, advertised)
 	for i := 1; i < n; i++ {
 		truth[0][i] += .05
@@ -245,15 +247,15 @@ func TestStepChange(t *testing.T) {
 		sum += math.Abs(at(0).DistanceTo(at(i)).Seconds()-truth[0][i]) / truth[0][i] / (n - 1)
 	}
 	if sum > .2 {
-		t.Errorf("60 probes after the change the mean error is still %.3f", sum)
+		t.Errorf("mean error 60 probes after the change = %.3f, want at most 0.2", sum)
 	}
 }
 
 // TestWireFormat exchanges coordinates with serf's format.
 func TestWireFormat(t *testing.T) {
-	c := ours(t).Coordinate()
+	c := newClient(t).Coordinate()
 	c.Vec[0], c.Error, c.Height, c.Adjustment = .1, .2, .3, .4
-	pass := func(from, to any) {
+	roundTrip := func(from, to any) {
 		t.Helper()
 		var b []byte
 		if err := codec.NewEncoderBytes(&b, &codec.MsgpackHandle{}).Encode(from); err != nil {
@@ -265,21 +267,21 @@ func TestWireFormat(t *testing.T) {
 	}
 	fitted := c.Clone()
 	fitted.Vec[0] = .5
-	for _, advertised := range []position.Told{{Coordinate: *c}, {Coordinate: *c, Fitted: fitted}} {
-		var serfs coordinate.Coordinate
-		pass(advertised, &serfs)
-		if !reflect.DeepEqual(serfs, *c) {
-			t.Errorf("serf reads %+v, want %+v", serfs, *c)
+	for _, advertised := range []position.Advertisement{{Coordinate: *c}, {Coordinate: *c, Fitted: fitted}} {
+		var serfCoord coordinate.Coordinate
+		roundTrip(advertised, &serfCoord)
+		if !reflect.DeepEqual(serfCoord, *c) {
+			t.Errorf("serf reads %+v, want %+v", serfCoord, *c)
 		}
-		var back position.Told
-		pass(advertised, &back)
-		if !reflect.DeepEqual(back, advertised) {
-			t.Errorf("%+v was decoded as %+v", advertised, back)
+		var decoded position.Advertisement
+		roundTrip(advertised, &decoded)
+		if !reflect.DeepEqual(decoded, advertised) {
+			t.Errorf("%+v was decoded as %+v", advertised, decoded)
 		}
 	}
-	var back position.Told
-	pass(c, &back)
-	if !reflect.DeepEqual(back, position.Told{Coordinate: *c}) {
-		t.Errorf("serf's coordinate became %+v", back)
+	var decoded position.Advertisement
+	roundTrip(c, &decoded)
+	if !reflect.DeepEqual(decoded, position.Advertisement{Coordinate: *c}) {
+		t.Errorf("serf's coordinate was decoded as %+v, want %+v", decoded, *c)
 	}
 }

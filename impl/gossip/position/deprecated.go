@@ -1,0 +1,7 @@
+package position
+
+// Deprecated: Use [Advertisement].
+type Told = Advertisement
+
+// Deprecated: Use [Client.Advertisement].
+func (c *Client) Told() Advertisement { return c.Advertisement() }
