@@ -11,7 +11,7 @@ import (
 )
 
 // compare finds the differences between the catalog and this agent. Entries that exist only in the
-// catalog are marked for removal, unless the leader keeps them.
+// catalog are marked for removal, unless the leader manages them.
 func (s *syncer) compare(ctx context.Context) error {
 	r := api.CatalogRequest{Node: s.config.Node.Node,
 		QueryOptions: api.QueryOptions{Datacenter: s.config.Node.Datacenter, Token: s.token(agenttoken.Agent)}}
@@ -29,8 +29,8 @@ func (s *syncer) compare(ctx context.Context) error {
 		// Another node took the name while this agent seemed dead. Registering this one removes it.
 		remote.Services, checks.Items = nil, nil
 	}
-	s.nodeSame = remote.Node != nil && sameNode(*remote.Node, s.node)
-	if s.nodeSame && !s.nodeLogged {
+	s.nodeSynced = remote.Node != nil && sameNode(*remote.Node, s.node)
+	if s.nodeSynced && !s.nodeLogged {
 		s.logNodeSynced() // once after each start, even if there is nothing to write
 	}
 	s.compareServices(remote.Services)
@@ -39,9 +39,9 @@ func (s *syncer) compare(ctx context.Context) error {
 }
 
 func (s *syncer) compareServices(remote []api.NodeService) {
-	there := map[string]bool{}
+	inCatalog := map[string]bool{}
 	for _, r := range remote {
-		there[r.ID] = true
+		inCatalog[r.ID] = true
 		n := s.services[r.ID]
 		switch {
 		case n == nil && r.ID == api.ServerServiceName:
@@ -52,42 +52,42 @@ func (s *syncer) compareServices(remote []api.NodeService) {
 				n.Tags = slices.Clone(r.Tags) // another client may set them
 				s.notify()
 			}
-			n.same = n.Same(r)
+			n.synced = n.Same(r)
 		}
 	}
 	for id, n := range s.services {
 		s.dirtyServices[id] = true
 		switch {
-		case there[id]:
+		case inCatalog[id]:
 		case n.deleted:
 			delete(s.services, id)
 		default:
-			n.same = false
+			n.synced = false
 		}
 	}
 }
 
 func (s *syncer) compareChecks(remote []api.HealthCheck) {
-	there := map[string]bool{}
+	inCatalog := map[string]bool{}
 	for _, r := range remote {
-		there[r.CheckID] = true
+		inCatalog[r.CheckID] = true
 		c := s.checks[r.CheckID]
 		switch {
 		case c == nil && r.CheckID == api.SerfCheckID:
 		case c == nil:
 			s.setCheck(&check{HealthCheck: r, syncState: syncState{deleted: true}})
 		case !c.deleted:
-			c.same = sameCheck(c.HealthCheck, r, !c.due.IsZero())
+			c.synced = sameCheck(c.HealthCheck, r, !c.due.IsZero())
 		}
 	}
 	for id, c := range s.checks {
 		s.dirtyChecks[id] = true
 		switch {
-		case there[id]:
+		case inCatalog[id]:
 		case c.deleted:
 			s.deleteCheck(c)
 		default:
-			c.same = false
+			c.synced = false
 		}
 	}
 }
@@ -97,10 +97,10 @@ func sameNode(a, b api.Node) bool {
 		maps.Equal(a.Meta, b.Meta)
 }
 
-// sameCheck reports whether the catalog's check equals this agent's. If lag is set, the check's
+// sameCheck reports whether the catalog's check equals this agent's. If ignoreOutput is set, the check's
 // output may differ.
-func sameCheck(a, b api.HealthCheck, lag bool) bool {
+func sameCheck(a, b api.HealthCheck, ignoreOutput bool) bool {
 	return a.CheckID == b.CheckID && a.Name == b.Name && a.Status == b.Status && a.Notes == b.Notes &&
-		(lag || a.Output == b.Output) &&
+		(ignoreOutput || a.Output == b.Output) &&
 		a.ServiceID == b.ServiceID && a.Type == b.Type && a.Interval == b.Interval && a.Timeout == b.Timeout
 }

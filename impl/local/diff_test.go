@@ -10,11 +10,11 @@ import (
 )
 
 func TestForeignCatalogChangesAreReverted(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(ttl("alive")), false))
 		a.must(a.AddService(api.ServiceDefinition{Name: "db", Tags: []string{"a"}, EnableTagOverride: true}, false))
 		a.settle()
-		behind := func(r api.RegisterRequest) {
+		registerDirectly := func(r api.RegisterRequest) {
 			r.Node, r.Address = node, "10.0.0.1"
 			if _, err := a.catalog.Register(t.Context(), r); err != nil {
 				t.Fatal(err)
@@ -23,23 +23,24 @@ func TestForeignCatalogChangesAreReverted(t *testing.T) {
 		if _, err := a.catalog.Deregister(t.Context(), api.DeregisterRequest{Node: node, ServiceID: "web1"}); err != nil {
 			t.Fatal(err)
 		}
-		behind(api.RegisterRequest{Service: &api.NodeService{ID: "stray", Service: "stray"}, SkipNodeUpdate: true})
-		behind(api.RegisterRequest{Check: &api.HealthCheck{CheckID: "lost", Name: "lost"}, SkipNodeUpdate: true})
-		behind(api.RegisterRequest{Check: &api.HealthCheck{CheckID: api.SerfCheckID, Name: "x"},
+		registerDirectly(api.RegisterRequest{Service: &api.NodeService{ID: "stray", Service: "stray"},
+			SkipNodeUpdate: true})
+		registerDirectly(api.RegisterRequest{Check: &api.HealthCheck{CheckID: "lost", Name: "lost"}, SkipNodeUpdate: true})
+		registerDirectly(api.RegisterRequest{Check: &api.HealthCheck{CheckID: api.SerfCheckID, Name: "x"},
 			Service: &api.NodeService{ID: "consul", Service: "consul"}, SkipNodeUpdate: true})
-		behind(api.RegisterRequest{Service: &api.NodeService{ID: "db", Service: "db", Tags: []string{"b"},
+		registerDirectly(api.RegisterRequest{Service: &api.NodeService{ID: "db", Service: "db", Tags: []string{"b"},
 			EnableTagOverride: true, Weights: api.Weights{Passing: 1, Warning: 1}}})
-		a.catalog.took()
+		a.catalog.take()
 		time.Sleep(2 * time.Minute)
 		// (The node lost its metadata in the last registration.)
-		a.wrote("deregister stray, register web1 with alive critical, deregister lost")
+		a.wantWrites("deregister stray, register web1 with alive critical, deregister lost")
 		if n := a.Services(); n[0].ID != "db" || !slices.Equal(n[0].Tags, []string{"b"}) {
 			t.Errorf("Services() = %+v, want db with tag b first", n)
 		}
 		time.Sleep(2 * time.Minute)
-		a.wrote("")
+		a.wantWrites("")
 		if !a.InSync() {
-			t.Error("the agent does not know that all is well")
+			t.Error("InSync() = false, want true")
 		}
 	})
 }
@@ -48,17 +49,17 @@ func TestForeignCatalogChangesAreReverted(t *testing.T) {
 // notices at its next write to the catalog, or at its next comparison.
 func TestAgentTakesNameBack(t *testing.T) {
 	for _, c := range []struct {
-		name   string
-		change func(a *agent)
-		within time.Duration
-		wrote  string
+		name       string
+		change     func(a *agent)
+		within     time.Duration
+		wantWrites string
 	}{
 		{"write", func(a *agent) { a.must(a.Touch("alive", api.HealthPassing, "")) }, 2 * time.Second,
 			"register alive passing, register db, register web1 with alive passing"},
 		{"comparison", func(*agent) {}, 2 * time.Minute, "register db, register web1 with alive critical"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, func(a *agent) {
+			withAgent(t, func(a *agent) {
 				a.must(a.AddService(web(ttl("alive")), false))
 				a.must(a.AddService(api.ServiceDefinition{Name: "db"}, false))
 				a.settle()
@@ -67,13 +68,13 @@ func TestAgentTakesNameBack(t *testing.T) {
 				if _, err := a.catalog.Register(t.Context(), other); err != nil {
 					t.Fatal(err)
 				}
-				a.catalog.took()
+				a.catalog.take()
 				c.change(a)
 				time.Sleep(c.within)
-				a.wrote(c.wrote)
+				a.wantWrites(c.wantWrites)
 				found, err := a.catalog.NodeServices(t.Context(), api.CatalogRequest{Node: node})
 				if err != nil || len(found.Services) != 2 || found.Node.Address != "10.0.0.1" || !a.InSync() {
-					t.Errorf("%+v, %v; want db and web1 on the agent's node", found, err)
+					t.Errorf("NodeServices() = %+v, %v; want db and web1 on the agent's node", found, err)
 				}
 			})
 		})
@@ -84,7 +85,7 @@ func TestAgentTakesNameBack(t *testing.T) {
 func TestStartComparesBeforeWriting(t *testing.T) {
 	db := api.ServiceDefinition{Name: "db", Tags: []string{"a"}, EnableTagOverride: true}
 	for range 20 {
-		inBubble(t, func(a *agent) {
+		withAgent(t, func(a *agent) {
 			a.must(a.AddService(db, false))
 			a.settle()
 			r := api.RegisterRequest{Node: node, SkipNodeUpdate: true, Service: &api.NodeService{ID: "db",

@@ -39,29 +39,29 @@ func (f files) file(dir, id string) string {
 	return path.Join(f.dir, dir, hex.EncodeToString(sum[:]))
 }
 
-func (f files) keepService(d api.ServiceDefinition) error {
+func (f files) saveService(d api.ServiceDefinition) error {
 	d.Check, d.Checks = nil, nil // these have files of their own
-	return f.keep(servicesDir, d.ID, d)
+	return f.save(servicesDir, d.ID, d)
 }
 
-func (f files) keepCheck(d api.CheckDefinition) error { return f.keep(checksDir, d.CheckID, d) }
+func (f files) saveCheck(d api.CheckDefinition) error { return f.save(checksDir, d.CheckID, d) }
 
 // concurrentWrites is the number of files written at a time. A file system commits concurrent syncs
 // together.
 const concurrentWrites = 32
 
-// keepChecks saves checks with distinct IDs.
-func (f files) keepChecks(checks []api.CheckDefinition) error {
+// saveChecks saves checks with distinct IDs.
+func (f files) saveChecks(checks []api.CheckDefinition) error {
 	var g errgroup.Group
 	g.SetLimit(concurrentWrites)
 	for _, c := range checks {
-		g.Go(func() error { return f.keepCheck(c) })
+		g.Go(func() error { return f.saveCheck(c) })
 	}
 	return g.Wait()
 }
 
-// keep writes a file durably, so that a confirmed registration is not lost.
-func (f files) keep(dir, id string, v any) error {
+// save writes a file durably, so that a confirmed registration is not lost.
+func (f files) save(dir, id string, v any) error {
 	b, err := json.Marshal(v)
 	if err == nil {
 		err = system.ReplaceFile(f.file(dir, id), b)
@@ -74,35 +74,35 @@ func (f files) keep(dir, id string, v any) error {
 
 // saveTTLResult writes a file without durability. If a crash loses or tears it, the check is critical
 // until its next update, as it would be without the file.
-func (f files) saveTTLResult(found ttlResult) error {
-	b, err := json.Marshal(found)
+func (f files) saveTTLResult(result ttlResult) error {
+	b, err := json.Marshal(result)
 	if err != nil {
 		return err
 	}
-	to, err := os.OpenFile(f.file(ttlResultsDir, found.ID), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	file, err := os.OpenFile(f.file(ttlResultsDir, result.ID), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err == nil {
-		_, err = to.Write(b)
-		err = errors.Join(err, to.Close())
+		_, err = file.Write(b)
+		err = errors.Join(err, file.Close())
 	}
 	if err != nil {
-		return fmt.Errorf("save the result of check %q: %w", found.ID, err)
+		return fmt.Errorf("save the result of check %q: %w", result.ID, err)
 	}
 	return nil
 }
 
-func (f files) forgetService(id string) error { return f.remove(servicesDir, id) }
+func (f files) deleteService(id string) error { return f.remove(servicesDir, id) }
 
-func (f files) forgetCheck(ids ...string) error {
+func (f files) deleteChecks(ids ...string) error {
 	return errors.Join(f.remove(ttlResultsDir, ids...), f.remove(checksDir, ids...))
 }
 
-// forgetCheckAlone removes a check without a service. The process may have ended because the
+// deleteOrphanCheck removes a check without a service. The process may have ended because the
 // service could not be removed durably; the service would then come back without the check.
-func (f files) forgetCheckAlone(id string) error {
+func (f files) deleteOrphanCheck(id string) error {
 	if err := system.SyncDir(path.Join(f.dir, servicesDir)); err != nil {
 		return fmt.Errorf("remove the check %q: %w", id, err)
 	}
-	return f.forgetCheck(id)
+	return f.deleteChecks(id)
 }
 
 // remove deletes files durably, if they exist.
@@ -132,11 +132,11 @@ func (f files) lacksService(id string) bool {
 }
 
 // readAll reads the files of a directory, sorted by name. An unreadable file is logged and left in
-// place; whole is then false.
+// place; complete is then false.
 func readAll[Record any, Pointer interface {
 	*Record
 	record
-}](f files, dir string) (found []Record, whole bool, err error) {
+}](f files, dir string) (found []Record, complete bool, err error) {
 	at := path.Join(f.dir, dir)
 	if err := system.MakeDir(at, 0o700); err != nil {
 		return nil, false, err
@@ -145,7 +145,7 @@ func readAll[Record any, Pointer interface {
 	if err != nil {
 		return nil, false, err
 	}
-	whole = true
+	complete = true
 	for _, e := range entries {
 		if e.IsDir() || strings.Contains(e.Name(), ".tmp") {
 			continue
@@ -158,7 +158,7 @@ func readAll[Record any, Pointer interface {
 		}
 		if err != nil {
 			f.log.Error("ignoring an unreadable registration on disk", "file", name, "error", err)
-			whole = false
+			complete = false
 			continue
 		}
 		if len(e.Name()) == hex.EncodedLen(md5.Size) { // of Consul before 1.11
@@ -172,16 +172,16 @@ func readAll[Record any, Pointer interface {
 		}
 		found = append(found, r)
 	}
-	return found, whole, nil
+	return found, complete, nil
 }
 
 // rename gives a file its current name, under which it is later replaced and removed. It reports
 // whether a newer file with that name exists.
-func (f files) rename(name, usual string) (newer bool, err error) {
-	if _, err := os.Stat(usual); err == nil {
+func (f files) rename(name, current string) (newer bool, err error) {
+	if _, err := os.Stat(current); err == nil {
 		return true, nil
 	}
-	if err := system.Rename(name, usual); err != nil {
+	if err := system.Rename(name, current); err != nil {
 		return false, err
 	}
 	return false, system.SyncDir(path.Dir(name))

@@ -25,58 +25,59 @@ func (s *State) load(d Definitions) error {
 	if err := s.defineServices(d.Services); err != nil {
 		return err
 	}
-	whole, err := s.loadServices()
+	complete, err := s.loadServices()
 	if err != nil {
 		return err
 	}
 	if err := s.defineChecks(d.Checks); err != nil {
 		return err
 	}
-	return errors.Join(s.loadChecks(whole), s.loadTTLResults())
+	return errors.Join(s.loadChecks(complete), s.loadTTLResults())
 }
 
-// loadServices registers the services on disk; whole is false if one is missing.
-func (s *State) loadServices() (whole bool, err error) {
-	services, whole, err := readAll[storedService](s.files, servicesDir)
+// loadServices registers the services on disk; complete is false if one could not be loaded.
+func (s *State) loadServices() (complete bool, err error) {
+	services, complete, err := readAll[storedService](s.files, servicesDir)
 	if err != nil {
 		return false, err
 	}
 	for _, stored := range services {
 		r := stored.ServiceDefinition
 		if s.has(r.ID) {
-			err = errors.Join(err, s.files.forgetService(r.ID))
+			err = errors.Join(err, s.files.deleteService(r.ID))
 			continue
 		}
 		if invalid := definition.ValidateService(r); invalid != nil {
 			s.log.Error("ignoring an invalid service on disk", "service", r.ID, "error", invalid)
-			whole = false
+			complete = false
 			continue
 		}
-		s.enter(&service{NodeService: instance(r), token: r.Token})
+		s.insert(&service{NodeService: instance(r), token: r.Token})
 	}
-	return whole, err
+	return complete, err
 }
 
 // loadChecks registers the checks on disk. Checks of a missing service are removed, but only if all
 // services could be read: an unreadable one may come back.
-func (s *State) loadChecks(whole bool) error {
+func (s *State) loadChecks(complete bool) error {
 	checks, _, err := readAll[storedCheck](s.files, checksDir)
 	if err != nil {
 		return err
 	}
 	for _, stored := range checks {
 		c := stored.CheckDefinition
-		lost := c.ServiceID != "" && !s.has(c.ServiceID)
-		if s.checks[c.CheckID] != nil || lost && whole {
-			err = errors.Join(err, s.files.forgetCheckAlone(c.CheckID))
+		orphaned := c.ServiceID != "" && !s.has(c.ServiceID)
+		if s.checks[c.CheckID] != nil || orphaned && complete {
+			err = errors.Join(err, s.files.deleteOrphanCheck(c.CheckID))
 			continue
 		}
-		if lost {
-			s.log.Error("ignoring a check on disk: its service is not registered", "check", c.CheckID, "service", c.ServiceID)
+		if orphaned {
+			s.log.Error("ignoring a check on disk: its service is not registered", "check", c.CheckID, "service",
+				c.ServiceID)
 			continue
 		}
 		var invalid error
-		if Type(c) != maintenance { // set by hand, so unknown to the prober
+		if Type(c) != maintenance { // maintenance checks have no probe
 			invalid = validateCheck(s.prober, c, false)
 		}
 		if invalid == nil {
@@ -92,19 +93,19 @@ func (s *State) loadChecks(whole bool) error {
 // restoreCheck registers a check from disk. Its state is unknown, so it is critical until its first
 // result, even if its definition has another initial status.
 func (s *State) restoreCheck(d api.CheckDefinition) error {
-	c := s.fresh(d, false)
+	c := s.newCheck(d, false)
 	c.Status = api.HealthCritical
-	s.enter(nil, c)
-	return s.begin(c)
+	s.insert(nil, c)
+	return s.startProbe(c)
 }
 
 // loadTTLResults restores the results of TTL checks from before a restart that have not expired.
 func (s *State) loadTTLResults() error {
-	findings, _, err := readAll[ttlResult](s.files, ttlResultsDir)
+	results, _, err := readAll[ttlResult](s.files, ttlResultsDir)
 	if err != nil {
 		return err
 	}
-	for _, f := range findings {
+	for _, f := range results {
 		c := s.checks[f.ID]
 		if c == nil || c.probe == nil || c.definition.TTL == 0 || time.Now().After(f.Until) {
 			err = errors.Join(err, s.files.remove(ttlResultsDir, f.ID))
@@ -144,20 +145,20 @@ func (s *State) Reload(d Definitions) error {
 	if err := Validate(s.prober, d); err != nil {
 		return err
 	}
-	stays := map[string]bool{}   // services
-	staying := map[string]bool{} // checks, on their own or in a service's definition
+	keepServices := map[string]bool{} // services
+	keepChecks := map[string]bool{}   // checks, on their own or in a service's definition
 	for _, n := range d.Services {
 		n.ID = cmp.Or(n.ID, n.Name)
-		stays[n.ID] = true
+		keepServices[n.ID] = true
 		if err := definition.ValidateService(n); err != nil {
 			return fmt.Errorf("service %q: %w", n.ID, err)
 		}
-		inside, err := checksOf(s.prober, n, true)
+		embedded, err := checksOf(s.prober, n, true)
 		if err != nil {
 			return err
 		}
-		for _, c := range inside {
-			staying[c.CheckID] = true
+		for _, c := range embedded {
+			keepChecks[c.CheckID] = true
 		}
 	}
 	s.mu.Lock()
@@ -165,25 +166,25 @@ func (s *State) Reload(d Definitions) error {
 	s.mu.Unlock()
 	for _, n := range services {
 		if !n.fromConfig && !n.deleted {
-			stays[n.ID] = true
+			keepServices[n.ID] = true
 		}
 	}
 	for _, c := range d.Checks {
 		id := cmp.Or(c.CheckID, c.Name)
-		if staying[id] = true; c.ServiceID != "" && !stays[c.ServiceID] {
+		if keepChecks[id] = true; c.ServiceID != "" && !keepServices[c.ServiceID] {
 			return fmt.Errorf("check %q: ServiceID %q does not exist", id, c.ServiceID)
 		}
 	}
 	var errs []error
 	for _, n := range services {
-		if n.fromConfig && !n.deleted && !stays[n.ID] {
+		if n.fromConfig && !n.deleted && !keepServices[n.ID] {
 			errs = append(errs, s.removeService(n.ID))
 		}
 	}
 	// before checks are removed, so that no service is without checks
 	errs = append(errs, s.defineServices(d.Services), s.defineChecks(d.Checks))
 	for _, c := range checks {
-		if c.fromConfig && !c.deleted && !staying[c.CheckID] {
+		if c.fromConfig && !c.deleted && !keepChecks[c.CheckID] {
 			errs = append(errs, s.removeCheck(c.CheckID))
 		}
 	}
@@ -191,7 +192,7 @@ func (s *State) Reload(d Definitions) error {
 	return errors.Join(errs...)
 }
 
-// Validate returns the errors in definitions that the configuration does not find
+// Validate returns the errors in definitions that are not found when the configuration is parsed
 // (definition.ValidateService).
 func Validate(p Prober, d Definitions) error {
 	var errs []error

@@ -9,7 +9,7 @@ import (
 )
 
 func TestConfigurationOverridesDisk(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(api.ServiceDefinition{Name: "web", Port: 1}, false))
 		fromConfig := local.Definitions{Services: []api.ServiceDefinition{{Name: "web", Port: 2}}}
 		a.restart(fromConfig)
@@ -20,12 +20,12 @@ func TestConfigurationOverridesDisk(t *testing.T) {
 		if n := a.Services(); len(n) != 0 {
 			t.Errorf("Services() = %+v, want none", n)
 		}
-		a.wrote("register web, register web, deregister web")
+		a.wantWrites("register web, register web, deregister web")
 	})
 }
 
 func TestReloadChangesOnlyNewDefinitions(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		disk := api.CheckDefinition{Name: "disk", HTTP: "x"}
 		a.restart(local.Definitions{
 			Services: []api.ServiceDefinition{web(http("up"), http("old")), {Name: "db"}, {Name: "mail"}},
@@ -34,14 +34,15 @@ func TestReloadChangesOnlyNewDefinitions(t *testing.T) {
 		a.must(a.AddService(api.ServiceDefinition{Name: "api"}, false))
 		a.UpdateCheck("up", api.HealthPassing, "fine")
 		a.settle()
-		a.catalog.took()
-		a.probes.took()
+		a.catalog.take()
+		a.probes.take()
 		a.must(a.Reload(local.Definitions{
 			Services: []api.ServiceDefinition{web(http("up"), http("new")), {Name: "db", Port: 1}},
 			Checks:   []api.CheckDefinition{disk},
 		}))
-		a.wroteInAnyOrder("register db", "deregister mail", "deregister cpu", "register new critical", "deregister old")
-		a.probed("start new, stop cpu, stop old")
+		a.wantWritesInAnyOrder("register db", "deregister mail", "deregister cpu", "register new critical",
+			"deregister old")
+		a.wantProbeCalls("start new, stop cpu, stop old")
 		if got, want := a.summary(), "api[] db[] web1[new=critical up=passing] node[disk=critical]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
@@ -51,10 +52,11 @@ func TestReloadChangesOnlyNewDefinitions(t *testing.T) {
 		}
 		bad = local.Definitions{Services: []api.ServiceDefinition{web()},
 			Checks: []api.CheckDefinition{{Name: "lost", HTTP: "x", ServiceID: "db"}}}
-		if err := a.Reload(bad); err == nil || !strings.Contains(err.Error(), `check "lost": ServiceID "db" does not exist`) {
+		if err := a.Reload(bad); err == nil || !strings.Contains(err.Error(),
+			`check "lost": ServiceID "db" does not exist`) {
 			t.Errorf("Reload() = %v, want an error about the check's missing service", err)
 		}
-		a.wrote("")
+		a.wantWrites("")
 		if got, want := a.summary(), "api[] db[] web1[new=critical up=passing] node[disk=critical]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
@@ -62,17 +64,17 @@ func TestReloadChangesOnlyNewDefinitions(t *testing.T) {
 }
 
 func TestReloadDeregistersRemovedCheck(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.restart(local.Definitions{Checks: []api.CheckDefinition{{Name: "cpu", HTTP: "x"}}})
-		a.catalog.took()
-		a.probes.stops = a.settle // so all other changes of the reload are in the catalog by then
+		a.catalog.take()
+		a.probes.onStop = a.settle // so all other changes of the reload are in the catalog by then
 		a.must(a.Reload(local.Definitions{}))
-		a.wrote("deregister cpu")
+		a.wantWrites("deregister cpu")
 	})
 }
 
 func TestConfiguredCheckOfServiceOnDisk(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(), false))
 		up := named("up")
 		up.ServiceID = "web1"
@@ -86,34 +88,34 @@ func TestConfiguredCheckOfServiceOnDisk(t *testing.T) {
 }
 
 func TestReloadKeepsOtherChecksOfService(t *testing.T) {
-	inBubble(t, func(a *agent) {
-		of := func(c api.CheckDefinition) api.CheckDefinition {
+	withAgent(t, func(a *agent) {
+		ofWeb := func(c api.CheckDefinition) api.CheckDefinition {
 			c.ServiceID = "web1"
 			return c
 		}
 		fromConfig := local.Definitions{Services: []api.ServiceDefinition{web(http("inside"))},
-			Checks: []api.CheckDefinition{of(named("beside")), of(named("old"))}}
+			Checks: []api.CheckDefinition{ofWeb(named("beside")), ofWeb(named("old"))}}
 		a.restart(fromConfig)
-		a.must(a.AddCheck(of(named("asked"))))
-		for _, id := range []string{"inside", "beside", "asked"} {
+		a.must(a.AddCheck(ofWeb(named("api"))))
+		for _, id := range []string{"inside", "beside", "api"} {
 			a.UpdateCheck(id, api.HealthPassing, "fine")
 		}
 		a.settle()
-		a.catalog.took()
-		a.probes.took()
+		a.catalog.take()
+		a.probes.take()
 		a.must(a.Reload(fromConfig))
-		a.wrote("")
-		a.probed("")
+		a.wantWrites("")
+		a.wantProbeCalls("")
 		fromConfig.Checks = fromConfig.Checks[:1]
 		a.must(a.Reload(fromConfig))
-		a.wrote("deregister old")
-		if got, want := a.summary(), "web1[asked=passing beside=passing inside=passing] node[]"; got != want {
+		a.wantWrites("deregister old")
+		if got, want := a.summary(), "web1[api=passing beside=passing inside=passing] node[]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
 		// A check may move out of the definition and into it.
 		a.must(a.Reload(local.Definitions{Services: []api.ServiceDefinition{web(named("beside"))},
-			Checks: []api.CheckDefinition{of(named("inside"))}}))
-		if got, want := a.summary(), "web1[asked=passing beside=passing inside=passing] node[]"; got != want {
+			Checks: []api.CheckDefinition{ofWeb(named("inside"))}}))
+		if got, want := a.summary(), "web1[api=passing beside=passing inside=passing] node[]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
 	})

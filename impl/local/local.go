@@ -4,7 +4,7 @@
 //
 //   - register.go adds and removes services and checks; load.go adds the ones of the
 //     configuration and the data directory; maintenance.go has the checks that take
-//     an instance out of service by hand.
+//     an instance out of service.
 //   - update.go handles the results of checks.
 //   - table.go holds the state; read.go serves queries about it.
 //   - sync.go schedules anti-entropy; diff.go finds differences, push.go writes them.
@@ -34,11 +34,11 @@ type Catalog interface {
 
 // Probe is a running check that reports its results to State.UpdateCheck.
 type Probe interface {
-	// Stop ends the probe and waits for its end.
+	// Stop ends the probe and waits for it to finish.
 	Stop()
 	// Touch sets the status of a TTL check for one TTL, and returns the part of the output that is
 	// kept. Other kinds return an error.
-	Touch(status, output string) (readAll string, err error)
+	Touch(status, output string) (kept string, err error)
 }
 
 // Prober makes probes.
@@ -107,7 +107,7 @@ func (s *State) Start(p Prober, d Definitions) error {
 	return nil
 }
 
-// StopSync stops anti-entropy and waits for its end. The catalog then gets no more changes from
+// StopSync stops anti-entropy and waits for it to finish. The catalog then gets no more changes from
 // this agent. Close must follow.
 func (s *State) StopSync() {
 	if s.stop != nil {
@@ -116,7 +116,7 @@ func (s *State) StopSync() {
 	}
 }
 
-// Close stops all probes and anti-entropy, and waits for their end. Registrations stay in the
+// Close stops all probes and anti-entropy, and waits for them to finish. Registrations stay in the
 // catalog and on disk.
 func (s *State) Close() {
 	s.StopSync()
@@ -141,7 +141,7 @@ func (s *State) SetNodeMeta(meta map[string]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !maps.Equal(meta, s.node.Meta) {
-		s.node.Meta, s.nodeSame = meta, false
+		s.node.Meta, s.nodeSynced = meta, false
 		s.push()
 	}
 }

@@ -35,32 +35,32 @@ func http(id string) api.CheckDefinition {
 func ttl(id string) api.CheckDefinition { return api.CheckDefinition{CheckID: id, TTL: time.Minute} }
 
 func TestRegisterServiceWithChecks(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(http("up"), ttl("alive")), false))
-		a.wrote("register web1 with alive critical with up critical")
-		a.probed("start up, start alive")
+		a.wantWrites("register web1 with alive critical with up critical")
+		a.wantProbeCalls("start up, start alive")
 		a.must(a.Touch("alive", api.HealthPassing, "fine"))
-		a.wrote("register alive passing")
+		a.wantWrites("register alive passing")
 		a.must(a.AddCheck(api.CheckDefinition{Name: "disk", HTTP: "x", Status: api.HealthPassing}))
-		a.wrote("register disk passing")
+		a.wantWrites("register disk passing")
 		a.must(a.RemoveCheck("disk"))
-		a.wrote("deregister disk")
+		a.wantWrites("deregister disk")
 		a.must(a.RemoveService("web1"))
-		a.wrote("deregister web1")
-		a.probed("start disk, stop disk, stop alive, stop up")
+		a.wantWrites("deregister web1")
+		a.wantProbeCalls("start disk, stop disk, stop alive, stop up")
 	})
 }
 
 func TestRepeatedRegistrationChangesNothing(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(ttl("alive")), false))
 		a.must(a.Touch("alive", api.HealthPassing, "fine"))
 		a.settle()
-		a.catalog.took()
-		a.probes.took()
+		a.catalog.take()
+		a.probes.take()
 		a.must(a.AddService(web(ttl("alive")), true))
-		a.wrote("")
-		a.probed("")
+		a.wantWrites("")
+		a.wantProbeCalls("")
 		if c := a.Checks(); c[0].Status != api.HealthPassing || c[0].Output != "fine" {
 			t.Errorf("Checks() = %+v, want passing with output fine", c)
 		}
@@ -68,14 +68,14 @@ func TestRepeatedRegistrationChangesNothing(t *testing.T) {
 }
 
 func TestRedefinedCheckKeepsStatus(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(ttl("alive")), false))
 		a.must(a.Touch("alive", api.HealthPassing, "fine"))
 		slower := ttl("alive")
 		slower.TTL = time.Hour
-		a.probes.took()
+		a.probes.take()
 		a.must(a.AddService(web(slower), false))
-		a.probed("stop alive, start alive")
+		a.wantProbeCalls("stop alive, start alive")
 		if c := a.Checks(); c[0].Status != api.HealthPassing {
 			t.Errorf("Checks() = %+v, want passing", c)
 		}
@@ -83,7 +83,7 @@ func TestRedefinedCheckKeepsStatus(t *testing.T) {
 }
 
 func TestReplaceExistingChecks(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(ttl("one"), ttl("two")), false))
 		a.must(a.ServiceMaintenance("web1", true, "", ""))
 		a.must(a.AddService(web(ttl("one")), false))
@@ -102,21 +102,21 @@ func TestReplaceExistingChecks(t *testing.T) {
 }
 
 func TestLastOfTwoChecksWithSameIDWins(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		first, last := http("up"), http("up")
 		last.Interval = time.Hour
 		a.must(a.AddService(web(first, named("other"), last), false))
-		a.probed("start other, start up")
+		a.wantProbeCalls("start other, start up")
 		if c := a.Checks(); len(c) != 2 || c[1].Interval != "1h0m0s" {
 			t.Errorf("Checks() = %+v, want two, the second with an interval of 1h", c)
 		}
 		a.must(a.RemoveService("web1"))
-		a.probed("stop other, stop up")
+		a.wantProbeCalls("stop other, stop up")
 	})
 }
 
 func TestDefaultIDsAndNames(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(api.ServiceDefinition{Name: "a", Checks: []api.CheckDefinition{{HTTP: "x"}}}, false))
 		a.must(a.AddService(api.ServiceDefinition{Name: "b", ID: "b1", Check: &api.CheckDefinition{HTTP: "x"},
 			Checks: []api.CheckDefinition{{TTL: time.Minute}}}, false))
@@ -133,7 +133,7 @@ func TestDefaultIDsAndNames(t *testing.T) {
 }
 
 func TestInvalidDefinitionsAreRefused(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		for _, c := range []struct {
 			err  error
 			kind fault.Kind
@@ -148,7 +148,7 @@ func TestInvalidDefinitionsAreRefused(t *testing.T) {
 			{a.AddService(api.ServiceDefinition{Name: "a", Meta: map[string]string{"consul-x": "y"}}, false),
 				fault.Invalid, "reserved"},
 			{a.AddService(web(http("a"), api.CheckDefinition{HTTP: "invalid"}), false), fault.Invalid,
-				"Invalid check: that is no URL"},
+				"Invalid check: invalid URL"},
 			{a.AddService(web(api.CheckDefinition{Status: "good"}), false), fault.Invalid, "Bad check status"},
 			{a.AddCheck(api.CheckDefinition{HTTP: "x"}), fault.Invalid, "Missing check name"},
 			{a.AddCheck(api.CheckDefinition{Name: "x", HTTP: "x", ServiceID: "none"}), fault.NotFound,
@@ -159,37 +159,37 @@ func TestInvalidDefinitionsAreRefused(t *testing.T) {
 			{a.ServiceMaintenance("none", true, "", ""), fault.NotFound, `Unknown service ID "none"`},
 		} {
 			if c.err == nil || fault.Of(c.err) != c.kind || !strings.Contains(c.err.Error(), c.text) {
-				t.Errorf("%v: %v; want %v: %s", fault.Of(c.err), c.err, c.kind, c.text)
+				t.Errorf("error = %v of kind %v, want %q of kind %v", c.err, fault.Of(c.err), c.text, c.kind)
 			}
 		}
 		if len(a.Services())+len(a.Checks()) != 0 {
 			t.Errorf("Services() = %v, Checks() = %v; want none", a.Services(), a.Checks())
 		}
-		a.wrote("")
+		a.wantWrites("")
 		a.must(a.AddCheck(api.CheckDefinition{Name: "x", HTTP: "x"}))
 		if err := a.Touch("x", api.HealthPassing, ""); err == nil ||
 			!strings.Contains(err.Error(), `CheckID "x" does not have associated TTL`) {
-			t.Error(err)
+			t.Errorf("Touch() of an HTTP check = %v, want an error about the missing TTL", err)
 		}
 	})
 }
 
 func TestFullDiskRefusesRegistration(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		full := syscall.ENOSPC
 		heal := a.disk.Fail(simdisk.FailRule{Op: "write", Err: full})
 		if err := a.AddService(web(ttl("alive")), false); !errors.Is(err, full) {
 			t.Errorf("AddService() = %v, want %v", err, full)
 		}
-		a.wrote("")
+		a.wantWrites("")
 		heal()
 		a.must(a.AddService(web(ttl("alive")), false))
-		a.wrote("register web1 with alive critical")
+		a.wantWrites("register web1 with alive critical")
 	})
 }
 
 func TestMaintenanceMode(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(), false))
 		a.must(a.ServiceMaintenance("web1", true, "upgrade", ""))
 		a.must(a.ServiceMaintenance("web1", true, "again", ""))
@@ -214,7 +214,7 @@ func TestMaintenanceMode(t *testing.T) {
 		if got := status(); got != api.HealthPassing {
 			t.Errorf("status() = %q, want passing", got)
 		}
-		a.probed("")
+		a.wantProbeCalls("")
 	})
 }
 
@@ -232,22 +232,23 @@ func TestIPAddressSetsTaggedAddress(t *testing.T) {
 		{"web.example.com", nil, nil},
 		{"", elsewhere, elsewhere},
 	} {
-		inBubble(t, func(a *agent) {
+		withAgent(t, func(a *agent) {
 			a.must(a.AddService(api.ServiceDefinition{Name: "web", Address: s.address, Port: 80,
 				TaggedAddresses: s.given}, false))
 			if got := a.Services()[0].TaggedAddresses; !maps.Equal(got, s.want) {
-				t.Errorf("%q, %v: %v; want %v", s.address, s.given, got, s.want)
+				t.Errorf("address %q, given %v: TaggedAddresses = %v, want %v", s.address, s.given, got, s.want)
 			}
 			a.restart(local.Definitions{})
 			if got := a.Services()[0].TaggedAddresses; !maps.Equal(got, s.want) {
-				t.Errorf("%q, %v, after a restart: %v; want %v", s.address, s.given, got, s.want)
+				t.Errorf("address %q, given %v: TaggedAddresses after a restart = %v, want %v",
+					s.address, s.given, got, s.want)
 			}
 		})
 	}
 }
 
 func TestRegistrationsSurvivePowerFailure(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(ttl("alive"), http("up")), false))
 		a.must(a.AddService(api.ServiceDefinition{Name: "gone"}, false))
 		a.must(a.AddCheck(api.CheckDefinition{Name: "disk", HTTP: "x"}))
@@ -271,7 +272,7 @@ func TestRemovalSurvivesPowerFailure(t *testing.T) {
 		"web1[alive=critical] node[]": func(a *agent) error { return a.ServiceMaintenance("web1", false, "", "") },
 	} {
 		for n := range 40 {
-			inBubble(t, func(a *agent) {
+			withAgent(t, func(a *agent) {
 				a.must(a.AddService(web(ttl("alive")), false))
 				a.must(a.Touch("alive", api.HealthCritical, ""))
 				if strings.HasPrefix(name, "web1[alive") {
@@ -286,7 +287,7 @@ func TestRemovalSurvivesPowerFailure(t *testing.T) {
 				a.disk.Crash()
 				a.start(local.Definitions{})
 				if got := a.summary(); got != name {
-					t.Errorf("operation %d fails: %s; want %s", n/5, got, name)
+					t.Errorf("with disk operation %d failing, summary() = %s, want %s", n/5, got, name)
 				}
 			})
 		}
@@ -297,7 +298,7 @@ func TestRemovalSurvivesPowerFailure(t *testing.T) {
 // has restarted. Without its checks the service would count as passing.
 func TestServiceAndChecksSurvivePowerFailureTogether(t *testing.T) {
 	for n := range 64 {
-		inBubble(t, func(a *agent) {
+		withAgent(t, func(a *agent) {
 			a.must(a.AddService(web(ttl("alive"), http("up")), false))
 			heal := a.disk.Fail(simdisk.FailRule{Skip: n % 8, Times: 1})
 			_ = a.RemoveService("web1") // it may fail
@@ -310,14 +311,14 @@ func TestServiceAndChecksSurvivePowerFailureTogether(t *testing.T) {
 			a.disk.Crash()
 			a.start(local.Definitions{})
 			if got := a.summary(); got != "node[]" && got != "web1[alive=critical up=critical] node[]" {
-				t.Errorf("try %d, operation %d fails: %s", n, n%8, got)
+				t.Errorf("run %d, with disk operation %d failing: summary() = %s, want all of web1 or none", n, n%8, got)
 			}
 		})
 	}
 }
 
 func TestChecksOfUnreadableServiceAreKept(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(http("up")), false))
 		a.stop()
 		files, err := a.disk.ReadDir("/data/services")
@@ -342,7 +343,7 @@ func TestChecksOfUnreadableServiceAreKept(t *testing.T) {
 }
 
 func TestTTLStatusSurvivesRestartWithinTTL(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(ttl("alive")), false))
 		a.must(a.Touch("alive", api.HealthPassing, "fine, and more than is kept"))
 		for range 2 {
@@ -361,16 +362,16 @@ func TestTTLStatusSurvivesRestartWithinTTL(t *testing.T) {
 }
 
 func TestCheckOnDiskBeginsCritical(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		up := named("up")
 		up.Status = api.HealthPassing
 		a.must(a.AddCheck(up))
-		a.restart(local.Definitions{Checks: []api.CheckDefinition{{Name: "filed", HTTP: "x", Status: api.HealthPassing}}})
-		if got, want := a.summary(), "node[filed=passing up=critical]"; got != want {
+		a.restart(local.Definitions{Checks: []api.CheckDefinition{{Name: "static", HTTP: "x", Status: api.HealthPassing}}})
+		if got, want := a.summary(), "node[static=passing up=critical]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
 		a.must(a.AddCheck(up)) // unchanged, so it continues
-		a.probed("start filed, start up")
+		a.wantProbeCalls("start static, start up")
 	})
 }
 

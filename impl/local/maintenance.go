@@ -22,7 +22,7 @@ func (s *State) ServiceMaintenance(id string, on bool, reason, token string) err
 	if !s.has(id) {
 		return errUnknownService(id)
 	}
-	return s.maintain(on, api.CheckDefinition{
+	return s.setMaintenance(on, api.CheckDefinition{
 		CheckID: api.ServiceMaintenance + id, Name: serviceMaintenanceName, ServiceID: id,
 		Notes: cmp.Or(reason, serviceMaintenanceNote), Status: api.HealthCritical, Token: token,
 	})
@@ -33,31 +33,31 @@ func (s *State) ServiceMaintenance(id string, on bool, reason, token string) err
 func (s *State) NodeMaintenance(on bool, reason, token string) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
-	return s.maintain(on, api.CheckDefinition{
+	return s.setMaintenance(on, api.CheckDefinition{
 		CheckID: api.NodeMaintenanceID, Name: nodeMaintenanceName,
 		Notes: cmp.Or(reason, nodeMaintenanceNotes), Status: api.HealthCritical, Token: token,
 	})
 }
 
-// maintain adds or removes a maintenance check.
-func (s *State) maintain(on bool, d api.CheckDefinition) error {
+// setMaintenance adds or removes a maintenance check.
+func (s *State) setMaintenance(on bool, d api.CheckDefinition) error {
 	s.mu.Lock()
 	c := s.checks[d.CheckID]
-	there := c != nil && !c.deleted
+	exists := c != nil && !c.deleted
 	s.mu.Unlock()
 	defer s.push()
 	switch {
-	case on && !there:
+	case on && !exists:
 		s.log.Info("maintenance mode begins", "check", d.CheckID, "reason", d.Notes)
-		if err := s.files.keepCheck(d); err != nil {
+		if err := s.files.saveCheck(d); err != nil {
 			return err
 		}
 		return s.putCheck(d, false)
-	case !on && there:
+	case !on && exists:
 		s.log.Info("maintenance mode ends", "check", d.CheckID)
 		return s.removeCheck(d.CheckID)
 	case !on:
-		return s.files.forgetCheck(d.CheckID) // it may exist only on disk, and must not be loaded again
+		return s.files.deleteChecks(d.CheckID) // it may exist only on disk, and must not be loaded again
 	}
 	return nil
 }

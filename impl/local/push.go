@@ -76,11 +76,11 @@ func (s *syncer) token(kind agenttoken.Kind) string {
 }
 
 // tokenFor returns the token for a service or check: its own, if it has one.
-func (s *syncer) tokenFor(own string, fromConfig bool) string {
+func (s *syncer) tokenFor(explicit string, fromConfig bool) string {
 	if fromConfig {
-		return cmp.Or(own, s.token(agenttoken.FileRegistration))
+		return cmp.Or(explicit, s.token(agenttoken.FileRegistration))
 	}
-	return cmp.Or(own, s.token(agenttoken.Default))
+	return cmp.Or(explicit, s.token(agenttoken.Default))
 }
 
 // registration returns the node's part of each write to the catalog. The caller holds mu.
@@ -88,14 +88,14 @@ func (s *syncer) registration(token string) api.RegisterRequest {
 	n := s.node
 	return api.RegisterRequest{
 		ID: n.ID, Node: n.Node, Address: n.Address, TaggedAddresses: n.TaggedAddresses, NodeMeta: n.Meta,
-		SkipNodeUpdate: s.nodeSame, Replace: true, WriteOptions: api.WriteOptions{Datacenter: n.Datacenter, Token: token},
+		SkipNodeUpdate: s.nodeSynced, Replace: true, WriteOptions: api.WriteOptions{Datacenter: n.Datacenter, Token: token},
 	}
 }
 
 func (s *syncer) pushService(ctx context.Context, id string) error {
 	s.mu.Lock()
 	n := s.services[id]
-	if n == nil || n.same {
+	if n == nil || n.synced {
 		s.mu.Unlock()
 		return nil
 	}
@@ -118,7 +118,7 @@ func (s *syncer) pushService(ctx context.Context, id string) error {
 	sent := s.addChecks(&r, n, n.token)
 	s.mu.Unlock()
 	return s.register(ctx, r, func() {
-		n.same = !n.deleted
+		n.synced = !n.deleted
 		s.markSynced(sent)
 	})
 }
@@ -139,8 +139,8 @@ func (s *syncer) addChecks(r *api.RegisterRequest, n *service, token string) map
 
 // markSynced records which checks are now up to date in the catalog. The caller holds mu.
 func (s *syncer) markSynced(sent map[*check]api.HealthCheck) {
-	for c, was := range sent {
-		if c.same = !c.deleted && sameCheck(c.HealthCheck, was, false); c.same {
+	for c, sentCheck := range sent {
+		if c.synced = !c.deleted && sameCheck(c.HealthCheck, sentCheck, false); c.synced {
 			c.due = time.Time{}
 		} else {
 			s.dirtyChecks[c.CheckID] = true
@@ -159,7 +159,7 @@ func (s *syncer) pushChecks(ctx context.Context, batch []*check) error {
 	r := s.registration(s.tokenFor(batch[0].definition.Token, batch[0].fromConfig))
 	sent := map[*check]api.HealthCheck{}
 	for _, c := range batch {
-		if s.checks[c.CheckID] == c && !c.same && !c.deleted {
+		if s.checks[c.CheckID] == c && !c.synced && !c.deleted {
 			sent[c] = c.HealthCheck
 			r.Checks = append(r.Checks, c.HealthCheck)
 		}
@@ -175,7 +175,7 @@ func (s *syncer) pushChecks(ctx context.Context, batch []*check) error {
 	}
 	s.mu.Lock()
 	if n := s.services[serviceID]; n != nil {
-		n.same = false
+		n.synced = false
 	}
 	for c := range sent {
 		s.dirtyChecks[c.CheckID] = true // with a token of its own it is not sent with the service
@@ -197,7 +197,7 @@ func (s *syncer) pushRemoval(ctx context.Context, c *check) error {
 	r := api.DeregisterRequest{CheckID: c.CheckID}
 	if n == nil && c.ServiceID != api.ServerServiceName {
 		// The catalog got the check's service between the reads of services and of checks.
-		// Neither should be there, nor the service without its check.
+		// Both must go: without its check the service would count as passing.
 		r.ServiceID = c.ServiceID
 	}
 	return s.deregister(ctx, c.definition.Token, r, func() { s.deleteCheck(c) })
@@ -205,7 +205,7 @@ func (s *syncer) pushRemoval(ctx context.Context, c *check) error {
 
 func (s *syncer) pushNode(ctx context.Context) error {
 	s.mu.Lock()
-	if s.nodeSame {
+	if s.nodeSynced {
 		s.mu.Unlock()
 		return nil
 	}
@@ -223,7 +223,7 @@ func (s *syncer) register(ctx context.Context, r api.RegisterRequest, done func(
 		return err // even as a denial, it is for pushChecks to handle
 	}
 	return s.finish(err, func() {
-		s.nodeSame = maps.Equal(r.NodeMeta, s.node.Meta) // the metadata may have changed meanwhile
+		s.nodeSynced = maps.Equal(r.NodeMeta, s.node.Meta) // the metadata may have changed meanwhile
 		done()
 	})
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func TestOverriddenTagsStay(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		d := web(ttl("alive"))
 		d.Tags, d.EnableTagOverride = []string{"standby"}, true
 		files := local.Definitions{Services: []api.ServiceDefinition{d}}
@@ -43,7 +43,7 @@ func TestOverriddenTagsStay(t *testing.T) {
 }
 
 func TestOnlyChangedCheckIsSent(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(ttl("a"), ttl("b"), ttl("c")), false))
 		a.settle()
 		a.must(a.Touch("b", api.HealthPassing, ""))
@@ -55,7 +55,7 @@ func TestOnlyChangedCheckIsSent(t *testing.T) {
 }
 
 func TestSyncIsLogged(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.log.Reset()
 		a.restart(local.Definitions{
 			Services: []api.ServiceDefinition{web()},

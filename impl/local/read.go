@@ -83,13 +83,13 @@ func (t *table) ChecksOf(serviceID string) (checks []api.HealthCheck, found bool
 }
 
 // Health lists the matching services with their aggregated status, sorted by ID.
-func (t *table) Health(fits func(api.AgentService) bool) []api.AgentServiceHealth {
+func (t *table) Health(match func(api.AgentService) bool) []api.AgentServiceHealth {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	list := []api.AgentServiceHealth{}
 	matching := map[string]*service{}
 	for id, n := range t.services {
-		if !n.deleted && fits(t.toAPI(n)) {
+		if !n.deleted && match(t.toAPI(n)) {
 			matching[id] = n
 		}
 	}
@@ -105,7 +105,7 @@ func (t *table) Health(fits func(api.AgentService) bool) []api.AgentServiceHealt
 	return list
 }
 
-// aggregated returns the worst status of some checks.
+// aggregated returns the worst status of the checks.
 func aggregated(checks []api.HealthCheck) string {
 	rank := []string{api.HealthPassing, api.HealthWarning, api.HealthCritical, api.HealthMaintenance}
 	worst := 0
@@ -123,12 +123,12 @@ func aggregated(checks []api.HealthCheck) string {
 func (t *table) InSync() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	same := t.nodeSame
+	synced := t.nodeSynced
 	for _, n := range t.services {
-		same = same && n.same
+		synced = synced && n.synced
 	}
 	for _, c := range t.checks {
-		same = same && c.same
+		synced = synced && c.synced
 	}
-	return same
+	return synced
 }

@@ -37,25 +37,25 @@ func (s *State) addService(d api.ServiceDefinition, replace, fromConfig bool) er
 	if !fromConfig {
 		// The checks are written first: a service without its checks would count as passing, while
 		// checks without a service are dropped when they are read.
-		if err := s.files.keepChecks(checks); err != nil {
+		if err := s.files.saveChecks(checks); err != nil {
 			return err
 		}
-		if err := s.files.keepService(d); err != nil {
+		if err := s.files.saveService(d); err != nil {
 			return err
 		}
 	}
 	named := map[string]bool{}
-	var fresh []*check
+	var added []*check
 	for _, c := range checks {
 		named[c.CheckID] = true
-		if k := s.fresh(c, fromConfig); k != nil {
-			fresh = append(fresh, k)
+		if k := s.newCheck(c, fromConfig); k != nil {
+			added = append(added, k)
 		}
 	}
-	s.enter(&service{NodeService: instance(d), token: d.Token, fromConfig: fromConfig}, fresh...)
+	s.insert(&service{NodeService: instance(d), token: d.Token, fromConfig: fromConfig}, added...)
 	var errs []error
-	for _, c := range fresh {
-		errs = append(errs, s.begin(c))
+	for _, c := range added {
+		errs = append(errs, s.startProbe(c))
 	}
 	if replace {
 		for _, c := range s.activeChecks(d.ID) {
@@ -165,7 +165,7 @@ func (s *State) addCheck(c api.CheckDefinition, fromConfig bool) error {
 		return errNoServiceForCheck(c.ServiceID)
 	}
 	if !fromConfig {
-		if err := s.files.keepCheck(c); err != nil {
+		if err := s.files.saveCheck(c); err != nil {
 			return err
 		}
 	}
@@ -176,17 +176,17 @@ func (s *State) addCheck(c api.CheckDefinition, fromConfig bool) error {
 
 // putCheck registers a check and starts it.
 func (s *State) putCheck(d api.CheckDefinition, fromConfig bool) error {
-	c := s.fresh(d, fromConfig)
+	c := s.newCheck(d, fromConfig)
 	if c == nil {
 		return nil
 	}
-	s.enter(nil, c)
-	return s.begin(c)
+	s.insert(nil, c)
+	return s.startProbe(c)
 }
 
-// fresh returns the check of a definition, or nil if an equal one exists, which then continues. If
+// newCheck returns the check of a definition, or nil if an equal one exists, which then continues. If
 // the existing one differs, its probe is stopped before the new check takes its ID.
-func (s *State) fresh(d api.CheckDefinition, fromConfig bool) *check {
+func (s *State) newCheck(d api.CheckDefinition, fromConfig bool) *check {
 	s.mu.Lock()
 	old := s.checks[d.CheckID]
 	same := old != nil && !old.deleted && reflect.DeepEqual(old.definition, d)
@@ -213,8 +213,8 @@ func (s *State) fresh(d api.CheckDefinition, fromConfig bool) *check {
 	return c
 }
 
-// begin starts a check, unless it is set by hand.
-func (s *State) begin(c *check) error {
+// startProbe starts a check's probe, if it has one.
+func (s *State) startProbe(c *check) error {
 	if c.Type == "" || c.Type == maintenance {
 		return nil
 	}
@@ -240,21 +240,21 @@ func (s *State) removeService(id string) error {
 	if !s.has(id) {
 		return errUnknownService(id)
 	}
-	own := s.activeChecks(id)
+	checks := s.activeChecks(id)
 	// The service's file is removed first. If that fails, the service stays, and the removal can be
 	// repeated. The files of the checks are removed last, since the service may come back until its
 	// removal is durable.
-	if err := s.files.forgetService(id); err != nil {
+	if err := s.files.deleteService(id); err != nil {
 		return err
 	}
 	var ids []string
-	for _, c := range own {
+	for _, c := range checks {
 		ids = append(ids, c.CheckID)
 	}
-	if err := s.files.forgetCheck(ids...); err != nil {
+	if err := s.files.deleteChecks(ids...); err != nil {
 		return err
 	}
-	for _, c := range own {
+	for _, c := range checks {
 		if c.probe != nil {
 			c.probe.Stop()
 		}
@@ -263,7 +263,7 @@ func (s *State) removeService(id string) error {
 	s.mu.Lock()
 	s.services[id].syncState = syncState{deleted: true}
 	s.dirtyServices[id] = true
-	for _, c := range own {
+	for _, c := range checks {
 		s.markRemoved(c)
 	}
 	s.notify()
@@ -288,7 +288,7 @@ func (s *State) removeCheck(id string) error {
 	if c == nil || c.deleted {
 		return errUnknownCheck(id)
 	}
-	if err := s.files.forgetCheck(id); err != nil {
+	if err := s.files.deleteChecks(id); err != nil {
 		return err // the check stays, and the removal can be repeated
 	}
 	if c.probe != nil {
@@ -307,8 +307,8 @@ const maintenance = "maintenance"
 // Type returns a check's type as Consul shows it, "" for a check without a probe.
 func Type(d api.CheckDefinition) string {
 	for _, k := range []struct {
-		name string
-		is   bool
+		name    string
+		matches bool
 	}{
 		{"http", d.HTTP != ""}, {"tcp", d.TCP != ""}, {"udp", d.UDP != ""}, {"grpc", d.GRPC != ""},
 		{"docker", definition.Container(d.ScriptArgs)}, {"script", len(d.ScriptArgs) > 0},
@@ -316,7 +316,7 @@ func Type(d api.CheckDefinition) string {
 			d.AliasService != ""}, {"ttl", d.TTL > 0},
 		{maintenance, d.CheckID == api.NodeMaintenanceID || strings.HasPrefix(d.CheckID, api.ServiceMaintenance)},
 	} {
-		if k.is {
+		if k.matches {
 			return k.name
 		}
 	}

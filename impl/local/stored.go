@@ -52,7 +52,7 @@ func (s *storedService) UnmarshalJSON(b []byte) error {
 //	{"Check": {"CheckID": "up", "ServiceID": "web-1", ...},
 //	 "ChkType": {"HTTP": ..., "Interval": 10000000000, ...}, "Token": "", "Source": "remote"}
 //
-// in which ChkType says how to run the check, and may lack a name.
+// in which ChkType defines how to run the check, and may lack a name.
 type storedCheck struct{ api.CheckDefinition }
 
 func (s *storedCheck) id() string { return s.CheckID }
@@ -101,17 +101,17 @@ func (f *ttlResult) id() string { return f.ID }
 // UnmarshalJSON implements json.Unmarshaler. Consul names the check in CheckID, and its
 // Expires is in seconds since 1970.
 func (f *ttlResult) UnmarshalJSON(b []byte) error {
-	var either struct {
+	var stored struct {
 		ID, CheckID, Status, Output string
 		Until                       time.Time
 		Expires                     int64
 	}
-	if err := json.Unmarshal(b, &either); err != nil {
+	if err := json.Unmarshal(b, &stored); err != nil {
 		return err
 	}
-	*f = ttlResult{ID: cmp.Or(either.ID, either.CheckID), Status: either.Status, Output: either.Output, Until: either.Until}
-	if either.Expires != 0 {
-		f.Until = time.Unix(either.Expires, 0)
+	*f = ttlResult{ID: cmp.Or(stored.ID, stored.CheckID), Status: stored.Status, Output: stored.Output, Until: stored.Until}
+	if stored.Expires != 0 {
+		f.Until = time.Unix(stored.Expires, 0)
 	}
 	return nil
 }

@@ -13,11 +13,11 @@ import (
 	"tribune/impl/local"
 )
 
-// TestLoadConsulRegistrations starts with the files of an agent of Consul.
+// TestLoadConsulRegistrations starts with the files of a Consul agent.
 func TestLoadConsulRegistrations(t *testing.T) {
 	sha := func(id string) string { s := sha256.Sum256([]byte(id)); return hex.EncodeToString(s[:]) }
 	old := func(id string) string { s := md5.Sum([]byte(id)); return hex.EncodeToString(s[:]) } // before 1.11
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.stop()
 		for name, text := range map[string]string{
 			"services/" + sha("web-1"): `{"Token":"t","Service":{"ID":"web-1","Service":"web","Tags":["v1"],
@@ -47,7 +47,7 @@ func TestLoadConsulRegistrations(t *testing.T) {
 			a.start(local.Definitions{})
 			a.settle()
 			if got := a.summary(); got != all {
-				t.Errorf("%s, want %s", got, all)
+				t.Errorf("summary() = %s, want %s", got, all)
 			}
 			for _, s := range a.Services() {
 				if s.ID == "web-1" && (s.Service != "web" || s.Port != 80 ||

@@ -18,9 +18,9 @@ const (
 	// scaleAt agents. Each doubling of the cluster adds an interval.
 	syncInterval = time.Minute
 	scaleAt      = 128
-	// firstRetry is the delay after a first failure, and longRetry after several.
+	// firstRetry is the delay after a first failure, and maxRetry after several.
 	firstRetry = time.Second
-	longRetry  = 15 * time.Second
+	maxRetry   = 15 * time.Second
 	// syncTimeout bounds one request to the catalog.
 	syncTimeout = 30 * time.Second
 	// flushTimeout bounds the wait for a change to reach the catalog. It is longer than requests
@@ -88,27 +88,27 @@ func stagger(d time.Duration) time.Duration { return d + rand.N(d/16+1) }
 // changes as they happen.
 func (s *syncer) run(ctx context.Context) {
 	defer close(s.done)
-	look := time.NewTimer(0)
-	defer look.Stop()
+	compareTimer := time.NewTimer(0)
+	defer compareTimer.Stop()
 	outputs := time.NewTimer(time.Hour)
 	defer outputs.Stop()
 	retry := firstRetry
-	through := false // a full comparison has succeeded since the start or the last failure
+	compared := false // a full comparison has succeeded since the start or the last failure
 	for {
 		var waiting []chan struct{}
 		select {
 		case <-ctx.Done():
 			return
 		case <-s.full:
-			through = false
-		case <-look.C:
-			through = false
+			compared = false
+		case <-compareTimer.C:
+			compared = false
 		case <-outputs.C:
 		case <-s.pushNow:
 		case pushed := <-s.flushes:
 			waiting = append(s.pendingFlushes(), pushed)
 		}
-		err := s.sync(ctx, !through)
+		err := s.sync(ctx, !compared)
 		if ctx.Err() != nil {
 			return
 		}
@@ -118,22 +118,22 @@ func (s *syncer) run(ctx context.Context) {
 		switch {
 		case err != nil:
 			s.log.Warn("anti-entropy sync failed, retrying", "error", err)
-			look.Reset(stagger(retry))
-			retry = min(2*retry, longRetry)
-			through = false
-		case !through:
-			look.Reset(stagger(scale(s.config.Members())))
-			through, retry = true, firstRetry
+			compareTimer.Reset(stagger(retry))
+			retry = min(2*retry, maxRetry)
+			compared = false
+		case !compared:
+			compareTimer.Reset(stagger(scale(s.config.Members())))
+			compared, retry = true, firstRetry
 		}
 		outputs.Reset(s.nextOutput())
 	}
 }
 
-// sync pushes all differences; if look is set, it first compares with the catalog.
-func (s *syncer) sync(ctx context.Context, look bool) error {
+// sync pushes all differences; if compare is set, it first compares with the catalog.
+func (s *syncer) sync(ctx context.Context, compare bool) error {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
-	if look {
+	if compare {
 		switch err := s.compare(ctx); {
 		case fault.Of(err) == fault.Denied: // registrations may have valid tokens of their own
 			return errors.Join(fmt.Errorf("the agent token: %w", err), s.pushAll(ctx))

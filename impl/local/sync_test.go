@@ -17,31 +17,31 @@ import (
 )
 
 func TestZeroWarningWeightIsWrittenOnce(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(api.ServiceDefinition{Name: "web", Weights: &api.Weights{Passing: 5}}, false))
-		a.wrote("register web")
+		a.wantWrites("register web")
 		time.Sleep(10 * time.Minute)
-		a.wrote("")
+		a.wantWrites("")
 	})
 }
 
 func TestServiceIsRestoredWithItsChecks(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(ttl("alive")), false))
 		a.settle()
 		if _, err := a.catalog.Deregister(t.Context(), api.DeregisterRequest{Node: node}); err != nil {
 			t.Fatal(err)
 		}
-		a.catalog.took()
+		a.catalog.take()
 		moved := web(ttl("alive"))
 		moved.Port = 81
 		a.must(a.AddService(moved, false))
-		a.wrote("register web1 with alive critical")
+		a.wantWrites("register web1 with alive critical")
 	})
 }
 
 func TestCheckRestoresItsServiceAndOtherChecks(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.must(a.AddService(web(http("up"), ttl("alive")), false))
 		a.settle()
 		if _, err := a.catalog.Deregister(t.Context(), api.DeregisterRequest{Node: node}); err != nil {
@@ -57,82 +57,82 @@ func TestCheckRestoresItsServiceAndOtherChecks(t *testing.T) {
 }
 
 func TestSyncRecoversSoonAfterFailure(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.catalog.fail(fault.New(fault.NoLeader, "No cluster leader"))
 		a.must(a.AddService(web(ttl("alive")), false))
 		time.Sleep(time.Minute)
 		a.must(a.Touch("alive", api.HealthPassing, ""))
-		a.wrote("")
+		a.wantWrites("")
 		if a.InSync() {
-			t.Error("the agent believes that all is well")
+			t.Error("InSync() = true while the catalog fails, want false")
 		}
 		a.catalog.fail(nil)
 		time.Sleep(17 * time.Second)
-		a.wrote("register web1 with alive passing")
+		a.wantWrites("register web1 with alive passing")
 	})
 }
 
 func TestFlushWaitsForCatalog(t *testing.T) {
-	inBubble(t, func(a *agent) {
-		took := func() time.Duration {
-			begin := time.Now()
+	withAgent(t, func(a *agent) {
+		timeFlush := func() time.Duration {
+			start := time.Now()
 			a.Flush(a.Context())
-			return time.Since(begin)
+			return time.Since(start)
 		}
-		a.catalog.slow = time.Second
+		a.catalog.latency = time.Second
 		a.must(a.AddService(web(ttl("alive")), false))
 		a.settle()
 		a.must(a.AddCheck(api.CheckDefinition{Name: "x", TTL: time.Minute})) // while the service is written
-		took()
-		if got := a.catalog.took(); got != "register web1 with alive critical, register x critical" {
+		timeFlush()
+		if got := a.catalog.take(); got != "register web1 with alive critical, register x critical" {
 			t.Errorf("writes before Flush() returned = %q, want the service and both checks", got)
 		}
-		if d := took(); d != 0 {
+		if d := timeFlush(); d != 0 {
 			t.Errorf("Flush() without changes took %v, want 0", d)
 		}
 		a.catalog.fail(fault.New(fault.NoLeader, "No cluster leader"))
 		a.must(a.RemoveCheck("x"))
-		if d := took(); d > 10*time.Second {
+		if d := timeFlush(); d > 10*time.Second {
 			t.Errorf("Flush() with a failing catalog took %v, want at most 10s", d)
 		}
 		a.catalog.fail(nil)
-		took()
-		a.catalog.slow = time.Minute
+		timeFlush()
+		a.catalog.latency = time.Minute
 		a.must(a.RemoveService("web1"))
-		if d := took(); d != 10*time.Second {
+		if d := timeFlush(); d != 10*time.Second {
 			t.Errorf("Flush() with a catalog that does not respond took %v, want 10s", d)
 		}
 		a.StopSync()
-		if d := took(); d != 0 {
-			t.Errorf("waited %v after the syncer had stopped", d)
+		if d := timeFlush(); d != 0 {
+			t.Errorf("Flush() after StopSync took %v, want 0", d)
 		}
 	})
 }
 
 func TestRemovalDuringRegistration(t *testing.T) {
-	inBubble(t, func(a *agent) {
-		a.catalog.slow = time.Second
+	withAgent(t, func(a *agent) {
+		a.catalog.latency = time.Second
 		a.must(a.AddService(web(ttl("alive")), false))
 		time.Sleep(time.Second / 2)
 		a.must(a.RemoveService("web1"))
 		time.Sleep(10 * time.Second)
-		a.wrote("register web1 with alive critical, deregister web1")
+		a.wantWrites("register web1 with alive critical, deregister web1")
 		a.must(a.AddCheck(api.CheckDefinition{Name: "x", TTL: time.Minute}))
 		time.Sleep(time.Second / 2)
 		a.must(a.RemoveCheck("x"))
 		time.Sleep(10 * time.Second)
-		a.wrote("register x critical, deregister x")
+		a.wantWrites("register x critical, deregister x")
 	})
 }
 
 // A registration may be delayed on its way until its service was removed from the agent, and the
 // agent has read the catalog's services but not yet its checks.
 func TestDelayedServiceIsNotLeftWithoutCheck(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.settle()
-		a.catalog.took()
-		a.catalog.late = func() {
-			a.catalog.late = nil
+		a.catalog.take()
+		a.catalog.betweenReads = func() {
+			a.catalog.betweenReads = nil
 			r := api.RegisterRequest{
 				Node: node, SkipNodeUpdate: true, Service: &api.NodeService{ID: "web1", Service: "web"},
 				Check: &api.HealthCheck{Node: node, CheckID: "alive", ServiceID: "web1", Status: api.HealthCritical},
@@ -142,7 +142,7 @@ func TestDelayedServiceIsNotLeftWithoutCheck(t *testing.T) {
 			}
 		}
 		time.Sleep(2 * time.Minute)
-		a.wrote("register alive critical, deregister web1alive")
+		a.wantWrites("register alive critical, deregister web1alive")
 		if found, err := a.catalog.NodeServices(t.Context(), api.CatalogRequest{Node: node}); err != nil ||
 			len(found.Services) > 0 {
 			t.Errorf("NodeServices() = %+v, %v; want none", found.Services, err)
@@ -151,52 +151,52 @@ func TestDelayedServiceIsNotLeftWithoutCheck(t *testing.T) {
 }
 
 func TestDeniedRegistrationIsRetriedAtNextComparison(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.catalog.fail(fault.New(fault.Denied, "Permission denied"))
 		a.must(a.AddService(web(), false))
 		a.settle()
 		a.catalog.fail(nil)
 		time.Sleep(20 * time.Second)
-		a.wrote("")
+		a.wantWrites("")
 		time.Sleep(2 * time.Minute)
-		a.wrote("register web1")
+		a.wantWrites("register web1")
 	})
 }
 
 func TestOutputOfCheckMayLag(t *testing.T) {
-	lagging(t, func(a *agent) {
+	withOutputDelay(t, func(a *agent) {
 		a.must(a.AddService(web(http("up")), false))
 		a.UpdateCheck("up", api.HealthPassing, "1")
 		a.settle()
-		a.catalog.took()
+		a.catalog.take()
 		for i := range 140 {
 			a.UpdateCheck("up", api.HealthPassing, fmt.Sprint(i))
 			time.Sleep(time.Second)
 		}
-		a.wrote("")
+		a.wantWrites("")
 		time.Sleep(8 * time.Minute)
-		a.wrote("register up passing")
+		a.wantWrites("register up passing")
 		a.UpdateCheck("up", api.HealthCritical, "down")
-		a.wrote("register up critical")
+		a.wantWrites("register up critical")
 	})
 }
 
 func TestFirstOutputOfFailingCheckDoesNotLag(t *testing.T) {
-	lagging(t, func(a *agent) {
+	withOutputDelay(t, func(a *agent) {
 		a.must(a.AddService(web(http("up")), false))
 		a.settle()
-		a.catalog.took()
+		a.catalog.take()
 		a.UpdateCheck("up", api.HealthCritical, "connection refused")
-		a.wrote("register up critical")
+		a.wantWrites("register up critical")
 		for _, output := range []string{"timeout", "", "timeout"} {
 			a.UpdateCheck("up", api.HealthCritical, output)
-			a.wrote("")
+			a.wantWrites("")
 		}
 	})
 }
 
-// lagging is inBubble for an agent with an OutputDelay.
-func lagging(t *testing.T, f func(a *agent)) {
+// withOutputDelay is withAgent for an agent with an OutputDelay.
+func withOutputDelay(t *testing.T, f func(a *agent)) {
 	t.Helper()
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		a := newAgent(t, l)
@@ -208,8 +208,8 @@ func lagging(t *testing.T, f func(a *agent)) {
 }
 
 func TestDelayedOutputReachesCatalog(t *testing.T) {
-	lagging(t, func(a *agent) {
-		printed := func() string {
+	withOutputDelay(t, func(a *agent) {
+		catalogOutput := func() string {
 			found, err := a.catalog.NodeChecks(t.Context(), api.CatalogRequest{Node: node})
 			if err != nil || len(found.Items) != 1 {
 				t.Fatalf("NodeChecks() = %+v, %v; want one check", found.Items, err)
@@ -224,12 +224,12 @@ func TestDelayedOutputReachesCatalog(t *testing.T) {
 		a.catalog.fail(fault.New(fault.NoLeader, "No cluster leader"))
 		time.Sleep(10 * time.Minute) // the push was due meanwhile
 		if a.InSync() {
-			t.Error("the agent believes that all is well")
+			t.Error("InSync() = true while the catalog fails, want false")
 		}
 		a.catalog.fail(nil)
 		time.Sleep(2 * time.Minute)
-		if got := printed(); got != "new" || !a.InSync() {
-			t.Errorf("the catalog has %q", got)
+		if got := catalogOutput(); got != "new" || !a.InSync() {
+			t.Errorf("output in the catalog = %q, InSync() = %t; want new and true", got, a.InSync())
 		}
 		// An output written by another client does not stay either.
 		c := api.HealthCheck{CheckID: "up", Name: "Service 'web' check", ServiceID: "web1", Type: "http",
@@ -239,21 +239,21 @@ func TestDelayedOutputReachesCatalog(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Minute)
-		if got := printed(); got != "new" {
-			t.Errorf("the catalog has %q", got)
+		if got := catalogOutput(); got != "new" {
+			t.Errorf("output in the catalog = %q, want new", got)
 		}
 	})
 }
 
 func TestNodeMetaAndDiscardOutputMayChange(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		a.SetNodeMeta(map[string]string{"a": "b"}) // unchanged
-		a.wrote("")
+		a.wantWrites("")
 		a.SetNodeMeta(map[string]string{"a": "c"})
-		a.wrote("register node")
+		a.wantWrites("register node")
 		remote, err := a.catalog.NodeServices(t.Context(), api.CatalogRequest{Node: node})
 		if err != nil || remote.Node.Meta["a"] != "c" || a.Node().Meta["a"] != "c" {
-			t.Errorf("the catalog has %+v, %v; the agent %+v", remote.Node, err, a.Node())
+			t.Errorf("node in the catalog = %+v, %v; in the agent = %+v; want meta a=c in both", remote.Node, err, a.Node())
 		}
 		a.must(a.AddCheck(api.CheckDefinition{Name: "up", HTTP: "x"}))
 		for _, discard := range []bool{false, true, false} {
@@ -264,14 +264,14 @@ func TestNodeMetaAndDiscardOutputMayChange(t *testing.T) {
 			}
 		}
 		time.Sleep(2 * time.Minute)
-		a.catalog.took()
+		a.catalog.take()
 		time.Sleep(5 * time.Minute)
-		a.wrote("")
+		a.wantWrites("")
 	})
 }
 
 func TestDeregisterCriticalServiceAfter(t *testing.T) {
-	inBubble(t, func(a *agent) {
+	withAgent(t, func(a *agent) {
 		c := ttl("alive")
 		c.DeregisterCriticalServiceAfter = 10 * time.Minute
 		a.must(a.AddService(web(c), false))
@@ -286,7 +286,7 @@ func TestDeregisterCriticalServiceAfter(t *testing.T) {
 		if len(a.Services()) != 0 {
 			t.Error("the service is still registered, want it deregistered")
 		}
-		a.catalog.took()
+		a.catalog.take()
 	})
 }
 
@@ -300,7 +300,7 @@ type step struct {
 func steps() *rapid.Generator[[]step] {
 	return rapid.SliceOfN(rapid.Custom(func(rt *rapid.T) step {
 		return step{
-			what: rapid.SampledFrom([]string{"add", "remove", "find", "uncheck", "restart", "stray", "lose", "fail",
+			what: rapid.SampledFrom([]string{"add", "remove", "result", "remove check", "restart", "stray", "lose", "fail",
 				"heal", "pause", "wait"}).Draw(rt, "what"),
 			id:     rapid.SampledFrom([]string{"a", "b", "c"}).Draw(rt, "id"),
 			number: rapid.IntRange(0, 2).Draw(rt, "number"),
@@ -333,13 +333,13 @@ func (m model) do(a *agent, s step) error {
 		if err := a.RemoveService(s.id); (err == nil) != exists {
 			return fmt.Errorf("removing %s: %w", s.id, err)
 		}
-	case "find":
+	case "result":
 		status := []string{api.HealthPassing, api.HealthWarning, api.HealthCritical}[s.number]
 		a.UpdateCheck(c, status, "")
 		if m.checks[c] != "" {
 			m.checks[c] = status
 		}
-	case "uncheck":
+	case "remove check":
 		exists := m.checks[c] != ""
 		delete(m.checks, c)
 		if err := a.RemoveCheck(c); (err == nil) != exists {
@@ -376,15 +376,15 @@ const syncWithin = time.Minute + time.Minute/16 + 2*time.Second
 // any changes by other clients, the catalog soon holds exactly the agent's registrations.
 func TestAntiEntropyConverges(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		happens := steps().Draw(rt, "steps")
+		sequence := steps().Draw(rt, "steps")
 		var failure error
 		lab.Test(t, func(t *testing.T, l *lab.Lab) {
 			a := newAgent(t, l)
-			a.catalog.slow = 7 * time.Millisecond
+			a.catalog.latency = 7 * time.Millisecond
 			a.start(local.Definitions{})
 			defer func() { a.stop() }()
 			m := model{map[string]int{}, map[string]string{}}
-			for _, s := range happens {
+			for _, s := range sequence {
 				if failure = m.do(a, s); failure != nil {
 					return
 				}
@@ -420,7 +420,7 @@ func (m model) compare(a *agent) error {
 			m.services, m.checks)
 	}
 	if !a.InSync() {
-		return errors.New("the agent does not know that all is well")
+		return errors.New("InSync() = false, want true")
 	}
 	return nil
 }

@@ -11,17 +11,17 @@ import (
 
 // table is this agent's own state.
 type table struct {
-	mu       sync.Mutex
-	node     api.Node // only its metadata may change
-	discard  bool     // keep no output of checks
-	services map[string]*service
-	checks   map[string]*check
-	nodeSame bool          // the catalog has the current node
-	changed  chan struct{} // closed at the next change
+	mu         sync.Mutex
+	node       api.Node // only its metadata may change
+	discard    bool     // keep no output of checks
+	services   map[string]*service
+	checks     map[string]*check
+	nodeSynced bool          // the catalog has the current node
+	changed    chan struct{} // closed at the next change
 
 	// These indexes make the cost of a change independent of the size of the table.
-	byService     map[string]map[string]*check // checks by service ID, "" for the node, and by their own
-	dirtyServices idSet                        // services to look at in the next push
+	byService     map[string]map[string]*check // checks by service ID, "" for the node, then by check ID
+	dirtyServices idSet                        // services to examine in the next push
 	dirtyChecks   idSet
 	nextDue       time.Time // no check is due earlier; zero: none is due
 }
@@ -63,7 +63,7 @@ type check struct {
 	api.HealthCheck
 	definition api.CheckDefinition
 	fromConfig bool
-	probe      Probe     // nil if it is set by hand
+	probe      Probe     // nil for a check without a probe, such as maintenance
 	critical   time.Time // start of the critical status; zero: not critical
 	due        time.Time // time to push a new output to the catalog; zero: nothing to push
 	syncState
@@ -71,7 +71,7 @@ type check struct {
 
 // syncState is the sync state of an entry.
 type syncState struct {
-	same    bool // the catalog has the current version
+	synced  bool // the catalog has the current version
 	deleted bool // to be removed from the catalog, and then here
 }
 
@@ -116,7 +116,7 @@ func (t *table) deleteCheck(c *check) {
 
 // invalidate includes a check in the next push. The caller holds mu.
 func (t *table) invalidate(c *check) {
-	c.same = false
+	c.synced = false
 	c.due = time.Time{}
 	t.dirtyChecks[c.CheckID] = true
 }
@@ -160,10 +160,10 @@ func (t *table) has(serviceID string) bool {
 	return n != nil && !n.deleted
 }
 
-// enter adds a service, if n is not nil, and checks in one step, so that the service never appears
+// insert adds a service, if n is not nil, and checks in one step, so that the service never appears
 // without its checks. A service equal to the catalog's needs no push; existing checks keep their
 // status.
-func (t *table) enter(n *service, checks ...*check) {
+func (t *table) insert(n *service, checks ...*check) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if n != nil {
@@ -172,7 +172,7 @@ func (t *table) enter(n *service, checks ...*check) {
 		if n.fromConfig && n.EnableTagOverride && old != nil && !old.deleted && slices.Equal(n.Tags, old.definedTags) {
 			n.Tags = old.Tags // a reload does not undo an override
 		}
-		n.same = old != nil && !old.deleted && old.same && old.token == n.token && n.Same(old.NodeService)
+		n.synced = old != nil && !old.deleted && old.synced && old.token == n.token && n.Same(old.NodeService)
 		t.services[n.ID] = n
 		t.dirtyServices[n.ID] = true
 	}

@@ -27,14 +27,14 @@ func (s *State) UpdateCheck(id, status, output string) {
 	if c == nil || c.deleted || c.Status == status && c.Output == output {
 		return
 	}
-	// A new check is critical, so one that never passes never changes its status. Its first output says why.
+	// A new check is critical, so one that never passes never changes its status. Its first output gives the cause.
 	firstCause := status != api.HealthPassing && c.Output == "" && c.due.IsZero()
 	c.Output = output
 	if c.Status == status && s.config.OutputDelay > 0 && !firstCause {
 		if c.due.IsZero() {
 			delay := s.config.OutputDelay
 			s.setDue(c, time.Now().Add(delay/2+rand.N(delay)))
-			s.push() // anti-entropy must know the time of the next push
+			s.push() // so that anti-entropy resets its timer
 		}
 		s.notify()
 		return
@@ -106,7 +106,8 @@ func (s *State) overdue() []*check {
 	var list []*check
 	for _, c := range sorted(s.checks) {
 		limit := c.definition.DeregisterCriticalServiceAfter
-		if limit > 0 && c.ServiceID != "" && !c.deleted && !c.critical.IsZero() && time.Since(c.critical) > max(limit, minReap) {
+		if limit > 0 && c.ServiceID != "" && !c.deleted && !c.critical.IsZero() && time.Since(c.critical) > max(limit,
+			minReap) {
 			list = append(list, c)
 		}
 	}

@@ -19,36 +19,36 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// shared is the catalog: the real tables, without raft.
-type shared struct {
-	mu     sync.Mutex
-	store  *store.Store
-	index  uint64
-	last   api.RegisterRequest
-	writes []string      // registrations and deregistrations
-	err    error         // the response to every request, while set
-	slow   time.Duration // delay of requests, and of responses
-	late   func()        // called between the reads of services and of checks
+// fakeCatalog is the catalog: the real tables, without raft.
+type fakeCatalog struct {
+	mu           sync.Mutex
+	store        *store.Store
+	index        uint64
+	last         api.RegisterRequest
+	writes       []string      // registrations and deregistrations
+	err          error         // returned by every request, while set
+	latency      time.Duration // delay of requests, and of responses
+	betweenReads func()        // called between the reads of services and of checks
 }
 
-func newShared(t testing.TB) *shared {
+func newFakeCatalog(t testing.TB) *fakeCatalog {
 	s, err := store.New(catalog.Tables()...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &shared{store: s}
+	return &fakeCatalog{store: s}
 }
 
-func (s *shared) fail(err error) {
+func (s *fakeCatalog) fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.err = err
 }
 
 // write applies a change to the catalog.
-func (s *shared) write(what string, change func(tx *store.Txn, index uint64) error) (api.WriteResponse, error) {
-	time.Sleep(s.slow)
-	defer time.Sleep(s.slow)
+func (s *fakeCatalog) write(what string, change func(tx *store.Txn, index uint64) error) (api.WriteResponse, error) {
+	time.Sleep(s.latency)
+	defer time.Sleep(s.latency)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.err != nil {
@@ -63,7 +63,7 @@ func (s *shared) write(what string, change func(tx *store.Txn, index uint64) err
 	return api.WriteResponse{Index: s.index}, err
 }
 
-func (s *shared) Register(_ context.Context, r api.RegisterRequest) (api.WriteResponse, error) {
+func (s *fakeCatalog) Register(_ context.Context, r api.RegisterRequest) (api.WriteResponse, error) {
 	what := "register node"
 	s.mu.Lock()
 	s.last = r
@@ -83,13 +83,13 @@ func (s *shared) Register(_ context.Context, r api.RegisterRequest) (api.WriteRe
 	})
 }
 
-func (s *shared) Deregister(_ context.Context, r api.DeregisterRequest) (api.WriteResponse, error) {
+func (s *fakeCatalog) Deregister(_ context.Context, r api.DeregisterRequest) (api.WriteResponse, error) {
 	return s.write("deregister "+r.ServiceID+r.CheckID, func(tx *store.Txn, index uint64) error {
 		return catalog.Deregister(tx, index, r)
 	})
 }
 
-func (s *shared) NodeServices(_ context.Context, r api.CatalogRequest) (resp api.NodeServicesResponse, err error) {
+func (s *fakeCatalog) NodeServices(_ context.Context, r api.CatalogRequest) (resp api.NodeServicesResponse, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.err != nil {
@@ -99,9 +99,9 @@ func (s *shared) NodeServices(_ context.Context, r api.CatalogRequest) (resp api
 	return resp, err
 }
 
-func (s *shared) NodeChecks(_ context.Context, r api.CatalogRequest) (resp api.List[api.HealthCheck], err error) {
-	if s.late != nil {
-		s.late()
+func (s *fakeCatalog) NodeChecks(_ context.Context, r api.CatalogRequest) (resp api.List[api.HealthCheck], err error) {
+	if s.betweenReads != nil {
+		s.betweenReads()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -112,8 +112,8 @@ func (s *shared) NodeChecks(_ context.Context, r api.CatalogRequest) (resp api.L
 	return resp, err
 }
 
-// took returns the writes since the last call.
-func (s *shared) took() string {
+// take returns the writes since the last call.
+func (s *fakeCatalog) take() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list := strings.Join(s.writes, ", ")
@@ -123,9 +123,9 @@ func (s *shared) took() string {
 
 // probes are checks with results set by a test.
 type probes struct {
-	state *local.State
-	log   []string
-	stops func() // called when a probe stops; nil: no call
+	state  *local.State
+	log    []string
+	onStop func() // called when a probe stops; nil: no call
 }
 
 type probe struct {
@@ -137,7 +137,7 @@ type probe struct {
 func (p *probes) Validate(d api.CheckDefinition, _ bool) error {
 	switch {
 	case d.HTTP == "invalid":
-		return errors.New("that is no URL")
+		return errors.New("invalid URL")
 	case d.HTTP == "" && d.TTL <= 0:
 		return errors.New("TTL must be > 0 for TTL checks")
 	}
@@ -151,8 +151,8 @@ func (p *probes) Start(d api.CheckDefinition) (local.Probe, error) {
 
 func (p probe) Stop() {
 	p.all.log = append(p.all.log, "stop "+p.d.CheckID)
-	if p.all.stops != nil {
-		p.all.stops()
+	if p.all.onStop != nil {
+		p.all.onStop()
 	}
 }
 
@@ -163,17 +163,17 @@ func (p probe) Touch(status, output string) (string, error) {
 	return output, nil
 }
 
-func (p *probes) took() string {
+func (p *probes) take() string {
 	list := strings.Join(p.log, ", ")
 	p.log = nil
 	return list
 }
 
-// agent is one agent's state, in a bubble.
+// agent is one agent's state, on a simulated machine.
 type agent struct {
 	*testing.T
 	*local.State
-	catalog *shared
+	catalog *fakeCatalog
 	probes  *probes
 	lab     *lab.Lab
 	disk    *simdisk.Disk
@@ -186,17 +186,17 @@ const node = "n1"
 func newAgent(t *testing.T, l *lab.Lab) *agent {
 	m := l.Machine("m", "10.0.0.1")
 	m.Enter()
-	return &agent{T: t, lab: l, catalog: newShared(t), disk: m.Disk()}
+	return &agent{T: t, lab: l, catalog: newFakeCatalog(t), disk: m.Disk()}
 }
 
-func inBubble(t *testing.T, f func(a *agent)) {
+func withAgent(t *testing.T, f func(a *agent)) {
 	t.Helper()
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		a := newAgent(t, l)
 		a.start(local.Definitions{})
 		defer a.stop()
 		a.settle()
-		a.catalog.took()
+		a.catalog.take()
 		f(a)
 	})
 }
@@ -234,19 +234,19 @@ func (a *agent) must(err error) {
 	}
 }
 
-func (a *agent) wrote(want string) {
+func (a *agent) wantWrites(want string) {
 	a.Helper()
 	a.settle()
-	if got := a.catalog.took(); got != want {
+	if got := a.catalog.take(); got != want {
 		a.Errorf("written to the catalog: %s\nwant: %s", got, want)
 	}
 }
 
-// wroteInAnyOrder is wrote for several concurrent changes.
-func (a *agent) wroteInAnyOrder(want ...string) {
+// wantWritesInAnyOrder is wantWrites for several concurrent changes.
+func (a *agent) wantWritesInAnyOrder(want ...string) {
 	a.Helper()
 	a.settle()
-	got := strings.Split(a.catalog.took(), ", ")
+	got := strings.Split(a.catalog.take(), ", ")
 	slices.Sort(got)
 	slices.Sort(want)
 	if !slices.Equal(got, want) {
@@ -254,9 +254,9 @@ func (a *agent) wroteInAnyOrder(want ...string) {
 	}
 }
 
-func (a *agent) probed(want string) {
+func (a *agent) wantProbeCalls(want string) {
 	a.Helper()
-	if got := a.probes.took(); got != want {
+	if got := a.probes.take(); got != want {
 		a.Errorf("probes: %s\nwant: %s", got, want)
 	}
 }

@@ -90,7 +90,7 @@ func serviceWithoutChecks() Mutant {
 			Why:  "it counts as passing in any state",
 			File: "tribune/impl/local/push.go",
 			Old:  "!c.deleted && c.definition.Token == token",
-			New:  "!c.deleted && !c.same && c.definition.Token == token",
+			New:  "!c.deleted && !c.synced && c.definition.Token == token",
 		}, {
 			Name: "sync-while-leaving",
 			Why:  "the catalog loses the node while its agent still writes",
@@ -113,8 +113,8 @@ func endlessSync() Mutant {
 			Name: "endless-sync",
 			Why:  "the raft log grows while nothing happens",
 			File: "tribune/impl/local/diff.go",
-			Old:  "			c.same = sameCheck(c.HealthCheck, r, !c.due.IsZero())\n",
-			New:  "			c.same = c.HealthCheck.ServiceTags != nil && sameCheck(c.HealthCheck, r, !c.due.IsZero())\n",
+			Old:  "			c.synced = sameCheck(c.HealthCheck, r, !c.due.IsZero())\n",
+			New:  "			c.synced = c.HealthCheck.ServiceTags != nil && sameCheck(c.HealthCheck, r, !c.due.IsZero())\n",
 		}},
 	}
 }

@@ -11,7 +11,7 @@ func auditMutants() []Mutant {
 		{
 			"volatile-check", "anti-entropy", "audit-agent.yaml",
 			"a check that was registered without a service is gone after a restart",
-			"local/register.go", "if err := s.files.keepCheck(c); err != nil {", "if err := s.files.keepChecks(nil); err != nil {",
+			"local/register.go", "if err := s.files.saveCheck(c); err != nil {", "if err := s.files.saveChecks(nil); err != nil {",
 		},
 		{
 			"endless-grace", "backup", "audit-grace.yaml",
