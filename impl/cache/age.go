@@ -7,7 +7,7 @@ import (
 	"tribune/impl/api"
 )
 
-// agingResult is a result of the kind that ages.
+// agingResult is a result that is fetched again only when a reader wants a newer one.
 type agingResult struct {
 	response any
 	meta     api.QueryMeta
@@ -15,26 +15,26 @@ type agingResult struct {
 	used     time.Time
 }
 
-// age reads a result of the kind that ages.
-func age[Response any](ctx context.Context, c *Cache, kind string, r api.CatalogRequest,
+// readAging reads an aging result.
+func readAging[Response any](ctx context.Context, c *Cache, kind string, r api.CatalogRequest,
 	f fetch[Response]) (Response, api.QueryMeta, error) {
 	id := key(kind, r)
 	started := time.Now()
-	known, found := c.known(id, started)
-	old := started.Sub(known.fetched)
-	wanted := r.Cache
-	if found && !wanted.MustRevalidate && (wanted.MaxAge == 0 || old <= wanted.MaxAge) &&
-		known.meta.Index > r.MinQueryIndex {
-		return known.response.(Response), hit(known.meta, old), nil
+	cached, found := c.lookup(id, started)
+	age := started.Sub(cached.fetched)
+	opts := r.Cache
+	if found && !opts.MustRevalidate && (opts.MaxAge == 0 || age <= opts.MaxAge) &&
+		cached.meta.Index > r.MinQueryIndex {
+		return cached.response.(Response), hit(cached.meta, age), nil
 	}
-	resp, meta, err := once(ctx, c, r, f)
+	resp, meta, err := fetchOnce(ctx, c, r, f)
 	switch {
 	case err == nil:
 	case !isUnreachable(err):
 		c.forget(id)
 		return resp, meta, err
-	case found && old <= wanted.StaleIfError:
-		return known.response.(Response), hit(known.meta, old), nil
+	case found && age <= opts.StaleIfError:
+		return cached.response.(Response), hit(cached.meta, age), nil
 	default:
 		return resp, meta, err
 	}
@@ -49,34 +49,34 @@ func hit(m api.QueryMeta, age time.Duration) api.QueryMeta {
 	return m
 }
 
-// known returns a cached result, and records that it was read.
-func (c *Cache) known(id string, now time.Time) (agingResult, bool) {
+// lookup returns a cached result, and records that it was read.
+func (c *Cache) lookup(id string, now time.Time) (agingResult, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e := c.aging[id]
-	if e == nil || now.Sub(e.used) > keep {
+	if e == nil || now.Sub(e.used) > idleTTL {
 		return agingResult{}, false
 	}
 	e.used = now
 	return *e, true
 }
 
-// store stores a result, unless a newer one is known, and removes unread ones.
+// store stores a result, unless a newer one is stored, and removes unread ones.
 func (c *Cache) store(id string, e agingResult) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for other, o := range c.aging {
-		if e.used.Sub(o.used) > keep {
+		if e.used.Sub(o.used) > idleTTL {
 			delete(c.aging, other)
 			c.evicted.Inc()
 		}
 	}
-	if now := c.aging[id]; now == nil || !now.fetched.After(e.fetched) {
+	if current := c.aging[id]; current == nil || !current.fetched.After(e.fetched) {
 		c.aging[id] = &e
 	}
 }
 
-// forget removes a result that a server now refuses.
+// forget removes a result whose request a server now rejects.
 func (c *Cache) forget(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

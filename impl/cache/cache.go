@@ -28,17 +28,17 @@ import (
 	"tribune/impl/metrics"
 )
 
-// keep is the time for which unread results are kept.
-const keep = 3 * 24 * time.Hour
+// idleTTL is the time for which unread results are kept.
+const idleTTL = 3 * 24 * time.Hour
 
-// Source has the original results.
+// Source provides the results that the cache stores.
 type Source interface {
 	HealthOfService(context.Context, api.CatalogRequest) (api.List[api.CheckServiceNode], error)
 	ServiceNodes(context.Context, api.CatalogRequest) (api.List[api.CatalogService], error)
 	Services(context.Context, api.CatalogRequest) (api.ServicesResponse, error)
 }
 
-// Cache stores results. Requests without the option for the cache go to the source.
+// Cache stores results. Requests without Cache.Use go to the source.
 type Cache struct {
 	source  Source
 	query   api.QueryTimes
@@ -58,7 +58,7 @@ type Cache struct {
 
 var _ Source = (*Cache)(nil)
 
-// New returns an empty cache; the caller must close it. Blocking reads wait for the times in t.
+// New returns an empty cache; the caller must close it. t limits the wait of blocking reads.
 func New(s Source, t api.QueryTimes, r *metrics.Registry) *Cache {
 	c := &Cache{
 		source: s, query: t, fresh: map[string]*refreshedResult{}, aging: map[string]*agingResult{},
@@ -126,7 +126,7 @@ func (c *Cache) Services(ctx context.Context, r api.CatalogRequest) (api.Service
 	if !r.Cache.Use {
 		return c.source.Services(ctx, r)
 	}
-	resp, meta, err := age(ctx, c, "services", r,
+	resp, meta, err := readAging(ctx, c, "services", r,
 		func(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, *api.QueryMeta, error) {
 			resp, err := c.source.Services(ctx, r)
 			return resp, &resp.QueryMeta, err
@@ -137,8 +137,8 @@ func (c *Cache) Services(ctx context.Context, r api.CatalogRequest) (api.Service
 // fetch queries the source. It returns the response, and a pointer to the response's metadata.
 type fetch[Response any] func(context.Context, api.CatalogRequest) (Response, *api.QueryMeta, error)
 
-// once fetches and counts a result.
-func once[Response any](ctx context.Context, c *Cache, r api.CatalogRequest,
+// fetchOnce fetches a result with a stale read, and updates the metrics.
+func fetchOnce[Response any](ctx context.Context, c *Cache, r api.CatalogRequest,
 	f fetch[Response]) (Response, api.QueryMeta, error) {
 	o := r.QueryOptions
 	r.QueryOptions = api.QueryOptions{
@@ -160,9 +160,9 @@ func key(kind string, r api.CatalogRequest) string {
 		Datacenter: r.Datacenter, Token: r.Token, Filter: r.Filter, Cache: api.CacheOptions{Rights: r.Cache.Rights},
 	}
 	if r.Source.Node != api.NearIP {
-		r.Source.IP = "" // it makes no difference then
+		r.Source.IP = "" // it does not affect the result
 	}
-	b, err := json.Marshal(r) // with the keys of maps in order
+	b, err := json.Marshal(r) // map keys are sorted
 	if err != nil {
 		panic(fmt.Sprintf("cache: encode a request: %v", err))
 	}

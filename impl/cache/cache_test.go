@@ -23,12 +23,12 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // catalog is a source with one response to every request: the index is the name of a node and of a
 // service. It blocks like a server.
 type catalog struct {
-	mu      sync.Mutex
-	index   uint64
-	err     error
-	asked   int
-	last    api.CatalogRequest
-	changed chan struct{}
+	mu       sync.Mutex
+	index    uint64
+	err      error
+	requests int
+	last     api.CatalogRequest
+	changed  chan struct{}
 }
 
 func (c *catalog) set(index uint64, err error) {
@@ -39,12 +39,12 @@ func (c *catalog) set(index uint64, err error) {
 	c.changed = make(chan struct{})
 }
 
-// times returns the number of requests since the last call.
-func (c *catalog) times() int {
+// takeCount returns the number of requests since the last call.
+func (c *catalog) takeCount() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	n := c.asked
-	c.asked = 0
+	n := c.requests
+	c.requests = 0
 	return n
 }
 
@@ -57,19 +57,19 @@ func (c *catalog) request() api.CatalogRequest {
 func (c *catalog) read(ctx context.Context, r api.CatalogRequest) (string, api.QueryMeta, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.asked++
+	c.requests++
 	c.last = r
 	limit := time.After(r.MaxQueryTime)
-	from := c.index // a restored server serves waiting requests
-	for over := false; c.err == nil && r.MinQueryIndex >= c.index && c.index >= from && !over; {
+	from := c.index // a decreased index, as after a restore, ends the wait
+	for expired := false; c.err == nil && r.MinQueryIndex >= c.index && c.index >= from && !expired; {
 		changed := c.changed
 		c.mu.Unlock()
 		select {
 		case <-changed:
 		case <-limit:
-			over = true
+			expired = true
 		case <-ctx.Done():
-			over = true
+			expired = true
 		}
 		c.mu.Lock()
 	}
@@ -101,7 +101,7 @@ func (c *catalog) Services(ctx context.Context, r api.CatalogRequest) (api.Servi
 	return api.ServicesResponse{Services: map[string][]string{name: nil}, QueryMeta: meta}, nil
 }
 
-// world is a cache in front of a catalog, in a bubble.
+// world is a cache in front of a catalog, in a synctest bubble.
 type world struct {
 	*testing.T
 	catalog *catalog
@@ -143,7 +143,7 @@ func (w world) health(change ...func(*api.CatalogRequest)) result {
 		got.name += item.Node.Node
 	}
 	if err == nil && !resp.Cache.Used {
-		w.Error("the response does not say that the cache was used")
+		w.Error("HealthOfService(): Cache.Used = false, want true")
 	}
 	return got
 }
@@ -161,7 +161,7 @@ func (w world) services(change ...func(*api.CatalogRequest)) result {
 func (w world) want(got, want result) {
 	w.Helper()
 	if got != want {
-		w.Errorf("%+v, want %+v", got, want)
+		w.Errorf("read = %+v, want %+v", got, want)
 	}
 }
 
@@ -179,16 +179,16 @@ func TestRefreshedResult(t *testing.T) {
 		time.Sleep(time.Hour)
 		w.want(w.health(), result{name: "11", hit: true})
 		if r := w.catalog.request(); !r.AllowStale || r.MinQueryIndex != 11 || r.Cache.Use {
-			w.Errorf("the source is asked %+v", r)
+			w.Errorf("last request to the source = %+v, want an uncached stale read with index 11", r)
 		}
-		if n := w.catalog.times(); n > 9 {
-			w.Errorf("the source was asked %d times", n)
+		if n := w.catalog.takeCount(); n > 9 {
+			w.Errorf("the source received %d requests, want at most 9", n)
 		}
 	})
 }
 
-// TestReadersShareJSON checks that the JSON of an instance, once made for one reader, is there for all
-// later readers, until the result changes.
+// TestReadersShareJSON checks that the JSON of an instance, once encoded for one reader, is reused by all later
+// readers until the result changes.
 func TestReadersShareJSON(t *testing.T) {
 	inWorld(t, func(w world) {
 		read := func() *atomic.Pointer[[]byte] {
@@ -213,7 +213,7 @@ func TestReadersShareJSON(t *testing.T) {
 func TestReadersShareOneBlockingQuery(t *testing.T) {
 	inWorld(t, func(w world) {
 		w.want(w.health(), result{name: "10"})
-		w.catalog.times()
+		w.catalog.takeCount()
 		done := make(chan result)
 		for range 100 {
 			go func() { done <- w.health(waitFor(10)) }()
@@ -223,8 +223,8 @@ func TestReadersShareOneBlockingQuery(t *testing.T) {
 		for range 100 {
 			w.want(<-done, result{name: "12"})
 		}
-		if n := w.catalog.times(); n != 1 { // the one after the change; the one before was under way
-			w.Errorf("the source was asked %d times", n)
+		if n := w.catalog.takeCount(); n != 1 { // the query after the change; the previous one had already started
+			w.Errorf("the source received %d requests, want 1", n)
 		}
 	})
 }
@@ -259,16 +259,16 @@ func TestAgeWithoutServers(t *testing.T) {
 		synctest.Wait()
 		time.Sleep(time.Minute)
 		w.want(w.health(), result{name: "10", hit: true, age: time.Minute})
-		if n := w.catalog.times(); n < 4 || n > 8 {
-			w.Errorf("the source was asked %d times in a minute", n)
+		if n := w.catalog.takeCount(); n < 4 || n > 8 {
+			w.Errorf("the source received %d requests in a minute, want 4 to 8", n)
 		}
 		w.catalog.set(10, nil) // no change meanwhile
 		time.Sleep(2 * time.Minute)
 		w.want(w.health(), result{name: "10", hit: true})
-		w.catalog.times()
+		w.catalog.takeCount()
 		time.Sleep(time.Hour)
-		if n := w.catalog.times(); n > 9 {
-			w.Errorf("the source was asked %d times in an hour in which nothing changed", n)
+		if n := w.catalog.takeCount(); n > 9 {
+			w.Errorf("the source received %d requests in an hour without changes, want at most 9", n)
 		}
 		w.catalog.set(11, nil)
 		synctest.Wait()
@@ -294,11 +294,11 @@ func TestAgeOfBlockingReadWithoutServers(t *testing.T) {
 
 func TestFailedFetchIsNotStored(t *testing.T) {
 	inWorld(t, func(w world) {
-		none := fault.New(fault.Unavailable, "no server")
-		w.catalog.set(10, none)
-		w.want(w.health(), result{err: none})
+		unavailable := fault.New(fault.Unavailable, "no server")
+		w.catalog.set(10, unavailable)
+		w.want(w.health(), result{err: unavailable})
 		if n := w.cache.Len(); n != 0 {
-			w.Errorf("%d results are kept", n)
+			w.Errorf("Len() = %d, want 0", n)
 		}
 		w.catalog.set(10, nil)
 		w.want(w.health(), result{name: "10"})
@@ -306,7 +306,7 @@ func TestFailedFetchIsNotStored(t *testing.T) {
 }
 
 func TestRefusedResultIsRemoved(t *testing.T) {
-	recreated := func(r *api.CatalogRequest) {
+	revalidate := func(r *api.CatalogRequest) {
 		r.Cache.MustRevalidate = true
 		r.Cache.StaleIfError = time.Hour
 	}
@@ -320,10 +320,10 @@ func TestRefusedResultIsRemoved(t *testing.T) {
 			switch kind {
 			case fault.NoLeader, fault.NotLeader, fault.Unavailable, fault.Unknown, fault.Busy:
 				w.want(w.health(), result{name: "10", hit: true})
-				w.want(w.services(recreated), result{name: "10", hit: true})
+				w.want(w.services(revalidate), result{name: "10", hit: true})
 			default:
 				w.want(w.health(), result{err: refused})
-				w.want(w.services(recreated), result{err: refused})
+				w.want(w.services(revalidate), result{err: refused})
 				w.want(w.services(), result{err: refused})
 			}
 		})
@@ -338,12 +338,12 @@ func TestUnreadResultsAreRemoved(t *testing.T) {
 		w.want(w.health(), result{name: "10", hit: true})
 		time.Sleep(2 * 24 * time.Hour)
 		if n := w.cache.Len(); n != 2 {
-			w.Errorf("%d results are kept, want both", n)
+			w.Errorf("Len() = %d, want 2", n)
 		}
 		w.want(w.services(), result{name: "10"}) // four days old
 		time.Sleep(25 * time.Hour)
 		if n := w.cache.Len(); n != 1 {
-			w.Errorf("%d results are kept, want one", n)
+			w.Errorf("Len() = %d, want 1", n)
 		}
 		w.want(w.health(), result{name: "10"})
 	})
@@ -357,11 +357,11 @@ func TestRequestsHaveSeparateResults(t *testing.T) {
 			"another filter":       func(r *api.CatalogRequest) { r.Filter = "x" },
 			"another service":      func(r *api.CatalogRequest) { r.Service = "x" },
 			"only passing":         func(r *api.CatalogRequest) { r.Passing = true },
-			"near another":         func(r *api.CatalogRequest) { r.Source.Node = "x" },
+			"near another node":    func(r *api.CatalogRequest) { r.Source.Node = "x" },
 			"near another address": func(r *api.CatalogRequest) { r.Source = api.Source{Node: api.NearIP, IP: "10.0.0.1"} },
 		} {
 			if got := w.health(other); got.hit {
-				w.Error(name)
+				w.Errorf("%s: got a cache hit, want a miss", name)
 			}
 		}
 		w.want(w.health(func(r *api.CatalogRequest) { r.Source.IP = "10.0.0.1" }), result{name: "10", hit: true})
@@ -388,7 +388,7 @@ func TestReadersGetCopies(t *testing.T) {
 func TestAgingResult(t *testing.T) {
 	type headers = api.CacheOptions
 	inWorld(t, func(w world) {
-		none := fault.New(fault.Unavailable, "no server")
+		unavailable := fault.New(fault.Unavailable, "no server")
 		read := func(o headers) result {
 			return w.services(func(r *api.CatalogRequest) { r.Cache = o; r.Cache.Use = true })
 		}
@@ -401,10 +401,10 @@ func TestAgingResult(t *testing.T) {
 		w.want(read(headers{MaxAge: time.Second}), result{name: "11", hit: true})
 		w.catalog.set(12, nil)
 		w.want(read(headers{MustRevalidate: true}), result{name: "12"})
-		w.catalog.set(13, none)
+		w.catalog.set(13, unavailable)
 		time.Sleep(time.Minute)
-		w.want(read(headers{MaxAge: time.Second}), result{err: none})
-		w.want(read(headers{MaxAge: time.Second, StaleIfError: 59 * time.Second}), result{err: none})
+		w.want(read(headers{MaxAge: time.Second}), result{err: unavailable})
+		w.want(read(headers{MaxAge: time.Second, StaleIfError: 59 * time.Second}), result{err: unavailable})
 		w.want(read(headers{MaxAge: time.Second, StaleIfError: time.Hour}), result{name: "12", hit: true, age: time.Minute})
 		w.want(read(headers{}), result{name: "12", hit: true, age: time.Minute})
 	})
@@ -429,8 +429,8 @@ func TestReadWithoutCache(t *testing.T) {
 				w.Errorf("reads = %v %v %v, %v; want none to use the cache", resp, b, c, err)
 			}
 		}
-		if n := w.catalog.times(); n != 6 || w.cache.Len() != 0 {
-			w.Errorf("the source was asked %d times, %d results are kept", n, w.cache.Len())
+		if n := w.catalog.takeCount(); n != 6 || w.cache.Len() != 0 {
+			w.Errorf("the source received %d requests and Len() = %d, want 6 and 0", n, w.cache.Len())
 		}
 	})
 }
@@ -445,7 +445,7 @@ func TestCloseEndsReads(t *testing.T) {
 		w.want(<-done, result{name: "10"})
 		if resp, err := w.cache.HealthOfService(w.Context(), cached()); err != nil || resp.Items[0].Node.Node != "10" ||
 			w.cache.Len() != 0 {
-			w.Errorf("after it closed: %+v, %v", resp, err)
+			w.Errorf("HealthOfService() after Close = %+v, %v; want node 10, not stored", resp, err)
 		}
 	})
 }

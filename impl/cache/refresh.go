@@ -11,17 +11,17 @@ import (
 
 // The delay after a failed fetch doubles each time.
 const (
-	firstPause = time.Second
-	lastPause  = time.Minute
+	minBackoff = time.Second
+	maxBackoff = time.Minute
 )
 
-// refreshedResult is a refreshed result, guarded by the cache's mutex.
+// refreshedResult is a result that a blocking query keeps up to date. It is guarded by the cache's mutex.
 type refreshedResult struct {
 	response         any // nil until the first response
 	meta             api.QueryMeta
-	unreachableSince time.Time     // start of the time without a response of a server; zero: servers respond
-	stopErr          error         // reason why the refreshing has ended
-	changed          chan struct{} // closed when any of these fields changes
+	unreachableSince time.Time     // when the servers stopped responding; zero while they respond
+	stopErr          error         // why refreshing has ended
+	changed          chan struct{} // closed at a new result, and when refreshing ends
 	used             time.Time
 }
 
@@ -60,17 +60,17 @@ func (c *Cache) await(ctx context.Context, e *refreshedResult, o api.QueryOption
 	wait := c.query.Wait(o.MaxQueryTime)
 	limited, cancel := context.WithTimeout(ctx, wait+rand.N(wait/16+1))
 	defer cancel()
-	known := e.response != nil
-	from := e.meta.Index
-	for e.stopErr == nil && (e.response == nil || e.meta.Index <= o.MinQueryIndex && e.meta.Index >= from) {
+	isHit := e.response != nil
+	startIndex := e.meta.Index
+	for e.stopErr == nil && (e.response == nil || e.meta.Index <= o.MinQueryIndex && e.meta.Index >= startIndex) {
 		until := limited
 		if e.response == nil {
-			until = ctx // no response if the wait has expired
+			until = ctx // the wait does not limit the first fetch
 		}
 		if until.Err() != nil {
 			break
 		}
-		known = false
+		isHit = false
 		changed := e.changed
 		c.mu.Unlock()
 		select {
@@ -86,7 +86,7 @@ func (c *Cache) await(ctx context.Context, e *refreshedResult, o api.QueryOption
 		return nil, e.meta, ctx.Err()
 	case !e.unreachableSince.IsZero():
 		return e.response, hit(e.meta, time.Since(e.unreachableSince)), nil // also after a wait without a change
-	case known:
+	case isHit:
 		return e.response, hit(e.meta, 0), nil
 	}
 	meta := e.meta
@@ -95,8 +95,7 @@ func (c *Cache) await(ctx context.Context, e *refreshedResult, o api.QueryOption
 }
 
 // isUnreachable reports whether an error means that no server could be reached. Only then may a stored
-// result replace the response. If a server refuses the read, the stored result would be returned
-// forever.
+// result replace the response. After any other error, the stored result would be returned forever.
 func isUnreachable(err error) bool {
 	switch fault.Of(err) {
 	case fault.NoLeader, fault.NotLeader, fault.Unavailable, fault.Unknown, fault.Busy:
@@ -105,20 +104,20 @@ func isUnreachable(err error) bool {
 	return false
 }
 
-// refresh follows a result until the cache closes, until it has no more readers, until the very
-// first fetch fails, or until a server refuses a later one. The fetch after a failed one does not
+// refresh follows a result until the cache closes, until it has no more readers, until the first fetch fails,
+// or until a server refuses a later one. The fetch after a failed one does not
 // block, because its response shows at once that servers are back.
 func refresh[Response any](c *Cache, id string, e *refreshedResult, r api.CatalogRequest, f fetch[Response]) {
 	r.MinQueryIndex = 0
 	r.MaxQueryTime = api.MaxWait
-	pause := firstPause
+	backoff := minBackoff
 	for {
-		resp, meta, err := once(c.ctx, c, r, f)
+		resp, meta, err := fetchOnce(c.ctx, c, r, f)
 		if err == nil {
 			r.MinQueryIndex = meta.Index
-			pause = firstPause
+			backoff = minBackoff
 		}
-		if !c.fetched(id, e, resp, meta, err) {
+		if !c.recordFetch(id, e, resp, meta, err) {
 			return
 		}
 		if err == nil {
@@ -127,14 +126,14 @@ func refresh[Response any](c *Cache, id string, e *refreshedResult, r api.Catalo
 		r.MinQueryIndex = 0
 		select {
 		case <-c.ctx.Done():
-		case <-time.After(pause + rand.N(pause)):
+		case <-time.After(backoff + rand.N(backoff)):
 		}
-		pause = min(2*pause, lastPause)
+		backoff = min(2*backoff, maxBackoff)
 	}
 }
 
-// fetched stores the outcome of a fetch and reports whether another one should follow.
-func (c *Cache) fetched(id string, e *refreshedResult, a any, meta api.QueryMeta, err error) bool {
+// recordFetch stores the outcome of a fetch and reports whether another one should follow.
+func (c *Cache) recordFetch(id string, e *refreshedResult, resp any, meta api.QueryMeta, err error) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
@@ -148,12 +147,12 @@ func (c *Cache) fetched(id string, e *refreshedResult, a any, meta api.QueryMeta
 		}
 	default:
 		changed := e.response == nil || meta.Index != e.meta.Index
-		e.response, e.meta, e.unreachableSince = a, meta, time.Time{}
+		e.response, e.meta, e.unreachableSince = resp, meta, time.Time{}
 		if changed {
 			e.wake()
 		}
 	}
-	if e.stopErr == nil && time.Since(e.used) <= keep {
+	if e.stopErr == nil && time.Since(e.used) <= idleTTL {
 		return true
 	}
 	if e.stopErr == nil {

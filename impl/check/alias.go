@@ -59,9 +59,9 @@ func (a *alias) run(ctx context.Context) {
 func (a *alias) followLocal(ctx context.Context) {
 	for {
 		changed := a.config.Local.Changed() // before the read, so that no change is missed
-		own, found := a.config.Local.ChecksOf(a.d.AliasService)
+		service, found := a.config.Local.ChecksOf(a.d.AliasService)
 		node, _ := a.config.Local.ChecksOf("")
-		a.report(a.mirror(slices.Concat(node, own), found))
+		a.report(a.mirror(slices.Concat(node, service), found))
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -76,12 +76,12 @@ func (a *alias) followNode(ctx context.Context) {
 		Token: a.d.Token, AllowStale: true, MaxStaleDuration: maxStaleness, MaxQueryTime: maxQueryTime,
 	}}
 	for retry := minRetry; ; {
-		index, found, err := a.fetch(ctx, r)
+		index, res, err := a.fetch(ctx, r)
 		switch {
 		case ctx.Err() != nil:
 			return
 		case err == nil:
-			a.report(found)
+			a.report(res)
 			r.MinQueryIndex = max(index, 1) // 0 would not wait
 			retry = minRetry
 			continue
@@ -111,7 +111,7 @@ func (a *alias) fetch(ctx context.Context, r api.CatalogRequest) (uint64, result
 }
 
 // exists reports whether the node has the service; for a request without a service, whether the node exists.
-// It returns true if the catalog cannot respond.
+// It returns true if the catalog cannot be read.
 func (a *alias) exists(ctx context.Context, r api.CatalogRequest) bool {
 	r.MinQueryIndex = 0
 	node, err := a.config.Catalog.NodeServices(ctx, r)
@@ -127,7 +127,7 @@ func (a *alias) mirror(checks []api.HealthCheck, found bool) result {
 	if !found {
 		return result{api.HealthCritical, a.missing()}
 	}
-	sum := result{api.HealthPassing, "No checks found."}
+	worst := result{api.HealthPassing, "No checks found."}
 	for _, h := range checks {
 		switch {
 		case h.ServiceID != "" && h.ServiceID != a.d.AliasService:
@@ -135,14 +135,14 @@ func (a *alias) mirror(checks []api.HealthCheck, found bool) result {
 		case h.ServiceID == "" && h.Type == typeAlias: // it may mirror this one, and both would keep their status
 		case h.Status == api.HealthCritical:
 			return result{h.Status, a.failing(h)}
-		case sum.status == api.HealthWarning:
+		case worst.status == api.HealthWarning:
 		case h.Status == api.HealthWarning:
-			sum = result{h.Status, a.failing(h)}
+			worst = result{h.Status, a.failing(h)}
 		default:
-			sum.output = "All checks passing."
+			worst.output = "All checks passing."
 		}
 	}
-	return sum
+	return worst
 }
 
 // failing describes a failing mirrored check. The output of an alias is left out: aliases in a cycle would
@@ -151,7 +151,7 @@ func (a *alias) failing(h api.HealthCheck) string {
 	if h.Type == typeAlias || a.config.PrivateOutput && a.d.AliasNode == "" {
 		return fmt.Sprintf("Aliased check %q failing", h.Name)
 	}
-	return fmt.Sprintf("Aliased check %q failing: %s", h.Name, cut(h.Output, a.config.outputMaxSize(a.d)))
+	return fmt.Sprintf("Aliased check %q failing: %s", h.Name, truncate(h.Output, a.config.outputMaxSize(a.d)))
 }
 
 func (a *alias) missing() string {
@@ -165,11 +165,11 @@ func (a *alias) missing() string {
 	}
 }
 
-// report reports a result to the Sink if it is new: each report is a change that triggers another
+// report sends a result to the Sink if it has changed: each report is a change that triggers another
 // read.
-func (a *alias) report(f result) {
-	if f != a.reported {
-		a.reported = f
-		a.config.report(a.d.CheckID, f)
+func (a *alias) report(res result) {
+	if res != a.reported {
+		a.reported = res
+		a.config.report(a.d.CheckID, res)
 	}
 }

@@ -13,14 +13,14 @@ import (
 
 // registry is an agent's or a catalog's state for one node.
 type registry struct {
-	mu       sync.Mutex
-	changed  chan struct{}
-	index    uint64
-	services []string
-	checks   []api.HealthCheck
-	err      error // the response to reads
-	unsure   error // the response to reads of services
-	asked    []api.CatalogRequest
+	mu          sync.Mutex
+	changed     chan struct{}
+	index       uint64
+	services    []string
+	checks      []api.HealthCheck
+	err         error // returned by all reads
+	servicesErr error // returned by NodeServices
+	received    []api.CatalogRequest
 }
 
 func newRegistry(services ...string) *registry {
@@ -86,22 +86,22 @@ func (r *registry) NodeChecks(ctx context.Context, q api.CatalogRequest) (api.Li
 	limit := time.After(q.MaxQueryTime)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.asked = append(r.asked, q)
+	r.received = append(r.received, q)
 	for r.err == nil && r.index <= q.MinQueryIndex {
 		changed := r.changed
 		r.mu.Unlock()
-		over := false
+		expired := false
 		select {
 		case <-changed:
 		case <-limit:
-			over = true
+			expired = true
 		case <-ctx.Done():
 		}
 		r.mu.Lock()
 		if ctx.Err() != nil {
 			return api.List[api.HealthCheck]{}, ctx.Err()
 		}
-		if over {
+		if expired {
 			break
 		}
 	}
@@ -119,18 +119,18 @@ func (r *registry) NodeServices(_ context.Context, q api.CatalogRequest) (api.No
 	for _, s := range r.services {
 		resp.Services = append(resp.Services, api.NodeService{ID: s})
 	}
-	return resp, errors.Join(r.err, r.unsure)
+	return resp, errors.Join(r.err, r.servicesErr)
 }
 
 func (r *registry) requests() []api.CatalogRequest {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.asked)
+	return slices.Clone(r.received)
 }
 
-func on(node, id, service, status string) api.HealthCheck {
+func newCheck(node, id, service, status string) api.HealthCheck {
 	return api.HealthCheck{Node: node, CheckID: id, Name: "check " + id, ServiceID: service, Status: status,
-		Output: "it says " + status}
+		Output: "status: " + status}
 }
 
 // Aliases of a local service and of another node's service behave alike.
@@ -145,25 +145,25 @@ func TestAliasHasWorstMirroredStatus(t *testing.T) {
 				w.config.Local, w.config.Catalog = r, r
 				k := w.start(d)
 				w.want(<-w.reports, api.HealthPassing, "No checks found.")
-				r.set(on(node, "a", "db", api.HealthPassing))
+				r.set(newCheck(node, "a", "db", api.HealthPassing))
 				w.want(<-w.reports, api.HealthPassing, "All checks passing.")
-				r.set(on(node, "b", "db", api.HealthWarning))
-				w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: it says warning`)
-				r.set(on(node, "e", "db", api.HealthPassing))
-				r.set(on(node, "z", "web", api.HealthCritical)) // of another service
-				w.silent()
-				r.set(on(node, "e", "db", api.HealthCritical))
-				w.want(<-w.reports, api.HealthCritical, `Aliased check "check e" failing: it says critical`)
-				r.set(on(node, "e", "db", api.HealthPassing))
-				w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: it says warning`)
-				r.set(on(node, "disk", "", api.HealthCritical)) // of the node
-				w.want(<-w.reports, api.HealthCritical, `Aliased check "check disk" failing: it says critical`)
+				r.set(newCheck(node, "b", "db", api.HealthWarning))
+				w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
+				r.set(newCheck(node, "e", "db", api.HealthPassing))
+				r.set(newCheck(node, "z", "web", api.HealthCritical)) // of another service
+				w.wantNoResult()
+				r.set(newCheck(node, "e", "db", api.HealthCritical))
+				w.want(<-w.reports, api.HealthCritical, `Aliased check "check e" failing: status: critical`)
+				r.set(newCheck(node, "e", "db", api.HealthPassing))
+				w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: status: warning`)
+				r.set(newCheck(node, "disk", "", api.HealthCritical)) // of the node
+				w.want(<-w.reports, api.HealthCritical, `Aliased check "check disk" failing: status: critical`)
 				r.change(func() {
 					r.services = []string{"web"}
 					r.checks = slices.DeleteFunc(r.checks, func(h api.HealthCheck) bool { return h.ServiceID == "db" })
 				})
 				w.want(<-w.reports, api.HealthCritical, "Service db could not be found on node "+node)
-				w.promptly(k)
+				w.stopPromptly(k)
 			})
 		})
 	}
@@ -173,13 +173,13 @@ func TestAliasDoesNotMirrorItself(t *testing.T) {
 	inWorld(t, func(w *world) {
 		r := newRegistry("db")
 		w.config.Local = r
-		r.set(on("here", "a", "db", api.HealthCritical))
-		r.set(on("here", "me", "", api.HealthCritical))
+		r.set(newCheck("here", "a", "db", api.HealthCritical))
+		r.set(newCheck("here", "me", "", api.HealthCritical))
 		k := w.start(api.CheckDefinition{CheckID: "me", AliasService: "db"})
-		w.want(<-w.reports, api.HealthCritical, `Aliased check "check a" failing: it says critical`)
-		r.set(on("here", "a", "db", api.HealthPassing))
+		w.want(<-w.reports, api.HealthCritical, `Aliased check "check a" failing: status: critical`)
+		r.set(newCheck("here", "a", "db", api.HealthPassing))
 		w.want(<-w.reports, api.HealthPassing, "All checks passing.")
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }
 
@@ -191,12 +191,12 @@ func TestAliasIgnoresAliasesOfNode(t *testing.T) {
 		inWorld(t, func(w *world) {
 			r := newRegistry("db")
 			w.config.Local, w.config.Catalog = r, r
-			other := on(node, "other", "", api.HealthCritical)
+			other := newCheck(node, "other", "", api.HealthCritical)
 			other.Type = "alias"
 			r.set(other)
 			k := w.start(d)
 			w.want(<-w.reports, api.HealthPassing, "No checks found.")
-			w.promptly(k)
+			w.stopPromptly(k)
 		})
 	}
 }
@@ -208,17 +208,17 @@ func TestAliasOutputIsBounded(t *testing.T) {
 		r := newRegistry("db")
 		w.config.Local = r
 		w.config.OutputMaxSize = 5
-		r.set(on("here", "b", "db", api.HealthWarning))
+		r.set(newCheck("here", "b", "db", api.HealthWarning))
 		k := w.start(api.CheckDefinition{AliasService: "db"})
-		w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: it sa ... (captured 5 of 15 bytes)`)
-		other := on("here", "a", "db", api.HealthCritical)
+		w.want(<-w.reports, api.HealthWarning, `Aliased check "check b" failing: statu ... (captured 5 of 15 bytes)`)
+		other := newCheck("here", "a", "db", api.HealthCritical)
 		other.Type = "alias"
 		r.set(other)
 		w.want(<-w.reports, api.HealthCritical, `Aliased check "check a" failing`)
 		other.Output = "something else"
 		r.set(other)
-		w.silent()
-		w.promptly(k)
+		w.wantNoResult()
+		w.stopPromptly(k)
 	})
 }
 
@@ -231,11 +231,11 @@ func TestNodeAliasMirrorsOnlyNodeChecks(t *testing.T) {
 		k.Stop()
 		k = w.start(api.CheckDefinition{CheckID: "same", AliasNode: "there"})
 		w.want(<-w.reports, api.HealthPassing, "No checks found.")
-		r.set(on("there", "a", "db", api.HealthCritical))
-		w.silent()
-		r.set(on("there", "same", "", api.HealthWarning)) // another node's check with the same ID
-		w.want(<-w.reports, api.HealthWarning, `Aliased check "check same" failing: it says warning`)
-		w.promptly(k)
+		r.set(newCheck("there", "a", "db", api.HealthCritical))
+		w.wantNoResult()
+		r.set(newCheck("there", "same", "", api.HealthWarning)) // another node's check with the same ID
+		w.want(<-w.reports, api.HealthWarning, `Aliased check "check same" failing: status: warning`)
+		w.stopPromptly(k)
 	})
 }
 
@@ -247,19 +247,19 @@ func TestRemoteAliasUsesStaleBlockingQueries(t *testing.T) {
 		<-w.reports
 		time.Sleep(10*time.Minute + time.Second)
 		w.lab.Rest()
-		asked := r.requests()
-		if len(asked) != 12 {
-			t.Errorf("%d reads in ten minutes", len(asked))
+		received := r.requests()
+		if len(received) != 12 {
+			t.Errorf("%d reads in ten minutes, want 12", len(received))
 		}
-		for i, q := range asked {
+		for i, q := range received {
 			if q.Node != "there" || q.Token != "secret" || !q.AllowStale || q.MaxStaleDuration == 0 ||
 				q.MaxQueryTime != time.Minute || i > 0 && q.MinQueryIndex != 10 {
 				t.Errorf("query %d = %+v, want a stale blocking query for the aliased node with the check's token",
 					i, q)
 			}
 		}
-		w.silent()
-		w.promptly(k)
+		w.wantNoResult()
+		w.stopPromptly(k)
 	})
 }
 
@@ -270,31 +270,31 @@ func TestAliasIsCriticalWhileCatalogIsUnreadable(t *testing.T) {
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
 		w.want(<-w.reports, api.HealthPassing, "No checks found.")
 		r.change(func() { r.err = errors.New("No cluster leader") })
-		w.silent() // a single failure may be an election
+		w.wantNoResult() // a single failure may be an election
 		w.want(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: No cluster leader")
 		before := len(r.requests())
 		time.Sleep(time.Hour)
 		if tries := len(r.requests()) - before; tries < 50 || tries > 80 {
-			t.Errorf("%d reads in an hour", tries)
+			t.Errorf("%d reads in an hour, want 50 to 80", tries)
 		}
-		w.silent()
+		w.wantNoResult()
 		r.change(func() { r.err = nil })
 		w.want(<-w.reports, api.HealthPassing, "No checks found.")
 		r.change(func() {
 			r.services = nil
-			r.unsure = errors.New("No cluster leader")
+			r.servicesErr = errors.New("No cluster leader")
 		})
-		w.silent() // the catalog cannot tell that the service is gone
-		r.change(func() { r.unsure = nil })
+		w.wantNoResult() // the failed read does not show that the service is gone
+		r.change(func() { r.servicesErr = nil })
 		w.want(<-w.reports, api.HealthCritical, "Service db could not be found on node there")
 		r.change(func() { r.err = errors.New("No cluster leader") })
 		time.Sleep(10 * time.Minute)
 		<-w.reports
-		w.promptly(k) // while it waits for its next attempt
+		w.stopPromptly(k) // while it waits for its next attempt
 	})
 }
 
-func TestAliasRecoversSoonAfterServers(t *testing.T) {
+func TestAliasRecoversSoonAfterServersReturn(t *testing.T) {
 	inWorld(t, func(w *world) {
 		r := newRegistry("db")
 		w.config.Catalog = r
@@ -308,7 +308,7 @@ func TestAliasRecoversSoonAfterServers(t *testing.T) {
 		if took := time.Since(start); took > 2*time.Second {
 			t.Errorf("took %v, want at most 2s", took)
 		}
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }
 
@@ -317,7 +317,7 @@ func TestAliasAbandonsSilentServer(t *testing.T) {
 		w.config.Catalog = silentCatalog{}
 		k := w.start(api.CheckDefinition{AliasNode: "there", AliasService: "db"})
 		w.want(<-w.reports, api.HealthCritical, "Failure checking aliased node or service: context deadline exceeded")
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }
 

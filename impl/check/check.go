@@ -36,11 +36,11 @@ type Sink interface {
 // Config holds the settings and dependencies of checks.
 type Config struct {
 	Node    string  // this agent's node
-	Local   Local   // source of local aliases
-	Catalog Catalog // source of aliases of other nodes
+	Local   Local   // read by local aliases
+	Catalog Catalog // read by aliases of other nodes
 	Sink    Sink
-	// TLS is the base configuration of checks over TLS (authorities, certificate of this agent);
-	// nil: the system's authorities.
+	// TLS is the base configuration of checks over TLS (root CAs, this agent's certificate); nil: the system's
+	// root CAs.
 	TLS           *tls.Config
 	Scripts       bool // script checks may run
 	OutputMaxSize int  // bytes of output that a check may keep; default: 4096
@@ -134,7 +134,7 @@ func (c Config) Start(d api.CheckDefinition) (*Check, error) {
 	return k, nil
 }
 
-// Stop ends the check at any point and waits for its end. The Sink gets no results afterwards.
+// Stop cancels the check and waits for it to finish. The Sink gets no results afterwards.
 func (k *Check) Stop() {
 	k.stop()
 	k.wait.Wait()
@@ -170,27 +170,27 @@ func (c Config) runPeriodically(ctx context.Context, d api.CheckDefinition) {
 		case <-ctx.Done():
 			return
 		}
-		found := run(ctx)
+		res := run(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		if status := counts.add(found.status); status != "" {
+		if status := counts.add(res.status); status != "" {
 			if status != api.HealthPassing && (status != last || time.Since(logged) >= warnInterval) {
-				c.Logger.Warn("Check is now "+status, "output", cut(found.output, loggedOutput))
+				c.Logger.Warn("Check is now "+status, "output", truncate(res.output, loggedOutput))
 				logged = time.Now()
 			}
 			last = status
-			c.report(d.CheckID, result{status, found.output})
+			c.report(d.CheckID, result{status, res.output})
 		} else {
-			c.Logger.Debug("check result below its threshold", "status", found.status, "output", found.output)
+			c.Logger.Debug("check result below its threshold", "status", res.status, "output", res.output)
 		}
 		next.Reset(interval)
 	}
 }
 
-func (c Config) report(id string, f result) {
-	c.Logger.Debug("check result", "status", f.status, "output", f.output)
-	c.Sink.UpdateCheck(id, f.status, f.output)
+func (c Config) report(id string, res result) {
+	c.Logger.Debug("check result", "status", res.status, "output", res.output)
+	c.Sink.UpdateCheck(id, res.status, res.output)
 }
 
 // probe returns the probe of a definition. If a definition names several, the first in Consul's
@@ -203,21 +203,21 @@ func (c Config) probe(d api.CheckDefinition) probe {
 	}
 	switch {
 	case d.HTTP != "":
-		return within(timeout, c.http(d))
+		return withTimeout(timeout, c.http(d))
 	case d.TCP != "":
-		return within(timeout, c.tcp(d))
+		return withTimeout(timeout, c.tcp(d))
 	case d.UDP != "":
-		return within(timeout, c.udp(d))
+		return withTimeout(timeout, c.udp(d))
 	case d.GRPC != "":
-		return within(timeout, c.grpc(d))
+		return withTimeout(timeout, c.grpc(d))
 	case len(d.ScriptArgs) > 0:
-		return within(scriptTimeout, c.script(d, scriptTimeout))
+		return withTimeout(scriptTimeout, c.script(d, scriptTimeout))
 	default:
-		return within(timeout, c.h2ping(d))
+		return withTimeout(timeout, c.h2ping(d))
 	}
 }
 
-func within(timeout time.Duration, p probe) probe {
+func withTimeout(timeout time.Duration, p probe) probe {
 	return func(ctx context.Context) result {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
@@ -238,8 +238,8 @@ func (c Config) outputMaxSize(d api.CheckDefinition) int {
 	return limit
 }
 
-// cut shortens an output to a limit, and notes that in the text.
-func cut(output string, limit int) string {
+// truncate truncates an output to a limit, and notes that in the text.
+func truncate(output string, limit int) string {
 	if len(output) <= limit {
 		return output
 	}

@@ -16,8 +16,8 @@ import (
 
 func TestInvalidDefinitions(t *testing.T) {
 	const (
-		second = time.Second
-		noTime = "Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or OSService checks"
+		second     = time.Second
+		noInterval = "Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or OSService checks"
 	)
 	for _, c := range []struct {
 		d    api.CheckDefinition
@@ -28,14 +28,14 @@ func TestInvalidDefinitions(t *testing.T) {
 		{api.CheckDefinition{TTL: -1}, "TTL must be > 0 for TTL checks"},
 		{api.CheckDefinition{Interval: second, TTL: second}, "Interval and TTL cannot both be specified"},
 		{api.CheckDefinition{HTTP: "u", Interval: second, TTL: second}, "Interval and TTL cannot both be specified"},
-		{api.CheckDefinition{HTTP: "u"}, noTime},
-		{api.CheckDefinition{HTTP: "u", TTL: second}, noTime},
-		{api.CheckDefinition{TCP: "a"}, noTime},
-		{api.CheckDefinition{UDP: "a"}, noTime},
-		{api.CheckDefinition{GRPC: "a"}, noTime},
-		{api.CheckDefinition{H2PING: "a"}, noTime},
-		{api.CheckDefinition{ScriptArgs: []string{"a"}, Interval: -1}, noTime},
-		{api.CheckDefinition{OSService: "a"}, noTime},
+		{api.CheckDefinition{HTTP: "u"}, noInterval},
+		{api.CheckDefinition{HTTP: "u", TTL: second}, noInterval},
+		{api.CheckDefinition{TCP: "a"}, noInterval},
+		{api.CheckDefinition{UDP: "a"}, noInterval},
+		{api.CheckDefinition{GRPC: "a"}, noInterval},
+		{api.CheckDefinition{H2PING: "a"}, noInterval},
+		{api.CheckDefinition{ScriptArgs: []string{"a"}, Interval: -1}, noInterval},
+		{api.CheckDefinition{OSService: "a"}, noInterval},
 		{api.CheckDefinition{OSService: "a", Interval: second}, "OSService checks exist on Windows only"},
 		{api.CheckDefinition{HTTP: "u", AliasService: "s", Interval: second}, "Interval cannot be set for Alias checks"},
 		{api.CheckDefinition{AliasNode: "n", TTL: second}, "TTL must be not be set for Alias checks"},
@@ -48,7 +48,7 @@ func TestInvalidDefinitions(t *testing.T) {
 	} {
 		err := check.Config{}.Validate(c.d)
 		if err == nil || err.Error() != c.want || fault.Of(err) != fault.Invalid {
-			t.Errorf("%+v: %v; want %s", c.d, err, c.want)
+			t.Errorf("Validate(%+v) = %v, want %s", c.d, err, c.want)
 		}
 		if k, err := (check.Config{}).Start(c.d); k != nil || err == nil {
 			t.Errorf("Start(%+v) succeeded, want an error", c.d)
@@ -78,7 +78,7 @@ func TestFirstRunIsWithinInterval(t *testing.T) {
 		for len(first) < count {
 			r := <-w.reports
 			if r.at >= interval {
-				w.Fatalf("after %v check %s has not run: %d have", r.at, r.id, len(first))
+				w.Fatalf("%d checks ran in the first interval, want %d", len(first), count)
 			}
 			first[r.id] = r.at
 			thirds[r.at*3/interval]++
@@ -96,7 +96,7 @@ func TestIntervalBeginsAtEndOfRun(t *testing.T) {
 		running := 0
 		w.commands(func(context.Context, system.Command) (int, error) {
 			if running++; running > 1 {
-				w.Error("two at once")
+				w.Error("two runs of the check overlap")
 			}
 			time.Sleep(7 * time.Second)
 			running--
@@ -107,11 +107,11 @@ func TestIntervalBeginsAtEndOfRun(t *testing.T) {
 		for range 5 {
 			at := (<-w.reports).at
 			if at-last != 9*time.Second {
-				w.Errorf("%v between two ends", at-last)
+				w.Errorf("time between results = %v, want 9s", at-last)
 			}
 			last = at
 		}
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }
 
@@ -123,11 +123,11 @@ func TestMinimumInterval(t *testing.T) {
 		for range 3 {
 			at := (<-w.reports).at
 			if at-last != time.Second {
-				w.Errorf("%v between two looks", at-last)
+				w.Errorf("time between results = %v, want 1s", at-last)
 			}
 			last = at
 		}
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }
 
@@ -154,9 +154,9 @@ func TestThresholds(t *testing.T) {
 				reported = append(reported, "")
 			}
 		}
-		w.promptly(k)
+		w.stopPromptly(k)
 		if !slices.Equal(reported, want) {
-			w.Errorf("got %q, want %q", reported, want)
+			w.Errorf("reported statuses = %q, want %q", reported, want)
 		}
 	})
 }
@@ -167,8 +167,8 @@ func TestStopBeforeFirstRun(t *testing.T) {
 			{HTTP: "http://10.0.0.2", Interval: time.Hour}, {TCP: "10.0.0.2:80", Interval: time.Hour}, {TTL: time.Hour},
 		} {
 			k := w.start(d)
-			w.promptly(k)
-			w.promptly(k) // a second Stop is harmless
+			w.stopPromptly(k)
+			w.stopPromptly(k) // a second Stop is harmless
 		}
 	})
 }
@@ -176,11 +176,11 @@ func TestStopBeforeFirstRun(t *testing.T) {
 func TestDefinitionWithSeveralProbes(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.serve(":80", func(http.ResponseWriter, *http.Request) {})
-		r := w.first(api.CheckDefinition{HTTP: "http://10.0.0.2", TCP: "10.0.0.2:80", ScriptArgs: []string{"x"}})
+		r := w.firstResult(api.CheckDefinition{HTTP: "http://10.0.0.2", TCP: "10.0.0.2:80", ScriptArgs: []string{"x"}})
 		w.want(r, "passing", "HTTP GET http://10.0.0.2: 200 OK Output: ")
-		r = w.first(api.CheckDefinition{TCP: "10.0.0.2:80", ScriptArgs: []string{"x"}})
+		r = w.firstResult(api.CheckDefinition{TCP: "10.0.0.2:80", ScriptArgs: []string{"x"}})
 		w.want(r, "passing", "TCP connect 10.0.0.2:80: Success")
-		r = w.first(api.CheckDefinition{UDP: "10.0.0.2:53", GRPC: "10.0.0.2:80", H2PING: "10.0.0.2:80"})
+		r = w.firstResult(api.CheckDefinition{UDP: "10.0.0.2:53", GRPC: "10.0.0.2:80", H2PING: "10.0.0.2:80"})
 		w.want(r, "critical", "read udp 10.0.0.2:53: read: connection refused")
 	})
 }

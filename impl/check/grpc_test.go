@@ -14,13 +14,13 @@ import (
 	"tribune/impl/api"
 )
 
-// serveGRPC serves the health of a healthy server with a failing service "ill".
+// serveGRPC serves the health of a healthy server with a failing service "down".
 func (w *world) serveGRPC(address string, options ...grpc.ServerOption) {
 	w.Helper()
 	l := w.listen(address)
 	s := grpc.NewServer(options...)
 	h := health.NewServer()
-	h.SetServingStatus("ill", grpc_health_v1.HealthCheckResponse_NOT_SERVING)
+	h.SetServingStatus("down", grpc_health_v1.HealthCheckResponse_NOT_SERVING)
 	grpc_health_v1.RegisterHealthServer(s, h)
 	done := make(chan struct{})
 	go func() {
@@ -36,22 +36,22 @@ func (w *world) serveGRPC(address string, options ...grpc.ServerOption) {
 func TestGRPCStatus(t *testing.T) {
 	inWorld(t, func(w *world) {
 		const at = "10.0.0.2:1000"
-		r := w.first(api.CheckDefinition{GRPC: at})
+		r := w.firstResult(api.CheckDefinition{GRPC: at})
 		if r.status != api.HealthCritical || !strings.HasPrefix(r.output, "rpc error: code = Unavailable") ||
 			!strings.Contains(r.output, "connection refused") {
 			t.Errorf("result without a server = %+v, want critical with connection refused", r)
 		}
 		w.serveGRPC(":1000")
-		w.want(w.first(api.CheckDefinition{GRPC: at}), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
-		w.want(w.first(api.CheckDefinition{GRPC: at + "/"}), api.HealthPassing, "gRPC check 10.0.0.2:1000/: success")
-		w.want(w.first(api.CheckDefinition{GRPC: at + "/ill"}), api.HealthCritical,
-			"gRPC 10.0.0.2:1000/ill serving status: NOT_SERVING")
+		w.want(w.firstResult(api.CheckDefinition{GRPC: at}), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
+		w.want(w.firstResult(api.CheckDefinition{GRPC: at + "/"}), api.HealthPassing, "gRPC check 10.0.0.2:1000/: success")
+		w.want(w.firstResult(api.CheckDefinition{GRPC: at + "/down"}), api.HealthCritical,
+			"gRPC 10.0.0.2:1000/down serving status: NOT_SERVING")
 		w.serve(":2000", nil)
-		r = w.first(api.CheckDefinition{GRPC: "10.0.0.2:2000"})
+		r = w.firstResult(api.CheckDefinition{GRPC: "10.0.0.2:2000"})
 		if r.status != api.HealthCritical || !strings.HasPrefix(r.output, "rpc error: ") {
 			t.Errorf("result for a server without gRPC = %+v, want critical with an rpc error", r)
 		}
-		w.want(w.first(api.CheckDefinition{GRPC: at + "/other"}), api.HealthCritical,
+		w.want(w.firstResult(api.CheckDefinition{GRPC: at + "/other"}), api.HealthCritical,
 			"rpc error: code = NotFound desc = unknown service")
 	})
 }
@@ -66,7 +66,7 @@ func TestGRPCServerPassesRightAfterRestart(t *testing.T) {
 		}
 		w.serveGRPC(":1000")
 		w.want(<-w.reports, api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }
 
@@ -84,10 +84,10 @@ func TestGRPCTimeout(t *testing.T) {
 					t.Errorf("check result = %+v, want critical with an RPC error", last)
 				}
 				if next := <-w.reports; next.at-last.at > 6*time.Second {
-					t.Errorf("the next look ended after %v", next.at-last.at)
+					t.Errorf("time between results = %v, want at most 6s", next.at-last.at)
 				}
 				time.Sleep(2 * time.Second)
-				w.promptly(k)
+				w.stopPromptly(k)
 			})
 		})
 	}
@@ -98,16 +98,16 @@ func TestGRPCOverTLS(t *testing.T) {
 		certificate, pool := w.certificate()
 		w.serveGRPC(":1000", grpc.Creds(credentials.NewTLS(&tls.Config{Certificates: []tls.Certificate{certificate}})))
 		d := api.CheckDefinition{GRPC: "10.0.0.2:1000", GRPCUseTLS: true}
-		if r := w.first(d); r.status != api.HealthCritical || !strings.Contains(r.output, "certificate") {
+		if r := w.firstResult(d); r.status != api.HealthCritical || !strings.Contains(r.output, "certificate") {
 			t.Errorf("result with an unknown CA = %+v, want a certificate error", r)
 		}
 		w.config.TLS = &tls.Config{RootCAs: pool}
-		w.want(w.first(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
+		w.want(w.firstResult(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
 		d.TLSServerName = "other.test"
-		if r := w.first(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
+		if r := w.firstResult(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
 			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
 		d.TLSSkipVerify = true
-		w.want(w.first(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
+		w.want(w.firstResult(d), api.HealthPassing, "gRPC check 10.0.0.2:1000: success")
 	})
 }

@@ -16,9 +16,9 @@ const url = "http://10.0.0.2:80/health"
 func TestHTTPStatus(t *testing.T) {
 	inWorld(t, func(w *world) {
 		code := 0
-		w.serve(":80", func(a http.ResponseWriter, r *http.Request) {
-			a.WriteHeader(code)
-			_, _ = io.WriteString(a, "I am "+r.URL.Path)
+		w.serve(":80", func(rw http.ResponseWriter, r *http.Request) {
+			rw.WriteHeader(code)
+			_, _ = io.WriteString(rw, "I am "+r.URL.Path)
 		})
 		for _, c := range []struct {
 			code   int
@@ -30,7 +30,7 @@ func TestHTTPStatus(t *testing.T) {
 			{404, api.HealthCritical, "404 Not Found"}, {503, api.HealthCritical, "503 Service Unavailable"},
 		} {
 			code = c.code
-			r := w.first(api.CheckDefinition{HTTP: url})
+			r := w.firstResult(api.CheckDefinition{HTTP: url})
 			if want := "HTTP GET " + url + ": " + strings.TrimSpace(c.line); c.code == 299 {
 				if r.status != c.status || !strings.HasPrefix(r.output, want) ||
 					!strings.HasSuffix(r.output, " Output: I am /health") {
@@ -51,20 +51,21 @@ func TestHTTPRequest(t *testing.T) {
 			seen = r
 			body, _ = io.ReadAll(r.Body)
 		})
-		w.first(api.CheckDefinition{HTTP: url})
+		w.firstResult(api.CheckDefinition{HTTP: url})
 		w.lab.Rest()
 		h := seen.Header
 		if seen.Method != "GET" || seen.Host != "10.0.0.2:80" || h.Get("User-Agent") != "Consul Health Check" ||
 			h.Get("Accept") != "text/plain, text/*, */*" || h.Get("Connection") != "close" || len(body) > 0 {
-			t.Errorf("by default: %s %s %v %q", seen.Method, seen.Host, h, body)
+			t.Errorf("request = %s %s %v %q, want a GET with the default headers and no body", seen.Method, seen.Host,
+				h, body)
 		}
-		r := w.first(api.CheckDefinition{HTTP: url, Method: "POST", Body: "are you well?", Header: map[string][]string{
+		r := w.firstResult(api.CheckDefinition{HTTP: url, Method: "POST", Body: "ping", Header: map[string][]string{
 			"Host": {"web.test"}, "X-Of": {"a", "b"}, "user-agent": {"me"},
 		}})
 		w.want(r, api.HealthPassing, "HTTP POST "+url+": 200 OK Output: ")
 		h = seen.Header
 		if seen.Method != "POST" || seen.Host != "web.test" || strings.Join(h["X-Of"], " ") != "a b" ||
-			len(h["User-Agent"]) != 1 || h.Get("User-Agent") != "me" || string(body) != "are you well?" {
+			len(h["User-Agent"]) != 1 || h.Get("User-Agent") != "me" || string(body) != "ping" {
 			t.Errorf("request = %s %s %v %q, want the method, host, headers and body of the definition",
 				seen.Method, seen.Host, h, body)
 		}
@@ -73,34 +74,36 @@ func TestHTTPRequest(t *testing.T) {
 
 func TestHTTPRedirect(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.serve(":80", func(a http.ResponseWriter, r *http.Request) {
+		w.serve(":80", func(rw http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/health" {
-				http.Redirect(a, r, "/well", http.StatusFound)
+				http.Redirect(rw, r, "/well", http.StatusFound)
 			}
 		})
-		w.want(w.first(api.CheckDefinition{HTTP: url}), api.HealthPassing, "HTTP GET "+url+": 200 OK Output: ")
-		w.want(w.first(api.CheckDefinition{HTTP: url, DisableRedirects: true}), api.HealthCritical,
+		w.want(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthPassing, "HTTP GET "+url+": 200 OK Output: ")
+		w.want(w.firstResult(api.CheckDefinition{HTTP: url, DisableRedirects: true}), api.HealthCritical,
 			"HTTP GET "+url+": 302 Found Output: <a href=\"/well\">Found</a>.\n\n")
 	})
 }
 
 func TestHTTPKeepsEndOfLongResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.serve(":80", func(a http.ResponseWriter, _ *http.Request) {
-			_, _ = io.WriteString(a, strings.Repeat("x", 100_000)+strings.Repeat("y", 4000))
+		w.serve(":80", func(rw http.ResponseWriter, _ *http.Request) {
+			_, _ = io.WriteString(rw, strings.Repeat("x", 100_000)+strings.Repeat("y", 4000))
 		})
 		const head = "HTTP GET " + url + ": 200 OK Output: "
-		w.want(w.first(api.CheckDefinition{HTTP: url}), api.HealthPassing,
+		w.want(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthPassing,
 			head+strings.Repeat("x", 96)+strings.Repeat("y", 4000))
-		w.want(w.first(api.CheckDefinition{HTTP: url, OutputMaxSize: 10}), api.HealthPassing, head+strings.Repeat("y", 10))
+		w.want(w.firstResult(api.CheckDefinition{HTTP: url, OutputMaxSize: 10}), api.HealthPassing,
+			head+strings.Repeat("y", 10))
 		w.config.OutputMaxSize = 5
-		w.want(w.first(api.CheckDefinition{HTTP: url, OutputMaxSize: 10}), api.HealthPassing, head+strings.Repeat("y", 5))
+		w.want(w.firstResult(api.CheckDefinition{HTTP: url, OutputMaxSize: 10}), api.HealthPassing,
+			head+strings.Repeat("y", 5))
 	})
 }
 
 func TestHTTPTimeout(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.serve(":80", func(a http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+		w.serve(":80", func(rw http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 		const text = `Get "` + url + `": context deadline exceeded`
 		for _, timeout := range []time.Duration{0, 3 * time.Second} {
 			k := w.start(api.CheckDefinition{HTTP: url, Interval: time.Second, Timeout: timeout})
@@ -112,37 +115,38 @@ func TestHTTPTimeout(t *testing.T) {
 				want = 11 * time.Second
 			}
 			if took := time.Since(before); took != want {
-				w.Errorf("with timeout %v the next look ended after %v", timeout, took)
+				w.Errorf("timeout %v: time between results = %v, want %v", timeout, took, want)
 			}
-			w.promptly(k)
+			w.stopPromptly(k)
 		}
 	})
 }
 
 func TestHTTPEndlessResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.serve(":80", func(a http.ResponseWriter, r *http.Request) {
+		w.serve(":80", func(rw http.ResponseWriter, r *http.Request) {
 			for r.Context().Err() == nil {
-				_, _ = io.WriteString(a, strings.Repeat("z", 1000))
-				_ = http.NewResponseController(a).Flush()
+				_, _ = io.WriteString(rw, strings.Repeat("z", 1000))
+				_ = http.NewResponseController(rw).Flush()
 				select {
 				case <-time.After(100 * time.Millisecond):
 				case <-r.Context().Done():
 				}
 			}
 		})
-		r := w.first(api.CheckDefinition{HTTP: url, Timeout: 20 * time.Second})
+		r := w.firstResult(api.CheckDefinition{HTTP: url, Timeout: 20 * time.Second})
 		w.want(r, api.HealthPassing, "HTTP GET "+url+": 200 OK Output: "+strings.Repeat("z", 4096))
 	})
 }
 
 func TestHTTPWithoutServer(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.want(w.first(api.CheckDefinition{HTTP: url}), api.HealthCritical,
+		w.want(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthCritical,
 			`Get "`+url+`": dial tcp 10.0.0.2:80: connect: connection refused`)
-		w.want(w.first(api.CheckDefinition{HTTP: "http://%"}), api.HealthCritical, `parse "http://%": invalid URL escape "%"`)
+		w.want(w.firstResult(api.CheckDefinition{HTTP: "http://%"}), api.HealthCritical,
+			`parse "http://%": invalid URL escape "%"`)
 		w.target.Cut()
-		w.want(w.first(api.CheckDefinition{HTTP: url}), api.HealthCritical,
+		w.want(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthCritical,
 			`Get "`+url+`": context deadline exceeded`)
 		w.target.Heal()
 	})
@@ -155,18 +159,18 @@ func TestHTTPOverTLS(t *testing.T) {
 		w.serve(":443", func(_ http.ResponseWriter, r *http.Request) { protocol = r.Proto }, certificate)
 		const url = "https://10.0.0.2:443/"
 		ok := "HTTP GET " + url + ": 200 OK Output: "
-		if r := w.first(api.CheckDefinition{HTTP: url}); r.status != api.HealthCritical ||
+		if r := w.firstResult(api.CheckDefinition{HTTP: url}); r.status != api.HealthCritical ||
 			!strings.Contains(r.output, "certificate") {
 			t.Errorf("result with an unknown CA = %+v, want a certificate error", r)
 		}
-		w.want(w.first(api.CheckDefinition{HTTP: url, TLSSkipVerify: true}), api.HealthPassing, ok)
+		w.want(w.firstResult(api.CheckDefinition{HTTP: url, TLSSkipVerify: true}), api.HealthPassing, ok)
 		w.config.TLS = &tls.Config{RootCAs: pool}
-		w.want(w.first(api.CheckDefinition{HTTP: url}), api.HealthPassing, ok)
-		w.want(w.first(api.CheckDefinition{HTTP: url, TLSServerName: "web.test"}), api.HealthPassing, ok)
+		w.want(w.firstResult(api.CheckDefinition{HTTP: url}), api.HealthPassing, ok)
+		w.want(w.firstResult(api.CheckDefinition{HTTP: url, TLSServerName: "web.test"}), api.HealthPassing, ok)
 		if protocol != "HTTP/2.0" {
 			t.Errorf("protocol = %s, want HTTP/2.0", protocol)
 		}
-		if r := w.first(api.CheckDefinition{HTTP: url,
+		if r := w.firstResult(api.CheckDefinition{HTTP: url,
 			TLSServerName: "other.test"}); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
 			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
@@ -181,17 +185,17 @@ func TestStopHTTPCheckDuringRequest(t *testing.T) {
 		what, url string
 		prepare   func(*world)
 	}{
-		{"of waiting for a response", url, func(w *world) {
+		{"waiting for the response", url, func(w *world) {
 			w.serve(":80", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 		}},
-		{"of a response", url, func(w *world) {
-			w.serve(":80", func(a http.ResponseWriter, r *http.Request) {
-				_ = http.NewResponseController(a).Flush()
+		{"reading the body", url, func(w *world) {
+			w.serve(":80", func(rw http.ResponseWriter, r *http.Request) {
+				_ = http.NewResponseController(rw).Flush()
 				<-r.Context().Done()
 			})
 		}},
-		{"of a handshake", "https://10.0.0.2:80/", func(w *world) { w.accept(":80") }},
-		{"of dialling", url, func(w *world) {
+		{"TLS handshake", "https://10.0.0.2:80/", func(w *world) { w.accept(":80") }},
+		{"dialing", url, func(w *world) {
 			w.target.Cut()
 			w.Cleanup(func() { w.target.Heal() })
 		}},
@@ -201,7 +205,7 @@ func TestStopHTTPCheckDuringRequest(t *testing.T) {
 				c.prepare(w)
 				k := w.start(api.CheckDefinition{HTTP: c.url, Interval: time.Second, Timeout: time.Hour})
 				time.Sleep(2 * time.Second)
-				w.promptly(k)
+				w.stopPromptly(k)
 			})
 		})
 	}
@@ -210,7 +214,7 @@ func TestStopHTTPCheckDuringRequest(t *testing.T) {
 func TestHTTPHandshakeTimeout(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.accept(":443")
-		w.want(w.first(api.CheckDefinition{HTTP: "https://10.0.0.2:443/"}), api.HealthCritical,
+		w.want(w.firstResult(api.CheckDefinition{HTTP: "https://10.0.0.2:443/"}), api.HealthCritical,
 			`Get "https://10.0.0.2:443/": context deadline exceeded`)
 	})
 }

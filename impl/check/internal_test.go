@@ -12,22 +12,22 @@ import (
 
 // statusAfter is a simple reference for thresholds: it applies the documentation's rules to the
 // list of all results. The first status counts from its first run, if no other preceded it.
-func statusAfter(d api.CheckDefinition, found []string) string {
-	last := found[len(found)-1]
-	row := 0
+func statusAfter(d api.CheckDefinition, results []string) string {
+	last := results[len(results)-1]
+	streak := 0
 	failed := func(s string) bool { return s == api.HealthCritical }
-	for i := len(found) - 1; i >= 0 && failed(found[i]) == failed(last); i-- {
-		row++
+	for i := len(results) - 1; i >= 0 && failed(results[i]) == failed(last); i-- {
+		streak++
 	}
-	if row == len(found) {
-		row = 1 << 20
+	if streak == len(results) {
+		streak = 1 << 20
 	}
 	switch {
-	case !failed(last) && row >= d.SuccessBeforePassing:
+	case !failed(last) && streak >= d.SuccessBeforePassing:
 		return last
-	case failed(last) && row >= d.FailuresBeforeCritical:
+	case failed(last) && streak >= d.FailuresBeforeCritical:
 		return api.HealthCritical
-	case failed(last) && d.FailuresBeforeWarning > 0 && row >= d.FailuresBeforeWarning:
+	case failed(last) && d.FailuresBeforeWarning > 0 && streak >= d.FailuresBeforeWarning:
 		return api.HealthWarning
 	}
 	return ""
@@ -40,12 +40,12 @@ func TestThresholdsEqualReference(t *testing.T) {
 			FailuresBeforeCritical: rapid.IntRange(0, 4).Draw(t, "critical"),
 		}
 		d.FailuresBeforeWarning = rapid.IntRange(0, d.FailuresBeforeCritical).Draw(t, "warning")
-		found := rapid.SliceOfN(rapid.SampledFrom([]string{api.HealthPassing, api.HealthWarning, api.HealthCritical,
-			api.HealthCritical}), 1, 40).Draw(t, "found")
+		results := rapid.SliceOfN(rapid.SampledFrom([]string{api.HealthPassing, api.HealthWarning, api.HealthCritical,
+			api.HealthCritical}), 1, 40).Draw(t, "results")
 		counts := newThresholds(d)
-		for i, status := range found {
-			if got, want := counts.add(status), statusAfter(d, found[:i+1]); got != want {
-				t.Fatalf("after %q: %q, want %q", found[:i+1], got, want)
+		for i, status := range results {
+			if got, want := counts.add(status), statusAfter(d, results[:i+1]); got != want {
+				t.Fatalf("add() after %q = %q, want %q", results[:i+1], got, want)
 			}
 		}
 	})
@@ -66,10 +66,10 @@ func TestTail(t *testing.T) {
 				want = fmt.Sprintf("Captured %d of %d bytes\n...\n%s", limit, len(written), written[cut:])
 			}
 			if got := out.String(); got != want {
-				t.Fatalf("after %q: %q, want %q", written, got, want)
+				t.Fatalf("String() after writing %q = %q, want %q", written, got, want)
 			}
-			if got := out.below(); got != strings.TrimRight("\n\n"+want, "\n") {
-				t.Fatalf("below() = %q, want %q as a paragraph", got, want)
+			if got := out.asParagraph(); got != strings.TrimRight("\n\n"+want, "\n") {
+				t.Fatalf("asParagraph() = %q, want %q as a paragraph", got, want)
 			}
 		}
 	})

@@ -16,9 +16,9 @@ func (c Config) script(d api.CheckDefinition, timeout time.Duration) probe {
 		status, err := system.Run(ctx, system.Command{Args: d.ScriptArgs, Stdout: output, Stderr: output})
 		switch {
 		case err != nil && ctx.Err() != nil:
-			return result{api.HealthCritical, fmt.Sprintf("Timed out (%s) running check", timeout) + output.below()}
+			return result{api.HealthCritical, fmt.Sprintf("Timed out (%s) running check", timeout) + output.asParagraph()}
 		case err != nil:
-			return result{api.HealthCritical, err.Error() + output.below()}
+			return result{api.HealthCritical, err.Error() + output.asParagraph()}
 		case status == 0:
 			return result{api.HealthPassing, output.String()}
 		case status == 1:
@@ -52,8 +52,8 @@ func (t *tail) String() string {
 	return string(t.kept)
 }
 
-// below returns String as a paragraph to append to another text.
-func (t *tail) below() string {
+// asParagraph returns String as a paragraph to append to another text.
+func (t *tail) asParagraph() string {
 	if t.total == 0 {
 		return ""
 	}

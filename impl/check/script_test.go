@@ -20,10 +20,10 @@ func TestScriptExitStatus(t *testing.T) {
 		for code, status := range map[int]string{0: api.HealthPassing, 1: api.HealthWarning, 2: api.HealthCritical,
 			127: api.HealthCritical} {
 			w.commands(exits(code, "81 %\n"))
-			w.want(w.first(d), status, "81 %\n")
+			w.want(w.firstResult(d), status, "81 %\n")
 		}
 		d.ScriptArgs[0] = "/none/disk"
-		w.want(w.first(d), api.HealthCritical, "fork/exec /none/disk: no such file or directory")
+		w.want(w.firstResult(d), api.HealthCritical, "fork/exec /none/disk: no such file or directory")
 	})
 }
 
@@ -37,7 +37,8 @@ func TestScriptCommandAndOutput(t *testing.T) {
 			_, _ = io.WriteString(c.Stderr, "err")
 			return 0, nil
 		})
-		w.want(w.first(api.CheckDefinition{ScriptArgs: []string{"/bin/disk", "-w", "80"}}), api.HealthPassing, "out err")
+		w.want(w.firstResult(api.CheckDefinition{ScriptArgs: []string{"/bin/disk", "-w", "80"}}), api.HealthPassing,
+			"out err")
 	})
 }
 
@@ -45,16 +46,17 @@ func TestScriptKeepsEndOfLongOutput(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.commands(exits(1, strings.Repeat("x", 5000)+"the end"))
 		d := api.CheckDefinition{ScriptArgs: []string{"x"}}
-		w.want(w.first(d), api.HealthWarning, "Captured 4096 of 5007 bytes\n...\n"+strings.Repeat("x", 4089)+"the end")
+		w.want(w.firstResult(d), api.HealthWarning,
+			"Captured 4096 of 5007 bytes\n...\n"+strings.Repeat("x", 4089)+"the end")
 		d.OutputMaxSize = 7
-		w.want(w.first(d), api.HealthWarning, "Captured 7 of 5007 bytes\n...\nthe end")
+		w.want(w.firstResult(d), api.HealthWarning, "Captured 7 of 5007 bytes\n...\nthe end")
 	})
 }
 
 // hangs is a command that prints a text and runs until it is killed.
-func hangs(responders string) func(context.Context, system.Command) (int, error) {
+func hangs(output string) func(context.Context, system.Command) (int, error) {
 	return func(ctx context.Context, c system.Command) (int, error) {
-		_, _ = io.WriteString(c.Stdout, responders)
+		_, _ = io.WriteString(c.Stdout, output)
 		<-ctx.Done()
 		return 0, fmt.Errorf("x: %w", ctx.Err())
 	}
@@ -79,9 +81,9 @@ func TestScriptTimeout(t *testing.T) {
 				want = 30 * time.Second
 			}
 			if next := <-w.reports; next.at-last.at != want+time.Second {
-				t.Errorf("the next look ended after %v", next.at-last.at)
+				t.Errorf("time between results = %v, want %v", next.at-last.at, want+time.Second)
 			}
-			w.promptly(k)
+			w.stopPromptly(k)
 		}
 	})
 }
@@ -92,7 +94,7 @@ func TestKilledScriptIsCritical(t *testing.T) {
 			_, _ = io.WriteString(c.Stderr, "earlier output")
 			return 0, errors.New("signal: killed")
 		})
-		w.want(w.first(api.CheckDefinition{ScriptArgs: []string{"x"}}), api.HealthCritical,
+		w.want(w.firstResult(api.CheckDefinition{ScriptArgs: []string{"x"}}), api.HealthCritical,
 			"signal: killed\n\nearlier output")
 	})
 }
@@ -102,6 +104,6 @@ func TestStopKillsScript(t *testing.T) {
 		w.commands(hangs("busy"))
 		k := w.start(api.CheckDefinition{ScriptArgs: []string{"x"}, Interval: time.Second, Timeout: time.Hour})
 		time.Sleep(2 * time.Second)
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }

@@ -17,11 +17,12 @@ import (
 func TestTCP(t *testing.T) {
 	inWorld(t, func(w *world) {
 		const at = "10.0.0.2:1000"
-		w.want(w.first(api.CheckDefinition{TCP: at}), api.HealthCritical, "dial tcp 10.0.0.2:1000: connect: connection refused")
+		w.want(w.firstResult(api.CheckDefinition{TCP: at}), api.HealthCritical,
+			"dial tcp 10.0.0.2:1000: connect: connection refused")
 		w.accept(":1000")
-		w.want(w.first(api.CheckDefinition{TCP: at}), api.HealthPassing, "TCP connect 10.0.0.2:1000: Success")
-		if r := w.first(api.CheckDefinition{TCP: "nonsense"}); r.status != api.HealthCritical || r.output == "" {
-			t.Errorf("an address that is none: %+v", r)
+		w.want(w.firstResult(api.CheckDefinition{TCP: at}), api.HealthPassing, "TCP connect 10.0.0.2:1000: Success")
+		if r := w.firstResult(api.CheckDefinition{TCP: "nonsense"}); r.status != api.HealthCritical || r.output == "" {
+			t.Errorf("result for an invalid address = %+v, want critical with an error", r)
 		}
 	})
 }
@@ -35,10 +36,10 @@ func TestTCPTimeout(t *testing.T) {
 		last := <-w.reports
 		w.want(last, api.HealthCritical, "dial tcp 10.0.0.2:1000: i/o timeout")
 		if next := <-w.reports; next.at-last.at != 6*time.Second {
-			t.Errorf("the next look ended after %v", next.at-last.at)
+			t.Errorf("time between results = %v, want 6s", next.at-last.at)
 		}
 		time.Sleep(2 * time.Second)
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }
 
@@ -48,22 +49,22 @@ func TestTCPOverTLS(t *testing.T) {
 		w.serve(":443", nil, certificate)
 		w.accept(":1000")
 		d := api.CheckDefinition{TCP: "10.0.0.2:443", TCPUseTLS: true}
-		if r := w.first(d); r.status != api.HealthCritical || !strings.Contains(r.output, "certificate") {
+		if r := w.firstResult(d); r.status != api.HealthCritical || !strings.Contains(r.output, "certificate") {
 			t.Errorf("result with an unknown CA = %+v, want a certificate error", r)
 		}
 		w.config.TLS = &tls.Config{RootCAs: pool}
-		w.want(w.first(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
+		w.want(w.firstResult(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
 		d.TLSServerName = "other.test"
-		if r := w.first(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
+		if r := w.firstResult(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
 			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
 		d.TLSSkipVerify = true
-		w.want(w.first(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
+		w.want(w.firstResult(d), api.HealthPassing, "TCP+TLS connect 10.0.0.2:443: Success")
 		k := w.start(api.CheckDefinition{TCP: "10.0.0.2:1000", TCPUseTLS: true, Interval: time.Second,
 			Timeout: 3 * time.Second})
 		w.want(<-w.reports, api.HealthCritical, "context deadline exceeded") // the server is silent
 		time.Sleep(2 * time.Second)
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }
 
@@ -72,12 +73,13 @@ func TestH2PING(t *testing.T) {
 		const at = "10.0.0.2:1000"
 		plain := false
 		d := api.CheckDefinition{H2PING: at, H2PingUseTLS: &plain}
-		w.want(w.first(d), api.HealthCritical, "Failed to dial to 10.0.0.2:1000: dial tcp 10.0.0.2:1000: connect: connection refused")
+		w.want(w.firstResult(d), api.HealthCritical,
+			"Failed to dial to 10.0.0.2:1000: dial tcp 10.0.0.2:1000: connect: connection refused")
 		w.serve(":1000", nil)
-		w.want(w.first(d), api.HealthPassing, "HTTP2 ping was successful")
-		if r := w.first(api.CheckDefinition{H2PING: at}); r.status != api.HealthCritical ||
+		w.want(w.firstResult(d), api.HealthPassing, "HTTP2 ping was successful")
+		if r := w.firstResult(api.CheckDefinition{H2PING: at}); r.status != api.HealthCritical ||
 			!strings.HasPrefix(r.output, "Failed to dial to 10.0.0.2:1000: tls: ") {
-			t.Errorf("without TLS there: %+v", r)
+			t.Errorf("result for a server without TLS = %+v, want a TLS error", r)
 		}
 	})
 }
@@ -88,14 +90,14 @@ func TestH2PINGUsesTLSByDefault(t *testing.T) {
 		w.serve(":443", nil, certificate)
 		w.config.TLS = &tls.Config{RootCAs: pool}
 		d := api.CheckDefinition{H2PING: "10.0.0.2:443"}
-		w.want(w.first(d), api.HealthPassing, "HTTP2 ping was successful")
+		w.want(w.firstResult(d), api.HealthPassing, "HTTP2 ping was successful")
 		d.TLSServerName = "other.test"
-		if r := w.first(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
+		if r := w.firstResult(d); r.status != api.HealthCritical || !strings.Contains(r.output, "other.test") {
 			t.Errorf("result with another server name = %+v, want an error that names it", r)
 		}
 		yes := true
 		d.TLSSkipVerify, d.H2PingUseTLS = true, &yes
-		w.want(w.first(d), api.HealthPassing, "HTTP2 ping was successful")
+		w.want(w.firstResult(d), api.HealthPassing, "HTTP2 ping was successful")
 	})
 }
 
@@ -108,10 +110,10 @@ func TestH2PINGTimeout(t *testing.T) {
 		last := <-w.reports
 		w.want(last, api.HealthCritical, "HTTP2 ping failed: read tcp 10.0.0.2:1000: i/o timeout")
 		if next := <-w.reports; next.at-last.at != 6*time.Second {
-			t.Errorf("the next look ended after %v", next.at-last.at)
+			t.Errorf("time between results = %v, want 6s", next.at-last.at)
 		}
 		time.Sleep(2 * time.Second)
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }
 
@@ -122,14 +124,14 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 		l := w.listen(":1000")
 		defer l.Close()
 		responders := make(chan func(*http2.Framer) error, 1)
-		const asked = 24 + 9 + 17 // bytes of preface, settings and ping
+		const requestSize = 24 + 9 + 17 // bytes of preface, settings and ping
 		go func() {
 			for {
 				conn, err := l.Accept()
 				if err != nil {
 					return
 				}
-				_, err = io.ReadFull(conn, make([]byte, asked))
+				_, err = io.ReadFull(conn, make([]byte, requestSize))
 				if err := errors.Join(err, (<-responders)(http2.NewFramer(conn, conn))); err != nil {
 					w.Error(err)
 				}
@@ -145,23 +147,23 @@ func TestH2PINGIgnoresOtherFrames(t *testing.T) {
 			"nothing": {func(*http2.Framer) error { return nil }, api.HealthCritical, "HTTP2 ping failed: EOF"},
 			"another ping": {func(f *http2.Framer) error { return f.WritePing(true, [8]byte{}) }, api.HealthCritical,
 				"HTTP2 ping failed: EOF"},
-			"a ping back": {func(f *http2.Framer) error { return f.WritePing(false, data) }, api.HealthCritical,
+			"ping without ACK flag": {func(f *http2.Framer) error { return f.WritePing(false, data) }, api.HealthCritical,
 				"HTTP2 ping failed: EOF"},
-			"too long frame": {func(f *http2.Framer) error { return f.WriteRawFrame(200, 0, 0, make([]byte, 1<<14+1)) },
+			"oversized frame": {func(f *http2.Framer) error { return f.WriteRawFrame(200, 0, 0, make([]byte, 1<<14+1)) },
 				api.HealthCritical, "HTTP2 ping failed: http2: frame too large"},
-			"much, then the acknowledgement": {func(f *http2.Framer) error {
+			"other frames, then the acknowledgement": {func(f *http2.Framer) error {
 				err := errors.Join(f.WriteSettings(http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: 3}),
 					f.WriteSettingsAck(),
 					f.WriteRawFrame(200, 0, 0, []byte("unknown frame type")), f.WriteGoAway(0, http2.ErrCodeNo, nil),
 					f.WritePing(true, data))
 				if frame, readErr := f.ReadFrame(); readErr != nil || !frame.(*http2.SettingsFrame).IsAck() {
-					w.Errorf("the response to the settings is %v, %v", frame, readErr)
+					w.Errorf("response to SETTINGS = %v, %v; want an ACK", frame, readErr)
 				}
 				return err
 			}, api.HealthPassing, "HTTP2 ping was successful"},
 		} {
 			responders <- c.respond
-			if r := w.first(d); r.status != c.status || !strings.HasPrefix(r.output, c.text) {
+			if r := w.firstResult(d); r.status != c.status || !strings.HasPrefix(r.output, c.text) {
 				t.Errorf("%s: check result = %+v, want %s with prefix %q", what, r, c.status, c.text)
 			}
 		}
@@ -179,7 +181,7 @@ func TestHTTP1ServerFailsH2PING(t *testing.T) {
 			defer close(done)
 			_ = s.Serve(l)
 		}()
-		r := w.first(api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &plain})
+		r := w.firstResult(api.CheckDefinition{H2PING: "10.0.0.2:1000", H2PingUseTLS: &plain})
 		if r.status != api.HealthCritical || !strings.HasPrefix(r.output, "HTTP2 ping failed: ") {
 			t.Errorf("check result = %+v, want critical with a failed ping", r)
 		}

@@ -23,12 +23,12 @@ func newThresholds(d api.CheckDefinition) *thresholds {
 }
 
 // add counts a result and returns the new status of the check, "" if it is unchanged.
-func (t *thresholds) add(found string) string {
-	if found != api.HealthCritical {
+func (t *thresholds) add(status string) string {
+	if status != api.HealthCritical {
 		t.successes++
 		t.failures = 0
 		if t.successes >= t.toPass {
-			return found
+			return status
 		}
 		return ""
 	}

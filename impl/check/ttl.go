@@ -66,7 +66,7 @@ func (t *ttl) touch(status, output string) (kept string, err error) {
 	default:
 		return "", fault.New(fault.Invalid, "Invalid check status: '%s'", status)
 	}
-	output = cut(output, t.limit)
+	output = truncate(output, t.limit)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.stopped {

@@ -19,26 +19,26 @@ func TestTTLExpires(t *testing.T) {
 			t.Errorf("the check expired after %v, want %v", r.at, ttl)
 		}
 		time.Sleep(time.Hour)
-		w.silent() // a single report is enough
+		w.wantNoResult() // a single report is enough
 		for _, status := range []string{api.HealthPassing, api.HealthWarning, api.HealthCritical} {
 			if _, err := k.Touch(status, "I am "+status); err != nil {
 				t.Error(err)
 			}
 			w.want(<-w.reports, status, "I am "+status)
 			time.Sleep(ttl - time.Millisecond)
-			w.silent()
+			w.wantNoResult()
 		}
-		if _, err := k.Touch(api.HealthPassing, "well"); err != nil {
+		if _, err := k.Touch(api.HealthPassing, "ok"); err != nil {
 			t.Error(err)
 		}
 		reported := <-w.reports
 		if r = <-w.reports; r.at-reported.at != ttl {
 			t.Errorf("the check expired %v after the update, want %v", r.at-reported.at, ttl)
 		}
-		w.want(r, api.HealthCritical, "TTL expired (last output before timeout follows): well")
-		w.promptly(k)
+		w.want(r, api.HealthCritical, "TTL expired (last output before timeout follows): ok")
+		w.stopPromptly(k)
 		time.Sleep(time.Hour)
-		w.silent()
+		w.wantNoResult()
 	})
 }
 
@@ -48,16 +48,16 @@ func TestTouchAtExpiry(t *testing.T) {
 		k := w.start(api.CheckDefinition{TTL: time.Second})
 		for range 100 {
 			time.Sleep(time.Second)
-			if _, err := k.Touch(api.HealthPassing, "well"); err != nil {
+			if _, err := k.Touch(api.HealthPassing, "ok"); err != nil {
 				t.Error(err)
 			}
 			var last report
 			for last.status != api.HealthPassing {
 				last = <-w.reports
 			}
-			w.silent()
+			w.wantNoResult()
 		}
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }
 
@@ -73,13 +73,13 @@ func TestTTLKeepsStartOfLongOutput(t *testing.T) {
 			}
 			w.want(<-w.reports, api.HealthPassing, want)
 		}
-		w.promptly(k)
+		w.stopPromptly(k)
 		k = w.start(api.CheckDefinition{TTL: time.Minute})
 		if _, err := k.Touch(api.HealthPassing, strings.Repeat("x", 4097)); err != nil {
 			t.Error(err)
 		}
 		w.want(<-w.reports, api.HealthPassing, strings.Repeat("x", 4096)+" ... (captured 4096 of 4097 bytes)")
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }
 
@@ -99,6 +99,6 @@ func TestTouchErrors(t *testing.T) {
 			err.Error() != `CheckID "web" does not have associated TTL` {
 			t.Errorf("Touch() of a check without a TTL = %v, want Consul's error", err)
 		}
-		w.promptly(k)
+		w.stopPromptly(k)
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"tribune/impl/api"
 )
 
-// Only a real kernel reports datagrams to a closed port.
+// udpOn runs a UDP probe on the real network, whose kernel reports a closed port.
 func udpOn(t *testing.T, ctx context.Context, address string) result {
 	t.Helper()
 	return Config{}.udp(api.CheckDefinition{UDP: address})(ctx)
@@ -62,7 +62,7 @@ func TestUDP(t *testing.T) {
 		t.Errorf("result for a closed port = %+v after %v, want critical within 30s", f, time.Since(start))
 	}
 	if f := udpOn(t, long, "127.0.0.1:none"); f.status != api.HealthCritical {
-		t.Errorf("an address that is none: %+v", f)
+		t.Errorf("result for an invalid address = %+v, want critical", f)
 	}
 }
 

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-var here, there = netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
+var agentIP, targetIP = netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
 
 // report is a result of a check.
 type report struct {
@@ -38,7 +38,7 @@ type report struct {
 	at                 time.Duration // since the world began
 }
 
-// world is an agent that checks, and another host.
+// world is an agent that runs checks, and a target host.
 type world struct {
 	*testing.T
 	lab     *lab.Lab
@@ -52,8 +52,8 @@ func inWorld(t *testing.T, f func(w *world)) {
 	t.Helper()
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		w := &world{T: t, lab: l, started: time.Now(), reports: make(chan report, 1000)}
-		w.target = l.Machine("there", there.String())
-		agent := l.Machine("here", here.String())
+		w.target = l.Machine("there", targetIP.String())
+		agent := l.Machine("here", agentIP.String())
 		agent.Enter()
 		w.config = check.Config{
 			Node: "here", Sink: w, Scripts: true, Logger: slog.New(slog.DiscardHandler),
@@ -83,8 +83,8 @@ func (w *world) start(d api.CheckDefinition) *check.Check {
 	return k
 }
 
-// first starts a check and returns its first result, and the duration of that run.
-func (w *world) first(d api.CheckDefinition) report {
+// firstResult starts a check and returns its first result.
+func (w *world) firstResult(d api.CheckDefinition) report {
 	w.Helper()
 	if d.TTL == 0 && d.AliasNode == "" && d.AliasService == "" {
 		d.Interval = 10 * time.Second
@@ -98,14 +98,14 @@ func (w *world) want(got report, status, output string) {
 	w.Helper()
 	got.output = regexp.MustCompile(`10\.0\.0\.1:\d+->`).ReplaceAllString(got.output, "") // the port differs
 	if got.status != status || got.output != output {
-		w.Errorf("%s %q; want %s %q", got.status, got.output, status, output)
+		w.Errorf("check result = %s %q, want %s %q", got.status, got.output, status, output)
 	}
 }
 
-// silent requires that there are no more results.
-func (w *world) silent() {
+// wantNoResult requires that there are no more results.
+func (w *world) wantNoResult() {
 	w.Helper()
-	w.lab.World.WaitIdle() // a time to live may end soon
+	w.lab.World.WaitIdle() // without advancing the clock: a TTL may be about to expire
 	select {
 	case r := <-w.reports:
 		w.Errorf("unexpected result: %+v", r)
@@ -113,15 +113,15 @@ func (w *world) silent() {
 	}
 }
 
-// promptly requires that a check stops without time passing, and sends no result afterwards.
-func (w *world) promptly(k *check.Check) {
+// stopPromptly requires that a check stops without time passing, and sends no result afterwards.
+func (w *world) stopPromptly(k *check.Check) {
 	w.Helper()
 	start := time.Now()
 	k.Stop()
 	if took := time.Since(start); took != 0 {
 		w.Errorf("Stop() took %v, want 0", took)
 	}
-	w.silent()
+	w.wantNoResult()
 }
 
 func (w *world) listen(address string) net.Listener {
@@ -133,7 +133,7 @@ func (w *world) listen(address string) net.Listener {
 	return l
 }
 
-// serve serves HTTP on the other host, over TLS if there is a certificate.
+// serve serves HTTP on the target host, over TLS if there is a certificate.
 func (w *world) serve(address string, h http.HandlerFunc, certificates ...tls.Certificate) {
 	w.Helper()
 	l := w.listen(address)
@@ -159,7 +159,7 @@ func (w *world) serve(address string, h http.HandlerFunc, certificates ...tls.Ce
 	})
 }
 
-// accept accepts connections on the other host and stays silent.
+// accept accepts connections on the target host and stays silent.
 func (w *world) accept(address string) {
 	l := w.listen(address)
 	done := make(chan struct{})
@@ -180,7 +180,7 @@ func (w *world) accept(address string) {
 	})
 }
 
-// certificate makes a certificate for web.test and the other host's address, and a
+// certificate makes a certificate for web.test and the target host's address, and a
 // pool that trusts it.
 func (w *world) certificate() (tls.Certificate, *x509.CertPool) {
 	w.Helper()
@@ -190,7 +190,7 @@ func (w *world) certificate() (tls.Certificate, *x509.CertPool) {
 	}
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
-		DNSNames: []string{"web.test"}, IPAddresses: []net.IP{there.AsSlice()}, IsCA: true, BasicConstraintsValid: true,
+		DNSNames: []string{"web.test"}, IPAddresses: []net.IP{targetIP.AsSlice()}, IsCA: true, BasicConstraintsValid: true,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
 	if err != nil {

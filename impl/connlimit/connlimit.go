@@ -3,8 +3,8 @@
 //
 // A connection counts from its accept until its close. A connection over the limit gets status 429 with the
 // limit and the time to wait, is then closed, and does not count. The HTTP server responds to up to a hundred
-// of them at a time for each client, after their request. Further ones get the same response at once and
-// unread, which costs the agent almost nothing; only TLS clients cannot read it.
+// of them at a time for each client, after their request. Further ones get the same response at once, without
+// their request being read. That costs the agent almost nothing, but TLS clients cannot read it.
 package connlimit
 
 import (
@@ -29,7 +29,7 @@ const (
 
 // Settings are the limit and its exception.
 type Settings struct {
-	Max            int  // connections of a client; 0 or less: any number
+	Max            int  // connections of a client; 0 or less: no limit
 	ExemptLoopback bool // clients on this machine have no limit
 }
 
@@ -47,7 +47,7 @@ type Limit struct {
 type client struct {
 	open     int
 	refusing int
-	logged   bool // the log has reported the client, and its number has not fallen well below the limit since
+	logged   bool // a warning was logged, and open has not fallen below half the limit since
 }
 
 // New returns a limit without connections.
@@ -139,50 +139,50 @@ func (c *conn) Close() error {
 func (l *Limit) admit(c net.Conn) (*conn, int) {
 	from, err := netip.ParseAddrPort(c.RemoteAddr().String())
 	if err != nil {
-		return &conn{Conn: c, release: func() {}}, 0 // not IP: clients cannot be told apart
+		return &conn{Conn: c, release: func() {}}, 0 // not IP: clients cannot be distinguished
 	}
-	at := from.Addr().Unmap()
+	addr := from.Addr().Unmap()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	who := l.clients[at]
-	if who == nil {
-		who = &client{}
-		l.clients[at] = who
+	cl := l.clients[addr]
+	if cl == nil {
+		cl = &client{}
+		l.clients[addr] = cl
 	}
 	limit := l.settings.Max
-	if limit <= 0 || who.open < limit || l.settings.ExemptLoopback && at.IsLoopback() {
-		who.open++
-		return &conn{Conn: c, release: func() { l.release(at, &who.open) }}, 0
+	if limit <= 0 || cl.open < limit || l.settings.ExemptLoopback && addr.IsLoopback() {
+		cl.open++
+		return &conn{Conn: c, release: func() { l.release(addr, &cl.open) }}, 0
 	}
 	l.refused.Inc()
-	if !who.logged {
-		who.logged = true
+	if !cl.logged {
+		cl.logged = true
 		l.log.Warn("a client has too many connections to the HTTP API; connections over the limit get status 429",
-			"client", at, "limit", limit)
+			"client", addr, "limit", limit)
 	}
-	if who.refusing >= maxRefusing {
+	if cl.refusing >= maxRefusing {
 		return nil, limit
 	}
-	who.refusing++
-	return &conn{Conn: c, exceeded: limit, release: func() { l.release(at, &who.refusing) }}, limit
+	cl.refusing++
+	return &conn{Conn: c, exceeded: limit, release: func() { l.release(addr, &cl.refusing) }}, limit
 }
 
-func (l *Limit) release(at netip.Addr, n *int) {
+func (l *Limit) release(addr netip.Addr, n *int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	*n--
-	who := l.clients[at]
-	if 2*who.open < l.settings.Max { // not just below: a client around the limit would fill the log
-		who.logged = false
+	cl := l.clients[addr]
+	if 2*cl.open < l.settings.Max { // hysteresis: a client that hovers at the limit would fill the log
+		cl.logged = false
 	}
-	if who.open == 0 && who.refusing == 0 {
-		delete(l.clients, at)
+	if cl.open == 0 && cl.refusing == 0 {
+		delete(l.clients, addr)
 	}
 }
 
 type exceededKey struct{}
 
-// ConnContext is for http.Server: it passes the connection to Handler.
+// ConnContext is for http.Server.ConnContext: it marks connections over the limit for Handler.
 func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	if outer, ok := c.(interface{ NetConn() net.Conn }); ok { // TLS
 		c = outer.NetConn()

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// world is a server with a limit, in a bubble.
+// world is a server with a limit, in a simulated network.
 type world struct {
 	*testing.T
 	lab     *lab.Lab
@@ -59,14 +59,14 @@ func inWorld(t *testing.T, s connlimit.Settings, f func(w *world)) {
 		<-done
 		w.lab.Rest()
 		if n := w.limit.Open(); n != 0 {
-			t.Errorf("%d connections count after all are closed", n)
+			t.Errorf("Open() = %d after all connections closed, want 0", n)
 		}
 	})
 }
 
-// host returns a machine; a loopback address is one of the server.
+// host returns a machine; the loopback address stands for the server.
 func (w *world) host(at string) host.Host {
-	if at == near {
+	if at == loopback {
 		at = server
 	}
 	if w.hosts[at] == nil {
@@ -75,14 +75,14 @@ func (w *world) host(at string) host.Host {
 	return w.hosts[at].Host()
 }
 
-const server, one, other, near = "10.0.0.1", "10.0.0.2", "10.0.0.3", "127.0.0.1"
+const server, clientA, clientB, loopback = "10.0.0.1", "10.0.0.2", "10.0.0.3", "127.0.0.1"
 
 // dial connects to the server from an address.
 func (w *world) dial(from string) net.Conn {
 	w.Helper()
 	to := server
-	if from == near {
-		to = near
+	if from == loopback {
+		to = loopback
 	}
 	c, err := w.host(from).Network().Dial(w.Context(), "tcp", to+":80")
 	if err != nil {
@@ -92,7 +92,7 @@ func (w *world) dial(from string) net.Conn {
 	return c
 }
 
-// request sends a request and returns the response with its text, nil without a response.
+// request sends a request and returns the response and its body; the response is empty if none arrives.
 func (w *world) request(c net.Conn) (*http.Response, string) {
 	w.Helper()
 	_, _ = io.WriteString(c, "GET / HTTP/1.1\r\nHost: x\r\n\r\n") // there may be a response even after an error
@@ -117,10 +117,10 @@ func (w *world) close(c net.Conn) {
 
 func TestConnectionOverLimit(t *testing.T) {
 	inWorld(t, connlimit.Settings{Max: 2}, func(w *world) {
-		first := w.dial(one)
-		second := w.dial(one)
-		third := w.dial(one)
-		elsewhere := w.dial(other)
+		first := w.dial(clientA)
+		second := w.dial(clientA)
+		third := w.dial(clientA)
+		elsewhere := w.dial(clientB)
 		r, text := w.request(third)
 		if r.StatusCode != 429 || r.Header.Get("Retry-After") != "1" || !r.Close ||
 			!strings.Contains(text, "the agent allows 2 (limits.http_max_conns_per_client)") {
@@ -132,24 +132,24 @@ func TestConnectionOverLimit(t *testing.T) {
 			}
 		}
 		w.close(second)
-		again := w.dial(one)
-		if r, _ := w.request(again); r.StatusCode != 200 {
-			w.Errorf("in the place of one that closed: %d", r.StatusCode)
+		replacement := w.dial(clientA)
+		if r, _ := w.request(replacement); r.StatusCode != 200 {
+			w.Errorf("status after another connection closed = %d, want 200", r.StatusCode)
 		}
-		over := w.dial(one)
+		over := w.dial(clientA)
 		if r, _ := w.request(over); r.StatusCode != 429 {
-			w.Errorf("over the limit again: %d", r.StatusCode)
+			w.Errorf("status over the limit again = %d, want 429", r.StatusCode)
 		}
-		var shown strings.Builder
-		if err := w.metrics.WriteText(&shown); err != nil ||
-			!strings.Contains(shown.String(), "consul_http_connections 3\n") || !strings.Contains(shown.String(),
+		var out strings.Builder
+		if err := w.metrics.WriteText(&out); err != nil ||
+			!strings.Contains(out.String(), "consul_http_connections 3\n") || !strings.Contains(out.String(),
 			"consul_http_connections_refused 2\n") {
-			w.Error(shown.String(), err)
+			w.Errorf("WriteText() = %s, %v; want 3 open and 2 refused connections", out.String(), err)
 		}
 		if got := w.log.String(); strings.Count(got, "client=10.0.0.2 limit=2") != 1 || strings.Count(got, "\n") != 1 {
-			w.Errorf("the log says\n%s", got)
+			w.Errorf("log = %q, want one warning about 10.0.0.2", got)
 		}
-		for _, c := range []net.Conn{first, third, again, over, elsewhere} {
+		for _, c := range []net.Conn{first, third, replacement, over, elsewhere} {
 			w.close(c)
 		}
 	})
@@ -158,39 +158,39 @@ func TestConnectionOverLimit(t *testing.T) {
 func TestLogReportsClientOnce(t *testing.T) {
 	inWorld(t, connlimit.Settings{Max: 4}, func(w *world) {
 		var open []net.Conn
-		says := func(what string, want int) {
+		wantLogLines := func(what string, want int) {
 			w.Helper()
 			if got := w.log.String(); strings.Count(got, "\n") != want {
-				w.Errorf("%s: the log says\n%s", what, got)
+				w.Errorf("%s: log = %q, want %d lines", what, got, want)
 			}
 		}
-		over := func() {
+		exceed := func() {
 			for len(open) < 4 {
-				open = append(open, w.dial(one))
+				open = append(open, w.dial(clientA))
 			}
-			c := w.dial(one)
+			c := w.dial(clientA)
 			if r, _ := w.request(c); r.StatusCode != 429 {
-				w.Errorf("over the limit: %d", r.StatusCode)
+				w.Errorf("status over the limit = %d, want 429", r.StatusCode)
 			}
 			w.close(c)
 		}
-		down := func(to int) {
+		closeDownTo := func(to int) {
 			for ; len(open) > to; open = open[1:] {
 				w.close(open[0])
 			}
 		}
 		for range 20 {
-			over()
-			down(2)
+			exceed()
+			closeDownTo(2)
 		}
-		says("it stays around the limit", 1)
-		down(1)
-		over()
-		says("it was well below", 2)
-		down(0)
-		over()
-		says("it was gone", 3)
-		down(0)
+		wantLogLines("client stays near the limit", 1)
+		closeDownTo(1)
+		exceed()
+		wantLogLines("client fell below half the limit", 2)
+		closeDownTo(0)
+		exceed()
+		wantLogLines("client closed all connections", 3)
+		closeDownTo(0)
 	})
 }
 
@@ -198,7 +198,7 @@ func TestManyConnectionsOverLimit(t *testing.T) {
 	inWorld(t, connlimit.Settings{Max: 200}, func(w *world) {
 		var all []net.Conn
 		for range 2000 {
-			all = append(all, w.dial(one))
+			all = append(all, w.dial(clientA))
 		}
 		responses := map[int]int{}
 		for _, c := range all {
@@ -211,7 +211,7 @@ func TestManyConnectionsOverLimit(t *testing.T) {
 			_ = c.Close() // an error means that the server has closed it
 		}
 		if responses[200] != 200 || responses[429] != 1800 {
-			w.Errorf("responses by status: %v", responses)
+			w.Errorf("responses by status = %v, want 200 served and 1800 refused", responses)
 		}
 	})
 }
@@ -219,15 +219,15 @@ func TestManyConnectionsOverLimit(t *testing.T) {
 func TestExemptLoopback(t *testing.T) {
 	for _, exempt := range []bool{false, true} {
 		inWorld(t, connlimit.Settings{Max: 1, ExemptLoopback: exempt}, func(w *world) {
-			far, farther := w.dial(one), w.dial(one)
-			if r, _ := w.request(farther); r.StatusCode != 429 {
+			remote1, remote2 := w.dial(clientA), w.dial(clientA)
+			if r, _ := w.request(remote2); r.StatusCode != 429 {
 				w.Errorf("status for another address = %d, want 429", r.StatusCode)
 			}
-			first, second := w.dial(near), w.dial(near)
+			first, second := w.dial(loopback), w.dial(loopback)
 			if r, _ := w.request(second); (r.StatusCode == 200) != exempt {
-				w.Errorf("from the same machine: %d", r.StatusCode)
+				w.Errorf("ExemptLoopback %t: status over the limit from loopback = %d", exempt, r.StatusCode)
 			}
-			for _, c := range []net.Conn{far, farther, first, second} {
+			for _, c := range []net.Conn{remote1, remote2, first, second} {
 				w.close(c)
 			}
 		})
@@ -236,12 +236,12 @@ func TestExemptLoopback(t *testing.T) {
 
 func TestSetLimit(t *testing.T) {
 	inWorld(t, connlimit.Settings{Max: 0}, func(w *world) {
-		first, second := w.dial(one), w.dial(one)
+		first, second := w.dial(clientA), w.dial(clientA)
 		w.limit.Set(connlimit.Settings{Max: 1})
-		third := w.dial(one)
+		third := w.dial(clientA)
 		for c, want := range map[net.Conn]int{first: 200, second: 200, third: 429} {
 			if r, _ := w.request(c); r.StatusCode != want {
-				w.Errorf("%d, want %d", r.StatusCode, want)
+				w.Errorf("status after Set = %d, want %d", r.StatusCode, want)
 			}
 			w.close(c)
 		}
@@ -259,11 +259,11 @@ func TestCountEqualsModel(t *testing.T) {
 		ln := l.Listener(source)
 		for range rapid.IntRange(1, 60).Draw(rt, "steps") {
 			i := rapid.IntRange(0, 2).Draw(rt, "client")
-			if mine := open[i]; len(mine) > 0 && rapid.Bool().Draw(rt, "close") {
-				n := rapid.IntRange(0, len(mine)-1).Draw(rt, "which")
-				_ = mine[n].counted.Close()
-				_ = mine[n].counted.Close() // a second Close has no effect
-				open[i] = append(append([]*pipe{}, mine[:n]...), mine[n+1:]...)
+			if conns := open[i]; len(conns) > 0 && rapid.Bool().Draw(rt, "close") {
+				n := rapid.IntRange(0, len(conns)-1).Draw(rt, "which")
+				_ = conns[n].counted.Close()
+				_ = conns[n].counted.Close() // a second Close has no effect
+				open[i] = append(append([]*pipe{}, conns[:n]...), conns[n+1:]...)
 				continue
 			}
 			p := &pipe{from: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), 1)}
@@ -275,7 +275,7 @@ func TestCountEqualsModel(t *testing.T) {
 			ctx := context.Background()
 			refused := connlimit.ConnContext(ctx, p.counted) != ctx
 			if refused != (len(open[i]) >= limit) {
-				rt.Fatalf("client %d has %d; refused: %v", i, len(open[i]), refused)
+				rt.Fatalf("client %d with %d connections: refused = %t, want %t", i, len(open[i]), refused, !refused)
 			}
 			if refused {
 				_ = p.counted.Close()
@@ -284,7 +284,7 @@ func TestCountEqualsModel(t *testing.T) {
 			}
 		}
 		if got, want := l.Open(), len(open[0])+len(open[1])+len(open[2]); got != want {
-			rt.Fatalf("%d are counted, %d are open", got, want)
+			rt.Fatalf("Open() = %d, want %d", got, want)
 		}
 	})
 }

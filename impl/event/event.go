@@ -1,4 +1,4 @@
-// Package event implements user events: small messages of a user that gossip delivers to all agents
+// Package event implements user events: small messages that gossip delivers to all agents
 // of a datacenter (Consul documentation: Events).
 //
 // Events are sent in Consul's format: a serf user event with a prefix before the event's name. Its
@@ -9,7 +9,7 @@
 //
 // Gossip guarantees little: events may be lost, delayed, or arrive in another order on another
 // agent. This package drops repeated events by their ID. Each event also has the Lamport time at
-// which it was fired, so that a reader can tell old events from new ones.
+// which it was fired, so that a reader can distinguish old events from new ones.
 //
 // # The index of a list
 //
@@ -37,7 +37,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Queue is the capacity for events between gossip and Run.
+// Queue is the capacity of the channel that carries events from gossip to Run.
 const Queue = 1024
 
 const (
@@ -61,13 +61,13 @@ type Config struct {
 	Restored func()
 	// Fire sends a raw event to all agents of the pool, this one included.
 	Fire func(name string, payload []byte) error
-	// FireRemote has another datacenter Send an event; nil: there is no other.
+	// FireRemote forwards an event to a server of its datacenter, which calls Send; nil: no other datacenters.
 	FireRemote func(context.Context, api.EventFireRequest) error
-	// ViaServers sends the events of this datacenter through FireRemote too, so that a server checks
+	// ViaServers sends the events of this datacenter through FireRemote as well, so that a server checks
 	// their token.
 	ViaServers bool
 	// Internal has handlers of internal events by name, which the agent does not list. Run calls
-	// them; they must not wait.
+	// them; they must not block.
 	Internal map[string]func(api.UserEvent)
 	Query    api.QueryTimes // of blocking queries
 	Logger   *slog.Logger
@@ -189,17 +189,17 @@ func (e *Events) receive(raw api.RawEvent) {
 		return
 	}
 	ev.LTime = raw.LTime
-	act := e.config.Internal[ev.Name]
+	handler := e.config.Internal[ev.Name]
 	to := &e.list
-	if act != nil {
+	if handler != nil {
 		to = &e.internal
 	}
 	if !e.matchesFilters(ev) || !to.add(ev) {
 		return
 	}
 	e.config.Logger.Debug("new event", "event_name", ev.Name, "event_id", ev.ID)
-	if act != nil {
-		act(ev)
+	if handler != nil {
+		handler(ev)
 	}
 }
 

@@ -99,16 +99,17 @@ func TestFilters(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var p pool
 			for _, node := range []string{"web1", "web2", "db1"} {
-				has := func() []api.AgentService { return services }
+				listServices := func() []api.AgentService { return services }
 				if node == "db1" {
-					has = func() []api.AgentService { return []api.AgentService{{Service: "other"}} }
+					listServices = func() []api.AgentService { return []api.AgentService{{Service: "other"}} }
 				}
 				if node == "web1" {
-					has = nil
+					listServices = nil
 				}
-				p.join(t, event.Config{Node: node, Services: has})
+				p.join(t, event.Config{Node: node, Services: listServices})
 			}
-			fire(t, p.agents[0], api.UserEvent{Name: "deploy", NodeFilter: c.node, ServiceFilter: c.service, TagFilter: c.tag})
+			fire(t, p.agents[0], api.UserEvent{Name: "deploy", NodeFilter: c.node, ServiceFilter: c.service,
+				TagFilter: c.tag})
 			var reached []string
 			for i, e := range p.agents {
 				if got, _ := list(t, e, api.EventListRequest{}); len(got) == 1 {
@@ -116,7 +117,8 @@ func TestFilters(t *testing.T) {
 				}
 			}
 			if got := strings.Join(reached, " "); got != c.want {
-				t.Errorf("node %q, service %q, tag %q: it reached %q, want %q", c.node, c.service, c.tag, got, c.want)
+				t.Errorf("node %q, service %q, tag %q: the event reached %q, want %q", c.node, c.service, c.tag, got,
+					c.want)
 			}
 		})
 	}
@@ -137,7 +139,7 @@ func TestInvalidEvents(t *testing.T) {
 		{api.UserEvent{Name: "a"}, "dc2", fault.Internal, "No path to datacenter"},
 	} {
 		e := event.New(event.Config{Datacenter: "dc1",
-			Fire: func(string, []byte) error { return errors.New("it was fired") }})
+			Fire: func(string, []byte) error { return errors.New("unexpected call of Fire") }})
 		_, err := e.EventFire(t.Context(), api.EventFireRequest{Event: c.event,
 			WriteOptions: api.WriteOptions{Datacenter: c.dc}})
 		if err == nil || !strings.HasPrefix(err.Error(), c.want) || fault.Of(err) != c.kind {
@@ -161,12 +163,12 @@ func TestWireFormat(t *testing.T) {
 		}
 		if got, want := fmt.Sprint(wire), fmt.Sprintf("map[ID:%s n:deploy nf:a p:v2 v:1]",
 			sent.ID); p.wire[0].Name != "consul:event:deploy" || got != want {
-			t.Errorf("%s: %s, want %s", p.wire[0].Name, got, want)
+			t.Errorf("fired %s with %s, want consul:event:deploy with %s", p.wire[0].Name, got, want)
 		}
 		resp, err := e.EventList(t.Context(), api.EventListRequest{})
 		sent.LTime = 1
 		if err != nil || len(resp.Items) != 1 || fmt.Sprint(resp.Items[0]) != fmt.Sprint(sent) {
-			t.Errorf("%+v, %v; want %+v", resp, err, sent)
+			t.Errorf("EventList() = %+v, %v; want %+v", resp, err, sent)
 		}
 	})
 }
@@ -211,7 +213,7 @@ func TestInvalidPayloadsAreDropped(t *testing.T) {
 func TestListEqualsModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		n := rapid.IntRange(0, 400).Draw(rt, "events")
-		again := rapid.SliceOfN(rapid.IntRange(0, 254), n, n).Draw(rt, "how far back each is repeated")
+		repeats := rapid.SliceOfN(rapid.IntRange(0, 254), n, n).Draw(rt, "how far back each is repeated")
 		synctest.Test(t, func(t *testing.T) {
 			var p pool
 			e := p.join(t, event.Config{})
@@ -220,13 +222,13 @@ func TestListEqualsModel(t *testing.T) {
 				name := fmt.Sprint("e", i)
 				fire(t, e, api.UserEvent{Name: name})
 				model = append(model, name)
-				p.queues[0] <- p.wire[max(i-again[i], 0)]
+				p.queues[0] <- p.wire[max(i-repeats[i], 0)]
 			}
 			synctest.Wait()
 			model = model[max(len(model)-256, 0):]
 			got, index := list(t, e, api.EventListRequest{})
 			if !slices.Equal(got, model) {
-				t.Errorf("%d events: %q, want %q", n, got, model)
+				t.Errorf("list after %d events = %q, want %q", n, got, model)
 			}
 			if n == 0 && index != 1 {
 				t.Errorf("index of an empty list = %d, want 1", index)
@@ -263,7 +265,7 @@ func TestIndexEqualsConsulClient(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, want := event.Index(id), client.Event().IDToIndex(id); got != want {
-			t.Errorf("%s: %d, the client has %d", id, got, want)
+			t.Errorf("Index(%s) = %d, want %d as in Consul's client", id, got, want)
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -299,7 +301,7 @@ func TestEventListFilters(t *testing.T) {
 			"a b c": {}, "a": {Name: "a"}, "": {Name: "_rexec"}, "b": {Node: "^n"}, "c": {Service: "web"}, "b c": {Since: 1},
 		} {
 			if got, _ := list(t, e, r); strings.Join(got, " ") != want {
-				t.Errorf("%+v lists %q, want %q", r, got, want)
+				t.Errorf("EventList(%+v) = %q, want %q", r, got, want)
 			}
 		}
 		if _, err := e.EventList(t.Context(), api.EventListRequest{Tag: "("}); fault.Of(err) != fault.Internal {
@@ -336,12 +338,12 @@ func TestBlockingQuery(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, took := wait(ctx, "none", 1); took != time.Second {
-			t.Errorf("a cancelled read waited for %v", took)
+			t.Errorf("a canceled read waited for %v, want 1s", took)
 		}
 	})
 }
 
-// FuzzReceive: after any payload, clients can still read the list.
+// FuzzReceive checks that clients can read the list after any payload.
 func FuzzReceive(f *testing.F) {
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		synctest.Test(t, func(t *testing.T) {

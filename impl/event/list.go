@@ -77,10 +77,10 @@ func visible(rights *acl.Authorizer, ev *api.UserEvent) bool {
 
 // ListVisible is EventList for the events that a token may see. The others do not affect the index.
 func (e *Events) ListVisible(ctx context.Context, rights *acl.Authorizer,
-	r api.EventListRequest) (a api.List[api.UserEvent], err error) {
+	r api.EventListRequest) (resp api.List[api.UserEvent], err error) {
 	keep, err := e.selector(r)
 	if err != nil {
-		return a, err
+		return resp, err
 	}
 	if r.MinQueryIndex > 0 {
 		wait := e.config.Query.Wait(r.MaxQueryTime)
@@ -90,18 +90,18 @@ func (e *Events) ListVisible(ctx context.Context, rights *acl.Authorizer,
 	}
 	for {
 		found, changed := e.list.snapshot(keep)
-		found = authz.Filter(rights, &a.QueryMeta, found, visible)
-		a.Items, a.Index = found, 1
+		found = authz.Filter(rights, &resp.QueryMeta, found, visible)
+		resp.Items, resp.Index = found, 1
 		if len(found) > 0 {
-			a.Index = Index(found[len(found)-1].ID)
+			resp.Index = Index(found[len(found)-1].ID)
 		}
-		if r.MinQueryIndex != a.Index {
-			return a, nil
+		if r.MinQueryIndex != resp.Index {
+			return resp, nil
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return a, nil
+			return resp, nil
 		}
 	}
 }

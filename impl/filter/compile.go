@@ -9,7 +9,7 @@ import (
 // that must not be called.
 type compiler struct {
 	scanner
-	scope      []variable // parallel to variables
+	scope      []variable // in the order of the slots of type variables
 	depth      int
 	regexpSize int
 }

@@ -31,7 +31,7 @@ func TestQuotedTextIsComparedAsWritten(t *testing.T) {
 			for _, text := range texts {
 				expression := fmt.Sprintf(format, text)
 				if got, err := matches(expression, c); err != nil || got != (text == stored) {
-					t.Errorf("%s on %q = %t, %v, want %t", expression, stored, got, err, text == stored)
+					t.Errorf("filter %s on %q = %t, %v; want %t", expression, stored, got, err, text == stored)
 				}
 			}
 		}
@@ -57,7 +57,7 @@ func TestLargeAndUnusualExpressions(t *testing.T) {
 	} {
 		got := fmt.Sprint(matches(tt.expression, crate{Name: "a", Items: []item{{Name: "x"}}}))
 		if !strings.Contains(got, tt.want) {
-			t.Errorf("%.60s = %s, want %s", tt.expression, got, tt.want)
+			t.Errorf("filter %.60s = %s, want %s", tt.expression, got, tt.want)
 		}
 	}
 }
@@ -71,16 +71,16 @@ func TestAgreesWithBexpr(t *testing.T) {
 		"(any Labels as k { k == %q })", "(all Labels as _, v { v != %q })",
 		"(any Lid.Tags as i, tag { i == 1 and tag == %q })",
 	})
-	var draw func(t *rapid.T, depth int) string
-	draw = func(t *rapid.T, depth int) string {
+	var generate func(t *rapid.T, depth int) string
+	generate = func(t *rapid.T, depth int) string {
 		if depth == 0 {
 			return fmt.Sprintf(formats.Draw(t, "match"), word.Draw(t, "value"))
 		}
 		join := rapid.SampledFrom([]string{"%s and %s", "%s or %s", "not %s and %s", "not (%s or %s)"})
-		return fmt.Sprintf(join.Draw(t, "join"), draw(t, depth-1), draw(t, depth-1))
+		return fmt.Sprintf(join.Draw(t, "join"), generate(t, depth-1), generate(t, depth-1))
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		expression := draw(t, rapid.IntRange(0, 2).Draw(t, "depth"))
+		expression := generate(t, rapid.IntRange(0, 2).Draw(t, "depth"))
 		reference, err := bexpr.CreateEvaluator(expression)
 		if err != nil {
 			t.Fatal(err)
@@ -94,7 +94,7 @@ func TestAgreesWithBexpr(t *testing.T) {
 			}
 			want, wantErr := reference.Evaluate(c)
 			if got, err := matches(expression, c); got != want || err != nil || wantErr != nil {
-				t.Fatalf("%s on %+v = %t, %v, want %t, %v", expression, c, got, err, want, wantErr)
+				t.Fatalf("filter %s on %+v = %t, %v; want %t, %v", expression, c, got, err, want, wantErr)
 			}
 		}
 	})

@@ -28,7 +28,7 @@ func TestBy(t *testing.T) {
 			got += i.Name
 		}
 		if err != nil || got != want {
-			t.Errorf("%s: %s, %v; want %s", expression, got, err, want)
+			t.Errorf("filter %s kept %q, %v; want %q", expression, got, err, want)
 		}
 	}
 }
@@ -54,7 +54,7 @@ func TestInvalidExpressionWithoutItems(t *testing.T) {
 	}
 	_, err := filter.By[crate](`Items.Color == "red"`)
 	if want := `Selector "Items.Color" is not valid`; err == nil || !strings.HasSuffix(err.Error(), want) {
-		t.Errorf("%v; want %s", err, want)
+		t.Errorf("By() with an unknown field = %v, want %s", err, want)
 	}
 	for _, expression := range []string{
 		`Indexed.Index == 1 and Lid is nil`, `Labels.any != "x" and "y" not in Labels`,
@@ -122,21 +122,21 @@ func TestFieldOfObjectsInList(t *testing.T) {
 			got += c.Name
 		}
 		if err != nil || got != want {
-			t.Errorf("%s: %q, %v; want %q", expression, got, err, want)
+			t.Errorf("filter %s kept %q, %v; want %q", expression, got, err, want)
 		}
 	}
 }
 
 type port struct{ Host, Port string }
 
-type place struct {
+type site struct {
 	Name  string
 	Ports map[string]port
 	Near  map[string]map[string]port
 }
 
 func TestMissingMapKey(t *testing.T) {
-	all := []place{
+	all := []site{
 		{Name: "a", Ports: map[string]port{"wan": {"h", "1"}}, Near: map[string]map[string]port{"x": {"y": {"h", "1"}}}},
 		{Name: "b", Ports: map[string]port{"lan": {"h", "1"}, "wan": {"", "2"}}, Near: map[string]map[string]port{"x": {}}},
 		{Name: "c", Ports: map[string]port{"lan": {"h", "1"}}},
@@ -160,7 +160,7 @@ func TestMissingMapKey(t *testing.T) {
 		`Near.x.y.Port != 1`:                            "bcd",
 		`Near.x.y is nil`:                               "bcd",
 	} {
-		keep, err := filter.By[place](expression)
+		keep, err := filter.By[site](expression)
 		if err != nil {
 			t.Errorf("By(%q) failed: %v", expression, err)
 			continue
@@ -171,7 +171,7 @@ func TestMissingMapKey(t *testing.T) {
 			got += p.Name
 		}
 		if err != nil || got != want {
-			t.Errorf("%s: %q, %v; want %q", expression, got, err, want)
+			t.Errorf("filter %s kept %q, %v; want %q", expression, got, err, want)
 		}
 	}
 }

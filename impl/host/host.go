@@ -41,9 +41,9 @@ type Host interface {
 // Exec runs commands.
 type Exec interface {
 	// Run runs a command and returns its exit status. Background processes of the command continue;
-	// their output is lost after a moment. If the context ends first, Run kills the command with
-	// all its descendants after its grace, and returns an error that wraps the context's. If the
-	// command ends on its own within its grace, Run returns its status. Any other error means that
+	// their output is lost after a moment. If the context ends first, Run kills the command with all its
+	// descendants after its grace period, and returns an error that wraps the context's. If the
+	// command ends on its own within its grace period, Run returns its status. Any other error means that
 	// the command could not be started or was killed from outside.
 	Run(ctx context.Context, c Command) (status int, err error)
 }

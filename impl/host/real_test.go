@@ -45,11 +45,11 @@ func (b broken) OpenFile(name string, flag int, perm fs.FileMode) (host.File, er
 }
 
 func (b broken) Rename(oldName, newName string) error {
-	return unless(b.fails("rename", newName), func() error { return b.FS.Rename(oldName, newName) })
+	return errOr(b.fails("rename", newName), func() error { return b.FS.Rename(oldName, newName) })
 }
 
 func (b broken) SyncDir(name string) error {
-	return unless(b.fails("syncdir", name), func() error { return b.FS.SyncDir(name) })
+	return errOr(b.fails("syncdir", name), func() error { return b.FS.SyncDir(name) })
 }
 
 type brokenFile struct {
@@ -72,14 +72,14 @@ func (f brokenFile) Read(b []byte) (int, error) {
 }
 
 func (f brokenFile) Sync() error {
-	return unless(f.disk.fails("sync", f.Name()), f.File.Sync)
+	return errOr(f.disk.fails("sync", f.Name()), f.File.Sync)
 }
 
 func (f brokenFile) Close() error {
 	return errors.Join(f.disk.fails("close", f.Name()), f.File.Close())
 }
 
-func unless(err error, otherwise func() error) error {
+func errOr(err error, otherwise func() error) error {
 	if err != nil {
 		return err
 	}
@@ -124,10 +124,10 @@ func TestReplaceFile(t *testing.T) {
 	}
 	wantContent(t, name, "new")
 	if got := names(t, path.Dir(name)); !slices.Equal(got, []string{"f"}) {
-		t.Errorf("beside the file: %q", got)
+		t.Errorf("directory entries = %q, want only f", got)
 	}
 	if info, err := fsys.Stat(name); err != nil || info.Mode() != 0o600 {
-		t.Errorf("the file is readable by other users: %v, %v", info, err)
+		t.Errorf("Stat() = %v, %v; want mode 0600", info, err)
 	}
 }
 
@@ -168,7 +168,7 @@ func TestFailedReplaceFileKeepsOldFile(t *testing.T) {
 		}
 		wantContent(t, name, "old")
 		if got := names(t, dir); !slices.Equal(got, []string{"f"}) {
-			t.Errorf("%s failed and left %q", op, got)
+			t.Errorf("directory entries after a failed %s = %q, want only f", op, got)
 		}
 	}
 	// After a failed sync of the directory, the new name may or may not survive a crash: an error.
@@ -185,13 +185,13 @@ func TestReplaceFileErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := host.ReplaceFile(fsys, path.Join(dir, "d"), []byte("x")); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("a directory was to be replaced: %v", err)
+		t.Errorf("ReplaceFile() of a directory = %v, want fs.ErrExist", err)
 	}
 	if got := names(t, dir); !slices.Equal(got, []string{"d"}) {
-		t.Errorf("left over: %q", got)
+		t.Errorf("directory entries = %q, want only d", got)
 	}
 	if err := host.ReplaceFile(fsys, path.Join(dir, "none", "f"), []byte("x")); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("a file in a missing directory: %v", err)
+		t.Errorf("ReplaceFile() in a missing directory = %v, want fs.ErrNotExist", err)
 	}
 }
 
@@ -200,7 +200,7 @@ func TestReadFile(t *testing.T) {
 	dir := t.TempDir()
 	name := path.Join(dir, "f")
 	if _, err := host.ReadFile(fsys, name); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), name) {
-		t.Errorf("a missing file: %v", err)
+		t.Errorf("ReadFile() of a missing file = %v, want fs.ErrNotExist with its name", err)
 	}
 	long := strings.Repeat("0123456789", 20_000)
 	if err := os.WriteFile(name, []byte(long), 0o600); err != nil {
@@ -212,7 +212,7 @@ func TestReadFile(t *testing.T) {
 		t.Errorf("ReadFile() of a directory = %v, want EISDIR with its name", err)
 	}
 	if _, err := host.ReadFile(broken{fsys, "read", syscall.EIO}, name); !errors.Is(err, syscall.EIO) {
-		t.Errorf("a disk that cannot read: %v", err)
+		t.Errorf("ReadFile() with a failing Read = %v, want EIO", err)
 	}
 }
 
@@ -234,12 +234,12 @@ func TestMakeDir(t *testing.T) {
 	}
 	for _, name := range []string{file, path.Join(file, "a")} {
 		if err := host.MakeDir(fsys, name, 0o700); !errors.Is(err, syscall.ENOTDIR) {
-			t.Errorf("%s, where a file is: %v", name, err)
+			t.Errorf("MakeDir(%s) at or below a file = %v, want ENOTDIR", name, err)
 		}
 	}
 	if err := host.MakeDir(broken{fsys, "syncdir", syscall.EIO}, path.Join(dir, "d"), 0o700); !errors.Is(err,
 		syscall.EIO) {
-		t.Errorf("the parent could not be synced: %v", err)
+		t.Errorf("MakeDir() with a failing SyncDir = %v, want EIO", err)
 	}
 }
 
@@ -253,7 +253,7 @@ func TestMakeDirInUnreadableParent(t *testing.T) {
 	if err := host.MakeDir(fsys, path.Join(parent, "data"), 0o700); err != nil {
 		t.Error(err)
 	}
-	// If permissions do not bind this user (root), the error is injected.
+	// If permissions do not apply to this user (root), the error is injected.
 	if err := host.MakeDir(broken{fsys, "syncdir", fs.ErrPermission}, path.Join(parent, "more", "data"),
 		0o700); err != nil {
 		t.Error(err)
@@ -295,11 +295,11 @@ func TestLockEndsWithProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	if line, err := bufio.NewReader(stdout).ReadString('\n'); line != "held\n" {
-		t.Fatalf("the other process says %q, %v", line, err)
+		t.Fatalf("output of the child process = %q, %v; want held", line, err)
 	}
 	if _, err := fsys.Lock(name); !errors.Is(err, syscall.EWOULDBLOCK) ||
 		!strings.Contains(err.Error(), name+": in use by another process") {
-		t.Errorf("another process holds it: %v", err)
+		t.Errorf("Lock() while another process holds it = %v, want EWOULDBLOCK with the name", err)
 	}
 	if err := holder.Process.Kill(); err != nil {
 		t.Fatal(err)
@@ -307,7 +307,7 @@ func TestLockEndsWithProcess(t *testing.T) {
 	_ = holder.Wait() // returns an error for the killed process
 	held, err := fsys.Lock(name)
 	if err != nil {
-		t.Fatalf("the other process has ended: %v", err)
+		t.Fatalf("Lock() after the holder was killed = %v, want nil", err)
 	}
 	if err := held.Close(); err != nil {
 		t.Error(err)
@@ -324,7 +324,7 @@ func TestNetworkErrors(t *testing.T) {
 	address := l.Addr().String()
 	var op *net.OpError
 	if _, err := network.Listen(ctx, "tcp", address); !errors.Is(err, syscall.EADDRINUSE) || !errors.As(err, &op) {
-		t.Errorf("a second listener: %v", err)
+		t.Errorf("second Listen() = %v, want a *net.OpError with EADDRINUSE", err)
 	}
 	c, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
@@ -335,25 +335,25 @@ func TestNetworkErrors(t *testing.T) {
 	}
 	var timeout net.Error
 	if _, err := c.Read(make([]byte, 1)); !errors.As(err, &timeout) || !timeout.Timeout() {
-		t.Errorf("the deadline has passed: %v", err)
+		t.Errorf("Read() after the deadline = %v, want a timeout", err)
 	}
 	if err := c.Close(); err != nil {
 		t.Error(err)
 	}
 	if _, err := network.Dial(ctx, "tcp", address); !errors.Is(err, syscall.ECONNREFUSED) || !errors.As(err, &op) {
-		t.Errorf("no listener: %v", err)
+		t.Errorf("Dial() without a listener = %v, want a *net.OpError with ECONNREFUSED", err)
 	}
-	ended, cancel := context.WithDeadline(ctx, time.Unix(1, 0))
+	expired, cancel := context.WithDeadline(ctx, time.Unix(1, 0))
 	defer cancel()
-	if _, err := network.Dial(ended, "tcp", address); !errors.As(err, &timeout) || !timeout.Timeout() {
-		t.Errorf("no time to connect: %v", err)
+	if _, err := network.Dial(expired, "tcp", address); !errors.As(err, &timeout) || !timeout.Timeout() {
+		t.Errorf("Dial() with an expired context = %v, want a timeout", err)
 	}
 	p, err := network.ListenPacket(ctx, "udp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := network.ListenPacket(ctx, "udp", p.LocalAddr().String()); !errors.Is(err, syscall.EADDRINUSE) {
-		t.Errorf("a second socket: %v", err)
+		t.Errorf("second ListenPacket() = %v, want EADDRINUSE", err)
 	}
 	if err := p.Close(); err != nil {
 		t.Error(err)
@@ -367,11 +367,11 @@ func TestHostNamesAndAddresses(t *testing.T) {
 	network := host.Real().Network()
 	for _, ip := range []string{"127.0.0.1", "::1"} {
 		if got, err := network.LookupHost(t.Context(), ip); err != nil || !slices.Equal(got, []string{ip}) {
-			t.Errorf("an address is its own name: %q, %v", got, err)
+			t.Errorf("LookupHost(%s) = %q, %v; want that address", ip, got, err)
 		}
 	}
 	if got, err := network.LookupHost(t.Context(), "localhost"); err != nil || !slices.IsSorted(got) || len(got) == 0 {
-		t.Errorf("localhost is %q, %v", got, err)
+		t.Errorf("LookupHost(localhost) = %q, %v; want sorted addresses", got, err)
 	}
 	addrs, err := network.Addrs()
 	if err != nil {
@@ -380,7 +380,7 @@ func TestHostNamesAndAddresses(t *testing.T) {
 	if slices.ContainsFunc(addrs, func(a netip.Addr) bool {
 		return a.IsLoopback() || a.IsMulticast() || a.IsUnspecified() || a.Is4In6()
 	}) {
-		t.Errorf("some of %v are unreachable for other hosts", addrs)
+		t.Errorf("Addrs() = %v, want only addresses that other hosts can reach", addrs)
 	}
 }
 
@@ -395,6 +395,6 @@ func TestExpandTemplate(t *testing.T) {
 		t.Errorf("Expand(unknown interface) = %q, %v; want an empty string", got, err)
 	}
 	if _, err := n.Expand("{{ GetNothing }}"); err == nil {
-		t.Error("an unknown function is taken")
+		t.Error("Expand() accepted an unknown function")
 	}
 }

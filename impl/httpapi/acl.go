@@ -20,15 +20,15 @@ type aclAPI struct {
 	agent   Agent
 }
 
-// endpoints returns its part of the table.
+// endpoints returns these handlers' entries in the routing table.
 func (h aclAPI) endpoints() []endpoint {
 	get, put, post := []string{"GET"}, []string{"PUT"}, []string{"POST"}
 	object, all := []string{"GET", "PUT", "DELETE"}, []string{"GET", "PUT", "POST", "DELETE"}
 	authorize := endpoint{"/v1/internal/acl/authorize", post, byHandler, h.authorize}
 	if h.ACL == nil {
 		return []endpoint{
-			{"/v1/acl/", all, public, refused(acl.TextDisabled)},
-			{"/v1/agent/token/", put, public, refused(acl.TextDisabled)},
+			{"/v1/acl/", all, public, disabled(acl.TextDisabled)},
+			{"/v1/agent/token/", put, public, disabled(acl.TextDisabled)},
 			authorize,
 		}
 	}
@@ -66,8 +66,8 @@ func (h aclAPI) endpoints() []endpoint {
 	}
 }
 
-// refused serves requests to a disabled part of the API.
-func refused(text string) handler {
+// disabled serves requests to a disabled part of the API.
+func disabled(text string) handler {
 	return func(w http.ResponseWriter, _ *http.Request) (any, error) {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		w.WriteHeader(http.StatusUnauthorized)
@@ -120,33 +120,33 @@ func (h aclAPI) replication(_ http.ResponseWriter, r *http.Request) (any, error)
 	return request.ACLReplication().Do(r.Context(), h.backend, api.QueryOptions{Datacenter: datacenter(r.URL.Query())})
 }
 
-// maxQuestions limits the body of /v1/internal/acl/authorize.
-const maxQuestions = 64
+// maxAuthorizations limits the entries in the body of /v1/internal/acl/authorize.
+const maxAuthorizations = 64
 
-// authorize tells a token which of some rights it has.
+// authorize reports which of the listed rights the request's token has.
 func (h aclAPI) authorize(_ http.ResponseWriter, r *http.Request) (any, error) {
-	var questions []struct {
+	var requests []struct {
 		Resource string
 		Segment  string `json:",omitempty"`
 		Access   string
 		Allow    bool
 	}
-	if err := decodeLoosely(r, &questions); err != nil {
+	if err := decodeLoosely(r, &requests); err != nil {
 		return nil, err
 	}
-	if len(questions) > maxQuestions {
-		return nil, fault.New(fault.Invalid, "Refusing to process more than %d authorizations at once", maxQuestions)
+	if len(requests) > maxAuthorizations {
+		return nil, fault.New(fault.Invalid, "Refusing to process more than %d authorizations at once", maxAuthorizations)
 	}
 	a, err := h.rightsInDatacenter(r)
 	if err != nil {
 		return nil, err
 	}
-	for i, q := range questions {
-		if questions[i].Allow, err = a.Ask(q.Resource, q.Access, q.Segment); err != nil {
+	for i, q := range requests {
+		if requests[i].Allow, err = a.Ask(q.Resource, q.Access, q.Segment); err != nil {
 			return nil, err
 		}
 	}
-	return nonNil(questions), nil
+	return nonNil(requests), nil
 }
 
 // rightsInDatacenter returns the rights of a request's token in the datacenter that it names.

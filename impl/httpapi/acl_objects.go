@@ -215,7 +215,7 @@ func (h aclAPI) policy(w http.ResponseWriter, r *http.Request) (any, error) {
 }
 
 func (h aclAPI) policyByName(w http.ResponseWriter, r *http.Request) (any, error) {
-	name, err := named(r, "/v1/acl/policy/name/", "policy Name")
+	name, err := pathName(r, "/v1/acl/policy/name/", "policy Name")
 	if err != nil {
 		return nil, err
 	}
@@ -250,7 +250,7 @@ func (h aclAPI) role(w http.ResponseWriter, r *http.Request) (any, error) {
 }
 
 func (h aclAPI) roleByName(w http.ResponseWriter, r *http.Request) (any, error) {
-	name, err := named(r, "/v1/acl/role/name/", "role Name")
+	name, err := pathName(r, "/v1/acl/role/name/", "role Name")
 	if err != nil {
 		return nil, err
 	}

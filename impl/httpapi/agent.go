@@ -15,7 +15,7 @@ import (
 type Agent interface {
 	// Self returns the complete description of the agent, which takes time to collect.
 	Self() api.AgentSelf
-	// Identity returns the constant part of it, at no cost.
+	// Identity returns the constant part of Self, which is cheap.
 	Identity() api.AgentConfig
 	Members() []api.Member
 	Join(ctx context.Context, address string) error
@@ -33,7 +33,7 @@ type agentAPI struct {
 	wan WAN
 }
 
-// endpoints returns its part of the table.
+// endpoints returns these handlers' entries in the routing table.
 func (s agentAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	put := []string{"PUT"}
@@ -120,7 +120,7 @@ func (s agentAPI) leave(w http.ResponseWriter, r *http.Request) (any, error) {
 
 func (s agentAPI) host(http.ResponseWriter, *http.Request) (any, error) { return s.Agent.Host(), nil }
 
-// version serves `consul version`.
+// version returns the agent's version.
 func (s agentAPI) version(http.ResponseWriter, *http.Request) (any, error) {
 	c := s.Identity()
 	return map[string]string{"SHA": "", "BuildDate": "", "HumanVersion": c.Version, "FIPS": "",

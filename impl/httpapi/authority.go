@@ -18,7 +18,7 @@ type Authority interface {
 // authorityAPI has the endpoints for certificates.
 type authorityAPI struct{ Authority Authority }
 
-// endpoints returns its part of the table.
+// endpoints returns these handlers' entries in the routing table.
 func (s authorityAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	return []endpoint{
@@ -51,7 +51,7 @@ func (s authorityAPI) roots(w http.ResponseWriter, r *http.Request) (any, error)
 }
 
 func (s authorityAPI) leaf(w http.ResponseWriter, r *http.Request) (any, error) {
-	service, err := named(r, "/v1/agent/connect/ca/leaf/", "service name")
+	service, err := pathName(r, "/v1/agent/connect/ca/leaf/", "service name")
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (s authorityAPI) leaf(w http.ResponseWriter, r *http.Request) (any, error) 
 		return nil, err
 	}
 	if err := rightsOf(r).Check(acl.Service, acl.Write, service); err != nil {
-		return nil, err // the agent may have the certificate already, and then asks no server
+		return nil, err // the agent may have the certificate already, and then no server checks the token
 	}
 	leaf, err := s.Authority.Leaf(r.Context(), service, o)
 	if err != nil {

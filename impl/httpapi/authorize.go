@@ -36,7 +36,7 @@ type RegistrationRights interface {
 	MayChangeCheck(a *acl.Authorizer, id string) error
 }
 
-// A right says what a route requires of a token.
+// A right is what a route requires of a token.
 type right int
 
 const (
@@ -121,7 +121,7 @@ func (s *server) serveAuthorized(e endpoint, w http.ResponseWriter, r *http.Requ
 		return e.handle(w, withRights(r.Context(), r, acl.Unrestricted()))
 	}
 	secret := token(r, q)
-	waits := r.Method == http.MethodGet && (q.Has("index") || q.Has("hash") || e.path == "/v1/agent/monitor")
+	blocks := r.Method == http.MethodGet && (q.Has("index") || q.Has("hash") || e.path == "/v1/agent/monitor")
 	for {
 		a, err := s.ACL.Authorize(r.Context(), secret)
 		if err == nil {
@@ -130,7 +130,7 @@ func (s *server) serveAuthorized(e endpoint, w http.ResponseWriter, r *http.Requ
 		if err != nil {
 			return nil, err
 		}
-		if !waits {
+		if !blocks {
 			return e.handle(w, withRights(r.Context(), r, a))
 		}
 		ctx, stop := s.ACL.whileCurrent(r.Context(), secret, a)
@@ -147,8 +147,8 @@ const recheckInterval = time.Second
 
 // current reports whether a secret still has the rights a.
 func (c *ACL) current(ctx context.Context, secret string, a *acl.Authorizer) bool {
-	now, err := c.Authorize(ctx, secret)
-	return err == nil && now.Version() == a.Version() && now.Accessor() == a.Accessor()
+	latest, err := c.Authorize(ctx, secret)
+	return err == nil && latest.Version() == a.Version() && latest.Accessor() == a.Accessor()
 }
 
 // whileCurrent returns a context that ends when a secret no longer has the rights a.

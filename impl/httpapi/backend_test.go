@@ -13,7 +13,7 @@ import (
 // backend responds to every request with one item of each kind, or with an error.
 type backend struct{ *fake }
 
-func one[Item any](b backend, item Item) (api.List[Item], error) {
+func listOf[Item any](b backend, item Item) (api.List[Item], error) {
 	return api.List[Item]{Items: []Item{item}, QueryMeta: meta}, b.err
 }
 
@@ -41,37 +41,37 @@ func (b backend) Deregister(context.Context, api.DeregisterRequest) (api.WriteRe
 	return api.WriteResponse{}, b.err
 }
 func (b backend) Nodes(context.Context, api.CatalogRequest) (api.List[api.Node], error) {
-	return one(b, api.Node{})
+	return listOf(b, api.Node{})
 }
 func (b backend) Services(context.Context, api.CatalogRequest) (api.ServicesResponse, error) {
 	return api.ServicesResponse{Services: map[string][]string{"web": nil}}, b.err
 }
 func (b backend) ServiceNodes(context.Context, api.CatalogRequest) (api.List[api.CatalogService], error) {
-	return one(b, api.CatalogService{})
+	return listOf(b, api.CatalogService{})
 }
 func (b backend) NodeServices(context.Context, api.CatalogRequest) (api.NodeServicesResponse, error) {
 	return api.NodeServicesResponse{Services: []api.NodeService{{}}}, b.err
 }
 func (b backend) NodeChecks(context.Context, api.CatalogRequest) (api.List[api.HealthCheck], error) {
-	return one(b, api.HealthCheck{})
+	return listOf(b, api.HealthCheck{})
 }
 func (b backend) ServiceChecks(context.Context, api.CatalogRequest) (api.List[api.HealthCheck], error) {
-	return one(b, api.HealthCheck{})
+	return listOf(b, api.HealthCheck{})
 }
 func (b backend) ChecksInState(context.Context, api.CatalogRequest) (api.List[api.HealthCheck], error) {
-	return one(b, api.HealthCheck{})
+	return listOf(b, api.HealthCheck{})
 }
 func (b backend) HealthOfService(context.Context, api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
-	return one(b, api.CheckServiceNode{Node: &api.Node{}, Service: &api.NodeService{}, Checks: []api.HealthCheck{{}}})
+	return listOf(b, api.CheckServiceNode{Node: &api.Node{}, Service: &api.NodeService{}, Checks: []api.HealthCheck{{}}})
 }
 func (b backend) SessionApply(context.Context, api.SessionApplyRequest) (api.SessionApplyResponse, error) {
 	return api.SessionApplyResponse{}, b.err
 }
 func (b backend) SessionRead(context.Context, api.SessionRequest) (api.List[api.Session], error) {
-	return one(b, api.Session{})
+	return listOf(b, api.Session{})
 }
 func (b backend) SessionRenew(context.Context, api.SessionRequest) (api.List[api.Session], error) {
-	return one(b, api.Session{})
+	return listOf(b, api.Session{})
 }
 func (b backend) TxnApply(context.Context, api.TxnRequest) (api.TxnResponse, error) {
 	return api.TxnResponse{}, b.err
@@ -83,10 +83,10 @@ func (b backend) CoordinateUpdate(context.Context, api.CoordinateUpdate) (api.Wr
 	return api.WriteResponse{}, b.err
 }
 func (b backend) CoordinateNodes(context.Context, api.CoordinateRequest) (api.List[api.NodeCoordinate], error) {
-	return one(b, api.NodeCoordinate{})
+	return listOf(b, api.NodeCoordinate{})
 }
 func (b backend) CoordinateNode(context.Context, api.CoordinateRequest) (api.List[api.NodeCoordinate], error) {
-	return one(b, api.NodeCoordinate{})
+	return listOf(b, api.NodeCoordinate{})
 }
 func (b backend) CoordinateDatacenters(context.Context, api.QueryOptions) ([]api.DatacenterCoordinates, error) {
 	return nil, b.err
@@ -95,7 +95,7 @@ func (b backend) QueryApply(context.Context, api.QueryApplyRequest) (api.QueryAp
 	return api.QueryApplyResponse{}, b.err
 }
 func (b backend) QueryRead(context.Context, api.QueryRequest) (api.List[api.PreparedQuery], error) {
-	return one(b, api.PreparedQuery{})
+	return listOf(b, api.PreparedQuery{})
 }
 func (b backend) QueryExecute(context.Context, api.QueryExecuteRequest) (api.QueryExecuteResponse, error) {
 	return api.QueryExecuteResponse{}, b.err
@@ -107,7 +107,7 @@ func (b backend) EventFire(_ context.Context, r api.EventFireRequest) (api.UserE
 	return r.Event, b.err
 }
 func (b backend) EventList(context.Context, api.EventListRequest) (api.List[api.UserEvent], error) {
-	return one(b, api.UserEvent{})
+	return listOf(b, api.UserEvent{})
 }
 
 // locals is the agent's own state: a service and a check.

@@ -24,7 +24,7 @@ const textBadBody = "Request decode failed: "
 // request with "Cheks" or "SeviceID" would otherwise be applied without that part.
 func decode(r *http.Request, into any) error { return decodeBy(r, into, decodeStrictly) }
 
-// decodeLoosely is decode for the only body whose unknown keys Consul ignores.
+// decodeLoosely is decode for the bodies whose unknown keys Consul ignores.
 func decodeLoosely(r *http.Request, into any) error {
 	return decodeBy(r, into, func(raw json.RawMessage, into any) error { return json.Unmarshal(raw, into) })
 }
@@ -45,8 +45,8 @@ func decodeBy(r *http.Request, into any, unmarshal func(json.RawMessage, any) er
 	return nil
 }
 
-// change reads a changing request: its body, and the parameters and headers that override it.
-func change(r *http.Request, request any, o *api.WriteOptions) error {
+// decodeWrite reads a write request: its body, and the parameters and headers that override it.
+func decodeWrite(r *http.Request, request any, o *api.WriteOptions) error {
 	if err := decode(r, request); err != nil {
 		return err
 	}
@@ -64,14 +64,14 @@ func decodeStrictly(raw json.RawMessage, into any) error {
 	if err := json.Unmarshal(raw, into); err != nil {
 		return err
 	}
-	if key := unknown(raw, reflect.TypeOf(into)); key != "" {
+	if key := unknownKey(raw, reflect.TypeOf(into)); key != "" {
 		return fmt.Errorf("json: unknown field %q", key) // the text of json.Decoder, and so of Consul
 	}
 	return nil
 }
 
-// unknown returns a key in the JSON of a type that belongs to no field, "" if there is none.
-func unknown(raw json.RawMessage, t reflect.Type) string {
+// unknownKey returns a key in the JSON of a type that belongs to no field, "" if there is none.
+func unknownKey(raw json.RawMessage, t reflect.Type) string {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -81,14 +81,14 @@ func unknown(raw json.RawMessage, t reflect.Type) string {
 	}
 	switch t.Kind() {
 	case reflect.Struct:
-		return unknownIn(raw, t)
+		return unknownKeyIn(raw, t)
 	case reflect.Slice:
 		var items []json.RawMessage
 		if t.Elem().Kind() != reflect.Struct || json.Unmarshal(raw, &items) != nil {
 			return ""
 		}
 		for _, item := range items {
-			if key := unknown(item, t.Elem()); key != "" {
+			if key := unknownKey(item, t.Elem()); key != "" {
 				return key
 			}
 		}
@@ -98,7 +98,7 @@ func unknown(raw json.RawMessage, t reflect.Type) string {
 			return ""
 		}
 		for _, name := range slices.Sorted(maps.Keys(items)) {
-			if key := unknown(items[name], t.Elem()); key != "" {
+			if key := unknownKey(items[name], t.Elem()); key != "" {
 				return key
 			}
 		}
@@ -106,21 +106,21 @@ func unknown(raw json.RawMessage, t reflect.Type) string {
 	return ""
 }
 
-// unknownIn is unknown for an object.
-func unknownIn(raw json.RawMessage, t reflect.Type) string {
+// unknownKeyIn is unknownKey for an object.
+func unknownKeyIn(raw json.RawMessage, t reflect.Type) string {
 	var object map[string]json.RawMessage
 	if json.Unmarshal(raw, &object) != nil {
 		return ""
 	}
 	for _, key := range slices.Sorted(maps.Keys(object)) {
-		is := func(name string) bool { return strings.EqualFold(name, key) }
-		f, ok := t.FieldByNameFunc(is)
+		matchesKey := func(name string) bool { return strings.EqualFold(name, key) }
+		f, ok := t.FieldByNameFunc(matchesKey)
 		switch {
 		case ok && !f.Anonymous && f.Tag.Get("json") != "-":
-			if key := unknown(object[key], f.Type); key != "" {
+			if key := unknownKey(object[key], f.Type); key != "" {
 				return key
 			}
-		case !slices.ContainsFunc(strings.Fields(ignoredKeys(t)), is):
+		case !slices.ContainsFunc(strings.Fields(ignoredKeys(t)), matchesKey):
 			return key
 		}
 	}

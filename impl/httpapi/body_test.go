@@ -38,7 +38,7 @@ func TestUnknownKeys(t *testing.T) {
 	} {
 		w := put(c.target, c.body)
 		if want := `Request decode failed: json: unknown field "` + c.want + `"`; w.Code != 400 || w.Body.String() != want {
-			t.Errorf("%s %s: %d %s; want %s", c.target, c.body, w.Code, w.Body, want)
+			t.Errorf("%s %s = %d %s, want 400 %s", c.target, c.body, w.Code, w.Body, want)
 		}
 	}
 	w := put("PUT /v1/txn", `[{"KV": {"Verb": "set", "Key": "a", "Flag": 1}}]`)
@@ -57,7 +57,7 @@ func TestKeysKnownToConsul(t *testing.T) {
 			`{"name": "web", "enable_tag_override": true, "check": {"args": ["x"], "deregister_critical_service_after": "1m"}}`},
 	} {
 		if w := put(c.target, c.body); w.Code != 200 {
-			t.Errorf("PUT %s %s = %d %s, want 200", c.target, c.body, w.Code, w.Body)
+			t.Errorf("%s %s = %d %s, want 200", c.target, c.body, w.Code, w.Body)
 		}
 	}
 }
@@ -88,7 +88,7 @@ func TestAllFieldsOfOfficialClient(t *testing.T) {
 			`"DockerContainerID":""`).Replace(string(body))
 		if w := put(c.target, text); w.Code == 413 || strings.Contains(w.Body.String(), "decode failed") ||
 			strings.Contains(w.Body.String(), "parse body") {
-			t.Errorf("PUT %s = %d %s, want this body to be decoded:\n%s", c.target, w.Code, w.Body, text)
+			t.Errorf("%s = %d %s, want this body to be decoded:\n%s", c.target, w.Code, w.Body, text)
 		}
 	}
 }

@@ -36,7 +36,7 @@ type catalogAPI struct {
 	WAN     WAN
 }
 
-// endpoints returns its part of the table.
+// endpoints returns these handlers' entries in the routing table.
 func (s catalogAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	put := []string{"PUT"}
@@ -58,7 +58,7 @@ func (s catalogAPI) endpoints() []endpoint {
 
 func (s catalogAPI) catalogRegister(_ http.ResponseWriter, r *http.Request) (any, error) {
 	var request api.RegisterRequest
-	if err := change(r, &request, &request.WriteOptions); err != nil {
+	if err := decodeWrite(r, &request, &request.WriteOptions); err != nil {
 		return nil, err
 	}
 	setType(request.Check)
@@ -78,7 +78,7 @@ func setType(c *api.HealthCheck) {
 
 func (s catalogAPI) catalogDeregister(_ http.ResponseWriter, r *http.Request) (any, error) {
 	var request api.DeregisterRequest
-	if err := change(r, &request, &request.WriteOptions); err != nil {
+	if err := decodeWrite(r, &request, &request.WriteOptions); err != nil {
 		return nil, err
 	}
 	_, err := s.Catalog.Deregister(r.Context(), request)
@@ -89,8 +89,8 @@ func (s catalogAPI) catalogDatacenters(_ http.ResponseWriter, r *http.Request) (
 	return s.WAN.Datacenters(r.Context())
 }
 
-// request reads the parameters of a read. The name is the path after prefix. The error for a
-// missing name calls it what.
+// request reads the parameters of a read. The name is the path after prefix. what describes the name in the
+// error if it is missing.
 func (s catalogAPI) request(r *http.Request, prefix, what string) (request api.CatalogRequest, name string, err error) {
 	if request.QueryOptions, err = options(r); err != nil {
 		return request, "", err
@@ -123,8 +123,8 @@ func (s catalogAPI) request(r *http.Request, prefix, what string) (request api.C
 	return request, name, nil
 }
 
-// found responds with a list; an empty one is never null.
-func found[Item any](w http.ResponseWriter, resp api.List[Item], err error) (any, error) {
+// listResponse responds with a list; an empty one is never null.
+func listResponse[Item any](w http.ResponseWriter, resp api.List[Item], err error) (any, error) {
 	writeMeta(w, resp.QueryMeta)
 	return nonNil(resp.Items), err
 }
@@ -143,7 +143,7 @@ func (s catalogAPI) catalogNodes(w http.ResponseWriter, r *http.Request) (any, e
 		return nil, err
 	}
 	resp, err := s.Catalog.Nodes(r.Context(), request)
-	return found(w, resp, err)
+	return listResponse(w, resp, err)
 }
 
 func (s catalogAPI) catalogServices(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -182,7 +182,7 @@ func (s catalogAPI) catalogService(w http.ResponseWriter, r *http.Request) (any,
 			item.ServiceMeta = map[string]string{}
 		}
 	}
-	return found(w, resp, err)
+	return listResponse(w, resp, err)
 }
 
 // withMeshObjects adds the service mesh objects that Consul shows even for instances outside a mesh.
@@ -230,11 +230,11 @@ func (s catalogAPI) catalogNode(w http.ResponseWriter, r *http.Request) (any, er
 	if resp.Node == nil {
 		return json.RawMessage("null"), nil
 	}
-	shown := nodeServices{resp.Node, map[string]api.NodeService{}}
+	body := nodeServices{resp.Node, map[string]api.NodeService{}}
 	for _, service := range resp.Services {
-		shown.Services[service.ID] = service
+		body.Services[service.ID] = service
 	}
-	return shown, nil
+	return body, nil
 }
 
 func (s catalogAPI) catalogNodeServices(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -279,12 +279,12 @@ func (s catalogAPI) healthState(w http.ResponseWriter, r *http.Request) (any, er
 }
 
 func checks(w http.ResponseWriter, resp api.List[api.HealthCheck], err error) (any, error) {
-	tagged(resp.Items)
-	return found(w, resp, err)
+	fillServiceTags(resp.Items)
+	return listResponse(w, resp, err)
 }
 
-// tagged makes checks show empty lists instead of null.
-func tagged(checks []api.HealthCheck) {
+// fillServiceTags makes checks show empty lists instead of null.
+func fillServiceTags(checks []api.HealthCheck) {
 	for i := range checks {
 		checks[i].ServiceTags = nonNil(checks[i].ServiceTags)
 	}
@@ -297,7 +297,7 @@ func (s catalogAPI) healthService(w http.ResponseWriter, r *http.Request) (any, 
 	}
 	request.Service = name
 	resp, err := s.Catalog.HealthOfService(r.Context(), request)
-	return found(w, resp, err)
+	return listResponse(w, resp, err)
 }
 
 // instancesJSON encodes a list of instances.
@@ -324,14 +324,14 @@ func instancesJSON(instances []api.CheckServiceNode) ([]byte, error) {
 // instanceJSON encodes an instance, unless it has its JSON already.
 func instanceJSON(instance api.CheckServiceNode) ([]byte, error) {
 	if instance.JSON != nil {
-		if known := instance.JSON.Load(); known != nil {
-			return *known, nil
+		if cached := instance.JSON.Load(); cached != nil {
+			return *cached, nil
 		}
 	}
 	service := withMeshObjects(*instance.Service)
 	service.Tags = nonNil(service.Tags)
 	checks := nonNil(slices.Clone(instance.Checks))
-	tagged(checks)
+	fillServiceTags(checks)
 	b, err := json.Marshal(api.CheckServiceNode{Node: instance.Node, Service: &service, Checks: checks})
 	if err == nil && instance.JSON != nil {
 		instance.JSON.Store(&b)

@@ -39,8 +39,7 @@ func TestKeysWithParentPaths(t *testing.T) {
 	}
 }
 
-// TestEndlessBody: a client that is still sending cannot read the response, so the server reads on
-// for a while, but not forever.
+// A client that is still sending cannot read the response, so the server keeps reading, up to a limit.
 func TestEndlessBody(t *testing.T) {
 	h := httpapi.New(httpapi.Config{KV: &fake{}, Logger: slog.New(slog.DiscardHandler),
 		Settings: httpapi.Settings{MaxValueSize: 10}})
@@ -80,7 +79,7 @@ func TestTimesBelowZeroMeanDefault(t *testing.T) {
 		var f fake
 		do(&f, "GET", "/v1/kv/a"+query, "")
 		if f.get.Key != "a" || f.get.QueryOptions != want {
-			t.Errorf("%s asks %+v, want %+v", query, f.get.QueryOptions, want)
+			t.Errorf("%s: query options = %+v, want %+v", query, f.get.QueryOptions, want)
 		}
 	}
 }
@@ -91,13 +90,13 @@ func TestSpellingsOfSeparator(t *testing.T) {
 		var f fake
 		do(&f, "GET", "/v1/kv/p"+query, "")
 		if f.keys.Separator != want {
-			t.Errorf("%s: %q, want %q", query, f.keys.Separator, want)
+			t.Errorf("%s: separator = %q, want %q", query, f.keys.Separator, want)
 		}
 	}
 }
 
 func TestOrderOfTokens(t *testing.T) {
-	ask := func(query string, headers ...string) string {
+	tokenOf := func(query string, headers ...string) string {
 		var f fake
 		h := httpapi.New(httpapi.Config{KV: &f, Logger: slog.New(slog.DiscardHandler)})
 		r := httptest.NewRequest("GET", "/v1/kv/a"+query, nil)
@@ -119,8 +118,8 @@ func TestOrderOfTokens(t *testing.T) {
 		{"", []string{"Authorization", "Basic c"}, ""},
 		{"", []string{"Authorization", "Bearer"}, ""},
 	} {
-		if got := ask(c.query, c.headers...); got != c.want {
-			t.Errorf("%q %q: %q, want %q", c.query, c.headers, got, c.want)
+		if got := tokenOf(c.query, c.headers...); got != c.want {
+			t.Errorf("query %q, headers %q: token = %q, want %q", c.query, c.headers, got, c.want)
 		}
 	}
 }
@@ -135,7 +134,7 @@ func TestInvalidCacheControl(t *testing.T) {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, r)
 		if w.Code != want {
-			t.Errorf("%q: %d %s, want %d", header, w.Code, w.Body, want)
+			t.Errorf("Cache-Control %q: response = %d %s, want %d", header, w.Code, w.Body, want)
 		}
 	}
 }
@@ -154,7 +153,7 @@ func TestContentTypes(t *testing.T) {
 	} {
 		h := do(&fake{entries: entry}, c.method, c.target, "").Header
 		if got := h.Get("Content-Type"); got != c.want {
-			t.Errorf("%s %s: %q, want %q", c.method, c.target, got, c.want)
+			t.Errorf("%s %s: Content-Type = %q, want %q", c.method, c.target, got, c.want)
 		}
 		if strings.HasPrefix(c.want, "text") && h.Get("X-Content-Type-Options") != "nosniff" {
 			t.Errorf("%s %s: no protection against content sniffing", c.method, c.target)
@@ -187,7 +186,7 @@ func TestAllowHeader(t *testing.T) {
 		for method, status := range map[string]int{"PATCH": 405, "OPTIONS": 200} {
 			r := do(&fake{}, method, target, "")
 			if got := r.Header.Get("Allow"); got != want || r.StatusCode != status {
-				t.Errorf("%s %s: %d, %q, want %d, %q", method, target, r.StatusCode, got, status, want)
+				t.Errorf("%s %s = %d with Allow %q, want %d with %q", method, target, r.StatusCode, got, status, want)
 			}
 		}
 	}
@@ -226,7 +225,7 @@ func TestEnterpriseParameters(t *testing.T) {
 		httpapi.New(httpapi.Config{KV: f, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w, r)
 		refused := w.Code == http.StatusBadRequest
 		if refused != (c.want != "") || refused && w.Body.String() != c.want {
-			t.Errorf("%s, %s: %d, %s; want %q", c.target, c.header, w.Code, w.Body, c.want)
+			t.Errorf("GET %s with header %q = %d %s, want error %q", c.target, c.header, w.Code, w.Body, c.want)
 		}
 	}
 }
@@ -249,7 +248,7 @@ func TestFormOfSelf(t *testing.T) {
 			keys = slices.Sorted(maps.Keys(got[section]))
 		}
 		if have := strings.Join(keys, " "); have != want {
-			t.Errorf("%s has %s, want %s", section, have, want)
+			t.Errorf("keys of section %q = %s, want %s", section, have, want)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Coordinate is the network coordinates of nodes.
+// Coordinate is the backend for the network coordinates of nodes.
 type Coordinate interface {
 	CoordinateUpdate(context.Context, api.CoordinateUpdate) (api.WriteResponse, error)
 	CoordinateNodes(context.Context, api.CoordinateRequest) (api.List[api.NodeCoordinate], error)
@@ -24,7 +24,7 @@ type coordinateAPI struct {
 	off        bool
 }
 
-// endpoints returns its part of the table.
+// endpoints returns these handlers' entries in the routing table.
 func (s coordinateAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	put := []string{"PUT"}
@@ -36,7 +36,7 @@ func (s coordinateAPI) endpoints() []endpoint {
 	}
 	if s.off {
 		for i := range all {
-			all[i].handle = refused("Coordinate support disabled")
+			all[i].handle = disabled("Coordinate support disabled")
 		}
 	}
 	return all
@@ -57,7 +57,7 @@ func (s coordinateAPI) nodes(w http.ResponseWriter, r *http.Request) (any, error
 		return nil, err
 	}
 	resp, err := s.Coordinate.CoordinateNodes(r.Context(), api.CoordinateRequest{QueryOptions: o})
-	return found(w, ofSegment(resp, r), err)
+	return listResponse(w, ofSegment(resp, r), err)
 }
 
 func (s coordinateAPI) node(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -75,7 +75,7 @@ func (s coordinateAPI) node(w http.ResponseWriter, r *http.Request) (any, error)
 		w.WriteHeader(http.StatusNotFound)
 		return nil, nil
 	}
-	return found(w, resp, err)
+	return listResponse(w, resp, err)
 }
 
 // ofSegment keeps the coordinates of one segment, if the request names one.
@@ -88,7 +88,7 @@ func ofSegment(resp api.List[api.NodeCoordinate], r *http.Request) api.List[api.
 
 func (s coordinateAPI) update(w http.ResponseWriter, r *http.Request) (any, error) {
 	var u api.CoordinateUpdate
-	if err := change(r, &u, &u.WriteOptions); err != nil {
+	if err := decodeWrite(r, &u, &u.WriteOptions); err != nil {
 		return nil, err
 	}
 	_, err := s.Coordinate.CoordinateUpdate(r.Context(), u)

@@ -24,7 +24,7 @@ type eventAPI struct {
 	acls   *ACL
 }
 
-// endpoints returns its part of the table.
+// endpoints returns these handlers' entries in the routing table.
 func (s eventAPI) endpoints() []endpoint {
 	return []endpoint{
 		{"/v1/event/fire/", []string{"PUT"}, byServers, s.eventFire},
@@ -43,7 +43,8 @@ func (s eventAPI) eventFire(_ http.ResponseWriter, r *http.Request) (any, error)
 	payload, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxEvent))
 	var tooLarge *http.MaxBytesError
 	if errors.As(err, &tooLarge) {
-		return nil, fault.New(fault.Internal, "Request body too large, max size: %d bytes", maxEvent) // with Consul's status
+		return nil, fault.New(fault.Internal, "Request body too large, max size: %d bytes",
+			maxEvent) // with Consul's status
 	}
 	if err != nil {
 		return nil, err

@@ -60,22 +60,22 @@ func FuzzRequest(f *testing.F) {
 			RemoteAddr: "192.0.2.1:1", ContentLength: int64(len(body))}).WithContext(ctx)
 		r.Body = struct {
 			*strings.Reader
-			nothingToClose
-		}{strings.NewReader(body), nothingToClose{}}
+			nopCloser
+		}{strings.NewReader(body), nopCloser{}}
 		w := httptest.NewRecorder()
 		handler(failures()[int(outcome)%len(failures())]).ServeHTTP(w, r)
 		if w.Code < 200 || w.Code > 599 {
 			t.Errorf("status = %d, want 200 to 599", w.Code)
 		}
 		if w.Code >= 500 && strings.TrimSpace(w.Body.String()) == "" {
-			t.Errorf("status %d without a word", w.Code)
+			t.Errorf("status %d with an empty body, want an error text", w.Code)
 		}
 		if w.Header().Get("Content-Type") == "application/json" && w.Body.Len() > 0 && !json.Valid(w.Body.Bytes()) {
-			t.Errorf("not JSON: %q", w.Body)
+			t.Errorf("body = %q, want valid JSON", w.Body)
 		}
 	})
 }
 
-type nothingToClose struct{}
+type nopCloser struct{}
 
-func (nothingToClose) Close() error { return nil }
+func (nopCloser) Close() error { return nil }

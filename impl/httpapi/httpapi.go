@@ -67,14 +67,14 @@ type Config struct {
 	Backend    request.Backend // for requests that none of the interfaces has
 
 	Logger  *slog.Logger
-	Metrics *metrics.Registry // shown, and receives the handlers' own metrics; may be nil
+	Metrics *metrics.Registry // served at /v1/agent/metrics, and receives the handlers' own metrics; may be nil
 	Settings
 }
 
 // Settings are the parts of the agent's configuration that change its responses.
 type Settings struct {
 	MaxValueSize int            // largest KV value, in bytes
-	MaxTxnLen    int            // largest transaction, in bytes, if that is more
+	MaxTxnLen    int            // largest transaction, in bytes; at least MaxValueSize applies
 	QueryTimes   api.QueryTimes // of blocking queries served by the agent itself
 	Pretty       bool           // always indent JSON
 	CheckKeys    bool           // refuse keys that look like paths to a parent folder
@@ -96,7 +96,7 @@ type server struct {
 	prefix  []endpoint
 	latency func(methodAndPath ...string) metrics.Times
 
-	encoding chan struct{} // holds an item for each piece of a long list that is being encoded
+	encoding chan struct{} // holds an item for each chunk of a long list that is being encoded
 }
 
 type endpoint struct {
@@ -135,17 +135,17 @@ func (s *server) compressed() http.Handler {
 	if err != nil {
 		panic(fmt.Sprintf("httpapi: compression: %v", err))
 	}
-	long := compress(s)
+	compressing := compress(s)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/v1/agent/monitor" {
 			s.ServeHTTP(w, r)
 			return
 		}
-		long.ServeHTTP(w, r)
+		compressing.ServeHTTP(w, r)
 	})
 }
 
-// endpoints returns the whole table.
+// endpoints returns the routing table.
 func (s *server) endpoints() []endpoint {
 	c := s.Config
 	return slices.Concat(
@@ -265,7 +265,8 @@ func refuseEnterprise(q url.Values, h http.Header) error {
 				part.parameter, part.what)
 		}
 		if v := h.Get(part.header); v != "" && v != "default" {
-			return fault.New(fault.Invalid, "Invalid header: %q - %s are a Consul Enterprise feature", part.header, part.what)
+			return fault.New(fault.Invalid, "Invalid header: %q - %s are a Consul Enterprise feature", part.header,
+				part.what)
 		}
 	}
 	return nil
@@ -357,7 +358,7 @@ const (
 // connection closes would report a broken connection instead of the error (hashicorp/consul#3358).
 func drain(w http.ResponseWriter, r *http.Request) {
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(drainTime)) // unsupported by a recorder
-	// the client has gone, or the rest is shorter
+	// An error means that the client has gone, or that the body has ended.
 	_, _ = io.CopyN(io.Discard, r.Body, maxDrain)
 }
 

@@ -22,11 +22,11 @@ type fake struct {
 	keys    api.KVKeysRequest
 	applied api.KVApplyRequest
 	entries []api.DirEntry
-	meta    *api.QueryMeta // nil: that of the package
+	meta    *api.QueryMeta // nil: the package variable meta
 	err     error
 	refuse  bool
 
-	gathered bool // Self was called
+	selfCalled bool // Self was called
 }
 
 var meta = api.QueryMeta{Index: 42, KnownLeader: true, LastContact: 15 * time.Millisecond, ConsistencyLevel: "stale"}
@@ -66,7 +66,7 @@ func (f *fake) RaftPeers(context.Context, api.QueryOptions) ([]string, error) {
 	return []string{"10.0.0.2:8300", "10.0.0.1:8300"}, f.err
 }
 
-func (f *fake) Self() api.AgentSelf { f.gathered = true; return api.AgentSelf{Config: f.Identity()} }
+func (f *fake) Self() api.AgentSelf { f.selfCalled = true; return api.AgentSelf{Config: f.Identity()} }
 
 func (f *fake) Identity() api.AgentConfig {
 	return api.AgentConfig{NodeName: "s1", Datacenter: "dc1", Server: true}
@@ -76,7 +76,7 @@ func (f *fake) Members() []api.Member { return []api.Member{{Name: "s1", Status:
 
 func (f *fake) Join(_ context.Context, address string) error {
 	if address == "nowhere" {
-		return errors.New("joining nowhere: no answer")
+		return errors.New("joining nowhere: no response")
 	}
 	return f.err
 }
@@ -112,7 +112,7 @@ func checkExchanges(t *testing.T, exchanges ...exchange) {
 			r := do(&c.fake, c.method, c.target, c.body)
 			b, _ := io.ReadAll(r.Body)
 			if r.StatusCode != c.status || !strings.Contains(string(b), c.want) || c.want == "" && len(b) > 0 {
-				t.Errorf("%d %q, want %d %q", r.StatusCode, b, c.status, c.want)
+				t.Errorf("%s %s = %d %q, want %d %q", c.method, c.target, r.StatusCode, b, c.status, c.want)
 			}
 		})
 	}
@@ -131,10 +131,10 @@ func TestReads(t *testing.T) {
 		{"keys", "GET", "/v1/kv/a?keys", "", fake{entries: []api.DirEntry{entry, empty}}, 200, `["a","b"]`},
 		{"absent", "GET", "/v1/kv/x", "", fake{}, 404, ""},
 		{"no keys", "GET", "/v1/kv/x?keys", "", fake{}, 404, ""},
-		{"no keys at all", "GET", "/v1/kv/?keys", "", fake{}, 200, "[]"},
-		{"nothing at all", "GET", "/v1/kv/?recurse", "", fake{}, 404, ""},
+		{"keys of an empty store", "GET", "/v1/kv/?keys", "", fake{}, 200, "[]"},
+		{"recursive read of an empty store", "GET", "/v1/kv/?recurse", "", fake{}, 404, ""},
 		{"raw of an absent key", "GET", "/v1/kv/x?raw", "", fake{}, 404, ""},
-		{"raw says nothing about many", "GET", "/v1/kv/a?raw&recurse", "", fake{entries: []api.DirEntry{entry}}, 200,
+		{"raw is ignored with recurse", "GET", "/v1/kv/a?raw&recurse", "", fake{entries: []api.DirEntry{entry}}, 200,
 			`[{"LockIndex":0,`},
 		{"no key name", "GET", "/v1/kv/", "", fake{}, 400, "Missing key name"},
 		{"two modes", "GET", "/v1/kv/a?stale&consistent", "", fake{}, 400,
@@ -144,16 +144,16 @@ func TestReads(t *testing.T) {
 		{"a bad wait", "GET", "/v1/kv/a?wait=x", "", fake{}, 400, "Invalid wait time"},
 		{"a wait without a unit", "GET", "/v1/kv/a?wait=5", "", fake{}, 400, "Invalid wait time"},
 		{"a bad max_stale", "GET", "/v1/kv/a?max_stale=x", "", fake{}, 400, `Invalid max_stale value "x"`},
-		{"a max_stale that is consistent", "GET", "/v1/kv/a?max_stale=5s&consistent", "", fake{}, 400,
+		{"max_stale with consistent", "GET", "/v1/kv/a?max_stale=5s&consistent", "", fake{}, 400,
 			"Cannot specify ?stale with ?consistent, conflicting semantics."},
-		{"a query that is none", "GET", "/v1/kv/a?%zz", "", fake{}, 500, "cannot be decoded"},
+		{"an invalid query string", "GET", "/v1/kv/a?%zz", "", fake{}, 500, "cannot be decoded"},
 		{"another datacenter", "GET", "/v1/kv/a?dc=x", "", fake{err: fault.New(fault.Internal, fault.TextNoPath)},
 			500, "No path to datacenter"},
 		{"no leader", "GET", "/v1/kv/a", "", fake{err: fault.New(fault.NoLeader, fault.TextNoLeader)}, 500,
 			"No cluster leader"},
 		{"denied", "GET", "/v1/kv/a", "", fake{err: fault.New(fault.Denied, fault.TextPermissionDenied)}, 403,
 			"Permission denied"},
-		{"a key that cannot be printed", "GET", "/v1/kv/a%00b", "", fake{}, 400, ""},
+		{"an unprintable key", "GET", "/v1/kv/a%00b", "", fake{}, 400, ""},
 	}...)
 }
 
@@ -162,21 +162,23 @@ func TestWrites(t *testing.T) {
 		{"put", "PUT", "/v1/kv/a", "v", fake{}, 200, "true"},
 		{"a CAS that is refused", "PUT", "/v1/kv/a?cas=3", "v", fake{refuse: true}, 200, "false"},
 		{"a bad CAS", "PUT", "/v1/kv/a?cas=x", "v", fake{}, 500, `strconv.ParseUint: parsing "x": invalid syntax`},
-		{"a CAS without an index", "PUT", "/v1/kv/a?cas", "v", fake{}, 500, `strconv.ParseUint: parsing "": invalid syntax`},
+		{"a CAS without an index", "PUT", "/v1/kv/a?cas", "v", fake{}, 500,
+			`strconv.ParseUint: parsing "": invalid syntax`},
 		{"a negative CAS", "PUT", "/v1/kv/a?cas=-1", "v", fake{}, 500, `strconv.ParseUint: parsing "-1": invalid syntax`},
 		{"bad flags", "PUT", "/v1/kv/a?flags=x", "v", fake{}, 500, `strconv.ParseUint: parsing "x": invalid syntax`},
-		{"flags that are too many", "PUT", "/v1/kv/a?flags=18446744073709551616", "v", fake{}, 500, "value out of range"},
-		{"flags that exclude each other", "PUT", "/v1/kv/a?cas=1&acquire=x", "v", fake{}, 400,
+		{"flags out of range", "PUT", "/v1/kv/a?flags=18446744073709551616", "v", fake{}, 500, "value out of range"},
+		{"cas with acquire", "PUT", "/v1/kv/a?cas=1&acquire=x", "v", fake{}, 400,
 			"Conflicting flags: acquire=x&cas=1\n"},
-		{"locks that exclude each other", "PUT", "/v1/kv/a?release=y&acquire=x", "v", fake{}, 400,
+		{"acquire with release", "PUT", "/v1/kv/a?release=y&acquire=x", "v", fake{}, 400,
 			"Conflicting flags: acquire=x&release=y\n"},
-		{"put nothing named", "PUT", "/v1/kv/", "v", fake{}, 400, "Missing key name"},
+		{"put without a key", "PUT", "/v1/kv/", "v", fake{}, 400, "Missing key name"},
 		{"put with a bad index", "PUT", "/v1/kv/a?index=x", "v", fake{}, 400, "Invalid index"},
 		{"too large", "PUT", "/v1/kv/a", "12345678901", fake{}, 413,
 			"Request body(11 bytes) too large, max size: 10 bytes. Value exceeds 10 byte limit. See https://"},
 		{"delete", "DELETE", "/v1/kv/a", "", fake{}, 200, "true"},
-		{"delete nothing named", "DELETE", "/v1/kv/", "", fake{}, 400, "Missing key name"},
-		{"delete in two ways", "DELETE", "/v1/kv/a?recurse&cas=1", "", fake{}, 400, "Conflicting flags: cas=1&recurse=\n"},
+		{"delete without a key", "DELETE", "/v1/kv/", "", fake{}, 400, "Missing key name"},
+		{"delete with recurse and cas", "DELETE", "/v1/kv/a?recurse&cas=1", "", fake{}, 400,
+			"Conflicting flags: cas=1&recurse=\n"},
 		{"delete with a bad CAS", "DELETE", "/v1/kv/a?cas=x", "", fake{}, 500,
 			`strconv.ParseUint: parsing "x": invalid syntax`},
 		{"a delete by CAS that is refused", "DELETE", "/v1/kv/a?cas=3", "", fake{refuse: true}, 200, "false"},
@@ -189,14 +191,14 @@ func TestAgentEndpoints(t *testing.T) {
 		{"leader", "GET", "/v1/status/leader", "", fake{}, 200, `"10.0.0.1:8300"`},
 		{"peers", "GET", "/v1/status/peers", "", fake{}, 200, `["10.0.0.1:8300","10.0.0.2:8300"]`},
 		{"join", "PUT", "/v1/agent/join/10.0.0.9", "", fake{}, 200, ""},
-		{"failed join", "PUT", "/v1/agent/join/nowhere", "", fake{}, 500, "1 error occurred:\n\t* No answer\n\n"},
+		{"failed join", "PUT", "/v1/agent/join/nowhere", "", fake{}, 500, "1 error occurred:\n\t* No response\n\n"},
 		{"leave", "PUT", "/v1/agent/leave", "", fake{}, 200, ""},
 		{"force-leave", "PUT", "/v1/agent/force-leave/s2", "", fake{}, 200, ""},
 		{"a method that is not allowed", "POST", "/v1/kv/a", "", fake{}, 405, "method POST not allowed"},
 		{"members", "GET", "/v1/agent/members?segment=_all", "", fake{}, 200, `[{"Name":"s1"`},
-		{"members that fulfil an expression", "GET", "/v1/agent/members?filter=Name==s1", "", fake{}, 200, `[{"Name":"s1"`},
+		{"members that match a filter", "GET", "/v1/agent/members?filter=Name==s1", "", fake{}, 200, `[{"Name":"s1"`},
 		{"members without a match", "GET", "/v1/agent/members?filter=Name==s9", "", fake{}, 200, "[]"},
-		{"members by an expression that is none", "GET", "/v1/agent/members?filter=Name==", "", fake{}, 500,
+		{"members with an invalid filter", "GET", "/v1/agent/members?filter=Name==", "", fake{}, 500,
 			"Failed to create boolean expression evaluator"},
 		{"members of other datacenters", "GET", "/v1/agent/members?wan=1", "", fake{}, 200, "[]"},
 		{"members of a segment", "GET", "/v1/agent/members?segment=x", "", fake{}, 500, "segments are not supported"},
@@ -208,11 +210,11 @@ func TestAgentEndpoints(t *testing.T) {
 			"WAN federation is disabled"},
 		{"force-leave of an unknown node", "PUT", "/v1/agent/force-leave/x", "",
 			fake{err: errors.New("agent: No node found with name 'x'")}, 500, "agent: No node found with name 'x'"},
-		{"a GET that would leave", "GET", "/v1/agent/leave", "", fake{}, 405, "method GET not allowed"},
-		{"a GET that would join", "GET", "/v1/agent/join/10.0.0.9", "", fake{}, 405, "method GET not allowed"},
-		{"a GET that would touch a check", "GET", "/v1/agent/check/pass/a", "", fake{}, 405, "method GET not allowed"},
+		{"GET of leave", "GET", "/v1/agent/leave", "", fake{}, 405, "method GET not allowed"},
+		{"GET of join", "GET", "/v1/agent/join/10.0.0.9", "", fake{}, 405, "method GET not allowed"},
+		{"GET of a check update", "GET", "/v1/agent/check/pass/a", "", fake{}, 405, "method GET not allowed"},
 		{"a HEAD", "HEAD", "/v1/kv/a", "", fake{}, 405, "method HEAD not allowed"},
-		{"a path that is not known", "GET", "/v1/nothing", "", fake{}, 404,
+		{"an unknown path", "GET", "/v1/nothing", "", fake{}, 404,
 			"Invalid URL path: not a recognized HTTP API endpoint\n"},
 		{"a path without a version", "GET", "/kv/a", "", fake{}, 404,
 			"Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'\n"},
@@ -229,7 +231,7 @@ func TestHeadersOfReads(t *testing.T) {
 			"X-Consul-Query-Backend": "blocking-query",
 		} {
 			if got := h.Get(name); got != want {
-				t.Errorf("%s is %q, want %q", name, got, want)
+				t.Errorf("header %s = %q, want %q", name, got, want)
 			}
 		}
 	}
@@ -244,7 +246,7 @@ func TestKeysKeepSlashesAndDots(t *testing.T) {
 		var f fake
 		do(&f, "GET", target, "")
 		if f.get.Key != want {
-			t.Errorf("%s asks for %q, want %q", target, f.get.Key, want)
+			t.Errorf("GET %s: key = %q, want %q", target, f.get.Key, want)
 		}
 	}
 }
@@ -262,7 +264,7 @@ func TestExtraSlashesAreRedirected(t *testing.T) {
 		var f fake
 		w := do(&f, "PUT", target, "v")
 		if w.StatusCode != http.StatusTemporaryRedirect || w.Header.Get("Location") != want {
-			t.Errorf("%s: %d, Location %q, want %q", target, w.StatusCode, w.Header.Get("Location"), want)
+			t.Errorf("PUT %s = %d with Location %q, want 307 with %q", target, w.StatusCode, w.Header.Get("Location"), want)
 		}
 	}
 }
@@ -273,7 +275,7 @@ func TestParametersOfKV(t *testing.T) {
 	want := api.KVRequest{Key: "p", Recurse: true, QueryOptions: api.QueryOptions{Datacenter: "dc2",
 		RequireConsistent: true, MinQueryIndex: 7, MaxQueryTime: 3 * time.Second}}
 	if f.get != want {
-		t.Errorf("%+v, want %+v", f.get, want)
+		t.Errorf("read request = %+v, want %+v", f.get, want)
 	}
 	do(&f, "GET", "/v1/kv/p?keys&separator=/&stale&max_stale=2s", "")
 	if k := f.keys; k.Prefix != "p" || k.Separator != "/" || !k.AllowStale || k.MaxStaleDuration != 2*time.Second {
@@ -304,7 +306,7 @@ func TestOptions(t *testing.T) {
 func TestPretty(t *testing.T) {
 	b, _ := io.ReadAll(do(&fake{}, "GET", "/v1/status/peers?pretty", "").Body)
 	if want := "[\n    \"10.0.0.1:8300\",\n    \"10.0.0.2:8300\"\n]\n"; string(b) != want {
-		t.Errorf("%q, want %q", b, want)
+		t.Errorf("GET /v1/status/peers?pretty = %q, want %q", b, want)
 	}
 }
 
@@ -320,8 +322,8 @@ func TestSelfIsCollectedOnlyOnRequest(t *testing.T) {
 			Logger: slog.New(slog.DiscardHandler)})
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest(method, path, nil))
-		if f.gathered != want || w.Code != 200 {
-			t.Errorf("%s: gathered %t, want %t; status %d", target, f.gathered, want, w.Code)
+		if f.selfCalled != want || w.Code != 200 {
+			t.Errorf("%s: Self called = %t, want %t; status %d, want 200", target, f.selfCalled, want, w.Code)
 		}
 	}
 }

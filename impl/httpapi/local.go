@@ -28,7 +28,7 @@ type Local interface {
 	NodeMaintenance(on bool, reason, token string) error
 	Services() []api.AgentService
 	Checks() []api.HealthCheck
-	Health(fits func(api.AgentService) bool) []api.AgentServiceHealth
+	Health(match func(api.AgentService) bool) []api.AgentServiceHealth
 	Changed() <-chan struct{}
 	// Flush waits until the catalog has received all changes, or an attempt has failed.
 	Flush(context.Context)
@@ -41,7 +41,7 @@ type localAPI struct {
 	query api.QueryTimes
 }
 
-// endpoints returns its part of the table.
+// endpoints returns these handlers' entries in the routing table.
 func (s localAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	put := []string{"PUT"}
@@ -71,7 +71,7 @@ func decodeTree(r *http.Request) (map[string]any, error) {
 	return tree, err
 }
 
-// flushed responds to a changing request once the catalog is updated.
+// flushed responds to a write request once the catalog is updated.
 func (s localAPI) flushed(w http.ResponseWriter, r *http.Request, err error) (any, error) {
 	if err == nil {
 		s.Flush(r.Context())
@@ -79,8 +79,8 @@ func (s localAPI) flushed(w http.ResponseWriter, r *http.Request, err error) (an
 	return done(w, err)
 }
 
-// named returns the path after prefix, which must not be empty.
-func named(r *http.Request, prefix, what string) (string, error) {
+// pathName returns the path after prefix, which must not be empty.
+func pathName(r *http.Request, prefix, what string) (string, error) {
 	id := strings.TrimPrefix(r.URL.Path, prefix)
 	if id == "" {
 		return "", fault.New(fault.Invalid, "Missing %s", what)
@@ -101,7 +101,7 @@ func (s localAPI) registerService(w http.ResponseWriter, r *http.Request) (any, 
 	if err != nil {
 		return nil, fault.New(fault.Invalid, "Request decode failed: %w", err)
 	}
-	mesh.into(&d)
+	mesh.applyTo(&d)
 	q := r.URL.Query()
 	if t := explicitToken(r, q); t != "" && d.Token == "" {
 		d.Token = t
@@ -129,7 +129,7 @@ func boolParameter(q url.Values, name string) (bool, error) {
 }
 
 func (s localAPI) deregisterService(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := named(r, "/v1/agent/service/deregister/", "service ID")
+	id, err := pathName(r, "/v1/agent/service/deregister/", "service ID")
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func maintenance(r *http.Request) (on bool, reason, secret string, err error) {
 }
 
 func (s localAPI) serviceMaintenance(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := named(r, "/v1/agent/service/maintenance/", "service ID")
+	id, err := pathName(r, "/v1/agent/service/maintenance/", "service ID")
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +193,7 @@ func (s localAPI) registerCheck(w http.ResponseWriter, r *http.Request) (any, er
 }
 
 func (s localAPI) deregisterCheck(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := named(r, "/v1/agent/check/deregister/", "check ID")
+	id, err := pathName(r, "/v1/agent/check/deregister/", "check ID")
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +205,7 @@ func (s localAPI) deregisterCheck(w http.ResponseWriter, r *http.Request) (any, 
 
 func (s localAPI) touch(prefix, status string) handler {
 	return func(w http.ResponseWriter, r *http.Request) (any, error) {
-		id, err := named(r, prefix, "check ID")
+		id, err := pathName(r, prefix, "check ID")
 		if err != nil {
 			return nil, err
 		}
@@ -217,7 +217,7 @@ func (s localAPI) touch(prefix, status string) handler {
 }
 
 func (s localAPI) updateCheck(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := named(r, "/v1/agent/check/update/", "check ID")
+	id, err := pathName(r, "/v1/agent/check/update/", "check ID")
 	if err != nil {
 		return nil, err
 	}
@@ -247,27 +247,27 @@ func applyFilter[Item any](r *http.Request, all []Item) ([]Item, error) {
 
 func (s localAPI) services(w http.ResponseWriter, r *http.Request) (any, error) {
 	list, err := applyFilter(r, visibleOnly(w, r, s.Services(), agentServiceVisible))
-	shown := map[string]api.AgentService{}
+	body := map[string]api.AgentService{}
 	for _, n := range list {
 		n.ContentHash = ""
-		shown[n.ID] = n
+		body[n.ID] = n
 	}
-	return shown, err
+	return body, err
 }
 
 func (s localAPI) checks(w http.ResponseWriter, r *http.Request) (any, error) {
 	list, err := applyFilter(r, visibleOnly(w, r, s.Checks(), authz.CheckOwnerVisible))
-	shown := map[string]api.HealthCheck{}
+	body := map[string]api.HealthCheck{}
 	for _, c := range list {
-		shown[c.CheckID] = c
+		body[c.CheckID] = c
 	}
-	return shown, err
+	return body, err
 }
 
 // service responds at once, or when the hash of the service differs from the request's (Consul API:
 // Hash-based Blocking Queries).
 func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := named(r, "/v1/agent/service/", "service ID")
+	id, err := pathName(r, "/v1/agent/service/", "service ID")
 	if err != nil {
 		return nil, err
 	}
@@ -280,16 +280,16 @@ func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
 	hash := r.URL.Query().Get("hash")
 	for {
 		changed := s.Changed()
-		shown, found := s.find(id)
+		body, found := s.find(id)
 		if !found {
 			return nil, fault.New(fault.NotFound, "unknown service ID: %s", id)
 		}
-		if err := rightsOf(r).Check(acl.Service, acl.Read, shown.Service); err != nil {
+		if err := rightsOf(r).Check(acl.Service, acl.Read, body.Service); err != nil {
 			return nil, err
 		}
-		if hash == "" || shown.ContentHash != hash || ctx.Err() != nil {
-			w.Header().Set("X-Consul-ContentHash", shown.ContentHash)
-			return shown, nil
+		if hash == "" || body.ContentHash != hash || ctx.Err() != nil {
+			w.Header().Set("X-Consul-ContentHash", body.ContentHash)
+			return body, nil
 		}
 		select {
 		case <-changed:
@@ -306,7 +306,7 @@ func (s localAPI) find(id string) (api.AgentService, bool) {
 }
 
 func (s localAPI) healthByID(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := named(r, "/v1/agent/health/service/id/", "serviceID")
+	id, err := pathName(r, "/v1/agent/health/service/id/", "serviceID")
 	if err != nil {
 		return nil, err
 	}
@@ -328,7 +328,7 @@ type unknownService struct {
 }
 
 func (s localAPI) healthByName(w http.ResponseWriter, r *http.Request) (any, error) {
-	name, err := named(r, "/v1/agent/health/service/name/", "service Name")
+	name, err := pathName(r, "/v1/agent/health/service/name/", "service Name")
 	if err != nil {
 		return nil, err
 	}
@@ -359,24 +359,24 @@ const noDefinition = `{"Interval":"0s","Timeout":"0s","DeregisterCriticalService
 	`"TLSServerName":"","TLSSkipVerify":false,"TCP":"","TCPUseTLS":false,"UDP":"","GRPC":"","OSService":"",` +
 	`"GRPCUseTLS":false}`
 
-func (s localAPI) healthOf(r *http.Request, fits func(api.AgentService) bool) []serviceHealth {
+func (s localAPI) healthOf(r *http.Request, match func(api.AgentService) bool) []serviceHealth {
 	var list []serviceHealth
-	for _, h := range s.Health(fits) {
-		shown := serviceHealth{h.AggregatedStatus, h.Service, []plainCheck{}}
+	for _, h := range s.Health(match) {
+		body := serviceHealth{h.AggregatedStatus, h.Service, []plainCheck{}}
 		for _, c := range authz.Filter(rightsOf(r), new(api.QueryMeta), h.Checks, authz.CheckOwnerVisible) {
-			shown.Checks = append(shown.Checks, plainCheck{HealthCheck: c, Definition: json.RawMessage(noDefinition)})
+			body.Checks = append(body.Checks, plainCheck{HealthCheck: c, Definition: json.RawMessage(noDefinition)})
 		}
-		list = append(list, shown)
+		list = append(list, body)
 	}
 	return list
 }
 
 // health responds with a status for load balancers: 200 for passing, 429 for warning, 503 for any
 // other status, 404 without a service.
-func (s localAPI) health(w http.ResponseWriter, r *http.Request, found []serviceHealth, nothing string,
-	shown any) (any, error) {
+func (s localAPI) health(w http.ResponseWriter, r *http.Request, found []serviceHealth, notFoundReason string,
+	body any) (any, error) {
 	code := http.StatusNotFound
-	reason := nothing
+	reason := notFoundReason
 	for _, h := range found {
 		c := http.StatusServiceUnavailable
 		switch h.AggregatedStatus {
@@ -393,7 +393,7 @@ func (s localAPI) health(w http.ResponseWriter, r *http.Request, found []service
 	w.Header().Set("X-Consul-Reason", reason)
 	w.Header().Set("X-Content-Type-Options", "nosniff") // the text may repeat parts of the request
 	if !strings.HasPrefix(r.Header.Get("Accept"), "text/plain") && r.URL.Query().Get("format") != "text" {
-		return statusResponse{code, shown}, nil
+		return statusResponse{code, body}, nil
 	}
 	w.Header().Set("Content-Type", "text/plain")
 	w.WriteHeader(code)

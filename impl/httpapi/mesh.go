@@ -22,17 +22,17 @@ type meshBody struct {
 
 // takeMesh removes the service mesh part from a registration and returns it.
 func takeMesh(tree map[string]any) (meshBody, error) {
-	own := map[string]any{}
+	fields := map[string]any{}
 	maps.DeleteFunc(tree, func(key string, value any) bool {
 		switch name := strings.ToLower(strings.ReplaceAll(key, "_", "")); name {
 		case "kind", "socketpath", "ports", "proxy", "connect", "locality":
-			own[name] = value
+			fields[name] = value
 			return true
 		}
 		return false
 	})
 	var body meshBody
-	b, err := json.Marshal(own)
+	b, err := json.Marshal(fields)
 	if err == nil {
 		err = decodeStrictly(b, &body)
 	}
@@ -50,8 +50,8 @@ func (b meshBody) check() error {
 	return nil
 }
 
-// into completes a definition.
-func (b meshBody) into(d *api.ServiceDefinition) {
+// applyTo copies the fields to a definition.
+func (b meshBody) applyTo(d *api.ServiceDefinition) {
 	d.Kind, d.SocketPath, d.Ports, d.Proxy, d.Connect, d.Locality = b.Kind, b.SocketPath, b.Ports, b.Proxy,
 		b.Connect, b.Locality
 }

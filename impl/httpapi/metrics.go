@@ -11,13 +11,13 @@ import (
 // metricsAPI has the endpoint for the agent's metrics.
 type metricsAPI struct{ Metrics *metrics.Registry }
 
-// endpoints returns its part of the table.
+// endpoints returns these handlers' entries in the routing table.
 func (s metricsAPI) endpoints() []endpoint {
 	return []endpoint{{"/v1/agent/metrics", []string{"GET"}, agentRead, s.metrics}}
 }
 
-// metrics responds in Prometheus' format if the request asks for it, for example by Prometheus'
-// Accept header, and otherwise in Consul's JSON.
+// metrics responds in Prometheus' format with ?format=prometheus or Prometheus' Accept header, and otherwise in
+// Consul's JSON.
 func (s metricsAPI) metrics(w http.ResponseWriter, r *http.Request) (any, error) {
 	if r.URL.Query().Get("format") != "prometheus" && !strings.Contains(r.Header.Get("Accept"),
 		"application/openmetrics-text") {

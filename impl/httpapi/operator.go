@@ -29,7 +29,7 @@ type operatorAPI struct {
 	WAN      WAN
 }
 
-// endpoints returns its part of the table.
+// endpoints returns these handlers' entries in the routing table.
 func (s operatorAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	return []endpoint{
@@ -158,27 +158,27 @@ func (s operatorAPI) state(_ http.ResponseWriter, r *http.Request) (any, error) 
 		return nil, err
 	}
 	h, err := s.Operator.Health(r.Context(), o)
-	a := groupState{Healthy: h.Healthy, FailureTolerance: h.FailureTolerance,
+	group := groupState{Healthy: h.Healthy, FailureTolerance: h.FailureTolerance,
 		OptimisticFailureTolerance: h.FailureTolerance, Servers: map[string]serverState{}, Voters: []string{}}
-	for _, one := range h.Servers {
-		shown := serverState{
-			ID: one.ID, Name: one.Name, Address: one.Address, NodeStatus: one.SerfStatus, Version: one.Version,
-			LastContact: one.LastContact,
-			LastTerm:    one.LastTerm, LastIndex: one.LastIndex, Healthy: one.Healthy, StableSince: one.StableSince,
-			Meta:   one.Meta,
+	for _, srv := range h.Servers {
+		state := serverState{
+			ID: srv.ID, Name: srv.Name, Address: srv.Address, NodeStatus: srv.SerfStatus, Version: srv.Version,
+			LastContact: srv.LastContact,
+			LastTerm:    srv.LastTerm, LastIndex: srv.LastIndex, Healthy: srv.Healthy, StableSince: srv.StableSince,
+			Meta:   srv.Meta,
 			Status: "non-voter", NodeType: "voter",
 		}
-		if one.Voter {
-			shown.Status = "voter"
-			a.Voters = append(a.Voters, one.ID)
+		if srv.Voter {
+			state.Status = "voter"
+			group.Voters = append(group.Voters, srv.ID)
 		}
-		if one.Leader {
-			shown.Status = "leader"
-			a.Leader = one.ID
+		if srv.Leader {
+			state.Status = "leader"
+			group.Leader = srv.ID
 		}
-		a.Servers[one.ID] = shown
+		group.Servers[srv.ID] = state
 	}
-	return a, err
+	return group, err
 }
 
 func (s operatorAPI) usage(w http.ResponseWriter, r *http.Request) (any, error) {

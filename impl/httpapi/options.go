@@ -30,7 +30,7 @@ func options(r *http.Request) (api.QueryOptions, error) {
 	if o.AllowStale && o.RequireConsistent {
 		return o, fault.New(fault.Invalid, "Cannot specify ?stale with ?consistent, conflicting semantics.")
 	}
-	if o.Cache, err = caching(r.Header.Get("Cache-Control")); err != nil {
+	if o.Cache, err = parseCacheControl(r.Header.Get("Cache-Control")); err != nil {
 		return o, err
 	}
 	if o.Cache.Use = q.Has("cached"); o.Cache.Use && o.RequireConsistent {
@@ -53,11 +53,11 @@ func options(r *http.Request) (api.QueryOptions, error) {
 // datacenter returns the datacenter of a request, empty for the agent's own.
 func datacenter(q url.Values) string { return cmp.Or(q.Get("dc"), q.Get("datacenter")) }
 
-// caching reads a Cache-Control header (Consul API: Agent Caching), with directives separated by
+// parseCacheControl reads a Cache-Control header (Consul API: Agent Caching), with directives separated by
 // commas or spaces.
-func caching(header string) (o api.CacheOptions, err error) {
-	apart := func(c rune) bool { return c == ',' || c == ' ' }
-	for directive := range strings.FieldsFuncSeq(strings.ToLower(header), apart) {
+func parseCacheControl(header string) (o api.CacheOptions, err error) {
+	isSeparator := func(c rune) bool { return c == ',' || c == ' ' }
+	for directive := range strings.FieldsFuncSeq(strings.ToLower(header), isSeparator) {
 		name, text, _ := strings.Cut(directive, "=")
 		if name == "must-revalidate" {
 			o.MustRevalidate = true

@@ -26,11 +26,11 @@ type queryAPI struct {
 	Agent Agent
 }
 
-// endpoints returns its part of the table.
+// endpoints returns these handlers' entries in the routing table.
 func (s queryAPI) endpoints() []endpoint {
 	return []endpoint{
-		{"/v1/query", []string{"GET", "POST"}, byServers, s.all},
-		{queryPath, queryMethods(queryPath), byServers, s.one},
+		{"/v1/query", []string{"GET", "POST"}, byServers, s.collection},
+		{queryPath, queryMethods(queryPath), byServers, s.item},
 	}
 }
 
@@ -47,7 +47,7 @@ func queryMethods(path string) []string {
 	return []string{"GET", "PUT", "DELETE"}
 }
 
-func (s queryAPI) all(w http.ResponseWriter, r *http.Request) (any, error) {
+func (s queryAPI) collection(w http.ResponseWriter, r *http.Request) (any, error) {
 	if r.Method == http.MethodPost {
 		resp, err := s.apply(r, api.QueryCreate, "")
 		return map[string]string{"ID": resp.ID}, err
@@ -55,7 +55,7 @@ func (s queryAPI) all(w http.ResponseWriter, r *http.Request) (any, error) {
 	return s.read(w, r, "")
 }
 
-func (s queryAPI) one(w http.ResponseWriter, r *http.Request) (any, error) {
+func (s queryAPI) item(w http.ResponseWriter, r *http.Request) (any, error) {
 	id := strings.TrimPrefix(r.URL.Path, queryPath)
 	name, execute := strings.CutSuffix(id, "/execute")
 	name, explain := strings.CutSuffix(name, "/explain")
@@ -98,7 +98,7 @@ func (s queryAPI) read(w http.ResponseWriter, r *http.Request, id string) (any, 
 		return nil, err
 	}
 	resp, err := s.Query.QueryRead(r.Context(), api.QueryRequest{ID: id, QueryOptions: o})
-	return found(w, resp, err)
+	return listResponse(w, resp, err)
 }
 
 // executeRequest reads the parameters of an execution.

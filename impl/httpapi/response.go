@@ -27,7 +27,7 @@ const (
 // indent is the indentation of pretty JSON for each level.
 const indent = "    "
 
-// writeJSON sends a value in the form that the request asks for.
+// writeJSON sends a value as JSON, indented if requested.
 func (s *server) writeJSON(w http.ResponseWriter, r *http.Request, v any) {
 	c, ok := v.(statusResponse)
 	if !ok {
@@ -59,9 +59,9 @@ func encoded(v any, pretty bool, prefix string) ([]byte, error) {
 	if err != nil || !pretty {
 		return b, err
 	}
-	var wide bytes.Buffer
-	err = json.Indent(&wide, b, prefix, indent)
-	return wide.Bytes(), err
+	var indented bytes.Buffer
+	err = json.Indent(&indented, b, prefix, indent)
+	return indented.Bytes(), err
 }
 
 // marshal is json.Marshal, and faster for instances with their checks.
@@ -85,35 +85,35 @@ func (s *server) writeList(w http.ResponseWriter, r *http.Request, status int, l
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	piece := bytes.NewBufferString(before)
+	chunk := bytes.NewBufferString(before)
 	for next := 0; next < list.Len(); {
 		var err error
-		if next, err = s.fill(piece, list, next, between, pretty); err != nil {
+		if next, err = s.fill(chunk, list, next, between, pretty); err != nil {
 			s.Logger.Error("could not encode a response", "url", r.URL.Path, "error", err)
-			panic(http.ErrAbortHandler) // the client must not take a part for the whole
+			panic(http.ErrAbortHandler) // the client must not mistake a truncated list for a complete one
 		}
-		if _, err := w.Write(piece.Bytes()); err != nil {
+		if _, err := w.Write(chunk.Bytes()); err != nil {
 			return // the client has gone
 		}
-		piece.Reset()
+		chunk.Reset()
 	}
 	_, _ = io.WriteString(w, after) // as above
 }
 
 // fill adds items to a chunk until it is full, and returns the index of the next item. A few chunks
 // are encoded at a time: many at once would delay all other work of the process.
-func (s *server) fill(piece *bytes.Buffer, list reflect.Value, from int, between string, pretty bool) (int, error) {
+func (s *server) fill(chunk *bytes.Buffer, list reflect.Value, from int, between string, pretty bool) (int, error) {
 	s.encoding <- struct{}{}
 	defer func() { <-s.encoding }()
-	for ; from < list.Len() && piece.Len() < chunkSize; from++ {
+	for ; from < list.Len() && chunk.Len() < chunkSize; from++ {
 		item, err := encoded(list.Index(from).Interface(), pretty, indent)
 		if err != nil {
 			return from, err
 		}
 		if from > 0 {
-			piece.WriteString(between)
+			chunk.WriteString(between)
 		}
-		piece.Write(item)
+		chunk.Write(item)
 	}
 	return from, nil
 }

@@ -24,15 +24,15 @@ func TestLongList(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wide, err := json.MarshalIndent(f.entries, "", "    ")
+	indented, err := json.MarshalIndent(f.entries, "", "    ")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for target, want := range map[string]string{"/v1/kv/?recurse": string(plain),
-		"/v1/kv/?recurse&pretty": string(wide) + "\n"} {
+		"/v1/kv/?recurse&pretty": string(indented) + "\n"} {
 		got, err := io.ReadAll(do(f, "GET", target, "").Body)
 		if err != nil || string(got) != want {
-			t.Errorf("%s: %d bytes, %v; want %d", target, len(got), err, len(want))
+			t.Errorf("GET %s = %d bytes, %v; want the %d bytes of package json", target, len(got), err, len(want))
 		}
 	}
 }
@@ -59,7 +59,7 @@ func TestLongListsTakeLittleMemory(t *testing.T) {
 	httpapi.New(httpapi.Config{KV: f, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w,
 		httptest.NewRequest("GET", "/v1/kv/?recurse", nil))
 	if all := w.Body.Len(); all < 4<<20 || w.longest > 100<<10 {
-		t.Errorf("%d bytes came in pieces of up to %d", all, w.longest)
+		t.Errorf("got %d bytes in writes of up to %d, want at least 4 MB in writes of at most 100 KB", all, w.longest)
 	}
 }
 
@@ -73,8 +73,8 @@ func (i instances) HealthOfService(context.Context, api.CatalogRequest) (api.Lis
 	return api.List[api.CheckServiceNode]{Items: i.items}, nil
 }
 
-// TestInstances compares short and long lists of instances, new ones and ones with kept JSON, with
-// their JSON by package json.
+// TestInstances compares short and long lists of instances, with and without cached JSON, with the output of
+// package json.
 func TestInstances(t *testing.T) {
 	var all []api.CheckServiceNode
 	for i := range 1100 {
@@ -96,12 +96,12 @@ func TestInstances(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		wide, err := json.MarshalIndent(all[:n], "", "    ")
+		indented, err := json.MarshalIndent(all[:n], "", "    ")
 		if err != nil {
 			t.Fatal(err)
 		}
 		for target, want := range map[string]string{"/v1/health/service/web": string(plain),
-			"/v1/health/service/web?pretty": string(wide) + "\n"} {
+			"/v1/health/service/web?pretty": string(indented) + "\n"} {
 			w := httptest.NewRecorder()
 			h.ServeHTTP(w, httptest.NewRequest("GET", target, nil))
 			if got := w.Body.String(); got != want {

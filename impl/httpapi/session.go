@@ -27,7 +27,7 @@ type sessionAPI struct {
 	Agent   Agent
 }
 
-// endpoints returns its part of the table.
+// endpoints returns these handlers' entries in the routing table.
 func (s sessionAPI) endpoints() []endpoint {
 	get := []string{"GET"}
 	put := []string{"PUT"}
@@ -168,7 +168,7 @@ func (s sessionAPI) sessionRead(w http.ResponseWriter, r *http.Request, request 
 		return nil, err
 	}
 	resp, err := s.Session.SessionRead(r.Context(), request)
-	return found(w, resp, err)
+	return listResponse(w, resp, err)
 }
 
 func (s sessionAPI) sessionList(w http.ResponseWriter, r *http.Request) (any, error) {

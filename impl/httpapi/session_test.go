@@ -55,7 +55,7 @@ func TestChecksOfSession(t *testing.T) {
 	} {
 		s, refused := create(t, body)
 		if !slices.Equal(s.NodeChecks, strings.Fields(want)) || refused != "" {
-			t.Errorf("%s: %q, %s; want %q", body, s.NodeChecks, refused, want)
+			t.Errorf("body %s: NodeChecks = %q, error %q; want %q", body, s.NodeChecks, refused, want)
 		}
 	}
 }
@@ -68,7 +68,7 @@ func TestLockDelay(t *testing.T) {
 		`"3s"`: 3 * time.Second, `"4ns"`: 4 * time.Second,
 	} {
 		if s, refused := create(t, `{"LockDelay": `+text+`}`); s.LockDelay != want || refused != "" {
-			t.Errorf("%s: %v, %s; want %v", text, s.LockDelay, refused, want)
+			t.Errorf("LockDelay %s = %v, error %q; want %v", text, s.LockDelay, refused, want)
 		}
 	}
 	for _, text := range []string{`""`, `"soon"`, `[]`, `true`} {

@@ -35,7 +35,7 @@ func TestEmptyValues(t *testing.T) {
 		got := serveRequest("GET", target, "").Body.String()
 		for _, part := range parts {
 			if !strings.Contains(got, part) {
-				t.Errorf("%s: no %s in\n%s", target, part, got)
+				t.Errorf("GET %s = %s, want it to contain %s", target, got, part)
 			}
 		}
 	}
@@ -80,11 +80,11 @@ func (a addService) AddService(d api.ServiceDefinition, _ bool) error {
 func TestServiceMeshRegistrationIsKept(t *testing.T) {
 	const proxy = `{"DestinationServiceName":"web","LocalServicePort":80,"Mode":"","Config":{"a":[1,{"b":null}]},` +
 		`"Upstreams":[{"DestinationName":"db"}],"MeshGateway":{"Mode":"local"},"Expose":{"Checks":true}}`
-	const place = `"SocketPath":"/run/x","Ports":[{"Name":"admin","Port":81,"Default":false}],"Proxy":` + proxy +
+	const meshFields = `"SocketPath":"/run/x","Ports":[{"Name":"admin","Port":81,"Default":false}],"Proxy":` + proxy +
 		`,"Connect":{"Native":true},"Locality":{"Region":"eu","Zone":"eu-1"}`
-	d := register(t, "/v1/agent/service/register", `{"Name":"p","kind":"connect-proxy",`+place+`}`).service
+	d := register(t, "/v1/agent/service/register", `{"Name":"p","kind":"connect-proxy",`+meshFields+`}`).service
 	n := register(t, "/v1/catalog/register",
-		`{"Node":"n","Address":"a","Service":{"Service":"p","Kind":"connect-proxy",`+place+`}}`).node.Service
+		`{"Node":"n","Address":"a","Service":{"Service":"p","Kind":"connect-proxy",`+meshFields+`}}`).node.Service
 	for name, got := range map[string]any{"agent": d, "catalog": n} {
 		b, err := json.Marshal(got)
 		if err != nil {
@@ -94,7 +94,7 @@ func TestServiceMeshRegistrationIsKept(t *testing.T) {
 		if err := json.Unmarshal(b, &fields); err != nil {
 			t.Fatal(err)
 		}
-		if err := json.Unmarshal([]byte(`{"Kind":"connect-proxy",`+place+`}`), &want); err != nil {
+		if err := json.Unmarshal([]byte(`{"Kind":"connect-proxy",`+meshFields+`}`), &want); err != nil {
 			t.Fatal(err)
 		}
 		for key := range want {
@@ -128,7 +128,7 @@ func TestCompression(t *testing.T) {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, r)
 		if got := w.Header().Get("Content-Encoding"); got != want {
-			t.Errorf("Accept-Encoding %q: %q, want %q", accept, got, want)
+			t.Errorf("Accept-Encoding %q: Content-Encoding = %q, want %q", accept, got, want)
 		}
 		var body io.Reader = w.Body
 		if want == "gzip" {
@@ -138,7 +138,7 @@ func TestCompression(t *testing.T) {
 			}
 		}
 		if b, err := io.ReadAll(body); err != nil || string(b) != long {
-			t.Errorf("Accept-Encoding %q: %d bytes, %v", accept, len(b), err)
+			t.Errorf("Accept-Encoding %q: body = %d bytes, %v; want %d", accept, len(b), err, len(long))
 		}
 	}
 }

@@ -44,7 +44,8 @@ func TestNear(t *testing.T) {
 		}
 		h.ServeHTTP(httptest.NewRecorder(), r)
 		if a.from != c.want {
-			t.Errorf("%s from %s, forwarded for %q: %+v, want %+v", c.query, c.from, c.forwarded, a.from, c.want)
+			t.Errorf("%s from %s, forwarded for %q: source = %+v, want %+v",
+				c.query, c.from, c.forwarded, a.from, c.want)
 		}
 	}
 }

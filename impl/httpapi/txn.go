@@ -10,7 +10,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Txn is the transactions.
+// Txn is the backend for transactions.
 type Txn interface {
 	TxnApply(context.Context, api.TxnRequest) (api.TxnResponse, error)
 	TxnRead(context.Context, api.TxnReadRequest) (api.TxnReadResponse, error)
@@ -39,7 +39,7 @@ func (s txnAPI) txn(w http.ResponseWriter, r *http.Request) (any, error) {
 		writeFreshness(w, api.QueryMeta{})
 		return statusResponse{http.StatusConflict, txnReadResponse{TxnResponse: resp}}, nil
 	}
-	if reads(ops) {
+	if isReadOnly(ops) {
 		return s.read(w, r, ops)
 	}
 	q := r.URL.Query()
@@ -107,7 +107,7 @@ func unknownVerbs(ops []api.TxnOp) (resp api.TxnResponse) {
 	return resp
 }
 
-func reads(ops []api.TxnOp) bool {
+func isReadOnly(ops []api.TxnOp) bool {
 	for _, op := range ops {
 		if !op.Reads() {
 			return false

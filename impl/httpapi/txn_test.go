@@ -23,10 +23,10 @@ func transact(query, body string) *http.Response {
 func TestConsistencyOfTransactions(t *testing.T) {
 	for _, query := range []string{"?stale&consistent", "?index=x", "?wait=soon", "?max_stale=1"} {
 		if r := transact(query, `[{"KV": {"Verb": "set", "Key": "a"}}]`); r.StatusCode != 200 {
-			t.Errorf("a write with %s: %d", query, r.StatusCode)
+			t.Errorf("write transaction with %s: status = %d, want 200", query, r.StatusCode)
 		}
 		if r := transact(query, `[{"KV": {"Verb": "get", "Key": "a"}}]`); r.StatusCode != 400 {
-			t.Errorf("a read with %s: %d", query, r.StatusCode)
+			t.Errorf("read transaction with %s: status = %d, want 400", query, r.StatusCode)
 		}
 	}
 }

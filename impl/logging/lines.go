@@ -27,7 +27,7 @@ type lineHandler struct {
 	to       hclog.Logger
 	minLevel slog.Level
 	with     []any  // keys and values of WithAttrs
-	group    string // prefix of the keys to come, from WithGroup
+	group    string // prefix of later keys, from WithGroup
 }
 
 func newLineHandler(w io.Writer, minLevel slog.Level, asJSON bool) *lineHandler {

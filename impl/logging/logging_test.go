@@ -45,17 +45,17 @@ func want(t *testing.T, got, want string) {
 
 func TestHandler(t *testing.T) {
 	log, lines := logged(logging.Trace)
-	log.Log(context.Background(), logging.Trace, "very fine", "n", 1)
+	log.Log(context.Background(), logging.Trace, "details", "n", 1)
 	log.Debug("fine")
 	log.Info("two words", "text", "with a space", "quote", `"`)
-	log.Warn("look", "error", errors.New("it broke"))
+	log.Warn("failure", "error", errors.New("it broke"))
 	log.Error("wrong")
 	// An ordinary attribute with the name or type of a level is unchanged.
 	log.Info("levels", "of", logging.Trace, slog.Group("g", "level", "high"))
-	want(t, lines(), `[TRACE] agent: very fine: n=1
+	want(t, lines(), `[TRACE] agent: details: n=1
 [DEBUG] agent: fine
 [INFO]  agent: two words: text="with a space" quote="\""
-[WARN]  agent: look: error="it broke"
+[WARN]  agent: failure: error="it broke"
 [ERROR] agent: wrong
 [INFO]  agent: levels: of=DEBUG-4 g.level=high`)
 }
@@ -63,12 +63,12 @@ func TestHandler(t *testing.T) {
 func TestJSON(t *testing.T) {
 	var b bytes.Buffer
 	log := slog.New(logging.JSON(&b, logging.Trace))
-	logging.HCLog(logging.Part(log, "server")).Named("raft").Warn("look", "error", errors.New("it broke"))
-	log.Log(context.Background(), logging.Trace, "very fine", "n", 1)
+	logging.HCLog(logging.Part(log, "server")).Named("raft").Warn("failure", "error", errors.New("it broke"))
+	log.Log(context.Background(), logging.Trace, "details", "n", 1)
 	d := json.NewDecoder(&b)
 	for _, want := range []map[string]any{
-		{"@level": "warn", "@message": "look", "@module": "agent.server.raft", "error": "it broke"},
-		{"@level": "trace", "@message": "very fine", "@module": "agent", "n": 1.0},
+		{"@level": "warn", "@message": "failure", "@module": "agent.server.raft", "error": "it broke"},
+		{"@level": "trace", "@message": "details", "@module": "agent", "n": 1.0},
 	} {
 		var got map[string]any
 		if err := d.Decode(&got); err != nil {
@@ -84,7 +84,7 @@ func TestJSON(t *testing.T) {
 	}
 }
 
-func TestLeastLevel(t *testing.T) {
+func TestMinimumLevel(t *testing.T) {
 	levels := []slog.Level{logging.Trace, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}
 	for i, minLevel := range levels {
 		log, lines := logged(minLevel)
@@ -93,11 +93,11 @@ func TestLeastLevel(t *testing.T) {
 			f("x")
 		}
 		if got := strings.Count(lines(), " agent: x"); got != len(levels)-i {
-			t.Errorf("%d of %d levels are logged at %v", got, len(levels), minLevel)
+			t.Errorf("HCLog at level %v logged %d lines, want %d", minLevel, got, len(levels)-i)
 		}
-		for j, is := range []bool{h.IsTrace(), h.IsDebug(), h.IsInfo(), h.IsWarn(), h.IsError()} {
-			if is != (j >= i) {
-				t.Errorf("at %v, %v is enabled: %t", minLevel, levels[j], is)
+		for j, enabled := range []bool{h.IsTrace(), h.IsDebug(), h.IsInfo(), h.IsWarn(), h.IsError()} {
+			if enabled != (j >= i) {
+				t.Errorf("at level %v, %v enabled = %t, want %t", minLevel, levels[j], enabled, j >= i)
 			}
 		}
 		std := logging.Std(log)
@@ -105,7 +105,7 @@ func TestLeastLevel(t *testing.T) {
 			std.Printf("[%s] part: x", name)
 		}
 		if got := strings.Count(lines(), " agent: part: x"); got != len(levels)-i {
-			t.Errorf("%d of %d lines are logged at %v", got, len(levels), minLevel)
+			t.Errorf("Std at level %v logged %d lines, want %d", minLevel, got, len(levels)-i)
 		}
 	}
 }
@@ -187,7 +187,7 @@ func TestLoggerDoesNotChangeArguments(t *testing.T) {
 	log, _ := logged(slog.LevelInfo)
 	args := []any{"entry", hclog.Fmt("%d", 3)}
 	logging.HCLog(log).Info("x", args...)
-	if _, still := args[1].(hclog.Format); !still {
-		t.Errorf("the caller's argument became %v", args[1])
+	if _, ok := args[1].(hclog.Format); !ok {
+		t.Errorf("the caller's argument = %v after Info, want it unchanged", args[1])
 	}
 }

@@ -11,9 +11,9 @@ import (
 
 func TestNameServers(t *testing.T) {
 	const (
-		one      = "11111111-2222-3333-4444-555555555555"
-		two      = "aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee"
-		stranger = "99999999-9999-9999-9999-999999999999"
+		one     = "11111111-2222-3333-4444-555555555555"
+		two     = "aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee"
+		unknown = "99999999-9999-9999-9999-999999999999"
 	)
 	var b bytes.Buffer
 	log := logging.NameServers(slog.New(logging.Handler(&b, slog.LevelInfo)), func(id string) string {
@@ -26,13 +26,13 @@ func TestNameServers(t *testing.T) {
 	}{
 		{[]any{"peer", one}, "peer=" + one + " server=s1"},
 		{[]any{"from", one, "to", two, "again", one}, "from=" + one + " to=" + two + " again=" + one + " server=\"s1 s2\""},
-		{[]any{"peer", stranger}, "peer=" + stranger},
+		{[]any{"peer", unknown}, "peer=" + unknown},
 		{[]any{"server", "mine", "id", one}, "server=mine id=" + one},
 		{[]any{"term", 7}, "term=7"},
 	} {
 		raft.Info("a line", c.args...)
 		if got := strings.TrimSpace(b.String()); !strings.HasSuffix(got, " [INFO]  agent.raft: a line: "+c.want) {
-			t.Errorf("logged\n%s\nwant at its end\n%s", got, c.want)
+			t.Errorf("logged\n%s\nwant the suffix\n%s", got, c.want)
 		}
 		b.Reset()
 	}

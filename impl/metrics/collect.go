@@ -23,8 +23,7 @@ type process struct {
 	dog       *dogStatsd
 }
 
-// libraryInterval is the time over which Summary reports the metrics of libraries, as
-// Consul does of all.
+// libraryInterval is the time over which Summary reports the metrics of libraries, as Consul does for all metrics.
 const libraryInterval = 10 * time.Second
 
 // CollectProcess adds the metrics of the Go runtime (go_*), of the process (process_*), and
@@ -45,9 +44,9 @@ func (r *Registry) CollectProcess(push Push) error {
 			return fmt.Errorf("collecting process metrics: %w", err)
 		}
 	}
-	shown, err := sink.NewPrometheusSinkFrom(sink.PrometheusOpts{
+	libraries, err := sink.NewPrometheusSinkFrom(sink.PrometheusOpts{
 		Name: "libraries", Registerer: p.registry,
-		CounterDefinitions: []sink.CounterDefinition{ // alerts count their changes, from 0 on
+		CounterDefinitions: []sink.CounterDefinition{ // defined up front, so that alerts see the increase from 0
 			{Name: []string{Prefix, "raft", "state", "candidate"}, Help: "how often this server became a candidate"},
 			{Name: []string{Prefix, "raft", "state", "follower"}, Help: "how often this server became a follower"},
 		},
@@ -64,18 +63,18 @@ func (r *Registry) CollectProcess(push Push) error {
 	settings := gometrics.DefaultConfig(Prefix)
 	settings.BlockedPrefixes = blockedPrefixes()
 	settings.EnableHostname = false
-	settings.EnableRuntimeMetrics = false // Process has them
-	all := append(gometrics.FanoutSink{byPeer(peers, shown), p.libraries}, sinks...)
+	settings.EnableRuntimeMetrics = false // Process adds them
+	all := append(gometrics.FanoutSink{byPeer(peers, libraries), p.libraries}, sinks...)
 	if _, err := gometrics.NewGlobal(settings, all); err != nil {
 		return fmt.Errorf("collecting library metrics: %w", err)
 	}
 	r.process.Store(p)
 	if len(sinks) > 0 {
-		own, err := gometrics.New(settings, gometrics.FanoutSink(sinks))
+		pusher, err := gometrics.New(settings, gometrics.FanoutSink(sinks))
 		if err != nil {
 			return fmt.Errorf("sending metrics: %w", err)
 		}
-		r.pushed.Store(own)
+		r.pushed.Store(pusher)
 	}
 	return nil
 }
@@ -88,8 +87,8 @@ func (r *Registry) gather() ([]*dto.MetricFamily, error) {
 	if err != nil || p == nil {
 		return families, err
 	}
-	more, err := p.registry.Gather()
-	for _, f := range more {
+	processFamilies, err := p.registry.Gather()
+	for _, f := range processFamilies {
 		if !r.defines(f.GetName()) {
 			families = append(families, f)
 		}
@@ -102,8 +101,8 @@ func (r *Registry) gather() ([]*dto.MetricFamily, error) {
 func (r *Registry) defines(name string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_, own := r.definitions[name]
-	return own
+	_, ok := r.definitions[name]
+	return ok
 }
 
 // addLibraries adds the metrics of libraries to a summary.
@@ -112,14 +111,14 @@ func (r *Registry) addLibraries(s *Summary) error {
 	if p == nil {
 		return nil
 	}
-	shown, err := p.libraries.DisplayMetrics(nil, nil)
+	display, err := p.libraries.DisplayMetrics(nil, nil)
 	if err != nil {
 		return fmt.Errorf("gathering library metrics: %w", err)
 	}
-	of := shown.(gometrics.MetricsSummary)
-	own := func(name string) bool { return r.defines(Definition{Name: name}.Prometheus()) }
-	for _, g := range of.Gauges {
-		if !own(g.Name) {
+	summary := display.(gometrics.MetricsSummary)
+	defined := func(name string) bool { return r.defines(Definition{Name: name}.Prometheus()) }
+	for _, g := range summary.Gauges {
+		if !defined(g.Name) {
 			s.Gauges = append(s.Gauges, Gauge{g.Name, float64(g.Value), g.DisplayLabels})
 		}
 	}
@@ -129,10 +128,13 @@ func (r *Registry) addLibraries(s *Summary) error {
 			s.Gauges = append(s.Gauges, g)
 		}
 	}
-	for to, from := range map[*[]Sample][]gometrics.SampledValue{&s.Counters: of.Counters, &s.Samples: of.Samples} {
+	for to, from := range map[*[]Sample][]gometrics.SampledValue{
+		&s.Counters: summary.Counters, &s.Samples: summary.Samples,
+	} {
 		for _, v := range from {
-			if !own(v.Name) {
-				*to = append(*to, Sample{v.Name, int64(v.Count), v.Rate, v.Sum, v.Min, v.Max, v.Mean, v.Stddev, v.DisplayLabels})
+			if !defined(v.Name) {
+				*to = append(*to, Sample{v.Name, int64(v.Count), v.Rate, v.Sum, v.Min, v.Max, v.Mean, v.Stddev,
+					v.DisplayLabels})
 			}
 		}
 	}

@@ -34,7 +34,7 @@ func TestProcessAndLibraryMetricsAreIncluded(t *testing.T) {
 			t.Errorf("%q is missing in\n%s", want, got)
 		}
 	}
-	s := must(t, r)
+	s := mustSummary(t, r)
 	values := map[string]float64{}
 	for _, g := range s.Gauges {
 		values[g.Name+g.Labels["network"]] = g.Value
@@ -45,7 +45,7 @@ func TestProcessAndLibraryMetricsAreIncluded(t *testing.T) {
 	for name, want := range map[string]float64{"consul.raft.apply": 1, "consul.raft.leader.lastContact": 12,
 		"consul.memberlist.health.scorelan": 2, "consul.vm.example.memberlist.health.scorelan": 2} {
 		if values[name] != want {
-			t.Errorf("%s is %v, want %v", name, values[name], want)
+			t.Errorf("Summary(): %s = %v, want %v", name, values[name], want)
 		}
 	}
 }
@@ -61,8 +61,8 @@ func TestMetricsAreSentAsConsulSendsThem(t *testing.T) {
 		servers[name] = c
 	}
 	r := metrics.New()
-	joined := r.Counter("serf.member.join", "who came", metrics.Labels{"network": "lan"})
-	took := r.TimesBy("api.http", "how long", "method")
+	joined := r.Counter("serf.member.join", "members that joined", metrics.Labels{"network": "lan"})
+	took := r.TimesBy("api.http", "request duration", "method")
 	r.Gauge("raft.peers", "servers", nil, func() float64 { return 3 })
 	err := r.CollectProcess(metrics.Push{Statsd: servers["statsd"].LocalAddr().String(),
 		DogStatsd: servers["dogstatsd"].LocalAddr().String(), Tags: []string{"env:test"}, HostName: "vm"})

@@ -25,7 +25,7 @@ func (d *dogStatsd) connect() {
 		return
 	}
 	log := cmp.Or(d.push.Logger, slog.Default()).With("address", d.push.DogStatsd)
-	sink, err := datadog.NewDogStatsdSink(d.push.DogStatsd, "") // its server knows the host
+	sink, err := datadog.NewDogStatsdSink(d.push.DogStatsd, "") // the server adds the host name
 	if err != nil {
 		d.warned.Do(func() { log.Warn("cannot reach telemetry.dogstatsd_addr, retrying", "error", err) })
 		return

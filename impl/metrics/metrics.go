@@ -2,8 +2,8 @@
 // shown in the two forms of /v1/agent/metrics, for Prometheus and as JSON, under the names
 // of Consul's documentation (Agent telemetry).
 //
-// Each agent has a Registry of its own, since many agents run in one process. A metric stays
-// from its first registration on. Gauges are read by a function on request, so they neither
+// Each agent has a Registry of its own, since many agents run in one process. A metric is never removed. Gauges
+// are read by a function on request, so they neither
 // age nor vanish. Durations are histograms, in milliseconds as in Consul: unlike Consul's
 // summaries they can be aggregated across agents, and are not NaN without observations.
 //
@@ -83,10 +83,10 @@ func (r *Registry) Definitions() []Definition {
 	return slices.SortedFunc(maps.Values(r.definitions), func(a, b Definition) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// define remembers a metric; name is without the prefix.
-func (r *Registry) define(kind Kind, name, help string, fixed Labels, open []string) Definition {
+// define records the definition of a metric; name is without the prefix.
+func (r *Registry) define(kind Kind, name, help string, fixed Labels, variable []string) Definition {
 	d := Definition{Name: Prefix + "." + name, Kind: kind, Help: help, Labels: slices.Sorted(maps.Keys(fixed))}
-	d.Labels = append(d.Labels, open...)
+	d.Labels = append(d.Labels, variable...)
 	slices.Sort(d.Labels)
 	r.mu.Lock()
 	defer r.mu.Unlock()

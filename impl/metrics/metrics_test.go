@@ -25,10 +25,10 @@ func TestMetricsAreShownSortedInBothForms(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := metrics.New()
 		level := 7.0
-		r.Gauge("z.level", "how high", metrics.Labels{"datacenter": "dc1"}, func() float64 { return level })
-		joined := r.Counter("join", "who came", metrics.Labels{"network": "wan"})
-		r.Counter("join", "who came", metrics.Labels{"network": "lan"})
-		took := r.TimesBy("api.http", "how long", "method")
+		r.Gauge("z.level", "a level", metrics.Labels{"datacenter": "dc1"}, func() float64 { return level })
+		joined := r.Counter("join", "members that joined", metrics.Labels{"network": "wan"})
+		r.Counter("join", "members that joined", metrics.Labels{"network": "lan"})
+		took := r.TimesBy("api.http", "request duration", "method")
 		joined.Inc()
 		joined.Inc()
 		took("PUT").Took(3 * time.Millisecond)
@@ -62,7 +62,7 @@ func TestMetricsAreShownSortedInBothForms(t *testing.T) {
 			t.Errorf("Summary() (-want +got):\n%s", d)
 		}
 		for _, line := range []string{
-			"# HELP consul_api_http how long\n# TYPE consul_api_http histogram\n" +
+			"# HELP consul_api_http request duration\n# TYPE consul_api_http histogram\n" +
 				"consul_api_http_bucket{method=\"GET\",le=\"0.25\"} 0\n",
 			"consul_api_http_bucket{method=\"PUT\",le=\"5\"} 1\nconsul_api_http_bucket{method=\"PUT\",le=\"10\"} 2\n",
 			"consul_api_http_sum{method=\"PUT\"} 10\nconsul_api_http_count{method=\"PUT\"} 2\n",
@@ -70,7 +70,7 @@ func TestMetricsAreShownSortedInBothForms(t *testing.T) {
 			"consul_z_level{datacenter=\"dc1\"} 8\n",
 		} {
 			if got := text(t, r); !strings.Contains(got, line) {
-				t.Errorf("%s\nis not in\n%s", line, got)
+				t.Errorf("WriteText() =\n%s\nwant it to contain\n%s", got, line)
 			}
 		}
 	})
@@ -78,8 +78,8 @@ func TestMetricsAreShownSortedInBothForms(t *testing.T) {
 
 func TestUnusedMetricsAreNumbers(t *testing.T) {
 	r := metrics.New()
-	r.Times("idle", "nothing does this")
-	r.Counter("never", "nor this", nil)
+	r.Times("idle", "an unused histogram")
+	r.Counter("never", "an unused counter", nil)
 	s, err := r.Summary()
 	if err != nil || len(s.Samples) != 1 || len(s.Counters) != 1 || s.Samples[0].Mean != 0 || s.Counters[0].Mean != 0 {
 		t.Errorf("Summary() = %+v, %v; want one sample and one counter with mean 0", s, err)
@@ -97,14 +97,14 @@ func TestRegistriesShareNothing(t *testing.T) {
 		strings.Contains(got, "1.2.3") {
 		t.Errorf("metrics text = %q, want only version 4.5.6", got)
 	}
-	for _, g := range must(t, one).Gauges {
+	for _, g := range mustSummary(t, one).Gauges {
 		if !strings.HasPrefix(g.Name, "consul.runtime.total_gc_") && g.Value <= 0 && g.Name != "consul.runtime.free_count" {
 			t.Errorf("gauge %s = %v, want a positive value", g.Name, g.Value)
 		}
 	}
 }
 
-func must(t *testing.T, r *metrics.Registry) metrics.Summary {
+func mustSummary(t *testing.T, r *metrics.Registry) metrics.Summary {
 	t.Helper()
 	s, err := r.Summary()
 	if err != nil {

@@ -28,12 +28,12 @@ func (r *Registry) Process(version string) {
 	r.Gauge("runtime.total_gc_pause_ns", "nanoseconds for which garbage collections stopped the process", nil,
 		func() float64 {
 			var s debug.GCStats
-			debug.ReadGCStats(&s) // runtime/metrics has a histogram alone
+			debug.ReadGCStats(&s) // runtime/metrics has only a histogram
 			return float64(s.PauseTotal)
 		})
 }
 
-// read asks the Go runtime for one of its metrics, all of which are counts.
+// read returns a metric of the Go runtime, which must be of kind uint64.
 func read(name string) float64 {
 	s := []goruntime.Sample{{Name: name}}
 	goruntime.Read(s)

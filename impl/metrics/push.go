@@ -11,7 +11,7 @@ import (
 	gometrics "github.com/hashicorp/go-metrics"
 )
 
-// Push says where metrics are sent (Consul documentation: Agent Configuration, telemetry).
+// Push specifies where metrics are sent (Consul documentation: Agent Configuration, telemetry).
 // Addresses are HOST:PORT; an empty one is not used.
 type Push struct {
 	Statsd    string       // over UDP
@@ -92,7 +92,7 @@ func (s sender) observe(d time.Duration) {
 	})
 }
 
-func (s sender) is(value float64) {
+func (s sender) setGauge(value float64) {
 	s.send(func(to *gometrics.Metrics, key []string, labels []gometrics.Label) {
 		to.SetGaugeWithLabels(key, float32(value), labels)
 	})
@@ -105,9 +105,9 @@ func (r *Registry) PushGauges() {
 		return
 	}
 	r.process.Load().dog.connect()
-	own, _ := r.agentSummary() // a gauge that cannot be gathered is left out this time
-	for _, g := range own.Gauges {
-		r.sender(strings.TrimPrefix(g.Name, Prefix+"."), g.Labels).is(g.Value)
+	summary, _ := r.agentSummary() // a gauge that cannot be gathered is left out this time
+	for _, g := range summary.Gauges {
+		r.sender(strings.TrimPrefix(g.Name, Prefix+"."), g.Labels).setGauge(g.Value)
 	}
 }
 

@@ -31,7 +31,7 @@ func (r *Registry) WriteText(w io.Writer) error {
 	return nil
 }
 
-// Summary is all metrics in the form of Consul's JSON (Consul API: Agent, View
+// Summary holds all metrics in the form of Consul's JSON (Consul API: Agent, View
 // Metrics). The agent's own metrics count from its start; those of libraries cover
 // the last ten seconds, as all do in Consul.
 type Summary struct {
@@ -98,22 +98,22 @@ func (r *Registry) agentSummary() (Summary, error) {
 			case m.Gauge != nil:
 				s.Gauges = append(s.Gauges, Gauge{name, m.Gauge.GetValue(), labels})
 			case m.Counter != nil:
-				s.Counters = append(s.Counters, counted(m.Counter.GetValue()).finished(name, labels, seconds))
+				s.Counters = append(s.Counters, counterSample(m.Counter.GetValue()).withName(name, labels, seconds))
 			case m.Histogram != nil:
-				s.Samples = append(s.Samples, sampled(m.Histogram).finished(name, labels, seconds))
+				s.Samples = append(s.Samples, histogramSample(m.Histogram).withName(name, labels, seconds))
 			}
 		}
 	}
 	return s, nil
 }
 
-func (s Sample) finished(name string, labels map[string]string, seconds float64) Sample {
+func (s Sample) withName(name string, labels map[string]string, seconds float64) Sample {
 	s.Name, s.Labels, s.Rate = name, labels, s.Sum/seconds
 	return s
 }
 
-// counted is a counter, as if each event had the value 1.
-func counted(n float64) Sample {
+// counterSample summarizes a counter as if each event had the value 1.
+func counterSample(n float64) Sample {
 	s := Sample{Count: int64(n), Sum: n}
 	if n > 0 {
 		s.Min, s.Max, s.Mean = 1, 1, 1
@@ -121,7 +121,7 @@ func counted(n float64) Sample {
 	return s
 }
 
-func sampled(h *dto.Histogram) Sample {
+func histogramSample(h *dto.Histogram) Sample {
 	s := Sample{Count: int64(h.GetSampleCount()), Sum: h.GetSampleSum()}
 	if s.Count == 0 {
 		return s
@@ -129,19 +129,19 @@ func sampled(h *dto.Histogram) Sample {
 	s.Mean = s.Sum / float64(s.Count)
 	s.Min = math.Inf(1)
 	var below, lower, spread float64
-	add := func(cumulated, upper float64) {
-		if n := cumulated - below; n > 0 {
+	add := func(cumulative, upper float64) {
+		if n := cumulative - below; n > 0 {
 			s.Min = min(s.Min, lower)
 			s.Max = upper
 			middle := (lower + upper) / 2
 			spread += n * (middle - s.Mean) * (middle - s.Mean)
 		}
-		below, lower = cumulated, upper
+		below, lower = cumulative, upper
 	}
 	for _, b := range h.GetBucket() {
 		add(float64(b.GetCumulativeCount()), b.GetUpperBound())
 	}
-	add(float64(s.Count), lower) // beyond the last bound, which is all that is known
+	add(float64(s.Count), lower) // values beyond the last bound count as that bound
 	s.Stddev = math.Sqrt(spread / float64(s.Count))
 	return s
 }

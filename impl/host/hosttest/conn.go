@@ -12,28 +12,28 @@ import (
 // window is the number of unread bytes that an end of a stream accepts.
 const window = 1 << 20
 
-// conn is one end of a stream. Its fields belong to Network.mu.
+// conn is one end of a stream. Its fields are guarded by Network.mu.
 type conn struct {
 	net           *Network
 	local, remote netip.AddrPort
 	peer          *conn
 	received      []byte
 	closed        bool // by this end
-	reading       limit
-	writing       limit
+	reading       deadline
+	writing       deadline
 }
 
-// limit is a deadline; its timer wakes waiting calls.
-type limit struct {
+// deadline is a deadline; its timer wakes waiting calls.
+type deadline struct {
 	at    time.Time
 	timer *time.Timer
 }
 
-func (l *limit) set(n *Network, at time.Time) {
+func (l *deadline) set(n *Network, at time.Time) {
 	if l.timer != nil {
 		l.timer.Stop()
 	}
-	*l = limit{at: at}
+	*l = deadline{at: at}
 	if !at.IsZero() {
 		l.timer = time.AfterFunc(time.Until(at), func() {
 			n.mu.Lock()
@@ -44,14 +44,14 @@ func (l *limit) set(n *Network, at time.Time) {
 	n.change.Broadcast()
 }
 
-func (l *limit) passed() bool { return !l.at.IsZero() && !time.Now().Before(l.at) }
+func (l *deadline) passed() bool { return !l.at.IsZero() && !time.Now().Before(l.at) }
 
 func (c *conn) Read(b []byte) (int, error) {
 	n := c.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for {
-		apart := n.disconnected(c.local.Addr(), c.remote.Addr())
+		partitioned := n.disconnected(c.local.Addr(), c.remote.Addr())
 		switch {
 		case c.closed:
 			return 0, opError("read", "tcp", c.remote, net.ErrClosed)
@@ -59,12 +59,12 @@ func (c *conn) Read(b []byte) (int, error) {
 			return 0, opError("read", "tcp", c.remote, os.ErrDeadlineExceeded)
 		case len(b) == 0:
 			return 0, nil
-		case len(c.received) > 0 && !apart:
+		case len(c.received) > 0 && !partitioned:
 			read := copy(b, c.received)
 			c.received = c.received[read:]
 			n.change.Broadcast()
 			return read, nil
-		case c.peer.closed && !apart:
+		case c.peer.closed && !partitioned:
 			return 0, io.EOF
 		}
 		n.change.Wait()
@@ -85,10 +85,10 @@ func (c *conn) Write(b []byte) (int, error) {
 		case c.peer.closed && !n.disconnected(c.local.Addr(), c.remote.Addr()):
 			return written, opError("write", "tcp", c.remote, syscall.EPIPE)
 		}
-		room := min(window-len(c.peer.received), len(b)-written)
-		if room > 0 {
-			c.peer.received = append(c.peer.received, b[written:written+room]...)
-			written += room
+		free := min(window-len(c.peer.received), len(b)-written)
+		if free > 0 {
+			c.peer.received = append(c.peer.received, b[written:written+free]...)
+			written += free
 			n.change.Broadcast()
 		}
 		if written == len(b) {
@@ -111,7 +111,7 @@ func (c *conn) Close() error {
 // shut closes this end. The caller holds mu.
 func (c *conn) shut() {
 	c.closed = true
-	for _, l := range []*limit{&c.reading, &c.writing} {
+	for _, l := range []*deadline{&c.reading, &c.writing} {
 		if l.timer != nil {
 			l.timer.Stop()
 		}
@@ -144,13 +144,13 @@ func (c *conn) SetWriteDeadline(t time.Time) error {
 	return nil
 }
 
-// packetConn is a datagram socket. Its fields belong to Network.mu.
+// packetConn is a datagram socket. Its fields are guarded by Network.mu.
 type packetConn struct {
 	net     *Network
 	addr    netip.AddrPort
 	waiting []packet
 	closed  bool
-	reading limit
+	reading deadline
 }
 
 type packet struct {

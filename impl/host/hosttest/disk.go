@@ -22,31 +22,31 @@ import (
 // power failure it loses any unsynced sector of a file and any unsynced name of a directory,
 // independently. After a failed sync the bytes look written, but are not.
 type Disk struct {
-	mu    sync.Mutex
-	live  map[string]*inode // the state that programs see, by clean path
-	kept  map[string]*inode // the state after a power failure
-	locks map[string]*lock
-	boot  int // counts power failures, which invalidate open files
-	fault func(op, name string) error
+	mu      sync.Mutex
+	live    map[string]*inode // the state that programs see, by clean path
+	durable map[string]*inode // the state after a power failure
+	locks   map[string]*lock
+	boot    int // counts power failures, which invalidate open files
+	fault   func(op, name string) error
 }
 
 // inode is a file or a directory.
 type inode struct {
-	dir   bool
-	live  []byte
-	kept  []byte
-	dirty map[int]bool // sectors written since the last successful sync
-	sized bool         // the length was changed since
+	dir     bool
+	live    []byte
+	durable []byte
+	dirty   map[int]bool // sectors written since the last successful sync
+	resized bool         // the length has changed since the last sync
 }
 
 const sectorSize = 512
 
-var errDown = errors.New("the disk was without power since this was opened")
+var errPowerFailure = errors.New("the disk was without power since this was opened")
 
 // NewDisk returns an empty disk.
 func NewDisk() *Disk {
 	root := &inode{dir: true}
-	return &Disk{live: map[string]*inode{"/": root}, kept: map[string]*inode{"/": root}, locks: map[string]*lock{}}
+	return &Disk{live: map[string]*inode{"/": root}, durable: map[string]*inode{"/": root}, locks: map[string]*lock{}}
 }
 
 // Fail calls fault before every operation that changes or syncs ("create", "write", "truncate",
@@ -58,8 +58,8 @@ func (d *Disk) Fail(fault func(op, name string) error) {
 	d.fault = fault
 }
 
-// failing returns the injected error of an operation. The caller holds mu.
-func (d *Disk) failing(op, name string) error {
+// injectedError returns the injected error of an operation. The caller holds mu.
+func (d *Disk) injectedError(op, name string) error {
 	if d.fault == nil {
 		return nil
 	}
@@ -76,32 +76,32 @@ func (d *Disk) PowerFailure(r *rand.Rand) {
 	d.boot++
 	d.locks = map[string]*lock{}
 	names := maps.Clone(d.live)
-	maps.Copy(names, d.kept)
+	maps.Copy(names, d.durable)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		now, then := d.live[name], d.kept[name]
-		if now != then && r.IntN(2) == 0 {
-			now = then
+		current, old := d.live[name], d.durable[name]
+		if current != old && r.IntN(2) == 0 {
+			current = old
 		}
 		switch {
-		case now == nil || d.live[path.Dir(name)] == nil:
+		case current == nil || d.live[path.Dir(name)] == nil:
 			delete(d.live, name)
 		default:
-			d.live[name] = now
+			d.live[name] = current
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.live)) {
 		d.live[name].powerFailure(r)
 	}
-	d.kept = maps.Clone(d.live)
+	d.durable = maps.Clone(d.live)
 }
 
 func (n *inode) powerFailure(r *rand.Rand) {
 	size := len(n.live)
-	if !n.sized || r.IntN(2) == 0 {
-		size = len(n.kept)
+	if !n.resized || r.IntN(2) == 0 {
+		size = len(n.durable)
 	}
 	after := make([]byte, size)
-	copy(after, n.kept)
+	copy(after, n.durable)
 	for _, s := range slices.Sorted(maps.Keys(n.dirty)) {
 		if from := s * sectorSize; from < size && r.IntN(2) == 0 {
 			part := after[from:min(from+sectorSize, size)]
@@ -112,9 +112,9 @@ func (n *inode) powerFailure(r *rand.Rand) {
 		}
 	}
 	n.live = after
-	n.kept = slices.Clone(after)
+	n.durable = slices.Clone(after)
 	n.dirty = nil
-	n.sized = false
+	n.resized = false
 }
 
 // touch marks the bytes from..to as written.
@@ -129,7 +129,7 @@ func (n *inode) touch(from, to int) {
 
 func (n *inode) resize(size int) {
 	n.touch(min(size, len(n.live)), max(size, len(n.live)))
-	n.sized = n.sized || size != len(n.live)
+	n.resized = n.resized || size != len(n.live)
 	grown := make([]byte, size)
 	copy(grown, n.live)
 	n.live = grown
@@ -137,25 +137,25 @@ func (n *inode) resize(size int) {
 
 func (n *inode) sync() {
 	size := len(n.live)
-	if !n.sized { // the length may have been lost by a failed sync
-		size = len(n.kept)
+	if !n.resized { // the length may have been lost by a failed sync
+		size = len(n.durable)
 		for s := range n.dirty {
 			size = max(size, min((s+1)*sectorSize, len(n.live)))
 		}
 	}
-	kept := make([]byte, size)
-	copy(kept, n.kept)
+	durable := make([]byte, size)
+	copy(durable, n.durable)
 	for s := range n.dirty {
 		if from := s * sectorSize; from < size {
-			copy(kept[from:min(from+sectorSize, size)], n.live[from:])
+			copy(durable[from:min(from+sectorSize, size)], n.live[from:])
 		}
 	}
-	n.kept = kept
+	n.durable = durable
 }
 
-// place returns an error if a name cannot exist: its directory is missing, or is a file. The caller
+// checkParent returns an error if a name cannot exist: its directory is missing, or is a file. The caller
 // holds mu.
-func (d *Disk) place(op, name string) error {
+func (d *Disk) checkParent(op, name string) error {
 	at := path.Dir(clean(name))
 	if n := d.live[at]; n != nil && n.dir {
 		return nil
@@ -176,7 +176,7 @@ func (d *Disk) OpenFile(name string, flag int, _ fs.FileMode) (host.File, error)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	p := clean(name)
-	if err := d.place("open", name); err != nil {
+	if err := d.checkParent("open", name); err != nil {
 		return nil, err
 	}
 	n := d.live[p]
@@ -189,14 +189,14 @@ func (d *Disk) OpenFile(name string, flag int, _ fs.FileMode) (host.File, error)
 	case n == nil && flag&os.O_CREATE == 0:
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	case n == nil:
-		if err := d.failing("create", name); err != nil {
+		if err := d.injectedError("create", name); err != nil {
 			return nil, err
 		}
 		n = &inode{}
 		d.live[p] = n
 	}
 	if flag&os.O_TRUNC != 0 && len(n.live) > 0 {
-		if err := d.failing("truncate", name); err != nil {
+		if err := d.injectedError("truncate", name); err != nil {
 			return nil, err
 		}
 		n.resize(0)
@@ -219,7 +219,7 @@ func (d *Disk) MkdirAll(name string, _ fs.FileMode) error {
 		} else if n != nil {
 			continue
 		}
-		if err := d.failing("mkdir", at); err != nil {
+		if err := d.injectedError("mkdir", at); err != nil {
 			return err
 		}
 		d.live[at] = &inode{dir: true}
@@ -232,7 +232,7 @@ func (d *Disk) ReadDir(name string) ([]fs.DirEntry, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	dir := clean(name)
-	if err := d.place("open", path.Join(dir, "entry")); err != nil {
+	if err := d.checkParent("open", path.Join(dir, "entry")); err != nil {
 		return nil, err
 	}
 	var found []fs.DirEntry
@@ -250,7 +250,7 @@ func (d *Disk) Stat(name string) (fs.FileInfo, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	n := d.live[clean(name)]
-	if err := d.place("stat", name); n == nil && err != nil {
+	if err := d.checkParent("stat", name); n == nil && err != nil {
 		return nil, err
 	}
 	if n == nil {
@@ -264,7 +264,7 @@ func (d *Disk) Rename(oldName, newName string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	from, to := clean(oldName), clean(newName)
-	if err := cmp.Or(d.place("rename", oldName), d.place("rename", newName)); err != nil {
+	if err := cmp.Or(d.checkParent("rename", oldName), d.checkParent("rename", newName)); err != nil {
 		return err
 	}
 	var reason error
@@ -279,7 +279,7 @@ func (d *Disk) Rename(oldName, newName string) error {
 	if reason != nil {
 		return &fs.PathError{Op: "rename", Path: oldName, Err: reason}
 	}
-	if err := d.failing("rename", newName); err != nil {
+	if err := d.injectedError("rename", newName); err != nil {
 		return err
 	}
 	moved := d.live[from]
@@ -301,7 +301,7 @@ func (d *Disk) Remove(name string) error {
 			return &fs.PathError{Op: "remove", Path: name, Err: syscall.ENOTEMPTY}
 		}
 	}
-	if err := d.failing("remove", name); err != nil {
+	if err := d.injectedError("remove", name); err != nil {
 		return err
 	}
 	delete(d.live, p)
@@ -312,7 +312,7 @@ func (d *Disk) Remove(name string) error {
 func (d *Disk) RemoveAll(name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.failing("remove", name); err != nil {
+	if err := d.injectedError("remove", name); err != nil {
 		return err
 	}
 	maps.DeleteFunc(d.live, func(p string, _ *inode) bool {
@@ -329,13 +329,13 @@ func (d *Disk) SyncDir(name string) error {
 	if d.live[dir] == nil {
 		return &fs.PathError{Op: "syncdir", Path: name, Err: fs.ErrNotExist}
 	}
-	if err := d.failing("syncdir", name); err != nil {
+	if err := d.injectedError("syncdir", name); err != nil {
 		return err
 	}
-	maps.DeleteFunc(d.kept, func(p string, _ *inode) bool { return p != "/" && path.Dir(p) == dir })
+	maps.DeleteFunc(d.durable, func(p string, _ *inode) bool { return p != "/" && path.Dir(p) == dir })
 	for p, n := range d.live {
 		if path.Dir(p) == dir {
-			d.kept[p] = n
+			d.durable[p] = n
 		}
 	}
 	return nil
@@ -346,14 +346,14 @@ func (d *Disk) Lock(name string) (io.Closer, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	p := clean(name)
-	if err := d.place("lock", name); err != nil {
+	if err := d.checkParent("lock", name); err != nil {
 		return nil, err
 	}
 	if d.locks[p] != nil {
 		return nil, &fs.PathError{Op: "lock", Path: name, Err: syscall.EWOULDBLOCK}
 	}
 	if d.live[p] == nil {
-		if err := d.failing("create", name); err != nil {
+		if err := d.injectedError("create", name); err != nil {
 			return nil, err
 		}
 		d.live[p] = &inode{}
@@ -363,7 +363,7 @@ func (d *Disk) Lock(name string) (io.Closer, error) {
 	return l, nil
 }
 
-// lock is a held lock. Its fields belong to Disk.mu.
+// lock is a held lock. Its fields are guarded by Disk.mu.
 type lock struct {
 	disk   *Disk
 	name   string

@@ -23,7 +23,7 @@ func TestSyncedDataSurvivesPowerFailure(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var synced, now []byte
+		var synced, written []byte
 		grow := func(b []byte, n int) []byte { return append(b, make([]byte, max(0, n-len(b)))...) }
 		for range rapid.IntRange(1, 20).Draw(t, "writes") {
 			b := bytes.Repeat([]byte{rapid.Byte().Draw(t, "byte")}, rapid.IntRange(1, 1500).Draw(t, "length"))
@@ -31,29 +31,30 @@ func TestSyncedDataSurvivesPowerFailure(t *testing.T) {
 			if _, err := f.WriteAt(b, int64(at)); err != nil {
 				t.Fatal(err)
 			}
-			now = grow(now, at+len(b))
-			copy(now[at:], b)
+			written = grow(written, at+len(b))
+			copy(written[at:], b)
 			if rapid.Bool().Draw(t, "sync") {
 				if err := errors.Join(f.Sync(), d.SyncDir("/")); err != nil {
 					t.Fatal(err)
 				}
-				synced = bytes.Clone(now)
+				synced = bytes.Clone(written)
 			}
 		}
 		d.PowerFailure(rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)))
 		if _, err := f.Stat(); err == nil {
-			t.Fatal("the file is still open")
+			t.Fatal("Stat() succeeded after the power failure, want an error")
 		}
 		got, err := host.ReadFile(d, "/f")
 		if synced == nil && errors.Is(err, fs.ErrNotExist) {
 			return
 		}
-		if err != nil || len(got) != len(synced) && len(got) != len(now) {
-			t.Fatalf("%d bytes, of %d synced and %d written: %v", len(got), len(synced), len(now), err)
+		if err != nil || len(got) != len(synced) && len(got) != len(written) {
+			t.Fatalf("ReadFile() = %d bytes, %v; want %d (synced) or %d (written)", len(got), err, len(synced),
+				len(written))
 		}
 		for i, b := range got {
-			if was := grow(synced, len(now))[i]; b != was && b != now[i] {
-				t.Fatalf("byte %d is %d: neither the synced %d nor the written %d", i, b, was, now[i])
+			if old := grow(synced, len(written))[i]; b != old && b != written[i] {
+				t.Fatalf("byte %d is %d: neither the synced %d nor the written %d", i, b, old, written[i])
 			}
 		}
 	})
@@ -118,7 +119,7 @@ func TestNamesNeedSyncDir(t *testing.T) {
 		}
 	}
 	if lost == 0 || renamed == 0 {
-		t.Errorf("the name was lost %d times and kept %d times", lost, renamed)
+		t.Errorf("the rename was lost %d times and kept %d times, want both to happen", lost, renamed)
 	}
 }
 
@@ -138,11 +139,11 @@ func TestLock(t *testing.T) {
 		if err := held.Close(); err != nil {
 			t.Fatal(err)
 		}
-		again, err := fsys.Lock(name)
+		second, err := fsys.Lock(name)
 		if err != nil {
 			t.Fatalf("%T: Lock() after Close() failed: %v", fsys, err)
 		}
-		if err := again.Close(); err != nil {
+		if err := second.Close(); err != nil {
 			t.Fatal(err)
 		}
 	}

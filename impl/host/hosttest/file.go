@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// file is an open file. Its fields belong to Disk.mu.
+// file is an open file. Its fields are guarded by Disk.mu.
 type file struct {
 	disk   *Disk
 	boot   int
@@ -20,13 +20,13 @@ type file struct {
 	closed bool
 }
 
-// enter locks the disk and returns a function to unlock it, or an error if the operation is
+// lock locks the disk and returns a function to unlock it, or an error if the operation is
 // impossible.
-func (f *file) enter(op string) (leave func(), err error) {
+func (f *file) lock(op string) (unlock func(), err error) {
 	f.disk.mu.Lock()
 	switch {
 	case f.boot != f.disk.boot:
-		err = &fs.PathError{Op: op, Path: f.name, Err: errDown}
+		err = &fs.PathError{Op: op, Path: f.name, Err: errPowerFailure}
 	case f.closed:
 		err = &fs.PathError{Op: op, Path: f.name, Err: fs.ErrClosed}
 	default:
@@ -39,16 +39,16 @@ func (f *file) enter(op string) (leave func(), err error) {
 func (f *file) Name() string { return f.name }
 
 func (f *file) Stat() (fs.FileInfo, error) {
-	leave, err := f.enter("stat")
+	unlock, err := f.lock("stat")
 	if err != nil {
 		return nil, err
 	}
-	defer leave()
+	defer unlock()
 	return info{path.Base(f.name), int64(len(f.node.live)), f.node.dir}, nil
 }
 
-// refuse returns an error if an offset cannot be read or written.
-func (f *file) refuse(op string, allowed bool, at int64) error {
+// checkAccess returns an error if an offset cannot be read or written.
+func (f *file) checkAccess(op string, allowed bool, at int64) error {
 	switch {
 	case !allowed:
 		return &fs.PathError{Op: op, Path: f.name, Err: syscall.EBADF}
@@ -62,10 +62,10 @@ func (f *file) refuse(op string, allowed bool, at int64) error {
 
 // readAt requires the lock.
 func (f *file) readAt(b []byte, at int64) (int, error) {
-	if err := f.refuse("read", f.reads, at); err != nil {
+	if err := f.checkAccess("read", f.reads, at); err != nil {
 		return 0, err
 	}
-	if err := f.disk.failing("read", f.name); err != nil {
+	if err := f.disk.injectedError("read", f.name); err != nil {
 		return 0, err
 	}
 	if at >= int64(len(f.node.live)) {
@@ -79,20 +79,20 @@ func (f *file) readAt(b []byte, at int64) (int, error) {
 }
 
 func (f *file) ReadAt(b []byte, at int64) (int, error) {
-	leave, err := f.enter("read")
+	unlock, err := f.lock("read")
 	if err != nil {
 		return 0, err
 	}
-	defer leave()
+	defer unlock()
 	return f.readAt(b, at)
 }
 
 func (f *file) Read(b []byte) (int, error) {
-	leave, err := f.enter("read")
+	unlock, err := f.lock("read")
 	if err != nil {
 		return 0, err
 	}
-	defer leave()
+	defer unlock()
 	n, err := f.readAt(b, f.offset)
 	f.offset += int64(n)
 	if n > 0 && err == io.EOF {
@@ -103,10 +103,10 @@ func (f *file) Read(b []byte) (int, error) {
 
 // writeAt requires the lock.
 func (f *file) writeAt(b []byte, at int64) (int, error) {
-	if err := f.refuse("write", f.writes, at); err != nil {
+	if err := f.checkAccess("write", f.writes, at); err != nil {
 		return 0, err
 	}
-	err := f.disk.failing("write", f.name)
+	err := f.disk.injectedError("write", f.name)
 	if err != nil {
 		b = b[:len(b)/2]
 	}
@@ -120,11 +120,11 @@ func (f *file) writeAt(b []byte, at int64) (int, error) {
 }
 
 func (f *file) WriteAt(b []byte, at int64) (int, error) {
-	leave, err := f.enter("write")
+	unlock, err := f.lock("write")
 	if err != nil {
 		return 0, err
 	}
-	defer leave()
+	defer unlock()
 	if f.append {
 		return 0, &fs.PathError{Op: "write", Path: f.name, Err: syscall.EINVAL}
 	}
@@ -132,11 +132,11 @@ func (f *file) WriteAt(b []byte, at int64) (int, error) {
 }
 
 func (f *file) Write(b []byte) (int, error) {
-	leave, err := f.enter("write")
+	unlock, err := f.lock("write")
 	if err != nil {
 		return 0, err
 	}
-	defer leave()
+	defer unlock()
 	if f.append {
 		f.offset = int64(len(f.node.live))
 	}
@@ -146,11 +146,11 @@ func (f *file) Write(b []byte) (int, error) {
 }
 
 func (f *file) Seek(offset int64, whence int) (int64, error) {
-	leave, err := f.enter("seek")
+	unlock, err := f.lock("seek")
 	if err != nil {
 		return 0, err
 	}
-	defer leave()
+	defer unlock()
 	switch whence {
 	case io.SeekCurrent:
 		offset += f.offset
@@ -165,15 +165,15 @@ func (f *file) Seek(offset int64, whence int) (int64, error) {
 }
 
 func (f *file) Truncate(size int64) error {
-	leave, err := f.enter("truncate")
+	unlock, err := f.lock("truncate")
 	if err != nil {
 		return err
 	}
-	defer leave()
+	defer unlock()
 	if !f.writes || size < 0 {
 		return &fs.PathError{Op: "truncate", Path: f.name, Err: syscall.EINVAL}
 	}
-	if err := f.disk.failing("truncate", f.name); err != nil {
+	if err := f.disk.injectedError("truncate", f.name); err != nil {
 		return err
 	}
 	f.node.resize(int(size))
@@ -181,24 +181,24 @@ func (f *file) Truncate(size int64) error {
 }
 
 func (f *file) Sync() error {
-	leave, err := f.enter("sync")
+	unlock, err := f.lock("sync")
 	if err != nil {
 		return err
 	}
-	defer leave()
-	if err = f.disk.failing("sync", f.name); err == nil {
+	defer unlock()
+	if err = f.disk.injectedError("sync", f.name); err == nil {
 		f.node.sync()
 	}
-	f.node.dirty, f.node.sized = nil, false
+	f.node.dirty, f.node.resized = nil, false
 	return err
 }
 
 func (f *file) Close() error {
-	leave, err := f.enter("close")
+	unlock, err := f.lock("close")
 	if err != nil {
 		return err
 	}
-	defer leave()
+	defer unlock()
 	f.closed = true
 	return nil
 }

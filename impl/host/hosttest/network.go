@@ -2,7 +2,8 @@
 //
 // The network joins several hosts in one process, without latency or loss; a test can cut off
 // hosts. The disk loses all unsynced data that its rules allow in a power failure. Both are made
-// for bubbles of testing/synctest: every wait is durable. Latency, loss and disk timing belong to
+// for bubbles of testing/synctest: every wait blocks durably, in that package's sense. Latency, loss and disk
+// timing belong to
 // the simulator.
 //
 // Deprecated: Use the machines of [tribune/harness/lab], which also serve packages net and os.
@@ -67,15 +68,18 @@ func (n *Network) HostWith(name string, address netip.Addr, disk host.FS, comman
 	return machine{name, stack{n, address}, disk, commands}
 }
 
-// Cut disconnects a host. Until Mend, its streams stall in both directions and datagrams are lost.
+// Cut disconnects a host. Until Heal, its streams stall in both directions and datagrams are lost.
 func (n *Network) Cut(a netip.Addr) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.cut[a] = true
 }
 
-// Mend heals a Cut: it reconnects a host.
-func (n *Network) Mend(a netip.Addr) {
+// Mend is the former name of [Network.Heal].
+func (n *Network) Mend(a netip.Addr) { n.Heal(a) }
+
+// Heal undoes Cut: it reconnects a host.
+func (n *Network) Heal(a netip.Addr) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.cut, a)
@@ -214,7 +218,7 @@ func (s stack) Addrs() ([]netip.Addr, error) { return []netip.Addr{s.addr}, nil 
 
 func (s stack) Proxy(*url.URL) (*url.URL, error) { return nil, nil }
 
-// Expand supports a single function.
+// Expand supports only the template {{ GetPrivateIP }}.
 func (s stack) Expand(text string) (string, error) {
 	text = strings.ReplaceAll(text, "{{ GetPrivateIP }}", s.addr.String())
 	if strings.Contains(text, "{{") {

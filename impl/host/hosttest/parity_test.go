@@ -42,7 +42,7 @@ func kind(err error) string {
 		name string
 	}{
 		{syscall.ENOTEMPTY, "not empty"}, {syscall.EISDIR, "is a directory"}, {syscall.ENOTDIR, "not a directory"},
-		{syscall.EBADF, "not opened for this"}, {syscall.EINVAL, "invalid"}, {syscall.EWOULDBLOCK, "held"},
+		{syscall.EBADF, "bad file descriptor"}, {syscall.EINVAL, "invalid"}, {syscall.EWOULDBLOCK, "held"},
 		{fs.ErrNotExist, "does not exist"}, {fs.ErrExist, "exists"}, {fs.ErrClosed, "closed"}, {io.EOF, "end of file"},
 	} {
 		if errors.Is(err, k.is) {
@@ -64,8 +64,8 @@ func (s *record) open(name string, flag int) host.File {
 	return f
 }
 
-// opening records the result of opening a file.
-func (s *record) opening(what, name string, flag int) {
+// recordOpen records the result of opening a file.
+func (s *record) recordOpen(what, name string, flag int) {
 	f, err := s.OpenFile(s.at(name), flag, 0o600)
 	if err == nil {
 		err = f.Close()
@@ -91,8 +91,8 @@ func (s *record) mkdir(name string) {
 	}
 }
 
-// holds records the content of a file.
-func (s *record) holds(name string) {
+// recordContent records the content of a file.
+func (s *record) recordContent(name string) {
 	b, err := host.ReadFile(s.FS, s.at(name))
 	if err != nil {
 		s.add(name, err)
@@ -101,8 +101,8 @@ func (s *record) holds(name string) {
 	s.add(name, fmt.Sprintf("%q", b))
 }
 
-// lists records the entries of a directory.
-func (s *record) lists(name string) {
+// recordEntries records the entries of a directory.
+func (s *record) recordEntries(name string) {
 	entries, err := s.ReadDir(s.at(name))
 	if err != nil {
 		s.add("list "+name, err)
@@ -126,20 +126,20 @@ func (s *record) io(what string, n int, err error) {
 
 var recordings = []struct {
 	name string
-	tell func(s *record)
+	run  func(s *record)
 	want string
 }{
 	{"opening", func(s *record) {
-		s.opening("open a missing file", "f", os.O_RDWR)
-		s.opening("create", "f", os.O_RDWR|os.O_CREATE|os.O_EXCL)
-		s.opening("create it again", "f", os.O_RDWR|os.O_CREATE|os.O_EXCL)
-		s.opening("open it", "f", os.O_RDWR|os.O_CREATE)
-		s.opening("create without its directory", "none/f", os.O_RDWR|os.O_CREATE)
-		s.opening("create below a file", "f/g", os.O_RDWR|os.O_CREATE)
-		s.opening("open below a file", "f/g", os.O_RDONLY)
-		s.opening("read a directory", ".", os.O_RDONLY)
-		s.opening("write a directory", ".", os.O_RDWR)
-		s.lists(".")
+		s.recordOpen("open a missing file", "f", os.O_RDWR)
+		s.recordOpen("create", "f", os.O_RDWR|os.O_CREATE|os.O_EXCL)
+		s.recordOpen("create it again", "f", os.O_RDWR|os.O_CREATE|os.O_EXCL)
+		s.recordOpen("open it", "f", os.O_RDWR|os.O_CREATE)
+		s.recordOpen("create without its directory", "none/f", os.O_RDWR|os.O_CREATE)
+		s.recordOpen("create below a file", "f/g", os.O_RDWR|os.O_CREATE)
+		s.recordOpen("open below a file", "f/g", os.O_RDONLY)
+		s.recordOpen("read a directory", ".", os.O_RDONLY)
+		s.recordOpen("write a directory", ".", os.O_RDWR)
+		s.recordEntries(".")
 	}, `
 open a missing file: does not exist
 create: done
@@ -162,11 +162,11 @@ list .: [f]`},
 		do("write past the end", n, err)
 		n, err = f.Write([]byte("hello"))
 		do("write at the offset", n, err)
-		s.holds("f")
+		s.recordContent("f")
 		n, err = f.ReadAt(b, 8)
 		do("read at the end", n, err)
 		n, err = f.ReadAt(b, 20)
-		do("read behind the end", n, err)
+		do("read past the end", n, err)
 		n, err = f.ReadAt(b, -1)
 		s.add("read before the beginning", n == 0 && err != nil)
 		at, err := f.Seek(-3, io.SeekEnd)
@@ -174,17 +174,17 @@ list .: [f]`},
 		n, err = f.Read(b)
 		do("read the rest", n, err)
 		n, err = f.Read(b)
-		do("read on", n, err)
+		do("read again", n, err)
 		_, err = f.Seek(-1, io.SeekStart)
 		s.add("seek before the beginning", err)
 		at, err = f.Seek(-2, io.SeekCurrent)
-		do("seek from here", int(at), err)
-		s.add("cut", f.Truncate(3))
-		s.add("lengthen", f.Truncate(5))
-		s.add("cut more than all", f.Truncate(-1))
-		s.holds("f")
+		do("seek from the offset", int(at), err)
+		s.add("truncate", f.Truncate(3))
+		s.add("extend", f.Truncate(5))
+		s.add("truncate to a negative size", f.Truncate(-1))
+		s.recordContent("f")
 		info, err := f.Stat()
-		s.add("describe", fmt.Sprintf("%s %d %t %v %s %t", info.Name(), info.Size(), info.IsDir(), info.Mode(),
+		s.add("stat", fmt.Sprintf("%s %d %t %v %s %t", info.Name(), info.Size(), info.IsDir(), info.Mode(),
 			kind(err), f.Name() == s.at("f")))
 		s.add("close", errors.Join(f.Sync(), f.Close()))
 		n, err = f.Read(b)
@@ -199,18 +199,18 @@ write past the end: 5, done
 write at the offset: 5, done
 f: "hello\x00world"
 read at the end: 3, end of file
-read behind the end: 0, end of file
+read past the end: 0, end of file
 read before the beginning: true
 seek from the end: 8, done
 read the rest: 3, done
-read on: 0, end of file
+read again: 0, end of file
 seek before the beginning: invalid
-seek from here: 9, done
-cut: done
-lengthen: done
-cut more than all: invalid
+seek from the offset: 9, done
+truncate: done
+extend: done
+truncate to a negative size: invalid
 f: "hel\x00\x00"
-describe: f 5 false -rw------- done true
+stat: f 5 false -rw------- done true
 close: done
 read a closed file: 0, closed
 write a closed file: 0, closed
@@ -224,34 +224,34 @@ close it again: closed`},
 		n, err := f.Write(b)
 		s.io("write", n, err)
 		n, err = f.WriteAt(b, 0)
-		s.io("write somewhere", n, err)
-		s.add("cut", f.Truncate(0))
+		s.io("WriteAt", n, err)
+		s.add("truncate", f.Truncate(0))
 		s.add("close", f.Close())
 		f = s.open("f", os.O_WRONLY)
 		n, err = f.Read(b)
 		s.io("read", n, err)
 		n, err = f.ReadAt(b, 0)
-		s.io("read somewhere", n, err)
+		s.io("ReadAt", n, err)
 		s.add("close", f.Close())
 		f = s.open("f", os.O_WRONLY|os.O_APPEND)
 		n, err = f.Write([]byte(" and new"))
 		s.io("append", n, err)
 		_, err = f.WriteAt(b, 0)
-		s.add("append somewhere", err != nil)
+		s.add("WriteAt in append mode fails", err != nil)
 		s.add("close", f.Close())
-		s.holds("f")
-		s.opening("empty it", "f", os.O_RDWR|os.O_TRUNC)
-		s.holds("f")
+		s.recordContent("f")
+		s.recordOpen("empty it", "f", os.O_RDWR|os.O_TRUNC)
+		s.recordContent("f")
 	}, `
-write: 0, not opened for this
-write somewhere: 0, not opened for this
-cut: invalid
+write: 0, bad file descriptor
+WriteAt: 0, bad file descriptor
+truncate: invalid
 close: done
-read: 0, not opened for this
-read somewhere: 0, not opened for this
+read: 0, bad file descriptor
+ReadAt: 0, bad file descriptor
 close: done
 append: 8, done
-append somewhere: true
+WriteAt in append mode fails: true
 close: done
 f: "old and new"
 empty it: done
@@ -261,26 +261,26 @@ f: ""`},
 		s.add("make", s.MkdirAll(s.at("a/b"), 0o700))
 		s.add("make again", s.MkdirAll(s.at("a/b"), 0o700))
 		s.write("a/f", "x")
-		s.add("make where a file is", s.MkdirAll(s.at("a/f"), 0o700))
+		s.add("make at the name of a file", s.MkdirAll(s.at("a/f"), 0o700))
 		s.add("make below a file", s.MkdirAll(s.at("a/f/g"), 0o700))
 		s.write("a/e", "")
 		s.write("a/b/deep", "")
-		s.lists("a")
-		s.lists("none")
-		s.lists("a/f")
+		s.recordEntries("a")
+		s.recordEntries("none")
+		s.recordEntries("a/f")
 		s.add("sync", s.SyncDir(s.at("a")))
 		s.add("sync a missing directory", s.SyncDir(s.at("none")))
-		s.holds("a")
+		s.recordContent("a")
 		info, err := s.Stat(s.at("a"))
-		s.add("describe", fmt.Sprintf("%s %t %v %s", info.Name(), info.IsDir(), info.Mode(), kind(err)))
+		s.add("stat", fmt.Sprintf("%s %t %v %s", info.Name(), info.IsDir(), info.Mode(), kind(err)))
 		_, err = s.Stat(s.at("none"))
-		s.add("describe a missing file", err)
+		s.add("stat a missing file", err)
 		_, err = s.Stat(s.at("a/f/g"))
-		s.add("describe a path below a file", err)
+		s.add("stat a path below a file", err)
 	}, `
 make: done
 make again: done
-make where a file is: not a directory
+make at the name of a file: not a directory
 make below a file: not a directory
 list a: [b/ e f]
 list none: does not exist
@@ -288,9 +288,9 @@ list a/f: not a directory
 sync: done
 sync a missing directory: does not exist
 a: is a directory
-describe: a true drwx------ done
-describe a missing file: does not exist
-describe a path below a file: not a directory`},
+stat: a true drwx------ done
+stat a missing file: does not exist
+stat a path below a file: not a directory`},
 
 	{"removing", func(s *record) {
 		s.mkdir("a/b")
@@ -299,16 +299,16 @@ describe a path below a file: not a directory`},
 		s.add("a directory that is not empty", s.Remove(s.at("a")))
 		s.add("a file", s.Remove(s.at("a/f")))
 		s.add("an empty directory", s.Remove(s.at("a/b")))
-		s.lists("a")
+		s.recordEntries("a")
 		s.mkdir("a/b/c")
 		s.add("a tree", s.RemoveAll(s.at("a")))
 		s.add("a missing tree", s.RemoveAll(s.at("a")))
-		s.lists(".")
+		s.recordEntries(".")
 		s.write("open", "still there")
 		f := s.open("open", os.O_RDONLY)
 		s.add("an open file", s.Remove(s.at("open")))
 		b, err := io.ReadAll(f)
-		s.add("which still holds", fmt.Sprintf("%q %s", b, kind(err)))
+		s.add("read the removed file", fmt.Sprintf("%q %s", b, kind(err)))
 		s.add("close", f.Close())
 	}, `
 a missing file: does not exist
@@ -320,7 +320,7 @@ a tree: done
 a missing tree: done
 list .: []
 an open file: done
-which still holds: "still there" done
+read the removed file: "still there" done
 close: done`},
 
 	{"renaming", func(s *record) {
@@ -333,18 +333,18 @@ close: done`},
 		old := s.open("g", os.O_RDONLY)
 		s.add("over a file", s.Rename(s.at("f"), s.at("g")))
 		b, err := io.ReadAll(old)
-		s.add("which, still open, holds", fmt.Sprintf("%q %s", b, kind(errors.Join(err, old.Close()))))
-		s.holds("f")
-		s.holds("g")
+		s.add("read the replaced file", fmt.Sprintf("%q %s", b, kind(errors.Join(err, old.Close()))))
+		s.recordContent("f")
+		s.recordContent("g")
 		s.add("to itself", s.Rename(s.at("g"), s.at("g")))
-		s.holds("g")
-		s.lists(".")
+		s.recordContent("g")
+		s.recordEntries(".")
 	}, `
 a missing file: does not exist
 into a missing directory: does not exist
 over a directory: exists
 over a file: done
-which, still open, holds: "old" done
+read the replaced file: "old" done
 f: does not exist
 g: "new"
 to itself: done
@@ -360,22 +360,22 @@ list .: [d/ g]`},
 		s.add("take it again", err)
 		other, err := s.Lock(s.at("other"))
 		s.add("take another", err)
-		s.add("give both back", errors.Join(held.Close(), other.Close()))
-		s.lists(".")
+		s.add("release both", errors.Join(held.Close(), other.Close()))
+		s.recordEntries(".")
 		held, err = s.Lock(s.at("lock"))
 		s.add("take a released lock", err)
-		s.add("give it back", held.Close())
-		s.add("twice", held.Close())
+		s.add("release", held.Close())
+		s.add("release again", held.Close())
 	}, `
 without its directory: does not exist
 take: done
 take it again: held
 take another: done
-give both back: done
+release both: done
 list .: [lock other]
 take a released lock: done
-give it back: done
-twice: closed`},
+release: done
+release again: closed`},
 }
 
 func TestDiskBehavesLikeRealOne(t *testing.T) {
@@ -386,13 +386,13 @@ func TestDiskBehavesLikeRealOne(t *testing.T) {
 				if err := fsys.MkdirAll(s.dir, 0o700); err != nil {
 					t.Fatal(err)
 				}
-				c.tell(s)
+				c.run(s)
 				want := strings.Split(strings.TrimSpace(c.want), "\n")
 				for i := range max(len(want), len(s.lines)) {
 					got := slices.Concat(s.lines, make([]string, len(want)))[i]
-					output := slices.Concat(want, make([]string, len(s.lines)))[i]
-					if got != output {
-						t.Errorf("%s\nwant %s", got, output)
+					wantLine := slices.Concat(want, make([]string, len(s.lines)))[i]
+					if got != wantLine {
+						t.Errorf("line %d = %q, want %q", i+1, got, wantLine)
 					}
 				}
 			})
