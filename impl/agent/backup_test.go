@@ -338,6 +338,9 @@ func TestRestoreWithACLs(t *testing.T) {
 		s.expect(revoked.SecretID, "GET /v1/kv/app/a", 403, "ACL not found")
 		s.expect(consulReader, "GET /v1/kv/app/a?raw", 200, "1")
 		s.lacks(consulReader, "GET /v1/kv/secret", `'key:read' on "secret"`)
+
+		time.Sleep(5 * time.Second) // the leader creates the built-in policy that Consul 1.7.3 lacks
+		s.expect("root", "GET /v1/acl/policies", 200, "builtin/global-read-only")
 	})
 }
 

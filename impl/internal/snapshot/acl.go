@@ -40,14 +40,12 @@ func (r *reader) finishACL() {
 	if !r.FromConsul {
 		return
 	}
-	// The built-in policies differ between releases and editions of Consul.
+	// The built-in policies differ between releases and editions of Consul. Those that the snapshot lacks
+	// are not added here, since they are not the source's data; the leader creates them after a restore.
 	for _, builtin := range acl.BuiltinPolicies() {
 		i := slices.IndexFunc(d.Policies, func(p api.ACLPolicy) bool { return p.ID == builtin.ID })
 		if i >= 0 {
 			d.Policies[i].Rules, d.Policies[i].Hash = builtin.Rules, nil
-			continue
 		}
-		builtin.RaftIndex = api.RaftIndex{CreateIndex: 1, ModifyIndex: 1}
-		d.Policies = append(d.Policies, builtin)
 	}
 }

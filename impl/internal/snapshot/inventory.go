@@ -15,8 +15,8 @@ import (
 	"tribune/impl/pack"
 )
 
-// An Inventory has a hash of every item that users store in a state. It leaves out what changes
-// without them: network coordinates, tombstones, lock-delays and the indexes of tables.
+// An Inventory holds a hash of every item that users store in a state. It omits internal data: network
+// coordinates, tombstones, lock-delays and the indexes of tables.
 type Inventory struct{ sections []section }
 
 // section holds the items of one kind, by name.
@@ -30,7 +30,7 @@ type item struct {
 	volatility
 }
 
-// volatility says what happens to an item in a running cluster without any user's write.
+// volatility describes how an item can change in a running cluster without a user's write.
 type volatility uint8
 
 const (
@@ -160,10 +160,10 @@ type Difference struct {
 func (inv *Inventory) Compare(target *Inventory) []Difference {
 	var all []Difference
 	for i, s := range inv.sections {
-		theirs := target.sections[i].items
+		targetItems := target.sections[i].items
 		d := Difference{Kind: s.kind, Total: len(s.items)}
 		for name, want := range s.items {
-			switch got, found := theirs[name]; {
+			switch got, found := targetItems[name]; {
 			case got.sum == want.sum:
 			case want.volatility == expiring, got.volatility != stable:
 				d.Volatile = append(d.Volatile, name)
@@ -173,7 +173,7 @@ func (inv *Inventory) Compare(target *Inventory) []Difference {
 				d.Missing = append(d.Missing, name)
 			}
 		}
-		for name := range theirs {
+		for name := range targetItems {
 			if _, found := s.items[name]; !found {
 				d.Added = append(d.Added, name)
 			}

@@ -58,7 +58,7 @@ func (s *Snapshot) Omissions() []string {
 	return lines
 }
 
-// Load is Read, and also proves that a server can restore the snapshot, by loading it into a store.
+// Load is like Read, but also verifies that a server can restore the snapshot, by loading it into a store.
 func Load(source archive.Source) (*Snapshot, error) {
 	s, err := Read(source)
 	if err != nil {

@@ -94,7 +94,7 @@ func withoutEmpty(tree any) any {
 	return tree
 }
 
-func TestConsulGetsItsRecordsBack(t *testing.T) {
+func TestConsulRecordsRoundTrip(t *testing.T) {
 	records := func(source archive.Source) (all []string) {
 		must(Scan(source, func(r Record) error {
 			switch r.Type {
@@ -123,15 +123,29 @@ func TestACLsAndProxiesSurviveRestore(t *testing.T) {
 		t.Errorf("Omissions() = %q, want %q", got, wantOmitted)
 	}
 	restored := must(Read(resaved(source))).State
-	if d := restored.ACL; len(d.Tokens) != 4 || len(d.Policies) != 3 || len(d.Roles) != 1 || d.BootstrapIndex == 0 {
-		t.Errorf("ACLs = %+v, want 4 tokens, 3 policies, 1 role and a used bootstrap", d)
+	if d := restored.ACL; len(d.Tokens) != 4 || len(d.Policies) != 2 || len(d.Roles) != 1 || d.BootstrapIndex == 0 {
+		t.Errorf("ACLs = %+v, want 4 tokens, 2 policies, 1 role and a used bootstrap", d)
 	}
 	p := restored.Catalog.Services[0].Proxy
 	if p == nil || string(p.Config) != `{"n":1.5,"on":false}` || !bytes.Contains(p.Upstreams, []byte(`"LocalBindPort":5432`)) {
 		t.Errorf("proxy = %s, want its Config and Upstreams", must(json.Marshal(p)))
 	}
 	if want, got := must(NewInventory(source.State)), must(NewInventory(restored)); got.Digest() != want.Digest() {
-		t.Errorf("the digest changed: %+v", want.Compare(got))
+		t.Errorf("Digest() after a restore = %s, want %s; differences: %+v", got.Digest(), want.Digest(), want.Compare(got))
+	}
+}
+
+// Consul 1.7.3 has no built-in read-only policy, so it must not be counted as data to migrate.
+func TestReadAddsNoBuiltinPolicy(t *testing.T) {
+	source, stored := must(Read(file(aclFixture))), 0
+	must(Scan(file(aclFixture), func(r Record) error {
+		if r.Type == typeACLPolicy {
+			stored++
+		}
+		return nil
+	}))
+	if got := maps.Collect(must(NewInventory(source.State)).Counts())["ACL policies"]; got != stored {
+		t.Errorf("Counts() = %d ACL policies, want %d as stored in %s", got, stored, aclFixture)
 	}
 }
 
