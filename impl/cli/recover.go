@@ -91,8 +91,8 @@ func printPlan(out io.Writer, survivors []recovery.Survivor, plan recovery.Plan)
 			"If all of these servers can run, start them instead; they need no recovery.")
 	} else {
 		fmt.Fprintf(w, "Acknowledged writes after index %d may be lost. They would be on these voters (%d of %d):\n",
-			plan.From.LastIndex, len(plan.Unseen), plan.Voters)
-		for _, m := range plan.Unseen {
+			plan.From.LastIndex, len(plan.Missing), plan.Voters)
+		for _, m := range plan.Missing {
 			fmt.Fprintf(w, "  %s at %s\n", m.ID, m.Address)
 		}
 		fmt.Fprintln(w, "If any of them still has its data, run this command there too. Start from the server\n"+

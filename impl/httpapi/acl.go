@@ -142,7 +142,7 @@ func (h aclAPI) authorize(_ http.ResponseWriter, r *http.Request) (any, error) {
 		return nil, err
 	}
 	for i, q := range requests {
-		if requests[i].Allow, err = a.Ask(q.Resource, q.Access, q.Segment); err != nil {
+		if requests[i].Allow, err = a.Authorize(q.Resource, q.Access, q.Segment); err != nil {
 			return nil, err
 		}
 	}

@@ -13,8 +13,8 @@ func uiIgnoresNode() Mutant {
 			Name: "ui-ignores-node",
 			Why:  "the page is green while DNS returns nothing",
 			File: "tribune/impl/internal/overview/model.go",
-			Old:  "status := health.Worse(n.status, own.Status)",
-			New:  "status := own.Status",
+			Old:  "status := health.Worse(n.status, serviceChecks.Status)",
+			New:  "status := serviceChecks.Status",
 		}},
 	}
 }

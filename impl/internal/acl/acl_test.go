@@ -30,7 +30,7 @@ func authorizerOf(t rapid.TB, defaultAllow bool, policies ...string) *Authorizer
 }
 
 // TestRecordedDecisions compares with the decisions of Consul 1.21.4 on random rule sets. The first
-// line of a file has the questions, and each other line one digit for each.
+// line of a file lists the permission checks; each other line has a rule set and one digit per check.
 func TestRecordedDecisions(t *testing.T) {
 	sets := 0
 	for _, policy := range []string{"allow", "deny"} {
@@ -53,9 +53,9 @@ func TestRecordedDecisions(t *testing.T) {
 			a := authorizerOf(t, policy == "allow", record.Policies...)
 			for i, q := range record.Questions {
 				words := strings.Fields(q)
-				got, err := a.Ask(words[0], words[2], strings.Trim(words[1], `"`))
+				got, err := a.Authorize(words[0], words[2], strings.Trim(words[1], `"`))
 				if want := record.Allowed[i] == '1'; got != want || err != nil {
-					t.Errorf("default %s, policies %q: Ask(%s) = %v, %v; want %v", policy, record.Policies, q, got, err, want)
+					t.Errorf("default %s, policies %q: Authorize(%s) = %v, %v; want %v", policy, record.Policies, q, got, err, want)
 				}
 			}
 		}

@@ -9,16 +9,16 @@ import (
 	"tribune/impl/fault"
 )
 
-// Realm holds what a decision depends on besides the token.
+// Realm holds the inputs of a decision other than the token.
 type Realm struct {
-	Datacenter   string // that serves the request
+	Datacenter   string // the datacenter that serves the request
 	DefaultAllow bool   // acl.default_policy
 }
 
 // A Grant is a set of rules with the datacenters in which it applies.
 type Grant struct {
 	Rules       *Rules
-	Datacenters []string // none: all
+	Datacenters []string // empty means all
 }
 
 // An Authorizer decides what one token may do. The zero value denies everything. Once built, it is
@@ -116,9 +116,9 @@ func (a *Authorizer) CheckTree(root string) error {
 	return a.denied(Key, Write, root)
 }
 
-// Ask is Allows for a right given in words. It also knows the resource "intention" and, for keys,
-// the access "write-prefix".
-func (a *Authorizer) Ask(resource, access, name string) (bool, error) {
+// Authorize is like Allows, but takes the resource and the access as strings. It also accepts the resource
+// "intention" and, for keys, the access "write-prefix".
+func (a *Authorizer) Authorize(resource, access, name string) (bool, error) {
 	intention := resource == "intention"
 	r, known := parseResource(resource)
 	if intention {

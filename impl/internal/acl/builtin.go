@@ -31,8 +31,8 @@ func onAll(r Resource, l Level) clause {
 	return clause{r, exact, "", rule{level: l}}
 }
 
-// onOwn grants Write on a template's argument, followed by suffix.
-func onOwn(r Resource, suffix string) clause {
+// onArgument grants Write on a template's argument, followed by suffix.
+func onArgument(r Resource, suffix string) clause {
 	return clause{r, exact, nameVariable + suffix, rule{level: Write}}
 }
 
@@ -104,12 +104,12 @@ func Templates() []Template {
 		ReservedPrefix + "03", ServiceTemplate,
 		gives + "to register a service and discover services in the Consul catalog. It also gives the specified " +
 			"service's sidecar proxy the permission to discover and route traffic to other services.",
-		[]clause{onOwn(Service, ""), onOwn(Service, "-sidecar-proxy"), onAll(Service, Read), onAll(Node, Read)},
+		[]clause{onArgument(Service, ""), onArgument(Service, "-sidecar-proxy"), onAll(Service, Read), onAll(Node, Read)},
 	}, {
 		ReservedPrefix + "04", NodeTemplate,
 		gives + "for a register an agent/node into the catalog. A node is typically a consul agent but can also be " +
 			"a physical server, cloud instance or a container.",
-		[]clause{onOwn(Node, ""), onAll(Service, Read)},
+		[]clause{onArgument(Node, ""), onAll(Service, Read)},
 	}, {
 		ReservedPrefix + "05", "builtin/dns", gives + "for the Consul DNS to query services in the network.",
 		[]clause{onAll(Node, Read), onAll(Service, Read), onAll(Query, Read)},
@@ -118,7 +118,7 @@ func Templates() []Template {
 		[]clause{onAll(ACL, Write), onAll(Agent, Read), onAll(Node, Read), onAll(Service, Write)},
 	}, {
 		ReservedPrefix + "08", "builtin/api-gateway", gives + "for a Consul api gateway",
-		[]clause{onAll(Mesh, Read), onAll(Node, Read), onAll(Service, Read), onOwn(Service, "")},
+		[]clause{onAll(Mesh, Read), onAll(Node, Read), onAll(Service, Read), onArgument(Service, "")},
 	}, {
 		ReservedPrefix + "09", "builtin/nomad-client", gives + "required for integration with a nomad client.",
 		[]clause{onAll(Agent, Read), onAll(Node, Read), onAll(Service, Write), onAll(Key, Read)},

@@ -33,7 +33,7 @@ func CheckSecret(secret string) error {
 }
 
 // IsNotFound reports whether err is or wraps ErrNotFound. Unlike errors.Is it also recognizes an
-// error from another agent, of which only the kind and the text are left.
+// error from another agent, which keeps only its kind and its text.
 func IsNotFound(err error) bool {
 	return err != nil && fault.Of(err) == fault.Denied && strings.HasSuffix(err.Error(), TextNotFound)
 }

@@ -9,7 +9,7 @@ import (
 	"tribune/impl/api"
 )
 
-// An EffectiveRule is what several policies together say about one name or prefix.
+// An EffectiveRule is the merged rule of several policies for one name or prefix.
 type EffectiveRule struct {
 	Resource Resource
 	Name     string

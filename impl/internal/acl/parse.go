@@ -35,7 +35,7 @@ func Validate(source string) error {
 		return fault.New(fault.TooLarge, "ACL rules of %d bytes exceed the limit of %d: split them into several policies",
 			len(source), MaxRulesSize)
 	}
-	// HCL's JSON parser silently drops all that follows a missing comma, which may be a deny rule.
+	// HCL's JSON parser silently drops everything after a missing comma, which may be a deny rule.
 	if plain, err := text.Decode([]byte(source)); err == nil && bytes.HasPrefix(bytes.TrimSpace(plain), []byte("{")) {
 		if err := json.Unmarshal(plain, new(json.RawMessage)); err != nil {
 			return fmt.Errorf("%s: %w", syntaxHeading, err)

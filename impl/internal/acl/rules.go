@@ -78,7 +78,7 @@ func parseLevel(r Resource, word string) Level {
 	return l
 }
 
-// A rule is what a policy says about one name or prefix.
+// A rule is the access that a policy grants on one name or prefix.
 type rule struct {
 	level      Level
 	intentions Level // of a service; may be unset
@@ -88,7 +88,7 @@ func (r rule) merge(other rule) rule {
 	return rule{max(r.level, other.level), max(r.intentions, other.intentions)}
 }
 
-// scope says whether a rule is for one name or for all names with a prefix.
+// scope specifies whether a rule is for one name or for all names with a prefix.
 type scope uint8
 
 const (
@@ -132,7 +132,7 @@ func (set ruleSet) get(r Resource, s scope, name string) rule {
 	return merged
 }
 
-// longestPrefix merges the prefix rules that match the most of name.
+// longestPrefix merges the rules with the longest prefix of name.
 func (set ruleSet) longestPrefix(r Resource, name string) rule {
 	var best rule
 	longest := -1
@@ -151,7 +151,7 @@ func (set ruleSet) longestPrefix(r Resource, name string) rule {
 	return best
 }
 
-// match returns the rule that decides about a name, or the zero rule.
+// match returns the rule that applies to a name, or the zero rule.
 func (set ruleSet) match(r Resource, name string) rule {
 	if found := set.get(r, exact, name); found.level != unset {
 		return found

@@ -1,4 +1,4 @@
-// Package aclcache resolves tokens for those that do not store them: client agents, and the servers
+// Package aclcache resolves tokens for agents that do not store them: client agents, and the servers
 // of a secondary datacenter without token replication.
 //
 // The cache holds only identities that a server has sent, each as a whole. It never holds a failure
@@ -18,7 +18,7 @@ import (
 	"tribune/impl/internal/acl"
 )
 
-// DownPolicy says what applies while a token cannot be resolved.
+// DownPolicy selects the rights that apply while a token cannot be resolved.
 type DownPolicy string
 
 // The down policies.
@@ -32,7 +32,7 @@ const (
 // Extends reports whether rights stay valid beyond their TTL during an outage.
 func (p DownPolicy) Extends() bool { return p == ExtendCache || p == AsyncCache }
 
-// Fallback returns the rights of a secret about which nothing is known.
+// Fallback returns the rights of a secret that is not in the cache.
 func (p DownPolicy) Fallback(realm acl.Realm, secret string) *acl.Authorizer {
 	if !p.Extends() {
 		realm.DefaultAllow = p == Allow
@@ -43,7 +43,7 @@ func (p DownPolicy) Fallback(realm acl.Realm, secret string) *acl.Authorizer {
 	return acl.New(realm, "primary-dc-down") // Consul's name, whichever servers are down
 }
 
-// IsOutage reports whether the down policy applies after a failed resolution. A rate limit is no
+// IsOutage reports whether the down policy applies after a failed resolution. A rate limit is not an
 // outage, since any client can cause it.
 func IsOutage(err error) bool {
 	kind := fault.Of(err)
@@ -54,8 +54,8 @@ func IsOutage(err error) bool {
 const (
 	capacity     = 16384            // tokens
 	fetchTimeout = 10 * time.Second // longer than an election
-	// refreshWait is how long after its start a refresh is awaited if old rights can be extended.
-	// For the same time after a failure, the next refresh is not awaited at all.
+	// refreshWait limits the wait for a refresh, counted from its start, if the old rights can be extended.
+	// For the same time after a failed refresh, requests do not wait at all.
 	refreshWait = 2 * time.Second
 )
 
@@ -92,7 +92,7 @@ type Cache struct {
 	config Config
 	ctx    context.Context // of all fetches
 	stop   context.CancelFunc
-	wait   sync.WaitGroup
+	wg     sync.WaitGroup
 
 	mu      sync.Mutex
 	entries *simplelru.LRU // secret to *entry
@@ -102,17 +102,17 @@ type Cache struct {
 // New returns an empty cache. The caller must close it.
 func New(config Config) *Cache {
 	c := &Cache{config: config, flights: map[string]*flight{}}
-	c.entries, _ = simplelru.NewLRU(capacity, nil) // fails only without capacity
+	c.entries, _ = simplelru.NewLRU(capacity, nil) // fails only if the capacity is not positive
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	return c
 }
 
-// Close ends all fetches and waits for them.
+// Close cancels all fetches and waits for them.
 func (c *Cache) Close() {
 	c.mu.Lock()
 	c.stop()
 	c.mu.Unlock()
-	c.wait.Wait()
+	c.wg.Wait()
 }
 
 // Resolve returns the rights of a secret.
@@ -153,12 +153,12 @@ func (c *Cache) lookup(secret string) (entry, *flight, error) {
 	if f == nil {
 		f = &flight{started: time.Now(), done: make(chan struct{})}
 		c.flights[secret] = f
-		c.wait.Go(func() { c.fetch(secret, f) })
+		c.wg.Go(func() { c.fetch(secret, f) })
 	}
 	return e, f, nil
 }
 
-// await returns the outcome of a flight, or what the down policy puts in its place.
+// await returns the outcome of a flight, or the down policy's substitute for it.
 func (c *Cache) await(ctx context.Context, secret string, old entry, f *flight) (Result, error) {
 	policy := c.config.DownPolicy
 	extend := old.Rights != nil && policy.Extends()

@@ -15,7 +15,7 @@ import (
 
 const ttl = 30 * time.Second
 
-// fakeServers know every secret, unless they fail.
+// fakeServers resolves every secret, unless err is set.
 type fakeServers struct {
 	err     error
 	expires *time.Time
@@ -31,7 +31,7 @@ func (s *fakeServers) fetch(_ context.Context, secret string) (api.ACLIdentity, 
 	}, s.err
 }
 
-// withCache runs f in virtual time. Its function check fails unless a secret is allowed as wanted.
+// withCache runs f in virtual time. The function check resolves a secret and compares its access with want.
 func withCache(t *testing.T, p DownPolicy, f func(s *fakeServers, check func(secret string, want bool))) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &fakeServers{}

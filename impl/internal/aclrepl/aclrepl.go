@@ -3,7 +3,7 @@
 //
 // One blocking query covers all three kinds, so each round copies a state that the primary really
 // had. A response has the hashes of all objects but the content of only the recently modified ones.
-// If that does not explain every difference, as after a restore, the next round asks for everything.
+// If that does not explain every difference, as after a restore, the next round requests everything.
 package aclrepl
 
 import (
@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	roundsPerSecond = 4 // a busy primary is followed in larger steps
+	roundsPerSecond = 4 // the changes of a busy primary are batched
 	queryTime       = time.Minute
 	minBackoff      = time.Second
 	maxBackoff      = 8 * time.Second // short, since revocations wait for it

@@ -78,7 +78,7 @@ func (f *fixture) mayWrite(secret, key string) bool {
 	return rights.Allows(acl.Key, acl.Write, key)
 }
 
-func TestRefusedCommandsChangeNothing(t *testing.T) {
+func TestRejectedCommandsChangeNothing(t *testing.T) {
 	f := newFixture(t)
 	token, role, policy := f.chain("a")
 	id, before := token.AccessorID, f.dump()

@@ -143,10 +143,10 @@ func isBuiltin(id string) bool { return strings.HasPrefix(id, acl.ReservedPrefix
 func setPolicy(tx *store.Txn, index uint64, r api.ACLApplyRequest) (*api.ACLPolicy, error) {
 	p := *r.Policy
 	old := policies.get(tx, p.ID)
-	switch namesake := policies.lookup(tx, "", p.Name); {
+	switch sameName := policies.lookup(tx, "", p.Name); {
 	case old == nil && r.Op == api.ACLUpdate:
 		return nil, invalid("cannot find policy %s", p.ID)
-	case namesake != nil && namesake != old:
+	case sameName != nil && sameName != old:
 		return nil, invalid("Invalid Policy: A Policy with Name %q already exists", p.Name)
 	case old == nil:
 	case isBuiltin(p.ID) && p.Rules != old.Rules:
@@ -179,10 +179,10 @@ func deletePolicy(tx *store.Txn, index uint64, id string) error {
 func setRole(tx *store.Txn, index uint64, r api.ACLApplyRequest) (*api.ACLRole, error) {
 	role := *r.Role
 	old := roles.get(tx, role.ID)
-	switch namesake := roles.lookup(tx, "", role.Name); {
+	switch sameName := roles.lookup(tx, "", role.Name); {
 	case old == nil && r.Op == api.ACLUpdate:
 		return nil, invalid("cannot find role %s", role.ID)
-	case namesake != nil && namesake != old:
+	case sameName != nil && sameName != old:
 		return nil, invalid("Invalid Role: A Role with Name %q already exists", role.Name)
 	case old != nil:
 		role.ID = old.ID

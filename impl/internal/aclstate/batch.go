@@ -8,7 +8,7 @@ import (
 	"tribune/impl/store"
 )
 
-// Batch is the leader's own command: it stores built-in and replicated objects as they are, and
+// Batch is a command that only the leader issues: it stores built-in and replicated objects as they are, and
 // deletes expired tokens. The fields are applied in their order, so that a token never exists
 // without a policy that restricts it.
 type Batch struct {

@@ -10,7 +10,7 @@ import (
 	"tribune/impl/store"
 )
 
-// Active reports whether the state holds ACL data. From then on, all servers know the ACL commands.
+// Active reports whether the state holds ACL data. From then on, all servers support the ACL commands.
 func Active(tx *store.Txn) bool { return policies.get(tx, api.ACLManagementPolicyID) != nil }
 
 // MissingBuiltins returns the command that creates the built-in objects that the state lacks.
@@ -33,7 +33,7 @@ func MissingBuiltins(tx *store.Txn, now time.Time) Batch {
 // Bootstrap is the command that creates a management token without authorization.
 type Bootstrap struct {
 	Token      api.ACLToken
-	ResetIndex uint64 // from the operator's reset file; 0: there is none
+	ResetIndex uint64 // from the operator's reset file; 0 without one
 	Configured bool   // the secret is acl.tokens.initial_management
 }
 
@@ -97,7 +97,7 @@ func ApplyBootstrap(tx *store.Txn, index uint64, b Bootstrap) (api.ACLApplyRespo
 	return resp, tx.SetIndex(bootstrapIndex, index)
 }
 
-// seed creates an initial management token once, and uses up the bootstrap.
+// seed creates an initial management token once, and disables the bootstrap endpoint.
 func seed(tx *store.Txn, index uint64, t api.ACLToken) error {
 	if Seeded(tx, t.SecretID) {
 		return nil

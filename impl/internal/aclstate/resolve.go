@@ -37,7 +37,7 @@ func Resolve(tx *store.Txn, ws store.WatchSet, realm acl.Realm, secret string) (
 		return r.token, r.rights
 	}
 	token, rights := resolve(tx, nil, realm, secret)
-	if token != nil { // anyone can invent secrets
+	if token != nil { // unknown secrets would let anyone grow the memo
 		key.secret = strings.Clone(secret) // it may be part of a long header
 		memo.Store(key, resolution{token, rights})
 	}
@@ -73,7 +73,7 @@ func (t *Token) Authorizer(tx *store.Txn, ws store.WatchSet, realm acl.Realm) *a
 	return a
 }
 
-// Identity returns the token with all that another agent needs to compute its rights.
+// Identity returns the token with everything that another agent needs to compute its rights.
 func (t *Token) Identity(tx *store.Txn) api.ACLIdentity {
 	id := api.ACLIdentity{Token: t.view(tx)}
 	seen := map[*policyRow]bool{}

@@ -3,7 +3,7 @@
 //
 // Rows hold their rules in parsed form, so resolving a token costs one lookup for the token and one
 // for each role and policy. Commands are deterministic: the leader chooses IDs and times in Prepare.
-// A command that is refused has changed nothing, since commands share a transaction.
+// A rejected command must change nothing, since commands share a transaction.
 package aclstate
 
 import (
@@ -149,7 +149,7 @@ func (t table[Row]) insert(tx *store.Txn, index uint64, row *Row) error {
 	return recordChange(tx, index)
 }
 
-// remove deletes the rows with the given IDs, as far as they exist.
+// remove deletes the rows with the given IDs, and skips missing ones.
 func (t table[Row]) remove(tx *store.Txn, index uint64, ids ...string) error {
 	for _, id := range ids {
 		row := t.get(tx, id)

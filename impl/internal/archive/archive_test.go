@@ -50,7 +50,7 @@ func TestStream(t *testing.T) {
 	}
 	list := sums("%x  %s\n")
 	good := packed(t, "meta.json", testMeta, "state.bin", testState, "SHA256SUMS", list)
-	var huge strings.Builder // only the header: the refusal must not wait for the content
+	var huge strings.Builder // only the header: the size must be rejected before the content is read
 	tar.NewWriter(&huge).WriteHeader(&tar.Header{Name: "state.bin", Size: archive.MaxStateSize + 1})
 
 	for _, tt := range []struct{ name, tar, wantErr string }{

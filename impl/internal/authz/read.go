@@ -9,7 +9,7 @@ import (
 )
 
 // Filter returns the items that a token may see. It never modifies items, which may be shared with
-// other requests, and copies them only if one is hidden. It then notes that in meta.
+// other requests, and copies them only if one is hidden. In that case it sets a flag in meta.
 func Filter[Item any](a *acl.Authorizer, meta *api.QueryMeta, items []Item,
 	visible func(*acl.Authorizer, *Item) bool) []Item {
 	if !a.Enforcing() {
@@ -46,7 +46,7 @@ func FilterServiceNames(a *acl.Authorizer, meta *api.QueryMeta, services map[str
 	return services
 }
 
-// MarkFiltered notes that a part of a result is hidden. Anonymous callers are not told, since they
+// MarkFiltered records that a part of a result is hidden. The flag is not set for anonymous callers, since they
 // could otherwise probe for names.
 func MarkFiltered(a *acl.Authorizer, meta *api.QueryMeta) {
 	meta.ResultsFilteredByACLs = !a.Anonymous()
@@ -81,7 +81,7 @@ func CheckVisible(a *acl.Authorizer, c *api.HealthCheck) bool {
 }
 
 // CheckOwnerVisible reports whether a token may see the service of a check or, if it has none, its
-// node. Transactions and agents ask for no more than that.
+// node. Transactions and the agent's endpoints require only that right.
 func CheckOwnerVisible(a *acl.Authorizer, c *api.HealthCheck) bool {
 	if c.ServiceID != "" {
 		return a.Allows(acl.Service, acl.Read, c.ServiceName)

@@ -1,4 +1,4 @@
-// Package authz says which rights each operation on the replicated state needs, and which parts of
+// Package authz defines which rights each operation on the replicated state needs, and which parts of
 // a result a token may see.
 //
 // The checks of writes take a transaction because the rights depend on what is overwritten. The
@@ -40,7 +40,7 @@ func Register(tx *store.Txn, a *acl.Authorizer, r api.RegisterRequest) error {
 		return err
 	}
 	if r.Service == nil && len(checks) == 0 {
-		nodes = append(nodes, r.Node) // even without a change: no right, no log entry
+		nodes = append(nodes, r.Node) // even a no-op must not add a log entry without a right
 	}
 	for _, name := range nodes {
 		if err := a.Check(acl.Node, acl.Write, name); err != nil {
@@ -61,7 +61,7 @@ func Register(tx *store.Txn, a *acl.Authorizer, r api.RegisterRequest) error {
 	return nil
 }
 
-// Deregister checks a removal from the catalog. The right to write a node covers all that is on it.
+// Deregister checks a removal from the catalog. The right to write a node covers its services and checks.
 func Deregister(tx *store.Txn, a *acl.Authorizer, r api.DeregisterRequest) error {
 	w := catalogWrite{tx: tx, a: a}
 	switch err := w.node(r.Node); {
@@ -91,12 +91,12 @@ func Check(a *acl.Authorizer, c *api.HealthCheck) error {
 	return a.Check(acl.Node, acl.Write, c.Node)
 }
 
-// A catalogWrite checks the steps of one command. It goes by stored names, not by those in the
+// A catalogWrite checks the steps of one command. It uses the stored names, not those in the
 // request: the catalog ignores case and finds services by ID, whereas rules do neither.
 type catalogWrite struct {
 	tx    *store.Txn
 	a     *acl.Authorizer
-	added []instanceID // by earlier steps, which were allowed to
+	added []instanceID // instances that earlier, authorized steps register
 }
 
 type instanceID struct{ node, id string }
@@ -107,8 +107,7 @@ func newInstanceID(node, id string) instanceID {
 
 func (w *catalogWrite) node(name string) error { return OnNode(w.tx, w.a, acl.Node, name) }
 
-// service checks the right to change an instance. Only a token that may write the node gets past one
-// that does not exist.
+// service checks the right to change an instance. If it does not exist, the right to write the node is required.
 func (w *catalogWrite) service(node, id string) error {
 	if slices.Contains(w.added, newInstanceID(node, id)) {
 		return nil
@@ -125,7 +124,7 @@ func (w *catalogWrite) service(node, id string) error {
 	return nil
 }
 
-// check checks the right to change a health check. One that does not exist counts as the node's.
+// check checks the right to change a health check. If it does not exist, the right to write the node is required.
 func (w *catalogWrite) check(node, id string) error {
 	switch c, err := catalog.FindCheck(w.tx, node, id); {
 	case err != nil:
@@ -158,7 +157,7 @@ func (w *catalogWrite) setCheck(node string, c *api.HealthCheck) error {
 		err = Check(w.a, old)
 	}
 	if err == nil && (c.ServiceID == "" || strings.EqualFold(id, api.SerfCheckID)) {
-		err = w.node(node) // serfHealth speaks for the whole node, whatever service it names
+		err = w.node(node) // serfHealth affects the whole node, whatever service it names
 	}
 	if err == nil && c.ServiceID != "" {
 		err = w.service(node, c.ServiceID)
@@ -189,7 +188,7 @@ func Session(tx *store.Txn, a *acl.Authorizer, r api.SessionApplyRequest) error 
 	return ExistingSession(tx, a, r.Session.ID)
 }
 
-// ExistingSession checks the right to renew or destroy a session. One that has ended needs none.
+// ExistingSession checks the right to renew or destroy a session. No right is needed for a session that has ended.
 func ExistingSession(tx *store.Txn, a *acl.Authorizer, id string) error {
 	s, err := session.Find(tx, id)
 	if s == nil {
@@ -214,7 +213,7 @@ func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 			return onQuery(a, acl.Write, &old[0])
 		}
 	}
-	// The state machine would refuse the following too, but only after a caller without any right
+	// The state machine would also reject the following cases, but only after a caller without any right
 	// had added an entry to the log.
 	if r.Op != api.QueryCreate {
 		return fmt.Errorf("%w: '%s'", query.ErrUnknown, r.Query.ID)

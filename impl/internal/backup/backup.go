@@ -22,7 +22,7 @@ import (
 // Config holds the settings and dependencies of a Schedule.
 type Config struct {
 	Dir      string
-	Name     string // begins the names of the files, so that several servers can share Dir
+	Name     string // prefix of the file names, so that several servers can share Dir
 	Interval time.Duration
 	Keep     int // at least 1
 
@@ -70,10 +70,10 @@ func (s *Schedule) age() time.Duration { return time.Since(*s.last.Load()) }
 // Run saves snapshots until ctx ends.
 func (s *Schedule) Run(ctx context.Context) {
 	c := s.config
-	soon := min(c.Interval, retryDelay)
-	wait := soon // gives a new server the time to find its cluster
+	shortDelay := min(c.Interval, retryDelay)
+	wait := shortDelay // gives a new server the time to find its cluster
 	if saved, _ := s.list(""); len(saved) > 0 {
-		wait = max(c.Interval-s.age(), soon)
+		wait = max(c.Interval-s.age(), shortDelay)
 	}
 	for {
 		select {
@@ -84,8 +84,8 @@ func (s *Schedule) Run(ctx context.Context) {
 		wait = c.Interval
 		if err := s.save(); err != nil {
 			s.failures.Inc()
-			c.Logger.Error("scheduled snapshot failed", "error", err, "retry_in", soon)
-			wait = soon
+			c.Logger.Error("scheduled snapshot failed", "error", err, "retry_in", shortDelay)
+			wait = shortDelay
 		}
 	}
 }

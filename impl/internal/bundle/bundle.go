@@ -28,7 +28,7 @@ const TimeLayout = "2006-01-02T15-04-05Z"
 // maxTrace limits the execution trace, which grows by megabytes a second on a busy agent.
 const maxTrace = 10 * time.Second
 
-// Targets returns the names of all that can be recorded.
+// Targets returns the names of everything that can be recorded.
 func Targets() []string { return []string{"metrics", "logs", "pprof", "host", "agent", "members"} }
 
 // Options configure a recording.
@@ -98,14 +98,14 @@ func (r *recorder) record(ctx context.Context) {
 	defer tasks.Wait()
 	start := func(target, file string, capture func(file string) error) {
 		if slices.Contains(r.Targets, target) {
-			tasks.Go(func() { r.check(file, capture(file)) })
+			tasks.Go(func() { r.noteFailure(file, capture(file)) })
 		}
 	}
 	if slices.Contains(r.Targets, "pprof") {
 		if index, err := r.client.Debug().PProf(ctx, "", 0); err == nil {
 			index.Close()
 		} else {
-			r.check("profiles (they need enable_debug, and operator:read with ACLs)", err)
+			r.noteFailure("profiles (they need enable_debug, and operator:read with ACLs)", err)
 			r.Targets = slices.DeleteFunc(slices.Clone(r.Targets), func(t string) bool { return t == "pprof" })
 		}
 	}
@@ -142,8 +142,8 @@ func (r *recorder) record(ctx context.Context) {
 	}
 }
 
-// check reports and remembers a failure.
-func (r *recorder) check(what string, err error) {
+// noteFailure reports and records err, unless it is nil.
+func (r *recorder) noteFailure(what string, err error) {
 	if err == nil {
 		return
 	}

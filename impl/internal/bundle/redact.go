@@ -13,8 +13,8 @@ const hidden = "hidden"
 // secretWords matches a part of the name of a field or parameter that holds a secret.
 const secretWords = `(?:token|secret|passw|credential|authorization|(?:api|access|private|encrypt)[_-]?key)`
 
-// redactor removes secrets from diagnostics. The agent keeps its own out of its responses and its log,
-// but it repeats text of users there: node metadata, the URLs of checks, the paths of requests.
+// redactor removes secrets from diagnostics. The agent keeps its own secrets out of its responses and its
+// log, but both can contain users' text: node metadata, the URLs of checks, the paths of requests.
 type redactor struct {
 	nodeIDs map[string]bool
 

@@ -1,4 +1,4 @@
-// Package health has the rule that derives the status of an instance or a node from its checks.
+// Package health defines the rule that derives the status of an instance or a node from its checks.
 // DNS and the web UI both use it, so they cannot disagree.
 package health
 

@@ -26,8 +26,8 @@ import (
 // MaxKeys limits a keyring, so that its list fits into one datagram.
 const MaxKeys = 16
 
-// unconfirmedSuffix marks the file of a key that no other member is known to share. Such a file
-// yields to the configured key, so a mistyped key can be corrected (hashicorp/consul#719).
+// unconfirmedSuffix marks the file of a key that no other member is known to share. The configured key
+// overrides such a file, so a mistyped key can be corrected (hashicorp/consul#719).
 const unconfirmedSuffix = ".unconfirmed"
 
 // NewKey returns a random AES-256 key in base64.
@@ -51,7 +51,7 @@ func ParseKey(encoded string) ([]byte, error) {
 type Keyring struct {
 	ring      *memberlist.Keyring
 	file      string // empty: the keys are only in memory
-	confirmed bool   // file exists
+	confirmed bool   // the file exists, without unconfirmedSuffix
 }
 
 // Open returns the keyring in file. If the file does not exist, the keyring starts with the initial

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// key returns the key that the tests call by a letter.
+// key returns the test key that a letter stands for.
 func key(letter byte) []byte { return bytes.Repeat([]byte{letter}, 16) }
 
 func letters(k *Keyring) string {

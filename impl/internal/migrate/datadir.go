@@ -36,12 +36,12 @@ func ReadDataDir(dir string) (s *snapshot.Snapshot, later uint64, err error) {
 	if s, err = snapshot.Read(archive.File(f)); err != nil {
 		return nil, 0, err
 	}
-	last, err := lastBoltIndex(filepath.Join(dir, "raft.db")) // as in Consul, it wins over a WAL
+	last, err := lastBoltIndex(filepath.Join(dir, "raft.db")) // as in Consul, it takes precedence over a WAL
 	if errors.Is(err, fs.ErrNotExist) {
 		last, err = lastWALIndex(filepath.Join(dir, "wal"))
 	}
 	if err != nil {
-		return nil, 0, fmt.Errorf("read the raft log in %s: %w; to ignore the log, give %s", dir, err, f.Name())
+		return nil, 0, fmt.Errorf("read the raft log in %s: %w; to ignore the log, use %s as the source", dir, err, f.Name())
 	}
 	return s, max(last, s.Meta.Index) - s.Meta.Index, nil
 }

@@ -15,12 +15,12 @@ import (
 	"tribune/impl/internal/snapshot"
 )
 
-// Conflicts returns what loading the source state would destroy, in the target or, once the target's
-// agents have registered again, of the source itself.
+// Conflicts describes what would be lost by loading the source state: data of the target, the protection by
+// ACLs, and source data that the target's agents would remove when they register again.
 func Conflicts(source, target *fsm.State) []string {
 	var conflicts []string
 	agents := agentNodes(target)
-	var held []string
+	var existing []string
 	for _, data := range []struct {
 		kind  string
 		count int
@@ -31,11 +31,11 @@ func Conflicts(source, target *fsm.State) []string {
 		{"nodes without an agent", len(target.Catalog.Nodes) - len(agents)},
 	} {
 		if data.count > 0 {
-			held = append(held, fmt.Sprintf("%s: %d", data.kind, data.count))
+			existing = append(existing, fmt.Sprintf("%s: %d", data.kind, data.count))
 		}
 	}
-	if len(held) > 0 {
-		conflicts = append(conflicts, "the Tribune cluster has data that would be replaced ("+strings.Join(held, ", ")+")")
+	if len(existing) > 0 {
+		conflicts = append(conflicts, "the Tribune cluster has data that would be replaced ("+strings.Join(existing, ", ")+")")
 	}
 	if !source.ACL.Empty() && target.ACL.Empty() {
 		conflicts = append(conflicts, "Consul has ACLs and the Tribune cluster has none, so the data would be "+

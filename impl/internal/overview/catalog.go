@@ -18,8 +18,8 @@ type Service struct {
 
 // Services lists the services with an instance that matches, the worst first. The counts cover all
 // instances, so that a search cannot make a service look healthy. Filters are as for Instances.
-func Services(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, Page[Service], error) {
-	m, instances, err := findInstances(tx, ws, r, may)
+func Services(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint64, Page[Service], error) {
+	m, instances, err := findInstances(tx, ws, r, canRead)
 	if err != nil {
 		return 0, Page[Service]{}, err
 	}
@@ -68,16 +68,16 @@ type Instance struct {
 }
 
 // Instances lists instances, the worst first. A filter applies to an api.CheckServiceNode.
-func Instances(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, Page[Instance], error) {
-	m, rows, err := findInstances(tx, ws, r, may)
+func Instances(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint64, Page[Instance], error) {
+	m, rows, err := findInstances(tx, ws, r, canRead)
 	slices.SortStableFunc(rows, func(a, b instance) int { return worstFirst(a.status, b.status) })
 	return m.index, newPage(m, r, rows, func(i instance) Instance {
-		return Instance{i.node.Node, i.NodeService, i.status, timed(tx, slices.Concat(i.node.checks, i.checks))}
+		return Instance{i.node.Node, i.NodeService, i.status, withTimes(tx, slices.Concat(i.node.checks, i.checks))}
 	}), err
 }
 
-func findInstances(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (model, []instance, error) {
-	m, err := load(tx, ws, r, may)
+func findInstances(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (model, []instance, error) {
+	m, err := load(tx, ws, r, canRead)
 	if err != nil {
 		return m, nil, err
 	}
@@ -101,15 +101,15 @@ type Node struct {
 }
 
 // Nodes lists nodes, the worst first. A filter applies to an api.Node.
-func Nodes(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, Page[Node], error) {
-	m, err := load(tx, ws, r, may)
+func Nodes(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint64, Page[Node], error) {
+	m, err := load(tx, ws, r, canRead)
 	if err != nil {
 		return 0, Page[Node]{}, err
 	}
 	rows, err := search(m.nodes, r, (*node).texts, func(n *node) []api.Node { return []api.Node{*n.Node} })
 	slices.SortStableFunc(rows, func(a, b *node) int { return worstFirst(a.status, b.status) })
 	return m.index, newPage(m, r, rows, func(n *node) Node {
-		item := Node{Node: n.Node, Status: n.status, Checks: timed(tx, n.checks)}
+		item := Node{Node: n.Node, Status: n.status, Checks: withTimes(tx, n.checks)}
 		for _, i := range n.instances {
 			item.Instances.add(i.status)
 		}

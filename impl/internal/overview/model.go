@@ -37,7 +37,7 @@ type instance struct {
 	checks []*api.HealthCheck // without those of the node
 }
 
-func load(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (m model, err error) {
+func load(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (m model, err error) {
 	var found []catalog.Inventory
 	switch {
 	case r.Node != "":
@@ -48,17 +48,17 @@ func load(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (m model, err
 		m.index, found, err = catalog.Inventories(tx, ws)
 	}
 	for _, inv := range found {
-		if !may.Node(inv.Node.Node) {
+		if !canRead.Node(inv.Node.Node) {
 			continue
 		}
 		n := &node{inv.Node, inv.Checks.Status, inv.Checks.All, make([]instance, 0, len(inv.Services))}
 		for _, checked := range inv.Services {
-			s, own := checked.Service, checked.Checks
-			if !selects(r.Service, s.Service) || !selects(r.ID, s.ID) || !may.Service(s.Service) {
+			s, serviceChecks := checked.Service, checked.Checks
+			if !selects(r.Service, s.Service) || !selects(r.ID, s.ID) || !canRead.Service(s.Service) {
 				continue
 			}
-			status := health.Worse(n.status, own.Status)
-			n.instances = append(n.instances, instance{s, n, status, own.All})
+			status := health.Worse(n.status, serviceChecks.Status)
+			n.instances = append(n.instances, instance{s, n, status, serviceChecks.All})
 			m.instanceCounts.add(status)
 		}
 		if r.Service != "" && len(n.instances) == 0 {
@@ -70,14 +70,14 @@ func load(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (m model, err
 	return m, err
 }
 
-// selects reports whether a name is the wanted one, or none is wanted.
+// selects reports whether want is empty or equals name, ignoring case.
 func selects(want, name string) bool { return want == "" || strings.EqualFold(want, name) }
 
 // worstFirst compares two statuses for sorting.
 func worstFirst(a, b string) int { return cmp.Compare(health.Severity(b), health.Severity(a)) }
 
-// timed returns checks with their times, the worst first.
-func timed(tx *store.Txn, checks []*api.HealthCheck) []Check {
+// withTimes returns checks with their times, the worst first.
+func withTimes(tx *store.Txn, checks []*api.HealthCheck) []Check {
 	out := make([]Check, len(checks))
 	for i, c := range checks {
 		out[i] = Check{*c, since.Check(tx, c)}

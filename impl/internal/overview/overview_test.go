@@ -51,8 +51,8 @@ var rights = overview.Rights{Node: visible, Service: visible}
 func TestServicesAgreeWithHealth(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		tx := apply(t, rapid.SliceOf(rapid.Custom(func(t *rapid.T) change {
-			one := func(of ...string) string { return rapid.SampledFrom(of).Draw(t, "") }
-			return change{one("n", "N", "n2", "secret"), one("", "a", "b", "secret"), one("passing", "warning", "critical", "odd")}
+			pick := func(choices ...string) string { return rapid.SampledFrom(choices).Draw(t, "") }
+			return change{pick("n", "N", "n2", "secret"), pick("", "a", "b", "secret"), pick("passing", "warning", "critical", "odd")}
 		})).Draw(t, "changes"))
 
 		want := map[string]overview.Counts{}

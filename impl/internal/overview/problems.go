@@ -36,8 +36,8 @@ type problem struct {
 
 // Problems lists what is not passing, the newest first. The problems of the instances on a failing
 // node follow that of the node. A filter applies to each api.HealthCheck that does not pass.
-func Problems(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, Page[Problem], error) {
-	m, err := load(tx, ws, r, may)
+func Problems(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint64, Page[Problem], error) {
+	m, err := load(tx, ws, r, canRead)
 	if err != nil {
 		return 0, Page[Problem]{}, err
 	}
@@ -74,7 +74,7 @@ func problemsOf(tx *store.Txn, n *node) []problem {
 	return found
 }
 
-// onset returns when the first of the worst checks got its status. There must be a check.
+// onset returns the earliest time at which one of the worst checks got its status. checks must not be empty.
 func onset(tx *store.Txn, checks []*api.HealthCheck) time.Time {
 	status := health.Worst(checks)
 	var times []time.Time
@@ -112,7 +112,7 @@ func (p problem) describe(tx *store.Txn, services map[string]*Service) Problem {
 	n := p.node
 	out := Problem{
 		Node: n.Node.Node, Address: n.Address, Status: n.status,
-		Since: onset(tx, slices.Concat(n.checks, p.failing)), Checks: timed(tx, p.failing),
+		Since: onset(tx, slices.Concat(n.checks, p.failing)), Checks: withTimes(tx, p.failing),
 	}
 	if i := p.instance; i != nil {
 		out.Service, out.ServiceID = i.Service, i.ID

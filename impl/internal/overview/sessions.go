@@ -28,7 +28,7 @@ type Lock struct {
 }
 
 // Sessions lists sessions, the newest first. A filter applies to an api.Session.
-func Sessions(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, Page[Session], error) {
+func Sessions(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint64, Page[Session], error) {
 	index, rows, err := session.Read(tx, ws, api.SessionRequest{ID: r.ID, Node: r.Node})
 	if err != nil {
 		return 0, Page[Session]{}, err
@@ -38,11 +38,11 @@ func Sessions(tx *store.Txn, ws store.WatchSet, r Request, may Rights) (uint64, 
 		return 0, Page[Session]{}, err
 	}
 	for id, keys := range held {
-		held[id] = slices.DeleteFunc(keys, func(key string) bool { return !may.Key(key) })
+		held[id] = slices.DeleteFunc(keys, func(key string) bool { return !canRead.Key(key) })
 	}
 	keysOf := func(s api.Session) []string { return held[strings.ToLower(s.ID)] }
 
-	rows = slices.DeleteFunc(rows, func(s api.Session) bool { return !may.Session(s.Node) })
+	rows = slices.DeleteFunc(rows, func(s api.Session) bool { return !canRead.Session(s.Node) })
 	rows, err = search(rows, r,
 		func(s api.Session) []string { return append([]string{s.ID, s.Name, s.Node}, keysOf(s)...) },
 		func(s api.Session) []api.Session { return []api.Session{s} })

@@ -40,7 +40,7 @@ func inspect(dir string, state raft.FSM) (Survivor, error) {
 	if exists(dir, "raft", "peers.info") && !exists(dir, "raft", "wal", "meta.json") {
 		return Survivor{}, fmt.Errorf("%s belongs to a Consul server: see 'tribune migrate -h'", dir)
 	}
-	if exists(dir, "lock") { // one that root created would keep the agent from starting
+	if exists(dir, "lock") { // do not create it: a lock file owned by root would keep the agent from starting
 		lock, err := system.Lock(path.Join(dir, "lock"))
 		switch {
 		case err == nil:
@@ -101,16 +101,16 @@ func (s Survivor) member(id string) (consensus.Server, bool) {
 	return consensus.Server{}, false
 }
 
-// Plan says where to recover from, and at what risk.
+// Plan describes where to recover from, and at what risk.
 type Plan struct {
-	From   Survivor
-	Voters int                // in the group as From knew it
-	Unseen []consensus.Server // voters whose complete data were not among the survivors
+	From    Survivor
+	Voters  int                // in From's raft configuration
+	Missing []consensus.Server // voters whose complete data were not among the survivors
 }
 
 // Lossless reports whether From has every acknowledged write. That is certain only if it could win an
 // election: if no log in a majority of the voters is more up to date (Ongaro and Ousterhout, section 5.4.1).
-func (p Plan) Lossless() bool { return p.Voters-len(p.Unseen) > p.Voters/2 }
+func (p Plan) Lossless() bool { return p.Voters-len(p.Missing) > p.Voters/2 }
 
 // Choose returns the plan that starts from the most up-to-date of one or more survivors.
 func Choose(survivors []Survivor) (Plan, error) {
@@ -138,7 +138,7 @@ func Choose(survivors []Survivor) (Plan, error) {
 		}
 		p.Voters++
 		if !complete[m.ID] {
-			p.Unseen = append(p.Unseen, m)
+			p.Missing = append(p.Missing, m)
 		}
 	}
 	return p, nil

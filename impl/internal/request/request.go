@@ -1,5 +1,5 @@
 // Package request declares the requests that servers handle. A declaration is the one place that
-// says how a request is named, routed and retried; servers and client agents both act on it.
+// specifies how a request is named, routed and retried; servers and client agents both act on it.
 //
 // To send a request, pass it to a server or a client agent:
 //
@@ -14,7 +14,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Kind says what a request does to the replicated state, and so whether it may be retried.
+// Kind describes what a request does to the replicated state, and so whether it may be retried.
 type Kind int
 
 const (
@@ -89,7 +89,7 @@ type Call struct {
 	Request  any // points to the method's Req
 	Response any // points to the method's Resp
 
-	Datacenter string            // empty for the agent's own
+	Datacenter string            // empty for the local datacenter
 	Token      *string           // inside Request; nil if it has no options
 	Query      *api.QueryOptions // inside Request; nil if it has none
 

@@ -15,7 +15,7 @@ func Keyring() Method[keyring.Request, []keyring.Response] {
 	}
 }
 
-// AgentCertRequest asks for the certificate of a client agent.
+// AgentCertRequest is a request for the certificate of a client agent.
 type AgentCertRequest struct {
 	Node        string
 	CSR         []byte

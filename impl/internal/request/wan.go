@@ -9,7 +9,7 @@ func Datacenters() Method[api.QueryOptions, []string] {
 	}
 }
 
-// EventFire has a server gossip an event, which has its ID already, in its datacenter.
+// EventFire makes a server gossip an event in its datacenter. The caller assigns the event's ID.
 func EventFire() Method[api.EventFireRequest, api.WriteResponse] {
 	return Method[api.EventFireRequest, api.WriteResponse]{
 		Name: "Event.Fire", Kind: Write, AnyServer: true,
@@ -39,8 +39,8 @@ type ProbeRequest struct{ From string }
 type ProbeResponse struct {
 	Datacenter string
 	HasLeader  bool
-	// Returns is set if the server reaches the datacenter that asks, ReturnError if it does not.
-	// Neither is set while it does not know.
+	// Returns and ReturnError describe the return path. Returns is set if the server can reach the
+	// datacenter that sent the probe, and ReturnError if it cannot. Neither is set while that is unknown.
 	Returns     bool
 	ReturnError string
 }

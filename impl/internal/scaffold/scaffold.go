@@ -43,11 +43,11 @@ type Options struct {
 	Program    string // name of the command
 	Dir        string // absolute; where the files will be written
 	Datacenter string
-	Agents     []Agent  // none: one server on this machine
+	Agents     []Agent  // if empty, one server on this machine
 	Kubernetes bool     // in place of Agents
 	ConfigDir  string   // where an agent's directory will be on its machine; empty: its working directory
 	DataDir    string   // on an agent's machine
-	DNSNames   []string // more names for the agents' certificates
+	DNSNames   []string // additional names for the agents' certificates
 }
 
 // File is a generated file.
@@ -131,7 +131,7 @@ func (c *cluster) complete() error {
 		case names[a.Name]:
 			return fmt.Errorf("agent %q: the name is taken", a.Name)
 		case a.Address.IsUnspecified() || a.Address.IsValid() && addresses[a.Address]:
-			return fmt.Errorf("agent %q: each agent needs an address of its own, and %s is none", a.Name, a.Address)
+			return fmt.Errorf("agent %q: address %s is a wildcard or belongs to another agent", a.Name, a.Address)
 		}
 		names[a.Name], addresses[a.Address] = true, true
 		if a.Server {

@@ -66,10 +66,10 @@ func Load(s Settings) (*Bundle, error) {
 	b := &Bundle{settings: s, rpc: endpoint{Endpoint: s.RPC}, https: endpoint{Endpoint: s.HTTPS}}
 	b.digest = s.digest()
 	if err := b.rpc.load(); err != nil {
-		return nil, fmt.Errorf("TLS of the server port: %w", err)
+		return nil, fmt.Errorf("TLS settings of the server port: %w", err)
 	}
 	if err := b.https.load(); err != nil {
-		return nil, fmt.Errorf("TLS of HTTPS: %w", err)
+		return nil, fmt.Errorf("TLS settings of HTTPS: %w", err)
 	}
 	switch {
 	case s.RPC.VerifyOutgoing && b.rpc.pool == nil:
@@ -143,7 +143,7 @@ func parseVersion(name string) (uint16, error) {
 	case "TLSv1_3", "tls13":
 		return tls.VersionTLS13, nil
 	}
-	return 0, fmt.Errorf("tls_min_version: %q is none of TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3", name)
+	return 0, fmt.Errorf("tls_min_version: %q is not one of TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3", name)
 }
 
 func parseSuites(list string) ([]uint16, error) {
@@ -159,7 +159,7 @@ func parseSuites(list string) ([]uint16, error) {
 	return ids, nil
 }
 
-// ReadPEM returns the text of a PEM file, however an editor has encoded it.
+// ReadPEM returns the text of a PEM file in any encoding that [text.Decode] accepts.
 func ReadPEM(file string) ([]byte, error) {
 	if strings.Contains(file, "-----BEGIN") { // the error of ReadFile would repeat a private key
 		return nil, errors.New("got PEM text where the name of a file is expected")

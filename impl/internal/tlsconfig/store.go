@@ -34,8 +34,8 @@ func (s *Store) Bundle() *Bundle {
 	return s.bundle.Load()
 }
 
-// SetIssued installs a certificate from auto_encrypt. It goes before cert_file towards servers, and
-// after it on the HTTPS port.
+// SetIssued installs a certificate from auto_encrypt. It takes precedence over cert_file in connections to
+// servers; the HTTPS port uses it only without cert_file.
 func (s *Store) SetIssued(c *tls.Certificate) { s.issued.Store(c) }
 
 // ReportRejected records that a server has refused this agent's certificate.
@@ -46,7 +46,7 @@ func (s *Store) ReportRejected() {
 	}
 }
 
-// Rejected receives after a call of ReportRejected.
+// Rejected returns a channel that receives a value after a call of ReportRejected.
 func (s *Store) Rejected() <-chan struct{} { return s.rejected }
 
 func (e *endpoint) config() *tls.Config {
@@ -76,7 +76,7 @@ func (s *Store) Outgoing(datacenter string) (c *tls.Config, required bool) {
 }
 
 // Incoming returns the configuration for one connection to the server port, or nil if the server has
-// no certificate. It asks for the caller's certificate, which [Bundle.Trust] must then check.
+// no certificate. It requests the caller's certificate, which [Bundle.Trust] must then check.
 func (s *Store) Incoming() *tls.Config {
 	e := &s.Bundle().rpc
 	if e.cert == nil {

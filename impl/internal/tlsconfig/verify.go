@@ -124,7 +124,7 @@ func (b *Bundle) checkRPC(now time.Time) error {
 	return verify(chain, b.rpc.pool, "", x509.ExtKeyUsageClientAuth, now)
 }
 
-// Expiry is the time at which a file stops being useful.
+// Expiry is the time at which the certificates in a file expire.
 type Expiry struct {
 	File string
 	At   time.Time

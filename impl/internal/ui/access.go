@@ -59,29 +59,29 @@ type token struct {
 	ExpandedPolicies      []api.ACLPolicy // with those of its roles and identities
 	AgentACLDefaultPolicy string          // empty if the visitor may not read policies
 
-	Rules    []acl.EffectiveRule
-	Question question
+	Rules []acl.EffectiveRule
+	Check accessCheck
 }
 
-// question asks whether a token has a right, in the form of /v1/internal/acl/authorize.
-type question struct {
+// accessCheck is a check of one right of a token, in the format of /v1/internal/acl/authorize.
+type accessCheck struct {
 	Resource, Access, Segment string
 	Allow                     bool  `json:",omitempty"`
 	Error                     error `json:"-"`
 }
 
-func (v *visit) question() question {
+func (v *visit) accessCheck() accessCheck {
 	q := v.request.URL.Query()
-	return question{Resource: q.Get("resource"), Access: q.Get("access"), Segment: q.Get("name")}
+	return accessCheck{Resource: q.Get("resource"), Access: q.Get("access"), Segment: q.Get("name")}
 }
 
 // Resources lists the choices for Resource.
-func (question) Resources() []string {
+func (accessCheck) Resources() []string {
 	return []string{"key", "service", "node", "session", "query", "event", "agent", "operator", "keyring", "acl"}
 }
 
 // Levels lists the choices for Access.
-func (question) Levels() []string { return []string{"read", "list", "write"} }
+func (accessCheck) Levels() []string { return []string{"read", "list", "write"} }
 
 // expand reads the token with all its policies, and merges their rules.
 func (t *token) expand(ctx context.Context, v *visit, accessor string) error {
@@ -93,44 +93,44 @@ func (t *token) expand(ctx context.Context, v *visit, accessor string) error {
 }
 
 func tokenPage(ctx context.Context, v *visit) (view, error) {
-	t := token{Question: v.question()}
+	t := token{Check: v.accessCheck()}
 	if err := t.expand(ctx, v, v.name("id")); err != nil {
 		return view{}, err
 	}
-	if q := &t.Question; q.Resource != "" {
+	if q := &t.Check; q.Resource != "" {
 		realm := acl.Realm{Datacenter: v.Datacenter, DefaultAllow: t.AgentACLDefaultPolicy == "allow"}
 		rights, err := acl.Compile(realm, api.ACLIdentity{Policies: t.ExpandedPolicies})
 		if err != nil {
 			return view{}, err
 		}
-		q.Allow, q.Error = rights.Ask(q.Resource, q.Access, q.Segment)
+		q.Allow, q.Error = rights.Authorize(q.Resource, q.Access, q.Segment)
 	}
 	return view{template: "token", Title: cmp.Or(t.Description, "Token"), Data: t}, nil
 }
 
-// ownTokenPage works for any token. One that may not read its own rules can still ask about a right.
+// ownTokenPage works for any token. A token that may not read its own rules can still check a right.
 func ownTokenPage(ctx context.Context, v *visit) (view, error) {
-	t := token{Question: v.question()}
+	t := token{Check: v.accessCheck()}
 	if err := v.get(ctx, "/v1/acl/token/self", nil, &t); err != nil {
 		if statusOf(err) == http.StatusForbidden && !v.SignedIn() {
 			return signInView(v.Return(), ""), nil
 		}
 		return view{}, err
 	}
-	if t.Question.Resource != "" {
-		t.Question.Allow, t.Question.Error = v.authorize(ctx, t.Question)
+	if t.Check.Resource != "" {
+		t.Check.Allow, t.Check.Error = v.authorize(ctx, t.Check)
 	}
 	err := unlessDenied(t.expand(ctx, v, t.AccessorID))
 	return view{template: "token", Title: cmp.Or(t.Description, "Token"), Static: true, Data: t}, err
 }
 
 // authorize reports whether the visitor has a right.
-func (v *visit) authorize(ctx context.Context, q question) (bool, error) {
-	body, err := json.Marshal([]question{q})
+func (v *visit) authorize(ctx context.Context, q accessCheck) (bool, error) {
+	body, err := json.Marshal([]accessCheck{q})
 	if err != nil {
 		return false, err
 	}
-	var responses []question
+	var responses []accessCheck
 	_, err = v.api.do(ctx, call{method: http.MethodPost, path: "/v1/internal/acl/authorize", body: body}, &responses)
 	return len(responses) == 1 && responses[0].Allow, err
 }

@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// statusError is an error with an HTTP status: a refusal of the API, or of the UI itself.
+// statusError is an error with an HTTP status: a rejection by the API, or by the UI itself.
 type statusError struct {
 	status  int
 	message string
@@ -71,7 +71,7 @@ func (r *response) Header() http.Header    { return r.header }
 func (r *response) WriteHeader(status int) { r.status = status }
 
 // do makes a call and decodes the response into out, unless that is nil. It returns the index for
-// a blocking query, if the response has one; that for a missing key does.
+// a blocking query, if the response has one. The 404 response for a missing key has one too.
 func (c client) do(ctx context.Context, req call, out any) (index string, err error) {
 	target := req.path + "?" + req.with("dc", c.datacenter).query.Encode()
 	r, err := http.NewRequestWithContext(ctx, req.method, target, bytes.NewReader(req.body))

@@ -16,7 +16,7 @@ import (
 // cluster is the content of the cluster's page. It shows whichever parts can be read, since it is
 // needed when the servers are in trouble.
 type cluster struct {
-	Health    *api.GroupHealth // only a leader knows it
+	Health    *api.GroupHealth // nil without a leader
 	Raft      api.RaftConfiguration
 	Autopilot *api.AutopilotConfig
 	Agents    list[member]

@@ -77,7 +77,7 @@ func secretOf(r *http.Request) string {
 	if err != nil {
 		return ""
 	}
-	secret, _ := url.QueryUnescape(c.Value) // a damaged cookie is none
+	secret, _ := url.QueryUnescape(c.Value) // a damaged cookie counts as missing
 	return secret
 }
 
@@ -96,9 +96,9 @@ func signIn(ctx context.Context, v *visit) (view, error) {
 	secret, next := strings.TrimSpace(v.field("secret")), v.field("next")
 	err := errorf(http.StatusBadRequest, "the secret is empty")
 	if secret != "" {
-		trial := *v
-		trial.api.token = secret
-		err = trial.get(ctx, "/v1/acl/token/self", nil, nil)
+		signedIn := *v
+		signedIn.api.token = secret
+		err = signedIn.get(ctx, "/v1/acl/token/self", nil, nil)
 	}
 	if err != nil {
 		page := signInView(next, err.Error())
@@ -125,7 +125,7 @@ func signOut(_ context.Context, v *visit) (view, error) {
 }
 
 func redirectWith(c *http.Cookie, to string) view {
-	return view{instead: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return view{handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.SetCookie(w, c)
 		http.Redirect(w, r, to, http.StatusSeeOther)
 	})}

@@ -15,18 +15,18 @@ import (
 
 func (v *visit) key() string { return unmarkKey(v.request.PathValue("key")) }
 
-// Trail returns the links to the folders above a key or folder.
-func (l links) Trail(key string) []link {
+// Breadcrumbs returns the links to the folders above a key or folder.
+func (l links) Breadcrumbs(key string) []link {
 	// A key can have thousands of segments, and each link repeats those before it.
 	const maxLinks = 16
-	trail := []link{{Text: "Keys", URL: l.KeyLink("kv", "")}}
+	breadcrumbs := []link{{Text: "Keys", URL: l.KeyLink("kv", "")}}
 	folder := ""
 	for _, name := range strings.SplitAfterN(parent(key), "/", maxLinks) {
 		if folder += name; name != "" {
-			trail = append(trail, link{Text: strings.TrimSuffix(name, "/"), URL: l.KeyLink("kv", folder)})
+			breadcrumbs = append(breadcrumbs, link{Text: strings.TrimSuffix(name, "/"), URL: l.KeyLink("kv", folder)})
 		}
 	}
-	return trail
+	return breadcrumbs
 }
 
 // baseName returns the last segment of a key or folder.
@@ -105,12 +105,12 @@ func downloadKey(ctx context.Context, v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	return view{instead: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	return view{handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		name := map[string]string{"filename": visibleName(path.Base(e.Key))}
 		w.Header().Set("Content-Type", "text/plain")
 		w.Header().Set("Content-Security-Policy", "sandbox")
 		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", name))
-		_, _ = w.Write(e.Value) // an error means that the client has gone
+		_, _ = w.Write(e.Value) // an error means that the client has disconnected
 	})}, nil
 }
 

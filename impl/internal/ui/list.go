@@ -12,8 +12,9 @@ import (
 	"tribune/impl/internal/overview"
 )
 
-// expression tells filter expressions from plain words. All selectors begin with a capital, so
-// "not in use" is words. It also matches most mistyped expressions, which then get the parser's error.
+// expression distinguishes filter expressions from plain words. All selectors begin with a capital, so "not
+// in use" counts as plain words. It also matches most mistyped expressions, which then get the parser's
+// error.
 var expression = regexp.MustCompile(
 	`[=!]=|\sin\s+[A-Z]|\b[A-Z]\S*\s+(not\s+)?(contains|matches)\s|\b[A-Z]\S*\s+is\s+(not\s+)?empty`)
 
@@ -31,7 +32,7 @@ func (v *visit) offset() int {
 }
 
 func (l *list[Item]) paginate(v *visit, size int) {
-	at := func(offset int) string {
+	pageURL := func(offset int) string {
 		query := v.request.URL.Query()
 		query.Set("offset", strconv.Itoa(offset))
 		return v.Path() + "?" + query.Encode()
@@ -39,10 +40,10 @@ func (l *list[Item]) paginate(v *visit, size int) {
 	offset := v.offset()
 	l.First, l.Last = offset+1, offset+len(l.Items)
 	if offset > 0 {
-		l.Previous = at(max(min(offset, l.Total)-size, 0))
+		l.Previous = pageURL(max(min(offset, l.Total)-size, 0))
 	}
 	if l.Last < l.Total {
-		l.Next = at(l.Last)
+		l.Next = pageURL(l.Last)
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 	"tribune/impl/internal/overview"
 )
 
-// trial is the result of executing a prepared query.
-type trial struct {
+// execution is the result of executing a prepared query.
+type execution struct {
 	Name      string
 	Error     error
 	Result    api.QueryResult
@@ -28,7 +28,7 @@ func queriesPage(ctx context.Context, v *visit) (view, error) {
 	l := searchList(v, queries, rowsPerPage, func(q api.PreparedQuery) []string {
 		return append([]string{q.Name, q.ID, q.Service.Service}, q.Service.Tags...)
 	})
-	t := trial{Name: v.request.URL.Query().Get("try")}
+	t := execution{Name: v.request.URL.Query().Get("try")}
 	if t.Name != "" {
 		t.Error = v.get(ctx, "/v1/query/"+url.PathEscape(t.Name)+"/execute", nil, &t.Result)
 		for _, n := range t.Result.Nodes[:min(len(t.Result.Nodes), rowsPerPage)] {
@@ -39,8 +39,8 @@ func queriesPage(ctx context.Context, v *visit) (view, error) {
 		template: "queries", Title: "Prepared queries", Searches: "queries",
 		Static: t.Name != "", // each execution shuffles the result
 		Data: struct {
-			Queries list[api.PreparedQuery]
-			Trial   trial
+			Queries   list[api.PreparedQuery]
+			Execution execution
 		}{l, t},
 	}, nil
 }

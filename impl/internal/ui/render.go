@@ -35,8 +35,8 @@ func (h *Handler) page(section string, f pageFunc) http.HandlerFunc {
 }
 
 func (h *Handler) respond(w http.ResponseWriter, v *visit, page view) {
-	if page.instead != nil {
-		page.instead.ServeHTTP(w, v.request)
+	if page.handler != nil {
+		page.handler.ServeHTTP(w, v.request)
 		return
 	}
 	html, err := h.render(v, page)
@@ -46,7 +46,7 @@ func (h *Handler) respond(w http.ResponseWriter, v *visit, page view) {
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(cmp.Or(page.status, http.StatusOK))
-	_, _ = io.WriteString(w, html) // an error means that the client has gone
+	_, _ = io.WriteString(w, html) // an error means that the client has disconnected
 }
 
 // render returns the document of a view. Invisible characters are escaped in the document as a

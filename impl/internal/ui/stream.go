@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	updateInterval = time.Second      // least time between two updates of a page
+	updateInterval = time.Second      // minimum time between two updates of a page
 	pollInterval   = 5 * time.Second  // of heartbeats, and of updates that no blocking query announces
 	writeTimeout   = 30 * time.Second // after which a browser that does not read is dropped
 )
@@ -22,7 +22,8 @@ func (h *Handler) stream(ctx context.Context, w http.ResponseWriter, load func()
 	w.Header().Set("X-Accel-Buffering", "no") // for nginx
 	control := http.NewResponseController(w)
 	send := func(event, data string) error {
-		// Not every ResponseWriter has deadlines. Over HTTP/2 one that passes resets the stream.
+		// Not every ResponseWriter has deadlines. Over HTTP/2 an expired deadline resets the stream, so it
+		// is cleared after the write.
 		_ = control.SetWriteDeadline(time.Now().Add(writeTimeout))
 		defer func() { _ = control.SetWriteDeadline(time.Time{}) }()
 		data = strings.ReplaceAll(data, "\n", "\ndata: ")
@@ -34,14 +35,14 @@ func (h *Handler) stream(ctx context.Context, w http.ResponseWriter, load func()
 	for {
 		start := time.Now()
 		v, page := load()
-		if ctx.Err() != nil || page.instead != nil {
+		if ctx.Err() != nil || page.handler != nil {
 			return
 		}
 		html, err := h.render(v, page)
 		if err != nil || send("page", html) != nil || page.Static {
 			return
 		}
-		// Slow responses mean busy servers, which many open pages must not keep busy.
+		// Slow responses indicate busy servers, so back off to limit the load from open pages.
 		pause := min(max(updateInterval, 10*time.Since(start)), pollInterval)
 		select {
 		case <-ctx.Done():
@@ -75,7 +76,7 @@ func (v *visit) awaitChange(ctx context.Context, heartbeat func() error) error {
 		if v.polled || v.unreachable != nil {
 			return nil
 		}
-		// A blocking query is also silent when its server is cut off.
+		// A blocking query also keeps waiting when its server is partitioned, so check for a leader.
 		if noLeader, err := v.api.leaderless(waiting); err != nil || noLeader != v.NoLeader {
 			return ctx.Err()
 		}

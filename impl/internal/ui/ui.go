@@ -24,8 +24,8 @@ import (
 //go:embed templates assets
 var files embed.FS
 
-// templates are parsed for the first page, since they take 400 kB and most agents never get a visitor.
-// They hold nothing of any agent.
+// templates are parsed on first use, since they take 400 kB and most agents never get a visitor.
+// They hold no state of an agent.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(templateFuncs()).ParseFS(files, "templates/*.html"))
 })

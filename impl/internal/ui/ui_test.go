@@ -66,13 +66,13 @@ func TestExpressionOrWords(t *testing.T) {
 		`Status != "passing"`: true, "v2 in Service.Tags": true, `Node matches "^db"`: true, "Meta is not empty": true,
 	} {
 		if got := expression.MatchString(search); got != want {
-			t.Errorf("%q is an expression: %t, want %t", search, got, want)
+			t.Errorf("expression.MatchString(%q) = %t, want %t", search, got, want)
 		}
 	}
 }
 
 func TestFormats(t *testing.T) {
-	for _, c := range [][2]string{
+	for i, c := range [][2]string{
 		{age(-time.Second), "0 s"},
 		{age(119 * time.Second), "1 min"},
 		{age(61 * time.Minute), "1 h 1 min"},
@@ -84,7 +84,7 @@ func TestFormats(t *testing.T) {
 		{roundUp(21 * time.Millisecond).String(), "30ms"},
 	} {
 		if c[0] != c[1] {
-			t.Errorf("formatted as %q, want %q", c[0], c[1])
+			t.Errorf("case %d: formatted as %q, want %q", i, c[0], c[1])
 		}
 	}
 }

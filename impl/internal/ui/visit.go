@@ -24,10 +24,10 @@ type view struct {
 	Static   bool   // no live updates, since they would disturb a form
 	status   int    // 0: OK
 
-	instead http.Handler // if set, it responds in place of a template
+	handler http.Handler // if set, it responds in place of a template
 }
 
-func redirect(to string) view { return view{instead: http.RedirectHandler(to, http.StatusSeeOther)} }
+func redirect(to string) view { return view{handler: http.RedirectHandler(to, http.StatusSeeOther)} }
 
 // visit is one rendering of a page. Its exported fields and methods are for the templates.
 type visit struct {
@@ -44,7 +44,7 @@ type visit struct {
 	watches []call // blocking queries that return when the page is outdated
 	polled  bool   // the page has a part that no blocking query covers
 
-	unreachable error // why no server could be asked for the leader
+	unreachable error // error of the request for the leader's address
 }
 
 // load runs a pageFunc. An error becomes a view too.
@@ -88,7 +88,7 @@ func (v *visit) failed(err error) view {
 	}
 	return view{
 		template: "error", Title: title, status: status,
-		// Asking again for what was refused would only fill the log.
+		// Repeating a denied request would only fill the log.
 		Static: status == http.StatusForbidden || len(v.watches) == 0 && !v.polled,
 		Data: struct {
 			Message string

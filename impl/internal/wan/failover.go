@@ -10,7 +10,8 @@ import (
 )
 
 // FailoverOrder returns the datacenters that a prepared query tries, given the other datacenters
-// by distance. Unreachable ones come last among the nearest, so that they use up no place of NearestN.
+// by distance. Unreachable ones come last among the nearest, so that they do not displace reachable ones
+// within NearestN.
 func FailoverOrder(f api.QueryFailover, others []Datacenter) []string {
 	var nearest, unreachable []string
 	for _, dc := range others {
@@ -38,51 +39,51 @@ func FailoverOrder(f api.QueryFailover, others []Datacenter) []string {
 
 // The stages of a failover, from its start. Resolvers commonly give up after 2 to 5 seconds.
 const (
-	hedgeAfter      = 500 * time.Millisecond  // all remaining datacenters are asked
+	hedgeAfter      = 500 * time.Millisecond  // all remaining datacenters are queried
 	skipAfter       = 1500 * time.Millisecond // a silent datacenter no longer holds up later ones
 	failoverTimeout = 3 * time.Second
 )
 
 // Failover returns the instances of the first datacenter in order that has any, with its position
-// in order; the position is -1 if none has. It asks one datacenter at a time while they respond
-// quickly. The function ask must return when its context ends.
+// in order; the position is -1 if none has. It queries one datacenter at a time while they respond quickly.
+// The function query must return when its context ends.
 func Failover(ctx context.Context, order []string,
-	ask func(ctx context.Context, datacenter string) []api.CheckServiceNode) (int, []api.CheckServiceNode) {
+	query func(ctx context.Context, datacenter string) []api.CheckServiceNode) (int, []api.CheckServiceNode) {
 	ctx, cancel := context.WithTimeout(ctx, failoverTimeout)
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer cancel()
 
 	found := make([][]api.CheckServiceNode, len(order))
-	answered := make([]bool, len(order))
+	responded := make([]bool, len(order))
 	done := make(chan int, len(order))
-	asked := 0
-	askUpTo := func(n int) {
-		for ; asked < min(n, len(order)); asked++ {
-			i := asked
+	queried := 0
+	queryUpTo := func(n int) {
+		for ; queried < min(n, len(order)); queried++ {
+			i := queried
 			wg.Go(func() {
-				found[i] = ask(ctx, order[i])
+				found[i] = query(ctx, order[i])
 				done <- i
 			})
 		}
 	}
 	hedge, skip := time.After(hedgeAfter), time.After(skipAfter)
 	skipSilent := false
-	for slices.Contains(answered, false) {
-		askUpTo(slices.Index(answered, false) + 1)
+	for slices.Contains(responded, false) {
+		queryUpTo(slices.Index(responded, false) + 1)
 		select {
 		case i := <-done:
-			answered[i] = true
+			responded[i] = true
 		case <-hedge:
-			askUpTo(len(order))
+			queryUpTo(len(order))
 		case <-skip:
 			skipSilent = true
 		}
 		for i := range order {
-			if !answered[i] && !skipSilent {
+			if !responded[i] && !skipSilent {
 				break
 			}
-			if answered[i] && len(found[i]) > 0 {
+			if responded[i] && len(found[i]) > 0 {
 				return i, found[i]
 			}
 		}

@@ -40,15 +40,15 @@ func TestFailover(t *testing.T) {
 	healthy, empty := datacenter{100 * ms, 1}, datacenter{100 * ms, 0}
 	slow, silent := datacenter{time.Second, 1}, datacenter{time.Hour, 1}
 	type outcome struct {
-		position, asked int
-		took            time.Duration
+		position, queried int
+		took              time.Duration
 	}
 	for _, c := range []struct {
 		name        string
 		datacenters []datacenter
 		want        outcome
 	}{
-		{"nowhere to go", nil, outcome{-1, 0, 0}},
+		{"no datacenters", nil, outcome{-1, 0, 0}},
 		{"first is healthy", []datacenter{healthy, healthy}, outcome{0, 1, 100 * ms}},
 		{"first is empty", []datacenter{empty, healthy, healthy}, outcome{1, 2, 200 * ms}},
 		{"first is slow", []datacenter{slow, healthy}, outcome{0, 2, time.Second}},
@@ -61,10 +61,10 @@ func TestFailover(t *testing.T) {
 			for i := range c.datacenters {
 				order = append(order, strconv.Itoa(i))
 			}
-			var asked atomic.Int32
+			var queried atomic.Int32
 			start := time.Now()
 			position, _ := wan.Failover(t.Context(), order, func(ctx context.Context, name string) []api.CheckServiceNode {
-				asked.Add(1)
+				queried.Add(1)
 				dc := c.datacenters[slices.Index(order, name)]
 				select {
 				case <-ctx.Done():
@@ -73,8 +73,8 @@ func TestFailover(t *testing.T) {
 					return make([]api.CheckServiceNode, dc.instances)
 				}
 			})
-			if got := (outcome{position, int(asked.Load()), time.Since(start)}); got != c.want {
-				t.Errorf("%s: Failover gave %+v, want %+v", c.name, got, c.want)
+			if got := (outcome{position, int(queried.Load()), time.Since(start)}); got != c.want {
+				t.Errorf("%s: Failover() = %+v, want %+v", c.name, got, c.want)
 			}
 		})
 	}

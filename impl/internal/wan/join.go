@@ -16,13 +16,13 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// Tags with which a server tells its LAN pool where its WAN port is.
+// Tags with which a server advertises its WAN port in the LAN pool.
 const (
 	tagJoinPort    = "wan_join_port"
 	tagJoinAddress = "wan_join_addr" // only if the port is not open on the LAN address
 )
 
-// Announce adds the address that a server's WAN port is bound to to its tags in the LAN pool.
+// Announce adds the bind address of a server's WAN port to its tags in the LAN pool.
 func Announce(tags map[string]string, bind netip.AddrPort, lan netip.Addr) {
 	tags[tagJoinPort] = strconv.Itoa(int(bind.Port()))
 	if ip := bind.Addr(); !ip.IsUnspecified() && ip != lan {
@@ -47,7 +47,7 @@ func (r *Router) floodJoin() {
 	}
 }
 
-// reconcile corrects the WAN pool where the LAN pool or a link knows better.
+// reconcile corrects the WAN pool where the LAN pool or a link has more recent information.
 func (r *Router) reconcile() {
 	var missing []string
 	status := map[string]int{}
@@ -100,7 +100,7 @@ func (r *Router) Join(ctx context.Context, addresses []string) (warnings []strin
 	return warnings, nil
 }
 
-// diagnoseTimeout leaves the other datacenter time to hear of this one, and for a round of probes.
+// diagnoseTimeout leaves the other datacenter time to discover this one, and for a round of probes.
 const diagnoseTimeout = probeInterval + probeTimeout
 
 // diagnose waits until the link works both ways, or describes what does not.
@@ -129,7 +129,7 @@ func (l *link) diagnose(ctx context.Context) (problem string) {
 func (l *link) describeOneWay(cause string) string {
 	return fmt.Sprintf("the link to datacenter %s works one way only: it cannot reach %s (%s). This server "+
 		"advertises %s; set advertise_addr_wan to an address that %[1]s can reach, and open that port in firewalls",
-		l.datacenter, l.home, cause, l.self)
+		l.datacenter, l.localDC, cause, l.localAddr)
 }
 
 // HandleProbe responds to the probe of a server in another datacenter.

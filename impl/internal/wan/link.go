@@ -21,11 +21,11 @@ const (
 	probeTimeout  = 3 * time.Second
 	minProbePause = 100 * time.Millisecond // however many requests fail
 
-	rttSamples   = 8  // the round-trip time is the least of this many, which leaves out queueing
+	rttSamples   = 8  // the round-trip time is the minimum of this many, which excludes queueing delay
 	oneWayProbes = 10 // probes in a row before a warning, since the two directions never heal at once
 )
 
-// state is what a link knows about its datacenter.
+// state is the result of a link's latest probes.
 type state struct {
 	server string        // address for requests; empty if no server responds
 	err    error         // why none responds
@@ -34,13 +34,13 @@ type state struct {
 
 // link is the connection to another datacenter.
 type link struct {
-	datacenter string
-	home, self string // this server's datacenter and address
-	log        *slog.Logger
+	datacenter         string
+	localDC, localAddr string // this server's datacenter and address
+	log                *slog.Logger
 	// Probes have connections of their own, so that a large response on a slow link cannot delay
 	// them until the link seems dead.
 	requests, probes *rpc.Client
-	wake             chan struct{} // asks for a probe now
+	wake             chan struct{} // requests an immediate probe
 	recovered        chan<- struct{}
 	probed           chan struct{} // closed once state is set
 
@@ -57,7 +57,7 @@ type link struct {
 
 func newLink(ctx context.Context, c Config, datacenter string, servers []string, recovered chan<- struct{}) *link {
 	l := &link{
-		datacenter: datacenter, home: c.Datacenter, self: c.Address, servers: servers,
+		datacenter: datacenter, localDC: c.Datacenter, localAddr: c.Address, servers: servers,
 		log:      c.Logger.With("datacenter", datacenter),
 		requests: c.NewClient(datacenter), probes: c.NewClient(datacenter),
 		wake: make(chan struct{}, 1), recovered: recovered, probed: make(chan struct{}),
@@ -110,7 +110,7 @@ func (l *link) run() {
 	}
 }
 
-// check keeps the server in use while it responds and knows a leader, and otherwise looks for another.
+// check keeps the server in use while it responds and has a leader, and otherwise looks for another.
 func (l *link) check() {
 	l.mu.Lock()
 	servers, inUse := l.servers, l.state.server
@@ -127,27 +127,27 @@ func (l *link) check() {
 	l.search(servers)
 }
 
-// search probes all servers. It uses the first that responds, until one responds that knows a leader.
+// search probes all servers. It uses the first that responds, and switches to the first that has a leader.
 func (l *link) search(servers []string) {
 	results := make(chan probe)
 	for _, address := range servers {
 		go func() { results <- l.probe(address) }()
 	}
 	var best *probe
-	var silent []probe
+	var failed []probe
 	for range servers {
 		switch p := <-results; {
 		case p.err != nil:
-			silent = append(silent, p)
+			failed = append(failed, p)
 		case best == nil || p.HasLeader && !best.HasLeader:
 			best = &p
 			l.use(p)
 		}
 	}
 	if best == nil && l.ctx.Err() == nil {
-		l.set(state{err: fmt.Errorf("%s: %w", silent[0].address, silent[0].err), rtt: l.current().rtt})
+		l.set(state{err: fmt.Errorf("%s: %w", failed[0].address, failed[0].err), rtt: l.current().rtt})
 	}
-	for _, p := range silent {
+	for _, p := range failed {
 		l.requests.Drop(p.address) // its pending requests would hang
 	}
 }
@@ -165,13 +165,13 @@ func (l *link) probe(address string) probe {
 	defer cancel()
 	start := time.Now()
 	p := probe{address: address}
-	p.err = l.probes.Invoke(ctx, address, request.WANProbe().Name, request.ProbeRequest{From: l.home}, &p.ProbeResponse)
+	p.err = l.probes.Invoke(ctx, address, request.WANProbe().Name, request.ProbeRequest{From: l.localDC}, &p.ProbeResponse)
 	p.rtt = time.Since(start)
 	if p.err == nil && p.Datacenter != l.datacenter {
 		p.err = fmt.Errorf("the server there belongs to datacenter %s", p.Datacenter)
 	}
 	if p.err != nil {
-		l.probes.Drop(address) // TCP backs off for ever longer; a new connection notices a healed link sooner
+		l.probes.Drop(address) // TCP backs off exponentially; a new connection notices a healed link sooner
 	}
 	return p
 }

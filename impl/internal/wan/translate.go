@@ -12,7 +12,7 @@ import (
 // (Consul configuration: translate_wan_addrs).
 type Translator struct {
 	Backend    request.Backend
-	Datacenter string // the agent's own
+	Datacenter string // the local datacenter
 }
 
 // Do implements request.Backend. It changes responses in place: those of another datacenter come

@@ -1,7 +1,7 @@
 // Package wan connects a server with the servers of other datacenters.
 //
 // The servers of all datacenters form one gossip pool, in which each is named NODE.DATACENTER.
-// Gossip says which servers exist, but takes most of a minute to notice a dead link and as long to
+// Gossip reports which servers exist, but takes most of a minute to notice a dead link and as long to
 // notice its return. So a Router also keeps a link to each other datacenter, which it probes over
 // the path that requests take.
 package wan
@@ -41,7 +41,7 @@ type Router struct {
 
 	ctx  context.Context // ends when the router closes
 	stop context.CancelFunc
-	wait sync.WaitGroup
+	wg   sync.WaitGroup
 
 	mu    sync.Mutex
 	links map[string]*link // by datacenter
@@ -51,17 +51,17 @@ type Router struct {
 func Start(c Config) *Router {
 	r := &Router{config: c, recovered: make(chan struct{}, 1), links: map[string]*link{}}
 	r.ctx, r.stop = context.WithCancel(context.Background())
-	r.wait.Go(r.followMembers)
-	r.wait.Go(r.floodJoin)
+	r.wg.Go(r.followMembers)
+	r.wg.Go(r.floodJoin)
 	return r
 }
 
-// Close ends all links, with the requests on them.
+// Close closes all links and cancels their requests.
 func (r *Router) Close() {
 	r.mu.Lock()
 	r.stop() // under mu, so that update starts no link after this
 	r.mu.Unlock()
-	r.wait.Wait()
+	r.wg.Wait()
 }
 
 // MemberName returns the name of a server in the WAN pool.
@@ -108,7 +108,7 @@ func (r *Router) update() {
 		}
 		l := newLink(r.ctx, r.config, dc, servers[dc], r.recovered)
 		r.links[dc] = l
-		r.wait.Go(l.run)
+		r.wg.Go(l.run)
 	}
 }
 
@@ -128,7 +128,7 @@ const (
 )
 
 // Forward calls send with a server of a datacenter, and again while retryable accepts its error.
-// Once Forward gives up, its error is of a kind that nobody retries.
+// Once Forward gives up, its error is not retryable.
 func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(error) bool,
 	send func(client *rpc.Client, address string) error) error {
 	l := r.link(datacenter)
@@ -192,11 +192,11 @@ func (r *Router) Datacenters() []Datacenter {
 
 // estimate returns the median distance to the servers of a datacenter by their coordinates.
 func (r *Router) estimate(datacenter string) time.Duration {
-	own := []api.NodeCoordinate{{Coord: r.config.Pool.Coordinate()}}
+	local := []api.NodeCoordinate{{Coord: r.config.Pool.Coordinate()}}
 	var rtts []time.Duration
 	for _, s := range r.config.Pool.Servers(datacenter) {
 		if c := r.config.Pool.CoordinateOf(s.Name); c != nil {
-			rtts = append(rtts, coordinate.Distance(own, []api.NodeCoordinate{{Coord: c}}))
+			rtts = append(rtts, coordinate.Distance(local, []api.NodeCoordinate{{Coord: c}}))
 		}
 	}
 	if len(rtts) == 0 {

@@ -5,13 +5,13 @@ const freshness = document.getElementById('freshness');
 const silenceLimit = 15_000; // three missed heartbeats
 const retryInterval = 5_000;
 
-const clockOffset = freshness.dataset.now - Date.now(); // ages go by the agent's clock
+const clockOffset = freshness.dataset.now - Date.now(); // ages are measured with the agent's clock
 let confirmed = Date.now(); // when the content was last known to be current
 let opened = 0;
 let stream = null;
 
-// patch makes a node equal to another one. It leaves alone what is equal already, so that the scroll
-// position, the focus, the selection and open questions survive an update.
+// patch updates node to equal next. It does not touch unchanged parts, so that the scroll position, the
+// focus, the selection and open confirmation dialogs survive an update.
 function patch(node, next) {
   if (node.isEqualNode(next)) return;
   if (node.nodeType !== Node.ELEMENT_NODE) {
@@ -34,7 +34,7 @@ function patch(node, next) {
   for (const child of [...node.children]) if (!staying.has(child)) child.remove();
   let position = node.firstChild;
   for (const [old, child] of pairs) {
-    while (staying.has(old) && position !== old) { // text gives way, and is put back in its turn
+    while (staying.has(old) && position !== old) { // remove text nodes in between; they are reinserted later
       position = position.nextSibling;
       position.previousSibling.remove();
     }
@@ -71,8 +71,8 @@ function markCurrent() {
   tick();
 }
 
-// connect opens or closes the stream as needed. Browsers allow six connections to a host, so hidden
-// tabs give theirs up.
+// connect opens or closes the stream as needed. Browsers allow six connections to a host, so hidden tabs
+// close theirs.
 function connect() {
   const wanted = 'live' in main.dataset && !document.hidden;
   const failed = stream?.readyState === EventSource.CLOSED && Date.now() - opened > retryInterval;
@@ -89,7 +89,7 @@ function connect() {
   }
 }
 
-// age is the twin of the function in text.go.
+// age formats a duration like the function of the same name in text.go.
 function age(milliseconds) {
   const s = Math.max(Math.floor(milliseconds / 1000), 0);
   const [d, h, min] = [s / 86400, s % 86400 / 3600, s % 3600 / 60].map(Math.floor);
