@@ -16,22 +16,22 @@ import (
 
 // agentSelf covers an agent's information about itself, and its commands for operators.
 func agentSelf(t *testing.T, c cluster) {
-	own := c.client.Agent()
-	self, err := own.Self()
+	local := c.client.Agent()
+	self, err := local.Self()
 	if err != nil || self["Config"]["Datacenter"] != "dc1" || self["Config"]["NodeName"] != "c1" ||
 		self["Config"]["Server"] != false {
 		t.Errorf("Self() = %v, %v; want the client agent c1 in dc1", self, err)
 	}
-	if name, err := own.NodeName(); err != nil || name != "c1" {
+	if name, err := local.NodeName(); err != nil || name != "c1" {
 		t.Errorf("NodeName() = %q, %v; want c1", name, err)
 	}
-	if host, err := own.Host(); err != nil || host["Host"] == nil {
+	if host, err := local.Host(); err != nil || host["Host"] == nil {
 		t.Errorf("Host() = %v, %v; want a description of the host", host, err)
 	}
-	if version, err := own.Version(); err != nil || version["HumanVersion"] != self["Config"]["Version"] {
+	if version, err := local.Version(); err != nil || version["HumanVersion"] != self["Config"]["Version"] {
 		t.Errorf("Version() = %v, %v; want the version of Self()", version, err)
 	}
-	if metrics, err := own.Metrics(); err != nil || len(metrics.Gauges) == 0 || len(metrics.Counters) == 0 ||
+	if metrics, err := local.Metrics(); err != nil || len(metrics.Gauges) == 0 || len(metrics.Counters) == 0 ||
 		len(metrics.Samples) == 0 {
 		t.Errorf("Metrics() = %+v, %v; want gauges, counters and samples", metrics, err)
 	}
@@ -41,7 +41,7 @@ func agentSelf(t *testing.T, c cluster) {
 	if peers, err := c.client.Status().Peers(); err != nil || len(peers) != 1 {
 		t.Errorf("Peers() = %q, %v; want one", peers, err)
 	}
-	if _, err := own.UpdateDefaultACLToken("secret", nil); err == nil ||
+	if _, err := local.UpdateDefaultACLToken("secret", nil); err == nil ||
 		!strings.Contains(err.Error(), "ACL support disabled") {
 		t.Errorf("UpdateDefaultACLToken() without ACLs = %v, want \"ACL support disabled\"", err)
 	}
@@ -50,13 +50,13 @@ func agentSelf(t *testing.T, c cluster) {
 
 	stop := make(chan struct{})
 	defer close(stop)
-	lines, err := own.Monitor("info", stop, nil)
-	ok(t, err)
+	lines, err := local.Monitor("info", stop, nil)
+	must(t, err)
 	text, err := os.ReadFile(c.client.file)
-	ok(t, err)
-	ok(t, os.WriteFile(c.client.file, append(text, "\nservice { name = \"from-file\"\n port = 7 }\n"...), 0o600))
-	ok(t, own.Reload())
-	if s, _, err := own.Service("from-file", nil); err != nil || s.Port != 7 {
+	must(t, err)
+	must(t, os.WriteFile(c.client.file, append(text, "\nservice { name = \"from-file\"\n port = 7 }\n"...), 0o600))
+	must(t, local.Reload())
+	if s, _, err := local.Service("from-file", nil); err != nil || s.Port != 7 {
 		t.Errorf("Service() after a reload = %+v, %v; want port 7", s, err)
 	}
 	eventually(t, "the log mentions the reload", func() error {
@@ -70,7 +70,7 @@ func agentSelf(t *testing.T, c cluster) {
 			return errNotYet
 		}
 	})
-	ok(t, own.ServiceDeregister("from-file"))
+	must(t, local.ServiceDeregister("from-file"))
 }
 
 // operator covers an operator's requests about the raft group, through the client agent.
@@ -87,7 +87,7 @@ func operator(t *testing.T, c cluster) {
 		t.Errorf("AutopilotServerHealth() = %+v, %v; want healthy", health, err)
 	}
 	settings, err := group.AutopilotGetConfiguration(nil)
-	ok(t, err)
+	must(t, err)
 	settings.MaxTrailingLogs = 300
 	if done, err := group.AutopilotCASConfiguration(settings, nil); err != nil || !done {
 		t.Errorf("AutopilotCASConfiguration() = %t, %v; want true", done, err)
@@ -100,26 +100,26 @@ func operator(t *testing.T, c cluster) {
 // certificates covers the built-in certificate authority, through both agents.
 func certificates(t *testing.T, c cluster) {
 	roots, _, err := c.server.Connect().CARoots(nil)
-	ok(t, err)
-	own, _, err := c.client.Agent().ConnectCARoots(nil)
-	ok(t, err)
-	if len(roots.Roots) != 1 || own.ActiveRootID != roots.ActiveRootID {
-		t.Fatalf("roots of the server and of the agent = %+v, %+v; want the same single root", roots, own)
+	must(t, err)
+	agentRoots, _, err := c.client.Agent().ConnectCARoots(nil)
+	must(t, err)
+	if len(roots.Roots) != 1 || agentRoots.ActiveRootID != roots.ActiveRootID {
+		t.Fatalf("roots of the server and of the agent = %+v, %+v; want the same single root", roots, agentRoots)
 	}
 	leaf, _, err := c.client.Agent().ConnectCALeaf("web", nil)
-	ok(t, err)
+	must(t, err)
 	pair, err := tls.X509KeyPair([]byte(leaf.CertPEM), []byte(leaf.PrivateKeyPEM))
-	ok(t, err)
+	must(t, err)
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM([]byte(roots.Roots[0].RootCertPEM))
 	if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: pool}); err != nil {
-		t.Errorf("the certificate of %s: %v", leaf.ServiceURI, err)
+		t.Errorf("Verify(certificate of %s) = %v, want nil", leaf.ServiceURI, err)
 	}
 }
 
-// members covers agents that join, leave and die.
+// members covers agents that join, leave and fail.
 func members(t *testing.T, c cluster) {
-	status := func(name string, want serf.MemberStatus) {
+	awaitMember := func(name string, want serf.MemberStatus) {
 		t.Helper()
 		eventually(t, fmt.Sprintf("%s is %v", name, want), func() error {
 			all, err := c.server.Agent().Members(false)
@@ -137,27 +137,27 @@ func members(t *testing.T, c cluster) {
 			return err
 		})
 	}
-	guest := startAgent(t, c.ledger, "guest", "")
-	doomed := startAgent(t, c.ledger, "doomed", "")
-	for _, a := range []*agent{guest, doomed} {
+	leaving := startAgent(t, c.requestLog, "leaving", "")
+	failing := startAgent(t, c.requestLog, "failing", "")
+	for _, a := range []*agent{leaving, failing} {
 		eventually(t, a.name+" joins", func() error { return a.Agent().Join(c.server.gossip(), false) })
-		status(a.name, serf.StatusAlive)
+		awaitMember(a.name, serf.StatusAlive)
 	}
 	if wan, err := c.client.Agent().Members(true); err != nil || len(wan) != 0 {
 		t.Errorf("Members(wan) = %+v, %v; want none", wan, err)
 	}
-	ok(t, guest.Agent().Leave())
-	status("guest", serf.StatusLeft)
-	<-guest.ended
-	doomed.kill()
-	status("doomed", serf.StatusFailed)
-	ok(t, c.client.Agent().ForceLeave("doomed"))
-	status("doomed", serf.StatusLeft)
-	eventually(t, "the catalog has forgotten both", func() error {
+	must(t, leaving.Agent().Leave())
+	awaitMember("leaving", serf.StatusLeft)
+	<-leaving.done
+	failing.kill()
+	awaitMember("failing", serf.StatusFailed)
+	must(t, c.client.Agent().ForceLeave("failing"))
+	awaitMember("failing", serf.StatusLeft)
+	eventually(t, "both are removed from the catalog", func() error {
 		nodes, _, err := c.client.Catalog().Nodes(nil)
 		for _, n := range nodes {
-			if n.Node == "guest" || n.Node == "doomed" {
-				err = fmt.Errorf("%s is still there", n.Node)
+			if n.Node == "leaving" || n.Node == "failing" {
+				err = fmt.Errorf("%s is still registered", n.Node)
 			}
 		}
 		return err

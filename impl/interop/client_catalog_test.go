@@ -23,7 +23,7 @@ func register(t *testing.T, c cluster, node, address, service string, port int, 
 		r.Checks = api.HealthChecks{{Node: node, CheckID: service + "-up", Name: "up", ServiceID: service, Status: status}}
 	}
 	_, err := c.client.Catalog().Register(r, nil)
-	ok(t, err)
+	must(t, err)
 }
 
 // deregister removes nodes from the catalog.
@@ -31,7 +31,7 @@ func deregister(t *testing.T, c cluster, nodes ...string) {
 	t.Helper()
 	for _, node := range nodes {
 		_, err := c.client.Catalog().Deregister(&api.CatalogDeregistration{Node: node}, nil)
-		ok(t, err)
+		must(t, err)
 	}
 }
 
@@ -43,7 +43,7 @@ func catalog(t *testing.T, c cluster) {
 		Service: &api.AgentService{ID: "pg-1", Service: "pg", Tags: []string{"primary", "v15"}, Port: 5432,
 			Weights: api.AgentWeights{Passing: 5, Warning: 2}},
 	}, nil)
-	ok(t, err)
+	must(t, err)
 	register(t, c, "db2", "192.0.2.8", "pg", 5433, "", "v15")
 	defer deregister(t, c, "db1")
 	if dcs, err := client.Datacenters(); err != nil || !slices.Equal(dcs, []string{"dc1"}) {
@@ -59,14 +59,14 @@ func catalog(t *testing.T, c cluster) {
 	}
 	if found, _, err := client.Service("pg", "primary", nil); err != nil || len(found) != 1 ||
 		found[0].ServicePort != 5432 || found[0].ServiceWeights.Passing != 5 {
-		t.Errorf("a service by tag: %+v, %v", found, err)
+		t.Errorf("Service(pg, primary) = %+v, %v; want one with port 5432 and weight 5", found, err)
 	}
 	if found, _, err := client.ServiceMultipleTags("pg", []string{"v15", "primary"}, nil); err != nil || len(found) != 1 {
-		t.Errorf("a service by two tags: %+v, %v", found, err)
+		t.Errorf("ServiceMultipleTags(pg) = %+v, %v; want one instance", found, err)
 	}
 	if found, _, err := client.Service("pg", "", &api.QueryOptions{Filter: "ServicePort == 5433"}); err != nil ||
 		len(found) != 1 || found[0].Node != "db2" {
-		t.Errorf("a service by a filter: %+v, %v", found, err)
+		t.Errorf("Service(pg) with a filter = %+v, %v; want the instance on db2", found, err)
 	}
 	if node, _, err := client.Node("db1", nil); err != nil || node.Node.Address != "192.0.2.7" ||
 		node.Services["pg-1"].Port != 5432 {
@@ -74,18 +74,18 @@ func catalog(t *testing.T, c cluster) {
 	}
 	if list, _, err := client.NodeServiceList("db1", nil); err != nil || len(list.Services) != 1 ||
 		list.Services[0].ID != "pg-1" {
-		t.Errorf("services of a node: %+v, %v", list, err)
+		t.Errorf("NodeServiceList(db1) = %+v, %v; want pg-1", list, err)
 	}
 	_, meta, err := client.Service("pg", "", nil)
-	ok(t, err)
-	woken := make(chan string, 1)
+	must(t, err)
+	result := make(chan string, 1)
 	go func() {
 		found, _, err := client.Service("pg", "", &api.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: stepTimeout})
-		woken <- fmt.Sprint(len(found), err)
+		result <- fmt.Sprint(len(found), err)
 	}()
 	deregister(t, c, "db2")
-	if got := <-woken; got != "1 <nil>" {
-		t.Errorf("the blocking query returned %s", got)
+	if got := <-result; got != "1 <nil>" {
+		t.Errorf("blocking Service(pg): count and error = %s, want 1 <nil>", got)
 	}
 }
 
@@ -100,17 +100,17 @@ func health(t *testing.T, c cluster) {
 	}
 	if found, _, err := client.Service("shop", "v1", true, nil); err != nil || len(found) != 1 ||
 		found[0].Node.Node != "h1" || found[0].Checks.AggregatedStatus() != api.HealthPassing {
-		t.Errorf("healthy instances: %+v, %v", found, err)
+		t.Errorf("Service(shop, v1, passing) = %+v, %v; want the passing instance on h1", found, err)
 	}
 	if found, _, err := client.ServiceMultipleTags("shop", []string{"v1", "v2"}, false, nil); err != nil ||
 		len(found) != 1 || found[0].Node.Node != "h2" {
-		t.Errorf("instances with two tags: %+v, %v", found, err)
+		t.Errorf("ServiceMultipleTags(shop) = %+v, %v; want the instance on h2", found, err)
 	}
 	if found, _, err := client.Node("h2", nil); err != nil || len(found) != 1 || found[0].Status != api.HealthCritical {
-		t.Errorf("checks of a node: %+v, %v", found, err)
+		t.Errorf("Node(h2) = %+v, %v; want one critical check", found, err)
 	}
 	if found, _, err := client.Checks("shop", nil); err != nil || len(found) != 2 {
-		t.Errorf("checks of a service: %+v, %v", found, err)
+		t.Errorf("Checks(shop) = %+v, %v; want two checks", found, err)
 	}
 	if found, _, err := client.State(api.HealthCritical, nil); err != nil || len(found) != 1 || found[0].Node != "h2" {
 		t.Errorf("State(critical) = %+v, %v; want one check on h2", found, err)
@@ -121,9 +121,9 @@ func health(t *testing.T, c cluster) {
 	}
 }
 
-// seen waits until the server's catalog has the expected status of a service's instances on the
-// client agent, such as "passing critical".
-func (c cluster) seen(t *testing.T, service, want string) {
+// awaitStatus waits until a service's instances have the wanted statuses in the server's catalog, such as
+// "passing critical".
+func (c cluster) awaitStatus(t *testing.T, service, want string) {
 	t.Helper()
 	eventually(t, service+" is "+want, func() error {
 		found, _, err := c.server.Health().Service(service, "", false, nil)
@@ -140,46 +140,46 @@ func (c cluster) seen(t *testing.T, service, want string) {
 
 // services covers a service registered with its agent.
 func services(t *testing.T, c cluster) {
-	own := c.client.Agent()
-	ok(t, own.ServiceRegister(&api.AgentServiceRegistration{
+	local := c.client.Agent()
+	must(t, local.ServiceRegister(&api.AgentServiceRegistration{
 		ID: "web-1", Name: "web", Port: 8080, Tags: []string{"v1"}, Meta: map[string]string{"team": "x"},
 		Check: &api.AgentServiceCheck{CheckID: "web-alive", TTL: "1h"},
 	}))
-	c.seen(t, "web", api.HealthCritical)
-	ok(t, own.UpdateTTL("web-alive", "fine", api.HealthPassing))
-	c.seen(t, "web", api.HealthPassing)
-	s, meta, err := own.Service("web-1", nil)
+	c.awaitStatus(t, "web", api.HealthCritical)
+	must(t, local.UpdateTTL("web-alive", "fine", api.HealthPassing))
+	c.awaitStatus(t, "web", api.HealthPassing)
+	s, meta, err := local.Service("web-1", nil)
 	if err != nil || s.Port != 8080 || s.Meta["team"] != "x" || s.ContentHash == "" {
 		t.Errorf("service = %+v, %v; want port 8080, its metadata and a hash", s, err)
 	}
-	woken := make(chan string, 1)
+	result := make(chan string, 1)
 	go func() {
-		s, _, err := own.Service("web-1", &api.QueryOptions{WaitHash: meta.LastContentHash, WaitTime: stepTimeout})
-		woken <- fmt.Sprint(s.Port, err)
+		s, _, err := local.Service("web-1", &api.QueryOptions{WaitHash: meta.LastContentHash, WaitTime: stepTimeout})
+		result <- fmt.Sprint(s.Port, err)
 	}()
-	ok(t, own.ServiceRegister(&api.AgentServiceRegistration{ID: "web-1", Name: "web", Port: 8081,
+	must(t, local.ServiceRegister(&api.AgentServiceRegistration{ID: "web-1", Name: "web", Port: 8081,
 		Check: &api.AgentServiceCheck{CheckID: "web-alive", TTL: "1h"}}))
-	if got := <-woken; got != "8081 <nil>" {
-		t.Errorf("the blocking query returned %s", got)
+	if got := <-result; got != "8081 <nil>" {
+		t.Errorf("blocking Service(web-1): port and error = %s, want 8081 <nil>", got)
 	}
-	if all, err := own.ServicesWithFilter("Port == 8081"); err != nil || len(all) != 1 || all["web-1"] == nil {
+	if all, err := local.ServicesWithFilter("Port == 8081"); err != nil || len(all) != 1 || all["web-1"] == nil {
 		t.Errorf("ServicesWithFilter() = %+v, %v; want web-1", all, err)
 	}
-	if all, err := own.Services(); err != nil || len(all) != 1 {
+	if all, err := local.Services(); err != nil || len(all) != 1 {
 		t.Errorf("Services() = %+v, %v; want one", all, err)
 	}
-	ok(t, own.UpdateTTL("web-alive", "fine", api.HealthPassing))
-	if status, info, err := own.AgentHealthServiceByID("web-1"); err != nil || status != api.HealthPassing ||
+	must(t, local.UpdateTTL("web-alive", "fine", api.HealthPassing))
+	if status, info, err := local.AgentHealthServiceByID("web-1"); err != nil || status != api.HealthPassing ||
 		info.Service.Port != 8081 {
-		t.Errorf("health by ID: %s, %+v, %v", status, info, err)
+		t.Errorf("AgentHealthServiceByID() = %s, %+v, %v; want passing with port 8081", status, info, err)
 	}
-	if status, infos, err := own.AgentHealthServiceByName("web"); err != nil || status != api.HealthPassing ||
+	if status, infos, err := local.AgentHealthServiceByName("web"); err != nil || status != api.HealthPassing ||
 		len(infos) != 1 {
-		t.Errorf("health by name: %s, %+v, %v", status, infos, err)
+		t.Errorf("AgentHealthServiceByName() = %s, %+v, %v; want one passing instance", status, infos, err)
 	}
-	ok(t, own.ServiceDeregister("web-1"))
-	c.seen(t, "web", "")
-	if status, _, err := own.AgentHealthServiceByID("web-1"); err != nil || status != api.HealthCritical {
-		t.Errorf("health of a service that is gone: %s, %v", status, err)
+	must(t, local.ServiceDeregister("web-1"))
+	c.awaitStatus(t, "web", "")
+	if status, _, err := local.AgentHealthServiceByID("web-1"); err != nil || status != api.HealthCritical {
+		t.Errorf("AgentHealthServiceByID() after deregistration = %s, %v; want critical", status, err)
 	}
 }

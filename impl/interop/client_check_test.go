@@ -20,45 +20,45 @@ import (
 
 // checks covers a TTL check.
 func checks(t *testing.T, c cluster) {
-	own := c.client.Agent()
-	ok(t, own.ServiceRegister(&api.AgentServiceRegistration{Name: "told"}))
-	ok(t, own.CheckRegister(&api.AgentCheckRegistration{ID: "told-up", Name: "up", ServiceID: "told",
+	local := c.client.Agent()
+	must(t, local.ServiceRegister(&api.AgentServiceRegistration{Name: "ttl"}))
+	must(t, local.CheckRegister(&api.AgentCheckRegistration{ID: "ttl-up", Name: "up", ServiceID: "ttl",
 		AgentServiceCheck: api.AgentServiceCheck{TTL: "1h"}}))
 	for _, step := range []struct {
-		tell func(check, note string) error
-		want string
-	}{{own.PassTTL, api.HealthPassing}, {own.WarnTTL, api.HealthWarning}, {own.FailTTL, api.HealthCritical}} {
-		ok(t, step.tell("told-up", "because"))
-		c.seen(t, "told", step.want)
-		if all, err := own.ChecksWithFilter(`CheckID == "told-up"`); err != nil || len(all) != 1 ||
-			all["told-up"].Output != "because" {
+		update func(check, note string) error
+		want   string
+	}{{local.PassTTL, api.HealthPassing}, {local.WarnTTL, api.HealthWarning}, {local.FailTTL, api.HealthCritical}} {
+		must(t, step.update("ttl-up", "because"))
+		c.awaitStatus(t, "ttl", step.want)
+		if all, err := local.ChecksWithFilter(`CheckID == "ttl-up"`); err != nil || len(all) != 1 ||
+			all["ttl-up"].Output != "because" {
 			t.Errorf("ChecksWithFilter() = %+v, %v; want one check with its output", all, err)
 		}
 	}
-	ok(t, own.UpdateTTL("told-up", "fine", api.HealthPassing))
-	c.seen(t, "told", api.HealthPassing)
-	ok(t, own.CheckDeregister("told-up"))
-	if all, err := own.Checks(); err != nil || all["told-up"] != nil {
-		t.Errorf("after it was deregistered: %+v, %v", all, err)
+	must(t, local.UpdateTTL("ttl-up", "fine", api.HealthPassing))
+	c.awaitStatus(t, "ttl", api.HealthPassing)
+	must(t, local.CheckDeregister("ttl-up"))
+	if all, err := local.Checks(); err != nil || all["ttl-up"] != nil {
+		t.Errorf("Checks() after deregistration = %+v, %v; want no ttl-up", all, err)
 	}
-	ok(t, own.ServiceDeregister("told"))
+	must(t, local.ServiceDeregister("ttl"))
 }
 
 // listen listens on a port of loopback until the test ends.
 func listen(t *testing.T) net.Listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	ok(t, err)
+	must(t, err)
 	t.Cleanup(func() { _ = l.Close() })
 	return l
 }
 
-// probes covers checks that test their target: each finds it healthy, then failed, and then healthy
-// again.
+// probes covers checks that test their target: each passes and then fails, and those whose target recovers
+// pass again.
 func probes(t *testing.T, c cluster) {
-	var sick atomic.Bool
+	var failing atomic.Bool
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if sick.Load() {
+		if failing.Load() {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	}))
@@ -67,71 +67,71 @@ func probes(t *testing.T, c cluster) {
 	h2.EnableHTTP2 = true
 	h2.StartTLS()
 	defer h2.Close()
-	doctor, rpc := grpchealth.NewServer(), grpc.NewServer()
-	grpc_health_v1.RegisterHealthServer(rpc, doctor)
+	healthServer, rpc := grpchealth.NewServer(), grpc.NewServer()
+	grpc_health_v1.RegisterHealthServer(rpc, healthServer)
 	l, plain := listen(t), listen(t)
 	go func() { _ = rpc.Serve(l) }() // until it is stopped
 	defer rpc.Stop()
-	ill := filepath.Join(t.TempDir(), "ill")
-	own := c.client.Agent()
+	failFile := filepath.Join(t.TempDir(), "fail")
+	local := c.client.Agent()
 	for name, check := range map[string]*api.AgentServiceCheck{
 		"http":   {HTTP: web.URL},
-		"script": {Args: []string{"sh", "-c", "! test -e " + ill + " || exit 2"}},
+		"script": {Args: []string{"sh", "-c", "! test -e " + failFile + " || exit 2"}},
 		"grpc":   {GRPC: l.Addr().String()},
 		"tcp":    {TCP: plain.Addr().String()},
 		"h2ping": {H2PING: h2.Listener.Addr().String(), TLSSkipVerify: true},
 	} {
 		check.Interval, check.Timeout = "200ms", "5s"
-		ok(t, own.ServiceRegister(&api.AgentServiceRegistration{Name: "by-" + name, Check: check}))
-		c.seen(t, "by-"+name, api.HealthPassing)
+		must(t, local.ServiceRegister(&api.AgentServiceRegistration{Name: "by-" + name, Check: check}))
+		c.awaitStatus(t, "by-"+name, api.HealthPassing)
 	}
-	ok(t, own.ServiceRegister(&api.AgentServiceRegistration{Name: "by-alias",
+	must(t, local.ServiceRegister(&api.AgentServiceRegistration{Name: "by-alias",
 		Check: &api.AgentServiceCheck{AliasService: "by-http"}}))
-	c.seen(t, "by-alias", api.HealthPassing)
+	c.awaitStatus(t, "by-alias", api.HealthPassing)
 
-	sick.Store(true)
-	doctor.SetServingStatus("", grpc_health_v1.HealthCheckResponse_NOT_SERVING)
-	ok(t, os.WriteFile(ill, nil, 0o600))
-	ok(t, plain.Close())
+	failing.Store(true)
+	healthServer.SetServingStatus("", grpc_health_v1.HealthCheckResponse_NOT_SERVING)
+	must(t, os.WriteFile(failFile, nil, 0o600))
+	must(t, plain.Close())
 	h2.CloseClientConnections()
-	ok(t, h2.Listener.Close())
+	must(t, h2.Listener.Close())
 	all := []string{"http", "script", "grpc", "tcp", "h2ping", "alias"}
 	for _, name := range all {
-		c.seen(t, "by-"+name, api.HealthCritical)
+		c.awaitStatus(t, "by-"+name, api.HealthCritical)
 	}
-	sick.Store(false)
-	doctor.SetServingStatus("", grpc_health_v1.HealthCheckResponse_SERVING)
-	ok(t, os.Remove(ill))
+	failing.Store(false)
+	healthServer.SetServingStatus("", grpc_health_v1.HealthCheckResponse_SERVING)
+	must(t, os.Remove(failFile))
 	for _, name := range []string{"http", "script", "grpc", "alias"} {
-		c.seen(t, "by-"+name, api.HealthPassing)
+		c.awaitStatus(t, "by-"+name, api.HealthPassing)
 	}
 	for _, name := range all {
-		ok(t, own.ServiceDeregister("by-"+name))
+		must(t, local.ServiceDeregister("by-"+name))
 	}
 }
 
 // maintenance covers maintenance mode.
 func maintenance(t *testing.T, c cluster) {
-	own := c.client.Agent()
-	ok(t, own.ServiceRegister(&api.AgentServiceRegistration{Name: "kept", Port: 1}))
-	c.seen(t, "kept", api.HealthPassing)
+	local := c.client.Agent()
+	must(t, local.ServiceRegister(&api.AgentServiceRegistration{Name: "maint", Port: 1}))
+	c.awaitStatus(t, "maint", api.HealthPassing)
 	for _, step := range []struct {
 		begin, end func() error
 	}{
-		{func() error { return own.EnableServiceMaintenance("kept", "upgrade") },
-			func() error { return own.DisableServiceMaintenance("kept") }},
-		{func() error { return own.EnableNodeMaintenance("upgrade") }, own.DisableNodeMaintenance},
+		{func() error { return local.EnableServiceMaintenance("maint", "upgrade") },
+			func() error { return local.DisableServiceMaintenance("maint") }},
+		{func() error { return local.EnableNodeMaintenance("upgrade") }, local.DisableNodeMaintenance},
 	} {
-		ok(t, step.begin())
-		c.seen(t, "kept", api.HealthMaint)
-		if found, _, err := c.client.Health().Service("kept", "", true, nil); err != nil || len(found) != 0 {
-			t.Errorf("in maintenance and still among the healthy: %+v, %v", found, err)
+		must(t, step.begin())
+		c.awaitStatus(t, "maint", api.HealthMaint)
+		if found, _, err := c.client.Health().Service("maint", "", true, nil); err != nil || len(found) != 0 {
+			t.Errorf("Service(maint, passing) during maintenance = %+v, %v; want none", found, err)
 		}
-		ok(t, step.end())
-		c.seen(t, "kept", api.HealthPassing)
+		must(t, step.end())
+		c.awaitStatus(t, "maint", api.HealthPassing)
 	}
-	ok(t, own.ServiceDeregister("kept"))
-	if all, err := own.Checks(); err != nil || len(all) != 0 {
+	must(t, local.ServiceDeregister("maint"))
+	if all, err := local.Checks(); err != nil || len(all) != 0 {
 		t.Errorf("Checks() = %s, %v; want none", fmt.Sprint(all), err)
 	}
 }

@@ -17,7 +17,7 @@ func sessions(t *testing.T, c cluster) {
 	kv := c.client.KV()
 	id, _, err := client.Create(&api.SessionEntry{Name: "mine", TTL: "10s", LockDelay: time.Millisecond,
 		Behavior: api.SessionBehaviorDelete}, nil)
-	ok(t, err)
+	must(t, err)
 	if s, _, err := client.Info(id, nil); err != nil || s.Name != "mine" || s.Node != "c1" || s.TTL != "10s" {
 		t.Errorf("Info() = %+v, %v; want the created session", s, err)
 	}
@@ -35,36 +35,36 @@ func sessions(t *testing.T, c cluster) {
 		t.Errorf("Acquire() = %t, %v; want true", got, err)
 	}
 	other, _, err := c.server.Session().CreateNoChecks(nil, nil)
-	ok(t, err)
+	must(t, err)
 	if got, _, err := kv.Acquire(&api.KVPair{Key: "held", Session: other}, nil); got || err != nil {
-		t.Errorf("acquire another session's lock: %t, %v", got, err)
+		t.Errorf("Acquire() of another session's lock = %t, %v; want false", got, err)
 	}
 	if got, _, err := kv.Release(held, nil); !got || err != nil {
 		t.Errorf("Release() = %t, %v; want true", got, err)
 	}
 	if got, _, err := kv.Acquire(held, nil); !got || err != nil {
-		t.Errorf("Acquire() by the holder = %t, %v; want true", got, err)
+		t.Errorf("Acquire() after Release() = %t, %v; want true", got, err)
 	}
 	_, err = client.Destroy(id, nil)
-	ok(t, err)
+	must(t, err)
 	if p, _, err := kv.Get("held", nil); p != nil || err != nil {
-		t.Errorf("the key of a session with the behaviour delete that has ended: %+v, %v", p, err)
+		t.Errorf("Get() after destroying a session with the behaviour delete = %+v, %v; want no key", p, err)
 	}
-	if _, _, err := client.Renew(id, nil); err != nil { // the client takes 404 for no session
+	if _, _, err := client.Renew(id, nil); err != nil { // the client maps 404 to a nil session
 		t.Error(err)
 	}
 	_, err = client.Destroy(other, nil)
-	ok(t, err)
+	must(t, err)
 }
 
-// within waits for a result of another goroutine.
-func within[T any](t *testing.T, what string, c <-chan T) T {
+// receive returns the next value from c, and fails the test after stepTimeout.
+func receive[T any](t *testing.T, what string, c <-chan T) T {
 	t.Helper()
 	select {
 	case v := <-c:
 		return v
 	case <-time.After(stepTimeout):
-		t.Fatalf("%s: nothing in %v", what, stepTimeout)
+		t.Fatalf("%s: timed out after %v", what, stepTimeout)
 		panic("not reached")
 	}
 }
@@ -73,14 +73,14 @@ func within[T any](t *testing.T, what string, c <-chan T) T {
 func lock(t *testing.T, c cluster) {
 	options := &api.LockOptions{Key: "locks/one", SessionTTL: "10s", LockDelay: time.Millisecond, Value: []byte("first")}
 	first, err := c.server.LockOpts(options)
-	ok(t, err)
+	must(t, err)
 	second, err := c.client.LockOpts(&api.LockOptions{Key: "locks/one", LockDelay: time.Millisecond})
-	ok(t, err)
+	must(t, err)
 	lost, err := first.Lock(nil)
-	ok(t, err)
+	must(t, err)
 	if p, _, err := c.client.KV().Get("locks/one", nil); err != nil || p.Session == "" ||
 		p.Flags != api.LockFlagValue || string(p.Value) != "first" {
-		t.Errorf("the key of a lock: %+v, %v", p, err)
+		t.Errorf("Get(locks/one) = %+v, %v; want a session, the lock flag and the value first", p, err)
 	}
 	type result struct {
 		lost <-chan struct{}
@@ -91,35 +91,35 @@ func lock(t *testing.T, c cluster) {
 		lost, err := second.Lock(nil)
 		got <- result{lost, err}
 	}()
-	eventually(t, "the second has a session, too", func() error {
+	eventually(t, "the second client has a session", func() error {
 		all, _, err := c.client.Session().List(nil)
 		if err == nil && len(all) != 2 {
-			err = fmt.Errorf("%d sessions", len(all))
+			err = fmt.Errorf("got %d sessions, want 2", len(all))
 		}
 		return err
 	})
 	if len(got) != 0 {
-		t.Error("two hold the lock")
+		t.Error("the second Lock() returned while the first client held the lock")
 	}
 	p, _, err := c.client.KV().Get("locks/one", nil)
-	ok(t, err)
+	must(t, err)
 	_, err = c.client.Session().Destroy(p.Session, nil) // as an operator does
-	ok(t, err)
-	within(t, "the first hears that it lost the lock", lost)
-	now := within(t, "the second has the lock", got)
-	ok(t, now.err)
+	must(t, err)
+	receive(t, "the first client notices the loss of the lock", lost)
+	acquired := receive(t, "the second has the lock", got)
+	must(t, acquired.err)
 	select {
-	case <-now.lost:
+	case <-acquired.lost:
 		t.Error("the second lost the lock at once")
 	default:
 	}
 	if err := second.Destroy(); !errors.Is(err, api.ErrLockHeld) {
-		t.Errorf("destroying a lock that one holds: %v", err)
+		t.Errorf("Destroy() of a held lock = %v, want %v", err, api.ErrLockHeld)
 	}
-	ok(t, second.Unlock())
-	ok(t, second.Destroy())
+	must(t, second.Unlock())
+	must(t, second.Destroy())
 	if p, _, err := c.client.KV().Get("locks/one", nil); p != nil || err != nil {
-		t.Errorf("a lock that was destroyed: %+v, %v", p, err)
+		t.Errorf("Get() after Destroy() = %+v, %v; want no key", p, err)
 	}
 }
 
@@ -129,12 +129,12 @@ func semaphore(t *testing.T, c cluster) {
 	for i, from := range []*agent{c.server, c.client, c.client} {
 		s, err := from.SemaphoreOpts(&api.SemaphoreOptions{Prefix: "slots", Limit: 2, Value: []byte(fmt.Sprint(i)),
 			SessionTTL: "10s"})
-		ok(t, err)
+		must(t, err)
 		holders = append(holders, s)
 	}
 	for _, s := range holders[:2] {
 		_, err := s.Acquire(nil)
-		ok(t, err)
+		must(t, err)
 	}
 	third := make(chan error, 1)
 	go func() {
@@ -149,12 +149,12 @@ func semaphore(t *testing.T, c cluster) {
 		return err
 	})
 	if len(third) != 0 {
-		t.Error("three hold a semaphore of two")
+		t.Error("the third Acquire() returned while both slots were held")
 	}
-	ok(t, holders[0].Release())
-	ok(t, within(t, "the third has a slot", third))
+	must(t, holders[0].Release())
+	must(t, receive(t, "the third has a slot", third))
 	for _, s := range holders[1:] {
-		ok(t, s.Release())
+		must(t, s.Release())
 	}
-	ok(t, holders[0].Destroy())
+	must(t, holders[0].Destroy())
 }

@@ -31,22 +31,22 @@ func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
 	if strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
 		return // some areas did not run
 	}
-	// these need more servers: the client's own tests use them
-	several := []string{"DELETE /v1/operator/raft/peer", "POST /v1/operator/raft/transfer-leader"}
-	if left := c.ledger.unused(slices.DeleteFunc(endpoints(t), func(e string) bool {
-		return slices.Contains(several, e)
+	// These endpoints need several servers; the client's own test suite covers them.
+	multiServer := []string{"DELETE /v1/operator/raft/peer", "POST /v1/operator/raft/transfer-leader"}
+	if left := c.requestLog.unused(slices.DeleteFunc(endpoints(t), func(e string) bool {
+		return slices.Contains(multiServer, e)
 	})); len(left) > 0 {
-		t.Errorf("no request has used these endpoints with success:\n%s", strings.Join(left, "\n"))
+		t.Errorf("endpoints without a successful request:\n%s", strings.Join(left, "\n"))
 	}
 }
 
 // snapshots pipes a save into a restore, through the client agent.
 func snapshots(t *testing.T, c cluster) {
 	saved, _, err := c.client.Snapshot().Save(nil)
-	ok(t, err)
+	must(t, err)
 	_, err = c.client.KV().Put(&api.KVPair{Key: "after-the-save"}, nil)
-	ok(t, err)
-	ok(t, c.client.Snapshot().Restore(nil, saved))
+	must(t, err)
+	must(t, c.client.Snapshot().Restore(nil, saved))
 	if pair, _, err := c.client.KV().Get("after-the-save", nil); pair != nil || err != nil {
 		t.Errorf("Get after the restore = %v, %v; want no key", pair, err)
 	}
@@ -57,7 +57,7 @@ func keys(t *testing.T, c cluster) {
 	kv := c.client.KV()
 	put := func(key, value string, flags uint64) {
 		_, err := kv.Put(&api.KVPair{Key: key, Value: []byte(value), Flags: flags}, nil)
-		ok(t, err)
+		must(t, err)
 	}
 	put("site/a", "1", 42)
 	put("site/b/c", "2", 0)
@@ -67,7 +67,7 @@ func keys(t *testing.T, c cluster) {
 		t.Errorf("Get() = %+v, %+v, %v; want the value 1 with flags 42", a, meta, err)
 	}
 	if none, _, err := kv.Get("site/none", nil); none != nil || err != nil {
-		t.Errorf("get of no key: %+v, %v", none, err)
+		t.Errorf("Get() of a missing key = %+v, %v; want nil", none, err)
 	}
 	if all, _, err := kv.List("site/", nil); err != nil || len(all) != 2 || all[1].Key != "site/b/c" {
 		t.Errorf("List() = %+v, %v; want two entries, site/b/c last", all, err)
@@ -78,32 +78,32 @@ func keys(t *testing.T, c cluster) {
 	stale := *a
 	a.Value = []byte("3")
 	if done, _, err := kv.CAS(a, nil); !done || err != nil {
-		t.Errorf("CAS with the right index: %t, %v", done, err)
+		t.Errorf("CAS() with the current index = %t, %v; want true", done, err)
 	}
 	if done, _, err := kv.CAS(&stale, nil); done || err != nil {
-		t.Errorf("CAS with an old index: %t, %v", done, err)
+		t.Errorf("CAS() with a stale index = %t, %v; want false", done, err)
 	}
 	if done, _, err := kv.DeleteCAS(&stale, nil); done || err != nil {
-		t.Errorf("delete by CAS with an old index: %t, %v", done, err)
+		t.Errorf("DeleteCAS() with a stale index = %t, %v; want false", done, err)
 	}
 	_, err = kv.Put(&api.KVPair{Key: "big", Value: make([]byte, 512<<10+1)}, nil)
 	if err == nil || !strings.Contains(err.Error(), "413") {
-		t.Errorf("a value over 512 KB: %v", err)
+		t.Errorf("Put() of more than 512 KiB = %v, want status 413", err)
 	}
 	_, err = kv.DeleteTree("site/", nil)
-	ok(t, err)
+	must(t, err)
 	if left, _, err := kv.Keys("", "", nil); err != nil || !slices.Equal(left, []string{"other"}) {
-		t.Errorf("after the tree was deleted: %q, %v", left, err)
+		t.Errorf("Keys() after DeleteTree() = %q, %v; want [other]", left, err)
 	}
 	_, err = kv.Delete("other", nil)
-	ok(t, err)
+	must(t, err)
 }
 
 // reads covers the consistency modes and blocking queries.
 func reads(t *testing.T, c cluster) {
 	kv := c.client.KV()
 	_, err := c.server.KV().Put(&api.KVPair{Key: "r", Value: []byte("1")}, nil)
-	ok(t, err)
+	must(t, err)
 	for _, o := range []*api.QueryOptions{nil, {RequireConsistent: true}, {AllowStale: true}, {Datacenter: "dc1"}} {
 		if p, _, err := kv.Get("r", o); err != nil || p == nil || string(p.Value) != "1" {
 			t.Errorf("Get(r, %+v) = %+v, %v; want value 1", o, p, err)
@@ -114,31 +114,31 @@ func reads(t *testing.T, c cluster) {
 		t.Errorf("Get() in an unknown datacenter = %v, want No path to datacenter", err)
 	}
 	_, meta, err := kv.Get("r", nil)
-	ok(t, err)
+	must(t, err)
 	type response struct {
 		pair *api.KVPair
 		err  error
 	}
-	woken := make(chan response, 1)
+	result := make(chan response, 1)
 	go func() {
 		p, _, err := kv.Get("r", &api.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: stepTimeout})
-		woken <- response{p, err}
+		result <- response{p, err}
 	}()
 	if _, _, err := kv.Get("r", &api.QueryOptions{WaitIndex: meta.LastIndex,
 		WaitTime: 100 * time.Millisecond}); err != nil {
 		t.Error(err)
 	}
-	if len(woken) != 0 {
+	if len(result) != 0 {
 		t.Error("a blocking query ended though nothing changed")
 	}
 	_, err = c.server.KV().Put(&api.KVPair{Key: "r", Value: []byte("2")}, nil)
-	ok(t, err)
-	if resp := <-woken; resp.err != nil || string(resp.pair.Value) != "2" {
-		t.Errorf("a blocking query got %+v, %v", resp.pair, resp.err)
+	must(t, err)
+	if resp := <-result; resp.err != nil || string(resp.pair.Value) != "2" {
+		t.Errorf("blocking Get(r) = %+v, %v; want value 2", resp.pair, resp.err)
 	}
 }
 
-// transactions covers transactions.
+// transactions covers a committed transaction and one that is rolled back.
 func transactions(t *testing.T, c cluster) {
 	set := func(key string) *api.TxnOp {
 		return &api.TxnOp{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key, Value: []byte("v")}}
@@ -157,15 +157,15 @@ func transactions(t *testing.T, c cluster) {
 	done, response, _, err = c.client.Txn().Txn(api.TxnOps{set("t/3"),
 		{KV: &api.KVTxnOp{Verb: api.KVCheckNotExists, Key: "t/1"}}}, nil)
 	if done || err != nil || len(response.Errors) != 1 || response.Errors[0].OpIndex != 1 {
-		t.Errorf("one that must be rolled back: %t, %+v, %v", done, response, err)
+		t.Errorf("Txn() with a failing check = %t, %+v, %v; want one error, at operation 1", done, response, err)
 	}
 	done, kvs, _, err := c.client.KV().Txn(api.KVTxnOps{{Verb: api.KVGetTree, Key: "t/"},
 		{Verb: api.KVDeleteTree, Key: "t/"}}, nil)
 	if !done || err != nil || len(kvs.Results) != 2 {
-		t.Errorf("after the rollback: %t, %+v, %v", done, kvs, err)
+		t.Errorf("Txn() after the rollback = %t, %+v, %v; want success with 2 keys", done, kvs, err)
 	}
 	_, err = c.client.Catalog().Deregister(&api.CatalogDeregistration{Node: "txn"}, nil)
-	ok(t, err)
+	must(t, err)
 }
 
 // queries covers a prepared query and a template.
@@ -179,16 +179,16 @@ func queries(t *testing.T, c cluster) {
 		DNS: api.QueryDNSOptions{TTL: "7s"}}
 	var err error
 	q.ID, _, err = prepared.Create(q, nil)
-	ok(t, err)
+	must(t, err)
 	if r, _, err := prepared.Execute("find-pq", nil); err != nil || len(r.Nodes) != 2 || r.DNS.TTL != "7s" ||
 		r.Datacenter != "dc1" {
-		t.Errorf("executed by name: %+v, %v", r, err)
+		t.Errorf("Execute(find-pq) = %+v, %v; want two nodes in dc1 with a TTL of 7s", r, err)
 	}
 	q.Service.Tags = []string{"v2"}
 	_, err = prepared.Update(q, nil)
-	ok(t, err)
+	must(t, err)
 	if r, _, err := prepared.Execute(q.ID, nil); err != nil || len(r.Nodes) != 1 || r.Nodes[0].Node.Node != "q2" {
-		t.Errorf("executed by ID: %+v, %v", r, err)
+		t.Errorf("Execute() by ID = %+v, %v; want q2", r, err)
 	}
 	if found, _, err := prepared.Get(q.ID, nil); err != nil || len(found) != 1 || found[0].Service.Tags[0] != "v2" {
 		t.Errorf("Get() = %+v, %v; want the query with the tag v2", found, err)
@@ -197,15 +197,15 @@ func queries(t *testing.T, c cluster) {
 		t.Errorf("List() = %+v, %v; want the query", all, err)
 	}
 	_, err = prepared.Delete(q.ID, nil)
-	ok(t, err)
+	must(t, err)
 	template := &api.PreparedQueryDefinition{
 		Name: "by-tag-", Template: api.QueryTemplate{Type: "name_prefix_match"},
 		Service: api.ServiceQuery{Service: "pq", Tags: []string{"${name.suffix}"}},
 	}
 	template.ID, _, err = prepared.Create(template, nil)
-	ok(t, err)
+	must(t, err)
 	if r, _, err := prepared.Execute("by-tag-v1", nil); err != nil || len(r.Nodes) != 1 || r.Nodes[0].Node.Node != "q1" {
-		t.Errorf("executed by a template: %+v, %v", r, err)
+		t.Errorf("Execute(by-tag-v1) = %+v, %v; want q1", r, err)
 	}
 	var explained struct{ Query api.PreparedQueryDefinition }
 	if _, err := c.client.Raw().Query("/v1/query/by-tag-v1/explain", &explained, nil); err != nil ||
@@ -213,7 +213,7 @@ func queries(t *testing.T, c cluster) {
 		t.Errorf("explain = %+v, %v; want the query with the tag v1", explained, err)
 	}
 	_, err = prepared.Delete(template.ID, nil)
-	ok(t, err)
+	must(t, err)
 }
 
 // coordinates covers round trip times.
@@ -223,17 +223,17 @@ func coordinates(t *testing.T, c cluster) {
 		entry := &api.CoordinateEntry{Node: name, Coord: coordinate.NewCoordinate(coordinate.DefaultConfig())}
 		entry.Coord.Vec[0] += float64(i) // seconds
 		_, err := c.client.Coordinate().Update(entry, nil)
-		ok(t, err)
+		must(t, err)
 	}
 	defer deregister(t, c, "near", "far")
-	eventually(t, "both nodes are located", func() error {
+	eventually(t, "both nodes have coordinates", func() error {
 		all, _, err := c.client.Coordinate().Nodes(nil)
 		located := map[string]bool{}
 		for _, e := range all {
 			located[e.Node] = true
 		}
 		if err == nil && !(located["near"] && located["far"]) {
-			err = fmt.Errorf("located: %v", located)
+			err = fmt.Errorf("nodes with coordinates: %v", located)
 		}
 		return err
 	})
@@ -245,23 +245,23 @@ func coordinates(t *testing.T, c cluster) {
 	}
 	nodes, _, err := c.client.Catalog().Nodes(&api.QueryOptions{Near: "far"})
 	if err != nil || nodes[0].Node != "far" {
-		t.Errorf("nodes near far: %+v, %v", nodes, err)
+		t.Errorf("Nodes(near=far) = %+v, %v; want far first", nodes, err)
 	}
 }
 
 // events covers an event between two agents.
 func events(t *testing.T, c cluster) {
 	id, _, err := c.server.Event().Fire(&api.UserEvent{Name: "deploy", Payload: []byte("v2"), NodeFilter: "^c"}, nil)
-	ok(t, err)
+	must(t, err)
 	eventually(t, "the client agent has the event", func() error {
-		heard, meta, err := c.client.Event().List("deploy", nil)
-		if err == nil && (len(heard) != 1 || heard[0].ID != id || string(heard[0].Payload) != "v2" ||
+		received, meta, err := c.client.Event().List("deploy", nil)
+		if err == nil && (len(received) != 1 || received[0].ID != id || string(received[0].Payload) != "v2" ||
 			meta.LastIndex != c.client.Event().IDToIndex(id)) {
-			err = fmt.Errorf("%+v, %+v", heard, meta)
+			err = fmt.Errorf("List(deploy) = %+v, %+v; want the event %s and its index", received, meta, id)
 		}
 		return err
 	})
-	if heard, _, err := c.server.Event().List("deploy", nil); err != nil || len(heard) != 0 {
-		t.Errorf("the server, for which it was not meant, has %+v, %v", heard, err)
+	if received, _, err := c.server.Event().List("deploy", nil); err != nil || len(received) != 0 {
+		t.Errorf("List(deploy) on the server = %+v, %v; want none, because of the node filter", received, err)
 	}
 }

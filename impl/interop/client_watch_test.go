@@ -19,14 +19,14 @@ func watches(t *testing.T, c cluster) {
 		_, err := c.server.KV().Put(&api.KVPair{Key: key, Value: []byte("v")}, nil)
 		return err
 	}
-	own := c.client.Agent()
-	ok(t, own.ServiceRegister(&api.AgentServiceRegistration{ID: "watched", Name: "watched",
+	local := c.client.Agent()
+	must(t, local.ServiceRegister(&api.AgentServiceRegistration{ID: "watched", Name: "watched",
 		Check: &api.AgentServiceCheck{CheckID: "watched-up", TTL: "1h"}}))
-	c.seen(t, "watched", api.HealthCritical)
+	c.awaitStatus(t, "watched", api.HealthCritical)
 	for _, w := range []struct {
-		plan   map[string]any
-		change func() error
-		seen   func(any) bool
+		plan    map[string]any
+		change  func() error
+		changed func(any) bool
 	}{
 		{
 			map[string]any{"type": "key", "key": "w/k"}, func() error { return put("w/k") },
@@ -38,7 +38,7 @@ func watches(t *testing.T, c cluster) {
 			},
 		}, {
 			map[string]any{"type": "services"}, func() error {
-				return own.ServiceRegister(&api.AgentServiceRegistration{Name: "new"})
+				return local.ServiceRegister(&api.AgentServiceRegistration{Name: "new"})
 			},
 			func(v any) bool { return v.(map[string][]string)["new"] != nil },
 		}, {
@@ -51,17 +51,17 @@ func watches(t *testing.T, c cluster) {
 			},
 		}, {
 			map[string]any{"type": "service", "service": "watched", "passingonly": true}, func() error {
-				return own.UpdateTTL("watched-up", "", api.HealthPassing)
+				return local.UpdateTTL("watched-up", "", api.HealthPassing)
 			},
 			func(v any) bool { return len(v.([]*api.ServiceEntry)) == 1 },
 		}, {
 			map[string]any{"type": "checks", "service": "watched"}, func() error {
-				return own.UpdateTTL("watched-up", "", api.HealthWarning)
+				return local.UpdateTTL("watched-up", "", api.HealthWarning)
 			},
 			func(v any) bool { return v.([]*api.HealthCheck)[0].Status == api.HealthWarning },
 		}, {
 			map[string]any{"type": "checks", "state": api.HealthCritical}, func() error {
-				return own.UpdateTTL("watched-up", "", api.HealthCritical)
+				return local.UpdateTTL("watched-up", "", api.HealthCritical)
 			},
 			func(v any) bool { return len(v.([]*api.HealthCheck)) == 1 },
 		}, {
@@ -73,36 +73,36 @@ func watches(t *testing.T, c cluster) {
 		}, {
 			map[string]any{"type": "agent_service", "service_id": "watched"},
 			func() error {
-				return own.ServiceRegister(&api.AgentServiceRegistration{ID: "watched", Name: "watched", Port: 9})
+				return local.ServiceRegister(&api.AgentServiceRegistration{ID: "watched", Name: "watched", Port: 9})
 			},
 			func(v any) bool { return v.(*api.AgentService).Port == 9 },
 		},
 	} {
-		t.Run(fmt.Sprint(w.plan["type"]), func(t *testing.T) { follow(t, c.client, w.plan, w.change, w.seen) })
+		t.Run(fmt.Sprint(w.plan["type"]), func(t *testing.T) { follow(t, c.client, w.plan, w.change, w.changed) })
 	}
-	ok(t, own.ServiceDeregister("watched"))
-	ok(t, own.ServiceDeregister("new"))
+	must(t, local.ServiceDeregister("watched"))
+	must(t, local.ServiceDeregister("new"))
 	deregister(t, c, "new")
 }
 
 // follow runs a plan, makes a change after its first result, and waits until a result shows the
 // change.
-func follow(t *testing.T, a *agent, params map[string]any, change func() error, seen func(any) bool) {
+func follow(t *testing.T, a *agent, params map[string]any, change func() error, changed func(any) bool) {
 	plan, err := watch.Parse(params)
-	ok(t, err)
-	results, ended := make(chan any, 100), make(chan error, 1)
+	must(t, err)
+	results, done := make(chan any, 100), make(chan error, 1)
 	plan.Handler = func(_ uint64, v any) { results <- v }
-	go func() { ended <- plan.RunWithClientAndHclog(a.Client, hclog.NewNullLogger()) }()
+	go func() { done <- plan.RunWithClientAndHclog(a.Client, hclog.NewNullLogger()) }()
 	defer func() {
 		plan.Stop()
-		if err := within(t, "the plan ends", ended); err != nil {
+		if err := receive(t, "the plan ends", done); err != nil {
 			t.Error(err)
 		}
 	}()
-	if v := within(t, "the first result", results); seen(v) {
-		t.Fatalf("seen before it happened: %+v", v)
+	if v := receive(t, "the first result", results); changed(v) {
+		t.Fatalf("first result = %+v, want the state before the change", v)
 	}
-	ok(t, change())
-	for !seen(within(t, "the change", results)) {
+	must(t, change())
+	for !changed(receive(t, "the change", results)) {
 	}
 }

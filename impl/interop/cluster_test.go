@@ -54,16 +54,16 @@ func eventually(t *testing.T, what string, try func() error) {
 	t.Fatalf("%s: timed out; last error: %v", what, err)
 }
 
-// ok ends a test at an error.
-func ok(t *testing.T, err error) {
+// must fails the test if err is not nil.
+func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-// need returns the path of a program, and skips the test if it is not installed.
-func need(t *testing.T, program, debianPackage string) string {
+// requireProgram returns the path of a program, and skips the test if it is not installed.
+func requireProgram(t *testing.T, program, debianPackage string) string {
 	t.Helper()
 	path, err := exec.LookPath(program)
 	if err != nil {
@@ -73,9 +73,9 @@ func need(t *testing.T, program, debianPackage string) string {
 	return path
 }
 
-// built builds a program from its Go module; a go.mod under tools fixes the version. The first
+// buildTool builds a program from its Go module; a go.mod under tools fixes the version. The first
 // build takes minutes. If it is impossible, for example without a network, the test is skipped.
-func built(t *testing.T, name, pkg string, flags ...string) string {
+func buildTool(t *testing.T, name, pkg string, flags ...string) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), name)
 	build := exec.Command("go", append(append([]string{"build", "-o", binary}, flags...), pkg)...)
@@ -88,8 +88,8 @@ func built(t *testing.T, name, pkg string, flags ...string) string {
 
 // process is a program that runs until the test ends.
 type process struct {
-	cmd   *exec.Cmd
-	ended chan struct{}
+	cmd  *exec.Cmd
+	done chan struct{}
 
 	mu  sync.Mutex
 	out bytes.Buffer
@@ -102,8 +102,8 @@ func (p *process) Write(b []byte) (int, error) {
 	return p.out.Write(b)
 }
 
-// printed returns the program's output so far.
-func (p *process) printed() string {
+// output returns the program's output so far.
+func (p *process) output() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.out.String()
@@ -112,27 +112,27 @@ func (p *process) printed() string {
 // start runs a program. The end of the test kills it; a failed test shows its output.
 func start(t *testing.T, program string, args ...string) *process {
 	t.Helper()
-	p := &process{cmd: exec.Command(program, args...), ended: make(chan struct{})}
+	p := &process{cmd: exec.Command(program, args...), done: make(chan struct{})}
 	p.cmd.Stdout, p.cmd.Stderr = p, p
 	p.cmd.WaitDelay = time.Second // for children that keep its output open
-	ok(t, p.cmd.Start())
+	must(t, p.cmd.Start())
 	go func() {
-		defer close(p.ended)
+		defer close(p.done)
 		_ = p.cmd.Wait() // usually an error, since the process is killed
 	}()
 	t.Cleanup(func() {
 		p.kill()
 		if t.Failed() {
-			t.Logf("%s printed:\n%s", strings.Join(p.cmd.Args, " "), p.printed())
+			t.Logf("%s printed:\n%s", strings.Join(p.cmd.Args, " "), p.output())
 		}
 	})
 	return p
 }
 
-// kill is kill -9.
+// kill sends SIGKILL and waits for the process to exit.
 func (p *process) kill() {
-	_ = p.cmd.Process.Kill() // it may be gone already
-	<-p.ended
+	_ = p.cmd.Process.Kill() // it may have exited already
+	<-p.done
 }
 
 // freePorts returns ports that are currently free for TCP and for UDP.
@@ -141,14 +141,14 @@ func freePorts(t *testing.T, n int) []int {
 	var ports []int
 	for tries := 0; len(ports) < n; tries++ {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
-		ok(t, err)
+		must(t, err)
 		defer func() { _ = l.Close() }()
 		port := l.Addr().(*net.TCPAddr).Port
 		u, err := net.ListenPacket("udp", l.Addr().String())
 		if err != nil && tries < 100 {
 			continue
 		}
-		ok(t, err)
+		must(t, err)
 		defer func() { _ = u.Close() }()
 		ports = append(ports, port)
 	}
@@ -164,13 +164,13 @@ type agent struct {
 	file            string // its configuration, which a test may change
 }
 
-// startAgent starts an agent on free ports. Some of its settings are HCL.
-func startAgent(t *testing.T, l *ledger, name, settings string, flags ...string) *agent {
+// startAgent starts an agent on free ports. settings is the content of its HCL configuration file.
+func startAgent(t *testing.T, l *requestLog, name, settings string, flags ...string) *agent {
 	t.Helper()
 	ports := freePorts(t, 4)
 	dir := t.TempDir()
 	a := &agent{name: name, http: ports[0], dns: ports[1], serf: ports[2], file: filepath.Join(dir, "agent.hcl")}
-	ok(t, os.WriteFile(a.file, []byte(settings), 0o600))
+	must(t, os.WriteFile(a.file, []byte(settings), 0o600))
 	apiPort := "-http-port"
 	if *secure {
 		apiPort = "-https-port"
@@ -188,7 +188,7 @@ func startAgent(t *testing.T, l *ledger, name, settings string, flags ...string)
 	}
 	var err error
 	a.Client, err = api.NewClient(c)
-	ok(t, err)
+	must(t, err)
 	return a
 }
 
@@ -201,13 +201,13 @@ func (a *agent) gossip() string { return fmt.Sprintf("127.0.0.1:%d", a.serf) }
 // cluster is the basis of most tests: a server and a client agent.
 type cluster struct {
 	server, client *agent
-	ledger         *ledger
+	requestLog     *requestLog
 }
 
 // startCluster starts both with their settings, and waits until each sees both as healthy.
 func startCluster(t *testing.T, server, client string) cluster {
 	t.Helper()
-	l := &ledger{}
+	l := &requestLog{}
 	var serverFlags, clientFlags []string
 	if *secure {
 		serverFlags, clientFlags = initCluster(t)
@@ -223,7 +223,7 @@ func startCluster(t *testing.T, server, client string) cluster {
 		eventually(t, a.name+" sees both agents", func() error {
 			checks, _, err := a.Health().State(api.HealthPassing, nil)
 			if err == nil && len(checks) != 2 {
-				err = fmt.Errorf("%d agents are healthy", len(checks))
+				err = fmt.Errorf("%d agents are healthy, want 2", len(checks))
 			}
 			return err
 		})

@@ -82,7 +82,7 @@ func dnsCluster(t *testing.T) cluster {
 			Address: "cdn.example.org"}},
 	} {
 		_, err := c.client.Catalog().Register(r, nil)
-		ok(t, err)
+		must(t, err)
 	}
 	for i := range 100 {
 		register(t, c, fmt.Sprintf("many%02d", i), fmt.Sprintf("10.2.0.%d", i), "many", 1000+i, "")
@@ -91,15 +91,15 @@ func dnsCluster(t *testing.T) cluster {
 		Name: "any-web", Service: api.ServiceQuery{Service: "web", Tags: []string{"primary"}},
 		DNS: api.QueryDNSOptions{TTL: "9s"},
 	}, nil)
-	ok(t, err)
+	must(t, err)
 	return c
 }
 
 // recursor starts a DNS server for example.org, and returns its address.
 func recursor(t *testing.T) string {
 	t.Helper()
-	at := fmt.Sprintf("127.0.0.1:%d", freePorts(t, 1)[0])
-	answer := dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
+	address := fmt.Sprintf("127.0.0.1:%d", freePorts(t, 1)[0])
+	handler := dns.HandlerFunc(func(w dns.ResponseWriter, q *dns.Msg) {
 		m := new(dns.Msg).SetReply(q)
 		m.RecursionAvailable = true
 		if name := q.Question[0].Name; !dns.IsSubDomain("example.org.", name) {
@@ -112,20 +112,20 @@ func recursor(t *testing.T) string {
 	})
 	for _, network := range []string{"udp", "tcp"} {
 		started := make(chan struct{})
-		s := &dns.Server{Addr: at, Net: network, Handler: answer, NotifyStartedFunc: func() { close(started) }}
-		ended := make(chan error, 1)
-		go func() { ended <- s.ListenAndServe() }()
-		within(t, "the recursor starts", started)
+		s := &dns.Server{Addr: address, Net: network, Handler: handler, NotifyStartedFunc: func() { close(started) }}
+		done := make(chan error, 1)
+		go func() { done <- s.ListenAndServe() }()
+		receive(t, "the recursor starts", started)
 		t.Cleanup(func() {
-			ok(t, s.Shutdown())
-			ok(t, <-ended)
+			must(t, s.Shutdown())
+			must(t, <-done)
 		})
 	}
-	return at
+	return address
 }
 
 func TestDigResolvesEveryFormOfName(t *testing.T) {
-	need(t, "dig", "dnsutils")
+	requireProgram(t, "dig", "dnsutils")
 	c := dnsCluster(t)
 	web1 := "web1.node.dc1.consul. 7 IN A 10.1.0.1"
 	web2 := "web2.node.dc1.consul. 7 IN A 10.1.0.2"
@@ -182,14 +182,14 @@ func TestDigResolvesEveryFormOfName(t *testing.T) {
 			t.Errorf("dig %s: want the answer %q with %q\n%s", q.args, q.answer, q.additional, d.raw)
 		}
 	}
-	t.Run("nothing", func(t *testing.T) { digNothing(t, c) })
+	t.Run("negative", func(t *testing.T) { digNegative(t, c) })
 	t.Run("sizes", func(t *testing.T) { digSizes(t, c) })
 	t.Run("recursor", func(t *testing.T) { digRecursor(t, c) })
 }
 
-// digNothing sends questions without an answer: for an unknown name, a name without a record of the
+// digNegative sends queries with a negative response: for an unknown name, a name without a record of the
 // type, and a name of another domain.
-func digNothing(t *testing.T, c cluster) {
+func digNegative(t *testing.T, c cluster) {
 	for args, status := range map[string]string{
 		"nothing.service.consul":    "NXDOMAIN",
 		"old.web.service.consul":    "NXDOMAIN",
@@ -223,7 +223,7 @@ func digNothing(t *testing.T, c cluster) {
 func digSizes(t *testing.T, c cluster) {
 	for _, q := range []struct {
 		args, flags, transport string
-		least, most            int // answers
+		minAnswers, maxAnswers int
 	}{
 		{"many.service.consul", "qr aa rd", "TCP", 100, 100}, // dig repeats the query over TCP
 		{"many.service.consul +tcp", "qr aa rd", "TCP", 100, 100},
@@ -235,18 +235,18 @@ func digSizes(t *testing.T, c cluster) {
 		{"many.service.consul SRV +bufsize=4096 +ignore", "qr aa tc rd", "UDP", 30, 99},
 	} {
 		d := dig(t, c.client.dns, strings.Fields(q.args)...)
-		if d.status != "NOERROR" || d.flags != q.flags || d.transport != q.transport || len(d.answer) < q.least ||
-			len(d.answer) > q.most {
-			t.Errorf("dig %s: %d answers; want %d to %d, %s by %s\n%s", q.args, len(d.answer), q.least, q.most, q.flags,
-				q.transport, d.raw)
+		if d.status != "NOERROR" || d.flags != q.flags || d.transport != q.transport || len(d.answer) < q.minAnswers ||
+			len(d.answer) > q.maxAnswers {
+			t.Errorf("dig %s: %d answers; want %d to %d, %s by %s\n%s", q.args, len(d.answer),
+				q.minAnswers, q.maxAnswers, q.flags, q.transport, d.raw)
 		}
 		if targets := len(d.additional); strings.Contains(q.args, "SRV") && targets != len(d.answer) {
-			t.Errorf("dig %s: %d answers with the addresses of %d", q.args, len(d.answer), targets)
+			t.Errorf("dig %s: %d additional records, want one for each of %d answers", q.args, targets, len(d.answer))
 		}
 	}
 }
 
-// digRecursor sends the agent with a recursor questions for names of other domains.
+// digRecursor queries names of other domains at the agent that has a recursor.
 func digRecursor(t *testing.T, c cluster) {
 	for _, q := range []struct {
 		args, status string

@@ -3,13 +3,14 @@
 //
 //   - client_*_test.go: the official Go client, with its locks, semaphores and
 //     watches. The tests record its requests; together they must use every endpoint of
-//     impl/httpapi with success.
-//   - dig_test.go: dig, for every form of name that DNS answers.
+//     impl/httpapi successfully, apart from a few listed exceptions.
+//   - dig_test.go: dig, for every form of name that the agent resolves.
 //   - unbound_test.go: a caching resolver in front of the agent.
 //   - template_test.go: consul-template, built from its Go module, as pinned in tools/.
 //   - prometheus_test.go: Prometheus and its service discovery, built likewise.
 //   - haproxy_test.go, patroni_test.go: programs that depend on DNS and on locks.
 //   - scripts_test.go: the Python and the JavaScript client, by the scripts in clients/.
+//   - migrate_test.go: a migration from a real Consul, and back.
 //   - secure_test.go: the flag -secure, with which the tools get a cluster from tribune init.
 //   - suite_test.go: the official client's own tests; suite.txt lists the exceptions.
 //

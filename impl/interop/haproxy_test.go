@@ -16,8 +16,8 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// balancing configures a HAProxy that finds its servers by SRV records.
-const balancing = `defaults
+// haproxyConfig configures a HAProxy that finds its servers by SRV records.
+const haproxyConfig = `defaults
   mode http
   timeout connect 2s
   timeout client 10s
@@ -38,7 +38,7 @@ backend web
 `
 
 func TestHAProxyFindsItsServersByDNS(t *testing.T) {
-	program := need(t, "haproxy", "haproxy")
+	program := requireProgram(t, "haproxy", "haproxy")
 	c := startCluster(t, "", "")
 	for _, name := range []string{"a", "b"} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -47,13 +47,13 @@ func TestHAProxyFindsItsServersByDNS(t *testing.T) {
 		t.Cleanup(server.Close)
 		_, text, _ := strings.Cut(server.Listener.Addr().String(), ":")
 		port, err := strconv.Atoi(text)
-		ok(t, err)
-		ok(t, c.client.Agent().ServiceRegister(&api.AgentServiceRegistration{ID: name, Name: "web",
+		must(t, err)
+		must(t, c.client.Agent().ServiceRegister(&api.AgentServiceRegistration{ID: name, Name: "web",
 			Address: "127.0.0.1", Port: port}))
 	}
 	file := filepath.Join(t.TempDir(), "haproxy.cfg")
 	port := freePorts(t, 1)[0]
-	ok(t, os.WriteFile(file, fmt.Appendf(nil, balancing, c.client.dns, port), 0o600))
+	must(t, os.WriteFile(file, fmt.Appendf(nil, haproxyConfig, c.client.dns, port), 0o600))
 	start(t, program, "-db", "-f", file)
 
 	// awaitServers waits until exactly the wanted servers respond.
@@ -80,6 +80,6 @@ func TestHAProxyFindsItsServersByDNS(t *testing.T) {
 		})
 	}
 	awaitServers("ab")
-	ok(t, c.client.Agent().ServiceDeregister("a"))
+	must(t, c.client.Agent().ServiceDeregister("a"))
 	awaitServers("b")
 }

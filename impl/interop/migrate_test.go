@@ -36,7 +36,7 @@ func TestMigrateFromConsulAndBack(t *testing.T) {
 			ports { http = %d server = %d serf_lan = %d serf_wan = -1 dns = -1 }`, ports[0], ports[1], ports[2])+settings)
 	from := fmt.Sprint("http://127.0.0.1:", ports[0])
 	consul, err := api.NewClient(&api.Config{Address: from})
-	ok(t, err)
+	must(t, err)
 	target := startCluster(t, settings, settings).client
 	t.Setenv("CONSUL_HTTP_ADDR", target.address())
 
@@ -53,7 +53,7 @@ func TestMigrateFromConsulAndBack(t *testing.T) {
 	output(t, ".", tribune, "snapshot", "save", file)
 	output(t, ".", program, "snapshot", "restore", "-http-addr", from, file)
 	if diff := gocmp.Diff(want, readData(t, consul, want.Token.AccessorID), cmpopts.EquateEmpty()); diff != "" {
-		t.Errorf("data after the way back (-Tribune +Consul):\n%s", diff)
+		t.Errorf("data after restoring to Consul (-Tribune +Consul):\n%s", diff)
 	}
 }
 
@@ -81,22 +81,22 @@ func addData(t *testing.T, c *api.Client, base, name string) migratedData {
 	// Older releases of Consul refuse some fields of the client's types.
 	var session struct{ ID string }
 	_, err := c.Raw().Write("/v1/session/create", map[string]any{"Node": name, "Checks": []string{}, "NodeChecks": []string{}}, &session, nil)
-	ok(t, err)
+	must(t, err)
 	_, _, err = c.KV().Acquire(&api.KVPair{Key: name, Value: []byte{0, 0xff}, Flags: math.MaxUint64, Session: session.ID}, nil)
-	ok(t, err)
+	must(t, err)
 	query := fmt.Sprintf(`{"Name": %q, "Service": {"Service": "web"}}`, name)
 	resp, err := http.Post(base+"/v1/query?token=root", "application/json", strings.NewReader(query))
-	ok(t, err)
+	must(t, err)
 	if resp.Body.Close(); resp.StatusCode != http.StatusOK {
 		t.Fatalf("POST /v1/query: %s", resp.Status)
 	}
 	link := []*api.ACLLink{{Name: name}}
 	_, _, err = c.ACL().PolicyCreate(&api.ACLPolicy{Name: name, Rules: `key_prefix "" { policy = "read" }`}, nil)
-	ok(t, err)
+	must(t, err)
 	_, _, err = c.ACL().RoleCreate(&api.ACLRole{Name: name, Policies: link}, nil)
-	ok(t, err)
+	must(t, err)
 	token, _, err := c.ACL().TokenCreate(&api.ACLToken{Roles: link, ExpirationTTL: time.Hour}, nil)
-	ok(t, err)
+	must(t, err)
 	return readData(t, c, token.AccessorID)
 }
 
@@ -104,16 +104,16 @@ func readData(t *testing.T, c *api.Client, accessor string) (d migratedData) {
 	t.Helper()
 	var err error
 	d.Token, _, err = c.ACL().TokenRead(accessor, nil)
-	ok(t, err)
+	must(t, err)
 	if d.Keys, _, err = c.KV().List("", &api.QueryOptions{Token: d.Token.SecretID}); len(d.Keys) == 0 {
 		t.Fatalf("the token reads no key: %v", err)
 	}
 	d.Sessions, _, err = c.Session().List(nil)
-	ok(t, err)
+	must(t, err)
 	d.Queries, _, err = c.PreparedQuery().List(nil)
-	ok(t, err)
+	must(t, err)
 	d.Proxies, _, err = c.Catalog().Service("proxy", "", nil)
-	ok(t, err)
+	must(t, err)
 	for _, p := range d.Proxies {
 		p.CreateIndex, p.ModifyIndex = 0, 0 // early releases of Consul reset them in a restore
 	}

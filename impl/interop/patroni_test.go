@@ -14,8 +14,8 @@ import (
 	"testing"
 )
 
-// highlyAvailable configures a PostgreSQL server managed by Patroni.
-const highlyAvailable = `scope: books
+// patroniConfig configures a PostgreSQL server managed by Patroni.
+const patroniConfig = `scope: books
 name: %[1]s
 restapi: {listen: "127.0.0.1:%[2]d", connect_address: "127.0.0.1:%[2]d"}
 consul: {host: "127.0.0.1:%[4]d", register_service: true%[7]s}
@@ -35,53 +35,53 @@ postgresql:
     replication: {username: copy, password: b}
 `
 
-const patroniSecurely = `, scheme: https, verify: true, token: "$CONSUL_HTTP_TOKEN", ` +
+const patroniTLSConfig = `, scheme: https, verify: true, token: "$CONSUL_HTTP_TOKEN", ` +
 	`cacert: "$CONSUL_CACERT", cert: "$CONSUL_CLIENT_CERT", key: "$CONSUL_CLIENT_KEY"`
 
 func TestPatroniFailsOver(t *testing.T) {
-	program := need(t, "patroni", "patroni")
+	program := requireProgram(t, "patroni", "patroni")
 	binaries, err := filepath.Glob("/usr/lib/postgresql/*/bin")
-	ok(t, err)
+	must(t, err)
 	owner, err := user.Lookup("postgres")
 	if err != nil || len(binaries) == 0 || os.Getuid() != 0 {
-		t.Skip("it takes PostgreSQL and root, who becomes its user: apt-get install postgresql, or run `make interop` " +
+		t.Skip("needs PostgreSQL, and root to switch to its user: apt-get install postgresql, or run `make interop` " +
 			"as root in a container")
 	}
 	uid, err := strconv.Atoi(owner.Uid)
-	ok(t, err)
+	must(t, err)
 	c := startCluster(t, "", "")
-	database := func(name string, through *agent) *process {
+	database := func(name string, a *agent) *process {
 		root := t.TempDir()
 		folder := filepath.Join(root, name)
 		ports := freePorts(t, 2)
-		ok(t, os.Chmod(filepath.Dir(root), 0o755)) // PostgreSQL's user must get there
-		ok(t, os.Mkdir(folder, 0o700))
-		ok(t, os.Chown(folder, uid, -1))
+		must(t, os.Chmod(filepath.Dir(root), 0o755)) // PostgreSQL's user needs access
+		must(t, os.Mkdir(folder, 0o700))
+		must(t, os.Chown(folder, uid, -1))
 		file := filepath.Join(folder, "patroni.yaml")
-		ok(t, os.WriteFile(file, fmt.Appendf(nil, highlyAvailable, name, ports[0], ports[1], through.http, folder,
-			binaries[len(binaries)-1], ifSecure(patroniSecurely)), 0o644))
+		must(t, os.WriteFile(file, fmt.Appendf(nil, patroniConfig, name, ports[0], ports[1], a.http, folder,
+			binaries[len(binaries)-1], ifSecure(patroniTLSConfig)), 0o644))
 		p := start(t, "setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", program, file)
 		t.Cleanup(func() { stop(p) })
 		return p
 	}
-	leads := func(name string) {
+	awaitLeader := func(name string) {
 		t.Helper()
-		eventually(t, name+" leads, and the service says so", func() error {
+		eventually(t, name+" holds the leader key and is registered as master", func() error {
 			key, _, err := c.server.KV().Get("service/books/leader", nil)
 			if err != nil || key == nil || string(key.Value) != name || key.Session == "" {
 				return fmt.Errorf("the leader's key is %+v, %w", key, errors.Join(err, errNotYet))
 			}
 			found, _, err := c.server.Health().Service("books", "master", true, nil)
 			if err != nil || len(found) != 1 || found[0].Service.ID != "books/"+name {
-				return fmt.Errorf("%d services, %v", len(found), err)
+				return fmt.Errorf("Service(books, master) = %d instances, %v; want only the leader", len(found), err)
 			}
 			return nil
 		})
 	}
 	first := database("one", c.client)
-	leads("one")
+	awaitLeader("one")
 	database("two", c.server)
-	eventually(t, "the other follows", func() error {
+	eventually(t, "the replica is running", func() error {
 		member, _, err := c.server.KV().Get("service/books/members/two", nil)
 		if err != nil || member == nil || !strings.Contains(string(member.Value), `"state":"running"`) {
 			return errNotYet
@@ -89,11 +89,11 @@ func TestPatroniFailsOver(t *testing.T) {
 		return nil
 	})
 	stop(first)
-	leads("two")
+	awaitLeader("two")
 }
 
 // stop makes Patroni shut down with its database, which would outlive it otherwise.
 func stop(p *process) {
-	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may be gone already
-	<-p.ended
+	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have exited already
+	<-p.done
 }

@@ -17,15 +17,15 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// scraping makes Prometheus discover the services that are tagged for it.
-const scraping = `global: {scrape_interval: 1s}
+// prometheusConfig makes Prometheus discover the services that are tagged for it.
+const prometheusConfig = `global: {scrape_interval: 1s}
 scrape_configs:
   - job_name: consul
     consul_sd_configs:
       - {server: %q, tags: [metrics], refresh_interval: 1s%s}
 `
 
-const scrapingSecurely = `, scheme: https, token: "$CONSUL_HTTP_TOKEN", ` +
+const prometheusTLSConfig = `, scheme: https, token: "$CONSUL_HTTP_TOKEN", ` +
 	`tls_config: {ca_file: "$CONSUL_CACERT", cert_file: "$CONSUL_CLIENT_CERT", key_file: "$CONSUL_CLIENT_KEY"}`
 
 // target is one of Prometheus's /api/v1/targets.
@@ -34,7 +34,7 @@ type target struct {
 	Health           string // "up" once it was scraped
 }
 
-// targets asks Prometheus for the targets that it scrapes.
+// targets returns the active targets of Prometheus.
 func targets(address string) ([]target, error) {
 	c := http.Client{Timeout: stepTimeout}
 	r, err := c.Get("http://" + address + "/api/v1/targets?state=active")
@@ -42,24 +42,24 @@ func targets(address string) ([]target, error) {
 		return nil, err
 	}
 	defer func() { _ = r.Body.Close() }()
-	var answer struct {
+	var response struct {
 		Data struct{ ActiveTargets []target }
 	}
-	if err := json.NewDecoder(r.Body).Decode(&answer); err != nil {
+	if err := json.NewDecoder(r.Body).Decode(&response); err != nil {
 		return nil, fmt.Errorf("%s: %w", r.Status, err)
 	}
-	return answer.Data.ActiveTargets, nil
+	return response.Data.ActiveTargets, nil
 }
 
 func TestPrometheusFindsRegisteredServices(t *testing.T) {
 	// Debian's package leaves Consul's discovery out. This build has it, and no other discovery.
-	program := built(t, "prometheus", "github.com/prometheus/prometheus/cmd/prometheus", "-tags",
+	program := buildTool(t, "prometheus", "github.com/prometheus/prometheus/cmd/prometheus", "-tags",
 		"remove_all_sd,enable_consul_sd")
 	c := startCluster(t, "", `node_meta { rack = "r1" }`)
 	var ports []int
 	for range 2 {
 		app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			_, _ = io.WriteString(w, "app_up 1\n") // Prometheus asks again
+			_, _ = io.WriteString(w, "app_up 1\n") // Prometheus repeats a failed scrape
 		}))
 		defer app.Close()
 		ports = append(ports, app.Listener.Addr().(*net.TCPAddr).Port)
@@ -68,10 +68,10 @@ func TestPrometheusFindsRegisteredServices(t *testing.T) {
 	dir := t.TempDir()
 	address := fmt.Sprintf("127.0.0.1:%d", freePorts(t, 1)[0])
 	file := filepath.Join(dir, "prometheus.yml")
-	ok(t, os.WriteFile(file, fmt.Appendf(nil, scraping, c.client.address(), ifSecure(scrapingSecurely)), 0o600))
+	must(t, os.WriteFile(file, fmt.Appendf(nil, prometheusConfig, c.client.address(), ifSecure(prometheusTLSConfig)), 0o600))
 	start(t, program, "--config.file", file, "--storage.tsdb.path", filepath.Join(dir, "data"),
 		"--web.listen-address", address)
-	finds := func(when string, want ...string) {
+	awaitTargets := func(when string, want ...string) {
 		t.Helper()
 		eventually(t, when, func() error {
 			all, err := targets(address)
@@ -86,27 +86,27 @@ func TestPrometheusFindsRegisteredServices(t *testing.T) {
 			return err
 		})
 	}
-	own := c.client.Agent()
+	local := c.client.Agent()
 	app1 := &api.AgentServiceRegistration{
 		ID: "app-1", Name: "app", Address: "127.0.0.1", Port: ports[0], Tags: []string{"v1", "metrics"},
 		Meta:  map[string]string{"team": "x"},
 		Check: &api.AgentServiceCheck{CheckID: "app-1", TTL: "1h", Status: api.HealthPassing},
 	}
-	ok(t, own.ServiceRegister(app1))
-	ok(t, own.ServiceRegister(&api.AgentServiceRegistration{ID: "quiet-1", Name: "quiet", Address: "127.0.0.1",
+	must(t, local.ServiceRegister(app1))
+	must(t, local.ServiceRegister(&api.AgentServiceRegistration{ID: "quiet-1", Name: "quiet", Address: "127.0.0.1",
 		Port: ports[0]}))
-	finds("the tagged service is registered", "app-1 up")
+	awaitTargets("the tagged service is registered", "app-1 up")
 	app2 := *app1
 	app2.ID = "app-2"
 	app2.Port = ports[1]
 	app2.Check = nil
-	ok(t, own.ServiceRegister(&app2))
-	finds("a second instance is registered", "app-1 up", "app-2 up")
-	ok(t, own.ServiceDeregister("app-2"))
-	finds("the second is gone", "app-1 up")
+	must(t, local.ServiceRegister(&app2))
+	awaitTargets("a second instance is registered", "app-1 up", "app-2 up")
+	must(t, local.ServiceDeregister("app-2"))
+	awaitTargets("the second is gone", "app-1 up")
 
 	all, err := targets(address)
-	ok(t, err)
+	must(t, err)
 	for label, want := range map[string]string{
 		"address": "127.0.0.1", "dc": "dc1", "health": "passing", "metadata_rack": "r1", "node": "c1",
 		"service": "app", "service_address": "127.0.0.1",
@@ -117,6 +117,6 @@ func TestPrometheusFindsRegisteredServices(t *testing.T) {
 			t.Errorf("label %s: %q; want %q", label, got, want)
 		}
 	}
-	ok(t, own.ServiceDeregister("app-1"))
-	finds("the last one is gone")
+	must(t, local.ServiceDeregister("app-1"))
+	awaitTargets("the last one is gone")
 }

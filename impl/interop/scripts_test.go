@@ -14,8 +14,8 @@ import (
 // script runs a script against an agent; the script must confirm that it has completed.
 func script(t *testing.T, command *exec.Cmd) {
 	t.Helper()
-	if printed, err := command.CombinedOutput(); err != nil || !strings.HasSuffix(string(printed), "all done\n") {
-		t.Errorf("script: error = %v, want success and a last line \"all done\"; output:\n%s", err, printed)
+	if out, err := command.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), "all done\n") {
+		t.Errorf("script: error = %v, want success and a last line \"all done\"; output:\n%s", err, out)
 	}
 }
 
@@ -33,16 +33,16 @@ func TestPythonClient(t *testing.T) {
 const nodePackage = "consul@2.0.1"
 
 func TestJavaScriptClient(t *testing.T) {
-	npm := need(t, "npm", "npm")
+	npm := requireProgram(t, "npm", "npm")
 	folder := t.TempDir()
-	if printed, err := exec.Command(npm, "install", "--no-audit", "--no-fund", "--prefix", folder,
+	if out, err := exec.Command(npm, "install", "--no-audit", "--no-fund", "--prefix", folder,
 		nodePackage).CombinedOutput(); err != nil {
-		t.Skipf("%s cannot be had here: %v\n%s", nodePackage, err, printed)
+		t.Skipf("cannot install %s: %v\n%s", nodePackage, err, out)
 	}
 	text, err := os.ReadFile("clients/client.js")
-	ok(t, err)
+	must(t, err)
 	file := filepath.Join(folder, "client.js") // beside the packages that it requires
-	ok(t, os.WriteFile(file, text, 0o600))
+	must(t, os.WriteFile(file, text, 0o600))
 	c := startCluster(t, "", "")
-	script(t, exec.Command(need(t, "node", "nodejs"), file, fmt.Sprint(c.client.http)))
+	script(t, exec.Command(requireProgram(t, "node", "nodejs"), file, fmt.Sprint(c.client.http)))
 }

@@ -22,9 +22,9 @@ func initCluster(t *testing.T) (server, client []string) {
 	dir := t.TempDir()
 	output(t, ".", tribune, "init", "-server", "s1=127.0.0.1", "-client", "c1=127.0.0.2", dir)
 	// Patroni runs as another user.
-	ok(t, os.Chmod(dir, 0o755))
-	ok(t, os.Chmod(filepath.Join(dir, "admin"), 0o755))
-	ok(t, os.Chmod(filepath.Join(dir, "admin", "key.pem"), 0o644))
+	must(t, os.Chmod(dir, 0o755))
+	must(t, os.Chmod(filepath.Join(dir, "admin"), 0o755))
+	must(t, os.Chmod(filepath.Join(dir, "admin", "key.pem"), 0o644))
 	for line := range strings.Lines(output(t, dir, "sh", "-c", ". admin/env.sh && env")) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		if strings.HasPrefix(name, "CONSUL_") && name != api.HTTPAddrEnvName {
@@ -33,9 +33,10 @@ func initCluster(t *testing.T) (server, client []string) {
 	}
 	t.Setenv(api.HTTPSSLEnvName, "true")
 	flags := func(name string) []string {
-		own := filepath.Join(dir, name)
-		return []string{"-config-dir", own, "-client", "127.0.0.1", "-hcl", fmt.Sprintf(
-			`tls { defaults { ca_file = %q cert_file = %q key_file = %q } }`, own+"/ca.pem", own+"/cert.pem", own+"/key.pem")}
+		agentDir := filepath.Join(dir, name)
+		return []string{"-config-dir", agentDir, "-client", "127.0.0.1", "-hcl", fmt.Sprintf(
+			`tls { defaults { ca_file = %q cert_file = %q key_file = %q } }`,
+			agentDir+"/ca.pem", agentDir+"/cert.pem", agentDir+"/key.pem")}
 	}
 	return flags("s1"), flags("c1")
 }
@@ -48,15 +49,15 @@ func ifSecure(settings string) string {
 	return os.ExpandEnv(settings)
 }
 
-// keyring replaces the gossip key of a server of its own.
+// keyring replaces the gossip key of a separate server.
 func keyring(t *testing.T, c cluster) {
 	const old, next = "YWFhYWFhYWFhYWFhYWFhYQ==", "YmJiYmJiYmJiYmJiYmJiYg=="
-	operator := startAgent(t, c.ledger, "encrypted", "", "-server", "-serf-wan-port", "-1", "-encrypt", old).Operator()
+	operator := startAgent(t, c.requestLog, "encrypted", "", "-server", "-serf-wan-port", "-1", "-encrypt", old).Operator()
 	eventually(t, "the key is installed", func() error { return operator.KeyringInstall(next, nil) })
-	ok(t, operator.KeyringUse(next, nil))
-	ok(t, operator.KeyringRemove(old, nil))
+	must(t, operator.KeyringUse(next, nil))
+	must(t, operator.KeyringRemove(old, nil))
 	pools, err := operator.KeyringList(nil)
-	ok(t, err)
+	must(t, err)
 	if len(pools) != 1 || len(pools[0].Keys) != 1 || pools[0].PrimaryKeys[next] != 1 {
 		t.Errorf("KeyringList = %+v, want one pool with only the new key", pools)
 	}

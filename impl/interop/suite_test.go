@@ -32,90 +32,90 @@ func TestSuiteOfOfficialClient(t *testing.T) {
 	folder := t.TempDir()
 	source := filepath.Join(folder, "api")
 	output(t, ".", "go", "mod", "download", clientModule)
-	ok(t, os.CopyFS(source,
+	must(t, os.CopyFS(source,
 		os.DirFS(strings.TrimSpace(output(t, ".", "go", "list", "-m", "-f", "{{.Dir}}", clientModule)))))
-	ok(t, os.Symlink(tribune, filepath.Join(folder, "consul")))
+	must(t, os.Symlink(tribune, filepath.Join(folder, "consul")))
 	program := filepath.Join(folder, "api.test")
 	output(t, source, "go", "test", "-c", "-o", program, ".")
 	t.Setenv("PATH", folder+string(os.PathListSeparator)+os.Getenv("PATH"))
 
-	absent := expected(t)
-	left := slices.DeleteFunc(strings.Fields(output(t, source, program, "-test.list", ".")), func(name string) bool {
-		return absent[name].never
+	exceptions := readExceptions(t)
+	pending := slices.DeleteFunc(strings.Fields(output(t, source, program, "-test.list", ".")), func(name string) bool {
+		return exceptions[name].skip
 	})
 	passed, failed := 0, 0
-	again := map[string]bool{} // tests that failed once
-	for len(left) > 0 {
-		results := suite(t, program, source, left)
+	retried := map[string]bool{} // tests that failed once
+	for len(pending) > 0 {
+		results := suite(t, program, source, pending)
 		if len(results) == 0 {
-			t.Fatalf("none of %q has a result", left)
+			t.Fatalf("none of %q has a result", pending)
 		}
-		for name, good := range results {
-			if !good && absent[name].reason == "" && !again[name] {
-				// Some tests register services of an agent behind its back, and fail if it compares
-				// itself with the catalog at that moment.
-				again[name] = true
+		for name, pass := range results {
+			if !pass && exceptions[name].reason == "" && !retried[name] {
+				// Some tests register an agent's services directly in the catalog, and fail if anti-entropy
+				// runs at that moment.
+				retried[name] = true
 				delete(results, name)
 				continue
 			}
-			switch reason := absent[name].reason; {
-			case good && reason != "":
-				t.Errorf("%s passes: take it off suite.txt, which says %q", name, reason)
-			case !good && reason == "":
+			switch reason := exceptions[name].reason; {
+			case pass && reason != "":
+				t.Errorf("%s passes: remove it from suite.txt, where its reason is %q", name, reason)
+			case !pass && reason == "":
 				t.Errorf("%s fails", name)
 			}
-			if good {
+			if pass {
 				passed++
 			} else {
 				failed++
 			}
 		}
-		left = slices.DeleteFunc(left, func(name string) bool { _, done := results[name]; return done })
+		pending = slices.DeleteFunc(pending, func(name string) bool { _, done := results[name]; return done })
 	}
-	t.Logf("%d tests of the official client pass, %d fail, %d are out of scope", passed, failed, len(absent)-failed)
+	t.Logf("%d tests of the official client pass, %d fail, %d are out of scope", passed, failed, len(exceptions)-failed)
 }
 
 // exception is the reason why a test is not expected to pass.
 type exception struct {
 	reason string
-	never  bool // the test is not even run
+	skip   bool // the test is not even run
 }
 
-// expected reads suite.txt: names of tests under headings "# REASON". Tests under a heading that
+// readExceptions reads suite.txt: names of tests under headings "# REASON". Tests under a heading that
 // ends in ":" need features that the agent does not have, and are not run.
-func expected(t *testing.T) map[string]exception {
+func readExceptions(t *testing.T) map[string]exception {
 	t.Helper()
-	absent := map[string]exception{}
-	var now exception
+	exceptions := map[string]exception{}
+	var current exception
 	for line := range strings.Lines(suiteList) {
 		line = strings.TrimSpace(line)
 		if heading, ok := strings.CutPrefix(line, "# "); ok {
-			now.reason, now.never = strings.CutSuffix(heading, ":")
+			current.reason, current.skip = strings.CutSuffix(heading, ":")
 			continue
 		}
 		for _, name := range strings.Fields(line) {
-			if _, twice := absent[name]; twice {
+			if _, twice := exceptions[name]; twice {
 				t.Errorf("suite.txt has %s twice", name)
 			}
-			absent[name] = now
+			exceptions[name] = current
 		}
 	}
-	return absent
+	return exceptions
 }
 
 var verdict = regexp.MustCompile(`^--- (PASS|FAIL|SKIP): (\w+) `)
 
-// suite runs tests and returns the names of the passed ones. After a panic some tests have no
+// suite runs tests and reports for each whether it passed. After a panic some tests have no
 // result.
 func suite(t *testing.T, program, folder string, names []string) map[string]bool {
 	t.Helper()
 	command := exec.Command(program, "-test.v", "-test.parallel", "2", "-test.timeout", "20m", "-test.run",
 		"^("+strings.Join(names, "|")+")$")
 	command.Dir = folder
-	printed, err := command.CombinedOutput()
+	out, err := command.CombinedOutput()
 	results := map[string]bool{}
 	running := ""
-	lines := bufio.NewScanner(bytes.NewReader(printed))
+	lines := bufio.NewScanner(bytes.NewReader(out))
 	lines.Buffer(nil, 16<<20)
 	for lines.Scan() {
 		if found := verdict.FindStringSubmatch(lines.Text()); found != nil {
@@ -130,27 +130,27 @@ func suite(t *testing.T, program, folder string, names []string) map[string]bool
 	}
 	for name, ok := range results {
 		if !ok {
-			t.Log(fmt.Sprintf("%s:\n", name) + excerpt(string(printed), name))
+			t.Log(fmt.Sprintf("%s:\n", name) + excerpt(string(out), name))
 		}
 	}
 	return results
 }
 
 // excerpt returns a test's own output, without its server's.
-func excerpt(printed, name string) string {
-	var own []string
-	mine := false
-	for line := range strings.Lines(printed) {
+func excerpt(out, name string) string {
+	var lines []string
+	inTest := false
+	for line := range strings.Lines(out) {
 		if found, ok := strings.CutPrefix(line, "=== "); ok {
-			mine = strings.HasSuffix(strings.TrimSpace(found), " "+name)
+			inTest = strings.HasSuffix(strings.TrimSpace(found), " "+name)
 			continue
 		}
-		if mine && (strings.Contains(line, "_test.go:") || strings.Contains(line, "Error")) &&
+		if inTest && (strings.Contains(line, "_test.go:") || strings.Contains(line, "Error")) &&
 			!strings.Contains(line, "server.go") {
-			own = append(own, line)
+			lines = append(lines, line)
 		}
 	}
-	return strings.Join(own[:min(len(own), 12)], "")
+	return strings.Join(lines[:min(len(lines), 12)], "")
 }
 
 // output runs a program in a folder and returns its output; it must succeed.
@@ -158,7 +158,7 @@ func output(t *testing.T, folder, program string, args ...string) string {
 	t.Helper()
 	command := exec.Command(program, args...)
 	command.Dir = folder
-	printed, err := command.Output()
+	out, err := command.Output()
 	if err != nil {
 		detail := ""
 		if exit, ok := err.(*exec.ExitError); ok {
@@ -166,5 +166,5 @@ func output(t *testing.T, folder, program string, args ...string) string {
 		}
 		t.Fatalf("%s %s: %v\n%s", program, strings.Join(args, " "), err, detail)
 	}
-	return string(printed)
+	return string(out)
 }

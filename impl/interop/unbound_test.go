@@ -13,10 +13,10 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// resolving configures a resolver with all strict options: names in random case, queries with no
+// unboundConfig configures a resolver with all strict options: names in random case, queries with no
 // more of a name than each server needs, and no queries below a name that does not exist. The last
 // lines forward .consul to the agent.
-const resolving = `server:
+const unboundConfig = `server:
   interface: 127.0.0.1
   port: %d
   do-daemonize: no
@@ -36,26 +36,26 @@ const resolving = `server:
   %s: 127.0.0.1@%d
 `
 
-// resolver starts unbound, with a zone of some kind for .consul, and returns its port.
+// resolver starts unbound, with a stub or forward zone for .consul, and returns its port.
 func resolver(t *testing.T, program, zone, address string, port int) int {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "unbound.conf")
-	own := freePorts(t, 1)[0]
-	ok(t, os.WriteFile(file, fmt.Appendf(nil, resolving, own, zone, address, port), 0o600))
+	listenPort := freePorts(t, 1)[0]
+	must(t, os.WriteFile(file, fmt.Appendf(nil, unboundConfig, listenPort, zone, address, port), 0o600))
 	p := start(t, program, "-d", "-c", file)
 	eventually(t, "unbound starts", func() error {
-		if !strings.Contains(p.printed(), "start of service") {
+		if !strings.Contains(p.output(), "start of service") {
 			return errNotYet
 		}
 		return nil
 	})
-	return own
+	return listenPort
 }
 
-// asked counts the queries of a type for a name that came to an agent.
-func (a *agent) asked(name, rrtype string) int {
+// queryCount counts the queries of a type for a name that an agent has logged.
+func (a *agent) queryCount(name, rrtype string) int {
 	n := 0
-	for line := range strings.Lines(strings.ToLower(a.printed())) {
+	for line := range strings.Lines(strings.ToLower(a.output())) {
 		if strings.Contains(line, "dns query answered") && strings.Contains(line, "name="+name+". type="+rrtype+" ") {
 			n++
 		}
@@ -63,16 +63,15 @@ func (a *agent) asked(name, rrtype string) int {
 	return n
 }
 
-func TestUnboundCachesMissingNamesForTheTimeOfTheSOA(t *testing.T) {
-	need(t, "dig", "dnsutils")
-	program := need(t, "unbound", "unbound")
+func TestUnboundNegativeCaching(t *testing.T) {
+	requireProgram(t, "dig", "dnsutils")
+	program := requireProgram(t, "unbound", "unbound")
 	c := startCluster(t, "dns_config { soa { min_ttl = 1 } }", "dns_config { soa { min_ttl = 3600 } }")
 	register(t, c, "web1", "10.1.0.1", "web", 80, "", "v1")
 	stub := resolver(t, program, "stub-zone", "stub-addr", c.client.dns)
 	forward := resolver(t, program, "forward-zone", "forward-addr", c.server.dns)
 	for _, port := range []int{stub, forward} {
-		// That there is no AAAA record must not hide the A record, nor one name
-		// that does not exist another.
+		// A cached negative response must not hide other record types of the name, or other names.
 		for _, q := range []struct {
 			args, status string
 			answer       []string
@@ -88,38 +87,38 @@ func TestUnboundCachesMissingNamesForTheTimeOfTheSOA(t *testing.T) {
 				[]string{"_web._tcp.service.consul. 0 IN SRV 1 1 80 web1.node.dc1.consul."}},
 		} {
 			if d := dig(t, port, strings.Fields(q.args)...); d.status != q.status || !slices.Equal(d.answer, q.answer) {
-				t.Errorf("dig %s by way of unbound: want %s %q\n%s", q.args, q.status, q.answer, d.raw)
+				t.Errorf("dig %s through unbound: want %s %q\n%s", q.args, q.status, q.answer, d.raw)
 			}
 		}
 	}
-	before := c.client.asked("web.service.consul", "aaaa")
+	before := c.client.queryCount("web.service.consul", "aaaa")
 	for range 20 {
 		dig(t, stub, "web.service.consul", "AAAA")
 	}
-	if after := c.client.asked("web.service.consul", "aaaa"); before == 0 || after != before {
-		t.Errorf("20 questions for what unbound knows not to be there made %d of %d at the agent", after-before, after)
+	if after := c.client.queryCount("web.service.consul", "aaaa"); before == 0 || after != before {
+		t.Errorf("AAAA queries at the agent = %d after 20 cached lookups, want %d as before, and more than 0", after, before)
 	}
 
 	register(t, c, "web2", "2001:db8::2", "web", 80, "")
 	register(t, c, "none", "10.1.0.3", "none", 80, "")
 	for _, name := range []string{"none.service.consul A", "web.service.consul AAAA"} {
 		args := strings.Fields(name)
-		eventually(t, name+" is there after a second", func() error {
+		eventually(t, name+" resolves after the negative TTL of 1s", func() error {
 			if d := dig(t, forward, args...); len(d.answer) != 1 {
-				return fmt.Errorf("unbound says %s %q", d.status, d.answer)
+				return fmt.Errorf("unbound returned %s %q, want one record", d.status, d.answer)
 			}
 			return nil
 		})
 		if d := dig(t, c.client.dns, args...); len(d.answer) != 1 {
-			t.Errorf("the agent on %s:\n%s", name, d.raw)
+			t.Errorf("dig %s at the agent: want one record\n%s", name, d.raw)
 		}
 		if d := dig(t, stub, args...); len(d.answer) != 0 {
-			t.Errorf("unbound forgot within an hour that there is no %s:\n%s", name, d.raw)
+			t.Errorf("dig %s through unbound: want the cached negative response\n%s", name, d.raw)
 		}
 	}
 	_, err := c.client.Catalog().Deregister(&api.CatalogDeregistration{Node: "web1"}, nil)
-	ok(t, err)
+	must(t, err)
 	if d := dig(t, stub, "web.service.consul", "A"); len(d.answer) != 0 {
-		t.Errorf("an answer with a TTL of 0 was kept:\n%s", d.raw)
+		t.Errorf("dig after deregistration: want no record, since a TTL of 0 forbids caching\n%s", d.raw)
 	}
 }

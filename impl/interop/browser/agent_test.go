@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 const (
 	management = "11111111-1111-4111-8111-111111111111"
 
-	// server is a cluster by itself, so no load can cost it its leadership.
+	// server configures a single-server cluster, whose leader cannot change under load.
 	server  = `server = true bootstrap = true performance { raft_multiplier = 1 } `
 	withACL = `primary_datacenter = "dc1" acl { enabled = true default_policy = "deny" tokens {
 		initial_management = "` + management + `" agent = "` + management + `" } } `
@@ -53,7 +53,8 @@ type agent struct {
 
 func startAgent(t *testing.T, name, config string) *agent {
 	t.Helper()
-	ip := fmt.Sprintf("127.%d.%d.%d", 100+rand.IntN(150), 100+rand.IntN(150), 100+rand.IntN(150)) // of one width
+	// Three digits in each part give the address the same width in every run.
+	ip := fmt.Sprintf("127.%d.%d.%d", 100+rand.IntN(150), 100+rand.IntN(150), 100+rand.IntN(150))
 	a := &agent{t: t, ip: ip, url: "http://" + ip + ":28500", args: []string{
 		"agent", "-ui", "-node", name, "-bind", ip, "-client", ip, "-data-dir", t.TempDir(), "-hcl", config,
 		"-hcl", "ports { http = 28500 dns = -1 server = 28300 serf_lan = 28301 serf_wan = 28302 }",
@@ -72,7 +73,7 @@ func (a *agent) start() {
 		a.t.Fatal(err)
 	}
 	a.kill = sync.OnceFunc(func() {
-		_ = cmd.Process.Kill() // if it has ended by itself, its log says why
+		_ = cmd.Process.Kill() // if it has already exited, its log shows why
 		_ = cmd.Wait()
 		if a.t.Failed() {
 			a.t.Logf("end of the log of %s:\n%s", a.ip, log.Bytes()[max(log.Len()-1000, 0):])
@@ -109,7 +110,7 @@ func (a *agent) call(method, path, body string) string {
 	return got
 }
 
-// await waits until the response to a GET has a text.
+// await waits until the response to a GET contains want.
 func (a *agent) await(path, want string) {
 	a.t.Helper()
 	eventually(a.t, func() error {
@@ -129,7 +130,7 @@ func (a *agent) create(path, body string) (ids struct{ ID, AccessorID, SecretID 
 	return ids
 }
 
-// register puts an instance with a check on the node with a number.
+// register registers an instance with a check on the node app-N.
 func (a *agent) register(node int, service, status, output string) {
 	a.t.Helper()
 	a.call("PUT", "/v1/catalog/register", fmt.Sprintf(`{

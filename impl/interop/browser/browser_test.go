@@ -1,5 +1,5 @@
-// Package browser tests the agent's web UI and simctl's reports in Chromium. It is a module of its
-// own, so that users of Tribune's packages do not download a browser driver.
+// Package browser tests the agent's web UI and simctl's reports in Chromium. It is a separate module, so
+// that users of Tribune's packages do not download a browser driver.
 //
 // The tests wait for conditions and never for a time. To keep screenshots of all pages, run
 //
@@ -23,7 +23,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// timeout ends a wait for something that will not happen. It is far above what a loaded machine needs.
+// timeout limits each wait. It is far above what a loaded machine needs.
 const timeout = 2 * time.Minute
 
 // eventually calls f until it succeeds.
@@ -129,7 +129,7 @@ func (b *tab) record(event any) {
 	}
 }
 
-// check takes the results of a call whose value is not needed.
+// check fails the test if a call returned an error, and discards its value.
 func (b *tab) check(_ any, err error) {
 	b.t.Helper()
 	if err != nil {
@@ -144,8 +144,8 @@ func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 	b.check(nil, chromedp.Do(ctx, steps...))
 }
 
-// ask returns the value of a JavaScript expression after the page has been drawn.
-func ask[T any](b *tab, expression string) T {
+// evaluate returns the value of a JavaScript expression after the page has been drawn.
+func evaluate[T any](b *tab, expression string) T {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, timeout)
 	defer cancel()
@@ -160,10 +160,10 @@ func ask[T any](b *tab, expression string) T {
 
 func (b *tab) text(selector string) string {
 	b.t.Helper()
-	return ask[string](b, fmt.Sprintf("document.querySelector(%q).innerText", selector))
+	return evaluate[string](b, fmt.Sprintf("document.querySelector(%q).innerText", selector))
 }
 
-// await waits until the page has loaded and an element has the texts, in order.
+// await waits until the page has loaded and an element contains the texts, in order.
 func (b *tab) await(selector string, texts ...string) {
 	b.t.Helper()
 	expression := fmt.Sprintf("document.readyState === 'complete' && document.querySelector(%q)?.innerText || ''", selector)

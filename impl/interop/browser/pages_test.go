@@ -31,7 +31,7 @@ func (b *tab) audit(name string) {
 		b.check(chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 			Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: screen.scheme}},
 		}))
-		for _, violation := range ask[[]string](b, auditScript) {
+		for _, violation := range evaluate[[]string](b, auditScript) {
 			b.t.Errorf("%s at %v: %s", name, screen, violation)
 		}
 		if flag.Lookup("test.artifacts").Value.String() == "true" {
@@ -78,15 +78,15 @@ func populate(a *agent) {
 	a.await("/v1/coordinate/nodes", "app-8")
 }
 
-// stop is a page and what it must show.
-type stop struct {
+// pageCase is a page and the texts that it must show.
+type pageCase struct {
 	name, path string
 	texts      []string
 }
 
-func (a *agent) tour(b *tab, stops []stop) {
+func (a *agent) checkPages(b *tab, pages []pageCase) {
 	a.t.Helper()
-	for _, s := range stops {
+	for _, s := range pages {
 		b.do(a.page(s.path))
 		b.await("main", s.texts...)
 		b.audit(s.name)
@@ -97,9 +97,9 @@ func TestPages(t *testing.T) {
 	a := startAgent(t, "server-1", server)
 	b := newTab(t, a.url)
 	b.tolerated = []string{"/services/absent"}
-	a.tour(b, []stop{{"healthy", "", []string{"Everything is passing"}}})
+	a.checkPages(b, []pageCase{{"healthy", "", []string{"Everything is passing"}}})
 	populate(a)
-	a.tour(b, []stop{
+	a.checkPages(b, []pageCase{
 		{"problems", "", []string{"3 problems", "Node app-4", "100% full", "mailer down", "429"}},
 		{"services", "services", []string{"billing", "1 critical", "api"}},
 		{"service", "services/web", []string{"app-4", "10.0.1.4:8080", "100% full"}},
@@ -121,7 +121,7 @@ func TestPages(t *testing.T) {
 	})
 }
 
-func TestPagesOfAccessControl(t *testing.T) {
+func TestAccessControlPages(t *testing.T) {
 	a := startAgent(t, "server-1", server+withACL)
 	policy := a.create("/v1/acl/policy", `{"Name": "config", "Description": "Changes the configuration",
 		"Rules": "key_prefix \"config/\" {\n  policy = \"write\"\n}\nkey \"config/root\" {\n  policy = \"deny\"\n}"}`)
@@ -129,13 +129,13 @@ func TestPagesOfAccessControl(t *testing.T) {
 		"ServiceIdentities": [{"ServiceName": "web"}]}`)
 	token := a.create("/v1/acl/token", `{"Description": "Pipeline", "Roles": [{"Name": "deployer"}], "ExpirationTTL": "9h"}`)
 	b := newTab(t, a.url)
-	a.tour(b, []stop{
+	a.checkPages(b, []pageCase{
 		{"anonymous", "", []string{"no nodes that you may read", "Sign in"}},
 		{"sign-in", "sign-in", []string{"Secret ID"}},
 	})
 	a.signIn(b, management)
 	rules := []string{"config/", "write", "config/root", "deny", "web-sidecar-proxy"}
-	for _, s := range []stop{
+	for _, s := range []pageCase{
 		{"self", "acls/self", []string{"global-management", "operator"}},
 		{"tokens", "acls/tokens", []string{"Pipeline", "role deployer"}},
 		{"token", "acls/tokens/" + token.AccessorID + "?resource=key&access=write&name=config/a", append([]string{"allowed"}, rules...)},
@@ -144,8 +144,8 @@ func TestPagesOfAccessControl(t *testing.T) {
 		{"roles", "acls/roles", []string{"deployer", "service web"}},
 		{"role", "acls/roles/" + role.ID, rules},
 	} {
-		a.tour(b, []stop{s})
-		html := ask[string](b, "document.documentElement.outerHTML")
+		a.checkPages(b, []pageCase{s})
+		html := evaluate[string](b, "document.documentElement.outerHTML")
 		if strings.Contains(html, management) || strings.Contains(html, token.SecretID) {
 			t.Errorf("%s shows a secret", s.path)
 		}
@@ -183,13 +183,13 @@ func TestHostileTexts(t *testing.T) {
 	a.signIn(b, management)
 	b.do(chromedp.EmulateViewport(360, 640))
 	queue := []string{a.url + "/ui/dc1/search?filter=" + url.QueryEscape(markup)}
-	showing := 0
+	withMarkup := 0
 	for i := 0; i < len(queue); i++ {
 		b.do(chromedp.Navigate(queue[i]))
-		if ask[bool](b, "'live' in document.querySelector('main').dataset") {
+		if evaluate[bool](b, "'live' in document.querySelector('main').dataset") {
 			b.await("#freshness", "live")
 		}
-		page := ask[struct {
+		page := evaluate[struct {
 			Text          string
 			Planted, Wide bool
 			Links         []string
@@ -199,7 +199,7 @@ func TestHostileTexts(t *testing.T) {
 			t.Errorf("%s: control characters %t, planted element %t, too wide %t; want none", queue[i], raw, page.Planted, page.Wide)
 		}
 		if strings.Contains(page.Text, markup) {
-			showing++
+			withMarkup++
 		}
 		for _, link := range page.Links {
 			switch {
@@ -211,7 +211,7 @@ func TestHostileTexts(t *testing.T) {
 			}
 		}
 	}
-	if showing < 20 {
-		t.Errorf("%d of %d pages show the markup as text, want at least 20", showing, len(queue))
+	if withMarkup < 20 {
+		t.Errorf("%d of %d pages show the markup as text, want at least 20", withMarkup, len(queue))
 	}
 }

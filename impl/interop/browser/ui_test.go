@@ -44,7 +44,7 @@ func TestThreeFailures(t *testing.T) {
 	b.await("main", "Everything is passing")
 }
 
-func TestUpdatesLeaveTheReaderAlone(t *testing.T) {
+func TestUpdateKeepsScrollFocusAndSelection(t *testing.T) {
 	a := startAgent(t, "server-1", server)
 	for i := range 70 {
 		a.register(1, fmt.Sprintf("s%02d", i), "passing", "")
@@ -52,19 +52,19 @@ func TestUpdatesLeaveTheReaderAlone(t *testing.T) {
 	b := newTab(t, a.url)
 	b.do(a.page("services"))
 	b.await("#freshness", "live")
-	ask[bool](b, `{ window.link = document.querySelector('a[href$=s50]'); link.focus(); getSelection().selectAllChildren(link); return true }`)
+	evaluate[bool](b, `{ window.link = document.querySelector('a[href$=s50]'); link.focus(); getSelection().selectAllChildren(link); return true }`)
 	const state = `[Math.round(link.getBoundingClientRect().top / 5), document.activeElement === link, getSelection()].join()`
-	want := ask[string](b, state)
+	want := evaluate[string](b, state)
 	for _, step := range [][2]string{{"critical", "s69"}, {"passing", "consul"}} { // a row moves up, and back
 		a.register(1, "s69", step[0], "")
 		b.await("tbody tr", step[1])
-		if got := ask[string](b, state); got != want {
+		if got := evaluate[string](b, state); got != want {
 			t.Errorf("after s69 became %s: position, focus and selection = %s, want %s", step[0], got, want)
 		}
 	}
-	patched := ask[string](b, "document.querySelector('main').innerHTML")
+	patched := evaluate[string](b, "document.querySelector('main').innerHTML")
 	b.do(a.page("services"))
-	if fresh := ask[string](b, "document.querySelector('main').innerHTML"); patched != fresh {
+	if fresh := evaluate[string](b, "document.querySelector('main').innerHTML"); patched != fresh {
 		t.Errorf("the updated page is\n%s\nwant, as after a reload,\n%s", patched, fresh)
 	}
 }
@@ -78,10 +78,10 @@ func TestStreamClosesAndResumes(t *testing.T) {
 	a.await(metrics, "rpc_queries_blocking 1")
 	// A headless browser shows all its tabs.
 	const hide = `Object.defineProperty(document, 'hidden', {value: %t, configurable: true}).dispatchEvent(new Event('visibilitychange'))`
-	ask[bool](b, fmt.Sprintf(hide, true))
+	evaluate[bool](b, fmt.Sprintf(hide, true))
 	a.await(metrics, "rpc_queries_blocking 0")
 	a.register(1, "web", "critical", "while hidden")
-	ask[bool](b, fmt.Sprintf(hide, false))
+	evaluate[bool](b, fmt.Sprintf(hide, false))
 	b.await("main", "while hidden")
 
 	a.kill()
@@ -170,7 +170,7 @@ func TestSignInWithFewRights(t *testing.T) {
 	b.await("main", "not accepted")
 	b.press("[name=secret]", token.SecretID+kb.Enter)
 	b.await("#value", "old")
-	if got := ask[string](b, "document.cookie + JSON.stringify({...localStorage, ...sessionStorage})"); got != "{}" {
+	if got := evaluate[string](b, "document.cookie + JSON.stringify({...localStorage, ...sessionStorage})"); got != "{}" {
 		t.Errorf("scripts can read %q, want nothing", got)
 	}
 
@@ -186,7 +186,7 @@ func TestSignInWithFewRights(t *testing.T) {
 	b.await("main", "Saving failed", "key:write")
 	for access, want := range map[string]string{"read": "allowed", "write": "denied"} {
 		b.do(a.page("acls/self?resource=key&name=web&access=" + access))
-		b.await("#answer", want)
+		b.await("#decision", want)
 	}
 
 	b.do(a.page(""))

@@ -1,6 +1,6 @@
 """Uses an agent through python-consul, as its documentation does. Argument: the port of the HTTP API.
 
-This release sends some requests to change something as GET, which Consul refuses since 1.0: they are left out.
+This release sends some writes as GET, which Consul has rejected since 1.0; those calls are omitted.
 """
 import os
 import sys

@@ -13,22 +13,22 @@ import (
 	"testing"
 )
 
-// ledger is a transport that records successful requests.
-type ledger struct {
-	mu   sync.Mutex
-	good map[string]bool // "METHOD /path"
+// requestLog is a transport that records successful requests.
+type requestLog struct {
+	mu        sync.Mutex
+	succeeded map[string]bool // "METHOD /path"
 }
 
 // RoundTrip implements http.RoundTripper.
-func (l *ledger) RoundTrip(r *http.Request) (*http.Response, error) {
+func (l *requestLog) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp, err := http.DefaultTransport.RoundTrip(r)
 	if err == nil && resp.StatusCode/100 == 2 {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if l.good == nil {
-			l.good = map[string]bool{}
+		if l.succeeded == nil {
+			l.succeeded = map[string]bool{}
 		}
-		l.good[r.Method+" "+r.URL.Path] = true
+		l.succeeded[r.Method+" "+r.URL.Path] = true
 	}
 	return resp, err
 }
@@ -44,7 +44,7 @@ var (
 func endpoints(t *testing.T) []string {
 	t.Helper()
 	files, err := filepath.Glob("../httpapi/*.go")
-	ok(t, err)
+	must(t, err)
 	var all []string
 	for _, file := range files {
 		// The client's own suite covers ACLs and the keyring; it has no calls for the UI's overviews.
@@ -52,7 +52,7 @@ func endpoints(t *testing.T) []string {
 			continue
 		}
 		text, err := os.ReadFile(file)
-		ok(t, err)
+		must(t, err)
 		for _, line := range endpoint.FindAllStringSubmatch(string(text), -1) {
 			methods := line[2]
 			if methods == "get" || methods == "put" {
@@ -64,25 +64,25 @@ func endpoints(t *testing.T) []string {
 		}
 	}
 	if len(all) < 60 {
-		t.Fatalf("only %d endpoints found in impl/httpapi: have its tables another form now? %q", len(all), all)
+		t.Fatalf("found %d endpoints in impl/httpapi, want at least 60; has the form of its tables changed? %q", len(all), all)
 	}
 	return all
 }
 
 // unused lists the endpoints without a successful request.
-func (l *ledger) unused(all []string) []string {
+func (l *requestLog) unused(all []string) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	used := map[string]bool{}
-	for request := range l.good {
-		used[serving(request, all)] = true
+	for request := range l.succeeded {
+		used[endpointOf(request, all)] = true
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(e string) bool { return used[e] })
 }
 
-// serving returns the endpoint of a request: the one with its exact path, or else the longest path
+// endpointOf returns the endpoint of a request: the one with its exact path, or else the longest path
 // above it.
-func serving(request string, all []string) string {
+func endpointOf(request string, all []string) string {
 	longest := ""
 	for _, e := range all {
 		if e == request {
