@@ -1,5 +1,5 @@
-// Package leaf keeps the certificates of an agent's services: it makes their keys, has the servers
-// sign them, and renews them in time. No key leaves the agent, and none is written to its disk.
+// Package leaf keeps the certificates of an agent's services: it generates their keys, has the servers sign
+// them, and renews them before they expire. No key leaves the agent, and none is written to its disk.
 package leaf
 
 import (
@@ -40,41 +40,41 @@ func New(a Authority, times api.QueryTimes) *Certificates {
 	return &Certificates{authority: a, times: times, certs: map[string]*cachedCert{}}
 }
 
-// retry is the pause before the next request to servers that did not respond.
-const retry = time.Second
+// retryDelay is the pause before the next request to servers that did not respond.
+const retryDelay = time.Second
 
 // Leaf returns the certificate of a service, which need not be registered. If the options have the
-// index of a certificate, Leaf waits for the next one: until the old one is due for renewal, or
-// another root signs. While no server responds, it returns the old one.
+// index of a certificate, Leaf waits for the next one: until the old one is due for renewal, or the active
+// root changes. While no server responds, it returns the old one.
 func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOptions) (api.CALeaf, error) {
-	h := c.of(service)
-	until := time.Now().Add(c.times.Wait(o.MaxQueryTime))
-	// without a response, the last known root counts
+	cc := c.entry(service)
+	deadline := time.Now().Add(c.times.Wait(o.MaxQueryTime))
+	// After an error the root ID is empty, and a cached certificate stays in use.
 	roots, _ := c.authority.CARoots(ctx, api.QueryOptions{AllowStale: true})
 	for {
-		leaf, due, err := h.current(ctx, c.authority, service, roots.ActiveRootID, o)
-		left := time.Until(until)
-		if err != nil || o.MinQueryIndex == 0 || leaf.ModifyIndex != o.MinQueryIndex || left <= 0 || ctx.Err() != nil {
+		leaf, due, err := cc.current(ctx, c.authority, service, roots.ActiveRootID, o)
+		remaining := time.Until(deadline)
+		if err != nil || o.MinQueryIndex == 0 || leaf.ModifyIndex != o.MinQueryIndex || remaining <= 0 || ctx.Err() != nil {
 			return leaf, err
 		}
 		wait := api.QueryOptions{AllowStale: true, MinQueryIndex: max(roots.Index, 1)}
-		wait.WaitUntil(time.Now().Add(min(left, time.Until(due))))
+		wait.WaitUntil(time.Now().Add(min(remaining, time.Until(due))))
 		if roots, err = c.authority.CARoots(ctx, wait); err != nil {
 			select {
 			case <-ctx.Done():
-			case <-time.After(min(retry, left)):
+			case <-time.After(min(retryDelay, remaining)):
 			}
 		}
 	}
 }
 
-// of returns the state of a service. It removes certificates that were not renewed in time.
-func (c *Certificates) of(service string) *cachedCert {
+// entry returns the cache entry of a service. When it adds one, it removes the expired ones.
+func (c *Certificates) entry(service string) *cachedCert {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	h := c.certs[service]
-	if h != nil {
-		return h
+	cc := c.certs[service]
+	if cc != nil {
+		return cc
 	}
 	for name, other := range c.certs {
 		if other.mu.TryLock() {
@@ -84,31 +84,31 @@ func (c *Certificates) of(service string) *cachedCert {
 			other.mu.Unlock()
 		}
 	}
-	h = &cachedCert{}
-	c.certs[service] = h
-	return h
+	cc = &cachedCert{}
+	c.certs[service] = cc
+	return cc
 }
 
 // current returns the certificate and the time of its next renewal. It renews the certificate if
-// that time has come or another root signs.
-func (h *cachedCert) current(ctx context.Context, a Authority, service, root string,
+// that time has come or the active root has changed.
+func (cc *cachedCert) current(ctx context.Context, a Authority, service, root string,
 	o api.QueryOptions) (api.CALeaf, time.Time, error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if time.Now().Before(h.due) && (root == "" || root == h.root) {
-		return h.leaf, h.due, nil
+	cc.mu.Lock()
+	defer cc.mu.Unlock()
+	if time.Now().Before(cc.due) && (root == "" || root == cc.root) {
+		return cc.leaf, cc.due, nil
 	}
-	err := h.renew(ctx, a, service, o)
-	if err != nil && time.Now().Before(h.leaf.ValidBefore) {
-		h.due = time.Now().Add(retry)
-		return h.leaf, h.due, nil
+	err := cc.renew(ctx, a, service, o)
+	if err != nil && time.Now().Before(cc.leaf.ValidBefore) {
+		cc.due = time.Now().Add(retryDelay)
+		return cc.leaf, cc.due, nil
 	}
-	return h.leaf, h.due, err
+	return cc.leaf, cc.due, err
 }
 
-// renew makes a new key and has it signed. The next renewal is due at a random time between 60 and
+// renew generates a new key and has it signed. The next renewal is due at a random time between 60 and
 // 90 % of the certificate's lifetime, which spreads them out.
-func (h *cachedCert) renew(ctx context.Context, a Authority, service string, o api.QueryOptions) error {
+func (cc *cachedCert) renew(ctx context.Context, a Authority, service string, o api.QueryOptions) error {
 	key, csr, err := pki.NewRequest()
 	if err != nil {
 		return err
@@ -122,15 +122,15 @@ func (h *cachedCert) renew(ctx context.Context, a Authority, service string, o a
 	if err != nil {
 		return err
 	}
-	index := max(signed.Index, h.leaf.ModifyIndex+1)
-	h.leaf = api.CALeaf{
+	index := max(signed.Index, cc.leaf.ModifyIndex+1)
+	cc.leaf = api.CALeaf{
 		SerialNumber: pki.Colons(cert.SerialNumber.Bytes()), CertPEM: signed.Cert, PrivateKeyPEM: key,
 		Service: service, ServiceURI: cert.URIs[0].String(),
 		ValidAfter: cert.NotBefore, ValidBefore: cert.NotAfter, RaftIndex: api.RaftIndex{CreateIndex: index,
 			ModifyIndex: index},
 	}
 	lifetime := cert.NotAfter.Sub(cert.NotBefore)
-	h.root = signed.RootID
-	h.due = cert.NotBefore.Add(lifetime*6/10 + rand.N(lifetime*3/10+1))
+	cc.root = signed.RootID
+	cc.due = cert.NotBefore.Add(lifetime*6/10 + rand.N(lifetime*3/10+1))
 	return nil
 }

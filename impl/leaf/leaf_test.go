@@ -38,7 +38,7 @@ func (a *authority) rotate(t *testing.T) {
 	a.changed = make(chan struct{})
 }
 
-func (a *authority) fail(down bool) {
+func (a *authority) setDown(down bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.down = down
@@ -78,7 +78,7 @@ func (a *authority) CASign(_ context.Context, r api.CASignRequest) (api.CASignRe
 	return api.CASignResponse{Cert: cert, RootID: fmt.Sprint(len(a.roots)), Index: 5}, err
 }
 
-func TestCertificateIsRenewedInTimeAndWithItsRoot(t *testing.T) {
+func TestRenewalWhenDueAndAfterRootRotation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var a authority
 		a.rotate(t)
@@ -92,14 +92,15 @@ func TestCertificateIsRenewedInTimeAndWithItsRoot(t *testing.T) {
 			return l
 		}
 		first := get(0)
-		if again := get(0); again != first || a.signed != 1 {
-			t.Errorf("signed %d times for two questions", a.signed)
+		if repeated := get(0); repeated != first || a.signed != 1 {
+			t.Errorf("two calls of Leaf: same certificate = %t, %d signed; want true, 1", repeated == first, a.signed)
 		}
 		started := time.Now()
 		second := get(first.ModifyIndex)
 		if age := time.Since(started); age < api.CALeafTTL*59/100 || age > api.CALeafTTL*9/10 ||
 			second.ModifyIndex <= first.ModifyIndex {
-			t.Errorf("renewed after %v, from index %d to %d", age, first.ModifyIndex, second.ModifyIndex)
+			t.Errorf("renewed after %v, from index %d to %d; want 60 to 90 %% of the TTL and a higher index",
+				age, first.ModifyIndex, second.ModifyIndex)
 		}
 		go func() {
 			time.Sleep(time.Hour)
@@ -107,34 +108,35 @@ func TestCertificateIsRenewedInTimeAndWithItsRoot(t *testing.T) {
 		}()
 		started = time.Now()
 		if third := get(second.ModifyIndex); time.Since(started) != time.Hour || third.SerialNumber == second.SerialNumber {
-			t.Errorf("%v after another root it is %s still", time.Since(started)-time.Hour, third.SerialNumber)
+			t.Errorf("Leaf returned serial %s, %v after the root rotation; want a new certificate at once",
+				third.SerialNumber, time.Since(started)-time.Hour)
 		}
 	})
 }
 
-func TestCertificateIsThereWhileNoServerAnswers(t *testing.T) {
+func TestCachedCertificateIsServedDuringOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var a authority
 		a.rotate(t)
 		certs := leaf.New(&a, api.QueryTimes{})
-		held, err := certs.Leaf(t.Context(), "web", api.QueryOptions{})
+		cached, err := certs.Leaf(t.Context(), "web", api.QueryOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		a.fail(true)
+		a.setDown(true)
 		if _, err := certs.Leaf(t.Context(), "db", api.QueryOptions{}); !errors.Is(err, errDown) {
-			t.Errorf("a service that had none: %v", err)
+			t.Errorf("Leaf(db) without a cached certificate = %v, want %v", err, errDown)
 		}
-		time.Sleep(api.CALeafTTL * 95 / 100) // it is due
-		if l, err := certs.Leaf(t.Context(), "web", api.QueryOptions{MinQueryIndex: held.ModifyIndex,
-			MaxQueryTime: time.Minute}); l != held || err != nil {
+		time.Sleep(api.CALeafTTL * 95 / 100) // renewal is due
+		if l, err := certs.Leaf(t.Context(), "web", api.QueryOptions{MinQueryIndex: cached.ModifyIndex,
+			MaxQueryTime: time.Minute}); l != cached || err != nil {
 			t.Errorf("Leaf(web) = %+v, %v; want the cached certificate", l, err)
 		}
 		time.Sleep(api.CALeafTTL)
 		if _, err := certs.Leaf(t.Context(), "web", api.QueryOptions{}); !errors.Is(err, errDown) {
-			t.Errorf("after its end: %v", err)
+			t.Errorf("Leaf(web) after its expiry = %v, want %v", err, errDown)
 		}
-		a.fail(false)
+		a.setDown(false)
 		if l, err := certs.Leaf(t.Context(), "web", api.QueryOptions{}); err != nil || !l.ValidBefore.After(time.Now()) {
 			t.Errorf("Leaf(web) = %+v, %v; want an unexpired certificate", l, err)
 		}

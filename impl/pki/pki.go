@@ -1,8 +1,8 @@
-// Package pki makes and reads the X.509 certificates of agents and of the built-in certificate
+// Package pki creates and parses the X.509 certificates of agents and of the built-in certificate
 // authority. It has no state: its callers keep keys and certificates, as PEM.
 //
-// The built-in authority uses SPIFFE IDs (SPIFFE: X.509-SVID) in Consul's form: a root has that of its trust domain,
-// spiffe://CLUSTER.consul, a service has spiffe://CLUSTER.consul/ns/default/dc/DATACENTER/svc/NAME.
+// The built-in authority uses SPIFFE IDs (SPIFFE: X.509-SVID) in Consul's form: a root has
+// spiffe://CLUSTER.consul, and a service has spiffe://CLUSTER.consul/ns/default/dc/DATACENTER/svc/NAME.
 package pki
 
 import (
@@ -42,11 +42,11 @@ func ServiceURI(cluster, datacenter, service string) *url.URL {
 // skew backdates the certificate of a service, since the clocks of other machines may be slow.
 const skew = time.Minute
 
-// NewRoot makes a self-signed root certificate.
+// NewRoot creates a self-signed root certificate.
 func NewRoot(cluster string, now time.Time, ttl time.Duration) (Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return Pair{}, fmt.Errorf("make a key for a root certificate: %w", err)
+		return Pair{}, fmt.Errorf("generate a key for a root certificate: %w", err)
 	}
 	serial, err := newSerial()
 	if err != nil {
@@ -67,36 +67,35 @@ func NewRoot(cluster string, now time.Time, ttl time.Duration) (Pair, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, root, root, &key.PublicKey, key)
 	if err != nil {
-		return Pair{}, fmt.Errorf("make a root certificate: %w", err)
+		return Pair{}, fmt.Errorf("create a root certificate: %w", err)
 	}
 	text, err := keyPEM(key)
 	return Pair{certPEM(der), text}, err
 }
 
-// newSerial returns a random positive number of at most 64 bits, the size of a root's number in
-// Consul's API.
+// newSerial returns a random positive serial number. Consul's API limits that of a root to 64 bits.
 func newSerial() (*big.Int, error) {
 	var b [8]byte
 	if _, err := rand.Read(b[:]); err != nil {
-		return nil, fmt.Errorf("make the number of a certificate: %w", err)
+		return nil, fmt.Errorf("generate a serial number: %w", err)
 	}
 	return new(big.Int).SetUint64(binary.BigEndian.Uint64(b[:])>>1 | 1), nil
 }
 
-// NewRequest makes a key for a service and the request for its certificate.
+// NewRequest generates a private key and a certificate signing request for it.
 func NewRequest() (key string, csr []byte, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return "", nil, fmt.Errorf("make a key for a service: %w", err)
+		return "", nil, fmt.Errorf("generate a key: %w", err)
 	}
 	if csr, err = x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, private); err != nil {
-		return "", nil, fmt.Errorf("make a certificate request: %w", err)
+		return "", nil, fmt.Errorf("create a certificate request: %w", err)
 	}
 	key, err = keyPEM(private)
 	return key, csr, err
 }
 
-// Sign makes the certificate of a service for the key in a request. The rest of the request is
+// Sign creates the certificate of a service for the key in a request. The rest of the request is
 // ignored: the caller decides the name.
 func Sign(root Pair, csr []byte, name *url.URL, now time.Time, ttl time.Duration) (string, error) {
 	request, err := parseRequest(csr)
@@ -148,7 +147,7 @@ func parseRequest(csr []byte) (*x509.CertificateRequest, error) {
 	return request, nil
 }
 
-// Parse reads a certificate.
+// Parse parses a PEM certificate.
 func Parse(cert string) (*x509.Certificate, error) {
 	block, _ := pem.Decode([]byte(cert))
 	if block == nil {
@@ -179,7 +178,7 @@ func Colons(b []byte) string {
 func keyID(public crypto.PublicKey) ([]byte, error) {
 	der, err := x509.MarshalPKIXPublicKey(public)
 	if err != nil {
-		return nil, fmt.Errorf("name a public key: %w", err)
+		return nil, fmt.Errorf("encode a public key: %w", err)
 	}
 	sum := sha256.Sum256(der)
 	return sum[:], nil
@@ -194,7 +193,7 @@ const ecKey = "EC PRIVATE KEY"
 func keyPEM(key *ecdsa.PrivateKey) (string, error) {
 	der, err := x509.MarshalECPrivateKey(key)
 	if err != nil {
-		return "", fmt.Errorf("write a private key: %w", err)
+		return "", fmt.Errorf("encode a private key: %w", err)
 	}
 	return string(pem.EncodeToMemory(&pem.Block{Type: ecKey, Bytes: der})), nil
 }

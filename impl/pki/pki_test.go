@@ -12,8 +12,8 @@ import (
 
 const cluster = "11111111-2222-3333-4444-555555555555"
 
-// issued returns a root and a service certificate signed by it.
-func issued(t *testing.T, now time.Time, rootTTL, leafTTL time.Duration) (root, leaf pki.Pair) {
+// issue returns a root and a service certificate signed by it.
+func issue(t *testing.T, now time.Time, rootTTL, leafTTL time.Duration) (root, leaf pki.Pair) {
 	t.Helper()
 	root, err := pki.NewRoot(cluster, now, rootTTL)
 	if err != nil {
@@ -30,12 +30,12 @@ func issued(t *testing.T, now time.Time, rootTTL, leafTTL time.Duration) (root, 
 	return root, pki.Pair{Cert: cert, Key: key}
 }
 
-func TestServiceCertificateIsTrustedByItsRootAlone(t *testing.T) {
+func TestServiceCertificateVerifiesOnlyWithItsRoot(t *testing.T) {
 	now := time.Now()
-	root, leaf := issued(t, now, 100*time.Hour, time.Hour)
-	other, _ := issued(t, now, 100*time.Hour, time.Hour)
+	root, leaf := issue(t, now, 100*time.Hour, time.Hour)
+	other, _ := issue(t, now, 100*time.Hour, time.Hour)
 	if _, err := tls.X509KeyPair([]byte(leaf.Cert), []byte(leaf.Key)); err != nil {
-		t.Errorf("key and certificate: %v", err)
+		t.Errorf("X509KeyPair() = %v, want nil", err)
 	}
 	c, err := pki.Parse(leaf.Cert)
 	if err != nil {
@@ -43,30 +43,30 @@ func TestServiceCertificateIsTrustedByItsRootAlone(t *testing.T) {
 	}
 	if want := "spiffe://" + cluster + ".consul/ns/default/dc/dc1/svc/web"; len(c.URIs) != 1 ||
 		c.URIs[0].String() != want {
-		t.Errorf("named %v, want %s", c.URIs, want)
+		t.Errorf("URIs = %v, want %s", c.URIs, want)
 	}
-	for _, use := range []struct {
+	for _, tt := range []struct {
 		name    string
 		root    string
 		at      time.Time
 		trusted bool
 	}{
-		{"now", root.Cert, now, true}, {"after its end", root.Cert, now.Add(2 * time.Hour), false},
+		{"now", root.Cert, now, true}, {"expired", root.Cert, now.Add(2 * time.Hour), false},
 		{"by another root", other.Cert, now, false},
 	} {
 		pool := x509.NewCertPool()
-		pool.AppendCertsFromPEM([]byte(use.root))
+		pool.AppendCertsFromPEM([]byte(tt.root))
 		for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth} {
-			_, err := c.Verify(x509.VerifyOptions{Roots: pool, CurrentTime: use.at, KeyUsages: []x509.ExtKeyUsage{usage}})
-			if (err == nil) != use.trusted {
-				t.Errorf("%s: %v, want trusted %v", use.name, err, use.trusted)
+			_, err := c.Verify(x509.VerifyOptions{Roots: pool, CurrentTime: tt.at, KeyUsages: []x509.ExtKeyUsage{usage}})
+			if (err == nil) != tt.trusted {
+				t.Errorf("%s: Verify() = %v, want trusted = %v", tt.name, err, tt.trusted)
 			}
 		}
 	}
 }
 
-func TestServiceCertificateEndsWithItsRoot(t *testing.T) {
-	root, leaf := issued(t, time.Now(), time.Hour, 72*time.Hour)
+func TestServiceCertificateExpiresWithItsRoot(t *testing.T) {
+	root, leaf := issue(t, time.Now(), time.Hour, 72*time.Hour)
 	r, err := pki.Parse(root.Cert)
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ func TestServiceCertificateEndsWithItsRoot(t *testing.T) {
 }
 
 func TestInvalidCertificates(t *testing.T) {
-	root, leaf := issued(t, time.Now(), time.Hour, time.Hour)
+	root, leaf := issue(t, time.Now(), time.Hour, time.Hour)
 	uri := pki.ServiceURI(cluster, "dc1", "web")
 	_, csr, err := pki.NewRequest()
 	if err != nil {
@@ -92,14 +92,14 @@ func TestInvalidCertificates(t *testing.T) {
 		want string
 	}{
 		{"no request", root, []byte("x"), "read a certificate request"},
-		{"a request with another signature", root, forged, "read a certificate request"},
+		{"invalid signature", root, forged, "read a certificate request"},
 		{"no root", pki.Pair{Key: root.Key}, csr, "not a PEM block"},
 		{"no key", pki.Pair{Cert: root.Cert}, csr, "read a private key"},
-		{"a certificate for a key", pki.Pair{Cert: root.Cert, Key: leaf.Cert}, csr, "read a private key"},
+		{"certificate in place of the key", pki.Pair{Cert: root.Cert, Key: leaf.Cert}, csr, "read a private key"},
 	} {
 		if _, err := pki.Sign(c.root, c.csr, uri, time.Now(), time.Hour); err == nil ||
 			!strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v, want %s", c.name, err, c.want)
+			t.Errorf("%s: Sign() = %v, want an error with %q", c.name, err, c.want)
 		}
 	}
 }

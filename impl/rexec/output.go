@@ -32,27 +32,27 @@ func (o *output) Write(b []byte) (int, error) {
 }
 
 // forward writes the output until the command has ended, and an empty chunk after each wait without
-// output. It ends with the first error of write.
+// output. It returns the first error of write.
 func (o *output) forward(wait time.Duration, write func(n int, chunk []byte) error) error {
 	if wait <= 0 {
 		wait = defaultWait
 	}
 	var chunk []byte
-	due := time.NewTimer(wait)
-	defer due.Stop()
+	timer := time.NewTimer(wait)
+	defer timer.Stop()
 	for n, open := 0, true; open; {
-		var more []byte
-		late := false
+		var data []byte
+		timedOut := false
 		select {
-		case more, open = <-o.chunks:
+		case data, open = <-o.chunks:
 			if chunk == nil {
-				due.Reset(chunkWait)
+				timer.Reset(chunkWait)
 			}
-			chunk = append(chunk, more...)
-		case <-due.C:
-			late = true
+			chunk = append(chunk, data...)
+		case <-timer.C:
+			timedOut = true
 		}
-		if ready := late || len(chunk) >= chunkSize || !open && len(chunk) > 0; !ready {
+		if ready := timedOut || len(chunk) >= chunkSize || !open && len(chunk) > 0; !ready {
 			continue
 		}
 		if err := write(n, chunk); err != nil {
@@ -60,7 +60,7 @@ func (o *output) forward(wait time.Duration, write func(n int, chunk []byte) err
 		}
 		n++
 		chunk = nil
-		due.Reset(wait)
+		timer.Reset(wait)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ const (
 	ExitKey   = "exit"
 )
 
-// Call is the payload of the event, in JSON: the place of the job.
+// Call is the payload of the event, in JSON. It locates the job in the key/value store.
 type Call struct {
 	Prefix  string
 	Session string
@@ -85,7 +85,7 @@ type Runner struct {
 	jobs   sync.WaitGroup
 }
 
-// New returns a runner without jobs. It removes the scripts of a killed agent.
+// New returns a runner without jobs. It removes scripts that a killed agent left behind.
 func New(c Config) *Runner {
 	r := &Runner{config: c}
 	if err := r.removeScripts(); err != nil {
@@ -95,7 +95,7 @@ func New(c Config) *Runner {
 	return r
 }
 
-// Close kills all jobs and waits for their end.
+// Close kills all jobs and waits for them to exit.
 func (r *Runner) Close() {
 	r.mu.Lock()
 	r.closed = true
@@ -179,26 +179,26 @@ func (r *Runner) write(ctx context.Context, call Call, name string, value []byte
 // couldNotRun is the exit status of a command that did not start.
 const couldNotRun = 255
 
-// execute runs a job and writes its output. It returns only errors of writing.
+// execute runs a job and writes its output. It returns an error only if a write fails.
 func (r *Runner) execute(ctx context.Context, call Call, job Job) (status int, err error) {
-	command, done, err := r.command(call, job)
+	command, cleanup, err := r.command(call, job)
 	if err != nil {
-		return couldNotRun, r.write(ctx, call, numbered(0), []byte(err.Error()))
+		return couldNotRun, r.write(ctx, call, outputKey(0), []byte(err.Error()))
 	}
-	defer done()
+	defer cleanup()
 	ctx, kill := context.WithCancel(ctx)
 	defer kill()
 	out := &output{ctx: ctx, chunks: make(chan []byte, maxPendingChunks)}
 	command.Stdout, command.Stderr = out, out
 	r.jobs.Go(func() {
 		defer close(out.chunks)
-		var failure error
-		if status, failure = system.Run(ctx, command); failure != nil {
+		var runErr error
+		if status, runErr = system.Run(ctx, command); runErr != nil {
 			status = couldNotRun
-			_, _ = io.WriteString(out, failure.Error()) // if this fails, ctx has ended
+			_, _ = io.WriteString(out, runErr.Error()) // if this fails, ctx has ended
 		}
 	})
-	err = out.forward(job.Wait, func(n int, chunk []byte) error { return r.write(ctx, call, numbered(n), chunk) })
+	err = out.forward(job.Wait, func(n int, chunk []byte) error { return r.write(ctx, call, outputKey(n), chunk) })
 	if err != nil {
 		kill()
 		for range out.chunks { // until the command has ended
@@ -207,14 +207,14 @@ func (r *Runner) execute(ctx context.Context, call Call, job Job) (status int, e
 	return status, err
 }
 
-func numbered(n int) string { return fmt.Sprintf("%s/%05x", OutputKey, n) }
+func outputKey(n int) string { return fmt.Sprintf("%s/%05x", OutputKey, n) }
 
-// command returns the command of a job; the caller must call done after its end.
-func (r *Runner) command(call Call, job Job) (c system.Command, done func(), err error) {
-	done = func() {}
+// command returns the command of a job; the caller must call cleanup after it exits.
+func (r *Runner) command(call Call, job Job) (c system.Command, cleanup func(), err error) {
+	cleanup = func() {}
 	switch {
 	case len(job.Script) > 0:
-		c.Args, done, err = r.script(call, job.Script)
+		c.Args, cleanup, err = r.script(call, job.Script)
 	case job.Command != "":
 		c.Args = system.Shell(job.Command)
 	case len(job.Args) > 0:
@@ -222,5 +222,5 @@ func (r *Runner) command(call Call, job Job) (c system.Command, done func(), err
 	default:
 		err = errors.New("the job has no command")
 	}
-	return c, done, err
+	return c, cleanup, err
 }

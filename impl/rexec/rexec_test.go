@@ -60,7 +60,7 @@ func (s *store) KVApply(ctx context.Context, r api.KVApplyRequest) (api.KVApplyR
 		return api.KVApplyResponse{}, ctx.Err()
 	}
 	if r.Op != api.KVLock || r.Entry.Session != session {
-		s.Errorf("%+v is not locked by the session", r)
+		s.Errorf("KVApply(%+v), want a lock by session %s", r, session)
 	}
 	if !s.ended {
 		s.written = append(s.written, strings.TrimPrefix(r.Entry.Key, "p/"+session+"/n1/")+" "+string(r.Entry.Value))
@@ -68,14 +68,14 @@ func (s *store) KVApply(ctx context.Context, r api.KVApplyRequest) (api.KVApplyR
 	return api.KVApplyResponse{OK: !s.ended}, nil
 }
 
-func (s *store) end() {
+func (s *store) endSession() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ended = true
 }
 
-// inStore runs a test in a bubble, with a job that the session has locked.
-func inStore(t *testing.T, job any, f func(s *store)) {
+// withStore runs f on a simulated machine, with a job that the session has locked.
+func withStore(t *testing.T, job any, f func(s *store)) {
 	t.Helper()
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		m := l.Machine("n1", "10.0.0.1")
@@ -108,12 +108,12 @@ func (s *store) call(payload string) []string {
 	return s.written
 }
 
-const called = `{"Prefix":"p","Session":"` + session + `"}`
+const validCall = `{"Prefix":"p","Session":"` + session + `"}`
 
-func (s *store) wrote(got []string, want ...string) {
+func (s *store) checkWrites(got []string, want ...string) {
 	s.Helper()
 	if !slices.Equal(got, want) {
-		s.Errorf("%q were written, want %q", got, want)
+		s.Errorf("writes = %q, want %q", got, want)
 	}
 }
 
@@ -131,7 +131,7 @@ func TestRunJob(t *testing.T) {
 		{rexec.Job{Script: []byte("#!\n")}, []string{"/bin/sh", "/data/rexec-" + session}},
 		{rexec.Job{Script: []byte("\x7fELF\x00\n")}, []string{"/data/rexec-" + session}},
 	} {
-		inStore(t, c.job, func(s *store) {
+		withStore(t, c.job, func(s *store) {
 			s.stale = true
 			s.command = func(_ context.Context, command system.Command) (int, error) {
 				if !slices.Equal(command.Args, c.args) {
@@ -139,12 +139,12 @@ func TestRunJob(t *testing.T) {
 				}
 				if b, err := host.ReadFile(s.disk, c.args[len(c.args)-1]); c.job.Script != nil &&
 					(err != nil || string(b) != string(c.job.Script)) {
-					s.Errorf("the script is %q, %v", b, err)
+					s.Errorf("script file = %q, %v; want %q", b, err, c.job.Script)
 				}
 				_, err := fmt.Fprint(command.Stdout, "out")
 				return 7, errors.Join(err, func() error { _, err := fmt.Fprint(command.Stderr, "err"); return err }())
 			}
-			s.wrote(s.call(called), "ack ", "out/00000 outerr", "exit 7")
+			s.checkWrites(s.call(validCall), "ack ", "out/00000 outerr", "exit 7")
 			if left, err := s.disk.ReadDir("/data"); err != nil || len(left) > 1 {
 				s.Errorf("files = %v, %v; want at most one", left, err)
 			}
@@ -164,7 +164,7 @@ func TestRunScript(t *testing.T) {
 		s := &store{T: t, entries: map[string]api.DirEntry{key: {Key: key, Value: spec, Session: session}}}
 		s.runner = rexec.New(rexec.Config{Node: "n1", Dir: dir, KV: s, Logger: slog.New(slog.DiscardHandler)})
 		defer s.runner.Close()
-		s.runner.Handle(api.UserEvent{Name: rexec.EventName, Payload: []byte(called)})
+		s.runner.Handle(api.UserEvent{Name: rexec.EventName, Payload: []byte(validCall)})
 		for started := time.Now(); time.Since(started) < time.Minute; time.Sleep(10 * time.Millisecond) {
 			s.mu.Lock()
 			written := slices.Clone(s.written)
@@ -173,7 +173,7 @@ func TestRunScript(t *testing.T) {
 				return written
 			}
 		}
-		t.Fatalf("%q does not end", script)
+		t.Fatalf("script %q did not exit within a minute", script)
 		return nil
 	}
 	for _, dir := range []string{".", "data", "a b", "-c", "$(exit 3); '", t.TempDir() + "/a b"} {
@@ -206,8 +206,8 @@ func TestNewRemovesOldScripts(t *testing.T) {
 	}
 }
 
-func TestOutputInPieces(t *testing.T) {
-	inStore(t, rexec.Job{Command: "x", Wait: 10 * time.Second}, func(s *store) {
+func TestOutputChunks(t *testing.T) {
+	withStore(t, rexec.Job{Command: "x", Wait: 10 * time.Second}, func(s *store) {
 		s.command = func(_ context.Context, c system.Command) (int, error) {
 			for _, step := range []struct {
 				text string
@@ -221,29 +221,29 @@ func TestOutputInPieces(t *testing.T) {
 			}
 			return 0, nil
 		}
-		got := s.call(called)
-		s.wrote(got[:5], "ack ", "out/00000 ab", "out/00001 c", "out/00002 ", "out/00003 ")
-		var last strings.Builder // the pipe decides how it is cut
+		got := s.call(validCall)
+		s.checkWrites(got[:5], "ack ", "out/00000 ab", "out/00001 c", "out/00002 ", "out/00003 ")
+		var last strings.Builder // the chunk boundaries depend on the pipe
 		for _, chunk := range got[5 : len(got)-1] {
 			_, text, _ := strings.Cut(chunk, " ")
 			last.WriteString(text)
 		}
 		if want := "d" + strings.Repeat("e", 5000) + "f"; last.String() != want {
-			s.Errorf("%d bytes were written last, want %d", last.Len(), len(want))
+			s.Errorf("the last chunks have %d bytes, want %d", last.Len(), len(want))
 		}
 	})
 }
 
 func TestStatusOfFailedStart(t *testing.T) {
-	inStore(t, rexec.Job{Args: []string{"/none/x"}}, func(s *store) {
-		s.wrote(s.call(called), "ack ", "out/00000 fork/exec /none/x: no such file or directory", "exit 255")
+	withStore(t, rexec.Job{Args: []string{"/none/x"}}, func(s *store) {
+		s.checkWrites(s.call(validCall), "ack ", "out/00000 fork/exec /none/x: no such file or directory", "exit 255")
 	})
-	inStore(t, rexec.Job{}, func(s *store) {
-		s.wrote(s.call(called), "ack ", "out/00000 the job has no command", "exit 255")
+	withStore(t, rexec.Job{}, func(s *store) {
+		s.checkWrites(s.call(validCall), "ack ", "out/00000 the job has no command", "exit 255")
 	})
-	inStore(t, rexec.Job{Script: []byte("x")}, func(s *store) {
+	withStore(t, rexec.Job{Script: []byte("x")}, func(s *store) {
 		heal := s.disk.Fail(simdisk.FailRule{Op: "write"})
-		s.wrote(s.call(called), "ack ", "out/00000 write /data/rexec-"+session+": input/output error", "exit 255")
+		s.checkWrites(s.call(validCall), "ack ", "out/00000 write /data/rexec-"+session+": input/output error", "exit 255")
 		heal()
 		if left, err := s.disk.ReadDir("/data"); err != nil || len(left) > 1 {
 			s.Errorf("files = %v, %v; want at most one", left, err)
@@ -254,22 +254,22 @@ func TestStatusOfFailedStart(t *testing.T) {
 func TestJobWithoutLockIsIgnored(t *testing.T) {
 	for _, payload := range []string{"no JSON", `{}`, `{"Prefix":"p","Session":"../../etc"}`,
 		`{"Prefix":"other","Session":"` + session + `"}`} {
-		inStore(t, rexec.Job{Command: "x"}, func(s *store) { s.wrote(s.call(payload)) })
+		withStore(t, rexec.Job{Command: "x"}, func(s *store) { s.checkWrites(s.call(payload)) })
 	}
-	inStore(t, rexec.Job{Command: "x"}, func(s *store) {
+	withStore(t, rexec.Job{Command: "x"}, func(s *store) {
 		for k, e := range s.entries {
 			e.Session = "" // any client may have written it
 			s.entries[k] = e
 		}
-		s.wrote(s.call(called))
+		s.checkWrites(s.call(validCall))
 	})
-	inStore(t, "no job", func(s *store) { s.wrote(s.call(called)) })
+	withStore(t, "no job", func(s *store) { s.checkWrites(s.call(validCall)) })
 }
 
 func TestEndOfSessionKillsCommand(t *testing.T) {
-	for what, how := range map[string]func(*store){"the session ended": (*store).end,
+	for name, stop := range map[string]func(*store){"the session ended": (*store).endSession,
 		"the agent ended": func(s *store) { s.runner.Close() }} {
-		inStore(t, rexec.Job{Command: "x", Wait: time.Second}, func(s *store) {
+		withStore(t, rexec.Job{Command: "x", Wait: time.Second}, func(s *store) {
 			var killed time.Time
 			s.command = func(ctx context.Context, c system.Command) (int, error) {
 				for ctx.Err() == nil { // endless output
@@ -280,16 +280,16 @@ func TestEndOfSessionKillsCommand(t *testing.T) {
 				return 0, ctx.Err()
 			}
 			start := time.Now()
-			time.AfterFunc(30*time.Second, func() { how(s) })
-			got := s.call(called)
+			time.AfterFunc(30*time.Second, func() { stop(s) })
+			got := s.call(validCall)
 			s.runner.Close()
-			if took := killed.Sub(start); took < 30*time.Second || took > 35*time.Second {
-				s.Errorf("%s: it was killed after %v", what, took)
+			if elapsed := killed.Sub(start); elapsed < 30*time.Second || elapsed > 35*time.Second {
+				s.Errorf("%s: command killed after %v, want 30s to 35s", name, elapsed)
 			}
 			if last := got[len(got)-1]; strings.HasPrefix(last, "exit") {
-				s.Errorf("%s: and then came %q", what, last)
+				s.Errorf("%s: last write = %q, want no exit status", name, last)
 			}
-			s.wrote(s.call(called)[len(got):]) // a closed runner runs nothing
+			s.checkWrites(s.call(validCall)[len(got):]) // a closed runner runs nothing
 		})
 	}
 }

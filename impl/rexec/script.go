@@ -11,19 +11,18 @@ import (
 // scriptPrefix is the prefix of script files; a session's ID follows.
 const scriptPrefix = "rexec-"
 
-// script writes a script to a file and returns the command to run it; the caller must call done
-// after its end.
-func (r *Runner) script(call Call, script []byte) (args []string, done func(), err error) {
+// script writes a script to a file and returns the command to run it; the caller must call cleanup after it exits.
+func (r *Runner) script(call Call, script []byte) (args []string, cleanup func(), err error) {
 	file := path.Join(r.config.Dir, scriptPrefix+call.Session)
 	if !path.IsAbs(file) {
 		file = "./" + file // otherwise it could be looked up in PATH, or taken for an option
 	}
-	done = func() {
+	cleanup = func() {
 		if err := os.Remove(file); err != nil {
 			r.config.Logger.Warn("could not remove a script", "file", file, "error", err)
 		}
 	}
-	return interpreted(file, script), done, r.writeScript(file, script)
+	return scriptArgs(file, script), cleanup, r.writeScript(file, script)
 }
 
 func (r *Runner) writeScript(file string, script []byte) error {
@@ -38,10 +37,10 @@ func (r *Runner) writeScript(file string, script []byte) error {
 	return err
 }
 
-// interpreted returns the command to run a script file: with the interpreter named in its first
+// scriptArgs returns the command to run a script file: with the interpreter named in its first
 // line, as the system would, or with the shell. The file itself is not executed, since the data
-// directory may be mounted with noexec; an exception is a program.
-func interpreted(file string, script []byte) []string {
+// directory may be mounted with noexec. Only a binary is executed directly.
+func scriptArgs(file string, script []byte) []string {
 	first, _, _ := bytes.Cut(script, []byte("\n"))
 	line, named := strings.CutPrefix(string(first), "#!")
 	interpreter, option, _ := strings.Cut(strings.ReplaceAll(strings.Trim(line, " \t"), "\t", " "), " ")
@@ -58,8 +57,8 @@ func interpreted(file string, script []byte) []string {
 
 // removeScripts removes all script files. None may be running.
 func (r *Runner) removeScripts() error {
-	there, err := os.ReadDir(r.config.Dir)
-	for _, f := range there {
+	entries, err := os.ReadDir(r.config.Dir)
+	for _, f := range entries {
 		if strings.HasPrefix(f.Name(), scriptPrefix) {
 			err = errors.Join(err, os.Remove(path.Join(r.config.Dir, f.Name())))
 		}

@@ -17,14 +17,14 @@ type Command struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer // may be the same; nil: discarded
 	// Grace is the time that the command gets to end on its own once the context has ended: it
-	// receives SIGTERM first, and is killed after the grace; 0: killed at once. A command with
-	// grace also receives SIGTERM when this process is killed, though its children may not.
+	// receives SIGTERM first, and is killed after the grace period. If Grace is 0, it is killed at once.
+	// Otherwise it also receives SIGTERM when this process is killed, though its children may not.
 	Grace time.Duration
-	// Hurry, when closed, ends the grace early; nil: never.
+	// Hurry, when closed, ends the grace period early, so that the command is killed at once. It may be nil.
 	Hurry <-chan struct{}
-	// Terminal keeps the command at the terminal of this process, if there is one: the command can
-	// read from it, and its keys for signals (Ctrl-C, Ctrl-Z) reach the command as well. Otherwise
-	// the command gets neither, and stops forever if it reads from the terminal.
+	// Terminal attaches the command to this process's controlling terminal, if any: the command can read
+	// from it, and receives its signals (Ctrl-C, Ctrl-Z). Otherwise the command gets neither, and stops
+	// forever if it reads from the terminal.
 	Terminal bool
 }
 
@@ -34,12 +34,11 @@ const outputWait = time.Second
 
 // Run runs a command and returns its exit status. Background processes of the command continue;
 // their output is lost after a moment. If the context ends first, Run kills the command with
-// all its descendants after its grace, and returns an error that wraps the context's. If the
-// command ends on its own within its grace, Run returns its status. Any other error means that
+// all its descendants after the grace period, and returns an error that wraps the context's. If the
+// command ends on its own within the grace period, Run returns its status. Any other error means that
 // the command could not be started or was killed from outside.
 //
-// The command starts in a family, the platform's handle for a command and its descendants
-// (system_unix.go, system_windows.go).
+// The command runs in a process group on Unix, unless it shares the terminal, and in a job object on Windows.
 func Run(ctx context.Context, c Command) (int, error) {
 	if len(c.Args) == 0 {
 		return 0, errors.New("no command to run")
@@ -56,15 +55,15 @@ func Run(ctx context.Context, c Command) (int, error) {
 	if err := pipes.connect(cmd); err != nil {
 		return 0, err
 	}
-	family, err := startFamily(cmd, c)
+	tree, err := startProcessTree(cmd, c)
 	if err != nil {
 		return 0, err
 	}
-	defer family.release()
+	defer tree.release()
 	ended, done := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(done)
-		c.endWith(ctx, ended, family)
+		c.stopOnCancel(ctx, ended, tree)
 	}()
 	err = cmd.Wait()
 	close(ended)
@@ -72,14 +71,14 @@ func Run(ctx context.Context, c Command) (int, error) {
 	return c.outcome(ctx, cmd, err)
 }
 
-// endWith asks a command to end when the context has ended, and kills it after its grace.
-func (c Command) endWith(ctx context.Context, ended <-chan struct{}, f *family) {
+// stopOnCancel terminates the command when ctx is canceled, and kills it after the grace period.
+func (c Command) stopOnCancel(ctx context.Context, ended <-chan struct{}, tree *processTree) {
 	select {
 	case <-ended:
 		return
 	case <-ctx.Done():
 	}
-	if c.Grace > 0 && f.terminate() == nil {
+	if c.Grace > 0 && tree.terminate() == nil {
 		select {
 		case <-ended:
 			return
@@ -87,10 +86,10 @@ func (c Command) endWith(ctx context.Context, ended <-chan struct{}, f *family) 
 		case <-c.Hurry:
 		}
 	}
-	f.kill()
+	tree.kill()
 }
 
-// outcome returns the result of Run for a command with an error of os/exec.
+// outcome converts the error of cmd.Wait to the results of Run.
 func (c Command) outcome(ctx context.Context, cmd *exec.Cmd, err error) (int, error) {
 	var exit *exec.ExitError
 	switch {

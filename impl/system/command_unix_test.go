@@ -37,13 +37,13 @@ func TestRunCommand(t *testing.T) {
 func TestRunErrors(t *testing.T) {
 	if _, err := system.Run(t.Context(), system.Command{Args: []string{"no-such-command"}}); !errors.Is(
 		err, exec.ErrNotFound) {
-		t.Errorf("a command that does not exist: %v", err)
+		t.Errorf("Run(no-such-command) = %v, want %v", err, exec.ErrNotFound)
 	}
 	if _, err := system.Run(t.Context(), system.Command{}); err == nil {
-		t.Error("no command at all is no error")
+		t.Error("Run without arguments = nil, want an error")
 	}
 	if _, err := system.Run(t.Context(), sh("kill -9 $$")); err == nil {
-		t.Error("no error for a killed command")
+		t.Error("Run of a killed command = nil, want an error")
 	}
 }
 
@@ -66,7 +66,7 @@ func TestBackgroundProcessOutlivesRun(t *testing.T) {
 				break
 			}
 			if time.Since(start) > time.Minute {
-				t.Fatal("the background process did not reach its end")
+				t.Fatal("the background process did not finish within a minute")
 			}
 		}
 		if err != nil || status != want || out.String() != "up\n" {
@@ -83,7 +83,7 @@ func TestRunKillsDescendants(t *testing.T) {
 	c.Stdout = &out // held open by the child
 	start := time.Now()
 	if _, err := system.Run(ctx, c); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("a command that took too long: %v", err)
+		t.Errorf("Run past its deadline = %v, want %v", err, context.DeadlineExceeded)
 	}
 	if took := time.Since(start); took > 30*time.Second {
 		t.Errorf("Run() took %v, want at most 30s", took)
@@ -106,12 +106,12 @@ func TestGrace(t *testing.T) {
 	} {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		out := &firstLine{seen: cancel}
+		out := &notifyWriter{onWrite: cancel}
 		command := sh(c.script)
 		force := make(chan struct{})
 		command.Stdout = out
 		command.Grace = 500 * time.Millisecond
-		if c.err == nil || c.force { // the command ends before its grace period, however slow it is
+		if c.err == nil || c.force { // the command ends within its grace period, however slow it is
 			command.Grace = 5 * time.Minute
 		}
 		command.Hurry = force
@@ -125,18 +125,18 @@ func TestGrace(t *testing.T) {
 				c.script, status, err, out.all.String(), c.status, c.err, c.want)
 		}
 		if took := time.Since(start); took > 30*time.Second {
-			t.Errorf("%s: it was waited for for %v", c.script, took)
+			t.Errorf("Run(%q) took %v, want at most 30s", c.script, took)
 		}
 	}
 }
 
-// firstLine keeps the data written to it, and signals the first write.
-type firstLine struct {
-	all  bytes.Buffer // not embedded: os/exec would bypass Write
-	seen func()
+// notifyWriter keeps the data written to it, and calls onWrite after each write.
+type notifyWriter struct {
+	all     bytes.Buffer // not embedded: os/exec would bypass Write
+	onWrite func()
 }
 
-func (f *firstLine) Write(b []byte) (int, error) {
-	defer f.seen()
-	return f.all.Write(b)
+func (w *notifyWriter) Write(b []byte) (int, error) {
+	defer w.onWrite()
+	return w.all.Write(b)
 }

@@ -1,5 +1,5 @@
-// Package system adds to packages os, net and os/exec: durable files, locks, the machine's addresses, and commands
-// that end with their descendants.
+// Package system supplements packages os, net and os/exec with durable files, locks, the machine's
+// addresses, and commands that end with their descendants.
 //
 // Written bytes are durable after a successful Sync of their file. A created, renamed or removed name is durable after
 // a successful [SyncDir] of its directory. Before that, a crash may keep any part of them, in any order.
@@ -33,7 +33,7 @@ func MakeDir(name string, perm fs.FileMode) error {
 
 // ReplaceFile replaces the content of a file durably and atomically: a crash leaves either the old
 // content or the new one. It writes a temporary file beside it, which only a crash leaves behind
-// and the next call overwrites. A file must have one caller at a time.
+// and the next call overwrites. Calls for the same file must not run concurrently.
 func ReplaceFile(name string, data []byte) error {
 	temp := name + ".tmp"
 	if err := writeSynced(temp, data); err != nil {

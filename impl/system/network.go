@@ -22,7 +22,7 @@ func ListenPacket(ctx context.Context, address string) (net.PacketConn, error) {
 	return packets, err
 }
 
-// packetBuffer is how many bytes of datagrams may wait. With the kernel's default, bursts are lost.
+// packetBuffer is the size of a socket's receive buffer. With the kernel's default, bursts are lost.
 const packetBuffer = 2 << 20
 
 // Dial opens a connection to an address; the context bounds the time to connect.
@@ -71,7 +71,7 @@ func Addrs() ([]netip.Addr, error) {
 }
 
 // Proxy returns the proxy for a request according to the current environment (HTTP_PROXY, HTTPS_PROXY, NO_PROXY), which
-// package net/http reads only once; nil: none.
+// package net/http reads only once. It returns nil for a direct connection.
 func Proxy(r *http.Request) (*url.URL, error) { return httpproxy.FromEnvironment().ProxyFunc()(r.URL) }
 
 // Expand replaces the templates in text, such as {{ GetInterfaceIP "eth0" }}, by data of

@@ -11,8 +11,8 @@ import (
 
 // terminateWithParent makes the kernel send SIGTERM to a command when this process dies. The kernel
 // also does so when the thread that started the command ends, so release, which frees the thread,
-// must be called after the command's end. The signal can come more than once: a killed process loses
-// its threads one by one, and the command passes from one to the next.
+// must be called after the command has exited. The signal can arrive more than once: the threads of a
+// killed process exit one by one, and the command is reparented each time.
 func terminateWithParent(attr *syscall.SysProcAttr) (release func()) {
 	runtime.LockOSThread()
 	attr.Pdeathsig = syscall.SIGTERM

@@ -14,46 +14,46 @@ import (
 // Shell returns the arguments to run a line in the machine's shell.
 func Shell(line string) []string { return []string{"/bin/sh", "-c", line} }
 
-// family is a running command with its descendants: a process group or, at a terminal, the process
+// processTree is a running command with its descendants: a process group or, at a terminal, the process
 // and its descendants.
-type family struct {
+type processTree struct {
 	pid     int
 	group   bool
 	release func()
 }
 
-func startFamily(cmd *exec.Cmd, c Command) (*family, error) {
-	f := &family{release: func() {}}
+func startProcessTree(cmd *exec.Cmd, c Command) (*processTree, error) {
+	t := &processTree{release: func() {}}
 	cmd.SysProcAttr = &syscall.SysProcAttr{}
 	if !c.Terminal || !hasTerminal() {
 		// A terminal accepts a single foreground group, which must be this process's.
-		cmd.SysProcAttr.Setpgid, f.group = true, true
+		cmd.SysProcAttr.Setpgid, t.group = true, true
 	}
 	if c.Grace > 0 {
-		f.release = terminateWithParent(cmd.SysProcAttr)
+		t.release = terminateWithParent(cmd.SysProcAttr)
 	}
 	if err := cmd.Start(); err != nil {
-		f.release()
+		t.release()
 		return nil, err
 	}
-	f.pid = cmd.Process.Pid
-	return f, nil
+	t.pid = cmd.Process.Pid
+	return t, nil
 }
 
-// terminate asks the whole family to end.
-func (f *family) terminate() error { return f.signal(syscall.SIGTERM) }
+// terminate asks all processes to exit.
+func (t *processTree) terminate() error { return t.signal(syscall.SIGTERM) }
 
-// kill kills the whole family. An error means that it has ended meanwhile.
-func (f *family) kill() { _ = f.signal(syscall.SIGKILL) }
+// kill kills all processes. It ignores errors, which mean that they have already exited.
+func (t *processTree) kill() { _ = t.signal(syscall.SIGKILL) }
 
-func (f *family) signal(s syscall.Signal) error {
-	if f.group {
-		return syscall.Kill(-f.pid, s)
+func (t *processTree) signal(s syscall.Signal) error {
+	if t.group {
+		return syscall.Kill(-t.pid, s)
 	}
-	descendants := descendants(f.pid, parents()) // listed before the first one ends and loses its children
-	err := syscall.Kill(f.pid, s)
+	descendants := descendants(t.pid, parents()) // list them first: orphans get another parent
+	err := syscall.Kill(t.pid, s)
 	for _, pid := range descendants {
-		_ = syscall.Kill(pid, s) // an error means that it has ended meanwhile
+		_ = syscall.Kill(pid, s) // an error means that it has already exited
 	}
 	return err
 }

@@ -16,14 +16,14 @@ import (
 // Shell returns the arguments to run a line in the machine's shell.
 func Shell(line string) []string { return []string{"cmd.exe", "/S", "/C", line} }
 
-// family is a running command with its descendants: a job object. It is also a process group of its
+// processTree is a running command with its descendants: a job object. It is also a process group of its
 // console, which Windows needs to ask a process to end.
-type family struct {
+type processTree struct {
 	pid uint32
 	job windows.Handle
 }
 
-func startFamily(cmd *exec.Cmd, c Command) (*family, error) {
+func startProcessTree(cmd *exec.Cmd, c Command) (*processTree, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP}
 	if len(c.Args) == 4 && slices.Equal(c.Args[:3], Shell("")[:3]) {
 		// cmd.exe takes the text between the first and the last quote literally, including the
@@ -34,9 +34,9 @@ func startFamily(cmd *exec.Cmd, c Command) (*family, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create a job object for %s: %w", c.Args[0], err)
 	}
-	f := &family{job: job}
+	t := &processTree{job: job}
 	if c.Grace > 0 {
-		err = f.killWithParent(true)
+		err = t.killWithParent(true)
 	}
 	if err == nil {
 		err = cmd.Start()
@@ -45,42 +45,42 @@ func startFamily(cmd *exec.Cmd, c Command) (*family, error) {
 		_ = windows.CloseHandle(job)
 		return nil, err
 	}
-	f.pid = uint32(cmd.Process.Pid)
-	// Child processes started before this call do not belong to the family. An error means that the
-	// command has ended meanwhile.
+	t.pid = uint32(cmd.Process.Pid)
+	// Child processes started before this call do not belong to the job. An error means that the command
+	// has already exited.
 	_ = cmd.Process.WithHandle(func(process uintptr) {
 		_ = windows.AssignProcessToJobObject(job, windows.Handle(process))
 	})
-	return f, nil
+	return t, nil
 }
 
-// killWithParent decides if the family ends with this process, which holds the last handle of the
-// job.
-func (f *family) killWithParent(on bool) error {
+// killWithParent sets whether the processes are killed when this process exits, which closes the last
+// handle of the job.
+func (t *processTree) killWithParent(on bool) error {
 	var limits windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
 	if on {
 		limits.BasicLimitInformation.LimitFlags = windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE
 	}
-	_, err := windows.SetInformationJobObject(f.job, windows.JobObjectExtendedLimitInformation,
+	_, err := windows.SetInformationJobObject(t.job, windows.JobObjectExtendedLimitInformation,
 		uintptr(unsafe.Pointer(&limits)), uint32(unsafe.Sizeof(limits)))
 	return err
 }
 
-// release lets the command's background processes live on.
-func (f *family) release() {
-	_ = f.killWithParent(false) // if it fails, the processes end; nothing else can be done
-	_ = windows.CloseHandle(f.job)
+// release closes the job and leaves the command's background processes running.
+func (t *processTree) release() {
+	_ = t.killWithParent(false) // if it fails, the processes end; nothing else can be done
+	_ = windows.CloseHandle(t.job)
 }
 
-// terminate asks the whole family to end, by Ctrl-Break. It fails without a console, as in a
+// terminate asks all processes to exit, by Ctrl-Break. It fails without a console, as in a
 // service.
-func (f *family) terminate() error {
-	return windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, f.pid)
+func (t *processTree) terminate() error {
+	return windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, t.pid)
 }
 
-// kill kills the whole family. An error means that it has ended meanwhile.
-func (f *family) kill() {
-	_ = windows.TerminateJobObject(f.job, uint32(windows.STATUS_CONTROL_C_EXIT))
+// kill kills all processes. It ignores errors, which mean that they have already exited.
+func (t *processTree) kill() {
+	_ = windows.TerminateJobObject(t.job, uint32(windows.STATUS_CONTROL_C_EXIT))
 }
 
 // exited reports whether a process ended on its own, and neither by Ctrl-Break nor by kill.
@@ -88,7 +88,7 @@ func exited(p *os.ProcessState) bool {
 	return uint32(p.ExitCode()) != uint32(windows.STATUS_CONTROL_C_EXIT)
 }
 
-// Rename returns once the new name is on the disk.
+// Rename moves a file or directory, replacing an existing file, and returns once the new name is on the disk.
 func Rename(oldName, newName string) error {
 	from, err := windows.UTF16PtrFromString(oldName)
 	if err != nil {
@@ -116,7 +116,8 @@ func SyncDir(name string) error {
 	return err
 }
 
-// Lock uses LockFileEx: the system drops the lock when the process ends.
+// Lock takes an exclusive lock named by a file, held until Close or until the process exits (LockFileEx).
+// If another process holds it, Lock returns an error at once.
 func Lock(name string) (io.Closer, error) {
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

@@ -35,15 +35,15 @@ type Dialer interface {
 type Engine struct {
 	config    Config
 	transport *http.Transport // to the agent itself
-	memory    resultStore
+	results   resultStore
 
-	setting sync.Mutex // serializes Set and Close
-	running map[string]*running
+	mu      sync.Mutex // serializes Set and Close
+	running map[string]*activeWatch
 	closed  bool
 }
 
-// running is an active watch.
-type running struct {
+// activeWatch is a running watch.
+type activeWatch struct {
 	stop context.CancelFunc
 	done chan struct{}
 }
@@ -53,9 +53,9 @@ type running struct {
 func New(c Config) *Engine {
 	e := &Engine{
 		config: c, transport: &http.Transport{DialContext: c.dial},
-		memory: resultStore{file: c.File}, running: map[string]*running{},
+		results: resultStore{file: c.File}, running: map[string]*activeWatch{},
 	}
-	if err := e.memory.load(); err != nil {
+	if err := e.results.load(); err != nil {
 		c.Logger.Warn("could not read the last results of watches; all handlers will run", "error", err)
 	}
 	return e
@@ -73,11 +73,11 @@ func (c Config) dial(ctx context.Context, network, _ string) (net.Conn, error) {
 }
 
 // Set replaces the watches of the agent, at its start and after a reload. Unchanged watches
-// continue undisturbed, missing ones stop, and new ones begin. Set returns once the missing watches
+// keep running, removed ones stop, and new ones start. Set returns once the removed watches
 // have stopped, and their running handlers have ended or were killed.
 func (e *Engine) Set(watches []*Watch) {
-	e.setting.Lock()
-	defer e.setting.Unlock()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	if e.closed {
 		return
 	}
@@ -91,7 +91,7 @@ func (e *Engine) Set(watches []*Watch) {
 		keep[ids[i]] = true
 	}
 	e.stop(keep)
-	if err := e.memory.forget(keep); err != nil {
+	if err := e.results.forget(keep); err != nil {
 		e.config.Logger.Warn("could not remove the results of former watches", "error", err)
 	}
 	for i, w := range watches {
@@ -101,10 +101,10 @@ func (e *Engine) Set(watches []*Watch) {
 	}
 }
 
-// Close stops all watches and waits for their end.
+// Close stops all watches and waits for them.
 func (e *Engine) Close() {
-	e.setting.Lock()
-	defer e.setting.Unlock()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	e.closed = true
 	e.stop(nil)
 	e.transport.CloseIdleConnections()
@@ -127,18 +127,18 @@ func (e *Engine) stop(keep map[string]bool) {
 
 func (e *Engine) start(id string, w *Watch) {
 	ctx, cancel := context.WithCancel(context.Background())
-	r := &running{stop: cancel, done: make(chan struct{})}
+	r := &activeWatch{stop: cancel, done: make(chan struct{})}
 	e.running[id] = r
 	log := e.config.Logger.With("watch", w.kind)
 	go func() {
 		defer close(r.done)
 		q := *w.Query
-		q.token = "" // self adds it
+		q.token = "" // tokenTransport adds it
 		c := capi.Config{
-			Address: "agent", Scheme: "http", Token: byTransport,
-			HttpClient: &http.Client{Transport: self{token: cmp.Or(w.token, e.config.Token), next: e.transport}},
+			Address: "agent", Scheme: "http", Token: placeholderToken,
+			HttpClient: &http.Client{Transport: tokenTransport{token: cmp.Or(w.token, e.config.Token), next: e.transport}},
 		}
-		err := q.Follow(ctx, c, e.memory.last(id), log, func(c Change) error {
+		err := q.Follow(ctx, c, e.results.last(id), log, func(c Change) error {
 			e.handle(ctx, id, w, c, log)
 			return nil
 		})
@@ -148,47 +148,47 @@ func (e *Engine) start(id string, w *Watch) {
 	}()
 }
 
-// self sends requests to the agent itself, with the watch's token if any. Consul's client adds settings of
-// the environment: a namespace, another scheme, a token, a file with one. That suits interactive commands,
-// but the watches of an agent depend on its configuration alone.
-type self struct {
+// tokenTransport sends requests to the agent itself, with the watch's token if any. Consul's client takes
+// settings from the environment: a namespace, a scheme, a token or a token file. That suits interactive
+// commands, but the watches of an agent depend on its configuration alone.
+type tokenTransport struct {
 	token string
 	next  http.RoundTripper
 }
 
-// byTransport is a placeholder for the token that self adds. Without one the client would take a
+// placeholderToken stands in for the token that tokenTransport adds. Without one the client would take a
 // token from the environment.
-const byTransport = "set by the transport"
+const placeholderToken = "set by the transport"
 
 // RoundTrip implements http.RoundTripper.
-func (s self) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t tokenTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	q := r.URL.Query()
 	q.Del("ns")
 	q.Del("partition")
 	r.URL.RawQuery = q.Encode()
 	r.Header.Del("X-Consul-Token")
-	if s.token != "" {
-		r.Header.Set("X-Consul-Token", s.token)
+	if t.token != "" {
+		r.Header.Set("X-Consul-Token", t.token)
 	}
-	return s.next.RoundTrip(r)
+	return t.next.RoundTrip(r)
 }
 
 // maxOutput is the number of bytes of a handler's output that the log keeps.
 const maxOutput = 4096
 
-// head keeps the first bytes written to it.
-type head []byte
+// prefixBuffer keeps the first bytes written to it.
+type prefixBuffer []byte
 
 // Write implements io.Writer.
-func (h *head) Write(b []byte) (int, error) {
-	*h = append(*h, b[:min(len(b), maxOutput-len(*h))]...)
+func (p *prefixBuffer) Write(b []byte) (int, error) {
+	*p = append(*p, b[:min(len(b), maxOutput-len(*p))]...)
 	return len(b), nil
 }
 
 // handle runs a handler, and saves the handled result unless the watch was stopped meanwhile.
 func (e *Engine) handle(ctx context.Context, id string, w *Watch, c Change, log *slog.Logger) {
-	var out head
+	var out prefixBuffer
 	err := w.Handle(ctx, c, system.Command{Stdout: &out, Stderr: &out})
 	switch {
 	case ctx.Err() != nil:
@@ -198,7 +198,7 @@ func (e *Engine) handle(ctx context.Context, id string, w *Watch, c Change, log 
 	default:
 		log.Debug("watch handler ran", "index", c.Index, "output", string(out))
 	}
-	if err := e.memory.put(id, c.Seen); err != nil {
+	if err := e.results.put(id, c.Seen); err != nil {
 		log.Error("could not save the result of a watch; its handler may run again after a restart", "error", err)
 	}
 }

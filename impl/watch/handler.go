@@ -25,7 +25,7 @@ import (
 type Watch struct {
 	*Query
 	id   string   // derived from all settings
-	args []string // a command; nil: http
+	args []string // the command; nil for an HTTP handler
 	http *plans.HttpHandlerConfig
 }
 
@@ -38,7 +38,7 @@ func Parse(settings map[string]any) (*Watch, error) {
 	if err != nil {
 		return nil, err
 	}
-	var params map[string]any // a copy of its own
+	var params map[string]any // a deep copy
 	if err := json.Unmarshal(b, &params); err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func Parse(settings map[string]any) (*Watch, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := w.handler(plan); err != nil {
+	if err := w.parseHandler(plan); err != nil {
 		return nil, err
 	}
 	return w, nil
@@ -79,8 +79,8 @@ func unwrapBlock(v any) any {
 	return v
 }
 
-// handler reads the handler from a parsed plan.
-func (w *Watch) handler(plan *plans.Plan) error {
+// parseHandler reads the handler from a parsed plan.
+func (w *Watch) parseHandler(plan *plans.Plan) error {
 	args, isCommand := plan.Exempt["args"]
 	line, isLine := plan.Exempt["handler"]
 	config, isHTTP := plan.Exempt["http_handler_config"].(*plans.HttpHandlerConfig)
@@ -117,19 +117,19 @@ func (w *Watch) handler(plan *plans.Plan) error {
 // of writing a file.
 const handlerGrace = 5 * time.Second
 
-// Handle runs the watch's handler for a change. A command runs as in says, with the program, input,
-// environment and grace set here. The response to an HTTP handler goes to in.Stdout. The error
+// Handle runs the watch's handler for a change. For a command, Handle overrides Args, Stdin, Env and Grace
+// of cmd and keeps its other settings. The response to an HTTP handler is written to cmd.Stdout. The error
 // reports that the handler did not run, or that it failed.
-func (w *Watch) Handle(ctx context.Context, c Change, in system.Command) error {
+func (w *Watch) Handle(ctx context.Context, c Change, cmd system.Command) error {
 	if w.http != nil {
-		return w.request(ctx, c, in.Stdout)
+		return w.request(ctx, c, cmd.Stdout)
 	}
-	in.Args = w.args
-	in.Stdin = bytes.NewReader(c.Data)
-	in.Grace = handlerGrace
-	in.Env = []string{"CONSUL_INDEX=" + strconv.FormatUint(c.Index, 10),
+	cmd.Args = w.args
+	cmd.Stdin = bytes.NewReader(c.Data)
+	cmd.Grace = handlerGrace
+	cmd.Env = []string{"CONSUL_INDEX=" + strconv.FormatUint(c.Index, 10),
 		"CONSUL_PREVIOUS_INDEX=" + strconv.FormatUint(c.Previous, 10)}
-	status, err := system.Run(ctx, in)
+	status, err := system.Run(ctx, cmd)
 	if err == nil && status != 0 {
 		err = fmt.Errorf("exit status %d", status)
 	}
@@ -167,7 +167,7 @@ func (w *Watch) request(ctx context.Context, c Change, out io.Writer) error {
 		return err
 	}
 	if response.StatusCode < 200 || response.StatusCode > 299 {
-		return fmt.Errorf("answer has status %d", response.StatusCode)
+		return fmt.Errorf("response has status %d", response.StatusCode)
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func TestHTTPHandler(t *testing.T) {
 		w.lab.Rest()
 		want := []string{"PUT /hook 5 after 0 [a b] true", "PUT /hook 6 after 5 [a b] true"}
 		if !slices.Equal(got, want) {
-			w.Errorf("%q, want %q", got, want)
+			w.Errorf("handler requests = %q, want %q", got, want)
 		}
 	})
 }
@@ -91,7 +91,7 @@ func TestWatchTypes(t *testing.T) {
 			w.lab.Rest()
 			e.Close()
 			if !slices.Equal(w.requests, []string{want}) {
-				w.Errorf("%s asks %q, want %q", settings, w.requests, want)
+				w.Errorf("%s: requests = %q, want %q", settings, w.requests, want)
 			}
 		})
 	}
@@ -124,13 +124,13 @@ func TestInvalidWatches(t *testing.T) {
 			t.Fatal(err)
 		}
 		if w, err := watch.Parse(settings); err == nil || !strings.Contains(err.Error(), want) || w != nil {
-			t.Errorf("%s: %v, want %s", text, err, want)
+			t.Errorf("Parse(%s) = %v, want an error with %q", text, err, want)
 		}
 	}
 }
 
-// TestHandlerOutputIsCut checks that the log keeps the beginning of any output.
-func TestHandlerOutputIsCut(t *testing.T) {
+// TestHandlerOutputIsTruncated checks that the log keeps the beginning of any output.
+func TestHandlerOutputIsTruncated(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var log bytes.Buffer
 		w.lab.Commands = func(_ context.Context, c system.Command) (int, error) {
@@ -143,7 +143,7 @@ func TestHandlerOutputIsCut(t *testing.T) {
 		e.Close()
 		if text := log.String(); !strings.Contains(text, "exit status 1") || !strings.Contains(text, "talk talk") ||
 			len(text) > 5000 {
-			w.Errorf("%d bytes were logged: %.200s", len(text), text)
+			w.Errorf("log = %d bytes (%.200s), want at most 5000 with the exit status and the output", len(text), text)
 		}
 	})
 }
@@ -151,24 +151,24 @@ func TestHandlerOutputIsCut(t *testing.T) {
 func TestShellHandler(t *testing.T) {
 	inWorld(t, func(w *world) {
 		e := w.engine(w.parse(`type = "key", key = "a", handler = "cat | wc"`))
-		w.handled("/bin/sh -c cat | wc 1 after 0: null")
+		w.checkRuns("/bin/sh -c cat | wc 1 after 0: null")
 		e.Close()
 	})
 }
 
 func TestHandlerGrace(t *testing.T) {
-	for name, end := range map[string]func(*watch.Engine){
-		"a reload": func(e *watch.Engine) { e.Set(nil) },
-		"the end":  func(e *watch.Engine) { e.Close() },
+	for name, stop := range map[string]func(*watch.Engine){
+		"reload":   func(e *watch.Engine) { e.Set(nil) },
+		"shutdown": func(e *watch.Engine) { e.Close() },
 	} {
 		inWorld(t, func(w *world) {
 			var grace time.Duration
 			ended := false
 			w.lab.Commands = func(ctx context.Context, c system.Command) (int, error) {
 				<-ctx.Done()
-				told := time.Now()
+				canceled := time.Now()
 				<-c.Hurry
-				grace = time.Since(told)
+				grace = time.Since(canceled)
 				ended = true
 				return 0, nil
 			}
@@ -176,8 +176,8 @@ func TestHandlerGrace(t *testing.T) {
 			defer e.Close()
 			e.Set([]*watch.Watch{w.key()})
 			w.lab.Rest()
-			if end(e); !ended || grace != 5*time.Second {
-				w.Errorf("%s: the handler has ended: %t; it has %v to", name, ended, grace)
+			if stop(e); !ended || grace != 5*time.Second {
+				w.Errorf("%s: handler ended = %t with a grace period of %v, want true and 5s", name, ended, grace)
 			}
 		})
 	}

@@ -19,64 +19,64 @@ type resultStore struct {
 }
 
 // load reads the file. After an error the store is empty.
-func (m *resultStore) load() error {
-	m.seen = map[string]Seen{}
-	if m.file == "" {
+func (r *resultStore) load() error {
+	r.seen = map[string]Seen{}
+	if r.file == "" {
 		return nil
 	}
-	b, err := os.ReadFile(m.file)
+	b, err := os.ReadFile(r.file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(b, &m.seen); err != nil {
-		m.seen = map[string]Seen{}
-		return fmt.Errorf("%s is corrupt: %w", m.file, err)
+	if err := json.Unmarshal(b, &r.seen); err != nil {
+		r.seen = map[string]Seen{}
+		return fmt.Errorf("%s is corrupt: %w", r.file, err)
 	}
-	if m.seen == nil { // JSON's null
-		m.seen = map[string]Seen{}
+	if r.seen == nil { // JSON's null
+		r.seen = map[string]Seen{}
 	}
 	return nil
 }
 
-func (m *resultStore) last(id string) Seen {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.seen[id]
+func (r *resultStore) last(id string) Seen {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.seen[id]
 }
 
-func (m *resultStore) put(id string, s Seen) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.seen[id] = s
-	return m.save()
+func (r *resultStore) put(id string, s Seen) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.seen[id] = s
+	return r.save()
 }
 
 // forget drops all results that are not in keep.
-func (m *resultStore) forget(keep map[string]bool) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	before := len(m.seen)
-	for id := range m.seen {
+func (r *resultStore) forget(keep map[string]bool) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	before := len(r.seen)
+	for id := range r.seen {
 		if !keep[id] {
-			delete(m.seen, id)
+			delete(r.seen, id)
 		}
 	}
-	if len(m.seen) == before {
+	if len(r.seen) == before {
 		return nil
 	}
-	return m.save()
+	return r.save()
 }
 
-func (m *resultStore) save() error {
-	if m.file == "" {
+func (r *resultStore) save() error {
+	if r.file == "" {
 		return nil
 	}
-	b, err := json.Marshal(m.seen)
+	b, err := json.Marshal(r.seen)
 	if err != nil {
 		return err
 	}
-	return system.ReplaceFile(m.file, append(b, '\n'))
+	return system.ReplaceFile(r.file, append(b, '\n'))
 }

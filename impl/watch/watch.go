@@ -4,21 +4,20 @@
 // request with the same body.
 //
 // The plans of Consul's official client (package consul/api/watch) read the state with blocking
-// queries through an agent's HTTP API. Watches of the configuration use the agent's own API, the
-// command line any agent's. Both use Query.Follow.
+// queries through an agent's HTTP API. Configured watches use the agent's own API; the watch command can
+// use that of any agent. Both use Query.Follow.
 //
 // # When a handler runs
 //
 // A handler runs at once, and then whenever the state differs from the last one that it got. Plans
-// start over after an error, a reload or a restart, and then know of no earlier state. So Follow
-// compares with the last state by a hash, which an Engine keeps in a file. A failed handler counts
-// as run, one that was stopped half-way does not.
+// start over after an error, a reload or a restart, and lose their earlier state. So Follow
+// compares with the last state by a hash, which an Engine keeps in a file. A handler that failed is not run
+// again for the same state; an interrupted one is.
 //
-// Beyond Consul, a handler gets the index of its last state (CONSUL_PREVIOUS_INDEX,
-// X-Consul-Previous-Index). It can tell from that whether it may have missed a change between the
-// two.
+// Unlike in Consul, a handler also receives the index of its previous state (CONSUL_PREVIOUS_INDEX,
+// X-Consul-Previous-Index), from which it can detect that it may have missed a change.
 //
-//   - watch.go has queries, and follows them.
+//   - watch.go parses and runs queries.
 //   - handler.go runs handlers.
 //   - engine.go runs the watches of an agent; results.go keeps their last results.
 package watch
@@ -69,10 +68,9 @@ type Change struct {
 	Data     []byte // JSON, with a newline at the end
 }
 
-// Follow calls handle with the current result, unless it equals last, and then at each change. It
-// ends with the context, or with the first error of handle, which it returns. Errors of the agent
-// at the address in c are logged. The next request follows after 5 s, and then at growing
-// intervals.
+// Follow calls handle with the current result, unless it equals last, and then at each change. It runs
+// until ctx is canceled or handle fails, and returns handle's error. Failed requests to the agent in c are
+// logged and retried, after 5 s and then at growing intervals.
 func (q *Query) Follow(ctx context.Context, c capi.Config, last Seen, log *slog.Logger,
 	handle func(Change) error) error {
 	plan, err := plans.Parse(maps.Clone(q.params))
@@ -91,48 +89,48 @@ func (q *Query) Follow(ctx context.Context, c capi.Config, last Seen, log *slog.
 	}
 	stop := context.AfterFunc(ctx, plan.Stop)
 	defer stop()
-	var failure error
-	plan.HybridHandler = func(at plans.BlockingParamVal, found any) {
-		change, changed, err := q.change(client, last, at, found)
+	var handleErr error
+	plan.HybridHandler = func(param plans.BlockingParamVal, result any) {
+		change, changed, err := q.change(client, last, param, result)
 		if err == nil && changed && ctx.Err() == nil {
 			err = handle(change)
 		}
 		if err != nil {
-			failure = err
+			handleErr = err
 			plan.Stop()
 		}
 		if changed {
 			last = change.Seen
 		}
 	}
-	return errors.Join(plan.RunWithClientAndHclog(client, logging.HCLog(log)), failure)
+	return errors.Join(plan.RunWithClientAndHclog(client, logging.HCLog(log)), handleErr)
 }
 
 // change turns a plan's result into a Change; changed is false if nothing changed.
-func (q *Query) change(client *capi.Client, last Seen, at plans.BlockingParamVal,
-	found any) (change Change, changed bool, err error) {
-	if events, ok := found.([]*capi.UserEvent); ok {
-		events = fresh(client, last, events)
+func (q *Query) change(client *capi.Client, last Seen, param plans.BlockingParamVal,
+	result any) (change Change, changed bool, err error) {
+	if events, ok := result.([]*capi.UserEvent); ok {
+		events = unhandledEvents(client, last, events)
 		if len(events) == 0 && last.Hash != "" {
 			return change, false, nil // no new event: a restarted agent has an empty list
 		}
-		found = events
+		result = events
 	}
-	data, err := json.Marshal(found)
+	data, err := json.Marshal(result)
 	if err != nil {
 		return change, false, fmt.Errorf("encode the result: %w", err)
 	}
 	hash := sha256.Sum256(data)
 	change = Change{Seen: Seen{Hash: hex.EncodeToString(hash[:])}, Previous: last.Index, Data: append(data, '\n')}
-	if index, ok := at.(plans.WaitIndexVal); ok {
+	if index, ok := param.(plans.WaitIndexVal); ok {
 		change.Index = uint64(index)
 	}
 	return change, change.Hash != last.Hash, nil
 }
 
-// fresh returns the events after the last handled one, which the list's index identifies. A plan
+// unhandledEvents returns the events after the last handled one, which the list's index identifies. A plan
 // does that too, except at its start.
-func fresh(client *capi.Client, last Seen, events []*capi.UserEvent) []*capi.UserEvent {
+func unhandledEvents(client *capi.Client, last Seen, events []*capi.UserEvent) []*capi.UserEvent {
 	for i, e := range events {
 		if client.Event().IDToIndex(e.ID) == last.Index {
 			return events[i+1:]

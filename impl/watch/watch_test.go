@@ -43,7 +43,7 @@ type world struct {
 	requests  []string
 	down      bool
 	ran       []string // command, indexes and input of each handler
-	running   func(ctx context.Context) (int, error)
+	onRun     func(ctx context.Context) (int, error)
 }
 
 const agentAddress = "10.0.0.1:8500"
@@ -62,7 +62,7 @@ func inWorld(t *testing.T, f func(w *world)) {
 	})
 }
 
-// serve serves HTTP on a host until the function is called.
+// serve serves HTTP on a host until stop is called.
 func (w *world) serve(n host.Network, address string, handler http.Handler) (stop func()) {
 	l, err := n.Listen(w.Context(), "tcp", address)
 	if err != nil {
@@ -136,7 +136,7 @@ func (w *world) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(rw, w.responses[r.URL.Path])
 }
 
-// run runs a command.
+// run is the fake for all commands. It records the call and then calls w.onRun.
 func (w *world) run(ctx context.Context, c system.Command) (int, error) {
 	in, err := io.ReadAll(c.Stdin)
 	if err != nil {
@@ -150,16 +150,16 @@ func (w *world) run(ctx context.Context, c system.Command) (int, error) {
 	w.mu.Lock()
 	w.ran = append(w.ran, fmt.Sprintf("%s %s: %s", strings.Join(c.Args, " "), strings.Join(env, " after "),
 		strings.TrimSpace(string(in))))
-	then := w.running
+	onRun := w.onRun
 	w.mu.Unlock()
-	if then != nil {
-		return then(ctx)
+	if onRun != nil {
+		return onRun(ctx)
 	}
 	return 0, nil
 }
 
-// handled checks the handlers that have run since its last call.
-func (w *world) handled(want ...string) {
+// checkRuns checks the handlers that have run since its last call.
+func (w *world) checkRuns(want ...string) {
 	w.Helper()
 	w.lab.Rest()
 	w.mu.Lock()
@@ -191,14 +191,15 @@ func (w *world) parse(text string) *watch.Watch {
 	return parsed
 }
 
-// key returns the watch of a key, and pair returns its response.
+// key returns a watch of the key "a".
 func (w *world) key() *watch.Watch { return w.parse(`type = "key", key = "a", args = ["h"]`) }
 
 func (w *world) put(value string, index uint64) {
 	w.set("/v1/kv/a", fmt.Sprintf(`[{"Key":"a","Value":%q,"ModifyIndex":%d}]`, value, index), index)
 }
 
-func (w *world) pair(value string, index, previous, modified int) string {
+// keyRun returns the record of a handler run for the watch from key.
+func (w *world) keyRun(value string, index, previous, modified int) string {
 	return fmt.Sprintf(`h %d after %d: {"Key":"a","CreateIndex":0,"ModifyIndex":%d,"LockIndex":0,"Flags":0,`+
 		`"Value":%q,"Session":""}`, index, previous, modified, value)
 }
@@ -209,15 +210,15 @@ func TestHandlerRunsAtStartAndAtChanges(t *testing.T) {
 	inWorld(t, func(w *world) {
 		e := w.engine(w.key())
 		defer e.Close()
-		w.handled("h 1 after 0: null") // the key does not exist
+		w.checkRuns("h 1 after 0: null") // the key does not exist
 		previous := 1
 		for index := 10; index < 15; index++ {
 			w.put("dg==", uint64(index))
-			w.handled(w.pair("dg==", index, previous, index))
+			w.checkRuns(w.keyRun("dg==", index, previous, index))
 			previous = index
 		}
 		time.Sleep(24 * time.Hour)
-		w.handled()
+		w.checkRuns()
 	})
 }
 
@@ -233,9 +234,9 @@ func TestEnvironmentDoesNotAffectWatches(t *testing.T) {
 			t.Setenv(name, value)
 			inWorld(t, func(w *world) {
 				e := w.engine(w.key(), w.parse(`type = "key", key = "b", token = "t", args = ["h"]`))
-				w.handled("h 1 after 0: null", "h 1 after 0: null")
+				w.checkRuns("h 1 after 0: null", "h 1 after 0: null")
 				w.put("MQ==", 5)
-				w.handled(w.pair("MQ==", 5, 1, 5))
+				w.checkRuns(w.keyRun("MQ==", 5, 1, 5))
 				e.Close()
 				slices.Sort(w.requests)
 				if want := []string{"/v1/kv/a? ", "/v1/kv/b? t"}; !slices.Equal(w.requests, want) {
@@ -248,19 +249,19 @@ func TestEnvironmentDoesNotAffectWatches(t *testing.T) {
 
 func TestChangesDuringHandlerAreMerged(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.running = func(ctx context.Context) (int, error) {
+		w.onRun = func(ctx context.Context) (int, error) {
 			time.Sleep(10 * time.Second)
 			return 0, nil
 		}
 		w.put("MQ==", 5)
 		e := w.engine(w.key())
 		defer e.Close()
-		w.handled(w.pair("MQ==", 5, 0, 5))
+		w.checkRuns(w.keyRun("MQ==", 5, 0, 5))
 		w.put("Mg==", 6)
 		w.put("Mw==", 7)
-		w.handled()
+		w.checkRuns()
 		time.Sleep(11 * time.Second)
-		w.handled(w.pair("Mw==", 7, 5, 7))
+		w.checkRuns(w.keyRun("Mw==", 7, 5, 7))
 		time.Sleep(time.Minute)
 	})
 }
@@ -271,69 +272,69 @@ func TestHandlerRunsAgainOnlyAfterChange(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.put("MQ==", 5)
 		e := w.engine(w.key())
-		w.handled(w.pair("MQ==", 5, 0, 5))
+		w.checkRuns(w.keyRun("MQ==", 5, 0, 5))
 		e.Set([]*watch.Watch{w.key()}) // a reload without a change
-		w.handled()
+		w.checkRuns()
 		e.Close()
-		w.handled()
+		w.checkRuns()
 
 		e = w.engine(w.key()) // a restart without a change
-		w.handled()
+		w.checkRuns()
 		w.put("Mg==", 6)
-		w.handled(w.pair("Mg==", 6, 5, 6))
+		w.checkRuns(w.keyRun("Mg==", 6, 5, 6))
 		e.Close()
 
 		w.put("Mw==", 7)
 		e = w.engine(w.key()) // a restart with a change
-		w.handled(w.pair("Mw==", 7, 6, 7))
+		w.checkRuns(w.keyRun("Mw==", 7, 6, 7))
 
 		w.set("/v1/kv/a", w.responses["/v1/kv/a"], 8) // another change moved the index
-		w.handled()
+		w.checkRuns()
 
 		w.setDown(true)
 		time.Sleep(time.Minute)
 		w.setDown(false)
 		time.Sleep(5 * time.Minute)
-		w.handled()
+		w.checkRuns()
 		w.setDown(true)
 		time.Sleep(time.Minute)
 		w.put("NA==", 9)
 		w.setDown(false)
 		time.Sleep(5 * time.Minute)
-		w.handled(w.pair("NA==", 9, 7, 9))
+		w.checkRuns(w.keyRun("NA==", 9, 7, 9))
 
 		other := w.parse(`type = "key", key = "a", args = ["other"]`)
 		e.Set([]*watch.Watch{w.key(), other}) // a reload with a new handler, which has no last result
-		w.handled(strings.Replace(w.pair("NA==", 9, 0, 9), "h ", "other ", 1))
+		w.checkRuns(strings.Replace(w.keyRun("NA==", 9, 0, 9), "h ", "other ", 1))
 		e.Set([]*watch.Watch{other})
 		w.put("NQ==", 10)
-		w.handled(strings.Replace(w.pair("NQ==", 10, 9, 10), "h ", "other ", 1))
+		w.checkRuns(strings.Replace(w.keyRun("NQ==", 10, 9, 10), "h ", "other ", 1))
 		e.Set([]*watch.Watch{w.key(), w.key()}) // former watches are removed; a repeated watch counts twice
-		w.handled(w.pair("NQ==", 10, 0, 10), w.pair("NQ==", 10, 0, 10))
+		w.checkRuns(w.keyRun("NQ==", 10, 0, 10), w.keyRun("NQ==", 10, 0, 10))
 		e.Close()
 		e.Set([]*watch.Watch{other})
-		w.handled()
+		w.checkRuns()
 	})
 }
 
 func TestInterruptedHandlerRunsAgain(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.running = func(ctx context.Context) (int, error) {
+		w.onRun = func(ctx context.Context) (int, error) {
 			<-ctx.Done()
 			return 0, ctx.Err()
 		}
 		w.put("MQ==", 5)
 		e := w.engine(w.key())
-		w.handled(w.pair("MQ==", 5, 0, 5))
+		w.checkRuns(w.keyRun("MQ==", 5, 0, 5))
 		e.Close()
-		w.running = func(context.Context) (int, error) { return 3, nil }
+		w.onRun = func(context.Context) (int, error) { return 3, nil }
 		e = w.engine(w.key())
-		w.handled(w.pair("MQ==", 5, 0, 5))
+		w.checkRuns(w.keyRun("MQ==", 5, 0, 5))
 		e.Close()
 		e = w.engine(w.key()) // the handler failed, but it got the change
-		w.handled()
+		w.checkRuns()
 		w.put("Mg==", 6)
-		w.handled(w.pair("Mg==", 6, 5, 6))
+		w.checkRuns(w.keyRun("Mg==", 6, 5, 6))
 		e.Close()
 	})
 }
@@ -346,13 +347,13 @@ func TestHandlersRunWithoutResultFile(t *testing.T) {
 				w.Fatal(err)
 			}
 			e := w.engine(w.key())
-			w.handled(w.pair("MQ==", 5, 0, 5))
+			w.checkRuns(w.keyRun("MQ==", 5, 0, 5))
 			e.Close()
 		}
 		w.disk.Fail(simdisk.FailRule{Op: "sync"})
 		e := w.engine(w.key())
 		w.put("Mg==", 6)
-		w.handled(w.pair("Mg==", 6, 5, 6))
+		w.checkRuns(w.keyRun("Mg==", 6, 5, 6))
 		e.Close()
 	})
 }
@@ -393,7 +394,7 @@ func TestEventIsHandledOnce(t *testing.T) {
 		step := func(what, want string) {
 			w.Helper()
 			if got := names(); got != want {
-				w.Errorf("%s: %s, want %s", what, got, want)
+				w.Errorf("%s: handled events = %q, want %q", what, got, want)
 			}
 		}
 		fire(0, 0)
