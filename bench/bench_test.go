@@ -22,7 +22,7 @@ import (
 func TestMain(m *testing.M) {
 	launch.ChildMain(runner.Children())
 	flag.Parse()
-	if flag.Lookup("test.bench").Value.String() != "" { // go test ./... need not build what it does not run
+	if flag.Lookup("test.bench").Value.String() != "" { // build the deterministic runtime only for benchmarks
 		launch.Ensure("tribune/bench", true)
 	}
 	os.Exit(m.Run())
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 func benchmark(b *testing.B, text string) {
 	order := runner.Order{Scenario: parse(b, text), Unchecked: true}
 	var virtual time.Duration
-	var events, carried, peak uint64
+	var events, transferred, peak uint64
 	begin := cpu(b, syscall.RUSAGE_CHILDREN)
 	for b.Loop() {
 		order.Seed++
@@ -43,7 +43,7 @@ func benchmark(b *testing.B, text string) {
 		}
 		virtual += r.Virtual
 		events += r.Events
-		carried += r.Carried
+		transferred += r.Carried
 		peak = max(peak, r.PeakMemory)
 	}
 	used := cpu(b, syscall.RUSAGE_CHILDREN) - begin
@@ -51,7 +51,7 @@ func benchmark(b *testing.B, text string) {
 	b.ReportMetric(virtual.Seconds()/used.Seconds(), "virtual-s/cpu-s")
 	b.ReportMetric(float64(events)/b.Elapsed().Seconds(), "events/s")
 	b.ReportMetric(float64(used.Microseconds())/float64(events), "cpu-µs/event")
-	b.ReportMetric(float64(used.Milliseconds())/(float64(carried)/1e6), "cpu-ms/MB")
+	b.ReportMetric(float64(used.Milliseconds())/(float64(transferred)/1e6), "cpu-ms/MB")
 	b.ReportMetric(float64(peak)/(1<<20), "peak-MiB")
 	b.ReportMetric(0, "ns/op")
 }
@@ -67,9 +67,9 @@ func parse(b *testing.B, text string) spec.Scenario {
 // cpu returns the processor time so far, in user and kernel mode, of this process
 // (syscall.RUSAGE_SELF) or of completed runs (RUSAGE_CHILDREN). Other load on the machine affects
 // it less than real time.
-func cpu(b *testing.B, whose int) time.Duration {
+func cpu(b *testing.B, who int) time.Duration {
 	var u syscall.Rusage
-	if err := syscall.Getrusage(whose, &u); err != nil {
+	if err := syscall.Getrusage(who, &u); err != nil {
 		b.Fatal(err)
 	}
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
@@ -86,8 +86,8 @@ func BenchmarkFiveLoadedServers(b *testing.B) {
 	benchmark(b, "topology: {clients: 5}\nworkload: {rate: 50}\nduration: 60s\n")
 }
 
-// BenchmarkAgents runs three servers with client agents, which have services and health checks, for a minute and
-// the recovery.
+// BenchmarkAgents runs three servers with client agents, which have services and health checks, for a
+// minute plus the recovery phase.
 func BenchmarkAgents(b *testing.B) {
 	for _, n := range []int{50, 100, 200, 400, 1000} {
 		b.Run(strconv.Itoa(n), func(b *testing.B) {
@@ -113,15 +113,15 @@ func BenchmarkPlain(b *testing.B) {
 		}
 		return cpu(b, syscall.RUSAGE_CHILDREN) - begin
 	}
-	var throughStack, throughCalls time.Duration
+	var directTime, plainTime time.Duration
 	for b.Loop() {
 		seed++
-		throughStack += run(direct, seed)
-		throughCalls += run(plain, seed)
+		directTime += run(direct, seed)
+		plainTime += run(plain, seed)
 	}
-	b.ReportMetric(throughStack.Seconds()/float64(b.N), "direct-cpu-s/op")
-	b.ReportMetric(throughCalls.Seconds()/float64(b.N), "plain-cpu-s/op")
-	b.ReportMetric(100*(throughCalls.Seconds()/throughStack.Seconds()-1), "%-more")
+	b.ReportMetric(directTime.Seconds()/float64(b.N), "direct-cpu-s/op")
+	b.ReportMetric(plainTime.Seconds()/float64(b.N), "plain-cpu-s/op")
+	b.ReportMetric(100*(plainTime.Seconds()/directTime.Seconds()-1), "%-more")
 	b.ReportMetric(0, "ns/op")
 }
 
@@ -141,13 +141,13 @@ func BenchmarkSchedules(b *testing.B) {
 			if s.Schedule, err = spec.ParseSchedule(schedule); err != nil {
 				b.Fatal(err)
 			}
-			var pairs, fours spec.Features
+			var pairs, windows spec.Features
 			var virtual time.Duration
 			var turns uint64
-			last := 0
+			newInLastRun := 0
 			for b.Loop() {
 				pairs = nil
-				fours = nil
+				windows = nil
 				virtual = 0
 				turns = 0
 				for seed := range uint64(seeds) {
@@ -157,7 +157,7 @@ func BenchmarkSchedules(b *testing.B) {
 						b.Fatal(err)
 					}
 					pairs, _ = pairs.Join(r.Figures.Turns.Pairs)
-					fours, last = fours.Join(r.Figures.Turns.Windows)
+					windows, newInLastRun = windows.Join(r.Figures.Turns.Windows)
 					virtual += r.Virtual
 					turns += r.Figures.Turns.Count
 				}
@@ -165,8 +165,8 @@ func BenchmarkSchedules(b *testing.B) {
 			b.ReportMetric(float64(b.N)*virtual.Seconds()/b.Elapsed().Seconds(), "virtual-s/s")
 			b.ReportMetric(float64(turns)/virtual.Seconds(), "turns/virtual-s")
 			b.ReportMetric(pairs.Estimate(), "pairs")
-			b.ReportMetric(fours.Estimate(), "fours")
-			b.ReportMetric(float64(last), "new-in-last-run")
+			b.ReportMetric(windows.Estimate(), "fours")
+			b.ReportMetric(float64(newInLastRun), "new-in-last-run")
 			b.ReportMetric(0, "ns/op")
 		})
 	}
@@ -175,17 +175,17 @@ func BenchmarkSchedules(b *testing.B) {
 // BenchmarkLoaded runs a cluster of five servers, with ten clients and fifty operations per second
 // in total. Like simctl run, it sends the whole trace to the parent and runs the checks.
 func BenchmarkLoaded(b *testing.B) {
-	checked(b, "topology: {servers: 5, clients: 10}\nworkload: {rate: 50}\nduration: 60s\n", true)
+	benchmarkChecked(b, "topology: {servers: 5, clients: 10}\nworkload: {rate: 50}\nduration: 60s\n", true)
 }
 
 // BenchmarkStorm runs a storm of a minute with its recovery and its checks, like simctl explore.
 // Each iteration uses the next seed. Storms differ widely, so compare only equal numbers of
 // iterations (-benchtime 20x).
-func BenchmarkStorm(b *testing.B) { checked(b, "storm: true\nduration: 60s\n", false) }
+func BenchmarkStorm(b *testing.B) { benchmarkChecked(b, "storm: true\nduration: 60s\n", false) }
 
-// checked runs a scenario with its checks, and reports the total processor time of the run and the
+// benchmarkChecked runs a scenario with its checks, and reports the total processor time of the run and the
 // checks.
-func checked(b *testing.B, text string, traced bool) {
+func benchmarkChecked(b *testing.B, text string, traced bool) {
 	order := runner.Order{Scenario: parse(b, text), Trace: traced}
 	var virtual time.Duration
 	spent := func() time.Duration { return cpu(b, syscall.RUSAGE_CHILDREN) + cpu(b, syscall.RUSAGE_SELF) }
@@ -211,12 +211,12 @@ func BenchmarkStart(b *testing.B) {
 	begin := cpu(b, syscall.RUSAGE_CHILDREN)
 	for b.Loop() {
 		order.Seed++
-		seen, err := runner.LookAt(b.Context(), "", order, look.Stop{}, nil)
+		state, err := runner.LookAt(b.Context(), "", order, look.Stop{}, nil)
 		if err != nil {
 			b.Fatal(err)
 		}
-		if seen.Events == 0 || seen.At > time.Millisecond {
-			b.Fatalf("looked at %v, after %d events", seen.At, seen.Events)
+		if state.Events == 0 || state.At > time.Millisecond {
+			b.Fatalf("LookAt stopped at %v after %d events, want at most 1ms and at least one event", state.At, state.Events)
 		}
 	}
 	used := cpu(b, syscall.RUSAGE_CHILDREN) - begin

@@ -26,7 +26,7 @@ type cluster struct {
 	leader, follower *member // the same in a cluster of one server
 }
 
-// member is a server with clients.
+// member is a server and the API clients that use it.
 type member struct {
 	*agent.Agent
 	*api.Client
@@ -38,11 +38,11 @@ type member struct {
 func start(b *testing.B, servers int, configure ...func(*config.Config)) cluster {
 	b.Helper()
 	var members []*member
-	var first []string
+	var seeds []string
 	for i := range servers {
-		m := join(b, i, servers, first, configure)
+		m := join(b, i, servers, seeds, configure)
 		members = append(members, m)
-		first = []string{fmt.Sprintf("127.0.0.1:%d", members[0].Config().Ports.SerfLAN)}
+		seeds = []string{fmt.Sprintf("127.0.0.1:%d", members[0].Config().Ports.SerfLAN)}
 	}
 	c := cluster{B: b}
 	for _, m := range members {
@@ -57,20 +57,20 @@ func start(b *testing.B, servers int, configure ...func(*config.Config)) cluster
 		c.follower = c.leader
 	}
 	if c.leader == nil || c.follower == nil {
-		b.Fatal("leadership changed at the start")
+		b.Fatal("leadership changed during startup")
 	}
 	return c
 }
 
-// join starts a server and connects it to the first ones.
-func join(b *testing.B, i, servers int, first []string, configure []func(*config.Config)) *member {
+// join starts a server that joins the seed addresses.
+func join(b *testing.B, i, servers int, seeds []string, configure []func(*config.Config)) *member {
 	b.Helper()
 	c := config.Default()
 	c.NodeName, c.DataDir = fmt.Sprintf("server-%d", i), b.TempDir()
 	c.Server = true
 	c.UI.Enabled = true
 	c.BootstrapExpect = servers
-	c.Join.Retry = first
+	c.Join.Retry = seeds
 	c.Raft.Multiplier = 1
 	c.BindAddr, c.AdvertiseAddr = "127.0.0.1", "127.0.0.1"
 	c.Ports = config.Ports{HTTP: 0, DNS: freePort(b), Server: freePort(b), SerfLAN: freePort(b)}
@@ -148,9 +148,9 @@ func (m *member) get(path string) error {
 	return err
 }
 
-// leads fails a benchmark if the leader has changed, as on an overloaded machine. The results would
+// checkLeader fails a benchmark if the leader has changed, as on an overloaded machine. The results would
 // include the forwarding of requests.
-func (c cluster) leads(b *testing.B) {
+func (c cluster) checkLeader(b *testing.B) {
 	b.Helper()
 	if !c.leader.Server().Raft().IsLeader() {
 		b.Fatal("leadership changed")
@@ -162,16 +162,16 @@ func (c cluster) leads(b *testing.B) {
 func (c cluster) measure(b *testing.B, do func(i int) error) {
 	b.Helper()
 	b.ReportAllocs()
-	var took latencies
+	var durations latencies
 	for i := 0; b.Loop(); i++ {
 		started := time.Now()
 		if err := do(i); err != nil {
 			b.Fatal(err)
 		}
-		took = append(took, time.Since(started))
+		durations = append(durations, time.Since(started))
 	}
-	took.report(b)
-	c.leads(b)
+	durations.report(b)
+	c.checkLeader(b)
 }
 
 // latencies are the durations of operations.

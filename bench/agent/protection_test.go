@@ -42,8 +42,8 @@ func BenchmarkProtection(b *testing.B) {
 				for i, op := range operations(b, protected, scheme, applicationSecret, roots) {
 					b.Run(scheme+"/"+op.name, func(b *testing.B) {
 						compare(b, baseline[i], op)
-						open.leads(b)
-						protected.leads(b)
+						open.checkLeader(b)
+						protected.checkLeader(b)
 					})
 				}
 			}
@@ -53,7 +53,7 @@ func BenchmarkProtection(b *testing.B) {
 
 func steadyLeader(c *config.Config) { c.Raft.Multiplier = 5 }
 
-// startProtected starts servers that deny by default and also serve HTTPS, and returns their authority.
+// startProtected starts servers that deny by default and also serve HTTPS, and returns their root CA.
 func startProtected(b *testing.B, tokens int) (cluster, *x509.CertPool) {
 	must := func(err error) {
 		if b.Helper(); err != nil {
@@ -98,7 +98,7 @@ type operation struct {
 	do      func(i int) error
 }
 
-// repeat makes the clients do n operations together, and returns the time that they took.
+// repeat spreads n operations over the concurrent clients, and returns the elapsed time.
 func (o operation) repeat(b *testing.B, n int) time.Duration {
 	started := time.Now()
 	var clients sync.WaitGroup
@@ -115,13 +115,13 @@ func (o operation) repeat(b *testing.B, n int) time.Duration {
 	return time.Since(started)
 }
 
-// compare reports the median loss of throughput over short turns of both operations.
+// compare reports the median loss of throughput over short, alternating batches of both operations.
 func compare(b *testing.B, baseline, protected operation) {
-	const turn = 4 // operations of each client
+	const batch = 4 // operations per client
 	var ratios []float64
 	for b.Loop() {
-		n := turn * baseline.clients
-		// Each goes first once, since the order has an effect of its own.
+		n := batch * baseline.clients
+		// Each runs first once, since the order affects the result.
 		without, with := baseline.repeat(b, n), protected.repeat(b, n)
 		with += protected.repeat(b, n)
 		without += baseline.repeat(b, n)
@@ -129,14 +129,14 @@ func compare(b *testing.B, baseline, protected operation) {
 	}
 	slices.Sort(ratios)
 	b.ReportMetric(100*(1-ratios[len(ratios)/2]), "%cost")
-	b.ReportMetric(0, "ns/op") // the sum of both says nothing
+	b.ReportMetric(0, "ns/op") // the combined time of both is meaningless
 }
 
 // operations returns the requests of the other benchmarks, sent with a token on persistent connections.
 func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.CertPool) []operation {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 64}
 	b.Cleanup(transport.CloseIdleConnections)
-	// send fails unless the response is complete: a refusal would be cheaper.
+	// send fails on a denied or filtered response, which would be cheaper than a complete one.
 	send := func(m *member, method, path, body string) func(int) error {
 		url := "http://" + m.HTTPAddr() + path
 		if scheme == "https" {

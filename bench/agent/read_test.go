@@ -20,7 +20,7 @@ func BenchmarkHealthService(b *testing.B) {
 		query   string
 		passing bool
 		options api.QueryOptions
-		of      *member
+		target  *member
 	}{
 		{"default", "", false, api.QueryOptions{}, c.leader},
 		{"passing", "?passing", true, api.QueryOptions{}, c.leader},
@@ -37,15 +37,15 @@ func BenchmarkHealthService(b *testing.B) {
 	} {
 		b.Run(mode.name+"/client", func(b *testing.B) {
 			c.measure(b, func(int) error {
-				found, _, err := mode.of.Health().Service("web", "", mode.passing, &mode.options)
+				found, _, err := mode.target.Health().Service("web", "", mode.passing, &mode.options)
 				if err == nil && len(found) != instances {
-					err = fmt.Errorf("%d instances", len(found))
+					err = fmt.Errorf("got %d instances, want %d", len(found), instances)
 				}
 				return err
 			})
 		})
 		b.Run(mode.name+"/http", func(b *testing.B) {
-			c.measure(b, func(int) error { return mode.of.get(path + mode.query) })
+			c.measure(b, func(int) error { return mode.target.get(path + mode.query) })
 		})
 	}
 }
@@ -66,7 +66,7 @@ func BenchmarkDNS(b *testing.B) {
 			c.measure(b, func(int) error {
 				a, _, err := client.ExchangeWithConn(q, conn)
 				if err == nil && len(a.Answer) != 10 {
-					err = fmt.Errorf("%d answers", len(a.Answer))
+					err = fmt.Errorf("got %d answer records, want 10", len(a.Answer))
 				}
 				return err
 			})
@@ -82,9 +82,9 @@ func BenchmarkKVGet(b *testing.B) {
 			if err := c.leader.put("k", []byte("value")); err != nil {
 				b.Fatal(err)
 			}
-			asked := map[string]*member{"leader": c.leader}
+			targets := map[string]*member{"leader": c.leader}
 			if servers > 1 {
-				asked["follower"] = c.follower
+				targets["follower"] = c.follower
 			}
 			for _, mode := range []struct {
 				name    string
@@ -94,14 +94,14 @@ func BenchmarkKVGet(b *testing.B) {
 				{"stale", api.QueryOptions{AllowStale: true}},
 				{"consistent", api.QueryOptions{RequireConsistent: true}},
 			} {
-				for _, of := range []string{"leader", "follower"} {
-					if asked[of] == nil {
+				for _, target := range []string{"leader", "follower"} {
+					if targets[target] == nil {
 						continue
 					}
-					b.Run(mode.name+"/"+of, func(b *testing.B) {
-						await(b, func() error { return asked[of].get("/v1/kv/k?stale") }) // wait for the replication
+					b.Run(mode.name+"/"+target, func(b *testing.B) {
+						await(b, func() error { return targets[target].get("/v1/kv/k?stale") }) // wait for the replication
 						c.measure(b, func(int) error {
-							_, _, err := asked[of].KV().Get("k", &mode.options)
+							_, _, err := targets[target].KV().Get("k", &mode.options)
 							return err
 						})
 					})

@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// BenchmarkBlockingQueries has 1,000 clients with a blocking query on a service each, and changes
-// one service after the other. It fails if the change wakes another client.
+// BenchmarkBlockingQueries starts 1,000 clients, each with a blocking query on its own service, and changes
+// one service at a time. It fails if the change wakes another client.
 func BenchmarkBlockingQueries(b *testing.B) {
 	const services = 1000
 	c := start(b, 1)
@@ -23,16 +23,16 @@ func BenchmarkBlockingQueries(b *testing.B) {
 	}
 	ctx, stop := context.WithCancel(b.Context())
 	woken := make(chan int)
-	var armed, wait sync.WaitGroup
+	var ready, wg sync.WaitGroup
 	var responses atomic.Int64
-	armed.Add(services)
-	defer wait.Wait()
+	ready.Add(services)
+	defer wg.Wait()
 	defer stop()
 	for i := range services {
 		client, _ := connect(b, c.leader.Agent, fmt.Sprintf("127.0.0.%d", i%10+1))
-		wait.Go(func() {
-			first := sync.OnceFunc(armed.Done)
-			defer first()
+		wg.Go(func() {
+			markReady := sync.OnceFunc(ready.Done)
+			defer markReady()
 			for o := (&api.QueryOptions{}).WithContext(ctx); ; {
 				_, meta, err := client.Health().Service(name(i), "", false, o)
 				if ctx.Err() != nil {
@@ -47,11 +47,11 @@ func BenchmarkBlockingQueries(b *testing.B) {
 					woken <- i
 				}
 				o.WaitIndex = meta.LastIndex
-				first()
+				markReady()
 			}
 		})
 	}
-	armed.Wait()
+	ready.Wait()
 	changes := 0
 	c.measure(b, func(int) error {
 		i := changes * 7 % services
@@ -62,13 +62,13 @@ func BenchmarkBlockingQueries(b *testing.B) {
 			return err
 		}
 		if got := <-woken; got != i {
-			return fmt.Errorf("service %d was changed and the client of %d woken", i, got)
+			return fmt.Errorf("a change of service %d woke the client of service %d", i, got)
 		}
 		return nil
 	})
 	select {
 	case i := <-woken:
-		b.Errorf("the client of %d was woken in the end, too", i)
+		b.Errorf("the client of service %d woke without a change", i)
 	case <-time.After(200 * time.Millisecond):
 	}
 	b.ReportMetric(float64(responses.Load())/float64(changes), "wakes/change")
@@ -123,7 +123,7 @@ func BenchmarkFullCatalog(b *testing.B) {
 		c.measure(b, func(int) error {
 			found, _, err := c.leader.Catalog().Services(nil)
 			if err == nil && len(found) != services+1 { // including the service of the servers
-				err = fmt.Errorf("%d services", len(found))
+				err = fmt.Errorf("got %d services, want %d", len(found), services+1)
 			}
 			return err
 		})

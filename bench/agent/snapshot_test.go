@@ -18,7 +18,7 @@ import (
 )
 
 // BenchmarkSnapshot saves and restores keys with random values of 100 bytes. A save also reports the
-// slowest of the writes that ran beside it, and all memory that it allocates as a share of the live heap.
+// slowest concurrent write, and its allocations as a share of the live heap.
 func BenchmarkSnapshot(b *testing.B) {
 	for _, keys := range []int{100_000, 1_000_000} {
 		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) {

@@ -1,3 +1,5 @@
+//go:build unix
+
 package agent_test
 
 import (
@@ -7,7 +9,6 @@ import (
 	"runtime"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -40,18 +41,18 @@ func BenchmarkUI(b *testing.B) {
 	for _, page := range [][2]string{{"first", ""}, {"services", "services"}, {"search", "search?filter=service-19"}} {
 		b.Run(page[0], func(b *testing.B) {
 			var size int64
-			before := processorTime(b)
+			before := cpuTime(b)
 			for b.Loop() {
 				body := c.leader.openPage(b, page[1], "text/html")
 				size, _ = io.Copy(io.Discard, body)
 				body.Close()
 			}
-			b.ReportMetric((processorTime(b)-before).Seconds()*1000/float64(b.N), "cpu-ms/op")
+			b.ReportMetric((cpuTime(b)-before).Seconds()*1000/float64(b.N), "cpu-ms/op")
 			b.ReportMetric(float64(size)/1000, "kB/page")
 		})
 	}
 
-	// The browsers' side is included. -benchtime 6m also covers the timeouts of the blocking queries.
+	// The CPU time includes that of the clients. -benchtime 6m also covers the timeouts of the blocking queries.
 	b.Run("100-open-pages", func(b *testing.B) {
 		var readers sync.WaitGroup
 		defer readers.Wait()
@@ -62,11 +63,11 @@ func BenchmarkUI(b *testing.B) {
 		}
 		time.Sleep(5 * time.Second) // until all queries block
 		runtime.GC()
-		before := processorTime(b)
+		before := cpuTime(b)
 		for b.Loop() {
 			time.Sleep(20 * time.Second)
 		}
-		b.ReportMetric(100*float64(processorTime(b)-before)/float64(b.Elapsed()), "%core")
+		b.ReportMetric(100*float64(cpuTime(b)-before)/float64(b.Elapsed()), "%core")
 	})
 }
 
@@ -82,13 +83,4 @@ func (m *member) openPage(b *testing.B, path, accept string) io.ReadCloser {
 		b.Fatalf("GET %s: %v, %v", r.URL, resp, err)
 	}
 	return resp.Body
-}
-
-// processorTime returns the processor time that this process has used.
-func processorTime(b *testing.B) time.Duration {
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

@@ -29,30 +29,30 @@ func BenchmarkKVPut(b *testing.B) {
 func (c cluster) measureConcurrent(b *testing.B, clients int, do func(i int) error) {
 	b.Helper()
 	b.ReportAllocs()
-	orders := make(chan int)
+	jobs := make(chan int)
 	var mu sync.Mutex
-	var took latencies
-	var wait sync.WaitGroup
+	var durations latencies
+	var wg sync.WaitGroup
 	for range clients {
-		wait.Go(func() {
-			for i := range orders {
+		wg.Go(func() {
+			for i := range jobs {
 				started := time.Now()
 				if err := do(i); err != nil {
 					b.Error(err)
 				}
 				mu.Lock()
-				took = append(took, time.Since(started))
+				durations = append(durations, time.Since(started))
 				mu.Unlock()
 			}
 		})
 	}
 	for i := 0; b.Loop(); i++ {
-		orders <- i
+		jobs <- i
 	}
-	close(orders)
-	wait.Wait()
-	took.report(b)
-	c.leads(b)
+	close(jobs)
+	wg.Wait()
+	durations.report(b)
+	c.checkLeader(b)
 }
 
 // BenchmarkAgentService registers and deregisters a service with the agent.

@@ -22,33 +22,33 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// cluster is a running system: a process for each server, with its data in a folder of its own.
+// cluster is a running system: one process per server, each with its own data directory.
 type cluster struct {
 	system  system
 	servers []server
-	ctx     context.Context // ends when the cluster closes or a server has ended
+	ctx     context.Context // canceled when the cluster closes or a server exits
 	stop    context.CancelCauseFunc
 	running []*exec.Cmd
-	wait    sync.WaitGroup // for the processes
+	wg      sync.WaitGroup // for the processes
 }
 
-// grace is the time that a server has to end before it is killed.
+// grace is the time that a server has to exit before it is killed.
 const grace = 10 * time.Second
 
-// start starts a cluster whose data go below a folder. The caller must close it. The servers also
-// end with the context, and when this process dies.
+// start starts a cluster whose data directories are in dir. The caller must close it. The servers also stop
+// when ctx is canceled, and when this process dies.
 func start(ctx context.Context, s system, count int, dir string) (*cluster, error) {
 	c := &cluster{system: s}
 	c.ctx, c.stop = context.WithCancelCause(ctx)
 	for i := range count {
-		// Connections of clients have the source 127.0.0.1, which leaves the ports of other addresses free.
-		at := server{name: fmt.Sprintf("server-%d", i), ip: netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 2)})}
-		at.dir = filepath.Join(dir, at.name)
-		if err := errors.Join(at.choosePorts(), os.Mkdir(at.dir, 0o700)); err != nil {
+		// Clients connect from 127.0.0.1, which leaves the ports of other addresses free.
+		srv := server{name: fmt.Sprintf("server-%d", i), ip: netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 2)})}
+		srv.dir = filepath.Join(dir, srv.name)
+		if err := errors.Join(srv.choosePorts(), os.Mkdir(srv.dir, 0o700)); err != nil {
 			c.close()
 			return nil, err
 		}
-		c.servers = append(c.servers, at)
+		c.servers = append(c.servers, srv)
 	}
 	for i := range c.servers {
 		if err := c.launch(i); err != nil {
@@ -70,16 +70,17 @@ func (c *cluster) launch(i int) error {
 	p.Stdout, p.Stderr = log, log
 	p.Cancel = func() error { return p.Process.Signal(syscall.SIGTERM) }
 	p.WaitDelay = grace
-	// Its own group: the terminal's interrupt reaches only this process, which then stops the servers.
+	// With a separate process group, the terminal's interrupt reaches only this process, which then stops
+	// the servers.
 	p.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if err := p.Start(); err != nil {
 		return err
 	}
 	c.running = append(c.running, p)
-	c.wait.Go(func() {
+	c.wg.Go(func() {
 		err := p.Wait()
 		if c.ctx.Err() == nil {
-			c.stop(c.explain(i, fmt.Errorf("the server has ended: %w", cmp.Or(err, errors.New("without an error")))))
+			c.stop(c.withLog(i, fmt.Errorf("the server exited: %w", cmp.Or(err, errors.New("exit status 0")))))
 		}
 	})
 	return nil
@@ -90,11 +91,11 @@ func (s server) log() string { return s.dir + ".log" }
 // close stops all servers and waits for them.
 func (c *cluster) close() {
 	c.stop(nil)
-	c.wait.Wait()
+	c.wg.Wait()
 }
 
-// Ports for servers. The kernel gives the ports above to programs that ask for any free one, which
-// could take a server's port before the server opens it.
+// The range of ports for servers. It lies below the ephemeral ports, which another program could take
+// before the server opens them.
 const firstPort, lastPort = 10000, 32000
 
 // choosePorts finds ports that are free for TCP and UDP.
@@ -114,12 +115,12 @@ func (s *server) choosePorts() error {
 	return fmt.Errorf("no free ports on %s", s.ip)
 }
 
-func isFree(at netip.AddrPort) bool {
-	tcp, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(at))
+func isFree(addr netip.AddrPort) bool {
+	tcp, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(addr))
 	if err != nil {
 		return false
 	}
-	udp, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(at))
+	udp, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(addr))
 	if err == nil {
 		err = udp.Close()
 	}
@@ -128,15 +129,15 @@ func isFree(at netip.AddrPort) bool {
 
 // usage is the processor time and memory of a cluster's servers.
 type usage struct {
-	cpuSeconds float64 // seconds
-	memory     float64 // bytes now
-	peakMemory float64 // the most bytes since the start
-	others     float64 // seconds of processor time of all programs but the servers and this one
+	cpuSeconds float64
+	memory     float64 // resident bytes
+	peakMemory float64 // peak resident bytes
+	otherCPU   float64 // seconds of processor time of all programs but the servers and this one
 }
 
-// usage adds up the servers.
+// usage returns the total resource usage of the servers.
 func (c *cluster) usage() (sum usage, err error) {
-	all, err := busySeconds()
+	machineCPU, err := busySeconds()
 	if err != nil {
 		return sum, err
 	}
@@ -144,35 +145,35 @@ func (c *cluster) usage() (sum usage, err error) {
 	if err != nil {
 		return sum, err
 	}
-	own, err := self.Stat()
+	selfStat, err := self.Stat()
 	if err != nil {
 		return sum, err
 	}
 	for i, p := range c.running {
-		of, err := procfs.NewProc(p.Process.Pid)
+		proc, err := procfs.NewProc(p.Process.Pid)
 		if err != nil {
-			return sum, c.explain(i, err)
+			return sum, c.withLog(i, err)
 		}
-		stat, err := of.Stat()
+		stat, err := proc.Stat()
 		if err != nil {
-			return sum, c.explain(i, err)
+			return sum, c.withLog(i, err)
 		}
-		status, err := of.NewStatus()
+		status, err := proc.NewStatus()
 		if err != nil {
-			return sum, c.explain(i, err)
+			return sum, c.withLog(i, err)
 		}
 		sum.cpuSeconds += stat.CPUTime()
 		sum.memory += float64(status.VmRSS)
 		sum.peakMemory += float64(status.VmHWM)
 	}
-	sum.others = all - own.CPUTime() - sum.cpuSeconds
+	sum.otherCPU = machineCPU - selfStat.CPUTime() - sum.cpuSeconds
 	return sum, nil
 }
 
-// explain adds the end of a server's log to an error.
-func (c *cluster) explain(i int, err error) error {
-	text, _ := os.ReadFile(c.servers[i].log()) // the error says enough without it
-	const end = 2000
+// withLog appends the end of a server's log to an error.
+func (c *cluster) withLog(i int, err error) error {
+	text, _ := os.ReadFile(c.servers[i].log()) // the log is optional
+	const maxLogBytes = 2000
 	return fmt.Errorf("%s, %s: %w\n%s", c.system.name(), c.servers[i].name, err,
-		bytes.TrimSpace(text[max(len(text)-end, 0):]))
+		bytes.TrimSpace(text[max(len(text)-maxLogBytes, 0):]))
 }

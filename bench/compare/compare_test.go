@@ -18,7 +18,7 @@ import (
 	"tribune/sim/progress"
 )
 
-// TestMain makes the test program a server, too: with an address as argument.
+// TestMain runs the test binary as a fake server if its arguments are "serve" or "fail" and an address.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == "fail" {
 		fmt.Fprintln(os.Stderr, "no disk")
@@ -33,18 +33,18 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// echo is a system with this program as its servers.
-type echo struct{ called, verb string }
+// fakeSystem is a system whose servers are this test binary.
+type fakeSystem struct{ label, mode string }
 
-func (e echo) name() string                            { return e.called }
-func (e echo) version(context.Context) (string, error) { return "1", nil }
+func (f fakeSystem) name() string                            { return f.label }
+func (f fakeSystem) version(context.Context) (string, error) { return "1", nil }
 
-func (e echo) command(cluster []server, i int) []string {
-	return []string{os.Args[0], e.verb, cluster[i].at(0)}
+func (f fakeSystem) command(cluster []server, i int) []string {
+	return []string{os.Args[0], f.mode, cluster[i].addr(0)}
 }
 
-func (e echo) connect(to server) (client, error) {
-	h := &httpClient{base: "http://" + to.at(0), transport: &http.Transport{}}
+func (f fakeSystem) connect(to server) (client, error) {
+	h := &httpClient{base: "http://" + to.addr(0), transport: &http.Transport{}}
 	send := func(ctx context.Context, _ int) error {
 		_, err := h.do(ctx, http.MethodPut, "/", nil)
 		return err
@@ -58,10 +58,10 @@ func (e echo) connect(to server) (client, error) {
 	}, nil
 }
 
-func TestStudyMeasuresAndWritesThePage(t *testing.T) {
+func TestStudyWritesReport(t *testing.T) {
 	s := study{
-		options: options{rounds: 1, lasts: 20 * time.Millisecond}, dir: t.TempDir(), results: results{},
-		systems: []system{echo{base, "serve"}, echo{"Other", "serve"}}, versions: []string{"1", "2"},
+		options: options{rounds: 1, duration: 20 * time.Millisecond}, dir: t.TempDir(), results: results{},
+		systems: []system{fakeSystem{base, "serve"}, fakeSystem{"Other", "serve"}}, versions: []string{"1", "2"},
 		missing: []string{"Third was not measured."},
 	}
 	if err := s.run(t.Context(), progress.New(io.Discard)); err != nil {
@@ -70,10 +70,10 @@ func TestStudyMeasuresAndWritesThePage(t *testing.T) {
 	for _, servers := range sizes() {
 		r, ok := s.results.ratio(key{base, servers, kvWrite, rate}, "Other")
 		if !ok || !(r.low > 0 && r.low <= r.median && r.median <= r.high) {
-			t.Errorf("%d servers: ratio %v, %v", servers, r, ok)
+			t.Errorf("%d servers: ratio() = %v, %v; want 0 < low <= median <= high", servers, r, ok)
 		}
 		if m := s.results.median(key{base, servers, "", memory}); !(m > 1<<20) {
-			t.Errorf("%d servers: %v bytes of memory", servers, m)
+			t.Errorf("%d servers: memory = %v bytes, want more than 1 MiB", servers, m)
 		}
 	}
 	dir := t.TempDir()
@@ -83,16 +83,16 @@ func TestStudyMeasuresAndWritesThePage(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(dir, "index.html"))
 	if err != nil || !strings.Contains(string(page), "Third was not measured.") ||
 		!strings.Contains(string(page), "<svg") {
-		t.Errorf("the page lacks a part, %v", err)
+		t.Errorf("index.html lacks the note on the missing system or a chart (error: %v)", err)
 	}
 	if left, err := os.ReadDir(s.dir); err != nil || len(left) > 0 {
-		t.Errorf("data are left: %v, %v", left, err)
+		t.Errorf("ReadDir after the study = %v, %v; want no entries", left, err)
 	}
 }
 
-func TestServerThatEndsIsNamed(t *testing.T) {
-	s := study{options: options{rounds: 1, lasts: time.Millisecond}, dir: t.TempDir(), results: results{}}
-	err := s.measure(t.Context(), echo{"Broken", "fail"}, 1)
+func TestErrorNamesExitedServer(t *testing.T) {
+	s := study{options: options{rounds: 1, duration: time.Millisecond}, dir: t.TempDir(), results: results{}}
+	err := s.measure(t.Context(), fakeSystem{"Broken", "fail"}, 1)
 	if err == nil || !strings.Contains(err.Error(), "Broken, server-0") || !strings.Contains(err.Error(), "no disk") {
 		t.Errorf("measure() = %v, want an error that names the server and quotes its output", err)
 	}
@@ -100,7 +100,7 @@ func TestServerThatEndsIsNamed(t *testing.T) {
 
 func TestInterruptStopsTheServers(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
-	c, err := start(ctx, echo{"Other", "serve"}, 2, t.TempDir())
+	c, err := start(ctx, fakeSystem{"Other", "serve"}, 2, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,19 +108,19 @@ func TestInterruptStopsTheServers(t *testing.T) {
 	c.close()
 	for _, p := range c.running {
 		if p.ProcessState == nil {
-			t.Errorf("process %d still runs", p.Process.Pid)
+			t.Errorf("process %d is still running after close", p.Process.Pid)
 		}
 	}
 }
 
-// TestTribuneTakesAllRequests sends each request to real servers.
-func TestTribuneTakesAllRequests(t *testing.T) {
+// TestTribuneAcceptsAllRequests sends each request to real servers.
+func TestTribuneAcceptsAllRequests(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "tribune")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", program,
 		"tribune/cmd/tribune").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
-	c, err := start(t.Context(), consul{called: base, program: program}, 1, t.TempDir())
+	c, err := start(t.Context(), consul{label: base, program: program}, 1, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func TestTribuneTakesAllRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.close()
-	// The data for the requests with number 1: a key and the instances of a service.
+	// Write the data that request number 1 needs: a key and the instances of a service.
 	for n := range instances {
 		for op, n := range map[operation]int{kvWrite: n, registration: instances + n} {
 			if err := l.retry(c.ctx, l.clients[0], op, n); err != nil {
@@ -146,32 +146,31 @@ func TestTribuneTakesAllRequests(t *testing.T) {
 }
 
 func TestRatio(t *testing.T) {
-	of := func(m metric) key { return key{base, 1, kvWrite, m} }
+	ours := func(m metric) key { return key{base, 1, kvWrite, m} }
 	other := func(m metric) key { return key{"Other", 1, kvWrite, m} }
 	r := results{
-		of(rate): {10, 20, 30}, other(rate): {5, 20, 10}, // 2, 1, 3
-		of(median): {1, 1, 1}, other(median): {2, 4, 3},
-		of(tail): {1, 2}, other(tail): {1}, // a round is missing
+		ours(rate): {10, 20, 30}, other(rate): {5, 20, 10}, // 2, 1, 3
+		ours(median): {1, 1, 1}, other(median): {2, 4, 3},
+		ours(p99): {1, 2}, other(p99): {1}, // a round is missing
 	}
 	for m, want := range map[metric]ratio{rate: {2, 1, 3}, median: {3, 2, 4}} {
-		if got, ok := r.ratio(of(m), "Other"); !ok || got != want {
-			t.Errorf("%s: %v, %v, want %v", m, got, ok, want)
+		if got, ok := r.ratio(ours(m), "Other"); !ok || got != want {
+			t.Errorf("ratio(%s) = %v, %v; want %v", m, got, ok, want)
 		}
 	}
-	if got, ok := r.ratio(of(tail), "Other"); ok {
-		t.Errorf("different numbers of rounds: %v", got)
+	if got, ok := r.ratio(ours(p99), "Other"); ok {
+		t.Errorf("ratio() with different numbers of rounds = %v, want none", got)
 	}
 }
 
-// TestIntervalOfTheMedian has the number of values left out at each end, and the probabilities, from
-// tables of the sign test.
-func TestIntervalOfTheMedian(t *testing.T) {
+// TestMedianInterval compares the trim counts and coverage probabilities with tables of the sign test.
+func TestMedianInterval(t *testing.T) {
 	for _, c := range []struct {
-		rounds, skipped int
-		covers          float64
+		rounds, trimCount int
+		coverage          float64
 	}{{1, 0, 0}, {5, 0, .9375}, {6, 0, .96875}, {8, 0, .9922}, {9, 1, .9609}, {12, 2, .9614}, {20, 5, .9586}} {
-		if got, p := skipped(c.rounds), covers(c.rounds); got != c.skipped || math.Abs(p-c.covers) > 1e-4 {
-			t.Errorf("%d rounds: %d left out, covers with %v; want %+v", c.rounds, got, p, c)
+		if got, p := trimCount(c.rounds), coverage(c.rounds); got != c.trimCount || math.Abs(p-c.coverage) > 1e-4 {
+			t.Errorf("%d rounds: trimCount = %d, coverage = %v; want %+v", c.rounds, got, p, c)
 		}
 	}
 }

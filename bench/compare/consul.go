@@ -18,7 +18,7 @@ import (
 
 // consul is Consul, or Tribune, which takes the same command line and requests.
 type consul struct {
-	called  string
+	label   string
 	program string
 	missing string // the error if program is empty
 }
@@ -31,7 +31,7 @@ const (
 	portGossip
 )
 
-func (c consul) name() string { return c.called }
+func (c consul) name() string { return c.label }
 
 func (c consul) version(ctx context.Context) (string, error) {
 	if c.program == "" {
@@ -55,24 +55,24 @@ func (c consul) command(cluster []server, i int) []string {
 		"-node", s.name, "-data-dir", s.dir, "-bind", s.ip.String(), "-client", s.ip.String(),
 		"-http-port", port(portHTTP), "-dns-port", port(portDNS),
 		"-server-port", port(portServer), "-serf-lan-port", port(portGossip),
-		"-retry-join", cluster[0].at(portGossip), "-retry-interval", "1s", "-log-level", "warn",
+		"-retry-join", cluster[0].addr(portGossip), "-retry-interval", "1s", "-log-level", "warn",
 		// The fastest election timeout, as recommended for production; no update check.
 		"-hcl", "performance { raft_multiplier = 1 } disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
 	}
 }
 
 func (c consul) connect(to server) (client, error) {
-	udp, err := dns.Dial("udp", to.at(portDNS))
+	udp, err := dns.Dial("udp", to.addr(portDNS))
 	if err != nil {
 		return client{}, err
 	}
-	h := &httpClient{base: "http://" + to.at(portHTTP), transport: &http.Transport{}}
+	h := &httpClient{base: "http://" + to.addr(portHTTP), transport: &http.Transport{}}
 	key := func(n int) string { return fmt.Sprintf("/v1/kv/key-%d", n%keys) }
 	read := func(mode string) request {
 		return func(ctx context.Context, n int) error {
 			response, err := h.do(ctx, http.MethodGet, key(n)+mode, nil)
 			if err == nil && len(response) < valueSize {
-				err = fmt.Errorf("short answer: %s", response)
+				err = fmt.Errorf("short response: %s", response)
 			}
 			return err
 		}
@@ -108,10 +108,10 @@ func (c consul) connect(to server) (client, error) {
 	}, nil
 }
 
-// object is a JSON object. The types of Consul's client have fields that old versions refuse.
+// object is a JSON object. The types of Consul's client have fields that old versions reject.
 type object map[string]any
 
-// catalogEntry registers an instance with a passing check. Each has another port the next time.
+// catalogEntry registers an instance with a passing check. The port changes with each registration of an instance.
 func catalogEntry(n int) object {
 	service := fmt.Sprintf("service-%d", n/instances%services)
 	node := n % instances
@@ -171,7 +171,7 @@ func (h *httpClient) do(ctx context.Context, method, path string, body []byte) (
 func (h *httpClient) healthy(ctx context.Context, n int) error {
 	response, err := h.do(ctx, http.MethodGet, fmt.Sprintf("/v1/health/service/service-%d?passing", n%services), nil)
 	if found := bytes.Count(response, []byte(`"Checks":`)); err == nil && found != instances {
-		err = fmt.Errorf("%d instances instead of %d", found, instances)
+		err = fmt.Errorf("got %d instances, want %d", found, instances)
 	}
 	return err
 }
@@ -184,7 +184,7 @@ func resolver(udp *dns.Conn) request {
 		q := new(dns.Msg).SetQuestion(name, dns.TypeSRV).SetEdns0(dns.DefaultMsgSize, false)
 		response, _, err := c.ExchangeWithConnContext(ctx, q, udp)
 		if err == nil && len(response.Answer) != instances {
-			err = fmt.Errorf("%d records instead of %d", len(response.Answer), instances)
+			err = fmt.Errorf("got %d records, want %d", len(response.Answer), instances)
 		}
 		return err
 	}

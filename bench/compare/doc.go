@@ -1,7 +1,7 @@
-// Command compare puts the same load on Tribune, Consul and etcd, in turns on one machine, and writes
+// Command compare puts the same load on Tribune, Consul and etcd, one at a time on one machine, and writes
 // a page that compares them. `make bench-report` runs it; ../README.md has the results.
 //
-// It starts all servers itself, on loopback addresses with free ports, and stops them in the end, also
+// It starts all servers itself, on loopback addresses with free ports, and stops them when it exits, even
 // after an interrupt. It reads their processor time and memory from /proc, so it needs Linux.
 //
 //   - system.go: the interface of a system, and the operations; consul.go, etcd.go, etcdwire.go: the systems.

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 )
 
-// etcd is used by its gRPC API. It has neither services nor DNS: as in etcd's own naming package, an
+// etcd is accessed through its gRPC API. It has neither services nor DNS: as in etcd's own naming package, an
 // instance is a key with a lease, and a query reads all keys of the service.
 type etcd struct{ program string }
 
@@ -27,7 +27,7 @@ func (etcd) name() string { return "etcd" }
 
 func (e etcd) version(ctx context.Context) (string, error) {
 	if _, err := exec.LookPath(e.program); err != nil {
-		return "", fmt.Errorf("%w: install Debian's package etcd-server, or name the program by ETCD", err)
+		return "", fmt.Errorf("%w: install Debian's package etcd-server, or set ETCD to the program's path", err)
 	}
 	return firstLine(ctx, e.program, "--version")
 }
@@ -35,10 +35,10 @@ func (e etcd) version(ctx context.Context) (string, error) {
 func (e etcd) command(cluster []server, i int) []string {
 	var peers []string
 	for _, s := range cluster {
-		peers = append(peers, s.name+"=http://"+s.at(portPeer))
+		peers = append(peers, s.name+"=http://"+s.addr(portPeer))
 	}
 	s := cluster[i]
-	forClients, forPeers := "http://"+s.at(portClient), "http://"+s.at(portPeer)
+	forClients, forPeers := "http://"+s.addr(portClient), "http://"+s.addr(portPeer)
 	return []string{
 		e.program, "--name", s.name, "--data-dir", s.dir, "--logger", "zap", "--log-level", "error",
 		"--listen-client-urls", forClients, "--advertise-client-urls", forClients,
@@ -48,7 +48,7 @@ func (e etcd) command(cluster []server, i int) []string {
 }
 
 func (etcd) connect(to server) (client, error) {
-	conn, err := grpc.NewClient(to.at(portClient), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient(to.addr(portClient), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return client{}, err
 	}
@@ -58,7 +58,7 @@ func (etcd) connect(to server) (client, error) {
 		return func(ctx context.Context, n int) error {
 			found, err := api.count(ctx, key(n), nil, stale)
 			if err == nil && found != 1 {
-				err = fmt.Errorf("%s: %d values", key(n), found)
+				err = fmt.Errorf("%s: got %d values, want 1", key(n), found)
 			}
 			return err
 		}
@@ -72,11 +72,11 @@ func (etcd) connect(to server) (client, error) {
 			kvStale:      read(true),
 			kvConsistent: read(false),
 			serviceQuery: func(ctx context.Context, n int) error {
-				// The end of the range is the next name after all that begin with the prefix.
+				// '0' follows '/', so the range covers exactly the keys with the prefix.
 				from, to := fmt.Appendf(nil, "service-%d/", n%services), fmt.Appendf(nil, "service-%d0", n%services)
 				found, err := api.count(ctx, from, to, false)
 				if err == nil && found != instances {
-					err = fmt.Errorf("%d instances instead of %d", found, instances)
+					err = fmt.Errorf("got %d instances, want %d", found, instances)
 				}
 				return err
 			},

@@ -36,7 +36,7 @@ func (e etcdAPI) put(ctx context.Context, key, value []byte, lease uint64) error
 func (e etcdAPI) grant(ctx context.Context, seconds uint64) (lease uint64, err error) {
 	const ttlField, idField = 1, 2
 	err = e.call(ctx, "/etcdserverpb.Lease/LeaseGrant", message{}.varint(ttlField, seconds), idField, func(value []byte) {
-		lease, _ = protowire.ConsumeVarint(value) // 0 if it is none
+		lease, _ = protowire.ConsumeVarint(value) // 0 if malformed
 	})
 	if err == nil && lease == 0 {
 		err = errors.New("the response to LeaseGrant has no ID")
@@ -44,8 +44,9 @@ func (e etcdAPI) grant(ctx context.Context, seconds uint64) (lease uint64, err e
 	return lease, err
 }
 
-// call calls a method, and passes each encoded value of one field of the response to each.
-func (e etcdAPI) call(ctx context.Context, method string, request message, field protowire.Number, each func([]byte)) error {
+// call calls a method, and passes each encoded value of one field of the response to visit.
+func (e etcdAPI) call(ctx context.Context, method string, request message, field protowire.Number,
+	visit func([]byte)) error {
 	var response emptypb.Empty
 	if err := e.conn.Invoke(ctx, method, request.proto(), &response); err != nil {
 		return err
@@ -56,7 +57,7 @@ func (e etcdAPI) call(ctx context.Context, method string, request message, field
 			return fmt.Errorf("response to %s: %w", method, protowire.ParseError(size))
 		}
 		if number == field {
-			each(rest[protowire.SizeTag(number):size])
+			visit(rest[protowire.SizeTag(number):size])
 		}
 		rest = rest[size:]
 	}
@@ -80,7 +81,7 @@ func (m message) varint(field protowire.Number, value uint64) message {
 	return protowire.AppendVarint(protowire.AppendTag(m, field, protowire.VarintType), value)
 }
 
-// proto returns the message in a form for gRPC: a message keeps the fields that its type does not know.
+// proto returns the message in a form that gRPC can send: as the unknown fields of an empty message.
 func (m message) proto() *emptypb.Empty {
 	var p emptypb.Empty
 	p.ProtoReflect().SetUnknown([]byte(m))

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,10 +18,10 @@ import (
 // throughputClients is the number of clients that measure throughput. Latency is measured with one.
 const throughputClients = 16
 
-// timeout is how long a cluster may take until a request succeeds.
+// timeout limits the retries of a request.
 const timeout = 5 * time.Minute
 
-// load has clients that use the servers of a cluster in turn.
+// load is a set of clients, spread evenly over the servers of a cluster.
 type load struct {
 	cluster *cluster
 	clients []client
@@ -30,11 +31,11 @@ type load struct {
 func (c *cluster) connect() (*load, error) {
 	l := &load{cluster: c}
 	for i := range throughputClients {
-		one, err := c.system.connect(c.servers[i%len(c.servers)])
+		cl, err := c.system.connect(c.servers[i%len(c.servers)])
 		if err != nil {
 			return nil, err
 		}
-		l.clients = append(l.clients, one)
+		l.clients = append(l.clients, cl)
 	}
 	return l, nil
 }
@@ -45,7 +46,7 @@ func (l *load) close() {
 	}
 }
 
-// fill writes the data that the requests need, as soon as the cluster takes writes.
+// fill writes the data that the requests need, as soon as the cluster accepts writes.
 func (l *load) fill(ctx context.Context) error {
 	for _, data := range []struct {
 		op    operation
@@ -71,7 +72,7 @@ func (l *load) fill(ctx context.Context) error {
 
 // retry repeats a request until it succeeds.
 func (l *load) retry(ctx context.Context, c client, op operation, n int) error {
-	late := time.After(timeout)
+	deadline := time.After(timeout)
 	for {
 		err := c.requests[op](ctx, n)
 		if err == nil {
@@ -79,15 +80,15 @@ func (l *load) retry(ctx context.Context, c client, op operation, n int) error {
 		}
 		select {
 		case <-time.After(50 * time.Millisecond):
-		case <-late:
-			return l.cluster.explain(0, fmt.Errorf("%s: %w", op, err))
+		case <-deadline:
+			return l.cluster.withLog(0, fmt.Errorf("%s: %w", op, err))
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
 	}
 }
 
-// outcome has the durations of successful requests, in seconds and sorted.
+// outcome holds the durations of successful requests, in seconds and sorted.
 type outcome struct {
 	latencies []float64
 	failed    int
@@ -101,26 +102,26 @@ func (o outcome) quantile(p float64) float64 {
 	return stat.Quantile(p, stat.Empirical, o.latencies, nil)
 }
 
-// repeat makes clients send requests, each one at a time and at least one, while a condition holds.
-func (l *load) repeat(ctx context.Context, op operation, clients []client, more func() bool) (all outcome) {
-	each := make([]outcome, len(clients))
-	var wait sync.WaitGroup
+// repeat makes each client send requests sequentially while running returns true, and at least one.
+func (l *load) repeat(ctx context.Context, op operation, clients []client, running func() bool) (all outcome) {
+	perClient := make([]outcome, len(clients))
+	var wg sync.WaitGroup
 	for i, c := range clients {
-		wait.Go(func() {
-			for first := true; (first || more()) && ctx.Err() == nil; first = false {
+		wg.Go(func() {
+			for first := true; (first || running()) && ctx.Err() == nil; first = false {
 				n := int(l.next.Add(1) - 1)
 				started := time.Now()
 				if err := c.requests[op](ctx, n); err != nil {
-					each[i].failed++
-					each[i].err = err
+					perClient[i].failed++
+					perClient[i].err = err
 					continue
 				}
-				each[i].latencies = append(each[i].latencies, time.Since(started).Seconds())
+				perClient[i].latencies = append(perClient[i].latencies, time.Since(started).Seconds())
 			}
 		})
 	}
-	wait.Wait()
-	for _, o := range each {
+	wg.Wait()
+	for _, o := range perClient {
 		all.latencies = append(all.latencies, o.latencies...)
 		if all.failed += o.failed; o.err != nil {
 			all.err = o.err
@@ -130,24 +131,24 @@ func (l *load) repeat(ctx context.Context, op operation, clients []client, more 
 	return all
 }
 
-// measure measures an operation for twice the given time: one client alone, then all together.
-func (l *load) measure(ctx context.Context, op operation, lasts time.Duration) (map[metric]float64, error) {
+// measure measures an operation for twice the given time: first with one client, then with all.
+func (l *load) measure(ctx context.Context, op operation, duration time.Duration) (map[metric]float64, error) {
 	for _, c := range l.clients {
 		if err := l.retry(ctx, c, op, 0); err != nil { // a follower may lack the last data
 			return nil, err
 		}
 	}
 	until := func() func() bool {
-		end := time.Now().Add(lasts)
+		end := time.Now().Add(duration)
 		return func() bool { return time.Now().Before(end) }
 	}
-	alone := l.repeat(ctx, op, l.clients[:1], until())
+	single := l.repeat(ctx, op, l.clients[:1], until())
 	before, err := l.cluster.usage()
 	if err != nil {
 		return nil, err
 	}
 	started := time.Now()
-	together := l.repeat(ctx, op, l.clients, until())
+	concurrent := l.repeat(ctx, op, l.clients, until())
 	seconds := time.Since(started).Seconds()
 	after, err := l.cluster.usage()
 	if err != nil {
@@ -156,15 +157,15 @@ func (l *load) measure(ctx context.Context, op operation, lasts time.Duration) (
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	count := float64(len(together.latencies))
-	if count == 0 || len(alone.latencies) == 0 {
-		return nil, fmt.Errorf("%s: all requests failed: %w", op, together.err)
+	count := float64(len(concurrent.latencies))
+	if count == 0 || len(single.latencies) == 0 {
+		return nil, fmt.Errorf("%s: all requests failed: %w", op, cmp.Or(concurrent.err, single.err))
 	}
 	return map[metric]float64{
 		rate: count / seconds, cpuTime: (after.cpuSeconds - before.cpuSeconds) / count,
-		median: alone.quantile(.5), p90: alone.quantile(.9), tail: alone.quantile(.99),
-		busyMedian: together.quantile(.5), busyTail: together.quantile(.99),
-		failures:      float64(alone.failed + together.failed),
-		backgroundCPU: (after.others - before.others) / seconds,
+		median: single.quantile(.5), p90: single.quantile(.9), p99: single.quantile(.99),
+		busyMedian: concurrent.quantile(.5), busyP99: concurrent.quantile(.99),
+		failures:      float64(single.failed + concurrent.failed),
+		backgroundCPU: (after.otherCPU - before.otherCPU) / seconds,
 	}, nil
 }

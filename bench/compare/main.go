@@ -21,23 +21,23 @@ import (
 
 // options are the command's flags.
 type options struct {
-	report string        // folder of the page
-	dir    string        // folder of the servers' data
-	rounds int           // how often each system is measured
-	lasts  time.Duration // of each of the two parts of a measurement
-	only   string        // a part of the names of operations
+	report   string        // output directory of the report
+	dir      string        // parent directory of the servers' data
+	rounds   int           // how often each system is measured
+	duration time.Duration // of each of the two parts of a measurement
+	only     string        // selects operations by a substring of their names
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.report, "report", "bench-report", "`DIR` to write the page to")
-	flag.StringVar(&o.dir, "dir", "", "`DIR` for the servers' data, on the disk to measure; empty: the one for "+
-		"temporary files")
-	flag.IntVar(&o.rounds, "rounds", 6, "how often each system is measured; with fewer than 6 the intervals are unsure")
-	flag.DurationVar(&o.lasts, "time", time.Second, "time for each operation with one client, and again with 16")
+	flag.StringVar(&o.dir, "dir", "",
+		"`DIR` for the servers' data, on the disk to measure (default: the temporary directory)")
+	flag.IntVar(&o.rounds, "rounds", 6, "how often each system is measured; with fewer than 6 the confidence is below 95 %")
+	flag.DurationVar(&o.duration, "time", time.Second, "time for each operation with one client, and again with 16")
 	flag.StringVar(&o.only, "only", "", "measure only operations whose names contain `TEXT`, such as write or DNS")
 	flag.Parse()
-	if flag.NArg() > 0 || o.rounds < 1 || o.lasts <= 0 || len((&study{options: o}).selectedOperations()) == 0 {
+	if flag.NArg() > 0 || o.rounds < 1 || o.duration <= 0 || len((&study{options: o}).selectedOperations()) == 0 {
 		flag.Usage()
 		os.Exit(2)
 	}
@@ -71,16 +71,16 @@ func compare(ctx context.Context, o options) (err error) {
 	}
 	s := study{options: o, dir: dir, disk: disk, results: results{}}
 	for _, candidate := range []system{
-		consul{called: base, program: tribune},
+		consul{label: base, program: tribune},
 		consul{
-			called: "Consul", program: os.Getenv("CONSUL"),
-			missing: "install it, for example from conda-forge, and name its program by the variable CONSUL",
+			label: "Consul", program: os.Getenv("CONSUL"),
+			missing: "install it, for example from conda-forge, and set CONSUL to the program's path",
 		},
 		etcd{program: cmp.Or(os.Getenv("ETCD"), "etcd")},
 	} {
 		version, err := candidate.version(ctx)
 		if err != nil {
-			fmt.Printf("%s is left out: %v\n", candidate.name(), err)
+			fmt.Printf("skipping %s: %v\n", candidate.name(), err)
 			s.missing = append(s.missing, fmt.Sprintf("%s was not measured: %v.", candidate.name(), err))
 			continue
 		}

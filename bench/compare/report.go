@@ -15,10 +15,10 @@ import (
 	"tribune/evaluate/paper"
 )
 
-// base is the system in the denominator of all ratios.
+// base is the system that all others are compared with.
 const base = "Tribune"
 
-const abstract template.HTML = `<p>The same load on Tribune, Consul and etcd, in turns on one machine. Ratios say how
+const abstract template.HTML = `<p>The same load on Tribune, Consul and etcd, one at a time on one machine. Ratios show how
 many times better Tribune is: above 1 it is faster, or needs less. Values are medians over the rounds. In brackets is
 the confidence interval of the median.</p>`
 
@@ -37,9 +37,9 @@ func (s *study) report(command string) paper.Report {
 
 // competitors returns the names of all systems but Tribune.
 func (s *study) competitors() (names []string) {
-	for _, one := range s.systems {
-		if one.name() != base {
-			names = append(names, one.name())
+	for _, sys := range s.systems {
+		if sys.name() != base {
+			names = append(names, sys.name())
 		}
 	}
 	return names
@@ -47,14 +47,14 @@ func (s *study) competitors() (names []string) {
 
 // withVersion appends a system's version number to its name.
 func (s *study) withVersion(name string) string {
-	i := slices.IndexFunc(s.systems, func(one system) bool { return one.name() == name })
+	i := slices.IndexFunc(s.systems, func(sys system) bool { return sys.name() == name })
 	return strings.TrimSpace(name + " " + regexp.MustCompile(`\d+(\.\d+)+`).FindString(s.versions[i]))
 }
 
-// compared returns the metrics with ratios.
+// compared returns the metrics for which ratios are reported.
 func compared() []metric { return []metric{rate, cpuTime, median} }
 
-func plural(servers int) string {
+func serverCount(servers int) string {
 	if servers == 1 {
 		return "1 server"
 	}
@@ -68,7 +68,7 @@ func (s *study) summary() (sentences []string) {
 		for _, op := range s.selectedOperations() {
 			for _, servers := range sizes() {
 				r, ok := s.results.ratio(key{base, servers, op, rate}, other)
-				text := fmt.Sprintf("%s with %s (%.2f)", op, plural(servers), r.median)
+				text := fmt.Sprintf("%s with %s (%.2f)", op, serverCount(servers), r.median)
 				switch {
 				case ok && r.high < 1:
 					slower = append(slower, text)
@@ -95,17 +95,17 @@ func (s *study) comparison() paper.Section {
 	table := paper.Table{Name: "ratios", Title: "How many times better Tribune is", Head: []string{"operation", "servers"}}
 	for _, other := range s.competitors() {
 		for _, m := range compared() {
-			table.Head = append(table.Head, fmt.Sprintf("%s: %s", other, short(m)))
+			table.Head = append(table.Head, fmt.Sprintf("%s: %s", other, shortName(m)))
 		}
 	}
-	metrics := make([]paper.Figure, len(compared()))
+	figures := make([]paper.Figure, len(compared()))
 	for i, m := range compared() {
-		metrics[i] = paper.Figure{
-			Name: fmt.Sprintf("ratio-%d", i+1), Title: "Ratio of " + short(m), LogX: true,
+		figures[i] = paper.Figure{
+			Name: fmt.Sprintf("ratio-%d", i+1), Title: "Ratio of " + shortName(m), LogX: true,
 			X: "how many times better Tribune is", Caption: "Points on the right of the line are better for Tribune.",
 		}
 		for k, other := range s.competitors() {
-			metrics[i].Lines = append(metrics[i].Lines, paper.Line{Name: "compared with " + s.withVersion(other), Colour: k})
+			figures[i].Lines = append(figures[i].Lines, paper.Line{Name: "compared with " + s.withVersion(other), Colour: k})
 		}
 	}
 	for _, op := range s.selectedOperations() {
@@ -119,35 +119,35 @@ func (s *study) comparison() paper.Section {
 						continue
 					}
 					row = append(row, fmt.Sprintf("%.2f [%.2f, %.2f]", r.median, r.low, r.high))
-					background := (float64(k) - float64(len(s.competitors())-1)/2) * .3
-					metrics[i].Lines[k].Add(r.median, float64(len(table.Rows))+background, r.low, r.high)
+					offset := (float64(k) - float64(len(s.competitors())-1)/2) * .3
+					figures[i].Lines[k].Add(r.median, float64(len(table.Rows))+offset, r.low, r.high)
 				}
 			}
 			table.Rows = append(table.Rows, row)
-			for i := range metrics {
-				metrics[i].Rows = append(metrics[i].Rows, fmt.Sprintf("%s, %s", op, plural(servers)))
+			for i := range figures {
+				figures[i].Rows = append(figures[i].Rows, fmt.Sprintf("%s, %s", op, serverCount(servers)))
 			}
 		}
 	}
 	if len(s.competitors()) == 0 {
 		return section
 	}
-	for i := range metrics {
-		metrics[i].Lines = slices.DeleteFunc(metrics[i].Lines, func(l paper.Line) bool { return len(l.X) == 0 })
-		metrics[i].Lines = append(metrics[i].Lines, paper.Line{
+	for i := range figures {
+		figures[i].Lines = slices.DeleteFunc(figures[i].Lines, func(l paper.Line) bool { return len(l.X) == 0 })
+		figures[i].Lines = append(figures[i].Lines, paper.Line{
 			Name: "equal", Model: true, Colour: 6, X: []float64{1, 1}, Y: []float64{-.6, float64(len(table.Rows)) - .4},
 		})
 	}
-	section.Figures = metrics
+	section.Figures = figures
 	section.Tables = []paper.Table{table}
 	return section
 }
 
-func short(m metric) string {
+func shortName(m metric) string {
 	return map[metric]string{rate: "throughput", cpuTime: "processor time", median: "latency"}[m]
 }
 
-// values has the measured values with a number of servers.
+// values returns the section with the measurements for one cluster size.
 func (s *study) values(servers int) paper.Section {
 	t := paper.Table{
 		Name: fmt.Sprintf("servers-%d", servers), Title: "Medians over the rounds",
@@ -159,34 +159,34 @@ func (s *study) values(servers int) paper.Section {
 			"The processor time is that of all servers, per request.",
 	}
 	for _, op := range s.selectedOperations() {
-		for _, one := range s.systems {
-			value := func(m metric) float64 { return s.results.median(key{one.name(), servers, op, m}) }
-			if len(s.results[key{one.name(), servers, op, rate}]) == 0 {
+		for _, sys := range s.systems {
+			value := func(m metric) float64 { return s.results.median(key{sys.name(), servers, op, m}) }
+			if len(s.results[key{sys.name(), servers, op, rate}]) == 0 {
 				continue
 			}
-			row := []string{string(op), one.name(), fmt.Sprintf("%.0f", value(rate)), fmt.Sprintf("%.0f", value(cpuTime)*1e6)}
-			for _, m := range []metric{median, p90, tail, busyMedian, busyTail} {
+			row := []string{string(op), sys.name(), fmt.Sprintf("%.0f", value(rate)), fmt.Sprintf("%.0f", value(cpuTime)*1e6)}
+			for _, m := range []metric{median, p90, p99, busyMedian, busyP99} {
 				row = append(row, fmt.Sprintf("%.3g", value(m)*1e3))
 			}
 			t.Rows = append(t.Rows, row)
 		}
 	}
-	return paper.Section{Name: t.Name, Title: "With " + plural(servers), Tables: []paper.Table{t}}
+	return paper.Section{Name: t.Name, Title: "With " + serverCount(servers), Tables: []paper.Table{t}}
 }
 
 func (s *study) memory() paper.Section {
 	t := paper.Table{
 		Name: "memory", Title: "Resident memory of all servers (MiB)", Head: []string{"servers", "system", "with the data",
-			"most under load"},
+			"peak under load"},
 		Note: fmt.Sprintf("The data are %d keys with values of %d bytes, and %d service instances. Pages of "+
 			"mapped files count.",
 			keys, valueSize, services*instances),
 	}
 	for _, servers := range sizes() {
-		for _, one := range s.systems {
-			row := []string{fmt.Sprint(servers), one.name()}
-			for _, m := range []metric{memory, highest} {
-				row = append(row, fmt.Sprintf("%.0f", s.results.median(key{one.name(), servers, "", m})/(1<<20)))
+		for _, sys := range s.systems {
+			row := []string{fmt.Sprint(servers), sys.name()}
+			for _, m := range []metric{memory, peakMemory} {
+				row = append(row, fmt.Sprintf("%.0f", s.results.median(key{sys.name(), servers, "", m})/(1<<20)))
 			}
 			t.Rows = append(t.Rows, row)
 		}
@@ -195,38 +195,38 @@ func (s *study) memory() paper.Section {
 }
 
 func (s *study) method() paper.Section {
-	t := paper.Table{Name: "setting", Title: "Setting", Head: []string{"", ""}}
-	for i, one := range s.systems {
-		t.Rows = append(t.Rows, []string{one.name(), fmt.Sprintf("%s; %.0f requests failed", s.versions[i],
-			s.failed(one.name()))})
+	t := paper.Table{Name: "setting", Title: "Setup", Head: []string{"", ""}}
+	for i, sys := range s.systems {
+		t.Rows = append(t.Rows, []string{sys.name(), fmt.Sprintf("%s; %.0f requests failed", s.versions[i],
+			s.failed(sys.name()))})
 	}
 	t.Rows = append(t.Rows,
 		[]string{"machine", machine()},
 		[]string{"used by other programs", fmt.Sprintf("%.1f cores", s.backgroundLoad())},
 		[]string{"fsync", s.disk.Round(time.Microsecond).String()},
 		[]string{"rounds", fmt.Sprint(s.rounds)},
-		[]string{"an interval covers the median with", fmt.Sprintf("%.0f %%", 100*covers(s.rounds))},
+		[]string{"confidence level of the intervals", fmt.Sprintf("%.0f %%", 100*coverage(s.rounds))},
 	)
 	return paper.Section{
 		Name: "method", Title: "Method",
 		Method: []string{
 			"Each system runs alone, as processes on loopback addresses with new data on the same disk. A round measures one " +
 				"cluster of each system after the other; a ratio compares the values of one round. Each server " +
-				"writes its log with fsync before it answers.",
+				"writes its log with fsync before it responds.",
 			fmt.Sprintf("Each operation is repeated for %v by one client, and then by 16 clients at once. A client has one "+
-				"connection and sends its next request after the answer. The clients of a cluster use its servers in "+
-				"turn, so that followers forward some of the requests.", s.lasts),
-			"Consul and Tribune are used by HTTP and DNS, etcd by gRPC. etcd has no services: an instance is a key with a " +
+				"connection and sends its next request after the response. The clients of a cluster use its servers in "+
+				"turn, so that followers forward some of the requests.", s.duration),
+			"Consul and Tribune are accessed over HTTP and DNS, etcd over gRPC. etcd has no services: an instance is a key with a " +
 				"lease, which takes two writes, and a service query reads the keys of a service. Tribune and Consul also look up " +
-				"the node and the checks of each instance, and answer in JSON. A stale read is a serializable one in etcd, a " +
+				"the node and the checks of each instance, and respond in JSON. A stale read is a serializable one in etcd, a " +
 				"consistent read a linearizable one.",
-			"Tribune answers the registration with an agent when the catalog has it, Consul before that.",
+			"Tribune acknowledges a registration with an agent once it is in the catalog; Consul does so earlier.",
 		},
 		Tables: []paper.Table{t},
 		Limits: []string{
-			"Clients and servers share the processor, so throughput depends on the cost of the clients, too. The " +
+			"Clients and servers share the processor, so throughput also depends on the cost of the clients. The " +
 				"processor time of the servers does not. Where other programs use much of the machine, latencies and " +
-				"throughput include the waiting for them, and the ratios count.",
+				"throughput suffer, and only the ratios are meaningful.",
 		},
 	}
 }

@@ -18,14 +18,14 @@ const (
 	cpuTime       metric = "processor time of all servers per request"
 	median        metric = "median latency, 1 client"
 	p90           metric = "90th percentile, 1 client"
-	tail          metric = "99th percentile, 1 client"
+	p99           metric = "99th percentile, 1 client"
 	busyMedian    metric = "median latency, 16 clients"
-	busyTail      metric = "99th percentile, 16 clients"
+	busyP99       metric = "99th percentile, 16 clients"
 	failures      metric = "failed requests"
 	backgroundCPU metric = "cores used by other programs"
 
-	memory  metric = "memory with the data"
-	highest metric = "most memory under load"
+	memory     metric = "memory with the data"
+	peakMemory metric = "peak memory under load"
 )
 
 // key names a measured value. Metrics of a cluster have no operation.
@@ -56,34 +56,34 @@ type ratio struct{ median, low, high float64 }
 
 // ratio compares the values of each round, since the machine's other load changes between the rounds.
 func (r results) ratio(k key, other string) (ratio, bool) {
-	base := k
-	base.system = other
-	ours, others := r[k], r[base]
-	if len(ours) == 0 || len(ours) != len(others) {
+	otherKey := k
+	otherKey.system = other
+	ours, theirs := r[k], r[otherKey]
+	if len(ours) == 0 || len(ours) != len(theirs) {
 		return ratio{}, false
 	}
-	var each []float64
+	var ratios []float64
 	for i := range ours {
 		if k.metric == rate {
-			each = append(each, ours[i]/others[i])
+			ratios = append(ratios, ours[i]/theirs[i])
 		} else {
-			each = append(each, others[i]/ours[i])
+			ratios = append(ratios, theirs[i]/ours[i])
 		}
 	}
-	slices.Sort(each)
-	if !(each[0] > 0) || math.IsInf(each[len(each)-1], 0) {
+	slices.Sort(ratios)
+	if !(ratios[0] > 0) || math.IsInf(ratios[len(ratios)-1], 0) {
 		return ratio{}, false // too short a run: the kernel counts processor time in steps of 10 ms
 	}
-	skip := skipped(len(each))
-	return ratio{medianOfSorted(each), each[skip], each[len(each)-1-skip]}, true
+	skip := trimCount(len(ratios))
+	return ratio{medianOfSorted(ratios), ratios[skip], ratios[len(ratios)-1-skip]}, true
 }
 
-// confidence is the least probability with which an interval covers the median, given enough rounds.
+// confidence is the minimum probability with which an interval covers the median, given enough rounds.
 const confidence = .95
 
-// skipped returns how many of the sorted values at each end lie outside the median's confidence
+// trimCount returns how many of the sorted values at each end lie outside the median's confidence
 // interval. Each value is below the median with probability 1/2, for any distribution.
-func skipped(values int) int {
+func trimCount(values int) int {
 	below := distuv.Binomial{N: float64(values), P: .5}
 	k := 0
 	for 2*below.CDF(float64(k)) <= 1-confidence {
@@ -92,7 +92,7 @@ func skipped(values int) int {
 	return max(k-1, 0)
 }
 
-// covers returns the probability that the interval of this many rounds covers the median.
-func covers(rounds int) float64 {
-	return 1 - 2*distuv.Binomial{N: float64(rounds), P: .5}.CDF(float64(skipped(rounds)))
+// coverage returns the probability that the interval of this many rounds covers the median.
+func coverage(rounds int) float64 {
+	return 1 - 2*distuv.Binomial{N: float64(rounds), P: .5}.CDF(float64(trimCount(rounds)))
 }

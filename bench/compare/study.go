@@ -22,9 +22,9 @@ type study struct {
 	options
 	dir      string // of the servers' data
 	systems  []system
-	versions []string // of the systems
-	missing  []string // sentences about systems that were not measured
-	disk     time.Duration
+	versions []string      // of the systems
+	missing  []string      // sentences about systems that were not measured
+	disk     time.Duration // median latency of fsync
 	results  results
 }
 
@@ -40,17 +40,17 @@ func (s *study) selectedOperations() []operation {
 
 func (s *study) run(ctx context.Context, line *progress.Line) error {
 	defer line.Clear()
-	started, done, all := time.Now(), 0, s.rounds*len(sizes())*len(s.systems)
+	started, done, total := time.Now(), 0, s.rounds*len(sizes())*len(s.systems)
 	for round := range s.rounds {
 		for _, servers := range sizes() {
 			for i := range s.systems {
-				one := s.systems[(i+round)%len(s.systems)] // each is the first sometimes
-				if err := s.measure(ctx, one, servers); err != nil {
+				sys := s.systems[(i+round)%len(s.systems)] // rotate the order in each round
+				if err := s.measure(ctx, sys, servers); err != nil {
 					return err
 				}
 				done++
 				line.Show(func() string {
-					return fmt.Sprintf("  %d of %d clusters, %s", done, all, progress.Left(time.Since(started), done, all))
+					return fmt.Sprintf("  %d of %d clusters, %s", done, total, progress.Left(time.Since(started), done, total))
 				})
 			}
 		}
@@ -59,13 +59,13 @@ func (s *study) run(ctx context.Context, line *progress.Line) error {
 }
 
 // measure starts a cluster, measures each operation, and stops it.
-func (s *study) measure(ctx context.Context, one system, servers int) (err error) {
+func (s *study) measure(ctx context.Context, sys system, servers int) (err error) {
 	dir, err := os.MkdirTemp(s.dir, "cluster-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	c, err := start(ctx, one, servers, dir)
+	c, err := start(ctx, sys, servers, dir)
 	if err != nil {
 		return err
 	}
@@ -79,29 +79,29 @@ func (s *study) measure(ctx context.Context, one system, servers int) (err error
 	if err := l.fill(ctx); err != nil {
 		return err
 	}
-	keep := func(op operation, m metric, value float64) {
-		k := key{one.name(), servers, op, m}
+	record := func(op operation, m metric, value float64) {
+		k := key{sys.name(), servers, op, m}
 		s.results[k] = append(s.results[k], value)
 	}
 	used, err := c.usage()
 	if err != nil {
 		return err
 	}
-	keep("", memory, used.memory)
+	record("", memory, used.memory)
 	for _, op := range s.selectedOperations() {
 		if l.clients[0].requests[op] == nil {
 			continue
 		}
-		found, err := l.measure(ctx, op, s.lasts)
+		found, err := l.measure(ctx, op, s.duration)
 		if err != nil {
 			return err
 		}
 		for m, value := range found {
-			keep(op, m, value)
+			record(op, m, value)
 		}
 	}
 	if used, err = c.usage(); err == nil {
-		keep("", highest, used.peakMemory)
+		record("", peakMemory, used.peakMemory)
 	}
 	return err
 }
@@ -117,17 +117,17 @@ func syncTime(dir string) (time.Duration, error) {
 	if _, err := f.Write(make([]byte, size)); err != nil {
 		return 0, err
 	}
-	var took []time.Duration
+	var durations []time.Duration
 	for i := range count {
 		started := time.Now()
 		_, err := f.WriteAt(make([]byte, entry), int64(i*entry))
 		if err := errors.Join(err, f.Sync()); err != nil {
 			return 0, err
 		}
-		took = append(took, time.Since(started))
+		durations = append(durations, time.Since(started))
 	}
-	slices.Sort(took)
-	return took[count/2], nil
+	slices.Sort(durations)
+	return durations[count/2], nil
 }
 
 // machine describes the processor.

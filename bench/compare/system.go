@@ -37,7 +37,7 @@ const (
 // request sends the request with number n and checks the response.
 type request func(ctx context.Context, n int) error
 
-// client has connections of its own to one server.
+// client holds dedicated connections to one server.
 type client struct {
 	requests map[operation]request // supported operations
 	close    func() error
@@ -64,5 +64,5 @@ type server struct {
 	dir   string
 }
 
-// at returns the address with a port.
-func (s server) at(port int) string { return netip.AddrPortFrom(s.ip, s.ports[port]).String() }
+// addr returns the server's address with the port of the given index.
+func (s server) addr(port int) string { return netip.AddrPortFrom(s.ip, s.ports[port]).String() }
