@@ -1,4 +1,4 @@
-// Package packaging has the files to install Tribune: packages for Linux, a container file,
+// Package packaging holds the files to install Tribune: packages for Linux, a container file,
 // manifests for Kubernetes and a file for launchd (docs/install.md). Its test checks that the agent
 // accepts the flags in these files.
 package packaging
@@ -14,7 +14,7 @@ import (
 	"tribune/impl/config"
 )
 
-func TestAgentHasTheFlags(t *testing.T) {
+func TestAgentAcceptsPackagedFlags(t *testing.T) {
 	flags := flag.NewFlagSet("agent", flag.ContinueOnError)
 	config.Flags(flags)
 	for file, pattern := range map[string]string{
@@ -60,7 +60,7 @@ func TestInstallKeepsConfiguration(t *testing.T) {
 		"etc/tribune.d/local.hcl":   "local.hcl\n",
 		"usr/bin/tribune":           "", // an upgrade of an agent that is configured by flags
 	} {
-		// The scripts run below a temporary root, and find the user in place.
+		// The scripts run below a temporary root, and getent reports that the user exists.
 		cmd := exec.Command("sh", "-ec", `
 			getent() { :; }
 			script() (eval "$(sed -E "s#/(etc|usr|run)/#$ROOT&#g" "scripts/$1")")

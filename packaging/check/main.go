@@ -1,6 +1,6 @@
-// Command check validates this folder's files for other tools with the tools' own parsers: the
-// container file, the manifests for Kubernetes, and the file for launchd. It prints the errors, and
-// ends with status 1 if there are any. It is a module of its own, because only it needs them:
+// Command check validates the Dockerfiles, the Kubernetes manifests and the launchd property list with the
+// parsers of those tools. It prints any errors and then exits with status 1. It is a separate module
+// because nothing else needs these parsers:
 //
 //	go run -C packaging/check .
 package main
@@ -57,12 +57,12 @@ func dockerfile(text []byte) error {
 	if err != nil {
 		return err
 	}
-	var found []error
+	var errs []error
 	rules := linter.New(&linter.Config{Warn: func(rule, _, _, message string, at []parser.Range) {
-		found = append(found, fmt.Errorf("line %d: %s (%s)", at[0].Start.Line, message, rule))
+		errs = append(errs, fmt.Errorf("line %d: %s (%s)", at[0].Start.Line, message, rule))
 	}})
 	_, _, err = instructions.Parse(parsed.AST, rules)
-	return errors.Join(append(found, err)...)
+	return errors.Join(append(errs, err)...)
 }
 
 // launchd parses a property list. Its keys must be known keys of launchd.plist(5), with values of
@@ -77,17 +77,17 @@ func launchd(text []byte) error {
 	if _, err := plist.Unmarshal(text, &job); err != nil {
 		return err
 	}
-	var found []error
+	var errs []error
 	for key, value := range job {
 		if got, want := reflect.TypeOf(value), reflect.TypeOf(known[key]); got != want {
-			found = append(found, fmt.Errorf("%s is of type %v, and launchd wants %v", key, got, want))
+			errs = append(errs, fmt.Errorf("%s has type %v, want %v", key, got, want))
 		}
 	}
-	return errors.Join(found...)
+	return errors.Join(errs...)
 }
 
 // manifests decodes each document into the type of its kind, with an error for an unknown field or
-// a wrong type, and checks that the objects fit together.
+// a wrong type, and checks their selectors and volume mounts.
 func manifests(text []byte) error {
 	scheme := runtime.NewScheme()
 	groups := runtime.NewSchemeBuilder(appsv1.AddToScheme, batchv1.AddToScheme, corev1.AddToScheme, policyv1.AddToScheme)
@@ -96,7 +96,7 @@ func manifests(text []byte) error {
 	}
 	decoder := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
 	documents := yaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(text)))
-	var found []error
+	var errs []error
 	var pods []corev1.PodTemplateSpec
 	selectors := map[string]labels.Selector{}
 	for {
@@ -109,7 +109,7 @@ func manifests(text []byte) error {
 		}
 		object, kind, err := decoder.Decode(document, nil, nil)
 		if err != nil {
-			found = append(found, err)
+			errs = append(errs, err)
 			continue
 		}
 		var selector *metav1.LabelSelector
@@ -117,14 +117,14 @@ func manifests(text []byte) error {
 		switch o := object.(type) {
 		case *appsv1.StatefulSet:
 			name, selector = o.Name, o.Spec.Selector
-			found = append(found, mounts(o.Spec.Template.Spec, o.Spec.VolumeClaimTemplates))
+			errs = append(errs, checkMounts(o.Spec.Template.Spec, o.Spec.VolumeClaimTemplates))
 			pods = append(pods, o.Spec.Template)
 		case *appsv1.DaemonSet:
 			name, selector = o.Name, o.Spec.Selector
-			found = append(found, mounts(o.Spec.Template.Spec, nil))
+			errs = append(errs, checkMounts(o.Spec.Template.Spec, nil))
 			pods = append(pods, o.Spec.Template)
 		case *batchv1.Job:
-			found = append(found, mounts(o.Spec.Template.Spec, nil))
+			errs = append(errs, checkMounts(o.Spec.Template.Spec, nil))
 			continue // Kubernetes generates its selector
 		case *policyv1.PodDisruptionBudget:
 			name, selector = o.Name, o.Spec.Selector
@@ -133,7 +133,7 @@ func manifests(text []byte) error {
 			selector = &metav1.LabelSelector{MatchLabels: o.Spec.Selector}
 		}
 		selects, err := metav1.LabelSelectorAsSelector(selector)
-		found = append(found, err)
+		errs = append(errs, err)
 		selectors[kind.Kind+" "+name] = selects
 	}
 	for object, selector := range selectors {
@@ -144,14 +144,14 @@ func manifests(text []byte) error {
 			}
 		}
 		if n != 1 {
-			found = append(found, fmt.Errorf("%s selects the pods of %d workloads, want 1", object, n))
+			errs = append(errs, fmt.Errorf("%s selects the pods of %d workloads, want 1", object, n))
 		}
 	}
-	return errors.Join(found...)
+	return errors.Join(errs...)
 }
 
-// mounts checks that a pod has the volumes that its containers mount.
-func mounts(pod corev1.PodSpec, claims []corev1.PersistentVolumeClaim) error {
+// checkMounts checks that a pod has the volumes that its containers mount.
+func checkMounts(pod corev1.PodSpec, claims []corev1.PersistentVolumeClaim) error {
 	volumes := map[string]bool{}
 	for _, v := range pod.Volumes {
 		volumes[v.Name] = true

@@ -9,8 +9,8 @@ COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -ldflags=-s -o /tribune ./cmd/tribune
 
 FROM debian:13-slim
-# tini reaps what script checks leave behind. The numbers of user and group are those of
-# Consul's image, so that security contexts and the owners of volumes fit.
+# tini reaps the orphaned processes of script checks. The UID and GID are those of Consul's image, so that
+# security contexts and the owners of volumes keep working.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends ca-certificates tini \
     && rm -rf /var/lib/apt/lists/* \

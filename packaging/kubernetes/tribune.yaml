@@ -81,7 +81,7 @@ spec:
             - {name: http, containerPort: 8500}
             - {name: dns, containerPort: 8600}
             - {name: dns-udp, containerPort: 8600, protocol: UDP}
-          readinessProbe: # such a read needs a leader
+          readinessProbe: # this read needs a leader
             httpGet: {path: /v1/catalog/services, port: http}
             timeoutSeconds: 5
           livenessProbe:

@@ -96,7 +96,7 @@ func (c command) zsh() string {
 		if len(sub.subcommands) > 0 {
 			b.WriteString("    local -a commands=(\n")
 			for _, s := range sub.subcommands {
-				fmt.Fprintf(&b, "        %s\n", single(s.words[len(s.words)-1]+":"+s.summary))
+				fmt.Fprintf(&b, "        %s\n", shellQuote(s.words[len(s.words)-1]+":"+s.summary))
 			}
 			fmt.Fprintf(&b, "    )\n    if (( CURRENT == 2 )); then\n        _describe command commands\n"+
 				"        return\n    fi\n")
@@ -106,18 +106,18 @@ func (c command) zsh() string {
 		}
 		b.WriteString("    _arguments")
 		for _, o := range sub.options {
-			spec := o.name + "[" + strings.NewReplacer("[", `\[`, "]", `\]`, ":", `\:`).Replace(brief(o.about)) + "]"
+			spec := o.name + "[" + strings.NewReplacer("[", `\[`, "]", `\]`, ":", `\:`).Replace(brief(o.description)) + "]"
 			if o.value != "" {
 				spec += ":" + o.value + ":"
 			}
 			if o.takesFile() {
 				spec += "_files"
 			}
-			fmt.Fprintf(&b, " \\\n        %s", single("*"+spec))
+			fmt.Fprintf(&b, " \\\n        %s", shellQuote("*"+spec))
 		}
 		switch {
 		case sub.takesScenarios():
-			fmt.Fprintf(&b, " \\\n        %s", single("*:scenario:{ compadd -- ${(f)\"$("+scenarioNames+")\"}; _files }"))
+			fmt.Fprintf(&b, " \\\n        %s", shellQuote("*:scenario:{ compadd -- ${(f)\"$("+scenarioNames+")\"}; _files }"))
 		case sub.takesFiles():
 			b.WriteString(" \\\n        '*:file:_files'")
 		}
@@ -136,7 +136,7 @@ func (c command) fish() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `# fish completion for %[1]s, made from its help
 
-# Succeeds if the command line so far names this command, and options and arguments.
+# Succeeds if the command line so far begins with the given words.
 function __%[1]s_at
     set -l line (commandline -opc)
     set -l n (count $argv)
@@ -146,46 +146,46 @@ end
 complete -c %[1]s -f
 `, program)
 	for _, sub := range c.all() {
-		at := " -n " + single("__"+program+"_at "+sub.name())
+		condition := " -n " + shellQuote("__"+program+"_at "+sub.name())
 		if len(sub.subcommands) > 0 {
-			at = " -n " + single(fmt.Sprintf("__%s_at %s; and test (count (commandline -opc)) -eq %d", program,
+			condition = " -n " + shellQuote(fmt.Sprintf("__%s_at %s; and test (count (commandline -opc)) -eq %d", program,
 				sub.name(), len(sub.words)))
 		}
 		for _, s := range sub.subcommands {
-			fmt.Fprintf(&b, "complete -c %s%s -a %s -d %s\n", program, at, s.words[len(s.words)-1], single(s.summary))
+			fmt.Fprintf(&b, "complete -c %s%s -a %s -d %s\n", program, condition, s.words[len(s.words)-1], shellQuote(s.summary))
 		}
 		for _, o := range sub.options {
 			style := " -o "
 			if len(o.name) == 2 {
 				style = " -s "
 			}
-			fmt.Fprintf(&b, "complete -c %s%s%s%s", program, at, style, strings.TrimPrefix(o.name, "-"))
+			fmt.Fprintf(&b, "complete -c %s%s%s%s", program, condition, style, strings.TrimPrefix(o.name, "-"))
 			switch {
 			case o.takesFile():
 				b.WriteString(" -rF")
 			case o.value != "":
 				b.WriteString(" -x")
 			}
-			fmt.Fprintf(&b, " -d %s\n", single(brief(o.about)))
+			fmt.Fprintf(&b, " -d %s\n", shellQuote(brief(o.description)))
 		}
 		if sub.takesScenarios() {
-			fmt.Fprintf(&b, "complete -c %s%s -a %s\n", program, at, single("("+scenarioNames+")"))
+			fmt.Fprintf(&b, "complete -c %s%s -a %s\n", program, condition, shellQuote("("+scenarioNames+")"))
 		}
 		if sub.takesFiles() {
-			fmt.Fprintf(&b, "complete -c %s%s -F\n", program, at)
+			fmt.Fprintf(&b, "complete -c %s%s -F\n", program, condition)
 		}
 	}
 	return b.String()
 }
 
 // brief returns the first part of an option's text, as a short description.
-func brief(about string) string {
-	about, _, _ = strings.Cut(about, "; ")
-	about, _, _ = strings.Cut(about, " (default")
-	return about
+func brief(description string) string {
+	description, _, _ = strings.Cut(description, "; ")
+	description, _, _ = strings.Cut(description, " (default")
+	return description
 }
 
-// single quotes text for zsh and fish.
-func single(text string) string {
+// shellQuote quotes text for zsh and fish.
+func shellQuote(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'"'"'`) + "'"
 }

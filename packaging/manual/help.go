@@ -20,14 +20,15 @@ func (c command) name() string { return strings.Join(c.words, " ") }
 
 // option is a flag of Go's flag package.
 type option struct {
-	name  string // with its dash
-	value string // placeholder of its value, empty for a switch
-	about string
+	name        string // with its dash
+	value       string // placeholder of its value, empty for a switch
+	description string
 }
 
 // takesFile reports whether the option's value is the name of a file or directory.
 func (o option) takesFile() bool {
-	return isFile.MatchString(o.value) || strings.HasPrefix(o.about, "file ") || strings.HasPrefix(o.about, "directory ")
+	return isFile.MatchString(o.value) || strings.HasPrefix(o.description, "file ") ||
+		strings.HasPrefix(o.description, "directory ")
 }
 
 // takesFiles reports whether the command's arguments can be names of files.
@@ -49,11 +50,11 @@ var (
 // and returns its output.
 func read(help func(args ...string) (string, error), words ...string) (command, error) {
 	c := command{words: words}
-	printed, err := help(append(words[1:len(words):len(words)], "-h")...)
+	output, err := help(append(words[1:len(words):len(words)], "-h")...)
 	if err != nil {
 		return c, fmt.Errorf("%s -h: %w", c.name(), err)
 	}
-	before, after, found := strings.Cut(printed, "Usage: "+c.name())
+	before, after, found := strings.Cut(output, "Usage: "+c.name())
 	if !found {
 		return c, fmt.Errorf("%s -h: no line begins with \"Usage: %s\"", c.name(), c.name())
 	}
@@ -95,9 +96,9 @@ func readOptions(text string) ([]option, error) {
 	var all []option
 	for line := range strings.Lines(text) {
 		line = strings.TrimRight(line, "\n")
-		if more, ok := strings.CutPrefix(line, "    \t"); ok && len(all) > 0 {
+		if continuation, ok := strings.CutPrefix(line, "    \t"); ok && len(all) > 0 {
 			last := &all[len(all)-1]
-			last.about = strings.TrimSpace(last.about + " " + more)
+			last.description = strings.TrimSpace(last.description + " " + continuation)
 			continue
 		}
 		if line == "" {
@@ -107,24 +108,24 @@ func readOptions(text string) ([]option, error) {
 		if row == nil {
 			return nil, fmt.Errorf("not an option: %q", line)
 		}
-		all = append(all, option{name: row[1], value: row[2], about: row[3]})
+		all = append(all, option{name: row[1], value: row[2], description: row[3]})
 	}
 	for i, o := range all { // the placeholder is listed once
-		all[i].about = strings.TrimPrefix(o.about, o.value+": ")
+		all[i].description = strings.TrimPrefix(o.description, o.value+": ")
 	}
 	return all, nil
 }
 
 // cutLine cuts text around the first line that equals one of the headings.
 func cutLine(text string, headings ...string) (before, after string, found bool) {
-	at := 0
+	offset := 0
 	for line := range strings.Lines(text) {
 		for _, h := range headings {
 			if strings.TrimSpace(line) == h {
-				return text[:at], text[at+len(line):], true
+				return text[:offset], text[offset+len(line):], true
 			}
 		}
-		at += len(line)
+		offset += len(line)
 	}
 	return text, "", false
 }

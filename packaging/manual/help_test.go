@@ -69,13 +69,16 @@ func TestRead(t *testing.T) {
 				words: []string{"tool", "kv", "put"}, summary: "Sets a key", usage: "[options] KEY [DATA]",
 				text: "\nSets a key to DATA.\nNothing is an empty value.\n\n",
 				options: []option{
-					{name: "-cas", about: "only if it is unchanged"},
-					{name: "-token-file", value: "FILE", about: "FILE with the token, of all things (default none)"},
+					{name: "-cas", description: "only if it is unchanged"},
+					{name: "-token-file", value: "FILE", description: "FILE with the token, of all things (default none)"},
 				},
 			}},
 		}, {
 			words: []string{"tool", "wait"}, summary: "Waits", usage: "FILE", text: "\nWaits for a file.\n\n",
-			options: []option{{name: "-h", about: "explain the command"}, {name: "-o", value: "FILE", about: "write there"}},
+			options: []option{
+				{name: "-h", description: "explain the command"},
+				{name: "-o", value: "FILE", description: "write there"},
+			},
 		}},
 	}
 	got.text = strings.TrimSpace(got.text)
@@ -84,8 +87,8 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// TestReadRefusesOtherFormats: a page must not lose options because the help has changed.
-func TestReadRefusesOtherFormats(t *testing.T) {
+// TestReadRejectsOtherFormats: a page must not lose options because the help has changed.
+func TestReadRejectsOtherFormats(t *testing.T) {
 	for name, text := range map[string]string{
 		"no usage":    "tool keeps keys\n",
 		"no commands": "Usage: tool <command>\n\nnone\n",
@@ -94,7 +97,7 @@ func TestReadRefusesOtherFormats(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c, err := read(func(...string) (string, error) { return text, nil }, "tool")
 			if err == nil {
-				t.Errorf("read %q as %+v", text, c)
+				t.Errorf("read(%q) = %+v, want an error", text, c)
 			}
 		})
 	}

@@ -36,7 +36,7 @@ func write(program, out, version, date string) error {
 	c, err := read(func(args ...string) (string, error) {
 		text, err := exec.Command(program, args...).CombinedOutput()
 		if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.Exited() && len(text) > 0 {
-			err = nil // some programs end with a status other than 0 after their help
+			err = nil // some programs exit with a nonzero status after their help
 		}
 		return string(text), err
 	}, filepath.Base(program))

@@ -29,7 +29,7 @@ func (c command) page(version, date string) string {
 		if o.value != "" {
 			fmt.Fprintf(&b, " \\fI%s\\fR", escape(o.value))
 		}
-		fmt.Fprintf(&b, "\n%s\n", escape(o.about))
+		fmt.Fprintf(&b, "\n%s\n", escape(o.description))
 	}
 	if files := programs[c.name()].files; files != nil {
 		b.WriteString(".SH FILES\n")
@@ -45,7 +45,7 @@ func (c command) page(version, date string) string {
 	return b.String()
 }
 
-// body keeps paragraphs, and the lines of indented text.
+// body converts a description to roff. It preserves paragraphs and the line breaks of indented text.
 func body(text string) string {
 	var b strings.Builder
 	verbatim := false
@@ -77,5 +77,5 @@ func escape(text string) string {
 	return text
 }
 
-// quote makes text one argument of a request.
+// quote makes text one argument of a roff macro.
 func quote(text string) string { return `"` + strings.ReplaceAll(escape(text), `"`, `\(dq`) + `"` }

@@ -72,7 +72,7 @@ func markdown(program command) string {
 	if len(shared) > 0 {
 		b.WriteString("\n## Shared options\n\n| option | meaning |\n|---|---|\n")
 		for _, o := range shared {
-			writeRow(&b, "`"+o.name+"`", o.about)
+			writeRow(&b, "`"+o.name+"`", o.description)
 		}
 	}
 	return b.String()

@@ -85,7 +85,7 @@ spec:
             - {name: https, containerPort: 8501}
             - {name: dns, containerPort: 8600}
             - {name: dns-udp, containerPort: 8600, protocol: UDP}
-          readinessProbe: # such a read needs a leader
+          readinessProbe: # this read needs a leader
             exec: {command: [tribune, catalog, services]}
             timeoutSeconds: 5
           livenessProbe:

@@ -13,7 +13,7 @@ data_dir = "/var/lib/tribune"
 #bind_addr = "{{ GetInterfaceIP \"eth0\" }}"
 
 # Addresses of the HTTP API (port 8500) and of DNS (port 8600). Everyone who reaches the
-# API can change what the cluster knows.
+# API can change the cluster's data.
 #client_addr = "127.0.0.1"
 
 # A server keeps the state of the cluster. Three or five servers survive the loss of one
