@@ -64,7 +64,7 @@ func TestInitWritesValidConfigurations(t *testing.T) {
 		{line: "init -client 10.0.0.1 d", stderr: "at least one -server"},
 		{line: "init -server ../s=10.0.0.1 d", stderr: "lower-case letters"},
 		{line: "init -server admin=10.0.0.1 d", stderr: "the name is taken"},
-		{line: "init -server 10.0.0.1 -client 10.0.0.1 d", stderr: "an address of its own"},
+		{line: "init -server 10.0.0.1 -client 10.0.0.1 d", stderr: "belongs to another agent"},
 		{line: "init -kubernetes -server 10.0.0.1 d", stderr: "-kubernetes excludes"},
 	} {
 		u.status = 1
