@@ -5,7 +5,7 @@
 // and prints a table of their distributions.
 //
 //   - plan.go: the measurements, with delays and losses.
-//   - measure.go: taking the measurements. The same program runs in both worlds. It has a
+//   - measure.go: taking the measurements. The same program runs in both worlds. It uses a
 //     host.Network for requests to agents, and an interface to start and kill them.
 //   - reality.go: namespaces and processes. router.go: the links between them.
 //   - simulated.go: the same nodes in package sim.

@@ -15,14 +15,14 @@ import (
 	"tribune/netmodel"
 )
 
-// Machine has the costs of the machine with the real agents, measured between the other
-// measurements. The simulator draws from them.
+// Machine holds the overheads of the machine that runs the real agents, measured between the other
+// measurements. The simulator samples from them.
 type Machine struct {
-	// Sync has the durations of fsyncs after a small write.
+	// Sync holds the durations of fsyncs after a small write.
 	Sync []time.Duration
-	// Message has the costs of a message in one direction, besides the link: two kernels, the
-	// router, and waking and running both programs. It is half the duration of a request without a
-	// delay of the link.
+	// Message holds the one-way overhead of a message, in addition to the link: two kernels, the
+	// router, and waking and running both programs. It is half the duration of a request over a
+	// link without delay.
 	Message []time.Duration
 }
 
@@ -35,7 +35,7 @@ func (m Machine) model(l Link) netmodel.Model {
 	return netmodel.Uniform{Called: "calibration", Each: link}
 }
 
-// sync returns the distribution of fsync durations; nil means no time.
+// sync returns the distribution of fsync durations; nil means zero.
 func (m Machine) sync() netmodel.Dist {
 	if len(m.Sync) == 0 {
 		return nil
@@ -46,9 +46,9 @@ func (m Machine) sync() netmodel.Dist {
 // costMeter measures the costs of a machine.
 type costMeter struct {
 	file   *os.File // the file to sync
-	at     int64    // offset of the next write
+	offset int64    // of the next write
 	client http.Client
-	found  Machine
+	costs  Machine
 }
 
 // logSize is the length of the file to sync. Like the agent's log, it is allocated before it is
@@ -87,16 +87,16 @@ func (s *costMeter) measure(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	s.found.Message = append(s.found.Message, time.Since(started)/2)
+	s.costs.Message = append(s.costs.Message, time.Since(started)/2)
 	const entry = 512 // typical size of a write to the log
-	if _, err := s.file.WriteAt(make([]byte, entry), s.at); err != nil {
+	if _, err := s.file.WriteAt(make([]byte, entry), s.offset); err != nil {
 		return err
 	}
-	s.at = (s.at + entry) % logSize
+	s.offset = (s.offset + entry) % logSize
 	started = time.Now()
 	if err := s.file.Sync(); err != nil {
 		return fmt.Errorf("measuring fsync: %w", err)
 	}
-	s.found.Sync = append(s.found.Sync, time.Since(started))
+	s.costs.Sync = append(s.costs.Sync, time.Since(started))
 	return nil
 }

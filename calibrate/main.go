@@ -29,12 +29,12 @@ const (
 
 // options are the command's flags.
 type options struct {
-	scale float64 // factor for the numbers of measurements
+	scale float64 // multiplies the number of measurements
 	seeds uint64  // number of simulations of each plan
 	bare  bool    // ignore the machine's costs
 	dir   string  // folder for data
-	keep  string  // file to write the real measurements to
-	known string  // file to read real measurements from
+	save  string  // file to write the real measurements to
+	load  string  // file to read real measurements from
 }
 
 func main() {
@@ -47,12 +47,12 @@ func main() {
 	}
 	launch.ChildMain(children())
 	var o options
-	flag.Float64Var(&o.scale, "scale", 1, "`FACTOR` for the numbers of measurements")
+	flag.Float64Var(&o.scale, "scale", 1, "multiply the number of measurements by `FACTOR`")
 	flag.Uint64Var(&o.seeds, "seeds", 5, "number of simulations, each with as many measurements as in reality")
 	flag.BoolVar(&o.bare, "bare", false, "simulate a machine on which fsyncs and messages cost no time")
-	flag.StringVar(&o.dir, "dir", "", "`DIR` on the disk to measure; empty: the one for temporary files")
-	flag.StringVar(&o.keep, "keep", "", "write the real measurements to `FILE`")
-	flag.StringVar(&o.known, "known", "",
+	flag.StringVar(&o.dir, "dir", "", "`DIR` on the disk to measure; empty: the temporary directory")
+	flag.StringVar(&o.save, "keep", "", "write the real measurements to `FILE`")
+	flag.StringVar(&o.load, "known", "",
 		"compare with the real measurements in `FILE` instead of taking them; needs no root")
 	flag.Parse()
 	if flag.NArg() > 0 || o.scale <= 0 || o.seeds == 0 {
@@ -60,7 +60,7 @@ func main() {
 		os.Exit(exitInput)
 	}
 	launch.Ensure("tribune/calibrate", false)
-	if reason := unsupported(); reason != "" && o.known == "" {
+	if reason := unsupported(); reason != "" && o.load == "" {
 		fmt.Printf("calibrate: SKIPPED: %s\n", reason)
 		return
 	}
@@ -83,8 +83,8 @@ func calibrate(ctx context.Context, o options) (rows []comparison, err error) {
 		return nil, err
 	}
 	for _, real := range all {
-		fmt.Printf("%s: a message costs %s, an fsync %s\n", real.Plan.Link, spread(real.Machine.Message),
-			spread(real.Machine.Sync))
+		fmt.Printf("%s: a message costs %s, an fsync %s\n", real.Plan.Link, formatQuantiles(real.Machine.Message),
+			formatQuantiles(real.Machine.Sync))
 		if o.bare {
 			real.Machine = Machine{}
 		}
@@ -92,20 +92,20 @@ func calibrate(ctx context.Context, o options) (rows []comparison, err error) {
 		started := time.Now()
 		virtual := time.Duration(0)
 		for seed := range o.seeds {
-			found, err := simulate(ctx, simInput{real.Plan, seed + 1, real.Machine})
+			result, err := simulate(ctx, simInput{real.Plan, seed + 1, real.Machine})
 			if err != nil {
 				return nil, err
 			}
-			virtual += found.Virtual
-			for what, more := range found.Samples {
-				simulated[what] = append(simulated[what], more...)
+			virtual += result.Virtual
+			for kind, samples := range result.Samples {
+				simulated[kind] = append(simulated[kind], samples...)
 			}
 		}
 		fmt.Printf("%s: simulated %v in %v\n", real.Plan.Link, virtual.Round(time.Second),
 			time.Since(started).Round(time.Second))
-		for _, what := range slices.Concat(phases()...) {
-			if len(real.Samples[what]) > 0 {
-				rows = append(rows, compare(real.Plan, what, real.Samples[what], simulated[what]))
+		for _, kind := range slices.Concat(phases()...) {
+			if len(real.Samples[kind]) > 0 {
+				rows = append(rows, compare(real.Plan, kind, real.Samples[kind], simulated[kind]))
 			}
 		}
 	}
@@ -114,8 +114,8 @@ func calibrate(ctx context.Context, o options) (rows []comparison, err error) {
 
 // observe measures reality, or reads stored measurements.
 func observe(ctx context.Context, o options) (all []realResults, err error) {
-	if o.known != "" {
-		text, err := os.ReadFile(o.known)
+	if o.load != "" {
+		text, err := os.ReadFile(o.load)
 		if err == nil {
 			err = json.Unmarshal(text, &all)
 		}
@@ -131,23 +131,23 @@ func observe(ctx context.Context, o options) (all []realResults, err error) {
 			err = errors.Join(err, os.RemoveAll(dir))
 			return
 		}
-		_ = os.Remove(program) // keep the logs beside it for the analysis
+		_ = os.Remove(program) // keep the logs in dir for debugging
 	}()
 	build := exec.CommandContext(ctx, "go", "build", "-o", program, "tribune/cmd/tribune")
 	if out, err := build.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("go build: %w\n%s", err, out)
 	}
 	for _, plan := range plans(o.scale) {
-		real, err := live(ctx, plan, program, dir)
+		real, err := runReal(ctx, plan, program, dir)
 		if err != nil {
 			return nil, err
 		}
-		if all = append(all, real); o.keep == "" {
+		if all = append(all, real); o.save == "" {
 			continue
 		}
 		text, err := json.Marshal(all)
 		if err == nil {
-			err = os.WriteFile(o.keep, text, 0o644)
+			err = os.WriteFile(o.save, text, 0o644)
 		}
 		if err != nil {
 			return nil, err
@@ -156,8 +156,8 @@ func observe(ctx context.Context, o options) (all []realResults, err error) {
 	return all, nil
 }
 
-// live takes a plan's measurements in reality, and prints a summary.
-func live(ctx context.Context, plan Plan, program, dir string) (real realResults, err error) {
+// runReal takes a plan's measurements in reality, and prints a summary.
+func runReal(ctx context.Context, plan Plan, program, dir string) (real realResults, err error) {
 	data := filepath.Join(dir, plan.Name)
 	if err := os.Mkdir(data, 0o700); err != nil {
 		return real, err
@@ -166,14 +166,15 @@ func live(ctx context.Context, plan Plan, program, dir string) (real realResults
 	started := time.Now()
 	real, err = reality{
 		Program: program, Dir: data, Prefix: prefix + strconv.Itoa(os.Getpid()) + "-", Plan: plan,
-	}.delegate(ctx, "-experience", "nice", "-n", strconv.Itoa(niceness))
+	}.delegate(ctx, "-measure", "nice", "-n", strconv.Itoa(niceness))
 	if err != nil {
 		return real, err
 	}
 	late := summarize(real.Late)
 	real.Late = nil // only needed for the summary
-	fmt.Printf("%s: real agents took %v; the router was late by %s in the median, %s in the 99th percentile\n",
-		plan.Link, time.Since(started).Round(time.Second), text(late.quantile(0.5)), text(late.quantile(0.99)))
+	fmt.Printf("%s: real agents took %v; the router's lag had a median of %s and a 99th percentile of %s\n",
+		plan.Link, time.Since(started).Round(time.Second), formatSeconds(late.quantile(0.5)),
+		formatSeconds(late.quantile(0.99)))
 	return real, nil
 }
 

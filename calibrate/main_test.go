@@ -37,19 +37,19 @@ func TestSimulationIsCompleteAndDeterministic(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for what, count := range plan.Counts {
-		if len(first.Samples[what]) != count {
-			t.Errorf("%s: %d samples, want %d", what, len(first.Samples[what]), count)
+	for kind, count := range plan.Counts {
+		if len(first.Samples[kind]) != count {
+			t.Errorf("%s: %d samples, want %d", kind, len(first.Samples[kind]), count)
 		}
-		for _, d := range first.Samples[what] {
-			if d < minimum[what] || d > 20*minimum[what] {
-				t.Errorf("%s took %v, want 1 to 20 times %v", what, d, minimum[what])
+		for _, d := range first.Samples[kind] {
+			if d < minimum[kind] || d > 20*minimum[kind] {
+				t.Errorf("%s took %v, want 1 to 20 times %v", kind, d, minimum[kind])
 			}
 		}
 	}
-	again, err := simulate(t.Context(), o)
-	if err != nil || !reflect.DeepEqual(first, again) {
-		t.Errorf("two equal simulations gave %v and %v, %v", first, again, err)
+	second, err := simulate(t.Context(), o)
+	if err != nil || !reflect.DeepEqual(first, second) {
+		t.Errorf("second simulate() = %v, %v; want %v as in the first", second, err, first)
 	}
 }
 
@@ -66,14 +66,14 @@ func header(protocol byte, from, to string, fromPort, toPort byte) []byte {
 func TestRouter(t *testing.T) {
 	const a, b = "10.77.0.1", "10.77.0.2"
 	r := newRouter(netmodel.Link{Latency: netmodel.Between(0, time.Second), Loss: netmodel.Bernoulli(0.25)})
-	r.at[netip.MustParseAddr(b)] = 0
+	r.deviceOf[netip.MustParseAddr(b)] = 0
 	now := time.Now()
 	const count = 4000
 	for i := range count {
 		r.route(header(protocolTCP, a, b, 1, 2), now.Add(time.Duration(i)*time.Microsecond))
 	}
 	if n := len(r.waiting); math.Abs(float64(n)/count-0.75) > 0.03 {
-		t.Errorf("%d of %d packets arrive", n, count)
+		t.Errorf("%d of %d packets were queued, want about 75 %%", n, count)
 	}
 	var last packet
 	for r.waiting.Len() > 0 {
@@ -128,7 +128,7 @@ func TestVerdicts(t *testing.T) {
 	} {
 		got := compare(Plan{}, Put, sample(c.n, c.real), sample(c.m, c.simulated))
 		if got.verdict != c.want {
-			t.Errorf("distance %.3f: %s, want %s", got.distance, got.verdict, c.want)
+			t.Errorf("compare() = %s at distance %.3f, want %s", got.verdict, got.distance, c.want)
 		}
 		if explained := explanations([]comparison{got}) != ""; explained == (c.want == same) {
 			t.Errorf("explanations() of the verdict %s is not empty: %t; want the opposite", got.verdict, explained)
@@ -154,7 +154,7 @@ func TestTableIsMarkdown(t *testing.T) {
 	}
 	for _, line := range lines {
 		if strings.Count(line, "|") != strings.Count(lines[0], "|") {
-			t.Errorf("columns of %s", line)
+			t.Errorf("row %q has %d separators, want %d", line, strings.Count(line, "|"), strings.Count(lines[0], "|"))
 		}
 	}
 }

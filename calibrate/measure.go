@@ -20,10 +20,10 @@ import (
 type machines interface {
 	// Start starts a node's agent.
 	Start(node string) error
-	// Kill kills a node's agent (kill -9), and returns after its end.
+	// Kill kills a node's agent (kill -9), and waits until it has exited.
 	Kill(node string) error
-	// Weigh measures the current cost of a message to a node, and of an fsync.
-	Weigh(ctx context.Context, node string) error
+	// MeasureCosts measures the current cost of a message to a node, and of an fsync.
+	MeasureCosts(ctx context.Context, node string) error
 }
 
 // probe takes the measurements of a plan. It runs as a node's program in both worlds.
@@ -48,7 +48,7 @@ const (
 const (
 	bulkKey  = "calibrate/bulk"
 	bulkSize = 100 << 10
-	silence  = 300 * time.Millisecond
+	idleTime = 300 * time.Millisecond
 )
 
 // measure starts all nodes of a cluster and takes the measurements of a plan. It leaves the cluster
@@ -77,13 +77,13 @@ func measure(ctx context.Context, plan Plan, network host.Network, m machines,
 		if err != nil {
 			return nil, err
 		}
-		for took := true; took; {
-			took = false
-			for _, what := range phase {
-				if len(s[what]) < plan.Counts[what] {
-					took = true
-					if err := p.take(ctx, what, s, &leader); err != nil {
-						return nil, fmt.Errorf("%s: %w", what, err)
+		for pending := true; pending; {
+			pending = false
+			for _, kind := range phase {
+				if len(s[kind]) < plan.Counts[kind] {
+					pending = true
+					if err := p.record(ctx, kind, s, &leader); err != nil {
+						return nil, fmt.Errorf("%s: %w", kind, err)
 					}
 				}
 			}
@@ -92,34 +92,34 @@ func measure(ctx context.Context, plan Plan, network host.Network, m machines,
 	return s, nil
 }
 
-// take takes one measurement. It skips failed ones, up to a limit.
-func (p *probe) take(ctx context.Context, what Measurement, s Samples, leader *string) error {
-	if what == Bulk && len(s[what]) == 0 {
+// record takes one measurement and adds it to s. It skips failed ones, up to a limit.
+func (p *probe) record(ctx context.Context, kind Measurement, s Samples, leader *string) error {
+	if kind == Bulk && len(s[kind]) == 0 {
 		pair := &api.KVPair{Key: bulkKey, Value: make([]byte, bulkSize)}
 		if _, err := p.clients[*leader].KV().Put(pair, (&api.WriteOptions{}).WithContext(ctx)); err != nil {
 			return err
 		}
 	}
-	count := p.plan.Counts[what]
-	took, err := p.once(ctx, what, len(s[what]), leader)
+	count := p.plan.Counts[kind]
+	elapsed, err := p.measureOnce(ctx, kind, len(s[kind]), leader)
 	if err != nil {
 		if p.failed++; p.failed > count/20+3 || ctx.Err() != nil {
 			return fmt.Errorf("too many failed measurements: %w", err)
 		}
-		p.logf("%s: skipped: %v", what, err)
+		p.logf("%s: skipped: %v", kind, err)
 		*leader, err = p.settled(ctx)
 		return err
 	}
-	s[what] = append(s[what], took)
-	if done := len(s[what]); done%max(count/5, 1) == 0 {
-		p.logf("%s: %d of %d", what, done, count)
+	s[kind] = append(s[kind], elapsed)
+	if done := len(s[kind]); done%max(count/5, 1) == 0 {
+		p.logf("%s: %d of %d", kind, done, count)
 	}
 	return nil
 }
 
-// once takes one measurement at the leader. If it kills the leader, it sets the next one.
-func (p *probe) once(ctx context.Context, what Measurement, number int, leader *string) (time.Duration, error) {
-	switch what {
+// measureOnce takes one measurement at the leader. If it kills the leader, it sets *leader to the new one.
+func (p *probe) measureOnce(ctx context.Context, kind Measurement, number int, leader *string) (time.Duration, error) {
+	switch kind {
 	case Election:
 		return p.election(ctx, leader)
 	case Detection:
@@ -127,19 +127,19 @@ func (p *probe) once(ctx context.Context, what Measurement, number int, leader *
 	}
 	// Random pauses prevent synchronization with other periodic work.
 	p.pause(0, pollInterval)
-	if err := p.machines.Weigh(ctx, *leader); err != nil {
+	if err := p.machines.MeasureCosts(ctx, *leader); err != nil {
 		return 0, err
 	}
 	p.pause(0, pollInterval)
-	if what == Bulk {
-		p.pause(silence, 2*silence)
+	if kind == Bulk {
+		p.pause(idleTime, 2*idleTime)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	client := p.clients[*leader]
 	started := time.Now()
 	var err error
-	switch what {
+	switch kind {
 	case Ask:
 		_, err = client.Status().LeaderWithQueryOptions((&api.QueryOptions{}).WithContext(ctx))
 	case Put:
@@ -177,7 +177,7 @@ func (p *probe) election(ctx context.Context, leader *string) (time.Duration, er
 	select {
 	case took = <-elected:
 	case <-limited.Done():
-		err = errors.New("no server leads")
+		err = errors.New("no leader was elected")
 	}
 	cancel()
 	if err := p.machines.Start(old); err != nil {
@@ -245,7 +245,7 @@ func (p *probe) settled(ctx context.Context) (string, error) {
 		case err == nil:
 			return leader, nil
 		case limited.Err() != nil:
-			return "", fmt.Errorf("the cluster does not settle: %w", err)
+			return "", fmt.Errorf("the cluster did not settle: %w", err)
 		}
 		time.Sleep(10 * pollInterval)
 	}
@@ -266,13 +266,13 @@ func (p *probe) checkSettled(ctx context.Context) (string, error) {
 		}
 		name := nameOf(leader)
 		if name == "" || agreed != "" && name != agreed {
-			return "", fmt.Errorf("%s says that %q leads", n.name, leader)
+			return "", fmt.Errorf("%s reports the leader %q", n.name, leader)
 		}
 		agreed = name
 	}
 	checks, _, err := p.clients[agreed].Health().State(api.HealthPassing, (&api.QueryOptions{}).WithContext(ctx))
 	if err == nil && len(checks) != len(nodes()) {
-		err = fmt.Errorf("%d nodes are in good health", len(checks))
+		err = fmt.Errorf("%d of %d nodes are healthy", len(checks), len(nodes()))
 	}
 	return agreed, err
 }

@@ -9,7 +9,7 @@ import (
 	"tribune/netmodel"
 )
 
-// Plan is a cluster with one kind of links, and the number of measurements of each kind.
+// Plan is a cluster with one kind of link, and the number of measurements of each kind.
 type Plan struct {
 	Name   string
 	Link   Link
@@ -49,11 +49,9 @@ const (
 	Get Measurement = "get"
 	// Bulk is a read of a large value at the leader, after an idle time.
 	Bulk Measurement = "bulk"
-	// Election is the time from the end of the leader's process until another server claims to
-	// lead.
+	// Election is the time from killing the leader until another server reports itself as leader.
 	Election Measurement = "election"
-	// Detection is the time from the end of a client agent's process until the catalog shows it as
-	// critical.
+	// Detection is the time from killing a client agent until the catalog shows it as critical.
 	Detection Measurement = "detection"
 )
 
@@ -68,25 +66,25 @@ type Samples map[Measurement][]time.Duration
 
 // plans lists the plans of a calibration in order.
 func plans(scale float64) []Plan {
-	times := func(n int) int { return max(int(float64(n)*scale), 2) }
+	scaled := func(n int) int { return max(int(float64(n)*scale), 2) }
 	link := Link{Delay: 5 * time.Millisecond, Jitter: time.Millisecond}
 	lossy := link
 	lossy.Loss = 0.02
 	return []Plan{
-		{"direct", Link{}, map[Measurement]int{Ask: times(500), Put: times(1000), Get: times(1000)}},
+		{"direct", Link{}, map[Measurement]int{Ask: scaled(500), Put: scaled(1000), Get: scaled(1000)}},
 		{
 			"delay",
 			link,
 			map[Measurement]int{
-				Ask:       times(500),
-				Put:       times(1000),
-				Get:       times(1000),
-				Bulk:      times(60),
-				Election:  times(30),
-				Detection: times(30),
+				Ask:       scaled(500),
+				Put:       scaled(1000),
+				Get:       scaled(1000),
+				Bulk:      scaled(60),
+				Election:  scaled(30),
+				Detection: scaled(30),
 			},
 		},
-		{"loss", lossy, map[Measurement]int{Ask: times(500), Put: times(1000), Get: times(1000), Bulk: times(60)}},
+		{"loss", lossy, map[Measurement]int{Ask: scaled(500), Put: scaled(1000), Get: scaled(1000), Bulk: scaled(60)}},
 	}
 }
 

@@ -32,18 +32,18 @@ type reality struct {
 	costMeter *costMeter
 }
 
-// realResults has the real measurements of a plan.
+// realResults holds the real measurements of a plan.
 type realResults struct {
 	Plan    Plan
 	Samples Samples
 	Machine Machine
-	Late    []time.Duration // delays of packets by the router's own lateness
+	Late    []time.Duration // how much later than due the router delivered each packet
 }
 
-// roles maps the command lines of helper processes to their functions. The first process has the
-// router and starts the second one in the prober's namespace, which starts the agents.
+// roles maps the command lines of helper processes to their functions. The first process runs the router and starts
+// the second one in the prober's namespace, which starts the agents.
 func roles() map[string]func(context.Context, reality) (realResults, error) {
-	return map[string]func(context.Context, reality) (realResults, error){"-experience": measureReal, "-probe": probeMain}
+	return map[string]func(context.Context, reality) (realResults, error){"-measure": measureReal, "-probe": probeMain}
 }
 
 // runRole is the main function of a role.
@@ -54,28 +54,28 @@ func runRole(role func(context.Context, reality) (realResults, error)) error {
 	if err := json.NewDecoder(os.Stdin).Decode(&r); err != nil {
 		return err
 	}
-	found, err := role(ctx, r)
+	results, err := role(ctx, r)
 	if err != nil {
 		return err
 	}
-	return json.NewEncoder(os.Stdout).Encode(found)
+	return json.NewEncoder(os.Stdout).Encode(results)
 }
 
 // niceness is the nice value of the real agents, the probe and the router. It is low, so that other
 // processes on the machine do not affect the measurements.
 const niceness = -15
 
-// delegate runs a role in another process, which ends with this one.
-func (r reality) delegate(ctx context.Context, role string, through ...string) (found realResults, err error) {
+// delegate runs a role in another process, which exits with this one. wrapper is a command prefix.
+func (r reality) delegate(ctx context.Context, role string, wrapper ...string) (results realResults, err error) {
 	self, err := os.Executable()
 	if err != nil {
-		return found, err
+		return results, err
 	}
 	in, err := json.Marshal(r)
 	if err != nil {
-		return found, err
+		return results, err
 	}
-	command := append(through, self, role)
+	command := append(wrapper, self, role)
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Stdin = bytes.NewReader(in)
 	cmd.Stderr = os.Stderr
@@ -85,18 +85,18 @@ func (r reality) delegate(ctx context.Context, role string, through ...string) (
 	out, err := cmd.Output()
 	switch {
 	case ctx.Err() != nil:
-		return found, errInterrupted
+		return results, errInterrupted
 	case err != nil:
-		return found, fmt.Errorf("%s, with the agents' logs in %s: %w", role, r.Dir, err)
+		return results, fmt.Errorf("%s, with the agents' logs in %s: %w", role, r.Dir, err)
 	}
-	return found, json.Unmarshal(out, &found)
+	return results, json.Unmarshal(out, &results)
 }
 
 var errInterrupted = errors.New("interrupted")
 
 var _ machines = (*reality)(nil)
 
-// prefix is the common prefix of all namespaces by this program; the process ID follows.
+// prefix is the common prefix of all namespaces that this program creates; the process ID follows.
 const prefix = "tribune-calibrate-"
 
 // namespaces is the folder in which `ip netns` keeps namespaces.
@@ -115,7 +115,7 @@ func unsupported() string {
 	}
 	name := prefix + strconv.Itoa(os.Getpid()) + "-try"
 	if err := ip("netns", "add", name); err != nil {
-		return "network namespaces cannot be made here: " + err.Error()
+		return "network namespaces cannot be created here: " + err.Error()
 	}
 	if err := ip("netns", "del", name); err != nil {
 		return err.Error()
@@ -132,22 +132,22 @@ func ip(args ...string) error {
 }
 
 // measureReal takes the measurements of a plan in reality.
-func measureReal(ctx context.Context, r reality) (found realResults, err error) {
+func measureReal(ctx context.Context, r reality) (results realResults, err error) {
 	link := newRouter(r.Plan.Link.model())
 	defer link.close()
 	defer func() { err = errors.Join(err, r.removeNamespaces()) }()
 	for _, n := range append(nodes(), node{name: prober, address: proberAddress}) {
 		if err := r.connect(n, link); err != nil {
-			return found, err
+			return results, err
 		}
 	}
 	stop, routed := make(chan struct{}), make(chan error, 1)
 	go func() { routed <- link.run(stop) }()
-	found, err = r.delegate(ctx, "-probe", "ip", "netns", "exec", r.Prefix+prober)
+	results, err = r.delegate(ctx, "-probe", "ip", "netns", "exec", r.Prefix+prober)
 	close(stop)
 	err = errors.Join(err, <-routed)
-	found.Late = link.late
-	return found, err
+	results.Late = link.late
+	return results, err
 }
 
 // connect creates a node's namespace and connects it to the router.
@@ -176,12 +176,12 @@ func (r *reality) connect(n node, link *router) error {
 	}
 	// Use reno on every machine. For so few bytes all algorithms behave alike,
 	// except that some pace packets. Namespaces may always use reno.
-	return inside(filepath.Join(namespaces, ns), func() error {
+	return inNamespace(filepath.Join(namespaces, ns), func() error {
 		return os.WriteFile("/proc/sys/net/ipv4/tcp_congestion_control", []byte("reno"), 0o644)
 	})
 }
 
-// removeNamespaces removes the namespaces of this run and of ended processes.
+// removeNamespaces removes the namespaces of this run, and those left by processes that have exited.
 func (r *reality) removeNamespaces() error {
 	entries, err := os.ReadDir(namespaces)
 	if err != nil {
@@ -202,11 +202,11 @@ func (r *reality) removeNamespaces() error {
 	return errors.Join(errs...)
 }
 
-// probeMain takes the measurements. The agents are child processes, and end with it.
-func probeMain(ctx context.Context, r reality) (found realResults, err error) {
+// probeMain takes the measurements. The agents are child processes, and exit with this one.
+func probeMain(ctx context.Context, r reality) (results realResults, err error) {
 	r.running = map[string]*exec.Cmd{}
 	if r.costMeter, err = newCostMeter(r.Dir); err != nil {
-		return found, err
+		return results, err
 	}
 	logf := func(format string, args ...any) {
 		fmt.Fprintf(os.Stderr, "  "+format+"\n", args...)
@@ -215,7 +215,7 @@ func probeMain(ctx context.Context, r reality) (found realResults, err error) {
 	for name := range r.running {
 		err = errors.Join(err, r.Kill(name))
 	}
-	return realResults{Plan: r.Plan, Samples: s, Machine: r.costMeter.found}, err
+	return realResults{Plan: r.Plan, Samples: s, Machine: r.costMeter.costs}, err
 }
 
 // Start implements machines.
@@ -250,12 +250,12 @@ func (r *reality) Kill(name string) error {
 	if err := cmd.Process.Kill(); err != nil {
 		return fmt.Errorf("%s exited unexpectedly: %w", name, err)
 	}
-	_ = cmd.Wait() // the error only says that it was killed
+	_ = cmd.Wait() // the error only reports that it was killed
 	return nil
 }
 
-// Weigh implements machines.
-func (r *reality) Weigh(ctx context.Context, name string) error {
+// MeasureCosts implements machines.
+func (r *reality) MeasureCosts(ctx context.Context, name string) error {
 	for _, n := range nodes() {
 		if n.name == name {
 			return r.costMeter.measure(ctx, n.address)

@@ -22,16 +22,16 @@ import (
 // draws their delay or loss from the model of a link, and writes them to the device of their
 // destination. As in the simulated network, packets of one TCP stream do not overtake each other.
 type router struct {
-	link    netmodel.Link // between all machines
-	devices []unix.PollFd
-	at      map[netip.Addr]int // index of the device for an address
-	direct  netip.Addr         // the address without delays and losses
-	wires   map[[2]netip.Addr]*wire
-	streams map[stream]time.Time // arrival of the last packet of each stream
-	waiting queue
-	taken   int             // number of packets so far
-	late    []time.Duration // lateness of delivered packets
-	buffer  []byte
+	link     netmodel.Link // between all machines
+	devices  []unix.PollFd
+	deviceOf map[netip.Addr]int // index of the device for an address
+	direct   netip.Addr         // the address without delays and losses
+	wires    map[[2]netip.Addr]*wire
+	streams  map[stream]time.Time // arrival of the last packet of each stream
+	waiting  queue
+	queued   int             // number of packets so far
+	late     []time.Duration // lateness of delivered packets
+	buffer   []byte
 }
 
 // wire is one direction of the link between two machines.
@@ -73,7 +73,7 @@ func (q *queue) Pop() any {
 
 func newRouter(link netmodel.Link) *router {
 	return &router{
-		link: link, at: map[netip.Addr]int{}, direct: netip.MustParseAddr(directAddress),
+		link: link, deviceOf: map[netip.Addr]int{}, direct: netip.MustParseAddr(directAddress),
 		wires: map[[2]netip.Addr]*wire{}, streams: map[stream]time.Time{},
 		buffer: make([]byte, 1<<16),
 	}
@@ -86,7 +86,7 @@ const tunName = "tun0"
 // device disappears when the router closes it.
 func (r *router) attach(namespace string, addresses ...netip.Addr) error {
 	fd := -1
-	err := inside(namespace, func() (err error) {
+	err := inNamespace(namespace, func() (err error) {
 		if fd, err = unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0); err != nil {
 			return fmt.Errorf("/dev/net/tun: %w", err)
 		}
@@ -99,15 +99,15 @@ func (r *router) attach(namespace string, addresses ...netip.Addr) error {
 	})
 	if fd >= 0 {
 		for _, a := range addresses {
-			r.at[a] = len(r.devices)
+			r.deviceOf[a] = len(r.devices)
 		}
 		r.devices = append(r.devices, unix.PollFd{Fd: int32(fd), Events: unix.POLLIN})
 	}
 	return err
 }
 
-// inside runs f on a thread in a network namespace. The thread ends afterwards.
-func inside(namespace string, f func() error) error {
+// inNamespace runs f on a thread in a network namespace. The thread ends afterwards.
+func inNamespace(namespace string, f func() error) error {
 	done := make(chan error)
 	go func() {
 		runtime.LockOSThread() // never unlocked: Go ends the thread with the goroutine
@@ -132,7 +132,7 @@ func (r *router) close() {
 	}
 }
 
-// maxIdleWait is the maximum time that the router waits for packets before it checks for its end.
+// maxIdleWait is the maximum time that the router waits for packets before it checks whether to stop.
 const maxIdleWait = 50 * time.Millisecond
 
 // run routes packets until stop is closed. It waits in system calls on its own thread, since timers
@@ -141,7 +141,7 @@ func (r *router) run(stop <-chan struct{}) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	if err := unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0); err != nil {
-		return fmt.Errorf("exact timers: %w", err)
+		return fmt.Errorf("set timer slack: %w", err)
 	}
 	for {
 		select {
@@ -180,7 +180,7 @@ func (r *router) read(device int) {
 // route schedules or drops a packet.
 func (r *router) route(data []byte, now time.Time) {
 	from, to, s, ok := parse(data)
-	device, known := r.at[to]
+	device, known := r.deviceOf[to]
 	if !ok || !known {
 		return // IPv6 or multicast, which the agents do not use
 	}
@@ -198,8 +198,8 @@ func (r *router) route(data []byte, now time.Time) {
 		}
 		r.streams[s] = due
 	}
-	r.taken++
-	heap.Push(&r.waiting, packet{due, r.taken, device, slices.Clone(data)})
+	r.queued++
+	heap.Push(&r.waiting, packet{due, r.queued, device, slices.Clone(data)})
 }
 
 func (r *router) wire(from, to netip.Addr) *wire {

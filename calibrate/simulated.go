@@ -59,8 +59,8 @@ func simulate(ctx context.Context, o simInput) (outcome, error) {
 		return outcome{}, fmt.Errorf("%s simulated, seed %d: %w\n%s", o.Plan.Name, o.Seed, err,
 			strings.TrimSpace(stderr.String()))
 	}
-	var found outcome
-	return found, json.Unmarshal(out, &found)
+	var result outcome
+	return result, json.Unmarshal(out, &result)
 }
 
 // execute runs a simulation in the process started for it.
@@ -69,19 +69,19 @@ func execute(in []byte, out io.Writer) error {
 	if err := json.Unmarshal(in, &o); err != nil {
 		return err
 	}
-	var found outcome
-	var failure error
+	var result outcome
+	var probeErr error
 	err := sim.Run(sim.Options{Seed: o.Seed, Model: o.Machine.model(o.Plan.Link)}, func(w *sim.World) {
-		found.Samples, failure = probeWorld(w, o)
-		found.Virtual = w.Now()
+		result.Samples, probeErr = probeWorld(w, o)
+		result.Virtual = w.Now()
 	})
 	if err == nil {
-		err = failure
+		err = probeErr
 	}
 	if err != nil {
 		return err
 	}
-	return json.NewEncoder(out).Encode(found)
+	return json.NewEncoder(out).Encode(result)
 }
 
 // probeWorld builds the cluster in a world and runs the probe in it.
@@ -92,18 +92,18 @@ func probeWorld(w *sim.World, o simInput) (s Samples, err error) {
 	}
 	m := &simCluster{world: w, requests: make(chan func())}
 	go m.serveRequests()
-	at := w.AddNode(sim.NodeConfig{Name: prober, Addrs: []netip.Addr{netip.MustParseAddr(proberAddress)}})
-	at.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
+	probeNode := w.AddNode(sim.NodeConfig{Name: prober, Addrs: []netip.Addr{netip.MustParseAddr(proberAddress)}})
+	probeNode.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		s, err = measure(ctx, o.Plan, h.Network(), m, func(string, ...any) {})
 		return err
 	})
-	at.Wait()
+	probeNode.Wait()
 	close(m.requests)
 	return s, err
 }
 
 // simCluster controls the nodes of a world. A goroutine of the world acts on the probe's requests,
-// since a node's goroutine must not start or end other nodes.
+// since a node's goroutine must not start or kill other nodes.
 type simCluster struct {
 	world    *sim.World
 	requests chan func()
@@ -137,8 +137,8 @@ func (m *simCluster) Kill(name string) error {
 	return m.do(func() { m.world.Node(name).Kill() })
 }
 
-// Weigh implements machines. A simulated machine has given costs.
-func (m *simCluster) Weigh(context.Context, string) error { return nil }
+// MeasureCosts implements machines. It does nothing: a simulated machine's costs are inputs.
+func (m *simCluster) MeasureCosts(context.Context, string) error { return nil }
 
 // program returns a node's agent, run as in cmd/tribune.
 func program(name string) sim.Program {

@@ -17,7 +17,7 @@ import (
 // comparison is one row of the table.
 type comparison struct {
 	plan            Plan
-	what            Measurement
+	kind            Measurement
 	real, simulated summary
 	distance        float64 // Kolmogorov-Smirnov, 0 to 1
 	verdict         verdict
@@ -43,10 +43,9 @@ func (s summary) quantile(p float64) float64 { return stat.Quantile(p, stat.Empi
 type verdict string
 
 const (
-	// same: two samples of one distribution have a larger distance in more than one of a hundred
-	// cases.
+	// same: the Kolmogorov-Smirnov test finds no difference at the 1 % level.
 	same verdict = "same"
-	// near: the distance is larger, but median and 90th percentile are within the bound.
+	// near: it finds one, but median and 90th percentile are within the bound.
 	near verdict = "close"
 	// differs: the median or the 90th percentile exceeds the bound.
 	differs verdict = "DIFFERS"
@@ -59,8 +58,8 @@ const bound = 0.15
 const resolution = 0.001 // seconds
 
 // compare compares two samples.
-func compare(plan Plan, what Measurement, real, simulated []time.Duration) comparison {
-	c := comparison{plan: plan, what: what, real: summarize(real), simulated: summarize(simulated)}
+func compare(plan Plan, kind Measurement, real, simulated []time.Duration) comparison {
+	c := comparison{plan: plan, kind: kind, real: summarize(real), simulated: summarize(simulated)}
 	c.distance = stat.KolmogorovSmirnov(c.real.seconds, nil, c.simulated.seconds, nil)
 	n, m := float64(len(real)), float64(len(simulated))
 	// The asymptotic critical value of the two-sample test at 1 % (Smirnov 1948).
@@ -90,49 +89,49 @@ func write(out io.Writer, rows []comparison) error {
 			"\t| p99 real\t| sim\t| KS\t| verdict\t|")
 	fmt.Fprintln(t, "|---\t|---\t|---\t|---\t|---\t|---\t|---\t|---\t|---\t|---\t|---\t|---\t|")
 	for _, c := range rows {
-		fmt.Fprintf(t, "| %s\t| %s\t| %d\t| %d", c.plan.Link, c.what, len(c.real.seconds), len(c.simulated.seconds))
+		fmt.Fprintf(t, "| %s\t| %s\t| %d\t| %d", c.plan.Link, c.kind, len(c.real.seconds), len(c.simulated.seconds))
 		for _, p := range []float64{0.5, 0.9, 0.99} {
-			fmt.Fprintf(t, "\t| %s\t| %s", text(c.real.quantile(p)), text(c.simulated.quantile(p)))
+			fmt.Fprintf(t, "\t| %s\t| %s", formatSeconds(c.real.quantile(p)), formatSeconds(c.simulated.quantile(p)))
 		}
 		fmt.Fprintf(t, "\t| %.2f\t| %s\t|\n", c.distance, c.verdict)
 	}
 	return t.Flush()
 }
 
-// explanations explains the rows that are not the same. docs/calibration.md has more details.
+// explanations explains the rows whose verdict is not "same". docs/calibration.md has more details.
 func explanations(rows []comparison) string {
 	var b strings.Builder
 	for _, c := range rows {
 		if reason := c.reason(); c.verdict != same {
-			fmt.Fprintf(&b, "%s, %s (%s): %s\n", c.plan.Link, c.what, c.verdict, reason)
+			fmt.Fprintf(&b, "%s, %s (%s): %s\n", c.plan.Link, c.kind, c.verdict, reason)
 		}
 	}
 	return b.String()
 }
 
-// reason returns the known reason of a measurement's difference.
+// reason returns the known reason for a measurement's difference.
 func (c comparison) reason() string {
 	switch {
-	case c.what == Election || c.what == Detection:
+	case c.kind == Election || c.kind == Detection:
 		return "unknown: raft's and gossip's timers decide this in both worlds; first check the load of this machine"
-	case c.what == Bulk:
+	case c.kind == Bulk:
 		return "TCP's congestion window after the idle time: Linux counts packets, the simulator bytes"
 	case c.plan.Link.Delay == 0:
 		return "computing takes no time in the simulator, except for the measured cost of a small request"
 	default:
-		return "the router and the processes were later than the costs measured in between; " +
+		return "the router and the processes were slower than their measured overhead; " +
 			"first check the load of this machine"
 	}
 }
 
-// spread formats the median and the 90th percentile of a sample.
-func spread(all []time.Duration) string {
+// formatQuantiles formats the median and the 90th percentile of a sample.
+func formatQuantiles(all []time.Duration) string {
 	s := summarize(all)
-	return fmt.Sprintf("%s in the median and %s in the 90th percentile", text(s.quantile(0.5)), text(s.quantile(0.9)))
+	return fmt.Sprintf("%s (median) or %s (90th percentile)", formatSeconds(s.quantile(0.5)), formatSeconds(s.quantile(0.9)))
 }
 
-// text formats a time in a suitable unit.
-func text(seconds float64) string {
+// formatSeconds formats a time in a suitable unit.
+func formatSeconds(seconds float64) string {
 	if seconds >= 0.995 {
 		return fmt.Sprintf("%.2f s", seconds)
 	}
@@ -141,9 +140,9 @@ func text(seconds float64) string {
 
 // legend explains the table.
 const legend = `
-KS is the Kolmogorov-Smirnov distance. "same": two samples of one distribution have a larger
-distance in more than one of a hundred cases. "close": the distance is larger, but median and
-90th percentile are within 15 % (or a millisecond) of reality. In the simulator each message
-is delayed, in addition to the link, by half the duration of an undelayed request, and each
-fsync by a measured one. Both were measured between the real measurements.
+KS is the Kolmogorov-Smirnov distance. "same": the two-sample test finds no difference at the
+1 % level. "close": it finds one, but the median and the 90th percentile are within 15 % (or a
+millisecond) of reality. In the simulator each message is delayed, in addition to the link, by
+half the duration of an undelayed request, and each fsync takes a measured time. Both were
+sampled between the real measurements.
 `

@@ -18,7 +18,7 @@ import (
 	"tribune/netmodel"
 )
 
-// selectedLoss loses packets by their numbers, in the direction of the first packet.
+// selectedLoss drops the packets with given sequence numbers, in the direction of the first packet.
 type selectedLoss struct {
 	lost    []int
 	started *bool
@@ -45,8 +45,8 @@ func (c *counter) Lost(*rand.Rand) bool {
 // TestLinuxRetransmissionTimes measures the kernel's times for the cases of
 // TestRetransmissionTimes in sim/simnet.
 func TestLinuxRetransmissionTimes(t *testing.T) {
-	if why := unsupported(); why != "" {
-		t.Skip(why)
+	if reason := unsupported(); reason != "" {
+		t.Skip(reason)
 	}
 	const handshake = 2 // number of packets before the first one with data
 	const full = 1448   // bytes of a packet
@@ -92,7 +92,7 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 			}
 			var took []time.Duration
 			for range 9 {
-				d, err := retransmitted(selectedLoss{lost, new(bool)}, c.writes, c.pause)
+				d, err := timeLossyTransfer(selectedLoss{lost, new(bool)}, c.writes, c.pause)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -109,9 +109,9 @@ func TestLinuxRetransmissionTimes(t *testing.T) {
 	}
 }
 
-// retransmitted writes with pauses over a link of 5 ms that loses some packets, and
+// timeLossyTransfer writes with pauses over a link of 5 ms that loses some packets, and
 // returns the time until the last byte could be read.
-func retransmitted(loss netmodel.Loss, writes []int, pause time.Duration) (took time.Duration, err error) {
+func timeLossyTransfer(loss netmodel.Loss, writes []int, pause time.Duration) (took time.Duration, err error) {
 	link := newRouter(netmodel.Link{Latency: netmodel.Constant(5 * time.Millisecond), Loss: loss})
 	defer link.close()
 	r := &reality{Prefix: fmt.Sprintf("%s%d-", prefix, os.Getpid())}
@@ -129,7 +129,7 @@ func retransmitted(loss netmodel.Loss, writes []int, pause time.Duration) (took 
 	}()
 	address := netip.AddrPortFrom(netip.MustParseAddr(nodes()[0].address), 80).String()
 	var l net.Listener
-	err = inside(filepath.Join(namespaces, r.Prefix+nodes()[0].name), func() (err error) {
+	err = inNamespace(filepath.Join(namespaces, r.Prefix+nodes()[0].name), func() (err error) {
 		l, err = net.Listen("tcp", address)
 		return err
 	})
@@ -138,7 +138,7 @@ func retransmitted(loss netmodel.Loss, writes []int, pause time.Duration) (took 
 	}
 	defer func() { _ = l.Close() }()
 	var from net.Conn
-	err = inside(filepath.Join(namespaces, r.Prefix+nodes()[1].name), func() (err error) {
+	err = inNamespace(filepath.Join(namespaces, r.Prefix+nodes()[1].name), func() (err error) {
 		from, err = net.Dial("tcp", address)
 		return err
 	})
@@ -155,7 +155,7 @@ func retransmitted(loss netmodel.Loss, writes []int, pause time.Duration) (took 
 }
 
 func timeWrites(from, to net.Conn, writes []int, pause time.Duration) (time.Duration, error) {
-	begun, failed := time.Now(), make(chan error, 1)
+	start, writeErr := time.Now(), make(chan error, 1)
 	expected := 0
 	for _, size := range writes {
 		expected += size
@@ -168,10 +168,10 @@ func timeWrites(from, to net.Conn, writes []int, pause time.Duration) (time.Dura
 			}
 			_, err = from.Write(make([]byte, size))
 		}
-		failed <- err
+		writeErr <- err
 	}()
 	if _, err := io.ReadFull(to, make([]byte, expected)); err != nil {
 		return 0, err
 	}
-	return time.Since(begun), <-failed
+	return time.Since(start), <-writeErr
 }
