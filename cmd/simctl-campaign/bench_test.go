@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// processorTime returns the time that an ended process has used, with the children that it waited for.
-func (p *process) processorTime() time.Duration {
+// cpuTime returns the CPU time of a process that has exited, including the children that it waited for.
+func (p *process) cpuTime() time.Duration {
 	return p.cmd.ProcessState.UserTime() + p.cmd.ProcessState.SystemTime()
 }
 
-// BenchmarkCoordination runs cases that take no time, on one worker with 64 parallel runs. The central processor time
+// BenchmarkCoordination runs cases that take no time, on one worker with 64 parallel runs. The central CPU time
 // is that of the coordinator and all NATS servers. Give a fixed number of cases: -benchtime 20000x.
 func BenchmarkCoordination(b *testing.B) {
 	for _, setup := range []string{"embedded", "cluster"} {
@@ -37,20 +37,20 @@ func BenchmarkCoordination(b *testing.B) {
 			b.StopTimer()
 			coordinator.wantExit(exitOK, "")
 			w.wantExit(exitOK, "")
-			central := coordinator.processorTime()
+			central := coordinator.cpuTime()
 			for _, s := range servers {
 				s.kill()
-				central += s.processorTime()
+				central += s.cpuTime()
 			}
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "cases/s")
 			b.ReportMetric(float64(central.Microseconds())/float64(b.N), "central-cpu-µs/case")
-			b.ReportMetric(float64(w.processorTime().Microseconds())/float64(b.N), "worker-cpu-µs/case")
+			b.ReportMetric(float64(w.cpuTime().Microseconds())/float64(b.N), "worker-cpu-µs/case")
 		})
 	}
 }
 
-// BenchmarkAgainstExplore runs b.N cases with simctl explore and with simctl campaign, both at once so that they meet
-// the same load. Only the seed of the scenario is varied, which makes the cases of both equally long on average.
+// BenchmarkAgainstExplore runs b.N cases with simctl explore and with simctl campaign, both at once so that they run
+// under the same load. Only the seed of the scenario is varied, which makes the cases of both equally long on average.
 func BenchmarkAgainstExplore(b *testing.B) {
 	const scenario = "encryption-rollout"
 	dir := b.TempDir()
@@ -70,20 +70,20 @@ func BenchmarkAgainstExplore(b *testing.B) {
 			return startProcess(b, cmd)
 		}
 		explore, campaign := start("explore", "-seeds", fmt.Sprint("1..", b.N)), start("campaign", "-cases", fmt.Sprint(b.N))
-		var explored, campaigned time.Duration
-		for explored == 0 || campaigned == 0 {
+		var exploreTime, campaignTime time.Duration
+		for exploreTime == 0 || campaignTime == 0 {
 			time.Sleep(10 * time.Millisecond)
-			if explored == 0 && explore.ended() {
-				explored = b.Elapsed()
+			if exploreTime == 0 && explore.exited() {
+				exploreTime = b.Elapsed()
 			}
-			if campaigned == 0 && campaign.ended() {
-				campaigned = b.Elapsed()
+			if campaignTime == 0 && campaign.exited() {
+				campaignTime = b.Elapsed()
 			}
 		}
 		explore.wantExit(exitOK, "only the seed")
 		campaign.wantExit(exitOK, "")
-		b.ReportMetric(explore.processorTime().Seconds()/float64(b.N), "explore-cpu-s/case")
-		b.ReportMetric(campaign.processorTime().Seconds()/explore.processorTime().Seconds(), "cpu-ratio")
-		b.ReportMetric(campaigned.Seconds()/explored.Seconds(), "time-ratio")
+		b.ReportMetric(explore.cpuTime().Seconds()/float64(b.N), "explore-cpu-s/case")
+		b.ReportMetric(campaign.cpuTime().Seconds()/explore.cpuTime().Seconds(), "cpu-ratio")
+		b.ReportMetric(campaignTime.Seconds()/exploreTime.Seconds(), "time-ratio")
 	})
 }

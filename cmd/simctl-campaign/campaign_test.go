@@ -24,7 +24,7 @@ func TestStoppedCampaignContinues(t *testing.T) {
 			if err := p.cmd.Process.Signal(signal); err != nil {
 				t.Fatal(err)
 			}
-			eventually(t, "the end", p.ended)
+			eventually(t, "the process to exit", p.exited)
 
 			f.set("limit", "200")
 			p = f.start(t, "a", options)
@@ -76,7 +76,7 @@ func TestSecondCoordinatorTakesOver(t *testing.T) {
 	f.wantComplete(second, 100)
 }
 
-func TestEnds(t *testing.T) {
+func TestExitStatus(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		file, options string

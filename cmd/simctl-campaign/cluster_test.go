@@ -21,7 +21,7 @@ import (
 	"tribune/cmd/internal/campaignflags"
 )
 
-// natsServer starts the program of the module's own version of NATS with a configuration.
+// natsServer starts nats-server, in the version that go.mod names, with a configuration.
 func natsServer(t testing.TB, config string) *process {
 	t.Helper()
 	program, err := exec.Command("go", "tool", "-n", "nats-server").Output()
@@ -41,8 +41,8 @@ const listening = `Listening for client connections on (\S+)`
 // startCluster starts three servers, and returns them by name with their URLs.
 func startCluster(t testing.TB) (servers map[string]*process, urls string) {
 	t.Helper()
-	// The servers choose their ports, so none can be taken meanwhile. JetStream insists on a route, and the first
-	// server knows none: it gets a port that this test holds.
+	// The servers choose their ports, which avoids races for free ports. JetStream requires a route, and the
+	// first server has no peer yet, so its route points at a port that this test holds.
 	placeholder, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +86,7 @@ func queueLeader(t *testing.T, urls string) (name string) {
 }
 
 // TestClusterSurvivesKills kills a worker, the coordinator and the server that leads the queue, while cases are
-// running and results are on their way.
+// running and results are in flight.
 func TestClusterSurvivesKills(t *testing.T) {
 	t.Parallel()
 	servers, urls := startCluster(t)
@@ -152,7 +152,7 @@ func TestCredentialsAndTLS(t *testing.T) {
 	p := f.start(t, "a", tls+url+" -cases 20 -junit junit.xml")
 	f.wantComplete(p, 20)
 	if strings.Contains(p.String(), "secret") {
-		t.Error("the output has the password")
+		t.Error("the output contains the password")
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// clientName is followed by the campaign's name in the monitoring of NATS.
+	// clientName, followed by the campaign's name, identifies a connection in NATS monitoring.
 	clientName = "simctl campaign "
 	// requestTimeout limits a request to NATS. One that is sent during an election may get no response.
 	requestTimeout = 5 * time.Second
@@ -42,7 +42,7 @@ func connect(o campaignflags.Options, out *console) (*store, error) {
 		options = append(options, nats.ClientCert(o.Cert, o.Key))
 	}
 	conn, err := nats.Connect(o.URL, options...)
-	if errors.As(err, new(*url.Error)) { // it quotes the URL, which may have a password
+	if errors.As(err, new(*url.Error)) { // it quotes the URL, which may contain a password
 		return nil, badInput("-url is malformed; give URLs such as nats://host:4222")
 	}
 	if err != nil {
@@ -70,7 +70,7 @@ func (s *store) address() string {
 // close sends pending acknowledgements, if NATS is available, and disconnects.
 func (s *store) close() {
 	if s.conn.IsConnected() {
-		_ = s.conn.FlushTimeout(requestTimeout) // what is not acknowledged is delivered again
+		_ = s.conn.FlushTimeout(requestTimeout) // unacknowledged messages are redelivered
 	}
 	s.conn.Close()
 }

@@ -15,7 +15,7 @@ type console struct {
 	line           *progress.Line
 
 	mu          sync.Mutex // serializes output, and guards lastWarning
-	lastWarning time.Time  // when trouble last printed
+	lastWarning time.Time  // when warn last printed
 }
 
 func newConsole(stdout, stderr io.Writer) *console {
@@ -29,7 +29,7 @@ func (c *console) write(to io.Writer, format string, args []any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.line.Clear()
-	_, _ = fmt.Fprintf(to, format+"\n", args...) // missing output must not end the work
+	_, _ = fmt.Fprintf(to, format+"\n", args...) // a failed write must not stop the campaign
 }
 
 func (c *console) progress(text func() string) {
@@ -38,7 +38,7 @@ func (c *console) progress(text func() string) {
 	c.line.Show(text)
 }
 
-// warn prints a transient error of NATS. It omits most, since every goroutine meets the same outage.
+// warn prints a transient error of NATS. It is rate-limited, since every goroutine sees the same outage.
 func (c *console) warn(err error) {
 	c.mu.Lock()
 	due := time.Since(c.lastWarning) >= 10*time.Second
@@ -51,7 +51,7 @@ func (c *console) warn(err error) {
 	}
 }
 
-// count returns a number with a noun in the right form.
+// count returns a number followed by a noun, in the plural unless n is 1.
 func count[N int | uint64](n N, noun string) string {
 	if n != 1 {
 		noun += "s"

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// The coordinator saves its state once for a batch of results, which ends with its size or its time.
+	// The coordinator saves its state once per batch of results. These bound a batch's size and duration.
 	batchSize = 1024
 	batchTime = 500 * time.Millisecond
 )
@@ -38,7 +38,7 @@ type coordinator struct {
 	checkedAt time.Time       // when the queue was last compared with the state
 	missing   map[string]bool // the subjects of the tasks that the queue lacked then
 
-	counted uint64 // since this coordinator started
+	counted uint64 // cases counted since this coordinator started
 	workers map[string]workerStatus
 }
 
@@ -142,7 +142,7 @@ func (c *coordinator) step(ctx context.Context) error {
 	if err != nil || len(messages) == 0 {
 		return err
 	}
-	// An interruption must not leave the batch to be delivered again only after a lease.
+	// Finish the batch despite an interruption; otherwise it would be redelivered only after a lease.
 	return c.record(context.WithoutCancel(ctx), messages)
 }
 
@@ -163,7 +163,7 @@ func (c *coordinator) advance(ctx context.Context) error {
 	if next == c.phase {
 		return nil
 	}
-	// Saving fails if another coordinator has taken over, whose workers must not be dismissed.
+	// Saving fails if another coordinator has taken over, whose workers must not be stopped.
 	if err := c.save(ctx); err != nil {
 		return err
 	}
@@ -171,13 +171,13 @@ func (c *coordinator) advance(ctx context.Context) error {
 	return c.announce(ctx)
 }
 
-// complete reports whether the campaign has the cases or findings that the options ask for.
+// complete reports whether the campaign has reached the limit of -cases or -findings.
 func (c *coordinator) complete() bool {
 	o, s := c.options, c.ledger.state
 	return o.Cases > 0 && s.Cases >= o.Cases || o.Findings > 0 && len(s.Causes) >= o.Findings
 }
 
-// unshrunk returns the findings that remain to be shrunk, from an index of the causes on.
+// unshrunk returns the findings that remain to be shrunk, starting at an index into state.Causes.
 func (c *coordinator) unshrunk(from int) (all []finding) {
 	for _, cause := range c.ledger.state.Causes[from:] {
 		if f := c.ledger.findings[cause.Finding]; f.shrinkable() && c.options.Shrink > 0 {
@@ -191,12 +191,12 @@ func (c *coordinator) unshrunk(from int) (all []finding) {
 func (c *coordinator) issue(ctx context.Context) error {
 	s := &c.ledger.state
 	outstanding := s.Outstanding.size()
-	n, least := campaignflags.MaxRunning-outstanding, uint64(batchSize/8)
+	n, minBatch := campaignflags.MaxRunning-outstanding, uint64(batchSize/8)
 	if limit := c.options.Cases; limit > 0 {
 		left := limit - min(limit, s.Cases+outstanding)
-		n, least = min(n, left), min(least, left)
+		n, minBatch = min(n, left), min(minBatch, left)
 	}
-	if c.phase != searching || n == 0 || n < least {
+	if c.phase != searching || n == 0 || n < minBatch {
 		return nil
 	}
 	var tasks []task
@@ -213,7 +213,7 @@ func (c *coordinator) issue(ctx context.Context) error {
 
 // requeue queues the tasks again that have neither a message nor a result: those of a coordinator that failed between
 // saving and queueing, and those that a worker of an earlier build took. A task must be missing twice in a row, since
-// its result may be on its way.
+// its result may be in flight.
 func (c *coordinator) requeue(ctx context.Context) error {
 	queued, err := c.store.queued(ctx)
 	if err != nil {
@@ -270,7 +270,7 @@ func (c *coordinator) record(ctx context.Context, messages []jetstream.Msg) erro
 		return err
 	}
 	for _, m := range messages {
-		_ = m.Ack() // otherwise it is delivered again, and ignored
+		_ = m.Ack() // on failure it is redelivered, and ignored as a duplicate
 	}
 	c.counted += uint64(len(workers))
 	for _, name := range workers {

@@ -67,7 +67,7 @@ func TestResultsCountOnce(t *testing.T) {
 }
 
 // A coordinator can fail after it has saved the numbers of cases, and before it has queued them.
-func TestUnqueuedCasesAreQueued(t *testing.T) {
+func TestLostCasesAreRequeued(t *testing.T) {
 	t.Parallel()
 	c := loadedCoordinator(t)
 	must(t, func(ctx context.Context) error {

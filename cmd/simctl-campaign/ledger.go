@@ -8,20 +8,20 @@ import (
 	"tribune/sim/worker"
 )
 
-// ledger is the stored knowledge of a campaign, in memory. After an error of a method it must be loaded again.
+// ledger is an in-memory copy of a campaign's stored data. It must be reloaded after any method fails.
 //
-// The state is saved last. Findings and entries of the corpus are written before it, in a way that can be repeated.
+// The state is saved last. Findings and entries of the corpus are written before it, idempotently.
 type ledger struct {
 	store    *store
 	state    state
 	revision uint64             // of the state in the bucket; 0: there is none
 	findings map[string]finding // by id, for state.Causes
 	features map[string]bool    // of the corpus
-	growth   []point            // one for each entry of the corpus
+	growth   []growthPoint      // one for each entry of the corpus
 }
 
-// point is the number of states that were reached up to a case.
-type point struct {
+// growthPoint is the number of states that were reached up to a case.
+type growthPoint struct {
 	Number uint64
 	States int
 }
@@ -40,18 +40,18 @@ func (l *ledger) load(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if revision == 0 { // on this replica, so far
+		if revision == 0 { // this replica may lag
 			return fmt.Errorf("the finding %s is missing", c.Finding)
 		}
 		l.findings[c.Finding] = f
 	}
 	return l.store.readCorpus(ctx, new(uint64), func(e worker.Entry) error {
-		l.learn(e)
+		l.addFeatures(e)
 		return nil
 	})
 }
 
-// save writes the state, unless someone else has since it was read.
+// save writes the state, unless another process has modified it since it was read.
 func (l *ledger) save(ctx context.Context) error {
 	revision, err := l.store.bucket.Update(ctx, stateKey, encode(l.state), l.revision)
 	if err != nil {
@@ -61,12 +61,12 @@ func (l *ledger) save(ctx context.Context) error {
 	return nil
 }
 
-// renew begins the search of another identity. It keeps the corpus, and continues with new numbers.
+// renew starts a search with a new identity. It keeps the corpus, and continues with new numbers.
 func (l *ledger) renew(id identity) {
 	l.state = state{Identity: id, Last: l.state.Last, Outstanding: l.state.Outstanding}
 }
 
-// record adds a result, and reports whether it counted a case. It ignores a result that it has already.
+// record adds a result, and reports whether it counted a case. It ignores duplicates.
 func (l *ledger) record(ctx context.Context, r result) (counted bool, err error) {
 	switch {
 	case r.Identity != l.state.Identity:
@@ -86,7 +86,7 @@ func (l *ledger) record(ctx context.Context, r result) (counted bool, err error)
 	switch {
 	case r.Failure != nil:
 		err = l.addFailure(ctx, finding{Identity: r.Identity, Number: r.Number, Failure: *r.Failure})
-	case r.Entry != nil && l.learn(*r.Entry): // another worker may have reached the same states meanwhile
+	case r.Entry != nil && l.addFeatures(*r.Entry): // another worker may have reached the same states meanwhile
 		err = publish(ctx, l.store, "corpus", *r.Entry)
 	}
 	return true, err
@@ -107,8 +107,8 @@ func (l *ledger) putFinding(ctx context.Context, f finding) error {
 	return put(ctx, l.store, findingKey+f.id(), f)
 }
 
-// learn adds the features of an entry, and reports whether any is new.
-func (l *ledger) learn(e worker.Entry) bool {
+// addFeatures adds the features of an entry, and reports whether any is new.
+func (l *ledger) addFeatures(e worker.Entry) bool {
 	before := len(l.features)
 	for _, f := range e.Features {
 		l.features[f] = true
@@ -116,11 +116,11 @@ func (l *ledger) learn(e worker.Entry) bool {
 	if len(l.features) == before {
 		return false
 	}
-	l.growth = append(l.growth, point{e.Number, len(l.features)})
+	l.growth = append(l.growth, growthPoint{e.Number, len(l.features)})
 	return true
 }
 
-// status returns a copy of what the ledger knows.
+// status returns a snapshot of the ledger.
 func (l *ledger) status(name string) status {
 	s := status{
 		Name: name, Build: l.state.Identity.Build, Cases: l.state.Cases, Busy: l.state.Busy, Elapsed: l.state.Elapsed,

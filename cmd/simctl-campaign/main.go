@@ -7,7 +7,7 @@
 // The program is the subject: it generates, runs and shrinks cases, by the protocol of package tribune/sim/worker.
 //
 // One coordinator queues the numbers of cases. Any number of workers take them, and publish a result before they
-// acknowledge a number. JetStream delivers a number again if its worker falls silent, so a case runs at least once.
+// acknowledge a number. JetStream delivers a number again if its worker stops responding, so a case runs at least once.
 // The coordinator counts a result only if its number is outstanding, and saves the counts together with the
 // outstanding numbers by one compare-and-set before it acknowledges the result. So a case is counted exactly once.
 // After any error of NATS the coordinator loads its state again, just as after a crash.
@@ -31,7 +31,7 @@ import (
 	"tribune/cmd/internal/campaignflags"
 )
 
-// Exit statuses, as those of simctl.
+// Exit statuses, the same as simctl's.
 const (
 	exitOK      = 0
 	exitFailed  = 1
@@ -48,7 +48,7 @@ type inputError struct{ error }
 func badInput(format string, args ...any) error { return inputError{fmt.Errorf(format, args...)} }
 
 func main() {
-	// Go inherits the ignoring of SIGINT and SIGHUP only. So the list is never empty, which would mean all signals.
+	// Only SIGINT and SIGHUP can be inherited as ignored. So the list is never empty, which would mean all signals.
 	signals := slices.DeleteFunc([]os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}, signal.Ignored)
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	context.AfterFunc(ctx, stop) // a second signal ends the process at once
@@ -97,7 +97,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return exitFailed
 }
 
-// campaign starts the subject, connects to NATS, and plays the role that the options select.
+// campaign starts the subject, connects to NATS, and runs in the mode that the options select.
 func campaign(ctx context.Context, o campaignflags.Options, program []string, out *console) error {
 	var sub *subject
 	if len(program) > 0 {
@@ -146,7 +146,7 @@ func defaultName(name string) string {
 	return cmp.Or(name[:min(len(name), 100)], "campaign")
 }
 
-// join works for a campaign that another process coordinates.
+// join runs a worker for a campaign that another process coordinates.
 func join(ctx context.Context, o campaignflags.Options, s *store, sub *subject, out *console) error {
 	limited := ctx
 	if o.For > 0 {
@@ -201,7 +201,7 @@ func coordinate(ctx context.Context, o campaignflags.Options, s *store, sub *sub
 		return err
 	}
 	first := c.status()
-	out.printf("%s: %s with %s in parallel here; NATS at %s", o.Name, first.beginning(), count(o.Parallel, "run"),
+	out.printf("%s: %s with %s in parallel here; NATS at %s", o.Name, first.startMessage(), count(o.Parallel, "run"),
 		s.address())
 	if err := r.update(first); err != nil {
 		return err
@@ -241,9 +241,9 @@ func coordinate(ctx context.Context, o campaignflags.Options, s *store, sub *sub
 		return cmp.Or(r.finish(last), err)
 	}
 	last.Err = err
-	reported := r.finish(last)
-	if err != nil && errors.Is(reported, errFindings) {
+	reportErr := r.finish(last)
+	if err != nil && errors.Is(reportErr, errFindings) {
 		return err
 	}
-	return errors.Join(err, reported)
+	return errors.Join(err, reportErr)
 }

@@ -21,7 +21,7 @@ import (
 	"tribune/sim/worker"
 )
 
-// TestMain lets the test binary be the subject and the command, too.
+// TestMain lets the test binary also act as the subject and as the command.
 func TestMain(m *testing.M) {
 	switch {
 	case worker.Requested():
@@ -39,12 +39,12 @@ func TestMain(m *testing.M) {
 const asCommand = "TEST_AS_COMMAND"
 
 // fake is a subject whose cases are their numbers, so that a test knows what a campaign must count; see
-// wantComplete. Its behaviour is steered by files in a folder:
+// wantComplete. Its behaviour is controlled by files in a folder:
 //
-//	limit      cases with a higher number wait until the file changes; without it none does
+//	limit      cases with a higher number wait until the file changes; without the file no case waits
 //	waiting-N  is created by the process N while one of its cases waits
 //	broken     every run is an error
-//	huge       every run reaches a state whose name exceeds a message
+//	huge       every run reaches a state whose name exceeds the maximum message size
 //	passing    no case fails, and all reach the same state
 type fake struct{ dir string }
 
@@ -93,7 +93,7 @@ func (f fake) has(name string) bool {
 func (f fake) set(name, text string) {
 	file := filepath.Join(f.dir, name)
 	temporary := fmt.Sprint(file, ".", time.Now().UnixNano())
-	if os.WriteFile(temporary, []byte(text), 0o644) == nil { // the test has ended otherwise, or will time out
+	if os.WriteFile(temporary, []byte(text), 0o644) == nil { // on an error the test has ended, or will time out
 		_ = os.Rename(temporary, file)
 	}
 }
@@ -151,11 +151,11 @@ func (p *process) String() string {
 }
 
 func (p *process) kill() {
-	_ = p.cmd.Process.Kill() // it may have ended
+	_ = p.cmd.Process.Kill() // it may have exited
 	<-p.done
 }
 
-func (p *process) ended() bool {
+func (p *process) exited() bool {
 	select {
 	case <-p.done:
 		return true
@@ -169,19 +169,19 @@ func (p *process) await(pattern string) string {
 	p.t.Helper()
 	var match []string
 	eventually(p.t, "output "+pattern, func() bool {
-		ended := p.ended()
-		if match = regexp.MustCompile(pattern).FindStringSubmatch(p.String()); match == nil && ended {
-			p.t.Fatalf("%v ended without printing %q", p.cmd.Args[1:], pattern)
+		done := p.exited()
+		if match = regexp.MustCompile(pattern).FindStringSubmatch(p.String()); match == nil && done {
+			p.t.Fatalf("%v exited without printing %q", p.cmd.Args[1:], pattern)
 		}
 		return match != nil
 	})
 	return match[len(match)-1]
 }
 
-// wantExit waits for the end of the process, and checks its status and output.
+// wantExit waits for the process to exit, and checks its status and output.
 func (p *process) wantExit(status int, pattern string) {
 	p.t.Helper()
-	eventually(p.t, fmt.Sprint("the end of ", p.cmd.Args[1:]), p.ended)
+	eventually(p.t, fmt.Sprint("the exit of ", p.cmd.Args[1:]), p.exited)
 	if got := p.cmd.ProcessState.ExitCode(); got != status {
 		p.t.Fatalf("%v: status %d, want %d", p.cmd.Args[1:], got, status)
 	}
@@ -217,8 +217,8 @@ func (f fake) start(t testing.TB, build, options string) *process {
 func (f fake) awaitBlocked(p *process) {
 	p.t.Helper()
 	eventually(p.t, "a case beyond the limit", func() bool {
-		if p.ended() {
-			p.t.Fatalf("%v has ended", p.cmd.Args[1:])
+		if p.exited() {
+			p.t.Fatalf("%v exited before any case blocked", p.cmd.Args[1:])
 		}
 		return f.has(fmt.Sprint("waiting-", p.cmd.Process.Pid))
 	})

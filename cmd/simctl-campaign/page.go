@@ -80,7 +80,7 @@ func pageHandler(latest func() status, loopback bool) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		_ = writePage(w, latest(), true) // the client has left
+		_ = writePage(w, latest(), true) // fails only if the client has disconnected
 	})
 	mux.HandleFunc("GET /{file}", func(w http.ResponseWriter, r *http.Request) {
 		for _, g := range latest().Findings {
@@ -93,7 +93,7 @@ func pageHandler(latest func() status, loopback bool) http.Handler {
 		http.NotFound(w, r)
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		// A web site could read the page by pointing its own name at the loopback address.
+		// Prevent DNS rebinding: a web site could read the page by pointing its own name at the loopback address.
 		if host := (&url.URL{Host: r.Host}).Hostname(); loopback && host != "localhost" && net.ParseIP(host) == nil {
 			http.Error(w, "open this page at localhost or by its IP address", http.StatusForbidden)
 			return

@@ -6,7 +6,7 @@ import (
 	"sort"
 )
 
-// ranges is a set of numbers, as sorted and disjoint pairs of a first and a last one.
+// ranges is a set of numbers, as sorted and disjoint intervals that include both ends.
 type ranges [][2]uint64
 
 // push adds a number that is higher than all in the set.

@@ -27,7 +27,7 @@ func TestRangesAreASet(t *testing.T) {
 			},
 			"": func(t *rapid.T) {
 				if got := slices.Collect(r.all()); !slices.Equal(got, model) || r.size() != uint64(len(model)) {
-					t.Fatalf("%v has the %d numbers %v, want %v", r, r.size(), got, model)
+					t.Fatalf("%v: size() = %d, all() = %v; want %d and %v", r, r.size(), got, len(model), model)
 				}
 			},
 		})

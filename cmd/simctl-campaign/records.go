@@ -9,7 +9,7 @@ import (
 	"tribune/sim/worker"
 )
 
-// This file has the records that are stored in JetStream, as JSON.
+// This file defines the records that are stored in JetStream, as JSON.
 
 // identity identifies a search. Only results of equal identities can be combined.
 type identity struct{ Build, Input string }
@@ -19,7 +19,7 @@ func (id identity) difference(other identity) string {
 	if id.Build != other.Build {
 		return fmt.Sprintf("has build %.12s, and this is build %.12s", id.Build, other.Build)
 	}
-	return "has another scenario, test or bounds"
+	return "has a different scenario, test or bounds"
 }
 
 type phase string
@@ -31,7 +31,7 @@ const (
 	stopped   phase = "stopped" // never stored: workers wait for the next coordinator
 )
 
-// plan tells the workers what to do.
+// plan holds the coordinator's instructions for the workers.
 type plan struct {
 	Identity identity
 	Phase    phase
@@ -53,7 +53,7 @@ type state struct {
 	Causes  []cause       // in the order of discovery
 }
 
-// cause counts the cases that failed like a finding.
+// cause counts the cases that failed with the same cause as a finding.
 type cause struct {
 	Finding string // its id
 	Cases   uint64
@@ -88,8 +88,9 @@ type result struct {
 	Shrunk  *worker.Shrunk `json:",omitempty"`
 }
 
-// withoutCases returns a result that is too large without its texts. As an error it would end one worker after the other.
-func (r result) withoutCases() result {
+// truncated returns an oversized result without its cases. Failing instead would stop each worker that the task is
+// redelivered to.
+func (r result) truncated() result {
 	const note = "the case is too large for max_payload of NATS"
 	r.Entry = nil
 	if f := r.Failure; f != nil {

@@ -35,14 +35,14 @@ func newReport(o campaignflags.Options, out *console) (*report, error) {
 	return &report{dir: o.Report, junit: o.JUnit, out: out, written: map[string]bool{}}, nil
 }
 
-// checkWritable opens a file for writing, and leaves it as it was.
+// checkWritable checks that a file can be opened for writing. It neither modifies the file nor leaves a new one behind.
 func checkWritable(name string) error {
-	_, absent := os.Lstat(name)
+	_, statErr := os.Lstat(name)
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE, 0o644)
 	if err != nil {
 		return err
 	}
-	if err = f.Close(); absent != nil {
+	if err = f.Close(); statErr != nil {
 		err = errors.Join(err, os.Remove(name))
 	}
 	return err

@@ -22,7 +22,7 @@ const pollInterval = time.Second
 // errFinished ends a worker whose campaign has finished.
 var errFinished = errors.New("the campaign has finished")
 
-// runner is a worker: it takes tasks from the queue and has its subject do them.
+// runner is a worker: it takes tasks from the queue and passes them to its subject.
 type runner struct {
 	store    *store
 	subject  *subject
@@ -40,7 +40,7 @@ type runner struct {
 
 // run waits for the campaign to begin, and works until it has finished.
 func (w *runner) run(ctx context.Context) error {
-	host, _ := os.Hostname() // the name is only shown
+	host, _ := os.Hostname() // the name is only for display
 	w.name = fmt.Sprintf("%s/%d", host, os.Getpid())
 	ctx, stop := context.WithCancelCause(ctx)
 	var running sync.WaitGroup
@@ -97,7 +97,7 @@ func (w *runner) await(ctx context.Context) error {
 		}
 		if revision > w.revision {
 			w.revision = revision
-			if err := w.follow(p); err != nil {
+			if err := w.applyPlan(p); err != nil {
 				return err
 			}
 			if !w.local {
@@ -114,12 +114,12 @@ func (w *runner) await(ctx context.Context) error {
 	}
 }
 
-// follow adopts a plan, or returns the reason to stop.
-func (w *runner) follow(p plan) error {
-	switch own := w.subject.identity(); {
-	case p.Identity != own:
+// applyPlan adopts a plan, or returns the reason to stop.
+func (w *runner) applyPlan(p plan) error {
+	switch id := w.subject.identity(); {
+	case p.Identity != id:
 		return badInput("this worker is refused: the campaign %s %s; give it the same program and arguments as the "+
-			"coordinator", w.store.name, p.Identity.difference(own))
+			"coordinator", w.store.name, p.Identity.difference(id))
 	case p.Phase == finished:
 		return fatalError{errFinished}
 	}
@@ -132,7 +132,7 @@ func (w *runner) poll(ctx context.Context) error {
 	p, revision, err := get[plan](ctx, w.store, planKey)
 	if err == nil && revision > w.revision {
 		w.revision = revision
-		err = w.follow(p)
+		err = w.applyPlan(p)
 	}
 	if err != nil {
 		return err
@@ -141,23 +141,23 @@ func (w *runner) poll(ctx context.Context) error {
 	return w.store.readCorpus(ctx, &w.corpus, w.subject.add)
 }
 
-// work does one task after the other, until an error.
+// work runs one task at a time until an error occurs.
 func (w *runner) work(ctx context.Context) error {
 	for ctx.Err() == nil {
-		from, wait, do := w.store.cases, batchTime, w.runCase
+		consumer, wait, do := w.store.cases, batchTime, w.runCase
 		if w.shrinks.Swap(false) {
-			from, wait, do = w.store.shrinks, 0, w.shrink
+			consumer, wait, do = w.store.shrinks, 0, w.shrink
 		} else if w.plan.Load().Phase != searching {
 			_ = sleep(ctx, pollInterval/4) // the loop ends with the context
 			continue
 		}
 		var tasks []jetstream.Msg
 		err := retry(ctx, w.out, func() (err error) {
-			tasks, err = fetch(from, 1, wait)
+			tasks, err = fetch(consumer, 1, wait)
 			return err
 		})
 		if err == nil && len(tasks) > 0 {
-			err = w.hold(ctx, tasks[0], do)
+			err = w.runWithLease(ctx, tasks[0], do)
 		}
 		if err != nil {
 			return err
@@ -166,8 +166,9 @@ func (w *runner) work(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// hold does a task while it extends its lease. Errors of acknowledgements are ignored: the task is then delivered again.
-func (w *runner) hold(ctx context.Context, m jetstream.Msg, do func(context.Context, jetstream.Msg) error) error {
+// runWithLease runs a task and keeps extending its lease. It ignores failed acknowledgements: the task is then
+// redelivered.
+func (w *runner) runWithLease(ctx context.Context, m jetstream.Msg, do func(context.Context, jetstream.Msg) error) error {
 	done := make(chan struct{})
 	var heartbeat sync.WaitGroup
 	heartbeat.Go(func() {
@@ -227,7 +228,7 @@ func (w *runner) report(ctx context.Context, r result) error {
 	// A finding is stored together with its smaller case, and a message has headers.
 	if limit := w.store.conn.MaxPayload() * 2 / 5; int64(len(encode(r))) > limit {
 		w.out.warnf("omitting a case of more than %d bytes; raise max_payload of NATS", limit)
-		r = r.withoutCases()
+		r = r.truncated()
 	}
 	return retry(ctx, w.out, func() error { return publish(ctx, w.store, "results", r) })
 }

@@ -52,8 +52,8 @@ func startServer(ctx context.Context, dir string, port int, out *console) (*embe
 	return e, nil
 }
 
-// awaitWorkers gives the workers that have joined the time to learn that the campaign has finished. The one client that
-// remains is this process.
+// awaitWorkers waits up to a minute for the other workers to notice that the campaign has finished and to disconnect.
+// The one client that remains is this process.
 func (e *embedded) awaitWorkers(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -62,8 +62,10 @@ func (e *embedded) awaitWorkers(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		own := slices.DeleteFunc(all.Conns, func(c *server.ConnInfo) bool { return !strings.HasPrefix(c.Name, clientName) })
-		if len(own) <= 1 || sleep(ctx, 100*time.Millisecond) != nil {
+		campaigns := slices.DeleteFunc(all.Conns, func(c *server.ConnInfo) bool {
+			return !strings.HasPrefix(c.Name, clientName)
+		})
+		if len(campaigns) <= 1 || sleep(ctx, 100*time.Millisecond) != nil {
 			return
 		}
 	}

@@ -17,14 +17,14 @@ type status struct {
 	Total         uint64 // of all builds
 	Busy, Elapsed time.Duration
 	States        int
-	Growth        []point
+	Growth        []growthPoint
 	Findings      []group
 
-	// Only a coordinator knows the rest.
+	// The remaining fields are set only by a coordinator.
 	Phase    phase
 	Err      error // why it ended early
 	Unshrunk int
-	Rate     float64       // cases a second
+	Rate     float64       // cases per second
 	Left     time.Duration // 0: unknown
 	Workers  []workerStatus
 }
@@ -35,8 +35,8 @@ type workerStatus struct {
 	Last  time.Time // of its last result
 }
 
-// beginning says whether the campaign is new.
-func (s status) beginning() string {
+// startMessage describes whether the campaign is new or resumed.
+func (s status) startMessage() string {
 	switch {
 	case s.Cases > 0:
 		return "continuing after " + count(s.Cases, "case")
@@ -52,7 +52,7 @@ func (s status) summary() string {
 		count(s.States, "state"), count(len(s.Growth), "case"), count(len(s.Findings), "finding"))
 }
 
-// line returns the progress for a terminal, within 80 columns as a rule.
+// line returns the progress for a terminal, usually within 80 columns.
 func (s status) line() string {
 	if s.Phase == shrinking {
 		return fmt.Sprintf("  %s; %s left to shrink", count(s.Cases, "case"), count(s.Unshrunk, "finding"))
@@ -75,7 +75,7 @@ func (s status) Active() (n int) {
 	return n
 }
 
-// group is a finding with the number of cases that failed like it.
+// group is a finding with the number of cases that failed with the same cause.
 type group struct {
 	finding
 	campaign string

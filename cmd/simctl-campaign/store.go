@@ -62,9 +62,9 @@ type consumer struct {
 	name, stream, filter string
 }
 
-// create creates whatever the campaign lacks, and leaves the rest alone. With 0 replicas it chooses their number.
+// create creates the campaign's missing streams, consumers and bucket. If replicas is 0, it chooses a default.
 func (s *store) create(ctx context.Context, replicas int) error {
-	if !s.conn.IsConnected() { // it would not know of a cluster
+	if !s.conn.IsConnected() { // the cluster's name, needed below, would be unknown
 		return nats.ErrDisconnected
 	}
 	if replicas == 0 {
@@ -242,7 +242,7 @@ func (s *store) queued(ctx context.Context) (map[string]uint64, error) {
 
 // fetch returns up to n messages of a consumer. With a wait of 0 it returns only those that are available now.
 //
-// The wait is not interrupted, since a message that is on its way would be held up for a whole lease.
+// The wait is not interrupted, since a message in flight would be delayed for a whole lease.
 func fetch(c jetstream.Consumer, n int, wait time.Duration) (all []jetstream.Msg, err error) {
 	var batch jetstream.MessageBatch
 	if wait == 0 {

@@ -21,8 +21,8 @@ type subject struct {
 	cmd      *exec.Cmd
 	requests *os.File
 
-	done chan struct{} // closed when the process has ended
-	err  error         // why; valid after done
+	done chan struct{} // closed when the process has exited
+	err  error         // why it exited; valid once done is closed
 
 	sending sync.Mutex // serializes writes to requests
 
@@ -33,31 +33,32 @@ type subject struct {
 
 // startSubject starts a program and waits for its hello, which may follow a build of some minutes.
 func startSubject(ctx context.Context, program []string, output io.Writer) (*subject, error) {
-	theirRequests, requests, err := os.Pipe()
+	childRequests, requests, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	responses, theirResponses, err := os.Pipe()
+	responses, childResponses, err := os.Pipe()
 	if err != nil {
-		return nil, errors.Join(err, theirRequests.Close(), requests.Close())
+		return nil, errors.Join(err, childRequests.Close(), requests.Close())
 	}
 	cmd := exec.Command(program[0], program[1:]...)
 	cmd.Env = append(os.Environ(), worker.Variable+"=1")
-	cmd.ExtraFiles = []*os.File{theirRequests, theirResponses}
+	cmd.ExtraFiles = []*os.File{childRequests, childResponses}
 	cmd.Stdout, cmd.Stderr = output, output
 	cmd.WaitDelay = time.Second
-	// The terminal's interrupt must not reach it before this process, to which its end would be an error.
+	// Use a separate process group: if Ctrl-C reached the subject first, this process would report its exit as an
+	// error.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	err = cmd.Start()
-	_, _ = theirRequests.Close(), theirResponses.Close() // unused here
+	_, _ = childRequests.Close(), childResponses.Close() // unused here
 	if err != nil {
 		return nil, errors.Join(inputError{err}, requests.Close(), responses.Close())
 	}
 	s := &subject{cmd: cmd, requests: requests, done: make(chan struct{}), waiting: map[uint64]chan<- worker.Response{}}
-	greeted := make(chan struct{})
-	go s.receive(responses, greeted)
+	helloReceived := make(chan struct{})
+	go s.receive(responses, helloReceived)
 	select {
-	case <-greeted:
+	case <-helloReceived:
 		if s.hello.Version == worker.Version {
 			return s, nil
 		}
@@ -74,12 +75,12 @@ func startSubject(ctx context.Context, program []string, output io.Writer) (*sub
 }
 
 // receive passes responses to their callers until the process ends.
-func (s *subject) receive(responses *os.File, greeted chan<- struct{}) {
+func (s *subject) receive(responses *os.File, helloReceived chan<- struct{}) {
 	defer close(s.done)
 	in := json.NewDecoder(responses)
 	err := in.Decode(&s.hello)
 	if err == nil {
-		close(greeted)
+		close(helloReceived)
 	}
 	for err == nil {
 		var r worker.Response
@@ -100,10 +101,10 @@ func (s *subject) receive(responses *os.File, greeted chan<- struct{}) {
 	}
 	_ = s.cmd.Process.Kill()
 	_ = s.cmd.Wait()
-	s.err = fmt.Errorf("%s broke the protocol (%w)", s.cmd.Path, err)
+	s.err = fmt.Errorf("%s violated the protocol (%w)", s.cmd.Path, err)
 }
 
-// close ends the process, which abandons its work. It is killed if it is slow to exit, since a checker cannot
+// close stops the process, which abandons its work. It is killed if it is slow to exit, since a checker cannot
 // be interrupted.
 func (s *subject) close() {
 	_ = s.requests.Close()
@@ -126,7 +127,7 @@ func (s *subject) send(r worker.Request) error {
 	return nil
 }
 
-// call sends a request and waits for its response, which has the field that belongs to the request.
+// call sends a request and waits for its response, and checks that the response has the matching result.
 func (s *subject) call(ctx context.Context, r worker.Request) (response worker.Response, err error) {
 	if err := ctx.Err(); err != nil {
 		return response, err

@@ -23,7 +23,7 @@ var moduleLayers = stack{
 	{".", "cmd", "bench", "calibrate", "packaging"},
 }
 
-// agentLayers names the agent's backbone. Any other package lies as high as its imports put it.
+// agentLayers lists the agent's core packages. The layer of any other package follows from its imports.
 var agentLayers = stack{
 	{"impl/api", "impl/fault", "impl/system"},
 	{"impl/store", "impl/consensus", "impl/gossip", "impl/rpc"},
@@ -51,7 +51,7 @@ func TestImportsGoDown(t *testing.T) {
 		visit = func(dep, chain string) {
 			seen[dep] = true
 			for _, s := range []stack{moduleLayers, agentLayers} {
-				if own := s.layer(pkg); own >= 0 && s.layer(dep) > own {
+				if i := s.layer(pkg); i >= 0 && s.layer(dep) > i {
 					t.Errorf("import of a higher layer: %s", chain)
 					return
 				}

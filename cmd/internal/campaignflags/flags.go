@@ -35,23 +35,23 @@ const MaxRunning = 4096
 
 // Define adds the options to a flag set.
 func (o *Options) Define(f *flag.FlagSet) {
-	f.StringVar(&o.Name, "name", "", "`NAME` of the campaign (default: that of the scenario or test)")
-	f.BoolVar(&o.Join, "join", false, "only work for the campaign at -url, until it ends")
+	f.StringVar(&o.Name, "name", "", "`NAME` of the campaign (default: the scenario's or test's name)")
+	f.BoolVar(&o.Join, "join", false, "run only as a worker of the campaign at -url, until it ends")
 	f.BoolVar(&o.Results, "results", false, "only write the campaign's results so far")
 	f.BoolVar(&o.Renew, "renew", false, "if the build or the scenario has changed, keep the corpus and reset counts "+
 		"and findings")
 
-	f.DurationVar(&o.For, "for", 0, "`TIME`, such as 8h: end the search after it (default: when interrupted)")
+	f.DurationVar(&o.For, "for", 0, "`TIME`, such as 8h: end the search after this time (default: when interrupted)")
 	f.Uint64Var(&o.Cases, "cases", 0, "end the search when the campaign has `N` cases in all")
 	f.IntVar(&o.Findings, "findings", 0, "end the search when the campaign has `N` findings in all")
 	f.DurationVar(&o.Shrink, "shrink", 5*time.Minute, "`TIME` to shrink each finding; 0: do not shrink")
-	f.DurationVar(&o.Lease, "lease", 30*time.Second, "`TIME` after which the cases of a silent worker go to others")
+	f.DurationVar(&o.Lease, "lease", 30*time.Second, "`TIME` after which the cases of an unresponsive worker are reassigned")
 	// GOMAXPROCS respects the processor limit of a container.
 	f.IntVar(&o.Parallel, "parallel", runtime.GOMAXPROCS(0), "`N` parallel runs in this process; 0: only coordinate")
 
 	f.StringVar(&o.Report, "report", "", "`DIR`: write the findings and the page there (default: runs/campaign/NAME)")
 	f.StringVar(&o.JUnit, "junit", "", "`FILE`: write the findings there as JUnit XML")
-	f.StringVar(&o.HTTP, "http", "127.0.0.1:0", "`ADDRESS` of the page with the progress; empty: none")
+	f.StringVar(&o.HTTP, "http", "127.0.0.1:0", "`ADDRESS` of the progress page; empty: none")
 
 	f.StringVar(&o.Data, "data", "", "`DIR` of the embedded NATS server (default: runs/campaign/NAME.data)")
 	f.IntVar(&o.Port, "port", 0, "`PORT` of the embedded NATS server on 127.0.0.1 (default: any)")
@@ -115,11 +115,11 @@ func (o *Options) Check(f *flag.FlagSet) error {
 
 // Args returns the options that were given in a parsed flag set, as arguments. It omits those that Define did not add.
 func Args(f *flag.FlagSet) []string {
-	own := flag.NewFlagSet("", flag.ContinueOnError)
-	new(Options).Define(own)
+	defined := flag.NewFlagSet("", flag.ContinueOnError)
+	new(Options).Define(defined)
 	var args []string
 	f.Visit(func(given *flag.Flag) {
-		if own.Lookup(given.Name) != nil {
+		if defined.Lookup(given.Name) != nil {
 			args = append(args, "-"+given.Name+"="+given.Value.String())
 		}
 	})

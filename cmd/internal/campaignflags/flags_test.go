@@ -69,6 +69,6 @@ func TestArgsRoundTrip(t *testing.T) {
 	want, f := parse(t, []string{"-mutant", "m", "-renew", "-for", "90m", "-http", "", "-report", "-a b"})
 	args := Args(f)
 	if got, _ := parse(t, args); *got != *want || len(args) != 4 {
-		t.Errorf("Args = %q, which gives %+v; want 4 that give %+v", args, got, want)
+		t.Errorf("Args = %q, which parse as %+v; want 4 that parse as %+v", args, got, want)
 	}
 }

@@ -35,7 +35,7 @@ type batch struct {
 	jobs    []job
 	started time.Time
 
-	printing sync.Mutex // held while a run is repeated for its report, before mu
+	printing sync.Mutex // held while a run is repeated for its report; acquired before mu
 	line     *progress.Line
 
 	mu        sync.Mutex        // guards the fields below
@@ -96,7 +96,7 @@ func (b *batch) runJob(ctx context.Context, i int) {
 	}
 	b.summaries[i] = &summary
 	b.mu.Unlock()
-	if b.printing.TryLock() { // unless a report is printed
+	if b.printing.TryLock() { // skip the update while a report is being printed
 		defer b.printing.Unlock()
 		b.line.Show(b.progress)
 	}
@@ -108,47 +108,47 @@ func (b *batch) rerun(ctx context.Context, j job, summary report.Summary) report
 	defer b.printing.Unlock()
 	b.line.Clear()
 	rerun, err := b.options.runJob(ctx, j)
-	summary, more := repeated(summary, rerun, cmp.Or(ctx.Err(), err))
-	b.options.print(more)
+	summary, output := reconcileRerun(summary, rerun, cmp.Or(ctx.Err(), err))
+	b.options.print(output)
 	return summary
 }
 
-// repeated chooses between the summaries of a failed run and of its repetition, which has already printed its
+// reconcileRerun chooses between the summaries of a failed run and of its repetition, which has already printed its
 // output, and returns further lines to print. The error is that of the repetition.
-func repeated(first, rerun report.Summary, err error) (keep report.Summary, more string) {
+func reconcileRerun(first, rerun report.Summary, err error) (keep report.Summary, output string) {
 	if died := (*runner.Death)(nil); err != nil && !errors.As(err, &died) && rerun.Unreported == "" {
 		return first, fmt.Sprintf("  FAILED %s\n  it could not be rerun for its report: %v\n", firstFailure(first), err)
 	}
 	rerun.OK = false
 	if rerun.Unreported != "" {
-		more = fmt.Sprintf("  FAILED the report: %s\n", rerun.Unreported)
+		output = fmt.Sprintf("  FAILED the report: %s\n", rerun.Unreported)
 	}
 	if rerun.Fingerprint != first.Fingerprint || (rerun.Error == "") != (first.Error == "") {
 		text := fmt.Sprintf("fingerprint %s, which failed with %s, became %s; a bug in the simulator: simctl prove "+
 			"-seeds %d..%d %s names the first event that differs",
 			first.Fingerprint, firstFailure(first), rerun.Fingerprint, first.Seed, first.Seed, first.File)
 		rerun.Verdicts = append(rerun.Verdicts,
-			page.Verdict{Check: "repeated", Means: "The same seed is the same run.", Expected: "the same run",
+			page.Verdict{Check: "repeated", Means: "The same seed produces the same run.", Expected: "the same run",
 				Got: "another", Text: text})
-		more += fmt.Sprintf("  FAILED repeated: %s\n", text)
+		output += fmt.Sprintf("  FAILED repeated: %s\n", text)
 	}
-	return rerun, more
+	return rerun, output
 }
 
 // firstFailure describes the first failure of a run.
-func firstFailure(j report.Summary) string {
-	i := slices.IndexFunc(j.Verdicts, func(v page.Verdict) bool { return !v.OK })
+func firstFailure(s report.Summary) string {
+	i := slices.IndexFunc(s.Verdicts, func(v page.Verdict) bool { return !v.OK })
 	if i < 0 {
-		return j.Error
+		return s.Error
 	}
-	return j.Verdicts[i].Check + ": " + j.Verdicts[i].Text
+	return s.Verdicts[i].Check + ": " + s.Verdicts[i].Text
 }
 
 func (b *batch) progress() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	took := time.Since(b.started)
-	return fmt.Sprintf("  %d of %d runs, %d failed; %.2f runs and %.0f virtual seconds a second, %s",
+	return fmt.Sprintf("  %d of %d runs, %d failed; %.2f runs and %.0f virtual seconds per second, %s",
 		b.done, len(b.jobs), b.failed, float64(b.done)/took.Seconds(), b.virtual.Seconds()/took.Seconds(),
 		progress.Left(took, b.done, len(b.jobs)))
 }
@@ -160,12 +160,12 @@ func (b *batch) summary() {
 		return
 	}
 	if left := len(b.jobs) - b.done; left > 0 {
-		b.options.printf("Not made: %s.\n", text.Count(left, "run"))
+		b.options.printf("Not executed: %s.\n", text.Count(left, "run"))
 	}
 	b.printWarnings()
 	low, high := mutants.Wilson(b.failed, b.done)
-	b.options.printf("%d of %d runs as expected: %v of virtual time in %v. The chance that a run fails is between "+
-		"%.2g and %.2g (95 %%).\n",
+	b.options.printf("%d of %d runs as expected: %v of virtual time in %v. The failure rate is between "+
+		"%.2g and %.2g (95 %% confidence).\n",
 		b.done-b.failed, b.done, b.virtual.Round(time.Second), time.Since(b.started).Round(time.Second), low, high)
 }
 

@@ -23,39 +23,38 @@ func TestRepeatedFailure(t *testing.T) {
 		return rerun
 	}
 	for _, c := range []struct {
-		what        string
+		name        string
 		rerun       report.Summary
 		err         error
-		wantOutput  string // "": nothing more
-		check, text string // the last that is wrong
+		wantOutput  string // "": no further output
+		check, text string // of the last verdict, which must be a failure
 	}{
-		{"the same", reported(func(*report.Summary) {}), nil, "", "linearizable", "x is lost"},
+		{"identical rerun", reported(func(*report.Summary) {}), nil, "", "linearizable", "x is lost"},
 		{"interrupted", report.Summary{Error: "signal: killed"}, context.Canceled,
 			"FAILED linearizable: x is lost\n  it could not be rerun for its report: context canceled", "linearizable",
 			"x is lost"},
-		{"not made", report.Summary{Error: "no space"}, errors.New("no space"), "no space", "linearizable", "x is lost"},
+		{"rerun could not start", report.Summary{Error: "no space"}, errors.New("no space"),
+			"no space", "linearizable", "x is lost"},
 		{"a full disk", reported(func(j *report.Summary) { j.Report, j.Unreported = "", "no space" }),
 			errors.New("the report: no space"), "FAILED the report: no space", "linearizable", "x is lost"},
 		{"a divergent run, which passed", reported(func(j *report.Summary) {
-			j.OK, j.Fingerprint, j.Verdicts = true, "bb",
-				passed
+			j.OK, j.Fingerprint, j.Verdicts = true, "bb", passed
 		}), nil, "aa, which failed with linearizable: x is lost, became bb", "repeated",
 			"simctl prove -seeds 7..7 tiny.yaml"},
-		{"a divergent run, which died", reported(func(j *report.Summary) {
-			j.Fingerprint, j.Verdicts, j.Error = "", nil,
-				"panic"
+		{"a divergent run, which crashed", reported(func(j *report.Summary) {
+			j.Fingerprint, j.Verdicts, j.Error = "", nil, "panic"
 		}), &runner.Death{}, "FAILED repeated", "repeated", "prove"},
 	} {
-		keep, more := repeated(first, c.rerun, c.err)
-		if (more == "") != (c.wantOutput == "") || !strings.Contains(more, c.wantOutput) {
-			t.Errorf("%s: output = %q, want %q", c.what, more, c.wantOutput)
+		keep, output := reconcileRerun(first, c.rerun, c.err)
+		if (output == "") != (c.wantOutput == "") || !strings.Contains(output, c.wantOutput) {
+			t.Errorf("%s: output = %q, want %q", c.name, output, c.wantOutput)
 		}
 		last := keep.Verdicts[len(keep.Verdicts)-1]
 		if keep.OK || last.OK || last.Check != c.check || !strings.Contains(last.Text, c.text) {
-			t.Errorf("%s: it keeps %+v, want %s: %s", c.what, keep, c.check, c.text)
+			t.Errorf("%s: reconcileRerun() = %+v, want a failure of %s: %s", c.name, keep, c.check, c.text)
 		}
 		if keep.Report != c.rerun.Report {
-			t.Errorf("%s: the report is %q, want %q", c.what, keep.Report, c.rerun.Report)
+			t.Errorf("%s: the report is %q, want %q", c.name, keep.Report, c.rerun.Report)
 		}
 	}
 }

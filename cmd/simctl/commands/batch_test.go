@@ -19,7 +19,7 @@ func TestBriefRunPrintsOnlyFailures(t *testing.T) {
 		t.TempDir(), "-json", list,
 		"../../../scenarios/canary.yaml", "../../../scenarios/partition.yaml").CombinedOutput()
 	if exit := (*exec.ExitError)(nil); !errors.As(err, &exit) || exit.ExitCode() != exitFailed {
-		t.Fatalf("two runs of the canary among four: %v\n%s", err, out)
+		t.Fatalf("simctl run -brief with a failing scenario: %v, want status %d\n%s", err, exitFailed, out)
 	}
 	text := string(out)
 	for want, times := range map[string]int{"canary, seed 1": 1, "canary, seed 2": 1, "FAILED linearizable": 2,
@@ -30,6 +30,6 @@ func TestBriefRunPrintsOnlyFailures(t *testing.T) {
 	}
 	summary, err := os.ReadFile(list)
 	if err != nil || strings.Count(string(summary), "\n") != 4 {
-		t.Errorf("not four runs are listed: %v\n%s", err, summary)
+		t.Errorf("-json wrote %q, %v; want four lines", summary, err)
 	}
 }

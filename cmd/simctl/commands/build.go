@@ -22,6 +22,6 @@ func (c *Console) build(_ context.Context, args []string) error {
 		return err
 	}
 	line.Clear()
-	c.printf("%s is written\n", *output)
+	c.printf("wrote %s\n", *output)
 	return nil
 }

@@ -78,7 +78,7 @@ with its data in a folder. The same command continues the campaign. See docs/cam
 }
 
 // scenarioSubject returns the command that runs the cases of a scenario. A mutant's build serves them itself, so that
-// the campaign sees its identity.
+// the campaign records that build's identity.
 func scenarioSubject(file, mutant string) ([]string, error) {
 	binary, err := buildMutant(mutant)
 	if err == nil && binary == "" {

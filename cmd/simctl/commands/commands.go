@@ -1,5 +1,5 @@
-// Package commands has the commands of simctl, mostly one per file. input.go and files.go find scenarios and check
-// the options that several commands have.
+// Package commands implements the commands of simctl, mostly one per file. input.go and files.go find scenarios and
+// check the options that several commands share.
 package commands
 
 import (
@@ -72,14 +72,14 @@ func commands() []command {
 		{"mutants", "[options] [NAME...]", "build agents with deliberate bugs and check that scenarios catch them",
 			(*Console).mutants},
 		{"evaluate", "[options] [STUDY...]", "measure what papers claim about gossip, coordinates and elections",
-			standard(evaluateVerb)},
-		{"new", "[-o FILE] [DIR]", "write a first test for a program of your own", standard(newCommand)},
+			withoutConsole(runEvaluate)},
+		{"new", "[-o FILE] [DIR]", "write a first test for a program of your own", withoutConsole(newCommand)},
 		{"build", "[-o FILE]", "build simctl itself with the deterministic runtime", (*Console).build},
 	}
 }
 
-// standard adapts a command that always uses the standard output.
-func standard(run func(ctx context.Context, args []string) error) func(*Console, context.Context, []string) error {
+// withoutConsole adapts a command that writes directly to standard output.
+func withoutConsole(run func(ctx context.Context, args []string) error) func(*Console, context.Context, []string) error {
 	return func(_ *Console, ctx context.Context, args []string) error { return run(ctx, args) }
 }
 
@@ -124,17 +124,17 @@ func (c *Console) printError(format string, args ...any) {
 
 // status prints the error of a command, and returns the exit status.
 func (c *Console) status(ctx context.Context, name string, err error) int {
-	var explanation help
+	var helpText help
 	switch {
-	case errors.As(err, &explanation):
-		c.print(string(explanation))
+	case errors.As(err, &helpText):
+		c.print(string(helpText))
 		return exitOK
 	case err == nil:
 		return exitOK
 	case errors.Is(err, errFailed):
 		return exitFailed
 	}
-	for _, e := range parts(err) {
+	for _, e := range unjoin(err) {
 		if ctx.Err() == nil || !errors.Is(e, ctx.Err()) { // errors besides the interruption
 			c.printError("simctl %s: %s", name, strings.TrimPrefix(e.Error(), errInput.Error()+": "))
 		}
@@ -149,26 +149,26 @@ func (c *Console) status(ctx context.Context, name string, err error) int {
 	return exitFailed
 }
 
-// interruptible is a context that ends with a signal to end the command, except for signals that nohup or a
+// interruptible returns a context that is canceled by SIGINT, SIGTERM or SIGHUP, except for signals that nohup or a
 // shell has set to be ignored.
 func interruptible() (context.Context, context.CancelFunc) {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
 	signals = slices.DeleteFunc(signals, signal.Ignored)
-	if len(signals) == 0 { // NotifyContext would take that for all signals
+	if len(signals) == 0 { // NotifyContext would treat an empty list as all signals
 		return context.WithCancel(context.Background())
 	}
 	return signal.NotifyContext(context.Background(), signals...)
 }
 
-// parts returns the errors joined by errors.Join.
-func parts(err error) []error {
+// unjoin returns the errors joined by errors.Join.
+func unjoin(err error) []error {
 	wraps, ok := err.(interface{ Unwrap() []error })
-	if !ok || err.Error() != errors.Join(wraps.Unwrap()...).Error() { // fmt.Errorf adds words
+	if !ok || err.Error() != errors.Join(wraps.Unwrap()...).Error() { // from fmt.Errorf, which adds context
 		return []error{err}
 	}
 	var all []error
 	for _, e := range wraps.Unwrap() {
-		all = append(all, parts(e)...)
+		all = append(all, unjoin(e)...)
 	}
 	return all
 }
@@ -189,13 +189,13 @@ failed, 2 bad input, 130 interrupted.
 `)
 }
 
-// help is the explanation of a command. As an error it means that the user asked for it.
+// help is the help text of a command. As an error it means that the user requested it.
 type help string
 
 // Error implements error.
 func (h help) Error() string { return string(h) }
 
-// flags makes the flag set of a command. -h explains the command with the text and the list of flags.
+// flags returns the flag set of a command. -h prints the usage, the text and the list of flags.
 func flags(name, usage, text string) *flag.FlagSet {
 	f := flag.NewFlagSet(name, flag.ContinueOnError)
 	f.SetOutput(io.Discard) // the flag package prints the usage after every error
@@ -215,11 +215,11 @@ func parse(f *flag.FlagSet, args []string) ([]string, error) {
 			if !strings.HasSuffix(err.Error(), flag.ErrHelp.Error()) { // the flag package adds a prefix
 				return nil, fmt.Errorf("%w: %w", errInput, err)
 			}
-			var explained strings.Builder
-			f.SetOutput(&explained)
+			var usage strings.Builder
+			f.SetOutput(&usage)
 			f.Usage()
 			f.SetOutput(io.Discard)
-			return nil, help(explained.String())
+			return nil, help(usage.String())
 		}
 		if f.NArg() == 0 {
 			return rest, nil

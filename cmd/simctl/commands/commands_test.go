@@ -41,7 +41,7 @@ func TestBadInputStatus(t *testing.T) {
 			"../../../scenarios/storm.yaml"}, {"run", "-junit", "none/v.xml", "../../../scenarios/storm.yaml"},
 	} {
 		if _, _, got := simctl(args...); got != exitInput {
-			t.Errorf("simctl %v: status %d, want that of invalid input", args, got)
+			t.Errorf("simctl %v: status %d, want %d", args, got, exitInput)
 		}
 	}
 }
@@ -56,16 +56,16 @@ func TestHelpStatus(t *testing.T) {
 }
 
 func TestHelpSpellings(t *testing.T) {
-	want := printed(t, []string{"run", "-h"})
+	want := mustRun(t, []string{"run", "-h"})
 	for _, args := range [][]string{{"help", "run"}, {"run", "-help"}, {"run", "--help"}, {"run", "x.yaml", "-h"}} {
-		if got := printed(t, args); got != want || !strings.HasPrefix(got, "Usage: simctl run ") {
-			t.Errorf("simctl %v prints\n%s\nand not\n%s", args, got, want)
+		if got := mustRun(t, args); got != want || !strings.HasPrefix(got, "Usage: simctl run ") {
+			t.Errorf("simctl %v printed\n%s\nwant\n%s", args, got, want)
 		}
 	}
 }
 
-// traced returns the file of a trace of three events.
-func traced(t *testing.T) (name string) {
+// writeTestTrace returns the file of a trace of three events.
+func writeTestTrace(t *testing.T) (name string) {
 	t.Helper()
 	name = filepath.Join(t.TempDir(), "trace.bin")
 	f, err := os.Create(name)
@@ -83,40 +83,39 @@ func traced(t *testing.T) (name string) {
 }
 
 func TestTraceFormats(t *testing.T) {
-	name := traced(t)
+	name := writeTestTrace(t)
 	_, stderr, status := simctl("trace", "-node", "zz", name)
 	if want := "simctl trace: -node: there is no node \"zz\"; there are s1, s2\n"; stderr != want ||
 		status != exitInput {
-		t.Errorf("status %d and %q, want %q", status, stderr, want)
+		t.Errorf("simctl trace -node zz: status %d and %q, want %d and %q", status, stderr, exitInput, want)
 	}
 	for want, args := range map[string][]string{
 		"   1.000000000  s1         log      INFO hello\n": {"trace", "-node", "s1", name},
 		`{"at":1000000000,"node":"s1","kind":"log","text":"INFO hello"}` + "\n": {"trace", "-node", "s1", "-json",
 			name},
 	} {
-		if got := printed(t, args); got != want {
+		if got := mustRun(t, args); got != want {
 			t.Errorf("%v printed\n%s\nwant\n%s", args, got, want)
 		}
 	}
 }
 
 func TestKindsListsKeys(t *testing.T) {
-	lines := strings.Split(printed(t, []string{"kinds"}), "\n")
+	lines := strings.Split(mustRun(t, []string{"kinds"}), "\n")
 	for _, want := range []string{"expel", "kill         target", "slow-link    target [with] [to] by"} {
 		if !slices.Contains(lines, want) {
-			t.Errorf("there is no line %q in %q", want, lines)
+			t.Errorf("simctl kinds printed %q, want a line %q", lines, want)
 		}
 	}
 }
 
 func TestInterruptedTracePrintsNothing(t *testing.T) {
-	name := traced(t)
+	name := writeTestTrace(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
 	var out strings.Builder
-	if err := (&Console{Out: &out}).trace(ctx, []string{name}); !errors.Is(err,
-		context.Canceled) || out.String() != "" {
-		t.Errorf("%v, and it printed %q", err, out.String())
+	if err := (&Console{Out: &out}).trace(ctx, []string{name}); !errors.Is(err, context.Canceled) || out.String() != "" {
+		t.Errorf("trace() = %v with output %q, want context.Canceled and no output", err, out.String())
 	}
 }
 
@@ -127,8 +126,8 @@ func simctl(args ...string) (out, stderr string, status int) {
 	return o.String(), e.String(), status
 }
 
-// printed returns the output of a command that must succeed.
-func printed(t *testing.T, args []string) string {
+// mustRun returns the output of a command that must succeed.
+func mustRun(t *testing.T, args []string) string {
 	t.Helper()
 	out, stderr, status := simctl(args...)
 	if status != exitOK {
@@ -161,11 +160,11 @@ func TestErrorMessages(t *testing.T) {
 			noPartition}, {[]string{"explain", "scenario/partitoin.yml"}, noPartition},
 		{[]string{"run", "none.yaml"}, "there is no file none.yaml, and no scenario of that name"},
 		{[]string{"run", "-seeds", "1..2000000", "scenarios/storm.yaml"},
-			`-seeds "1..2000000": give a range of a million at the most`},
+			`-seeds "1..2000000": give a range of at most a million seeds`},
 		{[]string{"run", "-seeds", "5..18446744073709551615", "scenarios/storm.yaml"},
-			"give a range of a million at the most"},
+			"give a range of at most a million seeds"},
 		{[]string{"explore", "scenarios/storm.yaml", "scenarios/partition.yaml"},
-			"the first of 2 files would be explored without end; give -for or -seeds"},
+			"the first of 2 files would be explored forever; give -for or -seeds"},
 		{[]string{"run", "-duration", "5s", "scenarios/partition.yaml"},
 			"scenarios/partition.yaml: within 5s none of its faults fires: partition at 8s; give a longer -duration"},
 	} {
@@ -181,38 +180,38 @@ func TestMistypedCommand(t *testing.T) {
 	_, got, status := simctl("exlpore")
 	want := "simctl: there is no command \"exlpore\" (did you mean \"explore\"?); simctl -h lists them\n"
 	if got != want || status != exitInput {
-		t.Errorf("status %d and %q, want %q", status, got, want)
+		t.Errorf("simctl exlpore: status %d and %q, want %d and %q", status, got, exitInput, want)
 	}
 }
 
 func TestListOfMutantsHasItsMeasurements(t *testing.T) {
-	got := printed(t, []string{"mutants", "-list", "blind-cas"})
+	got := mustRun(t, []string{"mutants", "-list", "blind-cas"})
 	if !strings.Contains(got, "| partition | linearizable | 1 | 1m0s |") {
 		t.Errorf("the output lacks the mutant's row:\n%s", got)
 	}
 }
 
-func TestSeedRangeUpToTheGreatest(t *testing.T) {
-	const greatest = math.MaxUint64
+func TestSeedRangeUpToMaxUint64(t *testing.T) {
+	const largest = math.MaxUint64
 	if got, err := seedRange("18446744073709551614..18446744073709551615"); err != nil || !slices.Equal(got,
-		[]uint64{greatest - 1, greatest}) {
+		[]uint64{largest - 1, largest}) {
 		t.Errorf("seedRange() = %d, %v; want the two largest seeds", got, err)
 	}
 }
 
-// TestPartsOfJoinedErrors checks that an interrupted command still reports its other errors.
-func TestPartsOfJoinedErrors(t *testing.T) {
-	lost := fmt.Errorf("%w: of the list: %w", errors.New("x"), fs.ErrPermission)
-	got := parts(errors.Join(context.Canceled, errors.Join(lost, io.EOF)))
-	if !slices.Equal(got, []error{context.Canceled, lost, io.EOF}) {
-		t.Errorf("parts() = %q, want the three joined errors in order", got)
+// TestUnjoin checks that an interrupted command still reports its other errors.
+func TestUnjoin(t *testing.T) {
+	wrapped := fmt.Errorf("%w: of the list: %w", errors.New("x"), fs.ErrPermission)
+	got := unjoin(errors.Join(context.Canceled, errors.Join(wrapped, io.EOF)))
+	if !slices.Equal(got, []error{context.Canceled, wrapped, io.EOF}) {
+		t.Errorf("unjoin() = %q, want the three joined errors in order", got)
 	}
 }
 
 func TestShrunkScenarioIsPrintedIfItCannotBeWritten(t *testing.T) {
 	var out strings.Builder
 	if err := (&Console{Out: &out}).writeShrunk("/dev/full", []byte("name: small\n")); !errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("on a full disk: %v", err)
+		t.Errorf("writeShrunk(/dev/full) = %v, want ENOSPC", err)
 	}
 	if !strings.Contains(out.String(), "name: small\n") {
 		t.Errorf("output = %q, want the scenario", out.String())
@@ -230,7 +229,7 @@ func TestShrinkDoesNotOverwrite(t *testing.T) {
 	_, text, status := simctl("shrink", filepath.Join(dir, "x.yaml"))
 	if want := "simctl shrink: " + small + " already exists; -o " + small + " overwrites it\n"; status != exitInput ||
 		text != want {
-		t.Errorf("status %d and %q, want %q", status, text, want)
+		t.Errorf("simctl shrink: status %d and %q, want %d and %q", status, text, exitInput, want)
 	}
 }
 
@@ -254,7 +253,7 @@ func TestFullDiskIsAnError(t *testing.T) {
 	for _, args := range [][]string{{"trace", name}, {"list", "../../../scenarios"},
 		{"explain", "../../../scenarios/storm.yaml"}, {"points"}} {
 		if Run(Console{Out: full, Err: io.Discard}, args) == exitOK {
-			t.Errorf("simctl %v on a full disk is a success", args)
+			t.Errorf("simctl %v succeeded on a full disk, want an error", args)
 		}
 	}
 	if err := full.Close(); err != nil {
@@ -276,7 +275,7 @@ func TestWarningOfLateFaults(t *testing.T) {
 	const text = "faults:\n  - {kind: kill, target: leader, at: 10s}\n  - {kind: pause, target: s1, at: 20s}\n" +
 		"  - {kind: kill, target: here, on: elected, at: 8s, after: 4s}\n"
 	file := filepath.Join(t.TempDir(), "x.yaml")
-	for _, c := range []struct{ text, duration, never, wrong string }{
+	for _, c := range []struct{ text, duration, wantWarning, wantErr string }{
 		{text, "30s", "", ""},
 		{text, "11s", "pause at 20s, kill at 12s", ""},
 		{text, "10s", "", "none of its faults fires"},
@@ -291,9 +290,9 @@ func TestWarningOfLateFaults(t *testing.T) {
 			t.Fatal(err)
 		}
 		all, err := load([]string{file}, duration)
-		if c.wrong != "" {
-			if !errors.Is(err, errInput) || !strings.Contains(err.Error(), c.wrong) {
-				t.Errorf("for %s: %v, want %s", c.duration, err, c.wrong)
+		if c.wantErr != "" {
+			if !errors.Is(err, errInput) || !strings.Contains(err.Error(), c.wantErr) {
+				t.Errorf("load() with duration %s = %v, want an error with %q", c.duration, err, c.wantErr)
 			}
 			continue
 		}
@@ -303,21 +302,21 @@ func TestWarningOfLateFaults(t *testing.T) {
 		var out strings.Builder
 		(&Console{Err: &out}).warnLateFaults([]string{file}, all)
 		warning := out.String()
-		if (warning == "") != (c.never == "") || !strings.Contains(warning,
-			c.never) || c.never != "" && !strings.Contains(warning, file) {
-			t.Errorf("for %s: %q, want %s", c.duration, warning, c.never)
+		if (warning == "") != (c.wantWarning == "") || !strings.Contains(warning,
+			c.wantWarning) || c.wantWarning != "" && !strings.Contains(warning, file) {
+			t.Errorf("warning for duration %s = %q, want %q", c.duration, warning, c.wantWarning)
 		}
 	}
 }
 
 func TestReportNamedByOneOfItsFiles(t *testing.T) {
 	dir := t.TempDir()
-	for _, verb := range []string{"replay", "debug", "trace"} {
-		_, want, _ := simctl(verb, dir)
+	for _, command := range []string{"replay", "debug", "trace"} {
+		_, want, _ := simctl(command, dir)
 		for _, file := range []string{"report.html", "trace.bin", "order.json"} {
-			_, got, status := simctl(verb, filepath.Join(dir, file))
+			_, got, status := simctl(command, filepath.Join(dir, file))
 			if got != want || status != exitInput {
-				t.Errorf("simctl %s %s: status %d and %q; for the folder it is %q", verb, file, status, got, want)
+				t.Errorf("simctl %s %s: status %d and %q, want %q as for the folder", command, file, status, got, want)
 			}
 		}
 	}

@@ -24,19 +24,18 @@ type corpusEntry struct {
 	Of      string `json:",omitempty"` // the scenario that was explored, if the case has another name
 }
 
-// openCorpus opens a corpus, and creates it if necessary. It removes an incomplete last line, which a full disk
-// or the end of a process has left, and reports whether there was one: neither that line nor the next one could
-// be read.
+// openCorpus opens a corpus, and creates it if necessary. It removes an incomplete last line, left by a full disk or
+// a crash, and reports whether there was one. Otherwise neither that line nor the next one appended could be read.
 func openCorpus(name string) (c *corpus, removed bool, err error) {
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
 		return nil, false, err
 	}
 	all, err := io.ReadAll(f)
-	whole := bytes.LastIndexByte(all, '\n') + 1
-	if err == nil && whole < len(all) {
+	complete := bytes.LastIndexByte(all, '\n') + 1
+	if err == nil && complete < len(all) {
 		removed = true
-		err = f.Truncate(int64(whole))
+		err = f.Truncate(int64(complete))
 	}
 	if err == nil {
 		_, err = f.Seek(0, io.SeekStart)
@@ -52,16 +51,16 @@ func (c *corpus) read(scenario string, add func(s spec.Scenario, reached []strin
 	decoder := json.NewDecoder(c.file)
 	for n := 1; decoder.More(); n++ {
 		position := fmt.Sprintf("%s, case %d", c.file.Name(), n)
-		var k corpusEntry
-		if err := decoder.Decode(&k); err != nil {
+		var entry corpusEntry
+		if err := decoder.Decode(&entry); err != nil {
 			return fmt.Errorf("%w: %s: %w", errInput, position, err)
 		}
-		s, err := format.Parse(position, []byte(k.Case))
+		s, err := format.Parse(position, []byte(entry.Case))
 		if err != nil {
 			return fmt.Errorf("%w: %w", errInput, err)
 		}
-		if cmp.Or(k.Of, s.Name) == scenario {
-			add(*s, k.Reached)
+		if cmp.Or(entry.Of, s.Name) == scenario {
+			add(*s, entry.Reached)
 		}
 	}
 	return nil
@@ -78,7 +77,7 @@ func (c *corpus) add(scenario string, s spec.Scenario, reached []string) error {
 		_, err = c.file.Write(append(line, '\n'))
 	}
 	if err != nil {
-		return fmt.Errorf("keeping a case in the corpus: %w", err)
+		return fmt.Errorf("saving a case to the corpus: %w", err)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func (o runOptions) checkCover() error {
 	return writable("-cover", o.cover)
 }
 
-// buildAgent returns the program that executes the runs; "": this one.
+// buildAgent returns the program that executes the runs, or "" for this program.
 func (o runOptions) buildAgent() (binary string, err error) {
 	if o.cover == "" {
 		return buildMutant(o.mutant)
@@ -76,7 +76,7 @@ func (o runOptions) writeCover(ctx context.Context, collector *coverage.Collecto
 
 // coverSummary returns the total, and a table of all packages or of those with the most statements that never ran.
 func coverSummary(packages []coverage.Package, all bool) string {
-	const few = 8
+	const maxRows = 8
 	missed := func(p coverage.Package) int { return p.Statements - p.Covered }
 	percent := func(p coverage.Package) float64 { return 100 * float64(p.Covered) / float64(max(p.Statements, 1)) }
 	var total coverage.Package
@@ -91,8 +91,8 @@ func coverSummary(packages []coverage.Package, all bool) string {
 		percent(total))
 	fmt.Fprintf(&b, "  %-28s %9s %8s\n", "package", "never ran", "covered")
 	for i, p := range packages {
-		if i == few && !all {
-			fmt.Fprintf(&b, "  and %d more, which -details lists\n", len(packages)-few)
+		if i == maxRows && !all {
+			fmt.Fprintf(&b, "  and %d more, which -details lists\n", len(packages)-maxRows)
 			break
 		}
 		fmt.Fprintf(&b, "  %-28s %9d %6.1f %%\n", strings.TrimPrefix(p.Path, "tribune/"), missed(p), percent(p))

@@ -28,9 +28,9 @@ func (c *Console) debug(ctx context.Context, args []string) error {
 	var o debugOptions
 	f := flags("debug", "[options] FILE|REPORT",
 		`Steps through a run event by event, forwards and backwards, and inspects its state
-at any moment: what a server has in its raft log, its state, its goroutines, its files.
+at any moment: a server's raft log, replicated state, goroutines and files.
 FILE is a scenario, which is run first; REPORT is the folder of a report. For each
-inspection the run is replayed to there. Commands come from the terminal, from -do, or
+inspection the run is replayed to that point. Commands come from the terminal, from -do, or
 from the standard input; help lists them.
 
 `+trace.PredicateHelp)

@@ -18,9 +18,9 @@ import (
 	"tribune/sim/progress"
 )
 
-// An execution is a job in progress. One goroutine executes it, and another one prints it when its turn comes.
+// An execution is a job in progress. One goroutine executes it, and another one prints it after the jobs before it.
 type execution struct {
-	progress chan runner.Progress // updates before its turn are dropped
+	progress chan runner.Progress // updates are dropped until the job is being printed
 	logs     chan string          // closed at the end of the run
 
 	// Until logs is closed, only run.Plan may be read.
@@ -85,7 +85,7 @@ func (e *execution) close() {
 	_ = e.trace.Close() // the report has a copy
 }
 
-// start executes jobs in parallel until ctx ends, and yields them in order. The caller must close each.
+// start executes jobs in parallel until ctx is done, and yields them in order. The caller must close each.
 func (o runOptions) start(ctx context.Context, jobs []job) <-chan *execution {
 	parallel := min(o.parallel, len(jobs))
 	if o.verbose { // a run would stall until its logs are printed

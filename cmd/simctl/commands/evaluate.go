@@ -11,26 +11,26 @@ import (
 	"tribune/sim/progress"
 )
 
-func evaluateVerb(ctx context.Context, args []string) error {
+func runEvaluate(ctx context.Context, args []string) error {
 	var names []string
 	for _, s := range evaluate.Studies() {
 		names = append(names, s.Name)
 	}
 	f := flags("evaluate", "[options] [STUDY...]", "Measures what papers state about gossip, failure detection, "+
 		"network coordinates and\n"+
-		"elections, and prints each claim beside the value found here. Studies: "+strings.Join(names, ", ")+
+		"elections, and prints each claim beside the measured value. Studies: "+strings.Join(names, ", ")+
 		"\nor all, which is the default.")
 	var o evaluate.Options
 	f.BoolVar(&o.Quick, "quick", false, "fewer seeds and smaller clusters: a minute instead of half an hour")
 	dir := f.String("report", "", "`DIR`: write a page with plots there, the tables as CSV, and the runs as they finish")
 	resume := f.Bool("continue", false, "use the finished runs in the folder of -report, and run only the missing ones")
-	seeds := f.String("seeds", "", "`A..B`: the seeds of each case (default: each case has its own number, from 1)")
+	seeds := f.String("seeds", "", "`A..B`: the seeds of each case (default: from 1 to a number that depends on the case)")
 	parallelVar(f, &o.Parallel)
-	chosen, err := parse(f, args)
+	selected, err := parse(f, args)
 	if err != nil {
 		return err
 	}
-	studies, err := evaluate.Named(chosen)
+	studies, err := evaluate.Named(selected)
 	if err != nil {
 		return fmt.Errorf("%w: %w; there are %s and all", errInput, err, strings.Join(names, ", "))
 	}
@@ -51,7 +51,7 @@ func evaluateVerb(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	report := evaluate.Paper(evaluateCommand(o.Quick, *seeds, chosen), sections)
+	report := evaluate.Paper(evaluateCommand(o.Quick, *seeds, selected), sections)
 	if err := report.PrintClaims(os.Stdout); err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func measure(ctx context.Context, studies []evaluate.Study, o evaluate.Options, 
 	return sections, err
 }
 
-// evaluateCommand is the command that gives the same numbers.
+// evaluateCommand returns the command that reproduces the results.
 func evaluateCommand(quick bool, seeds string, studies []string) string {
 	words := []string{"simctl evaluate"}
 	if quick {

@@ -65,7 +65,7 @@ repeats it.`)
 	case o.unguided && o.guide.given():
 		return fmt.Errorf("%w: -branch, -coverage and -shipped guide a search, so they do not go with -unguided", errInput)
 	case len(files) > 1 && o.seeds == "" && o.limit == 0:
-		return fmt.Errorf("%w: the first of %d files would be explored without end; give -for or -seeds", errInput,
+		return fmt.Errorf("%w: the first of %d files would be explored forever; give -for or -seeds", errInput,
 			len(files))
 	}
 	for _, err := range []error{writable("-corpus", o.corpus), checkWritableDir("-report", o.dir)} {
@@ -131,17 +131,17 @@ type exploration struct {
 	mu      sync.Mutex // guards virtual, which runs add to
 	virtual time.Duration
 
-	cases int // the most that it tries; 0: no limit
+	cases int // the maximum number to run; 0: no limit
 	exploreStats
 	groups  map[string][]string // files of similar failures
 	differs *spec.Scenario      // the case that gave two different runs
 	line    *progress.Line
 	corpus  *corpus // nil: new cases are not kept
 	stop    context.CancelFunc
-	err     error // of writing a file; it ends the exploration
+	err     error // from writing a file; it stops the exploration
 }
 
-// exploreStats has the numbers that an exploration shows.
+// exploreStats holds the numbers that an exploration shows.
 type exploreStats struct {
 	runs     int
 	kept     int // cases that reached new states
@@ -191,7 +191,7 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 	}
 	x.summary()
 	if x.runs == 0 && x.err == nil && errors.Is(limited.Err(), context.DeadlineExceeded) && ctx.Err() == nil {
-		return fmt.Errorf("%s: no run was complete within %v, so nothing was explored: the machine is busy, or the runs "+
+		return fmt.Errorf("%s: no run completed within %v, so nothing was explored: the machine is busy, or the runs "+
 			"are long; give -for more time", x.scenario.Name, o.limit)
 	}
 	return x.err
@@ -212,7 +212,7 @@ func (x *exploration) loadCorpus() error {
 			return // it descends from a shipped scenario, whose bounds it needs
 		}
 		x.explorer.Add(s, reached)
-		if x.options.guide.branch || x.options.guide.coverage { // the file has neither moments nor blocks
+		if x.options.guide.branch || x.options.guide.coverage { // the corpus stores neither branch points nor coverage
 			x.explorer.Seed(s)
 		}
 	})
@@ -231,7 +231,7 @@ func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	x.novel = r.Novel
 	if r.Kept {
 		x.kept++
-		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // a case of the file has no new features
+		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // a case from the corpus has no new features
 			x.err = errors.Join(x.err, x.corpus.add(x.scenario.Name, r.Case, r.Outcome.Features))
 		}
 	}
@@ -252,24 +252,23 @@ func (x *exploration) record(r explore.Run[spec.Scenario]) {
 
 // fail writes the failed scenario to a file, and prints a line with the command that runs it
 // again.
-func (x *exploration) fail(r explore.Run[spec.Scenario], what, command string) (file string) {
+func (x *exploration) fail(r explore.Run[spec.Scenario], cause, command string) (file string) {
 	name := x.scenario.Name
 	if x.options.mutant != "" {
 		name += "-" + x.options.mutant
 	}
-	file, err := writeUnique(x.options.dir, fmt.Sprintf("%s-%d", name, r.Number), format.Write(r.Case, what))
+	file, err := writeUnique(x.options.dir, fmt.Sprintf("%s-%d", name, r.Number), format.Write(r.Case, cause))
 	if err != nil {
-		x.err = errors.Join(x.err, fmt.Errorf("keeping case %d: %w", r.Number, err))
+		x.err = errors.Join(x.err, fmt.Errorf("saving case %d: %w", r.Number, err))
 	}
 	x.failures++
 	x.line.Clear()
-	x.printf("FAILED case %d: %s: simctl %s%s %s\n", r.Number, what, command, mutantOption(x.options.mutant), file)
+	x.printf("FAILED case %d: %s: simctl %s%s %s\n", r.Number, cause, command, mutantOption(x.options.mutant), file)
 	return file
 }
 
-// writeUnique writes a text to the file NAME.yaml of a folder. If that file exists with another
-// text, such as an earlier failure, it writes to NAME-2.yaml, and so on. It returns the name of the
-// file, also with an error.
+// writeUnique writes a text to the file NAME.yaml of a folder. If that file exists with different content, such as an
+// earlier failure, it writes to NAME-2.yaml, and so on. It returns the name of the file even on an error.
 func writeUnique(dir, name string, text []byte) (file string, err error) {
 	file = filepath.Join(dir, name+".yaml")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -296,7 +295,7 @@ func (x *exploration) diverged(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p := proof{Console: x.Console, binary: binary, under: []perturbation{{name: "once"}, {name: "once more"}},
+	p := proof{Console: x.Console, binary: binary, perturbations: []perturbation{{name: "once"}, {name: "once more"}},
 		line: x.line, started: time.Now(), runs: 2}
 	equal, _, err := p.seed(ctx, *x.differs, x.differs.Seed)
 	if equal && err == nil {
@@ -313,12 +312,12 @@ func (x *exploration) status() string {
 	if x.blocks > 0 {
 		reached += fmt.Sprintf(", %d counter states", x.blocks)
 	}
-	return fmt.Sprintf("%d runs, %.1f a second, %.0f times real time; %s, %d cases kept, %d "+
+	return fmt.Sprintf("%d runs, %.1f per second, %.0f times real time; %s, %d cases kept, %d "+
 		"sequences of turns (%d new in the last run); %d failures",
 		x.runs, float64(x.runs)/took, x.virtual.Seconds()/took, reached, x.kept, x.explorer.Seen(), x.novel, x.failures)
 }
 
-// left describes the remaining time of an exploration with an end.
+// left describes the remaining time, if the exploration has a limit.
 func (x *exploration) left() string {
 	took := time.Since(x.begin)
 	switch limit := x.options.limit; {
@@ -340,12 +339,12 @@ func (x *exploration) summary() {
 		}
 	}
 	var causes []string
-	for what := range x.groups {
-		causes = append(causes, what)
+	for cause := range x.groups {
+		causes = append(causes, cause)
 	}
 	slices.Sort(causes)
-	for _, what := range causes {
-		x.printf("  %d times: %s\n", len(x.groups[what]), what)
-		x.printf("    to shrink it: simctl shrink%s %s\n", mutantOption(x.options.mutant), x.groups[what][0])
+	for _, cause := range causes {
+		x.printf("  %d times: %s\n", len(x.groups[cause]), cause)
+		x.printf("    to shrink it: simctl shrink%s %s\n", mutantOption(x.options.mutant), x.groups[cause][0])
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"tribune/sim/progress"
 )
 
-// explored is an exploration of a scenario that has run nothing yet.
-func explored(t *testing.T, text string) *exploration {
+// newTestExploration returns an exploration of a scenario that has run nothing yet.
+func newTestExploration(t *testing.T, text string) *exploration {
 	t.Helper()
 	s, err := format.Parse("tiny.yaml", []byte(text))
 	if err != nil {
@@ -35,7 +35,7 @@ func explored(t *testing.T, text string) *exploration {
 
 func TestFailureLine(t *testing.T) {
 	for _, c := range []struct {
-		what string
+		name string
 		run  explore.Run[spec.Scenario]
 		want string
 	}{
@@ -45,7 +45,7 @@ func TestFailureLine(t *testing.T) {
 			"FAILED case 4: a bug in the simulator: one case gave two different runs: simctl prove -seeds 9..9 " +
 				"-mutant blind-cas "},
 	} {
-		x := explored(t, "duration: 5s\n")
+		x := newTestExploration(t, "duration: 5s\n")
 		x.options.mutant = "blind-cas"
 		c.run.Case = x.scenario
 		c.run.Case.Seed = 9
@@ -53,29 +53,29 @@ func TestFailureLine(t *testing.T) {
 		text := x.Out.(*strings.Builder).String()
 		file := filepath.Join(x.options.dir, "tiny-blind-cas-4.yaml")
 		if text != c.want+file+"\n" || x.err != nil {
-			t.Errorf("%s: %v\n%s\nwant\n%s%s", c.what, x.err, text, c.want, file)
+			t.Errorf("%s: record() had the error %v and printed\n%s\nwant\n%s%s", c.name, x.err, text, c.want, file)
 		}
 		// An unknown option is only reported if all options before it are known.
 		_, line, _ := strings.Cut(text, "simctl ")
 		_, stderr, _ := simctl(append(strings.Fields(line), "-frob")...)
 		if !strings.Contains(stderr, "-frob") {
-			t.Errorf("%s: simctl %s printed %q, want only -frob to be unknown", c.what, line, stderr)
+			t.Errorf("%s: simctl %s printed %q, want only -frob to be unknown", c.name, line, stderr)
 		}
 	}
 }
 
 func TestExplorationWithoutARunIsAnError(t *testing.T) {
-	x := explored(t, "duration: 5s\n")
+	x := newTestExploration(t, "duration: 5s\n")
 	x.options.parallel = 1
 	x.options.limit = 1 // nanosecond
 	err := x.run(t.Context(), 1, 0)
-	if want := "tiny: no run was complete within 1ns, so nothing was explored: "; err == nil ||
+	if want := "tiny: no run completed within 1ns, so nothing was explored: "; err == nil ||
 		!strings.HasPrefix(err.Error(), want) {
-		t.Errorf("got %v, want %s", err, want)
+		t.Errorf("run() = %v, want an error that begins with %q", err, want)
 	}
 }
 
-func TestKeepBesideDoesNotOverwrite(t *testing.T) {
+func TestWriteUniqueDoesNotOverwrite(t *testing.T) {
 	dir := t.TempDir()
 	for _, c := range []struct{ text, file string }{
 		{"name: one\n", "storm-3.yaml"}, {"name: two\n",
@@ -83,7 +83,7 @@ func TestKeepBesideDoesNotOverwrite(t *testing.T) {
 	} {
 		file, err := writeUnique(dir, "storm-3", []byte(c.text))
 		if err != nil || file != filepath.Join(dir, c.file) {
-			t.Fatalf("%q goes to %s, want %s: %v", c.text, file, c.file, err)
+			t.Fatalf("writeUnique(%q) = %s, %v; want %s", c.text, file, err, c.file)
 		}
 		if text, err := os.ReadFile(file); err != nil || string(text) != c.text {
 			t.Errorf("%s holds %q, want %q: %v", file, text, c.text, err)
@@ -92,7 +92,7 @@ func TestKeepBesideDoesNotOverwrite(t *testing.T) {
 }
 
 func TestCorpusOfSeveralScenarios(t *testing.T) {
-	x := explored(t, "duration: 5s\n")
+	x := newTestExploration(t, "duration: 5s\n")
 	x.options.corpus = filepath.Join(t.TempDir(), "corpus")
 	var before []byte
 	for _, name := range []string{"tiny", "other"} {
@@ -119,6 +119,6 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 	after, err := os.ReadFile(x.options.corpus)
 	added, same := strings.CutPrefix(string(after), string(before))
 	if err != nil || !same || !strings.Contains(added, fmt.Sprintf("name: %s", x.scenario.Name)) {
-		t.Errorf("%v\n%s\nbecame\n%s", err, before, after)
+		t.Errorf("corpus = %q, %v; want %q followed by the new case", after, err, before)
 	}
 }

@@ -19,7 +19,7 @@ const (
 )
 
 // readScenario finds a scenario by a file name or by its name alone, and returns the name
-// of its file and the text. An existing file wins over a shipped scenario.
+// of its file and the text. An existing file takes precedence over a shipped scenario.
 func readScenario(name string) (file string, text []byte, err error) {
 	dir, base := filepath.Split(name)
 	byName := dir == "" || filepath.Clean(dir) == scenarioDir

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestReadScenario tries every place in which a scenario may be, the later ones
-// with the files of the earlier ones out of the way.
+// TestReadScenario checks each location of a scenario, in increasing order of precedence.
 func TestReadScenario(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.MkdirAll(filepath.Join("elsewhere", "partition.yaml"), 0o755); err != nil {
@@ -28,18 +27,18 @@ func TestReadScenario(t *testing.T) {
 		file, text, err := readScenario(c.name)
 		if file != c.file || (err == nil) != (c.file != "") || c.file != "" && !strings.Contains(string(text),
 			"kind: partition") {
-			t.Errorf("%q: found %q, %v; want %q", c.name, file, err, c.file)
+			t.Errorf("readScenario(%q) = %q, %v; want %q", c.name, file, err, c.file)
 		}
 	}
-	for _, own := range []string{"scenarios/partition.yaml", "partition.yaml", "partition"} {
-		if err := os.MkdirAll(filepath.Dir(own), 0o755); err != nil {
+	for _, local := range []string{"scenarios/partition.yaml", "partition.yaml", "partition"} {
+		if err := os.MkdirAll(filepath.Dir(local), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(own, []byte(own), 0o644); err != nil {
+		if err := os.WriteFile(local, []byte(local), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if file, text, err := readScenario("partition"); file != own || string(text) != own || err != nil {
-			t.Errorf("with a file %s: found %q with %q, %v", own, file, text, err)
+		if file, text, err := readScenario("partition"); file != local || string(text) != local || err != nil {
+			t.Errorf("readScenario(partition) = %q, %q, %v; want the file %s", file, text, err, local)
 		}
 	}
 }
@@ -55,7 +54,7 @@ func TestListOfNamedScenarios(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got := printed(t, []string{"list"})
+	got := mustRun(t, []string{"list"})
 	for _, want := range []string{"scenarios/mine.yaml", "mine of my own.\n", "scenarios/storm.yaml",
 		"storm of my own.\n", "\npartition.yaml "} {
 		if !strings.Contains(got, want) {

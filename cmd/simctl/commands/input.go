@@ -40,9 +40,9 @@ func load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 			if err := nemesis.CheckBranches(s.Branches, duration); err != nil {
 				return nil, fmt.Errorf("%w: %s: with -duration %v: %w", errInput, file, duration, err)
 			}
-			if never := lateFaults(*s); len(never) > 0 && len(never) == len(s.Faults) {
+			if late := lateFaults(*s); len(late) > 0 && len(late) == len(s.Faults) {
 				return nil, fmt.Errorf("%w: %s: within %v none of its faults fires: %s; give a longer -duration",
-					errInput, file, duration, describeFaults(never))
+					errInput, file, duration, describeFaults(late))
 			}
 		}
 		all = append(all, s)
@@ -64,9 +64,9 @@ func lateFaults(s spec.Scenario) []spec.Fault {
 // warnLateFaults prints the faults of scenarios that never fire.
 func (c *Console) warnLateFaults(files []string, all []*spec.Scenario) {
 	for i, s := range all {
-		if never := lateFaults(*s); len(never) > 0 {
+		if late := lateFaults(*s); len(late) > 0 {
 			fmt.Fprintf(c.Err, "WARNING %s: within %v these of its %d faults never fire: %s; a longer -duration includes them\n",
-				files[i], s.Duration, len(s.Faults), describeFaults(never))
+				files[i], s.Duration, len(s.Faults), describeFaults(late))
 		}
 	}
 }
@@ -80,7 +80,7 @@ func describeFaults(faults []spec.Fault) string {
 	return strings.Join(all, ", ")
 }
 
-// timeVar defines an option for a time. Its error names a missing unit.
+// timeVar defines an option for a time. Its error message points out that a unit is required.
 func timeVar(f *flag.FlagSet, t *time.Duration, name, usage string) {
 	f.Var((*timeValue)(t), name, usage)
 }
@@ -103,12 +103,12 @@ func (t *timeValue) Set(text string) error {
 	return nil
 }
 
-// durationVar defines the option -duration of run, prove and debug.
+// durationVar defines the option -duration of run, explain, prove and debug.
 func durationVar(f *flag.FlagSet, d *time.Duration) {
 	timeVar(f, d, "duration", "`TIME`, such as 30s: virtual duration of the fault phase (default: the file's)")
 }
 
-// parallelVar defines the option -parallel of commands that make several runs at once.
+// parallelVar defines the option -parallel of commands that execute several runs at once.
 func parallelVar(f *flag.FlagSet, n *int) {
 	*n = runtime.NumCPU()
 	f.Func("parallel", fmt.Sprintf("`N` parallel runs (default %d)", *n), func(text string) (err error) {
@@ -124,17 +124,17 @@ func seedOf(s spec.Scenario, given uint64) uint64 {
 	return cmp.Or(given, s.Seed, 1)
 }
 
-// seedRange reads a range of seeds.
+// seedRange parses a range of seeds.
 func seedRange(text string) ([]uint64, error) {
 	first, last, ok := strings.Cut(text, "..")
 	a, err := strconv.ParseUint(first, 10, 64)
 	b, err2 := strconv.ParseUint(last, 10, 64)
 	if !ok || err != nil || err2 != nil || a == 0 || b < a {
-		return nil, fmt.Errorf("%w: -seeds %q: give a range from 1 on, such as 1..50", errInput, text)
+		return nil, fmt.Errorf("%w: -seeds %q: give a range of positive numbers, such as 1..50", errInput, text)
 	}
 	const limit = 1_000_000
 	if b-a >= limit {
-		return nil, fmt.Errorf("%w: -seeds %q: give a range of a million at the most", errInput, text)
+		return nil, fmt.Errorf("%w: -seeds %q: give a range of at most a million seeds", errInput, text)
 	}
 	seeds := make([]uint64, b-a+1)
 	for i := range seeds {
@@ -146,7 +146,7 @@ func seedRange(text string) ([]uint64, error) {
 // writable checks, before long runs, that a file can be written after them.
 func writable(option, name string) error {
 	if ext := filepath.Ext(name); ext == ".yaml" || ext == ".yml" {
-		return fmt.Errorf("%w: %s wants the name of a file to write, and %s is a scenario", errInput, option, name)
+		return fmt.Errorf("%w: %s needs the name of a file to write, and %s is a scenario", errInput, option, name)
 	}
 	return checkCreatable(option, name)
 }
@@ -161,8 +161,8 @@ func checkCreatable(option, name string) error {
 		if info.IsDir() {
 			return fmt.Errorf("%w: %s %s: it is a folder", errInput, option, name)
 		}
-		const toWrite = 2 // W_OK of access(2)
-		if err := syscall.Access(name, toWrite); err != nil {
+		const writeOK = 2 // W_OK of access(2)
+		if err := syscall.Access(name, writeOK); err != nil {
 			return fmt.Errorf("%w: %s %s: %w", errInput, option, name, err)
 		}
 		return nil
@@ -176,19 +176,19 @@ func checkCreatable(option, name string) error {
 
 // checkWritableDir checks that a folder exists or can be created, and is writable.
 func checkWritableDir(option, dir string) error {
-	at := dir
+	existing := dir
 	for {
-		_, err := os.Stat(at)
+		_, err := os.Stat(existing)
 		if err == nil {
 			break
 		}
-		if parent := filepath.Dir(at); errors.Is(err, fs.ErrNotExist) && parent != at {
-			at = parent
+		if parent := filepath.Dir(existing); errors.Is(err, fs.ErrNotExist) && parent != existing {
+			existing = parent
 			continue
 		}
 		return fmt.Errorf("%w: %s %s: %w", errInput, option, dir, err)
 	}
-	probe, err := os.CreateTemp(at, ".simctl-*")
+	probe, err := os.CreateTemp(existing, ".simctl-*")
 	if err == nil {
 		err = errors.Join(probe.Close(), os.Remove(probe.Name()))
 	}

@@ -16,7 +16,7 @@ func (c *Console) kinds(_ context.Context, args []string) error {
 		return err
 	}
 	if len(rest) > 0 {
-		return fmt.Errorf("%w: it takes no arguments", errInput)
+		return fmt.Errorf("%w: this command takes no arguments", errInput)
 	}
 	for _, k := range spec.Kinds() {
 		var keys []string

@@ -36,9 +36,9 @@ func (o runOptions) likelihood(ctx context.Context, run report.Run) likelihood.C
 		Tried: func(at time.Duration) {
 			done++
 			line.Show(func() string {
-				most := o.futures * likelihood.MaxMoments
-				return fmt.Sprintf("  %d of at most %d futures, now from %v; %s", done, most, at,
-					progress.Left(time.Since(begin), done, most))
+				total := o.futures * likelihood.MaxMoments
+				return fmt.Sprintf("  %d of at most %d futures, now from %v; %s", done, total, at,
+					progress.Left(time.Since(begin), done, total))
 			})
 		},
 	})

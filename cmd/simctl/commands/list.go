@@ -50,21 +50,21 @@ func (c *Console) triggers(_ context.Context, args []string) error {
 		return err
 	}
 	if len(rest) > 0 {
-		return fmt.Errorf("%w: it takes no arguments", errInput)
+		return fmt.Errorf("%w: this command takes no arguments", errInput)
 	}
-	for _, p := range spec.Triggers() {
+	for _, t := range spec.Triggers() {
 		mark := " "
 		switch {
-		case strings.HasSuffix(p.Takes, "!"):
+		case strings.HasSuffix(t.Takes, "!"):
 			mark = "*"
-		case p.HasPeer():
+		case t.HasPeer():
 			mark = ">"
 		}
 		subject := "a node "
-		if p.World {
+		if t.World {
 			subject = ""
 		}
-		if _, err := fmt.Fprintf(c.Out, "%-22s %s %s%s\n", p.Name, mark, subject, p.About); err != nil {
+		if _, err := fmt.Fprintf(c.Out, "%-22s %s %s%s\n", t.Name, mark, subject, t.About); err != nil {
 			return err
 		}
 	}

@@ -73,7 +73,7 @@ func TestListOfNamedMutants(t *testing.T) {
 		{[]string{escaped}, 3},
 		{[]string{escaped, "blind-cas"}, 7},
 	} {
-		text := printed(t, append([]string{"mutants", "-list"}, c.names...))
+		text := mustRun(t, append([]string{"mutants", "-list"}, c.names...))
 		if strings.Count(text, "\n") != c.lines {
 			t.Errorf("simctl mutants -list %q printed:\n%s\nwant %d lines", c.names, text, c.lines)
 		}

@@ -63,10 +63,10 @@ event that differs is named.`)
 	if o.binary, err = buildMutant(o.mutant); err != nil {
 		return err
 	}
-	different := 0
+	diverged := 0
 	seen := map[string]bool{}
-	p := proof{Console: c, binary: o.binary, under: perturbations(), line: progress.New(c.Err), started: time.Now()}
-	p.runs = len(all) * len(seeds) * len(p.under)
+	p := proof{Console: c, binary: o.binary, perturbations: perturbations(), line: progress.New(c.Err), started: time.Now()}
+	p.runs = len(all) * len(seeds) * len(p.perturbations)
 	for _, s := range all {
 		for _, seed := range seeds {
 			equal, fingerprint, err := p.seed(ctx, *s, seed)
@@ -75,15 +75,15 @@ event that differs is named.`)
 			}
 			seen[fingerprint] = true
 			if !equal {
-				different++
+				diverged++
 			}
 		}
 	}
 	n := len(all) * len(seeds)
 	p.line.Clear()
-	c.printf("%d of %d seeds are the same run under all %d perturbations; %d different runs in all\n", n-different, n,
+	c.printf("%d of %d seeds are the same run under all %d perturbations; %d different runs in all\n", n-diverged, n,
 		len(perturbations()), len(seen))
-	if different > 0 {
+	if diverged > 0 {
 		return errFailed
 	}
 	return nil
@@ -92,8 +92,8 @@ event that differs is named.`)
 // proof compares runs of the same seeds under perturbations.
 type proof struct {
 	*Console
-	binary string // "": this program
-	under  []perturbation
+	binary        string // "": this program
+	perturbations []perturbation
 
 	line       *progress.Line
 	started    time.Time
@@ -107,17 +107,17 @@ func (p *proof) progress() {
 	})
 }
 
-// seed compares the runs of a seed.
+// seed runs a seed under each perturbation. It reports whether all runs are equal, and returns the first fingerprint.
 func (p *proof) seed(ctx context.Context, s spec.Scenario, seed uint64) (bool, string, error) {
 	var first *os.File
 	var want string
 	equal := true
-	for i, d := range p.under {
+	for i, d := range p.perturbations {
 		file, err := unlinkedTempFile()
 		if err != nil {
 			return false, "", err
 		}
-		defer func() { _ = file.Close() }() // it has no name
+		defer func() { _ = file.Close() }() // already unlinked
 		got, err := p.perturbed(ctx, s, seed, d, file)
 		if err != nil {
 			return false, "", err

@@ -21,7 +21,7 @@ func (c *Console) replay(ctx context.Context, args []string) error {
 	f := flags("replay", "[options] REPORT",
 		`Replays the run of a report, with the mutant that its agents had, and compares
 the fingerprints. If they differ, it names the first event that differs. Then either the
-program has changed, which a warning says, or the simulator has a bug. A run that crashed
+program has changed, and a warning is printed, or the simulator has a bug. A run that crashed
 must crash again, in the same way.`)
 	verbose := f.Bool("v", false, "print debug logs, if the run was recorded with -v")
 	var mutant string
@@ -51,7 +51,7 @@ must crash again, in the same way.`)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = newTrace.Close() }() // it has no name
+	defer func() { _ = newTrace.Close() }() // already unlinked
 	show := c.newDisplay(draw.Plan(made.Scenario, made.Seed), "")
 	listener := runner.Listener{Progress: show.progress, Trace: newTrace}
 	if *verbose {
@@ -97,7 +97,7 @@ func (c *Console) rebuild(made report.Made, mutant string) (binary string, err e
 	return binary, err
 }
 
-// unlinkedTempFile returns a temporary file without a name. It disappears with the process.
+// unlinkedTempFile returns an open temporary file that is already unlinked, so it is never left behind.
 func unlinkedTempFile() (*os.File, error) {
 	f, err := os.CreateTemp("", "tribune-trace-*")
 	if err != nil {
@@ -106,25 +106,25 @@ func unlinkedTempFile() (*os.File, error) {
 	return f, os.Remove(f.Name())
 }
 
-// compareCrashes compares the crash in a report with the end of its replay.
+// compareCrashes compares the crash in a report with the outcome of its replay.
 func (c *Console) compareCrashes(dir string, err error) error {
 	text, rerr := os.ReadFile(filepath.Join(dir, report.DeathFile))
 	if rerr != nil {
 		return fmt.Errorf("%w: %w", errInput, rerr)
 	}
 	recorded, _, _ := strings.Cut(string(text), "\n")
-	var died *runner.Death
+	var crash *runner.Death
 	switch {
 	case err == nil:
-		c.printf("the run has a result now; it had died: %s\n", recorded)
+		c.printf("the replay completed; the recorded run crashed: %s\n", recorded)
 		return errFailed
-	case !errors.As(err, &died):
+	case !errors.As(err, &crash):
 		return err
-	case died.Cause() != recorded:
-		c.printf("the run died in another way: %s\nit had died: %s\n", died.Cause(), recorded)
+	case crash.Cause() != recorded:
+		c.printf("the replay crashed differently: %s\nthe recorded run crashed: %s\n", crash.Cause(), recorded)
 		return errFailed
 	}
-	c.printf("the run died again: %s\n", recorded)
+	c.printf("the run crashed again: %s\n", recorded)
 	return nil
 }
 

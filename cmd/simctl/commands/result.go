@@ -97,12 +97,12 @@ const findingIndent = "           "
 
 // printFindings prints the first findings; the report has all.
 func (o runOptions) printFindings(all []page.Finding) {
-	const shown = 3
-	for _, f := range all[:min(len(all), shown)] {
+	const maxFindings = 3
+	for _, f := range all[:min(len(all), maxFindings)] {
 		o.printRow(fmt.Sprintf("%s%s: ", findingIndent, f.Kind), f.Text)
 	}
-	if len(all) > shown {
-		o.printf("%sand %d more\n", findingIndent, len(all)-shown)
+	if len(all) > maxFindings {
+		o.printf("%sand %d more\n", findingIndent, len(all)-maxFindings)
 	}
 }
 
@@ -135,7 +135,7 @@ func (c *Console) printDeath(d *runner.Death) {
 		c.printf("    %s\n", line)
 	}
 	if left := len(lines) - limit; left > 0 {
-		c.printf("    and %d lines more, which %s of the report has\n", left, report.DeathFile)
+		c.printf("    and %d more lines, in %s of the report\n", left, report.DeathFile)
 	}
 }
 

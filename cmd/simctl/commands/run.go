@@ -31,7 +31,7 @@ type runOptions struct {
 	json     string
 	cover    string
 	mutant   string
-	binary   string // with the mutant; "": this one
+	binary   string // the build with the mutant or coverage; "": this program
 	verbose  bool
 	brief    bool
 	parallel int
@@ -106,14 +106,14 @@ and writes a report when a check fails or when -report is given without -brief.`
 	return nil
 }
 
-// jobs returns the wanted runs: each scenario with all seeds, or with one.
+// jobs returns the requested runs: each scenario with all seeds, or with one.
 func (o runOptions) jobs(all []*spec.Scenario, files []string, seeds []uint64) (jobs []job) {
 	for i, s := range all {
-		own := seeds
-		if len(own) == 0 {
-			own = []uint64{seedOf(*s, o.seed)}
+		scenarioSeeds := seeds
+		if len(scenarioSeeds) == 0 {
+			scenarioSeeds = []uint64{seedOf(*s, o.seed)}
 		}
-		for _, seed := range own {
+		for _, seed := range scenarioSeeds {
 			jobs = append(jobs, job{*s, files[i], seed})
 		}
 	}
@@ -192,7 +192,7 @@ func (o runOptions) write(summary []report.Summary) error {
 	)
 }
 
-// writeFile writes a file, unless it has no name.
+// writeFile writes a file, unless name is empty.
 func writeFile(name string, write func(io.Writer) error) error {
 	if name == "" {
 		return nil
@@ -204,7 +204,7 @@ func writeFile(name string, write func(io.Writer) error) error {
 	return errors.Join(write(f), f.Close())
 }
 
-// writeReport writes the report of a run. The binary is the program that executed the run; "": this one.
+// writeReport writes the report of a run. The binary is the program that executed the run, or "" for this program.
 func writeReport(dir, binary string, run report.Run, recording *os.File) (err error) {
 	if run.Program, err = launch.Identity(binary); err != nil {
 		return err
@@ -219,7 +219,7 @@ func writeReport(dir, binary string, run report.Run, recording *os.File) (err er
 type display struct {
 	console  *Console
 	plan     spec.Plan
-	position string // of the run among several; "": it is alone
+	position string // of the run among several; "": there is only one
 	line     *progress.Line
 }
 
@@ -233,7 +233,7 @@ func (d *display) progress(p runner.Progress) {
 		if end := d.plan.Scenario.End(); p.At < end {
 			phase = fmt.Sprintf("%3.0f %%", 100*p.At.Seconds()/end.Seconds())
 		}
-		leader := cmp.Or(p.Leader, "nobody")
+		leader := cmp.Or(p.Leader, "no server")
 		return d.position + fmt.Sprintf("  %s  virtual %v  %s active  %s, %d failed  %s leads", phase,
 			p.At.Round(time.Second), text.Count(p.Faults, "fault"), text.Count(p.Ops, "operation"), p.Failed, leader)
 	})

@@ -49,7 +49,7 @@ file that describes the failure.`)
 	if err != nil {
 		return err
 	}
-	c.printf("%s, seed %d: making it smaller for up to %v\n", s.Name, s.Seed, limit)
+	c.printf("%s, seed %d: shrinking for up to %v\n", s.Name, s.Seed, limit)
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	tries := attempts{Console: c, limit: limit, started: time.Now(), line: progress.New(c.Err)}
@@ -61,7 +61,7 @@ file that describes the failure.`)
 	}
 	stopped := errors.Is(err, search.ErrStopped)
 	if ctx.Err() != nil && !stopped {
-		c.println("Nothing is smaller yet. To go on, give the same command again.")
+		c.println("No smaller scenario was found yet. To retry, run the same command again.")
 	}
 	if err != nil && !stopped {
 		return err
@@ -74,14 +74,14 @@ file that describes the failure.`)
 		text.Count(smallest.Topology.Servers, "server"), text.Count(smallest.Topology.Clients, "client"),
 		smallest.End(), text.Count(tries.done, "run"), summary, mutantOption(mutant), *out)
 	if stopped {
-		reason := "It ended early"
+		reason := "Shrinking ended early"
 		switch {
 		case ctx.Err() != nil:
-			reason = "It was interrupted"
-		case err == search.ErrStopped: // and no run went wrong
-			reason = "The time was up"
+			reason = "Shrinking was interrupted"
+		case err == search.ErrStopped: // unwrapped, so no run returned an error
+			reason = "The time limit was reached"
 		}
-		c.printf("\n%s: %v. To go on: simctl shrink%s -for TIME %s\n", reason, err, mutantOption(mutant), *out)
+		c.printf("\n%s: %v. To continue: simctl shrink%s -for TIME %s\n", reason, err, mutantOption(mutant), *out)
 	}
 	return ctx.Err()
 }

@@ -34,13 +34,13 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	if len(rest) != 1 {
 		return fmt.Errorf("%w: give one trace file or report folder", errInput)
 	}
-	chosen := func(_ uint64, e trace.Event) bool { return filter.Match(e) }
+	selected := func(_ uint64, e trace.Event) bool { return filter.Match(e) }
 	if *where != "" {
-		wanted, err := trace.ParsePredicate(*where)
+		predicate, err := trace.ParsePredicate(*where)
 		if err != nil {
 			return fmt.Errorf("%w: -where: %w", errInput, err)
 		}
-		chosen = func(n uint64, e trace.Event) bool { return filter.Match(e) && wanted(n, e) }
+		selected = func(n uint64, e trace.Event) bool { return filter.Match(e) && predicate(n, e) }
 	}
 	for name := range strings.SplitSeq(*kinds, ",") {
 		if name == "" {
@@ -65,7 +65,7 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	seen := map[string]bool{}
 	observe := func(n uint64, e trace.Event) bool {
 		seen[e.Node] = true // not e.Peer, which may be a file
-		return chosen(n, e)
+		return selected(n, e)
 	}
 	switch err := c.printTrace(ctx, trace.NewReader(in), observe, text); {
 	case ctx.Err() != nil:
@@ -75,7 +75,7 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	}
 	for _, name := range filter.Nodes {
 		if name != "-" && !seen[name] { // - is the world itself
-			delete(seen, "") // the world again
+			delete(seen, "") // events of the world have no node
 			known := slices.Sorted(maps.Keys(seen))
 			return fmt.Errorf("%w: -node: there is no node %q; there are %s", errInput, name, strings.Join(known, ", "))
 		}
@@ -83,8 +83,8 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	return nil
 }
 
-// printTrace prints the events that are selected, one per line, until the context ends.
-func (c *Console) printTrace(ctx context.Context, r *trace.Reader, chosen func(n uint64, e trace.Event) bool,
+// printTrace prints the events that are selected, one per line, until the context is done.
+func (c *Console) printTrace(ctx context.Context, r *trace.Reader, selected func(n uint64, e trace.Event) bool,
 	text func(trace.Event) ([]byte, error)) error {
 	out := bufio.NewWriter(c.Out)
 	for n := uint64(0); ; n++ {
@@ -95,7 +95,7 @@ func (c *Console) printTrace(ctx context.Context, r *trace.Reader, chosen func(n
 		if err != nil {
 			return errors.Join(out.Flush(), err)
 		}
-		if !chosen(n, e) {
+		if !selected(n, e) {
 			continue
 		}
 		line, err := text(e)

@@ -13,14 +13,14 @@ import (
 	"strings"
 )
 
-// metricsFile is the file in which a package keeps its metrics. It has no mutants, and neither have calls into it.
+// metricsFile is the file in which a package keeps its metrics. Neither it nor calls into it are mutated.
 const metricsFile = "metrics.go"
 
 // telemetryPackages are the packages whose calls only log or update metrics.
 var telemetryPackages = []string{"log", "log/slog", "github.com/hashicorp/go-hclog", "github.com/hashicorp/go-metrics",
 	"tribune/impl/logging", "tribune/impl/metrics"}
 
-// boundaries has the mutation of each ordering, and the switch's function for it.
+// boundaries maps each ordering operator to its mutation, and to its function in package mutantswitch.
 var boundaries = map[token.Token]struct {
 	to   token.Token
 	call string
@@ -42,7 +42,7 @@ type finder struct {
 	function string // "kv.Set"
 
 	found []Mutant // without the hashes in their names
-	codes []string // of each, the tokens that it changes
+	codes []string // for each mutant, the tokens that it changes
 }
 
 func (f *finder) walk(file *ast.File, name, text string) {
@@ -228,7 +228,7 @@ func (f *finder) clock(call *ast.CallExpr, parent ast.Node) {
 		literal: edit{f.span(reading), text + ".Round(0)"}})
 }
 
-// telemetry reports whether a statement only logs or updates metrics. For an if, that is about its branches.
+// telemetry reports whether a statement only logs or updates metrics. For an if, only its branches count.
 func (f *finder) telemetry(s ast.Stmt) bool {
 	var call *ast.CallExpr
 	switch s := s.(type) {
@@ -298,16 +298,16 @@ func (f *finder) add(n ast.Node, m Mutant) {
 }
 
 // named returns the mutants with complete names. Identical code in one function, such as "err != nil", is numbered.
-// The hash includes the number of such twins, so that a new one renames all of them: a name must never pass from one
-// mutant to another, since a classification would follow it.
+// The hash includes the number of duplicates, so that a new one renames all of them: a name must never pass from one
+// mutant to another, which would inherit its classification.
 func (f *finder) named() []Mutant {
-	type twins struct{ name, code string }
-	total, seen := map[twins]int{}, map[twins]int{}
+	type duplicate struct{ name, code string }
+	total, seen := map[duplicate]int{}, map[duplicate]int{}
 	for i, m := range f.found {
-		total[twins{m.Name, f.codes[i]}]++
+		total[duplicate{m.Name, f.codes[i]}]++
 	}
 	for i, m := range f.found {
-		t := twins{m.Name, f.codes[i]}
+		t := duplicate{m.Name, f.codes[i]}
 		seen[t]++
 		sum := sha256.Sum256(fmt.Appendf(nil, "%d of %d: %s", seen[t], total[t], t.code))
 		f.found[i].Name = fmt.Sprintf("%s-%x", m.Name, sum[:3])

@@ -21,7 +21,7 @@ import (
 // listed is a package in the output of go list.
 type listed struct {
 	ImportPath, Dir string
-	Export          string // the file with its types
+	Export          string // the file with its export data
 	GoFiles         []string
 	DepOnly         bool
 }
@@ -36,11 +36,11 @@ func Load(ctx context.Context, dir string, packages ...string) ([]Mutant, error)
 	}
 	var all []Mutant
 	for _, p := range wanted {
-		some, err := mutantsOf(fset, imports, p)
+		mutants, err := mutantsOf(fset, imports, p)
 		if err != nil {
 			return nil, fmt.Errorf("load %s: %w", p.ImportPath, err)
 		}
-		all = append(all, some...)
+		all = append(all, mutants...)
 	}
 	seen := make(map[string]bool, len(all))
 	for _, m := range all {

@@ -22,8 +22,8 @@ type Operator string
 const (
 	// Negate negates the condition of an if, of a for, or of a case in a switch without a tag.
 	Negate Operator = "negate"
-	// Drop removes a statement other than a declaration or a control structure. It leaves a panic alone, and a return
-	// unless that belongs to an if without an else, since a function might lose its terminating statement.
+	// Drop removes a statement other than a declaration or a control structure. It keeps panics, and returns outside
+	// an if without an else, since a function might lose its terminating statement.
 	Drop Operator = "drop"
 	// Compare exchanges < and <=, > and >=, and also == and != where that is not the same as Negate.
 	Compare Operator = "compare"
@@ -36,8 +36,9 @@ func Operators() []Operator { return []Operator{Negate, Drop, Compare, Clock} }
 
 // A Mutant is one change to a source file.
 type Mutant struct {
-	// Name has the package, the function, the operator and a hash: "kv.Set-negate-3fa1c2". It changes only with the
-	// name of the function, with the mutated code, or when an identical piece of code enters or leaves the function.
+	// Name consists of the package, the function, the operator and a hash: "kv.Set-negate-3fa1c2". It changes only
+	// with the name of the function, with the mutated code, or when an identical piece of code enters or leaves the
+	// function.
 	Name     string
 	Operator Operator
 	// File is the import path of the package followed by the name of the file.

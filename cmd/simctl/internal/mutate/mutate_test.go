@@ -96,7 +96,7 @@ func checker(t *testing.T, packages ...string) func([]overlay.Patch) error {
 		check := func(p listed) (*types.Package, error) {
 			var files []*ast.File
 			for _, name := range p.GoFiles {
-				var text any // nil: the file's
+				var text any // nil: read the file
 				if s, ok := patched[path.Join(p.ImportPath, name)]; ok {
 					text = s
 				}
@@ -171,7 +171,7 @@ func TestNamesSurviveUnrelatedEdits(t *testing.T) {
 	}{
 		{"layout and comments", "\n\nfunc f(a, b int) {\nprintln(a, // first\nb,\n)\nprintln(a, b)\n}", 2},
 		{"other code", "func g(a, b int) { println(a, b) }\nfunc f(a, b int) { a++; println(a, b); println(a, b) }", 2},
-		{"a third twin", "func f(a, b int) { println(a, b); println(a, b); println(a, b) }", 0},
+		{"the number of duplicates", "func f(a, b int) { println(a, b); println(a, b); println(a, b) }", 0},
 		{"the mutated code", "func f(a, b int) { println(b, a); println(b, a) }", 0},
 	} {
 		after := names("b.go", c.code)
@@ -187,14 +187,15 @@ func TestSample(t *testing.T) {
 	for i := range 1000 {
 		all = append(all, Mutant{Name: fmt.Sprint("m", i), Line: i})
 	}
-	some := Sample(all, 100, 1)
-	if larger := Sample(all, 2000, 1); len(larger) != len(all) || !slices.Equal(larger[:100], some) {
+	subset := Sample(all, 100, 1)
+	if larger := Sample(all, 2000, 1); len(larger) != len(all) || !slices.Equal(larger[:100], subset) {
 		t.Errorf("Sample(2000) has %d mutants, want all, beginning with Sample(100)", len(larger))
 	}
-	if got := Sample(slices.Delete(slices.Clone(all), some[0].Line, some[0].Line+1), 99, 1); !slices.Equal(got, some[1:]) {
+	rest := slices.Delete(slices.Clone(all), subset[0].Line, subset[0].Line+1)
+	if got := Sample(rest, 99, 1); !slices.Equal(got, subset[1:]) {
 		t.Error("removing one mutant has changed the rest of the sample")
 	}
-	common := slices.DeleteFunc(Sample(all, 100, 2), func(m Mutant) bool { return !slices.Contains(some, m) })
+	common := slices.DeleteFunc(Sample(all, 100, 2), func(m Mutant) bool { return !slices.Contains(subset, m) })
 	if len(common) > 25 {
 		t.Errorf("the samples of seeds 1 and 2 share %d of 100 mutants, want about 10", len(common))
 	}

@@ -24,8 +24,8 @@ const (
 )
 
 // Schemata returns the patches for a binary that contains all the mutants, which must be in the order of [Load]. A
-// mutant's number is its index. The binary behaves like the original unless its environment has [Select].
-// All code stays on its line.
+// mutant's number is its index. The binary behaves like the original unless its environment contains the result of
+// [Select]. All code stays on its line.
 func Schemata(mutants []Mutant) []overlay.Patch { return patches(mutants, -1) }
 
 // Patches returns the patches for a binary that always has this mutant.
