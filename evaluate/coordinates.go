@@ -39,32 +39,32 @@ func (s serfEstimator) Update(name string, other position.Advertisement, rtt tim
 // trial is a run of coordinates over a matrix of round-trip times.
 type trial struct {
 	truth [][]float64 // seconds; 0: not measured
-	// Each member probes a random one in a cycle. memberlist has one cycle per second.
-	cycles int
-	serf   coordinate.Config        // of serf's members
-	ours   func(member int) bool    // members with Tribune's estimator
-	lies   func(member int) bool    // members that report a random coordinate
-	loss   float64                  // share of probes that are lost
-	jitter float64                  // mean of an exponential delay on top, in seconds
-	noisy  bool                     // measurements are as noisy as Seattle's
-	change func(cycle int, t trial) // may change truth before a cycle
-	scored func(i, j int) bool      // pairs that count
-	marks  []float64                // cycles after which the error is taken
+	// In each cycle, each member probes a random member. memberlist has one cycle per second.
+	cycles      int
+	serf        coordinate.Config        // of serf's members
+	tribune     func(member int) bool    // reports whether a member uses Tribune's estimator
+	malicious   func(member int) bool    // reports whether a member advertises random coordinates
+	loss        float64                  // share of probes that are lost
+	jitter      float64                  // mean of an additional exponential delay, in seconds
+	noisy       bool                     // measurements are as noisy as Seattle's
+	change      func(cycle int, t trial) // may change truth before a cycle
+	scored      func(i, j int) bool      // pairs that count
+	checkpoints []float64                // cycles after which the error is measured
 }
 
-func nobody(int) bool  { return false }
-func allOf(int) bool   { return true }
-func half(i int) bool  { return i%2 == 0 }
-func tenth(i int) bool { return i%10 == 0 }
+func noMembers(int) bool    { return false }
+func allMembers(int) bool   { return true }
+func everyOther(i int) bool { return i%2 == 0 }
+func everyTenth(i int) bool { return i%10 == 0 }
 
-func plainTrial(truth [][]float64, cycles int, ours func(int) bool) trial {
+func plainTrial(truth [][]float64, cycles int, tribune func(int) bool) trial {
 	t := trial{
-		truth: truth, cycles: cycles, serf: *coordinate.DefaultConfig(), ours: ours, lies: nobody,
+		truth: truth, cycles: cycles, serf: *coordinate.DefaultConfig(), tribune: tribune, malicious: noMembers,
 		change: func(int, trial) {}, scored: func(i, j int) bool { return true },
 	}
 	for _, at := range []int{10, 25, 50, 75, 100, 150, 200, 300, 400, 600, 800, 1000} {
 		if at <= cycles {
-			t.marks = append(t.marks, float64(at))
+			t.checkpoints = append(t.checkpoints, float64(at))
 		}
 	}
 	return t
@@ -75,7 +75,7 @@ func (t trial) run(w *sim.World) (Series, error) {
 	r := w.Stream("coordinates")
 	all := make([]estimator, len(t.truth))
 	for i := range all {
-		if t.ours(i) {
+		if t.tribune(i) {
 			c, err := position.NewClient()
 			if err != nil {
 				return nil, err
@@ -89,11 +89,11 @@ func (t trial) run(w *sim.World) (Series, error) {
 		}
 		all[i] = serfEstimator{c}
 	}
-	s := Series{"cycle": t.marks}
+	s := Series{"cycle": t.checkpoints}
 	for cycle := 1; cycle <= t.cycles; cycle++ {
 		t.change(cycle, t)
 		t.probe(r, all)
-		if slices.Contains(t.marks, float64(cycle)) {
+		if slices.Contains(t.checkpoints, float64(cycle)) {
 			errs := t.errors(all)
 			s["median"] = append(s["median"], quantile(.5, errs))
 			s["p90"] = append(s["p90"], quantile(.9, errs))
@@ -108,12 +108,12 @@ func (t trial) run(w *sim.World) (Series, error) {
 
 func (t trial) probe(r *rand.Rand, all []estimator) {
 	for i := range all {
-		j, lost, late := r.IntN(len(all)), r.Float64() < t.loss, r.ExpFloat64()*t.jitter
+		j, lost, delay := r.IntN(len(all)), r.Float64() < t.loss, r.ExpFloat64()*t.jitter
 		if i == j || t.truth[i][j] == 0 || lost {
 			continue
 		}
 		advertised := all[j].Advertisement()
-		if t.lies(j) {
+		if t.malicious(j) {
 			advertised.Fitted = nil
 			for k := range advertised.Vec {
 				advertised.Vec[k] = r.Float64() - .5
@@ -123,8 +123,8 @@ func (t trial) probe(r *rand.Rand, all []estimator) {
 		if t.noisy {
 			actual *= sampleNoise(r)
 		}
-		rtt := time.Duration((actual + late) * float64(time.Second))
-		_ = all[i].Update("m"+strconv.Itoa(j), advertised, rtt) // it may refuse a liar's coordinate
+		rtt := time.Duration((actual + delay) * float64(time.Second))
+		_ = all[i].Update("m"+strconv.Itoa(j), advertised, rtt) // it may reject a malicious member's coordinate
 	}
 }
 
@@ -141,7 +141,7 @@ func sampleNoise(r *rand.Rand) float64 {
 	return a.factor * math.Pow(b.factor/a.factor, (p-a.p)/(b.p-a.p))
 }
 
-// errors are |estimate - actual| / actual over all scored pairs.
+// errors returns |estimate - actual| / actual over all scored pairs.
 func (t trial) errors(all []estimator) (errs []float64) {
 	at := make([]*coordinate.Coordinate, len(all))
 	for i := range all {
@@ -149,7 +149,7 @@ func (t trial) errors(all []estimator) (errs []float64) {
 	}
 	for i := range all {
 		for j := range i {
-			if t.truth[i][j] == 0 || t.lies(i) || t.lies(j) || !t.scored(i, j) {
+			if t.truth[i][j] == 0 || t.malicious(i) || t.malicious(j) || !t.scored(i, j) {
 				continue
 			}
 			actual := t.truth[i][j] + t.jitter*math.Ln2 // the median of the measurements
@@ -164,11 +164,11 @@ func last(name string) func(Series) float64 {
 	return func(s Series) float64 { return s[name][len(s[name])-1] }
 }
 
-// measured returns the round trips of a network that is part of the program.
+// measured returns the round trips of an embedded network.
 func measured(name string) [][]float64 {
 	m, err := netmodel.Measured(name)
 	if err != nil {
-		panic(err) // the program's own data
+		panic(err) // the data is embedded
 	}
 	return m.Seconds
 }
@@ -186,10 +186,10 @@ func spread(regions []int, members int) [][]float64 {
 	return truth
 }
 
-// liveDuration is how long whole agents' gossip runs, in seconds: one of the marks of a trial.
+// liveDuration is how long the agents' own gossip runs, in seconds. It must be one of a trial's checkpoints.
 const liveDuration = 300
 
-// clusterJitter is the delay on top in synthetic clusters, in seconds.
+// clusterJitter is the mean additional delay in synthetic clusters, in seconds.
 const clusterJitter = .0001
 
 // networks returns the networks on which both estimators are compared.
@@ -205,7 +205,7 @@ func describe(network string) string {
 	}[network]
 }
 
-func truthOf(network string) (truth [][]float64, jitter float64) {
+func roundTripsOf(network string) (truth [][]float64, jitter float64) {
 	switch network {
 	case "sites":
 		return spread([]int{0, 7, 13}, 20), clusterJitter
@@ -217,10 +217,10 @@ func truthOf(network string) (truth [][]float64, jitter float64) {
 
 func coordinateCases(quick bool) (cases []Case) {
 	add := func(name string, seeds int, t trial) {
-		cases = append(cases, Case{Name: name, Seeds: seeds, Usual: eachMember * time.Duration(len(t.truth)), Run: t.run})
+		cases = append(cases, Case{Name: name, Seeds: seeds, Usual: timePerMember * time.Duration(len(t.truth)), Run: t.run})
 	}
 	for _, network := range networks() {
-		truth, jitter := truthOf(network)
+		truth, jitter := roundTripsOf(network)
 		seeds, cycles := 10, 1000
 		if quick {
 			seeds = 3
@@ -232,10 +232,10 @@ func coordinateCases(quick bool) (cases []Case) {
 			}
 		}
 		for _, kind := range []struct {
-			name string
-			ours func(int) bool
-		}{{"serf", nobody}, {"tribune", allOf}, {"mixed", half}} {
-			t := plainTrial(truth, cycles, kind.ours)
+			name    string
+			tribune func(int) bool
+		}{{"serf", noMembers}, {"tribune", allMembers}, {"mixed", everyOther}} {
+			t := plainTrial(truth, cycles, kind.tribune)
 			t.jitter = jitter
 			add(network+" "+kind.name, seeds, t)
 		}
@@ -245,53 +245,53 @@ func coordinateCases(quick bool) (cases []Case) {
 		seeds = 3
 	}
 	for _, kind := range []struct {
-		name string
-		ours func(int) bool
-	}{{"serf", nobody}, {"tribune", allOf}} {
-		lossy := plainTrial(measured("gcp"), 1000, kind.ours)
+		name    string
+		tribune func(int) bool
+	}{{"serf", noMembers}, {"tribune", allMembers}} {
+		lossy := plainTrial(measured("gcp"), 1000, kind.tribune)
 		lossy.loss = .25
 		add("loss "+kind.name, seeds, lossy)
 
-		lying := plainTrial(measured("seattle"), 400, kind.ours)
-		lying.lies = func(i int) bool { return i%20 == 0 }
-		add("lies "+kind.name, seeds, lying)
+		attacked := plainTrial(measured("seattle"), 400, kind.tribune)
+		attacked.malicious = func(i int) bool { return i%20 == 0 }
+		add("lies "+kind.name, seeds, attacked)
 
-		add("step "+kind.name, seeds, stepTrial(kind.ours))
+		add("step "+kind.name, seeds, stepTrial(kind.tribune))
 	}
 	// The error among members with serf's estimator, alone and in a cluster that is half Tribune's.
 	for _, kind := range []struct {
-		name string
-		ours func(int) bool
-	}{{"serf", nobody}, {"mixed", half}} {
-		noisy := plainTrial(measured("seattle"), 1000, kind.ours)
+		name    string
+		tribune func(int) bool
+	}{{"serf", noMembers}, {"mixed", everyOther}} {
+		noisy := plainTrial(measured("seattle"), 1000, kind.tribune)
 		noisy.noisy = true
-		noisy.scored = func(i, j int) bool { return !half(i) && !half(j) }
+		noisy.scored = func(i, j int) bool { return !everyOther(i) && !everyOther(j) }
 		add("unsteady "+kind.name, seeds, noisy)
 	}
-	dabek := plainTrial(measured("planetlab"), 400, nobody)
+	dabek := plainTrial(measured("planetlab"), 400, noMembers)
 	dabek.serf.Dimensionality, dabek.serf.AdjustmentWindowSize, dabek.serf.LatencyFilterSize = 2, 0, 1
 	add("dabek", seeds, dabek)
-	real := live("gcp", liveDuration*time.Second)
-	real.Seeds = seeds
-	cases = append(cases, real)
+	agents := live("gcp", liveDuration*time.Second)
+	agents.Seeds = seeds
+	cases = append(cases, agents)
 	for _, b := range serfBounds() {
 		cases = append(cases, Case{Name: "bound " + b.name, Seeds: seeds, Run: b.run})
 	}
 	return cases
 }
 
-// stepTrial makes all paths of every tenth member 50 ms longer in the middle, and scores
+// stepTrial makes all paths of every tenth member 50 ms longer after 400 cycles, and scores
 // these paths.
-func stepTrial(ours func(int) bool) trial {
+func stepTrial(tribune func(int) bool) trial {
 	const at, longer = 400, .05
-	t := plainTrial(measured("seattle"), 600, ours)
+	t := plainTrial(measured("seattle"), 600, tribune)
 	truth := make([][]float64, len(t.truth))
 	for i, row := range t.truth {
 		truth[i] = slices.Clone(row)
 	}
 	t.truth = truth
-	t.scored = func(i, j int) bool { return tenth(i) != tenth(j) }
-	t.marks = []float64{400, 410, 425, 450, 475, 500, 550, 600}
+	t.scored = func(i, j int) bool { return everyTenth(i) != everyTenth(j) }
+	t.checkpoints = []float64{400, 410, 425, 450, 475, 500, 550, 600}
 	t.change = func(cycle int, t trial) {
 		if cycle != at+1 {
 			return
@@ -340,10 +340,10 @@ func (b bound) run(*sim.World) (Series, error) {
 }
 
 // ratio divides the values of two cases seed by seed.
-func ratio(above, below []float64) []float64 {
-	values := make([]float64, len(above))
+func ratio(numerators, denominators []float64) []float64 {
+	values := make([]float64, len(numerators))
 	for i := range values {
-		values[i] = above[i] / below[i]
+		values[i] = numerators[i] / denominators[i]
 	}
 	return values
 }

@@ -29,11 +29,11 @@ func reportCoordinates(r *Results) paper.Section {
 				"such a coordinate for each member, with 8 dimensions, a height and an adjustment. Tribune's client runs " +
 				"serf's and, beside it, a fit of the coordinate to the last 64 members probed. The one that predicted its own " +
 				"probes better is the member's coordinate. Members publish both, and serf's members see only serf's.",
-			"Each member probes one random member a cycle; memberlist has a cycle a second. Round trips come from measured " +
+			"Each member probes one random member per cycle; in memberlist a cycle is a second. Round trips come from measured " +
 				"matrices. The error of a pair is |estimate - actual| / actual; figures are medians over all pairs.",
 		},
 		Limits: []string{
-			"The settings of the fit were chosen with these matrices at hand. The clusters with few sites are " +
+			"The settings of the fit were tuned on these matrices. The clusters with few sites are " +
 				"synthetic: AWS's times between regions with 0.1 ms of exponential jitter.",
 			"For about a minute after a sudden change of paths, serf's estimates are the better ones.",
 		},
@@ -68,7 +68,7 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 			Text: "serf's mean error on its generated networks", Of: b.name, Source: "serf's performance tests",
 			Published: fmt.Sprintf("at most %.5f", b.average), Values: values, Format: "%.5f", High: b.average * 1.5,
 			Tolerance:   "serf's bound is for one sequence of random numbers",
-			Explanation: "With some other sequences the members settle in a worse place; the best seed meets the bound",
+			Explanation: "With some other sequences the members converge to a worse optimum; the best seed meets the bound",
 			Shown:       slices.Min(values) <= b.average,
 		})
 	}
@@ -109,7 +109,7 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 				c.Published, c.High, c.Tolerance = "at most 1", 1, "no worse than serf"
 			}
 			if network == "sites" {
-				// Errors of a few ten-thousandths: the difference counts.
+				// The errors are a few ten-thousandths, so compare their difference, not their ratio.
 				c.Text = "median error above serf's"
 				c.Values = difference(r.Each(network+kind.name, last("median")), r.Each(network+" serf", last("median")))
 				c.Published, c.Low, c.High, c.Format = "at most 0", math.Inf(-1), .001, "%.5f"
@@ -123,7 +123,7 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 			"unsteady paths",
 		Kind: paper.Goal, Published: "at most 1",
 		Values: ratio(r.Each("unsteady mixed", last("median")), r.Each("unsteady serf", last("median"))), High: 1.05,
-		Tolerance: "equal but for serf's own random numbers",
+		Tolerance: "equal except for serf's own random numbers",
 	}, paper.Claim{
 		Text: "median error after 300 s relative to serf's, over a simulated network, " + describe("gcp"),
 		Kind: paper.Goal, Published: "at most 0.70",
@@ -135,10 +135,10 @@ func tribuneClaims(r *Results) (claims []paper.Claim) {
 		Values:    ratio(r.Each("loss tribune", last("median")), r.Each("gcp tribune", last("median"))), High: 1.6,
 		Tolerance: "fewer probes are the only effect",
 	}, paper.Claim{
-		Text: "error among honest members with 5 % that tell random coordinates, relative to serf's", Kind: paper.Goal,
+		Text: "error among honest members if 5 % advertise random coordinates, relative to serf's", Kind: paper.Goal,
 		Published: "below 1",
 		Values:    ratio(r.Each("lies tribune", last("median")), r.Each("lies serf", last("median"))), High: .9,
-		Tolerance: "the fit gives up on members that fit nowhere",
+		Tolerance: "the fit discards outliers",
 	}, paper.Claim{
 		Text: "error 100 cycles after paths became 50 ms longer, relative to serf's", Kind: paper.Goal,
 		Published: "at most 1",
@@ -163,11 +163,11 @@ func at(name string, cycle float64) func(Series) float64 {
 				return s[name][i]
 			}
 		}
-		panic(fmt.Sprintf("evaluate: nothing was taken at cycle %v", cycle))
+		panic(fmt.Sprintf("evaluate: no measurement at cycle %v", cycle))
 	}
 }
 
-// band is a line of means with their confidence intervals over the seeds.
+// band returns a line of means with their confidence intervals over the seeds.
 func band(r *Results, name, x, y string) paper.Line {
 	l := paper.Line{X: r.All(name)[0][x]}
 	for i := range l.X {
@@ -184,8 +184,8 @@ func convergenceFigure(r *Results) paper.Figure {
 	return paper.Figure{
 		Name: "coordinates-convergence", Title: "Median relative error over time", X: "cycles (seconds)",
 		Y: "median relative error", LogX: true, LogY: true, Lines: errorLines(r, "median"),
-		Caption: "Bands are 95 % confidence intervals over the seeds. Tribune's members leave serf's curve once 100 " +
-			"probes are known.",
+		Caption: "Bands are 95 % confidence intervals over the seeds. Tribune's members diverge from serf's curve after " +
+			"100 probes.",
 	}
 }
 
@@ -209,7 +209,7 @@ func errorLines(r *Results, series string) (lines []paper.Line) {
 	return lines
 }
 
-// convergenceTable has the same goal for all estimators. With goals of their own, the less accurate would seem faster.
+// convergenceTable uses one threshold for all estimators. With separate ones, the less accurate would seem faster.
 func convergenceTable(r *Results) paper.Table {
 	t := paper.Table{
 		Name:  "coordinates-times",
@@ -227,7 +227,7 @@ func convergenceTable(r *Results) paper.Table {
 	return t
 }
 
-// settles names the two measurements between which a line falls below a value for good.
+// settles describes the interval in which a line falls below a value and stays there.
 func settles(l paper.Line, value float64) string {
 	i := len(l.Y)
 	for i > 0 && l.Y[i-1] < value {

@@ -14,9 +14,9 @@ import (
 // detector is a failure detector: SWIM, with some of Lifeguard's three parts.
 type detector struct {
 	name      string
-	probe     bool // a member that hears little probes less often (LHA-Probe)
+	probe     bool // a member that misses responses probes less often (LHA-Probe)
 	suspicion bool // a suspicion lasts longer until more members confirm it (LHA-Suspicion)
-	buddy     bool // a probe of a suspect tells it of the suspicion (Buddy System)
+	buddy     bool // a probe of a suspect carries the suspicion (Buddy System)
 	alpha     int  // suspicion timeout: alpha log10(n) seconds
 }
 
@@ -28,7 +28,7 @@ func detectors() []detector {
 	}
 }
 
-// lifeguard has all three parts.
+// lifeguard returns the detector with all three parts.
 func lifeguard(alpha int) detector {
 	return detector{name: "Lifeguard", probe: true, suspicion: true, buddy: true, alpha: alpha}
 }
@@ -39,8 +39,8 @@ const (
 	beta  = 6 // longest suspicion timeout, relative to the one with all confirmations
 )
 
-// configure sets memberlist's settings. Buddy is not among them, so the member's wire takes
-// the suspicion out of the probe.
+// configure sets memberlist's settings. The Buddy System has no setting, so to disable it the member's wire removes
+// the suspicion from the probe.
 func (d detector) configure(c *memberlist.Config, w *wire) {
 	c.SuspicionMult = d.alpha
 	c.SuspicionMaxTimeoutMult = 1
@@ -52,7 +52,7 @@ func (d detector) configure(c *memberlist.Config, w *wire) {
 		c.AwarenessMaxMultiplier = 8
 	}
 	w.mu.Lock()
-	w.alone = !d.buddy
+	w.noBuddy = !d.buddy
 	w.mu.Unlock()
 }
 
@@ -103,7 +103,7 @@ func (d detector) pool(w *sim.World, members int) (pool, *failures, error) {
 type anomalies struct {
 	members, slow int
 	blocked, open time.Duration
-	lasts         time.Duration
+	duration      time.Duration
 	cut           bool // packets are lost instead of held
 }
 
@@ -115,12 +115,12 @@ func (a anomalies) run(w *sim.World, d detector) (Series, error) {
 	r := w.Stream("detection")
 	slow := map[string]bool{}
 	started, before := w.Now(), packets(p)
-	bytes := volume(p)
+	bytes := bytesSent(p)
 	var ended sync.WaitGroup
 	for _, i := range r.Perm(a.members)[:a.slow] {
 		slow[p[i].node.Name()] = true
 		ended.Go(func() {
-			for w.Now()-started < a.lasts {
+			for w.Now()-started < a.duration {
 				release := p[i].wire.block(a.cut)
 				time.Sleep(a.blocked)
 				release()
@@ -142,11 +142,11 @@ func (a anomalies) run(w *sim.World, d detector) (Series, error) {
 		}
 	}
 	return Series{"false": {all}, "healthy": {healthy}, "packets": {float64(packets(p) - before)},
-		"bytes": {float64(volume(p) - bytes)}}, nil
+		"bytes": {float64(bytesSent(p) - bytes)}}, nil
 }
 
-// volume counts the bytes that all members have sent.
-func volume(p pool) (n int) {
+// bytesSent counts the bytes that all members have sent.
+func bytesSent(p pool) (n int) {
 	for _, m := range p {
 		m.wire.mu.Lock()
 		n += m.wire.bytes
@@ -155,13 +155,13 @@ func volume(p pool) (n int) {
 	return n
 }
 
-// settings returns the anomalies over which false positives are summed: the paper's ones, with members open for a
+// settings returns the anomalies over which false positives are summed: the paper's ones, with members unblocked for a
 // quarter of a second in between. A quick study has a single one.
 func settings(quick bool) (all []anomalies) {
 	if quick {
 		return []anomalies{{64, 16, 16 * time.Second, 250 * time.Millisecond, 2 * time.Minute, false}}
 	}
-	for _, slow := range concurrent() {
+	for _, slow := range blockedCounts() {
 		for _, blocked := range []time.Duration{8192, 16384, 32768} {
 			all = append(all, anomalies{128, slow, blocked * time.Millisecond, 256 * time.Millisecond, 2 * time.Minute, false})
 		}
@@ -169,10 +169,10 @@ func settings(quick bool) (all []anomalies) {
 	return all
 }
 
-// concurrent has the numbers of blocked members in the paper's second figure.
-func concurrent() []int { return []int{1, 4, 8, 12, 16, 20, 24, 28, 32} }
+// blockedCounts returns the numbers of blocked members in the paper's second figure.
+func blockedCounts() []int { return []int{1, 4, 8, 12, 16, 20, 24, 28, 32} }
 
-// shortInterval is a setting with little time between the blocks.
+// shortInterval returns a setting with little time between the blocks.
 func shortInterval(quick bool) anomalies {
 	a := anomalies{128, 32, 16384 * time.Millisecond, 16 * time.Millisecond, 2 * time.Minute, false}
 	if quick {
@@ -182,7 +182,7 @@ func shortInterval(quick bool) anomalies {
 	return a
 }
 
-// withLoss is a setting in which blocked members lose their packets.
+// withLoss returns a setting in which blocked members lose their packets.
 func withLoss() anomalies {
 	return anomalies{64, 16, 16 * time.Second, 250 * time.Millisecond, 2 * time.Minute, true}
 }
@@ -195,8 +195,8 @@ func (a anomalies) name() string {
 	return fmt.Sprintf("%d of %d %s %v, open %v", a.slow, a.members, what, a.blocked, a.open)
 }
 
-// watchers have the detectors with a measured detection time, by name.
-func watchers() map[string]detector {
+// timedDetectors returns the detectors whose detection time is measured, by the name of their case.
+func timedDetectors() map[string]detector {
 	return map[string]detector{"deaths SWIM": detectors()[0], "deaths Lifeguard": lifeguard(alpha),
 		"deaths Lifeguard, alpha 2": lifeguard(2)}
 }
@@ -209,17 +209,17 @@ func detectionCases(quick bool) (cases []Case) {
 	for _, d := range detectors() {
 		for _, a := range append(settings(quick), withLoss(), shortInterval(quick)) {
 			cases = append(cases, Case{
-				Name: a.name() + " " + d.name, Seeds: seeds, Usual: 2 * eachMember * time.Duration(a.members),
+				Name: a.name() + " " + d.name, Seeds: seeds, Usual: 2 * timePerMember * time.Duration(a.members),
 				Run: func(w *sim.World) (Series, error) { return a.run(w, d) },
 			})
 		}
 	}
 	for _, l := range losses(quick) {
 		cases = append(cases, Case{
-			Name: l.name(), Seeds: seeds, Usual: 2 * eachMember * time.Duration(l.members), Run: l.run,
+			Name: l.name(), Seeds: seeds, Usual: 2 * timePerMember * time.Duration(l.members), Run: l.run,
 		})
 	}
-	for name, d := range watchers() {
+	for name, d := range timedDetectors() {
 		cases = append(cases, Case{Name: name, Seeds: seeds,
 			Run: func(w *sim.World) (Series, error) { return measureDetection(w, d, 64, killed) }})
 	}
@@ -244,7 +244,7 @@ func measureDetection(w *sim.World, d detector, members, count int) (Series, err
 		var times []float64
 		for len(times) < left {
 			if w.Now()-killed > 2*time.Minute {
-				return nil, fmt.Errorf("%d of %d members noticed the death of %s", len(times), left, victim.Name())
+				return nil, fmt.Errorf("%d of %d members detected the failure of %s", len(times), left, victim.Name())
 			}
 			time.Sleep(time.Second)
 			times = nil

@@ -12,7 +12,7 @@ func detectionStudy() Study {
 	return Study{Name: "detection", Title: "Failure detection", Cases: detectionCases, Report: reportDetection}
 }
 
-// published are the Lifeguard paper's sums relative to SWIM.
+// published holds the Lifeguard paper's sums relative to SWIM.
 type published struct{ positives, healthy, packets, bytes float64 }
 
 func lifeguardTable() map[string]published {
@@ -26,8 +26,8 @@ func lifeguardTable() map[string]published {
 
 const lifeguardPaper = "A. Dadgar et al., DSN 2018 (arXiv 1707.00788), alpha 5, beta 6"
 
-// charted are false positives for each number of blocked members in concurrent, read off the paper's second figure.
-func charted() map[string][]float64 {
+// publishedCurves returns the false positives for each of blockedCounts, read off the paper's second figure.
+func publishedCurves() map[string][]float64 {
 	return map[string][]float64{
 		"SWIM":          {900, 6000, 11300, 23000, 34500, 46000, 59000, 77000, 82000},
 		"LHA-Probe":     {520, 3200, 7200, 15200, 22000, 36500, 42000, 50500, 53000},
@@ -36,7 +36,7 @@ func charted() map[string][]float64 {
 	}
 }
 
-// all is for sums over all settings.
+// all is a filter for sum that selects every setting.
 func (anomalies) all() bool { return true }
 
 // sum adds up a metric of a detector over some settings, seed by seed.
@@ -61,22 +61,23 @@ func reportDetection(r *Results) paper.Section {
 	s := paper.Section{
 		Method: []string{
 			"SWIM suspects a member that responds to no probe and declares it dead unless it refutes in time. A member that " +
-				"is slow itself takes healthy members for dead. Lifeguard has three remedies: a member that hears little " +
+				"is slow itself declares healthy members dead. Lifeguard has three remedies: a member that misses responses " +
 				"probes less often (LHA-Probe), a suspicion lasts longer until others confirm it (LHA-Suspicion), and a " +
 				"suspect learns of the suspicion with the next probe (Buddy System).",
-			"As in the paper's Interval experiment, some members send and receive nothing for many seconds, again " +
-				"and again, for two minutes. A false positive is one member's word that a member is dead that was never " +
-				"blocked. The detectors are memberlist with its settings; the Buddy System is switched off by taking the " +
-				"suspicion out of the probe on its way to the network.",
+			"As in the paper's Interval experiment, some members send and receive nothing for many seconds, " +
+				"repeatedly, for two minutes. A false positive is one member's report of the death of a member that was never " +
+				"blocked. The detectors are memberlist with its settings; the Buddy System is disabled by removing the " +
+				"suspicion from outgoing probes.",
 		},
 		Limits: []string{
 			"The paper does not publish the lengths of the anomalies behind its tables, so only ratios to SWIM are compared. " +
-				"Here members are blocked for 8, 16 and 33 s, and open for a quarter of a second in between.",
+				"Here members are blocked for 8, 16 and 33 s, and unblocked for a quarter of a second in between.",
 		},
 	}
 	positives := func(d detector) float64 { return stat.Mean(sum(r, d, "false", anomalies.all), nil) }
-	s.Findings = []string{fmt.Sprintf("Where members are slow, Lifeguard takes healthy ones for dead %.0f times less often than "+
-		"SWIM, and all members know of a death as soon. Where packets are lost, this hardly happens below a loss of 30 %%.",
+	s.Findings = []string{fmt.Sprintf("Where members are slow, Lifeguard declares healthy ones dead %.0f times "+
+		"less often than SWIM, and detects real failures as quickly. "+
+		"Packet loss below 30 %% causes almost no false positives.",
 		positives(detectors()[0])/max(positives(detectors()[4]), 1))}
 	s.Claims = append(detectionClaims(r), lossClaims(r)...)
 	s.Tables = []paper.Table{detectionTable(r)}
@@ -111,12 +112,12 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 		} else {
 			cut := within(withLoss(), d)
 			claim.Explanation = fmt.Sprintf("A blocked member's only probe is stuck while it is sent, so there are no probes to "+
-				"put off. Where packets are lost instead, the ratio is %.2f, and the published one lies between the two", cut)
+				"postpone. Where packets are lost instead, the ratio is %.2f, and the published one lies between the two", cut)
 			claim.Shown = cut < lifeguardTable()[d.name].positives
 		}
 		claims = append(claims, claim)
 	}
-	guard := detectors()[4]
+	full := detectors()[4]
 	for _, c := range []struct {
 		text, metric string
 		published    float64
@@ -125,23 +126,23 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 		claims = append(claims, paper.Claim{
 			Text: "traffic of Lifeguard relative to SWIM", Of: c.text, Source: lifeguardPaper,
 			Published: fmt.Sprintf("%.3f", c.published),
-			Values:    relative(guard, c.metric), Low: c.published - .15, High: c.published + .15,
+			Values:    relative(full, c.metric), Low: c.published - .15, High: c.published + .15,
 			Tolerance: "the paper's agents send other traffic, too",
 		})
 	}
-	first := func(name string) []float64 {
+	medianTime := func(name string) []float64 {
 		return r.Each(name, func(s Series) float64 { return quantile(.5, s["all"]) })
 	}
 	return append(claims, paper.Claim{
-		Text: "time until all members know of a death, relative to SWIM", Of: "Lifeguard, alpha 5", Source: lifeguardPaper,
+		Text: "time until all members detect a failure, relative to SWIM", Of: "Lifeguard, alpha 5", Source: lifeguardPaper,
 		Published: "1.00",
-		Values:    ratio(first("deaths Lifeguard"), first("deaths SWIM")), Low: .8, High: 1.25,
-		Tolerance: "read off a chart; medians of a few deaths",
+		Values:    ratio(medianTime("deaths Lifeguard"), medianTime("deaths SWIM")), Low: .8, High: 1.25,
+		Tolerance: "read off a chart; medians of a few failures",
 	}, paper.Claim{
-		Text: "time until all members know of a death, relative to SWIM", Of: "Lifeguard, alpha 2", Source: lifeguardPaper,
+		Text: "time until all members detect a failure, relative to SWIM", Of: "Lifeguard, alpha 2", Source: lifeguardPaper,
 		Published: "0.57",
-		Values:    ratio(first("deaths Lifeguard, alpha 2"), first("deaths SWIM")), Low: .4, High: .75,
-		Tolerance: "read off a chart; medians of a few deaths",
+		Values:    ratio(medianTime("deaths Lifeguard, alpha 2"), medianTime("deaths SWIM")), Low: .4, High: .75,
+		Tolerance: "read off a chart; medians of a few failures",
 	})
 }
 
@@ -183,19 +184,19 @@ func detectionFigure(r *Results) paper.Figure {
 		Caption: "Measured (solid) and published (dashed). LHA-Suspicion does most of Lifeguard's work.",
 	}
 	for i, d := range detectors()[2:] {
-		here := paper.Line{Name: d.name, Colour: i, Points: true}
+		measuredLine := paper.Line{Name: d.name, Colour: i, Points: true}
 		published := paper.Line{Name: d.name + ", published", Colour: i, Model: true}
-		for k, slow := range concurrent() {
+		for k, slow := range blockedCounts() {
 			of := func(a anomalies) bool { return a.slow == slow }
 			found, swim := stat.Mean(sum(r, d, "false", of), nil), stat.Mean(sum(r, detectors()[0], "false", of), nil)
 			if found > 0 && swim > 0 { // the axis is logarithmic
-				here.X = append(here.X, float64(slow))
-				here.Y = append(here.Y, found/swim)
+				measuredLine.X = append(measuredLine.X, float64(slow))
+				measuredLine.Y = append(measuredLine.Y, found/swim)
 			}
 			published.X = append(published.X, float64(slow))
-			published.Y = append(published.Y, charted()[d.name][k]/charted()["SWIM"][k])
+			published.Y = append(published.Y, publishedCurves()[d.name][k]/publishedCurves()["SWIM"][k])
 		}
-		f.Lines = append(f.Lines, here, published)
+		f.Lines = append(f.Lines, measuredLine, published)
 	}
 	return f
 }

@@ -18,8 +18,8 @@ import (
 type dissemination struct {
 	members   int
 	loss      float64 // share of packets
-	failed    float64 // share of members that die shortly before
-	relayed   bool    // by memberlist without serf
+	failed    float64 // share of members that are killed just before the events
+	relayed   bool    // events are relayed by memberlist, without serf
 	probeless bool    // without a failure detector, and so without messages about suspects; only if relayed
 	doubled   bool    // members send each message twice as often; not if relayed
 }
@@ -55,8 +55,8 @@ func (d dissemination) multiplier() int {
 // dead returns the number of members that die.
 func (d dissemination) dead() int { return int(d.failed * float64(d.members)) }
 
-// lose makes the network lose a share of all packets from now on.
-func lose(w *sim.World, share float64) {
+// addLoss makes the network lose a share of all packets from now on.
+func addLoss(w *sim.World, share float64) {
 	if share > 0 {
 		w.Net().Add(simnet.Lose("loss", nil, netmodel.Bernoulli(share)))
 	}
@@ -86,15 +86,15 @@ func (a *arrivals) add(event, member string, at time.Duration) {
 }
 
 // pool starts the members.
-func (d dissemination) pool(w *sim.World, heard *arrivals) (pool, error) {
+func (d dissemination) pool(w *sim.World, received *arrivals) (pool, error) {
 	if d.relayed {
-		return d.relayPool(w, heard)
+		return d.relayPool(w, received)
 	}
 	return newPool(w, d.members, func(m *member, name string) (err error) {
 		c := serf.DefaultConfig()
 		c.NodeName = name
 		c.MemberlistConfig = m.settings(name)
-		c.MemberlistConfig.UDPBufferSize = 60_000 // so that members meet quickly; an event fills no packet
+		c.MemberlistConfig.UDPBufferSize = 60_000 // speeds up joining; events never fill a packet
 		c.MemberlistConfig.RetransmitMult = d.multiplier()
 		c.Logger = c.MemberlistConfig.Logger
 		events := make(chan serf.Event, 1024)
@@ -102,7 +102,7 @@ func (d dissemination) pool(w *sim.World, heard *arrivals) (pool, error) {
 		go func() {
 			for e := range events {
 				if e, ok := e.(serf.UserEvent); ok {
-					heard.add(e.Name, name, w.Now())
+					received.add(e.Name, name, w.Now())
 				}
 			}
 		}()
@@ -113,12 +113,12 @@ func (d dissemination) pool(w *sim.World, heard *arrivals) (pool, error) {
 
 // run implements Case.Run.
 func (d dissemination) run(w *sim.World) (Series, error) {
-	heard := &arrivals{times: map[string]map[string]time.Duration{}}
-	p, err := d.pool(w, heard)
+	received := &arrivals{times: map[string]map[string]time.Duration{}}
+	p, err := d.pool(w, received)
 	if err != nil {
 		return nil, err
 	}
-	lose(w, d.loss)
+	addLoss(w, d.loss)
 	r := w.Stream("dissemination")
 	for _, i := range r.Perm(d.members)[:d.dead()] {
 		p[i].node.Kill()
@@ -135,11 +135,11 @@ func (d dissemination) run(w *sim.World) (Series, error) {
 		if err := <-result; err != nil {
 			return nil, err
 		}
-		time.Sleep(eventPause + time.Duration(r.Int64N(int64(gridStep*2)))) // not in step with the members
+		time.Sleep(eventPause + time.Duration(r.Int64N(int64(gridStep*2)))) // avoids synchronizing with gossip
 	}
 	sent := float64(packets(p)-before) / float64(len(alive)) / (w.Now() - started).Seconds()
 	time.Sleep(eventWait)
-	s := heard.series(fired, len(alive))
+	s := received.series(fired, len(alive))
 	s["packets"] = []float64{sent}
 	return s, nil
 }
@@ -154,7 +154,7 @@ func packets(p pool) (n int) {
 	return n
 }
 
-// shares has the shares of members for which the time is measured.
+// shares returns the shares of members for which the time is measured.
 func shares() map[string]float64 {
 	return map[string]float64{"50": .5, "99": .99, "99.99": .9999}
 }
@@ -176,8 +176,8 @@ func (a *arrivals) series(fired map[string]time.Duration, alive int) Series {
 	return summarize(events, alive)
 }
 
-// summarize returns the series of events, each given by the sorted delays in seconds after which members learned it.
-// The time until a share of the members knows is missing for an event that did not reach so many.
+// summarize returns the series of events, each given by the sorted delays in seconds after which members received it.
+// The time to reach a share of the members is omitted for an event that never reached that share.
 func summarize(events [][]float64, alive int) Series {
 	s := Series{"curve": make([]float64, gridSteps+1)}
 	for i := range gridSteps + 1 {
@@ -208,8 +208,8 @@ const maxSerfMembers = 1000
 // largeMemory is the memory limit of a run with a larger pool in bytes.
 const largeMemory = 9 << 30
 
-// twin reports whether the same pool is also measured with serf, to compare both.
-func (d dissemination) twin() bool {
+// hasSerfCounterpart reports whether the same pool is also measured with serf, to compare both.
+func (d dissemination) hasSerfCounterpart() bool {
 	return d.relayed && d.members <= maxSerfMembers && d.loss == 0 && d.failed == 0
 }
 
@@ -241,12 +241,12 @@ func disseminations(quick bool) (all []dissemination) {
 
 func disseminationCases(quick bool) (cases []Case) {
 	for _, d := range disseminations(quick) {
-		c := Case{Name: d.name(), Seeds: 10, Usual: eachMember * time.Duration(d.members), Run: d.run}
+		c := Case{Name: d.name(), Seeds: 10, Usual: timePerMember * time.Duration(d.members), Run: d.run}
 		switch {
 		case quick || d.members > 100:
 			c.Seeds = 3
 		case d.members < 100 && d.loss+d.failed > 0:
-			c.Seeds = 200 // an event misses at most one member in 300; ten seeds cannot tell that from one in 1,000
+			c.Seeds = 200 // an event misses at most one member in 300; ten seeds cannot distinguish that from one in 1,000
 		}
 		if d.members > maxSerfMembers {
 			c.Memory = largeMemory

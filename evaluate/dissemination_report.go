@@ -29,15 +29,15 @@ func disseminationStudy() Study {
 func reportDissemination(r *Results) paper.Section {
 	s := paper.Section{
 		Method: []string{
-			"A member fires an event of serf; each member that hears it passes it on with memberlist's gossip: every 0.2 " +
-				"s to 3 random members, each message a limited number of times. Measured is the time until a share of the " +
-				"living members has heard it. An event that does not reach this share is left out of the mean; the share of " +
-				"members reached is a claim of its own.",
-			"Two models stand beside the measurement. The exact one (netmodel/epidemic) simulates the same messages without a " +
-				"network: gossip, and the probes of the failure detector, which carry events, too. serf's documentation has a " +
-				"convergence simulator, which is a logistic curve.",
+			"A member fires an event of serf; each member that receives it forwards it with memberlist's gossip: every 0.2 " +
+				"s to 3 random members, each message a limited number of times. We measure the time until a share of the " +
+				"live members has received it. An event that does not reach this share is left out of the mean; the share of " +
+				"members reached is a separate claim.",
+			"The measurement is compared with two models. The exact one (netmodel/epidemic) simulates the same messages " +
+				"without a network: gossip, and the probes of the failure detector, which also carry events. serf's " +
+				"documentation has a convergence simulator, which is a logistic curve.",
 			"serf needs about a kilobyte for each member that a member knows. So pools of more than 1,000 members run " +
-				"memberlist without serf, and pass on events by the same queue. A smaller pool is measured both with and " +
+				"memberlist without serf, and forward events through the same queue. A smaller pool is measured both with and " +
 				"without serf. If members of such a large pool die or lose packets, it has no failure detector: each member's list " +
 				"of suspects would take more than 16 GB in all. A pool of 1,000 members shows what the failure detector changes.",
 		},
@@ -50,7 +50,7 @@ func reportDissemination(r *Results) paper.Section {
 	}
 	s.Findings = findings(all)
 	for _, c := range all {
-		if !c.twin() {
+		if !c.hasSerfCounterpart() {
 			s.Claims = append(s.Claims, c.claims()...)
 		}
 	}
@@ -65,7 +65,7 @@ func reportDissemination(r *Results) paper.Section {
 	return s
 }
 
-// findings name the smallest and the largest pool, and one in which events starve.
+// findings describes the smallest and the largest pool, and those in which other messages crowd out events.
 func findings(all []comparison) []string {
 	first, largest := all[0], all[0]
 	for _, c := range all {
@@ -84,8 +84,8 @@ func findings(all []comparison) []string {
 				c.members, c.loss*100, events-len(c.measured("50")), events))
 		}
 		if took := time(c); c.failed > 0 && took > c.formula(.99) {
-			texts = append(texts, fmt.Sprintf("Where %.0f %% of %d members have just died, it takes %.1f s until 99 %% of the others "+
-				"know: messages about the dead go first.", c.failed*100, c.members, took))
+			texts = append(texts, fmt.Sprintf("Where %.0f %% of %d members have just died, it takes %.1f s to reach 99 %% of the "+
+				"others: messages about dead members have priority.", c.failed*100, c.members, took))
 		}
 	}
 	return texts
@@ -118,7 +118,7 @@ func (d dissemination) predict() Series {
 	return summarize(events, d.members-d.dead())
 }
 
-// formula returns the time that serf's simulator gives until a share of the members knows.
+// formula returns the time to reach a share of the members, according to serf's simulator.
 func (d dissemination) formula(share float64) float64 {
 	return float64(epidemic.ConvergenceRound(d.members, gossipNodes, d.loss, d.failed, share)) * gossipInterval
 }
@@ -130,7 +130,7 @@ func (c comparison) claims() (claims []paper.Claim) {
 	expected := stat.Mean(c.model["99"], nil)
 	cause, shown := c.crowdedOut()
 	claims = append(claims, paper.Claim{
-		Text: "time until 99 % know an event", Of: c.name(), Source: "exact model of memberlist's gossip",
+		Text: "time for an event to reach 99 %", Of: c.name(), Source: "exact model of memberlist's gossip",
 		Published: fmt.Sprintf("%.2f s", expected), Kind: paper.Prediction,
 		Values: c.measured("99"), Format: "%.2f s", Low: expected * .85, High: expected * 1.15,
 		Tolerance:   "the model leaves out the latency of the network, and messages about suspects",
@@ -151,7 +151,8 @@ func (c comparison) claims() (claims []paper.Claim) {
 	}
 	if c.members >= 100 {
 		claims = append(claims, paper.Claim{
-			Text: "time until 99 % know an event, at most by serf's formula", Of: c.name(), Source: "serf's convergence simulator",
+			Text: "time for an event to reach 99 %, at most by serf's formula", Of: c.name(),
+			Source:    "serf's convergence simulator",
 			Published: fmt.Sprintf("at most %.1f s", c.formula(.99)),
 			Values:    c.measured("99"), Format: "%.2f s", High: c.formula(.99),
 			Tolerance:   "the formula counts half of the messages and whole rounds",
@@ -200,37 +201,37 @@ func (c comparison) diedOut() (text string, shown bool) {
 		"reaches a share of %s", epidemic.Limit(retransmitMult, c.members), fixed(share)), predicted && share >= reachesAll
 }
 
-// reachesAll is the share of members above which an event counts as known to all.
+// reachesAll is the share of members above which an event counts as having reached all.
 const reachesAll = .998
 
 // relayClaim compares a pool of memberlist alone with one of serf.
 func relayClaim(all []comparison) paper.Claim {
-	var alone, with comparison
+	var without, with comparison
 	for _, c := range all {
-		if c.twin() {
-			alone = c
+		if c.hasSerfCounterpart() {
+			without = c
 		}
 	}
 	for _, c := range all {
-		if c.dissemination == (dissemination{members: alone.members}) {
+		if c.dissemination == (dissemination{members: without.members}) {
 			with = c
 		}
 	}
 	var ratios []float64
-	for _, time := range alone.measured("99") {
+	for _, time := range without.measured("99") {
 		ratios = append(ratios, time/stat.Mean(with.measured("99"), nil))
 	}
 	return paper.Claim{
-		Text:   fmt.Sprintf("time until 99 %% know an event without serf, relative to serf: %d members", alone.members),
+		Text:   fmt.Sprintf("time for an event to reach 99 %% without serf, relative to serf: %d members", without.members),
 		Source: "larger pools run memberlist without serf", Published: "1", Kind: paper.Prediction,
-		Values: ratios, Low: .85, High: 1.15, Tolerance: "both pass on events by the same queue",
+		Values: ratios, Low: .85, High: 1.15, Tolerance: "both forward events through the same queue",
 	}
 }
 
 func disseminationTable(all []comparison) paper.Table {
 	t := paper.Table{
-		Name: "dissemination-times", Title: "Seconds until a share of the members knows: measured (exact model, serf's formula)",
-		Head: []string{"case", "50 %", "99 %", "99.99 %", "packets a member and second"},
+		Name: "dissemination-times", Title: "Seconds to reach a share of the members: measured (exact model, serf's formula)",
+		Head: []string{"case", "50 %", "99 %", "99.99 %", "packets per member per second"},
 	}
 	for _, c := range all {
 		row := []string{c.name()}
@@ -256,10 +257,10 @@ func curveFigure(all []comparison) paper.Figure {
 			members = max(members, c.members)
 		}
 	}
-	f.Title = fmt.Sprintf("Members that know an event, of %d", members)
+	f.Title = fmt.Sprintf("Share of %d members that have received an event", members)
 	colour := 0
 	for _, c := range all {
-		if c.members != members || c.failed > 0 || c.loss != 0 && c.loss != .25 || c.twin() {
+		if c.members != members || c.failed > 0 || c.loss != 0 && c.loss != .25 || c.hasSerfCounterpart() {
 			continue
 		}
 		loss := fmt.Sprintf("%.0f %% loss", c.loss*100)
@@ -285,14 +286,14 @@ func curveFigure(all []comparison) paper.Figure {
 // sizeFigure shows how the time grows with the pool.
 func sizeFigure(all []comparison) paper.Figure {
 	f := paper.Figure{
-		Name: "dissemination-size", Title: "Time until a share of the members knows", X: "members", Y: "seconds", LogX: true,
+		Name: "dissemination-size", Title: "Time to reach a share of the members", X: "members", Y: "seconds", LogX: true,
 		Caption: "Without loss. Bands are 95 % confidence intervals. The time grows with the logarithm of the pool's size.",
 	}
 	for i, name := range []string{"50", "99", "99.99"} {
 		found := paper.Line{Name: "measured, " + name + " %", Colour: i, Points: true}
 		model := paper.Line{Name: "exact model, " + name + " %", Colour: i, Model: true}
 		for _, c := range all {
-			if c.loss > 0 || c.failed > 0 || c.twin() {
+			if c.loss > 0 || c.failed > 0 || c.hasSerfCounterpart() {
 				continue
 			}
 			low, high := paper.Interval(c.measured(name))
@@ -322,14 +323,14 @@ func epidemicClaims() (claims []paper.Claim) {
 		}
 		want := epidemic.Rounds(n, c.direction)
 		claims = append(claims, paper.Claim{
-			Text: "rounds until 1,000 members know with one call each", Of: c.direction.String(), Source: c.source,
+			Text: "rounds to inform 1,000 members with one call each", Of: c.direction.String(), Source: c.source,
 			Published: fmt.Sprintf("%.1f", want),
 			Values:    rounds, Format: "%.1f", Low: want - .5, High: want + 2,
 			Tolerance: "the formula leaves out a bounded term",
 		})
 	}
 	blind := epidemic.Rumour{Direction: epidemic.Push, Coin: true}
-	asked := epidemic.Rumour{Direction: epidemic.Pull, Feedback: true}
+	pull := epidemic.Rumour{Direction: epidemic.Pull, Feedback: true}
 	for _, c := range []struct {
 		text    string
 		rumour  epidemic.Rumour
@@ -338,7 +339,7 @@ func epidemicClaims() (claims []paper.Claim) {
 	}{
 		{"push, blind, coin, k = 2", blind, 2, .20}, {"push, blind, coin, k = 3", blind, 3, .060},
 		{"push, blind, coin, k = 4", blind, 4, .021},
-		{"pull, feedback, counter, k = 1", asked, 1, .031},
+		{"pull, feedback, counter, k = 1", pull, 1, .031},
 	} {
 		c.rumour.K = c.k
 		r := rand.New(rand.NewPCG(n, uint64(c.k)))
@@ -361,9 +362,9 @@ func epidemicClaims() (claims []paper.Claim) {
 func epidemicFigure() paper.Figure {
 	const n = 100_000
 	f := paper.Figure{
-		Name: "dissemination-models", Title: "Push, pull and both", X: "round", Y: "share that does not know", LogY: true,
+		Name: "dissemination-models", Title: "Push, pull and both", X: "round", Y: "uninformed share", LogY: true,
 		Caption: "One run of each pure model with 100,000 members and one call each. Push ends slowly: the last " +
-			"members must be met by chance. Pull squares the rest in each round.",
+			"members are reached only by chance. Pull squares the uninformed share in each round.",
 	}
 	for i, d := range []epidemic.Direction{epidemic.Push, epidemic.Pull, epidemic.PushPull} {
 		l := paper.Line{Name: d.String(), Colour: i, Points: true}

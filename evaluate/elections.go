@@ -53,8 +53,8 @@ func (nopFSM) Apply(*raft.Log) any                 { return nil }
 func (nopFSM) Snapshot() (raft.FSMSnapshot, error) { return nil, errors.New("there is no state") }
 func (nopFSM) Restore(io.ReadCloser) error         { return nil }
 
-// start starts a server with an empty log; only the first start of the group knows its
-// members, later ones learn them from the leader.
+// start starts a server with an empty log. The first start bootstraps the group, and a restarted server gets the
+// configuration from the leader.
 func (g *group) start(i int, first bool) {
 	n := g.servers[i]
 	address := netip.AddrPortFrom(serverAddress(i), raftPort).String()
@@ -63,14 +63,14 @@ func (g *group) start(i int, first bool) {
 		if err != nil {
 			return err
 		}
-		quiet := hclog.NewNullLogger()
+		logger := hclog.NewNullLogger()
 		transport := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream: stream{listener, h.Network()}, MaxPool: 3, Timeout: g.timeout, Logger: quiet,
+			Stream: stream{listener, h.Network()}, MaxPool: 3, Timeout: g.timeout, Logger: logger,
 		})
 		c := raft.DefaultConfig()
 		c.LocalID = raft.ServerID(n.Name())
 		c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = g.timeout, g.timeout, g.timeout/2
-		c.Logger = quiet
+		c.Logger = logger
 		leading := make(chan bool, 16)
 		c.NotifyCh = leading
 		store := raft.NewInmemStore()
@@ -116,8 +116,7 @@ func elections(w *sim.World, servers, count int) (Series, error) {
 	leader := <-g.elected
 	s := Series{}
 	for range count {
-		// Long enough for the member that came back to get the log, and for timers to get
-		// out of step.
+		// Long enough for the restarted server to catch up, and for timers to desynchronize.
 		time.Sleep(5*g.timeout + time.Duration(r.Int64N(int64(5*g.timeout))))
 		for len(g.elected) > 0 {
 			leader = <-g.elected

@@ -16,7 +16,7 @@ func electionStudy() Study {
 	return Study{Name: "election", Title: "Elections", Cases: electionCases, Report: reportElections}
 }
 
-// model samples the time without a leader of hashicorp/raft as coded.
+// model samples the time without a leader of hashicorp/raft as implemented.
 func model(servers int) []float64 {
 	r := rand.New(rand.NewPCG(uint64(servers), 1))
 	times := make([]float64, 20_000)
@@ -31,18 +31,18 @@ func reportElections(r *Results) paper.Section {
 	mean := func(servers string) float64 { return stat.Mean(r.Pooled(servers+" servers", "times"), nil) }
 	s := paper.Section{
 		Findings: []string{fmt.Sprintf("After the death of a leader, three servers of hashicorp/raft are without one for %.1f "+
-			"election time-outs on average, and five for %.1f. With the Raft paper's timers it would be %.1f and %.1f.",
+			"election timeouts on average, and five for %.1f. With the Raft paper's timers it would be %.1f and %.1f.",
 			mean("3"), mean("5"), 1+1./3, 1+1./5)},
 		Method: []string{
-			"The leader of a group of hashicorp/raft is killed, and the time until the next server leads is taken, in " +
-				"units of the election time-out T (1 s by default; Consul's default is 5 s). Messages take a quarter of a " +
+			"The leader of a group of hashicorp/raft is killed, and the time until the next one is elected is measured, in " +
+				"units of the election timeout T (1 s by default; Consul's default is 5 s). Messages take a quarter of a " +
 				"millisecond, and the log is in memory.",
 			"In the Raft paper each heartbeat restarts a follower's timer, so that the first of s followers becomes a " +
-				"candidate after T (1 + 1/(s+1)) on average. In hashicorp/raft the timer fires every T to 2T whatever was " +
-				"heard, and a follower that has not given up its leader refuses its vote. So the group waits until a " +
-				"majority has given up. The model draws just that.",
+				"candidate after T (1 + 1/(s+1)) on average. In hashicorp/raft the timer fires every T to 2T regardless of " +
+				"heartbeats, and a follower that still has a leader refuses its vote. So the group waits until a " +
+				"majority has timed out. The model samples this time.",
 		},
-		Limits: []string{"A server's disk and longer ways add to these times: a vote takes a round trip and two writes."},
+		Limits: []string{"Disk and network latency add to these times: a vote takes a round trip and two writes."},
 	}
 	t := paper.Table{
 		Name: "election-times", Title: "Time without a leader, in units of T: measured (model)",
@@ -50,7 +50,7 @@ func reportElections(r *Results) paper.Section {
 	}
 	f := paper.Figure{
 		Name: "election-distribution", Title: "Time without a leader", X: "time since the leader's death (T)",
-		Y:       "share of elections that are over",
+		Y:       "share of elections completed",
 		Caption: "Measured (solid) and drawn from the model of hashicorp/raft (dashed).",
 	}
 	for i, servers := range []int{3, 5} {
@@ -61,7 +61,7 @@ func reportElections(r *Results) paper.Section {
 		ongaro := 1 + 1/float64(servers)
 		slack := max(.15, 3*stat.StdErr(stat.StdDev(want, nil), float64(len(got)))) // few elections vary more
 		s.Claims = append(s.Claims, paper.Claim{
-			Text: "mean time without a leader as coded", Of: name, Source: "model of hashicorp/raft's timers",
+			Text: "mean time without a leader as implemented", Of: name, Source: "model of hashicorp/raft's timers",
 			Published: fmt.Sprintf("%.2f T", expected), Kind: paper.Prediction,
 			Values: r.Each(name, each), Format: "%.2f T", Low: expected - slack, High: expected + slack,
 			Tolerance: "three standard errors",
@@ -72,8 +72,8 @@ func reportElections(r *Results) paper.Section {
 			Published: fmt.Sprintf("%.2f T", ongaro), Values: r.Each(name, each), Format: "%.2f T", Low: ongaro - slack,
 			High:      ongaro + slack,
 			Tolerance: "three standard errors",
-			Explanation: "hashicorp/raft's timers are not restarted by heartbeats, and a majority must have given up the " +
-				"leader; the model with both agrees with the measurement",
+			Explanation: "hashicorp/raft's timers are not restarted by heartbeats, and a majority must have timed " +
+				"out; the model with both agrees with the measurement",
 			Shown: math.Abs(stat.Mean(got, nil)-expected) <= slack,
 		})
 		row := []string{name, fmt.Sprintf("%.2f (%.2f)", stat.Mean(got, nil), expected)}
@@ -83,7 +83,7 @@ func reportElections(r *Results) paper.Section {
 		t.Rows = append(t.Rows, append(row, fmt.Sprintf("%.3f", distance(got, want))))
 		f.Lines = append(f.Lines, cumulative("measured, "+name, i, got, false), cumulative("model, "+name, i, want, true))
 	}
-	// AvailSim's network: messages take 30 to 40 ms, time-outs 300 to 600 ms.
+	// AvailSim's network: messages take 30 to 40 ms, timeouts 300 to 600 ms.
 	const timeout, latency = 300.0, 35.0
 	s.Claims = append(s.Claims, paper.Claim{
 		Text:   "Ongaro's formula against his simulator: 5 servers, one failed, WAN",

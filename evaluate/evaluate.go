@@ -1,14 +1,14 @@
 // Package evaluate tests statements of papers and libraries about gossip, failure detection,
-// network coordinates and elections, and reports each claim beside the value found here.
+// network coordinates and elections, and reports each claim beside the measured value.
 //
 // A [Study] is a list of cases and a function that turns their results into a section of
 // the report. Each case runs in simulated worlds of package sim, one process per seed, with
-// the libraries as they are. The same seeds give the same numbers.
+// the real libraries. The same seeds give the same numbers.
 //
 //   - evaluate.go: studies and their results; run.go: running them in child processes;
 //     queue.go: several at a time, and the remaining time; journal.go: continuing an interrupted evaluation.
 //   - paper: the report, a package of its own.
-//   - member.go, filter.go: gossip members in a world.
+//   - member.go, filter.go, introduce.go, relay.go: gossip members in a world.
 //   - coordinates.go, live.go, dissemination.go, detection.go, loss.go, elections.go, wan.go: the studies.
 package evaluate
 
@@ -49,8 +49,8 @@ type Case struct {
 	Memory uint64
 }
 
-// eachMember is the approximate processor time of a run for each member of its pool.
-const eachMember = 10 * time.Millisecond
+// timePerMember is the approximate processor time of a run for each member of its pool.
+const timePerMember = 10 * time.Millisecond
 
 // Series are measured values by name.
 type Series map[string][]float64
@@ -89,7 +89,7 @@ func (r *Results) Pooled(name, series string) []float64 {
 	return values
 }
 
-// quantile is a quantile of values in any order.
+// quantile returns a quantile of values in any order.
 func quantile(p float64, values []float64) float64 {
 	return stat.Quantile(p, stat.LinInterp, slices.Sorted(slices.Values(values)), nil)
 }
@@ -99,7 +99,7 @@ func Studies() []Study {
 	return []Study{coordinates(), disseminationStudy(), detectionStudy(), electionStudy(), wanStudy()}
 }
 
-// Paper returns the report of some studies. The command gives the same numbers again.
+// Paper returns the report of some studies. command is the command line that reproduces it.
 func Paper(command string, sections []paper.Section) paper.Report {
 	return paper.Report{
 		Title:    "Gossip, failure detection, coordinates and elections, measured",
@@ -110,10 +110,10 @@ func Paper(command string, sections []paper.Section) paper.Report {
 }
 
 const abstract template.HTML = `<p>Papers and libraries state how fast gossip spreads, how often healthy members are
-taken for dead, how well network coordinates predict round-trip times, and how long a group is without a leader. This
-report sets each statement beside a measurement of the real libraries (hashicorp/serf, memberlist and raft) in Tribune's
-simulated world. Predictions of our own models and goals of Tribune are listed and counted apart from published figures.
-Values are means over seeds with the 95 % confidence interval of a bootstrap. A claim <span
+declared dead, how well network coordinates predict round-trip times, and how long a group is without a leader. This
+report compares each statement with a measurement of the real libraries (hashicorp/serf, memberlist and raft) in Tribune's
+simulated world. Predictions of our own models and goals of Tribune are listed and counted separately from published
+figures. Values are means over seeds with the 95 % confidence interval of a bootstrap. A claim <span
 class="holds">holds</span> if the mean lies in the accepted range; it is <span class="explained">explained</span> if it
 does not, and an experiment shows the difference between library and source that causes it. The same command gives the
 same numbers:</p>`

@@ -15,9 +15,12 @@ import (
 const (
 	pingMsg     = 0
 	suspectMsg  = 3
+	aliveMsg    = 4
+	deadMsg     = 5
 	compoundMsg = 7
+	userMsg     = 8
 	hasCRCMsg   = 12
-	crcHeader   = 5 // bytes: the type and a CRC-32, which receivers do not insist on
+	crcHeader   = 5 // bytes: the type and a CRC-32, which receivers do not require
 )
 
 // wire is a member's transport, with which an experiment can block or filter packets.
@@ -27,12 +30,12 @@ type wire struct {
 	done    chan struct{}
 	once    sync.Once
 
-	mu      sync.Mutex // guards the fields below
-	only    func(message []byte) bool
-	alone   bool          // no suspicion travels with a probe of its suspect
-	blocked chan struct{} // closed when the member may send and receive again; nil: it may
-	cut     bool          // packets are lost while it is blocked; otherwise they wait
-	sent    int           // packets
+	mu      sync.Mutex                // guards the fields below
+	keep    func(message []byte) bool // selects the messages to send; nil: all
+	noBuddy bool                      // a probe of a suspect does not carry the suspicion
+	blocked chan struct{}             // closed when the member is unblocked; nil: it is not blocked
+	cut     bool                      // packets are lost while it is blocked; otherwise they wait
+	sent    int                       // packets
 	bytes   int
 }
 
@@ -60,7 +63,7 @@ func (w *wire) receive() {
 	}
 }
 
-// block holds back all that the member sends and receives until the returned function is called. With cut,
+// block delays everything that the member sends and receives until the returned function is called. With cut,
 // packets are dropped instead.
 func (w *wire) block(cut bool) (release func()) {
 	c := make(chan struct{})
@@ -128,28 +131,28 @@ func (w *wire) Shutdown() error {
 
 // filter removes messages from a packet; the result may be empty.
 func (w *wire) filter(b []byte) []byte {
-	if w.only == nil && !w.alone {
+	if w.keep == nil && !w.noBuddy {
 		return b
 	}
 	if b[0] == hasCRCMsg {
 		b = b[crcHeader:]
 	}
 	if b[0] != compoundMsg {
-		if w.only != nil && !w.only(b) {
+		if w.keep != nil && !w.keep(b) {
 			return nil
 		}
 		return b
 	}
 	all := split(b)
-	if w.alone && len(all) == 2 && all[0][0] == pingMsg && all[1][0] == suspectMsg && subject(all[0]) == subject(all[1]) {
+	if w.noBuddy && len(all) == 2 && all[0][0] == pingMsg && all[1][0] == suspectMsg && subject(all[0]) == subject(all[1]) {
 		return all[0]
 	}
-	if w.only == nil {
+	if w.keep == nil {
 		return b
 	}
 	var kept [][]byte
 	for _, m := range all {
-		if w.only(m) {
+		if w.keep(m) {
 			kept = append(kept, m)
 		}
 	}

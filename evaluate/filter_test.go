@@ -17,13 +17,13 @@ func message(kind byte, node string) []byte {
 func TestSplitUndoesJoin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all := rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 1, 50), 2, 255).Draw(t, "messages")
-		back := split(join(all))
-		if len(back) != len(all) {
-			t.Fatalf("%d messages, want %d", len(back), len(all))
+		got := split(join(all))
+		if len(got) != len(all) {
+			t.Fatalf("split(join()) returned %d messages, want %d", len(got), len(all))
 		}
 		for i := range all {
-			if !bytes.Equal(back[i], all[i]) {
-				t.Fatalf("message %d is %x, want %x", i, back[i], all[i])
+			if !bytes.Equal(got[i], all[i]) {
+				t.Fatalf("message %d is %x, want %x", i, got[i], all[i])
 			}
 		}
 	})
@@ -31,24 +31,24 @@ func TestSplitUndoesJoin(t *testing.T) {
 
 func TestProbesWithoutSuspicion(t *testing.T) {
 	ping, same, other := message(pingMsg, "a"), message(suspectMsg, "a"), message(suspectMsg, "b")
-	checked := append([]byte{hasCRCMsg, 1, 2, 3, 4}, join([][]byte{ping, same})...)
-	w := &wire{alone: true}
+	withCRC := append([]byte{hasCRCMsg, 1, 2, 3, 4}, join([][]byte{ping, same})...)
+	w := &wire{noBuddy: true}
 	for _, c := range []struct {
 		name         string
 		packet, want []byte
 	}{
 		{"a probe and the suspicion of its subject", join([][]byte{ping, same}), ping},
-		{"the same with a checksum", checked, ping},
-		{"a probe and news of another member", join([][]byte{ping, other}), join([][]byte{ping, other})},
+		{"the same with a checksum", withCRC, ping},
+		{"a probe and a suspicion of another member", join([][]byte{ping, other}), join([][]byte{ping, other})},
 		{"a probe", ping, ping},
-		{"news", same, same},
+		{"a suspicion", same, same},
 	} {
 		if got := w.filter(c.packet); !bytes.Equal(got, c.want) {
-			t.Errorf("%s: %x, want %x", c.name, got, c.want)
+			t.Errorf("%s: filter() = %x, want %x", c.name, got, c.want)
 		}
 	}
-	w = &wire{only: func(m []byte) bool { return m[0] != suspectMsg }}
+	w = &wire{keep: func(m []byte) bool { return m[0] != suspectMsg }}
 	if got := w.filter(same); len(got) != 0 {
-		t.Errorf("%x is left of a message that is not wanted", got)
+		t.Errorf("filter(rejected message) = %x, want an empty packet", got)
 	}
 }

@@ -14,17 +14,17 @@ import (
 )
 
 // Journal keeps the measurements of finished runs in a file, so that an interrupted evaluation can be continued and a
-// report written again. The first line of the file is a journalHead, and each other line an entry.
+// report written again. The first line of the file is a journalHeader, and each other line an entry.
 type Journal struct {
-	file  *os.File
-	older string // the build that made the runs, if it is not this one
-	found map[runRequest]Series
+	file       *os.File
+	otherBuild string // the build that made the runs, if it is not this one
+	found      map[runRequest]Series
 
-	mu sync.Mutex // of writers
+	mu sync.Mutex // serializes writes
 }
 
-// journalHead has the properties that all runs of a journal share.
-type journalHead struct {
+// journalHeader holds the properties that all runs of a journal share.
+type journalHeader struct {
 	Build string `json:"build"` // launch.Identity
 	Quick bool   `json:"quick"`
 }
@@ -42,7 +42,7 @@ const (
 	oldName     = "runs.old.jsonl"
 )
 
-// OpenJournal opens the journal in a folder of a report. With resume it has the runs that were finished earlier.
+// OpenJournal opens the journal in a folder of a report. With resume it loads the runs that were finished earlier.
 // Without it, a new journal begins, and an earlier one is renamed to runs.old.jsonl.
 func OpenJournal(dir string, quick, resume bool) (*Journal, error) {
 	build, err := launch.Identity("")
@@ -53,7 +53,7 @@ func OpenJournal(dir string, quick, resume bool) (*Journal, error) {
 		return nil, err
 	}
 	name := filepath.Join(dir, journalName)
-	head := journalHead{build, quick}
+	header := journalHeader{build, quick}
 	if !resume {
 		if err := os.Rename(name, filepath.Join(dir, oldName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
@@ -63,10 +63,10 @@ func OpenJournal(dir string, quick, resume bool) (*Journal, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	text = text[:bytes.LastIndexByte(text, '\n')+1] // an interrupted write leaves a part of a line
+	text = text[:bytes.LastIndexByte(text, '\n')+1] // an interrupted write leaves a partial line
 	j := &Journal{found: map[runRequest]Series{}}
 	if len(text) > 0 {
-		if err := j.read(text, head); err != nil {
+		if err := j.read(text, header); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -78,7 +78,7 @@ func OpenJournal(dir string, quick, resume bool) (*Journal, error) {
 		_, err = j.file.Seek(int64(len(text)), 0)
 	}
 	if err == nil && len(text) == 0 {
-		err = j.write(head)
+		err = j.write(header)
 	}
 	if err != nil {
 		return nil, errors.Join(err, j.Close())
@@ -87,28 +87,28 @@ func OpenJournal(dir string, quick, resume bool) (*Journal, error) {
 }
 
 // read reads the complete lines of a journal.
-func (j *Journal) read(text []byte, own journalHead) error {
-	var head journalHead
+func (j *Journal) read(text []byte, want journalHeader) error {
+	var header journalHeader
 	for i, line := range bytes.Split(bytes.TrimSuffix(text, []byte("\n")), []byte("\n")) {
 		var e entry
 		var to any = &e
 		if i == 0 {
-			to = &head
+			to = &header
 		}
 		if err := json.Unmarshal(line, to); err != nil {
 			return fmt.Errorf("line %d: %w; measure again without -continue", i+1, err)
 		}
 		if i > 0 {
-			j.found[runRequest{e.Study, e.Case, head.Quick, e.Seed}] = e.Found
+			j.found[runRequest{e.Study, e.Case, header.Quick, e.Seed}] = e.Found
 		}
 	}
 	switch {
-	case head.Quick && !own.Quick:
+	case header.Quick && !want.Quick:
 		return errors.New("these runs were made with -quick; add -quick, or choose another folder")
-	case own.Quick && !head.Quick:
+	case want.Quick && !header.Quick:
 		return errors.New("these runs were made without -quick; leave it out, or choose another folder")
-	case head.Build != own.Build:
-		j.older = head.Build
+	case header.Build != want.Build:
+		j.otherBuild = header.Build
 	}
 	return nil
 }

@@ -35,39 +35,40 @@ func TestContinue(t *testing.T) {
 	}
 
 	if n, err := measure(false, 1, 2); n != 0 || err != nil {
-		t.Fatalf("%d finished runs in an empty folder, %v", n, err)
+		t.Fatalf("in an empty folder: %d finished runs, %v; want 0 and no error", n, err)
 	}
 	want, all := found, linesOf(t, file)
 	if len(all) != 1+4+1 {
-		t.Fatalf("lines of the journal = %q, want a head, four runs and the end", all)
+		t.Fatalf("lines of the journal = %q, want a header, four runs and an empty line", all)
 	}
 	replaceLines(t, file, append(all[:3:3], all[3][:20]))
 	if n, err := measure(true, 1, 2); n != 2 || err != nil || !reflect.DeepEqual(found, want) {
-		t.Errorf("continued with %d runs, %v: %v, want %v", n, err, found, want)
+		t.Errorf("after resuming: %d finished runs, %v, results %v; want 2 runs and %v", n, err, found, want)
 	}
 	if n, err := measure(true, 1, 2, 3); n != 4 || err != nil || len(linesOf(t, file)) != 1+6+1 {
-		t.Errorf("one more seed: %d runs were finished, %v; now there are %q", n, err, linesOf(t, file))
+		t.Errorf("one more seed: %d finished runs, %v, journal %q; want 4, and 6 runs in the journal", n, err, linesOf(t, file))
 	}
 
 	changed := linesOf(t, file)
 	changed[0] = `{"build":"earlier","quick":true}` + "\n"
 	replaceLines(t, file, changed)
 	if _, err := measure(true, 1, 2); err != nil || !reflect.DeepEqual(found, want) {
-		t.Errorf("a report from another build's runs: %v, %v", err, found)
+		t.Errorf("with another build's runs: %v, results %v; want %v", err, found, want)
 	}
 	if _, err := measure(true, 1, 4); err == nil || !strings.Contains(err.Error(), "another build") ||
 		!strings.Contains(err.Error(), "2 are missing") {
-		t.Errorf("missing runs of another build: %v", err)
+		t.Errorf("Run() with missing runs of another build = %v, want an error that reports 2 missing runs", err)
 	}
 	if _, err := evaluate.OpenJournal(dir, false, true); err == nil || !strings.Contains(err.Error(), "-quick") {
-		t.Errorf("continued quick runs without -quick: %v", err)
+		t.Errorf("OpenJournal() of quick runs without quick = %v, want an error that names -quick", err)
 	}
 
 	if n, err := measure(false, 1); n != 0 || err != nil || len(linesOf(t, file)) != 1+2+1 {
-		t.Errorf("new measurements: %d finished runs, %v, now %q", n, err, linesOf(t, file))
+		t.Errorf("without resume: %d finished runs, %v, journal %q; want 0, and 2 runs in the journal",
+			n, err, linesOf(t, file))
 	}
 	if old, err := os.ReadFile(filepath.Join(dir, "runs.old.jsonl")); err != nil || string(old) != strings.Join(changed, "") {
-		t.Errorf("the earlier runs are %q, %v", old, err)
+		t.Errorf("runs.old.jsonl = %q, %v; want %q", old, err, changed)
 	}
 	replaceLines(t, file, []string{linesOf(t, file)[0], "{\n", linesOf(t, file)[1]})
 	if _, err := evaluate.OpenJournal(dir, true, true); err == nil || !strings.Contains(err.Error(), "line 2") {

@@ -22,23 +22,23 @@ import (
 func live(network string, duration time.Duration) Case {
 	truth, err := netmodel.Measured(network)
 	if err != nil {
-		panic(err) // the program's own data
+		panic(err) // the data is embedded
 	}
 	run := func(w *sim.World) (Series, error) {
 		pools := make([]*gossip.Pool, len(truth.Seconds))
-		at := func(i int) netip.AddrPort {
+		address := func(i int) netip.AddrPort {
 			return netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 3, 0, byte(i + 1)}), gossipPort)
 		}
 		for i := range pools {
 			name := "m" + strconv.Itoa(i+1)
-			n := w.AddNode(sim.NodeConfig{Name: name, Addrs: []netip.Addr{at(i).Addr()}})
+			n := w.AddNode(sim.NodeConfig{Name: name, Addrs: []netip.Addr{address(i).Addr()}})
 			ready := make(chan error, 1)
 			n.Start(func(ctx context.Context, _ host.Host, log *slog.Logger) error {
 				p, err := gossip.Start(ctx, gossip.Config{
-					Name: name, Bind: at(i).String(), Advertise: at(i), Logger: log,
+					Name: name, Bind: address(i).String(), Advertise: address(i), Logger: log,
 				})
 				if err == nil && i > 0 {
-					_, err = p.Join(ctx, []string{at(0).String()})
+					_, err = p.Join(ctx, []string{address(0).String()})
 				}
 				pools[i] = p
 				ready <- err

@@ -24,15 +24,15 @@ func (l lossy) name() string {
 	return fmt.Sprintf("%d members, %.0f %% loss, suspicion mult %d", l.members, l.loss*100, l.alpha)
 }
 
-// run counts the live members that count as dead.
+// run counts the live members that are declared dead.
 func (l lossy) run(w *sim.World) (Series, error) {
-	const lasts = 3 * time.Minute
+	const duration = 3 * time.Minute
 	p, found, err := lifeguard(l.alpha).pool(w, l.members)
 	if err != nil {
 		return nil, err
 	}
-	lose(w, l.loss)
-	time.Sleep(lasts)
+	addLoss(w, l.loss)
+	time.Sleep(duration)
 	found.mu.Lock()
 	defer found.mu.Unlock()
 	// Each incident is reported to all members; it counts once per minute and member.
@@ -40,7 +40,7 @@ func (l lossy) run(w *sim.World) (Series, error) {
 	for _, f := range found.all {
 		incidents[fmt.Sprint(f.of, f.at/time.Minute)] = true
 	}
-	return Series{"incidents": {float64(len(incidents)) / float64(len(p)) / lasts.Hours()}}, nil
+	return Series{"incidents": {float64(len(incidents)) / float64(len(p)) / duration.Hours()}}, nil
 }
 
 func losses(quick bool) (all []lossy) {
@@ -59,7 +59,7 @@ func lossClaims(r *Results) (claims []paper.Claim) {
 			continue
 		}
 		claims = append(claims, paper.Claim{
-			Text: "members taken for dead a member and hour", Of: l.name(), Kind: paper.Goal, Published: "about 0",
+			Text: "false failure reports per member per hour", Of: l.name(), Kind: paper.Goal, Published: "about 0",
 			Values: r.Each(l.name(), last("incidents")), Format: "%.2f", High: .2,
 			Tolerance: "one incident in a pool of a hundred members within three minutes",
 		})
@@ -69,9 +69,9 @@ func lossClaims(r *Results) (claims []paper.Claim) {
 
 func lossFigure(r *Results) paper.Figure {
 	f := paper.Figure{
-		Name: "detection-loss", Title: "Healthy members taken for dead under packet loss", X: "packets lost (%)",
-		Y:       "incidents a member and hour",
-		Caption: "memberlist with all of Lifeguard. Below 30 % loss there are next to none.",
+		Name: "detection-loss", Title: "Healthy members declared dead under packet loss", X: "packets lost (%)",
+		Y:       "incidents per member per hour",
+		Caption: "memberlist with all of Lifeguard. Below 30 % loss there are almost none.",
 	}
 	for i, kind := range []lossy{{members: 32, alpha: defaultAlpha}, {members: 100, alpha: defaultAlpha},
 		{members: 32, alpha: 2 * defaultAlpha}} {

@@ -21,7 +21,7 @@ import (
 // alone.
 type member struct {
 	node  *sim.Node
-	at    netip.AddrPort
+	addr  netip.AddrPort
 	wire  *wire
 	list  *memberlist.Memberlist // without serf
 	serf  *serf.Serf
@@ -50,13 +50,13 @@ func startPool(w *sim.World, n int, start func(m *member, name string) error) (p
 	var p pool
 	r := w.Stream("starts")
 	for i := range n {
-		// memberlist's tickers begin with the member, whatever its stagger is, and members
-		// that start together would gossip in step.
+		// memberlist's tickers start with the member, regardless of its stagger, so members
+		// that start together would gossip in lockstep.
 		time.Sleep(time.Duration(r.Int64N(int64(2 * startupPeriod / time.Duration(n)))))
-		addr := netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)})
+		ip := netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)})
 		name := fmt.Sprintf("m%d", i+1)
-		m := &member{node: w.AddNode(sim.NodeConfig{Name: name, Addrs: []netip.Addr{addr}}),
-			at: netip.AddrPortFrom(addr, gossipPort)}
+		m := &member{node: w.AddNode(sim.NodeConfig{Name: name, Addrs: []netip.Addr{ip}}),
+			addr: netip.AddrPortFrom(ip, gossipPort)}
 		ready := make(chan error, 1)
 		m.node.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 			err := m.listen(ctx, h.Network())
@@ -78,13 +78,13 @@ func startPool(w *sim.World, n int, start func(m *member, name string) error) (p
 // listen opens the member's port. It uses the simulated network directly, since sockets of package net would take up
 // much memory in a pool of thousands.
 func (m *member) listen(ctx context.Context, n host.Network) error {
-	streams, err := n.Listen(ctx, "tcp", m.at.String())
+	streams, err := n.Listen(ctx, "tcp", m.addr.String())
 	if err != nil {
 		return err
 	}
-	packets, err := n.ListenPacket(ctx, "udp", m.at.String())
+	packets, err := n.ListenPacket(ctx, "udp", m.addr.String())
 	if err == nil {
-		m.wire = newWire(gossip.NewTransport(streams, packets, n.Dial, m.at))
+		m.wire = newWire(gossip.NewTransport(streams, packets, n.Dial, m.addr))
 	}
 	return err
 }
@@ -97,17 +97,17 @@ func (p pool) settle() { time.Sleep(10*time.Second + time.Duration(len(p))*20*ti
 func (p pool) introduceAll(w *sim.World) error {
 	for _, m := range p {
 		m.wire.mu.Lock()
-		m.wire.only = func(message []byte) bool {
+		m.wire.keep = func(message []byte) bool {
 			switch message[0] {
-			case suspectMsg, 4, 5, 8: // alive, dead, user
+			case suspectMsg, aliveMsg, deadMsg, userMsg:
 				return false
 			}
 			return true
 		}
 		m.wire.mu.Unlock()
 	}
-	notified := 0 // members since the last collection; the world counts events, and these are large
-	for range 2 { // in the first round a member meets only earlier members
+	notified := 0 // member records since the last garbage collection; the world's count of events underestimates them
+	for range 2 { // in the first round a member discovers only earlier members
 		for _, m := range p[1:] {
 			if err := m.join(p[0]); err != nil {
 				return err
@@ -124,13 +124,13 @@ func (p pool) introduceAll(w *sim.World) error {
 			return fmt.Errorf("%s knows %d of %d members", m.node.Name(), n, len(p))
 		}
 		m.wire.mu.Lock()
-		m.wire.only = nil
+		m.wire.keep = nil
 		m.wire.mu.Unlock()
 	}
 	return nil
 }
 
-// members is the member's list, serf's or its own.
+// members returns the member's view of the pool, from serf or from memberlist.
 func (m *member) members() interface{ NumMembers() int } {
 	if m.serf != nil {
 		return serfMembers{m.serf}
@@ -146,7 +146,7 @@ func (s serfMembers) NumMembers() int { return s.NumNodes() }
 func (m *member) join(to *member) error {
 	done := make(chan error, 1)
 	m.node.Go(func() {
-		address := to.node.Name() + "/" + to.at.String()
+		address := to.node.Name() + "/" + to.addr.String()
 		var err error
 		if m.serf != nil {
 			_, err = m.serf.Join([]string{address}, true)
@@ -167,14 +167,14 @@ func (m *member) fire(event string) error {
 	return m.serf.UserEvent(event, make([]byte, 64), false)
 }
 
-// settings are memberlist's for a local network, on a member's wire.
+// settings returns memberlist's LAN configuration with the member's wire as transport.
 func (m *member) settings(name string) *memberlist.Config {
 	c := memberlist.DefaultLANConfig()
 	c.Name = name
 	c.Transport = m.wire
-	c.BindAddr, c.BindPort = m.at.Addr().String(), gossipPort
+	c.BindAddr, c.BindPort = m.addr.Addr().String(), gossipPort
 	c.AdvertiseAddr, c.AdvertisePort = c.BindAddr, c.BindPort
-	c.EnableCompression = false // of no use to small messages, and much work
+	c.EnableCompression = false // expensive, and useless for small messages
 	c.Logger = log.New(io.Discard, "", 0)
 	return c
 }

@@ -11,7 +11,7 @@ import (
 // Progress is the state of an evaluation.
 type Progress struct {
 	Done, All int
-	Left      time.Duration // about; 0: not known yet
+	Left      time.Duration // an estimate; 0: not known yet
 }
 
 // job is a pending run, and where to store its measurements.
@@ -19,7 +19,7 @@ type job struct {
 	runRequest
 	large    bool          // it needs much memory
 	expected time.Duration // see Case.Usual
-	to       *Series
+	result   *Series
 
 	started time.Time     // zero: not yet
 	took    time.Duration // 0: it has not ended
@@ -29,30 +29,31 @@ type job struct {
 type queue struct {
 	parallel int
 	journal  *Journal // may be nil
-	make     func(context.Context, runRequest) (outcome, error)
+	execute  func(context.Context, runRequest) (outcome, error)
 
-	mu      sync.Mutex // guards the fields below and the times of jobs
-	jobs    []*job
-	failure error // the first one
+	mu       sync.Mutex // guards the fields below and the times of jobs
+	jobs     []*job
+	firstErr error
 }
 
-// run executes all runs and shows the progress every second. The first failure ends all runs, and is the result.
+// run executes all runs and shows the progress every second. It cancels all runs at the first error, and returns that
+// error.
 func (q *queue) run(ctx context.Context, show func(Progress)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if show != nil {
-		var shown sync.WaitGroup
-		defer shown.Wait()
-		ended := make(chan struct{})
-		defer close(ended)
-		shown.Go(func() {
+		var reporter sync.WaitGroup
+		defer reporter.Wait()
+		done := make(chan struct{})
+		defer close(done)
+		reporter.Go(func() {
 			tick := time.NewTicker(time.Second)
 			defer tick.Stop()
 			for {
 				select {
 				case <-tick.C:
 					show(q.progress(time.Now()))
-				case <-ended:
+				case <-done:
 					return
 				}
 			}
@@ -72,7 +73,7 @@ func (q *queue) run(ctx context.Context, show func(Progress)) error {
 	var workers sync.WaitGroup
 	for i := range q.parallel {
 		workers.Go(func() {
-			if i == 0 { // so they run one at a time
+			if i == 0 { // only this worker takes large jobs, so they run one at a time
 				for _, j := range large {
 					q.do(ctx, cancel, j)
 				}
@@ -83,7 +84,7 @@ func (q *queue) run(ctx context.Context, show func(Progress)) error {
 		})
 	}
 	workers.Wait()
-	return q.failure
+	return q.firstErr
 }
 
 func (q *queue) do(ctx context.Context, cancel func(), j *job) {
@@ -94,20 +95,20 @@ func (q *queue) do(ctx context.Context, cancel func(), j *job) {
 	q.mu.Lock()
 	j.started = time.Now()
 	q.mu.Unlock()
-	found, err := q.make(ctx, j.runRequest)
+	found, err := q.execute(ctx, j.runRequest)
 	took := time.Since(j.started)
 	if err == nil && q.journal != nil {
 		err = q.journal.add(entry{j.Study, j.Case, j.Seed, found})
 	}
 	if err != nil {
-		if ctx.Err() != nil { // ended by an interrupt or another run's failure
+		if ctx.Err() != nil { // canceled by an interrupt or another run's failure
 			err = context.Cause(ctx)
 		}
 		q.fail(err)
 		cancel()
 		return
 	}
-	*j.to = found.Found
+	*j.result = found.Found
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	j.took = took
@@ -116,11 +117,11 @@ func (q *queue) do(ctx context.Context, cancel func(), j *job) {
 func (q *queue) fail(err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.failure = cmp.Or(q.failure, err)
+	q.firstErr = cmp.Or(q.firstErr, err)
 }
 
-// progress estimates the remaining time. Each run takes as long as usual, multiplied by the factor that the finished
-// runs took.
+// progress estimates the remaining time. It scales each run's expected time by the ratio of actual to expected time
+// of the finished runs.
 func (q *queue) progress(now time.Time) Progress {
 	q.mu.Lock()
 	defer q.mu.Unlock()

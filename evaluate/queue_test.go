@@ -11,56 +11,56 @@ import (
 	"time"
 )
 
-func TestFailedRunEndsOthersWithItsError(t *testing.T) {
+func TestFailedRunCancelsOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broken := errors.New("no member responds")
-		var ended atomic.Int32
-		q := &queue{parallel: 3, make: func(ctx context.Context, o runRequest) (outcome, error) {
+		var canceled atomic.Int32
+		q := &queue{parallel: 3, execute: func(ctx context.Context, o runRequest) (outcome, error) {
 			if o.Seed == 2 {
 				time.Sleep(time.Minute)
 				return outcome{}, broken
 			}
 			<-ctx.Done()
-			ended.Add(1)
+			canceled.Add(1)
 			return outcome{}, ctx.Err()
 		}}
 		for seed := range uint64(9) {
-			q.jobs = append(q.jobs, &job{runRequest: runRequest{Seed: seed + 1}, large: seed == 0, to: new(Series)})
+			q.jobs = append(q.jobs, &job{runRequest: runRequest{Seed: seed + 1}, large: seed == 0, result: new(Series)})
 		}
 		if err := q.run(t.Context(), nil); !errors.Is(err, broken) || errors.Is(err, context.Canceled) {
-			t.Errorf("error %v, want %v", err, broken)
+			t.Errorf("run() = %v, want %v", err, broken)
 		}
-		if n := ended.Load(); n != 2 {
+		if n := canceled.Load(); n != 2 {
 			t.Errorf("%d other runs were started, want 2", n)
 		}
 	})
 }
 
-func TestInterruptEndsRuns(t *testing.T) {
+func TestInterruptCancelsRuns(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	interrupted := errors.New("interrupted")
-	q := &queue{parallel: 2, make: func(ctx context.Context, o runRequest) (outcome, error) {
+	q := &queue{parallel: 2, execute: func(ctx context.Context, o runRequest) (outcome, error) {
 		cancel(interrupted)
 		<-ctx.Done()
 		return outcome{}, errors.New("run evaluate: signal: killed")
 	}}
 	for range 5 {
-		q.jobs = append(q.jobs, &job{to: new(Series)})
+		q.jobs = append(q.jobs, &job{result: new(Series)})
 	}
 	if err := q.run(ctx, nil); err != interrupted {
-		t.Errorf("error %v, want %v", err, interrupted)
+		t.Errorf("run() = %v, want %v", err, interrupted)
 	}
 }
 
-// TestLargeRunsTakePlaceOneByOne also checks that the longest runs come first, and that the estimate of the remaining
-// time comes true.
-func TestLargeRunsTakePlaceOneByOne(t *testing.T) {
+// TestLargeRunsAreSerialized also checks that the longest runs come first, and that the estimate of the remaining
+// time is accurate.
+func TestLargeRunsAreSerialized(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var large atomic.Int32
 		var mu sync.Mutex // guards started
 		var started []time.Duration
 		q := &queue{parallel: 2}
-		q.make = func(_ context.Context, o runRequest) (outcome, error) {
+		q.execute = func(_ context.Context, o runRequest) (outcome, error) {
 			if o.Case == "large" {
 				if large.Add(1) > 1 {
 					t.Error("two large runs at a time")
@@ -76,7 +76,7 @@ func TestLargeRunsTakePlaceOneByOne(t *testing.T) {
 		found := make([]Series, 6)
 		for i, seconds := range []uint64{5, 10, 20, 30, 30, 45} {
 			j := &job{runRequest: runRequest{Case: "small", Seed: seconds},
-				expected: time.Duration(seconds) * time.Second, to: &found[i]}
+				expected: time.Duration(seconds) * time.Second, result: &found[i]}
 			if i == 3 || i == 4 {
 				j.large, j.Case = true, "large"
 			}
@@ -92,16 +92,17 @@ func TestLargeRunsTakePlaceOneByOne(t *testing.T) {
 			t.Fatal(err)
 		}
 		if first := slices.Sorted(slices.Values(started[:2])); first[0] != 30*time.Second || first[1] != 45*time.Second {
-			t.Errorf("started in the order %v", started)
+			t.Errorf("runs started in the order %v, want those of 30s and 45s first", started)
 		}
-		whole := time.Since(startTime)
+		total := time.Since(startTime)
 		for _, e := range estimates {
-			if e < whole*8/10 || e > whole*12/10 {
-				t.Errorf("estimated %v, took %v", e, whole)
+			if e < total*8/10 || e > total*12/10 {
+				t.Errorf("estimated total time = %v, want within 20 %% of %v", e, total)
 			}
 		}
 		if len(estimates) == 0 || found[2]["seed"][0] != 20 {
-			t.Errorf("%d estimates, found %v", len(estimates), found)
+			t.Errorf("got %d estimates and the results %v, want some estimates and seed 20 as the third result",
+				len(estimates), found)
 		}
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"tribune/sim"
 )
 
-// relay is a memberlist.Delegate that passes on events as serf does: a new event enters a queue, from which gossip
+// relay is a memberlist.Delegate that forwards events as serf does: a new event enters a queue, from which gossip
 // takes it a limited number of times. In large pools it replaces serf, which needs five times the memory of
 // memberlist for each member that a member knows.
 type relay struct {
@@ -26,8 +26,8 @@ var _ memberlist.Delegate = (*relay)(nil)
 // eventSize is the size of an event's message in bytes. The event's name is at its start.
 const eventSize = 80
 
-func newRelay(pool int, c *memberlist.Config, heard func(event string)) *relay {
-	r := &relay{seen: map[string]bool{}, onEvent: heard}
+func newRelay(pool int, c *memberlist.Config, onEvent func(event string)) *relay {
+	r := &relay{seen: map[string]bool{}, onEvent: onEvent}
 	r.queue.NumNodes = func() int { return pool }
 	r.queue.RetransmitMult = c.RetransmitMult
 	return r
@@ -80,13 +80,13 @@ func (b broadcast) Message() []byte { return b }
 func (b broadcast) Finished() {}
 
 // relayPool starts members without serf.
-func (d dissemination) relayPool(w *sim.World, heard *arrivals) (pool, error) {
+func (d dissemination) relayPool(w *sim.World, received *arrivals) (pool, error) {
 	p, err := startPool(w, d.members, func(m *member, name string) (err error) {
 		c := m.settings(name)
 		if d.probeless {
 			c.ProbeInterval = time.Hour
 		}
-		m.relay = newRelay(d.members, c, func(event string) { heard.add(event, name, w.Now()) })
+		m.relay = newRelay(d.members, c, func(event string) { received.add(event, name, w.Now()) })
 		c.Delegate = m.relay
 		m.list, err = memberlist.Create(c)
 		return err

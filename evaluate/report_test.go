@@ -14,7 +14,7 @@ func TestSettles(t *testing.T) {
 		"more than 50": {1, 1, 3},
 	} {
 		if got := settles(paper.Line{X: []float64{10, 25, 50}, Y: errs}, 2); got != want {
-			t.Errorf("%v: %q, want %q", errs, got, want)
+			t.Errorf("settles(%v) = %q, want %q", errs, got, want)
 		}
 	}
 }

@@ -21,12 +21,12 @@ import (
 	"tribune/sim/launch"
 )
 
-// Options say how studies are run.
+// Options control how studies are run.
 type Options struct {
 	Quick    bool
 	Seeds    []uint64 // empty: the case's own number of seeds, from 1
 	Parallel int      // processes at a time; 0: one
-	// Journal, if set, gets the measurements of each finished run. Runs that it has already are not repeated.
+	// Journal, if set, receives the measurements of each finished run. Runs that it already contains are not repeated.
 	Journal *Journal
 	// Progress, if set, is called every second.
 	Progress func(Progress)
@@ -43,7 +43,7 @@ type runRequest struct {
 type outcome struct {
 	Found   Series  `json:"found"`
 	Seconds float64 `json:"seconds"` // processor time
-	Memory  int64   `json:"memory"`  // the most, in MiB
+	Memory  int64   `json:"memory"`  // peak, in MiB
 }
 
 const childName = "evaluate"
@@ -77,13 +77,13 @@ func child(in []byte, out io.Writer) error {
 		}
 	}
 	var found Series
-	var failure error
+	var runErr error
 	options := sim.Options{Seed: o.Seed, Model: c.Model, LogLevel: slog.LevelError + 1}
-	if err := sim.Run(options, func(w *sim.World) { found, failure = c.Run(w) }); err != nil {
+	if err := sim.Run(options, func(w *sim.World) { found, runErr = c.Run(w) }); err != nil {
 		return err
 	}
-	if failure != nil {
-		return failure
+	if runErr != nil {
+		return runErr
 	}
 	var used unix.Rusage
 	if err := unix.Getrusage(unix.RUSAGE_SELF, &used); err != nil {
@@ -134,9 +134,9 @@ func checkMemory(s Study, c Case) error {
 	if err := unix.Sysinfo(&machine); err != nil {
 		return fmt.Errorf("evaluate: reading the machine's memory: %w", err)
 	}
-	if has := machine.Totalram * uint64(machine.Unit); has < c.Memory {
+	if total := machine.Totalram * uint64(machine.Unit); total < c.Memory {
 		return fmt.Errorf("study %s, %s: needs %d GB of memory, and this machine has %d; choose -quick or other studies",
-			s.Name, c.Name, c.Memory>>30, has>>30)
+			s.Name, c.Name, c.Memory>>30, total>>30)
 	}
 	return nil
 }
@@ -144,7 +144,7 @@ func checkMemory(s Study, c Case) error {
 // Run runs studies and returns their sections in the same order. It needs a binary with the
 // deterministic runtime (launch.Ensure) that calls launch.ChildMain with Children.
 func Run(ctx context.Context, studies []Study, o Options) ([]paper.Section, error) {
-	q := &queue{parallel: max(o.Parallel, 1), journal: o.Journal, make: spawn}
+	q := &queue{parallel: max(o.Parallel, 1), journal: o.Journal, execute: spawn}
 	results := make([]*Results, len(studies))
 	for i, s := range studies {
 		results[i] = &Results{Quick: o.Quick, cases: map[string][]Series{}}
@@ -160,7 +160,7 @@ func Run(ctx context.Context, studies []Study, o Options) ([]paper.Section, erro
 			q.jobs = append(q.jobs, jobs...)
 		}
 	}
-	if missing := len(q.jobs); missing > 0 && o.Journal != nil && o.Journal.older != "" {
+	if missing := len(q.jobs); missing > 0 && o.Journal != nil && o.Journal.otherBuild != "" {
 		return nil, fmt.Errorf("%s: another build of this program made these runs, and %d are missing: continue with that "+
 			"build, or measure again without -continue", o.Journal.file.Name(), missing)
 	}
@@ -191,19 +191,18 @@ func plan(s Study, c Case, o Options) (all []Series, jobs []*job) {
 			all[k] = o.Journal.found[run]
 			continue
 		}
-		jobs = append(jobs, &job{runRequest: run, large: c.Memory > 0, expected: cmp.Or(c.Usual, time.Second), to: &all[k]})
+		jobs = append(jobs, &job{runRequest: run, large: c.Memory > 0, expected: cmp.Or(c.Usual, time.Second), result: &all[k]})
 	}
 	return all, jobs
 }
 
-// Named returns the studies of these names, in any letter case; "all", or no name, is all of
-// them.
+// Named returns the studies of these names, in any letter case; "all", or no name, selects all.
 func Named(names []string) ([]Study, error) {
 	wanted := map[string]bool{}
 	for _, name := range names {
 		name = strings.ToLower(name)
 		if name != "all" && !slices.ContainsFunc(Studies(), func(s Study) bool { return s.Name == name }) {
-			return nil, fmt.Errorf("no study is called %q", name)
+			return nil, fmt.Errorf("unknown study %q", name)
 		}
 		wanted[name] = true
 	}

@@ -24,15 +24,15 @@ import (
 )
 
 const (
-	datacenters = 6
-	serversEach = 3
-	wanProbe    = 5 * time.Second // memberlist's probe interval in a WAN pool
+	datacenters          = 6
+	serversPerDatacenter = 3
+	wanProbe             = 5 * time.Second // memberlist's probe interval in a WAN pool
 )
 
-// wanMinutes returns the times at which coordinates are asked for the nearest datacenter.
+// wanMinutes returns the times at which the nearest datacenter is chosen by coordinates.
 func wanMinutes() []float64 { return []float64{1, 2, 5, 10, 15, 30, 60} }
 
-// placement puts datacenters into random regions of a cloud. Server i is in datacenter i/serversEach.
+// placement puts datacenters into random regions of a cloud. Server i is in datacenter i/serversPerDatacenter.
 type placement struct {
 	rtt     [][]float64 // between all regions
 	regions []int       // by datacenter
@@ -57,26 +57,26 @@ func nearest(home int, distance func(dc int) float64) int {
 
 // score returns the share of servers for which pick names the truly nearest datacenter.
 func (p placement) score(pick func(server int) int) float64 {
-	right := 0.0
-	for i := range datacenters * serversEach {
-		home := i / serversEach
+	correct := 0.0
+	for i := range datacenters * serversPerDatacenter {
+		home := i / serversPerDatacenter
 		if pick(i) == nearest(home, func(dc int) float64 { return p.between(home, dc) }) {
-			right++
+			correct++
 		}
 	}
-	return right / (datacenters * serversEach)
+	return correct / (datacenters * serversPerDatacenter)
 }
 
 // pickByCoordinates feeds both estimators the same probes, and scores their picks over time. As in
 // Consul, the distance of a datacenter is the median over its servers.
 func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 	p := place(w, measured(cloud))
-	t := trial{lies: nobody, jitter: clusterJitter}
-	var serfs, ours []estimator
-	for i := range datacenters * serversEach {
-		row := make([]float64, datacenters*serversEach)
+	t := trial{malicious: noMembers, jitter: clusterJitter}
+	var serfs, tribune []estimator
+	for i := range datacenters * serversPerDatacenter {
+		row := make([]float64, datacenters*serversPerDatacenter)
 		for j := range row {
-			row[j] = p.between(i/serversEach, j/serversEach)
+			row[j] = p.between(i/serversPerDatacenter, j/serversPerDatacenter)
 		}
 		t.truth = append(t.truth, row)
 		a, errSerf := coordinate.NewClient(coordinate.DefaultConfig())
@@ -84,7 +84,7 @@ func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 		if err := errors.Join(errSerf, errOurs); err != nil {
 			return nil, err
 		}
-		serfs, ours = append(serfs, serfEstimator{a}), append(ours, b)
+		serfs, tribune = append(serfs, serfEstimator{a}), append(tribune, b)
 	}
 	seed := w.Stream("probes").Uint64()
 	scores := func(all []estimator) (shares []float64) {
@@ -94,19 +94,19 @@ func pickByCoordinates(w *sim.World, cloud string) (Series, error) {
 				t.probe(r, all)
 			}
 			shares = append(shares, p.score(func(i int) int {
-				return nearest(i/serversEach, func(dc int) float64 {
+				return nearest(i/serversPerDatacenter, func(dc int) float64 {
 					var rtts []float64
-					for _, other := range all[dc*serversEach:][:serversEach] {
+					for _, other := range all[dc*serversPerDatacenter:][:serversPerDatacenter] {
 						rtts = append(rtts, all[i].Coordinate().DistanceTo(other.Coordinate()).Seconds())
 					}
 					slices.Sort(rtts)
-					return rtts[serversEach/2]
+					return rtts[serversPerDatacenter/2]
 				})
 			}))
 		}
 		return shares
 	}
-	return Series{"serf": scores(serfs), "tribune": scores(ours)}, nil
+	return Series{"serf": scores(serfs), "tribune": scores(tribune)}, nil
 }
 
 // federation is a group of datacenters of real agents.
@@ -120,10 +120,10 @@ type federation struct {
 func (f *federation) start(i, region int) error {
 	c := config.Default()
 	c.NodeName = fmt.Sprintf("s%d-r%d", i, region+1)
-	c.Datacenter, c.DataDir, c.Server = fmt.Sprint(i/serversEach), "/data", true
-	c.BootstrapExpect = serversEach
+	c.Datacenter, c.DataDir, c.Server = fmt.Sprint(i/serversPerDatacenter), "/data", true
+	c.BootstrapExpect = serversPerDatacenter
 	f.names = append(f.names, c.NodeName)
-	c.Join.Retry = []string{f.names[i-i%serversEach]}
+	c.Join.Retry = []string{f.names[i-i%serversPerDatacenter]}
 	ready := make(chan error, 1)
 	node := f.world.AddNode(sim.NodeConfig{Name: c.NodeName, Addrs: []netip.Addr{serverAddress(i)}})
 	node.Start(func(ctx context.Context, _ host.Host, log *slog.Logger) error {
@@ -156,16 +156,17 @@ func (f *federation) await(servers []*server.Server) (float64, error) {
 	return (f.world.Now() - start).Seconds(), nil
 }
 
-// convergence joins datacenters, cuts one off and lets it return, and times the WAN pool.
+// convergence joins datacenters, partitions one and heals the partition, and measures how long the WAN pool takes to
+// agree.
 func convergence(w *sim.World, rtt [][]float64) (Series, error) {
 	p, f := place(w, rtt), &federation{world: w}
-	for i := range datacenters * serversEach {
-		if err := f.start(i, p.regions[i/serversEach]); err != nil {
+	for i := range datacenters * serversPerDatacenter {
+		if err := f.start(i, p.regions[i/serversPerDatacenter]); err != nil {
 			return nil, err
 		}
 	}
 	time.Sleep(15 * time.Second)
-	for i := serversEach; i < len(f.servers); i += serversEach {
+	for i := serversPerDatacenter; i < len(f.servers); i += serversPerDatacenter {
 		w.Node(f.names[i]).Go(func() {
 			_, _ = f.servers[i].JoinWAN(context.Background(), f.names[:1]) // await reports a failure
 		})
@@ -176,8 +177,8 @@ func convergence(w *sim.World, rtt [][]float64) (Series, error) {
 	}
 	time.Sleep(10 * time.Second)
 	picked := p.score(func(i int) int { return int(f.servers[i].Datacenters()[1][0] - '0') })
-	heal := w.Net().Add(simnet.Block("cut", simnet.Between(f.names[:serversEach], f.names[serversEach:])))
-	detected, errCut := f.await(f.servers[serversEach:])
+	heal := w.Net().Add(simnet.Block("cut", simnet.Between(f.names[:serversPerDatacenter], f.names[serversPerDatacenter:])))
+	detected, errCut := f.await(f.servers[serversPerDatacenter:])
 	heal()
 	healed, errHeal := f.await(f.servers)
 	found := Series{"join": {joined}, "cut": {detected}, "heal": {healed}, "picked": {picked}}
@@ -197,7 +198,7 @@ func wanCases(quick bool) (cases []Case) {
 	}
 	model, err := netmodel.Named("geo:aws")
 	if err != nil {
-		panic(err) // the program's own data
+		panic(err) // the data is embedded
 	}
 	return append(cases, Case{
 		Name: "agents", Seeds: runs, Model: model, Usual: 3 * time.Second,

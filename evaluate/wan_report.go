@@ -33,30 +33,31 @@ func reportWAN(r *Results) paper.Section {
 		Name: "wan-convergence", Title: "Time until the WAN pool agrees", Head: []string{"event", "median", "longest"},
 	}
 	for _, event := range []struct{ series, text string }{
-		{"join", "one server of each datacenter joins, until all know all"},
+		{"join", "one server of each datacenter joins, until all servers see each other"},
 		{"cut", "a datacenter is cut off, until the others see it as failed"},
-		{"heal", "it returns, until all see all as alive"},
+		{"heal", "it reconnects, until all servers see each other as alive"},
 	} {
 		seconds := r.Pooled("agents", event.series)
 		times.Rows = append(times.Rows,
 			[]string{event.text, fmt.Sprintf("%.1f s", quantile(.5, seconds)), fmt.Sprintf("%.1f s", slices.Max(seconds))})
 	}
-	serf, ours, end := figure.Lines[0].Y, figure.Lines[1].Y, len(wanMinutes())-1
+	serf, tribune, end := figure.Lines[0].Y, figure.Lines[1].Y, len(wanMinutes())-1
 	picked := r.Each("agents", func(s Series) float64 { return 100 * s["picked"][0] })
 	return paper.Section{
 		Findings: []string{
 			fmt.Sprintf("After an hour, Tribune's coordinates name the truly nearest datacenter on %.0f %% of the servers, "+
 				"and serf's on %.0f %%. After a minute it is %.0f %% and %.0f %%. Servers therefore order datacenters by "+
 				"the round trips of their own probes, which is right on %.0f %% of them after ten seconds.",
-				ours[end], serf[end], ours[0], serf[0], stat.Mean(picked, nil)),
-			fmt.Sprintf("In the median the WAN pool agrees %s after a join, %s after a datacenter is cut off, and %s after "+
-				"it returns. Requests do not wait for the last two.", times.Rows[0][1], times.Rows[1][1], times.Rows[2][1]),
+				tribune[end], serf[end], tribune[0], serf[0], stat.Mean(picked, nil)),
+			fmt.Sprintf("The median time for the WAN pool to agree is %s after a join, %s after a datacenter is cut "+
+				"off, and %s after it reconnects. Requests do not wait for the last two.",
+				times.Rows[0][1], times.Rows[1][1], times.Rows[2][1]),
 		},
 		Method: []string{
 			fmt.Sprintf("Each seed places %d datacenters of %d servers in random regions. Every %v each server probes a "+
 				"random other one, and both estimators get the same probes. The distance of a datacenter is the median "+
-				"over its servers.", datacenters, serversEach, wanProbe),
-			"The order by probes and the times come from whole agents with default settings, in regions of AWS.",
+				"over its servers.", datacenters, serversPerDatacenter, wanProbe),
+			"The order by probes and the times come from complete agents with default settings, in regions of AWS.",
 		},
 		Claims: []paper.Claim{{
 			Text: "servers that list the truly nearest datacenter first, 10 s after the pool agrees", Kind: paper.Goal,

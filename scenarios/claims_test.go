@@ -24,7 +24,7 @@ func TestLongClaims(t *testing.T) {
 			}
 			for _, c := range sections[0].Claims {
 				if c.Verdict() == paper.Differs {
-					t.Errorf("%s: published %s, here %s, accepted %s", c.Name(), c.Published, c.Here(), c.Accepted())
+					t.Errorf("%s: published %s, here %s, accepted %s", c.Name(), c.Published, c.Measured(), c.Accepted())
 				}
 			}
 			dir := t.TempDir()

@@ -11,7 +11,7 @@ import (
 )
 
 // drawPlot draws a plot with the Y axis' label beside the middle of the axis. gonum/plot reserves room above a
-// logarithmic axis for the label, since it takes the middle of the values for that of the axis.
+// logarithmic axis for the label, since it confuses the middle of the value range with the middle of the axis.
 func drawPlot(p *plot.Plot, c draw.Canvas) {
 	style, label := p.Y.Label.TextStyle, p.Y.Label.Text
 	p.Y.Label.Text = ""

@@ -42,7 +42,7 @@ func TestAxesEndAtRoundValues(t *testing.T) {
 			t.Errorf("%v to %v: ticks %s, want %s", c.low, c.high, got, c.want)
 		}
 		if a.Min != ticks[0].Value || a.Max != ticks[len(ticks)-1].Value || a.Min > c.low || a.Max < c.high {
-			t.Errorf("%v to %v: the axis has %v to %v", c.low, c.high, a.Min, a.Max)
+			t.Errorf("%v to %v: axis from %v to %v, want it to cover the range and end at ticks", c.low, c.high, a.Min, a.Max)
 		}
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"gonum.org/v1/gonum/stat"
 )
 
-// Kind says where the expected value of a claim comes from.
+// Kind identifies where the expected value of a claim comes from.
 type Kind int
 
-// The kinds of claims. They are shown and counted apart, since only the first is independent evidence.
+// The kinds of claims. They are shown and counted separately, since only the first is independent evidence.
 const (
 	Publication Kind = iota // a paper, or a library's documentation or tests
 	Prediction              // one of this project's models or earlier measurements
@@ -30,17 +30,17 @@ func (k Kind) column() string { return [...]string{"published", "predicted", "go
 // Claim is a statement with its expected value, and the value measured here.
 type Claim struct {
 	Text      string // the statement
-	Of        string // what it is about here, if there are several claims with this text
+	Of        string // its subject, if there are several claims with this text
 	Source    string
 	Published string    // the expected value, whatever the Kind
-	Values    []float64 // here, one a seed
+	Values    []float64 // the measurements, one per seed
 	Format    string    // of a value, such as "%.2f s"; empty: "%.3f"
 	// The mean must lie between Low and High. Tolerance justifies these bounds. "At most High" is the text
 	// for a Low of 0 or of negative infinity.
 	Low, High float64
 	Tolerance string
-	// Explanation is the stated difference between the library and the source that makes
-	// the value lie elsewhere; Shown says that an experiment of the study shows it.
+	// Explanation is the difference between the library and the source that accounts for a value outside
+	// these bounds. Shown reports whether an experiment of the study confirms it.
 	Explanation string
 	Shown       bool
 	Kind        Kind
@@ -60,7 +60,7 @@ type Verdict string
 // The verdicts.
 const (
 	Holds     Verdict = "holds"
-	Explained Verdict = "explained" // outside the tolerance, by a difference that was shown
+	Explained Verdict = "explained" // outside the tolerance, for a reason that an experiment confirms
 	Differs   Verdict = "differs"
 )
 
@@ -76,8 +76,13 @@ func (c Claim) Verdict() Verdict {
 	return Differs
 }
 
-// Here formats the measured value: the mean and its confidence interval.
-func (c Claim) Here() string {
+// Here is the former name of [Claim.Measured].
+//
+// Deprecated: Use [Claim.Measured].
+func (c Claim) Here() string { return c.Measured() }
+
+// Measured formats the measured value: the mean and its confidence interval.
+func (c Claim) Measured() string {
 	if len(c.Values) == 0 {
 		return "never"
 	}

@@ -16,9 +16,9 @@ type claimSet struct {
 // byKind splits claims by their kind, and omits kinds without claims.
 func byKind(claims []Claim) (sets []claimSet) {
 	for _, k := range []Kind{Publication, Prediction, Goal} {
-		own := slices.DeleteFunc(slices.Clone(claims), func(c Claim) bool { return c.Kind != k })
-		if len(own) > 0 {
-			sets = append(sets, claimSet{k, Section{Claims: own}})
+		matching := slices.DeleteFunc(slices.Clone(claims), func(c Claim) bool { return c.Kind != k })
+		if len(matching) > 0 {
+			sets = append(sets, claimSet{k, Section{Claims: matching}})
 		}
 	}
 	return sets
@@ -36,7 +36,7 @@ func (r Report) totals() []claimSet {
 // Column returns the heading of the expected values.
 func (s claimSet) Column() string { return s.Kind.column() }
 
-// statements groups the claims by their text, in the order of their first ones.
+// statements groups the claims by their text, in order of first appearance.
 func (s Section) statements() (groups [][]Claim) {
 	for _, c := range s.Claims {
 		i := slices.IndexFunc(groups, func(g []Claim) bool { return g[0].Text == c.Text })
@@ -48,7 +48,7 @@ func (s Section) statements() (groups [][]Claim) {
 	return groups
 }
 
-// row is a line of the page's table of claims: a claim, or the head of several ones with the same text.
+// row is a line of the page's table of claims: a claim, or the heading of several claims with the same text.
 type row struct {
 	Head         bool
 	Text, Source string
@@ -98,7 +98,7 @@ func (s Section) claimTable() Table {
 	}
 	for _, c := range slices.Concat(s.statements()...) {
 		t.Rows = append(t.Rows, []string{
-			c.Name(), c.Source, c.Published, c.Here(), c.Accepted(), string(c.Verdict()), c.Reason(), c.Kind.column(),
+			c.Name(), c.Source, c.Published, c.Measured(), c.Accepted(), string(c.Verdict()), c.Reason(), c.Kind.column(),
 		})
 	}
 	return t
@@ -112,7 +112,7 @@ func (r Report) PrintClaims(to io.Writer) error {
 		for _, set := range byKind(s.Claims) {
 			fmt.Fprintf(w, "  \t%s\t%s\tmeasured [95 %%]\taccepted\n", set.Kind, set.Column())
 			for _, c := range slices.Concat(set.statements()...) {
-				fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\n", c.Verdict(), c.Name(), c.Published, c.Here(), c.Accepted())
+				fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\n", c.Verdict(), c.Name(), c.Published, c.Measured(), c.Accepted())
 			}
 		}
 		fmt.Fprintln(w)

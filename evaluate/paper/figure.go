@@ -15,7 +15,7 @@ import (
 // Figure is a plot of the report and an SVG file.
 type Figure struct {
 	Name, Title string
-	Caption     string // the message of the plot
+	Caption     string // what the plot shows
 	X, Y        string // the axes, with units
 	LogX, LogY  bool
 	// Rows, if set, names the values 0, 1, 2 and so on of the Y axis, from the top. Lines are then
@@ -101,7 +101,7 @@ func (f Figure) SVG() ([]byte, error) {
 	if _, err := canvas.WriteTo(&b); err != nil {
 		return nil, err
 	}
-	// Not everybody has Liberation Sans. Arial has the same widths.
+	// Liberation Sans may not be installed. Arial has the same widths.
 	const family = "font-family:Liberation Sans"
 	return bytes.ReplaceAll(b.Bytes(), []byte(family), []byte(family+",Arial,Helvetica,sans-serif")), nil
 }

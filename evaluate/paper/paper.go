@@ -2,7 +2,7 @@
 // figures, method, claims with verdicts, tables and limits. It is complete in one HTML file; each
 // figure is also an SVG file and each table a CSV file.
 //
-//   - paper.go, page.html: the page; figure.go, ratios.go: its plots.
+//   - paper.go, page.html: the page; figure.go, axes.go, legend.go, ratios.go: its plots.
 //   - claim.go: claims, confidence intervals, verdicts; claims.go: tables of them.
 package paper
 
@@ -106,7 +106,7 @@ func (r Report) Write(dir string) error {
 	return save("index.html", []byte(b.String()))
 }
 
-// inline is an SVG file as a part of a page.
+// inline returns an SVG file without its XML prolog, for embedding in a page.
 func inline(image []byte) template.HTML {
 	text := string(image)
 	return template.HTML(text[max(strings.Index(text, "<svg"), 0):])

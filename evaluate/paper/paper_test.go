@@ -26,7 +26,7 @@ func TestIntervalCoversTheMean(t *testing.T) {
 		}
 	}
 	if share := float64(covered) / trials; math.Abs(share-.95) > .04 {
-		t.Errorf("the 95 %% interval covers the mean in %.0f %% of the samples", share*100)
+		t.Errorf("the 95 %% interval covers the mean in %.0f %% of the samples, want 91 to 99 %%", share*100)
 	}
 }
 
@@ -42,7 +42,7 @@ func TestVerdicts(t *testing.T) {
 		{paper.Claim{Values: []float64{math.NaN()}, Low: 0, High: 1}, paper.Differs},
 	} {
 		if got := c.claim.Verdict(); got != c.want {
-			t.Errorf("%+v: %s, want %s", c.claim, got, c.want)
+			t.Errorf("Verdict() of %+v = %s, want %s", c.claim, got, c.want)
 		}
 	}
 }
@@ -89,7 +89,7 @@ func TestReport(t *testing.T) {
 	}
 }
 
-func TestKindsAreCountedApart(t *testing.T) {
+func TestKindsAreCountedSeparately(t *testing.T) {
 	claim := func(k paper.Kind, value float64) paper.Claim {
 		return paper.Claim{Text: "speed", Kind: k, Values: []float64{value}, High: 1}
 	}
