@@ -1,4 +1,4 @@
-// Package netmodel has pure models of networks: distributions of latency, loss processes, and
+// Package netmodel provides pure models of networks: distributions of latency, loss processes, and
 // matrices of measured round-trip times. A model draws only from the generator that it is given. It
 // depends neither on the agent nor on the simulator, and uses no clock.
 package netmodel
@@ -23,10 +23,10 @@ type Model interface {
 	Link(from, to string) Link
 }
 
-// Uniform is a model with equal links.
+// Uniform is a model in which all links are the same.
 type Uniform struct {
-	Called string
-	Each   Link
+	Called string // the model's name
+	Each   Link   // the link between any two hosts
 }
 
 // Name implements Model.
@@ -35,7 +35,7 @@ func (u Uniform) Name() string { return u.Called }
 // Link implements Model.
 func (u Uniform) Link(string, string) Link { return u.Each }
 
-// Altered is a model with changed links.
+// Altered is a model that applies a function to the links of another.
 type Altered struct {
 	Model
 	Change func(Link) Link

@@ -21,10 +21,10 @@ var (
 	gcp []byte
 )
 
-// Matrix is a model with measured round-trip times between regions. The last number in a host's
-// name selects its region; without a number it is the first one.
+// Matrix is a model with measured round-trip times between regions. The number at the end of a host's name selects
+// its region; without a number it is the first one.
 type Matrix struct {
-	called  string
+	name    string
 	regions []string
 	pairs   map[[2]string]pair
 }
@@ -51,15 +51,15 @@ func Named(name string) (Model, error) {
 // max_ms and mdev_ms of the round trip, in any order. Only from, to and avg_ms are required. Lines
 // that begin with # are comments.
 func ReadMatrix(name string, from io.Reader) (*Matrix, error) {
-	m := &Matrix{called: name, pairs: map[[2]string]pair{}}
+	m := &Matrix{name: name, pairs: map[[2]string]pair{}}
 	r := csv.NewReader(from)
 	r.Comment = '#'
-	head, err := r.Read()
+	header, err := r.Read()
 	if err != nil {
 		return nil, fmt.Errorf("matrix %s: %w", name, err)
 	}
 	column := func(row []string, name string) string {
-		if i := slices.Index(head, name); i >= 0 && i < len(row) {
+		if i := slices.Index(header, name); i >= 0 && i < len(row) {
 			return row[i]
 		}
 		return ""
@@ -111,7 +111,7 @@ func milliseconds(text string) (time.Duration, error) {
 
 func (m *Matrix) region(host string) string { return m.regions[(number(host)-1)%len(m.regions)] }
 
-// number returns the last number in a host's name; 1 if there is none.
+// number returns the number at the end of a host's name; 1 if there is none.
 func number(host string) int {
 	digits := host[len(strings.TrimRight(host, "0123456789")):]
 	n, err := strconv.Atoi(digits)
@@ -122,7 +122,7 @@ func number(host string) int {
 }
 
 // Name implements Model.
-func (m *Matrix) Name() string { return m.called }
+func (m *Matrix) Name() string { return m.name }
 
 // Link implements Model.
 func (m *Matrix) Link(from, to string) Link { return m.between(m.region(from), m.region(to)) }

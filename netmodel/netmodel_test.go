@@ -78,12 +78,12 @@ func TestLossRatesAndBursts(t *testing.T) {
 		return float64(lost) / n, float64(lost) / float64(bursts)
 	}
 	if rate, burst := measure(netmodel.Bernoulli(0.2)); math.Abs(rate-0.2) > 0.005 || math.Abs(burst-1.25) > 0.02 {
-		t.Errorf("independent loss: rate %.3f, bursts of %.2f", rate, burst)
+		t.Errorf("Bernoulli(0.2): rate %.3f, mean burst %.2f; want 0.2 and 1.25", rate, burst)
 	}
 	// Bad for a fifth of the time, for ten packets each.
 	if rate, burst := measure(netmodel.GilbertElliott{ToBad: 0.025, ToGood: 0.1, LossBad: 1}); math.Abs(rate-0.2) > 0.01 ||
 		math.Abs(burst-10) > 0.5 {
-		t.Errorf("loss in bursts: rate %.3f, bursts of %.2f", rate, burst)
+		t.Errorf("GilbertElliott: rate %.3f, mean burst %.2f; want 0.2 and 10", rate, burst)
 	}
 }
 
@@ -96,12 +96,12 @@ func TestNamedModels(t *testing.T) {
 		r := rand.New(rand.NewPCG(1, 1))
 		for range 100 {
 			if d := m.Link("s1", "s2").Latency.Draw(r); d <= 0 || d > time.Second {
-				t.Errorf("%s: a latency of %v", name, d)
+				t.Errorf("%s: latency = %v, want above 0 and at most 1s", name, d)
 			}
 		}
 	}
 	if _, err := netmodel.Named("moon"); err == nil {
-		t.Error("no error for an unknown model")
+		t.Error(`Named("moon") succeeded, want an error`)
 	}
 }
 
@@ -116,12 +116,12 @@ func TestMatrix(t *testing.T) {
 		want     time.Duration
 	}{{"s1", "s2", 50 * time.Millisecond}, {"c2", "s3", 60 * time.Millisecond}, {"host", "s1", 500 * time.Microsecond}} {
 		if got := m.Link(c.from, c.to).Latency.Draw(r); got != c.want {
-			t.Errorf("%s to %s: %v, want %v", c.from, c.to, got, c.want)
+			t.Errorf("latency from %s to %s = %v, want %v", c.from, c.to, got, c.want)
 		}
 	}
 	for _, bad := range []string{"", "from,to,avg_ms\n", "from,to,avg_ms\nx,y,fast\n", "from,to,avg_ms\nx,y,-1\n"} {
 		if _, err := netmodel.ReadMatrix("m", strings.NewReader(bad)); err == nil {
-			t.Errorf("no error for the invalid matrix %q", bad)
+			t.Errorf("ReadMatrix(%q) succeeded, want an error", bad)
 		}
 	}
 }
@@ -150,10 +150,10 @@ func TestMeasuredNetworks(t *testing.T) {
 			t.Errorf("%s: %d hosts, median %.1f ms, want %d and %.1f", c.name, len(m.Seconds), median, c.hosts, c.median)
 		}
 		if got := m.Link("n1", "n2").Latency.Draw(nil).Seconds(); math.Abs(got*2-m.Seconds[0][1]) > 1e-8 {
-			t.Errorf("%s: the way from n1 to n2 takes %v", c.name, got)
+			t.Errorf("%s: latency from n1 to n2 = %v s, want %v s", c.name, got, m.Seconds[0][1]/2)
 		}
 	}
 	if _, err := netmodel.Measured("moon"); err == nil {
-		t.Error("a network that does not exist")
+		t.Error(`Measured("moon") succeeded, want an error`)
 	}
 }

@@ -25,7 +25,7 @@ var (
 // RoundTrips are measured round-trip times between all pairs of hosts, in seconds. They are
 // symmetric; 0 is a pair that was not measured. As a Model, host number 1 is the first row.
 type RoundTrips struct {
-	Called  string
+	Called  string // the model's name
 	Seconds [][]float64
 }
 
@@ -44,7 +44,7 @@ func Measured(name string) (*RoundTrips, error) {
 		}
 		return m.(*Matrix).roundTrips(name), nil
 	}
-	return nil, fmt.Errorf("no measured network is called %q; there are planetlab, seattle, aws and gcp", name)
+	return nil, fmt.Errorf("unknown measured network %q; choose from planetlab, seattle, aws and gcp", name)
 }
 
 // roundTrips returns the average times between regions.
@@ -57,11 +57,11 @@ func (m *Matrix) roundTrips(name string) *RoundTrips {
 		}
 		r.Seconds = append(r.Seconds, row)
 	}
-	r.symmetric()
+	r.symmetrize()
 	return r
 }
 
-// readSquare reads a compressed matrix of numbers with one line a host.
+// readSquare reads a compressed matrix of numbers with one line per host.
 func readSquare(name string, compressed []byte, unit time.Duration) (*RoundTrips, error) {
 	z, err := gzip.NewReader(bytes.NewReader(compressed))
 	if err != nil {
@@ -91,13 +91,13 @@ func readSquare(name string, compressed []byte, unit time.Duration) (*RoundTrips
 	if slices.ContainsFunc(r.Seconds, func(row []float64) bool { return len(row) != len(r.Seconds) }) {
 		return nil, fmt.Errorf("matrix %s is not square", name)
 	}
-	r.symmetric()
+	r.symmetrize()
 	return r, nil
 }
 
-// symmetric replaces the two directions of each pair by their mean, or by the one that was
+// symmetrize replaces the two directions of each pair by their mean, or by the one that was
 // measured.
-func (r *RoundTrips) symmetric() {
+func (r *RoundTrips) symmetrize() {
 	for i, row := range r.Seconds {
 		for j := range i {
 			mean := (row[j] + r.Seconds[j][i]) / 2

@@ -9,8 +9,8 @@ import (
 )
 
 // Expiry samples the time from the last heartbeat until a follower of hashicorp/raft times out. The
-// follower's timer fires every U(T, 2T), regardless of heartbeats, and it becomes a candidate only if the
-// last heartbeat is T old then.
+// follower's timer fires every U(T, 2T), regardless of heartbeats, and it becomes a candidate only if the last
+// heartbeat is then at least T old.
 func Expiry(r *rand.Rand) float64 {
 	at := -20 - 2*r.Float64() // the timer has run for long, so that its phase is random
 	for at < 1 {
@@ -20,7 +20,7 @@ func Expiry(r *rand.Rand) float64 {
 }
 
 // Leaderless samples the time from the crash of the leader of a group to the election of the next one in
-// hashicorp/raft, without the time that messages take. A follower that still knows a leader refuses its vote,
+// hashicorp/raft, without the time that messages take. A follower that still has a leader refuses its vote,
 // so a majority must have timed out.
 func Leaderless(r *rand.Rand, servers int) float64 {
 	expiries := make([]float64, servers-1)
@@ -43,7 +43,7 @@ func heartbeatAge(r *rand.Rand) float64 {
 }
 
 // SplitRate returns the probability of a split vote in Ongaro's model (dissertation, chapter 9):
-// servers of a group of n are available, and a message takes latency.
+// available is the number of live servers in a group of n, and a message takes latency.
 func SplitRate(n, available int, latency float64) float64 {
 	needed := available - n/2 // other candidates within the latency that split the vote
 	sum := 0.0

@@ -32,7 +32,7 @@ func expired(x float64) float64 {
 		}
 		return (2*x - x*x/2 - .5) / 1.5
 	}
-	// After a firing at s < 1 the next one comes at s + U(1,2), evenly over s.
+	// After a firing at s < 1 the next one comes at s + U(1,2), with s uniform.
 	second := 1.0
 	switch {
 	case x <= 1:
@@ -49,7 +49,7 @@ func TestExpiry(t *testing.T) {
 	all := samples(200_000, election.Expiry)
 	for _, x := range []float64{1.1, 1.3, 1.6, 2, 2.4, 2.8} {
 		if got := stat.CDF(x, stat.Empirical, all, nil); math.Abs(got-expired(x)) > .005 {
-			t.Errorf("%.4f give up before %.1f T, want %.4f", got, x, expired(x))
+			t.Errorf("share of followers that time out before %.1f T = %.4f, want %.4f", x, got, expired(x))
 		}
 	}
 }

@@ -1,8 +1,8 @@
 // Package epidemic holds pure models of gossip among n members. Each member can reach every
-// other one. Time passes in synchronous rounds: a member passes on an update from the round
-// after the one in which it learned it.
+// other one. Time passes in synchronous rounds: a member starts to forward an update in the
+// round after it received it.
 //
-//   - Spread: push, pull and push-pull, until all members know (Pittel 1987; Karp et al. 2000).
+//   - Spread: push, pull and push-pull, until all members are informed (Pittel 1987; Karp et al. 2000).
 //   - Rumour: members lose interest after a while (Demers et al. 1987, tables 1 to 3).
 //   - Convergence: the curve that serf publishes for its own gossip.
 package epidemic
@@ -17,8 +17,8 @@ type Direction uint8
 
 // The directions.
 const (
-	Push     Direction = 1 << iota // the caller tells
-	Pull                           // the caller asks
+	Push     Direction = 1 << iota // the caller sends the update
+	Pull                           // the caller requests the update
 	PushPull = Push | Pull
 )
 
@@ -27,8 +27,8 @@ func (d Direction) String() string {
 }
 
 // Spread has every member call fanout random other members in each round, with anti-entropy's
-// rule that no member loses interest. It returns how many members knew the update after each
-// round, beginning with the one that had it at first. A contact fails with probability
+// rule that no member loses interest. It returns the number of informed members after each
+// round, beginning with 1 for the source. A contact fails with probability
 // loss, below 1.
 func Spread(r *rand.Rand, n, fanout int, d Direction, loss float64) (known []int) {
 	informed := make([]bool, n)
@@ -38,14 +38,14 @@ func Spread(r *rand.Rand, n, fanout int, d Direction, loss float64) (known []int
 		var learned []int
 		for call := range n * fanout {
 			caller := call / fanout
-			called := other(r, n, caller)
-			if informed[caller] == informed[called] || r.Float64() < loss {
+			callee := randomPeer(r, n, caller)
+			if informed[caller] == informed[callee] || r.Float64() < loss {
 				continue
 			}
 			switch {
 			case informed[caller] && d&Push != 0:
-				learned = append(learned, called)
-			case informed[called] && d&Pull != 0:
+				learned = append(learned, callee)
+			case informed[callee] && d&Pull != 0:
 				learned = append(learned, caller)
 			}
 		}
@@ -61,8 +61,8 @@ func Spread(r *rand.Rand, n, fanout int, d Direction, loss float64) (known []int
 	return known
 }
 
-// other draws a member that is not i.
-func other(r *rand.Rand, n, i int) int {
+// randomPeer draws a member that is not i.
+func randomPeer(r *rand.Rand, n, i int) int {
 	k := r.IntN(n - 1)
 	if k >= i {
 		k++
@@ -70,7 +70,7 @@ func other(r *rand.Rand, n, i int) int {
 	return k
 }
 
-// Rounds returns the expected number of rounds until n members know, without the terms that stay
+// Rounds returns the expected number of rounds until n members are informed, without the terms that stay
 // bounded: log2 n + ln n for push, log2 n + log2 ln n for pull, log3 n + log2 ln n for both.
 func Rounds(n int, d Direction) float64 {
 	x := float64(n)
@@ -83,7 +83,7 @@ func Rounds(n int, d Direction) float64 {
 	return math.Log(x)/math.Log(3) + math.Log2(math.Log(x))
 }
 
-// Next returns the expected share of members that do not know an update after a round of push or
+// Next returns the expected share of uninformed members after a round of push or
 // pull, if the share was p before: p (1-1/n)^(n(1-p)) and p² (Demers et al., section 1.3).
 func Next(p float64, n int, d Direction) float64 {
 	pushed := math.Pow(1-1/float64(n), float64(n)*(1-p))
@@ -96,8 +96,8 @@ func Next(p float64, n int, d Direction) float64 {
 	return p * p * pushed
 }
 
-// Convergence returns the share of n members that know an event after x rounds of gossip by
-// serf's published formula: a logistic curve. Each member tells fanout members a
+// Convergence returns the share of n members that have received an event after x rounds of gossip by
+// serf's published formula: a logistic curve. Each member sends to fanout members per
 // round; loss and failed are shares of packets and of members.
 func Convergence(n, fanout int, loss, failed, x float64) float64 {
 	size := float64(n)
@@ -105,7 +105,7 @@ func Convergence(n, fanout int, loss, failed, x float64) float64 {
 	return 1 / (1 + (size+1)*math.Exp(-contact*size*x))
 }
 
-// ConvergenceRound returns the first whole round after which a share of the members knows.
+// ConvergenceRound returns the first whole round after which a share of the members is informed.
 func ConvergenceRound(n, fanout int, loss, failed, share float64) int {
 	x := 0
 	for Convergence(n, fanout, loss, failed, float64(x)) < share {

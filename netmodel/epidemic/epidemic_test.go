@@ -20,7 +20,7 @@ func TestSpreadTakesTheExpectedRounds(t *testing.T) {
 			}
 			got, want := float64(sum)/runs, epidemic.Rounds(n, d)
 			if got < want-.3 || got > want+2 {
-				t.Errorf("%v, n=%d: %.1f rounds, the formula says %.1f", d, n, got, want)
+				t.Errorf("%v, n=%d: Spread() took %.1f rounds, want about %.1f", d, n, got, want)
 			}
 		}
 	}
@@ -35,7 +35,7 @@ func TestSpreadFollowsItsRecurrence(t *testing.T) {
 			before, now := 1-float64(known[i-1])/n, 1-float64(known[i])/n
 			want := epidemic.Next(before, n, d)
 			if slack := 5 * math.Sqrt(want*(1-want)/n+1e-9); math.Abs(now-want) > slack+1e-4 {
-				t.Errorf("%v, round %d: %.4f do not know, want %.4f", d, i, now, want)
+				t.Errorf("%v, round %d: uninformed share = %.4f, want %.4f", d, i, now, want)
 			}
 		}
 	}
@@ -50,7 +50,7 @@ func TestLossSlowsSpreading(t *testing.T) {
 		return sum
 	}
 	if a, b := all(0), all(.25); b <= a {
-		t.Errorf("%d rounds without loss, %d with", a, b)
+		t.Errorf("Spread() took %d rounds without loss and %d with it, want more with loss", a, b)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestRumours(t *testing.T) {
 		r, residue, traffic, died := generator(9), 0.0, 0.0, 0
 		for range runs {
 			o := c.rumour.Run(r, n)
-			if o.Residue > .9 { // it died before it began, which the tables leave out
+			if o.Residue > .9 { // it died out at once, which the tables leave out
 				died++
 				continue
 			}
@@ -96,7 +96,7 @@ func TestConvergence(t *testing.T) {
 	for _, c := range []struct {
 		n, fanout    int
 		loss, failed float64
-		want         [3]int // rounds until 50, 99 and 99.99 % know
+		want         [3]int // rounds until 50, 99 and 99.99 % are informed
 	}{
 		{30, 3, 0, 0, [3]int{3, 6, 9}},
 		{100, 3, 0, 0, [3]int{4, 7, 10}},
@@ -107,8 +107,8 @@ func TestConvergence(t *testing.T) {
 	} {
 		for i, share := range []float64{.5, .99, .9999} {
 			if got := epidemic.ConvergenceRound(c.n, c.fanout, c.loss, c.failed, share); got != c.want[i] {
-				t.Errorf("n=%d, fan-out %d, loss %v, failed %v: %v know after %d rounds, want %d", c.n, c.fanout, c.loss, c.failed,
-					share, got, c.want[i])
+				t.Errorf("n=%d, fan-out %d, loss %v, failed %v: share %v reached after %d rounds, want %d",
+					c.n, c.fanout, c.loss, c.failed, share, got, c.want[i])
 			}
 		}
 	}

@@ -7,14 +7,14 @@ import (
 	"slices"
 )
 
-// Gossip is push gossip as memberlist implements it. In each interval, at a moment of its own, a member that
-// knows an event tells Fanout different random members. There are no rounds: a member that learned the event
-// may tell it a moment later.
+// Gossip is push gossip as memberlist implements it. Once per interval, at its own phase, each informed member sends
+// the event to Fanout different random members. There are no rounds: a member may forward the event right after
+// receiving it.
 type Gossip struct {
 	Members int
 	Failed  int     // members that died; live members still send to them
-	Fanout  int     // messages of a member in an interval
-	Limit   int     // messages of a member about the event
+	Fanout  int     // messages per member and interval
+	Limit   int     // messages that each member sends about the event
 	Loss    float64 // share of messages that get lost
 	// Probes is the number of random members that each member probes in an interval, to detect failures. After a probe
 	// without a response, it asks Helpers more members to probe the same one. All these messages carry the event.
@@ -28,17 +28,17 @@ func Limit(multiplier, n int) int { return multiplier * int(math.Ceil(math.Log10
 // Run spreads an event from one member. It returns the times at which live members learned it, in order and in
 // intervals. Members that never learn it are missing.
 func (g Gossip) Run(r *rand.Rand) (times []float64) {
-	living := g.Members - g.Failed
-	informed := make([]bool, living)
-	left := make([]int, living) // messages that a member may still send
-	active := 0                 // members with messages left
+	live := g.Members - g.Failed
+	informed := make([]bool, live)
+	left := make([]int, live) // messages that a member may still send
+	active := 0               // members with messages left
 	var next eventQueue
 	learn := func(i int, at float64) {
-		if i < living && !informed[i] {
+		if i < live && !informed[i] {
 			informed[i], left[i] = true, g.Limit
 			active++
 			times = append(times, at)
-			heap.Push(&next, turn{at: at + r.Float64(), member: i})
+			heap.Push(&next, sendEvent{at: at + r.Float64(), member: i})
 		}
 	}
 	send := func(from, to int, at float64) (arrived bool) {
@@ -54,36 +54,36 @@ func (g Gossip) Run(r *rand.Rand) (times []float64) {
 		}
 		return arrived
 	}
-	exchange := func(from, to int, at float64) (answered bool) {
-		return send(from, to, at) && to < living && send(to, from, at)
+	exchange := func(from, to int, at float64) (responded bool) {
+		return send(from, to, at) && to < live && send(to, from, at)
 	}
 	probe := func(from int, at float64) {
-		to := other(r, g.Members, from)
+		to := randomPeer(r, g.Members, from)
 		if exchange(from, to, at) {
 			return
 		}
-		for _, helper := range others(r, g.Members, g.Helpers, from, to) {
-			if send(from, helper, at) && helper < living {
+		for _, helper := range randomPeers(r, g.Members, g.Helpers, from, to) {
+			if send(from, helper, at) && helper < live {
 				exchange(helper, to, at)
-				send(helper, from, at) // that there was a response, or none
+				send(helper, from, at) // the ack or nack
 			}
 		}
 	}
 	if g.Probes > 0 {
-		for i := range living {
-			heap.Push(&next, turn{at: r.Float64() / g.Probes, member: i, probe: true})
+		for i := range live {
+			heap.Push(&next, sendEvent{at: r.Float64() / g.Probes, member: i, probe: true})
 		}
 	}
 	learn(0, 0)
-	for active > 0 && len(times) < living {
-		t := heap.Pop(&next).(turn)
+	for active > 0 && len(times) < live {
+		t := heap.Pop(&next).(sendEvent)
 		if t.probe {
 			probe(t.member, t.at)
 			t.at += 1 / g.Probes
 			heap.Push(&next, t)
 			continue
 		}
-		for _, to := range others(r, g.Members, min(g.Fanout, left[t.member]), t.member) {
+		for _, to := range randomPeers(r, g.Members, min(g.Fanout, left[t.member]), t.member) {
 			send(t.member, to, t.at)
 		}
 		if left[t.member] > 0 {
@@ -94,8 +94,8 @@ func (g Gossip) Run(r *rand.Rand) (times []float64) {
 	return times
 }
 
-// others draws k different members that are not excluded, or all if there are fewer.
-func others(r *rand.Rand, n, k int, excluded ...int) []int {
+// randomPeers draws k different members that are not excluded, or all if there are fewer.
+func randomPeers(r *rand.Rand, n, k int, excluded ...int) []int {
 	out := slices.Clone(excluded)
 	for len(out) < min(n, len(excluded)+k) {
 		if i := r.IntN(n); !slices.Contains(out, i) {
@@ -105,20 +105,20 @@ func others(r *rand.Rand, n, k int, excluded ...int) []int {
 	return out[len(excluded):]
 }
 
-// turn is a moment at which a member sends: gossip or a probe.
-type turn struct {
+// sendEvent is a moment at which a member sends: gossip or a probe.
+type sendEvent struct {
 	at     float64
 	member int
 	probe  bool
 }
 
-// eventQueue is a heap of turns by their times.
-type eventQueue []turn
+// eventQueue is a heap of sendEvents, ordered by time.
+type eventQueue []sendEvent
 
 func (a eventQueue) Len() int           { return len(a) }
 func (a eventQueue) Less(i, k int) bool { return a[i].at < a[k].at }
 func (a eventQueue) Swap(i, k int)      { a[i], a[k] = a[k], a[i] }
-func (a *eventQueue) Push(x any)        { *a = append(*a, x.(turn)) }
+func (a *eventQueue) Push(x any)        { *a = append(*a, x.(sendEvent)) }
 func (a *eventQueue) Pop() any {
 	last := len(*a) - 1
 	x := (*a)[last]

@@ -7,9 +7,9 @@ import (
 	"tribune/netmodel/epidemic"
 )
 
-// TestGossipTakesTheExpectedTime compares with a pure birth process. If k of n members know, each sends messages at a
-// rate, and a message reaches a new member with probability (n-k)/(n-1). The expected time until all know is then
-// 2 H(n-1) (n-1) / (n rate), with the harmonic number H.
+// TestGossipTakesTheExpectedTime compares with a pure birth process. If k of n members are informed, each sends
+// messages at a rate, and a message reaches a new member with probability (n-k)/(n-1). The expected time until all
+// are informed is then 2 H(n-1) (n-1) / (n rate), with the harmonic number H.
 func TestGossipTakesTheExpectedTime(t *testing.T) {
 	const runs = 60
 	for _, c := range []struct {
@@ -33,13 +33,13 @@ func TestGossipTakesTheExpectedTime(t *testing.T) {
 		}
 		t.Logf("%+v: %.3f, %.3f", c, got, want)
 		if math.Abs(got/want-1) > .06 {
-			t.Errorf("%+v: all know after %.2f intervals, want %.2f", c, got, want)
+			t.Errorf("%+v: all informed after %.2f intervals, want %.2f", c, got, want)
 		}
 	}
 }
 
-// TestGossipStops compares the share of the live members that know at the end with the final size of an epidemic: a
-// member is missed by all messages with probability e^-(limit x members that know / members).
+// TestGossipStops compares the share of the live members informed at the end with the final size of an epidemic: a
+// member is missed by all messages with probability e^-(limit x informed members / members).
 func TestGossipStops(t *testing.T) {
 	const members, failed, runs = 1000, 200, 50
 	for _, limit := range []int{3, 4, 6} {
@@ -58,7 +58,7 @@ func TestGossipStops(t *testing.T) {
 		}
 		t.Logf("%d: %.4f, %.4f", limit, reached, want)
 		if math.Abs(reached-want) > .005 {
-			t.Errorf("%d messages each: %.4f of the members know, want %.4f", limit, reached, want)
+			t.Errorf("%d messages each: %.4f of the members informed, want %.4f", limit, reached, want)
 		}
 	}
 }

@@ -6,27 +6,27 @@ import "math/rand/v2"
 // loses interest.
 type Rumour struct {
 	Direction Direction // Push or Pull
-	// Feedback has a member lose interest only in contacts with members that knew
-	// already; otherwise any contact counts.
+	// With Feedback, only contacts with already informed members count towards a member's
+	// loss of interest; otherwise any contact counts.
 	Feedback bool
-	// Coin has a member lose interest with probability 1/K; otherwise after K contacts.
+	// With Coin, a member loses interest with probability 1/K; otherwise after K contacts.
 	Coin bool
 	K    int
 }
 
-// Outcome is the end of a rumour.
+// Outcome is the result of spreading a rumour.
 type Outcome struct {
-	Residue float64 // share of members that never heard it
+	Residue float64 // share of members that never received it
 	Traffic float64 // updates sent for each member
-	Average float64 // rounds until a member heard it; members that never did do not count
-	Last    float64 // rounds until the last of them knew
+	Average float64 // mean rounds until a member received it, among those that did
+	Last    float64 // rounds until the last of them received it
 }
 
 // The states of a member.
 const (
-	susceptible = iota // has not heard
+	susceptible = iota // has not received the update
 	infective          // spreads the update
-	removed            // knows it and has lost interest
+	removed            // has received it and lost interest
 )
 
 // Run spreads a rumour among n members until no member is interested any more.
@@ -34,27 +34,27 @@ func (k Rumour) Run(r *rand.Rand, n int) Outcome {
 	state := make([]int, n)
 	count := make([]int, n) // contacts towards the loss of interest
 	state[0] = infective
-	active, heard, sent, sum, last := 1, 1, 0, 0, 0
+	active, informed, sent, sum, last := 1, 1, 0, 0, 0
 	for round := 1; active > 0; round++ {
 		before := append([]int(nil), state...)
 		useful, useless := make([]int, n), make([]int, n) // contacts of each infective member
 		for caller := range n {
-			bankClient, listener := caller, other(r, n, caller)
+			sender, receiver := caller, randomPeer(r, n, caller)
 			if k.Direction == Pull {
-				bankClient, listener = listener, bankClient
+				sender, receiver = receiver, sender
 			}
-			if before[bankClient] != infective {
+			if before[sender] != infective {
 				continue
 			}
 			sent++
-			if before[listener] != susceptible {
-				useless[bankClient]++
+			if before[receiver] != susceptible {
+				useless[sender]++
 				continue
 			}
-			useful[bankClient]++
-			if state[listener] == susceptible {
-				state[listener] = infective
-				heard++
+			useful[sender]++
+			if state[receiver] == susceptible {
+				state[receiver] = infective
+				informed++
 				active++
 				sum += round
 				last = round
@@ -69,8 +69,8 @@ func (k Rumour) Run(r *rand.Rand, n int) Outcome {
 	}
 	size := float64(n)
 	return Outcome{
-		Residue: (size - float64(heard)) / size, Traffic: float64(sent) / size,
-		Average: float64(sum) / max(float64(heard-1), 1), Last: float64(last),
+		Residue: (size - float64(informed)) / size, Traffic: float64(sent) / size,
+		Average: float64(sum) / max(float64(informed-1), 1), Last: float64(last),
 	}
 }
 
@@ -90,7 +90,7 @@ func (k Rumour) losesInterest(r *rand.Rand, count *int, useful, useless int) boo
 	}
 	switch {
 	case k.Direction == Pull && k.Feedback && useful > 0:
-		*count = 0 // several ask in one round: one that needed the update renews the interest
+		*count = 0 // of several callers in one round, any that needed the update resets the counter
 	case contacts > 0:
 		*count++
 	}
