@@ -68,7 +68,7 @@ func (w *fuzzers) check(h apimodel.History) error {
 }
 
 func (w *fuzzers) violate(v apimodel.Violation) {
-	switch v.Promise {
+	switch v.Property {
 	case apimodel.Responses:
 		w.World.Violate("reference model", "%s", v.Text)
 	case apimodel.Blocking:

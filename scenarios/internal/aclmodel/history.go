@@ -13,7 +13,7 @@ type Version struct {
 	Rules  Rules
 
 	Called       time.Duration
-	Acknowledged time.Duration // 0: it was not
+	Acknowledged time.Duration // 0: never
 	Index        uint64        // the change is in the log at or before this index; 0: unknown
 }
 

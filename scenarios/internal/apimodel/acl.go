@@ -133,7 +133,7 @@ func (t aclTarget) message(body []byte) message {
 	return m
 }
 
-// stale returns the response to an update that is based on another version of the object.
+// stale reports whether an update is based on another version of the object, and returns the response for that case.
 func (t aclTarget) stale(old indexes) (response, bool) {
 	return fail(http.StatusBadRequest, "cas index %d is stale: the object was modified at index %d", t.cas,
 		old.ModifyIndex), t.cas != 0 && t.cas != old.ModifyIndex
@@ -141,10 +141,10 @@ func (t aclTarget) stale(old indexes) (response, bool) {
 
 // admitNamed checks the write of a policy or a role, and returns the response if it is refused.
 func admitNamed[T linkable](table map[string]T, t aclTarget, name string, old indexes) (response, bool) {
-	switch namesake, taken := lookup(table, link{Name: name}); {
+	switch existing, taken := lookup(table, link{Name: name}); {
 	case t.id != "" && old.CreateIndex == 0:
 		return refuse("cannot find %s %s", t.kind, t.id), true
-	case taken && namesake.link().ID != t.id:
+	case taken && existing.link().ID != t.id:
 		return refuse("with Name %q already exists", name), true
 	}
 	return t.stale(old)

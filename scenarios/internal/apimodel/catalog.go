@@ -12,7 +12,7 @@ import (
 const (
 	passing, warning, critical = "passing", "warning", "critical"
 
-	serfHealth = "serfHealth" // the check that says whether a node's agent is alive
+	serfHealth = "serfHealth" // the check that reports whether a node's agent is alive
 )
 
 var (
@@ -80,18 +80,18 @@ func (c check) withDefaults() check {
 	return c
 }
 
-// onNode is the key of a service or a check.
-type onNode struct{ node, id string }
+// nodeKey is the key of a service or a check.
+type nodeKey struct{ node, id string }
 
-func on(node, id string) onNode { return onNode{fold(node), fold(id)} }
+func on(node, id string) nodeKey { return nodeKey{fold(node), fold(id)} }
 
-func sortedKeys[V any](table map[onNode]V) []onNode {
-	return slices.SortedFunc(maps.Keys(table), func(a, b onNode) int {
+func sortedKeys[V any](table map[nodeKey]V) []nodeKey {
+	return slices.SortedFunc(maps.Keys(table), func(a, b nodeKey) int {
 		return cmp.Or(strings.Compare(a.node, b.node), strings.Compare(a.id, b.id))
 	})
 }
 
-// same reports whether two objects have the same fields. It does not tell nil from empty.
+// same reports whether two objects have the same fields. It does not distinguish nil from empty.
 func same[T any](a, b T) bool { return fmt.Sprintf("%+v", a) == fmt.Sprintf("%+v", b) }
 
 type register struct {
@@ -213,7 +213,7 @@ func (s *step) putNode(n node) error {
 	return nil
 }
 
-// touch raises the indexes of a node and of its instance with an ID, or without an ID of all its instances.
+// touch raises the indexes of a node and of one of its service instances, or of all if serviceID is empty.
 func (s *step) touch(name, serviceID string) {
 	s.nodeIndex[fold(name)] = s.index
 	for key, v := range s.services {
@@ -285,19 +285,19 @@ func (d deregister) apply(s *step) response {
 	return ok(true)
 }
 
-func (s *step) deleteCheck(key onNode) {
+func (s *step) deleteCheck(key nodeKey) {
 	if c := s.checks[key]; remove(s, s.checks, key) {
 		s.touch(key.node, c.ServiceID)
 	}
 }
 
-func (s *step) deleteService(key onNode) {
+func (s *step) deleteService(key nodeKey) {
 	if _, found := s.services[key]; !found {
 		return
 	}
 	s.touch(key.node, key.id)
 	remove(s, s.services, key)
-	maps.DeleteFunc(s.checks, func(k onNode, c check) bool { return on(k.node, c.ServiceID) == key })
+	maps.DeleteFunc(s.checks, func(k nodeKey, c check) bool { return on(k.node, c.ServiceID) == key })
 }
 
 func (s *step) deleteNode(name string) {
@@ -305,15 +305,15 @@ func (s *step) deleteNode(name string) {
 		return
 	}
 	s.touch(name, "")
-	maps.DeleteFunc(s.services, func(k onNode, _ service) bool { return k.node == fold(name) })
-	maps.DeleteFunc(s.checks, func(k onNode, _ check) bool { return k.node == fold(name) })
+	maps.DeleteFunc(s.services, func(k nodeKey, _ service) bool { return k.node == fold(name) })
+	maps.DeleteFunc(s.checks, func(k nodeKey, _ check) bool { return k.node == fold(name) })
 	delete(s.coordinates, fold(name))
 }
 
 // dropDependents ends the sessions that have lost their node or a check.
 func (s *step) dropDependents() {
 	for _, n := range s.sessions {
-		if s.supports(n) != nil {
+		if s.validateSession(n) != nil {
 			s.endSession(n.ID)
 		}
 	}

@@ -81,7 +81,7 @@ func (s *script) expire(id string) {
 	s.commit(sessionCommand, fields{"Op": "destroy", "Session": fields{"ID": id}})
 }
 
-// loseLock has one session lose the lock, and creates the session y.
+// loseLock destroys the session x while it holds the lock, and leaves the session y for the caller.
 func (s *script) loseLock() {
 	s.session("x", "")
 	s.session("y", "")
@@ -154,7 +154,7 @@ func TestCheck(t *testing.T) {
 			s.write(setA("1"))
 			s.write(setA("2"))
 			s.commitKV(setA("1"))
-		}, "once more than it was sent"},
+		}, "more often than it was sent"},
 		"wrong result of a write": {func(s *script) {
 			s.commitKV(setA("1"))
 			s.op(setA("1"), 200, "false")
@@ -185,18 +185,18 @@ func TestCheck(t *testing.T) {
 		"query that wakes late": {func(s *script) {
 			s.block(s.write(setA("1")), 5*second, "2", 2)
 			s.write(setA("2"))
-		}, "slept through"},
+		}, "missed the change"},
 		"query that never wakes, during faults": {func(s *script) {
 			s.disturb()
 			s.block(s.write(setA("1")), 10*second, "1", 1)
 			s.write(setA("2"))
-		}, "slept through"},
+		}, "missed the change"},
 
 		"session that expires in time": {func(s *script) { s.session("x", "10s"); s.now += 21 * second; s.expire("x") }, ""},
 		"session that expires early":   {func(s *script) { s.session("x", "10s"); s.now += 19 * second; s.expire("x") }, "expired by"},
 		"session without a TTL":        {func(s *script) { s.session("x", ""); s.expire("x") }, "expired by"},
-		"session that stays":           {func(s *script) { s.session("x", "10s") }, "still existed"},
-		"session that stays in faults": {func(s *script) { s.disturb(); s.session("x", "10s") }, ""},
+		"session that never expires":   {func(s *script) { s.session("x", "10s") }, "still existed"},
+		"late expiry during faults":    {func(s *script) { s.disturb(); s.session("x", "10s") }, ""},
 		"lock after its delay":         {func(s *script) { s.loseLock(); s.now += 5 * second; s.write(lockA("y")) }, ""},
 		"lock during its delay":        {func(s *script) { s.loseLock(); s.now += 4 * second; s.write(lockA("y")) }, "locked again"},
 		"refusal during a lock-delay":  {func(s *script) { s.loseLock(); s.op(lockA("y"), 200, "false") }, ""},
@@ -210,7 +210,7 @@ func TestCheck(t *testing.T) {
 			s.token()
 			s.commit(aclBatchCommand, fields{"DeleteTokens": []string{"t"}})
 		}, "before it expired"},
-		"token that stays": {func(s *script) {
+		"token that never expires": {func(s *script) {
 			body := s.token()
 			s.now += 61 * second
 			s.op(tokenGet{accessor: "t"}, 200, body).Index = 1
@@ -241,7 +241,7 @@ func TestCheck(t *testing.T) {
 }
 
 // TestGeneratorIsEffective guards against a generator whose writes of some kind are all refused, or all accepted. The
-// model plays the server.
+// model stands in for the server.
 func TestGeneratorIsEffective(t *testing.T) {
 	g := NewGenerator(rand.New(rand.NewPCG(1, 1)), Features{ACLs: true, Autopilot: true})
 	s := &step{state: state{}.clone()}
@@ -255,7 +255,7 @@ func TestGeneratorIsEffective(t *testing.T) {
 			g.Learn(Op{Request: r, Status: resp.status, Body: resp.bodies[0]})
 		}
 		w, isWrite := r.request.(write)
-		if _, later := w.(coordinate); !isWrite || later {
+		if _, batched := w.(coordinate); !isWrite || batched {
 			continue
 		}
 		kind := reflect.TypeOf(w).Name()

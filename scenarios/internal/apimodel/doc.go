@@ -3,14 +3,14 @@
 //
 // # Model
 //
-// A request is a value that can write itself as HTTP and apply itself to the model's state (state.go). There is a
+// A request is a value that can encode itself as HTTP and apply itself to the model's state (state.go). There is a
 // file for each part of the API: kv.go, session.go, catalog.go, health.go, txn.go, query.go, acl.go and operator.go.
-// The model knows only the objects that its own requests create. All their names contain [Marker], and the
+// The model covers only the objects that its own requests create. All their names contain [Marker], and the
 // objects of other clients are removed from lists before they are compared.
 //
 // # Generator
 //
-// A [Generator] generates requests on a few names, so that features collide. It learns IDs and indexes from responses.
+// A [Generator] generates requests on a few names, so that features interact. It learns IDs and indexes from responses.
 //
 // # Checker
 //

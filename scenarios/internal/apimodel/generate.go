@@ -9,22 +9,22 @@ import (
 	"strings"
 )
 
-// Features says which parts of the API a [Generator] uses beside those that are always there.
+// Features selects the optional parts of the API that a [Generator] uses.
 type Features struct {
 	ACLs      bool
-	Autopilot bool // its settings are still the defaults, and nobody else changes them
+	Autopilot bool // its settings are still the defaults, and no other client changes them
 }
 
 // A Generator generates the requests of all clients of one history. It is not safe for concurrent use.
 type Generator struct {
-	rng      *rand.Rand
-	features Features
-	serial   int
-	turn     int // of the stateless requests
+	rng           *rand.Rand
+	features      Features
+	serial        int
+	nextStateless int // position in the cycle of stateless requests
 
-	ids     map[string][]string // the newest IDs that responses had, by kind of object
-	indexes map[string]uint64   // the last ModifyIndex that a response had, by the name of the object
-	holders map[string]string   // the last session that a response had, by key
+	ids     map[string][]string // the newest IDs seen in responses, by kind of object
+	indexes map[string]uint64   // the last ModifyIndex seen in a response, by the name of the object
+	holders map[string]string   // the last lock holder seen in a response, by key
 
 	// Registrations differ from the previous one in a single field, or in none.
 	nodes    map[string]node
@@ -35,7 +35,7 @@ type Generator struct {
 // NewGenerator returns a generator that draws from rng.
 func NewGenerator(rng *rand.Rand, f Features) *Generator {
 	return &Generator{
-		rng: rng, features: f, turn: rng.IntN(100),
+		rng: rng, features: f, nextStateless: rng.IntN(100),
 		ids: map[string][]string{}, indexes: map[string]uint64{}, holders: map[string]string{},
 		nodes: map[string]node{}, services: map[string]service{}, checks: map[string]check{},
 	}
@@ -162,7 +162,7 @@ func field(object any, name string) string {
 	return text
 }
 
-// learn reads the objects in a JSON value. It goes by the fields' order, so that equal runs learn the same.
+// learn reads the objects in a JSON value. It visits fields in a fixed order, to stay deterministic.
 func (g *Generator) learn(v any) {
 	switch v := v.(type) {
 	case []any:
@@ -261,8 +261,8 @@ func rarely[T any](g *Generator, n int, unusual, usual T) T {
 	return usual
 }
 
-// some picks up to two items, which may be equal.
-func some[T any](g *Generator, items ...T) []T {
+// pickUpToTwo picks up to two items, which may be equal.
+func pickUpToTwo[T any](g *Generator, items ...T) []T {
 	var drawn []T
 	for range g.rng.IntN(3) {
 		drawn = append(drawn, pick(g, items...))

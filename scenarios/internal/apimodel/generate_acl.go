@@ -15,8 +15,8 @@ func (g *Generator) link(kind string) link {
 
 func (g *Generator) grants() grants {
 	return grants{
-		Policies:          some(g, g.link("policy"), g.link("policy")),
-		ServiceIdentities: some(g, serviceIdentity{serviceNames[0]}, serviceIdentity{serviceNames[1]}),
+		Policies:          pickUpToTwo(g, g.link("policy"), g.link("policy")),
+		ServiceIdentities: pickUpToTwo(g, serviceIdentity{serviceNames[0]}, serviceIdentity{serviceNames[1]}),
 		NodeIdentities:    rarely(g, 4, []nodeIdentity{{NodePrefix + "a", datacenter}}, nil),
 	}
 }

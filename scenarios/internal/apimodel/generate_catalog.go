@@ -32,7 +32,7 @@ func (g *Generator) meta() map[string]string {
 	return pick(g, nil, map[string]string{"rack": filterRack}, map[string]string{"rack": "r2", "os": "linux"})
 }
 
-func (g *Generator) tags() []string { return some(g, filterTag, filterTag, "Blue", "green") }
+func (g *Generator) tags() []string { return pickUpToTwo(g, filterTag, filterTag, "Blue", "green") }
 
 func (g *Generator) node() node {
 	name := g.nodeName()
@@ -209,8 +209,8 @@ func (g *Generator) writeQuery() request {
 	w.Name = rarely(g, 6, pick(g, "", "", g.id("query")), g.queryName())
 	w.Session = rarely(g, 3, "", g.id("session"))
 	w.Service = serviceQuery{
-		Service: g.serviceName(), OnlyPassing: g.oneIn(3), IgnoreCheckIDs: some(g, checkIDs...),
-		Tags: rarely(g, 3, some(g, filterTag, "!"+filterTag, "!green"), nil), Near: rarely(g, 6, g.nodeName(), ""),
+		Service: g.serviceName(), OnlyPassing: g.oneIn(3), IgnoreCheckIDs: pickUpToTwo(g, checkIDs...),
+		Tags: rarely(g, 3, pickUpToTwo(g, filterTag, "!"+filterTag, "!green"), nil), Near: rarely(g, 6, g.nodeName(), ""),
 		NodeMeta: rarely(g, 5, g.meta(), nil), ServiceMeta: rarely(g, 5, g.meta(), nil),
 	}
 	w.Service.Failover.Datacenters = rarely(g, 6, []string{"nowhere"}, nil)

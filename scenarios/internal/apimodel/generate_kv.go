@@ -97,9 +97,9 @@ func (g *Generator) createSession() request {
 	case 0:
 		c.NodeChecks = nil
 	case 1:
-		c.Checks = append([]string{}, some(g, checkIDs...)...)
+		c.Checks = append([]string{}, pickUpToTwo(g, checkIDs...)...)
 	case 2, 3, 4:
-		c.NodeChecks = append(c.NodeChecks, some(g, checkIDs...)...)
+		c.NodeChecks = append(c.NodeChecks, pickUpToTwo(g, checkIDs...)...)
 	case 5, 6:
 		c.ServiceChecks = []serviceCheck{{pick(g, checkIDs...)}}
 	}

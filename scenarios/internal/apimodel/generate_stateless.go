@@ -2,7 +2,7 @@ package apimodel
 
 import "strings"
 
-// stateless returns an invalid request, or one about the cluster. They take turns, so that a run sends them all.
+// stateless returns an invalid request, or one about the cluster. It cycles through them, so that a run sends them all.
 func (g *Generator) stateless() request {
 	const key = "/v1/kv/" + KeyPrefix + "a"
 	const node = `"Node":"` + NodePrefix + `a"`
@@ -48,6 +48,6 @@ func (g *Generator) stateless() request {
 			stateless{"DELETE", "/v1/acl/token/00000000-0000-0000-0000-000000000002", "", 500, "not permitted"},
 		)
 	}
-	g.turn++
-	return all[g.turn%len(all)]
+	g.nextStateless++
+	return all[g.nextStateless%len(all)]
 }

@@ -19,7 +19,7 @@ type catalogRead struct {
 	filtered           bool // with the route's expression in filters
 }
 
-// The tag and the rack that filter expressions ask for.
+// The tag and the rack that the filter expressions select.
 const filterTag, filterRack = "blue", "r1"
 
 var filters = map[string]string{
@@ -180,7 +180,7 @@ func (r catalogRead) instances(s state) []instance {
 	return nearestFirst(s, r.near, found, func(i instance) string { return i.Node.Node })
 }
 
-// checks returns the checks that have the name of the request in a field.
+// checks returns the checks whose given field equals the name in the request.
 func (r catalogRead) checks(s state, field func(check) string) []check {
 	found := s.checksWhere(func(c check) bool { return r.inRack(s.nodes[fold(c.Node)]) })
 	r.makeEffective(s, found)

@@ -92,7 +92,7 @@ type Op struct {
 	Abandoned bool   // the client was stopped before the response
 }
 
-// String says who sent which request, and when.
+// String describes the client, the agent, the times and the request.
 func (o Op) String() string {
 	return fmt.Sprintf("%s at %s from %v to %v: %v", o.Client, o.Agent, o.Call, o.Return, o.Request)
 }
@@ -111,20 +111,20 @@ type Span struct{ From, To time.Duration }
 
 // Clocks bounds the errors of the servers' clocks.
 type Clocks struct {
-	Epoch            time.Time     // the right wall clock at time 0
+	Epoch            time.Time     // the true wall-clock time at time 0
 	Offset           time.Duration // the largest error of a wall clock
 	Slowest, Fastest float64       // rates
 }
 
-// earliest returns the true time that passes at least while a server measures d.
+// earliest returns the minimum true time that passes while a server measures d.
 func (c Clocks) earliest(d time.Duration) time.Duration {
 	return time.Duration(float64(d)/c.Fastest) - time.Millisecond // for rounding
 }
 
-// latest returns the true time that passes at most while a server measures d.
+// latest returns the maximum true time that passes while a server measures d.
 func (c Clocks) latest(d time.Duration) time.Duration { return time.Duration(float64(d) / c.Slowest) }
 
-// History is all that happened to the objects of one [Generator].
+// History records the operations of one [Generator], with the log and the faults of the run.
 type History struct {
 	Ops    []Op
 	Log    []Entry // from the first entry on
@@ -133,25 +133,25 @@ type History struct {
 
 	// Disturbed are the periods in which requests may fail or be slow, and default reads may be stale.
 	Disturbed []Span
-	// Stalled are those of them in which a leader may also be late to apply entries, or shut down.
+	// Stalled are the disturbed periods in which a leader may also be late to apply entries, or shut down.
 	Stalled []Span
 }
 
-// A Promise is a kind of property that [History.Check] checks.
-type Promise int
+// A Property is a kind of guarantee that [History.Check] checks.
+type Property int
 
-// The promises.
+// The properties.
 const (
-	Responses Promise = iota // are those of the model, in a linearizable order
-	Blocking                 // queries return neither early nor late
-	Expiry                   // of sessions, lock-delays and tokens is neither early nor late
-	Available                // without faults, every request gets a response
+	Responses Property = iota // responses are those of the model, in a linearizable order
+	Blocking                  // blocking queries return neither early nor late
+	Expiry                    // sessions, lock-delays and tokens expire neither early nor late
+	Available                 // without faults, every request gets a response
 )
 
-// Violation is a broken promise.
+// Violation describes a violated property.
 type Violation struct {
-	Promise Promise
-	Text    string
+	Property Property
+	Text     string
 }
 
 type checker struct {
@@ -161,7 +161,7 @@ type checker struct {
 	violations []Violation
 }
 
-// Check returns the first violation of each promise. An error means that a part of the history could not be checked.
+// Check returns the first violation of each property. An error means that a part of the history could not be checked.
 func (h History) Check() ([]Violation, error) {
 	c := &checker{History: h}
 	c.addElections()
@@ -172,14 +172,14 @@ func (h History) Check() ([]Violation, error) {
 		return nil, err
 	}
 	err := c.checkOrder()
-	if !slices.ContainsFunc(c.violations, func(v Violation) bool { return v.Promise == Responses }) {
+	if !slices.ContainsFunc(c.violations, func(v Violation) bool { return v.Property == Responses }) {
 		c.checkTimes() // these compare the model with the clock, so the model must be right
 	}
 	return c.violations, err
 }
 
-func (c *checker) violate(p Promise, format string, args ...any) {
-	if !slices.ContainsFunc(c.violations, func(v Violation) bool { return v.Promise == p }) {
+func (c *checker) violate(p Property, format string, args ...any) {
+	if !slices.ContainsFunc(c.violations, func(v Violation) bool { return v.Property == p }) {
 		c.violations = append(c.violations, Violation{p, fmt.Sprintf(format, args...)})
 	}
 }

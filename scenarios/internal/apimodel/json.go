@@ -36,7 +36,7 @@ func (m message) canonical(text []byte) string {
 }
 
 const (
-	opaqueField   = "Hash"  // of an ACL object; its function is not documented
+	opaqueField   = "Hash"  // of an ACL object; the hash function is not documented
 	shuffledField = "Nodes" // of the result of a prepared query
 )
 

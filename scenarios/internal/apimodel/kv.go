@@ -23,9 +23,9 @@ type entry struct {
 
 // lostLock records that a key lost its lock without a release.
 type lostLock struct {
-	index uint64
-	delay time.Duration
-	over  bool // the key has been locked since
+	index      uint64
+	delay      time.Duration
+	delayEnded bool // the key has been locked since, or the record was reaped
 }
 
 // kvWrite is a write of the KV store, or any KV operation of a transaction.
@@ -86,10 +86,10 @@ func (s *step) writeKey(w kvWrite) (bool, error) {
 			return false, nil
 		}
 	case "lock":
-		if err := s.needSession(w.Session); err != nil {
+		if err := s.checkSessionExists(w.Session); err != nil {
 			return false, err
 		}
-		if old.Session != "" && old.Session != w.Session || !s.lost[w.Key].over && s.lost[w.Key].index > s.asOf {
+		if old.Session != "" && old.Session != w.Session || !s.lost[w.Key].delayEnded && s.lost[w.Key].index > s.asOf {
 			return false, nil
 		}
 		if old.Session == "" {
@@ -120,8 +120,8 @@ func (s *step) writeKey(w kvWrite) (bool, error) {
 }
 
 func (s *step) endDelay(key string) {
-	if l, found := s.lost[key]; found && !l.over {
-		l.over, s.changed = true, true
+	if l, found := s.lost[key]; found && !l.delayEnded {
+		l.delayEnded, s.changed = true, true
 		s.lost[key] = l
 	}
 }
@@ -216,13 +216,13 @@ func (s *step) reap(upTo uint64) {
 }
 
 // restore replaces the state by a saved one. Holders that lose their lock keep their lock-delay, and no LockIndex is
-// given out twice.
+// issued twice.
 func (s *step) restore(saved state) {
 	old := s.state
 	s.state, s.changed = saved.clone(), true
 	s.restored, s.reaped = s.index, old.reaped
 	for key, l := range old.lost {
-		if _, found := s.lost[key]; !found || !l.over {
+		if _, found := s.lost[key]; !found || !l.delayEnded {
 			s.lost[key] = l
 		}
 	}

@@ -29,7 +29,7 @@ const (
 	optionalCommand = 128 // a flag
 )
 
-// command has the fields of all commands that identify a request or that the leader chooses.
+// command holds the fields of all commands that identify a request or that the leader chooses.
 type command struct {
 	Op, Datacenter     string
 	AsOf, UpTo         uint64
@@ -143,7 +143,7 @@ func (cmd *command) identify(kind byte, in *inputs) string {
 	in.asOf = cmd.AsOf
 	switch kind {
 	case registerCommand:
-		if cmd.Check == nil { // a client's is moved to Checks
+		if cmd.Check == nil { // the API moves a client's Check to Checks, so only the leader sets it
 			return cmd.register.signature()
 		}
 	case deregisterCommand:
@@ -202,7 +202,7 @@ func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, 
 			return cmd.Session.ID
 		}
 	case registerCommand:
-		// The leader takes a node for dead if it has the check serfHealth but no agent.
+		// The leader marks a node as failed if it has the check serfHealth but no agent.
 		if cmd.Check != nil && cmd.Check.CheckID == serfHealth && cmd.Check.Status == critical {
 			cmd.register.apply(s)
 		}
@@ -211,7 +211,7 @@ func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, 
 	case coordinateCommand:
 		for _, u := range cmd.Updates {
 			if len(writes[u.signature()]) > 0 {
-				s.place(u)
+				s.setCoordinate(u)
 			}
 		}
 	case aclBatchCommand:
@@ -224,8 +224,7 @@ func (c *checker) applyLeaderCommand(s *step, kind byte, cmd *command, e Entry, 
 	return ""
 }
 
-// firstCall returns the earliest time at which one of the requests can have been committed, given that this was not
-// before a time.
+// firstCall returns the earliest time at which one of the requests can have been committed, and at least notBefore.
 func firstCall(senders []*observation, notBefore time.Duration) time.Duration {
 	possible := slices.DeleteFunc(slices.Clone(senders), func(o *observation) bool {
 		return o.definite && o.Return < notBefore

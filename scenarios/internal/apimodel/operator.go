@@ -66,8 +66,8 @@ func (c coordinate) signature() string    { return "coordinate " + string(marsha
 func (c coordinate) encode() message      { return put("/v1/coordinate/update", c) }
 func (c coordinate) apply(*step) response { return response{status: http.StatusOK} }
 
-// place commits a coordinate.
-func (s *step) place(c coordinate) {
+// setCoordinate commits a coordinate.
+func (s *step) setCoordinate(c coordinate) {
 	if n, found := s.nodes[fold(c.Node)]; found {
 		c.Node, s.changed = n.Node, true
 		s.coordinates[fold(c.Node)] = c

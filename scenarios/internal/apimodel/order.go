@@ -13,7 +13,7 @@ import (
 // An event is an operation for porcupine, whose state is the number of a version.
 type event struct {
 	op      *observation // nil: a write of the leader, or the end of the history
-	version int          // that the leader writes
+	version int          // the version that the leader's write produces
 }
 
 // ended is the state after the end of the history. Writes that never took effect are ordered there.
@@ -82,7 +82,7 @@ func (c *checker) step(at int, e event) (possible bool, next int) {
 	case o == nil:
 		return e.version == at+1, at + 1
 	case at < last && o.signature != "" && o.signature == c.versions[at+1].signature &&
-		(!o.definite || o.got(c.versions[at+1].response)):
+		(!o.definite || o.matches(c.versions[at+1].response)):
 		return true, at + 1
 	default:
 		return o.definite && c.mismatch(o, at) == "", at
@@ -106,7 +106,7 @@ func (c *checker) refuteOrder() (refuted bool) {
 				break
 			}
 			if at == len(c.versions)-1 {
-				c.violate(Responses, "%v: fits no state in its time; after index %d: %s", o, c.versions[oldest].index,
+				c.violate(Responses, "%v: fits no state between its call and return; after index %d: %s", o, c.versions[oldest].index,
 					c.mismatch(o, oldest))
 				return true
 			}
@@ -137,13 +137,13 @@ func (c *checker) explain(history []porcupine.Operation, orders [][]int) {
 	}
 	switch {
 	case stuck == nil:
-		c.violate(Responses, "the log has a write once more than it was sent, at index %d: %s", c.versions[at+1].index,
+		c.violate(Responses, "the log contains a write more often than it was sent, at index %d: %s", c.versions[at+1].index,
 			abbreviate(c.versions[at+1].signature))
 	case at+1 < len(c.versions) && stuck.signature != "" && stuck.signature == c.versions[at+1].signature:
 		c.violate(Responses, "%v: as the write at index %d: %s", stuck, c.versions[at+1].index,
 			stuck.differs(c.versions[at+1].response))
 	default:
-		c.violate(Responses, "%v: fits no state in its time; after index %d: %s", stuck, c.versions[at].index,
+		c.violate(Responses, "%v: fits no state between its call and return; after index %d: %s", stuck, c.versions[at].index,
 			c.mismatch(stuck, at))
 	}
 }

@@ -58,18 +58,18 @@ func (w queryWrite) apply(s *step) response {
 		}
 		return response{status: http.StatusOK}
 	}
-	namesake, taken := s.queryByName(q.Name)
+	existing, taken := s.queryByName(q.Name)
 	_, aliased := s.queries[q.Name]
 	switch {
 	case q.Name == "" && q.Session == "":
 		return refuse("Must be bound to a session")
-	case w.verb == "update" && !exists && q.Session != "" && s.needSession(q.Session) != nil:
+	case w.verb == "update" && !exists && q.Session != "" && s.checkSessionExists(q.Session) != nil:
 		return refuse("") // either reason
 	case w.verb == "update" && !exists:
 		return unknown
-	case q.Session != "" && s.needSession(q.Session) != nil:
-		return refuse("%v", s.needSession(q.Session))
-	case taken && namesake.ID != q.ID:
+	case q.Session != "" && s.checkSessionExists(q.Session) != nil:
+		return refuse("%v", s.checkSessionExists(q.Session))
+	case taken && existing.ID != q.ID:
 		return refuse("name '%s' aliases an existing query name", q.Name)
 	case aliased:
 		return refuse("name '%s' aliases an existing query ID", q.Name)

@@ -20,11 +20,11 @@ type observation struct {
 	definite bool // the response comes from the state, not from a fault
 	ordered  bool // it must be linearizable
 
-	verdicts map[int]string // results of mismatch, by version
+	mismatches map[int]string // caches checker.mismatch, by version
 }
 
 func (c *checker) observe(op Op) {
-	o := &observation{Op: op, message: op.request.encode(), verdicts: map[int]string{}}
+	o := &observation{Op: op, message: op.request.encode(), mismatches: map[int]string{}}
 	quiet := c.quiet(o.Call, o.Return)
 	if w, isWrite := o.request.(write); isWrite {
 		o.signature = w.signature()
@@ -56,8 +56,8 @@ func (c *checker) observe(op Op) {
 	c.ops = append(c.ops, o)
 }
 
-// got reports whether the operation got the response r, apart from its index.
-func (o *observation) got(r response) bool {
+// matches reports whether the operation got the response r, apart from its index.
+func (o *observation) matches(r response) bool {
 	switch {
 	case o.Status != r.status:
 		return false
@@ -94,17 +94,18 @@ func (r response) equal(other response) bool {
 
 // mismatch returns why an operation cannot have happened at a version without changing it, or "" if it can.
 func (c *checker) mismatch(o *observation, at int) string {
-	reason, known := o.verdicts[at]
+	reason, known := o.mismatches[at]
 	if known {
 		return reason
 	}
 	v := &c.versions[at]
-	if slices.ContainsFunc(v.unchanged, func(u outcome) bool { return u.signature == o.signature && o.got(u.response) }) {
+	explains := func(u outcome) bool { return u.signature == o.signature && o.matches(u.response) }
+	if slices.ContainsFunc(v.unchanged, explains) {
 		return ""
 	}
 	for _, in := range slices.Backward(c.possibleInputs(o, v)) {
 		switch r, changed := c.evaluate(o, at, in); {
-		case !o.got(r):
+		case !o.matches(r):
 			reason = o.differs(r)
 		case changed:
 			reason = "the write was acknowledged, but it is not the next one in the log"
@@ -115,7 +116,7 @@ func (c *checker) mismatch(o *observation, at int) string {
 			break
 		}
 	}
-	o.verdicts[at] = reason
+	o.mismatches[at] = reason
 	return reason
 }
 
@@ -144,7 +145,7 @@ func (c *checker) possibleInputs(o *observation, v *version) []inputs {
 	for key, l := range v.lost {
 		w, _ := o.request.(kvWrite)
 		if (w.Verb == "lock" && w.Key == key || bytes.Contains(o.Body, bytes.Trim(marshal(lockDelayError(key)), `"`))) &&
-			c.mayLast(l, o.Call) {
+			c.delayMayLast(l, o.Call) {
 			usual.delayed = append(usual.delayed, key)
 		}
 	}
@@ -154,15 +155,15 @@ func (c *checker) possibleInputs(o *observation, v *version) []inputs {
 	return all
 }
 
-// mayLast reports whether a lock-delay can have lasted until a time. A server that restarts measures it anew.
-func (c *checker) mayLast(l lostLock, t time.Duration) bool {
+// delayMayLast reports whether a lock-delay can have lasted until a time. A server that restarts starts it again.
+func (c *checker) delayMayLast(l lostLock, t time.Duration) bool {
 	limit := c.Clocks.latest(l.delay) + latency
 	end, found := c.quietFor(c.versions[c.versionAt(l.index)].committed, limit)
 	return !found || t <= end || !c.quiet(t-limit, t+limit)
 }
 
-// wrongIndex checks X-Consul-Index. A client that blocks on it must miss no change and see none twice: so the result
-// is that of all versions since this index.
+// wrongIndex checks X-Consul-Index. A client that blocks on it must miss no change and see none twice, so the result
+// must be the same in all versions since this index.
 func (c *checker) wrongIndex(o *observation, at int, in inputs, r response) string {
 	v := &c.versions[at]
 	switch {

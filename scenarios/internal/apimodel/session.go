@@ -52,7 +52,7 @@ func (c sessionCreate) apply(s *step) response {
 	case ttl != 0 && (ttl < 10*time.Second || ttl > 24*time.Hour):
 		return refuse("Invalid Session TTL '%d', must be between [10s=24h0m0s]", ttl)
 	}
-	if err := s.supports(n); err != nil {
+	if err := s.validateSession(n); err != nil {
 		return refuse("%v", err)
 	}
 	n.indexes = s.stamp(indexes{})
@@ -74,8 +74,8 @@ func (c sessionCreate) nodeChecks() []string {
 	return distinct(slices.Concat(checks, c.Checks))
 }
 
-// supports returns the reason why a session cannot exist, if there is one.
-func (s state) supports(n session) error {
+// validateSession returns the reason why a session cannot exist, if there is one.
+func (s state) validateSession(n session) error {
 	if _, found := s.nodes[fold(n.Node)]; !found {
 		return errNoNode
 	}
@@ -94,7 +94,7 @@ func (s state) supports(n session) error {
 	return nil
 }
 
-func (s state) needSession(id string) error {
+func (s state) checkSessionExists(id string) error {
 	if _, found := s.sessions[fold(id)]; !found {
 		return fmt.Errorf("invalid session %q", id)
 	}
@@ -132,7 +132,7 @@ type sessionDestroy struct{ id string }
 
 func (d sessionDestroy) signature() string { return "destroy session " + d.id }
 
-// encode names the datacenter, by which the log tells this request from an expiry.
+// encode names the datacenter, which distinguishes this request from an expiry in the log.
 func (d sessionDestroy) encode() message {
 	return message{method: http.MethodPut, path: "/v1/session/destroy/" + d.id, query: params("dc", datacenter)}
 }

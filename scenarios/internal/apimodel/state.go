@@ -69,7 +69,7 @@ func params(pairs ...string) url.Values {
 // response is the model's response to a request.
 type response struct {
 	status int
-	bodies [][]byte // in JSON; any of them is right
+	bodies [][]byte // in JSON; any of them is correct
 	text   string   // without bodies: the body, or a part of it if it is an error
 
 	indexed bool   // X-Consul-Index must rise with every change of the response
@@ -110,8 +110,8 @@ type state struct {
 	sessions   map[string]session
 
 	nodes        map[string]node
-	services     map[onNode]service
-	checks       map[onNode]check
+	services     map[nodeKey]service
+	checks       map[nodeKey]check
 	coordinates  map[string]coordinate
 	nodeIndex    map[string]uint64 // last change of a node, its services or its checks
 	serviceIndex map[string]uint64 // last change of a service's instances, their nodes or their checks
@@ -149,12 +149,12 @@ type step struct {
 	changed bool
 }
 
-// inputs is what the outcome of a request depends on, beside the state.
+// inputs is what the outcome of a request depends on, besides the state.
 type inputs struct {
 	index      uint64    // of the write
 	id, secret string    // for a new object
 	now        time.Time // by the server's clock
-	asOf       uint64    // the leader knew of the locks that were lost up to this index
+	asOf       uint64    // the index up to which the leader had applied lost locks
 	delayed    []string  // keys whose lock-delay has not passed, by the leader's clock
 }
 

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// latency bounds the time that an undisturbed cluster needs beyond what it promises: for the network, for a commit,
+// latency bounds the time that an undisturbed cluster needs beyond a nominal time: for the network, for a commit,
 // and for the period of a task of the leader.
 const latency = 2 * time.Second
 
-// checkTimes checks the promises about time. The end of a lock-delay and the expiry of a token show in responses, and
+// checkTimes checks the timing properties. The end of a lock-delay and the expiry of a token show in responses, and
 // are checked with them.
 func (c *checker) checkTimes() {
 	c.checkLockDelays()
@@ -50,13 +50,13 @@ func (c *checker) checkBlocking(o *observation) {
 	case change == nil:
 	case quiet && o.Return > max(o.Call, change.committed)+latency,
 		timedOut && o.mode == Consistent && change.committed+latency < o.Call+c.Clocks.earliest(o.wait):
-		c.violate(Blocking, "%v: slept through the change at index %d, which was committed by %v", o, change.index,
+		c.violate(Blocking, "%v: missed the change at index %d, which was committed by %v", o, change.index,
 			change.committed)
 	}
 }
 
 // lastingChange returns the first version that a blocking query must notice: the result differs from the one that
-// the client has seen, and does not return to it before the server can look.
+// the client has seen, and does not return to it before the server can read it again.
 func (c *checker) lastingChange(o *observation, in inputs, seen response) (change *version) {
 	for at := c.versionAt(o.index) + 1; at <= c.newestAt(o.Return); at++ {
 		v := &c.versions[at]
@@ -104,7 +104,8 @@ func (c *checker) checkLockDelays() {
 	for i, v := range c.versions[1:] {
 		for _, e := range rows(v.keys, every) {
 			l, found := c.versions[i].lost[e.Key]
-			if !found || l.over || !v.lost[e.Key].over || e.Session == "" || l.index < v.restored || v.signature == "" {
+			if !found || l.delayEnded || !v.lost[e.Key].delayEnded || e.Session == "" ||
+				l.index < v.restored || v.signature == "" {
 				continue
 			}
 			if lost := c.versions[c.versionAt(l.index)].notBefore; v.committed < lost+c.Clocks.earliest(l.delay) {

@@ -88,7 +88,7 @@ func (t txn) apply(s *step) response {
 	return response{status: http.StatusConflict, bodies: [][]byte{marshal(txnResponse{Errors: r.Errors})}}
 }
 
-// run executes all operations, also those after one that fails.
+// run executes all operations, even after one has failed.
 func (t txn) run(s *step, r *txnResponse) (failed error) {
 	for i, op := range t {
 		results, err := op.apply(s)
@@ -120,7 +120,7 @@ func (op txnOp) apply(s *step) ([]txnResult, error) {
 	return nil, nil
 }
 
-// inTxn returns the entries that an operation shows. Only the verbs that get show values.
+// inTxn returns the entries that an operation returns. Only the get verbs return values.
 func (w kvWrite) inTxn(s *step) ([]entry, error) {
 	e, found := s.keys[w.Key]
 	switch {
