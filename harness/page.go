@@ -19,7 +19,7 @@ import (
 func (r Result) show(s System, file string, recording []byte, to io.Writer) error {
 	p := page.Run{
 		Plan:  s.topology().Plan(r.Case.injections(s), r.Case.end()) + nemesis.DescribeBranches(r.Case.Branches),
-		Facts: r.facts(), Settings: string(casefile.Write(r.Case, Case{}, "")), Picture: r.verdict.Picture(),
+		Facts: r.facts(), Settings: string(casefile.Write(r.Case, Case{}, "")), Picture: r.verdict.Visualization(),
 		Role: func(node string) string {
 			if slices.Contains(s.Nodes, node) {
 				return "server"

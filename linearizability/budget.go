@@ -7,12 +7,11 @@ import (
 )
 
 // Budget limits the search for a valid order by the number of operations tried. It is a
-// count and not a time, so a verdict does not depend on the machine's load. A million
-// tries take one or two seconds.
+// count and not a time, so a verdict does not depend on the machine's load. A million steps take one or two seconds.
 type Budget int
 
-// DefaultBudget is far above the need of one key in a healthy run of a few minutes. The
-// search remembers its tries, so the budget limits memory too.
+// DefaultBudget is far more than one key needs in a healthy run of a few minutes. The
+// search caches the states that it visits, so the budget also limits memory.
 const DefaultBudget Budget = 5_000_000
 
 // search runs porcupine's search, and stops it when the budget is spent.
@@ -20,7 +19,7 @@ func (b Budget) search(model porcupine.Model,
 	operations []porcupine.Operation) (porcupine.CheckResult, porcupine.LinearizationInfo) {
 	tried := Budget(0)
 	step := model.StepContext
-	// porcupine can only be cancelled by its own clock. Once every step fails, it
+	// porcupine can only be canceled by a real-time timeout. Once every step fails, it
 	// backtracks to the start and ends. The models here have no partitions, so it uses
 	// one goroutine.
 	model.StepContext = func(ctx context.Context, state, input, output any) (bool, any) {

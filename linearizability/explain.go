@@ -54,7 +54,7 @@ func Explain(history []Op, r Result, limit time.Duration) []Anomaly {
 				ops = append(ops, i)
 			}
 		}
-		found := newReader(key, history, ops).anomalies()
+		found := newExplainer(key, history, ops).anomalies()
 		if len(found) == 0 {
 			found = contradiction(history, ops, key, limit)
 		}
@@ -63,9 +63,9 @@ func Explain(history []Op, r Result, limit time.Duration) []Anomaly {
 	return all
 }
 
-// reader finds impossible results in a key's history. Values are unique, so a replaced value
+// explainer finds impossible results in a key's history. Values are unique, so a replaced value
 // never returns.
-type reader struct {
+type explainer struct {
 	key     string
 	history []Op
 	ops     []int          // the operations on the key
@@ -77,8 +77,8 @@ type reader struct {
 	deletes []int // deletes that may have taken effect
 }
 
-func newReader(key string, history []Op, ops []int) *reader {
-	r := &reader{
+func newExplainer(key string, history []Op, ops []int) *explainer {
+	r := &explainer{
 		key:     key,
 		history: history,
 		ops:     ops,
@@ -96,7 +96,7 @@ func newReader(key string, history []Op, ops []int) *reader {
 		switch {
 		case o.Kind == Get:
 			r.reads = append(r.reads, proof{i, o.Call, o.Return, value(o)})
-			if was, ok := r.first[o.Seen]; o.Found && (!ok || o.Return < history[was].Return) {
+			if earlier, ok := r.first[o.Seen]; o.Found && (!ok || o.Return < history[earlier].Return) {
 				r.first[o.Seen] = i
 			}
 		case o.refused():
@@ -112,12 +112,12 @@ func newReader(key string, history []Op, ops []int) *reader {
 			}
 		}
 	}
-	r.writes.prepare()
-	r.reads.prepare()
+	r.writes.sort()
+	r.reads.sort()
 	return r
 }
 
-// refused reports a conditional change that was refused.
+// refused reports whether o is a conditional change that was refused.
 func (o Op) refused() bool {
 	return (o.Kind == CAS || o.Kind == DeleteCAS) && o.Outcome == OK && !o.Done
 }
@@ -136,7 +136,7 @@ func value(o Op) string {
 // anomalies lists the contradictions, at most one per read. Reads contradicted by acknowledged
 // writes are no evidence against other reads: otherwise one stale read would make the later
 // correct ones look wrong.
-func (r *reader) anomalies() []Anomaly {
+func (r *explainer) anomalies() []Anomaly {
 	byWrites := r.readAnomalies(func(i int) *Anomaly {
 		if r.history[i].Found {
 			return r.value(i, r.writes)
@@ -166,7 +166,7 @@ func (r *reader) anomalies() []Anomaly {
 }
 
 // readAnomalies calls check for each read, and collects the anomalies.
-func (r *reader) readAnomalies(check func(i int) *Anomaly) []Anomaly {
+func (r *explainer) readAnomalies(check func(i int) *Anomaly) []Anomaly {
 	var all []Anomaly
 	for _, i := range r.ops {
 		if r.history[i].Kind != Get {
@@ -180,7 +180,7 @@ func (r *reader) readAnomalies(check func(i int) *Anomaly) []Anomaly {
 }
 
 // anomaly returns an anomaly of operations, given by their indexes in the history.
-func (r *reader) anomaly(kind AnomalyKind, ops []int, format string, args ...any) *Anomaly {
+func (r *explainer) anomaly(kind AnomalyKind, ops []int, format string, args ...any) *Anomaly {
 	a := &Anomaly{Kind: kind, Key: r.key, At: r.history[ops[0]].Call, Text: fmt.Sprintf(format, args...)}
 	for _, i := range ops {
 		a.Ops = append(a.Ops, r.history[i].ID)
@@ -189,7 +189,7 @@ func (r *reader) anomaly(kind AnomalyKind, ops []int, format string, args ...any
 }
 
 // value checks a read that returned a value, against writes or against other reads.
-func (r *reader) value(i int, by evidence) *Anomaly {
+func (r *explainer) value(i int, by evidence) *Anomaly {
 	o := r.history[i]
 	w, written := r.writers[o.Seen]
 	if !written {
@@ -199,38 +199,38 @@ func (r *reader) value(i int, by evidence) *Anomaly {
 		}
 		return r.anomaly(NeverWritten, []int{i}, "%s; no client ever wrote that value", r.describeRead(i))
 	}
-	if by := r.history[w]; by.Call > o.Return {
-		return r.anomaly(TooEarly, []int{i, w}, "%s; client %d began to write it only at %s", r.describeRead(i), by.Client,
-			seconds(by.Call))
+	if write := r.history[w]; write.Call > o.Return {
+		return r.anomaly(TooEarly, []int{i, w}, "%s; client %d began to write it only at %s", r.describeRead(i),
+			write.Client, seconds(write.Call))
 	}
 	// The value existed once its writer, or the first read of it, had returned. A different
 	// value after that proves that it was replaced.
-	for _, there := range []int{w, r.first[o.Seen]} {
-		if r.history[there].Outcome != OK {
+	for _, witness := range []int{w, r.first[o.Seen]} {
+		if r.history[witness].Outcome != OK {
 			continue
 		}
-		if x := by.between(r.history[there].Return, o.Call, value(o)); x >= 0 {
-			return r.staleRead(i, there, x)
+		if x := by.between(r.history[witness].Return, o.Call, value(o)); x >= 0 {
+			return r.staleRead(i, witness, x)
 		}
 	}
 	return nil
 }
 
-// staleRead returns the anomaly of a read that returned a replaced value: operation there proves that
+// staleRead returns the anomaly of a read that returned a replaced value: operation witness proves that
 // the value existed, and the later operation x that it was replaced.
-func (r *reader) staleRead(i, there, x int) *Anomaly {
+func (r *explainer) staleRead(i, witness, x int) *Anomaly {
 	o := r.history[i]
-	before := r.history[there]
+	before := r.history[witness]
 	after := r.history[x]
 	ops := []int{i, x}
-	had := ""
+	readBy := ""
 	if before.Kind == Get {
-		ops = append(ops, there)
-		had = fmt.Sprintf(", which client %d had read by %s,", before.Client, seconds(before.Return))
+		ops = append(ops, witness)
+		readBy = fmt.Sprintf(", which client %d had read by %s,", before.Client, seconds(before.Return))
 	}
 	if after.Kind == Get {
-		return r.anomaly(StaleRead, ops, "%s; %s%s was gone by then: %s by %s", r.describeRead(i), o.Seen, had, r.describeEvidence(x),
-			seconds(after.Return))
+		return r.anomaly(StaleRead, ops, "%s; %s%s was gone by then: %s by %s", r.describeRead(i), o.Seen, readBy,
+			r.describeEvidence(x), seconds(after.Return))
 	}
 	kind := StaleRead
 	note := ""
@@ -238,12 +238,12 @@ func (r *reader) staleRead(i, there, x int) *Anomaly {
 		kind = LostWrite
 		note = ", and was never seen"
 	}
-	return r.anomaly(kind, ops, "%s; %s%s was %s, acknowledged at %s%s", r.describeRead(i), o.Seen, had, r.describeOverwrite(x),
-		seconds(after.Return), note)
+	return r.anomaly(kind, ops, "%s; %s%s was %s, acknowledged at %s%s", r.describeRead(i), o.Seen, readBy,
+		r.describeOverwrite(x), seconds(after.Return), note)
 }
 
-// notFound checks a read that found no entry: is there an earlier value, and no delete since?
-func (r *reader) notFound(i int, by evidence) *Anomaly {
+// notFound checks a read that found no entry. It is wrong if there is an earlier value and no delete since.
+func (r *explainer) notFound(i int, by evidence) *Anomaly {
 	o := r.history[i]
 	var last time.Duration = -1 // the return of the last delete that may have taken effect
 	for _, d := range r.deletes {
@@ -274,7 +274,7 @@ func (r *reader) notFound(i int, by evidence) *Anomaly {
 }
 
 // unread reports whether no read returned the write's value, or a later one, by a given time.
-func (r *reader) unread(write int, by time.Duration) bool {
+func (r *explainer) unread(write int, by time.Duration) bool {
 	start := r.history[write].Call
 	for _, p := range r.reads {
 		o := r.history[p.op]
@@ -292,7 +292,7 @@ func (r *reader) unread(write int, by time.Duration) bool {
 }
 
 // describeRead describes a read and its result.
-func (r *reader) describeRead(i int) string {
+func (r *explainer) describeRead(i int) string {
 	o := r.history[i]
 	from := ""
 	if o.ServedBy != "" {
@@ -305,7 +305,7 @@ func (r *reader) describeRead(i int) string {
 }
 
 // describeEvidence describes an earlier read as evidence.
-func (r *reader) describeEvidence(i int) string {
+func (r *explainer) describeEvidence(i int) string {
 	o := r.history[i]
 	seen := o.Seen
 	if !o.Found {
@@ -317,8 +317,8 @@ func (r *reader) describeEvidence(i int) string {
 	return fmt.Sprintf("client %d had read %s", o.Client, seen)
 }
 
-// describeOverwrite describes a write as the end of the value before it.
-func (r *reader) describeOverwrite(i int) string {
+// describeOverwrite describes how a write replaced the previous value.
+func (r *explainer) describeOverwrite(i int) string {
 	o := r.history[i]
 	if o.Kind == Delete {
 		return fmt.Sprintf("deleted by client %d", o.Client)

@@ -16,7 +16,7 @@ type proof struct {
 // evidence is a list of proofs, sorted by their calls.
 type evidence []proof
 
-func (e evidence) prepare() {
+func (e evidence) sort() {
 	slices.SortStableFunc(e, func(a, b proof) int { return cmp.Compare(a.call, b.call) })
 }
 
@@ -47,7 +47,7 @@ func (e evidence) between(after, before time.Duration, other string) int {
 
 // indexes checks the indexes that reads returned: they grow with time, and each belongs to one
 // value. It skips reads that are already known to be wrong, given by their IDs.
-func (r *reader) indexes(wrong map[int]bool) []Anomaly {
+func (r *explainer) indexes(wrong map[int]bool) []Anomaly {
 	var all []Anomaly
 	byIndex := map[uint64]int{}
 	byValue := map[string]int{}
@@ -101,7 +101,7 @@ func (r *reader) indexes(wrong map[int]bool) []Anomaly {
 }
 
 // conditions finds conditional changes that took effect though their condition was false.
-func (r *reader) conditions() []Anomaly {
+func (r *explainer) conditions() []Anomaly {
 	var all []Anomaly
 	byIndex := map[uint64]int{}
 	for _, i := range r.ops {
@@ -138,7 +138,7 @@ func (r *reader) conditions() []Anomaly {
 
 // newer returns a read that ended before an operation began and returned a later index than
 // the operation requires; -1 if there is none.
-func (r *reader) newer(o Op) int {
+func (r *explainer) newer(o Op) int {
 	for _, p := range r.reads {
 		if s := r.history[p.op]; s.Return < o.Call && s.SeenAt > o.Index {
 			return p.op

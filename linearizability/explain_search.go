@@ -10,19 +10,19 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// reduction is a set of operations without a valid order, to be made small. Two steps keep a
+// reduction is a set of operations without a valid order, to be minimized. Two steps keep a
 // valid order valid, so a set that is invalid after them was invalid before: cutting the history
 // at a moment, which gives pending operations an unknown outcome, and removing operations that
 // change nothing.
 type reduction struct {
-	ops  []int                             // places in the history
+	ops  []int                             // indexes into the history
 	id   func(i int) int                   // the ID of an operation
 	call func(i int) time.Duration         // the call of an operation
 	end  func(i int) (time.Duration, bool) // false: its outcome is unknown
 	// check returns porcupine's result for the operations as known at a time.
 	check func(ops []int, at time.Duration, limit time.Duration) porcupine.CheckResult
-	// idle returns the operations of a set that can be removed.
-	idle func(ops []int) []int
+	// removable returns the operations of a set that can be removed.
+	removable func(ops []int) []int
 }
 
 // reduce returns a small set of operations without a valid order, and the operation that
@@ -64,11 +64,11 @@ func (p reduction) reduce(limit time.Duration) (set []int, last int, ok bool) {
 	at, _ := p.end(last)
 	set = p.known(at)
 	for _, size := range []int{len(set) / 2, len(set) / 4, len(set) / 8, len(set) / 16, len(set) / 32, 1} {
-		idle := slices.DeleteFunc(p.idle(set), func(i int) bool { return i == last })
-		for chunk := range slices.Chunk(idle, max(size, 1)) {
-			less := slices.DeleteFunc(slices.Clone(set), func(i int) bool { return slices.Contains(chunk, i) })
-			if impossible(less, at) {
-				set = less
+		removable := slices.DeleteFunc(p.removable(set), func(i int) bool { return i == last })
+		for chunk := range slices.Chunk(removable, max(size, 1)) {
+			smaller := slices.DeleteFunc(slices.Clone(set), func(i int) bool { return slices.Contains(chunk, i) })
+			if impossible(smaller, at) {
+				set = smaller
 			}
 		}
 	}
@@ -137,7 +137,7 @@ func contradiction(history []Op, ops []int, key string, limit time.Duration) []A
 		check: func(ops []int, at, limit time.Duration) porcupine.CheckResult {
 			return porcupine.CheckOperationsTimeout(model, operations(prune(knownAt(history, ops, at))), limit)
 		},
-		idle: func(ops []int) []int { return idleOps(history, ops) },
+		removable: func(ops []int) []int { return removableOps(history, ops) },
 	}
 	return p.anomalies(key, limit, func(i int) string {
 		o := history[i]
@@ -145,10 +145,10 @@ func contradiction(history []Op, ops []int, key string, limit time.Duration) []A
 	})
 }
 
-// idleOps returns the reads, the refused changes, and the writes of values that none of the
+// removableOps returns the reads, the refused changes, and the writes of values that none of the
 // operations read. If an operation depends on an index, every write may matter.
-func idleOps(history []Op, ops []int) []int {
-	var idle []int
+func removableOps(history []Op, ops []int) []int {
+	var removable []int
 	seen := map[string]bool{}
 	conditions := false
 	absent := false
@@ -166,13 +166,13 @@ func idleOps(history []Op, ops []int) []int {
 	for _, i := range ops {
 		switch o := history[i]; {
 		case o.Kind == Get, o.refused():
-			idle = append(idle, i)
+			removable = append(removable, i)
 		case conditions:
 		case o.Kind == Put && !seen[o.Value], o.Kind == Delete && !absent:
-			idle = append(idle, i)
+			removable = append(removable, i)
 		}
 	}
-	return idle
+	return removable
 }
 
 // ExplainTxns is Explain for transactions and the result of CheckTxns.
@@ -212,7 +212,7 @@ func onKey(history []Txn, key string) []Anomaly {
 		if t.Outcome == OK && !t.Done || t.Outcome == Failed {
 			continue
 		}
-		own := false
+		written := false
 		for _, s := range t.Steps {
 			if s.Key != key {
 				continue
@@ -244,15 +244,15 @@ func onKey(history []Txn, key string) []Anomaly {
 			default:
 				continue
 			}
-			if o.Kind == Get && (own || t.Outcome != OK) {
+			if o.Kind == Get && (written || t.Outcome != OK) {
 				continue
 			}
-			own = own || o.Kind != Get
+			written = written || o.Kind != Get
 			all = append(all, len(ops))
 			ops = append(ops, o)
 		}
 	}
-	return newReader(key, ops, all).anomalies()
+	return newExplainer(key, ops, all).anomalies()
 }
 
 func reduceTxns(history []Txn, ops []int, name string) reduction {
@@ -276,7 +276,7 @@ func reduceTxns(history []Txn, ops []int, name string) reduction {
 			}
 			return porcupine.CheckOperationsTimeout(model, calls(known), limit)
 		},
-		idle: func(ops []int) []int {
+		removable: func(ops []int) []int {
 			return slices.DeleteFunc(slices.Clone(ops), func(i int) bool {
 				t := history[i]
 				return t.writes() && (t.Done || t.Outcome == Unknown)
@@ -320,7 +320,7 @@ func ExplainLock(history []LockOp, r Result, limit time.Duration) []Anomaly {
 			all, w := lockCalls(known)
 			return porcupine.CheckOperationsTimeout(lockModel(w), closed(all), limit)
 		},
-		idle: func(ops []int) []int {
+		removable: func(ops []int) []int {
 			return slices.DeleteFunc(slices.Clone(ops), func(i int) bool {
 				o := history[i]
 				return o.Kind != LockRead && o.Kind != LockRenew &&
@@ -397,7 +397,7 @@ func abbreviated(session string) string { return session[:min(len(session), 8)] 
 // Limits that keep the visualization readable.
 const (
 	maxVisualizedOps = 600
-	visualizeTimeout = 2 * time.Second
+	visualizedWindow = 2 * time.Second
 )
 
 // Focus returns a result with a smaller visualization. Its history ends where the anomalies prove the
@@ -418,13 +418,13 @@ func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Re
 	named := map[int]bool{} // by ID
 	at := time.Duration(math.MaxInt64)
 	for _, a := range anomalies {
-		var shown time.Duration
+		var provenAt time.Duration
 		for _, id := range a.Ops {
 			named[id] = true
-			shown = max(shown, returned[id])
+			provenAt = max(provenAt, returned[id])
 		}
-		if a.Key == key && shown > 0 {
-			at = min(at, shown)
+		if a.Key == key && provenAt > 0 {
+			at = min(at, provenAt)
 		}
 	}
 	var ops []int
@@ -435,10 +435,10 @@ func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Re
 	}
 	// Removing reads leaves more writes that were never read.
 	for pass := 0; pass < 2 && len(ops) > maxVisualizedOps; pass++ {
-		idle := idleOps(history, ops)
+		removable := removableOps(history, ops)
 		ops = slices.DeleteFunc(ops, func(i int) bool {
-			_, out := slices.BinarySearch(idle, i)
-			return out && !named[history[i].ID] && history[i].Return < at-visualizeTimeout
+			_, isRemovable := slices.BinarySearch(removable, i)
+			return isRemovable && !named[history[i].ID] && history[i].Return < at-visualizedWindow
 		})
 	}
 	model := register()

@@ -181,16 +181,16 @@ func checkExplained(t *testing.T, cases []explainCase) {
 		t.Run(c.name, func(t *testing.T) {
 			r := linearizability.Check(numbered(c.history), linearizability.DefaultBudget)
 			if r.Verdict != linearizability.Violated {
-				t.Fatalf("the history is %s: there is nothing to explain", r.Verdict)
+				t.Fatalf("Check() = %s, want violated", r.Verdict)
 			}
 			all := linearizability.Explain(c.history, r, time.Minute)
 			if len(all) == 0 {
-				t.Fatal("no anomaly")
+				t.Fatalf("Explain() found no anomaly, want %s", c.kind)
 			}
 			a := all[0]
 			if a.Kind != c.kind || a.Text != c.text || !slices.Equal(a.Ops, ids(c.ops)) || a.Key != "x" ||
 				a.At != c.history[c.ops[0]].Call {
-				t.Errorf("%s, operations %v, at %v:\n%s\nwant %s, %v\n%s", a.Kind, a.Ops, a.At, a.Text, c.kind,
+				t.Errorf("Explain() = %s, operations %v, at %v:\n%s\nwant %s, %v\n%s", a.Kind, a.Ops, a.At, a.Text, c.kind,
 					ids(c.ops), c.text)
 			}
 		})
@@ -203,7 +203,7 @@ func TestAnomaliesAreContradictions(t *testing.T) {
 	found := 0
 	rapid.Check(t, func(t *rapid.T) {
 		h := numbered(history(t))
-		for range rapid.IntRange(1, 3).Draw(t, "lies") {
+		for range rapid.IntRange(1, 3).Draw(t, "corruptions") {
 			i := rapid.IntRange(0, len(h)-1).Draw(t, "at")
 			o := &h[i]
 			switch {
@@ -219,18 +219,18 @@ func TestAnomaliesAreContradictions(t *testing.T) {
 		r := linearizability.Check(h, linearizability.DefaultBudget)
 		all := linearizability.Explain(h, r, time.Minute)
 		if (r.Verdict == linearizability.Violated) != (len(all) > 0) {
-			t.Fatalf("the verdict is %s, and there are %d anomalies", r.Verdict, len(all))
+			t.Fatalf("Check() = %s, but Explain() found %d anomalies", r.Verdict, len(all))
 		}
 		for _, a := range all {
 			found++
-			var less []op
+			var reduced []op
 			for _, o := range h {
 				if o.Kind != linearizability.Get || slices.Contains(a.Ops, o.ID) {
-					less = append(less, o)
+					reduced = append(reduced, o)
 				}
 			}
-			if linearizability.Check(less, linearizability.DefaultBudget).Verdict != linearizability.Violated {
-				t.Fatalf("%s: %s\nbut there is a valid order: %+v", a.Kind, a.Text, less)
+			if linearizability.Check(reduced, linearizability.DefaultBudget).Verdict != linearizability.Violated {
+				t.Fatalf("%s: %s\nbut there is a valid order: %+v", a.Kind, a.Text, reduced)
 			}
 		}
 	})
@@ -239,7 +239,7 @@ func TestAnomaliesAreContradictions(t *testing.T) {
 	}
 }
 
-func TestFocusEndsPictureAtContradiction(t *testing.T) {
+func TestFocusEndsAtContradiction(t *testing.T) {
 	var h []op
 	for i := range time.Duration(2000) {
 		h = append(h, put(1, fmt.Sprint(i), 20*i, 20*i+5), read(2, fmt.Sprint(i), 0, 20*i+6, 20*i+7))
@@ -252,8 +252,8 @@ func TestFocusEndsPictureAtContradiction(t *testing.T) {
 	if f.Verdict != linearizability.Violated || f.Ops < 200 || f.Ops > 220 {
 		t.Errorf("Focus() = %s with %d operations, want violated with 200 to 220", f.Verdict, f.Ops)
 	}
-	if !strings.Contains(f.Picture(), "1500") {
-		t.Error("the picture has no stale read")
+	if !strings.Contains(f.Visualization(), "1500") {
+		t.Error("Visualization() lacks the stale read of 1500")
 	}
 }
 
@@ -307,7 +307,7 @@ func TestExplainTxns(t *testing.T) {
 			r := linearizability.CheckTxns(c.history, linearizability.DefaultBudget)
 			all := linearizability.ExplainTxns(c.history, r, time.Minute)
 			if len(all) == 0 || all[0].Text != c.text || !slices.Equal(all[0].Ops, ids(c.ops)) {
-				t.Errorf("%s: %+v, want %v\n%s", r.Verdict, all, ids(c.ops), c.text)
+				t.Errorf("verdict %s, anomalies %+v; want operations %v and the text\n%s", r.Verdict, all, ids(c.ops), c.text)
 			}
 		})
 	}
@@ -323,7 +323,7 @@ func TestExplainLock(t *testing.T) {
 		return o
 	}
 	acquire := func(s string) lop { return lop{Kind: linearizability.LockAcquire, Session: s, Done: true} }
-	look := func(s string, token uint64) lop {
+	readLock := func(s string, token uint64) lop {
 		return lop{Kind: linearizability.LockRead, Holder: s, Token: token}
 	}
 	for _, c := range []struct {
@@ -333,14 +333,15 @@ func TestExplainLock(t *testing.T) {
 		ops     []int
 	}{
 		{
-			"two holders", []lop{at(acquire("one"), 1, 0, 10), at(look("one", 1), 1, 20, 30), at(look("two", 1), 2, 40, 50)},
+			"two holders",
+			[]lop{at(acquire("one"), 1, 0, 10), at(readLock("one", 1), 1, 20, 30), at(readLock("two", 1), 2, 40, 50)},
 			"client 2 saw at 0.040 s that session two holds the lock with token 1, and client 1 had seen at 0.020 s that " +
 				"session one does",
 			[]int{2, 1},
 		},
 		{
 			"a token that decreases",
-			[]lop{at(acquire("one"), 1, 0, 10), at(look("one", 2), 1, 20, 30), at(look("", 1), 2, 40, 50)},
+			[]lop{at(acquire("one"), 1, 0, 10), at(readLock("one", 2), 1, 20, 30), at(readLock("", 1), 2, 40, 50)},
 			"client 2 saw the lock at 0.040 s with token 1; client 1 had seen token 2 by 0.030 s", []int{2, 1},
 		},
 		{
@@ -351,7 +352,7 @@ func TestExplainLock(t *testing.T) {
 			"client 2 saw at 0.020 s that session one is alive (renew); it had ended by 0.010 s, as client 1 saw", []int{1, 0},
 		},
 		{
-			"a free lock that refuses",
+			"a refused acquisition of a free lock",
 			[]lop{
 				at(acquire("one"), 1, 0, 10), at(lop{Kind: linearizability.LockRelease, Session: "one", Done: true}, 1, 20, 30),
 				at(lop{Kind: linearizability.LockAcquire, Session: "two"}, 2, 40, 50),
@@ -369,7 +370,7 @@ func TestExplainLock(t *testing.T) {
 			r := linearizability.CheckLock(c.history, linearizability.DefaultBudget)
 			all := linearizability.ExplainLock(c.history, r, time.Minute)
 			if len(all) == 0 || all[0].Text != c.text || !slices.Equal(all[0].Ops, ids(c.ops)) {
-				t.Errorf("%s: %+v, want %v\n%s", r.Verdict, all, ids(c.ops), c.text)
+				t.Errorf("verdict %s, anomalies %+v; want operations %v and the text\n%s", r.Verdict, all, ids(c.ops), c.text)
 			}
 		})
 	}

@@ -24,8 +24,8 @@ type Kind string
 const (
 	Get       Kind = "get"
 	Put       Kind = "put"
-	CAS       Kind = "cas"        // put if the entry's index is Index; 0: if there is no entry
-	Delete    Kind = "delete"     //
+	CAS       Kind = "cas" // put if the entry's index is Index; 0: if there is no entry
+	Delete    Kind = "delete"
 	DeleteCAS Kind = "delete-cas" // delete if the entry's index is Index
 )
 
@@ -139,9 +139,14 @@ func (r *Result) add(name string, c checked, verdict porcupine.CheckResult) {
 	}
 }
 
-// Picture returns porcupine's visualization of the first key in Keys as an HTML page, or ""
+// Picture is the former name of [Result.Visualization].
+//
+// Deprecated: Use [Result.Visualization].
+func (r Result) Picture() string { return r.Visualization() }
+
+// Visualization returns porcupine's visualization of the first key in Keys as an HTML page, or ""
 // if there is no such key or it cannot be drawn.
-func (r Result) Picture() string {
+func (r Result) Visualization() string {
 	if len(r.Keys) == 0 {
 		return ""
 	}
@@ -203,7 +208,7 @@ func withoutRefusals(history []Op) []Op {
 }
 
 // operations converts a key's history to porcupine's form. An operation with an unknown
-// outcome may take effect until the end of time. Its client continues under a new number,
+// outcome may take effect at any later time. Its client continues under a new number,
 // since porcupine requires the operations of a client to be sequential.
 func operations(history []Op) []porcupine.Operation {
 	number := map[int]int{}
@@ -289,15 +294,15 @@ func (e entry) read(o Op) []entry {
 	if o.Seen != e.value {
 		return nil
 	}
-	known, ok := e.learn(o.SeenAt)
+	known, ok := e.observeIndex(o.SeenAt)
 	if !ok {
 		return nil
 	}
 	return []entry{known}
 }
 
-// learn records the entry's index, and reports whether that index is possible.
-func (e entry) learn(index uint64) (entry, bool) {
+// observeIndex records the entry's index, and reports whether that index is possible.
+func (e entry) observeIndex(index uint64) (entry, bool) {
 	switch {
 	case index == 0 || e.index == index:
 		return e, true
@@ -315,23 +320,23 @@ func (e entry) write(value string) entry {
 
 func (e entry) remove() entry { return entry{latest: e.latest} }
 
-// compare returns the possible states after a conditional change; then is the state if it
+// compare returns the possible states after a conditional change; applied is the state if it
 // takes effect.
-func (e entry) compare(o Op, then entry) []entry {
-	taken := e
+func (e entry) compare(o Op, applied entry) []entry {
+	matched := e
 	ok := false
 	switch {
 	case o.Index == 0:
 		ok = !e.exists && o.Kind == CAS
 	case e.exists:
-		taken, ok = e.learn(o.Index)
+		matched, ok = e.observeIndex(o.Index)
 	}
-	then.latest = taken.latest
+	applied.latest = matched.latest
 	// An unknown index may also differ from the required one.
 	refused := !ok || o.Index != 0 && e.index == 0
 	var next []entry
 	if ok && (o.Outcome == Unknown || o.Done) {
-		next = append(next, then)
+		next = append(next, applied)
 	}
 	if refused && (o.Outcome == Unknown || !o.Done) {
 		next = append(next, e)

@@ -73,7 +73,7 @@ func TestVerdicts(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := linearizability.Check(c.history, linearizability.DefaultBudget).Verdict; got != c.want {
-				t.Errorf("the verdict is %s, want %s", got, c.want)
+				t.Errorf("Check() = %s, want %s", got, c.want)
 			}
 		})
 	}
@@ -82,12 +82,12 @@ func TestVerdicts(t *testing.T) {
 // history generates a history of a correct register: each operation takes effect at a random moment
 // between its call and its return.
 func history(t *rapid.T) []op {
-	type live struct {
+	type entry struct {
 		value  string
 		index  uint64
 		exists bool
 	}
-	state := map[string]live{}
+	state := map[string]entry{}
 	var all []op
 	var now time.Duration
 	for i := range rapid.IntRange(1, 60).Draw(t, "ops") {
@@ -103,7 +103,7 @@ func history(t *rapid.T) []op {
 		}
 		s := state[key]
 		value := fmt.Sprint("v", i)
-		next := live{value, uint64(i + 10), true}
+		next := entry{value, uint64(i + 10), true}
 		switch o.Kind {
 		case linearizability.Get:
 			o.Found, o.Seen = s.exists, s.value
@@ -114,7 +114,7 @@ func history(t *rapid.T) []op {
 			o.Value = value
 			state[key] = next
 		case linearizability.Delete:
-			state[key] = live{}
+			state[key] = entry{}
 		case linearizability.CAS:
 			o.Value, o.Index = value, s.index
 			if rapid.Bool().Draw(t, "wrong") {
@@ -149,12 +149,12 @@ func TestForgedValueIsFound(t *testing.T) {
 			Return: 1e6 + 1,
 		})
 		if r := linearizability.Check(h, linearizability.DefaultBudget); r.Verdict != linearizability.Violated {
-			t.Fatalf("the verdict is %s", r.Verdict)
+			t.Fatalf("Check() with a forged read = %s, want violated", r.Verdict)
 		}
 	})
 }
 
-// hard is a history that needs a long search: many concurrent writes, and at the end a read of a
+// hard returns a history that needs a long search: many concurrent writes, and at the end a read of a
 // value that was never written.
 func hard(writes int) []op {
 	var all []op
@@ -171,20 +171,20 @@ func hard(writes int) []op {
 func TestSearchStopsAtItsBudget(t *testing.T) {
 	for range 2 {
 		if r := linearizability.Check(hard(30), 10_000); r.Verdict != linearizability.Undecided {
-			t.Errorf("the verdict is %s after 10,000 steps of a search that needs many more", r.Verdict)
+			t.Errorf("Check() with too small a budget = %s, want undecided", r.Verdict)
 		}
 	}
 	if r := linearizability.Check(hard(6), 100_000); r.Verdict != linearizability.Violated {
-		t.Errorf("the verdict is %s: the budget is enough", r.Verdict)
+		t.Errorf("Check() with a sufficient budget = %s, want violated", r.Verdict)
 	}
 }
 
-func TestPictureShowsViolatedKey(t *testing.T) {
+func TestVisualizationShowsViolatedKey(t *testing.T) {
 	h := append(hard(30), // key x stays undecided
 		op{Client: 1, Key: "y", Kind: linearizability.Put, Value: "y1", Outcome: ok, Call: 0, Return: 1},
 		op{Client: 1, Key: "y", Kind: linearizability.Get, Found: true, Seen: "another", Outcome: ok, Call: 2, Return: 3})
-	if picture := linearizability.Check(h, 10_000).Picture(); !strings.Contains(picture, "another at 0") {
-		t.Error("Picture() does not show the expected key")
+	if page := linearizability.Check(h, 10_000).Visualization(); !strings.Contains(page, "another at 0") {
+		t.Error("Visualization() does not show the read of the violated key y")
 	}
 }
 

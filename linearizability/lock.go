@@ -43,52 +43,52 @@ type LockOp struct {
 // CheckLock checks the history of one lock and its sessions. Initially the lock is free, its
 // token is 0 and all sessions are alive.
 //
-// A session may expire at any moment. It then stays ended, and its lock becomes free. A
-// free lock goes to any live session that acquires it. It refuses only during a lock-delay: the
+// A session may expire at any moment. It then stays ended, and its lock becomes free. Any
+// live session can acquire a free lock. That is refused only during a lock-delay: the
 // last holder's session ended, and the lock was not acquired since. Each acquisition has the
 // next token.
 func CheckLock(history []LockOp, budget Budget) Result {
 	r := Result{Verdict: Holds, checked: map[string]checked{}}
-	all, w := lockCalls(history)
+	all, facts := lockCalls(history)
 	r.Ops = len(all)
-	if r.check("lock", lockModel(w), closed(all), budget); r.Verdict != Undecided {
+	if r.check("lock", lockModel(facts), closed(all), budget); r.Verdict != Undecided {
 		return r
 	}
 	all = slices.DeleteFunc(all, func(c call) bool {
-		o := c.what.(LockOp)
+		o := c.input.(LockOp)
 		return o.Kind == LockAcquire && o.Outcome == OK && !o.Done && !o.Gone
 	})
 	r = Result{Verdict: Holds, Ops: r.Ops, Relaxed: []string{"lock"}, checked: map[string]checked{}}
-	r.check("lock", lockModel(w), closed(all), budget)
+	r.check("lock", lockModel(facts), closed(all), budget)
 	return r
 }
 
 // lockCalls returns the operations that constrain the order, and facts about the sessions.
 func lockCalls(history []LockOp) ([]call, sessionFacts) {
-	w := sessionFacts{number: map[string]int{}, owner: map[uint64]int{}, proofs: map[int]int{}}
+	facts := sessionFacts{number: map[string]int{}, owner: map[uint64]int{}, proofs: map[int]int{}}
 	var all []call
 	for _, o := range history {
 		if o.Outcome == Failed || o.Outcome == Unknown && o.Kind != LockAcquire && o.Kind != LockRelease {
-			continue // a destroy without a response is covered: sessions may end by themselves
+			continue // an unacknowledged destroy can be skipped, since sessions may expire at any time
 		}
 		for _, s := range []string{o.Session, o.Holder} {
-			if s != "" && w.number[s] == 0 {
-				w.number[s] = len(w.number) + 1
+			if s != "" && facts.number[s] == 0 {
+				facts.number[s] = len(facts.number) + 1
 			}
 		}
 		if o.Holder != "" {
-			w.owner[o.Token] = w.number[o.Holder]
+			facts.owner[o.Token] = facts.number[o.Holder]
 		}
 		if o.Kind == LockRead {
-			w.reads = append(w.reads, o.Token)
+			facts.reads = append(facts.reads, o.Token)
 		}
 		if s := o.Alive(); s != "" {
-			w.proofs[w.number[s]]++
+			facts.proofs[facts.number[s]]++
 		}
 		all = append(all, call{o.Client, o.Call, o.Return, o.Outcome, o})
 	}
-	slices.Sort(w.reads)
-	return all, w
+	slices.Sort(facts.reads)
+	return all, facts
 }
 
 // Alive returns the session that a response proves to be alive; "" if there is none.
@@ -117,19 +117,19 @@ type sessionFacts struct {
 }
 
 // earlier returns the number of reads with a token below the given one.
-func (w sessionFacts) earlier(token uint64) int {
-	n, _ := slices.BinarySearch(w.reads, token)
+func (facts sessionFacts) earlier(token uint64) int {
+	n, _ := slices.BinarySearch(facts.reads, token)
 	return n
 }
 
 // lock is the state of a lock and of the sessions, by their numbers.
 type lock struct {
-	holder  int // 0: none
-	token   uint64
-	delayed bool   // the lock-delay may still last
-	reads   int    // number of reads so far
-	left    string // perSession bytes for each session: its remaining proofs that it is alive, or over
-	closed  bool
+	holder   int // 0: none
+	token    uint64
+	delayed  bool   // the lock-delay may still last
+	reads    int    // number of reads so far
+	sessions string // per session, perSession bytes: the number of remaining proofs that it is alive, or sessionEnded
+	closed   bool
 }
 
 const (
@@ -140,32 +140,32 @@ const (
 // proofs encodes a number of remaining proofs.
 func proofs(n int) string { return string(binary.BigEndian.AppendUint32(nil, uint32(n))) }
 
-// of returns the entry of a session in left.
-func (l lock) of(session int) string {
-	return l.left[session*perSession : (session+1)*perSession]
+// statusOf returns a session's entry in l.sessions.
+func (l lock) statusOf(session int) string {
+	return l.sessions[session*perSession : (session+1)*perSession]
 }
 
-// put replaces the entry of a session in left.
-func (l lock) put(session int, is string) lock {
-	l.left = l.left[:session*perSession] + is + l.left[(session+1)*perSession:]
+// withStatus replaces a session's entry in l.sessions.
+func (l lock) withStatus(session int, status string) lock {
+	l.sessions = l.sessions[:session*perSession] + status + l.sessions[(session+1)*perSession:]
 	return l
 }
 
-// prove consumes a proof that a session is alive, and reports whether it can be.
+// prove consumes a proof that a session is alive, and reports whether the session has not ended.
 func (l lock) prove(session int) (lock, bool) {
-	is := l.of(session)
-	if is == sessionEnded {
+	status := l.statusOf(session)
+	if status == sessionEnded {
 		return l, false
 	}
-	return l.put(session, proofs(int(binary.BigEndian.Uint32([]byte(is)))-1)), true
+	return l.withStatus(session, proofs(int(binary.BigEndian.Uint32([]byte(status)))-1)), true
 }
 
 // end ends a session, and reports whether it can: no later response proves it alive.
 func (l lock) end(session int) (lock, bool) {
-	if is := l.of(session); is != sessionEnded && is != proofs(0) {
+	if status := l.statusOf(session); status != sessionEnded && status != proofs(0) {
 		return l, false
 	}
-	l = l.put(session, sessionEnded)
+	l = l.withStatus(session, sessionEnded)
 	if l.holder == session {
 		l.holder = 0
 		l.delayed = true
@@ -173,12 +173,12 @@ func (l lock) end(session int) (lock, bool) {
 	return l, true
 }
 
-func lockModel(w sessionFacts) porcupine.Model {
+func lockModel(facts sessionFacts) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any {
-			l := lock{left: strings.Repeat(proofs(0), len(w.number)+1)}
-			for session, n := range w.proofs {
-				l = l.put(session, proofs(n))
+			l := lock{sessions: strings.Repeat(proofs(0), len(facts.number)+1)}
+			for session, n := range facts.proofs {
+				l = l.withStatus(session, proofs(n))
 			}
 			return []any{l}
 		},
@@ -189,7 +189,7 @@ func lockModel(w sessionFacts) porcupine.Model {
 				l.closed = true
 				return []any{l}
 			}
-			return l.step(o, w)
+			return l.step(o, facts)
 		},
 		Equal:             func(a, b any) bool { return a == b },
 		DescribeOperation: func(input, _ any) string { return describeLockOp(input) },
@@ -204,14 +204,14 @@ func lockModel(w sessionFacts) porcupine.Model {
 // step returns the possible states after an operation. Sessions end as late as possible: when
 // the operation is impossible while the holder, or the operation's own session, is alive. Any
 // valid order with an earlier end remains valid with the later one.
-func (l lock) step(o LockOp, w sessionFacts) []any {
+func (l lock) step(o LockOp, facts sessionFacts) []any {
 	if o.Outcome == Unknown && l.closed {
 		return []any{l}
 	}
-	next, ok := l.apply(o, w)
+	next, ok := l.apply(o, facts)
 	if !ok && l.holder != 0 {
 		if next, ok = l.end(l.holder); ok {
-			next, ok = next.apply(o, w)
+			next, ok = next.apply(o, facts)
 		}
 	}
 	if !ok {
@@ -221,19 +221,19 @@ func (l lock) step(o LockOp, w sessionFacts) []any {
 }
 
 // apply runs an operation, and reports whether its result is possible. Operations with an
-// unknown outcome that come before the closing take effect.
-func (l lock) apply(o LockOp, w sessionFacts) (lock, bool) {
+// unknown outcome that come before endOfHistory take effect.
+func (l lock) apply(o LockOp, facts sessionFacts) (lock, bool) {
 	if s := o.Alive(); s != "" {
 		var ok bool
-		if l, ok = l.prove(w.number[s]); !ok {
+		if l, ok = l.prove(facts.number[s]); !ok {
 			return l, false
 		}
 	}
-	session := w.number[o.Session]
+	session := facts.number[o.Session]
 	takesEffect := o.Done || o.Outcome == Unknown
 	switch {
 	case o.Kind == LockAcquire && takesEffect:
-		return l.acquire(session, w)
+		return l.acquire(session, facts)
 	case o.Kind == LockAcquire && !o.Gone:
 		return l, l.holder != session && (l.holder != 0 || l.delayed)
 	case o.Kind == LockRelease && takesEffect:
@@ -244,18 +244,18 @@ func (l lock) apply(o LockOp, w sessionFacts) (lock, bool) {
 	case o.Kind == LockRelease:
 		return l, l.holder != session
 	case o.Kind == LockRead:
-		fits := l.holder == w.number[o.Holder] && l.token == o.Token
+		matches := l.holder == facts.number[o.Holder] && l.token == o.Token
 		l.reads++
-		return l, fits
+		return l, matches
 	case o.Kind == LockRenew && o.Done:
 		return l, true
 	}
 	return l.end(session)
 }
 
-func (l lock) acquire(session int, w sessionFacts) (lock, bool) {
+func (l lock) acquire(session int, facts sessionFacts) (lock, bool) {
 	switch {
-	case l.of(session) == sessionEnded:
+	case l.statusOf(session) == sessionEnded:
 		return l, false
 	case l.holder == session:
 		return l, true
@@ -265,8 +265,8 @@ func (l lock) acquire(session int, w sessionFacts) (lock, bool) {
 	l.holder = session
 	l.token++
 	l.delayed = false
-	owner := w.owner[l.token]
-	return l, (owner == 0 || owner == session) && l.reads == w.earlier(l.token)
+	owner := facts.owner[l.token]
+	return l, (owner == 0 || owner == session) && l.reads == facts.earlier(l.token)
 }
 
 func describeLockOp(input any) string {

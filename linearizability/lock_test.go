@@ -12,16 +12,16 @@ import (
 
 type lockOp = linearizability.LockOp
 
-func lockCall(kind linearizability.LockKind, session string, did bool, call, ret time.Duration) lockOp {
-	return lockOp{Client: int(session[0]), Kind: kind, Session: session, Done: did, Outcome: ok, Call: call, Return: ret}
+func lockCall(kind linearizability.LockKind, session string, done bool, call, ret time.Duration) lockOp {
+	return lockOp{Client: int(session[0]), Kind: kind, Session: session, Done: done, Outcome: ok, Call: call, Return: ret}
 }
 
-func acquire(session string, took bool, call, ret time.Duration) lockOp {
-	return lockCall(linearizability.LockAcquire, session, took, call, ret)
+func acquire(session string, done bool, call, ret time.Duration) lockOp {
+	return lockCall(linearizability.LockAcquire, session, done, call, ret)
 }
 
-func release(session string, did bool, call, ret time.Duration) lockOp {
-	return lockCall(linearizability.LockRelease, session, did, call, ret)
+func release(session string, done bool, call, ret time.Duration) lockOp {
+	return lockCall(linearizability.LockRelease, session, done, call, ret)
 }
 
 func renew(session string, alive bool, call, ret time.Duration) lockOp {
@@ -58,9 +58,9 @@ func TestLockVerdicts(t *testing.T) {
 			[]lockOp{acquire("a", true, 0, 1), acquire("b", true, 2, 3), renew("a", true, 4, 5)}},
 		{"second holder after the first session ended", holds,
 			[]lockOp{acquire("a", true, 0, 1), acquire("b", true, 2, 3), read("b", 2, 4, 5), renew("a", false, 6, 7)}},
-		{"first holder returns", violated,
+		{"first holder reappears", violated,
 			[]lockOp{acquire("a", true, 0, 1), acquire("b", true, 2, 3), read("a", 1, 4, 5)}},
-		{"token that stays", violated,
+		{"token that does not increase", violated,
 			[]lockOp{acquire("a", true, 0, 1), release("a", true, 2, 3), acquire("b", true, 4, 5), read("b", 1, 6, 7)}},
 		{"token that skips a number", violated, []lockOp{acquire("a", true, 0, 1), read("a", 2, 6, 7)}},
 		{"acquired again by its holder", holds,
@@ -89,7 +89,7 @@ func TestLockVerdicts(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := linearizability.CheckLock(c.history, linearizability.DefaultBudget).Verdict; got != c.want {
-				t.Errorf("the verdict is %s, want %s", got, c.want)
+				t.Errorf("CheckLock() = %s, want %s", got, c.want)
 			}
 		})
 	}
@@ -179,14 +179,14 @@ func TestSearchIsShortWithManyUnknownAcquisitions(t *testing.T) {
 		lost.Done, lost.Outcome = false, unknown
 		history = append(history, lost)
 	}
-	// One of them, it is unknown which, had the second token.
+	// One of them had the second token; the history does not show which.
 	history = append(history, acquire(1, "last", 10, 11), read("last", 3, 12, 13))
 	if r := linearizability.CheckLock(history, 10_000); r.Verdict != linearizability.Holds {
-		t.Errorf("the verdict is %s", r.Verdict)
+		t.Errorf("CheckLock() = %s, want holds", r.Verdict)
 	}
 	history = append(history, read("first", 1, 14, 15))
 	if r := linearizability.CheckLock(history, 10_000); r.Verdict != linearizability.Violated {
-		t.Errorf("the verdict on a read of an old holder is %s", r.Verdict)
+		t.Errorf("CheckLock() with a read of an old holder = %s, want violated", r.Verdict)
 	}
 }
 
@@ -214,12 +214,12 @@ func TestSearchIsShortWithLiveHolder(t *testing.T) {
 	}
 	op(linearizability.LockRelease, "held", unknown, 50)
 	if r := linearizability.CheckLock(history, 10_000); r.Verdict != linearizability.Holds {
-		t.Errorf("the verdict is %s", r.Verdict)
+		t.Errorf("CheckLock() = %s, want holds", r.Verdict)
 	}
 	op(linearizability.LockAcquire, "other", ok, 60)
 	op(linearizability.LockRenew, "held", ok, 70)
 	op(linearizability.LockRead, "held", ok, 72)
 	if r := linearizability.CheckLock(history, 10_000); r.Verdict != linearizability.Violated {
-		t.Errorf("the verdict on a holder that returns is %s", r.Verdict)
+		t.Errorf("CheckLock() with a former holder that reappears = %s, want violated", r.Verdict)
 	}
 }

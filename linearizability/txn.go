@@ -107,12 +107,12 @@ func (t Txn) writes() bool {
 	})
 }
 
-// closing is a sentinel operation after all operations that returned. Before it, an operation with an
+// endOfHistory is a sentinel operation after all operations that returned. Before it, an operation with an
 // unknown outcome took effect; after it, such an operation is unconstrained. So the search need
 // not place ineffective operations among all the moments at which they could have been tried.
-type closing struct{}
+type endOfHistory struct{}
 
-// calls converts a group's history to porcupine's form, with a closing at its end.
+// calls converts a group's history to porcupine's form, followed by endOfHistory.
 func calls(history []Txn) []porcupine.Operation {
 	var all []call
 	for _, t := range history {
@@ -126,11 +126,11 @@ type call struct {
 	client  int
 	at, end time.Duration
 	outcome Outcome
-	what    any
+	input   any
 }
 
-// closed appends a closing to a history. Each operation with an unknown outcome gets its own
-// client, since porcupine requires the operations of a client to be sequential.
+// closed converts a history to porcupine's form and appends endOfHistory. Each operation with an unknown outcome gets
+// its own client, since porcupine requires the operations of a client to be sequential.
 func closed(history []call) []porcupine.Operation {
 	next := 0
 	last := time.Duration(0)
@@ -140,7 +140,7 @@ func closed(history []call) []porcupine.Operation {
 	}
 	var all []porcupine.Operation
 	for _, c := range history {
-		p := porcupine.Operation{ClientId: c.client, Input: c.what, Output: c.what, Call: int64(c.at), Return: int64(c.end)}
+		p := porcupine.Operation{ClientId: c.client, Input: c.input, Output: c.input, Call: int64(c.at), Return: int64(c.end)}
 		if c.outcome == Unknown {
 			p.ClientId = next
 			p.Return = math.MaxInt64
@@ -150,8 +150,8 @@ func closed(history []call) []porcupine.Operation {
 	}
 	return append(all, porcupine.Operation{
 		ClientId: next,
-		Input:    closing{},
-		Output:   closing{},
+		Input:    endOfHistory{},
+		Output:   endOfHistory{},
 		Call:     int64(last) + 1,
 		Return:   math.MaxInt64,
 	})
@@ -228,15 +228,15 @@ func (l txnState) step(t Txn) []txnState {
 // attempt runs all steps. It returns the possible states if no step fails, and true if a step
 // can fail. While an entry's index is unknown, a condition on it can both hold and fail.
 func (l txnState) attempt(t Txn) (done []txnState, refused bool) {
-	now := l
-	now.entries = slices.Clone(l.entries)
+	next := l
+	next.entries = slices.Clone(l.entries)
 	written := map[int]uint64{} // the transaction's index by key, as far as its response contains it
 	for _, s := range t.Steps {
 		i, _ := slices.BinarySearch(l.keys, s.Key)
-		_, own := written[i]
-		works, fails := now.apply(i, s, t, own)
-		refused = refused || fails
-		if !works {
+		_, ownWrite := written[i]
+		canSucceed, canFail := next.apply(i, s, t, ownWrite)
+		refused = refused || canFail
+		if !canSucceed {
 			return nil, refused
 		}
 		if s.Verb == StepSet || s.Verb == StepCAS {
@@ -246,13 +246,13 @@ func (l txnState) attempt(t Txn) (done []txnState, refused bool) {
 	// All writes of a transaction have one index, above all earlier ones.
 	var index uint64
 	for _, at := range written {
-		if at != 0 && (at <= now.latest || index != 0 && at != index) {
+		if at != 0 && (at <= next.latest || index != 0 && at != index) {
 			return nil, refused
 		}
 		index = cmp.Or(index, at)
 	}
-	now.stampWrites(written, index)
-	return []txnState{now}, refused
+	next.stampWrites(written, index)
+	return []txnState{next}, refused
 }
 
 // stampWrites marks the entries that a transaction wrote with its index if that is known, and
@@ -291,9 +291,9 @@ func (l *txnState) resolveIndex(writer int, index uint64) {
 	l.latest = max(l.latest, index)
 }
 
-// apply runs one step on the i-th key, and reports whether it can succeed and whether it can fail. own
-// indicates that the transaction already wrote the key.
-func (l *txnState) apply(i int, s Step, t Txn, own bool) (works, fails bool) {
+// apply runs one step on the i-th key, and reports whether it can succeed and whether it can fail.
+// written indicates that the transaction already wrote the key.
+func (l *txnState) apply(i int, s Step, t Txn, written bool) (canSucceed, canFail bool) {
 	e := &l.entries[i]
 	switch s.Verb {
 	case StepSet:
@@ -307,37 +307,37 @@ func (l *txnState) apply(i int, s Step, t Txn, own bool) (works, fails bool) {
 			empty := s.Verb == StepGetOrEmpty
 			return empty && (!t.Done || !s.Found), !empty
 		}
-		return !t.Done || s.Found && s.Seen == e.value && (own || l.learn(i, s.SeenAt)), false
+		return !t.Done || s.Found && s.Seen == e.value && (written || l.observeIndex(i, s.SeenAt)), false
 	case StepCheckNotExists:
 		return !e.exists, e.exists
 	}
-	works, fails = l.matches(i, s, own)
-	if works && s.Verb == StepCAS {
+	canSucceed, canFail = l.matches(i, s, written)
+	if canSucceed && s.Verb == StepCAS {
 		*e = keyState{entry: entry{exists: true, value: s.Value}}
-	} else if works && s.Verb == StepDeleteCAS {
+	} else if canSucceed && s.Verb == StepDeleteCAS {
 		*e = keyState{}
 	}
-	return works, fails
+	return canSucceed, canFail
 }
 
 // matches reports whether a step's condition on an index can hold, in which case it records the
 // index, and whether it can fail.
-func (l *txnState) matches(i int, s Step, own bool) (can, cannot bool) {
+func (l *txnState) matches(i int, s Step, written bool) (canHold, canFail bool) {
 	e := &l.entries[i]
 	switch {
 	case s.Verb == StepDeleteCAS && !e.exists: // a missing entry counts as deleted
 		return true, false
 	case s.Verb == StepCAS && s.Index == 0:
 		return !e.exists, e.exists
-	case !e.exists || own: // a client cannot know the index of its own pending transaction
+	case !e.exists || written: // a client cannot know the index of its own pending transaction
 		return false, true
 	}
 	known := e.index != 0
-	return l.learn(i, s.Index), !known || e.index != s.Index
+	return l.observeIndex(i, s.Index), !known || e.index != s.Index
 }
 
-// learn records an entry's index, and reports whether that index is possible.
-func (l *txnState) learn(i int, index uint64) bool {
+// observeIndex records an entry's index, and reports whether that index is possible.
+func (l *txnState) observeIndex(i int, index uint64) bool {
 	e := l.entries[i]
 	switch {
 	case e.index != 0 || index == 0:

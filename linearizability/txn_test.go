@@ -50,7 +50,7 @@ func checkTxns(t *testing.T, cases []txnCase) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			if got := linearizability.CheckTxns(c.history, linearizability.DefaultBudget).Verdict; got != c.want {
-				t.Errorf("the verdict is %s, want %s", got, c.want)
+				t.Errorf("CheckTxns() = %s, want %s", got, c.want)
 			}
 		})
 	}
@@ -118,15 +118,15 @@ func TestTxnVerdictsWithUnknownOutcomes(t *testing.T) {
 	})
 }
 
-// bank is a store that runs one transaction after the other.
-type bank map[string]struct {
+// serialStore is a store that runs one transaction after the other.
+type serialStore map[string]struct {
 	value string
 	index uint64
 }
 
 // apply runs a transaction with all of its steps or none, and fills in the result.
-func (b bank) apply(t *txn, index uint64) {
-	after := bank{}
+func (b serialStore) apply(t *txn, index uint64) {
+	after := serialStore{}
 	for k, v := range b {
 		after[k] = v
 	}
@@ -166,7 +166,7 @@ func (b bank) apply(t *txn, index uint64) {
 // transactions generates a history of a correct store: each transaction takes effect at a random moment
 // between its call and its return.
 func transactions(t *rapid.T) []txn {
-	b := bank{}
+	b := serialStore{}
 	var all []txn
 	var now time.Duration
 	verbs := []linearizability.Verb{

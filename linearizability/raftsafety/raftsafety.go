@@ -1,10 +1,10 @@
 // Package raftsafety checks observations of servers against the safety properties of raft
 // (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, 2014, figure 3),
-// and against the conditions of its proof: votes, terms and entries stay on a server's disk.
+// and against the conditions of its proof: votes, terms and entries are persisted.
 //
 // Its input is the visible state of all servers at one moment, sampled repeatedly. It misses a
-// state that comes and goes between two observations; but a vote stays until the next one, and
-// an entry until it is compacted.
+// state that lasts only between two observations; but a vote persists until the next vote, and an
+// entry until it is compacted.
 package raftsafety
 
 import (
@@ -22,7 +22,7 @@ type Reporter interface {
 type Entry struct {
 	Term    uint64
 	Command bool // a command for the state machine; false: an entry of raft itself
-	Group   bool // a change of the group's members
+	Group   bool // a membership change
 	Data    []byte
 }
 
@@ -43,12 +43,12 @@ type Observation struct {
 	Address  string   // its address in the group
 	VoteTerm uint64   // the term of its last vote; 0: none
 	VotedFor string   // the address of the candidate it voted for
-	Voters   []string // the IDs of the group's members, as far as it knows; nil: not known
+	Voters   []string // the IDs of the group's members in its configuration; nil: unknown
 
 	// Entry returns an entry of its log; false if it was compacted. It is not called if Silent
 	// is set, since reading the log would block on the disk.
 	Entry  func(index uint64) (Entry, bool)
-	Silent bool
+	Silent bool // its disk is unresponsive
 }
 
 // Monitor checks the servers of one group. Use it from one goroutine at a time.
@@ -79,9 +79,9 @@ type incarnation struct {
 	committed   uint64
 	applied     uint64
 	lastLedTerm uint64 // the last term in which it was leader
-	short       int    // number of observations in a row with a log that ends before the applied index
-	// unread are checks that wait until the log can be read.
-	unread []func(now Observation)
+	shortLogs   int    // number of observations in a row with a log that ends before the applied index
+	// deferred are checks that wait until the log can be read.
+	deferred []func(now Observation)
 }
 
 // disk is the state that must survive a server's process.
@@ -100,23 +100,28 @@ func New(reporter Reporter) *Monitor {
 	}
 }
 
-// See checks an observation of all servers at one moment. It returns the servers that it sees as
-// leader of their term for the first time.
-func (m *Monitor) See(all []Observation) (elected []Observation) {
+// See is the former name of [Monitor.Observe].
+//
+// Deprecated: Use [Monitor.Observe].
+func (m *Monitor) See(all []Observation) (elected []Observation) { return m.Observe(all) }
+
+// Observe checks an observation of all servers at one moment. It returns the servers that are observed as leader of
+// their term for the first time.
+func (m *Monitor) Observe(all []Observation) (elected []Observation) {
 	for _, o := range all {
-		l := m.incarnations[o.Server]
-		if l == nil || l.number != o.Life {
-			l = &incarnation{number: o.Life}
-			m.incarnations[o.Server] = l
+		inc := m.incarnations[o.Server]
+		if inc == nil || inc.number != o.Life {
+			inc = &incarnation{number: o.Life}
+			m.incarnations[o.Server] = inc
 		}
-		m.checkIndexes(l, o)
+		m.checkIndexes(inc, o)
 		m.checkPersistence(o)
-		if o.Leader && m.checkLeader(l, o) {
-			m.checkElection(l, o, all)
+		if o.Leader && m.checkLeader(inc, o) {
+			m.checkElection(inc, o, all)
 			elected = append(elected, o)
 		}
 		if !o.Silent {
-			m.readLog(l, o)
+			m.readLog(inc, o)
 		}
 		m.recordCommit(o)
 	}
@@ -124,36 +129,36 @@ func (m *Monitor) See(all []Observation) (elected []Observation) {
 }
 
 // readLog runs the checks that need a server's log.
-func (m *Monitor) readLog(l *incarnation, o Observation) {
-	for _, check := range l.unread {
+func (m *Monitor) readLog(inc *incarnation, o Observation) {
+	for _, check := range inc.deferred {
 		check(o)
 	}
-	l.unread = nil
-	for i := max(l.checked+1, o.First, 1); i <= min(o.Committed, o.Last); i++ {
+	inc.deferred = nil
+	for i := max(inc.checked+1, o.First, 1); i <= min(o.Committed, o.Last); i++ {
 		m.checkCommitted(o, i)
 	}
-	l.checked = max(l.checked, min(o.Committed, o.Last))
+	inc.checked = max(inc.checked, min(o.Committed, o.Last))
 }
 
 // checkIndexes checks that the indexes of a process do not decrease, and that its log and snapshot
 // reach its applied index. They may end before it while a snapshot is installed, so only a second
 // observation in a row counts.
-func (m *Monitor) checkIndexes(l *incarnation, o Observation) {
-	if l.short++; o.End >= o.Applied {
-		l.short = 0
+func (m *Monitor) checkIndexes(inc *incarnation, o Observation) {
+	if inc.shortLogs++; o.End >= o.Applied {
+		inc.shortLogs = 0
 	}
-	if l.short == 2 {
+	if inc.shortLogs == 2 {
 		m.reporter.Violate("log as long as the state", "%s has applied %d, but its log ends at %d", o.Server, o.Applied,
 			o.End)
 	}
-	if o.Committed < l.committed {
-		m.reporter.Violate("monotonic commit index", "%s: from %d to %d", o.Server, l.committed, o.Committed)
+	if o.Committed < inc.committed {
+		m.reporter.Violate("monotonic commit index", "%s: from %d to %d", o.Server, inc.committed, o.Committed)
 	}
-	if o.Applied < l.applied {
-		m.reporter.Violate("monotonic applied index", "%s: from %d to %d", o.Server, l.applied, o.Applied)
+	if o.Applied < inc.applied {
+		m.reporter.Violate("monotonic applied index", "%s: from %d to %d", o.Server, inc.applied, o.Applied)
 	}
-	l.committed = max(l.committed, o.Committed)
-	l.applied = o.Applied
+	inc.committed = max(inc.committed, o.Committed)
+	inc.applied = o.Applied
 }
 
 // checkPersistence checks that a server's term and votes survive its processes, and that it votes once per
@@ -181,14 +186,14 @@ func (m *Monitor) checkPersistence(o Observation) {
 
 // checkLeader checks that a term has one leader, and that a new leader's log holds all entries
 // committed before. It reports whether the leader is new.
-func (m *Monitor) checkLeader(l *incarnation, o Observation) bool {
+func (m *Monitor) checkLeader(inc *incarnation, o Observation) bool {
 	if other, ok := m.leaders[o.Term]; ok && other != o.Server {
 		m.reporter.Violate("election safety", "%s and %s both lead in term %d", other, o.Server, o.Term)
 	}
-	if l.lastLedTerm == o.Term {
+	if inc.lastLedTerm == o.Term {
 		return false
 	}
-	l.lastLedTerm = o.Term
+	inc.lastLedTerm = o.Term
 	m.leaders[o.Term] = o.Server
 	committed := m.committedBy(o.Term)
 	if o.End < committed { // the snapshot holds the compacted entries
@@ -196,11 +201,11 @@ func (m *Monitor) checkLeader(l *incarnation, o Observation) bool {
 			o.Term, o.End, committed)
 	}
 	// Committed entries stay in its log, so this check can wait until the log can be read.
-	l.unread = append(l.unread, func(now Observation) {
+	inc.deferred = append(inc.deferred, func(now Observation) {
 		for i := max(now.First, 1); i <= min(committed, now.Last); i++ {
 			if e, ok := now.Entry(i); ok && !m.same(i, e) {
 				m.reporter.Violate("leader completeness",
-					"%s leads in term %d and has another entry at index %d: of term %d, and not %d", o.Server, o.Term, i, e.Term,
+					"%s leads in term %d and has a different entry at index %d: of term %d, not %d", o.Server, o.Term, i, e.Term,
 					m.entries[i].Term)
 			}
 		}
@@ -237,8 +242,8 @@ func (m *Monitor) committedBy(term uint64) uint64 {
 // checkElection checks that a majority can have voted for a leader. It skips leaders that changed
 // the group since their election, since another group elected them. It also skips a leader if its
 // log can be read only after its term, since the log may have lost the change of the group.
-func (m *Monitor) checkElection(l *incarnation, o Observation, all []Observation) {
-	l.unread = append(l.unread, func(now Observation) {
+func (m *Monitor) checkElection(inc *incarnation, o Observation, all []Observation) {
+	inc.deferred = append(inc.deferred, func(now Observation) {
 		for i := now.Last; i >= max(now.First, 1); i-- {
 			e, ok := now.Entry(i)
 			if !ok || e.Term != o.Term {
@@ -257,15 +262,15 @@ func (m *Monitor) checkElection(l *incarnation, o Observation, all []Observation
 // checkMajority reports a leader if too many members did not vote for it. A member that is down or
 // has voted in a later term may have voted for it.
 func (m *Monitor) checkMajority(o Observation, all []Observation) {
-	var not []string
+	var nonVoters []string
 	for _, v := range all {
 		if slices.Contains(o.Voters, v.ID) && (v.VoteTerm < o.Term || v.VoteTerm == o.Term && v.VotedFor != o.Address) {
-			not = append(not, v.Server)
+			nonVoters = append(nonVoters, v.Server)
 		}
 	}
-	if majority := len(o.Voters)/2 + 1; len(o.Voters)-len(not) < majority {
+	if majority := len(o.Voters)/2 + 1; len(o.Voters)-len(nonVoters) < majority {
 		m.reporter.Violate("votes of a majority", "%s leads in term %d, and of %d servers %v did not vote for it", o.Server,
-			o.Term, len(o.Voters), not)
+			o.Term, len(o.Voters), nonVoters)
 	}
 }
 
@@ -279,7 +284,7 @@ func (m *Monitor) checkCommitted(o Observation, i uint64) {
 		m.entries[i] = e
 		m.sums[i] = sum(e)
 	} else if !m.same(i, e) {
-		m.reporter.Violate("state machine safety", "%s has committed another entry at index %d: of term %d, and not %d",
+		m.reporter.Violate("state machine safety", "%s has committed a different entry at index %d: of term %d, not %d",
 			o.Server, i, e.Term, m.entries[i].Term)
 	}
 }

@@ -14,7 +14,7 @@ type violations struct{ names []string }
 
 func (v *violations) Violate(invariant, _ string, _ ...any) { v.names = append(v.names, invariant) }
 
-// server is an observation of a follower in a group of three. Its log has entries of the given
+// server returns an observation of a follower in a group of three. Its log has entries of the given
 // terms from index 1, all committed and applied.
 func server(n int, term uint64, log ...uint64) raftsafety.Observation {
 	last := uint64(len(log))
@@ -38,13 +38,13 @@ func voted(o raftsafety.Observation, term uint64, n int) raftsafety.Observation 
 	return o
 }
 
-func leading(o raftsafety.Observation) raftsafety.Observation {
+func asLeader(o raftsafety.Observation) raftsafety.Observation {
 	o.Leader = true
 	return voted(o, o.Term, int(o.Server[1]-'0'))
 }
 
-// grouped marks the entry at an index as a change of the group.
-func grouped(o raftsafety.Observation, at uint64) raftsafety.Observation {
+// withConfigChange marks the entry at an index as a membership change.
+func withConfigChange(o raftsafety.Observation, at uint64) raftsafety.Observation {
 	entry := o.Entry
 	o.Entry = func(i uint64) (raftsafety.Entry, bool) {
 		e, ok := entry(i)
@@ -54,8 +54,8 @@ func grouped(o raftsafety.Observation, at uint64) raftsafety.Observation {
 	return o
 }
 
-// silent makes a server's disk unresponsive: a read of the log fails the test.
-func silent(o raftsafety.Observation) raftsafety.Observation {
+// unresponsive makes a server's disk unresponsive: a read of the log fails the test.
+func unresponsive(o raftsafety.Observation) raftsafety.Observation {
 	o.Silent = true
 	o.Entry = func(i uint64) (raftsafety.Entry, bool) { panic(fmt.Sprintf("entry %d of %s is read", i, o.Server)) }
 	return o
@@ -73,9 +73,9 @@ func checkObservations(t *testing.T, cases []raftCase) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			got := &violations{}
-			w := raftsafety.New(got)
+			m := raftsafety.New(got)
 			for _, all := range c.observations {
-				w.See(all)
+				m.Observe(all)
 			}
 			if c.want == "" && len(got.names) > 0 || c.want != "" && !slices.Contains(got.names, c.want) {
 				t.Errorf("violations of %q, want %q", got.names, c.want)
@@ -88,24 +88,26 @@ func TestElectionRules(t *testing.T) {
 	checkObservations(t, []raftCase{
 		{"an election", []observation{
 			{server(1, 2), server(2, 2), server(3, 2)},
-			{leading(server(1, 3)), voted(server(2, 3), 3, 1), server(3, 3)},
-			{leading(server(1, 3, 3, 3)), voted(server(2, 3, 3), 3, 1), server(3, 3)},
+			{asLeader(server(1, 3)), voted(server(2, 3), 3, 1), server(3, 3)},
+			{asLeader(server(1, 3, 3, 3)), voted(server(2, 3, 3), 3, 1), server(3, 3)},
 		}, ""},
 		{"two leaders in two terms",
-			[]observation{{leading(server(1, 3)), voted(leading(server(2, 4)), 4, 2), voted(server(3, 4), 4, 2)}}, ""},
+			[]observation{{asLeader(server(1, 3)), voted(asLeader(server(2, 4)), 4, 2), voted(server(3, 4), 4, 2)}}, ""},
 		{"two leaders in one term",
-			[]observation{{leading(server(1, 3)), voted(server(2, 3), 3, 1)}, {leading(server(2, 3)), voted(server(3, 3), 3, 2)}},
+			[]observation{{asLeader(server(1, 3)), voted(server(2, 3), 3, 1)}, {asLeader(server(2, 3)), voted(server(3, 3), 3, 2)}},
 			"election safety"},
-		{"a leader without votes", []observation{{leading(server(1, 3)), voted(server(2, 3), 3, 3), voted(server(3, 3), 3, 3)}},
+		{"a leader without votes",
+			[]observation{{asLeader(server(1, 3)), voted(server(2, 3), 3, 3), voted(server(3, 3), 3, 3)}},
 			"votes of a majority"},
 		{"a leader that has changed the group already",
-			[]observation{{grouped(leading(server(1, 3, 2, 3, 3)), 2), server(2, 3), server(3, 3)}}, ""},
+			[]observation{{withConfigChange(asLeader(server(1, 3, 2, 3, 3)), 2), server(2, 3), server(3, 3)}}, ""},
 		{"a leader of a group that was changed before",
-			[]observation{{grouped(leading(server(1, 3, 2, 3, 3)), 1), server(2, 3), server(3, 3)}}, "votes of a majority"},
-		{"a leader with voters that have forgotten their votes", []observation{{leading(server(1, 3)), server(2, 3), server(3, 3)}},
+			[]observation{{withConfigChange(asLeader(server(1, 3, 2, 3, 3)), 1), server(2, 3), server(3, 3)}},
 			"votes of a majority"},
+		{"a leader with voters that have forgotten their votes",
+			[]observation{{asLeader(server(1, 3)), server(2, 3), server(3, 3)}}, "votes of a majority"},
 		{"a leader with voters that are down or have voted again",
-			[]observation{{leading(server(1, 3)), voted(server(2, 4), 4, 3)}}, ""},
+			[]observation{{asLeader(server(1, 3)), voted(server(2, 4), 4, 3)}}, ""},
 		{"a second vote",
 			[]observation{
 				{voted(server(2, 3), 3, 1)}, {with(voted(server(2, 3), 3, 3), func(o *raftsafety.Observation) { o.Life = 2 })},
@@ -130,26 +132,27 @@ func TestElectionRules(t *testing.T) {
 
 func TestLogRules(t *testing.T) {
 	checkObservations(t, []raftCase{
-		{"another entry at one index", []observation{{server(1, 3, 2, 2)}, {server(2, 3, 2, 3)}}, "state machine safety"},
+		{"a different entry at one index", []observation{{server(1, 3, 2, 2)}, {server(2, 3, 2, 3)}}, "state machine safety"},
 		{"a leader without a committed entry",
-			[]observation{{server(1, 3, 2, 2)}, {voted(server(1, 3, 2, 2), 3, 2), leading(server(2, 3, 2))}}, "leader completeness"},
+			[]observation{{server(1, 3, 2, 2)}, {voted(server(1, 3, 2, 2), 3, 2), asLeader(server(2, 3, 2))}},
+			"leader completeness"},
 		{"a leader with the committed entries in its snapshot", []observation{
 			{server(1, 3, 2, 2, 2)},
 			{voted(server(1, 3, 2, 2, 2), 3, 2),
-				with(leading(server(2, 3)), func(o *raftsafety.Observation) { o.End, o.Committed, o.Applied = 3, 3, 3 })},
+				with(asLeader(server(2, 3)), func(o *raftsafety.Observation) { o.End, o.Committed, o.Applied = 3, 3, 3 })},
 		}, ""},
-		{"a leader with another committed entry", []observation{
+		{"a leader with a different committed entry", []observation{
 			{server(1, 3, 2, 2)},
 			{voted(server(1, 3, 2, 2), 3, 2),
-				with(leading(server(2, 3, 2, 3)), func(o *raftsafety.Observation) { o.Committed, o.Applied = 1, 1 })},
+				with(asLeader(server(2, 3, 2, 3)), func(o *raftsafety.Observation) { o.Committed, o.Applied = 1, 1 })},
 		}, "leader completeness"},
 		{"a leader that is elected late", []observation{
 			{server(1, 4, 2, 2, 4)},
-			{server(1, 4, 2, 2, 4), voted(leading(server(2, 3, 2, 2)), 3, 2), voted(server(3, 4, 2, 2), 4, 1)},
+			{server(1, 4, 2, 2, 4), voted(asLeader(server(2, 3, 2, 2)), 3, 2), voted(server(3, 4, 2, 2), 4, 1)},
 		}, ""},
 		{"a late leader without an earlier committed entry", []observation{
 			{server(1, 2, 2, 2)}, {server(1, 4, 2, 2, 4)},
-			{server(1, 4, 2, 2, 4), voted(leading(server(2, 3, 2)), 3, 2), voted(server(3, 4, 2, 2), 4, 1)},
+			{server(1, 4, 2, 2, 4), voted(asLeader(server(2, 3, 2)), 3, 2), voted(server(3, 4, 2, 2), 4, 1)},
 		}, "leader completeness"},
 		{"a commit index that decreases",
 			[]observation{{server(1, 3, 2, 2)}, {with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.Committed = 1 })}},
@@ -172,11 +175,11 @@ func TestLogRules(t *testing.T) {
 	})
 }
 
-// TestRulesWithUnresponsiveDisk checks at once all that needs no log, and the rest once the log can
-// be read.
+// TestRulesWithUnresponsiveDisk checks that rules that need no log apply immediately, and the others once
+// the log is readable.
 func TestRulesWithUnresponsiveDisk(t *testing.T) {
 	leader := func(log ...uint64) raftsafety.Observation {
-		return with(leading(server(2, 3, log...)), func(o *raftsafety.Observation) { o.Committed, o.Applied = 1, 1 })
+		return with(asLeader(server(2, 3, log...)), func(o *raftsafety.Observation) { o.Committed, o.Applied = 1, 1 })
 	}
 	follower := func(log ...uint64) raftsafety.Observation {
 		return with(voted(server(2, 4, log...), 3, 2), func(o *raftsafety.Observation) { o.Committed, o.Applied = 1, 1 })
@@ -191,36 +194,38 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 		now, later string                 // the violations then, and once the log can be read
 		then       raftsafety.Observation // once the log can be read
 	}{
-		{"a leader", observation{silent(leader(2, 2)), voter}, "", "", leader(2, 2, 3)},
-		{"a second leader", observation{silent(leader(2, 2)), leading(server(1, 3, 2, 2))}, "election safety", "election safety",
-			leader(2, 2)},
-		{"a leader without a committed entry", observation{silent(leader(2)), voter}, "leader completeness",
+		{"a leader", observation{unresponsive(leader(2, 2)), voter}, "", "", leader(2, 2, 3)},
+		{"a second leader", observation{unresponsive(leader(2, 2)), asLeader(server(1, 3, 2, 2))},
+			"election safety", "election safety", leader(2, 2)},
+		{"a leader without a committed entry", observation{unresponsive(leader(2)), voter}, "leader completeness",
 			"leader completeness", leader(2)},
-		{"a leader with another committed entry", observation{silent(leader(2, 3)), voter}, "", "leader completeness",
+		{"a leader with a different committed entry", observation{unresponsive(leader(2, 3)), voter}, "", "leader completeness",
 			leader(2, 3)},
-		{"a former leader with another committed entry", observation{silent(leader(2, 3)), voter}, "", "leader completeness",
-			follower(2, 3)},
-		{"a leader without votes", observation{silent(leader(2, 2)), against, other}, "", "votes of a majority", leader(2, 2, 3)},
-		{"a leader that has changed the group", observation{silent(leader(2, 2)), against, other}, "", "",
-			grouped(leader(2, 2, 3), 3)},
-		{"a former leader that may have changed the group", observation{silent(leader(2, 2)), against, other}, "", "",
+		{"a former leader with a different committed entry", observation{unresponsive(leader(2, 3)), voter},
+			"", "leader completeness", follower(2, 3)},
+		{"a leader without votes", observation{unresponsive(leader(2, 2)), against, other},
+			"", "votes of a majority", leader(2, 2, 3)},
+		{"a leader that has changed the group", observation{unresponsive(leader(2, 2)), against, other}, "", "",
+			withConfigChange(leader(2, 2, 3), 3)},
+		{"a former leader that may have changed the group", observation{unresponsive(leader(2, 2)), against, other}, "", "",
 			follower(2, 2, 4)},
-		{"another entry at one index", observation{silent(server(2, 3, 2, 3))}, "", "state machine safety", server(2, 3, 2, 3)},
-		{"another entry in the next process", observation{silent(leader(2, 3)), voter}, "", "",
+		{"a different entry at one index", observation{unresponsive(server(2, 3, 2, 3))},
+			"", "state machine safety", server(2, 3, 2, 3)},
+		{"a different entry in the next process", observation{unresponsive(leader(2, 3)), voter}, "", "",
 			with(follower(2, 3), func(o *raftsafety.Observation) { o.Life = 2 })},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := &violations{}
-			w := raftsafety.New(got)
-			w.See(observation{before})
-			if elected := w.See(c.first); (len(elected) > 0) != c.first[0].Leader {
-				t.Errorf("%d new leaders", len(elected))
+			m := raftsafety.New(got)
+			m.Observe(observation{before})
+			if elected := m.Observe(c.first); (len(elected) > 0) != c.first[0].Leader {
+				t.Errorf("Observe() reported %d new leaders, want any: %t", len(elected), c.first[0].Leader)
 			}
 			if names := strings.Join(slices.Compact(got.names), ", "); names != c.now {
 				t.Errorf("violations of %q while the disk is unresponsive, want %q", names, c.now)
 			}
-			w.See(observation{c.then})
-			w.See(observation{c.then})
+			m.Observe(observation{c.then})
+			m.Observe(observation{c.then})
 			if names := strings.Join(slices.Compact(got.names), ", "); names != c.later {
 				t.Errorf("violations of %q once the log can be read, want %q", names, c.later)
 			}
@@ -229,18 +234,18 @@ func TestRulesWithUnresponsiveDisk(t *testing.T) {
 }
 
 func TestCommittedEntriesStartAtIndexOne(t *testing.T) {
-	w := raftsafety.New(&violations{})
-	if elected := w.See(observation{leading(server(1, 2, 2, 2))}); len(elected) != 1 {
-		t.Errorf("%d elected, want 1", len(elected))
+	m := raftsafety.New(&violations{})
+	if elected := m.Observe(observation{asLeader(server(1, 2, 2, 2))}); len(elected) != 1 {
+		t.Errorf("Observe() of a new leader reported %d elections, want 1", len(elected))
 	}
-	if elected := w.See(observation{leading(server(1, 2, 2, 2))}); len(elected) != 0 {
-		t.Errorf("See() of a known leader reported %d elections, want 0", len(elected))
+	if elected := m.Observe(observation{asLeader(server(1, 2, 2, 2))}); len(elected) != 0 {
+		t.Errorf("Observe() of a known leader reported %d elections, want 0", len(elected))
 	}
-	all, err := w.Committed(2)
+	all, err := m.Committed(2)
 	if err != nil || len(all) != 2 || string(all[1].Data) != "2 2" {
 		t.Errorf("Committed(2) = %+v, %v; want entries 1 and 2", all, err)
 	}
-	if _, err := w.Committed(3); err == nil {
-		t.Error("no error for an entry that was never observed")
+	if _, err := m.Committed(3); err == nil {
+		t.Error("Committed(3) succeeded, want an error for an entry that was never observed")
 	}
 }

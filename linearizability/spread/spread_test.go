@@ -34,7 +34,7 @@ func TestQuantilesAreMeasuredValues(t *testing.T) {
 		s := spread.Of(all)
 		for _, q := range []time.Duration{s.P50, s.P90, s.P99, s.Max} {
 			if !slices.Contains(all, q) {
-				t.Fatalf("%v is not in %v", q, all)
+				t.Fatalf("quantile %v is not among the values %v", q, all)
 			}
 		}
 		if s.P50 > s.P90 || s.P90 > s.P99 || s.P99 > s.Max || s.Max != slices.Max(all) {

@@ -4,13 +4,13 @@ import "math"
 
 // Wilson returns the 95 % score interval for a probability, given the number of hits in independent trials
 // (E. B. Wilson: Probable inference, the law of succession, and statistical inference, JASA 22, 1927, pages 209
-// to 212). Unlike the common interval of the normal distribution, it is valid for few trials and for rates near 0
+// to 212). Unlike the normal approximation, it is valid for few trials and for rates near 0
 // and 1. For no trials it is 0 to 1.
 func Wilson(hits, trials int) (low, high float64) {
 	if trials <= 0 {
 		return 0, 1
 	}
-	const z = 1.959963984540054 // 95 % of a normal distribution lie within this number of deviations
+	const z = 1.959963984540054 // 95 % of a normal distribution lie within this many standard deviations
 	n := float64(trials)
 	p := float64(hits) / float64(trials)
 	scale := 1 / (1 + z*z/n)

@@ -37,8 +37,8 @@ func Durable(history []linearizability.Op) Durability {
 	for _, name := range names {
 		read := last[name]
 		if age, by := all[name].age(read); age > 0 {
-			d.Lost = append(d.Lost, fmt.Sprintf("%s, acknowledged at %v, is lost: at %v there is %s, which is older", wrote(by),
-				by.Return, read.Call, seen(read)))
+			d.Lost = append(d.Lost, fmt.Sprintf("%s, acknowledged at %v, is lost: at %v there is %s, which is older",
+				describeWrite(by), by.Return, read.Call, describeRead(read)))
 		}
 	}
 	return d
@@ -63,7 +63,7 @@ func OfTransactions(history []linearizability.Txn) []linearizability.Op {
 			case linearizability.StepDelete, linearizability.StepDeleteCAS:
 				o.Kind = linearizability.Delete
 			case linearizability.StepGet, linearizability.StepGetOrEmpty:
-				if _, own := written[s.Key]; t.Outcome == linearizability.OK && !own {
+				if _, ownWrite := written[s.Key]; t.Outcome == linearizability.OK && !ownWrite {
 					o.Kind = linearizability.Get
 					o.Mode = "consistent"
 					o.Found = s.Found
@@ -75,7 +75,7 @@ func OfTransactions(history []linearizability.Txn) []linearizability.Op {
 			default:
 				continue
 			}
-			if _, again := written[s.Key]; !again {
+			if _, repeated := written[s.Key]; !repeated {
 				order = append(order, s.Key)
 			}
 			written[s.Key] = o

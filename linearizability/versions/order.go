@@ -23,7 +23,7 @@ import (
 // Operations whose incarnation (Op.Life) is 0 are left out of the checks per server.
 func Order(history []linearizability.Op) []string {
 	violations := unique(history)
-	lines := map[string][]linearizability.Op{}
+	groups := map[string][]linearizability.Op{}
 	var names []string
 	for _, o := range history {
 		if o.Kind != linearizability.Get || o.Outcome != linearizability.OK {
@@ -38,19 +38,19 @@ func Order(history []linearizability.Op) []string {
 		default:
 			continue
 		}
-		if lines[name] == nil {
+		if groups[name] == nil {
 			names = append(names, name)
 		}
-		lines[name] = append(lines[name], o)
+		groups[name] = append(groups[name], o)
 	}
 	for _, name := range names {
-		violations = append(violations, backwards(name, lines[name])...)
+		violations = append(violations, backwards(name, groups[name])...)
 	}
 	return violations
 }
 
-// lowerBound is the minimum that a read may return: a version, or a later one if deleted is set, since
-// the version was deleted.
+// lowerBound is the oldest version that a read may return. If deleted is set, that version was deleted,
+// so a read must return a later one.
 type lowerBound struct {
 	version uint64
 	deleted bool
@@ -77,7 +77,7 @@ func backwards(name string, reads []linearizability.Op) []string {
 			absent[o] = bound.version
 		case o.SeenAt < bound.version, o.SeenAt == bound.version && bound.deleted:
 			violations = append(violations, fmt.Sprintf("%s went back: client %d read %s at %v, and client %d had read %s at %v",
-				name, o.Client, seen(o), o.Call, bound.by.Client, seen(bound.by), bound.by.Return))
+				name, o.Client, describeRead(o), o.Call, bound.by.Client, describeRead(bound.by), bound.by.Return))
 		}
 	}
 	return violations
@@ -112,12 +112,12 @@ func unique(history []linearizability.Op) []string {
 		v := version{o.Key, o.SeenAt}
 		t := value{o.Key, o.Seen}
 		if other, ok := values[v]; ok && other != o.Seen {
-			violations = append(violations, fmt.Sprintf("client %d read %s at %v, and version %d had been %s", o.Client, seen(o),
-				o.Return, o.SeenAt, other))
+			violations = append(violations, fmt.Sprintf("client %d read %s at %v, and version %d had been %s",
+				o.Client, describeRead(o), o.Return, o.SeenAt, other))
 		}
 		if other, ok := versions[t]; ok && other != o.SeenAt {
 			violations = append(violations, fmt.Sprintf("client %d read %s at %v, and that value had version %d", o.Client,
-				seen(o), o.Return, other))
+				describeRead(o), o.Return, other))
 		}
 		values[v] = o.Seen
 		versions[t] = o.SeenAt

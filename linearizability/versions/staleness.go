@@ -61,11 +61,23 @@ func (k *key) age(read linearizability.Op) (time.Duration, linearizability.Op) {
 	return read.Call - c.at, c.by
 }
 
-// Beyond reports reads that were too old. A consistent read must be fresh. The age of a stale read
+// Beyond is the former name of [TooOld].
+//
+// Deprecated: Use [TooOld].
+func Beyond(history []linearizability.Op, lag time.Duration) []string { return TooOld(history, lag) }
+
+// Behind is the former name of [OlderThan].
+//
+// Deprecated: Use [OlderThan].
+func Behind(history []linearizability.Op, mode string, limit time.Duration) []string {
+	return OlderThan(history, mode, limit)
+}
+
+// TooOld reports reads that were too old. A consistent read must be fresh. The age of a stale read
 // is at most the server's time since its last contact with the leader (X-Consul-LastContact), and
 // at most max_stale, plus lag.
-func Beyond(history []linearizability.Op, lag time.Duration) []string {
-	return older(history, func(o linearizability.Op) time.Duration {
+func TooOld(history []linearizability.Op, lag time.Duration) []string {
+	return checkAges(history, func(o linearizability.Op) time.Duration {
 		switch {
 		case o.Mode == "stale" && o.MaxStale > 0:
 			return min(o.Contact, o.MaxStale) + lag
@@ -78,9 +90,9 @@ func Beyond(history []linearizability.Op, lag time.Duration) []string {
 	})
 }
 
-// Behind reports reads of a mode that were older than a limit.
-func Behind(history []linearizability.Op, mode string, limit time.Duration) []string {
-	return older(history, func(o linearizability.Op) time.Duration {
+// OlderThan reports reads of a mode that were older than a limit.
+func OlderThan(history []linearizability.Op, mode string, limit time.Duration) []string {
+	return checkAges(history, func(o linearizability.Op) time.Duration {
 		if o.Mode == mode {
 			return limit
 		}
@@ -88,8 +100,8 @@ func Behind(history []linearizability.Op, mode string, limit time.Duration) []st
 	})
 }
 
-// older reports reads above the age that allowed returns.
-func older(history []linearizability.Op, allowed func(linearizability.Op) time.Duration) []string {
+// checkAges reports reads above the age that allowed returns.
+func checkAges(history []linearizability.Op, allowed func(linearizability.Op) time.Duration) []string {
 	all := keys(history)
 	var violations []string
 	for _, o := range history {
@@ -100,23 +112,23 @@ func older(history []linearizability.Op, allowed func(linearizability.Op) time.D
 		if age, by := all[o.Key].age(o); age > limit {
 			violations = append(violations, fmt.Sprintf(
 				"client %d read %s from %s at %v (%s), %v after %s was acknowledged; %v were allowed",
-				o.Client, seen(o), o.ServedBy, o.Call, o.Mode, age, wrote(by), limit))
+				o.Client, describeRead(o), o.ServedBy, o.Call, o.Mode, age, describeWrite(by), limit))
 		}
 	}
 	return violations
 }
 
-// seen describes the result of a read.
-func seen(o linearizability.Op) string {
+// describeRead describes the result of a read.
+func describeRead(o linearizability.Op) string {
 	if !o.Found {
 		return "no " + o.Key
 	}
 	return fmt.Sprintf("%s=%s@%d", o.Key, o.Seen, o.SeenAt)
 }
 
-// wrote describes a write.
-func wrote(o linearizability.Op) string {
-	if !puts(o) {
+// describeWrite describes a write.
+func describeWrite(o linearizability.Op) string {
+	if !isPut(o) {
 		return fmt.Sprintf("the deletion of %s by client %d", o.Key, o.Client)
 	}
 	return fmt.Sprintf("%s=%s of client %d", o.Key, o.Value, o.Client)

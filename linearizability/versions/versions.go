@@ -50,18 +50,18 @@ func keys(history []linearizability.Op) map[string]*key {
 		switch {
 		case o.Kind != linearizability.Get && tookEffect(o):
 			k.writes = append(k.writes, o)
-			if o.Outcome == linearizability.OK && puts(o) {
-				k.sure(o.Value, o.Return)
+			if o.Outcome == linearizability.OK && isPut(o) {
+				k.markWritten(o.Value, o.Return)
 			}
 		case o.Kind == linearizability.Get && o.Outcome == linearizability.OK && o.Found:
-			k.sure(o.Seen, o.Return)
+			k.markWritten(o.Seen, o.Return)
 			k.version[o.Seen] = max(k.version[o.Seen], o.SeenAt)
 		}
 	}
 	return all
 }
 
-func (k *key) sure(value string, at time.Duration) {
+func (k *key) markWritten(value string, at time.Duration) {
 	if before, ok := k.known[value]; !ok || at < before {
 		k.known[value] = at
 	}
@@ -73,7 +73,7 @@ func tookEffect(o linearizability.Op) bool {
 	return o.Outcome == linearizability.Unknown || o.Outcome == linearizability.OK && (!conditional || o.Done)
 }
 
-func puts(o linearizability.Op) bool {
+func isPut(o linearizability.Op) bool {
 	return o.Kind == linearizability.Put || o.Kind == linearizability.CAS
 }
 
@@ -81,7 +81,7 @@ func puts(o linearizability.Op) bool {
 // returned.
 func (k *key) overwritten(read linearizability.Op) change {
 	if !read.Found {
-		return k.filled(read)
+		return k.firstWriteAfterDelete(read)
 	}
 	if c := k.overwrittenBy[read.Seen]; c != nil {
 		return *c
@@ -91,11 +91,11 @@ func (k *key) overwritten(read linearizability.Op) change {
 	known := k.known[read.Seen]
 	for i := range k.writes {
 		w := &k.writes[i] // avoid copies: operations are large, and there are many
-		if w.Outcome != linearizability.OK || w.Return >= first.at || puts(*w) && w.Value == read.Seen {
+		if w.Outcome != linearizability.OK || w.Return >= first.at || isPut(*w) && w.Value == read.Seen {
 			continue
 		}
 		later := w.Call > known
-		if version != 0 && puts(*w) {
+		if version != 0 && isPut(*w) {
 			if v := k.version[w.Value]; v != 0 {
 				later = v > version
 			}
@@ -108,23 +108,23 @@ func (k *key) overwritten(read linearizability.Op) change {
 	return first
 }
 
-// filled is overwritten for a read that found no entry: it returns the first write after the last
+// firstWriteAfterDelete is like overwritten, for a read that found no entry: it returns the first write after the last
 // deletion that the read may have seen.
-func (k *key) filled(read linearizability.Op) change {
-	gone := time.Duration(-1)
+func (k *key) firstWriteAfterDelete(read linearizability.Op) change {
+	deletedAt := time.Duration(-1)
 	for i := range k.writes {
 		w := &k.writes[i]
-		if w.Call >= read.Return || puts(*w) {
+		if w.Call >= read.Return || isPut(*w) {
 			continue
 		}
-		if gone = max(gone, w.Return); w.Outcome != linearizability.OK {
+		if deletedAt = max(deletedAt, w.Return); w.Outcome != linearizability.OK {
 			return change{at: never}
 		}
 	}
 	first := change{at: never}
 	for i := range k.writes {
 		w := &k.writes[i]
-		if w.Outcome == linearizability.OK && w.Call > gone && w.Return < first.at && puts(*w) {
+		if w.Outcome == linearizability.OK && w.Call > deletedAt && w.Return < first.at && isPut(*w) {
 			first = change{w.Return, *w}
 		}
 	}

@@ -40,7 +40,7 @@ func get(mode, value string, version uint64, call, ret time.Duration) op {
 	}
 }
 
-// from is a stale read served by one process of a server, with the time since its last contact
+// from marks a read as served by one process of a server, with the time since its last contact
 // with the leader.
 func from(server string, incarnation int, contact time.Duration, o op) op {
 	o.ServedBy = server
@@ -50,7 +50,7 @@ func from(server string, incarnation int, contact time.Duration, o op) op {
 	return o
 }
 
-// within is a stale read with a max_stale.
+// within sets the max_stale of a read.
 func within(limit time.Duration, o op) op {
 	o.MaxStale = limit
 	return o
@@ -113,27 +113,27 @@ func TestAgeIsTimeSinceValueWasOverwritten(t *testing.T) {
 	}
 }
 
-func TestBehindReportsReadsOverLimit(t *testing.T) {
+func TestOlderThan(t *testing.T) {
 	overwritten := []op{put("a", 0, 1), put("b", 2, 100)}
 	for _, c := range []struct {
 		name string
 		read op
 		want int
 	}{
-		{"within it", get("default", "a", 5, 110, 111), 0},
-		{"beyond it", get("default", "a", 5, 111, 112), 1},
+		{"within the limit", get("default", "a", 5, 110, 111), 0},
+		{"beyond the limit", get("default", "a", 5, 111, 112), 1},
 		{"fresh", get("default", "b", 6, 999, 1000), 0},
 		{"of another mode", get("stale", "a", 5, 999, 1000), 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got := versions.Behind(append(overwritten, c.read), "default", 10); len(got) != c.want {
+			if got := versions.OlderThan(append(overwritten, c.read), "default", 10); len(got) != c.want {
 				t.Errorf("%d violations, want %d: %q", len(got), c.want, got)
 			}
 		})
 	}
 }
 
-func TestBeyondReportsReadsOverStatedAge(t *testing.T) {
+func TestTooOld(t *testing.T) {
 	history := func(o op) []op { return []op{put("a", 0, 1), put("b", 2, 100), o} }
 	for _, c := range []struct {
 		name    string
@@ -142,7 +142,7 @@ func TestBeyondReportsReadsOverStatedAge(t *testing.T) {
 	}{
 		{"within the last contact", history(from("s1", 1, 40, get("stale", "a", 5, 140, 141))), 0},
 		{"within the last contact and the lag", history(from("s1", 1, 40, get("stale", "a", 5, 149, 150))), 0},
-		{"beyond them", history(from("s1", 1, 40, get("stale", "a", 5, 151, 152))), 1},
+		{"beyond the last contact and the lag", history(from("s1", 1, 40, get("stale", "a", 5, 151, 152))), 1},
 		{"from a server without a leader", history(get("stale", "a", 5, 999, 1000)), 1},
 		{"within max_stale", history(within(30, from("s1", 1, 40, get("stale", "a", 5, 139, 140)))), 0},
 		{"beyond max_stale", history(within(30, from("s1", 1, 40, get("stale", "a", 5, 141, 142)))), 1},
@@ -155,7 +155,7 @@ func TestBeyondReportsReadsOverStatedAge(t *testing.T) {
 		{"a consistent read", history(get("consistent", "a", 5, 101, 102)), 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got := versions.Beyond(c.history, 10); len(got) != c.want {
+			if got := versions.TooOld(c.history, 10); len(got) != c.want {
 				t.Errorf("%d violations, want %d: %q", len(got), c.want, got)
 			}
 		})
@@ -230,7 +230,7 @@ func TestDurableReportsLostWrites(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			d := versions.Durable(c.history)
 			if (len(d.Lost) > 0) != c.lost || d.Keys != 1 || d.Acknowledged == 0 {
-				t.Errorf("%+v, want a loss: %t", d, c.lost)
+				t.Errorf("Durable() = %+v, want a lost write: %t", d, c.lost)
 			}
 		})
 	}
@@ -251,17 +251,17 @@ func TestOfTransactions(t *testing.T) {
 		got = append(got, fmt.Sprint(o.Kind, " ", o.Key, o.Value, o.Seen))
 	}
 	if want := []string{"get yy1", "put xx2", "delete y"}; !slices.Equal(got, want) {
-		t.Errorf("%q, want %q", got, want)
+		t.Errorf("OfTransactions() = %q, want %q", got, want)
 	}
 	done.Done = false
 	failed := linearizability.Txn{Client: 1, Steps: steps, Outcome: linearizability.Failed, Call: 2, Return: 3}
 	if got := versions.OfTransactions([]linearizability.Txn{done, failed}); got != nil {
-		t.Errorf("operations of a refused and a failed transaction: %v", got)
+		t.Errorf("OfTransactions(refused, failed) = %v, want none", got)
 	}
 }
 
 // replica generates a history of a store with a replica: writes take effect at a random moment between
-// call and return, and stale reads return the state of `behind` ago.
+// call and return, and stale reads lag by the duration behind.
 func replica(t *rapid.T, behind time.Duration) []op {
 	type written struct {
 		at    time.Duration
@@ -301,11 +301,11 @@ func TestNoFalsePositivesForReplica(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		behind := time.Duration(rapid.IntRange(0, 30).Draw(t, "behind"))
 		h := replica(t, behind)
-		if got := versions.Beyond(h, behind); len(got) > 0 {
-			t.Fatalf("a replica that is %v behind: %q\n%+v", behind, got, h)
+		if got := versions.TooOld(h, behind); len(got) > 0 {
+			t.Fatalf("TooOld() for a replica that is %v behind = %q, want none\n%+v", behind, got, h)
 		}
 		if got := versions.Order(h); len(got) > 0 {
-			t.Fatalf("a replica that is monotonic: %q\n%+v", got, h)
+			t.Fatalf("Order() for a monotonic replica = %q, want none\n%+v", got, h)
 		}
 	})
 }

@@ -199,7 +199,7 @@ func raftCanaries(w *sim.World) map[string]func() {
 		all[name] = func() {
 			watch := raftsafety.New(w)
 			for _, o := range states {
-				watch.See([]raftsafety.Observation{o})
+				watch.Observe([]raftsafety.Observation{o})
 			}
 		}
 	}

@@ -156,7 +156,7 @@ func (m *Monitor) checkRaft() {
 		}
 	}
 	seen = open
-	for _, o := range m.raft.See(seen) {
+	for _, o := range m.raft.Observe(seen) {
 		leader := verdict.Leader{At: c.World.Now(), Term: o.Term, Server: o.Server}
 		m.deposed(leader)
 		m.leaders = append(m.leaders, leader)

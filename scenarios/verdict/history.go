@@ -30,7 +30,7 @@ func (r *Result) linearizable(expected string) {
 	}
 	anomalies := linearizability.Explain(checked, result, explainLimit)
 	if result.Verdict == linearizability.Violated {
-		r.Picture = result.Focus(checked, anomalies, explainLimit).Picture()
+		r.Picture = result.Focus(checked, anomalies, explainLimit).Visualization()
 	}
 	r.verdict("linearizable", expected, string(result.Verdict), text, anomalies...)
 }
@@ -43,7 +43,7 @@ func (r *Result) versions(c spec.Checks) {
 	for _, mode := range slices.Sorted(maps.Keys(r.Figures.Staleness)) {
 		modes = append(modes, fmt.Sprintf("%s: %v", mode, r.Figures.Staleness[mode]))
 	}
-	r.problems("staleness", c.Staleness, strings.Join(modes, "; "), versions.Beyond(r.History, c.Lag.Duration))
+	r.problems("staleness", c.Staleness, strings.Join(modes, "; "), versions.TooOld(r.History, c.Lag.Duration))
 	d := versions.Durable(slices.Concat(r.History, versions.OfTransactions(r.Transactions)))
 	r.problems("durable", c.Durable, fmt.Sprintf("%d acknowledged writes, %d keys read in the end", d.Acknowledged,
 		d.Keys), d.Lost)

@@ -60,6 +60,6 @@ func (r *Result) object(check, expected, text string, result linearizability.Res
 	}
 	r.verdict(check, expected, string(result.Verdict), text, anomalies...)
 	if result.Verdict == linearizability.Violated && r.Picture == "" {
-		r.Picture = result.Picture()
+		r.Picture = result.Visualization()
 	}
 }
