@@ -21,7 +21,7 @@ type responses [][]linearizability.Op
 type comparisonState struct {
 	at     time.Duration // when it begins
 	active bool
-	done   chan struct{} // nil: the run has no such comparison
+	done   chan struct{} // nil if the run has no such comparison
 	writes int           // operations in progress that may write
 }
 
@@ -123,7 +123,7 @@ func (r *run) queryNodes(record func(linearizability.Op) linearizability.Op) (al
 // each anomaly.
 func (all responses) anomalies(when string) (list []linearizability.Anomaly) {
 	for _, ops := range all {
-		var first *linearizability.Op // that succeeded
+		var first *linearizability.Op // the first successful response
 		for _, o := range ops {
 			switch {
 			case o.Outcome != linearizability.OK:

@@ -14,9 +14,9 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// copies are two-node systems with one request in Agree. Each entry has the responses of both nodes, and the
+// agreeCases are two-node systems with one request in Agree. Each entry has the responses of both nodes, and the
 // expected problem.
-var copies = map[string]struct {
+var agreeCases = map[string]struct {
 	respond func(c *harness.Client, o *linearizability.Op) error
 	problem string
 }{
@@ -25,7 +25,7 @@ var copies = map[string]struct {
 		o.Seen, o.Found = "x"+c.At, true
 		return nil
 	}, "the nodes disagree in the end: get all returns xa on a, and xb on b"},
-	"copies-lack": {func(c *harness.Client, o *linearizability.Op) error {
+	"copies-missing": {func(c *harness.Client, o *linearizability.Op) error {
 		if c.At == "a" {
 			o.Seen, o.Found = "x", true
 		}
@@ -38,11 +38,11 @@ var copies = map[string]struct {
 		"... on a, and ..." + strings.Repeat("x", 20) + "b" + strings.Repeat("y", 79) + "... on b"},
 	"copies-silent": {func(c *harness.Client, _ *linearizability.Op) error {
 		if c.At == "b" {
-			return errors.New("no answer")
+			return errors.New("no response")
 		}
 		return nil
-	}, "a node does not respond in the end: get all on b: no answer"},
-	"copies-hesitate": {func(c *harness.Client, _ *linearizability.Op) error {
+	}, "a node does not respond in the end: get all on b: no response"},
+	"copies-need-retries": {func(c *harness.Client, _ *linearizability.Op) error {
 		if c.Operations%3 != 0 {
 			return errors.New("not yet")
 		}
@@ -50,13 +50,13 @@ var copies = map[string]struct {
 	}, ""},
 }
 
-// copying returns the systems of all copies.
-func copying() harness.Systems {
+// agreeSystems returns the systems of the tests of System.Agree.
+func agreeSystems() harness.Systems {
 	all := harness.Systems{
 		"replica-stays-behind": replicating(0),
 		"replica-catches-up":   replicating(3700 * time.Millisecond),
 	}
-	for name, c := range copies {
+	for name, c := range agreeCases {
 		all[name] = harness.System{
 			Nodes: []string{"a", "b"}, Clients: 1, Duration: time.Second, Settle: time.Second,
 			Program:  running(func(ctx context.Context, h host.Host) error { return cell(h, func() {}, ctx) }),
@@ -75,14 +75,14 @@ func copying() harness.Systems {
 }
 
 func TestNodesMustAgreeInTheEnd(t *testing.T) {
-	for name, c := range copies {
+	for name, c := range agreeCases {
 		r, err := systems().Run(t.Context(), harness.Case{System: name, Seed: 1})
 		if err != nil || r.Problem != c.problem {
-			t.Errorf("%s: %q, %v; want %q", name, r.Problem, err, c.problem)
+			t.Errorf("Run(%s): problem = %q, %v; want %q", name, r.Problem, err, c.problem)
 			continue
 		}
 		if last := r.History[len(r.History)-1]; last.Key != "all" || last.ServedBy != "b" || last.Client != 2 {
-			t.Errorf("%s: the last operation is %+v", name, last)
+			t.Errorf("Run(%s): last operation = %+v, want client 2's read of all on b", name, last)
 		}
 	}
 }

@@ -18,20 +18,23 @@ type Bounds struct {
 	Clients  [2]int
 	Duration [2]time.Duration // of the fault phase
 	Every    [2]time.Duration // mean time between two operations of a client
-	Faults   [2]int           // their number; if the minimum is 0, half of the cases have none
+	Faults   [2]int           // number of faults; if the minimum is 0, half of the cases have none
 
-	Network  []string         // one of these models
+	Network  []string         // names of network models to choose from
 	Sync     [2]time.Duration // median time of an fsync
-	Skew     [2]time.Duration // by which clocks are off, either way; half of the cases have no skew
+	Skew     [2]time.Duration // maximum clock offset in either direction; half of the cases have no skew
 	Schedule []string         // order in which goroutines run: one of shuffle, walk, pct, pct:DEPTH
 }
 
-// Surroundings are the environment of a case: the settings that Bounds can vary. Zero values are those of the system.
-type Surroundings struct {
+// Surroundings is the name under which a [Case] embeds its [Environment].
+type Surroundings = Environment
+
+// Environment holds the settings of a case that Bounds can vary. Zero values select those of the system.
+type Environment struct {
 	Every    nemesis.Duration `yaml:"every"`    // mean time between two operations of a client
 	Network  string           `yaml:"network"`  // network model
 	Sync     nemesis.Duration `yaml:"sync"`     // median time of an fsync
-	Skew     nemesis.Duration `yaml:"skew"`     // clocks are off by up to this, either way
+	Skew     nemesis.Duration `yaml:"skew"`     // maximum clock offset in either direction
 	Schedule sim.Schedule     `yaml:"schedule"` // order in which goroutines run
 }
 
@@ -39,12 +42,12 @@ type Surroundings struct {
 const maxFaults = 100
 
 func (b Bounds) valid() error {
-	all := []error{pair("Clients", b.Clients, 1, maxMachines), pair("Faults", b.Faults, 0, maxFaults)}
+	all := []error{validRange("Clients", b.Clients, 1, maxMachines), validRange("Faults", b.Faults, 0, maxFaults)}
 	for _, d := range []struct {
 		field string
 		pair  [2]time.Duration
 	}{{"Duration", b.Duration}, {"Every", b.Every}, {"Sync", b.Sync}, {"Skew", b.Skew}} {
-		all = append(all, pair(d.field, d.pair, 1, 24*time.Hour))
+		all = append(all, validRange(d.field, d.pair, 1, 24*time.Hour))
 	}
 	for _, name := range b.Network {
 		_, err := netmodel.Named(name)
@@ -57,8 +60,8 @@ func (b Bounds) valid() error {
 	return errors.Join(all...)
 }
 
-// pair validates a minimum and a maximum. Two zeros mean that there are no bounds.
-func pair[T cmp.Ordered](field string, between [2]T, lo, hi T) error {
+// validRange validates a minimum and a maximum. Two zeros mean that there are no bounds.
+func validRange[T cmp.Ordered](field string, between [2]T, lo, hi T) error {
 	var none [2]T
 	if between != none && (between[0] < lo || between[0] > between[1] || between[1] > hi) {
 		return fmt.Errorf("field Bounds.%s is %v: give a minimum and a maximum, between %v and %v", field, between,
@@ -89,7 +92,7 @@ func (b Bounds) generate(c *Case, number uint64) {
 		c.Network = b.Network[stream("network").IntN(len(b.Network))]
 	}
 	if len(b.Schedule) > 0 {
-		c.Schedule, _ = sim.ParseSchedule(b.Schedule[stream("schedule").IntN(len(b.Schedule))]) // they are valid
+		c.Schedule, _ = sim.ParseSchedule(b.Schedule[stream("schedule").IntN(len(b.Schedule))]) // checked by valid
 	}
 }
 
@@ -100,7 +103,7 @@ func (b Bounds) faults(number uint64, c Case, m nemesis.Mix) []nemesis.Fault {
 		return nemesis.Random(r, c.Duration.Duration, m)
 	}
 	n := nemesis.Uniform(sim.Stream(number, "draw faults"), b.Faults[0], b.Faults[1])
-	return nemesis.Some(r, n, c.Duration.Duration, m)
+	return nemesis.RandomN(r, n, c.Duration.Duration, m)
 }
 
 // vary adjusts a variation of a case to the bounds on the number of faults, and sometimes gives it the
@@ -117,7 +120,7 @@ func (b Bounds) vary(number uint64, c *Case, fresh Case) {
 }
 
 // withEnvironment returns the system with the environment of a case applied.
-func (s System) withEnvironment(env Surroundings) System {
+func (s System) withEnvironment(env Environment) System {
 	if env.Every.Duration > 0 {
 		s.Every = env.Every.Duration
 	}
@@ -131,15 +134,15 @@ func (s System) withEnvironment(env Surroundings) System {
 }
 
 // valid returns an error for an invalid environment.
-func (a Surroundings) valid() error {
+func (e Environment) valid() error {
 	var err error
-	if a.Network != "" {
-		_, err = netmodel.Named(a.Network)
+	if e.Network != "" {
+		_, err = netmodel.Named(e.Network)
 	}
-	return errors.Join(at("network", err), at("schedule", a.Schedule.Check()),
-		at("every", notNegative("every", a.Every.Duration)),
-		at("sync", notNegative("sync", a.Sync.Duration)),
-		at("skew", notNegative("skew", a.Skew.Duration)))
+	return errors.Join(at("network", err), at("schedule", e.Schedule.Check()),
+		at("every", notNegative("every", e.Every.Duration)),
+		at("sync", notNegative("sync", e.Sync.Duration)),
+		at("skew", notNegative("skew", e.Skew.Duration)))
 }
 
 // clock returns the initial clock of a node.

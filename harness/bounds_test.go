@@ -7,7 +7,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-func TestSearchDrawsWithinBounds(t *testing.T) {
+func TestSearchGeneratesWithinBounds(t *testing.T) {
 	b := Bounds{
 		Clients:  [2]int{2, 5},
 		Duration: [2]time.Duration{10 * time.Second, 20 * time.Second},
@@ -47,10 +47,10 @@ func TestSearchDrawsWithinBounds(t *testing.T) {
 			t.Errorf("case %d is out of bounds: %s", number, oneLine(c))
 		}
 		if err := system.validCase(c); err != nil {
-			t.Errorf("case %d: %v: %s", number, err, oneLine(c))
+			t.Errorf("validCase(%s) = %v, want nil", oneLine(c), err)
 		}
 	}
 	if skewed < 60 || skewed > 140 {
-		t.Errorf("%d of 200 cases have wrong clocks", skewed)
+		t.Errorf("%d of 200 cases have clock skew, want 60 to 140", skewed)
 	}
 }

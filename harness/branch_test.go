@@ -71,7 +71,7 @@ func TestErrorInABranchNamesItsLine(t *testing.T) {
 
 const decisionTime = 700500 * time.Microsecond
 
-// randomPanic is a cell that draws a number early. One time in sixteen, it panics two seconds later.
+// randomPanic is a cell that generates a random number early. One time in sixteen, it panics two seconds later.
 func randomPanic(s *harness.System) {
 	s.Duration, s.Every, s.Clients = 3*time.Second, 500*time.Millisecond, 1
 	s.Faults.Kinds = []string{}
@@ -87,7 +87,7 @@ func randomPanic(s *harness.System) {
 }
 
 func TestLikelihoodRisesAtTheCause(t *testing.T) {
-	f, err := systems().Find(t.Context(), "tossed", harness.Search{Last: 300, Shrink: -1})
+	f, err := systems().Find(t.Context(), "random-panic", harness.Search{Last: 300, Shrink: -1})
 	if err != nil || f == nil {
 		t.Fatalf("Find = %v, %v; want a finding", f, err)
 	}

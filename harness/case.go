@@ -19,7 +19,7 @@ import (
 	"tribune/sim/runs"
 )
 
-// Case determines a run of a system. Clients, Duration and the Surroundings default to the system's.
+// Case determines a run of a system. Clients, Duration and the Environment default to the system's.
 type Case struct {
 	System       string           `yaml:"system"`
 	Seed         uint64           `yaml:"seed"`
@@ -51,8 +51,8 @@ func (c Case) injections(s System) []nemesis.Injection {
 type Result struct {
 	Case        Case
 	Problem     string                    // "" if there is none
-	Anomalies   []linearizability.Anomaly // the problem in sentences, with the operations involved
-	Fingerprint string                    // equal for runs that are equal
+	Anomalies   []linearizability.Anomaly // descriptions of the problem, with the operations involved
+	Fingerprint string                    // equal for identical runs
 	Reached     []string                  // the states that guide a search
 	Virtual     time.Duration
 	Healed      time.Duration // the end of all faults
@@ -65,7 +65,7 @@ type Result struct {
 	Violations []sim.Violation
 	Ends       []End  // of processes that failed
 	Said       string // standard error of the run, which Stderr returns
-	// Likelihood shows how likely the problem was over time, if ReplayOptions.Futures asks for it.
+	// Likelihood shows how likely the problem was over time, if ReplayOptions.Futures is set.
 	Likelihood likelihood.Curve
 
 	afterFaults, atEnd responses
@@ -120,8 +120,8 @@ const maxHits = 64
 // watchdogTimeout is the real time without progress of virtual time after which a run is aborted.
 const watchdogTimeout = 30 * time.Second
 
-// order fills in the defaults of a case, and returns its system and the specification of its run.
-func (all Systems) order(c *Case, o runs.Options) (System, runs.Order, error) {
+// spec fills in the defaults of a case, and returns its system and the specification of its run.
+func (all Systems) spec(c *Case, o runs.Options) (System, runs.Spec, error) {
 	s, err := all.get(c.System)
 	if _, known := all[c.System]; !known {
 		err = at("system", err)
@@ -132,33 +132,33 @@ func (all Systems) order(c *Case, o runs.Options) (System, runs.Order, error) {
 		err = s.validCase(*c)
 	}
 	if err != nil {
-		return s, runs.Order{}, c.wrap(err)
+		return s, runs.Spec{}, c.wrap(err)
 	}
-	return s, runs.Order{Name: c.System, Seed: c.Seed, Binary: c.binary, Child: child, Input: c, Watch: watchdogTimeout,
+	return s, runs.Spec{Name: c.System, Seed: c.Seed, Binary: c.binary, Child: child, Input: c, Watch: watchdogTimeout,
 		Options: o}, nil
 }
 
-// run runs and checks a case. It returns the trace of the run if the options ask for it.
+// run runs and checks a case. It returns the trace of the run if o.Trace is set.
 func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, recording []byte, err error) {
-	s, order, err := all.order(&c, o)
+	s, spec, err := all.spec(&c, o)
 	if err != nil {
 		return Result{Case: c}, nil, err
 	}
 	var trace bytes.Buffer
-	var a childResult
+	var result childResult
 	start := time.Now()
-	facts, err := runs.Run(ctx, order, runs.Listener[any]{Trace: &trace}, &a)
+	facts, err := runs.Run(ctx, spec, runs.Listener[any]{Trace: &trace}, &result)
 	r = Result{
 		Case: c, Fingerprint: facts.Fingerprint, Reached: nemesis.Reached(facts.Passages, facts.Faults),
-		Virtual: facts.Virtual, Healed: facts.Healed, History: a.History, Faults: facts.Faults, Roles: a.Roles,
-		Violations: facts.Violations, Ends: a.Ends, Said: facts.Stderr, hits: facts.Passages, took: time.Since(start),
-		afterFaults: a.AfterFaults, atEnd: a.AtEnd, health: a.Health, missed: facts.Missed, loopback: a.Loopback,
-		blocks: facts.Blocks,
+		Virtual: facts.Virtual, Healed: facts.Healed, History: result.History, Faults: facts.Faults, Roles: result.Roles,
+		Violations: facts.Violations, Ends: result.Ends, Said: facts.Stderr, hits: facts.Passages, took: time.Since(start),
+		afterFaults: result.AfterFaults, atEnd: result.AtEnd, health: result.Health, missed: facts.Missed,
+		loopback: result.Loopback, blocks: facts.Blocks,
 	}
 	switch {
 	case err != nil:
-	case a.Broken != "":
-		err = c.wrap(fmt.Errorf("%s\n%s", a.Broken, r.Stderr()))
+	case result.Broken != "":
+		err = c.wrap(fmt.Errorf("%s\n%s", result.Broken, r.Stderr()))
 	default:
 		if err = r.check(s); err != nil {
 			err = c.wrap(err)

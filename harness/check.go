@@ -11,14 +11,14 @@ import (
 	"tribune/linearizability"
 )
 
-// check sets the problem of a run, if it has one. An error means that it cannot be checked.
+// check sets the problem of a run, if it has one. An error means that the run cannot be checked.
 func (r *Result) check(s System) (err error) {
 	switch {
 	case len(r.Violations) > 0:
 		v := r.Violations[0]
 		r.Problem = fmt.Sprintf("%s: %s, at %v", v.Invariant, v.Text, v.At)
-	case r.panicked() >= 0 && !s.MayPanic:
-		e := r.Ends[r.panicked()]
+	case r.firstPanic() >= 0 && !s.MayPanic:
+		e := r.Ends[r.firstPanic()]
 		r.Problem = fmt.Sprintf(panicProblem+": %s at %.3f s: %s", e.Node, e.At.Seconds(), strings.TrimPrefix(e.Text, panicPrefix))
 	case r.idle():
 		r.Problem = "nothing works: " + r.diagnose()
@@ -75,17 +75,19 @@ const panicProblem = "a node panics"
 // panicPrefix is the beginning of End.Text after a panic.
 const panicPrefix = "panic: "
 
-func (r *Result) panicked() int {
+// firstPanic returns the index in r.Ends of the first panic, or -1.
+func (r *Result) firstPanic() int {
 	return slices.IndexFunc(r.Ends, func(e End) bool { return strings.HasPrefix(e.Text, panicPrefix) })
 }
 
 // idle reports whether no operation succeeded after the end of all faults.
 func (r *Result) idle() bool {
-	return !slices.ContainsFunc(r.last(), func(o linearizability.Op) bool { return o.Outcome == linearizability.OK })
+	succeeded := func(o linearizability.Op) bool { return o.Outcome == linearizability.OK }
+	return !slices.ContainsFunc(r.opsAfterFaults(), succeeded)
 }
 
-// last returns the clients' operations that began after the end of all faults.
-func (r *Result) last() []linearizability.Op {
+// opsAfterFaults returns the clients' operations that began after the end of all faults.
+func (r *Result) opsAfterFaults() []linearizability.Op {
 	return slices.DeleteFunc(r.generatedOps(), func(o linearizability.Op) bool { return o.Call < r.Healed })
 }
 
@@ -96,7 +98,7 @@ func (r *Result) generatedOps() []linearizability.Op {
 
 // diagnose explains why no operation succeeded, as far as is known.
 func (r *Result) diagnose() string {
-	last := r.last()
+	last := r.opsAfterFaults()
 	text := fmt.Sprintf("no operation succeeded after the faults ended (%d tried)", len(last))
 	if n := len(r.Ends); n > 0 {
 		text += fmt.Sprintf("; processes exited on their own %d times, most recently on %s with: %s", n, r.Ends[n-1].Node,
@@ -155,7 +157,7 @@ func (r *Result) explain() {
 func validateHistory(history []linearizability.Op) error {
 	kinds := []linearizability.Kind{linearizability.Get, linearizability.Put, linearizability.CAS, linearizability.Delete,
 		linearizability.DeleteCAS}
-	wrote := map[string]int{} // by key and value
+	writers := map[string]int{} // by key and value
 	for _, o := range history {
 		if !slices.Contains(kinds, o.Kind) {
 			return fmt.Errorf("an operation of kind %q was generated, which the default check does not support: "+
@@ -165,11 +167,11 @@ func validateHistory(history []linearizability.Op) error {
 			continue
 		}
 		k := o.Key + "\x00" + o.Value
-		if first, twice := wrote[k]; twice {
+		if first, duplicate := writers[k]; duplicate {
 			return fmt.Errorf("clients %d and %d both write %s=%s: Generate must return unique values, so that a read "+
-				"says which write it saw", first, o.Client, o.Key, o.Value)
+				"identifies the write that it saw", first, o.Client, o.Key, o.Value)
 		}
-		wrote[k] = o.Client
+		writers[k] = o.Client
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"tribune/sim/exercise"
 )
 
-func TestRelaxedSearchIsNamed(t *testing.T) {
+func TestRelaxedSearchIsReported(t *testing.T) {
 	for _, c := range []struct {
 		system System
 		want   exercise.Severity

@@ -36,7 +36,7 @@ func withTestDeadline(ctx context.Context) (context.Context, context.CancelFunc)
 		return context.WithCancel(ctx)
 	}
 	reserve := min(limit/10, 30*time.Second)
-	up := fmt.Errorf("the search has used up the time that go test gives it (-timeout %v): %w", limit,
+	cause := fmt.Errorf("the search is about to exceed the -timeout of go test (%v): %w", limit,
 		context.DeadlineExceeded)
-	return context.WithDeadlineCause(ctx, processStart().Add(limit-reserve), up)
+	return context.WithDeadlineCause(ctx, processStart().Add(limit-reserve), cause)
 }

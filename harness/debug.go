@@ -20,25 +20,25 @@ func (all Systems) Debug(ctx context.Context, c Case, in io.Reader, out io.Write
 	return all.debug(ctx, c, "", in, out)
 }
 
-// inspect debugs a case with the commands of the flag.
+// inspect debugs a case with the commands of the flag -harness.debug; "-" reads them from the terminal.
 func (all Systems) inspect(ctx context.Context, c Case, commands string, out io.Writer) error {
 	if commands != "-" {
 		return all.debug(ctx, c, commands, nil, out)
 	}
-	terminal, err := os.OpenFile("/dev/tty", os.O_RDWR, 0) // go test passes neither input nor output of its own
+	terminal, err := os.OpenFile("/dev/tty", os.O_RDWR, 0) // go test redirects standard input and output
 	if err != nil {
 		return fmt.Errorf("no terminal for -%s -: give it commands, such as 'goto 5s; nodes': %w", debugFlag, err)
 	}
-	defer func() { _ = terminal.Close() }() // all output is there
+	defer func() { _ = terminal.Close() }() // writes are not buffered
 	return all.debug(ctx, c, "", terminal, terminal)
 }
 
 func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Reader, out io.Writer) error {
-	s, rerun, err := all.order(&c, runs.Options{})
+	s, rerun, err := all.spec(&c, runs.Options{})
 	if err != nil {
 		return err
 	}
-	r, recording, err := all.run(ctx, c, runs.Options{Passages: debugger.Passages, Trace: true})
+	r, recording, err := all.run(ctx, c, runs.Options{Passages: debugger.MaxHits, Trace: true})
 	if len(recording) == 0 || ctx.Err() != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Rea
 		return rerr
 	}
 	run := debugger.Run{Events: events, Faults: r.Faults, Passages: r.hits}
-	run.Look = func(ctx context.Context, at look.Stop) (look.Seen, error) {
+	run.Look = func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
 		return runs.LookAt(ctx, rerun, at, runs.Listener[any]{})
 	}
 	for _, h := range r.Roles {
@@ -81,16 +81,16 @@ func (s System) program() debugger.Program {
 	return p
 }
 
-// encoded is a State with its details still in JSON.
-type encoded struct{ Details json.RawMessage }
+// rawState is a State with its details still in JSON.
+type rawState struct{ Details json.RawMessage }
 
 func stateCommand(ctx context.Context, s *debugger.Session, arg string) error {
-	state, _, err := debugger.Part[encoded](ctx, s, arg, statePart)
+	state, _, err := debugger.Part[rawState](ctx, s, arg, statePart)
 	if err != nil {
 		return err
 	}
 	var text string
-	if json.Unmarshal(state.Details, &text) == nil { // a text
+	if json.Unmarshal(state.Details, &text) == nil { // the details are a string
 		s.Printf("%s\n", text)
 		return nil
 	}

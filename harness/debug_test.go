@@ -41,10 +41,10 @@ func elections(s *harness.System) {
 	s.Program = func(node string) sim.Program {
 		return func(ctx context.Context, h host.Host, log *slog.Logger) error {
 			go func() {
-				for term, is := leads(node); ctx.Err() == nil; time.Sleep(time.Second / 100) {
-					if now, leader := leads(node); now != term || leader != is {
+				for term, wasLeader := leads(node); ctx.Err() == nil; time.Sleep(time.Second / 100) {
+					if now, leader := leads(node); now != term || leader != wasLeader {
 						log.Info("new term", "leads", leader)
-						term, is = now, leader
+						term, wasLeader = now, leader
 					}
 				}
 			}()
@@ -63,7 +63,7 @@ func TestStateIsRecorded(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(r.Faults) != 1 || !slices.Equal(r.Faults[0].Nodes, []string{"m"}) {
-		t.Errorf("a fault of the leader: %+v", r.Faults)
+		t.Errorf("faults = %+v, want one on the leader, m", r.Faults)
 	}
 	var terms []string
 	for _, h := range r.Roles {
@@ -84,19 +84,19 @@ func TestStateIsRecorded(t *testing.T) {
 	}
 }
 
-func TestFaultAtOwnTrigger(t *testing.T) {
-	kill := nemesis.Fault{Kind: "kill", Target: "here", Aim: nemesis.Aim{On: "elected", Nth: 2}}
+func TestFaultAtCustomTrigger(t *testing.T) {
+	kill := nemesis.Fault{Kind: "kill", Target: "here", Aim: nemesis.TriggerCondition{On: "elected", Nth: 2}}
 	kill.After.Duration = time.Second
 	r, err := systems().Run(t.Context(), harness.Case{System: "elected", Seed: 1, Faults: []nemesis.Fault{kill}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(r.Faults) != 1 || r.Faults[0].At.Round(time.Second/10) != 7*time.Second || r.Faults[0].Nodes[0] != "n" {
-		t.Errorf("a fault one second after the second election, at 6 s: %+v", r.Faults)
+		t.Errorf("faults = %+v, want one on n at 7s, a second after the second election", r.Faults)
 	}
 }
 
-func TestSurroundingsOfACase(t *testing.T) {
+func TestEnvironmentOfACase(t *testing.T) {
 	c := harness.Case{System: "elected", Seed: 1}
 	c.Network = "wan"
 	c.Skew.Duration = time.Hour
@@ -109,15 +109,16 @@ func TestSurroundingsOfACase(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(r.History) > 60 || r.Fingerprint == "" {
-		t.Errorf("%d operations of three clients in 11 s", len(r.History))
+		t.Errorf("Replay(): %d operations, fingerprint %q; want at most 60, and a fingerprint", len(r.History),
+			r.Fingerprint)
 	}
 	if !regexp.MustCompile(`"clocks":\[\{"node":0,"at":0,"offset":-?[1-9]`).MatchString(page.String()) {
-		t.Error("the page has no wrong clock")
+		t.Error("the page has no clock offset, want one for node 0")
 	}
 }
 
-// debugging returns the output of the debugger's commands on a case.
-func debugging(t *testing.T, c harness.Case, commands ...string) string {
+// debugOutput returns the output of the debugger's commands on a case.
+func debugOutput(t *testing.T, c harness.Case, commands ...string) string {
 	t.Helper()
 	var out strings.Builder
 	if err := systems().Debug(t.Context(), c, strings.NewReader(strings.Join(commands, "\n")), &out); err != nil {
@@ -131,7 +132,7 @@ func TestDebug(t *testing.T) {
 	pause.At.Duration = 4 * time.Second
 	pause.For.Duration = 4 * time.Second
 	c := harness.Case{System: "elected", Seed: 1, Faults: []nemesis.Fault{pause}}
-	got := debugging(t, c, "goto 3.5s", "nodes", "where", "state m", "goroutines n Accept", "files n", "goto 5s", "nodes",
+	got := debugOutput(t, c, "goto 3.5s", "nodes", "where", "state m", "goroutines n Accept", "files n", "goto 5s", "nodes",
 		"faults", "prev process-start", "until kind=op and text~put", "quit")
 	for _, want := range []string{
 		"m     runs   leader  2     1", "n     runs   -       -     1", // at 3.5 s
@@ -140,13 +141,13 @@ func TestDebug(t *testing.T) {
 		"put cell",
 	} {
 		if !strings.Contains(got, want) {
-			t.Errorf("no %q in:\n%s", want, got)
+			t.Errorf("the output of Debug() lacks %q:\n%s", want, got)
 		}
 	}
 }
 
 func TestDebugRunWithoutResult(t *testing.T) {
-	got := debugging(t, harness.Case{System: "execs", Seed: 1}, "list")
+	got := debugOutput(t, harness.Case{System: "execs", Seed: 1}, "list")
 	if !strings.Contains(got, "node n leaves the simulated world") || !strings.Contains(got, "start 1") {
 		t.Errorf("list printed %q, want the cause of the abort and the start event", got)
 	}
@@ -159,6 +160,6 @@ func TestDebugReportsFailedCommand(t *testing.T) {
 	}
 	if err := systems().Debug(t.Context(), harness.Case{System: "rihgt"}, nil, io.Discard); err == nil ||
 		!strings.Contains(err.Error(), `did you mean "right"`) {
-		t.Error(err)
+		t.Errorf("Debug() of the system rihgt = %v, want an error that suggests right", err)
 	}
 }

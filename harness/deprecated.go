@@ -1,6 +1,10 @@
 package harness
 
-import "context"
+import (
+	"context"
+
+	"tribune/linearizability"
+)
 
 // Deprecated: Use [ErrNotApplied], which is the same value.
 var ErrUntouched = ErrNotApplied
@@ -18,6 +22,9 @@ func (all Systems) Story(ctx context.Context, c Case, to ReplayOptions) (Result,
 
 // Deprecated: Use [Result.Describe].
 func (r Result) Words() string { return r.Describe() }
+
+// Deprecated: Use [LostWrites].
+func Kept(history []linearizability.Op) []linearizability.Anomaly { return LostWrites(history) }
 
 // withCurrentNames returns s with the values of its older fields in the fields that replace them. A value in
 // the current field takes precedence.

@@ -21,7 +21,7 @@ type caseError struct {
 }
 
 // Unwrap returns the error without its path.
-func (m *caseError) Unwrap() error { return m.error }
+func (e *caseError) Unwrap() error { return e.error }
 
 // at adds a path to an error, which may be nil.
 func at(path string, err error) error {
@@ -44,11 +44,11 @@ func Load(file string) (Case, error) {
 
 // wrap names the case of an error: the line of an error in a file, or else the system and the seed.
 func (c Case) wrap(err error) error {
-	var m *caseError
-	if c.origin.file == "" || !errors.As(err, &m) {
+	var e *caseError
+	if c.origin.file == "" || !errors.As(err, &e) {
 		return fmt.Errorf("%s, seed %d: %w", c.System, c.Seed, err)
 	}
-	if line := c.origin.lines.Of(m.path); line > 0 {
+	if line := c.origin.lines.Of(e.path); line > 0 {
 		return fmt.Errorf("%s:%d: %w", c.origin.file, line, err)
 	}
 	return fmt.Errorf("%s: %w", c.origin.file, err)

@@ -33,7 +33,7 @@ func readEvents(recording []byte) ([]trace.Event, error) {
 	}
 }
 
-// writeEvents writes the events of a recording, a line each: all of them, or only the relevant ones.
+// writeEvents writes the events of a recording, one per line: all of them, or only the relevant ones.
 func (r Result) writeEvents(recording []byte, brief bool, to io.Writer) error {
 	events, err := readEvents(recording) // the events before an error are printed, too
 	total := len(events)
@@ -60,16 +60,16 @@ const (
 // relevant selects the events that explain a run: faults, violations, the starts and ends of the nodes' processes, the
 // operations that the problem names, and the last log lines before it.
 func (r Result) relevant(events []trace.Event) []trace.Event {
-	type moment struct {
+	type opEvent struct {
 		client string
 		at     time.Duration
 	}
-	named := map[moment]bool{}
+	named := map[opEvent]bool{}
 	for _, a := range r.Anomalies[:min(len(r.Anomalies), maxAnomalies)] {
 		for _, id := range a.Ops {
 			o := r.History[id]
-			named[moment{clientName(o.Client), o.Call}] = true
-			named[moment{clientName(o.Client), o.Return}] = true
+			named[opEvent{clientName(o.Client), o.Call}] = true
+			named[opEvent{clientName(o.Client), o.Return}] = true
 		}
 	}
 	keep := make([]bool, len(events))
@@ -83,7 +83,7 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 			routine := isClient(e.Node) || e.At == r.Virtual // the end of the run kills all processes
 			keep[i] = repeats[e.Node] <= maxRepeats && (!routine || strings.HasPrefix(e.Text, panicPrefix))
 		case trace.Op:
-			keep[i] = named[moment{e.Node, e.At}]
+			keep[i] = named[opEvent{e.Node, e.At}]
 		}
 	}
 	if r.Problem != "" || r.broken {
@@ -113,8 +113,8 @@ func (r Result) problemTime() (at time.Duration, known bool) {
 	switch {
 	case len(r.Violations) > 0:
 		return r.Violations[0].At, true
-	case strings.HasPrefix(r.Problem, panicProblem) && r.panicked() >= 0:
-		return r.Ends[r.panicked()].At, true
+	case strings.HasPrefix(r.Problem, panicProblem) && r.firstPanic() >= 0:
+		return r.Ends[r.firstPanic()].At, true
 	case len(r.Anomalies) > 0:
 		at = r.Anomalies[0].At
 		for _, id := range r.Anomalies[0].Ops {

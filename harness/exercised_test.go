@@ -17,8 +17,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// idling returns systems of two nodes whose checks pass although a part of them does not work.
-func idling(with func(func(*harness.System)) harness.System) harness.Systems {
+// partlyBroken returns systems of two nodes whose checks pass although a part of them does not work.
+func partlyBroken(with func(func(*harness.System)) harness.System) harness.Systems {
 	pair := func(change func(*harness.System)) harness.System {
 		return with(func(s *harness.System) {
 			s.Nodes, s.Duration, s.Settle = []string{"a", "b"}, 3*time.Second, 5*time.Second
@@ -78,7 +78,7 @@ func idling(with func(func(*harness.System)) harness.System) harness.Systems {
 
 func TestNoEmptyPass(t *testing.T) {
 	kill := nemesis.Fault{Kind: "kill", Target: "a", At: nemesis.Duration{Duration: time.Second}}
-	never := nemesis.Fault{Kind: "pause", Target: "b", Aim: nemesis.Aim{On: "disk-failure"}}
+	never := nemesis.Fault{Kind: "pause", Target: "b", Aim: nemesis.TriggerCondition{On: "disk-failure"}}
 	optional := never
 	optional.Optional = true
 	faults := func(all ...nemesis.Fault) []nemesis.Fault { return all }

@@ -29,9 +29,9 @@ type Search struct {
 	First, Last uint64        // numbers of the cases, which are the seeds
 	Shrink      time.Duration // limit of real time; negative: do not shrink
 	Parallel    int           // number of parallel runs; 0: one for each processor
-	// Folder gets the file of the case that fails, at once and again with each smaller case. It
-	// replaces a file of an earlier search only if that case still fails in the same way. With ""
-	// no file is written.
+	// Folder is the directory in which the failing case is saved, at once and again after each reduction.
+	// A file of an earlier search is replaced only if its case still fails in the same way. If Folder is
+	// empty, no file is written.
 	Folder string
 	// Bounds limit the generated cases.
 	Bounds Bounds
@@ -43,7 +43,7 @@ type Search struct {
 	// Cover has patterns of packages, as for go test -coverpkg, whose blocks of code count as states. The search builds
 	// the test program again for that. Code in test files has no counters.
 	Cover []string
-	// Logf gets lines about the progress; it may be nil.
+	// Logf receives progress messages; it may be nil.
 	Logf func(format string, args ...any)
 }
 
@@ -51,8 +51,8 @@ type Search struct {
 type Finding struct {
 	Found    Case
 	Smallest Result
-	Cases    int    // tried, including this one
-	Tries    int    // runs for shrinking
+	Cases    int    // number of cases tried, including this one
+	Tries    int    // number of runs for shrinking
 	Stopped  bool   // shrinking ran out of time
 	Name     string // of the file with the smallest case; without a Folder, a suggested name
 }
@@ -87,7 +87,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	if worker.Requested() {
 		all.serveCampaign(system, s, o)
 	}
-	counted, err := all.withCounters(o.Cover)
+	coverBinary, err := all.withCounters(o.Cover)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	const repeatEvery = 50 // one case in this many runs twice
 	options := explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: repeatEvery,
 		Unguided: o.Unguided, Branch: o.Branch}
-	e := explore.New(subject{all, s, system, o.Folder, o.Bounds, p, counted}, options, func(r explore.Run[Case]) {
+	e := explore.New(subject{all, s, system, o.Folder, o.Bounds, p, coverBinary}, options, func(r explore.Run[Case]) {
 		f.Cases++
 		p.next()
 		if r.Outcome.Failure != "" || r.Differs {
@@ -140,9 +140,9 @@ func (all Systems) shrinkAndSave(ctx context.Context, s System, failed *explore.
 			return all.failsAgain(ctx, name, failed.Outcome.Failure)
 		})
 		if err := f.write(); err != nil {
-			o.Logf("%s: the case is not kept: %v", failed.Case.System, err)
+			o.Logf("%s: cannot save the case: %v", failed.Case.System, err)
 		} else {
-			o.Logf("%s: the case is kept in %s, and so is each smaller one", failed.Case.System, f.Name)
+			o.Logf("%s: the case is saved in %s, and so is each smaller one", failed.Case.System, f.Name)
 		}
 	}
 	if err := all.shrink(ctx, s, o, f); err != nil {
@@ -207,8 +207,8 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 	defer cancel()
 	shrinking, stop := nemesis.WithoutAnchoring(limited)
 	defer stop()
-	// A sync.Map here would be compiled without the race detector for the whole program, since
-	// this package is (see sim/launch).
+	// attempts uses no sync.Map: this package is compiled without the race detector (see sim/launch), and
+	// the code that it instantiates would be used by the whole program.
 	t := &attempts{all: all, search: o, finding: f, failure: f.Smallest.Problem, failing: map[string]Result{}}
 	smallest, err := shrink.Smallest(shrinking, f.Found, shrink.Options[Case]{
 		Candidates: func(c Case) []shrink.Candidate[Case] { return smaller(s, c) },
@@ -229,11 +229,11 @@ func smaller(s System, c Case) []shrink.Candidate[Case] {
 	const minimum = 2 * time.Second // of the fault phase
 	l := shrink.List[Case]{From: c, Seed: func(c *Case) *uint64 { return &c.Seed }}
 	if len(c.Branches) > 0 {
-		l.Seeds = 5 // other steps change a run from its beginning, so this one is worth several tries
-		l.Add("no branches", func(less *Case) {
-			less.Faults = nemesis.Unbranched(c.injections(s), c.end())
-			less.Duration.Duration = c.end()
-			less.Branches = nil
+		l.Seeds = 5 // the other reductions change a run from its start, so this one is worth several seeds
+		l.Add("no branches", func(reduced *Case) {
+			reduced.Faults = nemesis.Unbranched(c.injections(s), c.end())
+			reduced.Duration.Duration = c.end()
+			reduced.Branches = nil
 		})
 		l.Seeds = 1
 		l.Valid = func(c *Case) bool { return s.validCase(*c) == nil }
@@ -245,10 +245,10 @@ func smaller(s System, c Case) []shrink.Candidate[Case] {
 	for _, f := range s.topology().Smaller(c.Faults, c.Seed, c.Duration.Duration) {
 		l.Add(f.What, func(c *Case) { c.Faults = f.Case })
 	}
-	l.Usual(Case{}, []shrink.Part[Case]{
+	l.Defaults(Case{}, []shrink.Part[Case]{
 		{What: "the default network", Of: func(c *Case) any { return &c.Network }},
 		{What: "the default disks", Of: func(c *Case) any { return &c.Sync }},
-		{What: "right clocks", Of: func(c *Case) any { return &c.Skew }},
+		{What: "no clock skew", Of: func(c *Case) any { return &c.Skew }},
 		{What: "the default schedule", Of: func(c *Case) any { return &c.Schedule }},
 		{What: "the default workload", Of: func(c *Case) any { return &c.Every }},
 	})
@@ -258,13 +258,13 @@ func smaller(s System, c Case) []shrink.Candidate[Case] {
 
 // subject adapts a system to explore.Subject.
 type subject struct {
-	all      Systems
-	system   System
-	name     string
-	dir      string // for cases without a result; "": none
-	bounds   Bounds
-	progress *progress
-	counted  string // the program with coverage counters; "": none
+	all         Systems
+	system      System
+	name        string
+	dir         string // for cases without a result; "": none
+	bounds      Bounds
+	progress    *progress
+	coverBinary string // the program with coverage counters; "": none
 }
 
 func (s subject) Fresh(number uint64) Case {
@@ -312,12 +312,12 @@ func (s subject) saveBroken(c Case) error {
 		return err == nil && bytes.Equal(existing, text)
 	})
 	if err := errors.Join(os.MkdirAll(s.dir, 0o755), os.WriteFile(name, text, 0o644)); err != nil {
-		return fmt.Errorf("the case, which could not be kept (%w):\n%s", err, text)
+		return fmt.Errorf("the case, which could not be saved (%w):\n%s", err, text)
 	}
 	return fmt.Errorf("to run the case again: %s", replayCommand(name))
 }
 
-// signature is equal for equal kinds of problems: the words before the first colon, without
+// signature identifies the kind of a problem: it returns the words before the first colon, without
 // numbers. It is empty only for an empty problem.
 func signature(problem string) string {
 	words, _, _ := strings.Cut(problem, ":")
@@ -328,7 +328,7 @@ func signature(problem string) string {
 	return words
 }
 
-// oneLine is a case on one line, equal for equal cases.
+// oneLine formats a case on one line. Equal cases give equal lines.
 func oneLine(c Case) string {
 	return strings.ReplaceAll(strings.TrimSpace(string(casefile.Write(c, Case{}, ""))), "\n", "; ")
 }
@@ -338,20 +338,20 @@ func (f *Finding) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", f.Smallest.Describe())
 	for _, s := range f.Smallest.Faults {
-		fmt.Fprintf(&b, "%9.3fs to %9.3fs  %s\n", s.At.Seconds(), s.Until.Seconds(), s.Words())
+		fmt.Fprintf(&b, "%9.3fs to %9.3fs  %s\n", s.At.Seconds(), s.Until.Seconds(), s.Description())
 	}
 	if len(f.Smallest.Faults) == 0 {
 		fmt.Fprintln(&b, "no fault is needed")
 	}
-	fmt.Fprintf(&b, "\nfound after %d cases, made smaller in %d runs", f.Cases, f.Tries)
+	fmt.Fprintf(&b, "\nfound after %d cases, shrunk in %d runs", f.Cases, f.Tries)
 	if f.Stopped {
-		fmt.Fprint(&b, " until the time was up: it may get smaller yet")
+		fmt.Fprint(&b, " until the time limit: it may shrink further")
 	}
 	fmt.Fprintf(&b, "; as the file %s:\n\n%s", f.Name, f.File())
 	fmt.Fprintf(&b, "\nto replay it and print its events: %s\n", replayCommand(f.Name))
-	fmt.Fprintf(&b, "and -%s FILE.html shows it in a browser, and -%s 'goto 5s; nodes' its nodes at a moment\n", pageFlag,
-		debugFlag)
-	fmt.Fprintf(&b, "and -%s %d when it went wrong, from many further runs\n", likelihoodFlag, likelihood.UsualFutures)
+	fmt.Fprintf(&b, "add -%s FILE.html for a timeline, -%s 'goto 5s; nodes' to inspect its nodes,\n", pageFlag, debugFlag)
+	fmt.Fprintf(&b, "or -%s %d to estimate when it went wrong (takes many runs)\n", likelihoodFlag,
+		likelihood.DefaultFutures)
 	return b.String()
 }
 

@@ -18,12 +18,12 @@ func TestLongForeignModuleUsesHarness(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mine := t.TempDir()
-	if err := os.CopyFS(mine, os.DirFS("testdata/v0.1.0")); err != nil {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("testdata/v0.1.0")); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"queue", "register"} { // each test must import its copy of the example
-		test := filepath.Join(mine, name, name+"_test.go")
+		test := filepath.Join(dir, name, name+"_test.go")
 		text, err := os.ReadFile(test)
 		if err != nil {
 			t.Fatal(err)
@@ -40,7 +40,7 @@ func TestLongForeignModuleUsesHarness(t *testing.T) {
 		{"test", "./..."},
 	} {
 		c := exec.CommandContext(t.Context(), "go", args...)
-		c.Dir = mine
+		c.Dir = dir
 		if out, err := c.CombinedOutput(); err != nil {
 			t.Fatalf("go %s: %v\n%s", strings.Join(args, " "), err, out)
 		}

@@ -49,14 +49,14 @@ func (all Systems) withCounters(patterns []string) (binary string, err error) {
 
 // run runs a case of the search, with counters if there are any.
 func (s subject) run(ctx context.Context, c Case) (r Result, err error) {
-	c.binary = s.counted
+	c.binary = s.coverBinary
 	run := func(ctx context.Context) {
-		r, _, err = s.all.run(ctx, c, runs.Options{Passages: maxHits, Blocks: s.counted != ""})
+		r, _, err = s.all.run(ctx, c, runs.Options{Passages: maxHits, Blocks: s.coverBinary != ""})
 	}
-	if s.counted == "" {
+	if s.coverBinary == "" {
 		run(ctx)
 		return r, err
 	}
-	removing := coverage.Discard(ctx, run)
-	return r, errors.Join(err, removing)
+	cleanupErr := coverage.Discard(ctx, run)
+	return r, errors.Join(err, cleanupErr)
 }

@@ -41,10 +41,11 @@ func plantedSystems() harness.Systems {
 }
 
 // BenchmarkSearch logs the processor time that each kind of search needs to find each planted bug. An iteration is a
-// search from another start, so give their number, as in -benchtime 7x.
+// search from another first case, so set the number of iterations, as in -benchtime 7x.
 func BenchmarkSearch(b *testing.B) {
 	cover := []string{plantedPackage}
-	if _, err := systems().Find(b.Context(), "window", harness.Search{Last: 1, Cover: cover}); err != nil { // builds
+	// Build the program with counters before the measurements.
+	if _, err := systems().Find(b.Context(), "window", harness.Search{Last: 1, Cover: cover}); err != nil {
 		b.Fatal(err)
 	}
 	for _, system := range []string{"window", "repair", "ladder", "standby", "tower"} {

@@ -27,8 +27,8 @@ import (
 
 func TestMain(m *testing.M) { systems().Main(m) }
 
-// cell keeps one value: "=v" sets it, "?" reads it, a line each.
-func cell(h host.Host, connection func(), ctx context.Context) error {
+// cell serves one value, with one request per connection: "=v" sets it, "?" reads it.
+func cell(h host.Host, onAccept func(), ctx context.Context) error {
 	l, err := h.Network().Listen(ctx, "tcp", ":1")
 	if err != nil {
 		return err
@@ -43,7 +43,7 @@ func cell(h host.Host, connection func(), ctx context.Context) error {
 		if err != nil {
 			return nil
 		}
-		connection()
+		onAccept()
 		b := make([]byte, 64)
 		if n, err := c.Read(b); err == nil && b[0] == '=' {
 			value = string(b[1:n])
@@ -87,8 +87,8 @@ func generate(c *harness.Client) linearizability.Op {
 // startTime is when the test program began, in real time.
 var startTime = time.Now()
 
-// useByStartTime waits for a time that depends on startTime, which the simulation does not control.
-func useByStartTime(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
+// doAfterRealDelay waits for a time that depends on startTime, which the simulation does not control.
+func doAfterRealDelay(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	time.Sleep(time.Duration(startTime.Nanosecond()/1000%1000) * time.Millisecond)
 	return doCell(ctx, c, o)
 }
@@ -101,7 +101,7 @@ func failingCheck(history []linearizability.Op) string {
 	return "wrong: as always"
 }
 
-// running is the program of a node that runs a function.
+// running returns a System.Program that calls run on every node.
 func running(run func(ctx context.Context, h host.Host) error) func(string) sim.Program {
 	return func(string) sim.Program {
 		return func(ctx context.Context, h host.Host, log *slog.Logger) error {
@@ -113,9 +113,9 @@ func running(run func(ctx context.Context, h host.Host) error) func(string) sim.
 
 // hangs is a cell that hangs after forty responses.
 func hangs(ctx context.Context, h host.Host) error {
-	busy := 0
+	requests := 0
 	return cell(h, func() {
-		if busy++; busy > 40 {
+		if requests++; requests > 40 {
 			<-ctx.Done()
 		}
 	}, ctx)
@@ -141,10 +141,10 @@ func systems() harness.Systems {
 		change(&s)
 		return s
 	}
-	busy := 0
+	requests := 0
 	panics := running(func(ctx context.Context, h host.Host) error {
 		return cell(h, func() {
-			if busy++; busy == 40 {
+			if requests++; requests == 40 {
 				go func() { panic("forty are too many") }()
 			}
 		}, ctx)
@@ -160,14 +160,14 @@ func systems() harness.Systems {
 		"ends": with(func(s *harness.System) {
 			s.Program = running(func(context.Context, host.Host) error { return errors.New("no settings") })
 		}),
-		"names-none": with(func(s *harness.System) { s.Anomalies = unknownOpCheck }),
+		"unknown-op-id": with(func(s *harness.System) { s.Anomalies = unknownOpCheck }),
 		"exits": with(func(s *harness.System) {
 			s.Program = running(func(context.Context, host.Host) error { os.Exit(3); return nil })
 		}),
 		"execs": with(func(s *harness.System) {
 			s.Program = running(func(context.Context, host.Host) error { return syscall.Exec("/bin/ls", nil, nil) })
 		}),
-		"no-text": with(func(s *harness.System) {
+		"invalid-utf8": with(func(s *harness.System) {
 			s.Generate = func(c *harness.Client) linearizability.Op {
 				return linearizability.Op{Kind: linearizability.Put, Key: "cell", Value: string([]byte{0xff, byte(c.Operations)})}
 			}
@@ -175,13 +175,13 @@ func systems() harness.Systems {
 		"generate-panics": with(func(s *harness.System) {
 			s.Generate = func(*harness.Client) linearizability.Op { panic("nothing to generate") }
 		}),
-		"do-stays": with(func(s *harness.System) {
+		"do-hangs": with(func(s *harness.System) {
 			s.Do = func(context.Context, *harness.Client, *linearizability.Op) error { select {} }
 		}),
 		"check-panics": with(func(s *harness.System) { s.Check = panicking }),
 		"brittle":      with(func(s *harness.System) { s.Check = failingCheck }),
-		"real":         with(func(s *harness.System) { s.Do = useByStartTime }),
-		"tossed":       with(randomPanic),
+		"real":         with(func(s *harness.System) { s.Do = doAfterRealDelay }),
+		"random-panic": with(randomPanic),
 		"elected":      with(elections),
 		"on-loopback": with(func(s *harness.System) {
 			s.Program = running(func(ctx context.Context, h host.Host) error {
@@ -193,8 +193,8 @@ func systems() harness.Systems {
 			})
 		}),
 	}
-	maps.Copy(all, copying())
-	maps.Copy(all, idling(with))
+	maps.Copy(all, agreeSystems())
+	maps.Copy(all, partlyBroken(with))
 	maps.Copy(all, plantedSystems())
 	maps.Copy(all, invalid(with))
 	return all
@@ -203,14 +203,14 @@ func systems() harness.Systems {
 // invalid has systems with an error in their description.
 func invalid(with func(func(*harness.System)) harness.System) harness.Systems {
 	return harness.Systems{
-		"empty":      {},
-		"twins":      with(func(s *harness.System) { s.Nodes = []string{"n", "n"} }),
-		"client":     with(func(s *harness.System) { s.Nodes = []string{"client2"} }),
-		"no-network": with(func(s *harness.System) { s.Network = "wlan" }),
-		"no-kind":    with(func(s *harness.System) { s.Faults.Kinds = []string{"partitoin"} }),
-		"no-shape":   with(func(s *harness.System) { s.Faults.Shapes = []string{"round"} }),
-		"no-target":  with(func(s *harness.System) { s.Faults.Targets = []string{"leader"} }),
-		"strange": with(func(s *harness.System) {
+		"empty":          {},
+		"duplicate-node": with(func(s *harness.System) { s.Nodes = []string{"n", "n"} }),
+		"client":         with(func(s *harness.System) { s.Nodes = []string{"client2"} }),
+		"no-network":     with(func(s *harness.System) { s.Network = "wlan" }),
+		"no-kind":        with(func(s *harness.System) { s.Faults.Kinds = []string{"partitoin"} }),
+		"no-shape":       with(func(s *harness.System) { s.Faults.Shapes = []string{"round"} }),
+		"no-target":      with(func(s *harness.System) { s.Faults.Targets = []string{"leader"} }),
+		"unknown-op-kind": with(func(s *harness.System) {
 			s.Generate = func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: "take"} }
 		}),
 		"repeats": with(func(s *harness.System) {
@@ -224,17 +224,18 @@ func invalid(with func(func(*harness.System)) harness.System) harness.Systems {
 // A bug in the test must not look like a program without bugs.
 func TestInvalidSystemsAreRefused(t *testing.T) {
 	for system, want := range map[string]string{
-		"rihgt": `there is no system "rihgt"; there are brittle, check-panics`,
-		"empty": "it has no Nodes, no Main, no Generate, no Do",
-		"twins": "two nodes are called n", "client": "a node cannot be called client2",
+		"rihgt":          `there is no system "rihgt"; there are brittle, check-panics`,
+		"empty":          "it has no Nodes, no Main, no Generate, no Do",
+		"duplicate-node": "two nodes are called n", "client": "a node cannot be called client2",
 		"no-network": `no network model is called "wlan"`,
 		"no-kind":    `no fault is called "partitoin"`, "no-shape": `no partition is called "round"`,
-		"no-target": `there is no server "leader"`,
-		"execs":     "node n leaves the simulated world: execve /bin/ls, by syscall.Exec", "no-text": `with value "\xff`,
+		"no-target":       `there is no server "leader"`,
+		"execs":           "node n leaves the simulated world: execve /bin/ls, by syscall.Exec",
+		"invalid-utf8":    `with value "\xff`,
 		"generate-panics": "client1 exited in Generate or Do: panic: nothing to generate",
-		"do-stays":        "client1 does not return from Do", "check-panics": "the system's Check panics: cannot count",
-		"names-none": "the system's Anomalies names operation ",
-		"strange":    `an operation of kind "take" was generated`, "repeats": "both write cell=1",
+		"do-hangs":        "client1 does not return from Do", "check-panics": "the system's Check panics: cannot count",
+		"unknown-op-id":   "the system's Anomalies names operation ",
+		"unknown-op-kind": `an operation of kind "take" was generated`, "repeats": "both write cell=1",
 	} {
 		_, err := systems().Find(t.Context(), system, harness.Search{Last: 1})
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -246,7 +247,7 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 func TestEmptySearchIsAnError(t *testing.T) {
 	if _, err := systems().Find(t.Context(), "right", harness.Search{First: 200, Last: 100}); err == nil ||
 		!strings.Contains(err.Error(), "no case from 200 to 100") {
-		t.Error(err)
+		t.Errorf("Find(First: 200, Last: 100) = %v, want an error about the empty range", err)
 	}
 }
 
@@ -265,8 +266,8 @@ func TestInvalidCasesAreRefused(t *testing.T) {
 	}
 	r, err := systems().Run(t.Context(), harness.Case{System: "right", Seed: 1})
 	if err != nil || r.Problem != "" || len(r.History) < 100 || r.Case.Clients != 3 {
-		t.Errorf("a case that leaves out what its system says: %d operations of %d clients, %q, %v", len(r.History),
-			r.Case.Clients, r.Problem, err)
+		t.Errorf("Run() with defaults: %d operations of %d clients, problem %q, %v; want at least 100 of 3, no problem",
+			len(r.History), r.Case.Clients, r.Problem, err)
 	}
 }
 
@@ -280,18 +281,18 @@ func TestUnexpectedExitIsAProblem(t *testing.T) {
 			t.Errorf("Run(%s): problem = %q, %v; want prefix %q", system, r.Problem, err, want)
 		}
 		if len(r.Ends) == 0 || r.Ends[0].Node != "n" {
-			t.Errorf("%s: no process exited: %+v", system, r.Ends)
+			t.Errorf("Run(%s): Ends = %+v, want an exit of n", system, r.Ends)
 		}
-		words := r.Describe()
-		if system == "panics" && (!strings.Contains(words, "forty are too many") || strings.Count(words, "panics: ") > 2 ||
-			!strings.Contains(words, "harness_test.go")) {
-			t.Errorf("the words do not say where the panic was: %s", words)
+		description := r.Describe()
+		if system == "panics" && (!strings.Contains(description, "forty are too many") ||
+			strings.Count(description, "panics: ") > 2 || !strings.Contains(description, "harness_test.go")) {
+			t.Errorf("Describe() = %q, want the panic once, with its stack", description)
 		}
 	}
 }
 
 // A varied case cannot be generated again from its seed, so it must be saved.
-func TestACaseWithoutAResultIsKept(t *testing.T) {
+func TestCaseWithoutResultIsSaved(t *testing.T) {
 	dir := t.TempDir()
 	_, err := systems().Find(t.Context(), "execs", harness.Search{Last: 1, Folder: dir})
 	name := filepath.Join(dir, "execs-1-broken.yaml")
@@ -303,11 +304,11 @@ func TestACaseWithoutAResultIsKept(t *testing.T) {
 	}
 	if _, err = systems().Find(t.Context(), "execs", harness.Search{Last: 1}); err == nil ||
 		!strings.Contains(err.Error(), "system: execs\n") {
-		t.Errorf("without a folder the case is lost: %v", err)
+		t.Errorf("Find() without a Folder = %v, want the case in the error", err)
 	}
 }
 
-func TestAProgramThatHangsAfterItHasWorkedIsAProblem(t *testing.T) {
+func TestLateHangIsAProblem(t *testing.T) {
 	r, err := systems().Run(t.Context(), harness.Case{System: "hangs", Seed: 1})
 	if err != nil || !strings.HasPrefix(r.Problem, "nothing works: no operation succeeded") {
 		t.Errorf("Run(hangs): problem = %q, %v; want a liveness failure", r.Problem, err)
@@ -317,20 +318,19 @@ func TestAProgramThatHangsAfterItHasWorkedIsAProblem(t *testing.T) {
 	}
 }
 
-func TestAProgramThatListensOnLoopbackOnlyIsNamed(t *testing.T) {
+func TestLoopbackListenerIsReported(t *testing.T) {
 	r, err := systems().Run(t.Context(), harness.Case{System: "on-loopback", Seed: 1})
 	if err != nil || !strings.Contains(r.Problem, "n listens on 127.0.0.1:1 only, which other machines cannot reach") {
 		t.Errorf("Run(on-loopback): problem = %q, %v; want it to name the loopback listener", r.Problem, err)
 	}
 }
 
-// TestAKeptCaseOfAnotherBugIsNotReplaced: a search replaces its own file, and that of a case which fails in
-// the same way.
-func TestAKeptCaseOfAnotherBugIsNotReplaced(t *testing.T) {
+// A search replaces a saved case only if that case fails in the same way.
+func TestSavedCaseOfAnotherBugIsNotReplaced(t *testing.T) {
 	dir := t.TempDir()
-	kept := filepath.Join(dir, "forgets-1.yaml")
+	saved := filepath.Join(dir, "forgets-1.yaml")
 	fixed := []byte("system: forgets\nseed: 7\nfaults: []\n")
-	if err := os.WriteFile(kept, fixed, 0o600); err != nil {
+	if err := os.WriteFile(saved, fixed, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
@@ -338,8 +338,8 @@ func TestAKeptCaseOfAnotherBugIsNotReplaced(t *testing.T) {
 		if err != nil || f == nil || f.Name != filepath.Join(dir, "forgets-1-2.yaml") {
 			t.Fatalf("Find() = %+v, %v; want a finding saved as forgets-1-2.yaml", f, err)
 		}
-		if text, err := os.ReadFile(kept); err != nil || !bytes.Equal(text, fixed) {
-			t.Fatalf("the kept case is now %q, %v", text, err)
+		if text, err := os.ReadFile(saved); err != nil || !bytes.Equal(text, fixed) {
+			t.Fatalf("the saved case changed to %q, %v", text, err)
 		}
 	}
 }
@@ -347,7 +347,7 @@ func TestAKeptCaseOfAnotherBugIsNotReplaced(t *testing.T) {
 func TestDifferentRunsOfOneCaseAreReported(t *testing.T) {
 	_, err := systems().Find(t.Context(), "real", harness.Search{Last: 1})
 	if !errors.Is(err, harness.ErrDiverged) || !strings.Contains(err.Error(), "the first event that differs is number") {
-		t.Errorf("a program that looks at a time of before the run: %v", err)
+		t.Errorf("Find(real) = %v, want ErrDiverged with the first event that differs", err)
 	}
 }
 
@@ -379,37 +379,37 @@ func TestFindingSurvivesTheEndOfTheSearch(t *testing.T) {
 		t.Fatalf("Find() = %+v, %v; want a finding whose shrinking was stopped", f, err)
 	}
 	if c, err := harness.Load(f.Name); err != nil || len(c.Faults) != len(f.Found.Faults) {
-		t.Errorf("kept with %d faults of %d: %v", len(c.Faults), len(f.Found.Faults), err)
+		t.Errorf("Load() = %d faults, %v; want the %d of the original case", len(c.Faults), err, len(f.Found.Faults))
 	}
-	if !strings.Contains(f.String(), "it may get smaller yet") {
+	if !strings.Contains(f.String(), "it may shrink further") {
 		t.Errorf("the finding does not say that shrinking was stopped:\n%s", f)
 	}
 	if f, err := systems().Find(ctx, "forgets", harness.Search{}); f != nil || !errors.Is(err, context.Canceled) {
-		t.Errorf("a search without time: %v, %v", f, err)
+		t.Errorf("Find() with a canceled context = %v, %v; want nil, context.Canceled", f, err)
 	}
 }
 
 // The last smaller case is on the disk, however the test program ends.
-func TestEachSmallerCaseIsKeptAtOnce(t *testing.T) {
+func TestEachSmallerCaseIsSavedAtOnce(t *testing.T) {
 	dir := t.TempDir()
-	var kept []int // faults, as the lines come
+	var saved []int // the number of faults in the file at each log line
 	logf := func(format string, args ...any) {
 		line := fmt.Sprintf(format, args...)
-		if !strings.Contains(line, "still fails with") && !strings.Contains(line, "is kept in") {
+		if !strings.Contains(line, "still fails with") && !strings.Contains(line, "is saved in") {
 			return
 		}
 		c, err := harness.Load(filepath.Join(dir, "forgets-1.yaml"))
 		if err != nil {
 			t.Errorf("Load() after the log line %q failed: %v", line, err)
 		}
-		kept = append(kept, len(c.Faults))
+		saved = append(saved, len(c.Faults))
 	}
 	f, err := systems().Find(t.Context(), "forgets", harness.Search{Folder: dir, Logf: logf})
 	if err != nil || f == nil {
 		t.Fatalf("Find() = %v, %v; want a finding", f, err)
 	}
-	if len(kept) < 2 || kept[0] != len(f.Found.Faults) || kept[len(kept)-1] != len(f.Smallest.Case.Faults) {
-		t.Errorf("kept with %v faults, found with %d, and as small as %d", kept, len(f.Found.Faults),
+	if len(saved) < 2 || saved[0] != len(f.Found.Faults) || saved[len(saved)-1] != len(f.Smallest.Case.Faults) {
+		t.Errorf("the saved cases have %v faults, want %d first and %d last", saved, len(f.Found.Faults),
 			len(f.Smallest.Case.Faults))
 	}
 }
@@ -421,7 +421,7 @@ func TestShrinkingSkipsCasesWithoutAVerdict(t *testing.T) {
 	}
 	if rerun, err := systems().Run(t.Context(), harness.Case{System: "brittle", Seed: f.Smallest.Case.Seed, Clients: 1,
 		Duration: nemesis.Duration{Duration: 2 * time.Second}}); err == nil {
-		t.Errorf("every smaller case had a verdict: %d operations", len(rerun.History))
+		t.Errorf("Run() of a smaller case succeeded with %d operations, want the checker's panic", len(rerun.History))
 	}
 }
 

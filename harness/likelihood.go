@@ -27,15 +27,15 @@ func (all Systems) likelihood(ctx context.Context, r Result, futures int) (likel
 		End: end, Futures: futures, Parallel: runtime.NumCPU(),
 		Fails: func(ctx context.Context, at time.Duration, seed uint64) (bool, error) {
 			c := r.Case
-			c.Branches = nemesis.Rerolled(c.Branches, at, seed)
+			c.Branches = nemesis.Reseeded(c.Branches, at, seed)
 			future, _, err := all.run(ctx, c, runs.Options{})
 			return signature(future.Problem) == signature(r.Problem), err
 		},
 		Tried: func(time.Duration) {
 			done++
 			line.Show(func() string {
-				most := futures * likelihood.MaxMoments
-				return fmt.Sprintf("%d of at most %d futures; %s", done, most, status.Left(time.Since(begin), done, most))
+				limit := futures * likelihood.MaxMoments
+				return fmt.Sprintf("%d of at most %d futures; %s", done, limit, status.Left(time.Since(begin), done, limit))
 			})
 		},
 	})

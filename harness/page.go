@@ -14,9 +14,9 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// show writes the page of a run: a single file for a browser. The commands on it name the
+// writePage writes the page of a run: a single file for a browser. The commands on it name the
 // case's file.
-func (r Result) show(s System, file string, recording []byte, to io.Writer) error {
+func (r Result) writePage(s System, file string, recording []byte, to io.Writer) error {
 	p := page.Run{
 		Plan:  s.topology().Plan(r.Case.injections(s), r.Case.end()) + nemesis.DescribeBranches(r.Case.Branches),
 		Facts: r.facts(), Settings: string(casefile.Write(r.Case, Case{}, "")), Picture: r.verdict.Visualization(),
@@ -27,19 +27,19 @@ func (r Result) show(s System, file string, recording []byte, to io.Writer) erro
 			return "client"
 		},
 	}
-	every := strings.TrimSuffix(file, ".yaml") + ".trace"
+	traceFile := strings.TrimSuffix(file, ".yaml") + ".trace"
 	p.Replay = []page.Command{
 		{Line: replayCommand(file), About: "run it again, and print its events"},
-		{Line: replayCommand(file) + " -" + traceFlag + " " + every, About: "write every event to a file, packets and " +
-			"writes to disks too"},
+		{Line: replayCommand(file) + " -" + traceFlag + " " + traceFile, About: "write all events to a file, " +
+			"including packets and disk writes"},
 		{Line: replayCommand(file) + " -" + debugFlag + " 'goto 0s; nodes'", About: "inspect its nodes at any moment; help " +
 			"lists the commands"},
-		{Line: "simctl trace " + every, About: "print the events of that file; -node, -kind, -from and -to choose, " +
-			"-json is for programs"},
+		{Line: "simctl trace " + traceFile, About: "print the events of that file; -node, -kind, -from and -to " +
+			"filter them, -json is for programs"},
 	}
 	if p.Likelihood = r.Likelihood; r.Problem != "" && len(r.Likelihood) == 0 {
 		p.Replay = append(p.Replay, page.Command{
-			Line:  fmt.Sprintf("%s -%s %d", replayCommand(file), likelihoodFlag, likelihood.UsualFutures),
+			Line:  fmt.Sprintf("%s -%s %d", replayCommand(file), likelihoodFlag, likelihood.DefaultFutures),
 			About: "show how likely the problem was over time, to see when the run went wrong; takes many runs",
 		})
 	}
@@ -47,7 +47,8 @@ func (r Result) show(s System, file string, recording []byte, to io.Writer) erro
 		p.Ops = append(p.Ops, page.OfKey(clientName(o.Client), o))
 	}
 	for _, f := range r.Faults {
-		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes, Text: f.Words()})
+		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes,
+			Text: f.Description()})
 	}
 	for _, node := range s.Nodes {
 		if off := r.Case.clock(node).Skew; off != 0 {

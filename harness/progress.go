@@ -16,15 +16,15 @@ import (
 // progress logs the progress of a search.
 type progress struct {
 	system   string
-	kinds    []string // of the generated faults
-	cases    uint64   // in all
+	kinds    []string // the kinds of generated faults
+	cases    uint64   // total number of cases
 	finished int      // cases that are done
 	logf     func(format string, args ...any)
 	started  time.Time
 	lastLog  time.Time
 
 	mu        sync.Mutex // guards the fields below, which parallel runs add to
-	done      int
+	done      int        // runs, including repetitions
 	virtual   time.Duration
 	ops       map[linearizability.Outcome]int
 	exercised exercise.Summary
@@ -77,7 +77,7 @@ func (p *progress) add(r Result) {
 	}
 }
 
-// next counts a case, and logs the progress now and then.
+// next counts a case, and logs the progress periodically.
 func (p *progress) next() {
 	if p.finished++; time.Since(p.lastLog) < logInterval {
 		return
@@ -97,8 +97,8 @@ func (p *progress) rate() string {
 // maxWarnings is the number of different warnings that are logged.
 const maxWarnings = 5
 
-// logPass logs the amount of work after a search without a finding, so that its reader can
-// tell how much that means.
+// logPass logs the amount of work after a search without a finding, so that the reader can
+// assess the result.
 func (p *progress) logPass() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -13,10 +13,10 @@ import (
 // health records the observed behavior of a node's processes.
 type health struct {
 	Node    string
-	Started time.Duration // of its last process
+	Started time.Duration // start time of its last process
 	// Failures counts the processes in a row that started after the faults had ended, and failed.
 	Failures      int
-	Longest, Last time.Duration // for which they ran
+	Longest, Last time.Duration // the longest and the latest of their lifetimes
 	LastError     string
 	Listened      bool // a process had a listening socket before a fault ended it
 
@@ -37,8 +37,8 @@ func (h *health) exited(ran time.Duration, err error) {
 	h.LastError = err.Error()
 }
 
-// crashLoops reports whether the node's processes keep failing: the last one has failed too, or is not yet older than
-// its predecessors became.
+// crashLoops reports whether the node's processes keep failing: the last one has also failed, or has not yet run
+// longer than its predecessors.
 func (h health) crashLoops() bool {
 	return h.Failures >= 2 && (!h.Running || h.At-h.Started <= h.Longest)
 }
@@ -77,7 +77,7 @@ func (r *run) inspectNodes() {
 func (r *Result) checkRecovery(s System, allow exercise.Allow) {
 	for _, h := range r.health {
 		served, timeouts := false, 0
-		for _, o := range r.last() {
+		for _, o := range r.opsAfterFaults() {
 			switch {
 			case o.ServedBy != h.Node:
 			case o.Outcome == linearizability.OK:

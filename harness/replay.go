@@ -19,15 +19,15 @@ import (
 
 // ReplayOptions configures the output of [Systems.Replay]. Nil writers are skipped.
 type ReplayOptions struct {
-	// Lines gets a line for each start and end of a process, fault, log line and client
+	// Lines receives a line for each start and end of a process, fault, log line and client
 	// operation.
 	Lines io.Writer
 	// Brief limits Lines to the faults, the nodes' processes, and the operations and log lines around the problem.
 	Brief bool
-	// Every gets the whole trace, including packets and disk writes, in the format of
+	// Every receives the whole trace, including packets and disk writes, in the format of
 	// trace.NewReader and simctl trace.
 	Every io.Writer
-	// Page gets a page for a browser, a single file that needs no network: the problem, and
+	// Page receives a page for a browser, a single file that needs no network: the problem, and
 	// a timeline of nodes, faults, operations and messages.
 	Page io.Writer
 	// File is the name of the case file, for the commands on the page.
@@ -53,20 +53,20 @@ func (all Systems) Replay(ctx context.Context, c Case, to ReplayOptions) (Result
 		r.Likelihood, err = all.likelihood(ctx, r, to.Futures)
 	}
 	if to.Page != nil && err == nil {
-		err = r.show(all[c.System].withCurrentNames(), to.File, recording, to.Page)
+		err = r.writePage(all[c.System].withCurrentNames(), to.File, recording, to.Page)
 	}
 	return r, err
 }
 
 // options are the flags that the package adds to a test program.
 type options struct {
-	file  string // the case to run instead of the tests
-	every string // file for all events
-	page  string // file for the page
-	debug string // commands for the debugger
-	all   bool   // print all operations and log lines
+	file      string // the case to run instead of the tests
+	traceFile string // file for all events
+	page      string // file for the page
+	debug     string // commands for the debugger
+	all       bool   // print all operations and log lines
 
-	futures uint // of each moment, for the likelihood of a problem
+	futures uint // runs per moment, to estimate the likelihood of a problem
 }
 
 // The names of the options.
@@ -85,7 +85,7 @@ func flags() *options {
 	flag.StringVar(&o.file, caseFlag, "", "`FILE`: run the case in it instead of tests, and print its events")
 	flag.BoolVar(&o.all, allFlag, false, "with -"+caseFlag+", print all operations and log lines, not only those around "+
 		"the problem")
-	flag.StringVar(&o.every, traceFlag, "", "`FILE`: with -"+caseFlag+", write all events there, for simctl trace")
+	flag.StringVar(&o.traceFile, traceFlag, "", "`FILE`: with -"+caseFlag+", write all events there, for simctl trace")
 	flag.StringVar(&o.page, pageFlag, "", "`FILE`: with -"+caseFlag+", write a page for a browser there, with the "+
 		"timeline of the run")
 	flag.StringVar(&o.debug, debugFlag, "", "`COMMANDS`: with -"+caseFlag+", inspect the run, for example with "+
@@ -95,9 +95,9 @@ func flags() *options {
 	return &o
 }
 
-// show runs a case, prints its events, and returns the exit status of the process: like that of
+// runCaseFile runs a case, prints its events, and returns the exit status of the process: like that of
 // a test, 1 for a problem or an error.
-func (all Systems) show(ctx context.Context, o options, to io.Writer) int {
+func (all Systems) runCaseFile(ctx context.Context, o options, to io.Writer) int {
 	c, err := Load(o.file)
 	switch {
 	case err != nil:
@@ -119,7 +119,7 @@ var errFailed = errors.New("FAIL")
 func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) error {
 	var events, page bytes.Buffer
 	out := ReplayOptions{Lines: to, Brief: !o.all, File: o.file, Futures: int(o.futures)}
-	if o.every != "" {
+	if o.traceFile != "" {
 		out.Every = &events
 	}
 	if o.page != "" {
@@ -131,11 +131,11 @@ func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) 
 	}
 	fmt.Fprintf(to, "\n%s, seed %d: %v of virtual time, fingerprint %s\n", c.System, c.Seed, r.Virtual, r.Fingerprint)
 	fmt.Fprintln(to, strings.Join(r.summary(), "\n"))
-	if o.every != "" {
-		if err := os.WriteFile(o.every, events.Bytes(), 0o644); err != nil {
+	if o.traceFile != "" {
+		if err := os.WriteFile(o.traceFile, events.Bytes(), 0o644); err != nil {
 			return err
 		}
-		fmt.Fprintf(to, "all events: simctl trace %s\n", o.every)
+		fmt.Fprintf(to, "all events: simctl trace %s\n", o.traceFile)
 	}
 	if o.page != "" {
 		if err := os.WriteFile(o.page, page.Bytes(), 0o644); err != nil {
@@ -154,7 +154,7 @@ func (all Systems) replay(ctx context.Context, c Case, o options, to io.Writer) 
 	return errFailed
 }
 
-// passText returns the verdict without a problem.
+// passText returns the verdict of a run or search that found no problem.
 func passText(warnings int) string {
 	if warnings > 0 {
 		return "nothing is wrong, with " + text.Count(warnings, "warning")
@@ -181,7 +181,7 @@ func (r Result) Describe() string {
 			fmt.Fprintf(&b, "  %s\n", line)
 		}
 	}
-	if r.panicked() >= 0 && strings.HasPrefix(r.Problem, panicProblem) {
+	if r.firstPanic() >= 0 && strings.HasPrefix(r.Problem, panicProblem) {
 		fmt.Fprintln(&b, r.stack())
 	}
 	return b.String()

@@ -101,7 +101,7 @@ func (r *run) Result() any {
 	return r.result
 }
 
-// shutDown stops the processes that handle SIGTERM, all at once, so that each run tries
+// shutDown stops the processes that handle SIGTERM, all at once, so that each run exercises
 // their shutdown code. All other processes are killed when the world ends.
 func (r *run) shutDown() {
 	const grace = 10 * time.Second
@@ -111,10 +111,10 @@ func (r *run) shutDown() {
 		if !node.HandlesStop() {
 			continue
 		}
-		r.down[name]++ // it is not started again
+		r.down[name]++ // prevents a restart
 		wait.Go(func() {
-			_ = node.Stop(grace)         // a panic is noted in r.result.Ends
-			time.Sleep(time.Millisecond) // which happens now
+			_ = node.Stop(grace)         // a panic is recorded in r.result.Ends
+			time.Sleep(time.Millisecond) // lets the supervisor record it
 		})
 	}
 	wait.Wait()
@@ -130,7 +130,7 @@ func (r *run) clientTimeLimit() time.Duration {
 // so a client that panics or hangs is an error.
 func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 	const grace = 10 * time.Second
-	late := time.After(limit + grace)
+	deadline := time.After(limit + grace)
 	for _, n := range clients {
 		done := make(chan struct{})
 		go func() {
@@ -143,7 +143,7 @@ func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 				r.result.Broken = fmt.Sprintf("%s exited in Generate or Do: %v", n.Name(), err)
 				return
 			}
-		case <-late:
+		case <-deadline:
 			r.result.Broken = n.Name() + " does not return from Do: it must return when its context ends"
 			return
 		}
@@ -286,9 +286,9 @@ func (r *run) Repair(*sim.Node) {}
 func (r *run) Begin(nemesis.Injection, []string) (end func()) { return func() {} }
 
 // record records an operation in the trace, omitting empty fields.
-func (r *run) record(client, node string, words ...string) {
-	output := slices.DeleteFunc(words, func(w string) bool { return w == "" })
-	r.world.Recordf(trace.Op, client, node, "%s", strings.Join(output, " "))
+func (r *run) record(client, node string, fields ...string) {
+	parts := slices.DeleteFunc(fields, func(w string) bool { return w == "" })
+	r.world.Recordf(trace.Op, client, node, "%s", strings.Join(parts, " "))
 }
 
 // describeResponse describes the response of an operation.
@@ -299,7 +299,7 @@ func describeResponse(o linearizability.Op) string {
 	return o.Seen
 }
 
-// startClient starts a client that does some work. Where nodes have their own package-level variables,
+// startClient starts a client that runs work. Where nodes have their own package-level variables,
 // clients have them too, such as http.DefaultClient.
 func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.Node {
 	name := clientName(number)
@@ -349,8 +349,8 @@ func (r *run) runClient(ctx context.Context, c *Client) {
 // operate executes an operation, and returns it with its response.
 func (r *run) operate(ctx context.Context, c *Client, o linearizability.Op) linearizability.Op {
 	if !utf8.ValidString(o.Key) || !utf8.ValidString(o.Value) { // JSON would make different values equal
-		r.result.Broken = fmt.Sprintf("Generate gives %s an operation on %q with value %q: both must be UTF-8; give "+
-			"others in hexadecimal", c.Name, o.Key, o.Value)
+		r.result.Broken = fmt.Sprintf("Generate returned to %s an operation on %q with value %q: both must be UTF-8; "+
+			"encode binary data in hexadecimal", c.Name, o.Key, o.Value)
 	}
 	o.Client, o.ServedBy, o.Call = c.Number, c.At, r.world.Now()
 	r.record(c.Name, c.At, string(o.Kind), o.Key, o.Value)

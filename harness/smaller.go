@@ -31,7 +31,7 @@ func (a *attempts) fails(ctx context.Context, c Case) (bool, error) {
 	return fails, nil
 }
 
-// tried counts an attempt. A case that fails becomes the smallest one, and is kept at once.
+// tried counts an attempt. A case that fails becomes the smallest one, and is saved at once.
 func (a *attempts) tried(c Case, what string, fails bool) {
 	a.finding.Tries++
 	if !fails {
@@ -47,7 +47,7 @@ func (a *attempts) tried(c Case, what string, fails bool) {
 	a.search.Logf("%s: still fails with %s", c.System, what)
 }
 
-// anchor gives the faults of the smallest case triggers instead of times, if it still fails then.
+// anchor replaces the times of the smallest case's faults by triggers, as long as the case still fails.
 func (a *attempts) anchor(ctx context.Context, smallest Case) error {
 	with := func(faults []nemesis.Fault) Case {
 		c := smallest

@@ -17,21 +17,21 @@ type State struct {
 	Role string
 	// Term is the number of the role's term, such as raft's; 0 for roles without terms.
 	Term uint64
-	// Details are shown by the debugger: a text, or a value that encoding/json can encode.
+	// Details are shown by the debugger: a string, or any value that encoding/json can encode.
 	Details any
 }
 
 // roles records which nodes have which roles.
 type roles struct {
-	world   *sim.World
-	system  System
-	reports map[string]*report // by node, the latest
-	held    []RoleInterval     // Until is 0 while it lasts
+	world     *sim.World
+	system    System
+	reports   map[string]*report // by node, the latest
+	intervals []RoleInterval     // Until is 0 for roles that are still held
 }
 
 // report is a call of System.State.
 type report struct {
-	incarnation int // the process that was asked, see sim.Node.Starts
+	incarnation int // the process that was queried, see sim.Node.Starts
 	pending     bool
 	state       State
 }
@@ -45,23 +45,23 @@ func (r *roles) poll() {
 		}
 		time.Sleep(time.Nanosecond) // by then every query that does not block has returned
 	}
-	var now []RoleInterval
+	var current []RoleInterval
 	for _, role := range r.system.topology().Roles {
 		if get := r.system.Roles[role.Name]; get != nil {
 			if node := get(); node != "" {
-				now = append(now, RoleInterval{Role: role.Name, Node: node})
+				current = append(current, RoleInterval{Role: role.Name, Node: node})
 			}
 		}
 	}
 	for _, name := range r.system.Nodes {
 		if a := r.reports[name]; a != nil && a.state.Role != "" {
-			now = append(now, RoleInterval{Role: a.state.Role, Node: name, Term: a.state.Term})
+			current = append(current, RoleInterval{Role: a.state.Role, Node: name, Term: a.state.Term})
 		}
 	}
-	r.update(at, now)
+	r.update(at, current)
 }
 
-// query asks a node for its state. A paused or blocked node keeps its last one.
+// query requests the state of a node. A paused or blocked node keeps its last one.
 func (r *roles) query(n *sim.Node) {
 	last := r.reports[n.Name()]
 	switch {
@@ -82,10 +82,10 @@ func (r *roles) query(n *sim.Node) {
 }
 
 // update ends the roles that are over, and begins the new ones. A process that was restarted begins a new interval.
-func (r *roles) update(at time.Duration, now []RoleInterval) {
-	for i := range now {
-		if n := r.world.Node(now[i].Node); n != nil {
-			now[i].incarnation = n.Starts()
+func (r *roles) update(at time.Duration, current []RoleInterval) {
+	for i := range current {
+		if n := r.world.Node(current[i].Node); n != nil {
+			current[i].incarnation = n.Starts()
 		}
 	}
 	same := func(a RoleInterval) func(RoleInterval) bool {
@@ -93,19 +93,19 @@ func (r *roles) update(at time.Duration, now []RoleInterval) {
 			return a.Role == b.Role && a.Node == b.Node && a.Term == b.Term && a.incarnation == b.incarnation
 		}
 	}
-	for i, h := range r.held {
+	for i, h := range r.intervals {
 		if h.Until != 0 {
 			continue
 		}
-		if still := slices.IndexFunc(now, same(h)); still >= 0 {
-			now = slices.Delete(now, still, still+1)
+		if j := slices.IndexFunc(current, same(h)); j >= 0 {
+			current = slices.Delete(current, j, j+1)
 		} else {
-			r.held[i].Until = at
+			r.intervals[i].Until = at
 		}
 	}
-	for _, h := range now {
+	for _, h := range current {
 		h.At = at
-		r.held = append(r.held, h)
+		r.intervals = append(r.intervals, h)
 	}
 }
 
@@ -115,7 +115,7 @@ func (r *roles) holder(role string) string {
 		return get()
 	}
 	latest := RoleInterval{}
-	for _, h := range r.held {
+	for _, h := range r.intervals {
 		if h.Role == role && h.Until == 0 && cmp.Or(cmp.Compare(h.Term, latest.Term), cmp.Compare(h.At, latest.At)) >= 0 {
 			latest = h
 		}
@@ -126,21 +126,21 @@ func (r *roles) holder(role string) string {
 // end ends all roles, and returns them.
 func (r *roles) end() []RoleInterval {
 	r.update(r.world.Now(), nil)
-	return r.held
+	return r.intervals
 }
 
 // statePart is the key of a node's state in the debugger.
 const statePart = "state"
 
 // Questions implements runs.System.
-func (r *run) Questions(n *sim.Node) []look.Question {
+func (r *run) Questions(n *sim.Node) []look.Query {
 	if r.system.State == nil || !slices.Contains(r.system.Nodes, n.Name()) {
 		return nil
 	}
-	return []look.Question{{Part: statePart, Ask: func(respond func(any)) {
+	return []look.Query{{Part: statePart, Ask: func(respond func(any)) {
 		if !n.Paused() || r.system.Main == nil {
 			respond(r.system.State(n.Name()).encoded())
-		} else if last := r.roles.reports[n.Name()]; last != nil { // its variables are out of reach
+		} else if last := r.roles.reports[n.Name()]; last != nil { // a paused process's variables cannot be read
 			respond(last.state.encoded())
 		}
 	}}}

@@ -38,7 +38,7 @@ type System struct {
 	// disk. Otherwise a panic of a node is a problem.
 	MayPanic bool
 	// Roles are the roles that faults may target, such as "leader". A function returns the node
-	// that has the role now, or "" if none has it. The world calls it, in the run's process. With
+	// that has the role now, or "" if none has it. The world calls it, in the run's process. If it is
 	// nil, the role of a node is the one that its State reports. With a "leader", faults may also target a "follower".
 	Roles map[string]func() string
 	// State returns the state of a node's program, for the page and the debugger. It is called
@@ -64,7 +64,7 @@ type System struct {
 	Timeout time.Duration
 
 	// Faults configures the generated faults. Its zero fields have defaults: the kinds and shapes of
-	// nemesis.Stormy, each kind in 50 percent of the cases, any trigger for 25 percent of the faults, and the
+	// nemesis.DefaultMix, each kind in 50 percent of the cases, any trigger for 25 percent of the faults, and the
 	// targets random, majority and all roles. If Kinds is empty but not nil, there are no faults. If Triggers
 	// is empty but not nil, all faults start at fixed times. Triggers may include custom ones, such as a line
 	// of the program's log.
@@ -98,8 +98,8 @@ type System struct {
 	// Strict makes the warnings in Result.Exercised problems, too.
 	Strict bool
 
-	// Anomalies checks the operations that clients did, in the order in which they
-	// returned, and lists the errors in them. Kind is a short name, equal for equal problems.
+	// Anomalies checks the operations of the clients, in the order in which they
+	// returned, and lists the anomalies among them. Kind is a short name, equal for equal problems.
 	// Ops are the IDs of operations, which are their indices in the history: the page of the
 	// run marks these operations and goes to the first of them, or to At if that is set. Nil: every key must be
 	// linearizable, and operations are those of package linearizability. It is not called
@@ -171,12 +171,12 @@ func (all Systems) get(name string) (System, error) {
 		// A constant keeps runs reproducible. It is later than the epochs from which programs count their IDs.
 		s.Start = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 	}
-	stormy := nemesis.Stormy()
+	defaults := nemesis.DefaultMix()
 	if s.Faults.Kinds == nil {
-		s.Faults.Kinds = stormy.Kinds
+		s.Faults.Kinds = defaults.Kinds
 	}
 	if len(s.Faults.Shapes) == 0 {
-		s.Faults.Shapes = stormy.Shapes
+		s.Faults.Shapes = defaults.Shapes
 	}
 	s.Faults.Percent = cmp.Or(s.Faults.Percent, 50)
 	if s.Faults.Triggers == nil {
@@ -223,7 +223,7 @@ func (all Systems) Main(m *testing.M) {
 	buildFlag()
 	flag.Parse()
 	if o.file != "" {
-		os.Exit(all.show(context.Background(), *o, os.Stdout))
+		os.Exit(all.runCaseFile(context.Background(), *o, os.Stdout))
 	}
 	os.Exit(m.Run())
 }

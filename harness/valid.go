@@ -21,10 +21,10 @@ func (s System) valid() error {
 	var missing []string
 	for _, m := range []struct {
 		name string
-		is   bool
+		set  bool
 	}{{"Nodes", len(s.Nodes) > 0}, {"Main", s.Program != nil || s.Main != nil}, {"Generate", s.Generate != nil},
 		{"Do", s.Do != nil}} {
-		if !m.is {
+		if !m.set {
 			missing = append(missing, m.name)
 		}
 	}
@@ -55,8 +55,8 @@ func (s System) valid() error {
 	if len(s.Agree) > 0 && len(s.Nodes) == 1 {
 		return errors.New("it has Agree, and one node: there is no other response to compare")
 	}
-	for role, who := range s.Roles {
-		if role == "" || who == nil && s.State == nil {
+	for role, holder := range s.Roles {
+		if role == "" || holder == nil && s.State == nil {
 			return fmt.Errorf("role %q needs a name and a function, or a State that reports it", role)
 		}
 	}
@@ -176,7 +176,7 @@ func (o Search) valid() error {
 		return fmt.Errorf("Search.Parallel is %d, and must not be negative", o.Parallel)
 	}
 	if o.Unguided && (o.Branch || len(o.Cover) > 0) {
-		return errors.New("Search.Branch and Search.Cover guide a search, and Search.Unguided is set: leave out one")
+		return errors.New("Search.Branch and Search.Cover guide a search, and Search.Unguided is set: leave one out")
 	}
 	if err := o.Bounds.valid(); err != nil {
 		return err

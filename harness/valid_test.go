@@ -110,13 +110,13 @@ func TestInvalidSearchesAreRefused(t *testing.T) {
 	}
 }
 
-func TestASearchEndsBeforeItsTest(t *testing.T) {
+func TestSearchEndsBeforeTestDeadline(t *testing.T) {
 	ctx, cancel := withTestDeadline(context.Background())
 	defer cancel()
-	up, limited := ctx.Deadline()
-	end, timed := t.Deadline()
-	if limited != timed || timed && !up.Before(end) {
-		t.Errorf("the search ends at %v, and the test at %v", up, end)
+	searchEnd, limited := ctx.Deadline()
+	testEnd, timed := t.Deadline()
+	if limited != timed || timed && !searchEnd.Before(testEnd) {
+		t.Errorf("deadline of the search = %v, want one before that of the test, %v", searchEnd, testEnd)
 	}
 }
 
@@ -154,7 +154,7 @@ func TestGeneratedFaultsFollowTheMix(t *testing.T) {
 			}
 		}
 		if !c.holds(waits, faults) {
-			t.Errorf("%s: %d faults, %d of them wait for a trigger", name, faults, waits)
+			t.Errorf("got %[2]d faults, %[3]d of them with a trigger; want: %[1]s", name, faults, waits)
 		}
 	}
 }

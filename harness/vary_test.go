@@ -8,8 +8,8 @@ import (
 	"tribune/sim"
 )
 
-// A fault that waits for a connection targets the other side, and there is none when it is
-// made to wait for a process instead.
+// A fault with a connection trigger may target the peer. That target becomes invalid if a variation
+// changes the trigger to one without a peer.
 func TestVariedCasesAreValid(t *testing.T) {
 	all := Systems{"any": {
 		Nodes:    []string{"a", "b"},

@@ -17,20 +17,20 @@ import (
 // startWorker starts a copy of this binary as a campaign would, and returns a function that sends it a request.
 func startWorker(t *testing.T, binary, test string) (worker.Hello, func(worker.Request) worker.Response) {
 	t.Helper()
-	theirRequests, requests, err := os.Pipe()
-	responses, theirResponses, err2 := os.Pipe()
+	workerIn, requests, err := os.Pipe()
+	responses, workerOut, err2 := os.Pipe()
 	if err := errors.Join(err, err2); err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(binary, "-test.run="+test)
 	cmd.Env = []string{worker.Variable + "=1"} // without Go in its PATH
-	cmd.ExtraFiles, cmd.Stderr = []*os.File{theirRequests, theirResponses}, os.Stderr
-	if err := errors.Join(cmd.Start(), theirRequests.Close(), theirResponses.Close()); err != nil {
+	cmd.ExtraFiles, cmd.Stderr = []*os.File{workerIn, workerOut}, os.Stderr
+	if err := errors.Join(cmd.Start(), workerIn.Close(), workerOut.Close()); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		if err := errors.Join(requests.Close(), cmd.Wait(), responses.Close()); err != nil {
-			t.Errorf("end of the worker: %v", err)
+			t.Errorf("stop the worker: %v", err)
 		}
 	})
 	in := json.NewDecoder(responses)

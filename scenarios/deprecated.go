@@ -68,6 +68,6 @@ func Points() []nemesis.Trigger { return spec.Triggers() }
 func Write(s Scenario, comment string) []byte { return format.Write(s, comment) }
 
 // Deprecated: Use [runner.LookAt].
-func LookAt(ctx context.Context, binary string, o Order, at look.Stop, progress func(Progress)) (look.Seen, error) {
+func LookAt(ctx context.Context, binary string, o Order, at look.Stop, progress func(Progress)) (look.Snapshot, error) {
 	return runner.LookAt(ctx, binary, o, at, progress)
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// call reads a call of a function or a method.
+// call records the flag, address or route that a function or method call defines.
 func (p *Program) call(c *ast.CallExpr) {
 	name, pkg := "", ""
 	if s, ok := c.Fun.(*ast.SelectorExpr); ok {
@@ -37,7 +37,7 @@ func (p *Program) call(c *ast.CallExpr) {
 		p.route(strings.ToUpper(name), text(c.Args, 0))
 	case strings.HasPrefix(name, "Listen"): // and ListenAndServe, ListenTCP
 		for i := range c.Args {
-			p.fixed(text(c.Args, i))
+			p.fixedAddress(text(c.Args, i))
 		}
 	}
 }
@@ -54,7 +54,7 @@ func (p *Program) field(f *ast.Field) {
 	}
 }
 
-// flag reads a flag with an address as its default. Other machines cannot reach a loopback address,
+// flag records a flag whose default is an address. Other machines cannot reach a loopback address,
 // so the test sets the flag.
 func (p *Program) flag(args []ast.Expr) {
 	name, address := text(args, 0), text(args, 1)
@@ -65,7 +65,7 @@ func (p *Program) flag(args []ast.Expr) {
 	p.Args = append(p.Args, "-"+name, ":"+port)
 }
 
-// portFlag reads a flag with a port as its default.
+// portFlag records a flag whose default is a port.
 func (p *Program) portFlag(args []ast.Expr) {
 	if len(args) < 2 || !strings.Contains(strings.ToLower(text(args, 0)), "port") {
 		return
@@ -88,8 +88,8 @@ func (p *Program) listens(address string) bool {
 	return true
 }
 
-// fixed records an address that no flag sets. Other machines cannot reach a loopback address.
-func (p *Program) fixed(address string) {
+// fixedAddress records an address that no flag sets. Other machines cannot reach a loopback address.
+func (p *Program) fixedAddress(address string) {
 	known := p.Port != ""
 	host, _, _ := net.SplitHostPort(address) // listens checks the address
 	if p.listens(address) && !known && slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, host) {
@@ -122,8 +122,8 @@ func (p *Program) route(method, pattern string) {
 	p.Requests = append(p.Requests, Request{method, strings.Join(parts, "/")})
 }
 
-// word records HTTP methods that the source names, such as http.MethodPost or "POST", and addresses.
-func (p *Program) word(n ast.Node) {
+// methodOrAddress records HTTP methods that the source names, such as http.MethodPost or "POST", and addresses.
+func (p *Program) methodOrAddress(n ast.Node) {
 	name := ""
 	switch n := n.(type) {
 	case *ast.SelectorExpr:
@@ -136,8 +136,8 @@ func (p *Program) word(n ast.Node) {
 			p.addresses = append(p.addresses, name)
 		}
 	}
-	if slices.Contains(methods, name) && !slices.Contains(p.named, name) {
-		p.named = append(p.named, name)
+	if slices.Contains(methods, name) && !slices.Contains(p.sourceMethods, name) {
+		p.sourceMethods = append(p.sourceMethods, name)
 	}
 }
 
@@ -150,7 +150,7 @@ func (p *Program) anyMethod() {
 			all = append(all, r)
 			continue
 		}
-		for _, method := range append([]string{"GET"}, p.named...) {
+		for _, method := range append([]string{"GET"}, p.sourceMethods...) {
 			all = append(all, Request{method, r.Path})
 		}
 	}

@@ -27,11 +27,11 @@ type Program struct {
 	// Import is the program's import path, for a test in another folder; "": the test is beside it.
 	Import string
 
-	flags     []string // the program's flags
-	fields    []string // names of texts in JSON
-	named     []string // HTTP methods in the source
-	addresses []string // addresses in the source
-	urls      []string // parts of URLs in the source
+	flags         []string // the program's flags
+	fields        []string // JSON names of string fields
+	sourceMethods []string // HTTP methods in the source
+	addresses     []string // addresses in the source
+	urls          []string // parts of URLs in the source
 }
 
 // Request is an HTTP request.
@@ -46,8 +46,8 @@ func (p Program) Writes() bool { return slices.ContainsFunc(p.Requests, Request.
 // Flags lists the program's flags; "" if the source has none.
 func (p Program) Flags() string { return strings.Join(p.flags, ", ") }
 
-// Body returns the Go expression for the body of a request: the value of an operation, in JSON if the source
-// reads that.
+// Body returns the Go expression for the body of a request: the value of an operation, wrapped in JSON if the
+// source has structs with JSON fields.
 func (p Program) Body() string {
 	if len(p.fields) == 0 {
 		return "o.Value"
@@ -80,10 +80,10 @@ func Commands(dir string) ([]string, error) {
 			slices.Contains([]string{"testdata", "vendor", "node_modules"}, base)) {
 			return filepath.SkipDir
 		}
-		if files, err := sources(name); err == nil && function(files, "main", false) != "" {
+		if files, err := sources(name); err == nil && declaringFile(files, "main", false) != "" {
 			found = append(found, name)
 		}
-		return nil // a folder that is no package has no command
+		return nil // skip folders that do not parse
 	})
 	return found, err
 }
@@ -109,14 +109,14 @@ func sources(dir string) ([]source, error) {
 	return files, nil
 }
 
-// function returns the file that has a function of package main, "" if there is none.
-func function(files []source, name string, test bool) string {
+// declaringFile returns the name of the file that declares a function of package main, or "".
+func declaringFile(files []source, name string, test bool) string {
 	for _, f := range files {
 		if f.test != test || f.ast.Name.Name != "main" {
 			continue
 		}
 		for _, d := range f.ast.Decls {
-			if f1, ok := d.(*ast.FuncDecl); ok && f1.Recv == nil && f1.Name.Name == name {
+			if fn, ok := d.(*ast.FuncDecl); ok && fn.Recv == nil && fn.Name.Name == name {
 				return f.name
 			}
 		}
@@ -124,17 +124,22 @@ func function(files []source, name string, test bool) string {
 	return ""
 }
 
-// Look analyzes the source of the command in a folder.
-func Look(dir string) (Program, error) {
+// Look calls Analyze.
+//
+// Deprecated: Use [Analyze].
+func Look(dir string) (Program, error) { return Analyze(dir) }
+
+// Analyze analyzes the source of the command in a folder.
+func Analyze(dir string) (Program, error) {
 	p := Program{Dir: dir}
 	files, err := sources(dir)
 	if err != nil {
 		return p, err
 	}
-	if function(files, "main", false) == "" {
+	if declaringFile(files, "main", false) == "" {
 		return p, fmt.Errorf("%s has no package main with a func main", dir)
 	}
-	p.Tests = function(files, "TestMain", true)
+	p.Tests = declaringFile(files, "TestMain", true)
 	for _, f := range files {
 		if !f.test {
 			ast.Inspect(f.ast, func(n ast.Node) bool {
@@ -144,14 +149,14 @@ func Look(dir string) (Program, error) {
 				case *ast.Field:
 					p.field(n)
 				}
-				p.word(n)
+				p.methodOrAddress(n)
 				p.url(n)
 				return true
 			})
 		}
 	}
-	for _, address := range p.addresses { // if no call says where the program listens
-		p.fixed(address)
+	for _, address := range p.addresses { // in case no call reveals the listening address
+		p.fixedAddress(address)
 	}
 	p.anyMethod()
 	return p, nil

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestLook(t *testing.T) {
+func TestAnalyze(t *testing.T) {
 	for name, c := range map[string]struct {
 		source string
 		want   Program
@@ -53,10 +53,10 @@ func main() { p := flag.Int("http-port", 8082, "port"); http.ListenAndServe(fmt.
 				t.Fatal(err)
 			}
 			c.want.Dir = dir
-			p, err := Look(dir)
-			p.flags, p.fields, p.named, p.addresses, p.urls = nil, nil, nil, nil, nil
+			p, err := Analyze(dir)
+			p.flags, p.fields, p.sourceMethods, p.addresses, p.urls = nil, nil, nil, nil, nil
 			if err != nil || !reflect.DeepEqual(p, c.want) {
-				t.Errorf("found %+v, %v; want %+v", p, err, c.want)
+				t.Errorf("Analyze() = %+v, %v; want %+v", p, err, c.want)
 			}
 			for _, p.Import = range []string{"", "example.com/cmd/server"} {
 				text, err := p.Test()
@@ -74,16 +74,16 @@ func main() { p := flag.Int("http-port", 8082, "port"); http.ListenAndServe(fmt.
 	}
 }
 
-func TestTextsInJSONAreSent(t *testing.T) {
+func TestBodyHasJSONStringFields(t *testing.T) {
 	dir := t.TempDir()
 	source := "package main\ntype note struct { ID int `json:\"id\"`; Text string `json:\"text,omitempty\"`; Tag string `json:\"tag\"` }\n" +
 		"func main() {}"
 	if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte(source), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p, err := Look(dir)
+	p, err := Analyze(dir)
 	if want := "`{\"text\":\"` + o.Value + `\",\"tag\":\"` + o.Value + `\"}`"; err != nil || p.Body() != want {
-		t.Errorf("the body is %s, %v; want %s", p.Body(), err, want)
+		t.Errorf("Body() = %s, %v; want %s", p.Body(), err, want)
 	}
 }
 
@@ -109,10 +109,10 @@ func TestCommands(t *testing.T) {
 	if found, err := Commands(dir); err != nil || !reflect.DeepEqual(found, []string{a, b}) {
 		t.Errorf("Commands() = %v, %v; want [%s %s]", found, err, a, b)
 	}
-	if p, err := Look(a); err != nil || !strings.HasSuffix(p.Tests, "x_test.go") {
-		t.Errorf("Look() = %+v, %v; want Tests to name x_test.go", p, err)
+	if p, err := Analyze(a); err != nil || !strings.HasSuffix(p.Tests, "x_test.go") {
+		t.Errorf("Analyze() = %+v, %v; want Tests to name x_test.go", p, err)
 	}
-	if _, err := Look(dir); err == nil {
-		t.Error("a package that is no command is taken for one")
+	if _, err := Analyze(dir); err == nil {
+		t.Error("Analyze() of a library package succeeded, want an error")
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// Layout says in which module a test is.
+// Layout selects the module that contains a test.
 type Layout string
 
 // The layouts. With the zero value, a test gets a module of its own if a requirement of Tribune could

@@ -24,7 +24,7 @@ func (r Request) segments() []string {
 	return strings.Split(strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(r.Path)), "/")
 }
 
-// probe reports whether the request asks for the state of a process, as /healthz and /v1/status do, but not
+// probe reports whether the request queries the state of a process, as /healthz and /v1/status do, but not
 // /orders/1/status.
 func (r Request) probe() bool {
 	parts := r.segments()
@@ -32,7 +32,7 @@ func (r Request) probe() bool {
 	return i >= 0 && !slices.Contains(parts[:i], parameter)
 }
 
-// internal reports whether the name of the route says that it is not for clients.
+// internal reports whether the name of the route suggests that it is not for clients.
 func (r Request) internal() bool {
 	return strings.HasPrefix(r.Path, "/_") || strings.HasPrefix(r.Path, "/-/") ||
 		slices.ContainsFunc(r.segments(), func(s string) bool { return slices.Contains(internalWords, s) })
@@ -69,13 +69,13 @@ func (p Program) sends(r Request) bool {
 
 // forClients splits the requests into those that the test sends, and those that it leaves out. Arbitrary
 // requests to a route for peers or operators would damage a correct service, and a probe that succeeds
-// would hide that nothing else does.
+// would hide that all other requests fail.
 func (p Program) forClients() (sent, omitted []Request) {
 	keep := func(list []Request, f func(Request) bool) []Request {
 		return slices.DeleteFunc(slices.Clone(list), func(r Request) bool { return !f(r) })
 	}
 	sent = keep(p.Requests, func(r Request) bool { return !r.internal() && !r.probe() })
-	// Nodes may also pass on the requests of clients, so these routes stay if there are no others.
+	// Nodes may also forward the requests of clients, so these routes stay if there are no others.
 	if rest := keep(sent, func(r Request) bool { return !p.sends(r) }); slices.ContainsFunc(rest, Request.Writes) {
 		sent = rest
 	}

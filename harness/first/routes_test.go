@@ -9,19 +9,19 @@ import (
 )
 
 func TestRoutesOfTheWrittenTest(t *testing.T) {
-	for _, c := range []struct{ name, routes, more, sent, agree string }{
+	for _, c := range []struct{ name, routes, code, sent, agree string }{
 		{"named", "GET /healthz,POST /internal/put,POST /v1/raft/append-entries,PUT /_copy,GET /kv/{k},PUT /kv/{k}", "",
 			"GET /kv/1,PUT /kv/1", "/kv/1"},
 		{"sent to peers", "POST /copy/{k},POST /push,GET /about,GET /notes,POST /notes",
 			`http.Post("http://"+peer+"/copy/"+key, "", nil); fmt.Sprintf("http://%s/push?n=%d", peer, 1)`,
 			"GET /about,GET /notes,POST /notes", "/notes"},
-		{"passed on to the leader", "GET /kv/{k},PUT /kv/{k}", `http.NewRequest("PUT", leader+"/kv/"+key, nil)`,
+		{"forwarded to the leader", "GET /kv/{k},PUT /kv/{k}", `http.NewRequest("PUT", leader+"/kv/"+key, nil)`,
 			"GET /kv/1,PUT /kv/1", "/kv/1"},
 		{"status of data", "GET /status,GET /orders/{id}/status", "", "GET /orders/1/status", "/orders/1/status"},
 		{"only probes", "/healthz,POST /admin/reset", `_ = "POST"`, "GET /healthz", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			source := "package main\nfunc main() {\n" + c.more + "\n"
+			source := "package main\nfunc main() {\n" + c.code + "\n"
 			for route := range strings.SplitSeq(c.routes, ",") {
 				source += `http.HandleFunc("` + route + "\", nil)\n"
 			}
@@ -29,7 +29,7 @@ func TestRoutesOfTheWrittenTest(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte(source+"}"), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			p, err := Look(dir)
+			p, err := Analyze(dir)
 			if err != nil {
 				t.Fatal(err)
 			}

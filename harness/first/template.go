@@ -9,7 +9,7 @@ import (
 )
 
 //go:embed test.go.tmpl
-var tests string
+var testTemplate string
 
 // Test returns the text of a test file for the program.
 func (p Program) Test() ([]byte, error) {
@@ -23,7 +23,7 @@ func (p Program) Test() ([]byte, error) {
 	if len(p.Requests) == 0 {
 		p.Requests = []Request{{"GET", "/"}}
 	}
-	t, err := template.New("test").Parse(tests)
+	t, err := template.New("test").Parse(testTemplate)
 	if err != nil {
 		return nil, err
 	}

@@ -107,7 +107,7 @@ func choose(dir string) (Program, error) {
 	case found[0] != filepath.Clean(dir) && len(found) > 1:
 		return Program{}, fmt.Errorf("there are several commands; give the folder of one: %s", strings.Join(found, ", "))
 	}
-	p, err := Look(found[0])
+	p, err := Analyze(found[0])
 	if err != nil {
 		return p, err
 	}
@@ -136,11 +136,11 @@ func create(name string, text []byte) error {
 	return errors.Join(err, file.Close())
 }
 
-// instructions say how to run the test.
+// instructions returns the text that explains how to run the test.
 func (p Program) instructions(name string, layout Layout) string {
 	sources, err := launch.Sources()
 	if err != nil {
-		sources = "DIR" // of a clone
+		sources = "DIR" // a placeholder for the path of a clone
 	}
 	var b strings.Builder
 	if p.Port == "" {

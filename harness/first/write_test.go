@@ -24,9 +24,10 @@ func TestWrittenTestCompiles(t *testing.T) {
 		}
 		return string(text)
 	}
-	_, needs, _ := strings.Cut(read("go.mod"), "\n") // without the name of the module
+	_, requirements, _ := strings.Cut(read("go.mod"), "\n") // without the name of the module
 	for name, text := range map[string]string{
-		"go.mod":   "module example.com/notes\n" + needs + "\nrequire tribune v0.0.0\nreplace tribune => " + sources + "\n",
+		"go.mod": "module example.com/notes\n" + requirements +
+			"\nrequire tribune v0.0.0\nreplace tribune => " + sources + "\n",
 		"go.sum":   read("go.sum"),
 		"notes.go": read("examples/notes/main.go"),
 	} {

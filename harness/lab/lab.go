@@ -56,7 +56,7 @@ func (l *Lab) run(ctx context.Context, c host.Command) (int, error) {
 type Machine struct {
 	*sim.Node
 	lab  *Lab
-	heal func() // nil: it is not cut off
+	heal func() // nil unless the machine is partitioned
 }
 
 // Machine adds a running machine with one or more IP addresses.
@@ -76,7 +76,7 @@ func (l *Lab) Machine(name string, addresses ...string) *Machine {
 	return m
 }
 
-// watch ends the test if a goroutine of the machine panics. The runtime has printed the panic then.
+// watch ends the test if a goroutine of the machine panics. The runtime has already printed the panic.
 func (m *Machine) watch() {
 	m.Wait()
 	var p *sim.PanicError

@@ -50,14 +50,14 @@ func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 		}
 		client.Do(func() {
 			if _, err := os.Stat("/greeting"); !errors.Is(err, os.ErrNotExist) {
-				t.Errorf("the client has the server's file: %v", err)
+				t.Errorf("Stat() of the server's file on the client = %v, want ErrNotExist", err)
 			}
 			if output, err := get(); output != "hello" || err != nil {
 				t.Errorf("get() = %q, %v; want hello", output, err)
 			}
 			server.Cut()
 			if output, err := get(); err == nil {
-				t.Errorf("%q from a machine that is cut off", output)
+				t.Errorf("get() during the partition = %q, want an error", output)
 			}
 			server.Heal()
 			if output, err := get(); output != "hello" || err != nil {
@@ -65,12 +65,12 @@ func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 			}
 		})
 		if took := time.Since(started); took < 30*time.Second || took > time.Minute {
-			t.Errorf("the test took %v of virtual time", took)
+			t.Errorf("the test took %v of virtual time, want 30s to 1m", took)
 		}
 	})
 }
 
-// failing are tests that do not pass, with a part of their expected output.
+// failing returns tests that do not pass, with a part of their expected output.
 func failing() map[string]struct {
 	test func(t *testing.T, l *lab.Lab)
 	want string
@@ -81,7 +81,7 @@ func failing() map[string]struct {
 	}{
 		"error": {func(t *testing.T, _ *lab.Lab) { t.Fatal("too late") }, "too late"},
 		"panic": {func(*testing.T, *lab.Lab) { panic("oh") }, "node test panics: oh"},
-		"left": {func(_ *testing.T, l *lab.Lab) {
+		"leak": {func(_ *testing.T, l *lab.Lab) {
 			l.Machine("m", "10.0.0.1").Do(func() { go func() { select {} }() })
 		}, "goroutines are still running"},
 	}

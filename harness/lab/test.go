@@ -35,7 +35,7 @@ func Prepare(m *testing.M) {
 // child is the name of the function that runs one test in a process of its own, since a process has only one world.
 const child = "lab"
 
-// childEnv is the environment variable of such a process.
+// childEnv is the environment variable that marks such a process.
 const childEnv = "TRIBUNE_LAB"
 
 // Test runs f as a subtest in a lab of its own. It starts on a machine that the other machines cannot address
@@ -85,8 +85,8 @@ func run(t *testing.T, f func(t *testing.T, l *Lab)) {
 			})
 		})
 		l.Rest()
-		if left := l.leakedStacks(); left != "" {
-			t.Errorf("goroutines are still running at the end of the test:\n%s", left)
+		if leaked := l.leakedStacks(); leaked != "" {
+			t.Errorf("goroutines are still running at the end of the test:\n%s", leaked)
 		}
 	})
 	if err != nil {
@@ -138,8 +138,8 @@ func runSingle(m *testing.M, in []byte) int {
 	os.Args = c.Args
 	for _, entry := range append(c.Env, childEnv+"=1") {
 		name, value, _ := strings.Cut(entry, "=")
-		if _, set := os.LookupEnv(name); !set { // such as PATH, which is the one of the machines
-			_ = os.Setenv(name, value) // it was an entry before
+		if _, set := os.LookupEnv(name); !set { // keep the child's own values, such as PATH
+			_ = os.Setenv(name, value) // cannot fail: the entry came from an environment
 		}
 	}
 	return m.Run()

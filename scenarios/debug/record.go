@@ -33,7 +33,7 @@ type Recorded struct {
 func Record(ctx context.Context, binary string, o runner.Order, l runner.Listener) (Recorded, error) {
 	var kept bytes.Buffer
 	o.Trace = true
-	o.Passages = debugger.Passages
+	o.Passages = debugger.MaxHits
 	l.Trace = &kept
 	r, err := runner.Run(ctx, binary, o, launch.Perturb{}, l)
 	if err != nil {
@@ -71,7 +71,7 @@ func (r Recorded) run() debugger.Run {
 		Events:   r.Events,
 		Faults:   r.Result.Faults,
 		Passages: r.Result.Passages,
-		Look: func(ctx context.Context, at look.Stop) (look.Seen, error) {
+		Look: func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
 			return runner.LookAt(ctx, r.Binary, r.Order, at, nil)
 		},
 	}

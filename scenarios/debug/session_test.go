@@ -100,7 +100,7 @@ func parts(t *testing.T, all map[string]any) map[string]json.RawMessage {
 }
 
 // seen returns the snapshot of the run after 7 s.
-func seen(t *testing.T) look.Seen {
+func seen(t *testing.T) look.Snapshot {
 	t.Helper()
 	leads := state.Raft{
 		Status:   consensus.Status{ID: "id-2", Leader: true, Term: 3, First: 1, Last: 7, Committed: 6, Applied: 6},
@@ -114,7 +114,7 @@ func seen(t *testing.T) look.Seen {
 	check := api.HealthCheck{Node: "s2", CheckID: "serfHealth", Status: "passing",
 		Output: strings.Repeat("alive ", 9), RaftIndex: api.RaftIndex{ModifyIndex: 4}}
 	web := api.NodeService{ID: "web1", Service: "web", Port: 80}
-	return look.Seen{Goroutines: dump, Nodes: []look.Node{
+	return look.Snapshot{Goroutines: dump, Nodes: []look.Node{
 		{Name: "c1", Running: true, Starts: 1},
 		{Name: "s1", Running: true, Paused: true, Starts: 1, Silent: []string{"raft", "local"},
 			State: parts(t, map[string]any{state.PartMembers: members})},
@@ -180,9 +180,9 @@ func TestSessionMatchesItsGoldenFile(t *testing.T) {
 	}
 	var out bytes.Buffer
 	run := fakeRun().run()
-	run.Look = func(_ context.Context, at look.Stop) (look.Seen, error) {
+	run.Look = func(_ context.Context, at look.Stop) (look.Snapshot, error) {
 		if at.Event < 9 {
-			return look.Seen{}, errors.New("there is nothing to see there")
+			return look.Snapshot{}, errors.New("there is nothing to see there")
 		}
 		now := seen(t)
 		now.Events = at.Event + 1

@@ -68,7 +68,7 @@ func bounds(s spec.Scenario) spec.Explore {
 
 // survivable returns the kinds of faults that a cluster survives in any number.
 func survivable() []string {
-	kinds := nemesis.Stormy().Kinds
+	kinds := nemesis.DefaultMix().Kinds
 	for _, k := range faults.Kinds() {
 		if !k.Delicate {
 			kinds = append(kinds, k.Name)
@@ -439,7 +439,7 @@ func (d *generator) candidate(m nemesis.Mix, kind, targets string, round int) []
 // Mix describes the faults that are generated or varied for a scenario that was generated from the bounds
 // of another. It has no kinds if the faults are to stay.
 func Mix(s, from spec.Scenario) nemesis.Mix {
-	m, e := nemesis.Stormy(), bounds(from)
+	m, e := nemesis.DefaultMix(), bounds(from)
 	m.Kinds = e.Kinds
 	m.Points = s.FaultTopology().AllTriggers()
 	m.Aimed = 40

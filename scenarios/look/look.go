@@ -11,7 +11,7 @@ import (
 // Deprecated: Use the types of [tribune/sim/look].
 type (
 	Node = look.Node
-	Seen = look.Seen
+	Seen = look.Snapshot
 	Stop = look.Stop
 )
 

@@ -32,7 +32,8 @@ func Build(r Run, dir string, from io.Reader) (page.Data, error) {
 		}
 	}
 	for _, f := range x.Faults {
-		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes, Text: f.Words()})
+		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes,
+			Text: f.Description()})
 	}
 	for _, l := range x.Leaders {
 		p.Reigns = append(p.Reigns, page.Lead{Node: l.Server, Role: "leader", At: l.At, Until: l.Until, Term: l.Term})
@@ -77,7 +78,7 @@ func commands(r Run, dir string) []page.Command {
 			About: "print every event; -node, -kind, -from and -to choose, -json is for programs"},
 	}
 	if !r.Result.OK() && len(r.Likelihood) == 0 && !r.Verbose {
-		all = append(all, page.Command{Line: r.rerunCommand("-likelihood", strconv.Itoa(likelihood.UsualFutures)),
+		all = append(all, page.Command{Line: r.rerunCommand("-likelihood", strconv.Itoa(likelihood.DefaultFutures)),
 			About: "plot how likely the failure was over time, to see when the run went wrong; takes many runs"})
 	}
 	return all

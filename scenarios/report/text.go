@@ -43,7 +43,7 @@ func Text(run Run, d page.Data) string {
 	}
 	b.WriteString("\nFaults\n")
 	for _, f := range r.Faults {
-		fmt.Fprintf(&b, "  %9.3fs to %9.3fs  %s\n", f.At.Seconds(), f.Until.Seconds(), f.Words())
+		fmt.Fprintf(&b, "  %9.3fs to %9.3fs  %s\n", f.At.Seconds(), f.Until.Seconds(), f.Description())
 	}
 	b.WriteString("\nLeaders\n")
 	for _, l := range r.Leaders {

@@ -89,7 +89,7 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 func (r *run) Nemesis() *nemesis.Nemesis { return r.cluster.Nemesis }
 
 // Questions implements runs.System. An agent that has not started yet has no state.
-func (r *run) Questions(n *sim.Node) []look.Question {
+func (r *run) Questions(n *sim.Node) []look.Query {
 	if a := r.cluster.Agent(n.Name()); a != nil {
 		return state.Questions(a)
 	}

@@ -48,7 +48,7 @@ type Progress struct {
 type Listener = runs.Listener[Progress]
 
 // Death is the error of a run whose process ended without a result.
-type Death = runs.Death
+type Death = runs.ExitError
 
 const child = "scenario"
 
@@ -56,8 +56,8 @@ const child = "scenario"
 func Children() map[string]launch.Main { return map[string]launch.Main{child: runs.Child(plan)} }
 
 // run returns the order for package runs. The binary is the program that executes the run; "": this one.
-func (o Order) run(binary string) runs.Order {
-	return runs.Order{
+func (o Order) run(binary string) runs.Spec {
+	return runs.Spec{
 		Name:    o.Scenario.Name,
 		Seed:    o.Seed,
 		Binary:  binary,
@@ -104,7 +104,7 @@ func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l 
 
 // LookAt executes an order up to a moment, in a process of its own, and returns the state of the world
 // there.
-func LookAt(ctx context.Context, binary string, o Order, at look.Stop, progress func(Progress)) (look.Seen, error) {
+func LookAt(ctx context.Context, binary string, o Order, at look.Stop, progress func(Progress)) (look.Snapshot, error) {
 	o.Unchecked = true
 	order := o.run(binary)
 	order.Trace = false

@@ -34,7 +34,7 @@ func Likelihood(ctx context.Context, binary string, s spec.Scenario, seed uint64
 	o.End = firstFinding(r, reached) + time.Second
 	o.Fails = func(ctx context.Context, at time.Duration, seed uint64) (bool, error) {
 		future := s
-		future.Branches = nemesis.Rerolled(s.Branches, at, seed)
+		future.Branches = nemesis.Reseeded(s.Branches, at, seed)
 		return Shrinking{Binary: binary}.fails(ctx, future, wanted)
 	}
 	return likelihood.Estimate(ctx, o)

@@ -33,9 +33,9 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	l.Seeds = 1
 	l.fewerNodes()
 	l.lessWork()
-	l.Usual(spec.Defaults(), defaultParts())
+	l.Defaults(spec.Defaults(), defaultParts())
 	l.faults(s.FaultTopology().Narrower(s.Faults))
-	l.faults(nemesis.Plainer(s.Faults))
+	l.faults(nemesis.Simpler(s.Faults))
 	return l.All
 }
 

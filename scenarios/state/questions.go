@@ -18,8 +18,8 @@ const logTail = 1000
 
 // Questions lists the debugger's queries to an agent. Each has its own goroutine, so that a blocked one does
 // not delay the rest.
-func Questions(a *agent.Agent) []look.Question {
-	all := []look.Question{
+func Questions(a *agent.Agent) []look.Query {
+	all := []look.Query{
 		question(PartMembers, list(a.Members)),
 		question(PartLocal, func() Local {
 			return Local{InSync: a.Local().InSync(), Services: a.Local().Services(), Checks: a.Local().Checks()}
@@ -31,7 +31,7 @@ func Questions(a *agent.Agent) []look.Question {
 	}
 	return append(all,
 		question(PartRaft, func() Raft { return raft(s) }),
-		look.Question{Part: PartLog, Ask: func(response func(any)) { tail(s, response) }},
+		look.Query{Part: PartLog, Ask: func(response func(any)) { tail(s, response) }},
 		question(PartCatalog, func() Catalog { return catalog(s) }),
 		question(PartSessions, list(func() []api.Session {
 			r, _ := s.SessionRead(context.Background(), api.SessionRequest{QueryOptions: stale()}) // local read: cannot fail
@@ -48,8 +48,8 @@ func Questions(a *agent.Agent) []look.Question {
 	)
 }
 
-func question[T any](part string, get func() T) look.Question {
-	return look.Question{Part: part, Ask: func(response func(any)) { response(get()) }}
+func question[T any](part string, get func() T) look.Query {
+	return look.Query{Part: part, Ask: func(response func(any)) { response(get()) }}
 }
 
 // list turns a nil list into an empty one: in JSON, null means that there was no response.

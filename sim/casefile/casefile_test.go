@@ -43,11 +43,11 @@ type Inline struct {
 	Last string `yaml:"last"`
 }
 
-func usual() file {
+func defaults() file {
 	return file{Name: "usual", Wait: casefile.Duration{Duration: time.Second}, Count: 3, One: part{Kind: "plain"}}
 }
 
-// text generates ordinary texts, and texts that YAML may read as another type.
+// text generates ordinary strings, and strings that YAML may read as another type.
 var text = rapid.OneOf(
 	rapid.StringMatching(`[a-z][a-z-]{0,8}`),
 	rapid.SampledFrom([]string{
@@ -83,8 +83,8 @@ func genFile(t *rapid.T) file {
 func TestWrittenFileReadsBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := genFile(t)
-		written := casefile.Write(want, usual(), "What this is,\nin two lines.")
-		got := usual()
+		written := casefile.Write(want, defaults(), "What this is,\nin two lines.")
+		got := defaults()
 		if _, err := casefile.Read("x.yaml", written, &got); err != nil && len(strings.TrimSpace(string(written))) > 0 {
 			t.Fatalf("Read() of the written file: %v\n%s", err, written)
 		}
@@ -94,13 +94,13 @@ func TestWrittenFileReadsBack(t *testing.T) {
 	})
 }
 
-func TestWriteLeavesOutUsualValues(t *testing.T) {
-	value := usual()
+func TestWriteOmitsDefaults(t *testing.T) {
+	value := defaults()
 	value.Wait.Duration = 90 * time.Minute
 	value.One.At.Duration = 5 * time.Second
 	value.Many = []part{{Kind: "kill"}, {At: casefile.Duration{Duration: time.Millisecond}}}
 	const want = "# Why.\nwait: 1h30m\none: {at: 5s}\nmany:\n  - {kind: kill}\n  - {at: 1ms}\n"
-	if got := string(casefile.Write(value, usual(), "Why.")); got != want {
+	if got := string(casefile.Write(value, defaults(), "Why.")); got != want {
 		t.Errorf("written:\n%s\nwant:\n%s", got, want)
 	}
 }
@@ -114,8 +114,8 @@ func TestInvalidFiles(t *testing.T) {
 		"name: a\nwiat: 5s\n":        `f.yaml:2: unknown key "wiat"; did you mean "wait"?` + top,
 		"name: a\n\none: {knd: x}\n": `f.yaml:3: unknown key "knd"; did you mean "kind"?` + inner,
 		"at: 1s\n":                   `f.yaml:1: the key "at" does not belong here, but in one or many` + top,
-		"one: {wait: 1s}\n":          `f.yaml:1: the key "wait" belongs at the left margin of the file, not in here` + inner,
-		"```yaml\nname: a\n":         "f.yaml:1: ``` is a mark of Markdown; leave this line out",
+		"one: {wait: 1s}\n":          `f.yaml:1: the key "wait" belongs at the top level of the file` + inner,
+		"```yaml\nname: a\n":         "f.yaml:1: ``` is a Markdown code fence; remove this line",
 		"frobnicate: 1\n":            `f.yaml:1: unknown key "frobnicate"` + top,
 		"name: a\nName: b\n":         `f.yaml:2: the key "name" is given twice, first in line 1`,
 		"name: a\nname: b\n":         `f.yaml:2: the key "name" is given twice, first in line 1`,
@@ -144,7 +144,7 @@ func TestInvalidFiles(t *testing.T) {
 		"mix: 5\n":         `f.yaml:1: mix takes keys and values, such as {word: 3}, not "5"`,
 		"pair: [1]\n":      `f.yaml:1: pair takes a list of 2, such as [0.5, 0.5], not a list`,
 		"places: {a: 1}\n": `f.yaml:1: places takes a list, such as [word], not keys and values`,
-		"name: {a: 1}\n":   `f.yaml:1: name takes a text, such as word, not keys and values`,
+		"name: {a: 1}\n":   `f.yaml:1: name takes a string, such as word, not keys and values`,
 		"name: [a\n":       "f.yaml:1: a bracket is not closed, or a comma is missing",
 		"name: \"a\n":      "f.yaml:1: a quotation mark is not closed",
 		"name: a: b\n": `f.yaml:1: text with a colon and a space in it needs quotation marks, such as ` +
@@ -167,11 +167,11 @@ func TestInvalidFiles(t *testing.T) {
 			"UTF-8 text",
 		"name: " + strings.Repeat("[", 99): "f.yaml:1: lists and maps are nested more than 50 deep here",
 		strings.Repeat("- ", 99):           "f.yaml:1: lists and maps are nested more than 50 deep here",
-		strings.Repeat("#", 256<<10+1):     "f.yaml: it has 262145 bytes; a file has up to 262144",
+		strings.Repeat("#", 256<<10+1):     "f.yaml: it has 262145 bytes; the limit is 262144",
 	} {
-		got := usual()
+		got := defaults()
 		if _, err := casefile.Read("f.yaml", []byte(text), &got); err == nil || err.Error() != want {
-			t.Errorf("%.60q: %v\nwant %s", text, err, want)
+			t.Errorf("Read(%.60q) = %v\nwant %s", text, err, want)
 		}
 	}
 }
@@ -208,7 +208,7 @@ func TestRead(t *testing.T) {
 			strings.Replace(plain, "one: {kind: kill}\n", "many: [{<<: *one, at: 1s}]\n", 1),
 		"keys without a value": plain + "many:\npair:\n",
 	} {
-		want, got := usual(), usual()
+		want, got := defaults(), defaults()
 		want.Name = "a café"
 		want.Loud = true
 		want.Lost = 0.05
@@ -235,7 +235,7 @@ func utf16Text(s string, order binary.AppendByteOrder) string {
 }
 
 func TestLinesOfPaths(t *testing.T) {
-	got := usual()
+	got := defaults()
 	lines, err := casefile.Read("f.yaml", []byte("Name: a\nmany:\n  - kind: kill\n    at: 1s\n  - {kind: pause}\n"), &got)
 	if err != nil {
 		t.Fatal(err)
@@ -244,7 +244,7 @@ func TestLinesOfPaths(t *testing.T) {
 		"name": 1, "many[0].at": 4, "many[1].kind": 5, "many[1].at": 5, "many[7]": 3, "wait": 0,
 	} {
 		if got := lines.Of(path); got != want {
-			t.Errorf("%s is in line %d, want %d", path, got, want)
+			t.Errorf("Of(%q) = %d, want %d", path, got, want)
 		}
 	}
 }
@@ -260,7 +260,7 @@ func FuzzRead(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		got := usual()
+		got := defaults()
 		_, err := casefile.Read("f.yaml", text, &got)
 		if err != nil && (!strings.HasPrefix(err.Error(), "f.yaml:") || strings.Contains(err.Error(), "\n")) {
 			t.Errorf("the error is not one line that names the file: %v", err)

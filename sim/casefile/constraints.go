@@ -33,7 +33,7 @@ func name(path string) string {
 // accepted describes the valid values of a field, with an example.
 func accepted(t reflect.Type, tag reflect.StructTag) string {
 	takes := tag.Get("takes")
-	what := "a text"
+	what := "a string"
 	switch {
 	case tag.Get("accepts") != "":
 		return tag.Get("accepts")
@@ -87,19 +87,19 @@ func example(t reflect.Type, takes string) string {
 		if t.Elem().Kind() == reflect.Int {
 			return "[3, 5]"
 		}
-		return "[" + single(t.Elem()) + "]"
+		return "[" + nestedExample(t.Elem()) + "]"
 	case reflect.Array:
-		return "[" + strings.Join([]string{single(t.Elem()), single(t.Elem())}, ", ") + "]"
+		return "[" + strings.Join([]string{nestedExample(t.Elem()), nestedExample(t.Elem())}, ", ") + "]"
 	case reflect.Map:
-		return "{word: " + single(t.Elem()) + "}"
+		return "{word: " + nestedExample(t.Elem()) + "}"
 	case reflect.Struct:
-		return single(t)
+		return nestedExample(t)
 	}
 	return "word"
 }
 
-// single returns an example for use within another one.
-func single(t reflect.Type) string {
+// nestedExample returns an example for use within another one.
+func nestedExample(t reflect.Type) string {
 	if t == reflect.TypeFor[Duration]() {
 		return "10s"
 	}
@@ -115,7 +115,7 @@ func single(t reflect.Type) string {
 		if value := f.Tag.Get("example"); value != "" {
 			chosen = append(chosen, key+": "+value)
 		}
-		all = append(all, key+": "+single(f.Type))
+		all = append(all, key+": "+nestedExample(f.Type))
 	}
 	if len(chosen) == 0 {
 		chosen = all[:min(len(all), 2)]
@@ -124,8 +124,8 @@ func single(t reflect.Type) string {
 	return "{" + strings.Join(chosen[:min(len(chosen), limit)], ", ") + "}"
 }
 
-// described describes an invalid value.
-func described(n ast.Node) string {
+// describeNode describes an invalid value.
+func describeNode(n ast.Node) string {
 	switch n := n.(type) {
 	case ast.MapNode:
 		return "keys and values"

@@ -34,7 +34,7 @@ func (a anchors) Visit(n ast.Node) ast.Visitor {
 	return a
 }
 
-// value reads a node into the field at a path. The field's tag says which values it accepts.
+// value reads a node into the field at a path. The field's tag lists the values that it accepts.
 func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect.StructTag) error {
 	takes := tag.Get("takes")
 	written := n
@@ -49,12 +49,12 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	if _, null := n.(*ast.NullNode); (null || n == nil) && path != "" {
 		return nil // a key without a value keeps the default
 	}
-	refused := func() error {
-		return wrong(written, fmt.Sprintf("%s takes %s, not %s", name(path), accepted(into.Type(), tag), described(n)))
+	invalid := func() error {
+		return errorAt(written, fmt.Sprintf("%s takes %s, not %s", name(path), accepted(into.Type(), tag), describeNode(n)))
 	}
 	if custom, ok := into.Addr().Interface().(yaml.NodeUnmarshaler); ok {
-		if custom.UnmarshalYAML(n) != nil || takes == positive && !more(into) {
-			return refused()
+		if custom.UnmarshalYAML(n) != nil || takes == positive && !isPositive(into) {
+			return invalid()
 		}
 		return nil
 	}
@@ -62,7 +62,7 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	case reflect.Struct:
 		m, ok := n.(ast.MapNode)
 		if !ok {
-			return refused()
+			return invalid()
 		}
 		if err := d.fields(path, m, into); err != nil {
 			return err
@@ -72,18 +72,18 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	case reflect.Map:
 		m, ok := n.(ast.MapNode)
 		if !ok {
-			return refused()
+			return invalid()
 		}
 		return d.entries(path, m, into)
 	case reflect.Slice, reflect.Array:
 		list, ok := n.(*ast.SequenceNode)
 		if !ok || into.Kind() == reflect.Array && len(list.Values) != into.Len() {
-			return refused()
+			return invalid()
 		}
 		return d.elements(path, list, into, entryTag(takes))
 	}
-	if !scalar(n, into, takes) || takes == positive && !more(into) {
-		return refused()
+	if !scalar(n, into, takes) || takes == positive && !isPositive(into) {
+		return invalid()
 	}
 	if into.Kind() == reflect.Float64 {
 		text := nodeText(n)
@@ -96,13 +96,13 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 }
 
 // factors adjusts the fields of a struct that are factors because of the value of another key.
-func (d *decoder) factors(path string, of reflect.Value) {
-	for f, value := range of.Fields() {
+func (d *decoder) factors(path string, v reflect.Value) {
+	for f, value := range v.Fields() {
 		key, want, conditional := strings.Cut(f.Tag.Get(factor), "=")
 		if !conditional {
 			continue
 		}
-		if other, ok := fieldOf(of, key); ok && other.value.String() == want {
+		if other, ok := fieldOf(v, key); ok && other.value.String() == want {
 			d.relative(strings.TrimPrefix(path+"."+keyOf(f), "."), value)
 		}
 	}
@@ -115,33 +115,33 @@ func (d *decoder) relative(path string, v reflect.Value) {
 	}
 }
 
-func more(v reflect.Value) bool {
+func isPositive(v reflect.Value) bool {
 	if d, ok := v.Interface().(Duration); ok {
 		return d.Duration > 0
 	}
 	return v.Int() > 0
 }
 
-func wrong(n ast.Node, text string) error {
-	m := &lineError{text: text}
+// errorAt returns an error with the line of a node.
+func errorAt(n ast.Node, text string) error {
+	err := &lineError{text: text}
 	if n == nil { // a tag or key without a value
-		return m
+		return err
 	}
 	if t := n.GetToken(); t != nil && t.Position != nil {
-		m.line = t.Position.Line
+		err.line = t.Position.Line
 	}
-	return m
+	return err
 }
 
 // enter resolves anchors, aliases and tags. It counts nesting and values, since aliases can nest
 // and repeat values endlessly.
 func (d *decoder) enter(n ast.Node) (ast.Node, error) {
 	if d.values++; d.depth == maxDepth || d.values > maxValues {
-		return nil, wrong(n, fmt.Sprintf("lists and maps are nested more than %d deep here, or aliases repeat more than %d "+
-			"values",
-			maxDepth, maxValues))
+		return nil, errorAt(n, fmt.Sprintf("lists and maps are nested more than %d deep here, "+
+			"or aliases repeat more than %d values", maxDepth, maxValues))
 	}
-	n, err := d.behind(n)
+	n, err := d.resolve(n)
 	if err == nil {
 		d.depth++
 	}
@@ -150,7 +150,7 @@ func (d *decoder) enter(n ast.Node) (ast.Node, error) {
 
 func (d *decoder) leave() { d.depth-- }
 
-func (d *decoder) behind(n ast.Node) (ast.Node, error) {
+func (d *decoder) resolve(n ast.Node) (ast.Node, error) {
 	for range maxDepth {
 		switch at := n.(type) {
 		case *ast.AnchorNode:
@@ -160,14 +160,14 @@ func (d *decoder) behind(n ast.Node) (ast.Node, error) {
 		case *ast.AliasNode:
 			value := d.anchors[at.Value.GetToken().Value]
 			if value == nil {
-				return nil, wrong(at, fmt.Sprintf("no anchor is called &%s", at.Value.GetToken().Value))
+				return nil, errorAt(at, fmt.Sprintf("no anchor is called &%s", at.Value.GetToken().Value))
 			}
 			n = value
 		default:
 			return n, nil
 		}
 	}
-	return nil, wrong(n, "an alias refers to itself")
+	return nil, errorAt(n, "an alias refers to itself")
 }
 
 // fields reads a map into a struct. The map's own keys override merged ones (<<).
@@ -187,17 +187,17 @@ func (d *decoder) fields(path string, m ast.MapNode, into reflect.Value) error {
 		key := nodeText(entries.Key())
 		f, ok := fieldOf(into, key)
 		if !ok {
-			return wrong(entries.Key(), unknown(key, into, d.known))
+			return errorAt(entries.Key(), unknown(key, into, d.known))
 		}
 		if first := given[f.key]; first > 0 {
-			return wrong(entries.Key(), fmt.Sprintf("the key %q is given twice, first in line %d", f.key, first))
+			return errorAt(entries.Key(), fmt.Sprintf("the key %q is given twice, first in line %d", f.key, first))
 		}
 		given[f.key] = entries.Key().GetToken().Position.Line
 		if err := d.value(strings.TrimPrefix(path+"."+f.key, "."), entries.Value(), f.value, f.tag); err != nil {
 			return err
 		}
-		if f.of.IsValid() {
-			f.of.SetMapIndex(reflect.ValueOf(f.key), f.value)
+		if f.inMap.IsValid() {
+			f.inMap.SetMapIndex(reflect.ValueOf(f.key), f.value)
 		}
 	}
 	return nil
@@ -221,25 +221,25 @@ func (d *decoder) merge(path string, n ast.Node, into reflect.Value) error {
 		}
 		return nil
 	}
-	return wrong(n, "<< takes a map or a list of maps, such as *name")
+	return errorAt(n, "<< takes a map or a list of maps, such as *name")
 }
 
-// field is the path of a value.
+// field is the destination of a key's value.
 type field struct {
 	key   string
 	value reflect.Value
 	tag   reflect.StructTag
-	of    reflect.Value // the inlined map that gets the value; invalid for a field of a struct
+	inMap reflect.Value // the inlined map that gets the value; invalid for a field of a struct
 }
 
 // fieldOf finds the field of a key, including fields of inlined structs and entries of inlined maps.
 func fieldOf(v reflect.Value, key string) (field, bool) {
 	if v.Kind() == reflect.Map {
 		for _, known := range v.MapKeys() {
-			if same(key, known.String()) {
+			if sameKey(key, known.String()) {
 				value := reflect.New(v.Type().Elem()).Elem()
 				value.Set(v.MapIndex(known))
-				return field{key: known.String(), value: value, of: v}, true
+				return field{key: known.String(), value: value, inMap: v}, true
 			}
 		}
 		return field{}, false
@@ -249,21 +249,21 @@ func fieldOf(v reflect.Value, key string) (field, bool) {
 			if found, ok := fieldOf(inner, key); ok {
 				return found, true
 			}
-		} else if yamlKey := keyOf(f); yamlKey != "" && (same(key, yamlKey) || isAlias(key, f)) {
+		} else if yamlKey := keyOf(f); yamlKey != "" && (sameKey(key, yamlKey) || isAlias(key, f)) {
 			return field{key: yamlKey, value: inner, tag: f.Tag}, true
 		}
 	}
 	return field{}, false
 }
 
-// same reports whether a key in a file means a known one.
-func same(key, known string) bool {
+// sameKey reports whether a key in a file matches a known key.
+func sameKey(key, known string) bool {
 	return strings.EqualFold(strings.ReplaceAll(key, "-", "_"), strings.ReplaceAll(known, "-", "_"))
 }
 
 func isAlias(key string, f reflect.StructField) bool {
 	alias, ok := f.Tag.Lookup("alias")
-	return ok && same(key, alias)
+	return ok && sameKey(key, alias)
 }
 
 func keyOf(f reflect.StructField) string {
@@ -331,31 +331,31 @@ func scalar(n ast.Node, into reflect.Value, takes string) bool {
 		}
 		return true
 	case reflect.Float64:
-		v, ok := decimal(n, value, takes == share || takes == factor)
+		v, ok := parseFloat(n, value, takes == share || takes == factor)
 		into.SetFloat(v)
 		return ok
 	case reflect.Int, reflect.Int64:
-		v, err := strconv.ParseInt(whole(n, value), 10, 64)
+		v, err := strconv.ParseInt(decimalDigits(n, value), 10, 64)
 		into.SetInt(v)
 		return err == nil
 	case reflect.Uint64:
-		v, err := strconv.ParseUint(whole(n, value), 10, 64)
+		v, err := strconv.ParseUint(decimalDigits(n, value), 10, 64)
 		into.SetUint(v)
 		return err == nil
 	}
 	panic(fmt.Sprintf("casefile: a field of type %v cannot be read", into.Type()))
 }
 
-// whole converts YAML's other notations of integers, such as 0x10 and 1_000, to decimal digits.
-func whole(n ast.Node, value string) string {
+// decimalDigits converts YAML's other notations of integers, such as 0x10 and 1_000, to decimal digits.
+func decimalDigits(n ast.Node, value string) string {
 	if n, ok := n.(*ast.IntegerNode); ok {
 		return fmt.Sprint(n.Value)
 	}
 	return value
 }
 
-func decimal(n ast.Node, value string, percent bool) (float64, bool) {
-	value = whole(n, value)
+func parseFloat(n ast.Node, value string, percent bool) (float64, bool) {
+	value = decimalDigits(n, value)
 	digits, cut := strings.CutSuffix(value, "%")
 	v, err := strconv.ParseFloat(strings.TrimSpace(digits), 64)
 	if cut {

@@ -38,10 +38,10 @@ import (
 // words that people try instead of the key.
 func Read(file string, text []byte, into any) (Lines, error) {
 	lines, err := read(text, into)
-	var m *lineError
+	var e *lineError
 	switch {
-	case errors.As(err, &m) && m.line > 0:
-		return nil, fmt.Errorf("%s:%d: %s", file, m.line, m.text)
+	case errors.As(err, &e) && e.line > 0:
+		return nil, fmt.Errorf("%s:%d: %s", file, e.line, e.text)
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
@@ -81,10 +81,10 @@ type lineError struct {
 }
 
 // Error implements error.
-func (m *lineError) Error() string { return m.text }
+func (e *lineError) Error() string { return e.text }
 
 // keys lists all valid keys with their parents, such as workload.rate.
-func keys(within string, v reflect.Value) []string {
+func keys(parent string, v reflect.Value) []string {
 	if v.Kind() == reflect.Slice {
 		v = reflect.Zero(v.Type().Elem())
 	}
@@ -93,7 +93,7 @@ func keys(within string, v reflect.Value) []string {
 	}
 	var all []string
 	add := func(key string) string {
-		path := strings.TrimPrefix(within+"."+key, ".")
+		path := strings.TrimPrefix(parent+"."+key, ".")
 		all = append(all, path)
 		return path
 	}
@@ -107,7 +107,7 @@ func keys(within string, v reflect.Value) []string {
 				add(known.String())
 			}
 		default:
-			all = append(all, keys(within, inner)...)
+			all = append(all, keys(parent, inner)...)
 		}
 	}
 	return all

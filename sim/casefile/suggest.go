@@ -27,8 +27,8 @@ func DidYouMean(word string, known []string) string {
 	return fmt.Sprintf("; did you mean %q?", best)
 }
 
-// unknown describes a key that a struct lacks: with the key that was probably meant or else its right place, and
-// with the valid keys. The paths are all keys of the file.
+// unknown returns the error text for a key that a struct lacks. It suggests the key that was probably meant, or else
+// the place where the key belongs, and lists the valid keys. The paths are all valid keys of the file.
 func unknown(key string, in reflect.Value, paths []string) string {
 	var valid []string
 	for _, path := range keys("", in) {
@@ -40,18 +40,18 @@ func unknown(key string, in reflect.Value, paths []string) string {
 	if meant := hinted(key, in.Type()); meant != "" {
 		return fmt.Sprintf("unknown key %q; did you mean %q?%s", key, meant, list)
 	}
-	var around []string
+	var parents []string
 	for _, path := range paths {
 		switch at := strings.LastIndex(path, "."); {
 		case !strings.EqualFold(path[at+1:], key):
 		case at < 0:
-			return fmt.Sprintf("the key %q belongs at the left margin of the file, not in here%s", key, list)
+			return fmt.Sprintf("the key %q belongs at the top level of the file%s", key, list)
 		default:
-			around = append(around, path[:at])
+			parents = append(parents, path[:at])
 		}
 	}
-	if len(around) > 0 {
-		return fmt.Sprintf("the key %q does not belong here, but in %s%s", key, strings.Join(around, " or "), list)
+	if len(parents) > 0 {
+		return fmt.Sprintf("the key %q does not belong here, but in %s%s", key, strings.Join(parents, " or "), list)
 	}
 	return fmt.Sprintf("unknown key %q%s%s", key, DidYouMean(key, valid), list)
 }

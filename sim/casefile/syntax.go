@@ -23,15 +23,15 @@ const (
 // parse returns the document of a text, which must be the only one.
 func parse(text string) (ast.Node, error) {
 	if len(text) > maxBytes {
-		return nil, &lineError{0, fmt.Sprintf("it has %d bytes; a file has up to %d", len(text), maxBytes)}
+		return nil, &lineError{0, fmt.Sprintf("it has %d bytes; the limit is %d", len(text), maxBytes)}
 	}
 	tokens := lexer.Tokenize(text)
-	if err := nesting(tokens); err != nil {
+	if err := checkNesting(tokens); err != nil {
 		return nil, err
 	}
 	tree, err := parser.Parse(tokens, 0)
 	if err != nil {
-		return nil, syntax(err, text)
+		return nil, syntaxError(err, text)
 	}
 	var document ast.Node
 	for i, d := range tree.Docs {
@@ -56,9 +56,9 @@ func parse(text string) (ast.Node, error) {
 	return document, nil
 }
 
-// nesting limits the depth of brackets and markers, since the parser is recursive and has no limit.
+// checkNesting limits the depth of brackets and markers, since the parser is recursive and has no limit.
 // The depth of indentation is limited by maxBytes.
-func nesting(tokens token.Tokens) error {
+func checkNesting(tokens token.Tokens) error {
 	brackets := 0 // open brackets
 	marks := 0    // consecutive markers, as in "- - -"
 	for _, t := range tokens {
@@ -81,8 +81,8 @@ func nesting(tokens token.Tokens) error {
 	return nil
 }
 
-// syntax explains a syntax error in plain words.
-func syntax(err error, text string) error {
+// syntaxError explains a syntax error in plain words.
+func syntaxError(err error, text string) error {
 	var e yaml.Error
 	if !errors.As(err, &e) || e.GetToken() == nil || e.GetToken().Position == nil {
 		return &lineError{0, "it is not YAML: check indentation, quotation marks and brackets"}
@@ -94,7 +94,7 @@ func syntax(err error, text string) error {
 		pattern := regexp.MustCompile(c.pattern)
 		if found := pattern.FindStringSubmatchIndex(e.GetMessage()); found != nil &&
 			regexp.MustCompile(c.line).MatchString(line) {
-			return &lineError{at, string(pattern.ExpandString(nil, c.means, e.GetMessage(), found))}
+			return &lineError{at, string(pattern.ExpandString(nil, c.explanation, e.GetMessage(), found))}
 		}
 	}
 	return &lineError{
@@ -104,17 +104,17 @@ func syntax(err error, text string) error {
 
 // cause explains an error of the library.
 type cause struct {
-	pattern string // a regular expression for the error message
-	line    string // a regular expression for the line of the error
-	means   string // the explanation; it may refer to groups of pattern
+	pattern     string // a regular expression for the error message
+	line        string // a regular expression for the line of the error
+	explanation string // the explanation; it may refer to groups of pattern
 }
 
 func causes() []cause {
 	return []cause{
 		{``, "^ *\t", "there is a tab in the indentation; YAML takes spaces"},
 		{``, `[“”„‘’«»]`, `there are typographic quotation marks; write " or '`},
-		{``, `^\s*[–—−]\s`, "an entry of a list begins with a hyphen, and here is a dash"},
-		{``, "^\\s*```", "``` is a mark of Markdown; leave this line out"},
+		{``, `^\s*[–—−]\s`, "a list entry must begin with a hyphen (-), not a dash"},
+		{``, "^\\s*```", "``` is a Markdown code fence; remove this line"},
 		{`mapping key (".*") already defined at \[(\d+):\d+\]`, ``, "the key $1 is given twice, first in line $2"},
 		{`end character of (double|single)-quoted`, ``, "a quotation mark is not closed"},
 		{`'[\]})]'|'[\[{]'|flow map`, ``, "a bracket is not closed, or a comma is missing"},
@@ -127,7 +127,7 @@ func causes() []cause {
 		{
 			`non-map value|unexpected key name|not allowed in this context|invalid key`,
 			``,
-			"here must be a key with a colon and a space, such as duration: 60s, indented as its neighbours",
+			"expected a key with a colon and a space, such as duration: 60s, indented like the keys around it",
 		},
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// Write is the reverse of Read: it returns the text of a file for a struct with the tag "yaml" on
+// Write is the inverse of Read: it returns the text of a file for a struct with the tag "yaml" on
 // each field. It omits values that are equal in defaults, a struct of the same type. A list of structs
-// has one element a line. The comment, of any number of lines, comes first.
+// has one element per line. The comment, of any number of lines, comes first.
 func Write(value, defaults any, comment string) []byte {
 	var b strings.Builder
 	if comment != "" {
@@ -45,18 +45,18 @@ func eachField(value, defaults reflect.Value, f func(key string, v, defaults ref
 	}
 	for field, v := range value.Fields() {
 		key, inline, _ := strings.Cut(field.Tag.Get("yaml"), ",")
-		before := defaults.FieldByName(field.Name)
+		def := defaults.FieldByName(field.Name)
 		switch {
 		case !field.IsExported():
 		case inline == "inline":
-			eachField(v, before, f)
-		case !reflect.DeepEqual(v.Interface(), before.Interface()):
-			f(key, v, before)
+			eachField(v, def, f)
+		case !reflect.DeepEqual(v.Interface(), def.Interface()):
+			f(key, v, def)
 		}
 	}
 }
 
-// sorted returns the keys of a map in their order.
+// sorted returns the sorted keys of a map.
 func sorted(m reflect.Value) []reflect.Value {
 	keys := m.MapKeys()
 	slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
@@ -98,7 +98,7 @@ func flow(v, defaults reflect.Value) string {
 	return fmt.Sprint(v.Interface())
 }
 
-// quoted quotes a text unless YAML reads it as the same text without quotes.
+// quoted quotes a string unless YAML reads it unchanged without quotes.
 func quoted(s string) string {
 	plain := regexp.MustCompile(`^[A-Za-z/_][\w/.-]*$`)
 	word := regexp.MustCompile(`^(?i:null|true|false|yes|no|on|off|y|n|nan|inf)$`)

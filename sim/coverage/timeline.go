@@ -12,7 +12,7 @@ import (
 )
 
 // A Timeline records when each block of the running program first ran. It ignores how often: most rare counts are of
-// no interest, and would draw a search away from new code. It reads the counters in memory, since package
+// no interest, and would divert a search from new code. It reads the counters in memory, since package
 // runtime/coverage encodes all of them at each call, which is too slow to do ten times in each second of a run.
 type Timeline struct {
 	counters []uint32

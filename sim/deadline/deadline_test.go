@@ -33,19 +33,19 @@ func TestDeadlineAfterAMinute(t *testing.T) {
 		{"removed too late", []time.Duration{-1, 0}, true, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			var awaited, unseen deadline.Deadline
+			var awaited, unawaited deadline.Deadline
 			early := awaited.Wait()
 			for _, left := range c.set {
 				awaited.In(left)
-				unseen.In(left)
+				unawaited.In(left)
 			}
 			time.Sleep(time.Minute)
 			if closed(early) != c.woken {
-				t.Errorf("%s: an earlier wait has ended: %t, want %t", c.name, !c.woken, c.woken)
+				t.Errorf("%s: earlier Wait() closed = %t, want %t", c.name, !c.woken, c.woken)
 			}
-			for _, d := range []*deadline.Deadline{&awaited, &unseen} {
+			for _, d := range []*deadline.Deadline{&awaited, &unawaited} {
 				if passed, ended := d.Passed(), closed(d.Wait()); passed != c.passed || ended != c.passed {
-					t.Errorf("%s: passed %t, a new wait ends %t, want %t", c.name, passed, ended, c.passed)
+					t.Errorf("%s: Passed() = %t, new Wait() closed = %t, want both %t", c.name, passed, ended, c.passed)
 				}
 			}
 		})

@@ -15,7 +15,7 @@ import (
 type Command struct {
 	Name  string
 	Args  string // such as "NODE [N]": optional arguments are in brackets
-	About string // a line
+	About string // a one-line summary
 	More  string // further lines of its help
 	Do    func(ctx context.Context, s *Session, arg string) error
 }
@@ -33,7 +33,7 @@ func moveCommands() []Command {
 		{"step", "[N]", "go N events forward", "Only events that pass the filter count.", stepCommand},
 		{"back", "[N]", "go N events back", "Only events that pass the filter count.", backCommand},
 		{"next", "KIND|NODE|TRIGGER", "go to the next event of a kind or a node, or the next hit of a trigger",
-			`The filter does not matter. "next point" goes to the next hit of any trigger, "next elected"
+			`The filter does not apply. "next trigger" goes to the next hit of any trigger, "next elected"
 to the next hit of that one; simctl triggers lists the triggers.
 
 ` + trace.Legend, nextCommand},
@@ -45,7 +45,7 @@ to the next hit of that one; simctl triggers lists the triggers.
 		{"filter", "[PREDICATE]", "make step, back and list show only matching events",
 			"Without a predicate they show all events.\n\n" + trace.PredicateHelp, filterCommand},
 		{"where", "", "show the position, and the last leader",
-			"The leader comes from the result of the run; the command nodes asks the nodes themselves.",
+			"The leader comes from the result of the run; the command nodes queries the nodes themselves.",
 			whereCommand},
 		{"faults", "", "list the active faults", "", faultsCommand},
 	}
@@ -62,7 +62,7 @@ world itself.`, goroutinesCommand},
 		{"conns", "NODE", "list sockets and streams", "", connsCommand},
 		{"files", "NODE", "list files, and the data that a power failure may lose", "", filesCommand},
 		{"clock", "[NODE]", "show the offset and rate of clocks",
-			"Without a node, the command shows only clocks that are wrong.", clockCommand},
+			"Without a node, the command shows only clocks with an offset or a drift.", clockCommand},
 		{"diff", "COMMAND A B", "compare the output of a command for two nodes",
 			"diff kv s1 s3, diff log s1 s2: lines that begin with - are only in A's output, with + only in B's.",
 			diffCommand},
@@ -174,7 +174,7 @@ func (s *Session) Complete(line string) []string {
 		}
 	}
 	if strings.Contains(c.Args, "TRIGGER") {
-		words = append(append(words, point), s.triggers...)
+		words = append(append(words, anyTrigger), s.triggers...)
 	}
 	if c.Name == "goto" {
 		words = append(words, "start", "end")
@@ -207,7 +207,7 @@ func diffCommand(ctx context.Context, s *Session, arg string) error {
 		captured := *s
 		captured.out = &b
 		err := c.Do(ctx, &captured, node)
-		s.seen = captured.seen
+		s.snapshots = captured.snapshots
 		s.diverged = captured.diverged
 		if err != nil {
 			return err

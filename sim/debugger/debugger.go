@@ -9,7 +9,7 @@
 // Moving only reads the trace. An inspection replays the run up to the position, in a process that then exits,
 // so it never changes later events. The fingerprint proves that the run was the same up to there.
 //
-// The debugger knows the program of the nodes only by the parts of its state (package look). A [Program] adds the
+// The debugger sees the program of the nodes only through the parts of its state (package look). A [Program] adds the
 // commands that show them.
 package debugger
 
@@ -31,9 +31,12 @@ import (
 	"tribune/sim/trace"
 )
 
-// Passages is the number of hits to record per trigger and node. It is large enough for all hits of any run
+// MaxHits is the number of hits to record per trigger and node. It is large enough for all hits of any run
 // that one would step through.
-const Passages = 1 << 16
+const MaxHits = 1 << 16
+
+// Deprecated: Use [MaxHits].
+const Passages = MaxHits
 
 // Run is a recorded run.
 type Run struct {
@@ -42,10 +45,10 @@ type Run struct {
 	Passages []nemesis.Hit // hits of triggers; nil if they were not recorded
 	Terms    []Term        // in the order of At
 	// Look replays the run up to a moment, and returns the state of the world there.
-	Look func(context.Context, look.Stop) (look.Seen, error)
+	Look func(context.Context, look.Stop) (look.Snapshot, error)
 }
 
-// Term is the beginning of a time in which a node has a role, such as a leadership term.
+// Term is the beginning of a period in which a node has a role, such as a leadership term.
 type Term struct {
 	At         time.Duration
 	Role, Node string
@@ -54,7 +57,7 @@ type Term struct {
 
 // Program describes the program of the nodes to a session.
 type Program struct {
-	Triggers []nemesis.Trigger // that its faults can have
+	Triggers []nemesis.Trigger // the triggers that its faults can use
 	// Columns are the names of the program's columns in the table of nodes. Cells returns their
 	// values for a node that reports a state.
 	Columns  []any
@@ -67,15 +70,15 @@ type Session struct {
 	run     Run
 	program Program
 	out     io.Writer
-	notes   io.Writer // about the looks
+	notes   io.Writer // for notes about replays, which diff does not capture
 	nodes   []string
 	// triggers are the names of all triggers.
 	triggers []string
 
 	at         position
-	filter     trace.Predicate // of the events for step, back and list; nil: all
-	filterText string          // the filter's text
-	seen       []snapshot      // latest last
+	filter     trace.Predicate  // of the events for step, back and list; nil: all
+	filterText string           // the filter's text
+	snapshots  []cachedSnapshot // the latest is last
 
 	diverged bool // a replay diverged from the recorded run
 }
@@ -86,10 +89,10 @@ type position struct {
 	after time.Duration
 }
 
-// snapshot is the world at a position.
-type snapshot struct {
+// cachedSnapshot is the state of the world at a position.
+type cachedSnapshot struct {
 	position
-	look.Seen
+	look.Snapshot
 }
 
 // New begins a session at the first event of a run. It writes to out.
@@ -110,7 +113,7 @@ func New(r Run, p Program, out io.Writer) *Session {
 	return s
 }
 
-// letters returns the common part of names such as s10 and s9.
+// letters returns a name without its trailing digits.
 func letters(name string) string { return strings.TrimRight(name, "0123456789") }
 
 // Prompt returns the prompt, with the position.
@@ -123,7 +126,7 @@ func (s *Session) Printf(format string, args ...any) { _, _ = fmt.Fprintf(s.out,
 
 func (s *Session) note(format string, args ...any) { _, _ = fmt.Fprintf(s.notes, format, args...) }
 
-// Table prints rows below a header, in columns. Row makes both.
+// Table prints rows below a header, in columns. Use Row to format both.
 func (s *Session) Table(header string, rows ...string) {
 	w := tabwriter.NewWriter(s.out, 0, 0, 2, ' ', 0)
 	if len(rows) == 0 {
@@ -132,7 +135,7 @@ func (s *Session) Table(header string, rows ...string) {
 	for _, line := range append([]string{header}, rows...) {
 		_, _ = fmt.Fprintln(w, strings.TrimRight(line, "\t "))
 	}
-	_ = w.Flush() // the output is gone
+	_ = w.Flush() // fails only if the output is closed
 }
 
 // Row is a row of a Table. An empty cell shows as a hyphen.
@@ -249,7 +252,7 @@ func faultsCommand(_ context.Context, s *Session, _ string) error {
 		if f.Until != 0 {
 			until = fmt.Sprintf("until %v", f.Until)
 		}
-		s.Printf("since %v %s: %s\n", f.At, until, f.Words())
+		s.Printf("since %v %s: %s\n", f.At, until, f.Description())
 	}
 	if n == 0 {
 		s.Printf("no fault is active here\n")

@@ -40,22 +40,22 @@ func parseDump(dump string) []goroutine {
 		line := lines.Text()
 		if m := header.FindStringSubmatch(line); m != nil {
 			g = nil
-			now := goroutine{node: "-", state: strings.TrimSuffix(m[1], " (durable)")}
+			parsed := goroutine{node: "-", state: strings.TrimSuffix(m[1], " (durable)")}
 			inside, dead := false, false
 			for _, tag := range tags.FindAllStringSubmatch(m[2], -1) {
 				switch tag[1] {
 				case "synctest bubble":
 					inside = true
 				case "node":
-					now.node = tag[2]
+					parsed.node = tag[2]
 					dead = tag[3] != ""
 				case "since":
 					ns, _ := strconv.ParseInt(tag[2], 10, 64) // always a number, from the runtime
-					now.since = time.Duration(ns)
+					parsed.since = time.Duration(ns)
 				}
 			}
 			if inside && !dead {
-				all = append(all, now)
+				all = append(all, parsed)
 				g = &all[len(all)-1]
 			}
 			continue
@@ -85,28 +85,29 @@ func parseFrame(line string) frame {
 	}
 	root, _, _ := strings.Cut(name, "/")
 	library := !strings.Contains(root, ".") || !strings.Contains(name, "/")
-	f := frame{function: path.Base(name), library: library && !ofModule(name)}
+	f := frame{function: path.Base(name), library: library && !inMainModule(name)}
 	if created {
 		f.function = "started by " + f.function
 	}
 	return f
 }
 
-// ofModule reports whether a function belongs to the main module of this program. The path of that
+// inMainModule reports whether a function belongs to the main module of this program. The path of that
 // module may look like a package of the standard library.
-func ofModule(function string) bool {
+func inMainModule(function string) bool {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return false
 	}
-	rest, ours := strings.CutPrefix(function, info.Main.Path)
-	return strings.HasPrefix(function, "main.") || ours && (strings.HasPrefix(rest, "/") || strings.HasPrefix(rest, "."))
+	rest, inModule := strings.CutPrefix(function, info.Main.Path)
+	return strings.HasPrefix(function, "main.") ||
+		inModule && (strings.HasPrefix(rest, "/") || strings.HasPrefix(rest, "."))
 }
 
 // group is a set of goroutines with the same state and stack.
 type group struct {
 	goroutine
-	since []time.Duration // of each
+	since []time.Duration // the start of each goroutine's wait
 }
 
 // grouped groups goroutines with the same node, state and stack, and sorts the groups by these.

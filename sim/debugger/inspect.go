@@ -16,36 +16,36 @@ import (
 // maxSnapshots is the number of states to keep, so that going back and forth costs nothing.
 const maxSnapshots = 8
 
-// slow is the real time after which an inspection prints its duration.
-const slow = time.Second
+// slowReplay is the real time after which an inspection prints its duration.
+const slowReplay = time.Second
 
 // current returns the state of the world at the current position.
-func (s *Session) current(ctx context.Context) (look.Seen, error) {
-	for _, old := range s.seen {
-		if old.position == s.at {
-			return old.Seen, nil
+func (s *Session) current(ctx context.Context) (look.Snapshot, error) {
+	for _, cached := range s.snapshots {
+		if cached.position == s.at {
+			return cached.Snapshot, nil
 		}
 	}
 	begin := time.Now()
-	seen, err := s.run.Look(ctx, look.Stop{Event: uint64(s.at.event), After: s.at.after})
+	snapshot, err := s.run.Look(ctx, look.Stop{Event: uint64(s.at.event), After: s.at.after})
 	if err != nil {
-		return seen, err
+		return snapshot, err
 	}
-	if took := time.Since(begin); took > slow {
+	if took := time.Since(begin); took > slowReplay {
 		s.note("(replayed up to here, in %v)\n", took.Round(100*time.Millisecond))
 	}
-	if recorded := s.run.fingerprint(seen.Events); recorded != seen.Fingerprint {
-		s.note("!!! THE REPLAY DIVERGED FROM THE RECORDED RUN before event #%d:\n", seen.Events)
-		s.note("!!! fingerprint %s, recorded %s.\n", seen.Fingerprint, recorded)
+	if recorded := s.run.fingerprint(snapshot.Events); recorded != snapshot.Fingerprint {
+		s.note("!!! THE REPLAY DIVERGED FROM THE RECORDED RUN before event #%d:\n", snapshot.Events)
+		s.note("!!! fingerprint %s, recorded %s.\n", snapshot.Fingerprint, recorded)
 		s.note("!!! Either the program is not the one that made the record, or it depends on\n!!! something outside " +
 			"the simulated world.\n")
 		s.diverged = true
 	}
-	s.seen = append(s.seen, snapshot{s.at, seen})
-	if len(s.seen) > maxSnapshots {
-		s.seen = slices.Delete(s.seen, 0, 1)
+	s.snapshots = append(s.snapshots, cachedSnapshot{s.at, snapshot})
+	if len(s.snapshots) > maxSnapshots {
+		s.snapshots = slices.Delete(s.snapshots, 0, 1)
 	}
-	return seen, nil
+	return snapshot, nil
 }
 
 // node returns the state of a node. Its name is the first word of arg, and rest the remaining ones.
@@ -54,11 +54,11 @@ func (s *Session) node(ctx context.Context, arg string) (n *look.Node, rest stri
 	if !slices.Contains(s.nodes, name) {
 		return nil, "", fmt.Errorf("there is no node %s; there are %s", name, strings.Join(s.nodes, " "))
 	}
-	seen, err := s.current(ctx)
+	snapshot, err := s.current(ctx)
 	if err != nil {
 		return nil, "", err
 	}
-	if n = seen.Node(name); n == nil {
+	if n = snapshot.Node(name); n == nil {
 		return nil, "", fmt.Errorf("there is no node %s yet", name)
 	}
 	return n, strings.TrimSpace(rest), nil

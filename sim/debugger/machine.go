@@ -63,10 +63,10 @@ func clockCommand(ctx context.Context, s *Session, arg string) error {
 		rows = append(rows, Row(name, n.Clock.Skew, rate))
 	}
 	if len(rows) == 0 {
-		s.Printf("all clocks are right\n")
+		s.Printf("no clock has an offset or a drift\n")
 		return nil
 	}
-	s.Table(Row("NODE", "OFF BY", "RATE"), rows...)
+	s.Table(Row("NODE", "OFFSET", "RATE"), rows...)
 	return nil
 }
 
@@ -79,11 +79,11 @@ func goroutinesCommand(ctx context.Context, s *Session, arg string) error {
 	if err != nil {
 		return err
 	}
-	seen, err := s.current(ctx)
+	snapshot, err := s.current(ctx)
 	if err != nil {
 		return err
 	}
-	groups := grouped(parseDump(seen.Goroutines))
+	groups := grouped(parseDump(snapshot.Goroutines))
 	if node == "" {
 		s.countGoroutines(groups)
 		return nil
@@ -96,7 +96,7 @@ func goroutinesCommand(ctx context.Context, s *Session, arg string) error {
 		for _, g := range groups {
 			rows = append(rows, Row(len(g.since), g.state, g.sinceText(), g.top()))
 		}
-		s.Table(Row("HOW MANY", "WAITS FOR", "SINCE", "IN"), rows...)
+		s.Table(Row("COUNT", "WAITS FOR", "SINCE", "IN"), rows...)
 		return nil
 	}
 	for _, g := range groups {

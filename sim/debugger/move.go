@@ -75,9 +75,9 @@ func gotoCommand(_ context.Context, s *Session, arg string) error {
 }
 
 // Count reads a number, 1 or more, from an optional argument.
-func Count(arg string, otherwise int) (int, error) {
+func Count(arg string, def int) (int, error) {
 	if arg == "" {
-		return otherwise, nil
+		return def, nil
 	}
 	n, err := strconv.Atoi(arg)
 	if err != nil || n < 1 {
@@ -187,34 +187,40 @@ func (s *Session) Until(predicate string) error {
 func nextCommand(_ context.Context, s *Session, arg string) error { return s.kindOrNode(arg, false) }
 func prevCommand(_ context.Context, s *Session, arg string) error { return s.kindOrNode(arg, true) }
 
-// The word "point" in a command stands for any trigger.
-const point = "point"
+// Arguments of next and prev that stand for any trigger.
+const (
+	anyTrigger    = "trigger"
+	oldAnyTrigger = "point" // the spelling of release 0.1.0
+)
 
 // kindOrNode goes to an event of a kind or of a node, or to a hit of a trigger.
 func (s *Session) kindOrNode(arg string, back bool) error {
 	if slices.Contains(s.nodes, arg) {
 		return s.seek(func(_ uint64, e trace.Event) bool { return e.Node == arg || e.Peer == arg }, back)
 	}
-	if arg == point || slices.Contains(s.triggers, arg) {
+	if slices.Contains(s.triggers, arg) {
 		return s.seekHit(arg, back)
+	}
+	if arg == anyTrigger || arg == oldAnyTrigger {
+		return s.seekHit("", back)
 	}
 	k, err := trace.ParseKind(arg)
 	if err != nil {
-		return fmt.Errorf("%w; or a node: %s; or point; or a trigger that simctl triggers lists", err,
+		return fmt.Errorf("%w; or a node: %s; or trigger; or a name that simctl triggers lists", err,
 			strings.Join(s.nodes, ", "))
 	}
 	return s.seek(func(_ uint64, e trace.Event) bool { return e.Kind == k }, back)
 }
 
-// seekHit goes to the next or the previous hit of a trigger. The result of the run contains the hits.
+// seekHit goes to the next or the previous hit of a trigger, or of any trigger if name is empty.
 func (s *Session) seekHit(name string, back bool) error {
-	passed := s.run.Passages
-	if len(passed) == 0 {
+	hits := s.run.Passages
+	if len(hits) == 0 {
 		return errors.New("this run has no record of trigger hits; debug records them when it starts from a file")
 	}
 	found := -1
-	for i, p := range passed {
-		if name != point && p.Point != name {
+	for i, p := range hits {
+		if name != "" && p.Point != name {
 			continue
 		}
 		if back && p.At < s.now() {
@@ -228,8 +234,8 @@ func (s *Session) seekHit(name string, back bool) error {
 	if found < 0 {
 		return fmt.Errorf("no node hits this trigger %s %v", map[bool]string{true: "before", false: "after"}[back], s.now())
 	}
-	s.Printf("%s hits the trigger %s\n", passed[found].Node, passed[found].Point)
-	s.move(s.time(passed[found].At))
+	s.Printf("%s hits the trigger %s\n", hits[found].Node, hits[found].Point)
+	s.move(s.time(hits[found].At))
 	return nil
 }
 

@@ -32,7 +32,7 @@ func nodesCommand(ctx context.Context, s *Session, _ string) error {
 		s.Printf("running, with no state to show: %s\n", strings.Join(stateless, " "))
 	}
 	if len(unused) > 0 {
-		s.Printf("were never started: %s\n", strings.Join(unused, " "))
+		s.Printf("never started: %s\n", strings.Join(unused, " "))
 	}
 	if len(rows) > 0 || len(stateless) == 0 {
 		s.Table(Row(slices.Concat([]any{"NODE", "STATE"}, s.program.Columns, []any{"STARTS"})...), rows...)
@@ -43,7 +43,7 @@ func nodesCommand(ctx context.Context, s *Session, _ string) error {
 		}
 		switch {
 		case len(n.Silent) > 0 && s.justStarted(n.Name):
-			s.Printf("%s starts, and does not respond yet\n", n.Name)
+			s.Printf("%s is starting, and does not respond yet\n", n.Name)
 		case len(n.Silent) > 0:
 			s.Printf("%s does not respond to the query for %s; see goroutines %s\n", n.Name, strings.Join(n.Silent, ", "), n.Name)
 		}

@@ -15,16 +15,16 @@ import (
 	"tribune/sim/trace"
 )
 
-// fakeRun is a run of two nodes. An inspection shows both, the second one with a file.
+// fakeRun is a run of two nodes. An inspection shows both.
 func fakeRun() Run {
 	r := Run{Events: []trace.Event{
 		{Node: "s1", Kind: trace.Life, Text: "start 1"},
 		{Node: "s2", Kind: trace.Life, Text: "start 1"},
 		{At: time.Second, Node: "s2", Kind: trace.Log, Text: "hello"},
 	}}
-	r.Look = func(_ context.Context, at look.Stop) (look.Seen, error) {
+	r.Look = func(_ context.Context, at look.Stop) (look.Snapshot, error) {
 		n := at.Event + 1
-		return look.Seen{Events: n, Fingerprint: r.fingerprint(n), Nodes: []look.Node{{Name: "s1"}, {Name: "s2"}}}, nil
+		return look.Snapshot{Events: n, Fingerprint: r.fingerprint(n), Nodes: []look.Node{{Name: "s1"}, {Name: "s2"}}}, nil
 	}
 	return r
 }
@@ -32,9 +32,9 @@ func fakeRun() Run {
 // diverged returns the run with replays that do not match it.
 func diverged() Run {
 	r := fakeRun()
-	same := r.Look
-	r.Look = func(ctx context.Context, at look.Stop) (look.Seen, error) {
-		seen, err := same(ctx, at)
+	replay := r.Look
+	r.Look = func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
+		seen, err := replay(ctx, at)
 		seen.Fingerprint = "another"
 		return seen, err
 	}
@@ -44,9 +44,9 @@ func diverged() Run {
 func TestDivergedReplayWarns(t *testing.T) {
 	var out bytes.Buffer
 	s := New(diverged(), Program{}, &out)
-	if err := s.Serve(t.Context(), "nodes", nil); !errors.Is(err, ErrAnother) ||
+	if err := s.Serve(t.Context(), "nodes", nil); !errors.Is(err, ErrDiverged) ||
 		!strings.Contains(out.String(), "REPLAY DIVERGED") {
-		t.Errorf("Serve(nodes) = %v, want ErrAnother and a warning; output:\n%s", err, out.String())
+		t.Errorf("Serve(nodes) = %v, want ErrDiverged and a warning; output:\n%s", err, out.String())
 	}
 }
 
@@ -65,10 +65,10 @@ func TestDiffExcludesWarning(t *testing.T) {
 func TestInspectionsAreCached(t *testing.T) {
 	r := fakeRun()
 	inspections := 0
-	once := r.Look
-	r.Look = func(ctx context.Context, at look.Stop) (look.Seen, error) {
+	replay := r.Look
+	r.Look = func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
 		inspections++
-		return once(ctx, at)
+		return replay(ctx, at)
 	}
 	s := New(r, Program{}, io.Discard)
 	for _, c := range []string{"nodes", "clock", "step", "nodes", "back", "nodes", "goto 0.5s", "nodes", "goto 0s",
@@ -78,20 +78,32 @@ func TestInspectionsAreCached(t *testing.T) {
 		}
 	}
 	if inspections != 4 {
-		t.Errorf("%d looks at 4 positions", inspections)
+		t.Errorf("got %d inspections, want 4, one for each position", inspections)
 	}
 }
 
 func TestWordsAreCompleted(t *testing.T) {
-	own := Program{Triggers: []nemesis.Trigger{{Name: "elected"}}, Commands: []Command{{Name: "raft", Args: "NODE"}}}
-	s := New(fakeRun(), own, io.Discard)
+	program := Program{Triggers: []nemesis.Trigger{{Name: "elected"}}, Commands: []Command{{Name: "raft", Args: "NODE"}}}
+	s := New(fakeRun(), program, io.Discard)
 	for line, want := range map[string][]string{
 		"ra": {"raft"}, "li": {"list"}, "c": {"clock", "conns"}, "diff f": {"faults", "files", "filter"},
 		"diff files s1": {"s1"}, "x": nil, "raft ": {"s1", "s2"}, "raft s1 ": nil, "goto ": {"end", "start"},
-		"prev po": {"point"}, "next elec": {"elected"}, "help ra": {"raft"}, "nosuch ": nil,
+		"prev tr": {"trigger"}, "next elec": {"elected"}, "help ra": {"raft"}, "nosuch ": nil,
 	} {
 		if got := s.Complete(line); !slices.Equal(got, want) {
 			t.Errorf("Complete(%q) = %v, want %v", line, got, want)
+		}
+	}
+}
+
+func TestNextHitOfAnyTrigger(t *testing.T) {
+	r := fakeRun()
+	r.Passages = []nemesis.Hit{{At: time.Second, Point: "elected", Node: "s2"}}
+	for _, command := range []string{"next trigger", "next point"} {
+		var out bytes.Buffer
+		err := New(r, Program{}, &out).Do(t.Context(), command)
+		if want := "s2 hits the trigger elected\n"; err != nil || !strings.HasPrefix(out.String(), want) {
+			t.Errorf("Do(%q) printed %q, %v; want the prefix %q", command, out.String(), err, want)
 		}
 	}
 }

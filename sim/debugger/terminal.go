@@ -18,8 +18,11 @@ import (
 // ErrCommand is the error of a script in which a command failed.
 var ErrCommand = errors.New("a command failed")
 
-// ErrAnother reports that a replay diverged from the recorded run.
-var ErrAnother = errors.New("the program did not repeat the recorded run")
+// ErrDiverged reports that a replay diverged from the recorded run.
+var ErrDiverged = errors.New("the program did not repeat the recorded run")
+
+// Deprecated: Use [ErrDiverged], which is the same value.
+var ErrAnother = ErrDiverged
 
 // Serve runs commands: the given ones, separated by semicolons, or else the commands from a
 // terminal, or from the lines of in.
@@ -27,14 +30,14 @@ func (s *Session) Serve(ctx context.Context, commands string, in io.Reader) erro
 	switch {
 	case commands != "":
 		return s.script(ctx, strings.NewReader(lines(commands)))
-	case terminal(in) && terminal(s.out):
+	case isTerminal(in) && isTerminal(s.out):
 		return s.interact(ctx, in.(*os.File))
 	}
 	return s.script(ctx, in)
 }
 
-// terminal reports whether a reader or writer is a terminal.
-func terminal(f any) bool {
+// isTerminal reports whether a reader or writer is a terminal.
+func isTerminal(f any) bool {
 	file, ok := f.(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
 }
@@ -43,25 +46,25 @@ func terminal(f any) bool {
 func (s *Session) script(ctx context.Context, in io.Reader) error {
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
-	lines, ends := linesOf(reading, in)
-	var wrong error
+	lines, readErr := linesOf(reading, in)
+	var failed error
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case err := <-ends:
-			return errors.Join(wrong, err, s.sameRun())
+		case err := <-readErr:
+			return errors.Join(failed, err, s.divergence())
 		case line := <-lines:
 			s.Printf("%s%s\n", s.Prompt(), line)
 			err := s.Do(ctx, line)
 			switch {
 			case errors.Is(err, ErrQuit):
-				return errors.Join(wrong, s.sameRun())
+				return errors.Join(failed, s.divergence())
 			case ctx.Err() != nil:
 				return ctx.Err()
 			case err != nil:
 				s.Printf("%v\n", err)
-				wrong = fmt.Errorf("%w: %q", ErrCommand, line)
+				failed = fmt.Errorf("%w: %q", ErrCommand, line)
 			}
 		}
 	}
@@ -70,7 +73,7 @@ func (s *Session) script(ctx context.Context, in io.Reader) error {
 // linesOf returns the non-empty lines of in until the context ends. A signal does not interrupt a
 // read from a terminal, which then lasts until the process ends.
 func linesOf(ctx context.Context, in io.Reader) (<-chan string, <-chan error) {
-	lines, ends := make(chan string), make(chan error)
+	lines, readErr := make(chan string), make(chan error)
 	send := func(line string) bool {
 		select {
 		case lines <- line:
@@ -87,17 +90,17 @@ func linesOf(ctx context.Context, in io.Reader) (<-chan string, <-chan error) {
 			}
 		}
 		select {
-		case ends <- r.Err():
+		case readErr <- r.Err():
 		case <-ctx.Done():
 		}
 	}()
-	return lines, ends
+	return lines, readErr
 }
 
-// sameRun returns ErrAnother if a replay diverged from the recorded run.
-func (s *Session) sameRun() error {
+// divergence returns ErrDiverged if a replay diverged from the recorded run.
+func (s *Session) divergence() error {
 	if s.diverged {
-		return ErrAnother
+		return ErrDiverged
 	}
 	return nil
 }
@@ -148,25 +151,25 @@ func (s *Session) interact(ctx context.Context, in *os.File) error {
 	}
 }
 
-// startHint suggests commands for a session that is at the start of the run, where the nodes do not work yet.
+// startHint suggests commands for a session that is at the start of the run, where the nodes are not running yet.
 func (s *Session) startHint() string {
 	if s.at.event > 0 {
 		return ""
 	}
-	ways := "goto 10s"
+	commands := "goto 10s"
 	for _, kind := range []trace.Kind{trace.Fault, trace.Check} {
 		if slices.ContainsFunc(s.run.Events, func(e trace.Event) bool { return e.Kind == kind }) {
-			ways += fmt.Sprintf(", until kind=%v", kind)
+			commands += fmt.Sprintf(", until kind=%v", kind)
 		}
 	}
-	return "This is the start of the run, and the nodes do not work yet. To go on: " + ways + ".\n"
+	return "This is the start of the run, and the nodes are not running yet. Try: " + commands + ".\n"
 }
 
 // readLine reads a line. Only during that time is the terminal in raw mode, so that an inspection can be
 // interrupted.
 func readLine(in *os.File, t *term.Terminal, prompt string) (string, error) {
 	fd := int(in.Fd())
-	was, err := term.MakeRaw(fd)
+	oldState, err := term.MakeRaw(fd)
 	if err != nil {
 		return "", err
 	}
@@ -175,7 +178,7 @@ func readLine(in *os.File, t *term.Terminal, prompt string) (string, error) {
 	}
 	t.SetPrompt(prompt)
 	line, err := t.ReadLine()
-	return line, errors.Join(err, term.Restore(fd, was))
+	return line, errors.Join(err, term.Restore(fd, oldState))
 }
 
 // complete completes a word as far as it is unique, and then shows the possible words.
@@ -198,7 +201,7 @@ func (s *Session) complete(t *term.Terminal, line string, pos int, key rune) (st
 	}
 	begin := strings.LastIndex(line[:pos], " ") + 1
 	if begin+len(common) == pos {
-		_, _ = fmt.Fprintf(t, "%s\n", strings.Join(words, "  ")) // the terminal is gone
+		_, _ = fmt.Fprintf(t, "%s\n", strings.Join(words, "  ")) // fails only if the terminal is closed
 	}
 	return line[:begin] + common + line[pos:], begin + len(common), true
 }

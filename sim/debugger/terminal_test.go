@@ -20,7 +20,7 @@ func TestScriptContinuesAfterAnError(t *testing.T) {
 		t.Errorf("Prompt() = %q, want \"(1s #2) \"", s.Prompt())
 	}
 	if err := s.Serve(t.Context(), "back;quit;frob", nil); err != nil {
-		t.Errorf("commands after quit: %v", err)
+		t.Errorf("Serve(back;quit;frob) = %v, want nil", err)
 	}
 }
 
@@ -49,22 +49,23 @@ func TestTabCompletion(t *testing.T) {
 	s := New(fakeRun(), Program{}, io.Discard)
 	for _, c := range []struct {
 		line, want string
-		ways       string // that are shown
+		choices    string // the completions that are printed
 	}{
 		{"fil", "fil", "files  filter"}, {"file", "files ", ""}, {"conns ", "conns s", ""},
 		{"conns s", "conns s", "s1  s2"}, {"conns s2", "conns s2 ", ""}, {"nosuch x", "nosuch x", ""},
 	} {
 		shown.Reset()
 		line, pos, ok := s.complete(terminal, c.line, len(c.line), '\t')
-		if !ok || line != c.want || pos != len(c.want) || c.ways == "" != (shown.Len() == 0) ||
-			!strings.Contains(shown.String(), c.ways) {
-			t.Errorf("%q becomes %q, %d, and shows %q", c.line, line, pos, shown.String())
+		if !ok || line != c.want || pos != len(c.want) || c.choices == "" != (shown.Len() == 0) ||
+			!strings.Contains(shown.String(), c.choices) {
+			t.Errorf("complete(%q) = %q, %d, and prints %q; want %q, %d, and %q", c.line, line, pos, shown.String(),
+				c.want, len(c.want), c.choices)
 		}
 	}
 	if _, _, ok := s.complete(terminal, "fil", 3, 'x'); ok {
-		t.Error("a letter completes")
+		t.Error("complete() handled the key x, want only tab")
 	}
 	if line, pos, _ := s.complete(terminal, "con s1", 3, '\t'); line != "conns  s1" || pos != 6 {
-		t.Errorf("in the middle: %q, %d", line, pos)
+		t.Errorf("complete(\"con s1\", 3) = %q, %d; want \"conns  s1\", 6", line, pos)
 	}
 }

@@ -34,7 +34,7 @@ type Event struct {
 	loop  *Loop
 }
 
-// Cancel removes the event from the event queue. It returns false if the event was no longer there.
+// Cancel removes the event from the event queue. It returns false if the event has already run or been canceled.
 func (e *Event) Cancel() bool {
 	l := e.loop
 	l.mu.Lock()
@@ -61,14 +61,14 @@ func (e *Event) run() {
 type Loop struct {
 	now   func() int64
 	start int64
-	timer *time.Timer // wakes the runner
-	reset func()      // sets the timer to wait
+	timer *time.Timer // wakes Run
+	reset func()      // resets the timer to the duration in wait
 
 	mu    detrt.Mutex
 	queue eventQueue
 	seq   uint64
 	ran   uint64
-	idle  time.Duration // time of the runner's next check
+	idle  time.Duration // the time at which Run next checks the queue
 	wait  time.Duration
 }
 

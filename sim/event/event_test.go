@@ -28,7 +28,7 @@ func TestEventsRunInOrder(t *testing.T) {
 			for i, d := range delays {
 				e := loop.After(time.Duration(d), func() { got = append(got, ran{loop.Now(), i}) })
 				if cancelled[i] && !e.Cancel() {
-					t.Error("an event that has not run cannot be cancelled")
+					t.Error("Cancel() of a pending event = false, want true")
 				}
 			}
 			ended := make(chan struct{})

@@ -11,7 +11,7 @@ import (
 
 // Summary describes what a run exercised.
 type Summary struct {
-	Operations []Count // that succeeded; a kind that was only tried has a count of 0
+	Operations []Count // successful operations; a kind that was only tried has a count of 0
 	Faults     []Count // injections
 	Gaps       []Gap
 }

@@ -55,7 +55,7 @@ func TestAddOperations(t *testing.T) {
 
 func TestAddFaults(t *testing.T) {
 	loss := []nemesis.FaultRecord{{Kind: "loss"}}
-	const named, optional = "fault 2 (kill) was never injected: why", "optional faults that were never injected: 1 kill"
+	const named, optional = "fault 2 (kill) was never injected: reason", "optional faults that were never injected: 1 kill"
 	for _, c := range []struct {
 		injected []nemesis.FaultRecord
 		miss     nemesis.Miss
@@ -71,7 +71,7 @@ func TestAddFaults(t *testing.T) {
 		{nil, nemesis.Miss{Cause: nemesis.TooEarly, Optional: true}, exercise.Allow{}, gap(exercise.Note, optional)},
 		{nil, nemesis.Miss{Cause: nemesis.NoTrigger}, exercise.Allow{MissedFaults: true}, gap(exercise.Note, optional)},
 	} {
-		c.miss.Number, c.miss.Kind, c.miss.Reason = 2, "kill", "why"
+		c.miss.Number, c.miss.Kind, c.miss.Reason = 2, "kill", "reason"
 		var s exercise.Summary
 		s.AddFaults(c.injected, []nemesis.Miss{c.miss}, c.allow)
 		if diff := cmp.Diff(c.want, s.Gaps); diff != "" {

@@ -28,7 +28,8 @@ type origin[C any] struct {
 	late bool // at or after Outcome.Horizon
 }
 
-// archive keeps, for each state, the run that reached it earliest: its futures cost least, and have most time.
+// archive keeps, for each state, the run that reached it earliest: branches from it cost least, and have the
+// most time left.
 type archive[K comparable, C any] struct {
 	cells []cell[C] // in the order of their discovery
 	index map[K]int
@@ -61,7 +62,7 @@ func (a *archive[K, C]) add(states []K, o *origin[C]) (added int) {
 	return added
 }
 
-// before reports whether o is the better one to return to.
+// before reports whether o is a better origin for branches than other.
 func (o *origin[C]) before(other *origin[C]) bool {
 	if o.late != other.late {
 		return other.late
@@ -72,7 +73,7 @@ func (o *origin[C]) before(other *origin[C]) bool {
 // sampler returns the origins, with or without the late ones, each weighted by its rarest state. A branch reaches
 // all states up to its origin again, so an origin loses weight with each use.
 func (a *archive[K, C]) sampler(late bool) sampler[C] {
-	var l sampler[C]
+	var s sampler[C]
 	rarest := map[*origin[C]]int{}
 	for _, c := range a.cells {
 		if c.origin == nil || c.origin.late && !late {
@@ -80,27 +81,27 @@ func (a *archive[K, C]) sampler(late bool) sampler[C] {
 		}
 		hits, known := rarest[c.origin]
 		if !known {
-			l.origins = append(l.origins, c.origin)
+			s.origins = append(s.origins, c.origin)
 		}
 		rarest[c.origin] = min(cmp.Or(hits, c.hits), c.hits)
 	}
 	total := 0.0
-	for _, o := range l.origins {
+	for _, o := range s.origins {
 		total += 1 / float64(rarest[o]) / float64(rarest[o])
-		l.sums = append(l.sums, total)
+		s.sums = append(s.sums, total)
 	}
-	return l
+	return s
 }
 
 // sampler chooses origins by their weights.
 type sampler[C any] struct {
 	origins []*origin[C]
-	sums    []float64 // of the weights up to each origin
+	sums    []float64 // cumulative weights
 }
 
-func (l sampler[C]) empty() bool { return len(l.origins) == 0 }
+func (s sampler[C]) empty() bool { return len(s.origins) == 0 }
 
-func (l sampler[C]) sample(rng *rand.Rand) *origin[C] {
-	i, _ := slices.BinarySearch(l.sums, rng.Float64()*l.sums[len(l.sums)-1])
-	return l.origins[i]
+func (s sampler[C]) sample(rng *rand.Rand) *origin[C] {
+	i, _ := slices.BinarySearch(s.sums, rng.Float64()*s.sums[len(s.sums)-1])
+	return s.origins[i]
 }

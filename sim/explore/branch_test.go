@@ -80,7 +80,7 @@ func TestBranchesKeepWhatWasReached(t *testing.T) {
 	}
 }
 
-// early is tosses with a horizon before all of its moments.
+// early is dice with a horizon before all of its moments.
 type early struct{ dice }
 
 func (s early) Run(ctx context.Context, c string) (explore.Outcome, error) {

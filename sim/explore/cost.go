@@ -11,7 +11,7 @@ import (
 // Cost is what one search needed to find a failure, or to reach its limit.
 type Cost struct {
 	Cases int
-	Time  time.Duration // of the processors
+	Time  time.Duration // processor time
 	Found bool
 }
 

@@ -1,6 +1,6 @@
 // Package explore searches for failing runs, guided by the states that runs reach.
 //
-// A case determines a run. The explorer does not know its content: a [Subject] generates, varies and
+// A case determines a run. Its content is opaque to the explorer: a [Subject] generates, varies and
 // runs cases. A run reaches features, which are names of states, such as "a snapshot was installed
 // during a partition". A case with a new feature joins the corpus. Cases of the corpus are varied
 // further, more often if their features are rare (Böhme, Pham, Roychoudhury: Coverage-based Greybox
@@ -12,7 +12,7 @@
 // ([Moment.Blocks]), which need no knowledge of the program.
 //
 // States too fine to have names, such as sequences of scheduling decisions ([Outcome.Seen]), are
-// only counted. They are no useful guide: a seed determines a whole schedule, so a variation
+// only counted. They are not a useful guide: a seed determines a whole schedule, so a variation
 // inherits nothing of it, and every new seed reaches new sequences. Keeping cases with new
 // sequences did not find the bugs in sim/detrt/canary sooner.
 //

@@ -34,7 +34,7 @@ type Outcome struct {
 	// Fingerprint is equal for equal runs.
 	Fingerprint string
 
-	// Moments tell when the run reached its features, for Options.Branch, and have the blocks that it ran, which
+	// Moments record when the run reached its features, for Options.Branch, and the blocks that it ran, which
 	// guide the search like features. They may be nil.
 	Moments []Moment `json:",omitempty"`
 	// Horizon is the time from which a branch of this run is of no use, such as the end of its faults.
@@ -50,8 +50,8 @@ type Options struct {
 	// Branch returns to the moments at which runs reached rare states, and tries other futures from there. The
 	// subject must be a Brancher.
 	Branch bool
-	// Again checks determinism: it runs the first case and every Again-th one twice and compares the
-	// fingerprints, since an exploration needs reproducible runs. 0: never.
+	// Again is the interval of determinism checks: the first case and every Again-th one run twice, and their
+	// fingerprints are compared, since an exploration needs reproducible runs. 0: never.
 	Again uint64
 	// KeepGoing continues after a failure.
 	KeepGoing bool
@@ -63,16 +63,16 @@ type Run[C any] struct {
 	Case    C
 	Varied  bool // a variation of a case in the corpus
 	Outcome Outcome
-	// Branched reports that the case has another future of an earlier one, and Seeded that it was given to Seed.
+	// Branched reports whether the case is a branch of an earlier one, and Seeded whether it was passed to Seed.
 	Branched, Seeded bool
 	// New are the features that no earlier case reached, and NewBlocks is the number of such Moment.Blocks.
 	New       []string
 	NewBlocks int
 	// Novel is the number of bits of Outcome.Seen that no earlier case set.
 	Novel int
-	// Kept reports that the case joined the corpus.
+	// Kept reports whether the case joined the corpus.
 	Kept bool
-	// Differs reports that a repetition of the case had another fingerprint.
+	// Differs reports whether a repetition of the case had another fingerprint.
 	Differs bool
 }
 
@@ -85,7 +85,7 @@ type Explorer[C any] struct {
 	corpus []entry[C]
 	hits   map[string]int // number of cases that reached each feature
 	seen   []byte         // union of Outcome.Seen
-	seeds  []C            // that have not run yet
+	seeds  []C            // cases passed to Seed that have not run yet
 
 	features archive[string, C]
 	blocks   archive[uint32, C]
@@ -100,10 +100,10 @@ type entry[C any] struct {
 // exploration must not depend on that.
 const perRound = 16
 
-// freshOneIn is how rarely a case is generated from scratch, once there is a corpus.
+// Once there is a corpus, one case in freshOneIn is generated from scratch.
 const freshOneIn = 3
 
-// varyOneIn is how rarely one of the other cases is a variation instead of a branch, with Options.Branch.
+// With Options.Branch, one in varyOneIn of the other cases is a variation instead of a branch.
 const varyOneIn = 4
 
 // New returns an exploration. It calls report for every run, in the order of the numbers, on the
@@ -121,7 +121,7 @@ func (e *Explorer[C]) Add(c C, features []string) {
 	}
 }
 
-// Seed adds a case to run as it is. Every other case of the exploration is such a one, until all have run.
+// Seed adds a case to run unchanged. Such cases alternate with generated ones until all have run.
 func (e *Explorer[C]) Seed(c C) { e.seeds = append(e.seeds, c) }
 
 // Reached returns the names of all features reached, sorted, and the number of cases for each.
@@ -144,7 +144,7 @@ func (e *Explorer[C]) Explore(ctx context.Context) error {
 	for number := e.options.First; ctx.Err() == nil && (e.options.Last == 0 || number <= e.options.Last); {
 		round := e.generate(number)
 		number += uint64(len(round))
-		if over, err := e.runAll(ctx, round); over || err != nil {
+		if finished, err := e.runAll(ctx, round); finished || err != nil {
 			return err
 		}
 	}
@@ -214,7 +214,7 @@ func (e *Explorer[C]) choose(rng *rand.Rand) C {
 
 // runAll runs the cases of a round in parallel, and processes each result once all earlier ones are
 // processed. It reports whether the exploration is over; then it interrupts the remaining runs.
-func (e *Explorer[C]) runAll(ctx context.Context, round []*Run[C]) (over bool, err error) {
+func (e *Explorer[C]) runAll(ctx context.Context, round []*Run[C]) (finished bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make([]chan error, len(round))
 	for i := range done {
@@ -224,16 +224,16 @@ func (e *Explorer[C]) runAll(ctx context.Context, round []*Run[C]) (over bool, e
 	defer wait.Wait()
 	defer cancel()
 	wait.Go(func() {
-		free := make(chan struct{}, e.options.Parallel)
+		slots := make(chan struct{}, e.options.Parallel)
 		for i, r := range round {
 			select {
-			case free <- struct{}{}:
+			case slots <- struct{}{}:
 			case <-ctx.Done():
 				return
 			}
 			wait.Go(func() {
 				done[i] <- e.runOne(ctx, r)
-				<-free
+				<-slots
 			})
 		}
 	})

@@ -19,15 +19,15 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// spectrum is a subject with its case number as the case. Each run sets some bits.
-type spectrum struct{ lock }
+// bitSetter is a subject whose runs report the first two bytes of their case as Outcome.Seen.
+type bitSetter struct{ lock }
 
-func (s *spectrum) Run(_ context.Context, c string) (explore.Outcome, error) {
+func (s *bitSetter) Run(_ context.Context, c string) (explore.Outcome, error) {
 	return explore.Outcome{Seen: []byte(c[:2]), Fingerprint: c}, nil
 }
 
 func TestSeenBitsAreCounted(t *testing.T) {
-	s := &spectrum{lock{word: "abc"}}
+	s := &bitSetter{lock{word: "abc"}}
 	seen := map[int]bool{}
 	e := explore.New(s, explore.Options{First: 1, Last: 40}, func(r explore.Run[string]) {
 		novel := 0
@@ -51,11 +51,11 @@ func TestSeenBitsAreCounted(t *testing.T) {
 	}
 }
 
-// lock is a subject that fails for one word of eight letters. Its features show the number of
+// lock is a subject that fails for exactly one word. Its features show the number of
 // correct first letters.
 type lock struct {
-	word    string
-	unequal int // number of runs after which runs of one case differ; 0: never
+	word         string
+	divergeAfter int // number of runs after which runs of one case differ; 0: never
 
 	mu   sync.Mutex
 	runs int
@@ -88,14 +88,14 @@ func (l *lock) Run(_ context.Context, c string) (explore.Outcome, error) {
 	defer l.mu.Unlock()
 	l.runs++
 	o := explore.Outcome{Fingerprint: c}
-	if l.unequal > 0 && l.runs > l.unequal {
+	if l.divergeAfter > 0 && l.runs > l.divergeAfter {
 		o.Fingerprint = fmt.Sprint(l.runs)
 	}
-	right := 0
-	for right < len(c) && c[right] == l.word[right] {
-		right++
+	correct := 0
+	for correct < len(c) && c[correct] == l.word[correct] {
+		correct++
 	}
-	for i := range right {
+	for i := range correct {
 		o.Features = append(o.Features, fmt.Sprintf("%d letters", i+1))
 	}
 	if c == l.word {
@@ -118,12 +118,12 @@ func TestGuidedSearchIsFaster(t *testing.T) {
 	o := explore.Options{First: 1, Last: 4000}
 	guided := exploreAll(t, &lock{word: "gabehcfd"}, o)
 	if last := guided[len(guided)-1]; last.Outcome.Failure != "open" {
-		t.Errorf("not found in %d cases", len(guided))
+		t.Errorf("the guided search found nothing in %d cases, want the word", len(guided))
 	}
 	o.Unguided = true
-	plain := exploreAll(t, &lock{word: "gabehcfd"}, o)
-	if last := plain[len(plain)-1]; last.Outcome.Failure != "" || len(plain) != 4000 {
-		t.Errorf("found by chance, in %d cases: the word is too short for a comparison", len(plain))
+	unguided := exploreAll(t, &lock{word: "gabehcfd"}, o)
+	if last := unguided[len(unguided)-1]; last.Outcome.Failure != "" || len(unguided) != 4000 {
+		t.Errorf("found by chance, in %d cases: the word is too short for a comparison", len(unguided))
 	}
 }
 
@@ -135,7 +135,7 @@ func TestParallelRunsDoNotChangeExploration(t *testing.T) {
 	}
 	for i, r := range one {
 		if r.Number != uint64(i+1) {
-			t.Fatalf("run %d has number %d", i, r.Number)
+			t.Fatalf("run %d has number %d, want %d", i, r.Number, i+1)
 		}
 	}
 }
@@ -156,14 +156,14 @@ func TestExplorationStopsAtFirstFailure(t *testing.T) {
 	}
 	if runs := exploreAll(t, s, explore.Options{First: 1, Last: 200, KeepGoing: true}); failed(runs) < 5 ||
 		len(runs) != 200 {
-		t.Errorf("%d failures in %d runs", failed(runs), len(runs))
+		t.Errorf("KeepGoing: %d failures in %d runs, want at least 5 in 200", failed(runs), len(runs))
 	}
 }
 
 func TestAgainFindsDifferingRuns(t *testing.T) {
 	for _, c := range []struct {
 		what               string
-		unequal            int
+		divergeAfter       int
 		first, last, again uint64
 		found              uint64 // the case with differing runs; 0: none
 	}{
@@ -173,7 +173,7 @@ func TestAgainFindsDifferingRuns(t *testing.T) {
 		{"runs are equal", 0, 1, 200, 50, 0},
 		{"without Again", 1, 1, 200, 0, 0},
 	} {
-		l := &lock{word: "gabehcfd", unequal: c.unequal}
+		l := &lock{word: "gabehcfd", divergeAfter: c.divergeAfter}
 		runs := exploreAll(t, l, explore.Options{First: c.first, Last: c.last, Again: c.again})
 		if last := runs[len(runs)-1]; last.Differs != (c.found > 0) || last.Number != cmp.Or(c.found, c.last) {
 			t.Errorf("%s: the last run is %+v, want a difference in case %d", c.what, last, c.found)
@@ -220,7 +220,7 @@ func TestErrorEndsExploration(t *testing.T) {
 		t.Error("a run with an error was reported")
 	})
 	if err := e.Explore(t.Context()); !errors.Is(err, errBroken) || !strings.Contains(err.Error(), "case 7") {
-		t.Errorf("the error is %v", err)
+		t.Errorf("Explore() = %v, want errBroken for case 7", err)
 	}
 }
 

@@ -32,8 +32,8 @@ type task struct {
 	at  uintptr
 }
 
-// Variables returns the variables of the running program's own packages, with their initial values.
-// The argument file is the path of the program, and own selects the packages. Each of the programs
+// Variables returns the variables of which each simulated process has a copy, with their initial values.
+// The argument file is the path of the running program, and perProcess selects the packages. Each of the programs
 // selects the packages that it initializes; without any, one program initializes all of them.
 func Variables(file string, perProcess func(pkg string) bool, programs ...func(pkg string) bool) (detrt.Variables, error) {
 	var v detrt.Variables
@@ -72,7 +72,7 @@ func Variables(file string, perProcess func(pkg string) bool, programs ...func(p
 		v.Pieces = append(v.Pieces, between(part, all)...)
 	}
 	fill(v.Pieces, contents)
-	initialized(v.Pieces, unknown)
+	setCurrentValues(v.Pieces, unknown)
 	return v, nil
 }
 
@@ -82,7 +82,7 @@ func byAddress(a, b symbol) int { return cmp.Compare(a.at, b.at) }
 type part struct{ from, to uintptr }
 
 // symbols returns all variables by address, the parts that contain them, and the tasks that
-// initialize the program's own packages.
+// initialize the per-process packages.
 func symbols(f *elf.File, perProcess func(string) bool) (all []symbol, parts []part, inits []task, err error) {
 	table, names := f.Section(".symtab"), f.Section(".strtab")
 	if table == nil || names == nil {
@@ -144,16 +144,16 @@ func packageOf(name string) string {
 	return name[:slash+dot]
 }
 
-// word is the size of a pointer.
-const word = 8
+// wordSize is the size of a pointer.
+const wordSize = 8
 
-// between returns the ranges of a part that contain no variable of another package.
+// between returns the ranges of a part that contain no shared variable.
 func between(p part, all []symbol) (pieces []detrt.Piece) {
 	from := p.from
 	named := false
 	end := func(at uintptr) {
 		// An unnamed gap smaller than a word is padding.
-		if at > from && (named || at-from >= word) {
+		if at > from && (named || at-from >= wordSize) {
 			pieces = append(pieces, detrt.Piece{At: from, Size: at - from})
 		}
 		named = false

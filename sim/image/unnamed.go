@@ -12,18 +12,18 @@ import (
 // var s = []T{...}.
 type object struct {
 	part
-	perProcess, shared bool // reachable from variables of own packages, of other packages
+	perProcess, shared bool // whether per-process variables, and shared ones, reach it
 }
 
 // objects are sorted by address.
 type objects []object
 
 // unnamed finds the packages of variables without a name. Such a variable belongs to the package
-// whose variables point to it in the program's file. The results are the variables of other
-// packages than the program's own, and the variables of unknown packages, to which only machine
+// whose variables point to it in the program's file. The results are the variables of
+// shared packages, and the variables of unknown packages, to which only machine
 // code refers.
 func unnamed(contents []content, parts []part, all []symbol) (shared []symbol, unknown []part) {
-	found := free(parts, all)
+	found := gaps(parts, all)
 	links := found.links(contents)
 	found = found.split(links)
 	for _, perProcess := range []bool{true, false} {
@@ -45,14 +45,14 @@ func unnamed(contents []content, parts []part, all []symbol) (shared []symbol, u
 	return shared, unknown
 }
 
-// free returns the ranges without a name. Ranges shorter than a word are padding.
-func free(parts []part, all []symbol) (list objects) {
+// gaps returns the ranges without a name. Ranges shorter than a word are padding.
+func gaps(parts []part, all []symbol) (list objects) {
 	for _, p := range parts {
 		from := p.from
 		first, _ := slices.BinarySearchFunc(all, p.from, func(s symbol, at uintptr) int { return cmp.Compare(s.at, at) })
 		for _, s := range append(all[first:len(all):len(all)], symbol{at: p.to}) {
 			to := min(s.at, p.to)
-			if to >= from+word {
+			if to >= from+wordSize {
 				list = append(list, object{part: part{from, to}})
 			}
 			if s.at >= p.to {
@@ -86,14 +86,14 @@ func (all objects) links(contents []content) (list []link) {
 	}
 	first, last := all[0].from, all[len(all)-1].to
 	for _, c := range contents {
-		skip := -c.at & (word - 1)
-		if len(c.bytes) < int(skip)+word {
+		skip := -c.at & (wordSize - 1)
+		if len(c.bytes) < int(skip)+wordSize {
 			continue
 		}
-		words := unsafe.Slice((*uintptr)(unsafe.Pointer(&c.bytes[skip])), (len(c.bytes)-int(skip))/word)
+		words := unsafe.Slice((*uintptr)(unsafe.Pointer(&c.bytes[skip])), (len(c.bytes)-int(skip))/wordSize)
 		for i, to := range words {
 			if to >= first && to < last && all.at(to) >= 0 {
-				list = append(list, link{c.at + skip + uintptr(i)*word, to})
+				list = append(list, link{c.at + skip + uintptr(i)*wordSize, to})
 			}
 		}
 	}
@@ -138,10 +138,10 @@ func (all objects) follow(links []link, from part, perProcess bool) {
 	}
 }
 
-// initialized sets the initial values of variables of unknown packages to their current values.
+// setCurrentValues sets the initial values of variables of unknown packages to their current values.
 // Package initialization has written to some of them. If it runs again in each process, it writes
 // the same values again.
-func initialized(pieces []detrt.Piece, unknown []part) {
+func setCurrentValues(pieces []detrt.Piece, unknown []part) {
 	for _, u := range unknown {
 		i, exact := slices.BinarySearchFunc(pieces, u.from, func(p detrt.Piece, at uintptr) int {
 			return cmp.Compare(p.At, at)

@@ -55,7 +55,7 @@ type Options struct {
 // If a signal ends this process, the build ends first, and the error is context.Canceled.
 func Build(o Options) (string, error) {
 	binary, s, err := buildUntilSignal(o, 0)
-	if s, ok := s.(syscall.Signal); ok { // repeat it for other handlers; without one it ends this process
+	if s, ok := s.(syscall.Signal); ok { // raise it again for other handlers; without one it ends this process
 		err = errors.Join(err, syscall.Kill(os.Getpid(), s))
 	}
 	return binary, err
@@ -70,7 +70,7 @@ func build(ctx context.Context, o Options) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if o.Output == "" { // a binary in the cache runs on this machine, whatever GOARCH says
+	if o.Output == "" { // a binary in the cache runs on this machine, regardless of GOARCH
 		tool.env = append(tool.env, "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
 	}
 	flags, err := tool.flags(o)
@@ -108,9 +108,9 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 	bin := filepath.Join(cache, "bin", key(t.module.dir, o.Package, o.Test, flags, t.env, sources))
 	// The go command compiles a library again, with all that imports it, if its folder changes. So mutants
 	// of this module's own code share their copies of libraries.
-	own := func(p overlay.Patch) bool { return strings.HasPrefix(p.File, t.module.path+"/") }
+	inModule := func(p overlay.Patch) bool { return strings.HasPrefix(p.File, t.module.path+"/") }
 	roots := t.roots()
-	roots.Copies = folder(slices.DeleteFunc(slices.Clone(patches), own))
+	roots.Copies = folder(slices.DeleteFunc(slices.Clone(patches), inModule))
 	release, err := claim(ctx, o.Progress, cache, bin, sources, roots.Copies)
 	if err != nil {
 		return "", err
@@ -139,7 +139,7 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 		return o.Output, copyFile(o.Output, building)
 	}
 	binary, fresh, err := keep(bin, building)
-	if fresh && slower != nil { // only once a build
+	if fresh && slower != nil { // only once per build
 		fmt.Fprintf(os.Stderr,
 			"runs with %s are slower than with other versions of Go, since some patches do not fit it:\n%v\n", t.Version,
 			slower)
@@ -176,7 +176,7 @@ func (t *tool) choose(o Options) (patches []overlay.Patch, slower error, err err
 // be patched in a workspace.
 func (t *tool) libraries() []overlay.Patch {
 	patches := libraries.Faster()
-	if t.module.path != ownModule || t.GOWORK != "" && t.GOWORK != "off" {
+	if t.module.path != tribuneModule || t.GOWORK != "" && t.GOWORK != "off" {
 		return nil
 	}
 	var packages []string

@@ -34,7 +34,7 @@ func TestModuleOf(t *testing.T) {
 	write("mine/go.mod", "// Mine.\n\nmodule \"example.com/mine\" // ours\r\n\ngo 1.26\n")
 	write("mine/sub/x.go", "")
 	write("none/x.go", "")
-	own, err := ownSources()
+	tribune, err := tribuneSources()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,14 +46,14 @@ func TestModuleOf(t *testing.T) {
 	}{
 		{"clone/cmd", "tribune/cmd/simctl", clone},
 		{"mine/sub", "example.com/mine/sub", mine},
-		{"mine/sub", "tribune/cmd/simctl", own},
-		{"none", "tribune/cmd/simctl", own},
+		{"mine/sub", "tribune/cmd/simctl", tribune},
+		{"none", "tribune/cmd/simctl", tribune},
 		{"none", "example.com/mine", module{}},
 	} {
 		t.Chdir(filepath.Join(dir, c.at))
 		got, err := moduleOf(c.pkg)
 		if got != c.want || (err == nil) != (c.want != module{}) {
-			t.Errorf("%s in %s: %+v, %v; want %+v", c.pkg, c.at, got, err, c.want)
+			t.Errorf("moduleOf(%s) in %s = %+v, %v; want %+v", c.pkg, c.at, got, err, c.want)
 		}
 	}
 }
@@ -116,9 +116,9 @@ func TestBuildLogGivesNoEarlyEstimate(t *testing.T) {
 		log := &buildLog{line: progress.New(&shown), packages: map[string]bool{}}
 		log.list = func() string { return "a\nb\nc\nd\ne\nf\ng\nh\ni\n" }
 		time.Sleep(time.Hour)
-		log.take("go: downloading example.com/x v1.0.0")
+		log.parseLine("go: downloading example.com/x v1.0.0")
 		for _, pkg := range []string{"a", "b", "c"} {
-			log.take(pkg)
+			log.parseLine(pkg)
 			time.Sleep(10 * time.Second)
 		}
 		log.close()
@@ -157,8 +157,8 @@ func TestCompiledPackage(t *testing.T) {
 		"cd /x": "", "packagefile fmt=/x.a": "", "/go/pkg/tool/linux_amd64/link -o $WORK/b001/x.test -p main": "",
 		`/go/pkg/tool/linux_amd64/compile -o $WORK/b003/_pkg_.a -trimpath "$WORK/b003=>" -p time -std ./a.go`: "time",
 	} {
-		if got := compiles(command); got != want {
-			t.Errorf("%s: got %q, want %q", command, got, want)
+		if got := compiledPackage(command); got != want {
+			t.Errorf("compiledPackage(%q) = %q, want %q", command, got, want)
 		}
 	}
 }
@@ -171,7 +171,7 @@ func TestSignalEndsBuild(t *testing.T) {
 			testTimeout([]string{"x.test", "-test.v"}))
 		t.Fatalf("buildUntilSignal() returned %v, %v", s, err)
 	}
-	real, err := exec.LookPath("go")
+	goTool, err := exec.LookPath("go")
 	if err != nil {
 		t.Skip("no go command in PATH")
 	}
@@ -183,9 +183,9 @@ func TestSignalEndsBuild(t *testing.T) {
 	// Without GOMODCACHE a downloaded toolchain is taken for an installed one, and found in PATH.
 	fake := `#!/bin/sh
 case $1 in
-env) ` + real + ` "$@" | sed 's/"GOMODCACHE": ".*"/"GOMODCACHE": ""/' ;;
+env) ` + goTool + ` "$@" | sed 's/"GOMODCACHE": ".*"/"GOMODCACHE": ""/' ;;
 build) { echo; exec sleep 1000; } >` + fifo + ` 2>&1 & wait ;;
-*) exec ` + real + ` "$@" ;;
+*) exec ` + goTool + ` "$@" ;;
 esac
 `
 	if err := os.WriteFile(filepath.Join(dir, "go"), []byte(fake), 0o755); err != nil {

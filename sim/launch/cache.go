@@ -19,10 +19,10 @@ import (
 // The cache has a folder in overlay for each set of patches, with the patched sources, and a folder
 // in bin for each program built with one. The newest time in a folder is the time of its last use.
 const (
-	// maxCacheBytes is the maximum size in bytes of unused folders.
+	// maxCacheBytes is the maximum total size of unused folders.
 	maxCacheBytes = 4 << 30
-	// inUse is the time after the last use for which a binary stays. A process may start it late. A
-	// process that starts itself again needs no file.
+	// inUse is how long a binary is kept after its last use, since a process may start it long after the
+	// build. A process that executes itself again does not need the file.
 	inUse = 2 * time.Hour
 )
 
@@ -41,23 +41,23 @@ func claim(ctx context.Context, line *progress.Line, cache, bin string, sources 
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return nil, err
 	}
-	noSweep, err := await(ctx, line, cache, syscall.LOCK_SH)
+	unlockCache, err := awaitLock(ctx, line, cache, syscall.LOCK_SH)
 	if err != nil {
 		return nil, err
 	}
 	now := time.Now()
 	for _, dir := range append(sources, bin) {
 		if err := errors.Join(os.MkdirAll(dir, 0o755), os.Chtimes(dir, now, now)); err != nil {
-			noSweep()
+			unlockCache()
 			return nil, err
 		}
 	}
-	noBuild, err := await(ctx, line, bin, syscall.LOCK_EX)
+	unlockBin, err := awaitLock(ctx, line, bin, syscall.LOCK_EX)
 	if err != nil {
-		noSweep()
+		unlockCache()
 		return nil, err
 	}
-	return func() { noBuild(); noSweep() }, nil
+	return func() { unlockBin(); unlockCache() }, nil
 }
 
 // sweep removes the least recently used folders until the unused ones fit into maxCacheBytes. During
@@ -76,21 +76,21 @@ func sweep(cache string) {
 	var dirs []cacheEntry
 	names, _ := filepath.Glob(filepath.Join(cache, "*", "*")) // the pattern is well formed
 	for _, name := range names {
-		if lastUsed, size := used(name); time.Since(lastUsed) > inUse {
+		if lastUsed, size := usage(name); time.Since(lastUsed) > inUse {
 			dirs = append(dirs, cacheEntry{name, lastUsed, size})
 		}
 	}
 	slices.SortFunc(dirs, func(a, b cacheEntry) int { return b.lastUsed.Compare(a.lastUsed) })
-	room := int64(maxCacheBytes)
+	budget := int64(maxCacheBytes)
 	for _, f := range dirs {
-		if room -= f.size; room < 0 {
+		if budget -= f.size; budget < 0 {
 			_ = os.RemoveAll(f.name) // a failure only costs space
 		}
 	}
 }
 
-// used returns the time of a folder's last use, and its size in bytes.
-func used(dir string) (lastUsed time.Time, bytes int64) {
+// usage returns the time of a folder's last use, and its size in bytes.
+func usage(dir string) (lastUsed time.Time, bytes int64) {
 	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return nil // removed meanwhile
@@ -108,8 +108,8 @@ func used(dir string) (lastUsed time.Time, bytes int64) {
 	return lastUsed, bytes
 }
 
-// stillUsed marks a binary in the cache as used. It ignores other files.
-func stillUsed(binary string) {
+// markUsed marks a binary in the cache as used. It ignores other files.
+func markUsed(binary string) {
 	cache, err := cacheDir()
 	if err != nil || !strings.HasPrefix(binary, cache+string(filepath.Separator)) {
 		return
@@ -170,8 +170,8 @@ func copyFile(to, from string) error {
 	return err
 }
 
-// await locks a folder as soon as it is free, unless ctx ends before.
-func await(ctx context.Context, line *progress.Line, dir string, how int) (unlock func(), err error) {
+// awaitLock locks a folder as soon as it is free, unless ctx ends before.
+func awaitLock(ctx context.Context, line *progress.Line, dir string, how int) (unlock func(), err error) {
 	const retryInterval = 100 * time.Millisecond
 	for {
 		unlock, err := lock(dir, how|syscall.LOCK_NB)

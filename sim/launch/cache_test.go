@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// TestUsedBinaryStays: users keep the path of a binary, and may run it long after its build.
+// Callers keep the path of a binary, and may run it long after its build.
 func TestUsedBinaryStays(t *testing.T) {
 	dir := t.TempDir()
-	made := func(content string) (kept string) {
+	store := func(content string) (kept string) {
 		t.Helper()
 		building := filepath.Join(dir, "program")
 		if err := os.WriteFile(building, []byte(content), 0o755); err != nil {
@@ -24,17 +24,17 @@ func TestUsedBinaryStays(t *testing.T) {
 		}
 		return kept
 	}
-	used, unused := made("used"), made("unused")
+	used, unused := store("used"), store("unused")
 	before := time.Now().Add(-48 * time.Hour)
 	for _, name := range []string{used, unused} {
 		if err := os.Chtimes(name, before, before); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if again := made("used"); again != used {
-		t.Errorf("the path of the binary changed from %s to %s", used, again)
+	if path := store("used"); path != used {
+		t.Errorf("the path of the binary changed from %s to %s", used, path)
 	}
-	made("another")
+	store("another")
 	if _, err := os.Stat(used); err != nil {
 		t.Errorf("a used binary was removed: %v", err)
 	}
@@ -43,11 +43,11 @@ func TestUsedBinaryStays(t *testing.T) {
 	}
 }
 
-// TestSweepRemovesLeastRecentlyUsed: each set of patches, and each clone, has its own folders,
+// Each set of patches, and each clone, has its own folders,
 // which may never be used again.
 func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 	cache := t.TempDir()
-	ago := func(name string, since time.Duration) {
+	addEntry := func(name string, since time.Duration) {
 		t.Helper()
 		dir := filepath.Join(cache, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Join(dir, "content"), 0o755); err != nil {
@@ -67,11 +67,11 @@ func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 			}
 		}
 	}
-	ago("bin/now", 0)
-	ago("bin/yesterday", 24*time.Hour)
-	ago("overlay/last-week", 7*24*time.Hour)
-	ago("bin/last-month", 30*24*time.Hour)
-	left := func() (names []string) {
+	addEntry("bin/now", 0)
+	addEntry("bin/yesterday", 24*time.Hour)
+	addEntry("overlay/last-week", 7*24*time.Hour)
+	addEntry("bin/last-month", 30*24*time.Hour)
+	remaining := func() (names []string) {
 		t.Helper()
 		all, err := filepath.Glob(filepath.Join(cache, "*", "*"))
 		if err != nil {
@@ -82,17 +82,17 @@ func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 		}
 		return names
 	}
-	building, err := lock(cache, syscall.LOCK_SH)
+	endBuild, err := lock(cache, syscall.LOCK_SH)
 	if err != nil {
 		t.Fatal(err)
 	}
 	sweep(cache)
-	if got := left(); len(got) != 4 {
-		t.Errorf("during a build only %v is left", got)
+	if got := remaining(); len(got) != 4 {
+		t.Errorf("sweep() during a build left %v, want all 4 folders", got)
 	}
-	building()
+	endBuild()
 	sweep(cache)
-	if got, want := left(), []string{"now", "yesterday", "last-week"}; !slices.Equal(got, want) {
-		t.Errorf("%v is left, want %v", got, want)
+	if got, want := remaining(), []string{"now", "yesterday", "last-week"}; !slices.Equal(got, want) {
+		t.Errorf("sweep() left %v, want %v", got, want)
 	}
 }

@@ -66,7 +66,7 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 	text := &buildLog{line: o.Progress, packages: map[string]bool{}, commands: o.Test}
 	text.list = func() string {
 		out, _ := t.command(ctx, slices.Concat(list, flags, []string{o.Package})...).Output()
-		// An error only means less information about the progress. The compiler knows a test's main package as main.
+		// An error only means less information about the progress. The compiler calls a test's main package main.
 		return strings.Replace(string(out), o.Package+".test\n", "main\n", 1)
 	}
 	args := slices.Concat([]string{"-o", output}, flags, []string{o.Package})
@@ -108,7 +108,7 @@ type buildLog struct {
 	unfinished  []byte // an incomplete line
 	diagnostics strings.Builder
 
-	first    sync.Once // of the compiled packages
+	first    sync.Once // runs at the first compiled package
 	listing  sync.WaitGroup
 	listed   atomic.Bool
 	mu       sync.Mutex      // guards packages
@@ -124,11 +124,11 @@ func (b *buildLog) Write(p []byte) (int, error) {
 			return len(p), nil
 		}
 		b.unfinished = rest
-		b.take(string(line))
+		b.parseLine(string(line))
 	}
 }
 
-func (b *buildLog) take(line string) {
+func (b *buildLog) parseLine(line string) {
 	if module, ok := strings.CutPrefix(line, "go: downloading "); ok {
 		if b.line != nil {
 			b.line.Show(func() string { return "downloading " + module })
@@ -136,7 +136,7 @@ func (b *buildLog) take(line string) {
 		return
 	}
 	if b.commands {
-		if line = compiles(line); line == "" {
+		if line = compiledPackage(line); line == "" {
 			return
 		}
 	}
@@ -167,15 +167,15 @@ func (b *buildLog) take(line string) {
 			return fmt.Sprintf(text+"%d packages so far", compiled)
 		case compiled == all:
 			return text + "linking"
-		case compiled < all/3: // the first packages wait for package runtime, and say little about the rest
+		case compiled < all/3: // the first packages wait for package runtime, and predict little about the rest
 			return fmt.Sprintf(text+"%d of %d packages", compiled, all)
 		}
 		return fmt.Sprintf(text+"%d of %d packages, %s", compiled, all, progress.Left(time.Since(b.begin), compiled, all))
 	})
 }
 
-// compiles returns the import path in a command that compiles a package, or "" for another command.
-func compiles(command string) string {
+// compiledPackage returns the import path in a command that compiles a package, or "" for another command.
+func compiledPackage(command string) string {
 	_, args, found := strings.Cut(command, "/compile -o ")
 	if !found {
 		return ""

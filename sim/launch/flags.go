@@ -53,17 +53,17 @@ func withoutDWARF(flags []string, goflags string) []string {
 	return append([]string{"-gcflags=all=-dwarf=false", "-ldflags=-w"}, flags...)
 }
 
-// covered returns the packages of this program's coverage (-coverpkg). Only the coverage data
-// contain them, which a process writes at its end, so it starts a process that ends at once.
+// covered returns the packages of this program's coverage (-coverpkg). They are listed only in the
+// coverage data that a process writes on exit, so it starts a process that exits at once.
 func (t *tool) covered() ([]string, error) {
 	dir, err := os.MkdirTemp("", "tribune-cover-*")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }() // a failure only costs space
-	ends := exec.Command(self)
-	ends.Env = []string{childVar, "GOCOVERDIR=" + dir} // a child without input
-	if err := ends.Run(); ends.ProcessState == nil {
+	cmd := exec.Command(self)
+	cmd.Env = []string{childVar, "GOCOVERDIR=" + dir} // a child without input
+	if err := cmd.Run(); cmd.ProcessState == nil {
 		return nil, err
 	}
 	out, err := t.run("tool", "covdata", "pkglist", "-i="+dir)
@@ -144,7 +144,7 @@ func sameBuild(settings []debug.BuildSetting) (flags, env []string) {
 	}
 	if race { // after other -gcflags, since the last matching one counts
 		for _, pkg := range simulatorPackages {
-			flags = append(flags, "-gcflags="+ownModule+"/"+pkg+"=-race=false")
+			flags = append(flags, "-gcflags="+tribuneModule+"/"+pkg+"=-race=false")
 		}
 	}
 	return append(flags, "-tags="+strings.Join(tags, ",")), env

@@ -40,7 +40,7 @@ func Ensure(pkg string, test bool, programs ...string) {
 }
 
 // uncached returns the arguments of a test binary without the log that go test needs to cache a result.
-// It knows nothing of linked programs, and would report a pass again after one of them has changed.
+// The go command does not track linked programs, and would report a pass again after one of them has changed.
 func uncached(args []string) []string {
 	return slices.DeleteFunc(slices.Clone(args), func(arg string) bool {
 		return strings.HasPrefix(arg, "-test.testlogfile=")

@@ -56,7 +56,7 @@ func bubble(_ []byte, out io.Writer) {
 
 func TestEnsureReplacedTestBinary(t *testing.T) {
 	if !detrt.Enabled() {
-		t.Error("no overlay")
+		t.Error("detrt.Enabled() = false after Ensure, want true")
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 	"tribune/sim/overlay"
 )
 
-// linked is the name of packages main in a build that links them. Go imports no package main.
+// linked replaces the package name main in linked programs, since a package main cannot be imported.
 const linked = "program"
 
 // entry is the file that exports the func main of such a package.
@@ -29,18 +29,18 @@ func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error
 	if len(o.Programs) == 0 {
 		return nil, flags, nil
 	}
-	own, err := t.packages(o.Package, o.Test, flags)
+	mainDeps, err := t.packages(o.Package, o.Test, flags)
 	if err != nil {
 		return nil, nil, err
 	}
 	var patches []overlay.Patch
 	var imports, table strings.Builder
-	later := map[string]bool{}
+	deferred := map[string]bool{}
 	for i, program := range o.Programs {
 		if program == o.Package {
 			return nil, nil, fmt.Errorf("%s is the package under test: set sim.Main.Func to its func main", program)
 		}
-		more, err := t.export(program)
+		exports, err := t.export(program)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -48,32 +48,32 @@ func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error
 		if err != nil {
 			return nil, nil, err
 		}
-		patches = slices.Concat(patches, more, bridges)
+		patches = slices.Concat(patches, exports, bridges)
 		all, err := t.packages(program, false, flags)
 		if err != nil {
 			return nil, nil, err
 		}
-		var names, alone []string
+		var names, exclusive []string
 		for _, pkg := range slices.Sorted(maps.Keys(all)) {
 			names = append(names, pkg)
-			if _, shared := own[pkg]; !shared && !all[pkg] {
-				alone = append(alone, pkg)
-				later[pkg] = true
+			if _, shared := mainDeps[pkg]; !shared && !all[pkg] {
+				exclusive = append(exclusive, pkg)
+				deferred[pkg] = true
 			}
 		}
 		fmt.Fprintf(&imports, "\tp%d %q\n", i, public)
-		fmt.Fprintf(&table, "\t\t{%q, p%d.TribuneMain, %#v, %#v},\n", program, i, names, alone)
+		fmt.Fprintf(&table, "\t\t{%q, p%d.TribuneMain, %#v, %#v},\n", program, i, names, exclusive)
 	}
 	patches = append(patches, overlay.Patch{
 		Name: "programs-import", Why: "the programs of nodes are not part of the binary",
-		File: ownModule + "/sim/programs.go", Old: "package sim\n", New: "package sim\n\nimport (\n" + imports.String() +
-			")\n",
+		File: tribuneModule + "/sim/programs.go", Old: "package sim\n",
+		New: "package sim\n\nimport (\n" + imports.String() + ")\n",
 	}, overlay.Patch{
 		Name: "programs", Why: "see programs-import",
-		File: ownModule + "/sim/programs.go", Old: "{ return nil }", New: "{\n\treturn []program{\n" + table.String() +
+		File: tribuneModule + "/sim/programs.go", Old: "{ return nil }", New: "{\n\treturn []program{\n" + table.String() +
 			"\t}\n}",
 	})
-	return patches, withVariable(flags, "runtime.simLater", ","+strings.Join(slices.Sorted(maps.Keys(later)), ",")+","),
+	return patches, withVariable(flags, "runtime.simLater", ","+strings.Join(slices.Sorted(maps.Keys(deferred)), ",")+","),
 		nil
 }
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// ownModule is the path of this package's module.
-const ownModule = "tribune"
+// tribuneModule is the path of this package's module.
+const tribuneModule = "tribune"
 
 // module is a module on disk.
 type module struct {
@@ -26,15 +26,15 @@ func moduleOf(pkg string) (module, error) {
 	if err != nil {
 		return module{}, err
 	}
-	around, err := enclosingModule(wd)
-	if around.path == ownModule || !strings.HasPrefix(pkg, ownModule+"/") {
-		return around, err
+	enclosing, err := enclosingModule(wd)
+	if enclosing.path == tribuneModule || !strings.HasPrefix(pkg, tribuneModule+"/") {
+		return enclosing, err
 	}
-	own, err := ownSources()
+	m, err := tribuneSources()
 	if err != nil {
 		return module{}, fmt.Errorf("build %s: %w; run this command in a clone of Tribune", pkg, err)
 	}
-	return own, nil
+	return m, nil
 }
 
 // enclosingModule returns the module that contains a folder, like the go command.
@@ -73,27 +73,27 @@ func ImportPath(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	within, err := filepath.Rel(m.dir, dir)
-	return path.Join(m.path, filepath.ToSlash(within)), err
+	rel, err := filepath.Rel(m.dir, dir)
+	return path.Join(m.path, filepath.ToSlash(rel)), err
 }
 
 // Sources returns the folder with the sources of Tribune from which this program was built.
 func Sources() (string, error) {
-	own, err := ownSources()
-	return own.dir, err
+	m, err := tribuneSources()
+	return m.dir, err
 }
 
-// ownSources returns the sources of this program: a clone, or a folder of the module cache. The
+// tribuneSources returns the sources of this program: a clone, or a folder of the module cache. The
 // compiler records their path unless -trimpath is set.
-func ownSources() (module, error) {
+func tribuneSources() (module, error) {
 	_, file, _, _ := runtime.Caller(0)
 	dir := filepath.Dir(filepath.Dir(filepath.Dir(file)))
 	if !filepath.IsAbs(dir) {
 		return module{}, errors.New("this program was built with -trimpath and does not know where its sources are")
 	}
-	own, err := enclosingModule(dir)
-	if own.path != ownModule || err != nil {
+	m, err := enclosingModule(dir)
+	if m.path != tribuneModule || err != nil {
 		return module{}, fmt.Errorf("the sources of this program are no longer in %s", dir)
 	}
-	return own, nil
+	return m, nil
 }

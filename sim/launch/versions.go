@@ -120,7 +120,7 @@ func (v *versions) add(t *tool, packages []listedPackage, test goMod) error {
 	for _, p := range packages {
 		v.keepSettings(p.DefaultGODEBUG, test)
 		m := p.Module
-		if m == nil || m.Path == ownModule {
+		if m == nil || m.Path == tribuneModule {
 			continue
 		}
 		if m.Main {
@@ -150,7 +150,7 @@ func (f goMod) replacement(program, self string) (source moduleVersion, ok bool)
 		longest = self
 	}
 	for _, r := range f.Replace {
-		if within(r.Old.Path) && len(r.Old.Path) > len(longest) && r.Old.Path != ownModule {
+		if within(r.Old.Path) && len(r.Old.Path) > len(longest) && r.Old.Path != tribuneModule {
 			longest, source, ok = r.Old.Path, r.New, true
 		}
 	}
@@ -229,7 +229,7 @@ func (v *versions) drop(path, why string) {
 var failedPackage = regexp.MustCompile(`(?m)^# (\S+)|(?:contain|provides|providing) package ([^\s;:]+)`)
 
 // relax drops the pins with which packages of the test itself failed to build, and reports whether there were any.
-// The harness imports a few libraries, too, and may need more than an old version has.
+// The harness also imports a few libraries, and may need features that an old version lacks.
 func (v *versions) relax(failure string, test []listedPackage) bool {
 	byPath := map[string]listedPackage{}
 	for _, p := range test {

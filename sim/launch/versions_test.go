@@ -25,7 +25,7 @@ func writeFiles(t *testing.T, dir string, files map[string]string) {
 	}
 }
 
-// serveModules makes the go command take modules from a folder, which has these, each with an empty package.
+// serveModules points the go command at a file proxy with the given modules, each of which has an empty package.
 func serveModules(t *testing.T, modules ...moduleVersion) {
 	t.Helper()
 	dir := t.TempDir()
@@ -155,7 +155,8 @@ func TestRelaxDropsOnlyWhatTheTestNeeds(t *testing.T) {
 		relaxed := v.relax(c.failure, test)
 		kept := strings.Join(slices.Sorted(maps.Keys(v.pins)), " ")
 		if kept != c.kept || relaxed != (len(v.pins) < 2) || len(v.notes) != 2-len(v.pins) {
-			t.Errorf("relax(%q) = %v, keeps %q and says %q; want it to keep %q", c.failure, relaxed, kept, v.notes, c.kept)
+			t.Errorf("relax(%q) = %v, keeps %q with the notes %q; want it to keep %q",
+				c.failure, relaxed, kept, v.notes, c.kept)
 		}
 	}
 }

@@ -3,7 +3,7 @@
 // module.
 //
 // Agents gossip through hashicorp/serf and hashicorp/memberlist. While a large pool starts, every agent
-// receives messages about every other one dozens of times, and most of the processor time is theirs.
+// receives messages about every other one dozens of times, and handling them takes most of the processor time.
 package libraries
 
 import (

@@ -6,7 +6,7 @@ import (
 	"sort"
 )
 
-// Rank is the place of a message in memberlist's queue of broadcasts.
+// Rank is the position of a message in memberlist's queue of broadcasts.
 type Rank struct {
 	Transmits int32 // fewer go first
 	Size      int32 // then longer messages
@@ -24,7 +24,7 @@ func (r Rank) before(o Rank) bool {
 }
 
 // Queue replaces the B-tree of memberlist's TransmitLimitedQueue. In a large world, a node's messages are rarely in the
-// processor's cache. So the ranks lie side by side, and a search touches no message. The zero value is empty.
+// processor's cache. So the ranks are contiguous, and a search touches no message. The zero value is empty.
 type Queue[T any] struct {
 	entries []entry[T] // the first message is at the end, since most changes are near it
 }
@@ -83,7 +83,7 @@ func (q *Queue[T]) Take(taken []T, overhead, limit int) []T {
 	return taken
 }
 
-// PutAll is Put for messages in the order of their ranks. It moves the other entries once for each group of neighbours.
+// PutAll is Put for messages in the order of their ranks. It moves the other entries once for each run of adjacent ones.
 func (q *Queue[T]) PutAll(messages []T, rank func(T) Rank) {
 	for len(messages) > 0 {
 		end, found := q.find(rank(messages[0]))

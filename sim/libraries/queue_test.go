@@ -23,8 +23,8 @@ func (b *broadcast) Message() []byte                       { return []byte(b.tex
 func (b *broadcast) Invalidates(memberlist.Broadcast) bool { return false }
 func (b *broadcast) Finished()                             {}
 
-// TestQueueSendsAsMemberlist compares a Queue with the queue of the released library. Its numbers of messages start
-// again whenever it is empty, even while it fills a packet, so messages can have equal ranks.
+// TestQueueSendsAsMemberlist compares a Queue with the queue of the released library. Its message IDs
+// restart whenever it is empty, even while it fills a packet, so messages can have equal ranks.
 func TestQueueSendsAsMemberlist(t *testing.T) {
 	const transmits = 4
 	rapid.Check(t, func(t *rapid.T) {

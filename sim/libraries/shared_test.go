@@ -25,12 +25,12 @@ func decoded(text []byte) (uint64, error) {
 // TestSharedReturnsTheValueOfEachMessage uses more messages than there are slots for them.
 func TestSharedReturnsTheValueOfEachMessage(t *testing.T) {
 	shared := libraries.NewShared(decoded)
-	text := make([]byte, 8) // used again for each message, like a buffer for packets
+	text := make([]byte, 8) // reused for each message, like a buffer for packets
 	check := func(t rapid.TB, n uint64) {
 		binary.BigEndian.PutUint64(text, n)
 		want, wantErr := decoded(text)
 		if got, err := shared.Value(text); got != want || !errors.Is(err, wantErr) {
-			t.Fatalf("%d: %d, %v; want %d, %v", n, got, err, want, wantErr)
+			t.Fatalf("Value(%d) = %d, %v; want %d, %v", n, got, err, want, wantErr)
 		}
 	}
 	for n := range uint64(40_000) {
@@ -52,6 +52,6 @@ func TestSharedDecodesOnce(t *testing.T) {
 	first, _ := shared.Value([]byte("a member"))
 	second, _ := shared.Value([]byte("a member"))
 	if times != 1 || &first[0] != &second[0] {
-		t.Errorf("decoded %d times, as %q and %q", times, first, second)
+		t.Errorf("decoded %d times, as %q and %q; want once, and one shared slice", times, first, second)
 	}
 }

@@ -22,11 +22,11 @@ import (
 // MaxMoments is the maximum number of moments in a Curve.
 const MaxMoments = 16
 
-// UsualFutures is a default for Options.Futures that is large enough to show a clear rise.
-const UsualFutures = 12
+// DefaultFutures is a default for Options.Futures that is large enough to show a clear rise.
+const DefaultFutures = 12
 
 const (
-	evenMoments = 6                // are spread evenly; each further one halves an interval
+	evenMoments = 6                // number of evenly spaced moments; each further one bisects an interval
 	resolution  = time.Millisecond // the first moment, and the shortest interval
 )
 

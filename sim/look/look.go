@@ -16,21 +16,24 @@ import (
 
 // Stop is the moment at which to take a snapshot.
 type Stop struct {
-	Event uint64        // the number of the last event before, counted from 0
+	Event uint64        // the number of the last event before the moment, from 0
 	After time.Duration // since that event
 }
 
-// Seen is a snapshot: the state of a run at one moment.
-type Seen struct {
+// Deprecated: Use [Snapshot].
+type Seen = Snapshot
+
+// Snapshot is the state of a run at one moment.
+type Snapshot struct {
 	At          time.Duration // true virtual time since the world began
-	Events      uint64        // recorded until then
-	Fingerprint string        // of these
+	Events      uint64        // number of events recorded until then
+	Fingerprint string        // of those events
 	Nodes       []Node        // sorted by name
-	Goroutines  string        // a dump of all, in the format of runtime.Stack
+	Goroutines  string        // a dump of all goroutines, in the format of runtime.Stack
 }
 
-// Node returns the node of a name, nil if there is none.
-func (s Seen) Node(name string) *Node {
+// Node returns the node with the given name, or nil if there is none.
+func (s Snapshot) Node(name string) *Node {
 	for i := range s.Nodes {
 		if s.Nodes[i].Name == name {
 			return &s.Nodes[i]
@@ -62,7 +65,7 @@ func Part[T any](n *Node, part string) *T {
 		return nil
 	}
 	v := new(T)
-	if json.Unmarshal(text, v) != nil { // another build made it
+	if json.Unmarshal(text, v) != nil { // another build encoded it
 		return nil
 	}
 	return v

@@ -7,8 +7,11 @@ import (
 	"tribune/sim"
 )
 
-// Question is a query to the program of a node for a part of its state.
-type Question struct {
+// Deprecated: Use [Query].
+type Question = Query
+
+// Query requests a part of its state from the program of a node.
+type Query struct {
 	Part string
 	// Ask passes the part to its callback. It runs on its own goroutine in the node's process, since the
 	// result may depend on the node's clock, and may block forever. The result is encoded once the world is
@@ -18,17 +21,17 @@ type Question struct {
 
 // pendingQuery is a query in progress.
 type pendingQuery struct {
-	Question
-	node   int // its index in Seen.Nodes
+	Query
+	node   int // its index in Snapshot.Nodes
 	result any
 	done   bool
 }
 
-// Take takes a snapshot of an idle world (sim.World.Settle). Questions lists the queries to the program of a
-// running node; nil: none. The snapshot changes the world: a query may change counters, or block forever.
-func Take(w *sim.World, questions func(*sim.Node) []Question) Seen {
+// Take takes a snapshot of an idle world (sim.World.Settle). The function queries lists the queries for a
+// running node. The snapshot changes the world: a query may change counters, or block forever.
+func Take(w *sim.World, queries func(*sim.Node) []Query) Snapshot {
 	// Goroutines first, since the queries start some.
-	seen := Seen{At: w.Now(), Goroutines: goroutines()}
+	snapshot := Snapshot{At: w.Now(), Goroutines: goroutines()}
 	var all []*pendingQuery
 	for i, n := range w.Nodes() {
 		node := Node{
@@ -39,49 +42,49 @@ func Take(w *sim.World, questions func(*sim.Node) []Question) Seen {
 			node.Err = err.Error()
 		}
 		if node.Running {
-			for _, q := range questions(n) {
-				a := &pendingQuery{Question: q, node: i}
-				a.start(n)
-				all = append(all, a)
+			for _, q := range queries(n) {
+				p := &pendingQuery{Query: q, node: i}
+				p.start(n)
+				all = append(all, p)
 			}
 		}
-		seen.Nodes = append(seen.Nodes, node)
+		snapshot.Nodes = append(snapshot.Nodes, node)
 	}
 	w.Settle()
-	for _, a := range all {
-		node := &seen.Nodes[a.node]
+	for _, p := range all {
+		node := &snapshot.Nodes[p.node]
 		if node.State == nil {
 			node.State = map[string]json.RawMessage{}
 		}
-		a.keep(node)
+		p.store(node)
 	}
-	return seen
+	return snapshot
 }
 
 // start runs the query on the node. The goroutines of a paused node do not run, but its memory can be read.
-func (a *pendingQuery) start(n *sim.Node) {
+func (p *pendingQuery) start(n *sim.Node) {
 	f := func() {
-		a.Ask(func(v any) { a.result = v })
-		a.done = true
+		p.Ask(func(v any) { p.result = v })
+		p.done = true
 	}
 	if n.Paused() || !n.Go(f) {
 		go f()
 	}
 }
 
-// keep adds the result to the node's state.
-func (a *pendingQuery) keep(to *Node) {
-	if !a.done {
-		to.Silent = append(to.Silent, a.Part)
+// store adds the result to the node's state.
+func (p *pendingQuery) store(to *Node) {
+	if !p.done {
+		to.Silent = append(to.Silent, p.Part)
 	}
-	if a.result == nil {
+	if p.result == nil {
 		return
 	}
-	text, err := json.Marshal(a.result)
+	text, err := json.Marshal(p.result)
 	if err != nil {
 		text, _ = json.Marshal(err.Error()) // a string can be encoded
 	}
-	to.State[a.Part] = text
+	to.State[p.Part] = text
 }
 
 // goroutines dumps all goroutines.

@@ -14,7 +14,7 @@ const (
 	maxAnchors = 6
 )
 
-// Anchoring gives the faults of a failing run triggers instead of times, as long as the run still fails in the same
+// Anchoring replaces the times of a failing run's faults by triggers, as long as the run still fails in the same
 // way. Such a case survives changes of the program that shift all events by some milliseconds.
 type Anchoring struct {
 	// Passages returns the trigger hits of a run with these faults, and reports whether the run had a result.

@@ -12,8 +12,8 @@ import (
 )
 
 // Branch changes a case from a moment on. Before it, the run is the same as without the branch, event by event.
-// From it on, all random streams have other numbers. Injections that have not begun draw their targets and their
-// jitter again; those in progress run their course.
+// From it on, all random streams have other numbers. Injections that have not begun get new targets and
+// jitter; those in progress continue unchanged.
 type Branch struct {
 	At      Duration `yaml:"at" takes:"positive" example:"12s"`
 	Seed    uint64   `yaml:"seed" example:"7"`     // selects one of the futures
@@ -66,9 +66,9 @@ func Reseeds(seed uint64, branches []Branch) []sim.Branch {
 	return all
 }
 
-// Rerolled returns the branches with other random numbers from a moment on, and the same faults. The seed, which
+// Reseeded returns the branches with other random numbers from a moment on, and the same faults. The seed, which
 // must not be 0, selects one of the futures.
-func Rerolled(branches []Branch, at time.Duration, seed uint64) []Branch {
+func Reseeded(branches []Branch, at time.Duration, seed uint64) []Branch {
 	branches = slices.Clone(branches)
 	i, taken := slices.BinarySearchFunc(branches, at, func(b Branch, at time.Duration) int {
 		return cmp.Compare(b.At.Duration, at)
@@ -137,7 +137,7 @@ func (c Topology) DrawBranched(faults []Fault, seed uint64, duration time.Durati
 	return all
 }
 
-// redraw draws the nodes and the jitter of an injection again, given that it has not begun before at.
+// redraw generates the nodes and the jitter of an injection again, given that it has not begun before at.
 func (c Topology) redraw(s Injection, at time.Duration, r *rand.Rand) Injection {
 	c.pickNodes(&s, r)
 	jitter := s.Jitter.Duration

@@ -48,13 +48,13 @@ func SmallerBranches(branches []Branch, duration time.Duration) []shrink.Candida
 				change(fmt.Sprintf("faults for %v", rest), shorter)
 			}
 		}
-		less := b
-		for _, less.Faults = range shrink.Without(b.Faults) {
-			change(fmt.Sprintf("%d of %d faults", len(less.Faults), len(b.Faults)), less)
+		reduced := b
+		for _, reduced.Faults = range shrink.Without(b.Faults) {
+			change(fmt.Sprintf("%d of %d faults", len(reduced.Faults), len(b.Faults)), reduced)
 		}
-		for _, plainer := range Plainer(b.Faults) {
-			less.Faults = plainer.Case
-			change(plainer.What, less)
+		for _, simpler := range Simpler(b.Faults) {
+			reduced.Faults = simpler.Case
+			change(simpler.What, reduced)
 		}
 	}
 	return all

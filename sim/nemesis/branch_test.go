@@ -27,14 +27,14 @@ func TestBranchKeepsEarlierInjectionsAndMakesEachLaterOneOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const end = time.Minute
 		c, seed := topology(), rapid.Uint64().Draw(t, "seed")
-		mix := nemesis.Stormy()
+		mix := nemesis.DefaultMix()
 		mix.Targets = []string{"random", "majority"}
 		faults := nemesis.Random(rand.New(rand.NewPCG(seed, 1)), end, mix)
 		var branches []nemesis.Branch
 		for range rapid.IntRange(1, 4).Draw(t, "branches") {
 			before := c.DrawBranched(faults, seed, end, branches)
 			at := time.Duration(rapid.Int64Range(1, int64(end)).Draw(t, "at"))
-			branches = nemesis.Rerolled(branches, at, 1)
+			branches = nemesis.Reseeded(branches, at, 1)
 			if err := nemesis.CheckBranches(branches, end); err != nil {
 				t.Fatalf("CheckBranches(%v) = %v", branches, err)
 			}
@@ -50,7 +50,7 @@ func TestBranchKeepsEarlierInjectionsAndMakesEachLaterOneOnce(t *testing.T) {
 	})
 }
 
-func TestBranchDrawsTargetsAgain(t *testing.T) {
+func TestBranchChoosesNewTargets(t *testing.T) {
 	faults := []nemesis.Fault{{Kind: "kill", Target: "random", At: seconds(10), Jitter: seconds(4)}}
 	targets, times := map[string]bool{}, map[time.Duration]bool{}
 	for seed := range uint64(50) {

@@ -80,7 +80,7 @@ func (c *checker) all(end time.Duration) {
 			c.fail("target", "target: a bridge is one node, and %s has several", f.Target)
 		}
 		if f.dividesAll() && f.Target != "" {
-			c.fail("target", "target: a partition of shape %q is one of all, and takes none", f.Shape)
+			c.fail("target", "target: a partition of shape %q divides all nodes, and takes no target", f.Shape)
 		}
 	}
 	if f.Cuts != "" {
@@ -151,7 +151,7 @@ func (c *checker) fields(kind Kind) {
 	}
 }
 
-// notNegative checks a time that is not the jump of a clock.
+// notNegative checks the field by, which may be negative only for a clock jump.
 func (c *checker) notNegative() {
 	if c.fault.By.Duration < 0 {
 		c.fail("by", "by: %v is negative; only a clock jumps back", c.fault.By)

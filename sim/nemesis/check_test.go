@@ -23,7 +23,7 @@ func checkInvalid(t *testing.T, errs []invalidFault) {
 		err := topology().Check(m.fault, time.Minute)
 		if !errors.As(err, &bad) || bad.Text != strings.TrimPrefix(m.want, ": ") ||
 			!strings.HasPrefix(m.want, bad.Field+":") {
-			t.Errorf("got  %#v\nwant %s", err, m.want)
+			t.Errorf("Check(%+v) = %#v\nwant %s", m.fault, err, m.want)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func TestCheckLinks(t *testing.T) {
 		{`with: "peer" needs a trigger (on)`, link("partition", "n1", "peer")},
 		{`with: a fault of kind "kill" takes no with`, link("kill", "n1", "n2")},
 		{`: a fault of a single link needs target, the other end`, link("partition", "", "n2")},
-		{`shape: a partition of a single link has none`, shaped},
+		{`shape: a partition of a single link takes no shape`, shaped},
 		{`to: a link has one other end: with affects both directions, to only packets from the target`, double},
 	})
 }
@@ -114,7 +114,7 @@ func TestCheckPartitions(t *testing.T) {
 			nemesis.Fault{Kind: "partition", Shape: "one-way", Target: "n1", Cuts: "up"}},
 		{`cuts: only a partition of shape "one-way" has a direction`,
 			nemesis.Fault{Kind: "partition", Shape: "isolate", Target: "n1", Cuts: "in"}},
-		{`target: a partition of shape "ring" is one of all, and takes none`,
+		{`target: a partition of shape "ring" divides all nodes, and takes no target`,
 			nemesis.Fault{Kind: "partition", Shape: "ring", Target: "n1"}},
 	})
 }
@@ -131,7 +131,7 @@ func TestDescriptions(t *testing.T) {
 	} {
 		s := topology().Draw([]nemesis.Fault{f}, 1, time.Minute)[0]
 		if got := topology().When(s) + ": " + topology().Describe(s, s.Hits); got != want {
-			t.Errorf("got  %s\nwant %s", got, want)
+			t.Errorf("description = %q, want %q", got, want)
 		}
 	}
 }

@@ -1,5 +1,12 @@
 package nemesis
 
+import (
+	"math/rand/v2"
+	"time"
+
+	"tribune/sim/shrink"
+)
+
 // Deprecated: Use [Injection].
 type Strike = Injection
 
@@ -33,5 +40,23 @@ func (n *Nemesis) Strike(s Injection) { n.Inject(s) }
 // Deprecated: Use [Nemesis.Arm].
 func (n *Nemesis) Aim(injections []Injection) { n.Arm(injections) }
 
-// Deprecated: Use [Register.Hits].
-func (r *Register) Passages() []Hit { return r.Hits() }
+// Deprecated: Use [Recorder].
+type Register = Recorder
+
+// Deprecated: Use [NewRecorder].
+func NewRegister(c Topology, limit int) *Recorder { return NewRecorder(c, limit) }
+
+// Deprecated: Use [Recorder.Hits].
+func (r *Recorder) Passages() []Hit { return r.Hits() }
+
+// Deprecated: Use [DefaultMix].
+func Stormy() Mix { return DefaultMix() }
+
+// Deprecated: Use [RandomN].
+func Some(r *rand.Rand, n int, end time.Duration, m Mix) []Fault { return RandomN(r, n, end, m) }
+
+// Deprecated: Use [Simpler].
+func Plainer(faults []Fault) []shrink.Candidate[[]Fault] { return Simpler(faults) }
+
+// Deprecated: Use [FaultRecord.Description].
+func (s FaultRecord) Words() string { return s.Description() }

@@ -75,7 +75,7 @@ func (c Topology) targetName(word string) string {
 // location has the phrases that describe where an injection happens.
 type location struct {
 	hits    []string
-	target  string // all of them
+	target  string // all nodes of hits
 	single  bool   // a single link is affected, not all links of the target
 	links   string // "the links of n1", "the link between n1 and n2"
 	packets string // "to and from n1", "between n1 and n2"
@@ -92,7 +92,7 @@ func (p location) verb(one, many string) string {
 // Describe describes an injection on the given nodes.
 func (c Topology) Describe(s Injection, hits []string) string {
 	if s.Groups != "" {
-		return c.describeSides(s.Groups) + s.only()
+		return c.describeSides(s.Groups) + s.protocolSuffix()
 	}
 	kind, _ := c.kind(s.Kind)
 	at := c.location(s, hits)
@@ -120,8 +120,8 @@ func (c Topology) location(s Injection, hits []string) location {
 	return at
 }
 
-// only names the protocol to which an injection is limited.
-func (s Injection) only() string {
+// protocolSuffix names the protocol to which an injection is limited.
+func (s Injection) protocolSuffix() string {
 	if s.Protocol == "" {
 		return ""
 	}

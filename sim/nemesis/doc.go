@@ -1,4 +1,4 @@
-// Package nemesis injects faults into a simulated world: partitions, crashes, pauses, wrong clocks, disk
+// Package nemesis injects faults into a simulated world: partitions, crashes, pauses, clock skew, disk
 // errors. It depends on the world (package sim), but not on the program that runs in it. A Topology describes
 // the nodes and their roles, and a Cluster manages their processes.
 //
@@ -10,12 +10,14 @@
 //   - kinds.go: the table of the kinds of faults; kinds_network.go, kinds_process.go, kinds_clock.go
 //     and kinds_disk.go have one value for each.
 //   - topology.go, check.go: the possible targets, and the validation of faults.
-//   - link.go: faults of a single link; groups.go: partitions with named sides.
+//   - link.go: faults of a single link; groups.go: partitions with named sides; sites.go: groups of nodes.
 //   - draw.go, random.go: an Injection is a fault at one time. All random choices are drawn in
 //     advance, from streams named after the fault.
-//   - points.go, trigger.go: faults that wait for an event.
-//   - register.go, reached.go, vary.go, smaller.go: the triggers hit in a run, and variations and
+//   - watch.go: the triggers, and the detection of their hits; trigger.go: faults that wait for one.
+//   - recorder.go, reached.go, vary.go, smaller.go: the triggers hit in a run, and variations and
 //     reductions of faults.
+//   - anchor.go: replacing the times of faults by triggers.
+//   - branch.go, future.go, branch_smaller.go: branches of a run, their generation and their reduction.
 //   - describe.go: descriptions of injections.
 //   - nemesis.go: running and ending injections, and their log; missed.go: faults that were never injected.
 package nemesis

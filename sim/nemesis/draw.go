@@ -22,7 +22,7 @@ type Injection struct {
 	Order [2][]string   // for a bridge: Servers and Others, in the order in which they are halved
 	ID    string        // identifies the fault, and its random streams
 	Turn  int           // the injection's number within its fault, from 0
-	// Candidates are the servers in the order in which they are tried for a role of several (Role.Unless).
+	// Candidates are the servers in the order in which they are tried for a shared role (Role.Unless).
 	Candidates []string `json:",omitempty"`
 
 	// From is the time of the branch that drew the injection, and Until that of the branch that cancels it if it

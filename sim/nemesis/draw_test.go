@@ -20,7 +20,7 @@ func TestRandomFaultsAreValid(t *testing.T) {
 		c.Roles = append(c.Roles, nemesis.Role{Name: "leader", Words: "the leader"})
 		end := time.Duration(rapid.IntRange(10, 600).Draw(t, "seconds")) * time.Second
 		seed := rapid.Uint64().Draw(t, "seed")
-		mix := nemesis.Stormy()
+		mix := nemesis.DefaultMix()
 		mix.Links = 40
 		mix.Triggered = 40
 		mix.Together = 40
@@ -34,7 +34,7 @@ func TestRandomFaultsAreValid(t *testing.T) {
 		}
 		for _, s := range c.Draw(faults, seed, end) {
 			if all := s.Shape == "halves" || s.Shape == "ring"; all && len(s.Hits) != len(c.Servers) {
-				t.Errorf("%+v divides only %v", s, s.Hits)
+				t.Errorf("%+v divides %v, want all servers", s, s.Hits)
 			}
 			if s.Begin >= end || len(s.Hits) == 0 || strings.Contains(c.Describe(s, s.Hits), "%!") {
 				t.Errorf("generated fault %+v (%s), want a start before %v, a target and a well-formed description",
@@ -45,27 +45,27 @@ func TestRandomFaultsAreValid(t *testing.T) {
 }
 
 func TestShortPhaseHasFaults(t *testing.T) {
-	mix := nemesis.Stormy()
+	mix := nemesis.DefaultMix()
 	mix.Percent = 100
 	for _, end := range []time.Duration{time.Second, 5 * time.Second, 8 * time.Second, time.Minute} {
 		faults := nemesis.Random(rand.New(rand.NewPCG(1, 1)), end, mix)
 		if len(faults) != len(mix.Kinds) {
-			t.Errorf("%d of %d kinds fire within %v", len(faults), len(mix.Kinds), end)
+			t.Errorf("Random() generated %d of %d kinds within %v, want all", len(faults), len(mix.Kinds), end)
 		}
 	}
 }
 
-// TestPlainerMovesFaultsEarlierInSteps: a failure may need some of the time before the fault.
-func TestPlainerMovesFaultsEarlierInSteps(t *testing.T) {
+// A failure may need some of the time before the fault.
+func TestSimplerMovesFaultsEarlierInSteps(t *testing.T) {
 	late := nemesis.Fault{Kind: "kill", Target: "n1", At: nemesis.Duration{Duration: 40 * time.Second}}
 	var sooner []string
-	for _, c := range nemesis.Plainer([]nemesis.Fault{late}) {
+	for _, c := range nemesis.Simpler([]nemesis.Fault{late}) {
 		if strings.HasPrefix(c.What, "kill at ") {
 			sooner = append(sooner, c.What)
 		}
 	}
 	if want := []string{"kill at 5s", "kill at 20s", "kill at 30s"}; !slices.Equal(sooner, want) {
-		t.Errorf("%q, want %q", sooner, want)
+		t.Errorf("Simpler() lists %q, want %q", sooner, want)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestVariedFaultsAreValid(t *testing.T) {
 		c.Roles = append(c.Roles, nemesis.Role{Name: "leader", Words: "the leader"})
 		end := time.Duration(rapid.IntRange(3, 600).Draw(t, "seconds")) * time.Second
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
-		mix := nemesis.Stormy()
+		mix := nemesis.DefaultMix()
 		mix.Links = 40
 		mix.Triggered = 40
 		mix.Together = 40
@@ -116,7 +116,7 @@ func TestOnceRepeatsInjection(t *testing.T) {
 		want := topology().Describe(s, s.Hits)
 		got := topology().Describe(alone[0], alone[0].Hits)
 		if len(alone) != 1 || alone[0].Begin != s.Begin || got != want {
-			t.Errorf("alone it fires at %v: %s\nand not at %v: %s", alone[0].Begin, got, s.Begin, want)
+			t.Errorf("Once() fires at %v: %s\nwant %v: %s", alone[0].Begin, got, s.Begin, want)
 		}
 	}
 }
@@ -126,7 +126,7 @@ func TestBridgeIsOneNode(t *testing.T) {
 		for seed := range uint64(5) {
 			s := topology().Draw([]nemesis.Fault{{Kind: "partition", Shape: "bridge", Target: target}}, seed, time.Minute)[0]
 			if len(s.Hits) != 1 {
-				t.Errorf("the bridge is %v: %s", s.Hits, topology().Describe(s, s.Hits))
+				t.Errorf("the bridge is %v, want one node: %s", s.Hits, topology().Describe(s, s.Hits))
 			}
 		}
 	}
@@ -154,12 +154,12 @@ func TestBridgeHalvesServersAndOthersAtRandom(t *testing.T) {
 				want = [2]int{4, 6}
 			}
 			if got := [2]int{len(links[0]), len(links[1])}; got != want {
-				t.Errorf("seed %d: the bridge %s cuts %v", seed, bridge, links)
+				t.Errorf("seed %d: the bridge %s cuts the links %v, want %v links", seed, bridge, links, want)
 			}
 			partitioned[fmt.Sprint(links)] = true
 		}
 		if len(partitioned) < 5 {
-			t.Errorf("20 draws gave only the halves %v", partitioned)
+			t.Errorf("20 seeds gave the halves %v, want at least 5 different ones", partitioned)
 		}
 	}
 }

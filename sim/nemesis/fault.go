@@ -48,7 +48,7 @@ type Fault struct {
 }
 
 // shared reports whether faults of all kinds accept a field: the kind itself, the times and optional. Kind.Takes
-// lists the other fields of a kind. The fields of Aim belong to the trigger.
+// lists the other fields of a kind. It ignores those of TriggerCondition.
 func shared(key string) bool {
 	return slices.Contains([]string{"kind", "at", "for", "every", "jitter", "optional"}, key)
 }

@@ -24,7 +24,7 @@ func Future(r *rand.Rand, at, duration time.Duration, m Mix, limit int) Branch {
 	if len(m.Kinds) == 0 || limit <= 0 || r.IntN(5) == 0 {
 		return b
 	}
-	for _, f := range Some(r, 1+r.IntN(min(limit, maxFutureFaults)), duration, m) {
+	for _, f := range RandomN(r, 1+r.IntN(min(limit, maxFutureFaults)), duration, m) {
 		f.At.Duration, f.Every.Duration, f.Jitter.Duration = starting, 0, 0
 		switch {
 		case f.On != "":

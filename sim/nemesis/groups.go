@@ -14,7 +14,7 @@ import (
 // [[s1, s2], [s3, s4]]. The nodes that are not named form one more side. It is a string so that a Fault is comparable.
 type Groups string
 
-// UnmarshalYAML reads a list of lists of names, or a text.
+// UnmarshalYAML reads a list of lists of names, or a string.
 func (g *Groups) UnmarshalYAML(node ast.Node) error {
 	if text, ok := node.(*ast.StringNode); ok {
 		*g = Groups(text.Value)

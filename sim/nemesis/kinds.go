@@ -5,7 +5,7 @@ import "time"
 // Kind defines a kind of fault. To add a kind for any cluster, write its value in kinds_network.go,
 // kinds_process.go, kinds_clock.go or kinds_disk.go, and add it to Kinds. Its function begin changes the network
 // (sim/simnet), the disk (sim/simdisk/faults.go) or the process (sim/node.go). To let random faults have it,
-// also add its name to Stormy in random.go. Add a test case in nemesis_test.go, and describe it in
+// also add its name to DefaultMix in random.go. Add a test case in nemesis_test.go, and describe it in
 // docs/scenario-reference.md; go test ./scenarios/format names the lines that are missing there. Faults that
 // only Tribune's agents have are in scenarios/faults.
 type Kind struct {
@@ -42,7 +42,7 @@ type randomParams struct {
 	back     bool    // a clock jumps back
 }
 
-// between returns a time between two values, by the fault's strength.
+// between interpolates between two durations by the fault's strength.
 func (d randomParams) between(low, high time.Duration) Duration {
 	return Duration{Duration: low + time.Duration(d.strength*float64(high-low))}
 }

@@ -54,7 +54,7 @@ func clockDrift() Kind {
 		randomize: func(f *Fault, d randomParams) {
 			f.Rate = 0.9 + 0.2*d.strength
 			if !sim.ClockAt(f.Rate).HasDrift() {
-				f.Rate = 1.1 // a correct clock is no fault
+				f.Rate = 1.1 // an exact clock would not be a fault
 			}
 		},
 	}

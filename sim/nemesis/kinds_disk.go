@@ -37,7 +37,7 @@ func diskSlow() Kind {
 
 func diskStall() Kind {
 	return Kind{
-		Name: "disk-stall", Takes: []string{"target!"}, Words: "the disk of %s does not answer",
+		Name: "disk-stall", Takes: []string{"target!"}, Words: "the disk of %s stalls",
 		begin: onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.Disk().Stall() }),
 	}
 }

@@ -21,13 +21,13 @@ func Shapes() []string {
 	return []string{"halves", "isolate", "one-way", "bridge", "ring"}
 }
 
-const maxPacketSize = 1 << 16 // of a packet
+const maxPacketSize = 1 << 16 // bytes
 
 // packets selects the packets that a fault of the network concerns.
 type packets struct {
 	links    simnet.Match // on the target's links, or on a single link
 	toOthers simnet.Match // the same, or all if the fault has no target
-	cut      simnet.Match // that a partition blocks
+	cut      simnet.Match // those that a partition blocks
 }
 
 // onNetwork returns the begin function of a kind that adds rules to the network.
@@ -110,9 +110,9 @@ func partition() Kind {
 		}),
 		describe: func(s Injection, at location) string {
 			if at.single {
-				return at.links + " is cut" + s.only()
+				return at.links + " is cut" + s.protocolSuffix()
 			}
-			return s.describePartition(at) + s.only()
+			return s.describePartition(at) + s.protocolSuffix()
 		},
 		randomize: func(f *Fault, d randomParams) {
 			f.Shape = d.shape
@@ -135,12 +135,12 @@ func (s Injection) describePartition(at location) string {
 	case "ring":
 		return "a partition in which each server sees only its neighbours in the ring " + at.target
 	case "bridge":
-		return "a partition into halves that only " + at.target + " still reaches both of"
+		return "a partition into halves, bridged only by " + at.target
 	case "one-way":
 		if s.cuts() == inward {
-			return at.target + " hears nothing from the other servers, which hear it"
+			return "a one-way partition drops packets from the other servers to " + at.target
 		}
-		return "the other servers hear nothing from " + at.target + ", which hears them"
+		return "a one-way partition drops packets from " + at.target + " to the other servers"
 	}
 	return "the network cuts " + at.target + " off from the other servers"
 }
@@ -186,7 +186,7 @@ func loss() Kind {
 				what = "%s loses %.1f %%, duplicates %.1f %% and reorders %.1f %% of packets%s"
 				where = at.links
 			}
-			return fmt.Sprintf(what, where, 100*s.Rate, 100*s.Duplicate, 100*s.Reorder, s.only())
+			return fmt.Sprintf(what, where, 100*s.Rate, 100*s.Duplicate, 100*s.Reorder, s.protocolSuffix())
 		},
 		check: func(c *checker) {
 			f := c.fault
@@ -277,7 +277,7 @@ func reset() Kind {
 	}
 }
 
-// forget simulates a firewall that restarts and drops the packets of connections that it does not know.
+// forget simulates a firewall that restarts and drops the packets of the connections it no longer tracks.
 // Unlike after a reset, neither end is notified.
 func forget() Kind {
 	return Kind{

@@ -41,7 +41,7 @@ func power() Kind {
 		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
 			n.cluster.Down(node.Name(), func() {
 				node.Crash()
-				n.lost(node.Name(), node.Disk().Losses())
+				n.recordLosses(node.Name(), node.Disk().Losses())
 			})
 			return func() { n.cluster.Up(node.Name()) }
 		}),
@@ -50,7 +50,7 @@ func power() Kind {
 
 func restart() Kind {
 	return Kind{
-		Name: "restart", Takes: []string{"target!"}, Restarts: true, Words: "%s stops in order and is started again",
+		Name: "restart", Takes: []string{"target!"}, Restarts: true, Words: "graceful restart of %s",
 		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
 			n.world.Go(func() {
 				n.cluster.Down(node.Name(), func() {

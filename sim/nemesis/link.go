@@ -11,7 +11,7 @@ import (
 	"tribune/sim/shrink"
 )
 
-// otherEnd returns the word for the other end of a single link; "" for a fault of more links.
+// otherEnd returns the word for the other end of a single link; "" for any other fault.
 func (f Fault) otherEnd() string { return f.With + f.To }
 
 // nodeWords yields the fields that name nodes, with their values.
@@ -37,7 +37,7 @@ func (c *checker) link() {
 		return
 	}
 	if f.Shape != "" {
-		c.fail("shape", "shape: a partition of a single link has none")
+		c.fail("shape", "shape: a partition of a single link takes no shape")
 	}
 	for field, word := range f.nodeWords() {
 		if ends := c.topology.endWords(); word != "" && !slices.Contains(ends, word) {
@@ -66,11 +66,11 @@ func (c Topology) endWords() []string {
 // ends chooses the nodes at the ends of a link, and a spare one.
 func (c Topology) ends(f Fault, r *rand.Rand) (ends []string, spare string) {
 	all := map[string][]string{"random": shuffle(c.Servers, r), c.Other: shuffle(c.Others, r)}
-	end := func(word string, not ...string) string {
+	end := func(word string, excluded ...string) string {
 		if !c.isRandom(word) {
 			return word
 		}
-		i := slices.IndexFunc(all[word], func(node string) bool { return !slices.Contains(not, node) })
+		i := slices.IndexFunc(all[word], func(node string) bool { return !slices.Contains(excluded, node) })
 		if i < 0 {
 			return ""
 		}

@@ -27,9 +27,9 @@ import (
 // A testCase is a cluster of three programs that each append to a file, with faults. It runs in its
 // own process.
 type testCase struct {
-	faults     []nemesis.Fault
-	registered bool        // record the hits of triggers
-	program    sim.Program // default: count
+	faults   []nemesis.Fault
+	recorded bool        // record the hits of triggers
+	program  sim.Program // default: count
 	// check checks the world after ten seconds, and reports errors.
 	check func(s *fixture)
 }
@@ -40,7 +40,7 @@ type fixture struct {
 	cluster *cluster
 	nemesis *nemesis.Nemesis
 	events  []trace.Event
-	// hits are the recorded hits of a test case with a register.
+	// hits are the recorded hits of a test case with a recorder.
 	hits []nemesis.Hit
 	out  io.Writer
 }
@@ -62,8 +62,8 @@ func (s *fixture) expect(want ...string) {
 	}
 }
 
-// quiet reports an error if a node logs in an interval.
-func (s *fixture) quiet(node string, from, to time.Duration) {
+// checkQuiet reports an error if a node logs in an interval.
+func (s *fixture) checkQuiet(node string, from, to time.Duration) {
 	for _, e := range s.events {
 		if e.Node == node && e.Kind == trace.Log && e.At >= from && e.At < to {
 			s.errorf("%s logs at %v: %s", node, e.At, e.Text)
@@ -86,7 +86,7 @@ func (s *fixture) checkDropped(want map[string]int) {
 	}
 }
 
-// after returns the events after the one of a node with a text.
+// after returns the events that follow the first one with the given node and text.
 func (s *fixture) after(node, text string) []trace.Event {
 	for i, e := range s.events {
 		if e.Node == node && e.Text == text {
@@ -96,8 +96,8 @@ func (s *fixture) after(node, text string) []trace.Event {
 	return nil
 }
 
-// lost compares the losses of a node in the log of the injections with those in the trace.
-func (s *fixture) lost(node string) {
+// checkLosses compares the losses of a node in the log of the injections with those in the trace.
+func (s *fixture) checkLosses(node string) {
 	var logged, traced []string
 	for _, l := range s.nemesis.Log() {
 		logged = append(logged, l.Lost...)
@@ -205,8 +205,8 @@ func countIn(ctx context.Context, file string, h host.Host, log *slog.Logger) er
 	}
 }
 
-// talk sends a datagram to every other node every 100 ms.
-func talk(ctx context.Context, h host.Host, _ *slog.Logger) error {
+// sendDatagrams sends a datagram to every other node every 100 ms.
+func sendDatagrams(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	socket, err := h.Network().ListenPacket(ctx, "udp", ":7")
 	if err != nil {
 		return err
@@ -226,8 +226,8 @@ func talk(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	}
 }
 
-// chat greets n1 every 100 ms on one stream, and replaces the stream when a response takes a second.
-func chat(ctx context.Context, h host.Host, log *slog.Logger) error {
+// echoClient sends a byte to n1 every 100 ms on one stream, and replaces the stream when a response takes a second.
+func echoClient(ctx context.Context, h host.Host, log *slog.Logger) error {
 	l, err := h.Network().Listen(ctx, "tcp", ":7")
 	if err != nil {
 		return err
@@ -258,7 +258,7 @@ func chat(ctx context.Context, h host.Host, log *slog.Logger) error {
 	return l.Close()
 }
 
-const theEnd = "the end "
+const endMarker = "the end "
 
 func childMain(test testCase) launch.Main {
 	return func(in []byte, out io.Writer) {
@@ -273,13 +273,13 @@ func childMain(test testCase) launch.Main {
 			program = count
 		}
 		recording := trace.NewRecording(nil, 1<<14)
-		register := nemesis.NewRegister(topology(), 5)
+		recorder := nemesis.NewRecorder(topology(), 5)
 		err = sim.Run(sim.Options{Seed: seed, Schedule: schedule, Model: netmodel.LAN(), Trace: recording},
 			func(w *sim.World) {
 				s := &fixture{World: w, cluster: &cluster{w, map[string]int{}, program}, out: out}
 				s.nemesis = nemesis.New(w, topology(), s.cluster)
-				if test.registered {
-					register.Attach(w)
+				if test.recorded {
+					recorder.Attach(w)
 				}
 				injections := topology().Draw(test.faults, seed, 8*time.Second)
 				s.nemesis.Arm(injections)
@@ -294,7 +294,7 @@ func childMain(test testCase) launch.Main {
 				time.Sleep(8 * time.Second)
 				s.nemesis.Heal()
 				time.Sleep(2050 * time.Millisecond)
-				s.events, s.hits = recording.Recent(), register.Hits()
+				s.events, s.hits = recording.Recent(), recorder.Hits()
 				for _, name := range topology().Servers {
 					if n := w.Node(name); !n.Running() || n.Paused() {
 						s.errorf("%s does not run after Heal", name)
@@ -307,7 +307,7 @@ func childMain(test testCase) launch.Main {
 		if err != nil {
 			fmt.Fprintln(out, err)
 		}
-		fmt.Fprint(out, theEnd+recording.Fingerprint())
+		fmt.Fprint(out, endMarker+recording.Fingerprint())
 	}
 }
 
@@ -335,7 +335,7 @@ func runCaseIn(t *testing.T, name string, seed uint64, schedule string) string {
 	var stderr bytes.Buffer
 	input := append(binary.BigEndian.AppendUint64(nil, seed), schedule...)
 	out, err := launch.Output(t.Context(), launch.Spec{Main: name, Input: input, Stderr: &stderr})
-	output, fingerprint, ended := strings.Cut(string(out), theEnd)
+	output, fingerprint, ended := strings.Cut(string(out), endMarker)
 	if err != nil || !ended || output != "" {
 		t.Fatalf("%s, seed %d: %v\n%s%s", schedule, seed, err, output, stderr.String())
 	}

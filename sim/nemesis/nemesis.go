@@ -20,19 +20,19 @@ type FaultRecord struct {
 	Shape     string        `json:",omitempty"` // the shape of a partition
 	Nodes     []string      // the affected nodes; for a bridge, the node that reaches both halves
 	Sites     []string      `json:",omitempty"` // the target, or both ends of the link, if these are sites
-	Protocol  string        `json:",omitempty"` // to which the fault is limited
+	Protocol  string        `json:",omitempty"` // the protocol to which the fault is limited
 	Text      string
 	Lost      []string `json:",omitempty"` // after a power failure: by node, what its disk lost
 }
 
-// Words returns a description of the fault and its effects on disks.
-func (s FaultRecord) Words() string {
+// Description describes the fault and its effects on disks.
+func (s FaultRecord) Description() string {
 	const limit = 3 // nodes
-	words := slices.Concat([]string{s.Text}, s.Lost[:min(limit, len(s.Lost))])
+	parts := slices.Concat([]string{s.Text}, s.Lost[:min(limit, len(s.Lost))])
 	if more := len(s.Lost) - limit; more > 0 {
-		words = append(words, fmt.Sprintf("more nodes that lost data: %d", more))
+		parts = append(parts, fmt.Sprintf("more nodes that lost data: %d", more))
 	}
-	return strings.Join(words, "; ")
+	return strings.Join(parts, "; ")
 }
 
 // Nemesis injects faults into a world. Call its methods from goroutines of the world.
@@ -40,7 +40,7 @@ type Nemesis struct {
 	world    *sim.World
 	topology Topology
 	cluster  Cluster
-	triggers *triggers      // nil before Aim
+	triggers *triggers      // nil before Arm
 	active   map[int]func() // injections in progress, with functions that end them
 	next     int
 	repairs  []chan struct{} // closed when done
@@ -133,7 +133,7 @@ func (n *Nemesis) announce(s Injection, text string) {
 }
 
 // targets returns the nodes of an injection. It returns none if both ends of a link are the same node, or
-// if no node has the target's role, which it returns then.
+// if no node has the target's role; vacant is then that role.
 func (n *Nemesis) targets(s Injection) (hits []string, vacant string) {
 	hits = slices.Clone(s.Hits)
 	for i, hit := range hits {
@@ -158,7 +158,7 @@ func (n *Nemesis) targets(s Injection) (hits []string, vacant string) {
 	return hits, ""
 }
 
-// holder returns the node with a role, or the first of the candidates for a role of several; "" for none.
+// holder returns the node with a role, or the first of the candidates for a shared role; "" for none.
 func (n *Nemesis) holder(role Role, candidates []string) string {
 	if role.Unless == "" {
 		return n.cluster.Who(role.Name)
@@ -208,8 +208,8 @@ func (n *Nemesis) Heal() {
 // Active returns the number of injections in progress.
 func (n *Nemesis) Active() int { return len(n.active) }
 
-// lost records the losses of a node in the latest power failure.
-func (n *Nemesis) lost(node string, l simdisk.Losses) {
+// recordLosses records the losses of a node in the latest power failure.
+func (n *Nemesis) recordLosses(node string, l simdisk.Losses) {
 	if len(l) == 0 {
 		return
 	}
@@ -226,7 +226,7 @@ func (n *Nemesis) Log() []FaultRecord { return slices.Clone(n.log) }
 
 func (n *Nemesis) begin(s Injection, hits []string) (end func()) {
 	defer s.abort()
-	if s.otherEnd() == "" { // a link keeps its two ends apart
+	if s.otherEnd() == "" { // the two ends of a link are expanded separately
 		hits = n.topology.expand(hits)
 	}
 	if kind, _ := n.topology.kind(s.Kind); kind.begin != nil {

@@ -62,8 +62,8 @@ func missCases() map[string]testCase {
 		"observes some log lines":    {faults: []nemesis.Fault{fault("kill", "here", "logged", 0, line("^INFO nothing"))}},
 		"observes nothing":           {},
 		"is paused":                  {program: busyProgram, faults: pauses()},
-		"is paused, with a register": {program: busyProgram, faults: pauses(), registered: true},
-		"has a register": {registered: true, check: func(s *fixture) {
+		"is paused, with a recorder": {program: busyProgram, faults: pauses(), recorded: true},
+		"has a recorder": {recorded: true, check: func(s *fixture) {
 			var greeted []string
 			for _, p := range s.hits {
 				if p.Point == "greets" {
@@ -75,7 +75,7 @@ func missCases() map[string]testCase {
 			}
 			slices.Sort(greeted)
 			if strings.Join(greeted, " ") != "0sn11 0sn21 0sn31" {
-				s.errorf("the greetings are %v", greeted)
+				s.errorf("hits of greets = %v, want the first of each node at 0s", greeted)
 			}
 		}},
 	}
@@ -101,7 +101,7 @@ func injectionCases() map[string]testCase {
 						s.errorf("n2 synced at %v, without power", e.At)
 					}
 				}
-				s.lost("n2")
+				s.checkLosses("n2")
 			},
 		},
 		"before a write": {
@@ -172,8 +172,8 @@ func correlatedCases() map[string]testCase {
 				lasting("pause", "n2", 2*time.Second, 3*time.Second),
 			},
 			check: func(s *fixture) {
-				s.quiet("n1", 1001*ms, 4*time.Second)
-				s.quiet("n2", 2001*ms, 5*time.Second)
+				s.checkQuiet("n1", 1001*ms, 4*time.Second)
+				s.checkQuiet("n2", 2001*ms, 5*time.Second)
 			},
 		},
 		"bits flip in matching files": {
@@ -226,7 +226,7 @@ func linkCases() map[string]testCase {
 	role := link("partition", "first", func(f *nemesis.Fault) { f.With = "random" })
 	role.check = func(s *fixture) {
 		if hit := s.nemesis.Log(); len(hit) != 1 || hit[0].Nodes[0] != "n1" || hit[0].Nodes[1] == "n1" {
-			s.errorf("the injections are %+v", hit)
+			s.errorf("injections = %+v, want one, on a link from n1 to another node", hit)
 		}
 	}
 	endless := testCase{faults: []nemesis.Fault{{Kind: "partition", Target: "n1", To: "n2"}, {Kind: "kill", Target: "n3"}}}
@@ -234,12 +234,12 @@ func linkCases() map[string]testCase {
 	endless.check = func(s *fixture) {
 		s.expect("0s kill -9 of n3", "1s the link from n1 to n2 is cut")
 		if log := s.nemesis.Log(); log[0].Until != time.Millisecond || log[1].Until != 8*time.Second {
-			s.errorf("the kill lasts until %v, the partition until %v", log[0].Until, log[1].Until)
+			s.errorf("the kill lasts until %v and the partition until %v, want 1ms and 8s", log[0].Until, log[1].Until)
 		}
 		s.checkDropped(map[string]int{"n1>n2": 70})
 	}
 	for _, s := range []*testCase{&both, &oneWay, &role, &endless} {
-		s.program = talk
+		s.program = sendDatagrams
 	}
 	return map[string]testCase{
 		"a link both ways": both, "a link one way": oneWay, "a link of a role": role, "without for": endless,
@@ -267,7 +267,7 @@ func severityCases() map[string]testCase {
 			},
 		},
 		"connections are forgotten, and new ones work": {
-			program: chat,
+			program: echoClient,
 			faults:  []nemesis.Fault{lasting("forget", "n2", 2*time.Second, 5*time.Second)},
 			check: func(s *fixture) {
 				s.expect("2s the network forgets the connections of n2: their packets are lost")
@@ -280,7 +280,7 @@ func severityCases() map[string]testCase {
 				if want := []time.Duration{0, 3 * time.Second}; !slices.Equal(connected, want) {
 					s.errorf("n2 connected at %v, want %v", connected, want)
 				}
-				s.quiet("n3", time.Second, time.Minute)
+				s.checkQuiet("n3", time.Second, time.Minute)
 			},
 		},
 		"a clock drifts slightly": {
@@ -329,12 +329,12 @@ func TestObserversDoNotChangeRun(t *testing.T) {
 				t.Errorf("seed %d: the test case that %s is a different run", seed, other)
 			}
 		}
-		if runCase(t, "has a register", seed) != runCase(t, "observes nothing", seed) {
-			t.Errorf("seed %d: the register changed the run", seed)
+		if runCase(t, "has a recorder", seed) != runCase(t, "observes nothing", seed) {
+			t.Errorf("seed %d: the recorder changed the run", seed)
 		}
 		for _, schedule := range []string{"shuffle", "walk", "pct:3:64"} {
-			if runCaseIn(t, "is paused, with a register", seed, schedule) != runCaseIn(t, "is paused", seed, schedule) {
-				t.Errorf("%s, seed %d: the register changed the run with paused nodes", schedule, seed)
+			if runCaseIn(t, "is paused, with a recorder", seed, schedule) != runCaseIn(t, "is paused", seed, schedule) {
+				t.Errorf("%s, seed %d: the recorder changed the run with paused nodes", schedule, seed)
 			}
 		}
 	}
@@ -356,11 +356,11 @@ func TestAnchors(t *testing.T) {
 		fault("kill", "here", "often", 5*time.Second, of("n2"), nth(41), later(50*ms)),
 	}
 	if got := nemesis.Anchors(f, 2*time.Second, "n2", hits, time.Second); !slices.Equal(got, want) {
-		t.Errorf("got\n%+v\nwant\n%+v", got, want)
+		t.Errorf("Anchors() =\n%+v\nwant\n%+v", got, want)
 	}
 }
 
-func TestPointsAreUniqueAndComplete(t *testing.T) {
+func TestTriggersAreUniqueAndComplete(t *testing.T) {
 	seen := map[string]bool{}
 	for _, p := range topology().AllTriggers() {
 		if seen[p.Name] || p.About == "" || (p.Event.Kind == trace.KindNone) == (p.Disk.Op == "") {
@@ -371,14 +371,14 @@ func TestPointsAreUniqueAndComplete(t *testing.T) {
 	}
 }
 
-func TestSentResetIsNoLostConnection(t *testing.T) {
-	points := nemesis.Triggers()
-	i := slices.IndexFunc(points, func(p nemesis.Trigger) bool { return p.Name == "connection-reset" })
-	watch := nemesis.NewWatch(points[i], "", "")
+func TestSentResetIsNotALostConnection(t *testing.T) {
+	triggers := nemesis.Triggers()
+	i := slices.IndexFunc(triggers, func(p nemesis.Trigger) bool { return p.Name == "connection-reset" })
+	watch := nemesis.NewWatch(triggers[i], "", "")
 	for text, want := range map[string]bool{"lost": true, "sent": false} {
 		peer, hit := watch.Event(trace.Event{Kind: trace.NetReset, Node: "n1", Peer: "n2", Text: text})
 		if hit != want || hit && peer != "n2" {
-			t.Errorf("a reset with text %q: hit %t, peer %q", text, hit, peer)
+			t.Errorf("Event(reset %q) = %q, %t; want %t, with the peer n2 for a hit", text, peer, hit, want)
 		}
 	}
 }
@@ -404,7 +404,7 @@ func TestNarrower(t *testing.T) {
 		"partition between n1 and n2", "partition between n1 and n3", "partition from n1 to n3", "partition from n3 to n1",
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("Narrower() lists %q, want %q", got, want)
 	}
 }
 
@@ -425,7 +425,7 @@ func TestFewerKinds(t *testing.T) {
 		"no kill: 4", "no power: 6", "no pause: 7", "no reset: 7",
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("FewerKinds() lists %q, want %q", got, want)
 	}
 	for about, few := range map[string][]nemesis.Fault{
 		"few": many[:7], "of one kind": faults("kill", "kill", "kill", "kill", "kill", "kill", "kill", "kill"),
@@ -436,7 +436,7 @@ func TestFewerKinds(t *testing.T) {
 	}
 }
 
-func TestWordsOfLosses(t *testing.T) {
+func TestDescriptionOfLosses(t *testing.T) {
 	injected := nemesis.FaultRecord{Text: "power failure of a, b"}
 	for _, want := range []string{
 		"power failure of a, b",
@@ -445,15 +445,15 @@ func TestWordsOfLosses(t *testing.T) {
 		"power failure of a, b; x0 lost y; x1 lost y; x2 lost y",
 		"power failure of a, b; x0 lost y; x1 lost y; x2 lost y; more nodes that lost data: 1",
 	} {
-		if got := injected.Words(); got != want {
-			t.Errorf("got %q, want %q", got, want)
+		if got := injected.Description(); got != want {
+			t.Errorf("Description() = %q, want %q", got, want)
 		}
 		injected.Lost = append(injected.Lost, fmt.Sprintf("x%d lost y", len(injected.Lost)))
 	}
 }
 
 func TestReached(t *testing.T) {
-	passed := []nemesis.Hit{
+	hits := []nemesis.Hit{
 		{At: 2 * time.Second, Point: "elected"}, {At: 2*time.Second + 50*ms, Point: "restored"},
 		{At: 9 * time.Second, Point: "elected"},
 	}
@@ -467,7 +467,7 @@ func TestReached(t *testing.T) {
 		"fault kill ×1", "fault partition halves ×1", "fault partition ring ×1", "restored during partition halves",
 		"restored ×1",
 	}
-	if got := nemesis.Reached(passed, injected); !slices.Equal(got, want) {
-		t.Errorf("got\n%q\nwant\n%q", got, want)
+	if got := nemesis.Reached(hits, injected); !slices.Equal(got, want) {
+		t.Errorf("Reached() =\n%q\nwant\n%q", got, want)
 	}
 }

@@ -18,7 +18,7 @@ func panics() map[string]testCase {
 		"the fault broken panics: no such file": {
 			faults: []nemesis.Fault{{Kind: "broken", At: nemesis.Duration{Duration: time.Second}}},
 		},
-		"the network rule narrow for a packet from ": {program: talk, check: func(s *fixture) {
+		"the network rule narrow for a packet from ": {program: sendDatagrams, check: func(s *fixture) {
 			s.Net().Add(simnet.Rule{Name: "narrow", Start: func() simnet.Decide { panic("no width") }})
 			time.Sleep(time.Second)
 		}},
@@ -32,7 +32,7 @@ func TestPanicEndsRunAndNamesCode(t *testing.T) {
 		_, err := launch.Output(t.Context(), launch.Spec{Main: name, Input: input, Stderr: &stderr})
 		first, _, _ := strings.Cut(stderr.String(), "\n")
 		if err == nil || !strings.Contains(first, name) {
-			t.Errorf("%v, and the first line is %q, want %q", err, first, name)
+			t.Errorf("Output() = %v with the first line %q, want an error and a line containing %q", err, first, name)
 		}
 	}
 }

@@ -34,8 +34,8 @@ type Mix struct {
 	Points []Trigger
 }
 
-// Stormy returns the default mix, which has all kinds of faults that any cluster should survive.
-func Stormy() Mix {
+// DefaultMix returns the default mix, which has all kinds of faults that any cluster should survive.
+func DefaultMix() Mix {
 	// New kinds go last: Random draws them in this order, so the faults before them stay the same.
 	kinds := []string{
 		"partition", "flap", "loss", "slow-link", "gray", "reset", "kill", "power", "restart", "pause",
@@ -82,8 +82,8 @@ func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
 	return faults
 }
 
-// Some generates n faults of the mix.
-func Some(r *rand.Rand, n int, end time.Duration, m Mix) []Fault {
+// RandomN generates n faults of the mix.
+func RandomN(r *rand.Rand, n int, end time.Duration, m Mix) []Fault {
 	m.Percent = 100
 	var all []Fault
 	for range n {
@@ -95,12 +95,12 @@ func Some(r *rand.Rand, n int, end time.Duration, m Mix) []Fault {
 	return all[:min(n, len(all))]
 }
 
-// Within returns between lo and hi faults: it adds some from more if there are too few, and removes random
+// Within returns between lo and hi faults: it adds faults from spare if there are too few, and removes random
 // ones if there are too many.
-func Within(r *rand.Rand, faults, more []Fault, lo, hi int) []Fault {
-	for len(faults) < lo && len(more) > 0 {
-		faults = append(faults, more[0])
-		more = more[1:]
+func Within(r *rand.Rand, faults, spare []Fault, lo, hi int) []Fault {
+	for len(faults) < lo && len(spare) > 0 {
+		faults = append(faults, spare[0])
+		spare = spare[1:]
 	}
 	for len(faults) > hi && len(faults) > 0 {
 		i := r.IntN(len(faults))
@@ -109,8 +109,8 @@ func Within(r *rand.Rand, faults, more []Fault, lo, hi int) []Fault {
 	return faults
 }
 
-// Clock generates the initial skew and drift of a node's clock: it is off by up to skew, either way, and with a rate
-// between the two rates, if there are any.
+// Clock generates the initial skew and drift of a node's clock: an offset of up to skew in either direction, and a rate
+// between the two given rates, or 1 without them.
 func Clock(seed uint64, node string, skew time.Duration, rates []float64) (off time.Duration, rate float64) {
 	r := sim.Stream(seed, "clock "+node)
 	if skew > 0 {
@@ -155,13 +155,13 @@ func (f *Fault) maybeCorrelate(m Mix, r *rand.Rand) {
 // maybeAddTrigger gives some of the faults a trigger. They fire only a few times, since their injections
 // may follow each other closely.
 func (f *Fault) maybeAddTrigger(m Mix, r *rand.Rand) {
-	points := m.notable()
-	if len(points) == 0 {
+	candidates := m.notable()
+	if len(candidates) == 0 {
 		return
 	}
-	p := points[r.IntN(len(points))]
+	p := candidates[r.IntN(len(candidates))]
 	triggered := r.IntN(100) < cmp.Or(m.Triggered, m.Aimed)
-	end := r.IntN(4)
+	side := r.IntN(4)
 	nth := 1 + r.IntN(3)
 	times := 1 + r.IntN(3)
 	after := LogUniform(r, time.Millisecond, time.Second)
@@ -178,8 +178,8 @@ func (f *Fault) maybeAddTrigger(m Mix, r *rand.Rand) {
 	f.Every.Duration = 0
 	f.Jitter.Duration = 0
 	switch {
-	case f.Target == "" || end == 0:
-	case end == 1 && p.HasPeer():
+	case f.Target == "" || side == 0:
+	case side == 1 && p.HasPeer():
 		f.Target = peer
 	default:
 		f.Target = here

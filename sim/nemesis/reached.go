@@ -14,9 +14,9 @@ const successionWindow = 100 * time.Millisecond
 // Reached names the states that a run reached, sorted: faults and triggers with the power of two
 // below their count, triggers hit during a fault, and pairs of triggers hit soon after each other.
 // Partitions differ by shape.
-func Reached(passed []Hit, injected []FaultRecord) []string {
+func Reached(hits []Hit, injected []FaultRecord) []string {
 	names := []string{}
-	for _, m := range Moments(passed, injected) {
+	for _, m := range Moments(hits, injected) {
 		names = append(names, m.Features...)
 	}
 	slices.Sort(names)
@@ -24,7 +24,7 @@ func Reached(passed []Hit, injected []FaultRecord) []string {
 }
 
 // Moments returns the states of Reached, with the moments just after the run reached them.
-func Moments(passed []Hit, injected []FaultRecord) []explore.Moment {
+func Moments(hits []Hit, injected []FaultRecord) []explore.Moment {
 	var all []explore.Moment
 	known := map[string]bool{}
 	reach := func(at time.Duration, state string) {
@@ -48,15 +48,15 @@ func Moments(passed []Hit, injected []FaultRecord) []explore.Moment {
 	for _, s := range injected {
 		repeated(s.At, "fault "+s.label())
 	}
-	for i, p := range passed {
+	for i, p := range hits {
 		repeated(p.At, p.Point)
 		for _, s := range injected {
 			if s.At <= p.At && (p.At <= s.Until || s.Until == 0) {
 				reach(p.At, p.Point+" during "+s.label())
 			}
 		}
-		if i > 0 && passed[i-1].Point != p.Point && p.At-passed[i-1].At <= successionWindow {
-			reach(p.At, passed[i-1].Point+", then "+p.Point)
+		if i > 0 && hits[i-1].Point != p.Point && p.At-hits[i-1].At <= successionWindow {
+			reach(p.At, hits[i-1].Point+", then "+p.Point)
 		}
 	}
 	return all

@@ -11,9 +11,9 @@ import (
 )
 
 // Smaller lists reductions of faults, the largest first: the results of FewerKinds, Fewer, Narrower
-// and Plainer. Pass the seed and end of the run.
+// and Simpler. Pass the seed and end of the run.
 func (c Topology) Smaller(faults []Fault, seed uint64, end time.Duration) []shrink.Candidate[[]Fault] {
-	return slices.Concat(FewerKinds(faults), c.Fewer(faults, seed, end), c.Narrower(faults), Plainer(faults))
+	return slices.Concat(FewerKinds(faults), c.Fewer(faults, seed, end), c.Narrower(faults), Simpler(faults))
 }
 
 // FewerKinds lists variations with fewer kinds of faults. Most failures need only one or two kinds,
@@ -31,13 +31,13 @@ func FewerKinds(faults []Fault) []shrink.Candidate[[]Fault] {
 	}
 	s := smaller{faults: faults}
 	for _, rest := range shrink.Without(names)[1:] { // the first one is empty
-		stays := func(name string) bool { return slices.Contains(rest, name) }
-		gone := func(f Fault) bool { return !stays(f.Kind) }
+		kept := func(name string) bool { return slices.Contains(rest, name) }
+		removed := func(f Fault) bool { return !kept(f.Kind) }
 		what := "only " + strings.Join(rest, ", ")
 		if len(rest) > len(names)/2 {
-			what = "no " + strings.Join(slices.DeleteFunc(slices.Clone(names), stays), ", ")
+			what = "no " + strings.Join(slices.DeleteFunc(slices.Clone(names), kept), ", ")
 		}
-		s.add(what, slices.DeleteFunc(slices.Clone(faults), gone))
+		s.add(what, slices.DeleteFunc(slices.Clone(faults), removed))
 	}
 	return s.all
 }
@@ -53,13 +53,13 @@ func (c Topology) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink
 	return s.all
 }
 
-// Plainer lists simpler variations with the same number of faults that are weaker, shorter, earlier or have
+// Simpler lists simpler variations with the same number of faults that are weaker, shorter, earlier or have
 // rounder numbers. No number grows, so a search cannot cycle.
-func Plainer(faults []Fault) []shrink.Candidate[[]Fault] {
+func Simpler(faults []Fault) []shrink.Candidate[[]Fault] {
 	s := smaller{faults: faults}
-	s.simpler()
+	s.withoutDetails()
 	s.weaker()
-	s.sooner()
+	s.earlier()
 	s.rounder()
 	return s.all
 }
@@ -87,9 +87,9 @@ func (s *smaller) splitRepeated(injections []Injection) {
 			continue
 		}
 		var single []Fault
-		for _, inject := range injections {
-			if inject.ID == id {
-				single = append(single, inject.Once())
+		for _, injection := range injections {
+			if injection.ID == id {
+				single = append(single, injection.Once())
 			}
 		}
 		s.add(fmt.Sprintf("%s: %d separate injections", s.faults[i].Kind, len(single)),
@@ -126,9 +126,9 @@ const minDuration = 10 * time.Millisecond
 
 func (s *smaller) weaker() {
 	for i, f := range s.faults {
-		whole := f.For.Duration
-		for _, length := range []time.Duration{minDuration, whole / 4, whole / 2} {
-			if length >= minDuration && length < whole {
+		original := f.For.Duration
+		for _, length := range []time.Duration{minDuration, original / 4, original / 2} {
+			if length >= minDuration && length < original {
 				f.For.Duration = length
 				s.change(i, f, fmt.Sprintf("for %v", length))
 			}
@@ -136,9 +136,9 @@ func (s *smaller) weaker() {
 	}
 }
 
-// simpler removes details: the number of injections, the number of the hit, delays, and duplicated or
+// withoutDetails removes details: the number of injections, the number of the hit, delays, and duplicated or
 // reordered packets.
-func (s *smaller) simpler() {
+func (s *smaller) withoutDetails() {
 	for i, f := range s.faults {
 		simple := f
 		if simple.Times = 0; f.Times > 1 {
@@ -154,17 +154,17 @@ func (s *smaller) simpler() {
 		}
 		simple = f
 		if simple.Duplicate, simple.Reorder, simple.By.Duration = 0, 0, 0; f.Rate > 0 && f.Duplicate+f.Reorder > 0 {
-			s.change(i, simple, "without copies and late packets")
+			s.change(i, simple, "without duplicated and reordered packets")
 		}
 	}
 }
 
-// sooner moves faults to earlier times, since a shorter run is easier to read.
-func (s *smaller) sooner() {
+// earlier moves faults to earlier times, since a shorter run is easier to read.
+func (s *smaller) earlier() {
 	for i, f := range s.faults {
-		whole := f.At.Duration
-		for _, at := range []time.Duration{earliestFault, whole / 2, whole * 3 / 4} {
-			if at >= earliestFault && at < whole {
+		original := f.At.Duration
+		for _, at := range []time.Duration{earliestFault, original / 2, original * 3 / 4} {
+			if at >= earliestFault && at < original {
 				f.At.Duration = at
 				s.change(i, f, fmt.Sprintf("at %v", at))
 			}

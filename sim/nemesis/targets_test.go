@@ -26,11 +26,11 @@ func targetCases() map[string]testCase {
 		fault("kill", "here", "greets", 0, later(time.Minute)),
 	}
 	return map[string]testCase{
-		"has three sides": {faults: sides("n1 | n2"), program: talk, check: func(s *fixture) {
+		"has three sides": {faults: sides("n1 | n2"), program: sendDatagrams, check: func(s *fixture) {
 			s.expect("1s a partition between {n1} and {n2} and the other nodes")
 			s.checkDropped(map[string]int{"n1>n2": 10, "n2>n1": 10, "n1>n3": 10, "n3>n1": 10, "n2>n3": 10, "n3>n2": 10})
 		}},
-		"has two sides": {faults: sides("n1, n3 | n2"), program: talk, check: func(s *fixture) {
+		"has two sides": {faults: sides("n1, n3 | n2"), program: sendDatagrams, check: func(s *fixture) {
 			s.expect("1s a partition between {n1, n3} and {n2}")
 			s.checkDropped(map[string]int{"n1>n2": 10, "n2>n1": 10, "n2>n3": 10, "n3>n2": 10})
 		}},
@@ -92,7 +92,7 @@ func TestMinority(t *testing.T) {
 		}
 	}
 	if err := (nemesis.Topology{Servers: []string{"a", "b"}}).Check(nemesis.Fault{Kind: "kill", Target: "minority"}, 1); err == nil {
-		t.Error("Check() accepts a minority of two servers")
+		t.Error("Check() of a minority of two servers = nil, want an error")
 	}
 }
 

@@ -43,7 +43,7 @@ type Cluster interface {
 	// Down calls end, which ends the node's process and may take some time. It prevents a start
 	// of the node until Up was called as often as Down.
 	Down(node string, end func())
-	// Up ends a Down.
+	// Up undoes one call of Down.
 	Up(node string)
 	// Repair repairs permanent damage to a node's disk (bit-rot) as an operator would, after the
 	// fault. It may take some time, with other faults in progress.

@@ -17,9 +17,12 @@ import (
 	"tribune/sim/trace"
 )
 
-// Aim is the trigger condition of a fault, which replaces its start time. Events before Fault.At do not count.
-type Aim struct {
-	On string `yaml:"on" takes:"word" hint:"trigger"` // the trigger (Points)
+// Aim is the name under which a [Fault] embeds its [TriggerCondition].
+type Aim = TriggerCondition
+
+// TriggerCondition starts a fault at an event instead of a time. Events before Fault.At do not count.
+type TriggerCondition struct {
+	On string `yaml:"on" takes:"word" hint:"trigger"` // the name of a Trigger
 	// Of is the node that must hit the trigger, "servers" or another word of the Topology; "" for any
 	// node of the topology.
 	Of    string   `yaml:"of"`
@@ -33,7 +36,7 @@ type Aim struct {
 const (
 	here = "here" // the node that hit the trigger
 	peer = "peer" // the node on the other side
-	// servers, in Aim.Of, stands for all servers.
+	// servers, in TriggerCondition.Of, stands for all servers.
 	servers = "servers"
 )
 
@@ -75,7 +78,7 @@ func (n *Nemesis) Arm(injections []Injection) {
 			}
 			byFault[s.ID] = m
 			t.all = append(t.all, m)
-			p := m.watch.point
+			p := m.watch.trigger
 			disks = disks || p.Disk.Op != ""
 			events = events || p.Event.Kind != trace.KindNone && !p.World
 			if p.Event.Debug {
@@ -94,7 +97,7 @@ func (n *Nemesis) Arm(injections []Injection) {
 }
 
 func (c Topology) arm(s Injection) *armed {
-	p, ok := c.point(s.On)
+	p, ok := c.trigger(s.On)
 	if !ok {
 		panic(fmt.Sprintf("nemesis: unknown trigger %q: the fault was not checked", s.On))
 	}
@@ -103,7 +106,7 @@ func (c Topology) arm(s Injection) *armed {
 	return m
 }
 
-// nodesOf returns the nodes that Aim.Of stands for, or the role.
+// nodesOf returns the nodes that TriggerCondition.Of stands for, or the role.
 func (c Topology) nodesOf(of string) (nodes []string, role string) {
 	if _, ok := c.role(of); ok {
 		return nil, of
@@ -172,9 +175,9 @@ func (t *triggers) operation(node *sim.Node, o simdisk.Operation) <-chan struct{
 
 // inject starts injections on a goroutine of the world, since the node that hit the trigger may be
 // their target.
-func (t *triggers) inject(later time.Duration, injections []Injection, done chan<- struct{}) {
+func (t *triggers) inject(delay time.Duration, injections []Injection, done chan<- struct{}) {
 	w := t.nemesis.world
-	w.After(later, func() {
+	w.After(delay, func() {
 		w.Go(func() {
 			for _, s := range injections {
 				t.nemesis.Inject(s)
@@ -218,7 +221,7 @@ func (t *triggers) hit(m *armed, node, word string) (s Injection, due bool) {
 
 func (m *armed) counts(n *Nemesis, node string) bool {
 	switch {
-	case m.watch.point.World:
+	case m.watch.trigger.World:
 		return true
 	case m.role != "":
 		return n.hasRole(node, m.role)
@@ -249,7 +252,7 @@ func (c *checker) trigger() {
 		}
 		return
 	}
-	p, known := c.topology.point(f.On)
+	p, known := c.topology.trigger(f.On)
 	if !known {
 		c.fail("on", "on: there is no trigger %q; simctl triggers lists them%s", f.On,
 			casefile.DidYouMean(f.On, c.topology.triggerNames()))
@@ -301,7 +304,7 @@ func (c *checker) takes(field, value string, p Trigger) {
 
 // When describes the trigger of an injection.
 func (c Topology) When(s Injection) string {
-	p, _ := c.point(s.On)
+	p, _ := c.trigger(s.On)
 	subject := s.Of
 	switch r, role := c.role(s.Of); {
 	case role:

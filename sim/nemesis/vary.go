@@ -72,8 +72,8 @@ func (f Fault) altered(r *rand.Rand, end time.Duration, m Mix) Fault {
 func (f Fault) alterTrigger(r *rand.Rand, m Mix) Fault {
 	switch r.IntN(4) {
 	case 0:
-		if points := m.notable(); len(points) > 0 {
-			f.waitFor(points[r.IntN(len(points))])
+		if candidates := m.notable(); len(candidates) > 0 {
+			f.waitFor(candidates[r.IntN(len(candidates))])
 		}
 	case 1:
 		f.Nth = 1 + r.IntN(2*max(f.Nth, 1))

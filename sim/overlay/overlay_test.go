@@ -85,7 +85,7 @@ func TestPatchStandardLibraryAndModule(t *testing.T) {
 		}
 	}
 	if len(got) != 3 || r.Modfile != "" {
-		t.Errorf("replaced %d files, modfile %q", len(got), r.Modfile)
+		t.Errorf("Write() replaced %d files with the modfile %q, want 3 and none", len(got), r.Modfile)
 	}
 }
 
@@ -133,7 +133,7 @@ func TestPatchLibraryReplacedByRelease(t *testing.T) {
 	}
 	b, err := os.ReadFile(r.Modfile)
 	if got := string(b); err != nil || strings.Contains(got, "v1.0.0") || !strings.Contains(got, kept) {
-		t.Errorf("the go.mod is %q, %v; want only the replacement of example.com/lib to go", got, err)
+		t.Errorf("the go.mod is %q, %v; want only the replacement of example.com/lib removed", got, err)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestPatchReplacedLibrary(t *testing.T) {
 	}
 	text := replaced(t, r)[filepath.Join(filepath.Dir(out), "lib@v1", "raft.go")]
 	if !strings.Contains(text, "y = 2") || r.Modfile != "" {
-		t.Errorf("the file is %q, modfile %q", text, r.Modfile)
+		t.Errorf("patched file = %q, modfile %q; want y = 2 and no modfile", text, r.Modfile)
 	}
 }
 
@@ -193,7 +193,7 @@ func TestWriteSkipsUnchangedFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := time.Now().Add(-time.Hour)
-	each := func(f func(name string) error) (files int) {
+	forEachFile := func(f func(name string) error) (files int) {
 		t.Helper()
 		err := filepath.WalkDir(out, func(name string, d fs.DirEntry, err error) error {
 			if err == nil && !d.IsDir() {
@@ -207,19 +207,19 @@ func TestWriteSkipsUnchangedFiles(t *testing.T) {
 		}
 		return files
 	}
-	written := each(func(name string) error { return os.Chtimes(name, before, before) })
+	written := forEachFile(func(name string) error { return os.Chtimes(name, before, before) })
 	second, err := Write(out, roots, patches)
 	if err != nil {
 		t.Fatal(err)
 	}
-	again := each(func(name string) error {
+	found := forEachFile(func(name string) error {
 		info, err := os.Stat(name)
 		if err == nil && time.Since(info.ModTime()) < time.Minute {
 			t.Errorf("%s was rewritten", name)
 		}
 		return err
 	})
-	if first != second || written != again || written < 6 {
-		t.Errorf("%+v with %d files became %+v with %d", first, written, second, again)
+	if first != second || written != found || written < 6 {
+		t.Errorf("second Write() = %+v with %d files, want %+v with %d (at least 6)", second, found, first, written)
 	}
 }

@@ -84,11 +84,11 @@ func (w *writer) locate(p Patch) (string, error) {
 		return filepath.Join(w.roots.GOROOT, "src", filepath.FromSlash(pkg), file), nil
 	}
 	if w.roots.Library == nil {
-		return "", w.wrong(p, "libraries cannot be patched in this build")
+		return "", w.patchError(p, "libraries cannot be patched in this build")
 	}
 	dir, module, root, err := w.roots.Library(pkg)
 	if err != nil {
-		return "", w.wrong(p, err.Error())
+		return "", w.patchError(p, err.Error())
 	}
 	if w.roots.Cache == "" || strings.HasPrefix(root, w.roots.Cache+string(filepath.Separator)) {
 		w.libraries[module] = root
@@ -103,19 +103,19 @@ func (w *writer) standard(pkg string) bool {
 	return err == nil && !strings.Contains(first, ".")
 }
 
-func (w *writer) wrong(p Patch, what string) error {
+func (w *writer) patchError(p Patch, what string) error {
 	return fmt.Errorf("patch %q of %s does not fit %s: %s", p.Name, p.File, w.roots.GoVersion, what)
 }
 
 // applyAll applies all patches that fit. The error lists the patches that do not.
 func (w *writer) applyAll(patches []Patch) error {
-	var wrong []error
+	var errs []error
 	for _, p := range patches {
 		if err := w.apply(p); err != nil {
-			wrong = append(wrong, err)
+			errs = append(errs, err)
 		}
 	}
-	return errors.Join(wrong...)
+	return errors.Join(errs...)
 }
 
 func (w *writer) apply(p Patch) error {
@@ -134,15 +134,16 @@ func (w *writer) apply(p Patch) error {
 			w.text[file] = p.New
 			return nil
 		case err != nil:
-			return w.wrong(p, err.Error())
+			return w.patchError(p, err.Error())
 		}
 		text = string(b)
 	}
 	if p.Old == "" {
-		return w.wrong(p, "the file to be added exists")
+		return w.patchError(p, "the file to be added exists")
 	}
 	if n, want := strings.Count(text, p.Old), max(p.Times, 1); n != want {
-		return w.wrong(p, fmt.Sprintf("the text to be replaced occurs %d times, not %d: %q", n, want, firstLine(p.Old)))
+		return w.patchError(p, fmt.Sprintf("the text to be replaced occurs %d times, not %d: %q",
+			n, want, firstLine(p.Old)))
 	}
 	w.text[file] = strings.ReplaceAll(text, p.Old, p.New)
 	return nil

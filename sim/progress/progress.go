@@ -15,8 +15,8 @@ import (
 
 // Minimum times between two updates.
 const (
-	onTerminal = 200 * time.Millisecond
-	elsewhere  = 10 * time.Second
+	terminalInterval = 200 * time.Millisecond
+	logInterval      = 10 * time.Second
 )
 
 // Line is a line of progress. It is safe for concurrent use.
@@ -32,10 +32,10 @@ type Line struct {
 
 // New returns a line of progress for a terminal or any other writer.
 func New(to io.Writer) *Line {
-	l := &Line{to: to, interval: elsewhere, last: time.Now()}
+	l := &Line{to: to, interval: logInterval, last: time.Now()}
 	if f, ok := to.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		l.terminal = true
-		l.interval = onTerminal
+		l.interval = terminalInterval
 	}
 	return l
 }
@@ -76,7 +76,7 @@ func Left(took time.Duration, done, all int) string {
 	return About(time.Duration(float64(took) / float64(done) * float64(all-done)))
 }
 
-// About writes a remaining time: "about 3 min left".
+// About formats a remaining time: "about 3 min left".
 func About(left time.Duration) string {
 	switch {
 	case left < time.Minute:

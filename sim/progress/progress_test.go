@@ -21,7 +21,7 @@ func TestLeft(t *testing.T) {
 		{time.Hour, 7, 6, ""},
 	} {
 		if got := Left(c.took, c.done, c.all); got != c.want {
-			t.Errorf("%d of %d after %v: %q, want %q", c.done, c.all, c.took, got, c.want)
+			t.Errorf("Left(%v, %d, %d) = %q, want %q", c.took, c.done, c.all, got, c.want)
 		}
 	}
 }
@@ -32,8 +32,8 @@ func TestLine(t *testing.T) {
 		interval time.Duration
 		want     string
 	}{
-		"terminal":  {true, onTerminal, "\r\x1b[K1\r\x1b[K3\r\x1b[K"},
-		"elsewhere": {false, elsewhere, "1\n3\n"},
+		"terminal": {true, terminalInterval, "\r\x1b[K1\r\x1b[K3\r\x1b[K"},
+		"log":      {false, logInterval, "1\n3\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 // input is the input of a run's process.
 type input struct {
 	Options
-	Input json.RawMessage // of the system
+	Input json.RawMessage // the system's input
 }
 
 // The parts of a run's output. Each has its kind, its length in four bytes, and its bytes.
@@ -24,8 +24,8 @@ const (
 	partLine     = 'l'
 	partTrace    = 't'
 	partFacts    = 'f'
-	partResult   = 'r' // the system's; after it the run is complete
-	partSnapshot = 's' // a look.Seen, instead of a result
+	partResult   = 'r' // the system's result; after it the run is complete
+	partSnapshot = 's' // a look.Snapshot, instead of a result
 	partRefused  = 'x' // a program made a system call that is not simulated
 )
 
@@ -84,7 +84,7 @@ type Listener[P any] struct {
 	Line     func(string)
 	Trace    io.Writer
 
-	onSnapshot func(look.Seen)
+	onSnapshot func(look.Snapshot)
 }
 
 // receive reads a run's output to its end.
@@ -112,7 +112,7 @@ func receive[P any](from io.Reader, l Listener[P], result any) (f Facts, err err
 			err = json.Unmarshal(b, result)
 		case partSnapshot:
 			complete = true
-			var s look.Seen
+			var s look.Snapshot
 			if err = json.Unmarshal(b, &s); err == nil {
 				l.onSnapshot(s)
 			}
@@ -143,7 +143,7 @@ func (l Listener[P]) dispatch(part byte, b []byte) error {
 	case partTrace:
 		if l.Trace != nil {
 			if _, err := l.Trace.Write(b); err != nil {
-				return fmt.Errorf("keeping the trace: %w", err)
+				return fmt.Errorf("write the trace: %w", err)
 			}
 		}
 	case partRefused:

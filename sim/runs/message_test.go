@@ -12,7 +12,7 @@ import (
 func written(write func(*Output) error) *bytes.Buffer {
 	var b bytes.Buffer
 	if err := write(&Output{&b}); err != nil {
-		panic(err) // a buffer takes everything
+		panic(err) // writes to a buffer do not fail
 	}
 	return &b
 }
@@ -40,7 +40,7 @@ func TestReceiveWithoutResult(t *testing.T) {
 	whole := written(func(o *Output) error { return o.json(partResult, "fine") }).Bytes()
 	for n := range whole {
 		if _, err := receive(bytes.NewReader(whole[:n]), Listener[any]{}, new(string)); !errors.Is(err, errNoResult) {
-			t.Errorf("%d of %d bytes: %v", n, len(whole), err)
+			t.Errorf("receive(%d of %d bytes) = %v, want errNoResult", n, len(whole), err)
 		}
 	}
 }
@@ -56,25 +56,25 @@ func TestReceiveRefusal(t *testing.T) {
 	}
 }
 
-// full is a disk without space.
-type full struct{}
+// fullDisk is a disk without space.
+type fullDisk struct{}
 
-func (full) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
+func (fullDisk) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
-func TestReceiveEndsWhenTraceIsNotKept(t *testing.T) {
+func TestReceiveEndsWhenTraceWriteFails(t *testing.T) {
 	out := written(func(o *Output) error {
 		_, err := o.part(partTrace).Write([]byte("events"))
 		return err
 	})
-	if _, err := receive(out, Listener[any]{Trace: full{}}, nil); !errors.Is(err, io.ErrShortWrite) ||
+	if _, err := receive(out, Listener[any]{Trace: fullDisk{}}, nil); !errors.Is(err, io.ErrShortWrite) ||
 		errors.Is(err, errNoResult) {
 		t.Errorf("receive() = %v, want only io.ErrShortWrite", err)
 	}
 }
 
-func TestDeathNamesItsCause(t *testing.T) {
+func TestExitErrorNamesItsCause(t *testing.T) {
 	for output, want := range map[string]string{"": "exit status 2", "panic: no lock\n\ngoroutine 1:": "panic: no lock"} {
-		d := &Death{Name: "tiny", Seed: 7, Err: errors.New("exit status 2"), Output: output}
+		d := &ExitError{Name: "tiny", Seed: 7, Err: errors.New("exit status 2"), Output: output}
 		if d.Cause() != want || !strings.HasPrefix(d.Error(), "tiny, seed 7: exit status 2") {
 			t.Errorf("output %q: Cause() = %q, Error() = %q; want cause %q and an error that names the run",
 				output, d.Cause(), d.Error(), want)

@@ -25,14 +25,17 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Order is the specification of a run.
-type Order struct {
+// Deprecated: Use [Spec].
+type Order = Spec
+
+// Spec is the specification of a run.
+type Spec struct {
 	Name string // of the system, for errors
-	Seed uint64 // likewise
+	Seed uint64 // for errors
 
 	Binary  string // the program that executes the run; "": the running program
 	Child   string // the name of its function in the table for launch.ChildMain, see Child
-	Input   any    // of that function, as JSON
+	Input   any    // the input of that function, sent as JSON
 	Perturb launch.Perturb
 	Watch   time.Duration // maximum real time without progress of virtual time; 0: a minute
 
@@ -52,9 +55,9 @@ type Facts struct {
 	Fingerprint string
 	Virtual     time.Duration
 	Healed      time.Duration // the end of all faults
-	Events      uint64        // of the world's event queue
+	Events      uint64        // number of events that the world's queue ran
 	Carried     uint64        // bytes that the network delivered
-	PeakMemory  uint64        // bytes of the run's process, resident
+	PeakMemory  uint64        // peak resident memory of the run's process, in bytes
 	Faults      []nemesis.FaultRecord
 	Missed      []nemesis.Miss   // faults that were never injected
 	Passages    []nemesis.Hit    // hits of triggers
@@ -64,25 +67,28 @@ type Facts struct {
 	Stderr      string // of the run's process, with the stacks of nodes that panicked
 }
 
-// Death is the error of a run whose process ended without a result: after a panic, for
+// Deprecated: Use [ExitError].
+type Death = ExitError
+
+// ExitError is the error of a run whose process ended without a result: after a panic, for
 // lack of memory, because its virtual time did not advance, or by a signal.
-type Death struct {
+type ExitError struct {
 	Name   string // of the system
 	Seed   uint64
-	Err    error  // the end of the process
+	Err    error  // the exit error of the process
 	Output string // its standard error: the cause, and the stacks of its goroutines
 }
 
 // Error implements error.
-func (d *Death) Error() string {
+func (d *ExitError) Error() string {
 	return strings.TrimSpace(fmt.Sprintf("%s, seed %d: %v\n%s", d.Name, d.Seed, d.Err, d.Output))
 }
 
-// Unwrap returns the end of the process.
-func (d *Death) Unwrap() error { return d.Err }
+// Unwrap returns d.Err.
+func (d *ExitError) Unwrap() error { return d.Err }
 
-// Cause returns the cause in one line: the first line of the output, or else the end of the process.
-func (d *Death) Cause() string {
+// Cause returns the cause in one line: the first line of the output, or else that of d.Err.
+func (d *ExitError) Cause() string {
 	first, _, _ := strings.Cut(d.Output, "\n")
 	if first = strings.TrimSpace(first); first == "" {
 		first, _, _ = strings.Cut(d.Err.Error(), "\n")
@@ -91,8 +97,8 @@ func (d *Death) Cause() string {
 }
 
 // Run executes a run, and decodes the system's result into result, a pointer. If the process ends without a result,
-// the error is a *Death. An error of the listener, such as a full disk for the trace, ends the run, too.
-func Run[P any](ctx context.Context, o Order, l Listener[P], result any) (Facts, error) {
+// the error is an *ExitError. An error of the listener, such as a full disk for the trace, also ends the run.
+func Run[P any](ctx context.Context, o Spec, l Listener[P], result any) (Facts, error) {
 	in := input{Options: o.Options}
 	var err error
 	if in.Input, err = json.Marshal(o.Input); err != nil {
@@ -117,23 +123,23 @@ func Run[P any](ctx context.Context, o Order, l Listener[P], result any) (Facts,
 	refused := (*refusal)(nil)
 	switch {
 	case errors.As(err, &refused):
-	case err != nil && !errors.Is(err, errNoResult): // the cause of Kill
+	case err != nil && !errors.Is(err, errNoResult): // the reason why the child was killed
 		return facts, fmt.Errorf("%s, seed %d: %w", o.Name, o.Seed, err)
 	case werr != nil:
 		err = werr
 	}
 	if err != nil {
-		return facts, &Death{o.Name, o.Seed, err, facts.Stderr}
+		return facts, &ExitError{o.Name, o.Seed, err, facts.Stderr}
 	}
 	return facts, nil
 }
 
 // LookAt executes a run up to a moment, and returns a snapshot of the world. Up to that moment the run is the
 // same as a complete one. A moment after the end of the run is its end.
-func LookAt[P any](ctx context.Context, o Order, at look.Stop, l Listener[P]) (look.Seen, error) {
-	var seen look.Seen
+func LookAt[P any](ctx context.Context, o Spec, at look.Stop, l Listener[P]) (look.Snapshot, error) {
+	var snapshot look.Snapshot
 	o.Look = &at
-	l.onSnapshot = func(s look.Seen) { seen = s }
+	l.onSnapshot = func(s look.Snapshot) { snapshot = s }
 	_, err := Run(ctx, o, l, nil)
-	return seen, err
+	return snapshot, err
 }

@@ -19,7 +19,7 @@ import (
 // System is a program under test with its clients, in the process of a run. Its methods are called in the order of
 // the interface, by a goroutine of the world; Questions may be called at any time.
 type System interface {
-	// Nemesis returns the faults of the run.
+	// Nemesis returns the fault injector of the run.
 	Nemesis() *nemesis.Nemesis
 	// Start starts the nodes and their clients.
 	Start()
@@ -31,7 +31,7 @@ type System interface {
 	Result() any
 
 	// Questions lists the queries for the state of the program on a running node, for the debugger.
-	Questions(*sim.Node) []look.Question
+	Questions(*sim.Node) []look.Query
 }
 
 // Plan describes a run before its world exists.
@@ -42,11 +42,11 @@ type Plan struct {
 	Branches []nemesis.Branch    // with further faults
 	Strikes  []nemesis.Injection // the injections, generated from Faults
 	Duration time.Duration       // of the fault phase
-	// New creates the nodes, and the faults with their triggers armed (nemesis.Aim).
+	// New creates the nodes, and the faults with their triggers armed (Nemesis.Arm).
 	New func(*sim.World) System
 }
 
-// Child returns a function for the table of launch.ChildMain. It executes the run that plan describes for an Order's
+// Child returns a function for the table of launch.ChildMain. It executes the run that plan describes for a Spec's
 // Input. Plan may keep the output, for progress and lines.
 func Child(plan func(in []byte, out *Output) (Plan, error)) launch.Main {
 	return func(text []byte, to io.Writer) {
@@ -79,7 +79,7 @@ type run struct {
 }
 
 func (r *run) main() error {
-	register := nemesis.NewRegister(r.plan.Cast, r.options.Passages)
+	recorder := nemesis.NewRecorder(r.plan.Cast, r.options.Passages)
 	var stored io.Writer
 	if r.options.Trace {
 		stored = r.out.part(partTrace)
@@ -102,11 +102,11 @@ func (r *run) main() error {
 	err := sim.Run(options, func(w *sim.World) {
 		r.world = w
 		if r.options.Passages > 0 {
-			register.Attach(w)
+			recorder.Attach(w)
 		}
 		r.system = r.plan.New(w)
 		r.phases()
-		r.facts.Passages = register.Hits()
+		r.facts.Passages = recorder.Hits()
 		if r.options.Look != nil {
 			w.Settle()
 			r.sendSnapshot()
@@ -157,17 +157,17 @@ func (r *run) phases() {
 func (r *run) sendSnapshot() {
 	events := r.recording.Count()
 	fingerprint := r.world.Fingerprint()
-	seen := look.Take(r.world, r.questions)
-	seen.Events = events
-	seen.Fingerprint = fingerprint
-	if err := r.out.json(partSnapshot, seen); err != nil {
+	snapshot := look.Take(r.world, r.queries)
+	snapshot.Events = events
+	snapshot.Fingerprint = fingerprint
+	if err := r.out.json(partSnapshot, snapshot); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 	os.Exit(0)
 }
 
-func (r *run) questions(n *sim.Node) []look.Question {
+func (r *run) queries(n *sim.Node) []look.Query {
 	if r.system == nil {
 		return nil
 	}

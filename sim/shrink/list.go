@@ -38,11 +38,11 @@ func (l *List[C]) Add(what string, change func(*C)) {
 	}
 }
 
-// Seeds returns n distinct seeds: the case's own, and then the lowest ones.
-func Seeds(own uint64, n int) []uint64 {
-	all := []uint64{own}
+// Seeds returns n distinct seeds: first, and then the lowest ones.
+func Seeds(first uint64, n int) []uint64 {
+	all := []uint64{first}
 	for seed := uint64(1); len(all) < n; seed++ {
-		if seed != own {
+		if seed != first {
 			all = append(all, seed)
 		}
 	}
@@ -72,7 +72,7 @@ func (l *List[C]) Halves(what string, minimum int, of func(*C) *int) {
 	l.Fewer(what, minimum, *of(&l.From), func(c *C, n int) { *of(c) = n })
 }
 
-// Fewer is Halves for a number n that set sets.
+// Fewer is like Halves for a number n that is changed through a setter.
 func (l *List[C]) Fewer(what string, minimum, n int, set func(c *C, n int)) {
 	for _, fewer := range []int{n / 2, n - 1} {
 		if fewer >= minimum && (fewer == n/2 || n/2 < n-1) {
@@ -87,8 +87,11 @@ type Part[C any] struct {
 	Of   func(*C) any // a pointer to the part
 }
 
-// Usual resets parts to their defaults: it adds a case for each part that differs from its default.
-func (l *List[C]) Usual(defaults C, parts []Part[C]) {
+// Deprecated: Use [List.Defaults].
+func (l *List[C]) Usual(defaults C, parts []Part[C]) { l.Defaults(defaults, parts) }
+
+// Defaults resets parts to their defaults: it adds a case for each part that differs from its default.
+func (l *List[C]) Defaults(defaults C, parts []Part[C]) {
 	for _, part := range parts {
 		value := reflect.ValueOf(part.Of(&l.From)).Elem()
 		def := reflect.ValueOf(part.Of(&defaults)).Elem()

@@ -23,7 +23,7 @@ func TestList(t *testing.T) {
 		list func(*shrink.List[run])
 		want []string
 	}{
-		"shorter, not below the least": {
+		"shorter, not below the minimum": {
 			func(l *shrink.List[run]) {
 				l.Shorter(3*time.Second, func(r *run) *time.Duration { return &r.Length })
 			},
@@ -33,17 +33,17 @@ func TestList(t *testing.T) {
 			func(l *shrink.List[run]) { l.Halves("clients", 1, func(r *run) *int { return &r.Clients }) },
 			[]string{"2 clients: {2 8s 2 wan}", "4 clients: {2 8s 4 wan}"},
 		},
-		"none below the least": {
+		"none below the minimum": {
 			func(l *shrink.List[run]) { l.Halves("clients", 5, func(r *run) *int { return &r.Clients }) }, nil,
 		},
 		"defaults, where they differ": {
 			func(l *shrink.List[run]) {
-				l.Usual(run{Clients: 5, Network: "lan"}, []shrink.Part[run]{
-					{What: "usual clients", Of: func(r *run) any { return &r.Clients }},
-					{What: "usual network", Of: func(r *run) any { return &r.Network }},
+				l.Defaults(run{Clients: 5, Network: "lan"}, []shrink.Part[run]{
+					{What: "default clients", Of: func(r *run) any { return &r.Clients }},
+					{What: "default network", Of: func(r *run) any { return &r.Network }},
 				})
 			},
-			[]string{"usual network: {2 8s 5 lan}"},
+			[]string{"default network: {2 8s 5 lan}"},
 		},
 		"several seeds, its own first": {
 			func(l *shrink.List[run]) {
@@ -72,7 +72,7 @@ func TestList(t *testing.T) {
 			got = append(got, fmt.Sprintf("%s: %v", smaller.What, smaller.Case))
 		}
 		if !slices.Equal(got, c.want) {
-			t.Errorf("%s: %q, want %q", name, got, c.want)
+			t.Errorf("%s: candidates = %q, want %q", name, got, c.want)
 		}
 	}
 }

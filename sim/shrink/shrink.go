@@ -1,6 +1,6 @@
 // Package shrink reduces a failing case as long as it still fails.
 //
-// It does not know the content of a case. A function lists smaller cases, the largest reduction first. The
+// The content of a case is opaque to it. A function lists smaller cases, the largest reduction first. The
 // first one that fails replaces the case, and the search continues from there until none of the
 // list fails. The result is then minimal with respect to the list (Zeller, Hildebrandt: Simplifying
 // and Isolating Failure-Inducing Input, TSE 2002; MacIver, Donaldson: Test-Case Reduction via
@@ -48,7 +48,7 @@ func Smallest[C any](ctx context.Context, start C, o Options[C]) (C, error) {
 			return best, nil
 		}
 		at %= len(all)
-		batch, passed := fresh(all, at, len(all)-rejected, max(o.Parallel, 1), tried, o.Key)
+		batch, examined := nextBatch(all, at, len(all)-rejected, max(o.Parallel, 1), tried, o.Key)
 		taken, err := firstThatFails(ctx, batch, o)
 		if err != nil || ctx.Err() != nil {
 			if ctx.Err() != nil {
@@ -72,7 +72,7 @@ func Smallest[C any](ctx context.Context, start C, o Options[C]) (C, error) {
 			rejected = 0
 			continue
 		}
-		at, rejected = at+passed, rejected+passed
+		at, rejected = at+examined, rejected+examined
 	}
 	return best, nil
 }
@@ -82,28 +82,29 @@ type indexed[C any] struct {
 	at int
 }
 
-// fresh returns up to limit untried candidates from a position on, and the number of candidates that it has examined.
-func fresh[C any](all []Candidate[C], from, limit, maximum int, tried map[string]bool,
-	key func(C) string) (batch []indexed[C], passed int) {
-	for passed < limit && len(batch) < maximum {
-		at := (from + passed) % len(all)
-		passed++
+// nextBatch returns up to maximum untried candidates among the next limit from a position on, and the number of
+// candidates that it has examined.
+func nextBatch[C any](all []Candidate[C], from, limit, maximum int, tried map[string]bool,
+	key func(C) string) (batch []indexed[C], examined int) {
+	for examined < limit && len(batch) < maximum {
+		at := (from + examined) % len(all)
+		examined++
 		if !tried[key(all[at].Case)] {
 			batch = append(batch, indexed[C]{all[at], at})
 		}
 	}
-	return batch, passed
+	return batch, examined
 }
 
 // firstThatFails tries candidates in parallel and returns the first one in their order that fails,
 // or -1.
 func firstThatFails[C any](ctx context.Context, batch []indexed[C], o Options[C]) (int, error) {
 	// A failing candidate makes all later ones superfluous.
-	runs := make([]context.CancelFunc, len(batch))
+	cancels := make([]context.CancelFunc, len(batch))
 	contexts := make([]context.Context, len(batch))
 	for i := range batch {
-		contexts[i], runs[i] = context.WithCancel(ctx)
-		defer runs[i]()
+		contexts[i], cancels[i] = context.WithCancel(ctx)
+		defer cancels[i]()
 	}
 	fails := make([]bool, len(batch))
 	errs := make([]error, len(batch))
@@ -111,7 +112,7 @@ func firstThatFails[C any](ctx context.Context, batch []indexed[C], o Options[C]
 	for i, c := range batch {
 		wait.Go(func() {
 			if fails[i], errs[i] = o.Fails(contexts[i], c.Case); fails[i] {
-				for _, stop := range runs[i+1:] {
+				for _, stop := range cancels[i+1:] {
 					stop()
 				}
 			}

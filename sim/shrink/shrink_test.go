@@ -62,7 +62,7 @@ func TestResultHasOnlyRelevantElements(t *testing.T) {
 		t.Errorf("Smallest() = %v, want [13 57]", got)
 	}
 	if tries > 200 {
-		t.Errorf("%d tries for a hundred elements", tries)
+		t.Errorf("Smallest() tried %d cases for 100 elements, want at most 200", tries)
 	}
 }
 
@@ -84,16 +84,16 @@ func TestResultIsMinimal(t *testing.T) {
 		o := options(fails)
 		got := smallest(t, start, o)
 		if !fails(got) {
-			t.Fatalf("%v does not fail", got)
+			t.Fatalf("Smallest() = %v, which does not fail", got)
 		}
 		for _, c := range o.Candidates(got) {
 			if fails(c.Case) {
-				t.Errorf("%v fails too, which is smaller than %v", c.Case, got)
+				t.Errorf("Smallest() = %v, but the smaller %v also fails", got, c.Case)
 			}
 		}
 		o.Parallel = 5
 		if many := smallest(t, start, o); !slices.Equal(many, got) {
-			t.Errorf("in parallel %v, one by one %v", many, got)
+			t.Errorf("Smallest() in parallel = %v, want the sequential result %v", many, got)
 		}
 	})
 }

@@ -56,7 +56,7 @@ func ParseKind(name string) (Kind, error) {
 // Format returns an event as a line without its line break. Legend explains it.
 func Format(e Event) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%14.9f  %-10s %-8s", e.At.Seconds(), place(e), e.Kind)
+	fmt.Fprintf(&b, "%14.9f  %-10s %-8s", e.At.Seconds(), nodeName(e), e.Kind)
 	if e.Peer != "" {
 		b.WriteString(" " + e.Peer)
 	}
@@ -75,8 +75,8 @@ func Format(e Event) string {
 	return b.String()
 }
 
-// place returns the event's node, or "-" for the world itself.
-func place(e Event) string {
+// nodeName returns the event's node, or "-" for the world itself.
+func nodeName(e Event) string {
 	if e.Node == "" {
 		return "-"
 	}
@@ -86,12 +86,12 @@ func place(e Event) string {
 // About reports whether an event belongs to a node, has it as its peer, or is an event of the world
 // with the node's name in its text, such as a fault.
 func (e Event) About(node string) bool {
-	return place(e) == node || e.Peer == node ||
-		e.Node == "" && slices.Contains(strings.FieldsFunc(e.Text, notOfName), node)
+	return nodeName(e) == node || e.Peer == node ||
+		e.Node == "" && slices.Contains(strings.FieldsFunc(e.Text, isNameSeparator), node)
 }
 
-// notOfName reports whether a character separates node names in a text.
-func notOfName(c rune) bool {
+// isNameSeparator reports whether a character separates node names in a text.
+func isNameSeparator(c rune) bool {
 	return c != '-' && c != '_' && c != '.' && !unicode.IsLetter(c) && !unicode.IsDigit(c)
 }
 
@@ -103,7 +103,7 @@ type Filter struct {
 	From, To time.Duration
 }
 
-// Match reports whether the filter selects an event. To itself is excluded; zero means no limit.
+// Match reports whether the filter selects an event. The interval is [From, To); a zero To means no limit.
 func (f Filter) Match(e Event) bool {
 	return (f.Node == "" || e.About(f.Node)) &&
 		(len(f.Nodes) == 0 || slices.ContainsFunc(f.Nodes, e.About)) &&

@@ -42,16 +42,16 @@ func ParsePredicate(text string) (p Predicate, err error) {
 	parser := &parser{text: strings.Map(oneLine, strings.ToValidUTF8(text, "?"))}
 	defer func() {
 		if r := recover(); r != nil {
-			wrong, ok := r.(*PredicateError)
+			perr, ok := r.(*PredicateError)
 			if !ok {
 				panic(r)
 			}
 			p = nil
-			err = wrong
+			err = perr
 		}
 	}()
 	parser.next()
-	p = parser.either()
+	p = parser.or()
 	if parser.word != "" {
 		parser.fail(parser.at, "unexpected %q: want and, or, or the end", parser.word)
 	}
@@ -66,12 +66,12 @@ func oneLine(r rune) rune {
 	return r
 }
 
-// parser is a recursive descent parser with one method a rule:
+// parser is a recursive descent parser with one method per rule:
 //
-//	either = both { "or" both } .
-//	both   = single { "and" single } .
-//	single = "not" single | "(" either ")" | term .
-//	term   = field operator value .
+//	or    = and { "or" and } .
+//	and   = unary { "and" unary } .
+//	unary = "not" unary | "(" or ")" | term .
+//	term  = field operator value .
 type parser struct {
 	text string
 	rest int    // offset after the current word
@@ -122,8 +122,8 @@ func (p *parser) next() {
 	p.rest += length
 }
 
-// take skips the current word if it equals the given one.
-func (p *parser) take(word string) bool {
+// accept skips the current word if it equals the given one.
+func (p *parser) accept(word string) bool {
 	if p.word != word {
 		return false
 	}
@@ -131,34 +131,34 @@ func (p *parser) take(word string) bool {
 	return true
 }
 
-func (p *parser) either() Predicate {
-	left := p.both()
-	for p.take("or") {
+func (p *parser) or() Predicate {
+	left := p.and()
+	for p.accept("or") {
 		a := left
-		b := p.both()
+		b := p.and()
 		left = func(n uint64, e Event) bool { return a(n, e) || b(n, e) }
 	}
 	return left
 }
 
-func (p *parser) both() Predicate {
-	left := p.single()
-	for p.take("and") {
+func (p *parser) and() Predicate {
+	left := p.unary()
+	for p.accept("and") {
 		a := left
-		b := p.single()
+		b := p.unary()
 		left = func(n uint64, e Event) bool { return a(n, e) && b(n, e) }
 	}
 	return left
 }
 
-func (p *parser) single() Predicate {
-	if p.take("not") {
-		inner := p.single()
+func (p *parser) unary() Predicate {
+	if p.accept("not") {
+		inner := p.unary()
 		return func(n uint64, e Event) bool { return !inner(n, e) }
 	}
-	if begin := p.at; p.take("(") {
-		inner := p.either()
-		if !p.take(")") {
+	if begin := p.at; p.accept("(") {
+		inner := p.or()
+		if !p.accept(")") {
 			p.fail(begin, "this parenthesis is not closed")
 		}
 		return inner
@@ -215,7 +215,7 @@ func (p *parser) test(field, op string, opAt int, value string, valueAt int) Pre
 	}
 	get := map[string]func(Event) string{
 		"kind": func(e Event) string { return e.Kind.String() },
-		"node": func(e Event) string { return place(e) },
+		"node": func(e Event) string { return nodeName(e) },
 		"peer": func(e Event) string { return e.Peer },
 		"text": func(e Event) string { return e.Text },
 	}[field]
@@ -254,7 +254,7 @@ func (p *parser) order(field, op string, at int) func(int) bool {
 	case ">=":
 		return func(c int) bool { return c >= 0 }
 	}
-	p.fail(at, "%s is not a text: use =, !=, <, <=, > or >=", field)
+	p.fail(at, "%s is not a string: use =, !=, <, <=, > or >=", field)
 	return nil
 }
 

@@ -59,7 +59,7 @@ func TestPredicateErrorShowsColumn(t *testing.T) {
 		{"kind=", "kind=", "must be followed by a value"},
 		{"kind==fault", "kind=", "must be followed by a value"},
 		{"at>5", "at>", `"5" is not a time`},
-		{"at~5s", "at", "at is not a text"},
+		{"at~5s", "at", "at is not a string"},
 		{"size>big", "size>", "not a whole number"},
 		{"node<s1", "node", "node has no order"},
 		{"text~[", "text~", "error parsing regexp"},
@@ -69,19 +69,19 @@ func TestPredicateErrorShowsColumn(t *testing.T) {
 		{"text~ä and kind=x", "text~ä and kind=", `unknown kind of event "x"`},
 	} {
 		_, err := trace.ParsePredicate(c.text)
-		var wrong *trace.PredicateError
-		if !errors.As(err, &wrong) {
+		var perr *trace.PredicateError
+		if !errors.As(err, &perr) {
 			t.Errorf("parsing %q: error = %v, want a PredicateError", c.text, err)
 			continue
 		}
-		if wrong.Column != utf8.RuneCountInString(c.mark) || !strings.Contains(wrong.Reason, c.reason) {
+		if perr.Column != utf8.RuneCountInString(c.mark) || !strings.Contains(perr.Reason, c.reason) {
 			t.Errorf("ParsePredicate(%q) fails at column %d with %q, want after %q with %q",
-				c.text, wrong.Column, wrong.Reason, c.mark, c.reason)
+				c.text, perr.Column, perr.Reason, c.mark, c.reason)
 		}
 	}
 	_, err := trace.ParsePredicate("kind=log and size>big")
 	if want := "\"big\" is not a whole number\n  kind=log and size>big\n                    ^"; err.Error() != want {
-		t.Errorf("the error is\n%v", err)
+		t.Errorf("ParsePredicate() error:\n%v\nwant:\n%s", err, want)
 	}
 }
 
@@ -102,8 +102,8 @@ func FuzzPredicate(f *testing.F) {
 			}
 			return
 		}
-		var wrong *trace.PredicateError
-		if !errors.As(err, &wrong) || wrong.Column < 0 || wrong.Column > utf8.RuneCountInString(wrong.Text) {
+		var perr *trace.PredicateError
+		if !errors.As(err, &perr) || perr.Column < 0 || perr.Column > utf8.RuneCountInString(perr.Text) {
 			t.Errorf("parsing %q: error = %v, want a PredicateError with a column inside the text", text, err)
 		}
 	})

@@ -40,86 +40,86 @@ type Recording struct {
 // NewRecording returns a recording that keeps the given number of events in memory. If out is not
 // nil, it writes all events there in the compact form.
 func NewRecording(out io.Writer, keep int) *Recording {
-	l := &Recording{sum: sha256.New(), keep: keep, strings: map[string]uint64{}}
+	r := &Recording{sum: sha256.New(), keep: keep, strings: map[string]uint64{}}
 	if out != nil {
-		l.out = bufio.NewWriterSize(out, 1<<16)
-		_, l.err = l.out.WriteString(magic)
+		r.out = bufio.NewWriterSize(out, 1<<16)
+		_, r.err = r.out.WriteString(magic)
 	}
-	return l
+	return r
 }
 
 // Record implements Recorder. Calls must not overlap.
-func (l *Recording) Record(e Event) {
-	start := len(l.buffer)
-	b := binary.AppendVarint(l.buffer, int64(e.At-l.last))
-	l.last = e.At
+func (r *Recording) Record(e Event) {
+	start := len(r.buffer)
+	b := binary.AppendVarint(r.buffer, int64(e.At-r.last))
+	r.last = e.At
 	b = append(b, byte(e.Kind))
 	b = binary.AppendVarint(b, e.Size)
 	b = binary.AppendUvarint(b, e.Sum)
 	b = binary.AppendVarint(b, int64(e.After))
-	b = l.text(b, e.Node)
-	b = l.text(b, e.Peer)
-	b = l.text(b, e.Text)
-	if l.out != nil && l.err == nil {
-		_, l.err = l.out.Write(b[start:])
+	b = r.text(b, e.Node)
+	b = r.text(b, e.Peer)
+	b = r.text(b, e.Text)
+	if r.out != nil && r.err == nil {
+		_, r.err = r.out.Write(b[start:])
 	}
-	l.buffer = b
+	r.buffer = b
 	if len(b) > 1<<14 {
-		l.fold()
+		r.flushToHash()
 	}
-	l.count++
-	if l.keep == 0 {
+	r.count++
+	if r.keep == 0 {
 		return
 	}
-	if len(l.recent) < l.keep {
-		l.recent = append(l.recent, e)
+	if len(r.recent) < r.keep {
+		r.recent = append(r.recent, e)
 	} else {
-		l.recent[(l.count-1)%uint64(l.keep)] = e
+		r.recent[(r.count-1)%uint64(r.keep)] = e
 	}
 }
 
-func (l *Recording) text(b []byte, s string) []byte {
+func (r *Recording) text(b []byte, s string) []byte {
 	s = s[:min(len(s), maxText)]
-	if n, ok := l.strings[s]; ok {
+	if n, ok := r.strings[s]; ok {
 		return binary.AppendUvarint(b, n+1)
 	}
-	if len(l.strings) < maxStrings {
-		l.strings[s] = uint64(len(l.strings))
+	if len(r.strings) < maxStrings {
+		r.strings[s] = uint64(len(r.strings))
 	}
 	b = append(b, 0)
 	b = binary.AppendUvarint(b, uint64(len(s)))
 	return append(b, s...)
 }
 
-func (l *Recording) fold() {
-	_, _ = l.sum.Write(l.buffer) // never fails
-	l.buffer = l.buffer[:0]
+func (r *Recording) flushToHash() {
+	_, _ = r.sum.Write(r.buffer) // never fails
+	r.buffer = r.buffer[:0]
 }
 
 // Fingerprint returns the SHA-256 of all events so far, in hexadecimal.
-func (l *Recording) Fingerprint() string {
-	l.fold()
-	return hex.EncodeToString(l.sum.Sum(nil))
+func (r *Recording) Fingerprint() string {
+	r.flushToHash()
+	return hex.EncodeToString(r.sum.Sum(nil))
 }
 
 // Count returns the number of events so far.
-func (l *Recording) Count() uint64 { return l.count }
+func (r *Recording) Count() uint64 { return r.count }
 
 // Recent returns the events in memory, oldest first.
-func (l *Recording) Recent() []Event {
-	if len(l.recent) < l.keep || l.keep == 0 {
-		return append([]Event(nil), l.recent...)
+func (r *Recording) Recent() []Event {
+	if len(r.recent) < r.keep || r.keep == 0 {
+		return append([]Event(nil), r.recent...)
 	}
-	at := l.count % uint64(l.keep)
-	return append(append([]Event(nil), l.recent[at:]...), l.recent[:at]...)
+	at := r.count % uint64(r.keep)
+	return append(append([]Event(nil), r.recent[at:]...), r.recent[:at]...)
 }
 
 // Flush writes buffered data, and returns the first error of any write.
-func (l *Recording) Flush() error {
-	if l.out != nil && l.err == nil {
-		l.err = l.out.Flush()
+func (r *Recording) Flush() error {
+	if r.out != nil && r.err == nil {
+		r.err = r.out.Flush()
 	}
-	return l.err
+	return r.err
 }
 
 // Reader reads a trace in the compact form.
@@ -245,8 +245,8 @@ func Diff(a, b *Reader) (index uint64, ea, eb *Event, err error) {
 }
 
 // Difference describes the first difference between two traces; "" if they are equal.
-func Difference(was, is io.Reader) (string, error) {
-	index, a, b, err := Diff(NewReader(was), NewReader(is))
+func Difference(before, after io.Reader) (string, error) {
+	index, a, b, err := Diff(NewReader(before), NewReader(after))
 	if err != nil || a == nil && b == nil {
 		return "", err
 	}

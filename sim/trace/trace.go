@@ -15,7 +15,7 @@ const (
 	NetDeliver
 	NetDrop
 	NetOpen  // a stream was established
-	NetClose // a stream was closed in order
+	NetClose // a stream was closed gracefully
 	NetReset // a stream was lost by a reset, or a reset was sent; see Text
 	DiskWrite
 	DiskSync

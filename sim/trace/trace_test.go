@@ -28,7 +28,7 @@ func genEvents(t *rapid.T) []trace.Event {
 			Kind: trace.Kind(rapid.IntRange(int(trace.NetSend), int(trace.Check)).Draw(t, "kind")),
 			Size: rapid.Int64().Draw(t, "size"), Sum: rapid.Uint64().Draw(t, "sum"),
 			Text:  rapid.StringN(0, 20, 60).Draw(t, "text"),
-			After: time.Duration(rapid.Int64Range(0, 1e9).Draw(t, "on its way")),
+			After: time.Duration(rapid.Int64Range(0, 1e9).Draw(t, "in transit")),
 		})
 	}
 	return events
@@ -66,7 +66,7 @@ func TestReaderReturnsRecordedEvents(t *testing.T) {
 			t.Fatalf("events read back (-want +got):\n%s", d)
 		}
 		if d := cmp.Diff(events[max(0, len(events)-10):], r.Recent()); len(events) > 0 && d != "" {
-			t.Fatalf("the latest events: %s", d)
+			t.Fatalf("Recent() (-want +got):\n%s", d)
 		}
 	})
 }
@@ -100,8 +100,8 @@ func TestDifference(t *testing.T) {
 	hello := trace.Event{At: time.Second, Node: "s1", Kind: trace.Log, Text: "hello"}
 	world := trace.Event{At: 2 * time.Second, Node: "s1", Kind: trace.Log, Text: "world"}
 	for _, c := range []struct {
-		was, is []trace.Event
-		want    string
+		before, after []trace.Event
+		want          string
 	}{
 		{[]trace.Event{hello, world}, []trace.Event{hello, world}, ""},
 		{
@@ -115,10 +115,10 @@ func TestDifference(t *testing.T) {
 			"the first event that differs is number 0:\n  was " + trace.Format(hello) + "\n  is  the end",
 		},
 	} {
-		_, was := record(c.was, 0)
-		_, is := record(c.is, 0)
-		if got, err := trace.Difference(bytes.NewReader(was), bytes.NewReader(is)); got != c.want || err != nil {
-			t.Errorf("%q, %v\nwant %q", got, err, c.want)
+		_, before := record(c.before, 0)
+		_, after := record(c.after, 0)
+		if got, err := trace.Difference(bytes.NewReader(before), bytes.NewReader(after)); got != c.want || err != nil {
+			t.Errorf("Difference() = %q, %v\nwant %q", got, err, c.want)
 		}
 	}
 }
@@ -130,12 +130,12 @@ func TestTruncatedTraceIsError(t *testing.T) {
 		_, err := r.Next()
 		if n == len("tribune trace 2\n") {
 			if !errors.Is(err, io.EOF) {
-				t.Errorf("an empty trace: %v", err)
+				t.Errorf("Next() of an empty trace = %v, want io.EOF", err)
 			}
 			continue
 		}
 		if !errors.Is(err, trace.ErrFormat) {
-			t.Errorf("cut after %d bytes: %v", n, err)
+			t.Errorf("Next() of a trace cut after %d bytes = %v, want ErrFormat", n, err)
 		}
 	}
 }
@@ -151,7 +151,7 @@ func TestFormatMatchesLegend(t *testing.T) {
 			t.Errorf("the legend does not explain %s", k)
 		}
 		if parsed, err := trace.ParseKind(k.String()); err != nil || parsed != k {
-			t.Errorf("%s is parsed as %v, %v", k, parsed, err)
+			t.Errorf("ParseKind(%q) = %v, %v; want %v", k.String(), parsed, err, k)
 		}
 	}
 	got := strings.Join(lines, "\n") + "\n"
@@ -186,9 +186,9 @@ func TestFilter(t *testing.T) {
 		}
 	}
 	world := trace.Filter{Node: "-"}
-	ofTheWorld := e
-	ofTheWorld.Node, ofTheWorld.Peer = "", ""
-	if !world.Match(ofTheWorld) || world.Match(e) || (trace.Filter{Node: "s1"}).Match(ofTheWorld) {
+	worldEvent := e
+	worldEvent.Node, worldEvent.Peer = "", ""
+	if !world.Match(worldEvent) || world.Match(e) || (trace.Filter{Node: "s1"}).Match(worldEvent) {
 		t.Error("the filter - does not select exactly the events of the world")
 	}
 }
@@ -222,14 +222,14 @@ func FuzzReader(f *testing.F) {
 			e, err := r.Next()
 			if err != nil {
 				if err != io.EOF && !errors.Is(err, trace.ErrFormat) {
-					t.Errorf("no error of a reader: %v", err)
+					t.Errorf("Next() = %v, want io.EOF or ErrFormat", err)
 				}
 				break
 			}
 			events = append(events, e)
 		}
-		_, again := record(events, 0)
-		if d := cmp.Diff(events, readAll(t, again)); d != "" {
+		_, rewritten := record(events, 0)
+		if d := cmp.Diff(events, readAll(t, rewritten)); d != "" {
 			t.Errorf("events read back (-want +got):\n%s", d)
 		}
 	})
@@ -239,11 +239,11 @@ func TestTruncatedTraceIsNotItsEnd(t *testing.T) {
 	_, whole := record([]trace.Event{{At: 1, Kind: trace.Log, Node: "s1", Text: "hello"}}, 0)
 	for n := len("tribune trace 2\n") + 1; n < len(whole); n++ {
 		if _, err := trace.NewReader(bytes.NewReader(whole[:n])).Next(); errors.Is(err, io.EOF) {
-			t.Errorf("cut after %d bytes: %v", n, err)
+			t.Errorf("Next() of a trace cut after %d bytes = %v, want an error other than io.EOF", n, err)
 		}
 		cut := trace.NewReader(bytes.NewReader(whole[:n]))
 		if _, _, _, err := trace.Diff(cut, trace.NewReader(bytes.NewReader(whole))); !errors.Is(err, trace.ErrFormat) {
-			t.Errorf("cut after %d bytes, Diff: %v", n, err)
+			t.Errorf("Diff() of a trace cut after %d bytes = %v, want ErrFormat", n, err)
 		}
 	}
 }
@@ -274,7 +274,7 @@ func TestJSONMatchesLegend(t *testing.T) {
 	want := `{"at":1500000000,"node":"s1","kind":"deliver","peer":"s2","size":40,` +
 		`"sum":"8000000000000001","after":1000000,"text":"tcp \"x\"\n"}`
 	if string(got) != want {
-		t.Errorf("%s\nwant\n%s", got, want)
+		t.Errorf("JSON() = %s\nwant %s", got, want)
 	}
 	var fields map[string]any
 	if err := json.Unmarshal(got, &fields); err != nil {
@@ -286,6 +286,6 @@ func TestJSONMatchesLegend(t *testing.T) {
 		}
 	}
 	if got, _ := trace.JSON(trace.Event{Kind: trace.Fault}); string(got) != `{"at":0,"kind":"fault"}` {
-		t.Errorf("an empty event is %s", got)
+		t.Errorf("JSON() of an empty event = %s, want only at and kind", got)
 	}
 }

@@ -49,7 +49,7 @@ type Entry struct {
 	Features []string // the states that its run reached
 }
 
-// Result is the result of a case. Both fields are nil for most.
+// Result is the result of a case. For most cases both fields are nil.
 type Result struct {
 	Entry   *Entry   `json:",omitempty"` // the case reached a state that is not in the corpus
 	Failure *Failure `json:",omitempty"`
@@ -60,11 +60,11 @@ type Failure struct {
 	Cause   string // equal for similar failures
 	Case    string
 	Command string // repeats the failure, if the name of a file with the case is appended
-	// Diverged reports that two runs of the case differed. Such a case cannot be shrunk.
+	// Diverged reports whether two runs of the case differed. Such a case cannot be shrunk.
 	Diverged bool `json:",omitempty"`
 }
 
-// Shrink asks for a smaller case that fails in the same way.
+// Shrink requests a smaller case that fails in the same way.
 type Shrink struct {
 	Failure Failure
 	Limit   time.Duration // of real time

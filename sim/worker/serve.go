@@ -26,7 +26,7 @@ type Search[C any] struct {
 	Input string // everything else that determines the search, such as the text of a scenario
 
 	Subject explore.Subject[C]
-	// Format returns a case as the text of a file, under a comment. Parse is its reverse.
+	// Format returns a case as the text of a file, under a comment. Parse is its inverse.
 	Format func(c C, comment string) []byte
 	Parse  func(text []byte) (C, error)
 	// Shrink returns the smallest case that it finds within the limit and that fails with the same cause, and a
@@ -89,7 +89,7 @@ func (s Search[C]) serve(ctx context.Context, requests io.ReadCloser, responses 
 			}
 			continue
 		}
-		known := corpus // later entries are appended behind it
+		known := corpus // a snapshot: later appends do not change it
 		running.Go(func() {
 			response := s.handle(ctx, r, known)
 			mu.Lock()

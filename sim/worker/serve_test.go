@@ -156,8 +156,8 @@ func TestAbandonedRequestHasNoResponse(t *testing.T) {
 }
 
 func TestHelloDependsOnInput(t *testing.T) {
-	a, again, b := start(t, "a").hello, start(t, "a").hello, start(t, "b").hello
-	if a != again || a.Input == b.Input || a.Version != Version || a.Build != "b1" {
-		t.Errorf("hellos for the inputs a, a and b = %+v, %+v, %+v; want only the last to differ", a, again, b)
+	a, a2, b := start(t, "a").hello, start(t, "a").hello, start(t, "b").hello
+	if a != a2 || a.Input == b.Input || a.Version != Version || a.Build != "b1" {
+		t.Errorf("hellos for the inputs a, a and b = %+v, %+v, %+v; want only the last to differ", a, a2, b)
 	}
 }

@@ -19,7 +19,7 @@ func (o runOptions) checkLikelihood() error {
 	switch {
 	case o.futures < 0 || o.futures > maxFutures:
 		return fmt.Errorf("%w: -likelihood %d: give a number of futures from 1 to %d, such as %d", errInput, o.futures,
-			maxFutures, likelihood.UsualFutures)
+			maxFutures, likelihood.DefaultFutures)
 	case o.futures > 0 && (o.verbose || o.cover != ""):
 		return fmt.Errorf("%w: -likelihood needs further runs, so it does not go with -v or -cover", errInput)
 	}
@@ -55,7 +55,7 @@ func (o runOptions) likelihood(ctx context.Context, run report.Run) likelihood.C
 
 // suggestLikelihood points to the option that finds the moment at which a failed run went wrong.
 func (o runOptions) suggestLikelihood() {
-	const futures = likelihood.UsualFutures
+	const futures = likelihood.DefaultFutures
 	o.printf("  likelihood   -likelihood %d shows when the run went wrong, from up to %d further runs\n", futures,
 		futures*likelihood.MaxMoments)
 }

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/host"
 )
 
-// store keeps a word in a file, which survives the end of a process.
+// store keeps the name of the current phase in a file, which survives the end of a process.
 type store struct{ fs host.FS }
 
 func (s store) get() string {
@@ -20,15 +20,15 @@ func (s store) get() string {
 	return string(b)
 }
 
-func (s store) set(word string) {
-	if err := host.ReplaceFile(s.fs, "state", []byte(word)); err != nil {
+func (s store) set(phase string) {
+	if err := host.ReplaceFile(s.fs, "state", []byte(phase)); err != nil {
 		panic(err)
 	}
 }
 
-// during sets the word for some time.
-func (s store) during(word string, d time.Duration) {
-	s.set(word)
+// during sets the phase for the duration d.
+func (s store) during(phase string, d time.Duration) {
+	s.set(phase)
 	time.Sleep(d)
 	s.set("")
 }
@@ -61,7 +61,7 @@ func Repair(_ context.Context, h host.Host, _ *slog.Logger) error {
 	}
 }
 
-// Ladder needs three unlikely things in turn, and no fault. Each has a chance of one in odds every second.
+// Ladder needs three unlikely events in sequence, and no fault. Each has a chance of one in odds every second.
 func Ladder(odds int) func(context.Context, host.Host, *slog.Logger) error {
 	return func(context.Context, host.Host, *slog.Logger) error {
 		for step := 0; ; time.Sleep(time.Second) {
@@ -80,7 +80,7 @@ func Ladder(odds int) func(context.Context, host.Host, *slog.Logger) error {
 	}
 }
 
-// Tower is like Ladder(100) with five steps, which about one random case in 50,000 climbs.
+// Tower is like Ladder(100) with five steps, which about one random case in 50,000 completes.
 func Tower(context.Context, host.Host, *slog.Logger) error {
 	unlikely := func() {
 		for time.Sleep(time.Second); rand.IntN(100) != 0; {
@@ -112,22 +112,22 @@ func Standby(peer string) func(context.Context, host.Host, *slog.Logger) error {
 				_, _ = conn.WriteTo([]byte{1}, &net.UDPAddr{IP: net.ParseIP(peer), Port: 1}) // it may be lost
 			}
 		}()
-		heard := func(within time.Duration) bool {
+		received := func(within time.Duration) bool {
 			_ = conn.SetReadDeadline(time.Now().Add(within)) // the socket is open
 			_, _, err := conn.ReadFrom(make([]byte, 1))
 			return err == nil
 		}
 		for takeovers := 0; ; {
-			if heard(2 * time.Second) {
+			if received(2 * time.Second) {
 				continue
 			}
 			takeovers++
-			for !heard(time.Second) {
+			for !received(time.Second) {
 			}
 			if takeovers == 1 {
 				continue
 			}
-			if heard(2*time.Second) && !heard(2*time.Second) {
+			if received(2*time.Second) && !received(2*time.Second) {
 				panic("two takeovers at once")
 			}
 		}

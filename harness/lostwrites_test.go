@@ -13,9 +13,9 @@ const (
 	unknown = linearizability.Unknown
 )
 
-func TestKept(t *testing.T) {
-	refusal := noteOp("POST", "a", "c1-1", ok)
-	refusal.Done = false
+func TestLostWrites(t *testing.T) {
+	rejected := noteOp("POST", "a", "c1-1", ok)
+	rejected.Done = false
 	beneath := noteOp("DELETE", "a", "", ok)
 	beneath.Key += "/1"
 	for name, c := range map[string]struct {
@@ -26,7 +26,7 @@ func TestKept(t *testing.T) {
 			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "[c1-1]", ok), noteOp("GET", "a", "[c1-1]", ok)}, ""},
 		"lost": {[]linearizability.Op{
 			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "[c1-1]", ok), noteOp("GET", "a", "[]", ok)}, "lost write"},
-		"lost, and a longer value is there": {[]linearizability.Op{
+		"lost, and a longer value is present": {[]linearizability.Op{
 			noteOp("PUT", "a", "c1-10", ok), noteOp("GET", "a", "c1-10", ok), noteOp("PUT", "a", "c1-1", ok),
 			noteOp("GET", "a", "c1-10", ok)}, "lost write"},
 		"on another node": {[]linearizability.Op{
@@ -34,7 +34,7 @@ func TestKept(t *testing.T) {
 		"replaced by an earlier write of another node": {[]linearizability.Op{
 			noteOp("PUT", "b", "c2-1", ok), noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok),
 			noteOp("GET", "a", "c2-1", ok)}, ""},
-		"back at a write of another node that had arrived": {[]linearizability.Op{
+		"reverted to a write of another node that had arrived": {[]linearizability.Op{
 			noteOp("PUT", "b", "c2-1", ok), noteOp("GET", "a", "c2-1", ok), noteOp("PUT", "a", "c1-1", ok),
 			noteOp("GET", "a", "c1-1", ok), noteOp("GET", "a", "c2-1", ok)}, "lost write"},
 		"deleted earlier on another node": {[]linearizability.Op{
@@ -46,7 +46,7 @@ func TestKept(t *testing.T) {
 		"deleted": {[]linearizability.Op{
 			noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok), noteOp("DELETE", "a", "", ok),
 			noteOp("GET", "a", "404", ok)}, ""},
-		"deleted, perhaps": {[]linearizability.Op{
+		"deleted with unknown outcome": {[]linearizability.Op{
 			noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok), noteOp("DELETE", "a", "", unknown),
 			noteOp("GET", "a", "404", ok)}, ""},
 		"replaced by a late write": {[]linearizability.Op{
@@ -54,7 +54,7 @@ func TestKept(t *testing.T) {
 			noteOp("GET", "a", "c1-1", ok)}, ""},
 		"stored in another form": {[]linearizability.Op{
 			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "1 note", ok)}, ""},
-		"lost from a list, and a later one is there": {[]linearizability.Op{
+		"lost from a list, and a later one is present": {[]linearizability.Op{
 			noteOp("POST", "a", "c1-1", ok), noteOp("POST", "a", "c1-2", ok), noteOp("GET", "a", "[c1-1 c1-2]", ok),
 			noteOp("POST", "a", "c1-3", ok), noteOp("GET", "a", "[c1-1 c1-3]", ok)}, "lost write"},
 		"replaced": {[]linearizability.Op{
@@ -66,7 +66,7 @@ func TestKept(t *testing.T) {
 		"wrong path": {[]linearizability.Op{
 			noteOp("GET", "a", "404", ok), noteOp("GET", "a", "404", ok)}, "no request is accepted"},
 		"wrong values": {[]linearizability.Op{
-			noteOp("GET", "a", "[]", ok), refusal}, "no write is accepted"},
+			noteOp("GET", "a", "[]", ok), rejected}, "no write is accepted"},
 		"nothing": {nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -77,32 +77,32 @@ func TestKept(t *testing.T) {
 				o.Return = o.Call + time.Second
 			}
 			var got linearizability.AnomalyKind
-			if all := Kept(c.history); len(all) > 0 {
+			if all := LostWrites(c.history); len(all) > 0 {
 				got = all[0].Kind
 			}
 			if got != c.want {
-				t.Errorf("found %q, want %q", got, c.want)
+				t.Errorf("LostWrites() reports %q, want %q", got, c.want)
 			}
-			for i := range c.history { // at the same time, each response is possible
+			for i := range c.history { // concurrent operations allow any response
 				c.history[i].Call = 0
 				c.history[i].Return = time.Minute
 			}
-			if all := Kept(c.history); len(all) > 0 && all[0].Kind == "lost write" {
-				t.Errorf("found %+v between operations at the same time", all)
+			if all := LostWrites(c.history); len(all) > 0 && all[0].Kind == "lost write" {
+				t.Errorf("LostWrites() of concurrent operations = %+v, want no lost write", all)
 			}
 		})
 	}
 }
 
-func TestKeptSaysWhatWasRead(t *testing.T) {
+func TestLostWritesReportsTheResponse(t *testing.T) {
 	history := []linearizability.Op{
 		noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok), noteOp("GET", "a", "c1-0", ok)}
 	for i := range history {
 		history[i].ID, history[i].Call, history[i].Return = i, time.Duration(i)*time.Second, time.Duration(i)*time.Second
 	}
 	const want = "a accepted PUT /notes c1-1 at 0.000 s, and lacks it at 2.000 s, when GET /notes returns: c1-0"
-	if got := Kept(history); len(got) != 1 || got[0].Text != want {
-		t.Errorf("Kept() = %+v, want the text %q", got, want)
+	if got := LostWrites(history); len(got) != 1 || got[0].Text != want {
+		t.Errorf("LostWrites() = %+v, want the text %q", got, want)
 	}
 }
 

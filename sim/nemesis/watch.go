@@ -11,7 +11,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// Trigger is a trigger: an event at which a fault may fire. It matches an event of the trace or a
+// Trigger is an event at which a fault may fire. It matches an event of the trace or a
 // disk operation, both visible to the world, so that the program needs no hooks.
 type Trigger struct {
 	Name  string
@@ -105,10 +105,10 @@ func (p Trigger) notable() bool {
 	return !p.World && p.Takes == "" && p.Event.Kind != trace.NetDeliver && p.Event.Kind != trace.NetDrop
 }
 
-func (c Topology) point(name string) (Trigger, bool) {
-	for _, points := range [][]Trigger{Triggers(), c.Points} {
-		if i := slices.IndexFunc(points, func(p Trigger) bool { return p.Name == name }); i >= 0 {
-			return points[i], true
+func (c Topology) trigger(name string) (Trigger, bool) {
+	for _, candidates := range [][]Trigger{Triggers(), c.Points} {
+		if i := slices.IndexFunc(candidates, func(p Trigger) bool { return p.Name == name }); i >= 0 {
+			return candidates[i], true
 		}
 	}
 	return Trigger{}, false
@@ -119,7 +119,7 @@ func (p Trigger) HasPeer() bool { return p.Event.Peer || strings.Contains(p.Even
 
 // Watch detects the hits of one trigger, optionally limited to some files or lines.
 type Watch struct {
-	point      Trigger
+	trigger    Trigger
 	file       string
 	text, line *regexp.Regexp
 	changed    *regexp.Regexp
@@ -129,7 +129,7 @@ type Watch struct {
 // NewWatch returns a watch for a trigger, a file pattern and a regular expression for lines; both
 // may be empty. It panics if an expression is invalid; Check finds such errors.
 func NewWatch(p Trigger, file, line string) *Watch {
-	w := &Watch{point: p, file: p.Disk.File, last: map[string]string{}}
+	w := &Watch{trigger: p, file: p.Disk.File, last: map[string]string{}}
 	if file != "" && p.Takes == "file!" {
 		w.file = file
 	}
@@ -143,14 +143,14 @@ func NewWatch(p Trigger, file, line string) *Watch {
 
 // Event reports whether an event hits the trigger, and the word for the node on the other side, if
 // there is one.
-func (w *Watch) Event(e trace.Event) (peer string, passed bool) {
-	m := w.point.Event
+func (w *Watch) Event(e trace.Event) (peer string, hit bool) {
+	m := w.trigger.Event
 	switch {
-	case m.Kind == trace.KindNone || e.Kind != m.Kind || w.point.World != (e.Node == ""):
+	case m.Kind == trace.KindNone || e.Kind != m.Kind || w.trigger.World != (e.Node == ""):
 		return "", false
 	case w.line != nil && !w.line.MatchString(e.Text):
 		return "", false
-	case w.point.Name == "fault-begins" && strings.HasPrefix(e.Text, endedPrefix):
+	case w.trigger.Name == "fault-begins" && strings.HasPrefix(e.Text, endedPrefix):
 		return "", false
 	}
 	if m.Peer {
@@ -171,7 +171,7 @@ func (w *Watch) Event(e trace.Event) (peer string, passed bool) {
 
 // Operation reports whether a disk operation hits the trigger.
 func (w *Watch) Operation(o simdisk.Operation, d *simdisk.Disk) bool {
-	m := w.point.Disk
+	m := w.trigger.Disk
 	if m.Op == "" || o.Op != m.Op || o.After != m.After || o.Err != nil || !simdisk.Matches(w.file, o.Name) {
 		return false
 	}

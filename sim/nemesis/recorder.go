@@ -20,9 +20,9 @@ type Hit struct {
 	Nth   int // the number of this node's hits of the trigger, from 1
 }
 
-// Register is a recorder for the hits of triggers. They measure the states that a run reaches, and replace
+// Recorder records the hits of triggers. They measure the states that a run reaches, and replace
 // the times of faults (Anchors).
-type Register struct {
+type Recorder struct {
 	nodes   []string
 	watches []*Watch
 	limit   int
@@ -32,11 +32,11 @@ type Register struct {
 	hits   []Hit
 }
 
-// NewRegister returns a register of the topology's notable triggers (Topology.NotableTriggers). It records
+// NewRecorder returns a recorder for the topology's notable triggers (Topology.NotableTriggers). It records
 // the first limit hits of each trigger and node. Create it before the world, so that it does not
 // change the run.
-func NewRegister(c Topology, limit int) *Register {
-	r := &Register{nodes: c.members(), limit: limit}
+func NewRecorder(c Topology, limit int) *Recorder {
+	r := &Recorder{nodes: c.members(), limit: limit}
 	for _, p := range c.AllTriggers() {
 		if p.notable() {
 			r.watches = append(r.watches, NewWatch(p, "", ""))
@@ -46,8 +46,8 @@ func NewRegister(c Topology, limit int) *Register {
 	return r
 }
 
-// Attach connects the register to a world without nodes.
-func (r *Register) Attach(w *sim.World) {
+// Attach connects the recorder to a world without nodes.
+func (r *Recorder) Attach(w *sim.World) {
 	w.Observe(slog.LevelDebug, r.event)
 	w.ObserveDisks(func(n *sim.Node, o simdisk.Operation) <-chan struct{} {
 		if n.Running() {
@@ -58,49 +58,49 @@ func (r *Register) Attach(w *sim.World) {
 }
 
 // Hits lists all recorded hits in order.
-func (r *Register) Hits() []Hit {
+func (r *Recorder) Hits() []Hit {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.hits)
 }
 
-func (r *Register) event(e trace.Event) {
+func (r *Recorder) event(e trace.Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i, w := range r.watches {
-		if w.point.Event.Kind != e.Kind {
+		if w.trigger.Event.Kind != e.Kind {
 			continue
 		}
 		if _, hit := w.Event(e); hit {
-			r.note(i, e.At, e.Node)
+			r.record(i, e.At, e.Node)
 		}
 	}
 }
 
-func (r *Register) operation(at time.Duration, n *sim.Node, o simdisk.Operation) {
+func (r *Recorder) operation(at time.Duration, n *sim.Node, o simdisk.Operation) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i, w := range r.watches {
 		if w.Operation(o, n.Disk()) {
-			r.note(i, at, o.Disk)
+			r.record(i, at, o.Disk)
 		}
 	}
 }
 
-func (r *Register) note(watch int, at time.Duration, node string) {
+func (r *Recorder) record(watch int, at time.Duration, node string) {
 	i := slices.Index(r.nodes, node)
 	if i < 0 {
 		return
 	}
 	if r.counts[watch][i]++; r.counts[watch][i] <= r.limit {
-		r.hits = append(r.hits, Hit{at, r.watches[watch].point.Name, node, r.counts[watch][i]})
+		r.hits = append(r.hits, Hit{at, r.watches[watch].trigger.Name, node, r.counts[watch][i]})
 	}
 }
 
 // Anchors replaces the time of a fault by triggers. The fault was injected once, at the given time, and its
 // target was the given node. Each result has one of the triggers hit at most limit before. Rare triggers come
 // first, then the nearest ones. If the node hit the trigger itself, the target is "here".
-func Anchors(f Fault, injected time.Duration, hit string, hits []Hit, limit time.Duration) []Fault {
+func Anchors(f Fault, injected time.Duration, target string, hits []Hit, limit time.Duration) []Fault {
 	var near []Hit
 	for _, p := range hits {
 		if after := injected - p.At; after >= 0 && after <= limit {
@@ -116,8 +116,8 @@ func Anchors(f Fault, injected time.Duration, hit string, hits []Hit, limit time
 		a.At = Duration{}
 		a.Every = Duration{}
 		a.Jitter = Duration{}
-		a.Aim = Aim{On: p.Point, Of: p.Node, Nth: p.Nth, After: Duration{Duration: injected - p.At}}
-		if hit == p.Node && a.Target != "" {
+		a.Aim = TriggerCondition{On: p.Point, Of: p.Node, Nth: p.Nth, After: Duration{Duration: injected - p.At}}
+		if target == p.Node && a.Target != "" {
 			a.Target = here
 		}
 		anchored = append(anchored, a)

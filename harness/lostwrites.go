@@ -11,18 +11,18 @@ import (
 	"tribune/linearizability"
 )
 
-// Kept is a durability check for System.Anomalies that fits most HTTP services. It finds accepted writes that
-// a node has lost, and requests of the test that do not fit the service.
+// LostWrites is a durability check for System.Anomalies that fits most HTTP services. It finds accepted writes
+// that a node has lost, and requests of the test that do not fit the service.
 //
 // Do must set ServedBy, Done of a write that was accepted, and Found and Seen of a successful read. Reads have the kind
 // get or GET. A read must show the Value of the last write to the same key on the same node, unless another write to
 // the key, or to one beneath or above it such as /notes/1 and /notes, was accepted since. If a read shows several values,
 // the key is a list: its reads must show the last few writes, unless something was deleted since.
 //
-// Nodes that replicate may resolve a conflict in favor of another node's earlier write. That is no loss unless the node
+// Nodes that replicate may resolve a conflict in favor of another node's earlier write. That is not a loss unless the node
 // had shown that write, or a later one of the same origin, before it accepted its own.
-func Kept(history []linearizability.Op) []linearizability.Anomaly {
-	if a := refused(history); a != nil {
+func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
+	if a := noneAccepted(history); a != nil {
 		return a
 	}
 	all := comparisons(history)
@@ -51,10 +51,10 @@ func Kept(history []linearizability.Op) []linearizability.Anomaly {
 	return lost
 }
 
-// minComparisons is the number of comparisons of which one must show a written value.
+// minComparisons is the number of comparisons from which it is an anomaly if no read shows a written value.
 const minComparisons = 10
 
-// comparison is a read, and the write that it must show.
+// comparison pairs a read with a write that it must show.
 type comparison struct {
 	read, write linearizability.Op
 	list        bool // writes add to the key
@@ -68,7 +68,7 @@ func comparisons(history []linearizability.Op) (all []comparison) {
 		if !reads(r) || r.Outcome != linearizability.OK {
 			continue
 		}
-		writes := added(r, history)
+		writes := recentAppends(r, history)
 		present := slices.DeleteFunc(slices.Clone(writes), func(w linearizability.Op) bool { return !shows(r.Seen, w.Value) })
 		if lists[r.Key] = lists[r.Key] || len(present) > 1; !lists[r.Key] {
 			writes = nil
@@ -105,7 +105,7 @@ func (f *conflicts) explain(c comparison) bool {
 	})
 }
 
-// arrived reports whether the node of a write had shown an earlier write of another node, or a later one of that node.
+// arrived reports whether, before write, its node had shown earlier or a later write of the same origin.
 func (f *conflicts) arrived(earlier, write linearizability.Op) bool {
 	return slices.ContainsFunc(f.copies, func(c comparison) bool {
 		return c.read.ServedBy == write.ServedBy && c.read.Return < write.Call && c.write.ServedBy == earlier.ServedBy &&
@@ -136,9 +136,9 @@ func mayWrite(o linearizability.Op) bool {
 	return !reads(o) && (accepted(o) || o.Outcome == linearizability.Unknown)
 }
 
-// added returns the last few writes to a list before a read, if nothing has been deleted since.
-func added(r linearizability.Op, history []linearizability.Op) (last []linearizability.Op) {
-	const few = 5
+// recentAppends returns the last few writes to a list before a read, if nothing has been deleted since.
+func recentAppends(r linearizability.Op, history []linearizability.Op) (last []linearizability.Op) {
+	const maxWrites = 5
 	for _, w := range history {
 		switch {
 		case reads(w), w.Call > r.Return, !related(w.Key, r.Key), w.Outcome == linearizability.Failed:
@@ -148,21 +148,21 @@ func added(r linearizability.Op, history []linearizability.Op) (last []lineariza
 			last = append(last, w)
 		}
 	}
-	return last[max(len(last)-few, 0):]
+	return last[max(len(last)-maxWrites, 0):]
 }
 
-// refused reports an anomaly if no request, or no write, was accepted.
-func refused(history []linearizability.Op) []linearizability.Anomaly {
+// noneAccepted reports an anomaly if no request, or no write, was accepted.
+func noneAccepted(history []linearizability.Op) []linearizability.Anomaly {
 	for _, c := range []struct {
-		kind linearizability.AnomalyKind
-		text string
-		of   func(linearizability.Op) bool
+		kind    linearizability.AnomalyKind
+		text    string
+		selects func(linearizability.Op) bool
 	}{
 		{"no request is accepted", "requests", func(linearizability.Op) bool { return true }},
 		{"no write is accepted", "writes", func(o linearizability.Op) bool { return !reads(o) }},
 	} {
 		all := slices.DeleteFunc(slices.Clone(history), func(o linearizability.Op) bool {
-			return !c.of(o) || o.Outcome != linearizability.OK
+			return !c.selects(o) || o.Outcome != linearizability.OK
 		})
 		if len(all) == 0 || slices.ContainsFunc(all, func(o linearizability.Op) bool { return o.Done || o.Found }) {
 			continue
@@ -215,7 +215,7 @@ func reads(o linearizability.Op) bool {
 	return strings.EqualFold(string(o.Kind), string(linearizability.Get))
 }
 
-// shows reports whether a text has a value, and not only a longer one that begins like it.
+// shows reports whether text contains value, other than as a prefix of a longer value.
 func shows(text, value string) bool {
 	for value != "" {
 		_, after, found := strings.Cut(text, value)
