@@ -85,8 +85,11 @@ func (m *Machine) watch() {
 	}
 }
 
-// Rest waits until the world is idle: it sleeps for 10 ms, and then until all other goroutines are blocked.
-func (l *Lab) Rest() {
+// Rest is an older name of [Lab.Quiesce].
+func (l *Lab) Rest() { l.Quiesce() }
+
+// Quiesce waits until the world is idle: it sleeps for 10 ms, and then until all other goroutines are blocked.
+func (l *Lab) Quiesce() {
 	time.Sleep(10 * time.Millisecond)
 	l.World.WaitIdle()
 }

@@ -84,7 +84,7 @@ func run(t *testing.T, f func(t *testing.T, l *Lab)) {
 				f(t, l)
 			})
 		})
-		l.Rest()
+		l.Quiesce()
 		if leaked := l.leakedStacks(); leaked != "" {
 			t.Errorf("goroutines are still running at the end of the test:\n%s", leaked)
 		}
