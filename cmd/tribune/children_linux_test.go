@@ -20,7 +20,7 @@ import (
 // output collects the output of a command and its child.
 type output struct{ lab.Output }
 
-// await waits until a line was printed.
+// await waits until the output contains line.
 func (o *output) await(t *testing.T, line string) {
 	t.Helper()
 	eventually(t, line, func() error {
@@ -31,11 +31,12 @@ func (o *output) await(t *testing.T, line string) {
 	})
 }
 
-// The scripts report that they are ready, and the signals that they receive; once: only the first.
+// Each script prints "up" when it is ready. Those that handle SIGTERM then print "terminated" and exit;
+// trapsOnce ignores any further SIGTERM.
 const (
-	listens        = `trap 'echo asked; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
+	trapsTerm      = `trap 'echo terminated; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
 	ignoresSignals = `trap '' TERM; echo up; sleep 300`
-	once           = `trap 'trap "" TERM; echo asked; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
+	trapsOnce      = `trap 'trap "" TERM; echo terminated; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
 )
 
 func TestSignalsReachChild(t *testing.T) {
@@ -43,10 +44,10 @@ func TestSignalsReachChild(t *testing.T) {
 		t.Skip("starts a real process")
 	}
 	// The tests may have been started with some signals ignored, which child processes inherit.
-	expected := make(chan os.Signal, 1)
-	signal.Notify(expected, syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT)
-	defer signal.Stop(expected)
-	solo := single(t)
+	caught := make(chan os.Signal, 1)
+	signal.Notify(caught, syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT)
+	defer signal.Stop(caught)
+	server := startServer(t)
 	for _, c := range []struct {
 		name    string
 		script  string
@@ -54,19 +55,19 @@ func TestSignalsReachChild(t *testing.T) {
 		want    string
 		status  int
 	}{
-		{"a closed terminal", listens, []syscall.Signal{syscall.SIGHUP}, "up\nasked\n", 0},
-		{"Ctrl-C", listens, []syscall.Signal{syscall.SIGINT}, "up\nasked\n", 0},
-		{"Ctrl-\\", listens, []syscall.Signal{syscall.SIGQUIT}, "up\nasked\n", 0},
-		{"an operator", listens, []syscall.Signal{syscall.SIGTERM}, "up\nasked\n", 0},
-		{"an impatient operator", ignoresSignals, []syscall.Signal{syscall.SIGTERM, syscall.SIGINT}, "up\n", 0},
-		{"a killed verb", once, []syscall.Signal{syscall.SIGKILL}, "up\nasked\n", -1},
+		{"a closed terminal", trapsTerm, []syscall.Signal{syscall.SIGHUP}, "up\nterminated\n", 0},
+		{"Ctrl-C", trapsTerm, []syscall.Signal{syscall.SIGINT}, "up\nterminated\n", 0},
+		{"Ctrl-\\", trapsTerm, []syscall.Signal{syscall.SIGQUIT}, "up\nterminated\n", 0},
+		{"SIGTERM", trapsTerm, []syscall.Signal{syscall.SIGTERM}, "up\nterminated\n", 0},
+		{"a second signal", ignoresSignals, []syscall.Signal{syscall.SIGTERM, syscall.SIGINT}, "up\n", 0},
+		{"SIGKILL", trapsOnce, []syscall.Signal{syscall.SIGKILL}, "up\nterminated\n", -1},
 	} {
-		for _, verb := range [][]string{{"lock", "-child-exit-code", "jobs"}, {"watch", "-type", "nodes"}} {
-			t.Run(verb[0]+" and "+c.name, func(t *testing.T) {
+		for _, args := range [][]string{{"lock", "-child-exit-code", "jobs"}, {"watch", "-type", "nodes"}} {
+			t.Run(args[0]+" and "+c.name, func(t *testing.T) {
 				var out output
-				cmd := solo.command(append(verb, c.script)...)
+				cmd := server.command(append(args, c.script)...)
 				cmd.Stdout, cmd.Stderr = &out, &out
-				cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // away from the terminal of the tests
+				cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // detach from the test's terminal
 				cmd.WaitDelay = hangTimeout                          // to detect remaining processes
 				if err := cmd.Start(); err != nil {
 					t.Fatal(err)
@@ -87,31 +88,31 @@ func TestSignalsReachChild(t *testing.T) {
 	}
 }
 
-// terminal opens a new terminal: the user's end, and the process's end.
-func terminal(t *testing.T) (person, process *os.File) {
+// terminal opens a pseudoterminal and returns both of its ends.
+func terminal(t *testing.T) (master, slave *os.File) {
 	t.Helper()
-	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
+	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
 	if err != nil {
-		t.Skipf("there are no terminals here: %v", err)
+		t.Skipf("cannot open a pseudoterminal: %v", err)
 	}
-	if err := unix.IoctlSetPointerInt(int(person.Fd()), unix.TIOCSPTLCK, 0); err != nil {
+	if err := unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0); err != nil {
 		t.Fatal(err)
 	}
-	n, err := unix.IoctlGetInt(int(person.Fd()), unix.TIOCGPTN)
+	n, err := unix.IoctlGetInt(int(master.Fd()), unix.TIOCGPTN)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if process, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|syscall.O_NOCTTY, 0); err != nil {
+	if slave, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|syscall.O_NOCTTY, 0); err != nil {
 		t.Fatal(err)
 	}
-	return person, process
+	return master, slave
 }
 
 func TestChildKeepsTerminal(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real process")
 	}
-	solo := single(t)
+	server := startServer(t)
 	for _, c := range []struct {
 		name       string
 		args       []string
@@ -125,32 +126,33 @@ func TestChildKeepsTerminal(t *testing.T) {
 			"hello\n", false, "got hello"},
 		{"the handler reads the terminal", []string{"watch", "-type", "nodes",
 			`echo up; read x </dev/tty; echo "got $x"; exit 1`}, "hello\n", false, "got hello"},
-		{"the child gets the keys", []string{"lock", "jobs",
+		{"the child receives Ctrl-C", []string{"lock", "jobs",
 			`trap '' TERM; trap 'echo interrupted; exit' INT; sh -c 'echo up; exec sleep 300'`}, "\x03", false, "interrupted"},
-		{"all descendants are asked to end",
-			[]string{"lock", "jobs", `trap : TERM; sh -c "` + listens + `"; echo "and ended"`}, "", true, "asked\nand ended"},
+		{"all descendants receive SIGTERM",
+			[]string{"lock", "jobs", `trap : TERM; sh -c "` + trapsTerm + `"; echo "and ended"`},
+			"", true, "terminated\nand ended"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			person, process := terminal(t)
-			cmd := solo.command(c.args...)
-			cmd.Stdin = process
-			cmd.Stdout = process
-			cmd.Stderr = process
+			master, slave := terminal(t)
+			cmd := server.command(c.args...)
+			cmd.Stdin = slave
+			cmd.Stdout = slave
+			cmd.Stderr = slave
 			cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 			if err := cmd.Start(); err != nil {
 				t.Fatal(err)
 			}
-			_ = process.Close()
+			_ = slave.Close()
 			var out output
 			read := make(chan struct{})
 			go func() {
 				defer close(read)
-				_, _ = io.Copy(&out, person) // returns an error once no process has the terminal
+				_, _ = io.Copy(&out, master) // returns an error once no process has the terminal
 			}()
 			stuck := time.AfterFunc(hangTimeout, func() { _ = cmd.Process.Kill() })
 			defer stuck.Stop()
 			out.await(t, "up\r\n")
-			if _, err := io.WriteString(person, c.typed); err != nil {
+			if _, err := io.WriteString(master, c.typed); err != nil {
 				t.Error(err)
 			}
 			if c.terminated {
@@ -160,9 +162,9 @@ func TestChildKeepsTerminal(t *testing.T) {
 			}
 			err := cmd.Wait()
 			<-read
-			_ = person.Close()
+			_ = master.Close()
 			if got := strings.ReplaceAll(out.String(), "\r\n", "\n"); !strings.Contains(got, c.want) {
-				t.Errorf("%q, %v; want %q in it", got, err, c.want)
+				t.Errorf("tribune %q: output = %q, error = %v; want %q in the output", c.args, got, err, c.want)
 			}
 		})
 	}

@@ -40,7 +40,7 @@ func (p *process) start(t *testing.T) {
 	}
 }
 
-// kill is kill -9.
+// kill sends SIGKILL to the process and waits for it to exit.
 func (p *process) kill() {
 	_ = p.cmd.Process.Kill() // it may be gone already
 	_ = p.cmd.Wait()         // returns an error for the killed process
@@ -111,7 +111,7 @@ func eventually(t *testing.T, what string, try func() error) {
 	t.Fatalf("%s: timed out; last error: %v", what, err)
 }
 
-// leader returns the server that its cluster follows.
+// leader returns the current leader of the cluster.
 func leader(t *testing.T, all []*process) *process {
 	t.Helper()
 	var found *process
@@ -128,7 +128,7 @@ func leader(t *testing.T, all []*process) *process {
 				}
 			}
 		}
-		return fmt.Errorf("no server knows a leader")
+		return fmt.Errorf("no server reports a leader")
 	})
 	return found
 }
@@ -169,7 +169,7 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 			mu.Lock()
 			defer mu.Unlock()
 			if len(acknowledged) < n {
-				return fmt.Errorf("%d of %d", len(acknowledged), n)
+				return fmt.Errorf("%d of %d writes acknowledged", len(acknowledged), n)
 			}
 			return nil
 		}
@@ -201,7 +201,7 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 			t.Errorf("%s was acknowledged and is lost", key)
 		}
 	}
-	t.Logf("%d acknowledged writes, all there", len(acknowledged))
+	t.Logf("%d acknowledged writes checked", len(acknowledged))
 }
 
 func TestInvalidInputIsOneLineAndStatusOne(t *testing.T) {
@@ -255,7 +255,7 @@ func TestInvalidInputIsOneLineAndStatusOne(t *testing.T) {
 			}
 			text := strings.TrimSpace(stderr.String())
 			if !strings.Contains(text, c.want) || strings.Contains(text, "\n") {
-				t.Errorf("the output is\n%s\nwant one line with %s", text, c.want)
+				t.Errorf("stderr =\n%s\nwant one line with %s", text, c.want)
 			}
 		})
 	}

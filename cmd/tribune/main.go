@@ -26,8 +26,8 @@ func main() {
 	os.Exit(cli.Run(env, os.Args[1:]))
 }
 
-// signals returns a context that ends at the first SIGINT or SIGTERM. A second signal kills the
-// process by its default action.
+// signals returns a context that is canceled by the first SIGINT or SIGTERM. A second signal
+// has its default action and kills the process.
 func signals(parent context.Context) (context.Context, func() cli.Signal) {
 	ctx, cancel := context.WithCancel(parent)
 	caught := make(chan os.Signal, 1)
@@ -46,14 +46,14 @@ func signals(parent context.Context) (context.Context, func() cli.Signal) {
 	return ctx, func() cli.Signal { return got.Load().(cli.Signal) }
 }
 
-// stops returns two contexts: one ends at the first signal to stop and one at the second. Signals
-// that the process was started to ignore (nohup) stay ignored.
+// stops returns two contexts: one is canceled by the first termination signal and the other by the
+// second. Signals that were ignored when the process started (nohup) stay ignored.
 func stops(parent context.Context) (stopped, forceCtx context.Context, release func()) {
 	stopped, stop := context.WithCancel(parent)
 	forceCtx, force := context.WithCancel(parent)
 	caught := make(chan os.Signal, 2)
-	asking := []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT}
-	signal.Notify(caught, slices.DeleteFunc(asking, signal.Ignored)...)
+	stopSignals := []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT}
+	signal.Notify(caught, slices.DeleteFunc(stopSignals, signal.Ignored)...)
 	go func() {
 		<-caught
 		stop()
@@ -69,14 +69,14 @@ func hangups() <-chan struct{} { return notify(syscall.SIGHUP) }
 // notify returns a channel that receives each time the process gets a signal.
 func notify(s os.Signal) <-chan struct{} {
 	caught := make(chan os.Signal, 1)
-	asked := make(chan struct{})
+	events := make(chan struct{})
 	signal.Notify(caught, s)
 	go func() {
 		for range caught {
-			asked <- struct{}{}
+			events <- struct{}{}
 		}
 	}()
-	return asked
+	return events
 }
 
 // catchSIGPIPE catches SIGPIPE without an action. The signal is not ignored, since child

@@ -60,7 +60,7 @@ func TestAgentNotifiesSystemdAndEndsWithItsStatus(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := nextMessage(t, systemd); got != "READY=1" {
-			t.Errorf("after the start: %q", got)
+			t.Errorf("message after the start = %q, want READY=1", got)
 		}
 		if err := agent.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Error(err)
@@ -69,20 +69,20 @@ func TestAgentNotifiesSystemdAndEndsWithItsStatus(t *testing.T) {
 			t.Errorf("message at a reload = %q, want RELOADING=1 and MONOTONIC_USEC", got)
 		}
 		if got := nextMessage(t, systemd); got != "READY=1" {
-			t.Errorf("after the reload: %q", got)
+			t.Errorf("message after the reload = %q, want READY=1", got)
 		}
 		if err := agent.Process.Signal(syscall.SIGTERM); err != nil {
 			t.Error(err)
 		}
 		if got := nextMessage(t, systemd); got != "STOPPING=1" {
-			t.Errorf("at the end: %q", got)
+			t.Errorf("message after SIGTERM = %q, want STOPPING=1", got)
 		}
 		_ = agent.Wait() // the status is checked below
 		if got := agent.ProcessState.ExitCode(); got != c.status {
 			t.Errorf("leave_on_terminate = %t: status %d, want %d\n%s", c.leaves, got, c.status, log.String())
 		}
 		if !strings.Contains(log.String(), "[INFO]  agent: Consul agent running!\n") {
-			t.Errorf("the log does not say that the agent runs:\n%s", log.String())
+			t.Errorf("log =\n%s\nwant the line \"Consul agent running!\"", log.String())
 		}
 	}
 }

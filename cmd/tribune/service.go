@@ -17,10 +17,11 @@ const (
 )
 
 // serve runs a command line as a service, and returns the exit status: 0 after a request to stop.
-// The manager's requests come from a channel and are translated by read. serve calls stopping at
+// The manager's requests come from a channel and are converted by translate. serve calls stopping at
 // the first request to stop. A stop makes the agent leave its cluster if SIGINT would
 // (skip_leave_on_interrupt), as in Consul.
-func serve[R any](env cli.Env, args []string, requests <-chan R, read func(R) request, stopping func()) int {
+func serve[R any](env cli.Env, args []string, requests <-chan R, translate func(R) request,
+	stopping func()) int {
 	stopped, stop := context.WithCancel(context.Background())
 	defer stop()
 	reloads := make(chan struct{}, 1)
@@ -43,7 +44,7 @@ func serve[R any](env cli.Env, args []string, requests <-chan R, read func(R) re
 			}
 			return status
 		case r := <-requests:
-			switch read(r) {
+			switch translate(r) {
 			case requestStop:
 				if stopped.Err() == nil {
 					stopping()

@@ -16,11 +16,11 @@ func TestServiceStopsReloadsAndLeavesOnRequest(t *testing.T) {
 		requests []request
 		status   int
 		want     []string // expected output, in this order
-		without  string
+		unwanted string
 	}{
 		{"a server stays a member", "-server -bootstrap -data-dir /data", []request{requestNothing, requestStop}, 0,
 			[]string{"Consul agent running!", "stopping", "==> Stopped."}, "==> Gracefully leaving"},
-		{"a server that is to leave", "-server -bootstrap -data-dir /data -hcl skip_leave_on_interrupt=false",
+		{"a server configured to leave", "-server -bootstrap -data-dir /data -hcl skip_leave_on_interrupt=false",
 			[]request{requestStop}, 0,
 			[]string{"stopping", "==> Gracefully leaving", "==> Stopped."}, "Reloading"},
 		{"a reload", "-server -bootstrap -data-dir /data", []request{requestReload, requestStop}, 0,
@@ -51,13 +51,13 @@ func TestServiceStopsReloadsAndLeavesOnRequest(t *testing.T) {
 				for _, want := range c.want {
 					_, after, found := strings.Cut(rest, want)
 					if !found {
-						t.Errorf("%q is missing or too early in\n%s", want, out.String())
+						t.Errorf("output =\n%s\nwant %q, in the order %q", out.String(), want, c.want)
 						break
 					}
 					rest = after
 				}
-				if strings.Contains(out.String(), c.without) {
-					t.Errorf("%q is in\n%s", c.without, out.String())
+				if strings.Contains(out.String(), c.unwanted) {
+					t.Errorf("output =\n%s\nwant no %q", out.String(), c.unwanted)
 				}
 			})
 		})

@@ -19,11 +19,11 @@ const stopHint = 30_000
 
 // runAsService runs a command line if this process was started by the service manager.
 func runAsService(env cli.Env, args []string) (status int, ok bool) {
-	if is, err := svc.IsWindowsService(); err != nil || !is {
+	if isService, err := svc.IsWindowsService(); err != nil || !isService {
 		return 0, false
 	}
 	if log, err := eventlog.Open(serviceName); err == nil {
-		env.Stderr = eventWriter{log} // the only place for errors at the start of a service
+		env.Stderr = eventWriter{log} // a service has no console for its startup errors
 	}
 	if err := svc.Run(serviceName, service{env, args}); err != nil {
 		fmt.Fprintf(os.Stderr, "Error! running as a service: %v\n", err)
@@ -42,7 +42,7 @@ type service struct {
 func (s service) Execute(_ []string, requests <-chan svc.ChangeRequest,
 	changes chan<- svc.Status) (specific bool, status uint32) {
 	changes <- svc.Status{State: svc.Running, Accepts: svc.AcceptStop | svc.AcceptShutdown | svc.AcceptParamChange}
-	ended := serve(s.env, s.args, requests, func(r svc.ChangeRequest) request {
+	code := serve(s.env, s.args, requests, func(r svc.ChangeRequest) request {
 		switch r.Cmd {
 		case svc.Interrogate:
 			changes <- r.CurrentStatus
@@ -53,7 +53,7 @@ func (s service) Execute(_ []string, requests <-chan svc.ChangeRequest,
 		}
 		return requestNothing
 	}, func() { changes <- svc.Status{State: svc.StopPending, WaitHint: stopHint} })
-	return ended != 0, uint32(ended)
+	return code != 0, uint32(code)
 }
 
 // eventWriter writes errors to the event log of Windows.

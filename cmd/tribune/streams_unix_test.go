@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-func TestAgentSurvivesEndOfLogReader(t *testing.T) {
+func TestAgentSurvivesClosedStdout(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real process")
 	}
@@ -44,14 +44,14 @@ func TestAgentSurvivesEndOfLogReader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for reloads := 1; reloads <= 2; reloads++ { // the first line written after the reader's end, and one more
+	for reloads := 1; reloads <= 2; reloads++ { // the first write to the closed pipe, and a later one
 		if err := agent.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Error(err)
 		}
-		eventually(t, "the log's file", func() error {
+		eventually(t, "the log file", func() error {
 			text, err := os.ReadFile(filepath.Join(dir, "agent.log"))
 			if n := strings.Count(string(text), "the configuration was reloaded"); err == nil && n < reloads {
-				return fmt.Errorf("%d of %d reloads are in it", n, reloads)
+				return fmt.Errorf("%d of %d reloads are logged", n, reloads)
 			}
 			return err
 		})
@@ -68,7 +68,7 @@ func TestAgentSurvivesEndOfLogReader(t *testing.T) {
 	}
 }
 
-func TestOtherCommandsEndWithTheirReader(t *testing.T) {
+func TestOtherCommandsExitOnSIGPIPE(t *testing.T) {
 	read, write, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

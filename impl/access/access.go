@@ -1,5 +1,5 @@
-// Package access restricts the HTTP API: blocked paths, networks and web pages that may write, and
-// headers of all responses (Consul documentation: Agent Configuration, http_config).
+// Package access restricts the HTTP API. It blocks paths, limits writes to certain networks and web
+// origins, and adds headers to all responses (Consul documentation: Agent Configuration, http_config).
 package access
 
 import (
@@ -9,43 +9,44 @@ import (
 	"strings"
 )
 
-// Rules are the settings.
+// Rules configures the restrictions.
 type Rules struct {
-	Headers map[string]string // of all responses
-	Blocked []string          // prefixes of paths
-	Writers []netip.Prefix    // networks of clients that may write; none: all
-	Origins []string          // of other web pages that may write
+	Headers map[string]string // added to all responses
+	Blocked []string          // prefixes of blocked paths
+	Writers []netip.Prefix    // networks from which clients may write; empty allows all
+	Origins []string          // origins of other web pages that may write
 }
 
 // Handler passes allowed requests to next. Other requests get status 403.
 func (r Rules) Handler(next http.Handler) http.Handler {
 	sameOrigin := http.NewCrossOriginProtection()
-	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		for name, value := range r.Headers {
 			w.Header().Set(name, value)
 		}
-		r.allowCORS(w.Header(), q)
+		r.allowCORS(w.Header(), req)
 		switch {
-		case slices.ContainsFunc(r.Blocked, func(prefix string) bool { return strings.HasPrefix(q.URL.Path, prefix) }):
+		case slices.ContainsFunc(r.Blocked, func(p string) bool { return strings.HasPrefix(req.URL.Path, p) }):
 			http.Error(w, "Endpoint is blocked by agent configuration", http.StatusForbidden)
-		case !r.mayWrite(q):
+		case !r.mayWrite(req):
 			http.Error(w, "Access is restricted", http.StatusForbidden)
-		case sameOrigin.Check(q) != nil && !r.allowsOrigin(q.Header.Get("Origin")):
+		case sameOrigin.Check(req) != nil && !r.allowsOrigin(req.Header.Get("Origin")):
 			http.Error(w, textCrossOrigin, http.StatusForbidden)
 		default:
-			next.ServeHTTP(w, q)
+			next.ServeHTTP(w, req)
 		}
 	})
 }
 
 // mayWrite reports whether a request only reads, or comes from a network that may write. Clients of a
 // Unix socket are on this machine and may write.
-func (r Rules) mayWrite(q *http.Request) bool {
-	if len(r.Writers) == 0 || q.Method == http.MethodGet || q.Method == http.MethodHead || q.Method == http.MethodOptions {
+func (r Rules) mayWrite(req *http.Request) bool {
+	if len(r.Writers) == 0 || req.Method == http.MethodGet || req.Method == http.MethodHead ||
+		req.Method == http.MethodOptions {
 		return true
 	}
 	from := netip.AddrFrom4([4]byte{127, 0, 0, 1})
-	if client, err := netip.ParseAddrPort(q.RemoteAddr); err == nil {
+	if client, err := netip.ParseAddrPort(req.RemoteAddr); err == nil {
 		from = client.Addr().Unmap()
 	}
 	return slices.ContainsFunc(r.Writers, func(n netip.Prefix) bool { return n.Contains(from) })

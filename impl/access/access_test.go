@@ -36,7 +36,8 @@ func TestHandler(t *testing.T) {
 		w := httptest.NewRecorder()
 		handler.ServeHTTP(w, r)
 		if w.Code != c.want || w.Header().Get("X-Frame-Options") != "DENY" {
-			t.Errorf("%s %s from %s: %d, %v; want %d", c.method, c.path, c.from, w.Code, w.Header(), c.want)
+			t.Errorf("%s %s from %s = %d, header %v; want %d and X-Frame-Options: DENY",
+				c.method, c.path, c.from, w.Code, w.Header(), c.want)
 		}
 	}
 }

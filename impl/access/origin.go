@@ -8,8 +8,8 @@ import (
 
 const textCrossOrigin = "Cross-origin write refused: add the page's origin to http_config.allow_write_origins"
 
-// allowsOrigin reports whether the configuration lets pages of an origin write. Configurations for
-// Consul say so with the CORS header of their responses.
+// allowsOrigin reports whether the configuration lets pages of an origin write. Configurations written
+// for Consul allow an origin by setting the CORS response header.
 func (r Rules) allowsOrigin(origin string) bool {
 	for name, value := range r.Headers {
 		if strings.EqualFold(name, "Access-Control-Allow-Origin") && (value == "*" || value == origin) {
@@ -19,9 +19,9 @@ func (r Rules) allowsOrigin(origin string) bool {
 	return slices.Contains(r.Origins, origin)
 }
 
-// allowCORS sets the headers with which a browser lets the pages of Origins use the API.
-func (r Rules) allowCORS(h http.Header, q *http.Request) {
-	origin := q.Header.Get("Origin")
+// allowCORS sets the CORS headers if the request comes from one of r.Origins.
+func (r Rules) allowCORS(h http.Header, req *http.Request) {
+	origin := req.Header.Get("Origin")
 	if !slices.Contains(r.Origins, origin) {
 		return
 	}

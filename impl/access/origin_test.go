@@ -9,7 +9,7 @@ import (
 )
 
 func TestCrossOriginWrites(t *testing.T) {
-	const own, page = "http://agent.test:8500", "https://page.test"
+	const self, page = "http://agent.test:8500", "https://page.test"
 	cors := func(origin string) access.Rules {
 		return access.Rules{Headers: map[string]string{"access-control-allow-origin": origin}}
 	}
@@ -20,7 +20,7 @@ func TestCrossOriginWrites(t *testing.T) {
 		wantCORS             string
 	}{
 		{access.Rules{}, "PUT", "", "", 200, ""},
-		{access.Rules{}, "PUT", own, "", 200, ""},
+		{access.Rules{}, "PUT", self, "", 200, ""},
 		{access.Rules{}, "PUT", "https://proxy.test", "same-origin", 200, ""},
 		{access.Rules{}, "GET", page, "cross-site", 200, ""},
 		{access.Rules{}, "POST", page, "cross-site", 403, ""},
@@ -34,7 +34,7 @@ func TestCrossOriginWrites(t *testing.T) {
 		{cors(page), "PUT", "https://other.test", "cross-site", 403, page},
 		{cors("*"), "PUT", page, "cross-site", 200, "*"},
 	} {
-		r := httptest.NewRequest(tt.method, own+"/v1/query", nil)
+		r := httptest.NewRequest(tt.method, self+"/v1/query", nil)
 		r.Header.Set("Origin", tt.origin)
 		r.Header.Set("Sec-Fetch-Site", tt.site)
 		w := httptest.NewRecorder()

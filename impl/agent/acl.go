@@ -43,7 +43,7 @@ func (a *Agent) setToken(kind agenttoken.Kind, secret string) error {
 		return err
 	}
 	a.log.Info("Updated agent's ACL token", "kind", kind)
-	a.local.Sync() // the catalog may now accept what it has denied
+	a.local.Sync() // the catalog may now accept writes that it denied before
 	return nil
 }
 
@@ -90,7 +90,7 @@ func (a *Agent) fetchIdentity(ctx context.Context, secret string) (api.ACLIdenti
 	return resp.ACLIdentity, err
 }
 
-// authorize returns the rights of a secret for what this agent serves itself.
+// authorize resolves a secret to its rights, for the requests that this agent serves itself.
 func (a *Agent) authorize(ctx context.Context, secret string) (*acl.Authorizer, error) {
 	recovery := a.tokens.Get(agenttoken.Recovery)
 	if recovery != "" && subtle.ConstantTimeCompare([]byte(secret), []byte(recovery)) == 1 {
@@ -106,11 +106,11 @@ func (a *Agent) authorize(ctx context.Context, secret string) (*acl.Authorizer, 
 // readCached reads through the agent's cache. It resolves the token first, so that a cached result
 // lasts no longer than the rights under which it was fetched.
 func readCached[Resp any](ctx context.Context, acls *httpapi.ACL, r api.CatalogRequest,
-	read func(context.Context, api.CatalogRequest) (Resp, error)) (none Resp, _ error) {
+	read func(context.Context, api.CatalogRequest) (Resp, error)) (zero Resp, _ error) {
 	if acls != nil && r.Cache.Use {
 		rights, err := acls.Authorize(ctx, r.Token)
 		if err != nil {
-			return none, err
+			return zero, err
 		}
 		r.Cache.Rights = rights.Version()
 		r.Cache.Use = r.Cache.Rights != 0 // else the token was not resolved, and the servers must decide

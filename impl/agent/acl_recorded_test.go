@@ -19,7 +19,7 @@ type aclExchange struct {
 	Status               int
 	Response             string
 	Anonymous            int  // status without a token
-	Filtered             bool // with a token
+	Filtered             bool // whether the result for a token is marked as filtered
 }
 
 func readACLExchanges(t *testing.T, file string) (all []aclExchange) {
@@ -75,10 +75,10 @@ func TestRecordedACLExchanges(t *testing.T) {
 			if e.Name == "bootstrap" {
 				_ = json.Unmarshal([]byte(r.body), &first) // compared below
 			}
-			own := uuidPattern.FindAllString(r.body, -1)
-			for i, id := range uuidPattern.FindAllString(e.Response, len(own)) {
+			gotIDs := uuidPattern.FindAllString(r.body, -1)
+			for i, id := range uuidPattern.FindAllString(e.Response, len(gotIDs)) {
 				if ids[id] == "" && !strings.HasPrefix(id, "00000000") && !strings.Contains(e.Request, id) {
-					ids[id] = own[i]
+					ids[id] = gotIDs[i]
 				}
 			}
 			got := volatile.ReplaceAllString(strings.TrimSpace(r.body), "$1$2$3")
@@ -111,7 +111,7 @@ func TestRecordedDenials(t *testing.T) {
 				w.Errorf("%s: filtered = %v, want %v", line, r.filtered(), e.Filtered)
 			}
 			if s.expect(anonymous, line, e.Anonymous, e.Response).filtered() {
-				w.Errorf("%s tells an anonymous caller that the result is filtered", line)
+				w.Errorf("%s without a token: filtered = true, want false", line)
 			}
 		}
 	})

@@ -30,7 +30,7 @@ func TestEveryRouteChecksItsToken(t *testing.T) {
 		s.admin("PUT /v1/kv/planted x")
 		s.admin("PUT /v1/event/fire/planted")
 		// What follows the path in a valid request.
-		rests := map[string]string{
+		suffixes := map[string]string{
 			"/v1/catalog/register":           ` {"Node":"n","Address":"10.1.1.1"}`,
 			"/v1/catalog/deregister":         ` {"Node":"planted"}`,
 			"/v1/health/state/":              "any",
@@ -48,22 +48,22 @@ func TestEveryRouteChecksItsToken(t *testing.T) {
 			"/v1/agent/join/":                "10.0.0.1",
 			"/v1/internal/acl/authorize":     " []",
 		}
-		powerless := s.admin("PUT /v1/acl/token {}").SecretID
+		noRights := s.admin("PUT /v1/acl/token {}").SecretID
 		time.Sleep(time.Minute) // for coordinates
-		for _, a := range []secured{s, c} {
+		for _, a := range []aclAgent{s, c} {
 			a.admin(`PUT /v1/agent/service/register {"Name":"planted","Check":{"CheckID":"planted","TTL":"1h"}}`)
 			for _, route := range append(httpapi.Config{ACL: &httpapi.ACL{}}.Paths(), "GET /debug/pprof/cmdline") {
-				method, at, _ := strings.Cut(route, " ")
-				if slices.Contains(public, at) {
+				method, path, _ := strings.Cut(route, " ")
+				if slices.Contains(public, path) {
 					continue
 				}
-				line := route + cmp.Or(rests[at], " {}")
-				if strings.HasSuffix(at, "/") {
-					line = route + cmp.Or(rests[at], "planted {}")
+				line := route + cmp.Or(suffixes[path], " {}")
+				if strings.HasSuffix(path, "/") {
+					line = route + cmp.Or(suffixes[path], "planted {}")
 				}
 				a.expect(unknownSecret, line, http.StatusForbidden, "ACL not found")
-				r := a.send(powerless, line)
-				reads := method == "GET" || at == "/v1/internal/acl/authorize"
+				r := a.send(noRights, line)
+				reads := method == "GET" || path == "/v1/internal/acl/authorize"
 				empty := reads && r.status == http.StatusOK && !strings.Contains(r.body, "planted")
 				if !empty && !strings.Contains(r.body, "lacks permission") {
 					w.Errorf("%s without rights = %d %.200q, want a denial or an empty result", line, r.status, r.body)
@@ -94,7 +94,7 @@ func TestServiceTokenCannotTakeOver(t *testing.T) {
 			{`PUT /v1/catalog/register {"Node":"m1","Address":"10.6.6.6","Service":{"Service":"web"}}`, node},
 			{`PUT /v1/catalog/deregister {"Node":"m1","CheckID":"service:db"}`, db},
 		} {
-			s.lacks(web, c[0], c[1])
+			s.expectDenied(web, c[0], c[1])
 		}
 		s.expect(web, `PUT /v1/txn [{"Service":{"Verb":"delete","Node":"m1","Service":{"ID":"db","Service":"web"}}}]`,
 			409, "service:write")
@@ -102,10 +102,10 @@ func TestServiceTokenCannotTakeOver(t *testing.T) {
 			{"Check":{"Verb":"set","Check":{"Node":"m1","CheckID":"c","ServiceID":"w2"}}}]`, 200, "")
 
 		s.admin(`PUT /v1/catalog/register {"Node":"ext","ID":%q,"Address":"10.1.1.1"}`, unknownSecret)
-		most := s.grant("most", `node_prefix "" { policy = "write" } node "ext" { policy = "read" }`).SecretID
+		almostAll := s.grant("almost-all", `node_prefix "" { policy = "write" } node "ext" { policy = "read" }`).SecretID
 		const ext = `'node:write' on "ext"`
-		s.lacks(most, `PUT /v1/catalog/deregister {"Node":"EXT"}`, ext)
-		s.lacks(most, `PUT /v1/catalog/register {"Node":"new","Address":"10.1.1.2","ID":"`+unknownSecret+`"}`, ext)
+		s.expectDenied(almostAll, `PUT /v1/catalog/deregister {"Node":"EXT"}`, ext)
+		s.expectDenied(almostAll, `PUT /v1/catalog/register {"Node":"new","Address":"10.1.1.2","ID":"`+unknownSecret+`"}`, ext)
 	})
 }
 
@@ -139,8 +139,8 @@ func TestPartialResults(t *testing.T) {
 		query := s.admin(`POST /v1/query {"Name":"q","Token":%q,"Service":{"Service":"consul"}}`, root).ID
 		token := s.grant("a", `acl = "read" query "q" { policy = "read" } key_prefix "" { policy = "read" }
 			key_prefix "a/" { policy = "write" } key_prefix "a/hidden/" { policy = "deny" }`)
-		s.lacks(token.SecretID, "GET /v1/kv/?recurse", "'key:list'")
-		s.lacks(token.SecretID, "DELETE /v1/kv/a/?recurse", `'key:write' on "a/"`)
+		s.expectDenied(token.SecretID, "GET /v1/kv/?recurse", "'key:list'")
+		s.expectDenied(token.SecretID, "DELETE /v1/kv/a/?recurse", `'key:write' on "a/"`)
 		s.expect(token.SecretID, `PUT /v1/txn [{"KV":{"Verb":"get-tree","Key":""}}]`, 409, "key:list")
 		for _, c := range [][3]string{
 			{"GET /v1/kv/a/?keys&separator=/", `"a/z/"`, "a/hidden"},
@@ -164,9 +164,9 @@ func TestRevocationEndsWaitingRequests(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		s := w.server(1)
 		c := w.client(2)
-		// ends checks that a request waits for the time from, but not until to.
 		var waiting sync.WaitGroup
-		ends := func(a secured, secret, line string, status int, from, to time.Duration) {
+		// expectReturn checks that a request returns after at least from and less than to seconds.
+		expectReturn := func(a aclAgent, secret, line string, status int, from, to time.Duration) {
 			waiting.Go(func() {
 				start := time.Now()
 				a.expect(secret, line, status, "")
@@ -177,13 +177,13 @@ func TestRevocationEndsWaitingRequests(t *testing.T) {
 		}
 		deleted, narrowed := s.grant("deleted", rules), s.grant("narrowed", rules)
 		expiring := s.admin(`PUT /v1/acl/token {"Policies":[{"Name":"deleted"}],"ExpirationTTL":"1m"}`)
-		for _, at := range []string{"kv/a?", "kv/a?stale&", "session/list?", "catalog/services?", "health/service/a?cached&"} {
-			ends(c, deleted.SecretID, "GET /v1/"+at+"index=9999", 403, 5, 6)
+		for _, path := range []string{"kv/a?", "kv/a?stale&", "session/list?", "catalog/services?", "health/service/a?cached&"} {
+			expectReturn(c, deleted.SecretID, "GET /v1/"+path+"index=9999", 403, 5, 6)
 		}
-		ends(c, narrowed.SecretID, "GET /v1/kv/a?index=9999", 403, 5, 6)
-		ends(c, expiring.SecretID, "GET /v1/kv/a?index=9999", 403, 59, 61)
-		ends(s, deleted.SecretID, "GET /v1/event/list?index=1", 403, 5, 7)
-		ends(c, deleted.SecretID, "GET /v1/agent/monitor", 200, 5, 33)
+		expectReturn(c, narrowed.SecretID, "GET /v1/kv/a?index=9999", 403, 5, 6)
+		expectReturn(c, expiring.SecretID, "GET /v1/kv/a?index=9999", 403, 59, 61)
+		expectReturn(s, deleted.SecretID, "GET /v1/event/list?index=1", 403, 5, 7)
+		expectReturn(c, deleted.SecretID, "GET /v1/agent/monitor", 200, 5, 33)
 		time.Sleep(5 * time.Second)
 		s.admin("DELETE /v1/acl/token/%s", deleted.AccessorID)
 		s.admin("DELETE /v1/acl/policy/%s", narrowed.ID)
@@ -193,8 +193,8 @@ func TestRevocationEndsWaitingRequests(t *testing.T) {
 	})
 }
 
-// A follower has the leader handle a stale read with a token that it does not know yet. Its own
-// responses must not be older afterwards.
+// A follower forwards a stale read to the leader if it has not applied the request's token yet. The
+// responses that it serves itself afterwards must not be older than that one.
 func TestStaleReadsDoNotGoBackAfterANewToken(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		leader := w.server(1)
@@ -232,7 +232,7 @@ func TestCachedResultsBelongToTheirToken(t *testing.T) {
 func TestAgentTokens(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		s := w.server(1)
-		const settings = `node_meta { rack = "r1" } service { name = "filed" }
+		const settings = `node_meta { rack = "r1" } service { name = "from-file" }
 			acl { enable_token_persistence = true tokens { agent_recovery = "rescue" } }`
 		c := w.client(2, settings)
 		set := func(kind, grants string) {
@@ -240,10 +240,10 @@ func TestAgentTokens(t *testing.T) {
 			c.expect("rescue", fmt.Sprintf(`PUT /v1/agent/token/%s {"Token":%q}`, kind, secret), 200, "")
 			time.Sleep(time.Second)
 		}
-		present := func(at string, want bool) {
+		present := func(path string, want bool) {
 			w.Helper()
-			if r := s.expect(root, "GET /v1/"+at, 200, ""); (r.body != "[]") != want {
-				w.Errorf("GET /v1/%s = %s, want present = %v", at, r.body, want)
+			if r := s.expect(root, "GET /v1/"+path, 200, ""); (r.body != "[]") != want {
+				w.Errorf("GET /v1/%s = %s, want present = %v", path, r.body, want)
 			}
 		}
 		web := s.admin(`PUT /v1/acl/token {"ServiceIdentities":[{"ServiceName":"web"}]}`)
@@ -260,9 +260,9 @@ func TestAgentTokens(t *testing.T) {
 		c.admin(deregister)
 		present("catalog/service/web", false)
 
-		present("catalog/service/filed", false)
-		set("config_file_service_registration", `"ServiceIdentities":[{"ServiceName":"filed"}]`)
-		present("catalog/service/filed", true)
+		present("catalog/service/from-file", false)
+		set("config_file_service_registration", `"ServiceIdentities":[{"ServiceName":"from-file"}]`)
+		present("catalog/service/from-file", true)
 
 		c.expectDNS(0)
 		set("dns", `"TemplatedPolicies":[{"TemplateName":"builtin/dns"}]`)
@@ -272,7 +272,7 @@ func TestAgentTokens(t *testing.T) {
 
 		w.close(c.agent)
 		c = w.client(2, settings)
-		c.expect(anonymous, "GET /v1/catalog/services", 200, "filed")
+		c.expect(anonymous, "GET /v1/catalog/services", 200, "from-file")
 		time.Sleep(time.Minute)
 		present("coordinate/node/m2", true)
 		c.expect("rescue", "GET /v1/kv/a", 403, "ACL not found")
@@ -283,9 +283,9 @@ func TestAgentTokens(t *testing.T) {
 }
 
 // expectDNS checks the number of records for a service, a node and an address of the server.
-func (s secured) expectDNS(want int) {
+func (s aclAgent) expectDNS(want int) {
 	s.Helper()
-	s.box.Enter()
+	s.labMachine.Enter()
 	for name, kind := range map[string]uint16{
 		"consul.service.consul.": dns.TypeA, "m1.node.consul.": dns.TypeA, "1.0.0.10.in-addr.arpa.": dns.TypePTR,
 	} {
@@ -298,23 +298,23 @@ func (s secured) expectDNS(want int) {
 func TestACLsWaitForAllServers(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		const disabled = "acl { enabled = false }"
-		lax := w.server(1, disabled)
-		strict := w.server(2, joinsFirst)
-		strict.expect(anonymous, "PUT /v1/acl/bootstrap", 500, "would ignore them: upgrade m1")
-		strict.expect(anonymous, "PUT /v1/kv/a", 500, "would ignore them: upgrade m1")
-		empty := lax.expect(anonymous, "GET /v1/snapshot", 200, "").body
+		aclsOff := w.server(1, disabled)
+		aclsOn := w.server(2, joinsFirst)
+		aclsOn.expect(anonymous, "PUT /v1/acl/bootstrap", 500, "would ignore them: upgrade m1")
+		aclsOn.expect(anonymous, "PUT /v1/kv/a", 500, "would ignore them: upgrade m1")
+		empty := aclsOff.expect(anonymous, "GET /v1/snapshot", 200, "").body
 
-		w.close(lax.agent)
+		w.close(aclsOff.agent)
 		first := w.server(1)
 		time.Sleep(30 * time.Second)
-		strict.admin("PUT /v1/kv/a")
-		strict.lacks(anonymous, "PUT /v1/kv/a", "'key:write'")
+		aclsOn.admin("PUT /v1/kv/a")
+		aclsOn.expectDenied(anonymous, "PUT /v1/kv/a", "'key:write'")
 
 		w.server(3, joinsFirst, disabled)
 		time.Sleep(time.Minute)
 		first.expect(anonymous, "GET /v1/status/peers", 200, `["10.0.0.1:8300","10.0.0.2:8300"]`)
 
-		// A snapshot from before must not open the cluster, nor bring back a deleted initial token.
+		// Restoring a snapshot from before ACLs must neither allow a bootstrap nor recreate the deleted initial token.
 		next := first.admin(`PUT /v1/acl/token {"Policies":[{"Name":"global-management"}]}`).SecretID
 		first.expect(next, "DELETE /v1/acl/token/"+first.admin("GET /v1/acl/token/self").AccessorID, 200, "")
 		first.expect(next, "PUT /v1/snapshot "+empty, 200, "")
@@ -329,13 +329,13 @@ const secondaryDC = `datacenter = "dc2" primary_datacenter = "dc1" retry_join_wa
 
 func TestTokenReplication(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
-		one := w.server(1)
-		two := w.server(2, secondaryDC, "acl { enable_token_replication = true }")
-		two.expect(anonymous, "PUT /v1/acl/bootstrap", 500, "ACL support disabled")
-		global := two.grant("a", `key "a" { policy = "write" }`)
-		one.expect(global.SecretID, "PUT /v1/kv/a", 200, "true")
+		primary := w.server(1)
+		secondary := w.server(2, secondaryDC, "acl { enable_token_replication = true }")
+		secondary.expect(anonymous, "PUT /v1/acl/bootstrap", 500, "ACL support disabled")
+		global := secondary.grant("a", `key "a" { policy = "write" }`)
+		primary.expect(global.SecretID, "PUT /v1/kv/a", 200, "true")
 		var local string
-		for _, dcs := range [][2]secured{{one, two}, {two, one}} {
+		for _, dcs := range [][2]aclAgent{{primary, secondary}, {secondary, primary}} {
 			home, away := dcs[0], dcs[1]
 			local = home.admin(`PUT /v1/acl/token {"Local":true,"Policies":[{"Name":"a"}]}`).SecretID
 			home.expect(local, "PUT /v1/kv/a", 200, "true")
@@ -343,28 +343,29 @@ func TestTokenReplication(t *testing.T) {
 			home.expect(local, "PUT /v1/kv/a?dc="+away.agent.Config().Datacenter, 403, "anonymous token lacks")
 		}
 		for range 10 { // faster than the rounds of replication
-			two.expect(one.admin("PUT /v1/acl/token/%s/clone", global.AccessorID).SecretID, "PUT /v1/kv/a", 200, "true")
+			clone := primary.admin("PUT /v1/acl/token/%s/clone", global.AccessorID)
+			secondary.expect(clone.SecretID, "PUT /v1/kv/a", 200, "true")
 		}
 
-		saved := one.expect(root, "GET /v1/snapshot", 200, "").body
-		two.admin(`PUT /v1/acl/policy/%s {"Name":"a"}`, global.ID)
-		two.lacks(global.SecretID, "PUT /v1/kv/a", "'key:write'")
-		one.admin("PUT /v1/snapshot %s", saved)
+		saved := primary.expect(root, "GET /v1/snapshot", 200, "").body
+		secondary.admin(`PUT /v1/acl/policy/%s {"Name":"a"}`, global.ID)
+		secondary.expectDenied(global.SecretID, "PUT /v1/kv/a", "'key:write'")
+		primary.admin("PUT /v1/snapshot %s", saved)
 		time.Sleep(2 * time.Second)
 
-		one.box.Cut()
-		one.admin("DELETE /v1/acl/token/%s", global.AccessorID)
+		primary.labMachine.Cut()
+		primary.admin("DELETE /v1/acl/token/%s", global.AccessorID)
 		time.Sleep(time.Minute)
-		two.expect(global.SecretID, "PUT /v1/kv/a", 200, "true")
-		two.expect(unknownSecret, "PUT /v1/kv/a", 403, "ACL not found")
-		two.expect(root, "PUT /v1/acl/token {}", 500, "")
-		two.expect(anonymous, "GET /v1/acl/replication", 200, "failed to retrieve remote ACL")
-		one.box.Heal()
+		secondary.expect(global.SecretID, "PUT /v1/kv/a", 200, "true")
+		secondary.expect(unknownSecret, "PUT /v1/kv/a", 403, "ACL not found")
+		secondary.expect(root, "PUT /v1/acl/token {}", 500, "")
+		secondary.expect(anonymous, "GET /v1/acl/replication", 200, "failed to retrieve remote ACL")
+		primary.labMachine.Heal()
 		time.Sleep(time.Minute)
-		two.expect(global.SecretID, "PUT /v1/kv/a", 403, "ACL not found")
-		two.expect(local, "PUT /v1/kv/a", 200, "true")
+		secondary.expect(global.SecretID, "PUT /v1/kv/a", 403, "ACL not found")
+		secondary.expect(local, "PUT /v1/kv/a", 200, "true")
 
-		w.close(two.agent)
+		w.close(secondary.agent)
 		promoted := w.server(2, `datacenter = "dc2" acl { tokens { initial_management = "" } }`)
 		promoted.admin("PUT /v1/kv/a")
 		promoted.expect(anonymous, "PUT /v1/acl/bootstrap", 403, "no longer allowed")
@@ -373,21 +374,22 @@ func TestTokenReplication(t *testing.T) {
 
 func TestSecondaryWithoutTokenReplication(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
-		one := w.server(1)
-		two := w.server(2, secondaryDC)
-		two.expect(root, `PUT /v1/acl/token {"Local":true}`, 500, "Local tokens are disabled")
-		token := one.grant("a", `key "a" { policy = "write" }`)
-		one.admin(`PUT /v1/acl/policy/%s {"Name":"a","Rules":"key a { policy = \"write\" }","Datacenters":["dc2"]}`, token.ID)
-		one.lacks(token.SecretID, "PUT /v1/kv/a", "'key:write'")
-		one.expect(token.SecretID, "PUT /v1/kv/a?dc=dc2", 200, "true")
-		two.expect(root, "GET /v1/acl/tokens", 200, token.AccessorID)
+		primary := w.server(1)
+		secondary := w.server(2, secondaryDC)
+		secondary.expect(root, `PUT /v1/acl/token {"Local":true}`, 500, "Local tokens are disabled")
+		token := primary.grant("a", `key "a" { policy = "write" }`)
+		primary.admin(`PUT /v1/acl/policy/%s {"Name":"a","Rules":"key a { policy = \"write\" }","Datacenters":["dc2"]}`,
+			token.ID)
+		primary.expectDenied(token.SecretID, "PUT /v1/kv/a", "'key:write'")
+		primary.expect(token.SecretID, "PUT /v1/kv/a?dc=dc2", 200, "true")
+		secondary.expect(root, "GET /v1/acl/tokens", 200, token.AccessorID)
 
-		one.box.Cut()
-		one.admin("DELETE /v1/acl/token/%s", token.AccessorID)
+		primary.labMachine.Cut()
+		primary.admin("DELETE /v1/acl/token/%s", token.AccessorID)
 		time.Sleep(time.Minute)
-		two.expect(token.SecretID, "PUT /v1/kv/a", 200, "true")
-		two.expect(unknownSecret, "PUT /v1/kv/a", 403, "primary-dc-down")
-		one.box.Heal()
-		two.expect(token.SecretID, "GET /v1/kv/a?index=9999&wait=1m", 403, "ACL not found")
+		secondary.expect(token.SecretID, "PUT /v1/kv/a", 200, "true")
+		secondary.expect(unknownSecret, "PUT /v1/kv/a", 403, "primary-dc-down")
+		primary.labMachine.Heal()
+		secondary.expect(token.SecretID, "GET /v1/kv/a?index=9999&wait=1m", 403, "ACL not found")
 	})
 }

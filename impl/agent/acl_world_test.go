@@ -37,14 +37,14 @@ func withACLs(t *testing.T, f func(w *aclWorld)) {
 	})
 }
 
-// secured is an agent with its machine.
-type secured struct {
+// aclAgent is an agent with ACLs enabled, and its machine.
+type aclAgent struct {
 	machine
 	agent *agent.Agent
 }
 
 // server starts a server on machine i, with further settings in HCL.
-func (w *aclWorld) server(i int, settings ...string) secured {
+func (w *aclWorld) server(i int, settings ...string) aclAgent {
 	w.Helper()
 	m := w.machine(i)
 	a := m.start(func(c *config.Config) {
@@ -57,13 +57,13 @@ func (w *aclWorld) server(i int, settings ...string) secured {
 	})
 	w.started = append(w.started, a)
 	time.Sleep(5 * time.Second) // to join and elect
-	return secured{m, a}
+	return aclAgent{m, a}
 }
 
 const joinsFirst = `bootstrap_expect = 0 retry_join = ["10.0.0.1"]`
 
 // client starts a client agent of the server on machine 1.
-func (w *aclWorld) client(i int, settings ...string) secured {
+func (w *aclWorld) client(i int, settings ...string) aclAgent {
 	w.Helper()
 	return w.server(i, append(settings, joinsFirst, "server = false")...)
 }
@@ -79,7 +79,7 @@ func (r aclResponse) filtered() bool {
 }
 
 // send sends a request of the form "METHOD PATH [BODY]".
-func (s secured) send(secret, line string) aclResponse {
+func (s aclAgent) send(secret, line string) aclResponse {
 	parts := append(strings.SplitN(line, " ", 3), "")
 	r, err := http.NewRequest(parts[0], "http://"+s.agent.HTTPAddr()+parts[1], strings.NewReader(parts[2]))
 	if err != nil {
@@ -100,7 +100,7 @@ func (s secured) send(secret, line string) aclResponse {
 }
 
 // expect sends a request, and checks the status and a part of the body.
-func (s secured) expect(secret, line string, status int, part string) aclResponse {
+func (s aclAgent) expect(secret, line string, status int, part string) aclResponse {
 	s.Helper()
 	r := s.send(secret, line)
 	if r.status != status || !strings.Contains(r.body, part) {
@@ -109,8 +109,8 @@ func (s secured) expect(secret, line string, status int, part string) aclRespons
 	return r
 }
 
-// lacks checks that a request is denied for lack of a right, such as `'key:read' on "a"`.
-func (s secured) lacks(secret, line, right string) {
+// expectDenied checks that a request is denied for lack of a right, such as `'key:read' on "a"`.
+func (s aclAgent) expectDenied(secret, line, right string) {
 	s.Helper()
 	s.expect(secret, line, http.StatusForbidden, "lacks permission "+right)
 }
@@ -119,7 +119,7 @@ func (s secured) lacks(secret, line, right string) {
 type created struct{ ID, AccessorID, SecretID string }
 
 // admin sends a request with the management token.
-func (s secured) admin(format string, args ...any) (ids created) {
+func (s aclAgent) admin(format string, args ...any) (ids created) {
 	s.Helper()
 	r := s.expect(root, fmt.Sprintf(format, args...), http.StatusOK, "")
 	_ = json.Unmarshal([]byte(r.body), &ids) // not every response is an object
@@ -127,7 +127,7 @@ func (s secured) admin(format string, args ...any) (ids created) {
 }
 
 // grant creates a policy and a token with it. The result's ID is the policy's.
-func (s secured) grant(name, rules string) created {
+func (s aclAgent) grant(name, rules string) created {
 	s.Helper()
 	policy := s.admin(`PUT /v1/acl/policy {"Name":%q,"Rules":%q}`, name, rules)
 	token := s.admin(`PUT /v1/acl/token {"Policies":[{"Name":%q}]}`, name)

@@ -1,14 +1,16 @@
-// Package agent is the composition root: it puts an agent together from a configuration.
+// Package agent is the composition root: it assembles an agent from a configuration.
 // Many agents can run in one process; they share no state.
 //
 //   - agent.go starts and stops all parts.
-//   - foreign.go refuses a data directory of Consul that the agent cannot continue.
-//   - settings.go implements settings that belong to no other part.
+//   - foreign.go refuses the data directory of a Consul server.
+//   - settings.go implements the settings of the HTTP API and the node's tagged addresses.
 //   - identity.go determines the agent's ID and address.
 //   - backend.go chooses between a server and a client.
-//   - group.go announces new leaders, and measures the raft group.
+//   - group.go announces new leaders, and exports metrics of the raft group.
 //   - tls.go loads and renews certificates; https.go serves the HTTP API with them.
-//   - acl.go holds the agent's tokens, and resolves those of requests.
+//   - acl.go holds the agent's tokens, and resolves those of requests; acl_initial.go lists
+//     the tokens to create in a new cluster.
+//   - exposure.go warns if the agent is reachable without protection.
 //   - reload.go changes settings at run time.
 //   - local.go connects local registrations with their checks and the catalog.
 //   - coordinate.go sends the agent's network coordinate to the servers.
@@ -16,7 +18,9 @@
 //   - backup.go starts scheduled snapshots.
 //   - dns.go starts the DNS server.
 //   - events.go handles user events and watches.
-//   - http.go is the agent's side of the HTTP API; self.go describes the agent there.
+//   - http.go is the agent's side of the HTTP API; self.go and machine.go describe the agent and
+//     its host there.
+//   - ui.go serves the web UI.
 package agent
 
 import (
@@ -59,7 +63,7 @@ type Agent struct {
 	log       *slog.Logger // writes to the hub
 	lock      io.Closer
 	tokens    *agenttoken.Store
-	rights    *aclcache.Cache // of a client agent with ACLs
+	rights    *aclcache.Cache // nil unless this is a client agent with ACLs
 	tls       *tlsconfig.Store
 	backend   backend
 	local     *local.State
@@ -72,8 +76,8 @@ type Agent struct {
 	ctx  context.Context // ends when the agent closes
 	stop context.CancelFunc
 
-	loaded  loaded
-	metrics *metrics.Registry
+	reloader reloader
+	metrics  *metrics.Registry
 }
 
 // stages are the stages of an agent's lifecycle.
@@ -94,7 +98,7 @@ type httpServer struct {
 	cache  *cache.Cache
 }
 
-// close makes blocking queries return, and gives other requests some time.
+// close shuts the server down, and gives requests in progress drainTime to finish.
 func (w httpServer) close() error {
 	if w.server == nil {
 		var errs []error
@@ -111,10 +115,10 @@ func (w httpServer) close() error {
 	return nil
 }
 
-// onceAction is a function that runs once.
+// onceAction runs a function once and keeps its error.
 type onceAction struct {
 	once sync.Once
-	done chan struct{} // closed at its end
+	done chan struct{} // closed when the function has returned
 	err  error
 }
 
@@ -128,29 +132,29 @@ func (e *onceAction) do(f func() error) error {
 }
 
 // ErrNotJoined means that no agent responded within the allowed attempts.
-var ErrNotJoined = errors.New("no agent to join answered")
+var ErrNotJoined = errors.New("could not join the cluster")
 
-// New starts an agent. If a part cannot start, New stops the others and returns the error. Log gets
-// the lines at or above the level of the configuration.
+// New starts an agent. If a part cannot start, New stops the others and returns the error. The agent
+// writes records at or above the configured level to log.
 func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Agent, error) {
 	if err := Validate(c); err != nil {
 		return nil, err
 	}
-	own := *c // a copy, which gets addresses, the node's name and ID; the caller may reuse its own
-	if err := own.Expand(); err != nil {
+	expanded := *c // the copy gets the addresses, node name and ID, so that the caller can reuse c
+	if err := expanded.Expand(); err != nil {
 		return nil, err
 	}
 	level, _ := config.ParseLevel(c.LogLevel) // validated
 	hub := logging.NewHub(log.Handler(), level)
-	a := &Agent{config: &own, hub: hub, log: slog.New(hub), metrics: metrics.New()}
+	a := &Agent{config: &expanded, hub: hub, log: slog.New(hub), metrics: metrics.New()}
 	a.joined = make(chan struct{})
 	a.failed = make(chan error, 1)
-	for _, w := range own.Warnings[len(c.Warnings):] { // warnings of Expand: the caller knows the others
+	for _, w := range expanded.Warnings[len(c.Warnings):] { // those of Expand; the caller logs the others
 		a.log.Warn(w)
 	}
-	a.loaded.agent = a
-	a.loaded.config = c
-	a.loaded.first = c
+	a.reloader.agent = a
+	a.reloader.config = c
+	a.reloader.initial = c
 	a.metrics.Process(Version)
 	a.leave.done = make(chan struct{})
 	a.close.done = make(chan struct{})
@@ -204,14 +208,14 @@ func (a *Agent) open(ctx context.Context) error {
 	}
 	a.warnIfUnprotected()
 	a.startAutoEncrypt()
-	if err := a.register(address); err != nil {
+	if err := a.startLocal(address); err != nil {
 		return err
 	}
-	if err := a.resolve(ctx); err != nil {
+	if err := a.startDNS(ctx); err != nil {
 		return err
 	}
 	a.handleEvents(fired)
-	if err := a.watch(); err != nil {
+	if err := a.startWatches(); err != nil {
 		return err
 	}
 	if err := a.scheduleSnapshots(); err != nil {
@@ -222,7 +226,7 @@ func (a *Agent) open(ctx context.Context) error {
 		a.wait.Go(func() { sendCoordinates(a.ctx, c.NodeName, a.backend, a.tokens.Source(agenttoken.Agent), a.log) })
 	}
 	if c.AutoReload {
-		a.wait.Go(a.loaded.followFiles)
+		a.wait.Go(a.reloader.reloadOnChange)
 	}
 	if c.WAN.Port > 0 && len(c.WAN.Join.Retry) > 0 {
 		a.wait.Go(func() { a.retryJoinWAN(a.Server()) })
@@ -250,7 +254,7 @@ func (a *Agent) retryJoin() {
 			a.fail(fmt.Errorf("%w after %d attempts: %w", ErrNotJoined, attempt, err))
 			return
 		}
-		a.log.Warn("no agent to join answered, retrying", "in", j.Interval, "error", err)
+		a.log.Warn("could not join the cluster, retrying", "in", j.Interval, "error", err)
 		select {
 		case <-a.ctx.Done():
 			return
@@ -263,7 +267,7 @@ func (a *Agent) retryJoin() {
 // there is none to join.
 func (a *Agent) Joined() <-chan struct{} { return a.joined }
 
-// fail stops the agent with an error; only the first one counts.
+// fail stops the agent with an error; later errors are dropped.
 func (a *Agent) fail(err error) {
 	select {
 	case a.failed <- err:
@@ -285,12 +289,12 @@ func (a *Agent) Wait(ctx context.Context) error {
 	return nil
 }
 
-// Run is Wait and Close.
+// Run calls Wait and then Close.
 func (a *Agent) Run(ctx context.Context) error {
 	return errors.Join(a.Wait(ctx), a.Close())
 }
 
-// Leave takes the agent out of the cluster for good; then Wait returns.
+// Leave makes the agent leave the cluster gracefully; then Wait returns.
 func (a *Agent) Leave(ctx context.Context) error {
 	return a.leave.do(func() error {
 		a.local.StopSync() // the leader removes the node from the catalog, and anti-entropy would restore it
@@ -298,10 +302,11 @@ func (a *Agent) Leave(ctx context.Context) error {
 	})
 }
 
+// drainTime is how long Close waits for HTTP requests in progress.
 const drainTime = 2 * time.Second
 
-// Close stops the agent and waits for its end. Blocking queries return their current results; other
-// requests get two seconds.
+// Close stops the agent and waits for its goroutines. Blocking queries return their current results;
+// other requests get two seconds.
 func (a *Agent) Close() error { return a.close.do(a.shutdown) }
 
 func (a *Agent) shutdown() error {
@@ -358,7 +363,8 @@ func (a *Agent) HTTPAddr() string {
 	return a.web.listen[0].Addr().String()
 }
 
-// Config returns the current configuration.
+// Config returns the configuration with which the agent started, with its templates expanded. It does
+// not reflect reloads.
 func (a *Agent) Config() config.Config { return *a.config }
 
 // Metrics returns the agent's metrics.

@@ -31,12 +31,12 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// world has the machines of a test.
+// world holds the simulated machines of a test.
 type world struct {
 	*testing.T
-	lab      *lab.Lab
-	machines map[int]*lab.Machine
-	homes    map[*agent.Agent]*lab.Machine
+	lab       *lab.Lab
+	machines  map[int]*lab.Machine
+	machineOf map[*agent.Agent]*lab.Machine
 }
 
 // inWorld runs a test in a lab, and fails it if a goroutine remains.
@@ -48,13 +48,13 @@ func inWorld(t *testing.T, f func(w world)) {
 	})
 }
 
-// machine is a machine as the test sees it from outside.
+// machine is a simulated machine, with helpers that start agents on it and send them requests.
 type machine struct {
 	world
 	host.Host
-	box  *lab.Machine
-	disk *simdisk.Disk
-	addr netip.Addr
+	labMachine *lab.Machine
+	disk       *simdisk.Disk
+	addr       netip.Addr
 }
 
 func (w world) machine(i int) machine {
@@ -62,10 +62,10 @@ func (w world) machine(i int) machine {
 	if w.machines[i] == nil {
 		w.machines[i] = w.lab.Machine(fmt.Sprintf("m%d", i), addr.String())
 	}
-	return w.of(w.machines[i], addr)
+	return w.wrap(w.machines[i], addr)
 }
 
-func (w world) of(m *lab.Machine, addr netip.Addr) machine {
+func (w world) wrap(m *lab.Machine, addr netip.Addr) machine {
 	return machine{w, m.Host(), m, m.Disk(), addr}
 }
 
@@ -88,9 +88,9 @@ func (m machine) new(change ...func(*config.Config)) (*agent.Agent, error) {
 
 // run starts an agent with a configuration.
 func (m machine) run(c *config.Config, log slog.Handler) (a *agent.Agent, err error) {
-	m.box.Enter() // the test continues there
+	m.labMachine.Enter() // from here on, the test runs on that machine
 	a, err = agent.New(m.Context(), c, slog.New(log))
-	m.homes[a] = m.box
+	m.machineOf[a] = m.labMachine
 	return a, err
 }
 
@@ -104,8 +104,8 @@ func (m machine) start(change ...func(*config.Config)) *agent.Agent {
 	return a
 }
 
-// breaks makes an operation of the disk fail until heal is called.
-func (m machine) breaks(op string, err error) (heal func()) {
+// failDisk makes an operation of the disk fail until heal is called.
+func (m machine) failDisk(op string, err error) (heal func()) {
 	return m.disk.Fail(simdisk.FailRule{Name: op, Op: op, Err: err})
 }
 
@@ -127,7 +127,7 @@ func (m machine) request(a *agent.Agent, method, path, body string) (status int,
 func (m machine) want(a *agent.Agent, method, path, body, want string) {
 	m.Helper()
 	if status, got, err := m.request(a, method, path, body); err != nil || status != http.StatusOK || got != want {
-		m.Errorf("%s %s: %d %q, %v; want %q", method, path, status, got, err, want)
+		m.Errorf("%s %s = %d %q, %v; want 200 %q", method, path, status, got, err, want)
 	}
 }
 
@@ -140,7 +140,7 @@ func (m machine) ready(a *agent.Agent) {
 			return
 		}
 		if time.Since(start) > time.Minute {
-			m.Fatalf("no write in a minute: %d %s, %v", status, response, err)
+			m.Fatalf("no write succeeded within a minute; last response: %d %s, %v", status, response, err)
 		}
 	}
 }
@@ -156,7 +156,7 @@ func (m machine) self(a *agent.Agent) (self api.AgentSelf) {
 
 func (w world) close(a *agent.Agent) {
 	w.Helper()
-	w.homes[a].Do(func() {
+	w.machineOf[a].Do(func() {
 		if err := a.Close(); err != nil {
 			w.Error(err)
 		}
@@ -178,11 +178,11 @@ func TestRestart(t *testing.T) {
 			w.Errorf("Self().Member = %+v, want m1 at its address and port 8301", before.Member)
 		}
 		if a.HTTPAddr() != "127.0.0.1:8500" || a.Config().NodeID != c.NodeID {
-			w.Errorf("HTTP at %s, configured %+v", a.HTTPAddr(), a.Config())
+			w.Errorf("HTTPAddr(), node ID = %s, %s; want 127.0.0.1:8500, %s", a.HTTPAddr(), a.Config().NodeID, c.NodeID)
 		}
 		w.close(a)
 		if _, _, err := m.request(a, "GET", "/v1/kv/a?raw", ""); !errors.Is(err, syscall.ECONNREFUSED) {
-			w.Errorf("a closed agent answers: %v", err)
+			w.Errorf("request after Close(): error = %v, want ECONNREFUSED", err)
 		}
 		w.close(a) // no effect the second time
 
@@ -205,15 +205,15 @@ func TestNodeID(t *testing.T) {
 			defer w.close(a)
 			return a.Config().NodeID
 		}
-		made := id()
-		if again := id(); again != made {
-			w.Errorf("node ID = %s, and %s after a restart; want the same", made, again)
+		generated := id()
+		if restarted := id(); restarted != generated {
+			w.Errorf("node ID = %s, and %s after a restart; want the same", generated, restarted)
 		}
 		if got := id(func(c *config.Config) { c.NodeID = given }); got != strings.ToLower(given) {
-			w.Errorf("given %s, in effect %s", given, got)
+			w.Errorf("node ID = %s, want the configured %s in lower case", got, given)
 		}
 		if got := id(); got != strings.ToLower(given) {
-			w.Errorf("configured node ID %s became %s, want it in lower case", given, got)
+			w.Errorf("node ID after a restart = %s, want the stored %s in lower case", got, given)
 		}
 		shared := m.config()
 		for i := 2; i <= 3; i++ {
@@ -222,17 +222,17 @@ func TestNodeID(t *testing.T) {
 			if err != nil {
 				w.Fatal(err)
 			}
-			if c := a.Config(); c.NodeID == made || c.NodeName != fmt.Sprint("m", i) {
-				w.Errorf("another agent is %s, %s", c.NodeName, c.NodeID)
+			if c := a.Config(); c.NodeID == generated || c.NodeName != fmt.Sprint("m", i) {
+				w.Errorf("node name, ID = %s, %s; want m%d and a new ID", c.NodeName, c.NodeID, i)
 			}
-			made = a.Config().NodeID
+			generated = a.Config().NodeID
 			w.close(a)
 		}
 	})
 }
 
-// idle checks that an agent that failed to start left nothing on its machine.
-func (m machine) idle() {
+// checkReleased checks that no agent holds a port, lock or connection on the machine.
+func (m machine) checkReleased() {
 	m.Helper()
 	for _, port := range []string{"8300", "8301", "8500"} {
 		if l, err := m.Network().Listen(m.Context(), "tcp", "0.0.0.0:"+port); err != nil {
@@ -255,13 +255,13 @@ func (m machine) idle() {
 	} else if err := lock.Close(); err != nil {
 		m.Error(err)
 	}
-	if n := m.box.Stack().Streams(); n > 0 {
-		m.Errorf("%d streams are open", n)
+	if n := m.labMachine.Stack().Streams(); n > 0 {
+		m.Errorf("%d streams are open, want 0", n)
 	}
 }
 
-// refused starts an agent that must fail, and returns the error, which must be one line.
-func (m machine) refused(want string, change ...func(*config.Config)) error {
+// wantStartError starts an agent that must fail, and returns the error, which must be one line.
+func (m machine) wantStartError(want string, change ...func(*config.Config)) error {
 	m.Helper()
 	a, err := m.new(change...)
 	if err == nil {
@@ -269,7 +269,7 @@ func (m machine) refused(want string, change ...func(*config.Config)) error {
 		m.Fatalf("the agent started, want the error %q", want)
 	}
 	if !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
-		m.Errorf("refused with: %v\nwant one line with: %s", err, want)
+		m.Errorf("New(): error = %v\nwant one line with: %s", err, want)
 	}
 	return err
 }
@@ -279,13 +279,13 @@ func TestSecondAgentOnDataDirectory(t *testing.T) {
 		m := w.machine(1)
 		first := m.start()
 		m.ready(first)
-		elsewhere := func(c *config.Config) { c.Ports = config.Ports{HTTP: 9500, Server: 9300, SerfLAN: 9301} }
-		if err := m.refused("data_dir: lock /var/tribune/lock: ", elsewhere); !errors.Is(err, syscall.EWOULDBLOCK) {
-			w.Error(err)
+		otherPorts := func(c *config.Config) { c.Ports = config.Ports{HTTP: 9500, Server: 9300, SerfLAN: 9301} }
+		if err := m.wantStartError("data_dir: lock /var/tribune/lock: ", otherPorts); !errors.Is(err, syscall.EWOULDBLOCK) {
+			w.Errorf("New(): error = %v, want EWOULDBLOCK", err)
 		}
 		m.want(first, "PUT", "/v1/kv/a", "undisturbed", "true")
 		w.close(first)
-		second := m.start(elsewhere)
+		second := m.start(otherPorts)
 		m.ready(second)
 		m.want(second, "GET", "/v1/kv/a?raw", "", "undisturbed")
 		w.close(second)
@@ -310,13 +310,13 @@ func TestPortInUse(t *testing.T) {
 				if err != nil {
 					w.Fatal(err)
 				}
-				if err := m.refused(taken.want); !errors.Is(err, syscall.EADDRINUSE) {
-					w.Error(err)
+				if err := m.wantStartError(taken.want); !errors.Is(err, syscall.EADDRINUSE) {
+					w.Errorf("New(): error = %v, want EADDRINUSE", err)
 				}
 				if err := other.Close(); err != nil {
 					w.Fatal(err)
 				}
-				m.idle()
+				m.checkReleased()
 				a := m.start()
 				m.ready(a)
 				w.close(a)
@@ -335,10 +335,10 @@ func TestInvalidConfigurationChangesNothing(t *testing.T) {
 			func(c *config.Config) { c.Raft.Multiplier = 0 },
 			func(c *config.Config) { c.LogLevel = "loud" },
 		} {
-			_ = m.refused(m.config(change).Validate().Error(), change)
+			_ = m.wantStartError(m.config(change).Validate().Error(), change)
 		}
-		if found, err := m.FS().ReadDir("/"); err != nil || len(found) > 1 { // it has /tmp
-			w.Errorf("on the disk: %v, %v", found, err)
+		if found, err := m.FS().ReadDir("/"); err != nil || len(found) > 1 {
+			w.Errorf("ReadDir(/) = %v, %v; want only /tmp", found, err)
 		}
 	})
 }
@@ -354,19 +354,19 @@ func TestUnusableDataDirectory(t *testing.T) {
 				[]byte(c.content))); err != nil {
 				w.Fatal(err)
 			}
-			_ = m.refused(c.want)
+			_ = m.wantStartError(c.want)
 			if err := m.disk.RemoveAll("/var"); err != nil {
 				w.Fatal(err)
 			}
 		}
-		_ = m.refused(`node_id: "me" is not a UUID`, func(c *config.Config) { c.NodeID = "me" })
-		m.idle()
-		m.breaks("mkdir", syscall.ENOSPC)
+		_ = m.wantStartError(`node_id: "me" is not a UUID`, func(c *config.Config) { c.NodeID = "me" })
+		m.checkReleased()
+		m.failDisk("mkdir", syscall.ENOSPC)
 		if err := m.disk.RemoveAll("/var"); err != nil {
 			w.Fatal(err)
 		}
-		if err := m.refused("data_dir: "); !errors.Is(err, syscall.ENOSPC) {
-			w.Error(err)
+		if err := m.wantStartError("data_dir: "); !errors.Is(err, syscall.ENOSPC) {
+			w.Errorf("New(): error = %v, want ENOSPC", err)
 		}
 	})
 }
@@ -403,7 +403,7 @@ func TestRetryJoin(t *testing.T) {
 		start := time.Now()
 		if err := b.Run(w.Context()); !errors.Is(err, agent.ErrNotJoined) ||
 			!strings.Contains(err.Error(), "after 3 attempts") {
-			w.Errorf("no agent to join: %v", err)
+			w.Errorf("Run() with no agent to join = %v, want ErrNotJoined after 3 attempts", err)
 		}
 		if took := time.Since(start); took < 20*time.Second || took > 40*time.Second {
 			w.Errorf("the agent gave up after %v, want 20s to 40s", took)
@@ -438,7 +438,7 @@ func TestWait(t *testing.T) {
 		if err := a.Run(ctx); err != nil {
 			w.Errorf("Run() after a stop = %v, want nil", err)
 		}
-		m.idle()
+		m.checkReleased()
 
 		a = m.start()
 		m.ready(a)
@@ -446,7 +446,7 @@ func TestWait(t *testing.T) {
 		if err := a.Run(w.Context()); err != nil {
 			w.Errorf("Run() after a leave = %v, want nil", err)
 		}
-		m.idle()
+		m.checkReleased()
 	})
 }
 
@@ -455,7 +455,7 @@ func TestBrokenDiskStopsAgent(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		m.ready(a)
-		heal := m.breaks("sync", syscall.EIO)
+		heal := m.failDisk("sync", syscall.EIO)
 		if status, response, err := m.request(a, "PUT", "/v1/kv/a", "lost"); status == http.StatusOK {
 			w.Errorf("PUT /v1/kv/a was acknowledged: %s, %v; want an error", response, err)
 		}
@@ -470,16 +470,16 @@ func TestBrokenDiskStopsAgent(t *testing.T) {
 	})
 }
 
-func TestCloseAnswersBlockingQueries(t *testing.T) {
+func TestCloseEndsBlockingQueries(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
 		m.ready(a)
 		m.want(a, "PUT", "/v1/kv/a", "one", "true")
-		answered := make(chan string, 1)
+		result := make(chan string, 1)
 		go func() {
 			status, response, err := m.request(a, "GET", "/v1/kv/a?raw&wait=10m&index=1000", "")
-			answered <- fmt.Sprint(status, " ", response, " ", err)
+			result <- fmt.Sprint(status, " ", response, " ", err)
 		}()
 		time.Sleep(time.Second)
 		start := time.Now()
@@ -487,8 +487,8 @@ func TestCloseAnswersBlockingQueries(t *testing.T) {
 		if took := time.Since(start); took > 3*time.Second {
 			w.Errorf("Close() took %v, want at most 3s", took)
 		}
-		if got := <-answered; got != "200 one <nil>" {
-			w.Errorf("the blocking query returned: %s", got)
+		if got := <-result; got != "200 one <nil>" {
+			w.Errorf("blocking query = %s, want 200 one <nil>", got)
 		}
 	})
 }

@@ -19,8 +19,8 @@ import (
 	"tribune/impl/server"
 )
 
-// backend serves requests: a server itself or through other servers, a client by requests to
-// servers.
+// backend serves requests. A server handles them itself or forwards them to another server; a client
+// agent always forwards them.
 type backend interface {
 	request.Backend
 	httpapi.KV
@@ -51,7 +51,7 @@ func (a *Agent) startBackend(ctx context.Context, address netip.Addr, newID bool
 		sc := a.serverConfig(address)
 		sc.Events = fired
 		sc.TLS, sc.AutoEncrypt = a.tls, a.config.AutoEncrypt.AllowTLS
-		sc.Logger = logging.NameServers(logging.Part(a.log, "server"), names.of)
+		sc.Logger = logging.NameServers(logging.Part(a.log, "server"), names.lookup)
 		sc.Raft.NewID = newID
 		s, err := server.New(ctx, sc)
 		if err == nil {
@@ -62,13 +62,13 @@ func (a *Agent) startBackend(ctx context.Context, address netip.Addr, newID bool
 		}
 		return err
 	}
-	kc := a.clientConfig(address)
-	kc.Events = fired
-	kc.TLS = a.tls
-	kc.Logger = logging.Part(a.log, "client")
-	k, err := client.New(ctx, kc)
+	cc := a.clientConfig(address)
+	cc.Events = fired
+	cc.TLS = a.tls
+	cc.Logger = logging.Part(a.log, "client")
+	c, err := client.New(ctx, cc)
 	if err == nil {
-		a.backend = k
+		a.backend = c
 	}
 	return err
 }
@@ -154,10 +154,10 @@ func autopilot(c *config.Config) api.AutopilotConfig {
 	}
 }
 
-// operator returns the source of an operator's information about the servers.
+// operator returns the backend of the operator endpoints.
 func (a *Agent) operator() httpapi.Operator {
-	if k, ok := a.backend.(*client.Client); ok {
-		return client.Operator{Client: k}
+	if c, ok := a.backend.(*client.Client); ok {
+		return client.Operator{Client: c}
 	}
 	return a.Server().Operator()
 }

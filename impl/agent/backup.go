@@ -8,7 +8,7 @@ import (
 	"tribune/impl/internal/backup"
 )
 
-// scheduleSnapshots starts the scheduled snapshots, if there are any. Every server saves its own state,
+// scheduleSnapshots starts the scheduled snapshots, if they are configured. Every server saves its own state,
 // so that no single machine holds all backups.
 func (a *Agent) scheduleSnapshots() error {
 	c := a.config

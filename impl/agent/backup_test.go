@@ -30,7 +30,7 @@ func (m machine) wantCommand(line string, status int, parts ...string) {
 	env := cli.Env{Stdout: &out, Stderr: &out, Signals: func(ctx context.Context) (context.Context, func() cli.Signal) {
 		return ctx, nil
 	}}
-	m.box.Enter()
+	m.labMachine.Enter()
 	got := cli.Run(env, strings.Fields(line))
 	if got != status || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(out.String(), part) }) {
 		m.Fatalf("tribune %s: status %d, output:\n%s\nwant status %d and %q", line, got, &out, status, parts)
@@ -39,7 +39,7 @@ func (m machine) wantCommand(line string, status int, parts ...string) {
 
 func (m machine) putFile(name string, content []byte) {
 	m.Helper()
-	m.box.Enter()
+	m.labMachine.Enter()
 	if err := os.WriteFile(name, content, 0o600); err != nil {
 		m.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func TestSnapshotThroughEveryAgent(t *testing.T) {
 			m.wantCommand("snapshot restore /a-dc1.snap", 0, "Restored snapshot")
 			m.wantCommand("snapshot compare /a-dc1.snap", 0, "0 missing, 0 different")
 			m.wantCommand("snapshot save -datacenter nowhere /a-dc1.snap", 1, "No path to datacenter")
-			m.wantCommand("snapshot decode /a-dc1.snap", 0, `"Key":"large"`) // the failed save left it alone
+			m.wantCommand("snapshot decode /a-dc1.snap", 0, `"Key":"large"`) // the failed save did not change the file
 			time.Sleep(time.Second)
 		}
 	})
@@ -180,7 +180,7 @@ func TestMigrateKeepsLocksThroughGrace(t *testing.T) {
 		}
 		time.Sleep(3*time.Minute + 50*time.Second)
 		m.wantCommand("migrate compare -from /c.snap", 0, "0 missing, 0 different")
-		time.Sleep(3 * time.Minute) // the lock holder's node never came
+		time.Sleep(3 * time.Minute) // the lock holder's node never joins
 		m.wantCommand("migrate compare /c.snap", 2, "Different keys:\n  lock/leader\nAdded")
 	})
 }
@@ -238,7 +238,7 @@ func (m machine) gaugeValue(a *agent.Agent, name string) float64 {
 	m.Helper()
 	family := m.scrape(a)[name]
 	if family == nil {
-		m.Fatalf("there is no metric %s", name)
+		m.Fatalf("metric %s is missing", name)
 	}
 	return family.Metric[0].GetGauge().GetValue()
 }
@@ -267,10 +267,10 @@ func TestScheduledSnapshots(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		check(0, 11)
-		fix := m.breaks("rename", syscall.ENOSPC)
+		heal := m.failDisk("rename", syscall.ENOSPC)
 		time.Sleep(time.Minute)
 		check(60, 71)
-		fix()
+		heal()
 		w.close(a)
 		a = m.start(scheduled)
 		defer w.close(a)
@@ -293,7 +293,7 @@ func TestDebugArchiveHasNoSecrets(t *testing.T) {
 		})
 		m.wantCommand("debug -capture disk", 1, "target not found: disk")
 		m.wantCommand("debug -duration 10s -interval 5s -output /d", 0, "enable_debug", "Saved debug archive: /d.tar.gz")
-		m.wantCommand("debug -output /d", 1, "exists already")
+		m.wantCommand("debug -output /d", 1, "already exists")
 		packed, _ := os.ReadFile("/d.tar.gz")
 		unpacked, err := gzip.NewReader(bytes.NewReader(packed))
 		if err != nil {
@@ -328,7 +328,7 @@ func TestRestoreWithACLs(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(err), "Permission denied") {
 			w.Errorf("Restore with a right that was revoked during the upload: %v, want a denial", err)
 		}
-		s.lacks(revoked.SecretID, "GET /v1/snapshot?stale", `'acl:write'`)
+		s.expectDenied(revoked.SecretID, "GET /v1/snapshot?stale", `'acl:write'`)
 
 		s.expect(root, "PUT /v1/snapshot "+string(without), 200, "")
 		s.expect(anonymous, "PUT /v1/acl/bootstrap", 403, "no longer allowed")
@@ -337,7 +337,7 @@ func TestRestoreWithACLs(t *testing.T) {
 		s.expect(anonymous, "PUT /v1/acl/bootstrap", 403, "no longer allowed")
 		s.expect(revoked.SecretID, "GET /v1/kv/app/a", 403, "ACL not found")
 		s.expect(consulReader, "GET /v1/kv/app/a?raw", 200, "1")
-		s.lacks(consulReader, "GET /v1/kv/secret", `'key:read' on "secret"`)
+		s.expectDenied(consulReader, "GET /v1/kv/secret", `'key:read' on "secret"`)
 
 		time.Sleep(5 * time.Second) // the leader creates the built-in policy that Consul 1.7.3 lacks
 		s.expect("root", "GET /v1/acl/policies", 200, "builtin/global-read-only")

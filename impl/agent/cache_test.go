@@ -12,7 +12,7 @@ import (
 	"tribune/impl/config"
 )
 
-// TestCachedResponseWithoutServers: a client agent loses its only server.
+// A client agent serves cached results after it has lost its only server.
 func TestCachedResponseWithoutServers(t *testing.T) {
 	inWorld(t, func(w world) {
 		one, two := w.machine(1), w.machine(2)
@@ -36,7 +36,8 @@ func TestCachedResponseWithoutServers(t *testing.T) {
 			w.Helper()
 			found, meta, err := c.Health().Service("web", "", false, cached)
 			if err != nil || len(found) != nodes || meta.CacheHit != hit || meta.CacheAge.Round(time.Minute) != age {
-				w.Errorf("%d found, %+v, %v; want %d, %v, %v", len(found), meta, err, nodes, hit, age)
+				w.Errorf("cached Service() = %d instances, %+v, %v; want %d instances, hit %t, age %v",
+					len(found), meta, err, nodes, hit, age)
 			}
 		}
 		register("a")
@@ -59,7 +60,7 @@ func TestCachedResponseWithoutServers(t *testing.T) {
 		}
 		fresh := &capi.QueryOptions{UseCache: true, MaxAge: time.Minute}
 		if _, _, err := c.Catalog().Services(fresh); err == nil {
-			w.Error("got an answer older than a minute")
+			w.Error("Services() with MaxAge 1m succeeded, want an error")
 		}
 		fresh.StaleIfError = time.Hour
 		if _, meta, err := c.Catalog().Services(fresh); err != nil || meta.CacheAge < 9*time.Minute {
@@ -98,12 +99,12 @@ func TestReadersDoNotChangeSharedData(t *testing.T) {
 		responses := make([][readers]string, len(paths))
 		var wait sync.WaitGroup
 		for reader := range readers {
-			how := []string{"", "&cached"}[reader%2]
+			option := []string{"", "&cached"}[reader%2]
 			for i, path := range paths {
 				wait.Go(func() {
-					status, response, err := m.request(a, "GET", path+how, "")
+					status, response, err := m.request(a, "GET", path+option, "")
 					if responses[i][reader] = response; err != nil || status != 200 {
-						w.Errorf("GET %s = %d %s, %v; want 200", path+how, status, response, err)
+						w.Errorf("GET %s = %d %s, %v; want 200", path+option, status, response, err)
 					}
 				})
 			}
@@ -113,7 +114,8 @@ func TestReadersDoNotChangeSharedData(t *testing.T) {
 			for _, response := range responses[i] {
 				if first := responses[i][0]; response != first || !strings.Contains(response, "web") ||
 					strings.Contains(response, "Tags\":null") {
-					w.Errorf("%s: %s\nand\n%s", path, first, response)
+					w.Errorf("GET %s =\n%s\nwant web, no null tags, and the same as the first reader:\n%s",
+						path, response, first)
 				}
 			}
 		}

@@ -62,11 +62,11 @@ func TestCatalogWithOfficialClient(t *testing.T) {
 			}
 			list, _, err := catalog.NodeServiceList(name, nil)
 			if err != nil || len(list.Services) != 1 || list.Services[0].ID != "pg-1" {
-				w.Errorf("services of node %s: %+v, %v", name, list, err)
+				w.Errorf("NodeServiceList(%q) = %+v, %v; want pg-1", name, list, err)
 			}
 		}
 		if node, _, err := catalog.Node("unknown", nil); node != nil || err != nil {
-			w.Errorf("a node that is not there: %+v, %v", node, err)
+			w.Errorf("Node(unknown) = %+v, %v; want nil", node, err)
 		}
 		countChecks(w, health)
 		filtered, _, err := health.Service("pg", "", false,
@@ -78,7 +78,7 @@ func TestCatalogWithOfficialClient(t *testing.T) {
 			w.Error(err)
 		}
 		if left, _, err := health.Node("db1", nil); err != nil || len(left) != 1 {
-			w.Errorf("checks after the service went: %+v, %v", left, err)
+			w.Errorf("checks after Deregister() = %+v, %v; want one", left, err)
 		}
 	})
 }
@@ -98,7 +98,8 @@ func registerDatabase(w world, catalog *capi.Catalog) {
 	}
 }
 
-// countChecks reads the two checks of that node in every way.
+// countChecks reads the checks of registerDatabase through each endpoint. Each function adjusts its
+// count so that the expected result is 2.
 func countChecks(w world, health *capi.Health) {
 	for what, read := range map[string]func() (int, error){
 		"checks of a node":    func() (int, error) { l, _, err := health.Node("db1", nil); return len(l), err },
@@ -107,7 +108,7 @@ func countChecks(w world, health *capi.Health) {
 			l, _, err := health.State("warning", nil)
 			return len(l) + 1, err
 		},
-		// and serfHealth
+		// The result includes the server's serfHealth.
 		"all of its checks": func() (int, error) { l, _, err := health.State("any", nil); return len(l) - 1, err },
 		"instances": func() (int, error) {
 			l, _, err := health.Service("pg", "", false, nil)
@@ -119,7 +120,7 @@ func countChecks(w world, health *capi.Health) {
 		},
 	} {
 		if n, err := read(); n != 2 || err != nil {
-			w.Errorf("%s = %d checks, %v; want 2", what, n, err)
+			w.Errorf("%s: adjusted count = %d, %v; want 2", what, n, err)
 		}
 	}
 }
@@ -198,7 +199,7 @@ func TestInvalidRegistrations(t *testing.T) {
 		} {
 			status, response, err := m.request(a, c.method, c.path, c.body)
 			if err != nil || status != c.status || !strings.HasPrefix(response, c.want) {
-				w.Errorf("%s %s: %d %.100q, %v; want %d %q", c.method, c.path, status, response, err, c.status, c.want)
+				w.Errorf("%s %s = %d %.100q, %v; want %d %q", c.method, c.path, status, response, err, c.status, c.want)
 			}
 		}
 	})
@@ -233,7 +234,7 @@ func TestCheckDefinitionWithOfficialClient(t *testing.T) {
 		if got.HTTP != want.HTTP || got.Header["A"][0] != "b" || got.Method != "PUT" || !got.TLSSkipVerify ||
 			got.IntervalDuration != want.IntervalDuration || got.TimeoutDuration != want.TimeoutDuration ||
 			got.DeregisterCriticalServiceAfterDuration != time.Hour {
-			w.Errorf("%+v, want %+v", got, want)
+			w.Errorf("Definition = %+v, want %+v", got, want)
 		}
 		for query, status := range map[string]string{"": "passing", "?effective": "critical",
 			"?effective=false": "passing", "?effective=1": "critical"} {
@@ -241,7 +242,7 @@ func TestCheckDefinitionWithOfficialClient(t *testing.T) {
 				_, response, err := m.request(a, "GET", "/v1/health/"+path+query, "")
 				if i := strings.Index(response, `"CheckID":"up"`); err != nil || i < 0 ||
 					!strings.Contains(response[i:], `"Name":"up","Status":"`+status+`"`) {
-					w.Errorf("%s%s: %s, %v; want %s", path, query, response, err, status)
+					w.Errorf("GET /v1/health/%s%s = %s, %v; want status %s", path, query, response, err, status)
 				}
 			}
 		}

@@ -68,13 +68,13 @@ func (w world) awaitHealth(limit time.Duration, c *capi.Client, service, want st
 	w.eventually(limit, func() error {
 		got, err := health(c, service)
 		if err == nil && got != want {
-			err = fmt.Errorf("%s: %s; want %s", service, got, want)
+			err = fmt.Errorf("health of %s = %q, want %q", service, got, want)
 		}
 		return err
 	})
 }
 
-func TestClientAgentAnswersAllRequests(t *testing.T) {
+func TestClientAgentServesAllRequests(t *testing.T) {
 	inWorld(t, func(w world) {
 		_, servers := w.servers(1)
 		m := w.machine(9)
@@ -83,7 +83,7 @@ func TestClientAgentAnswersAllRequests(t *testing.T) {
 		c := m.client(a)
 		if self, err := c.Agent().Self(); err != nil || self["Config"]["Server"] != false ||
 			self["Stats"]["consul"].(map[string]any)["known_servers"] != "1" {
-			w.Errorf("Self() = %v, %v; want a client agent that knows one server", self, err)
+			w.Errorf("Self() = %v, %v; want a client agent with one known server", self, err)
 		}
 		if _, err := c.KV().Put(&capi.KVPair{Key: "k", Value: []byte("v")}, nil); err != nil {
 			w.Error(err)
@@ -101,7 +101,7 @@ func TestClientAgentAnswersAllRequests(t *testing.T) {
 			w.Errorf("Peers() = %s, %v; want one", peers, err)
 		}
 		w.eventually(10*time.Second, func() error {
-			_, _, err := c.Session().Create(&capi.SessionEntry{}, nil) // on this node, once the leader knows that it is alive
+			_, _, err := c.Session().Create(&capi.SessionEntry{}, nil) // fails until the leader has registered this node
 			return err
 		})
 		ok, response, _, err := c.Txn().Txn(capi.TxnOps{{KV: &capi.KVTxnOp{Verb: capi.KVSet, Key: "t",
@@ -117,7 +117,7 @@ func TestClientAgentAnswersAllRequests(t *testing.T) {
 		start := time.Now()
 		if _, _, err := c.Catalog().Nodes(&capi.QueryOptions{WaitIndex: meta.LastIndex,
 			WaitTime: 20 * time.Second}); err != nil || time.Since(start) < 20*time.Second {
-			w.Errorf("a blocking query took %v, %v", time.Since(start), err)
+			w.Errorf("blocking Nodes() returned after %v with error %v, want 20s and no error", time.Since(start), err)
 		}
 		if members, err := c.Agent().Members(false); err != nil || len(members) != 2 || members[1].Tags["role"] != "node" {
 			w.Errorf("Members() = %+v, %v; want two, the second with the role node", members, err)
@@ -129,7 +129,7 @@ func TestClientAgentAnswersAllRequests(t *testing.T) {
 		w.eventually(10*time.Second, func() error {
 			nodes, _, err := w.machine(1).client(servers[0]).Catalog().Nodes(nil)
 			if err == nil && len(nodes) != 1 {
-				err = fmt.Errorf("the catalog has %d nodes", len(nodes))
+				err = fmt.Errorf("the catalog has %d nodes, want 1", len(nodes))
 			}
 			return err
 		})
@@ -151,7 +151,7 @@ func TestLeaveRemovesNodeFromCatalog(t *testing.T) {
 		nodes := func(want int) error {
 			nodes, _, err := c.Catalog().Nodes(nil)
 			if err == nil && len(nodes) != want {
-				err = fmt.Errorf("the catalog has %d nodes", len(nodes))
+				err = fmt.Errorf("the catalog has %d nodes, want %d", len(nodes), want)
 			}
 			return err
 		}
@@ -172,23 +172,23 @@ func TestLeaveRemovesNodeFromCatalog(t *testing.T) {
 	})
 }
 
-func TestClientAgentSurvivesDeathOfServer(t *testing.T) {
+func TestClientAgentSurvivesServerFailure(t *testing.T) {
 	inWorld(t, func(w world) {
 		machines, servers := w.servers(3)
 		m := w.machine(9)
 		a := m.start(joined(3, false))
 		m.ready(a)
 		for i := range servers {
-			machines[i].box.Cut() // silent from now on
+			machines[i].labMachine.Cut() // drops all its packets
 			start := time.Now()
 			w.eventually(time.Minute, func() error {
 				_, _, err := m.client(a).KV().Get("ready", nil)
 				return err
 			})
 			if took := time.Since(start); took > 10*time.Second {
-				w.Errorf("without server %d a read took %v", i+1, took)
+				w.Errorf("without server %d a read took %v, want at most 10s", i+1, took)
 			}
-			machines[i].box.Heal()
+			machines[i].labMachine.Heal()
 			w.eventually(time.Minute, func() error {
 				if peers := servers[(i+1)%3].Members(); peers[i].Status != 1 {
 					return fmt.Errorf("member = %+v, want it alive", peers[i])
@@ -219,8 +219,8 @@ func TestClientAgentWithoutServers(t *testing.T) {
 	})
 }
 
-// page starts a web server on port 7000 of a machine that responds with a status.
-func (m machine) page(status *int) *http.Server {
+// serveStatus starts a web server on port 7000 of the machine. It responds with *status.
+func (m machine) serveStatus(status *int) *http.Server {
 	m.Helper()
 	l, err := m.Network().Listen(m.Context(), "tcp", ":7000")
 	if err != nil {
@@ -238,16 +238,16 @@ func (w world) must(err error) {
 	}
 }
 
-// registered starts a server, and a client agent with a service and two checks.
-func (w world) registered(f func(m machine, own *capi.Agent, remote *capi.Client, status *int)) {
+// withService runs f with a server, and a client agent that has a service with two checks.
+func (w world) withService(f func(m machine, local *capi.Agent, remote *capi.Client, status *int)) {
 	_, servers := w.servers(1)
 	m := w.machine(9)
 	a := m.start(joined(1, false))
 	m.ready(a)
 	status := http.StatusOK
-	page := m.page(&status)
-	own := m.client(a).Agent()
-	w.must(own.ServiceRegister(&capi.AgentServiceRegistration{
+	target := m.serveStatus(&status)
+	local := m.client(a).Agent()
+	w.must(local.ServiceRegister(&capi.AgentServiceRegistration{
 		ID: "web1", Name: "web", Tags: []string{"v1"}, Port: 7000, Meta: map[string]string{"a": "b"},
 		Weights:         &capi.AgentWeights{Passing: 3, Warning: 1},
 		TaggedAddresses: map[string]capi.ServiceAddress{"lan": {Address: "10.0.0.9", Port: 7000}},
@@ -258,15 +258,15 @@ func (w world) registered(f func(m machine, own *capi.Agent, remote *capi.Client
 	}))
 	remote := w.machine(1).client(servers[0])
 	w.awaitHealth(10*time.Second, remote, "web", "m9=passing")
-	f(m, own, remote, &status)
-	w.must(page.Close())
+	f(m, local, remote, &status)
+	w.must(target.Close())
 	w.close(a)
 	w.close(servers[0])
 }
 
 func TestCheckResultsReachCatalogAtOnce(t *testing.T) {
 	inWorld(t, func(w world) {
-		w.registered(func(_ machine, own *capi.Agent, remote *capi.Client, status *int) {
+		w.withService(func(_ machine, local *capi.Agent, remote *capi.Client, status *int) {
 			*status = http.StatusTooManyRequests
 			w.awaitHealth(10*time.Second, remote, "web", "m9=warning")
 			*status = http.StatusInternalServerError
@@ -275,16 +275,16 @@ func TestCheckResultsReachCatalogAtOnce(t *testing.T) {
 			w.awaitHealth(10*time.Second, remote, "web", "m9=passing")
 			time.Sleep(30 * time.Second)
 			w.awaitHealth(time.Second, remote, "web", "m9=critical") // its TTL has expired
-			w.must(own.UpdateTTL("alive", "well", "pass"))
+			w.must(local.UpdateTTL("alive", "well", "pass"))
 			w.awaitHealth(time.Second, remote, "web", "m9=passing")
-			w.must(own.EnableServiceMaintenance("web1", "why"))
+			w.must(local.EnableServiceMaintenance("web1", "why"))
 			w.awaitHealth(time.Second, remote, "web", "m9=maintenance")
-			w.must(own.DisableServiceMaintenance("web1"))
-			w.must(own.EnableNodeMaintenance("why"))
+			w.must(local.DisableServiceMaintenance("web1"))
+			w.must(local.EnableNodeMaintenance("why"))
 			w.awaitHealth(time.Second, remote, "web", "m9=maintenance")
-			w.must(own.DisableNodeMaintenance())
+			w.must(local.DisableNodeMaintenance())
 			w.awaitHealth(time.Second, remote, "web", "m9=passing")
-			w.must(own.ServiceDeregister("web1"))
+			w.must(local.ServiceDeregister("web1"))
 			w.awaitHealth(time.Second, remote, "web", "")
 		})
 	})
@@ -300,7 +300,7 @@ func TestRegistrationReturnsAfterCatalogUpdate(t *testing.T) {
 		m.ready(a)
 		for _, c := range []struct {
 			path, body string
-			shows      string
+			want       string
 		}{
 			{"service/register", `{"Name": "web", "Check": {"CheckID": "c", "TTL": "1h"}}`,
 				`"CheckID":"c","Name":"Service 'web' check","Status":"critical"`},
@@ -313,14 +313,14 @@ func TestRegistrationReturnsAfterCatalogUpdate(t *testing.T) {
 		} {
 			m.want(a, "PUT", "/v1/agent/"+c.path, c.body, "")
 			_, response, err := m.request(a, "GET", "/v1/health/service/web", "")
-			if err != nil || !strings.Contains(response, c.shows) ||
+			if err != nil || !strings.Contains(response, c.want) ||
 				strings.HasPrefix(c.path, "check/deregister") && strings.Contains(response, `"c"`) {
-				w.Errorf("after %s: %s, %v; want %s", c.path, response, err, c.shows)
+				w.Errorf("health of web after %s = %s, %v; want %s", c.path, response, err, c.want)
 			}
 			if c.path == "check/register" {
 				if status, response, err := m.request(a, "PUT", "/v1/session/create", `{"NodeChecks": ["n"]}`); err != nil ||
 					status != http.StatusOK {
-					w.Errorf("a session on the check: %d %s, %v", status, response, err)
+					w.Errorf("creating a session on the check = %d %s, %v; want 200", status, response, err)
 				}
 			}
 		}
@@ -329,39 +329,40 @@ func TestRegistrationReturnsAfterCatalogUpdate(t *testing.T) {
 
 func TestAgentServicesWithOfficialClient(t *testing.T) {
 	inWorld(t, func(w world) {
-		w.registered(func(_ machine, own *capi.Agent, _ *capi.Client, _ *int) {
-			s, _, err := own.Service("web1", nil)
+		w.withService(func(_ machine, local *capi.Agent, _ *capi.Client, _ *int) {
+			s, _, err := local.Service("web1", nil)
 			if err != nil || s.Service != "web" || s.Weights.Passing != 3 || s.ContentHash == "" ||
 				s.TaggedAddresses["lan"].Port != 7000 {
 				w.Errorf("Service() = %+v, %v; want the registered service with a content hash", s, err)
 			}
 			start := time.Now()
-			again, _, err := own.Service("web1", &capi.QueryOptions{WaitHash: s.ContentHash, WaitTime: 20 * time.Second})
-			if err != nil || again.ContentHash != s.ContentHash || time.Since(start) < 20*time.Second {
-				w.Errorf("a wait for another hash: %+v, %v after %v", again, err, time.Since(start))
+			unchanged, _, err := local.Service("web1", &capi.QueryOptions{WaitHash: s.ContentHash, WaitTime: 20 * time.Second})
+			if err != nil || unchanged.ContentHash != s.ContentHash || time.Since(start) < 20*time.Second {
+				w.Errorf("blocking Service() = %+v, %v after %v; want the same hash after 20s",
+					unchanged, err, time.Since(start))
 			}
-			if s, err := own.ServicesWithFilter(`"v1" in Tags`); err != nil || len(s) != 1 {
+			if s, err := local.ServicesWithFilter(`"v1" in Tags`); err != nil || len(s) != 1 {
 				w.Errorf("ServicesWithFilter(v1) = %+v, %v; want one", s, err)
 			}
-			if s, err := own.ServicesWithFilter(`"v2" in Tags`); err != nil || len(s) != 0 {
+			if s, err := local.ServicesWithFilter(`"v2" in Tags`); err != nil || len(s) != 0 {
 				w.Errorf("ServicesWithFilter(v2) = %+v, %v; want none", s, err)
 			}
-			w.must(own.UpdateTTL("alive", "well", "pass"))
-			if s, info, err := own.AgentHealthServiceByID("web1"); err != nil || s != "passing" || info.Service.ID != "web1" {
+			w.must(local.UpdateTTL("alive", "well", "pass"))
+			if s, info, err := local.AgentHealthServiceByID("web1"); err != nil || s != "passing" || info.Service.ID != "web1" {
 				w.Errorf("AgentHealthServiceByID(web1) = %s, %+v, %v; want passing", s, info, err)
 			}
-			if s, _, err := own.AgentHealthServiceByName("none"); err != nil || s != "critical" {
+			if s, _, err := local.AgentHealthServiceByName("none"); err != nil || s != "critical" {
 				w.Errorf("AgentHealthServiceByName(none) = %s, %v; want critical", s, err)
 			}
 			check := &capi.AgentCheckRegistration{ID: "tcp", Name: "tcp", ServiceID: "web1",
 				AgentServiceCheck: capi.AgentServiceCheck{TCP: "10.0.0.9:7000", Interval: "2s"}}
-			w.must(own.CheckRegister(check))
-			if all, err := own.Checks(); err != nil || len(all) != 3 || all["tcp"].Type != "tcp" ||
+			w.must(local.CheckRegister(check))
+			if all, err := local.Checks(); err != nil || len(all) != 3 || all["tcp"].Type != "tcp" ||
 				all["tcp"].ServiceName != "web" {
 				w.Errorf("Checks() = %+v, %v; want three, with tcp on web", all, err)
 			}
-			w.must(own.CheckDeregister("tcp"))
-			if all, err := own.Checks(); err != nil || len(all) != 2 {
+			w.must(local.CheckDeregister("tcp"))
+			if all, err := local.Checks(); err != nil || len(all) != 2 {
 				w.Errorf("Checks() = %+v, %v; want two", all, err)
 			}
 		})
@@ -403,7 +404,7 @@ func TestInvalidRegistrationStatus(t *testing.T) {
 		} {
 			status, got, err := m.request(a, "PUT", "/v1/agent/"+c.path, c.body)
 			if status != c.status || !strings.Contains(got, c.text) || err != nil {
-				w.Errorf("%s %.80s: %d %q, %v; want %d %q", c.path, c.body, status, got, err, c.status, c.text)
+				w.Errorf("PUT %s %.80s = %d %q, %v; want %d %q", c.path, c.body, status, got, err, c.status, c.text)
 			}
 		}
 		m.want(a, "GET", "/v1/agent/services", "", "{}")

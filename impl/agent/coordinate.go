@@ -18,28 +18,28 @@ const (
 	coordinateTimeout  = 10 * time.Second
 )
 
-// coordinateSender knows the agent's network coordinate, and sends it to a server.
+// coordinateSender provides the agent's network coordinate, and sends it to a server.
 type coordinateSender interface {
-	Size() int // of the pool
+	Size() int // number of members of the LAN pool
 	Coordinate() *api.Coordinate
 	CoordinateUpdate(context.Context, api.CoordinateUpdate) (api.WriteResponse, error)
 }
 
 // sendCoordinates sends a node's coordinate to the servers periodically, until ctx ends.
-func sendCoordinates(ctx context.Context, node string, l coordinateSender, token func() string, log *slog.Logger) {
+func sendCoordinates(ctx context.Context, node string, sender coordinateSender, token func() string, log *slog.Logger) {
 	for {
-		every := coordinatePause(l.Size())
+		interval := updateInterval(sender.Size())
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(every + rand.N(every)):
+		case <-time.After(interval + rand.N(interval)):
 		}
-		c := l.Coordinate()
+		c := sender.Coordinate()
 		if c == nil {
 			continue
 		}
-		sending, cancel := context.WithTimeout(ctx, coordinateTimeout)
-		_, err := l.CoordinateUpdate(sending, api.CoordinateUpdate{
+		sendCtx, cancel := context.WithTimeout(ctx, coordinateTimeout)
+		_, err := sender.CoordinateUpdate(sendCtx, api.CoordinateUpdate{
 			NodeCoordinate: api.NodeCoordinate{Node: node, Coord: c}, WriteOptions: api.WriteOptions{Token: token()},
 		})
 		cancel()
@@ -49,7 +49,7 @@ func sendCoordinates(ctx context.Context, node string, l coordinateSender, token
 	}
 }
 
-// coordinatePause returns the time between updates of one agent, for a number of agents.
-func coordinatePause(agents int) time.Duration {
+// updateInterval returns the minimum time between updates of one agent, for a number of agents.
+func updateInterval(agents int) time.Duration {
 	return max(coordinateInterval, time.Duration(agents)*time.Second/coordinateRate)
 }

@@ -17,13 +17,13 @@ func TestCoordinatesWithOfficialClient(t *testing.T) {
 		defer w.close(a)
 		m.ready(a)
 		c := m.client(a).Coordinate()
-		time.Sleep(40 * time.Second) // twice 15 s, and the delay of the server
+		time.Sleep(40 * time.Second) // up to 30s until the agent sends it, and the server's batching delay
 		nodes, meta, err := c.Nodes(nil)
 		if err != nil || len(nodes) != 1 || nodes[0].Node != "m1" || len(nodes[0].Coord.Vec) != 8 || meta.LastIndex < 2 {
 			w.Fatalf("Nodes() = %+v, %+v, %v; want m1 with 8 dimensions", nodes, meta, err)
 		}
 		if self := m.self(a); self.Coord == nil || len(self.Coord.Vec) != 8 {
-			w.Errorf("the agent says of itself that it is at %+v", self.Coord)
+			w.Errorf("Self().Coord = %+v, want 8 dimensions", self.Coord)
 		}
 		if dcs, err := c.Datacenters(); err != nil || len(dcs) != 1 || dcs[0].Datacenter != "dc1" ||
 			dcs[0].AreaID != "wan" || len(dcs[0].Coordinates) != 1 || dcs[0].Coordinates[0].Node != "m1" {
@@ -33,18 +33,18 @@ func TestCoordinatesWithOfficialClient(t *testing.T) {
 			nil); err != nil {
 			w.Fatal(err)
 		}
-		at := coordinate.NewCoordinate(coordinate.DefaultConfig())
-		at.Vec[0], at.Height = 0.25, 0.5
-		if _, err := c.Update(&capi.CoordinateEntry{Node: "DB1", Coord: at}, nil); err != nil {
+		coord := coordinate.NewCoordinate(coordinate.DefaultConfig())
+		coord.Vec[0], coord.Height = 0.25, 0.5
+		if _, err := c.Update(&capi.CoordinateEntry{Node: "DB1", Coord: coord}, nil); err != nil {
 			w.Fatal(err)
 		}
-		if _, err := c.Update(&capi.CoordinateEntry{Node: "unknown", Coord: at}, nil); err != nil {
+		if _, err := c.Update(&capi.CoordinateEntry{Node: "unknown", Coord: coord}, nil); err != nil {
 			w.Fatal(err)
 		}
-		later, _, err := c.Node("db1", &capi.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: time.Minute})
-		if err != nil || len(later) != 1 || later[0].Node != "db1" || later[0].Coord.Vec[0] != 0.25 ||
-			later[0].Coord.Height != 0.5 {
-			w.Errorf("coordinates after the update = %+v, %v; want the one that was set for db1", later, err)
+		updated, _, err := c.Node("db1", &capi.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: time.Minute})
+		if err != nil || len(updated) != 1 || updated[0].Node != "db1" || updated[0].Coord.Vec[0] != 0.25 ||
+			updated[0].Coord.Height != 0.5 {
+			w.Errorf("coordinates after the update = %+v, %v; want the one that was set for db1", updated, err)
 		}
 		if nodes, _, err := c.Nodes(nil); err != nil || len(nodes) != 2 || nodes[0].Node != "db1" {
 			w.Errorf("Nodes() = %+v, %v; want two, db1 first", nodes, err)
@@ -67,12 +67,12 @@ func TestDisableCoordinates(t *testing.T) {
 			}
 		}
 		if self := m.self(a); self.Coord != nil {
-			w.Errorf("the agent says that it is at %+v", self.Coord)
+			w.Errorf("Self().Coord = %+v, want nil", self.Coord)
 		}
 	})
 }
 
-func TestCoordinateSpellings(t *testing.T) {
+func TestCoordinateResponses(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
@@ -97,20 +97,19 @@ func TestCoordinateSpellings(t *testing.T) {
 			{"PUT", "/v1/coordinate/update", `{"node": "m1", "coord": {"vec": [1, 2, 3, 4, 5, 6, 7, 8]}}`, 200, ""},
 		} {
 			if status, response, err := m.request(a, c.method, c.path, c.body); err != nil || status != c.status || response != c.want {
-				w.Errorf("%s %s %s: %d %q, %v; want %d %q", c.method, c.path, c.body, status, response, err, c.status, c.want)
+				w.Errorf("%s %s %s = %d %q, %v; want %d %q", c.method, c.path, c.body, status, response, err, c.status, c.want)
 			}
 		}
 		time.Sleep(6 * time.Second)
 		m.want(a, "GET", "/v1/coordinate/node/M1", "",
 			`[{"Node":"m1","Segment":"","Coord":{"Vec":[1,2,3,4,5,6,7,8],"Error":0,"Adjustment":0,"Height":0}}]`)
 		if status, _, err := m.request(a, "GET", "/v1/coordinate/node/m1?segment=other", ""); err != nil || status != 404 {
-			w.Errorf("in another segment: %d, %v", status, err)
+			w.Errorf("GET with ?segment=other = %d, %v; want 404", status, err)
 		}
 	})
 }
 
-// TestClientAgentSendsCoordinate: a client agent sends its coordinate, and requests the nearest
-// instances.
+// A client agent sends its coordinate, and can sort results by their distance from itself.
 func TestClientAgentSendsCoordinate(t *testing.T) {
 	inWorld(t, func(w world) {
 		machines, servers := w.servers(1)
@@ -143,7 +142,7 @@ func TestClientAgentSendsCoordinate(t *testing.T) {
 		}
 		m.want(a, "DELETE", "/v1/query/"+id, "", "")
 		if _, _, err := q.Execute("q", nil); err == nil {
-			w.Error("a deleted query was executed")
+			w.Error("Execute() of a deleted query succeeded, want an error")
 		}
 	})
 }

@@ -17,14 +17,14 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// resolve starts the DNS server, unless its port is disabled.
-func (a *Agent) resolve(ctx context.Context) (err error) {
+// startDNS starts the DNS server, unless its port is disabled.
+func (a *Agent) startDNS(ctx context.Context) (err error) {
 	c := a.config
 	if c.Ports.DNS < 0 {
 		return nil
 	}
 	a.dns, err = dns.Start(ctx, dns.Config{
-		Bind: at(cmp.Or(c.Addresses.DNS, c.ClientAddr), c.Ports.DNS), Logger: a.log,
+		Bind: withPort(cmp.Or(c.Addresses.DNS, c.ClientAddr), c.Ports.DNS), Logger: a.log,
 		Datacenter: c.Datacenter, Domain: c.Domain, AltDomain: c.AltDomain, Catalog: a.dnsBackend(), Execute: a.execute,
 		Isolated: a.isolated, Settings: c.DNS, Metrics: a.metrics,
 		Datacenters: a.federation().Datacenters, Translated: c.WAN.Translate,
@@ -37,7 +37,7 @@ func (a *Agent) dnsBackend() request.Stubs {
 	return request.WithToken(a.discovery(), a.tokens.Source(agenttoken.DNS))
 }
 
-// isolated reports whether gossip knows no live server.
+// isolated reports whether the LAN pool has no live server.
 func (a *Agent) isolated() bool {
 	return !slices.ContainsFunc(a.Members(), func(m api.Member) bool {
 		_, isServer := gossip.ServerOf(m, a.config.Datacenter)
@@ -45,8 +45,8 @@ func (a *Agent) isolated() bool {
 	})
 }
 
-// at adds a port to each address of a list, "IP:PORT".
-func at(addresses string, port int) []string {
+// withPort returns "IP:PORT" for each address of a space-separated list.
+func withPort(addresses string, port int) []string {
 	var all []string
 	for _, a := range strings.Fields(addresses) {
 		all = append(all, net.JoinHostPort(a, strconv.Itoa(port)))

@@ -46,9 +46,9 @@ func (a *Agent) remoteExec(e api.UserEvent) {
 	a.reactions.rexec.Handle(e)
 }
 
-// watch starts the watches of the configuration. They use this agent's own HTTP API, which listens
-// already and responds once it is served.
-func (a *Agent) watch() error {
+// startWatches starts the configured watches. They use this agent's own HTTP API, whose listeners are
+// already open; their requests wait until serve is called.
+func (a *Agent) startWatches() error {
 	list, err := parseWatches(a.config)
 	if err != nil || a.HTTPAddr() == "" && a.web.pipe == nil {
 		return err
@@ -68,26 +68,26 @@ func (a *Agent) watch() error {
 // reachable returns the address for connections from this machine to a listener. A Unix socket's
 // path is unchanged.
 func reachable(listen string) string {
-	at, err := netip.ParseAddrPort(listen)
-	if err != nil || !at.Addr().IsUnspecified() {
+	addr, err := netip.ParseAddrPort(listen)
+	if err != nil || !addr.Addr().IsUnspecified() {
 		return listen
 	}
-	if at.Addr().Is4() {
-		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), at.Port()).String()
+	if addr.Addr().Is4() {
+		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), addr.Port()).String()
 	}
-	return netip.AddrPortFrom(netip.IPv6Loopback(), at.Port()).String()
+	return netip.AddrPortFrom(netip.IPv6Loopback(), addr.Port()).String()
 }
 
 func parseWatches(c *config.Config) ([]*watch.Watch, error) {
 	if len(c.Watches) > 0 && c.Ports.HTTP < 0 && !c.ServesHTTPS() {
-		return nil, errors.New("watches: the agent follows them through its HTTP API, and ports.http is -1")
+		return nil, errors.New("watches: they need the HTTP API, but ports.http is -1")
 	}
 	var list []*watch.Watch
 	var errs []error
 	for i, settings := range c.Watches {
 		w, err := watch.Parse(settings)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("watches: number %d: %w", i+1, err))
+			errs = append(errs, fmt.Errorf("watches: entry %d: %w", i+1, err))
 		}
 		list = append(list, w)
 	}

@@ -15,8 +15,8 @@ func refuseForeignData(dir string, server bool) error {
 	if !server {
 		return nil
 	}
-	own, err := existing(dir, "raft/wal/meta.json")
-	if err != nil || own != nil {
+	native, err := existing(dir, "raft/wal/meta.json")
+	if err != nil || native != nil {
 		return err
 	}
 	found, err := existing(dir, "raft/raft.db", "raft/wal/wal-meta.db", "raft/peers.info")
@@ -25,7 +25,8 @@ func refuseForeignData(dir string, server bool) error {
 	}
 	return fmt.Errorf("data_dir: %s holds the data of a Consul server (%s), which this server cannot read: it "+
 		"would start an empty cluster. Nothing was changed. "+
-		"Give it another data_dir and bring the data over as docs/coming-from-consul.md says", dir, strings.Join(found, ", "))
+		"Use another data_dir and migrate the data as described in docs/coming-from-consul.md",
+		dir, strings.Join(found, ", "))
 }
 
 // existing returns the given files that exist in a directory.

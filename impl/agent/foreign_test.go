@@ -24,7 +24,7 @@ func TestForeignDataIsNotChanged(t *testing.T) {
 			true, "holds the data of a Consul server (raft/raft.db, raft/peers.info)"},
 		"WAL": {[]string{"raft/wal/wal-meta.db", "raft/wal/00000000000000000085-0000000000000002.wal"},
 			true, "holds the data of a Consul server (raft/wal/wal-meta.db)"},
-		"server, client": {[]string{"raft/raft.db"}, false, ""},
+		"client agent": {[]string{"raft/raft.db"}, false, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -55,7 +55,7 @@ func TestForeignDataIsNotChanged(t *testing.T) {
 				return
 			}
 			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "Nothing was changed") {
-				t.Errorf("%v, want %s", err, c.want)
+				t.Errorf("New(): error = %v, want %q and \"Nothing was changed\"", err, c.want)
 			}
 			if after := tree(t, dir); !maps.Equal(before, after) {
 				t.Errorf("the directory changed from %v to %v", before, after)

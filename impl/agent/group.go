@@ -14,7 +14,7 @@ type serverNames struct {
 	server atomic.Pointer[server.Server] // nil until it has started
 }
 
-func (n *serverNames) of(id string) string {
+func (n *serverNames) lookup(id string) string {
 	s := n.server.Load()
 	if s == nil {
 		return ""
@@ -35,19 +35,19 @@ const electionInterval = time.Second
 func (a *Agent) announceElections(s *server.Server) {
 	tick := time.NewTicker(electionInterval)
 	defer tick.Stop()
-	for led := false; ; {
+	for wasLeader := false; ; {
 		select {
 		case <-a.ctx.Done():
 			return
 		case <-tick.C:
 		}
-		leads := s.Raft().IsLeader()
-		if leads && !led {
+		isLeader := s.Raft().IsLeader()
+		if isLeader && !wasLeader {
 			if err := a.backend.Fire(event.NewLeader, []byte(a.config.NodeName)); err != nil {
 				a.log.Warn("could not announce the new leader", "error", err)
 			}
 		}
-		led = leads
+		wasLeader = isLeader
 	}
 }
 
@@ -84,8 +84,8 @@ func groupSize(s *server.Server) (alive, all int) {
 	}
 	status := map[string]int{}
 	for _, m := range s.Members() {
-		if known, ok := gossip.ServerOf(m, m.Tags["dc"]); ok { // a server that lost its log has a new ID in the group
-			status[known.ID] = m.Status
+		if srv, ok := gossip.ServerOf(m, m.Tags["dc"]); ok { // a server that lost its log has a new ID in the group
+			status[srv.ID] = m.Status
 		}
 	}
 	for _, member := range group {

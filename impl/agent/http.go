@@ -50,7 +50,7 @@ func (a *Agent) serve() {
 	}
 	a.web.limit = connlimit.New(connections(a.config), a.log, a.metrics)
 	a.web.server = &http.Server{
-		Handler: connlimit.Handler(a.withUI(configured(a.config.HTTP, acls, httpapi.New(httpapi.Config{
+		Handler: connlimit.Handler(a.withUI(withSettings(a.config.HTTP, acls, httpapi.New(httpapi.Config{
 			KV: a.backend, Catalog: reads, Session: a.backend, Txn: a.backend, Coordinate: a.backend, Query: stubs,
 			Status: a.backend, Agent: httpAgent{a}, Local: a.local, Events: a.reactions.events,
 			Authority: a.authority(), Operator: a.operator(), Backend: a.backend, WAN: a.federation(),
@@ -133,11 +133,11 @@ func connections(c *config.Config) connlimit.Settings {
 type httpAgent struct{ *Agent }
 
 // Host returns a description of the machine.
-func (f httpAgent) Host() api.AgentHost { return machine() }
+func (a httpAgent) Host() api.AgentHost { return machine() }
 
 // Listen implements httpapi.Agent.
-func (f httpAgent) Listen(level string, asJSON bool) (<-chan string, func(), error) {
-	least, ok := config.ParseLevel(cmp.Or(level, "info"))
+func (a httpAgent) Listen(level string, asJSON bool) (<-chan string, func(), error) {
+	minLevel, ok := config.ParseLevel(cmp.Or(level, "info"))
 	if !ok {
 		return nil, nil, fault.New(fault.Invalid, "Unknown log level: %s", level)
 	}
@@ -145,19 +145,19 @@ func (f httpAgent) Listen(level string, asJSON bool) (<-chan string, func(), err
 	if asJSON {
 		format = logging.JSON
 	}
-	lines, stop := f.hub.Listen(format, least)
-	f.log.Info("a client reads the log", "level", cmp.Or(level, "info")) // its first line
+	lines, stop := a.hub.Listen(format, minLevel)
+	a.log.Info("a client reads the log", "level", cmp.Or(level, "info")) // the first line that the client receives
 	return lines, stop, nil
 }
 
-func (f httpAgent) Join(ctx context.Context, address string) error {
-	_, err := f.backend.Join(ctx, []string{address})
+func (a httpAgent) Join(ctx context.Context, address string) error {
+	_, err := a.backend.Join(ctx, []string{address})
 	return err
 }
 
 // Members implements httpapi.Agent.
-func (f httpAgent) Members() []api.Member {
-	members := f.backend.Members()
+func (a httpAgent) Members() []api.Member {
+	members := a.backend.Members()
 	for i, m := range members {
 		members[i] = gossip.ForConsul(m)
 	}
@@ -166,11 +166,11 @@ func (f httpAgent) Members() []api.Member {
 
 // ForceLeave implements httpapi.Agent. It ignores a live member, which would only refute that it
 // left.
-func (f httpAgent) ForceLeave(name string, prune bool) error {
-	for _, m := range f.Members() {
+func (a httpAgent) ForceLeave(name string, prune bool) error {
+	for _, m := range a.Members() {
 		if m.Name == name && m.Status == gossip.StatusAlive {
 			return nil
 		}
 	}
-	return f.backend.ForceLeave(name, prune)
+	return a.backend.ForceLeave(name, prune)
 }

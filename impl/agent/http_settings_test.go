@@ -22,22 +22,22 @@ import (
 
 func TestUnixSockets(t *testing.T) {
 	for name, others := range map[string]string{"beside an address": "127.0.0.155 ", "alone": ""} {
-		t.Run(name, func(t *testing.T) { listensAtSocket(t, others) })
+		t.Run(name, func(t *testing.T) { testUnixSocket(t, others) })
 	}
 }
 
-// listensAtSocket starts an agent with an HTTP API on a Unix socket and on other addresses. A watch
+// testUnixSocket starts an agent with an HTTP API on a Unix socket and on other addresses. A watch
 // of its configuration uses the socket.
-func listensAtSocket(t *testing.T, others string) {
+func testUnixSocket(t *testing.T, others string) {
 	c := config.Default()
 	socket := filepath.Join(t.TempDir(), "http.sock")
 	seen := filepath.Join(t.TempDir(), "seen")
-	left, err := net.Listen("unix", socket) // left by a killed process
+	stale, err := net.Listen("unix", socket) // left by a killed process
 	if err != nil {
 		t.Fatal(err)
 	}
-	left.(*net.UnixListener).SetUnlinkOnClose(false)
-	if err := left.Close(); err != nil {
+	stale.(*net.UnixListener).SetUnlinkOnClose(false)
+	if err := stale.Close(); err != nil {
 		t.Fatal(err)
 	}
 	c.DataDir = t.TempDir()
@@ -128,7 +128,7 @@ func TestTaggedAddresses(t *testing.T) {
 		want := map[string]string{"lan": "10.0.0.1", "lan_ipv4": "10.0.0.1", "lan_ipv6": "fd00::1", "wan": "1.2.3.4",
 			"wan_ipv4": "1.2.3.4", "storage": "10.9.0.1"}
 		if got := a.Local().Node().TaggedAddresses; !maps.Equal(got, want) {
-			w.Errorf("%v, want %v", got, want)
+			w.Errorf("TaggedAddresses = %v, want %v", got, want)
 		}
 		w.close(a)
 	})

@@ -31,7 +31,7 @@ func (a *Agent) listenHTTPS() error {
 	return nil
 }
 
-// listeners returns what the HTTP server serves. The limit counts connections before their handshake.
+// listeners returns all listeners of the HTTP server. The connection limit applies before the TLS handshake.
 func (a *Agent) listeners() []net.Listener {
 	var all []net.Listener
 	for _, l := range a.web.listen {

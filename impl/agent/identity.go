@@ -17,26 +17,26 @@ import (
 )
 
 // identify sets the node's ID: the configured one, or the one in the data directory, which the
-// first start creates. It reports whether it created one.
-func (a *Agent) identify() (made bool, err error) {
+// first start writes. It reports whether it generated a random ID.
+func (a *Agent) identify() (created bool, err error) {
 	file := path.Join(a.config.DataDir, "node-id")
 	b, err := os.ReadFile(file)
-	kept := strings.TrimSpace(string(b))
+	stored := strings.TrimSpace(string(b))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		return false, fmt.Errorf("node_id: %w", err)
 	default:
-		if _, err := uuid.ParseUUID(kept); err != nil {
+		if _, err := uuid.ParseUUID(stored); err != nil {
 			return false, fmt.Errorf("node_id: %s is corrupt: %w", file, err)
 		}
 	}
-	id := cmp.Or(a.config.NodeID, kept)
+	id := cmp.Or(a.config.NodeID, stored)
 	if id == "" && !a.config.RandomNodeID {
 		id = machineID()
 	}
 	if id == "" {
-		made = true
+		created = true
 		if id, err = uuid.GenerateUUIDWithReader(rand.Reader); err != nil {
 			return false, fmt.Errorf("node_id: %w", err)
 		}
@@ -45,16 +45,16 @@ func (a *Agent) identify() (made bool, err error) {
 		return false, fmt.Errorf("node_id: %q is not a UUID", id)
 	}
 	a.config.NodeID = strings.ToLower(id)
-	if a.config.NodeID == kept {
+	if a.config.NodeID == stored {
 		return false, nil
 	}
-	return made, system.ReplaceFile(file, []byte(a.config.NodeID+"\n"))
+	return created, system.ReplaceFile(file, []byte(a.config.NodeID+"\n"))
 }
 
 // advertise returns the address for other agents: the configured one, the bind address, or the
 // machine's only suitable one.
 func (a *Agent) advertise() (netip.Addr, error) {
-	six := false
+	ipv6 := false
 	for _, text := range []string{a.config.AdvertiseAddr, a.config.BindAddr} {
 		if text == "" {
 			continue
@@ -66,38 +66,38 @@ func (a *Agent) advertise() (netip.Addr, error) {
 		if !ip.IsUnspecified() {
 			return ip, nil
 		}
-		six = ip.Is6()
+		ipv6 = ip.Is6()
 	}
 	found, err := system.Addrs()
 	if err != nil {
 		return netip.Addr{}, fmt.Errorf("advertise_addr: the host's addresses: %w", err)
 	}
 	family := "IPv4"
-	if six {
+	if ipv6 {
 		family = "IPv6"
 	}
-	switch of := candidates(found, six); len(of) {
+	switch addrs := candidates(found, ipv6); len(addrs) {
 	case 0:
 		return netip.Addr{},
 			fmt.Errorf("advertise_addr: this host has no %s address that others could reach: set bind_addr or advertise_addr", family)
 	case 1:
-		return of[0], nil
+		return addrs[0], nil
 	default:
 		return netip.Addr{},
 			fmt.Errorf("advertise_addr: others could reach this host at several %s addresses, %v: choose one with bind_addr "+
-				"or advertise_addr", family, of)
+				"or advertise_addr", family, addrs)
 	}
 }
 
 // candidates returns the addresses to advertise if the agent listens on all addresses of a family:
 // the private IPv4 addresses or the public IPv6 addresses or, if there are none, all of them
 // (Consul documentation: Agents Command-line Reference, -bind; Consul accepts only these).
-func candidates(found []netip.Addr, six bool) []netip.Addr {
+func candidates(found []netip.Addr, ipv6 bool) []netip.Addr {
 	var best, others []netip.Addr
 	for _, a := range found {
 		switch {
-		case a.Is6() != six:
-		case a.IsPrivate() != six:
+		case a.Is6() != ipv6:
+		case a.IsPrivate() != ipv6:
 			best = append(best, a)
 		default:
 			others = append(others, a)

@@ -17,7 +17,7 @@ func TestAdvertisedAddress(t *testing.T) {
 		} {
 			a := m.start(func(o *config.Config) { o.BindAddr, o.AdvertiseAddr = c.bind, c.advertise })
 			if got := a.Advertise(); got != c.want {
-				w.Errorf("bound to %s, advertise %q: %s", c.bind, c.advertise, got)
+				w.Errorf("bind %s, advertise %q: Advertise() = %s, want %s", c.bind, c.advertise, got, c.want)
 			}
 			w.close(a)
 		}
@@ -25,7 +25,7 @@ func TestAdvertisedAddress(t *testing.T) {
 }
 
 func TestAddressesOfMachine(t *testing.T) {
-	for _, c := range []struct{ bind, has, want string }{ // want is an address or a part of the error
+	for _, c := range []struct{ bind, addresses, want string }{ // want is an address or a part of the error
 		{"0.0.0.0", "2001:db8::1", "no IPv4 address that others could reach: set bind_addr or advertise_addr"},
 		{"0.0.0.0", "192.0.2.1 10.0.0.1 2001:db8::1", "10.0.0.1"},
 		{"0.0.0.0", "192.0.2.1 2001:db8::1", "192.0.2.1"},
@@ -38,9 +38,9 @@ func TestAddressesOfMachine(t *testing.T) {
 		{"::", "10.0.0.1 fd00::1", "fd00::1"},
 		{"::", "2001:db8::1 2001:db8::2 10.0.0.1", "several IPv6 addresses, [2001:db8::1 2001:db8::2]"},
 	} {
-		t.Run(c.bind+" of "+c.has, func(t *testing.T) {
+		t.Run(c.bind+" of "+c.addresses, func(t *testing.T) {
 			inWorld(t, func(w world) {
-				m := w.of(w.lab.Machine("m", strings.Fields(c.has)...), netip.Addr{})
+				m := w.wrap(w.lab.Machine("m", strings.Fields(c.addresses)...), netip.Addr{})
 				a, err := m.new(func(o *config.Config) { o.BindAddr = c.bind })
 				got := fmt.Sprint(err)
 				if err == nil {
@@ -48,9 +48,9 @@ func TestAddressesOfMachine(t *testing.T) {
 					w.close(a)
 				}
 				if got != c.want && (err == nil || !strings.Contains(got, c.want)) {
-					w.Errorf("%s; want %s", got, c.want)
+					w.Errorf("advertised address or error = %s, want %s", got, c.want)
 				}
-				m.idle()
+				m.checkReleased()
 			})
 		})
 	}

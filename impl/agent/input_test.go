@@ -12,25 +12,25 @@ import (
 	"tribune/impl/httpapi"
 )
 
-// input is an invalid request, with Consul's status and the expected error message.
-type input struct {
+// badRequest is an invalid request, with Consul's status and the expected error message.
+type badRequest struct {
 	request, body string // "METHOD TARGET"
 	status        int
 	text          string
 }
 
-// inputs returns at least one invalid request for every endpoint that can have one.
-func inputs() []input {
-	var all []input
+// badRequests returns at least one invalid request for every endpoint that can have one.
+func badRequests() []badRequest {
+	var all []badRequest
 	for _, r := range strings.Fields("PUT:/v1/catalog/register PUT:/v1/catalog/deregister PUT:/v1/session/create " +
 		"PUT:/v1/coordinate/update POST:/v1/query PUT:/v1/query/q PUT:/v1/agent/service/register " +
 		"PUT:/v1/agent/check/register PUT:/v1/agent/check/update/c") {
 		r = strings.Replace(r, ":", " ", 1)
 		for _, body := range []string{`{`, `[]`, `7`, `"x"`, "{\"Node\": \x01}",
 			`{"Node": 1, "Name": 1, "Token": 1, "Status": 1, "Segment": 1}`} {
-			all = append(all, input{r, body, 400, "Request decode failed: "})
+			all = append(all, badRequest{r, body, 400, "Request decode failed: "})
 		}
-		all = append(all, input{r, `{"x": "` + strings.Repeat("y", 4<<20) + `"}`, 413,
+		all = append(all, badRequest{r, `{"x": "` + strings.Repeat("y", 4<<20) + `"}`, 413,
 			"Request body too large, max size: 4194304 bytes"})
 	}
 	for _, r := range strings.Fields("/v1/catalog/nodes /v1/catalog/services /v1/catalog/service/a " +
@@ -44,21 +44,22 @@ func inputs() []input {
 			"stale&consistent": "Cannot specify ?stale with ?consistent",
 			"max_stale=1":      "Invalid max_stale value",
 		} {
-			all = append(all, input{"GET " + r + "?" + query, "", 400, text})
+			all = append(all, badRequest{"GET " + r + "?" + query, "", 400, text})
 		}
-		all = append(all, input{"GET " + r + "?a=%zz", "", 500, "the query cannot be decoded"})
+		all = append(all, badRequest{"GET " + r + "?a=%zz", "", 500, "the query cannot be decoded"})
 	}
 	for _, r := range strings.Fields("/v1/catalog/nodes /v1/catalog/services /v1/catalog/service/web " +
 		"/v1/catalog/node/m1 /v1/health/node/m1 /v1/health/checks/web /v1/health/state/any /v1/health/service/web " +
 		"/v1/agent/services /v1/agent/checks") {
-		all = append(all, input{"GET " + r + "?filter=(", "", 500, "Failed to create boolean expression evaluator"})
+		all = append(all, badRequest{"GET " + r + "?filter=(", "", 500, "Failed to create boolean expression evaluator"})
 	}
-	return slices.Concat(all, namelessInputs(), catalogInputs(), storeInputs(), agentInputs(), operatorInputs())
+	return slices.Concat(all, missingNameRequests(), badCatalogRequests(), badStoreRequests(),
+		badAgentRequests(), badOperatorRequests())
 }
 
-// namelessInputs returns requests without the name of their subject.
-func namelessInputs() []input {
-	return []input{
+// missingNameRequests returns requests whose path lacks a name or ID, and invalid overview requests.
+func missingNameRequests() []badRequest {
+	return []badRequest{
 		{"GET /v1/catalog/service/", "", 400, "Missing service name"},
 		{"GET /v1/catalog/node/", "", 400, "Missing node name"},
 		{"GET /v1/catalog/node-services/", "", 400, "Missing node name"},
@@ -97,9 +98,9 @@ func namelessInputs() []input {
 	}
 }
 
-// catalogInputs returns requests about nodes, services, checks, coordinates and sessions.
-func catalogInputs() []input {
-	return []input{
+// badCatalogRequests returns invalid requests about nodes, services, checks, coordinates and sessions.
+func badCatalogRequests() []badRequest {
+	return []badRequest{
 		{"PUT /v1/catalog/register", `{}`, 500, "Must provide node"},
 		{"PUT /v1/catalog/register", `{"Node": "a"}`, 500, "Must provide address if SkipNodeUpdate is not set"},
 		{"PUT /v1/catalog/register", `{"Node": "a", "Address": "b", "ID": "7"}`, 500, "Bad node ID: "},
@@ -142,9 +143,9 @@ func catalogInputs() []input {
 	}
 }
 
-// storeInputs returns requests about keys, transactions, prepared queries and events.
-func storeInputs() []input {
-	return []input{
+// badStoreRequests returns invalid requests about keys, transactions, prepared queries and events.
+func badStoreRequests() []badRequest {
+	return []badRequest{
 		{"PUT /v1/kv/a?cas=x", "v", 500, `parsing "x": invalid syntax`},
 		{"PUT /v1/kv/a?flags=-1", "v", 500, `parsing "-1": invalid syntax`},
 		{"PUT /v1/kv/a?cas=1&acquire=x", "v", 400, "Conflicting flags: acquire=x&cas=1"},
@@ -190,9 +191,9 @@ func storeInputs() []input {
 	}
 }
 
-// agentInputs returns requests about the agent and its registrations.
-func agentInputs() []input {
-	return []input{
+// badAgentRequests returns invalid requests about the agent and its registrations.
+func badAgentRequests() []badRequest {
+	return []badRequest{
 		{"GET /v1/agent/members?segment=a&wan=1", "", 400, "Cannot provide a segment with wan=true"},
 		{"GET /v1/agent/monitor?loglevel=loud", "", 400, "Unknown log level: loud"},
 		{"GET /v1/agent/monitor?logjson=perhaps", "", 400, "Invalid value for logjson"},
@@ -242,9 +243,9 @@ func agentInputs() []input {
 	}
 }
 
-// operatorInputs returns requests about the raft group, snapshots and the keyring.
-func operatorInputs() []input {
-	list := []input{
+// badOperatorRequests returns invalid requests about the raft group, snapshots and the keyring.
+func badOperatorRequests() []badRequest {
+	list := []badRequest{
 		{"PUT /v1/operator/autopilot/configuration", `{"LastContactThreshold": "soon"}`, 400,
 			`Error parsing autopilot config: time: invalid duration "soon"`},
 		{"PUT /v1/operator/autopilot/configuration?cas=x", `{}`, 400, "Error parsing cas value: "},
@@ -257,23 +258,23 @@ func operatorInputs() []input {
 		{"PUT /v1/snapshot", "", 500, "failed to decompress snapshot"},
 	}
 	for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
-		list = append(list, input{method + " /v1/operator/keyring", "{}", 500, "encryption not enabled"})
+		list = append(list, badRequest{method + " /v1/operator/keyring", "{}", 500, "encryption not enabled"})
 	}
 	for _, path := range []string{"raft/configuration", "autopilot/configuration", "autopilot/health",
 		"autopilot/state", "usage"} {
-		list = append(list, input{"GET /v1/operator/" + path + "?dc=moon", "", 500, "No path to datacenter"})
+		list = append(list, badRequest{"GET /v1/operator/" + path + "?dc=moon", "", 500, "No path to datacenter"})
 	}
 	return list
 }
 
-// inputless lists the endpoints without any possible invalid input.
-var inputless = []string{
+// withoutInput lists the endpoints without any possible invalid input.
+var withoutInput = []string{
 	"GET /v1/catalog/datacenters", "GET /v1/agent/self", "GET /v1/agent/host", "GET /v1/agent/metrics",
 	"GET /v1/agent/version", "PUT /v1/agent/reload", "PUT /v1/agent/leave",
 }
 
-// everything returns the replicated state, and the agent's own registrations.
-func (m machine) everything(a *agent.Agent) string {
+// stateDigest returns a digest of the replicated state, and the agent's own registrations.
+func (m machine) stateDigest(a *agent.Agent) string {
 	m.Helper()
 	digest, err := a.Server().StateDigest()
 	if err != nil {
@@ -296,25 +297,25 @@ func TestInvalidRequests(t *testing.T) {
 			}
 			return nil
 		})
-		left := httpapi.Paths()
-		for _, c := range inputs() {
+		untested := httpapi.Paths()
+		for _, c := range badRequests() {
 			method, target, _ := strings.Cut(c.request, " ")
-			before := m.everything(a)
+			before := m.stateDigest(a)
 			status, got, err := m.request(a, method, target, c.body)
 			if status != c.status || !strings.Contains(got, c.text) || err != nil {
-				w.Errorf("%s %.80s: %d %.200q, %v; want %d %q", c.request, c.body, status, got, err, c.status, c.text)
+				w.Errorf("%s %.80s = %d %.200q, %v; want %d %q", c.request, c.body, status, got, err, c.status, c.text)
 			}
-			if m.everything(a) != before {
-				w.Errorf("%s %.80s changed something", c.request, c.body)
+			if m.stateDigest(a) != before {
+				w.Errorf("%s %.80s changed the state, want no change", c.request, c.body)
 			}
 			path, _, _ := strings.Cut(c.request, "?")
-			left = slices.DeleteFunc(left, func(served string) bool {
+			untested = slices.DeleteFunc(untested, func(served string) bool {
 				return path == served || strings.HasSuffix(served, "/") && strings.HasPrefix(path, served)
 			})
 		}
-		slices.Sort(left)
-		if want := slices.Sorted(slices.Values(inputless)); !slices.Equal(left, want) {
-			w.Errorf("not asked wrongly: %q; want %q", left, want)
+		slices.Sort(untested)
+		if want := slices.Sorted(slices.Values(withoutInput)); !slices.Equal(untested, want) {
+			w.Errorf("endpoints without an invalid request = %q, want %q", untested, want)
 		}
 		for _, served := range httpapi.Paths() {
 			_, path, _ := strings.Cut(served, " ")

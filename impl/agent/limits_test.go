@@ -11,8 +11,7 @@ import (
 	"tribune/impl/config"
 )
 
-// TestTooManyConnections: the client waits in blocking queries, the usual reason to reach the
-// limit.
+// The client reaches the limit with blocking queries, which is the usual cause.
 func TestTooManyConnections(t *testing.T) {
 	inWorld(t, func(w world) {
 		m, far := w.machine(1), w.machine(2)
@@ -40,18 +39,18 @@ func TestTooManyConnections(t *testing.T) {
 		time.Sleep(time.Second)
 		if _, _, err := c.KV().Get("key", nil); err == nil || !strings.Contains(err.Error(), "429") ||
 			!strings.Contains(err.Error(), "the agent allows 3") {
-			w.Errorf("one too many: %v", err)
+			w.Errorf("Get() on a fourth connection = %v, want status 429 with the limit", err)
 		}
 		m.file("/etc/a.hcl", "client_addr = \"0.0.0.0\"\nlimits { http_max_conns_per_client = 4 }")
 		if err := a.Reload(); err != nil {
 			w.Fatal(err)
 		}
 		if _, err := c.KV().Put(&capi.KVPair{Key: "key"}, nil); err != nil {
-			w.Errorf("after the limit was raised: %v", err)
+			w.Errorf("Put() after the limit was raised failed: %v", err)
 		}
 		for range 3 {
 			if err := <-done; err != nil {
-				w.Errorf("one that was there before: %v", err)
+				w.Errorf("blocking query from before the reload failed: %v", err)
 			}
 		}
 	})

@@ -12,8 +12,8 @@ import (
 	"tribune/impl/local"
 )
 
-// nodeMeta returns the metadata of the agent's node, including Consul's names for the common
-// entries.
+// nodeMeta returns the metadata of the agent's node, including the entries that Consul adds to every
+// node.
 func nodeMeta(c *config.Config) map[string]string {
 	meta := map[string]string{"consul-network-segment": "", "consul-version": api.ConsulVersion}
 	maps.Copy(meta, c.NodeMeta)
@@ -29,8 +29,8 @@ func (a *Agent) describe(address netip.Addr) api.Node {
 	}
 }
 
-// register loads the agent's registrations and starts anti-entropy.
-func (a *Agent) register(address netip.Addr) error {
+// startLocal loads the agent's registrations and starts anti-entropy.
+func (a *Agent) startLocal(address netip.Addr) error {
 	c := a.config
 	var tokens *agenttoken.Store
 	if c.ACL.Enabled {
@@ -55,8 +55,8 @@ type prober struct {
 }
 
 // Validate implements local.Prober.
-func (p prober) Validate(d api.CheckDefinition, filed bool) error {
-	if len(d.ScriptArgs) > 0 && p.Scripts && !p.remoteScripts && !filed {
+func (p prober) Validate(d api.CheckDefinition, fromFile bool) error {
+	if len(d.ScriptArgs) > 0 && p.Scripts && !p.remoteScripts && !fromFile {
 		return fault.New(fault.Invalid,
 			"Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true")
 	}

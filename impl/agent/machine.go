@@ -12,8 +12,8 @@ import (
 	"tribune/impl/api"
 )
 
-// machine describes the agent's machine, using data of its kernel (Linux: proc(5)). Unreadable
-// parts are left out and named in Errors.
+// machine describes the agent's machine, using data from the kernel (Linux: proc(5)). Unreadable
+// parts are omitted and reported in Errors.
 func machine() api.AgentHost {
 	a := api.AgentHost{CollectionTime: time.Now().UnixNano()}
 	read := func(name string) string {
@@ -86,8 +86,8 @@ func processors(text string) []api.HostCPU {
 	return list
 }
 
-// machineID derives a UUID from the ID of the machine, as Consul does. The UUIDs are evenly
-// distributed. It is empty if the agent cannot read the machine's ID.
+// machineID derives a UUID from the ID of the machine, as Consul does. Hashing distributes the
+// UUIDs evenly. The result is empty if the agent cannot read the machine's ID.
 func machineID() string {
 	for _, name := range []string{"/sys/class/dmi/id/product_uuid", "/etc/machine-id"} {
 		b, err := os.ReadFile(name)
@@ -95,8 +95,8 @@ func machineID() string {
 		if err != nil || len(id) != 32 {
 			continue
 		}
-		written := fmt.Sprintf("%s-%s-%s-%s-%s", id[:8], id[8:12], id[12:16], id[16:20], id[20:])
-		sum := sha512.Sum512([]byte(written))
+		canonical := fmt.Sprintf("%s-%s-%s-%s-%s", id[:8], id[8:12], id[12:16], id[16:20], id[20:])
+		sum := sha512.Sum512([]byte(canonical))
 		return fmt.Sprintf("%x-%x-%x-%x-%x", sum[0:4], sum[4:6], sum[6:8], sum[8:10], sum[10:16])
 	}
 	return ""

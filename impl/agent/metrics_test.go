@@ -73,7 +73,7 @@ func TestPrometheusMetrics(t *testing.T) {
 			"consul_rpc_queries_blocking": 0,
 		} {
 			if f := families[name]; f == nil || f.GetType() != dto.MetricType_GAUGE || f.Metric[0].Gauge.GetValue() != want {
-				w.Errorf("%s: %v, want %v", name, f, want)
+				w.Errorf("%s = %v, want a gauge with value %v", name, f, want)
 			}
 		}
 		if f := families["consul_raft_state_leader"]; f.GetMetric()[0].GetCounter().GetValue() != 1 {
@@ -85,7 +85,7 @@ func TestPrometheusMetrics(t *testing.T) {
 				w.Errorf("%s = %v, want a histogram with samples", name, f)
 			}
 		}
-		if again := m.scrape(a); !slices.Equal(slices.Sorted(maps.Keys(again)), slices.Sorted(maps.Keys(families))) {
+		if second := m.scrape(a); !slices.Equal(slices.Sorted(maps.Keys(second)), slices.Sorted(maps.Keys(families))) {
 			w.Error("the second scrape has different metrics")
 		}
 		w.close(a)
@@ -133,10 +133,10 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 	listed := regexp.MustCompile("(?m)^\\| `consul_.*$").FindAllString(string(b), -1)
 	inWorld(t, func(w world) {
 		var rows []string
-		both := map[string]string{}
-		for i, where := range []string{"server", "client"} {
+		agentsOf := map[string]string{}
+		for i, role := range []string{"server", "client"} {
 			a := w.machine(i + 1).start(func(c *config.Config) {
-				if where == "client" {
+				if role == "client" {
 					c.Server, c.BootstrapExpect = false, 0
 				} else {
 					scheduled(c)
@@ -144,15 +144,15 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 			})
 			for _, d := range a.Metrics().Definitions() {
 				row := fmt.Sprintf("| `%s` | %s | %s | %s", d.Prometheus(), d.Kind, strings.Join(d.Labels, ", "), d.Help)
-				both[row] += where
+				agentsOf[row] += role
 			}
 			w.close(a)
 		}
-		for row, where := range both {
-			if where == "serverclient" {
-				where = "all"
+		for row, role := range agentsOf {
+			if role == "serverclient" {
+				role = "all"
 			}
-			rows = append(rows, row+" | "+where+" |")
+			rows = append(rows, row+" | "+role+" |")
 		}
 		slices.Sort(rows)
 		if !slices.Equal(rows, listed) {

@@ -34,12 +34,12 @@ func TestConsulConfigurations(t *testing.T) {
 		server, warnings := start(w.machine(1), "consul-server.hcl")
 		if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "settings without effect in this version: ") ||
 			!strings.Contains(warnings[0], "connect, ") {
-			w.Errorf("the server warns %q", warnings)
+			w.Errorf("warnings of the server = %q, want one that lists connect as without effect", warnings)
 		}
 		m := w.machine(2)
 		client, warnings := start(m, "consul-client.json")
 		if len(warnings) != 0 {
-			w.Errorf("the client warns %q", warnings)
+			w.Errorf("warnings of the client = %q, want none", warnings)
 		}
 		c := m.client(client)
 		w.awaitHealth(time.Minute, c, "web", "app-1=critical")

@@ -12,17 +12,17 @@ import (
 	"tribune/impl/agent"
 )
 
-// web registers a node with an instance of the service web, at a distance in milliseconds.
-func (m machine) web(a *agent.Agent, node, address, status string, ms float64, tags ...string) {
+// registerWeb registers a node with an instance of the service web, at a distance in milliseconds.
+func (m machine) registerWeb(a *agent.Agent, node, address, status string, ms float64, tags ...string) {
 	m.Helper()
 	_, err := m.client(a).Catalog().Register(&capi.CatalogRegistration{
 		Node: node, Address: address, Service: &capi.AgentService{Service: "web", Port: 80, Tags: tags},
 		Check: &capi.AgentCheck{Node: node, CheckID: "up", ServiceID: "web", Status: status},
 	}, nil)
-	at := coordinate.NewCoordinate(coordinate.DefaultConfig())
-	at.Vec[0] = ms / 1000
+	coord := coordinate.NewCoordinate(coordinate.DefaultConfig())
+	coord.Vec[0] = ms / 1000
 	if err == nil {
-		_, err = m.client(a).Coordinate().Update(&capi.CoordinateEntry{Node: node, Coord: at}, nil)
+		_, err = m.client(a).Coordinate().Update(&capi.CoordinateEntry{Node: node, Coord: coord}, nil)
 	}
 	if err != nil {
 		m.Fatal(err)
@@ -37,7 +37,7 @@ func nodesOf(r *capi.PreparedQueryExecuteResponse) string {
 	return strings.Join(names, " ")
 }
 
-// TestPreparedQueriesWithOfficialClient follows a query from its creation to its end.
+// TestPreparedQueriesWithOfficialClient follows a query from its creation to its deletion.
 func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
@@ -45,10 +45,10 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 		defer w.close(a)
 		m.ready(a)
 		time.Sleep(time.Second) // the leader registers its own node
-		m.web(a, "n1", "192.0.2.1", "passing", 1, "v1")
-		m.web(a, "n2", "192.0.2.2", "warning", 9, "v2")
-		m.web(a, "n3", "192.0.2.3", "passing", 4, "v2", "old")
-		m.web(a, "n4", "10.0.0.1", "critical", 2)
+		m.registerWeb(a, "n1", "192.0.2.1", "passing", 1, "v1")
+		m.registerWeb(a, "n2", "192.0.2.2", "warning", 9, "v2")
+		m.registerWeb(a, "n3", "192.0.2.3", "passing", 4, "v2", "old")
+		m.registerWeb(a, "n4", "10.0.0.1", "critical", 2)
 		time.Sleep(6 * time.Second)
 		c := m.client(a).PreparedQuery()
 		session, _, err := m.client(a).Session().Create(nil, nil)
@@ -68,10 +68,10 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 		r, _, err := c.Execute("the-WEB", nil)
 		if err != nil || nodesOf(r) != "n1 n3 n2" || r.Service != "web" || r.Datacenter != "dc1" ||
 			r.DNS.TTL != "7s" || r.Failovers != 0 || r.Nodes[0].Service.Port != 80 || r.Nodes[0].Checks[0].Status != "passing" {
-			w.Errorf("executed by name: %+v, %v", r, err)
+			w.Errorf("Execute() by name = %+v, %v; want n1 n3 n2 of web in dc1, with TTL 7s", r, err)
 		}
 		if r, _, err := c.Execute(q.ID, &capi.QueryOptions{Near: "n2"}); err != nil || nodesOf(r) != "n2 n3 n1" {
-			w.Errorf("executed by ID, near n2: %+v, %v", r, err)
+			w.Errorf("Execute() by ID near n2 = %+v, %v; want n2 n3 n1", r, err)
 		}
 		q.Service.Tags = []string{"V2", "!old"}
 		q.Service.OnlyPassing = false
@@ -79,7 +79,7 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 			w.Fatal(err)
 		}
 		if r, _, err := c.Execute(q.ID, nil); err != nil || nodesOf(r) != "n2" {
-			w.Errorf("after the update: %+v, %v", r, err)
+			w.Errorf("Execute() after Update() = %+v, %v; want n2", r, err)
 		}
 		if found, _, err := c.Get(q.ID, nil); err != nil || len(found) != 1 ||
 			!slices.Equal(found[0].Service.Tags, q.Service.Tags) {
@@ -89,7 +89,7 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 			w.Fatal(err)
 		}
 		if r, _, err := c.Execute(q.ID, nil); err == nil || !strings.Contains(err.Error(), "404 (Query not found)") {
-			w.Errorf("after its session: %+v, %v", r, err)
+			w.Errorf("Execute() after the session was destroyed = %+v, %v; want 404", r, err)
 		}
 		template := &capi.PreparedQueryDefinition{Name: "t-", Template: capi.QueryTemplate{Type: "name_prefix_match",
 			Regexp: "^t-(.*)-(.*)$"}, Service: capi.ServiceQuery{Service: "${match(1)}", Tags: []string{"${match(2)}"}}}
@@ -103,7 +103,7 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 			w.Error(err)
 		}
 		if list, _, err := c.List(nil); err != nil || len(list) != 0 {
-			w.Errorf("after all were deleted: %+v, %v", list, err)
+			w.Errorf("List() after all were deleted = %+v, %v; want none", list, err)
 		}
 	})
 }
@@ -121,7 +121,7 @@ const (
 		`"DNS":{"TTL":""}`
 )
 
-func TestPreparedQuerySpellings(t *testing.T) {
+func TestPreparedQueryResponses(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
@@ -171,7 +171,7 @@ func TestPreparedQuerySpellings(t *testing.T) {
 			{"GET", "/v1/query/none/explain", "", 404, "Query not found"},
 		} {
 			if status, response, err := m.request(a, c.method, c.path, c.body); err != nil || status != c.status || response != c.want {
-				w.Errorf("%s %s %s: %d %q, %v; want %d %q", c.method, c.path, c.body, status, response, err, c.status, c.want)
+				w.Errorf("%s %s %s = %d %q, %v; want %d %q", c.method, c.path, c.body, status, response, err, c.status, c.want)
 			}
 		}
 		for path, want := range map[string]string{
@@ -181,7 +181,7 @@ func TestPreparedQuerySpellings(t *testing.T) {
 			"/v1/query/" + id + "?dc=x": "No path to datacenter",
 		} {
 			if _, response, err := m.request(a, "GET", path, ""); err != nil || !strings.Contains(response, want) {
-				w.Errorf("%s: %s, %v; want %s", path, response, err, want)
+				w.Errorf("GET %s = %s, %v; want %s", path, response, err, want)
 			}
 		}
 	})

@@ -19,7 +19,7 @@ import (
 // file writes a file on the machine's disk.
 func (m machine) file(name, text string) {
 	m.Helper()
-	m.box.Enter() // the configuration is read there
+	m.labMachine.Enter() // the configuration is read there
 	if err := host.MakeDir(m.FS(), "/etc", 0o755); err != nil {
 		m.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func (m machine) file(name, text string) {
 }
 
 // startFrom starts an agent from a configuration file, like the command line; without a handler its
-// log is lost.
+// log is discarded.
 func (m machine) startFrom(name string, log ...slog.Handler) *agent.Agent {
 	m.Helper()
 	c, err := config.Load([]string{"-server", "-bootstrap-expect", "1", "-data-dir", "/data",
@@ -78,7 +78,7 @@ func TestReloadDefinitions(t *testing.T) {
 		time.Sleep(time.Second)
 		if nodes, _, err := c.Catalog().Nodes(&capi.QueryOptions{NodeMeta: map[string]string{"x": "y",
 			"consul-network-segment": ""}}); err != nil || len(nodes) != 1 {
-			w.Errorf("nodes with the new metadata: %v, %v", nodes, err)
+			w.Errorf("Nodes() with the new metadata = %v, %v; want one", nodes, err)
 		}
 		if self, err := c.Agent().Self(); err != nil || self["Meta"]["x"] != "y" {
 			w.Errorf("Self() has the metadata %v, %v; want x=y", self["Meta"], err)
@@ -91,7 +91,7 @@ func TestReloadDefinitions(t *testing.T) {
 		m.file("/etc/a.hcl", "service { name = \"web\"\n port = \"eighty\" }")
 		if err := c.Agent().Reload(); err == nil ||
 			!strings.Contains(err.Error(), `/etc/a.hcl: line 2: service "web": port: `) {
-			w.Error(err)
+			w.Errorf("Reload() with an invalid port = %v, want an error with the file, line and key", err)
 		}
 		w.awaitHealth(time.Second, c, "new", "m1=passing")
 		w.close(a)
@@ -111,7 +111,7 @@ func TestReloadRecursorTemplate(t *testing.T) {
 		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55"]`)
 		a := m.startFrom("/etc/a.hcl")
 		if got := m.resolve(a, "example.com.", dns.TypeA); got.Rcode != dns.RcodeServerFailure {
-			w.Errorf("response without recursors = %v, want SERVFAIL", got)
+			w.Errorf("response with an unreachable recursor = %v, want SERVFAIL", got)
 		}
 		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55 {{ GetPrivateIP }}:54"]`)
 		w.must(a.Reload())
@@ -119,16 +119,17 @@ func TestReloadRecursorTemplate(t *testing.T) {
 			w.Errorf("query for the recursor: response = %v, want NXDOMAIN", got)
 		}
 		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPublicIP }}"]`)
-		if err := a.Reload(); err == nil || !strings.Contains(err.Error(), `recursors: this host has no address for the template "{{ GetPublicIP }}"`) {
-			w.Error(err)
+		if err := a.Reload(); err == nil ||
+			!strings.Contains(err.Error(), `recursors: this host has no address for the template "{{ GetPublicIP }}"`) {
+			w.Errorf("Reload() = %v, want an error about the template", err)
 		}
 		w.close(a)
 		w.must(upstream.Shutdown())
 	})
 }
 
-// TestReloadReportsWaitingSettings reloads several times.
-func TestReloadReportsWaitingSettings(t *testing.T) {
+// Every reload warns about a setting for as long as it differs from its value at startup.
+func TestReloadWarnsOfSettingsThatNeedRestart(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		m.file("/etc/a.hcl", `reconnect_timeout = "72h"`)
@@ -137,13 +138,13 @@ func TestReloadReportsWaitingSettings(t *testing.T) {
 		defer w.close(a)
 		for _, c := range []struct {
 			timeout string
-			waits   bool
+			warned  bool
 		}{{"73h", true}, {"73h", true}, {"74h", true}, {"72h", false}, {"72h", false}} {
 			m.file("/etc/a.hcl", fmt.Sprintf("reconnect_timeout = %q", c.timeout))
 			log.Reset()
 			w.must(a.Reload())
-			if waits := strings.Contains(log.String(), "setting=reconnect_timeout"); waits != c.waits {
-				w.Errorf("with %s it is %v that a change waits:\n%s", c.timeout, waits, log.String())
+			if warned := strings.Contains(log.String(), "setting=reconnect_timeout"); warned != c.warned {
+				w.Errorf("Reload() with %s: warned = %t, want %t:\n%s", c.timeout, warned, c.warned, log.String())
 			}
 		}
 	})
@@ -167,7 +168,7 @@ func TestReloadSnapshotSettings(t *testing.T) {
 		}
 		time.Sleep(5 * time.Minute)
 		if n := snapshots(); n > 0 {
-			w.Errorf("%d snapshots before there was a reason", n)
+			w.Errorf("found %d snapshots below the default threshold, want 0", n)
 		}
 		m.file("/etc/a.hcl", "raft_snapshot_threshold = 40\nraft_snapshot_interval = \"5s\"\nraft_trailing_logs = 7")
 		w.must(a.Reload())
@@ -175,8 +176,8 @@ func TestReloadSnapshotSettings(t *testing.T) {
 		if n := snapshots(); n != 1 {
 			w.Errorf("found %d snapshots, want 1", n)
 		}
-		if strings.Contains(log.String(), "waits for the next start") {
-			w.Error(log.String())
+		if strings.Contains(log.String(), "needs a restart") {
+			w.Errorf("log =\n%s\nwant no warning about a restart", log.String())
 		}
 	})
 }
@@ -197,13 +198,13 @@ func TestHostDescription(t *testing.T) {
 			w.Fatal(err)
 		}
 		memory := got["Memory"].(map[string]any)
-		about := got["Host"].(map[string]any)
-		if memory["total"] != 1024000.0 || memory["usedPercent"] != 75.0 || about["hostname"] != "m1" ||
-			about["uptime"] != 71.0 {
+		info := got["Host"].(map[string]any)
+		if memory["total"] != 1024000.0 || memory["usedPercent"] != 75.0 || info["hostname"] != "m1" ||
+			info["uptime"] != 71.0 {
 			w.Errorf("host = %v, want the memory, name and uptime of the machine", got)
 		}
 		if s := fmt.Sprint(got["CPU"]); !strings.Contains(s, "mhz:12.5 modelName:X") || len(got["CPU"].([]any)) != 2 {
-			w.Error(s)
+			w.Errorf("CPU = %s, want two, the first of model X with 12.5 MHz", s)
 		}
 		w.close(a)
 	})

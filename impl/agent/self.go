@@ -13,19 +13,19 @@ import (
 )
 
 // Self describes the agent.
-func (f httpAgent) Self() api.AgentSelf {
-	c := f.config
+func (a httpAgent) Self() api.AgentSelf {
+	c := a.config
 	self := api.AgentSelf{
-		Config:      f.Identity(),
-		DebugConfig: debugConfig(c, f.Advertise()),
-		Stats:       f.backend.Stats(),
-		Meta:        f.local.Node().Meta,
+		Config:      a.Identity(),
+		DebugConfig: debugConfig(c, a.Advertise()),
+		Stats:       a.backend.Stats(),
+		Meta:        a.local.Node().Meta,
 	}
-	self.Stats["agent"] = f.registered()
+	self.Stats["agent"] = a.registered()
 	if !c.DisableCoordinates {
-		self.Coord = f.backend.Coordinate()
+		self.Coord = a.backend.Coordinate()
 	}
-	for _, m := range f.Members() {
+	for _, m := range a.Members() {
 		if m.Name == c.NodeName {
 			self.Member = m
 		}
@@ -34,8 +34,8 @@ func (f httpAgent) Self() api.AgentSelf {
 }
 
 // registered counts the agent's services and checks.
-func (f httpAgent) registered() map[string]string {
-	checks := f.local.Checks()
+func (a httpAgent) registered() map[string]string {
+	checks := a.local.Checks()
 	ttl := 0
 	for _, c := range checks {
 		if c.Type == "ttl" {
@@ -43,14 +43,14 @@ func (f httpAgent) registered() map[string]string {
 		}
 	}
 	return map[string]string{
-		"services": strconv.Itoa(len(f.local.Services())), "checks": strconv.Itoa(len(checks)),
+		"services": strconv.Itoa(len(a.local.Services())), "checks": strconv.Itoa(len(checks)),
 		"check_ttls": strconv.Itoa(ttl), "check_monitors": strconv.Itoa(len(checks) - ttl),
 	}
 }
 
 // Identity implements httpapi.Agent.
-func (f httpAgent) Identity() api.AgentConfig {
-	c := f.config
+func (a httpAgent) Identity() api.AgentConfig {
+	c := a.config
 	return api.AgentConfig{
 		Datacenter: c.Datacenter, PrimaryDatacenter: cmp.Or(c.Primary, c.Datacenter),
 		NodeName: c.NodeName, NodeID: c.NodeID,
@@ -58,11 +58,11 @@ func (f httpAgent) Identity() api.AgentConfig {
 	}
 }
 
-// forever is reported as the retention time of metrics, which never expire: without such a time,
-// tools assume that Consul has no metrics for Prometheus.
+// forever is reported as the retention time of metrics, which never expire. Without a retention time,
+// tools assume that the agent serves no Prometheus metrics.
 const forever = 100 * 365 * 24 * time.Hour
 
-// debugConfig returns the current configuration under Consul's internal names, which some tools
+// debugConfig returns the startup configuration under Consul's internal names, which some tools
 // read though Consul does not guarantee them.
 func debugConfig(c *config.Config, advertise string) map[string]any {
 	gossip := func(address string) string {

@@ -43,13 +43,13 @@ func TestSessionsWithOfficialClient(t *testing.T) {
 			w.Errorf("Info() after Destroy() = %+v, %v; want nil", s, err)
 		}
 		if s, _, err := sessions.Renew(id, nil); s != nil || err != nil {
-			w.Errorf("renewed after its end: %+v, %v", s, err)
+			w.Errorf("Renew() after Destroy() = %+v, %v; want nil", s, err)
 		}
 	})
 }
 
-// TestLockWithOfficialClient has two holders take turns. The second one waits for the lock; then
-// the first one loses it with its session.
+// TestLockWithOfficialClient has two holders take turns. The second one waits until the first
+// unlocks, and then loses the lock when its session is destroyed.
 func TestLockWithOfficialClient(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
@@ -82,7 +82,7 @@ func TestLockWithOfficialClient(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		select {
 		case <-second:
-			w.Fatal("both have the lock")
+			w.Fatal("the second Lock() returned while the first holder has the lock")
 		default:
 		}
 		if err := first.Unlock(); err != nil {
@@ -101,7 +101,7 @@ func TestLockWithOfficialClient(t *testing.T) {
 	})
 }
 
-func TestSessionSpellings(t *testing.T) {
+func TestSessionResponses(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
@@ -134,7 +134,7 @@ func TestSessionSpellings(t *testing.T) {
 			}
 			id := strings.Split(response, `"`)[3]
 			if _, info, err := m.request(a, "GET", "/v1/session/info/"+id, ""); err != nil || !strings.Contains(info, want) {
-				w.Errorf("%s made %s, %v; want %s", body, info, err, want)
+				w.Errorf("session created with %s = %s, %v; want %s", body, info, err, want)
 			}
 		}
 		for _, c := range []struct {
@@ -152,7 +152,7 @@ func TestSessionSpellings(t *testing.T) {
 			{"PUT", "/v1/kv/k?release=none", 200, "false"},
 		} {
 			if status, response, err := m.request(a, c.method, c.path, ""); err != nil || status != c.status || response != c.want {
-				w.Errorf("%s %s: %d %q, %v; want %d %q", c.method, c.path, status, response, err, c.status, c.want)
+				w.Errorf("%s %s = %d %q, %v; want %d %q", c.method, c.path, status, response, err, c.status, c.want)
 			}
 		}
 	})

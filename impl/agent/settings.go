@@ -32,19 +32,19 @@ func (a *Agent) listenHTTP(address string) (listen net.Listener, err error) {
 	return listen, nil
 }
 
-// configured applies the settings of the HTTP API to its handler.
-func configured(c config.HTTP, acls *httpapi.ACL, api http.Handler) http.Handler {
+// withSettings applies the settings of the HTTP API to its handler.
+func withSettings(c config.HTTP, acls *httpapi.ACL, api http.Handler) http.Handler {
 	rules := access.Rules{Headers: c.Headers, Blocked: c.Blocked, Origins: c.WriteOrigins}
 	for _, w := range c.Writers {
 		rules.Writers = append(rules.Writers, netip.MustParsePrefix(w)) // validated
 	}
-	return rules.Handler(profiles(c.Profiles, acls, discovery(c.MaxStale, api)))
+	return rules.Handler(withProfiles(c.Profiles, acls, withMaxStale(c.MaxStale, api)))
 }
 
-// profiles serves Go's profiles, if enabled. All other requests reach the API unchanged: a
+// withProfiles serves Go's profiles, if enabled. All other requests reach the API unchanged: a
 // http.ServeMux would alter some paths.
-func profiles(wanted bool, acls *httpapi.ACL, next http.Handler) http.Handler {
-	if !wanted {
+func withProfiles(enabled bool, acls *httpapi.ACL, next http.Handler) http.Handler {
+	if !enabled {
 		return next
 	}
 	mux := http.NewServeMux()
@@ -62,16 +62,16 @@ func profiles(wanted bool, acls *httpapi.ACL, next http.Handler) http.Handler {
 	})
 }
 
-// discovery lets any server with a state not older than maxStale serve reads of the catalog and of
-// health that request no consistency mode; 0: no change.
-func discovery(maxStale time.Duration, next http.Handler) http.Handler {
+// withMaxStale adds ?max_stale to catalog and health reads that request no consistency mode, so that any
+// server whose state is recent enough can serve them. A maxStale of 0 disables it.
+func withMaxStale(maxStale time.Duration, next http.Handler) http.Handler {
 	if maxStale == 0 {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		query := r.URL.Query()
-		named := query.Has("consistent") || query.Has("stale") || query.Has("leader") || query.Has("max_stale")
-		if r.Method == http.MethodGet && !named && (strings.HasPrefix(r.URL.Path, "/v1/catalog/") ||
+		hasMode := query.Has("consistent") || query.Has("stale") || query.Has("leader") || query.Has("max_stale")
+		if r.Method == http.MethodGet && !hasMode && (strings.HasPrefix(r.URL.Path, "/v1/catalog/") ||
 			strings.HasPrefix(r.URL.Path, "/v1/health/")) {
 			query.Set("max_stale", maxStale.String())
 			r = r.Clone(r.Context())
@@ -84,13 +84,13 @@ func discovery(maxStale time.Duration, next http.Handler) http.Handler {
 // taggedAddresses returns the addresses of a node under Consul's names. The advertised address is
 // the default for all.
 func taggedAddresses(t config.Tagged, address netip.Addr) map[string]string {
-	at := address.String()
+	lan := address.String()
 	family := "_ipv4"
 	if address.Is6() {
 		family = "_ipv6"
 	}
-	wan := cmp.Or(t.WAN, at)
-	tagged := map[string]string{"lan": at, "lan" + family: at, "wan": wan}
+	wan := cmp.Or(t.WAN, lan)
+	tagged := map[string]string{"lan": lan, "lan" + family: lan, "wan": wan}
 	if ip, err := netip.ParseAddr(wan); err == nil && ip.Is6() {
 		tagged["wan_ipv6"] = wan
 	} else {

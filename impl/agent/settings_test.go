@@ -17,10 +17,10 @@ import (
 )
 
 func TestSeveralAddresses(t *testing.T) {
-	inWorld(t, func(w world) { listensAtSeveralAddresses(w.T) })
+	inWorld(t, func(w world) { testSeveralAddresses(w.T) })
 }
 
-func listensAtSeveralAddresses(t *testing.T) {
+func testSeveralAddresses(t *testing.T) {
 	c := config.Default()
 	c.DataDir = "/var/tribune"
 	c.Server = true
@@ -64,9 +64,9 @@ func TestWithoutHTTPAPI(t *testing.T) {
 		m.file("/etc/a.hcl", without+"service { name = \"web\" }")
 		a := m.startFrom("/etc/a.hcl")
 		if conn, err := m.Network().Dial(m.Context(), "tcp", "10.0.0.1:8500"); a.HTTPAddr() != "" || err == nil {
-			w.Errorf("listens at %q, %v, %v", a.HTTPAddr(), conn, err)
+			w.Errorf("HTTPAddr() = %q, Dial() = %v, %v; want no address and an error", a.HTTPAddr(), conn, err)
 		}
-		knows := func(service string) func() error {
+		resolves := func(service string) func() error {
 			return func() error {
 				if got := m.resolve(a, service+".service.consul.", dns.TypeA); len(got.Answer) != 1 {
 					return fmt.Errorf("lookup of %s = %v, want one address", service, got)
@@ -74,22 +74,22 @@ func TestWithoutHTTPAPI(t *testing.T) {
 				return nil
 			}
 		}
-		w.eventually(time.Minute, knows("web"))
+		w.eventually(time.Minute, resolves("web"))
 		m.file("/etc/a.hcl", without+"service { name = \"db\" }")
 		w.must(a.Reload())
-		w.eventually(time.Minute, knows("db"))
+		w.eventually(time.Minute, resolves("db"))
 		m.file("/etc/a.hcl", watchedKey)
 		if err := a.Reload(); err == nil ||
-			!strings.HasSuffix(err.Error(), "this one was started without: ports.http was -1") {
-			w.Error(err)
+			!strings.HasSuffix(err.Error(), "the agent was started with ports.http = -1") {
+			w.Errorf("Reload() with a watch = %v, want an error about ports.http", err)
 		}
-		w.must(knows("db")())
+		w.must(resolves("db")())
 		w.close(a)
-		_ = m.refused("watches: the agent follows them through its HTTP API, and ports.http is -1", func(c *config.Config) {
+		_ = m.wantStartError("watches: they need the HTTP API, but ports.http is -1", func(c *config.Config) {
 			c.Ports.HTTP = -1
 			c.Watches = []map[string]any{{"type": "key", "key": "k", "args": []any{"x"}}}
 		})
-		m.idle()
+		m.checkReleased()
 	})
 }
 
@@ -105,10 +105,10 @@ func TestAddressTemplate(t *testing.T) {
 				a.Advertise(), a.Config().ClientAddr)
 		}
 		w.close(a)
-		_ = m.refused(`bind_addr: this host has no address for the template "{{ GetPublicIP }}"`, func(c *config.Config) {
+		_ = m.wantStartError(`bind_addr: this host has no address for the template "{{ GetPublicIP }}"`, func(c *config.Config) {
 			c.BindAddr = "{{ GetPublicIP }}"
 		})
-		m.idle()
+		m.checkReleased()
 	})
 }
 
@@ -123,7 +123,7 @@ func TestScriptsNeedRestart(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(),
 			`check "disk" is a script: enable_script_checks and enable_local_script_checks `+
 				`take effect when the agent starts`) || strings.Contains(err.Error(), "to enable") {
-			w.Error(err)
+			w.Errorf("Reload() with a script check = %v, want an error that the setting needs a restart", err)
 		}
 		w.close(a)
 	})
@@ -153,17 +153,17 @@ func TestAutoReload(t *testing.T) {
 		m.file("/etc/a.hcl", "auto_reload_config = true\nservice { name = \"web\" }")
 		time.Sleep(5 * time.Second)
 		if !has("web") {
-			w.Error("the new service is not there")
+			w.Error("web is not registered after it was added to the file")
 		}
 		m.file("/etc/a.hcl", "auto_reload_config = true\nservice {")
 		time.Sleep(time.Minute)
 		if !has("web") {
-			w.Error("a file that makes no sense took the service away")
+			w.Error("web was deregistered after the file became invalid, want it kept")
 		}
 		m.file("/etc/a.hcl", "auto_reload_config = true\nservice { name = \"mail\" }")
 		time.Sleep(5 * time.Second)
 		if has("web") || !has("mail") {
-			w.Error("the file that makes sense again was not taken up")
+			w.Errorf("after the file was fixed: web registered = %t, mail = %t; want only mail", has("web"), has("mail"))
 		}
 		close(stop)
 		count := 0
@@ -173,7 +173,7 @@ func TestAutoReload(t *testing.T) {
 			}
 		}
 		if count != 1 {
-			w.Errorf("that a file makes no sense was said %d times", count)
+			w.Errorf("the invalid file was logged %d times, want once", count)
 		}
 		w.close(a)
 	})
@@ -199,7 +199,7 @@ func TestQueryTimes(t *testing.T) {
 				status, _, err := m.request(a, "GET", path+wait, "")
 				if took := time.Since(start); err != nil || status != http.StatusOK || took < want ||
 					took > want+want/16+time.Second/10 {
-					w.Errorf("%s%s: %d after %v, %v; want %v", path, wait, status, took, err, want)
+					w.Errorf("GET %s%s = %d after %v, %v; want 200 after %v", path, wait, status, took, err, want)
 				}
 			}
 		}
@@ -214,19 +214,19 @@ func TestRPCLimits(t *testing.T) {
 		a := m.start(joined(1, false), func(c *config.Config) { c.RPC.Rate, c.RPC.Burst = 1, 5 })
 		m.ready(a)
 		time.Sleep(time.Minute)
-		var refused, answered int
+		var refused, served int
 		for range 10 {
 			switch status, response, err := m.request(a, "GET", "/v1/kv/ready", ""); {
 			case err == nil && status == http.StatusOK:
-				answered++
+				served++
 			case err == nil && status == http.StatusTooManyRequests && response == "RPC rate limit exceeded":
 				refused++
 			default:
 				w.Errorf("response = %d %s, %v; want 200, or 429 for the rate limit", status, response, err)
 			}
 		}
-		if answered == 0 || answered > 6 || refused == 0 {
-			w.Errorf("%d were answered and %d refused", answered, refused)
+		if served == 0 || served > 6 || refused == 0 {
+			w.Errorf("%d requests were served and %d refused, want 1 to 6 served and the rest refused", served, refused)
 		}
 		time.Sleep(3 * time.Second)
 		if status, response, err := m.request(a, "GET", "/v1/kv/ready", ""); status != http.StatusOK {
@@ -246,7 +246,7 @@ func TestSessionTTLMin(t *testing.T) {
 		c := m.client(a)
 		if _, _, err := c.Session().Create(&capi.SessionEntry{TTL: "59s"}, nil); err == nil ||
 			!strings.Contains(err.Error(), "must be between [1m0s=24h0m0s]") {
-			w.Error(err)
+			w.Errorf("Create() with TTL 59s = %v, want an error with the range of TTLs", err)
 		}
 		_, _, err := c.Session().Create(&capi.SessionEntry{TTL: "1m"}, nil)
 		w.must(err)
@@ -269,7 +269,7 @@ func TestHealthOfUnknownService(t *testing.T) {
 		} {
 			if status, response, err := m.request(a, "GET", path, ""); err != nil || status != http.StatusNotFound ||
 				strings.TrimSpace(response) != want {
-				w.Errorf("%s: %d %q, %v; want 404 %q", path, status, response, err, want)
+				w.Errorf("GET %s = %d %q, %v; want 404 %q", path, status, response, err, want)
 			}
 		}
 		if status, info, err := m.client(a).Agent().AgentHealthServiceByID("none"); err != nil ||
@@ -325,7 +325,7 @@ func TestDNSWithoutLeader(t *testing.T) {
 					"m1.node.consul.": dns.TypeA, "consul.": dns.TypeSOA}
 				for name, kind := range questions {
 					if got := m.resolve(a, name, kind); got.Rcode != dns.RcodeSuccess || len(got.Answer) == 0 {
-						w.Errorf("%s, with a leader: %v", c.name, got)
+						w.Errorf("query for %s with a leader = %v, want records", name, got)
 					}
 				}
 				w.close(agents[1])
@@ -338,14 +338,14 @@ func TestDNSWithoutLeader(t *testing.T) {
 				for name, kind := range questions {
 					got := m.resolve(a, name, kind)
 					if got.Rcode != c.want || (len(got.Answer) > 0) != (c.want == dns.RcodeSuccess) {
-						w.Errorf("%s: %v", c.name, got)
+						w.Errorf("query for %s without a leader = %v, want %s", name, got, dns.RcodeToString[c.want])
 					}
 				}
 				if got := m.resolve(a, "consul.", dns.TypeSOA); got.Rcode != c.want {
-					w.Errorf("%s: %v", c.name, got)
+					w.Errorf("SOA query without a leader = %v, want %s", got, dns.RcodeToString[c.want])
 				}
 				if got := m.resolve(a, "none.service.consul.", dns.TypeA); c.want == dns.RcodeServerFailure && got.Rcode != c.want {
-					w.Errorf("%s: %v", c.name, got)
+					w.Errorf("query for an unknown service without a leader = %v, want SERVFAIL", got)
 				}
 				w.close(a)
 			})

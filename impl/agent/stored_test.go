@@ -40,7 +40,7 @@ func TestDataOfEarlierReleasesOpen(t *testing.T) {
 }
 
 func openStored(m machine, archive []byte, recorded map[string]any) {
-	m.box.Enter()
+	m.labMachine.Enter()
 	if err := extractTarGz("/data", archive); err != nil {
 		m.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func openStored(m machine, archive []byte, recorded map[string]any) {
 	}
 }
 
-// wantSubset checks that the JSON value got has all that want has, except for the ignored keys.
+// wantSubset checks that the JSON value got contains want, except for the ignored keys.
 // Later releases may add keys, and omit empty strings.
 func wantSubset(t *testing.T, where string, got, want any, ignored []string) {
 	switch want := want.(type) {

@@ -11,8 +11,8 @@ import (
 	"tribune/impl/config"
 )
 
-// holders lists the nodes with instances of a service, and all nodes.
-func holders(c *capi.Client, service string) string {
+// placement returns "A of B", where A are the nodes with instances of a service and B are all nodes.
+func placement(c *capi.Client, service string) string {
 	instances, _, err := c.Catalog().Service(service, "", nil)
 	nodes, _, nerr := c.Catalog().Nodes(nil)
 	if err != nil || nerr != nil {
@@ -32,12 +32,12 @@ func named(name, id string) func(*config.Config) {
 	return func(c *config.Config) { c.NodeName, c.NodeID = name, id }
 }
 
-// stays checks that a condition holds for a time.
-func (w world) stays(limit time.Duration, c *capi.Client, want string) {
+// wantStable waits until the placement of the service web is want, and checks that it stays so for limit.
+func (w world) wantStable(limit time.Duration, c *capi.Client, want string) {
 	w.Helper()
 	w.eventually(time.Minute, func() error {
-		if got := holders(c, "web"); got != want {
-			return fmt.Errorf("%s; want %s", got, want)
+		if got := placement(c, "web"); got != want {
+			return fmt.Errorf("placement = %q, want %q", got, want)
 		}
 		return nil
 	})
@@ -46,21 +46,22 @@ func (w world) stays(limit time.Duration, c *capi.Client, want string) {
 		w.Fatal(err)
 	}
 	for start := time.Now(); time.Since(start) < limit; time.Sleep(7 * time.Second) {
-		if got := holders(c, "web"); got != want {
-			w.Fatalf("after %v: %s; want %s", time.Since(start), got, want)
+		if got := placement(c, "web"); got != want {
+			w.Fatalf("placement after %v = %q, want %q", time.Since(start), got, want)
 		}
 	}
 	after, _, err := c.Catalog().Nodes(nil)
 	for i := range after {
 		if err == nil && after[i].CreateIndex != nodes[i].CreateIndex {
-			w.Errorf("%s was taken out meanwhile and came again", after[i].Node)
+			w.Errorf("CreateIndex of %s = %d, want %d: the node was deregistered in between",
+				after[i].Node, after[i].CreateIndex, nodes[i].CreateIndex)
 		}
 	}
 }
 
 const web = `{"Name": "web", "Port": 80}`
 
-// TestRenamedAgentKeepsServices: the agent keeps its data directory, and so its ID.
+// The renamed agent keeps its data directory, and so its ID.
 func TestRenamedAgentKeepsServices(t *testing.T) {
 	inWorld(t, func(w world) {
 		machines, servers := w.servers(1)
@@ -70,11 +71,11 @@ func TestRenamedAgentKeepsServices(t *testing.T) {
 		a := m.start(joined(1, false), named("old", ""))
 		m.ready(a)
 		m.want(a, "PUT", "/v1/agent/service/register", web, "")
-		w.stays(time.Minute, c, "old of m1 old")
+		w.wantStable(time.Minute, c, "old of m1 old")
 		w.close(a)
 		a = m.start(joined(1, false), named("new", ""))
 		defer w.close(a)
-		w.stays(20*time.Minute, c, "new of m1 new")
+		w.wantStable(20*time.Minute, c, "new of m1 new")
 	})
 }
 
@@ -89,24 +90,24 @@ func TestCopiedAgentDoesNotReplaceOriginal(t *testing.T) {
 		a := first.start(joined(1, false), named("original", id))
 		first.ready(a)
 		first.want(a, "PUT", "/v1/agent/service/register", web, "")
-		w.stays(time.Minute, c, "original of m1 original")
+		w.wantStable(time.Minute, c, "original of m1 original")
 		b := second.start(joined(1, false), named("copy", id))
 		defer w.close(b)
 		second.ready(b)
 		second.want(b, "PUT", "/v1/agent/service/register", web, "")
-		w.stays(20*time.Minute, c, "original of m1 original")
+		w.wantStable(20*time.Minute, c, "original of m1 original")
 		w.close(a)
 		w.eventually(5*time.Minute, func() error {
-			if got := holders(c, "web"); got != "copy of copy m1" {
-				return fmt.Errorf("after the original died: %s", got)
+			if got := placement(c, "web"); got != "copy of copy m1" {
+				return fmt.Errorf("placement after the original stopped = %q, want \"copy of copy m1\"", got)
 			}
 			return nil
 		})
-		w.stays(20*time.Minute, c, "copy of copy m1")
+		w.wantStable(20*time.Minute, c, "copy of copy m1")
 	})
 }
 
-// TestRebuiltAgentTakesOverName: the agent has another ID on a new disk.
+// The rebuilt agent has an empty disk, and so a new ID.
 func TestRebuiltAgentTakesOverName(t *testing.T) {
 	inWorld(t, func(w world) {
 		machines, servers := w.servers(1)
@@ -116,7 +117,7 @@ func TestRebuiltAgentTakesOverName(t *testing.T) {
 		a := m.start(joined(1, false))
 		m.ready(a)
 		m.want(a, "PUT", "/v1/agent/service/register", web, "")
-		w.stays(time.Minute, c, "m9 of m1 m9")
+		w.wantStable(time.Minute, c, "m9 of m1 m9")
 		w.close(a)
 		w.must(m.disk.RemoveAll("/var"))
 		a = m.start(joined(1, false))
@@ -125,11 +126,11 @@ func TestRebuiltAgentTakesOverName(t *testing.T) {
 		w.eventually(5*time.Minute, func() error {
 			n, _, err := c.Catalog().Node("m9", nil)
 			if err == nil && (n == nil || n.Node.ID != id || len(n.Services) != 0) {
-				err = fmt.Errorf("%+v; want the ID %s and no services of its past", n, id)
+				err = fmt.Errorf("node m9 = %+v, want the ID %s and no services", n, id)
 			}
 			return err
 		})
 		m.want(a, "PUT", "/v1/agent/service/register", web, "")
-		w.stays(20*time.Minute, c, "m9 of m1 m9")
+		w.wantStable(20*time.Minute, c, "m9 of m1 m9")
 	})
 }

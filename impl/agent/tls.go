@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	expiryNotice   = 30 * 24 * time.Hour // how early the log warns
-	expiryInterval = 12 * time.Hour      // and how often
+	expiryNotice   = 30 * 24 * time.Hour // how long before an expiry the warnings begin
+	expiryInterval = 12 * time.Hour      // time between warnings
 )
 
 // loadTLS reads the certificates that settings name, for an agent that was started with c.
@@ -44,8 +44,8 @@ func validateTLS(c *config.Config) error {
 	return err
 }
 
-// openTLS loads the certificates. One that peers will refuse does not stop the agent, since the
-// machine's clock may not be set yet.
+// openTLS loads the certificates. A certificate that peers will refuse does not stop the agent, since
+// the machine's clock may not be set yet.
 func (a *Agent) openTLS() error {
 	bundle, err := loadTLS(a.config, a.config.TLS)
 	if err != nil {
@@ -62,7 +62,7 @@ func (a *Agent) openTLS() error {
 		})
 	a.wait.Go(func() {
 		for {
-			a.warnOfCertificates()
+			a.logCertificateProblems()
 			select {
 			case <-a.ctx.Done():
 				return
@@ -73,7 +73,7 @@ func (a *Agent) openTLS() error {
 	return nil
 }
 
-func (a *Agent) warnOfCertificates() {
+func (a *Agent) logCertificateProblems() {
 	bundle := a.tls.Bundle()
 	if err := bundle.Check(time.Now()); err != nil {
 		a.log.Error("peers will refuse this agent's certificate", "error", err)
@@ -106,10 +106,10 @@ func (a *Agent) applyTLS(bundle *tlsconfig.Bundle) {
 	if s := a.Server(); s != nil {
 		s.TLSChanged()
 	}
-	a.warnOfCertificates()
+	a.logCertificateProblems()
 }
 
-// checkTLS returns the base configuration of health checks, or nil for the system's.
+// checkTLS returns the base TLS configuration of health checks, or nil for the system's defaults.
 func (a *Agent) checkTLS() *tls.Config {
 	if !a.config.TLS.ForChecks {
 		return nil
@@ -117,7 +117,7 @@ func (a *Agent) checkTLS() *tls.Config {
 	return a.tls.Checks()
 }
 
-// startAutoEncrypt keeps a client agent supplied with a certificate, if it is configured so.
+// startAutoEncrypt keeps a client agent supplied with a certificate, if auto_encrypt.tls is set.
 func (a *Agent) startAutoEncrypt() {
 	c := a.config
 	k, isClient := a.backend.(*client.Client)

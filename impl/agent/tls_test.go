@@ -33,7 +33,7 @@ const (
 
 // install writes the files that strictTLS names.
 func (m machine) install(ca tlstest.CA, pair pki.Pair) tlsconfig.Endpoint {
-	m.box.Enter()
+	m.labMachine.Enter()
 	return ca.Write("/", pair)
 }
 
@@ -75,7 +75,7 @@ func TestTLSOnlyAgent(t *testing.T) {
 		defer w.close(m.startFrom("/etc/a.hcl"))
 		for name, pair := range map[string]pki.Pair{"no": {}, "another CA's": tlstest.NewCA(w.T).Issue(serverName)} {
 			if _, err := m.https(ca.ClientConfig(pair)); err == nil {
-				w.Errorf("HTTPS with %s certificate succeeded", name)
+				w.Errorf("HTTPS with %s certificate succeeded, want an error", name)
 			}
 		}
 		renewed := ca.Issue(serverName)
@@ -98,7 +98,7 @@ func TestTLSReloadWithBadFileChangesNothing(t *testing.T) {
 		first, next := ca.Issue(serverName), ca.Issue(serverName)
 		m.install(ca, first)
 		configure("old", root)
-		s := secured{m, m.startFrom("/etc/a.hcl")}
+		s := aclAgent{m, m.startFrom("/etc/a.hcl")}
 		defer w.close(s.agent)
 		m.ready(s.agent)
 		configure("new", unknownSecret)
@@ -198,7 +198,7 @@ func TestTLSAutoEncrypt(t *testing.T) {
 				err = state.PeerCertificates[0].VerifyHostname(tt.name)
 			}
 			if (err == nil) != (tt.status == 200) {
-				w.Errorf("%+v: certificate on the HTTPS port: error = %v", tt, err)
+				w.Errorf("%+v: verifying the HTTPS certificate: error = %v, want success: %t", tt, err, tt.status == 200)
 			}
 		}
 	})
@@ -215,8 +215,8 @@ func TestTLSAndKeyringAcrossDatacenters(t *testing.T) {
 		w.server(2, settings, `datacenter = "dc2"`)
 
 		change := func(method, key string) string { return fmt.Sprintf(`%s /v1/operator/keyring {"Key":%q}`, method, key) }
-		s.lacks(anonymous, "GET /v1/operator/keyring", "'keyring:read'")
-		s.lacks(anonymous, change("POST", next), "'keyring:write'")
+		s.expectDenied(anonymous, "GET /v1/operator/keyring", "'keyring:read'")
+		s.expectDenied(anonymous, change("POST", next), "'keyring:write'")
 		s.expect(root, "POST /v1/operator/keyring?local-only=true {}", 400, "local-only can only be set for list requests")
 		s.expect(root, change("POST", "short"), 500, "\t* dc1 (LAN) error: illegal base64 data at input byte 4")
 		s.expect(root, change("DELETE", old), 500, "7 errors occurred:\n\t* WAN error: 2/2 nodes reported failure\n"+

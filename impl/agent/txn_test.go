@@ -51,7 +51,7 @@ func TestTransactionsWithOfficialClient(t *testing.T) {
 			w.Fatal(err)
 		}
 		if ok, _, err := c.KV().Acquire(&capi.KVPair{Key: "lock", Session: id}, nil); !ok || err != nil {
-			w.Fatal(ok, err)
+			w.Fatalf("Acquire() = %t, %v; want true", ok, err)
 		}
 		ok, response = do(
 			kv(capi.KVSet, "a", "9", 0), kv(capi.KVCAS, "b", "9", 12345), kv(capi.KVDelete, "b", "", 0),
@@ -114,7 +114,7 @@ func TestTransactionsChangeTheCatalog(t *testing.T) {
 				got = response.Errors[0].What
 			}
 			if got != c.want {
-				w.Errorf("%s: %q, want %q", c.verb, got, c.want)
+				w.Errorf("Txn(%s): error = %q, want %q", c.verb, got, c.want)
 			}
 		}
 	})
@@ -144,7 +144,7 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 		if !ok || response.Results[2].Check.CheckID != "http" {
 			w.Fatalf("Txn() = %t, %+v; want the check http as the third result", ok, response)
 		}
-		has := func() string {
+		contents := func() string {
 			checks, _, err := m.client(a).Health().Node("ext", nil)
 			if err != nil {
 				w.Fatal(err)
@@ -165,18 +165,19 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 			want string
 		}{
 			{"a check by its name", check(capi.CheckDelete, capi.HealthCheck{Name: "http"}), "1 services disk"},
-			{"a check that is not there", check(capi.CheckDelete, capi.HealthCheck{Name: "http"}), "1 services disk"},
-			{"no check", check(capi.CheckDelete, capi.HealthCheck{}), "1 services disk"},
-			{"no service", service(capi.ServiceDelete, capi.AgentService{}), "1 services disk"},
+			{"a missing check", check(capi.CheckDelete, capi.HealthCheck{Name: "http"}), "1 services disk"},
+			{"a check without ID and name", check(capi.CheckDelete, capi.HealthCheck{}), "1 services disk"},
+			{"a service without ID and name", service(capi.ServiceDelete, capi.AgentService{}), "1 services disk"},
 			{"a service by its name", service(capi.ServiceDelete, capi.AgentService{Service: "web"}), "0 services disk"},
 		} {
-			if ok, response := do(c.op); !ok || has() != c.want {
-				w.Errorf("after %s was deleted: %t, %+v, %s; want %s", c.what, ok, response, has(), c.want)
+			if ok, response := do(c.op); !ok || contents() != c.want {
+				w.Errorf("deleting %s = %t, %+v, leaving %s; want success, leaving %s",
+					c.what, ok, response, contents(), c.want)
 			}
 		}
 		ok, response = do(check(capi.CheckSet, capi.HealthCheck{Status: "passing"}))
 		if ok || len(response.Errors) != 1 || response.Errors[0].What != "Must provide a check ID or a name" {
-			w.Errorf("a check without ID and name: %t, %+v", ok, response)
+			w.Errorf("setting a check without ID and name = %t, %+v; want an error", ok, response)
 		}
 	})
 }
@@ -211,7 +212,7 @@ func TestInvalidTransactions(t *testing.T) {
 		} {
 			if status, response, err := m.request(a, "PUT", "/v1/txn", c.body); err != nil || status != c.status ||
 				!strings.HasPrefix(response, c.want) {
-				w.Errorf("%.60s: %d %.200q, %v; want %d %q", c.body, status, response, err, c.status, c.want)
+				w.Errorf("PUT /v1/txn %.60s = %d %.200q, %v; want %d %q", c.body, status, response, err, c.status, c.want)
 			}
 		}
 		if status, response, err := m.request(a, "GET", "/v1/txn", ""); status != 405 || err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // withUI adds the web UI, if it is enabled. api must be the HTTP API with all its restrictions, since
-// they are all that restricts the UI.
+// the UI has no access control of its own.
 func (a *Agent) withUI(api http.Handler) http.Handler {
 	c := a.config
 	if !c.UI.Enabled {
@@ -21,7 +21,7 @@ func (a *Agent) withUI(api http.Handler) http.Handler {
 		Datacenter: c.Datacenter, Node: c.NodeName, Version: Version, ACL: c.ACL.Enabled,
 	})
 	a.log.Info("serving the web UI", "path", c.UI.Path())
-	// Signing in is a POST but no write, so the networks that may write apply only to the API calls.
+	// Signing in is a POST but not a write, so allow_write_http_from applies only to the UI's API calls.
 	restricted := access.Rules{Headers: c.HTTP.Headers, Blocked: c.HTTP.Blocked}.Handler(pages)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if pages.Serves(r.URL.Path) {

@@ -19,8 +19,8 @@ import (
 	"tribune/impl/config"
 )
 
-// visitor is a browser without JavaScript on the machine of an agent.
-type visitor struct {
+// browser is a web browser without JavaScript on the machine of an agent.
+type browser struct {
 	machine
 	agent  *agent.Agent
 	client http.Client
@@ -29,20 +29,20 @@ type visitor struct {
 
 func enableUI(c *config.Config) { c.UI.Enabled = true }
 
-func (m machine) visitor(a *agent.Agent) *visitor {
+func (m machine) browser(a *agent.Agent) *browser {
 	jar, _ := cookiejar.New(nil) // it cannot fail
 	transport := &http.Transport{DialContext: m.Network().Dial, DisableKeepAlives: true}
-	return &visitor{m, a, http.Client{Jar: jar, Transport: transport}, http.Header{}}
+	return &browser{m, a, http.Client{Jar: jar, Transport: transport}, http.Header{}}
 }
 
-// withVisitor runs a test with a single server that has the UI.
-func withVisitor(t *testing.T, test func(*visitor), change ...func(*config.Config)) {
+// withBrowser runs a test with a single server that has the UI.
+func withBrowser(t *testing.T, test func(*browser), change ...func(*config.Config)) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start(append(change, enableUI)...)
 		defer w.close(a)
 		time.Sleep(10 * time.Second) // for its election and registration
-		test(m.visitor(a))
+		test(m.browser(a))
 	})
 }
 
@@ -51,43 +51,43 @@ type webPage struct {
 	body string
 }
 
-func (v *visitor) send(method, path, body string) *http.Response {
-	v.Helper()
-	r, err := http.NewRequest(method, "http://"+v.agent.HTTPAddr()+path, strings.NewReader(body))
+func (b *browser) send(method, path, body string) *http.Response {
+	b.Helper()
+	r, err := http.NewRequest(method, "http://"+b.agent.HTTPAddr()+path, strings.NewReader(body))
 	if err != nil {
-		v.Fatal(err)
+		b.Fatal(err)
 	}
-	r.Header = v.header.Clone()
+	r.Header = b.header.Clone()
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	resp, err := v.client.Do(r)
+	resp, err := b.client.Do(r)
 	if err != nil {
-		v.Fatal(err)
+		b.Fatal(err)
 	}
 	return resp
 }
 
 // expect sends a request, and checks the response's status and that it has the texts, in order.
-func (v *visitor) expect(method, path, body string, status int, texts ...string) webPage {
-	v.Helper()
-	resp := v.send(method, path, body)
+func (b *browser) expect(method, path, body string, status int, texts ...string) webPage {
+	b.Helper()
+	resp := b.send(method, path, body)
 	defer resp.Body.Close()
-	b, err := io.ReadAll(resp.Body)
-	rest, ok := html.UnescapeString(string(b)), err == nil && resp.StatusCode == status
+	data, err := io.ReadAll(resp.Body)
+	rest, ok := html.UnescapeString(string(data)), err == nil && resp.StatusCode == status
 	for _, text := range texts {
 		var found bool
 		_, rest, found = strings.Cut(rest, text)
 		ok = ok && found
 	}
 	if !ok {
-		v.Fatalf("%s %s: status %d, %v; want %d with %q in:\n%.6000s", method, path, resp.StatusCode, err, status, texts,
-			b[max(strings.Index(string(b), "<main"), 0):])
+		b.Fatalf("%s %s: status %d, %v; want %d with %q in:\n%.6000s", method, path, resp.StatusCode, err, status, texts,
+			data[max(strings.Index(string(data), "<main"), 0):])
 	}
-	return webPage{resp, string(b)}
+	return webPage{resp, string(data)}
 }
 
-func (v *visitor) open(path string, texts ...string) webPage {
-	v.Helper()
-	return v.expect("GET", path, "", http.StatusOK, texts...)
+func (b *browser) open(path string, texts ...string) webPage {
+	b.Helper()
+	return b.expect("GET", path, "", http.StatusOK, texts...)
 }
 
 var hiddenInput = regexp.MustCompile(`type="hidden" name="(.*?)" value="(.*?)"`)
@@ -104,47 +104,47 @@ func (p webPage) form(pairs ...string) string {
 	return fields.Encode()
 }
 
-func (v *visitor) setCheck(service, status, output string) {
-	v.Helper()
-	v.expect("PUT", "/v1/catalog/register", fmt.Sprintf(`{"Node": "ext", "Address": "10.9.9.9", "Service": {"Service": %q},
+func (b *browser) setCheck(service, status, output string) {
+	b.Helper()
+	b.expect("PUT", "/v1/catalog/register", fmt.Sprintf(`{"Node": "ext", "Address": "10.9.9.9", "Service": {"Service": %q},
 		"Check": {"CheckID": %[1]q, "ServiceID": %[1]q, "Status": %q, "Output": %q}}`, service, status, output), 200)
 }
 
-func (v *visitor) createSession() (id string) {
-	v.Helper()
+func (b *browser) createSession() (id string) {
+	b.Helper()
 	var session api.Session
-	if err := json.Unmarshal([]byte(v.expect("PUT", "/v1/session/create", "", 200).body), &session); err != nil {
-		v.Fatal(err)
+	if err := json.Unmarshal([]byte(b.expect("PUT", "/v1/session/create", "", 200).body), &session); err != nil {
+		b.Fatal(err)
 	}
 	return session.ID
 }
 
 func TestUIProblemsAndSearch(t *testing.T) {
-	withVisitor(t, func(v *visitor) {
-		v.open("/", "Everything is passing")
-		v.setCheck("db", "critical", "disk full")
+	withBrowser(t, func(b *browser) {
+		b.open("/", "Everything is passing")
+		b.setCheck("db", "critical", "disk full")
 		time.Sleep(3 * time.Minute)
-		v.setCheck("web", "warning", "slow")
-		v.setCheck("db", "critical", "disk still full")
-		v.open("/", "2 problems", "slow", "3 min", "disk still full", "down")
+		b.setCheck("web", "warning", "slow")
+		b.setCheck("db", "critical", "disk still full")
+		b.open("/", "2 problems", "slow", "3 min", "disk still full", "down")
 		for search, want := range map[string]string{
 			"FULL disk": "1 problem", `Status == "warning"`: "slow", "not in use": "Nothing matches", "Status ==": "not valid",
 		} {
-			v.open("/ui/dc1/?filter="+url.QueryEscape(search), want)
+			b.open("/ui/dc1/?filter="+url.QueryEscape(search), want)
 		}
 		for i := range 100 {
-			v.setCheck(fmt.Sprint("s", i), "passing", "")
+			b.setCheck(fmt.Sprint("s", i), "passing", "")
 		}
-		v.open("/ui/dc1/services", ">db<", ">web<", ">consul<", "1–100 of 103", "offset=100")
-		v.open("/ui/dc1/services?offset=100", ">s99<", "101–103 of 103", "offset=0")
-		v.open("/ui/dc1/services?offset=99999999999999999999", "ends before this page")
+		b.open("/ui/dc1/services", ">db<", ">web<", ">consul<", "1–100 of 103", "offset=100")
+		b.open("/ui/dc1/services?offset=100", ">s99<", "101–103 of 103", "offset=0")
+		b.open("/ui/dc1/services?offset=99999999999999999999", "ends before this page")
 	})
 }
 
 func TestUIBookmarks(t *testing.T) {
-	withVisitor(t, func(v *visitor) {
-		v.setCheck("web", "passing", "")
-		v.expect("PUT", "/v1/kv/a/edit", "", 200)
+	withBrowser(t, func(b *browser) {
+		b.setCheck("web", "passing", "")
+		b.expect("PUT", "/v1/kv/a/edit", "", 200)
 		for from, to := range map[string]string{
 			"":                            "",
 			"/dc1":                        "",
@@ -159,13 +159,13 @@ func TestUIBookmarks(t *testing.T) {
 			"/dc1/kv/a/create":                                  "create/a/",
 			"/dc1/kv/a/edit/edit":                               "key/a/edit",
 		} {
-			if got, want := v.open("/my/ui"+from).Request.URL.Path, "/my/ui/dc1/"+to; got != want {
-				v.Errorf("GET /my/ui%s leads to %s, want %s", from, got, want)
+			if got, want := b.open("/my/ui"+from).Request.URL.Path, "/my/ui/dc1/"+to; got != want {
+				b.Errorf("GET /my/ui%s leads to %s, want %s", from, got, want)
 			}
 		}
-		v.open("/my/ui/dc1/services/web", `href="https://example.com/dc1?s=web"`)
-		v.expect("GET", "/my/ui/moon/services", "", 404, `no datacenter "moon"`)
-		v.expect("GET", "/ui/", "", 404)
+		b.open("/my/ui/dc1/services/web", `href="https://example.com/dc1?s=web"`)
+		b.expect("GET", "/my/ui/moon/services", "", 404, `no datacenter "moon"`)
+		b.expect("GET", "/ui/", "", 404)
 	}, func(c *config.Config) {
 		c.UI = config.UI{ContentPath: "my/ui", Dashboard: "https://example.com/{{Datacenter}}?s={{Service.Name}}"}
 	})
@@ -175,98 +175,98 @@ func TestUIBookmarks(t *testing.T) {
 func TestUIAnyKey(t *testing.T) {
 	firstEntry := regexp.MustCompile(`<li id="\w+"><a [^>]*?href="(.*?)"`)
 	keys := []string{".", "..", "../a", "a//b", "/a", "a/", "~", "~..", " a /b ", "%2F", "edit", "create", "\u202e", "\n/a"}
-	for b := range 256 {
-		keys = append(keys, string([]byte{'k', byte(b), 'y'}))
+	for c := range 256 {
+		keys = append(keys, string([]byte{'k', byte(c), 'y'}))
 	}
-	withVisitor(t, func(v *visitor) {
+	withBrowser(t, func(b *browser) {
 		for _, key := range keys {
 			entry := api.DirEntry{Key: key, Value: []byte("old value")}
-			if _, err := v.agent.Server().KVApply(v.Context(), api.KVApplyRequest{Op: api.KVSet, Entry: entry}); err != nil {
-				v.Fatal(err)
+			if _, err := b.agent.Server().KVApply(b.Context(), api.KVApplyRequest{Op: api.KVSet, Entry: entry}); err != nil {
+				b.Fatal(err)
 			}
 			path := "/ui/dc1/kv/"
 			for strings.HasPrefix(path, "/ui/dc1/kv/") {
-				path = html.UnescapeString(firstEntry.FindStringSubmatch(v.open(path, "<li").body)[1])
+				path = html.UnescapeString(firstEntry.FindStringSubmatch(b.open(path, "<li").body)[1])
 			}
 			edit, remove := strings.Replace(path, "/key/", "/edit/", 1), strings.Replace(path, "/key/", "/delete/", 1)
-			saved := v.expect("POST", edit, v.open(edit, "old value").form("value", "new value"), 200, "new value")
-			v.expect("POST", remove, saved.form(), 200, "There are none")
+			saved := b.expect("POST", edit, b.open(edit, "old value").form("value", "new value"), 200, "new value")
+			b.expect("POST", remove, saved.form(), 200, "There are none")
 		}
-		v.open("/v1/kv/?keys", "[]")
+		b.open("/v1/kv/?keys", "[]")
 	})
 }
 
 func TestUISavingLosesNothing(t *testing.T) {
-	withVisitor(t, func(v *visitor) {
+	withBrowser(t, func(b *browser) {
 		const edit = "/ui/dc1/edit/k"
-		v.expect("PUT", "/v1/kv/k?flags=1", "first", 200)
-		form, view := v.open(edit), v.open("/ui/dc1/key/k")
-		v.expect("PUT", "/v1/kv/k?flags=18446744073709551615", "theirs", 200)
-		v.expect("POST", "/ui/dc1/delete/k", view.form(), 409, "was not deleted")
-		v.expect("POST", "/ui/dc1/create/", form.form("name", "k", "value", "mine"), 409, "mine", "theirs")
-		conflict := v.expect("POST", edit, form.form("value", "mine"), 409, "mine", "theirs")
+		b.expect("PUT", "/v1/kv/k?flags=1", "first", 200)
+		form, view := b.open(edit), b.open("/ui/dc1/key/k")
+		b.expect("PUT", "/v1/kv/k?flags=18446744073709551615", "theirs", 200)
+		b.expect("POST", "/ui/dc1/delete/k", view.form(), 409, "was not deleted")
+		b.expect("POST", "/ui/dc1/create/", form.form("name", "k", "value", "mine"), 409, "mine", "theirs")
+		conflict := b.expect("POST", edit, form.form("value", "mine"), 409, "mine", "theirs")
 		long := strings.Repeat("x", 101)
-		v.expect("POST", edit, conflict.form("value", long), 413, "too large", long)
-		v.expect("POST", edit, conflict.form("value", "a\r\nb"), 200)
-		v.open("/v1/kv/k", `"Flags":18446744073709551615`)
-		raw := v.open("/ui/dc1/raw/k")
+		b.expect("POST", edit, conflict.form("value", long), 413, "too large", long)
+		b.expect("POST", edit, conflict.form("value", "a\r\nb"), 200)
+		b.open("/v1/kv/k", `"Flags":18446744073709551615`)
+		raw := b.open("/ui/dc1/raw/k")
 		if policy := raw.Header.Get("Content-Security-Policy"); raw.body != "a\nb" || policy != "sandbox" {
-			v.Errorf("download = %q with policy %q, want %q with sandbox", raw.body, policy, "a\nb")
+			b.Errorf("download = %q with policy %q, want %q with sandbox", raw.body, policy, "a\nb")
 		}
-		form = v.open(edit)
-		v.expect("DELETE", "/v1/kv/k", "", 200)
-		v.expect("POST", edit, form.form("value", "mine"), 409, "was deleted", "mine")
-		v.expect("POST", "/ui/dc1/create/", form.form("name", "a/../b", "value", "mine"), 500, "invalid key name", "mine")
+		form = b.open(edit)
+		b.expect("DELETE", "/v1/kv/k", "", 200)
+		b.expect("POST", edit, form.form("value", "mine"), 409, "was deleted", "mine")
+		b.expect("POST", "/ui/dc1/create/", form.form("name", "a/../b", "value", "mine"), 500, "invalid key name", "mine")
 	}, func(c *config.Config) { c.KVMaxValueSize = 100 })
 }
 
 func TestUIRefusesForeignForms(t *testing.T) {
-	withVisitor(t, func(v *visitor) {
+	withBrowser(t, func(b *browser) {
 		const create = "/ui/dc1/create/"
-		page := v.open(create)
+		page := b.open(create)
 		if got := page.Header.Get("Access-Control-Allow-Origin"); got != "" {
-			v.Errorf("Access-Control-Allow-Origin = %q, want none", got)
+			b.Errorf("Access-Control-Allow-Origin = %q, want none", got)
 		}
-		v.expect("POST", create, page.form("name", "k", "form-token", "guess"), 403)
-		v.visitor(v.agent).expect("POST", create, "name=k", 403)
-		v.visitor(v.agent).expect("POST", create, page.form("name", "k"), 403)
-		for _, v.header = range []http.Header{{"Origin": {"http://other.example"}}, {"Sec-Fetch-Site": {"same-site"}}} {
-			v.expect("POST", create, page.form("name", "k"), 403)
+		b.expect("POST", create, page.form("name", "k", "form-token", "guess"), 403)
+		b.browser(b.agent).expect("POST", create, "name=k", 403)
+		b.browser(b.agent).expect("POST", create, page.form("name", "k"), 403)
+		for _, b.header = range []http.Header{{"Origin": {"http://other.example"}}, {"Sec-Fetch-Site": {"same-site"}}} {
+			b.expect("POST", create, page.form("name", "k"), 403)
 		}
-		v.header = http.Header{"Origin": {"http://" + v.agent.HTTPAddr()}}
-		v.expect("GET", "/v1/kv/k", "", 404)
-		v.expect("POST", create, page.form("name", "k"), 200)
+		b.header = http.Header{"Origin": {"http://" + b.agent.HTTPAddr()}}
+		b.expect("GET", "/v1/kv/k", "", 404)
+		b.expect("POST", create, page.form("name", "k"), 200)
 	}, func(c *config.Config) { c.HTTP.Headers = map[string]string{"Access-Control-Allow-Origin": "*"} })
 }
 
 func TestUIObeysWriteNetworks(t *testing.T) {
-	withVisitor(t, func(v *visitor) {
-		form := v.open("/ui/dc1/create/").form("name", "k")
-		v.header.Set("X-Forwarded-For", "10.7.0.1")
+	withBrowser(t, func(b *browser) {
+		form := b.open("/ui/dc1/create/").form("name", "k")
+		b.header.Set("X-Forwarded-For", "10.7.0.1")
 		for _, path := range []string{"create/", "edit/k", "edit/%00", "delete/k", "sessions/x/end"} {
-			v.expect("POST", "/ui/dc1/"+path, form, 403, "Access is restricted")
+			b.expect("POST", "/ui/dc1/"+path, form, 403, "Access is restricted")
 		}
 	}, func(c *config.Config) { c.HTTP.Writers = []string{"10.7.0.0/16"} })
 }
 
 func TestUIObeysBlockedEndpoints(t *testing.T) {
-	withVisitor(t, func(v *visitor) {
+	withBrowser(t, func(b *browser) {
 		for _, path := range []string{"", "services", "kv/a/", "key/a/k", "raw/a/k", "key/a/%00", "events"} {
-			v.expect("GET", "/ui/dc1/"+path, "", 403, "blocked by agent configuration")
+			b.expect("GET", "/ui/dc1/"+path, "", 403, "blocked by agent configuration")
 		}
-		v.open("/ui/dc1/sessions")
+		b.open("/ui/dc1/sessions")
 	}, func(c *config.Config) { c.HTTP.Blocked = []string{"/v1/health", "/v1/kv/a/", "/ui/dc1/events"} })
 }
 
 // follow opens the event stream of a page. The function next waits for an update with a text, and
 // returns how many came before it.
-func (v *visitor) follow(path string) (next func(text string) int, stop func() error) {
-	v.header.Set("Accept", "text/event-stream")
-	defer v.header.Del("Accept")
-	body := v.send("GET", path, "").Body
+func (b *browser) follow(path string) (next func(text string) int, stop func() error) {
+	b.header.Set("Accept", "text/event-stream")
+	defer b.header.Del("Accept")
+	body := b.send("GET", path, "").Body
 	lines := bufio.NewScanner(body)
 	return func(text string) int {
-		v.Helper()
+		b.Helper()
 		skipped := -1
 		for end := time.Now().Add(2 * time.Minute); lines.Scan() && time.Now().Before(end); {
 			if lines.Text() == "event: page" {
@@ -276,48 +276,48 @@ func (v *visitor) follow(path string) (next func(text string) int, stop func() e
 				return skipped
 			}
 		}
-		v.Fatalf("the stream of %s had %d updates, none with %q; error %v", path, skipped+1, text, lines.Err())
+		b.Fatalf("the stream of %s had %d updates, none with %q; error %v", path, skipped+1, text, lines.Err())
 		return 0
 	}, body.Close
 }
 
 func TestUIStream(t *testing.T) {
-	withVisitor(t, func(v *visitor) {
-		next, stop := v.follow("/ui/dc1/services/web")
+	withBrowser(t, func(b *browser) {
+		next, stop := b.follow("/ui/dc1/services/web")
 		defer stop()
 		next("There is no service")
-		v.setCheck("other", "critical", "")
+		b.setCheck("other", "critical", "")
 		time.Sleep(time.Minute)
-		v.setCheck("web", "critical", "refused")
+		b.setCheck("web", "critical", "refused")
 		if n := next("refused"); n != 0 {
-			v.Errorf("%d updates while the service did not change, want none", n)
+			b.Errorf("%d updates while the service did not change, want none", n)
 		}
 		for i := range 30 {
-			v.setCheck("web", "critical", fmt.Sprint("attempt ", i))
+			b.setCheck("web", "critical", fmt.Sprint("attempt ", i))
 			time.Sleep(100 * time.Millisecond)
 		}
 		if n := next("attempt 29"); n > 3 {
-			v.Errorf("%d updates in 3 seconds, want at most 3", n)
+			b.Errorf("%d updates in 3 seconds, want at most 3", n)
 		}
 	})
 }
 
 func TestUIStreamOfLocks(t *testing.T) {
-	withVisitor(t, func(v *visitor) {
-		session := v.createSession()
-		next, stop := v.follow("/ui/dc1/sessions")
+	withBrowser(t, func(b *browser) {
+		session := b.createSession()
+		next, stop := b.follow("/ui/dc1/sessions")
 		defer stop()
 		next("no locks")
 		time.Sleep(2 * time.Second)
-		v.expect("PUT", "/v1/kv/jobs/leader?acquire="+session, "", 200)
+		b.expect("PUT", "/v1/kv/jobs/leader?acquire="+session, "", 200)
 		next("jobs/leader")
 		time.Sleep(2 * time.Second)
-		v.expect("DELETE", "/v1/kv/jobs?recurse", "", 200)
+		b.expect("DELETE", "/v1/kv/jobs?recurse", "", 200)
 		next("no locks")
 	})
 }
 
-// TestUIDuringOutage keeps a page open on a client agent while the servers go away.
+// TestUIDuringOutage keeps a page open on a client agent while the servers stop.
 func TestUIDuringOutage(t *testing.T) {
 	inWorld(t, func(w world) {
 		pair := func(c *config.Config) { c.BootstrapExpect, c.Join.Retry = 2, []string{"10.0.0.1"} }
@@ -326,42 +326,42 @@ func TestUIDuringOutage(t *testing.T) {
 		a := m.start(pair, enableUI, func(c *config.Config) { c.Server, c.BootstrapExpect = false, 0 })
 		defer w.close(a)
 		m.ready(a)
-		v := m.visitor(a)
-		v.setCheck("db", "critical", "disk full")
+		b := m.browser(a)
+		b.setCheck("db", "critical", "disk full")
 		time.Sleep(20 * time.Second)
-		v.open("/ui/dc1/cluster", "needs all its", "<b>leader</b>")
-		next, stop := v.follow("/ui/dc1/")
+		b.open("/ui/dc1/cluster", "needs all its", "<b>leader</b>")
+		next, stop := b.follow("/ui/dc1/")
 		defer stop()
 		next("disk full")
 
 		w.close(second)
 		next("has no leader")
 		time.Sleep(time.Minute)
-		v.open("/ui/dc1/", "has no leader", "disk full")
-		v.open("/ui/dc1/cluster", "has no leader", "10.0.0.2:8300", "failed", "m2")
+		b.open("/ui/dc1/", "has no leader", "disk full")
+		b.open("/ui/dc1/cluster", "has no leader", "10.0.0.2:8300", "failed", "m2")
 
 		w.close(first)
 		next("The request failed")
 		time.Sleep(time.Minute)
-		v.open("/ui/dc1/cluster", "incomplete", "failed", "m1")
+		b.open("/ui/dc1/cluster", "incomplete", "failed", "m1")
 	})
 }
 
 func TestUIObeysKeyListPolicy(t *testing.T) {
 	const management, limited = "11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"
-	withVisitor(t, func(v *visitor) {
-		v.header.Set("X-Consul-Token", management)
-		session := v.createSession()
-		v.expect("PUT", "/v1/kv/listable?acquire="+session, "", 200)
-		v.expect("PUT", "/v1/kv/readable?acquire="+session, "", 200)
-		v.expect("PUT", "/v1/acl/policy", fmt.Sprintf(`{"Name": "p", "Rules": %q}`,
+	withBrowser(t, func(b *browser) {
+		b.header.Set("X-Consul-Token", management)
+		session := b.createSession()
+		b.expect("PUT", "/v1/kv/listable?acquire="+session, "", 200)
+		b.expect("PUT", "/v1/kv/readable?acquire="+session, "", 200)
+		b.expect("PUT", "/v1/acl/policy", fmt.Sprintf(`{"Name": "p", "Rules": %q}`,
 			`session_prefix "" { policy = "read" } key_prefix "l" { policy = "list" } key_prefix "r" { policy = "read" }`), 200)
-		v.expect("PUT", "/v1/acl/token", `{"SecretID": "`+limited+`", "Policies": [{"Name": "p"}]}`, 200)
-		v.open("/ui/dc1/sessions", "listable", "readable") // as behind a proxy that sets the token
+		b.expect("PUT", "/v1/acl/token", `{"SecretID": "`+limited+`", "Policies": [{"Name": "p"}]}`, 200)
+		b.open("/ui/dc1/sessions", "listable", "readable") // as behind a proxy that sets the token
 
-		form := v.open("/ui/dc1/sign-in").form("secret", limited, "next", "/ui/dc1/sessions")
-		if page := v.expect("POST", "/ui/dc1/sign-in", form, 200, "listable"); strings.Contains(page.body, "readable") {
-			v.Errorf("the page of sessions names a key that the token may not list:\n%s", page.body)
+		form := b.open("/ui/dc1/sign-in").form("secret", limited, "next", "/ui/dc1/sessions")
+		if page := b.expect("POST", "/ui/dc1/sign-in", form, 200, "listable"); strings.Contains(page.body, "readable") {
+			b.Errorf("the page of sessions names a key that the token may not list:\n%s", page.body)
 		}
 	}, func(c *config.Config) {
 		c.ACL.Enabled, c.ACL.DefaultPolicy, c.ACL.KeyListPolicy = true, "deny", true

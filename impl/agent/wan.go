@@ -37,8 +37,8 @@ func wanConfig(c *config.Config, advertise netip.Addr) server.WANConfig {
 	}
 }
 
-// retryJoinWAN tries the servers of retry_join_wan until another datacenter is known. A response is
-// not enough, since the list often names the servers of this datacenter too.
+// retryJoinWAN tries the servers of retry_join_wan until the pool has another datacenter. A
+// successful join is not enough, since the list often names the servers of this datacenter too.
 func (a *Agent) retryJoinWAN(s *server.Server) {
 	j := a.config.WAN.Join
 	remote := func(m api.Member) bool { return m.Tags["dc"] != a.config.Datacenter }
@@ -49,10 +49,11 @@ func (a *Agent) retryJoinWAN(s *server.Server) {
 			a.log.Info("joined the WAN pool")
 			return
 		case j.Max > 0 && attempt >= j.Max:
-			a.log.Error("no other datacenter answered; giving up until `tribune join -wan`", "attempts", attempt, "error", err)
+			a.log.Error("could not join another datacenter; giving up until `tribune join -wan`",
+				"attempts", attempt, "error", err)
 			return
 		case err != nil:
-			a.log.Warn("no other datacenter answered, retrying", "in", j.Interval, "error", err)
+			a.log.Warn("could not join another datacenter, retrying", "in", j.Interval, "error", err)
 		}
 		select {
 		case <-a.ctx.Done():
@@ -62,7 +63,7 @@ func (a *Agent) retryJoinWAN(s *server.Server) {
 	}
 }
 
-// discovery returns the backend for requests whose responses give clients addresses.
+// discovery returns the backend for service discovery, which translates WAN addresses if configured.
 func (a *Agent) discovery() request.Backend {
 	if a.config.WAN.Translate {
 		return wan.Translator{Backend: a.backend, Datacenter: a.config.Datacenter}
@@ -83,7 +84,7 @@ func (a *Agent) federation() federation {
 
 func (f federation) Datacenters(ctx context.Context) ([]string, error) {
 	names, err := request.Datacenters().Do(ctx, f.backend, api.QueryOptions{})
-	if fault.Of(err) == fault.Invalid { // a server of a release that has one datacenter
+	if fault.Of(err) == fault.Invalid { // the server is of a release without federation
 		return []string{f.datacenter}, nil
 	}
 	return names, err

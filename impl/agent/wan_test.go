@@ -19,7 +19,7 @@ type site struct {
 	agent *agent.Agent
 }
 
-// site starts the only server of datacenter dcI on machine i, unless change says otherwise.
+// site starts the only server of datacenter dcI on machine i, unless change overrides that.
 func (w world) site(i int, change ...func(*config.Config)) site {
 	m := w.machine(i)
 	return site{m, m.start(func(c *config.Config) {
@@ -31,7 +31,7 @@ func (w world) site(i int, change ...func(*config.Config)) site {
 }
 
 func (s site) stop() {
-	s.box.Enter()
+	s.labMachine.Enter()
 	if err := s.agent.Close(); err != nil {
 		s.Errorf("Close: %v", err)
 	}
@@ -39,7 +39,7 @@ func (s site) stop() {
 
 func (s site) expect(method, path, body string, status int, part string) {
 	s.Helper()
-	s.box.Enter()
+	s.labMachine.Enter()
 	if code, got, err := s.request(s.agent, method, path, body); err != nil || code != status || !strings.Contains(got, part) {
 		s.Errorf("%s %s = %d %q, %v; want %d with %q", method, path, code, got, err, status, part)
 	}
@@ -117,7 +117,7 @@ func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
 			{client, "db.service.dc9", dns.TypeA, "NXDOMAIN"},
 			{client, "db.service", dns.TypeA, "NXDOMAIN"},
 		} {
-			c.at.box.Enter()
+			c.at.labMachine.Enter()
 			m, err := dns.Exchange(new(dns.Msg).SetQuestion(c.name+".consul.", c.qtype), "127.0.0.1:8600")
 			if err != nil || !strings.Contains(m.String(), c.want) {
 				client.Errorf("%s %s = %v, %v; want %s", dns.TypeToString[c.qtype], c.name, m, err, c.want)

@@ -32,7 +32,8 @@ func (h *handlers) run(_ context.Context, c system.Command) (int, error) {
 	return 0, err
 }
 
-func (h *handlers) took() []string {
+// drain returns the recorded commands and clears the list.
+func (h *handlers) drain() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	ran := h.ran
@@ -40,8 +41,8 @@ func (h *handlers) took() []string {
 	return ran
 }
 
-// with returns a machine that can run commands.
-func (w world) with(i int, h *handlers) machine {
+// machineWithHandlers returns machine i, whose commands h records.
+func (w world) machineWithHandlers(i int, h *handlers) machine {
 	m := w.machine(i)
 	w.lab.Commands = h.run
 	return m
@@ -52,13 +53,13 @@ const watchedKey = `watches = [{ type = "key", key = "k", args = ["on-change"] }
 func TestConfiguredWatch(t *testing.T) {
 	inWorld(t, func(w world) {
 		var ran handlers
-		m := w.with(1, &ran)
+		m := w.machineWithHandlers(1, &ran)
 		m.file("/etc/a.hcl", watchedKey)
 		a := m.startFrom("/etc/a.hcl")
 		m.ready(a)
 		m.want(a, "PUT", "/v1/kv/k", "one", "true")
 		w.eventually(time.Minute, func() error {
-			if got := ran.took(); len(got) == 0 || !strings.Contains(got[len(got)-1], `"Value":"b25l"`) {
+			if got := ran.drain(); len(got) == 0 || !strings.Contains(got[len(got)-1], `"Value":"b25l"`) {
 				return fmt.Errorf("the handler received %q, want the value \"one\" last", got)
 			}
 			return nil
@@ -69,24 +70,24 @@ func TestConfiguredWatch(t *testing.T) {
 		a = m.startFrom("/etc/a.hcl")
 		m.ready(a)
 		time.Sleep(time.Minute)
-		if got := ran.took(); len(got) != 0 {
-			w.Errorf("nothing changed, and it ran: %q", got)
+		if got := ran.drain(); len(got) != 0 {
+			w.Errorf("handlers without a change of the key = %q, want none", got)
 		}
 		m.want(a, "PUT", "/v1/kv/k", "two", "true")
 		time.Sleep(time.Second)
-		if got := ran.took(); len(got) != 1 || !strings.HasPrefix(got[0], "on-change < ") {
+		if got := ran.drain(); len(got) != 1 || !strings.HasPrefix(got[0], "on-change < ") {
 			w.Errorf("handlers = %q, want on-change once", got)
 		}
 		m.file("/etc/a.hcl", "")
 		w.must(m.client(a).Agent().Reload())
 		m.want(a, "PUT", "/v1/kv/k", "three", "true")
 		time.Sleep(time.Second)
-		if got := ran.took(); len(got) != 0 {
-			w.Errorf("the watch was taken away, and it ran: %q", got)
+		if got := ran.drain(); len(got) != 0 {
+			w.Errorf("handlers after the watch was removed = %q, want none", got)
 		}
 		m.file("/etc/a.hcl", `watches = [{ type = "key" }]`)
-		if err := m.client(a).Agent().Reload(); err == nil || !strings.Contains(err.Error(), "watches: number 1") {
-			w.Error(err)
+		if err := m.client(a).Agent().Reload(); err == nil || !strings.Contains(err.Error(), "watches: entry 1") {
+			w.Errorf("Reload() with an invalid watch = %v, want an error that names entry 1", err)
 		}
 		w.close(a)
 	})
@@ -95,7 +96,7 @@ func TestConfiguredWatch(t *testing.T) {
 func TestReloadDuringStart(t *testing.T) {
 	inWorld(t, func(w world) {
 		var ran handlers
-		m := w.with(1, &ran)
+		m := w.machineWithHandlers(1, &ran)
 		m.disk.Slow(netmodel.Constant(time.Second))
 		m.file("/etc/a.hcl", watchedKey)
 		c, err := capi.NewClient(&capi.Config{Address: "127.0.0.1:8500",
@@ -116,7 +117,7 @@ func TestReloadDuringStart(t *testing.T) {
 		m.ready(a)
 		m.want(a, "PUT", "/v1/kv/k", "one", "true")
 		time.Sleep(time.Minute)
-		if got := ran.took(); len(got) == 0 || !strings.Contains(got[len(got)-1], `"Value":"b25l"`) {
+		if got := ran.drain(); len(got) == 0 || !strings.Contains(got[len(got)-1], `"Value":"b25l"`) {
 			w.Errorf("handlers = %q, want the last one with the value one", got)
 		}
 		w.close(a)
@@ -130,7 +131,7 @@ func TestEventFilters(t *testing.T) {
 		a := m.start(joined(1, false))
 		m.ready(a)
 		w.must(m.client(a).Agent().ServiceRegister(&capi.AgentServiceRegistration{Name: "web", Tags: []string{"v1"}}))
-		listed := func(of machine, c *capi.Client) string {
+		listed := func(c *capi.Client) string {
 			events, _, err := c.Event().List("", nil)
 			w.must(err)
 			var names []string
@@ -149,11 +150,11 @@ func TestEventFilters(t *testing.T) {
 			}
 			time.Sleep(2 * time.Second)
 		}
-		if got := listed(machines[0], server); got != "all=1 node=" {
-			w.Errorf("watches of the server = %q, want all=1 node=", got)
+		if got := listed(server); got != "all=1 node=" {
+			w.Errorf("events of the server = %q, want all=1 node=", got)
 		}
-		if got := listed(m, client); got != "all=1 service=" {
-			w.Errorf("watches of the client = %q, want all=1 service=", got)
+		if got := listed(client); got != "all=1 service=" {
+			w.Errorf("events of the client = %q, want all=1 service=", got)
 		}
 		w.close(a)
 		w.close(servers[0])

@@ -4,7 +4,7 @@ import "time"
 
 // The built-in ACL objects.
 const (
-	ACLAnonymousID        = "00000000-0000-0000-0000-000000000002" // accessor of the token of requests without one
+	ACLAnonymousID        = "00000000-0000-0000-0000-000000000002" // accessor of the token for requests that carry none
 	ACLAnonymousSecret    = "anonymous"
 	ACLManagementPolicyID = "00000000-0000-0000-0000-000000000001"
 	ACLReadOnlyPolicyID   = "00000000-0000-0000-0000-000000000002"
@@ -32,24 +32,24 @@ type ACLPolicy struct {
 	Name        string
 	Description string
 	Rules       string   // HCL or JSON
-	Datacenters []string `json:",omitempty"` // where the policy applies; none: everywhere
+	Datacenters []string `json:",omitempty"` // where the policy applies; empty means everywhere
 	Hash        []byte   // of the content; equal in all datacenters
 	RaftIndex
 }
 
-// ACLLink refers to a policy or a role. A request may give either field; the ID is what is kept.
+// ACLLink refers to a policy or a role. A request may give either field; only the ID is stored.
 type ACLLink struct {
 	ID   string
 	Name string
 }
 
-// ACLServiceIdentity grants what an instance of a service needs.
+// ACLServiceIdentity grants the rights that an instance of a service needs.
 type ACLServiceIdentity struct {
 	ServiceName string
 	Datacenters []string `json:",omitempty"`
 }
 
-// ACLNodeIdentity grants what the agent of a node needs.
+// ACLNodeIdentity grants the rights that the agent of a node needs.
 type ACLNodeIdentity struct {
 	NodeName   string
 	Datacenter string
@@ -89,7 +89,7 @@ type ACLRole struct {
 // ACLToken is a credential (Consul API: ACL Tokens).
 type ACLToken struct {
 	AccessorID  string // the public name, for URLs and logs
-	SecretID    string // what requests carry
+	SecretID    string // the credential that requests carry
 	Description string
 	ACLGrants
 	Roles          []ACLLink  `json:",omitempty"`
@@ -126,7 +126,7 @@ type ACLApplyRequest struct {
 	CloneOf  string        // accessor of the token to clone
 	TTL      time.Duration // of a new token; the leader turns it into an expiration time
 	CAS      uint64        // if not 0, the ModifyIndex that the object must have for an update
-	Relayed  bool          // by a secondary datacenter
+	Relayed  bool          // forwarded by a secondary datacenter
 	WriteOptions
 }
 
@@ -152,7 +152,7 @@ type ACLRequest struct {
 	RoleID      string
 	ServiceName string
 	AuthMethod  string
-	Relayed     bool // by a secondary datacenter, for which local tokens do not exist
+	Relayed     bool // forwarded by a secondary datacenter, for which local tokens do not exist
 	QueryOptions
 }
 
@@ -176,7 +176,7 @@ type ACLIdentityResponse struct {
 	QueryMeta
 }
 
-// ACLChangesRequest asks the primary datacenter for the objects modified after MinQueryIndex.
+// ACLChangesRequest requests the objects modified after MinQueryIndex from the primary datacenter.
 type ACLChangesRequest struct {
 	Tokens bool // include global tokens
 	QueryOptions

@@ -8,7 +8,7 @@ type Member struct {
 	Addr        string
 	Port        uint16
 	Tags        map[string]string
-	Status      int // serf's: 0 none, 1 alive, 2 leaving, 3 left, 4 failed
+	Status      int // as in serf: 0 none, 1 alive, 2 leaving, 3 left, 4 failed
 	ProtocolMin uint8
 	ProtocolMax uint8
 	ProtocolCur uint8
@@ -31,7 +31,7 @@ type AgentSelf struct {
 // Network Coordinates; Vivaldi with height).
 type Coordinate struct {
 	Vec        []float64 // seconds
-	Error      float64   // confidence, without unit
+	Error      float64   // error estimate, dimensionless
 	Adjustment float64   // seconds
 	Height     float64   // seconds
 }
@@ -79,7 +79,7 @@ type HostCPU struct {
 	MHz       float64 `json:"mhz"`
 }
 
-// HostInfo names a machine.
+// HostInfo describes a machine's operating system.
 type HostInfo struct {
 	Hostname      string `json:"hostname"`
 	Uptime        uint64 `json:"uptime"` // seconds

@@ -3,7 +3,7 @@
 // (developer.hashicorp.com/consul/api-docs). State, RPC and HTTP use the same types, so that a
 // concept has one definition.
 //
-// The package has no behaviour beyond trivial accessors, and imports no other package of the agent.
+// The types have only small helper methods, and the package imports no other package of the agent.
 package api
 
 import (
@@ -25,8 +25,8 @@ type QueryOptions struct {
 	// RequireConsistent makes the leader confirm its leadership with a quorum before it responds.
 	// Without this and AllowStale, the leader responds under its lease.
 	RequireConsistent bool
-	// MaxStaleDuration, when positive, forwards a stale read to the leader if the responding server
-	// has not heard from it for longer.
+	// MaxStaleDuration, when positive, forwards a stale read to the leader if the responding server's
+	// last contact with the leader is longer ago.
 	MaxStaleDuration time.Duration
 
 	// MinQueryIndex, when not zero, blocks the read until the result's index
@@ -38,51 +38,51 @@ type QueryOptions struct {
 	// result must fulfil (Consul API: Filtering).
 	Filter string
 
-	Cache CacheOptions `codec:"-"` // for the first agent only
+	Cache CacheOptions `codec:"-"` // used by the agent that receives the request; not forwarded
 }
 
 // CacheOptions control responses from an agent's cache (Consul API: Agent Caching).
 type CacheOptions struct {
 	Use            bool
 	MaxAge         time.Duration // 0: any age
-	MustRevalidate bool          // no cached result
+	MustRevalidate bool          // do not use a cached result
 	StaleIfError   time.Duration // accept this age if no server responds
-	Rights         uint64        // version of the token's rights; results are cached for each
+	Rights         uint64        // version of the token's rights; results are cached separately for each version
 }
 
-// A blocking query waits DefaultWait unless it has its own time, at most MaxWait, and up to a
-// sixteenth longer, so that clients that started together do not return together (Consul API:
-// Blocking Queries).
+// A blocking query waits for DefaultWait unless it requests another time, which is capped at MaxWait.
+// A jitter of up to a sixteenth is added, so that clients that started together do not return
+// together (Consul API: Blocking Queries).
 const (
 	DefaultWait = 5 * time.Minute
 	MaxWait     = 10 * time.Minute
 )
 
-// QueryTimes are the waiting times of blocking queries on an agent.
+// QueryTimes are the wait times of blocking queries on an agent.
 type QueryTimes struct {
-	Default time.Duration // for queries without a time; 0: DefaultWait
-	Max     time.Duration // at most; 0: MaxWait
+	Default time.Duration // for queries that request no wait time; 0 means DefaultWait
+	Max     time.Duration // upper limit; 0 means MaxWait
 }
 
-// minWait stands for an expired time: 0 would request the default.
+// minWait is the wait time after a deadline has passed, since 0 would request the default.
 const minWait = time.Millisecond
 
 // WaitUntil makes a blocking query wait until a time, and not at all if that has passed. A query
-// that is repeated at another server thus continues its wait.
+// that is retried on another server thus continues its wait.
 func (o *QueryOptions) WaitUntil(t time.Time) { o.MaxQueryTime = max(time.Until(t), minWait) }
 
-// Wait returns the waiting time of a query that requests a time; 0 requests none.
-func (t QueryTimes) Wait(asked time.Duration) time.Duration {
-	if asked <= 0 {
-		asked = cmp.Or(t.Default, DefaultWait)
+// Wait returns the effective wait time for a requested one; 0 requests the default.
+func (t QueryTimes) Wait(requested time.Duration) time.Duration {
+	if requested <= 0 {
+		requested = cmp.Or(t.Default, DefaultWait)
 	}
-	return min(asked, cmp.Or(t.Max, MaxWait))
+	return min(requested, cmp.Or(t.Max, MaxWait))
 }
 
 // QueryMeta is the metadata of a response, returned in the X-Consul-* response headers.
 type QueryMeta struct {
 	Index       uint64        // X-Consul-Index
-	LastContact time.Duration // X-Consul-LastContact, in milliseconds there
+	LastContact time.Duration // X-Consul-LastContact, which is in milliseconds
 	KnownLeader bool          // X-Consul-KnownLeader
 	// ConsistencyLevel is "leader", "stale" or "consistent"
 	// (X-Consul-Effective-Consistency).
@@ -97,7 +97,7 @@ type QueryMeta struct {
 type CacheMeta struct {
 	Used bool          // the cache was used
 	Hit  bool          // the response came from the cache (X-Cache)
-	Age  time.Duration // of the cached response (Age, in seconds there)
+	Age  time.Duration // of the cached response (Age, which is in seconds)
 }
 
 // WriteOptions are the parameters of every write.

@@ -10,8 +10,8 @@ import (
 func TestWait(t *testing.T) {
 	set := api.QueryTimes{Default: time.Second, Max: time.Minute}
 	for _, c := range []struct {
-		times       api.QueryTimes
-		asked, want time.Duration
+		times           api.QueryTimes
+		requested, want time.Duration
 	}{
 		{api.QueryTimes{}, 0, 5 * time.Minute},
 		{api.QueryTimes{}, time.Second, time.Second},
@@ -21,8 +21,8 @@ func TestWait(t *testing.T) {
 		{set, time.Hour, time.Minute},
 		{api.QueryTimes{Max: time.Minute}, 0, time.Minute},
 	} {
-		if got := c.times.Wait(c.asked); got != c.want {
-			t.Errorf("%+v, asked for %v: %v, want %v", c.times, c.asked, got, c.want)
+		if got := c.times.Wait(c.requested); got != c.want {
+			t.Errorf("%+v.Wait(%v) = %v, want %v", c.times, c.requested, got, c.want)
 		}
 	}
 }

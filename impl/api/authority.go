@@ -36,8 +36,8 @@ type CARootsResponse struct {
 // CAKey is a root certificate with its private key, as stored by servers.
 type CAKey struct {
 	Domain string // UUID of the cluster
-	Cert   string // PEM, as Key
-	Key    string
+	Cert   string // PEM
+	Key    string // PEM
 	RaftIndex
 }
 
@@ -60,7 +60,7 @@ type CASignRequest struct {
 type CASignResponse struct {
 	Cert   string // PEM
 	RootID string // of the signing root
-	Index  uint64 // of the servers' state at that time; it grows
+	Index  uint64 // raft index of the servers' state at the time of signing
 }
 
 // CALeaf is the certificate of a service with its private key

@@ -52,17 +52,18 @@ type NodeService struct {
 }
 
 // Same reports whether two instances have the same registration.
-func (s NodeService) Same(as NodeService) bool {
-	return s.Kind == as.Kind && s.ID == as.ID && s.Service == as.Service && slices.Equal(s.Tags, as.Tags) &&
-		s.Address == as.Address &&
-		maps.Equal(s.TaggedAddresses, as.TaggedAddresses) && maps.Equal(s.Meta, as.Meta) && s.Port == as.Port &&
-		slices.Equal(s.Ports, as.Ports) &&
-		s.SocketPath == as.SocketPath && s.Weights == as.Weights && s.EnableTagOverride == as.EnableTagOverride &&
-		reflect.DeepEqual(s.Proxy, as.Proxy) && reflect.DeepEqual(s.Connect, as.Connect) &&
-		reflect.DeepEqual(s.Locality, as.Locality)
+func (s NodeService) Same(other NodeService) bool {
+	return s.Kind == other.Kind && s.ID == other.ID && s.Service == other.Service &&
+		slices.Equal(s.Tags, other.Tags) && s.Address == other.Address &&
+		maps.Equal(s.TaggedAddresses, other.TaggedAddresses) && maps.Equal(s.Meta, other.Meta) &&
+		s.Port == other.Port && slices.Equal(s.Ports, other.Ports) &&
+		s.SocketPath == other.SocketPath && s.Weights == other.Weights &&
+		s.EnableTagOverride == other.EnableTagOverride &&
+		reflect.DeepEqual(s.Proxy, other.Proxy) && reflect.DeepEqual(s.Connect, other.Connect) &&
+		reflect.DeepEqual(s.Locality, other.Locality)
 }
 
-// AnyAddress reports whether an address stands for all of a machine's. A server can listen on it, but
+// AnyAddress reports whether address is a wildcard address. A server can listen on it, but
 // clients cannot connect to it.
 func AnyAddress(address string) bool {
 	return address == "0.0.0.0" || address == "::" || address == "[::]"
@@ -75,10 +76,11 @@ const (
 	HealthWarning  = "warning"
 	HealthCritical = "critical"
 
-	HealthMaintenance = "maintenance" // of a service taken out of use by hand
+	HealthMaintenance = "maintenance" // of a service in maintenance mode
 )
 
-// The leader's check for every member of the gossip pool.
+// Reserved names: the check that the leader maintains for every member of the gossip pool, the service
+// of the servers, and the checks of maintenance mode.
 const (
 	SerfCheckID        = "serfHealth"
 	SerfCheckName      = "Serf Health Status"
@@ -122,16 +124,16 @@ type RegisterRequest struct {
 	Checks          []HealthCheck
 	SkipNodeUpdate  bool // an existing node keeps its own fields
 	// KeepMeta keeps the tagged addresses and metadata of an existing node. The leader sets it when
-	// it registers a member, since it does not know them.
+	// it registers a member, since gossip does not carry them.
 	KeepMeta bool `codec:"KeepMeta" json:"-"`
-	// Replace removes a node of this name with another ID first, with its services and checks. It is
-	// for the agent of the node: other nodes may take the name only while the agent seems dead.
+	// Replace removes a node of this name with another ID first, with its services and checks. The node's
+	// own agent sets it; other callers can take over the name only while that agent appears to be down.
 	Replace bool `codec:"Replace" json:"-"`
 	WriteOptions
 }
 
 // DeregisterRequest removes a service with its checks, or a check, or a node with all its services
-// and checks. The first field set of ServiceID, CheckID and Node decides.
+// and checks. The first non-empty field of ServiceID, CheckID and Node selects which.
 type DeregisterRequest struct {
 	Node      string
 	ServiceID string
@@ -182,8 +184,8 @@ type CheckServiceNode struct {
 	Service *NodeService
 	Checks  []HealthCheck
 
-	// JSON keeps the encoding of an instance that is part of many responses, once it has one. It is nil
-	// for all others, such as changed copies.
+	// JSON caches the encoding of an instance that many responses share. It is nil for instances that
+	// are not shared, such as modified copies.
 	JSON *atomic.Pointer[[]byte] `bexpr:"-" codec:"-" json:"-"`
 }
 
@@ -197,8 +199,8 @@ type CatalogRequest struct {
 	Passing  bool              // all checks of an instance must pass
 	// Effective makes all checks critical on a node whose agent is down.
 	Effective bool
-	// Brief leaves out the checks that pass. DNS needs only the worst status of an instance, and most of a response are
-	// checks. Servers of earlier releases ignore it.
+	// Brief omits passing checks. DNS needs only the worst status of an instance, and checks make up most of a
+	// response. Servers of earlier releases ignore it.
 	Brief  bool   `codec:",omitempty" json:",omitempty"`
 	Source Source // the nearest results come first
 	// Address limits the lists of nodes and of services to those at an IP address. Servers of earlier

@@ -6,8 +6,8 @@ import (
 )
 
 // HealthCheckDefinition describes how to run a check, for programs that run the checks registered
-// in the catalog (Consul API: Catalog, Register). It has the fields of Consul's Go client, and some
-// more; other fields are not kept.
+// in the catalog (Consul API: Catalog, Register). It has the fields of Consul's Go client and a few
+// others; unknown fields are dropped.
 type HealthCheckDefinition struct {
 	HTTP                           string              `json:",omitempty"`
 	TLSServerName                  string              `json:",omitempty"`
@@ -34,12 +34,12 @@ type HealthCheckDefinition struct {
 func (d HealthCheckDefinition) Kind() string {
 	for _, k := range []struct {
 		name string
-		is   bool
+		set  bool
 	}{
 		{"http", d.HTTP != ""}, {"tcp", d.TCP != ""}, {"udp", d.UDP != ""}, {"grpc", d.GRPC != ""}, {"h2ping",
 			d.H2PING != ""}, {"os_service", d.OSService != ""},
 	} {
-		if k.is {
+		if k.set {
 			return k.name
 		}
 	}
@@ -74,7 +74,7 @@ type CriticalTime struct {
 	Lasted time.Duration // as measured by the leaders so far
 }
 
-// CriticalTimeNote is the leader's update of a CriticalTime.
+// CriticalTimeNote is an update by the leader of a CriticalTime.
 type CriticalTimeNote struct {
 	Node         string
 	CheckID      string
@@ -82,7 +82,7 @@ type CriticalTimeNote struct {
 	Over         bool         // the limit is reached: deregister the service
 }
 
-// CriticalTimeRequest commits such updates. Updates of a CriticalTime that has ended by then have
+// CriticalTimeRequest commits CriticalTimeNotes. Updates of a CriticalTime that has ended by then have
 // no effect.
 type CriticalTimeRequest struct {
 	Notes []CriticalTimeNote

@@ -3,7 +3,7 @@ package api
 // NodeCoordinate is the coordinate of a node (Consul API: Coordinates).
 type NodeCoordinate struct {
 	Node    string
-	Segment string // of the gossip pool; the only one has an empty name
+	Segment string // network segment; Tribune has only the default one, ""
 	Coord   *Coordinate
 }
 

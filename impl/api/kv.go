@@ -18,7 +18,7 @@ const (
 	KVSet        KVOp = "set"
 	KVCAS        KVOp = "cas"         // set if ModifyIndex equals DirEntry.ModifyIndex; 0: only if absent
 	KVDelete     KVOp = "delete"      // one key
-	KVDeleteCAS  KVOp = "delete-cas"  // one key if ModifyIndex equals
+	KVDeleteCAS  KVOp = "delete-cas"  // one key, if its ModifyIndex equals DirEntry.ModifyIndex
 	KVDeleteTree KVOp = "delete-tree" // every key under a prefix
 	KVLock       KVOp = "lock"        // set, if DirEntry.Session can lock the key
 	KVUnlock     KVOp = "unlock"      // set, if DirEntry.Session has locked the key, and unlock it
@@ -28,7 +28,7 @@ const (
 type KVApplyRequest struct {
 	Op    KVOp
 	Entry DirEntry
-	// AsOf belongs to a lock. It is the raft index up to which the leader knew of ended sessions
+	// AsOf is used by KVLock. It is the raft index up to which the leader had seen sessions end
 	// when it checked the lock-delay.
 	AsOf uint64
 	WriteOptions

@@ -18,7 +18,7 @@ type ServicePort struct {
 	Default bool
 }
 
-// The kind of a service that is a proxy in front of another one.
+// KindConnectProxy is the kind of a service that is a proxy for another service.
 const KindConnectProxy = "connect-proxy"
 
 // ServiceProxy is the registration of a service mesh proxy. The agent keeps it for the programs

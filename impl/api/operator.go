@@ -4,7 +4,7 @@ import "time"
 
 // RaftServer is a server of the raft group (Consul API: Operator, Raft).
 type RaftServer struct {
-	ID              string // of its node, or in the raft group if gossip does not know the server
+	ID              string // node ID, or the raft ID if the server is not in the gossip pool
 	Node            string
 	Address         string
 	Leader          bool
@@ -27,13 +27,14 @@ type RaftPeerRequest struct {
 }
 
 // AutopilotConfig configures the leader's management of the raft group (Consul API: Operator,
-// Autopilot). The last three fields belong to Consul Enterprise: they are kept without effect.
+// Autopilot). The three fields before RaftIndex belong to Consul Enterprise:
+// they are stored but have no effect.
 type AutopilotConfig struct {
-	CleanupDeadServers      bool     // remove failed servers from the group, if the others can do without them
+	CleanupDeadServers      bool     // remove failed servers from the group, if it keeps its quorum
 	LastContactThreshold    Duration // limit for a healthy server
 	MaxTrailingLogs         uint64   // limit for a healthy server, in entries
 	MinQuorum               uint     // minimum number of voters in the group
-	ServerStabilizationTime Duration // healthy time after which a new server gets a vote
+	ServerStabilizationTime Duration // how long a new server must be healthy to become a voter
 	RedundancyZoneTag       string
 	DisableUpgradeMigration bool
 	UpgradeVersionTag       string
@@ -68,12 +69,12 @@ type ServerHealth struct {
 	SerfStatus  string // alive, leaving, left, failed or none
 	Version     string
 	Leader      bool
-	LastContact Duration // time since it last heard from the leader
+	LastContact Duration // time since its last contact with the leader
 	LastTerm    uint64
 	LastIndex   uint64
 	Healthy     bool
 	Voter       bool
-	StableSince time.Time // last change of Healthy, as far as the leader knows
+	StableSince time.Time // last change of Healthy, as observed by the leader
 
 	Meta map[string]string `codec:"Meta" json:"-"` // of its node
 }

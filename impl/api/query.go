@@ -3,7 +3,7 @@ package api
 // PreparedQuery is a prepared query (Consul API: Prepared Queries).
 type PreparedQuery struct {
 	ID       string
-	Name     string // empty: found by ID only; of a template: a prefix
+	Name     string // optional; for a template, the prefix of the names that it matches
 	Session  string // the query is deleted when this session ends; empty: never
 	Token    string
 	Template QueryTemplate
@@ -33,13 +33,13 @@ type ServiceQuery struct {
 	NodeMeta       map[string]string
 	ServiceMeta    map[string]string
 	Connect        bool   // only instances in the service mesh
-	SamenessGroup  string `codec:",omitempty"` // kept without effect, as Peer: there is no other cluster
+	SamenessGroup  string `codec:",omitempty"` // this and the next two fields are stored but have no effect
 	Peer           string `codec:",omitempty"`
 	IncludeAll     bool   `codec:",omitempty"`
 }
 
-// QueryFailover lists the datacenters that are tried if the result is empty. Peers and
-// SkipLocalDatacenter are kept without effect.
+// QueryFailover lists the datacenters that are tried if the result is empty. Targets that name a
+// peer, and SkipLocalDatacenter, are stored but have no effect.
 type QueryFailover struct {
 	NearestN            int
 	Datacenters         []string

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// The behaviours of a session: the treatment of its locks when it ends.
+// The behaviours of a session: whether its locked keys are released or deleted when it ends.
 const (
 	SessionRelease = "release"
 	SessionDelete  = "delete"
@@ -57,5 +57,5 @@ type SessionRequest struct {
 	QueryOptions
 }
 
-// MinSessionTTL is the shortest TTL of a session with a TTL.
+// MinSessionTTL is the default lower limit on the TTL of a session.
 const MinSessionTTL = 10 * time.Second

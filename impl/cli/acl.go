@@ -12,42 +12,42 @@ import (
 )
 
 // aclCommands returns the commands of access control.
-func aclCommands() map[string]verb {
-	group := func(synopsis, about string) verb {
-		return verb{usage: "<subcommand> [options] [args]", synopsis: synopsis, about: about}
+func aclCommands() map[string]command {
+	group := func(synopsis, about string) command {
+		return command{usage: "<subcommand> [options] [args]", synopsis: synopsis, about: about}
 	}
-	return map[string]verb{
+	return map[string]command{
 		"acl": group("Manages access control",
 			"Start with bootstrap. The other commands need a token, in CONSUL_HTTP_TOKEN or\n-token-file; see docs/acl.md."),
-		"acl bootstrap":       aclBootstrapVerb(),
-		"acl set-agent-token": aclSetAgentTokenVerb(),
+		"acl bootstrap":       aclBootstrapCommand(),
+		"acl set-agent-token": aclSetAgentTokenCommand(),
 
 		"acl token":        group("Manages tokens", "Requests carry the secret of a token. Commands name it by its accessor."),
-		"acl token create": tokenCreateVerb(),
-		"acl token clone":  tokenCloneVerb(),
-		"acl token read":   tokenReadVerb(),
-		"acl token update": tokenUpdateVerb(),
-		"acl token delete": aclDeleteVerb(tokenKind),
-		"acl token list":   aclListVerb(tokenKind, aclText.tokenList),
+		"acl token create": tokenCreateCommand(),
+		"acl token clone":  tokenCloneCommand(),
+		"acl token read":   tokenReadCommand(),
+		"acl token update": tokenUpdateCommand(),
+		"acl token delete": aclDeleteCommand(tokenKind),
+		"acl token list":   aclListCommand(tokenKind, aclText.tokenList),
 
 		"acl policy":        group("Manages policies", "A policy is a named set of rules, to which tokens and roles link."),
-		"acl policy create": policyCreateVerb(),
-		"acl policy read":   aclReadVerb(policyKind, aclText.policy),
-		"acl policy update": policyUpdateVerb(),
-		"acl policy delete": aclDeleteVerb(policyKind),
-		"acl policy list":   aclListVerb(policyKind, aclText.policyList),
+		"acl policy create": policyCreateCommand(),
+		"acl policy read":   aclReadCommand(policyKind, aclText.policy),
+		"acl policy update": policyUpdateCommand(),
+		"acl policy delete": aclDeleteCommand(policyKind),
+		"acl policy list":   aclListCommand(policyKind, aclText.policyList),
 
 		"acl role":        group("Manages roles", "A role is a named set of policies and identities, to which tokens link."),
-		"acl role create": roleCreateVerb(),
-		"acl role read":   aclReadVerb(roleKind, aclText.role),
-		"acl role update": roleUpdateVerb(),
-		"acl role delete": aclDeleteVerb(roleKind),
-		"acl role list":   aclListVerb(roleKind, aclText.roleList),
+		"acl role create": roleCreateCommand(),
+		"acl role read":   aclReadCommand(roleKind, aclText.role),
+		"acl role update": roleUpdateCommand(),
+		"acl role delete": aclDeleteCommand(roleKind),
+		"acl role list":   aclListCommand(roleKind, aclText.roleList),
 
 		"acl templated-policy":         group("Shows templated policies", "These are built-in rules for common purposes."),
-		"acl templated-policy list":    templateListVerb(),
-		"acl templated-policy read":    templateReadVerb(),
-		"acl templated-policy preview": templatePreviewVerb(),
+		"acl templated-policy list":    templateListCommand(),
+		"acl templated-policy read":    templateReadCommand(),
+		"acl templated-policy preview": templatePreviewCommand(),
 	}
 }
 
@@ -73,8 +73,8 @@ func isUUID(s string) bool {
 	return err == nil
 }
 
-// secretInput is textInput for a secret. An empty file or pipe is an error, since it usually
-// means that the command before has failed.
+// secretInput is like textInput, for a secret. An empty file or pipe is an error, since it usually
+// means that the command that was to write it has failed.
 func (c *call) secretInput(argument string) (string, error) {
 	b, err := c.textInput(argument)
 	secret := strings.TrimSpace(string(b))
@@ -84,8 +84,8 @@ func (c *call) secretInput(argument string) (string, error) {
 	return secret, err
 }
 
-func aclBootstrapVerb() verb {
-	return verb{
+func aclBootstrapCommand() command {
+	return command{
 		usage:    "[options] [SECRET | FILE | -]",
 		synopsis: "Creates the first management token",
 		about: "Creates a token with all rights. This works once in a cluster. The secret is\nrandom, unless a UUID " +
@@ -129,8 +129,8 @@ func (c *call) bootstrapSecret(args []string) (string, error) {
 
 const agentTokenTypes = "default, agent, recovery, replication, dns or config_file_service_registration"
 
-func aclSetAgentTokenVerb() verb {
-	return verb{
+func aclSetAgentTokenCommand() command {
+	return command{
 		usage:    "[options] TYPE SECRET",
 		synopsis: "Sets one of an agent's own tokens",
 		about: "TYPE is " + agentTokenTypes + ".\nSECRET may be @FILE, or - for standard input; '' removes the token. " +

@@ -166,8 +166,8 @@ func updateACL[T any](out *aclOutput, kind aclKind, id string, index uint64, obj
 	return printACL(out, stored, format)
 }
 
-func aclReadVerb[T any](kind aclKind, format func(aclText, *T)) verb {
-	return verb{
+func aclReadCommand[T any](kind aclKind, format func(aclText, *T)) command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Shows a " + string(kind),
 		about:    "Shows the " + string(kind) + " with the given -id or -name.",
@@ -184,11 +184,11 @@ func aclReadVerb[T any](kind aclKind, format func(aclText, *T)) verb {
 	}
 }
 
-func aclListVerb[T any](kind aclKind, format func(aclText, []*T)) verb {
-	return verb{
+func aclListCommand[T any](kind aclKind, format func(aclText, []*T)) command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Lists the " + kind.plural(),
-		about:    "Lists all " + kind.plural() + " that the datacenter knows.",
+		about:    "Lists all " + kind.plural() + " of the datacenter.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out := aclOutputFlags(f, c)
 			return withoutArguments(func() error {
@@ -202,8 +202,8 @@ func aclListVerb[T any](kind aclKind, format func(aclText, []*T)) verb {
 	}
 }
 
-func aclDeleteVerb(kind aclKind) verb {
-	return verb{
+func aclDeleteCommand(kind aclKind) command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Deletes a " + string(kind),
 		about:    "Deletes a " + string(kind) + ", which revokes the rights that it granted.",

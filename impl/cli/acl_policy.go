@@ -7,7 +7,7 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-const noMergeUsage = "clear whatever the options do not give, except the name"
+const noMergeUsage = "clear all fields that the options do not set, except the name"
 
 // definePolicyFlags defines the flags for the content of a policy. The function applies those that were given.
 func definePolicyFlags(f *flag.FlagSet, c *call) (apply func(*capi.ACLPolicy) error) {
@@ -31,8 +31,8 @@ func definePolicyFlags(f *flag.FlagSet, c *call) (apply func(*capi.ACLPolicy) er
 	}
 }
 
-func policyCreateVerb() verb {
-	return verb{
+func policyCreateCommand() command {
+	return command{
 		usage:    "-name NAME [options]",
 		synopsis: "Creates a policy",
 		about: "Creates a policy, for example:\n\n" +
@@ -54,11 +54,11 @@ func policyCreateVerb() verb {
 	}
 }
 
-func policyUpdateVerb() verb {
-	return verb{
+func policyUpdateCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Changes a policy",
-		about:    "Changes what the options name and keeps the rest. With -id, -name is the new name.",
+		about:    "Changes the given fields and keeps the rest. With -id, -name is the new name.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out, ref, apply := aclOutputFlags(f, c), aclRefFlags(f, policyKind), definePolicyFlags(f, c)
 			noMerge := f.Bool("no-merge", false, noMergeUsage)

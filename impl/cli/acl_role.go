@@ -7,8 +7,8 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-func roleCreateVerb() verb {
-	return verb{
+func roleCreateCommand() command {
+	return command{
 		usage:    "-name NAME [options]",
 		synopsis: "Creates a role",
 		about:    "Creates a role with the given policies and identities.",
@@ -32,8 +32,8 @@ func roleCreateVerb() verb {
 	}
 }
 
-func roleUpdateVerb() verb {
-	return verb{
+func roleUpdateCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Changes a role",
 		about: "Adds the given policies and identities to a role; with -no-merge they replace\nthe present ones. " +

@@ -106,8 +106,8 @@ func parseTemplates(src []byte) (all []*capi.ACLTemplatedPolicy, err error) {
 	return all, nil
 }
 
-func templateListVerb() verb {
-	return verb{
+func templateListCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Lists the templated policies",
 		about:    "Lists the names that -templated-policy accepts.",
@@ -124,8 +124,8 @@ func templateListVerb() verb {
 	}
 }
 
-func templateReadVerb() verb {
-	return verb{
+func templateReadCommand() command {
+	return command{
 		usage:    "-name NAME [options]",
 		synopsis: "Shows a templated policy",
 		about:    "Shows the purpose, variables and rules of a templated policy.",
@@ -146,8 +146,8 @@ func templateReadVerb() verb {
 	}
 }
 
-func templatePreviewVerb() verb {
-	return verb{
+func templatePreviewCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Shows the policy that a template produces",
 		about:    "Fills in a templated policy, for example:\n\n  -name builtin/service -var name:web",

@@ -66,7 +66,7 @@ func TestACLUpdates(t *testing.T) {
 	withACLs(t, func(h *localAgent) {
 		h.writeFile("/data/t.hcl", "\ufeffTemplatedPolicy \"builtin/node\" { Name = \"n1\" }\r\nTemplatedPolicy \"builtin/dns\" {}\r\n")
 		h.writeFile("/data/t.json", `{"TemplatedPolicy": {"builtin/service": [{"Name": "s1"}, {"Name": "s2"}]}}`)
-		for _, step := range []struct{ line, has, lacks string }{
+		for _, step := range []struct{ line, present, absent string }{
 			{`acl policy create -name one -description kept -valid-datacenter east -rules operator="read"`, "kept east", ""},
 			{`acl policy update -name one -rules keyring="read"`, "kept east keyring", "operator"},
 			{`acl policy update -name one -description=`, "east keyring", "kept"},
@@ -100,7 +100,7 @@ func TestACLUpdates(t *testing.T) {
 			{"acl templated-policy preview -name builtin/dns", "query_prefix", ""},
 		} {
 			out := h.mustRun(step.line)
-			for words, want := range map[string]int{step.has: 1, step.lacks: 0} {
+			for words, want := range map[string]int{step.present: 1, step.absent: 0} {
 				for word := range strings.FieldsSeq(words) {
 					if n := strings.Count(out, word); n != want {
 						h.Errorf("tribune %s printed %q %d times, want %d:\n%s", step.line, word, n, want, out)
@@ -113,7 +113,7 @@ func TestACLUpdates(t *testing.T) {
 
 func TestACLRequests(t *testing.T) {
 	const policy = "/v1/acl/policy/" + testAccessor
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "acl policy update -description new -id " + testAccessor,
 			responses: []string{`200 {"SourceDatacenter":"east"}`, `200 {"ID":"` + testAccessor + `","ModifyIndex":5}`, "400 changed"},
 			requests: []string{"GET /v1/acl/replication", "GET " + policy + "?dc=east", "PUT " + policy + `?cas=5 {"ID":"` + testAccessor +
@@ -145,6 +145,6 @@ func TestACLUsageErrors(t *testing.T) {
 		"login -method ci":                                       "out of Tribune's scope",
 		"logout -token x":                                        "out of Tribune's scope",
 	} {
-		use{line: line, status: 1, stderr: want}.check(t)
+		cliCase{line: line, status: 1, stderr: want}.check(t)
 	}
 }

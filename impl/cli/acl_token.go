@@ -9,8 +9,8 @@ import (
 
 const descriptionUsage = "`TEXT` that describes its purpose"
 
-func tokenCreateVerb() verb {
-	return verb{
+func tokenCreateCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Creates a token",
 		about: "Creates a token with the given policies, roles and identities, for example:\n\n" +
@@ -39,8 +39,8 @@ func tokenCreateVerb() verb {
 	}
 }
 
-func tokenCloneVerb() verb {
-	return verb{
+func tokenCloneCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Copies a token",
 		about:    "Creates a token with the rights and expiration time of another, and a new secret.",
@@ -63,8 +63,8 @@ func tokenCloneVerb() verb {
 	}
 }
 
-func tokenReadVerb() verb {
-	return verb{
+func tokenReadCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Shows a token",
 		about:    "Shows the token with the given -accessor-id, or with -self the caller's own.",
@@ -149,7 +149,7 @@ func (u *tokenUpdate) apply(c *call, t *capi.ACLToken) error {
 	return nil
 }
 
-// updated returns a list after an update that gave some items, or none.
+// updated returns given in place of old, or appended to it if merge is set. An empty given keeps old.
 func updated[T any](old, given []T, merge bool) []T {
 	if merge || len(given) == 0 {
 		return append(old, given...)
@@ -157,11 +157,11 @@ func updated[T any](old, given []T, merge bool) []T {
 	return given
 }
 
-func tokenUpdateVerb() verb {
-	return verb{
+func tokenUpdateCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Changes a token",
-		about: "Changes what the options name and keeps the rest. -policy-name replaces all of\nthe token's policies, " +
+		about: "Changes the given fields and keeps the rest. -policy-name replaces all of\nthe token's policies, " +
 			"-append-policy-name adds one, and so on.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out, ref, update := aclOutputFlags(f, c), aclRefFlags(f, tokenKind), defineTokenUpdateFlags(f)

@@ -21,8 +21,8 @@ import (
 	"tribune/impl/metrics"
 )
 
-func agentVerb() verb {
-	return verb{
+func agentCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Runs an agent",
 		about: "Starts an agent and runs until an interrupt is received. The agent is a member\n" +
@@ -51,8 +51,8 @@ func (c agentCall) run(args []string) (err error) {
 	if settings.Dev && settings.DataDir == "" {
 		settings.DataDir = filepath.Join(os.TempDir(), fmt.Sprintf("tribune-dev-%016x", rand.Uint64()))
 		defer func() {
-			if failure := os.RemoveAll(settings.DataDir); failure != nil { // errors.Join would hide a status
-				err = errors.Join(err, failure)
+			if removeErr := os.RemoveAll(settings.DataDir); removeErr != nil { // errors.Join would hide a status
+				err = errors.Join(err, removeErr)
 			}
 		}()
 	}
@@ -72,7 +72,7 @@ func (c agentCall) run(args []string) (err error) {
 	ctx, signal := c.Signals(context.Background())
 	var hangups <-chan struct{} // nil: never
 	if c.Hangups != nil {
-		hangups = c.Hangups() // before the start, since SIGHUP would end the process
+		hangups = c.Hangups() // before the agent starts, since an uncaught SIGHUP ends the process
 	}
 	product, _ := c.product()
 	brand, _, _ := strings.Cut(product, " ")
@@ -106,7 +106,7 @@ func (c agentCall) run(args []string) (err error) {
 	return c.supervise(ctx, a, c.notifier(log), signal, hangups)
 }
 
-// openLog opens the agent's log, which goes to out and to the file in the settings.
+// openLog opens the agent's log, which goes to out and, if configured, to a file and to syslog.
 func (c agentCall) openLog(s *config.Config, out io.Writer) (log *slog.Logger, closeLog func(), err error) {
 	closeLog = func() {}
 	if s.LogFile.Name != "" {
@@ -115,7 +115,7 @@ func (c agentCall) openLog(s *config.Config, out io.Writer) (log *slog.Logger, c
 			return nil, nil, err
 		}
 		out = file
-		closeLog = func() { _ = file.Close() } // there is no other place for the error
+		closeLog = func() { _ = file.Close() } // there is nowhere to report the error
 	}
 	if s.Syslog.Enabled {
 		system, err := openSyslog(syslogSockets(), s.Syslog.FacilityNumber(), c.name(), out)
@@ -132,7 +132,7 @@ func (c agentCall) openLog(s *config.Config, out io.Writer) (log *slog.Logger, c
 	return slog.New(logging.Handler(out, logging.Trace)), closeLog, nil
 }
 
-// push returns the configured addresses for metrics.
+// push returns the configured sinks for metrics.
 func (c agentCall) push(t config.Telemetry, log *slog.Logger) metrics.Push {
 	p := metrics.Push{Statsd: t.Statsd, Statsite: t.Statsite, DogStatsd: t.DogStatsd, Tags: t.Tags, Logger: log}
 	if !t.NoHostName {
@@ -141,7 +141,7 @@ func (c agentCall) push(t config.Telemetry, log *slog.Logger) metrics.Push {
 	return p
 }
 
-// gaugeInterval is the time between two values of a sent gauge.
+// gaugeInterval is the interval at which gauges are pushed to statsd and similar sinks.
 const gaugeInterval = 10 * time.Second
 
 // reportMetrics sends the gauges at intervals, and prints all metrics on request.
@@ -159,12 +159,12 @@ func (c agentCall) reportMetrics(ctx context.Context, a *agent.Agent) {
 		case <-tick.C:
 			a.Metrics().PushGauges()
 		case <-dumps:
-			_ = a.Metrics().Dump(c.Stderr) // there is no other place for the error
+			_ = a.Metrics().Dump(c.Stderr) // there is nowhere to report the error
 		}
 	}
 }
 
-// announce prints the agent's settings, in Consul's words.
+// announce prints the agent's settings, in Consul's format.
 func (c agentCall) announce(a *agent.Agent, s config.Config) {
 	first, other := c.product()
 	_, number, _ := strings.Cut(first, " v")
@@ -202,8 +202,8 @@ func writePID(name string) error {
 	return errors.Join(err, f.Close())
 }
 
-// gatedWriter holds back all writes until it is opened, so that the log of the start follows the agent's
-// settings.
+// gatedWriter holds back all writes until it is opened, so that the startup log appears after the
+// banner with the agent's settings.
 type gatedWriter struct {
 	mu     sync.Mutex
 	to     io.Writer
@@ -226,25 +226,25 @@ func (g *gatedWriter) open() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.isOpen = true
-	_, _ = g.held.WriteTo(g.to) // there is no other place for an error
+	_, _ = g.held.WriteTo(g.to) // there is nowhere to report the error
 }
 
 // supervise runs the agent until a signal, and makes it leave first if the signal and the settings
-// require it. The exit status tells supervisors if the agent has left its cluster (0) or not (1).
+// require it. The exit status is 0 if the agent has left its cluster and 1 otherwise.
 func (c agentCall) supervise(ctx context.Context, a *agent.Agent, systemd notifier, signal func() Signal,
 	hangups <-chan struct{}) error {
-	watching, cancel := context.WithCancel(ctx)
+	runCtx, cancel := context.WithCancel(ctx)
 	var wait sync.WaitGroup
-	wait.Go(func() { systemd.followStart(watching, a) })
-	wait.Go(func() { c.reportMetrics(watching, a) })
-	wait.Go(func() { c.reloadOn(watching, hangups, a, systemd) })
+	wait.Go(func() { systemd.notifyStart(runCtx, a) })
+	wait.Go(func() { c.reportMetrics(runCtx, a) })
+	wait.Go(func() { c.reloadOn(runCtx, hangups, a, systemd) })
 	err := a.Wait(ctx)
 	cancel()
 	wait.Wait() // the last message to systemd must be the final state
 	systemd.stopping()
-	got := signal()
+	received := signal()
 	leave := a.Config().Leave
-	leaves := got == Interrupt && !leave.SkipOnInterrupt || got == Terminate && leave.OnTerminate
+	leaves := received == Interrupt && !leave.SkipOnInterrupt || received == Terminate && leave.OnTerminate
 	if leaves {
 		fmt.Fprintln(c.Stdout, "==> Gracefully leaving the cluster...")
 		err = errors.Join(err, a.Leave(context.WithoutCancel(ctx)))
@@ -253,7 +253,7 @@ func (c agentCall) supervise(ctx context.Context, a *agent.Agent, systemd notifi
 		return err
 	}
 	fmt.Fprintln(c.Stdout, "==> Stopped.")
-	if got != None && !leaves {
+	if received != None && !leaves {
 		return status(1)
 	}
 	return nil
@@ -274,7 +274,7 @@ func (c agentCall) reloadOn(ctx context.Context, hangups <-chan struct{}, a *age
 		select {
 		case <-a.Joined():
 			systemd.ready()
-		default: // followStart sends it
+		default: // notifyStart sends it
 		}
 	}
 }

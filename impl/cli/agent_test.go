@@ -34,7 +34,7 @@ func runAgent(signal cli.Signal, args ...string) (status int, stdout, stderr str
 	return runAgentWith(signal, nil, args...)
 }
 
-// runAgentWith is runAgent with requests to reload the configuration.
+// runAgentWith is like runAgent, with requests to reload the configuration.
 func runAgentWith(signal cli.Signal, hangups func() <-chan struct{},
 	args ...string) (status int, stdout, stderr string) {
 	var out, errOut lab.Output
@@ -73,7 +73,7 @@ func TestSignalsAndLeave(t *testing.T) {
 				status, out, stderr := runAgent(c.signal, "-server", "-bootstrap", "-data-dir", "/data",
 					"-config-file", "/settings.json", "-log-level", "warn")
 				if want := map[bool]int{true: 0, false: 1}[c.leaves]; status != want || stderr != "" {
-					t.Errorf("%s, signal %d: status %d, %s", c.settings, c.signal, status, stderr)
+					t.Errorf("agent = status %d, stderr %q; want %d and no errors", status, stderr, want)
 				}
 				id, err := host.ReadFile(disk, "/data/node-id")
 				if err != nil {
@@ -91,11 +91,11 @@ func TestSignalsAndLeave(t *testing.T) {
 					}
 				}
 				if strings.Index(out, "raft_prevote_disabled") < strings.Index(out, "==> Log data") {
-					t.Errorf("%s\nthe log begins before it is announced", out)
+					t.Errorf("output =\n%s\nwant the log after the line \"==> Log data\"", out)
 				}
 				if !strings.HasSuffix(out, "==> Stopped.\n") ||
 					strings.Contains(out, "==> Gracefully leaving the cluster...\n") != c.leaves {
-					t.Errorf("%s, signal %d: it ended with\n%s", c.settings, c.signal, out)
+					t.Errorf("output =\n%s\nwant Stopped at the end, and a graceful leave: %t", out, c.leaves)
 				}
 			})
 		})
@@ -117,7 +117,7 @@ func TestAddressesAndPIDFile(t *testing.T) {
 				}
 			}
 			if b, err := host.ReadFile(disk, "/run/agent.pid"); err != nil || string(b) != fmt.Sprintln(os.Getpid()) {
-				t.Errorf("the file of its process: %q, %v", b, err)
+				t.Errorf("PID file = %q, %v; want the process ID", b, err)
 			}
 		})
 		if err := disk.MkdirAll("/run", 0o755); err != nil {
@@ -130,7 +130,7 @@ func TestAddressesAndPIDFile(t *testing.T) {
 			t.Errorf("agent = status %d, stderr %q; want 1 and no errors", status, stderr)
 		}
 		if left, err := disk.ReadDir("/run"); err != nil || len(left) > 0 {
-			t.Errorf("left behind: %v, %v", left, err)
+			t.Errorf("files after the agent stopped = %v, %v; want none", left, err)
 		}
 		// From now on an agent may write only the file agent.pid there.
 		m.Disk().Fail(simdisk.FailRule{Op: "remove", Glob: "/run/*", Err: syscall.EACCES})
@@ -140,7 +140,8 @@ func TestAddressesAndPIDFile(t *testing.T) {
 		b, err := host.ReadFile(disk, "/run/agent.pid")
 		if status != 1 || stderr != "" || err != nil || string(b) != fmt.Sprintln(os.Getpid()) ||
 			!strings.Contains(out, "could not remove the pid_file") {
-			t.Errorf("status %d, %s; the file of its process: %q, %v\n%s", status, stderr, b, err, out)
+			t.Errorf("agent = status %d, stderr %q, PID file %q, %v, output\n%s\n"+
+				"want 1, no errors, the process ID, and a warning", status, stderr, b, err, out)
 		}
 		status, _, stderr = runAgent(cli.Terminate, "-server", "-bootstrap", "-data-dir", "/data",
 			"-pid-file", "/none/agent.pid")
@@ -204,7 +205,7 @@ func TestReloadDuringStart(t *testing.T) {
 		disk := m.Disk()
 		status, out, stderr := runAgentWith(cli.Terminate, func() <-chan struct{} {
 			if _, err := disk.Stat("/data"); err == nil {
-				t.Error("the agent starts before it receives SIGHUP")
+				t.Error("the agent started before SIGHUP was caught, want the reverse order")
 			}
 			return hangup(0)()
 		}, "-server", "-bootstrap", "-data-dir", "/data")
@@ -224,7 +225,7 @@ func TestJSONLogIsOnlyOutput(t *testing.T) {
 		}
 		for line := range strings.Lines(out) {
 			if !json.Valid([]byte(line)) {
-				t.Errorf("%q is no JSON", line)
+				t.Errorf("output line = %q, want JSON", line)
 			}
 		}
 	})
@@ -252,7 +253,7 @@ func TestFailedReloadIsLogged(t *testing.T) {
 		}
 		for _, log := range []string{out, string(file)} {
 			if !strings.Contains(log, "the configuration stays as it was") || !strings.Contains(log, "/settings.hcl") {
-				t.Errorf("%s\ndoes not say why", log)
+				t.Errorf("log =\n%s\nwant the failed reload with the name of the file", log)
 			}
 		}
 	})
@@ -262,7 +263,7 @@ func TestDevAgentReload(t *testing.T) {
 	onMachine(t, func(t *testing.T, m *lab.Machine) {
 		status, out, stderr := runAgentWith(cli.Terminate, hangup(time.Second), "-dev", "-log-level", "info")
 		if status != 1 || stderr != "" || !strings.Contains(out, "the configuration was reloaded") ||
-			strings.Contains(out, "waits for the next start") {
+			strings.Contains(out, "needs a restart") {
 			t.Errorf("agent = status %d, stderr %q, output\n%s\nwant 1, no errors, and a reload that needs no restart",
 				status, stderr, out)
 		}
@@ -280,18 +281,18 @@ func TestDevAgent(t *testing.T) {
 				status, stderr, out)
 		}
 		if line := regexp.MustCompile(`(\S+) .*leadership acquired`).FindStringSubmatch(out); line != nil {
-			leads, err := time.Parse("2006-01-02T15:04:05.000Z0700", line[1])
-			if took := leads.Sub(started); err != nil || took > 300*time.Millisecond {
-				t.Errorf("the agent leads after %v, %v; want less", took, err)
+			elected, err := time.Parse("2006-01-02T15:04:05.000Z0700", line[1])
+			if took := elected.Sub(started); err != nil || took > 300*time.Millisecond {
+				t.Errorf("the agent became leader after %v, %v; want at most 300ms", took, err)
 			}
 		}
 		if !strings.Contains(out, "New leader elected: payload=") ||
 			!strings.Contains(out, "agent: Consul agent running!\n") {
-			t.Errorf("the log names no leader, or does not say that the agent runs:\n%s", out)
+			t.Errorf("log =\n%s\nwant \"New leader elected\" and \"Consul agent running!\"", out)
 		}
 		left, err := disk.ReadDir(os.TempDir())
 		if err != nil || len(left) > 0 {
-			t.Errorf("left behind: %v, %v", left, err)
+			t.Errorf("files after the agent stopped = %v, %v; want none", left, err)
 		}
 	})
 }

@@ -15,7 +15,7 @@ import (
 type pairs map[string]string
 
 // String implements flag.Value.
-func (p pairs) String() string { return written(p) }
+func (p pairs) String() string { return formatPairs(p) }
 
 // Set implements flag.Value.
 func (p pairs) Set(text string) error {
@@ -27,8 +27,8 @@ func (p pairs) Set(text string) error {
 	return nil
 }
 
-// written returns a map in Consul's form, sorted.
-func written(m map[string]string) string {
+// formatPairs formats a map as Consul does: "a=1, b=2", sorted by key.
+func formatPairs(m map[string]string) string {
 	var list []string
 	for _, key := range slices.Sorted(maps.Keys(m)) {
 		list = append(list, key+"="+m[key])
@@ -36,11 +36,11 @@ func written(m map[string]string) string {
 	return strings.Join(list, ", ")
 }
 
-func catalogDatacentersVerb() verb {
-	return verb{
+func catalogDatacentersCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Lists all known datacenters",
-		about:    "Lists the datacenters that the agent knows.",
+		about:    "Lists the local datacenter and those federated with it.",
 		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
 			return func(args []string) error {
 				client, err := c.noArguments(args)
@@ -68,8 +68,8 @@ func (c *call) noArguments(args []string) (*capi.Client, error) {
 	return c.client()
 }
 
-func catalogNodesVerb() verb {
-	return verb{
+func catalogNodesCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Lists all nodes in the given datacenter",
 		about:    "Lists the nodes of the catalog, or those that have a service.",
@@ -134,7 +134,7 @@ func (c *call) printNodes(nodes []*capi.Node, detailed bool) error {
 	for _, n := range nodes {
 		if detailed {
 			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", n.Node, n.ID, n.Address, n.Datacenter,
-				written(n.TaggedAddresses), written(n.Meta))
+				formatPairs(n.TaggedAddresses), formatPairs(n.Meta))
 			continue
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", n.Node, n.ID[:min(len(n.ID), 8)], n.Address, n.Datacenter)
@@ -142,8 +142,8 @@ func (c *call) printNodes(nodes []*capi.Node, detailed bool) error {
 	return w.Flush()
 }
 
-func catalogServicesVerb() verb {
-	return verb{
+func catalogServicesCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Lists all registered services in a datacenter",
 		about:    "Lists the services of the catalog, or those of one node.",

@@ -15,7 +15,7 @@ func TestCatalogCommands(t *testing.T) {
 		node     = `200 {"Node":{"Node":"s1"},"Services":{"web-1":{"ID":"web-1","Service":"web","Tags":["v1"]},` +
 			`"web-2":{"ID":"web-2","Service":"web","Tags":["v2","v1"]}}}`
 	)
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "catalog datacenters", responses: []string{`200 ["dc1","dc2"]`},
 			requests: []string{"GET /v1/catalog/datacenters"}, stdout: "dc1\ndc2\n"},
 		{line: "catalog datacenters x", status: 1, stderr: "Error! Too many arguments (expected 0, got 1)\n"},

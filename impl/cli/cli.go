@@ -1,7 +1,6 @@
 // Package cli is the command line of tribune: Consul's commands, flags, outputs and exit codes
-// (Consul documentation: Commands). Each command has its file. All except `agent`, `validate` and
-// `version` use an agent's HTTP API through Consul's official client, so CONSUL_HTTP_ADDR,
-// CONSUL_HTTP_TOKEN and the like apply.
+// (Consul documentation: Commands). Commands that contact an agent use its HTTP API through Consul's
+// official client, so CONSUL_HTTP_ADDR, CONSUL_HTTP_TOKEN and the like apply.
 package cli
 
 import (
@@ -36,11 +35,11 @@ type Env struct {
 	// Alone is set if the process runs only this command line, so that an agent may report the
 	// metrics of the whole process as its own.
 	Alone bool
-	// Signals returns a context that ends at the first signal to stop. The function returns that
-	// signal: the settings for SIGINT and SIGTERM decide if the agent leaves first.
+	// Signals returns a context that ends at the first termination signal. The function returns
+	// that signal: the settings for SIGINT and SIGTERM decide if the agent leaves first.
 	Signals func(ctx context.Context) (stopped context.Context, signal func() Signal)
-	// Stops is Signals for commands that run a child process. The first context ends at the first
-	// signal to stop, including SIGHUP and SIGQUIT, the second one at the second signal. After
+	// Stops is like Signals, for commands that run a child process. The first context ends at the first
+	// termination signal, including SIGHUP and SIGQUIT, the second one at the second signal. After
 	// release, signals have their default effect again.
 	Stops func(ctx context.Context) (stopped, forceCtx context.Context, release func())
 	// Hangups returns a channel that receives requests to reload the configuration (SIGHUP).
@@ -49,7 +48,7 @@ type Env struct {
 	Hangups func() <-chan struct{}
 	// MetricsDumps is like Hangups for requests to print the metrics (SIGUSR1). It may be nil.
 	MetricsDumps func() <-chan struct{}
-	// OutliveReaders makes writes to Stdout and Stderr fail once their reader has gone, instead of
+	// OutliveReaders makes writes to Stdout and Stderr fail once the pipe is closed, instead of
 	// ending the process (SIGPIPE), since an agent must survive the reader of its log. It is nil if
 	// such writes never end the process.
 	OutliveReaders func()
@@ -75,11 +74,11 @@ func Run(env Env, args []string) int {
 	c.HelpWriter = env.Stdout
 	c.ErrorWriter = env.Stderr
 	c.Commands = map[string]cli.CommandFactory{}
-	for name, run := range commands() {
-		c.Commands[name] = func() (cli.Command, error) { return &command{env: env, name: name, verb: run}, nil }
+	for name, cmd := range commands() {
+		c.Commands[name] = func() (cli.Command, error) { return &adapter{env: env, name: name, cmd: cmd}, nil }
 	}
 	if name := c.Subcommand(); name != "" && name != "help" && c.Commands[name] == nil {
-		env.noCommand("", name)
+		env.unknownCommand("", name)
 		return 127
 	}
 	status, err := c.Run()
@@ -90,9 +89,9 @@ func Run(env Env, args []string) int {
 	return status
 }
 
-// noCommand reports a command that does not exist in a group, with the nearest one. The group "" has the commands after
-// the program's name.
-func (e Env) noCommand(group, name string) {
+// unknownCommand prints an error for a command that does not exist in a group, and suggests the closest match. The
+// group "" holds the top-level commands.
+func (e Env) unknownCommand(group, name string) {
 	var known []string
 	for full := range commands() {
 		space := strings.LastIndex(full, " ")
@@ -106,8 +105,8 @@ func (e Env) noCommand(group, name string) {
 		text.DidYouMean(name, known), called)
 }
 
-// verb is one command: its texts, and its function.
-type verb struct {
+// command describes one command: its help texts and its implementation.
+type command struct {
 	usage    string // after "tribune NAME"
 	synopsis string
 	about    string
@@ -118,41 +117,41 @@ type verb struct {
 	unparsed bool // the function receives the flags among its arguments
 }
 
-func commands() map[string]verb {
-	all := map[string]verb{
-		"agent":       agentVerb(),
-		"members":     membersVerb(),
-		"join":        joinVerb(),
-		"leave":       leaveVerb(),
-		"force-leave": forceLeaveVerb(),
-		"info":        infoVerb(),
-		"rtt":         rttVerb(),
-		"version":     versionVerb(),
-		"validate":    validateVerb(),
-		"watch":       watchVerb(),
-		"debug":       debugVerb(),
-		"event":       eventVerb(),
-		"exec":        execVerb(),
-		"lock":        lockVerb(),
-		"maint":       maintVerb(),
-		"monitor":     monitorVerb(),
-		"reload":      reloadVerb(),
-		"services":    servicesVerb(),
+func commands() map[string]command {
+	all := map[string]command{
+		"agent":       agentCommand(),
+		"members":     membersCommand(),
+		"join":        joinCommand(),
+		"leave":       leaveCommand(),
+		"force-leave": forceLeaveCommand(),
+		"info":        infoCommand(),
+		"rtt":         rttCommand(),
+		"version":     versionCommand(),
+		"validate":    validateCommand(),
+		"watch":       watchCommand(),
+		"debug":       debugCommand(),
+		"event":       eventCommand(),
+		"exec":        execCommand(),
+		"lock":        lockCommand(),
+		"maint":       maintCommand(),
+		"monitor":     monitorCommand(),
+		"reload":      reloadCommand(),
+		"services":    servicesCommand(),
 		"catalog": {usage: "<subcommand> [options] [args]", synopsis: "Interacts with the catalog",
 			about: "Lists what the catalog holds: datacenters, nodes and services."},
 		"kv": {usage: "<subcommand> [options] [args]", synopsis: "Interacts with the key-value store",
 			about: "Reads, writes, deletes, exports and imports entries of the key-value store."},
-		"kv get":    kvGetVerb(),
-		"kv put":    kvPutVerb(),
-		"kv delete": kvDeleteVerb(),
-		"kv export": kvExportVerb(),
-		"kv import": kvImportVerb(),
+		"kv get":    kvGetCommand(),
+		"kv put":    kvPutCommand(),
+		"kv delete": kvDeleteCommand(),
+		"kv export": kvExportCommand(),
+		"kv import": kvImportCommand(),
 
-		"catalog datacenters": catalogDatacentersVerb(),
-		"catalog nodes":       catalogNodesVerb(),
-		"catalog services":    catalogServicesVerb(),
-		"services register":   servicesRegisterVerb(),
-		"services deregister": servicesDeregisterVerb(),
+		"catalog datacenters": catalogDatacentersCommand(),
+		"catalog nodes":       catalogNodesCommand(),
+		"catalog services":    catalogServicesCommand(),
+		"services register":   servicesRegisterCommand(),
+		"services deregister": servicesDeregisterCommand(),
 	}
 	maps.Copy(all, backupCommands())
 	maps.Copy(all, aclCommands())
@@ -176,7 +175,7 @@ const dialTimeout = 30 * time.Second
 // client returns Consul's client for the agent named by the flags and the environment.
 func (c *call) client() (*capi.Client, error) { return capi.NewClient(c.config()) }
 
-// stopped returns a context that ends at a signal to stop the process.
+// stopped returns a context that ends at the first termination signal.
 func (c *call) stopped() context.Context {
 	ctx, _ := c.Signals(context.Background())
 	return ctx
@@ -190,39 +189,39 @@ func shell(line string) []string {
 	return system.Shell(line)
 }
 
-// status is an error for an exit status, after the message, if any, has been printed.
+// status is an error that only sets the exit status; any message has already been printed.
 type status int
 
 func (s status) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
 
-// command adapts a verb to cli.Command.
-type command struct {
+// adapter adapts a command to cli.Command.
+type adapter struct {
 	env  Env
 	name string
-	verb verb
+	cmd  command
 }
 
-func (c *command) Synopsis() string { return c.verb.synopsis }
+func (c *adapter) Synopsis() string { return c.cmd.synopsis }
 
-func (c *command) Help() string {
+func (c *adapter) Help() string {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "Usage: %s %s %s\n\n  %s\n", c.env.name(), c.name, c.verb.usage,
-		strings.ReplaceAll(c.verb.about, "\n", "\n  "))
-	if c.verb.flags != nil {
+	fmt.Fprintf(&b, "Usage: %s %s %s\n\n  %s\n", c.env.name(), c.name, c.cmd.usage,
+		strings.ReplaceAll(c.cmd.about, "\n", "\n  "))
+	if c.cmd.flags != nil {
 		f, _, _ := c.prepare()
 		f.SetOutput(&b)
 		fmt.Fprint(&b, "\nOptions\n\n")
 		f.PrintDefaults()
 	}
-	// Drop the name of a flag's value if the text repeats it as its first word.
+	// Drop the placeholder, such as "STRING: ", with which the usage text of a flag begins.
 	return strings.TrimRight(regexp.MustCompile(`(?m)^(    \t)[A-Z]+: `).ReplaceAllString(b.String(), "$1"), "\n")
 }
 
-func (c *command) prepare() (*flag.FlagSet, *call, func([]string) error) {
+func (c *adapter) prepare() (*flag.FlagSet, *call, func([]string) error) {
 	f := flag.NewFlagSet(c.name, flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	k := &call{Env: c.env}
-	if !c.verb.local {
+	if !c.cmd.local {
 		f.BoolVar(&k.stale, "stale", false, "let any server respond, possibly with stale data")
 		given := clientFlags(f)
 		k.config = func() *capi.Config {
@@ -240,7 +239,7 @@ func (c *command) prepare() (*flag.FlagSet, *call, func([]string) error) {
 			return config
 		}
 	}
-	return f, k, c.verb.flags(f, k)
+	return f, k, c.cmd.flags(f, k)
 }
 
 // clientFlags defines the flags for the connection to an agent, and returns their values.
@@ -265,7 +264,7 @@ func clientFlags(f *flag.FlagSet) map[string]*string {
 	}
 }
 
-// targets maps these flags to the settings that they change.
+// targets maps the flags of clientFlags to the settings that they change.
 func targets(c *capi.Config) map[string]*string {
 	return map[string]*string{
 		"http-addr": &c.Address, "token": &c.Token, "token-file": &c.TokenFile, "datacenter": &c.Datacenter,
@@ -275,16 +274,16 @@ func targets(c *capi.Config) map[string]*string {
 }
 
 // Run implements cli.Command.
-func (c *command) Run(args []string) int {
-	if c.verb.flags == nil {
+func (c *adapter) Run(args []string) int {
+	if c.cmd.flags == nil {
 		if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 			return cli.RunResultHelp
 		}
-		c.env.noCommand(c.name, args[0])
+		c.env.unknownCommand(c.name, args[0])
 		return 1
 	}
 	f, _, run := c.prepare()
-	if c.verb.unparsed {
+	if c.cmd.unparsed {
 		return c.finish(run(args))
 	}
 	if err := text.ParseFlags(f, args); err != nil {
@@ -294,7 +293,7 @@ func (c *command) Run(args []string) int {
 	return c.finish(run(f.Args()))
 }
 
-func (c *command) finish(err error) int {
+func (c *adapter) finish(err error) int {
 	if err == nil {
 		return 0
 	}
@@ -302,7 +301,7 @@ func (c *command) finish(err error) int {
 		return int(s)
 	}
 	msg := err.Error()
-	if !c.verb.local { // these are sentences in Consul's documentation
+	if !c.cmd.local { // Consul capitalizes these messages
 		msg = capitalize(msg)
 	}
 	fmt.Fprintf(c.env.Stderr, "Error! %s\n", msg)

@@ -30,20 +30,20 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-var rewrite = flag.Bool("rewrite", false, "write what the verbs print into testdata")
+var rewrite = flag.Bool("rewrite", false, "write the output of the commands to testdata")
 
-// fake is an agent's HTTP API that records its requests and returns the responses of a test.
-type fake struct {
-	responses []string // each a status and a body; none: 200
+// fakeAgent is an agent's HTTP API that records its requests and returns the responses of a test.
+type fakeAgent struct {
+	responses []string // each "STATUS BODY"; after the last, responses are empty with status 200
 	requests  []string
 }
 
-func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (f *fakeAgent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	line := r.Method + " " + r.URL.RequestURI()
 	if token := r.Header.Get("X-Consul-Token"); token != "" {
 		line += " as " + token
 	}
-	if body, _ := io.ReadAll(r.Body); len(body) > 0 { // a client that disconnects early is another test's subject
+	if body, _ := io.ReadAll(r.Body); len(body) > 0 { // a read error shows as a wrong body
 		line += " " + string(body)
 	}
 	f.requests = append(f.requests, line)
@@ -52,7 +52,7 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if len(f.responses) > 0 {
 		text, rest, _ := strings.Cut(f.responses[0], " ")
 		if _, err := fmt.Sscan(text, &status); err != nil {
-			panic(fmt.Sprintf("the response %q begins with no status", f.responses[0]))
+			panic(fmt.Sprintf("the response %q does not begin with a status", f.responses[0]))
 		}
 		body, f.responses = rest, f.responses[1:]
 	}
@@ -61,53 +61,53 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, body)
 }
 
-// use is one use of the command line with its expected results.
-type use struct {
+// cliCase is a command line with its expected results.
+type cliCase struct {
 	line      string // split at spaces; '' is an empty argument
 	stdin     string
 	responses []string
-	requests  []string // requests to the agent
+	requests  []string // expected requests to the agent
 	status    int
 	stdout    string // "@NAME": the content of a file in testdata
-	stderr    string // a part of it
+	stderr    string // expected substring
 }
 
-func (u use) check(t *testing.T) {
+func (c cliCase) check(t *testing.T) {
 	t.Helper()
-	agent := &fake{responses: u.responses}
+	agent := &fakeAgent{responses: c.responses}
 	server := httptest.NewServer(agent)
 	t.Setenv("CONSUL_HTTP_ADDR", server.URL)
-	args := strings.Fields(strings.ReplaceAll(u.line, "SERVER", server.URL))
+	args := strings.Fields(strings.ReplaceAll(c.line, "SERVER", server.URL))
 	for i := range args {
 		if args[i] == "''" {
 			args[i] = ""
 		}
 	}
 	var stdout, stderr bytes.Buffer
-	status := cli.Run(cli.Env{Stdin: strings.NewReader(u.stdin), Stdout: &stdout,
+	status := cli.Run(cli.Env{Stdin: strings.NewReader(c.stdin), Stdout: &stdout,
 		Stderr: &stderr, Signals: noSignal, Stops: noStop}, args)
 	server.CloseClientConnections()
 	server.Close()
-	if status != u.status {
-		t.Errorf("tribune %s: status %d, want %d", u.line, status, u.status)
+	if status != c.status {
+		t.Errorf("tribune %s: status %d, want %d", c.line, status, c.status)
 	}
-	if !slices.Equal(agent.requests, u.requests) {
-		t.Errorf("tribune %s asked\n%q\nwant\n%q", u.line, agent.requests, u.requests)
+	if !slices.Equal(agent.requests, c.requests) {
+		t.Errorf("tribune %s sent the requests\n%q\nwant\n%q", c.line, agent.requests, c.requests)
 	}
-	if want := u.printed(t, stdout.String()); stdout.String() != want {
-		t.Errorf("tribune %s printed\n%s\nwant\n%s", u.line, stdout.String(), want)
+	if want := c.wantStdout(t, stdout.String()); stdout.String() != want {
+		t.Errorf("tribune %s printed\n%s\nwant\n%s", c.line, stdout.String(), want)
 	}
-	if !strings.Contains(stderr.String(), u.stderr) || u.stderr == "" && stderr.Len() > 0 {
-		t.Errorf("tribune %s wrote to stderr\n%s\nwant\n%s", u.line, stderr.String(), u.stderr)
+	if !strings.Contains(stderr.String(), c.stderr) || c.stderr == "" && stderr.Len() > 0 {
+		t.Errorf("tribune %s wrote to stderr\n%s\nwant\n%s", c.line, stderr.String(), c.stderr)
 	}
 }
 
-// printed returns the expected output.
-func (u use) printed(t *testing.T, got string) string {
+// wantStdout returns the expected output.
+func (c cliCase) wantStdout(t *testing.T, got string) string {
 	t.Helper()
-	name, golden := strings.CutPrefix(u.stdout, "@")
+	name, golden := strings.CutPrefix(c.stdout, "@")
 	if !golden {
-		return u.stdout
+		return c.stdout
 	}
 	name = filepath.Join("testdata", name)
 	if *rewrite {
@@ -127,21 +127,21 @@ func noSignal(ctx context.Context) (context.Context, func() cli.Signal) {
 	return ctx, func() cli.Signal { return cli.None }
 }
 
-// noStop is Env.Stops of such a process.
+// noStop is Env.Stops of a process without signals.
 func noStop(ctx context.Context) (stopped, forceCtx context.Context, release func()) {
 	return ctx, ctx, func() {}
 }
 
-func checkAll(t *testing.T, uses []use) {
-	for _, u := range uses {
-		t.Run(u.line, u.check)
+func checkAll(t *testing.T, cases []cliCase) {
+	for _, c := range cases {
+		t.Run(c.line, c.check)
 	}
 }
 
 func TestClientFlagsOfAllCommands(t *testing.T) {
 	t.Setenv("CONSUL_HTTP_TOKEN", "from-the-environment")
 	one := []string{`200 [{"Key":"a","Value":"MQ=="}]`}
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "kv get a", responses: one, requests: []string{"GET /v1/kv/a as from-the-environment"}, stdout: "1\n"},
 		{line: "kv get -token=mine -datacenter dc2 -stale a", responses: one,
 			requests: []string{"GET /v1/kv/a?dc=dc2&stale= as mine"}, stdout: "1\n"},
@@ -184,7 +184,7 @@ func TestHelp(t *testing.T) {
 		}
 		for _, want := range c.want {
 			if !strings.Contains(out.String(), want) {
-				t.Errorf("tribune %s printed\n%s\nwithout %s", c.line, out.String(), want)
+				t.Errorf("tribune %s printed\n%s\nwant it to contain %s", c.line, out.String(), want)
 			}
 		}
 	}
@@ -211,7 +211,7 @@ func tlsFiles(t *testing.T, server *httptest.Server) (cert, key string) {
 
 // TestTLS uses a server that also requires a client certificate.
 func TestTLS(t *testing.T) {
-	server := httptest.NewUnstartedServer(&fake{})
+	server := httptest.NewUnstartedServer(&fakeAgent{})
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert}
 	server.StartTLS()
@@ -226,7 +226,7 @@ func TestTLS(t *testing.T) {
 		{"a directory", "-ca-path DIR -client-cert CERT -client-key KEY", "", 0},
 		{"all in the environment", "",
 			"CONSUL_CACERT=CERT CONSUL_CLIENT_CERT=CERT CONSUL_CLIENT_KEY=KEY CONSUL_TLS_SERVER_NAME=example.com", 0},
-		{"flags go before the environment", "-ca-file CERT -client-cert CERT -client-key KEY", "CONSUL_CACERT=/none", 0},
+		{"flags override the environment", "-ca-file CERT -client-cert CERT -client-key KEY", "CONSUL_CACERT=/none", 0},
 		{"another name", "-ca-file CERT -client-cert CERT -client-key KEY -tls-server-name other.org", "", 1},
 		{"an unknown authority", "-client-cert CERT -client-key KEY", "", 1},
 		{"no certificate", "-ca-file CERT", "", 1},
@@ -254,7 +254,7 @@ func TestUnixSocket(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	agent := &fake{responses: []string{`200 [{"Key":"a","Value":"MQ=="}]`}}
+	agent := &fakeAgent{responses: []string{`200 [{"Key":"a","Value":"MQ=="}]`}}
 	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: agent}}
 	server.Start()
 	defer server.Close()

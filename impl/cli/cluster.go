@@ -15,8 +15,8 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-func membersVerb() verb {
-	return verb{
+func membersCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Lists the members of a cluster",
 		about:    "Lists the members of this agent's gossip pool, including failed ones.",
@@ -113,8 +113,8 @@ func memberStatus(s int) string {
 	return names[s]
 }
 
-func joinVerb() verb {
-	return verb{
+func joinCommand() command {
+	return command{
 		usage:    "[options] ADDRESS...",
 		synopsis: "Tells the agent to join a cluster",
 		about:    "Tells a running agent to join the cluster of at least one of the addresses.",
@@ -154,8 +154,8 @@ func (c *call) join(addresses []string, wan bool) error {
 	return nil
 }
 
-func leaveVerb() verb {
-	return verb{
+func leaveCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Gracefully leaves the cluster and shuts down",
 		about:    "Makes the agent leave the cluster gracefully and shut down.",
@@ -175,8 +175,8 @@ func leaveVerb() verb {
 	}
 }
 
-func forceLeaveVerb() verb {
-	return verb{
+func forceLeaveCommand() command {
+	return command{
 		usage:    "[options] NODE",
 		synopsis: "Forces a member of the cluster to enter the \"left\" state",
 		about: "Moves a failed member to the state \"left\", so that agents stop reconnecting to it.\n" +
@@ -202,8 +202,8 @@ func forceLeaveVerb() verb {
 	}
 }
 
-func infoVerb() verb {
-	return verb{
+func infoCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Provides debugging information for operators",
 		about:    "Prints statistics about the agent, its raft group and its gossip pool.",

@@ -16,7 +16,7 @@ const pool = `200 [
 func TestMembersAreListedServersFirst(t *testing.T) {
 	all := []string{pool}
 	requests := []string{"GET /v1/agent/members?segment=_all"}
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "members", responses: all, requests: requests, stdout: "@members.txt"},
 		{line: "members -detailed", responses: all, requests: requests, stdout: "@members-detailed.txt"},
 		{line: "members -status=alive|left", responses: all, requests: requests, stdout: "@members-status.txt"},
@@ -35,7 +35,7 @@ func TestMembersAreListedServersFirst(t *testing.T) {
 
 func TestJoinCountsResponses(t *testing.T) {
 	both := []string{"PUT /v1/agent/join/10.0.0.1", "PUT /v1/agent/join/10.0.0.2:8301"}
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "join 10.0.0.1 10.0.0.2:8301", requests: both,
 			stdout: "Successfully joined cluster by contacting 2 nodes.\n"},
 		{line: "join 10.0.0.1 10.0.0.2:8301", responses: []string{"500 refused"}, requests: both,
@@ -48,8 +48,8 @@ func TestJoinCountsResponses(t *testing.T) {
 	})
 }
 
-func TestLeaveAndForceLeaveTellTheAgent(t *testing.T) {
-	checkAll(t, []use{
+func TestLeaveAndForceLeave(t *testing.T) {
+	checkAll(t, []cliCase{
 		{line: "leave", requests: []string{"PUT /v1/agent/leave"}, stdout: "Graceful leave complete\n"},
 		{line: "leave now", status: 1, stderr: "Error! Too many arguments (expected 0, got 1)\n"},
 		{line: "leave", responses: []string{"500 no"}, requests: []string{"PUT /v1/agent/leave"}, status: 1,
@@ -66,7 +66,7 @@ func TestLeaveAndForceLeaveTellTheAgent(t *testing.T) {
 
 func TestInfoPrintsSortedStats(t *testing.T) {
 	requests := []string{"GET /v1/agent/self"}
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "info", requests: requests, stdout: "@info.txt", responses: []string{
 			`200 {"Config":{"NodeName":"s1"},"Stats":{"raft":{"term":"2","state":"Leader","applied_index":"17"},` +
 				`"build":{"version":"0.1.0"},"consul":{"server":"true"}}}`}},

@@ -14,13 +14,13 @@ import (
 	"tribune/impl/internal/bundle"
 )
 
-func debugVerb() verb {
-	return verb{
+func debugCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Records a debugging archive for operators",
 		about: "Records an agent's configuration, members, metrics, log and profiles. The archive\n" +
 			"has names and addresses, but no tokens, encryption keys or KV values. An\n" +
-			"interrupt ends the recording early and keeps what is there.",
+			"interrupt ends the recording early and keeps the data recorded so far.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o bundle.Options
 			f.DurationVar(&o.Duration, "duration", 5*time.Minute, "`DURATION` of the recording, at least 10s")
@@ -56,7 +56,7 @@ func (c *call) debug(client *capi.Client, o bundle.Options, dir string, pack boo
 		result += bundle.Suffix
 	}
 	if _, err := os.Stat(result); err == nil {
-		return fmt.Errorf("the output %s exists already", result)
+		return fmt.Errorf("the output %s already exists", result)
 	}
 	fmt.Fprintf(c.Stdout, "==> Recording %s for %v to %s\n", strings.Join(o.Targets, ", "), o.Duration, result)
 	o.Progress = func(line string) { fmt.Fprintln(c.Stdout, "==>", line) }

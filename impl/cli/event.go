@@ -9,8 +9,8 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-func eventVerb() verb {
-	return verb{
+func eventCommand() command {
+	return command{
 		usage:    "[options] -name NAME [PAYLOAD]",
 		synopsis: "Fires a new event",
 		about: "Fires an event on all agents of the datacenter, or on those that match the filters.\n" +

@@ -27,8 +27,8 @@ type execOptions struct {
 	wait, replication  time.Duration
 }
 
-func execVerb() verb {
-	return verb{
+func execCommand() command {
+	return command{
 		usage:    "[options] [-|COMMAND...]",
 		synopsis: "Executes a command on nodes of the cluster",
 		about: "Runs COMMAND, or with \"-\" the script on standard input, on all agents of the datacenter\n" +
@@ -91,15 +91,15 @@ func (c *call) exec(job rexec.Job, o execOptions) error {
 			fmt.Fprintf(c.Stderr, "Failed to clean up %s: %v\n", dir, err)
 		}
 	}()
-	if err := c.callAgents(ctx, client, job, o, session); err != nil {
+	if err := c.startJob(ctx, client, job, o, session); err != nil {
 		return err
 	}
 	r := results{call: c, kv: client.KV(), dir: dir, options: o, seen: map[string]bool{}}
 	return r.follow(ctx)
 }
 
-// callAgents writes the job and fires the event that starts it on the agents.
-func (c *call) callAgents(ctx context.Context, client *capi.Client, job rexec.Job, o execOptions,
+// startJob writes the job and fires the event that starts it on the agents.
+func (c *call) startJob(ctx context.Context, client *capi.Client, job rexec.Job, o execOptions,
 	session string) error {
 	spec, err := json.Marshal(job)
 	if err != nil {
@@ -167,14 +167,14 @@ func (r *results) follow(ctx context.Context) error {
 			return fmt.Errorf("failed to read results: %w", err)
 		}
 		index = meta.LastIndex
-		slices.SortStableFunc(keys, func(a, b string) int { return cmp.Compare(finishes(a), finishes(b)) })
+		slices.SortStableFunc(keys, func(a, b string) int { return cmp.Compare(exitLast(a), exitLast(b)) })
 		for _, key := range keys {
 			if r.seen[key] {
 				continue
 			}
 			r.seen[key] = true
 			last = time.Now()
-			if err := r.take(key); err != nil {
+			if err := r.printKey(key); err != nil {
 				return err
 			}
 		}
@@ -186,16 +186,16 @@ func (r *results) follow(ctx context.Context) error {
 	return nil
 }
 
-// finishes sorts the end of a command after its output.
-func finishes(key string) int {
+// exitLast is a sort key that orders exit codes after output.
+func exitLast(key string) int {
 	if path.Base(key) == rexec.ExitKey {
 		return 1
 	}
 	return 0
 }
 
-// take prints the content of a key: NODE/ack, NODE/exit or NODE/out/NUMBER.
-func (r *results) take(key string) error {
+// printKey prints the content of a key: NODE/ack, NODE/exit or NODE/out/NUMBER.
+func (r *results) printKey(key string) error {
 	node, what, ok := strings.Cut(strings.TrimPrefix(key, r.dir), "/")
 	if !ok {
 		return nil // the job

@@ -41,15 +41,15 @@ func TestExec(t *testing.T) {
 			"exec -":                          "    m1: [/bin/sh]\n" + finished,
 		} {
 			if status, out, stderr := h.run(line, 0); status != 2 || out != want || stderr != "" {
-				h.Errorf("%s: status %d, %q, %q; want %q", line, status, out, stderr, want)
+				h.Errorf("%s = status %d, stdout %q, stderr %q; want 2 and %q", line, status, out, stderr, want)
 			}
 			if keys := h.keys(""); len(keys) > 0 || h.sessions() > 0 {
-				h.Errorf("%s left %q and %d sessions", line, keys, h.sessions())
+				h.Errorf("%s left the keys %q and %d sessions, want none", line, keys, h.sessions())
 			}
 		}
 		if left, err := h.FS().ReadDir("/data"); err != nil || script != "the input" ||
 			strings.Contains(fmt.Sprint(left), "rexec") {
-			h.Errorf("the script %q was run and left %v, %v", script, left, err)
+			h.Errorf("script = %q, files = %v, %v; want the standard input, and no rexec file", script, left, err)
 		}
 	}, remoteExec)
 }
@@ -69,25 +69,25 @@ func TestExecStatus(t *testing.T) {
 		} {
 			status, out, stderr := h.run(line, 0)
 			if got := fmt.Sprint(status, " ", out); got != want || stderr != "" {
-				h.Errorf("%s: %q, %q; want %q", line, got, stderr, want)
+				h.Errorf("%s: status and stdout = %q, stderr = %q; want %q", line, got, stderr, want)
 			}
 		}
 		status, out, _ := h.run("exec -verbose hang", time.Minute)
 		if status != 1 || !strings.HasPrefix(out,
 			"Uploaded remote execution spec\nFired remote execution event: ") ||
 			!strings.Contains(out, "==> m1: acknowledged\n    m1: heartbeat received\n") {
-			h.Errorf("a command that does not end: status %d, %q", status, out)
+			h.Errorf("interrupted exec = status %d, %q; want 1, an acknowledgement and a heartbeat", status, out)
 		}
 		if keys := h.keys(""); len(keys) > 0 || h.sessions() > 0 {
-			h.Errorf("%q and %d sessions are left", keys, h.sessions())
+			h.Errorf("the keys %q and %d sessions are left, want none", keys, h.sessions())
 		}
 		time.Sleep(time.Minute) // the agent notices the end of the session
 		if status, out, _ := h.run("exec -shell=false /none/true", 0); status != 2 ||
 			!strings.Contains(out, "no such file") || !strings.Contains(out, "finished with exit code 255\n") {
-			h.Errorf("a command that does not exist: status %d, %q", status, out)
+			h.Errorf("exec of a missing program = status %d, %q; want 2 and exit code 255", status, out)
 		}
 		if events, _, err := h.client().Event().List("", &capi.QueryOptions{}); err != nil || len(events) > 0 {
-			h.Errorf("the agent's own events are listed: %+v, %v", events, err)
+			h.Errorf("List() = %+v, %v; want no events, since those of exec are internal", events, err)
 		}
 	}, remoteExec)
 }
@@ -106,7 +106,7 @@ func TestExecIsDisabledByDefault(t *testing.T) {
 }
 
 func TestExecErrors(t *testing.T) {
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "exec", status: 1, stderr: "Error! Must specify a command to execute\n"},
 		{line: "exec -shell=false", status: 1, stderr: "Error! Must specify a command to execute\n"},
 		{line: "exec -", status: 1, stderr: "Error! Must specify a command to execute\n"},

@@ -12,8 +12,8 @@ import (
 	"tribune/impl/internal/scaffold"
 )
 
-func initVerb() verb {
-	return verb{
+func initCommand() command {
+	return command{
 		usage:    "[options] DIR",
 		synopsis: "Writes the files of a new cluster with every protection on",
 		about: "Writes a configuration, certificates, the gossip key and tokens for each agent into DIR,\n" +

@@ -58,7 +58,7 @@ func readTree(t *testing.T, root string) string {
 
 func TestInitWritesValidConfigurations(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for _, u := range []use{
+	for _, u := range []cliCase{
 		{line: "init", stderr: "give one directory"},
 		{line: "init -server host d", stderr: "not an IP address"},
 		{line: "init -client 10.0.0.1 d", stderr: "at least one -server"},
@@ -71,7 +71,7 @@ func TestInitWritesValidConfigurations(t *testing.T) {
 		u.check(t)
 	}
 	mustRunLine(t, "init -server 10.0.0.1 -server fd00::2 -server 10.0.0.3 -client web=10.0.0.4 d")
-	use{line: "init d", status: 1, stderr: "is not empty"}.check(t)
+	cliCase{line: "init d", status: 1, stderr: "is not empty"}.check(t)
 	mustRunLine(t, "init -kubernetes k")
 	for _, dir := range []string{"d/server-1", "d/server-2", "d/web", "k/tribune-server", "k/tribune-agent"} {
 		if got := mustRunLine(t, "validate "+dir); got != "Configuration is valid!\n" {
@@ -83,10 +83,10 @@ func TestInitWritesValidConfigurations(t *testing.T) {
 	}
 }
 
-// TestInitClusterLeaksNoSecret sends secrets on every way into an agent, in requests that succeed and
-// that fail, and looks for them in everything that operators pass on.
+// TestInitClusterLeaksNoSecret passes secrets to an agent through its configuration and in requests that
+// succeed and fail, and looks for them in the outputs that operators share: logs, debug archives and errors.
 func TestInitClusterLeaksNoSecret(t *testing.T) {
-	const planted = "5ec2e700-0000-4000-8000-00000000000" // and a digit
+	const planted = "5ec2e700-0000-4000-8000-00000000000" // a last digit completes the UUID
 	onMachine(t, func(t *testing.T, _ *lab.Machine) {
 		outputs := map[string]string{"init": mustRunLine(t, "init -config-dir /c/server-1 -data-dir /data /c")}
 		token, key := strings.TrimSpace(readTree(t, "/c/admin/token")), keyring.NewKey()

@@ -26,7 +26,7 @@ func (c *call) input(argument string) (b []byte, err error) {
 	return b, nil
 }
 
-// textInput is input for text to be parsed, in UTF-8 or UTF-16.
+// textInput is like input, for text to be parsed. It converts UTF-16 to UTF-8.
 func (c *call) textInput(argument string) ([]byte, error) {
 	b, err := c.input(argument)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 
 func TestKeygen(t *testing.T) {
 	var out bytes.Buffer
-	run := keygenVerb().flags(flag.NewFlagSet("keygen", flag.ContinueOnError), &call{Env: Env{Stdout: &out}})
+	run := keygenCommand().flags(flag.NewFlagSet("keygen", flag.ContinueOnError), &call{Env: Env{Stdout: &out}})
 	if err := run(nil); err != nil {
 		t.Fatal(err)
 	}

@@ -12,8 +12,8 @@ import (
 	"tribune/impl/internal/keyring"
 )
 
-func keygenVerb() verb {
-	return verb{
+func keygenCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Generates a new encryption key",
 		about:    "Prints a random key for encrypted gossip, in base64.",
@@ -27,22 +27,22 @@ func keygenVerb() verb {
 	}
 }
 
-type keyringCommand struct {
+type keyringCall struct {
 	*call
 	install, use, remove         string
 	list, listPrimary, localOnly bool
 	relayFactor                  uint8
 }
 
-func keyringVerb() verb {
-	return verb{
+func keyringCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Manages gossip layer encryption keys",
 		about: "Lists or changes the gossip keys of all agents in all datacenters. To replace a key,\n" +
 			"-install the new one, -use it, and -remove the old one. Each step can be repeated.\n" +
 			"Agents that are down miss a change; -list names them.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			k := &keyringCommand{call: c}
+			k := &keyringCall{call: c}
 			f.StringVar(&k.install, "install", "", "`KEY` to add for decryption")
 			f.StringVar(&k.use, "use", "", "installed `KEY` to encrypt with")
 			f.StringVar(&k.remove, "remove", "", "`KEY` to remove; it must not be in use")
@@ -65,7 +65,7 @@ func exactlyOne(conditions ...bool) bool {
 	return i >= 0 && !slices.Contains(conditions[i+1:], true)
 }
 
-func (k *keyringCommand) run(args []string) error {
+func (k *keyringCall) run(args []string) error {
 	if len(args) > 0 || !exactlyOne(k.list, k.listPrimary, k.install != "", k.use != "", k.remove != "") {
 		return errors.New("give exactly one of -list, -list-primary, -install KEY, -use KEY and -remove KEY")
 	}
@@ -90,7 +90,7 @@ func (k *keyringCommand) run(args []string) error {
 	return operator.KeyringRemove(k.remove, options)
 }
 
-func (k *keyringCommand) print(operator *capi.Operator) error {
+func (k *keyringCall) print(operator *capi.Operator) error {
 	if k.listPrimary {
 		fmt.Fprintln(k.Stdout, "==> Gathering installed primary encryption keys...")
 	} else {

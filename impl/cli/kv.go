@@ -23,8 +23,8 @@ type getOptions struct {
 	separator                       string
 }
 
-func kvGetVerb() verb {
-	return verb{
+func kvGetCommand() command {
+	return command{
 		usage:    "[options] KEY_OR_PREFIX",
 		synopsis: "Retrieves or lists data from the KV store",
 		about:    "Prints the value of a key, or with -recurse or -keys the entries under a prefix.",
@@ -33,7 +33,7 @@ func kvGetVerb() verb {
 			f.BoolVar(&o.base64, "base64", false, "print values in base64")
 			f.BoolVar(&o.detailed, "detailed", false, "print indexes, flags and session too")
 			f.BoolVar(&o.keys, "keys", false,
-				"print the keys under the prefix, and with -recurse those below the next slash, too")
+				"print the keys under the prefix, up to the next -separator; with -recurse, all of them")
 			f.BoolVar(&o.recurse, "recurse", false, "print all keys under the prefix with their values")
 			f.StringVar(&o.separator, "separator", "/",
 				"with -keys: `TEXT` after which keys are truncated; empty for whole keys")
@@ -81,12 +81,12 @@ func (c *call) kvGet(key string, o getOptions, q *capi.QueryOptions) error {
 				fmt.Fprintln(c.Stdout, p.Key)
 				continue
 			case !o.detailed:
-				fmt.Fprintf(c.Stdout, "%s:%s\n", p.Key, shown(p.Value, o.base64))
+				fmt.Fprintf(c.Stdout, "%s:%s\n", p.Key, formatValue(p.Value, o.base64))
 				continue
 			case i > 0:
 				fmt.Fprintln(c.Stdout)
 			}
-			if err := detail(c.Stdout, p, o); err != nil {
+			if err := printDetails(c.Stdout, p, o); err != nil {
 				return err
 			}
 		}
@@ -100,33 +100,33 @@ func (c *call) kvGet(key string, o getOptions, q *capi.QueryOptions) error {
 		return fmt.Errorf("no key exists at: %s", key)
 	}
 	if o.detailed {
-		return detail(c.Stdout, pair, getOptions{base64: o.base64})
+		return printDetails(c.Stdout, pair, getOptions{base64: o.base64})
 	}
-	_, err = fmt.Fprintln(c.Stdout, shown(pair.Value, o.base64))
+	_, err = fmt.Fprintln(c.Stdout, formatValue(pair.Value, o.base64))
 	return err
 }
 
-func shown(value []byte, encoded bool) string {
+func formatValue(value []byte, encoded bool) string {
 	if encoded {
 		return base64.StdEncoding.EncodeToString(value)
 	}
 	return string(value)
 }
 
-// detail prints all fields of a pair, without its value if only keys were requested.
-func detail(out io.Writer, p *capi.KVPair, o getOptions) error {
+// printDetails prints all fields of a pair, without its value if only keys were requested.
+func printDetails(out io.Writer, p *capi.KVPair, o getOptions) error {
 	w := tabwriter.NewWriter(out, 0, 2, 6, ' ', 0)
 	session := cmp.Or(p.Session, "-")
 	fmt.Fprintf(w, "CreateIndex\t%d\nFlags\t%d\nKey\t%s\nLockIndex\t%d\nModifyIndex\t%d\nSession\t%s\n",
 		p.CreateIndex, p.Flags, p.Key, p.LockIndex, p.ModifyIndex, session)
 	if !o.keys {
-		fmt.Fprintf(w, "Value\t%s\n", shown(p.Value, o.base64))
+		fmt.Fprintf(w, "Value\t%s\n", formatValue(p.Value, o.base64))
 	}
 	return w.Flush()
 }
 
-func kvPutVerb() verb {
-	return verb{
+func kvPutCommand() command {
+	return command{
 		usage:    "[options] KEY [DATA]",
 		synopsis: "Sets or updates data in the KV store",
 		about: "Sets a key to DATA. \"@FILE\" reads DATA from a file, \"-\" from standard input.\n" +
@@ -185,8 +185,8 @@ func (c *call) value(args []string, encoded bool) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if text.IsMarked(b) {
-		fmt.Fprintln(c.Stderr, "Note: the value begins with a byte order mark, as its file does")
+	if text.HasBOM(b) {
+		fmt.Fprintln(c.Stderr, "Note: the value begins with a byte order mark, which is stored with it")
 	}
 	if _, err := os.Stat(args[0]); err == nil && args[0] != "-" && !strings.HasPrefix(args[0], "@") {
 		fmt.Fprintf(c.Stderr, "Note: the value is the text %q; for the content of that file write @%s\n", args[0], args[0])
@@ -201,21 +201,21 @@ func (c *call) kvLock(p *capi.KVPair, release bool) error {
 		return err
 	}
 	change := client.KV().Acquire
-	verb := "acquire"
-	did := "acquired"
+	action := "acquire"
+	done := "acquired"
 	if release {
 		change = client.KV().Release
-		verb = "release"
-		did = "released"
+		action = "release"
+		done = "released"
 	}
 	ok, _, err := change(p, nil)
 	if err != nil {
 		return fmt.Errorf("failed writing data: %w", err)
 	}
 	if !ok {
-		return fmt.Errorf("did not %s lock", verb)
+		return fmt.Errorf("did not %s lock", action)
 	}
-	_, err = fmt.Fprintf(c.Stdout, "Success! Lock %s on: %s\n", did, p.Key)
+	_, err = fmt.Fprintf(c.Stdout, "Success! Lock %s on: %s\n", done, p.Key)
 	return err
 }
 
@@ -245,8 +245,8 @@ func (c *call) kvPut(p *capi.KVPair, cas bool) error {
 	return err
 }
 
-func kvDeleteVerb() verb {
-	return verb{
+func kvDeleteCommand() command {
+	return command{
 		usage:    "[options] KEY_OR_PREFIX",
 		synopsis: "Removes data from the KV store",
 		about:    "Deletes a key, or with -recurse every key under a prefix.",
@@ -304,15 +304,15 @@ func (c *call) kvDelete(key string, recurse, cas bool, index uint64) error {
 	return err
 }
 
-// exported is an entry in Consul's export format.
-type exported struct {
+// exportedEntry is an entry in Consul's export format.
+type exportedEntry struct {
 	Key   string `json:"key"`
 	Flags uint64 `json:"flags"`
 	Value []byte `json:"value"`
 }
 
-func kvExportVerb() verb {
-	return verb{
+func kvExportCommand() command {
+	return command{
 		usage:    "[options] [PREFIX]",
 		synopsis: "Exports a tree from the KV store as JSON",
 		about:    "Prints every entry under a prefix as JSON that `tribune kv import` takes.",
@@ -331,10 +331,10 @@ func kvExportVerb() verb {
 				if err != nil {
 					return fmt.Errorf("querying agent: %w", err)
 				}
-				out := make([]exported, len(pairs))
+				out := make([]exportedEntry, len(pairs))
 				for i, p := range pairs {
 					// An empty value is not null: other programs read it as text.
-					out[i] = exported{p.Key, p.Flags, append([]byte{}, p.Value...)}
+					out[i] = exportedEntry{p.Key, p.Flags, append([]byte{}, p.Value...)}
 				}
 				b, err := json.MarshalIndent(out, "", "\t")
 				if err != nil {
@@ -355,8 +355,8 @@ func mergeSlashes(key string) string {
 	return strings.TrimPrefix(key, "/")
 }
 
-// storedName returns the name under which to read a key or a prefix with repeated slashes, as
-// scripts make by joining parts: the name as given, unless only the merged one exists.
+// storedName returns the name under which to read a key or a prefix with repeated slashes, which
+// scripts produce when they join paths: the name as given, unless only the merged one exists.
 func storedName(kv *capi.KV, key string, isPrefix bool, q *capi.QueryOptions) string {
 	exists := func(name string) bool { // the read that follows reports errors
 		if isPrefix {

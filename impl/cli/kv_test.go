@@ -21,7 +21,7 @@ const tree = `200 [
 func TestKVGet(t *testing.T) {
 	name := []string{`200 [{"Key":"app/name","Flags":42,"Value":"d2Vi","CreateIndex":11,"ModifyIndex":1234}]`}
 	requests := []string{"GET /v1/kv/app/name"}
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "kv get app/name", responses: name, requests: requests, stdout: "web\n"},
 		{line: "kv get /app/name", responses: name, requests: requests, stdout: "web\n"},
 		{line: "kv get -base64 app/name", responses: name, requests: requests, stdout: "d2Vi\n"},
@@ -42,7 +42,7 @@ func TestKVGet(t *testing.T) {
 
 func TestKVGetPrintsTrees(t *testing.T) {
 	requests := []string{"GET /v1/kv/app/?recurse="}
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "kv get -keys -recurse app/", responses: []string{tree}, requests: requests,
 			stdout: "app/bin\napp/empty\napp/name\n"},
 		{line: "kv get -recurse app/", responses: []string{tree}, requests: requests,
@@ -66,14 +66,14 @@ func TestKVGetPrintsTrees(t *testing.T) {
 	})
 }
 
-func TestKVPutTakesItsDataFromTheLineAFileOrStdin(t *testing.T) {
+func TestKVPut(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "data")
 	if err := os.WriteFile(file, []byte("from a file\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	done := []string{"200 true"}
 	written := "Success! Data written to: a\n"
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "kv put a 5", responses: done, requests: []string{"PUT /v1/kv/a 5"}, stdout: written},
 		{line: "kv put /a 5", status: 1,
 			stderr: "Error! Failed writing data: Invalid key. Key must not begin with a '/': /a\n"},
@@ -112,10 +112,10 @@ func TestKVPutTakesItsDataFromTheLineAFileOrStdin(t *testing.T) {
 	})
 }
 
-func TestKVWritesThatCheckFailWhenTheKeyIsAnother(t *testing.T) {
+func TestKVCheckAndSet(t *testing.T) {
 	done := []string{"200 true"}
 	refused := []string{"200 false"}
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "kv put -cas -modify-index=844 -flags=1 a 5", responses: done,
 			requests: []string{"PUT /v1/kv/a?cas=844&flags=1 5"}, stdout: "Success! Data written to: a\n"},
 		{line: "kv put -cas -modify-index=844 a 5", responses: refused, requests: []string{"PUT /v1/kv/a?cas=844 5"},
@@ -137,9 +137,9 @@ func TestKVWritesThatCheckFailWhenTheKeyIsAnother(t *testing.T) {
 	})
 }
 
-func TestKVDeleteTakesAKeyOrATree(t *testing.T) {
+func TestKVDelete(t *testing.T) {
 	done := []string{"200 true"}
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "kv delete a", responses: done, requests: []string{"DELETE /v1/kv/a"}, stdout: "Success! Deleted key: a\n"},
 		{line: "kv delete /a", responses: done, requests: []string{"DELETE /v1/kv/a"}, stdout: "Success! Deleted key: a\n"},
 		{line: "kv delete -recurse app/", responses: done, requests: []string{"DELETE /v1/kv/app/?recurse="},
@@ -177,7 +177,7 @@ func TestKVImportReadsKVExport(t *testing.T) {
 	}
 	done := []string{"409 {}", "200 {}"}
 	imported := "Imported: app/bin\nImported: app/empty\nImported: app/name\n"
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "kv export app/", responses: []string{tree}, requests: []string{"GET /v1/kv/app/?recurse="},
 			stdout: "@export.json"},
 		{line: "kv export -stale", responses: []string{tree}, requests: []string{"GET /v1/kv/?recurse=&stale="},

@@ -21,8 +21,8 @@ const (
 	importBatchBytes = 256 << 10
 )
 
-func kvImportVerb() verb {
-	return verb{
+func kvImportCommand() command {
+	return command{
 		usage:    "[options] DATA",
 		synopsis: "Imports a tree stored as JSON to the KV store",
 		about: "Imports the JSON that `tribune kv export` prints. \"@FILE\" reads DATA from a file,\n" +
@@ -49,7 +49,7 @@ func kvImportVerb() verb {
 
 // importEntry is an entry with its position in the input, counted from 1.
 type importEntry struct {
-	exported
+	exportedEntry
 	number int
 }
 
@@ -71,9 +71,9 @@ func parseExport(b []byte, prefix string) ([]importEntry, error) {
 	for i, raw := range list {
 		e := &entries[i]
 		e.number = i + 1
-		err := json.Unmarshal(raw, &e.exported)
+		err := json.Unmarshal(raw, &e.exportedEntry)
 		if corrupt, ok := errors.AsType[base64.CorruptInputError](err); ok {
-			err = corrupt // later Go releases put names of Go types around it
+			err = corrupt // newer Go releases wrap it in a message with Go type names
 		}
 		switch {
 		case err != nil:
@@ -124,7 +124,7 @@ type importer struct {
 }
 
 // checkSizes returns an error if the agent would refuse an entry for its size. The API does not
-// tell the limits, so it sends the largest entries with a check-and-set index that no key has.
+// expose the limits, so it sends the largest entries with a check-and-set index that no key has.
 func (im importer) checkSizes(entries []importEntry) error {
 	const never = math.MaxInt64
 	bySize := slices.SortedFunc(slices.Values(entries), func(a, b importEntry) int { return len(b.Value) - len(a.Value) })

@@ -9,8 +9,8 @@ import (
 	"tribune/impl/config"
 )
 
-// prints requires that a command succeeds with some output.
-func (h *localAgent) prints(line, want string) {
+// wantOutput checks that a command succeeds and prints want.
+func (h *localAgent) wantOutput(line, want string) {
 	h.Helper()
 	if status, stdout, stderr := h.run(line, 0); status != 0 || stdout != want {
 		h.Errorf("tribune %.80s: status %d, output %q, errors %q; want output %q", line, status, stdout, stderr, want)
@@ -36,7 +36,7 @@ func TestKVImportChecksAllFirst(t *testing.T) {
 			if status != 1 || !strings.Contains(stderr, want) {
 				h.Errorf("import of %.40s: status %d, errors %q, want %q", entry, status, stderr, want)
 			}
-			h.prints("kv get -keys", "")
+			h.wantOutput("kv get -keys", "")
 		}
 	}, smallLimits)
 }
@@ -49,19 +49,19 @@ func TestKVImportAdaptsToLimits(t *testing.T) {
 			entries = append(entries, exportEntry(fmt.Sprintf("k%03d", i), 10))
 			keys += fmt.Sprintf("k%03d\n", i)
 		}
-		h.prints("kv import ["+strings.Join(entries, ",")+"]", "Imported: "+strings.ReplaceAll(keys, "k", "Imported: k"))
-		h.prints("kv get -keys", keys)
+		h.wantOutput("kv import ["+strings.Join(entries, ",")+"]", "Imported: "+strings.ReplaceAll(keys, "k", "Imported: k"))
+		h.wantOutput("kv get -keys", keys)
 	}, smallLimits)
 }
 
 func TestKVWithUnusualKeys(t *testing.T) {
 	withLocalAgent(t, func(h *localAgent) {
-		h.prints(`kv import -prefix /a//b/ [{"key":"/c","value":"MQ=="},{"key":"d/","value":null}]`,
+		h.wantOutput(`kv import -prefix /a//b/ [{"key":"/c","value":"MQ=="},{"key":"d/","value":null}]`,
 			"Imported: a/b/c\nImported: a/b/d/\n")
-		h.prints("kv get a//b//c", "1\n")
-		h.prints("kv get -keys a//", "a/b/\n")
-		h.prints("kv get -recurse a//b/c", "a/b/c:1\n")
-		h.prints(`kv import [{"key":"a//b//c","value":"Mg=="},{"key":"m\u0020"}]`, "Imported: a//b//c\nImported: m \n")
-		h.prints("kv get a//b//c", "2\n")
+		h.wantOutput("kv get a//b//c", "1\n")
+		h.wantOutput("kv get -keys a//", "a/b/\n")
+		h.wantOutput("kv get -recurse a//b/c", "a/b/c:1\n")
+		h.wantOutput(`kv import [{"key":"a//b//c","value":"Mg=="},{"key":"m\u0020"}]`, "Imported: a//b//c\nImported: m \n")
+		h.wantOutput("kv get a//b//c", "2\n")
 	})
 }

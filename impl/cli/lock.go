@@ -33,19 +33,19 @@ const (
 	lockRetryPause = time.Second     // between attempts to read the state of the lock
 )
 
-func lockVerb() verb {
-	return verb{
+func lockCommand() command {
+	return command{
 		usage:    "[options] PREFIX CHILD...",
 		synopsis: "Executes a command holding a lock",
-		about: "Takes the lock PREFIX/.lock, or with -n one of several slots under PREFIX, runs the\n" +
-			"command CHILD, and releases the lock. If the lock is lost, or a signal asks tribune to\n" +
-			"stop, CHILD is sent SIGTERM and killed after 5 seconds, or at a second\n" +
-			"signal. CHILD finds CONSUL_LOCK_HELD=true in its environment.",
+		about: "Acquires the lock PREFIX/.lock, or with -n one of several slots under PREFIX, runs the\n" +
+			"command CHILD, and releases the lock. If the lock is lost, or tribune receives a\n" +
+			"termination signal, CHILD is sent SIGTERM and killed after 5 seconds, or at a second\n" +
+			"signal. CHILD runs with CONSUL_LOCK_HELD=true in its environment.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o lockOptions
 			f.BoolVar(&o.childExit, "child-exit-code", false,
-				"exit with status 2 if CHILD fails, other than by a signal to stop")
-			f.IntVar(&o.limit, "n", 1, "`NUMBER` of concurrent holders (a semaphore); all holders must use the same")
+				"exit with status 2 if CHILD fails, unless tribune stopped it on a signal")
+			f.IntVar(&o.limit, "n", 1, "`NUMBER` of concurrent holders (a semaphore); must be the same for all holders")
 			f.IntVar(&o.retries, "monitor-retry", 3,
 				"`NUMBER` of retries after an error while monitoring the lock")
 			f.StringVar(&o.name, "name", "", "`NAME` of the session; default: derived from CHILD and PREFIX")
@@ -81,24 +81,24 @@ func lockVerb() verb {
 
 // locker is a lock or a slot of a semaphore.
 type locker struct {
-	take    func(stop <-chan struct{}) (lost <-chan struct{}, err error)
+	acquire func(stop <-chan struct{}) (lost <-chan struct{}, err error)
 	release func() error
-	remove  func() error // removes the rest of it from the store, if it is not in use
-	inUse   error        // error of remove if it is in use
+	remove  func() error // deletes its key, unless it is in use
+	inUse   error        // what remove returns if the key is in use
 }
 
 // newLocker returns a locker for a session.
 func newLocker(client *capi.Client, prefix, session string, o lockOptions) (locker, error) {
 	wait := o.timeout
 	if o.limit == 1 {
-		l, err := client.LockOpts(&capi.LockOptions{
+		lock, err := client.LockOpts(&capi.LockOptions{
 			Key: path.Join(prefix, capi.DefaultSemaphoreKey), Session: session, LockTryOnce: wait > 0, LockWaitTime: wait,
 			MonitorRetries: o.retries, MonitorRetryTime: lockRetryPause,
 		})
 		if err != nil {
 			return locker{}, err
 		}
-		return locker{l.Lock, l.Unlock, l.Destroy, capi.ErrLockInUse}, nil
+		return locker{lock.Lock, lock.Unlock, lock.Destroy, capi.ErrLockInUse}, nil
 	}
 	s, err := client.SemaphoreOpts(&capi.SemaphoreOptions{
 		Prefix: prefix, Limit: o.limit, Session: session, SemaphoreTryOnce: wait > 0, SemaphoreWaitTime: wait,
@@ -121,7 +121,7 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	config.HttpClient.Transport = abortableQueries{waiting, config.HttpClient.Transport}
 	stopped, forceCtx, release := c.Stops(context.Background())
 	defer release()
-	idle := context.AfterFunc(stopped, func() {
+	stopWatching := context.AfterFunc(stopped, func() {
 		release() // without a child, a second signal may end the process
 		abort()
 	})
@@ -131,12 +131,12 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 		return fmt.Errorf("lock acquisition failed: %w", err)
 	}
 	defer end()
-	t, err := newLocker(client, prefix, session, o)
+	l, err := newLocker(client, prefix, session, o)
 	if err != nil {
 		return fmt.Errorf("lock setup failed: %w", err)
 	}
 	c.verbosef(o.verbose, "Attempting lock acquisition")
-	lost, err := t.take(stopped.Done())
+	lost, err := l.acquire(stopped.Done())
 	if err != nil && stopped.Err() == nil {
 		return fmt.Errorf("lock acquisition failed: %w", err)
 	}
@@ -144,18 +144,18 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 		return errors.New("shutdown triggered or timeout during lock acquisition")
 	}
 	var failed bool
-	ran := idle()
+	ran := stopWatching()
 	if ran {
 		failed = c.hold(stopped, forceCtx, lost, child, o)
 		context.AfterFunc(stopped, release) // the child has ended
 	}
-	if err := t.release(); err != nil {
+	if err := l.release(); err != nil {
 		return fmt.Errorf("lock release failed: %w", err)
 	}
-	switch err := t.remove(); {
+	switch err := l.remove(); {
 	case err == nil:
 		c.verbosef(o.verbose, "Cleanup succeeded")
-	case errors.Is(err, t.inUse):
+	case errors.Is(err, l.inUse):
 		c.verbosef(o.verbose, "Cleanup aborted, lock in use")
 	default:
 		return fmt.Errorf("lock cleanup failed: %w", err)
@@ -192,25 +192,25 @@ func behavior(limit int) string {
 	return capi.SessionBehaviorRelease
 }
 
-// hold runs the child until it ends on its own, or until the lock is lost or the process is asked to
-// stop. It reports whether the child failed; the status of a child that a user has stopped is no
-// failure.
+// hold runs the child until it ends on its own, or until the lock is lost or the process receives a
+// termination signal. It reports whether the child failed; a child that was stopped because of a signal
+// does not count as failed.
 func (c *call) hold(stopped, forceCtx context.Context, lost <-chan struct{}, child []string,
 	o lockOptions) (failed bool) {
 	held, release := context.WithCancel(context.Background())
 	defer release()
-	command := system.Command{
+	cmd := system.Command{
 		Args: child, Env: []string{"CONSUL_LOCK_HELD=true"}, Stdout: c.Stdout, Stderr: c.Stderr,
 		Grace: lockGrace, Hurry: forceCtx.Done(), Terminal: true,
 	}
 	if o.passStdin {
-		command.Stdin = c.Stdin
+		cmd.Stdin = c.Stdin
 	}
 	c.verbosef(o.verbose, "Starting handler '%s'", strings.Join(child, " "))
-	ended := make(chan struct{})
+	exited := make(chan struct{})
 	go func() {
-		defer close(ended)
-		status, err := system.Run(held, command)
+		defer close(exited)
+		status, err := system.Run(held, cmd)
 		if err == nil && status != 0 {
 			err = fmt.Errorf("exit status %d", status)
 		}
@@ -220,7 +220,7 @@ func (c *call) hold(stopped, forceCtx context.Context, lost <-chan struct{}, chi
 		}
 	}()
 	select {
-	case <-ended:
+	case <-exited:
 		c.verbosef(o.verbose, "Child terminated, releasing lock")
 		return failed
 	case <-lost:
@@ -228,11 +228,11 @@ func (c *call) hold(stopped, forceCtx context.Context, lost <-chan struct{}, chi
 	case <-stopped.Done():
 		c.verbosef(o.verbose, "Shutdown triggered, stopping child")
 		release()
-		<-ended
+		<-exited
 		return false
 	}
 	release()
-	<-ended
+	<-exited
 	return failed
 }
 

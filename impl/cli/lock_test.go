@@ -32,7 +32,7 @@ type localAgent struct {
 
 const localAddress = "127.0.0.1"
 
-// withLocalAgent runs a test in a bubble with a single server.
+// withLocalAgent runs a test on a simulated machine with a single server.
 func withLocalAgent(t *testing.T, f func(h *localAgent), change ...func(*config.Config)) {
 	t.Helper()
 	t.Setenv("CONSUL_HTTP_ADDR", localAddress+":8500")
@@ -54,12 +54,12 @@ func withLocalAgent(t *testing.T, f func(h *localAgent), change ...func(*config.
 		if h.agent, err = agent.New(t.Context(), c, slog.New(slog.DiscardHandler)); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(10 * time.Second) // it leads, and has registered itself
+		time.Sleep(10 * time.Second) // until it is the leader and has registered itself
 		f(h)
 		if err := h.agent.Close(); err != nil {
 			t.Error(err)
 		}
-		time.Sleep(3 * time.Minute) // idle connections, memberlist and raft end
+		time.Sleep(3 * time.Minute) // until idle connections and the goroutines of memberlist and raft end
 	})
 }
 
@@ -74,7 +74,8 @@ func (h *localAgent) client() *capi.Client {
 	return client
 }
 
-// run runs a command, with a signal after some time, and a second one a second later; 0: none.
+// run runs a command. If signal is not 0, the command receives a signal after that time, and another one
+// a second later.
 func (h *localAgent) run(line string, signal time.Duration) (status int, stdout, stderr string) {
 	var out, errOut lab.Output
 	until := func(ctx context.Context) context.Context {
@@ -143,7 +144,7 @@ func TestSecondSignalEndsGrace(t *testing.T) {
 				return 0, ctx.Err()
 			}
 			if h.run(line, time.Minute); grace != time.Second {
-				h.Errorf("%s: the command had %v", line, grace)
+				h.Errorf("%s: the child's grace period was %v, want 1s", line, grace)
 			}
 		}
 	})
@@ -175,11 +176,11 @@ func TestLock(t *testing.T) {
 			} {
 				if status, out, stderr := h.run(c.line, 0); status != c.status || out != c.want ||
 					stderr != "Error running handler: exit status 3\n" {
-					h.Errorf("%s: status %d, %q, %q; want %d, %q", c.line, status, out, stderr, c.status, c.want)
+					h.Errorf("%s = status %d, stdout %q, stderr %q; want %d, %q", c.line, status, out, stderr, c.status, c.want)
 				}
 			}
 			if keys := h.keys("app/"); len(keys) > 0 || h.sessions() > 0 {
-				h.Errorf("lock %sleft %q and %d sessions", n, keys, h.sessions())
+				h.Errorf("lock %sleft the keys %q and %d sessions, want none", n, keys, h.sessions())
 			}
 		}
 	})
@@ -195,7 +196,7 @@ func TestLockVerbose(t *testing.T) {
 		}
 		if status, out, stderr := h.run("lock -shell=false -child-exit-code app /none/true", 0); status != 2 || out != "" ||
 			!strings.HasPrefix(stderr, "Error running handler: ") {
-			h.Errorf("a command that does not exist: status %d, %q, %q", status, out, stderr)
+			h.Errorf("lock with a missing program = %d, %q, %q; want 2 and only an error", status, out, stderr)
 		}
 	})
 }
@@ -208,11 +209,11 @@ func TestLockLimit(t *testing.T) {
 		t.Run(c.options, func(t *testing.T) {
 			withLocalAgent(t, func(h *localAgent) {
 				var mu sync.Mutex
-				now, peak, ran := 0, 0, 0
+				running, peak, ran := 0, 0, 0
 				count := func(n int) {
 					mu.Lock()
 					defer mu.Unlock()
-					now, ran, peak = now+n, ran+max(n, 0), max(peak, now+n)
+					running, ran, peak = running+n, ran+max(n, 0), max(peak, running+n)
 				}
 				h.commands = func(context.Context, system.Command) (int, error) {
 					count(1)
@@ -233,7 +234,7 @@ func TestLockLimit(t *testing.T) {
 					}
 				}
 				if peak != c.peak || ran != 6 {
-					h.Errorf("%s: %d ran at a time and %d in all", c.options, peak, ran)
+					h.Errorf("lock %s: %d ran at a time and %d in all, want %d and 6", c.options, peak, ran, c.peak)
 				}
 			})
 		})
@@ -256,13 +257,15 @@ func TestChildIsStopped(t *testing.T) {
 			status, _, stderr := h.run("lock -child-exit-code "+n+"app x", 0)
 			if took := time.Since(start); status != 2 || stderr != "Lock lost, stopping child\n" ||
 				took > time.Minute || grace != 5*time.Second {
-				h.Errorf("%s: status %d, %q after %v, %v to end", n, status, stderr, took, grace)
+				h.Errorf("lock %sapp = status %d, %q after %v, grace period %v; want 2, a lost lock within 1m, and 5s",
+					n, status, stderr, took, grace)
 			}
 		}
 		status, out, stderr := h.run("lock -verbose other x", time.Minute)
 		if status != 0 || stderr != "" || !strings.Contains(out, "Shutdown triggered, stopping child\n") ||
 			h.sessions() > 0 {
-			h.Errorf("a signal: status %d, %q, %q, %d sessions", status, out, stderr, h.sessions())
+			h.Errorf("lock with a signal = %d, %q, %q, %d sessions; want 0, a stopped child and no session",
+				status, out, stderr, h.sessions())
 		}
 	})
 }
@@ -325,15 +328,15 @@ func TestLockTimeout(t *testing.T) {
 			start := time.Now()
 			status, _, stderr := h.run(c.line, c.signal)
 			if took := time.Since(start); status != 1 || stderr != c.want || took > 40*time.Second {
-				h.Errorf("%s: status %d, %q after %v", c.line, status, stderr, took)
+				h.Errorf("%s = status %d, %q after %v; want 1, %q within 40s", c.line, status, stderr, took, c.want)
 			}
 		}
 		close(stop)
 		if status := <-held; status != 0 {
-			h.Errorf("the holder of the lock ended with status %d", status)
+			h.Errorf("the holder of the lock exited with status %d, want 0", status)
 		}
 		if keys := h.keys("app/"); !slices.Equal(keys, nil) || h.sessions() > 0 {
-			h.Errorf("%q and %d sessions are left", keys, h.sessions())
+			h.Errorf("the keys %q and %d sessions are left, want none", keys, h.sessions())
 		}
 	})
 }
@@ -346,13 +349,13 @@ func TestDialTimeout(t *testing.T) {
 		status, _, stderr := h.run("kv get -http-addr 10.0.0.9:8500 a", 0)
 		if took := time.Since(start); status != 1 || !strings.HasPrefix(stderr, "Error! Querying agent: ") ||
 			took != 30*time.Second {
-			t.Errorf("status %d, %q after %v", status, stderr, took)
+			t.Errorf("kv get = status %d, %q after %v; want 1 and an error after 30s", status, stderr, took)
 		}
 	})
 }
 
 func TestLockErrors(t *testing.T) {
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "lock", status: 1, stderr: "Error! Key prefix and child command must be specified\n"},
 		{line: "lock app", status: 1, stderr: "Error! Key prefix and child command must be specified\n"},
 		{line: "lock -n 0 app x", status: 1, stderr: "Error! Lock holder limit must be positive\n"},

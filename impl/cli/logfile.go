@@ -17,9 +17,9 @@ import (
 	"tribune/impl/system"
 )
 
-// logFile writes to a file and to a second writer. When the file is too long or too old, it gets
-// the time in nanoseconds added to its name, and a new file begins (Consul documentation: Agent
-// Configuration, log_file).
+// logFile writes to a file and to a second writer. When the file is too large or too old, it is
+// rotated: the time in nanoseconds is added to its name, and a new file is created (Consul
+// documentation: Agent Configuration, log_file).
 type logFile struct {
 	settings config.LogFile
 	name     string // of the current file, with the directory
@@ -29,12 +29,12 @@ type logFile struct {
 
 	mu      sync.Mutex
 	file    *os.File // nil: it could not be opened
-	ended   bool
+	closed  bool
 	size    int
 	started time.Time
 }
 
-// openLogFile continues an existing file, or begins one. In a directory, its name is fallback.
+// openLogFile opens a log file for appending. If s names a directory, the file in it is called fallback.
 func openLogFile(s config.LogFile, fallback string, console io.Writer) (*logFile, error) {
 	name := s.Name
 	if strings.HasSuffix(name, "/") {
@@ -70,10 +70,10 @@ func (l *logFile) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, err := l.console.Write(b)
-	if l.ended {
+	if l.closed {
 		return len(b), err
 	}
-	if l.due() {
+	if l.needsRotation() {
 		err = errors.Join(err, l.rotate())
 	}
 	if l.file != nil {
@@ -84,12 +84,12 @@ func (l *logFile) Write(b []byte) (int, error) {
 	return len(b), err
 }
 
-func (l *logFile) due() bool {
+func (l *logFile) needsRotation() bool {
 	s := l.settings
 	return l.file == nil || s.Bytes > 0 && l.size >= s.Bytes || s.Age > 0 && time.Since(l.started) >= s.Age
 }
 
-// rotate begins another file. If the old one cannot be renamed, it is continued.
+// rotate starts a new file. If the old one cannot be renamed, it is reopened.
 func (l *logFile) rotate() error {
 	var errs []error
 	if l.file != nil {
@@ -99,7 +99,7 @@ func (l *logFile) rotate() error {
 	return errors.Join(append(errs, l.open(), l.prune())...)
 }
 
-// prune removes the oldest of the former files.
+// prune removes the oldest rotated files.
 func (l *logFile) prune() error {
 	keep := max(l.settings.Others, 0)
 	if l.settings.Others == 0 {
@@ -112,8 +112,8 @@ func (l *logFile) prune() error {
 	}
 	var times []int64
 	for _, e := range entries {
-		text, ours := strings.CutPrefix(strings.TrimSuffix(e.Name(), l.ext), path.Base(l.stem)+"-")
-		if n, err := strconv.ParseInt(text, 10, 64); ours && err == nil && strings.HasSuffix(e.Name(), l.ext) {
+		text, hasStem := strings.CutPrefix(strings.TrimSuffix(e.Name(), l.ext), path.Base(l.stem)+"-")
+		if n, err := strconv.ParseInt(text, 10, 64); hasStem && err == nil && strings.HasSuffix(e.Name(), l.ext) {
 			times = append(times, n)
 		}
 	}
@@ -129,7 +129,7 @@ func (l *logFile) prune() error {
 func (l *logFile) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.ended = true
+	l.closed = true
 	if l.file == nil {
 		return nil
 	}

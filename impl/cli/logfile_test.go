@@ -64,7 +64,7 @@ func TestLogRotation(t *testing.T) {
 					t.Error(err)
 				}
 				if got := contents(t, disk, "/log"); got != c.want || console.String() != "0123456" {
-					t.Errorf("%+v: %s and %s, want %s", c.settings, got, console.String(), c.want)
+					t.Errorf("log files = %s, console = %s; want %s and 0123456", got, console.String(), c.want)
 				}
 			})
 		})
@@ -92,26 +92,26 @@ func existingLogFiles(t *testing.T, l *lab.Lab) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range []string{"after", "anew"} {
+	for _, text := range []string{"after", "new"} {
 		if _, err := file.Write([]byte(text)); err != nil {
 			t.Error(err)
 		}
 	}
 	heal := m.Disk().Fail(simdisk.FailRule{Op: "write", Err: syscall.ENOSPC})
-	if _, err := file.Write([]byte(" and aloud")); err == nil {
-		t.Error("a full disk is no error")
+	if _, err := file.Write([]byte(" console")); err == nil {
+		t.Error("Write() on a full disk succeeded, want an error")
 	}
 	heal()
 	if err := file.Close(); err != nil {
 		t.Error(err)
 	}
-	if got := contents(t, disk, "/log"); !strings.HasPrefix(got, "mine|anew") || console.String() != "afteranew and aloud" {
-		t.Errorf("log files = %q, console = %q; want prefix \"mine|anew\" and \"afteranew and aloud\"",
+	if got := contents(t, disk, "/log"); !strings.HasPrefix(got, "mine|new") || console.String() != "afternew console" {
+		t.Errorf("log files = %q, console = %q; want prefix \"mine|new\" and \"afternew console\"",
 			got, console.String())
 	}
 }
 
-// brokenPipe is a reader that has gone away.
+// brokenPipe is a pipe whose read end is closed.
 type brokenPipe struct{}
 
 func (brokenPipe) Write([]byte) (int, error) { return 0, syscall.EPIPE }

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-func maintVerb() verb {
-	return verb{
+func maintCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Controls node or service maintenance mode",
 		about: "Enables or disables maintenance mode for the agent's node or one of its services.\n" +
@@ -47,9 +47,9 @@ func (c *call) maint(service string, enable bool, reason string) error {
 		return err
 	}
 	agent := client.Agent()
-	did := "disabled"
+	state := "disabled"
 	if enable {
-		did = "enabled"
+		state = "enabled"
 	}
 	switch {
 	case service != "" && enable:
@@ -65,9 +65,9 @@ func (c *call) maint(service string, enable bool, reason string) error {
 		return fmt.Errorf("changing maintenance: %w", err)
 	}
 	if service != "" {
-		_, err = fmt.Fprintf(c.Stdout, "Service maintenance is now %s for %q\n", did, service)
+		_, err = fmt.Fprintf(c.Stdout, "Service maintenance is now %s for %q\n", state, service)
 	} else {
-		_, err = fmt.Fprintf(c.Stdout, "Node maintenance is now %s\n", did)
+		_, err = fmt.Fprintf(c.Stdout, "Node maintenance is now %s\n", state)
 	}
 	return err
 }
@@ -75,7 +75,7 @@ func (c *call) maint(service string, enable bool, reason string) error {
 // The checks of maintenance mode.
 const (
 	nodeMaintenance    = "_node_maintenance"
-	serviceMaintenance = "_service_maintenance:" // and the service's ID
+	serviceMaintenance = "_service_maintenance:" // followed by the service's ID
 )
 
 // printMaintenance prints the node and services in maintenance.

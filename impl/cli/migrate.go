@@ -51,7 +51,7 @@ func (c *call) withSource(f *flag.FlagSet, run func(migrationSource) error) func
 func (c *call) readSource(from, tokenFile string) (s migrationSource, err error) {
 	if strings.Contains(from, "://") {
 		config := c.config()
-		config.Address, config.Scheme = strings.TrimSuffix(from, "/"), "http" // unless the address says otherwise
+		config.Address, config.Scheme = strings.TrimSuffix(from, "/"), "http" // a scheme in the address takes precedence
 		if tokenFile != "" {
 			token, err := c.textInput("@" + tokenFile)
 			if err != nil {
@@ -88,8 +88,8 @@ func (c *call) migrationTarget() (*snapshot.Snapshot, error) {
 	return target, err
 }
 
-func migrateCheckVerb() verb {
-	return verb{
+func migrateCheckCommand() command {
+	return command{
 		usage:    "[options] SOURCE",
 		synopsis: "Shows what a migration would and would not move",
 		about:    "Changes nothing, and needs no Tribune cluster.\n\n" + aboutSource,
@@ -134,8 +134,8 @@ func (c *call) describeSource(s migrationSource) error {
 	return nil
 }
 
-func migrateLoadVerb() verb {
-	return verb{
+func migrateLoadCommand() command {
+	return command{
 		usage:    "[options] SOURCE",
 		synopsis: "Loads Consul's data into an empty Tribune cluster",
 		about:    "Keys keep their flags, indexes and locks, and sessions and tokens their IDs.\n\n" + aboutSource,
@@ -182,8 +182,8 @@ func (c *call) migrateLoad(s migrationSource, grace time.Duration, force bool) e
 	return err
 }
 
-func migrateCompareVerb() verb {
-	return verb{
+func migrateCompareCommand() command {
+	return command{
 		usage:    "[options] SOURCE",
 		synopsis: "Checks that Tribune holds all of Consul's data",
 		about:    aboutCompare + "\n\n" + aboutSource,

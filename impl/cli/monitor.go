@@ -8,8 +8,8 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-func monitorVerb() verb {
-	return verb{
+func monitorCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Streams logs from an agent",
 		about: "Streams the log of a running agent until interrupted. The level is independent of\n" +
@@ -33,22 +33,22 @@ func (c *call) monitor(level string, asJSON bool) error {
 		return err
 	}
 	ctx := c.stopped()
-	begin := client.Agent().Monitor
+	monitor := client.Agent().Monitor
 	if asJSON {
-		begin = client.Agent().MonitorJSON
+		monitor = client.Agent().MonitorJSON
 	}
-	ended := make(chan struct{})
-	lines, err := begin(level, ended, (&capi.QueryOptions{}).WithContext(ctx))
+	stop := make(chan struct{})
+	lines, err := monitor(level, stop, (&capi.QueryOptions{}).WithContext(ctx))
 	if err != nil {
 		return fmt.Errorf("starting monitor: %w", err)
 	}
 	defer func() {
-		close(ended)
-		for range lines { // until the client has noticed that
+		close(stop)
+		for range lines { // drain until the client closes the channel
 		}
 	}()
 	for line := range lines {
-		if line == "" { // the client's signal for the end
+		if line == "" { // the client sends an empty line at the end of the stream
 			break
 		}
 		fmt.Fprintln(c.Stdout, line)

@@ -30,9 +30,9 @@ const (
 	startExtension = 90 * time.Second
 )
 
-// followStart sends READY=1 once the agent has joined its cluster, or at once if it has none to
+// notifyStart sends READY=1 once the agent has joined its cluster, or at once if it has none to
 // join.
-func (n notifier) followStart(ctx context.Context, a *agent.Agent) {
+func (n notifier) notifyStart(ctx context.Context, a *agent.Agent) {
 	extend := time.NewTicker(extendInterval)
 	defer extend.Stop()
 	for {
@@ -58,12 +58,12 @@ func (n notifier) send(state string) {
 	if n.socket == "" {
 		return
 	}
-	if err := n.try(state); err != nil {
+	if err := n.write(state); err != nil {
 		n.log.Warn("could not notify systemd", "socket", n.socket, "state", state, "error", err)
 	}
 }
 
-func (n notifier) try(state string) error {
+func (n notifier) write(state string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), notifyTimeout)
 	defer cancel()
 	c, err := system.Dial(ctx, "unixgram", n.socket)

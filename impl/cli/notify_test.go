@@ -15,7 +15,7 @@ import (
 )
 
 // systemd records the messages to its socket until the agent has stopped.
-func systemd(t *testing.T, socket string) (heard func() []string) {
+func systemd(t *testing.T, socket string) (received func() []string) {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(socket), 0o755); err != nil {
 		t.Fatal(err)
@@ -56,14 +56,14 @@ func TestNotifySystemd(t *testing.T) {
 	} {
 		t.Run(c.args, func(t *testing.T) {
 			onMachine(t, func(t *testing.T, _ *lab.Machine) {
-				heard := systemd(t, "/run/notify")
+				received := systemd(t, "/run/notify")
 				_, out, stderr := runAgentWith(cli.Terminate, hangup(20*time.Second), append(strings.Fields(c.args),
 					"-data-dir", "/data", "-bind", "10.0.0.1")...)
-				got := strings.Join(heard(), "|")
+				got := strings.Join(received(), "|")
 				got = regexp.MustCompile(`MONOTONIC_USEC=\d+`).ReplaceAllString(strings.ReplaceAll(got, "\n", " "),
 					"MONOTONIC_USEC=N")
 				if got = strings.Join(slices.Compact(strings.Split(got, "|")), "|"); got != c.want {
-					t.Errorf("%s: systemd hears\n%s\nwant\n%s\n%s%s", c.args, got, c.want, out, stderr)
+					t.Errorf("%s: systemd received\n%s\nwant\n%s\n%s%s", c.args, got, c.want, out, stderr)
 				}
 			})
 		})

@@ -12,7 +12,7 @@ import (
 
 func TestEvent(t *testing.T) {
 	done := []string{`200 {"ID":"an-id"}`}
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "event -name deploy", responses: done, requests: []string{"PUT /v1/event/fire/deploy"},
 			stdout: "Event ID: an-id\n"},
 		{line: "event -name=deploy -node=^web -service=web -tag=v1 -datacenter=dc2 -token=t payload", responses: done,
@@ -33,7 +33,7 @@ func TestMaint(t *testing.T) {
 	checks := `200 {"serfHealth":{"CheckID":"serfHealth"},
 "_service_maintenance:web":{"CheckID":"_service_maintenance:web","Node":"n1","ServiceID":"web","Notes":"upgrade"},
 "_node_maintenance":{"CheckID":"_node_maintenance","Node":"n1","Notes":"disk"}}`
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "maint", responses: []string{checks}, requests: []string{"GET /v1/agent/checks"},
 			stdout: "Node:\n  Name:   n1\n  Reason: disk\n\nService:\n  ID:     web\n  Reason: upgrade\n\n"},
 		{line: "maint", responses: []string{`200 {}`}, requests: []string{"GET /v1/agent/checks"}},
@@ -59,7 +59,7 @@ func TestMaint(t *testing.T) {
 
 func TestMonitor(t *testing.T) {
 	ended := "Error! Remote side ended the monitor"
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "monitor", responses: []string{"200 one\n\ntwo\n"},
 			requests: []string{"GET /v1/agent/monitor?loglevel=INFO"}, stdout: "one\n \ntwo\n", status: 1, stderr: ended},
 		{line: "monitor -log-level debug -log-json", responses: []string{"200 {}\n"},
@@ -74,7 +74,7 @@ func TestMonitor(t *testing.T) {
 
 func TestReload(t *testing.T) {
 	requests := []string{"PUT /v1/agent/reload"}
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "reload", requests: requests, stdout: "Configuration reload triggered\n"},
 		{line: "reload", responses: []string{"500 line 3: no"}, requests: requests, status: 1,
 			stderr: "Error! Reloading: Unexpected response code: 500 (line 3: no)"},
@@ -117,7 +117,7 @@ func serviceFiles(t *testing.T) string {
 
 func TestServices(t *testing.T) {
 	dir := serviceFiles(t)
-	asks := func(bodies ...string) (all []string) {
+	registrations := func(bodies ...string) (all []string) {
 		for _, b := range bodies {
 			var d api.ServiceDefinition // spells out the empty fields
 			if err := json.Unmarshal([]byte(b), &d); err != nil {
@@ -134,18 +134,18 @@ func TestServices(t *testing.T) {
 		`"EnableTagOverride":true,"Meta":{"rack":"r1"},"Weights":{"Passing":5,"Warning":1},"Check":null,` +
 		`"Checks":[{"CheckID":"up","HTTP":"http://localhost","Header":{"x-a":["b"]},"TLSSkipVerify":true}]}`
 	const db = `{"Name":"db","Check":null,"Checks":null}`
-	checkAll(t, []use{
-		{line: "services register -name web", requests: asks(`{"Name":"web","Check":null,"Checks":null}`),
+	checkAll(t, []cliCase{
+		{line: "services register -name web", requests: registrations(`{"Name":"web","Check":null,"Checks":null}`),
 			stdout: "Registered service: web\n"},
 		{line: "services register -name web -id w1 -address 10.0.0.1 -port 80 -tag a -tag b -meta k=v=w -meta l= " +
 			"-tagged-address lan=10.0.0.2:81 -tagged-address wan=example.com",
-			requests: asks(`{"ID":"w1","Name":"web","Tags":["a","b"],"Port":80,"Address":"10.0.0.1",` +
+			requests: registrations(`{"ID":"w1","Name":"web","Tags":["a","b"],"Port":80,"Address":"10.0.0.1",` +
 				`"TaggedAddresses":{"lan":{"Address":"10.0.0.2","Port":81},"wan":{"Address":"example.com","Port":0}},` +
 				`"Meta":{"k":"v=w","l":""},"Check":null,"Checks":null}`),
 			stdout: "Registered service: web\n"},
-		{line: "services register " + dir + "/one.json " + dir + "/two.hcl", requests: asks(web, web1, db),
+		{line: "services register " + dir + "/one.json " + dir + "/two.hcl", requests: registrations(web, web1, db),
 			stdout: "Registered service: web\nRegistered service: web\nRegistered service: db\n"},
-		{line: "services register " + dir + "/agent.json " + dir + "/agent.hcl", requests: asks(db, db),
+		{line: "services register " + dir + "/agent.json " + dir + "/agent.hcl", requests: registrations(db, db),
 			stdout: "Registered service: db\nRegistered service: db\n"},
 		{line: "services register " + dir + "/unknown.json", status: 1, stderr: "Error! Reading definitions: " + dir +
 			"/unknown.json: line 1: service \"web\": unknown key \"prot\" (did you mean \"port\"?)\n"},
@@ -162,9 +162,9 @@ func TestServices(t *testing.T) {
 			stderr: "Error! Options that describe a service cannot be given with files\n"},
 		{line: "services register", status: 1, stderr: "Error! Service registration requires -name or a file\n"},
 		{line: "services register -name web -meta k", status: 1, stderr: `"k" is not KEY=VALUE`},
-		{line: "services register -name web -tagged-address lan=a:b", status: 1, stderr: `"b" is no port`},
+		{line: "services register -name web -tagged-address lan=a:b", status: 1, stderr: `"b" is not a port`},
 		{line: "services register -name web", responses: []string{"400 no"},
-			requests: asks(`{"Name":"web","Check":null,"Checks":null}`), status: 1,
+			requests: registrations(`{"Name":"web","Check":null,"Checks":null}`), status: 1,
 			stderr: "Error! Registering service \"web\": "},
 
 		{line: "services deregister -id w1", requests: []string{"PUT /v1/agent/service/deregister/w1"},
@@ -193,10 +193,10 @@ func TestServicesFromDirectory(t *testing.T) {
 		if err != nil {
 			h.Fatal(err)
 		}
-		h.prints("services register /defs", "Registered service: a\nRegistered service: b\n")
+		h.wantOutput("services register /defs", "Registered service: a\nRegistered service: b\n")
 		if checks := h.agent.Local().Checks(); len(checks) != 2 || checks[0].Name != "listed" {
 			h.Errorf("checks = %+v, want listed and single", checks)
 		}
-		h.prints("services deregister /defs", "Deregistered service: a\nDeregistered service: b\n")
+		h.wantOutput("services deregister /defs", "Deregistered service: a\nDeregistered service: b\n")
 	})
 }

@@ -17,35 +17,35 @@ import (
 )
 
 // operatorCommands returns the commands for operators of the servers.
-func operatorCommands() map[string]verb {
-	group := func(synopsis, about string) verb {
-		return verb{usage: "<subcommand> [options] [args]", synopsis: synopsis, about: about}
+func operatorCommands() map[string]command {
+	group := func(synopsis, about string) command {
+		return command{usage: "<subcommand> [options] [args]", synopsis: synopsis, about: about}
 	}
-	return map[string]verb{
+	return map[string]command{
 		"operator": group("Provides cluster-level tools for operators",
 			"Shows and changes the raft group, and counts what the catalog holds."),
 		"operator raft": group("Provides cluster-level tools for the raft group",
 			"Shows and changes the raft group."),
-		"operator raft list-peers":      listPeersVerb(),
-		"operator raft remove-peer":     removePeerVerb(),
-		"operator raft transfer-leader": transferLeaderVerb(),
+		"operator raft list-peers":      listPeersCommand(),
+		"operator raft remove-peer":     removePeerCommand(),
+		"operator raft transfer-leader": transferLeaderCommand(),
 		"operator autopilot": group("Provides tools for autopilot",
 			"Shows the health of the servers, and shows and changes the autopilot configuration."),
-		"operator autopilot get-config": getConfigVerb(),
-		"operator autopilot set-config": setConfigVerb(),
-		"operator autopilot state":      stateVerb(),
+		"operator autopilot get-config": getConfigCommand(),
+		"operator autopilot set-config": setConfigCommand(),
+		"operator autopilot state":      stateCommand(),
 		"operator usage":                group("Counts what the catalog holds", "Counts what the catalog holds."),
-		"operator usage instances":      instancesVerb(),
+		"operator usage instances":      instancesCommand(),
 	}
 }
 
-// columns writes aligned columns, with a number of spaces between them.
+// columns returns a writer that aligns columns, with a number of spaces between them.
 func columns(out io.Writer, space int) *tabwriter.Writer {
 	return tabwriter.NewWriter(out, 0, 8, space, ' ', 0)
 }
 
-func listPeersVerb() verb {
-	return verb{
+func listPeersCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Displays the servers of the raft group",
 		about:    "Lists the servers of the raft group with their roles, and the last index of their logs.",
@@ -92,8 +92,8 @@ func printPeers(out io.Writer, servers []*capi.RaftServer) error {
 	return w.Flush()
 }
 
-func removePeerVerb() verb {
-	return verb{
+func removePeerCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Removes a server from the raft group",
 		about: "Removes a server that will not return from the raft group. A live server is added\n" +
@@ -126,8 +126,8 @@ func removePeerVerb() verb {
 	}
 }
 
-func transferLeaderVerb() verb {
-	return verb{
+func transferLeaderCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Transfers leadership to another server",
 		about:    "Transfers raft leadership to another server.",
@@ -148,8 +148,8 @@ func transferLeaderVerb() verb {
 	}
 }
 
-func getConfigVerb() verb {
-	return verb{
+func getConfigCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Displays the autopilot configuration",
 		about:    "Prints the settings of autopilot, which adds and removes the servers of the raft group.",
@@ -174,8 +174,8 @@ func getConfigVerb() verb {
 	}
 }
 
-func setConfigVerb() verb {
-	return verb{
+func setConfigCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Changes the autopilot configuration",
 		about:    "Changes the settings that are given and leaves the others as they are.",
@@ -243,8 +243,8 @@ func setConfig(operator *capi.Operator, out io.Writer, changes []func(*capi.Auto
 	return nil
 }
 
-func stateVerb() verb {
-	return verb{
+func stateCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Displays the health of the servers",
 		about:    "Shows the health of the servers in the raft group, and how many of them may fail.",
@@ -280,27 +280,27 @@ func printState(out io.Writer, s *capi.AutopilotState) error {
 	}
 	fmt.Fprintln(w, "Servers:")
 	for _, id := range slices.Sorted(maps.Keys(s.Servers)) {
-		one := s.Servers[id]
+		server := s.Servers[id]
 		fmt.Fprintf(w, "   %s\n", id)
 		for _, line := range [][2]any{
-			{"Name", one.Name}, {"Address", one.Address}, {"Version", one.Version}, {"Status", one.Status},
-			{"Node Type", one.NodeType}, {"Node Status", one.NodeStatus},
-			{"Healthy", one.Healthy}, {"Last Contact", one.LastContact}, {"Last Term", one.LastTerm}, {"Last Index",
-				one.LastIndex},
+			{"Name", server.Name}, {"Address", server.Address}, {"Version", server.Version}, {"Status", server.Status},
+			{"Node Type", server.NodeType}, {"Node Status", server.NodeStatus},
+			{"Healthy", server.Healthy}, {"Last Contact", server.LastContact}, {"Last Term", server.LastTerm},
+			{"Last Index", server.LastIndex},
 		} {
 			fmt.Fprintf(w, "      %v:\t%v\n", line[0], line[1])
 		}
 		fmt.Fprintln(w, "      Meta")
-		for _, key := range slices.Sorted(maps.Keys(one.Meta)) {
-			fmt.Fprintf(w, "         %q: %q\n", key, one.Meta[key])
+		for _, key := range slices.Sorted(maps.Keys(server.Meta)) {
+			fmt.Fprintf(w, "         %q: %q\n", key, server.Meta[key])
 		}
 	}
 	fmt.Fprintln(w)
 	return w.Flush()
 }
 
-func instancesVerb() verb {
-	return verb{
+func instancesCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Displays how many services, instances and nodes there are",
 		about: "Counts the services, instances and nodes of the catalog. Billable instances are those that\n" +
@@ -322,7 +322,7 @@ func instancesVerb() verb {
 				if err != nil {
 					return fmt.Errorf("fetching usage information: %w", err)
 				}
-				shown := func(part string) bool { // selected by its own flag, or by the absence of any
+				shown := func(part string) bool { // with neither flag or both, both parts are shown
 					only := f.Lookup("billable").Value.String() != f.Lookup("connect").Value.String()
 					return !only || f.Lookup(part).Value.String() == "true"
 				}
@@ -332,27 +332,27 @@ func instancesVerb() verb {
 	}
 }
 
-func printUsage(out io.Writer, by map[string]capi.ServiceUsage, billable, mesh bool) error {
+func printUsage(out io.Writer, usage map[string]capi.ServiceUsage, billable, mesh bool) error {
 	w := columns(out, 6)
 	all := 0
 	nodes := 0
-	for _, u := range by {
+	for _, u := range usage {
 		all += u.BillableServiceInstances
 		nodes += u.Nodes
 	}
-	names := slices.Sorted(maps.Keys(by))
+	names := slices.Sorted(maps.Keys(usage))
 	if billable {
 		fmt.Fprintf(w, "Billable Service Instances Total: %d\n", all)
 		for _, dc := range names {
-			fmt.Fprintf(w, "%s Billable Service Instances: %d\n", dc, by[dc].BillableServiceInstances)
+			fmt.Fprintf(w, "%s Billable Service Instances: %d\n", dc, usage[dc].BillableServiceInstances)
 		}
 		fmt.Fprint(w, "\nBillable Services\nServices\tService instances\n")
 		for _, dc := range names {
-			fmt.Fprintf(w, "%d\t%d\n", by[dc].Services, by[dc].BillableServiceInstances)
+			fmt.Fprintf(w, "%d\t%d\n", usage[dc].Services, usage[dc].BillableServiceInstances)
 		}
 		fmt.Fprint(w, "\n\nNodes\nDatacenter\tCount\n")
 		for _, dc := range names {
-			fmt.Fprintf(w, "%s\t%d\n", dc, by[dc].Nodes)
+			fmt.Fprintf(w, "%s\t%d\n", dc, usage[dc].Nodes)
 		}
 		fmt.Fprintf(w, "\nTotal\t%d\n", nodes)
 	}
@@ -362,8 +362,8 @@ func printUsage(out io.Writer, by map[string]capi.ServiceUsage, billable, mesh b
 	if mesh {
 		fmt.Fprint(w, "Connect Services\nType\tService instances\n")
 		for _, dc := range names {
-			for _, kind := range slices.Sorted(maps.Keys(by[dc].ConnectServiceInstances)) {
-				fmt.Fprintf(w, "%s\t%d\n", kind, by[dc].ConnectServiceInstances[kind])
+			for _, kind := range slices.Sorted(maps.Keys(usage[dc].ConnectServiceInstances)) {
+				fmt.Fprintf(w, "%s\t%d\n", kind, usage[dc].ConnectServiceInstances[kind])
 			}
 		}
 	}

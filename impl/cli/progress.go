@@ -11,7 +11,7 @@ import (
 
 const progressInterval = 5 * time.Second
 
-// progress reports on standard error that long work is still going on. It counts the bytes that are
+// progress reports on standard error that a long operation is still running. It counts the bytes that are
 // written to it.
 type progress struct {
 	bytes   atomic.Int64

@@ -10,8 +10,8 @@ import (
 	"tribune/impl/internal/snapshot"
 )
 
-func recoverVerb() verb {
-	return verb{
+func recoverCommand() command {
+	return command{
 		usage:    "[options] DATA_DIR...",
 		synopsis: "Recovers a cluster that has lost its majority",
 		about: "Use this only if a majority of the servers will never return. Stop all that are\n" +
@@ -20,7 +20,7 @@ func recoverVerb() verb {
 			"nothing without -write. docs/runbook.md has all steps.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			write := f.Bool("write", false, "write raft/peers.json, so that the chosen server leads alone at its next start")
+			write := f.Bool("write", false, "write raft/peers.json, so that the chosen server restarts as the only voter")
 			save := f.String("save", "", "save the chosen server's state as a snapshot to `FILE`")
 			return func(dirs []string) error { return c.recover(dirs, *save, *write) }
 		},

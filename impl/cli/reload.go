@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-func reloadVerb() verb {
-	return verb{
+func reloadCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Triggers the agent to reload configuration files",
 		about:    "Makes a running agent reload its configuration files.",

@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/serf/coordinate"
 )
 
-func rttVerb() verb {
-	return verb{
+func rttCommand() command {
+	return command{
 		usage:    "[options] NODE [NODE]",
 		synopsis: "Estimates the network round trip time between nodes",
 		about: "Estimates the round trip time between two nodes, or between one and the agent's\n" +
@@ -38,16 +38,16 @@ func (c *call) rtt(nodes []string, wan bool) error {
 		return err
 	}
 	if len(nodes) == 1 {
-		own, err := localNodeName(client, wan)
+		local, err := localNodeName(client, wan)
 		if err != nil {
 			return fmt.Errorf("unable to look up agent info: %w", err)
 		}
-		nodes = append(nodes, own)
+		nodes = append(nodes, local)
 	}
-	known := lanCoordinates
+	fetch := lanCoordinates
 	kind := "LAN"
 	if wan {
-		known = wanCoordinates
+		fetch = wanCoordinates
 		kind = "WAN"
 		for _, name := range nodes {
 			if !strings.Contains(name, ".") {
@@ -55,7 +55,7 @@ func (c *call) rtt(nodes []string, wan bool) error {
 			}
 		}
 	}
-	coordinates, err := known(client, c.query())
+	coordinates, err := fetch(client, c.query())
 	if err != nil {
 		return fmt.Errorf("error getting coordinates: %w", err)
 	}
@@ -74,9 +74,9 @@ func (c *call) rtt(nodes []string, wan bool) error {
 		}
 	}
 	for _, area := range slices.Sorted(maps.Keys(a)) {
-		if at, to := a[area], b[area]; to != nil && at.IsCompatibleWith(to) {
+		if coord, other := a[area], b[area]; other != nil && coord.IsCompatibleWith(other) {
 			_, err := fmt.Fprintf(c.Stdout, "Estimated %s <-> %s rtt: %.3f ms (using %s coordinates)\n", nodes[0],
-				nodes[1], at.DistanceTo(to).Seconds()*1000, kind)
+				nodes[1], coord.DistanceTo(other).Seconds()*1000, kind)
 			return err
 		}
 	}
@@ -99,15 +99,15 @@ func localNodeName(client *capi.Client, wan bool) (string, error) {
 // coordinates holds network coordinates by node, in lower case, and by comparable group: a segment or an area.
 type coordinates map[string]map[string]*coordinate.Coordinate
 
-func (p coordinates) add(node, area string, at *coordinate.Coordinate) {
-	if at == nil {
+func (p coordinates) add(node, area string, coord *coordinate.Coordinate) {
+	if coord == nil {
 		return
 	}
 	node = strings.ToLower(node)
 	if p[node] == nil {
 		p[node] = map[string]*coordinate.Coordinate{}
 	}
-	p[node][area] = at
+	p[node][area] = coord
 }
 
 // addSelf adds the agent's own coordinate if the servers do not have it yet, since they receive it
@@ -125,11 +125,11 @@ func (p coordinates) addSelf(client *capi.Client) error {
 	if err != nil {
 		return err
 	}
-	var at coordinate.Coordinate
-	if err := json.Unmarshal(b, &at); err != nil {
+	var coord coordinate.Coordinate
+	if err := json.Unmarshal(b, &coord); err != nil {
 		return err
 	}
-	p.add(name, "", &at)
+	p.add(name, "", &coord)
 	return nil
 }
 

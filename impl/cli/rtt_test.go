@@ -17,7 +17,7 @@ func TestRTT(t *testing.T) {
 	)
 	lan := []string{"GET /v1/coordinate/nodes"}
 	wan := []string{"GET /v1/coordinate/datacenters"}
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "rtt a b", responses: []string{nodes}, requests: lan,
 			stdout: "Estimated a <-> b rtt: 0.610 ms (using LAN coordinates)\n"},
 		{line: "rtt b", responses: []string{self, nodes}, requests: []string{"GET /v1/agent/self",

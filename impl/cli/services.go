@@ -14,16 +14,16 @@ import (
 	"tribune/impl/config"
 )
 
-func servicesVerb() verb {
-	return verb{
+func servicesCommand() command {
+	return command{
 		usage:    "<subcommand> [options] [args]",
 		synopsis: "Interacts with services",
 		about:    "Registers services with the agent, and deregisters them.",
 	}
 }
 
-func servicesRegisterVerb() verb {
-	return verb{
+func servicesRegisterCommand() command {
+	return command{
 		usage:    "[options] [FILE-OR-DIRECTORY...]",
 		synopsis: "Registers services with the agent",
 		about: "Registers the services that files define, JSON or HCL as in the agent's configuration\n" +
@@ -76,8 +76,8 @@ func servicesRegisterVerb() verb {
 	}
 }
 
-func servicesDeregisterVerb() verb {
-	return verb{
+func servicesDeregisterCommand() command {
+	return command{
 		usage:    "[options] [FILE-OR-DIRECTORY...]",
 		synopsis: "Deregisters services with the agent",
 		about:    "Deregisters the services that files define, as for register, or without files the\none with -id.",
@@ -117,7 +117,7 @@ func serviceAddress(text string) (api.ServiceAddress, error) {
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
-		return api.ServiceAddress{}, fmt.Errorf("%q is no port", port)
+		return api.ServiceAddress{}, fmt.Errorf("%q is not a port", port)
 	}
 	return api.ServiceAddress{Address: address, Port: int(n)}, nil
 }

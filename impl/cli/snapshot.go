@@ -21,24 +21,24 @@ import (
 )
 
 // backupCommands returns the commands that save, restore, recover and import a cluster's state.
-func backupCommands() map[string]verb {
-	return map[string]verb{
+func backupCommands() map[string]command {
+	return map[string]command{
 		"snapshot": {usage: "<subcommand> [options] [args]", synopsis: "Saves, restores and inspects snapshots of the state",
 			about: "A snapshot holds the keys, sessions, prepared queries, catalog and ACLs of one\ndatacenter at one " +
 				"moment, in Consul's format."},
-		"snapshot save":    snapshotSaveVerb(),
-		"snapshot restore": snapshotRestoreVerb(),
-		"snapshot inspect": snapshotInspectVerb(),
-		"snapshot decode":  snapshotDecodeVerb(),
-		"snapshot compare": snapshotCompareVerb(),
+		"snapshot save":    snapshotSaveCommand(),
+		"snapshot restore": snapshotRestoreCommand(),
+		"snapshot inspect": snapshotInspectCommand(),
+		"snapshot decode":  snapshotDecodeCommand(),
+		"snapshot compare": snapshotCompareCommand(),
 
-		"recover": recoverVerb(),
+		"recover": recoverCommand(),
 
 		"migrate": {usage: "<subcommand> [options] SOURCE", synopsis: "Moves the data of a Consul cluster to Tribune",
 			about: "Run check, load and compare in this order; docs/runbook.md has all steps.\n\n" + aboutSource},
-		"migrate check":   migrateCheckVerb(),
-		"migrate load":    migrateLoadVerb(),
-		"migrate compare": migrateCompareVerb(),
+		"migrate check":   migrateCheckCommand(),
+		"migrate load":    migrateLoadCommand(),
+		"migrate compare": migrateCompareCommand(),
 	}
 }
 
@@ -61,7 +61,7 @@ func (c *call) withFileName(run func(name string) error) func([]string) error {
 	}
 }
 
-// withSnapshotFile is withFileName for a command that reads the file.
+// withSnapshotFile is like withFileName, but opens the file.
 func (c *call) withSnapshotFile(run func(*os.File) error) func([]string) error {
 	return c.withFileName(func(name string) error {
 		f, err := os.Open(name)
@@ -73,13 +73,12 @@ func (c *call) withSnapshotFile(run func(*os.File) error) func([]string) error {
 	})
 }
 
-func snapshotSaveVerb() verb {
-	return verb{
+func snapshotSaveCommand() command {
+	return command{
 		usage:    "[options] FILE",
 		synopsis: "Saves a snapshot of the state",
 		about: "Saves the leader's state to FILE and verifies it. With -stale any server\n" +
-			"responds, even without a " +
-			"leader. The file holds secrets, such as ACL tokens.",
+			"responds, even without a leader. The file holds secrets, such as ACL tokens.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			fields := f.String("append-filename", "",
 				"comma-separated `FIELDS` to add to the file's name: version, dc, node, status")
@@ -138,7 +137,7 @@ func (c *call) appendToName(client *capi.Client, name string, fields []string) (
 	for _, field := range fields {
 		value, ok := values[strings.TrimSpace(field)]
 		if !ok {
-			return "", fmt.Errorf("-append-filename: %q is none of version, dc, node, status", field)
+			return "", fmt.Errorf("-append-filename: %q is not one of version, dc, node, status", field)
 		}
 		name += "-" + url.PathEscape(value)
 	}
@@ -147,8 +146,8 @@ func (c *call) appendToName(client *capi.Client, name string, fields []string) (
 
 const graceUsage = "`DURATION` for which the snapshot's nodes need not join, and its sessions need no renewal"
 
-func snapshotRestoreVerb() verb {
-	return verb{
+func snapshotRestoreCommand() command {
+	return command{
 		usage:    "[options] FILE",
 		synopsis: "Restores a snapshot of the state",
 		about: "Replaces the whole state of the datacenter by a snapshot of Tribune or Consul.\nA damaged file is " +

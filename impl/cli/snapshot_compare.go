@@ -18,8 +18,8 @@ const (
 	allUsage = "name all items that differ, not only the first ten of each kind"
 )
 
-func snapshotCompareVerb() verb {
-	return verb{
+func snapshotCompareCommand() command {
+	return command{
 		usage:    "[options] FILE",
 		synopsis: "Checks that the cluster holds everything in a snapshot",
 		about:    aboutCompare,

@@ -41,8 +41,8 @@ type inspectOptions struct {
 	details, verify bool
 }
 
-func snapshotInspectVerb() verb {
-	return verb{
+func snapshotInspectCommand() command {
+	return command{
 		usage:    "[options] FILE",
 		synopsis: "Displays information about a snapshot file",
 		about:    "Checks the hashes of a snapshot and shows what takes up its space. FILE may also\nbe a state.bin beside its meta.json.",
@@ -148,8 +148,8 @@ func printCounts(out io.Writer, items *snapshot.Inventory) {
 	}
 }
 
-func snapshotDecodeVerb() verb {
-	return verb{
+func snapshotDecodeCommand() command {
+	return command{
 		usage:    "FILE",
 		synopsis: "Prints the records of a snapshot as JSON",
 		about:    "Prints one JSON object a line, with values of keys in base64. The output includes\nthe snapshot's secrets.",

@@ -44,22 +44,22 @@ func (s *sysLog) Write(line []byte) (int, error) {
 	n, err := s.console.Write(line)
 	severity, text := severityOf(strings.TrimSpace(string(line)))
 	now := time.Now().Format(time.Stamp)
-	_, lost := fmt.Fprintf(s.conn, "<%d>%s %s[%d]: %s", s.facility*8+severity, now, s.tag, os.Getpid(), text)
-	return n, errors.Join(err, lost)
+	_, syslogErr := fmt.Fprintf(s.conn, "<%d>%s %s[%d]: %s", s.facility*8+severity, now, s.tag, os.Getpid(), text)
+	return n, errors.Join(err, syslogErr)
 }
 
 // severityOf returns the severity of a log line, and the line without its time and level. Lines in
 // JSON stay as they are.
 func severityOf(line string) (severity int, text string) {
-	const usual = 6 // informational
+	const info = 6 // the default severity
 	if strings.HasPrefix(line, "{") {
-		return usual, line
+		return info, line
 	}
 	_, rest, ok := strings.Cut(line, "[")
 	level, text, closed := strings.Cut(rest, "]")
-	number, known := map[string]int{"TRACE": 7, "DEBUG": 7, "INFO": usual, "WARN": 4, "ERROR": 3}[level]
+	number, known := map[string]int{"TRACE": 7, "DEBUG": 7, "INFO": info, "WARN": 4, "ERROR": 3}[level]
 	if !ok || !closed || !known {
-		return usual, line
+		return info, line
 	}
 	return number, strings.TrimSpace(text)
 }

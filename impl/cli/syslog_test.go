@@ -37,7 +37,7 @@ func TestLinesReachSystemLog(t *testing.T) {
 		}
 		n, _, err := system.ReadFrom(b)
 		if err != nil || !regexp.MustCompile(c.want).Match(b[:n]) {
-			t.Errorf("%q, %v; want %s", b[:n], err, c.want)
+			t.Errorf("syslog received %q, %v; want a match for %s", b[:n], err, c.want)
 		}
 	}
 }

@@ -15,18 +15,18 @@ import (
 	"tribune/impl/pki"
 )
 
-func securityCommands() map[string]verb {
+func securityCommands() map[string]command {
 	const group = "<subcommand> [options]"
-	return map[string]verb{
-		"init":    initVerb(),
-		"keygen":  keygenVerb(),
-		"keyring": keyringVerb(),
+	return map[string]command{
+		"init":    initCommand(),
+		"keygen":  keygenCommand(),
+		"keyring": keyringCommand(),
 		"tls": {usage: group, synopsis: "Creates CAs and certificates",
 			about: "Creates a certificate authority, and certificates for agents and commands."},
 		"tls ca":          {usage: group, synopsis: "Helpers for CAs", about: "Creates a certificate authority."},
 		"tls cert":        {usage: group, synopsis: "Helpers for certificates", about: "Creates certificates."},
-		"tls ca create":   caCreateVerb(),
-		"tls cert create": certCreateVerb(),
+		"tls ca create":   caCreateCommand(),
+		"tls cert create": certCreateCommand(),
 	}
 }
 
@@ -50,8 +50,8 @@ func dnsNamesFlag(f *flag.FlagSet, names *[]string, name, usage string) {
 	})
 }
 
-func caCreateVerb() verb {
-	return verb{
+func caCreateCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Creates a certificate authority",
 		about:    "Writes DOMAIN-agent-ca.pem and DOMAIN-agent-ca-key.pem to the current directory.",
@@ -94,7 +94,7 @@ const serverCertWarning = `==> WARNING: Server Certificates grants authority to 
     and all ACL tokens. Do not distribute them to production hosts
     that are not server nodes. Store them as securely as CA keys.`
 
-type certCreateCommand struct {
+type certCreateCall struct {
 	*call
 	forServer, forClient, forCLI bool
 	datacenter, domain, node     string
@@ -103,14 +103,14 @@ type certCreateCommand struct {
 	additional                   pki.Identity
 }
 
-func certCreateVerb() verb {
-	return verb{
+func certCreateCommand() command {
+	return command{
 		usage:    "-server|-client|-cli [options]",
 		synopsis: "Creates a certificate",
 		about:    "Writes DC-ROLE-DOMAIN-N.pem and its key to the current directory, with the first free N.",
 		local:    true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			k := &certCreateCommand{call: c}
+			k := &certCreateCall{call: c}
 			f.BoolVar(&k.forServer, "server", false, "create a certificate for a server")
 			f.BoolVar(&k.forClient, "client", false, "create a certificate for a client agent")
 			f.BoolVar(&k.forCLI, "cli", false, "create a certificate for a caller of the HTTPS API")
@@ -134,7 +134,7 @@ func certCreateVerb() verb {
 	}
 }
 
-func (k *certCreateCommand) run(args []string) error {
+func (k *certCreateCall) run(args []string) error {
 	if len(args) > 0 {
 		return fmt.Errorf("unexpected argument %q", args[0])
 	}
@@ -167,7 +167,7 @@ func (k *certCreateCommand) run(args []string) error {
 	}
 }
 
-func (k *certCreateCommand) identity() (role pki.Role, id pki.Identity, err error) {
+func (k *certCreateCall) identity() (role pki.Role, id pki.Identity, err error) {
 	switch {
 	case !exactlyOne(k.forServer, k.forClient, k.forCLI):
 		return role, id, errors.New("please provide either -server, -client, or -cli")

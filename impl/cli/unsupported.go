@@ -6,13 +6,13 @@ import (
 )
 
 // unsupportedCommands returns Consul's commands for features that are out of scope.
-func unsupportedCommands() map[string]verb {
-	all := map[string]verb{}
+func unsupportedCommands() map[string]command {
+	all := map[string]command{}
 	for _, name := range []string{"config", "connect", "intention", "peering", "troubleshoot"} {
-		all[name] = unsupportedVerb("there is no service mesh", errNoMesh)
+		all[name] = unsupportedCommand("there is no service mesh", errNoMesh)
 	}
 	for _, name := range []string{"acl auth-method", "acl binding-rule", "login", "logout"} {
-		all[name] = unsupportedVerb("there are no auth methods", errNoLogin)
+		all[name] = unsupportedCommand("there are no auth methods", errNoLogin)
 	}
 	return all
 }
@@ -24,9 +24,9 @@ var (
 		"use 'acl token create -expires-ttl DURATION' and 'acl token delete' for short-lived tokens")
 )
 
-// unsupportedVerb accepts any flags, so that a script's error is about the command and not about a flag.
-func unsupportedVerb(reason string, err error) verb {
-	return verb{
+// unsupportedCommand accepts any flags, so that a script's error is about the command and not about a flag.
+func unsupportedCommand(reason string, err error) command {
+	return command{
 		usage:    "[options] [args]",
 		synopsis: "Not available: " + reason,
 		about:    capitalize(err.Error()) + ".",

@@ -10,8 +10,8 @@ import (
 	"tribune/impl/local"
 )
 
-func validateVerb() verb {
-	return verb{
+func validateCommand() command {
+	return command{
 		usage:    "[options] FILE-OR-DIRECTORY...",
 		synopsis: "Validates configuration files and directories",
 		about: "Reads configuration files and directories as an agent would and reports their errors,\n" +

@@ -21,7 +21,8 @@ func TestValidate(t *testing.T) {
 	}
 	good := write("good.hcl", "data_dir = \"/d\"\nservice { name = \"web\"\n check { tcp = \"x:1\"\n"+
 		" interval = \"1s\" } }")
-	idle := write("idle.json", `{"data_dir": "/d", "services": [{"name": "web", "check": {"http": "http://x"}}]}`)
+	noInterval := write("no-interval.json",
+		`{"data_dir": "/d", "services": [{"name": "web", "check": {"http": "http://x"}}]}`)
 	for _, c := range []struct {
 		args   string
 		status int
@@ -29,7 +30,7 @@ func TestValidate(t *testing.T) {
 	}{
 		{good, 0, "Configuration is valid!\n"},
 		{"-quiet " + good, 0, ""},
-		{idle, 1, `Error! config validation failed: service "web": Invalid check: Interval must be > 0`},
+		{noInterval, 1, `Error! config validation failed: service "web": Invalid check: Interval must be > 0`},
 		{write("none.hcl", "bogus = 1"), 1, `none.hcl: line 1: unknown key "bogus"`},
 		{good + " " + write("id.hcl", `check { id = "c", ttl = "1s", service_id = "web" }`), 0, "is valid"},
 		{good + " " + write("anonymous.hcl", `check { ttl = "1s" }`), 1, "neither a name nor an id"},

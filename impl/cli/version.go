@@ -36,13 +36,13 @@ func (e Env) product() (first, other string) {
 	return first, other
 }
 
-// isVersionFlag reports whether the first argument asks for the version, as in Consul.
+// isVersionFlag reports whether the first argument requests the version, as in Consul.
 func isVersionFlag(args []string) bool {
 	return len(args) > 0 && (args[0] == "-v" || args[0] == "-version" || args[0] == "--version")
 }
 
-func versionVerb() verb {
-	return verb{
+func versionCommand() command {
+	return command{
 		usage:    "[options]",
 		synopsis: "Prints the version",
 		about: "Prints the version of this program and of Consul's interfaces that it offers.\n" +

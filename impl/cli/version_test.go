@@ -13,18 +13,18 @@ import (
 )
 
 func TestVersionFollowsProgramName(t *testing.T) {
-	own := "Tribune v" + agent.Version + "\n"
+	tribune := "Tribune v" + agent.Version + "\n"
 	consul := "Consul v" + api.ConsulVersion + "\n"
 	rest := "Protocol 2 spoken by default, understands 2 to 3 (agent will automatically use protocol >2 when " +
 		"speaking to compatible agents)\nGo " + runtime.Version() + "\n"
 	for _, c := range []struct{ program, want string }{
-		{"tribune", own + consul + rest},
-		{"/opt/bin/tribune-0.2", own + consul + rest},
-		{"", own + consul + rest},
-		{"consul", consul + own + rest},
-		{"/usr/local/bin/consul", consul + own + rest},
-		{`C:\Program Files\Consul.exe`, consul + own + rest},
-		{"/opt/consul/bin/tribune", own + consul + rest},
+		{"tribune", tribune + consul + rest},
+		{"/opt/bin/tribune-0.2", tribune + consul + rest},
+		{"", tribune + consul + rest},
+		{"consul", consul + tribune + rest},
+		{"/usr/local/bin/consul", consul + tribune + rest},
+		{`C:\Program Files\Consul.exe`, consul + tribune + rest},
+		{"/opt/consul/bin/tribune", tribune + consul + rest},
 	} {
 		for _, line := range []string{"version", "--version", "-version", "-v"} {
 			var out, stderr lab.Output
@@ -36,7 +36,7 @@ func TestVersionFollowsProgramName(t *testing.T) {
 	}
 }
 
-func TestVersionForPrograms(t *testing.T) {
+func TestVersionAsJSON(t *testing.T) {
 	for program, want := range map[string]string{"tribune": agent.Version, "consul": api.ConsulVersion} {
 		var out lab.Output
 		status := cli.Run(cli.Env{Program: program, Stdout: &out, Stderr: &out}, []string{"version", "-format=json"})

@@ -52,7 +52,7 @@ func (r *bodyRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 // createSession creates a session with a TTL. A session belongs to a node of its own datacenter, so
-// one in another datacenter is given to a server there, and depends on its TTL alone.
+// one in another datacenter is assigned to a server there, and depends on its TTL alone.
 func (c *call) createSession(client *capi.Client, s *capi.SessionEntry) (string, error) {
 	create := client.Session().Create
 	if dc := c.config().Datacenter; dc != "" {

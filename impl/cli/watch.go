@@ -27,14 +27,14 @@ func (t *stringList) Set(text string) error {
 	return nil
 }
 
-func watchVerb() verb {
-	return verb{
+func watchCommand() command {
+	return command{
 		usage:    "[options] [HANDLER...]",
 		synopsis: "Watches for changes in the cluster",
 		about: "Prints the data that -type selects as JSON. With a HANDLER, runs that command with the\n" +
 			"JSON on its standard input, at once and after each change, until it fails. CONSUL_INDEX\n" +
-			"is the index of the data, CONSUL_PREVIOUS_INDEX that of the previous run. When a\n" +
-			"signal asks tribune to stop, a running HANDLER is sent SIGTERM and killed\n" +
+			"is the index of the data, CONSUL_PREVIOUS_INDEX that of the previous run. When\n" +
+			"tribune receives a termination signal, a running HANDLER is sent SIGTERM and killed\n" +
 			"after 5 seconds, or at a second signal.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			params := map[string]*string{

@@ -10,7 +10,7 @@ func TestWatch(t *testing.T) {
 	printed := "{\n    \"Key\": \"a\",\n    \"CreateIndex\": 0,\n    \"ModifyIndex\": 5,\n    \"LockIndex\": 0,\n" +
 		"    \"Flags\": 0,\n    \"Value\": \"MQ==\",\n    \"Session\": \"\"\n}\n"
 	given := `{"Key":"a","CreateIndex":0,"ModifyIndex":5,"LockIndex":0,"Flags":0,"Value":"MQ==","Session":""}` + "\n"
-	checkAll(t, []use{
+	checkAll(t, []cliCase{
 		{line: "watch -type=key -key=a", responses: []string{self, pair}, requests: []string{selfRequest, "GET /v1/kv/a"},
 			stdout: printed},
 		{line: "watch -type key -key a", responses: []string{self, "404 "}, requests: []string{selfRequest, "GET /v1/kv/a"},

@@ -59,10 +59,10 @@ func aclTable() []aclSetting {
 	return []aclSetting{
 		{"acl.enabled", "", "check the token of every request; set it on all agents",
 			func(a *ACL) any { return &a.Enabled }},
-		{"acl.default_policy", "acl_default_policy", "what applies where no rule matches: allow or deny",
+		{"acl.default_policy", "acl_default_policy", "policy that applies if no rule matches: allow or deny",
 			func(a *ACL) any { return &a.DefaultPolicy }},
 		{"acl.down_policy", "acl_down_policy",
-			"what applies while a token cannot be resolved: extend-cache, async-cache, deny or allow",
+			"policy that applies while a token cannot be resolved: extend-cache, async-cache, deny or allow",
 			func(a *ACL) any { return &a.DownPolicy }},
 		{"acl.token_ttl", "acl_ttl", "how long an agent caches the rights of a token that it does not store",
 			func(a *ACL) any { return &a.TokenTTL }},
@@ -93,12 +93,12 @@ func aclTable() []aclSetting {
 			func(a *ACL) any { return &a.Tokens.Replication }},
 		{"acl.tokens.dns", "", "token for DNS queries",
 			func(a *ACL) any { return &a.Tokens.DNS }},
-		{"acl.tokens.config_file_service_registration", "", "token for services and checks in files that name none",
+		{"acl.tokens.config_file_service_registration", "", "token for services and checks in files that specify no token",
 			func(a *ACL) any { return &a.Tokens.FileRegistration }},
 	}
 }
 
-// oldACL receives the values of the old keys, which count only where the new key is not given.
+// oldACL receives the values of the old keys, which apply only if the new key is not set.
 type oldACL struct {
 	ACL
 	datacenter string

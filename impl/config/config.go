@@ -6,8 +6,9 @@
 //   - config.go has the struct; settings.go the table; keys.go a second table, of Consul's
 //     keys that Tribune does not have.
 //   - load.go reads flags and files; merge.go applies a file's settings, with assign.go;
-//     lines.go finds the lines of keys.
+//     lines.go finds the line numbers of keys.
 //   - validate.go checks settings; expand.go replaces templates and names by addresses.
+//   - Files such as acl.go, security.go and wan.go hold the settings of one feature each.
 package config
 
 import (
@@ -41,7 +42,7 @@ type Config struct {
 	Tagged        Tagged
 	ClientAddr    string // addresses, separated by spaces
 	Addresses     Addresses
-	UnixSocket    system.Owner // of the Unix sockets
+	UnixSocket    system.Owner // owner and mode of the Unix sockets
 	Ports         Ports
 	PIDFile       string // written while the agent runs; empty: none
 
@@ -73,7 +74,7 @@ type Config struct {
 	ACL    ACL
 	oldACL oldACL
 
-	Watches []map[string]any // in the form of package watch
+	Watches []map[string]any // parsed by package watch
 
 	KVMaxValueSize       int
 	Query                api.QueryTimes
@@ -81,16 +82,16 @@ type Config struct {
 	PortLimits           PortLimits
 	Requests             Requests
 	SessionTTLMin        time.Duration
-	DisableKeyValidation bool // of KV
-	ReapCriticalServices bool // only services that no agent has registered
+	DisableKeyValidation bool // accept any KV key
+	ReapCriticalServices bool // the leader deregisters external services that stay critical
 	DisableRemoteExec    bool
 	DisableCoordinates   bool // do not send the agent's network coordinate
 	HTTP                 HTTP
 	UI                   UI
 	Telemetry            Telemetry
-	AutoReload           bool // when a file has changed
+	AutoReload           bool // reload when a configuration file changes
 
-	// Dev selects a development server without lasting data: its caller creates a data directory
+	// Dev selects a development server that persists no data: its caller creates a data directory
 	// and removes it at the end.
 	Dev bool
 
@@ -100,11 +101,11 @@ type Config struct {
 
 	sharedTLS sharedTLS
 
-	idle   []string                // keys without effect
-	reload func() (*Config, error) // reloads the configuration
-	sum    string                  // digest of the loaded files
-	now    func() (string, error)  // digest of the current files
-	given  map[string]bool         // the keys that were set
+	ignored       []string                // keys that were set but have no effect
+	reload        func() (*Config, error) // reloads the configuration
+	loadedDigest  string                  // digest of the loaded files
+	currentDigest func() (string, error)  // digest of the current files
+	given         map[string]bool         // keys that were set explicitly
 }
 
 // LogFile is an additional log file.
@@ -112,7 +113,7 @@ type LogFile struct {
 	Name   string        // empty: none; a name that ends in a slash is a directory
 	Bytes  int           // size at which a new file begins; 0: no limit
 	Age    time.Duration // age at which a new file begins; 0: no limit
-	Others int           // old files to keep; 0: all; negative: none
+	Others int           // number of rotated files to keep; 0: all; negative: none
 }
 
 // RPC limits a client agent's requests to servers.
@@ -145,11 +146,11 @@ type Autopilot struct {
 
 // Gossip holds the networks that may join the pool, and the timing of gossip.
 type Gossip struct {
-	Allowed []string // networks of members; none: all
+	Allowed []string // networks from which members may join; empty allows all
 	Timing  Timing
 }
 
-// Timing holds the times and factors of gossip; zero means the default.
+// Timing holds the intervals and multipliers of gossip; zero means the default.
 type Timing struct {
 	GossipInterval time.Duration
 	ProbeInterval  time.Duration
@@ -163,7 +164,7 @@ type Timing struct {
 // address.
 type Tagged struct {
 	LANv4, LANv6, WAN, WANv4, WANv6 string
-	More                            map[string]string // by name
+	More                            map[string]string // further addresses, by name
 }
 
 // Addresses are the addresses of HTTP and DNS, if they differ from the client address. Each may be
@@ -181,22 +182,22 @@ type Ports struct {
 
 // Join lists the agents to contact at the start.
 type Join struct {
-	Retry    []string // until one responds
+	Retry    []string // addresses to try until one responds
 	Interval time.Duration
 	Max      int  // attempts; 0: unlimited
-	Again    bool // also the members from before the agent left
+	Again    bool // rejoin the previous members even after leaving the cluster
 }
 
-// Leave selects the signals at which the agent leaves the cluster for good.
+// Leave selects the signals on which the agent leaves the cluster gracefully.
 type Leave struct {
 	OnTerminate     bool
 	SkipOnInterrupt bool
 }
 
-// Probing holds the settings of checks.
+// Probing holds the settings of health checks.
 type Probing struct {
-	Scripts        bool // of checks registered through the API
-	LocalScripts   bool // only of checks defined in files
+	Scripts        bool // allow all script checks, including those registered through the API
+	LocalScripts   bool // allow script checks that are defined in files
 	OutputInterval time.Duration
 	OutputMaxSize  int  // bytes
 	DiscardOutput  bool // keep no output of checks
@@ -204,12 +205,12 @@ type Probing struct {
 
 // HTTP holds the settings of the HTTP API.
 type HTTP struct {
-	Headers   map[string]string // of all responses
+	Headers   map[string]string // added to all responses
 	Blocked   []string          // prefixes of blocked paths
-	Writers   []string          // networks of clients that may write; none: all
+	Writers   []string          // networks from which clients may write; empty allows all
 	MaxHeader int               // bytes of a request's header; 0: 1 MiB
 	Cache     bool              // reads may be served from the agent's cache
-	MaxStale  time.Duration     // of catalog reads without a consistency mode; 0: only the leader responds
+	MaxStale  time.Duration     // staleness allowed for catalog reads without a consistency mode; 0: none
 	Profiles  bool              // serve net/http/pprof
 
 	WriteOrigins []string // origins of other web pages that may write

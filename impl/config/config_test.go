@@ -50,11 +50,11 @@ func TestPrecedenceOfSources(t *testing.T) {
 		t.Errorf("load() = %+v, want each setting from the source with the highest precedence", c)
 	}
 	if got := strings.Join(c.Join.Retry, ","); got != "c,a,b" {
-		t.Errorf("lists add up, that of the flags first: %s", got)
+		t.Errorf("Join.Retry = %s, want c,a,b: the flags first, then the files", got)
 	}
 }
 
-func TestDefinitionsAddUp(t *testing.T) {
+func TestDefinitionsAccumulate(t *testing.T) {
 	hcl := file(t, "a.hcl", "service { name = \"web\" \n port = 80 }\nservice { name = \"db\" }\n"+
 		"node_meta { rack = \"r1\" }\n")
 	json := file(t, "b.json",
@@ -69,7 +69,7 @@ func TestDefinitionsAddUp(t *testing.T) {
 		names = append(names, s.Name)
 	}
 	if got := strings.Join(names, " "); got != "web db mail" || len(c.Checks) != 1 || c.Checks[0].Interval != time.Minute {
-		t.Errorf("services %s, checks %+v", got, c.Checks)
+		t.Errorf("services = %s, checks = %+v; want web db mail, and one check with interval 1m", got, c.Checks)
 	}
 	if c.NodeMeta["rack"] != "r2" || c.NodeMeta["room"] != "7" {
 		t.Errorf("NodeMeta = %v, want rack r2 and room 7", c.NodeMeta)
@@ -107,7 +107,7 @@ dns_config {
 		`dns_config { node_tll = "1s" }`:                 `unknown key "dns_config.node_tll"`,
 	} {
 		if _, err := load(t, "-data-dir", "/d", "-hcl", text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v; want %s", text, err, want)
+			t.Errorf("load(%s): error = %v, want %s", text, err, want)
 		}
 	}
 }
@@ -124,7 +124,7 @@ func TestDefaultsOfLeaving(t *testing.T) {
 	} {
 		got, err := load(t, append([]string{"-data-dir", "/d"}, strings.Fields(c.args)...)...)
 		if err != nil || got.Leave != c.want {
-			t.Errorf("%s: %+v, %v; want %+v", c.args, got, err, c.want)
+			t.Errorf("load(%s) = %+v, %v; want Leave %+v", c.args, got, err, c.want)
 		}
 	}
 }
@@ -208,7 +208,7 @@ func TestJSONNullAndListOfObjects(t *testing.T) {
 	}
 	if got := strings.Join(c.Join.Retry, ","); got != "a" ||
 		!reflect.DeepEqual(c.NodeMeta, map[string]string{"row": "7", "spare": "true"}) {
-		t.Errorf("start_join %s, node_meta %v", got, c.NodeMeta)
+		t.Errorf("Join.Retry = %s, NodeMeta = %v; want a, and row=7 spare=true", got, c.NodeMeta)
 	}
 }
 
@@ -243,7 +243,7 @@ func TestConsulDefaults(t *testing.T) {
 		config.Leave{SkipOnInterrupt: true}, config.Raft{Multiplier: 5, SnapshotThreshold: 16384,
 			SnapshotInterval: 30 * time.Second, TrailingLogs: 10240}, 524288, true}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%v, want %v", got, want)
+		t.Errorf("defaults = %v, want %v", got, want)
 	}
 }
 
@@ -262,7 +262,7 @@ func TestTimesLimitsAndLogFile(t *testing.T) {
 		config.LogFile{Name: "/var/log/", Bytes: 1000, Age: time.Hour, Others: 3}, true,
 		9 * time.Hour, 20 * time.Second, config.RPC{Rate: 2.5, Burst: 7, Timeout: 9 * time.Second}, 600000, false}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, want %+v", got, want)
+		t.Errorf("settings = %+v, want %+v", got, want)
 	}
 }
 
@@ -282,21 +282,22 @@ func addressTemplates(t *testing.T) {
 		t.Fatal(err)
 	}
 	given, recursors := c.Join.Retry, c.DNS.Recursors
-	own := *c
-	if err := own.Expand(); err != nil {
+	expanded := *c
+	if err := expanded.Expand(); err != nil {
 		t.Fatal(err)
 	}
-	if own.BindAddr != "10.0.0.7" || own.ClientAddr != "127.0.0.1 10.0.0.7" || own.Addresses.DNS != "::1 127.0.0.1" {
-		t.Errorf("expanded configuration = %+v, want the machine's addresses in place of the templates", own)
+	if expanded.BindAddr != "10.0.0.7" || expanded.ClientAddr != "127.0.0.1 10.0.0.7" ||
+		expanded.Addresses.DNS != "::1 127.0.0.1" {
+		t.Errorf("expanded configuration = %+v, want the machine's addresses in place of the templates", expanded)
 	}
-	if got := strings.Join(own.Join.Retry, ","); got != "10.0.0.7:8301,b,10.0.0.7,10.0.0.9" {
+	if got := strings.Join(expanded.Join.Retry, ","); got != "10.0.0.7:8301,b,10.0.0.7,10.0.0.9" {
 		t.Errorf("retry_join = %s, want 10.0.0.7:8301,b,10.0.0.7,10.0.0.9", got)
 	}
-	if got := strings.Join(own.DNS.Recursors, ","); got != "10.0.0.1,10.0.0.7,10.0.0.7:54" {
+	if got := strings.Join(expanded.DNS.Recursors, ","); got != "10.0.0.1,10.0.0.7,10.0.0.7:54" {
 		t.Errorf("Recursors = %s, want 10.0.0.1,10.0.0.7,10.0.0.7:54", got)
 	}
 	if given[0] != "{{ GetPrivateIP }}:8301" || recursors[1] != "{{ GetPrivateIP }} {{ GetPrivateIP }}:54" {
-		t.Errorf("the configuration that it was made from says %q, %q", given, recursors)
+		t.Errorf("after Expand of a copy, the original has %q, %q; want its templates unchanged", given, recursors)
 	}
 	for want, set := range map[string]func(*config.Config){
 		`bind_addr: this host has no address for the template "{{ GetPublicIP }}"`: func(c *config.Config) {
@@ -312,7 +313,7 @@ func addressTemplates(t *testing.T) {
 		other := *c
 		set(&other)
 		if err := other.Expand(); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, want %s", err, want)
+			t.Errorf("Expand() = %v, want %s", err, want)
 		}
 	}
 }
@@ -325,8 +326,8 @@ func TestStartJoinIsDeprecated(t *testing.T) {
 		t.Errorf("load(): Join.Retry = %v, warnings = %v, error = %v; want three addresses and a deprecation warning",
 			c.Join.Retry, c.Warnings, err)
 	}
-	if got := config.Default().Fixed(c); !slices.Contains(got, "retry_join") || slices.Contains(got, "start_join") {
-		t.Errorf("Fixed() = %v, want retry_join and not start_join", got)
+	if got := config.Default().NeedsRestart(c); !slices.Contains(got, "retry_join") || slices.Contains(got, "start_join") {
+		t.Errorf("NeedsRestart() = %v, want retry_join and not start_join", got)
 	}
 }
 
@@ -336,14 +337,14 @@ func TestChangedFilesAreDetected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if loaded, now, err := c.Files(); err != nil || loaded != now || now == "" {
-		t.Errorf("Files() = %q, %q, %v; want two equal, non-empty values", loaded, now, err)
+	if loaded, current, err := c.Files(); err != nil || loaded != current || current == "" {
+		t.Errorf("Files() = %q, %q, %v; want two equal, non-empty values", loaded, current, err)
 	}
 	if err := os.WriteFile(name, []byte(`node_name = "b"`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if loaded, now, err := c.Files(); err != nil || loaded == now {
-		t.Errorf("Files() after a change = %q, %q, %v; want different values", loaded, now, err)
+	if loaded, current, err := c.Files(); err != nil || loaded == current {
+		t.Errorf("Files() after a change = %q, %q, %v; want different values", loaded, current, err)
 	}
 }
 
@@ -357,7 +358,7 @@ func TestAllErrorsAreReported(t *testing.T) {
 		"  name = \"b\"\n  checks = [{ name = \"up\" }, { name = \"down\", ttl = 5 }]\n}")
 	_, err := load(t, "-config-file", services, "-config-file", hcl, "-datacenter", "a b", "-encrypt", "x")
 	if err == nil {
-		t.Fatal("no error")
+		t.Fatal("load() succeeded, want errors")
 	}
 	got := strings.NewReplacer(filepath.Dir(services)+"/", "", filepath.Dir(hcl)+"/", "").Replace(err.Error())
 	want := `services.json: line 3: service "db": check: unknown key "intervall" (did you mean "interval"?)
@@ -390,13 +391,13 @@ func TestEncodingsOfFiles(t *testing.T) {
 	if err != nil || want.NodeName != "käse" || len(want.Services) != 1 {
 		t.Fatalf("load(UTF-8) = %+v, %v; want node käse with one service", want, err)
 	}
-	for name, saved := range map[string]string{
+	for name, content := range map[string]string{
 		"byte order mark": "\uFEFF" + clean, "UTF-16": utf16le(clean), "Windows line ends": strings.ReplaceAll(clean,
 			"\n", "\r\n"),
 		"letter case": strings.NewReplacer("node_name", "Node_Name", "dns_config", "DNS_Config", "allow_stale",
 			"Allow_Stale", "service", "Service", "ttl", "TTL").Replace(clean),
 	} {
-		got, err := load(t, "-data-dir", "/d", "-config-file", file(t, "a.json", saved))
+		got, err := load(t, "-data-dir", "/d", "-config-file", file(t, "a.json", content))
 		if err != nil || got.NodeName != want.NodeName || got.DNS.AllowStale ||
 			!reflect.DeepEqual(got.Services, want.Services) {
 			t.Errorf("load(%s) = %+v, %v; want %+v", name, got, err, want)
@@ -411,7 +412,7 @@ func TestEncodingsOfFiles(t *testing.T) {
 	}
 }
 
-func TestWholeNumbersWithPoint(t *testing.T) {
+func TestIntegersWrittenAsFloats(t *testing.T) {
 	c, err := load(t, "-data-dir", "/d", "-config-file",
 		file(t, "A.JSON", `{"ports": {"http": 8700.0}, "limits": {"kv_max_value_size": 1e6, "rpc_rate": 2.5}, `+
 			`"service": {"name": "web", "port": 80.0}}`))

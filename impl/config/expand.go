@@ -15,7 +15,7 @@ import (
 
 // Expand replaces templates and the names of recursors by the machine's current addresses, and
 // checks the result. A template may expand to several list items. If the name of a recursor does not
-// resolve, the recursor is left out with a warning: other hosts may need this agent to resolve names,
+// resolve, the recursor is skipped with a warning: other hosts may need this agent to resolve names,
 // so it must start.
 func (c *Config) Expand() error {
 	var errs []error
@@ -44,7 +44,7 @@ func (c *Config) Expand() error {
 	return errors.Join(c.validateAddresses(), c.validateDNS())
 }
 
-// expand returns the words of a template's result, or a text that is no template unchanged.
+// expand returns the words of a template's result, or text unchanged if it is not a template.
 func expand(key, text string) ([]string, error) {
 	if !isTemplate(text) {
 		return []string{text}, nil
@@ -80,7 +80,7 @@ func (c *Config) resolveRecursors() {
 		found, err := system.LookupHost(ctx, name)
 		cancel()
 		if err != nil {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("recursors: %q is left out until the next reload: %v", r, err))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("recursors: %q is skipped until the next reload: %v", r, err))
 		}
 		for _, ip := range found {
 			all = append(all, net.JoinHostPort(ip, port))
@@ -90,7 +90,7 @@ func (c *Config) resolveRecursors() {
 }
 
 // isHostName reports whether a text is a host name, with or without a port: its last label has a letter,
-// and it is no IP address.
+// and it is not an IP address.
 func isHostName(text string) bool {
 	if _, err := netip.ParseAddr(text); err == nil {
 		return false

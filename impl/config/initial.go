@@ -39,7 +39,7 @@ func (t InitialTokens) validate(management string) error {
 	seen := map[string]bool{management: true}
 	for _, secret := range secrets {
 		if _, err := uuid.ParseUUID(secret); err != nil || seen[secret] {
-			return errors.New("acl.tokens.initial_agents and initial_dns: each secret must be a UUID of its own")
+			return errors.New("acl.tokens.initial_agents and initial_dns: each secret must be a UUID, and unique")
 		}
 		seen[secret] = true
 	}

@@ -8,46 +8,46 @@ import (
 	"strings"
 )
 
-// treatment is the treatment of a key of Consul that Tribune does not have.
+// treatment is how the agent handles a Consul key that Tribune does not implement.
 type treatment string
 
 const (
 	accepted treatment = "accepted"  // Tribune behaves as requested anyway
-	idle     treatment = "no effect" // listed in one line at the start
+	noEffect treatment = "no effect" // listed in one warning at startup
 	refused  treatment = "refused"   // ignoring the key would lose data or protection
 )
 
-// key is a row of the table of such keys.
+// key is a row of the table of such foreign keys.
 type key struct {
 	names     string // dotted, separated by spaces; * stands for any text, including dots
 	treatment treatment
-	reason    string // for a refused key: the missing feature, and the remedy
+	reason    string // for the documentation; for a refused key, also the error message
 }
 
 const noAutoConfig = "auto_config is not supported: use auto_encrypt, and give the agent its gossip key and token"
 
-// keys lists the keys of Consul that are no settings here (Consul documentation: Agent
-// Configuration). The first match counts.
+// keys lists the Consul keys that are not Tribune settings (Consul documentation: Agent
+// Configuration). The first match wins.
 func keys() []key {
 	return []key{
 		{"acl.disabled_ttl acl_enforce_version_8", accepted, "Consul ignores it, too"},
-		{"acl.msp_disable_bootstrap acl.tokens.managed_service_provider", idle, "belongs to Consul Enterprise"},
+		{"acl.msp_disable_bootstrap acl.tokens.managed_service_provider", noEffect, "belongs to Consul Enterprise"},
 		{"auto_config.enabled auto_config.authorization.enabled", refused, noAutoConfig},
 		{"auto_config.*", accepted, "applies only if auto_config is enabled"},
 		{"tls.grpc.*", accepted, "there is no gRPC port"},
 		{"tls.https.verify_outgoing server_name tls_prefer_server_cipher_suites", accepted,
 			"agents call only servers, by the name server.DATACENTER.DOMAIN; Go orders the cipher suites"},
 
-		{"limits.https_handshake_timeout", idle, "a handshake may take 10s"},
-		{"advertise_reconnect_timeout", idle, "each agent uses its own reconnect_timeout"},
-		{"performance.leave_drain_time", idle, "a server stops when it has left"},
-		{"performance.rpc_hold_timeout", idle, "a request waits for a leader for a fixed time"},
-		{"raft_prevote_disabled", idle, "pre-vote is always on"},
-		{"request_limits.*", idle, "it belongs in the block limits"},
-		{"cache.*", idle, "the agent's cache has no rate limit"},
-		{"dns_config.use_cache dns_config.cache_max_age", idle, "DNS always asks a server"},
+		{"limits.https_handshake_timeout", noEffect, "a handshake may take 10s"},
+		{"advertise_reconnect_timeout", noEffect, "each agent uses its own reconnect_timeout"},
+		{"performance.leave_drain_time", noEffect, "a server stops when it has left"},
+		{"performance.rpc_hold_timeout", noEffect, "a request waits for a leader for a fixed time"},
+		{"raft_prevote_disabled", noEffect, "pre-vote is always on"},
+		{"request_limits.*", noEffect, "it belongs in the block limits"},
+		{"cache.*", noEffect, "the agent's cache has no rate limit"},
+		{"dns_config.use_cache dns_config.cache_max_age", noEffect, "DNS always queries a server"},
 		{"telemetry.prometheus_retention_time", accepted, "Prometheus metrics are always on"},
-		{"telemetry.*", idle, "all metrics are shown and sent, under their own names"},
+		{"telemetry.*", noEffect, "all metrics are shown and sent, under their own names"},
 
 		{"version version_* revision build_date experiments", accepted, "written by test helpers"},
 		{"disable_update_check disable_anonymous_signature", accepted, "there is no update check"},
@@ -57,16 +57,16 @@ func keys() []key {
 		{"ae_interval check_deregister_interval_min check_reap_interval consul.* segment_limit segment_name_limit " +
 			"sync_coordinate_*", accepted, "Consul ignores it in files, too"},
 
-		{"gossip_wan.*", idle, "no such setting"},
-		{"ui_dir ui_config.*", idle, "the web UI is built in, and shows no metrics of a service mesh"},
+		{"gossip_wan.*", noEffect, "no such setting"},
+		{"ui_dir ui_config.*", noEffect, "the web UI is built in, and shows no metrics of a service mesh"},
 		{"connect.* config_entries.* peering.* xds.* enable_xds_load_balancing default_intention_policy " +
-			"primary_gateways addresses.grpc addresses.grpc_tls ports.grpc ports.grpc_tls locality.*", idle,
+			"primary_gateways addresses.grpc addresses.grpc_tls ports.grpc ports.grpc_tls locality.*", noEffect,
 			"there is no service mesh"},
 		{"enable_central_service_config primary_gateways_interval ports.*_min_port ports.*_max_port", accepted,
 			"there is no service mesh"},
 		{"autopilot.disable_upgrade_migration autopilot.redundancy_zone_tag autopilot.upgrade_version_tag audit.* " +
 			"cloud.* dns_config.prefer_namespace non_voting_server read_replica partition segment segments " +
-			"snapshot_agent.*", idle, "belongs to Consul Enterprise"},
+			"snapshot_agent.*", noEffect, "belongs to Consul Enterprise"},
 		{"license_path reporting.*", accepted, "belongs to Consul Enterprise"},
 	}
 }
@@ -75,7 +75,7 @@ func keys() []key {
 func find(name string) (k key, pattern string) {
 	for _, k := range keys() {
 		for _, pattern := range strings.Fields(k.names) {
-			if fits, _ := path.Match(pattern, name); fits { // the patterns are valid
+			if matches, _ := path.Match(pattern, name); matches { // the patterns are valid
 				return k, pattern
 			}
 		}
@@ -83,27 +83,28 @@ func find(name string) (k key, pattern string) {
 	return key{}, ""
 }
 
-// inside reports whether the table has a pattern for all keys of an object.
-func inside(object string) bool {
+// hasWildcard reports whether the table has a pattern for all keys of an object.
+func hasWildcard(object string) bool {
 	_, pattern := find(object + ".")
 	return pattern != ""
 }
 
-// foreign reports whether a key belongs to Consul but is no setting here. Values that request nothing
-// are never refused.
+// foreign reports whether name is a Consul key that is not a Tribune setting, and applies its
+// treatment. A value that disables the feature is never refused.
 func (c *Config) foreign(name string, value any) (known bool, err error) {
 	k, pattern := find(name)
 	switch {
 	case pattern == "" || isDisabled(value):
 	case k.treatment == refused:
 		return true, fmt.Errorf("%s: %s", name, k.reason)
-	case k.treatment == idle:
-		whole, all := strings.CutSuffix(pattern, ".*")
-		if all && !slices.ContainsFunc(settings(), func(s setting) bool { return strings.HasPrefix(s.key, whole+".") }) {
-			name = whole // listed once, whatever the object holds
+	case k.treatment == noEffect:
+		object, wildcard := strings.CutSuffix(pattern, ".*")
+		inObject := func(s setting) bool { return strings.HasPrefix(s.key, object+".") }
+		if wildcard && !slices.ContainsFunc(settings(), inObject) {
+			name = object // listed once, whatever keys the object has
 		}
-		if !slices.Contains(c.idle, name) {
-			c.idle = append(c.idle, name)
+		if !slices.Contains(c.ignored, name) {
+			c.ignored = append(c.ignored, name)
 		}
 	}
 	return pattern != "", nil
@@ -114,8 +115,8 @@ func (c *Config) foreign(name string, value any) (known bool, err error) {
 func refuseCloud(items ...string) error {
 	for _, item := range items {
 		if strings.Contains(item, "provider=") {
-			return fmt.Errorf("%q: the library for cloud auto-join, github.com/hashicorp/go-discover, is left out: give "+
-				"addresses of agents, or a DNS name that leads to them", item)
+			return fmt.Errorf("%q: the library for cloud auto-join, github.com/hashicorp/go-discover, is not included: "+
+				"give addresses of agents, or a DNS name that resolves to them", item)
 		}
 	}
 	return nil
@@ -138,7 +139,7 @@ func foreignFlags() map[string]string {
 	}
 }
 
-// defineForeign adds these flags.
+// defineForeign defines the flags of foreignFlags.
 func defineForeign(fs *flag.FlagSet, l *commandLine) {
 	for name, key := range foreignFlags() {
 		set := func(text string) error {

@@ -10,14 +10,14 @@ import (
 func TestEachKeyIsInOneTable(t *testing.T) {
 	for _, s := range settings() {
 		if k, pattern := find(s.key); pattern != "" && !strings.Contains(pattern, "*") {
-			t.Errorf("%s is a setting, and %s as well", s.key, k.treatment)
+			t.Errorf("%s is a setting, but the table of foreign keys also lists it as %q", s.key, k.treatment)
 		}
 	}
 	fs := flag.NewFlagSet("", flag.ContinueOnError)
 	Flags(fs)
 	for name, key := range foreignFlags() {
 		if fs.Lookup(strings.TrimSuffix(name, "=")) != nil {
-			t.Errorf("-%s is a flag of a setting", name)
+			t.Errorf("-%s is both a foreign flag and the flag of a setting", name)
 		}
 		if _, pattern := find(key); pattern == "" {
 			t.Errorf("-%s sets %s, which is unknown", name, key)
@@ -27,9 +27,9 @@ func TestEachKeyIsInOneTable(t *testing.T) {
 
 func TestKeysWithoutSetting(t *testing.T) {
 	for _, c := range []struct {
-		text string
-		want string // in the error; "": accepted; else the keys without effect
-		idle []string
+		text    string
+		want    string   // part of the error; "" if the text is accepted
+		ignored []string // keys without effect
 	}{
 		{`acl { enabled = true default_polcy = "deny" }`, `did you mean "default_policy"?`, nil},
 		{`acl { enabled = false default_policy = "deny" down_policy = "extend-cache" tokens { agent = "x" } }`, "", nil},
@@ -53,12 +53,12 @@ func TestKeysWithoutSetting(t *testing.T) {
 		got := Default()
 		err := got.Merge([]byte(c.text), false)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
-			t.Errorf("%s: %v, want %q", c.text, err, c.want)
+			t.Errorf("Merge(%s) = %v, want error %q", c.text, err, c.want)
 		}
-		slices.Sort(got.idle)
-		slices.Sort(c.idle)
-		if !slices.Equal(got.idle, c.idle) {
-			t.Errorf("%s: without effect are %q, want %q", c.text, got.idle, c.idle)
+		slices.Sort(got.ignored)
+		slices.Sort(c.ignored)
+		if !slices.Equal(got.ignored, c.ignored) {
+			t.Errorf("Merge(%s): keys without effect = %q, want %q", c.text, got.ignored, c.ignored)
 		}
 	}
 }
@@ -72,10 +72,10 @@ func TestFlagsWithoutSetting(t *testing.T) {
 	}
 	want := []string{
 		"settings without effect in this version: ports.grpc",
-		"bootstrap_expect = 2: two servers tolerate no failure, as one does",
+		"bootstrap_expect = 2: two servers cannot tolerate a failure; use 3",
 	}
 	if !slices.Equal(c.Warnings, want) {
-		t.Errorf("%q, want %q", c.Warnings, want)
+		t.Errorf("Warnings = %q, want %q", c.Warnings, want)
 	}
 }
 

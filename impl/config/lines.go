@@ -33,7 +33,7 @@ func pathKey(path []string) string {
 	return b.String()
 }
 
-// of returns the line of the value at a path, or else of the value that contains it; 0: unknown.
+// of returns the line of the value at a path, or else of the value that contains it, or 0 if it is unknown.
 func (l lines) of(path []string) int {
 	for ; len(path) > 0; path = path[:len(path)-1] {
 		if n := l[pathKey(path)]; n > 0 {

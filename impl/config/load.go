@@ -99,7 +99,7 @@ func Load(args []string) (*Config, error) {
 	}
 	c := Default()
 	c.reload = func() (*Config, error) { return Load(args) }
-	c.now = func() (string, error) {
+	c.currentDigest = func() (string, error) {
 		sum := sha256.New()
 		err := l.read(func(name string, text []byte) error {
 			writeSum(sum, name, text)
@@ -142,7 +142,7 @@ func (c *Config) markSet(key string) {
 }
 
 // complete sets the defaults that depend on other settings: a client agent leaves the cluster when
-// it is stopped, a server is expected back. It also warns about deprecated names.
+// it is stopped, and a server does not. It also warns about deprecated names.
 func (c *Config) complete() {
 	c.replaceZeros()
 	c.completeACL()
@@ -170,9 +170,14 @@ func (c *Config) complete() {
 	}
 }
 
-// Again reloads the configuration from the same arguments and the current files. A configuration
-// that did not come from Load is returned unchanged.
-func (c *Config) Again() (*Config, error) {
+// Again is the former name of Reload.
+//
+// Deprecated: Use [Config.Reload].
+func (c *Config) Again() (*Config, error) { return c.Reload() }
+
+// Reload returns a new configuration, loaded from the same arguments and the current files. A
+// configuration that did not come from Load is returned unchanged.
+func (c *Config) Reload() (*Config, error) {
 	if c.reload == nil {
 		return c, nil
 	}
@@ -180,12 +185,12 @@ func (c *Config) Again() (*Config, error) {
 }
 
 // Files returns a digest of the files at the time of loading, and a digest of the current files.
-func (c *Config) Files() (loaded, now string, err error) {
-	if c.now == nil {
+func (c *Config) Files() (loaded, current string, err error) {
+	if c.currentDigest == nil {
 		return "", "", nil
 	}
-	now, err = c.now()
-	return c.sum, now, err
+	current, err = c.currentDigest()
+	return c.loadedDigest, current, err
 }
 
 // reloadable lists the settings, besides definitions, that a running agent can change.
@@ -204,12 +209,18 @@ func (s setting) isReloadable() bool {
 	})
 }
 
-// Fixed lists the keys that differ in a later configuration and that a running agent cannot change.
-// The data directory created for a Dev agent is in no file.
-func (c *Config) Fixed(other *Config) []string {
+// Fixed is the former name of NeedsRestart.
+//
+// Deprecated: Use [Config.NeedsRestart].
+func (c *Config) Fixed(other *Config) []string { return c.NeedsRestart(other) }
+
+// NeedsRestart lists the keys that differ in a later configuration and that a running agent cannot
+// change. It ignores the temporary data directory of a Dev agent.
+func (c *Config) NeedsRestart(other *Config) []string {
 	var keys []string
 	for _, s := range settings() {
-		if s.key == "data_dir" && c.Dev && other.DataDir == "" || strings.HasPrefix(s.key, "start_join") { // start_join is retry_join
+		// start_join is an alias of retry_join, which is compared instead.
+		if s.key == "data_dir" && c.Dev && other.DataDir == "" || strings.HasPrefix(s.key, "start_join") {
 			continue
 		}
 		if !s.isReloadable() && !reflect.DeepEqual(s.target(c), s.target(other)) {
@@ -219,8 +230,8 @@ func (c *Config) Fixed(other *Config) []string {
 	return keys
 }
 
-// apply applies a command line in Consul's order: the settings implied by -dev; lists, to which the
-// files add; files; flags; fragments.
+// apply applies a command line in Consul's order: the settings implied by -dev, list flags (files
+// append to them), files, other flags, and -hcl fragments.
 func (l *commandLine) apply(c *Config) error {
 	if l.dev {
 		c.Dev = true
@@ -244,7 +255,7 @@ func (l *commandLine) apply(c *Config) error {
 		writeSum(sum, name, text)
 		return l.loadFile(c, name, text)
 	}))
-	c.sum = hex.EncodeToString(sum.Sum(nil))
+	c.loadedDigest = hex.EncodeToString(sum.Sum(nil))
 	set(l.flags)
 	for _, text := range l.fragments {
 		errs = append(errs, c.merge("-hcl", []byte(text), false))
@@ -252,8 +263,8 @@ func (l *commandLine) apply(c *Config) error {
 	return errors.Join(errs...)
 }
 
-// defineSetting defines a setting's flag. A given flag is recorded in the line, because flags apply
-// after the files, wherever these are in the command line.
+// defineSetting defines a setting's flag. The flag's value is recorded in l and applied later, because
+// flags override files regardless of their order on the command line.
 func defineSetting(fs *flag.FlagSet, s setting, l *commandLine) {
 	set := func(text string) error {
 		var scratch Config
@@ -327,8 +338,8 @@ func (l *commandLine) expand(name string) ([]string, error) {
 // formatOf returns the format by a file's extension.
 func formatOf(name string) string { return strings.ToLower(strings.TrimPrefix(path.Ext(name), ".")) }
 
-// read calls each for every file of the line, and joins all errors.
-func (l *commandLine) read(each func(name string, text []byte) error) error {
+// read calls fn for every configuration file, and joins all errors.
+func (l *commandLine) read(fn func(name string, text []byte) error) error {
 	var errs []error
 	for _, name := range l.files {
 		files, err := l.expand(name)
@@ -341,7 +352,7 @@ func (l *commandLine) read(each func(name string, text []byte) error) error {
 				errs = append(errs, unreadableError{err})
 				continue
 			}
-			errs = append(errs, each(file, text))
+			errs = append(errs, fn(file, text))
 		}
 	}
 	return errors.Join(errs...)
@@ -357,7 +368,7 @@ func (l *commandLine) loadFile(c *Config, name string, text []byte) error {
 		format = formatOf(name)
 	}
 	if format != "json" && format != "hcl" {
-		return unreadableError{fmt.Errorf("%s: the name ends neither in .json nor in .hcl: give -config-format", name)}
+		return unreadableError{fmt.Errorf("%s: the extension is not .json or .hcl: give -config-format", name)}
 	}
 	return c.merge(name, text, format == "json")
 }

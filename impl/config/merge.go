@@ -18,10 +18,10 @@ import (
 	"tribune/impl/text"
 )
 
-// merge is Merge for a named text; the name precedes all errors.
-func (c *Config) merge(name string, saved []byte, isJSON bool) error {
+// merge is like Merge, but prefixes each error with name.
+func (c *Config) merge(name string, data []byte, isJSON bool) error {
 	var errs []error
-	for _, err := range fault.All(c.Merge(saved, isJSON)) {
+	for _, err := range fault.All(c.Merge(data, isJSON)) {
 		errs = append(errs, fmt.Errorf("%s: %w", name, err))
 	}
 	return errors.Join(errs...)
@@ -29,8 +29,8 @@ func (c *Config) merge(name string, saved []byte, isJSON bool) error {
 
 // Merge applies the settings in the text of a file, JSON or HCL, to c. The error joins all errors
 // found; valid settings have been applied.
-func (c *Config) Merge(saved []byte, isJSON bool) error {
-	tree, where, err := parse(saved, isJSON)
+func (c *Config) Merge(data []byte, isJSON bool) error {
+	tree, where, err := parse(data, isJSON)
 	if err != nil {
 		return unreadableError{redactSyntax(err)}
 	}
@@ -53,16 +53,16 @@ func (c *Config) Merge(saved []byte, isJSON bool) error {
 	return errors.Join(errs...)
 }
 
-// Parse parses the text of a file, JSON or HCL, as a tree. HCL makes a list of each block. An empty
+// Parse parses the text of a file, JSON or HCL, as a tree. HCL decodes each block as a list. An empty
 // file has no settings.
-func Parse(saved []byte, isJSON bool) (map[string]any, error) {
-	tree, _, err := parse(saved, isJSON)
+func Parse(data []byte, isJSON bool) (map[string]any, error) {
+	tree, _, err := parse(data, isJSON)
 	return tree, err
 }
 
-// parse is Parse, and also returns the lines of the keys.
-func parse(saved []byte, isJSON bool) (map[string]any, lines, error) {
-	plain, err := text.Decode(saved)
+// parse is like Parse, but also returns the line numbers of the keys.
+func parse(data []byte, isJSON bool) (map[string]any, lines, error) {
+	plain, err := text.Decode(data)
 	if err != nil || len(bytes.TrimSpace(plain)) == 0 {
 		return nil, nil, err
 	}
@@ -114,7 +114,7 @@ func withNumbers(v any) any {
 	return v
 }
 
-// maxErrors limits the errors reported for one file, which may be no configuration at all.
+// maxErrors limits the errors reported for one file, which may not be a configuration file at all.
 const maxErrors = 100
 
 // merger applies the settings of one file.
@@ -138,14 +138,14 @@ func (m *merger) fail(path []string, err error) {
 // object applies the settings of an object. The prefix is its key with a dot, in lower case: keys
 // ignore case, except those of a setting that is a map.
 func (m *merger) object(prefix string, path []string, tree map[string]any) {
-	for _, written := range sortedKeys(tree) {
+	for _, spelled := range sortedKeys(tree) {
 		if len(m.errs) >= maxErrors {
 			return
 		}
-		name := prefix + strings.ToLower(written)
-		value := tree[written]
-		at := append(path, written)
-		if s, ours := m.settings[name]; ours {
+		name := prefix + strings.ToLower(spelled)
+		value := tree[spelled]
+		at := append(path, spelled)
+		if s, ok := m.settings[name]; ok {
 			if value != nil { // a JSON null is ignored
 				m.config.markSet(name)
 				known := len(m.config.Join.Retry)
@@ -163,16 +163,17 @@ func (m *merger) object(prefix string, path []string, tree map[string]any) {
 			continue
 		}
 		if objects := objectsIn(value); len(objects) > 0 && m.isObject(name) {
-			for i, o := range objects { // HCL makes a list of each block
+			for i, o := range objects { // HCL decodes each block as a list
 				m.object(name+".", append(at, strconv.Itoa(i)), o)
 			}
 			continue
 		}
-		m.other(name, at, value)
+		m.nonSetting(name, at, value)
 	}
 }
 
-// definitions collects services, checks and watches, which add up over the files.
+// definitions collects services, checks and watches, which accumulate across files. It reports whether
+// name is such a key.
 func (m *merger) definitions(name string, at []string, value any) bool {
 	c := m.config
 	var err error
@@ -190,10 +191,10 @@ func (m *merger) definitions(name string, at []string, value any) bool {
 		if value != nil && list == nil {
 			err = fmt.Errorf("%v is not a list of objects", value)
 		}
-		for _, written := range list {
+		for _, object := range list {
 			watch := map[string]any{}
-			for _, key := range sortedKeys(written) {
-				watch[strings.ToLower(key)] = written[key]
+			for _, key := range sortedKeys(object) {
+				watch[strings.ToLower(key)] = object[key]
 			}
 			c.Watches = append(c.Watches, watch)
 		}
@@ -201,7 +202,7 @@ func (m *merger) definitions(name string, at []string, value any) bool {
 		return false
 	}
 	for _, e := range fault.All(err) {
-		var inner *definition.Mistake
+		var inner *definition.FieldError
 		if errors.As(e, &inner) {
 			m.fail(append(at, inner.Path...), e)
 		} else {
@@ -212,10 +213,12 @@ func (m *merger) definitions(name string, at []string, value any) bool {
 }
 
 // isObject reports whether a name has keys below it.
-func (m *merger) isObject(name string) bool { return len(m.within(name+".")) > 0 || inside(name) }
+func (m *merger) isObject(name string) bool {
+	return len(m.keysUnder(name+".")) > 0 || hasWildcard(name)
+}
 
-// other handles a key that is no setting.
-func (m *merger) other(name string, at []string, value any) {
+// nonSetting handles a key that is not a setting: a foreign key or an error.
+func (m *merger) nonSetting(name string, at []string, value any) {
 	known, err := m.config.foreign(name, value)
 	switch {
 	case err != nil:
@@ -227,12 +230,12 @@ func (m *merger) other(name string, at []string, value any) {
 		}
 	default:
 		outer := name[:strings.LastIndexByte(name, '.')+1]
-		m.fail(at, fmt.Errorf("unknown key %q%s", name, text.DidYouMean(name[len(outer):], m.within(outer))))
+		m.fail(at, fmt.Errorf("unknown key %q%s", name, text.DidYouMean(name[len(outer):], m.keysUnder(outer))))
 	}
 }
 
-// within lists the keys with a prefix, which it removes, as suggestions for a misspelled key.
-func (m *merger) within(prefix string) []string {
+// keysUnder returns the names of the keys directly below a dotted prefix.
+func (m *merger) keysUnder(prefix string) []string {
 	names := []string{"service", "services", "check", "checks", "watches"}
 	for name := range m.settings {
 		names = append(names, name)

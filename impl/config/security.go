@@ -50,8 +50,8 @@ type TLSEndpoint struct {
 
 // AutoEncrypt holds the settings with which client agents get their certificates from the servers.
 type AutoEncrypt struct {
-	TLS      bool // of a client agent
-	AllowTLS bool // of a server
+	TLS      bool // a client agent requests a certificate
+	AllowTLS bool // a server issues certificates
 	DNSSAN   []string
 	IPSAN    []string
 }
@@ -164,7 +164,7 @@ func (c *Config) ServesHTTPS() bool {
 	return c.Ports.HTTPS > 0 && (c.TLS.HTTPS.CertFile != "" || c.AutoEncrypt.TLS)
 }
 
-// validateSecurity checks what needs no files.
+// validateSecurity checks the security settings without reading any file.
 func (c *Config) validateSecurity() error {
 	errs := []error{c.InitialTokens.validate(c.ACL.Tokens.InitialManagement)}
 	if _, err := keyring.ParseKey(c.Encrypt.Key); c.Encrypt.Key != "" && err != nil {
@@ -206,7 +206,7 @@ func redactSyntax(err error) error {
 	return errors.New(mayBeSecret.ReplaceAllString(err.Error(), `"<hidden>"`))
 }
 
-func (c *Config) adviseSecurity() {
+func (c *Config) addSecurityWarnings() {
 	if c.Ports.HTTPS > 0 && !c.ServesHTTPS() {
 		c.Warnings = append(c.Warnings, "ports.https stays closed without cert_file and key_file")
 	}

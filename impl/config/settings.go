@@ -13,12 +13,12 @@ type setting struct {
 	key  string // in files, dotted
 	flag string // empty: no flag
 	doc  string
-	// *string, *bool, *int, *uint32, *float64, *time.Duration, *[]string, *map[string]string or
-	// *map[string]time.Duration
+	// target returns a pointer to the field: a *string, *bool, *int, *uint32, *float64, *time.Duration,
+	// *[]string, *map[string]string or *map[string]time.Duration
 	target func(*Config) any
 }
 
-// settings returns the table.
+// settings returns the table of all settings.
 func settings() []setting {
 	return slices.Concat(agentSettings(), clusterSettings(), httpSettings(), dnsSettings(), logSettings(),
 		syslogSettings(), securitySettings(), wanSettings(),
@@ -75,7 +75,7 @@ func clusterSettings() []setting {
 		{"rejoin_after_leave", "rejoin", "join the previous members again after the agent has left",
 			func(c *Config) any { return &c.Join.Again }},
 		{"reconnect_timeout", "",
-			"time after which a failed member is forgotten; 8h or more, the same on all agents",
+			"time after which a failed member is removed; 8h or more, the same on all agents",
 			func(c *Config) any { return &c.ReconnectTimeout }},
 		{"bind_addr", "bind",
 			"address for cluster communication, or a template such as {{ GetPrivateIP }}; 0.0.0.0 and [::] " +
@@ -177,7 +177,7 @@ func dnsSettings() []setting {
 			func(c *Config) any { return (*string)(&c.DNS.RecursorStrategy) }},
 		{"dns_config.allow_stale", "", "let any server answer, not only the leader",
 			func(c *Config) any { return &c.DNS.AllowStale }},
-		{"dns_config.max_stale", "", "age of a server's state above which the leader is asked",
+		{"dns_config.max_stale", "", "age of a server's state above which the leader is queried",
 			func(c *Config) any { return &c.DNS.MaxStale }},
 		{"dns_config.node_ttl", "", "TTL of answers about nodes", func(c *Config) any { return &c.DNS.NodeTTL }},
 		{"dns_config.service_ttl", "",
@@ -197,7 +197,7 @@ func dnsSettings() []setting {
 		{"dns_config.enable_additional_node_meta_txt", "", "add node metadata as TXT records to the additional section",
 			func(c *Config) any { return &c.DNS.NodeMetaTXT }},
 		{"dns_config.several_tags", "",
-			"A.B.NAME.service asks for both tags, A and B, and not for the tag A.B (not in Consul)",
+			"A.B.NAME.service requires both tags, A and B, instead of the tag A.B (not in Consul)",
 			func(c *Config) any { return &c.DNS.SeveralTags }},
 		{"dns_config.soa.refresh", "", "refresh time of the SOA record, in seconds",
 			func(c *Config) any { return &c.DNS.SOA.Refresh }},
@@ -280,7 +280,8 @@ func limitSettings() []setting {
 		{"limits.request_limits.read_rate", "",
 			"for servers: maximum reads per second, with bursts of ten times as many; -1: no limit",
 			func(c *Config) any { return &c.Requests.Read }},
-		{"limits.request_limits.write_rate", "", "for servers: the same for writes; 0 refuses all writes",
+		{"limits.request_limits.write_rate", "",
+			"for servers: maximum writes per second, like read_rate; 0 refuses all writes",
 			func(c *Config) any { return &c.Requests.Write }},
 		{"session_ttl_min", "", "for servers: minimum TTL of a session",
 			func(c *Config) any { return &c.SessionTTLMin }},
@@ -317,8 +318,8 @@ func raftSettings() []setting {
 	}
 }
 
-// defaultText returns a setting's default in the notation of users; empty if there is none, or if
-// the setting's description has it.
+// defaultText returns a setting's default as users would write it, or "" if there is none or the
+// setting's description states it.
 func (s setting) defaultText() string {
 	if strings.Contains(s.doc, "default: ") {
 		return ""

@@ -5,7 +5,7 @@ package config
 type Telemetry struct {
 	Statsd, Statsite, DogStatsd string
 	Tags                        []string // for DogStatsd
-	NoHostName                  bool     // in the names of gauges
+	NoHostName                  bool     // omit the host name from gauge names
 }
 
 func telemetrySettings() []setting {

@@ -19,16 +19,16 @@ import (
 	"tribune/impl/definition"
 )
 
-// Validate returns all invalid settings, by their keys. Names of datacenters become lower case, as
-// in Consul.
+// Validate returns an error that names the key of every invalid setting. It also normalizes c: for
+// example, names of datacenters become lower case, as in Consul.
 func (c *Config) Validate() error {
 	given := c.Datacenter
 	c.Datacenter, c.Primary = strings.ToLower(c.Datacenter), strings.ToLower(c.Primary)
 	c.NodeName = strings.TrimSpace(c.NodeName)
 	c.inheritTLS()
 	var errs []error
-	check := func(wrong bool, format string, args ...any) {
-		if wrong {
+	check := func(invalid bool, format string, args ...any) {
+		if invalid {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
@@ -36,7 +36,7 @@ func (c *Config) Validate() error {
 	check(!c.Server && (c.Bootstrap || c.BootstrapExpect > 0),
 		"bootstrap and bootstrap_expect are for servers: set server = true, or start the agent with -server")
 	check(!c.Dev && c.Bootstrap && c.BootstrapExpect > 0, "bootstrap and bootstrap_expect exclude each other")
-	check(c.Dev && c.BootstrapExpect > 1, "bootstrap_expect: a -dev server leads alone; remove one of the two")
+	check(c.Dev && c.BootstrapExpect > 1, "bootstrap_expect: a -dev server runs without peers; remove one of the two")
 	if c.NodeID != "" {
 		_, err := uuid.ParseUUID(c.NodeID)
 		check(err != nil, "node_id: %q is not a UUID", c.NodeID)
@@ -79,7 +79,7 @@ func (c *Config) validateAddresses() error {
 	var errs []error
 	for _, a := range c.addresses() {
 		if isTemplate(*a.target) || *a.target == "" && a.target != &c.BindAddr {
-			continue // Expand checks it; another address stands for it, or one is found
+			continue // Expand checks templates, and empty addresses have defaults
 		}
 		if err := a.validate(); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", a.key, err))
@@ -88,10 +88,10 @@ func (c *Config) validateAddresses() error {
 	return errors.Join(append(errs, c.validateListeners())...)
 }
 
-// validate checks the words of an address and writes them in their usual form.
+// validate checks the addresses of a setting and rewrites them in canonical form.
 func (a address) validate() error {
 	words := strings.Fields(*a.target)
-	if len(words) != 1 && !a.several || len(words) == 0 {
+	if len(words) != 1 && !a.isList || len(words) == 0 {
 		return fmt.Errorf("%q is not an IP address", *a.target)
 	}
 	for i, w := range words {
@@ -106,7 +106,7 @@ func (a address) validate() error {
 			return fmt.Errorf("%q is not an IP address", w)
 		}
 		if a.key == "advertise_addr" && ip.IsUnspecified() {
-			return fmt.Errorf("%q is no address that others can reach", w)
+			return fmt.Errorf("%q is not an address that others can reach", w)
 		}
 		words[i] = ip.String()
 	}
@@ -123,11 +123,11 @@ func (a address) validate() error {
 // UnixPrefix begins the address of a Unix socket; its path follows.
 const UnixPrefix = "unix://"
 
-// address is a setting that is an IP address, or one that may be several.
+// address is a setting that holds an IP address, or a list of them.
 type address struct {
-	key     string
-	target  *string
-	several bool
+	key    string
+	target *string
+	isList bool
 }
 
 func (c *Config) addresses() []address {
@@ -142,7 +142,7 @@ func (c *Config) addresses() []address {
 	}
 }
 
-// validateHTTP checks the settings of the HTTP API other than addresses.
+// validateHTTP checks the allowed networks, the mode of the request limits and the mode of Unix sockets.
 func (c *Config) validateHTTP() error {
 	var errs []error
 	for _, w := range c.HTTP.Writers {
@@ -217,7 +217,7 @@ func (c *Config) validateNumbers() error {
 		}
 	}
 	if c.RPC.Rate > 0 && c.RPC.Burst == 0 {
-		errs = append(errs, errors.New("limits.rpc_max_burst: with 0 and a limits.rpc_rate no request could be sent"))
+		errs = append(errs, errors.New("limits.rpc_max_burst: must be positive if limits.rpc_rate is set"))
 	}
 	return errors.Join(errs...)
 }
@@ -252,7 +252,7 @@ func (c *Config) validateTimes() error {
 		}
 	}
 	if c.SessionTTLMin > 24*time.Hour {
-		errs = append(errs, fmt.Errorf("session_ttl_min: %v is more than 24h, the most that a session may have",
+		errs = append(errs, fmt.Errorf("session_ttl_min: %v is more than 24h, the maximum TTL of a session",
 			c.SessionTTLMin))
 	}
 	return errors.Join(errs...)
@@ -263,25 +263,26 @@ const minSnapshotInterval = 5 * time.Millisecond
 
 // addWarnings warns about valid but risky settings, and lists all keys without effect in one line.
 func (c *Config) addWarnings() {
-	c.adviseSecurity()
+	c.addSecurityWarnings()
 	if strings.Contains(c.NodeName, " ") {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("node_name: DNS cannot find %q, since it has a space", c.NodeName))
+		c.Warnings = append(c.Warnings,
+			fmt.Sprintf("node_name: %q contains a space and cannot be resolved through DNS", c.NodeName))
 	}
 	if c.Primary != "" && c.Primary != c.Datacenter && !c.ACL.Enabled {
-		c.idle = append(c.idle, "primary_datacenter")
+		c.ignored = append(c.ignored, "primary_datacenter")
 	}
-	if len(c.idle) > 0 {
-		slices.Sort(c.idle)
-		c.Warnings = append(c.Warnings, "settings without effect in this version: "+strings.Join(c.idle, ", "))
+	if len(c.ignored) > 0 {
+		slices.Sort(c.ignored)
+		c.Warnings = append(c.Warnings, "settings without effect in this version: "+strings.Join(c.ignored, ", "))
 	}
 	switch n := c.BootstrapExpect; {
 	case c.Dev:
 	case c.Bootstrap:
-		c.Warnings = append(c.Warnings, "bootstrap = true: this server elects itself; only the first of a cluster may")
+		c.Warnings = append(c.Warnings, "bootstrap = true: this server elects itself; set it on one server only")
 	case n == 2:
-		c.Warnings = append(c.Warnings, "bootstrap_expect = 2: two servers tolerate no failure, as one does")
+		c.Warnings = append(c.Warnings, "bootstrap_expect = 2: two servers cannot tolerate a failure; use 3")
 	case n > 2 && n%2 == 0:
 		c.Warnings = append(c.Warnings,
-			fmt.Sprintf("bootstrap_expect = %d: an even number of servers tolerates no more failures than one server less", n))
+			fmt.Sprintf("bootstrap_expect = %d: tolerates no more failures than %d servers; use an odd number", n, n-1))
 	}
 }

@@ -15,7 +15,7 @@ type WAN struct {
 	Join      Join
 	Reconnect time.Duration
 	Gossip    Gossip
-	Translate bool // give the WAN addresses of nodes and services in other datacenters
+	Translate bool // return the WAN addresses of nodes and services in other datacenters
 }
 
 func defaultWAN() WAN {
@@ -37,9 +37,9 @@ func wanSettings() []setting {
 		{"retry_max_wan", "retry-max-wan",
 			"attempts to join before the server continues without other datacenters; 0: no limit",
 			func(c *Config) any { return &c.WAN.Join.Max }},
-		{"reconnect_timeout_wan", "", "time after which a failed server of the WAN pool is forgotten; 8h or more",
+		{"reconnect_timeout_wan", "", "time after which a failed server of the WAN pool is removed; 8h or more",
 			func(c *Config) any { return &c.WAN.Reconnect }},
-		{"translate_wan_addrs", "", "give the WAN addresses of nodes and services in other datacenters",
+		{"translate_wan_addrs", "", "return the WAN addresses of nodes and services in other datacenters",
 			func(c *Config) any { return &c.WAN.Translate }},
 		{"serf_wan_allowed_cidrs", "serf-wan-allowed-cidrs",
 			"network (CIDR) from which servers may join the WAN pool; may be repeated; default: all",
@@ -59,8 +59,9 @@ func wanSettings() []setting {
 	}
 }
 
-// expandWAN expands and checks the WAN settings. Earlier releases ignored them, and what started
-// then must start now: a bad setting gives a warning and keeps the server out of the WAN pool.
+// expandWAN expands and checks the WAN settings. Earlier releases ignored them, and a configuration
+// that worked then must still start, so an invalid setting only causes a warning and keeps the server
+// out of the WAN pool.
 func (c *Config) expandWAN() {
 	w := &c.WAN
 	if !c.Server || w.Port <= 0 {
@@ -74,7 +75,7 @@ func (c *Config) expandWAN() {
 	for _, item := range w.Join.Retry {
 		words, err := expand("retry_join_wan", item)
 		if err = errors.Join(err, refuseCloud(item)); err != nil {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("retry_join_wan: an entry is left out: %v", err))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("retry_join_wan: an entry is skipped: %v", err))
 			continue
 		}
 		targets = append(targets, words...)
@@ -110,7 +111,7 @@ func (c *Config) checkWAN() error {
 	case w.Port > 65535:
 		return fmt.Errorf("ports.serf_wan: %d is not a port", w.Port)
 	case w.Port == c.Ports.SerfLAN || w.Port == c.Ports.DNS:
-		return fmt.Errorf("ports.serf_wan: %d is another port of this agent", w.Port)
+		return fmt.Errorf("ports.serf_wan: %d is already used by this agent", w.Port)
 	case w.Reconnect != 0 && w.Reconnect < 8*time.Hour:
 		return fmt.Errorf("reconnect_timeout_wan: %v is less than 8h", w.Reconnect)
 	case min(t.GossipInterval, t.ProbeInterval, t.ProbeTimeout) < 0 ||

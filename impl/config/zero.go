@@ -5,7 +5,7 @@ import (
 	"math"
 )
 
-// replaceZeros handles the settings for which zero is no usable value. As in Consul, it stands for
+// replaceZeros handles the settings for which zero is not a usable value. As in Consul, it stands for
 // the default or for no limit: generated files often spell out every key.
 func (c *Config) replaceZeros() {
 	d := Default()

@@ -20,10 +20,10 @@ import (
 // Source is the origin of a tree.
 type Source int
 
-// The sources. A duration in a file has its unit; HCL, in a file, makes a list of each block.
+// The sources. In a file, durations need a unit, and a block may be a list of objects, as HCL decodes it.
 const (
 	Body Source = iota // body of a request to the HTTP API
-	File
+	File               // configuration file
 )
 
 // Service reads the definition of a service.
@@ -38,7 +38,7 @@ func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 		case "check", "checks":
 			checks, err := checksIn(value, from)
 			m.add(key, err)
-			if name == "check" && from == Body { // clients may send an empty one for none
+			if name == "check" && from == Body { // clients may send an empty check to mean no check
 				checks = slices.DeleteFunc(checks, func(c api.CheckDefinition) bool { return reflect.ValueOf(c).IsZero() })
 			}
 			// The position gives a check its ID. Consul puts "check" first in a body, and last in a file.
@@ -47,13 +47,13 @@ func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 			} else {
 				d.Checks = append(d.Checks, checks...)
 			}
-		case "namespace", "partition": // of Consul Enterprise
+		case "namespace", "partition": // Consul Enterprise only; ignored
 		case "kind", "connect", "proxy", "locality", "socketpath", "ports":
-			if from == File { // the HTTP API has removed them from a body
+			if from == File { // for a body, package httpapi decodes these keys itself
 				rest[name] = apiValue(name, value)
 			}
 		case "ai":
-			if from == File { // optional in files; clients send their own
+			if from == File { // clients send this key, so it is an error only in a file
 				rest[name] = value
 			}
 		case "weights":
@@ -67,7 +67,7 @@ func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 	}
 	m.decode(rest, tree, &d)
 	if d.Connect != nil && !d.Connect.Native {
-		d.Connect = nil // it requested a proxy of a service mesh, which does not exist
+		d.Connect = nil // it only requested a sidecar proxy, and Tribune has no service mesh
 	}
 	return d, m.err()
 }
@@ -91,8 +91,8 @@ func Check(tree map[string]any, from Source) (api.CheckDefinition, error) {
 			if container, ok = value.(string); !ok && value != nil {
 				m.add(key, fmt.Errorf("%v is not a string", value))
 			}
-			// of Docker checks, and as for services
 		case "shell", "namespace", "partition", "exposedport", "proxyhttp", "proxygrpc":
+			// Ignored: these belong to Docker checks, Consul Enterprise and the service mesh.
 		default:
 			rest[name] = value
 		}
@@ -113,20 +113,20 @@ func InContainer(container string, args []string) []string {
 // Container reports whether a command was made by InContainer.
 func Container(args []string) bool { return len(args) > 2 && args[0] == "docker" && args[1] == "exec" }
 
-// Services reads one service or a list of them. From a file it reads all valid ones, and the error
-// joins a *Mistake for each error found.
+// Services reads one service or a list of them. For a file it continues after errors, and the error
+// joins a *FieldError for each error found.
 func Services(value any, from Source) ([]api.ServiceDefinition, error) {
-	return each(value, from, "service", Service)
+	return readAll(value, from, "service", Service)
 }
 
-// Checks is Services for checks.
+// Checks is like Services, but reads checks.
 func Checks(value any, from Source) ([]api.CheckDefinition, error) { return checksIn(value, from) }
 
 func checksIn(value any, from Source) ([]api.CheckDefinition, error) {
-	return each(value, from, "check", Check)
+	return readAll(value, from, "check", Check)
 }
 
-func each[Item any](value any, from Source, noun string,
+func readAll[Item any](value any, from Source, noun string,
 	read func(map[string]any, Source) (Item, error)) ([]Item, error) {
 	trees, err := objects(value)
 	if err != nil {
@@ -208,8 +208,8 @@ func (from Source) unwrap(_, to reflect.Type, value any) (any, error) {
 	return merged, nil
 }
 
-// duration reads text such as "10s". In a body, a number means nanoseconds. In a file, a number is
-// refused: it is never meant as nanoseconds (ttl = 30 would be critical at once).
+// duration decodes text such as "10s". In a body, a number means nanoseconds. In a file, a number is
+// refused: it is never meant as nanoseconds (a check with ttl = 30 would expire at once).
 func (from Source) duration(_, to reflect.Type, value any) (any, error) {
 	if to != reflect.TypeFor[time.Duration]() {
 		return value, nil
@@ -225,7 +225,7 @@ func (from Source) duration(_, to reflect.Type, value any) (any, error) {
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil && from == Body {
-		return nil, err // in the words that clients match on
+		return nil, err // clients match this text
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a duration such as 30s or 5m", text)

@@ -66,7 +66,7 @@ func TestServiceInHCLAndBothSpellingsOfJSON(t *testing.T) {
 			from = definition.Body
 		}
 		if err != nil {
-			t.Fatal(name, err)
+			t.Fatalf("parsing %s: %v", name, err)
 		}
 		got, err := definition.Service(tree, from)
 		if err != nil {
@@ -85,6 +85,7 @@ func TestErrorsNameTheirLocation(t *testing.T) {
 		`{"Check": {"TTL": 30}}`:                              "30 is not a duration",
 		`{"Checks": [{"Interval": "1s"}, {"Interval": 2.5}]}`: "2.5 is not a duration",
 		`{"Check": {"DockerContainerID": 5}}`:                 "DockerContainerID: 5 is not a string",
+		`{"EnableTagOverride": 1}`:                            "EnableTagOverride: 1 is neither true nor false",
 		`{"Checks": [1]}`:                                     "1 is not an object",
 		`{"Check": {"Interval": "1s", "Inter_vl": 1}}`:        `check: unknown key "Inter_vl" (did you mean "interval"?)`,
 		`{"Weights": {"Passing": 1, "warn": 1}}`:              `unknown key "Weights.warn"`,
@@ -95,7 +96,7 @@ func TestErrorsNameTheirLocation(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := definition.Service(tree, definition.File); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v; want %q", text, err, want)
+			t.Errorf("Service(%s): error = %v, want %q", text, err, want)
 		}
 	}
 }
@@ -115,13 +116,13 @@ func TestUnknownFieldInBody(t *testing.T) {
 		}
 		d, err := definition.Service(tree, definition.Body)
 		if want == "" && (err != nil || d.Name != "web") || want != "" && (err == nil || err.Error() != want) {
-			t.Errorf("%s: %+v, %v; want %q", text, d, err, want)
+			t.Errorf("Service(%s) = %+v, %v; want error %q", text, d, err, want)
 		}
 	}
 }
 
-// TestEmptyCheckInBody: clients write all possible fields of a service. An empty check in a list,
-// or in a file, is an error, which is found when the check starts.
+// Clients send all fields of a service, so an empty "Check" in a body is dropped. An empty check in a
+// list or in a file is kept, and is rejected later by validation.
 func TestEmptyCheckInBody(t *testing.T) {
 	for _, c := range []struct {
 		text   string
@@ -138,7 +139,7 @@ func TestEmptyCheckInBody(t *testing.T) {
 			t.Fatal(err)
 		}
 		if d, err := definition.Service(tree, c.from); err != nil || len(d.Checks) != c.checks {
-			t.Errorf("%s: %+v, %v; want %d checks", c.text, d.Checks, err, c.checks)
+			t.Errorf("Service(%s): checks = %+v, error = %v; want %d checks", c.text, d.Checks, err, c.checks)
 		}
 	}
 }
@@ -155,7 +156,7 @@ func TestDefaultWeights(t *testing.T) {
 		}
 		for i, from := range []definition.Source{definition.File, definition.Body} {
 			if d, err := definition.Service(tree, from); err != nil || d.Weights == nil || *d.Weights != want[i] {
-				t.Errorf("%s from %d: %+v, %v; want %+v", text, from, d.Weights, err, want[i])
+				t.Errorf("Service(%s, %d): weights = %+v, error = %v; want %+v", text, from, d.Weights, err, want[i])
 			}
 		}
 	}

@@ -15,40 +15,45 @@ import (
 	"tribune/impl/text"
 )
 
-// Mistake is a validation error in a definition from a file.
-type Mistake struct {
+// FieldError is a validation error in a definition from a file.
+type FieldError struct {
 	// Path leads to the error from the root: keys as written, and indexes of lists.
 	Path []string
 	Err  error // names the service or check, and the key
 }
 
-func (m *Mistake) Error() string { return m.Err.Error() }
-func (m *Mistake) Unwrap() error { return m.Err }
+func (e *FieldError) Error() string { return e.Err.Error() }
+func (e *FieldError) Unwrap() error { return e.Err }
+
+// Mistake is the former name of FieldError.
+//
+// Deprecated: Use [FieldError].
+type Mistake = FieldError
 
 // within returns an error with its path extended by an outer key. The text, if any, precedes the
 // error.
-func within(err error, key, text string) *Mistake {
+func within(err error, key, text string) *FieldError {
 	path := []string{key}
-	if inner, ok := err.(*Mistake); ok {
+	if inner, ok := err.(*FieldError); ok {
 		path = append(path, inner.Path...)
 		err = inner.Err
 	}
 	if text != "" {
 		err = fmt.Errorf("%s: %w", text, err)
 	}
-	return &Mistake{Path: path, Err: err}
+	return &FieldError{Path: path, Err: err}
 }
 
-// unknownField is an unknown key of a body, in Consul's words.
+// unknownField is the error for an unknown key in a request body. Its text is Consul's.
 type unknownField string
 
 func (f unknownField) Error() string { return fmt.Sprintf("json: unknown field %q", string(f)) }
 
-// maxErrors ends the search for errors in a file, which may be another kind of document.
+// maxErrors limits the errors reported for a file, which may not be a configuration file at all.
 const maxErrors = 100
 
-// errorList collects the errors in one definition. For a body, only the first counts, in Consul's
-// words.
+// errorList collects the errors in one definition. For a request body, only the first is
+// reported, with Consul's text.
 type errorList struct {
 	from Source
 	errs []error
@@ -64,9 +69,9 @@ func (m *errorList) err() error {
 // add records an error in the value of a key. An error that has its own path keeps it.
 func (m *errorList) add(key string, err error) {
 	for _, e := range fault.All(err) {
-		switch _, inner := e.(*Mistake); {
+		switch _, inner := e.(*FieldError); {
 		case m.from == Body && errors.As(e, new(unknownField)):
-			m.errs = append(m.errs, e) // in Consul's words
+			m.errs = append(m.errs, e) // without a prefix, as in Consul
 		case m.from == Body:
 			m.errs = append(m.errs, fmt.Errorf("%s: %w", key, e))
 		case inner:
@@ -80,25 +85,25 @@ func (m *errorList) add(key string, err error) {
 // decode reads a tree with normalized keys. The original has the keys as written.
 func (m *errorList) decode(tree, original map[string]any, into any) {
 	if m.from == Body {
-		if len(tree) > maxErrors { // more than a definition has, so the first ones include an error
+		if len(tree) > maxErrors { // no definition has this many keys, so the first ones include an error
 			for _, key := range slices.Sorted(maps.Keys(tree))[maxErrors:] {
 				delete(tree, key)
 			}
 		}
 		m.errs = append(m.errs, decode(tree, into, m.from, func(name string, err error) error {
 			if err == nil {
-				return unknownField(written(name, original))
+				return unknownField(originalKey(name, original))
 			}
-			return fmt.Errorf("%s: %w", written(name, original), err)
+			return fmt.Errorf("%s: %w", originalKey(name, original), err)
 		})...)
 		return
 	}
-	for _, key := range slices.Sorted(maps.Keys(tree)) { // one by one: an error hides others
+	for _, key := range slices.Sorted(maps.Keys(tree)) { // one at a time, so that no error hides another
 		if len(m.errs) >= maxErrors {
 			return
 		}
 		m.errs = append(m.errs, decode(map[string]any{key: tree[key]}, into, m.from, func(name string, err error) error {
-			name = written(name, original)
+			name = originalKey(name, original)
 			if err == nil && (key == "connect" || key == "proxy") {
 				return nil // these keys have no effect here
 			}
@@ -107,18 +112,18 @@ func (m *errorList) decode(tree, original map[string]any, into any) {
 			} else {
 				err = fmt.Errorf("%s: %w", name, describeType(err))
 			}
-			return &Mistake{strings.Split(name, "."), err}
+			return &FieldError{strings.Split(name, "."), err}
 		})...)
 	}
 }
 
-// decode reads a tree and returns the result of describe for each error: for a wrong value with its
-// error, for an unknown key without one.
+// decode decodes a tree and returns the result of describe for each problem. It passes describe the
+// error for an invalid value, and nil for an unknown key.
 func decode(tree map[string]any, into any, from Source, describe func(name string, err error) error) []error {
-	var found mapstructure.Metadata
+	var meta mapstructure.Metadata
 	d, err := mapstructure.NewDecoder(&mapstructure.DecoderConfig{
 		Result:     into,
-		Metadata:   &found,
+		Metadata:   &meta,
 		MatchName:  func(key, field string) bool { return strings.EqualFold(strings.ReplaceAll(key, "_", ""), field) },
 		DecodeHook: mapstructure.ComposeDecodeHookFunc(verbatim, from.unwrap, from.duration),
 	})
@@ -133,22 +138,22 @@ func decode(tree map[string]any, into any, from Source, describe func(name strin
 	invalid := fault.All(d.Decode(tree))
 	for _, e := range invalid[:min(len(invalid), limit)] {
 		name := ""
-		var wrong *mapstructure.DecodeError
-		if errors.As(e, &wrong) {
-			name = wrong.Name()
-			e = wrong.Unwrap()
+		var cause *mapstructure.DecodeError
+		if errors.As(e, &cause) {
+			name = cause.Name()
+			e = cause.Unwrap()
 		}
 		errs = append(errs, describe(name, e))
 	}
-	slices.Sort(found.Unused)
-	for _, name := range found.Unused[:min(len(found.Unused), limit)] {
+	slices.Sort(meta.Unused)
+	for _, name := range meta.Unused[:min(len(meta.Unused), limit)] {
 		errs = append(errs, describe(name, nil))
 	}
 	return errs
 }
 
-// written returns a key as written in the original: "weights.passing" is in "weights".
-func written(key string, original map[string]any) string {
+// originalKey returns a dotted key with its first element spelled as in the original.
+func originalKey(key string, original map[string]any) string {
 	first, rest, nested := strings.Cut(key, ".")
 	var spellings []string
 	wanted := normalize(first)
@@ -166,20 +171,20 @@ func written(key string, original map[string]any) string {
 	return first
 }
 
-// describeType describes a value of the wrong type in plain words.
+// describeType rewrites the decoder's error for a value of the wrong type in the terms of a configuration file.
 func describeType(err error) error {
-	var wrong *mapstructure.UnconvertibleTypeError
-	if !errors.As(err, &wrong) {
+	var cause *mapstructure.UnconvertibleTypeError
+	if !errors.As(err, &cause) {
 		return err
 	}
-	kind := wrong.Expected.Type().String()
-	switch wrong.Expected.Kind() {
+	kind := cause.Expected.Type().String()
+	switch cause.Expected.Kind() {
 	case reflect.Int:
 		kind = "whole number"
 	case reflect.Bool:
-		kind = "true or false"
+		return fmt.Errorf("%#v is neither true nor false", cause.Value)
 	}
-	return fmt.Errorf("%#v is not a %s", wrong.Value, kind)
+	return fmt.Errorf("%#v is not a %s", cause.Value, kind)
 }
 
 // keysOf lists the keys of a definition in the spelling of files.

@@ -40,7 +40,7 @@ func apiKeys(v any) any {
 	return v
 }
 
-// apiValue is apiKeys for the value of a key. A list of one object is a block, and becomes that
+// apiValue applies apiKeys to the value of a key. A list of one object is a block, and becomes that
 // object unless the API has a list there.
 func apiValue(key string, v any) any {
 	key = normalize(key)

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Consul's limits on metadata.
+// Consul's limits on metadata and weights.
 const (
 	maxMeta      = 64
 	maxMetaKey   = 128

@@ -2,7 +2,7 @@ package text
 
 import "fmt"
 
-// Count is a number with its noun: "1 client", "5 clients".
+// Count formats a number with a singular or plural noun: "1 client", "5 clients".
 func Count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun

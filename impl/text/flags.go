@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// ParseFlags is f.Parse with errors that help. They suggest the nearest flag for an unknown one, and say which values a
-// flag takes. A request for help is flag.ErrHelp, as with f.Parse.
+// ParseFlags is like f.Parse, but its errors suggest the closest match for an unknown flag and describe the valid
+// values for an invalid one. Like f.Parse, it returns flag.ErrHelp for -h and -help.
 func ParseFlags(f *flag.FlagSet, args []string) error {
 	err := f.Parse(args)
 	if err == nil || errors.Is(err, flag.ErrHelp) {
@@ -18,16 +18,16 @@ func ParseFlags(f *flag.FlagSet, args []string) error {
 	msg := err.Error()
 	if name, unknown := strings.CutPrefix(msg, "flag provided but not defined: -"); unknown {
 		var known []string
-		f.VisitAll(func(one *flag.Flag) { known = append(known, one.Name) })
+		f.VisitAll(func(fl *flag.Flag) { known = append(known, fl.Name) })
 		if best := nearest(name, known); best != "" {
 			msg += fmt.Sprintf(" (did you mean -%s?)", best)
 		}
 	}
-	if rest, wrong := strings.CutSuffix(msg, ": parse error"); wrong {
+	if rest, invalid := strings.CutSuffix(msg, ": parse error"); invalid {
 		name := rest[strings.LastIndex(rest, " -")+len(" -"):]
 		msg = rest + ": give " + values(f, name)
-		if several := name + "s"; strings.Contains(rest, "..") && f.Lookup(several) != nil {
-			msg += "; -" + several + " takes a range"
+		if plural := name + "s"; strings.Contains(rest, "..") && f.Lookup(plural) != nil {
+			msg += "; -" + plural + " takes a range"
 		}
 	}
 	return errors.New(msg)

@@ -40,12 +40,12 @@ func TestParseFlags(t *testing.T) {
 			continue
 		}
 		if err == nil || err.Error() != want {
-			t.Errorf("%s: %v, want %s", args, err, want)
+			t.Errorf("ParseFlags(%s) = %v, want %q", args, err, want)
 		}
 	}
 }
 
-func TestHelpIsNoFlagError(t *testing.T) {
+func TestParseFlagsReturnsErrHelp(t *testing.T) {
 	f := flag.NewFlagSet("", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	if err := text.ParseFlags(f, []string{"-h"}); !errors.Is(err, flag.ErrHelp) {
@@ -56,7 +56,7 @@ func TestHelpIsNoFlagError(t *testing.T) {
 func TestCount(t *testing.T) {
 	for n, want := range map[int]string{0: "0 clients", 1: "1 client", 2: "2 clients"} {
 		if got := text.Count(n, "client"); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("Count(%d, client) = %q, want %q", n, got, want)
 		}
 	}
 }

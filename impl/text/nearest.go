@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// DidYouMean suggests the known word nearest to a misspelled one, as the end of an error message;
-// empty if none is near. It ignores case.
+// DidYouMean returns a suffix for an error message that suggests the known word closest to a
+// misspelled one, or "" if none is close. It ignores case.
 func DidYouMean(word string, known []string) string {
 	if best := nearest(word, known); best != "" {
 		return fmt.Sprintf(" (did you mean %q?)", best)
@@ -14,16 +14,16 @@ func DidYouMean(word string, known []string) string {
 	return ""
 }
 
-// nearest returns the known word nearest to a misspelled one; empty if none has enough letters in common.
+// nearest returns the known word nearest to a misspelled one, or "" if none is close enough.
 func nearest(word string, known []string) string {
 	best := ""
-	least := min(2+len(word)/4, len(word))
+	bound := min(2+len(word)/4, len(word))
 	for _, k := range known {
-		if len(word)-len(k) >= least {
+		if len(word)-len(k) >= bound {
 			continue // the distance is at least that, and costly to compute for a long word
 		}
-		if d := Distance(strings.ToLower(word), strings.ToLower(k)); d < least {
-			best, least = k, d
+		if d := Distance(strings.ToLower(word), strings.ToLower(k)); d < bound {
+			best, bound = k, d
 		}
 	}
 	return best

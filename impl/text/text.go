@@ -1,6 +1,6 @@
-// Package text reads text in the encodings of common editors and programs, and helps with
-// misspelled words and flags. All files and standard input with settings, definitions or JSON go through
-// Decode before they are parsed.
+// Package text decodes text in the encodings that common editors write, and suggests corrections for
+// misspelled words and flags. Configuration files and other text supplied by users go through Decode
+// before they are parsed.
 package text
 
 import (
@@ -43,8 +43,13 @@ func valid(b []byte) ([]byte, error) {
 	return b, nil
 }
 
-// IsMarked reports whether b begins with a byte order mark, and so is text.
-func IsMarked(b []byte) bool {
+// IsMarked is the former name of HasBOM.
+//
+// Deprecated: Use [HasBOM].
+func IsMarked(b []byte) bool { return HasBOM(b) }
+
+// HasBOM reports whether b begins with a UTF-8 or UTF-16 byte order mark.
+func HasBOM(b []byte) bool {
 	for _, mark := range []string{"\xEF\xBB\xBF", "\xFF\xFE", "\xFE\xFF"} {
 		if bytes.HasPrefix(b, []byte(mark)) {
 			return true

@@ -20,18 +20,18 @@ func TestDecode(t *testing.T) {
 		}
 		return b
 	}
-	for name, saved := range map[string][]byte{
+	for name, encoded := range map[string][]byte{
 		"UTF-8": []byte(want), "UTF-8 with mark": []byte("\uFEFF" + want),
 		"UTF-16LE with mark": utf16(binary.LittleEndian, true), "UTF-16BE with mark": utf16(binary.BigEndian, true),
 		"UTF-16LE": utf16(binary.LittleEndian, false), "UTF-16BE": utf16(binary.BigEndian, false),
 	} {
-		if got, err := text.Decode(saved); err != nil || string(got) != want {
+		if got, err := text.Decode(encoded); err != nil || string(got) != want {
 			t.Errorf("Decode(%s) = %q, %v; want %q", name, got, err, want)
 		}
 	}
-	for _, same := range []string{"", "x", "\x00", "\x00\x00\x01"} {
-		if got, err := text.Decode([]byte(same)); err != nil || string(got) != same {
-			t.Errorf("Decode(%q) = %q, %v; want it unchanged", same, got, err)
+	for _, input := range []string{"", "x", "\x00", "\x00\x00\x01"} {
+		if got, err := text.Decode([]byte(input)); err != nil || string(got) != input {
+			t.Errorf("Decode(%q) = %q, %v; want it unchanged", input, got, err)
 		}
 	}
 }
@@ -54,7 +54,7 @@ func TestDidYouMean(t *testing.T) {
 			want = ` (did you mean "` + want + `"?)`
 		}
 		if got := text.DidYouMean(word, known); got != want {
-			t.Errorf("%s: %q, want %q", word, got, want)
+			t.Errorf("DidYouMean(%q) = %q, want %q", word, got, want)
 		}
 	}
 }

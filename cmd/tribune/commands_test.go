@@ -9,26 +9,26 @@ import (
 	"testing"
 )
 
-// verbs runs commands of the command line against a cluster of one.
-type verbs struct{ binary, address string }
+// commandRunner runs tribune commands against a single server.
+type commandRunner struct{ binary, address string }
 
 // command returns a command that has not started yet.
-func (v verbs) command(args ...string) *exec.Cmd {
-	cmd := exec.Command(v.binary, args...)
-	cmd.Env = append(os.Environ(), "CONSUL_HTTP_ADDR="+v.address, "SHELL=/bin/sh")
+func (r commandRunner) command(args ...string) *exec.Cmd {
+	cmd := exec.Command(r.binary, args...)
+	cmd.Env = append(os.Environ(), "CONSUL_HTTP_ADDR="+r.address, "SHELL=/bin/sh")
 	return cmd
 }
 
 // run runs a command and returns its output, including errors, and its exit status.
-func (v verbs) run(stdin string, args ...string) (string, int) {
-	cmd := v.command(args...)
+func (r commandRunner) run(stdin string, args ...string) (string, int) {
+	cmd := r.command(args...)
 	cmd.Stdin = strings.NewReader(stdin)
 	out, _ := cmd.CombinedOutput() // the status is returned
 	return strings.TrimSpace(string(out)), cmd.ProcessState.ExitCode()
 }
 
-// single starts a cluster of one.
-func single(t *testing.T) verbs {
+// startServer starts a single server and waits until it accepts writes.
+func startServer(t *testing.T) commandRunner {
 	t.Helper()
 	binary := build(t)
 	dir := t.TempDir()
@@ -49,21 +49,21 @@ func single(t *testing.T) verbs {
 		_ = agent.Process.Kill() // it may be gone already
 		_ = agent.Wait()         // returns the exit status
 	})
-	v := verbs{binary, fmt.Sprintf("127.0.0.1:%d", ports[0])}
+	r := commandRunner{binary, fmt.Sprintf("127.0.0.1:%d", ports[0])}
 	eventually(t, "the first write", func() error {
-		if out, status := v.run("", "kv", "put", "ready"); status != 0 {
+		if out, status := r.run("", "kv", "put", "ready"); status != 0 {
 			return fmt.Errorf("kv put: exit status %d, want 0: %s", status, out)
 		}
 		return nil
 	})
-	return v
+	return r
 }
 
 func TestCommandsBehaveLikeConsul(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real process")
 	}
-	solo := single(t)
+	server := startServer(t)
 	data := filepath.Join(t.TempDir(), "data")
 	if err := os.WriteFile(data, []byte("from a file"), 0o600); err != nil {
 		t.Fatal(err)
@@ -108,7 +108,7 @@ func TestCommandsBehaveLikeConsul(t *testing.T) {
 		{"kv get -nosuchflag x", "", 1, "nosuchflag"},
 		{"leave", "", 0, "=Graceful leave complete"},
 	} {
-		out, status := solo.run(c.stdin, strings.Fields(c.line)...)
+		out, status := server.run(c.stdin, strings.Fields(c.line)...)
 		exact, isExact := strings.CutPrefix(c.want, "=")
 		if status != c.status || isExact && out != exact || !isExact && !strings.Contains(out, c.want) {
 			t.Errorf("tribune %s: status %d\n%s\nwant status %d and %s", c.line, status, out, c.status, c.want)

@@ -9,8 +9,8 @@ import (
 	"tribune/impl/config"
 )
 
-// TestProtectiveSettings uses typical settings for Consul.
-func TestProtectiveSettings(t *testing.T) {
+// The settings are typical of Consul configurations.
+func TestLimitAutopilotAndGossipSettings(t *testing.T) {
 	c, err := load(t, "-data-dir", "/d", "-server", "-serf-lan-allowed-cidrs", "10.0.0.0/8", "-hcl", `
 		limits {
 			rpc_max_conns_per_client = 250
@@ -38,7 +38,7 @@ func TestProtectiveSettings(t *testing.T) {
 		240 * time.Hour,
 	}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v\nwant\n%+v", got, want)
+		t.Errorf("settings =\n%+v\nwant\n%+v", got, want)
 	}
 	for text, want := range map[string]string{
 		`limits { request_limits { mode = "strict" } }`: `limits.request_limits.mode: "strict" is none of`,
