@@ -1,6 +1,7 @@
 about: >
-  Tokens are revoked while the primary datacenter is cut off. The other one must keep serving its
-  copies and revoking its local tokens, and must learn of the other revocations when the link returns.
+  Tokens are revoked while the primary datacenter is cut off. The secondary must keep serving its
+  replicas and revoking its local tokens, and must replicate the other revocations when the link
+  recovers.
 topology: {servers: 3, clients: 1}
 datacenters:
   - {region: us-east-1}

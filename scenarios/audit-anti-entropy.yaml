@@ -1,6 +1,6 @@
 about: >
-  An agent with ACLs checks the rights to its registrations, reverts changes in the catalog, and ends
-  TTLs and critical services on time, although its clock jumps.
+  An agent with ACLs authorizes changes to its registrations, reverts changes in the catalog, expires
+  TTL checks and deregisters critical services on time, although its clock jumps.
 topology: {servers: 1, agents: 1, clients: 1}
 workload: {rate: 1, keys: 1, audits: [agent-rights, anti-entropy]}
 duration: 140s

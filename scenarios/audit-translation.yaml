@@ -1,5 +1,5 @@
 about: >
-  Servers give the WAN addresses of nodes and services in other datacenters, and the LAN addresses in
+  Servers return the WAN addresses of nodes and services in other datacenters, and the LAN addresses in
   their own.
 topology: {servers: 1, clients: 1}
 datacenters: [{region: europe-west1}, {region: europe-north1, servers: 1}]

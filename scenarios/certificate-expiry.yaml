@@ -1,6 +1,6 @@
 about: >
   Certificates expire within seconds, and skewed clocks make them expired or not yet valid for peers.
-  Servers accept none outside its validity, and the cluster recovers by reloads alone.
+  Servers accept no certificate outside its validity period, and the cluster recovers by reloads alone.
 topology: {servers: 3, agents: 2, clients: 3}
 agent: {encryption: expiring}
 clocks: {skew: 20s}

@@ -1,6 +1,6 @@
 about: >
-  A server that was restarted is cut off before it has caught up. Stale reads on it never go back, unless their
-  answer says that the server was cut off.
+  A restarted server is cut off before it has caught up. Stale reads on it are monotonic, unless their
+  response indicates that the server was cut off.
 topology: {servers: 3, clients: 6}
 workload: {rate: 200, keys: 2, reads: stale, stick: true, mix: {get: 70, put: 30}}
 duration: 60s

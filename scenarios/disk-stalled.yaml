@@ -1,6 +1,6 @@
 about: >
-  The leader's disk does not answer for a long time. Another server must take over, although the
-  leader could still send heartbeats.
+  The leader's disk stalls for a long time. Another server must take over, although the leader could
+  still send heartbeats.
 duration: 100s
 workload: {rate: 40}
 checks: {outage: 25s}

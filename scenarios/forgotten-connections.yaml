@@ -1,6 +1,6 @@
 about: >
-  A firewall forgets the connections of servers, and says nothing: packets of old connections are lost, while new ones
-  work. Writes go on soon after, without waiting for the end of the fault.
+  A firewall silently drops its state for the servers' connections: packets of existing connections are
+  lost, while new connections work. Writes resume soon, without waiting for the end of the fault.
 duration: 80s
 workload: {watchers: 2}
 faults:

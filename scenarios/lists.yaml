@@ -1,6 +1,6 @@
 about: >
-  Clients list keys of their own while the leader and links fail. Each list has all keys that its client wrote, and none
-  that it deleted. Links with little bandwidth delay and lose replication.
+  Clients list their own keys while the leader and links fail. Each list contains all keys that its
+  client wrote, and none that it deleted. Throttled links delay and drop replication traffic.
 topology: {servers: 5, clients: 2}
 workload: {rate: 5, listers: 4}
 duration: 70s

@@ -1,5 +1,5 @@
 about: >
-  A follower installs the leader's snapshot, but its answer is lost. When the leader sends the
+  A follower installs the leader's snapshot, but its response is lost. When the leader sends the
   snapshot again, the follower must acknowledge that it already has it.
 topology: {servers: 3, clients: 4}
 agent: {raft_snapshot_threshold: 50, raft_trailing_logs: 5}

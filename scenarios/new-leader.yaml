@@ -1,6 +1,6 @@
 about: >
-  Leaders are killed again and again while disks are slow and clients read. A new leader must not
-  answer before it has applied all writes acknowledged by the last one.
+  Leaders are killed repeatedly while disks are slow and clients read. A new leader must not serve reads
+  before it has applied all writes that its predecessor acknowledged.
 disk: {sync: 120ms}
 topology: {servers: 3, clients: 12}
 workload: {rate: 240, keys: 2, mix: {get: 80, put: 20}, stick: true, timeout: 1s}

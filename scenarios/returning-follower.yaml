@@ -1,6 +1,6 @@
 about: >
-  A follower is cut off until it wants an election, and is later down for a long time. When it
-  returns it must not disturb the leader.
+  A follower is cut off until its election timeout expires, and another one is down for a long time.
+  When they return they must not disturb the leader.
 topology: {servers: 5, clients: 3}
 workload: {rate: 30}
 duration: 110s

@@ -1,5 +1,5 @@
 about: >
-  Syncs are slow on some servers, and then on the leader. One disk does not answer for a while.
+  Syncs are slow on some servers, and then on the leader. One disk stalls for a while.
 disk: {sync: 2ms}
 duration: 70s
 faults:

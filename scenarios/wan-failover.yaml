@@ -1,6 +1,6 @@
 about: >
-  The nearest datacenter goes silent, and later the next one loses its power. DNS must go on answering
-  prepared queries in time, from the nearest datacenter that has a healthy instance.
+  The nearest datacenter becomes unreachable, and later the next one loses power. DNS must keep
+  resolving prepared queries in time, from the nearest datacenter that has a healthy instance.
 topology: {servers: 1, agents: 1, clients: 1}
 datacenters:
   - {region: europe-west1}

@@ -1,6 +1,7 @@
 about: >
-  Three datacenters lose one link, and then one of them all. Local operations must not notice. Remote
-  ones must fail quickly, work again soon, and be linearizable together with the local ones.
+  Of three datacenters, first one link fails, and then one datacenter is isolated. Local operations must
+  be unaffected. Remote ones must fail quickly, recover soon, and be linearizable together with the
+  local ones.
 topology: {servers: 3, clients: 1}
 datacenters:
   - {region: us-east-1}
