@@ -34,7 +34,8 @@ func TestLongClaims(t *testing.T) {
 			page, err := os.ReadFile(filepath.Join(dir, "index.html"))
 			plots := strings.Count(string(page), "<svg")
 			if err != nil || plots != len(sections[0].Figures) || len(sections[0].Claims) == 0 {
-				t.Errorf("the page has %d plots of %d, %v", plots, len(sections[0].Figures), err)
+				t.Errorf("index.html has %d plots and %d claims (error %v), want %d plots and at least one claim",
+					plots, len(sections[0].Claims), err, len(sections[0].Figures))
 			}
 		})
 	}

@@ -13,7 +13,7 @@ import (
 // TestLibraryPatchesChangeNoRun compares runs with the patched and with the released gossip libraries.
 func TestLibraryPatchesChangeNoRun(t *testing.T) {
 	if os.Getenv("TRIBUNE_LIBRARIES") == "" {
-		t.Skip("it builds simctl twice; run make libraries")
+		t.Skip("builds simctl twice; run make libraries")
 	}
 	build := func(omit []string) string {
 		binary, err := launch.Build(launch.Options{Package: "tribune/cmd/simctl", Omit: omit, Patches: []overlay.Patch{{

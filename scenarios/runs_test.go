@@ -13,15 +13,15 @@ import (
 	"tribune/sim/launch"
 )
 
-// TestReplaySeesTheLastEntries has a run with a commit just before all servers are equal.
+// TestReplaySeesTheLastEntries uses a run with a commit just before the servers converge.
 func TestReplaySeesTheLastEntries(t *testing.T) {
 	t.Parallel()
 	if r := run(t, load(t, "newborn-leader.yaml"), 3, launch.Perturb{}); r.Figures.Unreplayed != "" {
-		t.Errorf("no entry was compacted, and: %s", r.Figures.Unreplayed)
+		t.Errorf("Unreplayed = %q, want empty in a run without compaction", r.Figures.Unreplayed)
 	}
 }
 
-// stalled has a new leader with a stalled disk, which has most of its log.
+// stalled is a scenario whose new leader has most of its log on a stalled disk.
 const stalled = `
 topology: {servers: 3, clients: 4}
 workload: {rate: 150}
@@ -42,7 +42,7 @@ func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
 		t.Fatalf("faults %+v, terms %+v, want two each", r.Faults, r.Leaders)
 	}
 	if after := r.Leaders[1].At - r.Faults[1].At; after > 50*time.Millisecond {
-		t.Errorf("the monitor saw the leader after %v", after)
+		t.Errorf("the monitor saw the leader after %v, want at most 50ms", after)
 	}
 }
 
@@ -55,7 +55,7 @@ func TestEarlyRestartIsNoLeak(t *testing.T) {
 	}
 	for _, v := range run(t, *s, 1, launch.Perturb{}).Verdicts {
 		if !v.OK {
-			t.Errorf("%s is %s: %s", v.Check, v.Got, v.Text)
+			t.Errorf("%s is %s, want %s: %s", v.Check, v.Got, v.Expected, v.Text)
 		}
 	}
 }
@@ -71,7 +71,7 @@ func TestBankClientsAndPrefixWatchersUseAgents(t *testing.T) {
 	s.Duration.Duration = 40 * time.Second
 	for _, v := range run(t, s, 1, launch.Perturb{}).Verdicts {
 		if !v.OK {
-			t.Errorf("%s is %s: %s", v.Check, v.Got, v.Text)
+			t.Errorf("%s is %s, want %s: %s", v.Check, v.Got, v.Expected, v.Text)
 		}
 	}
 }
@@ -111,7 +111,7 @@ func TestLongDisturbancesDoNotChangeARun(t *testing.T) {
 		s.Schedule = []spec.Schedule{{Kind: "shuffle"}, {Kind: "walk"}, {Kind: "pct"}}[seed-1]
 		want := fingerprint(t, s, seed, launch.Perturb{})
 		for name, p := range map[string]launch.Perturb{
-			"again":                       {},
+			"no perturbation":             {},
 			"64 KB more environment":      {EnvBytes: 64 << 10},
 			"a ticker outside the bubble": {Ticker: time.Millisecond},
 			"ballast on the heap":         {Ballast: 8 << 20},
@@ -135,6 +135,6 @@ func TestEachSeedHasItsSchedule(t *testing.T) {
 		seen[fingerprint(t, s, seed, launch.Perturb{})] = true
 	}
 	if len(seen) != seeds {
-		t.Errorf("%d seeds gave %d different runs", seeds, len(seen))
+		t.Errorf("%d seeds gave %d different fingerprints, want %d", seeds, len(seen), seeds)
 	}
 }

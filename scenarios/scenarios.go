@@ -6,13 +6,14 @@
 //	launch.ChildMain(scenarios.Children())
 //	launch.Ensure("example.com/this/package", false) // true in TestMain
 //
-// The folders below it, from the ground up:
+// Its subpackages, from the lowest layer up:
 //
 //   - faults, spec: the faults of agents; the content of a file, and the plan of a run.
 //   - verdict: the result of a run and its checks; outage and levels measure parts of it.
 //   - cluster: the agents in the simulated world, and a monitor of their invariants.
-//   - workload: the clients.
-//   - runner: a run, from its start to its verdicts; explain describes it before.
+//   - workload: the clients; machine: the services of client agents.
+//   - format, draw: reading and writing files; generating scenarios from a seed.
+//   - runner: a run, from its start to its verdicts; explain describes it in advance.
 //   - report, search, state, debug: reports, the search for failing runs, and a debugger.
 package scenarios
 

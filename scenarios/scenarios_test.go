@@ -19,7 +19,7 @@ import (
 	"tribune/sim/launch"
 )
 
-// TestMain makes this test binary one with the deterministic runtime, and each run a process of its own.
+// TestMain rebuilds the test binary with the deterministic runtime. Each run is a child process.
 func TestMain(m *testing.M) {
 	children := scenarios.Children()
 	maps.Copy(children, evaluate.Children())
@@ -95,7 +95,7 @@ func passing(t *testing.T) map[string]spec.Scenario {
 // testSeed runs a scenario's i'th seed as a parallel subtest.
 func testSeed(t *testing.T, file string, s spec.Scenario, i int) {
 	seed := max(s.Seed, 1) + uint64(i)
-	s.Plain = i%2 == 1 // the agent must do the same on packages net and os
+	s.Plain = i%2 == 1 // the agent must behave the same when clients use package net
 	t.Run(fmt.Sprintf("%s/seed=%d", s.Name, seed), func(t *testing.T) {
 		t.Parallel()
 		r := run(t, s, seed, launch.Perturb{})
@@ -105,17 +105,17 @@ func testSeed(t *testing.T, file string, s spec.Scenario, i int) {
 			}
 		}
 		if r.Figures.Unreplayed != "" && draw.Plan(s, seed).Scenario.Agent.SnapshotThreshold == 0 {
-			t.Errorf("no entry was compacted, and: %s", r.Figures.Unreplayed)
+			t.Errorf("Unreplayed = %q, want empty in a run without compaction", r.Figures.Unreplayed)
 		}
 		// Further seeds are for variety, and need not fire each trigger.
 		if warnings := r.Exercised.Texts(exercise.Warning); len(warnings) > 0 && i == 0 && !s.Storm {
 			t.Errorf("the run does not test what the scenario describes: %q", warnings)
 		}
 		if r.Ops.OK < 20 {
-			t.Errorf("only %d operations succeeded", r.Ops.OK)
+			t.Errorf("%d operations succeeded, want at least 20", r.Ops.OK)
 		}
 		if t.Failed() {
-			t.Logf("look into it: go run ./cmd/simctl run -plain=%t -seed %d scenarios/%s", s.Plain, seed, file)
+			t.Logf("to reproduce: go run ./cmd/simctl run -plain=%t -seed %d scenarios/%s", s.Plain, seed, file)
 		}
 	})
 }
@@ -124,7 +124,7 @@ func TestStaleReadsAreNotLinearizable(t *testing.T) {
 	s := load(t, "canary.yaml")
 	r := run(t, s, 1, launch.Perturb{})
 	if r.OK() {
-		t.Errorf("stale reads are seen as linearizable: %+v", r.Verdicts)
+		t.Errorf("verdicts = %+v, want a violation of linearizability", r.Verdicts)
 	}
 	stale := 0
 	for _, a := range r.Verdicts[0].Anomalies {
@@ -132,13 +132,13 @@ func TestStaleReadsAreNotLinearizable(t *testing.T) {
 		if a.Kind == linearizability.StaleRead {
 			stale++
 		} else if a.Kind != linearizability.LostWrite { // an unseen write before a stale read
-			t.Errorf("stale reads are explained by %+v", a)
+			t.Errorf("anomaly = %+v, want a stale read or a lost write", a)
 		}
 		if o.Kind != linearizability.Get || o.Call != a.At {
-			t.Errorf("%+v is about %+v", a, o)
+			t.Errorf("anomaly %+v refers to %+v, want a get called at the anomaly's time", a, o)
 		}
 	}
 	if stale == 0 || r.Picture == "" {
-		t.Error("there is no explanation")
+		t.Errorf("%d stale reads and a picture of %d bytes, want both", stale, len(r.Picture))
 	}
 }

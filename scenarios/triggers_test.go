@@ -29,9 +29,9 @@ func TestLongRecordingTriggersDoesNotChangeARun(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r.Fingerprint != want {
-			t.Errorf("%s, seed %d has a different fingerprint", kind, seed)
+			t.Errorf("%s, seed %d: fingerprint with trigger hits = %s, want %s", kind, seed, r.Fingerprint, want)
 		}
-		for _, trigger := range []string{"elected", "log-synced"} { // of events, and of disks
+		for _, trigger := range []string{"elected", "log-synced"} { // an event trigger and a disk trigger
 			if !slices.ContainsFunc(r.Passages, func(p nemesis.Hit) bool { return p.Point == trigger && p.Nth == 1 }) {
 				t.Errorf("%s, seed %d: no hit of %s: %v", kind, seed, trigger, r.Passages)
 			}
@@ -99,7 +99,7 @@ func TestLongEachTriggerIsHit(t *testing.T) {
 				if by == fmt.Sprint(time.Duration(i+1)*time.Millisecond) {
 					hit[i] = true
 					if !strings.HasSuffix(f.Text, ", on "+p.Name) {
-						t.Errorf("a fault on %s says: %s", p.Name, f.Text)
+						t.Errorf("description of a fault on %s = %q, want it to end with the trigger", p.Name, f.Text)
 					}
 				}
 			}
@@ -107,7 +107,7 @@ func TestLongEachTriggerIsHit(t *testing.T) {
 	}
 	for i, p := range triggers {
 		if !hit[i] {
-			t.Errorf("%s: no node %s", p.Name, p.About)
+			t.Errorf("trigger %s (%s) was never hit", p.Name, p.About)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 // Package canary tests the checks themselves. Each check must have a canary: a history or an event that
-// it rejects. Canaries of invariants are planted into a world in which nothing else happens.
+// it rejects. Canaries of invariants are injected into a world in which nothing else happens.
 package canary
 
 import (
@@ -25,19 +25,19 @@ import (
 	"tribune/sim/launch"
 )
 
-// PlantedAt is the time in the world at which canaries are planted.
+// PlantedAt is the virtual time at which canaries are injected.
 const PlantedAt = 10 * time.Minute
 
 // World runs a program in a simulated world without nodes, and writes its result as JSON. It is for child
-// processes, and ends the process after an error.
+// processes, and exits on an error.
 func World[T any](out io.Writer, program func(w *sim.World) T) {
 	model, err := netmodel.Named("lan")
-	var found T
+	var result T
 	if err == nil {
-		err = sim.Run(sim.Options{Seed: 1, Model: model}, func(w *sim.World) { found = program(w) })
+		err = sim.Run(sim.Options{Seed: 1, Model: model}, func(w *sim.World) { result = program(w) })
 	}
 	if err == nil {
-		err = json.NewEncoder(out).Encode(found)
+		err = json.NewEncoder(out).Encode(result)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -45,7 +45,7 @@ func World[T any](out io.Writer, program func(w *sim.World) T) {
 	}
 }
 
-// Plant plants canaries one after the other, and returns the violations of each.
+// Plant injects canaries one after the other, and returns the violations of each.
 func Plant(w *sim.World, canaries map[string]func()) map[string][]string {
 	time.Sleep(PlantedAt)
 	found := map[string][]string{}
@@ -60,14 +60,14 @@ func Plant(w *sim.World, canaries map[string]func()) map[string][]string {
 	return found
 }
 
-// Answer returns the result of World in a child process, for which it starts this program again.
-func Answer[T any](ctx context.Context, program string) (found T, err error) {
+// Result re-executes this binary as the named child program, and returns the result that World writes there.
+func Result[T any](ctx context.Context, program string) (result T, err error) {
 	child, err := launch.Spawn(ctx, launch.Spec{Main: program})
 	if err != nil {
-		return found, err
+		return result, err
 	}
-	err = json.NewDecoder(child).Decode(&found)
-	return found, errors.Join(err, child.Wait())
+	err = json.NewDecoder(child).Decode(&result)
+	return result, errors.Join(err, child.Wait())
 }
 
 // Call is a call in the code that reports a failed check.
@@ -88,7 +88,7 @@ func Calls(dirs []string, functions ...string) ([]Call, error) {
 				return err
 			}
 			ast.Inspect(tree, func(n ast.Node) bool {
-				if call, ok := n.(*ast.CallExpr); ok && calls(call, functions) {
+				if call, ok := n.(*ast.CallExpr); ok && isCallTo(call, functions) {
 					c := Call{Check: literal(call.Args[0]), Where: set.Position(call.Pos()).String()}
 					if len(call.Args) > 1 {
 						c.Format = literal(call.Args[1])
@@ -108,13 +108,13 @@ func Calls(dirs []string, functions ...string) ([]Call, error) {
 	return all, nil
 }
 
-// calls reports whether a call is of one of the functions with arguments.
-func calls(call *ast.CallExpr, functions []string) bool {
+// isCallTo reports whether call invokes one of the functions with at least one argument.
+func isCallTo(call *ast.CallExpr, functions []string) bool {
 	f, ok := call.Fun.(*ast.SelectorExpr)
 	return ok && len(call.Args) > 0 && slices.Contains(functions, f.Sel.Name)
 }
 
-// literal returns the value of a string literal, or of a sum of them; "" for other expressions.
+// literal returns the value of a string literal, or of a concatenation of them; "" for other expressions.
 func literal(e ast.Expr) string {
 	if sum, ok := e.(*ast.BinaryExpr); ok {
 		return literal(sum.X) + literal(sum.Y)
@@ -141,21 +141,21 @@ func Checks(calls []Call) []string {
 }
 
 // Missing lists the calls without a canary: no canary of the check leads to a violation with the text of the
-// call. The name of a canary is the one of its check, which may be followed by a comma and more.
+// call. The name of a canary is that of its check, optionally followed by a comma and a description.
 func Missing(calls []Call, found map[string][]string) []string {
 	var missing []string
 	for _, c := range calls {
-		noticed := false
+		covered := false
 		for name, violations := range found {
 			if name != c.Check && !strings.HasPrefix(name, c.Check+", ") {
 				continue
 			}
-			noticed = noticed || slices.ContainsFunc(violations, func(v string) bool {
+			covered = covered || slices.ContainsFunc(violations, func(v string) bool {
 				text, ok := strings.CutPrefix(v, c.Check+": ")
 				return ok && matches(c.Format, text)
 			})
 		}
-		if !noticed {
+		if !covered {
 			missing = append(missing, fmt.Sprintf("%s: no canary of %q leads to %q: %q; plant one in the tests of its package", c.Where, c.Check, c.Format,
 				found[c.Check]))
 		}
@@ -163,7 +163,7 @@ func Missing(calls []Call, found map[string][]string) []string {
 	return missing
 }
 
-// matches reports whether a format can lead to a text.
+// matches reports whether formatting some arguments with format can produce text.
 func matches(format, text string) bool {
 	parts := regexp.MustCompile(`%[-+#0-9.]*[a-z]`).Split(format, -1)
 	for i, p := range parts {

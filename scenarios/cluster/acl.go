@@ -8,7 +8,7 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// TokenTTL is the agents' acl.token_ttl. It is short, so that it passes many times in a run.
+// TokenTTL is the agents' acl.token_ttl. It is short, so that it expires many times in a run.
 const TokenTTL = 3 * time.Second
 
 // ManagementSecret returns the secret of the initial management token, or "" if there is none.
@@ -19,8 +19,8 @@ func (c *Cluster) ManagementSecret() string {
 	return "5ec2e700-0000-4000-8000-000000000000"
 }
 
-// enableACLs configures access control if the scenario has it. Clients that send no token keep all
-// rights, by the default token or, where none can exist yet, by the default policy.
+// enableACLs configures access control if the scenario has it. Clients that send no token keep all rights, through
+// the default token or, before the bootstrap, through the default policy.
 func (c *Cluster) enableACLs(s *config.Config) {
 	scenario := &c.Plan.Scenario
 	if !scenario.HasACLs() {

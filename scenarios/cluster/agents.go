@@ -17,7 +17,7 @@ import (
 	"tribune/sim"
 )
 
-// restartDelay is the time until an agent that has ended is restarted.
+// restartDelay is the delay before an agent that has exited is restarted.
 const restartDelay = 2 * time.Second
 
 // Agent returns a running agent; nil if its process is down or still starting.
@@ -46,9 +46,9 @@ func (c *Cluster) LeadingAgent() *agent.Agent { return c.agents[c.Leader()] }
 // errNoLeader means that no server leads, or that the leader's process ended before its response.
 var errNoLeader = errors.New("no server leads")
 
-// Ask returns the leader's response to a read request, such as (*server.Server).Nodes. The leader's own process
-// reads: on a goroutine of the world, the server would compare times of two different clocks.
-func Ask[Request, Response any](c *Cluster, read func(*server.Server, context.Context, Request) (Response, error),
+// Query returns the leader's response to a read request, such as (*server.Server).Nodes. The read runs in the
+// leader's process: on a goroutine of the world, the server would compare times of two different clocks.
+func Query[Request, Response any](c *Cluster, read func(*server.Server, context.Context, Request) (Response, error),
 	r Request) (response Response, err error) {
 	if q, ok := any(&r).(interface{ AsQueryOptions() *api.QueryOptions }); ok {
 		q.AsQueryOptions().Token = c.ManagementSecret()
@@ -61,8 +61,8 @@ func Ask[Request, Response any](c *Cluster, read func(*server.Server, context.Co
 	return response, err
 }
 
-// AddAgent adds the client agent with this index, which does not run yet. Commands are the
-// outcomes of its scripts, and configure completes its configuration.
+// AddAgent adds the client agent with this index, which does not run yet. commands simulates its scripts, and
+// configure completes its configuration.
 func (c *Cluster) AddAgent(i int, commands func(context.Context, host.Command) (int, error),
 	configure func(*config.Config)) {
 	name := c.Plan.AgentNames()[i]
@@ -78,7 +78,7 @@ func (c *Cluster) settings(name string) *config.Config {
 	s.DataDir = "/data"
 	s.ClientAddr = "0.0.0.0"
 	s.LogLevel = "trace" // the world filters the log
-	s.Join.Retry = c.joins(name)
+	s.Join.Retry = c.joinAddresses(name)
 	s.Join.Interval = 2 * time.Second
 	c.enableACLs(s)
 	if configure := c.configure[name]; configure != nil {
@@ -99,8 +99,8 @@ func (c *Cluster) settings(name string) *config.Config {
 	return s
 }
 
-// joins returns the servers that an agent joins.
-func (c *Cluster) joins(name string) []string {
+// joinAddresses returns the servers that an agent joins.
+func (c *Cluster) joinAddresses(name string) []string {
 	if c.Plan.Scenario.Agent.JoinOnce && c.World.Node(name).Starts() > 1 {
 		return nil
 	}
@@ -132,8 +132,7 @@ func (c *Cluster) program(name string) sim.Program {
 	}
 }
 
-// StartAgent starts an agent unless a fault keeps it down. Like a supervisor it starts the process
-// again when that ends on its own.
+// StartAgent starts an agent unless a fault keeps it down. Like a supervisor it restarts the process when it exits.
 func (c *Cluster) StartAgent(name string) {
 	node := c.World.Node(name)
 	if c.closed || c.down[name] > 0 || node.Running() {

@@ -25,7 +25,7 @@ import (
 	"tribune/sim/launch"
 )
 
-// TestMain makes this test binary one with the deterministic runtime.
+// TestMain rebuilds the test binary with the deterministic runtime.
 func TestMain(m *testing.M) {
 	launch.ChildMain(map[string]launch.Main{
 		"canaries": func(_ []byte, out io.Writer) {
@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestEachInvariantRejectsItsCanary(t *testing.T) {
-	found, err := canary.Answer[map[string][]string](t.Context(), "canaries")
+	found, err := canary.Result[map[string][]string](t.Context(), "canaries")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,18 +47,18 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 		t.Fatal(err)
 	}
 	if names := canary.Checks(calls); len(names) < 15 {
-		t.Errorf("only %d invariants are found in the code: %q", len(names), names)
+		t.Errorf("Calls() found %d invariants, want at least 15: %q", len(names), names)
 	}
 	for _, missing := range canary.Missing(calls, found) {
 		t.Error(missing)
 	}
 	if n := len(found["no panic, of an agent"]); n != 1 {
-		t.Errorf("the panic of an agent leads to %d violations", n)
+		t.Errorf("the panic of an agent leads to %d violations, want 1", n)
 	}
 }
 
 func TestDetectionTime(t *testing.T) {
-	got, err := canary.Answer[verdict.Detection](t.Context(), "deaths")
+	got, err := canary.Result[verdict.Detection](t.Context(), "deaths")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,18 +97,18 @@ func canaries(w *sim.World) map[string]func() {
 		n.Start(program)
 		return n
 	}
-	panics := func(context.Context, host.Host, *slog.Logger) error { panic("no way out") }
+	panics := func(context.Context, host.Host, *slog.Logger) error { panic("canary") }
 	all := map[string]func(){
 		"undisturbed leader": func() {
 			m := m()
 			m.cluster.Plan.Scenario.Checks.Reigns = spec.Holds
 			m.leaders = []verdict.Leader{{Term: 1, Server: "s1"}}
-			m.deposed(verdict.Leader{Term: 2, Server: "s2"})
+			m.checkDeposed(verdict.Leader{Term: 2, Server: "s2"})
 		},
 		"size of the raft group": func() {
-			m().quorum(raftsafety.Observation{Server: "s1", Leader: true, Voters: []string{"id1"}})
+			m().checkQuorum(raftsafety.Observation{Server: "s1", Leader: true, Voters: []string{"id1"}})
 		},
-		"coordinates": func() { m().coordinate("s1", &api.Coordinate{Vec: make([]float64, 8), Error: math.Inf(1)}) },
+		"coordinates": func() { m().checkCoordinate("s1", &api.Coordinate{Vec: make([]float64, 8), Error: math.Inf(1)}) },
 		"exactly-once application": func() {
 			_ = m().replay(func() (uint64, string, error) { return 0, "another digest", nil })
 		},
@@ -118,14 +118,14 @@ func canaries(w *sim.World) map[string]func() {
 			r.digest = func(server string) string { return fmt.Sprint(server == "s3") }
 			r.capture = func(server string) replica { return replica{7, r.digest(server)} }
 			r.compare()
-			time.Sleep(LookEvery)
+			time.Sleep(PollInterval)
 		},
 		"no panic": func() {
 			n := run(panics)
 			n.Wait()
 			c.StopClients([]*sim.Node{n})
 		},
-		"no panic, when all is over": func() {
+		"no panic, at the end of the run": func() {
 			run(panics)
 			for range 100 {
 				runtime.Gosched() // until it has panicked; no event follows
@@ -138,7 +138,7 @@ func canaries(w *sim.World) map[string]func() {
 			c.StopClients([]*sim.Node{n})
 		},
 		"no panic, of an agent": func() {
-			c.agents = nil // the agent cannot be added
+			c.agents = nil // adding the agent to a nil map panics
 			c.StartAgent("s1")
 			w.Node("s1").Wait()
 			c.closed = true // it is not started again
@@ -149,9 +149,9 @@ func canaries(w *sim.World) map[string]func() {
 	return all
 }
 
-// raftCanaries are states of the servers of a group of three, one after the other.
+// raftCanaries returns sequences of invalid states of a raft group.
 func raftCanaries(w *sim.World) map[string]func() {
-	seen := func(n int, change func(o *raftsafety.Observation)) raftsafety.Observation {
+	state := func(n int, change func(o *raftsafety.Observation)) raftsafety.Observation {
 		o := raftsafety.Observation{
 			Server: fmt.Sprint("s", n), ID: fmt.Sprint("id", n), Address: fmt.Sprint("10.0.0.", n), Life: 1, Term: 5,
 			First: 1, Last: 3, End: 3, Committed: 3, Applied: 3,
@@ -172,34 +172,34 @@ func raftCanaries(w *sim.World) map[string]func() {
 			change(o)
 		}
 	}
-	plain := func(o *raftsafety.Observation) {}
+	same := func(o *raftsafety.Observation) {}
 	short := func(o *raftsafety.Observation) { o.End = 2 }
-	other := func(i uint64) (raftsafety.Entry, bool) { return raftsafety.Entry{Term: 3}, true }
+	otherEntry := func(i uint64) (raftsafety.Entry, bool) { return raftsafety.Entry{Term: 3}, true }
 	all := map[string]func(){}
 	for name, states := range map[string][]raftsafety.Observation{
-		"log as long as the state": {seen(1, short), seen(1, short)},
-		"monotonic term":           {seen(1, plain), seen(1, func(o *raftsafety.Observation) { o.Term = 4 })},
-		"monotonic commit index":   {seen(1, plain), seen(1, func(o *raftsafety.Observation) { o.Committed = 2 })},
-		"monotonic applied index":  {seen(1, plain), seen(1, func(o *raftsafety.Observation) { o.Applied = 2 })},
-		"monotonic vote":           {seen(1, voted(5, "")), seen(1, voted(4, ""))},
-		"one vote a term":          {seen(1, voted(5, "10.0.0.2")), seen(1, voted(5, "10.0.0.3"))},
-		"votes of a majority":      {seen(1, leads(func(o *raftsafety.Observation) { o.Voters = []string{"id1"} }))},
-		"election safety":          {seen(1, leads(plain)), seen(2, leads(plain))},
-		"state machine safety":     {seen(1, plain), seen(2, func(o *raftsafety.Observation) { o.Entry = other })},
-		"leader completeness, a shorter log": {seen(1, plain), seen(2, leads(func(o *raftsafety.Observation) {
+		"log as long as the state": {state(1, short), state(1, short)},
+		"monotonic term":           {state(1, same), state(1, func(o *raftsafety.Observation) { o.Term = 4 })},
+		"monotonic commit index":   {state(1, same), state(1, func(o *raftsafety.Observation) { o.Committed = 2 })},
+		"monotonic applied index":  {state(1, same), state(1, func(o *raftsafety.Observation) { o.Applied = 2 })},
+		"monotonic vote":           {state(1, voted(5, "")), state(1, voted(4, ""))},
+		"one vote a term":          {state(1, voted(5, "10.0.0.2")), state(1, voted(5, "10.0.0.3"))},
+		"votes of a majority":      {state(1, leads(func(o *raftsafety.Observation) { o.Voters = []string{"id1"} }))},
+		"election safety":          {state(1, leads(same)), state(2, leads(same))},
+		"state machine safety":     {state(1, same), state(2, func(o *raftsafety.Observation) { o.Entry = otherEntry })},
+		"leader completeness, a shorter log": {state(1, same), state(2, leads(func(o *raftsafety.Observation) {
 			o.Committed = 0
 			o.Last = 2
 			o.End = 2
 		}))},
-		"leader completeness": {seen(1, plain), seen(2, leads(func(o *raftsafety.Observation) {
+		"leader completeness": {state(1, same), state(2, leads(func(o *raftsafety.Observation) {
 			o.Committed = 0
-			o.Entry = other
+			o.Entry = otherEntry
 		}))},
 	} {
 		all[name] = func() {
-			watch := raftsafety.New(w)
+			monitor := raftsafety.New(w)
 			for _, o := range states {
-				watch.Observe([]raftsafety.Observation{o})
+				monitor.Observe([]raftsafety.Observation{o})
 			}
 		}
 	}
@@ -232,7 +232,7 @@ func TestCommitsBy(t *testing.T) {
 		2500 * time.Millisecond: 20, time.Hour: 30}
 	for _, at := range slices.Sorted(maps.Keys(times)) {
 		if got := seen.By(at); got != times[at] {
-			t.Errorf("by %v entries up to %d were committed, not %d", at, got, times[at])
+			t.Errorf("By(%v) = %d, want %d", at, got, times[at])
 		}
 	}
 }

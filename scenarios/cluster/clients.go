@@ -11,9 +11,9 @@ import (
 // Timeout returns the time after which a client abandons an operation.
 func (c *Cluster) Timeout() time.Duration { return c.Plan.Scenario.Workload.Timeout.Duration }
 
-// Works reports whether the client on a node runs, if there is such a node. A client that has ended
-// on its own is a violation, since its remaining operations would not be checked.
-func (c *Cluster) Works(name string) bool {
+// CheckRunning reports whether the node exists and its client is running. A client that has exited on its own is a
+// violation, since its remaining operations would not be checked.
+func (c *Cluster) CheckRunning(name string) bool {
 	n := c.World.Node(name)
 	switch {
 	case n == nil:
@@ -27,13 +27,13 @@ func (c *Cluster) Works(name string) bool {
 // StopClients stops clients that run until they are stopped.
 func (c *Cluster) StopClients(nodes []*sim.Node) {
 	for _, n := range nodes {
-		if c.Works(n.Name()) {
+		if c.CheckRunning(n.Name()) {
 			c.StopClient(n)
 		}
 	}
 }
 
-// StopClient cancels the operation of a client and waits for its end.
+// StopClient cancels the operation of a client and waits for it to exit.
 func (c *Cluster) StopClient(n *sim.Node) {
 	if err := n.Stop(2 * c.Timeout()); errors.Is(err, sim.ErrStopTimeout) {
 		n.Kill()

@@ -1,8 +1,8 @@
-// Package cluster has the agents of one run: it starts them in the simulated world, disrupts them
-// with faults, and watches them from outside.
+// Package cluster manages the agents of one run: it starts them in the simulated world, injects faults, and monitors
+// them from outside.
 //
 //   - cluster.go: the cluster, and waiting for a condition.
-//   - agents.go: the processes of servers and client agents.
+//   - agents.go: the processes of servers and client agents; acl.go: their ACL settings.
 //   - datacenters.go: the servers of further datacenters.
 //   - faults.go: the effects of faults.
 //   - clients.go: the processes of clients.
@@ -83,7 +83,7 @@ func Address(net, n int) []netip.Addr {
 	return []netip.Addr{netip.AddrFrom4([4]byte{10, byte((n - 1) / limit), byte(net), byte((n-1)%limit + 1)})}
 }
 
-// Close ends everything that Every started. Agents that end are not started again.
+// Close stops the goroutines that Every started. Agents that exit are no longer restarted.
 func (c *Cluster) Close() {
 	c.closed = true
 	close(c.stop)
@@ -108,8 +108,7 @@ func (c *Cluster) Every(interval time.Duration, f func()) {
 	}()
 }
 
-// Until waits until a condition is reached, at most for the limit. The condition returns the
-// reason if it is not reached.
+// Until polls a condition until it holds or limit has passed. If the condition does not hold, it returns the reason.
 func (c *Cluster) Until(limit time.Duration, reached func() (ok bool, reason string)) verdict.Reached {
 	begin := c.World.Now()
 	for {

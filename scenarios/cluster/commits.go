@@ -14,7 +14,7 @@ type commit struct {
 	index uint64
 }
 
-// By returns the commit index that was seen by a time; 0: none.
+// By returns the commit index that had been observed by the given time, or 0.
 func (c Commits) By(at time.Duration) uint64 {
 	i, _ := slices.BinarySearchFunc(c, at, func(c commit, at time.Duration) int { return cmp.Compare(c.at, at+1) })
 	if i == 0 {

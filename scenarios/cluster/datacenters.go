@@ -25,8 +25,8 @@ func (c *Cluster) addRemoteServers() {
 	}
 }
 
-// federate places a server in its datacenter. Only the first server of each further datacenter is
-// told to join the WAN pool; flood join must bring in the others.
+// federate places a server in its datacenter. Only the first server of each further datacenter is configured to join
+// the WAN pool; flood join must bring in the others.
 func (c *Cluster) federate(s *config.Config) {
 	dc := spec.DatacenterOf(s.NodeName)
 	servers := c.Plan.Scenario.ServersOf(dc)

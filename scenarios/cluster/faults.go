@@ -17,7 +17,7 @@ var (
 	_ faults.Cluster  = (*Cluster)(nil)
 )
 
-// Implements nemesis.Cluster. Log lines name servers by their raft ID or address.
+// Who implements nemesis.Cluster. Log lines name servers by their raft ID or address.
 func (c *Cluster) Who(word string) string {
 	switch {
 	case word == faults.Leader:
@@ -75,11 +75,11 @@ func (c *Cluster) Return(name string) { c.Up(name) }
 // DestroySession implements faults.Cluster.
 func (c *Cluster) DestroySession() { c.Lock.DestroySession() }
 
-// Repair implements nemesis.Cluster. After a server has refused its damaged disk, it gets an empty
-// one, as from an operator, and joins under another ID.
+// Repair implements nemesis.Cluster. If a server refuses to start on its corrupted disk, Repair empties the disk, as
+// an operator would, and the server rejoins under a new ID.
 func (c *Cluster) Repair(node *sim.Node) {
 	name := node.Name()
-	for c.down[name] > 0 { // a server refuses its disk when it starts
+	for c.down[name] > 0 { // a server detects corruption only when it starts
 		for c.down[name] > 0 {
 			time.Sleep(restartDelay)
 		}
@@ -96,9 +96,9 @@ func (c *Cluster) Repair(node *sim.Node) {
 	c.Up(name)
 }
 
-// Struck reports whether a fault of a kind was injected into one of the nodes and lasted until a time or
-// longer.
-func (c *Cluster) Struck(kind string, until time.Duration, nodes ...string) bool {
+// Injected reports whether a fault of the given kind was injected into one of the nodes and lasted at least until the
+// given time.
+func (c *Cluster) Injected(kind string, until time.Duration, nodes ...string) bool {
 	return slices.ContainsFunc(c.Nemesis.Log(), func(s nemesis.FaultRecord) bool {
 		lasted := s.Until == 0 || s.Until >= until
 		return s.Kind == kind && lasted && slices.ContainsFunc(s.Nodes,

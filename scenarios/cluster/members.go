@@ -18,8 +18,8 @@ import (
 type members struct {
 	cluster      *Cluster
 	all          []member
-	times        []time.Duration          // until the detection, by death
-	missed       int                      // deaths that were over before the detection
+	times        []time.Duration          // detection time of each death
+	missed       int                      // members that restarted before their death was detected
 	suspectedAt  map[string]time.Duration // the last time at which the member seemed dead, for renamers
 	lastMismatch string                   // the last agent that saw a live member as not alive
 }
@@ -91,8 +91,8 @@ func (m *members) suspected(name string) bool {
 }
 
 // observe records the status that a live server gives a member. A member that left gracefully needs no
-// detection. One that is seen as failed in the moment of its death has died before, and was back
-// only for a short time.
+// detection. One that is already marked as failed when it dies is still marked from an earlier death, and is not
+// measured.
 func (m *members) observe(x *member, status int) {
 	if !x.dead || status == gossip.StatusAlive {
 		return
@@ -112,8 +112,8 @@ func statuses(a *agent.Agent) map[string]int {
 	return all
 }
 
-// agree reports whether every agent sees every other one as alive. The one that disagreed the last time is
-// queried first, since it takes long to query all agents of a large cluster.
+// agree reports whether every agent sees every other one as alive. The agent that disagreed last time is queried
+// first, since querying all agents of a large cluster is slow.
 func (m *members) agree(names []string) (bool, string) {
 	if slices.Contains(names, m.lastMismatch) {
 		names = append([]string{m.lastMismatch}, names...)
@@ -131,7 +131,7 @@ func (m *members) agree(names []string) (bool, string) {
 	return true, ""
 }
 
-// notAlive names a member that an agent does not see as alive.
+// notAlive describes a member that an agent does not see as alive, or returns "".
 func notAlive(name string, members []string, seen map[string]int) string {
 	for _, other := range members {
 		if s := seen[other]; s != gossip.StatusAlive {

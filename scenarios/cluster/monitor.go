@@ -19,8 +19,8 @@ import (
 	"tribune/sim"
 )
 
-// LookEvery is the interval at which the monitor polls the servers.
-const LookEvery = 50 * time.Millisecond
+// PollInterval is the interval at which the monitor polls the servers.
+const PollInterval = 50 * time.Millisecond
 
 // CheckEvery is the interval of checks that read the catalog.
 const CheckEvery = time.Second / 5
@@ -36,7 +36,7 @@ type Monitor struct {
 	replicas []*replicas // of each raft group
 	levels   *levels.Watch
 	commits  Commits
-	replica  *fsm.FSM // the state after the entries; nil before the replay
+	replica  *fsm.FSM // the state after all committed entries; nil before the replay
 	shrunk   bool     // the raft group is too small, which was reported
 
 	met       bool          // the servers of all datacenters have seen each other once
@@ -44,7 +44,7 @@ type Monitor struct {
 
 	leaderless []outage.Span
 	since      time.Duration // the start of the current period without a leader
-	led        bool          // there is a leader
+	hasLeader  bool          // there is a leader
 }
 
 // NewMonitor returns the monitor of a cluster.
@@ -60,7 +60,7 @@ func NewMonitor(c *Cluster) *Monitor {
 }
 
 // Start polls the servers until the cluster is closed.
-func (m *Monitor) Start() { m.cluster.Every(LookEvery, m.Look) }
+func (m *Monitor) Start() { m.cluster.Every(PollInterval, m.Poll) }
 
 // StartLevels begins to measure the resources of all agents. Their nodes must exist. It also checks network
 // coordinates.
@@ -78,18 +78,18 @@ func (m *Monitor) StartLevels() {
 	// A server of another datacenter counts twice: probes have connections of their own.
 	m.levels = levels.New(len(servers)+len(remote), kind, kindOf(m.cluster.World, levels.Agent, agents))
 	m.cluster.Every(time.Second, func() {
-		m.levels.Look(m.cluster.World.Now(), len(m.cluster.Nemesis.Log()) > 0)
+		m.levels.Sample(m.cluster.World.Now(), len(m.cluster.Nemesis.Log()) > 0)
 	})
-	m.cluster.Every(CheckEvery, m.coordinates)
+	m.cluster.Every(CheckEvery, m.checkCoordinates)
 }
 
-// Levels waits until all agents have released their resources. It polls once a second, and less often at more
-// than 100 client agents: counting the goroutines of each node costs the square of the number of nodes.
+// Levels waits until all agents have released their resources. It polls once a second, and less often with 100 client
+// agents or more: counting the goroutines of all nodes takes quadratic time.
 func (m *Monitor) Levels() (l levels.Levels) {
 	pause := time.Second * time.Duration(1+len(m.cluster.Plan.AgentNames())/100)
 	started := m.cluster.World.Now()
 	for {
-		if back, _ := m.levels.Back(&l); back || m.cluster.World.Now()-started >= levels.Limit {
+		if ok, _ := m.levels.Released(&l); ok || m.cluster.World.Now()-started >= levels.Limit {
 			return l
 		}
 		time.Sleep(pause)
@@ -105,8 +105,8 @@ func kindOf(w *sim.World, name string, nodes []string) levels.Kind {
 	return k
 }
 
-// Look polls and checks the current state of all servers.
-func (m *Monitor) Look() {
+// Poll checks the current state of all servers.
+func (m *Monitor) Poll() {
 	m.checkRaft()
 	for _, r := range m.remote {
 		r.checkRaft()
@@ -126,11 +126,12 @@ func (m *Monitor) Members() (bool, string) {
 	return m.federated()
 }
 
-// Doubted reports whether a live member was falsely suspected to be dead, now or shortly before.
-func (m *Monitor) Doubted(name string) bool { return m.members.suspected(name) }
+// Suspected reports whether a live member was falsely suspected to be dead, now or shortly before.
+func (m *Monitor) Suspected(name string) bool { return m.members.suspected(name) }
 
-// Doubt records that a live member is falsely suspected to be dead. The monitor itself only sees the members in gossip.
-func (m *Monitor) Doubt(name string) { m.members.suspectedAt[name] = m.cluster.World.Now() }
+// Suspect records that a live member is falsely suspected to be dead. The monitor itself only sees the members in
+// gossip.
+func (m *Monitor) Suspect(name string) { m.members.suspectedAt[name] = m.cluster.World.Now() }
 
 // checkRaft compares the raft state of the servers with each other and with earlier states.
 func (m *Monitor) checkRaft() {
@@ -158,43 +159,42 @@ func (m *Monitor) checkRaft() {
 	seen = open
 	for _, o := range m.raft.Observe(seen) {
 		leader := verdict.Leader{At: c.World.Now(), Term: o.Term, Server: o.Server}
-		m.deposed(leader)
+		m.checkDeposed(leader)
 		m.leaders = append(m.leaders, leader)
 	}
-	led, committed := false, m.commits.By(c.World.Now())
+	hasLeader, committed := false, m.commits.By(c.World.Now())
 	for _, o := range seen {
-		led = led || o.Leader
+		hasLeader = hasLeader || o.Leader
 		committed = max(committed, o.Committed)
-		m.stillLeads(o)
-		m.quorum(o)
+		m.extendTerm(o)
+		m.checkQuorum(o)
 	}
-	m.leadership(led)
+	m.recordLeadership(hasLeader)
 	if now := c.World.Now(); committed > m.commits.By(now) {
 		m.commits = append(m.commits, commit{now, committed})
 	}
 }
 
-// coordinates checks the network coordinates of the servers.
-func (m *Monitor) coordinates() {
+// checkCoordinates checks the network coordinates of the servers.
+func (m *Monitor) checkCoordinates() {
 	for _, name := range m.cluster.Plan.ServerNames() {
 		if a := m.cluster.agents[name]; a != nil {
-			m.coordinate(name, a.Server().Coordinate())
+			m.checkCoordinate(name, a.Server().Coordinate())
 		}
 	}
 }
 
-// coordinate reports an invalid coordinate. Every node that uses one gets an invalid coordinate
-// itself, so it spreads.
-func (m *Monitor) coordinate(name string, c *api.Coordinate) {
+// checkCoordinate reports an invalid coordinate. It would spread to every node that uses it.
+func (m *Monitor) checkCoordinate(name string, c *api.Coordinate) {
 	if c != nil && coordinate.Check(c) != nil {
 		m.cluster.World.Violate("coordinates",
-			"%s lies at %v, with an error of %v, a height of %v and an adjustment of %v", name, c.Vec, c.Error, c.Height,
-			c.Adjustment)
+			"%s has the coordinate %v, with an error of %v, a height of %v and an adjustment of %v",
+			name, c.Vec, c.Error, c.Height, c.Adjustment)
 	}
 }
 
-// stillLeads extends a leadership term.
-func (m *Monitor) stillLeads(o raftsafety.Observation) {
+// extendTerm extends a leadership term.
+func (m *Monitor) extendTerm(o raftsafety.Observation) {
 	for i := len(m.leaders) - 1; i >= 0 && o.Leader; i-- {
 		if l := &m.leaders[i]; l.Server == o.Server && l.Term == o.Term {
 			l.Until = m.cluster.World.Now()
@@ -240,7 +240,7 @@ func (c *Cluster) Entry(server string, n *consensus.Node, i uint64) (e consensus
 	return e, err
 }
 
-// voters returns the IDs of the raft group as a server knows it.
+// voters returns the IDs of the voters in a server's raft configuration.
 func voters(n *consensus.Node) (ids []string) {
 	group, err := n.Servers()
 	if err != nil {
@@ -263,22 +263,22 @@ func hostOf(address string) string {
 	return a.Addr().String()
 }
 
-// leadership records the times without a leader.
-func (m *Monitor) leadership(led bool) {
+// recordLeadership records the times without a leader.
+func (m *Monitor) recordLeadership(hasLeader bool) {
 	now := m.cluster.World.Now()
-	if led && !m.led {
+	if hasLeader && !m.hasLeader {
 		m.leaderless = append(m.leaderless, outage.Span{From: m.since, To: now})
 	}
-	if !led && m.led {
+	if !hasLeader && m.hasLeader {
 		m.since = now
 	}
-	m.led = led
+	m.hasLeader = hasLeader
 }
 
 // Report completes the result at the end of the run.
 func (m *Monitor) Report(r *verdict.Result) {
-	m.leadership(true)
-	m.cluster.World.Reap() // a panic in the last moment may not be noticed yet
+	m.recordLeadership(true)
+	m.cluster.World.Reap() // a very recent panic may not have been noticed yet
 	for _, n := range m.cluster.World.Nodes() {
 		m.cluster.panicked(n.Name(), n.Err())
 	}
@@ -334,10 +334,10 @@ func (m *Monitor) applied() (index uint64, digest string, err error) {
 	return index, digest, nil
 }
 
-// deposed reports, if the scenario has checks.stable_leader, a leader that lost its leadership although no
+// checkDeposed reports, if the scenario has checks.stable_leader, a leader that lost its leadership although no
 // fault of the scenario names it: a server that comes back after a partition must not disturb the
 // leader (Ongaro's thesis, section 9.6).
-func (m *Monitor) deposed(next verdict.Leader) {
+func (m *Monitor) checkDeposed(next verdict.Leader) {
 	scenario := m.cluster.Plan.Scenario
 	if scenario.Checks.Reigns == "" || len(m.leaders) == 0 {
 		return
@@ -349,13 +349,13 @@ func (m *Monitor) deposed(next verdict.Leader) {
 	}
 }
 
-// quorum reports a raft group that has less than half of its original servers: two such groups
+// checkQuorum reports a raft group that is smaller than a majority of its original servers: two such groups
 // could exist without a common server.
-func (m *Monitor) quorum(o raftsafety.Observation) {
-	voters, made := len(o.Voters), len(m.servers)
-	if voters > 0 && voters < made/2+1 && !m.shrunk {
+func (m *Monitor) checkQuorum(o raftsafety.Observation) {
+	voters, size := len(o.Voters), len(m.servers)
+	if voters > 0 && voters < size/2+1 && !m.shrunk {
 		m.shrunk = true
-		m.cluster.World.Violate("size of the raft group", "%s leads a group of %d, which was made for %d", o.Server,
-			voters, made)
+		m.cluster.World.Violate("size of the raft group", "%s leads a group of %d voters, which began with %d", o.Server,
+			voters, size)
 	}
 }

@@ -21,7 +21,7 @@ const replayLimit = 5 * time.Second
 
 // Replay checks that each committed command was applied exactly once: after any snapshots and
 // restarts all servers have the state of a state machine that applies the committed entries one by
-// one. (Comparing the servers with each other does not show an error that all of them have.)
+// one. (Comparing the servers with each other does not show an error that they all share.)
 func (m *Monitor) Replay(r *verdict.Result) {
 	if gap := m.replay(m.applied); gap != nil {
 		r.Figures.Unreplayed = gap.Error()
@@ -34,7 +34,7 @@ func (m *Monitor) Replay(r *verdict.Result) {
 // replay returns an error if the monitor has not seen all committed entries.
 func (m *Monitor) replay(applied func() (index uint64, digest string, err error)) (gap error) {
 	done := m.cluster.Until(replayLimit, func() (bool, string) {
-		index, theirs, err := applied()
+		index, serverDigest, err := applied()
 		if err != nil {
 			return false, fmt.Sprintf("the servers are not equal: %v", err)
 		}
@@ -46,12 +46,12 @@ func (m *Monitor) replay(applied func() (index uint64, digest string, err error)
 		if m.replica, err = Replay(entries, nil); err != nil {
 			return false, err.Error()
 		}
-		own, err := m.replica.Digest()
+		replayed, err := m.replica.Digest()
 		switch {
 		case err != nil:
 			return false, err.Error()
-		case own != theirs:
-			return false, fmt.Sprintf("the state of the servers at index %d is not the one that %d entries make",
+		case replayed != serverDigest:
+			return false, fmt.Sprintf("the state of the servers at index %d differs from the result of replaying %d entries",
 				index, len(entries))
 		}
 		return true, ""
@@ -90,8 +90,8 @@ func (m *Monitor) Entries() []raftsafety.Entry {
 // Commits returns the commit indexes that the monitor saw.
 func (m *Monitor) Commits() Commits { return m.commits }
 
-// copyOf returns a state machine with the state of another one and nothing else, such as memory that
-// applying commands leaked.
+// copyOf returns a state machine with the same state as f, but without any memory that f leaked while applying
+// commands.
 func copyOf(f *fsm.FSM) (*fsm.FSM, error) {
 	snapshot, err := f.Snapshot()
 	if err != nil {
@@ -115,9 +115,9 @@ func (*sink) ID() string    { return "" }
 func (*sink) Cancel() error { return nil }
 func (*sink) Close() error  { return nil }
 
-// Weigh measures the memory of the processes, and ends them. It needs the state of Replay to
-// compare with.
-func (m *Monitor) Weigh(r *verdict.Result) {
+// MeasureMemory measures the memory of the processes, and kills them. It does nothing unless Replay has produced a
+// state to compare with.
+func (m *Monitor) MeasureMemory(r *verdict.Result) {
 	if m.replica == nil {
 		return
 	}
@@ -127,5 +127,5 @@ func (m *Monitor) Weigh(r *verdict.Result) {
 		return
 	}
 	m.replica = state
-	r.Figures.Memory = m.levels.Weigh(func() { m.replica = nil }, m.cluster.World.Live)
+	r.Figures.Memory = m.levels.MeasureMemory(func() { m.replica = nil }, m.cluster.World.Live)
 }

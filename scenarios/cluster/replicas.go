@@ -15,7 +15,7 @@ type replicas struct {
 	busy     bool            // a difference is being confirmed, or was reported: all later ones may follow from it
 
 	applied func(server string) uint64  // according to raft; 0: the server does not run, or is paused
-	digest  func(server string) string  // "": unknown
+	digest  func(server string) string  // "" if unknown
 	capture func(server string) replica // may wait; the zero value: unknown
 }
 
@@ -68,27 +68,27 @@ func (r *replicas) compare() {
 	if r.busy {
 		return
 	}
-	var one, other string
-	r.cluster.World.OutOfBand(func() { one, other = r.suspects() })
-	if one != "" {
+	var first, second string
+	r.cluster.World.OutOfBand(func() { first, second = r.suspects() })
+	if first != "" {
 		r.busy = true
-		go r.confirm(one, other)
+		go r.confirm(first, second)
 	}
 }
 
 // confirm compares two servers by the indexes of their state machines. Raft's index is cheaper to read, but not exact:
 // it is ahead while an entry waits for the state machine, and behind after raft has restarted on a full disk.
-func (r *replicas) confirm(one, other string) {
-	a, b := r.capture(one), r.capture(other)
+func (r *replicas) confirm(first, second string) {
+	a, b := r.capture(first), r.capture(second)
 	if r.busy = a.applied > 0 && a.applied == b.applied && a.digest != b.digest; r.busy {
 		r.cluster.World.Violate("equal replicas", "%s and %s have both applied entries up to %d, and their states differ",
-			one, other, a.applied)
+			first, second, a.applied)
 	}
 }
 
 // suspects compares each server that is due with another one at the same index of raft. It returns the first pair with
 // different states, or "".
-func (r *replicas) suspects() (one, other string) {
+func (r *replicas) suspects() (first, second string) {
 	now := r.cluster.World.Now()
 	states := make([]replica, len(r.servers))
 	newest := uint64(0)

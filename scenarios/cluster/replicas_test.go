@@ -3,10 +3,10 @@ package cluster
 import "testing"
 
 // After a full disk raft starts again below the index of its state machine.
-func TestAStateThatIsAheadOfRaftIsNoDifference(t *testing.T) {
+func TestConfirmIgnoresStateAheadOfRaft(t *testing.T) {
 	states := map[string]replica{"s1": {7, "old"}, "s2": {9, "new"}}
 	r := replicas{busy: true, capture: func(server string) replica { return states[server] }}
 	if r.confirm("s1", "s2"); r.busy {
-		t.Errorf("confirm() reports a difference between %+v", states)
+		t.Errorf("confirm() reports a difference between %+v, want none at different indexes", states)
 	}
 }

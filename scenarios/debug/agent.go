@@ -37,7 +37,7 @@ func agents() debugger.Program {
 	}
 }
 
-// cells are a node's values in the columns of the table of nodes.
+// cells returns a node's row in the table of nodes.
 func cells(n *look.Node) []any {
 	r := look.Part[state.Raft](n, state.PartRaft)
 	switch {
@@ -60,19 +60,19 @@ func raftCommand(ctx context.Context, s *debugger.Session, arg string) error {
 	if err != nil {
 		return err
 	}
-	what := "follows"
+	role := "follows"
 	if r.Leader {
-		what = "leads"
+		role = "leads"
 	} else if r.Candidate {
-		what = "is a candidate"
+		role = "is a candidate"
 	}
-	s.Printf("%s in term %d; log %d to %d, committed %d, applied %d\n", what, r.Term, r.First, r.Last, r.Committed,
+	s.Printf("%s in term %d; log %d to %d, committed %d, applied %d\n", role, r.Term, r.First, r.Last, r.Committed,
 		r.Applied)
 	leader := cmp.Or(r.LeaderAddress, "nobody")
 	s.Printf("known leader: %s\nraft configuration: %s\n", leader, strings.Join(r.Group, " "))
 	s.Printf("its own ID: %s\nthe digest of its state: %s\n", r.ID, r.Digest)
 	for _, k := range slices.Sorted(maps.Keys(r.Stats)) {
-		switch k { // shown above, or without a meaning here
+		switch k { // shown above, or irrelevant here
 		case "term", "state", "commit_index", "applied_index", "last_log_index", "latest_configuration":
 		default:
 			if !strings.Contains(k, "version") {
@@ -93,7 +93,7 @@ func logCommand(ctx context.Context, s *debugger.Session, arg string) error {
 		return err
 	}
 	if l.Err != "" {
-		s.Printf("it could not be read further back: %s\n", l.Err)
+		s.Printf("earlier entries could not be read: %s\n", l.Err)
 	}
 	var rows []string
 	for _, e := range slices.Backward(l.Entries[:min(n, len(l.Entries))]) {
@@ -151,7 +151,7 @@ func checksCommand(ctx context.Context, s *debugger.Session, arg string) error {
 func printChecks(s *debugger.Session, checks []api.HealthCheck) {
 	var rows []string
 	for _, c := range checks {
-		rows = append(rows, debugger.Row(c.Node, c.CheckID, c.ServiceID, c.Status, short(c.Output), c.ModifyIndex))
+		rows = append(rows, debugger.Row(c.Node, c.CheckID, c.ServiceID, c.Status, quoteTruncated(c.Output), c.ModifyIndex))
 	}
 	s.Table(debugger.Row("NODE", "CHECK", "SERVICE", "STATUS", "OUTPUT", "MODIFIED"), rows...)
 }
@@ -195,16 +195,16 @@ func kvCommand(ctx context.Context, s *debugger.Session, arg string) error {
 	var rows []string
 	for _, e := range *entries {
 		if strings.HasPrefix(e.Key, prefix) {
-			rows = append(rows, debugger.Row(e.Key, short(string(e.Value)), e.CreateIndex, e.ModifyIndex, e.LockIndex,
-				e.Session))
+			rows = append(rows, debugger.Row(e.Key, quoteTruncated(string(e.Value)), e.CreateIndex, e.ModifyIndex,
+				e.LockIndex, e.Session))
 		}
 	}
 	s.Table(debugger.Row("KEY", "VALUE", "CREATED", "MODIFIED", "LOCKED", "SESSION"), rows...)
 	return nil
 }
 
-// short is a text in quotes, cut where a line would grow too long.
-func short(text string) string {
+// quoteTruncated quotes text, truncated to keep lines short.
+func quoteTruncated(text string) string {
 	const limit = 40
 	if text == "" {
 		return ""

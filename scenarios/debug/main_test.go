@@ -14,8 +14,7 @@ import (
 	"tribune/sim/launch"
 )
 
-// TestMain makes this test binary one with the deterministic runtime, and each run and
-// each inspection a process of its own.
+// TestMain rebuilds the test binary with the deterministic runtime. Each run and each inspection is a child process.
 func TestMain(m *testing.M) {
 	launch.ChildMain(runner.Children())
 	launch.Ensure("tribune/scenarios/debug", true)
@@ -26,7 +25,7 @@ func TestMain(m *testing.M) {
 func recorded(t *testing.T) Recorded {
 	t.Helper()
 	s, err := format.Parse("short.yaml", []byte(`
-about: To be looked into.
+about: A run for the debugger.
 topology: {servers: 3, clients: 2}
 workload: {rate: 30, keys: 3}
 disk: {sync: 2ms}
@@ -55,7 +54,7 @@ func commandOutput(t *testing.T, s *debugger.Session, out *bytes.Buffer, command
 	if strings.Contains(out.String(), "REPLAY DIVERGED") {
 		t.Errorf("the replay diverged from the recorded run:\n%s", out.String())
 	}
-	note := regexp.MustCompile(`(?m)^\(replayed up to here.*\)\n`) // of a machine that is slow just now
+	note := regexp.MustCompile(`(?m)^\(replayed up to here.*\)\n`) // progress, printed only on a slow machine
 	return note.ReplaceAllString(out.String(), "")
 }
 
@@ -65,21 +64,21 @@ func TestInspection(t *testing.T) {
 	var out bytes.Buffer
 	s := New(r, &out)
 	run := func(command string) string { return commandOutput(t, s, &out, command) }
-	t.Run("the run is the one that nobody records", func(t *testing.T) {
+	t.Run("recording does not change the run", func(t *testing.T) {
 		o := r.Order
 		o.Passages = 0
 		o.Trace = false
 		plain, err := runner.Run(t.Context(), "", o, launch.Perturb{}, runner.Listener{})
 		if err != nil || plain.Fingerprint != r.Result.Fingerprint || len(r.Result.Passages) == 0 || len(plain.Passages) > 0 {
-			t.Errorf("%v: fingerprints %s and %s, with %d points", err, plain.Fingerprint, r.Result.Fingerprint,
-				len(r.Result.Passages))
+			t.Errorf("Run() = fingerprint %s, %d trigger hits, %v; want the recorded %s, and hits only in the recording (%d)",
+				plain.Fingerprint, len(plain.Passages), err, r.Result.Fingerprint, len(r.Result.Passages))
 		}
 	})
 	terms := r.Result.Leaders
 	if len(terms) < 2 {
-		t.Fatalf("no second leader: %+v", terms)
+		t.Fatalf("leaders = %+v, want at least two", terms)
 	}
-	t.Run("an election changes what is seen", func(t *testing.T) {
+	t.Run("state before and after an election", func(t *testing.T) {
 		first, second := terms[0], terms[1]
 		run("goto " + first.At.String())
 		before, paused := run("raft "+first.Server), run("nodes")
@@ -98,19 +97,19 @@ func TestInspection(t *testing.T) {
 		}
 		if text := run("goroutines " + second.Server + " runLeader"); !strings.Contains(text,
 			"1 waiting for") || !strings.Contains(text, "raft.(*Raft).run ") {
-			t.Errorf("no goroutine of a leader: %s", text)
+			t.Errorf("goroutines printed %q, want the leader's raft loop", text)
 		}
 	})
-	t.Run("nothing is not silence", func(t *testing.T) {
+	t.Run("an empty result prints none", func(t *testing.T) {
 		if text := run("sessions s1") + run("kv s1 nosuch"); strings.Count(text, "none") != 2 {
-			t.Errorf("output for an empty result = %q", text)
+			t.Errorf("sessions and kv printed %q, want none twice", text)
 		}
 	})
-	t.Run("a disk that stalls holds nobody up who looks", func(t *testing.T) {
+	t.Run("a stalled disk does not block inspection", func(t *testing.T) {
 		run("goto 12.5s")
 		run("nodes")
 		if text := run("goroutines s2 simdisk"); !strings.Contains(text, "simdisk.(*Disk).enter") {
-			t.Errorf("nobody waits for the disk: %s", text)
+			t.Errorf("goroutines printed %q, want one that waits for the disk", text)
 		}
 	})
 	t.Run("at any event, the start and the end", func(t *testing.T) {

@@ -31,15 +31,15 @@ type Recorded struct {
 
 // Record executes a run and keeps its trace, and the hits of triggers.
 func Record(ctx context.Context, binary string, o runner.Order, l runner.Listener) (Recorded, error) {
-	var kept bytes.Buffer
+	var recording bytes.Buffer
 	o.Trace = true
 	o.Passages = debugger.MaxHits
-	l.Trace = &kept
+	l.Trace = &recording
 	r, err := runner.Run(ctx, binary, o, launch.Perturb{}, l)
 	if err != nil {
 		return Recorded{}, err
 	}
-	events, err := debugger.ReadAll(&kept)
+	events, err := debugger.ReadAll(&recording)
 	return Recorded{Made: report.Made{Order: o}, Binary: binary, Result: r, Events: events}, err
 }
 
@@ -54,7 +54,7 @@ func Open(dir string) (Recorded, error) {
 	if err != nil {
 		return Recorded{}, err
 	}
-	defer func() { _ = in.Close() }() // only read
+	defer func() { _ = in.Close() }() // read-only
 	events, err := debugger.ReadAll(in)
 	if err != nil {
 		return Recorded{}, fmt.Errorf("%s: %w", name, err)

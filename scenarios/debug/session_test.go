@@ -85,7 +85,7 @@ sync.(*Mutex).Lock(...)
 	/go/src/sync/mutex.go:46
 `
 
-// parts are parts of an agent's state as JSON.
+// parts encodes the parts of an agent's state as JSON.
 func parts(t *testing.T, all map[string]any) map[string]json.RawMessage {
 	t.Helper()
 	texts := map[string]json.RawMessage{}
@@ -99,10 +99,10 @@ func parts(t *testing.T, all map[string]any) map[string]json.RawMessage {
 	return texts
 }
 
-// seen returns the snapshot of the run after 7 s.
-func seen(t *testing.T) look.Snapshot {
+// fakeState returns the snapshot of the run after 7 s.
+func fakeState(t *testing.T) look.Snapshot {
 	t.Helper()
-	leads := state.Raft{
+	leaderState := state.Raft{
 		Status:   consensus.Status{ID: "id-2", Leader: true, Term: 3, First: 1, Last: 7, Committed: 6, Applied: 6},
 		LeaderID: "id-2", LeaderAddress: "10.0.0.2:8300", Group: []string{"10.0.0.1:8300", "10.0.0.2:8300"},
 		Stats: map[string]string{"num_peers": "1", "state": "Leader"}, Digest: "d1",
@@ -126,7 +126,7 @@ func seen(t *testing.T) look.Snapshot {
 			Sockets: []simnet.Socket{{Protocol: "tcp", State: "established", Local: "10.0.0.2:8300",
 				Remote: "10.0.0.1:40000", Peer: "s1", Unsent: 7}},
 			State: parts(t, map[string]any{
-				state.PartRaft:    leads,
+				state.PartRaft:    leaderState,
 				state.PartMembers: members,
 				state.PartLog: state.Log{Entries: []state.Entry{{Index: 7, Term: 3, Text: "kv set k2"},
 					{Index: 6, Term: 3, Text: "noop"}, {Index: 5, Term: 2, Text: "kv set k1"}}},
@@ -144,13 +144,13 @@ func seen(t *testing.T) look.Snapshot {
 	}}
 }
 
-var rewrite = flag.Bool("rewrite", false, "write down what the sessions print now")
+var rewrite = flag.Bool("rewrite", false, "update the golden file")
 
-// play runs the commands of a written session, lines that begin with "$ ", and returns the session with the
+// play runs the commands of a golden file, the lines that begin with "$ ", and returns the session with the
 // current output.
-func play(t *testing.T, s *debugger.Session, out *bytes.Buffer, written string) string {
+func play(t *testing.T, s *debugger.Session, out *bytes.Buffer, golden string) string {
 	t.Helper()
-	for line := range strings.Lines(written) {
+	for line := range strings.Lines(golden) {
 		command, ok := strings.CutPrefix(line, "$ ")
 		if !ok {
 			continue
@@ -174,7 +174,7 @@ func fingerprint(events []trace.Event) string {
 
 func TestSessionMatchesItsGoldenFile(t *testing.T) {
 	const name = "testdata/session.txt"
-	written, err := os.ReadFile(name)
+	golden, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -184,19 +184,19 @@ func TestSessionMatchesItsGoldenFile(t *testing.T) {
 		if at.Event < 9 {
 			return look.Snapshot{}, errors.New("there is nothing to see there")
 		}
-		now := seen(t)
+		now := fakeState(t)
 		now.Events = at.Event + 1
 		now.Fingerprint = fingerprint(run.Events[:now.Events])
 		return now, nil
 	}
 	s := debugger.New(run, agents(), &out)
-	got := play(t, s, &out, string(written))
+	got := play(t, s, &out, string(golden))
 	if *rewrite {
 		if err := os.WriteFile(name, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if d := cmp.Diff(string(written), got); d != "" {
-		t.Errorf("%s (go test -rewrite writes down what it is now)", d)
+	if d := cmp.Diff(string(golden), got); d != "" {
+		t.Errorf("session differs (-want +got); update it with go test -rewrite:\n%s", d)
 	}
 }

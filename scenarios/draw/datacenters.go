@@ -11,17 +11,17 @@ import (
 // datacenters generates the datacenters. They make a run expensive, so if the bounds allow a single
 // one, three scenarios in four have only one.
 func (d *generator) datacenters() {
-	between, r := d.bounds.Datacenters, d.stream("datacenters")
-	if len(between) != 2 || len(d.from.Datacenters) > 0 && len(d.from.Explore.Datacenters) == 0 {
+	bounds, r := d.bounds.Datacenters, d.stream("datacenters")
+	if len(bounds) != 2 || len(d.from.Datacenters) > 0 && len(d.from.Explore.Datacenters) == 0 {
 		return
 	}
 	d.s.Datacenters = nil
-	if between[1] < 2 || between[0] < 2 && r.IntN(4) > 0 {
+	if bounds[1] < 2 || bounds[0] < 2 && r.IntN(4) > 0 {
 		return
 	}
 	clouds := spec.Clouds()
 	regions := clouds[r.IntN(len(clouds))].Regions()
-	for i, region := range r.Perm(len(regions))[:nemesis.Uniform(r, max(between[0], 2), between[1])] {
+	for i, region := range r.Perm(len(regions))[:nemesis.Uniform(r, max(bounds[0], 2), bounds[1])] {
 		dc := spec.Datacenter{Region: regions[region]}
 		if i > 0 {
 			dc.Servers = 1 + 2*r.IntN(2)
@@ -48,10 +48,10 @@ func (d *generator) wanCandidates(kinds []string, round int) (all []candidate) {
 		ends := r.Perm(n)
 		m.Targets = []string{spec.DatacenterName(ends[0])}
 		for _, c := range d.candidate(m, kind, "datacenters", round) {
-			c.Target = m.Targets[0] // a drawn loss has none
+			c.Target = m.Targets[0] // a generated loss has no target
 			link := c.Fault
 			link.Shape, link.With = "", spec.DatacenterName(ends[1])
-			if r.IntN(2) == 0 && len(format.Fitting(d.s, []spec.Fault{link})) > 0 {
+			if r.IntN(2) == 0 && len(format.ValidFaults(d.s, []spec.Fault{link})) > 0 {
 				c.Fault = link
 			}
 			all = append(all, c)

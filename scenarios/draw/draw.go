@@ -29,7 +29,7 @@ func Plan(s spec.Scenario, seed uint64) spec.Plan {
 
 // Scenario generates a complete scenario near s from the seed: a storm, if s is one; otherwise within the
 // bounds in s.Explore, with defaults near the values of s. If the expected results of s depend on
-// its clients and faults (Delicate), only values with bounds in s.Explore are generated.
+// its clients and faults (see [Sensitive]), only values with bounds in s.Explore are generated.
 func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 	if s.Storm {
 		s = storm(s, seed)
@@ -45,8 +45,7 @@ func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 
 // storm generates a scenario: the times of faults and the settings themselves, such as the kinds of
 // faults, their number and strength, the number of servers, and the work of the clients (Groce et
-// al., Swarm Testing, 2012: runs that each leave something out find more than runs that all have
-// everything).
+// al., Swarm Testing, 2012: runs that each omit some features find more bugs than runs that all use every feature).
 func storm(s spec.Scenario, seed uint64) spec.Scenario {
 	d := generator{seed: seed, from: s, s: s, bounds: bounds(s)}
 	d.s.Explore = spec.Explore{}
@@ -57,9 +56,9 @@ func storm(s spec.Scenario, seed uint64) spec.Scenario {
 // bounds returns the bounds of the file, completed by defaults.
 func bounds(s spec.Scenario) spec.Explore {
 	if s.Storm {
-		return orElse(s.Explore, stormBounds())
+		return withDefaults(s.Explore, stormBounds())
 	}
-	e := orElse(s.Explore, near(s))
+	e := withDefaults(s.Explore, nearbyBounds(s))
 	if len(e.Kinds) == 0 && len(e.Faults)+len(e.Targets)+len(e.On) > 0 {
 		e.Kinds = kinds(s)
 	}
@@ -79,20 +78,20 @@ func survivable() []string {
 
 // kinds returns the survivable kinds of the scenario's faults; if it has none, all survivable kinds.
 func kinds(s spec.Scenario) []string {
-	stormy := survivable()
+	allowed := survivable()
 	var kinds []string
 	for _, f := range s.Faults {
-		if slices.Contains(stormy, f.Kind) && !slices.Contains(kinds, f.Kind) {
+		if slices.Contains(allowed, f.Kind) && !slices.Contains(kinds, f.Kind) {
 			kinds = append(kinds, f.Kind)
 		}
 	}
 	if len(kinds) == 0 {
-		return stormy
+		return allowed
 	}
 	return kinds
 }
 
-// stormBounds are the default bounds of a storm.
+// stormBounds returns the default bounds of a storm.
 func stormBounds() spec.Explore {
 	times := func(low, high time.Duration) []spec.Duration {
 		return []spec.Duration{{Duration: low}, {Duration: high}}
@@ -117,17 +116,17 @@ func stormBounds() spec.Explore {
 	return e
 }
 
-// near are the default bounds of other scenarios: half to twice each number, and no clients of
-// groups that the scenario does not have.
-func near(s spec.Scenario) spec.Explore {
-	if Delicate(s) {
+// nearbyBounds returns the default bounds of a scenario that is not a storm: half to twice each number, and no
+// clients of groups that the scenario does not have.
+func nearbyBounds(s spec.Scenario) spec.Explore {
+	if Sensitive(s) {
 		return spec.Explore{}
 	}
-	half := func(n, least int) []int {
+	half := func(n, minimum int) []int {
 		if n == 0 {
 			return nil
 		}
-		return []int{min(max(n/2, least), n), max(n, min(2*n, 100))}
+		return []int{min(max(n/2, minimum), n), max(n, min(2*n, 100))}
 	}
 	t, w := s.Topology, s.Workload
 	e := spec.Explore{
@@ -146,12 +145,13 @@ func near(s spec.Scenario) spec.Explore {
 	return e
 }
 
-// Delicate reports whether a scenario must not be varied freely, since its expected results depend on the
-// clients and the times of faults: because of the checks or of audits, because of renamers, which need faults that spare
-// client agents, or because of a fault that a cluster survives only a few times.
-func Delicate(s spec.Scenario) bool {
+// Sensitive reports whether a scenario must not be varied freely, because its expected results depend on its clients
+// and on the timing of its faults. That is so if it expects a violation or checks time bounds, if it has audits or
+// renamers (which need faults that spare client agents), or if it has a fault that a cluster survives only a few
+// times.
+func Sensitive(s spec.Scenario) bool {
 	for _, f := range s.Faults {
-		if f.Kind == "bit-rot" || delicate(f.Kind) {
+		if f.Kind == "bit-rot" || limitedKind(f.Kind) {
 			return true
 		}
 	}
@@ -165,15 +165,15 @@ func Delicate(s spec.Scenario) bool {
 		c.Bounds != "" || c.Reigns != "" || c.Outage.Duration > 0 || c.Behind.Duration > 0
 }
 
-func delicate(kind string) bool {
+func limitedKind(kind string) bool {
 	return slices.ContainsFunc(faults.Kinds(), func(k faults.Kind) bool { return k.Name == kind && k.Delicate })
 }
 
-// orElse completes bounds with defaults.
-func orElse(e, defaults spec.Explore) spec.Explore {
+// withDefaults completes bounds with defaults.
+func withDefaults(e, defaults spec.Explore) spec.Explore {
 	groups := defaults.Groups
-	for group, between := range e.Groups {
-		groups = groups.With(group, between)
+	for group, limits := range e.Groups {
+		groups = groups.With(group, limits)
 	}
 	e.Groups = groups
 	fill(reflect.ValueOf(&e).Elem(), reflect.ValueOf(defaults))
@@ -230,7 +230,7 @@ func (d *generator) all() spec.Scenario {
 	if len(e.Network) > 0 {
 		d.s.Network.Model = e.Network[d.stream("network").IntN(len(e.Network))]
 		if d.s.Network.Model != "lan" {
-			d.multiply(max(d.s.Agent.RaftMultiplier, 2))
+			d.setMultiplier(max(d.s.Agent.RaftMultiplier, 2))
 		}
 	}
 	d.span("sync", e.Sync, &d.s.Disk.Sync)
@@ -240,7 +240,7 @@ func (d *generator) all() spec.Scenario {
 	if t.Agents == 0 {
 		d.s = WithoutAgents(d.s)
 	}
-	if d.s.Schedule.Kind == "" && (d.s.Storm || !Delicate(d.from)) {
+	if d.s.Schedule.Kind == "" && (d.s.Storm || !Sensitive(d.from)) {
 		d.s.Schedule = randomSchedule(d.seed)
 	}
 	d.acls()
@@ -250,8 +250,8 @@ func (d *generator) all() spec.Scenario {
 	return d.s
 }
 
-// checks removes expectations about clients that were not generated, and the one that default reads
-// are linearizable: they may be stale if a leader is paused or its clock is slow.
+// checks removes expectations about clients that were not generated, and the expectation that default reads are
+// linearizable: they may be stale if a leader is paused or its clock is slow.
 func (d *generator) checks() {
 	if limit := &d.s.Recovery.Members.Duration; *limit == spec.DefaultMembers(d.from.Topology) {
 		*limit = spec.DefaultMembers(d.s.Topology)
@@ -271,8 +271,8 @@ func (d *generator) checks() {
 	}
 }
 
-// multiply sets the multiplier of raft's times, and the lag that goes with it.
-func (d *generator) multiply(by int) {
+// setMultiplier sets the raft multiplier, and the default lag that depends on it.
+func (d *generator) setMultiplier(by int) {
 	if d.s.Checks.Lag.Duration == spec.DefaultLag(d.s.Agent.RaftMultiplier) {
 		d.s.Checks.Lag.Duration = spec.DefaultLag(by)
 	}
@@ -296,15 +296,15 @@ func (d *generator) servers() {
 	d.s.Topology.Servers = odd[d.stream("servers").IntN(len(odd))]
 }
 
-func (d *generator) number(value string, between []int, into *int) {
-	if len(between) == 2 {
-		*into = nemesis.Uniform(d.stream(value), between[0], between[1])
+func (d *generator) number(value string, limits []int, into *int) {
+	if len(limits) == 2 {
+		*into = nemesis.Uniform(d.stream(value), limits[0], limits[1])
 	}
 }
 
-func (d *generator) span(value string, between []spec.Duration, into *spec.Duration) {
-	if len(between) == 2 {
-		into.Duration = nemesis.LogUniform(d.stream(value), between[0].Duration, between[1].Duration)
+func (d *generator) span(value string, limits []spec.Duration, into *spec.Duration) {
+	if len(limits) == 2 {
+		into.Duration = nemesis.LogUniform(d.stream(value), limits[0].Duration, limits[1].Duration)
 	}
 }
 
@@ -349,14 +349,14 @@ func WithoutAgents(s spec.Scenario) spec.Scenario {
 	}
 	s.Workload.Via = defaults.Via
 	s.Workload.Sessions = defaults.Sessions
-	s.Faults = format.Fitting(s, s.Faults)
+	s.Faults = format.ValidFaults(s, s.Faults)
 	return s
 }
 
-// faults generates the faults of the kinds in the bounds. The scenario's faults of other kinds stay
-// as they are; in a storm, all.
+// faults generates the faults of the kinds in the bounds. The scenario's own faults of other kinds are kept; a storm
+// keeps all of its own.
 func (d *generator) faults() {
-	kept := slices.DeleteFunc(format.Fitting(d.s, d.s.Faults), func(f spec.Fault) bool {
+	kept := slices.DeleteFunc(format.ValidFaults(d.s, d.s.Faults), func(f spec.Fault) bool {
 		return !d.s.Storm && slices.Contains(d.bounds.Kinds, f.Kind)
 	})
 	all := d.pool()
@@ -365,21 +365,21 @@ func (d *generator) faults() {
 		slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.rank, b.rank) })
 		all = all[:max(min(n-len(kept), len(all)), 0)]
 	} else {
-		all = slices.DeleteFunc(all, func(c candidate) bool { return !c.taken })
+		all = slices.DeleteFunc(all, func(c candidate) bool { return !c.selected })
 	}
-	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.place, b.place) })
+	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.position, b.position) })
 	d.s.Faults = kept
 	for _, c := range all {
 		d.s.Faults = append(d.s.Faults, c.Fault)
 	}
 }
 
-// candidate is a fault that may be taken.
+// candidate is a fault that may be selected.
 type candidate struct {
 	spec.Fault
-	place int     // in the order of kinds
-	rank  float64 // if a number of faults is chosen, the lowest ranks are taken
-	taken bool    // otherwise
+	position int     // in the order of kinds
+	rank     float64 // if the number of faults is bounded, the lowest ranks are selected
+	selected bool    // if it is not bounded
 }
 
 // pool generates candidates: one of each kind, or as many of each as the chosen number needs.
@@ -390,7 +390,7 @@ func (d *generator) pool() []candidate {
 	if len(d.bounds.Faults) == 2 && len(m.Kinds) > 0 {
 		rounds = (d.bounds.Faults[1] + len(m.Kinds) - 1) / len(m.Kinds)
 	}
-	ofAgents := nemesis.Mix{Percent: 50, Targets: []string{faults.Agent}, Shapes: []string{"isolate"}}
+	agentMix := nemesis.Mix{Percent: 50, Targets: []string{faults.Agent}, Shapes: []string{"isolate"}}
 	for round := range rounds {
 		for _, kind := range m.Kinds {
 			if !slices.Equal(m.Targets, []string{faults.Agent}) {
@@ -403,12 +403,12 @@ func (d *generator) pool() []candidate {
 		}
 		for _, kind := range kindsForAgents() {
 			if slices.Contains(m.Kinds, kind) {
-				all = append(all, d.candidate(ofAgents, kind, "agents", round)...)
+				all = append(all, d.candidate(agentMix, kind, "agents", round)...)
 			}
 		}
 	}
 	for i := range all {
-		all[i].place = i
+		all[i].position = i
 	}
 	return all
 }
@@ -421,14 +421,14 @@ func kindsForAgents() []string {
 // candidate generates a fault of a kind; none if the kind is not valid in the scenario.
 func (d *generator) candidate(m nemesis.Mix, kind, targets string, round int) []candidate {
 	r := d.stream(fmt.Sprintf("fault %s of %s %d", kind, targets, round))
-	c := candidate{rank: r.Float64(), taken: r.IntN(100) < m.Percent}
+	c := candidate{rank: r.Float64(), selected: r.IntN(100) < m.Percent}
 	m.Kinds = []string{kind}
 	m.Percent = 100
 	for _, f := range nemesis.Random(r, d.s.Duration.Duration, m) {
-		if fits := format.Fitting(d.s, []spec.Fault{f}); len(fits) == 0 {
-			f.Target = "" // expel takes none
+		if valid := format.ValidFaults(d.s, []spec.Fault{f}); len(valid) == 0 {
+			f.Target = "" // expel takes no target
 		}
-		if fits := format.Fitting(d.s, []spec.Fault{f}); len(fits) > 0 {
+		if valid := format.ValidFaults(d.s, []spec.Fault{f}); len(valid) > 0 {
 			c.Fault = f
 			return []candidate{c}
 		}
@@ -436,8 +436,8 @@ func (d *generator) candidate(m nemesis.Mix, kind, targets string, round int) []
 	return nil
 }
 
-// Mix describes the faults that are generated or varied for a scenario that was generated from the bounds
-// of another. It has no kinds if the faults are to stay.
+// Mix describes the faults that are generated or varied for s, which was generated from the bounds of from. It has no
+// kinds if the faults must not change.
 func Mix(s, from spec.Scenario) nemesis.Mix {
 	m, e := nemesis.DefaultMix(), bounds(from)
 	m.Kinds = e.Kinds
@@ -468,7 +468,7 @@ func Mix(s, from spec.Scenario) nemesis.Mix {
 	return m
 }
 
-// randomSchedule chooses the order in which goroutines run: each kind of schedule finds other bugs.
+// randomSchedule chooses the order in which goroutines run: each kind of schedule finds different bugs.
 func randomSchedule(seed uint64) spec.Schedule {
 	r := sim.Stream(seed, "schedule")
 	depth := 1 + r.IntN(4)

@@ -24,15 +24,15 @@ func TestDefaultLag(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := s.Checks.Lag.Duration; got != want {
-			t.Errorf("with %q the lag is %v, want %v", text, got, want)
+			t.Errorf("Parse(%q): lag = %v, want %v", text, got, want)
 		}
-		drawn := draw.Scenario(*s, 1)
+		generated := draw.Scenario(*s, 1)
 		if s.Agent.RaftMultiplier == 1 {
-			want = 1100 * time.Millisecond // a wide network doubles raft's times
+			want = 1100 * time.Millisecond // a WAN doubles the raft multiplier
 		}
-		if got := drawn.Checks.Lag.Duration; got != want {
+		if got := generated.Checks.Lag.Duration; got != want {
 			t.Errorf("with %q and a raft multiplier of %d the generated lag = %v, want %v", text,
-				drawn.Agent.RaftMultiplier, got, want)
+				generated.Agent.RaftMultiplier, got, want)
 		}
 	}
 }
@@ -47,13 +47,13 @@ func TestDefaultTimeForMembers(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := s.Recovery.Members.Duration; got != want {
-			t.Errorf("with %q it is %v, want %v", text, got, want)
+			t.Errorf("Parse(%q): recovery.members = %v, want %v", text, got, want)
 		}
 		if want > time.Minute {
 			want = 6 * time.Minute
 		}
 		if got := draw.Scenario(*s, 1).Recovery.Members.Duration; got != want {
-			t.Errorf("with %q and 60 to 70 agents it is %v, want %v", text, got, want)
+			t.Errorf("Scenario(%q) with 60 to 70 agents: recovery.members = %v, want %v", text, got, want)
 		}
 	}
 }
@@ -92,7 +92,7 @@ explore:
 	return *s
 }
 
-// parts has, for each bound, a function that removes the parts of a scenario that the bound
+// parts returns, for each bound, a function that removes the parts of a scenario that the bound
 // alone decides. The faults also depend on the nodes.
 func parts() map[string]func(*spec.Scenario) {
 	all := map[string]func(*spec.Scenario){
@@ -140,7 +140,7 @@ func parts() map[string]func(*spec.Scenario) {
 	return all
 }
 
-// removals has, for each bound, a function that removes it.
+// removals returns, for each bound, a function that removes it.
 func removals() map[string]func(*spec.Explore) {
 	all := map[string]func(*spec.Explore){}
 	for f := range reflect.TypeFor[spec.Explore]().Fields() {
@@ -199,17 +199,17 @@ func TestGeneratedDefaultReadsNeedNotBeLinearizable(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		drawn := draw.Scenario(*s, 1)
-		if got := drawn.Checks.Linearizable; got != c.want {
+		generated := draw.Scenario(*s, 1)
+		if got := generated.Checks.Linearizable; got != c.want {
 			t.Errorf("Scenario(%q): Checks.Linearizable = %q, want %q", c.text, got, c.want)
 		}
-		if err := format.Check(drawn); err != nil {
+		if err := format.Check(generated); err != nil {
 			t.Error(err)
 		}
 	}
 }
 
-func TestRemovedBoundLeavesOtherDraws(t *testing.T) {
+func TestRemovingABoundKeepsOtherValues(t *testing.T) {
 	for bound, remove := range removals() {
 		blank := parts()[bound]
 		if blank == nil {
@@ -223,7 +223,7 @@ func TestRemovedBoundLeavesOtherDraws(t *testing.T) {
 			remove(&without.Explore)
 			a, b := draw.Scenario(with, seed), draw.Scenario(without, seed)
 			if n := len(a.Faults); n < 1 || n > 9+len(with.Faults) {
-				t.Errorf("seed %d has %d faults", seed, n)
+				t.Errorf("Scenario(seed %d) has %d faults, want 1 to %d", seed, n, 9+len(with.Faults))
 			}
 			differs = differs || !reflect.DeepEqual(a, b)
 			blank(&a)
@@ -245,38 +245,38 @@ func TestRemovedKindLeavesOtherFaults(t *testing.T) {
 		s.Duration.Duration = time.Minute
 		s.Explore.Kinds = []string{"partition", "loss", "kill", "power", "pause", "disk-full", "clock-jump"}
 		seed := rapid.Uint64().Draw(t, "seed")
-		gone := rapid.SampledFrom(s.Explore.Kinds).Draw(t, "gone")
+		removed := rapid.SampledFrom(s.Explore.Kinds).Draw(t, "gone")
 		var want []spec.Fault
 		for _, f := range draw.Scenario(s, seed).Faults {
-			if f.Kind != gone {
+			if f.Kind != removed {
 				want = append(want, f)
 			}
 		}
 		s.Explore.Kinds = slices.DeleteFunc(slices.Clone(s.Explore.Kinds),
-			func(kind string) bool { return kind == gone })
+			func(kind string) bool { return kind == removed })
 		if got := draw.Scenario(s, seed).Faults; !slices.Equal(got, want) {
-			t.Errorf("without %s\n%v\nwant\n%v", gone, got, want)
+			t.Errorf("faults without the kind %s =\n%v\nwant\n%v", removed, got, want)
 		}
 	})
 }
 
-// TestDelicateScenariosKeepTheirFaults: if a scenario expects an anomaly or a short outage, only the
+// TestSensitiveScenariosKeepTheirFaults: if a scenario expects an anomaly or a short outage, only the
 // parts named by its bounds are generated.
-func TestDelicateScenariosKeepTheirFaults(t *testing.T) {
+func TestSensitiveScenariosKeepTheirFaults(t *testing.T) {
 	for _, file := range []string{"stale-lease.yaml", "disk-stalled.yaml", "service-dies.yaml",
 		"returning-follower.yaml", "default-reads.yaml", "bit-rot.yaml", "renames.yaml"} {
 		s := load(t, file)
-		drawn := draw.Scenario(s, 5)
+		generated := draw.Scenario(s, 5)
 		s.Seed = 5
 		s.Allow.MissedFaults = true // another seed may not fire a trigger
-		if !reflect.DeepEqual(drawn, s) {
-			t.Errorf("Scenario() changed %s to\n%s", file, format.Write(drawn, ""))
+		if !reflect.DeepEqual(generated, s) {
+			t.Errorf("Scenario() changed %s to\n%s", file, format.Write(generated, ""))
 		}
 		s.Explore.Clients = []int{50, 50}
 		s.Explore.Faults = []int{4, 4}
-		if drawn = draw.Scenario(s, 5); drawn.Topology.Clients != 50 || len(drawn.Faults) != 4 ||
-			drawn.Topology.Servers != s.Topology.Servers {
-			t.Errorf("%s with 50 clients and 4 faults became\n%s", file, format.Write(drawn, ""))
+		if generated = draw.Scenario(s, 5); generated.Topology.Clients != 50 || len(generated.Faults) != 4 ||
+			generated.Topology.Servers != s.Topology.Servers {
+			t.Errorf("%s with 50 clients and 4 faults became\n%s", file, format.Write(generated, ""))
 		}
 	}
 }

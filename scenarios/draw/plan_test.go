@@ -26,29 +26,29 @@ func load(t *testing.T, name string) spec.Scenario {
 // TestScheduleChangesNothingElse checks that a storm draws the schedule from its own random numbers, and
 // that a schedule in the file wins.
 func TestScheduleChangesNothingElse(t *testing.T) {
-	drawn := map[string]bool{}
+	generated := map[string]bool{}
 	for seed := range uint64(40) {
 		s := load(t, "storm.yaml")
 		with := draw.Plan(s, seed)
-		drawn[with.Scenario.Schedule.String()] = true
+		generated[with.Scenario.Schedule.String()] = true
 		s.Schedule = spec.Schedule{Kind: "pct", Depth: 9}
-		named := draw.Plan(s, seed)
-		if named.Scenario.Schedule != s.Schedule {
-			t.Errorf("seed %d: schedule = %v, want %v from the file", seed, named.Scenario.Schedule, s.Schedule)
+		explicit := draw.Plan(s, seed)
+		if explicit.Scenario.Schedule != s.Schedule {
+			t.Errorf("seed %d: schedule = %v, want %v from the file", seed, explicit.Scenario.Schedule, s.Schedule)
 		}
-		named.Scenario.Schedule = with.Scenario.Schedule
-		if !reflect.DeepEqual(with, named) {
-			t.Errorf("seed %d: the schedule changed more than itself", seed)
+		explicit.Scenario.Schedule = with.Scenario.Schedule
+		if !reflect.DeepEqual(with, explicit) {
+			t.Errorf("seed %d: Plan() with an explicit schedule differs in more than the schedule", seed)
 		}
 	}
 	for _, want := range []string{"shuffle", "walk", "pct:1", "pct:2", "pct:3", "pct:4"} {
-		if !drawn[want] {
-			t.Errorf("no storm of 40 has %s", want)
+		if !generated[want] {
+			t.Errorf("none of 40 storms has the schedule %s", want)
 		}
 	}
 }
 
-func TestRemovedFaultLeavesOtherDraws(t *testing.T) {
+func TestRemovingAFaultKeepsOtherInjections(t *testing.T) {
 	kinds := []spec.Fault{
 		{Kind: "kill", Target: "random"}, {Kind: "pause", Target: "majority"}, {Kind: "partition", Shape: "halves"},
 		{Kind: "loss", Rate: 0.1}, {Kind: "clock-jump", Target: "s2"}, {Kind: "disk-error", Target: "leader",
@@ -66,23 +66,23 @@ func TestRemovedFaultLeavesOtherDraws(t *testing.T) {
 		}
 		seed := rapid.Uint64().Draw(t, "seed")
 		with := draw.Plan(s, seed)
-		out := rapid.IntRange(0, len(s.Faults)-1).Draw(t, "out")
+		removed := rapid.IntRange(0, len(s.Faults)-1).Draw(t, "out")
 		// Of equal faults the last one is removed: nothing distinguishes them.
-		for i := out + 1; i < len(s.Faults); i++ {
-			if f, o := s.Faults[i], s.Faults[out]; f.Kind == o.Kind && f.At == o.At {
-				out = i
+		for i := removed + 1; i < len(s.Faults); i++ {
+			if f, o := s.Faults[i], s.Faults[removed]; f.Kind == o.Kind && f.At == o.At {
+				removed = i
 			}
 		}
-		less := s
-		less.Faults = slices.Concat(s.Faults[:out], s.Faults[out+1:])
+		reduced := s
+		reduced.Faults = slices.Concat(s.Faults[:removed], s.Faults[removed+1:])
 		var kept []spec.Injection
 		for _, st := range with.Strikes {
-			if st.ID != nemesis.IDs(s.Faults)[out] {
+			if st.ID != nemesis.IDs(s.Faults)[removed] {
 				kept = append(kept, st)
 			}
 		}
-		if got := draw.Plan(less, seed).Strikes; !reflect.DeepEqual(got, kept) {
-			t.Errorf("without fault %d\n%v\nwant\n%v", out, got, kept)
+		if got := draw.Plan(reduced, seed).Strikes; !reflect.DeepEqual(got, kept) {
+			t.Errorf("injections without fault %d =\n%v\nwant\n%v", removed, got, kept)
 		}
 	})
 }

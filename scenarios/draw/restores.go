@@ -7,17 +7,17 @@ import (
 )
 
 // restores resolves the conflict between restorers and the clients whose writes they would undo. Unless the
-// file asks for restorers, most scenarios have none; those that have them have no other groups but fuzzers.
+// file requests restorers, most scenarios have none; those with restorers have no other groups except fuzzers.
 func (d *generator) restores() {
 	w := &d.s.Workload
 	n := w.Groups[spec.Restorers]
 	if n == 0 {
 		return
 	}
-	asked := d.from.Workload.Groups[spec.Restorers] > 0 || len(d.from.Explore.Groups[spec.Restorers]) > 0
+	requested := d.from.Workload.Groups[spec.Restorers] > 0 || len(d.from.Explore.Groups[spec.Restorers]) > 0
 	// A storm with bounds or faults of its own relies on its other clients and agents.
 	generic := len(d.from.Faults)+len(d.from.Datacenters) == 0 && reflect.ValueOf(d.from.Explore).IsZero()
-	if !asked && (!generic || d.stream("restores").IntN(5) > 0) {
+	if !requested && (!generic || d.stream("restores").IntN(5) > 0) {
 		w.Groups = w.Groups.With(spec.Restorers, 0)
 		return
 	}

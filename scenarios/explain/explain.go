@@ -46,7 +46,7 @@ func Plan(p spec.Plan) string {
 func settings(s spec.Scenario) string {
 	var b strings.Builder
 	if s.Network.Latency.Duration > 0 {
-		fmt.Fprintf(&b, "A packet takes %v in the median, one way.\n", s.Network.Latency)
+		fmt.Fprintf(&b, "The median one-way latency is %v.\n", s.Network.Latency)
 	}
 	if s.Network.Loss > 0 {
 		fmt.Fprintf(&b, "%.2f %% of packets are lost.\n", 100*s.Network.Loss)
@@ -61,7 +61,7 @@ func settings(s spec.Scenario) string {
 		fmt.Fprintf(&b, "After a snapshot %d entries stay in the log.\n", s.Agent.TrailingLogs)
 	}
 	if s.Disk.Sync.Duration > 0 {
-		fmt.Fprintf(&b, "An fsync takes %v in the median.\n", s.Disk.Sync.Round(time.Microsecond))
+		fmt.Fprintf(&b, "The median fsync takes %v.\n", s.Disk.Sync.Round(time.Microsecond))
 	}
 	return b.String()
 }
@@ -76,7 +76,7 @@ func clocks(p spec.Plan) string {
 			fmt.Fprintf(&b, "The clock of %s is off by %v.\n", server.Name, server.Skew.Round(time.Millisecond))
 		}
 		if c := server.Clock(); c.HasDrift() {
-			fmt.Fprintf(&b, "The clock of %s goes at %s of true time.\n", server.Name, c.Rate())
+			fmt.Fprintf(&b, "The clock of %s runs at %s of true time.\n", server.Name, c.Rate())
 		}
 	}
 	return b.String()

@@ -23,12 +23,15 @@ checks: {outage: 25s, behind: 3s, bounds: holds, reigns: holds, transactions: vi
 	text := explain.Plan(draw.Plan(*s, 1))
 	s.Workload.Reads = "stale"
 	s.Workload.MaxStale.Duration = 4 * time.Second
+	s.Workload.Sessions = "health"
 	s.Checks.Behind.Duration = 0
 	text += explain.Plan(draw.Plan(*s, 1))
 	for _, want := range []string{
-		"gives an operation up after 1.234s, and stays with one of them",
+		"abandons an operation after 1.234s, and stays with one of them",
 		"Health watchers (7) watch the job of a client agent each",
 		"allow data to be 4s old",
+		"Sessions of contenders have a TTL of 10s and a lock-delay of 15s.",
+		"Sessions of contenders have the health checks of a client agent and its job and a lock-delay of 15s.",
 		"time without a write is at most 25s",
 		"default read is older than 3s",
 		"detected in time, also during faults: holds",
@@ -37,12 +40,12 @@ checks: {outage: 25s, behind: 3s, bounds: holds, reigns: holds, transactions: vi
 		"its sessions are linearizable: violated",
 	} {
 		if !strings.Contains(text, want) {
-			t.Errorf("the plan does not say %q:\n%s", want, text)
+			t.Errorf("Plan() lacks %q:\n%s", want, text)
 		}
 	}
 }
 
-func TestPlanSaysHowLongFaultsLast(t *testing.T) {
+func TestPlanDescribesFaultDurations(t *testing.T) {
 	s, err := format.Parse("x.yaml", []byte(`
 duration: 30s
 faults:
@@ -64,12 +67,12 @@ faults:
 		"the link between the leader of that time and s5 is slower by 1s, for 1s\n",
 	} {
 		if !strings.Contains(text, want) {
-			t.Errorf("the plan does not say %q:\n%s", want, text)
+			t.Errorf("Plan() lacks %q:\n%s", want, text)
 		}
 	}
 }
 
-func TestClockRatesToAHundredThousandth(t *testing.T) {
+func TestClockRatePrecision(t *testing.T) {
 	for _, c := range []struct {
 		rate     float64
 		num, den int64
@@ -86,11 +89,11 @@ func TestClockRatesToAHundredThousandth(t *testing.T) {
 		}
 		plan := draw.Plan(*s, 1)
 		if got := plan.Servers[0].Clock(); got.Num != c.num || got.Den != c.den {
-			t.Errorf("at %v the clock goes %d/%d", c.rate, got.Num, got.Den)
+			t.Errorf("Clock() at rate %v = %d/%d, want %d/%d", c.rate, got.Num, got.Den, c.num, c.den)
 		}
-		mentioned := strings.Contains(explain.Plan(plan), "The clock of s1 goes at "+c.text+" of true time.")
+		mentioned := strings.Contains(explain.Plan(plan), "The clock of s1 runs at "+c.text+" of true time.")
 		if mentioned != (c.text != "") {
-			t.Errorf("Plan() with a rate of %v is\n%s", c.rate, explain.Plan(plan))
+			t.Errorf("Plan() with a rate of %v =\n%swant the rate as %q", c.rate, explain.Plan(plan), c.text)
 		}
 	}
 }

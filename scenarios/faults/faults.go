@@ -1,5 +1,5 @@
-// Package faults lists the faults and triggers that only Tribune's agents have. Package
-// nemesis has the ones of any cluster.
+// Package faults lists the faults and triggers that are specific to Tribune's agents. Package nemesis defines those
+// that apply to any cluster.
 //
 //   - faults.go: kinds of faults. A new kind is a new value in Kinds.
 //   - triggers.go: events of an agent that can trigger a fault.

@@ -16,10 +16,10 @@ func (c *checker) audits() {
 	if len(s.Workload.Audits) == 0 {
 		return
 	}
-	var known []string
-	needed := workload.AuditsBegin
+	var names []string
+	needed := workload.AuditStart
 	for _, a := range workload.Audits() {
-		known = append(known, a.Name)
+		names = append(names, a.Name)
 		if !s.HasAudit(a.Name) {
 			continue
 		}
@@ -29,7 +29,7 @@ func (c *checker) audits() {
 		}
 	}
 	for i, name := range s.Workload.Audits {
-		c.oneOf(key, name, known)
+		c.oneOf(key, name, names)
 		if slices.Index(s.Workload.Audits, name) < i {
 			c.fail(key, "%s: %s is given twice", key, name)
 		}

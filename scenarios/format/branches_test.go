@@ -21,7 +21,7 @@ func invalidBranches() []invalid {
 	}
 }
 
-func TestBranchesAreWrittenAsRead(t *testing.T) {
+func TestBranchesRoundTrip(t *testing.T) {
 	const text = `name: x
 branches:
   - {at: 1.000000001s, seed: 18446744073709551615}

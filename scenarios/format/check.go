@@ -26,8 +26,8 @@ func Check(s spec.Scenario) error {
 	return c.err
 }
 
-// Fitting lists the faults that are valid in a scenario.
-func Fitting(s spec.Scenario, faults []spec.Fault) []spec.Fault {
+// ValidFaults lists the faults that are valid in a scenario.
+func ValidFaults(s spec.Scenario, faults []spec.Fault) []spec.Fault {
 	topology := s.FaultTopology()
 	return slices.DeleteFunc(slices.Clone(faults), func(f spec.Fault) bool {
 		c := checker{file: s.Name, scenario: &s}
@@ -79,7 +79,7 @@ func (c *checker) check() {
 	c.name()
 	c.between("topology.servers", s.Topology.Servers, 1, 21)
 	c.between("topology.clients", s.Topology.Clients, 1, 100)
-	c.between("topology.agents", s.Topology.Agents, 0, spec.MostAgents)
+	c.between("topology.agents", s.Topology.Agents, 0, spec.MaxAgents)
 	c.datacenters()
 	c.acls()
 	if _, err := netmodel.Named(s.Network.Model); err != nil {
@@ -87,7 +87,7 @@ func (c *checker) check() {
 	}
 	c.probability("network.loss", s.Network.Loss)
 	if s.Network.Bandwidth < 0 {
-		c.fail("network.bandwidth", "network.bandwidth: %d bits per second are negative", s.Network.Bandwidth)
+		c.fail("network.bandwidth", "network.bandwidth: %d bits per second is negative", s.Network.Bandwidth)
 	}
 	c.between("agent.raft_multiplier", s.Agent.RaftMultiplier, 1, 10)
 	c.between("agent.raft_snapshot_threshold", s.Agent.SnapshotThreshold, 0, 1000000)
@@ -108,7 +108,7 @@ func (c *checker) check() {
 	c.allow()
 	c.explore()
 	if c.err != nil {
-		return // as in explore
+		return // the topology names every node, so the numbers must be valid
 	}
 	topology := s.FaultTopology()
 	for i, f := range s.Faults {
@@ -119,9 +119,9 @@ func (c *checker) check() {
 
 // name checks the name, which is a file name for explore and a word in commands.
 func (c *checker) name() {
-	unfit := func(r rune) bool { return r == '/' || unicode.IsSpace(r) || unicode.IsControl(r) }
-	if name := c.scenario.Name; strings.HasPrefix(name, ".") || strings.ContainsFunc(name, unfit) {
-		c.fail("name", "name: explore writes files of that name: %q has a slash or a blank in it, or begins with a dot", name)
+	invalid := func(r rune) bool { return r == '/' || unicode.IsSpace(r) || unicode.IsControl(r) }
+	if name := c.scenario.Name; strings.HasPrefix(name, ".") || strings.ContainsFunc(name, invalid) {
+		c.fail("name", "name: explore writes files of that name: %q has a slash or a space in it, or begins with a dot", name)
 	}
 }
 
@@ -182,7 +182,7 @@ func (c *checker) needsAgents(key, value string) {
 	}
 }
 
-// Limits of times, far above the ones of real runs.
+// Limits of durations, far above those of real runs.
 const (
 	maxDelay = time.Hour           // of a packet, a disk or an operation
 	maxPhase = 30 * 24 * time.Hour // of a phase of a run
@@ -212,7 +212,7 @@ func (c *checker) times() {
 	} {
 		switch {
 		case t.value.Duration < t.min:
-			c.fail(t.key, "%s: %v is not a time that is more than zero, such as 10s", t.key, t.value)
+			c.fail(t.key, "%s: %v is not a positive duration, such as 10s", t.key, t.value)
 		case t.value.Duration > t.max:
 			c.fail(t.key, "%s: %v is more than %v", t.key, t.value, t.max)
 		}
@@ -229,7 +229,7 @@ func (c *checker) clocks() {
 			skew)
 	}
 	if len(rates) != 0 && (len(rates) != 2 || rates[0] > rates[1] || rates[0] < 0.1 || rates[1] > 10) {
-		c.fail("clocks.rates", "clocks.rates: %v is not a pair of the least and the most rate, between 0.1 and 10",
+		c.fail("clocks.rates", "clocks.rates: %v is not a pair of a minimum and a maximum rate, between 0.1 and 10",
 			rates)
 	}
 }
@@ -267,10 +267,10 @@ func (c *checker) checks() {
 			c.fail("checks."+limit.name, "checks.%s: %v is negative", limit.name, limit.Duration)
 		}
 	}
-	c.subjects()
+	c.requiredClients()
 }
 
-// allow checks the gaps that the scenario expects.
+// allow validates the list of things that a run need not exercise.
 func (c *checker) allow() {
 	a := c.scenario.Allow
 	known := verdict.OperationKinds()
@@ -285,8 +285,8 @@ func (c *checker) allow() {
 	}
 }
 
-// subjects checks that the scenario has the clients and agents that the checks need.
-func (c *checker) subjects() {
+// requiredClients checks that the scenario has the clients and agents that the checks need.
+func (c *checker) requiredClients() {
 	e, w := c.scenario.Checks, c.scenario.Workload
 	for _, check := range []struct {
 		name, expected, clients string
@@ -312,7 +312,7 @@ func (c *checker) subjects() {
 func (c *checker) explore() {
 	e := c.scenario.Explore
 	c.bounds("servers", e.Servers, 1, 21)
-	c.bounds("agents", e.Agents, 0, spec.MostAgents)
+	c.bounds("agents", e.Agents, 0, spec.MaxAgents)
 	c.bounds("clients", e.Clients, 1, 100)
 	c.bounds("datacenters", e.Datacenters, 1, spec.MaxDatacenters)
 	c.bounds("keys", e.Keys, 1, 10000)
@@ -321,7 +321,7 @@ func (c *checker) explore() {
 		c.bounds(spec.FileKey(g.Key), e.Groups[g.Key], 0, 100)
 	}
 	if !ordered(e.Rate) || len(e.Rate) == 2 && (e.Rate[0] <= 0 || e.Rate[1] > 10000) {
-		c.fail("explore.rate", "explore.rate: %v is not the least and the most operations per second, more than 0 and "+
+		c.fail("explore.rate", "explore.rate: %v is not a minimum and a maximum in operations per second, more than 0 and "+
 			"at most 10000, such as [10, 80]", e.Rate)
 	}
 	for _, pair := range []struct {
@@ -330,7 +330,7 @@ func (c *checker) explore() {
 	}{{"sync", e.Sync}, {"skew", e.Skew}} {
 		if n := len(pair.value); n != 0 && (n != 2 || pair.value[0].Duration <= 0 ||
 			pair.value[0].Duration > pair.value[1].Duration) {
-			c.fail("explore."+pair.key, "explore.%s: %v is not the least and the most, more than 0, such as [1ms, 20ms]",
+			c.fail("explore."+pair.key, "explore.%s: %v is not a minimum and a maximum, more than 0, such as [1ms, 20ms]",
 				pair.key, pair.value)
 		}
 	}
@@ -340,7 +340,7 @@ func (c *checker) explore() {
 		}
 	}
 	if c.err != nil {
-		return // The topology names every node, so the numbers must be valid
+		return // the topology names every node, so the numbers must be valid
 	}
 	topology := c.scenario.FaultTopology()
 	for _, words := range []struct {
@@ -375,7 +375,7 @@ func (c *checker) targets() []string {
 // bounds checks a pair of a minimum and a maximum.
 func (c *checker) bounds(key string, pair []int, low, high int) {
 	if !ordered(pair) || len(pair) == 2 && (pair[0] < low || pair[1] > high) {
-		c.fail("explore."+key, "explore.%s: %v is not the least and the most, between %d and %d, such as [%d, %d]",
+		c.fail("explore."+key, "explore.%s: %v is not a minimum and a maximum, between %d and %d, such as [%d, %d]",
 			key, pair, low, high, max(low, 2), min(high, 5))
 	}
 }

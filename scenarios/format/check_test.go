@@ -16,10 +16,10 @@ func TestErrorsNameTheLine(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := format.Parse("x.yaml", []byte(c.text))
 			if err == nil {
-				t.Fatal("no error")
+				t.Fatalf("Parse(%q) succeeded, want an error with %q", c.text, c.want)
 			}
 			if !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
-				t.Errorf("the error is\n%v\nwant one line with\n%s", err, c.want)
+				t.Errorf("Parse(%q) =\n%v\nwant one line with\n%s", c.text, err, c.want)
 			}
 		})
 	}
@@ -37,17 +37,17 @@ func invalidFiles() []invalid {
 		{"too many agents", "topology: {agents: 100000000000}\n", "x.yaml:1: topology.agents"},
 		{"too many servers to explore", "explore: {servers: [1, 100000000000]}\n", "x.yaml:1: explore.servers"},
 		{"an empty file", "# nothing\n", "x.yaml: there are only comments in it"},
-		{"no YAML", "{{{", "x.yaml:1: "},
+		{"invalid YAML", "{{{", "x.yaml:1: "},
 		{"a name that is a path", "seed: 1\nname: ../up\n",
 			`x.yaml:2: name: explore writes files of that name: "../up" has a slash`},
 		{"a name with a slash", "name: a/b\n", `x.yaml:1: name: explore writes`},
-		{"a name with a blank", "name: two words\n", `x.yaml:1: name: explore writes`},
-		{"a name that is hidden", "name: .git\n", `x.yaml:1: name: explore writes`},
-		{"fewer entries than none", "agent: {raft_snapshot_threshold: -1}\n",
+		{"a name with a space", "name: two words\n", `x.yaml:1: name: explore writes`},
+		{"a name with a leading dot", "name: .git\n", `x.yaml:1: name: explore writes`},
+		{"a negative snapshot threshold", "agent: {raft_snapshot_threshold: -1}\n",
 			"x.yaml:1: agent.raft_snapshot_threshold: -1 is not between 0 and"},
-		{"a log of fewer entries than none", "agent:\n  raft_trailing_logs: -1\n",
+		{"negative trailing logs", "agent:\n  raft_trailing_logs: -1\n",
 			"x.yaml:2: agent.raft_trailing_logs: -1 is not between 0 and"},
-		{"nothing to do", "workload: {rate: 0}\n",
+		{"a zero rate", "workload: {rate: 0}\n",
 			`x.yaml:1: workload.rate: 0 operations per second; it must be more than 0 and at most 10000`},
 	}
 }
@@ -55,14 +55,14 @@ func invalidFiles() []invalid {
 func invalidFaults() []invalid {
 	return []invalid{
 		{"a kind of fault that does not exist", "faults:\n  - kind: kil\n", `did you mean "kill"?`},
-		{"a rate that is none", "faults:\n  - {kind: loss, rate: 2}\n", "x.yaml:2: rate: 2 is not a probability"},
+		{"a loss rate above 1", "faults:\n  - {kind: loss, rate: 2}\n", "x.yaml:2: rate: 2 is not a probability"},
 		{"a fault that does nothing", "faults:\n  - {kind: loss}\n", `needs rate, duplicate or reorder`},
 		{"a link that is never up", "faults:\n  - {kind: flap, target: s1, by: 2s, period: 1s}\n", "never up"},
 		{"a clock that stands still", "faults:\n  - {kind: clock-drift, target: s1, rate: 0.01}\n",
 			"x.yaml:2: rate: 0.01 of true time"},
-		{"a clock that goes right", "faults:\n  - {kind: clock-drift, target: s1, rate: 1.000001}\n",
+		{"a drift that is too small", "faults:\n  - {kind: clock-drift, target: s1, rate: 1.000001}\n",
 			"x.yaml:2: rate: 1.000001 of true time is true time"},
-		{"a network that loses everything twice", "network: {loss: 2}\n", "x.yaml:1: network.loss"},
+		{"a network loss above 1", "network: {loss: 2}\n", "x.yaml:1: network.loss"},
 		{"a parameter of another kind", "faults:\n  - {kind: kill, target: s1, size: 3}\n",
 			`a fault of kind "kill" takes no size`},
 		{"a parameter that is missing", "faults:\n  - {kind: gray, target: s1}\n", `a fault of kind "gray" needs size`},
@@ -73,13 +73,13 @@ func invalidFaults() []invalid {
 			"x.yaml:4: on: there is no trigger \"electd\""},
 		{"a trigger with an interval", "faults:\n  - {kind: kill, target: here, on: elected, every: 2s}\n",
 			"x.yaml:2: every: "},
-		{"the target of a trigger without one", "faults:\n  - {kind: kill, target: here}\n",
+		{"the target here without a trigger", "faults:\n  - {kind: kill, target: here}\n",
 			"x.yaml:2: target: \"here\""},
 		{"a lock without contenders", "faults:\n  - {kind: expel}\n",
 			`x.yaml:2: a fault of the lock's holder requires contenders, and workload.contenders is 0`},
 		{"a holder whose clock jumps", "workload: {contenders: 2}\nfaults:\n  - {kind: clock-jump, by: 1s, target: holder}\n",
 			`x.yaml:3: target: the holder of the lock can only be paused`},
-		{"the age of default reads without any", "workload: {reads: stale}\nchecks: {behind: 2s}\n",
+		{"checks.behind without default reads", "workload: {reads: stale}\nchecks: {behind: 2s}\n",
 			`x.yaml:2: checks.behind requires default reads, and workload.reads is stale`},
 		{"a violated lock without contenders", "checks: {locks: violated}\n",
 			`x.yaml:1: checks.locks: violated requires clients, and workload.contenders is 0`},
@@ -90,25 +90,25 @@ func invalidFaults() []invalid {
 		{"bounds without client agents", "checks: {bounds: holds}\n",
 			`x.yaml:1: checks.bounds: holds requires client agents`},
 		{"a negative outage", "checks: {outage: -1s}\n", "x.yaml:1: checks.outage: -1s is negative"},
-		{"reads from the future", "workload: {reads: default}\nchecks: {behind: -1s}\n",
+		{"a negative checks.behind", "workload: {reads: default}\nchecks: {behind: -1s}\n",
 			"x.yaml:2: checks.behind: -1s is negative"},
 		{"a schedule that does not exist", "schedule: {kind: pc, depth: 3}\n",
 			`x.yaml:1: schedule: "pc" is none of shuffle, walk, pct`},
-		{"a schedule that has no depth", "seeds: 1\nschedule:\n  depth: 3\n",
+		{"a depth without pct", "seeds: 1\nschedule:\n  depth: 3\n",
 			"x.yaml:3: schedule: only pct has a depth"},
 	}
 }
 
 func invalidBounds() []invalid {
 	return []invalid{
-		{"bounds the wrong way round", "name: x\nexplore:\n  servers: [7, 3]\n",
-			"x.yaml:3: explore.servers: [7 3] is not the least and the most, between 1 and 21, such as [2, 5]"},
+		{"reversed bounds", "name: x\nexplore:\n  servers: [7, 3]\n",
+			"x.yaml:3: explore.servers: [7 3] is not a minimum and a maximum, between 1 and 21, such as [2, 5]"},
 		{"bounds that are one number", "explore: {rate: [5]}\n",
-			"x.yaml:1: explore.rate: [5] is not the least and the most operations per second"},
+			"x.yaml:1: explore.rate: [5] is not a minimum and a maximum in operations per second"},
 		{"bounds without a unit", "explore:\n  sync: [1, 20]\n",
 			`x.yaml:2: an entry of explore.sync takes a time with its unit, such as 300ms, 10s or 5m, not "1"`},
-		{"bounds of nothing", "explore:\n  skew: [0s, 1s]\n",
-			"x.yaml:2: explore.skew: [0s 1s] is not the least and the most, more than 0"},
+		{"a zero lower bound", "explore:\n  skew: [0s, 1s]\n",
+			"x.yaml:2: explore.skew: [0s 1s] is not a minimum and a maximum, more than 0"},
 		{"a kind to explore that does not exist", "explore:\n  faults: [0, 3]\n  kinds: [partition, kil]\n",
 			`x.yaml:3: explore.kinds: "kil" is none of`},
 		{"an unknown trigger to explore", "explore: {on: [electd]}\n", `did you mean "elected"?`},

@@ -20,10 +20,10 @@ func documented(t *testing.T) string {
 	_, format, _ := strings.Cut(text, "\n## File format\n")
 	var block strings.Builder
 	for line := range strings.Lines(format) {
-		inside, indented := strings.CutPrefix(line, "    ")
+		content, indented := strings.CutPrefix(line, "    ")
 		switch {
 		case indented:
-			block.WriteString(inside)
+			block.WriteString(content)
 		case block.Len() > 0:
 			return block.String()
 		}
@@ -59,7 +59,8 @@ func TestDocumentedFileHasAllKeys(t *testing.T) {
 		t.Fatalf("Parse() of the documented example failed: %v\n%s", err, text)
 	}
 	if s.Name != "partition" || len(s.Faults) != 1 {
-		t.Errorf("docs/scenario-reference.md: the example under File format is read as %+v", s)
+		t.Errorf("docs/scenario-reference.md: the example under File format is parsed as %+v, want partition with one fault",
+			s)
 	}
 	for _, key := range keysOf(reflect.TypeFor[spec.Scenario]()) {
 		if !regexp.MustCompile(`\b` + key + `:`).MatchString(text) {
@@ -109,7 +110,7 @@ func TestDocsListEachKindOfFault(t *testing.T) {
 	}
 }
 
-// manual returns the page of the documentation.
+// manual returns the scenario reference.
 func manual(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/scenario-reference.md")

@@ -29,7 +29,7 @@ func TestHints(t *testing.T) {
 	}
 }
 
-func TestSignedRatesOfClocksAreChanges(t *testing.T) {
+func TestSignedClockRatesAreRelative(t *testing.T) {
 	for text, want := range map[string]float64{
 		"faults: [{kind: clock-drift, target: s1, rate: +10%}]": 1.1,
 		"faults: [{rate: -10%, kind: Clock-Drift, target: s1}]": 0.9,
@@ -68,7 +68,7 @@ faults:
 	if got := s.Faults[0].Groups; got != "s1, s2 | s3" {
 		t.Errorf("groups = %q, want s1, s2 | s3", got)
 	}
-	if back, err := format.Parse("x.yaml", format.Write(*s, "")); err != nil || !reflect.DeepEqual(back, s) {
-		t.Errorf("Parse(Write(s)) = %+v, %v; want %+v", back, err, s)
+	if got, err := format.Parse("x.yaml", format.Write(*s, "")); err != nil || !reflect.DeepEqual(got, s) {
+		t.Errorf("Parse(Write(s)) = %+v, %v; want %+v", got, err, s)
 	}
 }

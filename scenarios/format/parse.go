@@ -62,7 +62,7 @@ func Parse(file string, text []byte) (*spec.Scenario, error) {
 	return &s, nil
 }
 
-// lowerNodes changes the nodes of faults to lower case: no node of a scenario has capitals in its name.
+// lowerNodes changes the nodes of faults to lower case: all node names of a scenario are lower case.
 func lowerNodes(faults []spec.Fault) {
 	for i := range faults {
 		for _, word := range []*string{&faults[i].Target, &faults[i].With, &faults[i].To, &faults[i].Of} {
@@ -72,8 +72,8 @@ func lowerNodes(faults []spec.Fault) {
 	}
 }
 
-// Write is the reverse of Parse: the text of a scenario file without the default values, under
-// a comment.
+// Write is the inverse of Parse. It returns the text of a scenario file, which starts with the comment and omits
+// default values.
 func Write(s spec.Scenario, comment string) []byte {
 	defaults := spec.Defaults()
 	defaults.Checks.Lag.Duration = spec.DefaultLag(s.Agent.RaftMultiplier)

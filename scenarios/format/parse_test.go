@@ -31,11 +31,9 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 			`branches.faults or explore (valid here: sync, write)`,
 		"- a\n": "x.yaml:1: a file takes keys and values, " +
 			"such as {name: partition, duration: 60s}, not a list",
-		"duration: 1000h\n": "x.yaml:1: duration: 1000h0m0s is more than 720h0m0s",
-		"recovery: {leader: 0s}\n": "x.yaml:1: recovery.leader: 0s is not a time that " +
-			"is more than zero, such as 10s",
-		"network:\n  latency: -1s\n": "x.yaml:2: network.latency: -1s is not a time that " +
-			"is more than zero, such as 10s",
+		"duration: 1000h\n":          "x.yaml:1: duration: 1000h0m0s is more than 720h0m0s",
+		"recovery: {leader: 0s}\n":   "x.yaml:1: recovery.leader: 0s is not a positive duration, such as 10s",
+		"network:\n  latency: -1s\n": "x.yaml:2: network.latency: -1s is not a positive duration, such as 10s",
 		"clocks: {skew: 2000000h}\n": "x.yaml:1: clocks.skew: 2000000h0m0s is not " +
 			"between 0s and 100 years; clocks are off by up to this, either way",
 		"workload: {rate: 50%}\n":  `x.yaml:1: workload.rate takes a number, such as 0.5, not "50%"`,
@@ -44,7 +42,7 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 			"an end of a link is; there are random, here, peer, s1, s2, s3, s4, s5, leader, follower",
 	} {
 		if _, err := format.Parse("x.yaml", []byte(text)); err == nil || err.Error() != want {
-			t.Errorf("%q gives\n%v\nwant\n%s", text, err, want)
+			t.Errorf("Parse(%q) =\n%v\nwant\n%s", text, err, want)
 		}
 	}
 }
@@ -67,7 +65,7 @@ func TestSpelling(t *testing.T) {
 		if err != nil {
 			t.Errorf("Parse(%q) failed: %v", text, err)
 		} else if !reflect.DeepEqual(got, want) {
-			t.Errorf("%q is read as\n%s\nwant\n%s", text, format.Write(*got, ""), format.Write(*want, ""))
+			t.Errorf("Parse(%q) =\n%s\nwant\n%s", text, format.Write(*got, ""), format.Write(*want, ""))
 		}
 	}
 }
@@ -89,7 +87,7 @@ func FuzzParse(f *testing.F) {
 		if err == nil {
 			explain.Plan(draw.Plan(*s, 1))
 		} else if !strings.HasPrefix(err.Error(), "x.yaml:") || strings.Contains(err.Error(), "\n") {
-			t.Errorf("the error is not one line that names the file: %v", err)
+			t.Errorf("Parse(%q) = %q, want one line that names the file", text, err)
 		}
 	})
 }

@@ -28,12 +28,12 @@ func TestWriteAndParse(t *testing.T) {
 	for _, file := range files {
 		s := load(t, file)
 		text := format.Write(s, "first line\n\nlast line")
-		again, err := format.Parse(file, text)
+		got, err := format.Parse(file, text)
 		if err != nil {
 			t.Fatalf("Parse() of the output of Write() failed: %v\n%s", err, text)
 		}
-		if !reflect.DeepEqual(*again, s) {
-			t.Errorf("%s\nis read as\n%+v\nand was\n%+v", text, *again, s)
+		if !reflect.DeepEqual(*got, s) {
+			t.Errorf("Parse(%q) =\n%+v\nwant\n%+v", text, *got, s)
 		}
 	}
 	storm := load(t, "../storm.yaml")
@@ -45,12 +45,12 @@ func TestWriteAndParse(t *testing.T) {
 			s.Agent.RaftMultiplier = 1 + int(seed/10)
 		}
 		text := format.Write(s, "")
-		again, err := format.Parse("x.yaml", text)
+		got, err := format.Parse("x.yaml", text)
 		if err != nil {
 			t.Fatalf("Parse() of the output of Write() failed: %v\n%s", err, text)
 		}
-		if !reflect.DeepEqual(*again, s) {
-			t.Errorf("%s\nis read as\n%+v\nand was\n%+v", text, *again, s)
+		if !reflect.DeepEqual(*got, s) {
+			t.Errorf("Parse(%q) =\n%+v\nwant\n%+v", text, *got, s)
 		}
 	}
 }

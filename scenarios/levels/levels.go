@@ -1,9 +1,9 @@
 // Package levels checks that the processes of a simulated world release their resources, as goleak does for
 // tests. A server keeps running, so its resources must return to a level instead of zero.
 //
-// Goroutines and TCP streams: the levels at the end, without clients, are compared with the levels of a
-// settled cluster with working clients. Watch channels: at the end no query may wait for a change. Memory
-// (memory.go): the part that becomes free when the processes end.
+// Goroutines and TCP streams: their numbers at the end, without clients, are compared with those of a settled cluster
+// with active clients. Watch channels: at the end no query may wait for a change. Memory (memory.go): the part that
+// becomes free when the processes end.
 package levels
 
 import (
@@ -14,18 +14,18 @@ import (
 	"tribune/sim"
 )
 
-// Level is the resources of a process.
+// Level is the resource usage of a process.
 type Level struct {
-	Goroutines int `json:"goroutines"` // including the ones of blocking queries
+	Goroutines int `json:"goroutines"` // including those of blocking queries
 	Streams    int `json:"streams"`    // TCP streams that it has not closed
 	Watched    int `json:"watched"`    // channels on which its blocking queries wait
 }
 
-func (l Level) or(o Level) Level {
+func (l Level) max(o Level) Level {
 	return Level{max(l.Goroutines, o.Goroutines), max(l.Streams, o.Streams), max(l.Watched, o.Watched)}
 }
 
-// Kind is a group of nodes with the same work: each may reach the level that another one had in the beginning.
+// Kind is a group of nodes with the same role: each may reach the level that any of them had at the start.
 type Kind struct {
 	Name  string
 	Nodes []*sim.Node
@@ -42,26 +42,26 @@ func (k Kind) level(n *sim.Node) Level {
 	return l
 }
 
-// Levels are the highest levels of any node, by kind, in the beginning and in the end.
+// Levels are the highest levels of any node, by kind, at the start and at the end.
 type Levels struct {
-	Asked bool // they were measured at both times
+	Asked bool // whether the levels were measured at both times
 	Start map[string]Level
 	End   map[string]Level
-	Text  string // the difference, if they are not back
+	Text  string // describes the excess, if there is any
 }
 
 const (
-	// From and To limit the time in which a cluster has settled: it has a leader and its connections.
-	// An early fault ends this time before To.
+	// From and To delimit the period in which the initial levels are sampled: by then a cluster has a leader and its
+	// connections. An early fault ends the period before To.
 	From, To = 3 * time.Second, 8 * time.Second
-	// Limit is the time in which levels must be back: idle connections between servers
+	// Limit is the time within which resources must be released: idle connections between servers
 	// live for up to a minute, and blocking queries of clients that vanished for as
 	// long as their wait.
 	Limit = 90 * time.Second
 	// Goroutines and Streams are the allowed growth of a level, and PeerGoroutines and PeerStreams the
-	// additional growth for each server: a server that has led since keeps up to three idle streams to
+	// additional growth for each server: a server that has been the leader keeps up to three idle streams to
 	// each other one (raft's pool), with a goroutine each, and a leader has a few for its background tasks; a client
-	// agent keeps a connection to each server that it has asked, for which gRPC has six goroutines. A leak
+	// agent keeps a connection to each server that it has used, for which gRPC has six goroutines. A leak
 	// grows with each request, connection or fault, of which there are hundreds.
 	Goroutines, Streams, PeerGoroutines, PeerStreams = 12, 4, 6, 4
 	// ClientGoroutines and ClientStreams are the additional growth of a server for each client agent. Client
@@ -81,17 +81,17 @@ func New(servers int, kinds ...Kind) *Watch {
 	return &Watch{kinds: kinds, servers: servers, start: map[string]Level{}}
 }
 
-// Look records the levels at a time of the run, if the cluster has settled and no fault was injected yet, or
-// if it is the first call. A kind has not settled if one of its processes is down or was restarted. Call Look
-// about once a second.
-func (w *Watch) Look(now time.Duration, injected bool) {
+// Sample records the levels at a time of the run, if the cluster has settled and no fault was injected yet, or
+// if it is the first call. A kind has not settled if one of its processes is down or was restarted. Call Sample about
+// once a second.
+func (w *Watch) Sample(now time.Duration, injected bool) {
 	if now < From || now > To || len(w.start) > 0 && injected {
 		return
 	}
-	high := w.highest()
+	current := w.highest()
 	for _, k := range w.kinds {
 		if !slices.ContainsFunc(k.Nodes, func(n *sim.Node) bool { return !n.Running() || n.Starts() > 1 }) {
-			w.start[k.Name] = w.start[k.Name].or(high[k.Name])
+			w.start[k.Name] = w.start[k.Name].max(current[k.Name])
 		}
 	}
 }
@@ -108,17 +108,18 @@ func (w *Watch) agents() (n int) {
 
 // highest returns the levels now, by kind.
 func (w *Watch) highest() map[string]Level {
-	high := map[string]Level{}
+	current := map[string]Level{}
 	for _, k := range w.kinds {
 		for _, n := range k.Nodes {
-			high[k.Name] = high[k.Name].or(k.level(n))
+			current[k.Name] = current[k.Name].max(k.level(n))
 		}
 	}
-	return high
+	return current
 }
 
-// Back reports whether the levels are back, and records the current ones as the last.
-func (w *Watch) Back(r *Levels) (bool, string) {
+// Released records the current levels in r as the final ones, and reports whether they are within the allowed growth.
+// If not, it also describes the excess.
+func (w *Watch) Released(r *Levels) (bool, string) {
 	r.Asked, r.Start, r.End = len(w.start) > 0, w.start, w.highest()
 	r.Text = Higher(r.Start, r.End, w.servers, w.agents())
 	return r.Text == "" || !r.Asked, r.Text
@@ -135,17 +136,17 @@ func growth(kind string, servers, agents int) Level {
 }
 
 // Higher describes a level that has grown by more than is allowed with these numbers of servers and client
-// agents, or a watch channel that is still in use. Nodes that were not measured in the beginning are only
+// agents, or a watch channel that is still in use. Nodes that were not measured at the start are only
 // checked for watch channels.
 func Higher(start, end map[string]Level, servers, agents int) string {
 	for _, kind := range []string{Server, Agent} {
 		s, seen := start[kind]
 		e, g := end[kind], growth(kind, servers, agents)
 		if seen && (e.Goroutines > s.Goroutines+g.Goroutines || e.Streams > s.Streams+g.Streams) {
-			return fmt.Sprintf("%s has %v, and had %v in the beginning", One(kind), e, s)
+			return fmt.Sprintf("%s has %v, and had %v at the start", One(kind), e, s)
 		}
 		if e.Watched > 0 {
-			return fmt.Sprintf("%s waits on %d watch channels, and all clients have gone", One(kind), e.Watched)
+			return fmt.Sprintf("%s waits on %d watch channels after all clients have stopped", One(kind), e.Watched)
 		}
 	}
 	return ""

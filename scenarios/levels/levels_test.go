@@ -9,35 +9,35 @@ import (
 func TestAllowedGrowthOfLevels(t *testing.T) {
 	if reason := levels.Higher(map[string]levels.Level{},
 		map[string]levels.Level{levels.Server: {Goroutines: 800, Streams: 200}}, 4, 0); reason != "" {
-		t.Errorf("servers that nobody saw in the beginning: %s", reason)
+		t.Errorf("Higher() without initial levels = %q, want empty", reason)
 	}
 	start := map[string]levels.Level{levels.Server: {Goroutines: 80, Streams: 20, Watched: 40},
 		levels.Agent: {Goroutines: 40, Streams: 3}}
 	for _, c := range []struct {
 		name   string
 		end    map[string]levels.Level
-		back   bool
+		ok     bool
 		agents int
 	}{
-		{"as it was, without watches", map[string]levels.Level{levels.Server: {Goroutines: 80, Streams: 20},
+		{"unchanged, without watches", map[string]levels.Level{levels.Server: {Goroutines: 80, Streams: 20},
 			levels.Agent: start[levels.Agent]}, true, 0},
-		{"less", map[string]levels.Level{levels.Server: {Goroutines: 8, Streams: 2}}, true, 0},
+		{"lower", map[string]levels.Level{levels.Server: {Goroutines: 8, Streams: 2}}, true, 0},
 		{"a new leader", map[string]levels.Level{levels.Server: {Goroutines: 80 + 28, Streams: 20 + 20}}, true, 0},
 		{"connections of client agents",
 			map[string]levels.Level{levels.Server: {Goroutines: 80 + 28 + 400, Streams: 20 + 20 + 100}}, true, 100},
-		{"an agent that has asked all servers",
+		{"an agent connected to all servers",
 			map[string]levels.Level{levels.Agent: {Goroutines: 40 + 4*6, Streams: 3 + 4}}, true, 0},
 		{"more connections than client agents", map[string]levels.Level{levels.Server: {Streams: 20 + 21 + 100}}, false,
 			100},
-		{"streams that nobody closed", map[string]levels.Level{levels.Server: {Goroutines: 80, Streams: 20 + 21}},
+		{"leaked streams", map[string]levels.Level{levels.Server: {Goroutines: 80, Streams: 20 + 21}},
 			false, 0},
-		{"a watch that nobody ended", map[string]levels.Level{levels.Server: {Watched: 1}}, false, 0},
-		{"goroutines that nobody ended", map[string]levels.Level{levels.Agent: {Goroutines: 40 + 37}}, false, 0},
+		{"a leaked watch", map[string]levels.Level{levels.Server: {Watched: 1}}, false, 0},
+		{"leaked goroutines", map[string]levels.Level{levels.Agent: {Goroutines: 40 + 37}}, false, 0},
 		{"goroutines of a client agent among many", map[string]levels.Level{levels.Agent: {Goroutines: 40 + 37}}, false,
 			100},
 	} {
-		if reason := levels.Higher(start, c.end, 4, c.agents); (reason == "") != c.back {
-			t.Errorf("%s: Higher() = %q, want empty: %t", c.name, reason, c.back)
+		if reason := levels.Higher(start, c.end, 4, c.agents); (reason == "") != c.ok {
+			t.Errorf("%s: Higher() = %q, want empty: %t", c.name, reason, c.ok)
 		}
 	}
 }
@@ -52,9 +52,9 @@ func TestAllowedMemory(t *testing.T) {
 	}{
 		{"nothing runs", 0, 0, 0, true},
 		{"as measured", levels.ServerMemory/2 + state, levels.AgentMemory / 2, 0, true},
-		{"the state in three forms", levels.ServerMemory + levels.States*state, 0, 0, true},
-		{"a server that keeps what is old", levels.ServerMemory + levels.States*state + 1, 0, 0, false},
-		{"an agent that keeps what is old", 0, levels.AgentMemory + 1, 0, false},
+		{"three copies of the state", levels.ServerMemory + levels.States*state, 0, 0, true},
+		{"a server above its limit", levels.ServerMemory + levels.States*state + 1, 0, 0, false},
+		{"an agent above its limit", 0, levels.AgentMemory + 1, 0, false},
 		{"an agent that knows many members", 0, levels.AgentMemory + 9*levels.MemberMemory, 9, true},
 		{"an agent that keeps former members", 0, levels.AgentMemory + 10*levels.MemberMemory, 9, false},
 	} {

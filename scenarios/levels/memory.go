@@ -9,10 +9,10 @@ import (
 // (sim.World.Live): buffers of connections are large, and connections are counted.
 //
 // The memory of a process is the part that becomes free when the process ends. It is measured for all nodes
-// of a kind together: each garbage collection takes one or two hundredths of the time of the run.
+// of a kind together: each garbage collection takes 1 to 2% of the run's real time.
 type Memory struct {
-	Held  map[string]uint64 `json:"held"`  // a process, on average, by kind of node
-	State uint64            `json:"state"` // the replicated state, once
+	Held  map[string]uint64 `json:"held"`  // mean per process, by kind of node
+	State uint64            `json:"state"` // one copy of the replicated state
 	World uint64            `json:"world"` // the rest, without any process
 	// Members is the number of agents in the cluster. Each agent knows all of them.
 	Members int `json:"members,omitempty"`
@@ -20,7 +20,7 @@ type Memory struct {
 
 const (
 	// ServerMemory and AgentMemory are the limits of a process besides the state.
-	// In all scenarios it is 220 to 490 kB for a server, more with more streams, and 110
+	// Measured usage is 220 to 490 kB for a server, more with more streams, and 110
 	// to 220 kB for a client agent, which remembers events.
 	ServerMemory, AgentMemory = 1 << 20, 512 << 10
 	// MemberMemory is the additional limit for each member of the cluster.
@@ -30,11 +30,11 @@ const (
 	States = 3
 )
 
-// Weigh measures the memory, and ends all processes. drop has the caller release its copy of the servers'
+// MeasureMemory measures the memory, and kills all processes. drop releases the caller's copy of the servers'
 // state, and live collects garbage and returns the memory in use.
-func (w *Watch) Weigh(drop func(), live func() uint64) Memory {
+func (w *Watch) MeasureMemory(drop func(), live func() uint64) Memory {
 	m := Memory{Held: map[string]uint64{}, World: live()}
-	less := func() uint64 {
+	freed := func() uint64 {
 		before := m.World
 		m.World = live()
 		return before - min(before, m.World)
@@ -49,24 +49,24 @@ func (w *Watch) Weigh(drop func(), live func() uint64) Memory {
 			}
 		}
 		if running > 0 {
-			m.Held[k.Name] = less() / running
+			m.Held[k.Name] = freed() / running
 		}
 	}
 	drop()
-	m.State = less()
+	m.State = freed()
 	return m
 }
 
-// Above lists the processes that hold more than allowed, if there are any.
+// Above describes the first kind of process that exceeds its limit, or returns "".
 func (m Memory) Above() string {
 	for _, k := range []struct {
-		name string
-		peak uint64
+		name  string
+		limit uint64
 	}{{Server, ServerMemory + States*m.State}, {Agent, AgentMemory}} {
-		k.peak += uint64(m.Members) * MemberMemory
-		if held := m.Held[k.name]; held > k.peak {
+		k.limit += uint64(m.Members) * MemberMemory
+		if held := m.Held[k.name]; held > k.limit {
 			return fmt.Sprintf("%s holds %d kB of memory, and may hold %d kB with a state of %d kB", One(k.name),
-				held>>10, k.peak>>10, m.State>>10)
+				held>>10, k.limit>>10, m.State>>10)
 		}
 	}
 	return ""

@@ -1,9 +1,9 @@
-// Package machine has the machines of the client agents. Each has a web server and a job, which go down and up
-// again, as services of its agent. The package knows their true state: the checks of a run compare the responses of
+// Package machine simulates the machines of the client agents. Each has a web server and a job, which go down and up
+// again, as services of its agent. The package tracks their true state: the checks of a run compare the responses of
 // agents and servers with it.
 //
 //   - machine.go: the machines and their services.
-//   - detection.go: the longest times until the cluster knows of a change.
+//   - detection.go: the longest times until the cluster detects a change.
 package machine
 
 import (
@@ -31,7 +31,7 @@ const (
 )
 
 // groupSize is the number of client agents that share the names of their services. A response about a service
-// has an entry for each instance, so one service on all agents would cost the square of their number.
+// has an entry for each instance, so one service on all agents would have quadratic cost.
 const groupSize = 12
 
 // Machine is the machine of a client agent, with the true state of its services.
@@ -52,7 +52,7 @@ type Machine struct {
 type Set struct {
 	ByAgent map[string]*Machine
 	Groups  [][]*Machine
-	Calm    bool // services do not change any more
+	Calm    bool // the fault phase has ended, so services no longer change
 
 	cluster *cluster.Cluster
 }
@@ -77,9 +77,9 @@ func (s *Set) Add(i int) {
 	}
 	s.Groups[m.Group] = append(s.Groups[m.Group], m)
 	s.cluster.AddAgent(i, m.script, s.configure(m))
-	at := cluster.Address(6, i+1)
-	m.webAddress = at[0].String()
-	m.web = s.cluster.World.AddNode(sim.NodeConfig{Name: fmt.Sprint("web", i+1), Addrs: at})
+	addrs := cluster.Address(6, i+1)
+	m.webAddress = addrs[0].String()
+	m.web = s.cluster.World.AddNode(sim.NodeConfig{Name: fmt.Sprint("web", i+1), Addrs: addrs})
 }
 
 // ServiceName returns the name of a service on the agents of a group, such as web for the first and web-2 for the
@@ -121,13 +121,13 @@ func (m *Machine) serve(ctx context.Context, h host.Host, _ *slog.Logger) error 
 	if err != nil {
 		return err
 	}
-	page := http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter,
+	server := http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter,
 		_ *http.Request) {
 		_, _ = io.WriteString(w, "fine")
 	})}
-	stop := context.AfterFunc(ctx, func() { _ = page.Close() })
+	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
 	defer stop()
-	_ = page.Serve(l) // ends with the context
+	_ = server.Serve(l) // ends with the context
 	return nil
 }
 
@@ -173,8 +173,8 @@ func (s *Set) change(m *Machine) {
 	}
 }
 
-// changed records that a service went up or down. After a start of its agent it has at least the
-// time of restartGrace to show.
+// changed records that a service went up or down. After its agent starts, a change has at least restartGrace to reach
+// the catalog.
 func (s *Set) changed(m *Machine, service string) {
 	m.Changed[service] = max(m.Changed[service], s.cluster.World.Now())
 	s.cluster.World.Recordf(trace.Op, m.Agent, "", "%s is up: %t", service, m.Up(service))
@@ -198,8 +198,8 @@ func (m *Machine) Up(service string) bool {
 	return m.JobUp
 }
 
-// Well reports whether a machine is healthy, that is, its agent and its job have been up for longer than a time.
-func (m *Machine) Well(now, since time.Duration) bool {
+// Healthy reports whether the machine's agent is running and its job has been up for longer than since.
+func (m *Machine) Healthy(now, since time.Duration) bool {
 	return m.Stopped == 0 && m.JobUp && now-m.Changed[Job] > since
 }
 

@@ -16,7 +16,7 @@ import (
 	"tribune/linearizability/spread"
 )
 
-// After is the time after the end of a fault in which a new outage still counts as its own: a node that
+// After is the time after the end of a fault in which a new outage is still attributed to it: a node that
 // comes back may depose a leader.
 const After = 3 * time.Second
 
@@ -39,7 +39,7 @@ type Outage struct {
 // All is the kind of the Outage that sums up all injections.
 const All = "all"
 
-// Between returns the times between moments, the last of which ends at end.
+// Between splits the time from 0 to end at the given moments.
 func Between(moments []time.Duration, end time.Duration) []Span {
 	sorted := slices.Sorted(slices.Values(moments))
 	var spans []Span
@@ -53,36 +53,36 @@ func Between(moments []time.Duration, end time.Duration) []Span {
 	return spans
 }
 
-// Longest returns the longest time in which a client tried to write and no write succeeded, from the first
-// successful write on; from the beginning if there is none. A client tries from the call of a write to its
-// return, with any outcome: a time without attempts is no outage. Times after the end do not count.
-func Longest(wanted []Span, done []time.Duration, end time.Duration) Span {
-	early := slices.DeleteFunc(slices.Clone(done), func(at time.Duration) bool { return at >= end })
+// Longest returns the longest time in which a client tried to write and no write succeeded, after the first
+// successful write, or after the start if there is none. A client tries from the call of a write to its return, with
+// any outcome: a time without attempts is no outage. Times after the end do not count.
+func Longest(attempts []Span, successes []time.Duration, end time.Duration) Span {
+	early := slices.DeleteFunc(slices.Clone(successes), func(at time.Duration) bool { return at >= end })
 	var first time.Duration
 	if len(early) > 0 {
 		first = slices.Min(early)
 	}
-	peak := Span{first, first}
+	worst := Span{first, first}
 	for _, s := range Between(early, end) {
-		if s.From < first || s.To-s.From <= peak.To-peak.From {
+		if s.From < first || s.To-s.From <= worst.To-worst.From {
 			continue
 		}
 		begin := s.To
-		for _, w := range wanted {
+		for _, w := range attempts {
 			if w.To > s.From {
 				begin = min(begin, max(w.From, s.From))
 			}
 		}
-		if s.To-begin > peak.To-peak.From {
-			peak = Span{begin, s.To}
+		if s.To-begin > worst.To-worst.From {
+			worst = Span{begin, s.To}
 		}
 	}
-	return peak
+	return worst
 }
 
-// ByKind returns the outages by kind of fault, sorted by kind, after one for all of
-// them; none if no fault was injected. The times without a leader and without a write are
-// each in order and do not overlap. An injection without effect counts as zero.
+// ByKind returns the outages by kind of fault, sorted by kind, preceded by the total; nil if no fault was injected.
+// The spans in leaderless and in writeless must be sorted and must not overlap. An injection without effect counts as
+// zero.
 func ByKind(injections []Injection, leaderless, writeless []Span) []Outage {
 	type times struct{ leader, write []time.Duration }
 	kinds := map[string]*times{}
@@ -115,11 +115,11 @@ func order(kind string) int {
 // longest returns the length of the longest of the spans that overlap a window, the part
 // outside the window included.
 func longest(spans []Span, window Span) time.Duration {
-	peak := time.Duration(0)
+	worst := time.Duration(0)
 	for _, s := range spans {
 		if s.From < window.To && s.To > window.From {
-			peak = max(peak, s.To-s.From)
+			worst = max(worst, s.To-s.From)
 		}
 	}
-	return peak
+	return worst
 }

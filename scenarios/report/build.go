@@ -43,7 +43,7 @@ func Build(r Run, dir string, from io.Reader) (page.Data, error) {
 		p.Clocks = append(p.Clocks, page.Start{Node: s.Name, Offset: c.Skew, Rate: float64(c.Num) / float64(c.Den)})
 	}
 	if d := r.Died; d != nil {
-		p.Died = &page.Death{Cause: d.Cause(), End: d.Err.Error(), Output: bothEnds(d.Output)}
+		p.Died = &page.Death{Cause: d.Cause(), End: d.Err.Error(), Output: headAndTail(d.Output)}
 	}
 	return page.Build(p, from)
 }
@@ -85,12 +85,12 @@ func commands(r Run, dir string) []page.Command {
 }
 
 // rerunCommand returns the command that repeats the run, if the file is unchanged.
-func (r Run) rerunCommand(more ...string) string {
+func (r Run) rerunCommand(extra ...string) string {
 	words := []string{"simctl run"}
 	if r.Mutant != "" {
 		words = append(words, "-mutant", r.Mutant)
 	}
-	return strings.Join(slices.Concat(words, r.seed(), r.Flags, more, []string{r.File}), " ")
+	return strings.Join(slices.Concat(words, r.seed(), r.Flags, extra, []string{r.File}), " ")
 }
 
 // explain returns the command that describes the generated plan. The log level does not change it.
@@ -101,7 +101,7 @@ func (r Run) explain() string {
 
 func (r Run) seed() []string { return []string{"-seed", strconv.FormatUint(r.Plan.Seed, 10)} }
 
-// ops returns the operations of all histories, one history after the other.
+// ops returns the operations of all histories, concatenated.
 func ops(run Run) []page.Op {
 	r := run.Result
 	name := run.Plan.ClientName
@@ -117,22 +117,22 @@ func ops(run Run) []page.Op {
 			}
 		}
 		slices.Sort(keys)
-		what, response := describeTxn(t)
+		request, response := describeTxn(t)
 		all = append(all, page.Op{
 			ID: t.ID, Client: name(t.Client), Kind: "txn", Key: strings.Join(keys, "+"),
 			Outcome: page.Outcome(t.Outcome, t.Done),
-			Call:    t.Call, Return: t.Return, What: what, Answer: response, Error: t.Error,
+			Call:    t.Call, Return: t.Return, What: request, Answer: response, Error: t.Error,
 		})
 	}
 	if r.Lock == nil {
 		return all
 	}
 	for _, o := range r.Lock.History {
-		what, response := describeLock(o)
+		request, response := describeLock(o)
 		all = append(all, page.Op{
 			ID: o.ID, Client: name(o.Client), Kind: string(o.Kind), Key: "lock", Outcome: page.Outcome(o.Outcome,
 				o.Done || o.Kind == linearizability.LockRead),
-			Call: o.Call, Return: o.Return, What: what, Answer: response, Error: o.Error,
+			Call: o.Call, Return: o.Return, What: request, Answer: response, Error: o.Error,
 		})
 	}
 	return all
@@ -142,7 +142,7 @@ func ops(run Run) []page.Op {
 func verdicts(r verdict.Result) []page.Verdict {
 	all := []page.Verdict{}
 	for _, v := range r.Verdicts {
-		all = append(all, page.Verdict{Check: v.Check, Means: means(v.Check), Expected: v.Expected, Got: v.Got,
+		all = append(all, page.Verdict{Check: v.Check, Means: describeCheck(v.Check), Expected: v.Expected, Got: v.Got,
 			OK: v.OK, Text: v.Text, Findings: Findings(r, v)})
 	}
 	return all

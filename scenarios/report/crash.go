@@ -29,7 +29,7 @@ func recovered(r Run, from io.Reader) (verdict.Result, error) {
 		if err != nil {
 			return verdict.Result{}, err
 		}
-		s.see(e)
+		s.parse(e)
 	}
 	s.end()
 	s.result.Scenario = r.Plan.Scenario.Name
@@ -44,18 +44,18 @@ func recovered(r Run, from io.Reader) (verdict.Result, error) {
 	return s.result, nil
 }
 
-// The output of a crashed process is mostly the stacks of thousands of goroutines: the first is the cause,
-// the last ones wait.
+// The output of a crashed process is mostly the stacks of thousands of goroutines: the first shows the cause, and the
+// last ones are blocked.
 const (
 	firstLines = 400
 	lastLines  = 100
 )
 
-func bothEnds(text string) string {
+func headAndTail(text string) string {
 	lines := strings.Split(text, "\n")
-	if left := len(lines) - firstLines - lastLines; left > 0 {
+	if omitted := len(lines) - firstLines - lastLines; omitted > 0 {
 		lines = slices.Concat(lines[:firstLines],
-			[]string{"", fmt.Sprintf("... %d lines, which %s has ...", left, DeathFile),
+			[]string{"", fmt.Sprintf("... %d lines omitted; see %s ...", omitted, DeathFile),
 				""}, lines[len(lines)-lastLines:])
 	}
 	return strings.Join(lines, "\n")
@@ -69,7 +69,7 @@ type traceParser struct {
 	leaderTerms map[string]int // by server: its current term as the leader
 	terms       map[string]uint64
 
-	begins, returns *regexp.Regexp // of lines of operations
+	begins, returns *regexp.Regexp // match the trace lines of operations
 }
 
 func newTraceParser(p spec.Plan) *traceParser {
@@ -81,7 +81,7 @@ func newTraceParser(p spec.Plan) *traceParser {
 	}
 }
 
-func (s *traceParser) see(e trace.Event) {
+func (s *traceParser) parse(e trace.Event) {
 	r := &s.result
 	r.Virtual = e.At
 	switch e.Kind {
@@ -175,7 +175,7 @@ func (s *traceParser) op(e trace.Event) {
 		o.Found = m[5] == "true"
 		o.Seen = m[6]
 		o.Error = m[8]
-		o.SeenAt, _ = strconv.ParseUint(m[7], 10, 64) // they are digits
+		o.SeenAt, _ = strconv.ParseUint(m[7], 10, 64) // the pattern matches only digits
 		r.Ops.Add(o.Outcome)
 	} else if m := s.begins.FindStringSubmatch(e.Text); m != nil {
 		s.open[client] = len(r.History)
@@ -190,8 +190,8 @@ func (s *traceParser) op(e trace.Event) {
 
 // number returns the number of a client, 0 for an unknown name.
 func (s *traceParser) number(name string) int {
-	const further = 2 // the probe and the reader
-	for n := 1; n <= s.plan.Scenario.Topology.Clients+further; n++ {
+	const extraClients = 2 // the probe and the reader
+	for n := 1; n <= s.plan.Scenario.Topology.Clients+extraClients; n++ {
 		if s.plan.ClientName(n) == name {
 			return n
 		}
@@ -204,7 +204,7 @@ func (s *traceParser) end() {
 	r := &s.result
 	for _, i := range s.open {
 		r.History[i].Return = r.Virtual
-		r.History[i].Error = "the run ended before"
+		r.History[i].Error = "the run ended before the response"
 		r.Ops.Unknown++
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"tribune/scenarios/workload"
 )
 
-// means describes a check; empty if its name is enough.
-func means(check string) string {
+// describeCheck returns the meaning of a check, or "" if its name is enough.
+func describeCheck(check string) string {
 	return map[string]string{
 		verdict.Run:    "The run completes with a result.",
 		"linearizable": "Each operation on a key takes effect at one moment between its call and its return.",
@@ -48,7 +48,7 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 	case v.Check == "invariants":
 		for _, x := range r.Violations {
 			text := x.Text
-			if p := workload.Promise(x.Invariant); p != "" {
+			if p := workload.Meaning(x.Invariant); p != "" {
 				text += " (" + p + ")"
 			}
 			all = append(all, page.Finding{Kind: x.Invariant, Text: fmt.Sprintf("at %.3f s %s", x.At.Seconds(), text),
@@ -58,14 +58,14 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 		all = append(all, unrecovered(r)...)
 	case v.Check == "exclusive" && r.Lock != nil:
 		for _, text := range r.Lock.Late {
-			at, who, _ := strings.Cut(strings.TrimPrefix(text, "at "), " ")
+			at, writer, _ := strings.Cut(strings.TrimPrefix(text, "at "), " ")
 			when, err := time.ParseDuration(at)
 			if err != nil {
-				who = text
+				writer = text
 			}
 			all = append(all, page.Finding{Kind: "late write",
 				Text: fmt.Sprintf("at %.3f s a write of %s; its writer believed that it still held the lock",
-					when.Seconds(), who), At: int64(when)})
+					when.Seconds(), writer), At: int64(when)})
 		}
 	}
 	return all
@@ -98,7 +98,7 @@ func unrecovered(r verdict.Result) []page.Finding {
 	return all
 }
 
-func describeTxn(t linearizability.Txn) (what, response string) {
+func describeTxn(t linearizability.Txn) (request, response string) {
 	var steps, responses []string
 	for _, s := range t.Steps {
 		step := string(s.Verb) + " " + s.Key
@@ -116,10 +116,10 @@ func describeTxn(t linearizability.Txn) (what, response string) {
 	return strings.Join(steps, "; "), strings.Join(responses, "; ")
 }
 
-func describeLock(o linearizability.LockOp) (what, response string) {
-	what = string(o.Kind)
+func describeLock(o linearizability.LockOp) (request, response string) {
+	request = string(o.Kind)
 	if o.Session != "" {
-		what += " with session " + o.Session
+		request += " with session " + o.Session
 	}
 	switch {
 	case o.Outcome != linearizability.OK:
@@ -130,5 +130,5 @@ func describeLock(o linearizability.LockOp) (what, response string) {
 	case o.Kind == linearizability.LockRead:
 		response = fmt.Sprintf("session %s holds it, token %d", o.Holder, o.Token)
 	}
-	return what, response
+	return request, response
 }

@@ -25,7 +25,7 @@ const (
 	TraceFile   = "trace.bin"
 	PictureFile = page.PictureFile // only if it is too large for the page
 	DeathFile   = "died.txt"       // output of the process, only after a crash
-	TurnsFile   = "turns.json"     // the sets of the goroutines' turns, which are long and not meant for reading
+	TurnsFile   = "turns.json"     // scheduler coverage, which is large and not meant for reading
 )
 
 // files lists the names of all files of a report.
@@ -43,20 +43,20 @@ func Folder(name string) string {
 // NoReport returns the error for a folder that is not a report, since it lacks a file. The error names the
 // reports in its subfolders.
 func NoReport(dir, name string) error {
-	inside, _ := filepath.Glob(filepath.Join(dir, "*", OrderFile)) // the pattern is valid
-	if len(inside) == 0 {
+	reports, _ := filepath.Glob(filepath.Join(dir, "*", OrderFile)) // the pattern is valid
+	if len(reports) == 0 {
 		return fmt.Errorf("%s is not the folder of a report: it has no %s", dir, name)
 	}
-	for i := range inside {
-		inside[i] = filepath.Dir(inside[i])
+	for i := range reports {
+		reports[i] = filepath.Dir(reports[i])
 	}
-	return fmt.Errorf("%s is not the folder of a report; take one of those in it: %s", dir, strings.Join(inside, " "))
+	return fmt.Errorf("%s is not the folder of a report; use one of the reports in it: %s", dir, strings.Join(reports, " "))
 }
 
-// ErrAnother means that a report was written by another version of this program.
-var ErrAnother = errors.New("it was made by another version of this program")
+// ErrOtherVersion means that a report was written by another version of this program.
+var ErrOtherVersion = errors.New("it was made by another version of this program")
 
-// Read returns the order and the result, without the picture and the sets of turns. After a crash the result
+// Read returns the order and the result, without the picture and the scheduler coverage. After a crash the result
 // has no fingerprint, and the data are from the trace.
 func Read(dir string) (Made, verdict.Result, error) {
 	var m Made
@@ -75,7 +75,7 @@ func Read(dir string) (Made, verdict.Result, error) {
 		decoder := json.NewDecoder(bytes.NewReader(b))
 		decoder.DisallowUnknownFields()
 		if err := decoder.Decode(file.into); err != nil {
-			return m, r, fmt.Errorf("%s: %w: %w", filepath.Join(dir, file.name), ErrAnother, err)
+			return m, r, fmt.Errorf("%s: %w: %w", filepath.Join(dir, file.name), ErrOtherVersion, err)
 		}
 	}
 	return m, r, nil

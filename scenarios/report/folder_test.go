@@ -20,7 +20,7 @@ func TestReportReplacesAnEarlierOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, report.DeathFile)); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("the report of a run that ended has a crash: %v", err)
+		t.Errorf("Stat(%s) after a complete run = %v, want fs.ErrNotExist", report.DeathFile, err)
 	}
 }
 
@@ -35,7 +35,7 @@ func TestReportOfAnotherVersionIsRefused(t *testing.T) {
 	if err := os.WriteFile(name, bytes.Replace(text, []byte(`"Seed"`), []byte(`"Sown"`), 1), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := report.Read(dir); !errors.Is(err, report.ErrAnother) || !strings.Contains(err.Error(), name) {
-		t.Errorf("Read() = %v, want ErrAnother naming %s", err, name)
+	if _, _, err := report.Read(dir); !errors.Is(err, report.ErrOtherVersion) || !strings.Contains(err.Error(), name) {
+		t.Errorf("Read() = %v, want ErrOtherVersion naming %s", err, name)
 	}
 }

@@ -22,8 +22,8 @@ type Summary struct {
 	OK          bool           `json:"ok"`
 	Error       string         `json:"error,omitempty"` // why the run has no result
 	Verdicts    []page.Verdict `json:"verdicts"`
-	Warnings    []string       `json:"warnings,omitempty"` // about what the run did not exercise
-	Done        int            `json:"done"`               // operations
+	Warnings    []string       `json:"warnings,omitempty"` // what the run did not exercise
+	Done        int            `json:"done"`               // completed operations
 	Refused     int            `json:"refused"`
 	Unknown     int            `json:"unknown"`
 	Faults      int            `json:"faults"`
@@ -155,20 +155,20 @@ func inSeconds(t time.Duration) string { return fmt.Sprintf("%.3f", t.Seconds())
 // cases are the testcases of a run.
 func (r Summary) cases() []testCase {
 	name := func(check string) string { return fmt.Sprintf("%s, seed %d", check, r.Seed) }
-	again := fmt.Sprintf("run it again: %s\n", r.Replay)
+	replayHint := fmt.Sprintf("run it again: %s\n", r.Replay)
 	if r.Report != "" {
-		again += fmt.Sprintf("look at it: %s/%s\n", r.Report, PageFile)
+		replayHint += fmt.Sprintf("report: %s/%s\n", r.Report, PageFile)
 	}
 	var all []testCase
-	broken := func(what, message, reason string) {
+	addError := func(what, message, reason string) {
 		all = append(all, testCase{Class: r.Scenario, Name: name(what), Time: inSeconds(0),
-			Error: &junitProblem{Message: message, Type: "error", Text: reason + "\n" + again}})
+			Error: &junitProblem{Message: message, Type: "error", Text: reason + "\n" + replayHint}})
 	}
 	if r.Unreported != "" {
-		broken("report", "the report could not be written", r.Unreported)
+		addError("report", "the report could not be written", r.Unreported)
 	}
 	if r.Error != "" {
-		broken("run", "the run ended without a result", r.Error)
+		addError("run", "the run ended without a result", r.Error)
 	}
 	for _, v := range r.Verdicts {
 		c := testCase{Class: r.Scenario, Name: name(v.Check), Time: inSeconds(0), Output: v.Text}
@@ -183,7 +183,7 @@ func (r Summary) cases() []testCase {
 				fmt.Fprintf(&text, "%s\n", f.Text)
 			}
 			c.Failure = &junitProblem{Message: fmt.Sprintf("%s is %s, expected %s", v.Check, v.Got, v.Expected),
-				Type: v.Check, Text: text.String() + again}
+				Type: v.Check, Text: text.String() + replayHint}
 		}
 		all = append(all, c)
 	}

@@ -29,13 +29,13 @@ func TestVerdictsAsJSON(t *testing.T) {
 	if len(lines) != 2 {
 		t.Fatalf("WriteJSON() wrote %d lines, want 2", len(lines))
 	}
-	var back report.Summary
-	if err := json.Unmarshal([]byte(lines[0]), &back); err != nil {
+	var got report.Summary
+	if err := json.Unmarshal([]byte(lines[0]), &got); err != nil {
 		t.Fatal(err)
 	}
-	if back.OK || back.Seed != 7 || len(back.Verdicts) != 4 || len(back.Verdicts[0].Findings) != 1 ||
-		back.Replay != "simctl run -seed 7 scenarios/tiny.yaml" {
-		t.Errorf("first JSON line = %+v, want failed seed 7 with 4 verdicts, a finding and the replay command", back)
+	if got.OK || got.Seed != 7 || len(got.Verdicts) != 4 || len(got.Verdicts[0].Findings) != 1 ||
+		got.Replay != "simctl run -seed 7 scenarios/tiny.yaml" {
+		t.Errorf("first JSON line = %+v, want failed seed 7 with 4 verdicts, a finding and the replay command", got)
 	}
 	if !strings.Contains(lines[1], `"seed":"9223372036854775808"`) || !strings.Contains(lines[1], `"ok":false`) {
 		t.Errorf("second JSON line = %s, want a failure with the seed as a string", lines[1])
@@ -76,13 +76,13 @@ func TestVerdictsAsJUnit(t *testing.T) {
 		t.Errorf("first test case = %+v, want a linearizability failure with its explanation and replay command", first)
 	}
 	if last := suites.Suites[0].Cases[3]; last.Failure != nil {
-		t.Errorf("what is expected is a failure: %+v", last)
+		t.Errorf("test case of an expected violation = %+v, want no failure", last)
 	}
 	if other := suites.Suites[1].Cases[0]; other.Error == nil || !strings.Contains(*other.Error, "a panic <&>") {
 		t.Errorf("test case of the crashed run = %+v, want the panic as its error", other)
 	}
 
-	// The findings are there even if the report could not be written.
+	// The findings are included even if the report could not be written.
 	runs[0].Unreported = "no space"
 	b.Reset()
 	suites.Suites = nil

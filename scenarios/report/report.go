@@ -31,7 +31,7 @@ func Write(dir string, r Run, recording io.Reader) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = events.Close() }() // only read
+	defer func() { _ = events.Close() }() // read-only
 	if r.Died != nil {
 		if r.Result, err = recovered(r, events); err != nil {
 			return err
@@ -87,21 +87,21 @@ func writeTrace(to string, from io.Reader, torn bool) error {
 		return err
 	}
 	if torn {
-		err = copyWhole(out, from)
+		err = copyCompleteEvents(out, from)
 	} else {
 		_, err = io.Copy(out, from)
 	}
 	return errors.Join(err, out.Close())
 }
 
-func copyWhole(out io.Writer, from io.Reader) error {
-	whole := trace.NewRecording(out, 0)
+func copyCompleteEvents(out io.Writer, from io.Reader) error {
+	recording := trace.NewRecording(out, 0)
 	r := trace.NewReader(from)
 	for {
 		e, err := r.Next()
 		if err != nil {
-			return whole.Flush()
+			return recording.Flush()
 		}
-		whole.Record(e)
+		recording.Record(e)
 	}
 }

@@ -153,9 +153,9 @@ func TestBuild(t *testing.T) {
 	r, events := tiny()
 	d := build(t, r, events)
 	if !strings.Contains(d.Settings, "seed: 7") || !strings.Contains(d.Plan, "tiny, seed 7") {
-		t.Errorf("the settings are\n%s\nin words\n%s", d.Settings, d.Plan)
+		t.Errorf("Build(): settings =\n%s\nplan =\n%s\nwant seed 7 in both", d.Settings, d.Plan)
 	}
-	d.Settings, d.Plan = "", "" // their form is another package's
+	d.Settings, d.Plan = "", "" // other packages test their format
 	got, err := json.MarshalIndent(d, "", "\t")
 	if err != nil {
 		t.Fatal(err)
@@ -172,7 +172,7 @@ func TestBuild(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d := cmp.Diff(string(want), string(got)); d != "" {
-		t.Errorf("%s\n(go test ./scenarios/report -rewrite, if that is meant)", d)
+		t.Errorf("Build() differs (-want +got); update it with go test -rewrite:\n%s", d)
 	}
 }
 
@@ -185,33 +185,33 @@ func TestHostileTextInThePage(t *testing.T) {
 	}
 	events = append(events, trace.Event{At: 3e9, Node: "s1", Kind: trace.Log, Text: "INFO " + hostile})
 	d := build(t, r, events)
-	whole := string(html(t, d))
-	if strings.Contains(whole, `alert("x")`) || strings.Contains(whole, "<script>alert") {
+	document := string(html(t, d))
+	if strings.Contains(document, `alert("x")`) || strings.Contains(document, "<script>alert") {
 		t.Error("text of a run is in the page unescaped")
 	}
-	if got, want := strings.Count(whole, "</script>"), 2; got != want {
+	if got, want := strings.Count(document, "</script>"), 2; got != want {
 		t.Errorf("the page has %d closing script tags, want %d", got, want)
 	}
-	_, after, _ := strings.Cut(whole, `<script type="application/json" id="data">`)
+	_, after, _ := strings.Cut(document, `<script type="application/json" id="data">`)
 	block, _, _ := strings.Cut(after, "</script>")
-	var back page.Data
-	if err := json.Unmarshal([]byte(block), &back); err != nil {
+	var got page.Data
+	if err := json.Unmarshal([]byte(block), &got); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(d, back); diff != "" {
-		t.Errorf("the page has other data: %s", diff)
+	if diff := cmp.Diff(d, got); diff != "" {
+		t.Errorf("data embedded in the page differ (-want +got):\n%s", diff)
 	}
 	for _, outside := range []string{"http://", "https://", "src=\"", "@import", "url("} {
-		for line := range strings.Lines(whole) {
+		for line := range strings.Lines(document) {
 			if strings.Contains(line, outside) && !strings.Contains(line, "www.w3.org/2000/svg") {
-				t.Errorf("the page refers to something outside: %s", strings.TrimSpace(line))
+				t.Errorf("the page refers to an external resource: %s", strings.TrimSpace(line))
 			}
 		}
 	}
 }
 
 // long is a page of ten minutes with 30,000 operations, and more messages and log
-// lines than there is room for.
+// lines than fit on a page.
 func long() page.Data {
 	r, _ := tiny()
 	r.Result.Virtual = 10 * time.Minute
@@ -254,7 +254,7 @@ func long() page.Data {
 	for _, e := range events {
 		rec.Record(e)
 	}
-	_ = rec.Flush() // a buffer takes everything
+	_ = rec.Flush() // writing to a buffer cannot fail
 	d, err := report.Build(r, "runs/long-7", &b)
 	if err != nil {
 		panic(err) // it was recorded just now
@@ -287,7 +287,7 @@ func TestPageOfALongRun(t *testing.T) {
 		}
 	}
 	if near < 350 {
-		t.Errorf("only %d messages near what went wrong, of 360", near)
+		t.Errorf("the page has %d of 360 messages near the finding, want at least 350", near)
 	}
 	errorLines := 0
 	for i, e := range d.Events.Rows {
@@ -324,7 +324,7 @@ func TestCommandsMakeTheSameRun(t *testing.T) {
 		"simctl run -mutant blind-cas -seed 7 -duration 20s -report runs scenarios/tiny.yaml",
 	} {
 		if !slices.Contains(lines, want) {
-			t.Errorf("no command %s in %q", want, lines)
+			t.Errorf("commands = %q, want one to be %q", lines, want)
 		}
 	}
 	if got := report.Summarize(r, "", nil).Replay; got != "simctl run -mutant blind-cas -seed 7 -duration 20s "+
@@ -337,7 +337,7 @@ func TestFolderWithoutAReportIsRefused(t *testing.T) {
 	r, events := tiny()
 	dir := writeReport(t, r, recorded(t, events).Bytes())
 	if _, _, err := report.Read(filepath.Dir(dir)); err == nil ||
-		!strings.Contains(err.Error(), "take one of those in it: "+dir) {
+		!strings.Contains(err.Error(), "use one of the reports in it: "+dir) {
 		t.Errorf("error for the parent of a report = %v, want it to name the report", err)
 	}
 	if _, _, err := report.Read(t.TempDir()); err == nil ||
@@ -370,7 +370,7 @@ func TestWriteAndRead(t *testing.T) {
 		"late write: at 1.500 s a write of h1 with token 3, after token 4;", "simctl replay " + dir,
 	} {
 		if !strings.Contains(string(text), want) {
-			t.Errorf("the text does not say: %s\n%s", want, text)
+			t.Errorf("the text report lacks %q:\n%s", want, text)
 		}
 	}
 }
@@ -387,7 +387,7 @@ func TestFindingsOfTheRecovery(t *testing.T) {
 	}
 }
 
-// crashed returns the tiny run with a crash when the lock was requested. Its trace ends within an event.
+// crashed returns the tiny run, ended by a panic. Its trace ends within an event.
 func crashed(t *testing.T) (r report.Run, recording []byte) {
 	t.Helper()
 	r, events := tiny()
@@ -458,7 +458,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 			{ID: 2, Client: 2, Key: "k", Kind: linearizability.Delete, Outcome: linearizability.Failed, Call: 140 * ms,
 				Return: 150 * ms, ServedBy: "s2", Error: "No cluster leader"},
 			{ID: 3, Client: 1, Key: "k", Kind: linearizability.CAS, Value: "c1-2", Outcome: linearizability.Unknown,
-				Call: 500 * ms, Return: 600 * ms, ServedBy: "s1", Error: "the run ended before"},
+				Call: 500 * ms, Return: 600 * ms, ServedBy: "s1", Error: "the run ended before the response"},
 		},
 	}
 	if diff := cmp.Diff(want, result); diff != "" {
@@ -467,7 +467,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 	for file, wants := range map[string][]string{
 		report.DeathFile: {"panic: <no> lock\n", "the last line"},
 		report.TextFile: {"FAILED  the run: without one, expected a result", "exit status 2", "panic: <no> lock",
-			"the last line", "died.txt has", "the network cuts s1 off", "simctl replay " + dir},
+			"the last line", "see died.txt", "the network cuts s1 off", "simctl replay " + dir},
 		report.PageFile: {`"cause":"panic: \u003cno\u003e lock"`, `"kind":"the end"`},
 	} {
 		text, err := os.ReadFile(filepath.Join(dir, file))
@@ -476,11 +476,11 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 		}
 		for _, want := range wants {
 			if !strings.Contains(string(text), want) {
-				t.Errorf("%s does not say: %s", file, want)
+				t.Errorf("%s lacks %q", file, want)
 			}
 		}
 		if lines := strings.Count(string(text), "more\n"); file == report.TextFile && lines > 500 {
-			t.Errorf("the text has %d lines of the process's output", lines)
+			t.Errorf("the text has %d lines of the process's output, want at most 500", lines)
 		}
 	}
 	if j := report.Summarize(r, dir, r.Died); j.OK || j.Error != "exit status 2: panic: <no> lock" {

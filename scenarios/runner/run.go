@@ -122,10 +122,10 @@ func (r *run) Recover(healed time.Duration) {
 	r.monitor.Report(&r.result)
 }
 
-// Result implements runs.System. It measures the memory of the agents, which ends them.
+// Result implements runs.System. It measures the memory of the agents, which kills them.
 func (r *run) Result() any {
 	if !r.order.Unchecked {
-		r.monitor.Weigh(&r.result)
+		r.monitor.MeasureMemory(&r.result)
 	}
 	r.result.Scenario = r.plan.Scenario.Name
 	r.result.Seed = r.order.Seed
@@ -135,24 +135,24 @@ func (r *run) Result() any {
 // recover waits until the healed cluster works again, within the limits of the scenario.
 func (r *run) recover(healed time.Duration) {
 	c, limits, result := r.cluster, r.plan.Scenario.Recovery, &r.result.Recovery
-	wrote := r.clients.Probe(healed)
+	waitForWrite := r.clients.Probe(healed)
 	result.Leader = c.Until(limits.Leader.Duration, func() (bool, string) {
 		return c.Leader() != "", "no server leads"
 	})
-	result.Write = wrote()
+	result.Write = waitForWrite()
 	r.clients.StopWriters(result)
 	r.clients.StopProbe()
-	read := r.clients.ReadAll()
+	waitForReads := r.clients.ReadAll()
 	result.Converge = c.Until(limits.Converge.Duration, r.monitor.Equal)
 	if result.Converge.OK {
 		r.monitor.Replay(&r.result)
 	}
 	result.Members = c.Until(max(healed+limits.Members.Duration-c.World.Now(), 0), r.monitor.Members)
-	if err := read(); err != nil {
+	if err := waitForReads(); err != nil {
 		r.result.Unread = err.Error()
 	}
 	r.clients.Settle(result)
-	r.monitor.Look()
+	r.monitor.Poll()
 }
 
 func (r *run) progress() {

@@ -1,5 +1,5 @@
 // Package runner runs scenarios: real agents in a simulated world, each run in a process of its own. The agents
-// are one system for package runs, which has the phases of a run and the process around it.
+// are one system for package runs, which implements the phases of a run and manages its process.
 //
 //   - runner.go: an order, and its result with the verdicts.
 //   - run.go: the agents and clients of a run, in its process.
@@ -38,7 +38,7 @@ type Progress struct {
 	At       time.Duration
 	Ops      int
 	Failed   int
-	Faults   int // under way
+	Faults   int // active
 	Leader   string
 	Violated []string // invariants
 	Missing  []string // conditions that the healed cluster did not reach in time
@@ -69,7 +69,7 @@ func (o Order) run(binary string) runs.Spec {
 
 // Run executes an order in a process of its own: the program binary or, if that is empty, this program.
 // If the process ends without a result, the error is a *Death. An error of the listener, such as a full disk
-// for the trace, ends the run, too.
+// for the trace, also ends the run.
 func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l Listener) (verdict.Result, error) {
 	o.Unchecked = o.Unchecked || o.Unjudged
 	var r verdict.Result

@@ -20,17 +20,17 @@ var _ explore.Brancher[spec.Scenario] = Subject{}
 // Branch implements explore.Brancher. If the expectations of a scenario depend on its faults, only its random
 // numbers change.
 func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) spec.Scenario {
-	s = s.of(parent)
+	s = s.withOrigin(parent)
 	c := parent
 	c.Branches = nemesis.Before(c.Branches, at)
 	c.Allow.MissedFaults, c.Strict = true, false // a short continuation exercises less
 	limit := math.MaxInt
-	if between := s.From.Explore.Faults; len(between) == 2 {
-		limit = between[1] - len(c.AllFaults())
+	if bounds := s.From.Explore.Faults; len(bounds) == 2 {
+		limit = bounds[1] - len(c.AllFaults())
 	}
 	b := nemesis.Future(sim.Stream(number, "branch"), at, c.Duration.Duration, draw.Mix(c, s.From), limit)
-	b.Faults = format.Fitting(c, b.Faults)
-	if draw.Delicate(s.From) {
+	b.Faults = format.ValidFaults(c, b.Faults)
+	if draw.Sensitive(s.From) {
 		b = spec.Branch{At: b.At, Seed: b.Seed}
 	}
 	if c.Branches = append(c.Branches, b); format.Check(c) != nil {
@@ -39,8 +39,8 @@ func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) s
 	return c
 }
 
-// of returns the subject with the file from which a case descends: one of Related, or else From.
-func (s Subject) of(c spec.Scenario) Subject {
+// withOrigin returns the subject with the file from which a case descends: one of Related, or else From.
+func (s Subject) withOrigin(c spec.Scenario) Subject {
 	i := slices.IndexFunc(s.Related, func(r spec.Scenario) bool { return r.Name == c.Name })
 	if i >= 0 && c.Name != s.From.Name {
 		s.From = s.Related[i]
@@ -52,8 +52,8 @@ func (s Subject) of(c spec.Scenario) Subject {
 const Canary = "canary"
 
 // Seeds reads the scenario files of a folder as cases with which an exploration can begin, and for Subject.Related.
-// It leaves out storms, and the canary. Files without a seed get the given one, which also
-// decides their order: a short exploration does not get to all.
+// It omits storms, and the canary. Files without a seed get the given one, which also
+// decides their order: a short exploration does not reach all of them.
 func Seeds(folder fs.FS, seed uint64) ([]spec.Scenario, error) {
 	names, err := fs.Glob(folder, "*.yaml")
 	if err != nil {

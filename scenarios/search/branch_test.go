@@ -57,16 +57,17 @@ func TestBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
 	for _, c := range []struct {
 		branches string
 		at       time.Duration
-		faults   string // their kinds from 8 s on begin with it
+		faults   string // prefix of the kinds of faults from 8 s on
 	}{
 		{first, 6500 * time.Millisecond, "pause pause pause "},
 		{first + second, 8 * time.Second, "kill disk-slow "},
 	} {
 		events, faults := run(trunk + c.branches)
-		_, was, is, err := trace.Diff(trace.NewReader(bytes.NewReader(parent)), trace.NewReader(bytes.NewReader(events)))
-		if err != nil || is == nil || is.At != c.at || !strings.HasPrefix(is.Text, "branch") {
+		_, parentEvent, branchEvent, err := trace.Diff(trace.NewReader(bytes.NewReader(parent)),
+			trace.NewReader(bytes.NewReader(events)))
+		if err != nil || branchEvent == nil || branchEvent.At != c.at || !strings.HasPrefix(branchEvent.Text, "branch") {
 			t.Errorf("with %s the first event that differs is %+v instead of %+v (%v), want the branch at %v", c.branches,
-				is, was, err, c.at)
+				branchEvent, parentEvent, err, c.at)
 		}
 		if !strings.HasPrefix(faults, c.faults) {
 			t.Errorf("with %s the faults from 8s on are %q, want %q", c.branches, faults, c.faults)
@@ -100,7 +101,7 @@ func TestBranchesAndVariationsOfStormsAndSeedsAreValid(t *testing.T) {
 			}
 			b := c.Branches[last]
 			faults += len(b.Faults)
-			if i < len(related) && draw.Delicate(parent) && (len(b.Faults) > 0 || b.Replace || b.For.Duration > 0) {
+			if i < len(related) && draw.Sensitive(parent) && (len(b.Faults) > 0 || b.Replace || b.For.Duration > 0) {
 				t.Errorf("Branch of %s has %+v, want only another seed", parent.Name, b)
 			}
 		}

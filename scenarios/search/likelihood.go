@@ -17,7 +17,7 @@ import (
 func Likelihood(ctx context.Context, binary string, s spec.Scenario, seed uint64,
 	o likelihood.Options) (likelihood.Curve, error) {
 	s.Seed = seed
-	var reached time.Duration // also by a run that dies
+	var reached time.Duration // known even if the run crashes
 	r, err := runner.Run(ctx, binary, runner.Order{Scenario: s, Seed: seed}, launch.Perturb{}, runner.Listener{
 		Progress: func(p runner.Progress) { reached = p.At },
 	})

@@ -21,9 +21,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// taken has a check that fails: with a short lock-delay, a holder still writes to the resource after
+// lateWrite has a check that fails: with a short lock-delay, a holder still writes to the resource after
 // its session was destroyed.
-const taken = `
+const lateWrite = `
 topology: {servers: 3, clients: 2}
 workload: {rate: 10, contenders: 2, lock_delay: 1s}
 duration: 20s
@@ -38,14 +38,14 @@ explore:
     kinds: [expel, loss, disk-slow, slow-link]}
 `
 
-// TestLongFoundFailureShrinksToAFileThatFails goes the whole way: find a failure, keep it in a file, make that
-// smaller, and run the new file.
+// TestLongFoundFailureShrinksToAFileThatFails is an end-to-end test: it finds a failure, writes it to a file, shrinks
+// it, and runs the new file.
 func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")
 	}
 	ctx := t.Context()
-	from, err := format.Parse("taken", []byte(taken))
+	from, err := format.Parse("late-write", []byte(lateWrite))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,16 +57,16 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 		}
 	})
 	if err := e.Explore(ctx); err != nil || found == nil {
-		t.Fatalf("nothing is found in 20 cases: %v", err)
+		t.Fatalf("Explore() = %v, want a failure within 20 cases", err)
 	}
 	read := func(s spec.Scenario, summary string) spec.Scenario {
 		t.Helper()
 		text := format.Write(s, summary)
-		again, err := format.Parse("taken", text)
+		parsed, err := format.Parse("late-write", text)
 		if err != nil {
 			t.Fatalf("Parse() failed: %v\n%s", err, text)
 		}
-		return *again
+		return *parsed
 	}
 	kept := read(*found, "")
 	tries := 0
@@ -76,21 +76,21 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 	}
 	t.Logf("%d faults became %d in %d runs", len(kept.Faults), len(smallest.Faults), tries)
 	if !slices.ContainsFunc(smallest.Faults, func(f spec.Fault) bool { return f.Kind == "expel" }) {
-		t.Errorf("the cause is gone:\n%s", format.Write(smallest, ""))
+		t.Errorf("Shrink() removed the expel fault:\n%s", format.Write(smallest, ""))
 	}
 	if smallest.Duration.Duration > kept.Duration.Duration || smallest.Workload.Rate > kept.Workload.Rate {
 		t.Errorf("the shrunk scenario is larger:\n%s", format.Write(smallest, ""))
 	}
 	last := read(smallest, search.Describe(r))
-	again, err := runner.Run(ctx, "", runner.Order{Scenario: last, Seed: last.Seed}, launch.Perturb{},
+	rerun, err := runner.Run(ctx, "", runner.Order{Scenario: last, Seed: last.Seed}, launch.Perturb{},
 		runner.Listener{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := []string{"exclusive violated"}
-	if !slices.Equal(search.Signature(again), want) || again.Fingerprint != r.Fingerprint {
-		t.Errorf("the file fails with %q, want %q, and is the same run: %t", search.Signature(again), want,
-			again.Fingerprint == r.Fingerprint)
+	if !slices.Equal(search.Signature(rerun), want) || rerun.Fingerprint != r.Fingerprint {
+		t.Errorf("signature of the shrunk file = %q, want %q; same fingerprint = %t, want true",
+			search.Signature(rerun), want, rerun.Fingerprint == r.Fingerprint)
 	}
 	needsEachFault(t, last, want)
 }
@@ -99,9 +99,9 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 func needsEachFault(t *testing.T, s spec.Scenario, signature []string) {
 	t.Helper()
 	for i, f := range s.Faults {
-		less := s
-		less.Faults = slices.Delete(slices.Clone(s.Faults), i, i+1)
-		without, err := runner.Run(t.Context(), "", runner.Order{Scenario: less, Seed: less.Seed}, launch.Perturb{},
+		reduced := s
+		reduced.Faults = slices.Delete(slices.Clone(s.Faults), i, i+1)
+		without, err := runner.Run(t.Context(), "", runner.Order{Scenario: reduced, Seed: reduced.Seed}, launch.Perturb{},
 			runner.Listener{})
 		if err != nil {
 			t.Fatal(err)
@@ -113,7 +113,7 @@ func needsEachFault(t *testing.T, s spec.Scenario, signature []string) {
 }
 
 func TestStoppedShrinkingReturnsErrStopped(t *testing.T) {
-	s, err := format.Parse("taken", []byte(taken))
+	s, err := format.Parse("late-write", []byte(lateWrite))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func TestStoppedShrinkingReturnsErrStopped(t *testing.T) {
 	cancel()
 	if _, _, err := (search.Shrinking{}).Shrink(interrupted, *s); !errors.Is(err,
 		context.Canceled) || errors.Is(err, search.ErrPasses) {
-		t.Errorf("interrupted in the first run: %v", err)
+		t.Errorf("Shrink() with a cancelled context = %v, want context.Canceled", err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
@@ -131,9 +131,10 @@ func TestStoppedShrinkingReturnsErrStopped(t *testing.T) {
 			continue
 		}
 		if !errors.Is(err, search.ErrStopped) || len(smallest.Faults) != len(s.Faults) || r.OK() {
-			t.Errorf("%v, with %d faults of %d", err, len(smallest.Faults), len(s.Faults))
+			t.Errorf("Shrink() past its deadline = %v with %d faults, want ErrStopped and a failing run with all %d",
+				err, len(smallest.Faults), len(s.Faults))
 		}
 		return
 	}
-	t.Error("no seed fails")
+	t.Error("none of 20 seeds fails, want at least one")
 }

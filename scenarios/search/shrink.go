@@ -20,8 +20,8 @@ import (
 // ErrPasses is the error of shrinking a scenario that does not fail.
 var ErrPasses = errors.New("nothing fails in this run")
 
-// ErrStopped means that the time ended before the smallest scenario was found.
-var ErrStopped = errors.New("it may get smaller yet")
+// ErrStopped means that shrinking stopped before it found the smallest scenario.
+var ErrStopped = errors.New("it may not be minimal")
 
 // Shrinking configures the search for a smaller scenario.
 type Shrinking struct {
@@ -37,8 +37,8 @@ type Shrinking struct {
 // no more runs can be started. If the context is cancelled, the result has only the kind of the failure.
 func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, verdict.Result, error) {
 	s = draw.Plan(s, s.Seed).Scenario
-	s.Storm = false // the comment may not fit the smaller scenario
-	s.About = ""
+	s.Storm = false
+	s.About = "" // the description may not fit the smaller scenario
 	first, done := untilInterrupted(ctx)
 	defer done()
 	r, err := o.run(first, s, 0)
@@ -52,13 +52,13 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 	if len(wanted) == 0 {
 		return s, r, ErrPasses
 	}
-	cutting, stop := nemesis.WithoutAnchoring(ctx)
+	shrinkCtx, stop := nemesis.WithoutAnchoring(ctx)
 	defer stop()
-	smallest, err := o.cut(cutting, s, r, wanted)
+	smallest, err := o.truncate(shrinkCtx, s, r, wanted)
 	if err != nil {
 		return s, r, err
 	}
-	smallest, err = shrink.Smallest(cutting, smallest, shrink.Options[spec.Scenario]{
+	smallest, err = shrink.Smallest(shrinkCtx, smallest, shrink.Options[spec.Scenario]{
 		Candidates: Smaller,
 		Fails:      func(ctx context.Context, s spec.Scenario) (bool, error) { return o.fails(ctx, s, wanted) },
 		Key:        func(s spec.Scenario) string { return string(format.Write(s, "")) },
@@ -70,7 +70,7 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 		},
 	})
 	var stopped error
-	if cutting.Err() != nil {
+	if shrinkCtx.Err() != nil {
 		stopped = ErrStopped
 	}
 	if err == nil {
@@ -96,21 +96,21 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 // untilInterrupted returns the context without its deadline. The first and the last run need it: without them
 // there would be no result.
 func untilInterrupted(ctx context.Context) (context.Context, context.CancelFunc) {
-	free, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	detached, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
 		if errors.Is(ctx.Err(), context.Canceled) {
 			cancel()
 		}
 	})
-	return free, func() { stop(); cancel() }
+	return detached, func() { stop(); cancel() }
 }
 
 // anchor gives the faults of a scenario triggers instead of times, if the run still fails in the same way.
 func (o Shrinking) anchor(ctx context.Context, s spec.Scenario, wanted []string) (spec.Scenario, error) {
 	with := func(faults []spec.Fault) spec.Scenario {
-		less := s
-		less.Faults = faults
-		return less
+		reduced := s
+		reduced.Faults = faults
+		return reduced
 	}
 	faults, err := nemesis.Anchoring{
 		Passages: func(ctx context.Context, faults []spec.Fault) ([]nemesis.Hit, bool) {
@@ -128,9 +128,9 @@ func (o Shrinking) anchor(ctx context.Context, s spec.Scenario, wanted []string)
 	return with(faults), err
 }
 
-// cut ends the fault phase soon after the first thing that went wrong, if the
+// truncate ends the fault phase soon after the first violation or anomaly, if the
 // scenario still fails then.
-func (o Shrinking) cut(ctx context.Context, s spec.Scenario, r verdict.Result, wanted []string) (spec.Scenario, error) {
+func (o Shrinking) truncate(ctx context.Context, s spec.Scenario, r verdict.Result, wanted []string) (spec.Scenario, error) {
 	first := s.Duration.Duration
 	for _, v := range r.Violations {
 		first = min(first, v.At)
@@ -140,22 +140,23 @@ func (o Shrinking) cut(ctx context.Context, s spec.Scenario, r verdict.Result, w
 			first = min(first, a.At)
 		}
 	}
-	less := s
-	less.Duration.Duration = max((first + 2*time.Second).Truncate(time.Second), minDuration)
-	if less.Faults = format.Fitting(less, s.Faults); less.Duration.Duration >= s.Duration.Duration || format.Check(less) != nil {
+	reduced := s
+	reduced.Duration.Duration = max((first + 2*time.Second).Truncate(time.Second), minDuration)
+	reduced.Faults = format.ValidFaults(reduced, s.Faults)
+	if reduced.Duration.Duration >= s.Duration.Duration || format.Check(reduced) != nil {
 		return s, nil
 	}
-	fails, err := o.fails(ctx, less, wanted)
+	fails, err := o.fails(ctx, reduced, wanted)
 	if err != nil {
 		return s, err
 	}
 	if o.Tried != nil {
-		o.Tried(fmt.Sprintf("faults for %v", less.Duration), fails)
+		o.Tried(fmt.Sprintf("faults for %v", reduced.Duration), fails)
 	}
 	if !fails {
 		return s, nil
 	}
-	return less, nil
+	return reduced, nil
 }
 
 // fails reports whether a scenario fails in one of the wanted ways. The run ends as soon as that is known. An error

@@ -34,6 +34,6 @@ func TestDescribe(t *testing.T) {
     4.000s  s2 leads in term 3
 `
 	if got := search.Describe(r); got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
+		t.Errorf("Describe() =\n%s\nwant\n%s", got, want)
 	}
 }

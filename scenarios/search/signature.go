@@ -18,7 +18,7 @@ func Signature(r verdict.Result) []string {
 	for _, v := range r.Verdicts {
 		switch {
 		case v.OK:
-		case v.Check == verdict.Exercised && len(parts) > 0: // or shrinking could trade a bug for an idle run
+		case v.Check == verdict.Exercised && len(parts) > 0: // otherwise shrinking could trade a bug for an idle run
 		case v.Check == "invariants" && len(r.Violations) > 0:
 			for _, violation := range r.Violations {
 				parts = append(parts, violation.Invariant)
@@ -38,9 +38,9 @@ func Signature(r verdict.Result) []string {
 }
 
 // missing returns the parts of a signature for conditions that a healed cluster did not reach.
-func missing(what []string) []string {
+func missing(conditions []string) []string {
 	var parts []string
-	for _, w := range what {
+	for _, w := range conditions {
 		parts = append(parts, "no "+w)
 	}
 	return parts
@@ -64,5 +64,5 @@ func overlap(a, b []string) bool {
 	return slices.ContainsFunc(a, func(part string) bool { return slices.Contains(b, part) })
 }
 
-// formatSignature is a signature as text.
+// formatSignature returns a signature as text.
 func formatSignature(signature []string) string { return strings.Join(signature, ", ") }

@@ -30,24 +30,24 @@ func TestSignature(t *testing.T) {
 			Got: "violated", OK: true}}}, nil},
 		{"a check", verdict.Result{Verdicts: []verdict.Verdict{failed("durable"), failed("linearizable")}},
 			[]string{"durable violated", "linearizable violated"}},
-		{"what was found wrong, by kind and once",
+		{"anomalies, once per kind",
 			verdict.Result{Verdicts: []verdict.Verdict{{Check: "linearizable", Anomalies: []linearizability.Anomaly{
 				{Kind: linearizability.StaleRead, Key: "k1"}, {Kind: linearizability.LostWrite,
 					Key: "k1"}, {Kind: linearizability.StaleRead, Key: "k2"},
 			}}}}, []string{"linearizable: lost write", "linearizable: stale read"}},
-		{"invariants, by name and once", verdict.Result{
+		{"invariants, once per name", verdict.Result{
 			Verdicts: []verdict.Verdict{failed("invariants")},
 			Violations: []verdict.Violation{{Invariant: "wake-up", Text: "c1"}, {Invariant: "election safety"},
 				{Invariant: "wake-up", Text: "c2"}},
 		}, []string{"election safety", "wake-up"}},
-		{"what was not reached", verdict.Result{
+		{"missing recovery conditions", verdict.Result{
 			Verdicts: []verdict.Verdict{failed("recovery")},
 			Recovery: verdict.Recovered{Leader: verdict.Reached{Asked: true, OK: true}, Write: missed,
 				Converge: missed},
 		}, []string{"no equal state of all servers", "no write"}},
 	} {
 		if got := search.Signature(c.r); !slices.Equal(got, c.want) {
-			t.Errorf("%s: %q, want %q", c.description, got, c.want)
+			t.Errorf("%s: Signature() = %q, want %q", c.description, got, c.want)
 		}
 	}
 	for output, want := range map[string]string{
@@ -56,7 +56,7 @@ func TestSignature(t *testing.T) {
 	} {
 		died := &runner.Death{Name: "x", Seed: 5, Err: errors.New("exit status 2"), Output: output}
 		if got, err := search.SignatureOf(verdict.Result{}, died); err != nil || !slices.Equal(got, []string{want}) {
-			t.Errorf("%q: %q, %v, want %q", output, got, err, want)
+			t.Errorf("signatureOf(output %q) = %q, %v; want %q", output, got, err, want)
 		}
 	}
 }

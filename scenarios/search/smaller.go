@@ -15,7 +15,7 @@ import (
 )
 
 // Smaller lists scenarios that are smaller than s and may fail as well, the largest steps first: shorter,
-// with fewer faults, fewer nodes and less work, nearer to the defaults, and in the end with plainer faults.
+// with fewer faults, fewer nodes and less work, nearer to the defaults, and finally with simpler faults.
 // Steps that make runs faster come before steps that only simplify the file. Large steps are listed with
 // several seeds.
 func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
@@ -27,7 +27,7 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	}
 	l.faults(nemesis.FewerKinds(s.Faults))
 	l.Shorter(minDuration, func(s *spec.Scenario) *time.Duration { return &s.Duration.Duration })
-	l.without()
+	l.withoutGroups()
 	l.Seeds = largeStepSeeds // also for few faults: one may matter only for the timing
 	l.faults(s.FaultTopology().Fewer(s.Faults, s.Seed, s.Duration.Duration))
 	l.Seeds = 1
@@ -52,7 +52,7 @@ func valid(s *spec.Scenario) bool {
 	if format.Check(*s) == nil {
 		return true
 	}
-	s.Faults = format.Fitting(*s, s.Faults)
+	s.Faults = format.ValidFaults(*s, s.Faults)
 	return format.Check(*s) == nil
 }
 
@@ -66,10 +66,10 @@ func (l *list) faults(all []shrink.Candidate[[]spec.Fault]) {
 	limit := l.Seeds
 	defer func() { l.Seeds = limit }()
 	for _, c := range all {
-		switch gone := len(l.From.Faults) - len(c.Case); {
-		case 4*gone >= len(l.From.Faults):
+		switch removed := len(l.From.Faults) - len(c.Case); {
+		case 4*removed >= len(l.From.Faults):
 			l.Seeds = limit
-		case 10*gone >= len(l.From.Faults):
+		case 10*removed >= len(l.From.Faults):
 			l.Seeds = (limit + 1) / 2
 		default:
 			l.Seeds = 1
@@ -79,7 +79,7 @@ func (l *list) faults(all []shrink.Candidate[[]spec.Fault]) {
 }
 
 // branches adds the scenario without branches, since other steps change a run from its beginning, and then with
-// smaller ones.
+// smaller branches.
 func (l *list) branches() {
 	from := l.From
 	if len(from.Branches) == 0 {
@@ -97,8 +97,8 @@ func (l *list) branches() {
 	}
 }
 
-// without removes whole groups of clients, with the expectations about them.
-func (l *list) without() {
+// withoutGroups removes whole groups of clients, with the expectations about them.
+func (l *list) withoutGroups() {
 	if n := len(l.From.Datacenters); n > 0 {
 		l.Add("one datacenter", func(s *spec.Scenario) { s.Datacenters = nil })
 		l.Fewer("datacenters", 2, n, func(s *spec.Scenario, n int) { s.Datacenters = s.Datacenters[:n] })
@@ -126,7 +126,7 @@ func (l *list) fewerNodes() {
 	for _, n := range []int{1, 3, 5} {
 		if n < l.From.Topology.Servers {
 			l.Add(fmt.Sprintf("%d servers", n), func(s *spec.Scenario) {
-				s.Faults = among(s.Faults, s.Topology.Servers, n)
+				s.Faults = retarget(s.Faults, s.Topology.Servers, n)
 				s.Topology.Servers = n
 			})
 		}
@@ -143,15 +143,15 @@ func resize(s *spec.Scenario, g workload.Group, n int) {
 	s.Workload.Groups = s.Workload.Groups.With(g.Key, n)
 }
 
-// among replaces removed servers as targets of faults by remaining ones.
-func among(faults []spec.Fault, before, after int) []spec.Fault {
+// retarget replaces removed servers as targets of faults by remaining ones.
+func retarget(faults []spec.Fault, before, after int) []spec.Fault {
 	faults = slices.Clone(faults)
 	for i := range faults {
 		for n := after + 1; n <= before; n++ {
-			gone, instead := fmt.Sprintf("s%d", n), fmt.Sprintf("s%d", (n-1)%after+1)
+			removed, replacement := fmt.Sprintf("s%d", n), fmt.Sprintf("s%d", (n-1)%after+1)
 			for _, word := range []*string{&faults[i].Target, &faults[i].With, &faults[i].To, &faults[i].Of} {
-				if *word == gone {
-					*word = instead
+				if *word == removed {
+					*word = replacement
 				}
 			}
 		}
@@ -173,7 +173,7 @@ func (l *list) lessWork() {
 		}
 	}
 	if !maps.Equal(even, w.Mix) {
-		l.Add("all kinds of operations as often", func(s *spec.Scenario) { s.Workload.Mix = even })
+		l.Add("equal weights for all operations", func(s *spec.Scenario) { s.Workload.Mix = even })
 	}
 	for _, kind := range slices.Sorted(maps.Keys(w.Mix)) {
 		if w.Mix[kind] > 0 {
@@ -196,7 +196,7 @@ func defaultParts() []shrink.Part[spec.Scenario] {
 		{What: "reads of any age", Of: func(s *spec.Scenario) any { return &s.Workload.MaxStale }},
 		{What: "the default reads", Of: func(s *spec.Scenario) any { return &s.Workload.Reads }},
 		{What: "no two writes at once", Of: func(s *spec.Scenario) any { return &s.Workload.Twice }},
-		{What: "clients that go to any server", Of: func(s *spec.Scenario) any { return &s.Workload.Stick }},
+		{What: "clients that use any server", Of: func(s *spec.Scenario) any { return &s.Workload.Stick }},
 		{What: "the default timeout", Of: func(s *spec.Scenario) any { return &s.Workload.Timeout }},
 		{What: "the default sessions", Of: func(s *spec.Scenario) any { return &s.Workload.Sessions }},
 		{What: "the default lock-delay", Of: func(s *spec.Scenario) any { return &s.Workload.LockDelay }},
@@ -204,11 +204,11 @@ func defaultParts() []shrink.Part[spec.Scenario] {
 		{What: "the network's own loss", Of: func(s *spec.Scenario) any { return &s.Network.Loss }},
 		{What: "the network's own bandwidth", Of: func(s *spec.Scenario) any { return &s.Network.Bandwidth }},
 		{What: "the default kind of network", Of: func(s *spec.Scenario) any { return &s.Network.Model }},
-		{What: "the default pace of raft", Of: func(s *spec.Scenario) any { return &s.Agent.RaftMultiplier }},
+		{What: "the default raft multiplier", Of: func(s *spec.Scenario) any { return &s.Agent.RaftMultiplier }},
 		{What: "the default snapshots", Of: func(s *spec.Scenario) any { return &s.Agent.SnapshotThreshold }},
 		{What: "the default trailing logs", Of: func(s *spec.Scenario) any { return &s.Agent.TrailingLogs }},
 		{What: "no encryption", Of: func(s *spec.Scenario) any { return &s.Agent.Encryption }},
-		{What: "agents that are always told whom to join", Of: func(s *spec.Scenario) any { return &s.Agent.JoinOnce }},
+		{What: "join addresses at every start", Of: func(s *spec.Scenario) any { return &s.Agent.JoinOnce }},
 		{What: "fast syncs", Of: func(s *spec.Scenario) any { return &s.Disk.Sync }},
 		{What: "fast writes", Of: func(s *spec.Scenario) any { return &s.Disk.Write }},
 		{What: "clocks that agree", Of: func(s *spec.Scenario) any { return &s.Clocks.Skew }},

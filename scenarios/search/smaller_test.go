@@ -80,7 +80,7 @@ func anyScenario(t *rapid.T) spec.Scenario {
 	s.Seed = rapid.Uint64().Draw(t, "seed")
 	m := draw.Mix(s, s)
 	m.Targets = append(slices.Clone(m.Targets), s.FaultTopology().Servers...)
-	s.Faults = format.Fitting(s, nemesis.Random(sim.Stream(s.Seed, "faults"), s.Duration.Duration, m)) // expel takes no target
+	s.Faults = format.ValidFaults(s, nemesis.Random(sim.Stream(s.Seed, "faults"), s.Duration.Duration, m)) // expel takes no target
 	if w.Groups[spec.Contenders] > 0 {
 		s.Faults = append(s.Faults, spec.Fault{Kind: "expel"}, spec.Fault{Kind: "pause", Target: "holder"})
 	}
@@ -93,13 +93,13 @@ func anyScenario(t *rapid.T) spec.Scenario {
 	return s
 }
 
-// unusualFields lists the fields of a workload that are not as usual.
-func unusualFields(w, defaults spec.Workload) []string {
+// changedFields lists the fields of a workload that differ from the defaults.
+func changedFields(w, defaults spec.Workload) []string {
 	var names []string
-	is := reflect.ValueOf(w)
-	was := reflect.ValueOf(defaults)
+	got := reflect.ValueOf(w)
+	base := reflect.ValueOf(defaults)
 	for _, field := range workloadFields() {
-		if !reflect.DeepEqual(is.FieldByIndex(field.Index).Interface(), was.FieldByIndex(field.Index).Interface()) {
+		if !reflect.DeepEqual(got.FieldByIndex(field.Index).Interface(), base.FieldByIndex(field.Index).Interface()) {
 			names = append(names, field.Name)
 		}
 	}
@@ -116,8 +116,8 @@ func workloadFields() (all []reflect.StructField) {
 	return all
 }
 
-// unusual counts the values in a struct that are not as usual.
-func unusual(value, defaults reflect.Value) int {
+// countChanged counts the values in a struct that differ from the defaults.
+func countChanged(value, defaults reflect.Value) int {
 	if value.Kind() != reflect.Struct {
 		if reflect.DeepEqual(value.Interface(), defaults.Interface()) {
 			return 0
@@ -126,7 +126,7 @@ func unusual(value, defaults reflect.Value) int {
 	}
 	n := 0
 	for i := range value.NumField() {
-		n += unusual(value.Field(i), defaults.Field(i))
+		n += countChanged(value.Field(i), defaults.Field(i))
 	}
 	return n
 }
@@ -134,10 +134,10 @@ func unusual(value, defaults reflect.Value) int {
 // size measures a scenario. Sizes are compared lexicographically.
 func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 	w := s.Workload
-	var again, triggered, links, length float64
+	var repeated, triggered, links, length float64
 	for _, f := range s.Faults {
 		if f.Every.Duration > 0 {
-			again++
+			repeated++
 		}
 		triggered += float64(f.Nth + f.Times)
 		switch {
@@ -158,18 +158,18 @@ func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 		weights += n
 	}
 	defaults := plain(t)
-	strange := 0
+	nonDefault := 0
 	for _, part := range [][2]any{{s.Network, defaults.Network}, {s.Agent, defaults.Agent}, {s.Disk, defaults.Disk},
 		{s.Clocks, defaults.Clocks}, {s.Schedule, defaults.Schedule}} {
-		strange += unusual(reflect.ValueOf(part[0]), reflect.ValueOf(part[1]))
+		nonDefault += countChanged(reflect.ValueOf(part[0]), reflect.ValueOf(part[1]))
 	}
 	u := defaults.Workload
 	u.Rate = w.Rate
 	u.Keys = w.Keys
 	u.Mix = w.Mix
-	strange += unusual(reflect.ValueOf(w), reflect.ValueOf(u))
-	return []float64{again, float64(len(s.Faults)), float64(nodes), s.Duration.Seconds(), w.Rate, float64(w.Keys),
-		float64(weights), float64(strange), triggered, links, length}
+	nonDefault += countChanged(reflect.ValueOf(w), reflect.ValueOf(u))
+	return []float64{repeated, float64(len(s.Faults)), float64(nodes), s.Duration.Seconds(), w.Rate, float64(w.Keys),
+		float64(weights), float64(nonDefault), triggered, links, length}
 }
 
 func TestSmaller(t *testing.T) {
@@ -193,23 +193,23 @@ func TestLongSmaller(t *testing.T) {
 
 // checkSmaller checks that each candidate for s is valid and smaller than s.
 func checkSmaller(t rapid.TB, s spec.Scenario) {
-	before, was := size(t, s), fmt.Sprintf("%+v", s)
+	before, original := size(t, s), fmt.Sprintf("%+v", s)
 	for _, c := range search.Smaller(s) {
 		if err := format.Check(c.Case); err != nil {
-			t.Fatalf("%s makes no sense: %v", c.What, err)
+			t.Fatalf("candidate %q is invalid: %v", c.What, err)
 		}
 		if after := size(t, c.Case); slices.Compare(after, before) >= 0 {
-			t.Fatalf("%s is %v, and what it was made from %v\n%s", c.What, after, before, format.Write(s, ""))
+			t.Fatalf("size of candidate %q = %v, want less than %v\n%s", c.What, after, before, format.Write(s, ""))
 		}
 	}
-	if now := fmt.Sprintf("%+v", s); now != was {
-		t.Fatalf("listing what is smaller made\n%s\nof\n%s", now, was)
+	if now := fmt.Sprintf("%+v", s); now != original {
+		t.Fatalf("Smaller() modified its argument to\n%s\nwant\n%s", now, original)
 	}
 }
 
-// checkSmallestScenario checks that when everything fails, nothing is left.
+// checkSmallestScenario checks that if every candidate fails, s shrinks to the minimal scenario.
 func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
-	least, err := shrink.Smallest(context.Background(), s, shrink.Options[spec.Scenario]{
+	smallest, err := shrink.Smallest(context.Background(), s, shrink.Options[spec.Scenario]{
 		Candidates: search.Smaller,
 		Fails:      func(context.Context, spec.Scenario) (bool, error) { return true, nil },
 		Key:        func(s spec.Scenario) string { return string(format.Write(s, "")) },
@@ -219,40 +219,40 @@ func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
 	}
 	want := plain(t)
 	want.Seed = s.Seed
-	want.Duration = least.Duration
-	want.Faults = least.Faults
+	want.Duration = smallest.Duration
+	want.Faults = smallest.Faults
 	want.Topology = spec.Topology{Servers: 1, Clients: 1}
 	want.Workload.Rate = 1
 	want.Workload.Keys = 1
-	want.Workload.Mix = least.Workload.Mix
+	want.Workload.Mix = smallest.Workload.Mix
 	if s.Workload.Rate < 2 {
 		want.Workload.Rate = s.Workload.Rate
 	}
-	if !reflect.DeepEqual(least, want) || len(least.Faults) > 0 || len(least.Workload.Mix) != 1 ||
-		least.Duration.Seconds() > 7 {
-		t.Fatalf("what is left is\n%swant\n%s", format.Write(least, ""), format.Write(want, ""))
+	if !reflect.DeepEqual(smallest, want) || len(smallest.Faults) > 0 || len(smallest.Workload.Mix) != 1 ||
+		smallest.Duration.Seconds() > 7 {
+		t.Fatalf("Smallest() =\n%swant\n%s", format.Write(smallest, ""), format.Write(want, ""))
 	}
 }
 
 // TestEachPartOfAWorkloadCanBeRemovedAlone also checks that anyScenario generates every part of a workload.
 func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
 	defaults := plain(t).Workload
-	had := map[string]bool{}
+	generated := map[string]bool{}
 	check := func(t rapid.TB, s spec.Scenario) {
 		alone := map[string]bool{}
 		for _, c := range search.Smaller(s) {
-			if changed := unusualFields(c.Case.Workload,
+			if changed := changedFields(c.Case.Workload,
 				s.Workload); len(changed) == 1 && c.Case.Topology == s.Topology {
 				alone[changed[0]] = true
 			}
 		}
-		for _, field := range unusualFields(s.Workload, defaults) {
-			had[field] = true
+		for _, field := range changedFields(s.Workload, defaults) {
+			generated[field] = true
 			needed := field == "Reads" && s.Workload.MaxStale.Duration > 0
-			least := field == "Keys" && s.Workload.Keys == 1 || field == "Rate" && s.Workload.Rate < 2
+			minimal := field == "Keys" && s.Workload.Keys == 1 || field == "Rate" && s.Workload.Rate < 2
 			only := field == "Mix" && len(s.Workload.Mix) == 1
-			if !alone[field] && !needed && !least && !only {
-				t.Fatalf("nothing takes %s away alone from\n%s", field, format.Write(s, ""))
+			if !alone[field] && !needed && !minimal && !only {
+				t.Fatalf("no candidate of Smaller() changes only %s in\n%s", field, format.Write(s, ""))
 			}
 		}
 	}
@@ -261,7 +261,7 @@ func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
 	audited.Workload.Audits, audited.Duration.Duration = []string{"members", "sessions"}, 5*time.Minute
 	check(t, audited)
 	for _, field := range workloadFields() {
-		if !had[field.Name] {
+		if !generated[field.Name] {
 			t.Errorf("no scenario had %s: anyScenario must draw it", field.Name)
 		}
 	}

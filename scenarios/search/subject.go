@@ -26,9 +26,9 @@ type Subject struct {
 	From spec.Scenario
 	// Binary is the program with the agents; "": this one.
 	Binary string
-	// Judged is a callback that is called after each run with a verdict, by several goroutines at once; it may be nil.
+	// Judged, if not nil, is called with the result of each completed run. It may be called concurrently.
 	Judged func(spec.Scenario, verdict.Result)
-	// Counters indicates that Binary has coverage counters, which then guide the search too.
+	// Counters indicates that Binary has coverage counters, which then also guide the search.
 	Counters bool
 	// Related are further scenarios whose runs are in the exploration, see Seeds. Their descendants stay within the
 	// bounds of their own files.
@@ -45,7 +45,7 @@ func (s Subject) Fresh(number uint64) spec.Scenario {
 
 // Vary implements explore.Subject: other faults, sometimes another part of the environment, or another seed.
 func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario {
-	if s = s.of(parent); len(s.Related) > 0 && draw.Delicate(s.From) {
+	if s = s.withOrigin(parent); len(s.Related) > 0 && draw.Sensitive(s.From) {
 		return s.Fresh(number)
 	}
 	r := sim.Stream(number, "vary")
@@ -81,7 +81,7 @@ func exchange(part int, c *spec.Scenario, from spec.Scenario) {
 		c.Topology = from.Topology
 		c.Workload = from.Workload
 		c.Checks = from.Checks
-		c.Checks.Lag = lag // of the agent
+		c.Checks.Lag = lag // depends on the agent's settings
 	case 1:
 		w := from.Workload
 		c.Workload.Rate = w.Rate
@@ -108,22 +108,22 @@ func (s Subject) faults(r *rand.Rand, c, other, fresh spec.Scenario) []spec.Faul
 	if len(m.Kinds) == 0 {
 		return c.Faults
 	}
-	drawn := func(faults []spec.Fault) (some, others []spec.Fault) {
-		for _, f := range format.Fitting(c, faults) {
+	partition := func(faults []spec.Fault) (generated, others []spec.Fault) {
+		for _, f := range format.ValidFaults(c, faults) {
 			if slices.Contains(m.Kinds, f.Kind) {
-				some = append(some, f)
+				generated = append(generated, f)
 			} else {
 				others = append(others, f)
 			}
 		}
-		return some, others
+		return generated, others
 	}
-	mine, kept := drawn(c.Faults)
-	theirs, _ := drawn(other.Faults)
-	varied := format.Fitting(c, nemesis.Vary(r, mine, theirs, c.Duration.Duration, m))
-	if between := s.From.Explore.Faults; len(between) == 2 {
-		more, _ := drawn(fresh.Faults)
-		varied = nemesis.Within(r, varied, more, between[0]-len(kept), between[1]-len(kept))
+	current, kept := partition(c.Faults)
+	donor, _ := partition(other.Faults)
+	varied := format.ValidFaults(c, nemesis.Vary(r, current, donor, c.Duration.Duration, m))
+	if bounds := s.From.Explore.Faults; len(bounds) == 2 {
+		spare, _ := partition(fresh.Faults)
+		varied = nemesis.Within(r, varied, spare, bounds[0]-len(kept), bounds[1]-len(kept))
 	}
 	return slices.Concat(kept, varied)
 }
@@ -162,6 +162,6 @@ func (s Subject) run(ctx context.Context, c spec.Scenario) (r verdict.Result, er
 		run(ctx)
 		return r, err
 	}
-	removing := coverage.Discard(ctx, run)
-	return r, cmp.Or(removing, err)
+	cleanupErr := coverage.Discard(ctx, run)
+	return r, cmp.Or(cleanupErr, err)
 }

@@ -15,17 +15,17 @@ import (
 	"tribune/scenarios/workload"
 )
 
-// within reports a scenario outside of the bounds of another one. Groups that need client agents may be
+// checkWithinBounds checks that c is within the bounds of from. Groups that need client agents may be
 // smaller, since there may be no client agent. Restorers displace client agents and all other groups.
-func within(t *rapid.T, c, from spec.Scenario) {
+func checkWithinBounds(t *rapid.T, c, from spec.Scenario) {
 	e, w := from.Explore, c.Workload
-	needy := c.Topology.Agents == 0
+	noAgents := c.Topology.Agents == 0
 	restores := w.Groups[spec.Restorers] > 0
 	type number struct {
-		what    string
-		n       int
-		between []int
-		fewer   bool
+		what       string
+		n          int
+		bounds     []int
+		mayBeFewer bool
 	}
 	numbers := []number{
 		{"servers", c.Topology.Servers, e.Servers, false},
@@ -35,11 +35,11 @@ func within(t *rapid.T, c, from spec.Scenario) {
 		{"faults", len(c.Faults), e.Faults, false},
 	}
 	for _, g := range workload.Groups() {
-		fewer := g.Agents && needy || restores && g.Key != spec.Restorers
-		numbers = append(numbers, number{g.String(), w.Groups[g.Key], e.Groups[g.Key], fewer})
+		mayBeFewer := g.Agents && noAgents || restores && g.Key != spec.Restorers
+		numbers = append(numbers, number{g.String(), w.Groups[g.Key], e.Groups[g.Key], mayBeFewer})
 	}
 	for _, n := range numbers {
-		if b := n.between; len(b) == 2 && (n.n > b[1] || n.n < b[0] && !n.fewer) {
+		if b := n.bounds; len(b) == 2 && (n.n > b[1] || n.n < b[0] && !n.mayBeFewer) {
 			t.Fatalf("%d %s are not between %v:\n%s", n.n, n.what, b, format.Write(c, ""))
 		}
 	}
@@ -55,11 +55,11 @@ func within(t *rapid.T, c, from spec.Scenario) {
 		c.Network.Model) || len(e.Reads) > 0 && !slices.Contains(e.Reads, w.Reads) {
 		t.Fatalf("the network %s and the reads %s are not those of %+v", c.Network.Model, w.Reads, e)
 	}
-	fair(t, c, from)
+	checkExpectations(t, c, from)
 }
 
-// fair reports a scenario that expects other results than the agent promises.
-func fair(t *rapid.T, c, from spec.Scenario) {
+// checkExpectations checks that c expects only what the agent guarantees.
+func checkExpectations(t *rapid.T, c, from spec.Scenario) {
 	defaults := func(s spec.Scenario) time.Duration {
 		read, err := format.Parse("usual.yaml", fmt.Appendf(nil, "agent: {raft_multiplier: %d}", s.Agent.RaftMultiplier))
 		if err != nil {
@@ -68,15 +68,15 @@ func fair(t *rapid.T, c, from spec.Scenario) {
 		return read.Checks.Lag.Duration
 	}
 	if from.Checks.Lag.Duration == defaults(from) && c.Checks.Lag.Duration != defaults(c) {
-		t.Fatalf("a lag of %v does not go with raft_multiplier %d", c.Checks.Lag, c.Agent.RaftMultiplier)
+		t.Fatalf("lag = %v, want the default for raft_multiplier %d", c.Checks.Lag, c.Agent.RaftMultiplier)
 	}
 	switch got, want := c.Checks.Linearizable, from.Checks.Linearizable; {
 	case want == "holds" && c.Workload.Reads == "default":
 		if got != "either" {
-			t.Fatalf("default reads, and linearizable: %s", got)
+			t.Fatalf("with default reads, checks.linearizable = %s, want either", got)
 		}
 	case got != want:
-		t.Fatalf("%s reads, and linearizable: %s, of %s", c.Workload.Reads, got, want)
+		t.Fatalf("with %s reads, checks.linearizable = %s, want %s", c.Workload.Reads, got, want)
 	}
 }
 
@@ -89,17 +89,17 @@ func anyBounds(t *rapid.T) spec.Explore {
 		a, b := rapid.IntRange(low, high).Draw(t, "least "+what), rapid.IntRange(low, high).Draw(t, "most "+what)
 		return []int{min(a, b), max(a, b)}
 	}
-	some := func(what string, of ...string) []string {
+	subset := func(what string, of ...string) []string {
 		return rapid.SliceOfN(rapid.SampledFrom(of), 0, 5).Draw(t, what)
 	}
 	e := spec.Explore{
 		Servers: pair("servers", 1, 9), Agents: pair("agents", 0, 4), Clients: pair("clients", 1,
 			9), Keys: pair("keys", 1, 30),
-		Reads: some("reads", "consistent", "default", "stale"), Network: some("network", "lan", "wan", "geo:aws"),
-		Faults: pair("faults", 0, 9), Kinds: some("kinds", "partition", "kill", "loss", "bit-rot", "leave", "expel",
+		Reads: subset("reads", "consistent", "default", "stale"), Network: subset("network", "lan", "wan", "geo:aws"),
+		Faults: pair("faults", 0, 9), Kinds: subset("kinds", "partition", "kill", "loss", "bit-rot", "leave", "expel",
 			"disk-error"),
-		Targets: some("targets", "leader", "random", "majority", "agent", "holder",
-			"s1"), On: some("on", "elected", "snapshot-sent", "log-written"),
+		Targets: subset("targets", "leader", "random", "majority", "agent", "holder",
+			"s1"), On: subset("on", "elected", "snapshot-sent", "log-written"),
 	}
 	for _, g := range workload.Groups() {
 		e.Groups = e.Groups.With(g.Key, pair(g.String(), 0, 9))
@@ -144,7 +144,7 @@ func TestGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 			if err := format.Check(c); err != nil {
 				t.Fatalf("Check() = %v, want nil for\n%s", err, format.Write(c, ""))
 			}
-			within(t, c, from)
+			checkWithinBounds(t, c, from)
 			text := format.Write(c, "")
 			if _, err := format.Parse("again.yaml", text); err != nil {
 				t.Fatalf("Parse() failed: %v\n%s", err, text)

@@ -66,12 +66,12 @@ func WANClient(from, to int) (node string, number int) {
 	return fmt.Sprintf("%s-c%d", DatacenterName(from), to+1), firstWANClient + from*MaxDatacenters + to
 }
 
-// Clouds returns the matrices in whose regions datacenters can be.
+// Clouds returns the latency matrices of the clouds in whose regions datacenters can be placed.
 func Clouds() (all []*netmodel.Matrix) {
 	for _, name := range []string{"geo:aws", "geo:gcp"} {
 		m, err := netmodel.Named(name)
 		if err != nil {
-			panic(err) // the program's own data
+			panic(err) // the matrices are built in
 		}
 		all = append(all, m.(*netmodel.Matrix))
 	}

@@ -52,19 +52,19 @@ func Defaults() Scenario {
 	return s
 }
 
-// DefaultLag is the default of checks.lag: during its lease a leader may say that its data are
-// current, and a tenth of a second is for clocks.
+// DefaultLag is the default of checks.lag: during its lease a leader may report its data as current, and a tenth of a
+// second allows for clock error.
 func DefaultLag(multiplier int) time.Duration {
 	return time.Duration(multiplier)*second/2 + second/10
 }
 
-// DefaultMembers is the default of recovery.members: the time in which memberlist compares all members of an agent with
-// another one's four times. In a large pool, a few agents miss the gossip about a new member and learn of it only then.
+// DefaultMembers is the default of recovery.members: the time for four of memberlist's full state syncs (push/pull).
+// In a large pool, a few agents miss the gossip about a new member and learn of it only then.
 func DefaultMembers(t Topology) time.Duration {
-	const every, few = 30 * second, 32
-	doublings := max(0, math.Ceil(math.Log2(float64(t.Servers+t.Agents)/few)))
+	const pushPullInterval, scaleThreshold = 30 * second, 32
+	doublings := max(0, math.Ceil(math.Log2(float64(t.Servers+t.Agents)/scaleThreshold)))
 	if doublings > 0 {
 		doublings++
 	}
-	return 4 * every * time.Duration(max(1, doublings))
+	return 4 * pushPullInterval * time.Duration(max(1, doublings))
 }

@@ -10,3 +10,6 @@ const Tellers = BankClients
 
 // Deprecated: Use [Scenario.FaultTopology].
 func (s Scenario) Cast() nemesis.Topology { return s.FaultTopology() }
+
+// Deprecated: Use [MaxAgents].
+const MostAgents = MaxAgents

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// MostAgents is the largest number of client agents. Each has a list of all members, so 1,000 need some gigabytes
+// MaxAgents is the largest number of client agents. Each has a list of all members, so 1,000 need some gigabytes
 // of memory.
-const MostAgents = 1000
+const MaxAgents = 1000
 
 // FirstBankClient is the number of the first bank client in histories.
 const FirstBankClient = 2000

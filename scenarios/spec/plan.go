@@ -84,7 +84,7 @@ func Kinds() []nemesis.Kind {
 	return all
 }
 
-// Earliest returns the true time that passes at least until d has passed by the clock of any server.
+// Earliest returns the shortest true time in which d can pass on the clock of a server.
 func (s Scenario) Earliest(d time.Duration) time.Duration {
 	fastest := 1.0
 	if rates := s.Clocks.Rates; len(rates) == 2 {
@@ -99,8 +99,8 @@ func (s Scenario) Earliest(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * float64(c.Den) / float64(c.Num))
 }
 
-// Latest returns the true time until d has passed by the clocks of all servers, without faults that
-// slow clocks down.
+// Latest returns the true time after which d has passed on the clocks of all servers. It ignores faults that slow
+// clocks down.
 func (s Scenario) Latest(d time.Duration) time.Duration {
 	slowest := 1.0
 	if rates := s.Clocks.Rates; len(rates) == 2 {

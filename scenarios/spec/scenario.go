@@ -1,4 +1,4 @@
-// Package spec has the content of a scenario file, and the plan of a run.
+// Package spec defines the content of a scenario file, and the plan of a run.
 //
 //   - scenario.go: the keys of a file; defaults.go: their defaults; groups.go: the numbers of clients.
 //   - plan.go: everything in a run that its seed decides; names.go: its nodes.
@@ -18,7 +18,7 @@ type Scenario struct {
 	About       string         `yaml:"about"`
 	Storm       bool           `yaml:"storm"` // the seed chooses the nodes, the faults and more (package draw)
 	Topology    Topology       `yaml:"topology"`
-	Datacenters []Datacenter   `yaml:"datacenters"` // none: there is one
+	Datacenters []Datacenter   `yaml:"datacenters"` // empty: a single datacenter
 	Network     Network        `yaml:"network"`
 	Agent       Agent          `yaml:"agent"`
 	Disk        Disk           `yaml:"disk"`
@@ -34,7 +34,7 @@ type Scenario struct {
 	Checks      Checks         `yaml:"checks"`
 	Allow       exercise.Allow `yaml:"allow"`  // what a run need not exercise
 	Strict      bool           `yaml:"strict"` // warnings fail a run
-	Seeds       int            `yaml:"seeds"`  // number of runs in `go test`
+	Seeds       int            `yaml:"seeds"`  // number of seeds that the long tests run
 	Seed        uint64         `yaml:"seed"`   // the default of `simctl run`
 }
 
@@ -157,7 +157,7 @@ type Workload struct {
 	// MaxStale is the age that stale reads, and the DNS of client agents, allow; 0: any.
 	MaxStale Duration       `yaml:"max_stale"`
 	Mix      map[string]int `yaml:"mix" example:"{get: 50, put: 50}"` // weights of get, put, cas, delete and delete-cas
-	// probability that a second write of the key follows a write at once
+	// Twice is the probability that a write is immediately followed by another write of the same key.
 	Twice   float64  `yaml:"twice" takes:"share"`
 	Stick   bool     `yaml:"stick"`            // each client stays with one server
 	Via     string   `yaml:"via" takes:"word"` // servers or agents: where clients send requests
@@ -190,9 +190,9 @@ type Recovery struct {
 	Leader   Duration `yaml:"leader"`
 	Write    Duration `yaml:"write"`
 	Converge Duration `yaml:"converge"` // all servers have the same state
-	Lock     Duration `yaml:"lock"`     // a contender gets it
+	Lock     Duration `yaml:"lock"`     // a contender acquires the lock
 	Services Duration `yaml:"services"` // the catalog and DNS agree with all agents
-	Events   Duration `yaml:"events"`   // are on all agents
+	Events   Duration `yaml:"events"`   // user events reach all agents
 	Members  Duration `yaml:"members"`  // every agent sees every other one as alive
 }
 
@@ -200,29 +200,29 @@ type Recovery struct {
 const (
 	Holds    = "holds"
 	Violated = "violated"
-	Either   = "either" // of Linearizable alone
+	Either   = "either" // only for Linearizable
 )
 
 // Checks holds the expected result of each check.
 type Checks struct {
 	Linearizable string `yaml:"linearizable" takes:"word"`
-	Sequential   string `yaml:"sequential" takes:"word"` // reads go forward
-	Staleness    string `yaml:"staleness" takes:"word"`  // reads are no older than their responses say
-	// Lag is the time by which a stale read may be older than its response says, and than its
-	// max_stale; 0: half a second times the raft multiplier, and 0.1 s.
+	Sequential   string `yaml:"sequential" takes:"word"` // reads are monotonic
+	Staleness    string `yaml:"staleness" takes:"word"`  // reads are no older than their responses state
+	// Lag is the time by which a stale read may be older than its response states, and than its
+	// max_stale; 0: half a second times the raft multiplier, plus 0.1 s.
 	Lag          Duration `yaml:"lag"`
-	Durable      string   `yaml:"durable" takes:"word"`      // acknowledged writes are there in the end
+	Durable      string   `yaml:"durable" takes:"word"`      // no acknowledged write is lost
 	Leaks        string   `yaml:"leaks" takes:"word"`        // holds: processes release their resources
-	Transactions string   `yaml:"transactions" takes:"word"` // are linearizable
-	Locks        string   `yaml:"locks" takes:"word"`        // and their sessions are linearizable
+	Transactions string   `yaml:"transactions" takes:"word"` // transactions are linearizable
+	Locks        string   `yaml:"locks" takes:"word"`        // the lock and its sessions are linearizable
 	Invariants   string   `yaml:"invariants" takes:"word"`
 	Recovery     string   `yaml:"recovery" takes:"word"`
-	Exclusive    string   `yaml:"exclusive" takes:"word"` // of the lock, without fencing tokens
-	// Bounds requires that dead services and dead nodes are detected in time, also during
-	// faults; "" does not. It is checked as an invariant.
+	Exclusive    string   `yaml:"exclusive" takes:"word"` // mutual exclusion, without fencing tokens
+	// Bounds, if set, requires that dead services and dead nodes are detected in time, even during faults. It is
+	// checked as an invariant.
 	Bounds string `yaml:"bounds" takes:"word"`
-	// Reigns is the check stable_leader: it requires that a leader keeps leading unless a fault targets it;
-	// "" does not. It is checked as an invariant.
+	// Reigns is the check stable_leader: if set, it requires that a leader keeps leading unless a fault targets it.
+	// It is checked as an invariant.
 	Reigns string   `yaml:"stable_leader" alias:"reigns" takes:"word"`
 	Outage Duration `yaml:"outage"` // the longest time without a write during the faults; 0: not checked
 	Behind Duration `yaml:"behind"` // the greatest age of default reads; 0: not checked

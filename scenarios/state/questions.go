@@ -31,7 +31,7 @@ func Questions(a *agent.Agent) []look.Query {
 	}
 	return append(all,
 		question(PartRaft, func() Raft { return raft(s) }),
-		look.Query{Part: PartLog, Ask: func(response func(any)) { tail(s, response) }},
+		look.Query{Part: PartLog, Ask: func(respond func(any)) { tail(s, respond) }},
 		question(PartCatalog, func() Catalog { return catalog(s) }),
 		question(PartSessions, list(func() []api.Session {
 			r, _ := s.SessionRead(context.Background(), api.SessionRequest{QueryOptions: stale()}) // local read: cannot fail
@@ -49,7 +49,7 @@ func Questions(a *agent.Agent) []look.Query {
 }
 
 func question[T any](part string, get func() T) look.Query {
-	return look.Query{Part: part, Ask: func(response func(any)) { response(get()) }}
+	return look.Query{Part: part, Ask: func(respond func(any)) { respond(get()) }}
 }
 
 // list turns a nil list into an empty one: in JSON, null means that there was no response.
@@ -79,9 +79,9 @@ func raft(s *server.Server) Raft {
 
 // tail reads the end of the log, from the last entry backwards. If the disk stops responding, the entries so
 // far remain.
-func tail(s *server.Server, response func(any)) {
-	l := &Log{Err: "the disk does not answer"}
-	response(l)
+func tail(s *server.Server, respond func(any)) {
+	l := &Log{Err: "the disk does not respond"}
+	respond(l)
 	status := s.Raft().Status()
 	err := ""
 	for i := status.Last; i >= max(status.First, 1) && len(l.Entries) < logTail; i-- {
@@ -101,9 +101,9 @@ func tail(s *server.Server, response func(any)) {
 
 // catalog reads the server's own copy, which cannot fail.
 func catalog(s *server.Server) Catalog {
-	ctx, any := context.Background(), api.CatalogRequest{State: "any", QueryOptions: stale()}
-	nodes, _ := s.Nodes(ctx, any)
-	checks, _ := s.ChecksInState(ctx, any)
+	ctx, request := context.Background(), api.CatalogRequest{State: "any", QueryOptions: stale()}
+	nodes, _ := s.Nodes(ctx, request)
+	checks, _ := s.ChecksInState(ctx, request)
 	c := Catalog{Nodes: nodes.Items, Checks: checks.Items}
 	for _, n := range nodes.Items {
 		r, _ := s.NodeServices(ctx, api.CatalogRequest{Node: n.Node, QueryOptions: stale()})

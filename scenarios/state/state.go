@@ -1,4 +1,4 @@
-// Package state has the state of an agent as the debugger shows it, and the queries that read it.
+// Package state defines the state of an agent as the debugger shows it, and the queries that read it.
 //
 //   - state.go: the parts of the state.
 //   - questions.go: querying an agent, in the run's process.
@@ -20,11 +20,11 @@ const (
 	PartLocal    = "local"    // Local
 )
 
-// Raft is a server's part in the raft group.
+// Raft is the raft state of a server.
 type Raft struct {
 	consensus.Status
-	LeaderID, LeaderAddress string            // as it believes
-	Group                   []string          // addresses, as it believes
+	LeaderID, LeaderAddress string            // as known to this server
+	Group                   []string          // addresses in its raft configuration
 	Stats                   map[string]string // raft's own statistics
 	Digest                  string            // SHA-256 of the replicated state
 }
@@ -32,7 +32,7 @@ type Raft struct {
 // Log is the end of a server's raft log.
 type Log struct {
 	Entries []Entry // latest first
-	Err     string  // why it could not be read further back
+	Err     string  // why earlier entries could not be read
 }
 
 // Entry is an entry of the log.

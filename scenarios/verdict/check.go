@@ -89,7 +89,7 @@ func (r *Result) recovery(expected string) {
 	r.verdict("recovery", expected, got, strings.Join(texts, ", "))
 }
 
-// leaks checks that processes hold no more in the end than in the beginning.
+// leaks checks that processes hold no more resources at the end than at the start.
 func (r *Result) leaks(expected string) {
 	l := r.Figures.Levels
 	var problems, texts []string

@@ -16,7 +16,7 @@ func TestCheckExercised(t *testing.T) {
 	cas := linearizability.Op{Client: 1, Kind: linearizability.CAS, Outcome: linearizability.Failed, Error: "500"}
 	broken := Result{History: slices.Repeat([]linearizability.Op{put, cas}, 5)}
 	missed := Result{Faults: []Fault{{Kind: "loss"}}, Missed: []nemesis.Miss{{Number: 2, Kind: "kill", Reason: "why"}}}
-	plain := func(*spec.Scenario) {}
+	unchanged := func(*spec.Scenario) {}
 	strict := func(s *spec.Scenario) { s.Strict = true }
 	for _, c := range []struct {
 		name   string
@@ -25,16 +25,16 @@ func TestCheckExercised(t *testing.T) {
 		ok     bool
 		text   string
 	}{
-		{"a kind fails between writes that succeed", broken, plain, false,
+		{"a kind fails between writes that succeed", broken, unchanged, false,
 			"0 cas, 5 put; faults: none; failure: no cas succeeded: 5 tried, the last failed with: 500"},
-		{"that is allowed", broken, func(s *spec.Scenario) { s.Allow.Failing = []string{"cas"} }, true, "note: no cas"},
+		{"the failing kind is allowed", broken, func(s *spec.Scenario) { s.Allow.Failing = []string{"cas"} }, true, "note: no cas"},
 		{"only stale reads work, as without a leader", Result{History: slices.Repeat([]linearizability.Op{stale, cas}, 5)},
-			plain, true, "0 cas, 5 stale-get; faults: none; warning: no cas succeeded"},
-		{"a group is idle", Result{Requests: []Requests{{Group: "listers", Tried: 9, LastError: "403"}}}, plain, true,
+			unchanged, true, "0 cas, 5 stale-get; faults: none; warning: no cas succeeded"},
+		{"a group is idle", Result{Requests: []Requests{{Group: "listers", Tried: 9, LastError: "403"}}}, unchanged, true,
 			"0 by listers; faults: none; warning: no request of the listers succeeded: 9 tried, the last failed with: 403"},
-		{"a fault is missed", missed, plain, true, "faults: 1 loss; warning: fault 2 (kill) was never injected: why"},
+		{"a fault is missed", missed, unchanged, true, "faults: 1 loss; warning: fault 2 (kill) was never injected: why"},
 		{"a fault is missed in a strict run", missed, strict, false, "failure: fault 2 (kill)"},
-		{"a check is weakened", Result{Weakened: []string{"locks"}}, plain, true, "warning: the check locks was weakened"},
+		{"a check is weakened", Result{Weakened: []string{"locks"}}, unchanged, true, "warning: the check locks was weakened"},
 		{"a check is weakened in a strict run", Result{Weakened: []string{"locks"}}, strict, false, "was weakened"},
 		{"a check is off", Result{}, func(s *spec.Scenario) { s.Checks.Linearizable = spec.Either }, true,
 			"note: not checked: linearizable"},

@@ -13,7 +13,7 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// linearizable checks writes and reads, except stale reads, which promise nothing.
+// linearizable checks writes and reads, except stale reads, which need not be linearizable.
 func (r *Result) linearizable(expected string) {
 	checked := slices.DeleteFunc(slices.Clone(r.History), func(o linearizability.Op) bool {
 		return o.Kind == linearizability.Get && o.Mode == "stale"
@@ -35,8 +35,8 @@ func (r *Result) linearizable(expected string) {
 	r.verdict("linearizable", expected, string(result.Verdict), text, anomalies...)
 }
 
-// versions checks the properties that need no search: the order of reads, their age, and that
-// acknowledged writes are there in the end.
+// versions checks the properties that need no search: the order of reads, their age, and the durability of
+// acknowledged writes.
 func (r *Result) versions(c spec.Checks) {
 	r.problems("sequential", c.Sequential, "", versions.Order(r.History))
 	var modes []string

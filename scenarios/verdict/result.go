@@ -1,7 +1,7 @@
-// Package verdict has the result of a run and checks it.
+// Package verdict defines the result of a run and checks it.
 //
 //   - result.go: the result, as a run's process sends it and a report keeps it.
-//   - check.go: the checks; history.go: the ones of operations; verdict.go: their verdicts.
+//   - check.go: the checks; history.go: the checks of operation histories; verdict.go: their verdicts.
 //   - exercised.go: what the run exercised, and what it did not.
 //
 // docs/checks.md lists all checks with their sources. To add one:
@@ -9,7 +9,7 @@
 //   - call result.problems in check.go or history.go, and plant a violation in verdict_test.go;
 //   - describe the check in docs/checks.md and scenarios/report/describe.go;
 //   - if a scenario may expect violations, add a field to Checks in scenarios/spec/scenario.go, with its default in
-//     defaults.go, its name in scenarios/format/check.go, and its part of Delicate in scenarios/draw.
+//     defaults.go, its name in scenarios/format/check.go, and its part of Sensitive in scenarios/draw.
 package verdict
 
 import (
@@ -39,7 +39,7 @@ type Result struct {
 	Missed       []nemesis.Miss   `json:",omitempty"` // faults that were never injected
 	Requests     []Requests       `json:",omitempty"` // of the groups of clients
 	Exercised    exercise.Summary `json:",omitzero"`
-	Passages     []nemesis.Hit    // hits of triggers, if the order asks for them
+	Passages     []nemesis.Hit    // hits of triggers, if the order requests them
 	Blocks       []explore.Moment `json:"-"` // when blocks of code ran, likewise
 	Leaders      []Leader         `json:"Reigns"`
 	Recovery     Recovered
@@ -49,10 +49,10 @@ type Result struct {
 	History      []linearizability.Op
 	Transactions []linearizability.Txn // nil: no client uses transactions
 	Figures      Figures
-	Picture      string // porcupine's, an HTML page; only if the history is not linearizable
+	Picture      string // porcupine's HTML visualization; only if the history is not linearizable
 
 	Weakened []string `json:",omitempty"` // checks that were completed only in a weaker form
-	// ModelSkipped says why the responses of fuzzers were not checked against the reference model.
+	// ModelSkipped explains why the responses of fuzzers were not checked against the reference model.
 	ModelSkipped string `json:",omitempty"`
 }
 
@@ -64,7 +64,7 @@ type Facts struct {
 	Virtual     time.Duration
 	Events      uint64        // of the world's event queue
 	Carried     uint64        // bytes that the network delivered
-	PeakMemory  uint64        // bytes of the run's process, resident
+	PeakMemory  uint64        // peak resident memory of the run's process, in bytes
 	Healed      time.Duration // the end of the fault phase
 }
 
@@ -106,7 +106,7 @@ type Leader struct {
 	Server    string
 }
 
-// Recovered is the recovery of the healed cluster.
+// Recovered records, for each recovery condition, whether and when the healed cluster reached it.
 type Recovered struct {
 	Leader, Write, Lock, Programs, Converge, Members, Services, Watches, Events Reached
 	Datacenters, Tokens                                                         Reached
@@ -166,7 +166,7 @@ type Locking struct {
 // Detection is the time until the first live server saw a dead member as failed.
 type Detection struct {
 	Time   spread.Spread `json:"time"`
-	Missed int           `json:"missed"` // members that were back before any server did
+	Missed int           `json:"missed"` // members that restarted before any server detected their death
 }
 
 // Figures are the metrics of a run.
@@ -174,7 +174,7 @@ type Figures struct {
 	Staleness  map[string]versions.Staleness // of KV reads, by consistency mode
 	Outages    []outage.Outage               // by kind of fault, all of them first
 	Detection  Detection
-	Turns      sim.Turns // of goroutines: the share of the possible schedules that it saw
+	Turns      sim.Turns // scheduler statistics: the interleavings that the run covered
 	Levels     levels.Levels
 	Memory     levels.Memory
 	Leaderless []outage.Span // the times without a leader
@@ -205,7 +205,7 @@ func (f Figures) Text() string {
 	fmt.Fprintf(&b, "\nTime to detect a dead member: %d, %v; %d recovered first\n",
 		f.Detection.Time.Count, f.Detection.Time, f.Detection.Missed)
 	if len(f.Memory.Held) > 0 {
-		fmt.Fprintf(&b, "Memory in the end, without buffers: %v\n", f.Memory)
+		fmt.Fprintf(&b, "Memory at the end, without buffers: %v\n", f.Memory)
 	}
 	if f.Unreplayed != "" {
 		fmt.Fprintf(&b, "The committed log was not replayed: %s\n", f.Unreplayed)

@@ -48,7 +48,7 @@ func (r *Result) problems(check, expected, text string, problems []string) {
 	r.verdict(check, expected, got, text)
 }
 
-// object adds the verdict of a model other than the one of a key.
+// object adds the verdict of a linearizability check of transactions or of the lock.
 func (r *Result) object(check, expected, text string, result linearizability.Result,
 	anomalies []linearizability.Anomaly) {
 	if len(result.Keys) > 0 {

@@ -83,7 +83,7 @@ func TestEachVerdictRejectsItsCanary(t *testing.T) {
 	}
 	names := canary.Checks(calls)
 	if len(names) < 10 {
-		t.Errorf("only %d verdicts are found in the code: %q", len(names), names)
+		t.Errorf("Calls() found %d verdicts, want at least 10: %q", len(names), names)
 	}
 	rejected := map[string]bool{}
 	for name, r := range canaries() {
@@ -132,14 +132,14 @@ func passingRun() Result {
 func TestRecoveryNeedsEachPart(t *testing.T) {
 	parts := reflect.TypeFor[Recovered]()
 	if n := parts.NumField(); n != len(Recovered{}.Parts()) {
-		t.Errorf("%d fields, and %d parts", n, len(Recovered{}.Parts()))
+		t.Errorf("Parts() has %d entries, want %d, one per field", len(Recovered{}.Parts()), n)
 	}
 	for i := range parts.NumField() {
 		var r Result
 		reflect.ValueOf(&r.Recovery).Elem().Field(i).Set(reflect.ValueOf(Reached{Asked: true, Text: "not there"}))
 		r.recovery(spec.Holds)
 		if v := r.Verdicts[0]; v.OK || !strings.Contains(v.Text, "not there") {
-			t.Errorf("without %s, recovery is %s: %s", parts.Field(i).Name, v.Got, v.Text)
+			t.Errorf("without %s, recovery is %s: %s; want a violation with the reason", parts.Field(i).Name, v.Got, v.Text)
 		}
 	}
 }

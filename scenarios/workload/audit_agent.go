@@ -46,7 +46,7 @@ func auditAntiEntropy(a *auditor) {
 		deadline{"a TTL check expired", ttl, ttl + time.Second, critical("unlimited")},
 		deadline{"an alias followed its service", ttl, ttl + time.Second, critical("alias")})
 
-	// A service that passes for a moment starts its time again.
+	// A service that passes for a moment restarts its deregistration timer.
 	a.World.Go(func() {
 		time.Sleep(limit * 3 / 4)
 		a.put(auditedAgent, "/v1/agent/check/pass/service:revived", nil)
@@ -67,8 +67,8 @@ func auditAntiEntropy(a *auditor) {
 	a.equal("overridden tags in the catalog", services["overridden"].Tags, []string{"other"})
 }
 
-// tamper changes an agent's node directly in the catalog, and returns what anti-entropy must do about it by
-// the time latest.
+// tamper changes an agent's node directly in the catalog, and returns the repairs that anti-entropy must make by
+// latest.
 func (a *auditor) tamper(latest time.Duration) []deadline {
 	node := func() api.Node { return fetch[struct{ Node api.Node }](a, "s1", "/v1/catalog/node/"+auditedAgent).Node }
 	n := node()
@@ -120,7 +120,7 @@ func (a *auditor) catalogCheck(node, id string) api.HealthCheck {
 
 var agentRightsAudit = Audit{
 	Name: spec.AuditAgentRights, Needs: needsAgents, Takes: 20 * time.Second, run: auditAgentRights,
-	Checks: "a change of an agent's registrations needs the right to all that it replaces, and a request without a " +
+	Checks: "a change of an agent's registrations needs the rights to everything that it replaces, and a request without a " +
 		"token has the rights of the anonymous token",
 }
 
@@ -136,7 +136,7 @@ func (a *auditor) newPolicy(name, rules string) []*api.ACLTokenPolicyLink {
 }
 
 func (a *auditor) auditRegistrationRights() {
-	tokens := map[string]string{} // by the one thing that they may write
+	tokens := map[string]string{} // by the name of the only resource that each may write
 	for _, t := range []struct{ resource, name string }{{"service", "red"}, {"service", "blue"}, {"node", auditedAgent}} {
 		policy := a.newPolicy("write-"+t.name, fmt.Sprintf(`%s %q { policy = "write" }`, t.resource, t.name))
 		tokens[t.name] = decoded[api.ACLToken](a, a.put("s1", "/v1/acl/token", api.ACLToken{Policies: policy})).SecretID
@@ -148,7 +148,7 @@ func (a *auditor) auditRegistrationRights() {
 	check := func(id, serviceID string) api.AgentCheckRegistration {
 		return api.AgentCheckRegistration{Name: id, ServiceID: serviceID, AgentServiceCheck: ttl}
 	}
-	const nobody = "" // it would take two of the tokens
+	const nobody = "" // no single token has all the required rights
 	for _, c := range []struct {
 		allowed, path string
 		body          any
@@ -191,16 +191,16 @@ func (a *auditor) auditRegistrationRights() {
 
 // compareWithCatalog requires the catalog to have the agent's checks, and no others but the leader's.
 func (a *auditor) compareWithCatalog() {
-	own, listed := []string{"serfHealth"}, []string(nil)
+	local, listed := []string{"serfHealth"}, []string(nil)
 	for id := range fetch[map[string]api.HealthCheck](a, auditedAgent, "/v1/agent/checks") {
-		own = append(own, id)
+		local = append(local, id)
 	}
 	for _, c := range fetch[[]api.HealthCheck](a, "s1", "/v1/health/node/"+auditedAgent) {
 		listed = append(listed, c.CheckID)
 	}
-	slices.Sort(own)
+	slices.Sort(local)
 	slices.Sort(listed)
-	a.equal("checks in the catalog", listed, own)
+	a.equal("checks in the catalog", listed, local)
 }
 
 func (a *auditor) auditAnonymousToken() {

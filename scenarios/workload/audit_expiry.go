@@ -14,7 +14,7 @@ import (
 
 var sessionsAudit = Audit{
 	Name: "sessions", Needs: needsServers, Takes: 70 * time.Second, run: auditSessions,
-	Checks: "a session ends two TTLs after its last renewal, in whichever case its ID was spelled, or after a " +
+	Checks: "a session ends two TTLs after its last renewal, regardless of the letter case of its ID, or after a " +
 		"change of leaders",
 }
 
@@ -32,7 +32,7 @@ func auditSessions(a *auditor) {
 	a.put("s2", "/v1/session/renew/"+lower, nil)
 	a.put("s3", "/v1/session/renew/"+strings.ToUpper(upper), nil)
 	a.await(start, expiry("a session without a renewal", idle, 0), expiry("a renewed session", lower, ttl),
-		expiry("a session that was renewed in capitals", upper, ttl))
+		expiry("a session that was renewed with an upper-case ID", upper, ttl))
 	a.expect(http.StatusNotFound, "s1", "PUT /v1/session/renew/"+idle, nil)
 
 	start, idle = a.World.Now(), create()
@@ -47,7 +47,8 @@ func (a *auditor) newSession(fields map[string]string) string {
 
 var tombstonesAudit = Audit{
 	Name: "tombstones", Takes: 970 * time.Second, run: auditTombstones,
-	Checks: "servers forget deleted keys and lost locks after 15 minutes, and the index of their prefix does not go back",
+	Checks: "servers remove tombstones of deleted keys and lost locks after 15 minutes, and the index of their " +
+		"prefix does not decrease",
 }
 
 func auditTombstones(a *auditor) {
@@ -74,16 +75,17 @@ func auditTombstones(a *auditor) {
 	remove("recent")
 
 	a.sleep(start + kept - time.Second - a.World.Now())
-	a.expectRemembered(prefix, "old", "recent")
+	a.expectTombstones(prefix, "old", "recent")
 	a.sleep(2*interval + 3*time.Second)
-	a.expectRemembered(prefix, "recent")
+	a.expectTombstones(prefix, "recent")
 	if now := index(); now < deleted {
 		a.failf("the index of a prefix went from %d to %d when its tombstone was removed", deleted, now)
 	}
 }
 
-// expectRemembered requires the committed state to have tombstones and lost locks for exactly these keys below a prefix.
-func (a *auditor) expectRemembered(prefix string, want ...string) {
+// expectTombstones requires the committed state to have tombstones and lost locks for exactly these keys below a
+// prefix.
+func (a *auditor) expectTombstones(prefix string, want ...string) {
 	f, err := cluster.Replay(a.monitor.Entries(), func(uint64, *fsm.FSM) error { return nil })
 	var state *fsm.State
 	if err == nil {
@@ -93,7 +95,7 @@ func (a *auditor) expectRemembered(prefix string, want ...string) {
 		a.failf("replay the log: %v", err)
 		return
 	}
-	below := func(keys []string, key string) []string {
+	appendIfUnderPrefix := func(keys []string, key string) []string {
 		if name, ok := strings.CutPrefix(key, prefix); ok {
 			return append(keys, name)
 		}
@@ -101,10 +103,10 @@ func (a *auditor) expectRemembered(prefix string, want ...string) {
 	}
 	var deleted, freed []string
 	for _, t := range state.KV.Tombstones {
-		deleted = below(deleted, t.Key)
+		deleted = appendIfUnderPrefix(deleted, t.Key)
 	}
 	for _, l := range state.KV.Freed {
-		freed = below(freed, l.Key)
+		freed = appendIfUnderPrefix(freed, l.Key)
 	}
 	a.equal("tombstones", deleted, want)
 	a.equal("lost locks", freed, want)

@@ -87,7 +87,7 @@ func auditForceLeave(a *auditor) {
 	a.Down(auditedAgent, a.World.Node(auditedAgent).Kill)
 	a.within(machine.SuspicionBound(len(a.Plan.MemberNames())), "a dead agent failed", health(api.HealthCritical))
 
-	a.sleep(2 * time.Second) // until all servers have heard of it
+	a.sleep(2 * time.Second) // until all servers have learned of the failure
 	a.put(leader, "/v1/agent/force-leave/"+auditedAgent, nil)
 	a.within(time.Second, "the leader deregistered the agent", health(""))
 	a.equal("services of an agent that left", len(a.catalogServices(auditedAgent)), 0)
@@ -128,7 +128,7 @@ func auditExternalServices(a *auditor) {
 	a.transferLeadership()
 
 	removal := func(id string, limit time.Duration) deadline {
-		const slack = 20 * time.Second // the leader checks every 5 s: at first, for each record of the time, and at last
+		const slack = 20 * time.Second // each step of the removal waits for the leader's check, every 5 s
 		return deadline{"the critical service " + id + " was removed", limit, limit + limit/8 + slack, func() bool {
 			return a.catalogServices(node)[id].ID == ""
 		}}

@@ -60,7 +60,7 @@ func auditRegistrations(a *auditor) {
 		for range 40 {
 			oneOf(a, changes...)()
 			r.compare(r.inAgent, "agent")
-			r.compare(r.inCatalog, "catalog") // an acknowledged change is there already
+			r.compare(r.inCatalog, "catalog") // an acknowledged change is already in the catalog
 			r.compareHealth()
 			a.sleep(50 * time.Millisecond)
 		}
@@ -84,7 +84,7 @@ func (r *registry) checkID() string {
 	return oneOf(r.auditor, append(slices.Sorted(maps.Keys(r.checks)), ownedPrefix+"check")...)
 }
 
-// change sends a change of something that may not exist, and reports whether it does.
+// change sends a change, expects 200 if its object exists and 404 if not, and returns exists.
 func (r *registry) change(exists bool, path string, body any) bool {
 	status := http.StatusNotFound
 	if exists {
@@ -121,7 +121,7 @@ func (r *registry) addService() {
 	r.dropChecks(func(id string, c ownedCheck) bool { return replace && c.ServiceID == d.ID && !named[id] })
 }
 
-// setCheck defines a check. One that exists keeps its result.
+// setCheck defines a check. An existing check keeps its result.
 func (r *registry) setCheck(id string, c ownedCheck, initial string) {
 	c.checkResult = cmp.Or(r.checks[id].checkResult, checkResult{Status: cmp.Or(initial, api.HealthCritical)})
 	r.checks[id] = c
@@ -170,7 +170,8 @@ func (r *registry) removeCheck() {
 
 func (r *registry) update() { r.updateCheck(r.checkID()) }
 
-// updateCheck reports a result. Its output goes with its status: new output alone reaches the catalog only later.
+// updateCheck sends a TTL update. It changes the output only together with the status, since new output alone reaches
+// the catalog later.
 func (r *registry) updateCheck(id string) {
 	c, result := r.checks[id], checkResult{Status: r.status()}
 	if result.Output = fmt.Sprint("result ", r.rng.IntN(100)); result.Status == c.Status {

@@ -33,8 +33,8 @@ var compactionAudit = Audit{
 
 func auditCompaction(a *auditor) {
 	const (
-		due      = 11 * time.Second // raft checks its threshold after one to two intervals of 5 s
-		retained = 2
+		snapshotLimit = 11 * time.Second // raft checks its threshold after one to two intervals of 5 s
+		retained      = 2
 	)
 	settings, servers := a.Plan.Scenario.Agent, a.Plan.ServerNames()
 	// logOf returns the first and last index of a server's log.
@@ -53,7 +53,7 @@ func auditCompaction(a *auditor) {
 			a.put("s1", "/v1/kv/"+keys[len(keys)-1], "1")
 			a.sleep(20 * time.Millisecond)
 		}
-		a.within(due, "every server has compacted its log", func() bool {
+		a.within(snapshotLimit, "every server has compacted its log", func() bool {
 			return !slices.ContainsFunc(servers, func(name string) bool {
 				first, _ := logOf(name)
 				return first <= before

@@ -42,7 +42,7 @@ func (a *auditor) failf(format string, args ...any) {
 	}
 }
 
-// equal requires two values to print alike. So a nil slice or map equals an empty one.
+// equal requires two values to format identically, so a nil slice or map equals an empty one.
 func (a *auditor) equal(what string, got, want any) {
 	if fmt.Sprintf("%+v", got) != fmt.Sprintf("%+v", want) {
 		a.failf("%s = %+v, want %+v", what, got, want)
@@ -126,7 +126,7 @@ func (a *auditor) sleep(d time.Duration) {
 	}
 }
 
-// deadline is something that must happen within a span of time.
+// deadline is an event that must happen within a time window.
 type deadline struct {
 	what             string
 	earliest, latest time.Duration
@@ -154,7 +154,7 @@ func (a *auditor) await(start time.Duration, pending ...deadline) {
 	}
 }
 
-// within waits for something that must happen within a time from now.
+// within waits for an event that must happen within limit.
 func (a *auditor) within(limit time.Duration, what string, happened func() bool) {
 	a.await(a.World.Now(), deadline{what, 0, limit, happened})
 }
@@ -177,7 +177,7 @@ func (a *auditor) resume(agent string) {
 	})
 }
 
-// transferLeadership has another server lead.
+// transferLeadership transfers the leadership to another server.
 func (a *auditor) transferLeadership() {
 	former := a.Leader()
 	a.expect(http.StatusOK, "s1", "POST /v1/operator/raft/transfer-leader", nil)

@@ -19,8 +19,8 @@ var auditsInvariants = []verdict.Invariant{
 	},
 }
 
-// AuditsBegin is the time of the first audit, by which a cluster without faults works.
-const AuditsBegin = 10 * time.Second
+// AuditStart is the time of the first audit, by which a cluster without faults works.
+const AuditStart = 10 * time.Second
 
 // An Audit takes one feature through its documented behaviour, in a cluster that nothing else disturbs. So it can
 // require exact results and deadlines, which the other workloads cannot do during faults.
@@ -57,7 +57,7 @@ func Audits() []Audit {
 // audits is the workload that runs the audits of a scenario, one after the other.
 type audits struct {
 	*shared
-	plain
+	noResults
 	node    *sim.Node
 	running string // the audit that has not finished; "" after the last one
 }
@@ -93,7 +93,7 @@ func (w *audits) Start() []*sim.Node {
 	}
 	w.node.Boot()
 	w.World.Go(func() {
-		time.Sleep(AuditsBegin)
+		time.Sleep(AuditStart)
 		for _, w.running = range w.Plan.Scenario.Workload.Audits {
 			a := &auditor{shared: w.shared, node: w.node, rng: w.World.Stream("audit " + w.running)}
 			findAudit(w.running).run(a)

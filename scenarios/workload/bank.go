@@ -45,7 +45,7 @@ const (
 // bank is the workload of clients that transfer money with transactions.
 type bank struct {
 	*shared
-	plain
+	noResults
 	nodes []*sim.Node
 }
 
@@ -59,7 +59,7 @@ func (b *bank) Start() []*sim.Node {
 		b.transactions = []linearizability.Txn{}
 	}
 	return b.start(b.nodes, spec.FirstBankClient, func(ctx context.Context, c *client) {
-		c.repeat(ctx, transferEvery, (&bankClient{client: c, known: map[string]account{}}).turn)
+		c.repeat(ctx, transferEvery, (&bankClient{client: c, known: map[string]account{}}).iterate)
 	})
 }
 
@@ -73,7 +73,7 @@ type bankClient struct {
 	known map[string]account // as it was last read
 }
 
-// account is the value of an entry: a balance and its writer, so that no two entries are equal.
+// account is the state of an entry. The stored value also names its writer, so that no two values are equal.
 type account struct {
 	balance int
 	index   uint64 // 0: there is no entry
@@ -89,9 +89,8 @@ func bankAccounts(bank int, rng *rand.Rand) []string {
 	return keys
 }
 
-// turn reads a bank and transfers money. One time in four it uses an earlier read, and another
-// client may have been faster.
-func (t *bankClient) turn(ctx context.Context) {
+// iterate reads a bank and transfers money. One time in four it relies on an earlier read, which may be outdated.
+func (t *bankClient) iterate(ctx context.Context) {
 	keys := bankAccounts(t.rng.IntN(banks), t.rng)
 	_, seen := t.known[keys[0]]
 	if !seen || t.rng.IntN(4) > 0 {
@@ -112,12 +111,12 @@ func (t *bankClient) audit(ctx context.Context, keys []string) bool {
 	if o.Outcome != linearizability.OK || !o.Done {
 		return false
 	}
-	t.count(o.Steps)
+	t.checkSum(o.Steps)
 	return true
 }
 
-// count records the accounts of a bank, and checks that their sum is 0.
-func (t *bankClient) count(steps []linearizability.Step) {
+// checkSum records the accounts of a bank, and checks that their sum is 0.
+func (t *bankClient) checkSum(steps []linearizability.Step) {
 	sum := 0
 	for _, s := range steps {
 		a := account{balance: balance(s.Seen), index: s.SeenAt}
@@ -125,7 +124,7 @@ func (t *bankClient) count(steps []linearizability.Step) {
 		sum += a.balance
 	}
 	if sum != 0 {
-		t.World.Violate("sum of accounts", "%s finds %d in %v", t.name, sum, steps)
+		t.World.Violate("sum of accounts", "%s read a sum of %d, want 0: %v", t.name, sum, steps)
 	}
 }
 
@@ -140,9 +139,9 @@ func balance(text string) int {
 // read. The conditions on the accounts use every verb.
 func (t *bankClient) transfer(keys []string) []linearizability.Step {
 	t.writes++
-	sum := 1 + t.rng.IntN(3)
-	from := t.put(keys[0], t.known[keys[0]].balance-sum)
-	to := t.put(keys[1], t.known[keys[1]].balance+sum)
+	amount := 1 + t.rng.IntN(3)
+	from := t.put(keys[0], t.known[keys[0]].balance-amount)
+	to := t.put(keys[1], t.known[keys[1]].balance+amount)
 	third := linearizability.Step{Verb: linearizability.StepGetOrEmpty, Key: keys[2]}
 	if a := t.known[keys[2]]; t.rng.IntN(3) == 0 {
 		third.Verb = linearizability.StepCheckIndex
@@ -179,7 +178,7 @@ func (t *bankClient) put(key string, balance int) []linearizability.Step {
 	return []linearizability.Step{write}
 }
 
-// transact does a transaction and adds it to the history.
+// transact executes a transaction and adds it to the history.
 func (t *bankClient) transact(ctx context.Context, steps []linearizability.Step) linearizability.Txn {
 	server := t.agents[t.at]
 	o := linearizability.Txn{ID: t.newID(), Client: t.number, Steps: steps, Call: t.World.Now()}
@@ -213,7 +212,7 @@ func (t *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 	o.Done = done
 	if !done {
 		if len(resp.Errors) == 0 {
-			return t.wrong("the transaction was refused, and no step failed")
+			return t.invalidResponse("the transaction was refused, and no step failed")
 		}
 		return nil
 	}
@@ -226,7 +225,7 @@ func (t *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 			continue // no result
 		}
 		if len(results) == 0 || results[0].KV == nil || results[0].KV.Key != s.Key {
-			return t.wrong("the answer has no result for step %d, %s %s", i, s.Verb, s.Key)
+			return t.invalidResponse("the response has no result for step %d, %s %s", i, s.Verb, s.Key)
 		}
 		found := results[0].KV
 		results = results[1:]
@@ -239,14 +238,14 @@ func (t *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 	return nil
 }
 
-// wrong reports a response that fits no transaction, and returns the error.
-func (t *bankClient) wrong(format string, args ...any) error {
+// invalidResponse reports a response that does not match its transaction, and returns the error.
+func (t *bankClient) invalidResponse(format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
 	t.World.Violate("answers to transactions", "%s: %v", t.name, err)
 	return err
 }
 
-// readBanks reads all banks once more at the end, so that lost transfers show.
+// readBanks reads all banks once more at the end, to reveal lost transfers.
 func (c *client) readBanks(ctx context.Context) error {
 	if c.Plan.Scenario.Workload.Groups[spec.BankClients] == 0 {
 		return nil

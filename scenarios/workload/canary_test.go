@@ -27,18 +27,20 @@ import (
 )
 
 const (
-	second = time.Second
-	minute = time.Minute
-	long   = canary.PlantedAt / 2 // ago, of something that should have been detected
+	second  = time.Second
+	minute  = time.Minute
+	longAgo = canary.PlantedAt / 2 // longer than any detection time
 )
 
 // canaries are violations of invariants, by name.
 func canaries() map[string]func(*run) {
 	all := map[string]func(*run){}
-	for _, some := range []map[string]func(*run){clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(), viewerCanaries(),
+	for _, group := range []map[string]func(*run){
+		clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(), viewerCanaries(),
 		serviceCanaries(), dnsCanaries(), wanCanaries(), backupCanaries(), tenantCanaries(), encryptionCanaries(),
-		fuzzerCanaries(), auditCanaries()} {
-		maps.Copy(all, some)
+		fuzzerCanaries(), auditCanaries(),
+	} {
+		maps.Copy(all, group)
 	}
 	return all
 }
@@ -50,15 +52,15 @@ func controls() map[string]func(*run) {
 			r.Plan.Scenario.Workload.Via = "agents"
 			p := &prefixWatcher{client: r.client(), stale: true}
 			p.where = p.source()
-			p.saw(7, "a=1@7")
-			p.saw(6, "")
+			p.observe(7, "a=1@7")
+			p.observe(6, "")
 		},
 		"lock that a program wanted just now": func(r *run) {
-			r.programs.lock = slots{name: "lock", limit: 1, freed: r.World.Now() - long, calm: true}
+			r.programs.lock = slots{name: "lock", limit: 1, freed: r.World.Now() - longAgo, calm: true}
 			r.programs.take(&r.programs.lock, "u1", r.World.Now()-wakeLimit)
 		},
 		"name of an agent that gossip saw as dead": func(r *run) {
-			r.monitor.Doubt("a1")
+			r.monitor.Suspect("a1")
 			(&renamer{client: r.client()}).handleClaim("a1", nil)
 		},
 		"service that stayed with a name that another node took": func(r *run) {
@@ -66,20 +68,20 @@ func controls() map[string]func(*run) {
 			r.renameFrom("a1")
 		},
 		"name of an agent whose death the monitor sees a little later": func(r *run) {
-			time.AfterFunc(cluster.CheckEvery, func() { r.monitor.Doubt("a1") })
+			time.AfterFunc(cluster.CheckEvery, func() { r.monitor.Suspect("a1") })
 			(&renamer{client: r.client()}).handleClaim("a1", nil)
 		},
 		"name of an agent that was not in the catalog yet": func(r *run) {
 			r.services.extendSuspicions()
 			(&renamer{client: r.client()}).handleClaim("a1", nil)
 		},
-		"agent that lost its name, perhaps": func(r *run) {
+		"agent that may have lost its name": func(r *run) {
 			c := r.client()
 			c.servers = []*capi.Client{nil}
 			c.rng = r.World.Stream(c.name)
 			(&renamer{client: c}).handleClaim("a1", context.DeadlineExceeded)
-			r.services.enrolled["a1"] = 1
-			r.services.lost([]api.Node{{Node: "s1"}}, math.MaxUint64)
+			r.services.lastListed["a1"] = 1
+			r.services.checkNodesStay([]api.Node{{Node: "s1"}}, math.MaxUint64)
 		},
 		"session that ended between two reads": func(r *run) {
 			(&keeper{client: r.client()}).compare(true, true, false)
@@ -87,7 +89,7 @@ func controls() map[string]func(*run) {
 		},
 		"health watcher that has just begun": func(r *run) {
 			r.watches.health.all = []*healthWatcher{{client: r.client(), agent: "a1", started: r.World.Now() - 20*second}}
-			r.watches.health.inTime(r.World.Now())
+			r.watches.health.checkTimely(r.World.Now())
 		},
 	}
 	maps.Copy(all, lockControls())
@@ -101,14 +103,14 @@ func clientCanaries() map[string]func(*run) {
 	return map[string]func(*run){
 		"monotonic index": func(r *run) {
 			c, read := r.client(), linearizability.Op{Key: "x", Mode: "stale", ServedBy: "s1", Life: 1}
-			c.forward(read, 7)
-			c.forward(read, 6)
+			c.checkMonotonic(read, 7)
+			c.checkMonotonic(read, 6)
 		},
 		"monotonic index, of another server": func(r *run) {
 			c, read := r.client(), linearizability.Op{Key: "x", Mode: "consistent", ServedBy: "s1", Life: 1}
-			c.forward(read, 7)
+			c.checkMonotonic(read, 7)
 			read.ServedBy = "s2"
-			c.forward(read, 6)
+			c.checkMonotonic(read, 6)
 		},
 		"each event once": func(r *run) {
 			r.events.recordEvents("s1", 1, []*capi.UserEvent{{Payload: []byte("e")}, {Payload: []byte("e")}})
@@ -129,25 +131,25 @@ func clientCanaries() map[string]func(*run) {
 			r.programs.take(&r.programs.lock, "u2", r.World.Now())
 		},
 		"wake-up of a lock": func(r *run) {
-			r.programs.semaphore = slots{name: "semaphore", limit: 2, freed: r.World.Now() - long, calm: true}
+			r.programs.semaphore = slots{name: "semaphore", limit: 2, freed: r.World.Now() - longAgo, calm: true}
 			r.programs.take(&r.programs.semaphore, "u1", r.World.Now()-wakeLimit-1)
 		},
 		"names are kept": func(r *run) { (&renamer{client: r.client()}).handleClaim("a1", nil) },
 		"own keys, of which a list lacks one": func(r *run) {
 			l := newLister(r.client())
 			l.keys = []string{"own/c/1"}
-			l.listed(nil)
+			l.checkList(nil)
 		},
 		"own keys, with an old value": func(r *run) {
 			l := newLister(r.client())
 			l.keys = []string{"own/c/1"}
 			l.values["own/c/1"] = "2"
-			l.listed(capi.KVPairs{{Key: "own/c/1", Value: []byte("1")}})
+			l.checkList(capi.KVPairs{{Key: "own/c/1", Value: []byte("1")}})
 		},
 		"own keys, of which a deleted one is listed": func(r *run) {
 			l := newLister(r.client())
 			l.deleted["own/c/1"] = true
-			l.listed(capi.KVPairs{{Key: "own/c/1"}})
+			l.checkList(capi.KVPairs{{Key: "own/c/1"}})
 		},
 		"keys of sessions, that ended": func(r *run) { (&keeper{client: r.client()}).compare(false, true, false) },
 		"keys of sessions, that exist": func(r *run) { (&keeper{client: r.client()}).compare(true, false, true) },
@@ -177,7 +179,7 @@ func bankCanaries() map[string]func(*run) {
 	return map[string]func(*run){
 		"sum of accounts": func(r *run) {
 			t := &bankClient{r.client(), map[string]account{}}
-			t.count([]linearizability.Step{
+			t.checkSum([]linearizability.Step{
 				{Key: "a", Found: true, Seen: "3 c1-1", SeenAt: 5},
 				{Key: "b", Found: true, Seen: "-2 c1-1", SeenAt: 5},
 			})
@@ -226,10 +228,10 @@ func lockCanaries() map[string]func(*run) {
 			r.handOver(17*second, renewed)
 		},
 		"lock-delay, of a session whose TTL ran out": func(r *run) { r.handOverAfterTTL(lockTTL + 14*second) },
-		"session TTL": func(r *run) { r.contender(lockTTL / 2).ended() },
-		"session TTL, of a contender that asks for the lock": func(r *run) {
+		"session TTL": func(r *run) { r.contender(lockTTL / 2).checkEnded() },
+		"session TTL, of a contender that requests the lock": func(r *run) {
 			k := r.contender(0)
-			k.trust = lockTTL
+			k.validFor = lockTTL
 			k.servers = []*capi.Client{stubClient(http.StatusInternalServerError, "invalid session")}
 			if _, err := k.acquire(context.Background()); err == nil {
 				panic("the session exists")
@@ -238,33 +240,33 @@ func lockCanaries() map[string]func(*run) {
 		"session on health": func(r *run) {
 			k := r.contender(0)
 			k.machine = r.machines.ByAgent["a1"]
-			k.ended()
+			k.checkEnded()
 		},
 		"end of a session": func(r *run) {
 			m := r.machines.ByAgent["a1"]
 			m.JobUp = false
-			m.Changed[machine.Job] = r.World.Now() - long
-			r.lock.sessionInTime(m, "s", r.World.Now())
+			m.Changed[machine.Job] = r.World.Now() - longAgo
+			r.lock.checkSessionEnd(m, "s", r.World.Now())
 		},
 		"end of a session, on a dead agent": func(r *run) {
 			m := r.machines.ByAgent["a1"]
-			m.Stopped = r.World.Now() - long
-			r.lock.sessionInTime(m, "s", r.World.Now())
+			m.Stopped = r.World.Now() - longAgo
+			r.lock.checkSessionEnd(m, "s", r.World.Now())
 		},
 		"lock handed on": func(r *run) {
-			r.lock.free = r.World.Now() - long
-			r.lock.handedOn(false, r.World.Now())
+			r.lock.free = r.World.Now() - longAgo
+			r.lock.checkHandover(false, r.World.Now())
 		},
 	}
 }
 
-// contender has a session that was renewed some time ago.
+// contender returns a contender with a session that was renewed some time ago.
 func (r *run) contender(ago time.Duration) *contender {
 	return &contender{client: r.client(), lock: r.lock, session: "s", renewed: time.Now().Add(-ago)}
 }
 
-// handOver makes the lock change its holder: a time after the first acquisition and some operations later, with a
-// lock-delay of 15 s.
+// handOver records two acquisitions by different sessions, with the given time and operations between them. The
+// lock-delay is 15 s.
 func (r *run) handOver(after time.Duration, between ...linearizability.LockOp) {
 	r.Plan.Scenario.Workload.LockDelay.Duration = 15 * second
 	took := linearizability.LockOp{Kind: linearizability.LockAcquire, Session: "s", Done: true,
@@ -273,7 +275,7 @@ func (r *run) handOver(after time.Duration, between ...linearizability.LockOp) {
 	next.Session = "t"
 	next.Return = took.Return + after
 	r.lock.history = slices.Concat([]linearizability.LockOp{took}, between, []linearizability.LockOp{next})
-	r.lock.tooEarly("h2")
+	r.lock.checkLockDelay("h2")
 }
 
 // handOverAfterTTL is handOver after the first holder renewed its session.
@@ -289,7 +291,7 @@ func lockControls() map[string]func(*run) {
 			r.lock.destroyed["s"] = true
 			r.handOverAfterTTL(16 * second)
 		},
-		// The last holder heard that its session had ended.
+		// The last holder learned that its session had ended.
 		"renewal that was refused": func(r *run) {
 			gone := linearizability.LockOp{Kind: linearizability.LockRenew, Session: "s", Outcome: linearizability.OK,
 				Call: minute + 14*second}
@@ -300,10 +302,10 @@ func lockControls() map[string]func(*run) {
 			r.Plan.Scenario.Clocks.Rates = []float64{1, 1.5}
 			r.Plan.Scenario.Faults = []spec.Fault{{Kind: "clock-drift", Target: "s1", Rate: 2}}
 			r.handOver(8 * second)
-			r.contender(6 * second).ended()
+			r.contender(6 * second).checkEnded()
 		},
 		// The lock has another holder before the last one knows that its release succeeded.
-		"release on its way": func(r *run) {
+		"release in flight": func(r *run) {
 			r.Plan.Scenario.Workload.LockDelay.Duration = 15 * second
 			c := r.client()
 			take := func(session string) {
@@ -314,7 +316,7 @@ func lockControls() map[string]func(*run) {
 			_ = r.lock.record(c, linearizability.LockRelease, "s", func(o *linearizability.LockOp) error {
 				time.Sleep(time.Second)
 				take("t")
-				r.lock.tooEarly("h2")
+				r.lock.checkLockDelay("h2")
 				o.Done = true
 				return nil
 			})
@@ -322,13 +324,13 @@ func lockControls() map[string]func(*run) {
 		"session of a node that left": func(r *run) {
 			r.Close() // s1 is not started when it returns
 			k := r.contender(lockTTL / 2)
-			k.maker = "s1"
-			k.made = r.World.Now()
+			k.creator = "s1"
+			k.created = r.World.Now()
 			r.Nemesis.Inject(nemesis.Injection{Fault: nemesis.Fault{Kind: faults.Leave, Target: "s1"}, For: second,
 				Hits: []string{"s1"}})
-			k.ended()
+			k.checkEnded()
 			time.Sleep(2 * second)
-			k.ended()
+			k.checkEnded()
 		},
 	}
 }
@@ -336,32 +338,32 @@ func lockControls() map[string]func(*run) {
 func serviceCanaries() map[string]func(*run) {
 	return map[string]func(*run){
 		"services with their checks": func(r *run) {
-			r.services.unchecked([]api.CheckServiceNode{{
+			r.services.checkHasChecks([]api.CheckServiceNode{{
 				Node:    &api.Node{Node: "a1"},
 				Service: &api.NodeService{ID: "web"},
 				Checks:  []api.HealthCheck{{CheckID: api.SerfCheckID}},
 			}})
 		},
 		"nodes stay in the catalog": func(r *run) {
-			r.services.enrolled["a1"] = 1
-			r.services.lost([]api.Node{{Node: "s1"}}, math.MaxUint64)
+			r.services.lastListed["a1"] = 1
+			r.services.checkNodesStay([]api.Node{{Node: "s1"}}, math.MaxUint64)
 		},
 		"detection of a dead node": func(r *run) {
 			m := r.machines.ByAgent["a1"]
-			m.Stopped = r.World.Now() - long
-			r.services.inTime(m, api.HealthCheck{CheckID: api.SerfCheckID, Status: api.HealthPassing}, r.World.Now())
+			m.Stopped = r.World.Now() - longAgo
+			r.services.checkTimely(m, api.HealthCheck{CheckID: api.SerfCheckID, Status: api.HealthPassing}, r.World.Now())
 		},
 		"detection of a dead service": func(r *run) {
 			m := r.machines.ByAgent["a1"]
 			m.WebUp = false
-			m.Changed[machine.Web] = r.World.Now() - long
-			r.services.inTime(m, api.HealthCheck{ServiceID: machine.Web, Status: api.HealthPassing}, r.World.Now())
+			m.Changed[machine.Web] = r.World.Now() - longAgo
+			r.services.checkTimely(m, api.HealthCheck{ServiceID: machine.Web, Status: api.HealthPassing}, r.World.Now())
 		},
 		"anti-entropy comes to rest": func(r *run) {
-			r.services.rest(func() (bool, string) { return false, "it changes" })
+			r.services.checkQuiescent(func() (bool, string) { return false, "it changes" })
 		},
 		"anti-entropy comes to rest, with nothing written": func(r *run) {
-			r.services.unchanged(4, 5, func(uint64) ([]byte, error) {
+			r.services.checkCommands(4, 5, func(uint64) ([]byte, error) {
 				var b bytes.Buffer
 				err := codec.NewEncoder(&b, &codec.MsgpackHandle{}).Encode(struct{ Node string }{"a1"})
 				return append([]byte{byte(fsm.RegisterType)}, b.Bytes()...), err
@@ -377,19 +379,19 @@ func dnsCanaries() map[string]func(*run) {
 		"age of DNS answers": func(r *run) {
 			r.Plan.Scenario.Workload.MaxStale.Duration = second
 			r.services.dns.answers = []answer{{"a1", web, now(r)}}
-			if err := r.services.dns.aged([]raftsafety.Entry{}, nil); err != nil {
+			if err := r.services.dns.checkAge([]raftsafety.Entry{}, nil); err != nil {
 				panic(err)
 			}
 		},
 		"DNS": func(r *run) {
-			r.machines.ByAgent["a1"].Stopped = r.World.Now() - long
-			r.services.dns.resolvedInTime("a1", web, now(r))
+			r.machines.ByAgent["a1"].Stopped = r.World.Now() - longAgo
+			r.services.dns.checkTimely("a1", web, now(r))
 		},
 		"DNS, of a service that is down": func(r *run) {
 			m := r.machines.ByAgent["a1"]
 			m.WebUp = false
-			m.Changed[machine.Web] = r.World.Now() - long
-			r.services.dns.resolvedInTime("a1", web, now(r))
+			m.Changed[machine.Web] = r.World.Now() - longAgo
+			r.services.dns.checkTimely("a1", web, now(r))
 		},
 	}
 }

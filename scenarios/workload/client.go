@@ -35,15 +35,15 @@ type client struct {
 	at      int               // the index of its current agent
 	seen    map[string]uint64 // the last ModifyIndex by key
 	writes  int
-	indexes map[string]uint64 // the last X-Consul-Index, see forward
+	indexes map[string]uint64 // the last X-Consul-Index, see checkMonotonic
 
-	wait     time.Duration // of its blocking queries; 0: it has none
-	answered time.Duration // the time of their last response
+	wait         time.Duration // of its blocking queries; 0: it has none
+	lastResponse time.Duration // the time of their last response
 }
 
 // start starts a client on each node, which runs until it is stopped. first is the number of the first one in
 // the histories (spec.Plan.ClientName), or 0 if they record no operations there.
-func (s *shared) start(nodes []*sim.Node, first int, live func(context.Context, *client)) []*sim.Node {
+func (s *shared) start(nodes []*sim.Node, first int, run func(context.Context, *client)) []*sim.Node {
 	for i, n := range nodes {
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 			number := 0
@@ -55,7 +55,7 @@ func (s *shared) start(nodes []*sim.Node, first int, live func(context.Context, 
 				return err
 			}
 			c.nth = i + 1
-			live(ctx, c)
+			run(ctx, c)
 			return nil
 		})
 	}
@@ -81,7 +81,7 @@ func (s *shared) newClientOf(agents []string, number int, name string, n host.Ne
 		indexes: map[string]uint64{},
 	}
 	for _, agent := range agents {
-		a, err := s.official(name, agent, n, timeout, 0)
+		a, err := s.newAPIClient(name, agent, n, timeout, 0)
 		if err != nil {
 			return nil, fmt.Errorf("client for %s: %w", agent, err)
 		}
@@ -91,28 +91,29 @@ func (s *shared) newClientOf(agents []string, number int, name string, n host.Ne
 	return c, nil
 }
 
-// official returns a node's Consul client for an agent. Its blocking queries wait for a time; 0: the agent's default.
-func (s *shared) official(node, agent string, n host.Network, timeout, wait time.Duration) (*api.Client, error) {
+// newAPIClient returns a node's Consul client for an agent. wait is the wait time of its blocking queries; 0 means
+// the agent's default.
+func (s *shared) newAPIClient(node, agent string, n host.Network, timeout, wait time.Duration) (*api.Client, error) {
 	transport := &http.Transport{DialContext: n.Dial, MaxIdleConnsPerHost: 2, IdleConnTimeout: 90 * time.Second}
 	config := api.DefaultNonPooledConfig()
 	config.Address = net.JoinHostPort(agent, fmt.Sprint(httpPort))
 	config.Transport = transport
 	config.WaitTime = wait
 	config.HttpClient = &http.Client{
-		Transport: s.counted(node, limited{transport, s.Plan.Scenario.Workload.MaxStale.Duration}),
+		Transport: s.counted(node, maxStaleTransport{transport, s.Plan.Scenario.Workload.MaxStale.Duration}),
 		Timeout:   timeout,
 	}
 	return api.NewClient(config)
 }
 
-// limited is a transport that adds max_stale to stale reads, which Consul's client does not support.
-type limited struct {
+// maxStaleTransport is a transport that adds max_stale to stale reads, which Consul's client does not support.
+type maxStaleTransport struct {
 	http.RoundTripper
 	maxStale time.Duration
 }
 
 // RoundTrip implements http.RoundTripper.
-func (l limited) RoundTrip(request *http.Request) (*http.Response, error) {
+func (l maxStaleTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if q := request.URL.Query(); l.maxStale > 0 && q.Has("stale") {
 		q.Set("max_stale", l.maxStale.String())
 		request = request.Clone(request.Context())
@@ -127,23 +128,23 @@ func (c *client) value() string {
 	return fmt.Sprintf("%s-%d", c.name, c.writes)
 }
 
-// pause waits for half to one and a half of a time.
-func (c *client) pause(ctx context.Context, about time.Duration) {
-	sleep(ctx, about/2+time.Duration(c.rng.Int64N(int64(about))))
+// pause sleeps for a random time between 0.5 and 1.5 times mean.
+func (c *client) pause(ctx context.Context, mean time.Duration) {
+	sleep(ctx, mean/2+time.Duration(c.rng.Int64N(int64(mean))))
 }
 
-// repeat takes turns until the client is stopped, each after a pause.
-func (c *client) repeat(ctx context.Context, every time.Duration, turn func(context.Context)) {
+// repeat calls iterate, each time after a pause, until the client is stopped.
+func (c *client) repeat(ctx context.Context, every time.Duration, iterate func(context.Context)) {
 	for {
 		c.pause(ctx, every)
 		if ctx.Err() != nil {
 			return
 		}
-		turn(ctx)
+		iterate(ctx)
 	}
 }
 
-// operate does an operation and adds it to the history.
+// operate executes an operation and adds it to the history.
 func (c *client) operate(ctx context.Context, o linearizability.Op) linearizability.Op {
 	server := c.agents[c.at]
 	o.ID = c.newID()
@@ -209,7 +210,7 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 		o.Life = incarnation
 	}
 	if o.Mode == "consistent" || o.Mode == "stale" && o.Life != 0 {
-		c.forward(*o, meta.LastIndex)
+		c.checkMonotonic(*o, meta.LastIndex)
 	}
 	return nil
 }
@@ -220,15 +221,15 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 const cutOff = 365 * 24 * time.Hour
 
 // forwarded reports whether a server other than the contacted one may serve a read of a mode: the
-// leader, if the data are too old, or any server that a client agent asks.
+// leader, if the data are too old, or any server to which a client agent forwards it.
 func (c *client) forwarded(mode string) bool {
 	w := c.Plan.Scenario.Workload
 	return mode == "stale" && w.MaxStale.Duration > 0 || mode != "consistent" && w.Via == "agents"
 }
 
-// forward checks that the index of a key does not go back: on one process of a server, and in
+// checkMonotonic checks that the index of a key does not decrease: on one process of a server, and in
 // consistent reads on all servers.
-func (c *client) forward(o linearizability.Op, index uint64) {
+func (c *client) checkMonotonic(o linearizability.Op, index uint64) {
 	where := fmt.Sprintf("%s, process %d, key %s", o.ServedBy, o.Life, o.Key)
 	if o.Mode == "consistent" {
 		where = "consistent, key " + o.Key
@@ -240,7 +241,7 @@ func (c *client) forward(o linearizability.Op, index uint64) {
 	c.indexes[where] = index
 }
 
-// outcome returns the outcome of an operation that returned an error, or nil.
+// outcome classifies an operation by its error, which may be nil.
 func outcome(err error) linearizability.Outcome {
 	switch {
 	case err == nil:
@@ -251,7 +252,7 @@ func outcome(err error) linearizability.Outcome {
 	return linearizability.Unknown
 }
 
-// notApplied reports whether an operation surely had no effect: the connection was refused, or the
+// notApplied reports whether an operation certainly had no effect: the connection was refused, or the
 // server reaches no leader.
 func notApplied(err error) bool {
 	var op *net.OpError

@@ -30,16 +30,16 @@ const (
 // contender is a client that competes for the lock.
 type contender struct {
 	*client
-	lock    *lock
-	session string
-	maker   string           // the agent that made the session, for its node
-	made    time.Duration    // the time of that request
-	renewed time.Time        // by its own clock: the last request with the response that the session is alive
-	trust   time.Duration    // the time for which it then believes in the session
-	machine *machine.Machine // its sessions depend on this machine's health; nil: they have a TTL
+	lock     *lock
+	session  string
+	creator  string           // the agent that created the session, whose node owns it
+	created  time.Duration    // the time of that request
+	renewed  time.Time        // by its own clock: the last request that confirmed the session
+	validFor time.Duration    // how long after that it assumes the session to be valid
+	machine  *machine.Machine // its sessions depend on this machine's health; nil: they have a TTL
 }
 
-// compete is the program of a node that wants the lock repeatedly.
+// compete is the program of a node that competes for the lock repeatedly.
 func (l *lock) compete(i, number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		k, err := l.newContender(i, number, name, h.Network())
@@ -47,7 +47,7 @@ func (l *lock) compete(i, number int, name string) sim.Program {
 			return err
 		}
 		for ctx.Err() == nil {
-			if err := k.turn(ctx); err != nil && ctx.Err() == nil {
+			if err := k.iterate(ctx); err != nil && ctx.Err() == nil {
 				l.World.Recordf(trace.Op, name, "", "lock: %v", err)
 				k.at = k.rng.IntN(len(k.servers))
 			}
@@ -81,35 +81,35 @@ func (l *lock) operate(number int, name string) sim.Program {
 // newContender returns the contender with this index. If sessions depend on health checks, it is on the
 // machine of a client agent, through which it does everything.
 func (l *lock) newContender(i, number int, name string, n host.Network) (*contender, error) {
-	k := &contender{lock: l, trust: lockTTL}
+	k := &contender{lock: l, validFor: lockTTL}
 	agents := l.Plan.ServerNames()
 	if all := l.Plan.AgentNames(); l.onHealth() {
 		agents = all[i%len(all) : i%len(all)+1]
 		k.machine = l.machines.ByAgent[agents[0]]
-		k.trust = healthTrust
+		k.validFor = healthValidity
 	}
 	var err error
 	k.client, err = l.newClientOf(agents, number, name, n, l.Timeout())
 	return k, err
 }
 
-// turn makes a session, waits for the lock, holds it for a while and releases it.
-func (k *contender) turn(ctx context.Context) error {
+// iterate creates a session, waits for the lock, holds it for a while and releases it.
+func (k *contender) iterate(ctx context.Context) error {
 	if k.machine != nil && k.session != "" {
 		// The session has no TTL: it would keep the lock for as long as its checks pass.
 		if err := k.end(ctx); err != nil {
 			return err
 		}
 	}
-	asked := time.Now()
-	k.maker = k.agents[k.at]
-	k.made = k.World.Now()
+	requested := time.Now()
+	k.creator = k.agents[k.at]
+	k.created = k.World.Now()
 	id, err := k.create(ctx)
 	if err != nil {
 		return err
 	}
 	k.session = id
-	k.alive(asked, k.made)
+	k.recordAlive(requested, k.created)
 	k.World.Recordf(trace.Op, k.name, "", "lock: session %s", id)
 	token, err := k.acquire(ctx)
 	if err != nil || token == 0 {
@@ -140,19 +140,19 @@ func (k *contender) end(ctx context.Context) error {
 	return err
 }
 
-// create makes a session.
+// create creates a session.
 func (k *contender) create(ctx context.Context) (string, error) {
 	options := (&api.WriteOptions{}).WithContext(ctx)
-	wanted := &api.SessionEntry{LockDelay: k.Plan.Scenario.Workload.LockDelay.Duration}
+	entry := &api.SessionEntry{LockDelay: k.Plan.Scenario.Workload.LockDelay.Duration}
 	var id string
 	var err error
 	if k.machine == nil {
-		wanted.TTL = lockTTL.String()
-		id, _, err = k.servers[k.at].Session().CreateNoChecks(wanted, options)
+		entry.TTL = lockTTL.String()
+		id, _, err = k.servers[k.at].Session().CreateNoChecks(entry, options)
 	} else {
-		wanted.NodeChecks = []string{serfCheck}
-		wanted.ServiceChecks = []api.ServiceCheck{{ID: jobCheck}}
-		id, _, err = k.servers[k.at].Session().Create(wanted, options)
+		entry.NodeChecks = []string{serfCheck}
+		entry.ServiceChecks = []api.ServiceCheck{{ID: jobCheck}}
+		id, _, err = k.servers[k.at].Session().Create(entry, options)
 	}
 	return id, err
 }
@@ -170,20 +170,20 @@ func (k *contender) acquire(ctx context.Context) (uint64, error) {
 	kv := k.servers[k.at].KV()
 	for k.renew(ctx) {
 		started := k.World.Now()
-		var asked *linearizability.LockOp
+		var op *linearizability.LockOp
 		err := k.lock.record(k.client, linearizability.LockAcquire, k.session, func(o *linearizability.LockOp) (err error) {
 			o.Done, _, err = kv.Acquire(&api.KVPair{Key: lockKey, Value: []byte(k.name), Session: k.session},
 				(&api.WriteOptions{}).WithContext(ctx))
-			asked = o
+			op = o
 			return err
 		})
-		if asked.Gone {
-			k.ended()
+		if op.Gone {
+			k.checkEnded()
 		}
 		if err != nil {
 			return 0, err
 		}
-		if !asked.Done {
+		if !op.Done {
 			k.pause(ctx, retryEvery)
 			continue
 		}
@@ -212,11 +212,11 @@ func (k *contender) read(ctx context.Context) (holder string, token uint64, err 
 	return holder, token, err
 }
 
-// renew renews the session in time, and reports whether the contender may still believe in it: by its
+// renew renews the session in time, and reports whether the contender may still assume it to be valid: by its
 // own clock the last renewal is not too long ago. A session that depends on health checks is only read.
 func (k *contender) renew(ctx context.Context) bool {
-	if time.Since(k.renewed) > k.trust/3 {
-		asked := time.Now()
+	if time.Since(k.renewed) > k.validFor/3 {
+		requested := time.Now()
 		at := k.World.Now()
 		alive := false
 		err := k.lock.record(k.client, linearizability.LockRenew, k.session, func(o *linearizability.LockOp) error {
@@ -236,32 +236,32 @@ func (k *contender) renew(ctx context.Context) bool {
 		case err != nil:
 			k.at = k.rng.IntN(len(k.servers))
 		case !alive:
-			k.ended()
+			k.checkEnded()
 			return false
 		default:
-			k.alive(asked, at)
+			k.recordAlive(requested, at)
 		}
 	}
-	return ctx.Err() == nil && time.Since(k.renewed) < k.trust
+	return ctx.Err() == nil && time.Since(k.renewed) < k.validFor
 }
 
-// alive records that the session was alive at the time of a request, by the contender's clock and by
-// true time, and that its TTL began again.
-func (k *contender) alive(asked time.Time, at time.Duration) {
-	k.renewed = asked
+// recordAlive records that the session was alive at the time of a request, by the contender's clock and by
+// true time, and that its TTL restarted.
+func (k *contender) recordAlive(requested time.Time, at time.Duration) {
+	k.renewed = requested
 	if k.machine == nil {
 		k.lock.started[k.session] = at
 	}
 }
 
-// ended reports a session that ended too early: before its TTL was over by the clock of any server, or
+// checkEnded reports a session that ended too early: before its TTL was over by the clock of any server, or
 // while its health checks passed. The sessions of a node that leaves the cluster end with it.
-func (k *contender) ended() {
-	if k.Struck(faults.Leave, k.made, k.maker) {
+func (k *contender) checkEnded() {
+	if k.Injected(faults.Leave, k.created, k.creator) {
 		return
 	}
 	if k.machine != nil {
-		k.endedInHealth()
+		k.checkEndedWhileHealthy()
 		return
 	}
 	age := time.Since(k.renewed)
@@ -271,15 +271,15 @@ func (k *contender) ended() {
 	}
 }
 
-// endedInHealth reports a session that ended although its agent and job were healthy since it was seen
+// checkEndedWhileHealthy reports a session that ended although its agent and job were healthy since it was seen
 // last.
-func (k *contender) endedInHealth() {
+func (k *contender) checkEndedWhileHealthy() {
 	m := k.machine
 	age := time.Since(k.renewed)
 	bounds := k.Plan.Scenario.Checks.Bounds != ""
-	if bounds && m.Well(k.World.Now(), age+machine.Detection) && !k.lock.destroyed[k.session] {
+	if bounds && m.Healthy(k.World.Now(), age+machine.Detection) && !k.lock.destroyed[k.session] {
 		k.World.Violate("session on health", "the session of %s, last seen %v ago, has ended, and %s and its "+
-			"job are well: %s", k.name, age, m.Agent, k.session)
+			"job are healthy: %s", k.name, age, m.Agent, k.session)
 	}
 }
 

@@ -27,21 +27,20 @@ const (
 	dnsPort      = 8600
 	resolveEvery = 2 * time.Second
 	resolveLimit = 2 * time.Second // for an answer
-	// maxResolvedAgents is the number of agents asked in a turn. Of many agents it is one in resolveShare.
+	// maxResolvedAgents is the number of agents queried in a round, unless one in resolveShare is more.
 	maxResolvedAgents = 12
 	resolveShare      = 20
-	// dnsLag is the time by which the responding server may be behind the leader while nothing
-	// is broken.
+	// dnsLag is the time by which the responding server may be behind the leader without faults.
 	dnsLag = time.Second
-	// dnsSilence is the longest time without an answer while nothing is broken: an answer may
+	// dnsSilence is the longest time without an answer without faults: an answer may
 	// be lost.
 	dnsSilence = 20 * time.Second
 )
 
 // resolution is an answer of an agent's DNS about a service.
 type resolution struct {
-	asked, answered time.Duration
-	found           []string // addresses, sorted
+	sent, received time.Duration
+	found          []string // addresses, sorted
 }
 
 // answer is a resolution with its question.
@@ -54,8 +53,8 @@ type answer struct {
 // question is a name, and the service that it stands for.
 type question struct{ name, service string }
 
-// questions are about the services of a group of client agents: each separately, and by the prepared
-// query of its name.
+// questions returns the DNS questions about the services of a group of client agents: each separately, and by the
+// prepared query of its name.
 func questions(group int) []question {
 	web := machine.ServiceName(machine.Web, group)
 	job := machine.ServiceName(machine.Job, group)
@@ -67,7 +66,7 @@ func questions(group int) []question {
 	}
 }
 
-// resolver asks the DNS of each client agent about the services of its group.
+// resolver queries the DNS of each client agent for the services of its group.
 type resolver struct {
 	*shared
 	node    *sim.Node
@@ -75,20 +74,20 @@ type resolver struct {
 	answers []answer              // all answers
 }
 
-// resolve is the program of a node that makes the prepared queries, and then asks the DNS of all
-// client agents about their services.
+// resolve is the program of a node that creates the prepared queries, and then queries the DNS of all client agents
+// for their services.
 func (s *resolver) resolve(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	if err := s.prepare(ctx, h); err != nil {
 		return err
 	}
 	agents := s.Plan.AgentNames()
-	next, count := 0, len(agents) // the first turn has all agents connect to their servers
-	for turn := uint16(0); ; turn++ {
+	next, count := 0, len(agents) // the first round makes all agents connect to their servers
+	for round := uint16(0); ; round++ {
 		for range count {
-			s.query(ctx, h.Network(), agents[next], turn)
+			s.query(ctx, h.Network(), agents[next], round)
 			next = (next + 1) % len(agents)
 		}
-		count = s.perTurn()
+		count = s.perRound()
 		select {
 		case <-ctx.Done():
 			return nil
@@ -97,35 +96,35 @@ func (s *resolver) resolve(ctx context.Context, h host.Host, _ *slog.Logger) err
 	}
 }
 
-// perTurn returns the number of agents asked in a turn.
-func (s *resolver) perTurn() int {
+// perRound returns the number of agents queried in a round.
+func (s *resolver) perRound() int {
 	n := len(s.Plan.AgentNames())
 	return min(n, max(maxResolvedAgents, n/resolveShare))
 }
 
-// query asks the DNS of an agent all questions.
+// query sends all questions to the DNS of an agent.
 func (s *resolver) query(ctx context.Context, n host.Network, agent string, id uint16) {
 	for _, q := range questions(s.machines.ByAgent[agent].Group) {
-		asked := s.World.Now()
+		sent := s.World.Now()
 		found, err := lookup(ctx, n, agent, q.name, id)
 		if err != nil {
 			continue // the agent is down, or an answer was lost
 		}
 		s.World.Recordf(trace.Op, "resolver", agent, "%s is at %v", q.name, found)
-		r := resolution{asked, s.World.Now(), found}
+		r := resolution{sent, s.World.Now(), found}
 		s.last[agent+" "+q.name] = r
-		s.resolvedInTime(agent, q, r)
+		s.checkTimely(agent, q, r)
 		s.answers = append(s.answers, answer{agent, q, r})
 	}
 }
 
-// silence returns the longest time without an answer of one agent: agents take turns.
-func (s *resolver) silence() time.Duration {
-	return dnsSilence + time.Duration((len(s.Plan.AgentNames())-1)/s.perTurn())*2*resolveEvery
+// maxSilence returns the longest time without an answer from one agent, given that agents are queried round-robin.
+func (s *resolver) maxSilence() time.Duration {
+	return dnsSilence + time.Duration((len(s.Plan.AgentNames())-1)/s.perRound())*2*resolveEvery
 }
 
-// prepare makes a prepared query for each service. An existing one was made by a request that had no
-// answer.
+// prepare creates a prepared query for each service. If one exists, an earlier request whose response was lost has
+// created it.
 func (s *resolver) prepare(ctx context.Context, h host.Host) error {
 	c, err := s.newClient(0, "resolver", h.Network(), s.Timeout())
 	if err != nil {
@@ -148,7 +147,7 @@ func (s *resolver) prepare(ctx context.Context, h host.Host) error {
 	return nil
 }
 
-// lookup asks an agent for the addresses of a name.
+// lookup queries an agent for the addresses of a name.
 func lookup(ctx context.Context, n host.Network, agent, name string, id uint16) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, resolveLimit)
 	defer cancel()
@@ -187,9 +186,9 @@ func lookup(ctx context.Context, n host.Network, agent, name string, id uint16) 
 	return found, nil
 }
 
-// resolvedInTime reports, if the scenario has checks.bounds, an answer that lacks an instance which
+// checkTimely reports, if the scenario has checks.bounds, an answer that lacks an instance which
 // has been up for longer than the detection takes, or has one that has been down for so long.
-func (s *resolver) resolvedInTime(agent string, q question, r resolution) {
+func (s *resolver) checkTimely(agent string, q question, r resolution) {
 	if s.Plan.Scenario.Checks.Bounds == "" {
 		return
 	}
@@ -198,16 +197,17 @@ func (s *resolver) resolvedInTime(agent string, q question, r resolution) {
 		listed := slices.Contains(r.found, m.Address)
 		changed := m.Changed[q.service]
 		switch {
-		case m.Stopped > 0 && listed && r.asked-m.Stopped > dead:
-			s.World.Violate("DNS", "%s names %s of %s at %v, which died at %v", agent, q.name, m.Agent, r.asked, m.Stopped)
-		case m.Stopped == 0 && changed > 0 && r.asked-changed > machine.Detection+dnsLag && listed != m.Up(q.service):
-			s.World.Violate("DNS", "%s names %s of %s at %v: %t, which is up since %v: %t", agent, q.name, m.Agent,
-				r.asked, listed, changed, m.Up(q.service))
+		case m.Stopped > 0 && listed && r.sent-m.Stopped > dead:
+			s.World.Violate("DNS", "%s resolved %s to the instance on %s at %v, although that agent died at %v",
+				agent, q.name, m.Agent, r.sent, m.Stopped)
+		case m.Stopped == 0 && changed > 0 && r.sent-changed > machine.Detection+dnsLag && listed != m.Up(q.service):
+			s.World.Violate("DNS", "%s resolved %s: the instance on %s at %v has listed=%t, but since %v up=%t",
+				agent, q.name, m.Agent, r.sent, listed, changed, m.Up(q.service))
 		}
 	}
 }
 
-// resolved reports whether the DNS of all agents names exactly the instances that are up in their group.
+// resolved reports whether the DNS of all agents returns exactly the instances that are up in their group.
 func (s *resolver) resolved() (bool, string) {
 	for group := range s.machines.Groups {
 		if ok, reason := s.resolvedIn(group); !ok {
@@ -227,10 +227,10 @@ func (s *resolver) resolvedIn(group int) (bool, string) {
 		for _, q := range questions(group) {
 			r, known := s.last[m.Agent+" "+q.name]
 			if want := up[q.service]; !known || !slices.Equal(r.found, want) {
-				return false, fmt.Sprintf("the DNS of %s has %s at %v, asked at %v, and it is at %v", m.Agent, q.name,
-					r.found, r.asked, want)
+				return false, fmt.Sprintf("the DNS of %s resolved %s to %v at %v, want %v", m.Agent, q.name,
+					r.found, r.sent, want)
 			}
-			if age := s.World.Now() - r.asked; age > s.silence() {
+			if age := s.World.Now() - r.sent; age > s.maxSilence() {
 				return false, fmt.Sprintf("the DNS of %s has not answered about %s for %v", m.Agent, q.name, age)
 			}
 		}
@@ -242,14 +242,14 @@ func (s *resolver) resolvedIn(group int) (bool, string) {
 // is killed or paused.
 const commitDelay = 15 * time.Second
 
-// aged reports, if stale reads have a limit, DNS answers that are older: no entry that was committed
-// between that time before the question and the answer leads to the addresses.
-func (s *resolver) aged(entries []raftsafety.Entry, seen cluster.Commits) error {
+// checkAge reports, if stale reads have a limit, DNS answers that are older: no entry committed between the oldest
+// allowed time and the answer produces those addresses.
+func (s *resolver) checkAge(entries []raftsafety.Entry, seen cluster.Commits) error {
 	limit := s.Plan.Scenario.Workload.MaxStale.Duration
 	if limit == 0 || len(s.answers) == 0 || entries == nil {
 		return nil
 	}
-	truth, err := truth(entries, s.machines.ServiceNames())
+	byService, err := serviceVersions(entries, s.machines.ServiceNames())
 	if err != nil {
 		return err
 	}
@@ -257,12 +257,12 @@ func (s *resolver) aged(entries []raftsafety.Entry, seen cluster.Commits) error 
 		if len(a.found) == 0 && strings.HasSuffix(a.name, ".query") {
 			continue // the server did not have the query yet
 		}
-		low := seen.By(a.asked - limit - s.Plan.Scenario.Checks.Lag.Duration - cluster.LookEvery)
-		high := seen.By(a.answered + commitDelay)
-		if !truth[machine.ServiceName(a.service, s.machines.ByAgent[a.agent].Group)].had(a.found, low, high) {
+		minIndex := seen.By(a.sent - limit - s.Plan.Scenario.Checks.Lag.Duration - cluster.PollInterval)
+		maxIndex := seen.By(a.received + commitDelay)
+		if !byService[machine.ServiceName(a.service, s.machines.ByAgent[a.agent].Group)].had(a.found, minIndex, maxIndex) {
 			s.World.Violate("age of DNS answers",
-				"%s said that %s was at %v when it was asked at %v, and that was so at no time since %v before", a.agent, a.name,
-				a.found, a.asked, limit)
+				"%s resolved %s to %v at %v, which matches no committed state of the preceding %v", a.agent, a.name,
+				a.found, a.sent, limit)
 		}
 	}
 	return nil
@@ -277,21 +277,21 @@ type version struct {
 // versions are the versions of a service, in order.
 type versions []version
 
-// had reports whether the service had exactly these addresses at an index between two, both included.
-func (v versions) had(found []string, low, high uint64) bool {
+// had reports whether the service had exactly these addresses at some index from minIndex to maxIndex.
+func (v versions) had(found []string, minIndex, maxIndex uint64) bool {
 	for i := len(v) - 1; i >= 0; i-- {
-		if v[i].index <= high && slices.Equal(v[i].addresses, found) {
+		if v[i].index <= maxIndex && slices.Equal(v[i].addresses, found) {
 			return true
 		}
-		if v[i].index <= low {
+		if v[i].index <= minIndex {
 			return false
 		}
 	}
 	return len(found) == 0
 }
 
-// truth returns the versions of services that entries lead to.
-func truth(entries []raftsafety.Entry, services []string) (map[string]versions, error) {
+// serviceVersions returns the versions of services that entries lead to.
+func serviceVersions(entries []raftsafety.Entry, services []string) (map[string]versions, error) {
 	all := map[string]versions{}
 	watched := map[string]watchSet{}
 	_, err := cluster.Replay(entries, func(index uint64, m *fsm.FSM) error {
@@ -321,7 +321,7 @@ func truth(entries []raftsafety.Entry, services []string) (map[string]versions, 
 	return all, err
 }
 
-// watchSet has the channels of data that were read. One of them closes when the data change.
+// watchSet holds the watch channels of data that were read. One of them closes when the data change.
 type watchSet = map[<-chan struct{}]struct{}
 
 // changed reports whether data of a set has changed since it was read.

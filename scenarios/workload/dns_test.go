@@ -3,7 +3,7 @@ package workload
 import "testing"
 
 func TestVersionsHad(t *testing.T) {
-	was := versions{{10, []string{"a"}}, {20, []string{"a", "b"}}, {30, []string{"a"}}, {40, []string{}}}
+	history := versions{{10, []string{"a"}}, {20, []string{"a", "b"}}, {30, []string{"a"}}, {40, []string{}}}
 	for _, c := range []struct {
 		name      string
 		found     []string
@@ -22,7 +22,7 @@ func TestVersionsHad(t *testing.T) {
 		{"no address, and there was one", []string{}, 10, 12, false},
 		{"no address, after the last version", []string{}, 45, 50, true},
 	} {
-		if got := was.had(c.found, c.low, c.high); got != c.want {
+		if got := history.had(c.found, c.low, c.high); got != c.want {
 			t.Errorf("%s: had() = %t, want %t", c.name, got, c.want)
 		}
 	}

@@ -59,7 +59,7 @@ const (
 // a roll-out or a rotation half done: the cluster must recover in that state.
 type encryption struct {
 	*shared
-	plain
+	noResults
 	rotator, prober *sim.Node
 }
 
@@ -92,7 +92,7 @@ func (e *encryption) Start() []*sim.Node {
 
 func (e *encryption) working() bool { return !e.machines.Calm && !e.Closed() }
 
-// rollOut takes all agents through the stages, and reports whether it got to the end.
+// rollOut takes all agents through the stages, and reports whether it finished.
 func (e *encryption) rollOut() bool {
 	order := e.World.Stream("roll-out")
 	for stage := secrets.Installed; stage <= secrets.Enforced; stage++ {

@@ -154,7 +154,7 @@ func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Log
 		e.inAgent(name, func(*agent.Agent) { p.ended = time.Now() })
 		e.World.Recordf(trace.Op, e.prober.Name(), name, "port %d with a certificate valid from %v to %v: %v", port.number,
 			p.notBefore.Sub(p.start).Round(time.Second), p.notAfter.Sub(p.start).Round(time.Second), err)
-		if !p.ended.IsZero() && !e.Struck("clock-jump", start, name) {
+		if !p.ended.IsZero() && !e.Injected("clock-jump", start, name) {
 			e.checkValidity(p)
 		}
 	}

@@ -31,10 +31,10 @@ func countKeys(pools []*api.KeyringResponse) keyCounts {
 	return c
 }
 
-// rotateKeys replaces the gossip key repeatedly. As docs/security.md says, it takes the next step
+// rotateKeys replaces the gossip key repeatedly. As docs/security.md prescribes, it takes the next step
 // only when the list shows the previous one on all agents.
 func (e *encryption) rotateKeys(ctx context.Context, c *client) {
-	all := len(e.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two
+	all := len(e.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two keyrings
 	write := (&api.WriteOptions{RelayFactor: 1}).WithContext(ctx)
 	everywhere := "" // the newest key that all agents have listed
 	for generation := 1; e.working(); c.pause(ctx, time.Second/2) {
@@ -45,21 +45,21 @@ func (e *encryption) rotateKeys(ctx context.Context, c *client) {
 			e.World.Recordf(trace.Op, c.name, c.agents[at], "list gossip keys: %v", err)
 			continue
 		}
-		census := countKeys(pools)
-		e.checkKeys(census, everywhere)
+		counts := countKeys(pools)
+		e.checkKeys(counts, everywhere)
 		key := base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "generation %05d", generation))
-		if census.installed[key] == all {
+		if counts.installed[key] == all {
 			everywhere = key
 		}
 		var step string
 		switch {
 		case everywhere != key:
 			step, err = "install", operator.KeyringInstall(key, write)
-		case census.primary[key] < all:
+		case counts.primary[key] < all:
 			step, err = "use", operator.KeyringUse(key, write)
-		case len(census.installed) > 1:
-			delete(census.installed, key)
-			step, err = "remove the old key", operator.KeyringRemove(slices.Sorted(maps.Keys(census.installed))[0], write)
+		case len(counts.installed) > 1:
+			delete(counts.installed, key)
+			step, err = "remove the old key", operator.KeyringRemove(slices.Sorted(maps.Keys(counts.installed))[0], write)
 		default:
 			generation++
 			continue
@@ -68,9 +68,9 @@ func (e *encryption) rotateKeys(ctx context.Context, c *client) {
 	}
 }
 
-func (e *encryption) checkKeys(census keyCounts, everywhere string) {
-	if n := census.installed[everywhere]; everywhere != "" && n < census.keyrings {
+func (e *encryption) checkKeys(counts keyCounts, everywhere string) {
+	if n := counts.installed[everywhere]; everywhere != "" && n < counts.keyrings {
 		e.World.Violate("durable gossip keys", "all agents had the key %s, and now %d of %d keyrings do",
-			everywhere, n, census.keyrings)
+			everywhere, n, counts.keyrings)
 	}
 }

@@ -24,7 +24,7 @@ var eventSendersGroup = Group{
 var eventsInvariants = []verdict.Invariant{
 	{
 		Names:  "each event once",
-		Means:  "no agent lists a user event twice or forgets one",
+		Means:  "no agent lists a user event twice or loses one",
 		Source: "Consul, \"consul event\"",
 	},
 }
@@ -37,8 +37,8 @@ const (
 	lastEvents = 3   // sent in the healed cluster, and required on every agent
 )
 
-// events is the workload of clients that send user events through agents, and of a listener that asks the
-// agents for the events they have.
+// events is the workload of clients that send user events through agents, and of a listener that polls the agents'
+// event lists.
 type events struct {
 	*shared
 	senders  []*sim.Node
@@ -81,7 +81,7 @@ func (e *events) Settle(r *verdict.Recovered) {
 }
 
 // Report implements Workload.
-func (e *events) Report(*verdict.Result) { e.Works("listener") }
+func (e *events) Report(*verdict.Result) { e.CheckRunning("listener") }
 
 // send is a program that sends events, each through any agent.
 func (e *events) send(number int, name string) sim.Program {
@@ -136,7 +136,7 @@ func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error 
 	}
 }
 
-// recordEvents records an agent's list of events, which must have each event once.
+// recordEvents records an agent's list of events, which must contain each event once.
 func (e *events) recordEvents(member string, incarnation int, events []*api.UserEvent) {
 	listed := map[string]bool{}
 	for _, event := range events {

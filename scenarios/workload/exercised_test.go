@@ -18,19 +18,19 @@ import (
 	"tribune/sim"
 )
 
-// usage says for each request that the servers declare, and for each table of their store, whether a run used it.
+// usage records for each request that the servers declare, and for each table of their store, whether a run used it.
 type usage map[string]bool
 
 // TestEachRequestAndTableIsExercised runs all workloads. Restorers need a run of their own.
 func TestEachRequestAndTableIsExercised(t *testing.T) {
 	used := usage{}
 	for _, program := range []string{"usage", "usage with restores"} {
-		found, err := canary.Answer[usage](t.Context(), program)
+		found, err := canary.Result[usage](t.Context(), program)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for name, is := range found {
-			used[name] = used[name] || is
+		for name, wasUsed := range found {
+			used[name] = used[name] || wasUsed
 		}
 	}
 	if !used["request KV.Apply"] || !used["table kvs"] {
@@ -101,7 +101,7 @@ func usageOf(w *sim.World, s spec.Scenario) usage {
 	return used
 }
 
-// must ends a child process after an error.
+// must panics on an error, which ends the child process.
 func must(err error) {
 	if err != nil {
 		panic(err)

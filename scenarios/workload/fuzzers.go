@@ -67,7 +67,7 @@ func (w *fuzzers) Start() []*sim.Node {
 
 func (w *fuzzers) startFuzzer(n *sim.Node, run func(context.Context, *fuzzer)) {
 	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		w.epoch = time.Now().Add(-w.World.Now()) // the clocks of clients are right
+		w.epoch = time.Now().Add(-w.World.Now()) // the clocks of clients are exact
 		transport := &http.Transport{DialContext: h.Network().Dial, DisableCompression: true,
 			MaxIdleConnsPerHost: maxInFlight + 1}
 		defer transport.CloseIdleConnections()
@@ -119,7 +119,7 @@ func (f *fuzzer) burst(ctx context.Context) {
 	}
 }
 
-// watch reads something, and follows it with a few blocking queries.
+// watch sends a read, and follows it with a few blocking queries.
 func (f *fuzzer) watch(ctx context.Context) {
 	r := f.group.generator.Watch()
 	index := f.send(ctx, r).Index

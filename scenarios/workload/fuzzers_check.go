@@ -145,7 +145,7 @@ func (w *fuzzers) clocks() apimodel.Clocks {
 	return c
 }
 
-// disturbances returns the periods of apimodel.History. Faults of clocks are none: the promises hold despite them.
+// disturbances returns the periods of apimodel.History. Clock faults do not count: the guarantees hold despite them.
 func (w *fuzzers) disturbances() (disturbed, stalled []apimodel.Span) {
 	s, faults, clocks := w.Plan.Scenario, w.faultLog(), w.clocks()
 	always := []apimodel.Span{{To: math.MaxInt64}}

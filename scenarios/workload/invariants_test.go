@@ -18,8 +18,8 @@ func TestDocsListEachInvariant(t *testing.T) {
 			t.Errorf("docs/checks.md lacks this line under Invariants:\n%s", row)
 		}
 	}
-	if p := workload.Promise("monotonic term"); p != "vote and term stay on a server's disk" {
-		t.Errorf("monotonic term means %q", p)
+	if p := workload.Meaning("monotonic term"); p != "vote and term stay on a server's disk" {
+		t.Errorf("Meaning(\"monotonic term\") = %q, want the text of its row", p)
 	}
 }
 
@@ -33,7 +33,7 @@ func TestEachCheckIsDescribed(t *testing.T) {
 		}
 		for _, name := range canary.Checks(calls) {
 			switch {
-			case functions[0] == "Violate" && workload.Promise(name) == "":
+			case functions[0] == "Violate" && workload.Meaning(name) == "":
 				t.Errorf("no workload, and no table in scenarios/verdict, has the invariant %q", name)
 			case !strings.Contains(page, "`"+name+"`"):
 				t.Errorf("docs/checks.md lacks %q", name)
@@ -42,7 +42,7 @@ func TestEachCheckIsDescribed(t *testing.T) {
 	}
 }
 
-// manual returns the page of the documentation.
+// manual returns docs/checks.md.
 func manual(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/checks.md")

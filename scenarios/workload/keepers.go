@@ -28,13 +28,13 @@ var keepersInvariants = []verdict.Invariant{
 
 const (
 	keeperTTL    = 10 * time.Second
-	maxKeyChecks = 8 // the most looks at a key
+	maxKeyChecks = 8 // upper bound on the reads of one key
 )
 
 // keepers is the workload of clients with ephemeral keys, which are deleted with their session.
 type keepers struct {
 	*shared
-	plain
+	noResults
 	nodes []*sim.Node
 }
 
@@ -60,24 +60,24 @@ type keeper struct {
 	session string
 }
 
-// keep does a turn, and continues with any agent after an error.
+// keep runs one iteration, and switches to a random agent after an error.
 func (k *keeper) keep(ctx context.Context) {
-	if err := k.turn(ctx); err != nil {
+	if err := k.iterate(ctx); err != nil {
 		k.World.Recordf(trace.Op, k.name, k.agents[k.at], "%s: %v", k.key, err)
 		k.at = k.rng.IntN(len(k.servers))
 	}
 }
 
-// turn creates a session and its key, reads both for a while, and destroys the session.
-func (k *keeper) turn(ctx context.Context) error {
+// iterate creates a session and its key, reads both for a while, and destroys the session.
+func (k *keeper) iterate(ctx context.Context) error {
 	write := (&api.WriteOptions{}).WithContext(ctx)
-	wanted := &api.SessionEntry{TTL: keeperTTL.String(), Behavior: api.SessionBehaviorDelete}
+	entry := &api.SessionEntry{TTL: keeperTTL.String(), Behavior: api.SessionBehaviorDelete}
 	var err error
-	if k.session, _, err = k.servers[k.at].Session().CreateNoChecks(wanted, write); err != nil {
+	if k.session, _, err = k.servers[k.at].Session().CreateNoChecks(entry, write); err != nil {
 		return err
 	}
-	taken, _, err := k.servers[k.at].KV().Acquire(&api.KVPair{Key: k.key, Value: []byte(k.name), Session: k.session}, write)
-	if err != nil || !taken {
+	acquired, _, err := k.servers[k.at].KV().Acquire(&api.KVPair{Key: k.key, Value: []byte(k.name), Session: k.session}, write)
+	if err != nil || !acquired {
 		return err
 	}
 	for range k.rng.IntN(maxKeyChecks) {
@@ -96,7 +96,7 @@ func (k *keeper) turn(ctx context.Context) error {
 }
 
 // verify compares the key with its session. A session that has ended never returns, so it is read last if the key is
-// missing, and first if the key is there.
+// missing, and first if the key exists.
 func (k *keeper) verify(ctx context.Context) error {
 	before, err := k.alive(ctx)
 	if err != nil {

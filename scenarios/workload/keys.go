@@ -18,7 +18,7 @@ import (
 // keys is the workload of clients that read and write keys.
 type keys struct {
 	*shared
-	plain
+	noResults
 	nodes []*sim.Node
 }
 
@@ -44,7 +44,7 @@ func describeKeys(s spec.Scenario) string {
 	if w.Stick {
 		after = "stays with one of them"
 	}
-	fmt.Fprintf(&b, "Each gives an operation up after %v, and %s.", w.Timeout, after)
+	fmt.Fprintf(&b, "Each abandons an operation after %v, and %s.", w.Timeout, after)
 	if w.MaxStale.Duration > 0 {
 		fmt.Fprintf(&b, "\nStale reads, and the DNS of client agents, allow data to be %v old.", w.MaxStale)
 	}
@@ -62,7 +62,7 @@ func (k *keys) Start() []*sim.Node {
 // Report implements Workload.
 func (k *keys) Report(r *verdict.Result) { r.History = k.history }
 
-// work does one operation after the other, at the rate of the scenario.
+// work executes one operation after the other, at the rate of the scenario.
 func (k *keys) work(ctx context.Context, c *client) {
 	w := k.Plan.Scenario.Workload
 	mean := float64(len(k.nodes)) / w.Rate * float64(time.Second)

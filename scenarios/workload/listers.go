@@ -32,7 +32,7 @@ const maxListed = 10
 // listers is the workload of clients that write and delete keys below a prefix of their own, and list them.
 type listers struct {
 	*shared
-	plain
+	noResults
 	nodes []*sim.Node
 }
 
@@ -42,11 +42,11 @@ func newListers(s *shared) Workload {
 
 // Start implements Workload.
 func (l *listers) Start() []*sim.Node {
-	return l.start(l.nodes, 0, func(ctx context.Context, c *client) { c.repeat(ctx, retryEvery, newLister(c).turn) })
+	return l.start(l.nodes, 0, func(ctx context.Context, c *client) { c.repeat(ctx, retryEvery, newLister(c).iterate) })
 }
 
 // lister knows which of its keys exist, since no other client changes them. After an unknown outcome of a write it
-// never uses that key again, and a list may have it or not.
+// never uses that key again, and a list may or may not contain it.
 type lister struct {
 	*client
 	prefix  string
@@ -60,8 +60,8 @@ func newLister(c *client) *lister {
 	return &lister{client: c, prefix: "own/" + c.name + "/", values: map[string]string{}, deleted: map[string]bool{}}
 }
 
-// turn lists the keys one time in two. Otherwise it writes a new key, or deletes the oldest one if there are enough.
-func (l *lister) turn(ctx context.Context) {
+// iterate lists the keys one time in two. Otherwise it writes a new key, or deletes the oldest one if there are enough.
+func (l *lister) iterate(ctx context.Context) {
 	switch {
 	case l.rng.IntN(2) == 0:
 		l.list(ctx)
@@ -94,7 +94,7 @@ func (l *lister) list(ctx context.Context) {
 	q := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
 	pairs, _, err := l.servers[l.at].KV().List(l.prefix, q)
 	if l.record(err, fmt.Sprintf("list %s: %d keys", l.prefix, len(pairs))) {
-		l.listed(pairs)
+		l.checkList(pairs)
 	}
 }
 
@@ -107,8 +107,8 @@ func (l *lister) record(err error, what string) bool {
 	return err == nil
 }
 
-// listed checks that a list has all keys that exist, with their values, and no deleted one.
-func (l *lister) listed(pairs api.KVPairs) {
+// checkList checks that a list has all keys that exist, with their values, and no deleted one.
+func (l *lister) checkList(pairs api.KVPairs) {
 	for _, key := range l.keys {
 		i := slices.IndexFunc(pairs, func(p *api.KVPair) bool { return p.Key == key })
 		switch {

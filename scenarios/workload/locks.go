@@ -64,7 +64,7 @@ func describeLocks(s spec.Scenario) string {
 	}
 	sessions := fmt.Sprintf("have a TTL of %v", lockTTL)
 	if w.Sessions == spec.SessionsHealth {
-		sessions = "live as long as a client agent and its job are well, and have"
+		sessions = "have the health checks of a client agent and its job"
 	}
 	return fmt.Sprintf("Sessions of contenders %s and a lock-delay of %v.", sessions, w.LockDelay)
 }
@@ -88,7 +88,7 @@ func (l *locks) Start() []*sim.Node {
 // Settle implements Workload.
 func (l *locks) Settle(r *verdict.Recovered) {
 	if len(l.contenders) > 0 {
-		r.Lock = l.Until(l.Plan.Scenario.Recovery.Lock.Duration, l.handedOut)
+		r.Lock = l.Until(l.Plan.Scenario.Recovery.Lock.Duration, l.reacquired)
 	}
 }
 
@@ -113,7 +113,7 @@ const (
 type lock struct {
 	*shared
 	destroy  chan string   // sessions for the operator
-	holder   string        // by its own belief
+	holder   string        // the client that believes it holds the lock
 	acquired []acquisition // in the order of their return
 	free     time.Duration // since when the lock is free, by the leader's state; 0: it is held
 	resource resource
@@ -145,8 +145,8 @@ func (l *lock) DestroySession() {
 	}
 }
 
-// handedOut reports whether a contender got the lock since the faults ended.
-func (l *lock) handedOut() (bool, string) {
+// reacquired reports whether a contender got the lock since the faults ended.
+func (l *lock) reacquired() (bool, string) {
 	n := len(l.acquired)
 	return n > 0 && l.acquired[n-1].returned > l.healed, "no contender gets it"
 }
@@ -187,35 +187,36 @@ type acquisition struct {
 	returned time.Duration
 }
 
-// recordAcquisition records an acquisition that began at a time: its token must be higher than all earlier ones.
+// recordAcquisition records an acquisition that began at started, and checks its token, which must be higher than all
+// earlier ones.
 func (l *lock) recordAcquisition(client string, token uint64, started time.Duration) {
 	for _, a := range l.acquired {
 		if a.returned < started && a.token >= token {
 			l.World.Violate("fencing tokens", "%s got %d, and %d was handed out before", client, token, a.token)
 		}
 	}
-	l.tooEarly(client)
+	l.checkLockDelay(client)
 	l.acquired = append(l.acquired, acquisition{token, l.World.Now()})
 	l.holder = client
 }
 
-// tooEarly reports an acquisition before the lock-delay of the last holder was over: the holder did not
-// release the lock, and since the earliest end of its session less time has passed.
-func (l *lock) tooEarly(client string) {
-	wanted := l.Plan.Scenario.Workload.LockDelay.Duration
-	var now *linearizability.LockOp
+// checkLockDelay reports an acquisition before the lock-delay of the last holder was over: the holder did not
+// release the lock, and less than the lock-delay has passed since the earliest possible end of its session.
+func (l *lock) checkLockDelay(client string) {
+	delay := l.Plan.Scenario.Workload.LockDelay.Duration
+	var latest *linearizability.LockOp
 	for i := len(l.history) - 1; i >= 0; i-- {
 		o := &l.history[i]
-		took := o.Kind == linearizability.LockAcquire && o.Done
+		acquired := o.Kind == linearizability.LockAcquire && o.Done
 		switch {
-		case took && now == nil:
-			now = o
-		case took && o.Session != now.Session:
-			since := now.Return - l.earliestEnd(o.Session)
-			if !l.released[o.Session] && since < l.Plan.Scenario.Earliest(wanted) {
+		case acquired && latest == nil:
+			latest = o
+		case acquired && o.Session != latest.Session:
+			since := latest.Return - l.earliestEnd(o.Session)
+			if !l.released[o.Session] && since < l.Plan.Scenario.Earliest(delay) {
 				l.World.Violate("lock-delay", "%s acquired at %v, at most %v after the end of the session of another "+
-					"holder, which did not release and wants a delay of %v",
-					client, now.Return, since, wanted)
+					"holder, which did not release and has a lock-delay of %v",
+					client, latest.Return, since, delay)
 			}
 			return
 		}
@@ -223,14 +224,14 @@ func (l *lock) tooEarly(client string) {
 }
 
 // earliestEnd is a time before which a session cannot have ended: the time of the last request with a
-// response that proves it to be alive, or the end of its TTL, if only that can have ended it.
+// response that proves it to be alive, or the end of its TTL, if nothing else can have ended it.
 func (l *lock) earliestEnd(session string) (at time.Duration) {
 	for _, o := range l.history {
 		if o.Alive() == session {
 			at = max(at, o.Call)
 		}
 	}
-	left := l.Struck(faults.Leave, 0, l.Plan.MemberNames()...)
+	left := l.Injected(faults.Leave, 0, l.Plan.MemberNames()...)
 	if started, known := l.started[session]; known && !l.destroyed[session] && !left {
 		at = max(at, started+l.Plan.Scenario.Earliest(lockTTL))
 	}
@@ -247,7 +248,7 @@ type resource struct {
 	late    []string // writes that arrived after one of a later holder
 }
 
-// write is the arrival of a holder's write.
+// write records the arrival of a holder's write.
 func (l *lock) write(client, session string, token uint64) {
 	r := &l.resource
 	r.writes++
@@ -257,7 +258,7 @@ func (l *lock) write(client, session string, token uint64) {
 			r.token))
 		return
 	case token == r.token && session != r.session && r.session != "":
-		l.World.Violate("fencing tokens", "%s has %d, and so has another", client, token)
+		l.World.Violate("fencing tokens", "%s has token %d, and so has another holder", client, token)
 	}
 	r.token = token
 	r.session = session

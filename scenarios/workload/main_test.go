@@ -20,11 +20,11 @@ import (
 	"tribune/sim/launch"
 )
 
-// TestMain makes this test binary one with the deterministic runtime.
+// TestMain rebuilds the test binary with the deterministic runtime.
 func TestMain(m *testing.M) {
 	launch.ChildMain(map[string]launch.Main{
 		"canaries":   func(_ []byte, out io.Writer) { canary.World(out, plant(canaries)) },
-		"innocents":  func(_ []byte, out io.Writer) { canary.World(out, plant(controls)) },
+		"controls":   func(_ []byte, out io.Writer) { canary.World(out, plant(controls)) },
 		"recoveries": func(_ []byte, out io.Writer) { canary.World(out, recoveries) },
 
 		"usage":               func(_ []byte, out io.Writer) { canary.World(out, usageOfAll) },
@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// plant plants canaries, each with workloads of its own.
+// plant injects canaries, each with workloads of its own.
 func plant(list func() map[string]func(*run)) func(*sim.World) map[string][]string {
 	return func(w *sim.World) map[string][]string {
 		s := spec.Defaults()
@@ -51,7 +51,7 @@ func plant(list func() map[string]func(*run)) func(*sim.World) map[string][]stri
 	}
 }
 
-// run is a run in which no client and no agent works. It has one client agent, a1.
+// run is a run in which no client and no agent is started. It has one client agent, a1.
 type run struct {
 	*shared
 	services *services
@@ -70,7 +70,7 @@ func newRun(c cluster.Cluster) *run {
 	s.machines.Groups = [][]*machine.Machine{{m}}
 	return &run{
 		shared:   s,
-		services: &services{shared: s, enrolled: map[string]uint64{}, dns: &resolver{shared: s}},
+		services: &services{shared: s, lastListed: map[string]uint64{}, dns: &resolver{shared: s}},
 		lock:     newLock(s),
 		watches:  newWatches(s).(*watches),
 		events:   &events{shared: s, received: map[string]map[string]bool{}, incarnations: map[string]int{}},
@@ -83,7 +83,7 @@ func (r *run) client() *client {
 }
 
 func TestEachInvariantRejectsItsCanary(t *testing.T) {
-	found, err := canary.Answer[map[string][]string](t.Context(), "canaries")
+	found, err := canary.Result[map[string][]string](t.Context(), "canaries")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 		t.Fatal(err)
 	}
 	if names := canary.Checks(calls); len(names) < 20 {
-		t.Errorf("only %d invariants are found in the code: %q", len(names), names)
+		t.Errorf("Calls() found %d invariants, want at least 20: %q", len(names), names)
 	}
 	for _, missing := range canary.Missing(calls, found) {
 		t.Error(missing)
@@ -105,12 +105,12 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 }
 
 func TestInvariantsAcceptCorrectBehaviour(t *testing.T) {
-	found, err := canary.Answer[map[string][]string](t.Context(), "innocents")
+	found, err := canary.Result[map[string][]string](t.Context(), "controls")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(found) < 15 {
-		t.Errorf("only %d cases", len(found))
+		t.Errorf("%d controls ran, want at least 15", len(found))
 	}
 	for name, violations := range found {
 		if len(violations) > 0 {
@@ -120,7 +120,7 @@ func TestInvariantsAcceptCorrectBehaviour(t *testing.T) {
 }
 
 func TestEachPartOfTheRecoveryRejectsItsCanary(t *testing.T) {
-	found, err := canary.Answer[map[string]string](t.Context(), "recoveries")
+	found, err := canary.Result[map[string]string](t.Context(), "recoveries")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,14 +139,14 @@ func TestEachPartOfTheRecoveryRejectsItsCanary(t *testing.T) {
 		part, _, _ := strings.Cut(name, ", ")
 		missing[part] = false
 	}
-	for part, is := range missing {
-		if is {
+	for part, isMissing := range missing {
+		if isMissing {
 			t.Errorf("there is no canary of %s", part)
 		}
 	}
 }
 
-func TestLateDeathsCoverTheFailureDetector(t *testing.T) {
+func TestFalsePositiveWindowCoversTheFailureDetector(t *testing.T) {
 	c := memberlist.DefaultLANConfig()
 	for _, members := range []int{5, 12, 221} {
 		s := spec.Defaults()
@@ -154,10 +154,10 @@ func TestLateDeathsCoverTheFailureDetector(t *testing.T) {
 		s.Topology.Agents = members - 3
 		suspicion := float64(c.SuspicionMult*c.SuspicionMaxTimeoutMult) * max(1,
 			math.Log10(float64(members))) * float64(c.ProbeInterval)
-		least := time.Duration(c.AwarenessMaxMultiplier)*c.ProbeInterval + time.Duration(suspicion) + time.Second
+		want := time.Duration(c.AwarenessMaxMultiplier)*c.ProbeInterval + time.Duration(suspicion) + time.Second
 		set := &services{shared: &shared{Cluster: &cluster.Cluster{Plan: spec.NewPlan(s, 1)}}}
-		if got := set.lateDeaths(); got < least {
-			t.Errorf("lateDeaths() for %d members = %v, want at least %v", members, got, least)
+		if got := set.falsePositiveWindow(); got < want {
+			t.Errorf("falsePositiveWindow() for %d members = %v, want at least %v", members, got, want)
 		}
 	}
 }

@@ -55,10 +55,10 @@ func (s *shared) write(wrote chan<- time.Duration) sim.Program {
 const (
 	readTries   = 20
 	readPause   = 500 * time.Millisecond
-	readTimeout = 30 * time.Minute // for all keys, if the network or the servers are silent
+	readTimeout = 30 * time.Minute // for all keys, if the network or the servers do not respond
 )
 
-// ReadAll reads every key once more, so that lost writes show. The function that it returns waits
+// ReadAll reads every key once more, to reveal lost writes. The function that it returns waits
 // for the end and returns the first error.
 func (s *shared) ReadAll() (wait func() error) {
 	read := make(chan error, 1)

@@ -34,11 +34,11 @@ var programsInvariants = []verdict.Invariant{
 }
 
 const (
-	programService = "program"
-	programTTL     = 10 * time.Second // of its check
-	programWait    = 30 * time.Second // of its blocking queries
-	programHolds   = time.Second      // a slot, about
-	programRests   = 10 * time.Second // about, before it wants the next slot
+	programService  = "program"
+	programTTL      = 10 * time.Second // of its check
+	programWait     = 30 * time.Second // of its blocking queries
+	programHoldTime = time.Second      // mean time for which it holds a slot
+	programRestTime = 10 * time.Second // mean pause before it requests the next slot
 	// wakeLimit is the longest time for which a slot stays free while a program waits for it. The client
 	// pauses for 5 s when it sees a free lock that it could not get.
 	wakeLimit = 8 * time.Second
@@ -54,7 +54,7 @@ const (
 // a Lock and a slot of a Semaphore, which both wait with blocking queries.
 type programs struct {
 	*shared
-	plain
+	noResults
 	nodes     []*sim.Node
 	all       []*program
 	lock      slots
@@ -67,7 +67,7 @@ type slots struct {
 	limit int
 	held  int
 	freed time.Duration // the last release, if a slot has been free since; 0: none is free
-	calm  bool          // all is healed, and every program has had a slot since
+	calm  bool          // the faults have ended, and every program has had a slot since
 }
 
 func newPrograms(s *shared) Workload {
@@ -84,7 +84,7 @@ func (w *programs) Start() []*sim.Node {
 	agents := w.Plan.AgentNames()
 	for i, n := range w.nodes {
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-			c, err := w.official(n.Name(), agents[i%len(agents)], h.Network(), w.clientTimeout(programWait), programWait)
+			c, err := w.newAPIClient(n.Name(), agents[i%len(agents)], h.Network(), w.clientTimeout(programWait), programWait)
 			if err != nil {
 				return err
 			}
@@ -130,7 +130,7 @@ func (w *programs) settled() (bool, string) {
 	return true, ""
 }
 
-// take records that a program has got a slot for which it has waited since a time. It reports a slot that was free
+// take records that a program has acquired a slot for which it began to wait at since. It reports a slot that was free
 // for too long, and more holders than slots. During faults both may happen: a holder learns late that its session
 // has ended.
 func (w *programs) take(s *slots, program string, since time.Duration) {
@@ -138,7 +138,8 @@ func (w *programs) take(s *slots, program string, since time.Duration) {
 	s.held++
 	w.World.Recordf(trace.Op, program, "", "%s: taken, %d held", s.name, s.held)
 	if s.calm && s.held > s.limit {
-		w.World.Violate("slots", "%s got the %s, which %d hold now, and it has %d", program, s.name, s.held, s.limit)
+		w.World.Violate("slots", "%s acquired the %s, which now has %d holders, want at most %d",
+			program, s.name, s.held, s.limit)
 	}
 	if free := now - max(s.freed, since); s.calm && s.freed > 0 && free > wakeLimit {
 		w.World.Violate("wake-up of a lock", "%s waited for the %s, which was free for %v", program, s.name, free)
@@ -148,8 +149,8 @@ func (w *programs) take(s *slots, program string, since time.Duration) {
 	}
 }
 
-// give records the response to the release of a slot.
-func (w *programs) give(s *slots, program string, err error) {
+// recordRelease records the response to the release of a slot.
+func (w *programs) recordRelease(s *slots, program string, err error) {
 	s.freed = w.World.Now()
 	w.World.Recordf(trace.Op, program, "", "%s: released, %d held: %v", s.name, s.held, err)
 }
@@ -160,7 +161,7 @@ type program struct {
 	name     string
 	client   *api.Client
 	locked   time.Duration // the last time at which it got the lock
-	admitted time.Duration // and a slot of the semaphore
+	admitted time.Duration // likewise for a slot of the semaphore
 	found    []string      // the programs whose service is passing, by its watch plan
 }
 
@@ -185,7 +186,7 @@ func (p *program) run(ctx context.Context) error {
 	go p.compete(ctx, &p.semaphore, &p.admitted, &holding, semaphore.Acquire, semaphore.Release)
 	p.serve(ctx)
 	plan.Stop()
-	holding.Wait() // a blocking query under way ends with the process
+	holding.Wait() // a blocking query in flight ends with the process
 	return nil
 }
 
@@ -200,13 +201,13 @@ func (p *program) find(_ uint64, result any) {
 	p.World.Recordf(trace.Op, p.name, "", "watch plan: %v", p.found)
 }
 
-// compete takes a slot repeatedly, holds it for a while, and releases it. holding counts slots for the end of
-// the program.
+// compete takes a slot repeatedly, holds it for a while, and releases it. holding counts the held slots, so that run
+// can wait for their release.
 func (p *program) compete(ctx context.Context, s *slots, got *time.Duration, holding *sync.WaitGroup,
 	acquire func(stop <-chan struct{}) (lost <-chan struct{}, err error), release func() error,
 ) {
 	rng := p.World.Stream(s.name + " of " + p.name)
-	about := func(d time.Duration) time.Duration { return d/2 + time.Duration(rng.Int64N(int64(d))) }
+	jitter := func(d time.Duration) time.Duration { return d/2 + time.Duration(rng.Int64N(int64(d))) }
 	for ctx.Err() == nil {
 		since := p.World.Now()
 		lost, err := acquire(ctx.Done())
@@ -221,12 +222,12 @@ func (p *program) compete(ctx context.Context, s *slots, got *time.Duration, hol
 		select {
 		case <-lost:
 		case <-ctx.Done():
-		case <-time.After(about(programHolds)):
+		case <-time.After(jitter(programHoldTime)):
 		}
 		s.held-- // another program may get the slot before the response to the release arrives
-		p.give(s, p.name, release())
+		p.recordRelease(s, p.name, release())
 		holding.Done()
-		sleep(ctx, about(programRests))
+		sleep(ctx, jitter(programRestTime))
 	}
 }
 

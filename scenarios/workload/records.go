@@ -8,7 +8,7 @@ import (
 	"tribune/impl/api"
 )
 
-// record has the changes that clients made at a client agent.
+// record holds the changes that clients made at a client agent.
 type record struct {
 	registered map[string]*registration // by service ID, of registrars
 	renamed    bool                     // another node may have taken the agent's name while gossip saw it as dead
@@ -30,7 +30,7 @@ func (r *record) differs(ports map[string]int, held []api.HealthCheck) string {
 				known.port)
 		}
 		on := slices.ContainsFunc(held, func(c api.HealthCheck) bool { return c.CheckID == api.ServiceMaintenance+id })
-		if on != known.maintenance && !known.unsure && len(known.maybe) == 0 {
+		if on != known.maintenance && !known.uncertain && len(known.pending) == 0 {
 			return fmt.Sprintf("the maintenance mode of %s is %t, and %t was acknowledged last", id, on, known.maintenance)
 		}
 	}
@@ -40,26 +40,26 @@ func (r *record) differs(ports map[string]int, held []api.HealthCheck) string {
 // registration is the state of a service as its registrar knows it.
 type registration struct {
 	port int // that was acknowledged last; 0: deregistered
-	// maybe has the ports of requests without a response: each may take effect, also much later
+	// pending holds the ports of requests without a response: each may take effect, also much later
 	// and after a later request.
-	maybe       []int
+	pending     []int
 	maintenance bool
-	unsure      bool // a change of the maintenance mode had no response
+	uncertain   bool // a change of the maintenance mode had no response
 }
 
 // allows reports whether a service may have a port; 0: it does not exist.
 func (r *registration) allows(port int) bool {
-	return r == nil || r.port == port || slices.Contains(r.maybe, port)
+	return r == nil || r.port == port || slices.Contains(r.pending, port)
 }
 
-// set records the outcome of a request that a service has a port; 0: none.
+// set records the outcome of a registration with a port, or of a deregistration if port is 0.
 func (r *registration) set(port int, err error) {
 	switch {
 	case err == nil:
 		r.port = port
 		r.maintenance = r.maintenance && port > 0
 	case !notApplied(err):
-		r.maybe = append(r.maybe, port)
+		r.pending = append(r.pending, port)
 	}
 }
 
@@ -68,5 +68,5 @@ func (r *registration) maintain(on bool, err error) {
 	if err == nil {
 		r.maintenance = on
 	}
-	r.unsure = r.unsure || err != nil && !notApplied(err)
+	r.uncertain = r.uncertain || err != nil && !notApplied(err)
 }

@@ -45,7 +45,7 @@ const (
 // their own loopback addresses, so the cluster and its other clients are not affected.
 type recoverers struct {
 	*shared
-	plain
+	noResults
 	nodes []*sim.Node
 }
 
@@ -62,7 +62,7 @@ func (r *recoverers) Start() []*sim.Node {
 
 type recoverer struct{ *client }
 
-// rehearse splits the servers in two sets right after a write, recovers each set, and lets the results meet.
+// rehearse splits the servers in two sets right after a write, recovers each set, and joins the recovered servers.
 func (r recoverer) rehearse(ctx context.Context) error {
 	key, err := r.putNewKey(ctx)
 	if err != nil {
@@ -166,7 +166,7 @@ func startRecovered(ctx context.Context, survivors []string, address string) (_ 
 // unrecoverable reports whether a recovery is allowed to fail with this error.
 func (r recoverer) unrecoverable(err error) bool {
 	return strings.Contains(err.Error(), "no data to recover") || strings.Contains(err.Error(), "not in its own raft group") ||
-		r.Struck("bit-rot", 0, r.Plan.ServerNames()...)
+		r.Injected("bit-rot", 0, r.Plan.ServerNames()...)
 }
 
 func (r recoverer) checkRecovered(survivors []string, advice string, hasWrite bool, err error) {

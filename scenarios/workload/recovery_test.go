@@ -21,13 +21,12 @@ import (
 // three events.
 type healed struct{ *run }
 
-// recoveries plants one error after the other into a healed cluster. It returns, by the part of the recovery
-// that must reject the error, the reason that this part gives; and, as "nothing", the parts that are not
-// reached before and after.
+// recoveries injects one error after the other into a healed cluster. It returns the reason for which each error is
+// rejected, keyed by the canary's name. The key "nothing" holds any failure while no error is injected.
 func recoveries(w *sim.World) map[string]string {
 	h := newHealed(w)
 	found := map[string]string{"nothing": h.missing()}
-	for name, plant := range h.errors() {
+	for name, plant := range h.canaries() {
 		found[name] = plant()
 		if reason := h.missing(); reason != "" {
 			found["nothing"] += name + " leaves an error behind: " + reason
@@ -76,7 +75,7 @@ func newHealed(w *sim.World) *healed {
 // missing waits for all parts of the recovery, and returns the reason of the first one that is not reached.
 func (h *healed) missing() string {
 	for _, reached := range []func() (bool, string){
-		h.leads, h.monitor.Equal, h.lock.handedOut, h.monitor.Members, h.services.settled, h.watches.settled,
+		h.leads, h.monitor.Equal, h.lock.reacquired, h.monitor.Members, h.services.settled, h.watches.settled,
 		h.events.settled,
 		h.programs.settled,
 	} {
@@ -98,7 +97,7 @@ func failureReason(reached func() (bool, string)) string {
 	return text
 }
 
-// with changes a value while it asks for the reason.
+// with returns a canary that evaluates a condition with one value replaced.
 func with[T any](value *T, other T, reached func() (bool, string)) func() string {
 	return func() string {
 		old := *value
@@ -108,7 +107,7 @@ func with[T any](value *T, other T, reached func() (bool, string)) func() string
 	}
 }
 
-// without hides all agents while it asks for the reason.
+// without returns a canary that evaluates a condition with all agents hidden.
 func (h *healed) without(reached func() (bool, string)) func() string {
 	return func() string {
 		agents := h.Agents()
@@ -119,8 +118,8 @@ func (h *healed) without(reached func() (bool, string)) func() string {
 	}
 }
 
-// errors returns the errors, by the part of the recovery that must reject each.
-func (h *healed) errors() map[string]func() string {
+// canaries returns the errors to inject, by the part of the recovery that must reject each.
+func (h *healed) canaries() map[string]func() string {
 	larger := h.Plan.Scenario
 	larger.Topology.Agents++
 	registered := &h.records["a1"].registered
@@ -140,8 +139,8 @@ func (h *healed) errors() map[string]func() string {
 			return failureReason(h.monitor.Equal)
 		},
 		"Converge, a server that is down": h.without(h.monitor.Equal),
-		"Lock, of long ago":               with(&h.lock.acquired[0].returned, 0, h.lock.handedOut),
-		"Lock, without a holder":          with(&h.lock.acquired, nil, h.lock.handedOut),
+		"Lock, of long ago":               with(&h.lock.acquired[0].returned, 0, h.lock.reacquired),
+		"Lock, without a holder":          with(&h.lock.acquired, nil, h.lock.reacquired),
 		"Programs, without the lock":      with(&h.programs.all[0].locked, 0, h.programs.settled),
 		"Programs, without a slot":        with(&h.programs.all[0].admitted, 0, h.programs.settled),
 		"Programs, without the services":  with(&h.programs.all[0].found, nil, h.programs.settled),
@@ -163,7 +162,7 @@ func (h *healed) errors() map[string]func() string {
 		}, h.services.settled),
 		"Services, DNS without an answer": with(&h.services.dns.last, nil, h.services.settled),
 		"Services, DNS with an error":     h.setLastResponse(func(r *resolution) { r.found = []string{"10.0.5.2"} }),
-		"Services, DNS of long ago":       h.setLastResponse(func(r *resolution) { r.asked -= dnsSilence + second }),
+		"Services, DNS of long ago":       h.setLastResponse(func(r *resolution) { r.sent -= dnsSilence + second }),
 	}
 	maps.Copy(all, h.registrations())
 	return all
@@ -207,7 +206,7 @@ func (h *healed) registrations() map[string]func() string {
 
 // send makes a client send a request to a server, and waits for the response.
 func (h *healed) send(request func(c *capi.Client) error) {
-	n := h.addNode(fmt.Sprint("asks", len(h.World.Nodes())))
+	n := h.addNode(fmt.Sprint("sender", len(h.World.Nodes())))
 	n.Start(func(_ context.Context, host host.Host, _ *slog.Logger) error {
 		c, err := h.newClient(0, n.Name(), host.Network(), h.Timeout())
 		if err != nil {

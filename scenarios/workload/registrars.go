@@ -42,19 +42,19 @@ func (s *shared) registrar(name string) sim.Program {
 			}
 			clients[a] = client
 		}
-		for turn := 0; ; turn++ {
+		for round := 0; ; round++ {
 			sleep(ctx, time.Second/2+time.Duration(rng.Int64N(int64(2*time.Second))))
 			if ctx.Err() != nil {
 				return nil
 			}
-			s.register(name, turn, clients, rng)
+			s.register(name, round, clients, rng)
 		}
 	}
 }
 
 // register registers or deregisters one service, or changes its maintenance mode. Each registrar
 // has its own services, so that it knows their state.
-func (s *shared) register(registrar string, turn int, clients map[string]*api.Client, rng *rand.Rand) {
+func (s *shared) register(registrar string, round int, clients map[string]*api.Client, rng *rand.Rand) {
 	a := s.Plan.AgentNames()[rng.IntN(len(clients))]
 	id := fmt.Sprintf("%s-%s-%d", dynamic, registrar, rng.IntN(3))
 	services := s.records[a].registered
@@ -68,15 +68,15 @@ func (s *shared) register(registrar string, turn int, clients map[string]*api.Cl
 	var err error
 	switch rng.IntN(6) {
 	case 0, 1, 2:
-		text = fmt.Sprintf("port %d", turn+1)
+		text = fmt.Sprintf("port %d", round+1)
 		err = agent.ServiceRegister(&api.AgentServiceRegistration{
 			ID:      id,
 			Name:    dynamic,
-			Port:    turn + 1,
-			Weights: &api.AgentWeights{Passing: turn + 1, Warning: turn % 3},
+			Port:    round + 1,
+			Weights: &api.AgentWeights{Passing: round + 1, Warning: round % 3},
 			Check:   &api.AgentServiceCheck{TTL: "24h", Status: api.HealthPassing},
 		})
-		known.set(turn+1, err)
+		known.set(round+1, err)
 	case 3, 4:
 		text = "deregistered"
 		err = unlessUnknown(agent.ServiceDeregister(id))
@@ -94,7 +94,7 @@ func (s *shared) register(registrar string, turn int, clients map[string]*api.Cl
 	s.World.Recordf(trace.Op, registrar, a, "%s %s: %v", id, text, err)
 }
 
-// unlessUnknown is nil for the error that a service does not exist.
+// unlessUnknown returns err, or nil if it reports that the service does not exist.
 func unlessUnknown(err error) error {
 	if err != nil && strings.Contains(err.Error(), "Unknown service ID") {
 		return nil

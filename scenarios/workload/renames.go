@@ -32,7 +32,7 @@ var renamesInvariants = []verdict.Invariant{
 }
 
 const (
-	externalNode   = "ext" // the beginning of the names of nodes without an agent
+	externalNode   = "ext" // name prefix of nodes without an agent
 	renameEvery    = time.Second
 	renamedAddress = "10.1.0.1"
 )
@@ -40,7 +40,7 @@ const (
 // renames is the workload of clients that rename nodes in the catalog.
 type renames struct {
 	*shared
-	plain
+	noResults
 	nodes []*sim.Node
 }
 
@@ -52,7 +52,7 @@ func newRenames(s *shared) Workload {
 func (r *renames) Start() []*sim.Node {
 	return r.start(r.nodes, 0, func(ctx context.Context, c *client) {
 		k := &renamer{client: c}
-		k.repeat(ctx, renameEvery, k.turn)
+		k.repeat(ctx, renameEvery, k.iterate)
 		k.releaseName()
 	})
 }
@@ -74,8 +74,8 @@ func (k *renamer) service() string {
 	return fmt.Sprintf("%s-%s-%d", externalNode, k.name, k.incarnation)
 }
 
-// turn renames the node. One time in four it tries the name of a client agent, unless it has one.
-func (k *renamer) turn(ctx context.Context) {
+// iterate renames the node. One time in four it tries the name of a client agent, unless it has one.
+func (k *renamer) iterate(ctx context.Context) {
 	if agents := k.Plan.AgentNames(); k.nodeName != "" && k.records[k.nodeName] == nil && k.rng.IntN(4) == 0 {
 		agent := agents[k.rng.IntN(len(agents))]
 		k.records[agent].claims[k.id()] = true
@@ -85,7 +85,7 @@ func (k *renamer) turn(ctx context.Context) {
 	k.rename(ctx)
 }
 
-// rename gives the node a name that no other node wants.
+// rename gives the node a name that no other node uses.
 func (k *renamer) rename(ctx context.Context) {
 	k.renames++
 	name := fmt.Sprintf("%s-%d", k.service(), k.renames/2%3)
@@ -115,7 +115,7 @@ func (k *renamer) handleClaim(agent string, err error) {
 		return
 	}
 	time.Sleep(2 * cluster.CheckEvery) // the monitor sees a death a little later than the leader
-	if !k.monitor.Doubted(agent) {
+	if !k.monitor.Suspected(agent) {
 		k.World.Violate("names are kept", "%s calls its node %s, which is the name of a live agent", k.name, agent)
 		return
 	}
@@ -146,7 +146,7 @@ func (k *renamer) releaseName() {
 	}
 }
 
-// abandonNode begins with another node: requests with an unknown outcome may take effect at any later time.
+// abandonNode switches to a new node: requests with an unknown outcome may take effect at any later time.
 func (k *renamer) abandonNode() {
 	k.incarnation++
 	k.renames = 0
@@ -156,13 +156,13 @@ func (k *renamer) abandonNode() {
 
 // register gives the node a name, with its service and its check; one time in three by a transaction.
 func (k *renamer) register(ctx context.Context, name string) error {
-	by := k.registerDirectly
+	send := k.registerDirectly
 	how := "at once"
 	if k.renames%3 == 0 {
-		by = k.registerInTxn
+		send = k.registerInTxn
 		how = "in a transaction"
 	}
-	err := by(ctx, name)
+	err := send(ctx, name)
 	k.World.Recordf(trace.Op, k.name, k.agents[k.at], "the node %s is %s, %s: %v", k.id(), name, how, err)
 	return err
 }
@@ -203,16 +203,16 @@ func (k *renamer) readNodes(ctx context.Context) {
 		k.at = k.rng.IntN(len(k.servers))
 		return
 	}
-	var on []string
+	var nodes []string
 	for _, i := range found {
-		on = append(on, i.Node.Node)
+		nodes = append(nodes, i.Node.Node)
 	}
-	k.checkNodes(on)
+	k.checkNodes(nodes)
 }
 
 // checkNodes reports a service that is not on exactly one node, under its last name.
-func (k *renamer) checkNodes(on []string) {
-	if !slices.Equal(on, []string{k.nodeName}) {
-		k.World.Violate("renamed nodes", "the service of the node that is called %s now is on %v", k.nodeName, on)
+func (k *renamer) checkNodes(nodes []string) {
+	if !slices.Equal(nodes, []string{k.nodeName}) {
+		k.World.Violate("renamed nodes", "the service of the node now named %s is on the nodes %v", k.nodeName, nodes)
 	}
 }

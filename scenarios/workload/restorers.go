@@ -58,8 +58,8 @@ const (
 	restoreGrace     = "1000h"   // longer than any run
 	ballastSize      = 140 << 10 // makes a restore longer than one log entry
 
-	// restoreDrain is the time in which a healed cluster finishes or drops the restores that clients have
-	// given up. It is also long enough for a leader to declare an absent node dead.
+	// restoreDrain is the time in which a healed cluster finishes or drops the restores that clients have abandoned.
+	// It is also long enough for a leader to declare an absent node dead.
 	restoreDrain = 90 * time.Second
 )
 
@@ -67,7 +67,7 @@ const (
 // else, so a scenario has no other groups but fuzzers, and the clients of keys wait for EndRestores.
 type restorers struct {
 	*shared
-	plain
+	noResults
 	acknowledged map[uint64]int // restores, by the index of the snapshot
 }
 
@@ -82,7 +82,7 @@ func (w *restorers) Start() []*sim.Node {
 		for _, server := range c.servers {
 			server.AddHeader(httpapi.RestoreGraceHeader, restoreGrace)
 		}
-		c.repeatAnywhere(ctx, restoreEvery, (&restorer{client: c, acknowledged: w.acknowledged}).turn)
+		c.repeatAnywhere(ctx, restoreEvery, (&restorer{client: c, acknowledged: w.acknowledged}).iterate)
 	})
 	return nil
 }
@@ -115,8 +115,8 @@ type restorer struct {
 	watchedIndex uint64
 }
 
-// turn saves a snapshot, changes a key and takes a lock, and undoes both by a restore.
-func (r *restorer) turn(ctx context.Context) error {
+// iterate saves a snapshot, changes a key and takes a lock, and undoes both by a restore.
+func (r *restorer) iterate(ctx context.Context) error {
 	if len(r.acknowledged) == 0 {
 		return r.restore(ctx, savedSnapshot{consulSnapshot, consulSnapshotIndex})
 	}

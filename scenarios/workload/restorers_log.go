@@ -27,7 +27,7 @@ func (w *restorers) Report(r *verdict.Result) {
 	}
 	entries := w.monitor.Entries()
 	if entries == nil {
-		return // the result says that the log could not be replayed
+		return // the result reports that the log could not be replayed
 	}
 	log := newRestoreLog(w.World)
 	lastRestore := ""
@@ -127,7 +127,7 @@ func userData(s *fsm.State) []any {
 }
 
 // unmodeled drops the rows of fuzzers. The reference model checks those as clients see them, and a restore may change
-// what clients cannot see, such as the capitals in a service's reference to its node.
+// what clients cannot see, such as the letter case of a service's reference to its node.
 func unmodeled[Row any](rows []Row, name func(Row) string) (kept []Row) {
 	for _, r := range rows {
 		if !strings.Contains(name(r), apimodel.Marker) {

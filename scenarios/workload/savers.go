@@ -35,7 +35,7 @@ const saveEvery = 5 * time.Second
 // savers is the workload of clients that take backups.
 type savers struct {
 	*shared
-	plain
+	noResults
 	nodes []*sim.Node
 }
 
@@ -72,11 +72,11 @@ func (c *client) checkSaved(key, records string, err error) {
 	}
 }
 
-// repeatAnywhere is repeat, with a random agent for each turn. It records the outcomes.
-func (c *client) repeatAnywhere(ctx context.Context, every time.Duration, turn func(context.Context) error) {
+// repeatAnywhere is repeat, with a random agent for each iteration. It records the outcomes.
+func (c *client) repeatAnywhere(ctx context.Context, every time.Duration, iterate func(context.Context) error) {
 	c.repeat(ctx, every, func(ctx context.Context) {
 		c.at = c.rng.IntN(len(c.servers))
-		err := turn(ctx)
+		err := iterate(ctx)
 		c.World.Recordf(trace.Op, c.name, c.agents[c.at], "turn ends: %v", err)
 	})
 }

@@ -52,14 +52,14 @@ var servicesInvariants = []verdict.Invariant{
 type services struct {
 	*shared
 	registrars []*sim.Node
-	enrolled   map[string]uint64 // the last index at which the catalog had an agent
-	polls      int               // at the catalog
+	lastListed map[string]uint64 // the last index at which the catalog had an agent
+	polls      int               // polls of the catalog during the run
 	idlePolls  int               // polls of an idle catalog
 	dns        *resolver
 }
 
 func newServices(set *shared) Workload {
-	s := &services{shared: set, enrolled: map[string]uint64{},
+	s := &services{shared: set, lastListed: map[string]uint64{},
 		dns: &resolver{shared: set, last: map[string]resolution{}}}
 	s.Notify = s.machines.Restarted
 	for i := range s.Plan.AgentNames() {
@@ -114,8 +114,8 @@ func catalogRequest(node string) api.CatalogRequest {
 	return api.CatalogRequest{Node: node, QueryOptions: api.QueryOptions{AllowStale: true}}
 }
 
-// checkGroup checks a group of agents in the leader's catalog during the run. Groups take turns, so the cost
-// does not grow with their number.
+// checkGroup checks a group of agents in the leader's catalog during the run. Groups are checked round-robin, so the
+// cost does not grow with their number.
 func (s *services) checkGroup() {
 	if s.Plan.Scenario.Workload.Groups[spec.Renamers] > 0 {
 		s.extendSuspicions()
@@ -127,15 +127,15 @@ func (s *services) checkGroup() {
 	for _, name := range []string{web, job, dynamic} {
 		r := catalogRequest("")
 		r.Service = name
-		found, err := cluster.Ask(s.Cluster, (*server.Server).HealthOfService, r)
+		found, err := cluster.Query(s.Cluster, (*server.Server).HealthOfService, r)
 		if err != nil {
 			continue
 		}
-		s.unchecked(found.Items)
+		s.checkHasChecks(found.Items)
 	}
 	if group == 0 {
-		if found, err := cluster.Ask(s.Cluster, (*server.Server).Nodes, catalogRequest("")); err == nil {
-			s.lost(found.Items, found.Index)
+		if found, err := cluster.Query(s.Cluster, (*server.Server).Nodes, catalogRequest("")); err == nil {
+			s.checkNodesStay(found.Items, found.Index)
 		}
 	}
 	if s.Plan.Scenario.Checks.Bounds == "" {
@@ -143,12 +143,12 @@ func (s *services) checkGroup() {
 	}
 	now := s.World.Now()
 	for _, m := range s.machines.Groups[group] {
-		found, err := cluster.Ask(s.Cluster, (*server.Server).NodeChecks, catalogRequest(m.Agent))
+		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(m.Agent))
 		if err != nil {
 			continue
 		}
 		for _, c := range found.Items {
-			s.inTime(m, c, now)
+			s.checkTimely(m, c, now)
 		}
 	}
 }
@@ -157,13 +157,13 @@ func (s *services) checkGroup() {
 // take their names. An agent is also suspected until the catalog has it for the first time.
 func (s *services) extendSuspicions() {
 	for _, name := range s.Plan.AgentNames() {
-		_, known := s.enrolled[name]
-		if known && !s.monitor.Doubted(name) {
+		_, known := s.lastListed[name]
+		if known && !s.monitor.Suspected(name) {
 			continue
 		}
-		found, err := cluster.Ask(s.Cluster, (*server.Server).NodeChecks, catalogRequest(name))
+		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(name))
 		if err != nil || !alive(found.Items) {
-			s.monitor.Doubt(name)
+			s.monitor.Suspect(name)
 		}
 	}
 }
@@ -175,8 +175,8 @@ func alive(checks []api.HealthCheck) bool {
 	})
 }
 
-// unchecked reports instances without a check, which clients would see as passing.
-func (s *services) unchecked(found []api.CheckServiceNode) {
+// checkHasChecks reports instances without a check, which clients would see as passing.
+func (s *services) checkHasChecks(found []api.CheckServiceNode) {
 	for _, i := range found {
 		if !slices.ContainsFunc(i.Checks, func(c api.HealthCheck) bool { return c.ServiceID == i.Service.ID }) {
 			s.World.Violate("services with their checks", "%s of %s is in the catalog without a check", i.Service.ID,
@@ -185,29 +185,29 @@ func (s *services) unchecked(found []api.CheckServiceNode) {
 	}
 }
 
-// lost reports agents that have disappeared from the catalog without leaving: even a dead one stays
+// checkNodesStay reports agents that have disappeared from the catalog without leaving: even a dead one stays
 // there for three days. The nodes are sorted by name.
-func (s *services) lost(nodes []api.Node, index uint64) {
+func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 	if slices.ContainsFunc(s.Plan.Strikes, func(s spec.Injection) bool { return s.Kind == faults.Leave }) {
 		return
 	}
 	byName := func(n api.Node, name string) int { return strings.Compare(n.Node, name) }
 	for _, name := range s.Plan.AgentNames() {
-		at, known := s.enrolled[name]
+		at, known := s.lastListed[name]
 		switch _, found := slices.BinarySearchFunc(nodes, name, byName); {
 		case s.records[name].renamed, s.records[name].forcedOut:
 		case found:
-			s.enrolled[name] = max(at, index)
+			s.lastListed[name] = max(at, index)
 		case known && index >= at: // the leader is not behind
-			delete(s.enrolled, name)
+			delete(s.lastListed, name)
 			s.World.Violate("nodes stay in the catalog", "%s was deregistered, and did not leave", name)
 		}
 	}
 }
 
-// inTime reports a check that has differed from the true state of its service for longer than a
+// checkTimely reports a check that has differed from the true state of its service for longer than a
 // check and a sync take; of a dead agent, for longer than gossip takes to detect the death.
-func (s *services) inTime(m *machine.Machine, c api.HealthCheck, now time.Duration) {
+func (s *services) checkTimely(m *machine.Machine, c api.HealthCheck, now time.Duration) {
 	passing := c.Status == api.HealthPassing
 	if c.CheckID == api.SerfCheckID {
 		limit := machine.SuspicionBound(len(s.Plan.MemberNames()))
@@ -221,7 +221,7 @@ func (s *services) inTime(m *machine.Machine, c api.HealthCheck, now time.Durati
 		return
 	}
 	if since := m.Changed[c.ServiceID]; since > 0 && now-since > machine.Detection && passing != m.Up(c.ServiceID) {
-		s.World.Violate("detection of a dead service", "%s of %s is up: %t since %v, and %s at %v: more than %v later",
+		s.World.Violate("detection of a dead service", "%s of %s has up=%t since %v, but is %s at %v, more than %v later",
 			c.ServiceID, m.Agent, m.Up(c.ServiceID), since, c.Status, now, machine.Detection)
 	}
 }
@@ -233,28 +233,28 @@ func (s *services) Settle(r *verdict.Recovered) {
 	}
 	r.Services = s.Until(s.remaining(s.Plan.Scenario.Recovery.Services.Duration), s.settled)
 	if r.Services.OK {
-		time.Sleep(s.remaining(s.lateDeaths()))
-		s.Until(maxRepairTime, s.whole)
-		s.rest(s.settledInGroups)
+		time.Sleep(s.remaining(s.falsePositiveWindow()))
+		s.Until(maxRepairTime, s.settledWithAddresses)
+		s.checkQuiescent(s.settledInGroups)
 	}
 }
 
-// whole is like settled, but also reports whether the catalog has all data of the agents' nodes. After a late
-// message about an agent that left, or if a renamer took its name, the leader registers its node again,
+// settledWithAddresses is like settled, but also reports whether the catalog has all data of the agents' nodes. After
+// a late message about an agent that left, or if a renamer took its name, the leader registers its node again,
 // without its tagged addresses. The agent adds them at its next full sync.
-func (s *services) whole() (bool, string) {
+func (s *services) settledWithAddresses() (bool, string) {
 	for _, name := range s.Plan.AgentNames() {
 		a := s.Agent(name)
 		if a == nil {
 			return false, name + " does not run"
 		}
-		found, err := cluster.Ask(s.Cluster, (*server.Server).NodeServices, catalogRequest(name))
+		found, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(name))
 		if err != nil {
 			return false, err.Error()
 		}
-		own := a.Local().Node().TaggedAddresses
-		if found.Node == nil || !maps.Equal(own, found.Node.TaggedAddresses) {
-			return false, fmt.Sprintf("the catalog lacks addresses of %s: %v", name, own)
+		local := a.Local().Node().TaggedAddresses
+		if found.Node == nil || !maps.Equal(local, found.Node.TaggedAddresses) {
+			return false, fmt.Sprintf("the catalog lacks addresses of %s: %v", name, local)
 		}
 	}
 	return s.settled() // last, since it costs most
@@ -262,8 +262,8 @@ func (s *services) whole() (bool, string) {
 
 // Report implements Workload. It checks the age of all DNS answers.
 func (s *services) Report(r *verdict.Result) {
-	s.Works("resolver")
-	if err := s.dns.aged(s.monitor.Entries(), s.monitor.Commits()); err != nil {
+	s.CheckRunning("resolver")
+	if err := s.dns.checkAge(s.monitor.Entries(), s.monitor.Commits()); err != nil {
 		r.Figures.Unreplayed = err.Error()
 	}
 }
@@ -278,7 +278,7 @@ func (s *services) settled() (bool, string) {
 	return s.agrees(slices.Concat(s.machines.Groups...), true)
 }
 
-// settledInGroups is settled for one group of agents after the other. When all have had their turn, it also checks the
+// settledInGroups is settled for one group of agents after the other. With the last group, it also checks the
 // list of nodes, and DNS.
 func (s *services) settledInGroups() (bool, string) {
 	group := s.idlePolls % len(s.machines.Groups)
@@ -301,7 +301,7 @@ func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 	if !all {
 		return true, ""
 	}
-	nodes, err := cluster.Ask(s.Cluster, (*server.Server).Nodes, catalogRequest(""))
+	nodes, err := cluster.Query(s.Cluster, (*server.Server).Nodes, catalogRequest(""))
 	if err != nil {
 		return false, err.Error()
 	}
@@ -318,25 +318,25 @@ func (s *services) agrees(agents []*machine.Machine, all bool) (bool, string) {
 	return s.dns.resolved()
 }
 
-// restTime is longer than the interval of a full anti-entropy sync.
-const restTime = 70 * time.Second
+// quiescentTime is longer than the interval of a full anti-entropy sync.
+const quiescentTime = 70 * time.Second
 
-// lateDeaths returns the time after the end of all faults in which the failure detector may still have a
-// false positive. A probe that began during the faults may fail later: it takes up to eight times as
-// long where many have failed. And a suspected member refutes only once, which may be lost.
-func (s *services) lateDeaths() time.Duration {
-	return 8*machine.ProbeEvery + machine.SuspicionAtMost(len(s.Plan.MemberNames()))
+// falsePositiveWindow returns the time after the end of all faults in which the failure detector may still have a
+// false positive. A probe that began during the faults may fail later: it takes up to eight times as long after many
+// failed probes. And a suspected member refutes only once, which may be lost.
+func (s *services) falsePositiveWindow() time.Duration {
+	return 8*machine.ProbeEvery + machine.MaxSuspicion(len(s.Plan.MemberNames()))
 }
 
 // maxRepairTime is the time for which the catalog may then be wrong: a late false positive lasts until
 // the leader exchanges its full state with another member (every 30 s), and a late registration of an
 // agent's last process until the agent's next full sync.
-const maxRepairTime = restTime + 10*time.Second
+const maxRepairTime = quiescentTime + 10*time.Second
 
-// rest checks that a catalog that agrees with all agents does not change.
-func (s *services) rest(settled func() (bool, string)) {
-	defer s.idle(s.committed())
-	for end := s.World.Now() + restTime; s.World.Now() < end; time.Sleep(time.Second / 4) {
+// checkQuiescent checks that a catalog that agrees with all agents does not change.
+func (s *services) checkQuiescent(settled func() (bool, string)) {
+	defer s.checkNoWrites(s.committed())
+	for end := s.World.Now() + quiescentTime; s.World.Now() < end; time.Sleep(time.Second / 4) {
 		if ok, reason := settled(); !ok {
 			s.World.Violate("anti-entropy comes to rest", "%s", reason)
 			return
@@ -352,23 +352,23 @@ func (s *services) committed() uint64 {
 	return math.MaxUint64 // without a leader, later entries are not known
 }
 
-// idle reports registrations of client agents in the raft log after an index at which the catalog
+// checkNoWrites reports registrations of client agents in the raft log after an index at which the catalog
 // agreed with all of them: each would wake all watchers although nothing has changed.
-func (s *services) idle(since uint64) {
+func (s *services) checkNoWrites(since uint64) {
 	name := s.Leader()
 	leader := s.Agents()[name]
 	if leader == nil {
 		return
 	}
 	raft := leader.Server().Raft()
-	s.unchanged(since, raft.Status().Committed, func(i uint64) ([]byte, error) {
+	s.checkCommands(since, raft.Status().Committed, func(i uint64) ([]byte, error) {
 		entry, err := s.Entry(name, raft, i)
 		return entry.Data, err
 	})
 }
 
-// unchanged is idle for the commands at the indexes after since, up to end.
-func (s *services) unchanged(since, end uint64, at func(uint64) ([]byte, error)) {
+// checkCommands is checkNoWrites for the commands at the indexes after since, up to end.
+func (s *services) checkCommands(since, end uint64, at func(uint64) ([]byte, error)) {
 	n, example := 0, ""
 	for i := since + 1; i <= end; i++ {
 		command, err := at(i)
@@ -389,11 +389,11 @@ func (s *services) unchanged(since, end uint64, at func(uint64) ([]byte, error))
 
 // nodeOfCommand returns the node that a command of the catalog names, or "".
 func nodeOfCommand(command []byte) string {
-	var about struct{ Node string }
-	if codec.NewDecoderBytes(command[1:], &codec.MsgpackHandle{}).Decode(&about) != nil {
+	var decoded struct{ Node string }
+	if codec.NewDecoderBytes(command[1:], &codec.MsgpackHandle{}).Decode(&decoded) != nil {
 		return ""
 	}
-	return about.Node
+	return decoded.Node
 }
 
 // differs returns a difference between an agent, the catalog and the true state; "" if there is none.
@@ -401,18 +401,18 @@ func (s *services) differs(m *machine.Machine, a *agent.Agent) string {
 	if !a.Local().InSync() {
 		return "it is not in sync"
 	}
-	services, err := cluster.Ask(s.Cluster, (*server.Server).NodeServices, catalogRequest(m.Agent))
+	services, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(m.Agent))
 	if err != nil {
 		return err.Error()
 	}
-	checks, err := cluster.Ask(s.Cluster, (*server.Server).NodeChecks, catalogRequest(m.Agent))
+	checks, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(m.Agent))
 	if err != nil {
 		return err.Error()
 	}
-	var own, theirs []string
+	var local, inCatalog []string
 	ports := map[string]int{}
 	for _, n := range a.Local().Services() {
-		own = append(own, fmt.Sprintf("%s:%d %v", n.ID, n.Port, n.Weights))
+		local = append(local, fmt.Sprintf("%s:%d %v", n.ID, n.Port, n.Weights))
 		ports[n.ID] = n.Port
 	}
 	held := a.Local().Checks()
@@ -420,25 +420,25 @@ func (s *services) differs(m *machine.Machine, a *agent.Agent) string {
 		return reason
 	}
 	for _, n := range services.Services {
-		theirs = append(theirs, fmt.Sprintf("%s:%d %v", n.ID, n.Port, n.Weights))
+		inCatalog = append(inCatalog, fmt.Sprintf("%s:%d %v", n.ID, n.Port, n.Weights))
 	}
 	for _, c := range held {
-		own = append(own, checkText(c))
+		local = append(local, checkText(c))
 		known := c.ServiceID == machine.Web || c.ServiceID == machine.Job
 		if up := c.Status == api.HealthPassing; known && up != m.Up(c.ServiceID) {
-			return fmt.Sprintf("%s is %s, and is up: %t", c.CheckID, c.Status, !up)
+			return fmt.Sprintf("%s is %s, but its service has up=%t", c.CheckID, c.Status, !up)
 		}
 	}
 	for _, c := range checks.Items {
 		if c.CheckID != api.SerfCheckID {
-			theirs = append(theirs, checkText(c))
+			inCatalog = append(inCatalog, checkText(c))
 		}
 	}
 	if !alive(checks.Items) {
 		return "the catalog does not show its node as alive"
 	}
-	if !slices.Equal(own, theirs) {
-		return fmt.Sprintf("it has %v, the catalog %v", own, theirs)
+	if !slices.Equal(local, inCatalog) {
+		return fmt.Sprintf("it has %v, the catalog %v", local, inCatalog)
 	}
 	return ""
 }

@@ -12,7 +12,7 @@ import (
 	"tribune/sim"
 )
 
-// Workload is a group of clients that do the same.
+// Workload is a group of clients that run the same program.
 type Workload interface {
 	// Start starts the clients. It returns the ones that write: the run stops them before it
 	// compares the servers.
@@ -46,8 +46,8 @@ type shared struct {
 	groups   []Group
 	requests []verdict.Requests // by group
 
-	networks int // of groups of clients
-	alone    int // nodes without a group
+	networks  int // of groups of clients
+	ungrouped int // nodes without a group
 }
 
 func newShared(c *cluster.Cluster, m *cluster.Monitor) *shared {
@@ -74,15 +74,15 @@ func (s *shared) addNodes(prefix string, n int) []*sim.Node {
 	return nodes
 }
 
-// addGroup adds the nodes of a group of clients, as many as the scenario wants.
+// addGroup adds the nodes of a group of clients, as many as the scenario specifies.
 func (s *shared) addGroup(g Group) []*sim.Node {
 	return s.addNodes(g.Nodes, s.Plan.Scenario.Workload.Groups[g.Key])
 }
 
 // addNode adds a node in the network of nodes without a group.
 func (s *shared) addNode(name string) *sim.Node {
-	s.alone++
-	return s.addNodeAt(name, cluster.ClientNetworks, s.alone)
+	s.ungrouped++
+	return s.addNodeAt(name, cluster.ClientNetworks, s.ungrouped)
 }
 
 func (s *shared) addNodeAt(name string, net, host int) *sim.Node {
@@ -94,16 +94,16 @@ func (s *shared) remaining(limit time.Duration) time.Duration {
 	return max(s.healed+limit-s.World.Now(), 0)
 }
 
-// plain has the methods of a workload that neither waits nor records operations.
-type plain struct{}
+// noResults provides empty Settle and Report methods for embedding.
+type noResults struct{}
 
 // Settle implements Workload.
-func (plain) Settle(*verdict.Recovered) {}
+func (noResults) Settle(*verdict.Recovered) {}
 
 // Report implements Workload.
-func (plain) Report(*verdict.Result) {}
+func (noResults) Report(*verdict.Result) {}
 
-// sleep waits for a time, or until the client is stopped.
+// sleep waits for d, or until the client is stopped.
 func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():

@@ -69,7 +69,7 @@ func (t *tenant) setUp(ctx context.Context) bool {
 		retryUntilSuccess(ctx, t.createPermanent)
 }
 
-// bootstrap asks for the first management token. It returns nil if that exists by now.
+// bootstrap requests the first management token. It returns nil if that exists by now.
 func (t *tenant) bootstrap(ctx context.Context) error {
 	w, at := t.group, t.agentIn(0)
 	// The secret is chosen here, so that the token can be found if the response is lost.
@@ -238,7 +238,7 @@ func (t *tenant) revoke(ctx context.Context, users *sync.WaitGroup, k *token) {
 	v.Acknowledged = t.World.Now()
 	users.Go(func() { t.useToken(ctx, k) })
 	if t.rng.IntN(2) == 0 {
-		// Data that the query must not get. After an error the index is 0, which says nothing.
+		// Data that the query must not get. After an error the index is 0, which means unknown.
 		q := (&api.QueryOptions{Token: t.management}).WithContext(ctx)
 		v.Index, _ = t.setKey(t.servers[t.agentIn(k.home)], t.watched(), q)
 	}

@@ -107,8 +107,8 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 // replicated reports whether the request went to a datacenter that has only a copy of the token.
 func (u tokenUse) replicated() bool { return spec.DatacenterOf(u.agent) != u.token.home }
 
-// horizon returns the time before which all acknowledged changes must show in a response, as
-// docs/acl.md promises. It is 0 where a fault allows any age.
+// horizon returns the time before which all acknowledged changes must show in a response, as docs/acl.md guarantees.
+// It is 0 where a fault allows any age.
 func (l faultLog) horizon(u tokenUse) time.Duration {
 	const instant = 1 // a request may follow an acknowledgment without virtual time passing
 	s, quiet := l.scenario, l.quiet(u.call, u.Return)

@@ -15,7 +15,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// The parts of error messages by which clients tell refusals apart.
+// The parts of error messages by which clients distinguish refusals.
 const (
 	textNotFound   = "ACL not found"
 	textDenied     = "Permission denied"
@@ -24,11 +24,11 @@ const (
 
 const tokenWait = 4 * time.Second // of a blocking query
 
-// A tokenMode says which state decides a request.
+// A tokenMode identifies which state decides a request.
 type tokenMode string
 
 const (
-	modeConsistent tokenMode = "consistent" // writes too
+	modeConsistent tokenMode = "consistent" // also used for writes
 	modeDefault    tokenMode = "default"
 	modeStale      tokenMode = "stale"
 	modeAgent      tokenMode = "agent"  // the rights that the agent has cached
@@ -238,7 +238,7 @@ func (t *tenant) listServices(agent *api.Client, q *api.QueryOptions, u *tokenUs
 	return nil
 }
 
-// agentHealth asks for a service that the agent does not have, which it tells only those who may read it.
+// agentHealth queries a service that the agent does not have. Only a token that may read the service gets a 404.
 func (t *tenant) agentHealth(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
 	var none []struct{}
 	_, err := agent.Raw().Query("/v1/agent/health/service/name/"+u.right.Name, &none, q)

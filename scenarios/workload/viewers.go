@@ -33,8 +33,8 @@ var viewersInvariants = []verdict.Invariant{{
 
 const (
 	viewEvery   = 4 * time.Second
-	viewTimeout = 10 * time.Second // of one turn
-	liveLimit   = 2 * time.Minute  // for one turn to succeed in the healed cluster
+	viewTimeout = 10 * time.Second // of one iteration
+	liveLimit   = 2 * time.Minute  // for one iteration to succeed in the healed cluster
 )
 
 // viewers is the workload of clients that watch the web UI.
@@ -43,7 +43,7 @@ const (
 // checks, one of which never passes. A page is compared only with the health of the same version.
 type viewers struct {
 	*shared
-	plain
+	noResults
 	nodes   []*sim.Node
 	updated map[string]bool // the clients whose open page has shown their write
 }
@@ -57,7 +57,7 @@ func (w *viewers) Start() []*sim.Node {
 	return w.start(w.nodes, 0, func(ctx context.Context, c *client) {
 		c.repeat(ctx, viewEvery, func(ctx context.Context) {
 			c.at = c.rng.IntN(len(c.servers))
-			err := viewer{c}.turn(ctx)
+			err := viewer{c}.iterate(ctx)
 			c.World.Recordf(trace.Op, c.name, c.agents[c.at], "watch a change on the first page: %v", err)
 			if err == nil {
 				w.updated[c.name] = true
@@ -85,8 +85,8 @@ type viewer struct{ *client }
 func (v viewer) node() string    { return externalNode + "-" + v.name }
 func (v viewer) service() string { return v.node() + "-service" }
 
-// turn opens the page, changes the checks, and waits for the update.
-func (v viewer) turn(ctx context.Context) error {
+// iterate opens the page, changes the checks, and waits for the update.
+func (v viewer) iterate(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
 	defer cancel()
 	resp, err := v.openPage(ctx)

@@ -56,11 +56,11 @@ func (r route) String() string {
 	return spec.DatacenterName(r.from) + " to " + spec.DatacenterName(r.to)
 }
 
-// wan is the workload of scenarios with several datacenters. Each route has a client of its own, so
-// that one that waits for a dead link does not keep the others from being tried.
+// wan is the workload of scenarios with several datacenters. Each route has a client of its own, so that a client
+// that waits on a dead link does not block the other routes.
 type wan struct {
 	*shared
-	plain
+	noResults
 	routes   []route
 	lastOK   map[route]time.Duration // call of the last successful operation
 	audited  map[int]time.Duration   // call of the last check of a datacenter's write-once keys
@@ -134,7 +134,7 @@ func datacenterOfKey(key string) string {
 	return ""
 }
 
-// step does one operation on a route, through any agent.
+// step executes one operation on a route, through any agent.
 func (w *wan) step(ctx context.Context, c *client, r route) {
 	c.at = c.rng.IntN(len(c.servers))
 	dc := spec.DatacenterName(r.to)

@@ -31,7 +31,7 @@ type failoverQuery struct {
 }
 
 // failoverQueries returns two queries for each datacenter. The service of one passes in all others,
-// and that of the second is critical in the nearest, too.
+// and that of the second in all others but the nearest.
 func failoverQueries(s spec.Scenario) (all []failoverQuery) {
 	cloud := s.Cloud()
 	for home, from := range s.Datacenters {
@@ -95,12 +95,12 @@ func (q failoverQuery) setUp(ctx context.Context, agent *api.Client, dc int) err
 		Service: api.ServiceQuery{Service: q.name, Failover: api.QueryFailoverOptions{NearestN: spec.MaxDatacenters}},
 	}, options)
 	if err != nil && strings.Contains(err.Error(), "aliases an existing query") {
-		return nil // an earlier attempt got through
+		return nil // an earlier attempt succeeded
 	}
 	return err
 }
 
-// checkFailover requires a response from the nearest datacenter that surely works, or from a nearer
+// checkFailover requires a response from the nearest datacenter that certainly works, or from a nearer
 // one that may. Datacenters whose distances differ by less than the jitter count as equally near.
 func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration, response string) {
 	ready := func(dc int) bool { return w.prepared[dc] > 0 && w.prepared[dc]+localLimit < call }

@@ -18,8 +18,8 @@ func hasWANBounds(s spec.Scenario) bool {
 		s.Latest(time.Second) <= 1100*time.Millisecond && s.Workload.Timeout.Duration >= failFastLimit
 }
 
-// faultLog tells from the faults injected so far what an operation that has just returned could
-// expect. Each method takes the time of its call.
+// faultLog derives, from the faults injected so far, the guarantees for an operation that has just returned. Its
+// methods take the time at which the operation was called.
 type faultLog struct {
 	scenario  spec.Scenario
 	faults    []nemesis.FaultRecord
@@ -37,8 +37,8 @@ func (l faultLog) started() time.Duration {
 	return linkSettles * time.Duration(l.scenario.Agent.RaftMultiplier)
 }
 
-// linked returns the time by which requests between datacenters work. A fault or a lost message can
-// delay their first meeting, so for that only the scenario's limit for memberships holds.
+// linked returns the time by which requests between datacenters work. A fault or a lost message can delay their first
+// contact, which only the scenario's recovery.members bounds.
 func (l faultLog) linked() time.Duration {
 	const firstProbe = 3 * time.Second
 	return max(l.started(), min(l.separated+firstProbe, l.scenario.Recovery.Members.Duration))

@@ -43,7 +43,7 @@ func (w *healthWatchers) start() {
 			agents := w.Plan.AgentNames()
 			h := &healthWatcher{client: c, agent: agents[len(agents)-1-i%len(agents)], started: w.World.Now()}
 			w.all = append(w.all, h)
-			return h.turn
+			return h.iterate
 		}))
 	}
 }
@@ -57,8 +57,8 @@ func (w *healthWatchers) clients() (all []*client) {
 	return all
 }
 
-// turn waits for the checks to change.
-func (h *healthWatcher) turn(ctx context.Context) error {
+// iterate waits for the checks to change.
+func (h *healthWatcher) iterate(ctx context.Context) error {
 	q := &api.QueryOptions{WaitIndex: h.index, WaitTime: h.wait,
 		Filter: fmt.Sprintf(`Status == "critical" and Node == %q`, h.agent)}
 	job := machine.ServiceName(machine.Job, h.machines.ByAgent[h.agent].Group)
@@ -70,33 +70,33 @@ func (h *healthWatcher) turn(ctx context.Context) error {
 	h.critical = len(checks) > 0
 	h.known = true
 	h.index = meta.LastIndex
-	h.answered = h.World.Now()
+	h.lastResponse = h.World.Now()
 	h.World.Recordf(trace.Op, h.name, "", "the job of %s is critical at %d: %t", h.agent, meta.LastIndex, h.critical)
 	return nil
 }
 
-// wrong returns an error in the watcher's knowledge: it has no response, or a wrong state of a job that has
-// been in its true state for longer than a time, on an agent that runs.
-func (h *healthWatcher) wrong(now, since time.Duration) string {
+// mismatch describes how the watcher's view is wrong, or returns "". It is wrong if there was no response, or if it
+// differs from a state that the job has had for longer than since, on a running agent.
+func (h *healthWatcher) mismatch(now, since time.Duration) string {
 	if !h.known {
-		return fmt.Sprintf("%s has asked for the job of %s since %v, and has no answer", h.name, h.agent, h.started)
+		return fmt.Sprintf("%s has watched the job of %s since %v without a response", h.name, h.agent, h.started)
 	}
 	m := h.machines.ByAgent[h.agent]
 	changed := m.Changed[machine.Job]
 	if m.Stopped > 0 || changed == 0 || now-changed <= since || h.critical != m.JobUp {
 		return ""
 	}
-	return fmt.Sprintf("%s sees that the job of %s is critical: %t, and it is up since %v: %t", h.name, h.agent,
+	return fmt.Sprintf("%s sees the job of %s with critical=%t, but since %v up=%t", h.name, h.agent,
 		h.critical, changed, m.JobUp)
 }
 
-// inTime reports watchers that did not see a change in time. Their first server may not respond.
-func (w *healthWatchers) inTime(now time.Duration) {
+// checkTimely reports watchers that did not see a change in time. Their first server may not respond.
+func (w *healthWatchers) checkTimely(now time.Duration) {
 	for _, h := range w.all {
 		if !h.known && now-h.started <= w.clientTimeout(healthWait)+machine.Detection {
 			continue
 		}
-		if reason := h.wrong(now, machine.Detection+watchSlack); reason != "" {
+		if reason := h.mismatch(now, machine.Detection+watchSlack); reason != "" {
 			w.World.Violate("watch of checks", "%s", reason)
 		}
 	}
@@ -105,7 +105,7 @@ func (w *healthWatchers) inTime(now time.Duration) {
 // settled implements watchers.
 func (w *healthWatchers) settled() (bool, string) {
 	for _, h := range w.all {
-		if reason := h.wrong(w.World.Now(), 0); reason != "" {
+		if reason := h.mismatch(w.World.Now(), 0); reason != "" {
 			return false, reason
 		}
 	}

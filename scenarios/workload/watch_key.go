@@ -38,7 +38,7 @@ func (w *keyWatchers) start() {
 		n.Start(w.watch(n.Name(), watchWait, func(c *client) func(context.Context) error {
 			k := &keyWatcher{client: c, key: fmt.Sprintf("k%d", len(w.all)%w.Plan.Scenario.Workload.Keys)}
 			w.all = append(w.all, k)
-			return k.turn
+			return k.iterate
 		}))
 	}
 }
@@ -52,8 +52,8 @@ func (w *keyWatchers) clients() (all []*client) {
 	return all
 }
 
-// turn waits for the key to change.
-func (k *keyWatcher) turn(ctx context.Context) error {
+// iterate waits for the key to change.
+func (k *keyWatcher) iterate(ctx context.Context) error {
 	start := k.World.Now()
 	q := &capi.QueryOptions{WaitIndex: k.index, WaitTime: k.wait}
 	pair, meta, err := k.servers[k.at].KV().Get(k.key, q.WithContext(ctx))
@@ -61,26 +61,26 @@ func (k *keyWatcher) turn(ctx context.Context) error {
 		k.at = k.rng.IntN(len(k.servers))
 		return err
 	}
-	k.answered = k.World.Now()
+	k.lastResponse = k.World.Now()
 	if meta.LastIndex == k.index {
-		k.missed(start, k.key, func(key string) (watched, exists bool) { return key == k.key, pair != nil })
+		k.checkWakeUp(start, k.key, func(key string) (watched, exists bool) { return key == k.key, pair != nil })
 	}
 	value := ""
 	if pair != nil {
 		value = string(pair.Value)
 	}
-	k.saw(meta.LastIndex, value)
+	k.observe(meta.LastIndex, value)
 	return nil
 }
 
-// saw compares a response with the last one: an index has one result.
-func (k *keyWatcher) saw(index uint64, value string) {
+// observe compares a response with the last one: an index has one result.
+func (k *keyWatcher) observe(index uint64, value string) {
 	k.World.Recordf(trace.Op, k.name, "", "watch %s: %q at %d", k.key, value, index)
 	if index == k.index && value != k.value {
 		k.World.Violate("one answer an index", "%s: at %d %s was %q and is %q", k.name, index, k.key, k.value, value)
 	}
 	if index < k.index {
-		index = 0 // begin again, as Consul's documentation asks
+		index = 0 // reset the index, as Consul's documentation advises
 	}
 	k.index = index
 	k.value = value
@@ -89,7 +89,7 @@ func (k *keyWatcher) saw(index uint64, value string) {
 // settled implements watchers. All writes are over by then, and all servers equal.
 func (w *keyWatchers) settled() (bool, string) {
 	for _, k := range w.all {
-		resp, err := cluster.Ask(w.Cluster, (*server.Server).KVGet,
+		resp, err := cluster.Query(w.Cluster, (*server.Server).KVGet,
 			api.KVRequest{Key: k.key, QueryOptions: api.QueryOptions{AllowStale: true}})
 		if err != nil {
 			return false, err.Error()
@@ -99,7 +99,7 @@ func (w *keyWatchers) settled() (bool, string) {
 			last = string(resp.Entries[0].Value)
 		}
 		if k.value != last {
-			return false, fmt.Sprintf("%s saw %q of %s last, and it is %q", k.name, k.value, k.key, last)
+			return false, fmt.Sprintf("%s last saw %q for %s, want %q", k.name, k.value, k.key, last)
 		}
 	}
 	return true, ""

@@ -48,7 +48,7 @@ func (w *prefixWatchers) start() {
 				p.at = i / 2 % len(p.servers)
 			}
 			w.all = append(w.all, p)
-			return p.turn
+			return p.iterate
 		}))
 	}
 }
@@ -74,8 +74,8 @@ func (p *prefixWatcher) source() string {
 	return fmt.Sprintf("%s, process %d", server, p.World.Node(server).Starts())
 }
 
-// turn waits for the keys to change.
-func (p *prefixWatcher) turn(ctx context.Context) error {
+// iterate waits for the keys to change.
+func (p *prefixWatcher) iterate(ctx context.Context) error {
 	where := p.source()
 	start := p.World.Now()
 	if where != p.where {
@@ -92,13 +92,13 @@ func (p *prefixWatcher) turn(ctx context.Context) error {
 		p.where = "" // the process may be another one
 		return err
 	}
-	p.answered = p.World.Now()
+	p.lastResponse = p.World.Now()
 	if p.source() != where || meta.LastContact >= cutOff { // perhaps from another process, or from the leader
 		p.where = ""
 		return nil
 	}
 	if !p.stale && meta.LastIndex == p.index {
-		p.missed(start, watchedPrefix+"*", func(key string) (watched, exists bool) {
+		p.checkWakeUp(start, watchedPrefix+"*", func(key string) (watched, exists bool) {
 			return strings.HasPrefix(key, watchedPrefix), slices.ContainsFunc(pairs,
 				func(p *capi.KVPair) bool { return p.Key == key })
 		})
@@ -107,13 +107,13 @@ func (p *prefixWatcher) turn(ctx context.Context) error {
 	for _, p := range pairs {
 		fmt.Fprintf(&b, "%s=%s@%d ", p.Key, p.Value, p.ModifyIndex)
 	}
-	p.saw(meta.LastIndex, b.String())
+	p.observe(meta.LastIndex, b.String())
 	return nil
 }
 
-// saw compares a response with the last one: the index does not go back, and an index has one result, since
+// observe compares a response with the last one: the index does not decrease, and an index has one result, since
 // the client that waits for the next index would not see a second one.
-func (p *prefixWatcher) saw(index uint64, list string) {
+func (p *prefixWatcher) observe(index uint64, list string) {
 	p.World.Recordf(trace.Op, p.name, "", "watch %s*: at %d %s", watchedPrefix, index, list)
 	switch {
 	case p.where == "":
@@ -130,7 +130,7 @@ func (p *prefixWatcher) saw(index uint64, list string) {
 
 // settled implements watchers.
 func (w *prefixWatchers) settled() (bool, string) {
-	resp, err := cluster.Ask(w.Cluster, (*server.Server).KVGet,
+	resp, err := cluster.Query(w.Cluster, (*server.Server).KVGet,
 		api.KVRequest{Key: watchedPrefix, Recurse: true, QueryOptions: api.QueryOptions{AllowStale: true}})
 	if err != nil {
 		return false, err.Error()
@@ -141,7 +141,7 @@ func (w *prefixWatchers) settled() (bool, string) {
 	}
 	for _, p := range w.all {
 		if p.list != b.String() {
-			return false, fmt.Sprintf("%s saw %s last, and it is %s", p.name, p.list, b.String())
+			return false, fmt.Sprintf("%s last saw %s, want %s", p.name, p.list, b.String())
 		}
 	}
 	return true, ""

@@ -24,18 +24,19 @@ type watchers interface {
 	stop()
 }
 
-// watch is the program of a watcher: begin makes it from its client, and returns its turn.
+// watch returns the program of a watcher. setUp creates the watcher from its client, and returns the function for one
+// query.
 func (s *shared) watch(name string, wait time.Duration,
-	begin func(*client) (turn func(context.Context) error)) sim.Program {
+	setUp func(*client) (iterate func(context.Context) error)) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		c, err := s.newClient(0, name, h.Network(), s.clientTimeout(wait))
 		if err != nil {
 			return err
 		}
 		c.wait = wait
-		turn := begin(c)
+		iterate := setUp(c)
 		for ctx.Err() == nil {
-			if err := turn(ctx); err != nil {
+			if err := iterate(ctx); err != nil {
 				sleep(ctx, retryEvery)
 			}
 		}
@@ -48,22 +49,22 @@ func (s *shared) clientTimeout(wait time.Duration) time.Duration {
 	return s.Plan.Scenario.Latest(wait) + s.Timeout()
 }
 
-// missed reports a write that should have woken a query, which began at a time and found no change: the
-// write was called later, surely changed a watched key, and was acknowledged long enough before the query
-// could end. (The query may seem to end later, if its response was delayed.) For a key, is returns if it is
-// watched, and if the response has it: then no delete can have found it.
-func (c *client) missed(start time.Duration, watching string, is func(key string) (watched, exists bool)) {
+// checkWakeUp reports a write that should have woken a query that began at start and found no change: the write was
+// called later, certainly changed a watched key, and was acknowledged long enough before the query could end. (The
+// query may seem to end later if its response was delayed.) classify reports whether a key is watched, and whether
+// the response contains it; a delete is a certain change only in that case.
+func (c *client) checkWakeUp(start time.Duration, watching string, classify func(key string) (watched, exists bool)) {
 	now := c.World.Now()
 	end := min(start+c.Plan.Scenario.Earliest(c.wait), now) - watchSlack
 	for i := len(c.history) - 1; i >= 0 && c.history[i].Return > start; i-- {
 		o := c.history[i]
-		watched, exists := is(o.Key)
+		watched, exists := classify(o.Key)
 		if !watched || o.Outcome != linearizability.OK || o.Call <= start || o.Return >= end || !changes(o, exists) {
 			continue
 		}
 		// A paused leader may have queries that end while it is paused. When it resumes, it responds to them
 		// with its old state before it notices that another server leads.
-		if !c.Struck("pause", start, c.Plan.ServerNames()...) {
+		if !c.Injected("pause", start, c.Plan.ServerNames()...) {
 			c.World.Violate("wake-up", "%s waited from %v to %v for %s, and a %s of %s was done there at %v", c.name,
 				start, now, watching, o.Kind, o.Key, o.Return)
 		}
@@ -71,7 +72,8 @@ func (c *client) missed(start time.Duration, watching string, is func(key string
 	}
 }
 
-// changes reports whether a successful write surely changed its key, which exists afterwards or not.
+// changes reports whether a successful write certainly changed its key. exists is whether the unchanged response
+// contains the key.
 func changes(o linearizability.Op, exists bool) bool {
 	switch o.Kind {
 	case linearizability.Put:

@@ -29,7 +29,7 @@ var watchesInvariants = []verdict.Invariant{
 	},
 	{
 		Names: "blocking queries end",
-		Means: "after the faults, a blocking query is answered at most 3 s after its wait time plus a " +
+		Means: "after the faults, a blocking query returns at most 3 s after its wait time plus a " +
 			"sixteenth, by the slowest clock; one earlier query may fail",
 		Source: "ibid.",
 	},
@@ -59,23 +59,23 @@ func (w *watches) all() []watchers { return []watchers{w.keys, w.prefixes, w.hea
 
 // Start implements Workload.
 func (w *watches) Start() []*sim.Node {
-	for _, some := range w.all() {
-		some.start()
+	for _, group := range w.all() {
+		group.start()
 	}
 	if len(w.health.nodes) > 0 && w.Plan.Scenario.Checks.Bounds != "" {
-		w.Every(cluster.CheckEvery, func() { w.health.inTime(w.World.Now()) })
+		w.Every(cluster.CheckEvery, func() { w.health.checkTimely(w.World.Now()) })
 	}
 	return nil
 }
 
-// Settle implements Workload. The queries under way must end as well.
+// Settle implements Workload. The queries in flight must end as well.
 func (w *watches) Settle(r *verdict.Recovered) {
 	if len(w.clients()) > 0 {
 		r.Watches = w.Until(w.Plan.Scenario.Recovery.Converge.Duration, w.settled)
-		w.ended()
+		w.checkQueriesEnd()
 	}
-	for _, some := range w.all() {
-		some.stop()
+	for _, group := range w.all() {
+		group.stop()
 	}
 }
 
@@ -83,8 +83,8 @@ func (w *watches) Settle(r *verdict.Recovered) {
 func (w *watches) Report(*verdict.Result) {}
 
 func (w *watches) settled() (bool, string) {
-	for _, some := range w.all() {
-		if ok, reason := some.settled(); !ok {
+	for _, group := range w.all() {
+		if ok, reason := group.settled(); !ok {
 			return false, reason
 		}
 	}
@@ -95,16 +95,16 @@ func (w *watches) clients() []*client {
 	return slices.Concat(w.keys.clients(), w.prefixes.clients(), w.health.clients())
 }
 
-// ended reports blocking queries that do not end, although all is healed and nothing is written any more.
-// The ones under way may still fail.
-func (w *watches) ended() {
+// checkQueriesEnd reports blocking queries that do not end, although the faults and all writes have ended. The
+// queries in flight may still fail.
+func (w *watches) checkQueriesEnd() {
 	s := w.Plan.Scenario
 	since := w.World.Now()
 	for _, c := range w.clients() {
 		limit := w.clientTimeout(c.wait) + retryEvery + s.Latest(c.wait+c.wait/16) + endSlack
-		ended := w.Until(max(since+limit-w.World.Now(), 0), func() (bool, string) { return c.answered > since, "" })
+		ended := w.Until(max(since+limit-w.World.Now(), 0), func() (bool, string) { return c.lastResponse > since, "" })
 		if !ended.OK {
-			w.World.Violate("blocking queries end", "%s waits for up to %v, and has had no answer since %v", c.name,
+			w.World.Violate("blocking queries end", "%s waits for up to %v, and has had no response since %v", c.name,
 				c.wait, since)
 		}
 	}

@@ -39,35 +39,35 @@ func watchCanaries() map[string]func(*run) {
 		},
 		"one answer an index": func(r *run) {
 			p := &prefixWatcher{client: r.client(), where: "consistent"}
-			p.saw(7, "a=1@7")
-			p.saw(7, "a=1@7 b=1@7")
+			p.observe(7, "a=1@7")
+			p.observe(7, "a=1@7 b=1@7")
 		},
 		"one answer an index, of a key": func(r *run) {
 			k := &keyWatcher{client: r.client(), key: "x"}
-			k.saw(7, "old")
-			k.saw(7, "new")
+			k.observe(7, "old")
+			k.observe(7, "new")
 		},
 		"monotonic index, of a prefix": func(r *run) {
 			p := &prefixWatcher{client: r.client(), where: "consistent"}
-			p.saw(7, "a=1@7")
-			p.saw(6, "a=1@7")
+			p.observe(7, "a=1@7")
+			p.observe(6, "a=1@7")
 		},
 		"blocking queries end": func(r *run) {
 			r.watches.prefixes.all = []*prefixWatcher{{client: r.waiting()}}
-			r.watches.ended()
+			r.watches.checkQueriesEnd()
 		},
 		"watch of checks": func(r *run) {
 			m := r.machines.ByAgent["a1"]
 			m.JobUp = false
-			m.Changed[machine.Job] = r.World.Now() - long
+			m.Changed[machine.Job] = r.World.Now() - longAgo
 			r.watches.health.all = []*healthWatcher{{client: r.client(), agent: "a1", known: true}}
-			r.watches.health.inTime(r.World.Now())
+			r.watches.health.checkTimely(r.World.Now())
 		},
-		"watch of checks, without an answer": func(r *run) {
+		"watch of checks, without a response": func(r *run) {
 			r.watches.health.all = []*healthWatcher{{client: r.client(), agent: "a1"}}
-			r.watches.health.inTime(r.World.Now())
+			r.watches.health.checkTimely(r.World.Now())
 			if ok, _ := r.watches.health.settled(); ok {
-				panic("a watcher without an answer knows the state of the job")
+				panic("a watcher without a response counts as settled")
 			}
 		},
 	}
@@ -98,7 +98,7 @@ func watchControls() map[string]func(*run) {
 			}})
 			n.Kill()
 		},
-		"answer of a fast clock that was delayed": func(r *run) {
+		"delayed response of a server with a fast clock": func(r *run) {
 			r.Plan.Scenario.Clocks.Rates = []float64{1, 2}
 			r.watchKey("", idleServer{wrote: put("x"), later: second})
 		},
@@ -107,9 +107,9 @@ func watchControls() map[string]func(*run) {
 			r.watches.keys.all = []*keyWatcher{{client: c}}
 			go func() {
 				time.Sleep(r.clientTimeout(c.wait) + c.wait) // the query before has failed
-				c.answered = r.World.Now()
+				c.lastResponse = r.World.Now()
 			}()
-			r.watches.ended()
+			r.watches.checkQueriesEnd()
 		},
 	}
 }
@@ -118,7 +118,7 @@ func watchControls() map[string]func(*run) {
 func (r *run) waiting() *client {
 	c := r.client()
 	c.wait = watchWait
-	c.answered = r.World.Now()
+	c.lastResponse = r.World.Now()
 	return c
 }
 
@@ -132,11 +132,11 @@ func written(key string, kind linearizability.Kind, done bool) linearizability.O
 func (r *run) watchKey(value string, server idleServer) {
 	k := &keyWatcher{client: r.waiting(), key: "x", index: 7, value: value}
 	k.servers = []*capi.Client{server.client(r, k.key, value)}
-	if err := k.turn(context.Background()); err != nil {
+	if err := k.iterate(context.Background()); err != nil {
 		panic(err)
 	}
-	if k.answered != r.World.Now() || k.index != 7 || k.value != value {
-		panic(fmt.Sprintf("the answer was lost: %+v", k))
+	if k.lastResponse != r.World.Now() || k.index != 7 || k.value != value {
+		panic(fmt.Sprintf("the response was not recorded: %+v", k))
 	}
 }
 
@@ -146,11 +146,11 @@ func (r *run) watchPrefix(stale bool, server idleServer) {
 	p.agents = []string{"s3"}
 	p.servers = []*capi.Client{server.client(r, "k1", "old")}
 	p.where = p.source()
-	if err := p.turn(context.Background()); err != nil {
+	if err := p.iterate(context.Background()); err != nil {
 		panic(err)
 	}
-	if p.answered != r.World.Now() || p.where == "" {
-		panic(fmt.Sprintf("the answer was lost: %+v", p))
+	if p.lastResponse != r.World.Now() || p.where == "" {
+		panic(fmt.Sprintf("the response was not recorded: %+v", p))
 	}
 }
 
@@ -158,9 +158,9 @@ func (r *run) watchPrefix(stale bool, server idleServer) {
 type idleServer struct {
 	run        *run
 	key, value string
-	wrote      linearizability.Op // meanwhile
+	wrote      linearizability.Op // happens while the query waits
 	later      time.Duration      // from the start of the query to the write
-	meanwhile  func()             // if not nil, happens too
+	meanwhile  func()             // if not nil, is called when the query arrives
 }
 
 // client is a client of the server, which has a value for a key; "": no entry.

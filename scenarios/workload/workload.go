@@ -1,6 +1,6 @@
-// Package workload has the clients of a run. A workload is one type in one file, such as listers.go. To add one,
-// write its file, and add a line at the end of the table below. Scenario files, storms, explorations and shrinking then
-// know its clients.
+// Package workload implements the clients of a run. A workload is one type in one file, such as listers.go. To add one,
+// write its file, and add a line at the end of the table below. Scenario files, storms, explorations and shrinking
+// then include its clients.
 //
 // Break the agent once to see that the workload notices, and plant a violation of each invariant in canary_test.go.
 // `go test ./scenarios/...` prints the lines that the documentation then lacks. The files are:
@@ -44,13 +44,13 @@ import (
 // row is a workload in the table.
 type row struct {
 	new    func(*shared) Workload
-	groups []Group // of its clients, beside the readers and writers of keys
-	// invariants are the promises for its clients alone (World.Violate).
+	groups []Group // of its clients, other than the readers and writers of keys
+	// invariants are those that only this workload checks (World.Violate).
 	invariants []verdict.Invariant
-	// describe says more about a scenario than the groups do; nil if there is no more.
+	// describe, if not nil, adds to the description of a scenario's groups.
 	describe func(spec.Scenario) string
-	// working says that Settle needs clients that write.
-	working bool
+	// needsWriters indicates that Settle must run before the writing clients are stopped.
+	needsWriters bool
 }
 
 // table lists the workloads in the order in which they start.
@@ -62,31 +62,32 @@ func table() []row {
 		{new: newServices, groups: []Group{registrarsGroup}, invariants: servicesInvariants, describe: describeServices},
 		{new: newBank, groups: []Group{bankClientsGroup}, invariants: bankInvariants},
 		{new: newRenames, groups: []Group{renamersGroup}, invariants: renamesInvariants},
-		{new: newLocks, groups: []Group{contendersGroup}, invariants: locksInvariants, describe: describeLocks, working: true},
-		{new: newPrograms, groups: []Group{programsGroup}, invariants: programsInvariants, working: true},
+		{new: newLocks, groups: []Group{contendersGroup}, invariants: locksInvariants, describe: describeLocks,
+			needsWriters: true},
+		{new: newPrograms, groups: []Group{programsGroup}, invariants: programsInvariants, needsWriters: true},
 		{new: newWatches, groups: []Group{watchersGroup, prefixWatchersGroup, healthWatchersGroup},
 			invariants: watchesInvariants},
 		{new: newEvents, groups: []Group{eventSendersGroup}, invariants: eventsInvariants},
 		{new: newEncryption, invariants: encryptionInvariants, describe: describeEncryption},
-		{new: newWAN, invariants: wanInvariants, describe: describeWAN, working: true},
-		{new: newTenants, groups: []Group{tenantsGroup}, invariants: tenantsInvariants, working: true},
+		{new: newWAN, invariants: wanInvariants, describe: describeWAN, needsWriters: true},
+		{new: newTenants, groups: []Group{tenantsGroup}, invariants: tenantsInvariants, needsWriters: true},
 		{new: newSavers, groups: []Group{saversGroup}, invariants: saversInvariants},
 		{new: newRecoverers, groups: []Group{recoverersGroup}, invariants: recoverersInvariants},
 		{new: newRestorers, groups: []Group{restorersGroup}, invariants: restorersInvariants},
-		{new: newViewers, groups: []Group{viewersGroup}, invariants: viewersInvariants, working: true},
+		{new: newViewers, groups: []Group{viewersGroup}, invariants: viewersInvariants, needsWriters: true},
 		{new: newFuzzers, groups: []Group{fuzzersGroup}, invariants: fuzzersInvariants},
-		{new: newAudits, invariants: auditsInvariants, describe: describeAudits, working: true},
+		{new: newAudits, invariants: auditsInvariants, describe: describeAudits, needsWriters: true},
 	}
 }
 
 // Group is a group of clients.
 type Group struct {
 	Key    string // in a scenario, such as prefix_watchers
-	Nodes  string // the beginning of the names of its clients
-	Least  int    // clients in a storm
-	Most   int
+	Nodes  string // name prefix of its clients
+	Least  int    // minimum number of clients in a storm
+	Most   int    // maximum number of clients in a storm
 	Agents bool   // its clients work with client agents
-	Does   string // its clients do this
+	Does   string // what its clients do, for descriptions
 }
 
 // Groups lists the groups of clients.
@@ -106,11 +107,11 @@ func Invariants() []verdict.Invariant {
 	return all
 }
 
-// Promise says what an invariant means; empty if it is unknown.
-func Promise(name string) string {
+// Meaning returns the description of an invariant, or "" if it is unknown.
+func Meaning(name string) string {
 	for _, i := range Invariants() {
-		for one := range strings.SplitSeq(i.Names, ", ") {
-			if one == name {
+		for candidate := range strings.SplitSeq(i.Names, ", ") {
+			if candidate == name {
 				return strings.ReplaceAll(i.Means, "`", "")
 			}
 		}
@@ -176,7 +177,7 @@ func (s *Set) Calm() {
 	}
 }
 
-// StopWriters waits for the workloads that need working clients, and then stops all clients that
+// StopWriters waits for the workloads that need running writers, and then stops all clients that
 // write.
 func (s *Set) StopWriters(r *verdict.Recovered) {
 	s.settle(r, true)
@@ -186,9 +187,9 @@ func (s *Set) StopWriters(r *verdict.Recovered) {
 // Settle waits for the other workloads.
 func (s *Set) Settle(r *verdict.Recovered) { s.settle(r, false) }
 
-func (s *Set) settle(r *verdict.Recovered, working bool) {
+func (s *Set) settle(r *verdict.Recovered, needsWriters bool) {
 	for i, k := range table() {
-		if k.working == working {
+		if k.needsWriters == needsWriters {
 			s.workloads[i].Settle(r)
 		}
 	}

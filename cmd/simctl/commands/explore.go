@@ -180,7 +180,7 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 		x.explorer.Seed(s)
 	}
 	x.printf("%s: exploring with %s in parallel\n", x.scenario.Name, text.Count(o.parallel, "run"))
-	if !x.scenario.Storm && draw.Delicate(x.scenario) {
+	if !x.scenario.Storm && draw.Sensitive(x.scenario) {
 		x.println("  its expectations depend on its faults: only the seed and what its explore key names are varied")
 	}
 	if err := x.explorer.Explore(limited); err != nil {

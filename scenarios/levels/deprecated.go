@@ -1,0 +1,12 @@
+package levels
+
+import "time"
+
+// Deprecated: Use [Watch.Sample].
+func (w *Watch) Look(now time.Duration, injected bool) { w.Sample(now, injected) }
+
+// Deprecated: Use [Watch.Released].
+func (w *Watch) Back(r *Levels) (bool, string) { return w.Released(r) }
+
+// Deprecated: Use [Watch.MeasureMemory].
+func (w *Watch) Weigh(drop func(), live func() uint64) Memory { return w.MeasureMemory(drop, live) }

@@ -1,0 +1,4 @@
+package workload
+
+// Deprecated: Use [Meaning].
+func Promise(name string) string { return Meaning(name) }
