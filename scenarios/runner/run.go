@@ -91,7 +91,7 @@ func (r *run) Nemesis() *nemesis.Nemesis { return r.cluster.Nemesis }
 // Questions implements runs.System. An agent that has not started yet has no state.
 func (r *run) Questions(n *sim.Node) []look.Query {
 	if a := r.cluster.Agent(n.Name()); a != nil {
-		return state.Questions(a)
+		return state.Queries(a)
 	}
 	return nil
 }

@@ -1,7 +1,7 @@
 // Package state defines the state of an agent as the debugger shows it, and the queries that read it.
 //
 //   - state.go: the parts of the state.
-//   - questions.go: querying an agent, in the run's process.
+//   - queries.go: querying an agent, in the run's process.
 package state
 
 import (

@@ -16,12 +16,12 @@ import (
 // logTail is the number of entries that are read from a raft log.
 const logTail = 1000
 
-// Questions lists the debugger's queries to an agent. Each has its own goroutine, so that a blocked one does
+// Queries lists the debugger's queries to an agent. Each has its own goroutine, so that a blocked one does
 // not delay the rest.
-func Questions(a *agent.Agent) []look.Query {
+func Queries(a *agent.Agent) []look.Query {
 	all := []look.Query{
-		question(PartMembers, list(a.Members)),
-		question(PartLocal, func() Local {
+		query(PartMembers, list(a.Members)),
+		query(PartLocal, func() Local {
 			return Local{InSync: a.Local().InSync(), Services: a.Local().Services(), Checks: a.Local().Checks()}
 		}),
 	}
@@ -30,14 +30,14 @@ func Questions(a *agent.Agent) []look.Query {
 		return all
 	}
 	return append(all,
-		question(PartRaft, func() Raft { return raft(s) }),
+		query(PartRaft, func() Raft { return raft(s) }),
 		look.Query{Part: PartLog, Ask: func(respond func(any)) { tail(s, respond) }},
-		question(PartCatalog, func() Catalog { return catalog(s) }),
-		question(PartSessions, list(func() []api.Session {
+		query(PartCatalog, func() Catalog { return catalog(s) }),
+		query(PartSessions, list(func() []api.Session {
 			r, _ := s.SessionRead(context.Background(), api.SessionRequest{QueryOptions: stale()}) // local read: cannot fail
 			return r.Items
 		})),
-		question(PartKV, list(func() []api.DirEntry {
+		query(PartKV, list(func() []api.DirEntry {
 			r, _ := s.KVGet(context.Background(), api.KVRequest{Recurse: true, QueryOptions: stale()}) // cannot fail either
 			var entries []api.DirEntry
 			for _, e := range r.Entries {
@@ -48,7 +48,7 @@ func Questions(a *agent.Agent) []look.Query {
 	)
 }
 
-func question[T any](part string, get func() T) look.Query {
+func query[T any](part string, get func() T) look.Query {
 	return look.Query{Part: part, Ask: func(respond func(any)) { respond(get()) }}
 }
 
