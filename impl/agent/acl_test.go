@@ -372,6 +372,23 @@ func TestTokenReplication(t *testing.T) {
 	})
 }
 
+// A client agent caches the rights that its server sends, so they must be complete even if the server
+// had to wait for the token.
+func TestNewTokenHasItsPoliciesInSecondary(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		one := w.server(1)
+		two := w.server(2, secondaryDC, "acl { enable_token_replication = true }")
+		client := w.server(3, `server = false bootstrap_expect = 0 bootstrap = false datacenter = "dc2"
+			primary_datacenter = "dc1" retry_join = ["10.0.0.2"]`)
+		for i := range 10 { // faster than the rounds of replication
+			token := one.grant(fmt.Sprint("a", i), `agent_prefix "" { policy = "read" }`)
+			client.expect(token.SecretID, "GET /v1/agent/self", 200, "dc2")
+			token = one.grant(fmt.Sprint("b", i), "")
+			two.expect(token.SecretID, "GET /v1/acl/token/self", 200, fmt.Sprintf(`"Name":"b%d"`, i))
+		}
+	})
+}
+
 func TestSecondaryWithoutTokenReplication(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		primary := w.server(1)

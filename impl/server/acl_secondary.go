@@ -98,7 +98,9 @@ func (s *Server) awaitReplica(ctx context.Context, ws store.WatchSet, secret str
 	for ctx.Err() == nil {
 		tx, arrival := s.fsm.Store().Read(), store.WatchSet{}
 		if aclstate.BySecret(tx, arrival, secret) != nil {
-			return storedPrincipal(aclstate.Resolve(tx, ws, s.acl.realm, secret))
+			p, err := storedPrincipal(aclstate.Resolve(tx, ws, s.acl.realm, secret))
+			p.awaited = tx
+			return p, err
 		}
 		_ = s.fsm.Store().Wait(ctx, arrival) // the error is that of ctx
 	}

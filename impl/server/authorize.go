@@ -62,6 +62,9 @@ type principal struct {
 	stored  *aclstate.Token  // in this server's state
 	fetched *api.ACLIdentity // from the primary datacenter
 	recheck time.Time        // when the rights may have changed although the state has not; zero: never
+	// awaited is the later state in which stored arrived, if the request had to wait for its replication. The
+	// request must continue with that state: an earlier one may lack the token's policies and roles.
+	awaited *store.Txn
 }
 
 // errUnknownHere sends a stale read to the leader, which may have created the token just now.
@@ -87,7 +90,7 @@ func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store
 		}
 	}
 	if err == nil {
-		err = c.endpoint.allowed(tx, c)
+		err = c.endpoint.allowed(cmp.Or(c.awaited, tx), c)
 	}
 	// A deposed leader may not know a new token or policy, so it confirms its leadership before it denies a
 	// write or declares a token unknown.

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -153,6 +154,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		if err := s.authorize(ctx, c, tx, ws); err != nil {
 			return err
 		}
+		tx = cmp.Or(c.awaited, tx)
 		if previous != nil && previous.Version() != c.rights.Version() {
 			blocks = false // the client may now see more or less at the same index
 		}

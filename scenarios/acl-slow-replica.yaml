@@ -1,0 +1,11 @@
+about: >
+  New tokens are used in a secondary datacenter that has just restarted, and has not replicated them
+  yet. A request that waits for the copy of its token must also see the token's policies.
+topology: {servers: 3, clients: 1}
+datacenters:
+  - {region: us-east-1}
+  - {region: eu-west-1}
+workload: {rate: 1, keys: 1, tenants: 4}
+duration: 40s
+faults:
+  - {kind: power, target: dc2, at: 8s, for: 500ms, every: 4s}
