@@ -120,7 +120,19 @@ func TestTribuneAcceptsAllRequests(t *testing.T) {
 		"tribune/cmd/tribune").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
-	c, err := start(t.Context(), consul{label: base, program: program}, 1, t.TempDir())
+	for _, protect := range []bool{false, true} {
+		t.Run(fmt.Sprint("protect=", protect), func(t *testing.T) {
+			all, err := systems(program, t.TempDir(), protect)
+			if err != nil {
+				t.Fatal(err)
+			}
+			sendAllRequests(t, all[0])
+		})
+	}
+}
+
+func sendAllRequests(t *testing.T, s system) {
+	c, err := start(t.Context(), s, 1, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,6 +142,9 @@ func TestTribuneAcceptsAllRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.close()
+	if err := l.retry(c.ctx, l.clients[0], preparation, 0); err != nil {
+		t.Fatal(err)
+	}
 	// Write the data that request number 1 needs: a key and the instances of a service.
 	for n := range instances {
 		for op, n := range map[operation]int{kvWrite: n, registration: instances + n} {

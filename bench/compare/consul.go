@@ -18,9 +18,10 @@ import (
 
 // consul is Consul, or Tribune, which takes the same command line and requests.
 type consul struct {
-	label   string
-	program string
-	missing string // the error if program is empty
+	label      string
+	program    string
+	missing    string      // the error if program is empty
+	protection *protection // nil: none
 }
 
 // Ports of a server.
@@ -50,15 +51,19 @@ func firstLine(ctx context.Context, program string, args ...string) (string, err
 func (c consul) command(cluster []server, i int) []string {
 	s := cluster[i]
 	port := func(n int) string { return strconv.Itoa(int(s.ports[n])) }
-	return []string{
+	args := []string{
 		c.program, "agent", "-server", "-bootstrap-expect", strconv.Itoa(len(cluster)),
 		"-node", s.name, "-data-dir", s.dir, "-bind", s.ip.String(), "-client", s.ip.String(),
-		"-http-port", port(portHTTP), "-dns-port", port(portDNS),
+		"-dns-port", port(portDNS),
 		"-server-port", port(portServer), "-serf-lan-port", port(portGossip),
 		"-retry-join", cluster[0].addr(portGossip), "-retry-interval", "1s", "-log-level", "warn",
 		// The fastest election timeout, as recommended for production; no update check.
 		"-hcl", "performance { raft_multiplier = 1 } disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
 	}
+	if c.protection == nil {
+		return append(args, "-http-port", port(portHTTP))
+	}
+	return append(args, "-hcl", c.protection.config, "-hcl", "ports { http = -1 https = "+port(portHTTP)+" }")
 }
 
 func (c consul) connect(to server) (client, error) {
@@ -67,6 +72,11 @@ func (c consul) connect(to server) (client, error) {
 		return client{}, err
 	}
 	h := &httpClient{base: "http://" + to.addr(portHTTP), transport: &http.Transport{}}
+	setUp := func(context.Context, int) error { return nil }
+	if c.protection != nil {
+		h = c.protection.client(to, clientSecret)
+		setUp = func(ctx context.Context, _ int) error { return c.protection.createToken(ctx, to) }
+	}
 	key := func(n int) string { return fmt.Sprintf("/v1/kv/key-%d", n%keys) }
 	read := func(mode string) request {
 		return func(ctx context.Context, n int) error {
@@ -89,6 +99,7 @@ func (c consul) connect(to server) (client, error) {
 	value := bytes.Repeat([]byte("v"), valueSize)
 	return client{
 		requests: map[operation]request{
+			preparation: setUp,
 			kvWrite: func(ctx context.Context, n int) error {
 				_, err := h.do(ctx, http.MethodPut, key(n), value)
 				return err
@@ -142,6 +153,7 @@ func port(n int) int { return 1024 + n/(services*instances)%60000 }
 // processor time from the servers.
 type httpClient struct {
 	base      string
+	token     string // empty: none
 	transport *http.Transport
 	response  bytes.Buffer
 }
@@ -151,6 +163,9 @@ func (h *httpClient) do(ctx context.Context, method, path string, body []byte) (
 	r, err := http.NewRequestWithContext(ctx, method, h.base+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
+	}
+	if h.token != "" {
+		r.Header.Set("X-Consul-Token", h.token)
 	}
 	response, err := h.transport.RoundTrip(r)
 	if err != nil {

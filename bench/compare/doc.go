@@ -5,6 +5,7 @@
 // after an interrupt. It reads their processor time and memory from /proc, so it needs Linux.
 //
 //   - system.go: the interface of a system, and the operations; consul.go, etcd.go, etcdwire.go: the systems.
+//   - protection.go: ACLs and encryption, for -protect.
 //   - cluster.go: server processes; load.go: clients that measure them.
 //   - study.go: the rounds; results.go: ratios and their intervals; report.go: the page.
 package main

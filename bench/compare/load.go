@@ -48,6 +48,11 @@ func (l *load) close() {
 
 // fill writes the data that the requests need, as soon as the cluster accepts writes.
 func (l *load) fill(ctx context.Context) error {
+	if first := l.clients[0]; first.requests[preparation] != nil {
+		if err := l.retry(ctx, first, preparation, 0); err != nil {
+			return err
+		}
+	}
 	for _, data := range []struct {
 		op    operation
 		count int

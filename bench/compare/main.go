@@ -26,6 +26,7 @@ type options struct {
 	rounds   int           // how often each system is measured
 	duration time.Duration // of each of the two parts of a measurement
 	only     string        // selects operations by a substring of their names
+	protect  bool          // ACLs, TLS and gossip encryption
 }
 
 func main() {
@@ -36,6 +37,7 @@ func main() {
 	flag.IntVar(&o.rounds, "rounds", 6, "how often each system is measured; with fewer than 6 the confidence is below 95 %")
 	flag.DurationVar(&o.duration, "time", time.Second, "time for each operation with one client, and again with 16")
 	flag.StringVar(&o.only, "only", "", "measure only operations whose names contain `TEXT`, such as write or DNS")
+	flag.BoolVar(&o.protect, "protect", false, "enable ACLs, HTTPS, TLS between servers and gossip encryption; omits etcd")
 	flag.Parse()
 	if flag.NArg() > 0 || o.rounds < 1 || o.duration <= 0 || len((&study{options: o}).selectedOperations()) == 0 {
 		flag.Usage()
@@ -70,14 +72,11 @@ func compare(ctx context.Context, o options) (err error) {
 		return err
 	}
 	s := study{options: o, dir: dir, disk: disk, results: results{}}
-	for _, candidate := range []system{
-		consul{label: base, program: tribune},
-		consul{
-			label: "Consul", program: os.Getenv("CONSUL"),
-			missing: "install it, for example from conda-forge, and set CONSUL to the program's path",
-		},
-		etcd{program: cmp.Or(os.Getenv("ETCD"), "etcd")},
-	} {
+	candidates, err := systems(tribune, dir, o.protect)
+	if err != nil {
+		return err
+	}
+	for _, candidate := range candidates {
 		version, err := candidate.version(ctx)
 		if err != nil {
 			fmt.Printf("skipping %s: %v\n", candidate.name(), err)
@@ -90,11 +89,26 @@ func compare(ctx context.Context, o options) (err error) {
 	if err := s.run(ctx, progress.New(os.Stderr)); err != nil {
 		return err
 	}
-	page := s.report("make bench-report")
+	page := s.report(strings.Join(append([]string{"go run ./bench/compare"}, os.Args[1:]...), " "))
 	if err := page.Write(o.report); err != nil {
 		return err
 	}
 	fmt.Println(strings.Join(s.summary(), "\n"))
 	fmt.Println(filepath.Join(o.report, "index.html"))
 	return nil
+}
+
+// systems returns the systems to compare, whether or not they are installed.
+func systems(tribune, dir string, protect bool) (_ []system, err error) {
+	ours := consul{label: base, program: tribune}
+	theirs := consul{
+		label: "Consul", program: os.Getenv("CONSUL"),
+		missing: "install it, for example from conda-forge, and set CONSUL to the program's path",
+	}
+	if !protect {
+		return []system{ours, theirs, etcd{program: cmp.Or(os.Getenv("ETCD"), "etcd")}}, nil
+	}
+	ours.protection, err = newProtection(dir)
+	theirs.protection = ours.protection
+	return []system{ours, theirs}, err
 }

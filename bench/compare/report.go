@@ -204,6 +204,7 @@ func (s *study) method() paper.Section {
 		[]string{"machine", machine()},
 		[]string{"used by other programs", fmt.Sprintf("%.1f cores", s.backgroundLoad())},
 		[]string{"fsync", s.disk.Round(time.Microsecond).String()},
+		[]string{"ACLs, TLS and gossip encryption", map[bool]string{false: "off", true: "on"}[s.protect]},
 		[]string{"rounds", fmt.Sprint(s.rounds)},
 		[]string{"confidence level of the intervals", fmt.Sprintf("%.0f %%", 100*coverage(s.rounds))},
 	)

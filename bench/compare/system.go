@@ -22,6 +22,9 @@ const (
 	agentRegister operation = "registration, agent"
 )
 
+// preparation is an optional request that must succeed once before all others. It is not measured.
+const preparation operation = "preparation"
+
 func operations() []operation {
 	return []operation{kvWrite, kvRead, kvStale, kvConsistent, serviceQuery, dnsQuery, registration, agentRegister}
 }
