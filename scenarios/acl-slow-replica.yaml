@@ -5,7 +5,7 @@ topology: {servers: 3, clients: 1}
 datacenters:
   - {region: us-east-1}
   - {region: eu-west-1}
-workload: {rate: 1, keys: 1, tenants: 4}
-duration: 40s
+workload: {rate: 1, keys: 1, tenants: 3}
+duration: 30s
 faults:
   - {kind: power, target: dc2, at: 8s, for: 500ms, every: 4s}

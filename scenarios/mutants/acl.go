@@ -51,6 +51,13 @@ func aclMutants() []Mutant {
 				Old:  "checkReset(tx, b.ResetIndex); err != nil {",
 				New:  "checkReset(tx, b.ResetIndex); err != nil && b.ResetIndex != 0 {",
 			}),
+		// A storm found this one in the agent.
+		mutant("token-without-new-policy", "acl-slow-replica.yaml", "",
+			"a request that has waited for the replication of its token reads the policies from before the wait", overlay.Patch{
+				File: "tribune/impl/server/read.go",
+				Old:  "cmp.Or(c.awaited, tx)",
+				New:  "cmp.Or(tx, c.awaited)",
+			}),
 		mutant("revocation-missed-while-cut-off", "acl-primary-cut-off.yaml", "",
 			"a secondary datacenter never deletes the tokens that were revoked while the primary was cut off", overlay.Patch{
 				File: "tribune/impl/internal/aclrepl/aclrepl.go",

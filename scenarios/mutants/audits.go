@@ -9,6 +9,11 @@ func auditMutants() []Mutant {
 			"fsm/snapshot.go", "	return sink.Close()\n", "	_ = sink.Cancel()\n	return io.ErrShortWrite\n",
 		},
 		{
+			"connection-limit-off-by-one", "forwarding", "audit-servers.yaml",
+			"the server port accepts one connection more than its limit",
+			"rpc/port.go", "p.links.add(c, remote(c), limit)", "p.links.add(c, remote(c), limit+1)",
+		},
+		{
 			"volatile-check", "anti-entropy", "audit-agent.yaml",
 			"a check that was registered without a service is gone after a restart",
 			"local/register.go", "if err := s.files.saveCheck(c); err != nil {", "if err := s.files.saveChecks(nil); err != nil {",

@@ -193,6 +193,10 @@ func (t *tenant) cycleToken(ctx context.Context, users *sync.WaitGroup) {
 func (t *tenant) handOut(ctx context.Context, users *sync.WaitGroup, k *token) {
 	t.issued = append(t.issued, k)
 	users.Go(func() { t.useToken(ctx, k) })
+	at := t.agentFor(k.home)
+	for _, name := range t.names() { // the agent caches the token's first resolution, which must be complete
+		users.Go(func() { t.use(ctx, k, at, agentHealthRequest, name) })
+	}
 }
 
 // changeRules rewrites a token's policy a few times. It stops after an unknown outcome, since that
