@@ -16,7 +16,7 @@ import (
 	"tribune/impl/api"
 )
 
-func authorizerOf(t rapid.TB, defaultAllow bool, policies ...string) *Authorizer {
+func mustCompile(t rapid.TB, defaultAllow bool, policies ...string) *Authorizer {
 	t.Helper()
 	id := api.ACLIdentity{Token: api.ACLToken{AccessorID: "id"}}
 	for _, p := range policies {
@@ -50,7 +50,7 @@ func TestRecordedDecisions(t *testing.T) {
 				continue
 			}
 			sets++
-			a := authorizerOf(t, policy == "allow", record.Policies...)
+			a := mustCompile(t, policy == "allow", record.Policies...)
 			for i, q := range record.Questions {
 				words := strings.Fields(q)
 				got, err := a.Authorize(words[0], words[2], strings.Trim(words[1], `"`))
@@ -67,7 +67,7 @@ func TestRecordedDecisions(t *testing.T) {
 
 type keyRule struct{ Word, Name, Level string }
 
-// modelAllows scans a flat list of rules.
+// modelAllows is the reference implementation of Authorizer.Allows for keys: it scans a flat list of rules.
 func modelAllows(rules []keyRule, defaultAllow bool, need Level, key string) bool {
 	order := []string{"read", "list", "write", "deny"}
 	best, level := -1, 0
@@ -88,7 +88,8 @@ func modelAllows(rules []keyRule, defaultAllow bool, need Level, key string) boo
 	return order[level] != "deny" && level >= slices.Index(order, need.String())
 }
 
-// TestAgainstModel also shows that syntax, case, order and the split into policies do not matter.
+// TestAgainstModel compares an Authorizer with modelAllows.
+// It also shows that syntax, case, order and the split into policies do not matter.
 func TestAgainstModel(t *testing.T) {
 	names := []string{"", "a", "a/", "a/b", "ab"}
 	keys := append([]string{"z", "az", "a/z", "a/bz", "abz"}, names...)
@@ -104,7 +105,7 @@ func TestAgainstModel(t *testing.T) {
 			jsons = append(jsons, fmt.Sprintf(`{%q: {%q: {"policy": %q}}}`, r.Word, r.Name, r.Level))
 		}
 		for _, policies := range [][]string{{strings.Join(hcl, "\n")}, jsons, slices.Concat(hcl, jsons)} {
-			a := authorizerOf(t, allow, policies...)
+			a := mustCompile(t, allow, policies...)
 			for _, key := range keys {
 				for _, need := range []Level{Read, List, Write} {
 					if got, want := a.Allows(Key, need, key), modelAllows(rules, allow, need, key); got != want {
@@ -141,9 +142,9 @@ func TestSpellings(t *testing.T) {
 		if err := Validate(source); err != nil {
 			t.Errorf("Validate(%q) = %v, want nil", source, err)
 		}
-		a := authorizerOf(t, false, source)
+		a := mustCompile(t, false, source)
 		if onA, onB := a.Allows(Key, Write, "a"), a.Allows(Key, Read, "b"); !onA || onB {
-			t.Errorf("%q: write a = %v, read b = %v; want true, false", source, onA, onB)
+			t.Errorf("rules %q: Allows(key:write, a) = %v, Allows(key:read, b) = %v; want true, false", source, onA, onB)
 		}
 	}
 }
@@ -191,19 +192,20 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, source string) {
 		if _, err := Parse(source); Validate(source) == nil && err != nil {
-			t.Errorf("Parse(%q) = %v, but Validate accepts it", source, err)
+			t.Errorf("Parse(%q) = %v, want nil because Validate accepts the rules", source, err)
 		}
 	})
 }
 
-func TestTemplatesGrantWhatTheyShow(t *testing.T) {
+func TestTemplateGrantsMatchDisplayedRules(t *testing.T) {
 	for _, template := range Templates() {
 		g := api.ACLGrants{TemplatedPolicies: []api.ACLTemplatedPolicy{
 			{TemplateName: template.Name, TemplateVariables: &api.ACLTemplateVariables{Name: "web"}},
 		}}
 		source := ImplicitPolicies(g)[0].Rules
 		if shown, err := Parse(source); err != nil || !reflect.DeepEqual(shown, ImplicitGrants(g)[0].Rules) {
-			t.Errorf("%s grants other rules than %q (error %v)", template.Name, source, err)
+			t.Errorf("template %s: Parse(%q) = %+v, %v; want the rules of ImplicitGrants, %+v",
+				template.Name, source, shown, err, ImplicitGrants(g)[0].Rules)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"tribune/impl/api"
 )
 
-// ReservedPrefix begins the IDs of all built-in objects.
+// ReservedPrefix is the prefix of the IDs of all built-in objects.
 const ReservedPrefix = "00000000-0000-0000-0000-0000000000"
 
 // A clause is a built-in rule.
@@ -212,7 +212,7 @@ func ImplicitGrants(g api.ACLGrants) []Grant {
 	return grants
 }
 
-// ImplicitPolicies returns the same grants as policies, for display.
+// ImplicitPolicies returns the grants of ImplicitGrants in the form of policies, for display.
 func ImplicitPolicies(g api.ACLGrants) []api.ACLPolicy {
 	var policies []api.ACLPolicy
 	for _, in := range instances(g) {
@@ -223,7 +223,7 @@ func ImplicitPolicies(g api.ACLGrants) []api.ACLPolicy {
 	return policies
 }
 
-// ValidIdentityName reports whether name may be that of a service or node identity: at most 256
+// ValidIdentityName reports whether name is valid for a service or node identity: at most 256
 // lower-case letters and digits, with '-' and '_' between them.
 func ValidIdentityName(name string) bool {
 	return name != "" && len(name) <= 256 && strings.Trim(name, "-_") == name &&

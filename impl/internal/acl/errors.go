@@ -7,7 +7,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// Texts that Consul's clients match on.
+// Error messages that Consul's clients match on.
 const (
 	TextNotFound = "ACL not found"
 	TextDisabled = "ACL support disabled"
@@ -33,7 +33,7 @@ func CheckSecret(secret string) error {
 }
 
 // IsNotFound reports whether err is or wraps ErrNotFound. Unlike errors.Is it also recognizes an
-// error from another agent, which keeps only its kind and its text.
+// error from another agent, which keeps only its kind and its message.
 func IsNotFound(err error) bool {
 	return err != nil && fault.Of(err) == fault.Denied && strings.HasSuffix(err.Error(), TextNotFound)
 }

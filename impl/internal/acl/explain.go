@@ -15,7 +15,7 @@ type EffectiveRule struct {
 	Name     string
 	Prefix   bool
 	Level    Level
-	Policy   *api.ACLPolicy // the first one with this level
+	Policy   *api.ACLPolicy // the first policy that grants Level
 }
 
 // Explain merges the rules of the policies that apply in a datacenter, for display. The result is

@@ -18,7 +18,7 @@ import (
 // thousand rules. Package hclfile limits their nesting.
 const MaxRulesSize = 512 << 10
 
-// Parse parses the rules of a stored policy, in HCL or JSON. It skips unknown words, which policies
+// Parse parses the rules of a stored policy, in HCL or JSON. It skips unknown keywords, which policies
 // imported from Consul may contain.
 func Parse(source string) (*Rules, error) {
 	p := parser{rules: &Rules{}}
@@ -28,7 +28,7 @@ func Parse(source string) (*Rules, error) {
 	return p.rules, nil
 }
 
-// Validate checks the rules of a new policy. Unlike Parse it rejects unknown and repeated words: a
+// Validate checks the rules of a new policy. Unlike Parse it rejects unknown and repeated keywords: a
 // misspelled deny rule would protect nothing.
 func Validate(source string) error {
 	if len(source) > MaxRulesSize {
@@ -57,7 +57,7 @@ type field struct {
 	value ast.Node
 }
 
-// syntaxHeading begins all errors but those about a level, as in Consul.
+// syntaxHeading is the prefix of every parse error except invalid levels (see levelHeading), as in Consul.
 const syntaxHeading = "Failed to parse ACL rules"
 
 func (f field) errorf(heading, format string, args ...any) error {

@@ -1,9 +1,9 @@
 // Package acl implements Consul's rule language: it parses the rules of policies and decides what
 // a token may do. It has no state and does no I/O.
 //
-// Of all rules of a token, the one for the exact name decides; otherwise the one with the longest
-// matching prefix; otherwise the default policy. If several policies have that rule, the strongest
-// level wins: deny, then write, list and read.
+// Among a token's rules, an exact match on the name takes precedence, then the longest matching
+// prefix, then the default policy. If several policies have a rule for the same name or prefix, the
+// strongest level wins: deny, then write, list and read.
 //
 // Policies are never merged. Each is parsed once into immutable Rules, and an Authorizer compares
 // the best match of each. Building an Authorizer is therefore cheap, however many rules there are.
@@ -19,7 +19,8 @@ import (
 // Resource is a kind of object that rules protect.
 type Resource uint8
 
-// The resources. Those before ACL have names; for Agent and Session they are node names.
+// The resources. Rules for those listed before ACL apply to a name or prefix; for Agent and Session
+// it is a node name.
 const (
 	Agent Resource = iota
 	Event
@@ -40,7 +41,7 @@ var resourceNames = [numResources]string{
 	"agent", "event", "key", "node", "query", "service", "session", "acl", "keyring", "mesh", "operator", "peering",
 }
 
-// String returns the resource's word in rules.
+// String returns the resource's keyword in rules.
 func (r Resource) String() string { return resourceNames[r] }
 
 func (r Resource) named() bool { return r < ACL }
@@ -64,7 +65,7 @@ const (
 
 var levelNames = [...]string{"", "read", "list", "write", "deny"}
 
-// String returns the level's word in rules.
+// String returns the level's keyword in rules.
 func (l Level) String() string { return levelNames[l] }
 
 func (l Level) grants(need Level) bool { return l != deny && l >= need }
@@ -81,7 +82,7 @@ func parseLevel(r Resource, word string) Level {
 // A rule is the access that a policy grants on one name or prefix.
 type rule struct {
 	level      Level
-	intentions Level // of a service; may be unset
+	intentions Level // access to a service's intentions; may be unset
 }
 
 func (r rule) merge(other rule) rule {

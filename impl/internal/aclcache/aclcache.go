@@ -1,8 +1,8 @@
 // Package aclcache resolves tokens for agents that do not store them: client agents, and the servers
 // of a secondary datacenter without token replication.
 //
-// The cache holds only identities that a server has sent, each as a whole. It never holds a failure
-// or an unknown secret, so a new token works at once and an outage leaves nothing behind.
+// Each entry is a complete identity (a token with its roles and policies) that a server has sent. Errors
+// and unknown secrets are not cached, so a new token works at once, and so does any token after an outage.
 package aclcache
 
 import (
@@ -55,7 +55,7 @@ const (
 	capacity     = 16384            // tokens
 	fetchTimeout = 10 * time.Second // longer than an election
 	// refreshWait limits the wait for a refresh, counted from its start, if the old rights can be extended.
-	// For the same time after a failed refresh, requests do not wait at all.
+	// After a failed refresh, requests do not wait at all for refreshWait or the TTL, whichever is shorter.
 	refreshWait = 2 * time.Second
 )
 
@@ -76,10 +76,10 @@ type Result struct {
 
 type entry struct {
 	Result
-	failed time.Time // of the last refresh that failed
+	failed time.Time // time of the last failed refresh
 }
 
-// A flight is a fetch, which all concurrent requests with its secret share.
+// A flight is a fetch in progress. Concurrent requests with the same secret share it.
 type flight struct {
 	started time.Time
 	done    chan struct{} // closed when result and err are set
@@ -90,7 +90,7 @@ type flight struct {
 // Cache resolves secrets. It is safe for concurrent use.
 type Cache struct {
 	config Config
-	ctx    context.Context // of all fetches
+	ctx    context.Context // parent context of all fetches
 	stop   context.CancelFunc
 	wg     sync.WaitGroup
 

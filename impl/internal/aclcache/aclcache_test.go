@@ -62,7 +62,7 @@ func TestDownPolicies(t *testing.T) {
 			s.err = fault.New(fault.Busy, "rate limit")
 			check("unseen", false)
 
-			s.err = nil // the outage has left nothing behind
+			s.err = nil // errors from the outage must not be cached
 			check("seen", true)
 			check("unseen", true)
 

@@ -3,7 +3,7 @@
 //
 // One blocking query covers all three kinds, so each round copies a state that the primary really
 // had. A response has the hashes of all objects but the content of only the recently modified ones.
-// If that does not explain every difference, as after a restore, the next round requests everything.
+// If an object differs but its content is missing, as after a restore, the next round requests everything.
 package aclrepl
 
 import (
@@ -26,7 +26,7 @@ const (
 	roundsPerSecond = 4 // the changes of a busy primary are batched
 	queryTime       = time.Minute
 	minBackoff      = time.Second
-	maxBackoff      = 8 * time.Second // short, since revocations wait for it
+	maxBackoff      = 8 * time.Second // short, because it delays the replication of revocations
 )
 
 // Config holds the settings and dependencies of a Replicator.
@@ -46,7 +46,7 @@ type Replicator struct {
 
 	mu     sync.Mutex
 	status api.ACLReplicationStatus
-	next   chan struct{} // closed at the end of the round; nil unless the last one succeeded
+	next   chan struct{} // closed when the current round ends; nil unless the previous round succeeded
 }
 
 // New returns a replicator that is not running yet.
@@ -60,7 +60,7 @@ func New(c Config) *Replicator {
 	return &Replicator{config: c, status: status}
 }
 
-// Status returns the progress.
+// Status returns the current replication status.
 func (r *Replicator) Status() api.ACLReplicationStatus {
 	r.mu.Lock()
 	defer r.mu.Unlock()

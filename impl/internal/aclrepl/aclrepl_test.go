@@ -15,7 +15,8 @@ import (
 	"tribune/impl/store"
 )
 
-// genState returns a store with objects whose IDs, names and secrets collide with those of others.
+// genState returns a store with objects whose IDs, names and secrets come from a small set, so that
+// two generated stores collide.
 func genState(t *rapid.T) *store.Store {
 	var b aclstate.Batch
 	for i, name := range rapid.SliceOfDistinct(rapid.SampledFrom([]string{"a", "b", "c"}), rapid.ID).Draw(t, "names") {
@@ -57,7 +58,7 @@ func TestOneRoundCopiesAnyState(t *testing.T) {
 		tx := secondary.Read()
 		got, want := aclstate.Changes(tx, 0, true), aclstate.Changes(primary.Read(), 0, true)
 		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Fatalf("after a round the replica is %+v (error %v), want %+v", got, err, want)
+			t.Fatalf("after round(): replicated state = %+v (error %v), want %+v", got, err, want)
 		}
 		for _, token := range want.Tokens.Modified {
 			if found := aclstate.BySecret(tx, nil, token.SecretID); found == nil || found.AccessorID != token.AccessorID {

@@ -70,7 +70,7 @@ func split(all aclstate.Batch) []aclstate.Batch {
 type splitter struct {
 	batches []aclstate.Batch
 	current aclstate.Batch
-	size    int // of current
+	size    int // estimated size of current in bytes
 }
 
 func (s *splitter) flush() {

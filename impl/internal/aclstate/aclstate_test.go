@@ -102,7 +102,7 @@ func TestRejectedCommandsChangeNothing(t *testing.T) {
 			t.Errorf("apply(%+v) = %v, want an error with %q", r, err, want)
 		}
 		if after := f.dump(); !reflect.DeepEqual(after, before) {
-			t.Fatalf("after the error %q the state is %+v, want %+v", want, after, before)
+			t.Fatalf("after apply() failed with %q: state = %+v, want it unchanged: %+v", want, after, before)
 		}
 	}
 }
@@ -128,7 +128,7 @@ func TestLinksFollowIDs(t *testing.T) {
 	check("after a restore", api.ACLLink{ID: role.ID, Name: "renamed"})
 }
 
-func TestResolveSeesOnlyItsOwnState(t *testing.T) {
+func TestResolveUsesTransactionSnapshot(t *testing.T) {
 	f := newFixture(t)
 	token, _, policy := f.chain("a")
 	before := f.store.Read()
@@ -138,7 +138,8 @@ func TestResolveSeesOnlyItsOwnState(t *testing.T) {
 	for i, tx := range []*store.Txn{before, after, before, after} {
 		_, rights := Resolve(tx, nil, acl.Realm{}, token.SecretID)
 		if got, want := rights.Allows(acl.Key, acl.Write, "a"), tx == before; got != want {
-			t.Errorf("Resolve number %d allows the write = %v, want %v", i+1, got, want)
+			t.Errorf("Resolve call %d (before the policy's deletion: %v): Allows(key:write, a) = %v, want %v",
+				i+1, tx == before, got, want)
 		}
 	}
 }
@@ -153,7 +154,7 @@ func TestOnlyOneOfTwoBootstrapsApplies(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := ApplyBootstrap(tx, uint64(i+2), b); (err == nil) != want {
-			t.Errorf("ApplyBootstrap number %d = %v, want success = %v", i+1, err, want)
+			t.Errorf("ApplyBootstrap call %d = %v, want success = %v", i+1, err, want)
 		}
 	}
 }

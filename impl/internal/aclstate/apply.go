@@ -71,7 +71,8 @@ func checkUnused(tx *store.Txn, t api.ACLToken) error {
 	return nil
 }
 
-// keepImmutable gives t the fields of old that an update cannot change.
+// keepImmutable rejects an update that changes an immutable field or has a stale CAS index, and copies
+// the immutable fields from old to t.
 func keepImmutable(t *api.ACLToken, old *Token, cas uint64) error {
 	switch {
 	case old == nil:

@@ -9,7 +9,7 @@ import (
 )
 
 // Batch is a command that only the leader issues: it stores built-in and replicated objects as they are, and
-// deletes expired tokens. The fields are applied in their order, so that a token never exists
+// deletes expired tokens. The fields are applied in declaration order, so that a token never exists
 // without a policy that restricts it.
 type Batch struct {
 	DeleteTokens   []string
@@ -42,7 +42,8 @@ func ApplyBatch(tx *store.Txn, index uint64, b Batch) error {
 		}
 	}
 	for _, t := range b.Tokens {
-		// The primary datacenter cannot know that a local token has the same secret. Its token wins.
+		// The primary datacenter cannot know that a local token has the same secret. The replicated token
+		// replaces the local one.
 		if other := BySecret(tx, nil, t.SecretID); other != nil && other.AccessorID != t.AccessorID {
 			if err := tokens.remove(tx, index, other.AccessorID); err != nil {
 				return err
@@ -61,28 +62,28 @@ func ApplyBatch(tx *store.Txn, index uint64, b Batch) error {
 	return errors.Join(roles.remove(tx, index, b.DeleteRoles...), policies.remove(tx, index, b.DeletePolicies...))
 }
 
-// Changes describes the objects that are replicated, with the content of those modified after the
-// index since.
+// Changes returns the hashes of all replicated objects, and the full objects that were modified after
+// the index since.
 func Changes(tx *store.Txn, since uint64, withTokens bool) api.ACLChangesResponse {
 	var c api.ACLChangesResponse
 	for p := range policies.scan(tx, "id") {
-		describe(&c.Policies, p.ID, p.Hash, &p.ACLPolicy, p.ModifyIndex > since)
+		addChange(&c.Policies, p.ID, p.Hash, &p.ACLPolicy, p.ModifyIndex > since)
 	}
 	for r := range roles.scan(tx, "id") {
-		describe(&c.Roles, r.ID, r.Hash, &r.ACLRole, r.ModifyIndex > since)
+		addChange(&c.Roles, r.ID, r.Hash, &r.ACLRole, r.ModifyIndex > since)
 	}
 	if !withTokens {
 		return c
 	}
 	for t := range tokens.scan(tx, "id") {
 		if !t.Local {
-			describe(&c.Tokens, t.AccessorID, t.Hash, &t.ACLToken, t.ModifyIndex > since)
+			addChange(&c.Tokens, t.AccessorID, t.Hash, &t.ACLToken, t.ModifyIndex > since)
 		}
 	}
 	return c
 }
 
-func describe[Object any](c *api.ACLChanges[Object], id string, hash []byte, o *Object, modified bool) {
+func addChange[Object any](c *api.ACLChanges[Object], id string, hash []byte, o *Object, modified bool) {
 	if c.Hashes == nil {
 		c.Hashes = map[string][]byte{}
 	}

@@ -108,7 +108,7 @@ func preparePolicy(tx *store.Txn, p *api.ACLPolicy, op api.ACLOp) error {
 	case slash && first == "builtin" && p.Name != old.Name:
 		return invalid("Invalid Policy: invalid Name. Names cannot be prefixed with 'builtin/'")
 	}
-	if p.Rules != old.Rules { // an imported policy with unknown words can still be renamed
+	if p.Rules != old.Rules { // an imported policy with unknown keywords can still be renamed
 		if err := acl.Validate(p.Rules); err != nil {
 			return err
 		}
@@ -179,7 +179,7 @@ func prepareGrants(g *api.ACLGrants, owner string, local bool) error {
 	return nil
 }
 
-// distinct returns a new list with the first of all items that have the same content.
+// distinct returns a new list without duplicates, keeping the first occurrence of each item.
 func distinct[Item any](items []Item) []Item {
 	var kept []Item
 	seen := map[string]bool{}

@@ -21,7 +21,7 @@ func ByAccessor(tx *store.Txn, accessor string) *Token { return tokens.get(tx, a
 
 // Resolve combines BySecret and Token.Authorizer. It returns nil for an unknown secret.
 //
-// Unless there is something to watch, the result is memoized. The memo is attached to the row of the change
+// If ws is nil, the result is memoized. The memo is attached to the row of the change
 // index, which every ACL write replaces, so a transaction never sees the rights of another state.
 func Resolve(tx *store.Txn, ws store.WatchSet, realm acl.Realm, secret string) (*Token, *acl.Authorizer) {
 	if ws != nil {
@@ -88,7 +88,7 @@ func (t *Token) Identity(tx *store.Txn) api.ACLIdentity {
 	return id
 }
 
-// walk visits the token's policies, and its roles with theirs.
+// walk visits the token's policies, then each of its roles and that role's policies.
 func (t *Token) walk(tx *store.Txn, ws store.WatchSet, role func(*roleRow), policy func(*policyRow)) {
 	follow := func(links []api.ACLLink) {
 		for _, link := range links {

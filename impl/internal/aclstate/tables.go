@@ -30,7 +30,7 @@ const (
 )
 
 // Names in the store's index table. The tables share one index because links show the current names
-// of their targets: renaming a policy changes how tokens read.
+// of their targets: renaming a policy changes the result of reading a token.
 const (
 	changeIndex    = "acl"
 	bootstrapIndex = "acl-bootstrap"
@@ -109,7 +109,7 @@ func (expiryIndexer) FromArgs(...any) ([]byte, error) {
 	return nil, errors.New("the expiry index can only be scanned")
 }
 
-// A table is the name of a table with rows of type Row. Reads can fail only for a table or index
+// A table is the name of a memdb table with rows of type Row. Reads can fail only for a table or index
 // that is not in the schema, which is a bug; they panic then, so that no caller can mistake a
 // failed lookup of a denying policy for its absence.
 type table[Row any] string
@@ -170,15 +170,15 @@ func recordChange(tx *store.Txn, index uint64) error {
 	return errors.Join(err, tx.DropIndex(changeIndex), tx.SetIndex(changeIndex, max(last, index)))
 }
 
-// The insert functions store an object with the raft indexes that it has, and give it a hash unless
-// it has one from another datacenter or a snapshot.
+// The insert functions store an object without changing its raft indexes. They compute its hash unless
+// it already has one, from another datacenter or a snapshot.
 
 func insertToken(tx *store.Txn, t api.ACLToken) error {
 	if t.ExpirationTime != nil && t.ExpirationTime.IsZero() {
 		t.ExpirationTime = nil
 	}
 	if len(t.Hash) == 0 {
-		// The creation time stands for the fields that never change, the secret among them.
+		// The creation time is hashed in place of the immutable fields, which include the secret.
 		t.Hash = hash(t.Description, t.ACLGrants, t.Roles, t.CreateTime.UnixNano())
 	}
 	return tokens.insert(tx, t.ModifyIndex, &Token{t, acl.ImplicitGrants(t.ACLGrants)})

@@ -18,7 +18,7 @@ import (
 	"tribune/impl/text"
 )
 
-// Kind is the purpose of a token, by its name in the API and in the file.
+// Kind is the purpose of a token. Its value is the token's name in the API and in the token file.
 type Kind string
 
 // The kinds.
@@ -95,7 +95,7 @@ func (s *Store) load() error {
 	return nil
 }
 
-// Get returns the token for a purpose, or "". The default token stands in for all but the recovery
+// Get returns the token for a purpose, or "". The default token is the fallback for all but the recovery
 // and replication tokens.
 func (s *Store) Get(k Kind) string {
 	secrets := *s.effective.Load()
@@ -108,8 +108,8 @@ func (s *Store) Get(k Kind) string {
 // Source returns a function that calls Get.
 func (s *Store) Source(k Kind) func() string { return func() string { return s.Get(k) } }
 
-// Configure replaces the tokens of the configuration. It returns the kinds of those that have no
-// effect because the API has set others.
+// Configure replaces the configured tokens. It returns the kinds whose configured token has no effect
+// because a different one was set through the API.
 func (s *Store) Configure(configured Secrets) (overridden []Kind) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,6 +1,6 @@
 // Package archive reads and writes the container of Consul's snapshots: a gzip-compressed tar file
 // with meta.json, state.bin, and their hashes in SHA256SUMS. It streams the state in both directions
-// and does not interpret it. The error texts follow Consul's, since clients match on them.
+// and does not interpret it. The error messages follow Consul's, since clients match on them.
 package archive
 
 import (
@@ -24,7 +24,7 @@ const (
 	sumsFile  = "SHA256SUMS"
 )
 
-// MaxStateSize is the largest state, in unpacked bytes, that is read.
+// MaxStateSize is the largest state, in uncompressed bytes, that a reader accepts.
 const MaxStateSize = 16 << 30
 
 // maxOtherSize limits each of the other files, and the padding after the last one.
@@ -41,11 +41,11 @@ func Write(w io.Writer, meta Meta, state func(io.Writer) error) error {
 		return err
 	}
 	tw := tar.NewWriter(zw)
-	description, err := json.Marshal(meta)
+	metaJSON, err := json.Marshal(meta)
 	if err != nil {
 		return err
 	}
-	metaSum, err := addBytes(tw, MetaFile, append(description, '\n'))
+	metaSum, err := addBytes(tw, MetaFile, append(metaJSON, '\n'))
 	if err != nil {
 		return err
 	}

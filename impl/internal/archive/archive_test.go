@@ -20,8 +20,8 @@ const (
 	testState = "the state"
 )
 
-// packed returns a tar file with the given names and contents.
-func packed(t *testing.T, files ...string) string {
+// makeTar returns a tar file with the given names and contents.
+func makeTar(t *testing.T, files ...string) string {
 	t.Helper()
 	var b strings.Builder
 	tw := tar.NewWriter(&b)
@@ -49,20 +49,20 @@ func TestStream(t *testing.T) {
 			sha256.Sum256([]byte(testState)), "state.bin")
 	}
 	list := sums("%x  %s\n")
-	good := packed(t, "meta.json", testMeta, "state.bin", testState, "SHA256SUMS", list)
+	good := makeTar(t, "meta.json", testMeta, "state.bin", testState, "SHA256SUMS", list)
 	var huge strings.Builder // only the header: the size must be rejected before the content is read
 	tar.NewWriter(&huge).WriteHeader(&tar.Header{Name: "state.bin", Size: archive.MaxStateSize + 1})
 
 	for _, tt := range []struct{ name, tar, wantErr string }{
 		{"plain", good, ""},
 		{"padded", good + strings.Repeat("\x00", 10240), ""},
-		{"by hand", packed(t, "./", "", "./SHA256SUMS", sums("%X *./%s\r\n"), "./state.bin", testState, "./meta.json", testMeta), ""},
+		{"by hand", makeTar(t, "./", "", "./SHA256SUMS", sums("%X *./%s\r\n"), "./state.bin", testState, "./meta.json", testMeta), ""},
 		{"trailing data", good + "x", "unexpected data after the end"},
 		{"changed state", strings.Replace(good, testState, "THE STATE", 1), `hash check failed for "state.bin"`},
-		{"no hashes", packed(t, "meta.json", testMeta, "state.bin", testState), `list missing hash for "meta.json"`},
-		{"no state", packed(t, "meta.json", testMeta, "SHA256SUMS", list), `file missing for "state.bin"`},
-		{"two states", packed(t, "state.bin", "", "state.bin", ""), `unexpected file "state.bin"`},
-		{"foreign", packed(t, "photo.jpg", ""), `unexpected file "photo.jpg" in snapshot`},
+		{"no hashes", makeTar(t, "meta.json", testMeta, "state.bin", testState), `list missing hash for "meta.json"`},
+		{"no state", makeTar(t, "meta.json", testMeta, "SHA256SUMS", list), `file missing for "state.bin"`},
+		{"two states", makeTar(t, "state.bin", "", "state.bin", ""), `unexpected file "state.bin"`},
+		{"foreign", makeTar(t, "photo.jpg", ""), `unexpected file "photo.jpg" in snapshot`},
 		{"too large", huge.String(), "more than the limit"},
 	} {
 		var b bytes.Buffer
@@ -71,15 +71,16 @@ func TestStream(t *testing.T) {
 		zw.Close()
 		meta, state, err := read(b.Bytes())
 		if tt.wantErr == "" && (err != nil || meta.Index != 7 || string(state) != testState) {
-			t.Errorf("%s: got index %d, state %q, error %v; want 7, %q", tt.name, meta.Index, state, err, testState)
+			t.Errorf("%s: Stream() = index %d, state %q, error %v; want 7, %q, nil",
+				tt.name, meta.Index, state, err, testState)
 		}
 		if !strings.Contains(fmt.Sprint(err), tt.wantErr) {
-			t.Errorf("%s: error = %v, want %q", tt.name, err, tt.wantErr)
+			t.Errorf("%s: Stream() error = %v, want an error containing %q", tt.name, err, tt.wantErr)
 		}
 	}
 }
 
-func TestDamageIsDetected(t *testing.T) {
+func TestCorruptionIsDetected(t *testing.T) {
 	var b bytes.Buffer
 	want := archive.Meta{Version: 1, Index: 7, Size: int64(len(testState))}
 	if err := archive.Write(&b, want, func(w io.Writer) error {
@@ -93,13 +94,13 @@ func TestDamageIsDetected(t *testing.T) {
 	}
 	for i := range b.Len() {
 		if _, _, err := read(b.Bytes()[:i]); err == nil {
-			t.Errorf("the first %d of %d bytes were accepted", i, b.Len())
+			t.Errorf("Stream(first %d of %d bytes) succeeded, want an error", i, b.Len())
 		}
 		changed := bytes.Clone(b.Bytes())
 		changed[i] ^= 0x10
 		// A few bytes, such as gzip's timestamp, have no effect on the content.
 		if meta, state, err := read(changed); err == nil && (!reflect.DeepEqual(meta, want) || string(state) != testState) {
-			t.Errorf("with byte %d changed: got %+v and %q, want an error", i, meta, state)
+			t.Errorf("Stream(archive with byte %d changed) = %+v, %q; want an error or the original content", i, meta, state)
 		}
 	}
 }

@@ -20,9 +20,9 @@ import (
 	"github.com/klauspost/compress/gzip"
 )
 
-// A Source passes the state of a snapshot to consume, and returns the snapshot's description. The
+// A Source passes the state of a snapshot to consume, and returns the snapshot's metadata. The
 // checksums follow the state, so what consume has read may be used only if the Source succeeds.
-// Damage is reported in preference to an error of consume, which it may have caused.
+// A corrupt archive is reported in preference to an error from consume, since corruption may have caused that error.
 type Source func(consume func(state io.Reader) error) (Meta, error)
 
 // Stream returns the Source for the archive in r. It can be called once.
@@ -73,12 +73,12 @@ func File(f *os.File) Source {
 }
 
 func readTar(r io.Reader, consume func(io.Reader)) (Meta, error) {
-	var description, list bytes.Buffer
+	var metaJSON, list bytes.Buffer
 	files := map[string]struct {
 		limit int64
 		to    io.Writer
 	}{
-		MetaFile:  {maxOtherSize, &description},
+		MetaFile:  {maxOtherSize, &metaJSON},
 		StateFile: {MaxStateSize, io.Discard},
 		sumsFile:  {maxOtherSize, &list},
 	}
@@ -116,7 +116,7 @@ func readTar(r io.Reader, consume func(io.Reader)) (Meta, error) {
 		return Meta{}, err
 	}
 	var meta Meta
-	if err := json.Unmarshal(description.Bytes(), &meta); err != nil {
+	if err := json.Unmarshal(metaJSON.Bytes(), &meta); err != nil {
 		return Meta{}, fmt.Errorf("failed to decode snapshot metadata: %w", err)
 	}
 	if meta.Version > raft.SnapshotVersionMax {

@@ -32,7 +32,7 @@ func Filter[Item any](a *acl.Authorizer, meta *api.QueryMeta, items []Item,
 	return kept
 }
 
-// FilterServiceNames is Filter for the tags of services by name.
+// FilterServiceNames is like Filter, for a map from service names to tags.
 func FilterServiceNames(a *acl.Authorizer, meta *api.QueryMeta, services map[string][]string) map[string][]string {
 	hidden := func(name string, _ []string) bool { return !a.Allows(acl.Service, acl.Read, name) }
 	for name := range services {
@@ -60,7 +60,7 @@ func EntryVisible(a *acl.Authorizer, e **api.DirEntry) bool {
 // NodeVisible reports whether a token may see a node.
 func NodeVisible(a *acl.Authorizer, n *api.Node) bool { return a.Allows(acl.Node, acl.Read, n.Node) }
 
-// ServiceVisible reports whether a token may see an instance, apart from its node.
+// ServiceVisible reports whether a token may see a service instance. It does not check the node.
 func ServiceVisible(a *acl.Authorizer, s *api.NodeService) bool {
 	return a.Allows(acl.Service, acl.Read, s.Service)
 }
@@ -99,8 +99,8 @@ func CoordinateVisible(a *acl.Authorizer, c *api.NodeCoordinate) bool {
 	return a.Allows(acl.Node, acl.Read, c.Node)
 }
 
-// QueryVisible reports whether a token may see a prepared query in a list. The ID of a query
-// without a name is a secret.
+// QueryVisible reports whether a token may see a prepared query in a list. Knowing the ID of an
+// unnamed query is enough to use it, so such a query is treated as a secret.
 func QueryVisible(a *acl.Authorizer, q *api.PreparedQuery) bool {
 	return SecretsVisible(a) || !unnamed(q) && a.Allows(acl.Query, acl.Read, q.Name)
 }

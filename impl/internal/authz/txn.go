@@ -26,7 +26,7 @@ func Txn(tx *store.Txn, a *acl.Authorizer, ops []api.TxnOp) []api.TxnError {
 	return refused
 }
 
-// step checks an operation. If several of its fields are set, it picks the same one as the state machine.
+// step authorizes one operation. If several fields of op are set, it picks the same field as the state machine.
 func (w *catalogWrite) step(op api.TxnOp) error {
 	sets := func(verb string) bool { return verb == api.TxnSet || verb == api.TxnCAS }
 	switch {
@@ -53,7 +53,7 @@ func (w *catalogWrite) step(op api.TxnOp) error {
 	return errors.New("no operation specified")
 }
 
-// sessionStep checks the destruction of a session. If the session has ended it uses the node in the
+// sessionStep authorizes the destruction of a session. If the session no longer exists, it checks the node in the
 // request, since a transaction that needs no right at all would let anyone fill the log.
 func sessionStep(tx *store.Txn, a *acl.Authorizer, s api.Session) error {
 	stored, err := session.Find(tx, s.ID)

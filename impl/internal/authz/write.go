@@ -1,9 +1,9 @@
 // Package authz defines which rights each operation on the replicated state needs, and which parts of
 // a result a token may see.
 //
-// The checks of writes take a transaction because the rights depend on what is overwritten. The
-// leader runs them before it appends a command, and the state machine again when it applies it, so
-// they must be deterministic.
+// The functions that authorize writes take a transaction, because the required rights depend on what is
+// overwritten. They run on the leader before it appends a command, and again in the state machine when
+// the command is applied, so they must be deterministic.
 package authz
 
 import (
@@ -21,7 +21,7 @@ import (
 	"tribune/impl/store"
 )
 
-// KV checks a write to the key/value store.
+// KV authorizes a write to the key/value store.
 func KV(_ *store.Txn, a *acl.Authorizer, r api.KVApplyRequest) error {
 	if r.Op == api.KVDeleteTree {
 		return a.CheckTree(r.Entry.Key)
@@ -29,7 +29,7 @@ func KV(_ *store.Txn, a *acl.Authorizer, r api.KVApplyRequest) error {
 	return a.Check(acl.Key, acl.Write, r.Entry.Key)
 }
 
-// Register checks a registration.
+// Register authorizes a catalog registration.
 func Register(tx *store.Txn, a *acl.Authorizer, r api.RegisterRequest) error {
 	checks := r.Checks
 	if r.Check != nil {
@@ -40,7 +40,7 @@ func Register(tx *store.Txn, a *acl.Authorizer, r api.RegisterRequest) error {
 		return err
 	}
 	if r.Service == nil && len(checks) == 0 {
-		nodes = append(nodes, r.Node) // even a no-op must not add a log entry without a right
+		nodes = append(nodes, r.Node) // even a no-op adds a log entry, so it must require a right
 	}
 	for _, name := range nodes {
 		if err := a.Check(acl.Node, acl.Write, name); err != nil {
@@ -61,7 +61,7 @@ func Register(tx *store.Txn, a *acl.Authorizer, r api.RegisterRequest) error {
 	return nil
 }
 
-// Deregister checks a removal from the catalog. The right to write a node covers its services and checks.
+// Deregister authorizes a removal from the catalog. The right to write a node covers its services and checks.
 func Deregister(tx *store.Txn, a *acl.Authorizer, r api.DeregisterRequest) error {
 	w := catalogWrite{tx: tx, a: a}
 	switch err := w.node(r.Node); {
@@ -91,7 +91,7 @@ func Check(a *acl.Authorizer, c *api.HealthCheck) error {
 	return a.Check(acl.Node, acl.Write, c.Node)
 }
 
-// A catalogWrite checks the steps of one command. It uses the stored names, not those in the
+// A catalogWrite authorizes the steps of one command. It uses the stored names, not those in the
 // request: the catalog ignores case and finds services by ID, whereas rules do neither.
 type catalogWrite struct {
 	tx    *store.Txn
@@ -165,8 +165,8 @@ func (w *catalogWrite) setCheck(node string, c *api.HealthCheck) error {
 	return err
 }
 
-// OnNode checks the right to write a resource that is named after a node, in the catalog's spelling
-// of that name.
+// OnNode checks the right to write a resource that is named after a node. Node names are case-insensitive
+// but rules are not, so it uses the name as stored in the catalog if the node exists.
 func OnNode(tx *store.Txn, a *acl.Authorizer, r acl.Resource, node string) error {
 	stored, err := catalog.Find(tx, node)
 	if err != nil {
@@ -178,7 +178,7 @@ func OnNode(tx *store.Txn, a *acl.Authorizer, r acl.Resource, node string) error
 	return a.Check(r, acl.Write, node)
 }
 
-// Session checks the creation or destruction of a session.
+// Session authorizes the creation or destruction of a session.
 func Session(tx *store.Txn, a *acl.Authorizer, r api.SessionApplyRequest) error {
 	if r.Op == api.SessionCreate {
 		if err := OnNode(tx, a, acl.Session, r.Session.Node); err != nil {
@@ -197,7 +197,7 @@ func ExistingSession(tx *store.Txn, a *acl.Authorizer, id string) error {
 	return OnNode(tx, a, acl.Session, s.Node)
 }
 
-// Query checks a write of a prepared query, under its new and its old name.
+// Query authorizes a write of a prepared query, under its new and its old name.
 func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 	if r.Op != api.QueryDelete {
 		if err := onQuery(a, acl.Write, &r.Query); err != nil {
@@ -236,12 +236,12 @@ func onQuery(a *acl.Authorizer, need acl.Level, q *api.PreparedQuery) error {
 
 func unnamed(q *api.PreparedQuery) bool { return q.Name == "" && q.Template.Type == "" }
 
-// Autopilot checks a change of the autopilot configuration.
+// Autopilot authorizes a change of the autopilot configuration.
 func Autopilot(_ *store.Txn, a *acl.Authorizer, _ api.AutopilotApplyRequest) error {
 	return a.Check(acl.Operator, acl.Write, "")
 }
 
-// ACL checks a write of a token, policy or role.
+// ACL authorizes a write of a token, policy or role.
 func ACL(_ *store.Txn, a *acl.Authorizer, r api.ACLApplyRequest) error {
 	if err := a.Check(acl.ACL, acl.Write, ""); err != nil {
 		return err

@@ -17,7 +17,8 @@ import (
 const (
 	minRetry = 250 * time.Millisecond
 	maxRetry = 15 * time.Second
-	// minRenewal keeps a server that refuses every certificate from causing a flood of requests.
+	// minRenewal is the minimum time between renewals. It prevents a flood of requests if a server
+	// rejects every certificate.
 	minRenewal = 10 * time.Second
 )
 
@@ -43,7 +44,7 @@ func Run(ctx context.Context, store *tlsconfig.Store, sign Signer, log *slog.Log
 		log.Info("auto_encrypt: obtained a certificate", "expires", cert.Leaf.NotAfter)
 		sleep(ctx, minRenewal, nil)
 		select {
-		case <-store.Rejected(): // may concern the previous certificate
+		case <-store.Rejected(): // discard it: the rejected certificate may be the previous one
 		default:
 		}
 		// The lifetime does not depend on this machine's clock, unlike the time until NotAfter.

@@ -26,19 +26,19 @@ func TestRun(t *testing.T) {
 			issued.Add(1)
 			return pki.IssueFor(ca.Pair, csr, pki.Client.Identity("dc1", "consul"), time.Now(), 72*time.Hour)
 		}, slog.New(slog.DiscardHandler))
-		after := func(d time.Duration, want int32) {
+		sleepAndCheck := func(d time.Duration, want int32) {
 			t.Helper()
 			time.Sleep(d)
 			if got := issued.Load(); got != want {
-				t.Errorf("after %v: %d certificates issued, want %d", time.Since(start), got, want)
+				t.Errorf("after %v: Run() obtained %d certificates, want %d", time.Since(start), got, want)
 			}
 		}
-		after(time.Minute+maxRetry, 1)
-		after(35*time.Hour, 1)
-		after(21*time.Hour, 2)
+		sleepAndCheck(time.Minute+maxRetry, 1)
+		sleepAndCheck(35*time.Hour, 1)
+		sleepAndCheck(21*time.Hour, 2)
 		store.ReportRejected()
-		after(time.Second, 3)
-		store.ReportRejected() // of a connection that began before the renewal
-		after(time.Minute, 3)
+		sleepAndCheck(time.Second, 3)
+		store.ReportRejected() // comes from a connection opened before the renewal, so it must be ignored
+		sleepAndCheck(time.Minute, 3)
 	})
 }

@@ -39,7 +39,7 @@ const (
 // Schedule saves snapshots at an interval.
 type Schedule struct {
 	config   Config
-	last     atomic.Pointer[time.Time] // of the newest good snapshot, or of the start if there is none
+	last     atomic.Pointer[time.Time] // time of the newest verified snapshot, or the start time if there is none
 	failures metrics.Counter
 }
 
@@ -107,7 +107,8 @@ func (s *Schedule) save() error {
 	}
 	s.last.Store(&now)
 	s.config.Logger.Info("saved and verified a scheduled snapshot", "file", s.file(now))
-	older = slices.DeleteFunc(older, now.Truncate(time.Second).Equal) // the clock may have been set back
+	// If the clock was set back, the new file may have the name of an old one. It must not be removed.
+	older = slices.DeleteFunc(older, now.Truncate(time.Second).Equal)
 	s.remove(older[:max(len(older)+1-s.config.Keep, 0)], "")
 	return nil
 }
@@ -123,7 +124,7 @@ func (s *Schedule) file(t time.Time) string {
 	return filepath.Join(s.config.Dir, s.prefix()+t.UTC().Format(nameLayout))
 }
 
-// list returns the times of this schedule's files with a suffix, oldest first.
+// list returns the timestamps of this schedule's snapshot files that have the given suffix, oldest first.
 func (s *Schedule) list(suffix string) ([]time.Time, error) {
 	entries, err := os.ReadDir(s.config.Dir)
 	var times []time.Time

@@ -75,7 +75,7 @@ func Record(ctx context.Context, client *capi.Client, dir string, o Options) err
 		return fmt.Errorf("querying the agent: %w", err)
 	}
 	var members []api.Member
-	_, _ = client.Raw().Query("/v1/agent/members", &members, stale(ctx)) // without them, node IDs are hidden too
+	_, _ = client.Raw().Query("/v1/agent/members", &members, stale(ctx)) // on failure, their node IDs are redacted
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
@@ -127,7 +127,8 @@ func (r *recorder) record(ctx context.Context) {
 		if period.Err() != nil {
 			return
 		}
-		// Folders are named by the second, so no sample may come within a second of the last one.
+		// Directory names have a resolution of one second, so skip a sample that would be taken within a
+		// second of the final sample at the deadline.
 		var next <-chan time.Time
 		if end, _ := period.Deadline(); time.Until(end) > r.Interval+time.Second {
 			next = time.After(r.Interval)
@@ -163,7 +164,8 @@ func (r *recorder) endpoint(ctx context.Context, path string) func(file string) 
 	}
 }
 
-// profile captures one of Go's profiles. They hold call stacks and counts, but no content of memory.
+// profile captures one of Go's profiles. They hold call stacks and counts but no memory contents, so
+// they need no redaction.
 func (r *recorder) profile(fetch func() ([]byte, error)) func(file string) error {
 	return func(file string) error {
 		b, err := fetch()
@@ -191,7 +193,7 @@ func (r *recorder) followLog(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
-	// The client sends empty lines from the end of the response until it is stopped.
+	// After the response ends, the Consul client keeps sending empty lines until stop is closed.
 	for line := <-lines; line != ""; line = <-lines {
 		err = cmp.Or(err, r.add(file, strings.NewReader(r.redactor.text(line)+"\n")))
 	}

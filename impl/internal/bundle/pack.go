@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 )
 
-// Suffix ends the name of a packed recording.
+// Suffix is the file name extension of a packed recording.
 const Suffix = ".tar.gz"
 
 // Pack replaces a directory by an archive that unpacks to it.

@@ -47,8 +47,8 @@ func (r *redactor) text(s string) string {
 	for _, secret := range r.secrets {
 		s = secret.ReplaceAllString(s, "${1}"+hidden+"${2}")
 	}
-	// Any other UUID may be a token, or the ID that gives access to a prepared query. A short hash still
-	// shows which lines concern the same one.
+	// A UUID that is not a node ID may be a token, or the ID that gives access to a prepared query.
+	// Replacing it with a short hash still shows which lines mention the same UUID.
 	return r.uuid.ReplaceAllStringFunc(s, func(id string) string {
 		if r.nodeIDs[id] {
 			return id
@@ -58,7 +58,7 @@ func (r *redactor) text(s string) string {
 	})
 }
 
-// tree redacts decoded JSON in place. All text below a field with a secret's name is hidden.
+// tree redacts decoded JSON in place. Every string nested in a field whose name suggests a secret is hidden.
 func (r *redactor) tree(v any, secret bool) any {
 	switch v := v.(type) {
 	case map[string]any:

@@ -20,7 +20,7 @@ import (
 const MaxDepth = 64
 
 // Parse returns the syntax tree of src, which may have any encoding that [text.Decode] accepts and
-// any line ends. Token.Value does not panic for the tokens of the tree. Errors begin with
+// any line endings. Token.Value does not panic for the tokens of the tree. Errors begin with
 // "line N: " if the line is known.
 func Parse(src []byte) (*ast.File, error) {
 	src, err := text.Decode(src)
@@ -35,7 +35,7 @@ func Parse(src []byte) (*ast.File, error) {
 	return file, withLine(err)
 }
 
-// Decode is like Parse, and also returns the values. The blocks with one key become a
+// Decode is like Parse, and also returns the values. Blocks that share a key become a
 // []map[string]any. In both results a label is a nested block.
 func Decode(src []byte) (map[string]any, *ast.File, error) {
 	file, err := Parse(src)

@@ -42,7 +42,7 @@ func errorAt(pos token.Pos, format string, args ...any) error {
 type structure struct {
 	open  []bracket
 	depth int // sum of the levels of open
-	keys  int // key and labels of the current item
+	keys  int // number of keys (the name and its labels) read for the current item
 	prev  token.Token
 }
 

@@ -21,7 +21,7 @@ func Worse(a, b string) string {
 	return [...]string{api.HealthPassing, api.HealthWarning, api.HealthCritical}[max(Severity(a), Severity(b))]
 }
 
-// Worst returns the worst status of checks. Without any it is passing.
+// Worst returns the worst status of checks. It returns passing if there are none.
 func Worst(checks []*api.HealthCheck) string {
 	status := api.HealthPassing
 	for _, c := range checks {

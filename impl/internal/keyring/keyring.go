@@ -55,8 +55,8 @@ type Keyring struct {
 }
 
 // Open returns the keyring in file. If the file does not exist, the keyring starts with the initial
-// keys or, without any, with those of the previous Open. Open returns nil if there is no key at
-// all. An empty file name keeps the keys in memory.
+// keys or, if there are none, with the unconfirmed keys that an earlier Open saved. Open returns nil if
+// there is no key at all. An empty file name keeps the keys in memory.
 func Open(file string, initial [][]byte) (*Keyring, error) {
 	k := &Keyring{file: file}
 	keys, err := k.load(initial)
@@ -166,7 +166,7 @@ func (k *Keyring) save(keys [][]byte) error {
 	return nil
 }
 
-// Check returns the reason why Apply would refuse an operation.
+// Check returns the error with which Apply would reject an operation, or nil.
 func (k *Keyring) Check(op Op, key []byte) error {
 	if op == List {
 		return nil

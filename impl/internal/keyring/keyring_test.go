@@ -69,13 +69,13 @@ func TestFileWinsOnceConfirmed(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "local.keyring")
 	open(t, file, key('a'))
 	if got := letters(open(t, file)); got != "a" {
-		t.Errorf("keys without an initial key = %q, want a", got)
+		t.Errorf("Open(no initial keys) has keys %q, want a", got)
 	}
 	if err := open(t, file, key('b')).Confirm(); err != nil {
 		t.Fatal(err)
 	}
 	if got := letters(open(t, file, key('c'))); got != "b" {
-		t.Errorf("keys after b was confirmed = %q, want b", got)
+		t.Errorf("Open(initial key c) after Confirm() of b has keys %q, want b", got)
 	}
 }
 
@@ -91,7 +91,7 @@ func TestParse(t *testing.T) {
 		_, err := parse([]byte(content))
 		if (err == nil) != (wantErr == "") ||
 			err != nil && (!strings.Contains(err.Error(), wantErr) || strings.Contains(err.Error(), a)) {
-			t.Errorf("parse(%q): error = %v, want %q and no key", content, err, wantErr)
+			t.Errorf("parse(%q): error = %v, want an error containing %q but no key", content, err, wantErr)
 		}
 	}
 }

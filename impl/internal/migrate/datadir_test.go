@@ -38,7 +38,7 @@ func TestReadDataDir(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, _, err := migrate.ReadDataDir(dir); !strings.Contains(fmt.Sprint(err), "is damaged") {
-			t.Errorf("ReadDataDir(%s) with an overwritten state: error %v, want one about damage", tt.name, err)
+			t.Errorf("ReadDataDir(%s) with an overwritten state: error = %v, want %q", tt.name, err, "is damaged")
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package migrate reads the data of a Consul cluster, and finds what would be lost by loading them into
+// Package migrate reads the data of a Consul cluster, and finds what would be lost by loading it into
 // a Tribune cluster.
 package migrate
 

@@ -12,7 +12,7 @@ import (
 // Service is a service with the health of its instances.
 type Service struct {
 	Name      string
-	Tags      []string `json:",omitempty"` // of the instances that match
+	Tags      []string `json:",omitempty"` // union of the tags of the matching instances
 	Instances Counts
 }
 
@@ -27,7 +27,7 @@ func Services(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (uint
 	var rows []*Service
 	for _, i := range instances {
 		s := services[strings.ToLower(i.Service)]
-		if s.Tags == nil { // its first match
+		if s.Tags == nil { // the service's first matching instance
 			s.Tags = []string{}
 			rows = append(rows, s)
 		}

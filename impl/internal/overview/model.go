@@ -16,7 +16,8 @@ import (
 	"tribune/impl/store"
 )
 
-// model is the part of the catalog that a request names and may read, with all statuses.
+// model is the part of the catalog that a request selects and may read, with the computed status of
+// each node and instance.
 type model struct {
 	index                      uint64
 	nodes                      []*node
@@ -26,15 +27,15 @@ type model struct {
 type node struct {
 	*api.Node
 	status    string
-	checks    []*api.HealthCheck // without those of services
+	checks    []*api.HealthCheck // node-level checks only
 	instances []instance
 }
 
 type instance struct {
 	*api.NodeService
 	node   *node
-	status string             // of its own checks and those of its node
-	checks []*api.HealthCheck // without those of the node
+	status string             // worst status of the instance's checks and its node's checks
+	checks []*api.HealthCheck // service-level checks only
 }
 
 func load(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (m model, err error) {
@@ -62,7 +63,7 @@ func load(tx *store.Txn, ws store.WatchSet, r Request, canRead Rights) (m model,
 			m.instanceCounts.add(status)
 		}
 		if r.Service != "" && len(n.instances) == 0 {
-			continue // the node would reveal where a service runs that the caller may not read
+			continue // listing the node would reveal the location of a service that the caller may not read
 		}
 		m.nodes = append(m.nodes, n)
 		m.nodeCounts.add(n.status)
@@ -76,7 +77,7 @@ func selects(want, name string) bool { return want == "" || strings.EqualFold(wa
 // worstFirst compares two statuses for sorting.
 func worstFirst(a, b string) int { return cmp.Compare(health.Severity(b), health.Severity(a)) }
 
-// withTimes returns checks with their times, the worst first.
+// withTimes returns checks with the time of their last status change, the worst first.
 func withTimes(tx *store.Txn, checks []*api.HealthCheck) []Check {
 	out := make([]Check, len(checks))
 	for i, c := range checks {
@@ -95,8 +96,8 @@ func newPage[Row, Item any](m model, r Request, rows []Row, item func(Row) Item)
 	return p
 }
 
-// search keeps the rows that match a request. Its words are looked for in a row's texts, and its
-// filter must hold for one of the row's subjects.
+// search returns the rows that match r: every word of r.Search must occur in texts(row), and r.Filter
+// must match at least one element of subjects(row).
 func search[Row, Subject any](rows []Row, r Request, texts func(Row) []string,
 	subjects func(Row) []Subject) ([]Row, error) {
 	if words := ParseWords(r.Search); len(words) > 0 {

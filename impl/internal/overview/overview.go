@@ -18,7 +18,7 @@ type Request struct {
 	Node    string // only this node
 	Service string // only instances of this service
 	ID      string // only the instance or session with this ID
-	Search  string // words that must all occur in an item, in any case
+	Search  string // words that must all occur in an item, ignoring case
 	Offset  int
 	Limit   int // 0: PageSize
 	api.QueryOptions
@@ -28,13 +28,13 @@ type Request struct {
 type Page[Item any] struct {
 	Items []Item
 	Total int // items on all pages
-	// Nodes and Instances count what the request could have found, before its search and filter.
+	// Nodes and Instances count everything that the request selects, before Search and Filter are applied.
 	Nodes, Instances Counts
 
 	QueryMeta api.QueryMeta `codec:"QueryMeta" json:"-"`
 }
 
-// Rights report what the caller may read. Everything else is left out, also from all counts.
+// Rights report what the caller may read. Everything else is omitted from both items and counts.
 type Rights struct {
 	Node, Service, Key func(name string) bool
 	Session            func(node string) bool
@@ -92,7 +92,7 @@ type Words []string
 // ParseWords splits a search into its words.
 func ParseWords(search string) Words { return strings.Fields(strings.ToLower(search)) }
 
-// Match reports whether each word occurs in one of the texts, in any case.
+// Match reports whether each word occurs in one of the texts, ignoring case.
 func (w Words) Match(texts ...string) bool {
 	if len(w) == 0 {
 		return true

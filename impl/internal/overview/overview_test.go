@@ -19,7 +19,7 @@ import (
 // change sets the status of the check of a node, or of a service on it.
 type change struct{ node, service, status string }
 
-// apply makes changes to an empty catalog, one a second.
+// apply applies changes to an empty catalog, with timestamps one second apart.
 func apply(t rapid.TB, changes []change) *store.Txn {
 	s, err := store.New(append(catalog.Tables(), since.Tables()...)...)
 	if err != nil {
@@ -92,7 +92,7 @@ func TestServicesAgreeWithHealth(t *testing.T) {
 			t.Fatalf("Services = %+v, %v; want %+v", got, err, want)
 		}
 		if _, nodes, err := overview.Nodes(tx, nil, overview.Request{Service: "secret"}, rights); err != nil || nodes.Total > 0 {
-			t.Fatalf("Nodes of a hidden service = %+v, %v; want none", nodes, err)
+			t.Fatalf("Nodes(Service: secret) = %+v, %v; want none", nodes, err)
 		}
 	})
 }

@@ -18,9 +18,9 @@ type Problem struct {
 	Service   string // empty for a node
 	ServiceID string
 	Address   string
-	Status    string    // of an instance, this includes the checks of its node
+	Status    string    // for an instance, this includes the checks of its node
 	Since     time.Time // when it got that status; zero if unknown
-	Checks    []Check   // those that do not pass, the worst first
+	Checks    []Check   // the checks that are not passing, the worst first
 	// Affected are the services with an instance that depends on the checks, with their health in
 	// the whole datacenter. Those with the fewest passing instances come first.
 	Affected []Service
@@ -31,7 +31,7 @@ type problem struct {
 	node     *node
 	instance *instance // nil for the node itself
 	failing  []*api.HealthCheck
-	rank     time.Time // position in the list
+	rank     time.Time // sort key; later times come first
 }
 
 // Problems lists what is not passing, the newest first. The problems of the instances on a failing

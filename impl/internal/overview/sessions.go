@@ -16,7 +16,7 @@ import (
 // Session is a session with the locks that it holds.
 type Session struct {
 	api.Session
-	Since      time.Time // of its creation; zero if unknown
+	Since      time.Time // creation time; zero if unknown
 	Locks      []Lock    // at most PageSize
 	TotalLocks int
 }

@@ -109,7 +109,8 @@ type Plan struct {
 }
 
 // Lossless reports whether From has every acknowledged write. That is certain only if it could win an
-// election: if no log in a majority of the voters is more up to date (Ongaro and Ousterhout, section 5.4.1).
+// election, that is, if its log is at least as up to date as the logs of a majority of the voters
+// (Ongaro and Ousterhout, section 5.4.1).
 func (p Plan) Lossless() bool { return p.Voters-len(p.Missing) > p.Voters/2 }
 
 // Choose returns the plan that starts from the most up-to-date of one or more survivors.

@@ -9,7 +9,7 @@ import (
 	"tribune/impl/internal/recovery"
 )
 
-// survivor returns the data of a server whose group has a voter for each letter.
+// survivor returns the data of a server whose raft configuration has one voter for each letter of group.
 func survivor(id, group string, term, index uint64) recovery.Survivor {
 	s := recovery.Survivor{Dir: id, Disk: consensus.Disk{ID: id, LastTerm: term, LastIndex: index}}
 	for _, voter := range group {

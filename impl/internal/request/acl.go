@@ -69,7 +69,7 @@ func ACLReplication() Method[api.QueryOptions, api.ACLReplicationStatus] {
 	}
 }
 
-// WithToken returns stubs that give a request without a token the current result of token.
+// WithToken returns stubs that call token to fill in the token of any request that has none.
 func WithToken(b Backend, token func() string) Stubs { return NewStubs(tokenBackend{b, token}) }
 
 type tokenBackend struct {

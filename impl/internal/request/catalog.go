@@ -58,7 +58,7 @@ func ServiceChecks() Method[api.CatalogRequest, api.List[api.HealthCheck]] {
 	}
 }
 
-// ChecksInState lists the checks in a state, or in any.
+// ChecksInState lists the checks that have a given status, or all checks for the state "any".
 func ChecksInState() Method[api.CatalogRequest, api.List[api.HealthCheck]] {
 	return Method[api.CatalogRequest, api.List[api.HealthCheck]]{
 		Name: api.MethodChecksInState, Kind: BlockingRead,

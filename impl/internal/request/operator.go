@@ -23,7 +23,7 @@ func RaftConfiguration() Method[api.QueryOptions, api.RaftConfiguration] {
 	}
 }
 
-// RemovePeer removes a server from the raft group. A live one is added again.
+// RemovePeer removes a server from the raft group. The leader adds it back if it is still alive.
 func RemovePeer() Method[api.RaftPeerRequest, api.WriteResponse] {
 	return Method[api.RaftPeerRequest, api.WriteResponse]{
 		Name: api.MethodRemovePeer, Kind: Write,

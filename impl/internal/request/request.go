@@ -18,7 +18,7 @@ import (
 type Kind int
 
 const (
-	// Write changes the state. It is retried only if it certainly had no effect.
+	// Write changes the state. It is retried only if it is known not to have been applied.
 	Write Kind = iota
 	// IdempotentWrite is a write that may safely be applied twice.
 	IdempotentWrite
@@ -30,9 +30,9 @@ const (
 
 // Spec describes a request.
 type Spec struct {
-	Name string // on the wire; it never changes
+	Name string // RPC method name; part of the wire protocol, so it must not change
 	Kind Kind
-	// AnyServer lets the first server of the datacenter handle the request, outside the rate
+	// AnyServer lets whichever server of the datacenter receives the request handle it, exempt from rate
 	// limits. Other requests go to the leader, except for stale reads.
 	AnyServer bool
 	// ServersOnly marks a request that client agents never send.
@@ -90,14 +90,14 @@ type Call struct {
 	Response any // points to the method's Resp
 
 	Datacenter string            // empty for the local datacenter
-	Token      *string           // inside Request; nil if it has no options
-	Query      *api.QueryOptions // inside Request; nil if it has none
+	Token      *string           // points into Request; nil if Request has no options
+	Query      *api.QueryOptions // points into Request; nil if Request has no QueryOptions
 
 	waitUntil time.Time
 }
 
 // Attempt prepares c for being sent, and returns how long a server may block on it. A blocking
-// query that is sent again waits only for the rest of its time.
+// query that is retried waits only for the remainder of its original wait time.
 func (c *Call) Attempt(times api.QueryTimes) time.Duration {
 	if c.Query == nil || c.Query.MinQueryIndex == 0 {
 		return 0

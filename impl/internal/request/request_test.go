@@ -23,12 +23,12 @@ func TestRetryable(t *testing.T) {
 		{request.Spec{Name: "read", Kind: request.Read}, fault.Denied, false},
 	} {
 		if got := c.spec.Retryable(fault.New(c.kind, "failed")); got != c.want {
-			t.Errorf("Retryable of a %s after %q = %t, want %t", c.spec.Name, c.kind, got, c.want)
+			t.Errorf("%s: Retryable(error of kind %q) = %t, want %t", c.spec.Name, c.kind, got, c.want)
 		}
 	}
 }
 
-func TestRetryWaitsOnlyForTheRest(t *testing.T) {
+func TestRetryWaitsForRemainingTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		req := api.KVRequest{QueryOptions: api.QueryOptions{MinQueryIndex: 1, MaxQueryTime: time.Minute}}
 		c := request.KVGet().NewCall(&req, &api.KVResponse{})

@@ -7,7 +7,7 @@ import (
 	"tribune/impl/internal/keyring"
 )
 
-// Keyring lists or changes the keys of gossip. It needs no leader and may be repeated, since keys are
+// Keyring lists or changes the gossip encryption keys. It needs no leader and may be retried, since keys are
 // not part of the replicated state.
 func Keyring() Method[keyring.Request, []keyring.Response] {
 	return Method[keyring.Request, []keyring.Response]{

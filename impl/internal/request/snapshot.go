@@ -21,8 +21,8 @@ type Restore struct {
 	api.WriteOptions
 }
 
-// SnapshotRestore opens a stream that replaces the state by the archive in its input. Only the opening
-// is retried.
+// SnapshotRestore opens a stream that replaces the state by the archive in its input. Only opening
+// the stream is retried.
 func SnapshotRestore() Method[Restore, rpc.Stream] {
 	return Method[Restore, rpc.Stream]{
 		Name: "Snapshot.Restore", Kind: IdempotentWrite,

@@ -6,7 +6,7 @@ import (
 	"tribune/impl/api"
 )
 
-// Stubs offers requests as methods, for the interfaces of packages such as httpapi and dns. Servers
+// Stubs exposes requests as methods, to satisfy the interfaces of packages such as httpapi and dns. Servers
 // and client agents both embed it.
 type Stubs struct{ backend Backend }
 
@@ -53,7 +53,7 @@ func (s Stubs) ServiceChecks(ctx context.Context, r api.CatalogRequest) (api.Lis
 	return ServiceChecks().Do(ctx, s.backend, r)
 }
 
-// ChecksInState lists the checks in a state, or in any.
+// ChecksInState lists the checks that have a given status, or all checks for the state "any".
 func (s Stubs) ChecksInState(ctx context.Context, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
 	return ChecksInState().Do(ctx, s.backend, r)
 }

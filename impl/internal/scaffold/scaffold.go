@@ -1,4 +1,4 @@
-// Package scaffold generates the files of a new cluster with every protection on.
+// Package scaffold generates the files of a new cluster with ACLs, TLS and gossip encryption enabled.
 package scaffold
 
 import (
@@ -33,9 +33,9 @@ var templates string
 
 // Agent is an agent of the cluster, or in Kubernetes all pods of a workload.
 type Agent struct {
-	Name    string // of its node and of its directory
+	Name    string // node name, and the name of the agent's directory
 	Server  bool
-	Address netip.Addr // invalid in Kubernetes
+	Address netip.Addr // zero in Kubernetes
 }
 
 // Options describe a cluster.
@@ -44,9 +44,9 @@ type Options struct {
 	Dir        string // absolute; where the files will be written
 	Datacenter string
 	Agents     []Agent  // if empty, one server on this machine
-	Kubernetes bool     // in place of Agents
+	Kubernetes bool     // generate files for Kubernetes; Agents must be empty
 	ConfigDir  string   // where an agent's directory will be on its machine; empty: its working directory
-	DataDir    string   // on an agent's machine
+	DataDir    string   // data directory on each agent's machine
 	DNSNames   []string // additional names for the agents' certificates
 }
 
@@ -57,7 +57,7 @@ type File struct {
 	Mode    fs.FileMode
 }
 
-// cluster is the data of the templates.
+// cluster is the data passed to the templates.
 type cluster struct {
 	Options
 	Servers         []Agent
@@ -114,7 +114,7 @@ func (c *cluster) complete() error {
 	case c.Kubernetes:
 		c.Agents = []Agent{{Name: "tribune-server", Server: true}, {Name: "tribune-agent"}}
 		c.ConfigDir, c.DataDir = "/consul/config", "/consul/data"
-		c.DNSNames = slices.Concat(c.DNSNames, []string{"tribune", "tribune-server"}) // the services
+		c.DNSNames = slices.Concat(c.DNSNames, []string{"tribune", "tribune-server"}) // Kubernetes Services
 	case len(c.Agents) == 0:
 		c.Agents = []Agent{{Name: "server-1", Server: true, Address: netip.MustParseAddr("127.0.0.1")}}
 	}
@@ -184,7 +184,7 @@ func (c *cluster) addCertificate(dir string, id pki.Identity) error {
 	return err
 }
 
-// addText adds a file from the template with its base name.
+// addText renders the template named after the file's base name, and adds the result as that file.
 func (c *cluster) addText(name string, data any) error {
 	var text strings.Builder
 	err := c.templates.ExecuteTemplate(&text, path.Base(name), data)
@@ -192,7 +192,7 @@ func (c *cluster) addText(name string, data any) error {
 	return err
 }
 
-// URL returns the address of the first server's API; in Kubernetes, that of a forwarded port.
+// URL returns the address of the first server's API; in Kubernetes, a local address for port forwarding.
 func (c *cluster) URL() string {
 	return "https://" + netip.AddrPortFrom(cmp.Or(c.Servers[0].Address, netip.MustParseAddr("127.0.0.1")), 8501).String()
 }

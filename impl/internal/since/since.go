@@ -1,7 +1,7 @@
 // Package since records when each check got its status, each session was created and each lock was
 // acquired.
 //
-// The times are the leader's stamps on the raft entries, in seconds. They are for display only: no
+// The times are the leader's timestamps on the raft entries, in seconds. They are for display only: no
 // command depends on them, and they are not part of the state's digest, because a server that
 // restored a snapshot without them cannot know them. An unknown time is the zero time.
 package since
@@ -53,7 +53,7 @@ func lookup(tx *store.Txn, id string) time.Time {
 	return time.Unix(row.(*Stamp).Unix, 0).UTC()
 }
 
-// state is the part of a row whose changes are timed. It is zero for all other rows.
+// state is the part of a row whose changes are timestamped. It is zero for all other rows.
 type state struct {
 	id, value string
 }
@@ -72,7 +72,7 @@ func stateOf(row any) state {
 	return state{}
 }
 
-// Record stamps the changes that tx has made with the time at, which may be unknown.
+// Record stamps the changes that tx has made with the time at, which is zero if unknown.
 func Record(tx *store.Txn, at time.Time) error {
 	for _, change := range tx.Changes() {
 		before, after := stateOf(change.Before), stateOf(change.After)

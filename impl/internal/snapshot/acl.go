@@ -11,12 +11,12 @@ import (
 type storedToken struct {
 	api.ACLToken
 	Type  string // "client" or "management" in tokens from before Consul 1.4
-	Rules string // such tokens have no policies
+	Rules string // legacy tokens have inline rules instead of policies
 }
 
 func (r *reader) addToken(t storedToken) error {
 	if t.AccessorID == "" || t.Rules != "" {
-		// Without its rules, which may deny, the token could gain rights.
+		// Skip legacy tokens: importing one without its rules, which may include denials, could grant it more rights.
 		r.Omitted["legacy ACL tokens"]++
 		return nil
 	}

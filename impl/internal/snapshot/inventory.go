@@ -41,15 +41,15 @@ const (
 
 // NewInventory returns the inventory of a state.
 func NewInventory(s *fsm.State) (*Inventory, error) {
-	ofNode, ofSession := map[string]volatility{}, map[string]volatility{}
+	nodeVolatility, sessionVolatility := map[string]volatility{}, map[string]volatility{}
 	for _, c := range s.Catalog.Checks {
 		if c.CheckID == api.SerfCheckID {
-			ofNode[c.Node] = synced
+			nodeVolatility[c.Node] = synced
 		}
 	}
 	for _, session := range s.Sessions.Sessions {
 		if ttl, _ := time.ParseDuration(session.TTL); ttl > 0 {
-			ofSession[session.ID] = expiring
+			sessionVolatility[session.ID] = expiring
 		}
 	}
 
@@ -60,30 +60,30 @@ func NewInventory(s *fsm.State) (*Inventory, error) {
 		if len(e.Value) == 0 {
 			e.Value = nil
 		}
-		b.add(e.Key, &e, ofSession[e.Session])
+		b.add(e.Key, &e, sessionVolatility[e.Session])
 	}
 	b.begin("sessions")
 	for _, session := range s.Sessions.Sessions {
-		b.add(session.ID, session, ofSession[session.ID])
+		b.add(session.ID, session, sessionVolatility[session.ID])
 	}
 	b.begin("prepared queries")
 	for _, q := range s.Queries.Queries {
-		b.add(q.ID, q, ofSession[q.Session])
+		b.add(q.ID, q, sessionVolatility[q.Session])
 	}
 	b.begin("nodes")
 	for _, n := range s.Catalog.Nodes {
 		// A restore moves nodes to its own datacenter, and early releases of Consul do not save their indexes.
 		n.Datacenter, n.RaftIndex = "", api.RaftIndex{}
-		b.add(n.Node, n, ofNode[n.Node])
+		b.add(n.Node, n, nodeVolatility[n.Node])
 	}
 	b.begin("services")
 	for _, service := range s.Catalog.Services {
-		b.add(url.PathEscape(service.Node)+"/"+service.ID, service, ofNode[service.Node])
+		b.add(url.PathEscape(service.Node)+"/"+service.ID, service, nodeVolatility[service.Node])
 	}
 	b.begin("checks")
 	for _, c := range s.Catalog.Checks {
 		c.CriticalTime = api.CriticalTime{}
-		b.add(url.PathEscape(c.Node)+"/"+c.CheckID, c, ofNode[c.Node])
+		b.add(url.PathEscape(c.Node)+"/"+c.CheckID, c, nodeVolatility[c.Node])
 	}
 	b.begin("ACL tokens")
 	for _, t := range s.ACL.Tokens {
@@ -110,7 +110,7 @@ func NewInventory(s *fsm.State) (*Inventory, error) {
 type inventoryBuilder struct {
 	Inventory
 	codec *pack.Codec
-	err   error // the first one
+	err   error // first encoding error
 }
 
 func (b *inventoryBuilder) begin(kind string) {

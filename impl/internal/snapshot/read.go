@@ -83,8 +83,8 @@ func (r *reader) add(record Record) error {
 	return nil
 }
 
-// decodeWith decodes a record and passes it to add. It counts every field of Consul's that T lacks as
-// omitted, and omits the whole record if it belongs to another namespace, partition or cluster.
+// decodeWith decodes a record and passes it to add. In a Consul snapshot, it counts every field that T
+// lacks as omitted, and omits the whole record if it belongs to another namespace, partition or cluster.
 func decodeWith[T any](r *reader, record Record, add func(T) error) error {
 	var value T
 	if err := record.decode(&value); err != nil {
@@ -166,7 +166,7 @@ func (r *reader) addCoordinates(batch []api.NodeCoordinate) error {
 // storedSession is the value of a Session record.
 type storedSession struct {
 	api.Session
-	Checks []string // the older name of NodeChecks; Consul observes both
+	Checks []string // the older name of NodeChecks; Consul honors both
 }
 
 func (r *reader) addSession(s storedSession) error {

@@ -87,7 +87,7 @@ type header struct {
 	Tribune   *extras // nil if Consul wrote the snapshot
 }
 
-// extrasFormat is raised when older releases would lose data by ignoring a part of the extras.
+// extrasFormat is the version of extras. Increment it if older releases would lose data by ignoring a new field.
 const extrasFormat = 1
 
 // extras are the tables that Consul has no records for.

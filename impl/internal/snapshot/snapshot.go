@@ -70,10 +70,10 @@ func Load(source archive.Source) (*Snapshot, error) {
 	return s, nil
 }
 
-// UnverifiedSuffix ends the name of a file that SaveFile has not finished.
+// UnverifiedSuffix is the suffix of the temporary file that SaveFile writes and verifies.
 const UnverifiedSuffix = ".unverified"
 
-// SaveFile stores the archive that write produces. The file gets its name only after it is durable
+// SaveFile stores the archive that write produces. The file is renamed to name only after it is durable
 // and has passed verify, so a failure never replaces an earlier backup.
 func SaveFile(name string, write func(io.Writer) error, verify func(archive.Source) error) error {
 	temp := name + UnverifiedSuffix

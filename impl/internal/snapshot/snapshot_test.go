@@ -41,8 +41,8 @@ func file(name string) archive.Source {
 	return archive.Stream(bytes.NewReader(must(os.ReadFile(name))))
 }
 
-// bare returns the source for a state.bin.
-func bare(state []byte) archive.Source {
+// rawSource returns a Source for the content of a state.bin that is not in an archive.
+func rawSource(state []byte) archive.Source {
 	return func(consume func(io.Reader) error) (archive.Meta, error) {
 		return archive.Meta{}, consume(bytes.NewReader(state))
 	}
@@ -124,11 +124,12 @@ func TestACLsAndProxiesSurviveRestore(t *testing.T) {
 	}
 	restored := must(Read(resaved(source))).State
 	if d := restored.ACL; len(d.Tokens) != 4 || len(d.Policies) != 2 || len(d.Roles) != 1 || d.BootstrapIndex == 0 {
-		t.Errorf("ACLs = %+v, want 4 tokens, 2 policies, 1 role and a used bootstrap", d)
+		t.Errorf("Read(resaved snapshot): ACL = %+v, want 4 tokens, 2 policies, 1 role and BootstrapIndex > 0", d)
 	}
 	p := restored.Catalog.Services[0].Proxy
 	if p == nil || string(p.Config) != `{"n":1.5,"on":false}` || !bytes.Contains(p.Upstreams, []byte(`"LocalBindPort":5432`)) {
-		t.Errorf("proxy = %s, want its Config and Upstreams", must(json.Marshal(p)))
+		t.Errorf(`Read(resaved snapshot): Proxy = %s, want Config {"n":1.5,"on":false} and LocalBindPort 5432`,
+			must(json.Marshal(p)))
 	}
 	if want, got := must(NewInventory(source.State)), must(NewInventory(restored)); got.Digest() != want.Digest() {
 		t.Errorf("Digest() after a restore = %s, want %s; differences: %+v", got.Digest(), want.Digest(), want.Compare(got))
@@ -202,7 +203,7 @@ func TestLoadReportsWhatItCannotKeep(t *testing.T) {
 		{object{"LastIndex": uint64(math.MaxUint64)}, typeKV, key, "above the limit"},
 		{object{"LastIndex": 9, "Tribune": object{"Format": 2}}, typeKV, key, "upgrade Tribune"},
 	} {
-		s, err := Load(bare(encodeState(tt.head, tt.typ, tt.record)))
+		s, err := Load(rawSource(encodeState(tt.head, tt.typ, tt.record)))
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = fmt.Sprintf("%d keys, %d nodes, omitted %s", len(s.State.KV.Entries), len(s.State.Catalog.Nodes), s.Omissions())
@@ -237,9 +238,9 @@ func FuzzLoad(f *testing.F) {
 		}))
 	}
 	f.Fuzz(func(t *testing.T, state []byte) {
-		if s, err := Load(bare(state)); err == nil {
+		if s, err := Load(rawSource(state)); err == nil {
 			if _, err := Load(resaved(s)); err != nil {
-				t.Errorf("Load of the saved state: %v", err)
+				t.Errorf("Load(%q, restored and saved again) = %v, want nil", state, err)
 			}
 		}
 	})

@@ -47,14 +47,14 @@ type Settings struct {
 type Bundle struct {
 	settings   Settings
 	rpc, https endpoint
-	digest     string // of the files, before they were read
+	digest     string // hash of the certificate and key files, taken just before they were loaded
 }
 
 type endpoint struct {
 	Endpoint
 	cert       *tls.Certificate // nil: none
 	cas        []*x509.Certificate
-	pool       *x509.CertPool // of cas; nil if there are none
+	pool       *x509.CertPool // contains cas; nil if there are none
 	minVersion uint16
 	suites     []uint16
 }
@@ -161,7 +161,7 @@ func parseSuites(list string) ([]uint16, error) {
 
 // ReadPEM returns the text of a PEM file in any encoding that [text.Decode] accepts.
 func ReadPEM(file string) ([]byte, error) {
-	if strings.Contains(file, "-----BEGIN") { // the error of ReadFile would repeat a private key
+	if strings.Contains(file, "-----BEGIN") { // the error of ReadFile would echo the argument, which may be a private key
 		return nil, errors.New("got PEM text where the name of a file is expected")
 	}
 	data, err := os.ReadFile(file)

@@ -12,7 +12,7 @@ import (
 // treat a nil Store as one without TLS.
 type Store struct {
 	bundle   atomic.Pointer[Bundle]
-	issued   atomic.Pointer[tls.Certificate] // by auto_encrypt
+	issued   atomic.Pointer[tls.Certificate] // certificate obtained through auto_encrypt
 	rejected chan struct{}
 }
 
@@ -88,7 +88,7 @@ func (s *Store) Incoming() *tls.Config {
 	return c
 }
 
-// HTTPS returns the configuration of the HTTPS port. It follows the changes of the store.
+// HTTPS returns the configuration of the HTTPS port. Each handshake uses the store's current certificates.
 func (s *Store) HTTPS() *tls.Config {
 	return &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		e := &s.Bundle().https
@@ -108,8 +108,8 @@ func (s *Store) HTTPS() *tls.Config {
 	}}
 }
 
-// Checks returns the configuration of health checks under enable_agent_tls_for_checks. Its
-// certificate follows the changes of the store; its authorities do not.
+// Checks returns the configuration of health checks under enable_agent_tls_for_checks. Each handshake
+// uses the store's current client certificate, but the root CAs are fixed when Checks is called.
 func (s *Store) Checks() *tls.Config {
 	e := &s.Bundle().rpc
 	c := e.config()

@@ -51,9 +51,9 @@ func TestLoadAndCheck(t *testing.T) {
 		{"ca_path", func(e *endpoint) { e.CAFile, e.CAPath = "", filepath.Dir(e.CAFile) }, ""},
 		{"cipher suite", func(e *endpoint) { e.CipherSuites = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, " }, ""},
 		{"empty ca_path", func(e *endpoint) { e.CAFile, e.CAPath = "", t.TempDir() }, "no PEM certificate"},
-		{"half an authority", func(e *endpoint) { write(e.CAFile, ca.Cert+other.Cert[:100]) }, "ca.pem: a certificate is truncated"},
+		{"truncated CA", func(e *endpoint) { write(e.CAFile, ca.Cert+other.Cert[:100]) }, "ca.pem: a certificate is truncated"},
 		{"empty certificate", func(e *endpoint) { write(e.CertFile, "") }, "cert.pem: no PEM certificate"},
-		{"another key", func(e *endpoint) { write(e.KeyFile, other.Key) }, "does not match"},
+		{"mismatched key", func(e *endpoint) { write(e.KeyFile, other.Key) }, "does not match"},
 		{"key as file name", func(e *endpoint) { e.KeyFile = good.Key }, "where the name of a file is expected"},
 		{"no key", func(e *endpoint) { e.KeyFile = "" }, "must be set together"},
 		{"no authority", func(e *endpoint) { e.CAFile = "" }, "need ca_file or ca_path"},
@@ -72,7 +72,7 @@ func TestLoadAndCheck(t *testing.T) {
 			err = b.Check(time.Now())
 		}
 		if (err == nil) != (tt.wantErr == "") || err != nil && !strings.Contains(err.Error(), tt.wantErr) {
-			t.Errorf("%s: error = %v, want %q", tt.name, err, tt.wantErr)
+			t.Errorf("%s: Load() and Check(): error = %v, want %q", tt.name, err, tt.wantErr)
 		}
 	}
 }

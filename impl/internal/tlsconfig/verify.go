@@ -21,14 +21,14 @@ const (
 	TrustClient Trust = iota
 	// TrustServer also allows the requests between servers.
 	TrustServer
-	// TrustRaft also allows raft.
+	// TrustRaft also allows raft connections.
 	TrustRaft
 )
 
 // Caller is the other end of a connection to the server port.
 type Caller struct {
 	Chain     []*x509.Certificate // empty for plaintext, and for TLS without a certificate
-	Connected time.Time           // when the chain must be valid
+	Connected time.Time           // when the connection was opened; the chain is verified as of this time
 }
 
 // Trust returns what a caller may do, or the reason to refuse it. builtin lists the roots that sign
@@ -91,7 +91,7 @@ func verify(chain []*x509.Certificate, roots *x509.CertPool, name string, usage 
 	return err
 }
 
-// Check returns the reason why peers with the same settings would refuse this agent's certificates.
+// Check returns an error if peers with the same settings would reject this agent's certificates.
 func (b *Bundle) Check(now time.Time) error {
 	if err := b.checkRPC(now); err != nil {
 		role := pki.Client
@@ -154,7 +154,7 @@ func (e *endpoint) expiries() []Expiry {
 	return all
 }
 
-// issuers returns those of cas that are named as the issuer of cert, or all if none is.
+// issuers returns the CAs whose subject matches the issuer of cert, or all of cas if none matches.
 func issuers(cert *tls.Certificate, cas []*x509.Certificate) []*x509.Certificate {
 	named := slices.DeleteFunc(slices.Clone(cas), func(ca *x509.Certificate) bool {
 		return cert == nil || !slices.Equal(ca.RawSubject, cert.Leaf.RawIssuer)

@@ -22,7 +22,7 @@ type CA struct {
 	t testing.TB
 }
 
-// NewCA returns an authority that has been valid for a year.
+// NewCA returns a CA whose validity began a year ago, so that it can issue backdated certificates.
 func NewCA(t testing.TB) CA {
 	t.Helper()
 	pair, err := pki.NewCA(pki.CAOptions{}, time.Now().Add(-Year), 5*Year)

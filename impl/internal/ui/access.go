@@ -13,7 +13,8 @@ import (
 	"tribune/impl/internal/acl"
 )
 
-// accessList loads a list of tokens, policies or roles, sorted by the first of their texts.
+// accessList returns the page that lists tokens, policies or roles. The function texts returns an item's
+// searchable strings, of which the first is the sort key.
 func accessList[Item any](title, kind string, texts func(Item) []string) pageFunc {
 	return func(ctx context.Context, v *visit) (view, error) {
 		var items []Item
@@ -56,7 +57,7 @@ func appendGrants(texts []string, g api.ACLGrants) []string {
 // token is the content of a token's page. No page shows a secret.
 type token struct {
 	api.ACLToken
-	ExpandedPolicies      []api.ACLPolicy // with those of its roles and identities
+	ExpandedPolicies      []api.ACLPolicy // includes the policies of the token's roles and identities
 	AgentACLDefaultPolicy string          // empty if the visitor may not read policies
 
 	Rules []acl.EffectiveRule

@@ -70,8 +70,8 @@ type response struct {
 func (r *response) Header() http.Header    { return r.header }
 func (r *response) WriteHeader(status int) { r.status = status }
 
-// do makes a call and decodes the response into out, unless that is nil. It returns the index for
-// a blocking query, if the response has one. The 404 response for a missing key has one too.
+// do makes a call and decodes the response into out, unless out is nil. It returns the index for
+// a blocking query, if the response has one. The 404 response for a missing key also has an index.
 func (c client) do(ctx context.Context, req call, out any) (index string, err error) {
 	target := req.path + "?" + req.with("dc", c.datacenter).query.Encode()
 	r, err := http.NewRequestWithContext(ctx, req.method, target, bytes.NewReader(req.body))
@@ -86,8 +86,8 @@ func (c client) do(ctx context.Context, req call, out any) (index string, err er
 		r.Header.Set("X-Consul-Token", c.token)
 	}
 
-	// Handlers may panic to abort a response, and blocking queries run outside the goroutine that
-	// net/http protects.
+	// Handlers may panic to abort a response, and blocking queries run in their own goroutines,
+	// where net/http does not recover from panics.
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%s %s: %v", req.method, req.path, p)

@@ -13,8 +13,8 @@ import (
 	"tribune/impl/api"
 )
 
-// cluster is the content of the cluster's page. It shows whichever parts can be read, since it is
-// needed when the servers are in trouble.
+// cluster is the content of the cluster's page. It shows whichever parts can be read, since operators
+// need the page most when servers are failing.
 type cluster struct {
 	Health    *api.GroupHealth // nil without a leader
 	Raft      api.RaftConfiguration

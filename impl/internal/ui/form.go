@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	formCookie   = "tribune_form"  // random; each form repeats it
+	formCookie   = "tribune_form"  // random CSRF token, repeated in a field of each form
 	secretCookie = "tribune_token" // the secret of the visitor's ACL token
 )
 
 // form handles a POST, provided that it comes from a page of this UI.
 func (h *Handler) form(section string, f pageFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		// A line break of a value arrives as "%0D%0A".
+		// One byte of a value can take six in the form: a line break arrives as "%0D%0A".
 		r.Body = http.MaxBytesReader(w, r.Body, 6*int64(h.config.MaxValueSize)+64<<10)
 		v, page := h.load(r, section, h.formToken(w, r), func(ctx context.Context, v *visit) (view, error) {
 			if err := v.checkForm(); err != nil {
@@ -52,14 +52,14 @@ func (v *visit) checkForm() error {
 
 func (v *visit) field(name string) string { return v.request.PostForm.Get(name) }
 
-// formToken returns the token for the visitor's forms, and issues one if there is none. It lives in a
+// formToken returns the CSRF token for the visitor's forms, and issues one if there is none. It lives in a
 // cookie and not in the agent, so that forms survive restarts and load balancers.
 func (h *Handler) formToken(w http.ResponseWriter, r *http.Request) string {
 	if c, err := r.Cookie(formCookie); err == nil && c.Value != "" {
 		return c.Value
 	}
 	c := newCookie(r, h.config.Path, formCookie, rand.Text())
-	c.SameSite = http.SameSiteLaxMode // or following a link from another site would invalidate open forms
+	c.SameSite = http.SameSiteLaxMode // with Strict, following a link from another site would invalidate open forms
 	http.SetCookie(w, c)
 	return c.Value
 }
@@ -67,7 +67,7 @@ func (h *Handler) formToken(w http.ResponseWriter, r *http.Request) string {
 func newCookie(r *http.Request, path, name, value string) *http.Cookie {
 	return &http.Cookie{
 		Name: name, Value: value, Path: path, HttpOnly: true, SameSite: http.SameSiteStrictMode,
-		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https://"), // the latter behind a proxy
+		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https://"), // a proxy may terminate TLS
 	}
 }
 
@@ -111,7 +111,7 @@ func signIn(ctx context.Context, v *visit) (view, error) {
 	return redirectWith(newCookie(v.request, v.Root, secretCookie, url.QueryEscape(secret)), next), nil
 }
 
-// owns reports whether a URL leads to a page of the UI, also after a browser has normalized it.
+// owns reports whether a URL leads to a page of the UI, even after a browser has normalized it.
 func (l links) owns(target string) bool {
 	u, err := url.Parse(target)
 	return err == nil && strings.HasPrefix(target, l.Root) && !strings.Contains(target, `\`) &&

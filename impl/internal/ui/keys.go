@@ -55,7 +55,7 @@ func (v *visit) folder(ctx context.Context, folder string, size int) (list[keyRo
 
 func folderPage(ctx context.Context, v *visit) (view, error) {
 	folder := v.key()
-	switch { // the URLs of Consul's UI
+	switch { // redirect the URLs that Consul's UI uses
 	case folder == "" || strings.HasSuffix(folder, "/"):
 	case baseName(folder) == "create":
 		return redirect(v.KeyLink("create", parent(folder))), nil
@@ -116,16 +116,16 @@ func downloadKey(ctx context.Context, v *visit) (view, error) {
 
 // editor is the form for a value.
 type editor struct {
-	Key          string // or the folder, if New
+	Key          string // the key, or its folder if New is set
 	New          bool
-	Name         string // of the new key in its folder
+	Name         string // name of the new key, relative to its folder
 	Text         string
 	CRLF         bool
-	Index, Flags uint64 // of the entry that saving replaces
+	Index, Flags uint64 // ModifyIndex and Flags of the entry being replaced
 
 	Error    error
 	Conflict bool
-	Stored   *value // after a conflict; nil if the key was deleted
+	Stored   *value // the current value after a conflict; nil if the key was deleted
 }
 
 func (e editor) view() view {

@@ -16,11 +16,11 @@ import (
 
 // This file reads and writes keys. The API refuses some names in a URL, such as those with a control
 // character or a trailing space, but transactions and imports can store them. Such keys are reached
-// by a transaction. The URL is always tried first, so that blocking it also blocks the UI.
+// by a transaction. The URL is always tried first, so that a rule that blocks /v1/kv also applies to the UI.
 
 func kvPath(key string) string { return "/v1/kv/" + url.PathEscape(key) }
 
-// nameRefused reports whether the API has refused the name in a URL.
+// nameRefused reports whether err is the API's rejection of a key name in a URL.
 func nameRefused(err error) bool {
 	return err != nil &&
 		(err.Error() == http.StatusText(http.StatusBadRequest) || strings.HasPrefix(err.Error(), "invalid key name"))

@@ -34,7 +34,7 @@ func (l links) KeyLink(page, key string) string {
 
 // Browsers and routers normalize the segments "", "." and ".." away, even if they are
 // percent-encoded, and http.ServeMux takes "%2F" for a trailing slash. These segments are marked with
-// a leading tilde. So are those that already look marked, which keeps the encoding reversible.
+// a leading tilde. A segment such as "~." gets another tilde, which keeps the encoding reversible.
 const mark = "~"
 
 func needsMark(segment string) bool {

@@ -13,8 +13,8 @@ import (
 )
 
 // expression distinguishes filter expressions from plain words. All selectors begin with a capital, so "not
-// in use" counts as plain words. It also matches most mistyped expressions, which then get the parser's
-// error.
+// in use" counts as plain words. It also matches most mistyped expressions, so that the user sees the
+// filter parser's error.
 var expression = regexp.MustCompile(
 	`[=!]=|\sin\s+[A-Z]|\b[A-Z]\S*\s+(not\s+)?(contains|matches)\s|\b[A-Z]\S*\s+is\s+(not\s+)?empty`)
 
@@ -22,7 +22,7 @@ var expression = regexp.MustCompile(
 type list[Item any] struct {
 	overview.Page[Item]
 	Invalid        string // why the filter expression was refused
-	First, Last    int    // positions of the items, from 1
+	First, Last    int    // 1-based positions of the first and last item on the page
 	Previous, Next string // URLs, if there are such pages
 }
 
@@ -64,8 +64,8 @@ func fetchList[Item any](ctx context.Context, v *visit, path string, query url.V
 	return l, err
 }
 
-// searchList returns the visitor's page of a list that the API returns whole. Plain words are looked
-// for in the texts of each item.
+// searchList returns the visitor's page of a list that the API returns whole. A plain-word search
+// matches against texts(item).
 func searchList[Item any](v *visit, items []Item, size int, texts func(Item) []string) list[Item] {
 	if expression.MatchString(v.Search) {
 		keep, err := filter.By[Item](v.Search)

@@ -12,9 +12,9 @@ import (
 	"tribune/impl/coordinate"
 )
 
-// The map is polar. The distance from its centre is the estimated round trip time from one node,
-// which no flat projection of the coordinates would preserve. The order around the centre is that of
-// the directions in which the coordinates lie, so that nodes that are close together form a group.
+// The map is a polar plot. A dot's radius is the estimated round trip time from the origin node, which
+// no flat projection of the coordinates would preserve. Dots are ordered around the centre by the
+// direction of their coordinates from the origin, so that nearby nodes appear together.
 const (
 	mapRadius   = 200
 	maxDots     = 300 // a larger cluster is sampled
@@ -110,7 +110,7 @@ func (n *network) draw(peers []peer) {
 	}
 }
 
-// roundUp returns a round duration that is at least d, and positive.
+// roundUp rounds d up for use as a scale step, to about one significant digit and at least 10µs.
 func roundUp(d time.Duration) time.Duration {
 	unit := 10 * time.Microsecond
 	for d/unit >= 10 {

@@ -16,7 +16,7 @@ type execution struct {
 	Name      string
 	Error     error
 	Result    api.QueryResult
-	Instances []overview.Instance // the first of Result.Nodes
+	Instances []overview.Instance // at most the first rowsPerPage of Result.Nodes
 }
 
 func queriesPage(ctx context.Context, v *visit) (view, error) {

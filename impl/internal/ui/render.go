@@ -50,7 +50,7 @@ func (h *Handler) respond(w http.ResponseWriter, v *visit, page view) {
 }
 
 // render returns the document of a view. Invisible characters are escaped in the document as a
-// whole, so that no template can forget it.
+// whole, so that templates need not do it individually.
 func (h *Handler) render(v *visit, page view) (string, error) {
 	var b strings.Builder
 	for _, name := range []string{"header", page.template, "footer"} {

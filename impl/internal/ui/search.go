@@ -30,6 +30,6 @@ func searchPage(ctx context.Context, v *visit) (view, error) {
 	for i, err := range errs {
 		errs[i] = unlessDenied(err)
 	}
-	// The page is static, since any write would repeat the search through all keys.
+	// The page has no live updates, since every write would trigger another search through all keys.
 	return view{template: "search", Title: "Search", Static: true, Data: found}, cmp.Or(errs[:]...)
 }

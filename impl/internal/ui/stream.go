@@ -11,15 +11,15 @@ import (
 
 const (
 	updateInterval = time.Second      // minimum time between two updates of a page
-	pollInterval   = 5 * time.Second  // of heartbeats, and of updates that no blocking query announces
-	writeTimeout   = 30 * time.Second // after which a browser that does not read is dropped
+	pollInterval   = 5 * time.Second  // interval of heartbeats, and of reloads when no blocking query covers the page
+	writeTimeout   = 30 * time.Second // a browser that stops reading is disconnected after this time
 )
 
 // stream sends a page as a server-sent event, and again whenever it may have changed. The script
 // works out which rows differ, so the server keeps no copy and a reconnect needs no state.
 func (h *Handler) stream(ctx context.Context, w http.ResponseWriter, load func() (*visit, view)) {
 	w.Header().Set("Content-Type", "text/event-stream")
-	w.Header().Set("X-Accel-Buffering", "no") // for nginx
+	w.Header().Set("X-Accel-Buffering", "no") // disables response buffering in nginx
 	control := http.NewResponseController(w)
 	send := func(event, data string) error {
 		// Not every ResponseWriter has deadlines. Over HTTP/2 an expired deadline resets the stream, so it

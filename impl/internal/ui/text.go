@@ -44,7 +44,7 @@ func invisible(r rune) bool {
 	return unicode.IsControl(r) && r != '\n' && r != '\t' || r > unicode.MaxLatin1 && unicode.Is(unicode.Bidi_Control, r)
 }
 
-// visibleText shows control and direction characters as escapes, but keeps lines and tabs.
+// visibleText shows control and direction characters as escapes, but keeps newlines and tabs.
 func visibleText(s string) string { return escape(strings.ReplaceAll(s, "\r\n", "\n"), invisible) }
 
 // visibleName shows all unprintable characters as escapes, so that different names look different.
@@ -78,7 +78,7 @@ func clip(n int, s string) string {
 	return strings.ToValidUTF8(s[:n/2], "") + " … " + strings.ToValidUTF8(s[len(s)-n/2:], "")
 }
 
-// age formats a duration in its largest units. The script has an equivalent function.
+// age formats a duration in its largest units. Keep it in sync with age in assets/ui.js.
 func age(d time.Duration) string {
 	s := max(int64(d.Seconds()), 0)
 	switch {

@@ -25,7 +25,7 @@ import (
 var files embed.FS
 
 // templates are parsed on first use, since they take 400 kB and most agents never get a visitor.
-// They hold no state of an agent.
+// They hold no agent state, so all agents in a process can share them.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(templateFuncs()).ParseFS(files, "templates/*.html"))
 })
@@ -35,12 +35,12 @@ type Config struct {
 	API    http.Handler // the HTTP API with all its restrictions
 	Logger *slog.Logger
 
-	Path         string // of the UI, with a slash at both ends
-	Datacenter   string // of this agent
+	Path         string // URL path of the UI, with a slash at both ends
+	Datacenter   string // the agent's own datacenter
 	Node         string
 	Version      string
 	ACL          bool   // access control is enabled
-	MaxValueSize int    // of a key, in bytes
+	MaxValueSize int    // size limit of a KV value, in bytes
 	Dashboard    string // URL of a service's dashboard, with {{Service.Name}} and {{Datacenter}}
 }
 
@@ -128,7 +128,7 @@ func (h *Handler) routes() []route {
 		{"POST {dc}/sign-in", h.form("", signIn)},
 		{"POST {dc}/sign-out", h.form("", signOut)},
 
-		// Bookmarks of Consul's UI; folderPage handles those of keys.
+		// Redirects for bookmarked URLs of Consul's UI. folderPage redirects the URLs of keys.
 		{"GET settings", h.moved("")},
 		{"GET {dc}/acls", h.moved("acls/tokens")},
 		{"GET {dc}/overview/", h.moved("cluster")},

@@ -72,19 +72,19 @@ func TestExpressionOrWords(t *testing.T) {
 }
 
 func TestFormats(t *testing.T) {
-	for i, c := range [][2]string{
-		{age(-time.Second), "0 s"},
-		{age(119 * time.Second), "1 min"},
-		{age(61 * time.Minute), "1 h 1 min"},
-		{age(49 * time.Hour), "2 d 1 h"},
-		{count(1002003, "key"), "1,002,003 keys"},
-		{clip(6, "ääääää"), "ä … ä"},
-		{visibleName("ä \x00\n\xff\u200b"), `ä \x00\n\xff\u200b`},
-		{roundUp(0).String(), "10µs"},
-		{roundUp(21 * time.Millisecond).String(), "30ms"},
+	for _, c := range []struct{ call, got, want string }{
+		{"age(-1s)", age(-time.Second), "0 s"},
+		{"age(119s)", age(119 * time.Second), "1 min"},
+		{"age(61m)", age(61 * time.Minute), "1 h 1 min"},
+		{"age(49h)", age(49 * time.Hour), "2 d 1 h"},
+		{"count(1002003, key)", count(1002003, "key"), "1,002,003 keys"},
+		{"clip(6, ääääää)", clip(6, "ääääää"), "ä … ä"},
+		{`visibleName("ä \x00\n\xff\u200b")`, visibleName("ä \x00\n\xff\u200b"), `ä \x00\n\xff\u200b`},
+		{"roundUp(0)", roundUp(0).String(), "10µs"},
+		{"roundUp(21ms)", roundUp(21 * time.Millisecond).String(), "30ms"},
 	} {
-		if c[0] != c[1] {
-			t.Errorf("case %d: formatted as %q, want %q", i, c[0], c[1])
+		if c.got != c.want {
+			t.Errorf("%s = %q, want %q", c.call, c.got, c.want)
 		}
 	}
 }

@@ -16,7 +16,7 @@ type value struct {
 	Binary    bool
 	Truncated bool
 	CRLF      bool // all its lines end in CRLF
-	Editable  bool // a text area returns it unchanged
+	Editable  bool // the value survives a round trip through a textarea unchanged
 }
 
 func newValue(b []byte) value {

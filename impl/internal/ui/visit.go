@@ -20,8 +20,8 @@ type view struct {
 	template string
 	Title    string
 	Data     any    // for the template
-	Searches string // what the search box narrows on this page; empty: it searches everything
-	Static   bool   // no live updates, since they would disturb a form
+	Searches string // what the search box filters on this page, such as "nodes"; if empty, it searches everything
+	Static   bool   // disables live updates, for example because they would overwrite a form
 	status   int    // 0: OK
 
 	handler http.Handler // if set, it responds in place of a template
@@ -33,7 +33,7 @@ func redirect(to string) view { return view{handler: http.RedirectHandler(to, ht
 type visit struct {
 	links
 	Config      *Config
-	Section     string // of the navigation
+	Section     string // current entry of the main menu
 	Search      string // content of the search box
 	FormToken   string
 	Datacenters []string
@@ -57,7 +57,7 @@ func (h *Handler) load(r *http.Request, section, formToken string, f pageFunc) (
 	}
 	v.api = client{handler: h.config.API, visitor: r, datacenter: v.Datacenter, token: secretOf(r)}
 
-	// Without the list there is just no menu of datacenters.
+	// If the datacenters cannot be listed, the page is still shown, without the datacenter menu.
 	local := v.api
 	local.datacenter = h.config.Datacenter
 	_, _ = local.do(ctx, call{method: http.MethodGet, path: "/v1/catalog/datacenters"}, &v.Datacenters)
@@ -107,7 +107,7 @@ func (v *visit) get(ctx context.Context, path string, query url.Values, out any)
 }
 
 func (v *visit) read(ctx context.Context, c call, out any) error {
-	if v.NoLeader { // an outage is when the pages are needed most
+	if v.NoLeader { // use stale reads, so that the UI keeps working during an outage
 		c = c.with("stale", "")
 	}
 	index, err := v.api.do(ctx, c, out)
@@ -125,7 +125,7 @@ func (v *visit) read(ctx context.Context, c call, out any) error {
 	return err
 }
 
-// name returns a wildcard of the route.
+// name returns the decoded value of a wildcard in the route's pattern.
 func (v *visit) name(wildcard string) string { return unmark(v.request.PathValue(wildcard)) }
 
 // Local reports whether the page is about the agent's own datacenter.

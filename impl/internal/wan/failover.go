@@ -9,9 +9,8 @@ import (
 	"tribune/impl/api"
 )
 
-// FailoverOrder returns the datacenters that a prepared query tries, given the other datacenters
-// by distance. Unreachable ones come last among the nearest, so that they do not displace reachable ones
-// within NearestN.
+// FailoverOrder returns the datacenters that a prepared query tries, given the other datacenters sorted
+// by distance. When choosing the NearestN datacenters, it prefers reachable ones to nearer unreachable ones.
 func FailoverOrder(f api.QueryFailover, others []Datacenter) []string {
 	var nearest, unreachable []string
 	for _, dc := range others {
@@ -37,10 +36,10 @@ func FailoverOrder(f api.QueryFailover, others []Datacenter) []string {
 	return order
 }
 
-// The stages of a failover, from its start. Resolvers commonly give up after 2 to 5 seconds.
+// Deadlines of a failover, measured from its start. DNS resolvers commonly give up after 2 to 5 seconds.
 const (
 	hedgeAfter      = 500 * time.Millisecond  // all remaining datacenters are queried
-	skipAfter       = 1500 * time.Millisecond // a silent datacenter no longer holds up later ones
+	skipAfter       = 1500 * time.Millisecond // an unresponsive datacenter no longer delays results from later ones
 	failoverTimeout = 3 * time.Second
 )
 

@@ -19,7 +19,7 @@ import (
 // Tags with which a server advertises its WAN port in the LAN pool.
 const (
 	tagJoinPort    = "wan_join_port"
-	tagJoinAddress = "wan_join_addr" // only if the port is not open on the LAN address
+	tagJoinAddress = "wan_join_addr" // set only if the WAN port is bound to an address other than the LAN address
 )
 
 // Announce adds the bind address of a server's WAN port to its tags in the LAN pool.
@@ -47,7 +47,8 @@ func (r *Router) floodJoin() {
 	}
 }
 
-// reconcile corrects the WAN pool where the LAN pool or a link has more recent information.
+// reconcile joins servers that the LAN pool or a link's probes show to be alive but the WAN pool does not,
+// and removes failed servers that have left the LAN pool.
 func (r *Router) reconcile() {
 	var missing []string
 	status := map[string]int{}
@@ -103,7 +104,8 @@ func (r *Router) Join(ctx context.Context, addresses []string) (warnings []strin
 // diagnoseTimeout leaves the other datacenter time to discover this one, and for a round of probes.
 const diagnoseTimeout = probeInterval + probeTimeout
 
-// diagnose waits until the link works both ways, or describes what does not.
+// diagnose waits up to diagnoseTimeout for the link to work in both directions. It returns a description
+// of the last failure, or "" if there is none.
 func (l *link) diagnose(ctx context.Context) (problem string) {
 	for deadline := time.Now().Add(diagnoseTimeout); time.Now().Before(deadline); time.Sleep(retryPause) {
 		s, err := l.await(ctx)

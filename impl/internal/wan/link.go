@@ -13,22 +13,22 @@ import (
 	"tribune/impl/rpc"
 )
 
-// A link probes the server in use every probeInterval. If that one does not respond, it probes all
-// servers at once. So it notices a dead link after three probeTimeouts at most, and a healed one
-// after one probeTimeout and a handshake.
+// A link probes the server in use every probeInterval. If that server does not respond, the link
+// probes all servers concurrently. An outage is therefore detected within three probeTimeouts, and a
+// recovery within one probeTimeout plus a handshake.
 const (
 	probeInterval = 2 * time.Second
 	probeTimeout  = 3 * time.Second
-	minProbePause = 100 * time.Millisecond // however many requests fail
+	minProbePause = 100 * time.Millisecond // limits the rate of the probes that failed requests trigger
 
 	rttSamples   = 8  // the round-trip time is the minimum of this many, which excludes queueing delay
-	oneWayProbes = 10 // probes in a row before a warning, since the two directions never heal at once
+	oneWayProbes = 10 // consecutive one-way probes before a warning; the directions recover at different times
 )
 
 // state is the result of a link's latest probes.
 type state struct {
 	server string        // address for requests; empty if no server responds
-	err    error         // why none responds
+	err    error         // why no server responds
 	rtt    time.Duration // 0 until a probe has succeeded
 }
 
@@ -47,8 +47,8 @@ type link struct {
 	ctx  context.Context
 	stop context.CancelFunc
 
-	rtts   []time.Duration // only for run
-	oneWay int             // only for run: probes in a row whose receiver could not reach back
+	rtts   []time.Duration // latest samples; used only by the run goroutine
+	oneWay int             // consecutive probes whose receiver could not reach us; used only by the run goroutine
 
 	mu      sync.Mutex
 	servers []string
@@ -81,7 +81,7 @@ func (l *link) current() state {
 	return l.state
 }
 
-// await returns the state of the link, after waiting for the first probes of a new one.
+// await returns the state of the link, waiting if its first round of probes has not finished.
 func (l *link) await(ctx context.Context) (state, error) {
 	select {
 	case <-l.probed:

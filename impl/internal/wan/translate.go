@@ -78,8 +78,8 @@ func serviceAddress(lan string, port int, tagged map[string]api.ServiceAddress) 
 	return firstOther(lan, wan.Address, v4.Address), cmp.Or(wan.Port, v4.Port, port)
 }
 
-// firstOther returns the first candidate that differs from lan, or else lan. Agents fill the tags
-// that nobody set with the LAN address, which must not hide a tag that somebody did set.
+// firstOther returns the first candidate that differs from lan, or else lan. Agents default unset
+// tagged addresses to the LAN address, and such a default must not hide one that was set explicitly.
 func firstOther(lan string, candidates ...string) string {
 	for _, a := range candidates {
 		if a != "" && a != lan {

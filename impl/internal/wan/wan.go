@@ -27,7 +27,7 @@ import (
 // Config holds the settings and dependencies of a Router.
 type Config struct {
 	Datacenter string
-	Address    string       // of this server's server port, for other datacenters
+	Address    string       // address at which other datacenters reach this server's server port
 	Pool       *gossip.Pool // the WAN pool; the Router reads its Changed channel
 	LAN        *gossip.Pool // the Router reads its ServersChanged channel
 	NewClient  func(datacenter string) *rpc.Client
@@ -80,8 +80,8 @@ func (r *Router) followMembers() {
 	}
 }
 
-// update gives each other datacenter a link with its servers. Servers that gossip considers failed
-// count too: the probes decide whether they respond.
+// update creates, updates and stops links to match the WAN pool. Servers that gossip considers failed
+// are included: the probes decide whether they respond.
 func (r *Router) update() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -119,15 +119,16 @@ func (r *Router) link(datacenter string) *link {
 	return r.links[datacenter]
 }
 
-// TextUnreachable begins the error for a known datacenter that cannot be reached. It is Consul's.
+// TextUnreachable is the prefix of the error for a known but unreachable datacenter. The wording is Consul's.
 const TextUnreachable = "Remote DC has no server currently reachable"
 
 const (
 	retryPause   = 200 * time.Millisecond
-	retryTimeout = 4 * time.Second // from the first failure
+	retryTimeout = 4 * time.Second // measured from the first failure
 )
 
-// Forward calls send with a server of a datacenter, and again while retryable accepts its error.
+// Forward calls send with a server of a datacenter, and retries for up to retryTimeout while retryable
+// reports true for the error.
 // Once Forward gives up, its error is not retryable.
 func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(error) bool,
 	send func(client *rpc.Client, address string) error) error {
@@ -224,7 +225,7 @@ func (r *Router) Coordinates() []api.DatacenterCoordinates {
 }
 
 // ForceLeave moves a failed member to "left"; with prune it forgets the member. The name of a
-// datacenter stands for all its servers. Live members stay, since they would refute it anyway.
+// datacenter stands for all its servers. Live members are skipped, since they would refute the leave.
 func (r *Router) ForceLeave(name string, prune bool) error {
 	members := slices.DeleteFunc(r.config.Pool.Members(), func(m api.Member) bool {
 		return m.Name != name && datacenterOf(m) != name

@@ -25,7 +25,7 @@ function patch(node, next) {
     if (node.getAttribute(name) !== value) node.setAttribute(name, value);
   }
 
-  // Children correspond by their ID, or else by their order among those of the same kind.
+  // Old and new children are matched by node name and ID, and then by document order.
   const kind = (child) => `${child.nodeName}#${child.id ?? ''}`;
   const unmatched = Map.groupBy(node.childNodes, kind);
   const pairs = [...next.childNodes].map((child) => [unmatched.get(kind(child))?.shift(), child]);
@@ -47,7 +47,7 @@ function patch(node, next) {
 // inOrder returns the largest set of elements that need not move: a longest increasing subsequence.
 function inOrder(before, after) {
   const ranks = new Map(before.map((element, rank) => [element, rank]));
-  const ends = []; // of the best subsequence of each length
+  const ends = []; // ends[i] is the last link of the best subsequence of length i + 1
   for (const element of after) {
     const i = ends.findLastIndex((end) => ranks.get(end.element) < ranks.get(element));
     ends[i + 1] = {element, previous: ends[i]};
