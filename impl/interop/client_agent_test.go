@@ -14,8 +14,8 @@ import (
 	"github.com/hashicorp/serf/serf"
 )
 
-// agentSelf covers an agent's information about itself, and its commands for operators.
-func agentSelf(t *testing.T, c cluster) {
+// testAgentSelf covers an agent's information about itself, and its commands for operators.
+func testAgentSelf(t *testing.T, c cluster) {
 	local := c.client.Agent()
 	self, err := local.Self()
 	if err != nil || self["Config"]["Datacenter"] != "dc1" || self["Config"]["NodeName"] != "c1" ||
@@ -45,8 +45,8 @@ func agentSelf(t *testing.T, c cluster) {
 		!strings.Contains(err.Error(), "ACL support disabled") {
 		t.Errorf("UpdateDefaultACLToken() without ACLs = %v, want \"ACL support disabled\"", err)
 	}
-	certificates(t, c)
-	operator(t, c)
+	testCertificates(t, c)
+	testOperator(t, c)
 
 	stop := make(chan struct{})
 	defer close(stop)
@@ -73,8 +73,8 @@ func agentSelf(t *testing.T, c cluster) {
 	must(t, local.ServiceDeregister("from-file"))
 }
 
-// operator covers an operator's requests about the raft group, through the client agent.
-func operator(t *testing.T, c cluster) {
+// testOperator covers an operator's requests about the raft group, through the client agent.
+func testOperator(t *testing.T, c cluster) {
 	group := c.client.Operator()
 	raft, err := group.RaftGetConfiguration(nil)
 	if err != nil || len(raft.Servers) != 1 || !raft.Servers[0].Leader {
@@ -97,14 +97,14 @@ func operator(t *testing.T, c cluster) {
 	}
 }
 
-// certificates covers the built-in certificate authority, through both agents.
-func certificates(t *testing.T, c cluster) {
+// testCertificates covers the built-in certificate authority, through both agents.
+func testCertificates(t *testing.T, c cluster) {
 	roots, _, err := c.server.Connect().CARoots(nil)
 	must(t, err)
 	agentRoots, _, err := c.client.Agent().ConnectCARoots(nil)
 	must(t, err)
 	if len(roots.Roots) != 1 || agentRoots.ActiveRootID != roots.ActiveRootID {
-		t.Fatalf("roots of the server and of the agent = %+v, %+v; want the same single root", roots, agentRoots)
+		t.Fatalf("CARoots() = %+v, ConnectCARoots() = %+v; want the same single root", roots, agentRoots)
 	}
 	leaf, _, err := c.client.Agent().ConnectCALeaf("web", nil)
 	must(t, err)
@@ -117,8 +117,8 @@ func certificates(t *testing.T, c cluster) {
 	}
 }
 
-// members covers agents that join, leave and fail.
-func members(t *testing.T, c cluster) {
+// testMembers covers agents that join, leave and fail.
+func testMembers(t *testing.T, c cluster) {
 	awaitMember := func(name string, want serf.MemberStatus) {
 		t.Helper()
 		eventually(t, fmt.Sprintf("%s is %v", name, want), func() error {
@@ -163,6 +163,6 @@ func members(t *testing.T, c cluster) {
 		return err
 	})
 	if all, err := c.client.Agent().MembersOpts(api.MembersOpts{Segment: api.AllSegments}); err != nil || len(all) < 2 {
-		t.Errorf("members of all segments = %+v, %v; want at least two", all, err)
+		t.Errorf("MembersOpts(AllSegments) = %+v, %v; want at least two", all, err)
 	}
 }

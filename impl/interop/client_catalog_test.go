@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// register adds a node to the catalog, with an instance of a service and its check unless their
-// names are empty.
+// register adds a node to the catalog, with a service instance unless service is empty, and with a
+// check unless status is empty.
 func register(t *testing.T, c cluster, node, address, service string, port int, status string, tags ...string) {
 	t.Helper()
 	r := &api.CatalogRegistration{Node: node, Address: address}
@@ -35,8 +35,8 @@ func deregister(t *testing.T, c cluster, nodes ...string) {
 	}
 }
 
-// catalog covers a node without an agent.
-func catalog(t *testing.T, c cluster) {
+// testCatalog covers a node without an agent.
+func testCatalog(t *testing.T, c cluster) {
 	client := c.client.Catalog()
 	_, err := client.Register(&api.CatalogRegistration{
 		Node: "db1", Address: "192.0.2.7", NodeMeta: map[string]string{"rack": "r1"},
@@ -89,8 +89,8 @@ func catalog(t *testing.T, c cluster) {
 	}
 }
 
-// health covers the health of nodes and services.
-func health(t *testing.T, c cluster) {
+// testHealth covers the health of nodes and services.
+func testHealth(t *testing.T, c cluster) {
 	register(t, c, "h1", "192.0.2.1", "shop", 80, api.HealthPassing, "v1")
 	register(t, c, "h2", "192.0.2.2", "shop", 80, api.HealthCritical, "v1", "v2")
 	defer deregister(t, c, "h1", "h2")
@@ -132,14 +132,14 @@ func (c cluster) awaitStatus(t *testing.T, service, want string) {
 			got = append(got, e.Checks.AggregatedStatus())
 		}
 		if err == nil && strings.Join(got, " ") != want {
-			err = fmt.Errorf("statuses = %q, want %q", got, want)
+			err = fmt.Errorf("Health().Service(%s): statuses = %q, want %q", service, got, want)
 		}
 		return err
 	})
 }
 
-// services covers a service registered with its agent.
-func services(t *testing.T, c cluster) {
+// testServices covers a service registered with its agent.
+func testServices(t *testing.T, c cluster) {
 	local := c.client.Agent()
 	must(t, local.ServiceRegister(&api.AgentServiceRegistration{
 		ID: "web-1", Name: "web", Port: 8080, Tags: []string{"v1"}, Meta: map[string]string{"team": "x"},
@@ -150,7 +150,7 @@ func services(t *testing.T, c cluster) {
 	c.awaitStatus(t, "web", api.HealthPassing)
 	s, meta, err := local.Service("web-1", nil)
 	if err != nil || s.Port != 8080 || s.Meta["team"] != "x" || s.ContentHash == "" {
-		t.Errorf("service = %+v, %v; want port 8080, its metadata and a hash", s, err)
+		t.Errorf("Service(web-1) = %+v, %v; want Port 8080, Meta[team] = x and a ContentHash", s, err)
 	}
 	result := make(chan string, 1)
 	go func() {

@@ -18,8 +18,8 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 )
 
-// checks covers a TTL check.
-func checks(t *testing.T, c cluster) {
+// testChecks covers a TTL check.
+func testChecks(t *testing.T, c cluster) {
 	local := c.client.Agent()
 	must(t, local.ServiceRegister(&api.AgentServiceRegistration{Name: "ttl"}))
 	must(t, local.CheckRegister(&api.AgentCheckRegistration{ID: "ttl-up", Name: "up", ServiceID: "ttl",
@@ -53,9 +53,9 @@ func listen(t *testing.T) net.Listener {
 	return l
 }
 
-// probes covers checks that test their target: each passes and then fails, and those whose target recovers
-// pass again.
-func probes(t *testing.T, c cluster) {
+// testProbes covers HTTP, script, gRPC, TCP, H2PING and alias checks. Each passes and then fails,
+// and passes again if its target recovers.
+func testProbes(t *testing.T, c cluster) {
 	var failing atomic.Bool
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if failing.Load() {
@@ -110,8 +110,8 @@ func probes(t *testing.T, c cluster) {
 	}
 }
 
-// maintenance covers maintenance mode.
-func maintenance(t *testing.T, c cluster) {
+// testMaintenance covers maintenance mode.
+func testMaintenance(t *testing.T, c cluster) {
 	local := c.client.Agent()
 	must(t, local.ServiceRegister(&api.AgentServiceRegistration{Name: "maint", Port: 1}))
 	c.awaitStatus(t, "maint", api.HealthPassing)

@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// sessions covers a session with a locked key.
-func sessions(t *testing.T, c cluster) {
+// testSessions covers a session with a locked key.
+func testSessions(t *testing.T, c cluster) {
 	client := c.client.Session()
 	kv := c.client.KV()
 	id, _, err := client.Create(&api.SessionEntry{Name: "mine", TTL: "10s", LockDelay: time.Millisecond,
@@ -51,7 +51,7 @@ func sessions(t *testing.T, c cluster) {
 		t.Errorf("Get() after destroying a session with the behaviour delete = %+v, %v; want no key", p, err)
 	}
 	if _, _, err := client.Renew(id, nil); err != nil { // the client maps 404 to a nil session
-		t.Error(err)
+		t.Errorf("Renew() of a destroyed session: error = %v, want nil", err)
 	}
 	_, err = client.Destroy(other, nil)
 	must(t, err)
@@ -69,8 +69,8 @@ func receive[T any](t *testing.T, what string, c <-chan T) T {
 	}
 }
 
-// lock covers two clients that compete for a lock.
-func lock(t *testing.T, c cluster) {
+// testLock covers two clients that compete for a lock.
+func testLock(t *testing.T, c cluster) {
 	options := &api.LockOptions{Key: "locks/one", SessionTTL: "10s", LockDelay: time.Millisecond, Value: []byte("first")}
 	first, err := c.server.LockOpts(options)
 	must(t, err)
@@ -99,18 +99,18 @@ func lock(t *testing.T, c cluster) {
 		return err
 	})
 	if len(got) != 0 {
-		t.Error("the second Lock() returned while the first client held the lock")
+		t.Error("the second Lock() returned while the first client held the lock, want it to block")
 	}
 	p, _, err := c.client.KV().Get("locks/one", nil)
 	must(t, err)
 	_, err = c.client.Session().Destroy(p.Session, nil) // as an operator does
 	must(t, err)
 	receive(t, "the first client notices the loss of the lock", lost)
-	acquired := receive(t, "the second has the lock", got)
+	acquired := receive(t, "the second client acquires the lock", got)
 	must(t, acquired.err)
 	select {
 	case <-acquired.lost:
-		t.Error("the second lost the lock at once")
+		t.Error("the second Lock() returned a closed channel, want the lock to be held")
 	default:
 	}
 	if err := second.Destroy(); !errors.Is(err, api.ErrLockHeld) {
@@ -123,8 +123,8 @@ func lock(t *testing.T, c cluster) {
 	}
 }
 
-// semaphore covers three clients that compete for two slots.
-func semaphore(t *testing.T, c cluster) {
+// testSemaphore covers three clients that compete for two slots.
+func testSemaphore(t *testing.T, c cluster) {
 	var holders []*api.Semaphore
 	for i, from := range []*agent{c.server, c.client, c.client} {
 		s, err := from.SemaphoreOpts(&api.SemaphoreOptions{Prefix: "slots", Limit: 2, Value: []byte(fmt.Sprint(i)),
@@ -141,7 +141,7 @@ func semaphore(t *testing.T, c cluster) {
 		_, err := holders[2].Acquire(nil)
 		third <- err
 	}()
-	eventually(t, "the third queues up", func() error {
+	eventually(t, "the third client waits for a slot", func() error {
 		waiting, _, err := c.client.KV().Keys("slots/", "", nil)
 		if err == nil && len(waiting) != 4 { // three contenders and the semaphore itself
 			err = fmt.Errorf("Keys(slots/) = %q, want 4 keys", waiting)
@@ -149,10 +149,10 @@ func semaphore(t *testing.T, c cluster) {
 		return err
 	})
 	if len(third) != 0 {
-		t.Error("the third Acquire() returned while both slots were held")
+		t.Error("the third Acquire() returned while both slots were held, want it to block")
 	}
 	must(t, holders[0].Release())
-	must(t, receive(t, "the third has a slot", third))
+	must(t, receive(t, "the third client acquires a slot", third))
 	for _, s := range holders[1:] {
 		must(t, s.Release())
 	}

@@ -20,11 +20,26 @@ func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
 		name string
 		test func(*testing.T, cluster)
 	}{
-		{"snapshots", snapshots}, {"keyring", keyring},
-		{"kv", keys}, {"reads", reads}, {"transactions", transactions}, {"catalog", catalog}, {"health", health},
-		{"services", services}, {"checks", checks}, {"probes", probes}, {"maintenance", maintenance},
-		{"sessions", sessions}, {"lock", lock}, {"semaphore", semaphore}, {"watches", watches},
-		{"queries", queries}, {"coordinates", coordinates}, {"events", events}, {"agent", agentSelf}, {"members", members},
+		{"snapshots", testSnapshots},
+		{"keyring", testKeyring},
+		{"kv", testKeys},
+		{"reads", testReads},
+		{"transactions", testTransactions},
+		{"catalog", testCatalog},
+		{"health", testHealth},
+		{"services", testServices},
+		{"checks", testChecks},
+		{"probes", testProbes},
+		{"maintenance", testMaintenance},
+		{"sessions", testSessions},
+		{"lock", testLock},
+		{"semaphore", testSemaphore},
+		{"watches", testWatches},
+		{"queries", testQueries},
+		{"coordinates", testCoordinates},
+		{"events", testEvents},
+		{"agent", testAgentSelf},
+		{"members", testMembers},
 	} {
 		t.Run(area.name, func(t *testing.T) { area.test(t, c) })
 	}
@@ -36,12 +51,12 @@ func TestOfficialClientUsesEveryEndpoint(t *testing.T) {
 	if left := c.requestLog.unused(slices.DeleteFunc(endpoints(t), func(e string) bool {
 		return slices.Contains(multiServer, e)
 	})); len(left) > 0 {
-		t.Errorf("endpoints without a successful request:\n%s", strings.Join(left, "\n"))
+		t.Errorf("these endpoints received no successful request, want at least one each:\n%s", strings.Join(left, "\n"))
 	}
 }
 
-// snapshots pipes a save into a restore, through the client agent.
-func snapshots(t *testing.T, c cluster) {
+// testSnapshots pipes a save into a restore, through the client agent.
+func testSnapshots(t *testing.T, c cluster) {
 	saved, _, err := c.client.Snapshot().Save(nil)
 	must(t, err)
 	_, err = c.client.KV().Put(&api.KVPair{Key: "after-the-save"}, nil)
@@ -52,8 +67,8 @@ func snapshots(t *testing.T, c cluster) {
 	}
 }
 
-// keys covers the KV store, through the client agent.
-func keys(t *testing.T, c cluster) {
+// testKeys covers the KV store, through the client agent.
+func testKeys(t *testing.T, c cluster) {
 	kv := c.client.KV()
 	put := func(key, value string, flags uint64) {
 		_, err := kv.Put(&api.KVPair{Key: key, Value: []byte(value), Flags: flags}, nil)
@@ -99,8 +114,8 @@ func keys(t *testing.T, c cluster) {
 	must(t, err)
 }
 
-// reads covers the consistency modes and blocking queries.
-func reads(t *testing.T, c cluster) {
+// testReads covers the consistency modes and blocking queries.
+func testReads(t *testing.T, c cluster) {
 	kv := c.client.KV()
 	_, err := c.server.KV().Put(&api.KVPair{Key: "r", Value: []byte("1")}, nil)
 	must(t, err)
@@ -126,10 +141,10 @@ func reads(t *testing.T, c cluster) {
 	}()
 	if _, _, err := kv.Get("r", &api.QueryOptions{WaitIndex: meta.LastIndex,
 		WaitTime: 100 * time.Millisecond}); err != nil {
-		t.Error(err)
+		t.Errorf("blocking Get(r) that times out after 100ms: error = %v, want nil", err)
 	}
 	if len(result) != 0 {
-		t.Error("a blocking query ended though nothing changed")
+		t.Error("blocking Get(r) returned before the key changed, want it to block")
 	}
 	_, err = c.server.KV().Put(&api.KVPair{Key: "r", Value: []byte("2")}, nil)
 	must(t, err)
@@ -138,8 +153,8 @@ func reads(t *testing.T, c cluster) {
 	}
 }
 
-// transactions covers a committed transaction and one that is rolled back.
-func transactions(t *testing.T, c cluster) {
+// testTransactions covers a committed transaction and one that is rolled back.
+func testTransactions(t *testing.T, c cluster) {
 	set := func(key string) *api.TxnOp {
 		return &api.TxnOp{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key, Value: []byte("v")}}
 	}
@@ -168,8 +183,8 @@ func transactions(t *testing.T, c cluster) {
 	must(t, err)
 }
 
-// queries covers a prepared query and a template.
-func queries(t *testing.T, c cluster) {
+// testQueries covers a prepared query and a template.
+func testQueries(t *testing.T, c cluster) {
 	register(t, c, "q1", "192.0.2.1", "pq", 80, api.HealthPassing, "v1")
 	register(t, c, "q2", "192.0.2.2", "pq", 80, api.HealthPassing, "v2")
 	register(t, c, "q3", "192.0.2.3", "pq", 80, api.HealthCritical, "v2")
@@ -210,14 +225,14 @@ func queries(t *testing.T, c cluster) {
 	var explained struct{ Query api.PreparedQueryDefinition }
 	if _, err := c.client.Raw().Query("/v1/query/by-tag-v1/explain", &explained, nil); err != nil ||
 		explained.Query.Service.Tags[0] != "v1" {
-		t.Errorf("explain = %+v, %v; want the query with the tag v1", explained, err)
+		t.Errorf("GET /v1/query/by-tag-v1/explain = %+v, %v; want the query with the tag v1", explained, err)
 	}
 	_, err = prepared.Delete(template.ID, nil)
 	must(t, err)
 }
 
-// coordinates covers round trip times.
-func coordinates(t *testing.T, c cluster) {
+// testCoordinates covers network coordinates and sorting by distance.
+func testCoordinates(t *testing.T, c cluster) {
 	for i, name := range []string{"near", "far"} {
 		register(t, c, name, "192.0.2.1", "", 0, "")
 		entry := &api.CoordinateEntry{Node: name, Coord: coordinate.NewCoordinate(coordinate.DefaultConfig())}
@@ -233,7 +248,7 @@ func coordinates(t *testing.T, c cluster) {
 			located[e.Node] = true
 		}
 		if err == nil && !(located["near"] && located["far"]) {
-			err = fmt.Errorf("nodes with coordinates: %v", located)
+			err = fmt.Errorf("Coordinate().Nodes() lists %v, want near and far", located)
 		}
 		return err
 	})
@@ -249,8 +264,8 @@ func coordinates(t *testing.T, c cluster) {
 	}
 }
 
-// events covers an event between two agents.
-func events(t *testing.T, c cluster) {
+// testEvents covers an event between two agents.
+func testEvents(t *testing.T, c cluster) {
 	id, _, err := c.server.Event().Fire(&api.UserEvent{Name: "deploy", Payload: []byte("v2"), NodeFilter: "^c"}, nil)
 	must(t, err)
 	eventually(t, "the client agent has the event", func() error {

@@ -12,9 +12,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// watches covers the official client's watch plans. Each kind runs until it has reported a change
-// after its first result. The kinds for the service mesh have no data here.
-func watches(t *testing.T, c cluster) {
+// testWatches covers the official client's watch plans. Each kind runs until it has reported a change
+// after its first result. The service mesh kinds are not covered.
+func testWatches(t *testing.T, c cluster) {
 	put := func(key string) error {
 		_, err := c.server.KV().Put(&api.KVPair{Key: key, Value: []byte("v")}, nil)
 		return err
@@ -96,7 +96,7 @@ func follow(t *testing.T, a *agent, params map[string]any, change func() error, 
 	defer func() {
 		plan.Stop()
 		if err := receive(t, "the plan ends", done); err != nil {
-			t.Error(err)
+			t.Errorf("RunWithClientAndHclog() = %v, want nil", err)
 		}
 	}()
 	if v := receive(t, "the first result", results); changed(v) {

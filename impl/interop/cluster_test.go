@@ -42,7 +42,7 @@ func run(m *testing.M) int {
 // stepTimeout limits each step, with a margin for slow machines.
 const stepTimeout = 60 * time.Second
 
-// eventually repeats a step until it succeeds; real processes take real time.
+// eventually retries try until it succeeds, and fails the test after stepTimeout.
 func eventually(t *testing.T, what string, try func() error) {
 	t.Helper()
 	var err error
@@ -73,8 +73,8 @@ func requireProgram(t *testing.T, program, debianPackage string) string {
 	return path
 }
 
-// buildTool builds a program from its Go module; a go.mod under tools fixes the version. The first
-// build takes minutes. If it is impossible, for example without a network, the test is skipped.
+// buildTool builds a program from its Go module; a go.mod under tools pins the version. The first
+// build takes minutes. If the build fails, for example without a network, the test is skipped.
 func buildTool(t *testing.T, name, pkg string, flags ...string) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), name)
@@ -204,7 +204,8 @@ type cluster struct {
 	requestLog     *requestLog
 }
 
-// startCluster starts both with their settings, and waits until each sees both as healthy.
+// startCluster starts a server and a client agent with the given HCL settings, and waits until each
+// reports both agents as healthy.
 func startCluster(t *testing.T, server, client string) cluster {
 	t.Helper()
 	l := &requestLog{}
@@ -231,5 +232,5 @@ func startCluster(t *testing.T, server, client string) cluster {
 	return cluster{s, c, l}
 }
 
-// errNotYet is the error of polls without a better description.
+// errNotYet is returned to eventually when there is no more specific error to report.
 var errNotYet = errors.New("not yet")

@@ -58,8 +58,8 @@ func dig(t *testing.T, port int, args ...string) digOutput {
 	return d
 }
 
-// dnsCluster starts the agents for dig. The client agent forwards no names of other domains, the
-// server sends them to a recursor.
+// dnsCluster starts the agents for dig. Only the server has a recursor for names outside
+// the consul domain.
 func dnsCluster(t *testing.T) cluster {
 	t.Helper()
 	settings := `dns_config { node_ttl = "5s"
@@ -108,7 +108,7 @@ func recursor(t *testing.T) string {
 			m.Answer = []dns.RR{&dns.A{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 60},
 				A: net.IPv4(192, 0, 2, 99)}}
 		}
-		_ = w.WriteMsg(m) // the client has its own time limit
+		_ = w.WriteMsg(m) // on failure the client times out
 	})
 	for _, network := range []string{"udp", "tcp"} {
 		started := make(chan struct{})
@@ -179,7 +179,8 @@ func TestDigResolvesEveryFormOfName(t *testing.T) {
 		}
 		if d.status != "NOERROR" || d.flags != "qr aa rd" || d.transport != transport ||
 			!slices.Equal(d.answer, q.answer) || !slices.Equal(d.additional, q.additional) {
-			t.Errorf("dig %s: want the answer %q with %q\n%s", q.args, q.answer, q.additional, d.raw)
+			t.Errorf("dig %s: want NOERROR, flags qr aa rd, transport %s, answer %q and additional %q; got:\n%s",
+				q.args, transport, q.answer, q.additional, d.raw)
 		}
 	}
 	t.Run("negative", func(t *testing.T) { digNegative(t, c) })
@@ -209,13 +210,13 @@ func digNegative(t *testing.T, c cluster) {
 		d := dig(t, c.client.dns, strings.Fields(args)...)
 		soa := len(d.authority) == 1 && strings.HasPrefix(d.authority[0], "consul. 30 IN SOA ns.consul. hostmaster.consul. ")
 		if d.status != status || len(d.answer) > 0 || soa != (status != "REFUSED") {
-			t.Errorf("dig %s: want %s\n%s", args, status, d.raw)
+			t.Errorf("dig %s: want %s, no answer, and a SOA record unless REFUSED; got:\n%s", args, status, d.raw)
 		}
 	}
 	d := dig(t, c.client.dns, "consul", "SOA")
 	if len(d.answer) != 1 || !strings.HasSuffix(d.answer[0], " 3600 600 86400 30") ||
 		!slices.Equal(d.authority, []string{"consul. 5 IN NS s1.node.dc1.consul."}) {
-		t.Errorf("dig SOA: want one SOA record and the name server s1\n%s", d.raw)
+		t.Errorf("dig consul SOA: want one SOA record and the name server s1; got:\n%s", d.raw)
 	}
 }
 
@@ -237,7 +238,7 @@ func digSizes(t *testing.T, c cluster) {
 		d := dig(t, c.client.dns, strings.Fields(q.args)...)
 		if d.status != "NOERROR" || d.flags != q.flags || d.transport != q.transport || len(d.answer) < q.minAnswers ||
 			len(d.answer) > q.maxAnswers {
-			t.Errorf("dig %s: %d answers; want %d to %d, %s by %s\n%s", q.args, len(d.answer),
+			t.Errorf("dig %s: %d answers; want %d to %d, flags %q, transport %s; output:\n%s", q.args, len(d.answer),
 				q.minAnswers, q.maxAnswers, q.flags, q.transport, d.raw)
 		}
 		if targets := len(d.additional); strings.Contains(q.args, "SRV") && targets != len(d.answer) {
@@ -261,7 +262,7 @@ func digRecursor(t *testing.T, c cluster) {
 	} {
 		d := dig(t, c.server.dns, strings.Fields(q.args)...)
 		if d.status != q.status || !strings.Contains(d.flags, "ra") || !slices.Equal(d.answer, q.answer) {
-			t.Errorf("dig %s: want %s %q\n%s", q.args, q.status, q.answer, d.raw)
+			t.Errorf("dig %s: want status %s, flag ra and answer %q; got:\n%s", q.args, q.status, q.answer, d.raw)
 		}
 	}
 }

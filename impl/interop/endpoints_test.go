@@ -33,8 +33,8 @@ func (l *requestLog) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// endpoint matches a row of a table in impl/httpapi: a path, which stands for all paths below it if
-// it ends in a slash, and methods.
+// endpoint matches a row of a route table in impl/httpapi, and captures its path and its methods.
+// A path that ends in a slash is a prefix.
 var (
 	endpoint = regexp.MustCompile(`\{"(/v1/[^"]+)", (get|put|\[\]string\{[^}]*\}), `)
 	method   = regexp.MustCompile(`[A-Z]+`)
@@ -80,8 +80,8 @@ func (l *requestLog) unused(all []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(e string) bool { return used[e] })
 }
 
-// endpointOf returns the endpoint of a request: the one with its exact path, or else the longest path
-// above it.
+// endpointOf returns the endpoint of a request: the one with the exact path, or else the longest
+// matching prefix.
 func endpointOf(request string, all []string) string {
 	longest := ""
 	for _, e := range all {

@@ -56,7 +56,7 @@ func TestHAProxyFindsItsServersByDNS(t *testing.T) {
 	must(t, os.WriteFile(file, fmt.Appendf(nil, haproxyConfig, c.client.dns, port), 0o600))
 	start(t, program, "-db", "-f", file)
 
-	// awaitServers waits until exactly the wanted servers respond.
+	// awaitServers waits until exactly the wanted servers respond. Each letter of want names a server.
 	awaitServers := func(want string) {
 		t.Helper()
 		eventually(t, "requests reach "+want, func() error {
@@ -67,14 +67,14 @@ func TestHAProxyFindsItsServersByDNS(t *testing.T) {
 					return err
 				}
 				body, err := io.ReadAll(resp.Body)
-				_ = resp.Body.Close() // it was read
+				_ = resp.Body.Close()
 				if err != nil || resp.StatusCode != http.StatusOK {
-					return fmt.Errorf("status %d, %v", resp.StatusCode, err)
+					return fmt.Errorf("GET / through HAProxy = status %d, %v; want 200", resp.StatusCode, err)
 				}
 				seen[string(body)] = true
 			}
 			if len(seen) != len(want) || !seen[want[:1]] || !seen[want[len(want)-1:]] {
-				return fmt.Errorf("served by %v", seen)
+				return fmt.Errorf("6 requests through HAProxy were served by %v, want each of %q", seen, want)
 			}
 			return nil
 		})

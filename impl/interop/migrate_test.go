@@ -88,7 +88,7 @@ func addData(t *testing.T, c *api.Client, base, name string) migratedData {
 	resp, err := http.Post(base+"/v1/query?token=root", "application/json", strings.NewReader(query))
 	must(t, err)
 	if resp.Body.Close(); resp.StatusCode != http.StatusOK {
-		t.Fatalf("POST /v1/query: %s", resp.Status)
+		t.Fatalf("POST /v1/query = %s, want 200", resp.Status)
 	}
 	link := []*api.ACLLink{{Name: name}}
 	_, _, err = c.ACL().PolicyCreate(&api.ACLPolicy{Name: name, Rules: `key_prefix "" { policy = "read" }`}, nil)
@@ -106,7 +106,7 @@ func readData(t *testing.T, c *api.Client, accessor string) (d migratedData) {
 	d.Token, _, err = c.ACL().TokenRead(accessor, nil)
 	must(t, err)
 	if d.Keys, _, err = c.KV().List("", &api.QueryOptions{Token: d.Token.SecretID}); len(d.Keys) == 0 {
-		t.Fatalf("the token reads no key: %v", err)
+		t.Fatalf("KV().List() with token %s = 0 keys, %v; want at least one", accessor, err)
 	}
 	d.Sessions, _, err = c.Session().List(nil)
 	must(t, err)

@@ -3,7 +3,6 @@
 package interop
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"os/user"
@@ -69,7 +68,7 @@ func TestPatroniFailsOver(t *testing.T) {
 		eventually(t, name+" holds the leader key and is registered as master", func() error {
 			key, _, err := c.server.KV().Get("service/books/leader", nil)
 			if err != nil || key == nil || string(key.Value) != name || key.Session == "" {
-				return fmt.Errorf("the leader's key is %+v, %w", key, errors.Join(err, errNotYet))
+				return fmt.Errorf("Get(service/books/leader) = %+v, %v; want the value %q with a session", key, err, name)
 			}
 			found, _, err := c.server.Health().Service("books", "master", true, nil)
 			if err != nil || len(found) != 1 || found[0].Service.ID != "books/"+name {
@@ -84,7 +83,7 @@ func TestPatroniFailsOver(t *testing.T) {
 	eventually(t, "the replica is running", func() error {
 		member, _, err := c.server.KV().Get("service/books/members/two", nil)
 		if err != nil || member == nil || !strings.Contains(string(member.Value), `"state":"running"`) {
-			return errNotYet
+			return fmt.Errorf("Get(service/books/members/two) = %+v, %v; want the state running", member, err)
 		}
 		return nil
 	})

@@ -28,7 +28,7 @@ scrape_configs:
 const prometheusTLSConfig = `, scheme: https, token: "$CONSUL_HTTP_TOKEN", ` +
 	`tls_config: {ca_file: "$CONSUL_CACERT", cert_file: "$CONSUL_CLIENT_CERT", key_file: "$CONSUL_CLIENT_KEY"}`
 
-// target is one of Prometheus's /api/v1/targets.
+// target is an entry in the response of Prometheus's /api/v1/targets.
 type target struct {
 	DiscoveredLabels map[string]string
 	Health           string // "up" once it was scraped
@@ -81,7 +81,7 @@ func TestPrometheusFindsRegisteredServices(t *testing.T) {
 			}
 			slices.Sort(got)
 			if err == nil && !slices.Equal(got, want) {
-				err = fmt.Errorf("targets %q; want %q", got, want)
+				err = fmt.Errorf("active targets = %q, want %q", got, want)
 			}
 			return err
 		})
@@ -114,7 +114,7 @@ func TestPrometheusFindsRegisteredServices(t *testing.T) {
 		"tagged_address_lan": "127.0.0.1", "tags": ",v1,metrics,",
 	} {
 		if got := all[0].DiscoveredLabels["__meta_consul_"+label]; got != want {
-			t.Errorf("label %s: %q; want %q", label, got, want)
+			t.Errorf("discovered label __meta_consul_%s = %q, want %q", label, got, want)
 		}
 	}
 	must(t, local.ServiceDeregister("app-1"))

@@ -11,11 +11,11 @@ import (
 	"testing"
 )
 
-// script runs a script against an agent; the script must confirm that it has completed.
-func script(t *testing.T, command *exec.Cmd) {
+// runScript runs a client script, which must exit successfully and print "all done" last.
+func runScript(t *testing.T, command *exec.Cmd) {
 	t.Helper()
 	if out, err := command.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), "all done\n") {
-		t.Errorf("script: error = %v, want success and a last line \"all done\"; output:\n%s", err, out)
+		t.Errorf("%v: error = %v, want success and a last line \"all done\"; output:\n%s", command, err, out)
 	}
 }
 
@@ -26,7 +26,7 @@ func TestPythonClient(t *testing.T) {
 			"a container")
 	}
 	c := startCluster(t, "", "")
-	script(t, exec.Command(python, "clients/client.py", fmt.Sprint(c.client.http)))
+	runScript(t, exec.Command(python, "clients/client.py", fmt.Sprint(c.client.http)))
 }
 
 // nodePackage is the JavaScript client; the test installs it.
@@ -44,5 +44,5 @@ func TestJavaScriptClient(t *testing.T) {
 	file := filepath.Join(folder, "client.js") // beside the packages that it requires
 	must(t, os.WriteFile(file, text, 0o600))
 	c := startCluster(t, "", "")
-	script(t, exec.Command(requireProgram(t, "node", "nodejs"), file, fmt.Sprint(c.client.http)))
+	runScript(t, exec.Command(requireProgram(t, "node", "nodejs"), file, fmt.Sprint(c.client.http)))
 }

@@ -41,7 +41,7 @@ func initCluster(t *testing.T) (server, client []string) {
 	return flags("s1"), flags("c1")
 }
 
-// ifSecure returns a tool's settings for the credentials in the environment, or nothing without -secure.
+// ifSecure returns settings with environment variables expanded if -secure is set, and "" otherwise.
 func ifSecure(settings string) string {
 	if !*secure {
 		return ""
@@ -49,8 +49,8 @@ func ifSecure(settings string) string {
 	return os.ExpandEnv(settings)
 }
 
-// keyring replaces the gossip key of a separate server.
-func keyring(t *testing.T, c cluster) {
+// testKeyring replaces the gossip key of a separate server.
+func testKeyring(t *testing.T, c cluster) {
 	const old, next = "YWFhYWFhYWFhYWFhYWFhYQ==", "YmJiYmJiYmJiYmJiYmJiYg=="
 	operator := startAgent(t, c.requestLog, "encrypted", "", "-server", "-serf-wan-port", "-1", "-encrypt", old).Operator()
 	eventually(t, "the key is installed", func() error { return operator.KeyringInstall(next, nil) })

@@ -25,8 +25,8 @@ var suiteList string
 // clientModule is the official client; its module includes the tests.
 const clientModule = "github.com/hashicorp/consul/api"
 
-// TestSuiteOfOfficialClient runs the client's own tests, unmodified, against the agent under the
-// name of consul. Each must pass unless suite.txt lists it with a reason; a listed test must not
+// TestSuiteOfOfficialClient runs the client's own tests, unmodified, against the agent, which is
+// put on the PATH as "consul". Each must pass unless suite.txt lists it with a reason; a listed test must not
 // pass.
 func TestSuiteOfOfficialClient(t *testing.T) {
 	folder := t.TempDir()
@@ -46,9 +46,9 @@ func TestSuiteOfOfficialClient(t *testing.T) {
 	passed, failed := 0, 0
 	retried := map[string]bool{} // tests that failed once
 	for len(pending) > 0 {
-		results := suite(t, program, source, pending)
+		results := runClientTests(t, program, source, pending)
 		if len(results) == 0 {
-			t.Fatalf("none of %q has a result", pending)
+			t.Fatalf("running the client's tests %q gave no results, want at least one", pending)
 		}
 		for name, pass := range results {
 			if !pass && exceptions[name].reason == "" && !retried[name] {
@@ -62,7 +62,7 @@ func TestSuiteOfOfficialClient(t *testing.T) {
 			case pass && reason != "":
 				t.Errorf("%s passes: remove it from suite.txt, where its reason is %q", name, reason)
 			case !pass && reason == "":
-				t.Errorf("%s fails", name)
+				t.Errorf("the client's test %s failed twice, want it to pass or be listed in suite.txt", name)
 			}
 			if pass {
 				passed++
@@ -95,7 +95,7 @@ func readExceptions(t *testing.T) map[string]exception {
 		}
 		for _, name := range strings.Fields(line) {
 			if _, twice := exceptions[name]; twice {
-				t.Errorf("suite.txt has %s twice", name)
+				t.Errorf("suite.txt lists %s twice, want once", name)
 			}
 			exceptions[name] = current
 		}
@@ -103,11 +103,11 @@ func readExceptions(t *testing.T) map[string]exception {
 	return exceptions
 }
 
-var verdict = regexp.MustCompile(`^--- (PASS|FAIL|SKIP): (\w+) `)
+var resultLine = regexp.MustCompile(`^--- (PASS|FAIL|SKIP): (\w+) `)
 
-// suite runs tests and reports for each whether it passed. After a panic some tests have no
+// runClientTests runs tests and reports for each whether it passed. After a panic some tests have no
 // result.
-func suite(t *testing.T, program, folder string, names []string) map[string]bool {
+func runClientTests(t *testing.T, program, folder string, names []string) map[string]bool {
 	t.Helper()
 	command := exec.Command(program, "-test.v", "-test.parallel", "2", "-test.timeout", "20m", "-test.run",
 		"^("+strings.Join(names, "|")+")$")
@@ -118,7 +118,7 @@ func suite(t *testing.T, program, folder string, names []string) map[string]bool
 	lines := bufio.NewScanner(bytes.NewReader(out))
 	lines.Buffer(nil, 16<<20)
 	for lines.Scan() {
-		if found := verdict.FindStringSubmatch(lines.Text()); found != nil {
+		if found := resultLine.FindStringSubmatch(lines.Text()); found != nil {
 			results[found[2]] = found[1] == "PASS"
 		}
 		if found := strings.Index(lines.Text(), clientModule+".Test"); found >= 0 && running == "" {
@@ -126,7 +126,7 @@ func suite(t *testing.T, program, folder string, names []string) map[string]bool
 		}
 	}
 	if _, done := results[running]; err != nil && running != "" && !done {
-		results[running] = false // it ended the process
+		results[running] = false // this test crashed the process
 	}
 	for name, ok := range results {
 		if !ok {

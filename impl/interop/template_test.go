@@ -39,14 +39,14 @@ func TestConsulTemplateFollowsAService(t *testing.T) {
 		eventually(t, when, func() error {
 			text, err := os.ReadFile(target)
 			if err == nil && string(text) != want {
-				err = fmt.Errorf("rendered\n%s\nwant\n%s", text, want)
+				err = fmt.Errorf("consul-template rendered\n%s\nwant\n%s", text, want)
 			}
 			return err
 		})
 	}
-	both := "# none\n# c1\n# s1\n"
+	footer := "# none\n# c1\n# s1\n"
 	noServers := "  server 127.0.0.1:65535;\n"
-	awaitOutput("at the start", noServers, both)
+	awaitOutput("at the start", noServers, footer)
 
 	local := c.client.Agent()
 	for i := range 2 {
@@ -58,13 +58,13 @@ func TestConsulTemplateFollowsAService(t *testing.T) {
 	}
 	first := "  server 127.0.0.1:8080 weight=1;\n"
 	second := "  server 127.0.0.1:8081 weight=2;\n"
-	awaitOutput("two are registered", first+second, both)
+	awaitOutput("two are registered", first+second, footer)
 	must(t, local.UpdateTTL("web-0", "", api.HealthCritical))
-	awaitOutput("the first is critical", second, both)
+	awaitOutput("the first is critical", second, footer)
 	must(t, local.UpdateTTL("web-0", "", api.HealthPassing))
-	awaitOutput("the first passes again", first+second, both)
+	awaitOutput("the first passes again", first+second, footer)
 	must(t, local.ServiceDeregister("web-1"))
-	awaitOutput("the second is gone", first, both)
+	awaitOutput("the second is gone", first, footer)
 	_, err := c.client.KV().Put(&api.KVPair{Key: "web/motto", Value: []byte("festina lente")}, nil)
 	must(t, err)
 	awaitOutput("a key is written", first, "# festina lente\n# c1\n# s1\n")

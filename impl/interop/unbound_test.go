@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// unboundConfig configures a resolver with all strict options: names in random case, queries with no
-// more of a name than each server needs, and no queries below a name that does not exist. The last
+// unboundConfig configures a resolver with all strict options: 0x20 case randomization, QNAME
+// minimisation (RFC 9156), and no queries below an NXDOMAIN name (RFC 8020). The last
 // lines forward .consul to the agent.
 const unboundConfig = `server:
   interface: 127.0.0.1
@@ -87,7 +87,7 @@ func TestUnboundNegativeCaching(t *testing.T) {
 				[]string{"_web._tcp.service.consul. 0 IN SRV 1 1 80 web1.node.dc1.consul."}},
 		} {
 			if d := dig(t, port, strings.Fields(q.args)...); d.status != q.status || !slices.Equal(d.answer, q.answer) {
-				t.Errorf("dig %s through unbound: want %s %q\n%s", q.args, q.status, q.answer, d.raw)
+				t.Errorf("dig %s through unbound: want status %s and answer %q; got:\n%s", q.args, q.status, q.answer, d.raw)
 			}
 		}
 	}
@@ -110,15 +110,15 @@ func TestUnboundNegativeCaching(t *testing.T) {
 			return nil
 		})
 		if d := dig(t, c.client.dns, args...); len(d.answer) != 1 {
-			t.Errorf("dig %s at the agent: want one record\n%s", name, d.raw)
+			t.Errorf("dig %s at the agent: want one record; got:\n%s", name, d.raw)
 		}
 		if d := dig(t, stub, args...); len(d.answer) != 0 {
-			t.Errorf("dig %s through unbound: want the cached negative response\n%s", name, d.raw)
+			t.Errorf("dig %s through unbound: want the cached negative response; got:\n%s", name, d.raw)
 		}
 	}
 	_, err := c.client.Catalog().Deregister(&api.CatalogDeregistration{Node: "web1"}, nil)
 	must(t, err)
 	if d := dig(t, stub, "web.service.consul", "A"); len(d.answer) != 0 {
-		t.Errorf("dig after deregistration: want no record, since a TTL of 0 forbids caching\n%s", d.raw)
+		t.Errorf("dig web.service.consul A after deregistration: want no record (TTL 0 forbids caching); got:\n%s", d.raw)
 	}
 }

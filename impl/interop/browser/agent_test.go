@@ -17,7 +17,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// binary is the path of the agent's program.
+// binary is the path of the agent's executable.
 var binary string
 
 func TestMain(m *testing.M) {
@@ -42,8 +42,8 @@ const (
 		initial_management = "` + management + `" agent = "` + management + `" } } `
 )
 
-// agent is a process of the agent. Each has a loopback address of its own and ports below the
-// ephemeral ones, so that nothing competes for them.
+// agent is a running agent process. Each has its own loopback address and uses ports below the
+// ephemeral range, to avoid port conflicts.
 type agent struct {
 	t       *testing.T
 	ip, url string

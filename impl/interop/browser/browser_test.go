@@ -1,7 +1,7 @@
 // Package browser tests the agent's web UI and simctl's reports in Chromium. It is a separate module, so
 // that users of Tribune's packages do not download a browser driver.
 //
-// The tests wait for conditions and never for a time. To keep screenshots of all pages, run
+// The tests poll for conditions instead of sleeping for a fixed time. To keep screenshots of all pages, run
 //
 //	go test -run TestPages -artifacts -outputdir /tmp
 package browser
@@ -53,7 +53,7 @@ type tab struct {
 	mu        sync.Mutex
 	errors    []string
 	requests  []string
-	tolerated []string // parts of errors that the test provokes
+	tolerated []string // substrings of console errors that the test expects
 }
 
 func chromium(t *testing.T) string {
@@ -97,7 +97,7 @@ func newTab(t *testing.T, prefix string) *tab {
 		defer b.mu.Unlock()
 		for _, e := range b.errors {
 			if !slices.ContainsFunc(b.tolerated, func(part string) bool { return strings.Contains(e, part) }) {
-				t.Errorf("console: %s", e)
+				t.Errorf("browser console reported %q, want no errors or warnings", e)
 			}
 		}
 		for _, r := range b.requests {
@@ -106,7 +106,7 @@ func newTab(t *testing.T, prefix string) *tab {
 			}
 		}
 		if len(b.requests) == 0 {
-			t.Error("no request was recorded")
+			t.Error("the browser recorded 0 network requests, want at least 1")
 		}
 	})
 	return b
@@ -121,7 +121,7 @@ func (b *tab) record(event any) {
 	case *runtime.EventConsoleAPICalled:
 		b.errors = append(b.errors, fmt.Sprintf("console.%s", e.Type))
 	case *log.EventEntryAdded:
-		if e.Entry.Level == "warning" || e.Entry.Level == "error" { // the others are hints, which can depend on timing
+		if e.Entry.Level == "warning" || e.Entry.Level == "error" { // lower levels are timing-dependent hints
 			b.errors = append(b.errors, fmt.Sprintf("%s: %s %s", e.Entry.Level, e.Entry.Text, e.Entry.URL))
 		}
 	case *network.EventRequestWillBeSent:

@@ -32,7 +32,7 @@ func (b *tab) audit(name string) {
 			Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: screen.scheme}},
 		}))
 		for _, violation := range evaluate[[]string](b, auditScript) {
-			b.t.Errorf("%s at %v: %s", name, screen, violation)
+			b.t.Errorf("accessibility audit of page %s at %+v: %s", name, screen, violation)
 		}
 		if flag.Lookup("test.artifacts").Value.String() == "true" {
 			png, err := chromedp.Run(b.ctx, chromedp.FullScreenshot(100))
@@ -48,7 +48,7 @@ func (b *tab) audit(name string) {
 			continue
 		}
 		if n.Name == nil || string(n.Name.Value) == `""` {
-			b.t.Errorf("%s: a %s has no accessible name", name, n.Role.Value)
+			b.t.Errorf("page %s: element with role %s has no accessible name, want one", name, n.Role.Value)
 		}
 	}
 }
@@ -147,7 +147,7 @@ func TestAccessControlPages(t *testing.T) {
 		a.checkPages(b, []pageCase{s})
 		html := evaluate[string](b, "document.documentElement.outerHTML")
 		if strings.Contains(html, management) || strings.Contains(html, token.SecretID) {
-			t.Errorf("%s shows a secret", s.path)
+			t.Errorf("the HTML of page %s contains a token's SecretID, want no secrets", s.path)
 		}
 	}
 }
@@ -196,7 +196,7 @@ func TestHostileTexts(t *testing.T) {
 		}](b, `({text: document.documentElement.textContent, planted: !!document.querySelector('.planted'),
 			wide: document.documentElement.scrollWidth > innerWidth, links: [...document.links].map((a) => a.href)})`)
 		if raw := strings.ContainsAny(page.Text, "\u202e\x1b"); raw || page.Planted || page.Wide {
-			t.Errorf("%s: control characters %t, planted element %t, too wide %t; want none", queue[i], raw, page.Planted, page.Wide)
+			t.Errorf("%s: control characters %t, injected element %t, too wide %t; want none", queue[i], raw, page.Planted, page.Wide)
 		}
 		if strings.Contains(page.Text, markup) {
 			withMarkup++
@@ -204,7 +204,7 @@ func TestHostileTexts(t *testing.T) {
 		for _, link := range page.Links {
 			switch {
 			case !strings.HasPrefix(link, a.url+"/ui/"):
-				t.Errorf("%s links to %s", queue[i], link)
+				t.Errorf("page %s links to %s, want only links under %s/ui/", queue[i], link, a.url)
 			case strings.Contains(link, "/raw/") || strings.Contains(link, "filter=") || strings.Contains(link, "#"):
 			case !slices.Contains(queue, link):
 				queue = append(queue, link)

@@ -22,7 +22,7 @@ func open(t *testing.T, file string) *tab {
 	return b
 }
 
-// artifact returns the page that a test of package report writes for a synthetic run.
+// artifact runs a test of package report, and returns the path of the report.html that it writes.
 func artifact(t *testing.T, test string) (file string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -54,12 +54,12 @@ func runScenario(t *testing.T, scenario string, args ...string) string {
 	}
 	file := filepath.Join(dir, scenario+"-1", "report.html")
 	if info, err := os.Stat(file); err != nil || info.Size() > 10<<20 {
-		t.Fatalf("no report, or one of more than 10 MB: %v\n%s", err, out)
+		t.Fatalf("simctl run %s: Stat(%s) = %v, want a report of at most 10 MB; output:\n%s", scenario, file, err, out)
 	}
 	return file
 }
 
-// TestReportOfAFailedRun uses the page as a user does.
+// TestReportOfAFailedRun drives the report with the mouse and the keyboard.
 func TestReportOfAFailedRun(t *testing.T) {
 	file := runScenario(t, "canary")
 	t.Run("findings", func(t *testing.T) { checkFindings(open(t, file)) })
@@ -94,7 +94,7 @@ func checkFindings(b *tab) {
 	const failing = "report.run.ops[report.run.findings[0].ops[0]]"
 	p := evaluate[position](b, "({...report.locate("+failing+"), from: report.view.from, until: report.view.until, call: "+failing+
 		".call})")
-	// JSON names are matched without regard to case: x is X.
+	// encoding/json ignores case, so the property x fills the field X.
 	if p.Call < p.From || p.Call > p.Until || p.Until-p.From > 20e9 {
 		t.Errorf("window = %v to %v, want at most 20s around the operation at %v", p.From, p.Until, p.Call)
 	}
@@ -103,7 +103,7 @@ func checkFindings(b *tab) {
 	b.do(chromedp.KeyEvent("+"), chromedp.KeyEvent("+"), chromedp.KeyEvent("+"))
 	if p = evaluate[position](b, "({from: report.view.from, until: report.view.until, call: "+failing+
 		".call})"); p.Call < p.From || p.Call > p.Until {
-		t.Errorf("after zooming in the operation at %v is not in the window: %v to %v", p.Call, p.From, p.Until)
+		t.Errorf("window after zooming in = %v to %v, want it to contain the operation at %v", p.From, p.Until, p.Call)
 	}
 	b.do(chromedp.Click(chromedp.CSS("[data-finding]")))
 	if got := b.text("#details"); !strings.Contains(got, "simctl trace") || !strings.Contains(got,
@@ -203,11 +203,12 @@ func TestColoursFollowThemeAndPrint(t *testing.T) {
 	}
 	pdf, err := chromedp.Run(b.ctx, chromedp.PrintToPDF())
 	if err != nil || !strings.HasPrefix(string(pdf), "%PDF") {
-		t.Errorf("printing to PDF failed: %v", err)
+		t.Errorf("PrintToPDF() = %.20q, %v; want a PDF document", pdf, err)
 	}
 }
 
-// TestReportOfACrash shows the output of the process, and goes to the end of the trace.
+// TestReportOfACrash checks that the report shows the output of the process, and that a click on the
+// finding scrolls to the end of the trace.
 func TestReportOfACrash(t *testing.T) {
 	b := open(t, artifact(t, "TestReportFromTheTraceOfACrash"))
 	if got := b.text("#outcome"); got != "the run died" {
@@ -225,7 +226,7 @@ func TestReportOfACrash(t *testing.T) {
 	type window struct{ From, Until, End float64 }
 	if w := evaluate[window](b,
 		"({ from: report.view.from, until: report.view.until, end: report.run.end })"); w.Until < w.End || w.From <= 0 {
-		t.Errorf("the end of the trace is not in the window %+v", w)
+		t.Errorf("window after a click on the finding = %+v, want From > 0 and Until >= End", w)
 	}
 }
 
@@ -235,7 +236,7 @@ func TestPageOfAHarnessRun(t *testing.T) {
 	out, err := goCommand("test", "tribune/examples/register", "-harness.case", "testdata/split.yaml",
 		"-harness.page", file)
 	if _, missing := os.Stat(file); missing != nil {
-		t.Fatalf("no page: %v\n%s", err, out)
+		t.Fatalf("go test -harness.page wrote no page: %v (exit: %v)\n%s", missing, err, out)
 	}
 	b := open(t, file)
 	if got := b.text("#outcome"); got != "1 of 1 checks failed" {

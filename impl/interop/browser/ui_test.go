@@ -13,7 +13,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// TestThreeFailures keeps the first page open while three things break and are repaired.
+// TestThreeFailures keeps the problems page open while an HTTP check, a TTL check and a node fail and recover.
 func TestThreeFailures(t *testing.T) {
 	var broken atomic.Bool
 	billing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -76,7 +76,7 @@ func TestStreamClosesAndResumes(t *testing.T) {
 	b.do(a.page(""))
 	const metrics = "/v1/agent/metrics?format=prometheus"
 	a.await(metrics, "rpc_queries_blocking 1")
-	// A headless browser shows all its tabs.
+	// Tabs of a headless browser are never hidden, so the test overrides document.hidden.
 	const hide = `Object.defineProperty(document, 'hidden', {value: %t, configurable: true}).dispatchEvent(new Event('visibilitychange'))`
 	evaluate[bool](b, fmt.Sprintf(hide, true))
 	a.await(metrics, "rpc_queries_blocking 0")
@@ -138,7 +138,7 @@ func TestDatacenters(t *testing.T) {
 	b.await("#freshness", "live")
 	other.register(1, "remote", "passing", "")
 	b.await("main", "remote")
-	// The driver types the slash even though the page has cancelled it.
+	// chromedp types the slash even though the page calls preventDefault, so delete it again.
 	b.do(chromedp.KeyEvent("/" + kb.Backspace + "v2 in Service.Tags" + kb.Enter))
 	b.await("main", "remote", "1–1 of 1")
 
@@ -171,14 +171,14 @@ func TestSignInWithFewRights(t *testing.T) {
 	b.press("[name=secret]", token.SecretID+kb.Enter)
 	b.await("#value", "old")
 	if got := evaluate[string](b, "document.cookie + JSON.stringify({...localStorage, ...sessionStorage})"); got != "{}" {
-		t.Errorf("scripts can read %q, want nothing", got)
+		t.Errorf("document.cookie and web storage after signing in = %q, want {}", got)
 	}
 
 	for _, path := range []string{"", "services", "services/web", "nodes", "nodes/app-1", "kv/", "sessions", "queries", "events",
 		"cluster", "search?filter=p", "acls/tokens"} {
 		b.do(a.page(path))
 		if got := b.text("main"); strings.Contains(got, "payroll") || strings.Contains(got, "app-2") {
-			t.Errorf("page %q shows what the token may not read:\n%s", path, got)
+			t.Errorf("text of page %q = %q, want neither payroll nor app-2, which the token may not read", path, got)
 		}
 	}
 	b.do(a.page("edit/web"))

@@ -44,7 +44,7 @@ assert c.catalog.deregister("py-ext")
 
 assert c.event.fire("py-deploy", "now")
 deadline = time.monotonic() + 60
-while not c.event.list("py-deploy")[1]:  # with ACLs a server fires it, and gossip brings it back
+while not c.event.list("py-deploy")[1]:  # with ACLs a server fires the event, which arrives later by gossip
     assert time.monotonic() < deadline
     time.sleep(0.1)
 query = c.query.create("py-web", name="py-query")["ID"]
