@@ -43,9 +43,10 @@ func New(a Authority, times api.QueryTimes) *Certificates {
 // retryDelay is the pause before the next request to servers that did not respond.
 const retryDelay = time.Second
 
-// Leaf returns the certificate of a service, which need not be registered. If the options have the
-// index of a certificate, Leaf waits for the next one: until the old one is due for renewal, or the active
-// root changes. While no server responds, it returns the old one.
+// Leaf returns the certificate of a service, which need not be registered. If o.MinQueryIndex is the
+// index of the current certificate, Leaf blocks until that certificate is renewed, because it is due or
+// the active root has changed, or until the wait time ends. While no server responds, it returns the
+// cached certificate until that expires.
 func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOptions) (api.CALeaf, error) {
 	cc := c.entry(service)
 	deadline := time.Now().Add(c.times.Wait(o.MaxQueryTime))
@@ -107,7 +108,7 @@ func (cc *cachedCert) current(ctx context.Context, a Authority, service, root st
 }
 
 // renew generates a new key and has it signed. The next renewal is due at a random time between 60 and
-// 90 % of the certificate's lifetime, which spreads them out.
+// 90 % of the certificate's lifetime, so that agents do not all renew at once.
 func (cc *cachedCert) renew(ctx context.Context, a Authority, service string, o api.QueryOptions) error {
 	key, csr, err := pki.NewRequest()
 	if err != nil {

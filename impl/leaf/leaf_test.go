@@ -14,7 +14,7 @@ import (
 	"tribune/impl/pki"
 )
 
-// authority signs with its last root.
+// authority is a fake leaf.Authority that signs with its newest root.
 type authority struct {
 	mu      sync.Mutex
 	roots   []pki.Pair
@@ -99,7 +99,7 @@ func TestRenewalWhenDueAndAfterRootRotation(t *testing.T) {
 		second := get(first.ModifyIndex)
 		if age := time.Since(started); age < api.CALeafTTL*59/100 || age > api.CALeafTTL*9/10 ||
 			second.ModifyIndex <= first.ModifyIndex {
-			t.Errorf("renewed after %v, from index %d to %d; want 60 to 90 %% of the TTL and a higher index",
+			t.Errorf("blocking Leaf(web) took %v, index %d to %d; want 60 to 90 %% of the TTL and a higher index",
 				age, first.ModifyIndex, second.ModifyIndex)
 		}
 		go func() {

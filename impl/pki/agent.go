@@ -108,7 +108,7 @@ func NewCA(o CAOptions, now time.Time, ttl time.Duration) (Pair, error) {
 	})
 }
 
-// Issue creates a key, and a certificate for it that serves both ends of a TLS connection.
+// Issue creates a key, and a certificate for it that is valid for both client and server authentication.
 func Issue(ca Pair, id Identity, now time.Time, ttl time.Duration) (Pair, error) {
 	return newPair(func(key crypto.Signer) (string, error) { return certify(ca, key.Public(), id, now, ttl) })
 }

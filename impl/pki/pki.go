@@ -73,7 +73,7 @@ func NewRoot(cluster string, now time.Time, ttl time.Duration) (Pair, error) {
 	return Pair{certPEM(der), text}, err
 }
 
-// newSerial returns a random positive serial number. Consul's API limits that of a root to 64 bits.
+// newSerial returns a random positive serial number. It fits in 64 bits, as Consul's API requires for roots.
 func newSerial() (*big.Int, error) {
 	var b [8]byte
 	if _, err := rand.Read(b[:]); err != nil {

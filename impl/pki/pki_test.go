@@ -43,7 +43,7 @@ func TestServiceCertificateVerifiesOnlyWithItsRoot(t *testing.T) {
 	}
 	if want := "spiffe://" + cluster + ".consul/ns/default/dc/dc1/svc/web"; len(c.URIs) != 1 ||
 		c.URIs[0].String() != want {
-		t.Errorf("URIs = %v, want %s", c.URIs, want)
+		t.Errorf("Sign(web): certificate has URIs %v, want %s", c.URIs, want)
 	}
 	for _, tt := range []struct {
 		name    string
@@ -72,7 +72,7 @@ func TestServiceCertificateExpiresWithItsRoot(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c, err := pki.Parse(leaf.Cert); err != nil || !c.NotAfter.Equal(r.NotAfter) {
-		t.Errorf("NotAfter = %v, want the root's %v (error: %v)", c.NotAfter, r.NotAfter, err)
+		t.Errorf("Sign(TTL 72h) with a root of 1h: NotAfter = %v, want the root's %v (error: %v)", c.NotAfter, r.NotAfter, err)
 	}
 }
 

@@ -17,7 +17,7 @@ const (
 // output receives the output of a command, and blocks the command while too many chunks are
 // pending.
 type output struct {
-	ctx    context.Context // of the command
+	ctx    context.Context // done when the command is killed
 	chunks chan []byte
 }
 
@@ -31,8 +31,8 @@ func (o *output) Write(b []byte) (int, error) {
 	}
 }
 
-// forward writes the output until the command has ended, and an empty chunk after each wait without
-// output. It returns the first error of write.
+// forward passes the output to write until the command has ended. Whenever the command is silent for
+// the duration wait, it writes an empty chunk as a heartbeat. It returns the first error of write.
 func (o *output) forward(wait time.Duration, write func(n int, chunk []byte) error) error {
 	if wait <= 0 {
 		wait = defaultWait

@@ -43,7 +43,7 @@ const EventName = "_rexec"
 const (
 	JobKey    = "job"
 	AckKey    = "ack"
-	OutputKey = "out" // and a number
+	OutputKey = "out" // followed by "/" and the chunk number
 	ExitKey   = "exit"
 )
 
@@ -53,7 +53,7 @@ type Call struct {
 	Session string
 }
 
-// Job describes the command to run, by one of its first three fields, in JSON.
+// Job describes the command to run. It is stored as JSON, with one of Command, Args and Script set.
 type Job struct {
 	Command string        `json:",omitempty"` // a line for the shell
 	Args    []string      `json:",omitempty"` // a program and its arguments
@@ -70,7 +70,7 @@ type KV interface {
 // Config holds the settings and dependencies of a Runner.
 type Config struct {
 	Node   string
-	Dir    string // for scripts while they run
+	Dir    string // directory for the temporary files of scripts
 	KV     KV
 	Logger *slog.Logger
 }
@@ -140,8 +140,8 @@ func (r *Runner) run(ctx context.Context, payload []byte) error {
 	return r.write(ctx, call, ExitKey, []byte(strconv.Itoa(status)))
 }
 
-// fetch reads a job: from any server, since all agents read it at once, and from the leader if that
-// server does not have it yet.
+// fetch reads a job. It tries a stale read first, to spread the load of all agents reading at once, and
+// falls back to the leader if that server does not have the job yet.
 func (r *Runner) fetch(ctx context.Context, call Call) (job Job, err error) {
 	key := path.Join(call.Prefix, call.Session, JobKey)
 	found, err := r.config.KV.KVGet(ctx, api.KVRequest{Key: key, QueryOptions: api.QueryOptions{AllowStale: true}})

@@ -113,7 +113,7 @@ const validCall = `{"Prefix":"p","Session":"` + session + `"}`
 func (s *store) checkWrites(got []string, want ...string) {
 	s.Helper()
 	if !slices.Equal(got, want) {
-		s.Errorf("writes = %q, want %q", got, want)
+		s.Errorf("Handle() wrote %q, want %q", got, want)
 	}
 }
 
@@ -135,7 +135,7 @@ func TestRunJob(t *testing.T) {
 			s.stale = true
 			s.command = func(_ context.Context, command system.Command) (int, error) {
 				if !slices.Equal(command.Args, c.args) {
-					s.Errorf("command = %q, want %q", command.Args, c.args)
+					s.Errorf("job %+v ran the command %q, want %q", c.job, command.Args, c.args)
 				}
 				if b, err := host.ReadFile(s.disk, c.args[len(c.args)-1]); c.job.Script != nil &&
 					(err != nil || string(b) != string(c.job.Script)) {
@@ -146,7 +146,7 @@ func TestRunJob(t *testing.T) {
 			}
 			s.checkWrites(s.call(validCall), "ack ", "out/00000 outerr", "exit 7")
 			if left, err := s.disk.ReadDir("/data"); err != nil || len(left) > 1 {
-				s.Errorf("files = %v, %v; want at most one", left, err)
+				s.Errorf("ReadDir(/data) after the job = %v, %v; want no script left, only the file x", left, err)
 			}
 		})
 	}
@@ -187,7 +187,7 @@ func TestRunScript(t *testing.T) {
 				expected = []string{"ack ", "exit 1"}
 			}
 			if got := run(dir, script); !slices.Equal(got, expected) {
-				t.Errorf("in %s, %q writes %q; want %q", dir, script, got, expected)
+				t.Errorf("Dir %q: Handle(script %q) wrote %q, want %q", dir, script, got, expected)
 			}
 		}
 	}
@@ -202,7 +202,7 @@ func TestNewRemovesOldScripts(t *testing.T) {
 	}
 	rexec.New(rexec.Config{Node: "n1", Dir: dir, Logger: slog.New(slog.DiscardHandler)}).Close()
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 || left[0].Name() != "node-id" {
-		t.Errorf("files = %v, %v; want only node-id", left, err)
+		t.Errorf("ReadDir() after New() = %v, %v; want only node-id", left, err)
 	}
 }
 
@@ -229,7 +229,8 @@ func TestOutputChunks(t *testing.T) {
 			last.WriteString(text)
 		}
 		if want := "d" + strings.Repeat("e", 5000) + "f"; last.String() != want {
-			s.Errorf("the last chunks have %d bytes, want %d", last.Len(), len(want))
+			s.Errorf("Handle() wrote final chunks %.20q (%d bytes), want %.20q (%d bytes)",
+				last.String(), last.Len(), want, len(want))
 		}
 	})
 }
@@ -246,7 +247,7 @@ func TestStatusOfFailedStart(t *testing.T) {
 		s.checkWrites(s.call(validCall), "ack ", "out/00000 write /data/rexec-"+session+": input/output error", "exit 255")
 		heal()
 		if left, err := s.disk.ReadDir("/data"); err != nil || len(left) > 1 {
-			s.Errorf("files = %v, %v; want at most one", left, err)
+			s.Errorf("ReadDir(/data) after the job = %v, %v; want no script left, only the file x", left, err)
 		}
 	})
 }

@@ -33,7 +33,7 @@ type Command struct {
 const outputWait = time.Second
 
 // Run runs a command and returns its exit status. Background processes of the command continue;
-// their output is lost after a moment. If the context ends first, Run kills the command with
+// their output is discarded after outputWait. If the context ends first, Run kills the command with
 // all its descendants after the grace period, and returns an error that wraps the context's. If the
 // command ends on its own within the grace period, Run returns its status. Any other error means that
 // the command could not be started or was killed from outside.

@@ -66,7 +66,7 @@ func TestBackgroundProcessOutlivesRun(t *testing.T) {
 				break
 			}
 			if time.Since(start) > time.Minute {
-				t.Fatal("the background process did not finish within a minute")
+				t.Fatal("no file from the background process a minute after Run() returned, want it to keep running")
 			}
 		}
 		if err != nil || status != want || out.String() != "up\n" {
@@ -132,7 +132,7 @@ func TestGrace(t *testing.T) {
 
 // notifyWriter keeps the data written to it, and calls onWrite after each write.
 type notifyWriter struct {
-	all     bytes.Buffer // not embedded: os/exec would bypass Write
+	all     bytes.Buffer // not embedded: io.Copy would call its ReadFrom and bypass Write
 	onWrite func()
 }
 

@@ -1,8 +1,8 @@
 // Package system supplements packages os, net and os/exec with durable files, locks, the machine's
 // addresses, and commands that end with their descendants.
 //
-// Written bytes are durable after a successful Sync of their file. A created, renamed or removed name is durable after
-// a successful [SyncDir] of its directory. Before that, a crash may keep any part of them, in any order.
+// Written bytes are durable after a successful Sync of their file. A created, renamed or removed directory entry
+// is durable after a successful [SyncDir]. Before that, any subset of the changes may survive a crash.
 package system
 
 import (
@@ -24,7 +24,7 @@ func MakeDir(name string, perm fs.FileMode) error {
 	if err := os.MkdirAll(name, perm); err != nil {
 		return err
 	}
-	// Even for an existing directory: a killed process may not have reached this sync.
+	// Sync even if the directory existed: the process that created it may have been killed before syncing.
 	if err := SyncDir(parent); err != nil && !errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("creating %s: %w", name, err)
 	}

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/net/http/httpproxy"
 )
 
-// ListenPacket receives datagrams on an address, with room for bursts of gossip and of DNS queries.
+// ListenPacket opens a UDP socket with a receive buffer large enough for bursts of gossip or DNS queries.
 func ListenPacket(ctx context.Context, address string) (net.PacketConn, error) {
 	var c net.ListenConfig
 	packets, err := c.ListenPacket(ctx, "udp", address)
@@ -76,5 +76,5 @@ func Proxy(r *http.Request) (*url.URL, error) { return httpproxy.FromEnvironment
 
 // Expand replaces the templates in text, such as {{ GetInterfaceIP "eth0" }}, by data of
 // the machine's interfaces, in the language of github.com/hashicorp/go-sockaddr/template.
-// A template for a missing interface gives an empty text.
+// A template for a missing interface expands to the empty string.
 func Expand(text string) (string, error) { return template.Parse(text) }

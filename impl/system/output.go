@@ -59,7 +59,7 @@ func (o *output) copy(r *os.File) {
 			return
 		}
 		o.mu.Lock()
-		_, _ = o.to.Write(buf[:n]) // the command continues without a reader
+		_, _ = o.to.Write(buf[:n]) // keep draining after an error, so that the command does not block
 		o.mu.Unlock()
 	}
 }
@@ -69,7 +69,7 @@ func (all *outputs) detach() {
 	ctx, cancel := context.WithTimeout(context.Background(), outputWait)
 	defer cancel()
 	for _, o := range *all {
-		_ = o.pipe.Close() // this process has written nothing
+		_ = o.pipe.Close() // close our copy of the write end, so that the reader can see EOF
 		select {
 		case <-o.done:
 		case <-ctx.Done():

@@ -15,7 +15,7 @@ func terminateWithParent(*syscall.SysProcAttr) (release func()) { return func() 
 // parents maps each process of the machine to its parent, as listed by ps(1) on every POSIX system.
 func parents() map[int]int {
 	parents := map[int]int{}
-	// without ps, only the command itself is known
+	// If ps fails, the map is empty and only the command itself is signalled.
 	list, _ := exec.Command("ps", "-A", "-o", "pid=", "-o", "ppid=").Output()
 	for line := range bytes.Lines(list) {
 		var pid, parent int

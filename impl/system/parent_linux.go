@@ -27,7 +27,7 @@ func parents() map[int]int {
 		text, _ := os.ReadFile(name) // empty if the process has ended
 		var pid, parent int
 		var state string
-		if i := bytes.LastIndexByte(text, ')'); i > 0 { // after the name, which may hold any characters
+		if i := bytes.LastIndexByte(text, ')'); i > 0 { // skip the command name, which may contain ')'
 			_, _ = fmt.Sscan(string(text), &pid)
 			_, _ = fmt.Sscan(string(text[i+1:]), &state, &parent)
 			parents[pid] = parent

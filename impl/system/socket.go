@@ -14,7 +14,7 @@ type Owner struct {
 	Mode        string // octal, such as 0770
 }
 
-// ListenUnix accepts streams on a Unix socket, a file at path. It replaces a socket left by
+// ListenUnix listens on a Unix stream socket at path. It replaces a socket left by
 // another process.
 func ListenUnix(path string, o Owner) (net.Listener, error) {
 	if info, err := os.Lstat(path); err == nil && info.Mode()&fs.ModeSocket != 0 {

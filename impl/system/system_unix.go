@@ -14,8 +14,8 @@ import (
 // Shell returns the arguments to run a line in the machine's shell.
 func Shell(line string) []string { return []string{"/bin/sh", "-c", line} }
 
-// processTree is a running command with its descendants: a process group or, at a terminal, the process
-// and its descendants.
+// processTree is a running command with its descendants. Normally they form a process group. A command that
+// shares the terminal has no group of its own, so its descendants are found through their parent PIDs.
 type processTree struct {
 	pid     int
 	group   bool
@@ -88,7 +88,7 @@ func hasTerminal() bool {
 // Rename moves a file or directory, and replaces an existing file with the new name.
 func Rename(oldName, newName string) error { return os.Rename(oldName, newName) }
 
-// SyncDir makes the names in a directory durable.
+// SyncDir makes the entries of a directory durable.
 func SyncDir(name string) error {
 	d, err := os.Open(name)
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 // Shell returns the arguments to run a line in the machine's shell.
 func Shell(line string) []string { return []string{"cmd.exe", "/S", "/C", line} }
 
-// processTree is a running command with its descendants: a job object. It is also a process group of its
-// console, which Windows needs to ask a process to end.
+// processTree is a running command with its descendants: a job object. It is also a console process
+// group, which is required for sending it Ctrl-Break.
 type processTree struct {
 	pid uint32
 	job windows.Handle
@@ -105,9 +105,9 @@ func Rename(oldName, newName string) error {
 }
 
 // SyncDir only checks that the directory exists. Windows cannot sync a directory, and need not:
-// NTFS keeps a journal of names, the sync of a file writes the journal up to the file's own name,
-// and Rename waits for its entry. A power failure may restore the name of a file that was removed
-// just before.
+// NTFS journals directory changes, syncing a file flushes the journal up to that file's creation,
+// and Rename writes through. However, a file that was removed just before a power failure may
+// reappear.
 func SyncDir(name string) error {
 	info, err := os.Stat(name)
 	if err == nil && !info.IsDir() {

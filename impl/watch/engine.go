@@ -19,9 +19,9 @@ import (
 
 // Config holds the settings and dependencies of an engine.
 type Config struct {
-	Address string // of the agent's own HTTP API: IP:PORT, or the path of a Unix socket
+	Address string // address of the agent's own HTTP API: IP:PORT, or the path of a Unix socket
 	Token   string // for watches without a token; may be empty
-	File    string // keeps the last results of handlers, in an existing directory; "" to keep nothing
+	File    string // persists the last handled results; its directory must exist; "" disables persistence
 	Logger  *slog.Logger
 	Dialer  Dialer // if set, it replaces Address
 }
@@ -85,7 +85,7 @@ func (e *Engine) Set(watches []*Watch) {
 	keep := map[string]bool{}
 	for i, w := range watches {
 		ids[i] = w.id
-		for n := 2; keep[ids[i]]; n++ { // a repeated watch
+		for n := 2; keep[ids[i]]; n++ { // identical watches get distinct IDs
 			ids[i] = fmt.Sprintf("%s-%d", w.id, n)
 		}
 		keep[ids[i]] = true

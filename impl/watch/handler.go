@@ -29,10 +29,12 @@ type Watch struct {
 	http *plans.HttpHandlerConfig
 }
 
-// Parse reads a watch from an agent's configuration: the settings of ParseQuery, and a handler.
-// That is "args", a command with its arguments, or "handler", a line for the shell; or, with
-// "handler_type" "http", "http_handler_config" with path, method (default: POST), header, timeout
-// (default: 10s) and tls_skip_verify.
+// Parse reads a watch from an agent's configuration: the settings of ParseQuery, and one of these handlers:
+//
+//   - "args": a command with its arguments.
+//   - "handler": a command line for the shell.
+//   - "http_handler_config", if "handler_type" is "http": path, method (default POST), header,
+//     timeout (default 10s) and tls_skip_verify.
 func Parse(settings map[string]any) (*Watch, error) {
 	b, err := json.Marshal(settings)
 	if err != nil {
@@ -136,7 +138,7 @@ func (w *Watch) Handle(ctx context.Context, c Change, cmd system.Command) error 
 	return err
 }
 
-// maxResponseSize is the number of bytes that are read of an HTTP handler's response.
+// maxResponseSize limits how many bytes of an HTTP handler's response are read.
 const maxResponseSize = 4096
 
 func (w *Watch) request(ctx context.Context, c Change, out io.Writer) error {

@@ -5,14 +5,14 @@
 //
 // The plans of Consul's official client (package consul/api/watch) read the state with blocking
 // queries through an agent's HTTP API. Configured watches use the agent's own API; the watch command can
-// use that of any agent. Both use Query.Follow.
+// connect to any agent. Both go through Query.Follow.
 //
 // # When a handler runs
 //
-// A handler runs at once, and then whenever the state differs from the last one that it got. Plans
-// start over after an error, a reload or a restart, and lose their earlier state. So Follow
-// compares with the last state by a hash, which an Engine keeps in a file. A handler that failed is not run
-// again for the same state; an interrupted one is.
+// A handler runs at once, and then whenever the state differs from the one it last received. A plan
+// forgets that state after an error, a reload or a restart, so Follow compares hashes itself, and an Engine
+// persists them in a file. A handler that failed is not run again for the same state; a handler that was
+// interrupted is.
 //
 // Unlike in Consul, a handler also receives the index of its previous state (CONSUL_PREVIOUS_INDEX,
 // X-Consul-Previous-Index), from which it can detect that it may have missed a change.
@@ -128,8 +128,8 @@ func (q *Query) change(client *capi.Client, last Seen, param plans.BlockingParam
 	return change, change.Hash != last.Hash, nil
 }
 
-// unhandledEvents returns the events after the last handled one, which the list's index identifies. A plan
-// does that too, except at its start.
+// unhandledEvents returns the events that follow the last handled event, whose ID hashes to last.Index.
+// A running plan filters events this way itself, but a new plan returns the whole list.
 func unhandledEvents(client *capi.Client, last Seen, events []*capi.UserEvent) []*capi.UserEvent {
 	for i, e := range events {
 		if client.Event().IDToIndex(e.ID) == last.Index {

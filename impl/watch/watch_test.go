@@ -198,14 +198,14 @@ func (w *world) put(value string, index uint64) {
 	w.set("/v1/kv/a", fmt.Sprintf(`[{"Key":"a","Value":%q,"ModifyIndex":%d}]`, value, index), index)
 }
 
-// keyRun returns the record of a handler run for the watch from key.
+// keyRun returns the entry of w.ran that a handler run of the watch w.key() produces.
 func (w *world) keyRun(value string, index, previous, modified int) string {
 	return fmt.Sprintf(`h %d after %d: {"Key":"a","CreateIndex":0,"ModifyIndex":%d,"LockIndex":0,"Flags":0,`+
 		`"Value":%q,"Session":""}`, index, previous, modified, value)
 }
 
-// TestHandlerRunsAtStartAndAtChanges: handlers of the configuration behave like those of the
-// command line (consul#13428), and can detect missed changes (consul#6643).
+// TestHandlerRunsAtStartAndAtChanges checks that configured handlers behave like those of the watch
+// command (consul#13428), and can detect missed changes (consul#6643).
 func TestHandlerRunsAtStartAndAtChanges(t *testing.T) {
 	inWorld(t, func(w *world) {
 		e := w.engine(w.key())
@@ -222,7 +222,8 @@ func TestHandlerRunsAtStartAndAtChanges(t *testing.T) {
 	})
 }
 
-// TestEnvironmentDoesNotAffectWatches: the environment's settings are meant for interactive commands.
+// TestEnvironmentDoesNotAffectWatches checks that an agent's watches ignore the CONSUL_* variables, which
+// are meant for interactive commands.
 func TestEnvironmentDoesNotAffectWatches(t *testing.T) {
 	for name, value := range map[string]string{
 		"CONSUL_HTTP_SSL": "true", "CONSUL_NAMESPACE": "team", "CONSUL_PARTITION": "east",
@@ -240,7 +241,7 @@ func TestEnvironmentDoesNotAffectWatches(t *testing.T) {
 				e.Close()
 				slices.Sort(w.requests)
 				if want := []string{"/v1/kv/a? ", "/v1/kv/b? t"}; !slices.Equal(w.requests, want) {
-					w.Errorf("requests = %q, want %q", w.requests, want)
+					w.Errorf("with %s=%s: requests to the agent = %q, want %q", name, value, w.requests, want)
 				}
 			})
 		})
@@ -266,8 +267,8 @@ func TestChangesDuringHandlerAreMerged(t *testing.T) {
 	})
 }
 
-// TestHandlerRunsAgainOnlyAfterChange: after a restart, a reload and an error (consul#571, #1256,
-// #809).
+// TestHandlerRunsAgainOnlyAfterChange checks that a restart, a reload or an error does not rerun a handler
+// for an unchanged result (consul#571, #1256, #809).
 func TestHandlerRunsAgainOnlyAfterChange(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.put("MQ==", 5)
@@ -399,16 +400,16 @@ func TestEventIsHandledOnce(t *testing.T) {
 		}
 		fire(0, 0)
 		e := w.engine(w.parse(definition))
-		step("none yet", "[]")
+		step("before any event", "[]")
 		fire(0, 1)
-		step("the first", "[e0]")
+		step("after the first event", "[e0]")
 		fire(0, 2)
-		step("the second", "[e1]")
+		step("after the second event", "[e1]")
 		e.Close()
 		e = w.engine(w.parse(definition))
 		step("after a restart of the watch", "")
 		fire(0, 3)
-		step("the third", "[e2]")
+		step("after the third event", "[e2]")
 		e.Close()
 		fire(0, 0)
 		e = w.engine(w.parse(definition))
