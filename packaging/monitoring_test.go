@@ -35,7 +35,7 @@ func TestDashboardQueries(t *testing.T) {
 	}
 	b, err := os.ReadFile(monitoring + "dashboard.json")
 	if err := cmp.Or(err, json.Unmarshal(b, &dashboard)); err != nil || len(dashboard.Panels) == 0 {
-		t.Fatalf("dashboard.json has no panels: %v", err)
+		t.Fatalf("parsing dashboard.json = %d panels, %v; want at least one", len(dashboard.Panels), err)
 	}
 	rules := []byte("groups:\n- name: dashboard\n  rules:\n")
 	for i, panel := range dashboard.Panels {

@@ -31,17 +31,18 @@ func TestAgentAcceptsPackagedFlags(t *testing.T) {
 		}
 		found := regexp.MustCompile(pattern).FindAllStringSubmatch(string(text), -1)
 		if len(found) == 0 {
-			t.Errorf("%s: no flags found", file)
+			t.Errorf("%s: pattern %q matched no flags, want at least one", file, pattern)
 		}
 		for _, f := range found {
 			if flags.Lookup(f[1]) == nil {
-				t.Errorf("%s: tribune agent has no flag -%s", file, f[1])
+				t.Errorf("%s uses -%s, want only flags that config.Flags defines", file, f[1])
 			}
 		}
 	}
 }
 
-// Package managers replace a sample that was not edited, so a change would reach running clusters.
+// On upgrade, package managers replace an unedited sample configuration. Changing the sample's settings
+// would therefore reconfigure running clusters.
 func TestSampleKeepsItsSettings(t *testing.T) {
 	text, err := os.ReadFile("linux/etc/tribune.d/tribune.hcl")
 	if err != nil {
@@ -49,7 +50,7 @@ func TestSampleKeepsItsSettings(t *testing.T) {
 	}
 	want := map[string]any{"data_dir": "/var/lib/tribune", "server": true, "bootstrap_expect": 1}
 	if got, err := config.Parse(text, false); err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("settings of the sample = %v, %v, want %v", got, err, want)
+		t.Errorf("Parse(tribune.hcl) = %v, %v, want %v", got, err, want)
 	}
 }
 

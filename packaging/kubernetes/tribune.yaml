@@ -51,7 +51,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution: # so that a cluster of one node works
+          preferredDuringSchedulingIgnoredDuringExecution: # not required, so that a single-node cluster works
             - weight: 100
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
@@ -111,7 +111,7 @@ metadata:
   name: tribune
   labels: {app: tribune, component: agent}
 spec:
-  internalTrafficPolicy: Local # to the agent of the same node
+  internalTrafficPolicy: Local # route each pod to the agent on its own node
   selector: {app: tribune, component: agent}
   ports:
     - {name: http, port: 8500, targetPort: http}

@@ -22,8 +22,8 @@ func (c command) takesScenarios() bool {
 	return c.words[0] == "simctl" && c.takesFiles() && c.words[len(c.words)-1] != "trace"
 }
 
-// bash returns the completion for bash. It works without the package bash-completion, which only
-// loads it.
+// bash returns the completion for bash. The script uses no helpers of the bash-completion
+// package, so it can also be sourced directly.
 func (c command) bash() string {
 	program := c.words[0]
 	var names, cases strings.Builder

@@ -9,7 +9,7 @@ import (
 // command is a command as described by its help.
 type command struct {
 	words       []string // the program, then the names of the commands: tribune kv put
-	summary     string   // from the help of the command above it
+	summary     string   // from the parent command's list of subcommands
 	usage       string   // rest of the command line, after the words
 	text        string   // the description, without common indentation
 	options     []option
@@ -110,7 +110,7 @@ func readOptions(text string) ([]option, error) {
 		}
 		all = append(all, option{name: row[1], value: row[2], description: row[3]})
 	}
-	for i, o := range all { // the placeholder is listed once
+	for i, o := range all { // drop a repeated placeholder, as in "FILE: write there"
 		all[i].description = strings.TrimPrefix(o.description, o.value+": ")
 	}
 	return all, nil
@@ -130,7 +130,7 @@ func cutLine(text string, headings ...string) (before, after string, found bool)
 	return text, "", false
 }
 
-// dedent removes the common indentation of two spaces in some programs' help.
+// dedent removes two spaces of indentation if every non-blank line has them, as in some programs' help.
 func dedent(text string) string {
 	for line := range strings.Lines(text) {
 		if strings.TrimSpace(line) != "" && !strings.HasPrefix(line, "  ") {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// helps are the outputs of both kinds of programs with -h.
+// helps maps commands to their output with -h. The texts cover the formats of both tribune and simctl.
 var helps = map[string]string{
 	"": `Usage: tool [--help] <command> [<args>]
 
@@ -83,11 +83,12 @@ func TestRead(t *testing.T) {
 	}
 	got.text = strings.TrimSpace(got.text)
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("read:\n%+v\nwant:\n%+v", got, want)
+		t.Errorf("read(tool) =\n%+v\nwant:\n%+v", got, want)
 	}
 }
 
-// TestReadRejectsOtherFormats: a page must not lose options because the help has changed.
+// TestReadRejectsOtherFormats checks that an unknown help format is an error, so that a manual page
+// cannot silently lose options.
 func TestReadRejectsOtherFormats(t *testing.T) {
 	for name, text := range map[string]string{
 		"no usage":    "tool keeps keys\n",
@@ -106,6 +107,6 @@ func TestReadRejectsOtherFormats(t *testing.T) {
 func TestPageQuotesForRoff(t *testing.T) {
 	page := command{words: []string{"tool"}, text: ".hidden file's -flag \\n"}.page("1", "2026-01-01")
 	if want := `\&.hidden file\(aqs \-flag \en`; !strings.Contains(page, want) {
-		t.Errorf("the page lacks %s:\n%s", want, page)
+		t.Errorf("page() = %q, want it to contain %q", page, want)
 	}
 }

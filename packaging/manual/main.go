@@ -1,10 +1,10 @@
 // Command manual writes the manual pages and the shell completion of programs from their output
-// with -h, so that all three agree. It reads the output of Go's flag package below a line "Usage:
+// with -h, so that pages, completion and help agree. It reads the output of Go's flag package below a line "Usage:
 // PROGRAM ...", and lists of commands.
 //
 //	manual -out DIR PROGRAM...
 //
-// fills DIR as the folder /usr: share/man, share/bash-completion, share/zsh, share/fish.
+// writes to DIR in the layout of /usr: share/man, share/bash-completion, share/zsh, share/fish.
 // The package's test keeps the lists of commands in docs current in the same way.
 package main
 

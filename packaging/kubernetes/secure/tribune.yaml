@@ -51,7 +51,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution: # so that a cluster of one node works
+          preferredDuringSchedulingIgnoredDuringExecution: # not required, so that a single-node cluster works
             - weight: 100
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
@@ -89,7 +89,7 @@ spec:
             exec: {command: [tribune, catalog, services]}
             timeoutSeconds: 5
           livenessProbe:
-            tcpSocket: {port: dns} # the kubelet has no certificate
+            tcpSocket: {port: dns} # not HTTPS, because the kubelet has no client certificate
             initialDelaySeconds: 30
             timeoutSeconds: 10
             failureThreshold: 6
@@ -119,7 +119,7 @@ metadata:
   name: tribune
   labels: {app: tribune, component: agent}
 spec:
-  internalTrafficPolicy: Local # to the agent of the same node
+  internalTrafficPolicy: Local # route each pod to the agent on its own node
   selector: {app: tribune, component: agent}
   ports:
     - {name: https, port: 8501, targetPort: https}
@@ -176,7 +176,7 @@ spec:
             exec: {command: [tribune, catalog, services]}
             timeoutSeconds: 5
           livenessProbe:
-            tcpSocket: {port: dns} # the kubelet has no certificate
+            tcpSocket: {port: dns} # not HTTPS, because the kubelet has no client certificate
             initialDelaySeconds: 30
             timeoutSeconds: 10
             failureThreshold: 6
