@@ -130,8 +130,8 @@ func BenchmarkAnHourUnderLoad(b *testing.B) {
 	benchmark(b, "topology: {clients: 5}\nworkload: {rate: 50}\nduration: 1h\n")
 }
 
-// BenchmarkSchedules compares the speed of the schedules, and the numbers of different pairs and
-// sequences of four scheduling decisions in four runs.
+// BenchmarkSchedules compares the scheduling strategies over four seeds: their speed, and how many distinct
+// pairs and distinct sequences of four scheduling decisions they produce.
 func BenchmarkSchedules(b *testing.B) {
 	const seeds = 4
 	for _, schedule := range []string{"shuffle", "walk", "pct:3"} {

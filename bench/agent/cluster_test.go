@@ -57,7 +57,7 @@ func start(b *testing.B, servers int, configure ...func(*config.Config)) cluster
 		c.follower = c.leader
 	}
 	if c.leader == nil || c.follower == nil {
-		b.Fatal("leadership changed during startup")
+		b.Fatal("found no leader or no follower after startup, want both; leadership probably changed")
 	}
 	return c
 }
@@ -142,7 +142,7 @@ func (m *member) get(path string) error {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s: %s", path, resp.Status)
+		return fmt.Errorf("GET %s = %s, want 200", path, resp.Status)
 	}
 	_, err = io.Copy(io.Discard, resp.Body)
 	return err
@@ -153,7 +153,7 @@ func (m *member) get(path string) error {
 func (c cluster) checkLeader(b *testing.B) {
 	b.Helper()
 	if !c.leader.Server().Raft().IsLeader() {
-		b.Fatal("leadership changed")
+		b.Fatal("IsLeader() = false on the initial leader, want true for the whole benchmark")
 	}
 }
 

@@ -121,7 +121,7 @@ func compare(b *testing.B, baseline, protected operation) {
 	var ratios []float64
 	for b.Loop() {
 		n := batch * baseline.clients
-		// Each runs first once, since the order affects the result.
+		// Run in the order A, B, B, A, so that neither operation benefits from its position.
 		without, with := baseline.repeat(b, n), protected.repeat(b, n)
 		with += protected.repeat(b, n)
 		without += baseline.repeat(b, n)
@@ -156,7 +156,7 @@ func operations(b *testing.B, c cluster, scheme, secret string, roots *x509.Cert
 			}
 			defer resp.Body.Close()
 			if filtered := resp.Header.Get("X-Consul-Results-Filtered-By-Acls"); resp.StatusCode != http.StatusOK || filtered != "" {
-				return fmt.Errorf("%s %s: %s, filtered: %q", method, url, resp.Status, filtered)
+				return fmt.Errorf("%s %s = %s, filtered by ACLs: %q; want 200, unfiltered", method, url, resp.Status, filtered)
 			}
 			_, err = io.Copy(io.Discard, resp.Body)
 			return err
@@ -193,7 +193,7 @@ func lookup(b *testing.B, m *member, name string) func(int) error {
 	return func(int) error {
 		resp, _, err := client.ExchangeWithConn(q, conn)
 		if err == nil && len(resp.Answer) == 0 {
-			err = fmt.Errorf("%s has no address", name)
+			err = fmt.Errorf("A query for %s returned 0 records, want at least 1", name)
 		}
 		return err
 	}

@@ -39,7 +39,7 @@ func BenchmarkHealthService(b *testing.B) {
 			c.measure(b, func(int) error {
 				found, _, err := mode.target.Health().Service("web", "", mode.passing, &mode.options)
 				if err == nil && len(found) != instances {
-					err = fmt.Errorf("got %d instances, want %d", len(found), instances)
+					err = fmt.Errorf("Health().Service(web) returned %d instances, want %d", len(found), instances)
 				}
 				return err
 			})
@@ -66,7 +66,7 @@ func BenchmarkDNS(b *testing.B) {
 			c.measure(b, func(int) error {
 				a, _, err := client.ExchangeWithConn(q, conn)
 				if err == nil && len(a.Answer) != 10 {
-					err = fmt.Errorf("got %d answer records, want 10", len(a.Answer))
+					err = fmt.Errorf("query %v returned %d answer records, want 10", q.Question, len(a.Answer))
 				}
 				return err
 			})

@@ -62,13 +62,13 @@ func BenchmarkBlockingQueries(b *testing.B) {
 			return err
 		}
 		if got := <-woken; got != i {
-			return fmt.Errorf("a change of service %d woke the client of service %d", i, got)
+			return fmt.Errorf("a change of service %d woke the client of service %d, want only its own", i, got)
 		}
 		return nil
 	})
 	select {
 	case i := <-woken:
-		b.Errorf("the client of service %d woke without a change", i)
+		b.Errorf("the client of service %d woke without a change, want it to keep blocking", i)
 	case <-time.After(200 * time.Millisecond):
 	}
 	b.ReportMetric(float64(responses.Load())/float64(changes), "wakes/change")
@@ -122,8 +122,8 @@ func BenchmarkFullCatalog(b *testing.B) {
 	b.Run("services/client", func(b *testing.B) {
 		c.measure(b, func(int) error {
 			found, _, err := c.leader.Catalog().Services(nil)
-			if err == nil && len(found) != services+1 { // including the service of the servers
-				err = fmt.Errorf("got %d services, want %d", len(found), services+1)
+			if err == nil && len(found) != services+1 { // plus the servers' own service, "consul"
+				err = fmt.Errorf("Catalog().Services() returned %d services, want %d", len(found), services+1)
 			}
 			return err
 		})

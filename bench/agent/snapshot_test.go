@@ -66,7 +66,7 @@ func (m *member) fill(b *testing.B, keys int) {
 			ops = append(ops, &api.TxnOp{KV: op})
 		}
 		if ok, _, _, err := m.Txn().Txn(ops, nil); !ok {
-			b.Fatalf("Txn failed: %v", err)
+			b.Fatalf("Txn(%d KV sets) = false, %v; want true", len(ops), err)
 		}
 	}
 }

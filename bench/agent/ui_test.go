@@ -34,7 +34,7 @@ func BenchmarkUI(b *testing.B) {
 				&api.TxnOp{Check: &api.CheckTxnOp{Verb: api.CheckSet, Check: check}})
 		}
 		if ok, resp, _, err := c.leader.Txn().Txn(ops, nil); !ok {
-			b.Fatalf("register %s: %+v, %v", node, resp, err)
+			b.Fatalf("Txn(register %s) = false, %+v, %v; want true", node, resp, err)
 		}
 	}
 
@@ -80,7 +80,7 @@ func (m *member) openPage(b *testing.B, path, accept string) io.ReadCloser {
 	r.Header.Set("Accept", accept)
 	resp, err := m.http.Do(r)
 	if err != nil || resp.StatusCode != http.StatusOK {
-		b.Fatalf("GET %s: %v, %v", r.URL, resp, err)
+		b.Fatalf("GET %s = %v, %v; want status 200", r.URL, resp, err)
 	}
 	return resp.Body
 }

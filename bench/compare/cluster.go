@@ -29,7 +29,7 @@ type cluster struct {
 	ctx     context.Context // canceled when the cluster closes or a server exits
 	stop    context.CancelCauseFunc
 	running []*exec.Cmd
-	wg      sync.WaitGroup // for the processes
+	wg      sync.WaitGroup // waits for the processes to exit
 }
 
 // grace is the time that a server has to exit before it is killed.
@@ -41,7 +41,7 @@ func start(ctx context.Context, s system, count int, dir string) (*cluster, erro
 	c := &cluster{system: s}
 	c.ctx, c.stop = context.WithCancelCause(ctx)
 	for i := range count {
-		// Clients connect from 127.0.0.1, which leaves the ports of other addresses free.
+		// Servers start at 127.0.0.2, so that the clients' source ports on 127.0.0.1 cannot collide with theirs.
 		srv := server{name: fmt.Sprintf("server-%d", i), ip: netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 2)})}
 		srv.dir = filepath.Join(dir, srv.name)
 		if err := errors.Join(srv.choosePorts(), os.Mkdir(srv.dir, 0o700)); err != nil {

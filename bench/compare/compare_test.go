@@ -83,7 +83,7 @@ func TestStudyWritesReport(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(dir, "index.html"))
 	if err != nil || !strings.Contains(string(page), "Third was not measured.") ||
 		!strings.Contains(string(page), "<svg") {
-		t.Errorf("index.html lacks the note on the missing system or a chart (error: %v)", err)
+		t.Errorf("after Write(): index.html = %.200q, %v; want %q and an <svg> in it", page, err, s.missing[0])
 	}
 	if left, err := os.ReadDir(s.dir); err != nil || len(left) > 0 {
 		t.Errorf("ReadDir after the study = %v, %v; want no entries", left, err)
@@ -108,7 +108,7 @@ func TestInterruptStopsTheServers(t *testing.T) {
 	c.close()
 	for _, p := range c.running {
 		if p.ProcessState == nil {
-			t.Errorf("process %d is still running after close", p.Process.Pid)
+			t.Errorf("after close(): process %d is still running, want it to have exited", p.Process.Pid)
 		}
 	}
 }
@@ -155,7 +155,7 @@ func sendAllRequests(t *testing.T, s system) {
 	}
 	for _, op := range operations() {
 		if err := l.retry(c.ctx, l.clients[0], op, 1); err != nil {
-			t.Error(err)
+			t.Errorf("retry(%s) = %v, want nil", op, err)
 		}
 	}
 }

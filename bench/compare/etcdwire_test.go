@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// exchange is a connection that expects one request, and responds to it. Both are in hexadecimal, as
-// go.etcd.io/etcd/api/v3 encodes them.
+// exchange is a connection that expects one request, and responds to it. The request and the
+// response are hex dumps of the messages that go.etcd.io/etcd/api/v3 produces.
 type exchange struct {
 	grpc.ClientConnInterface
 	method, request, response string
@@ -41,7 +41,7 @@ func TestEtcdMessages(t *testing.T) {
 		t.Errorf("count() = %d, %v; want 2", n, err)
 	}
 	if err := api("KV/Put", "0a016112017618ac02", "0a0408011809").put(t.Context(), []byte("a"), []byte("v"), 300); err != nil {
-		t.Errorf("put() = %v", err)
+		t.Errorf("put(a, v, lease 300) = %v, want nil", err)
 	}
 	lease, err := api("Lease/LeaseGrant", "08d804", "0a040801180910ac0218d804").grant(t.Context(), 600)
 	if lease != 300 || err != nil {

@@ -97,7 +97,7 @@ func (l *load) retry(ctx context.Context, c client, op operation, n int) error {
 type outcome struct {
 	latencies []float64
 	failed    int
-	err       error // of a failed request
+	err       error // error of one of the failed requests
 }
 
 func (o outcome) quantile(p float64) float64 {
@@ -107,7 +107,7 @@ func (o outcome) quantile(p float64) float64 {
 	return stat.Quantile(p, stat.Empirical, o.latencies, nil)
 }
 
-// repeat makes each client send requests sequentially while running returns true, and at least one.
+// repeat makes each client send requests sequentially while running returns true. Each sends at least one.
 func (l *load) repeat(ctx context.Context, op operation, clients []client, running func() bool) (all outcome) {
 	perClient := make([]outcome, len(clients))
 	var wg sync.WaitGroup
@@ -136,10 +136,10 @@ func (l *load) repeat(ctx context.Context, op operation, clients []client, runni
 	return all
 }
 
-// measure measures an operation for twice the given time: first with one client, then with all.
+// measure measures an operation for the given duration with one client, and then again with all clients.
 func (l *load) measure(ctx context.Context, op operation, duration time.Duration) (map[metric]float64, error) {
 	for _, c := range l.clients {
-		if err := l.retry(ctx, c, op, 0); err != nil { // a follower may lack the last data
+		if err := l.retry(ctx, c, op, 0); err != nil { // wait until followers have replicated the data
 			return nil, err
 		}
 	}

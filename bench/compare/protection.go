@@ -17,14 +17,14 @@ import (
 	"tribune/impl/pki"
 )
 
-// The secrets of a protected cluster, which lives on loopback for some seconds.
+// The secrets of a protected cluster. Fixed values are enough, since it runs briefly and only on loopback.
 const (
 	managementSecret = "11111111-1111-4111-8111-111111111111"
 	clientSecret     = "22222222-2222-4222-8222-222222222222"
 	gossipKey        = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
 )
 
-// protectedConfig uses the keys that both Tribune and Consul 1.7 know.
+// protectedConfig uses only configuration keys that both Tribune and Consul 1.7 accept.
 const protectedConfig = `
 acl {
   enabled        = true
@@ -88,7 +88,7 @@ func (p *protection) createToken(ctx context.Context, to server) error {
 		key_prefix "key-" { policy = "write" }
 		node_prefix "" { policy = "write" }
 		service_prefix "" { policy = "write" }`})
-	// An earlier attempt may have created the policy, so only the token decides.
+	// An earlier attempt may have created the policy, so policyErr matters only if creating the token fails.
 	if err := put("/v1/acl/token", object{"SecretID": clientSecret, "Policies": []object{{"Name": "load"}}}); err != nil {
 		return errors.Join(policyErr, err)
 	}

@@ -54,7 +54,8 @@ func medianOfSorted(sorted []float64) float64 {
 // ratio is how many times better a system is than another one, with a confidence interval.
 type ratio struct{ median, low, high float64 }
 
-// ratio compares the values of each round, since the machine's other load changes between the rounds.
+// ratio compares k with the same value of another system. It pairs the values by round, since the
+// background load of the machine changes between rounds.
 func (r results) ratio(k key, other string) (ratio, bool) {
 	otherKey := k
 	otherKey.system = other

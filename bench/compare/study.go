@@ -20,9 +20,9 @@ import (
 // study measures all systems in turn, several times.
 type study struct {
 	options
-	dir      string // of the servers' data
+	dir      string // parent directory of the servers' data
 	systems  []system
-	versions []string      // of the systems
+	versions []string      // versions[i] is the version of systems[i]
 	missing  []string      // sentences about systems that were not measured
 	disk     time.Duration // median latency of fsync
 	results  results

@@ -31,10 +31,10 @@ func operations() []operation {
 
 // The data of each cluster.
 const (
-	keys      = 500 // of the KV store
+	keys      = 500 // keys in the KV store
 	valueSize = 256 // bytes
 	services  = 50
-	instances = 10 // of each service
+	instances = 10 // instances per service
 )
 
 // request sends the request with number n and checks the response.
