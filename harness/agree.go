@@ -14,7 +14,7 @@ import (
 // during a fault if clients have replaced its value since. So they are also compared when the last fault has ended,
 // while the clients' writes wait.
 
-// responses are the last attempts of the requests of System.Agree, by request and node.
+// responses holds the final attempt of each request in System.Agree, indexed by request and then by node.
 type responses [][]linearizability.Op
 
 // comparisonState is the state of the comparison after the last fault.
@@ -42,8 +42,8 @@ func lastEnd(injections []nemesis.Injection, from, end time.Duration) time.Durat
 	at := from
 	for _, s := range injections {
 		switch {
-		case s.From > from:
-		case s.On != "": // its time is not known
+		case s.From > from: // added by a later branch
+		case s.On != "": // started by a trigger, so its time is not known in advance
 			return end
 		default:
 			at = max(at, s.Begin+s.For)
@@ -65,7 +65,7 @@ func (r *run) scheduleComparison() {
 		for waited := time.Duration(0); c.writes > 0 && waited <= r.system.Timeout; waited += pollInterval {
 			time.Sleep(pollInterval)
 		}
-		// Nodes that need more time get a second Settle, as they do for the comparison at the end.
+		// If the nodes still differ after Settle, wait that long again and compare once more.
 		for range 2 {
 			time.Sleep(r.system.Settle)
 			r.result.AfterFaults = r.queryNodes(func(o linearizability.Op) linearizability.Op { return o })
@@ -153,7 +153,7 @@ func (all responses) withoutFailures(skip func(node string) bool) (rest response
 }
 
 // disagreements returns the anomalies of the final comparison, or else those of the comparison after the
-// faults. The operations of the latter are appended to the history only if they disagree, and only after the
+// faults. The operations of the latter are appended to the history only if the nodes disagree, and only after the
 // system's own check has run, which could mistake the extra client's reads for the final state.
 func (r *Result) disagreements(down []string) []linearizability.Anomaly {
 	atEnd := r.atEnd.withoutFailures(func(node string) bool { return slices.Contains(down, node) })

@@ -88,7 +88,7 @@ func TestNodesMustAgreeInTheEnd(t *testing.T) {
 }
 
 // replicating is a primary a and a backup b, which misses the writes between 1 s and 2 s. If repair is not 0, it gets
-// the primary's value at that time. Only one run uses the variables, as each has its own process.
+// the primary's value at that time. Runs do not share the map of values, because each run is a separate process.
 func replicating(repair time.Duration) harness.System {
 	values := map[string]string{}
 	return harness.System{
@@ -135,7 +135,7 @@ func TestNodesAreComparedBeforeWritesResume(t *testing.T) {
 		}
 		for _, a := range r.Anomalies {
 			if o := r.History[a.Ops[0]]; o.ServedBy != "b" || o.Call != a.At {
-				t.Errorf("Run(%s): %+v names the operation %+v, want the read of b", system, a, o)
+				t.Errorf("Run(%s): anomaly %+v refers to operation %+v, want the read from b", system, a, o)
 			}
 		}
 	}

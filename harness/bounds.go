@@ -13,10 +13,10 @@ import (
 )
 
 // Bounds limit the cases that a search generates; System.Faults configures their faults. A pair is
-// the minimum and the maximum. Without bounds, a value is the system's.
+// a minimum and a maximum. If a field is zero, all cases use the System's setting.
 type Bounds struct {
 	Clients  [2]int
-	Duration [2]time.Duration // of the fault phase
+	Duration [2]time.Duration // length of the fault phase
 	Every    [2]time.Duration // mean time between two operations of a client
 	Faults   [2]int           // number of faults; if the minimum is 0, half of the cases have none
 

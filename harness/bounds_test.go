@@ -44,7 +44,7 @@ func TestSearchGeneratesWithinBounds(t *testing.T) {
 			!within(c.Duration, b.Duration) || !within(c.Every, b.Every) || !within(c.Sync, b.Sync) ||
 			c.Skew.Duration > 0 && !within(c.Skew, b.Skew) ||
 			c.Network != "wan" && c.Network != "geo:aws" || c.Schedule.Kind != "walk" && c.Schedule.Depth != 2 {
-			t.Errorf("case %d is out of bounds: %s", number, oneLine(c))
+			t.Errorf("generated case %d = %s, want values within %+v", number, oneLine(c), b)
 		}
 		if err := system.validCase(c); err != nil {
 			t.Errorf("validCase(%s) = %v, want nil", oneLine(c), err)

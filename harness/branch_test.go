@@ -43,18 +43,18 @@ func TestBranchOfACase(t *testing.T) {
 	parent, before := run(lossyCase)
 	branch, after := run(lossyCase + "branches: [{at: 5.5s, for: 2s, faults: [{kind: kill, target: n, at: 1s}]}]\n")
 	if _, _, first, err := trace.Diff(before, after); err != nil || first == nil || first.At != 5500*time.Millisecond {
-		t.Errorf("the first event that differs is %+v (%v), want one at 5.5s", first, err)
+		t.Errorf("Diff(parent, branch) = %+v, %v; want an event at 5.5s", first, err)
 	}
 	if want := 7500 * time.Millisecond; branch.Healed != want {
-		t.Errorf("the faults of the branch end at %v, want %v", branch.Healed, want)
+		t.Errorf("Replay(branch).Healed = %v, want %v", branch.Healed, want)
 	}
 	killed := false
 	for _, f := range branch.Faults {
 		killed = killed || f.Kind == "kill" && f.At == 6500*time.Millisecond
 	}
 	if !killed || parent.Problem != "" {
-		t.Errorf("faults of the branch = %v, problem without it %q; want a kill at 6.5s, and none", branch.Faults,
-			parent.Problem)
+		t.Errorf("Replay(branch).Faults = %v, Replay(parent).Problem = %q; want a kill at 6.5s and no problem",
+			branch.Faults, parent.Problem)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestErrorInABranchNamesItsLine(t *testing.T) {
 
 const decisionTime = 700500 * time.Microsecond
 
-// randomPanic is a cell that generates a random number early. One time in sixteen, it panics two seconds later.
+// randomPanic makes the node decide at decisionTime, with probability 1/16, to panic two seconds later.
 func randomPanic(s *harness.System) {
 	s.Duration, s.Every, s.Clients = 3*time.Second, 500*time.Millisecond, 1
 	s.Faults.Kinds = []string{}
@@ -101,6 +101,6 @@ func TestLikelihoodRisesAtTheCause(t *testing.T) {
 		t.Errorf("Rise() = %v, %v, %t; want a short time around %v\n%s", from, to, ok, decisionTime, r.Likelihood.Table())
 	}
 	if want := r.Likelihood.Summary(); !strings.Contains(page.String(), want) {
-		t.Errorf("the page lacks %q", want)
+		t.Errorf("Replay() wrote a page without the likelihood summary %q", want)
 	}
 }

@@ -69,10 +69,10 @@ func (r *Result) adoptAnomalies() error {
 // formatAnomaly formats an anomaly as one line.
 func formatAnomaly(a linearizability.Anomaly) string { return fmt.Sprintf("%s: %s", a.Kind, a.Text) }
 
-// panicProblem is the beginning of a problem that is a panic.
+// panicProblem is the prefix of Result.Problem when a node panicked.
 const panicProblem = "a node panics"
 
-// panicPrefix is the beginning of End.Text after a panic.
+// panicPrefix is the prefix of End.Text after a panic.
 const panicPrefix = "panic: "
 
 // firstPanic returns the index in r.Ends of the first panic, or -1.

@@ -20,12 +20,12 @@ func processStart() time.Time {
 		return t
 	}
 	now := time.Now()
-	_ = os.Setenv(variable, pid+" "+now.Format(time.RFC3339Nano)) // without it the deadline is later
+	_ = os.Setenv(variable, pid+" "+now.Format(time.RFC3339Nano)) // a failure only delays the deadline
 	return now
 }
 
-// withTestDeadline returns a context that ends before the -timeout of go test does: earlier by a tenth of the timeout,
-// but by at most 30 seconds.
+// withTestDeadline returns a context that expires before go test's -timeout. The margin is a tenth of the timeout,
+// at most 30 seconds.
 func withTestDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
 	f := flag.Lookup("test.timeout")
 	if f == nil { // not in a test program

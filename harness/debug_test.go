@@ -63,23 +63,23 @@ func TestStateIsRecorded(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(r.Faults) != 1 || !slices.Equal(r.Faults[0].Nodes, []string{"m"}) {
-		t.Errorf("faults = %+v, want one on the leader, m", r.Faults)
+		t.Errorf("Replay().Faults = %+v, want one on the leader, m", r.Faults)
 	}
 	var terms []string
 	for _, h := range r.Roles {
 		terms = append(terms, h.Node)
 		if h.Role != "leader" || h.Until <= h.At {
-			t.Errorf("recorded role = %+v, want leader for a positive duration", h)
+			t.Errorf("Replay().Roles has %+v, want leader for a positive duration", h)
 		}
 	}
 	// m is killed in its term, and leads again after its restart.
 	if got := strings.Join(terms, " "); !strings.HasPrefix(got, "n m m n m") {
-		t.Errorf("leaders = %s, want n m m n m first", got)
+		t.Errorf("Replay(): leaders = %s, want the prefix n m m n m", got)
 	}
 	for _, want := range []string{`"term":2,"role":"leader"`,
 		`For 10s faults are injected:\n      4.000s  kill -9 of the leader of that time`} {
 		if !strings.Contains(page.String(), want) {
-			t.Errorf("the page has no %s", want)
+			t.Errorf("Replay() wrote a page that does not contain %s", want)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func TestFaultAtCustomTrigger(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(r.Faults) != 1 || r.Faults[0].At.Round(time.Second/10) != 7*time.Second || r.Faults[0].Nodes[0] != "n" {
-		t.Errorf("faults = %+v, want one on n at 7s, a second after the second election", r.Faults)
+		t.Errorf("Run().Faults = %+v, want one on n at 7s, a second after the second election", r.Faults)
 	}
 }
 
@@ -113,7 +113,7 @@ func TestEnvironmentOfACase(t *testing.T) {
 			r.Fingerprint)
 	}
 	if !regexp.MustCompile(`"clocks":\[\{"node":0,"at":0,"offset":-?[1-9]`).MatchString(page.String()) {
-		t.Error("the page has no clock offset, want one for node 0")
+		t.Error("Replay() with a skew of 1h wrote a page without a clock offset, want one for node 0")
 	}
 }
 

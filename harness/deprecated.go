@@ -26,7 +26,7 @@ func (r Result) Words() string { return r.Describe() }
 // Deprecated: Use [LostWrites].
 func Kept(history []linearizability.Op) []linearizability.Anomaly { return LostWrites(history) }
 
-// withCurrentNames returns s with the values of its older fields in the fields that replace them. A value in
+// withCurrentNames returns s with its deprecated fields copied to their replacements. A value in
 // the current field takes precedence.
 func (s System) withCurrentNames() System {
 	if s.Generate == nil {

@@ -9,7 +9,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-func TestOlderFieldsApplyUnlessCurrentOnesAreSet(t *testing.T) {
+func TestDeprecatedFieldsApplyUnlessCurrentOnesAreSet(t *testing.T) {
 	// settings has the effective values of the renamed fields.
 	type settings struct {
 		generator, invariants string

@@ -13,7 +13,8 @@ import (
 // are never injected, and checks that are weakened.
 type Allow = exercise.Allow
 
-// checkExercised fills in r.Exercised. A gap becomes the problem of a run that has no other.
+// checkExercised fills in r.Exercised. If the run has no problem yet, the first gap of severity
+// Failure becomes its problem.
 func (r *Result) checkExercised(s System) {
 	allow := s.Allow.Union(r.Case.Allow)
 	e := &r.Exercised
@@ -48,7 +49,7 @@ func (r *Result) attempts() []exercise.Attempt {
 	return all
 }
 
-// summary describes in lines what a run exercised, and the gaps that are not its problem.
+// summary returns one line for what the run exercised, and one for each gap not already reported as r.Problem.
 func (r Result) summary() []string {
 	lines := []string{"exercised: " + r.Exercised.String()}
 	for _, g := range r.Exercised.Gaps {
@@ -59,7 +60,7 @@ func (r Result) summary() []string {
 	return lines
 }
 
-// withOptional returns the case with those faults marked as optional that its run did not inject.
+// withOptional returns a copy of c in which the missed faults, which its run did not inject, are marked optional.
 func (c Case) withOptional(missed []nemesis.Miss) Case {
 	number := 0
 	mark := func(faults []nemesis.Fault) []nemesis.Fault {

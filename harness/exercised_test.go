@@ -26,7 +26,7 @@ func partlyBroken(with func(func(*harness.System)) harness.System) harness.Syste
 			change(s)
 		})
 	}
-	// locking is a cell that leaves a lock file behind, and calls locked when it finds one.
+	// locking makes each node create a lock file that it never removes, and call locked if the file exists at startup.
 	locking := func(locked func(context.Context, host.Host) error) func(*harness.System) {
 		return func(s *harness.System) {
 			s.Program = running(func(ctx context.Context, h host.Host) error {
@@ -76,7 +76,7 @@ func partlyBroken(with func(func(*harness.System)) harness.System) harness.Syste
 	}
 }
 
-func TestNoEmptyPass(t *testing.T) {
+func TestExerciseGapsAreReported(t *testing.T) {
 	kill := nemesis.Fault{Kind: "kill", Target: "a", At: nemesis.Duration{Duration: time.Second}}
 	never := nemesis.Fault{Kind: "pause", Target: "b", Aim: nemesis.TriggerCondition{On: "disk-failure"}}
 	optional := never
@@ -115,7 +115,8 @@ func TestNoEmptyPass(t *testing.T) {
 				r.Exercised.Gaps, c.severity, c.text)
 		}
 		if fails := c.severity == exercise.Failure; fails && r.Problem != got.Text || !fails && r.Problem != "" {
-			t.Errorf("%d: Run(%s): problem = %q with a gap of severity %q", i, c.System, r.Problem, c.severity)
+			t.Errorf("%d: Run(%s): problem = %q with a gap of severity %q; want the gap's text for a failure, else none",
+				i, c.System, r.Problem, c.severity)
 		}
 	}
 }
@@ -143,7 +144,8 @@ func TestStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		if first := r.History[0]; first.Seen != want || first.Call > time.Second {
-			t.Errorf("start %q: the date is %s after %v, want %s at once", start, first.Seen, first.Call, want)
+			t.Errorf("Run(Start: %q): first operation saw %s at %v, want %s within 1s",
+				start, first.Seen, first.Call, want)
 		}
 	}
 	_, err := systems().Run(t.Context(), harness.Case{System: "pair-dates", Start: "1970-01-01"})

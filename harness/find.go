@@ -37,11 +37,11 @@ type Search struct {
 	Bounds Bounds
 	// Unguided generates every case from scratch.
 	Unguided bool
-	// Branch returns to the moments at which runs reached rare states, and tries short continuations with
-	// other random numbers.
+	// Branch makes the search replay runs up to the moments at which they reached rare states, and try short
+	// continuations with different random numbers.
 	Branch bool
-	// Cover has patterns of packages, as for go test -coverpkg, whose blocks of code count as states. The search builds
-	// the test program again for that. Code in test files has no counters.
+	// Cover lists package patterns, as for go test -coverpkg, whose code coverage guides the search. The search
+	// rebuilds the test binary with coverage counters. Code in test files is not instrumented.
 	Cover []string
 	// Logf receives progress messages; it may be nil.
 	Logf func(format string, args ...any)
@@ -54,7 +54,7 @@ type Finding struct {
 	Cases    int    // number of cases tried, including this one
 	Tries    int    // number of runs for shrinking
 	Stopped  bool   // shrinking ran out of time
-	Name     string // of the file with the smallest case; without a Folder, a suggested name
+	Name     string // file that holds the smallest case; only a suggested name if Search.Folder is empty
 }
 
 // ErrDiverged means that two runs of one case differ: the program depends on something that
@@ -123,7 +123,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 // diverged describes the difference between two runs of a case.
 func (all Systems) diverged(ctx context.Context, c Case) error {
 	err := all.checkDeterminism(ctx, c)
-	if !errors.Is(err, ErrDiverged) { // this time they were equal, or failed
+	if !errors.Is(err, ErrDiverged) { // the repeated runs were identical, or failed
 		err = errors.Join(fmt.Errorf("%w: %s", ErrDiverged, oneLine(c)), err)
 	}
 	return err
@@ -175,8 +175,8 @@ func unusedName(name string, replaceable func(name string) bool) string {
 	}
 }
 
-// failsAgain reports whether the case in a file still fails in the same way. Otherwise it is a test for a
-// bug that was fixed, or for another one.
+// failsAgain reports whether the case in a file still fails in the same way. If not, the file is a
+// regression test for a fixed bug or for a different bug, and must be kept.
 func (all Systems) failsAgain(ctx context.Context, name, failure string) bool {
 	c, err := Load(name)
 	if err != nil {
@@ -207,8 +207,8 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 	defer cancel()
 	shrinking, stop := nemesis.WithoutAnchoring(limited)
 	defer stop()
-	// attempts uses no sync.Map: this package is compiled without the race detector (see sim/launch), and
-	// the code that it instantiates would be used by the whole program.
+	// attempts avoids sync.Map: this package is compiled without the race detector (see sim/launch), and the
+	// linker would use its uninstrumented instances of generic code throughout the program.
 	t := &attempts{all: all, search: o, finding: f, failure: f.Smallest.Problem, failing: map[string]Result{}}
 	smallest, err := shrink.Smallest(shrinking, f.Found, shrink.Options[Case]{
 		Candidates: func(c Case) []shrink.Candidate[Case] { return smaller(s, c) },
@@ -226,10 +226,10 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 
 // smaller lists the next smaller cases to try.
 func smaller(s System, c Case) []shrink.Candidate[Case] {
-	const minimum = 2 * time.Second // of the fault phase
+	const minimum = 2 * time.Second // shortest fault phase to try
 	l := shrink.List[Case]{From: c, Seed: func(c *Case) *uint64 { return &c.Seed }}
 	if len(c.Branches) > 0 {
-		l.Seeds = 5 // the other reductions change a run from its start, so this one is worth several seeds
+		l.Seeds = 5 // worth several seeds: the other reductions alter the run before the branches begin
 		l.Add("no branches", func(reduced *Case) {
 			reduced.Faults = nemesis.Unbranched(c.injections(s), c.end())
 			reduced.Duration.Duration = c.end()
@@ -261,7 +261,7 @@ type subject struct {
 	all         Systems
 	system      System
 	name        string
-	dir         string // for cases without a result; "": none
+	dir         string // where cases that end without a result are saved; "": nowhere
 	bounds      Bounds
 	progress    *progress
 	coverBinary string // the program with coverage counters; "": none
@@ -281,7 +281,7 @@ func (s subject) Vary(number uint64, parent, other Case) Case {
 	}
 	r := sim.Stream(number, "vary")
 	c := parent
-	c.Branches = nil // a variation differs from the beginning
+	c.Branches = nil // a variation diverges from the start, so the parent's branches no longer apply
 	c.Faults = s.system.applicableFaults(nemesis.Vary(r, parent.Faults, other.Faults, c.Duration.Duration, s.system.Faults))
 	if r.IntN(4) == 0 {
 		c.Seed = number

@@ -9,7 +9,7 @@ import (
 )
 
 // TestLongForeignModuleUsesHarness runs the examples of release 0.1.0, which must keep working as they are.
-// The steps are the ones of docs/harness.md, section "A module of your own".
+// It copies them into a new module that requires this one, as a user's project would.
 func TestLongForeignModuleUsesHarness(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")

@@ -47,7 +47,7 @@ func (all Systems) withCounters(patterns []string) (binary string, err error) {
 	return binary, nil
 }
 
-// run runs a case of the search, with counters if there are any.
+// run runs a case of the search, using the binary with coverage counters if one was built.
 func (s subject) run(ctx context.Context, c Case) (r Result, err error) {
 	c.binary = s.coverBinary
 	run := func(ctx context.Context) {

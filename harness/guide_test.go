@@ -17,7 +17,7 @@ import (
 
 const plantedPackage = "tribune/harness/testdata/planted"
 
-// plantedSystems have the programs of package planted, and clients that do nothing.
+// plantedSystems returns systems that run the deliberately buggy programs of package planted, with no-op clients.
 func plantedSystems() harness.Systems {
 	system := func(programs ...sim.Program) harness.System {
 		return harness.System{
@@ -40,8 +40,8 @@ func plantedSystems() harness.Systems {
 	}
 }
 
-// BenchmarkSearch logs the processor time that each kind of search needs to find each planted bug. An iteration is a
-// search from another first case, so set the number of iterations, as in -benchtime 7x.
+// BenchmarkSearch logs the processor time that each kind of search needs to find each planted bug. Each iteration
+// searches a different range of seeds, so set the number of iterations, as in -benchtime 7x.
 func BenchmarkSearch(b *testing.B) {
 	cover := []string{plantedPackage}
 	// Build the program with counters before the measurements.
@@ -49,7 +49,7 @@ func BenchmarkSearch(b *testing.B) {
 		b.Fatal(err)
 	}
 	for _, system := range []string{"window", "repair", "ladder", "standby", "tower"} {
-		bound := uint64(600) // cases of a search
+		bound := uint64(600) // maximum number of cases per search
 		if system == "tower" {
 			bound = 1500
 		}
@@ -106,9 +106,9 @@ func TestLongBranchesAndCountersFindADeepBug(t *testing.T) {
 		t.Logf("search %d found the bug in a branch, after %d cases", i+1, f.Cases)
 		r, err := systems().Run(t.Context(), loadCase(t, string(f.File())))
 		if want := "the third step breaks"; err != nil || !strings.Contains(r.Problem, want) {
-			t.Errorf("Run of\n%s\nhas the problem %q (%v), want %q", f.File(), r.Problem, err, want)
+			t.Errorf("Run() of\n%s\nproblem = %q, %v; want %q in it", f.File(), r.Problem, err, want)
 		}
 		return
 	}
-	t.Errorf("none of %d searches had a finding with branches", starts)
+	t.Errorf("Find(stairs) returned no finding with branches in %d searches, want at least one", starts)
 }

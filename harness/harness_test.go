@@ -59,7 +59,7 @@ func doCell(ctx context.Context, c *harness.Client, o *linearizability.Op) error
 	if err != nil {
 		return fmt.Errorf("%w: %w", harness.ErrNotApplied, err)
 	}
-	defer func() { _ = conn.Close() }() // only read
+	defer func() { _ = conn.Close() }() // the response has been read by then
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
 	text := "?"
@@ -93,7 +93,7 @@ func doAfterRealDelay(ctx context.Context, c *harness.Client, o *linearizability
 	return doCell(ctx, c, o)
 }
 
-// failingCheck reports a problem in every history that it can check.
+// failingCheck reports a problem in every history of at least 200 operations, and panics on shorter ones.
 func failingCheck(history []linearizability.Op) string {
 	if len(history) < 200 {
 		panic("cannot check so few")
@@ -239,7 +239,7 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 	} {
 		_, err := systems().Find(t.Context(), system, harness.Search{Last: 1})
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: error = %v, want %q", system, err, want)
+			t.Errorf("Find(%s) = %v, want an error containing %q", system, err, want)
 		}
 	}
 }
@@ -314,7 +314,7 @@ func TestLateHangIsAProblem(t *testing.T) {
 		t.Errorf("Run(hangs): problem = %q, %v; want a liveness failure", r.Problem, err)
 	}
 	if !slices.ContainsFunc(r.History, func(o linearizability.Op) bool { return o.Outcome == linearizability.OK }) {
-		t.Error("no operation succeeded, want some before the program hangs")
+		t.Error("Run(hangs): no operation succeeded, want some before the program hangs")
 	}
 }
 
@@ -339,7 +339,7 @@ func TestSavedCaseOfAnotherBugIsNotReplaced(t *testing.T) {
 			t.Fatalf("Find() = %+v, %v; want a finding saved as forgets-1-2.yaml", f, err)
 		}
 		if text, err := os.ReadFile(saved); err != nil || !bytes.Equal(text, fixed) {
-			t.Fatalf("the saved case changed to %q, %v", text, err)
+			t.Fatalf("after Find(), %s = %q, %v; want it unchanged: %q", saved, text, err, fixed)
 		}
 	}
 }
@@ -361,7 +361,7 @@ func TestSearchWithoutFailureLogsASummary(t *testing.T) {
 	for _, want := range []string{"nothing is wrong: 3 cases of 3, ", "times real time", "fault and event combinations",
 		"operations: "} {
 		if !strings.Contains(out.String(), want) {
-			t.Errorf("the log lacks %q:\n%s", want, out.String())
+			t.Errorf("Find() logged\n%swant %q in it", out.String(), want)
 		}
 	}
 }
@@ -382,14 +382,14 @@ func TestFindingSurvivesTheEndOfTheSearch(t *testing.T) {
 		t.Errorf("Load() = %d faults, %v; want the %d of the original case", len(c.Faults), err, len(f.Found.Faults))
 	}
 	if !strings.Contains(f.String(), "it may shrink further") {
-		t.Errorf("the finding does not say that shrinking was stopped:\n%s", f)
+		t.Errorf("Finding.String() =\n%s\nwant it to say that the case may shrink further", f)
 	}
 	if f, err := systems().Find(ctx, "forgets", harness.Search{}); f != nil || !errors.Is(err, context.Canceled) {
 		t.Errorf("Find() with a canceled context = %v, %v; want nil, context.Canceled", f, err)
 	}
 }
 
-// The last smaller case is on the disk, however the test program ends.
+// Each reduced case is written immediately, so the latest one survives if the test binary is killed.
 func TestEachSmallerCaseIsSavedAtOnce(t *testing.T) {
 	dir := t.TempDir()
 	var saved []int // the number of faults in the file at each log line
@@ -409,7 +409,7 @@ func TestEachSmallerCaseIsSavedAtOnce(t *testing.T) {
 		t.Fatalf("Find() = %v, %v; want a finding", f, err)
 	}
 	if len(saved) < 2 || saved[0] != len(f.Found.Faults) || saved[len(saved)-1] != len(f.Smallest.Case.Faults) {
-		t.Errorf("the saved cases have %v faults, want %d first and %d last", saved, len(f.Found.Faults),
+		t.Errorf("Find() saved cases with %v faults, want %d first and %d last", saved, len(f.Found.Faults),
 			len(f.Smallest.Case.Faults))
 	}
 }
@@ -434,14 +434,14 @@ func TestFindingIsWrittenAndDescribed(t *testing.T) {
 	text := f.String()
 	for _, want := range []string{"not linearizable", "of n", "go test -v tribune/harness -harness.case " + f.Name} {
 		if !strings.Contains(text, want) {
-			t.Errorf("the finding lacks %q:\n%s", want, text)
+			t.Errorf("Finding.String() =\n%s\nwant %q in it", text, want)
 		}
 	}
 	if len(f.Smallest.Anomalies) == 0 || !strings.Contains(text, f.Smallest.Anomalies[0].Text) {
-		t.Errorf("the finding lacks the first anomaly:\n%s", text)
+		t.Errorf("Finding.String() =\n%s\nwant it to contain the first of the anomalies %v", text, f.Smallest.Anomalies)
 	}
 	if faults := f.Smallest.Case.Faults; !f.Stopped && (len(faults) != 1 || faults[0].On == "") {
-		t.Errorf("the fault has no trigger: %+v", faults)
+		t.Errorf("Find(): faults of the smallest case = %+v, want one fault with a trigger", faults)
 	}
 	c, err := harness.Load(f.Name)
 	if err != nil || filepath.Dir(f.Name) != dir {
@@ -450,15 +450,16 @@ func TestFindingIsWrittenAndDescribed(t *testing.T) {
 	var events, every, page strings.Builder
 	r, err := systems().Replay(t.Context(), c, harness.ReplayOptions{Lines: &events, Every: &every, Page: &page, File: f.Name})
 	if err != nil || r.Problem != f.Smallest.Problem || r.Fingerprint != f.Smallest.Fingerprint {
-		t.Errorf("Replay() diverged from the original run: %q, %v", r.Problem, err)
+		t.Errorf("Replay(): problem %q, fingerprint %s, %v; want %q and %s as in the original run",
+			r.Problem, r.Fingerprint, err, f.Smallest.Problem, f.Smallest.Fingerprint)
 	}
 	for _, want := range []string{"life     start 1", "the cell opens", "fault    ", "op       n put cell"} {
 		if !strings.Contains(events.String(), want) {
-			t.Errorf("the output of Replay() lacks %q", want)
+			t.Errorf("Replay() printed\n%swant %q in it", &events, want)
 		}
 	}
 	if strings.Contains(events.String(), "deliver") {
-		t.Error("the output of Replay() includes packets")
+		t.Error("Replay() printed packet deliveries to Lines, want none")
 	}
 	all := trace.NewReader(strings.NewReader(every.String()))
 	var kinds []trace.Kind
@@ -466,12 +467,12 @@ func TestFindingIsWrittenAndDescribed(t *testing.T) {
 		kinds = append(kinds, e.Kind)
 	}
 	if !slices.Contains(kinds, trace.NetDeliver) {
-		t.Error("the trace has no packets")
+		t.Errorf("Replay() wrote a trace of %d events without a packet delivery, want at least one", len(kinds))
 	}
 	for _, want := range []string{`"name":"n","role":"server"`, `"name":"client1","role":"client"`,
 		f.Smallest.Anomalies[0].Text, "-harness.case " + f.Name} {
 		if !strings.Contains(page.String(), want) {
-			t.Errorf("the page does not have %q", want)
+			t.Errorf("Replay() wrote a page that does not contain %q", want)
 		}
 	}
 }

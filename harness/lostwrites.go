@@ -12,15 +12,18 @@ import (
 )
 
 // LostWrites is a durability check for System.Anomalies that fits most HTTP services. It finds accepted writes
-// that a node has lost, and requests of the test that do not fit the service.
+// that a node has lost. It also reports a test whose requests the service never accepts, or whose reads never
+// return a written value.
 //
-// Do must set ServedBy, Done of a write that was accepted, and Found and Seen of a successful read. Reads have the kind
-// get or GET. A read must show the Value of the last write to the same key on the same node, unless another write to
-// the key, or to one beneath or above it such as /notes/1 and /notes, was accepted since. If a read shows several values,
-// the key is a list: its reads must show the last few writes, unless something was deleted since.
+// Do must set ServedBy on every operation, Done on an accepted write, and Found and Seen on a successful read. Reads
+// have the kind get or GET. A read "shows" a write if its Seen contains the write's Value.
 //
-// Nodes that replicate may resolve a conflict in favor of another node's earlier write. That is not a loss unless the node
-// had shown that write, or a later one of the same origin, before it accepted its own.
+// A read must show the last write to the same key on the same node, unless another write to that key or to a parent or
+// child path (such as /notes and /notes/1) was accepted since. If a read shows several writes, the key is treated as a
+// list: its reads must show the last few writes, unless something was deleted since.
+//
+// Replicas may resolve a conflict in favor of an earlier write on another node. The overwritten write counts as lost
+// only if, before accepting it, its node had already shown that earlier write or a later one from the same other node.
 func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 	if a := noneAccepted(history); a != nil {
 		return a
@@ -51,19 +54,19 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 	return lost
 }
 
-// minComparisons is the number of comparisons from which it is an anomaly if no read shows a written value.
+// minComparisons is the minimum number of comparisons needed to report that no read shows a written value.
 const minComparisons = 10
 
 // comparison pairs a read with a write that it must show.
 type comparison struct {
 	read, write linearizability.Op
-	list        bool // writes add to the key
+	list        bool // writes append to the key rather than replace its value
 }
 
 func (c comparison) shows() bool { return shows(c.read.Seen, c.write.Value) }
 
 func comparisons(history []linearizability.Op) (all []comparison) {
-	lists := map[string]bool{} // keys with a read that shows several values, so that writes add to them
+	lists := map[string]bool{} // keys with a read that shows several values, so writes append to them
 	for _, r := range history {
 		if !reads(r) || r.Outcome != linearizability.OK {
 			continue
@@ -90,8 +93,8 @@ type conflicts struct {
 	scanned bool         // copies is filled
 }
 
-// explain reports whether the write of a comparison may have lost against an earlier one of another node, which
-// arrived later: one that the read shows, or a deletion.
+// explain reports whether conflict resolution can explain why c.read does not show c.write: another node took a
+// deletion, or a write that c.read shows, which may have been replicated to this node only after c.write.
 func (f *conflicts) explain(c comparison) bool {
 	if f.scan(); len(f.copies) == 0 {
 		return false // the nodes do not replicate
@@ -105,7 +108,8 @@ func (f *conflicts) explain(c comparison) bool {
 	})
 }
 
-// arrived reports whether, before write, its node had shown earlier or a later write of the same origin.
+// arrived reports whether the operation earlier is known to have reached write's node before write began: a read
+// on that node had shown either earlier itself or a later write from earlier's node.
 func (f *conflicts) arrived(earlier, write linearizability.Op) bool {
 	return slices.ContainsFunc(f.copies, func(c comparison) bool {
 		return c.read.ServedBy == write.ServedBy && c.read.Return < write.Call && c.write.ServedBy == earlier.ServedBy &&
@@ -175,8 +179,8 @@ func noneAccepted(history []linearizability.Op) []linearizability.Anomaly {
 	return nil
 }
 
-// lastWrite returns the write that a read must show: the last one to its key on its node that was accepted. It is not
-// certain if another write could have replaced it meanwhile.
+// lastWrite returns the write that a read must show: the last one to its key on its node that was accepted. certain is
+// false if there is none, or if another write could have replaced it.
 func lastWrite(r linearizability.Op, history []linearizability.Op) (last linearizability.Op, certain bool) {
 	for _, w := range history {
 		if w.Key == r.Key && !reads(w) && accepted(w) && w.ServedBy == r.ServedBy && w.Return < r.Call && w.Return >= last.Return {
@@ -204,7 +208,7 @@ func lastWrite(r linearizability.Op, history []linearizability.Op) (last lineari
 // retransmits it once the network has healed.
 const maxRequestDelay = 15 * time.Second
 
-// related reports whether one path is the other one, or beneath it.
+// related reports whether two paths are equal or one is an ancestor of the other.
 func related(a, b string) bool {
 	return strings.HasPrefix(a+"/", b+"/") || strings.HasPrefix(b+"/", a+"/")
 }

@@ -16,8 +16,8 @@ const (
 func TestLostWrites(t *testing.T) {
 	rejected := noteOp("POST", "a", "c1-1", ok)
 	rejected.Done = false
-	beneath := noteOp("DELETE", "a", "", ok)
-	beneath.Key += "/1"
+	deleteChild := noteOp("DELETE", "a", "", ok)
+	deleteChild.Key += "/1"
 	for name, c := range map[string]struct {
 		history []linearizability.Op
 		want    linearizability.AnomalyKind
@@ -59,8 +59,8 @@ func TestLostWrites(t *testing.T) {
 			noteOp("POST", "a", "c1-3", ok), noteOp("GET", "a", "[c1-1 c1-3]", ok)}, "lost write"},
 		"replaced": {[]linearizability.Op{
 			noteOp("PUT", "a", "c1-1", ok), noteOp("PUT", "a", "c1-2", ok), noteOp("GET", "a", "c1-2", ok)}, ""},
-		"deleted beneath": {[]linearizability.Op{
-			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "[c1-1]", ok), beneath, noteOp("GET", "a", "[]", ok)}, ""},
+		"child path deleted": {[]linearizability.Op{
+			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "[c1-1]", ok), deleteChild, noteOp("GET", "a", "[]", ok)}, ""},
 		"always in another form": {slices.Repeat([]linearizability.Op{
 			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "1 note", ok)}, minComparisons), "no read shows a value"},
 		"wrong path": {[]linearizability.Op{

@@ -14,8 +14,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// writePage writes the page of a run: a single file for a browser. The commands on it name the
-// case's file.
+// writePage writes the run's timeline as a self-contained HTML page. file is the name of the case file in the
+// replay commands that the page shows.
 func (r Result) writePage(s System, file string, recording []byte, to io.Writer) error {
 	p := page.Run{
 		Plan:  s.topology().Plan(r.Case.injections(s), r.Case.end()) + nemesis.DescribeBranches(r.Case.Branches),
@@ -109,13 +109,13 @@ func (r Result) pageVerdict() page.Verdict {
 		v.Findings = append(v.Findings, page.Finding{Kind: string(a.Kind), Text: a.Text, At: int64(a.At), Ops: a.Ops})
 	}
 	if len(v.Findings) > 0 {
-		if len(r.Anomalies) == 0 || formatAnomaly(r.Anomalies[0]) != r.Problem { // which is already listed
+		if len(r.Anomalies) == 0 || formatAnomaly(r.Anomalies[0]) != r.Problem { // do not repeat the first anomaly
 			v.Text = r.Problem
 		}
 		return v
 	}
-	// A Check names no operations. For a system that stopped working, the end of all faults
-	// is the moment to look at.
+	// System.Check identifies no operation or time, so the finding points at the end of the run. If the system
+	// stopped working, it points at the end of the faults.
 	kind, text, _ := strings.Cut(r.Problem, ": ")
 	f := page.Finding{Kind: kind, Text: text, At: int64(r.Virtual)}
 	if r.idle() {

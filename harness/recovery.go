@@ -16,7 +16,7 @@ type health struct {
 	Started time.Duration // start time of its last process
 	// Failures counts the processes in a row that started after the faults had ended, and failed.
 	Failures      int
-	Longest, Last time.Duration // the longest and the latest of their lifetimes
+	Longest, Last time.Duration // the longest and the most recent lifetime among those processes
 	LastError     string
 	Listened      bool // a process had a listening socket before a fault ended it
 

@@ -27,13 +27,13 @@ type ReplayOptions struct {
 	// Every receives the whole trace, including packets and disk writes, in the format of
 	// trace.NewReader and simctl trace.
 	Every io.Writer
-	// Page receives a page for a browser, a single file that needs no network: the problem, and
+	// Page receives a self-contained HTML page that shows the problem and
 	// a timeline of nodes, faults, operations and messages.
 	Page io.Writer
 	// File is the name of the case file, for the commands on the page.
 	File string
-	// Futures, if it is positive and the run has a problem, estimates how likely that was over time, for
-	// Result.Likelihood and the page. It is the number of further runs from each of up to 16 moments.
+	// Futures is the number of additional runs to branch from each of up to 16 moments. If it is positive and the
+	// run has a problem, Replay estimates how likely the problem was over time, for Result.Likelihood and the page.
 	Futures int
 }
 
@@ -95,8 +95,8 @@ func flags() *options {
 	return &o
 }
 
-// runCaseFile runs a case, prints its events, and returns the exit status of the process: like that of
-// a test, 1 for a problem or an error.
+// runCaseFile runs a case, prints its events, and returns the exit status of the process: 1 for a problem or
+// an error, otherwise 0.
 func (all Systems) runCaseFile(ctx context.Context, o options, to io.Writer) int {
 	c, err := Load(o.file)
 	switch {

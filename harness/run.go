@@ -29,7 +29,7 @@ type run struct {
 	nemesis    *nemesis.Nemesis
 	clients    []*sim.Node
 	down       map[string]int // by node: the number of faults that keep it down
-	draining   bool           // clients do their last operations
+	draining   bool           // the clients are performing their final operations
 	comparison comparisonState
 	nodes      []health
 	roles      roles

@@ -19,7 +19,7 @@ type attempts struct {
 	failing map[string]Result // by oneLine(case)
 }
 
-// fails reports whether a case fails in the same way. An error is not the same failure.
+// fails reports whether a case fails in the same way. A run that ends with an error does not count.
 func (a *attempts) fails(ctx context.Context, c Case) (bool, error) {
 	r, _, err := a.all.run(ctx, c, runs.Options{Passages: maxHits})
 	fails := err == nil && signature(r.Problem) == a.failure
@@ -57,7 +57,7 @@ func (a *attempts) anchor(ctx context.Context, smallest Case) error {
 	var last Case
 	_, err := nemesis.Anchoring{
 		Passages: func(ctx context.Context, faults []nemesis.Fault) ([]nemesis.Hit, bool) {
-			if r := a.finding.Smallest; r.Fingerprint != "" { // it is the last case that failed
+			if r := a.finding.Smallest; r.Fingerprint != "" { // reuse the result of the last failing case
 				return r.hits, true
 			}
 			r, _, err := a.all.run(ctx, with(faults), runs.Options{Passages: maxHits})

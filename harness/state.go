@@ -25,11 +25,11 @@ type State struct {
 type roles struct {
 	world     *sim.World
 	system    System
-	reports   map[string]*report // by node, the latest
+	reports   map[string]*report // the latest report of each node
 	intervals []RoleInterval     // Until is 0 for roles that are still held
 }
 
-// report is a call of System.State.
+// report is the result of a call of System.State, which may still be pending.
 type report struct {
 	incarnation int // the process that was queried, see sim.Node.Starts
 	pending     bool
@@ -61,7 +61,7 @@ func (r *roles) poll() {
 	r.update(at, current)
 }
 
-// query requests the state of a node. A paused or blocked node keeps its last one.
+// query requests the state of a node. A paused or blocked node keeps its last reported state.
 func (r *roles) query(n *sim.Node) {
 	last := r.reports[n.Name()]
 	switch {
@@ -146,7 +146,8 @@ func (r *run) Questions(n *sim.Node) []look.Query {
 	}}}
 }
 
-// encoded encodes the details at once, since they may refer to memory that only the node's process can read.
+// encoded returns s with Details as JSON. It must run in the node's process, since Details may refer to
+// memory that only that process can read.
 func (s State) encoded() State {
 	text, err := json.Marshal(s.Details)
 	if err != nil {

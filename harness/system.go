@@ -73,7 +73,7 @@ type System struct {
 	Network string
 	// IPv6 gives each machine an IPv6 address, too. Names resolve to both.
 	IPv6 bool
-	// Disk configures the disks of the nodes. By default a name is durable after a sync of its
+	// Disk configures the disks of the nodes. By default a directory entry is durable after a sync of its
 	// directory, as in POSIX; with Ordered the disk behaves like ext4.
 	Disk simdisk.Options
 	// Duration is the length of the fault phase, in virtual time; 0: 30 s.
@@ -101,9 +101,11 @@ type System struct {
 	// Anomalies checks the operations of the clients, in the order in which they
 	// returned, and lists the anomalies among them. Kind is a short name, equal for equal problems.
 	// Ops are the IDs of operations, which are their indices in the history: the page of the
-	// run marks these operations and goes to the first of them, or to At if that is set. Nil: every key must be
-	// linearizable, and operations are those of package linearizability. It is not called
-	// if a node panicked, or if no operation succeeds any more after all faults have ended.
+	// run marks these operations and jumps to the first of them, or to At if that is set.
+	//
+	// If both Anomalies and Check are nil, the history of every key must be linearizable, and Generate may return
+	// only the kinds of operations that package linearizability defines. Anomalies is not called if an invariant
+	// was violated, if a node panicked without MayPanic, or if no operation succeeded after the faults ended.
 	// Several goroutines may call it at once.
 	Anomalies func(history []linearizability.Op) []linearizability.Anomaly
 	// Check is a simpler alternative to Anomalies that identifies no operations. It returns a description of
@@ -168,7 +170,7 @@ func (all Systems) get(name string) (System, error) {
 	s.Duration = cmp.Or(s.Duration, 30*time.Second)
 	s.Settle = cmp.Or(s.Settle, 10*time.Second)
 	if s.Start.IsZero() {
-		// A constant keeps runs reproducible. It is later than the epochs from which programs count their IDs.
+		// A constant keeps runs reproducible. It is later than the custom epochs of timestamp-based IDs.
 		s.Start = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 	}
 	defaults := nemesis.DefaultMix()

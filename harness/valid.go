@@ -188,8 +188,8 @@ func (o Search) valid() error {
 }
 
 // validCase returns an error for a case that does not fit the system, for example a fault
-// of an unknown kind. A fault after the end of the run is allowed: shrinking makes such
-// cases for a while.
+// of an unknown kind. A fault after the end of the run is allowed: shrinking produces such
+// cases as intermediate steps.
 func (s System) validCase(c Case) error {
 	if err := errors.Join(at("clients", between("clients", c.Clients, 1, maxMachines)),
 		at("duration", notNegative("duration", c.Duration.Duration)), c.Surroundings.valid()); err != nil {

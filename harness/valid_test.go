@@ -62,7 +62,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 		},
 	} {
 		if _, err := systemWith(change).Find(t.Context(), "s", Search{}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("Find() = %v, want %q", err, want)
+			t.Errorf("Find() = %v, want an error containing %q", err, want)
 		}
 	}
 }
@@ -87,7 +87,7 @@ func TestErrorInFileNamesItsLine(t *testing.T) {
 			_, err = systemWith(func(*System) {}).Run(t.Context(), c)
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), file+want) {
-			t.Errorf("%s\nerror = %v, want the prefix %q", text, err, file+want)
+			t.Errorf("Load and Run of %q = %v, want an error with the prefix %q", text, err, file+want)
 		}
 	}
 }
@@ -116,7 +116,7 @@ func TestSearchEndsBeforeTestDeadline(t *testing.T) {
 	searchEnd, limited := ctx.Deadline()
 	testEnd, timed := t.Deadline()
 	if limited != timed || timed && !searchEnd.Before(testEnd) {
-		t.Errorf("deadline of the search = %v, want one before that of the test, %v", searchEnd, testEnd)
+		t.Errorf("withTestDeadline(): deadline = %v, want one before the test's deadline %v", searchEnd, testEnd)
 	}
 }
 
@@ -154,7 +154,7 @@ func TestGeneratedFaultsFollowTheMix(t *testing.T) {
 			}
 		}
 		if !c.holds(waits, faults) {
-			t.Errorf("got %[2]d faults, %[3]d of them with a trigger; want: %[1]s", name, faults, waits)
+			t.Errorf("Fresh and Vary generated %d faults, %d of them with a trigger; want: %s", faults, waits, name)
 		}
 	}
 }

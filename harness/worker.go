@@ -14,7 +14,8 @@ import (
 	"tribune/sim/worker"
 )
 
-// serving is locked by the call of Find that works for a campaign. Calls in parallel subtests wait for the exit.
+// serving is locked by the first call of Find in a campaign worker, and never unlocked. Calls from parallel
+// subtests block until the process exits.
 var serving sync.Mutex
 
 // serveCampaign runs cases for the campaign that has started this test binary, and ends the process.
@@ -29,7 +30,7 @@ func (all Systems) serveCampaign(name string, s System, o Search) {
 			Name: name, Build: build, Input: fmt.Sprintf("%s %+v", name, o.Bounds),
 			Subject: tolerant{subject{all: all, system: s, name: name, bounds: o.Bounds, progress: newProgress(name, s, o)}},
 			Format: func(c Case, comment string) []byte {
-				c.Allow.MissedFaults = true // as for all generated cases, which a file does not mark
+				c.Allow.MissedFaults = true // implied for generated cases, but the file does not record c.generated
 				return casefile.Write(c, Case{}, comment)
 			},
 			Parse: func(text []byte) (c Case, err error) {
@@ -52,7 +53,7 @@ func (all Systems) serveCampaign(name string, s System, o Search) {
 	os.Exit(0)
 }
 
-// tolerant reports a case without a result as a failure. An error would end every worker that takes the case.
+// tolerant reports a case without a result as a failure. An error would stop every worker that runs the case.
 type tolerant struct{ subject }
 
 func (t tolerant) Run(ctx context.Context, c Case) (explore.Outcome, error) {
@@ -87,8 +88,8 @@ func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string, 
 	return r.Case, r.Describe(), nil
 }
 
-// buildFlag defines the flag that copies this test binary and ends the process. The binary has the patched runtime by
-// then, so the copy needs neither Go nor the sources.
+// buildFlag defines -harness.build, which copies this test binary and exits. The binary has already been rebuilt with
+// the patched runtime, so the copy needs neither Go nor the sources.
 func buildFlag() {
 	flag.Func("harness.build", "`FILE`: write this test binary there instead of running tests, for simctl campaign -test",
 		func(file string) error {

@@ -43,13 +43,13 @@ func startWorker(t *testing.T, binary, test string) (worker.Hello, func(worker.R
 		r.ID = 1
 		err := errors.Join(json.NewEncoder(requests).Encode(r), in.Decode(&response))
 		if err != nil || response.Error != "" {
-			t.Fatalf("response to %+v = %+v, %v", r, response, err)
+			t.Fatalf("response to %+v = %+v, %v; want no error", r, response, err)
 		}
 		return response
 	}
 }
 
-func TestWorksForCampaign(t *testing.T) {
+func TestFindServesAsCampaignWorker(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "copy.test")
 	if !worker.Requested() {
 		if out, err := exec.Command("/proc/self/exe", "-harness.build", binary).CombinedOutput(); err != nil {
@@ -64,7 +64,7 @@ func TestWorksForCampaign(t *testing.T) {
 			if worker.Requested() {
 				search := harness.Search{Bounds: harness.Bounds{Clients: [2]int{2, 2}}}
 				_, err := systems().Find(t.Context(), test.system, search)
-				t.Fatalf("Find returned in a worker: %v", err)
+				t.Fatalf("Find() in a worker returned %v, want it to exit the process", err)
 			}
 			hello, call := startWorker(t, binary, t.Name())
 			failure := call(worker.Request{Run: 2}).Run.Failure
@@ -79,7 +79,8 @@ func TestWorksForCampaign(t *testing.T) {
 			}
 			shrunk := call(worker.Request{Shrink: &worker.Shrink{Failure: *failure, Limit: time.Hour}}).Shrunk
 			if !strings.Contains(shrunk.Case, test.shrunk) || !strings.Contains(shrunk.Description, test.description) {
-				t.Errorf("shrunk = %+v, want %q in Case and %q in Description", shrunk, test.shrunk, test.description)
+				t.Errorf("response to Shrink = %+v, want %q in Case and %q in Description",
+					shrunk, test.shrunk, test.description)
 			}
 		})
 	}

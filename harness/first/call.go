@@ -33,9 +33,9 @@ func (p *Program) call(c *ast.CallExpr) {
 		p.Port = "8080"
 	case name == "Handle" || name == "HandleFunc":
 		p.route("", text(c.Args, 0))
-	case slices.Contains(methods, strings.ToUpper(name)): // of a router such as chi or gin
+	case slices.Contains(methods, strings.ToUpper(name)): // r.Get or r.GET, as in chi or gin
 		p.route(strings.ToUpper(name), text(c.Args, 0))
-	case strings.HasPrefix(name, "Listen"): // and ListenAndServe, ListenTCP
+	case strings.HasPrefix(name, "Listen"): // Listen, ListenAndServe, ListenTCP, ...
 		for i := range c.Args {
 			p.fixedAddress(text(c.Args, i))
 		}
@@ -75,7 +75,7 @@ func (p *Program) portFlag(args []ast.Expr) {
 	}
 }
 
-// listens reports whether a program can listen on an address. The first such address is the program's.
+// listens reports whether a program can listen on an address. The first such address sets p.Port.
 func (p *Program) listens(address string) bool {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || !slices.Contains([]string{"", "localhost", "127.0.0.1", "0.0.0.0", "::", "::1"}, host) {
@@ -88,7 +88,7 @@ func (p *Program) listens(address string) bool {
 	return true
 }
 
-// fixedAddress records an address that no flag sets. Other machines cannot reach a loopback address.
+// fixedAddress records a hard-coded listen address. It sets p.Loopback if other machines cannot reach the address.
 func (p *Program) fixedAddress(address string) {
 	known := p.Port != ""
 	host, _, _ := net.SplitHostPort(address) // listens checks the address

@@ -37,11 +37,11 @@ func main() {
 	})
 	http.ListenAndServe(":80", nil)
 }`, Program{Port: "80", Requests: []Request{{"GET", "/notes"}, {"POST", "/notes"}, {"PUT", "/notes"}}}},
-		"a server's field": {`package main
+		"address in http.Server": {`package main
 const address = "localhost:8081"
 func main() { db.Open("db.example.com:5432"); s := http.Server{Addr: address}; s.ListenAndServe() }`,
 			Program{Port: "8081", Loopback: "localhost:8081"}},
-		"a port's flag": {`package main
+		"port flag": {`package main
 func main() { p := flag.Int("http-port", 8082, "port"); http.ListenAndServe(fmt.Sprintf(":%d", *p), nil) }`,
 			Program{Port: "8082"}},
 		"fixed":   {"package main\nfunc main() { net.Listen(\"tcp\", \":7000\") }", Program{Port: "7000"}},
@@ -67,7 +67,7 @@ func main() { p := flag.Int("http-port", 8082, "port"); http.ListenAndServe(fmt.
 					t.Error(err)
 				}
 				if !strings.Contains(string(text), p.Import) {
-					t.Errorf("the test does not name the program:\n%s", text)
+					t.Errorf("Test() =\n%s\nwant it to contain %q", text, p.Import)
 				}
 			}
 		})

@@ -15,12 +15,12 @@ import (
 // Layout selects the module that contains a test.
 type Layout string
 
-// The layouts. With the zero value, a test gets a module of its own if a requirement of Tribune could
+// The layouts. With the zero value, a test gets a module of its own if adding Tribune to go.mod could
 // change how the program is built.
 const (
 	// OwnModule leaves the program's go.mod as it is.
 	OwnModule Layout = "module"
-	// SameModule needs a requirement of Tribune in the program's go.mod. The test can use the
+	// SameModule needs the program's go.mod to require Tribune. The test can use the
 	// program's package-level variables, and measure its coverage.
 	SameModule Layout = "package"
 )
@@ -69,8 +69,8 @@ func readModule(dir string) (module, error) {
 	return m, nil
 }
 
-// layout returns the layout that the module needs: a requirement of Tribune raises the versions of its
-// libraries, and its version of the language.
+// layout returns the default layout for the module. It selects OwnModule where requiring Tribune could raise
+// the module's dependency versions or Go version.
 func (m module) layout() Layout {
 	if m.Module.Path == "tribune" || slices.Contains(m.Require, requirement{"tribune"}) {
 		return SameModule

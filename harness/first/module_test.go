@@ -51,16 +51,16 @@ func TestLayouts(t *testing.T) {
 			}
 			for name, want := range c.files {
 				if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || string(text) != want {
-					t.Errorf("%s has changed to %q, %v", name, text, err)
+					t.Errorf("after Write(), %s = %q, %v; want it unchanged: %q", name, text, err, want)
 				}
 			}
 			for name, want := range c.want {
 				if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !strings.Contains(string(text), want) {
-					t.Errorf("%s is %q, %v; want it to contain %q", name, text, err, want)
+					t.Errorf("after Write(), %s = %q, %v; want it to contain %q", name, text, err, want)
 				}
 				for _, want := range []string{"cd '" + filepath.Join(dir, filepath.Dir(name)) + "'\n", "-run '^TestFaults$'"} {
 					if !strings.Contains(output.String(), want) {
-						t.Errorf("the output\n%s\nlacks %q", output.String(), want)
+						t.Errorf("Write() printed\n%s\nwant %q in it", output.String(), want)
 					}
 				}
 			}
@@ -71,7 +71,7 @@ func TestLayouts(t *testing.T) {
 	}
 }
 
-func TestGoVersionIsThatOfTribune(t *testing.T) {
+func TestGoVersionMatchesGoMod(t *testing.T) {
 	m, err := readModule(".")
 	if err != nil || !strings.HasPrefix(m.Go+".", goVersion+".") {
 		t.Errorf("go.mod has go %s, %v; want goVersion %s to be its language version", m.Go, err, goVersion)

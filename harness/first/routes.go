@@ -75,7 +75,8 @@ func (p Program) forClients() (sent, omitted []Request) {
 		return slices.DeleteFunc(slices.Clone(list), func(r Request) bool { return !f(r) })
 	}
 	sent = keep(p.Requests, func(r Request) bool { return !r.internal() && !r.probe() })
-	// Nodes may also forward the requests of clients, so these routes stay if there are no others.
+	// Omit the routes that the program calls itself, unless no write would remain: nodes may also forward
+	// client requests to each other.
 	if rest := keep(sent, func(r Request) bool { return !p.sends(r) }); slices.ContainsFunc(rest, Request.Writes) {
 		sent = rest
 	}

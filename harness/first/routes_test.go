@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestRoutesOfTheWrittenTest(t *testing.T) {
+func TestGeneratedTestRoutes(t *testing.T) {
 	for _, c := range []struct{ name, routes, code, sent, agree string }{
 		{"named", "GET /healthz,POST /internal/put,POST /v1/raft/append-entries,PUT /_copy,GET /kv/{k},PUT /kv/{k}", "",
 			"GET /kv/1,PUT /kv/1", "/kv/1"},
@@ -46,7 +46,8 @@ func TestRoutesOfTheWrittenTest(t *testing.T) {
 				agree = string(m[1])
 			}
 			if got := strings.Join(sent, ","); got != c.sent || agree != c.agree {
-				t.Errorf("the test sends %s and suggests Agree on %q, want %s and %q", got, agree, c.sent, c.agree)
+				t.Errorf("Test() generated a test that sends %s and suggests Agree on %q, want %s and %q",
+					got, agree, c.sent, c.agree)
 			}
 		})
 	}

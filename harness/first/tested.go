@@ -9,7 +9,7 @@ import (
 )
 
 // Tested returns the test file in a folder that uses package harness. It returns "" if there is none,
-// or no folder.
+// or if the folder does not exist.
 func Tested(dir string) (string, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {

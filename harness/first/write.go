@@ -33,7 +33,7 @@ type Options struct {
 // LayoutUsage describes Options.Layout for the help of a command.
 const LayoutUsage = "`KIND` of test: module for a module of its own, package for one in the command's module"
 
-// folders are the names for a test's own folder. The first one that the program does not use is taken.
+// folders are the candidate names for the test's folder, in order of preference.
 var folders = []string{"world", "worldtest"}
 
 // Write writes a test for the command in or beneath a folder, and prints how to run it.
@@ -96,7 +96,7 @@ func makeFolder(dir string) (string, error) {
 	return "", fmt.Errorf("the test needs a folder of its own, but %s has both %s", dir, strings.Join(folders, " and "))
 }
 
-// choose returns the only command in or beneath a folder, which must have no such test yet.
+// choose returns the only command in or beneath a folder, which must not have a harness test yet.
 func choose(dir string) (Program, error) {
 	found, err := Commands(dir)
 	switch {
@@ -113,7 +113,7 @@ func choose(dir string) (Program, error) {
 	}
 	for _, name := range append([]string{"."}, folders...) {
 		switch test, err := Tested(filepath.Join(p.Dir, name)); {
-		case errors.Is(err, syscall.ENOTDIR): // such as the program's binary
+		case errors.Is(err, syscall.ENOTDIR): // a file with that name, such as the program's binary
 		case err != nil:
 			return p, err
 		case test != "":
@@ -171,7 +171,7 @@ func (p Program) instructions(name string, layout Layout) string {
 	return b.String()
 }
 
-// quote returns a path as one word of a shell.
+// quote quotes a path for the shell, if necessary.
 func quote(path string) string {
 	special := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("/._-@+", r)

@@ -10,7 +10,7 @@ import (
 	"tribune/sim/launch"
 )
 
-// TestWrittenTestCompiles builds the test for a command in a module of its own.
+// TestWrittenTestCompiles runs go vet on the generated test, in a module outside this repository.
 func TestWrittenTestCompiles(t *testing.T) {
 	sources, err := launch.Sources()
 	if err != nil {
@@ -40,7 +40,7 @@ func TestWrittenTestCompiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := "go mod edit -require tribune@v0.0.0 -replace tribune=" + sources; !strings.Contains(output.String(), want) {
-		t.Errorf("the output\n%s\nlacks %q", output.String(), want)
+		t.Errorf("Write() printed\n%s\nwant %q in it", output.String(), want)
 	}
 	c := exec.CommandContext(t.Context(), "go", "vet", ".")
 	c.Dir = dir

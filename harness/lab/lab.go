@@ -37,7 +37,7 @@ import (
 type Lab struct {
 	*sim.World
 	// Commands runs the commands that programs on the machines start, and returns their outcome; nil: all of them fail.
-	// Command.Env has only the additions of a program to its own environment.
+	// Command.Env holds only the variables that the program added to the environment it inherited.
 	Commands func(context.Context, host.Command) (status int, err error)
 
 	t *testing.T
@@ -72,7 +72,7 @@ func (l *Lab) Machine(name string, addresses ...string) *Machine {
 	}
 	m := &Machine{lab: l, Node: l.World.AddNode(c)}
 	m.Boot()
-	l.After(0, func() { go m.watch() }) // on a goroutine of the world, which outlives the machine's
+	l.After(0, func() { go m.watch() }) // start watch outside the machine, so that it survives the machine's death
 	return m
 }
 

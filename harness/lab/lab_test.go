@@ -97,7 +97,8 @@ func TestFailuresAreReported(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFailuresAreReported$")
 		cmd.Env = append(os.Environ(), "LAB_FAILS="+name)
 		if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), c.want) {
-			t.Errorf("%s: error = %v, want a failure that prints %q; output:\n%s", name, err, c.want, out)
+			t.Errorf("test binary with LAB_FAILS=%s: error = %v, want a failure that prints %q; output:\n%s",
+				name, err, c.want, out)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func Prepare(m *testing.M) {
 	launch.Ensure(launch.TestPackage(), true)
 }
 
-// child is the name of the function that runs one test in a process of its own, since a process has only one world.
+// child names the launch.Main that runs one test in a child process. A process can simulate only one world.
 const child = "lab"
 
 // childEnv is the environment variable that marks such a process.
@@ -145,7 +145,7 @@ func runSingle(m *testing.M, in []byte) int {
 	return m.Run()
 }
 
-// call has the arguments and the environment of a process that runs a single test.
+// call holds the arguments and the environment of a process that runs a single test.
 type call struct{ Args, Env []string }
 
 // arguments returns the arguments of a process that runs a single test. The test's own flags are kept.

@@ -16,7 +16,7 @@ import (
 type store struct{ fs host.FS }
 
 func (s store) get() string {
-	b, _ := host.ReadFile(s.fs, "state") // there is none at the first start
+	b, _ := host.ReadFile(s.fs, "state") // the file does not exist at the first start
 	return string(b)
 }
 
@@ -33,7 +33,7 @@ func (s store) during(phase string, d time.Duration) {
 	s.set("")
 }
 
-// Window must not be killed in one short step. Nothing leads up to it, so no guidance can help.
+// Window fails if it is killed during a 20 ms window. No intermediate state leads there, so guidance cannot help.
 func Window(_ context.Context, h host.Host, _ *slog.Logger) error {
 	s := store{h.FS()}
 	if s.get() == "swapping" {
@@ -45,7 +45,7 @@ func Window(_ context.Context, h host.Host, _ *slog.Logger) error {
 	}
 }
 
-// Repair survives being killed in a compaction, but not being killed again while it repairs that.
+// Repair survives being killed in a compaction, but not being killed again during the repair that follows.
 func Repair(_ context.Context, h host.Host, _ *slog.Logger) error {
 	s := store{h.FS()}
 	switch s.get() {
@@ -88,7 +88,7 @@ func Tower(context.Context, host.Host, *slog.Logger) error {
 		}
 	}
 	for step := 1; ; step++ {
-		switch unlikely(); step { // each step has a block of its own, as the steps of a protocol do
+		switch unlikely(); step { // one coverage block per step, as in a real protocol
 		case 1:
 		case 2:
 		case 3:
@@ -100,7 +100,7 @@ func Tower(context.Context, host.Host, *slog.Logger) error {
 }
 
 // Standby is a node that watches the heartbeats of a peer. It takes over after two seconds of silence, and hands back
-// when the peer returns. From the second time on, the peer must not fall silent again just then.
+// when the peer returns. From the second takeover on, it panics if the peer falls silent again during the handback.
 func Standby(peer string) func(context.Context, host.Host, *slog.Logger) error {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		conn, err := h.Network().ListenPacket(ctx, "udp", ":1")
