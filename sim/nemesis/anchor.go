@@ -19,7 +19,7 @@ const (
 type Anchoring struct {
 	// Passages returns the trigger hits of a run with these faults, and reports whether the run had a result.
 	Passages func(context.Context, []Fault) ([]Hit, bool)
-	// Fails reports whether the run still fails with these faults. Faults that are not valid do not fail.
+	// Fails reports whether the run still fails with these faults. It must report false for invalid faults.
 	Fails func(context.Context, []Fault) (bool, error)
 	// Tried is called for each trigger that was tried; it may be nil.
 	Tried func(what string, fails bool)

@@ -12,12 +12,12 @@ import (
 )
 
 // Branch changes a case from a moment on. Before it, the run is the same as without the branch, event by event.
-// From it on, all random streams have other numbers. Injections that have not begun get new targets and
+// From then on, all random streams are reseeded. Injections that have not begun get new targets and
 // jitter; those in progress continue unchanged.
 type Branch struct {
 	At      Duration `yaml:"at" takes:"positive" example:"12s"`
 	Seed    uint64   `yaml:"seed" example:"7"`     // selects one of the futures
-	For     Duration `yaml:"for" takes:"positive"` // the rest of the fault phase; 0: as before
+	For     Duration `yaml:"for" takes:"positive"` // the remaining length of the fault phase; 0: unchanged
 	Replace bool     `yaml:"replace"`              // the earlier faults are not injected any more
 	Faults  []Fault  `yaml:"faults"`               // further faults; their times count from At
 }
@@ -66,7 +66,7 @@ func Reseeds(seed uint64, branches []Branch) []sim.Branch {
 	return all
 }
 
-// Reseeded returns the branches with other random numbers from a moment on, and the same faults. The seed, which
+// Reseeded returns a copy of branches that reseeds the run at the time at, and keeps the faults. The seed, which
 // must not be 0, selects one of the futures.
 func Reseeded(branches []Branch, at time.Duration, seed uint64) []Branch {
 	branches = slices.Clone(branches)
@@ -107,8 +107,8 @@ func CheckBranches(branches []Branch, duration time.Duration) error {
 	return nil
 }
 
-// DrawBranched is like Draw for a case with branches. The result has all injections of Draw, also those that a branch
-// has cancelled: they wait on goroutines, without which the run would differ from the beginning.
+// DrawBranched is like Draw for a case with branches. The result keeps all injections of Draw, even those that a
+// branch cancels: each has a goroutine that waits for its time, and omitting it would change the run before the branch.
 func (c Topology) DrawBranched(faults []Fault, seed uint64, duration time.Duration, branches []Branch) []Injection {
 	all := c.Draw(faults, seed, duration)
 	for i, reseed := range Reseeds(seed, branches) {
@@ -152,7 +152,7 @@ func (c Topology) redraw(s Injection, at time.Duration, r *rand.Rand) Injection 
 	return s
 }
 
-// cancelled reports whether a branch comes before the time of an injection without a trigger.
+// cancelled reports whether s is a timed injection that a branch cancels before it begins.
 func (s Injection) cancelled() bool { return s.On == "" && s.Until != 0 }
 
 // armedAt reports whether a hit of the injection's trigger counts at a time.

@@ -16,7 +16,7 @@ func seconds(n float64) nemesis.Duration {
 	return nemesis.Duration{Duration: time.Duration(n * float64(time.Second))}
 }
 
-// scheduledIn returns the injections without a trigger that take place in an interval, without their branches.
+// scheduledIn returns the timed injections that begin in [from, until) and that no branch cancels.
 func scheduledIn(all []nemesis.Injection, from, until time.Duration) []nemesis.Injection {
 	return slices.DeleteFunc(slices.Clone(all), func(s nemesis.Injection) bool {
 		return s.On != "" || s.Until != 0 || s.Begin < from || s.Begin >= until
@@ -36,15 +36,15 @@ func TestBranchKeepsEarlierInjectionsAndMakesEachLaterOneOnce(t *testing.T) {
 			at := time.Duration(rapid.Int64Range(1, int64(end)).Draw(t, "at"))
 			branches = nemesis.Reseeded(branches, at, 1)
 			if err := nemesis.CheckBranches(branches, end); err != nil {
-				t.Fatalf("CheckBranches(%v) = %v", branches, err)
+				t.Fatalf("CheckBranches(%v) = %v, want nil", branches, err)
 			}
 			after := c.DrawBranched(faults, seed, end, branches)
 			if got, want := scheduledIn(after, 0, at), scheduledIn(before, 0, at); len(got)+len(want) > 0 &&
 				!reflect.DeepEqual(got, want) {
-				t.Fatalf("injections before the branch at %v = %v, want %v", at, got, want)
+				t.Fatalf("DrawBranched(): injections before the branch at %v = %v, want %v", at, got, want)
 			}
 			if got, want := len(scheduledIn(after, at, 2*end)), len(scheduledIn(before, at, 2*end)); got != want {
-				t.Fatalf("%d injections after the branch at %v, want %d", got, at, want)
+				t.Fatalf("DrawBranched(): %d injections after the branch at %v, want %d", got, at, want)
 			}
 		}
 	})
@@ -60,7 +60,8 @@ func TestBranchChoosesNewTargets(t *testing.T) {
 		}
 	}
 	if len(targets) != len(topology().Servers) || len(times) != 50 {
-		t.Errorf("50 branches hit %v at %d times, want all servers and 50 times", targets, len(times))
+		t.Errorf("DrawBranched() with 50 seeds chose the targets %v and %d distinct times, want all servers and 50",
+			targets, len(times))
 	}
 }
 

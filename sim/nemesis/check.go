@@ -191,7 +191,7 @@ func (c *checker) target() {
 	}
 }
 
-// CheckTriggers returns an error if one of the cluster's own triggers is invalid.
+// CheckTriggers returns an error if one of the topology's custom triggers is invalid or has a duplicate name.
 func (c Topology) CheckTriggers() error {
 	known := map[string]bool{}
 	for _, p := range slices.Concat(Triggers(), c.Points) {

@@ -52,24 +52,24 @@ func TestCheckLinks(t *testing.T) {
 }
 
 func TestCheckTimesAndAmounts(t *testing.T) {
-	late := lasting("kill", "n1", time.Minute, 0)
-	often := lasting("kill", "n1", 0, 0)
+	late := timed("kill", "n1", time.Minute, 0)
+	often := timed("kill", "n1", 0, 0)
 	often.Every.Duration = time.Microsecond
-	jittery := lasting("kill", "n1", 0, 0)
+	jittery := timed("kill", "n1", 0, 0)
 	jittery.Jitter.Duration = 2 * time.Minute
 	checkInvalid(t, []invalidFault{
-		{`for: -1s is negative`, lasting("kill", "n1", 0, -time.Second)},
+		{`for: -1s is negative`, timed("kill", "n1", 0, -time.Second)},
 		{`at: 1m0s is not before the end of the fault phase, 1m0s`, late},
 		{`every: 1µs is too often: a fault fires at most every millisecond and 10000 times in a run`, often},
 		{`jitter: 2m0s is longer than the fault phase, 1m0s`, jittery},
-		{`rate: NaN is not a probability between 0 and 1`, lasting("disk-error", "n1", 0, 0, rate(math.NaN()))},
-		{`rate: NaN of true time is not between 0.1 and 10`, lasting("clock-drift", "n1", 0, 0, rate(math.NaN()))},
-		{`by: 1000000h0m0s is more than 100 years`, lasting("clock-jump", "n1", 0, 0, by(1000000*time.Hour))},
-		{`by: 2h0m0s is more than 1h0m0s`, lasting("slow-link", "n1", 0, 0, by(2*time.Hour))},
-		{`by: -1s is negative; only a clock jumps back`, lasting("disk-slow", "n1", 0, 0, by(-time.Second))},
-		{`size: no packet has more than 65536 bytes, so none would be lost`, lasting("gray", "n1", 0, 0, size(70000))},
-		{`size: -1 is negative`, lasting("gray", "n1", 0, 0, size(-1))},
-		{`size: 2000000 bits are more than 1000000`, lasting("bit-rot", "n1", 0, 0, size(2000000))},
+		{`rate: NaN is not a probability between 0 and 1`, timed("disk-error", "n1", 0, 0, rate(math.NaN()))},
+		{`rate: NaN of true time is not between 0.1 and 10`, timed("clock-drift", "n1", 0, 0, rate(math.NaN()))},
+		{`by: 1000000h0m0s is more than 100 years`, timed("clock-jump", "n1", 0, 0, by(1000000*time.Hour))},
+		{`by: 2h0m0s is more than 1h0m0s`, timed("slow-link", "n1", 0, 0, by(2*time.Hour))},
+		{`by: -1s is negative; only a clock jumps back`, timed("disk-slow", "n1", 0, 0, by(-time.Second))},
+		{`size: no packet has more than 65536 bytes, so none would be lost`, timed("gray", "n1", 0, 0, size(70000))},
+		{`size: -1 is negative`, timed("gray", "n1", 0, 0, size(-1))},
+		{`size: 2000000 bits are more than 1000000`, timed("bit-rot", "n1", 0, 0, size(2000000))},
 	})
 }
 
@@ -131,22 +131,22 @@ func TestDescriptions(t *testing.T) {
 	} {
 		s := topology().Draw([]nemesis.Fault{f}, 1, time.Minute)[0]
 		if got := topology().When(s) + ": " + topology().Describe(s, s.Hits); got != want {
-			t.Errorf("description = %q, want %q", got, want)
+			t.Errorf("When and Describe of %+v = %q, want %q", f, got, want)
 		}
 	}
 }
 
 func TestHowLong(t *testing.T) {
 	for want, f := range map[string]nemesis.Fault{
-		"for 10s":                             lasting("pause", "n1", time.Second, 10*time.Second),
-		"until the fault phase ends at 1m0s":  lasting("pause", "n1", time.Second, 0),
-		"until the fault phase ends at 1m0s ": lasting("pause", "n1", time.Second, 500*time.Second),
-		"started again at once":               lasting("kill", "n1", time.Second, 0),
-		"":                                    lasting("reset", "n1", time.Second, 0),
+		"for 10s":                             timed("pause", "n1", time.Second, 10*time.Second),
+		"until the fault phase ends at 1m0s":  timed("pause", "n1", time.Second, 0),
+		"until the fault phase ends at 1m0s ": timed("pause", "n1", time.Second, 500*time.Second),
+		"started again at once":               timed("kill", "n1", time.Second, 0),
+		"":                                    timed("reset", "n1", time.Second, 0),
 	} {
 		s := topology().Draw([]nemesis.Fault{f}, 1, time.Minute)[0]
 		if got := topology().HowLong(s, time.Minute); got != strings.TrimSpace(want) {
-			t.Errorf("%s for %v lasts %q, want %q", f.Kind, f.For, got, want)
+			t.Errorf("HowLong(%s for %v) = %q, want %q", f.Kind, f.For, got, want)
 		}
 	}
 }

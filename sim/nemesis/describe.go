@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Plan describes injections in lines, the ones with triggers last. The fault phase ends at end.
+// Plan lists the injections as text, the timed ones first and then the triggered ones. The fault phase ends at end.
 func (c Topology) Plan(injections []Injection, end time.Duration) string {
 	var timed, triggered strings.Builder
 	for _, s := range injections {
@@ -72,7 +72,7 @@ func (c Topology) targetName(word string) string {
 	return word
 }
 
-// location has the phrases that describe where an injection happens.
+// location holds the phrases that describe where an injection happens.
 type location struct {
 	hits    []string
 	target  string // all nodes of hits
@@ -81,7 +81,7 @@ type location struct {
 	packets string // "to and from n1", "between n1 and n2"
 }
 
-// verb returns the form of a verb after links.
+// verb returns the singular or the plural form of a verb, to agree with p.links.
 func (p location) verb(one, many string) string {
 	if p.single {
 		return one

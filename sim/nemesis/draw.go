@@ -18,15 +18,15 @@ type Injection struct {
 	For   time.Duration // untilHealed if the fault has no duration
 	Later time.Duration // delay after the trigger's hit
 	Hits  []string      // the nodes; a role, "here" or "peer" is resolved at the time of the injection
-	Spare string        // replaces the drawn end of a link if both ends are the same node
+	Spare string        // replaces the randomly chosen end of a link if both ends resolve to the same node
 	Order [2][]string   // for a bridge: Servers and Others, in the order in which they are halved
 	ID    string        // identifies the fault, and its random streams
 	Turn  int           // the injection's number within its fault, from 0
 	// Candidates are the servers in the order in which they are tried for a shared role (Role.Unless).
 	Candidates []string `json:",omitempty"`
 
-	// From is the time of the branch that drew the injection, and Until that of the branch that cancels it if it
-	// has not begun by then; 0: none.
+	// From is the time of the branch that generated the injection. Until is the time of the branch that cancels
+	// the injection unless it has already begun. Each is 0 if there is no such branch.
 	From, Until time.Duration
 }
 
@@ -52,8 +52,8 @@ func (s Injection) cuts() string {
 	return outward
 }
 
-// Draw generates the times and targets of all injections before end from the seed, sorted by time. Each
-// fault draws from its own stream, so removing one fault does not change other injections.
+// Draw returns the injections of faults that begin before end, sorted by time. The seed determines their times and
+// targets. Each fault has its own random stream, so removing one fault does not change the injections of the others.
 func (c Topology) Draw(faults []Fault, seed uint64, end time.Duration) []Injection {
 	var all []Injection
 	for i, id := range IDs(faults) {

@@ -34,7 +34,7 @@ func TestRandomFaultsAreValid(t *testing.T) {
 		}
 		for _, s := range c.Draw(faults, seed, end) {
 			if all := s.Shape == "halves" || s.Shape == "ring"; all && len(s.Hits) != len(c.Servers) {
-				t.Errorf("%+v divides %v, want all servers", s, s.Hits)
+				t.Errorf("Draw(): partition %+v has the nodes %v, want all servers", s, s.Hits)
 			}
 			if s.Begin >= end || len(s.Hits) == 0 || strings.Contains(c.Describe(s, s.Hits), "%!") {
 				t.Errorf("generated fault %+v (%s), want a start before %v, a target and a well-formed description",
@@ -55,7 +55,7 @@ func TestShortPhaseHasFaults(t *testing.T) {
 	}
 }
 
-// A failure may need some of the time before the fault.
+// A failure may depend on state that builds up before the fault, so Simpler tries several earlier times.
 func TestSimplerMovesFaultsEarlierInSteps(t *testing.T) {
 	late := nemesis.Fault{Kind: "kill", Target: "n1", At: nemesis.Duration{Duration: 40 * time.Second}}
 	var sooner []string
@@ -126,7 +126,7 @@ func TestBridgeIsOneNode(t *testing.T) {
 		for seed := range uint64(5) {
 			s := topology().Draw([]nemesis.Fault{{Kind: "partition", Shape: "bridge", Target: target}}, seed, time.Minute)[0]
 			if len(s.Hits) != 1 {
-				t.Errorf("the bridge is %v, want one node: %s", s.Hits, topology().Describe(s, s.Hits))
+				t.Errorf("Draw(bridge at %s, seed %d): Hits = %v, want one node", target, seed, s.Hits)
 			}
 		}
 	}
@@ -149,7 +149,7 @@ func TestBridgeHalvesServersAndOthersAtRandom(t *testing.T) {
 					}
 				}
 			}
-			want := [2]int{6, 4} // links between 2 and 3, and between 2 and 2
+			want := [2]int{6, 4} // 2×3 links between the halves of five nodes; 2×2 in the group that has the bridge
 			if slices.Contains(c.Servers, bridge) {
 				want = [2]int{4, 6}
 			}
@@ -159,7 +159,7 @@ func TestBridgeHalvesServersAndOthersAtRandom(t *testing.T) {
 			partitioned[fmt.Sprint(links)] = true
 		}
 		if len(partitioned) < 5 {
-			t.Errorf("20 seeds gave the halves %v, want at least 5 different ones", partitioned)
+			t.Errorf("Draw() with 20 seeds gave the halves %v, want at least 5 different ones", partitioned)
 		}
 	}
 }

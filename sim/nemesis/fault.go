@@ -20,13 +20,13 @@ type Fault struct {
 	Jitter Duration `yaml:"jitter"`                       // maximum random delay of each injection
 	// Optional states that a run is valid even if the fault is never injected, for lack of a target or a trigger.
 	Optional bool `yaml:"optional"`
-	// Target is a node, "random", "minority", "majority" or "all", or another word of the Topology.
+	// Target is a node, "random", "minority", "majority" or "all", or a role or other name that the Topology defines.
 	Target string `yaml:"target" example:"random" hint:"node,nodes,targets,server,servers"`
 	// With and To name the other end of a single link, for faults of links: With affects both
 	// directions, To only packets from the target.
 	With  string `yaml:"with"`
 	To    string `yaml:"to"`
-	Shape string `yaml:"shape" takes:"word"` // of a partition
+	Shape string `yaml:"shape" takes:"word"` // the shape of a partition; see Shapes
 	// Groups are the sides of a partition without a shape.
 	Groups Groups `yaml:"groups" accepts:"lists of nodes, such as [[a, b], [c]]" hint:"sides,between,partitions"`
 	// Cuts is the blocked direction of a one-way partition: "in", packets to the target, or "out".
@@ -37,19 +37,19 @@ type Fault struct {
 	// Rate is a probability, or a clock's rate relative to true time.
 	Rate float64 `yaml:"rate" takes:"share" factor:"kind=clock-drift" hint:"probability,percent"`
 
-	Duplicate float64  `yaml:"duplicate" takes:"share"`        // a probability
-	Reorder   float64  `yaml:"reorder" takes:"share"`          // a probability
+	Duplicate float64  `yaml:"duplicate" takes:"share"`        // probability that a packet is duplicated
+	Reorder   float64  `yaml:"reorder" takes:"share"`          // probability that a packet is reordered
 	By        Duration `yaml:"by" hint:"delay,latency,offset"` // added latency, a clock's jump, or the down time of a flap
-	Period    Duration `yaml:"period"`                         // of a flap
+	Period    Duration `yaml:"period"`                         // the length of one down-and-up cycle of a flap
 	Size      int      `yaml:"size"`                           // bytes; for bit-rot, bits
 	Bandwidth int64    `yaml:"bandwidth"`                      // bits per second of each link direction
 	Protocol  string   `yaml:"protocol" takes:"word"`          // tcp or udp
 	File      string   `yaml:"file"`                           // file name pattern (simdisk.Matches) of the fault and its trigger
 }
 
-// shared reports whether faults of all kinds accept a field: the kind itself, the times and optional. Kind.Takes
-// lists the other fields of a kind. It ignores those of TriggerCondition.
-func shared(key string) bool {
+// isCommonKey reports whether faults of all kinds accept a key. Kind.Takes lists the other keys of a kind, except
+// for the keys of TriggerCondition, which are checked separately.
+func isCommonKey(key string) bool {
 	return slices.Contains([]string{"kind", "at", "for", "every", "jitter", "optional"}, key)
 }
 
@@ -58,7 +58,7 @@ func shared(key string) bool {
 func (f Fault) kindFields() map[string]bool {
 	given := map[string]bool{}
 	for field, value := range reflect.ValueOf(f).Fields() {
-		if key := field.Tag.Get("yaml"); !field.Anonymous && !shared(key) {
+		if key := field.Tag.Get("yaml"); !field.Anonymous && !isCommonKey(key) {
 			given[key] = !value.Equal(reflect.Zero(field.Type))
 		}
 	}

@@ -14,8 +14,8 @@ func Before(branches []Branch, at time.Duration) []Branch {
 	return slices.DeleteFunc(slices.Clone(branches), func(b Branch) bool { return b.At.Duration >= at })
 }
 
-// Future generates a short branch from a moment in the fault phase of a case with the given duration. Most
-// branches have faults of the mix, no more than limit, which come soon after the moment.
+// Future generates a short branch that starts at the time at, within a fault phase of the given duration. Most
+// branches get up to limit faults from the mix, which begin soon after the branch.
 func Future(r *rand.Rand, at, duration time.Duration, m Mix, limit int) Branch {
 	b := Branch{At: Duration{Duration: at}, Seed: uint64(r.Uint32()), Replace: r.IntN(2) == 0}
 	starting := max(min(earliestFault, duration/2)-at, 0)
@@ -29,9 +29,9 @@ func Future(r *rand.Rand, at, duration time.Duration, m Mix, limit int) Branch {
 		switch {
 		case f.On != "":
 			f.Nth = 1
-		case r.IntN(2) == 0: // while the state of the moment lasts
+		case r.IntN(2) == 0: // very soon, while the system is still in the state it had at the branch
 			f.At.Duration += LogUniform(r, time.Millisecond, span/2)
-		default: // while its consequences unfold
+		default: // at any time in the first half of the span
 			f.At.Duration += time.Duration(r.Int64N(int64(span / 2)))
 		}
 		f.At.Duration = f.At.Truncate(time.Microsecond)

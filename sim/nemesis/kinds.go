@@ -4,16 +4,16 @@ import "time"
 
 // Kind defines a kind of fault. To add a kind for any cluster, write its value in kinds_network.go,
 // kinds_process.go, kinds_clock.go or kinds_disk.go, and add it to Kinds. Its function begin changes the network
-// (sim/simnet), the disk (sim/simdisk/faults.go) or the process (sim/node.go). To let random faults have it,
+// (sim/simnet), the disk (sim/simdisk/faults.go) or the process (sim/node.go). To have searches generate it,
 // also add its name to DefaultMix in random.go. Add a test case in nemesis_test.go, and describe it in
-// docs/scenario-reference.md; go test ./scenarios/format names the lines that are missing there. Faults that
+// docs/scenario-reference.md; go test ./scenarios/format prints the lines missing from that page. Faults that
 // only Tribune's agents have are in scenarios/faults.
 type Kind struct {
 	Name string
 	// Takes lists the fields of a Fault that this kind accepts, besides kind and times.
-	// Required ones end in "!". Check refuses all others, also new ones.
+	// Required ones end in "!". Check rejects all other fields, including any added to Fault later.
 	Takes []string
-	// Role is the default target of a cluster's own kind.
+	// Role is the default target of a custom kind (Topology.Kinds).
 	Role string
 	// Words is the format of the fault's description; %s is the target.
 	Words string
@@ -23,8 +23,8 @@ type Kind struct {
 	// the fault, or at once if it has no duration.
 	Restarts bool
 
-	// begin injects the fault into nodes and returns the function that ends the fault; nil for a cluster's own
-	// kind, see Cluster.Begin.
+	// begin injects the fault into nodes and returns the function that ends the fault; nil for a custom
+	// kind, which Cluster.Begin injects.
 	begin func(n *Nemesis, s Injection, hits []string) (end func())
 	// describe replaces Words if the description depends on the fault's fields.
 	describe func(s Injection, at location) string
@@ -34,8 +34,8 @@ type Kind struct {
 	randomize func(f *Fault, d randomParams)
 }
 
-// randomParams has the random values of a fault. They are the same for every kind, so that the kinds do not
-// influence each other.
+// randomParams holds the random values from which a generated fault is built. All of them are generated for every
+// kind, so that the random numbers one kind needs do not shift those of another.
 type randomParams struct {
 	strength float64 // between 0 and 1
 	shape    string  // of a partition

@@ -10,7 +10,7 @@ import (
 	"tribune/sim/trace"
 )
 
-const maxBits = 1_000_000 // flipped at once
+const maxBits = 1_000_000 // the most bits that one bit-rot injection may flip
 
 func diskFull() Kind {
 	return Kind{

@@ -23,11 +23,11 @@ func Shapes() []string {
 
 const maxPacketSize = 1 << 16 // bytes
 
-// packets selects the packets that a fault of the network concerns.
+// packets holds the matchers from which a network fault selects the packets it affects.
 type packets struct {
-	links    simnet.Match // on the target's links, or on a single link
-	toOthers simnet.Match // the same, or all if the fault has no target
-	cut      simnet.Match // those that a partition blocks
+	links    simnet.Match // packets on the target's links, or on the fault's single link
+	toOthers simnet.Match // like links, but nil (all packets) if the target is empty or "all"
+	cut      simnet.Match // packets that a partition blocks
 }
 
 // onNetwork returns the begin function of a kind that adds rules to the network.

@@ -11,7 +11,7 @@ import (
 	"tribune/sim/shrink"
 )
 
-// otherEnd returns the word for the other end of a single link; "" for any other fault.
+// otherEnd returns the value of With or To, the other end of a single link; "" for any other fault.
 func (f Fault) otherEnd() string { return f.With + f.To }
 
 // nodeWords yields the fields that name nodes, with their values.
@@ -63,7 +63,7 @@ func (c Topology) endWords() []string {
 	})
 }
 
-// ends chooses the nodes at the ends of a link, and a spare one.
+// ends chooses the nodes at the ends of a link, and a replacement for Injection.Spare.
 func (c Topology) ends(f Fault, r *rand.Rand) (ends []string, spare string) {
 	all := map[string][]string{"random": shuffle(c.Servers, r), c.Other: shuffle(c.Others, r)}
 	end := func(word string, excluded ...string) string {

@@ -58,7 +58,7 @@ func (s *fixture) injected() []string {
 
 func (s *fixture) expect(want ...string) {
 	if got := strings.Join(s.injected(), "\n"); got != strings.Join(want, "\n") {
-		s.errorf("the injections are\n%s\nwant\n%s", got, strings.Join(want, "\n"))
+		s.errorf("Nemesis.Log() =\n%s\nwant\n%s", got, strings.Join(want, "\n"))
 	}
 }
 
@@ -66,7 +66,7 @@ func (s *fixture) expect(want ...string) {
 func (s *fixture) checkQuiet(node string, from, to time.Duration) {
 	for _, e := range s.events {
 		if e.Node == node && e.Kind == trace.Log && e.At >= from && e.At < to {
-			s.errorf("%s logs at %v: %s", node, e.At, e.Text)
+			s.errorf("%s logged %q at %v, want no log line from %v to %v", node, e.Text, e.At, from, to)
 		}
 	}
 }
@@ -108,7 +108,8 @@ func (s *fixture) checkLosses(node string) {
 		}
 	}
 	if !slices.Equal(logged, traced) || len(logged) > 0 && !strings.Contains(logged[0], "/count") {
-		s.errorf("the injections caused the losses %q, and the trace has %q", logged, traced)
+		s.errorf("Nemesis.Log() has the losses %q, want those of the trace, %q, with /count in the first",
+			logged, traced)
 	}
 }
 
@@ -174,7 +175,7 @@ func busyProgram(ctx context.Context, h host.Host, log *slog.Logger) error {
 }
 
 // count appends to a file every 100 ms, syncs it and logs it. Then it syncs the directory, and logs
-// an error.
+// a warning if that fails.
 func count(ctx context.Context, h host.Host, log *slog.Logger) error {
 	return countIn(ctx, "/count", h, log)
 }
@@ -226,7 +227,7 @@ func sendDatagrams(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	}
 }
 
-// echoClient sends a byte to n1 every 100 ms on one stream, and replaces the stream when a response takes a second.
+// echoClient runs an echo server, and sends a byte to n1 every 100 ms over TCP. It reconnects after a timeout of 1 s.
 func echoClient(ctx context.Context, h host.Host, log *slog.Logger) error {
 	l, err := h.Network().Listen(ctx, "tcp", ":7")
 	if err != nil {
@@ -297,7 +298,7 @@ func childMain(test testCase) launch.Main {
 				s.events, s.hits = recording.Recent(), recorder.Hits()
 				for _, name := range topology().Servers {
 					if n := w.Node(name); !n.Running() || n.Paused() {
-						s.errorf("%s does not run after Heal", name)
+						s.errorf("%s is down or paused after Heal(), want it running", name)
 					}
 				}
 				if test.check != nil {

@@ -8,7 +8,7 @@ import (
 
 // Miss describes a fault that was never injected.
 type Miss struct {
-	Number   int // in AllFaults, from 1
+	Number   int // 1-based position in AllFaults
 	Kind     string
 	Optional bool // see Fault.Optional
 	Cause    Cause
@@ -28,9 +28,9 @@ const (
 
 // skip is an injection without a target.
 type skip struct {
-	fault string // its ID
+	fault string // the fault's ID
 	at    time.Duration
-	role  string // without a holder; "": both ends of the link were one node
+	role  string // the role that no node held; "" if both ends of the link were one node
 }
 
 // Missed lists the faults of a case that were never injected. Call it after Heal. Faults count as optional if a later

@@ -66,7 +66,7 @@ func (n *Nemesis) Schedule(injections []Injection) {
 	for _, s := range injections {
 		switch {
 		case s.On != "":
-		case s.From > 0: // a goroutine that waited from now on would change the run before the branch
+		case s.From > 0: // use an event: starting a goroutine now would change the run before the branch
 			n.world.After(s.Begin-n.world.Now(), func() { n.world.Go(func() { n.Inject(s) }) })
 		default:
 			n.world.Go(func() {
@@ -235,7 +235,7 @@ func (n *Nemesis) begin(s Injection, hits []string) (end func()) {
 	return n.cluster.Begin(s, hits)
 }
 
-// abort, a deferred function, ends the run if the code of the injection's kind panics.
+// abort ends the run if the code of the injection's kind panics. It must be deferred.
 func (s Injection) abort() {
 	if problem := recover(); problem != nil {
 		detrt.Abort("the fault "+s.Kind, problem)

@@ -24,8 +24,8 @@ func fault(kind, target, on string, lasts time.Duration, change ...func(*nemesis
 	return f
 }
 
-// lasting returns a fault with a time.
-func lasting(kind, target string, from, lasts time.Duration, change ...func(*nemesis.Fault)) nemesis.Fault {
+// timed returns a fault that begins at a fixed time.
+func timed(kind, target string, from, lasts time.Duration, change ...func(*nemesis.Fault)) nemesis.Fault {
 	f := fault(kind, target, "", lasts, change...)
 	f.At.Duration = from
 	return f
@@ -52,7 +52,7 @@ func testCases() map[string]testCase {
 	return all
 }
 
-// missCases are test cases without a hit.
+// missCases are the test cases for TestObserversDoNotChangeRun: triggers that never fire, and runs with a recorder.
 func missCases() map[string]testCase {
 	return map[string]testCase{
 		"observes a disk": {
@@ -70,7 +70,7 @@ func missCases() map[string]testCase {
 					greeted = append(greeted, fmt.Sprint(p.At, p.Node, p.Nth))
 				}
 				if p.Nth > 5 || p.Point == "logged" {
-					s.errorf("%+v was recorded", p)
+					s.errorf("Hits() has %+v, want at most 5 hits per trigger and node, and none of logged", p)
 				}
 			}
 			slices.Sort(greeted)
@@ -98,7 +98,7 @@ func injectionCases() map[string]testCase {
 				s.expect("300ms power failure of n2, on file-write-after")
 				for _, e := range s.after("", "power failure of n2, on file-write-after") {
 					if e.Node == "n2" && e.Kind == trace.DiskSync && e.At < 800*ms {
-						s.errorf("n2 synced at %v, without power", e.At)
+						s.errorf("n2 synced at %v, want no sync before its power returns at 800ms", e.At)
 					}
 				}
 				s.checkLosses("n2")
@@ -108,7 +108,7 @@ func injectionCases() map[string]testCase {
 			faults: []nemesis.Fault{fault("kill", "here", "file-write-before", 500*ms, file("/count"), of("n2"), nth(3))},
 			check: func(s *fixture) {
 				s.expect("300ms kill -9 of n2, on file-write-before")
-				// Two before, and one each 100 ms from 900 ms on.
+				// Two writes before the kill, and one every 100 ms from 900 ms on.
 				if n := len(s.World.Node("n2").Disk().Content("/count")); n != 2+92 {
 					s.errorf("n2 has written %d times, want 94", n)
 				}
@@ -121,12 +121,12 @@ func injectionCases() map[string]testCase {
 				for _, e := range s.after("n3", "pause") {
 					if e.Node == "n3" && e.Kind == trace.DiskSync {
 						if e.At < 2100*ms {
-							s.errorf("the node synced at %v, while it was paused", e.At)
+							s.errorf("n3 synced at %v, want no sync before its pause ends at 2.1s", e.At)
 						}
 						return
 					}
 				}
-				s.errorf("the node never synced again")
+				s.errorf("n3 never synced, want a sync after its pause")
 			},
 		},
 		"nth, times, at and after": {
@@ -165,11 +165,11 @@ func correlatedCases() map[string]testCase {
 		},
 		"overlapping faults keep their durations": {
 			faults: []nemesis.Fault{
-				lasting("pause", "n1", 1*time.Second, 2*time.Second), lasting("pause", "n1", 2*time.Second, 2*time.Second),
+				timed("pause", "n1", 1*time.Second, 2*time.Second), timed("pause", "n1", 2*time.Second, 2*time.Second),
 				// The first pause stops a process that is then killed; the second stops the next
 				// process.
-				lasting("pause", "n2", 1*time.Second, 2*time.Second), lasting("kill", "n2", 1500*ms, 100*ms),
-				lasting("pause", "n2", 2*time.Second, 3*time.Second),
+				timed("pause", "n2", 1*time.Second, 2*time.Second), timed("kill", "n2", 1500*ms, 100*ms),
+				timed("pause", "n2", 2*time.Second, 3*time.Second),
 			},
 			check: func(s *fixture) {
 				s.checkQuiet("n1", 1001*ms, 4*time.Second)
@@ -178,13 +178,13 @@ func correlatedCases() map[string]testCase {
 		},
 		"bits flip in matching files": {
 			faults: []nemesis.Fault{
-				lasting("bit-rot", "n1", time.Second, 0, file("/count"), size(5)),
-				lasting("bit-rot", "n2", time.Second, 0, file("/other/*"), size(5)),
+				timed("bit-rot", "n1", time.Second, 0, file("/count"), size(5)),
+				timed("bit-rot", "n2", time.Second, 0, file("/other/*"), size(5)),
 			},
 			check: func(s *fixture) {
 				for node, want := range map[string]string{"n1": "5", "n2": "0"} {
 					if text := want + " bits of the files of " + node + " have flipped"; s.after("", text) == nil {
-						s.errorf("there is no event %q", text)
+						s.errorf("the trace lacks the event %q", text)
 					}
 				}
 			},
@@ -211,7 +211,7 @@ func correlatedCases() map[string]testCase {
 // other node a datagram every 100 ms.
 func linkCases() map[string]testCase {
 	link := func(kind, target string, change func(*nemesis.Fault)) testCase {
-		return testCase{faults: []nemesis.Fault{lasting(kind, target, time.Second, time.Second, change)}}
+		return testCase{faults: []nemesis.Fault{timed(kind, target, time.Second, time.Second, change)}}
 	}
 	both := link("partition", "n1", func(f *nemesis.Fault) { f.With = "n2" })
 	both.check = func(s *fixture) {
@@ -226,7 +226,7 @@ func linkCases() map[string]testCase {
 	role := link("partition", "first", func(f *nemesis.Fault) { f.With = "random" })
 	role.check = func(s *fixture) {
 		if hit := s.nemesis.Log(); len(hit) != 1 || hit[0].Nodes[0] != "n1" || hit[0].Nodes[1] == "n1" {
-			s.errorf("injections = %+v, want one, on a link from n1 to another node", hit)
+			s.errorf("Log() = %+v, want one injection, on a link from n1 to another node", hit)
 		}
 	}
 	endless := testCase{faults: []nemesis.Fault{{Kind: "partition", Target: "n1", To: "n2"}, {Kind: "kill", Target: "n3"}}}
@@ -251,7 +251,7 @@ func severityCases() map[string]testCase {
 	return map[string]testCase{
 		"all faults end at one time, and Heal waits for repairs": {
 			faults: []nemesis.Fault{
-				lasting("bit-rot", "n1", 7*time.Second, time.Minute, size(5)), lasting("pause", "n2", 7500*ms, time.Second),
+				timed("bit-rot", "n1", 7*time.Second, time.Minute, size(5)), timed("pause", "n2", 7500*ms, time.Second),
 			},
 			check: func(s *fixture) {
 				i := slices.IndexFunc(s.events, func(e trace.Event) bool {
@@ -259,16 +259,16 @@ func severityCases() map[string]testCase {
 						e.At > 7500*ms
 				})
 				if i < 0 || s.events[i].At > 8100*ms {
-					s.errorf("n2 was still paused after Heal at 8s")
+					s.errorf("n2 logged nothing from 7.5s to 8.1s, want Heal() at 8s to end its pause")
 				}
 				if s.after("", "n1 is repaired") == nil || s.after("", "healed")[0].At < 9*time.Second {
-					s.errorf("Heal did not wait for the repair")
+					s.errorf("Heal() returned before the repair of n1, want it to wait until 9s")
 				}
 			},
 		},
 		"connections are forgotten, and new ones work": {
 			program: echoClient,
-			faults:  []nemesis.Fault{lasting("forget", "n2", 2*time.Second, 5*time.Second)},
+			faults:  []nemesis.Fault{timed("forget", "n2", 2*time.Second, 5*time.Second)},
 			check: func(s *fixture) {
 				s.expect("2s the network forgets the connections of n2: their packets are lost")
 				var connected []time.Duration
@@ -284,16 +284,16 @@ func severityCases() map[string]testCase {
 			},
 		},
 		"a clock drifts slightly": {
-			faults: []nemesis.Fault{lasting("clock-drift", "n1", time.Second, time.Second, rate(1.0004))},
+			faults: []nemesis.Fault{timed("clock-drift", "n1", time.Second, time.Second, rate(1.0004))},
 			check: func(s *fixture) {
 				s.expect("1s the clock of n1 goes at 1.00040 of true time")
 				if s.after("n1", "clock goes 100040/100000") == nil {
-					s.errorf("the clock does not drift")
+					s.errorf("the trace lacks the event \"clock goes 100040/100000\" of n1")
 				}
 			},
 		},
 		"syncs of directories fail too": {
-			faults: []nemesis.Fault{lasting("disk-error", "n1", time.Second, time.Second, file("/"), rate(1))},
+			faults: []nemesis.Fault{timed("disk-error", "n1", time.Second, time.Second, file("/"), rate(1))},
 			check: func(s *fixture) {
 				failed := 0
 				for _, e := range s.events {
@@ -314,7 +314,7 @@ func TestInjection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(2) {
 				if a, b := runCase(t, name, seed), runCase(t, name, seed); a != b {
-					t.Errorf("seed %d gave two different runs", seed)
+					t.Errorf("two runs of seed %d have the fingerprints %s and %s, want them equal", seed, a, b)
 				}
 			}
 		})
@@ -325,16 +325,17 @@ func TestObserversDoNotChangeRun(t *testing.T) {
 	for seed := range uint64(3) {
 		want := runCase(t, "observes a disk", seed)
 		for _, other := range []string{"observes all log lines", "observes some log lines"} {
-			if runCase(t, other, seed) != want {
-				t.Errorf("seed %d: the test case that %s is a different run", seed, other)
+			if got := runCase(t, other, seed); got != want {
+				t.Errorf("runCase(%q, %d) = %s, want %s as for \"observes a disk\"", other, seed, got, want)
 			}
 		}
 		if runCase(t, "has a recorder", seed) != runCase(t, "observes nothing", seed) {
-			t.Errorf("seed %d: the recorder changed the run", seed)
+			t.Errorf("seed %d: the fingerprints with and without a recorder differ, want them equal", seed)
 		}
 		for _, schedule := range []string{"shuffle", "walk", "pct:3:64"} {
 			if runCaseIn(t, "is paused, with a recorder", seed, schedule) != runCaseIn(t, "is paused", seed, schedule) {
-				t.Errorf("%s, seed %d: the recorder changed the run with paused nodes", schedule, seed)
+				t.Errorf("%s, seed %d, paused nodes: the fingerprints with and without a recorder differ, want them equal",
+					schedule, seed)
 			}
 		}
 	}
@@ -386,8 +387,8 @@ func TestSentResetIsNotALostConnection(t *testing.T) {
 // TestNarrower checks that each step affects fewer links, down to one.
 func TestNarrower(t *testing.T) {
 	faults := []nemesis.Fault{
-		lasting("partition", "n1", time.Second, time.Second, func(f *nemesis.Fault) { f.Shape = "isolate" }),
-		lasting("kill", "n1", 0, 0),
+		timed("partition", "n1", time.Second, time.Second, func(f *nemesis.Fault) { f.Shape = "isolate" }),
+		timed("kill", "n1", 0, 0),
 	}
 	var got []string
 	for len(faults) > 0 {

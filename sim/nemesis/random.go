@@ -14,15 +14,15 @@ import (
 type Mix struct {
 	Kinds   []string
 	Percent int      // probability of each kind, in percent
-	Targets []string // a word that is listed twice is drawn twice as often
-	Shapes  []string // of partitions
+	Targets []string // targets to choose from; one that is listed twice is chosen twice as often
+	Shapes  []string // partition shapes to choose from
 
 	// Links is the percentage of link faults that affect a single link.
 	Links int
 
 	// Triggered is the percentage of faults that wait for a trigger instead of a time.
 	Triggered int
-	// Triggers are the triggers of those faults. Only those of [Topology.NotableTriggers] are used.
+	// Triggers are the triggers to choose from. Only notable ones are used; see [Topology.NotableTriggers].
 	Triggers []Trigger
 	// Together is the percentage of faults that fire when another one begins. In reality, faults
 	// with a common cause, such as a broken switch, happen together.
@@ -197,7 +197,7 @@ func Uniform(r *rand.Rand, low, high int) int {
 	return low + r.IntN(high-low+1)
 }
 
-// LogUniform draws a duration between low and high with a uniform logarithm: a value between 1 and
+// LogUniform returns a log-uniformly distributed duration between low and high: a value between 1 and
 // 2 s is as likely as one between 2 and 4 s.
 func LogUniform(r *rand.Rand, low, high time.Duration) time.Duration {
 	return time.Duration(float64(low) * math.Pow(float64(high)/float64(low), r.Float64()))

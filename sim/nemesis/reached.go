@@ -11,9 +11,13 @@ import (
 // successionWindow is the longest time between two hits that count as one after the other.
 const successionWindow = 100 * time.Millisecond
 
-// Reached names the states that a run reached, sorted: faults and triggers with the power of two
-// below their count, triggers hit during a fault, and pairs of triggers hit soon after each other.
-// Partitions differ by shape.
+// Reached returns the sorted names of the states that a run reached:
+//
+//   - a fault kind or trigger occurred 1, 2, 4, 8, ... times ("elected ×2");
+//   - a trigger was hit during a fault ("elected during kill");
+//   - two triggers were hit in quick succession ("elected, then restored").
+//
+// Partitions of different shapes count as different kinds.
 func Reached(hits []Hit, injected []FaultRecord) []string {
 	names := []string{}
 	for _, m := range Moments(hits, injected) {

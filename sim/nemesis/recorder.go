@@ -17,11 +17,11 @@ type Hit struct {
 	At    time.Duration
 	Point string // the trigger's name
 	Node  string
-	Nth   int // the number of this node's hits of the trigger, from 1
+	Nth   int // this is the node's Nth hit of the trigger, counting from 1
 }
 
-// Recorder records the hits of triggers. They measure the states that a run reaches, and replace
-// the times of faults (Anchors).
+// Recorder records the hits of triggers. The hits show which states a run reached (Reached), and let
+// triggers replace the fixed times of faults (Anchors).
 type Recorder struct {
 	nodes   []string
 	watches []*Watch
@@ -97,9 +97,10 @@ func (r *Recorder) record(watch int, at time.Duration, node string) {
 	}
 }
 
-// Anchors replaces the time of a fault by triggers. The fault was injected once, at the given time, and its
-// target was the given node. Each result has one of the triggers hit at most limit before. Rare triggers come
-// first, then the nearest ones. If the node hit the trigger itself, the target is "here".
+// Anchors returns variants of f that start at a trigger instead of a fixed time. f was injected once, at the time
+// injected, into the node target. There is one variant for each hit that preceded the injection by at most limit.
+// They are sorted by Hit.Nth, so that rare triggers come first, and then by closeness to the injection. If target
+// itself hit the trigger, the variant's target is "here".
 func Anchors(f Fault, injected time.Duration, target string, hits []Hit, limit time.Duration) []Fault {
 	var near []Hit
 	for _, p := range hits {

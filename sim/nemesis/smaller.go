@@ -17,7 +17,7 @@ func (c Topology) Smaller(faults []Fault, seed uint64, end time.Duration) []shri
 }
 
 // FewerKinds lists variations with fewer kinds of faults. Most failures need only one or two kinds,
-// so this reduces many faults quickly. For few faults it returns none.
+// so this reduces many faults quickly. It returns none for fewer than eight faults.
 func FewerKinds(faults []Fault) []shrink.Candidate[[]Fault] {
 	const many = 8 // below it, faults are removed one by one
 	var names []string

@@ -12,15 +12,15 @@ import (
 // targetCases are test cases for named sides, roles of several nodes, and faults that are never injected.
 func targetCases() map[string]testCase {
 	sides := func(g nemesis.Groups) []nemesis.Fault {
-		return []nemesis.Fault{lasting("partition", "", time.Second, time.Second, func(f *nemesis.Fault) { f.Groups = g })}
+		return []nemesis.Fault{timed("partition", "", time.Second, time.Second, func(f *nemesis.Fault) { f.Groups = g })}
 	}
 	every := func(f *nemesis.Fault) { f.Every.Duration = 100 * ms }
 	missed := []nemesis.Fault{
-		lasting("pause", "n2", time.Second, ms),
-		lasting("kill", "all", 3*time.Second, time.Second),
-		lasting("pause", "first", 3500*ms, ms),
-		lasting("partition", "first", 2*time.Second, ms, func(f *nemesis.Fault) { f.With = "n1" }),
-		lasting("pause", "n3", time.Minute, ms),
+		timed("pause", "n2", time.Second, ms),
+		timed("kill", "all", 3*time.Second, time.Second),
+		timed("pause", "first", 3500*ms, ms),
+		timed("partition", "first", 2*time.Second, ms, func(f *nemesis.Fault) { f.With = "n1" }),
+		timed("pause", "n3", time.Minute, ms),
 		fault("kill", "here", "logged", 0, line("^INFO nothing")),
 		fault("kill", "here", "greets", 0, nth(1000)),
 		fault("kill", "here", "greets", 0, later(time.Minute)),
@@ -35,11 +35,11 @@ func targetCases() map[string]testCase {
 			s.checkDropped(map[string]int{"n1>n2": 10, "n2>n1": 10, "n2>n3": 10, "n3>n2": 10})
 		}},
 		"targets followers": {
-			faults: []nemesis.Fault{lasting("reset", "rest", time.Second, 0, every)},
+			faults: []nemesis.Fault{timed("reset", "rest", time.Second, 0, every)},
 			check:  func(s *fixture) { s.expectTargets("n2", "n3") },
 		},
 		"targets followers that run": {
-			faults: []nemesis.Fault{lasting("kill", "n2", ms, time.Minute), lasting("reset", "rest", time.Second, 0, every)},
+			faults: []nemesis.Fault{timed("kill", "n2", ms, time.Minute), timed("reset", "rest", time.Second, 0, every)},
 			check:  func(s *fixture) { s.expectTargets("n3") },
 		},
 		"waits for followers": {
@@ -80,7 +80,7 @@ func (s *fixture) expectTargets(want ...string) {
 	}
 	slices.Sort(got)
 	if got = slices.Compact(got); !slices.Equal(got, want) {
-		s.errorf("the targets are %q, want %q", got, want)
+		s.errorf("Log() has resets of %q, want %q", got, want)
 	}
 }
 
@@ -88,7 +88,7 @@ func TestMinority(t *testing.T) {
 	for servers, want := range map[int]int{3: 1, 4: 1, 5: 2, 7: 3} {
 		c := nemesis.Topology{Servers: []string{"a", "b", "c", "d", "e", "f", "g"}[:servers]}
 		if got := c.Draw([]nemesis.Fault{{Kind: "kill", Target: "minority"}}, 1, time.Second)[0].Hits; len(got) != want {
-			t.Errorf("a minority of %d servers is %q, want %d of them", servers, got, want)
+			t.Errorf("Draw(kill minority) with %d servers: Hits = %q, want %d nodes", servers, got, want)
 		}
 	}
 	if err := (nemesis.Topology{Servers: []string{"a", "b"}}).Check(nemesis.Fault{Kind: "kill", Target: "minority"}, 1); err == nil {

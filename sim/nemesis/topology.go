@@ -6,25 +6,25 @@ import (
 	"tribune/sim"
 )
 
-// Topology describes a cluster to the nemesis: its nodes and roles, and its own kinds of faults and triggers.
+// Topology describes a cluster to the nemesis: its nodes and roles, and its custom kinds of faults and triggers.
 // It is the same for every run of a cluster.
 type Topology struct {
 	Servers []string // the nodes that "random", "majority" and "all" refer to
 	Others  []string // further nodes that communicate with each other and the servers
-	Other   string   // the word for a random one of them
+	Other   string   // the target that stands for a random node of Others, such as "agent"
 	Sites   []Site
 	Roles   []Role
-	Kinds   []Kind    // the cluster's own kinds of faults
-	Points  []Trigger // the cluster's own triggers
+	Kinds   []Kind    // custom kinds of faults, which Cluster.Begin injects
+	Points  []Trigger // custom triggers
 }
 
 // Role is a temporary role of a node, such as leader.
 type Role struct {
 	Name    string
 	Words   string // a description, such as "the leader of that time"
-	Outside bool   // the node with the role is in neither list of nodes
-	// Unless makes this the role of all running servers except the one with another role, while a node has that one.
-	// A fault targets a random one of them.
+	Outside bool   // the node with the role is in neither Servers nor Others
+	// Unless names another role, such as "leader", and makes this a shared role, such as "follower". While some node
+	// holds the role Unless, every other running server holds this role. A fault targets one of them at random.
 	Unless string
 }
 
@@ -48,7 +48,7 @@ type Cluster interface {
 	// Repair repairs permanent damage to a node's disk (bit-rot) as an operator would, after the
 	// fault. It may take some time, with other faults in progress.
 	Repair(node *sim.Node)
-	// Begin starts a fault of the cluster's own kind, and returns a function that ends it.
+	// Begin starts a fault of a custom kind (Topology.Kinds), and returns a function that ends it.
 	Begin(s Injection, hits []string) (end func())
 }
 

@@ -23,7 +23,7 @@ type Aim = TriggerCondition
 // TriggerCondition starts a fault at an event instead of a time. Events before Fault.At do not count.
 type TriggerCondition struct {
 	On string `yaml:"on" takes:"word" hint:"trigger"` // the name of a Trigger
-	// Of is the node that must hit the trigger, "servers" or another word of the Topology; "" for any
+	// Of is the node that must hit the trigger, "servers", a role, or Topology.Other; "" for any
 	// node of the topology.
 	Of    string   `yaml:"of"`
 	Nth   int      `yaml:"nth" takes:"positive"`   // fire at the nth hit; 0 counts as 1
@@ -42,11 +42,11 @@ const (
 
 // armed is a fault that waits for its trigger.
 type armed struct {
-	fault   string // its ID
+	fault   string // the fault's ID
 	watch   *Watch
-	nodes   []string    // the nodes that count
-	role    string      // or the role of the node that counts
-	waiting []Injection // in the order of their hits; once for each part of the run between branches
+	nodes   []string    // the nodes whose hits count
+	role    string      // if set, hits count only from a node with this role
+	waiting []Injection // pending injections in order, with a copy for each interval between branches
 	hits    int
 }
 
@@ -71,7 +71,7 @@ func (n *Nemesis) Arm(injections []Injection) {
 		}
 		m := byFault[s.ID]
 		if m == nil {
-			if s.From > 0 { // the run before the branch must not depend on it
+			if s.From > 0 { // added by a branch: arming it must not affect the run before the branch
 				n.world.OutOfBand(func() { m = n.topology.arm(s) })
 			} else {
 				m = n.topology.arm(s)
@@ -122,7 +122,7 @@ func (c Topology) nodesOf(of string) (nodes []string, role string) {
 	return []string{of}, ""
 }
 
-// event handles an event of the trace. The node continues meanwhile, since it may hold locks.
+// event handles an event of the trace. It does not block the node, which may hold locks.
 func (t *triggers) event(e trace.Event) {
 	if e.Node != "" {
 		t.observe(e, "")

@@ -16,7 +16,7 @@ import (
 type Trigger struct {
 	Name  string
 	About string // a verb phrase with the node as its subject; for a World trigger, a sentence
-	Takes string // "file" or "line", a field that selects events, with "!" if it is required; empty: none
+	Takes string // the fault's field that filters hits: "file", "line" or ""; a trailing "!" makes it required
 	World bool   // the event belongs to no node
 
 	Event EventMatch
@@ -39,10 +39,11 @@ type DiskMatch struct {
 	After bool   // match after the operation succeeded; false: before it
 	File  string // pattern of the file's name (simdisk.Matches)
 	// Changed, if not empty, is a regular expression with a group. The operation matches only if
-	// the group's text differs from the last one on that node. It is searched in the data of a
-	// write, and otherwise in the file, or in the file named In of the directory.
+	// the group's text differs from that of the previous match on the same node. The expression is applied
+	// to the data of a write, and to the file's content for other operations.
 	Changed string
-	In      string
+	// In, if not empty, names a file in the operation's directory. Changed is applied to that file instead.
+	In string
 }
 
 // Triggers lists the triggers for any program.
@@ -141,8 +142,8 @@ func NewWatch(p Trigger, file, line string) *Watch {
 	return w
 }
 
-// Event reports whether an event hits the trigger, and the word for the node on the other side, if
-// there is one.
+// Event reports whether an event hits the trigger. If the event has a node on the other side, peer is its
+// name, or an identifier from a log line that Cluster.Who resolves.
 func (w *Watch) Event(e trace.Event) (peer string, hit bool) {
 	m := w.trigger.Event
 	switch {
