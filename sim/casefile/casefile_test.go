@@ -89,7 +89,7 @@ func TestWrittenFileReadsBack(t *testing.T) {
 			t.Fatalf("Read() of the written file: %v\n%s", err, written)
 		}
 		if d := cmp.Diff(want, got, cmpopts.EquateEmpty()); d != "" {
-			t.Fatalf("(-written +read)\n%s\n%s", d, written)
+			t.Fatalf("Read(Write(v)) mismatch (-want +got):\n%s\nfile:\n%s", d, written)
 		}
 	})
 }
@@ -101,7 +101,7 @@ func TestWriteOmitsDefaults(t *testing.T) {
 	value.Many = []part{{Kind: "kill"}, {At: casefile.Duration{Duration: time.Millisecond}}}
 	const want = "# Why.\nwait: 1h30m\none: {at: 5s}\nmany:\n  - {kind: kill}\n  - {at: 1ms}\n"
 	if got := string(casefile.Write(value, defaults(), "Why.")); got != want {
-		t.Errorf("written:\n%s\nwant:\n%s", got, want)
+		t.Errorf("Write() =\n%s\nwant:\n%s", got, want)
 	}
 }
 
@@ -221,7 +221,7 @@ func TestRead(t *testing.T) {
 		if _, err := casefile.Read("f.yaml", []byte(text), &got); err != nil {
 			t.Errorf("Read(%s) failed: %v", name, err)
 		} else if d := cmp.Diff(want, got); d != "" {
-			t.Errorf("%s (-want +got)\n%s", name, d)
+			t.Errorf("Read(%s) mismatch (-want +got):\n%s", name, d)
 		}
 	}
 }
@@ -263,7 +263,7 @@ func FuzzRead(f *testing.F) {
 		got := defaults()
 		_, err := casefile.Read("f.yaml", text, &got)
 		if err != nil && (!strings.HasPrefix(err.Error(), "f.yaml:") || strings.Contains(err.Error(), "\n")) {
-			t.Errorf("the error is not one line that names the file: %v", err)
+			t.Errorf("Read(%q) = %q, want a one-line error that begins with f.yaml:", text, err)
 		}
 	})
 }

@@ -67,8 +67,8 @@ func accepted(t reflect.Type, tag reflect.StructTag) string {
 	return what + ", such as " + example(t, takes)
 }
 
-// example returns an example of a type. For a struct it has the first fields with the tag
-// "example", or else the first two.
+// example returns an example of a type. For a struct it shows up to four fields with the tag
+// "example", or else the first two fields.
 func example(t reflect.Type, takes string) string {
 	if t == reflect.TypeFor[Duration]() {
 		return "300ms, 10s or 5m"
@@ -98,7 +98,7 @@ func example(t reflect.Type, takes string) string {
 	return "word"
 }
 
-// nestedExample returns an example for use within another one.
+// nestedExample returns a single example value of t, for use inside the example of a list, map or struct.
 func nestedExample(t reflect.Type) string {
 	if t == reflect.TypeFor[Duration]() {
 		return "10s"

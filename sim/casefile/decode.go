@@ -17,7 +17,7 @@ import (
 type decoder struct {
 	lines   Lines
 	anchors anchors
-	known   []string // all keys, with their parents
+	known   []string // the paths of all valid keys, such as workload.rate
 	depth   int
 	values  int             // number of values read
 	signed  map[string]bool // by path: the number is a percentage with a sign
@@ -95,7 +95,7 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	return nil
 }
 
-// factors adjusts the fields of a struct that are factors because of the value of another key.
+// factors calls relative for each field of struct v whose tag factor:"KEY=VALUE" matches the value of KEY in v.
 func (d *decoder) factors(path string, v reflect.Value) {
 	for f, value := range v.Fields() {
 		key, want, conditional := strings.Cut(f.Tag.Get(factor), "=")
@@ -108,7 +108,7 @@ func (d *decoder) factors(path string, v reflect.Value) {
 	}
 }
 
-// relative makes a factor that was written as a change, such as +10%, relative to 1.
+// relative adds 1 to a factor that was written as a signed percentage, so that +10% becomes 1.1.
 func (d *decoder) relative(path string, v reflect.Value) {
 	if d.signed[path] {
 		v.SetFloat(1 + v.Float())
@@ -203,7 +203,7 @@ func (d *decoder) fields(path string, m ast.MapNode, into reflect.Value) error {
 	return nil
 }
 
-// merge reads the maps that a map merges. The first of several has the highest priority.
+// merge reads the value of a merge key (<<): a map, or a list of maps in which earlier ones take precedence.
 func (d *decoder) merge(path string, n ast.Node, into reflect.Value) error {
 	n, err := d.enter(n)
 	if err != nil {

@@ -4,7 +4,7 @@
 //   - text.go: encodings and line ends.
 //   - syntax.go: syntax errors and the limits of a file.
 //   - decode.go, constraints.go: reading YAML into a struct, and the values that keys accept.
-//   - suggest.go: corrections of words and keys.
+//   - suggest.go: "did you mean" suggestions for misspelled words and keys.
 //   - write.go: writing.
 //
 // An error is one line with the file, the line number, the key and its valid values.
@@ -30,9 +30,9 @@ import (
 //   - factor: the same, but a percentage with a sign is a change: +10% is 1.1
 //   - positive: above zero, if the key is present
 //
-// The tag factor:"KEY=VALUE" makes a share a factor if another key of the struct has that value. The tag "alias" is an
-// older key for a field. The fields of an inlined struct are keys of the struct around it, and so are the keys that an
-// inlined map already has.
+// A share field with the tag factor:"KEY=VALUE" is read as a factor if the struct's key KEY has the value VALUE. The
+// tag "alias" gives an older key that is still accepted. The fields of an inlined struct count as keys of the enclosing
+// struct, as do the keys that an inlined map holds before the call.
 //
 // Three tags are for error messages: "example" is a valid value, "accepts" describes all of them, and "hint" lists the
 // words that people try instead of the key.
@@ -83,7 +83,7 @@ type lineError struct {
 // Error implements error.
 func (e *lineError) Error() string { return e.text }
 
-// keys lists all valid keys with their parents, such as workload.rate.
+// keys lists the paths of all valid keys in v, such as workload.rate.
 func keys(parent string, v reflect.Value) []string {
 	if v.Kind() == reflect.Slice {
 		v = reflect.Zero(v.Type().Elem())

@@ -28,7 +28,7 @@ func DidYouMean(word string, known []string) string {
 }
 
 // unknown returns the error text for a key that a struct lacks. It suggests the key that was probably meant, or else
-// the place where the key belongs, and lists the valid keys. The paths are all valid keys of the file.
+// the place where the key belongs, and lists the valid keys. paths lists every valid key of the file.
 func unknown(key string, in reflect.Value, paths []string) string {
 	var valid []string
 	for _, path := range keys("", in) {
@@ -56,7 +56,7 @@ func unknown(key string, in reflect.Value, paths []string) string {
 	return fmt.Sprintf("unknown key %q%s%s", key, DidYouMean(key, valid), list)
 }
 
-// hinted returns the key of the field of a struct that has a word in its tag "hint"; "" for none.
+// hinted returns the key of the field whose "hint" tag lists word, or "" if there is none.
 func hinted(word string, in reflect.Type) string {
 	for _, f := range reflect.VisibleFields(in) {
 		if hints, ok := f.Tag.Lookup("hint"); ok && slices.Contains(strings.Split(hints, ","), strings.ToLower(word)) {

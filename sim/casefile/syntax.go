@@ -13,14 +13,14 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// Limits of a file, far above real ones.
+// Limits on the size of a file, far above what real files need.
 const (
 	maxBytes  = 256 << 10
 	maxDepth  = 50      // nested lists and maps
 	maxValues = 100_000 // including repetitions by aliases
 )
 
-// parse returns the document of a text, which must be the only one.
+// parse parses text, which must contain exactly one YAML document.
 func parse(text string) (ast.Node, error) {
 	if len(text) > maxBytes {
 		return nil, &lineError{0, fmt.Sprintf("it has %d bytes; the limit is %d", len(text), maxBytes)}
@@ -102,7 +102,7 @@ func syntaxError(err error, text string) error {
 	}
 }
 
-// cause explains an error of the library.
+// cause maps an error of the YAML parser to an explanation for the user.
 type cause struct {
 	pattern     string // a regular expression for the error message
 	line        string // a regular expression for the line of the error

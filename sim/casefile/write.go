@@ -10,7 +10,7 @@ import (
 )
 
 // Write is the inverse of Read: it returns the text of a file for a struct with the tag "yaml" on
-// each field. It omits values that are equal in defaults, a struct of the same type. A list of structs
+// each field. It omits values equal to those in defaults, a struct of the same type. A list of structs
 // has one element per line. The comment, of any number of lines, comes first.
 func Write(value, defaults any, comment string) []byte {
 	var b strings.Builder

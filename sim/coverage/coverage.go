@@ -2,7 +2,7 @@
 //
 // A binary that was built with launch.Options.Cover writes Go's coverage data when a run's process exits. A process
 // that dies writes no counters. [Measure] returns the counters of one run, for a search; a [Collector] merges any
-// number of runs into a coverage profile. Such a binary prints a warning if it runs without either.
+// number of runs into a coverage profile. Outside both, GOCOVERDIR is unset and the binary prints a warning.
 package coverage
 
 import (
@@ -32,7 +32,7 @@ func NewCollector() (*Collector, error) {
 // Close removes the data.
 func (c *Collector) Close() error { return os.RemoveAll(c.dir) }
 
-// Context returns a context whose runs add their data to c.
+// Context returns a child of ctx. Runs that are started with it write their coverage data to c.
 func (c *Collector) Context(ctx context.Context) context.Context {
 	return launch.WithInstruments(ctx, launch.Instruments{Env: []string{"GOCOVERDIR=" + c.dir}})
 }
@@ -64,7 +64,8 @@ func (c *Collector) Profile(ctx context.Context, pattern string) ([]byte, error)
 	}
 	profile := filepath.Join(c.dir, "profile")
 	cmd := exec.CommandContext(ctx, "go", "tool", "covdata", "textfmt", "-i="+c.dir, "-pkg="+pattern, "-o="+profile)
-	cmd.Dir, _ = launch.Sources() // its go.mod selects the toolchain of the build; else the working directory
+	// Run in Tribune's source tree, whose go.mod selects the toolchain. If it is not found, use the working directory.
+	cmd.Dir, _ = launch.Sources()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("go tool covdata: %w\n%s", err, out)
 	}

@@ -48,7 +48,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(file(f))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if counters, _ := decode(data); len(counters) > len(data) {
-			t.Errorf("decode(%d bytes) returned %d counters", len(data), len(counters))
+			t.Errorf("decode(%d bytes) returned %d counters, want at most one per byte", len(data), len(counters))
 		}
 	})
 }
@@ -59,7 +59,7 @@ func TestSummarize(t *testing.T) {
 		t.Errorf("Summarize() = %v, %v; want %v", got, err, want)
 	}
 	if _, err := Summarize([]byte("m/a/x.go:1.2,3.4 three 9\n")); err == nil {
-		t.Error("Summarize(a word for a number) returned no error")
+		t.Error("Summarize() of a profile with a non-numeric statement count succeeded, want an error")
 	}
 }
 

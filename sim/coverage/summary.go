@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A Package has the numbers of statements of a package in a profile.
+// A Package holds the total and covered statement counts of one package in a profile.
 type Package struct {
 	Path                string
 	Statements, Covered int

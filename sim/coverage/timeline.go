@@ -36,7 +36,7 @@ func counterSection(file string) (from, to uint64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // opened read-only
 	if f.Type != elf.ET_EXEC {
 		return 0, 0, fmt.Errorf("the program is of type %v: build it with -buildmode=exe", f.Type)
 	}
@@ -60,8 +60,8 @@ func counterSection(file string) (from, to uint64, err error) {
 
 // Sample records the blocks that have first run since the last call.
 func (t *Timeline) Sample(now time.Duration) {
-	// The counters of a function follow three words: their number, the package and the function. All are zero until
-	// it is called (FirstCtrOffset in Go's package internal/coverage).
+	// Each function's counters follow a header of three words: the number of counters, the package ID and the function
+	// ID (FirstCtrOffset in Go's package internal/coverage). The header is zero until the function is first called.
 	const header = 3
 	var reached []uint32
 	for i := 0; i < len(t.counters); {

@@ -8,7 +8,7 @@ import (
 )
 
 func TestTimelineRecordsEachBlockOnce(t *testing.T) {
-	// Two functions with two counters and one; the second is called later.
+	// The first function has two counters. The second has one, and is first called before Sample(3).
 	counters := []uint32{2, 7, 0, 1, 0, 0, 0, 0, 0}
 	timeline := &Timeline{counters: counters, seen: make([]bool, len(counters))}
 	timeline.Sample(1)

@@ -1,4 +1,4 @@
-// Package deadline has the deadlines and signals on which simulated sockets and pipes wait.
+// Package deadline implements the deadlines and signals on which simulated sockets and pipes wait.
 package deadline
 
 import (
@@ -12,7 +12,7 @@ import (
 type Deadline struct {
 	mu         detrt.Mutex
 	timer      *time.Timer
-	generation int           // number of calls of In; a timer of an earlier call does nothing
+	generation int           // incremented by In and Stop, so that a stale timer does nothing
 	expired    chan struct{} // nil until a goroutine waits
 	passed     bool
 }
@@ -62,7 +62,7 @@ func (d *Deadline) expire() {
 	}
 }
 
-// Stop stops the timer of a closed socket.
+// Stop stops the timer. Call it when the socket or pipe is closed.
 func (d *Deadline) Stop() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -21,7 +21,7 @@ func TestDeadlineAfterAMinute(t *testing.T) {
 	for _, c := range []struct {
 		name          string
 		set           []time.Duration
-		woken, passed bool // woken: a wait that began before the first setting
+		woken, passed bool // woken: whether a channel obtained before the first call of In is closed
 	}{
 		{"never set", nil, false, false},
 		{"in the past", []time.Duration{-1}, true, true},

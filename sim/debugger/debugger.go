@@ -7,10 +7,10 @@
 //   - goroutine.go: a dump of goroutines, parsed and grouped.
 //
 // Moving only reads the trace. An inspection replays the run up to the position, in a process that then exits,
-// so it never changes later events. The fingerprint proves that the run was the same up to there.
+// so it never changes later events. Comparing fingerprints confirms that the replay matches the recording.
 //
-// The debugger sees the program of the nodes only through the parts of its state (package look). A [Program] adds the
-// commands that show them.
+// The debugger knows nothing about the nodes' program except the named parts of its state that it reports through
+// package look. A [Program] adds the commands that print those parts.
 package debugger
 
 import (
@@ -40,10 +40,10 @@ const Passages = MaxHits
 
 // Run is a recorded run.
 type Run struct {
-	Events   []trace.Event // all; at least one
+	Events   []trace.Event // the whole trace; must not be empty
 	Faults   []nemesis.FaultRecord
 	Passages []nemesis.Hit // hits of triggers; nil if they were not recorded
-	Terms    []Term        // in the order of At
+	Terms    []Term        // sorted by At
 	// Look replays the run up to a moment, and returns the state of the world there.
 	Look func(context.Context, look.Stop) (look.Snapshot, error)
 }
@@ -76,9 +76,9 @@ type Session struct {
 	triggers []string
 
 	at         position
-	filter     trace.Predicate  // of the events for step, back and list; nil: all
+	filter     trace.Predicate  // selects the events for step, back and list; nil selects all
 	filterText string           // the filter's text
-	snapshots  []cachedSnapshot // the latest is last
+	snapshots  []cachedSnapshot // oldest first
 
 	diverged bool // a replay diverged from the recorded run
 }

@@ -15,15 +15,15 @@ import (
 // goroutine is a goroutine in a dump.
 type goroutine struct {
 	node   string // "-" is the world
-	state  string // the reason of its wait
+	state  string // its wait reason, such as "select"
 	since  time.Duration
-	frames []frame // innermost first; the last one started it
+	frames []frame // innermost first; the last is the go statement that created the goroutine
 }
 
 type frame struct {
 	function string // with the name of its package, but not the whole import path
 	file     string // with its directory and line number
-	library  bool   // of the standard library
+	library  bool   // whether the function is in the standard library
 }
 
 // parseDump parses a dump of runtime.Stack in a run. It leaves out goroutines outside of the simulated world
@@ -140,8 +140,8 @@ func (g goroutine) stack() string {
 	return b.String()
 }
 
-// top returns the innermost function outside of the standard library. For a simulated socket or
-// disk, it returns the caller.
+// top returns the innermost function outside of the standard library. If that function belongs to a
+// simulated socket or disk, top adds its caller.
 func (g goroutine) top() string {
 	var tops []string
 	for _, f := range g.frames {

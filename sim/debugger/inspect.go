@@ -13,7 +13,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// maxSnapshots is the number of states to keep, so that going back and forth costs nothing.
+// maxSnapshots is the number of snapshots to cache, so that returning to a recent position needs no replay.
 const maxSnapshots = 8
 
 // slowReplay is the real time after which an inspection prints its duration.
@@ -48,7 +48,7 @@ func (s *Session) current(ctx context.Context) (look.Snapshot, error) {
 	return snapshot, nil
 }
 
-// node returns the state of a node. Its name is the first word of arg, and rest the remaining ones.
+// node returns the state of the node named by the first word of arg, and the rest of arg.
 func (s *Session) node(ctx context.Context, arg string) (n *look.Node, rest string, err error) {
 	name, rest, _ := strings.Cut(arg, " ")
 	if !slices.Contains(s.nodes, name) {
@@ -64,8 +64,8 @@ func (s *Session) node(ctx context.Context, arg string) (n *look.Node, rest stri
 	return n, strings.TrimSpace(rest), nil
 }
 
-// Part returns a part of the state that the program of a node reports. The node's name is the first word of arg,
-// and rest the remaining ones.
+// Part returns a part of the state that the program of a node reports. The first word of arg names the node;
+// rest is the remainder of arg.
 func Part[T any](ctx context.Context, s *Session, arg, part string) (v *T, rest string, err error) {
 	n, rest, err := s.node(ctx, arg)
 	switch {

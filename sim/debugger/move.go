@@ -74,7 +74,7 @@ func gotoCommand(_ context.Context, s *Session, arg string) error {
 	return nil
 }
 
-// Count reads a number, 1 or more, from an optional argument.
+// Count parses a positive integer argument. It returns def if arg is empty.
 func Count(arg string, def int) (int, error) {
 	if arg == "" {
 		return def, nil

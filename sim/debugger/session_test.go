@@ -15,7 +15,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// fakeRun is a run of two nodes. An inspection shows both.
+// fakeRun returns a run of two nodes, whose Look returns a snapshot of both without replaying anything.
 func fakeRun() Run {
 	r := Run{Events: []trace.Event{
 		{Node: "s1", Kind: trace.Life, Text: "start 1"},
@@ -29,7 +29,7 @@ func fakeRun() Run {
 	return r
 }
 
-// diverged returns the run with replays that do not match it.
+// diverged returns a fakeRun whose replays have a different fingerprint than the recording.
 func diverged() Run {
 	r := fakeRun()
 	replay := r.Look
@@ -50,7 +50,7 @@ func TestDivergedReplayWarns(t *testing.T) {
 	}
 }
 
-// The warning is printed beside the difference, not as a part of it.
+// The divergence warning must be printed on its own, not as a line of the diff.
 func TestDiffExcludesWarning(t *testing.T) {
 	var out bytes.Buffer
 	s := New(diverged(), Program{}, &out)
@@ -58,7 +58,8 @@ func TestDiffExcludesWarning(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text := out.String(); !s.diverged || !strings.Contains(text, "REPLAY DIVERGED") || strings.Contains(text, "- !!!") {
-		t.Errorf("diverged = %t, want true and a warning outside the difference\n%s", s.diverged, text)
+		t.Errorf("Do(diff files s1 s2): diverged = %t, want true and a warning outside the diff; output:\n%s",
+			s.diverged, text)
 	}
 }
 
@@ -74,11 +75,11 @@ func TestInspectionsAreCached(t *testing.T) {
 	for _, c := range []string{"nodes", "clock", "step", "nodes", "back", "nodes", "goto 0.5s", "nodes", "goto 0s",
 		"goto #2", "nodes"} {
 		if err := s.Do(t.Context(), c); err != nil {
-			t.Fatalf("%s: %v", c, err)
+			t.Fatalf("Do(%q) failed: %v", c, err)
 		}
 	}
 	if inspections != 4 {
-		t.Errorf("got %d inspections, want 4, one for each position", inspections)
+		t.Errorf("Run.Look was called %d times, want 4, once for each position", inspections)
 	}
 }
 

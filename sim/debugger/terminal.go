@@ -70,8 +70,8 @@ func (s *Session) script(ctx context.Context, in io.Reader) error {
 	}
 }
 
-// linesOf returns the non-empty lines of in until the context ends. A signal does not interrupt a
-// read from a terminal, which then lasts until the process ends.
+// linesOf sends the non-empty lines of in, then the read error (nil at EOF), until the context ends. A blocked
+// read cannot be canceled, so the reading goroutine may live until the process exits.
 func linesOf(ctx context.Context, in io.Reader) (<-chan string, <-chan error) {
 	lines, readErr := make(chan string), make(chan error)
 	send := func(line string) bool {
@@ -165,8 +165,8 @@ func (s *Session) startHint() string {
 	return "This is the start of the run, and the nodes are not running yet. Try: " + commands + ".\n"
 }
 
-// readLine reads a line. Only during that time is the terminal in raw mode, so that an inspection can be
-// interrupted.
+// readLine reads a line. The terminal is in raw mode only while it reads, so that Ctrl-C can interrupt a
+// slow command.
 func readLine(in *os.File, t *term.Terminal, prompt string) (string, error) {
 	fd := int(in.Fd())
 	oldState, err := term.MakeRaw(fd)

@@ -35,8 +35,9 @@ func TestInterruptedScript(t *testing.T) {
 }
 
 func TestSemicolonsInCommands(t *testing.T) {
-	if got := lines(`where;until text~"a;b"; quit`); got != "where\nuntil text~\"a;b\"\n quit" {
-		t.Errorf("lines() = %q, want a split at each unquoted semicolon", got)
+	const commands, want = `where;until text~"a;b"; quit`, "where\nuntil text~\"a;b\"\n quit"
+	if got := lines(commands); got != want {
+		t.Errorf("lines(%q) = %q, want %q", commands, got, want)
 	}
 }
 

@@ -1,10 +1,10 @@
-// Package event is the simulated world's event queue: a heap, sorted by true virtual time and
-// then by the order of their creation.
+// Package event is the simulated world's event queue: a heap of events, ordered by true virtual time
+// (without any node's clock skew) and then by order of creation.
 //
 // Each action of the world on its nodes, such as delivering a packet, finishing an fsync or
 // starting a fault, is a function in this event queue. The goroutine that called [Loop.Run] runs them
-// one at a time. It belongs to no node, so neither a node's clock skew nor the end of its process
-// affects an event. Functions must not block.
+// one at a time. That goroutine belongs to no node, so neither a node's clock skew nor the end of its
+// process affects an event. Functions must not block.
 package event
 
 import (
@@ -148,7 +148,7 @@ func (l *Loop) next() *Event {
 	return nil
 }
 
-// eventQueue is a heap with up to four children for each event.
+// eventQueue is a 4-ary min-heap.
 type eventQueue []*Event
 
 const arity = 4

@@ -35,7 +35,7 @@ func TestEventsRunInOrder(t *testing.T) {
 			go func() { loop.Run(ctx, nil); close(ended) }()
 			time.Sleep(time.Second)
 			if loop.Ran() != uint64(len(got)) {
-				t.Errorf("%d events ran, but Ran returns %d", len(got), loop.Ran())
+				t.Errorf("Ran() = %d, want %d", loop.Ran(), len(got))
 			}
 			cancel()
 			<-ended
@@ -47,7 +47,7 @@ func TestEventsRunInOrder(t *testing.T) {
 		}
 		slices.SortStableFunc(want, func(a, b ran) int { return int(a.at - b.at) })
 		if !slices.Equal(got, want) {
-			rt.Fatalf("ran %v, want %v", got, want)
+			rt.Fatalf("Run() ran the events %v, want %v", got, want)
 		}
 	})
 }
@@ -63,7 +63,7 @@ func TestAfterWakesSleepingLoop(t *testing.T) {
 		done := make(chan time.Duration, 1)
 		loop.After(time.Second, func() { done <- loop.Now() })
 		if at := <-done; at != time.Second {
-			t.Errorf("the event ran at %v, want 1s", at)
+			t.Errorf("After(1s) ran its function at %v, want 1s", at)
 		}
 		cancel()
 		<-ended

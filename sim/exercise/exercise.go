@@ -1,5 +1,5 @@
 // Package exercise summarizes what a run exercised, and what it was meant to exercise and did not. Checks pass
-// easily on a run in which little happened, so a verdict has this summary beside them.
+// easily on a run in which little happened, so this summary is reported with their verdicts.
 package exercise
 
 import (
@@ -12,7 +12,7 @@ import (
 // Summary describes what a run exercised.
 type Summary struct {
 	Operations []Count // successful operations; a kind that was only tried has a count of 0
-	Faults     []Count // injections
+	Faults     []Count // injected faults
 	Gaps       []Gap
 }
 
@@ -25,7 +25,7 @@ type Count struct {
 // Gap is something that a run did not exercise or check.
 type Gap struct {
 	Severity Severity
-	Text     string // equal gaps begin with the same words, up to a colon
+	Text     string // gaps of the same kind have the same text up to the first colon
 }
 
 // Severity is the effect of a gap on the verdict.
@@ -40,7 +40,7 @@ const (
 
 // Allow lists the gaps that a run is expected to have. They become notes.
 type Allow struct {
-	// MissedFaults makes all faults optional (nemesis.Fault.Optional). Generated scenarios have it.
+	// MissedFaults makes all faults optional (nemesis.Fault.Optional). Generated scenarios set it.
 	MissedFaults bool `yaml:"missed_faults"`
 	// Failing are kinds of operations that need not succeed.
 	Failing []string `yaml:"failing" example:"[cas]"`

@@ -45,10 +45,10 @@ func TestAddOperations(t *testing.T) {
 		var s exercise.Summary
 		s.AddOperations(c.attempts, exercise.Allow{Failing: c.allowed})
 		if got := exercise.List(s.Operations); got != c.count {
-			t.Errorf("%s: operations = %q, want %q", c.name, got, c.count)
+			t.Errorf("%s: AddOperations(): operations = %q, want %q", c.name, got, c.count)
 		}
 		if diff := cmp.Diff(c.want, s.Gaps); diff != "" {
-			t.Errorf("%s: gaps (-want +got):\n%s", c.name, diff)
+			t.Errorf("%s: AddOperations(): gaps (-want +got):\n%s", c.name, diff)
 		}
 	}
 }
@@ -86,7 +86,7 @@ func TestStrictKeepsNotes(t *testing.T) {
 	s.Add(exercise.Warning, true, "expected")
 	s.Strict()
 	if got := s.Texts(exercise.Failure); !slices.Equal(got, []string{"unexpected"}) {
-		t.Errorf("failures after Strict() = %q, want only the warning", got)
+		t.Errorf(`Texts(Failure) after Strict() = %q, want ["unexpected"]`, got)
 	}
 }
 

@@ -10,11 +10,11 @@ type Attempt struct {
 	Kind      string
 	Succeeded bool
 	Refused   bool   // it succeeded without an effect, as a compare-and-swap with an old index does
-	Healthy   bool   // no fault explains a failure at its time
+	Healthy   bool   // it ran while no fault could explain a failure
 	Error     string // if it did not succeed
 }
 
-// conclusive is the number of failed or refused attempts that cannot be blamed on bad luck.
+// conclusive is the minimum number of failed or refused attempts that is unlikely to be chance.
 const conclusive = 5
 
 // tally counts the attempts of one kind.

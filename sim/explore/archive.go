@@ -9,19 +9,19 @@ import (
 
 // A Brancher is a Subject whose cases can change from a moment on, see Options.Branch.
 type Brancher[C any] interface {
-	// Branch generates a case whose run is that of parent up to a moment, and has another future.
+	// Branch generates a case whose run is identical to parent's until the time at, and diverges from there.
 	Branch(number uint64, parent C, at time.Duration) C
 }
 
-// A Moment has the states that a run had just reached for the first time.
+// A Moment lists the states that a run first reached at, or shortly before, the time At.
 type Moment struct {
 	At       time.Duration
-	Features []string `json:",omitempty"` // those of Outcome.Features
-	// Blocks are blocks of the program's code, from its coverage counters. Their numbers are equal in all runs.
+	Features []string `json:",omitempty"` // a subset of Outcome.Features
+	// Blocks identifies basic blocks by their coverage counters. A block has the same number in all runs.
 	Blocks []uint32 `json:",omitempty"`
 }
 
-// An origin is a moment of a run.
+// An origin is a point from which to branch: a case and a time in its run.
 type origin[C any] struct {
 	c    C
 	at   time.Duration
@@ -37,7 +37,7 @@ type archive[K comparable, C any] struct {
 
 type cell[C any] struct {
 	hits   int        // runs that reached the state
-	origin *origin[C] // nil if all of them failed
+	origin *origin[C] // nil if every run that reached the state failed
 }
 
 // add counts the states of a moment, and returns the number of new ones. The origin is nil for a run that failed.
@@ -70,8 +70,8 @@ func (o *origin[C]) before(other *origin[C]) bool {
 	return o.at < other.at
 }
 
-// sampler returns the origins, with or without the late ones, each weighted by its rarest state. A branch reaches
-// all states up to its origin again, so an origin loses weight with each use.
+// sampler returns the origins, with or without the late ones, each weighted by its rarest state. A branch repeats
+// the run up to its origin and so hits those states again, which lowers the origin's weight with each use.
 func (a *archive[K, C]) sampler(late bool) sampler[C] {
 	var s sampler[C]
 	rarest := map[*origin[C]]int{}

@@ -13,8 +13,8 @@ import (
 	"tribune/sim/explore"
 )
 
-// dice is a subject that throws a die each second, and fails after six sixes at the start. A case is its throws.
-// A variation throws all of them again, as another seed does.
+// dice is a subject that throws a die each second, and fails after six sixes at the start. A case is the string
+// of its throws. A variation repeats all throws, as a different seed would.
 type dice struct{ asBlocks bool }
 
 const throws = 6
@@ -61,20 +61,20 @@ func allRuns(t *testing.T, s explore.Subject[string], o explore.Options, seeds .
 }
 
 // One fresh case in 46,656 fails.
-func TestBranchesKeepWhatWasReached(t *testing.T) {
+func TestBranchingFindsRareFailure(t *testing.T) {
 	for _, s := range []dice{{asBlocks: false}, {asBlocks: true}} {
 		for first := uint64(1); first < 5000; first += 1000 {
 			o := explore.Options{First: first, Last: first + 499, Branch: true}
 			all := allRuns(t, s, o)
 			if last := all[len(all)-1]; last.Outcome.Failure == "" || !last.Branched {
-				t.Errorf("%+v with %+v: the last run is %+v, want a branch that fails", s, o, last)
+				t.Errorf("Explore(%+v, %+v): last run = %+v, want a branch that fails", s, o, last)
 			}
 			if o.Parallel = 5; !reflect.DeepEqual(allRuns(t, s, o), all) {
-				t.Errorf("%+v with %+v: the runs differ from those of one at a time", s, o)
+				t.Errorf("Explore(%+v, %+v) reported different runs than a sequential search, want the same", s, o)
 			}
 			o.Branch = false
 			if slices.ContainsFunc(allRuns(t, s, o), func(r explore.Run[string]) bool { return r.Branched }) {
-				t.Errorf("%+v with %+v: a case is a branch", s, o)
+				t.Errorf("Explore(%+v, %+v) generated a branch, want none", s, o)
 			}
 		}
 	}
@@ -93,11 +93,11 @@ func TestNoBranchAtTheHorizon(t *testing.T) {
 	all := allRuns(t, early{dice{asBlocks: true}}, explore.Options{First: 1, Last: 200, Branch: true})
 	if slices.ContainsFunc(all, func(r explore.Run[string]) bool { return r.Branched }) ||
 		!slices.ContainsFunc(all, func(r explore.Run[string]) bool { return r.Kept && r.NewBlocks > 0 }) {
-		t.Errorf("runs = %+v, want no branch, and a case that is kept for its blocks", all)
+		t.Errorf("Explore() reported %+v, want no branch, and a case that is kept for its blocks", all)
 	}
 }
 
-// noisy is dice with blocks, and with a feature of its own in every run. It records the moments of its branches.
+// noisy is dice with a distinct feature for every case. It records the times at which it is asked to branch.
 type noisy struct {
 	dice
 	moments *[]time.Duration
@@ -133,7 +133,7 @@ func TestSeedsAreEveryOtherCase(t *testing.T) {
 		}
 	}
 	if want := []string{"2 111111 false", "4 666661 true"}; !slices.Equal(got, want) {
-		t.Errorf("seeded runs = %q, want %q", got, want)
+		t.Errorf("Explore(): seeded runs = %q, want %q", got, want)
 	}
 }
 

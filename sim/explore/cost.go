@@ -41,11 +41,11 @@ func (c Cost) String() string {
 	return text
 }
 
-// Costs are the costs of one kind of search from several starts.
+// Costs are the costs of one kind of search, repeated with different first cases.
 type Costs []Cost
 
-// Median returns the search with the median time; of an even number, the upper one. A search without a finding counts
-// as longer than all others. There must be at least one.
+// Median returns the cost with the median time, or the upper median if the count is even. A search that found nothing
+// counts as longer than all that found a failure. Costs must not be empty.
 func (all Costs) Median() Cost {
 	sorted := slices.SortedFunc(slices.Values(all), func(a, b Cost) int {
 		switch {

@@ -25,9 +25,9 @@ type Subject[C any] interface {
 type Outcome struct {
 	// Features are the states that the run reached, without duplicates.
 	Features []string
-	// Seen is a set of states without names, such as sequences of scheduling decisions. Each sets a
-	// bit by a hash that is equal in all runs. It may be nil. It is counted, but does not guide the
-	// search; see the package's comment.
+	// Seen is a bitmap of unnamed states, such as sequences of scheduling decisions. Each state sets the
+	// bit chosen by its hash, which must be stable across runs. Seen may be nil. Its bits are counted,
+	// but do not guide the search; see the package comment.
 	Seen []byte
 	// Failure describes the failure; "" for none. Similar failures have equal descriptions.
 	Failure string
@@ -291,7 +291,7 @@ func (e *Explorer[C]) record(r *Run[C]) {
 	e.report(*r)
 }
 
-// join adds a set to another one in place, and returns the number of new bits.
+// join ORs the bitmap set into to, growing it if needed. It returns the union and the number of new bits.
 func join(to, set []byte) (union []byte, added int) {
 	if len(to) < len(set) {
 		to = append(to, make([]byte, len(set)-len(to))...)

@@ -40,14 +40,14 @@ func TestSeenBitsAreCounted(t *testing.T) {
 			}
 		}
 		if r.Novel != novel || r.Kept {
-			t.Errorf("%q has %d new bits, but Novel is %d; kept %t", r.Case, novel, r.Novel, r.Kept)
+			t.Errorf("run of %q: Novel = %d, Kept = %t; want %d, false", r.Case, r.Novel, r.Kept, novel)
 		}
 	})
 	if err := e.Explore(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if e.Seen() != len(seen) || len(seen) == 0 {
-		t.Errorf("%d bits were seen, want %d", e.Seen(), len(seen))
+		t.Errorf("Seen() = %d, want %d (and more than 0)", e.Seen(), len(seen))
 	}
 }
 
@@ -123,7 +123,8 @@ func TestGuidedSearchIsFaster(t *testing.T) {
 	o.Unguided = true
 	unguided := exploreAll(t, &lock{word: "gabehcfd"}, o)
 	if last := unguided[len(unguided)-1]; last.Outcome.Failure != "" || len(unguided) != 4000 {
-		t.Errorf("found by chance, in %d cases: the word is too short for a comparison", len(unguided))
+		t.Errorf("the unguided search ended after %d cases, want 4000 without a failure (is the word too short?)",
+			len(unguided))
 	}
 }
 
@@ -131,7 +132,7 @@ func TestParallelRunsDoNotChangeExploration(t *testing.T) {
 	one := exploreAll(t, &lock{word: "gabeh"}, explore.Options{First: 1, Last: 300, Parallel: 1, KeepGoing: true})
 	many := exploreAll(t, &lock{word: "gabeh"}, explore.Options{First: 1, Last: 300, Parallel: 7, KeepGoing: true})
 	if !reflect.DeepEqual(one, many) {
-		t.Error("parallel runs changed the exploration")
+		t.Error("Explore() reported different runs with Parallel 1 and 7, want the same")
 	}
 	for i, r := range one {
 		if r.Number != uint64(i+1) {
@@ -152,11 +153,11 @@ func TestExplorationStopsAtFirstFailure(t *testing.T) {
 	s := &lock{word: "a"}
 	if runs := exploreAll(t, s, explore.Options{First: 1, Last: 200}); failed(runs) != 1 ||
 		runs[len(runs)-1].Outcome.Failure == "" {
-		t.Errorf("%d failures in %d runs, want one at the end", failed(runs), len(runs))
+		t.Errorf("Explore(): %d failures in %d runs, want one at the end", failed(runs), len(runs))
 	}
 	if runs := exploreAll(t, s, explore.Options{First: 1, Last: 200, KeepGoing: true}); failed(runs) < 5 ||
 		len(runs) != 200 {
-		t.Errorf("KeepGoing: %d failures in %d runs, want at least 5 in 200", failed(runs), len(runs))
+		t.Errorf("Explore() with KeepGoing: %d failures in %d runs, want at least 5 in 200", failed(runs), len(runs))
 	}
 }
 
@@ -181,7 +182,7 @@ func TestAgainFindsDifferingRuns(t *testing.T) {
 	}
 	l := &lock{word: "gabehcfd"}
 	if exploreAll(t, l, explore.Options{First: 1, Last: 200, Again: 50}); l.runs != 205 {
-		t.Errorf("200 cases are %d runs, want 205", l.runs)
+		t.Errorf("Explore() of 200 cases with Again 50 called Run %d times, want 205", l.runs)
 	}
 }
 
@@ -199,7 +200,7 @@ func TestAddUsesEarlierCorpus(t *testing.T) {
 		t.Fatal(err)
 	}
 	if last := runs[len(runs)-1]; last.Outcome.Failure == "" {
-		t.Error("the word was not found from a case with one wrong letter")
+		t.Errorf("Explore() after Add(gabehcfa): last run = %+v, want the failing case gabehcfd", last)
 	}
 	names, hits := e.Reached()
 	if !slices.IsSorted(names) || hits["7 letters"] < 2 {
@@ -217,7 +218,7 @@ func (broken) Run(context.Context, string) (explore.Outcome, error) {
 
 func TestErrorEndsExploration(t *testing.T) {
 	e := explore.New(broken{&lock{word: "a"}}, explore.Options{First: 7}, func(explore.Run[string]) {
-		t.Error("a run with an error was reported")
+		t.Error("Explore() reported a run that returned an error, want no report")
 	})
 	if err := e.Explore(t.Context()); !errors.Is(err, errBroken) || !strings.Contains(err.Error(), "case 7") {
 		t.Errorf("Explore() = %v, want errBroken for case 7", err)

@@ -1,6 +1,6 @@
-// Package image finds the package-level variables of a Go program in its file.
+// Package image finds the package-level variables of a Go program in its ELF executable.
 //
-// The linker sorts variables by size, so variables of different packages alternate. Most variables
+// The linker sorts variables by size, so variables of different packages are interleaved. Most variables
 // have a name in the symbol table. File unnamed.go finds the packages of the rest.
 package image
 
@@ -33,15 +33,16 @@ type task struct {
 }
 
 // Variables returns the variables of which each simulated process has a copy, with their initial values.
-// The argument file is the path of the running program, and perProcess selects the packages. Each of the programs
-// selects the packages that it initializes; without any, one program initializes all of them.
+// file is the path of the running executable, and perProcess reports whether a package's variables are copied.
+// Each function in programs describes one simulated program, and reports whether that program initializes a package.
+// If programs is empty, there is a single program, which initializes all per-process packages.
 func Variables(file string, perProcess func(pkg string) bool, programs ...func(pkg string) bool) (detrt.Variables, error) {
 	var v detrt.Variables
 	f, err := elf.Open(file)
 	if err != nil {
 		return v, err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // opened read-only
 	if f.Type != elf.ET_EXEC {
 		return v, fmt.Errorf("%s is of type %v: build it with -buildmode=exe", file, f.Type)
 	}

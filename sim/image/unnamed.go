@@ -12,7 +12,7 @@ import (
 // var s = []T{...}.
 type object struct {
 	part
-	perProcess, shared bool // whether per-process variables, and shared ones, reach it
+	perProcess, shared bool // whether it is reachable from a per-process variable, and from a shared one
 }
 
 // objects are sorted by address.
@@ -101,7 +101,7 @@ func (all objects) links(contents []content) (list []link) {
 	return list
 }
 
-// split divides objects at the targets of links.
+// split divides objects at the targets of links, each of which may be the start of a separate variable.
 func (all objects) split(links []link) (parts objects) {
 	var targets []uintptr
 	for _, l := range links {

@@ -31,12 +31,12 @@ type Options struct {
 	Test bool
 	// Tags are additional build tags, separated by commas.
 	Tags string
-	// Programs are import paths of programs for nodes, see sim.Main.Package. If the go.mod replaces the
-	// module of a program, the build has that module's versions of libraries.
+	// Programs are the import paths of the programs that nodes run; see sim.Main.Package. If go.mod has a replace
+	// directive for a program's module, the build uses the dependency versions that module requires.
 	Programs []string
 	// Patches are applied in addition to the patches of sim/detrt, for mutants.
 	Patches []overlay.Patch
-	// Cover has patterns of packages that get coverage counters, as for go build -coverpkg. Package
+	// Cover lists patterns of the packages that get coverage counters, as for go build -coverpkg. Package
 	// coverage reads them.
 	Cover []string
 	// Omit names patches of sim/detrt to leave out, for the canaries.
@@ -48,7 +48,7 @@ type Options struct {
 }
 
 // Build builds a package with the overlay and returns the path of the binary. The package belongs
-// to the module of the working directory; packages of Tribune are found from everywhere. A program
+// to the module of the working directory; Tribune's own packages can be built from any directory. A program
 // that builds itself keeps its build flags. Concurrent builds are safe: a binary's name in the
 // cache depends on its content, so a running one is never overwritten.
 //
@@ -106,8 +106,8 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 	}
 	sources := folder(patches)
 	bin := filepath.Join(cache, "bin", key(t.module.dir, o.Package, o.Test, flags, t.env, sources))
-	// The go command compiles a library again, with all that imports it, if its folder changes. So mutants
-	// of this module's own code share their copies of libraries.
+	// The go command recompiles a library and all its importers when the library's path changes. So builds that
+	// differ only in patches to this module, such as mutants, share one folder of patched library copies.
 	inModule := func(p overlay.Patch) bool { return strings.HasPrefix(p.File, t.module.path+"/") }
 	roots := t.roots()
 	roots.Copies = folder(slices.DeleteFunc(slices.Clone(patches), inModule))
@@ -147,8 +147,8 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 	return binary, err
 }
 
-// choose returns the patches of a build in order, and an error with the optional patches that do
-// not fit, if runs will be slower without them.
+// choose returns the patches of a build in order. If the optional performance patches do not apply to this
+// version of Go, they are left out and slower says why.
 func (t *tool) choose(o Options) (patches []overlay.Patch, slower error, err error) {
 	all, err := detrt.Patches(t.Version)
 	if err != nil {
@@ -190,7 +190,7 @@ func (t *tool) libraries() []overlay.Patch {
 	return patches
 }
 
-// list adds packages of other modules to t.listed. One call for all of them takes no longer than for one.
+// list adds packages of other modules to t.listed. Batch them: go list takes as long for one as for many.
 func (t *tool) list(packages ...string) error {
 	format := "{{.ImportPath}}\t{{.Dir}}\t{{.Module.Path}}\t{{.Module.Dir}}"
 	out, err := t.goList(append([]string{"-f", format}, packages...)...)

@@ -70,18 +70,18 @@ func TestSameBuildKeepsFlags(t *testing.T) {
 		"-gcflags=all=-N -l", "-race", "-gcflags=tribune/sim/...=-race=false", "-tags=tribune_sim,netgo,osusergo,a,b",
 	} {
 		if !slices.Contains(flags, want) {
-			t.Errorf("%s is missing in %q", want, flags)
+			t.Errorf("sameBuild(): flags = %q, want %s among them", flags, want)
 		}
 	}
 	if want := []string{"CGO_ENABLED=0", "GOAMD64=v3"}; !slices.Equal(env, want) {
-		t.Errorf("environment %q, want %q", env, want)
+		t.Errorf("sameBuild(): env = %q, want %q", env, want)
 	}
 }
 
 func TestTagsAreAdded(t *testing.T) {
 	got, err := new(tool).flags(Options{Package: "example.com/x", Tags: "a,netgo,b"})
 	if want := []string{"-tags=" + tags + ",a,b"}; err != nil || !slices.Equal(got, want) {
-		t.Errorf("flags = %q, %v; want %q", got, err, want)
+		t.Errorf("flags(Tags: a,netgo,b) = %q, %v; want %q", got, err, want)
 	}
 }
 
@@ -96,16 +96,16 @@ func TestBuildLog(t *testing.T) {
 			if _, err := log.Write([]byte(text)); err != nil {
 				t.Fatal(err)
 			}
-			synctest.Wait() // for the list
+			synctest.Wait() // let the goroutine that calls log.list finish
 			time.Sleep(10 * time.Second)
 		}
 		log.close()
 		if got, want := log.diagnostics.String(), "# example.com/x\n./x.go:1:1: wrong\n"; got != want {
-			t.Errorf("diagnostics %q, want %q", got, want)
+			t.Errorf("buildLog.diagnostics = %q, want %q", got, want)
 		}
 		want := "building (later runs start at once): 2 of 4 packages, about 10 s left\n"
 		if got := shown.String(); !strings.HasPrefix(got, want) {
-			t.Errorf("shown %q, want %q first", got, want)
+			t.Errorf("buildLog printed %q, want the prefix %q", got, want)
 		}
 	})
 }
@@ -127,7 +127,7 @@ building (later runs start at once): 2 of 9 packages
 building (later runs start at once): 3 of 9 packages, about 40 s left
 `
 		if got := shown.String(); got != want {
-			t.Errorf("progress:\n%swant:\n%s", got, want)
+			t.Errorf("buildLog printed:\n%swant:\n%s", got, want)
 		}
 	})
 }
@@ -209,14 +209,15 @@ esac
 	if err := cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
-	_ = cmd.Wait() // the test in it fails
+	_ = cmd.Wait() // the child always fails, with t.Fatalf above
 	if !strings.Contains(output.String(), "interrupt, build tribune/sim/detrt/canary: context canceled") {
-		t.Errorf("the build did not report the interrupt:\n%s", output.String())
+		t.Errorf("buildUntilSignal() in the child printed:\n%s\nwant the interrupt and a canceled build",
+			output.String())
 	}
 	if err := compiler.SetReadDeadline(time.Now().Add(2 * time.Minute)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := io.ReadAll(compiler); err != nil {
-		t.Errorf("a process of the build is still running: %v", err)
+		t.Errorf("ReadAll(fifo) = %v, want EOF: a process of the build is still running", err)
 	}
 }

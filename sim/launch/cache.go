@@ -17,7 +17,7 @@ import (
 )
 
 // The cache has a folder in overlay for each set of patches, with the patched sources, and a folder
-// in bin for each program built with one. The newest time in a folder is the time of its last use.
+// in bin for each program built with such a set. The newest modification time in a folder is its last use.
 const (
 	// maxCacheBytes is the maximum total size of unused folders.
 	maxCacheBytes = 4 << 30

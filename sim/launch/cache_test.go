@@ -32,19 +32,18 @@ func TestUsedBinaryStays(t *testing.T) {
 		}
 	}
 	if path := store("used"); path != used {
-		t.Errorf("the path of the binary changed from %s to %s", used, path)
+		t.Errorf("keep() of the same content = %s, want %s", path, used)
 	}
 	store("another")
 	if _, err := os.Stat(used); err != nil {
-		t.Errorf("a used binary was removed: %v", err)
+		t.Errorf("Stat() of the used binary after keep() = %v, want nil", err)
 	}
 	if _, err := os.Stat(unused); !os.IsNotExist(err) {
-		t.Errorf("an unused binary was not removed: %v", err)
+		t.Errorf("Stat() of the unused binary after keep() = %v, want ErrNotExist", err)
 	}
 }
 
-// Each set of patches, and each clone, has its own folders,
-// which may never be used again.
+// Each set of patches and each clone of the repository gets new cache folders, which may never be used again.
 func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 	cache := t.TempDir()
 	addEntry := func(name string, since time.Duration) {

@@ -19,8 +19,8 @@ import (
 )
 
 // buildUntilSignal builds until the build is done or a signal arrives that would end the process.
-// It returns that signal. If limit is not 0, go test ends this process a minute after it, with the
-// stacks of all goroutines; the build ends first, with an error that says what to do.
+// It returns that signal. A nonzero limit is the -timeout of go test. The go command kills this process a minute
+// after that timeout with a goroutine dump, so the build is canceled at the limit with an error that says what to do.
 func buildUntilSignal(o Options, limit time.Duration) (binary string, s os.Signal, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -103,7 +103,7 @@ type buildLog struct {
 	line     *progress.Line // nil for none
 	list     func() string  // returns the packages to compile
 	begin    time.Time      // when the first package was compiled
-	commands bool
+	commands bool           // the output is that of -x, not -v
 
 	unfinished  []byte // an incomplete line
 	diagnostics strings.Builder
@@ -202,7 +202,7 @@ func (b *buildLog) count() (compiled, all int) {
 	return compiled, len(b.packages)
 }
 
-// close ends the progress.
+// close clears the progress line.
 func (b *buildLog) close() {
 	b.listing.Wait()
 	if b.line != nil {

@@ -4,8 +4,8 @@
 // A program that needs the deterministic runtime calls Ensure first. If it was built without the
 // overlay, Ensure builds it again with the overlay into the user's cache directory, and replaces
 // the process by that binary (exec). Build does the same for any package, also with mutants
-// (deliberate bugs as patches). Least recently used binaries leave the cache when it exceeds some
-// gigabytes.
+// (deliberate bugs as patches). The least recently used binaries are evicted when the unused
+// part of the cache exceeds 4 GiB.
 //
 // Each run has its own process, since addresses, hash seeds and garbage collections are equal only
 // in processes that start alike. Spawn starts such a child with a fixed environment and arguments.

@@ -79,8 +79,8 @@ func sanitized() bool {
 	})
 }
 
-// TestCommand returns "go test" with those flags of this test binary that a repetition of its runs
-// needs: -race, -asan, -msan and -tags.
+// TestCommand returns "go test" followed by this binary's build flags that are needed to reproduce its
+// runs: -race, -asan, -msan and -tags.
 func TestCommand() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -32,7 +32,7 @@ func instrumentsOf(ctx context.Context) Instruments {
 	return i
 }
 
-// limit applies the limit to a process.
+// limit applies CPULimit to the process pid.
 func (i Instruments) limit(pid int) error {
 	if i.CPULimit <= 0 {
 		return nil

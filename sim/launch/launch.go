@@ -16,8 +16,8 @@ import (
 // Ensure returns if this binary was built with the overlay. Otherwise it builds pkg (an import
 // path; with test, its test binary) with the overlay and the same flags, and replaces the process
 // by that binary, with the same arguments, environment and working directory. If that fails it
-// prints the error and exits with status 2, or with 130 after an interrupt. The binary also has the
-// programs, see sim.Main.Package.
+// prints the error and exits with status 2, or with 130 after an interrupt. The main packages named by
+// programs are linked into the binary; see sim.Main.Package.
 func Ensure(pkg string, test bool, programs ...string) {
 	if detrt.Enabled() {
 		return
@@ -61,7 +61,7 @@ func TestPackage() string {
 func testTimeout(args []string) time.Duration {
 	for _, arg := range args {
 		if text, ok := strings.CutPrefix(arg, "-test.timeout="); ok {
-			limit, _ := time.ParseDuration(text) // package flag reports an error
+			limit, _ := time.ParseDuration(text) // flag.Parse reports an invalid value later
 			return limit
 		}
 	}

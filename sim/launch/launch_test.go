@@ -106,12 +106,12 @@ func TestEnvironmentIsFixed(t *testing.T) {
 	}
 	for _, absent := range []string{"SOMETHING", os.Args[0], "GOCACHE"} {
 		if strings.Contains(string(out), absent) {
-			t.Errorf("%s reached the child: %s", absent, out)
+			t.Errorf("Output(environment) = %s, want no %s in it", out, absent)
 		}
 	}
 	for _, want := range []string{"GOMAXPROCS=1", "TZ=UTC", "TRIBUNE_PERTURB=xxxxx\"", "tribune-run"} {
 		if !strings.Contains(string(out), want) {
-			t.Errorf("%s is missing: %s", want, out)
+			t.Errorf("Output(environment) = %s, want %s in it", out, want)
 		}
 	}
 }
@@ -189,12 +189,12 @@ func TestUnsuitableGoToolIsReported(t *testing.T) {
 	t.Setenv("PATH", filepath.Dir(fake)+":/bin:/usr/bin")
 	_, err := launch.Build(launch.Options{Package: "tribune/sim/detrt/canary"})
 	if err == nil || !strings.Contains(err.Error(), "not with go1.31.2") {
-		t.Errorf("error for another Go version = %v, want one that names go1.31.2", err)
+		t.Errorf("Build() with an unsupported Go version = %v, want an error that names go1.31.2", err)
 	}
 	t.Setenv("PATH", t.TempDir())
 	_, err = launch.Build(launch.Options{Package: "tribune/sim/detrt/canary"})
 	if err == nil || !strings.Contains(err.Error(), "go command is needed") {
-		t.Errorf("error without a go command = %v, want one that says it is needed", err)
+		t.Errorf("Build() without a go command = %v, want an error that says it is needed", err)
 	}
 }
 

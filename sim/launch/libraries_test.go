@@ -8,8 +8,8 @@ import (
 	"tribune/sim/overlay"
 )
 
-// TestLibrariesArePatched fails if a patch no longer fits a new release of its library. Runs with many agents would be
-// slow.
+// TestLibrariesArePatched fails if a patch no longer applies after a library upgrade. Builds would silently omit all
+// library patches, and runs with many agents would be slow.
 func TestLibrariesArePatched(t *testing.T) {
 	module, err := moduleOf("tribune/cmd/simctl")
 	if err != nil {
@@ -24,11 +24,11 @@ func TestLibrariesArePatched(t *testing.T) {
 		t.Fatal(err)
 	}
 	tool.GOWORK = "off"
-	if !slices.Equal(tool.libraries(), patches) {
-		t.Error("a build of simctl does not use the patches")
+	if got := tool.libraries(); !slices.Equal(got, patches) {
+		t.Errorf("libraries() returned %d patches, want the %d of libraries.Faster()", len(got), len(patches))
 	}
 	tool.GOWORK = "/src/go.work"
-	if len(tool.libraries()) > 0 {
-		t.Error("a build in a workspace patches libraries in the module cache, which go build refuses")
+	if got := tool.libraries(); len(got) > 0 { // go build would refuse to patch the module cache
+		t.Errorf("libraries() in a workspace returned %d patches, want none", len(got))
 	}
 }

@@ -23,8 +23,8 @@ const entry = "package " + linked + `
 func TribuneMain() { main() }
 `
 
-// link returns the patches that link programs into a build, for sim.Main.Package, and flags with which
-// their packages are initialized in their processes only.
+// link returns the patches that link o.Programs into a build, for sim.Main.Package. It also adds a linker flag
+// that defers the initialization of packages that only those programs import until a simulated process runs them.
 func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error) {
 	if len(o.Programs) == 0 {
 		return nil, flags, nil
@@ -77,7 +77,7 @@ func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error
 		nil
 }
 
-// packages returns all packages of which a package is built, with the names that symbols have. The
+// packages returns pkg and its transitive dependencies, keyed by import path as escaped in symbol names. The
 // value is true for packages of the standard library.
 func (t *tool) packages(pkg string, test bool, flags []string) (map[string]bool, error) {
 	list := []string{"-deps", "-f", "{{.ImportPath}}\t{{.Standard}}"}
@@ -91,7 +91,7 @@ func (t *tool) packages(pkg string, test bool, flags []string) (map[string]bool,
 	all := map[string]bool{}
 	for line := range strings.Lines(string(out)) {
 		name, standard, _ := strings.Cut(strings.TrimSpace(line), "\t")
-		name, _, _ = strings.Cut(name, " ") // the variant for a test
+		name, _, _ = strings.Cut(name, " ") // drop the test variant, such as " [x.test]"
 		slash := strings.LastIndexByte(name, '/') + 1
 		all[name[:slash]+strings.ReplaceAll(name[slash:], ".", "%2e")] = standard == "true"
 	}
@@ -112,7 +112,7 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 	if err != nil {
 		return nil, err
 	}
-	// With the folder in a name, each version of a module gets a copy of its own.
+	// The patch's name includes dir, so that each version of the module gets a separate patched copy.
 	patches := []overlay.Patch{{
 		Name: "program in " + dir, Why: "no other package can call func main", File: program + "/tribune_main.go",
 		New: entry,

@@ -19,8 +19,8 @@ type module struct {
 	dir  string // its root
 }
 
-// moduleOf returns the module in which to build a package: the one of the working directory, or for
-// packages of Tribune elsewhere the sources of this program.
+// moduleOf returns the module in which to build pkg. That is the module of the working directory, unless pkg
+// belongs to Tribune and the working directory does not: then it is the source tree this program was built from.
 func moduleOf(pkg string) (module, error) {
 	wd, err := os.Getwd()
 	if err != nil {

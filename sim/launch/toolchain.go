@@ -88,8 +88,8 @@ func (t *tool) modFlags() []string {
 }
 
 // leaveModuleCache replaces the paths of a downloaded toolchain and of downloaded sources of
-// Tribune by links from elsewhere. The go command refuses to overlay files in the module cache, but
-// only checks their names.
+// Tribune with symbolic links outside the module cache. The go command refuses to overlay files in the
+// module cache, but checks only their paths, without resolving links.
 func (t *tool) leaveModuleCache() error {
 	dir, err := t.outsideModuleCache(t.module.dir)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 // a program's module, by a folder or a release, the build uses a temporary go.mod, which pins each library
 // to the version that a build in that module has.
 
-// moduleVersion is a module at a version, or without a version a module of any version or a folder.
+// moduleVersion is a module at a version. If Version is empty, Path is a module at any version, or a folder.
 type moduleVersion struct{ Path, Version string }
 
 func (m moduleVersion) String() string { return strings.TrimSuffix(m.Path+"@"+m.Version, "@") }
@@ -186,8 +186,8 @@ func absolute(base, path string) string {
 	return filepath.Join(base, path)
 }
 
-// keepSettings keeps a program's defaults of GODEBUG, which follow from its version of Go, unless the test
-// has its own.
+// keepSettings carries over a program's GODEBUG defaults, which depend on the Go version in its go.mod, except
+// for the settings that the test's go.mod sets itself.
 func (v *versions) keepSettings(godebug string, test goMod) {
 	for setting := range strings.SplitSeq(godebug, ",") {
 		key, _, ok := strings.Cut(setting, "=")
@@ -217,7 +217,7 @@ func (v *versions) keepReplacements(program *tool, test goMod) error {
 	return nil
 }
 
-// drop leaves the version of a module to the go command.
+// drop unpins a module, so that the go command selects its version, and records why in a note.
 func (v *versions) drop(path, why string) {
 	v.notes = append(v.notes, fmt.Sprintf("the test has a newer version of %v than the program: %s",
 		v.pins[path].moduleVersion, why))
@@ -228,7 +228,7 @@ func (v *versions) drop(path, why string) {
 // failedPackage matches the packages that the go command could not compile or find.
 var failedPackage = regexp.MustCompile(`(?m)^# (\S+)|(?:contain|provides|providing) package ([^\s;:]+)`)
 
-// relax drops the pins with which packages of the test itself failed to build, and reports whether there were any.
+// relax unpins the modules that kept the test's own packages from building, and reports whether it unpinned any.
 // The harness also imports a few libraries, and may need features that an old version lacks.
 func (v *versions) relax(failure string, test []listedPackage) bool {
 	byPath := map[string]listedPackage{}
@@ -280,8 +280,8 @@ func (t *tool) pinned(v *versions, dir string) (*tool, error) {
 		os.WriteFile(filepath.Join(dir, "go.sum"), sums, 0o644))
 }
 
-// withVersions builds with the programs' own versions of their libraries, as far as the test builds with
-// them. It prints the exceptions.
+// withVersions builds with the dependency versions that the programs' own modules select. If the test does not
+// compile with one of them, it retries without that pin and prints a note.
 func (t *tool) withVersions(ctx context.Context, o Options, flags []string) (string, error) {
 	v, err := t.programVersions(o, flags)
 	if err != nil {

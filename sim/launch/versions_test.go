@@ -100,7 +100,7 @@ replace lib.test/chosen => lib.test/chosen v1.2.0
 	}
 	v, err := world.programVersions(Options{Programs: []string{"mine.test/v2"}}, nil)
 	if err != nil || v == nil {
-		t.Fatalf("programVersions() = %v, %v", v, err)
+		t.Fatalf("programVersions() = %v, %v; want versions to pin", v, err)
 	}
 	pinned, err := world.pinned(v, t.TempDir())
 	if err != nil {
@@ -123,14 +123,14 @@ replace lib.test/chosen => lib.test/chosen v1.2.0
 		"lib.test/chosen": "lib.test/chosen@v1.2.0", // the test's go.mod decides
 	}
 	if !maps.Equal(got, want) {
-		t.Errorf("the build has %v, want %v", got, want)
+		t.Errorf("listPackages() with pinned versions: modules = %v, want %v", got, want)
 	}
 	if !strings.Contains(godebug, "httpmuxgo121=1") || strings.Contains(godebug, "asynctimerchan") {
-		t.Errorf("the build has the GODEBUG %q, want that of Go 1.21 without asynctimerchan", godebug)
+		t.Errorf("listPackages(): DefaultGODEBUG = %q, want Go 1.21's defaults without asynctimerchan", godebug)
 	}
 	for _, name := range []string{"mine/go.mod", "mine/world/go.mod"} {
 		if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || string(text) != files[name] {
-			t.Errorf("%s has changed to:\n%s%v", name, text, err)
+			t.Errorf("after pinned(), %s = %q, %v; want it unchanged: %q", name, text, err, files[name])
 		}
 	}
 }

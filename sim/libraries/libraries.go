@@ -1,6 +1,6 @@
-// Package libraries has patches of released libraries that make worlds with many nodes cheaper. The
-// patches change no result of a library, which `make libraries` tests. They add a file to each library, which calls this
-// module.
+// Package libraries holds patches to third-party libraries that speed up simulations with many nodes. The
+// patches do not change the libraries' behavior; `make libraries` tests that. They add one file to each library,
+// with helpers that call into this module.
 //
 // Agents gossip through hashicorp/serf and hashicorp/memberlist. While a large pool starts, every agent
 // receives messages about every other one dozens of times, and handling them takes most of the processor time.

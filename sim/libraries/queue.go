@@ -24,7 +24,8 @@ func (r Rank) before(o Rank) bool {
 }
 
 // Queue replaces the B-tree of memberlist's TransmitLimitedQueue. In a large world, a node's messages are rarely in the
-// processor's cache. So the ranks are contiguous, and a search touches no message. The zero value is empty.
+// processor's cache. So Queue stores the ranks in one contiguous slice, and a search dereferences no message. The zero
+// value is empty.
 type Queue[T any] struct {
 	entries []entry[T] // the first message is at the end, since most changes are near it
 }
@@ -83,7 +84,8 @@ func (q *Queue[T]) Take(taken []T, overhead, limit int) []T {
 	return taken
 }
 
-// PutAll is Put for messages in the order of their ranks. It moves the other entries once for each run of adjacent ones.
+// PutAll is like calling Put for each of the messages, which must be sorted by rank. It shifts the existing entries
+// only once for each run of messages that end up adjacent.
 func (q *Queue[T]) PutAll(messages []T, rank func(T) Rank) {
 	for len(messages) > 0 {
 		end, found := q.find(rank(messages[0]))

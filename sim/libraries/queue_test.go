@@ -23,8 +23,8 @@ func (b *broadcast) Message() []byte                       { return []byte(b.tex
 func (b *broadcast) Invalidates(memberlist.Broadcast) bool { return false }
 func (b *broadcast) Finished()                             {}
 
-// TestQueueSendsAsMemberlist compares a Queue with the queue of the released library. Its message IDs
-// restart whenever it is empty, even while it fills a packet, so messages can have equal ranks.
+// TestQueueSendsAsMemberlist compares a Queue with memberlist's unpatched queue. The latter restarts its message
+// IDs whenever it is empty, even while it fills a packet, so messages can have equal ranks.
 func TestQueueSendsAsMemberlist(t *testing.T) {
 	const transmits = 4
 	rapid.Check(t, func(t *rapid.T) {
@@ -58,7 +58,7 @@ func TestQueueSendsAsMemberlist(t *testing.T) {
 					b.rank.Transmits++
 				}
 				if got, want := fmt.Sprint(got), fmt.Sprintf("%s", released.GetBroadcasts(overhead, limit)); got != want {
-					t.Fatalf("the packet has %s, want %s", got, want)
+					t.Fatalf("Take(nil, %d, %d) = %s, want %s", overhead, limit, got, want)
 				}
 				if q.Len() == 0 {
 					id = 0
@@ -78,7 +78,7 @@ func TestQueueSendsAsMemberlist(t *testing.T) {
 			},
 			"": func(t *rapid.T) {
 				if q.Len() != released.NumQueued() {
-					t.Fatalf("%d messages, want %d", q.Len(), released.NumQueued())
+					t.Fatalf("Len() = %d, want %d", q.Len(), released.NumQueued())
 				}
 			},
 		})

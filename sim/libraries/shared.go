@@ -8,7 +8,7 @@ import (
 	"tribune/sim/detrt"
 )
 
-// Shared keeps the values of recent messages, for all nodes together. The nodes of a world are goroutines of one
+// Shared caches the decoded values of recent messages across all nodes. The nodes of a world are goroutines of one
 // process, and each message of a gossip pool reaches all of them many times. It is safe for concurrent use.
 type Shared[T any] struct {
 	decode func([]byte) (T, error)
@@ -24,8 +24,8 @@ type message[T any] struct {
 // result must depend on nothing else.
 func NewShared[T any](decode func([]byte) (T, error)) *Shared[T] { return &Shared[T]{decode: decode} }
 
-// Value returns the value of a message, or the error of decode. Other nodes may have the same value, so nothing that
-// it refers to may be changed.
+// Value returns the value of a message, or the error of decode. Other nodes may hold the same value, so the caller
+// must not modify anything that it refers to.
 func (s *Shared[T]) Value(text []byte) (T, error) {
 	slot := &s.recent[int(crc32.ChecksumIEEE(text))%len(s.recent)]
 	if m := slot.Load(); m != nil && bytes.Equal(m.text, text) {
@@ -33,7 +33,8 @@ func (s *Shared[T]) Value(text []byte) (T, error) {
 	}
 	var value T
 	var err error
-	// Use detrt.OutOfBand, since the random numbers of a node must not depend on the messages of other nodes.
+	// Decode out of band: whether this call misses the cache depends on other nodes, and must not affect this
+	// node's random numbers.
 	detrt.OutOfBand(func() { value, err = s.decode(text) })
 	if err == nil {
 		slot.Store(&message[T]{bytes.Clone(text), value})

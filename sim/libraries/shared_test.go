@@ -52,6 +52,7 @@ func TestSharedDecodesOnce(t *testing.T) {
 	first, _ := shared.Value([]byte("a member"))
 	second, _ := shared.Value([]byte("a member"))
 	if times != 1 || &first[0] != &second[0] {
-		t.Errorf("decoded %d times, as %q and %q; want once, and one shared slice", times, first, second)
+		t.Errorf("two calls of Value() decoded %d times and returned %q and %q; want once, and one shared slice",
+			times, first, second)
 	}
 }

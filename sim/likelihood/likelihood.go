@@ -130,8 +130,9 @@ func measure(ctx context.Context, o Options, at time.Duration) (Point, error) {
 	return p, nil
 }
 
-// Rise returns the two points between which the run went wrong: the closest two with at least half of the largest
-// rise, among those whose confidence intervals do not overlap. It reports whether there are any.
+// Rise returns the two points between which the run went wrong. It considers the pairs of points between which the
+// share of failures rises significantly, meaning that their confidence intervals do not overlap. Of the pairs with at
+// least half of the largest rise, it returns the one closest in time. ok is false if no rise is significant.
 func (c Curve) Rise() (from, to Point, ok bool) {
 	rise := func(a, b Point) float64 {
 		_, high := a.Interval()
@@ -156,7 +157,7 @@ func (c Curve) Rise() (from, to Point, ok bool) {
 	return from, to, ok
 }
 
-// likely is the probability from which a failure needs no explanation.
+// likely is the minimum probability at which Summary says that a failure was likely from the start.
 const likely = 0.25
 
 // Summary describes the curve in one sentence.

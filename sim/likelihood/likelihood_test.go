@@ -14,7 +14,7 @@ import (
 	"tribune/sim/likelihood"
 )
 
-// failing is a run whose futures fail with a probability that depends on their moment.
+// failing returns an Options.Fails whose futures fail with a probability that depends on when they branch.
 func failing(probability func(time.Duration) float64) func(context.Context, time.Duration, uint64) (bool, error) {
 	return func(_ context.Context, at time.Duration, seed uint64) (bool, error) {
 		return rand.New(rand.NewPCG(uint64(at), seed)).Float64() < probability(at), nil
@@ -41,7 +41,7 @@ func TestEstimateFindsAStep(t *testing.T) {
 		}
 		for i := 1; i < len(c); i++ {
 			if c[i].At <= c[i-1].At {
-				t.Fatalf("curve %v is not sorted", c)
+				t.Fatalf("Estimate() = %v, want points sorted by time", c)
 			}
 		}
 	})
@@ -65,7 +65,7 @@ func TestSummary(t *testing.T) {
 		}
 		o.Parallel = 4
 		if got, _ := likelihood.Estimate(t.Context(), o); !slices.Equal(got, curve) {
-			t.Errorf("%s: in parallel the curve is %v, want %v", c.name, got, curve)
+			t.Errorf("%s: Estimate() with Parallel 4 = %v, want %v", c.name, got, curve)
 		}
 	}
 }

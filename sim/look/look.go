@@ -1,7 +1,7 @@
 // Package look takes a snapshot of a stopped run: the processes, disks, sockets and goroutines of its nodes, and
 // the state that their programs report.
 //
-//   - look.go: the snapshot, which is plain data and leaves the process of the run.
+//   - look.go: the snapshot, which is plain data that the run's process sends to its parent.
 //   - take.go: taking it, in the run's process, from an idle world.
 package look
 
@@ -17,7 +17,7 @@ import (
 // Stop is the moment at which to take a snapshot.
 type Stop struct {
 	Event uint64        // the number of the last event before the moment, from 0
-	After time.Duration // since that event
+	After time.Duration // virtual time since that event
 }
 
 // Deprecated: Use [Snapshot].
@@ -27,7 +27,7 @@ type Seen = Snapshot
 type Snapshot struct {
 	At          time.Duration // true virtual time since the world began
 	Events      uint64        // number of events recorded until then
-	Fingerprint string        // of those events
+	Fingerprint string        // fingerprint of those events
 	Nodes       []Node        // sorted by name
 	Goroutines  string        // a dump of all goroutines, in the format of runtime.Stack
 }
@@ -65,7 +65,7 @@ func Part[T any](n *Node, part string) *T {
 		return nil
 	}
 	v := new(T)
-	if json.Unmarshal(text, v) != nil { // another build encoded it
+	if json.Unmarshal(text, v) != nil { // a different build may have encoded it differently
 		return nil
 	}
 	return v

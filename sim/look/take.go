@@ -30,7 +30,7 @@ type pendingQuery struct {
 // Take takes a snapshot of an idle world (sim.World.Settle). The function queries lists the queries for a
 // running node. The snapshot changes the world: a query may change counters, or block forever.
 func Take(w *sim.World, queries func(*sim.Node) []Query) Snapshot {
-	// Goroutines first, since the queries start some.
+	// Dump the goroutines first, since the queries start new ones.
 	snapshot := Snapshot{At: w.Now(), Goroutines: goroutines()}
 	var all []*pendingQuery
 	for i, n := range w.Nodes() {

@@ -1,4 +1,4 @@
-// Package mutants keeps an import path of release 0.1.0.
+// Package mutants forwards to tribune/scenarios/mutants, so that code written for release 0.1.0 still compiles.
 //
 // Deprecated: Use [tribune/scenarios/mutants].
 package mutants

@@ -81,7 +81,7 @@ func TestPatchStandardLibraryAndModule(t *testing.T) {
 		"main/kv/kv.go":          "package kv\n\nconst x = 2\n",
 	} {
 		if text := got[filepath.Join(filepath.Dir(out), name)]; text != want {
-			t.Errorf("%s: got %q, want %q", name, text, want)
+			t.Errorf("Write() replaced %s with %q, want %q", name, text, want)
 		}
 	}
 	if len(got) != 3 || r.Modfile != "" {
@@ -104,14 +104,14 @@ func TestPatchLibrary(t *testing.T) {
 		filepath.Join(copied, "go.mod"):        "module example.com/lib",
 	} {
 		if b, err := os.ReadFile(name); err != nil || !strings.Contains(string(b), want) {
-			t.Errorf("%s: got %q, %v; want %q in it", name, b, err, want)
+			t.Errorf("after Write(), %s = %q, %v; want %q in it", name, b, err, want)
 		}
 	}
 	if got := replaced(t, r); len(got) != 0 {
-		t.Errorf("files of a library must not be in the overlay: %v", got)
+		t.Errorf("Write() put %v in the overlay, want no files of a library", got)
 	}
 	if _, err := os.Stat(filepath.Join(copied, "sub", "sub_test.go")); err == nil {
-		t.Error("tests were copied")
+		t.Error("Write() copied sub_test.go, want no test files")
 	}
 }
 
@@ -133,7 +133,7 @@ func TestPatchLibraryReplacedByRelease(t *testing.T) {
 	}
 	b, err := os.ReadFile(r.Modfile)
 	if got := string(b); err != nil || strings.Contains(got, "v1.0.0") || !strings.Contains(got, kept) {
-		t.Errorf("the go.mod is %q, %v; want only the replacement of example.com/lib removed", got, err)
+		t.Errorf("Write() wrote the go.mod %q, %v; want only the replacement of example.com/lib removed", got, err)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestPatchReplacedLibrary(t *testing.T) {
 	}
 	text := replaced(t, r)[filepath.Join(filepath.Dir(out), "lib@v1", "raft.go")]
 	if !strings.Contains(text, "y = 2") || r.Modfile != "" {
-		t.Errorf("patched file = %q, modfile %q; want y = 2 and no modfile", text, r.Modfile)
+		t.Errorf("Write(): patched file = %q, modfile %q; want y = 2 and no modfile", text, r.Modfile)
 	}
 }
 
@@ -173,10 +173,10 @@ func TestPatchThatDoesNotFit(t *testing.T) {
 		roots, out := sources(t)
 		r, err := Write(out, roots, []Patch{c.patch})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%+v: got %v, want %q", c.patch, err, c.want)
+			t.Errorf("Write(%+v) = %v, want an error containing %q", c.patch, err, c.want)
 		}
 		if _, err := os.Stat(filepath.Join(out, "overlay.json")); err == nil || r != (Result{}) {
-			t.Errorf("%+v: an overlay was written", c.patch)
+			t.Errorf("Write(%+v) = %+v, want a zero Result and no overlay.json", c.patch, r)
 		}
 	}
 }
@@ -215,7 +215,7 @@ func TestWriteSkipsUnchangedFiles(t *testing.T) {
 	found := forEachFile(func(name string) error {
 		info, err := os.Stat(name)
 		if err == nil && time.Since(info.ModTime()) < time.Minute {
-			t.Errorf("%s was rewritten", name)
+			t.Errorf("second Write() rewrote %s, want it untouched", name)
 		}
 		return err
 	})

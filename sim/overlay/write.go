@@ -96,7 +96,7 @@ func (w *writer) locate(p Patch) (string, error) {
 	return filepath.Join(dir, file), nil
 }
 
-// standard reports whether a package is one of the standard library: its path begins with a folder of it.
+// standard reports whether pkg is in the standard library: its first path element is a folder of GOROOT/src.
 func (w *writer) standard(pkg string) bool {
 	first, _, _ := strings.Cut(pkg, "/")
 	_, err := os.Stat(filepath.Join(w.roots.GOROOT, "src", first))
@@ -217,7 +217,7 @@ func (w *writer) modfile(file string) error {
 	}
 	text := string(mod)
 	for _, module := range sortedKeys(w.libraries) {
-		// The copy is made from the module's replacement, if it has one, and the go command allows no second one.
+		// Remove any existing replace directive: the copy was made from its target, and duplicates are an error.
 		replaced := regexp.MustCompile(`(?m)^[ \t]*(replace[ \t]+)?"?` + regexp.QuoteMeta(module) + `"?([ \t]+v\S+)?[ \t]+=>.*$`)
 		text = replaced.ReplaceAllString(text, "")
 		text += fmt.Sprintf("\nreplace %s => %s\n", module, filepath.Join(w.copies(), filepath.FromSlash(module)))

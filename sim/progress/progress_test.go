@@ -50,7 +50,7 @@ func TestLine(t *testing.T) {
 				l.Clear()
 				l.Clear()
 				if got := out.String(); got != c.want {
-					t.Errorf("written %q, want %q", got, c.want)
+					t.Errorf("Show and Clear wrote %q, want %q", got, c.want)
 				}
 			})
 		})

@@ -18,7 +18,7 @@ type input struct {
 	Input json.RawMessage // the system's input
 }
 
-// The parts of a run's output. Each has its kind, its length in four bytes, and its bytes.
+// The kinds of parts in a run's output. A part is its kind (1 byte), its length (4 bytes, big-endian) and its payload.
 const (
 	partProgress = 'p'
 	partLine     = 'l'

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// written returns the output of a process that write fills.
+// written returns the bytes that write sends to an Output.
 func written(write func(*Output) error) *bytes.Buffer {
 	var b bytes.Buffer
 	if err := write(&Output{&b}); err != nil {
@@ -56,7 +56,7 @@ func TestReceiveRefusal(t *testing.T) {
 	}
 }
 
-// fullDisk is a disk without space.
+// fullDisk is a writer that always fails.
 type fullDisk struct{}
 
 func (fullDisk) Write([]byte) (int, error) { return 0, io.ErrShortWrite }

@@ -30,11 +30,11 @@ type Order = Spec
 
 // Spec is the specification of a run.
 type Spec struct {
-	Name string // of the system, for errors
-	Seed uint64 // for errors
+	Name string // the system's name, for error messages
+	Seed uint64 // for error messages only
 
 	Binary  string // the program that executes the run; "": the running program
-	Child   string // the name of its function in the table for launch.ChildMain, see Child
+	Child   string // the key in the binary's table for launch.ChildMain; see func Child
 	Input   any    // the input of that function, sent as JSON
 	Perturb launch.Perturb
 	Watch   time.Duration // maximum real time without progress of virtual time; 0: a minute
@@ -54,7 +54,7 @@ type Options struct {
 type Facts struct {
 	Fingerprint string
 	Virtual     time.Duration
-	Healed      time.Duration // the end of all faults
+	Healed      time.Duration // when the fault phase ended and all faults were healed
 	Events      uint64        // number of events that the world's queue ran
 	Carried     uint64        // bytes that the network delivered
 	PeakMemory  uint64        // peak resident memory of the run's process, in bytes
@@ -64,7 +64,7 @@ type Facts struct {
 	Blocks      []explore.Moment `json:",omitempty"` // with Options.Blocks
 	Violations  []sim.Violation
 	Turns       sim.Turns
-	Stderr      string // of the run's process, with the stacks of nodes that panicked
+	Stderr      string // standard error of the run's process, with the stacks of nodes that panicked
 }
 
 // Deprecated: Use [ExitError].
@@ -73,7 +73,7 @@ type Death = ExitError
 // ExitError is the error of a run whose process ended without a result: after a panic, for
 // lack of memory, because its virtual time did not advance, or by a signal.
 type ExitError struct {
-	Name   string // of the system
+	Name   string // the system's name
 	Seed   uint64
 	Err    error  // the exit error of the process
 	Output string // its standard error: the cause, and the stacks of its goroutines

@@ -39,15 +39,15 @@ type Plan struct {
 	World    sim.Options         // the run sets Trace, Stop and Refused
 	Cast     nemesis.Topology    // the topology; the run records the hits of its triggers
 	Faults   []nemesis.Fault     // the run reports those that were never injected
-	Branches []nemesis.Branch    // with further faults
+	Branches []nemesis.Branch    // the branches, whose faults are reported too
 	Strikes  []nemesis.Injection // the injections, generated from Faults
-	Duration time.Duration       // of the fault phase
+	Duration time.Duration       // length of the fault phase
 	// New creates the nodes, and the faults with their triggers armed (Nemesis.Arm).
 	New func(*sim.World) System
 }
 
 // Child returns a function for the table of launch.ChildMain. It executes the run that plan describes for a Spec's
-// Input. Plan may keep the output, for progress and lines.
+// Input. The function plan may keep out, to send progress and log lines during the run.
 func Child(plan func(in []byte, out *Output) (Plan, error)) launch.Main {
 	return func(text []byte, to io.Writer) {
 		out := &Output{to}

@@ -11,8 +11,8 @@ type List[C any] struct {
 	From C
 	// Seed returns a pointer to a case's seed.
 	Seed func(*C) *uint64
-	// Seeds is the number of seeds with which each added case is listed; 0: its own seed alone. Large
-	// cases are chaotic: an unrelated change can hide a failure. So a large step is worth several seeds.
+	// Seeds is the number of seeds with which each added case is listed; 0 lists it with its own seed only. In a
+	// large case even an unrelated change can hide a failure, so a big reduction is worth trying with several seeds.
 	Seeds int
 	// Valid reports whether a changed case can run, and may repair it first; nil: every case can run.
 	Valid func(*C) bool

@@ -40,7 +40,7 @@ func Smallest[C any](ctx context.Context, start C, o Options[C]) (C, error) {
 	best := start
 	tried := map[string]bool{o.Key(start): true}
 	// After a success the search continues at the same position in the list: earlier candidates have
-	// mostly failed to help. It returns to the beginning once at the end.
+	// mostly failed to help. At the end of the list it wraps around.
 	at, rejected := 0, 0
 	for ctx.Err() == nil {
 		all := o.Candidates(best)
@@ -82,8 +82,8 @@ type indexed[C any] struct {
 	at int
 }
 
-// nextBatch returns up to maximum untried candidates among the next limit from a position on, and the number of
-// candidates that it has examined.
+// nextBatch examines at most limit candidates, starting at index from and wrapping around. It returns up to maximum
+// of them that have not been tried, and the number that it examined.
 func nextBatch[C any](all []Candidate[C], from, limit, maximum int, tried map[string]bool,
 	key func(C) string) (batch []indexed[C], examined int) {
 	for examined < limit && len(batch) < maximum {

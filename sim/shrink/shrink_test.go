@@ -71,7 +71,7 @@ func TestResultIsMinimal(t *testing.T) {
 		start := rapid.SliceOfN(rapid.IntRange(0, 30), 1, 12).Draw(t, "start")
 		a := rapid.IntRange(0, 4).Draw(t, "divisor")
 		b := rapid.IntRange(1, 40).Draw(t, "sum")
-		fails := func(list []int) bool { // neither monotone nor simple
+		fails := func(list []int) bool { // deliberately not monotone: a shorter list may pass
 			sum := 0
 			for _, v := range list {
 				sum += v
@@ -84,11 +84,11 @@ func TestResultIsMinimal(t *testing.T) {
 		o := options(fails)
 		got := smallest(t, start, o)
 		if !fails(got) {
-			t.Fatalf("Smallest() = %v, which does not fail", got)
+			t.Fatalf("Smallest() = %v, want a case that fails", got)
 		}
 		for _, c := range o.Candidates(got) {
 			if fails(c.Case) {
-				t.Errorf("Smallest() = %v, but the smaller %v also fails", got, c.Case)
+				t.Errorf("Smallest() = %v, want a minimal case; its reduction %v also fails", got, c.Case)
 			}
 		}
 		o.Parallel = 5
@@ -103,7 +103,7 @@ func TestNoCaseRunsTwice(t *testing.T) {
 	o := options(func(list []int) bool {
 		key := fmt.Sprint(list)
 		if seen[key] {
-			t.Errorf("%s ran twice", key)
+			t.Errorf("Smallest() called Fails(%s) twice, want once", key)
 		}
 		seen[key] = true
 		return slices.Contains(list, 7)

@@ -58,7 +58,7 @@ func ParsePredicate(text string) (p Predicate, err error) {
 	return p, nil
 }
 
-// oneLine replaces control characters, so that the mark of an error stays below its place.
+// oneLine replaces control characters, so that the caret of an error message lines up with the text.
 func oneLine(r rune) rune {
 	if unicode.IsControl(r) {
 		return ' '

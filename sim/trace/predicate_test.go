@@ -41,7 +41,7 @@ func TestPredicate(t *testing.T) {
 	}
 	world, err := trace.ParsePredicate("node=-")
 	if err != nil || !world(0, trace.Event{}) {
-		t.Errorf("node=- is not the world: %v", err)
+		t.Errorf("ParsePredicate(node=-): error = %v, want a predicate that matches an event without a node", err)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestPredicateErrorShowsColumn(t *testing.T) {
 		_, err := trace.ParsePredicate(c.text)
 		var perr *trace.PredicateError
 		if !errors.As(err, &perr) {
-			t.Errorf("parsing %q: error = %v, want a PredicateError", c.text, err)
+			t.Errorf("ParsePredicate(%q) = %v, want a PredicateError", c.text, err)
 			continue
 		}
 		if perr.Column != utf8.RuneCountInString(c.mark) || !strings.Contains(perr.Reason, c.reason) {
@@ -98,13 +98,13 @@ func FuzzPredicate(f *testing.F) {
 			p(1, trace.Event{Kind: trace.Log, Node: "s1"})
 			not, err := trace.ParsePredicate("not (" + text + ")")
 			if err != nil || not(1, trace.Event{Kind: trace.Log}) == p(1, trace.Event{Kind: trace.Log}) {
-				t.Errorf("the negation of %q has the same result, or fails: %v", text, err)
+				t.Errorf("ParsePredicate(not (%s)): error = %v, want a predicate with the opposite result", text, err)
 			}
 			return
 		}
 		var perr *trace.PredicateError
 		if !errors.As(err, &perr) || perr.Column < 0 || perr.Column > utf8.RuneCountInString(perr.Text) {
-			t.Errorf("parsing %q: error = %v, want a PredicateError with a column inside the text", text, err)
+			t.Errorf("ParsePredicate(%q) = %v, want a PredicateError with a column inside the text", text, err)
 		}
 	})
 }

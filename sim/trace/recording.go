@@ -14,9 +14,9 @@ import (
 
 // The compact form of a trace begins with the line magic. Then each event has: the time since the
 // previous event (varint, nanoseconds), the kind (one byte), size (varint), sum (uvarint), the time
-// in transit (varint, nanoseconds), and node, peer and text as strings. A string is either one plus
-// the number of an earlier string (uvarint), or zero, its length and its bytes. In the second case
-// it gets the next number, up to maxStrings.
+// in transit (varint, nanoseconds), and node, peer and text as strings. Strings are interned: a
+// uvarint n > 0 refers to entry n-1 of the string table. A zero is followed by the length (uvarint)
+// and the bytes of a new string, which is appended to the table unless that has maxStrings entries.
 const (
 	magic      = "tribune trace 2\n"
 	maxStrings = 1 << 16

@@ -77,7 +77,7 @@ func TestFingerprintDiffersForEveryDifference(t *testing.T) {
 		one, a := record(events, 0)
 		two, _ := record(events, 5)
 		if one.Fingerprint() != two.Fingerprint() {
-			t.Fatal("two fingerprints for equal events")
+			t.Fatalf("Fingerprint() of equal events = %s and %s, want them equal", one.Fingerprint(), two.Fingerprint())
 		}
 		if len(events) == 0 {
 			return
@@ -87,11 +87,11 @@ func TestFingerprintDiffersForEveryDifference(t *testing.T) {
 		changed[at].Size++
 		other, b := record(changed, 0)
 		if other.Fingerprint() == one.Fingerprint() {
-			t.Fatal("one fingerprint for different events")
+			t.Fatalf("Fingerprint() = %s after changing event %d, want a different one", other.Fingerprint(), at)
 		}
 		index, ea, eb, err := trace.Diff(trace.NewReader(bytes.NewReader(a)), trace.NewReader(bytes.NewReader(b)))
 		if err != nil || index != uint64(at) || *ea != events[at] || *eb != changed[at] {
-			t.Fatalf("the first difference is at %d, want %d (%v)", at, index, err)
+			t.Fatalf("Diff() = %d, %v, %v, %v; want %d, %v, %v", index, ea, eb, err, at, events[at], changed[at])
 		}
 	})
 }
@@ -148,7 +148,7 @@ func TestFormatMatchesLegend(t *testing.T) {
 				At: 1500 * time.Millisecond, Node: "s1", Kind: k, Peer: "s2", Size: 40, Sum: 0xabc, Text: "why",
 			}))
 		if !strings.Contains(trace.Legend, k.String()) {
-			t.Errorf("the legend does not explain %s", k)
+			t.Errorf("Legend does not mention the kind %s", k)
 		}
 		if parsed, err := trace.ParseKind(k.String()); err != nil || parsed != k {
 			t.Errorf("ParseKind(%q) = %v, %v; want %v", k.String(), parsed, err, k)
@@ -189,7 +189,8 @@ func TestFilter(t *testing.T) {
 	worldEvent := e
 	worldEvent.Node, worldEvent.Peer = "", ""
 	if !world.Match(worldEvent) || world.Match(e) || (trace.Filter{Node: "s1"}).Match(worldEvent) {
-		t.Error("the filter - does not select exactly the events of the world")
+		t.Errorf("Match() of - with a world event, - with an event of s1, s1 with a world event = %t, %t, %t; "+
+			"want true, false, false", world.Match(worldEvent), world.Match(e), trace.Filter{Node: "s1"}.Match(worldEvent))
 	}
 }
 
@@ -204,7 +205,7 @@ func TestFilterFindsFaultsOfNode(t *testing.T) {
 	} {
 		e := trace.Event{Kind: trace.Fault, Text: text}
 		if got := (trace.Filter{Node: "s1"}).Match(e); got != want {
-			t.Errorf("%q is about s1: %t, want %t", text, got, want)
+			t.Errorf("Filter{Node: s1}.Match(fault %q) = %t, want %t", text, got, want)
 		}
 	}
 }
@@ -282,7 +283,7 @@ func TestJSONMatchesLegend(t *testing.T) {
 	}
 	for name := range fields {
 		if !strings.Contains(trace.JSONLegend, "\n  "+name+" ") {
-			t.Errorf("the legend does not explain %s", name)
+			t.Errorf("JSONLegend does not list the field %s", name)
 		}
 	}
 	if got, _ := trace.JSON(trace.Event{Kind: trace.Fault}); string(got) != `{"at":0,"kind":"fault"}` {

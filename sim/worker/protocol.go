@@ -26,7 +26,7 @@ type Hello struct {
 	Input   string // the digest of everything else that determines the search
 }
 
-// Request has one of Add, Run and Shrink.
+// Request is a message from the campaign. Exactly one of Add, Run and Shrink is set.
 type Request struct {
 	ID     uint64  `json:",omitempty"` // zero for Add, which has no response
 	Add    *Entry  `json:",omitempty"` // an entry for the corpus from which later cases are generated
@@ -37,7 +37,7 @@ type Request struct {
 // Response has the result of the request with the same ID, or an error.
 type Response struct {
 	ID     uint64
-	Error  string  `json:",omitempty"` // the program cannot do its work, whatever the case
+	Error  string  `json:",omitempty"` // an error of the worker itself, not a failure of the case
 	Run    *Result `json:",omitempty"`
 	Shrunk *Shrunk `json:",omitempty"`
 }
@@ -67,7 +67,7 @@ type Failure struct {
 // Shrink requests a smaller case that fails in the same way.
 type Shrink struct {
 	Failure Failure
-	Limit   time.Duration // of real time
+	Limit   time.Duration // real time allowed for shrinking
 }
 
 // Shrunk is the result of shrinking.

@@ -42,7 +42,7 @@ const (
 	responseFD = 4
 )
 
-// repeatEvery is the interval of the cases that run twice, to check determinism.
+// One case in repeatEvery runs twice, to check determinism.
 const repeatEvery = 50
 
 // Serve works for the campaign that has started this program, until the campaign or the context ends.
@@ -65,7 +65,7 @@ func (s Search[C]) serve(ctx context.Context, requests io.ReadCloser, responses 
 	defer cancel()
 	running.Go(func() {
 		<-ctx.Done()
-		_ = requests.Close() // only read
+		_ = requests.Close() // unblocks Decode below
 	})
 
 	var mu sync.Mutex // guards out
@@ -83,7 +83,7 @@ func (s Search[C]) serve(ctx context.Context, requests io.ReadCloser, responses 
 			return fmt.Errorf("read from the campaign: %w", err)
 		}
 		if r.Add != nil {
-			// The corpus outlives builds, and this one may no longer accept a case.
+			// The corpus outlives builds, so skip any case that this build cannot parse.
 			if c, err := s.Parse([]byte(r.Add.Case)); err == nil {
 				corpus = append(corpus, entry[C]{c, r.Add.Features})
 			}
@@ -153,7 +153,8 @@ func (s Search[C]) run(ctx context.Context, number uint64, corpus []entry[C]) (*
 	return &result, nil
 }
 
-// shrink does not fail: another worker would do no better, and the finding stands without a smaller case.
+// shrink reports errors only in Shrunk.Description: a retry on another worker would fail too, and the finding is
+// valid without a smaller case.
 func (s Search[C]) shrink(ctx context.Context, r Shrink) *Shrunk {
 	c, err := s.Parse([]byte(r.Failure.Case))
 	var description string

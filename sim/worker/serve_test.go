@@ -151,7 +151,7 @@ func TestAbandonedRequestHasNoResponse(t *testing.T) {
 	}
 	var r Response
 	if err := s.in.Decode(&r); !errors.Is(err, io.EOF) {
-		t.Errorf("after the last request: %+v, %v; want EOF", r, err)
+		t.Errorf("Decode() after closing the requests = %+v, %v; want EOF", r, err)
 	}
 }
 
