@@ -23,7 +23,7 @@ import (
 	"tribune/impl/text"
 )
 
-// resetFile, in the leader's data directory, allows another bootstrap if it holds the reset index.
+// resetFile names a file in the leader's data directory. If it holds the reset index, ACLs can be bootstrapped again.
 const resetFile = "acl-bootstrap-reset"
 
 // aclTable returns the endpoints for tokens, policies and roles.

@@ -12,7 +12,7 @@ import (
 
 const (
 	aclMaintenanceInterval = time.Second
-	maxExpiredBatch        = 4096 // tokens that one command deletes
+	maxExpiredBatch        = 4096 // maximum number of expired tokens that one command deletes
 )
 
 // leadACLs does the leader's ACL work until ctx ends. It starts over after a restore, which may
@@ -36,7 +36,7 @@ func (s *Server) leadACLs(ctx context.Context) {
 }
 
 // maintainACLs activates ACLs as soon as possible, and deletes expired tokens. The state machine has
-// no clock, so it accepts a token until the command that deletes it.
+// no clock, so it accepts an expired token until it applies the deletion.
 func (s *Server) maintainACLs(ctx context.Context) {
 	tick := time.NewTicker(aclMaintenanceInterval)
 	defer tick.Stop()
@@ -65,7 +65,7 @@ func (s *Server) activateACLs(ctx context.Context) error {
 	if !s.config.ACL.Enabled || s.secondary() {
 		return nil
 	}
-	s.acl.activating.Lock() // a late second command would reset the anonymous token
+	s.acl.activating.Lock() // a concurrent call could create the anonymous token again, undoing changes to it
 	defer s.acl.activating.Unlock()
 	tx := s.fsm.Store().Read()
 	if err := s.commitACLBatch(ctx, aclstate.MissingBuiltins(tx, time.Now())); err != nil {
@@ -89,8 +89,8 @@ func (s *Server) activateACLs(ctx context.Context) error {
 	return nil
 }
 
-// commitACLBatch commits the leader's own changes, unless its term has ended. The first ACL command
-// of a log is always one of these.
+// commitACLBatch commits changes that the leader itself originates, unless its term has ended. The first ACL
+// command in the log is always such a batch, so this is where all servers are checked to enforce ACLs.
 func (s *Server) commitACLBatch(ctx context.Context, b aclstate.Batch) error {
 	if b.Len() == 0 || ctx.Err() != nil {
 		return ctx.Err()

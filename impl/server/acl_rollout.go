@@ -14,7 +14,7 @@ import (
 )
 
 // ACLs are enabled one server at a time, and until the last has restarted some servers ignore them.
-// Those may even run a release that would panic on an ACL command. So the log gets its first ACL
+// They may even run a release that would panic on an ACL command. So the log gets its first ACL
 // command, and the cluster its first token, only when all servers enforce ACLs.
 
 // The gossip tags of servers.
@@ -30,7 +30,7 @@ func (c ACLConfig) announce(tags map[string]string) {
 	}
 }
 
-// serversWith returns the addresses of the servers among the members that have a tag.
+// serversWith returns the addresses of this datacenter's servers whose gossip tag is "1".
 func (s *Server) serversWith(tag string) map[string]bool {
 	addresses := map[string]bool{}
 	for _, m := range s.pool.Members() {
@@ -101,8 +101,8 @@ func (s *Server) checkGroupEnforces() error {
 	return nil
 }
 
-// eligibleServers is like servers, but omits those that must not be added to the raft group: once the state
-// has ACL data, they could not read it, or would serve it to anyone.
+// eligibleServers is like servers, but once the state has ACL data it omits new servers that could not decode
+// the data, or would serve it without enforcing ACLs. They must not be added to the raft group.
 func (s *Server) eligibleServers() []gossip.Server {
 	servers := s.servers()
 	if !aclstate.Active(s.fsm.Store().Read()) {

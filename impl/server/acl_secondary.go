@@ -64,7 +64,7 @@ func (s *Server) fetchFromPrimary(ctx context.Context, secret string) (api.ACLId
 		Global: true, QueryOptions: api.QueryOptions{Datacenter: s.config.ACL.Primary, Token: secret},
 	})
 	if err == nil && secret != "" && resp.Token.SecretID != secret {
-		return api.ACLIdentity{}, acl.ErrNotFound // it has just become a local token; see withholdLocalToken
+		return api.ACLIdentity{}, acl.ErrNotFound // withholdLocalToken found a local token and removed the secret
 	}
 	return resp.ACLIdentity, err
 }
@@ -84,14 +84,14 @@ func (s *Server) resolveAtPrimary(ctx context.Context, tx *store.Txn, ws store.W
 }
 
 // awaitReplica resolves a token that may be too new for the replica: if the primary datacenter knows
-// it, the request waits for the copy. The primary's response is not cached, or it would outlive a
-// replicated deletion.
+// it, the request waits until it is replicated. The primary's response is not cached, because the cache
+// entry could outlive a replicated deletion.
 func (s *Server) awaitReplica(ctx context.Context, ws store.WatchSet, secret string) (principal, error) {
 	ctx, cancel := context.WithTimeout(ctx, primaryTimeout)
 	defer cancel()
 	id, err := s.fetchFromPrimary(ctx, secret)
 	if err != nil {
-		return principal{}, acl.ErrNotFound // without the primary, the replica decides
+		return principal{}, acl.ErrNotFound // also if the primary is unreachable: trust the replica
 	}
 	ctx, cancel = context.WithTimeout(ctx, replicaWait)
 	defer cancel()
@@ -102,7 +102,7 @@ func (s *Server) awaitReplica(ctx context.Context, ws store.WatchSet, secret str
 			p.awaited = tx
 			return p, err
 		}
-		_ = s.fsm.Store().Wait(ctx, arrival) // the error is that of ctx
+		_ = s.fsm.Store().Wait(ctx, arrival) // fails only when ctx ends, which ends the loop
 	}
 	// Replication is stuck, and this may be the token that is needed to repair it.
 	rights, err := acl.Compile(s.acl.realm, id)
@@ -119,7 +119,7 @@ func (s *Server) withholdLocalToken(c *call) {
 	}
 }
 
-// A relay hands a request to the primary datacenter, unless a secondary one can handle it. It runs
+// A relay forwards a request to the primary datacenter, unless this secondary one can handle it. It runs
 // before authorization, which is up to the datacenter that handles the request.
 type relay func(context.Context, *call) (relayed bool, err error)
 
@@ -140,7 +140,7 @@ func (s *Server) relayReadUnless(replicated func(*store.Txn) bool) relay {
 	}
 }
 
-// relayWrite is the relay for all ACL writes but those of local tokens. It waits for the write to be
+// relayWrite relays all ACL writes except writes of local tokens. It waits for the write to be
 // replicated to this datacenter, so that the client can read it here.
 func (s *Server) relayWrite(ctx context.Context, c *call) (bool, error) {
 	r := *c.Request.(*api.ACLApplyRequest)

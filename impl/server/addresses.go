@@ -16,13 +16,13 @@ import (
 //
 // A server ID belongs to one address. If live servers at two addresses have the same ID, one of
 // them runs on a copy of the other's data directory: a cloned machine, or a backup in the wrong
-// place. Both could vote under that ID, but their logs differ. So the book keeps the address that it saw first.
+// place. Both servers could vote under that ID with different logs, so the book keeps the address that it saw first.
 type addressBook struct {
 	log *slog.Logger
 
 	mu     sync.Mutex
 	byID   map[string]addressEntry
-	copies map[string]bool // addresses of copies that were logged
+	copies map[string]bool // duplicates that have been logged, keyed by address+ID
 }
 
 // addressEntry is the address and state of a server.
@@ -42,7 +42,7 @@ func (b *addressBook) init(group []consensus.Server) {
 	}
 }
 
-// update records the servers' current addresses, and returns servers with the copies removed.
+// update records the servers' current addresses, and returns servers without the live duplicates of an ID.
 func (b *addressBook) update(servers []gossip.Server) []gossip.Server {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -64,7 +64,7 @@ func (b *addressBook) update(servers []gossip.Server) []gossip.Server {
 	})
 }
 
-// logDuplicate logs a copy, once.
+// logDuplicate logs a server with a duplicate ID, once per ID and address.
 func (b *addressBook) logDuplicate(id, address string) {
 	if b.copies[address+id] {
 		return
@@ -78,7 +78,7 @@ func (b *addressBook) logDuplicate(id, address string) {
 		"id", id, "server", b.byID[id].address, "refused", address)
 }
 
-// lookup returns the address of a server's port, "" if unknown.
+// lookup returns the host:port of the server with an ID, or "" if it is unknown.
 func (b *addressBook) lookup(id string) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -15,8 +15,8 @@ import (
 	"tribune/impl/store"
 )
 
-// caRoots lists the root certificates. The leader creates the first one at the first request: a
-// cluster without certificates has no key to protect.
+// caRoots lists the root certificates. The leader creates the first root lazily, so that a cluster that
+// never uses certificates has no private key to protect.
 func (s *Server) caRoots(ctx context.Context, c *call, _ api.QueryOptions) (api.CARootsResponse, error) {
 	if c.ended != nil {
 		if _, err := s.signer(ctx); err != nil {
@@ -109,7 +109,7 @@ func (s *Server) signer(ctx context.Context) (api.CAKey, error) {
 		After: old.CreateIndex}); err != nil {
 		return api.CAKey{}, err
 	}
-	all, _, err = authority.Read(s.fsm.Store().Read(), nil) // another request may have been first
+	all, _, err = authority.Read(s.fsm.Store().Read(), nil) // a concurrent request may have installed its root first
 	return authority.Active(all), err
 }
 

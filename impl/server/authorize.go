@@ -24,11 +24,11 @@ type ACLConfig struct {
 	Enabled           bool
 	DefaultAllow      bool
 	DownPolicy        aclcache.DownPolicy
-	TTL               time.Duration // of rights that were resolved elsewhere
+	TTL               time.Duration // how long rights that another server resolved are cached
 	KeyListPolicy     bool          // listing keys needs the level "list"
 	InitialManagement string        // secret of a management token to create; may be empty
 	InitialTokens     []InitialToken
-	Primary           string // datacenter; empty: this one
+	Primary           string // name of the primary datacenter; empty means this datacenter
 	TokenReplication  bool
 	Tokens            *agenttoken.Store // holds the replication token; required in a secondary datacenter
 }
@@ -61,8 +61,8 @@ type principal struct {
 	rights  *acl.Authorizer
 	stored  *aclstate.Token  // in this server's state
 	fetched *api.ACLIdentity // from the primary datacenter
-	recheck time.Time        // when the rights may have changed although the state has not; zero: never
-	// awaited is the later state in which stored arrived, if the request had to wait for its replication. The
+	recheck time.Time        // when to resolve the token again even if the state is unchanged; zero means never
+	// awaited is set if the request waited for the token to be replicated: it is the state that has the token. The
 	// request must continue with that state: an earlier one may lack the token's policies and roles.
 	awaited *store.Txn
 }
@@ -71,7 +71,7 @@ type principal struct {
 var errUnknownHere = fmt.Errorf("%w to tell whether the token exists", errTooStale)
 
 // authorize resolves the token of c in the state of tx, and checks the right that c needs. It adds
-// all that the rights depend on to ws, which may be nil.
+// the watch channels of everything that the rights depend on to ws, which may be nil.
 func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store.WatchSet) (err error) {
 	switch {
 	case !s.config.ACL.Enabled || c.endpoint.allowed == nil:
@@ -140,7 +140,7 @@ func (s *Server) Authorize(ctx context.Context, secret string) (*acl.Authorizer,
 }
 
 // resolveAnywhere resolves a secret whether or not this server leads. It treats the server's state as
-// a cache, and asks the leader if that lacks the token or is older than the TTL.
+// a cache, and asks the leader if the state lacks the token or is older than the TTL.
 func (s *Server) resolveAnywhere(ctx context.Context, secret string) (*acl.Authorizer, error) {
 	fresh := s.age() <= s.config.ACL.TTL
 	local, err := s.resolve(ctx, s.fsm.Store().Read(), nil, secret)
@@ -173,7 +173,7 @@ func (s *Server) awaitChange(ctx context.Context, c *call, ws store.WatchSet) er
 }
 
 // commitAs commits a client's command, so that the state machine checks the client's rights again.
-// It removes the secret from the request, which must be a pointer if it has one.
+// It removes the token's secret from req, so a request that carries a token must be passed as a pointer.
 func (s *Server) commitAs(ctx context.Context, c *call, t fsm.Type, req any) (uint64, any, error) {
 	if r, ok := req.(interface{ AsWriteOptions() *api.WriteOptions }); ok {
 		r.AsWriteOptions().Token = ""

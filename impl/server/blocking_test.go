@@ -40,8 +40,8 @@ func TestIndexAheadOfStore(t *testing.T) {
 	})
 }
 
-// TestDeletionReachesClientOfLaggingServer: a client that has seen a key at one server queries
-// another one that lags behind, which receives the key and its deletion at once.
+// A client that has seen a key on one server queries a lagging server, which then applies the key's
+// creation and deletion together. The blocking query must return.
 func TestDeletionReachesClientOfLaggingServer(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
@@ -78,8 +78,8 @@ func TestUnknownDatacenter(t *testing.T) {
 	})
 }
 
-// TestWatchOfMissingEntryIgnoresOthers repeats each blocking query with the index of its last
-// response, like clients.
+// A blocking query for a missing entry must not return when other entries change. Like a real client,
+// the test repeats each query with the index of the last response.
 func TestWatchOfMissingEntryIgnoresOthers(t *testing.T) {
 	reads := map[string]func(*world, api.QueryOptions) (uint64, error){
 		"a service": func(w *world, o api.QueryOptions) (uint64, error) {

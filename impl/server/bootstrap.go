@@ -17,7 +17,7 @@ const (
 // tryBootstrap creates the first raft group if it is time to. It reports whether the decision is
 // final: this server has a group, or must not create one.
 //
-// The method is Consul's. Once the expected number of servers see each other, and all of them
+// The algorithm is Consul's. Once the expected number of servers see each other, and all of them
 // report that they have no group, each writes the same first configuration. If one server already
 // has a group, its leader will add the rest.
 func (s *Server) tryBootstrap() (done bool) {
@@ -57,8 +57,8 @@ func (s *Server) tryBootstrap() (done bool) {
 
 // initialVoters returns the members of the first group: the expected number of servers, with the
 // lowest IDs, so that all servers choose the same ones even if they see more. It also returns the
-// servers to query first. If a server has a different bootstrap_expect, it returns only that server's name,
-// as conflict.
+// other live servers, which must be asked whether a group already exists. If a server has a different
+// bootstrap_expect, it returns only that server's name, as conflict.
 func initialVoters(seen []gossip.Server, self string, expect int) (group []consensus.Server, others []gossip.Server,
 	conflict string) {
 	if expect == 1 {

@@ -8,7 +8,7 @@ import (
 	"tribune/impl/gossip"
 )
 
-// expecting parses "a b:failed": servers with a value of bootstrap_expect.
+// expecting returns the servers that text lists, such as "a b:failed", with bootstrap_expect set to expect.
 func expecting(expect int, text string) []gossip.Server {
 	var servers []gossip.Server
 	for _, id := range strings.Fields(text) {

@@ -25,7 +25,7 @@ const errNoCheckID = "Must provide a check ID or a name"
 const errAnyAddress = "Invalid service address"
 
 // prepareRegister validates a registration and sets its defaults. Its errors are of kind
-// fault.Internal, since Consul's status is 500.
+// fault.Internal, since Consul responds to them with status 500.
 func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 	switch {
 	case r.Node == "":
@@ -152,7 +152,7 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 				index, all, err = catalog.AllInstances(tx, ws, r.NodeMeta)
 			}
 			if err == nil {
-				// The filter could probe nodes, so these must be visible as well.
+				// A filter on node fields could reveal them, so the token must be able to read the node too.
 				all, err = keep(authz.Filter(c.rights, &resp.QueryMeta, all, authz.InstanceVisible))
 			}
 			resp.Services = catalog.TagsByName(all)
@@ -211,7 +211,7 @@ func (s *Server) serviceChecks(ctx context.Context, c *call, r api.CatalogReques
 		})
 }
 
-// checksInState lists the checks in a state, or in any.
+// checksInState lists the checks with the status r.State, or all checks for api.HealthAny.
 func (s *Server) checksInState(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
 	return list(ctx, s, c, r, authz.CheckVisible,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.HealthCheck, error) {
@@ -255,7 +255,7 @@ func dropPassingChecks(instances []api.CheckServiceNode) {
 	for i := range instances {
 		n := &instances[i]
 		var failing []api.HealthCheck
-		for k := range n.Checks { // checks are large to copy
+		for k := range n.Checks { // by index, since a check is expensive to copy
 			if n.Checks[k].Status != api.HealthPassing {
 				failing = append(failing, n.Checks[k])
 			}

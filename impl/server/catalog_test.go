@@ -144,7 +144,7 @@ func TestLeaveKeepsNodeWhoseNameDiffersInCase(t *testing.T) {
 	}
 }
 
-// TestAgentsWhoseNamesDifferInCase also checks that the leader logs them once.
+// Of two agents whose names differ only in case, the first keeps its catalog entry. The conflict is logged once.
 func TestAgentsWhoseNamesDifferInCase(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		var output strings.Builder
@@ -223,8 +223,8 @@ func TestRegister(t *testing.T) {
 	})
 }
 
-// TestBriefResponsesLackPassingChecks queries each server, since a follower forwards some requests.
-func TestBriefResponsesLackPassingChecks(t *testing.T) {
+// TestBriefResponsesOmitPassingChecks queries each server, since a follower forwards some requests.
+func TestBriefResponsesOmitPassingChecks(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
 		s := w.at(1)

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// The leader serves the first stale reads after a restart. The follower's state lacks
-// the writes that it does not know to be committed.
+// A restarted follower has not applied the writes that it does not know to be committed, so it forwards
+// stale reads to the leader at first. The values read must never decrease.
 func TestStaleReadsNeverGoBackAfterRestart(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
@@ -34,11 +34,11 @@ func TestStaleReadsNeverGoBackAfterRestart(t *testing.T) {
 		for range 1500 {
 			value, _, err := w.get(at, "n", stale())
 			if err != nil {
-				w.Errorf("read: %v", err)
+				w.Errorf("stale get(%d, \"n\") = %v, want success", at, err)
 				break
 			}
 			if value < last {
-				w.Errorf("read %s after %s", value, last)
+				w.Errorf("stale get(%d, \"n\") = %s, want at least the previous value %s", at, value, last)
 				break
 			}
 			last = value

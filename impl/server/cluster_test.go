@@ -292,7 +292,7 @@ func TestForwardedRequestIsNotForwardedAgain(t *testing.T) {
 			_, err := rpc.Call[api.KVResponse](w.Context(), client, addr(at).String()+":8300", "Forwarded.KV.Get",
 				api.KVRequest{Key: "k", QueryOptions: o})
 			if fault.Of(err) != fault.NotLeader {
-				w.Errorf("request with %+v = %v: %v; want fault.NotLeader", o, fault.Of(err), err)
+				w.Errorf("Forwarded.KV.Get on a follower with %+v = %v: %v; want fault.NotLeader", o, fault.Of(err), err)
 			}
 		}
 		if _, err := rpc.Call[api.KVResponse](w.Context(), client, addr(at).String()+":8300", "Forwarded.KV.Get",
@@ -301,7 +301,7 @@ func TestForwardedRequestIsNotForwardedAgain(t *testing.T) {
 		}
 		servers, err := rpc.Call[[]consensus.Server](w.Context(), client, addr(at).String()+":8300", "Raft.Group", struct{}{})
 		if err != nil || len(servers) != 3 {
-			w.Errorf("servers = %v, %v; want three", servers, err)
+			w.Errorf("Raft.Group = %v, %v; want three servers", servers, err)
 		}
 		if err := client.Close(); err != nil {
 			w.Error(err)
@@ -356,11 +356,11 @@ func TestStatusAndStats(t *testing.T) {
 			for section, key := range map[string]string{"raft": "commit_index", "serf_lan": "members",
 				"consul": "leader_addr", "runtime": "goroutines", "build": "version"} {
 				if s[section][key] == "" {
-					w.Errorf("%s/%s is missing in %v", section, key, s)
+					w.Errorf("Stats() on server %d = %v, want a value for %s/%s", i, s, section, key)
 				}
 			}
 			if got := s["consul"]["leader"] == "true"; got != (i == leader) {
-				w.Errorf("server %d: leader = %v, want %v", i, got, i == leader)
+				w.Errorf("Stats() on server %d has leader = %v, want %v", i, got, i == leader)
 			}
 		}
 	})

@@ -14,27 +14,27 @@ import (
 // After a consistent read arrives, the leader requests the current term from a majority of the servers. If
 // none of their terms is later than the leader's, no later leader had been elected when the read arrived: a
 // majority would have entered its term first, and two majorities have a server in common. So the leader,
-// which has applied all writes that it acknowledged, knows every write acknowledged before. (Ongaro's
-// thesis, section 6.4.)
+// which has applied all writes that it acknowledged, has every write that was acknowledged before the read
+// arrived. (Ongaro's thesis, section 6.4.)
 //
 // raft.VerifyLeader makes the same promise but can break it: it also counts responses of followers
 // that were sent before its call. A leader that was paused finds such responses in its sockets when
 // it resumes.
 
-// vote is a server's response to a request for its term.
+// termResponse is a server's response to a request for its term.
 type termResponse struct {
 	ID     string
 	Term   uint64
 	Behind bool // the server lacks writes that were acknowledged before it started
 }
 
-// round is one request to a majority. All reads that arrive before it begins share it.
+// round is one leadership confirmation by a majority. All reads that arrive before it begins share it.
 type round struct {
 	done chan struct{}
 	term uint64 // term confirmed by a majority; 0: none
 }
 
-// quorum holds the next round.
+// quorum batches concurrent calls of confirm into rounds.
 type quorum struct {
 	mu         sync.Mutex
 	next       *round
@@ -66,8 +66,8 @@ func (q *quorum) take() *round {
 	return r
 }
 
-// confirm returns nil if a majority confirmed, after the call, that this server is still the leader in the
-// term that the channel ended belongs to.
+// confirm returns nil if a majority confirms, after the call began, that this server is still the leader.
+// The channel ended identifies the leadership term to confirm, and closes when that term ends.
 func (s *Server) confirm(ctx context.Context, ended <-chan struct{}) error {
 	r := s.quorum.join()
 	select {
@@ -85,7 +85,7 @@ func (s *Server) confirm(ctx context.Context, ended <-chan struct{}) error {
 	return fault.New(fault.NotLeader, "%w", consensus.ErrNotLeader)
 }
 
-// runQuorumRounds runs the rounds.
+// runQuorumRounds runs the requested rounds, one at a time, until the server closes.
 func (s *Server) runQuorumRounds() {
 	for {
 		select {
@@ -100,7 +100,7 @@ func (s *Server) runQuorumRounds() {
 	}
 }
 
-// confirmTerm returns the term in which this server leads if no majority has a later term, else 0.
+// confirmTerm returns the term in which this server leads if a majority reports no later term, else 0.
 // It first queries only as many servers as needed, and the rest if the responses take too long.
 func (s *Server) confirmTerm() uint64 {
 	term, ended := s.leadership.currentTerm()

@@ -100,7 +100,7 @@ func TestConsulGetsNoEntries(t *testing.T) {
 			}
 		}
 		if calls == 0 {
-			w.Error("no server contacted the address")
+			w.Error("got no connection to the failed server's address, want at least one")
 		}
 	})
 }

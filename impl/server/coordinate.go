@@ -31,7 +31,7 @@ const (
 type coordinateQueue struct {
 	mu      sync.Mutex
 	latest  map[string]api.NodeCoordinate
-	dropped int // dropped for lack of space
+	dropped int // number of coordinates dropped because the queue was full
 }
 
 // add records a coordinate, and replaces an older one of that node.
@@ -49,7 +49,7 @@ func (q *coordinateQueue) add(c api.NodeCoordinate) {
 	q.latest[key] = c
 }
 
-// take returns all coordinates, sorted by node, and removes them.
+// take empties the queue. It returns the coordinates in batches, sorted by node, and the number dropped.
 func (q *coordinateQueue) take() (batches [][]api.NodeCoordinate, dropped int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -98,8 +98,8 @@ func (s *Server) coordinateBatch(ctx context.Context, _ *call, b api.CoordinateB
 }
 
 // coordinateUpdate accepts the coordinate of a node. The index of the response is zero, since the
-// coordinate is committed later. An invalid request returns fault.Internal, since Consul's status
-// is 500.
+// coordinate is committed later. An invalid request returns fault.Internal, since Consul responds
+// with status 500.
 func (s *Server) coordinateUpdate(_ context.Context, c *call, u api.CoordinateUpdate) (api.WriteResponse, error) {
 	if u.Node == "" {
 		return api.WriteResponse{}, fault.New(fault.Internal, "Must provide node")
@@ -117,7 +117,7 @@ func (s *Server) coordinateNodes(ctx context.Context, c *call,
 	return coordinates(ctx, s, c, coordinate.Nodes)
 }
 
-// coordinateNode lists the coordinates of a node, at most one.
+// coordinateNode lists the coordinates of a node, one per network segment.
 func (s *Server) coordinateNode(ctx context.Context, c *call,
 	r api.CoordinateRequest) (api.List[api.NodeCoordinate], error) {
 	return coordinates(ctx, s, c,

@@ -9,8 +9,8 @@ import (
 	"tribune/impl/api"
 )
 
-// TestCoordinatesEqualMap compares the collected coordinates with a map, within the limit.
-func TestCoordinatesEqualMap(t *testing.T) {
+// TestCoordinateQueueMatchesModel compares the queue with a map of the same capacity.
+func TestCoordinateQueueMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var q coordinateQueue
 		last := map[string]float64{}
@@ -44,7 +44,7 @@ func TestCoordinatesEqualMap(t *testing.T) {
 			}
 		}
 		if len(last) > 0 {
-			t.Fatalf("take() omitted the coordinates %v", last)
+			t.Fatalf("take() omitted the coordinates %v, want all that were queued", last)
 		}
 		if rest, _ := q.take(); len(rest) > 0 {
 			t.Fatalf("second take() = %v, want none", rest)

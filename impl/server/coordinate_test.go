@@ -8,6 +8,7 @@ import (
 	"tribune/impl/api"
 )
 
+// at returns an update that places a node ms milliseconds along the first axis.
 func at(node string, ms float64) api.CoordinateUpdate {
 	return api.CoordinateUpdate{NodeCoordinate: api.NodeCoordinate{Node: node,
 		Coord: &api.Coordinate{Vec: []float64{ms / 1000, 0, 0, 0, 0, 0, 0, 0}}}}
@@ -27,7 +28,7 @@ func (w *world) coordinates(i int, o api.QueryOptions) map[string]float64 {
 	return found
 }
 
-// TestCoordinatesReachAllServers sends coordinates to a follower. The last one of a node counts;
+// TestCoordinatesReachAllServers sends coordinates to a follower. A node's latest coordinate wins;
 // unknown nodes are ignored.
 func TestCoordinatesReachAllServers(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
@@ -72,7 +73,7 @@ func TestRemovedNodeLosesCoordinate(t *testing.T) {
 		if got := w.coordinates(1, stale()); len(got) != 1 || got["b"] != 1 {
 			w.Errorf("coordinates after deregistering a = %v, want only b", got)
 		}
-		// The node gets a new name without a coordinate.
+		// Renaming a node drops its coordinate.
 		if _, err := s.Register(w.Context(), api.RegisterRequest{ID: id(100 + 'b'), Node: "c",
 			Address: "192.0.2.1"}); err != nil {
 			w.Fatal(err)

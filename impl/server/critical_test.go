@@ -10,8 +10,8 @@ import (
 	"tribune/impl/server"
 )
 
-// registerCritical registers a service on an external node, with a limit of four minutes on the critical state
-// of its check.
+// registerCritical registers the service web on an external node. Its check has the given status, and a
+// DeregisterCriticalServiceAfter of four minutes.
 func (w *world) registerCritical(at int, node, status string) {
 	w.Helper()
 	c := api.HealthCheck{CheckID: "up", ServiceID: "web", Status: status}
@@ -22,7 +22,7 @@ func (w *world) registerCritical(at int, node, status string) {
 	}
 }
 
-// web lists the nodes with the service.
+// web lists the nodes with the service web.
 func (w *world) web(at int) string {
 	w.Helper()
 	resp, err := w.at(at).ServiceNodes(w.Context(), api.CatalogRequest{Service: "web", QueryOptions: consistent()})
@@ -36,8 +36,8 @@ func (w *world) web(at int) string {
 	return strings.Join(list, " ")
 }
 
-// TestExternalServiceIsRemovedWhenCriticalForTooLong changes the leader half-way: the time measured
-// by the first one counts.
+// TestExternalServiceIsRemovedWhenCriticalForTooLong changes the leader half-way: the time that the
+// check was critical under the first leader must count.
 func TestExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		reaps := func(c *server.Config) { c.ReapServices = true }
@@ -89,7 +89,7 @@ func TestExternalServicesStayByDefault(t *testing.T) {
 	})
 }
 
-// reads returns the status of the check "up" on a node in every read of checks.
+// reads returns the status of a node's check "up", as reported by each of the four endpoints that list checks.
 func (w *world) reads(at int, node, state string, effective bool) string {
 	r := api.CatalogRequest{Node: node, Service: "web", State: state, Effective: effective}
 	var found []string
@@ -170,7 +170,7 @@ func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 			w.Errorf("effective statuses for the state any = %s, want %s", got, critical)
 		}
 		if got := reads("passing", true); strings.Contains(got, "state") {
-			w.Errorf("the check is listed as passing: %s", got)
+			w.Errorf("effective statuses for the state passing = %s, want no result from ChecksInState", got)
 		}
 		if found := <-blocked; strings.Contains(found, "up") {
 			w.Errorf("the blocking query returned %q, want no check up", found)

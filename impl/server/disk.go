@@ -11,9 +11,9 @@ import (
 	"tribune/impl/fault"
 )
 
-// membership is the server's part in the raft group. While the disk is full, it is closed: the
-// server refuses writes, another server leads, and stale reads return the last state. It is opened
-// again once there is free space.
+// membership holds the server's raft node. While the disk is full, the node is closed: the server
+// refuses writes, another server leads, and stale reads return the last state. The node is reopened
+// once there is free space.
 type membership struct {
 	node       atomic.Pointer[consensus.Node]
 	failed     chan error     // receives the error that stops the server
@@ -25,7 +25,7 @@ type membership struct {
 // diskPollInterval is the time between checks for free space on a full disk.
 const diskPollInterval = 2 * time.Second
 
-// openRaft opens the server's part in the raft group. On a full disk it waits for free space.
+// openRaft opens the server's raft node. On a full disk it waits for free space.
 func (s *Server) openRaft(ctx context.Context) error {
 	c := s.config
 	for logged := false; ; logged = true {
@@ -53,7 +53,7 @@ func (s *Server) openRaft(ctx context.Context) error {
 	}
 }
 
-// superviseRaft reopens the server's part in the raft group after the disk was full.
+// superviseRaft reopens the raft node after a disk-full error. Any other raft failure stops the server.
 func (s *Server) superviseRaft() {
 	for {
 		var err error
@@ -78,7 +78,8 @@ func (s *Server) superviseRaft() {
 	}
 }
 
-// awaitDiskSpace returns nil when the server takes part again or closes, or the error that prevents it.
+// awaitDiskSpace retries reopening the raft node while the disk is full. It returns nil on success or when the
+// server closes.
 func (s *Server) awaitDiskSpace() error {
 	for {
 		select {
@@ -113,7 +114,7 @@ func errDiskFull() error {
 // another one. When its disk recovers, it finds that it no longer leads, and resumes sending.
 const stallTimeout = 10 * time.Second
 
-// watchStall watches an entry that is about to be written. The caller calls done after the write.
+// watchStall starts the stall timer for an entry that is about to be written. Call done after the write.
 func (s *Server) watchStall() (done func() bool) {
 	epoch := s.leadership.currentEpoch()
 	lastIndex := s.Raft().Status().Last

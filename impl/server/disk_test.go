@@ -10,7 +10,7 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// stall blocks syncs on the disk of a server, of files with a suffix, until resume is called.
+// stall blocks server i's syncs of files whose names end in suffix, until resume is called.
 func (w *world) stall(i int, suffix string) (resume func()) {
 	end := make(chan struct{})
 	w.machine(i).Disk().Observe(func(o simdisk.Operation) <-chan struct{} {
@@ -61,11 +61,11 @@ func TestDiskStallsDuringElection(t *testing.T) {
 		old := w.leader()
 		w.mustPut(old, "key", "before")
 		w.close(old)
-		time.Sleep(200 * time.Millisecond) // the messages in flight are written
+		time.Sleep(200 * time.Millisecond) // let the followers write the entries in flight
 		resume := map[int]func(){}
 		leader := 0
 		for i := range w.servers {
-			resume[i] = w.stall(i, ".wal") // a vote can be written
+			resume[i] = w.stall(i, ".wal") // stall only the log, so that votes can still be stored
 		}
 		w.within(20*time.Second, "a new raft leader", func() bool {
 			for i, s := range w.servers {
@@ -102,8 +102,8 @@ func TestSlowDiskKeepsLeadership(t *testing.T) {
 		start := time.Now()
 		w.mustPut(1, "key", "v")
 		if took := time.Since(start); took < time.Minute {
-			w.Errorf("took %v, want at least 1m", took)
+			w.Errorf("put() on a stalled disk took %v, want at least 1m", took)
 		}
-		w.wantGet(1, "key", consistent(), "v") // a single server cannot hand over
+		w.wantGet(1, "key", consistent(), "v") // still the leader: no other server could take over
 	})
 }

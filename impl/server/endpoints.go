@@ -28,7 +28,7 @@ func peerMethod[Req, Resp any](name string) request.Method[Req, Resp] {
 	return request.Method[Req, Resp]{Name: name, Kind: request.Read, AnyServer: true, ServersOnly: true}
 }
 
-// table pairs each request with the right that it needs and its handler.
+// table pairs each request with its ACL check and its handler.
 func (s *Server) table() []endpoint {
 	return append(s.aclTable(),
 		handle(request.Register(), authz.Register, s.register, s.prepareRegister),
@@ -78,8 +78,8 @@ func (s *Server) table() []endpoint {
 		handle(request.SnapshotRestore(), aclWrite, s.snapshotRestore),
 
 		public(request.CARoots(), s.caRoots),
-		handle(request.CASign(), mayCertifyService, s.caSign),
-		handle(request.AutoEncryptSign(), mayCertifyAgent, s.signAgentCert, s.prepareAgentCert),
+		handle(request.CASign(), maySignServiceCert, s.caSign),
+		handle(request.AutoEncryptSign(), maySignAgentCert, s.signAgentCert, s.prepareAgentCert),
 		handle(request.Keyring(), mayUseKeyring, s.keyring),
 
 		public(request.RaftLeader(), s.raftLeader),
@@ -104,7 +104,7 @@ type endpoint struct {
 	request.Spec
 	servesDuringStart bool // served while the server is still starting
 	prepare           func(*call) error
-	relay             relay                          // in a secondary datacenter; may be nil
+	relay             relay                          // used only in a secondary datacenter; may be nil
 	secret            func(*store.Txn, *call) string // returns the token secret that authorizes the request
 	allowed           func(*store.Txn, *call) error  // nil: no token is needed
 	execute           func(context.Context, *call) error
@@ -117,7 +117,7 @@ type endpoint struct {
 // passes through, so that an invalid one does not wait for a leader.
 func handle[Req, Resp any](
 	m request.Method[Req, Resp],
-	allowed right[Req],
+	allowed aclCheck[Req],
 	handler func(context.Context, *call, Req) (Resp, error),
 	prepare ...func(*call, *Req) error,
 ) endpoint {
@@ -144,7 +144,7 @@ func public[Req, Resp any](
 	}
 	e.execute = func(ctx context.Context, c *call) error {
 		resp, err := handler(ctx, c, *c.Request.(*Req))
-		if err == nil { // a retry must not find a partial response
+		if err == nil { // do not leave a partial response behind for a retry
 			*c.Response.(*Resp) = resp
 		}
 		return err

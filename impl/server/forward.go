@@ -40,9 +40,9 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 			err = fault.New(fault.NoLeader, fault.TextNoLeader)
 		}
 		if took := time.Since(start); took > holdTimeout && took < wait+leaderTimeout {
-			hold = time.Now().Add(holdTimeout) // a blocking read: a leader held it until now
+			hold = time.Now().Add(holdTimeout) // the time was spent blocking on a leader, so restart the hold timeout
 		}
-		// The jitter keeps waiting requests from all returning at once.
+		// The jitter keeps waiting requests from all retrying at once.
 		pause := holdTimeout/16 + rand.N(holdTimeout/16)
 		if time.Until(hold) < pause {
 			return s.explainNoLeader(err)

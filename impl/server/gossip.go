@@ -74,8 +74,8 @@ func (s *Server) inGroup() (present bool, servers int, err error) {
 	return present, len(group), err
 }
 
-// awaitRemoval waits until the leader has removed this server from the group, so that it still
-// takes part in the decision.
+// awaitRemoval waits until the leader has removed this server from the raft group, or removalTimeout
+// has passed. The server takes part in raft meanwhile.
 func (s *Server) awaitRemoval(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
 	defer cancel()

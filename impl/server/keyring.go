@@ -13,7 +13,7 @@ import (
 // members did not respond.
 const keyringTimeout = 13 * time.Second
 
-// keyring performs an operation in the WAN pool, this LAN pool and those of the other datacenters,
+// keyring performs an operation in the WAN pool, the local LAN pool and the other datacenters' LAN pools,
 // and returns the results in that order. A failure in one pool does not stop the others.
 func (s *Server) keyring(ctx context.Context, _ *call, r keyring.Request) ([]keyring.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)

@@ -11,12 +11,12 @@ type leadership struct {
 	mu        sync.Mutex
 	term      uint64        // the term in which the server leads and may serve reads; 0: none
 	ended     chan struct{} // closed at the end of the term
-	epoch     int           // counts raft's reports of changes
+	epoch     int           // number of leadership changes that raft has reported
 	forfeited bool          // the server has given up this epoch's leadership
 }
 
 // begin starts a leadership term, once the server has applied all entries committed in earlier
-// terms; ctx is that of the leader's duties. It returns false if the duties were already cancelled,
+// terms. It returns false if ctx, the context of the leader's duties, was already cancelled,
 // or the leadership was given up.
 func (t *leadership) begin(ctx context.Context, term uint64) bool {
 	t.mu.Lock()
@@ -54,7 +54,7 @@ func (t *leadership) currentEpoch() int {
 	return t.epoch
 }
 
-// forfeit gives up the leadership of an epoch, unless that is over. It calls f before the change
+// forfeit gives up leadership, unless epoch has already ended. It calls f before the change
 // becomes visible.
 func (t *leadership) forfeit(epoch int, f func()) {
 	t.mu.Lock()

@@ -17,8 +17,8 @@ import (
 
 // serverMetrics are the server's metrics.
 type serverMetrics struct {
-	latency      map[string]metrics.Times            // of requests on the leader, by method
-	handled      func(method string) metrics.Counter // adds the counter of a method
+	latency      map[string]metrics.Times            // duration of requests on the leader, by method
+	handled      func(method string) metrics.Counter // registers and returns a method's counter
 	queries      metrics.Counter
 	crossDC      metrics.Counter
 	blocking     atomic.Int64

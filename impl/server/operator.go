@@ -20,7 +20,7 @@ import (
 type progress struct {
 	ID       string
 	Term     uint64
-	LastTerm uint64 // of the last entry
+	LastTerm uint64 // term of the last entry
 	Last     uint64 // index of the last entry
 	Contact  time.Duration
 	Ran      time.Time // see Server.lastRunTime
@@ -40,15 +40,15 @@ func (s *Server) progress(context.Context, *call, empty) (progress, error) {
 	return p, nil
 }
 
-// peer is a server of the raft group, with its data from gossip and its own response.
+// peer is a server of the raft group, with its gossip membership and the log position that it reported.
 type peer struct {
 	consensus.Server
 	member   api.Member // Name is empty if gossip does not know the server
-	progress progress   // ID is empty without a response
+	progress progress   // ID is empty if the server did not respond
 	leads    bool
 }
 
-// nodeID returns the ID under which operators know a server: that of its node.
+// nodeID returns the server's node ID, by which operators know it, or its raft ID if gossip does not know it.
 func (p peer) nodeID() string {
 	if p.member.Name == "" {
 		return p.ID
@@ -177,11 +177,11 @@ func (s *Server) usage(ctx context.Context, c *call, _ api.QueryOptions) (api.Us
 // stability records the last change of each server's health.
 type stability struct {
 	mu    sync.Mutex
-	known map[string]condition // by ID in the raft group
+	known map[string]healthRecord // by ID in the raft group
 }
 
-// condition is a server's health, with the time of its last change.
-type condition struct {
+// healthRecord is a server's health, with the time of its last change.
+type healthRecord struct {
 	healthy bool
 	since   time.Time
 }
@@ -191,10 +191,10 @@ func (s *stability) record(id string, healthy bool) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.known == nil {
-		s.known = map[string]condition{}
+		s.known = map[string]healthRecord{}
 	}
 	if old, ok := s.known[id]; !ok || old.healthy != healthy {
-		s.known[id] = condition{healthy, time.Now()}
+		s.known[id] = healthRecord{healthy, time.Now()}
 	}
 	return s.known[id].since
 }
@@ -258,8 +258,8 @@ func statusName(status int) string {
 	return "none"
 }
 
-// lastRunTime returns the time until which this server is known to have run: now after a long uptime, else
-// its last run before this start.
+// lastRunTime returns the current time if this server has been up for more than longUptime, and otherwise
+// the time when it last ran before this start.
 func (s *Server) lastRunTime() time.Time {
 	if time.Since(s.Raft().Opened()) > longUptime {
 		return time.Now()

@@ -24,7 +24,8 @@ func TestOperator(t *testing.T) {
 		}
 		for _, s := range group.Servers {
 			if s.Leader != (s.ID == id(leader)) || !s.Voter || s.LastIndex == 0 || s.Node == "" {
-				w.Errorf("server = %+v, want a voter with a name, an index and the right value of Leader", s)
+				w.Errorf("RaftConfiguration() lists %+v, want a voter with a name and an index, and %s as the leader",
+					s, id(leader))
 			}
 		}
 		next := 6 - leader - at

@@ -14,8 +14,8 @@ type origin int
 const (
 	fromSelf     origin = iota // this process
 	fromAgent                  // another agent of this datacenter
-	fromRemote                 // a server of another datacenter; it stays in this one
-	fromFollower               // a server that considers this one the leader; it goes no further
+	fromRemote                 // a server of another datacenter; the request must stay in this one
+	fromFollower               // a server that considers this one the leader; never forwarded again
 )
 
 // prefix returns the prefix of the request's name on the wire.

@@ -19,9 +19,9 @@ import (
 )
 
 // prepareQuery validates a prepared query, and chooses the ID of a new one. Its errors are of kind
-// fault.Internal, since Consul's status is 500.
+// fault.Internal, since Consul responds to them with status 500.
 func prepareQuery(c *call, r *api.QueryApplyRequest) (err error) {
-	if r.Op == api.QueryCreate && c.origin != fromFollower { // a follower has chosen the ID
+	if r.Op == api.QueryCreate && c.origin != fromFollower { // a forwarding follower has already chosen the ID
 		if r.Query.ID != "" {
 			return fault.New(fault.Internal, "ID must be empty when creating a new prepared query")
 		}
@@ -88,7 +88,7 @@ func (s *Server) queryExplain(ctx context.Context, c *call,
 	return resp, err
 }
 
-// querySecret returns the token with which a prepared query is executed: its own, if it has one.
+// querySecret returns the token with which a prepared query is executed: the query's if set, else the caller's.
 func querySecret(tx *store.Txn, c *call) string {
 	q, _ := query.Resolve(tx, c.Request.(*api.QueryExecuteRequest).QueryIDOrName) // queryExecute reports errors
 	if q != nil && q.Token != "" {

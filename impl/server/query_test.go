@@ -23,7 +23,8 @@ func (w *world) queryNodes(i int, r api.QueryExecuteRequest) string {
 	return names
 }
 
-// TestPreparedQueriesOnAllServers creates a query through a follower and executes it in all ways.
+// TestPreparedQueriesOnAllServers creates a query through a follower, and executes it on each server
+// with various sources, limits and consistency modes.
 func TestPreparedQueriesOnAllServers(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)

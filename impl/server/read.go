@@ -26,7 +26,7 @@ func (s *Server) readStale(ctx context.Context, c *call) error {
 		case err == nil:
 			s.recordLeaderRead(time.Now())
 		case c.retryable(err) && s.Raft().HadState() && c.origin != fromFollower:
-			return s.execute(ctx, c, nil) // better than an error
+			return s.execute(ctx, c, nil) // no leader: a stale result is better than an error
 		}
 		return err
 	}
@@ -66,9 +66,9 @@ func (s *Server) recordLeaderRead(now time.Time) {
 }
 
 // catchUpWithLeaderReads waits until this server's state is as new as the stale reads that the leader served
-// for it, so that its clients do not see older data than before. That takes a fraction of a second, after the
-// start and after a read with a new token. Without contact to the leader it gives up after holdTimeout, since
-// old data is better than none; its age is then unknownAge.
+// for it, so that its clients do not see older data than before. The leader serves such reads after a start, and
+// for tokens that this server does not know yet. The wait is normally a fraction of a second. Without contact to the
+// leader it ends after holdTimeout, since old data is better than none; age then returns unknownAge.
 func (s *Server) catchUpWithLeaderReads(ctx context.Context) {
 	const pause = 10 * time.Millisecond
 	for {
@@ -137,7 +137,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 	for {
 		age := time.Duration(0)
 		if opts.AllowStale {
-			age = s.age() // before the state is read, which can only be newer
+			age = s.age() // measured before the state is read, so it is an upper bound
 		}
 		switch tooOld := opts.MaxStaleDuration > 0 && age > opts.MaxStaleDuration; {
 		case tooOld && ended == nil:
@@ -171,7 +171,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		if !found && absent {
 			minIndex = max(minIndex, meta.Index) // still missing: an unrelated change moved the index
 		}
-		absent = !found && meta.Index >= opts.MinQueryIndex // with a lower index, the client may have seen the entry since
+		absent = !found && meta.Index >= opts.MinQueryIndex // at a lower index, the client may have seen the entry
 		if !blocks || meta.Index > minIndex {
 			return nil
 		}

@@ -86,7 +86,7 @@ func TestBlockingQueryTime(t *testing.T) {
 				w.Errorf("read with a wait of %v = %+v, want the unchanged value and index", c.requested, r)
 			}
 			if limit := c.minWait + c.minWait/16 + time.Millisecond; r.took < c.minWait || r.took > limit {
-				w.Errorf("wait %v: took %v, want %v to %v", c.requested, r.took, c.minWait, limit)
+				w.Errorf("read with a wait of %v took %v, want %v to %v", c.requested, r.took, c.minWait, limit)
 			}
 		})
 	}
@@ -135,7 +135,7 @@ func TestBlockingQueryOfMissingKey(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		if r.finished() || len(list) > 0 {
-			w.Error("a change of other keys woke the watcher of a missing key")
+			w.Error("a blocking read of key or dir/ returned after other keys changed, want both to keep waiting")
 		}
 		w.mustPut(1, "key", "here")
 		w.mustPut(1, "dir/a", "here")
@@ -173,7 +173,7 @@ func TestDeletionWakesAndKeepsIndex(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 			if len(done) != 1 {
-				w.Fatalf("%s did not wake the blocking query", what)
+				w.Fatalf("KVKeys(dir/) still blocks after %s, want it to return", what)
 			}
 			if resp := <-done; resp.Index <= index {
 				w.Errorf("%s: the index went from %d to %d, want an increase", what, index, resp.Index)
@@ -186,7 +186,7 @@ func TestDeletionWakesAndKeepsIndex(t *testing.T) {
 	})
 }
 
-func TestBlockingQuerySurvivesLeader(t *testing.T) {
+func TestBlockingQuerySurvivesLeaderFailure(t *testing.T) {
 	for _, mode := range []api.QueryOptions{{}, consistent()} {
 		inWorld(t, 3, func(w *world) {
 			w.cluster(3)
@@ -210,7 +210,7 @@ func TestBlockingQuerySurvivesLeader(t *testing.T) {
 	}
 }
 
-func TestBlockingQueryKeepsTimeWithoutLeader(t *testing.T) {
+func TestBlockingQueryKeepsDeadlineAcrossLeaderChange(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
 		old := w.leader()
@@ -220,7 +220,7 @@ func TestBlockingQueryKeepsTimeWithoutLeader(t *testing.T) {
 		r := w.wait(at, "key", api.QueryOptions{MinQueryIndex: index, MaxQueryTime: requested})
 		time.Sleep(requested - 10*time.Second)
 		if r.finished() {
-			w.Fatalf("the blocking read returned early: %+v", r)
+			w.Fatalf("blocking read = %+v before its wait expired, want it to keep waiting", r)
 		}
 		w.close(old)
 		<-r.done
@@ -246,7 +246,7 @@ func TestCloseEndsBlockingQueries(t *testing.T) {
 			<-r.done
 		}
 		if took := time.Since(start); took > time.Second {
-			w.Errorf("took %v, want at most 1s", took)
+			w.Errorf("blocking reads returned %v after Close(), want at most 1s", took)
 		}
 	})
 }
@@ -319,7 +319,7 @@ func TestConcurrentConsistentReads(t *testing.T) {
 	})
 }
 
-func TestHedgeBoundsDelayByFollower(t *testing.T) {
+func TestUnreachableFollowerBarelyDelaysConsistentRead(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
 		leader := w.leader()

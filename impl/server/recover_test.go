@@ -88,7 +88,7 @@ func TestSnapshotWithoutItsLogIsRefused(t *testing.T) {
 		_, err := server.New(w.Context(), w.config(1))
 		if err == nil || !strings.Contains(err.Error(), "has a snapshot up to entry") ||
 			!strings.Contains(err.Error(), "peers.json") {
-			w.Errorf("start = %v, want an error about the snapshot that names peers.json", err)
+			w.Errorf("New() = %v, want an error about the snapshot that names peers.json", err)
 		}
 	})
 }

@@ -10,9 +10,9 @@ import (
 	"tribune/impl/store"
 )
 
-// A right returns an error if a token may not make a request. The rights for replicated writes are in
-// package authz, since the state machine checks them too.
-type right[Req any] = func(*store.Txn, *acl.Authorizer, Req) error
+// An aclCheck returns an error if a token may not make a request. The checks for replicated writes are in
+// package authz, since the state machine runs them too.
+type aclCheck[Req any] = func(*store.Txn, *acl.Authorizer, Req) error
 
 // perItem admits every valid token. The handler checks or filters each item with call.rights.
 func perItem[Req any](*store.Txn, *acl.Authorizer, Req) error { return nil }
@@ -81,11 +81,11 @@ func mayFireEvent(_ *store.Txn, a *acl.Authorizer, r api.EventFireRequest) error
 	return a.Check(acl.Event, acl.Write, r.Event.Name)
 }
 
-func mayCertifyService(_ *store.Txn, a *acl.Authorizer, r api.CASignRequest) error {
+func maySignServiceCert(_ *store.Txn, a *acl.Authorizer, r api.CASignRequest) error {
 	return a.Check(acl.Service, acl.Write, r.Service)
 }
 
-func mayCertifyAgent(_ *store.Txn, a *acl.Authorizer, r request.AgentCertRequest) error {
+func maySignAgentCert(_ *store.Txn, a *acl.Authorizer, r request.AgentCertRequest) error {
 	return a.Check(acl.Node, acl.Write, r.Node)
 }
 

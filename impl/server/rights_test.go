@@ -10,14 +10,14 @@ import (
 func TestEveryRequestNeedsARight(t *testing.T) {
 	open := strings.Fields(`ACL.Bootstrap ACL.Replication Catalog.Datacenters ConnectCA.Roots
 		Coordinate.ListDatacenters Status.Leader Status.Peers`)
-	// Only the certificate of a server protects these.
+	// These requests are protected only by the caller's server certificate.
 	betweenServers := strings.Fields(`Coordinate.Batch WAN.Probe Raft.Group Raft.Term Raft.Claim Raft.Progress`)
 	for _, e := range new(Server).table() {
 		switch listed := slices.Contains(open, e.Name) || slices.Contains(betweenServers, e.Name) && e.ServersOnly; {
 		case e.allowed == nil && !listed:
-			t.Errorf("%s needs no token; declare it with handle and a right", e.Name)
+			t.Errorf("table() declares %s as public, want it declared with handle and an ACL check", e.Name)
 		case e.allowed != nil && listed:
-			t.Errorf("%s needs a token, want none", e.Name)
+			t.Errorf("table() declares %s with an ACL check, want it public", e.Name)
 		}
 	}
 }

@@ -1,11 +1,11 @@
 // Package server implements a server agent: it combines gossip, raft, the state machine and the
 // server port, and serves requests.
 //
-//   - server.go starts and stops the parts; startup.go checks first that this server may take part.
+//   - server.go starts and stops the parts; startup.go first checks that this server may rejoin its group.
 //   - bootstrap.go creates the first raft group from the servers in gossip.
 //   - leadership.go decides when this server may respond as the leader, and runs the
 //     leader's duties (package leader); duties.go gives them access to the server.
-//   - disk.go opens the server's part in the raft group, and reopens it after a full disk.
+//   - disk.go opens the server's raft node, and reopens it after a disk-full error.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.
 //   - pipeline.go routes every request: to another datacenter (wan.go) or to the leader (forward.go).
@@ -54,8 +54,8 @@ type Config struct {
 	DataDir    string
 	Build      string // version, visible to other agents
 
-	RPC Addresses // of the server port
-	LAN Addresses // of the gossip port
+	RPC Addresses // server port, for RPC and raft
+	LAN Addresses // LAN gossip port
 	WAN WANConfig
 
 	Bootstrap       bool // lead a group of one, without other servers
@@ -102,7 +102,7 @@ type RaftConfig struct {
 	Autopilot  api.AutopilotConfig // applies until an operator sets another one; zero: Consul's defaults
 }
 
-// Compaction decides when a snapshot replaces the log.
+// Compaction configures when a snapshot replaces the log.
 type Compaction = consensus.Compaction
 
 // SetCompaction is consensus.Node.SetCompaction.
@@ -213,7 +213,7 @@ func (s *Server) open(ctx context.Context) error {
 	}
 	s.port.Limit(c.Limits.Port)
 	s.client = rpc.NewTLSClient(c.TLS, c.Datacenter)
-	s.port.MuteRaft(true) // until it is certain that this server is not a copy
+	s.port.MuteRaft(true) // until checkCopy has ruled out a copied data directory
 	if err := s.openRaft(ctx); err != nil {
 		return err
 	}
@@ -261,8 +261,8 @@ func (c Config) tags(raftID string) map[string]string {
 	return tags
 }
 
-// watchMembers handles every change of the members: bootstrap, the connections to other servers,
-// and the leader's checks.
+// watchMembers reacts to every membership change: it tries to bootstrap, closes connections to former
+// servers, and notifies the leader's duties.
 func (s *Server) watchMembers() {
 	s.servers() // updates the address book
 	s.trackUnprotected()
@@ -292,13 +292,13 @@ func (s *Server) watchMembers() {
 }
 
 // servers lists the servers of this datacenter among the members, including this one, sorted by name.
-// It leaves out copies, see addressBook.
+// It omits servers with a duplicate ID; see addressBook.
 func (s *Server) servers() []gossip.Server {
 	return s.addressBook.update(s.pool.Servers(s.config.Datacenter))
 }
 
-// addresses returns the addresses of other servers, including those that may return. Gossip and
-// raft may each know one that the other does not know yet.
+// addresses returns the addresses of the servers, including failed ones that may return. It combines gossip
+// and raft, since either may learn of a server first.
 func (s *Server) addresses() []string {
 	var found []string
 	for _, other := range s.servers() {
@@ -351,7 +351,7 @@ func (s *Server) Close() error {
 	return s.close.err
 }
 
-// Raft returns the server's part in the raft group.
+// Raft returns the server's raft node.
 func (s *Server) Raft() *consensus.Node { return s.raft.node.Load() }
 
 // StateDigest returns the SHA-256 of the replicated state: it is equal on servers that have applied

@@ -32,7 +32,7 @@ func (s *Server) prepareSession(_ *call, r *api.SessionApplyRequest) error {
 func (s *Server) sessionApply(ctx context.Context, c *call,
 	r api.SessionApplyRequest) (api.SessionApplyResponse, error) {
 	if c.rights.Enforcing() && r.Op != api.SessionCreate {
-		// Destroying a session that has ended needs no right, so it must not add to the log.
+		// Any token may destroy a session that no longer exists, so such a request must not grow the raft log.
 		if found, err := session.Find(s.fsm.Store().Read(), r.Session.ID); found == nil {
 			return api.SessionApplyResponse{ID: r.Session.ID}, cmp.Or(err, s.confirm(ctx, c.ended))
 		}
@@ -42,7 +42,7 @@ func (s *Server) sessionApply(ctx context.Context, c *call,
 }
 
 // checkSession validates a new session and sets its defaults. Its errors are of kind
-// fault.Internal, since Consul's status is 500.
+// fault.Internal, since Consul responds to them with status 500.
 func checkSession(n *api.Session, minTTL time.Duration) error {
 	if n.Node == "" {
 		return fault.New(fault.Internal, "Must provide Node")
@@ -84,8 +84,8 @@ func (s *Server) sessionRead(ctx context.Context, c *call, r api.SessionRequest)
 
 // sessionRenew restarts the TTL of a session and returns the session, none if it has ended. While the
 // session's end is being committed, it returns fault.Unknown, and the request is retried. A leader that was
-// paused must not confirm a session that another leader has ended, so it confirms its leadership first;
-// Consul's does not.
+// paused must not renew a session that another leader has ended, so, unlike in Consul, it confirms its
+// leadership first.
 func (s *Server) sessionRenew(ctx context.Context, c *call, r api.SessionRequest) (api.List[api.Session], error) {
 	if err := s.confirm(ctx, c.ended); err != nil {
 		return api.List[api.Session]{}, err

@@ -122,7 +122,7 @@ func TestEndOfSession(t *testing.T) {
 				}
 				id := w.session(1, onExternalNode)
 				if !w.lock(1, "k", id) || w.holder(1, "k") != id {
-					w.Fatal("locking a free key failed")
+					w.Fatal("locking the free key k failed, want success")
 				}
 				end(w, id)
 				if holder := w.holder(1, "k"); holder != "" {
@@ -150,7 +150,7 @@ func TestLockDelaySurvivesNewLeader(t *testing.T) {
 		first := w.session(1, delayed)
 		second := w.session(1, func(s *api.Session) { s.NodeChecks = nil })
 		if !w.lock(1, "k", first) {
-			w.Fatal("locking a free key failed")
+			w.Fatal("locking the free key k failed, want success")
 		}
 		if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
 			Session: api.Session{ID: first}}); err != nil {
@@ -166,14 +166,15 @@ func TestLockDelaySurvivesNewLeader(t *testing.T) {
 		if w.lock(next, "k", second) {
 			w.Errorf("the new leader granted the lock %v after the session ended, want a refusal", time.Since(ended))
 		}
-		time.Sleep(31 * time.Second) // a new leader may learn of the end only when it begins to lead
+		time.Sleep(31 * time.Second) // the new leader may have started the delay only when it was elected
 		if !w.lock(next, "k", second) {
 			w.Error("lock after the lock-delay was refused, want success")
 		}
 	})
 }
 
-// Another leader may have ended the session, or have changed the holder of the lock.
+// An isolated leader must not respond to a renewal or a lock request: a new leader may have ended the session,
+// or changed the holder of the lock.
 func TestIsolatedLeaderConfirmsNoSession(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
@@ -185,7 +186,7 @@ func TestIsolatedLeaderConfirmsNoSession(t *testing.T) {
 		first := w.session(1, delayed)
 		second := w.session(1, delayed)
 		if !w.lock(1, "k", first) {
-			w.Fatal("locking a free key failed")
+			w.Fatal("locking the free key k failed, want success")
 		}
 		if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
 			Session: api.Session{ID: first}}); err != nil {
@@ -209,7 +210,7 @@ func TestIsolatedLeaderConfirmsNoSession(t *testing.T) {
 	})
 }
 
-// A server that starts from a snapshot restarts the lock-delays in it.
+// A server that starts from a snapshot restarts the lock-delays in it, so expired ones must be removed from the state.
 func TestOldLockDelaysAreRemoved(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.start(1)
@@ -222,7 +223,7 @@ func TestOldLockDelaysAreRemoved(t *testing.T) {
 		first := w.session(1, delayed)
 		second := w.session(1, delayed)
 		if !w.lock(1, "k", first) {
-			w.Fatal("locking a free key failed")
+			w.Fatal("locking the free key k failed, want success")
 		}
 		if _, err := w.at(1).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy,
 			Session: api.Session{ID: first}}); err != nil {
@@ -236,7 +237,7 @@ func TestOldLockDelaysAreRemoved(t *testing.T) {
 		w.start(1)
 		w.leader()
 		if !w.lock(1, "k", second) {
-			w.Error("an old lock-delay was restarted")
+			w.Error("lock(k) after a restart = false, want true: its lock-delay expired long ago")
 		}
 	})
 }
@@ -299,14 +300,14 @@ func TestRenewalWhileOtherSessionEnds(t *testing.T) {
 			return len(resp.Items)
 		}
 		if renew(second) != 1 {
-			w.Error("the second session could not be renewed while the first was being ended")
+			w.Error("SessionRenew(second) while the first session was being destroyed returned no session, want one")
 		}
 		if renew(first) != 0 {
-			w.Error("the first session was renewed while it was being ended")
+			w.Error("SessionRenew(first) while it was being destroyed returned the session, want none")
 		}
 		time.Sleep(ttl)
 		if renew(second) != 1 {
-			w.Error("the second session ended although it was renewed")
+			w.Error("SessionRenew(second) one TTL after its renewal returned no session, want one")
 		}
 	})
 }

@@ -66,7 +66,7 @@ func (s *Server) WriteSnapshot(w io.Writer) error {
 // snapshotSave returns a stream with an archive of the current state.
 func (s *Server) snapshotSave(ctx context.Context, c *call, _ api.QueryOptions) (rpc.Stream, error) {
 	if c.ended == nil && !s.Raft().CaughtUp() {
-		// Without a leader, a server applies nothing of its log after a start.
+		// After a start, a server applies no log entries until a leader tells it the commit index.
 		return rpc.Stream{}, fault.New(fault.NoLeader, "%s: this server has not caught up since its start, so its "+
 			"state is incomplete; stop it and use 'tribune recover -save'", fault.TextNoLeader)
 	}
@@ -92,7 +92,7 @@ func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) 
 		if err != nil {
 			return err
 		}
-		// The token may have been revoked during the upload, which the client can stretch at will. The
+		// The token may have been revoked during the upload, which the client can prolong at will. The
 		// state machine checks it as well, but only if this datacenter stores it.
 		if err := s.authorize(ctx, c, s.fsm.Store().Read(), nil); err != nil {
 			return err

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	longUptime = 24 * time.Hour // after which a running server counts as up to date
-	sameOutage = 2 * time.Hour  // between the last runs of servers that stopped together
+	longUptime = 24 * time.Hour // a server that has run for this long counts as up to date
+	sameOutage = 2 * time.Hour  // servers that stopped within this time of each other shared one outage
 )
 
 // checkRejoinAge returns an error if this server was down for too long while another server of its group
@@ -80,7 +80,7 @@ func (s *Server) checkCopy(ctx context.Context) error {
 	return errDuplicateID(self.ID, known.Address, self.Address)
 }
 
-// handleClaim responds to a server that claims this one's address as its former one.
+// handleClaim returns this server's identity to a starting server that used to have this address.
 func (s *Server) handleClaim(_ context.Context, _ *call, other claim) (claim, error) {
 	self := claim{s.Raft().ID(), s.config.RPC.Advertise.String()}
 	if other.ID == self.ID && other.Address != self.Address {

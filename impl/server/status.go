@@ -70,7 +70,7 @@ func (s *Server) Stats() map[string]map[string]string {
 	return stats
 }
 
-// Advertise returns the address at which other agents reach this one.
+// Advertise returns the IP address at which other agents reach this one.
 func (s *Server) Advertise() string { return s.config.RPC.Advertise.Addr().String() }
 
 // explainNoLeader adds advice on recovery to an error about a missing leader, if too few servers are alive to

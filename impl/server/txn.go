@@ -45,7 +45,7 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 	if !ok {
 		return api.TxnResponse{}, fault.New(fault.Internal, "a transaction returned a %T", response)
 	}
-	if c.stored == nil { // otherwise the state machine has filtered, with the rights at commit time
+	if c.stored == nil { // otherwise the state machine has filtered the results, with the rights at commit time
 		resp.Results = authz.Filter(c.rights, new(api.QueryMeta), resp.Results, authz.TxnResultVisible)
 	}
 	return resp, nil

@@ -17,14 +17,14 @@ import (
 	"tribune/impl/rpc"
 )
 
-// WANConfig describes a server's part in the pool of all datacenters. With the zero value it has none.
+// WANConfig configures a server's membership in the WAN pool. The zero value disables WAN federation.
 type WANConfig struct {
-	Bind      netip.AddrPort // of the WAN gossip port
+	Bind      netip.AddrPort // listen address for WAN gossip
 	Advertise netip.AddrPort // other datacenters reach the server port at the same IP address
 	Gossip    gossip.Settings
 }
 
-// federation is a server's part in the WAN pool. If it has none, err says why.
+// federation holds a server's WAN pool and router. If WAN federation is disabled, err says why.
 type federation struct {
 	pool   *gossip.Pool
 	router *wan.Router

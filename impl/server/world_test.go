@@ -65,7 +65,7 @@ func (w *world) set(i int, s *server.Server) {
 	}
 }
 
-// inWorld runs a test in a lab and closes the remaining servers.
+// inWorld runs a test in a lab and closes the remaining servers. expect is the servers' bootstrap_expect.
 func inWorld(t *testing.T, expect int, f func(w *world)) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		w := &world{T: t, lab: l, machines: map[int]*lab.Machine{}, expect: expect, servers: map[int]*server.Server{}}
@@ -148,7 +148,7 @@ func (w *world) within(limit time.Duration, what string, holds func() bool) {
 	w.Helper()
 	for start := time.Now(); !holds(); time.Sleep(50 * time.Millisecond) {
 		if time.Since(start) > limit {
-			w.Fatalf("%s: not within %v", what, limit)
+			w.Fatalf("timed out after %v waiting for %s", limit, what)
 		}
 	}
 }
@@ -181,7 +181,7 @@ func (w *world) follower() int {
 			return i
 		}
 	}
-	w.Fatal("no follower runs")
+	w.Fatal("follower(): only the leader is running, want at least two servers")
 	return 0
 }
 
@@ -192,7 +192,7 @@ func stale() api.QueryOptions { return api.QueryOptions{AllowStale: true} }
 func (w *world) put(ctx context.Context, i int, key, value string) (uint64, error) {
 	resp, err := w.at(i).KVApply(ctx, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: key, Value: []byte(value)}})
 	if err == nil && !resp.OK {
-		w.Errorf("setting %s was refused", key)
+		w.Errorf("KVApply(set %s) on server %d: OK = false, want true", key, i)
 	}
 	return resp.Index, err
 }
@@ -201,7 +201,7 @@ func (w *world) mustPut(i int, key, value string) uint64 {
 	w.Helper()
 	index, err := w.put(w.Context(), i, key, value)
 	if err != nil {
-		w.Fatalf("server %d: setting %s: %v", i, key, err)
+		w.Fatalf("KVApply(set %s) on server %d = %v, want success", key, i, err)
 	}
 	return index
 }
@@ -218,7 +218,7 @@ func (w *world) wantGet(i int, key string, o api.QueryOptions, want string) api.
 	w.Helper()
 	got, meta, err := w.get(i, key, o)
 	if err != nil || got != want {
-		w.Errorf("server %d: %s is %q, error %v; want %q", i, key, got, err, want)
+		w.Errorf("KVGet(%s) on server %d = %q, %v; want %q", key, i, got, err, want)
 	}
 	return meta
 }

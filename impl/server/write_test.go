@@ -73,8 +73,8 @@ func TestCheckAndSetOnAllServers(t *testing.T) {
 	})
 }
 
-// A write with an unknown outcome returns an error and is not repeated: only the client knows if
-// that would be right.
+// A write with an unknown outcome returns an error and is not retried: only the client knows whether
+// a retry is safe.
 func TestWriteOfIsolatedLeaderHasUnknownOutcome(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.cluster(3)
@@ -172,7 +172,7 @@ func TestAcknowledgedWritesSurviveLeaders(t *testing.T) {
 				QueryOptions: consistent()}); err != nil || len(resp.Keys) < acknowledged {
 				w.Fatalf("round %d: KVKeys() = %d keys, %v; want at least %d", round, len(resp.Keys), err, acknowledged)
 			}
-			w.within(20*time.Second, "the server that stopped has caught up", func() bool {
+			w.within(20*time.Second, "the restarted server to catch up", func() bool {
 				resp, err := w.at(stopped).KVKeys(w.Context(), api.KVKeysRequest{Prefix: "key/", QueryOptions: stale()})
 				return err == nil && len(resp.Keys) >= acknowledged
 			})
