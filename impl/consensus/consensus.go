@@ -1,11 +1,11 @@
 // Package consensus runs hashicorp/raft. The replicated log is stored in raft-wal segments,
 // with the snapshots in files beside it.
 //
-// A Node is one server's part in the raft group. Raft's guarantees (Ongaro, Ousterhout: In Search
+// A Node is one member of the raft group. Raft's guarantees (Ongaro, Ousterhout: In Search
 // of an Understandable Consensus Algorithm, 2014) rest on three rules here. A log entry, a vote and
-// a term are durable before the server confirms them (meta.go, segments.go). A snapshot is durable
-// and complete before the log before it is dropped (snapshots.go). A server whose disk refuses any
-// of these stops taking part.
+// a term are durable before the server acknowledges them (meta.go, segments.go). A snapshot is durable
+// and complete before the entries that it covers are dropped (snapshots.go). A server whose disk fails any
+// of these writes stops taking part in the group.
 //
 // Pre-vote (Ongaro's thesis, section 9.6) is on, so a server that was cut off does not depose the
 // leader when it returns.
@@ -101,14 +101,13 @@ type Node struct {
 	calls   sync.WaitGroup // callers that wait for an entry
 }
 
-// Open starts the server's part in the raft group from the state on its disk. If a log or snapshot
+// Open starts a Node from the state on its disk. If a log or snapshot
 // cannot be read, Open returns an error that names the file and changes nothing.
 func Open(c Config) (*Node, error) {
 	return open(c, &Node{leader: make(chan bool, 1), state: &state{FSM: c.FSM}})
 }
 
-// open starts a Node. A Node that succeeds another one on the same disk takes over its state
-// machine and the age of its state.
+// open starts a Node that takes over the state machine, leadership channel and freshness of previous.
 func open(c Config, previous *Node) (*Node, error) {
 	hc := logging.HCLog(c.Logger)
 	dir := path.Join(c.Dir, "wal")
@@ -229,7 +228,7 @@ func (n *Node) settings(c Config) *raft.Config {
 // must not bootstrap.
 func (n *Node) HadState() bool { return n.hadState }
 
-// Close stops this server's part in the raft group and waits until it has stopped. Callers that wait for an
+// Close stops the Node and waits until it has stopped. Callers that wait for an
 // entry are released first: when raft 1.8 stops, it forgets committed entries that are not applied
 // yet, and their callers would wait forever. A leader without followers gives up uncommitted
 // entries within its lease.
@@ -244,7 +243,7 @@ func (n *Node) Close() error {
 	n.callsMu.Unlock()
 	n.calls.Wait()
 	err = errors.Join(err, n.raft.Shutdown().Error())
-	n.transport.CloseStreams() // connections to other servers, which its Close leaves open
+	n.transport.CloseStreams() // transport.Close leaves the outgoing connections open
 	n.serial.close()
 	return errors.Join(err, n.log.seal(), n.log.Close())
 }
@@ -260,7 +259,7 @@ func (n *Node) Closed() bool {
 	}
 }
 
-// Failed returns a channel that receives the error with which the disk refused a write, at most once. The
+// Failed returns a channel that receives the error of a failed disk write, at most once. The
 // Node then no longer takes part in the group and should be closed.
 func (n *Node) Failed() <-chan error { return n.log.failed }
 
@@ -278,7 +277,7 @@ func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, respons
 	defer n.calls.Done()
 	f := n.raft.Apply(command, remaining(ctx))
 	if err := f.Error(); err != nil {
-		return 0, nil, wrap(err)
+		return 0, nil, wrapRaftError(err)
 	}
 	return f.Index(), f.Response(), nil
 }
@@ -309,12 +308,12 @@ func (n *Node) Barrier(ctx context.Context) error {
 	if err == nil {
 		n.contact.recordBarrier(term)
 	}
-	return wrap(err)
+	return wrapRaftError(err)
 }
 
 // VerifyLeader returns nil if a majority confirms that this server leads. raft may count responses that
 // were sent before the call, so this is not enough for a linearizable read.
-func (n *Node) VerifyLeader() error { return wrap(n.raft.VerifyLeader().Error()) }
+func (n *Node) VerifyLeader() error { return wrapRaftError(n.raft.VerifyLeader().Error()) }
 
 // remaining returns the time until the context's deadline, or zero (raft's "no limit") without a
 // deadline.
@@ -325,7 +324,7 @@ func remaining(ctx context.Context) time.Duration {
 	return 0
 }
 
-func wrap(err error) error {
+func wrapRaftError(err error) error {
 	switch {
 	case err == nil:
 		return nil
@@ -342,7 +341,7 @@ func wrap(err error) error {
 type Entry struct {
 	Term    uint64
 	Kind    string // raft's name for it: "LogCommand", "LogNoop", "LogConfiguration", "LogBarrier"
-	Command bool   // for the FSM; all other kinds are raft's own
+	Command bool   // the entry is for the FSM; all other kinds are internal to raft
 	Data    []byte // must not be changed
 }
 

@@ -85,10 +85,10 @@ func waitForLeadership(t *testing.T, n *consensus.Node) {
 	select {
 	case leads := <-n.Leadership():
 		if !leads {
-			t.Fatal("the server lost its leadership")
+			t.Fatal("Leadership() delivered false, want true")
 		}
 	case <-time.After(30 * time.Second):
-		t.Fatal("no leader")
+		t.Fatal("Leadership() delivered nothing within 30s, want true")
 	}
 }
 
@@ -213,11 +213,11 @@ func TestDamagedDiskErrorNamesFileAndChangesNothing(t *testing.T) {
 				t.Fatal("Open() succeeded, want an error")
 			}
 			if text := err.Error(); !strings.Contains(text, c.want) || strings.Contains(text, "\n") {
-				t.Errorf("the error is\n%s\nwant one line with %s", text, c.want)
+				t.Errorf("Open() error:\n%s\nwant one line with %s", text, c.want)
 			}
 			after, err := os.ReadFile(file)
 			if err != nil || !bytes.Equal(before, after) {
-				t.Errorf("the file was changed (%v)", err)
+				t.Errorf("Open() changed %s (read error: %v), want it unchanged", file, err)
 			}
 		})
 	}
@@ -292,7 +292,7 @@ func TestCloseReleasesPendingCalls(t *testing.T) {
 		select {
 		case <-returned:
 		case <-timeout:
-			t.Fatalf("%d of %d calls did not return", callers-i, callers)
+			t.Fatalf("%d of %d Apply() calls still block a minute after Close(), want 0", callers-i, callers)
 		}
 	}
 	if _, _, err := n.Apply(t.Context(), nil); !errors.Is(err, consensus.ErrNotLeader) {

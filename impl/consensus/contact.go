@@ -11,14 +11,14 @@ import (
 
 // raft's LastContact does not bound the age of a server's data. It counts heartbeats, which bring neither
 // entries nor the commit index. It also counts messages that waited in a socket while the server was paused,
-// and those of a leader deposed long ago. So leaders send a freshness promise with every AppendEntries
+// and messages from a leader deposed long ago. So leaders send a freshness promise with every AppendEntries
 // request, heartbeats included (Ongaro's thesis, section 6.4, reversed: the leader sends it without being
 // asked). A promise has three parts.
 //
-//   - Its time. A leader numbers its messages to a follower, and names the latest number
-//     that the follower has responded to. The promise is younger than that response, and the
-//     follower knows the time of its response by its own clock. No delay, retransmission
-//     or sleep on the way can make the promise look younger.
+//   - Its time. A leader numbers its messages to a follower, and includes the number of the latest
+//     one that the follower has responded to. The promise was made after that response, whose time the
+//     follower knows by its own clock. So no delay, retransmission or pause can make the promise look
+//     more recent than it is.
 //   - Proof of leadership. The leader gives the time, by its own clock, since the last
 //     moment at which each server of a majority was in its term: the moment it sent a
 //     message that they responded to in that term. The follower counts as one of them, since it has also
@@ -31,19 +31,19 @@ import (
 // Once the follower's state machine has applied that index, it has every write that was
 // acknowledged before that moment.
 
-// promise is a leader's statement to a follower about its own state.
+// promise is a leader's freshness promise to a follower, as described above.
 type promise struct {
 	number uint64        // number of the message that carries it; each term counts from 1
 	acked  uint64        // the latest message that the follower has responded to; 0: none
 	index  uint64        // no entry beyond it was acknowledged
-	age    time.Duration // time for which that has held in the whole group; unknownAge: no promise
+	age    time.Duration // time since a majority was last known to be in the term; unknownAge: no promise
 }
 
 const unknownAge = -1
 
-// encode returns the promise in its wire format. raft's only free field is the leader's address of
-// earlier versions, which is ignored while the header has the address. No address begins with a
-// zero byte.
+// encode returns the promise in its wire format. It is sent in the deprecated Leader field of the request,
+// which raft ignores if the header has the leader's address. The leading zero byte distinguishes a promise
+// from an address.
 func (p promise) encode() []byte {
 	b := make([]byte, 1, promiseSize)
 	for _, n := range []uint64{p.number, p.acked, p.index, uint64(p.age)} {
@@ -71,12 +71,12 @@ type contact struct {
 	fresh time.Time // every write acknowledged before it is applied here
 
 	// As a leader.
-	leaderTerm  uint64 // term of peers
+	leaderTerm  uint64 // term to which peers belongs
 	barrierTerm uint64 // term in which all entries committed by earlier terms were applied
 	peers       map[raft.ServerID]*peer
 
 	// As a follower.
-	followerTerm uint64               // term of handled
+	followerTerm uint64               // term to which handled belongs
 	handled      [maxInFlight]receipt // the latest messages, each at its number modulo maxInFlight
 	pending      []pendingPromise
 }
@@ -102,7 +102,7 @@ type pendingPromise struct {
 
 const (
 	maxInFlight = 32 // messages that a leader may have in flight to one server
-	maxPending  = 64 // limit on pending promises; beyond it, the last one waits for newer indexes
+	maxPending  = 64 // limit on pending promises; at the limit, a newer promise replaces the last one
 )
 
 // peer returns the state of a server in a term, nil if the term is over.

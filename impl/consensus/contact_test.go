@@ -36,7 +36,7 @@ func TestFreshnessIsAgeOfLastResponse(t *testing.T) {
 	for name, c := range map[string]struct {
 		received []message
 		applied  uint64
-		want     time.Duration // since the start; negative: never
+		want     time.Duration // result of latest, relative to the start; negative: the zero time
 	}{
 		"the first message proves nothing": {[]message{{0, 1, promise{1, 0, 5, 0}}}, 9, -1},
 		"the second message proves the first": {[]message{{10 * ms, 1, promise{1, 0, 5, 0}},
@@ -67,7 +67,7 @@ func TestFreshnessIsAgeOfLastResponse(t *testing.T) {
 			}
 			fresh := e.latest()
 			if c.want < 0 && !fresh.IsZero() || c.want >= 0 && !fresh.Equal(start.Add(c.want)) {
-				t.Errorf("%s: fresh until %v (%v), want %v", name, fresh, fresh.Sub(start), c.want)
+				t.Errorf("%s: latest() = %v (start + %v), want start + %v", name, fresh, fresh.Sub(start), c.want)
 			}
 		})
 	}
@@ -83,7 +83,7 @@ func TestFollowerSlightlyBehindStaysFresh(t *testing.T) {
 				applied = n - 10
 			}
 			if age := time.Since(e.latest()); n > 20 && age > 12*time.Millisecond {
-				t.Fatalf("message %d is %v old, want at most 12ms", n, age)
+				t.Fatalf("after message %d, latest() is %v old, want at most 12ms", n, age)
 			}
 			time.Sleep(time.Millisecond)
 		}

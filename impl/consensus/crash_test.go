@@ -138,17 +138,17 @@ func (s *server) appliedAfterRestart() []string {
 	t := s.group.t
 	t.Helper()
 	if err := s.start(); err != nil {
-		t.Fatalf("the server does not start: %v", err)
+		t.Fatalf("start() = %v, want nil", err)
 	}
 	defer s.stop()
 	if !s.leads() {
-		t.Fatal("the server does not lead")
+		t.Fatal("leads() = false after a restart, want true")
 	}
 	if err := s.node.Barrier(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, err := s.node.Apply(t.Context(), []byte("one more")); err != nil {
-		t.Fatalf("the server cannot write: %v", err)
+		t.Fatalf("Apply() after a restart = %v, want nil", err)
 	}
 	return slices.Clone(s.fsm.applied)
 }
@@ -192,7 +192,8 @@ func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
 			heal()
 			s.disk.Crash()
 			if got := s.appliedAfterRestart(); !includes(got, acknowledged) {
-				t.Fatalf("power failed at operation %d: acknowledged:\n%q\nafter the restart:\n%q", at, acknowledged, got)
+				t.Fatalf("disk failed at operation %d: applied after the restart:\n%q\nwant all acknowledged commands:\n%q",
+					at, got, acknowledged)
 			}
 		}
 	})
@@ -221,7 +222,8 @@ func TestServerRecoversFromAnyDiskState(t *testing.T) {
 				}
 			}
 			if got := s.appliedAfterRestart(); !includes(got, acknowledged) {
-				t.Fatalf("seed %d: acknowledged:\n%q\nafter the restart:\n%q", seed, acknowledged, got)
+				t.Fatalf("seed %d: applied after the restart:\n%q\nwant all acknowledged commands:\n%q",
+					seed, got, acknowledged)
 			}
 		}
 	})
@@ -239,7 +241,7 @@ func lastFile(t *testing.T, fsys host.FS, dir, suffix string) string {
 			return path.Join(dir, e.Name())
 		}
 	}
-	t.Fatalf("%s holds no %s", dir, suffix)
+	t.Fatalf("ReadDir(%s) has no %s file, want at least one", dir, suffix)
 	return ""
 }
 
@@ -290,14 +292,14 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 				flip(t, s.disk, newest, 300)
 				if c.want == "" {
 					if got := s.appliedAfterRestart(); !includes(got, acknowledged) {
-						t.Errorf("acknowledged:\n%q\nafter the restart:\n%q", acknowledged, got)
+						t.Errorf("applied after the restart:\n%q\nwant all acknowledged commands:\n%q", got, acknowledged)
 					}
 					return
 				}
 				err := s.start()
 				if err == nil {
 					s.stop()
-					t.Fatal("the server started, want an error")
+					t.Fatal("start() = nil, want an error")
 				}
 				if text := err.Error(); !strings.Contains(text, c.want) || !strings.Contains(text, newest) ||
 					strings.Contains(text, "\n") {
@@ -312,8 +314,8 @@ func TestDamagedSnapshotIsErrorUnlessLogCoversIt(t *testing.T) {
 func TestTruncatedLogNeedsSnapshot(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		s := newGroup(t, l, 1, func(c *consensus.Config) { c.Compaction.Trailing = 1 }).servers[0]
-		if len(s.work(0, 10)) != 10 {
-			t.Fatal("not all 10 commands were acknowledged")
+		if n := len(s.work(0, 10)); n != 10 {
+			t.Fatalf("work(0, 10) acknowledged %d commands, want 10", n)
 		}
 		if err := s.disk.Remove(lastFile(t, s.disk, "/data/raft/snapshots", ".snap")); err != nil {
 			t.Fatal(err)
@@ -329,8 +331,8 @@ func TestTruncatedLogNeedsSnapshot(t *testing.T) {
 func TestLogWithoutMetaFileIsNotTouched(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		s := newGroup(t, l, 1, nil).servers[0]
-		if len(s.work(0, 10)) != 10 {
-			t.Fatal("not all 10 commands were acknowledged")
+		if n := len(s.work(0, 10)); n != 10 {
+			t.Fatalf("work(0, 10) acknowledged %d commands, want 10", n)
 		}
 		if err := s.disk.Remove("/data/raft/wal/meta.json"); err != nil {
 			t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 )
 
-// guard stands between raft and its log. After the first failed write the log is not used again: a failed
+// guard wraps the log that raft uses. After the first failed write the log is not used again: a failed
 // fsync leaves the content of the disk unknown, and a failed write leaves raft-wal with a wrong last entry.
 // The owner of the Node is notified and must close it; a restarted Node reads the log from disk. Checksums
 // verify each entry that is read.
@@ -81,7 +81,7 @@ func (g *guard) firstErr() error {
 	return g.err
 }
 
-// recordErr records a failure.
+// recordErr records err if it is the first failure, and returns the first failure. For a nil err it returns nil.
 func (g *guard) recordErr(err error) error {
 	if err == nil {
 		return nil
@@ -181,10 +181,10 @@ func (g *guard) DeleteRange(first, last uint64) error {
 	return g.recordErr(g.WAL.DeleteRange(first, last))
 }
 
-// awaitRotation waits until raft-wal has begun its next segment, if one is due. raft-wal does this in the
-// background, and seals the wrong segment if the log is truncated meanwhile.
-// Only StoreLogs waits for it. raft-wal then refuses the entry with index 0, unless the log is
-// empty; but then no segment is full.
+// awaitRotation waits for a pending segment rotation. raft-wal rotates in the background, and seals the
+// wrong segment if the log is truncated meanwhile. Only its StoreLogs waits for a rotation, so
+// awaitRotation stores an entry with index 0, which raft-wal refuses after the wait. An empty log would
+// accept that entry, but it has no rotation pending and is skipped.
 func (g *guard) awaitRotation() error {
 	last, err := g.LastIndex()
 	if err != nil {
@@ -214,9 +214,9 @@ func (g *guard) SetUint64(key []byte, value uint64) error {
 	return err
 }
 
-// writeStable writes a term or a vote. raft panics if that fails; startRaft recovers from it at the
-// start. Later, writeStable blocks until the Node closes. The transport is closed by then, so the
-// unwritten term or vote reaches no other server.
+// writeStable writes a term or a vote. raft panics if such a write returns an error. During startup the error is
+// returned, and startRaft recovers from the panic. Later, a failed write blocks until the Node closes, and then
+// returns nil. The transport is closed by then, so the unwritten term or vote reaches no other server.
 func (g *guard) writeStable(write func() error) error {
 	err := g.firstErr()
 	if err == nil {

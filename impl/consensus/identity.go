@@ -18,7 +18,7 @@ const identityKey = "ServerID"
 // same server. Raft's guarantees rest on that (Ongaro's thesis, section 4.1: a server without its
 // state comes back as a new one). So the node's ID is used only if it is as new as the log.
 //
-// The group is the one named by the log and the snapshot.
+// group is the latest raft configuration found in the log and the snapshot.
 func (s *stored) identify(c Config, group []raft.Server) error {
 	storedID, err := s.log.Get([]byte(identityKey))
 	if err != nil {
@@ -76,7 +76,7 @@ func (serialTransport) verify(want raft.ServerID, at raft.ServerAddress, respons
 // errUnexpectedServer refuses a message from an unexpected server.
 var errUnexpectedServer = errors.New("another server has this address")
 
-// admit returns the reason to refuse a message of another server, nil to accept it.
+// admit returns an error if Config.Admit refuses the sender of an RPC.
 func (t serialTransport) admit(rpc raft.RPC) error {
 	from, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok || t.node.config.Admit == nil {

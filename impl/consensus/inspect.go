@@ -15,10 +15,10 @@ import (
 
 // Disk describes the raft state of a stopped server.
 type Disk struct {
-	ID            string   // in the raft group; empty in data of releases that did not record it
-	LastIndex     uint64   // of the last entry in the log or the snapshot, committed or not
-	LastTerm      uint64   // of that entry
-	SnapshotIndex uint64   // of the last entry in the newest snapshot; 0 if there is none
+	ID            string   // the server's raft ID; empty if written by a release that did not record it
+	LastIndex     uint64   // index of the last entry in the log or the snapshot, committed or not
+	LastTerm      uint64   // term of the entry at LastIndex
+	SnapshotIndex uint64   // index of the last entry in the newest snapshot; 0 if there is none
 	Group         []Server // the latest raft group that the server knew
 	Incomplete    bool     // the server once had entries that are now missing or damaged
 }

@@ -16,10 +16,10 @@ import (
 //     other snapshot can be renamed.
 type localSnapshot struct {
 	raft.FSMSnapshot
-	locked *snapshotStore // the store whose renameMu it holds; nil: none
+	locked *snapshotStore // the store whose renameMu this snapshot holds, or nil
 }
 
-// errSuperseded refuses a local snapshot.
+// errSuperseded fails a local snapshot that is older than an installed one.
 var errSuperseded = errors.New("a snapshot of a later state was installed meanwhile")
 
 // Persist implements raft.FSMSnapshot.

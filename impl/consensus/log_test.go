@@ -41,7 +41,7 @@ func (s modelLog) equal(model modelLog) bool {
 
 const testSegment = 1024
 
-// openTest opens the log in a directory like Open.
+// openTest opens the log in dir as Open does, but with small segments.
 func openTest(dir string) (*guard, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func newDisk(l *lab.Lab) *simdisk.Disk {
 	return m.Disk()
 }
 
-// read returns the content of a log.
+// read returns the entries of a log, and checks their metadata.
 func read(g *guard) (modelLog, error) {
 	first, err := g.FirstIndex()
 	if err != nil {
@@ -176,7 +176,7 @@ func TestInterruptedLogEqualsModel(t *testing.T) {
 					}
 					reopened, err := openTest("/wal")
 					if err != nil {
-						t.Fatalf("opening the log failed: %v", err)
+						t.Fatalf("openTest() after a restart = %v, want nil", err)
 					}
 					g = reopened
 				}
@@ -253,7 +253,8 @@ func bitFlips(t *testing.T, l *lab.Lab) {
 			case slices.Equal(got.entries, stored.entries[:len(stored.entries)-1]):
 				crashes++
 			default:
-				t.Errorf("bit %d of byte %d of %s is flipped: %v, want %v", at%8, at, name, got, stored)
+				t.Errorf("with bit %d of byte %d of %s flipped, the log holds %v, want %v or an error",
+					at%8, at, name, got, stored)
 			}
 			if _, err := f.WriteAt(original, 0); err != nil {
 				t.Fatal(err)

@@ -38,7 +38,7 @@ func (g Group) Bootstrap(servers []Server) error {
 func (g Group) Servers() ([]Server, error) {
 	f := g.node.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
-		return nil, wrap(err)
+		return nil, wrapRaftError(err)
 	}
 	var servers []Server
 	for _, s := range f.Configuration().Servers {
@@ -57,7 +57,7 @@ func (g Group) AddVoter(id, address string) error {
 		return errClosed
 	}
 	defer g.node.calls.Done()
-	return wrap(g.node.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(address), 0, changeTimeout).Error())
+	return wrapRaftError(g.node.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(address), 0, changeTimeout).Error())
 }
 
 // AddNonvoter adds a server without a vote to the group, or changes its address.
@@ -66,7 +66,7 @@ func (g Group) AddNonvoter(id, address string) error {
 		return errClosed
 	}
 	defer g.node.calls.Done()
-	return wrap(g.node.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(address), 0, changeTimeout).Error())
+	return wrapRaftError(g.node.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(address), 0, changeTimeout).Error())
 }
 
 // RemoveServer removes a server from the group.
@@ -75,11 +75,13 @@ func (g Group) RemoveServer(id string) error {
 		return errClosed
 	}
 	defer g.node.calls.Done()
-	return wrap(g.node.raft.RemoveServer(raft.ServerID(id), 0, changeTimeout).Error())
+	return wrapRaftError(g.node.raft.RemoveServer(raft.ServerID(id), 0, changeTimeout).Error())
 }
 
 // TransferLeadership hands leadership to the most up-to-date follower.
-func (g Group) TransferLeadership() error { return wrap(g.node.raft.LeadershipTransfer().Error()) }
+func (g Group) TransferLeadership() error {
+	return wrapRaftError(g.node.raft.LeadershipTransfer().Error())
+}
 
 // Status is a server's view of itself.
 type Status struct {
@@ -100,13 +102,13 @@ func (n *Node) Status() Status {
 	term := n.raft.CurrentTerm()
 	state := n.raft.State()
 	if n.raft.CurrentTerm() != term {
-		state = raft.Follower // the state has changed meanwhile; the new leader will announce itself
+		state = raft.Follower // the term changed between the reads, so state may belong to another term
 	}
 	s := Status{
 		ID: n.id, Leader: state == raft.Leader, Candidate: state == raft.Candidate,
 		Term: term, Committed: n.raft.CommitIndex(), Applied: n.raft.AppliedIndex(), End: n.raft.LastIndex(),
 	}
-	// The bounds of the log itself: raft's LastIndex includes the snapshot. They fail only if the
+	// Ask the log for its bounds, since raft's LastIndex includes the snapshot. These calls fail only if the
 	// log is closed.
 	s.First, _ = n.log.FirstIndex()
 	s.Last, _ = n.log.LastIndex()
@@ -124,7 +126,7 @@ func (n *Node) IsLeader() bool { return n.raft.State() == raft.Leader }
 
 // TransferTo hands leadership over to a follower.
 func (g Group) TransferTo(id, address string) error {
-	return wrap(g.node.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(address)).Error())
+	return wrapRaftError(g.node.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(address)).Error())
 }
 
 // Contact returns the time since this server last had contact with the leader.

@@ -27,7 +27,7 @@ const metaFile = "meta.json"
 
 const metaHeader = "tribune raft meta 1 crc32c=%08x\n"
 
-// metaStore implements raft-wal's types.MetaStore. (raft-wal's own is a database in a memory-mapped file.)
+// metaStore implements raft-wal's types.MetaStore. (The default one uses a memory-mapped database.)
 type metaStore struct {
 	mu   sync.Mutex
 	file string

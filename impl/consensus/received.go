@@ -37,8 +37,8 @@ func (s receivedSnapshot) Read(b []byte) (int, error) {
 	return 0, errors.Join(reason, err)
 }
 
-// confirmCovered returns a channel for raft's response to a snapshot. It forwards that response to the
-// channel to, and turns errAlreadyCovered into success.
+// confirmCovered wraps the response channel of an InstallSnapshot RPC. The returned channel forwards raft's
+// response, with errAlreadyCovered turned into success.
 func (t serialTransport) confirmCovered(to chan<- raft.RPCResponse) chan<- raft.RPCResponse {
 	responses := make(chan raft.RPCResponse, 1)
 	t.relay.Go(func() {
@@ -78,7 +78,7 @@ func (n *Node) trimCovered(req *raft.AppendEntriesRequest) {
 
 // limitCommit limits the commit index of a request to the last entry that is known to equal the
 // leader's once the request is executed (section 5.3 and figure 2 of the paper). raft 1.8
-// commits everything up to the leader's commit index. Behind the entries of the request, the log
+// commits everything up to the leader's commit index. After the entries of the request, the log
 // may still hold entries of an earlier leader that no other server has.
 func limitCommit(req *raft.AppendEntriesRequest) {
 	req.LeaderCommitIndex = min(req.LeaderCommitIndex, req.PrevLogEntry+uint64(len(req.Entries)))

@@ -144,25 +144,25 @@ func (d *lockedFSM) waitFor(t *testing.T, want ...string) {
 	t.Fatalf("applied commands = %q, want %q", got, want)
 }
 
-// In a cluster: interrupted-snapshots, seed 3, where a snapshot delayed by a partition arrived
+// Regression test for the scenario interrupted-snapshots, seed 3, where a snapshot delayed by a partition arrived
 // after a newer one.
 func TestOldSnapshotIsNotInstalled(t *testing.T) {
 	f, leader := follower(t)
 	if !leader.append(2, 0, 0, 3, entries(2, 1, 3)) {
-		t.Fatal("the first entries are refused")
+		t.Fatal("AppendEntries() of the first entries was refused, want success")
 	}
 	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2")
 	if !leader.install(2, 2, 2, "old state") {
 		t.Error("InstallSnapshot() of a covered snapshot was refused, want success")
 	}
 	if !leader.append(2, 3, 2, 4, entries(2, 4, 4)) {
-		t.Error("the next entry is refused")
+		t.Error("AppendEntries() of entry 4 was refused, want success")
 	}
 	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2", "4 of 2")
 }
 
-// In a cluster: scenarios/lost-answers.yaml, where the response to a snapshot was lost and the leader
-// sent it forever.
+// Regression test for scenarios/lost-answers.yaml, where the response to a snapshot was lost and the leader
+// resent the snapshot forever.
 func TestRepeatedSnapshotIsConfirmed(t *testing.T) {
 	f, leader := follower(t)
 	for range 3 {
@@ -171,7 +171,7 @@ func TestRepeatedSnapshotIsConfirmed(t *testing.T) {
 		}
 	}
 	if !leader.append(2, 10, 2, 12, entries(2, 11, 12)) {
-		t.Error("the entries after the snapshot are refused")
+		t.Error("AppendEntries() of the entries after the snapshot was refused, want success")
 	}
 	f.waitFor(t, "one", "two", "11 of 2", "12 of 2")
 }
@@ -190,14 +190,14 @@ func TestEntriesOverlappingSnapshotAreAppended(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f, leader := follower(t)
 			if !leader.install(2, 10, 2, "one") {
-				t.Fatal("the snapshot is refused")
+				t.Fatal("InstallSnapshot() at index 10 was refused, want success")
 			}
 			previousTerm := uint64(2)
 			if r.first == 1 {
 				previousTerm = 0
 			}
 			if !leader.append(2, r.first-1, previousTerm, r.last, entries(2, r.first, r.last)) {
-				t.Fatal("the entries are refused")
+				t.Fatalf("AppendEntries() of entries %d to %d was refused, want success", r.first, r.last)
 			}
 			f.waitFor(t, r.want...)
 		})
@@ -207,21 +207,21 @@ func TestEntriesOverlappingSnapshotAreAppended(t *testing.T) {
 func TestEntriesAfterSnapshotCanBeRepeated(t *testing.T) {
 	f, leader := follower(t)
 	if !leader.install(2, 10, 2, "one") {
-		t.Fatal("the snapshot is refused")
+		t.Fatal("InstallSnapshot() at index 10 was refused, want success")
 	}
 	for _, last := range []uint64{13, 12, 10} {
 		if !leader.append(2, 10, 2, 11, entries(2, 11, last)) {
-			t.Fatalf("entries up to %d are refused", last)
+			t.Fatalf("AppendEntries() of entries 11 to %d was refused, want success", last)
 		}
 	}
 	f.waitFor(t, "one", "11 of 2")
 	if !leader.append(3, 10, 2, 12, append(entries(2, 11, 11), entries(3, 12, 12)...)) {
-		t.Fatal("the entries of another leader are refused")
+		t.Fatal("AppendEntries() by the leader of term 3 was refused, want success")
 	}
 	f.waitFor(t, "one", "11 of 2", "12 of 3")
 }
 
-// Closing may take a while. Until then the server must not vote or acknowledge entries.
+// After its log has failed, a server may take a while to close. Meanwhile it must not acknowledge any message.
 func TestServerWithFailedLogStopsTakingPart(t *testing.T) { lab.Test(t, failedLog) }
 
 func failedLog(t *testing.T, l *lab.Lab) {
@@ -230,21 +230,21 @@ func failedLog(t *testing.T, l *lab.Lab) {
 	n, f, leader := followerOn(t, "/raft")
 	defer stop(t, n)
 	if !leader.append(2, 0, 0, 3, entries(2, 1, 3)) {
-		t.Fatal("the first entries are refused")
+		t.Fatal("AppendEntries() of the first entries was refused, want success")
 	}
 	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2")
 	heal := m.Disk().Fail(simdisk.FailRule{Op: "sync", Glob: "*.wal"})
 	if ok, err := leader.tryAppend(2, 3, 2, 4, entries(2, 4, 4)); ok {
-		t.Errorf("the server acknowledged entries that it cannot store: %v", err)
+		t.Errorf("AppendEntries() while syncs fail = true, %v; want false", err)
 	}
 	heal()
 	const reason = "cannot be written"
 	if ok, err := leader.tryAppend(2, 3, 2, 3, nil); ok || err == nil || !strings.Contains(err.Error(), reason) {
-		t.Errorf("response to a heartbeat = %t, %v; want the log's error", ok, err)
+		t.Errorf("AppendEntries() without entries = %t, %v; want the log's error", ok, err)
 	}
 	for range 2 { // each message is read to its end, so the second finds the connection usable
 		if ok, err := leader.tryInstall(2, 10, 2, "one"); ok || err == nil || !strings.Contains(err.Error(), reason) {
-			t.Errorf("response to a snapshot = %t, %v; want the log's error", ok, err)
+			t.Errorf("InstallSnapshot() = %t, %v; want the log's error", ok, err)
 		}
 	}
 	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2")
@@ -253,11 +253,11 @@ func failedLog(t *testing.T, l *lab.Lab) {
 	}
 }
 
-// In a cluster: storm, seed 34420 with 60 s of faults.
+// Regression test for the scenario storm, seed 34420 with 60 s of faults.
 func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 	for name, r := range map[string]struct {
-		term uint64 // of the snapshot of entries 1 to 10
-		log  uint64 // the last entry of the log, all of term 2
+		term uint64 // term of the snapshot, which covers entries 1 to 10
+		log  uint64 // last index of the log, whose entries all have term 2
 	}{
 		"the log ends before the snapshot":    {2, 5},
 		"the log conflicts with the snapshot": {3, 12},
@@ -266,7 +266,7 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 			dir := t.TempDir()
 			n, _, leader := followerOn(t, dir)
 			if !leader.append(2, 0, 0, 0, entries(2, 1, r.log)) {
-				t.Fatal("the first entries are refused")
+				t.Fatal("AppendEntries() of the first entries was refused, want success")
 			}
 			stop(t, n)
 			before := t.TempDir()
@@ -275,10 +275,10 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 			}
 			n, _, leader = followerOn(t, dir)
 			if !leader.install(3, 10, r.term, "one") {
-				t.Fatal("the snapshot is refused")
+				t.Fatal("InstallSnapshot() at index 10 was refused, want success")
 			}
 			stop(t, n)
-			// The snapshot exists, and the log is unchanged.
+			// Put the old log back, as if the process had ended after storing the snapshot and before dropping the log.
 			if err := errors.Join(os.RemoveAll(filepath.Join(dir, "wal")), os.CopyFS(filepath.Join(dir, "wal"),
 				os.DirFS(before))); err != nil {
 				t.Fatal(err)
@@ -286,7 +286,7 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 			n, f, leader := followerOn(t, dir)
 			defer stop(t, n)
 			if !leader.append(3, 10, r.term, 12, entries(3, 11, 12)) {
-				t.Fatal("the entries after the snapshot are refused")
+				t.Fatal("AppendEntries() of the entries after the snapshot was refused, want success")
 			}
 			f.waitFor(t, "one", "11 of 3", "12 of 3")
 		})
@@ -297,14 +297,14 @@ func TestRestartAfterInterruptedSnapshotInstallation(t *testing.T) {
 func TestFollowerCommitsOnlyEntriesOfItsLeader(t *testing.T) {
 	f, leader := follower(t)
 	if !leader.append(2, 0, 0, 2, entries(2, 1, 5)) {
-		t.Fatal("the first entries are refused")
+		t.Fatal("AppendEntries() of the first entries was refused, want success")
 	}
 	f.waitFor(t, "1 of 2", "2 of 2")
 	if !leader.append(3, 0, 0, 9, entries(2, 1, 3)) {
-		t.Fatal("entries that are already in the log are refused")
+		t.Fatal("AppendEntries() of entries that are already in the log was refused, want success")
 	}
 	if !leader.append(3, 3, 2, 9, entries(3, 4, 6)) {
-		t.Fatal("entries that replace older ones were refused")
+		t.Fatal("AppendEntries() of entries that replace older ones was refused, want success")
 	}
 	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2", "4 of 3", "5 of 3", "6 of 3")
 }

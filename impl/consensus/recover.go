@@ -60,8 +60,8 @@ func (s *stored) recover(c Config, settings *raft.Config, newest raft.SnapshotMe
 	return errors.Join(os.Remove(file), system.SyncDir(c.Dir))
 }
 
-// checkComplete returns an error if there is a snapshot but no log. The log holds the server's term from
-// its first vote on.
+// checkComplete returns an error if there is a snapshot but no log, or if the end of the log is missing.
+// A stored term of 0 means that there is no log, since the term is stored with it.
 func (s *stored) checkComplete(dir string, newest raft.SnapshotMeta) error {
 	term, err := s.log.GetUint64([]byte(termKey))
 	if err != nil {

@@ -28,7 +28,7 @@ func (g *guard) seal() error {
 	return g.WAL.SetUint64([]byte(endKey), last)
 }
 
-// unseal removes the record, since the log may now change.
+// unseal clears the index that seal recorded, since the log may now change.
 func (g *guard) unseal() error {
 	end, err := g.GetUint64([]byte(endKey))
 	if err != nil || end == 0 {

@@ -115,7 +115,7 @@ const (
 
 // batch is a run of frames up to a commit frame, or several such runs.
 type batch struct {
-	end     int    // in bytes
+	end     int    // offset of the first byte after the batch
 	entries uint64 // number of entry frames
 	index   uint64 // start of the segment's index if it is sealed, else 0
 }

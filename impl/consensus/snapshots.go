@@ -218,9 +218,9 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 }
 
 // check returns an error if the snapshots and the log, which holds the entries first to last, do
-// not form a complete state. raft can do without a corrupt snapshot if the log continues from an
-// older one, or from the start, beyond it. check returns the newest intact snapshot, with index 0
-// if there is none.
+// not form a complete state. A corrupt snapshot is tolerated if the log has every entry from an older
+// snapshot (or from index 1) up to the corrupt snapshot's index. check returns the newest intact snapshot,
+// with index 0 if there is none.
 func (s *snapshotStore) check(first, last uint64) (intact raft.SnapshotMeta, err error) {
 	names, err := s.names(snapshotSuffix)
 	if err != nil {
@@ -271,7 +271,7 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 type snapshotReader struct {
 	io.Reader
 	io.Closer
-	index uint64 // of the last entry in it
+	index uint64 // index of the snapshot's last entry
 }
 
 // checkSnapshot returns the description of a snapshot and the offset of its state.

@@ -24,9 +24,9 @@ func IsDiskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// CheckFreeSpace returns an error if the disk accepts no more data. IsDiskFull distinguishes a lack
-// of space from other causes. (The log's own error does not: raft-wal begins its next file in the background,
-// and its caller gets another error.)
+// CheckFreeSpace writes a probe file, and returns an error if that fails; IsDiskFull tells whether the disk is
+// full. The error of a failed log write may not tell: raft-wal creates its next segment in the background,
+// and its caller then gets a different error.
 func (n *Node) CheckFreeSpace() (err error) {
 	c := n.config
 	name := path.Join(c.Dir, spaceProbeFile)
@@ -41,8 +41,8 @@ func (n *Node) CheckFreeSpace() (err error) {
 	return f.Sync()
 }
 
-// Reopen restarts the server's part after the Node was closed, with its former state. The stream
-// carries the connections from now on.
+// Reopen returns a new Node that continues with the disk and the state machine of the closed Node n, and
+// uses stream for its connections.
 func (n *Node) Reopen(stream raft.StreamLayer) (*Node, error) {
 	if err := n.CheckFreeSpace(); err != nil {
 		return nil, err

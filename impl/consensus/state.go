@@ -14,15 +14,15 @@ import (
 type state struct {
 	raft.FSM
 	applyMu sync.Mutex    // held while the state machine and index disagree
-	index   atomic.Uint64 // of the last applied entry, or of the snapshot
+	index   atomic.Uint64 // index of the last applied entry, or of the restored snapshot
 
-	// After a full disk, a server still has its state machine. raft begins with the snapshot and
-	// delivers the later entries again.
+	// resumes is set if raft restarts after a disk-full error and the state machine already covers the snapshot.
+	// raft then skips the restore and delivers the entries after the snapshot again; ApplyBatch skips duplicates.
 	resumes   bool
 	delivered uint64 // the index of the last entry that raft has delivered
 }
 
-// resume prepares for a raft that begins with a snapshot up to an index.
+// resume prepares for raft to start. snapshot is the index of the newest snapshot, or 0.
 func (s *state) resume(snapshot uint64) {
 	s.resumes = s.index.Load() > 0 && s.index.Load() >= snapshot
 	s.delivered = snapshot
@@ -33,7 +33,7 @@ var _ raft.BatchingFSM = (*state)(nil)
 // Apply implements raft.FSM.
 func (s *state) Apply(l *raft.Log) any { return s.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch implements raft.BatchingFSM. raft responds to the callers after it has returned.
+// ApplyBatch implements raft.BatchingFSM. raft responds to the commands' callers only after it returns.
 func (s *state) ApplyBatch(logs []*raft.Log) []any {
 	s.delivered = logs[len(logs)-1].Index
 	duplicates := 0
@@ -104,8 +104,8 @@ func (n *Node) Capture(f func(index uint64)) {
 	f(n.state.index.Load())
 }
 
-// hasApplied reports whether the state machine has applied everything up to an index. Raft's own entries
-// do not reach it.
+// hasApplied reports whether the state machine has applied everything up to an index. Raft's internal entries
+// do not reach the state machine, and count as applied once raft has processed them.
 func (n *Node) hasApplied(index uint64) bool {
 	at := n.state.index.Load()
 	if at >= index {
@@ -140,7 +140,7 @@ func (n *Node) CaughtUp() bool {
 	return n.caughtUp.Load()
 }
 
-// Opened returns the start time of this server's part in the group.
+// Opened returns the time when the Node was opened.
 func (n *Node) Opened() time.Time { return n.opened }
 
 // Lease returns for how long a leader without contact to a majority continues to lead.

@@ -11,8 +11,8 @@ type stored struct {
 	log       *guard
 	entries   raft.LogStore // the log, through a cache
 	snapshots *snapshotStore
-	id        string // of the server, in the raft group
-	hadState  bool   // when the server started
+	id        string // the server's ID in the raft group
+	hadState  bool   // the disk had raft state when the server started
 }
 
 // load checks the stored state and determines this server's ID. It returns the newest snapshot and
@@ -47,7 +47,7 @@ func (s *stored) load(c Config) (newest raft.SnapshotMeta, group []raft.Server, 
 	return newest, group, s.identify(c, group)
 }
 
-// logContents is the content of the log.
+// logContents summarizes the log.
 type logContents struct {
 	first, last uint64        // indexes; both 0 for an empty log
 	group       []raft.Server // from the last configuration entry; nil: none
@@ -79,7 +79,7 @@ func (s *stored) checkLog(dir string) (h logContents, err error) {
 }
 
 // dropDivergedLog drops the log, with the entries from first to last, if it does not continue the newest
-// snapshot: if it ends earlier, or holds another entry in the place of the snapshot's last (section
+// snapshot: if it ends earlier, or holds another entry at the snapshot's last index (section
 // 7 of the paper, steps 6 and 7 in figure 13). This happens if the process ended after a leader's
 // snapshot was renamed into place and before the log was dropped. raft 1.8 does not check for it, and would
 // append after a gap, which raft-wal refuses.

@@ -45,7 +45,7 @@ func (t serialTransport) Consumer() <-chan raft.RPC { return t.inbox }
 
 // listen forwards the messages of other servers, and handles their promises. A server with a failed
 // log stops taking part at once, however long it takes to close: raft would otherwise install a
-// snapshot, and continue though it could not drop the log before it.
+// snapshot, and continue although it could not drop the entries that the snapshot replaces.
 func (t serialTransport) listen() {
 	for {
 		select {
@@ -124,8 +124,8 @@ func (n *Node) inTerm(term uint64, now time.Time, present ...raft.ServerID) time
 	return moment
 }
 
-// errNoSnapshot refuses to send a snapshot.
-var errNoSnapshot = errors.New("this server no longer leads the receiver of the snapshot")
+// errStaleSnapshotSender is returned instead of sending a snapshot to a server that this one does not lead.
+var errStaleSnapshotSender = errors.New("this server no longer leads the receiver of the snapshot")
 
 // InstallSnapshot sends a snapshot. The receiver drops its log, even a longer one, so only its
 // current leader may send one. raft 1.8 leaves goroutines behind that continue for a deposed
@@ -133,7 +133,7 @@ var errNoSnapshot = errors.New("this server no longer leads the receiver of the 
 func (t serialTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	if args.LastLogTerm > args.Term || !t.leads(id, args.Term) {
-		return errNoSnapshot
+		return errStaleSnapshotSender
 	}
 	return errors.Join(t.NetworkTransport.InstallSnapshot(id, target, args, resp, data),
 		t.verify(id, target, resp.RPCHeader))

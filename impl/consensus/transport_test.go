@@ -7,15 +7,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// In a cluster: snapshots-and-watches, seed 4, and bit-rot, seed 2.
+// Regression test for the scenarios snapshots-and-watches, seed 4, and bit-rot, seed 2.
 func TestOnlyCurrentLeaderSendsSnapshots(t *testing.T) {
 	for name, r := range map[string]raft.InstallSnapshotRequest{
-		"of a later term":               {Term: 4, LastLogTerm: 5, LastLogIndex: 1337},
-		"of a server without followers": {Term: 4, LastLogTerm: 4, LastLogIndex: 1337},
+		"snapshot from a later term": {Term: 4, LastLogTerm: 5, LastLogIndex: 1337},
+		"sender is not the leader":   {Term: 4, LastLogTerm: 4, LastLogIndex: 1337},
 	} {
 		serial := serialTransport{node: &Node{stored: stored{log: &guard{}}}}
-		if err := serial.InstallSnapshot("s3", "10.0.0.3:8300", &r, nil, nil); !errors.Is(err, errNoSnapshot) {
-			t.Errorf("InstallSnapshot(%s) = %v, want errNoSnapshot", name, err)
+		if err := serial.InstallSnapshot("s3", "10.0.0.3:8300", &r, nil, nil); !errors.Is(err, errStaleSnapshotSender) {
+			t.Errorf("InstallSnapshot(%s) = %v, want errStaleSnapshotSender", name, err)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"tribune/impl/system"
 )
 
-// vfs is raft-wal's view of the disk. Unlike its own, it works on Windows, and syncs the directory at the
-// first sync of a new file.
+// vfs implements raft-wal's types.VFS. Unlike the default implementation, it works on Windows. It syncs the
+// directory at the first sync of a new file.
 type vfs struct{}
 
 var _ types.VFS = vfs{}
