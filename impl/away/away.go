@@ -1,4 +1,4 @@
-// Package away records when a server runs, in a file with Consul's name and format. A server that
+// Package away records when a server last ran, in a file with Consul's name and format. A server that
 // returns after a long absence has an outdated state, its address may belong to another server, and its
 // cluster may have been rebuilt.
 package away

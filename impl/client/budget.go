@@ -8,7 +8,7 @@ import (
 	"tribune/impl/fault"
 )
 
-// responseBudget counts the memory of large responses until the clients have read them.
+// responseBudget limits the memory of large responses that clients have not finished reading.
 type responseBudget struct {
 	mu    sync.Mutex
 	bytes int

@@ -19,7 +19,7 @@ const holdTimeout = 7 * time.Second
 // query. The server may have to wait for a new leader, and for the leader's response.
 const readTimeout = holdTimeout + 8*time.Second
 
-// Consul's texts.
+// Consul's error messages.
 const (
 	textNoServers = "No known Consul servers"
 	textTooMany   = "RPC rate limit exceeded"

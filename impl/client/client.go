@@ -54,7 +54,7 @@ type Config struct {
 type RPCConfig struct {
 	Rate    float64       // requests per second; 0 or less: unlimited
 	Burst   int           // requests allowed at once
-	Timeout time.Duration // for responses other than those of blocking queries; 0: none for writes, readTimeout for reads
+	Timeout time.Duration // per attempt, plus a blocking query's wait; 0: none for writes, readTimeout for reads
 }
 
 // Client is a running client agent.
@@ -192,7 +192,7 @@ func (k *Client) ForceLeave(name string, prune bool) error { return k.pool.Remov
 // Fire sends an event to all agents of the LAN pool.
 func (k *Client) Fire(name string, payload []byte) error { return k.pool.Fire(name, payload) }
 
-// Advertise returns the address at which other agents reach this one.
+// Advertise returns the IP address at which other agents reach this one.
 func (k *Client) Advertise() string { return k.config.LANAdvertise.Addr().String() }
 
 // Failed returns nil: no error can stop a client.

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A client keeps its connection to a server for this time, and then changes to another server. So
-// all clients spread over all servers again after an outage.
+// rebalanceInterval is the minimum time after which a client shuffles its list of servers, so that clients
+// spread evenly over the servers again after an outage.
 const rebalanceInterval = 2 * time.Minute
 
 // servers is the list of usable servers; the first is the current one.
@@ -44,7 +44,7 @@ func (s *servers) pick() string {
 	return s.list[0]
 }
 
-// failed moves a server that did not respond to the end.
+// failed moves a server to the end of the list after a failed request.
 func (s *servers) failed(address string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,6 +1,6 @@
 // Package fault gives errors a kind that is kept on the wire. A server that forwarded a request,
-// and the HTTP API in front of it, can then decide by kind, which the text alone would not allow.
-// Consul's clients match on the texts.
+// and the HTTP API in front of it, can then choose whether to retry and which status to return without
+// parsing error messages. Consul's clients do match on the messages.
 package fault
 
 import (
@@ -26,7 +26,7 @@ const (
 	Later       Kind = 10 // like Busy, but no other server can serve the request either: retry later
 )
 
-// Texts that clients match on.
+// Error messages that clients match on.
 const (
 	TextNoLeader         = "No cluster leader"
 	TextNoPath           = "No path to datacenter"

@@ -18,12 +18,12 @@ func TestOf(t *testing.T) {
 		text string
 	}{
 		{"no error", nil, fault.Internal, ""},
-		{"a foreign error", io.EOF, fault.Internal, "EOF"},
+		{"an error without a kind", io.EOF, fault.Internal, "EOF"},
 		{"a fault", inner, fault.NotLeader, "server 2 does not lead"},
 		{"wrapped by fmt", fmt.Errorf("reading: %w", inner), fault.NotLeader, "reading: server 2 does not lead"},
 		{"a fault over a fault", fault.Wrap(fault.Unknown, inner), fault.Unknown, "server 2 does not lead"},
 		{"joined", errors.Join(io.EOF, inner), fault.NotLeader, "EOF\nserver 2 does not lead"},
-		{"a foreign error given a kind", fault.Wrap(fault.Denied, io.EOF), fault.Denied, "EOF"},
+		{"a plain error given a kind", fault.Wrap(fault.Denied, io.EOF), fault.Denied, "EOF"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := fault.Of(c.err); got != c.want {
@@ -41,10 +41,10 @@ func TestWrap(t *testing.T) {
 		t.Errorf("Wrap(nil) = %v, want nil", err)
 	}
 	if err := fault.Wrap(fault.Denied, io.EOF); !errors.Is(err, io.EOF) {
-		t.Errorf("%v lost its cause", err)
+		t.Errorf("Wrap(Denied, io.EOF) = %v, want an error that wraps io.EOF", err)
 	}
 	if err := fault.New(fault.Invalid, "bad: %w", io.EOF); !errors.Is(err, io.EOF) {
-		t.Errorf("%v lost its cause", err)
+		t.Errorf("New(Invalid, ..., io.EOF) = %v, want an error that wraps io.EOF", err)
 	}
 }
 

@@ -47,7 +47,7 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 	taken := folded(winners)
 	for _, m := range listed {
 		name := fold(m.Name)
-		leaving := m.Status == gossip.StatusLeft && m.Name == d.NodeName // the next leader removes this one
+		leaving := m.Status == gossip.StatusLeft && m.Name == d.NodeName // the next leader deregisters this server
 		if taken[name] || leaving {
 			continue
 		}
@@ -67,7 +67,7 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 // the catalog does not.
 func fold(name string) string { return strings.ToLower(name) }
 
-// folded returns the names of members as keys of the catalog.
+// folded returns the set of the members' names, in lower case.
 func folded(members []api.Member) map[string]bool {
 	names := map[string]bool{}
 	for _, m := range members {
@@ -184,8 +184,8 @@ func (d *Duties) commitRegistration(ctx context.Context, r api.RegisterRequest) 
 	switch {
 	case node == nil:
 	case node.ID != "" && node.ID != r.ID:
-		// This member has the name (see resolveConflicts), so the node that had it no longer exists. If it
-		// seems dead, the member's agent may have registered itself by now: then Replace removes nothing.
+		// This member won the name (see resolveConflicts), so the catalog's node is obsolete. If that node is
+		// dead, leave its removal to Replace, which is safe even if the member's agent registers itself meanwhile.
 		if alive || !r.Replace {
 			if err := d.remove(ctx, r.Node); err != nil {
 				return fmt.Errorf("deregister the former node of that name: %w", err)
@@ -276,7 +276,7 @@ func (d *Duties) deregister(ctx context.Context, name string) (done bool) {
 	return err == nil
 }
 
-// remove is deregister without the log line for an error.
+// remove is like deregister, but returns an error instead of logging it.
 func (d *Duties) remove(ctx context.Context, name string) error {
 	_, node, _, err := catalog.Node(d.State.Read(), nil, name)
 	if err != nil || node == nil {

@@ -29,7 +29,7 @@ func TestResolveConflicts(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			winners, _ := resolveConflicts(parseMembers(c.members), parseNodes(c.nodes))
 			if got := names(winners); got != c.want {
-				t.Errorf("resolveConflicts() = %q, want %q", got, c.want)
+				t.Errorf("resolveConflicts(%q, %q) = %q, want %q", c.members, c.nodes, got, c.want)
 			}
 		})
 	}
@@ -68,7 +68,7 @@ func names(members []api.Member) string {
 }
 
 // For any copies, renames and failures, each ID has one node, a live holder keeps its ID, and a
-// second check changes nothing.
+// second call changes nothing.
 func TestNodeIDStaysWithLiveHolder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := map[string]api.Node{}
@@ -91,7 +91,8 @@ func TestNodeIDStaysWithLiveHolder(t *testing.T) {
 			for _, m := range winners {
 				id := m.Tags["id"]
 				if _, dup := by[id]; dup {
-					t.Fatalf("two winners have the ID %s, want one", id)
+					t.Fatalf("resolveConflicts(%q) = %q with the ID %s twice, want unique IDs",
+						names(members), names(winners), id)
 				}
 				by[id], next[m.Name] = m, api.Node{Node: m.Name, ID: id}
 			}
@@ -99,7 +100,8 @@ func TestNodeIDStaysWithLiveHolder(t *testing.T) {
 				id := m.Tags["id"]
 				alive := m.Status == gossip.StatusAlive
 				if alive && by[id].Status != gossip.StatusAlive || alive && nodes[m.Name].ID == id && nodes[by[id].Name].ID != id {
-					t.Fatalf("the live member %s lost the ID %s to %s", m.Name, id, by[id].Name)
+					t.Fatalf("resolveConflicts(%q) gave the ID %s to %s, want the live member %s to keep it",
+						names(members), id, by[id].Name, m.Name)
 				}
 			}
 			if second, _ := resolveConflicts(members, next); names(second) != names(winners) {

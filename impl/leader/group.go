@@ -17,8 +17,8 @@ type group struct {
 
 func newGroup(d *Duties) *group { return &group{Duties: d, history: newHistory()} }
 
-// sync makes the changes that are possible now. It is done if there were none, since a change may
-// enable further ones.
+// sync makes the changes that are possible now. It returns false, so that it soon runs again, if more may
+// follow: after any change, while a server waits for its vote, and while two or more voters have failed.
 func (g *group) sync(ctx context.Context) (done bool) {
 	members, err := g.Server.Group()
 	if err != nil {
@@ -79,10 +79,10 @@ func (g *group) admissible(ctx context.Context, members []consensus.Server, c ch
 	return true
 }
 
-// promote gives a vote to servers without one, once they have all writes acknowledged before their
+// promote makes non-voters into voters, once they have all writes acknowledged before their
 // start. (A voter without these entries would help to lose them; Ongaro's thesis, section 4.2.1.)
 // If there are enough voters, they must also have been healthy for the stabilization period. promote
-// is done if all servers have a vote.
+// returns true if there were no non-voters.
 func (g *group) promote(ctx context.Context, stabilization time.Duration) (done bool) {
 	members, err := g.Server.Group()
 	if err != nil {

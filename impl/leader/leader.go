@@ -59,8 +59,8 @@ type Config struct {
 	State  *store.Store // the replicated state, for reads
 	Logger *slog.Logger
 
-	RaftID     string // of this server
-	NodeName   string // of this server
+	RaftID     string // this server's ID in the raft group
+	NodeName   string // this server's node name
 	Datacenter string
 	Node       *api.Node // this server as its agent describes it; nil if members run without agents
 
@@ -77,7 +77,7 @@ type Duties struct {
 	newcomers     newcomers
 	leases        leases
 
-	orphanedUpload string // the restore that was unfinished when this term began
+	orphanedUpload string // ID of the restore that was unfinished when this term began
 
 	// Both are signalled when the members change.
 	groupDue   chan struct{}
@@ -164,7 +164,7 @@ func (d *Duties) commit(ctx context.Context, t fsm.Type, request any) error {
 }
 
 // MembersChanged records the current members, and makes the duties that depend on them due. The
-// server calls it in all its states, since a future leader must know the former members.
+// server calls it even as a follower, since a future leader must know the former members.
 func (d *Duties) MembersChanged(members []api.Member) {
 	d.memberHistory.record(members)
 	for _, due := range []chan struct{}{d.groupDue, d.catalogDue} {

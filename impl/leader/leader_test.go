@@ -112,7 +112,7 @@ func lead(t *testing.T, s leader.Server, state *store.Store) (duties *leader.Dut
 	}
 }
 
-func TestSilentServerDelaysNoSessionEnd(t *testing.T) {
+func TestUnresponsiveServerDoesNotDelaySessionExpiry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t, "lost", "renewed")
 		duties, end := lead(t, s, s.state.Store())
@@ -124,7 +124,7 @@ func TestSilentServerDelaysNoSessionEnd(t *testing.T) {
 		time.Sleep(7 * time.Second) // a session lasts for twice its TTL
 		all, err := session.All(s.state.Store().Read())
 		if err != nil || len(all) != 1 || all[0].ID != "renewed" {
-			t.Errorf("sessions: %+v, %v; want only the renewed one", all, err)
+			t.Errorf("session.All() = %+v, %v; want only the renewed one", all, err)
 		}
 	})
 }
@@ -132,7 +132,7 @@ func TestSilentServerDelaysNoSessionEnd(t *testing.T) {
 // interruptedServer is a server that loses its leadership while a session's end is being committed.
 type interruptedServer struct {
 	*server
-	applied bool // the next leader commits the end
+	applied bool // the next leader commits the session's destruction
 }
 
 func (s interruptedServer) Commit(ctx context.Context, t fsm.Type, request any) error {

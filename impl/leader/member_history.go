@@ -15,8 +15,8 @@ type memberHistory struct {
 	mu        sync.Mutex
 	reconnect time.Duration        // time after which gossip removes a failed member
 	seen      map[string]bool      // listed since this server started; by folded name
-	missing   map[string]time.Time // never listed: time at which this was noticed; by folded name
-	excluded  map[string]bool      // members outside the catalog at the last check, with gossip's spelling
+	missing   map[string]time.Time // when a node that was never listed was first found missing; by folded name
+	excluded  map[string]bool      // members kept out of the catalog at the last check; by exact name
 }
 
 func newMemberHistory(reconnect time.Duration) memberHistory {

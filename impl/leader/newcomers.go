@@ -26,7 +26,8 @@ type newcomer struct {
 	since  time.Time
 }
 
-// awaitNewcomers returns the members without those that still have time to register themselves.
+// awaitNewcomers records which members are newcomers. It returns members without the newcomers that still have
+// time to register themselves.
 func (d *Duties) awaitNewcomers(members []api.Member, nodes map[string]api.Node) (rest []api.Member) {
 	d.newcomers.mu.Lock()
 	defer d.newcomers.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 // since gossip keeps no trace of removed members.
 type history struct {
 	known   map[string]gossip.Server // by ID
-	failed  map[string]time.Time     // start of the failure of voters, by ID
-	healthy map[string]time.Time     // start of the healthy state of servers without a vote, by ID
+	failed  map[string]time.Time     // when each failed voter was first seen as failed, by ID
+	healthy map[string]time.Time     // since when each non-voter has been caught up, by ID
 }
 
 func newHistory() history {
@@ -28,7 +28,7 @@ func newHistory() history {
 // size is the wanted size of the raft group.
 type size struct {
 	expect    int // intended number of voters; 0: failed servers are never removed
-	minVoters int // removals of failed servers leave this number of voters (autopilot: min_quorum)
+	minVoters int // removing failed servers leaves at least this many voters (autopilot: min_quorum)
 }
 
 // wantedSize returns the size for a bootstrap_expect. A group that began with fewer than three
@@ -48,7 +48,7 @@ const deadAfter = 30 * time.Second
 type change struct {
 	server consensus.Server // to add, to update or to remove
 	remove bool
-	name   string // of the server's node
+	name   string // the server's node name
 	reason string
 }
 

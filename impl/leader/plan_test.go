@@ -28,7 +28,7 @@ func voters(text string) []consensus.Server {
 	return group
 }
 
-// seen parses "a b:failed c@9:alive"; alive may be left out.
+// seen parses a list of servers in gossip, each ID[@ADDRESS][:STATUS], such as "a b:failed c@9:alive".
 func seen(text string) []gossip.Server {
 	states := map[string]int{"": gossip.StatusAlive, "alive": gossip.StatusAlive, "leaving": gossip.StatusLeaving,
 		"left": gossip.StatusLeft, "failed": gossip.StatusFailed}
@@ -94,7 +94,7 @@ func TestPlan(t *testing.T) {
 			want := wantedSize(c.expect, api.AutopilotConfig{CleanupDeadServers: true})
 			h.plan(nil, seen(c.known), "a", want, time.Now())
 			if got := show(h.plan(voters(c.group), seen(c.seen), "a", want, time.Now())); got != c.want {
-				t.Errorf("plan() = %q, want %q", got, c.want)
+				t.Errorf("plan(group %q, gossip %q) = %q, want %q", c.group, c.seen, got, c.want)
 			}
 		})
 	}
@@ -163,7 +163,8 @@ func apply(t *rapid.T, group []consensus.Server, members []gossip.Server, c chan
 		if m.ID == c.server.ID && c.remove {
 			for _, q := range members {
 				if q.ID == m.ID && q.Status == gossip.StatusAlive && q.Address == m.Address && !shared(members, q) {
-					t.Fatalf("%s is alive at %s and removed: %s", m.ID, m.Address, c.reason)
+					t.Fatalf("plan() removes %s, which is alive at %s (reason: %s); want it kept",
+						m.ID, m.Address, c.reason)
 				}
 			}
 		}

@@ -39,8 +39,8 @@ func (r *restoreCleanup) run(ctx context.Context) (done bool) {
 	return err == nil
 }
 
-// graceIndex returns the index below which nodes and sessions must have been created to be in the
-// grace period of a restore, or 0 if there is no such period.
+// graceIndex returns the index of the last restore while its grace period lasts, else 0. The grace period
+// protects the nodes and sessions that were created before that index.
 func (d *Duties) graceIndex() uint64 {
 	if last := d.restoreStatus().Last; last.Grace > 0 {
 		return last.Index

@@ -11,7 +11,7 @@ import (
 
 const (
 	minCriticalLimit = time.Minute // shortest time limit, as in Consul's agents
-	criticalParts    = 8           // updates of the recorded time within the limit
+	criticalParts    = 8           // how many times the elapsed time is recorded per time limit
 )
 
 // criticalServices removes services without an agent whose checks are critical for too long. The
@@ -31,7 +31,7 @@ type criticalChecks map[checkKey]observed
 
 type checkKey struct{ node, check string }
 
-// observed is the time in critical state of a check, as known at a moment.
+// observed is a check's recorded CriticalTime, and the local time to which it applies.
 type observed struct {
 	critical api.CriticalTime
 	at       time.Time

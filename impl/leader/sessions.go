@@ -41,8 +41,8 @@ func (d *Duties) expireSessions(ctx context.Context) (done bool) {
 	return true
 }
 
-// RenewSession restarts the TTL of a session and returns the session, nil if it has ended. If the session's end is
-// being committed, RenewSession returns fault.Unknown.
+// RenewSession restarts the TTL of a session and returns the session, nil if it has ended. If the session's
+// destruction is being committed, RenewSession returns fault.Unknown.
 func (d *Duties) RenewSession(id string) (*api.Session, error) {
 	find := func() (*api.Session, error) { return session.Find(d.State.Read(), id) }
 	return d.leases.renew(strings.ToLower(id), find, time.Now())
@@ -57,7 +57,7 @@ func (d *Duties) Sessions() int { return d.leases.count() }
 // Sessions).
 type leases struct {
 	mu  sync.Mutex
-	due map[string]time.Time // by session ID, which is in lower case; zero: its end is being committed
+	due map[string]time.Time // by session ID, which is in lower case; zero: the session is being destroyed
 }
 
 // lease returns the time for which a session lasts without a renewal; 0: no limit.
@@ -66,9 +66,9 @@ func lease(s api.Session) time.Duration {
 	return 2 * ttl
 }
 
-// renew restarts the lease of a session that find reads from the state. It holds the lock meanwhile, since due
-// and the state together determine whether the session can still be renewed: due marks an end until it is
-// committed, and then the state lacks the session.
+// renew restarts the lease of a session that find reads from the state. It calls find under the lock, since due
+// and the state must be read together: while a session's destruction is being committed, its due time is zero;
+// afterwards the state lacks the session.
 func (l *leases) renew(id string, find func() (*api.Session, error), now time.Time) (*api.Session, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -85,8 +85,8 @@ func (l *leases) renew(id string, find func() (*api.Session, error), now time.Ti
 	return s, nil
 }
 
-// end reports whether the lease of a session has expired, which may have changed while earlier sessions were
-// ended. If so, from then on the session cannot be renewed.
+// end reports whether the lease of a session is still expired; it may have been renewed while other sessions
+// were being destroyed. If end returns true, the session can no longer be renewed.
 func (l *leases) end(id string, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -97,7 +97,7 @@ func (l *leases) end(id string, now time.Time) bool {
 	return true
 }
 
-// restore makes a session renewable again after its end could not be committed.
+// restore makes a session renewable again after its destruction failed to commit.
 func (l *leases) restore(id string, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -110,8 +110,8 @@ func (l *leases) count() int {
 	return len(l.due)
 }
 
-// begin discards the leases of an earlier term. By then the ends that were being committed in it have been
-// applied, or never will be.
+// begin discards the leases of an earlier term. By then, the destructions that were pending in that term have
+// been applied, or never will be.
 func (l *leases) begin() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -19,13 +19,13 @@ func TestSessionAfterFailedEndCanBeRenewed(t *testing.T) {
 	renewed(now)
 	now = now.Add(20 * time.Second)
 	if !l.end("x", now) || renewed(now) {
-		t.Error("a session was renewed while its end was being committed")
+		t.Error("on an expired lease, end() = false or a later renew() succeeded; want true and a refusal")
 	}
 	l.restore("x", now)
 	if due := l.expired([]api.Session{s}, now); len(due) != 1 {
-		t.Error("the end of the session is not retried")
+		t.Errorf("expired() after restore() = %q, want the session, so that its destruction is retried", due)
 	}
 	if !renewed(now) || l.end("x", now) {
-		t.Error("the session cannot be renewed")
+		t.Error("after restore(), renew() failed or a later end() = true; want success and false")
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // tombstoneTTL is the time for which deletions and lost locks are kept (Consul's default). A server
-// that restores a lost lock restarts its lock-delay.
+// that loads a lost lock from a snapshot restarts its lock-delay.
 const tombstoneTTL = 15 * time.Minute
 
 // tombstones removes old deletions and lost locks from the KV store. They have an index but no
@@ -55,7 +55,7 @@ func (t *tombstones) remove(ctx context.Context) (done bool) {
 		if ctx.Err() == nil {
 			t.Logger.Warn("could not remove old tombstones", "error", err)
 		}
-		t.reached = append([]mark{{time.Now().Add(-tombstoneTTL), due}}, t.reached...) // due again
+		t.reached = append([]mark{{time.Now().Add(-tombstoneTTL), due}}, t.reached...) // retry at the next run
 		return false
 	}
 	return true

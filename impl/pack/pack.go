@@ -26,7 +26,7 @@ type encoder struct {
 	message []byte
 }
 
-// Encode returns the msgpack form of a value, or an error if it has none.
+// Encode returns the msgpack encoding of v, or an error if v cannot be encoded.
 func (c *Codec) Encode(v any) ([]byte, error) {
 	e := c.encoders.Get().(*encoder)
 	defer c.encoders.Put(e)
@@ -37,16 +37,16 @@ func (c *Codec) Encode(v any) ([]byte, error) {
 	return slices.Clone(e.message), nil
 }
 
-// Decode reads a value, a pointer, from its msgpack form. It keeps no reference to b. After an
+// Decode decodes the msgpack data b into v, which must be a pointer. It keeps no reference to b. After an
 // error, v may have been changed.
 func (c *Codec) Decode(b []byte, v any) error {
 	if b == nil {
-		b = []byte{} // for the library, nil is no message at all
+		b = []byte{} // ResetBytes ignores a nil slice
 	}
 	d := c.decoders.Get().(*codec.Decoder)
 	d.ResetBytes(b)
 	err := d.Decode(v)
-	d.ResetBytes([]byte{}) // the decoder would keep the message
+	d.ResetBytes([]byte{}) // so that the pooled decoder does not retain b
 	c.decoders.Put(d)
 	return err
 }

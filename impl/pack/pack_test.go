@@ -63,7 +63,7 @@ func TestConcurrentUse(t *testing.T) {
 				}
 				clear(text)
 				if decoded.Text != want.Text || string(decoded.Bytes) != string(want.Bytes) {
-					t.Errorf("the decoded value shares memory with its input: %+v", decoded)
+					t.Errorf("Decode() result after its input was cleared = %+v, want %+v", decoded, want)
 				}
 			}
 		})

@@ -18,7 +18,7 @@ type Mode string
 // The modes, with Consul's names.
 const (
 	Disabled   Mode = "disabled"
-	Permissive Mode = "permissive" // count them
+	Permissive Mode = "permissive" // allow them, and count them in a metric
 	Enforcing  Mode = "enforcing"  // refuse them
 )
 
@@ -28,10 +28,10 @@ type Limits struct {
 	Read, Write float64
 }
 
-// burst is the allowance for simultaneous requests, in seconds of the rate, as in Consul.
+// burst is the size of the token bucket, in seconds' worth of requests, as in Consul.
 const burst = 10
 
-// Texts that clients match on.
+// Error messages that clients match on.
 const (
 	textElsewhere = "rate limit exceeded, try again later or against a different server"
 	textLater     = "rate limit exceeded for operation that can only be performed by the leader, try again later"

@@ -123,7 +123,7 @@ func Call[Response any](ctx context.Context, c *Client, address, method string, 
 	return resp, err
 }
 
-// Invoke is Call with a pointer to the response.
+// Invoke is like Call, but decodes the response into a pointer.
 func (c *Client) Invoke(ctx context.Context, address, method string, request, response any) error {
 	conn, err := c.conn(address)
 	if err != nil {

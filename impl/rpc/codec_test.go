@@ -56,10 +56,10 @@ func FuzzCodec(f *testing.F) {
 		encoded := encode(t, m)
 		decoded, err := decode(encoded)
 		if err != nil {
-			t.Fatalf("%+v cannot be read back: %v", m, err)
+			t.Fatalf("decode(encode(%+v)) = %v, want success", m, err)
 		}
 		if len(m.Table) < 2 && !bytes.Equal(encoded, encode(t, decoded)) {
-			t.Fatalf("%+v was decoded as %+v", m, decoded)
+			t.Fatalf("decode(encode(%+v)) = %+v, want the same message", m, decoded)
 		}
 	})
 }
@@ -78,7 +78,7 @@ func TestFromWireOfGRPCErrors(t *testing.T) {
 		{"unknown method", status.Error(codes.Unimplemented, "no"), true, fault.Invalid},
 		{"a kind", status.Error(firstCode+codes.Code(fault.Denied), "no"), true, fault.Denied},
 		{"an unknown kind", status.Error(firstCode+99, "no"), true, fault.Unknown},
-		{"a number that would wrap around to one", status.Error(firstCode+256+codes.Code(fault.Denied), "no"), true,
+		{"a code that would overflow to a valid kind", status.Error(firstCode+256+codes.Code(fault.Denied), "no"), true,
 			fault.Unknown},
 	} {
 		if got := fault.Of(fromWire(c.err, c.sent)); got != c.want {

@@ -36,7 +36,7 @@ func TestRaftConnectionsOfConsulAreRefused(t *testing.T) {
 			return p
 		}
 		current := open(1, func(a netip.Addr) bool { return !a.IsValid() || a == addr(2) })
-		legacy := open(2, func(netip.Addr) bool { return true }) // it knows no other first byte
+		legacy := open(2, func(netip.Addr) bool { return true }) // always dials with the legacy first byte
 		for _, direction := range [][2]*rpc.Port{{current, legacy}, {legacy, current}} {
 			from, to := direction[0], direction[1]
 			if _, err := from.Raft().Dial(raft.ServerAddress(to.Raft().Addr().String()), time.Second); err != nil {

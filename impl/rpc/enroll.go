@@ -14,7 +14,7 @@ import (
 // access to gRPC: a connection carries one small request and one response, both in JSON.
 const (
 	enrollByte    = 'E'
-	maxEnrollment = 32 << 10 // bytes of either message
+	maxEnrollment = 32 << 10 // maximum size of the request and of the response, in bytes
 	enrollTimeout = 15 * time.Second
 )
 

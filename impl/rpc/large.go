@@ -16,13 +16,13 @@ import (
 // busy until it loses its leadership. So a server encodes and sends only a few large responses at a time.
 // Further ones wait, and are refused after a time limit.
 
-// counted is a response that may have many rows.
+// rowCounter is a response that may have many rows.
 type rowCounter interface{ Rows() int }
 
 const (
 	manyRows    = 1000
 	slotWait    = 4 * time.Second  // wait for a slot: less than the caller's time limit
-	slotTimeout = 10 * time.Second // after which a slow reader loses its slot
+	slotTimeout = 10 * time.Second // a slow reader loses its slot after this time
 	minSlots    = 2
 )
 
@@ -34,7 +34,7 @@ type sendSlots chan struct{}
 
 func newSendSlots() sendSlots { return make(sendSlots, max(minSlots, runtime.GOMAXPROCS(0))) }
 
-// take waits for a slot. The returned function frees it, as does its timeout.
+// take waits for a slot. The slot is freed by the returned function, or after slotTimeout.
 func (s sendSlots) take(ctx context.Context) (done func(), err error) {
 	timeout := time.NewTimer(slotWait)
 	defer timeout.Stop()

@@ -10,8 +10,8 @@ import (
 	"tribune/impl/rpc"
 )
 
-// TestLargeResponsesWaitForSlots sends many large responses one after the other, and then one to a client
-// that does not read it: further ones are soon refused, and accepted again later.
+// TestLargeResponsesWaitForSlots sends many large responses one after the other, and then some to a client
+// that does not read them. Further ones are soon refused, and accepted again later.
 func TestLargeResponsesWaitForSlots(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := open(t, l)

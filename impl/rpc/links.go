@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// maxPerPeer is the default limit on the connections of one address. A further connection is
-// refused, unless an existing one has been silent for longer than a live connection can be; that
-// one is closed. So a peer that lost its power without closing its connections can reconnect.
+// maxPerPeer is the default limit on connections from one address. A further connection is refused,
+// unless an existing one has been silent for maxSilence and can be closed to make room. So a peer that
+// lost power without closing its connections can reconnect.
 const maxPerPeer = 100
 
 // maxSilence is the longest silence of a live connection. Idle raft connections may be silent for
@@ -45,7 +45,7 @@ type link struct {
 var errTooMany = errors.New("too many connections from this address")
 
 // add registers a connection, and closes a silent one if its peer has too many. Errors: errTooMany;
-// net.ErrClosed if the port is closed. The connection is closed then.
+// net.ErrClosed if the port is closed. On an error, add closes c.
 func (s *links) add(c net.Conn, peer netip.Addr, limit int) (l *link, dropped bool, err error) {
 	now := time.Now()
 	l = &link{Conn: c, all: s, peer: peer}

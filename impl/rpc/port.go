@@ -29,15 +29,15 @@ const (
 	raftByte = 'T'
 	grpcByte = 8
 
-	legacyRaftByte = 1 // of Tribune 0.1.0, and of Consul
+	legacyRaftByte = 1 // first byte of raft connections in Tribune 0.1.0 and in Consul
 	lastConsulByte = 8 // Consul's bytes are 0 to 8
 )
 
 const (
 	handshakeTimeout = 5 * time.Second
 	acceptPause      = 100 * time.Millisecond
-	logInterval      = time.Minute      // between log lines about the same agent of Consul
-	logGrace         = 10 * time.Second // before the first of them
+	logInterval      = time.Minute      // minimum time between log lines about the same Consul agent
+	logGrace         = 10 * time.Second // time from a Consul agent's first connection to the first log line
 )
 
 // Port is the server port.
@@ -65,8 +65,8 @@ type Port struct {
 
 // Limits limits the connections to the port. Zero means Consul's default.
 type Limits struct {
-	ConnsPerPeer int           // connections from one address (limits.rpc_max_conns_per_client)
-	Handshake    time.Duration // for TLS and the first byte of a connection (limits.rpc_handshake_timeout)
+	ConnsPerPeer int           // maximum connections from one address (limits.rpc_max_conns_per_client)
+	Handshake    time.Duration // timeout for TLS and the first byte (limits.rpc_handshake_timeout)
 }
 
 // Limit changes the limits for further connections.
@@ -89,7 +89,7 @@ func Listen(bind string, advertise netip.AddrPort, isLegacy func(netip.Addr) boo
 	return Security{}.Listen(bind, advertise, isLegacy, log)
 }
 
-// Listen is like the function Listen, for a port that these rules protect.
+// Listen is like the function Listen, but enforces s on incoming connections.
 func (s Security) Listen(bind string, advertise netip.AddrPort, isLegacy func(netip.Addr) bool,
 	log *slog.Logger) (*Port, error) {
 	l, err := net.Listen("tcp", bind)
@@ -258,8 +258,8 @@ func (r *raftLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net
 	return nil, net.ErrClosed
 }
 
-// queue is a net.Listener for the connections put into it. It is closed by its user and not with
-// the port: an earlier error of Accept would look like a failure to raft.
+// queue is a net.Listener for the connections put into it. Its user closes it, not the port: if
+// Accept failed before raft closed the listener, raft would treat that as a failure.
 type queue struct {
 	port   *Port
 	conns  chan net.Conn

@@ -44,8 +44,8 @@ func (a EchoResponse) Rows() int { return len(a.List) }
 
 // pair is a server and a client on two hosts.
 type pair struct {
-	serverHost *lab.Machine // of the server
-	clientHost *lab.Machine // of the client, and of the test
+	serverHost *lab.Machine // runs the server
+	clientHost *lab.Machine // runs the client and the test
 	port       *rpc.Port
 	server     *rpc.Server
 	remote     *rpc.Port
@@ -139,7 +139,8 @@ func TestCall(t *testing.T) {
 			}
 			if a.Text != q.Text || !bytes.Equal(a.Body, q.Body) || (a.Body == nil) != (q.Body == nil) ||
 				len(a.List) != len(strings.Fields(q.Text)) {
-				t.Errorf("%q with %d bytes came back as %q with %d bytes, %q", q.Text, len(q.Body), a.Text, len(a.Body), a.List)
+				t.Errorf("call(%q, %d bytes) = %q, %d bytes, words %q; want the request echoed",
+					q.Text, len(q.Body), a.Text, len(a.Body), a.List)
 			}
 		}
 	})
@@ -152,7 +153,7 @@ func TestErrorsKeepKindAndText(t *testing.T) {
 		for k := fault.Internal + 1; k.Valid(); k++ {
 			_, err := p.call(t.Context(), EchoRequest{Text: "ä\n%", Fail: k})
 			if fault.Of(err) != k || err.Error() != "echo: refused: ä\n%" {
-				t.Errorf("%v arrived as %v: %v", k, fault.Of(err), err)
+				t.Errorf("call() that fails with %v = %v: %v; want the handler's kind and text", k, fault.Of(err), err)
 			}
 		}
 	})
@@ -320,7 +321,7 @@ func TestFirstByte(t *testing.T) {
 			}
 			start := time.Now()
 			if _, err := c.Read(b); err != io.EOF {
-				t.Errorf("first byte %q: %v, want the connection closed", first, err)
+				t.Errorf("Read() after the first byte %q = %v, want io.EOF", first, err)
 			}
 			if took := time.Since(start); (took == 0) != (first != "") || took > 5*time.Second {
 				t.Errorf("first byte %q: closed after %v, want at once, or within 5s without a byte", first, took)
@@ -346,11 +347,11 @@ func TestCloseEndsRaftConnections(t *testing.T) {
 		p.close(t)
 		for _, c := range []io.Reader{out, in} {
 			if _, err := c.Read(make([]byte, 1)); err == nil {
-				t.Error("a connection outlived its port")
+				t.Error("Read() on a raft connection after Close() succeeded, want an error")
 			}
 		}
 		if n := p.serverHost.Stack().Streams() + p.clientHost.Stack().Streams(); n != 0 {
-			t.Errorf("%d connections are still open", n)
+			t.Errorf("%d connections are open after Close(), want 0", n)
 		}
 		if _, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second); err == nil {
 			t.Error("Dial() on a closed port succeeded, want an error")
@@ -378,7 +379,7 @@ func TestMuteRaft(t *testing.T) {
 		}
 		p.port.MuteRaft(true)
 		if _, err := out.Read(make([]byte, 1)); err == nil {
-			t.Error("a raft connection is still open")
+			t.Error("Read() on a raft connection after MuteRaft(true) succeeded, want an error")
 		}
 		if _, err := p.port.Raft().Dial("10.0.0.2:8300", time.Second); err == nil {
 			t.Error("Dial() on a muted port succeeded, want an error")
@@ -388,10 +389,10 @@ func TestMuteRaft(t *testing.T) {
 			_, err = redialled.Read(make([]byte, 1))
 		}
 		if err == nil {
-			t.Error("a muted port accepted a raft connection")
+			t.Error("Dial() to a muted port and Read() succeeded, want an error")
 		}
 		if _, err := p.call(t.Context(), EchoRequest{}); err != nil {
-			t.Errorf("call() failed: %v", err)
+			t.Errorf("call() to a muted port = %v, want success", err)
 		}
 		p.port.MuteRaft(false)
 		if _, err := p.remote.Raft().Dial("10.0.0.1:8300", time.Second); err != nil {
@@ -461,7 +462,7 @@ func TestMaxConnectionsPerPeer(t *testing.T) {
 		}
 		for _, c := range []io.ReadWriter{conns[0], conns[2], other} {
 			if _, err := c.Write([]byte{7}); err != nil {
-				t.Errorf("another connection was dropped: %v", err)
+				t.Errorf("Write() on a connection other than the longest idle one = %v, want success", err)
 			}
 		}
 	})

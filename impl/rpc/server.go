@@ -19,12 +19,12 @@ const (
 	maxResponseSize = 1 << 30
 )
 
-// maxStreams limits the pending requests on one connection: the blocking queries of all clients of
-// an agent share one.
+// maxStreams limits the pending requests on one connection. It is high because the blocking queries of
+// all clients of an agent share one connection.
 const maxStreams = 1 << 16
 
-// Windows of a fixed size avoid gRPC's pings, which estimate the size at every message: half of all
-// packets for small messages.
+// Fixed flow-control windows turn off gRPC's bandwidth-delay estimation, whose pings make up half of all
+// packets when messages are small.
 const (
 	streamWindow = 2 << 20
 	connWindow   = 8 << 20

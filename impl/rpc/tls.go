@@ -49,7 +49,7 @@ type accepted struct {
 	link *link
 }
 
-// tlsConn closes without the alert, whose write could block on a dead peer for seconds. Both raft
+// tlsConn closes without sending TLS's close_notify alert, whose write could block on a dead peer for seconds. Both raft
 // and gRPC detect a truncated message by themselves.
 type tlsConn struct{ *tls.Conn }
 
@@ -132,7 +132,7 @@ func (p *Port) Reauthorize() {
 	}
 }
 
-// refuse closes a connection. Anyone can cause this, so it is not logged every time.
+// refuse closes a connection and logs the reason. The log is rate-limited, since anyone can cause a refusal.
 func (p *Port) refuse(l *link, reason error) {
 	if !errors.Is(reason, io.EOF) && !errors.Is(reason, net.ErrClosed) {
 		p.refusals.Do(func() {
@@ -167,12 +167,12 @@ func FromServer(ctx context.Context) bool {
 
 // dialer connects to the servers of one datacenter.
 type dialer struct {
-	owner      context.Context // ends all attempts
+	owner      context.Context // cancels all dials when it ends
 	tls        *tlsconfig.Store
-	datacenter string // empty: this agent's
+	datacenter string // the servers' datacenter; empty means this agent's
 }
 
-// dial opens a connection to a server port, for the protocol that a byte names.
+// dial opens a connection to a server port, and sends the byte that selects the protocol.
 func (d dialer) dial(ctx context.Context, address string, protocol byte) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
