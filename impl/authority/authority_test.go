@@ -40,10 +40,10 @@ func read(t *testing.T, s *store.Store) ([]api.CAKey, uint64) {
 func TestLastRootSigns(t *testing.T) {
 	s := newStore(t)
 	if all, _ := read(t, s); authority.Active(all).Cert != "" {
-		t.Errorf("roots = %v, want no active one", all)
+		t.Errorf("Read() of an empty table = %v, want no active root", all)
 	}
 	install(t, s, 300, 0, "a")
-	install(t, s, 301, 0, "too late") // by a leader that has not seen the first
+	install(t, s, 301, 0, "too late") // based on a state without the root a, so it is ignored
 	if all, index := read(t, s); len(all) != 1 || authority.Active(all).Cert != "a" || index != 300 {
 		t.Errorf("Read() after the first root = %v at index %d, want only a at 300", all, index)
 	}

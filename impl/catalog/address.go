@@ -7,12 +7,12 @@ import (
 	"tribune/impl/store"
 )
 
-// NodesAt is Nodes for the nodes with an IP address, in any notation.
+// NodesAt is like Nodes, but lists only the nodes whose address is ip, in any notation.
 func NodesAt(tx *store.Txn, ws store.WatchSet, ip string, meta map[string]string) (uint64, []api.Node, error) {
 	return nodesBy(tx, ws, meta, "address", canonicalIP(ip))
 }
 
-// InstancesAt is AllInstances for the instances that have an IP address of their own.
+// InstancesAt is like AllInstances, but lists only the instances whose service address is ip.
 func InstancesAt(tx *store.Txn, ws store.WatchSet, ip string,
 	meta map[string]string) (uint64, []api.CatalogService, error) {
 	return instancesBy(tx, ws, meta, "address", canonicalIP(ip))

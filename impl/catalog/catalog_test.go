@@ -25,7 +25,7 @@ func newStore(t interface{ Fatal(...any) }) *store.Store {
 	return s
 }
 
-// register commits a registration, even a refused one: other commands share its transaction.
+// register commits the transaction even if the registration is refused, as the state machine does.
 func register(s *store.Store, index uint64, r api.RegisterRequest) error {
 	tx := s.Write()
 	defer tx.Abort()
@@ -176,13 +176,13 @@ func results(t interface{ Fatal(...any) }, s *store.Store) map[string]result {
 			return i, summarize(found), err
 		})
 	}
-	writeTx := s.Write() // its reads share no results
+	writeTx := s.Write() // reads in a write transaction bypass the cache of derived results
 	defer writeTx.Abort()
 	for _, name := range serviceNames {
 		record("health "+name, func(ws store.WatchSet) (uint64, any, error) {
 			i, found, err := catalog.Health(tx, ws, strings.ToUpper(name), nil, nil, false)
 			if _, unshared, _ := catalog.Health(writeTx, nil, name, nil, nil, false); toJSON(found) != toJSON(unshared) {
-				t.Fatal(fmt.Sprintf("%s: the shared result is\n%s\nwant\n%s", name, toJSON(found), toJSON(unshared)))
+				t.Fatal(fmt.Sprintf("Health(%s) from the cache =\n%s\nwant\n%s", name, toJSON(found), toJSON(unshared)))
 			}
 			var lines []string
 			for _, f := range found {
@@ -312,10 +312,11 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 			for _, name := range slices.Sorted(maps.Keys(after)) {
 				a, b := after[name], before[name]
 				if a.text != want[name] {
-					t.Fatalf("%s:\n%s\nwant\n%s", name, a.text, want[name])
+					t.Fatalf("read %q =\n%s\nwant\n%s", name, a.text, want[name])
 				}
 				if a.index < b.index || a.text != b.text && a.index == b.index {
-					t.Fatalf("%s: index %d, before %d, result\n%s\nbefore\n%s", name, a.index, b.index, a.text, b.text)
+					t.Fatalf("read %q: index went from %d to %d, want an increase; result before:\n%s\nafter:\n%s",
+						name, b.index, a.index, b.text, a.text)
 				}
 				if node := strings.TrimPrefix(strings.TrimPrefix(name, "node "), "checks of "); slices.Contains(nodeNames,
 					node) && !strings.EqualFold(node, touched) {
@@ -323,17 +324,18 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 					_, remains := next.nodes[touched]
 					_, existed := m.nodes[touched]
 					if a.index != b.index && (exists || remains || !existed) {
-						t.Fatalf("%s: the index went from %d to %d by a change of %s", name, b.index, a.index, touched)
+						t.Fatalf("read %q: index went from %d to %d by a change of %s, want it unchanged",
+							name, b.index, a.index, touched)
 					}
 					if exists && isWoken(b.ws) {
-						t.Fatalf("%s was woken by a change of %s", name, touched)
+						t.Fatalf("read %q was woken by a change of %s, want no wake-up", name, touched)
 					}
 				}
 				if woken := isWoken(b.ws); a.text != b.text && !woken {
-					t.Fatalf("%s was not woken", name)
+					t.Fatalf("read %q has a new result but was not woken, want a wake-up", name)
 				} else if service, of := strings.CutPrefix(name, "health "); of && woken && m.has(service, "") &&
 					!m.has(service, touched) && !next.has(service, touched) {
-					t.Fatalf("%s was woken by a change of %s, which has no instance of it", name, touched)
+					t.Fatalf("read %q was woken by a change of %s, which has no instance; want no wake-up", name, touched)
 				}
 			}
 			before, m = after, next
@@ -341,7 +343,7 @@ func TestReadsAndWatchesEqualModel(t *testing.T) {
 	})
 }
 
-// has reports whether a service has instances, on one node or on any.
+// has reports whether a service has an instance on a node, or on any node if node is empty.
 func (m model) has(service, node string) bool {
 	for n, instances := range m.services {
 		for _, s := range instances {
@@ -392,7 +394,7 @@ func TestExportAndImport(t *testing.T) {
 		before, after := results(t, s), results(t, other)
 		for name := range before {
 			if before[name].text != after[name].text || before[name].index != after[name].index {
-				t.Errorf("%s: %s at %d, want %s at %d",
+				t.Errorf("read %q after Import() = %s at index %d, want %s at index %d",
 					name, after[name].text, after[name].index, before[name].text, before[name].index)
 			}
 		}
@@ -458,7 +460,7 @@ func TestReadFilters(t *testing.T) {
 	}
 }
 
-func TestLeaderKeepsNodeDetails(t *testing.T) {
+func TestKeepMetaPreservesNodeDetails(t *testing.T) {
 	s := newStore(t)
 	original := api.RegisterRequest{ID: "a", Node: "n1", Address: "1", NodeMeta: map[string]string{"rack": "7"},
 		TaggedAddresses: map[string]string{"lan": "1"}}

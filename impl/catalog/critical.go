@@ -7,8 +7,7 @@ import (
 	"tribune/impl/store"
 )
 
-// criticalTime returns the time in critical state of a check that is written at a raft index in
-// place of old, which may be nil.
+// criticalTime returns the CriticalTime field for the check c, which replaces old (possibly nil) at a raft index.
 func criticalTime(index uint64, old *api.HealthCheck, c api.HealthCheck) api.CriticalTime {
 	switch {
 	case c.Status != api.HealthCritical || c.Definition.DeregisterCriticalServiceAfter <= 0:
@@ -19,7 +18,7 @@ func criticalTime(index uint64, old *api.HealthCheck, c api.HealthCheck) api.Cri
 	return api.CriticalTime{Since: index}
 }
 
-// CriticalChecks lists the critical checks of services with a time limit for the critical state.
+// CriticalChecks lists the critical service checks that have a DeregisterCriticalServiceAfter.
 func CriticalChecks(tx *store.Txn) ([]api.HealthCheck, error) {
 	critical, err := all[api.HealthCheck](tx, checks, "state", api.HealthCritical)
 	var found []api.HealthCheck

@@ -31,7 +31,7 @@ func recordTime(t interface{ Fatal(...any) }, s *store.Store, index uint64, n ap
 }
 
 // TestTimeInCriticalStateEqualsModel compares times in critical state with plain maps, while checks
-// change and notes arrive late.
+// change and the leader's updates (CriticalTimeNote) arrive late.
 func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)
@@ -78,7 +78,7 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 					m[node] = old
 				}
 				if gone := slices.Equal(touched, []string{node}); gone != (current && n.Over) {
-					t.Fatalf("the note %+v changed the nodes %v, want its node only if it is current and over the limit",
+					t.Fatalf("RecordCriticalTimes(%+v) = %v, want its node only if it is current and over the limit",
 						n, touched)
 				}
 				if current && n.Over {
@@ -86,7 +86,7 @@ func TestTimeInCriticalStateEqualsModel(t *testing.T) {
 				}
 				for name, a := range before {
 					if after := results(t, s)[name]; isWoken(a.ws) || after.index != a.index || after.text != a.text {
-						t.Fatalf("a note changed %s: %+v, before %+v", name, after, a)
+						t.Fatalf("read %q after RecordCriticalTimes() = %+v, want %+v and no wake-up", name, after, a)
 					}
 				}
 			case "remove":
@@ -110,7 +110,7 @@ func compareCriticalTimes(t *rapid.T, s *store.Store, m map[string]modelCheck) {
 		got = append(got, fmt.Sprint(c.Node, c.CriticalTime))
 	}
 	if slices.Sort(got); err != nil || !slices.Equal(got, want) {
-		t.Fatalf("critical checks: %v, %v; want %v", got, err, want)
+		t.Fatalf("CriticalChecks() = %v, %v; want %v", got, err, want)
 	}
 }
 
@@ -148,11 +148,11 @@ func TestChecksOnDeadNodeAreCritical(t *testing.T) {
 			err = catalog.Effective(s.Read(), found)
 		}
 		if err != nil || len(found) != len(want) {
-			t.Fatalf("checks = %v, %v; want %v", found, err, want)
+			t.Fatalf("effective checks = %v, %v; want %v", found, err, want)
 		}
 		for _, c := range found {
 			if got := c.Status + " " + c.Output; got != want[c.Node+c.CheckID] {
-				t.Fatalf("%s on %s: %s, want %s", c.CheckID, c.Node, got, want[c.Node+c.CheckID])
+				t.Fatalf("Effective() of check %s on %s = %s, want %s", c.CheckID, c.Node, got, want[c.Node+c.CheckID])
 			}
 		}
 	})

@@ -12,7 +12,7 @@ import (
 // the node changes, and must not change it.
 type Inventory struct {
 	Node     *api.Node
-	Checks   CheckSet // of the node itself
+	Checks   CheckSet // node-level checks
 	Services []CheckedService
 }
 

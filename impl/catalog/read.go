@@ -10,7 +10,7 @@ import (
 	"tribune/impl/store"
 )
 
-// Nodes lists the nodes that match meta, that is, whose metadata includes all of it. It sorts them by name
+// Nodes lists the nodes that match meta: those whose metadata includes all its pairs. It sorts them by name
 // and returns them with the index for a blocking query. Like all reads, it adds the channels to watch to
 // ws.
 func Nodes(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, []api.Node, error) {
@@ -222,8 +222,8 @@ func ResolveNodeName(tx *store.Txn, nameOrID string) (string, error) {
 	return found[0].Node, nil
 }
 
-// NodeByNameOrID is Node for a name, or for a unique prefix of an ID. A change of any node can give an ID another
-// meaning, so the index of such a result is at least that of all nodes.
+// NodeByNameOrID is like Node, but also accepts a unique prefix of an ID. A change of any node can change
+// which node a prefix refers to, so a lookup that may be by ID also watches the whole nodes table.
 func NodeByNameOrID(tx *store.Txn, ws store.WatchSet, nameOrID string) (uint64, *api.Node, []api.NodeService, error) {
 	name, err := ResolveNodeName(tx, nameOrID)
 	if err != nil {
@@ -308,7 +308,7 @@ func ChecksOfService(tx *store.Txn, ws store.WatchSet, name string,
 	return index, found, err
 }
 
-// ChecksInState lists the checks in a state, or in any, on nodes that match meta.
+// ChecksInState lists the checks with a status (all checks for api.HealthAny) on nodes that match meta.
 func ChecksInState(tx *store.Txn, ws store.WatchSet, state string,
 	meta map[string]string) (uint64, []api.HealthCheck, error) {
 	names := []string{checks}

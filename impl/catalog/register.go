@@ -109,8 +109,8 @@ func validate(tx *store.Txn, r api.RegisterRequest) error {
 	return nil
 }
 
-// conflictingNodes returns the node with the name of a registration, and the node with its ID (in any
-// case) but another name.
+// conflictingNodes returns holder, the node that has the registration's name, and renamed, the node that has
+// its ID (ignoring case) under another name. Either may be nil.
 func conflictingNodes(tx *store.Txn, r api.RegisterRequest) (holder, renamed *api.Node, err error) {
 	if holder, err = first[api.Node](tx, nodes, "id", r.Node); err != nil {
 		return nil, nil, err
@@ -127,8 +127,7 @@ func hasOtherID(n *api.Node, id string) bool {
 	return n != nil && n.ID != "" && id != "" && !strings.EqualFold(n.ID, id)
 }
 
-// checkNameFree returns an error if the holder of a name is not known to be down: that node keeps the
-// name.
+// checkNameFree returns an error if the node that holds a name has a live agent, and so keeps the name.
 func checkNameFree(tx *store.Txn, name string, holder *api.Node) error {
 	if holder == nil {
 		return nil
@@ -295,11 +294,11 @@ func ensureService(tx *store.Txn, index uint64, node string, s api.NodeService) 
 
 // updateLabels updates the service name and tags in the checks of a service.
 func updateLabels(tx *store.Txn, index uint64, s *instance) error {
-	own, err := all[api.HealthCheck](tx, checks, "service", s.Node, s.ID)
+	serviceChecks, err := all[api.HealthCheck](tx, checks, "service", s.Node, s.ID)
 	if err != nil {
 		return err
 	}
-	for _, old := range own {
+	for _, old := range serviceChecks {
 		c := *old
 		c.ServiceName = s.Service
 		c.ServiceTags = s.Tags
@@ -376,7 +375,8 @@ func sameCheck(a, b api.HealthCheck) bool {
 		a.Interval == b.Interval && a.Timeout == b.Timeout && reflect.DeepEqual(a.Definition, b.Definition)
 }
 
-// bumpForCheck bumps the indexes of the services that a check affects: one, or all of its node.
+// bumpForCheck bumps the indexes of the services that a check affects: its service or, for a node-level
+// check, all services on the node.
 func bumpForCheck(tx *store.Txn, index uint64, c api.HealthCheck) error {
 	if c.ServiceID == "" {
 		return bumpServicesOf(tx, index, c.Node)

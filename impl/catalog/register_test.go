@@ -57,7 +57,7 @@ func TestNodeKeepsNameWhileAlive(t *testing.T) {
 		first, second api.RegisterRequest
 		want          string
 	}{
-		{"the same again", node("a", "1", alive("passing")), node("A", "1", nil), ""},
+		{"same name and ID", node("a", "1", alive("passing")), node("A", "1", nil), ""},
 		{"another ID while it is alive", node("a", "1", alive("passing")), node("A", "2", nil),
 			"Node name A is reserved by node 1 with name a (10.0.0.1)"},
 		{"another ID when it is down", node("a", "1", alive("critical")), node("a", "2", nil), ""},

@@ -1,12 +1,12 @@
 // Package catalog is the catalog of nodes, services and checks: its tables, and Consul's rules for
 // changing and reading them within a store transaction (Consul API: Catalog, Health).
 //
-// Names of nodes and services and IDs ignore case in lookups, and keep it in results.
+// Lookups of node names, service names and IDs are case-insensitive; results preserve the case.
 //
 // Blocking queries wait on named raft indexes: one for all nodes, all services and all checks, and
 // one for each node and each service. The index of a service advances when one of its instances
-// changes, or the node or a check of an instance, so changes of a service do not wake watchers of
-// another one. When a service loses its last instance, its index is removed. The index "extinct"
+// changes, or the node or a check of an instance, so a change of one service does not wake the watchers of
+// another. When a service loses its last instance, its index is removed. The index "extinct"
 // takes its place, and advances whenever a service disappears. For nodes, that index is called "gone".
 package catalog
 
@@ -94,14 +94,14 @@ func (k key) FromObject(row any) (bool, []byte, error) {
 
 // FromArgs implements memdb.Indexer.
 func (k key) FromArgs(args ...any) ([]byte, error) {
-	parts := make([]string, 0, 2) // no key has more
+	parts := make([]string, 0, 2) // no key has more than two parts
 	for _, a := range args {
 		parts = append(parts, a.(string))
 	}
 	return join(parts), nil
 }
 
-// PrefixFromArgs implements memdb.PrefixIndexer, for whole parts.
+// PrefixFromArgs implements memdb.PrefixIndexer. A prefix consists of whole parts.
 func (k key) PrefixFromArgs(args ...any) ([]byte, error) { return k.FromArgs(args...) }
 
 // prefixKey is a key whose last part may be a prefix in prefix searches.

@@ -21,11 +21,11 @@ type target struct {
 
 // Step applies a transaction's operation on a node, a service or a check at a raft index. It
 // returns the resulting row, if one remains, and the affected nodes. After an error the caller must
-// drop the transaction.
+// abort the transaction.
 func Step(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, touched []string, err error) {
 	var t target
 	verb, kind := "", ""
-	var modified uint64 // compared by the operation
+	var modified uint64 // the ModifyIndex that a check-and-set expects
 	switch {
 	case op.Node != nil:
 		verb = op.Node.Verb
@@ -79,7 +79,7 @@ func nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, e
 		}
 		return named()
 	}
-	lookup := named // an ID is assigned to a node, but not compared (as in Consul)
+	lookup := named // as in Consul, writes find the node by name; only a get looks it up by ID
 	if verb == api.TxnGet {
 		lookup = find
 	}

@@ -8,8 +8,8 @@ import (
 	"tribune/impl/catalog"
 )
 
-// Only the deletion of a node deletes nodes, even in commands that an earlier release logged without
-// checking for a missing ID.
+// Deleting a service or a check with an empty ID must not delete the node. Earlier releases did not refuse
+// such commands, so they may be in the log.
 func TestStepWithoutIDsDeletesNothing(t *testing.T) {
 	for _, op := range []api.TxnOp{
 		{Service: &api.TxnServiceOp{Verb: api.TxnDelete, Node: "n"}},
@@ -32,7 +32,7 @@ func TestStepWithoutIDsDeletesNothing(t *testing.T) {
 	}
 }
 
-// TestNodeIsComparedByName: an ID is assigned to a node, but not compared.
+// A check-and-set compares the index of the node with the given name, not of the node with the given ID.
 func TestNodeIsComparedByName(t *testing.T) {
 	const id = "5c8b1f0a-2d3e-4f5a-8b9c-0d1e2f3a4b5c"
 	for _, c := range []struct {
@@ -55,7 +55,7 @@ func TestNodeIsComparedByName(t *testing.T) {
 		_, _, err := catalog.Step(tx, 7, api.TxnOp{Node: &api.TxnNodeOp{Verb: c.verb, Node: c.node}})
 		tx.Abort()
 		if (err != nil) != c.refused || err != nil && !strings.Contains(err.Error(), "index is stale") {
-			t.Errorf("%s %+v: error = %v, want a stale index: %t", c.verb, c.node, err, c.refused)
+			t.Errorf("Step(%s %+v) = %v, want \"index is stale\": %t", c.verb, c.node, err, c.refused)
 		}
 	}
 }

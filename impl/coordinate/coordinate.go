@@ -46,7 +46,7 @@ func Tables() []*memdb.TableSchema {
 }
 
 // Check returns an error for an invalid coordinate: it must have the same dimensions as all others,
-// and no infinite or undefined numbers. The texts are Consul's.
+// and no infinity or NaN. The error texts are Consul's.
 func Check(c *api.Coordinate) error {
 	switch known := coordinate.NewCoordinate(coordinate.DefaultConfig()); {
 	case c == nil || !(*coordinate.Coordinate)(c).IsValid():
@@ -132,7 +132,7 @@ func Nodes(tx *store.Txn, ws store.WatchSet) (uint64, []api.NodeCoordinate, erro
 	return index, found, err
 }
 
-// Node is Nodes for one node. Changes of other nodes do not wake its watchers.
+// Node is like Nodes, for one node. Changes of other nodes do not wake its watchers.
 func Node(tx *store.Txn, ws store.WatchSet, node string) (uint64, []api.NodeCoordinate, error) {
 	index, err := tx.Watch(ws, indexName(node))
 	if err == nil && index == 0 {
@@ -151,7 +151,7 @@ func Find(tx *store.Txn, node string) ([]api.NodeCoordinate, error) { return lis
 // Dump is the complete content of the table, sorted by node.
 type Dump struct {
 	Coordinates []api.NodeCoordinate
-	Indexes     []uint64 // of the node of each coordinate, for blocking queries
+	Indexes     []uint64 // Indexes[i] is the blocking-query index of the node of Coordinates[i]
 	Index       uint64
 	Gone        uint64 // index of the last removal of a node's coordinates
 }

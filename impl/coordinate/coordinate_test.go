@@ -123,7 +123,7 @@ func TestTableEqualsMap(t *testing.T) {
 			tx.Commit()
 			for other, ws := range others {
 				if woken(ws) {
-					t.Fatalf("a watcher of %s was woken by a change of %s", other, node)
+					t.Fatalf("the watch of Node(%s) fired after a change of %s, want no wake-up", other, node)
 				}
 			}
 		}
@@ -144,7 +144,7 @@ func TestTableEqualsMap(t *testing.T) {
 					want = modified[node]
 				}
 				if got, _, err := coordinate.Node(s.Read(), nil, node); err != nil || got != want {
-					t.Fatalf("the index of %s is %d, %v; want %d", node, got, err, want)
+					t.Fatalf("Node(%s) = index %d, %v; want index %d", node, got, err, want)
 				}
 			}
 			for _, c := range all {

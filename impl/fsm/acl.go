@@ -13,10 +13,10 @@ import (
 
 // Guarded wraps a client's command with its token. The state machine checks the token's rights in
 // the state that the command would change, so the order of the log decides whether a revocation
-// came first. The leader's settings are included because those of the servers may differ.
+// came first. The leader's ACL settings are included because the servers' configurations may differ.
 type Guarded struct {
 	Accessor     string
-	CreateIndex  uint64 // of the token: its accessor may be reused after a deletion
+	CreateIndex  uint64 // the token's CreateIndex, since its accessor may be reused after a deletion
 	Datacenter   string
 	DefaultAllow bool
 	Command      []byte

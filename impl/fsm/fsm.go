@@ -68,17 +68,17 @@ type rule func(f *FSM, tx *store.Txn, index uint64, body []byte) any
 type FSM struct {
 	store        *store.Store
 	handle       *codec.MsgpackHandle
-	coders       *pack.Codec // with this handle
+	coders       *pack.Codec // pooled encoders and decoders for handle
 	rules        map[Type]rule
 	log          *slog.Logger
 	setLockDelay func(key string, delay time.Duration)
-	delayChanges []delayChange // made by commands that are not committed to the store yet
+	delayChanges []delayChange // lock-delay changes of commands not yet committed to the store
 	stamp        time.Time     // when the leader appended those commands
 	offset       atomic.Uint64 // copy of restore.Record.Offset
 }
 
-// endLockDelay ends the lock-delay of a newly locked key. A server that applies old commands starts delays
-// that have already ended.
+// endLockDelay ends the lock-delay of a newly locked key. A server that replays old commands restarts delays
+// that expired long ago; a later lock of the key proves that its delay is over.
 func (f *FSM) endLockDelay(key string) {
 	f.delayChanges = append(f.delayChanges, delayChange{key: key})
 }
@@ -166,7 +166,7 @@ func applyAutopilot(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 func (f *FSM) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 
 // ApplyBatch applies committed entries in one store transaction for each second in which they were
-// appended. Transactions and restores have their own, since they can fail half-way.
+// appended. Each TxnType or RestoreType command gets a separate store transaction, since it can fail half-way.
 func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
 	tx := f.store.Write()
@@ -178,7 +178,7 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		f.stamp = l.AppendedAt
 		var rights *acl.Authorizer
 		if l.Type == raft.LogCommand && len(l.Data) > 0 && Type(l.Data[0]) == GuardedType {
-			l = new(*l) // the entry belongs to raft
+			l = new(*l) // copy the entry, which belongs to raft, before changing it
 			if l.Data, rights, responses[i] = f.unguard(tx, l.Data[1:]); l.Data == nil {
 				continue
 			}

@@ -132,12 +132,12 @@ func TestBatchSizeDoesNotMatter(t *testing.T) {
 		for rest := logs; len(rest) > 0; {
 			n := rapid.IntRange(1, len(rest)).Draw(t, "batch")
 			if responses := many.ApplyBatch(rest[:n]); len(responses) != n {
-				t.Fatalf("ApplyBatch() of %d commands returned %d responses", n, len(responses))
+				t.Fatalf("ApplyBatch() of %d commands returned %d responses, want one each", n, len(responses))
 			}
 			rest = rest[n:]
 		}
-		if digest(t, one) != digest(t, many) {
-			t.Fatal("the state after ApplyBatch() differs from the state after Apply()")
+		if got, want := digest(t, many), digest(t, one); got != want {
+			t.Fatalf("Digest() after ApplyBatch() = %s, want %s as after Apply()", got, want)
 		}
 	})
 }
@@ -155,7 +155,7 @@ func TestRefusedCommandChangesNothing(t *testing.T) {
 				refused = len(txn.Errors) > 0
 			}
 			if refused && before != after {
-				t.Fatalf("Apply() = %+v, but the state changed", response)
+				t.Fatalf("Apply() = %+v and changed the state, want a refused command to change nothing", response)
 			}
 			before = after
 		}
@@ -184,8 +184,8 @@ func TestSnapshotAndRestore(t *testing.T) {
 		if err := other.Restore(io.NopCloser(&to)); err != nil {
 			t.Fatal(err)
 		}
-		if digest(t, other) != want {
-			t.Fatal("the restored state differs from the state at Snapshot()")
+		if got := digest(t, other); got != want {
+			t.Fatalf("Digest() after Restore() = %s, want %s as at Snapshot()", got, want)
 		}
 	})
 }
@@ -199,7 +199,7 @@ func TestDamagedSnapshot(t *testing.T) {
 			t.Errorf("Restore(%q) succeeded, want an error", text)
 		}
 		if digest(t, f) != want {
-			t.Errorf("Restore(%q) changed the state", text)
+			t.Errorf("Restore(%q) changed the state, want it unchanged", text)
 		}
 	}
 }
@@ -221,7 +221,7 @@ func TestRestoreWakesWatchers(t *testing.T) {
 	select {
 	case <-abandoned:
 	default:
-		t.Error("watchers were not notified of the new state")
+		t.Error("Abandoned() is still open after Restore(), want it closed")
 	}
 }
 

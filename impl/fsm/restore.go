@@ -67,7 +67,8 @@ func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
 	}
 	index := max(f.StateIndex(raftIndex), c.Index+1)
 	next.Restore = restore.Status{Last: restore.Record{ID: c.ID, Index: index, Offset: index - raftIndex, Grace: c.Grace}}
-	// Lock requests carry the index of the sessions, which shows whether the leader had seen a lock being lost.
+	// The leader stamps each lock request with the sessions' index (AsOf), to show which lost locks it has seen.
+	// Raise that index, so that requests stamped after the restore cover the locks that the restore releases.
 	next.Sessions.Index = index
 	lockDelays := map[string]time.Duration{}
 	for _, s := range old.Sessions.Sessions {

@@ -29,7 +29,7 @@ func TestTimesOfChanges(t *testing.T) {
 		name    string
 		command fsm.Type
 		request any
-		want    []int64 // of the check, the lock and the session, if they exist
+		want    []int64 // recorded times of the check, the lock and the session, if they exist
 	}{
 		{"new check", fsm.RegisterType, check("passing", ""), []int64{1}},
 		{"new status", fsm.RegisterType, check("critical", "a"), []int64{2}},

@@ -31,7 +31,7 @@ type State struct {
 	Restore     restore.Status
 	ACL         aclstate.Dump
 
-	// Since is only in raft's snapshots. Export leaves it empty, since it may differ between servers.
+	// Since is set only in raft's snapshots. Export leaves it empty, because it may differ between servers.
 	Since []since.Stamp `codec:",omitempty"`
 }
 

@@ -13,9 +13,9 @@ import (
 type entry = api.DirEntry
 
 // Apply applies a write at a raft index and reports whether it took effect. It does not if a
-// check-and-set finds another ModifyIndex, or if a lock is acquired or released for a session and another one holds it
-// (lock.go). Other writes ignore locks. The caller must check that the session exists. An error means an
-// invalid request; nothing was changed.
+// check-and-set finds a different ModifyIndex, or if a lock cannot be acquired or released (lock.go). Other
+// writes ignore locks. The caller must check that the session exists. An error means an invalid request;
+// nothing was changed.
 func Apply(tx *store.Txn, index uint64, r api.KVApplyRequest) (bool, error) {
 	op, e := r.Op, r.Entry
 	if e.Key == "" && op != api.KVDeleteTree {
@@ -192,7 +192,7 @@ func Keys(tx *store.Txn, ws store.WatchSet, prefix, separator string) (uint64, [
 	return index, KeysOf(found, prefix, separator), nil
 }
 
-// KeysOf is Keys for entries that List has returned.
+// KeysOf is like Keys, but takes the entries that List has returned.
 func KeysOf(found []*api.DirEntry, prefix, separator string) []string {
 	var keys []string
 	for _, e := range found {

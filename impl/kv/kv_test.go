@@ -108,7 +108,7 @@ func TestStoreEqualsReference(t *testing.T) {
 			op, e := genWrite(t, r)
 			index := uint64(i + 1)
 			if got, want := apply(t, s, index, op, e), r.apply(index, op, e); got != want {
-				t.Fatalf("write %d: %s %+v = %t, want %t", index, op, e, got, want)
+				t.Fatalf("write %d: Apply(%s, %+v) = %t, want %t", index, op, e, got, want)
 			}
 			for _, prefix := range append(keys, "") {
 				at, found, err := kv.List(s.Read(), nil, prefix)
@@ -120,10 +120,10 @@ func TestStoreEqualsReference(t *testing.T) {
 					got = append(got, fmt.Sprintf("%+v", *e))
 				}
 				if want := r.list(prefix); !slices.Equal(got, want) {
-					t.Fatalf("after write %d %q lists\n%v, want\n%v", index, prefix, got, want)
+					t.Fatalf("after write %d: List(%q) =\n%v, want\n%v", index, prefix, got, want)
 				}
 				if len(found) > 0 && at < highest[prefix] {
-					t.Fatalf("after write %d the index of %q went from %d to %d", index, prefix, highest[prefix], at)
+					t.Fatalf("after write %d: List(%q) = index %d, want at least %d", index, prefix, at, highest[prefix])
 				}
 				highest[prefix] = max(highest[prefix], at)
 			}
@@ -170,15 +170,15 @@ func TestWatchWakesOnlyForItsKey(t *testing.T) {
 	}
 	apply(t, s, 3, api.KVSet, api.DirEntry{Key: "b/x", Value: []byte("2")})
 	if woken() {
-		t.Error("the watch fired after another key changed")
+		t.Error("the watch of Get(a/x) fired after b/x changed, want no wake-up")
 	}
 	apply(t, s, 4, api.KVSet, api.DirEntry{Key: "a/x", Value: []byte("1")})
 	if woken() {
-		t.Error("the watch fired after a write that changed nothing")
+		t.Error("the watch of Get(a/x) fired after a write that changed nothing, want no wake-up")
 	}
 	apply(t, s, 5, api.KVSet, api.DirEntry{Key: "a/x", Value: []byte("2")})
 	if !woken() {
-		t.Error("the watch did not fire after its key changed")
+		t.Error("the watch of Get(a/x) did not fire after a/x changed, want a wake-up")
 	}
 }
 
@@ -249,17 +249,17 @@ func TestCheckAndSet(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		op     api.KVOp
-		exists bool // the key, with index 5
+		exists bool // the key exists, with ModifyIndex 5
 		index  uint64
 		want   bool
 	}{
 		{"creates a missing key", api.KVCAS, false, 0, true},
 		{"does not create with an index", api.KVCAS, false, 5, false},
 		{"changes at its index", api.KVCAS, true, 5, true},
-		{"does not change at another", api.KVCAS, true, 4, false},
+		{"does not change at another index", api.KVCAS, true, 4, false},
 		{"does not create an existing key", api.KVCAS, true, 0, false},
 		{"deletes at its index", api.KVDeleteCAS, true, 5, true},
-		{"does not delete at another", api.KVDeleteCAS, true, 4, false},
+		{"does not delete at another index", api.KVDeleteCAS, true, 4, false},
 		{"does not delete with index 0", api.KVDeleteCAS, true, 0, false},
 		{"succeeds for a missing key", api.KVDeleteCAS, false, 5, true},
 	} {
@@ -281,7 +281,7 @@ func TestCheckAndSet(t *testing.T) {
 				c.want && c.op == api.KVDeleteCAS && e != nil,
 				!c.want && c.exists && (e == nil || string(e.Value) != "old" || e.ModifyIndex != 5),
 				!c.want && !c.exists && e != nil:
-				t.Errorf("entry after the write = %+v, which does not match its result", e)
+				t.Errorf("Get(k) after Apply(%s) = %+v, want the write applied: %t", c.op, e, c.want)
 			}
 		})
 	}

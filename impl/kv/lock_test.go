@@ -36,7 +36,7 @@ func TestLockAndUnlock(t *testing.T) {
 		index++
 		if ok := apply(t, s, index, step.op, api.DirEntry{Key: "k", Value: []byte(step.op),
 			Session: step.session}); ok != step.ok {
-			t.Errorf("%s by %q at %d = %t, want %t", step.op, step.session, index, ok, step.ok)
+			t.Errorf("Apply(%s) by session %q at index %d = %t, want %t", step.op, step.session, index, ok, step.ok)
 		}
 		_, e, err := kv.Get(s.Read(), nil, "k")
 		if err != nil {
@@ -47,7 +47,8 @@ func TestLockAndUnlock(t *testing.T) {
 			got = fmt.Sprintf("%s %s %d %d", e.Value, e.Session, e.LockIndex, e.ModifyIndex)
 		}
 		if got != step.after {
-			t.Errorf("after %s by %q at %d: %s, want %s", step.op, step.session, index, got, step.after)
+			t.Errorf("Get(k) after %s by session %q at index %d = %s, want %s",
+				step.op, step.session, index, got, step.after)
 		}
 	}
 }
@@ -64,7 +65,7 @@ func TestRepeatedLockWakesOnlyForNewValue(t *testing.T) {
 			t.Errorf("step %d: the lock was refused, want success", i)
 		}
 		if index, _, err := kv.List(s.Read(), nil, ""); err != nil || index != step.want {
-			t.Errorf("step %d: the index is %d, %v, want %d", i, index, err, step.want)
+			t.Errorf("step %d: List() = index %d, %v; want index %d", i, index, err, step.want)
 		}
 	}
 }
@@ -92,11 +93,11 @@ func TestEndOfSessionReleasesLocks(t *testing.T) {
 		keys, err := kv.EndLocks(tx, 4, api.Session{ID: "mine", Behavior: behavior})
 		tx.Commit()
 		if err != nil || !slices.Equal(keys, []string{"a", "b"}) {
-			t.Errorf("%s: released keys = %v, %v; want a and b", behavior, keys, err)
+			t.Errorf("%s: EndLocks() = %v, %v; want a and b", behavior, keys, err)
 		}
 		index, left, err := kv.Keys(s.Read(), nil, "", "")
 		if err != nil || index != 4 || !slices.Equal(left, want) {
-			t.Errorf("%s: entries = %v at index %d, %v; want %v at 4", behavior, left, index, err, want)
+			t.Errorf("%s: Keys() = %v at index %d, %v; want %v at 4", behavior, left, index, err, want)
 		}
 		if _, e, _ := kv.Get(s.Read(), nil, "other"); e.Session != "theirs" {
 			t.Errorf("%s: the other session's entry = %+v, want it still locked", behavior, e)
@@ -140,7 +141,7 @@ func TestLockProposedBeforeEndOfSession(t *testing.T) {
 			t.Error("a lock proposed after the session ended was refused, want success")
 		}
 		if d, err := kv.Export(s.Read()); err != nil || len(d.Freed) != 0 {
-			t.Errorf("lost locks are still recorded: %+v, %v", d.Freed, err)
+			t.Errorf("Export().Freed after a new lock = %+v, %v; want none", d.Freed, err)
 		}
 	}
 }

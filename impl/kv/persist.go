@@ -9,7 +9,8 @@ import (
 )
 
 // Reap removes the tombstones of deletions up to and including a raft index, and the records of
-// locks lost until then. It may wake older watchers of a prefix once without a change.
+// locks lost until then. This can change the index of a prefix, so a blocking query may return once with
+// unchanged entries.
 func Reap(tx *store.Txn, upTo uint64) error {
 	if err := reap(tx, tombstones, func(row any) bool { return row.(*tombstone).Index <= upTo }); err != nil {
 		return err
@@ -59,8 +60,8 @@ type Dump struct {
 	Tombstones []Tombstone
 	Freed      []Freed
 	LockMarks  []LockMark `codec:",omitempty"`
-	Index      uint64     // of the table of entries
-	Deletions  uint64     // of the table of tombstones
+	Index      uint64     // index of the entries table
+	Deletions  uint64     // index of the tombstones table
 }
 
 // Tombstone is a deletion in a Dump.

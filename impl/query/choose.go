@@ -38,8 +38,8 @@ func includes(m, subset map[string]string) bool {
 	return true
 }
 
-// tagged reports whether tags contains all wanted tags and none of the wanted ones with a leading "!",
-// ignoring case.
+// tagged reports whether tags satisfies want, ignoring case: each "tag" in want must be present, and each
+// "!tag" absent.
 func tagged(tags, want []string) bool {
 	for _, w := range want {
 		w, unwanted := strings.CutPrefix(w, "!")

@@ -67,7 +67,7 @@ func TestTemplateThatBecomesAPlainQueryMatchesNoPrefix(t *testing.T) {
 	}
 }
 
-func TestInvalidQueries(t *testing.T) {
+func TestCheck(t *testing.T) {
 	for _, c := range []struct {
 		change func(*api.PreparedQuery)
 		want   string

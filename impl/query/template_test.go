@@ -13,7 +13,7 @@ import (
 	"tribune/impl/query"
 )
 
-func TestAllTextsOfServiceAreExpanded(t *testing.T) {
+func TestAllServiceStringsAreExpanded(t *testing.T) {
 	s := newStore(t)
 	q := template("id", "geo-")
 	q.Template.Regexp = `^geo-(\w+)-?(\w*)$`
@@ -74,7 +74,7 @@ func TestInvalidTemplates(t *testing.T) {
 	q.Service.Service = "${name.none}"
 	s := newStore(t)
 	if err := apply(s, 1, api.QueryCreate, q); err != nil || resolve(t, s, "n").Service.Service != "${name.none}" {
-		t.Errorf("a plain query with ${...} was refused or expanded: error %v", err)
+		t.Errorf("creating a plain query with ${name.none} = %v, want success and no expansion by Resolve()", err)
 	}
 }
 
@@ -105,7 +105,7 @@ func TestInterpolate(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := resolve(t, s, "ab-cd").Service.Service; got != want {
-			t.Fatalf("%q expanded to %q, want %q", text, got, want)
+			t.Fatalf("Resolve(ab-cd) expanded %q to %q, want %q", text, got, want)
 		}
 	})
 }

@@ -53,7 +53,7 @@ func Find(tx *store.Txn, id string) (*api.Session, error) {
 	return s, nil
 }
 
-// Index returns the raft index of the last created or ended session.
+// Index returns the raft index at which a session was last created or ended.
 func Index(tx *store.Txn) (uint64, error) { return tx.Index(sessions) }
 
 // OfNode lists the sessions of a node, by ID.

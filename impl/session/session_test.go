@@ -72,7 +72,7 @@ func TestSessionsEqualModel(t *testing.T) {
 				})
 				want, exists := m.sessions[id]
 				if exists != (ended != nil) || exists && cmp.Diff(want, *ended) != "" {
-					t.Fatalf("End() = %+v, want %+v", ended, want)
+					t.Fatalf("End(%s) = %+v, want %+v", id, ended, want)
 				}
 				if exists {
 					delete(m.sessions, id)
@@ -132,10 +132,10 @@ func TestWatchWakesAtNextChange(t *testing.T) {
 			t.Fatal(err)
 		}
 		if woken(ws) {
-			t.Errorf("%s: the reader is woken before the change is committed", what)
+			t.Errorf("%s: the watch of Read() fired before Commit(), want it to fire only afterwards", what)
 		}
 		if tx.Commit(); !woken(ws) {
-			t.Errorf("%s: the reader is not woken", what)
+			t.Errorf("%s: the watch of Read() did not fire after Commit(), want it to fire", what)
 		}
 	}
 }

@@ -75,8 +75,8 @@ func (s *Store) Tables() []string { return slices.Sorted(maps.Keys(s.schema.Tabl
 // Read returns a read transaction on the current state; it needs no Abort.
 func (s *Store) Read() *Txn { return &Txn{tx: s.state.Load().db.Txn(false), committed: true} }
 
-// Write returns a write transaction, which must end with Commit or Abort. A second one waits for
-// that.
+// Write returns a write transaction, which must end with Commit or Abort. It blocks while another write
+// transaction is open.
 func (s *Store) Write() *Txn {
 	tx := s.state.Load().db.Txn(true)
 	tx.TrackChanges()
@@ -177,8 +177,8 @@ func (t *Txn) DeletePrefix(table, prefix string) (bool, error) {
 // Index returns the highest raft index at which one of the tables changed.
 func (t *Txn) Index(tables ...string) (uint64, error) { return t.Watch(nil, tables...) }
 
-// Watch is Index, and adds a channel to ws that closes when the index changes. A name with its own
-// index has its own channel; a wait on a name without one may wake without a change.
+// Watch is like Index, and also adds a channel for each name to ws that closes when the name's index changes.
+// For a name that has no index yet, the channel may close spuriously.
 func (t *Txn) Watch(ws WatchSet, tables ...string) (uint64, error) {
 	var highest uint64
 	for _, name := range tables {
@@ -194,7 +194,7 @@ func (t *Txn) Watch(ws WatchSet, tables ...string) (uint64, error) {
 	return highest, nil
 }
 
-// DropIndex removes the index of a table or of another name.
+// DropIndex removes the raft index recorded for a table, or for a named part of one.
 func (t *Txn) DropIndex(table string) error {
 	if _, err := t.tx.DeleteAll(indexTable, "id", table); err != nil {
 		return fmt.Errorf("store: index of %s: %w", table, err)

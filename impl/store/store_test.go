@@ -84,7 +84,7 @@ func (q query) match(r row) bool {
 	return strings.HasPrefix(r.Key, q.arg)
 }
 
-// runQuery serves a query, with the channel that closes when the result changes.
+// runQuery returns the rows that match q, and a channel that closes when they change.
 func runQuery(t *rapid.T, tx *store.Txn, q query) ([]row, <-chan struct{}) {
 	found := []row(nil)
 	if q.index == "id" {
@@ -137,7 +137,7 @@ var (
 	groups = []string{"red", "reds", "blue"}
 )
 
-// change generates one change and applies it to both.
+// change generates one change and applies it to the transaction and the reference.
 func change(t *rapid.T, tx *store.Txn, to reference, index uint64) {
 	name := rapid.SampledFrom(tables).Draw(t, "table")
 	key := rapid.SampledFrom(keys).Draw(t, "key")
@@ -219,9 +219,10 @@ func (m *machine) checkWatches(t *rapid.T, before reference) {
 		quiet := before.wrote[w.table] == m.now.wrote[w.table]
 		switch fired := w.fired(); {
 		case changed && !fired:
-			t.Fatalf("no notification that %v changed from %v to %v", w.query, w.response, response)
+			t.Fatalf("the watch on %v did not fire when its result changed from %v to %v, want it to fire",
+				w.query, w.response, response)
 		case fired && (exact || quiet) && !changed:
-			t.Fatalf("notified of a change of %v, which is still %v", w.query, response)
+			t.Fatalf("the watch on %v fired although its result is still %v, want it not to fire", w.query, response)
 		case !fired:
 			pending = append(pending, w)
 		}
@@ -265,7 +266,7 @@ func (m *machine) watch(t *rapid.T) {
 	m.watches = append(m.watches, watch{q, response, changed})
 }
 
-// restore replaces the state, or fails.
+// restore calls Restore with a fill function that randomly succeeds or fails.
 func (m *machine) restore(t *rapid.T) {
 	abandoned := m.store.Abandoned()
 	after := newReference()
@@ -388,14 +389,14 @@ func TestWatched(t *testing.T) {
 		}{{cancel, 2, context.Canceled}, {func() { close(changed) }, 0, nil}} {
 			synctest.Wait()
 			if got := s.Watched(); got != step.left+2 {
-				t.Errorf("%d channels are watched, want %d", got, step.left+2)
+				t.Errorf("Watched() = %d, want %d", got, step.left+2)
 			}
 			step.do()
 			if err := <-ended; !errors.Is(err, step.err) {
-				t.Errorf("waiting ended with %v, want %v", err, step.err)
+				t.Errorf("Wait() = %v, want %v", err, step.err)
 			}
 			if got := s.Watched(); got != step.left {
-				t.Errorf("%d channels are watched afterwards, want %d", got, step.left)
+				t.Errorf("Watched() after a Wait() returned = %d, want %d", got, step.left)
 			}
 		}
 	})
@@ -425,7 +426,8 @@ func TestDerive(t *testing.T) {
 	expect := func(what string, rows, wantRows, wantComputed int) {
 		t.Helper()
 		if rows != wantRows || computed != wantComputed {
-			t.Errorf("%s: %d rows after %d computations; want %d after %d", what, rows, computed, wantRows, wantComputed)
+			t.Errorf("%s: Derive() = %d after %d computations; want %d after %d",
+				what, rows, computed, wantRows, wantComputed)
 		}
 		computed = 0
 	}
