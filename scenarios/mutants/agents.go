@@ -76,8 +76,8 @@ func orphanedService() Mutant {
 	}
 }
 
-// serviceWithoutChecks leaves out checks that the catalog had before. So that the catalog can lose
-// the node, a leaving agent also continues its anti-entropy.
+// serviceWithoutChecks omits the checks that are already synced when it registers a service. That matters only
+// after the catalog has lost the node, so a second patch keeps anti-entropy running while the agent leaves.
 func serviceWithoutChecks() Mutant {
 	return Mutant{
 		Name:     "service-without-checks",

@@ -17,7 +17,7 @@ func Population() []string {
 	return paths
 }
 
-// The folders in impl of the population.
+// The packages of Population, relative to impl.
 const (
 	replicated = "store fsm kv catalog session coordinate query authority autopilot " +
 		"internal/aclstate internal/authz internal/restore internal/since"
@@ -30,7 +30,7 @@ type Score struct {
 	Command    string `json:"command"`
 	Machine    string `json:"machine"`
 	Population int    `json:"population"` // number of mutants from which the sample was drawn
-	Runs       int    `json:"runs"`       // number of runs that pass without a mutant, from which each mutant's are chosen
+	Runs       int    `json:"runs"`       // number of candidate runs, which all pass without a mutant
 	// Mutants are the results of the sample.
 	Mutants []Generated `json:"mutants"`
 }
@@ -49,7 +49,7 @@ type Outcome string
 const (
 	Caught    Outcome = "caught"    // a check failed, or the run's process died
 	Hung      Outcome = "hung"      // caught, since a run exceeded its processor time
-	Missed    Outcome = "missed"    // it made a difference in runs, and they passed
+	Missed    Outcome = "missed"    // the mutation changed a value or a branch in some runs, but they passed
 	Unchanged Outcome = "unchanged" // runs reached its code, but never with values for which it makes a difference
 	Unreached Outcome = "unreached" // no run reached its code
 )

@@ -29,13 +29,13 @@ func TestSummaryLeavesOutOnlyEquivalentSurvivors(t *testing.T) {
 func TestEquivalentMutantsHaveReasons(t *testing.T) {
 	for name, reason := range mutants.Equivalent() {
 		if reason == "" {
-			t.Errorf("equivalent.txt: %s has no reason", name)
+			t.Errorf("Equivalent()[%q] is empty, want a reason in equivalent.txt", name)
 		}
 	}
 }
 
 func TestPageHasNoScoreWithoutMeasurement(t *testing.T) {
 	if page := mutants.Table(mutants.Rates{}); strings.Contains(page, "Raw score") {
-		t.Errorf("Table(no measurements) has a score:\n%s", page)
+		t.Errorf("Table(Rates{}) =\n%s\nwant no \"Raw score\"", page)
 	}
 }

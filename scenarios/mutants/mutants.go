@@ -48,7 +48,7 @@ type Mutant struct {
 	Scenario string
 	// MaxSeeds is the number of seeds after which the mutant counts as missed.
 	MaxSeeds int
-	// Escapes is the reason why the scenario misses it; empty for the mutants of All.
+	// Escapes is the reason why the scenario misses the mutant; empty for the mutants of All.
 	Escapes string
 }
 

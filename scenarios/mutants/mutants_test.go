@@ -46,7 +46,8 @@ func TestMutantsFit(t *testing.T) {
 			}
 			for _, p := range m.Patches {
 				if dirs[path.Dir(p.File)] == "" {
-					t.Errorf("%s is not compiled", p.File)
+					t.Errorf("patch %s changes %s, want a file in a package that `go list -deps %s` lists",
+						p.Name, p.File, agent)
 				}
 			}
 			if err := overlay.Fit(roots, m.Patches); err != nil {
@@ -57,7 +58,7 @@ func TestMutantsFit(t *testing.T) {
 }
 
 // TestLongMutantsCompile compiles the patched packages. Mutants of different files share a build.
-// That scenarios catch them is checked by simctl mutants.
+// It does not check that the scenarios catch them; `simctl mutants` does.
 func TestLongMutantsCompile(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; run make test-long")
@@ -106,12 +107,12 @@ func TestPageIsCurrent(t *testing.T) {
 func TestOnlyEscapedMutantsHaveReason(t *testing.T) {
 	for _, m := range mutants.All() {
 		if m.Escapes != "" {
-			t.Errorf("%s must be caught, but has the reason %q for escaping", m.Name, m.Escapes)
+			t.Errorf("All(): %s has Escapes = %q, want it empty", m.Name, m.Escapes)
 		}
 	}
 	for _, m := range mutants.Escaped() {
 		if m.Escapes == "" {
-			t.Errorf("%s escapes without a reason", m.Name)
+			t.Errorf("Escaped(): %s has an empty Escapes, want a reason", m.Name)
 		}
 	}
 }

@@ -148,8 +148,8 @@ func snapshotOfADeposedLeader() Mutant {
 	}
 }
 
-// overtakenSnapshot applies if the leader's snapshot of a later state was installed while the
-// server wrote its own.
+// overtakenSnapshot takes effect if the leader's snapshot of a later state is installed while the
+// server writes a local snapshot.
 func overtakenSnapshot() Mutant {
 	return Mutant{
 		Name:     "overtaken-snapshot",
@@ -168,7 +168,7 @@ func overtakenSnapshot() Mutant {
 	}
 }
 
-// unheardSnapshot makes the server refuse without a success message. A leader that lost the response
+// unheardSnapshot makes a server report failure for a snapshot that it already has. A leader that lost the response
 // to the first attempt then sends the snapshot forever.
 func unheardSnapshot() Mutant {
 	return Mutant{

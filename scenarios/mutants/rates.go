@@ -40,7 +40,8 @@ type Rate struct {
 	// ToCatch is the median virtual time until the first catch (TimeToCatch), formatted like a
 	// time.Duration; empty if there was none.
 	ToCatch string `json:"to_catch,omitempty"`
-	// Plain and Guided are the results of storms instead of the scenario; nil if not measured.
+	// Plain and Guided are the results of searching with random storms and with `simctl explore`, instead
+	// of the mutant's scenario; nil if not measured.
 	Plain  *Found `json:"plain,omitempty"`
 	Guided *Found `json:"guided,omitempty"`
 }
@@ -48,9 +49,9 @@ type Rate struct {
 // Found is the result of a search by runs that are not designed for a mutant.
 type Found struct {
 	Runs    int    `json:"runs"`              // maximum number of runs
-	Run     int    `json:"run"`               // number of the run that caught it, from 1; 0: none
+	Run     int    `json:"run"`               // number of the run that caught the mutant, from 1; 0: none
 	Virtual string `json:"virtual,omitempty"` // virtual time of all runs up to that one, like a time.Duration
-	Check   string `json:"check,omitempty"`   // the first check that failed in it
+	Check   string `json:"check,omitempty"`   // the first check that failed in that run
 }
 
 // String implements fmt.Stringer.
@@ -95,9 +96,9 @@ func thousandths(x float64) float64 { return math.Round(x*1000) / 1000 }
 // Wilson returns the 95 % interval for the probability of a catch; see [spread.Wilson].
 func Wilson(caught, runs int) (low, high float64) { return spread.Wilson(caught, runs) }
 
-// TimeToCatch returns the median virtual time until the first catch, with each seed as the starting
-// point. After the last seed the first one follows. For an even number it is the lower of the two
-// middle values. It returns false if there was no catch.
+// TimeToCatch measures the virtual time until the first catch with each trial as the starting point,
+// wrapping around after the last trial, and returns the lower median of these times. It returns false if
+// there was no catch.
 func TimeToCatch(trials []Trial) (time.Duration, bool) {
 	var all []time.Duration
 	for begin := range trials {
@@ -114,9 +115,9 @@ func TimeToCatch(trials []Trial) (time.Duration, bool) {
 	return Median(all, len(all))
 }
 
-// Median returns the median virtual time to the first catch of total mutants. Mutants without
-// a time count as later than all others. For an even number it is the lower of the two middle
-// values. It returns false if that one was not caught.
+// Median returns the lower median of the virtual times to the first catch of total mutants. caught holds
+// the times of the caught mutants; the rest count as infinitely late. Median returns false if the median
+// mutant was not caught.
 func Median(caught []time.Duration, total int) (time.Duration, bool) {
 	middle := (total - 1) / 2
 	if middle >= len(caught) || total < 1 {
@@ -254,7 +255,7 @@ func (r Rates) FirstOf(mutant string) (First, bool) {
 }
 
 // WithFirst returns the rates with the first catch of a mutant in these trials added or replaced.
-// Without a catch it removes an earlier one, unless that one has a seed beyond these trials.
+// If the trials have no catch, it removes the stored one, unless they ended before its seed.
 func (r Rates) WithFirst(m Mutant, trials []Trial) Rates {
 	first, caught := NewFirst(m, trials)
 	if before, known := r.FirstOf(m.Name); known && !caught && before.Scenario == m.Scenario && before.Seed > len(trials) {

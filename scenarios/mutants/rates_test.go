@@ -50,27 +50,27 @@ func TestHalvedNeedsSignificance(t *testing.T) {
 	for _, c := range []struct {
 		what                   string
 		baseline, baselineRuns int
-		now, nowOf             int
+		now, nowRuns           int
 		halved                 bool
 	}{
-		{what: "the same", baseline: 15, baselineRuns: 15, now: 15, nowOf: 15},
-		{what: "all, then none", baseline: 15, baselineRuns: 15, now: 0, nowOf: 15, halved: true},
-		{what: "all, then half", baseline: 10, baselineRuns: 10, now: 5, nowOf: 10, halved: true},
-		{what: "all, then more than half", baseline: 10, baselineRuns: 10, now: 6, nowOf: 10},
-		{what: "half of 8, by chance in one of 12 cases", baseline: 8, baselineRuns: 10, now: 4, nowOf: 10},
-		{what: "less than half of 8", baseline: 8, baselineRuns: 10, now: 3, nowOf: 10, halved: true},
-		{what: "half, then none", baseline: 5, baselineRuns: 10, now: 0, nowOf: 10, halved: true},
-		{what: "half, then few", baseline: 5, baselineRuns: 10, now: 2, nowOf: 10},
-		{what: "half, then few of many", baseline: 20, baselineRuns: 40, now: 8, nowOf: 40, halved: true},
-		{what: "lower, and not half", baseline: 100, baselineRuns: 100, now: 60, nowOf: 100},
-		{what: "one seed is not significant", baseline: 15, baselineRuns: 15, now: 0, nowOf: 1},
-		{what: "rarely caught, then never in as many", baseline: 3, baselineRuns: 15, now: 0, nowOf: 15},
-		{what: "rarely caught, then never in many", baseline: 3, baselineRuns: 15, now: 0, nowOf: 50, halved: true},
-		{what: "never caught cannot halve", baseline: 0, baselineRuns: 15, now: 0, nowOf: 1000},
-		{what: "never run", now: 0, nowOf: 15},
-		{what: "grown", baseline: 3, baselineRuns: 15, now: 15, nowOf: 15},
+		{what: "the same", baseline: 15, baselineRuns: 15, now: 15, nowRuns: 15},
+		{what: "all, then none", baseline: 15, baselineRuns: 15, now: 0, nowRuns: 15, halved: true},
+		{what: "all, then half", baseline: 10, baselineRuns: 10, now: 5, nowRuns: 10, halved: true},
+		{what: "all, then more than half", baseline: 10, baselineRuns: 10, now: 6, nowRuns: 10},
+		{what: "half of 8, by chance in one of 12 cases", baseline: 8, baselineRuns: 10, now: 4, nowRuns: 10},
+		{what: "less than half of 8", baseline: 8, baselineRuns: 10, now: 3, nowRuns: 10, halved: true},
+		{what: "half, then none", baseline: 5, baselineRuns: 10, now: 0, nowRuns: 10, halved: true},
+		{what: "half, then few", baseline: 5, baselineRuns: 10, now: 2, nowRuns: 10},
+		{what: "half, then few of many", baseline: 20, baselineRuns: 40, now: 8, nowRuns: 40, halved: true},
+		{what: "lower, and not half", baseline: 100, baselineRuns: 100, now: 60, nowRuns: 100},
+		{what: "one seed is not significant", baseline: 15, baselineRuns: 15, now: 0, nowRuns: 1},
+		{what: "rarely caught, then never in as many", baseline: 3, baselineRuns: 15, now: 0, nowRuns: 15},
+		{what: "rarely caught, then never in many", baseline: 3, baselineRuns: 15, now: 0, nowRuns: 50, halved: true},
+		{what: "never caught cannot halve", baseline: 0, baselineRuns: 15, now: 0, nowRuns: 1000},
+		{what: "never run", now: 0, nowRuns: 15},
+		{what: "grown", baseline: 3, baselineRuns: 15, now: 15, nowRuns: 15},
 	} {
-		if got := mutants.Halved(rate(c.baseline, c.baselineRuns), rate(c.now, c.nowOf)); got != c.halved {
+		if got := mutants.Halved(rate(c.baseline, c.baselineRuns), rate(c.now, c.nowRuns)); got != c.halved {
 			t.Errorf("%s: Halved() = %v, want %v", c.what, got, c.halved)
 		}
 	}
@@ -167,10 +167,10 @@ func TestRatesFile(t *testing.T) {
 		t.Errorf("First = %+v, want two entries, the first for b at seed 2 with the check recovery", got.First)
 	}
 	if _, still := got.WithFirst(mutants.Mutant{Name: "b"}, make([]mutants.Trial, 1)).FirstOf("b"); !still {
-		t.Error("a first catch with seed 2 was removed after a trial of seed 1 only")
+		t.Error("WithFirst(b, a miss at seed 1) removed the catch at seed 2, want it kept")
 	}
 	if one, still := got.WithFirst(mutants.Mutant{Name: "b"}, make([]mutants.Trial, 2)).FirstOf("b"); still {
-		t.Errorf("an outdated catch was kept: %+v", one)
+		t.Errorf("WithFirst(b, misses at seeds 1 and 2) kept %+v, want it removed", one)
 	}
 	again := rate(6, 15)
 	again.Mutant = "b"
@@ -187,7 +187,8 @@ func TestStoredRatesAreConsistent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(baseline.Rates) == 0 || baseline.Command == "" || baseline.Machine == "" {
-		t.Error("rates.json lacks rates, a command or a machine")
+		t.Errorf("rates.json has %d rates, command %q and machine %q; want none of them empty",
+			len(baseline.Rates), baseline.Command, baseline.Machine)
 	}
 	if !slices.IsSortedFunc(baseline.Rates, func(a, b mutants.Rate) int { return strings.Compare(a.Mutant, b.Mutant) }) {
 		t.Error("the rates in rates.json are not sorted by mutant")
@@ -196,7 +197,7 @@ func TestStoredRatesAreConsistent(t *testing.T) {
 	for _, m := range mutants.All() {
 		if first, caught := baseline.FirstOf(m.Name); !caught || first.Scenario != m.Scenario || first.Seed < 1 ||
 			first.Seed > m.MaxSeeds || len(first.Checks) == 0 {
-			t.Errorf("%s must be caught within %d seeds of %s: %+v", m.Name, m.MaxSeeds, m.Scenario, first)
+			t.Errorf("FirstOf(%s) = %+v, want a catch within %d seeds of %s", m.Name, first, m.MaxSeeds, m.Scenario)
 		}
 	}
 	if len(baseline.First) > len(mutants.All()) {
@@ -209,10 +210,12 @@ func TestStoredRatesAreConsistent(t *testing.T) {
 			t.Errorf("%s in %s: unknown mutant or scenario; measure it again", r.Mutant, r.Scenario)
 		}
 		if want := rate(r.Caught, r.Seeds); r.Rate != want.Rate || r.Interval != want.Interval {
-			t.Errorf("%s: the rate of %d of %d is not %v, %v", r.Mutant, r.Caught, r.Seeds, r.Rate, r.Interval)
+			t.Errorf("%s: stored rate for %d of %d = %v, %v; want %v, %v",
+				r.Mutant, r.Caught, r.Seeds, r.Rate, r.Interval, want.Rate, want.Interval)
 		}
 		if r.Caught > 0 != (r.Check != "") || r.Caught > 0 != (r.ToCatch != "") {
-			t.Errorf("%s: %d catches, by %q after %q; want a check and a time exactly if there is a catch", r.Mutant, r.Caught, r.Check, r.ToCatch)
+			t.Errorf("%s: %d catches, by %q after %q; want a check and a time if and only if there is a catch",
+				r.Mutant, r.Caught, r.Check, r.ToCatch)
 		}
 	}
 }

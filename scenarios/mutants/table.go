@@ -45,7 +45,7 @@ func Table(measured Rates) string {
 	return b.String()
 }
 
-// Rows returns the rows of the given mutants: first the caught ones, then the missed ones.
+// Rows returns Markdown tables of the given mutants: one for the caught ones, then one for the missed ones.
 func Rows(measured Rates, list []Mutant) string {
 	var caught, escaped strings.Builder
 	for _, m := range list {
