@@ -47,7 +47,7 @@ func (a *Agent) setToken(kind agenttoken.Kind, secret string) error {
 	return nil
 }
 
-// withToken returns the backend for a part of the agent that acts with one of the agent's tokens.
+// withToken returns a backend that sends requests with the agent's token of the given kind.
 func (a *Agent) withToken(kind agenttoken.Kind) request.Stubs {
 	return request.WithToken(a.backend, a.tokens.Source(kind))
 }
@@ -104,7 +104,7 @@ func (a *Agent) authorize(ctx context.Context, secret string) (*acl.Authorizer, 
 }
 
 // readCached reads through the agent's cache. It resolves the token first, so that a cached result
-// lasts no longer than the rights under which it was fetched.
+// is not reused after the token's rights have changed.
 func readCached[Resp any](ctx context.Context, acls *httpapi.ACL, r api.CatalogRequest,
 	read func(context.Context, api.CatalogRequest) (Resp, error)) (zero Resp, _ error) {
 	if acls != nil && r.Cache.Use {

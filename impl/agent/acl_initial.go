@@ -20,7 +20,7 @@ func initialTokens(c *config.Config) []server.InitialToken {
 		t := server.InitialToken{Secret: c.InitialTokens.Agents[node], Description: "Agent " + node}
 		if node == config.AnyNode {
 			t.Policies = []api.ACLPolicy{{
-				ID:    "6f1d0c52-7b0e-4a55-9c43-0d5a8e2b71f4", // fixed, so that a second attempt replaces the first
+				ID:    "6f1d0c52-7b0e-4a55-9c43-0d5a8e2b71f4", // fixed, so that a retry creates no duplicate
 				Name:  "initial-agents",
 				Rules: `node_prefix "" { policy = "write" }` + "\n" + `service_prefix "" { policy = "read" }`,
 			}}

@@ -29,7 +29,7 @@ func TestEveryRouteChecksItsToken(t *testing.T) {
 		session, queryID := s.admin("PUT /v1/session/create").ID, s.admin("POST /v1/query"+query).ID
 		s.admin("PUT /v1/kv/planted x")
 		s.admin("PUT /v1/event/fire/planted")
-		// What follows the path in a valid request.
+		// suffixes maps a path to the rest of a valid request: last path segment, query string and body.
 		suffixes := map[string]string{
 			"/v1/catalog/register":           ` {"Node":"n","Address":"10.1.1.1"}`,
 			"/v1/catalog/deregister":         ` {"Node":"planted"}`,
@@ -73,7 +73,7 @@ func TestEveryRouteChecksItsToken(t *testing.T) {
 	})
 }
 
-func TestServiceTokenCannotTakeOver(t *testing.T) {
+func TestServiceTokenCannotModifyOtherRegistrations(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		s := w.server(1)
 		s.admin(`PUT /v1/agent/service/register {"Name":"db","Check":{"TTL":"1h"}}`)
@@ -159,7 +159,7 @@ func TestPartialResults(t *testing.T) {
 	})
 }
 
-func TestRevocationEndsWaitingRequests(t *testing.T) {
+func TestRevocationEndsBlockingRequests(t *testing.T) {
 	const rules = `key_prefix "" { policy = "read" } agent_prefix "" { policy = "read" }`
 	withACLs(t, func(w *aclWorld) {
 		s := w.server(1)
@@ -194,7 +194,7 @@ func TestRevocationEndsWaitingRequests(t *testing.T) {
 }
 
 // A follower forwards a stale read to the leader if it has not applied the request's token yet. The
-// responses that it serves itself afterwards must not be older than that one.
+// responses that it serves itself afterwards must not be older than the leader's response.
 func TestStaleReadsDoNotGoBackAfterANewToken(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		leader := w.server(1)
@@ -208,7 +208,7 @@ func TestStaleReadsDoNotGoBackAfterANewToken(t *testing.T) {
 	})
 }
 
-func TestCachedResultsBelongToTheirToken(t *testing.T) {
+func TestCachedResultsArePerToken(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		s := w.server(1)
 		for _, line := range []string{"GET /v1/catalog/services?cached", "GET /v1/health/service/consul?cached"} {
@@ -282,7 +282,7 @@ func TestAgentTokens(t *testing.T) {
 	})
 }
 
-// expectDNS checks the number of records for a service, a node and an address of the server.
+// expectDNS checks that a service lookup, a node lookup and a reverse lookup each return want records.
 func (s aclAgent) expectDNS(want int) {
 	s.Helper()
 	s.labMachine.Enter()
@@ -342,7 +342,7 @@ func TestTokenReplication(t *testing.T) {
 			away.expect(local, "PUT /v1/kv/a", 403, "ACL not found")
 			home.expect(local, "PUT /v1/kv/a?dc="+away.agent.Config().Datacenter, 403, "anonymous token lacks")
 		}
-		for range 10 { // faster than the rounds of replication
+		for range 10 { // use each token before periodic replication copies it
 			clone := primary.admin("PUT /v1/acl/token/%s/clone", global.AccessorID)
 			secondary.expect(clone.SecretID, "PUT /v1/kv/a", 200, "true")
 		}
@@ -380,7 +380,7 @@ func TestNewTokenHasItsPoliciesInSecondary(t *testing.T) {
 		two := w.server(2, secondaryDC, "acl { enable_token_replication = true }")
 		client := w.server(3, `server = false bootstrap_expect = 0 bootstrap = false datacenter = "dc2"
 			primary_datacenter = "dc1" retry_join = ["10.0.0.2"]`)
-		for i := range 10 { // faster than the rounds of replication
+		for i := range 10 { // use each token before periodic replication copies it
 			token := one.grant(fmt.Sprint("a", i), `agent_prefix "" { policy = "read" }`)
 			client.expect(token.SecretID, "GET /v1/agent/self", 200, "dc2")
 			token = one.grant(fmt.Sprint("b", i), "")

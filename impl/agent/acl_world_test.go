@@ -56,13 +56,13 @@ func (w *aclWorld) server(i int, settings ...string) aclAgent {
 		}
 	})
 	w.started = append(w.started, a)
-	time.Sleep(5 * time.Second) // to join and elect
+	time.Sleep(5 * time.Second) // for the agent to join and the servers to elect a leader
 	return aclAgent{m, a}
 }
 
 const joinsFirst = `bootstrap_expect = 0 retry_join = ["10.0.0.1"]`
 
-// client starts a client agent of the server on machine 1.
+// client starts a client agent on machine i that joins the server on machine 1.
 func (w *aclWorld) client(i int, settings ...string) aclAgent {
 	w.Helper()
 	return w.server(i, append(settings, joinsFirst, "server = false")...)
@@ -115,11 +115,11 @@ func (s aclAgent) expectDenied(secret, line, right string) {
 	s.expect(secret, line, http.StatusForbidden, "lacks permission "+right)
 }
 
-// created holds the IDs of a new object.
-type created struct{ ID, AccessorID, SecretID string }
+// createdIDs holds the IDs of a new object.
+type createdIDs struct{ ID, AccessorID, SecretID string }
 
 // admin sends a request with the management token.
-func (s aclAgent) admin(format string, args ...any) (ids created) {
+func (s aclAgent) admin(format string, args ...any) (ids createdIDs) {
 	s.Helper()
 	r := s.expect(root, fmt.Sprintf(format, args...), http.StatusOK, "")
 	_ = json.Unmarshal([]byte(r.body), &ids) // not every response is an object
@@ -127,7 +127,7 @@ func (s aclAgent) admin(format string, args ...any) (ids created) {
 }
 
 // grant creates a policy and a token with it. The result's ID is the policy's.
-func (s aclAgent) grant(name, rules string) created {
+func (s aclAgent) grant(name, rules string) createdIDs {
 	s.Helper()
 	policy := s.admin(`PUT /v1/acl/policy {"Name":%q,"Rules":%q}`, name, rules)
 	token := s.admin(`PUT /v1/acl/token {"Policies":[{"Name":%q}]}`, name)

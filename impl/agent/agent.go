@@ -6,11 +6,11 @@
 //   - settings.go implements the settings of the HTTP API and the node's tagged addresses.
 //   - identity.go determines the agent's ID and address.
 //   - backend.go chooses between a server and a client.
-//   - group.go announces new leaders, and exports metrics of the raft group.
+//   - group.go announces new leaders, and exports metrics of the raft cluster.
 //   - tls.go loads and renews certificates; https.go serves the HTTP API with them.
-//   - acl.go holds the agent's tokens, and resolves those of requests; acl_initial.go lists
+//   - acl.go holds the agent's tokens, and resolves the tokens of requests; acl_initial.go lists
 //     the tokens to create in a new cluster.
-//   - exposure.go warns if the agent is reachable without protection.
+//   - exposure.go warns if the agent is reachable from the network without ACLs or encryption.
 //   - reload.go changes settings at run time.
 //   - local.go connects local registrations with their checks and the catalog.
 //   - coordinate.go sends the agent's network coordinate to the servers.
@@ -80,7 +80,7 @@ type Agent struct {
 	metrics  *metrics.Registry
 }
 
-// stages are the stages of an agent's lifecycle.
+// stages tracks an agent's progress through its lifecycle.
 type stages struct {
 	joined chan struct{} // closed when the agent has joined its cluster, or has none to join
 	failed chan error    // the error that stops the agent
@@ -93,7 +93,7 @@ type httpServer struct {
 	server *http.Server
 	listen []net.Listener
 	secure []net.Listener // for HTTPS
-	pipe   *pipeListener  // nil unless there is only HTTPS
+	pipe   *pipeListener  // in-process connections for watches; nil unless only HTTPS is enabled
 	limit  *connlimit.Limit
 	cache  *cache.Cache
 }
@@ -149,7 +149,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Agent, error
 	a := &Agent{config: &expanded, hub: hub, log: slog.New(hub), metrics: metrics.New()}
 	a.joined = make(chan struct{})
 	a.failed = make(chan error, 1)
-	for _, w := range expanded.Warnings[len(c.Warnings):] { // those of Expand; the caller logs the others
+	for _, w := range expanded.Warnings[len(c.Warnings):] { // added by Expand; the caller logs the rest
 		a.log.Warn(w)
 	}
 	a.reloader.agent = a
@@ -188,7 +188,7 @@ func (a *Agent) open(ctx context.Context) error {
 			return fmt.Errorf("node_name: %w", err)
 		}
 	}
-	newID, err := a.identify()
+	newID, err := a.resolveNodeID()
 	if err != nil {
 		return err
 	}
@@ -267,7 +267,7 @@ func (a *Agent) retryJoin() {
 // there is none to join.
 func (a *Agent) Joined() <-chan struct{} { return a.joined }
 
-// fail stops the agent with an error; later errors are dropped.
+// fail makes Wait return err. It drops err if another error is pending.
 func (a *Agent) fail(err error) {
 	select {
 	case a.failed <- err:

@@ -124,6 +124,7 @@ func (m machine) request(a *agent.Agent, method, path, body string) (status int,
 	return resp.StatusCode, string(b), errors.Join(err, resp.Body.Close())
 }
 
+// want sends a request, and checks that the response has status 200 and the body want.
 func (m machine) want(a *agent.Agent, method, path, body, want string) {
 	m.Helper()
 	if status, got, err := m.request(a, method, path, body); err != nil || status != http.StatusOK || got != want {
@@ -182,7 +183,7 @@ func TestRestart(t *testing.T) {
 		}
 		w.close(a)
 		if _, _, err := m.request(a, "GET", "/v1/kv/a?raw", ""); !errors.Is(err, syscall.ECONNREFUSED) {
-			w.Errorf("request after Close(): error = %v, want ECONNREFUSED", err)
+			w.Errorf("GET /v1/kv/a after Close(): error = %v, want ECONNREFUSED", err)
 		}
 		w.close(a) // no effect the second time
 
@@ -190,7 +191,7 @@ func TestRestart(t *testing.T) {
 		m.ready(a)
 		m.want(a, "GET", "/v1/kv/a?raw", "", "one")
 		if after := m.self(a).Config; after != c {
-			w.Errorf("Self().Config changed from %+v\nto %+v", c, after)
+			w.Errorf("Self().Config after a restart = %+v\nwant %+v", after, c)
 		}
 		w.close(a)
 	})
@@ -236,12 +237,12 @@ func (m machine) checkReleased() {
 	m.Helper()
 	for _, port := range []string{"8300", "8301", "8500"} {
 		if l, err := m.Network().Listen(m.Context(), "tcp", "0.0.0.0:"+port); err != nil {
-			m.Errorf("the agent still holds its TCP port: %v", err)
+			m.Errorf("Listen(tcp, port %s) = %v, want the port to be released", port, err)
 		} else if err := l.Close(); err != nil {
 			m.Error(err)
 		}
 		if c, err := m.Network().ListenPacket(m.Context(), "udp", "0.0.0.0:"+port); err != nil {
-			m.Errorf("the agent still holds its UDP port: %v", err)
+			m.Errorf("ListenPacket(udp, port %s) = %v, want the port to be released", port, err)
 		} else if err := c.Close(); err != nil {
 			m.Error(err)
 		}
@@ -251,12 +252,12 @@ func (m machine) checkReleased() {
 		return // the data directory does not exist either
 	}
 	if err != nil {
-		m.Errorf("the agent still holds its lock: %v", err)
+		m.Errorf("Lock(/var/tribune/lock) = %v, want the lock to be released", err)
 	} else if err := lock.Close(); err != nil {
 		m.Error(err)
 	}
 	if n := m.labMachine.Stack().Streams(); n > 0 {
-		m.Errorf("%d streams are open, want 0", n)
+		m.Errorf("Streams() = %d, want 0", n)
 	}
 }
 
@@ -266,7 +267,7 @@ func (m machine) wantStartError(want string, change ...func(*config.Config)) err
 	a, err := m.new(change...)
 	if err == nil {
 		m.close(a)
-		m.Fatalf("the agent started, want the error %q", want)
+		m.Fatalf("New() succeeded, want the error %q", want)
 	}
 	if !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 		m.Errorf("New(): error = %v\nwant one line with: %s", err, want)
@@ -406,7 +407,7 @@ func TestRetryJoin(t *testing.T) {
 			w.Errorf("Run() with no agent to join = %v, want ErrNotJoined after 3 attempts", err)
 		}
 		if took := time.Since(start); took < 20*time.Second || took > 40*time.Second {
-			w.Errorf("the agent gave up after %v, want 20s to 40s", took)
+			w.Errorf("Run() returned after %v, want 20s to 40s", took)
 		}
 
 		b = m.start(retry(0))
@@ -436,7 +437,7 @@ func TestWait(t *testing.T) {
 		ctx, cancel := context.WithCancel(w.Context())
 		cancel()
 		if err := a.Run(ctx); err != nil {
-			w.Errorf("Run() after a stop = %v, want nil", err)
+			w.Errorf("Run() with a canceled context = %v, want nil", err)
 		}
 		m.checkReleased()
 
@@ -457,7 +458,7 @@ func TestBrokenDiskStopsAgent(t *testing.T) {
 		m.ready(a)
 		heal := m.failDisk("sync", syscall.EIO)
 		if status, response, err := m.request(a, "PUT", "/v1/kv/a", "lost"); status == http.StatusOK {
-			w.Errorf("PUT /v1/kv/a was acknowledged: %s, %v; want an error", response, err)
+			w.Errorf("PUT /v1/kv/a with a broken disk = 200 %s, %v; want an error", response, err)
 		}
 		if err := a.Wait(w.Context()); !errors.Is(err, syscall.EIO) {
 			w.Errorf("Wait() with a broken disk = %v, want EIO", err)
@@ -488,7 +489,7 @@ func TestCloseEndsBlockingQueries(t *testing.T) {
 			w.Errorf("Close() took %v, want at most 3s", took)
 		}
 		if got := <-result; got != "200 one <nil>" {
-			w.Errorf("blocking query = %s, want 200 one <nil>", got)
+			w.Errorf("blocking GET /v1/kv/a during Close() = %s, want 200 one <nil>", got)
 		}
 	})
 }

@@ -57,7 +57,7 @@ func (a *Agent) startBackend(ctx context.Context, address netip.Addr, newID bool
 		if err == nil {
 			a.backend = s
 			names.server.Store(s)
-			a.measureGroup(s)
+			a.registerAutopilotMetrics(s)
 			a.wait.Go(func() { a.announceElections(s) })
 		}
 		return err
@@ -128,7 +128,7 @@ func (a *Agent) serverConfig(address netip.Addr) server.Config {
 		BootstrapExpect: c.BootstrapExpect,
 		Limits: server.Limits{MaxValueSize: c.KVMaxValueSize, Requests: requestLimits(c),
 			Port: server.PortLimits(c.PortLimits)},
-		Node:         new(a.describe(address)),
+		Node:         new(a.catalogNode(address)),
 		ACL:          a.serverACL(),
 		ReapServices: c.ReapCriticalServices,
 		Times:        server.Times{Query: c.Query, SessionTTLMin: c.SessionTTLMin, RejoinAge: c.RejoinAge},
@@ -162,7 +162,7 @@ func (a *Agent) operator() httpapi.Operator {
 	return a.Server().Operator()
 }
 
-// compaction returns the rules for a server's snapshots.
+// compaction returns the settings for raft snapshots and log compaction.
 func compaction(c *config.Config) server.Compaction {
 	return server.Compaction{
 		Threshold: uint64(max(c.Raft.SnapshotThreshold, 0)), Interval: c.Raft.SnapshotInterval,

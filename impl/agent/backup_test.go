@@ -60,7 +60,7 @@ func TestSnapshotThroughEveryAgent(t *testing.T) {
 		machines = append(machines, w.machine(9))
 		agents = append(agents, machines[3].start(joined(3, false)))
 		machines[3].ready(agents[3])
-		large := make([]byte, 300<<10) // several messages, and several log entries
+		large := make([]byte, 300<<10) // spans several RPC messages and raft log entries
 		rand.Read(large)
 		machines[0].want(agents[0], "PUT", "/v1/kv/large", string(large), "true")
 		time.Sleep(5 * time.Second)
@@ -137,7 +137,8 @@ func TestRestoreReachesWatchersAndAgents(t *testing.T) {
 		_, seen, _ := get(0)
 		watch := func() {
 			if pair, index, blocked := get(seen); string(pair.Value) != "saved" || index <= seen || blocked {
-				w.Errorf("watch from %d = %q at %d, blocked %t; want the saved value at a higher index", seen, pair.Value, index, blocked)
+				w.Errorf("Get(k, WaitIndex %d) = %q at index %d, blocked %t; want \"saved\" at a higher index, at once",
+					seen, pair.Value, index, blocked)
 			}
 		}
 		var waiting sync.WaitGroup
@@ -150,18 +151,19 @@ func TestRestoreReachesWatchersAndAgents(t *testing.T) {
 
 		pair, index, _ := get(0)
 		if index != pair.ModifyIndex {
-			w.Errorf("index of a plain read = %d, want the ModifyIndex %d", index, pair.ModifyIndex)
+			w.Errorf("Get(k) without WaitIndex: index = %d, want the ModifyIndex %d", index, pair.ModifyIndex)
 		}
 		_, raised, _ := get(seen)
 		for _, index := range []uint64{index, raised} {
 			if _, next, blocked := get(index); !blocked || next != index {
-				w.Errorf("watch from %d: index %d, blocked %t; want it to wait", index, next, blocked)
+				w.Errorf("Get(k, WaitIndex %d): index %d, blocked %t; want it to block and keep the index",
+					index, next, blocked)
 			}
 		}
 	})
 }
 
-func TestMigrateKeepsLocksThroughGrace(t *testing.T) {
+func TestMigrateKeepsLocksDuringGracePeriod(t *testing.T) {
 	fixture := consulSnapshot(t, "consul-1.21.4.snap")
 	inWorld(t, func(w world) {
 		m := w.machine(1)
@@ -176,7 +178,7 @@ func TestMigrateKeepsLocksThroughGrace(t *testing.T) {
 		defer w.close(a)
 		m.ready(a)
 		if pair, _, err := m.client(a).KV().Get("ready", nil); err != nil || pair.CreateIndex <= 45 {
-			w.Errorf("a new key = %+v, %v; want an index above Consul's 45", pair, err)
+			w.Errorf("Get(ready) = %+v, %v; want a CreateIndex above the snapshot's index 45", pair, err)
 		}
 		time.Sleep(3*time.Minute + 50*time.Second)
 		m.wantCommand("migrate compare -from /c.snap", 0, "0 missing, 0 different")
@@ -243,14 +245,14 @@ func (m machine) gaugeValue(a *agent.Agent, name string) float64 {
 	return family.Metric[0].GetGauge().GetValue()
 }
 
-func scheduled(c *config.Config) {
+func withScheduledSnapshots(c *config.Config) {
 	c.Snapshots = config.Snapshots{Interval: 10 * time.Second, Keep: 2, Path: "/backups"}
 }
 
 func TestScheduledSnapshots(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
-		a := m.start(scheduled)
+		a := m.start(withScheduledSnapshots)
 		m.ready(a)
 		m.putFile("/backups/manual.snap", nil)
 		m.putFile("/backups/dc1-m1-19990101T000000Z.snap.unverified", nil)
@@ -258,11 +260,11 @@ func TestScheduledSnapshots(t *testing.T) {
 			w.Helper()
 			files, _ := filepath.Glob("/backups/*")
 			if len(files) != 3 || files[2] != "/backups/manual.snap" {
-				w.Fatalf("files = %q, want two scheduled snapshots and manual.snap", files)
+				w.Fatalf("Glob(/backups/*) = %q, want two scheduled snapshots and manual.snap", files)
 			}
 			m.wantCommand("snapshot inspect -verify "+files[1], 0, "keys: 1")
 			if age := m.gaugeValue(a, "consul_snapshot_age_seconds"); age < minAge || age > maxAge {
-				w.Errorf("age = %vs, want %v to %v", age, minAge, maxAge)
+				w.Errorf("consul_snapshot_age_seconds = %v, want %v to %v", age, minAge, maxAge)
 			}
 		}
 		time.Sleep(time.Minute)
@@ -272,7 +274,7 @@ func TestScheduledSnapshots(t *testing.T) {
 		check(60, 71)
 		heal()
 		w.close(a)
-		a = m.start(scheduled)
+		a = m.start(withScheduledSnapshots)
 		defer w.close(a)
 		check(60, 75)
 		time.Sleep(15 * time.Second)
@@ -344,7 +346,7 @@ func TestRestoreWithACLs(t *testing.T) {
 	})
 }
 
-func TestGraceSuspendsOnlyRestoredSessions(t *testing.T) {
+func TestGracePeriodAppliesOnlyToRestoredSessions(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
@@ -357,7 +359,7 @@ func TestGraceSuspendsOnlyRestoredSessions(t *testing.T) {
 		m.request(a, "PUT", "/v1/session/create", `{"Name": "new", "TTL": "10s"}`)
 		for i, want := range []int{2, 1, 0} {
 			if got, _, err := m.client(a).Session().List(nil); len(got) != want || err != nil {
-				w.Errorf("after %d minutes: %d sessions, %v; want %d", i, len(got), err, want)
+				w.Errorf("Session().List() after %d minutes = %d sessions, %v; want %d", i, len(got), err, want)
 			}
 			time.Sleep(time.Minute)
 		}

@@ -75,8 +75,8 @@ func TestCachedResponseWithoutServers(t *testing.T) {
 }
 
 // TestReadersDoNotChangeSharedData has many clients read the same rows of the store and the same
-// results of the cache at once, in every way that changes a response before it is returned. It is
-// for the race detector; also, no reader may see another one's changes.
+// results of the cache at once, with every option that post-processes a response (near, filter,
+// effective). All readers of a path must get the same response, and the race detector must stay silent.
 func TestReadersDoNotChangeSharedData(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)

@@ -26,7 +26,7 @@ func (m machine) client(a *agent.Agent) *capi.Client {
 	return client
 }
 
-// TestCatalogWithOfficialClient follows an external node with two services.
+// TestCatalogWithOfficialClient registers, reads and deregisters a service on an external node.
 func TestCatalogWithOfficialClient(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
@@ -53,7 +53,7 @@ func TestCatalogWithOfficialClient(t *testing.T) {
 		if err != nil || len(instances) != 1 || instances[0].ServicePort != 5432 ||
 			instances[0].ServiceWeights.Passing != 5 || instances[0].NodeMeta["rack"] != "r1" ||
 			instances[0].Datacenter != "dc1" {
-			w.Errorf("Service() = %+v, %v; want the registered instance", instances, err)
+			w.Errorf("ServiceMultipleTags(pg) = %+v, %v; want the registered instance", instances, err)
 		}
 		for _, name := range []string{"DB1", "c0ffee00-0000-0000-0000-000000000001", "C0FFEE"} {
 			node, _, err := catalog.Node(name, nil)
@@ -72,13 +72,13 @@ func TestCatalogWithOfficialClient(t *testing.T) {
 		filtered, _, err := health.Service("pg", "", false,
 			&capi.QueryOptions{Filter: `Service.Meta.v == "15" and primary in Service.Tags`})
 		if err != nil || len(filtered) != 1 {
-			w.Errorf("filtered read = %+v, %v; want one result", filtered, err)
+			w.Errorf("Health().Service(pg) with a filter = %+v, %v; want one result", filtered, err)
 		}
 		if _, err := catalog.Deregister(&capi.CatalogDeregistration{Node: "db1", ServiceID: "pg-1"}, nil); err != nil {
 			w.Error(err)
 		}
 		if left, _, err := health.Node("db1", nil); err != nil || len(left) != 1 {
-			w.Errorf("checks after Deregister() = %+v, %v; want one", left, err)
+			w.Errorf("Health().Node(db1) after Deregister() = %+v, %v; want one check", left, err)
 		}
 	})
 }
@@ -104,17 +104,17 @@ func countChecks(w world, health *capi.Health) {
 	for what, read := range map[string]func() (int, error){
 		"checks of a node":    func() (int, error) { l, _, err := health.Node("db1", nil); return len(l), err },
 		"checks of a service": func() (int, error) { l, _, err := health.Checks("pg", nil); return len(l) + 1, err },
-		"checks that warn": func() (int, error) {
+		"checks in state warning": func() (int, error) {
 			l, _, err := health.State("warning", nil)
 			return len(l) + 1, err
 		},
 		// The result includes the server's serfHealth.
-		"all of its checks": func() (int, error) { l, _, err := health.State("any", nil); return len(l) - 1, err },
+		"checks in any state": func() (int, error) { l, _, err := health.State("any", nil); return len(l) - 1, err },
 		"instances": func() (int, error) {
 			l, _, err := health.Service("pg", "", false, nil)
 			return len(l[0].Checks), err
 		},
-		"instances that do not pass": func() (int, error) {
+		"passing instances": func() (int, error) {
 			l, _, err := health.Service("pg", "", true, nil)
 			return len(l) + 2, err
 		},
@@ -125,8 +125,8 @@ func countChecks(w world, health *capi.Health) {
 	}
 }
 
-// TestBlockingQueryIgnoresOtherServices waits for one service while another one changes, and then
-// for its own change.
+// TestBlockingQueryIgnoresOtherServices checks that a blocking query for web returns when web changes,
+// and not earlier, when db changes.
 func TestBlockingQueryIgnoresOtherServices(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
@@ -157,7 +157,8 @@ func TestBlockingQueryIgnoresOtherServices(t *testing.T) {
 			WaitTime: time.Minute})
 		if waited := time.Since(start); err != nil || waited < 9*time.Second || waited > 11*time.Second ||
 			after.LastIndex <= meta.LastIndex || found[0].Service.Tags[0] != "2" {
-			w.Errorf("the blocking query returned after %v with %+v, %v; want the change after 10s", waited, after, err)
+			w.Errorf("blocking Health().Service(web) returned after %v with %+v, %v; want the change after 10s",
+				waited, after, err)
 		}
 	})
 }
@@ -228,7 +229,7 @@ func TestCheckDefinitionWithOfficialClient(t *testing.T) {
 		}
 		checks, _, err := c.Health().Checks("pg", nil)
 		if err != nil || len(checks) != 1 {
-			w.Fatalf("checks = %+v, %v; want one", checks, err)
+			w.Fatalf("Health().Checks(pg) = %+v, %v; want one check", checks, err)
 		}
 		got := checks[0].Definition
 		if got.HTTP != want.HTTP || got.Header["A"][0] != "b" || got.Method != "PUT" || !got.TLSSkipVerify ||

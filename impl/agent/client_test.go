@@ -98,7 +98,7 @@ func TestClientAgentServesAllRequests(t *testing.T) {
 			w.Errorf("Leader() = %s, %v; want 10.0.0.1:8300", leader, err)
 		}
 		if peers, err := c.Status().Peers(); err != nil || len(peers) != 1 {
-			w.Errorf("Peers() = %s, %v; want one", peers, err)
+			w.Errorf("Peers() = %s, %v; want one peer", peers, err)
 		}
 		w.eventually(10*time.Second, func() error {
 			_, _, err := c.Session().Create(&capi.SessionEntry{}, nil) // fails until the leader has registered this node
@@ -129,7 +129,7 @@ func TestClientAgentServesAllRequests(t *testing.T) {
 		w.eventually(10*time.Second, func() error {
 			nodes, _, err := w.machine(1).client(servers[0]).Catalog().Nodes(nil)
 			if err == nil && len(nodes) != 1 {
-				err = fmt.Errorf("the catalog has %d nodes, want 1", len(nodes))
+				err = fmt.Errorf("Catalog().Nodes() = %d nodes, want 1", len(nodes))
 			}
 			return err
 		})
@@ -151,7 +151,7 @@ func TestLeaveRemovesNodeFromCatalog(t *testing.T) {
 		nodes := func(want int) error {
 			nodes, _, err := c.Catalog().Nodes(nil)
 			if err == nil && len(nodes) != want {
-				err = fmt.Errorf("the catalog has %d nodes, want %d", len(nodes), want)
+				err = fmt.Errorf("Catalog().Nodes() = %d nodes, want %d", len(nodes), want)
 			}
 			return err
 		}
@@ -186,12 +186,12 @@ func TestClientAgentSurvivesServerFailure(t *testing.T) {
 				return err
 			})
 			if took := time.Since(start); took > 10*time.Second {
-				w.Errorf("without server %d a read took %v, want at most 10s", i+1, took)
+				w.Errorf("with server %d cut off, KV().Get() took %v, want at most 10s", i+1, took)
 			}
 			machines[i].labMachine.Heal()
 			w.eventually(time.Minute, func() error {
 				if peers := servers[(i+1)%3].Members(); peers[i].Status != 1 {
-					return fmt.Errorf("member = %+v, want it alive", peers[i])
+					return fmt.Errorf("Members()[%d] = %+v, want status alive", i, peers[i])
 				}
 				return nil
 			})
@@ -210,10 +210,10 @@ func TestClientAgentWithoutServers(t *testing.T) {
 		start := time.Now()
 		status, response, err := m.request(a, "GET", "/v1/kv/x", "")
 		if status != http.StatusInternalServerError || response != "No known Consul servers" || err != nil {
-			w.Errorf("response = %d %q, %v; want 500 No known Consul servers", status, response, err)
+			w.Errorf("GET /v1/kv/x = %d %q, %v; want 500 No known Consul servers", status, response, err)
 		}
 		if took := time.Since(start); took < 6*time.Second || took > 8*time.Second {
-			w.Errorf("the request took %v, want 6s to 8s", took)
+			w.Errorf("GET /v1/kv/x took %v, want 6s to 8s", took)
 		}
 		w.close(a)
 	})
@@ -315,12 +315,12 @@ func TestRegistrationReturnsAfterCatalogUpdate(t *testing.T) {
 			_, response, err := m.request(a, "GET", "/v1/health/service/web", "")
 			if err != nil || !strings.Contains(response, c.want) ||
 				strings.HasPrefix(c.path, "check/deregister") && strings.Contains(response, `"c"`) {
-				w.Errorf("health of web after %s = %s, %v; want %s", c.path, response, err, c.want)
+				w.Errorf("GET /v1/health/service/web after %s = %s, %v; want %s", c.path, response, err, c.want)
 			}
 			if c.path == "check/register" {
 				if status, response, err := m.request(a, "PUT", "/v1/session/create", `{"NodeChecks": ["n"]}`); err != nil ||
 					status != http.StatusOK {
-					w.Errorf("creating a session on the check = %d %s, %v; want 200", status, response, err)
+					w.Errorf("PUT /v1/session/create with the check n = %d %s, %v; want 200", status, response, err)
 				}
 			}
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/serf/coordinate"
 )
 
-// TestCoordinatesWithOfficialClient waits until the agent has sent its coordinate, and sets another
-// node's.
+// TestCoordinatesWithOfficialClient waits until the agent has sent its coordinate, and then sets the
+// coordinate of an external node.
 func TestCoordinatesWithOfficialClient(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
@@ -44,7 +44,7 @@ func TestCoordinatesWithOfficialClient(t *testing.T) {
 		updated, _, err := c.Node("db1", &capi.QueryOptions{WaitIndex: meta.LastIndex, WaitTime: time.Minute})
 		if err != nil || len(updated) != 1 || updated[0].Node != "db1" || updated[0].Coord.Vec[0] != 0.25 ||
 			updated[0].Coord.Height != 0.5 {
-			w.Errorf("coordinates after the update = %+v, %v; want the one that was set for db1", updated, err)
+			w.Errorf("Node(db1) after Update() = %+v, %v; want Vec[0] 0.25 and height 0.5", updated, err)
 		}
 		if nodes, _, err := c.Nodes(nil); err != nil || len(nodes) != 2 || nodes[0].Node != "db1" {
 			w.Errorf("Nodes() = %+v, %v; want two, db1 first", nodes, err)
@@ -104,7 +104,7 @@ func TestCoordinateResponses(t *testing.T) {
 		m.want(a, "GET", "/v1/coordinate/node/M1", "",
 			`[{"Node":"m1","Segment":"","Coord":{"Vec":[1,2,3,4,5,6,7,8],"Error":0,"Adjustment":0,"Height":0}}]`)
 		if status, _, err := m.request(a, "GET", "/v1/coordinate/node/m1?segment=other", ""); err != nil || status != 404 {
-			w.Errorf("GET with ?segment=other = %d, %v; want 404", status, err)
+			w.Errorf("GET /v1/coordinate/node/m1?segment=other = %d, %v; want 404", status, err)
 		}
 	})
 }

@@ -25,14 +25,14 @@ func (a *Agent) startDNS(ctx context.Context) (err error) {
 	}
 	a.dns, err = dns.Start(ctx, dns.Config{
 		Bind: withPort(cmp.Or(c.Addresses.DNS, c.ClientAddr), c.Ports.DNS), Logger: a.log,
-		Datacenter: c.Datacenter, Domain: c.Domain, AltDomain: c.AltDomain, Catalog: a.dnsBackend(), Execute: a.execute,
+		Datacenter: c.Datacenter, Domain: c.Domain, AltDomain: c.AltDomain, Catalog: a.dnsBackend(), Execute: a.executeQuery,
 		Isolated: a.isolated, Settings: c.DNS, Metrics: a.metrics,
 		Datacenters: a.federation().Datacenters, Translated: c.WAN.Translate,
 	})
 	return err
 }
 
-// dnsBackend returns the backend for DNS queries, which carry no token.
+// dnsBackend returns a backend that uses the agent's DNS token, since DNS queries carry none.
 func (a *Agent) dnsBackend() request.Stubs {
 	return request.WithToken(a.discovery(), a.tokens.Source(agenttoken.DNS))
 }
@@ -54,8 +54,8 @@ func withPort(addresses string, port int) []string {
 	return all
 }
 
-// execute runs a prepared query for DNS.
-func (a *Agent) execute(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (dns.Executed, error) {
+// executeQuery runs a prepared query for DNS.
+func (a *Agent) executeQuery(ctx context.Context, name string, client netip.Addr, o api.QueryOptions) (dns.Executed, error) {
 	found, err := a.dnsBackend().QueryExecute(ctx, api.QueryExecuteRequest{
 		QueryIDOrName: name, Source: api.Source{IP: client.String()}, Agent: a.config.NodeName, Brief: true, QueryOptions: o,
 	})

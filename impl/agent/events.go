@@ -14,7 +14,7 @@ import (
 	"tribune/impl/watch"
 )
 
-// reactions are the parts of the agent that react to events and changes.
+// reactions holds the handlers of user events, remote execution and watches.
 type reactions struct {
 	events  *event.Events
 	rexec   *rexec.Runner
@@ -54,7 +54,7 @@ func (a *Agent) startWatches() error {
 		return err
 	}
 	c := watch.Config{
-		Address: reachable(a.HTTPAddr()),
+		Address: dialAddress(a.HTTPAddr()),
 		File:    path.Join(a.config.DataDir, "watches.json"), Logger: a.log,
 	}
 	if a.web.pipe != nil {
@@ -65,9 +65,9 @@ func (a *Agent) startWatches() error {
 	return nil
 }
 
-// reachable returns the address for connections from this machine to a listener. A Unix socket's
-// path is unchanged.
-func reachable(listen string) string {
+// dialAddress returns the address at which this machine can dial a listener: it replaces a wildcard
+// IP by loopback, and returns any other address or Unix socket path unchanged.
+func dialAddress(listen string) string {
 	addr, err := netip.ParseAddrPort(listen)
 	if err != nil || !addr.Addr().IsUnspecified() {
 		return listen

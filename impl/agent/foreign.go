@@ -9,17 +9,17 @@ import (
 	"strings"
 )
 
-// refuseForeignData returns an error if a data directory holds data of Consul that the agent cannot use: the
-// log of a server. It changes nothing. If the directory also has a log of Tribune, Consul's log is ignored.
+// refuseForeignData returns an error if a server's data directory holds a raft log written by Consul, which
+// Tribune cannot read. It changes nothing. If the directory also has a Tribune log, Consul's is ignored.
 func refuseForeignData(dir string, server bool) error {
 	if !server {
 		return nil
 	}
-	native, err := existing(dir, "raft/wal/meta.json")
+	native, err := existingFiles(dir, "raft/wal/meta.json")
 	if err != nil || native != nil {
 		return err
 	}
-	found, err := existing(dir, "raft/raft.db", "raft/wal/wal-meta.db", "raft/peers.info")
+	found, err := existingFiles(dir, "raft/raft.db", "raft/wal/wal-meta.db", "raft/peers.info")
 	if err != nil || found == nil {
 		return err
 	}
@@ -29,8 +29,8 @@ func refuseForeignData(dir string, server bool) error {
 		dir, strings.Join(found, ", "))
 }
 
-// existing returns the given files that exist in a directory.
-func existing(dir string, names ...string) ([]string, error) {
+// existingFiles returns the given files that exist in a directory.
+func existingFiles(dir string, names ...string) ([]string, error) {
 	var found []string
 	for _, name := range names {
 		_, err := os.Stat(path.Join(dir, name))

@@ -37,7 +37,7 @@ func TestForeignDataIsNotChanged(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			before := tree(t, dir)
+			before := readTree(t, dir)
 			conf := config.Default()
 			conf.DataDir = dir
 			conf.Server = c.server
@@ -57,15 +57,15 @@ func TestForeignDataIsNotChanged(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "Nothing was changed") {
 				t.Errorf("New(): error = %v, want %q and \"Nothing was changed\"", err, c.want)
 			}
-			if after := tree(t, dir); !maps.Equal(before, after) {
-				t.Errorf("the directory changed from %v to %v", before, after)
+			if after := readTree(t, dir); !maps.Equal(before, after) {
+				t.Errorf("data directory after New() = %v, want it unchanged: %v", after, before)
 			}
 		})
 	}
 }
 
-// tree returns the content of all files below a directory by name; directories have none.
-func tree(t *testing.T, dir string) map[string]string {
+// readTree returns the content of all files below a directory by name; directories map to "".
+func readTree(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	files := map[string]string{}
 	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {

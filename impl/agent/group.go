@@ -27,13 +27,13 @@ func (n *serverNames) lookup(id string) string {
 	return ""
 }
 
-// electionInterval is the time between checks of raft's state.
-const electionInterval = time.Second
+// leaderPollInterval is how often announceElections checks whether this server is the leader.
+const leaderPollInterval = time.Second
 
 // announceElections sends an event to all agents when this server becomes the leader; they log its
 // name.
 func (a *Agent) announceElections(s *server.Server) {
-	tick := time.NewTicker(electionInterval)
+	tick := time.NewTicker(leaderPollInterval)
 	defer tick.Stop()
 	for wasLeader := false; ; {
 		select {
@@ -51,14 +51,14 @@ func (a *Agent) announceElections(s *server.Server) {
 	}
 }
 
-// measureGroup adds the metrics for alerts about an incomplete raft group.
-func (a *Agent) measureGroup(s *server.Server) {
+// registerAutopilotMetrics registers the gauges that show whether voters have failed.
+func (a *Agent) registerAutopilotMetrics(s *server.Server) {
 	onLeader := func(read func(alive, all int) int) func() float64 {
 		return func() float64 {
 			if !s.Raft().IsLeader() {
 				return 0
 			}
-			return float64(read(groupSize(s)))
+			return float64(read(countVoters(s)))
 		}
 	}
 	a.metrics.Gauge("autopilot.healthy", "1 on the leader if all voters of the raft group are alive, else 0", nil,
@@ -75,16 +75,16 @@ func (a *Agent) measureGroup(s *server.Server) {
 		}))
 }
 
-// groupSize returns the number of voters of the raft group that are alive according to gossip, and
+// countVoters returns the number of voters of the raft group that are alive according to gossip, and
 // the number of all voters.
-func groupSize(s *server.Server) (alive, all int) {
+func countVoters(s *server.Server) (alive, all int) {
 	group, err := s.Raft().Servers()
 	if err != nil {
 		return 0, 1 // a group that cannot be read is not healthy; the server logs the error
 	}
 	status := map[string]int{}
 	for _, m := range s.Members() {
-		if srv, ok := gossip.ServerOf(m, m.Tags["dc"]); ok { // a server that lost its log has a new ID in the group
+		if srv, ok := gossip.ServerOf(m, m.Tags["dc"]); ok { // not Tags["id"]: a server that lost its log has a new raft ID
 			status[srv.ID] = m.Status
 		}
 	}

@@ -46,9 +46,9 @@ func (a *Agent) serve() {
 	a.web.cache = cache.New(stubs, a.config.Query, a.metrics)
 	reads := httpapi.Catalog(stubs)
 	if a.config.HTTP.Cache {
-		reads = catalog{stubs, a.web.cache, acls}
+		reads = cachedCatalog{stubs, a.web.cache, acls}
 	}
-	a.web.limit = connlimit.New(connections(a.config), a.log, a.metrics)
+	a.web.limit = connlimit.New(connLimitSettings(a.config), a.log, a.metrics)
 	a.web.server = &http.Server{
 		Handler: connlimit.Handler(a.withUI(withSettings(a.config.HTTP, acls, httpapi.New(httpapi.Config{
 			KV: a.backend, Catalog: reads, Session: a.backend, Txn: a.backend, Coordinate: a.backend, Query: stubs,
@@ -87,25 +87,25 @@ func httpSettings(c *config.Config) httpapi.Settings {
 	}
 }
 
-// catalog is the catalog, with some reads served by the agent's cache.
-type catalog struct {
+// cachedCatalog is an httpapi.Catalog that serves some reads from the agent's cache.
+type cachedCatalog struct {
 	httpapi.Catalog
 	cache *cache.Cache
 	acls  *httpapi.ACL
 }
 
 // HealthOfService implements httpapi.Catalog.
-func (c catalog) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
+func (c cachedCatalog) HealthOfService(ctx context.Context, r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
 	return readCached(ctx, c.acls, r, c.cache.HealthOfService)
 }
 
 // ServiceNodes implements httpapi.Catalog.
-func (c catalog) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.List[api.CatalogService], error) {
+func (c cachedCatalog) ServiceNodes(ctx context.Context, r api.CatalogRequest) (api.List[api.CatalogService], error) {
 	return readCached(ctx, c.acls, r, c.cache.ServiceNodes)
 }
 
 // Services implements httpapi.Catalog.
-func (c catalog) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
+func (c cachedCatalog) Services(ctx context.Context, r api.CatalogRequest) (api.ServicesResponse, error) {
 	return readCached(ctx, c.acls, r, c.cache.Services)
 }
 
@@ -124,8 +124,8 @@ func (a *Agent) authority() authority {
 	return authority{servers, leaf.New(servers, a.config.Query)}
 }
 
-// connections returns the limit on a client's connections to the HTTP API.
-func connections(c *config.Config) connlimit.Settings {
+// connLimitSettings returns the limit on a client's connections to the HTTP API.
+func connLimitSettings(c *config.Config) connlimit.Settings {
 	return connlimit.Settings{Max: c.HTTP.MaxConns, ExemptLoopback: c.HTTP.ExemptLoopback}
 }
 
@@ -133,7 +133,7 @@ func connections(c *config.Config) connlimit.Settings {
 type httpAgent struct{ *Agent }
 
 // Host returns a description of the machine.
-func (a httpAgent) Host() api.AgentHost { return machine() }
+func (a httpAgent) Host() api.AgentHost { return hostInfo() }
 
 // Listen implements httpapi.Agent.
 func (a httpAgent) Listen(level string, asJSON bool) (<-chan string, func(), error) {

@@ -65,14 +65,14 @@ func testUnixSocket(t *testing.T, others string) {
 		t.Fatal(err)
 	}
 	if r.StatusCode != http.StatusOK || r.Body.Close() != nil {
-		t.Errorf("request over the socket: status = %s, want 200", r.Status)
+		t.Errorf("GET /v1/agent/members over the socket: status = %s, want 200", r.Status)
 	}
 	for started := time.Now(); ; time.Sleep(10 * time.Millisecond) {
 		if _, err := os.Stat(seen); err == nil {
 			break
 		}
 		if time.Since(started) > time.Minute {
-			t.Fatal("the handler of a watch did not run")
+			t.Fatalf("the watch handler did not create %s within a minute", seen)
 		}
 	}
 	if err := a.Close(); err != nil {

@@ -16,9 +16,9 @@ import (
 	"tribune/impl/system"
 )
 
-// identify sets the node's ID: the configured one, or the one in the data directory, which the
-// first start writes. It reports whether it generated a random ID.
-func (a *Agent) identify() (created bool, err error) {
+// resolveNodeID sets the node's ID: the configured ID, else the one stored in the data directory, else a
+// new one. It stores the ID, and reports whether it generated a random one.
+func (a *Agent) resolveNodeID() (created bool, err error) {
 	file := path.Join(a.config.DataDir, "node-id")
 	b, err := os.ReadFile(file)
 	stored := strings.TrimSpace(string(b))
@@ -51,8 +51,8 @@ func (a *Agent) identify() (created bool, err error) {
 	return created, system.ReplaceFile(file, []byte(a.config.NodeID+"\n"))
 }
 
-// advertise returns the address for other agents: the configured one, the bind address, or the
-// machine's only suitable one.
+// advertise returns the address to advertise to other agents: advertise_addr, else bind_addr, else the
+// machine's only suitable address.
 func (a *Agent) advertise() (netip.Addr, error) {
 	ipv6 := false
 	for _, text := range []string{a.config.AdvertiseAddr, a.config.BindAddr} {
@@ -76,7 +76,7 @@ func (a *Agent) advertise() (netip.Addr, error) {
 	if ipv6 {
 		family = "IPv6"
 	}
-	switch addrs := candidates(found, ipv6); len(addrs) {
+	switch addrs := advertiseCandidates(found, ipv6); len(addrs) {
 	case 0:
 		return netip.Addr{},
 			fmt.Errorf("advertise_addr: this host has no %s address that others could reach: set bind_addr or advertise_addr", family)
@@ -89,10 +89,10 @@ func (a *Agent) advertise() (netip.Addr, error) {
 	}
 }
 
-// candidates returns the addresses to advertise if the agent listens on all addresses of a family:
-// the private IPv4 addresses or the public IPv6 addresses or, if there are none, all of them
-// (Consul documentation: Agents Command-line Reference, -bind; Consul accepts only these).
-func candidates(found []netip.Addr, ipv6 bool) []netip.Addr {
+// advertiseCandidates returns the addresses to advertise if the agent listens on all addresses of a family:
+// the private IPv4 or public IPv6 addresses, as in Consul (Agents Command-line Reference, -bind).
+// Unlike Consul, it falls back to the family's other addresses if there are none.
+func advertiseCandidates(found []netip.Addr, ipv6 bool) []netip.Addr {
 	var best, others []netip.Addr
 	for _, a := range found {
 		switch {

@@ -24,7 +24,7 @@ func TestAdvertisedAddress(t *testing.T) {
 	})
 }
 
-func TestAddressesOfMachine(t *testing.T) {
+func TestAdvertisedAddressAmongSeveral(t *testing.T) {
 	for _, c := range []struct{ bind, addresses, want string }{ // want is an address or a part of the error
 		{"0.0.0.0", "2001:db8::1", "no IPv4 address that others could reach: set bind_addr or advertise_addr"},
 		{"0.0.0.0", "192.0.2.1 10.0.0.1 2001:db8::1", "10.0.0.1"},
@@ -48,7 +48,8 @@ func TestAddressesOfMachine(t *testing.T) {
 					w.close(a)
 				}
 				if got != c.want && (err == nil || !strings.Contains(got, c.want)) {
-					w.Errorf("advertised address or error = %s, want %s", got, c.want)
+					w.Errorf("bind %s on a machine with %s: Advertise() or error = %s, want %s",
+						c.bind, c.addresses, got, c.want)
 				}
 				m.checkReleased()
 			})

@@ -267,7 +267,7 @@ func badOperatorRequests() []badRequest {
 	return list
 }
 
-// withoutInput lists the endpoints without any possible invalid input.
+// withoutInput lists the endpoints that take no input, so that no request to them is invalid.
 var withoutInput = []string{
 	"GET /v1/catalog/datacenters", "GET /v1/agent/self", "GET /v1/agent/host", "GET /v1/agent/metrics",
 	"GET /v1/agent/version", "PUT /v1/agent/reload", "PUT /v1/agent/leave",

@@ -56,6 +56,7 @@ func TestTooManyConnections(t *testing.T) {
 	})
 }
 
+// Vault recognizes an oversized value by the text of the error.
 func TestTooLargeValueHasErrorTextForVault(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
@@ -67,11 +68,11 @@ func TestTooLargeValueHasErrorTextForVault(t *testing.T) {
 		_, err := c.KV().Put(&capi.KVPair{Key: "key", Value: value}, nil)
 		if err == nil || !strings.Contains(err.Error(), "413") ||
 			!strings.Contains(err.Error(), "Value exceeds 10 byte limit") {
-			w.Errorf("writing a large value = %v, want 413 with the limit", err)
+			w.Errorf("Put() of 11 bytes = %v, want 413 with the limit", err)
 		}
 		_, _, _, err = c.Txn().Txn(capi.TxnOps{{KV: &capi.KVTxnOp{Verb: capi.KVSet, Key: "key", Value: value}}}, nil)
 		if err == nil || !strings.Contains(err.Error(), "is too large") {
-			w.Errorf("a large transaction = %v, want \"is too large\"", err)
+			w.Errorf("Txn() with a value of 11 bytes = %v, want \"is too large\"", err)
 		}
 		if _, err := c.KV().Put(&capi.KVPair{Key: "key", Value: value[1:]}, nil); err != nil {
 			w.Errorf("Put() of the largest allowed value failed: %v", err)
@@ -88,24 +89,24 @@ func TestSelfHasFieldsForOtherTools(t *testing.T) {
 		if err != nil {
 			w.Fatal(err)
 		}
-		if got := self["Config"]["Datacenter"]; got != "dc1" { // Prometheus
+		if got := self["Config"]["Datacenter"]; got != "dc1" { // read by Prometheus
 			w.Errorf("Config.Datacenter = %v, want dc1", got)
 		}
-		if got := self["Config"]["SessionTTLMin"]; got != 1e10 { // Patroni, in nanoseconds
+		if got := self["Config"]["SessionTTLMin"]; got != 1e10 { // read by Patroni, in nanoseconds
 			w.Errorf("Config.SessionTTLMin = %v, want 1e10", got)
 		}
-		if got := self["Member"]["Addr"]; got != "10.0.0.1" { // Vault
+		if got := self["Member"]["Addr"]; got != "10.0.0.1" { // read by Vault
 			w.Errorf("Member.Addr = %v, want 10.0.0.1", got)
 		}
-		telemetry, _ := self["DebugConfig"]["Telemetry"].(map[string]any) // Netdata
+		telemetry, _ := self["DebugConfig"]["Telemetry"].(map[string]any) // read by Netdata
 		if options, _ := telemetry["PrometheusOpts"].(map[string]any); telemetry["MetricsPrefix"] != "consul" ||
 			options["Expiration"] != "876000h0m0s" {
-			w.Errorf("telemetry = %v, want the prefix consul and an expiration of 876000h", telemetry)
+			w.Errorf("DebugConfig.Telemetry = %v, want the prefix consul and an expiration of 876000h", telemetry)
 		}
 		for key, want := range map[string]any{"NodeName": "m1", "ServerMode": true, "HTTPPort": 8500.0,
 			"SessionTTLMin": "10s", "RaftSnapshotInterval": "30s", "AdvertiseAddrLAN": "10.0.0.1"} {
 			if got := self["DebugConfig"][key]; got != want {
-				w.Errorf("DebugConfig.%s is %v, want %v", key, got, want)
+				w.Errorf("DebugConfig.%s = %v, want %v", key, got, want)
 			}
 		}
 	})

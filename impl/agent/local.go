@@ -20,8 +20,8 @@ func nodeMeta(c *config.Config) map[string]string {
 	return meta
 }
 
-// describe returns this agent's node in the catalog's form.
-func (a *Agent) describe(address netip.Addr) api.Node {
+// catalogNode returns this agent's node in the catalog's form.
+func (a *Agent) catalogNode(address netip.Addr) api.Node {
 	c := a.config
 	return api.Node{
 		ID: c.NodeID, Node: c.NodeName, Address: address.String(), Datacenter: c.Datacenter, Meta: nodeMeta(c),
@@ -37,7 +37,7 @@ func (a *Agent) startLocal(address netip.Addr) error {
 		tokens = a.tokens
 	}
 	a.local = local.New(local.Config{
-		Node: a.describe(address), Dir: c.DataDir, Catalog: a.backend,
+		Node: a.catalogNode(address), Dir: c.DataDir, Catalog: a.backend,
 		Members: a.backend.Size, Token: a.tokens.Source(agenttoken.Default), Tokens: tokens,
 		Logger: a.log, OutputDelay: c.Probing.OutputInterval, DiscardOutput: c.Probing.DiscardOutput,
 	})
@@ -70,7 +70,7 @@ func (a *Agent) prober() local.Prober {
 	c := a.config.Probing
 	return prober{remoteScripts: c.Scripts, Config: check.Config{
 		Node: a.config.NodeName, Local: a.local, Catalog: a.withToken(agenttoken.Default), Sink: a.local,
-		Scripts: c.Scripts || c.LocalScripts, OutputMaxSize: c.OutputMaxSize, TLS: a.checkTLS(), Logger: a.log,
+		Scripts: c.Scripts || c.LocalScripts, OutputMaxSize: c.OutputMaxSize, TLS: a.healthCheckTLS(), Logger: a.log,
 		PrivateOutput: a.config.ACL.Enabled,
 	}}
 }

@@ -12,9 +12,9 @@ import (
 	"tribune/impl/api"
 )
 
-// machine describes the agent's machine, using data from the kernel (Linux: proc(5)). Unreadable
+// hostInfo describes the agent's machine, using data from the kernel (Linux: proc(5)). Unreadable
 // parts are omitted and reported in Errors.
-func machine() api.AgentHost {
+func hostInfo() api.AgentHost {
 	a := api.AgentHost{CollectionTime: time.Now().UnixNano()}
 	read := func(name string) string {
 		b, err := os.ReadFile(name)
@@ -23,8 +23,8 @@ func machine() api.AgentHost {
 		}
 		return strings.TrimSpace(string(b))
 	}
-	a.Memory = memory(read("/proc/meminfo"))
-	a.CPU = processors(read("/proc/cpuinfo"))
+	a.Memory = parseMeminfo(read("/proc/meminfo"))
+	a.CPU = parseCPUInfo(read("/proc/cpuinfo"))
 	a.Host = &api.HostInfo{OS: runtime.GOOS, KernelArch: runtime.GOARCH, KernelVersion: read("/proc/sys/kernel/osrelease")}
 	seconds, _, _ := strings.Cut(read("/proc/uptime"), ".")
 	a.Host.Uptime, _ = strconv.ParseUint(seconds, 10, 64) // 0 if unknown
@@ -35,8 +35,8 @@ func machine() api.AgentHost {
 	return a
 }
 
-// memory reads /proc/meminfo, which counts in units of 1024 bytes.
-func memory(text string) *api.HostMemory {
+// parseMeminfo parses the text of /proc/meminfo, whose values are in KiB.
+func parseMeminfo(text string) *api.HostMemory {
 	var m api.HostMemory
 	for line := range strings.Lines(text) {
 		words := strings.Fields(line)
@@ -60,8 +60,8 @@ func memory(text string) *api.HostMemory {
 	return &m
 }
 
-// processors reads /proc/cpuinfo.
-func processors(text string) []api.HostCPU {
+// parseCPUInfo parses the text of /proc/cpuinfo.
+func parseCPUInfo(text string) []api.HostCPU {
 	list := []api.HostCPU{}
 	for line := range strings.Lines(text) {
 		key, value, _ := strings.Cut(line, ":")

@@ -23,10 +23,10 @@ func (m machine) scrape(a *agent.Agent) map[string]*dto.MetricFamily {
 	m.Helper()
 	status, response, err := m.request(a, "GET", "/v1/agent/metrics?format=prometheus", "")
 	if err != nil || status != 200 {
-		m.Fatalf("scrape = %d %s, %v; want 200", status, response, err)
+		m.Fatalf("GET /v1/agent/metrics?format=prometheus = %d %s, %v; want 200", status, response, err)
 	}
 	if strings.Contains(response, "NaN") {
-		m.Errorf("a metric is NaN: %s", response)
+		m.Errorf("GET /v1/agent/metrics?format=prometheus =\n%s\nwant no NaN", response)
 	}
 	parser := expfmt.NewTextParser(model.LegacyValidation)
 	families, err := parser.TextToMetricFamilies(strings.NewReader(response))
@@ -36,7 +36,7 @@ func (m machine) scrape(a *agent.Agent) map[string]*dto.MetricFamily {
 	return families
 }
 
-// exercise makes an agent use all of its parts.
+// exercise sends KV, catalog and session requests, so that their metrics have samples.
 func (m machine) exercise(a *agent.Agent) {
 	m.Helper()
 	m.ready(a)
@@ -47,7 +47,7 @@ func (m machine) exercise(a *agent.Agent) {
 		{"PUT", "/v1/session/create", `{"TTL": "60s"}`},
 	} {
 		if _, response, err := m.request(a, r.method, r.path, r.body); err != nil {
-			m.Fatalf("request to %s failed: %s, %v", r.path, response, err)
+			m.Fatalf("%s %s = %s, %v; want no error", r.method, r.path, response, err)
 		}
 	}
 }
@@ -86,7 +86,8 @@ func TestPrometheusMetrics(t *testing.T) {
 			}
 		}
 		if second := m.scrape(a); !slices.Equal(slices.Sorted(maps.Keys(second)), slices.Sorted(maps.Keys(families))) {
-			w.Error("the second scrape has different metrics")
+			w.Errorf("second scrape has the metrics %v, want those of the first: %v",
+				slices.Sorted(maps.Keys(second)), slices.Sorted(maps.Keys(families)))
 		}
 		w.close(a)
 	})
@@ -111,14 +112,14 @@ func TestMetricsWithOfficialClient(t *testing.T) {
 		}
 		if gauges["consul.runtime.num_goroutines"] < 10 || gauges["consul.raft.applied_index"] < 5 ||
 			gauges["consul.raft.last_index"] < 5 {
-			w.Errorf("gauges = %v, want at least 10 goroutines and raft indexes of at least 5", gauges)
+			w.Errorf("Metrics().Gauges = %v, want at least 10 goroutines and raft indexes of at least 5", gauges)
 		}
 		if samples["consul.kvs.apply"] != 3 || samples["consul.api.httpGETv1_kv_"] != 2 ||
 			samples["consul.api.httpPUTv1_catalog_register"] != 1 {
-			w.Errorf("samples = %v, want 3 KV applies, 2 KV reads and 1 registration", samples)
+			w.Errorf("Metrics().Samples = %v, want 3 KV applies, 2 KV reads and 1 registration", samples)
 		}
 		if len(info.Counters) == 0 || info.Points == nil || info.Timestamp == "" {
-			w.Errorf("metrics = %+v, want counters, points and a timestamp", info)
+			w.Errorf("Metrics() = %+v, want counters, points and a timestamp", info)
 		}
 		w.close(a)
 	})
@@ -139,7 +140,7 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 				if role == "client" {
 					c.Server, c.BootstrapExpect = false, 0
 				} else {
-					scheduled(c)
+					withScheduledSnapshots(c)
 				}
 			})
 			for _, d := range a.Metrics().Definitions() {
@@ -156,7 +157,7 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 		}
 		slices.Sort(rows)
 		if !slices.Equal(rows, listed) {
-			w.Errorf("docs/metrics.md must list:\n%s", strings.Join(rows, "\n"))
+			w.Errorf("docs/metrics.md lists:\n%s\nwant:\n%s", strings.Join(listed, "\n"), strings.Join(rows, "\n"))
 		}
 	})
 }

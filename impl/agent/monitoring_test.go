@@ -20,7 +20,7 @@ func TestMonitoringFilesUseExistingMetrics(t *testing.T) {
 	}
 	inWorld(t, func(w world) {
 		exposed := ""
-		for i, role := range []func(*config.Config){scheduled, joined(1, false)} {
+		for i, role := range []func(*config.Config){withScheduledSnapshots, joined(1, false)} {
 			m := w.machine(i + 1)
 			a := m.start(role)
 			defer w.close(a)

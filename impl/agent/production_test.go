@@ -11,8 +11,8 @@ import (
 	"tribune/impl/config"
 )
 
-// TestConsulConfigurations starts a server and a client agent with typical files of configuration
-// management tools for Consul.
+// TestConsulConfigurations starts a server and a client agent with files like those that
+// configuration management tools generate for Consul.
 func TestConsulConfigurations(t *testing.T) {
 	texts := map[string]string{}
 	for _, file := range []string{"consul-server.hcl", "consul-client.json"} {

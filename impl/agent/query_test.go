@@ -12,7 +12,8 @@ import (
 	"tribune/impl/agent"
 )
 
-// registerWeb registers a node with an instance of the service web, at a distance in milliseconds.
+// registerWeb registers a node with an instance of the service web, and a network coordinate
+// that is ms milliseconds from the origin.
 func (m machine) registerWeb(a *agent.Agent, node, address, status string, ms float64, tags ...string) {
 	m.Helper()
 	_, err := m.client(a).Catalog().Register(&capi.CatalogRegistration{
@@ -109,7 +110,7 @@ func TestPreparedQueriesWithOfficialClient(t *testing.T) {
 }
 
 const (
-	// noInstances is the rest of a response without instances.
+	// noInstances is what follows the service name in an execute response that has no instances.
 	noInstances = `"Nodes":[],"DNS":{"TTL":""},"Datacenter":"dc1","Failovers":0,"PeerName":"","Index":1,` +
 		`"LastContact":0,"KnownLeader":true,"ConsistencyLevel":"leader","NotModified":false,"Backend":0,` +
 		`"ResultsFilteredByACLs":false}`
@@ -131,7 +132,7 @@ func TestPreparedQueryResponses(t *testing.T) {
 		create := func(body string) string {
 			status, response, err := m.request(a, "POST", "/v1/query", body)
 			if err != nil || status != 200 || !strings.HasPrefix(response, `{"ID":"`) {
-				w.Fatalf("creating %s = %d %s, %v; want 200 with an ID", body, status, response, err)
+				w.Fatalf("POST /v1/query %s = %d %s, %v; want 200 with an ID", body, status, response, err)
 			}
 			return strings.Split(response, `"`)[3]
 		}

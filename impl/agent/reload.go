@@ -14,7 +14,7 @@ import (
 	"tribune/impl/local"
 )
 
-// Validate returns all errors in a configuration that can be found without an agent.
+// Validate returns all errors in a configuration that can be found without starting an agent.
 func Validate(c *config.Config) error {
 	_, watchErr := parseWatches(c)
 	p := prober{Config: check.Config{Scripts: c.Probing.Scripts || c.Probing.LocalScripts}}
@@ -96,7 +96,7 @@ func (l *reloader) reload() error {
 		a.reactions.watches.Set(watches)
 	}
 	a.applyTLS(certificates)
-	a.web.limit.Set(connections(c))
+	a.web.limit.Set(connLimitSettings(c))
 	if k, ok := a.backend.(*client.Client); ok {
 		k.Limit(rpcLimits(c))
 	}
@@ -113,8 +113,8 @@ func (l *reloader) reload() error {
 	return nil
 }
 
-// checkScriptsAllowed returns an error if a configuration has scripts but the agent was started without
-// permission for them: that permission cannot change at run time.
+// checkScriptsAllowed returns an error if a configuration has script checks but the agent was started with
+// them disabled. Enabling them requires a restart.
 func (l *reloader) checkScriptsAllowed(c *config.Config) error {
 	running := l.agent.config.Probing
 	if running.Scripts || running.LocalScripts || !c.Probing.Scripts && !c.Probing.LocalScripts {

@@ -19,7 +19,7 @@ import (
 // file writes a file on the machine's disk.
 func (m machine) file(name, text string) {
 	m.Helper()
-	m.labMachine.Enter() // the configuration is read there
+	m.labMachine.Enter() // so that config.Load reads this machine's disk
 	if err := host.MakeDir(m.FS(), "/etc", 0o755); err != nil {
 		m.Fatal(err)
 	}
@@ -28,8 +28,8 @@ func (m machine) file(name, text string) {
 	}
 }
 
-// startFrom starts an agent from a configuration file, like the command line; without a handler its
-// log is discarded.
+// startFrom starts an agent from a configuration file, as the command line does. Its log is
+// discarded unless a handler is given.
 func (m machine) startFrom(name string, log ...slog.Handler) *agent.Agent {
 	m.Helper()
 	c, err := config.Load([]string{"-server", "-bootstrap-expect", "1", "-data-dir", "/data",
@@ -85,7 +85,7 @@ func TestReloadDefinitions(t *testing.T) {
 		}
 		close(stop)
 		if len(lines) != 1 || !strings.Contains(<-lines, "setting=reconnect_timeout") {
-			w.Errorf("logged %d lines, want one about reconnect_timeout", len(lines))
+			w.Errorf("Reload() logged %d warnings, want one about reconnect_timeout", len(lines))
 		}
 
 		m.file("/etc/a.hcl", "service { name = \"web\"\n port = \"eighty\" }")
@@ -116,7 +116,7 @@ func TestReloadRecursorTemplate(t *testing.T) {
 		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPrivateIP }}:55 {{ GetPrivateIP }}:54"]`)
 		w.must(a.Reload())
 		if got := m.resolve(a, "example.com.", dns.TypeA); got.Rcode != dns.RcodeNameError {
-			w.Errorf("query for the recursor: response = %v, want NXDOMAIN", got)
+			w.Errorf("response after reloading with a reachable recursor = %v, want NXDOMAIN", got)
 		}
 		m.file("/etc/a.hcl", client+`recursors = ["{{ GetPublicIP }}"]`)
 		if err := a.Reload(); err == nil ||
@@ -172,9 +172,9 @@ func TestReloadSnapshotSettings(t *testing.T) {
 		}
 		m.file("/etc/a.hcl", "raft_snapshot_threshold = 40\nraft_snapshot_interval = \"5s\"\nraft_trailing_logs = 7")
 		w.must(a.Reload())
-		time.Sleep(time.Minute) // the interval in progress, and one more
+		time.Sleep(time.Minute) // the new interval applies only after the current one has elapsed
 		if n := snapshots(); n != 1 {
-			w.Errorf("found %d snapshots, want 1", n)
+			w.Errorf("found %d snapshots after lowering the threshold, want 1", n)
 		}
 		if strings.Contains(log.String(), "needs a restart") {
 			w.Errorf("log =\n%s\nwant no warning about a restart", log.String())
@@ -201,10 +201,10 @@ func TestHostDescription(t *testing.T) {
 		info := got["Host"].(map[string]any)
 		if memory["total"] != 1024000.0 || memory["usedPercent"] != 75.0 || info["hostname"] != "m1" ||
 			info["uptime"] != 71.0 {
-			w.Errorf("host = %v, want the memory, name and uptime of the machine", got)
+			w.Errorf("Host() = %v, want the memory, name and uptime of the machine", got)
 		}
 		if s := fmt.Sprint(got["CPU"]); !strings.Contains(s, "mhz:12.5 modelName:X") || len(got["CPU"].([]any)) != 2 {
-			w.Errorf("CPU = %s, want two, the first of model X with 12.5 MHz", s)
+			w.Errorf("Host().CPU = %s, want two, the first of model X with 12.5 MHz", s)
 		}
 		w.close(a)
 	})

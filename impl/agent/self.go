@@ -21,7 +21,7 @@ func (a httpAgent) Self() api.AgentSelf {
 		Stats:       a.backend.Stats(),
 		Meta:        a.local.Node().Meta,
 	}
-	self.Stats["agent"] = a.registered()
+	self.Stats["agent"] = a.registrationStats()
 	if !c.DisableCoordinates {
 		self.Coord = a.backend.Coordinate()
 	}
@@ -33,8 +33,8 @@ func (a httpAgent) Self() api.AgentSelf {
 	return self
 }
 
-// registered counts the agent's services and checks.
-func (a httpAgent) registered() map[string]string {
+// registrationStats counts the agent's services and checks.
+func (a httpAgent) registrationStats() map[string]string {
 	checks := a.local.Checks()
 	ttl := 0
 	for _, c := range checks {
@@ -58,9 +58,9 @@ func (a httpAgent) Identity() api.AgentConfig {
 	}
 }
 
-// forever is reported as the retention time of metrics, which never expire. Without a retention time,
+// metricsRetention is reported as the retention time of metrics, which never expire. Without a retention time,
 // tools assume that the agent serves no Prometheus metrics.
-const forever = 100 * 365 * 24 * time.Hour
+const metricsRetention = 100 * 365 * 24 * time.Hour
 
 // debugConfig returns the startup configuration under Consul's internal names, which some tools
 // read though Consul does not guarantee them.
@@ -99,7 +99,7 @@ func debugConfig(c *config.Config, advertise string) map[string]any {
 		},
 		"Telemetry": map[string]any{
 			"Disable": false, "DisableHostname": true, "MetricsPrefix": metrics.Prefix,
-			"PrometheusOpts": map[string]any{"Expiration": forever.String()},
+			"PrometheusOpts": map[string]any{"Expiration": metricsRetention.String()},
 		},
 	}
 }

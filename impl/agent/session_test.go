@@ -82,7 +82,7 @@ func TestLockWithOfficialClient(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		select {
 		case <-second:
-			w.Fatal("the second Lock() returned while the first holder has the lock")
+			w.Fatal("the second Lock() returned while the first holder has the lock, want it to block")
 		default:
 		}
 		if err := first.Unlock(); err != nil {
@@ -126,7 +126,7 @@ func TestSessionResponses(t *testing.T) {
 		} {
 			status, response, err := m.request(a, "PUT", "/v1/session/create", body)
 			if err != nil || (status == 200) != (want != "") {
-				w.Errorf("creating a session with %s = %d %s, %v; want success: %t",
+				w.Errorf("PUT /v1/session/create %s = %d %s, %v; want success: %t",
 					body, status, response, err, want != "")
 			}
 			if want == "" || status != 200 {
@@ -134,7 +134,7 @@ func TestSessionResponses(t *testing.T) {
 			}
 			id := strings.Split(response, `"`)[3]
 			if _, info, err := m.request(a, "GET", "/v1/session/info/"+id, ""); err != nil || !strings.Contains(info, want) {
-				w.Errorf("session created with %s = %s, %v; want %s", body, info, err, want)
+				w.Errorf("GET /v1/session/info of the session created with %s = %s, %v; want %s", body, info, err, want)
 			}
 		}
 		for _, c := range []struct {

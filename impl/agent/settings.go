@@ -41,8 +41,8 @@ func withSettings(c config.HTTP, acls *httpapi.ACL, api http.Handler) http.Handl
 	return rules.Handler(withProfiles(c.Profiles, acls, withMaxStale(c.MaxStale, api)))
 }
 
-// withProfiles serves Go's profiles, if enabled. All other requests reach the API unchanged: a
-// http.ServeMux would alter some paths.
+// withProfiles serves Go's profiles, if enabled. All other requests bypass the
+// http.ServeMux, which would redirect paths such as a KV key with a double slash.
 func withProfiles(enabled bool, acls *httpapi.ACL, next http.Handler) http.Handler {
 	if !enabled {
 		return next

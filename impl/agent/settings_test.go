@@ -40,12 +40,12 @@ func testSeveralAddresses(t *testing.T) {
 			continue
 		}
 		if r.StatusCode != http.StatusOK || r.Body.Close() != nil {
-			t.Errorf("request to %s: status = %s, want 200", address, r.Status)
+			t.Errorf("GET /v1/agent/members at %s: status = %s, want 200", address, r.Status)
 		}
 	}
 	for _, address := range []string{"127.0.0.152", "127.0.0.153"} {
 		for _, network := range []string{"udp", "tcp"} {
-			client := dns.Client{Net: network, Timeout: 10 * time.Second} // the server responds once it leads
+			client := dns.Client{Net: network, Timeout: 10 * time.Second} // long enough for the server to elect itself
 			if _, _, err := client.Exchange(new(dns.Msg).SetQuestion("none.service.consul.", dns.TypeA),
 				address+":8600"); err != nil {
 				t.Error(err)
@@ -153,7 +153,7 @@ func TestAutoReload(t *testing.T) {
 		m.file("/etc/a.hcl", "auto_reload_config = true\nservice { name = \"web\" }")
 		time.Sleep(5 * time.Second)
 		if !has("web") {
-			w.Error("web is not registered after it was added to the file")
+			w.Error("Services() lacks web 5s after it was added to the file, want it registered")
 		}
 		m.file("/etc/a.hcl", "auto_reload_config = true\nservice {")
 		time.Sleep(time.Minute)
@@ -222,7 +222,7 @@ func TestRPCLimits(t *testing.T) {
 			case err == nil && status == http.StatusTooManyRequests && response == "RPC rate limit exceeded":
 				refused++
 			default:
-				w.Errorf("response = %d %s, %v; want 200, or 429 for the rate limit", status, response, err)
+				w.Errorf("GET /v1/kv/ready = %d %s, %v; want 200, or 429 for the rate limit", status, response, err)
 			}
 		}
 		if served == 0 || served > 6 || refused == 0 {
@@ -251,7 +251,7 @@ func TestSessionTTLMin(t *testing.T) {
 		_, _, err := c.Session().Create(&capi.SessionEntry{TTL: "1m"}, nil)
 		w.must(err)
 		if got := m.self(a).Config.SessionTTLMin; got != time.Minute {
-			w.Errorf("SessionTTLMin = %v, want 1m", got)
+			w.Errorf("Self().Config.SessionTTLMin = %v, want 1m", got)
 		}
 		w.close(a)
 	})
@@ -305,7 +305,7 @@ func TestDNSWithoutLeader(t *testing.T) {
 		want int
 	}{
 		{"by default", func(*config.Config) {}, dns.RcodeSuccess},
-		{"only the leader", func(c *config.Config) { c.DNS.AllowStale = false }, dns.RcodeServerFailure},
+		{"stale reads disallowed", func(c *config.Config) { c.DNS.AllowStale = false }, dns.RcodeServerFailure},
 		{"too stale", func(c *config.Config) { c.DNS.MaxStale = time.Second }, dns.RcodeServerFailure},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -53,7 +53,7 @@ func (w world) wantStable(limit time.Duration, c *capi.Client, want string) {
 	after, _, err := c.Catalog().Nodes(nil)
 	for i := range after {
 		if err == nil && after[i].CreateIndex != nodes[i].CreateIndex {
-			w.Errorf("CreateIndex of %s = %d, want %d: the node was deregistered in between",
+			w.Errorf("Nodes(): CreateIndex of %s = %d, want %d: the node was deregistered in between",
 				after[i].Node, after[i].CreateIndex, nodes[i].CreateIndex)
 		}
 	}

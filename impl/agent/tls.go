@@ -21,7 +21,8 @@ const (
 	expiryInterval = 12 * time.Hour      // time between warnings
 )
 
-// loadTLS reads the certificates that settings name, for an agent that was started with c.
+// loadTLS reads the certificate files named in settings. All other parameters come from c, the
+// configuration with which the agent was started.
 func loadTLS(c *config.Config, settings config.TLS) (*tlsconfig.Bundle, error) {
 	return tlsconfig.Load(tlsconfig.Settings{
 		RPC:         tlsconfig.Endpoint(settings.InternalRPC),
@@ -35,7 +36,7 @@ func loadTLS(c *config.Config, settings config.TLS) (*tlsconfig.Bundle, error) {
 }
 
 // validateTLS tolerates files that cannot be opened: a configuration is often validated on another
-// machine or by another user.
+// hostInfo or by another user.
 func validateTLS(c *config.Config) error {
 	_, err := loadTLS(c, c.TLS)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
@@ -88,8 +89,8 @@ func (a *Agent) logCertificateProblems() {
 	}
 }
 
-// prepareTLS reads the certificates for a reload. It refuses to replace certificates that work by
-// ones that peers would refuse.
+// prepareTLS reads the certificates for a reload. It refuses to replace valid certificates with
+// ones that peers would reject.
 func (a *Agent) prepareTLS(next *config.Config) (*tlsconfig.Bundle, error) {
 	bundle, err := loadTLS(a.config, next.TLS)
 	if err != nil {
@@ -109,15 +110,15 @@ func (a *Agent) applyTLS(bundle *tlsconfig.Bundle) {
 	a.logCertificateProblems()
 }
 
-// checkTLS returns the base TLS configuration of health checks, or nil for the system's defaults.
-func (a *Agent) checkTLS() *tls.Config {
+// healthCheckTLS returns the base TLS configuration of health checks, or nil for the system's defaults.
+func (a *Agent) healthCheckTLS() *tls.Config {
 	if !a.config.TLS.ForChecks {
 		return nil
 	}
 	return a.tls.Checks()
 }
 
-// startAutoEncrypt keeps a client agent supplied with a certificate, if auto_encrypt.tls is set.
+// startAutoEncrypt obtains and renews a client agent's certificate, if auto_encrypt.tls is set.
 func (a *Agent) startAutoEncrypt() {
 	c := a.config
 	k, isClient := a.backend.(*client.Client)

@@ -55,7 +55,7 @@ func (m machine) wantCertificate(ca tlstest.CA, pair pki.Pair) {
 	m.must(err)
 	state, err := m.https(ca.ClientConfig(ca.Issue("cli.dc1.consul")))
 	if err != nil {
-		m.Errorf("HTTPS: %v", err)
+		m.Errorf("GET /v1/agent/version over HTTPS: %v", err)
 	} else if got := state.PeerCertificates[0]; !got.Equal(want) {
 		m.Errorf("HTTPS presents certificate %v, want %v", got.SerialNumber, want.SerialNumber)
 	}
@@ -83,7 +83,7 @@ func TestTLSOnlyAgent(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		m.wantCertificate(ca, renewed)
 		if !handled.Load() {
-			w.Error("the handler of the watch did not run")
+			w.Error("the watch handler did not run within 30s, want it to run without a plain HTTP port")
 		}
 	})
 }
@@ -204,7 +204,7 @@ func TestTLSAutoEncrypt(t *testing.T) {
 	})
 }
 
-// The texts are those of Consul 1.21.
+// The expected error messages are those of Consul 1.21.
 func TestTLSAndKeyringAcrossDatacenters(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		ca, old, next := tlstest.NewCA(w.T), keyring.NewKey(), keyring.NewKey()

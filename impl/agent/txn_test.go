@@ -12,8 +12,8 @@ import (
 	"tribune/impl/config"
 )
 
-// transactor returns a function that runs a transaction.
-func (m machine) transactor(a *agent.Agent) func(ops ...*capi.TxnOp) (bool, *capi.TxnResponse) {
+// txnRunner returns a function that runs a transaction.
+func (m machine) txnRunner(a *agent.Agent) func(ops ...*capi.TxnOp) (bool, *capi.TxnResponse) {
 	c := m.client(a)
 	return func(ops ...*capi.TxnOp) (bool, *capi.TxnResponse) {
 		m.Helper()
@@ -33,7 +33,7 @@ func TestTransactionsWithOfficialClient(t *testing.T) {
 		m.ready(a)
 		time.Sleep(time.Second) // the leader registers its own node
 		c := m.client(a)
-		do := m.transactor(a)
+		do := m.txnRunner(a)
 		kv := func(verb capi.KVOp, key, value string, index uint64) *capi.TxnOp {
 			return &capi.TxnOp{KV: &capi.KVTxnOp{Verb: verb, Key: key, Value: []byte(value), Index: index}}
 		}
@@ -78,7 +78,7 @@ func TestTransactionsChangeTheCatalog(t *testing.T) {
 		a := m.start()
 		defer w.close(a)
 		m.ready(a)
-		do := m.transactor(a)
+		do := m.txnRunner(a)
 		node := capi.Node{Node: "ext", Address: "192.0.2.1"}
 		ok, response := do(
 			&capi.TxnOp{Node: &capi.NodeTxnOp{Verb: capi.NodeSet, Node: node}},
@@ -127,7 +127,7 @@ func TestTransactionWithoutIDDeletesNothing(t *testing.T) {
 		a := m.start()
 		defer w.close(a)
 		m.ready(a)
-		do := m.transactor(a)
+		do := m.txnRunner(a)
 		check := func(verb capi.CheckOp, c capi.HealthCheck) *capi.TxnOp {
 			c.Node = "ext"
 			return &capi.TxnOp{Check: &capi.CheckTxnOp{Verb: verb, Check: c}}

@@ -41,7 +41,7 @@ func withBrowser(t *testing.T, test func(*browser), change ...func(*config.Confi
 		m := w.machine(1)
 		a := m.start(append(change, enableUI)...)
 		defer w.close(a)
-		time.Sleep(10 * time.Second) // for its election and registration
+		time.Sleep(10 * time.Second) // for the server to elect and register itself
 		test(m.browser(a))
 	})
 }
@@ -92,7 +92,7 @@ func (b *browser) open(path string, texts ...string) webPage {
 
 var hiddenInput = regexp.MustCompile(`type="hidden" name="(.*?)" value="(.*?)"`)
 
-// form returns the page's hidden fields with further pairs of names and values, encoded.
+// form returns the page's hidden fields and the given name-value pairs, URL-encoded.
 func (p webPage) form(pairs ...string) string {
 	fields := url.Values{}
 	for _, m := range hiddenInput.FindAllStringSubmatch(p.body, -1) {
@@ -196,7 +196,7 @@ func TestUIAnyKey(t *testing.T) {
 	})
 }
 
-func TestUISavingLosesNothing(t *testing.T) {
+func TestUIFailedSaveKeepsInput(t *testing.T) {
 	withBrowser(t, func(b *browser) {
 		const edit = "/ui/dc1/edit/k"
 		b.expect("PUT", "/v1/kv/k?flags=1", "first", 200)
@@ -211,7 +211,8 @@ func TestUISavingLosesNothing(t *testing.T) {
 		b.open("/v1/kv/k", `"Flags":18446744073709551615`)
 		raw := b.open("/ui/dc1/raw/k")
 		if policy := raw.Header.Get("Content-Security-Policy"); raw.body != "a\nb" || policy != "sandbox" {
-			b.Errorf("download = %q with policy %q, want %q with sandbox", raw.body, policy, "a\nb")
+			b.Errorf("GET /ui/dc1/raw/k = %q with Content-Security-Policy %q, want %q with sandbox",
+				raw.body, policy, "a\nb")
 		}
 		form = b.open(edit)
 		b.expect("DELETE", "/v1/kv/k", "", 200)
@@ -220,12 +221,12 @@ func TestUISavingLosesNothing(t *testing.T) {
 	}, func(c *config.Config) { c.KVMaxValueSize = 100 })
 }
 
-func TestUIRefusesForeignForms(t *testing.T) {
+func TestUIRejectsCrossSiteForms(t *testing.T) {
 	withBrowser(t, func(b *browser) {
 		const create = "/ui/dc1/create/"
 		page := b.open(create)
 		if got := page.Header.Get("Access-Control-Allow-Origin"); got != "" {
-			b.Errorf("Access-Control-Allow-Origin = %q, want none", got)
+			b.Errorf("GET %s: Access-Control-Allow-Origin = %q, want none", create, got)
 		}
 		b.expect("POST", create, page.form("name", "k", "form-token", "guess"), 403)
 		b.browser(b.agent).expect("POST", create, "name=k", 403)
@@ -258,8 +259,8 @@ func TestUIObeysBlockedEndpoints(t *testing.T) {
 	}, func(c *config.Config) { c.HTTP.Blocked = []string{"/v1/health", "/v1/kv/a/", "/ui/dc1/events"} })
 }
 
-// follow opens the event stream of a page. The function next waits for an update with a text, and
-// returns how many came before it.
+// follow opens the event stream of a page. next waits for an update that contains text, and returns
+// the number of updates that it skipped.
 func (b *browser) follow(path string) (next func(text string) int, stop func() error) {
 	b.header.Set("Accept", "text/event-stream")
 	defer b.header.Del("Accept")
@@ -290,14 +291,14 @@ func TestUIStream(t *testing.T) {
 		time.Sleep(time.Minute)
 		b.setCheck("web", "critical", "refused")
 		if n := next("refused"); n != 0 {
-			b.Errorf("%d updates while the service did not change, want none", n)
+			b.Errorf("the stream of /ui/dc1/services/web sent %d updates while the service did not change, want none", n)
 		}
 		for i := range 30 {
 			b.setCheck("web", "critical", fmt.Sprint("attempt ", i))
 			time.Sleep(100 * time.Millisecond)
 		}
 		if n := next("attempt 29"); n > 3 {
-			b.Errorf("%d updates in 3 seconds, want at most 3", n)
+			b.Errorf("the stream of /ui/dc1/services/web sent %d updates in 3 seconds, want at most 3", n)
 		}
 	})
 }
@@ -361,7 +362,7 @@ func TestUIObeysKeyListPolicy(t *testing.T) {
 
 		form := b.open("/ui/dc1/sign-in").form("secret", limited, "next", "/ui/dc1/sessions")
 		if page := b.expect("POST", "/ui/dc1/sign-in", form, 200, "listable"); strings.Contains(page.body, "readable") {
-			b.Errorf("the page of sessions names a key that the token may not list:\n%s", page.body)
+			b.Errorf("GET /ui/dc1/sessions =\n%s\nwant no key \"readable\", which the token may not list", page.body)
 		}
 	}, func(c *config.Config) {
 		c.ACL.Enabled, c.ACL.DefaultPolicy, c.ACL.KeyListPolicy = true, "deny", true

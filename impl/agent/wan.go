@@ -16,8 +16,8 @@ import (
 	"tribune/impl/server"
 )
 
-// wanConfig returns a server's settings for the WAN pool, given its address in the LAN. The
-// addresses of c are valid.
+// wanConfig returns a server's settings for the WAN pool, given its LAN address. The
+// addresses in c must have been validated.
 func wanConfig(c *config.Config, advertise netip.Addr) server.WANConfig {
 	w := c.WAN
 	if w.Port <= 0 {
@@ -37,7 +37,7 @@ func wanConfig(c *config.Config, advertise netip.Addr) server.WANConfig {
 	}
 }
 
-// retryJoinWAN tries the servers of retry_join_wan until the pool has another datacenter. A
+// retryJoinWAN joins the servers of retry_join_wan until the pool includes another datacenter. A
 // successful join is not enough, since the list often names the servers of this datacenter too.
 func (a *Agent) retryJoinWAN(s *server.Server) {
 	j := a.config.WAN.Join
@@ -84,7 +84,7 @@ func (a *Agent) federation() federation {
 
 func (f federation) Datacenters(ctx context.Context) ([]string, error) {
 	names, err := request.Datacenters().Do(ctx, f.backend, api.QueryOptions{})
-	if fault.Of(err) == fault.Invalid { // the server is of a release without federation
+	if fault.Of(err) == fault.Invalid { // the server runs an older release without federation
 		return []string{f.datacenter}, nil
 	}
 	return names, err

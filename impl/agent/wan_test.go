@@ -13,13 +13,13 @@ import (
 	"tribune/impl/config"
 )
 
-// site is an agent of a federation on a machine of its own.
+// A site is one agent of a WAN federation, with its machine.
 type site struct {
 	machine
 	agent *agent.Agent
 }
 
-// site starts the only server of datacenter dcI on machine i, unless change overrides that.
+// site starts the only server of datacenter "dc<i>" on machine i, unless change overrides that.
 func (w world) site(i int, change ...func(*config.Config)) site {
 	m := w.machine(i)
 	return site{m, m.start(func(c *config.Config) {
@@ -120,7 +120,7 @@ func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
 			c.at.labMachine.Enter()
 			m, err := dns.Exchange(new(dns.Msg).SetQuestion(c.name+".consul.", c.qtype), "127.0.0.1:8600")
 			if err != nil || !strings.Contains(m.String(), c.want) {
-				client.Errorf("%s %s = %v, %v; want %s", dns.TypeToString[c.qtype], c.name, m, err, c.want)
+				client.Errorf("DNS query %s %s = %v, %v; want %s", dns.TypeToString[c.qtype], c.name, m, err, c.want)
 			}
 		}
 	})

@@ -18,7 +18,7 @@ import (
 	"tribune/netmodel"
 )
 
-// handlers records the commands of a machine with their input.
+// handlers records the watch handlers that ran, each as "command < stdin".
 type handlers struct {
 	mu  sync.Mutex
 	ran []string
@@ -71,12 +71,12 @@ func TestConfiguredWatch(t *testing.T) {
 		m.ready(a)
 		time.Sleep(time.Minute)
 		if got := ran.drain(); len(got) != 0 {
-			w.Errorf("handlers without a change of the key = %q, want none", got)
+			w.Errorf("handlers run after a reload and a restart without a change of the key = %q, want none", got)
 		}
 		m.want(a, "PUT", "/v1/kv/k", "two", "true")
 		time.Sleep(time.Second)
 		if got := ran.drain(); len(got) != 1 || !strings.HasPrefix(got[0], "on-change < ") {
-			w.Errorf("handlers = %q, want on-change once", got)
+			w.Errorf("handlers run after PUT /v1/kv/k = %q, want on-change once", got)
 		}
 		m.file("/etc/a.hcl", "")
 		w.must(m.client(a).Agent().Reload())
@@ -118,7 +118,7 @@ func TestReloadDuringStart(t *testing.T) {
 		m.want(a, "PUT", "/v1/kv/k", "one", "true")
 		time.Sleep(time.Minute)
 		if got := ran.drain(); len(got) == 0 || !strings.Contains(got[len(got)-1], `"Value":"b25l"`) {
-			w.Errorf("handlers = %q, want the last one with the value one", got)
+			w.Errorf("handlers run after PUT /v1/kv/k = %q, want the last to receive the value \"one\"", got)
 		}
 		w.close(a)
 	})
@@ -151,10 +151,10 @@ func TestEventFilters(t *testing.T) {
 			time.Sleep(2 * time.Second)
 		}
 		if got := listed(server); got != "all=1 node=" {
-			w.Errorf("events of the server = %q, want all=1 node=", got)
+			w.Errorf("Event().List() on the server = %q, want all=1 node=", got)
 		}
 		if got := listed(client); got != "all=1 service=" {
-			w.Errorf("events of the client = %q, want all=1 service=", got)
+			w.Errorf("Event().List() on the client agent = %q, want all=1 service=", got)
 		}
 		w.close(a)
 		w.close(servers[0])
