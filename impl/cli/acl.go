@@ -11,7 +11,7 @@ import (
 	"tribune/impl/internal/agenttoken"
 )
 
-// aclCommands returns the commands of access control.
+// aclCommands returns the acl command and its subcommands.
 func aclCommands() map[string]command {
 	group := func(synopsis, about string) command {
 		return command{usage: "<subcommand> [options] [args]", synopsis: synopsis, about: about}

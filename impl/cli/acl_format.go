@@ -13,7 +13,7 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-// aclOutput is a call of a command that prints ACL objects.
+// aclOutput is a command invocation together with its flags for printing ACL objects.
 type aclOutput struct {
 	*call
 	json, meta bool
@@ -22,7 +22,7 @@ type aclOutput struct {
 func aclOutputFlags(f *flag.FlagSet, c *call) *aclOutput {
 	o := &aclOutput{call: c}
 	f.BoolVar(&o.meta, "meta", false, "show metadata, such as hashes and indexes")
-	// Checked while parsing: after a bootstrap it would be too late, and the secret lost.
+	// Validate while parsing: failing after a bootstrap has succeeded would lose its secret.
 	f.Func("format", "`FORMAT` of the output: pretty (default) or json", func(format string) error {
 		if o.json = format == "json"; !o.json && format != "pretty" {
 			return errors.New("expected pretty or json")
@@ -52,7 +52,7 @@ type aclText struct {
 	b      *strings.Builder
 	meta   bool
 	indent string
-	width  int // of labels
+	width  int // width of the label column
 }
 
 func (t aclText) linef(format string, args ...any) { fmt.Fprintf(t.b, t.indent+format+"\n", args...) }

@@ -100,7 +100,7 @@ func (g *grantFlags) addNode(value string) error {
 	return nil
 }
 
-// load reads the templated policies and completes the prefixes of IDs.
+// load reads the templated policies and expands ID prefixes to full IDs.
 func (g *grantFlags) load(c *call) (err error) {
 	if g.templates, err = g.template.load(c); err != nil {
 		return err

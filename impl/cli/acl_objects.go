@@ -40,7 +40,8 @@ func (c *call) get(path string, q *capi.QueryOptions, out any) error {
 	return err
 }
 
-// put sends in and decodes the response into out. If cas is not 0, the write requires that ModifyIndex.
+// put sends in as the body of a PUT and decodes the response into out. If cas is not 0, the write
+// succeeds only if the object's ModifyIndex equals cas.
 func (c *call) put(path string, cas uint64, in, out any) error {
 	config := c.config()
 	client, err := capi.NewClient(config) // sets config.HttpClient
@@ -138,7 +139,7 @@ func readACL[T any](c *call, r aclRef, q *capi.QueryOptions) (*T, error) {
 }
 
 // readOriginal reads a global object in the primary datacenter, for an update: a replica may be
-// outdated, and has another ModifyIndex.
+// outdated, and has a different ModifyIndex.
 func readOriginal[T any](c *call, r aclRef) (*T, error) {
 	var replication capi.ACLReplicationStatus
 	if err := c.get("/v1/acl/replication", nil, &replication); err != nil {

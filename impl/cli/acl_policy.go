@@ -9,7 +9,8 @@ import (
 
 const noMergeUsage = "clear all fields that the options do not set, except the name"
 
-// definePolicyFlags defines the flags for the content of a policy. The function applies those that were given.
+// definePolicyFlags defines the flags for the content of a policy. It returns a function that
+// applies the flags set on the command line to a policy.
 func definePolicyFlags(f *flag.FlagSet, c *call) (apply func(*capi.ACLPolicy) error) {
 	description := f.String("description", "", descriptionUsage)
 	rules := f.String("rules", "", "`RULES` in HCL or JSON, or @FILE, or - for standard input")
@@ -26,7 +27,7 @@ func definePolicyFlags(f *flag.FlagSet, c *call) (apply func(*capi.ACLPolicy) er
 			}
 			p.Rules = string(b)
 		}
-		p.Datacenters = updated(p.Datacenters, datacenters, false)
+		p.Datacenters = replaceOrAppend(p.Datacenters, datacenters, false)
 		return nil
 	}
 }

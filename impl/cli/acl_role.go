@@ -63,7 +63,7 @@ func roleUpdateCommand() command {
 				if isSet(f, "description") {
 					role.Description = *description
 				}
-				role.TemplatedPolicies = updated(role.TemplatedPolicies, templates, false)
+				role.TemplatedPolicies = replaceOrAppend(role.TemplatedPolicies, templates, false)
 				add.addToRole(role)
 				return updateACL(out, roleKind, role.ID, role.ModifyIndex, role, aclText.role)
 			})

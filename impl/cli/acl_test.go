@@ -14,7 +14,7 @@ const (
 	testAccessor     = "99619add-37ad-2833-5374-4a063fda34d0"
 )
 
-// withACLs runs a test with a bootstrapped agent.
+// withACLs runs a test with an agent whose ACLs are bootstrapped.
 func withACLs(t *testing.T, f func(*localAgent)) {
 	t.Setenv("CONSUL_HTTP_TOKEN", managementSecret)
 	withLocalAgent(t, func(h *localAgent) {
@@ -52,7 +52,7 @@ func TestACLCommandsMatchConsul(t *testing.T) {
 			line, want, wantStatus := m[1], m[2], int(m[3][0]-'0')
 			status, got, stderr := h.run(line, 0)
 			if status != 0 {
-				got = strings.SplitAfter(stderr, "\n")[0] // advice may follow
+				got = strings.SplitAfter(stderr, "\n")[0] // only the first line must match: Tribune may add a hint
 			}
 			if status != wantStatus || varying.ReplaceAllString(got, "X") != varying.ReplaceAllString(want, "X") {
 				h.Errorf("tribune %s: status %d and\n%s\nwant %d and\n%s", line, status, got, wantStatus, want)

@@ -140,17 +140,17 @@ func (u *tokenUpdate) apply(c *call, t *capi.ACLToken) error {
 	if err := u.add.load(c); err != nil {
 		return err
 	}
-	t.Policies = updated(t.Policies, u.replace.policies, u.mergePolicies)
-	t.Roles = updated(t.Roles, u.replace.roles, u.mergeRoles)
-	t.ServiceIdentities = updated(t.ServiceIdentities, u.replace.services, u.mergeServices)
-	t.NodeIdentities = updated(t.NodeIdentities, u.replace.nodes, u.mergeNodes)
-	t.TemplatedPolicies = updated(t.TemplatedPolicies, u.replace.templates, false)
+	t.Policies = replaceOrAppend(t.Policies, u.replace.policies, u.mergePolicies)
+	t.Roles = replaceOrAppend(t.Roles, u.replace.roles, u.mergeRoles)
+	t.ServiceIdentities = replaceOrAppend(t.ServiceIdentities, u.replace.services, u.mergeServices)
+	t.NodeIdentities = replaceOrAppend(t.NodeIdentities, u.replace.nodes, u.mergeNodes)
+	t.TemplatedPolicies = replaceOrAppend(t.TemplatedPolicies, u.replace.templates, false)
 	u.add.addToToken(t)
 	return nil
 }
 
-// updated returns given in place of old, or appended to it if merge is set. An empty given keeps old.
-func updated[T any](old, given []T, merge bool) []T {
+// replaceOrAppend returns given in place of old, or appended to it if merge is set. An empty given keeps old.
+func replaceOrAppend[T any](old, given []T, merge bool) []T {
 	if merge || len(given) == 0 {
 		return append(old, given...)
 	}

@@ -30,14 +30,14 @@ func agentCommand() command {
 		local:    true,
 		unparsed: true, // package config parses the flags
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			// For -h: the flags of config.Load.
+			// Define config.Load's flags only so that -h lists them.
 			config.Flags(f)
 			return agentCall{c}.run
 		},
 	}
 }
 
-// agentCall is a call of the command agent.
+// agentCall is an invocation of "tribune agent".
 type agentCall struct{ *call }
 
 func (c agentCall) run(args []string) (err error) {
@@ -51,7 +51,7 @@ func (c agentCall) run(args []string) (err error) {
 	if settings.Dev && settings.DataDir == "" {
 		settings.DataDir = filepath.Join(os.TempDir(), fmt.Sprintf("tribune-dev-%016x", rand.Uint64()))
 		defer func() {
-			if removeErr := os.RemoveAll(settings.DataDir); removeErr != nil { // errors.Join would hide a status
+			if removeErr := os.RemoveAll(settings.DataDir); removeErr != nil { // keep an exit status unwrapped
 				err = errors.Join(err, removeErr)
 			}
 		}()
@@ -70,11 +70,11 @@ func (c agentCall) run(args []string) (err error) {
 		log.Warn(w)
 	}
 	ctx, signal := c.Signals(context.Background())
-	var hangups <-chan struct{} // nil: never
+	var hangups <-chan struct{} // stays nil if there is no source of SIGHUP
 	if c.Hangups != nil {
 		hangups = c.Hangups() // before the agent starts, since an uncaught SIGHUP ends the process
 	}
-	product, _ := c.product()
+	product, _ := c.versionLines()
 	brand, _, _ := strings.Cut(product, " ")
 	fmt.Fprintf(c.Stdout, "==> Starting %s agent...\n", brand)
 	a, err := agent.New(ctx, settings, log)
@@ -95,10 +95,10 @@ func (c agentCall) run(args []string) (err error) {
 			}
 		}()
 	}
-	c.announce(a, s)
+	c.printBanner(a, s)
 	out.open()
 	if c.Alone {
-		if err := a.Metrics().CollectProcess(c.push(s.Telemetry, log)); err != nil {
+		if err := a.Metrics().CollectProcess(c.metricsSinks(s.Telemetry, log)); err != nil {
 			return errors.Join(err, a.Close())
 		}
 	}
@@ -132,11 +132,11 @@ func (c agentCall) openLog(s *config.Config, out io.Writer) (log *slog.Logger, c
 	return slog.New(logging.Handler(out, logging.Trace)), closeLog, nil
 }
 
-// push returns the configured sinks for metrics.
-func (c agentCall) push(t config.Telemetry, log *slog.Logger) metrics.Push {
+// metricsSinks returns the configured sinks for metrics.
+func (c agentCall) metricsSinks(t config.Telemetry, log *slog.Logger) metrics.Push {
 	p := metrics.Push{Statsd: t.Statsd, Statsite: t.Statsite, DogStatsd: t.DogStatsd, Tags: t.Tags, Logger: log}
 	if !t.NoHostName {
-		p.HostName, _ = os.Hostname() // without a machine name, the metrics have none
+		p.HostName, _ = os.Hostname() // on error, metrics are sent without a host name
 	}
 	return p
 }
@@ -144,9 +144,9 @@ func (c agentCall) push(t config.Telemetry, log *slog.Logger) metrics.Push {
 // gaugeInterval is the interval at which gauges are pushed to statsd and similar sinks.
 const gaugeInterval = 10 * time.Second
 
-// reportMetrics sends the gauges at intervals, and prints all metrics on request.
+// reportMetrics pushes the gauges every gaugeInterval, and prints all metrics to stderr on SIGUSR1.
 func (c agentCall) reportMetrics(ctx context.Context, a *agent.Agent) {
-	var dumps <-chan struct{} // nil: never
+	var dumps <-chan struct{} // stays nil if there is no source of SIGUSR1
 	if c.MetricsDumps != nil {
 		dumps = c.MetricsDumps()
 	}
@@ -164,9 +164,9 @@ func (c agentCall) reportMetrics(ctx context.Context, a *agent.Agent) {
 	}
 }
 
-// announce prints the agent's settings, in Consul's format.
-func (c agentCall) announce(a *agent.Agent, s config.Config) {
-	first, other := c.product()
+// printBanner prints the agent's settings, in Consul's format.
+func (c agentCall) printBanner(a *agent.Agent, s config.Config) {
+	first, other := c.versionLines()
 	_, number, _ := strings.Cut(first, " v")
 	https := ""
 	if s.ServesHTTPS() {
@@ -240,7 +240,7 @@ func (c agentCall) supervise(ctx context.Context, a *agent.Agent, systemd notifi
 	wait.Go(func() { c.reloadOn(runCtx, hangups, a, systemd) })
 	err := a.Wait(ctx)
 	cancel()
-	wait.Wait() // the last message to systemd must be the final state
+	wait.Wait() // so that no other message to systemd follows STOPPING=1
 	systemd.stopping()
 	received := signal()
 	leave := a.Config().Leave
@@ -259,7 +259,7 @@ func (c agentCall) supervise(ctx context.Context, a *agent.Agent, systemd notifi
 	return nil
 }
 
-// reloadOn reloads the agent's configuration at each request. An invalid configuration changes
+// reloadOn reloads the agent's configuration each time hangups receives. An invalid configuration changes
 // nothing.
 func (c agentCall) reloadOn(ctx context.Context, hangups <-chan struct{}, a *agent.Agent, systemd notifier) {
 	for {
@@ -274,7 +274,7 @@ func (c agentCall) reloadOn(ctx context.Context, hangups <-chan struct{}, a *age
 		select {
 		case <-a.Joined():
 			systemd.ready()
-		default: // notifyStart sends it
+		default: // not joined yet: notifyStart will send READY=1
 		}
 	}
 }

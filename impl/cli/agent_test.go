@@ -19,7 +19,7 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// onMachine runs a test on a machine of its own.
+// onMachine runs a test on a new simulated machine.
 func onMachine(t *testing.T, f func(t *testing.T, m *lab.Machine)) {
 	t.Helper()
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
@@ -29,7 +29,7 @@ func onMachine(t *testing.T, f func(t *testing.T, m *lab.Machine)) {
 	})
 }
 
-// runAgent runs the command agent, with a signal after a minute.
+// runAgent runs "tribune agent" and sends it signal after a minute.
 func runAgent(signal cli.Signal, args ...string) (status int, stdout, stderr string) {
 	return runAgentWith(signal, nil, args...)
 }
@@ -73,7 +73,7 @@ func TestSignalsAndLeave(t *testing.T) {
 				status, out, stderr := runAgent(c.signal, "-server", "-bootstrap", "-data-dir", "/data",
 					"-config-file", "/settings.json", "-log-level", "warn")
 				if want := map[bool]int{true: 0, false: 1}[c.leaves]; status != want || stderr != "" {
-					t.Errorf("agent = status %d, stderr %q; want %d and no errors", status, stderr, want)
+					t.Errorf("tribune agent: status %d, stderr %q; want %d and no errors", status, stderr, want)
 				}
 				id, err := host.ReadFile(disk, "/data/node-id")
 				if err != nil {
@@ -87,7 +87,7 @@ func TestSignalsAndLeave(t *testing.T) {
 					"Client Addr: [127.0.0.1] (HTTP: 8500, DNS: 8600)\n", "Cluster Addr: 10.0.0.1 (Server: 8300, LAN: 8301, WAN: 8302)\n",
 				} {
 					if !strings.Contains(out, want) {
-						t.Errorf("the output\n%s\nlacks %q", out, want)
+						t.Errorf("tribune agent printed\n%s\nwant %q in it", out, want)
 					}
 				}
 				if strings.Index(out, "raft_prevote_disabled") < strings.Index(out, "==> Log data") {
@@ -127,12 +127,12 @@ func TestAddressesAndPIDFile(t *testing.T) {
 			"-pid-file", "/run/agent.pid",
 			"-hcl", `addresses { http = "10.0.0.1" dns = "10.0.0.1" }`)
 		if status != 1 || stderr != "" {
-			t.Errorf("agent = status %d, stderr %q; want 1 and no errors", status, stderr)
+			t.Errorf("tribune agent: status %d, stderr %q; want 1 and no errors", status, stderr)
 		}
 		if left, err := disk.ReadDir("/run"); err != nil || len(left) > 0 {
 			t.Errorf("files after the agent stopped = %v, %v; want none", left, err)
 		}
-		// From now on an agent may write only the file agent.pid there.
+		// Simulate a read-only /run in which only agent.pid itself is writable.
 		m.Disk().Fail(simdisk.FailRule{Op: "remove", Glob: "/run/*", Err: syscall.EACCES})
 		m.Disk().Fail(simdisk.FailRule{Op: "open", Glob: "/run/*.tmp", Err: syscall.EACCES})
 		status, out, stderr := runAgent(cli.Terminate, "-server", "-bootstrap", "-data-dir", "/data",
@@ -140,13 +140,13 @@ func TestAddressesAndPIDFile(t *testing.T) {
 		b, err := host.ReadFile(disk, "/run/agent.pid")
 		if status != 1 || stderr != "" || err != nil || string(b) != fmt.Sprintln(os.Getpid()) ||
 			!strings.Contains(out, "could not remove the pid_file") {
-			t.Errorf("agent = status %d, stderr %q, PID file %q, %v, output\n%s\n"+
+			t.Errorf("tribune agent: status %d, stderr %q, PID file %q, %v, output\n%s\n"+
 				"want 1, no errors, the process ID, and a warning", status, stderr, b, err, out)
 		}
 		status, _, stderr = runAgent(cli.Terminate, "-server", "-bootstrap", "-data-dir", "/data",
 			"-pid-file", "/none/agent.pid")
 		if status != 1 || !strings.Contains(stderr, "Error! pid_file: ") {
-			t.Errorf("agent = status %d, stderr %q; want 1 and an error about pid_file", status, stderr)
+			t.Errorf("tribune agent: status %d, stderr %q; want 1 and an error about pid_file", status, stderr)
 		}
 	})
 }
@@ -174,7 +174,8 @@ func TestStartErrorIsOneLine(t *testing.T) {
 			status, _, stderr := runAgent(cli.Terminate, strings.Fields(line)...)
 			if status != 1 || !strings.HasPrefix(stderr, "Error! ") || !strings.Contains(stderr, want) ||
 				strings.Count(stderr, "\n") != 1 {
-				t.Errorf("tribune agent %s: status %d\n%s\nwant %s", line, status, stderr, want)
+				t.Errorf("tribune agent %s: status %d\n%s\nwant status 1 and one line with %s",
+					line, status, stderr, want)
 			}
 		}
 	})
@@ -185,13 +186,13 @@ func TestStopDuringStart(t *testing.T) {
 		time.AfterFunc(2*time.Minute, m.Disk().Stall())
 		status, out, stderr := runAgent(cli.Interrupt, "-server", "-data-dir", "/data", "-log-level", "error")
 		if status != 1 || stderr != "" || !strings.HasSuffix(out, "==> Stopped.\n") {
-			t.Errorf("agent = status %d, output\n%s\n%s\nwant 1, no errors, and Stopped at the end",
+			t.Errorf("tribune agent: status %d, output\n%s\n%s\nwant 1, no errors, and Stopped at the end",
 				status, out, stderr)
 		}
 	})
 }
 
-// hangup requests one reload after a time, or at once.
+// hangup returns an Env.Hangups that requests one reload after d.
 func hangup(d time.Duration) func() <-chan struct{} {
 	return func() <-chan struct{} {
 		requests := make(chan struct{}, 1)
@@ -211,7 +212,8 @@ func TestReloadDuringStart(t *testing.T) {
 		}, "-server", "-bootstrap", "-data-dir", "/data")
 		if status != 1 || stderr != "" || strings.Count(out, "==> Reloading configuration...\n") != 1 ||
 			strings.Count(out, "the configuration was reloaded") != 1 {
-			t.Errorf("agent = status %d, stderr %q, output\n%s\nwant 1, no errors, and one reload", status, stderr, out)
+			t.Errorf("tribune agent: status %d, stderr %q, output\n%s\nwant 1, no errors, and one reload",
+				status, stderr, out)
 		}
 	})
 }
@@ -221,7 +223,8 @@ func TestJSONLogIsOnlyOutput(t *testing.T) {
 		status, out, stderr := runAgentWith(cli.Interrupt, hangup(time.Second), "-server", "-bootstrap",
 			"-data-dir", "/data", "-log-json", "-hcl", "skip_leave_on_interrupt = false")
 		if status != 0 || stderr != "" || !strings.Contains(out, "the configuration was reloaded") {
-			t.Errorf("agent = status %d, stderr %q, output\n%s\nwant 0, no errors, and a reload", status, stderr, out)
+			t.Errorf("tribune agent: status %d, stderr %q, output\n%s\nwant 0, no errors, and a reload",
+				status, stderr, out)
 		}
 		for line := range strings.Lines(out) {
 			if !json.Valid([]byte(line)) {
@@ -245,7 +248,7 @@ func TestFailedReloadIsLogged(t *testing.T) {
 			"-server", "-bootstrap", "-data-dir", "/data", "-config-file", "/settings.hcl", "-log-file", "/agent.log",
 			"-log-level", "error")
 		if status != 1 || stderr != "" {
-			t.Errorf("agent = status %d, stderr %q; want 1 and no errors", status, stderr)
+			t.Errorf("tribune agent: status %d, stderr %q; want 1 and no errors", status, stderr)
 		}
 		file, err := host.ReadFile(disk, "/agent.log")
 		if err != nil {
@@ -264,7 +267,7 @@ func TestDevAgentReload(t *testing.T) {
 		status, out, stderr := runAgentWith(cli.Terminate, hangup(time.Second), "-dev", "-log-level", "info")
 		if status != 1 || stderr != "" || !strings.Contains(out, "the configuration was reloaded") ||
 			strings.Contains(out, "needs a restart") {
-			t.Errorf("agent = status %d, stderr %q, output\n%s\nwant 1, no errors, and a reload that needs no restart",
+			t.Errorf("tribune agent: status %d, stderr %q, output\n%s\nwant 1, no errors, and a reload that needs no restart",
 				status, stderr, out)
 		}
 	})
@@ -277,7 +280,7 @@ func TestDevAgent(t *testing.T) {
 		status, out, stderr := runAgent(cli.Terminate, "-dev", "-log-level", "info")
 		if status != 1 || stderr != "" || !strings.Contains(out, "agent.server: cluster leadership acquired") ||
 			strings.Contains(out, "[WARN]  agent.server: bootstrap") {
-			t.Errorf("agent = status %d, stderr %q, output\n%s\nwant 1, no errors, and a leader without a warning",
+			t.Errorf("tribune agent: status %d, stderr %q, output\n%s\nwant 1, no errors, and a leader without a warning",
 				status, stderr, out)
 		}
 		if line := regexp.MustCompile(`(\S+) .*leadership acquired`).FindStringSubmatch(out); line != nil {

@@ -60,7 +60,7 @@ func catalogDatacentersCommand() command {
 	}
 }
 
-// noArguments returns the client for a command without arguments.
+// noArguments returns the API client, or an error if args is not empty.
 func (c *call) noArguments(args []string) (*capi.Client, error) {
 	if len(args) > 0 {
 		return nil, fmt.Errorf("too many arguments (expected 0, got %d)", len(args))
@@ -90,7 +90,7 @@ func catalogNodesCommand() command {
 				if err != nil {
 					return fmt.Errorf("could not process filter argument: %w", err)
 				}
-				nodes, err := nodes(client, *service, &capi.QueryOptions{AllowStale: c.stale, Filter: string(expression),
+				nodes, err := listNodes(client, *service, &capi.QueryOptions{AllowStale: c.stale, Filter: string(expression),
 					Near: *near, NodeMeta: meta})
 				if err != nil {
 					return fmt.Errorf("listing nodes: %w", err)
@@ -101,7 +101,7 @@ func catalogNodesCommand() command {
 	}
 }
 
-func nodes(client *capi.Client, service string, o *capi.QueryOptions) ([]*capi.Node, error) {
+func listNodes(client *capi.Client, service string, o *capi.QueryOptions) ([]*capi.Node, error) {
 	if service == "" {
 		list, _, err := client.Catalog().Nodes(o)
 		return list, err
@@ -157,7 +157,7 @@ func catalogServicesCommand() command {
 				if err != nil {
 					return err
 				}
-				services, err := services(client, *node, &capi.QueryOptions{AllowStale: c.stale, NodeMeta: meta})
+				services, err := listServices(client, *node, &capi.QueryOptions{AllowStale: c.stale, NodeMeta: meta})
 				if err != nil {
 					return fmt.Errorf("listing services: %w", err)
 				}
@@ -167,7 +167,7 @@ func catalogServicesCommand() command {
 	}
 }
 
-func services(client *capi.Client, node string, o *capi.QueryOptions) (map[string][]string, error) {
+func listServices(client *capi.Client, node string, o *capi.QueryOptions) (map[string][]string, error) {
 	if node == "" {
 		list, _, err := client.Catalog().Services(o)
 		return list, err

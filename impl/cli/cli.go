@@ -29,22 +29,22 @@ import (
 
 // Env is the part of the process that commands use.
 type Env struct {
-	Program        string // name of the called program, with or without a path
+	Program        string // the name by which the program was invoked (os.Args[0])
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	// Alone is set if the process runs only this command line, so that an agent may report the
 	// metrics of the whole process as its own.
 	Alone bool
-	// Signals returns a context that ends at the first termination signal. The function returns
-	// that signal: the settings for SIGINT and SIGTERM decide if the agent leaves first.
+	// Signals returns a context that ends at the first termination signal. signal reports which
+	// one arrived, since SIGINT and SIGTERM have separate settings for whether the agent leaves first.
 	Signals func(ctx context.Context) (stopped context.Context, signal func() Signal)
 	// Stops is like Signals, for commands that run a child process. The first context ends at the first
 	// termination signal, including SIGHUP and SIGQUIT, the second one at the second signal. After
 	// release, signals have their default effect again.
 	Stops func(ctx context.Context) (stopped, forceCtx context.Context, release func())
 	// Hangups returns a channel that receives requests to reload the configuration (SIGHUP).
-	// Requests since the call are kept until they are received, possibly combined into one. The
-	// channel is nil on platforms without this signal.
+	// Requests that arrive after the call are buffered until they are received, and may be coalesced.
+	// Hangups may be nil.
 	Hangups func() <-chan struct{}
 	// MetricsDumps is like Hangups for requests to print the metrics (SIGUSR1). It may be nil.
 	MetricsDumps func() <-chan struct{}
@@ -107,14 +107,14 @@ func (e Env) unknownCommand(group, name string) {
 
 // command describes one command: its help texts and its implementation.
 type command struct {
-	usage    string // after "tribune NAME"
+	usage    string // the usage line after "tribune NAME"
 	synopsis string
 	about    string
 	// flags defines the command's flags and returns the function that runs it with the remaining
 	// arguments. nil for a command that only groups subcommands.
 	flags    func(f *flag.FlagSet, c *call) func(args []string) error
 	local    bool // does not use an agent
-	unparsed bool // the function receives the flags among its arguments
+	unparsed bool // the command parses its flags itself, from its arguments
 }
 
 func commands() map[string]command {
@@ -161,7 +161,7 @@ func commands() map[string]command {
 	return all
 }
 
-// call is one run of a command.
+// call is one invocation of a command.
 type call struct {
 	Env
 	config func() *capi.Config
@@ -175,8 +175,8 @@ const dialTimeout = 30 * time.Second
 // client returns Consul's client for the agent named by the flags and the environment.
 func (c *call) client() (*capi.Client, error) { return capi.NewClient(c.config()) }
 
-// stopped returns a context that ends at the first termination signal.
-func (c *call) stopped() context.Context {
+// signalContext returns a context that ends at the first termination signal.
+func (c *call) signalContext() context.Context {
 	ctx, _ := c.Signals(context.Background())
 	return ctx
 }
@@ -231,7 +231,7 @@ func (c *adapter) prepare() (*flag.FlagSet, *call, func([]string) error) {
 				defer cancel()
 				return system.Dial(ctx, network, address)
 			}
-			for name, to := range targets(config) {
+			for name, to := range clientFlagTargets(config) {
 				if text := *given[name]; text != "" {
 					*to = text
 				}
@@ -264,8 +264,8 @@ func clientFlags(f *flag.FlagSet) map[string]*string {
 	}
 }
 
-// targets maps the flags of clientFlags to the settings that they change.
-func targets(c *capi.Config) map[string]*string {
+// clientFlagTargets maps the flags of clientFlags to the settings that they change.
+func clientFlagTargets(c *capi.Config) map[string]*string {
 	return map[string]*string{
 		"http-addr": &c.Address, "token": &c.Token, "token-file": &c.TokenFile, "datacenter": &c.Datacenter,
 		"ca-file": &c.TLSConfig.CAFile, "ca-path": &c.TLSConfig.CAPath, "client-cert": &c.TLSConfig.CertFile,

@@ -190,7 +190,7 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-// tlsFiles writes the key and the self-signed certificate of a server for tests.
+// tlsFiles writes the key and the self-signed certificate of an httptest server to files.
 func tlsFiles(t *testing.T, server *httptest.Server) (cert, key string) {
 	t.Helper()
 	pair := server.TLS.Certificates[0]
@@ -242,7 +242,8 @@ func TestTLS(t *testing.T) {
 			var stdout, stderr bytes.Buffer
 			status := cli.Run(cli.Env{Stdout: &stdout, Stderr: &stderr, Signals: noSignal}, args)
 			if status != c.status {
-				t.Errorf("status = %d, want %d\n%s%s", status, c.status, stdout.String(), stderr.String())
+				t.Errorf("tribune %q: status %d, want %d\n%s%s",
+					args, status, c.status, stdout.String(), stderr.String())
 			}
 		})
 	}
@@ -263,6 +264,7 @@ func TestUnixSocket(t *testing.T) {
 	status := cli.Run(cli.Env{Stdout: &stdout, Stderr: &stderr, Signals: noSignal},
 		[]string{"kv", "get", "-http-addr", "unix://" + name, "a"})
 	if status != 0 || stdout.String() != "1\n" {
-		t.Errorf("status, output = %d, %s%s; want 0, 1", status, stdout.String(), stderr.String())
+		t.Errorf("tribune kv get over a Unix socket: status %d, stdout %q, stderr %q; want 0 and \"1\\n\"",
+			status, stdout.String(), stderr.String())
 	}
 }

@@ -56,7 +56,7 @@ func (c *call) members(o capi.MembersOpts, detailed bool, pattern string) error 
 		return status(2)
 	}
 	slices.SortFunc(list, func(a, b *capi.AgentMember) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(roleRank(a), roleRank(b)), cmp.Compare(a.Name, b.Name))
 	})
 	w := tabwriter.NewWriter(c.Stdout, 0, 8, 2, ' ', 0)
 	if detailed {
@@ -79,7 +79,7 @@ func (c *call) members(o capi.MembersOpts, detailed bool, pattern string) error 
 			continue
 		}
 		kind := "client"
-		if rank(m) == 0 {
+		if roleRank(m) == 0 {
 			kind = "server"
 		}
 		build, _, _ := strings.Cut(m.Tags["build"], ":")
@@ -91,14 +91,14 @@ func (c *call) members(o capi.MembersOpts, detailed bool, pattern string) error 
 
 // segmentOf returns a member's network segment: there is only one, and servers belong to all.
 func segmentOf(m *capi.AgentMember) string {
-	if rank(m) == 0 {
+	if roleRank(m) == 0 {
 		return "<all>"
 	}
 	return "<default>"
 }
 
-// rank sorts servers before clients.
-func rank(m *capi.AgentMember) int {
+// roleRank is a sort key: 0 for a server, 1 for a client agent.
+func roleRank(m *capi.AgentMember) int {
 	if m.Tags["role"] == "consul" {
 		return 0
 	}

@@ -21,7 +21,7 @@ func TestMembersAreListedServersFirst(t *testing.T) {
 		{line: "members -detailed", responses: all, requests: requests, stdout: "@members-detailed.txt"},
 		{line: "members -status=alive|left", responses: all, requests: requests, stdout: "@members-status.txt"},
 		{line: "members -status=fail", responses: all, requests: requests,
-			stdout: "@members-failed.txt"}, // anywhere in the status
+			stdout: "@members-failed.txt"}, // the pattern is not anchored
 		{line: "members -status=leaving", responses: all, requests: requests, status: 2},
 		{line: "members -status=(", status: 1, stderr: "Error! Compiling the status expression: "},
 		{line: "members -wan", responses: all, requests: []string{"GET /v1/agent/members?segment=_all&wan=1"},

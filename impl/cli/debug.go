@@ -60,7 +60,7 @@ func (c *call) debug(client *capi.Client, o bundle.Options, dir string, pack boo
 	}
 	fmt.Fprintf(c.Stdout, "==> Recording %s for %v to %s\n", strings.Join(o.Targets, ", "), o.Duration, result)
 	o.Progress = func(line string) { fmt.Fprintln(c.Stdout, "==>", line) }
-	if err := bundle.Record(c.stopped(), client, dir, o); err != nil {
+	if err := bundle.Record(c.signalContext(), client, dir, o); err != nil {
 		return err
 	}
 	if pack {

@@ -19,7 +19,7 @@ import (
 	"tribune/impl/rexec"
 )
 
-// execOptions are the settings of the command exec.
+// execOptions are the flags of "tribune exec".
 type execOptions struct {
 	node, service, tag string
 	prefix             string
@@ -78,7 +78,7 @@ func (c *call) exec(job rexec.Job, o execOptions) error {
 	if err != nil {
 		return err
 	}
-	ctx := c.stopped()
+	ctx := c.signalContext()
 	session, end, err := c.keepSession(client, &capi.SessionEntry{Name: "Remote Exec",
 		TTL: capi.DefaultLockSessionTTL, Behavior: capi.SessionBehaviorDelete})
 	if err != nil {
@@ -144,9 +144,9 @@ type results struct {
 	failed      bool
 }
 
-// follow prints responses until none has arrived for the waiting time, which is twice as long while
-// an agent has acknowledged the job and not finished. Status 2 means that a command failed, or did
-// not finish.
+// follow prints responses until none has arrived for the duration of -wait, or twice that while
+// an agent has acknowledged the job and not finished. It returns exit status 2 if a command failed
+// or did not finish.
 func (r *results) follow(ctx context.Context) error {
 	var index uint64
 	for last := time.Now(); ; {
@@ -198,7 +198,7 @@ func exitLast(key string) int {
 func (r *results) printKey(key string) error {
 	node, what, ok := strings.Cut(strings.TrimPrefix(key, r.dir), "/")
 	if !ok {
-		return nil // the job
+		return nil // the key of the job itself
 	}
 	if what == rexec.AckKey {
 		r.acks++

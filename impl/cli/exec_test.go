@@ -41,7 +41,7 @@ func TestExec(t *testing.T) {
 			"exec -":                          "    m1: [/bin/sh]\n" + finished,
 		} {
 			if status, out, stderr := h.run(line, 0); status != 2 || out != want || stderr != "" {
-				h.Errorf("%s = status %d, stdout %q, stderr %q; want 2 and %q", line, status, out, stderr, want)
+				h.Errorf("tribune %s: status %d, stdout %q, stderr %q; want 2 and %q", line, status, out, stderr, want)
 			}
 			if keys := h.keys(""); len(keys) > 0 || h.sessions() > 0 {
 				h.Errorf("%s left the keys %q and %d sessions, want none", line, keys, h.sessions())
@@ -49,7 +49,8 @@ func TestExec(t *testing.T) {
 		}
 		if left, err := h.FS().ReadDir("/data"); err != nil || script != "the input" ||
 			strings.Contains(fmt.Sprint(left), "rexec") {
-			h.Errorf("script = %q, files = %v, %v; want the standard input, and no rexec file", script, left, err)
+			h.Errorf("tribune exec - ran the script %q and left the files %v, %v; want \"the input\" and no rexec file",
+				script, left, err)
 		}
 	}, remoteExec)
 }
@@ -79,7 +80,7 @@ func TestExecStatus(t *testing.T) {
 			h.Errorf("interrupted exec = status %d, %q; want 1, an acknowledgement and a heartbeat", status, out)
 		}
 		if keys := h.keys(""); len(keys) > 0 || h.sessions() > 0 {
-			h.Errorf("the keys %q and %d sessions are left, want none", keys, h.sessions())
+			h.Errorf("interrupted exec left the keys %q and %d sessions, want none", keys, h.sessions())
 		}
 		time.Sleep(time.Minute) // the agent notices the end of the session
 		if status, out, _ := h.run("exec -shell=false /none/true", 0); status != 2 ||
@@ -95,12 +96,13 @@ func TestExecStatus(t *testing.T) {
 func TestExecIsDisabledByDefault(t *testing.T) {
 	withLocalAgent(t, func(h *localAgent) {
 		h.commands = func(context.Context, system.Command) (int, error) {
-			h.Error("the command was run, want it ignored")
+			h.Error("the agent ran the command of tribune exec, want it ignored by default")
 			return 0, nil
 		}
 		if status, out, stderr := h.run("exec true", 0); status != 0 ||
 			out != "0 / 0 node(s) completed / acknowledged\n" || stderr != "" {
-			h.Errorf("exec = %d, %q, %q; want 0, and no node that acknowledged", status, out, stderr)
+			h.Errorf("tribune exec true: status %d, stdout %q, stderr %q; want 0, and no node that acknowledged",
+				status, out, stderr)
 		}
 	})
 }

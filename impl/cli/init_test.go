@@ -21,7 +21,7 @@ import (
 	"tribune/impl/internal/keyring"
 )
 
-// runLine runs a command until it ends or ctx does, and returns all its output.
+// runLine runs a command until it exits or ctx is canceled, and returns all its output.
 func runLine(ctx context.Context, line string) (status int, output string) {
 	var out lab.Output
 	signals := func(context.Context) (context.Context, func() cli.Signal) { return noSignal(ctx) }
@@ -141,7 +141,7 @@ func TestInitClusterLeaksNoSecret(t *testing.T) {
 		send(token, `PUT /v1/acl/token {"SecretID":"SECRET5"}`, 200)
 		send(token, `PUT /v1/acl/token {"SecretID":"SECRET5"}`, anyError)
 		send(token, `PUT /v1/acl/token {"SecretID":"SECRETx"}`, anyError)
-		send(token, `GET /v1/acl/token/SECRET5`, anyError) // mistaken for the accessor
+		send(token, `GET /v1/acl/token/SECRET5`, anyError) // a user passes the secret instead of the accessor
 		send("", `PUT /v1/acl/bootstrap {"BootstrapSecret":"SECRET6"}`, 403)
 		send("", `GET /v1/kv/password?token=SECRET5`, 403)
 		send("", `GET /v1/kv/password?token=SECRET5%zz`, anyError)
@@ -167,7 +167,8 @@ func TestInitClusterLeaksNoSecret(t *testing.T) {
 		outputs["log"], outputs["debug"] = log, readTree(t, "/debug")
 		for _, name := range []string{"log", "debug"} {
 			if !strings.Contains(outputs[name], "/v1/operator/keyring") {
-				t.Errorf("the %s output does not cover the requests:\n%s", name, outputs[name])
+				t.Errorf("the %s output lacks the request to /v1/operator/keyring, want all requests in it:\n%s",
+					name, outputs[name])
 			}
 		}
 		for name, output := range outputs {

@@ -150,7 +150,7 @@ func kvPutCommand() command {
 					return errors.New("missing -session (required with -acquire and -release)")
 				}
 				key := args[0] // the client refuses keys that begin with a slash
-				value, err := c.value(args[1:], *encoded)
+				value, err := c.putValue(args[1:], *encoded)
 				if err != nil {
 					return err
 				}
@@ -164,9 +164,9 @@ func kvPutCommand() command {
 	}
 }
 
-// value returns the new value of a key. It may be any data, so the content of a file is kept
-// unchanged; notes on standard error point out possible errors.
-func (c *call) value(args []string, encoded bool) ([]byte, error) {
+// putValue returns the value for "kv put". A value may be binary, so the content of a file is kept
+// unchanged; likely mistakes, such as a byte order mark, only cause a note on standard error.
+func (c *call) putValue(args []string, encoded bool) ([]byte, error) {
 	if len(args) == 0 {
 		return nil, nil
 	}
@@ -333,7 +333,7 @@ func kvExportCommand() command {
 				}
 				out := make([]exportedEntry, len(pairs))
 				for i, p := range pairs {
-					// An empty value is not null: other programs read it as text.
+					// Export an empty value as "", not null: other programs expect a string.
 					out[i] = exportedEntry{p.Key, p.Flags, append([]byte{}, p.Value...)}
 				}
 				b, err := json.MarshalIndent(out, "", "\t")
@@ -355,8 +355,9 @@ func mergeSlashes(key string) string {
 	return strings.TrimPrefix(key, "/")
 }
 
-// storedName returns the name under which to read a key or a prefix with repeated slashes, which
-// scripts produce when they join paths: the name as given, unless only the merged one exists.
+// storedName returns the name under which to read a key or prefix. Scripts that join paths produce
+// repeated slashes; if such a name does not exist but its form with merged slashes does, storedName
+// returns the merged form.
 func storedName(kv *capi.KV, key string, isPrefix bool, q *capi.QueryOptions) string {
 	exists := func(name string) bool { // the read that follows reports errors
 		if isPrefix {

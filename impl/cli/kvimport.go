@@ -15,7 +15,8 @@ import (
 	capi "github.com/hashicorp/consul/api"
 )
 
-// Limits of one transaction of an import. In base64 it stays below the agent's default of 512 KB.
+// Limits on each transaction of an import. Even in base64, a batch stays below the agent's default
+// limit of 512 KiB.
 const (
 	importBatchOps   = 128
 	importBatchBytes = 256 << 10
@@ -124,7 +125,7 @@ type importer struct {
 }
 
 // checkSizes returns an error if the agent would refuse an entry for its size. The API does not
-// expose the limits, so it sends the largest entries with a check-and-set index that no key has.
+// expose the limits, so it probes with the largest entries, using a check-and-set that can never succeed.
 func (im importer) checkSizes(entries []importEntry) error {
 	const never = math.MaxInt64
 	bySize := slices.SortedFunc(slices.Values(entries), func(a, b importEntry) int { return len(b.Value) - len(a.Value) })
@@ -156,7 +157,7 @@ func (im importer) write(batch []importEntry) error {
 			return err
 		}
 		return im.write(batch[len(batch)/2:])
-	case isTooLarge(err): // it may fit without base64
+	case isTooLarge(err): // a plain PUT is not base64-encoded, so the entry may still fit
 		_, err = im.client.KV().Put(&capi.KVPair{Key: first.Key, Flags: first.Flags, Value: first.Value}, nil)
 	case err == nil && !ok:
 		err = errors.New("the transaction was rolled back")
@@ -171,7 +172,8 @@ func (im importer) write(batch []importEntry) error {
 	return err
 }
 
-// isTooLarge reports whether a transaction exceeded a limit. The client's error lacks the status.
+// isTooLarge reports whether a transaction exceeded a limit. It matches the message, because the
+// client's error has no HTTP status.
 func isTooLarge(err error) bool {
 	if err == nil {
 		return false

@@ -13,7 +13,7 @@ import (
 func (h *localAgent) wantOutput(line, want string) {
 	h.Helper()
 	if status, stdout, stderr := h.run(line, 0); status != 0 || stdout != want {
-		h.Errorf("tribune %.80s: status %d, output %q, errors %q; want output %q", line, status, stdout, stderr, want)
+		h.Errorf("tribune %.80s: status %d, stdout %q, stderr %q; want 0 and %q", line, status, stdout, stderr, want)
 	}
 }
 
@@ -34,7 +34,8 @@ func TestKVImportChecksAllFirst(t *testing.T) {
 		} {
 			status, _, stderr := h.run("kv import ["+strings.Repeat(`{"key":"a"},`, 200)+entry+"]", 0)
 			if status != 1 || !strings.Contains(stderr, want) {
-				h.Errorf("import of %.40s: status %d, errors %q, want %q", entry, status, stderr, want)
+				h.Errorf("kv import with the entry %.40s: status %d, stderr %q; want 1 and %q",
+					entry, status, stderr, want)
 			}
 			h.wantOutput("kv get -keys", "")
 		}

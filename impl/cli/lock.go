@@ -16,7 +16,7 @@ import (
 	"tribune/impl/system"
 )
 
-// lockOptions are the settings of the command lock.
+// lockOptions are the flags of "tribune lock".
 type lockOptions struct {
 	limit     int
 	name      string
@@ -29,8 +29,8 @@ type lockOptions struct {
 
 // Time limits for the steps of a lock, as in Consul.
 const (
-	lockGrace      = 5 * time.Second // for the child to end after a signal
-	lockRetryPause = time.Second     // between attempts to read the state of the lock
+	lockGrace      = 5 * time.Second // how long the child has to exit after SIGTERM
+	lockRetryPause = time.Second     // pause between attempts to read the state of the lock
 )
 
 func lockCommand() command {
@@ -122,11 +122,11 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	stopped, forceCtx, release := c.Stops(context.Background())
 	defer release()
 	stopWatching := context.AfterFunc(stopped, func() {
-		release() // without a child, a second signal may end the process
+		release() // no child is running yet, so let a second signal kill the process
 		abort()
 	})
 	session, end, err := c.keepSession(client, &capi.SessionEntry{Name: o.name, TTL: capi.DefaultLockSessionTTL,
-		Behavior: behavior(o.limit)})
+		Behavior: sessionBehavior(o.limit)})
 	if err != nil {
 		return fmt.Errorf("lock acquisition failed: %w", err)
 	}
@@ -146,8 +146,8 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	var failed bool
 	ran := stopWatching()
 	if ran {
-		failed = c.hold(stopped, forceCtx, lost, child, o)
-		context.AfterFunc(stopped, release) // the child has ended
+		failed = c.runChild(stopped, forceCtx, lost, child, o)
+		context.AfterFunc(stopped, release) // the child has exited, so let a second signal kill the process
 	}
 	if err := l.release(); err != nil {
 		return fmt.Errorf("lock release failed: %w", err)
@@ -169,8 +169,8 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	return nil
 }
 
-// abortableQueries is a transport whose blocking queries end with a context. The locks of Consul's
-// client look at their stop channel only between two queries.
+// abortableQueries is a transport that aborts blocking queries when ctx is canceled. The locks of Consul's
+// client check their stop channel only between two queries.
 type abortableQueries struct {
 	ctx  context.Context
 	next http.RoundTripper
@@ -184,18 +184,19 @@ func (t abortableQueries) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.next.RoundTrip(r)
 }
 
-// behavior returns the behavior of the session: at its end, a slot is deleted, a lock is released.
-func behavior(limit int) string {
+// sessionBehavior returns what happens to the key when the session ends: a semaphore slot is deleted,
+// and a lock is released.
+func sessionBehavior(limit int) string {
 	if limit > 1 {
 		return capi.SessionBehaviorDelete
 	}
 	return capi.SessionBehaviorRelease
 }
 
-// hold runs the child until it ends on its own, or until the lock is lost or the process receives a
+// runChild runs the child until it ends on its own, or until the lock is lost or the process receives a
 // termination signal. It reports whether the child failed; a child that was stopped because of a signal
 // does not count as failed.
-func (c *call) hold(stopped, forceCtx context.Context, lost <-chan struct{}, child []string,
+func (c *call) runChild(stopped, forceCtx context.Context, lost <-chan struct{}, child []string,
 	o lockOptions) (failed bool) {
 	held, release := context.WithCancel(context.Background())
 	defer release()
@@ -252,7 +253,7 @@ func (c *call) keepSession(client *capi.Client, s *capi.SessionEntry) (id string
 	done := make(chan struct{})
 	var renewing sync.WaitGroup
 	renewing.Go(func() {
-		_ = client.Session().RenewPeriodic(s.TTL, id, nil, done) // the users of the session detect its end
+		_ = client.Session().RenewPeriodic(s.TTL, id, nil, done) // callers notice a lost session themselves
 	})
 	return id, func() {
 		close(done)

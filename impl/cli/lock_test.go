@@ -22,12 +22,12 @@ import (
 	"tribune/impl/system"
 )
 
-// localAgent is an agent, with the machine that runs it and the commands.
+// localAgent is an agent on a simulated machine, on which the test also runs tribune commands.
 type localAgent struct {
 	*testing.T
 	host.Host
 	agent    *agent.Agent
-	commands func(context.Context, system.Command) (int, error) // runs the commands of the machine
+	commands func(context.Context, system.Command) (int, error) // fakes child processes
 }
 
 const localAddress = "127.0.0.1"
@@ -132,7 +132,7 @@ func (h *localAgent) keys(prefix string) []string {
 	return keys
 }
 
-func TestSecondSignalEndsGrace(t *testing.T) {
+func TestSecondSignalEndsGracePeriod(t *testing.T) {
 	withLocalAgent(t, func(h *localAgent) {
 		for _, line := range []string{"lock app child", "watch -type nodes handler"} {
 			var grace time.Duration
@@ -150,8 +150,8 @@ func TestSecondSignalEndsGrace(t *testing.T) {
 	})
 }
 
-// read reads the input of a command.
-func read(input io.Reader) string {
+// readStdin returns the standard input of a child process.
+func readStdin(input io.Reader) string {
 	b, _ := io.ReadAll(input) // without an input there is nothing to read
 	return string(b)
 }
@@ -160,8 +160,8 @@ func TestLock(t *testing.T) {
 	withLocalAgent(t, func(h *localAgent) {
 		for _, n := range []string{"", "-n 2 "} {
 			h.commands = func(_ context.Context, c system.Command) (int, error) {
-				_, err := fmt.Fprintln(c.Stdout, strings.Join(c.Args, " "), c.Env[len(c.Env)-1], read(c.Stdin) != "", len(h.keys("app/")),
-					h.sessions())
+				_, err := fmt.Fprintln(c.Stdout, strings.Join(c.Args, " "), c.Env[len(c.Env)-1], readStdin(c.Stdin) != "",
+					len(h.keys("app/")), h.sessions())
 				return 3, err
 			}
 			keys := map[string]int{"": 1, "-n 2 ": 2}[n]
@@ -176,7 +176,8 @@ func TestLock(t *testing.T) {
 			} {
 				if status, out, stderr := h.run(c.line, 0); status != c.status || out != c.want ||
 					stderr != "Error running handler: exit status 3\n" {
-					h.Errorf("%s = status %d, stdout %q, stderr %q; want %d, %q", c.line, status, out, stderr, c.status, c.want)
+					h.Errorf("tribune %s: status %d, stdout %q, stderr %q; want %d, %q",
+						c.line, status, out, stderr, c.status, c.want)
 				}
 			}
 			if keys := h.keys("app/"); len(keys) > 0 || h.sessions() > 0 {
@@ -192,11 +193,13 @@ func TestLockVerbose(t *testing.T) {
 		want := "Attempting lock acquisition\nStarting handler '/bin/sh -c true'\nChild terminated, releasing lock\n" +
 			"Cleanup succeeded\n"
 		if status, out, stderr := h.run("lock -verbose app true", 0); status != 0 || out != want || stderr != "" {
-			h.Errorf("lock -verbose = %d, %q, %q; want 0, %q and no errors", status, out, stderr, want)
+			h.Errorf("lock -verbose: status %d, stdout %q, stderr %q; want 0, %q and no errors",
+				status, out, stderr, want)
 		}
 		if status, out, stderr := h.run("lock -shell=false -child-exit-code app /none/true", 0); status != 2 || out != "" ||
 			!strings.HasPrefix(stderr, "Error running handler: ") {
-			h.Errorf("lock with a missing program = %d, %q, %q; want 2 and only an error", status, out, stderr)
+			h.Errorf("lock with a missing program: status %d, stdout %q, stderr %q; want 2 and only an error",
+				status, out, stderr)
 		}
 	})
 }
@@ -234,7 +237,8 @@ func TestLockLimit(t *testing.T) {
 					}
 				}
 				if peak != c.peak || ran != 6 {
-					h.Errorf("lock %s: %d ran at a time and %d in all, want %d and 6", c.options, peak, ran, c.peak)
+					h.Errorf("lock %s: %d children ran concurrently and %d in total, want %d and 6",
+						c.options, peak, ran, c.peak)
 				}
 			})
 		})
@@ -264,7 +268,7 @@ func TestChildIsStopped(t *testing.T) {
 		status, out, stderr := h.run("lock -verbose other x", time.Minute)
 		if status != 0 || stderr != "" || !strings.Contains(out, "Shutdown triggered, stopping child\n") ||
 			h.sessions() > 0 {
-			h.Errorf("lock with a signal = %d, %q, %q, %d sessions; want 0, a stopped child and no session",
+			h.Errorf("lock with a signal: status %d, stdout %q, stderr %q, %d sessions; want 0, a stopped child and no session",
 				status, out, stderr, h.sessions())
 		}
 	})
@@ -336,7 +340,7 @@ func TestLockTimeout(t *testing.T) {
 			h.Errorf("the holder of the lock exited with status %d, want 0", status)
 		}
 		if keys := h.keys("app/"); !slices.Equal(keys, nil) || h.sessions() > 0 {
-			h.Errorf("the keys %q and %d sessions are left, want none", keys, h.sessions())
+			h.Errorf("lock left the keys %q and %d sessions, want none", keys, h.sessions())
 		}
 	})
 }

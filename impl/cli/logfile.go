@@ -17,18 +17,18 @@ import (
 	"tribune/impl/system"
 )
 
-// logFile writes to a file and to a second writer. When the file is too large or too old, it is
+// logFile writes to a file and to the console. When the file is too large or too old, it is
 // rotated: the time in nanoseconds is added to its name, and a new file is created (Consul
 // documentation: Agent Configuration, log_file).
 type logFile struct {
 	settings config.LogFile
-	name     string // of the current file, with the directory
-	stem     string // common part of the names of older files
+	name     string // path of the current file
+	stem     string // name without its extension; rotated files are stem-TIME.ext
 	ext      string
 	console  io.Writer
 
 	mu      sync.Mutex
-	file    *os.File // nil: it could not be opened
+	file    *os.File // nil if reopening failed; the next write retries
 	closed  bool
 	size    int
 	started time.Time
@@ -64,7 +64,7 @@ func (l *logFile) open() error {
 	return nil
 }
 
-// Write implements io.Writer. The second writer receives everything, even if the file cannot be
+// Write implements io.Writer. The console receives everything, even if the file cannot be
 // written.
 func (l *logFile) Write(b []byte) (int, error) {
 	l.mu.Lock()
@@ -99,7 +99,7 @@ func (l *logFile) rotate() error {
 	return errors.Join(append(errs, l.open(), l.prune())...)
 }
 
-// prune removes the oldest rotated files.
+// prune removes all but the newest settings.Others rotated files. 0 keeps all; a negative value keeps none.
 func (l *logFile) prune() error {
 	keep := max(l.settings.Others, 0)
 	if l.settings.Others == 0 {
@@ -125,7 +125,7 @@ func (l *logFile) prune() error {
 	return errors.Join(errs...)
 }
 
-// Close closes the file; later writes go to the second writer only.
+// Close closes the file; later writes go to the console only.
 func (l *logFile) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -16,15 +16,15 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// contents lists the contents of the files in a directory, oldest first, the current one last.
-func contents(t *testing.T, disk host.FS, dir string) string {
+// logContents lists the contents of the files in a directory, oldest first, the current one last.
+func logContents(t *testing.T, disk host.FS, dir string) string {
 	t.Helper()
 	entries, err := disk.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var texts []string
-	for _, e := range entries { // a file with a time sorts before the one without
+	for _, e := range entries { // rotated files sort before the current one
 		b, err := host.ReadFile(disk, dir+"/"+e.Name())
 		if err != nil {
 			t.Fatal(err)
@@ -63,7 +63,7 @@ func TestLogRotation(t *testing.T) {
 				if err := l.Close(); err != nil {
 					t.Error(err)
 				}
-				if got := contents(t, disk, "/log"); got != c.want || console.String() != "0123456" {
+				if got := logContents(t, disk, "/log"); got != c.want || console.String() != "0123456" {
 					t.Errorf("log files = %s, console = %s; want %s and 0123456", got, console.String(), c.want)
 				}
 			})
@@ -105,7 +105,7 @@ func existingLogFiles(t *testing.T, l *lab.Lab) {
 	if err := file.Close(); err != nil {
 		t.Error(err)
 	}
-	if got := contents(t, disk, "/log"); !strings.HasPrefix(got, "mine|new") || console.String() != "afternew console" {
+	if got := logContents(t, disk, "/log"); !strings.HasPrefix(got, "mine|new") || console.String() != "afternew console" {
 		t.Errorf("log files = %q, console = %q; want prefix \"mine|new\" and \"afternew console\"",
 			got, console.String())
 	}
@@ -130,7 +130,7 @@ func TestLogFileWithoutReader(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Error(err)
 	}
-	if got := contents(t, disk, dir); got != "one two" {
+	if got := logContents(t, disk, dir); got != "one two" {
 		t.Errorf("log file = %q, want \"one two\"", got)
 	}
 }

@@ -26,7 +26,7 @@ const aboutSource = "SOURCE is the URL of a Consul agent, such as http://consul:
 type migrationSource struct {
 	*snapshot.Snapshot
 	consul       *capi.Client // nil unless the source is a running cluster
-	laterEntries uint64       // in the log of a data directory, after the snapshot
+	laterEntries uint64       // number of log entries after the snapshot, if the source is a data directory
 }
 
 // withSource defines the flags that name a source, and adapts a command that takes one.
@@ -78,8 +78,8 @@ func (c *call) readSource(from, tokenFile string) (s migrationSource, err error)
 	return s, err
 }
 
-// migrationTarget returns the state of the Tribune cluster. During a migration, the default address
-// often still belongs to Consul.
+// migrationTarget returns the state of the Tribune cluster. It fails if the agent is Consul, which
+// during a migration often still listens on the default address.
 func (c *call) migrationTarget() (*snapshot.Snapshot, error) {
 	target, err := c.clusterState()
 	if err == nil && target.FromConsul {

@@ -32,7 +32,7 @@ func (c *call) monitor(level string, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	ctx := c.stopped()
+	ctx := c.signalContext()
 	monitor := client.Agent().Monitor
 	if asJSON {
 		monitor = client.Agent().MonitorJSON

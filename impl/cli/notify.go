@@ -14,7 +14,7 @@ import (
 
 // notifier sends systemd the messages of a unit with Type=notify (sd_notify(3)).
 type notifier struct {
-	socket string // its path, or its name in the abstract namespace after an @; empty: no systemd
+	socket string // $NOTIFY_SOCKET: a path, or @ and an abstract socket name; empty without systemd
 	log    *slog.Logger
 }
 
@@ -51,7 +51,7 @@ func (n notifier) notifyStart(ctx context.Context, a *agent.Agent) {
 func (n notifier) ready()    { n.send("READY=1") }
 func (n notifier) stopping() { n.send("STOPPING=1") }
 
-// reloading must be followed by ready.
+// reloading tells systemd that a reload has begun. The caller must call ready when it is done.
 func (n notifier) reloading() { n.send(fmt.Sprintf("RELOADING=1\nMONOTONIC_USEC=%d", monotonic())) }
 
 func (n notifier) send(state string) {

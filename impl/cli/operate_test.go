@@ -119,7 +119,7 @@ func TestServices(t *testing.T) {
 	dir := serviceFiles(t)
 	registrations := func(bodies ...string) (all []string) {
 		for _, b := range bodies {
-			var d api.ServiceDefinition // spells out the empty fields
+			var d api.ServiceDefinition // a round trip through this type adds the omitted fields
 			if err := json.Unmarshal([]byte(b), &d); err != nil {
 				t.Fatal(err)
 			}
@@ -195,7 +195,7 @@ func TestServicesFromDirectory(t *testing.T) {
 		}
 		h.wantOutput("services register /defs", "Registered service: a\nRegistered service: b\n")
 		if checks := h.agent.Local().Checks(); len(checks) != 2 || checks[0].Name != "listed" {
-			h.Errorf("checks = %+v, want listed and single", checks)
+			h.Errorf("Checks() after services register = %+v, want the checks \"listed\" and \"single\"", checks)
 		}
 		h.wantOutput("services deregister /defs", "Deregistered service: a\nDeregistered service: b\n")
 	})

@@ -31,16 +31,16 @@ func operatorCommands() map[string]command {
 		"operator raft transfer-leader": transferLeaderCommand(),
 		"operator autopilot": group("Provides tools for autopilot",
 			"Shows the health of the servers, and shows and changes the autopilot configuration."),
-		"operator autopilot get-config": getConfigCommand(),
-		"operator autopilot set-config": setConfigCommand(),
-		"operator autopilot state":      stateCommand(),
+		"operator autopilot get-config": autopilotGetConfigCommand(),
+		"operator autopilot set-config": autopilotSetConfigCommand(),
+		"operator autopilot state":      autopilotStateCommand(),
 		"operator usage":                group("Counts what the catalog holds", "Counts what the catalog holds."),
-		"operator usage instances":      instancesCommand(),
+		"operator usage instances":      usageInstancesCommand(),
 	}
 }
 
-// columns returns a writer that aligns columns, with a number of spaces between them.
-func columns(out io.Writer, space int) *tabwriter.Writer {
+// newTable returns a writer that aligns columns, separated by the given number of spaces.
+func newTable(out io.Writer, space int) *tabwriter.Writer {
 	return tabwriter.NewWriter(out, 0, 8, space, ' ', 0)
 }
 
@@ -73,7 +73,7 @@ func printPeers(out io.Writer, servers []*capi.RaftServer) error {
 		}
 	}
 	slices.SortFunc(servers, func(a, b *capi.RaftServer) int { return cmp.Compare(a.Node, b.Node) })
-	w := columns(out, 2)
+	w := newTable(out, 2)
 	fmt.Fprintln(w, "Node\tID\tAddress\tState\tVoter\tRaftProtocol\tCommit Index\tTrails Leader By")
 	for _, s := range servers {
 		state := "follower"
@@ -148,7 +148,7 @@ func transferLeaderCommand() command {
 	}
 }
 
-func getConfigCommand() command {
+func autopilotGetConfigCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Displays the autopilot configuration",
@@ -174,7 +174,7 @@ func getConfigCommand() command {
 	}
 }
 
-func setConfigCommand() command {
+func autopilotSetConfigCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Changes the autopilot configuration",
@@ -243,7 +243,7 @@ func setConfig(operator *capi.Operator, out io.Writer, changes []func(*capi.Auto
 	return nil
 }
 
-func stateCommand() command {
+func autopilotStateCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Displays the health of the servers",
@@ -271,7 +271,7 @@ func stateCommand() command {
 }
 
 func printState(out io.Writer, s *capi.AutopilotState) error {
-	w := columns(out, 2)
+	w := newTable(out, 2)
 	fmt.Fprintf(w, "Healthy:\t%t\nFailure Tolerance:\t%d\nOptimistic Failure Tolerance:\t%d\nLeader:\t%s\n",
 		s.Healthy, s.FailureTolerance, s.OptimisticFailureTolerance, s.Leader)
 	fmt.Fprintln(w, "Voters:")
@@ -299,7 +299,7 @@ func printState(out io.Writer, s *capi.AutopilotState) error {
 	return w.Flush()
 }
 
-func instancesCommand() command {
+func usageInstancesCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Displays how many services, instances and nodes there are",
@@ -333,7 +333,7 @@ func instancesCommand() command {
 }
 
 func printUsage(out io.Writer, usage map[string]capi.ServiceUsage, billable, mesh bool) error {
-	w := columns(out, 6)
+	w := newTable(out, 6)
 	all := 0
 	nodes := 0
 	for _, u := range usage {

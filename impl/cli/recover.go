@@ -76,7 +76,7 @@ Wrote %s. Next:
 }
 
 func printPlan(out io.Writer, survivors []recovery.Survivor, plan recovery.Plan) error {
-	w := columns(out, 2)
+	w := newTable(out, 2)
 	fmt.Fprintln(w, "Directory\tServer ID\tLast term\tLast index\tSnapshot index\tLog")
 	for _, s := range survivors {
 		log := "intact"

@@ -96,7 +96,8 @@ func localNodeName(client *capi.Client, wan bool) (string, error) {
 	return name, nil
 }
 
-// coordinates holds network coordinates by node, in lower case, and by comparable group: a segment or an area.
+// coordinates holds network coordinates by lower-case node name, and then by LAN segment or WAN area.
+// Only coordinates of the same segment or area can be compared.
 type coordinates map[string]map[string]*coordinate.Coordinate
 
 func (p coordinates) add(node, area string, coord *coordinate.Coordinate) {
@@ -110,8 +111,8 @@ func (p coordinates) add(node, area string, coord *coordinate.Coordinate) {
 	p[node][area] = coord
 }
 
-// addSelf adds the agent's own coordinate if the servers do not have it yet, since they receive it
-// after some seconds.
+// addSelf adds the agent's own coordinate if the servers do not have it yet, as happens shortly
+// after the agent has started.
 func (p coordinates) addSelf(client *capi.Client) error {
 	self, err := client.Agent().Self()
 	if err != nil {

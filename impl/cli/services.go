@@ -38,7 +38,7 @@ func servicesRegisterCommand() command {
 			f.StringVar(&s.SocketPath, "socket", "", "`PATH` of the service's Unix socket")
 			f.Var((*stringList)(&s.Tags), "tag", "`TAG` of the service; may be repeated")
 			f.Func("meta", "`KEY=VALUE` with metadata of the service; may be repeated", func(text string) error {
-				key, value, err := pair(text)
+				key, value, err := parsePair(text)
 				if s.Meta == nil {
 					s.Meta = map[string]string{}
 				}
@@ -47,14 +47,14 @@ func servicesRegisterCommand() command {
 			})
 			f.Func("tagged-address", "`NAME=ADDRESS:PORT` of a tagged address, such as wan; may be repeated",
 				func(text string) error {
-					name, value, err := pair(text)
+					name, value, err := parsePair(text)
 					if err != nil {
 						return err
 					}
 					if s.TaggedAddresses == nil {
 						s.TaggedAddresses = map[string]api.ServiceAddress{}
 					}
-					s.TaggedAddresses[name], err = serviceAddress(value)
+					s.TaggedAddresses[name], err = parseServiceAddress(value)
 					return err
 				})
 			return func(files []string) error {
@@ -64,7 +64,7 @@ func servicesRegisterCommand() command {
 				services := []api.ServiceDefinition{s}
 				if len(files) > 0 {
 					var err error
-					if services, err = definitions(files); err != nil {
+					if services, err = loadServiceDefinitions(files); err != nil {
 						return err
 					}
 				} else if s.Name == "" {
@@ -90,7 +90,7 @@ func servicesDeregisterCommand() command {
 				services := []api.ServiceDefinition{{ID: *id}}
 				if len(files) > 0 {
 					var err error
-					if services, err = definitions(files); err != nil {
+					if services, err = loadServiceDefinitions(files); err != nil {
 						return err
 					}
 				}
@@ -100,8 +100,8 @@ func servicesDeregisterCommand() command {
 	}
 }
 
-// pair splits KEY=VALUE.
-func pair(text string) (key, value string, err error) {
+// parsePair splits KEY=VALUE.
+func parsePair(text string) (key, value string, err error) {
 	key, value, ok := strings.Cut(text, "=")
 	if !ok || key == "" {
 		return key, value, fmt.Errorf("%q is not KEY=VALUE", text)
@@ -109,8 +109,8 @@ func pair(text string) (key, value string, err error) {
 	return key, value, nil
 }
 
-// serviceAddress reads ADDRESS:PORT, or ADDRESS alone.
-func serviceAddress(text string) (api.ServiceAddress, error) {
+// parseServiceAddress reads ADDRESS:PORT, or ADDRESS alone.
+func parseServiceAddress(text string) (api.ServiceAddress, error) {
 	address, port, err := net.SplitHostPort(text)
 	if err != nil {
 		return api.ServiceAddress{Address: text}, nil // without a port
@@ -151,8 +151,8 @@ func (c *call) deregister(services []api.ServiceDefinition) error {
 	return nil
 }
 
-// definitions reads the services defined in files and directories, in their order.
-func definitions(names []string) ([]api.ServiceDefinition, error) {
+// loadServiceDefinitions reads the services defined in files and directories, in their order.
+func loadServiceDefinitions(names []string) ([]api.ServiceDefinition, error) {
 	services, err := config.LoadServices(names)
 	if err != nil {
 		return nil, fmt.Errorf("reading definitions: %w", err)

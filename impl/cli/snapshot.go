@@ -42,7 +42,8 @@ func backupCommands() map[string]command {
 	}
 }
 
-// failf prints an error exactly as Consul's command does, without a prefix.
+// failf prints an error without the prefix "Error! ", as some of Consul's commands do, and returns
+// exit status 1.
 func (c *call) failf(format string, args ...any) error {
 	fmt.Fprintf(c.Stderr, format+"\n", args...)
 	return status(1)
@@ -100,7 +101,7 @@ func (c *call) saveSnapshot(name, fields string) error {
 	var index uint64
 	p := c.startProgress("Saving the snapshot", 0)
 	err = snapshot.SaveFile(name, func(file io.Writer) error {
-		body, meta, err := client.Snapshot().Save(c.query().WithContext(c.stopped()))
+		body, meta, err := client.Snapshot().Save(c.query().WithContext(c.signalContext()))
 		if err != nil {
 			return err
 		}
@@ -117,7 +118,7 @@ func (c *call) saveSnapshot(name, fields string) error {
 	return err
 }
 
-// appendToName inserts facts about the agent before the extension of a file name.
+// appendToName inserts the values of the -append-filename fields before the extension of a file name.
 func (c *call) appendToName(client *capi.Client, name string, fields []string) (string, error) {
 	var self api.AgentSelf
 	if _, err := client.Raw().Query("/v1/agent/self", &self, nil); err != nil {
@@ -166,7 +167,7 @@ func snapshotRestoreCommand() command {
 }
 
 func (c *call) restoreFile(file *os.File, grace time.Duration) error {
-	content, err := io.ReadAll(file) // it is needed twice, and may be a pipe
+	content, err := io.ReadAll(file) // read twice below, and a pipe cannot be rewound
 	if err != nil {
 		return err
 	}
@@ -178,7 +179,7 @@ func (c *call) restoreFile(file *os.File, grace time.Duration) error {
 	return c.upload(content, grace)
 }
 
-// upload restores an archive.
+// upload sends a snapshot archive to the cluster, which restores it.
 func (c *call) upload(content []byte, grace time.Duration) error {
 	client, err := c.client()
 	if err != nil {

@@ -64,7 +64,7 @@ func (c *call) compare(source, target *snapshot.Snapshot, all bool) error {
 	}
 	differences := want.Compare(got)
 	lost := 0
-	w := columns(c.Stdout, 2)
+	w := newTable(c.Stdout, 2)
 	fmt.Fprintln(w, "Kind\tIn source\tMissing\tDifferent\tVolatile\tAdded")
 	for _, d := range differences {
 		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\n", d.Kind, d.Total, len(d.Missing), len(d.Different), len(d.Volatile), len(d.Added))

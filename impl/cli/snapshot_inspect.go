@@ -108,7 +108,7 @@ func (c *call) inspectSnapshot(file *os.File, o inspectOptions) error {
 		encoder.SetIndent("", "   ")
 		return encoder.Encode(in)
 	}
-	w := columns(c.Stdout, 6)
+	w := newTable(c.Stdout, 6)
 	fmt.Fprintf(w, " ID\t%s\n Size\t%d\n Index\t%d\n Term\t%d\n Version\t%d\n", printable(m.ID), m.Size, m.Index, m.Term, m.Version)
 	printSizes(w, "Type", in.Stats)
 	if o.depth > 0 {

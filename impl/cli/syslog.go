@@ -14,16 +14,16 @@ import (
 	"tribune/impl/system"
 )
 
-// sysLog writes log lines to syslog (RFC 3164), and to another writer first.
+// sysLog writes each log line to the console and then to syslog (RFC 3164).
 type sysLog struct {
 	console  io.Writer
 	conn     net.Conn
 	facility int
-	tag      string // the program
+	tag      string // name of the program
 }
 
-// openSyslog connects to the first available syslog socket. The error is about the first
-// socket, the usual one.
+// openSyslog connects to the first available syslog socket. If none is available, it returns the
+// error for the first, which is the usual path.
 func openSyslog(sockets []string, facility int, tag string, console io.Writer) (*sysLog, error) {
 	var first error
 	for _, socket := range sockets {
@@ -39,7 +39,7 @@ func openSyslog(sockets []string, facility int, tag string, console io.Writer) (
 // syslogSockets returns the usual paths of the socket on Linux, BSD and macOS.
 func syslogSockets() []string { return []string{"/dev/log", "/var/run/log", "/var/run/syslog"} }
 
-// Write implements io.Writer. The other writer receives everything, even if syslog does not.
+// Write implements io.Writer. The console receives everything, even if syslog does not.
 func (s *sysLog) Write(line []byte) (int, error) {
 	n, err := s.console.Write(line)
 	severity, text := severityOf(strings.TrimSpace(string(line)))
@@ -48,8 +48,8 @@ func (s *sysLog) Write(line []byte) (int, error) {
 	return n, errors.Join(err, syslogErr)
 }
 
-// severityOf returns the severity of a log line, and the line without its time and level. Lines in
-// JSON stay as they are.
+// severityOf returns the syslog severity of a log line, and the line without its time and level. JSON
+// lines are returned unchanged, with severity info.
 func severityOf(line string) (severity int, text string) {
 	const info = 6 // the default severity
 	if strings.HasPrefix(line, "{") {

@@ -32,7 +32,7 @@ func securityCommands() map[string]command {
 
 const maxValidityDays = 36500
 
-// validity converts the value of a flag -days.
+// validity converts the value of the -days flag to a duration.
 func validity(days int) (time.Duration, error) {
 	if days < 1 || days > maxValidityDays {
 		return 0, fmt.Errorf("-days: %d is not between 1 and %d", days, maxValidityDays)

@@ -16,7 +16,7 @@ import (
 // reports Consul's version in place of its own.
 const consulName = "consul"
 
-// name returns the name by which the program was called.
+// name returns "consul" if the program was invoked under that name, and "tribune" otherwise.
 func (e Env) name() string {
 	name := path.Base(strings.ReplaceAll(e.Program, `\`, "/"))
 	if strings.TrimSuffix(strings.ToLower(name), ".exe") == consulName {
@@ -25,9 +25,9 @@ func (e Env) name() string {
 	return "tribune"
 }
 
-// product returns the two lines about versions: first the program's, then Consul's, or the reverse
-// if the program is called consul.
-func (e Env) product() (first, other string) {
+// versionLines returns "Tribune vX" and "Consul vY", in reverse order if the program was invoked as
+// consul.
+func (e Env) versionLines() (first, other string) {
 	first = "Tribune v" + agent.Version
 	other = "Consul v" + api.ConsulVersion
 	if e.name() == consulName {
@@ -56,7 +56,7 @@ func versionCommand() command {
 }
 
 func (c *call) version(format string) error {
-	first, other := c.product()
+	first, other := c.versionLines()
 	switch format {
 	case "pretty":
 		_, err := fmt.Fprintf(c.Stdout,

@@ -51,8 +51,8 @@ func (r *bodyRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// createSession creates a session with a TTL. A session belongs to a node of its own datacenter, so
-// one in another datacenter is assigned to a server there, and depends on its TTL alone.
+// createSession creates a session with a TTL. A session must belong to a node in the datacenter that
+// stores it, so with a remote -datacenter the session is bound to a server there, without health checks.
 func (c *call) createSession(client *capi.Client, s *capi.SessionEntry) (string, error) {
 	create := client.Session().Create
 	if dc := c.config().Datacenter; dc != "" {

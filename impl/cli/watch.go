@@ -106,7 +106,7 @@ func (c *call) watch(settings map[string]any, handler []string) error {
 	err = query.Follow(ctx, *c.config(), watch.Seen{}, slog.New(logging.Handler(c.Stderr, slog.LevelInfo)),
 		func(change watch.Change) error {
 			if w == nil {
-				return c.show(change)
+				return c.printChange(change)
 			}
 			err := w.Handle(ctx, change, system.Command{Stdout: c.Stdout, Stderr: c.Stderr, Hurry: forceCtx.Done(),
 				Terminal: true})
@@ -124,8 +124,8 @@ func (c *call) watch(settings map[string]any, handler []string) error {
 // errShown ends a watch after its first result.
 var errShown = errors.New("shown")
 
-// show prints a change for the user.
-func (c *call) show(change watch.Change) error {
+// printChange prints a change as indented JSON and returns errShown, which ends the watch.
+func (c *call) printChange(change watch.Change) error {
 	var b bytes.Buffer
 	if err := json.Indent(&b, change.Data, "", "    "); err != nil {
 		return err
