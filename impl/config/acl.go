@@ -116,7 +116,7 @@ func aclSettings() []setting {
 	return all
 }
 
-// completeACL applies the old keys.
+// completeACL copies the values of deprecated ACL keys to their current settings, and adds warnings.
 func (c *Config) completeACL() {
 	if dc := c.oldACL.datacenter; dc != "" {
 		c.Primary = cmp.Or(c.Primary, dc)

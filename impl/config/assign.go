@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// assign sets a setting from text.
+// assign parses text and stores it in target, a pointer to a setting's field. It appends to a list or map.
 func assign(target any, text string) (err error) {
 	switch t := target.(type) {
 	case *string:
@@ -67,7 +67,7 @@ func isMap(target any) bool {
 	return false
 }
 
-// assignMap adds the content of objects to a map.
+// assignMap adds the entries of v, an object or a list of objects, to the map that target points to.
 func assignMap(target, v any) error {
 	objects := objectsIn(v)
 	if objects == nil {

@@ -1,12 +1,12 @@
-// Package config is the agent's configuration: one struct, and one table with the key in files, the
-// flag, the default and the purpose of each setting. Names, defaults and the order of sources are
-// Consul's (Consul documentation: Agent Configuration): defaults, then files in the given order,
-// then flags. Lists are joined, flags first.
+// Package config is the agent's configuration: the struct Config, its defaults, and a table with the
+// file key, flag and description of each setting. Names, defaults and precedence are Consul's (Consul
+// documentation: Agent Configuration): files override defaults, in the given order, then flags override
+// files, and -hcl fragments override both. Lists are concatenated instead, with the items of flags first.
 //
-//   - config.go has the struct; settings.go the table; keys.go a second table, of Consul's
-//     keys that Tribune does not have.
-//   - load.go reads flags and files; merge.go applies a file's settings, with assign.go;
-//     lines.go finds the line numbers of keys.
+//   - config.go has the struct and the defaults; settings.go has the table; keys.go lists
+//     Consul's keys that Tribune does not implement.
+//   - load.go reads flags and files; merge.go applies a file's settings; assign.go parses
+//     their values; lines.go finds the line numbers of keys.
 //   - validate.go checks settings; expand.go replaces templates and names by addresses.
 //   - Files such as acl.go, security.go and wan.go hold the settings of one feature each.
 package config
@@ -23,7 +23,7 @@ import (
 type Config struct {
 	NodeName     string
 	NodeID       string
-	RandomNodeID bool // for a new ID; false: derive it from the machine's ID
+	RandomNodeID bool // generate a new node ID randomly instead of deriving it from the machine ID
 	Datacenter   string
 	Primary      string // datacenter that owns policies, roles and global tokens; empty: this one
 	DataDir      string
@@ -44,7 +44,7 @@ type Config struct {
 	Addresses     Addresses
 	UnixSocket    system.Owner // owner and mode of the Unix sockets
 	Ports         Ports
-	PIDFile       string // written while the agent runs; empty: none
+	PIDFile       string // file that holds the process ID while the agent runs; empty: none
 
 	Join  Join
 	Leave Leave
@@ -118,15 +118,15 @@ type LogFile struct {
 
 // RPC limits a client agent's requests to servers.
 type RPC struct {
-	Rate    float64 // requests per second; 0 or less: unlimited
-	Burst   int
-	Timeout time.Duration // for responses, except to blocking queries
+	Rate    float64       // requests per second; 0 or less: unlimited
+	Burst   int           // burst size for Rate
+	Timeout time.Duration // timeout of an RPC, not counting the wait time of a blocking query
 }
 
 // PortLimits limits the connections to the server port.
 type PortLimits struct {
-	ConnsPerPeer int
-	Handshake    time.Duration
+	ConnsPerPeer int           // maximum connections from one IP address; Load turns 0 into math.MaxInt
+	Handshake    time.Duration // time that a new connection has to complete its handshake
 }
 
 // Requests limits the requests to a server, in requests per second; less than 0: unlimited.
@@ -137,11 +137,11 @@ type Requests struct {
 
 // Autopilot holds the settings for the leader's management of the raft group.
 type Autopilot struct {
-	CleanupDead   bool // remove failed servers if the group keeps its quorum
-	LastContact   time.Duration
-	MaxTrailing   int
-	MinQuorum     int
-	Stabilization time.Duration
+	CleanupDead   bool          // remove failed servers if the group keeps its quorum
+	LastContact   time.Duration // longest time that a healthy server may be out of contact with the leader
+	MaxTrailing   int           // most log entries by which a healthy server may lag
+	MinQuorum     int           // number of voters below which failed servers are not removed
+	Stabilization time.Duration // how long a new server must be healthy to become a voter
 }
 
 // Gossip holds the networks that may join the pool, and the timing of gossip.
@@ -167,8 +167,8 @@ type Tagged struct {
 	More                            map[string]string // further addresses, by name
 }
 
-// Addresses are the addresses of HTTP and DNS, if they differ from the client address. Each may be
-// a list, separated by spaces; HTTP's may have Unix sockets, unix:///PATH.
+// Addresses override ClientAddr for HTTP, HTTPS and DNS. Each is a space-separated list; the list for
+// HTTP may include Unix sockets, written unix:///PATH.
 type Addresses struct {
 	HTTP, DNS string
 	HTTPS     string
@@ -176,7 +176,7 @@ type Addresses struct {
 
 // Ports are the numbers of the agent's ports.
 type Ports struct {
-	HTTP, DNS, Server, SerfLAN int // -1: disabled, for HTTP and DNS
+	HTTP, DNS, Server, SerfLAN int // -1 disables HTTP or DNS
 	HTTPS                      int // 0 or less: disabled
 }
 
@@ -184,7 +184,7 @@ type Ports struct {
 type Join struct {
 	Retry    []string // addresses to try until one responds
 	Interval time.Duration
-	Max      int  // attempts; 0: unlimited
+	Max      int  // maximum number of attempts; 0: unlimited
 	Again    bool // rejoin the previous members even after leaving the cluster
 }
 
@@ -196,11 +196,11 @@ type Leave struct {
 
 // Probing holds the settings of health checks.
 type Probing struct {
-	Scripts        bool // allow all script checks, including those registered through the API
-	LocalScripts   bool // allow script checks that are defined in files
-	OutputInterval time.Duration
-	OutputMaxSize  int  // bytes
-	DiscardOutput  bool // keep no output of checks
+	Scripts        bool          // allow all script checks, including those registered through the API
+	LocalScripts   bool          // allow script checks that are defined in files
+	OutputInterval time.Duration // delay before new output reaches the catalog if the check's status is unchanged
+	OutputMaxSize  int           // maximum size of a check's output, in bytes
+	DiscardOutput  bool          // keep no output of checks
 }
 
 // HTTP holds the settings of the HTTP API.
@@ -208,7 +208,7 @@ type HTTP struct {
 	Headers   map[string]string // added to all responses
 	Blocked   []string          // prefixes of blocked paths
 	Writers   []string          // networks from which clients may write; empty allows all
-	MaxHeader int               // bytes of a request's header; 0: 1 MiB
+	MaxHeader int               // maximum size of a request's header, in bytes; 0: 1 MiB
 	Cache     bool              // reads may be served from the agent's cache
 	MaxStale  time.Duration     // staleness allowed for catalog reads without a consistency mode; 0: none
 	Profiles  bool              // serve net/http/pprof
@@ -218,17 +218,17 @@ type HTTP struct {
 	AnyCharacter bool // accept unprintable characters in paths
 	MergeSlashes bool // redirect repeated slashes within keys and IDs too
 
-	MaxConns       int  // per client address; 0 or less: no limit
+	MaxConns       int  // maximum connections per client address; 0 or less: no limit
 	MaxTxnLen      int  // largest transaction, in bytes
-	ExemptLoopback bool // clients on this machine have no limit
+	ExemptLoopback bool // MaxConns does not apply to loopback clients
 }
 
 // Raft holds the settings of consensus.
 type Raft struct {
-	Multiplier        int
-	SnapshotThreshold int
-	SnapshotInterval  time.Duration
-	TrailingLogs      int
+	Multiplier        int           // scales raft's timeouts; 1 to 10
+	SnapshotThreshold int           // number of new log entries after which a snapshot is taken
+	SnapshotInterval  time.Duration // time between checks of SnapshotThreshold
+	TrailingLogs      int           // number of log entries kept behind a snapshot
 }
 
 // Default returns the default configuration.

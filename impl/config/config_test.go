@@ -112,7 +112,7 @@ dns_config {
 	}
 }
 
-func TestDefaultsOfLeaving(t *testing.T) {
+func TestLeaveDefaults(t *testing.T) {
 	for _, c := range []struct {
 		args string
 		want config.Leave
@@ -204,7 +204,7 @@ func TestJSONNullAndListOfObjects(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c.NodeName != "" || c.Ports.HTTP != 5 || c.Ports.Server != 6 || c.Warnings != nil || len(c.DNS.ServiceTTL) != 0 {
-		t.Errorf("configuration = %+v, want nulls ignored, HTTP port 5 and server port 6", c)
+		t.Errorf("configuration after Merge() = %+v, want nulls ignored, HTTP port 5 and server port 6", c)
 	}
 	if got := strings.Join(c.Join.Retry, ","); got != "a" ||
 		!reflect.DeepEqual(c.NodeMeta, map[string]string{"row": "7", "spare": "true"}) {
@@ -243,7 +243,7 @@ func TestConsulDefaults(t *testing.T) {
 		config.Leave{SkipOnInterrupt: true}, config.Raft{Multiplier: 5, SnapshotThreshold: 16384,
 			SnapshotInterval: 30 * time.Second, TrailingLogs: 10240}, 524288, true}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("defaults = %v, want %v", got, want)
+		t.Errorf("fields of Default() = %v, want %v", got, want)
 	}
 }
 
@@ -262,7 +262,7 @@ func TestTimesLimitsAndLogFile(t *testing.T) {
 		config.LogFile{Name: "/var/log/", Bytes: 1000, Age: time.Hour, Others: 3}, true,
 		9 * time.Hour, 20 * time.Second, config.RPC{Rate: 2.5, Burst: 7, Timeout: 9 * time.Second}, 600000, false}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("settings = %+v, want %+v", got, want)
+		t.Errorf("loaded settings = %+v, want %+v", got, want)
 	}
 }
 
@@ -291,10 +291,10 @@ func addressTemplates(t *testing.T) {
 		t.Errorf("expanded configuration = %+v, want the machine's addresses in place of the templates", expanded)
 	}
 	if got := strings.Join(expanded.Join.Retry, ","); got != "10.0.0.7:8301,b,10.0.0.7,10.0.0.9" {
-		t.Errorf("retry_join = %s, want 10.0.0.7:8301,b,10.0.0.7,10.0.0.9", got)
+		t.Errorf("Join.Retry after Expand() = %s, want 10.0.0.7:8301,b,10.0.0.7,10.0.0.9", got)
 	}
 	if got := strings.Join(expanded.DNS.Recursors, ","); got != "10.0.0.1,10.0.0.7,10.0.0.7:54" {
-		t.Errorf("Recursors = %s, want 10.0.0.1,10.0.0.7,10.0.0.7:54", got)
+		t.Errorf("DNS.Recursors after Expand() = %s, want 10.0.0.1,10.0.0.7,10.0.0.7:54", got)
 	}
 	if given[0] != "{{ GetPrivateIP }}:8301" || recursors[1] != "{{ GetPrivateIP }} {{ GetPrivateIP }}:54" {
 		t.Errorf("after Expand of a copy, the original has %q, %q; want its templates unchanged", given, recursors)
@@ -373,7 +373,7 @@ datacenter: "a b" may hold only letters, 0-9, _ and -
 service "mail": Missing service name
 encrypt: illegal base64 data at input byte 0; create a key with: tribune keygen`
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("errors of the configuration (-want +got):\n%s", diff)
+		t.Errorf("load() errors (-want +got):\n%s", diff)
 	}
 }
 

@@ -13,10 +13,10 @@ import (
 	"tribune/impl/system"
 )
 
-// Expand replaces templates and the names of recursors by the machine's current addresses, and
-// checks the result. A template may expand to several list items. If the name of a recursor does not
+// Expand replaces address templates by the machine's current addresses, resolves the host names of
+// recursors, and validates the result. A template may expand to several list items. If the name of a recursor does not
 // resolve, the recursor is skipped with a warning: other hosts may need this agent to resolve names,
-// so it must start.
+// so it must start regardless.
 func (c *Config) Expand() error {
 	var errs []error
 	for _, a := range c.addresses() {

@@ -11,7 +11,7 @@ import (
 // InitialTokens are the secrets of tokens that are created together with the initial management token,
 // so that a new cluster works without a manual step.
 type InitialTokens struct {
-	Agents map[string]string // by node, or AnyNode
+	Agents map[string]string // agent token secrets, keyed by node name or AnyNode
 	DNS    string
 }
 

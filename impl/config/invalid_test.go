@@ -7,14 +7,14 @@ import (
 	"tribune/impl/config"
 )
 
-// invalid is an invalid configuration with its error message.
-type invalid struct {
+// invalidCase is an invalid command line with the expected part of its error message.
+type invalidCase struct {
 	name string
 	args []string
 	want string
 }
 
-func (n invalid) check(t *testing.T) {
+func (n invalidCase) check(t *testing.T) {
 	t.Run(n.name, func(t *testing.T) {
 		args := n.args
 		if n.args[0] == "-config-file" {
@@ -28,7 +28,7 @@ func (n invalid) check(t *testing.T) {
 }
 
 func TestInvalidSettings(t *testing.T) {
-	for _, n := range []invalid{
+	for _, n := range []invalidCase{
 		{"no datacenter", []string{"-server", "-data-dir", "/d", "-datacenter", ""}, `datacenter: "" may hold only`},
 		{"a cluster of -dev servers", []string{"-dev", "-bootstrap-expect", "3"}, "a -dev server runs without peers"},
 		{"a node ID that is not a UUID", []string{"-dev", "-node-id", "n1"}, `node_id: "n1" is not a UUID`},
@@ -86,7 +86,7 @@ func TestInvalidSettings(t *testing.T) {
 }
 
 func TestInvalidNumbers(t *testing.T) {
-	for _, n := range []invalid{
+	for _, n := range []invalidCase{
 		{"a rate of NaN", []string{"-data-dir", "/d", "-hcl", `limits { rpc_rate = "NaN" }`},
 			`limits.rpc_rate: "NaN" is not a number`},
 		{"a query time that is too short", []string{"-data-dir", "/d", "-default-query-time", "1us"},
@@ -116,7 +116,7 @@ func TestInvalidNumbers(t *testing.T) {
 }
 
 func TestErrorsNameFileAndLine(t *testing.T) {
-	for _, n := range []invalid{
+	for _, n := range []invalidCase{
 		{"a check with an unknown key",
 			[]string{"-config-file", file(t, "x.hcl", "server = true\ncheck {\n  name = \"a\"\n  htp = \"b\"\n}")},
 			`x.hcl: line 4: check "a": unknown key "htp" (did you mean "http"?)`},

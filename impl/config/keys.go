@@ -17,7 +17,7 @@ const (
 	refused  treatment = "refused"   // ignoring the key would lose data or protection
 )
 
-// key is a row of the table of such foreign keys.
+// key is a row of the table of foreign keys: Consul's keys that Tribune does not implement.
 type key struct {
 	names     string // dotted, separated by spaces; * stands for any text, including dots
 	treatment treatment
@@ -26,9 +26,9 @@ type key struct {
 
 const noAutoConfig = "auto_config is not supported: use auto_encrypt, and give the agent its gossip key and token"
 
-// keys lists the Consul keys that are not Tribune settings (Consul documentation: Agent
+// foreignKeys lists the Consul keys that are not Tribune settings (Consul documentation: Agent
 // Configuration). The first match wins.
-func keys() []key {
+func foreignKeys() []key {
 	return []key{
 		{"acl.disabled_ttl acl_enforce_version_8", accepted, "Consul ignores it, too"},
 		{"acl.msp_disable_bootstrap acl.tokens.managed_service_provider", noEffect, "belongs to Consul Enterprise"},
@@ -71,9 +71,9 @@ func keys() []key {
 	}
 }
 
-// find returns the table's row for a lower-case key, and the matching pattern.
-func find(name string) (k key, pattern string) {
-	for _, k := range keys() {
+// findForeignKey returns the table's row for a lower-case key, and the matching pattern.
+func findForeignKey(name string) (k key, pattern string) {
+	for _, k := range foreignKeys() {
 		for _, pattern := range strings.Fields(k.names) {
 			if matches, _ := path.Match(pattern, name); matches { // the patterns are valid
 				return k, pattern
@@ -83,16 +83,16 @@ func find(name string) (k key, pattern string) {
 	return key{}, ""
 }
 
-// hasWildcard reports whether the table has a pattern for all keys of an object.
+// hasWildcard reports whether the table has a pattern that matches every key of an object, such as "cache.*".
 func hasWildcard(object string) bool {
-	_, pattern := find(object + ".")
+	_, pattern := findForeignKey(object + ".")
 	return pattern != ""
 }
 
 // foreign reports whether name is a Consul key that is not a Tribune setting, and applies its
 // treatment. A value that disables the feature is never refused.
 func (c *Config) foreign(name string, value any) (known bool, err error) {
-	k, pattern := find(name)
+	k, pattern := findForeignKey(name)
 	switch {
 	case pattern == "" || isDisabled(value):
 	case k.treatment == refused:

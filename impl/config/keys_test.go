@@ -9,7 +9,7 @@ import (
 
 func TestEachKeyIsInOneTable(t *testing.T) {
 	for _, s := range settings() {
-		if k, pattern := find(s.key); pattern != "" && !strings.Contains(pattern, "*") {
+		if k, pattern := findForeignKey(s.key); pattern != "" && !strings.Contains(pattern, "*") {
 			t.Errorf("%s is a setting, but the table of foreign keys also lists it as %q", s.key, k.treatment)
 		}
 	}
@@ -19,8 +19,8 @@ func TestEachKeyIsInOneTable(t *testing.T) {
 		if fs.Lookup(strings.TrimSuffix(name, "=")) != nil {
 			t.Errorf("-%s is both a foreign flag and the flag of a setting", name)
 		}
-		if _, pattern := find(key); pattern == "" {
-			t.Errorf("-%s sets %s, which is unknown", name, key)
+		if _, pattern := findForeignKey(key); pattern == "" {
+			t.Errorf("foreign flag -%s sets %s, want a key in the table of foreign keys", name, key)
 		}
 	}
 }

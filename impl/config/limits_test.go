@@ -38,7 +38,7 @@ func TestLimitAutopilotAndGossipSettings(t *testing.T) {
 		240 * time.Hour,
 	}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("settings =\n%+v\nwant\n%+v", got, want)
+		t.Errorf("loaded settings =\n%+v\nwant\n%+v", got, want)
 	}
 	for text, want := range map[string]string{
 		`limits { request_limits { mode = "strict" } }`: `limits.request_limits.mode: "strict" is none of`,

@@ -15,8 +15,8 @@ import (
 )
 
 // lines maps a value's path to its line in a file. A path consists of lower-case keys and list
-// indexes. The first index is left out, since an object stands for a list of one in HCL and in
-// JSON.
+// indexes. Index 0 is omitted, because in both HCL and JSON a single object is equivalent to a
+// list of one.
 type lines map[string]int
 
 // maxPathKey truncates the keys of lines, so that their total size is linear in the size of a file.
@@ -27,7 +27,7 @@ func pathKey(path []string) string {
 	for _, p := range path[:min(len(path), hclfile.MaxDepth)] {
 		if p != "0" && b.Len() < maxPathKey {
 			b.WriteString(strings.ToLower(p[:min(len(p), maxPathKey)]))
-			b.WriteByte('\n') // no key contains it
+			b.WriteByte('\n') // separator; keys contain no newline
 		}
 	}
 	return b.String()
@@ -48,7 +48,7 @@ func lineOf(text []byte, offset int64) int {
 	return 1 + bytes.Count(text[:min(int(offset), len(text))], []byte("\n"))
 }
 
-// jsonLines finds the keys in valid JSON.
+// jsonLines returns the line of each key in text, which must be valid JSON.
 func jsonLines(text []byte) lines {
 	l := lines{}
 	d := json.NewDecoder(bytes.NewReader(text))
@@ -62,7 +62,7 @@ func jsonLines(text []byte) lines {
 		if _, nested := open.(json.Delim); !nested {
 			return true
 		}
-		path = slices.Grow(path, 1) // once for all elements
+		path = slices.Grow(path, 1) // so that the appends below share one allocation
 		for i := 0; d.More(); i++ {
 			inner := append(path, strconv.Itoa(i))
 			if open == json.Delim('{') {
@@ -86,14 +86,14 @@ func jsonLines(text []byte) lines {
 	return l
 }
 
-// hclLines finds the keys in valid HCL.
+// hclLines returns the line of each key in a parsed HCL file.
 func hclLines(file *ast.File) lines {
 	l := lines{}
 	var walk func(path []string, n ast.Node)
 	walk = func(path []string, n ast.Node) {
 		switch n := n.(type) {
 		case *ast.ObjectList:
-			count := map[string]int{} // of blocks with the same key
+			count := map[string]int{} // number of blocks seen for each key
 			for _, item := range n.Items {
 				inner := path
 				for _, k := range item.Keys {

@@ -39,11 +39,11 @@ func ParseLevel(name string) (slog.Level, bool) {
 
 // commandLine holds the arguments of a command line.
 type commandLine struct {
-	files     []string // and directories
-	fragments []string // HCL
-	format    string   // of the files; empty: by their extensions
-	lists     []func(*Config) error
-	flags     []func(*Config) error
+	files     []string              // -config-file and -config-dir, in order
+	fragments []string              // -hcl
+	format    string                // -config-format; if empty, each file's extension decides
+	lists     []func(*Config) error // setters of list flags, applied before the files
+	flags     []func(*Config) error // setters of the other flags, applied after the files
 	dev       bool
 }
 
@@ -117,8 +117,8 @@ func Load(args []string) (*Config, error) {
 	return c, nil
 }
 
-// unreadableError is an error that leaves all settings of a file unknown: settings that seem to be missing
-// may be in that file.
+// unreadableError means that a file could not be read or parsed at all. Load then skips validation,
+// because settings that seem to be missing may be in that file.
 type unreadableError struct{ error }
 
 func (u unreadableError) Unwrap() error { return u.error }
@@ -149,7 +149,7 @@ func (c *Config) complete() {
 	if c.Dev && !c.Server && !c.given["bootstrap"] {
 		c.Bootstrap = false
 	}
-	if c.Bootstrap && c.BootstrapExpect == 1 { // both mean the same
+	if c.Bootstrap && c.BootstrapExpect == 1 { // the two settings are equivalent
 		c.BootstrapExpect = 0
 	}
 	for key, port := range map[string]*int{"ports.http": &c.Ports.HTTP, "ports.dns": &c.Ports.DNS} {
@@ -193,7 +193,8 @@ func (c *Config) Files() (loaded, current string, err error) {
 	return c.loadedDigest, current, err
 }
 
-// reloadable lists the settings, besides definitions, that a running agent can change.
+// reloadable lists the settings, besides definitions, that a running agent can change. An entry that
+// ends in a dot is a prefix.
 var reloadable = []string{"log_level", "node_meta", "discard_check_output", "recursors", "dns_config.",
 	"limits.http_max_conns_per_client", "limits.http_exempt_loopback", "limits.rpc_rate", "limits.rpc_max_burst",
 	"limits.request_limits.",

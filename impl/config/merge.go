@@ -89,7 +89,7 @@ func parse(data []byte, isJSON bool) (map[string]any, lines, error) {
 	return tree, jsonLines(plain), nil
 }
 
-// withNumbers replaces JSON's numbers by Go's, in place. Whole numbers remain whole even if written
+// withNumbers replaces each json.Number by an int or float64, in place. Whole numbers become ints even if written
 // as 80.0 or 1e3.
 func withNumbers(v any) any {
 	switch v := v.(type) {
@@ -135,8 +135,8 @@ func (m *merger) fail(path []string, err error) {
 	m.errs = append(m.errs, lineError{m.lines.of(path), err})
 }
 
-// object applies the settings of an object. The prefix is its key with a dot, in lower case: keys
-// ignore case, except those of a setting that is a map.
+// object applies the settings of an object. prefix is the object's lower-case key followed by a dot,
+// or empty at the top level. Keys are case-insensitive, except inside a setting that is a map.
 func (m *merger) object(prefix string, path []string, tree map[string]any) {
 	for _, spelled := range sortedKeys(tree) {
 		if len(m.errs) >= maxErrors {
@@ -240,7 +240,7 @@ func (m *merger) keysUnder(prefix string) []string {
 	for name := range m.settings {
 		names = append(names, name)
 	}
-	for _, k := range keys() {
+	for _, k := range foreignKeys() {
 		names = append(names, strings.Fields(k.names)...)
 	}
 	var found []string
@@ -254,8 +254,8 @@ func (m *merger) keysUnder(prefix string) []string {
 	return found
 }
 
-// objectsIn returns an object, or the objects of a list that holds nothing else and may be empty;
-// nil for any other value.
+// objectsIn returns v as a list of objects if it is an object, or a possibly empty list of only
+// objects. For any other value it returns nil.
 func objectsIn(v any) []map[string]any {
 	switch v := v.(type) {
 	case map[string]any:

@@ -28,8 +28,8 @@ type TLS struct {
 	ForChecks   bool // health checks use the certificates of InternalRPC
 }
 
-// sharedTLS holds tls.defaults and the old keys. Validate copies them into the keys of the two
-// endpoints that no file has set.
+// sharedTLS holds tls.defaults and the deprecated top-level TLS keys. inheritTLS copies them into
+// each setting of TLS.InternalRPC and TLS.HTTPS that was not set explicitly.
 type sharedTLS struct {
 	defaults, flat         TLSEndpoint
 	verifyRPC, verifyHTTPS bool
@@ -147,7 +147,7 @@ func (c *Config) inheritTLS() {
 	for block, oldSuffix := range map[string]string{"tls.internal_rpc.": "_rpc", "tls.https.": "_https"} {
 		for _, k := range tlsKeys() {
 			if k.name == "ca_file" && c.given[block+"ca_path"] {
-				continue // an inherited file would hide the endpoint's own authorities
+				continue // an inherited ca_file would take precedence over the endpoint's ca_path
 			}
 			sources := []string{block + k.name, k.name + oldSuffix, "tls.defaults." + k.name, k.name}
 			i := slices.IndexFunc(sources, func(key string) bool { return c.given[key] })
@@ -158,8 +158,8 @@ func (c *Config) inheritTLS() {
 	}
 }
 
-// ServesHTTPS reports whether the agent opens the HTTPS port. Test helpers for Consul set the port
-// without a certificate.
+// ServesHTTPS reports whether the agent opens the HTTPS port. That also requires a certificate,
+// because test helpers for Consul set the port without one.
 func (c *Config) ServesHTTPS() bool {
 	return c.Ports.HTTPS > 0 && (c.TLS.HTTPS.CertFile != "" || c.AutoEncrypt.TLS)
 }
@@ -189,7 +189,7 @@ func (c *Config) validateSecurity() error {
 	return errors.Join(errs...)
 }
 
-// redact replaces the error for a value of the wrong type, which repeats the value, if that may be a secret.
+// redact replaces a type error, which quotes the value, by a generic one if key may hold a secret.
 func redact(key string, err error) error {
 	if key == "encrypt" || key == "acl" || strings.HasPrefix(key, "acl.tokens") || strings.HasSuffix(key, "_token") {
 		return errors.New("the value has the wrong type (it is not shown, since it may be a secret)")

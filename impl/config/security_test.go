@@ -24,7 +24,8 @@ func TestTLSInheritance(t *testing.T) {
 		if err != nil {
 			t.Errorf("Load(-hcl %q) failed: %v", tt.hcl, err)
 		} else if c.TLS.InternalRPC != tt.rpc || c.TLS.HTTPS != tt.https {
-			t.Errorf("%s:\n got %+v and %+v\nwant %+v and %+v", tt.hcl, c.TLS.InternalRPC, c.TLS.HTTPS, tt.rpc, tt.https)
+			t.Errorf("Load(-hcl %q): TLS.InternalRPC and TLS.HTTPS:\n got %+v and %+v\nwant %+v and %+v",
+				tt.hcl, c.TLS.InternalRPC, c.TLS.HTTPS, tt.rpc, tt.https)
 		}
 	}
 }
@@ -44,7 +45,7 @@ func TestInvalidSecuritySettings(t *testing.T) {
 	} {
 		_, err := config.Load([]string{"-data-dir", "/d", "-hcl", hcl})
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "PLANTED") {
-			t.Errorf("%s: error = %v, want %q and no secret", hcl, err, want)
+			t.Errorf("Load(-hcl %q): error = %v, want %q and no secret", hcl, err, want)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 // Snapshots holds the settings of a server's scheduled snapshots.
 type Snapshots struct {
 	Interval time.Duration // 0: none are taken
-	Keep     int
-	Path     string // empty: "backups" in the data directory
+	Keep     int           // number of snapshots to retain
+	Path     string        // empty: "backups" in the data directory
 }
 
 func snapshotSettings() []setting {

@@ -64,7 +64,7 @@ func TestErrorsAreLimited(t *testing.T) {
 	} {
 		errs := fault.All(config.Default().Merge([]byte(text), false))
 		if len(errs) != 101 || errs[100].Error() != "too many errors" {
-			t.Errorf("Merge(%.30q) returned %d errors, want 100 and a note", text, len(errs))
+			t.Errorf("Merge(%.30q) returned %d errors, want 100 followed by \"too many errors\"", text, len(errs))
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (c *Config) Validate() error {
 		check(true, "node_meta: %w", err)
 	}
 	errs = append(errs, validateServices(c.Services), c.validateSnapshots(), c.ACL.validate())
-	return errors.Join(append(errs, c.validateAddresses(), c.validateHTTP(), c.UI.validate(), c.validateNumbers(),
+	return errors.Join(append(errs, c.validateAddresses(), c.validateNetworksAndModes(), c.UI.validate(), c.validateNumbers(),
 		c.validateTimes(), c.validateDNS(), c.validateSecurity())...)
 }
 
@@ -110,7 +110,7 @@ func (a address) validate() error {
 		}
 		words[i] = ip.String()
 	}
-	var distinct []string // an address cannot be opened twice
+	var distinct []string // listening twice on one address would fail
 	for _, w := range words {
 		if !slices.Contains(distinct, w) {
 			distinct = append(distinct, w)
@@ -142,8 +142,8 @@ func (c *Config) addresses() []address {
 	}
 }
 
-// validateHTTP checks the allowed networks, the mode of the request limits and the mode of Unix sockets.
-func (c *Config) validateHTTP() error {
+// validateNetworksAndModes checks the allowed networks, the mode of the request limits and the mode of Unix sockets.
+func (c *Config) validateNetworksAndModes() error {
 	var errs []error
 	for _, w := range c.HTTP.Writers {
 		if _, err := netip.ParsePrefix(w); err != nil {

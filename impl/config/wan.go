@@ -10,10 +10,10 @@ import (
 
 // WAN holds the settings for other datacenters.
 type WAN struct {
-	Port      int    // of a server's WAN gossip; 0 or less: the server joins no other datacenter
+	Port      int    // port for a server's WAN gossip; 0 or less: the server joins no other datacenter
 	Bind      string // empty: BindAddr
 	Join      Join
-	Reconnect time.Duration
+	Reconnect time.Duration // time after which a failed server is removed from the WAN pool
 	Gossip    Gossip
 	Translate bool // return the WAN addresses of nodes and services in other datacenters
 }

@@ -5,8 +5,8 @@ import (
 	"math"
 )
 
-// replaceZeros handles the settings for which zero is not a usable value. As in Consul, it stands for
-// the default or for no limit: generated files often spell out every key.
+// replaceZeros handles the settings for which zero is not a usable value. As in Consul, zero means
+// the default or no limit, because generated files often list every key with its zero value.
 func (c *Config) replaceZeros() {
 	d := Default()
 	setDefault(&c.Raft.Multiplier, d.Raft.Multiplier)
