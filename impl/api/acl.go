@@ -33,7 +33,7 @@ type ACLPolicy struct {
 	Description string
 	Rules       string   // HCL or JSON
 	Datacenters []string `json:",omitempty"` // where the policy applies; empty means everywhere
-	Hash        []byte   // of the content; equal in all datacenters
+	Hash        []byte   // hash of the content; equal in all datacenters
 	RaftIndex
 }
 
@@ -124,7 +124,7 @@ type ACLApplyRequest struct {
 	Policy   *ACLPolicy
 	Role     *ACLRole
 	CloneOf  string        // accessor of the token to clone
-	TTL      time.Duration // of a new token; the leader turns it into an expiration time
+	TTL      time.Duration // lifetime of a new token; the leader turns it into an expiration time
 	CAS      uint64        // if not 0, the ModifyIndex that the object must have for an update
 	Relayed  bool          // forwarded by a secondary datacenter
 	WriteOptions
@@ -135,18 +135,18 @@ type ACLApplyResponse struct {
 	Token  *ACLToken
 	Policy *ACLPolicy
 	Role   *ACLRole
-	Index  uint64 // of the write
+	Index  uint64 // raft index of the write
 }
 
 // ACLBootstrapRequest creates the first management token.
 type ACLBootstrapRequest struct {
-	Secret string // empty: a random one
+	Secret string // if empty, a random secret is generated
 	WriteOptions
 }
 
 // ACLRequest reads tokens, policies or roles. Each field that is set narrows the result.
 type ACLRequest struct {
-	ID          string // of a token: its accessor
+	ID          string // object ID; for a token, its accessor ID
 	Name        string
 	PolicyID    string
 	RoleID      string
@@ -182,13 +182,13 @@ type ACLChangesRequest struct {
 	QueryOptions
 }
 
-// ACLChanges describes the objects of one kind.
+// ACLChanges lists all objects of one kind by hash, and the modified ones in full.
 type ACLChanges[Object any] struct {
-	Hashes   map[string][]byte // of all objects, by ID
+	Hashes   map[string][]byte // content hashes of all objects, by ID
 	Modified []Object
 }
 
-// ACLChangesResponse describes one state of the primary datacenter.
+// ACLChangesResponse describes the primary datacenter's ACL objects at a single raft index.
 type ACLChangesResponse struct {
 	Policies ACLChanges[ACLPolicy]
 	Roles    ACLChanges[ACLRole]

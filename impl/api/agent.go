@@ -21,7 +21,7 @@ type Member struct {
 type AgentSelf struct {
 	Config      AgentConfig
 	DebugConfig map[string]any
-	Coord       *Coordinate // in the gossip pool; null without a coordinate
+	Coord       *Coordinate // position in the LAN pool; null if coordinates are disabled
 	Member      Member
 	Stats       map[string]map[string]string
 	Meta        map[string]string
@@ -44,7 +44,7 @@ type AgentConfig struct {
 	NodeID            string
 	Revision          string
 	Server            bool
-	Version           string // of Consul, see ConsulVersion
+	Version           string // always ConsulVersion
 	TribuneVersion    string
 	BuildDate         string
 	// SessionTTLMin is the shortest TTL of a session. Consul no longer returns it here, but Patroni
@@ -57,7 +57,7 @@ type AgentHost struct {
 	Memory *HostMemory
 	CPU    []HostCPU
 	Host   *HostInfo
-	// CollectionTime is the time of the data, in nanoseconds since 1970.
+	// CollectionTime is when the data was collected, in nanoseconds since 1970.
 	CollectionTime int64
 	Errors         []string
 }

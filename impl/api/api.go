@@ -17,16 +17,16 @@ const ConsulVersion = "1.21.4"
 
 // QueryOptions are the parameters of every read (Consul API: Consistency Modes, Blocking Queries).
 type QueryOptions struct {
-	Datacenter string // empty: the agent's own
+	Datacenter string // empty means the agent's datacenter
 	Token      string
 
 	// AllowStale lets any server serve the read from its own state.
 	AllowStale bool
 	// RequireConsistent makes the leader confirm its leadership with a quorum before it responds.
-	// Without this and AllowStale, the leader responds under its lease.
+	// If neither this nor AllowStale is set, the leader responds under its lease.
 	RequireConsistent bool
 	// MaxStaleDuration, when positive, forwards a stale read to the leader if the responding server's
-	// last contact with the leader is longer ago.
+	// last contact with the leader is older than this.
 	MaxStaleDuration time.Duration
 
 	// MinQueryIndex, when not zero, blocks the read until the result's index
@@ -97,7 +97,7 @@ type QueryMeta struct {
 type CacheMeta struct {
 	Used bool          // the cache was used
 	Hit  bool          // the response came from the cache (X-Cache)
-	Age  time.Duration // of the cached response (Age, which is in seconds)
+	Age  time.Duration // age of the cached response (the Age header, in seconds)
 }
 
 // WriteOptions are the parameters of every write.

@@ -44,22 +44,22 @@ type CAKey struct {
 // CAInstallRequest installs a root certificate that signs from now on.
 type CAInstallRequest struct {
 	Root CAKey
-	// After is the index of the root that it replaces, 0 for the first. If another one is active by
-	// then, nothing is changed.
+	// After is the raft index of the root to replace, or 0 for the first root. If a different root is
+	// active when the request is applied, nothing is changed.
 	After uint64
 }
 
 // CASignRequest requests a certificate for a service.
 type CASignRequest struct {
 	Service string
-	CSR     []byte // with the service's public key (RFC 2986, DER)
+	CSR     []byte // certificate signing request with the service's public key (RFC 2986, DER)
 	QueryOptions
 }
 
 // CASignResponse is a certificate for a service.
 type CASignResponse struct {
 	Cert   string // PEM
-	RootID string // of the signing root
+	RootID string // ID of the root that signed Cert
 	Index  uint64 // raft index of the servers' state at the time of signing
 }
 

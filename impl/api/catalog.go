@@ -47,7 +47,7 @@ type NodeService struct {
 	Proxy             *ServiceProxy   `codec:",omitempty"`
 	Connect           *ServiceConnect `codec:",omitempty"`
 	Locality          *Locality       `codec:",omitempty" json:",omitempty"`
-	PeerName          string          `codec:"-"` // of another cluster; always empty
+	PeerName          string          `codec:"-"` // always empty: cluster peering is not supported
 	RaftIndex
 }
 
@@ -76,7 +76,7 @@ const (
 	HealthWarning  = "warning"
 	HealthCritical = "critical"
 
-	HealthMaintenance = "maintenance" // of a service in maintenance mode
+	HealthMaintenance = "maintenance" // aggregated status of a service in maintenance mode
 )
 
 // Reserved names: the check that the leader maintains for every member of the gossip pool, the service
@@ -106,7 +106,7 @@ type HealthCheck struct {
 	Type         string
 	Interval     string
 	Timeout      string
-	ExposedPort  int                   `codec:"-"` // by a proxy of a service mesh; always 0
+	ExposedPort  int                   `codec:"-"` // always 0: only service mesh proxies expose checks
 	Definition   HealthCheckDefinition `bexpr:"-"`
 	CriticalTime CriticalTime          `bexpr:"-" codec:"Spell" json:"-"`
 	RaftIndex
@@ -122,7 +122,7 @@ type RegisterRequest struct {
 	Service         *NodeService
 	Check           *HealthCheck
 	Checks          []HealthCheck
-	SkipNodeUpdate  bool // an existing node keeps its own fields
+	SkipNodeUpdate  bool // do not update the node itself if it exists
 	// KeepMeta keeps the tagged addresses and metadata of an existing node. The leader sets it when
 	// it registers a member, since gossip does not carry them.
 	KeepMeta bool `codec:"KeepMeta" json:"-"`
@@ -193,9 +193,9 @@ type CheckServiceNode struct {
 type CatalogRequest struct {
 	Node     string
 	Service  string
-	State    string            // of a check
-	Tags     []string          // required of an instance
-	NodeMeta map[string]string // required of a node
+	State    string            // check status to select
+	Tags     []string          // tags that an instance must have
+	NodeMeta map[string]string // metadata that a node must have
 	Passing  bool              // all checks of an instance must pass
 	// Effective makes all checks critical on a node whose agent is down.
 	Effective bool
@@ -218,8 +218,8 @@ const (
 // Source is the location for which results are sorted: the nearest by round trip time come first
 // (Consul API: Catalog, ?near).
 type Source struct {
-	Node string // empty: any order
-	IP   string // of the client, empty if unknown
+	Node string // empty means no sorting by distance
+	IP   string // the client's IP address; empty if unknown
 }
 
 // List is the response to a read with any number of results.
@@ -231,7 +231,7 @@ type List[Item any] struct {
 // Rows returns the number of results.
 func (l List[Item]) Rows() int { return len(l.Items) }
 
-// ServicesResponse has the tags of each service by its name.
+// ServicesResponse maps service names to their tags.
 type ServicesResponse struct {
 	Services map[string][]string
 	QueryMeta

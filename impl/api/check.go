@@ -46,7 +46,7 @@ func (d HealthCheckDefinition) Kind() string {
 	return ""
 }
 
-// Duration is a duration. In JSON it is written as text such as "10s", and read from such text or
+// Duration is a time.Duration that is written to JSON as text such as "10s", and read from such text or
 // from a number of nanoseconds.
 type Duration time.Duration
 
@@ -68,22 +68,22 @@ func (d *Duration) UnmarshalJSON(b []byte) error {
 }
 
 // CriticalTime is the time that a check has been critical without interruption. It is recorded for
-// checks with a limit on that time, after which their service is deregistered.
+// checks that set DeregisterCriticalServiceAfter.
 type CriticalTime struct {
-	Since  uint64        // raft index of its start; 0: the check is not critical
-	Lasted time.Duration // as measured by the leaders so far
+	Since  uint64        // raft index at which the check turned critical; 0 if it is not critical
+	Lasted time.Duration // time spent critical so far, summed over successive leaders
 }
 
-// CriticalTimeNote is an update by the leader of a CriticalTime.
+// CriticalTimeNote is the leader's update of one check's CriticalTime.
 type CriticalTimeNote struct {
 	Node         string
 	CheckID      string
-	CriticalTime CriticalTime `codec:"Spell"` // the name in the log of earlier releases
+	CriticalTime CriticalTime `codec:"Spell"` // earlier releases wrote this name to the raft log
 	Over         bool         // the limit is reached: deregister the service
 }
 
-// CriticalTimeRequest commits CriticalTimeNotes. Updates of a CriticalTime that has ended by then have
-// no effect.
+// CriticalTimeRequest commits CriticalTimeNotes. A note has no effect if the critical period that it
+// describes has ended before the request is applied.
 type CriticalTimeRequest struct {
 	Notes []CriticalTimeNote
 }

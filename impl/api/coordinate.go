@@ -18,7 +18,7 @@ type CoordinateBatch struct {
 	Updates []NodeCoordinate
 }
 
-// CoordinateRequest reads the coordinates of a node, or of all.
+// CoordinateRequest reads the coordinates of one node, or of all nodes.
 type CoordinateRequest struct {
 	Node string
 	QueryOptions

@@ -15,7 +15,7 @@ type ServiceDefinition struct {
 	Port              int
 	Ports             []ServicePort `json:",omitempty"`
 	SocketPath        string        `json:",omitempty"`
-	Weights           *Weights      // default: 1 and 1
+	Weights           *Weights      // default: Passing 1, Warning 1
 	EnableTagOverride bool
 	Proxy             *ServiceProxy   `json:",omitempty"`
 	Connect           *ServiceConnect `json:",omitempty"`
@@ -33,7 +33,7 @@ type CheckDefinition struct {
 	Name      string
 	Notes     string
 	ServiceID string
-	Status    string // before the first run; default: critical
+	Status    string // initial status; default: critical
 	Token     string
 
 	ScriptArgs       []string

@@ -1,14 +1,14 @@
 package api
 
-// RawEvent is an event in the form of the gossip pool.
+// RawEvent is an event as the gossip pool transmits it.
 type RawEvent struct {
 	Name    string
 	Payload []byte
 	LTime   uint64 // Lamport time of the pool when it was fired
 }
 
-// UserEvent is an event fired by a user (Consul API: Events). Consul's agents use the codec names
-// to send it to each other.
+// UserEvent is an event fired by a user (Consul API: Events). The codec tags are the field names
+// that Consul's agents use in gossip.
 type UserEvent struct {
 	ID            string
 	Name          string `codec:"n"`
@@ -33,6 +33,6 @@ type EventListRequest struct {
 	Node    string
 	Service string
 	Tag     string
-	Since   uint64 // Lamport time: only events after it
+	Since   uint64 // list only events after this Lamport time
 	QueryOptions
 }

@@ -28,8 +28,8 @@ const (
 type KVApplyRequest struct {
 	Op    KVOp
 	Entry DirEntry
-	// AsOf is used by KVLock. It is the raft index up to which the leader had seen sessions end
-	// when it checked the lock-delay.
+	// AsOf is used by KVLock. The leader's lock-delay check covered the sessions that ended up to
+	// this raft index.
 	AsOf uint64
 	WriteOptions
 }
@@ -49,7 +49,7 @@ type KVRequest struct {
 }
 
 // KVResponse holds the entries found, sorted by key. For a missing key the list is empty and Index
-// is still set. The entries may belong to the store, so callers must not change them.
+// is still set. The entries may be shared with the store, so callers must not change them.
 type KVResponse struct {
 	Entries []*DirEntry
 	QueryMeta

@@ -54,7 +54,7 @@ type Expose struct {
 
 // ServiceConnect describes a service's part in a service mesh.
 type ServiceConnect struct {
-	Native bool `json:",omitempty"` // without a proxy
+	Native bool `json:",omitempty"` // the service joins the mesh itself, without a proxy
 }
 
 // Verbatim is JSON that is kept unchanged.

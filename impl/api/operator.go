@@ -10,7 +10,7 @@ type RaftServer struct {
 	Leader          bool
 	ProtocolVersion string
 	Voter           bool
-	LastIndex       uint64 // of its log; 0: no response
+	LastIndex       uint64 // last index of the server's log; 0 if it did not respond
 }
 
 // RaftConfiguration lists the servers of the raft group.
@@ -31,8 +31,8 @@ type RaftPeerRequest struct {
 // they are stored but have no effect.
 type AutopilotConfig struct {
 	CleanupDeadServers      bool     // remove failed servers from the group, if it keeps its quorum
-	LastContactThreshold    Duration // limit for a healthy server
-	MaxTrailingLogs         uint64   // limit for a healthy server, in entries
+	LastContactThreshold    Duration // longest time that a healthy server may be out of contact
+	MaxTrailingLogs         uint64   // most log entries by which a healthy server may lag
 	MinQuorum               uint     // minimum number of voters in the group
 	ServerStabilizationTime Duration // how long a new server must be healthy to become a voter
 	RedundancyZoneTag       string
@@ -76,7 +76,7 @@ type ServerHealth struct {
 	Voter       bool
 	StableSince time.Time // last change of Healthy, as observed by the leader
 
-	Meta map[string]string `codec:"Meta" json:"-"` // of its node
+	Meta map[string]string `codec:"Meta" json:"-"` // metadata of the server's node
 }
 
 // GroupHealth is the health of the raft group.
@@ -90,8 +90,8 @@ type GroupHealth struct {
 type Usage struct {
 	Services                 int
 	ServiceInstances         int
-	ConnectServiceInstances  map[string]int // of a service mesh, by kind
-	BillableServiceInstances int            // outside a mesh, without the servers themselves
+	ConnectServiceInstances  map[string]int // service mesh instances, by kind
+	BillableServiceInstances int            // all other instances, except the servers' own "consul" service
 	Nodes                    int
 }
 

@@ -55,7 +55,7 @@ type QueryFailoverTarget struct {
 
 // QueryDNS holds the settings for DNS answers.
 type QueryDNS struct {
-	TTL string // a duration such as "10s"; empty: as configured
+	TTL string // a duration such as "10s"; empty means the agent's configured TTL
 }
 
 // QueryOp is the operation of a query command.
@@ -80,29 +80,30 @@ type QueryApplyResponse struct {
 	ID string
 }
 
-// QueryRequest reads the query with an ID, or all.
+// QueryRequest reads the query with the given ID, or all queries if ID is empty.
 type QueryRequest struct {
 	ID string
 	QueryOptions
 }
 
-// QueryExecuteRequest executes a query, or resolves its name only.
+// QueryExecuteRequest executes a query or, with MethodQueryExplain, only resolves its name.
 type QueryExecuteRequest struct {
 	QueryIDOrName string
-	Limit         int    // limit on the instances; 0: none
+	Limit         int    // maximum number of instances; 0 means no limit
 	Connect       bool   // as in ServiceQuery
-	Source        Source // empty: that of the query
+	Source        Source // if empty, the query's Near applies
 	Agent         string // node name of the agent that received the request, for NearAgent
 	Brief         bool   `codec:",omitempty"` // as in CatalogRequest
 	QueryOptions
 }
 
-// QueryResult is the result of a query: the nearest instances first, else in random order.
+// QueryResult is the result of a query. Nodes is sorted by distance if there is a source, and
+// shuffled otherwise.
 type QueryResult struct {
 	Service    string
 	Nodes      []CheckServiceNode
 	DNS        QueryDNS
-	Datacenter string // of the instances
+	Datacenter string // the datacenter in which the instances were found
 	Failovers  int    // number of other datacenters that were queried
 }
 

@@ -36,8 +36,8 @@ type TxnKVOp struct {
 	Session string
 }
 
-// TxnNodeOp is an operation on a node; cas compares with its ModifyIndex, as in the operations
-// below.
+// TxnNodeOp is an operation on a node. The cas verbs compare Node.ModifyIndex; likewise for services
+// and checks.
 type TxnNodeOp struct {
 	Verb string
 	Node Node
