@@ -40,7 +40,7 @@ func TestCrossOriginWrites(t *testing.T) {
 		w := httptest.NewRecorder()
 		tt.rules.Handler(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})).ServeHTTP(w, r)
 		if got := w.Header().Get("Access-Control-Allow-Origin"); w.Code != tt.want || got != tt.wantCORS {
-			t.Errorf("%+v: %s from %q (%s) = %d allowing %q, want %d allowing %q",
+			t.Errorf("%+v: %s from %q (%s) = %d, Access-Control-Allow-Origin %q; want %d, %q",
 				tt.rules, tt.method, tt.origin, tt.site, w.Code, got, tt.want, tt.wantCORS)
 		}
 	}

@@ -41,7 +41,8 @@ func Service(tree map[string]any, from Source) (api.ServiceDefinition, error) {
 			if name == "check" && from == Body { // clients may send an empty check to mean no check
 				checks = slices.DeleteFunc(checks, func(c api.CheckDefinition) bool { return reflect.ValueOf(c).IsZero() })
 			}
-			// The position gives a check its ID. Consul puts "check" first in a body, and last in a file.
+			// A check's default ID depends on its position, so follow Consul's order: "check" comes
+			// before "checks" in a body, and after them in a file.
 			if (name == "check") == (from == Body) {
 				d.Checks = append(checks, d.Checks...)
 			} else {
@@ -104,8 +105,8 @@ func Check(tree map[string]any, from Source) (api.CheckDefinition, error) {
 	return d, m.err()
 }
 
-// InContainer returns the command that runs another one in a Docker container, with its exit status
-// (Docker documentation: docker exec).
+// InContainer returns a command line that runs args in a Docker container and exits with the same
+// status (Docker documentation: docker exec).
 func InContainer(container string, args []string) []string {
 	return append([]string{"docker", "exec", container}, args...)
 }
@@ -150,7 +151,7 @@ func readAll[Item any](value any, from Source, noun string,
 	return list, errors.Join(errs...)
 }
 
-// nameOf returns the name of a service or check, or else its ID, with a leading space.
+// nameOf returns the quoted name of a service or check, or else its ID, with a leading space for use in errors.
 func nameOf(tree map[string]any) string {
 	for _, wanted := range []string{"name", "id", "checkid"} {
 		for key, value := range tree {
@@ -162,7 +163,7 @@ func nameOf(tree map[string]any) string {
 	return ""
 }
 
-// objects returns an object, or the objects of a list.
+// objects returns value, which must be nil, an object or a list of objects, as a list of objects.
 func objects(value any) ([]map[string]any, error) {
 	switch v := value.(type) {
 	case nil:
@@ -185,11 +186,12 @@ func objects(value any) ([]map[string]any, error) {
 	return nil, fmt.Errorf("%v is not an object", value)
 }
 
-// normalize returns a key in a form that is common to both spellings.
+// normalize lowers a key's case and drops its underscores, so that enable_tag_override and
+// EnableTagOverride become equal.
 func normalize(key string) string { return strings.ToLower(strings.ReplaceAll(key, "_", "")) }
 
-// unwrap merges blocks into the object that they stand for. HCL, and JSON converted from it, has a
-// list of objects in the place of each block.
+// unwrap is a decode hook that merges a list of objects into one if the target is a struct or map. HCL,
+// and JSON converted from it, represents each block as a list of objects.
 func (from Source) unwrap(_, to reflect.Type, value any) (any, error) {
 	if to.Kind() == reflect.Pointer {
 		to = to.Elem()
@@ -208,7 +210,7 @@ func (from Source) unwrap(_, to reflect.Type, value any) (any, error) {
 	return merged, nil
 }
 
-// duration decodes text such as "10s". In a body, a number means nanoseconds. In a file, a number is
+// duration is a decode hook for text such as "10s". In a body, a number means nanoseconds. In a file, a number is
 // refused: it is never meant as nanoseconds (a check with ttl = 30 would expire at once).
 func (from Source) duration(_, to reflect.Type, value any) (any, error) {
 	if to != reflect.TypeFor[time.Duration]() {

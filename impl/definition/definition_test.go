@@ -204,6 +204,6 @@ func TestServiceMeshFieldsAreKept(t *testing.T) {
 		},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("decoded definition (-want +got):\n%s", diff)
+		t.Errorf("Service() differs (-want +got):\n%s", diff)
 	}
 }

@@ -30,8 +30,8 @@ func (e *FieldError) Unwrap() error { return e.Err }
 // Deprecated: Use [FieldError].
 type Mistake = FieldError
 
-// within returns an error with its path extended by an outer key. The text, if any, precedes the
-// error.
+// within returns err as a FieldError with key prepended to its path, and text, if not empty, prepended
+// to its message.
 func within(err error, key, text string) *FieldError {
 	path := []string{key}
 	if inner, ok := err.(*FieldError); ok {
@@ -82,10 +82,11 @@ func (m *errorList) add(key string, err error) {
 	}
 }
 
-// decode reads a tree with normalized keys. The original has the keys as written.
+// decode decodes tree, whose keys are normalized, into the struct into, and records the errors. original
+// has the keys as the user wrote them, for error messages.
 func (m *errorList) decode(tree, original map[string]any, into any) {
 	if m.from == Body {
-		if len(tree) > maxErrors { // no definition has this many keys, so the first ones include an error
+		if len(tree) > maxErrors { // bound the work: no definition has this many keys, so an unknown one remains
 			for _, key := range slices.Sorted(maps.Keys(tree))[maxErrors:] {
 				delete(tree, key)
 			}
@@ -105,7 +106,7 @@ func (m *errorList) decode(tree, original map[string]any, into any) {
 		m.errs = append(m.errs, decode(map[string]any{key: tree[key]}, into, m.from, func(name string, err error) error {
 			name = originalKey(name, original)
 			if err == nil && (key == "connect" || key == "proxy") {
-				return nil // these keys have no effect here
+				return nil // tolerate unknown service mesh settings
 			}
 			if err == nil {
 				err = fmt.Errorf("unknown key %q%s", name, text.DidYouMean(name, keysOf(into)))
@@ -187,7 +188,7 @@ func describeType(err error) error {
 	return fmt.Errorf("%#v is not a %s", cause.Value, kind)
 }
 
-// keysOf lists the keys of a definition in the spelling of files.
+// keysOf lists the keys of a definition in snake case, as configuration files spell them.
 func keysOf(definition any) []string {
 	keys := []string{"id", "args", "check"}
 	words := regexp.MustCompile(`([a-z])([A-Z])|([A-Z])([A-Z][a-z])`)

@@ -9,9 +9,9 @@ import (
 	"tribune/impl/api"
 )
 
-// apiKeys converts the service mesh settings of a file to the keys of the HTTP API, for the
-// programs that read them there: destination_name becomes DestinationName. The keys below "config"
-// belong to such a program and stay.
+// apiKeys converts the service mesh settings of a file to the spelling of the HTTP API, through which
+// proxies read them: destination_name becomes DestinationName. The keys below "config" are defined by
+// the proxy and stay unchanged.
 func apiKeys(v any) any {
 	switch v := v.(type) {
 	case []map[string]any:
@@ -56,7 +56,7 @@ func apiValue(key string, v any) any {
 	return apiKeys(v)
 }
 
-// verbatim keeps a value as JSON if the definition has a field of that type.
+// verbatim is a decode hook that encodes a value as JSON if its target field is an api.Verbatim.
 func verbatim(_, to reflect.Type, value any) (any, error) {
 	if to != reflect.TypeFor[api.Verbatim]() {
 		return value, nil

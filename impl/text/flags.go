@@ -9,7 +9,7 @@ import (
 )
 
 // ParseFlags is like f.Parse, but its errors suggest the closest match for an unknown flag and describe the valid
-// values for an invalid one. Like f.Parse, it returns flag.ErrHelp for -h and -help.
+// describeValidValues for an invalid one. Like f.Parse, it returns flag.ErrHelp for -h and -help.
 func ParseFlags(f *flag.FlagSet, args []string) error {
 	err := f.Parse(args)
 	if err == nil || errors.Is(err, flag.ErrHelp) {
@@ -25,7 +25,7 @@ func ParseFlags(f *flag.FlagSet, args []string) error {
 	}
 	if rest, invalid := strings.CutSuffix(msg, ": parse error"); invalid {
 		name := rest[strings.LastIndex(rest, " -")+len(" -"):]
-		msg = rest + ": give " + values(f, name)
+		msg = rest + ": give " + describeValidValues(f, name)
 		if plural := name + "s"; strings.Contains(rest, "..") && f.Lookup(plural) != nil {
 			msg += "; -" + plural + " takes a range"
 		}
@@ -33,8 +33,8 @@ func ParseFlags(f *flag.FlagSet, args []string) error {
 	return errors.New(msg)
 }
 
-// values describes the valid values of a flag of a basic type.
-func values(f *flag.FlagSet, name string) string {
+// describeValidValues describes the valid values of a flag of a basic type.
+func describeValidValues(f *flag.FlagSet, name string) string {
 	if get, ok := f.Lookup(name).Value.(flag.Getter); ok {
 		switch get.Get().(type) {
 		case bool:

@@ -20,7 +20,7 @@ func nearest(word string, known []string) string {
 	bound := min(2+len(word)/4, len(word))
 	for _, k := range known {
 		if len(word)-len(k) >= bound {
-			continue // the distance is at least that, and costly to compute for a long word
+			continue // the length difference alone reaches the bound; skip the costly Distance
 		}
 		if d := Distance(strings.ToLower(word), strings.ToLower(k)); d < bound {
 			best, bound = k, d

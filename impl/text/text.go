@@ -13,13 +13,13 @@ import (
 )
 
 // Decode returns text in UTF-8 without a byte order mark. It recognises UTF-16 by its byte order
-// mark or, since settings begin with an ASCII character, by the zero byte next to that (Unicode
+// mark or, since settings begin with an ASCII character, by the zero byte in that character (Unicode
 // Standard, section 23.8). Any other encoding is an error, since it cannot be identified.
 func Decode(b []byte) ([]byte, error) {
 	order := unicode.LittleEndian
 	switch {
 	case bytes.HasPrefix(b, []byte{0xEF, 0xBB, 0xBF}):
-		return valid(b[3:])
+		return checkUTF8(b[3:])
 	case bytes.HasPrefix(b, []byte{0xFF, 0xFE}):
 	case bytes.HasPrefix(b, []byte{0xFE, 0xFF}):
 		order = unicode.BigEndian
@@ -27,14 +27,14 @@ func Decode(b []byte) ([]byte, error) {
 		order = unicode.BigEndian
 	case len(b) > 1 && b[0] != 0 && b[1] == 0:
 	default:
-		return valid(b)
+		return checkUTF8(b)
 	}
 	decoded, _, err := transform.Bytes(unicode.UTF16(order, unicode.UseBOM).NewDecoder(), b)
 	return decoded, err
 }
 
-// valid returns a UTF-8 text unchanged, or an error that names the first invalid line.
-func valid(b []byte) ([]byte, error) {
+// checkUTF8 returns a UTF-8 text unchanged, or an error that names the first invalid line.
+func checkUTF8(b []byte) ([]byte, error) {
 	for n, line := range bytes.Split(b, []byte("\n")) {
 		if !utf8.Valid(line) {
 			return nil, fmt.Errorf("line %d: the text is not in UTF-8: save it in that encoding", n+1)
