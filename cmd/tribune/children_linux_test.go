@@ -68,7 +68,7 @@ func TestSignalsReachChild(t *testing.T) {
 				cmd := server.command(append(args, c.script)...)
 				cmd.Stdout, cmd.Stderr = &out, &out
 				cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // detach from the test's terminal
-				cmd.WaitDelay = hangTimeout                          // to detect remaining processes
+				cmd.WaitDelay = hangTimeout                          // Wait fails if a descendant keeps the output open
 				if err := cmd.Start(); err != nil {
 					t.Fatal(err)
 				}
@@ -80,7 +80,7 @@ func TestSignalsReachChild(t *testing.T) {
 				}
 				err := cmd.Wait()
 				if errors.Is(err, exec.ErrWaitDelay) || cmd.ProcessState.ExitCode() != c.status || out.String() != c.want {
-					t.Errorf("status, output = %d, %q (%v); want %d, %q",
+					t.Errorf("tribune %q after signals %v: status, output = %d, %q (%v); want %d, %q", args, c.signals,
 						cmd.ProcessState.ExitCode(), out.String(), err, c.status, c.want)
 				}
 			})
@@ -88,8 +88,8 @@ func TestSignalsReachChild(t *testing.T) {
 	}
 }
 
-// terminal opens a pseudoterminal and returns both of its ends.
-func terminal(t *testing.T) (master, slave *os.File) {
+// openTerminal opens a pseudoterminal and returns both of its ends.
+func openTerminal(t *testing.T) (master, slave *os.File) {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
 	if err != nil {
@@ -133,7 +133,7 @@ func TestChildKeepsTerminal(t *testing.T) {
 			"", true, "terminated\nand ended"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			master, slave := terminal(t)
+			master, slave := openTerminal(t)
 			cmd := server.command(c.args...)
 			cmd.Stdin = slave
 			cmd.Stdout = slave

@@ -72,7 +72,8 @@ func freePorts(t *testing.T, n int) []int {
 	return ports
 }
 
-func cluster(t *testing.T) []*process {
+// startCluster starts three servers. They are killed when the test ends.
+func startCluster(t *testing.T) []*process {
 	t.Helper()
 	binary := build(t)
 	dir := t.TempDir()
@@ -99,7 +100,7 @@ func cluster(t *testing.T) []*process {
 	return all
 }
 
-// eventually repeats a step until it succeeds; real processes take real time.
+// eventually retries try until it succeeds, and fails the test after hangTimeout.
 func eventually(t *testing.T, what string, try func() error) {
 	t.Helper()
 	var err error
@@ -137,7 +138,7 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real processes")
 	}
-	all := cluster(t)
+	all := startCluster(t)
 	eventually(t, "the first write", func() error {
 		_, err := all[0].client(t).KV().Put(&api.KVPair{Key: "first", Value: []byte("x")}, nil)
 		return err
@@ -184,7 +185,7 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 	killed.start(t)
 	stop()
 	writers.Wait()
-	for _, p := range all { // all of them at once
+	for _, p := range all { // crash the whole cluster
 		p.kill()
 	}
 	for _, p := range all {
@@ -198,13 +199,13 @@ func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 	})
 	for _, key := range acknowledged {
 		if !slices.Contains(keys, key) {
-			t.Errorf("%s was acknowledged and is lost", key)
+			t.Errorf("Keys(\"k/\") after the restart lacks %q, want every acknowledged key", key)
 		}
 	}
 	t.Logf("%d acknowledged writes checked", len(acknowledged))
 }
 
-func TestInvalidInputIsOneLineAndStatusOne(t *testing.T) {
+func TestInvalidInputPrintsOneLineAndExitsWith1(t *testing.T) {
 	binary := build(t)
 	dir := t.TempDir()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -251,11 +252,11 @@ func TestInvalidInputIsOneLineAndStatusOne(t *testing.T) {
 			cmd.Stderr = &stderr
 			err := cmd.Run()
 			if cmd.ProcessState.ExitCode() != 1 {
-				t.Errorf("exit status = %d (%v), want 1", cmd.ProcessState.ExitCode(), err)
+				t.Errorf("tribune agent %q: exit status = %d (%v), want 1", c.args, cmd.ProcessState.ExitCode(), err)
 			}
 			text := strings.TrimSpace(stderr.String())
 			if !strings.Contains(text, c.want) || strings.Contains(text, "\n") {
-				t.Errorf("stderr =\n%s\nwant one line with %s", text, c.want)
+				t.Errorf("tribune agent %q: stderr =\n%s\nwant one line with %s", c.args, text, c.want)
 			}
 		})
 	}

@@ -19,7 +19,7 @@ func (r commandRunner) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// run runs a command and returns its output, including errors, and its exit status.
+// run runs a command and returns its combined stdout and stderr, and its exit status.
 func (r commandRunner) run(stdin string, args ...string) (string, int) {
 	cmd := r.command(args...)
 	cmd.Stdin = strings.NewReader(stdin)

@@ -66,7 +66,7 @@ func stops(parent context.Context) (stopped, forceCtx context.Context, release f
 // hangups returns a channel that receives at each SIGHUP.
 func hangups() <-chan struct{} { return notify(syscall.SIGHUP) }
 
-// notify returns a channel that receives each time the process gets a signal.
+// notify returns a channel that receives each time the process gets the signal s.
 func notify(s os.Signal) <-chan struct{} {
 	caught := make(chan os.Signal, 1)
 	events := make(chan struct{})
@@ -79,6 +79,6 @@ func notify(s os.Signal) <-chan struct{} {
 	return events
 }
 
-// catchSIGPIPE catches SIGPIPE without an action. The signal is not ignored, since child
-// processes would inherit that.
+// catchSIGPIPE keeps a write to a closed stdout or stderr from killing the process. It installs a
+// handler instead of calling signal.Ignore, because child processes inherit ignored signals.
 func catchSIGPIPE() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }

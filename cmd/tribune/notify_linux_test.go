@@ -14,7 +14,7 @@ import (
 	"tribune/harness/lab"
 )
 
-// nextMessage returns the next message at systemd's socket.
+// nextMessage returns the next datagram that the agent sends to the fake systemd socket.
 func nextMessage(t *testing.T, systemd *net.UnixConn) string {
 	t.Helper()
 	if err := systemd.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
@@ -28,7 +28,7 @@ func nextMessage(t *testing.T, systemd *net.UnixConn) string {
 	return string(b[:n])
 }
 
-func TestAgentNotifiesSystemdAndEndsWithItsStatus(t *testing.T) {
+func TestSystemdNotificationsAndExitStatus(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real process")
 	}
@@ -79,7 +79,8 @@ func TestAgentNotifiesSystemdAndEndsWithItsStatus(t *testing.T) {
 		}
 		_ = agent.Wait() // the status is checked below
 		if got := agent.ProcessState.ExitCode(); got != c.status {
-			t.Errorf("leave_on_terminate = %t: status %d, want %d\n%s", c.leaves, got, c.status, log.String())
+			t.Errorf("leave_on_terminate = %t: exit status after SIGTERM = %d, want %d\n%s",
+				c.leaves, got, c.status, log.String())
 		}
 		if !strings.Contains(log.String(), "[INFO]  agent: Consul agent running!\n") {
 			t.Errorf("log =\n%s\nwant the line \"Consul agent running!\"", log.String())

@@ -6,8 +6,8 @@ import (
 	"tribune/impl/cli"
 )
 
-// request is a request of a service manager, such as Windows', that starts and stops programs by
-// calls instead of signals.
+// A request is a control request from a service manager that does not use signals, such as the
+// Windows Service Control Manager.
 type request int
 
 const (

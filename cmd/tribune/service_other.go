@@ -4,5 +4,5 @@ package main
 
 import "tribune/impl/cli"
 
-// runAsService is for Windows: on other systems a service starts like any program.
+// runAsService does nothing: except on Windows, a service starts like any other program.
 func runAsService(cli.Env, []string) (status int, ok bool) { return 0, false }

@@ -45,19 +45,20 @@ func TestServiceStopsReloadsAndLeavesOnRequest(t *testing.T) {
 				})
 				time.Sleep(2 * time.Minute) // memberlist and raft do not wait for all their goroutines
 				if status != c.status {
-					t.Errorf("status %d, want %d", status, c.status)
+					t.Errorf("serve(agent %s) = %d, want %d", c.args, status, c.status)
 				}
 				rest := out.String()
 				for _, want := range c.want {
 					_, after, found := strings.Cut(rest, want)
 					if !found {
-						t.Errorf("output =\n%s\nwant %q, in the order %q", out.String(), want, c.want)
+						t.Errorf("serve(agent %s) printed\n%s\nwant %q, in the order %q",
+							c.args, out.String(), want, c.want)
 						break
 					}
 					rest = after
 				}
 				if strings.Contains(out.String(), c.unwanted) {
-					t.Errorf("output =\n%s\nwant no %q", out.String(), c.unwanted)
+					t.Errorf("serve(agent %s) printed\n%s\nwant no %q", c.args, out.String(), c.unwanted)
 				}
 			})
 		})

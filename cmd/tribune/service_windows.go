@@ -37,8 +37,8 @@ type service struct {
 	args []string
 }
 
-// Execute implements svc.Handler. The service manager does not send requests to pause to a service
-// that does not accept them.
+// Execute implements svc.Handler. It need not handle pause requests: the service manager sends only
+// the kinds listed in Accepts.
 func (s service) Execute(_ []string, requests <-chan svc.ChangeRequest,
 	changes chan<- svc.Status) (specific bool, status uint32) {
 	changes <- svc.Status{State: svc.Running, Accepts: svc.AcceptStop | svc.AcceptShutdown | svc.AcceptParamChange}

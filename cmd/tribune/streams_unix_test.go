@@ -64,7 +64,7 @@ func TestAgentSurvivesClosedStdout(t *testing.T) {
 	}
 	_ = agent.Wait() // the status is checked below
 	if status := agent.ProcessState.ExitCode(); status != 1 {
-		t.Errorf("the agent exited with status %d, want 1", status)
+		t.Errorf("exit status of the agent after SIGTERM = %d, want 1", status)
 	}
 }
 
