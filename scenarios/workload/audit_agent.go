@@ -30,7 +30,7 @@ func auditAntiEntropy(a *auditor) {
 		return &api.AgentServiceCheck{TTL: ttl.String(), Status: api.HealthPassing, DeregisterCriticalServiceAfter: limit}
 	}
 	start := a.World.Now()
-	register("doomed", expiring("1s")) // a shorter limit counts as a minute
+	register("doomed", expiring("1s")) // the agent raises a shorter limit to one minute
 	register("revived", expiring("1m"))
 	register("patient", expiring("1h"))
 	register("unlimited", expiring(""))
@@ -67,8 +67,8 @@ func auditAntiEntropy(a *auditor) {
 	a.equal("overridden tags in the catalog", services["overridden"].Tags, []string{"other"})
 }
 
-// tamper changes an agent's node directly in the catalog, and returns the repairs that anti-entropy must make by
-// latest.
+// tamper changes an agent's node directly in the catalog, and returns the repairs that anti-entropy must make.
+// latest is the deadline of each repair.
 func (a *auditor) tamper(latest time.Duration) []deadline {
 	node := func() api.Node { return fetch[struct{ Node api.Node }](a, "s1", "/v1/catalog/node/"+auditedAgent).Node }
 	n := node()
@@ -129,7 +129,7 @@ func auditAgentRights(a *auditor) {
 	a.auditAnonymousToken()
 }
 
-// newPolicy creates a policy, and returns the links of a token that has only this one.
+// newPolicy creates a policy, and returns the policy links for a token with only that policy.
 func (a *auditor) newPolicy(name, rules string) []*api.ACLTokenPolicyLink {
 	a.put("s1", "/v1/acl/policy", api.ACLPolicy{Name: name, Rules: rules})
 	return []*api.ACLTokenPolicyLink{{Name: name}}
@@ -189,7 +189,8 @@ func (a *auditor) auditRegistrationRights() {
 	a.token = ""
 }
 
-// compareWithCatalog requires the catalog to have the agent's checks, and no others but the leader's.
+// compareWithCatalog requires the node's checks in the catalog to be exactly the agent's checks plus serfHealth,
+// which the leader maintains.
 func (a *auditor) compareWithCatalog() {
 	local, listed := []string{"serfHealth"}, []string(nil)
 	for id := range fetch[map[string]api.HealthCheck](a, auditedAgent, "/v1/agent/checks") {
@@ -210,7 +211,7 @@ func (a *auditor) auditAnonymousToken() {
 	}
 	a.put("s1", "/v1/kv/audit/public", "1")
 	a.put("s1", "/v1/kv/audit/secret", "2")
-	setToken("agent", a.management) // these two fall back to the default token
+	setToken("agent", a.management) // this token and the next would otherwise fall back to the default token
 	setToken("config_file_service_registration", a.management)
 	setToken("default", "")
 	a.expect(http.StatusForbidden, auditedAgent, "GET /v1/kv/audit/public", nil)

@@ -45,7 +45,7 @@ func auditEventFilters(a *auditor) {
 	for _, invalid := range []string{"tag=main", "node=(", "service=(", "service=db&tag=("} {
 		a.expect(http.StatusInternalServerError, auditedAgent, "PUT /v1/event/fire/filtered?"+invalid, nil)
 	}
-	// Gossip may miss an agent. It then gets the event with a later exchange of the full state.
+	// Gossip may miss an agent. The agent then gets the event in a later push/pull sync.
 	a.within(resyncLimit, "each agent has its events", func() bool {
 		return !slices.ContainsFunc(members, func(m string) bool { return len(a.payloads(m, "")) < len(want[m]) })
 	})
@@ -62,14 +62,14 @@ func (a *auditor) payloads(agent, query string) (all []string) {
 	return all
 }
 
-// auditEventList uses events that an agent fires for itself, which it gets in order.
+// auditEventList checks GET /v1/event/list. It uses events that the agent fires at itself, since those arrive in order.
 func (a *auditor) auditEventList(agent string) {
 	var fired []string
 	fire := func(name string) {
 		fired = append(fired, fmt.Sprint(len(fired)))
 		a.put(agent, fmt.Sprintf("/v1/event/fire/%s?node=^%s$", name, agent), fired[len(fired)-1])
 	}
-	// The pauses let the agent take its own events from gossip.
+	// The pauses give the gossip layer time to deliver the events to the agent.
 	const pause = 50 * time.Millisecond
 	fire("first")
 	a.sleep(pause)

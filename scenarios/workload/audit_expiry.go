@@ -19,9 +19,9 @@ var sessionsAudit = Audit{
 }
 
 func auditSessions(a *auditor) {
-	const ttl, noticed = 10 * time.Second, 3 * time.Second
+	const ttl, tolerance = 10 * time.Second, 3 * time.Second
 	expiry := func(what, id string, after time.Duration) deadline {
-		return deadline{what + " expired", after + 2*ttl, after + 2*ttl + noticed, func() bool {
+		return deadline{what + " expired", after + 2*ttl, after + 2*ttl + tolerance, func() bool {
 			return len(fetch[[]api.SessionEntry](a, "s1", "/v1/session/info/"+id)) == 0
 		}}
 	}
@@ -54,7 +54,7 @@ var tombstonesAudit = Audit{
 func auditTombstones(a *auditor) {
 	const (
 		kept     = 15 * time.Minute
-		interval = 30 * time.Second // of the leader's checks: one notices a deletion, and another one its age
+		interval = 30 * time.Second // tombstone GC period; one pass records a deletion, a later one reaps it
 		prefix   = "audit/"
 	)
 	index := func() uint64 {
@@ -62,7 +62,7 @@ func auditTombstones(a *auditor) {
 		index, _ := strconv.ParseUint(header.Get("X-Consul-Index"), 10, 64) // 0 if there is none
 		return index
 	}
-	// remove leaves a tombstone and a lost lock.
+	// remove deletes a locked key by destroying its session, which leaves a tombstone and a lock-delay record.
 	remove := func(key string) {
 		session := a.newSession(map[string]string{"Behavior": api.SessionBehaviorDelete})
 		a.put("s1", "/v1/kv/"+prefix+key+"?acquire="+session, "1")
@@ -83,8 +83,8 @@ func auditTombstones(a *auditor) {
 	}
 }
 
-// expectTombstones requires the committed state to have tombstones and lost locks for exactly these keys below a
-// prefix.
+// expectTombstones requires the committed state to have tombstones and lock-delay records ("lost locks") under prefix
+// for exactly the keys in want.
 func (a *auditor) expectTombstones(prefix string, want ...string) {
 	f, err := cluster.Replay(a.monitor.Entries(), func(uint64, *fsm.FSM) error { return nil })
 	var state *fsm.State

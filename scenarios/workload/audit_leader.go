@@ -42,7 +42,7 @@ func auditMembers(a *auditor) {
 		change(api.ServiceSet, "s2", func(s *api.AgentService) { s.Meta = nil }),
 		change(api.ServiceDelete, "s3", func(*api.AgentService) {}))
 
-	// The next repair is for s1 alone.
+	// Only s1 needs the next repair, so the leader must not register the other servers again.
 	a.put("s1", "/v1/catalog/deregister", api.CatalogDeregistration{Node: "s1", CheckID: "serfHealth"})
 	since := len(a.monitor.Entries())
 	a.within(resyncLimit, "the leader repaired serfHealth", func() bool {
@@ -68,7 +68,7 @@ var forceLeaveAudit = Audit{
 func auditForceLeave(a *auditor) {
 	const (
 		left, unlisted = 3, -1            // statuses of a member
-		fullExchange   = 35 * time.Second // in which gossip compares all members
+		pushPullTime   = 35 * time.Second // time within which a push/pull sync exchanges the member list
 	)
 	leader := a.Leader()
 	status := func() int {
@@ -97,7 +97,7 @@ func auditForceLeave(a *auditor) {
 
 	a.sleep(2 * time.Second)
 	a.resume(auditedAgent)
-	a.within(fullExchange, "the agent is back in the catalog", health(api.HealthPassing))
+	a.within(pushPullTime, "the agent is back in the catalog", health(api.HealthPassing))
 }
 
 var externalServicesAudit = Audit{
@@ -115,14 +115,14 @@ func auditExternalServices(a *auditor) {
 		})
 	}
 	start := a.World.Now()
-	set("brief", api.HealthCritical, time.Second) // a shorter limit counts as a minute
+	set("brief", api.HealthCritical, time.Second) // the leader raises a shorter limit to one minute
 	set("doomed", api.HealthCritical, 80*time.Second)
 	set("revived", api.HealthCritical, time.Minute)
 	set("unlimited", api.HealthCritical, 0)
 	set("warning", api.HealthWarning, time.Minute)
 
 	a.sleep(50 * time.Second)
-	set("doomed", api.HealthCritical, 80*time.Second) // new output does not restart the time
+	set("doomed", api.HealthCritical, 80*time.Second) // new output does not restart the timer
 	set("revived", api.HealthPassing, time.Minute)
 	set("revived", api.HealthCritical, time.Minute)
 	a.transferLeadership()
@@ -153,8 +153,8 @@ var graceAudit = Audit{
 func auditGrace(a *auditor) {
 	const (
 		grace = 25 * time.Second
-		ends  = grace + 10*time.Second // the leader checks every 5 s, both for its start and for its end
-		ttl   = 10 * time.Second       // of the imported session
+		ends  = grace + 10*time.Second // the leader may notice the period's start and its end 5 s late each
+		ttl   = 10 * time.Second       // TTL of the imported session
 		// An absent node fails a minute after the leader's periodic check has missed it.
 		absence = time.Minute
 	)

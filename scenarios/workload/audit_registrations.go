@@ -22,11 +22,11 @@ var registrationsAudit = Audit{
 
 const (
 	auditedAgent = "a1"
-	ownedPrefix  = "own-" // of the services and checks of the audit
+	ownedPrefix  = "own-" // marks the services and checks that the audit registers
 	endlessTTL   = "87600h"
 )
 
-// ownedService and ownedCheck are the fields that the model predicts.
+// ownedService and ownedCheck hold the fields of a service and a check that the model predicts.
 type (
 	ownedService struct {
 		Name, Address string
@@ -170,8 +170,8 @@ func (r *registry) removeCheck() {
 
 func (r *registry) update() { r.updateCheck(r.checkID()) }
 
-// updateCheck sends a TTL update. It changes the output only together with the status, since new output alone reaches
-// the catalog later.
+// updateCheck sends a TTL update. It changes the output only together with the status, since the agent defers
+// syncing a change of the output alone.
 func (r *registry) updateCheck(id string) {
 	c, result := r.checks[id], checkResult{Status: r.status()}
 	if result.Output = fmt.Sprint("result ", r.rng.IntN(100)); result.Status == c.Status {

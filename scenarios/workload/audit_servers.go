@@ -73,7 +73,7 @@ func auditCompaction(a *auditor) {
 	}
 	follower := servers[slices.IndexFunc(servers, func(name string) bool { return name != a.Leader() })]
 	a.restart(follower, (*sim.Node).Crash)
-	a.sleep(5 * time.Second) // at first the leader serves its stale reads
+	a.sleep(5 * time.Second) // a server that has just restarted forwards stale reads to the leader
 	listed := fetch[[]string](a, follower, "/v1/kv/audit/?keys&stale")
 	if !slices.Equal(listed, keys) {
 		a.failf("%s lists %d keys after a restart, which are not the %d that were written", follower, len(listed), len(keys))
@@ -86,7 +86,7 @@ var translationAudit = Audit{
 	Checks: "with `translate_wan_addrs`, reads return WAN addresses from other datacenters, and LAN addresses from their own",
 }
 
-// location is the addresses of an instance and of its node.
+// location holds the address and port of a service instance, and the address of its node.
 type location struct {
 	node, service string
 	port          int
@@ -124,7 +124,8 @@ func auditTranslation(a *auditor) {
 	}
 }
 
-// expectLocation reads a node of dc2 and its service of the same name in every way.
+// expectLocation reads a node of dc2 and its service of the same name through the health, query and catalog
+// endpoints, and requires each to return the addresses in want.
 func (a *auditor) expectLocation(agent, name string, want location) {
 	check := func(path string, read func(path string) []location) {
 		a.equal(fmt.Sprintf("addresses in %s on %s", path, agent), read(path+"?dc=dc2"), []location{want})

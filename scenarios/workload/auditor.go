@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	auditTimeout = 15 * time.Second // of a request; longer than an agent waits for the catalog
+	auditTimeout = 15 * time.Second // request timeout; longer than an agent waits for its sync with the catalog
 	auditPoll    = 500 * time.Millisecond
-	// resyncLimit is the time in which a periodic task of a minute has run, with its jitter. Both anti-entropy and
+	// resyncLimit is the longest wait for a task that runs once a minute, jitter included. Both anti-entropy and
 	// the leader's repair of the catalog are such tasks.
 	resyncLimit = 70 * time.Second
 )
@@ -31,8 +31,8 @@ type auditor struct {
 	*shared
 	node   *sim.Node
 	rng    *rand.Rand
-	token  string      // of its requests; "": none
-	header http.Header // likewise
+	token  string      // ACL token to send with each request, if any
+	header http.Header // extra headers to send with each request
 	err    error       // the first failure
 }
 
@@ -133,7 +133,8 @@ type deadline struct {
 	happened         func() bool
 }
 
-// await polls until all deadlines are met. Their times count from start, which must precede their cause.
+// await polls until all deadlines are met. Their windows are relative to start, which must not be later than
+// the action that causes the events.
 func (a *auditor) await(start time.Duration, pending ...deadline) {
 	for a.err == nil {
 		pending = slices.DeleteFunc(pending, func(d deadline) bool {
@@ -159,7 +160,7 @@ func (a *auditor) within(limit time.Duration, what string, happened func() bool)
 	a.await(a.World.Now(), deadline{what, 0, limit, happened})
 }
 
-// restart ends an agent's process, and waits until the next one reaches the leader.
+// restart stops an agent by calling end, starts it again, and waits until it reaches the leader.
 func (a *auditor) restart(agent string, end func(*sim.Node)) {
 	if a.err != nil {
 		return

@@ -19,7 +19,7 @@ var auditsInvariants = []verdict.Invariant{
 	},
 }
 
-// AuditStart is the time of the first audit, by which a cluster without faults works.
+// AuditStart is when the first audit starts. A cluster without faults is ready by then.
 const AuditStart = 10 * time.Second
 
 // An Audit takes one feature through its documented behaviour, in a cluster that nothing else disturbs. So it can
@@ -28,7 +28,7 @@ type Audit struct {
 	Name   string
 	Checks string // what it requires of the agent
 	Needs  Requirement
-	Takes  time.Duration // at most
+	Takes  time.Duration // upper bound on its duration
 	run    func(*auditor)
 }
 
@@ -79,14 +79,14 @@ func describeAudits(s spec.Scenario) string {
 	return strings.ReplaceAll(strings.Join(lines, "\n"), "`", "")
 }
 
-// findAudit returns an audit of a valid scenario.
+// findAudit returns the audit with the given name, which must exist.
 func findAudit(name string) Audit {
 	all := Audits()
 	return all[slices.IndexFunc(all, func(a Audit) bool { return a.Name == name })]
 }
 
-// Start implements Workload. Audits run in the world, so that they see true time and can restart agents; only their
-// requests run on the node.
+// Start implements Workload. Audits run outside any simulated machine, so that they see undistorted virtual time and
+// can restart agents; only their requests run on the auditor's node.
 func (w *audits) Start() []*sim.Node {
 	if w.node == nil {
 		return nil

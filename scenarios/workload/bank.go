@@ -37,7 +37,7 @@ var bankInvariants = []verdict.Invariant{
 }
 
 const (
-	accounts      = 3 // of a bank; transfers stay within a bank
+	accounts      = 3 // accounts per bank; transfers stay within a bank
 	banks         = 4
 	transferEvery = 250 * time.Millisecond
 )
@@ -70,13 +70,13 @@ func (b *bank) Report(r *verdict.Result) { r.Transactions = b.transactions }
 // and a balance may be negative: the sum of a bank's accounts is always 0.
 type bankClient struct {
 	*client
-	known map[string]account // as it was last read
+	known map[string]account // each account as last read, by key
 }
 
-// account is the state of an entry. The stored value also names its writer, so that no two values are equal.
+// account is the content of an account's KV entry. The stored value also names its writer, to make it unique.
 type account struct {
 	balance int
-	index   uint64 // 0: there is no entry
+	index   uint64 // ModifyIndex, or 0 if there is no entry
 }
 
 // bankAccounts returns the keys of a bank, in random order.
@@ -101,7 +101,7 @@ func (t *bankClient) iterate(ctx context.Context) {
 	t.transact(ctx, t.transfer(keys))
 }
 
-// audit reads all accounts of a bank at once.
+// audit reads all accounts of a bank in one transaction, checks their sum, and reports whether the read succeeded.
 func (t *bankClient) audit(ctx context.Context, keys []string) bool {
 	var steps []linearizability.Step
 	for _, key := range keys {
@@ -128,7 +128,7 @@ func (t *bankClient) checkSum(steps []linearizability.Step) {
 	}
 }
 
-// balance reads the value of an entry; "" is an empty account.
+// balance parses the value of an entry; "" is an empty account.
 func balance(text string) int {
 	digits, _, _ := strings.Cut(text, " ")
 	n, _ := strconv.Atoi(digits)
@@ -136,7 +136,7 @@ func balance(text string) int {
 }
 
 // transfer returns the steps of a transfer from the first account to the second; the third is only
-// read. The conditions on the accounts use every verb.
+// read. The preconditions vary at random, to exercise the different verbs.
 func (t *bankClient) transfer(keys []string) []linearizability.Step {
 	t.writes++
 	amount := 1 + t.rng.IntN(3)

@@ -32,7 +32,8 @@ const (
 	longAgo = canary.PlantedAt / 2 // longer than any detection time
 )
 
-// canaries are violations of invariants, by name.
+// canaries returns functions that each violate an invariant. A key is the invariant's name, optionally followed by a
+// comma and a variant.
 func canaries() map[string]func(*run) {
 	all := map[string]func(*run){}
 	for _, group := range []map[string]func(*run){
@@ -45,21 +46,21 @@ func canaries() map[string]func(*run) {
 	return all
 }
 
-// controls are correct behaviour that no invariant may reject.
+// controls returns functions with correct behaviour, which no invariant may reject.
 func controls() map[string]func(*run) {
 	all := map[string]func(*run){
-		"another server behind an agent": func(r *run) {
+		"stale reads through an agent that switches servers": func(r *run) {
 			r.Plan.Scenario.Workload.Via = "agents"
 			p := &prefixWatcher{client: r.client(), stale: true}
 			p.where = p.source()
 			p.observe(7, "a=1@7")
 			p.observe(6, "")
 		},
-		"lock that a program wanted just now": func(r *run) {
+		"long-free lock that was requested only recently": func(r *run) {
 			r.programs.lock = slots{name: "lock", limit: 1, freed: r.World.Now() - longAgo, calm: true}
 			r.programs.take(&r.programs.lock, "u1", r.World.Now()-wakeLimit)
 		},
-		"name of an agent that gossip saw as dead": func(r *run) {
+		"claiming the name of an agent that gossip saw as dead": func(r *run) {
 			r.monitor.Suspect("a1")
 			(&renamer{client: r.client()}).handleClaim("a1", nil)
 		},
@@ -106,7 +107,7 @@ func clientCanaries() map[string]func(*run) {
 			c.checkMonotonic(read, 7)
 			c.checkMonotonic(read, 6)
 		},
-		"monotonic index, of another server": func(r *run) {
+		"monotonic index, across servers": func(r *run) {
 			c, read := r.client(), linearizability.Op{Key: "x", Mode: "consistent", ServedBy: "s1", Life: 1}
 			c.checkMonotonic(read, 7)
 			read.ServedBy = "s2"
@@ -135,7 +136,7 @@ func clientCanaries() map[string]func(*run) {
 			r.programs.take(&r.programs.semaphore, "u1", r.World.Now()-wakeLimit-1)
 		},
 		"names are kept": func(r *run) { (&renamer{client: r.client()}).handleClaim("a1", nil) },
-		"own keys, of which a list lacks one": func(r *run) {
+		"own keys, key missing from a list": func(r *run) {
 			l := newLister(r.client())
 			l.keys = []string{"own/c/1"}
 			l.checkList(nil)
@@ -146,17 +147,17 @@ func clientCanaries() map[string]func(*run) {
 			l.values["own/c/1"] = "2"
 			l.checkList(capi.KVPairs{{Key: "own/c/1", Value: []byte("1")}})
 		},
-		"own keys, of which a deleted one is listed": func(r *run) {
+		"own keys, deleted key is listed": func(r *run) {
 			l := newLister(r.client())
 			l.deleted["own/c/1"] = true
 			l.checkList(capi.KVPairs{{Key: "own/c/1"}})
 		},
-		"keys of sessions, that ended": func(r *run) { (&keeper{client: r.client()}).compare(false, true, false) },
-		"keys of sessions, that exist": func(r *run) { (&keeper{client: r.client()}).compare(true, false, true) },
+		"keys of sessions, session ended": func(r *run) { (&keeper{client: r.client()}).compare(false, true, false) },
+		"keys of sessions, key missing":   func(r *run) { (&keeper{client: r.client()}).compare(true, false, true) },
 	}
 }
 
-// renameFrom renames a node, and its service stays under the old name.
+// renameFrom renames a node against a stub server that still lists the node's service under the old name.
 func (r *run) renameFrom(name string) {
 	k := &renamer{client: r.client(), nodeName: name}
 	k.rng = r.World.Stream(k.name)
@@ -166,7 +167,7 @@ func (r *run) renameFrom(name string) {
 }
 
 func bankCanaries() map[string]func(*run) {
-	// transact makes a bank client read two accounts with a transaction that gets a response.
+	// transact makes a bank client read two accounts from a stub server that responds with status and text.
 	transact := func(status int, text string) func(*run) {
 		return func(r *run) {
 			t := &bankClient{r.client(), map[string]account{}}
@@ -186,26 +187,26 @@ func bankCanaries() map[string]func(*run) {
 		},
 		"answers to transactions":                   transact(http.StatusConflict, `{}`),
 		"answers to transactions, without a result": transact(http.StatusOK, `{"Results": []}`),
-		"answers to transactions, of another key": transact(http.StatusOK,
+		"answers to transactions, result for the wrong key": transact(http.StatusOK,
 			`{"Results": [{"KV": {"Key": "a", "ModifyIndex": 5}}, {"KV": {"Key": "c", "ModifyIndex": 5}}]}`),
 	}
 }
 
-// stubClient is a client of a server that gives the same response to every request.
+// stubClient returns a client of a server that gives the same response to every request.
 func stubClient(status int, text string) *capi.Client {
-	c, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: reply{status, text}}})
+	c, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: stubTransport{status, text}}})
 	if err != nil {
 		panic(err)
 	}
 	return c
 }
 
-type reply struct {
+type stubTransport struct {
 	status int
 	text   string
 }
 
-func (a reply) RoundTrip(*http.Request) (*http.Response, error) {
+func (a stubTransport) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: a.status, Header: http.Header{},
 		Body: io.NopCloser(strings.NewReader(a.text))}, nil
 }
@@ -222,14 +223,14 @@ func lockCanaries() map[string]func(*run) {
 			r.lock.write("h2", "t", 2)
 		},
 		"lock-delay": func(r *run) { r.handOver(14 * second) },
-		"lock-delay, of a session that was renewed": func(r *run) {
+		"lock-delay, after a renewal": func(r *run) {
 			renewed := linearizability.LockOp{Kind: linearizability.LockRenew, Session: "s", Done: true,
 				Outcome: linearizability.OK, Call: minute + 3*second}
 			r.handOver(17*second, renewed)
 		},
-		"lock-delay, of a session whose TTL ran out": func(r *run) { r.handOverAfterTTL(lockTTL + 14*second) },
-		"session TTL": func(r *run) { r.contender(lockTTL / 2).checkEnded() },
-		"session TTL, of a contender that requests the lock": func(r *run) {
+		"lock-delay, after the TTL expired": func(r *run) { r.handOverAfterTTL(lockTTL + 14*second) },
+		"session TTL":                       func(r *run) { r.contender(lockTTL / 2).checkEnded() },
+		"session TTL, noticed during an acquire": func(r *run) {
 			k := r.contender(0)
 			k.validFor = lockTTL
 			k.servers = []*capi.Client{stubClient(http.StatusInternalServerError, "invalid session")}
@@ -297,14 +298,14 @@ func lockControls() map[string]func(*run) {
 				Call: minute + 14*second}
 			r.handOver(16*second, gone)
 		},
-		// A lock-delay and a session end by a clock that is twice as fast as true time.
+		// A server whose clock runs at twice the true rate may end a lock-delay or a session in half the time.
 		"fast clock of a server": func(r *run) {
 			r.Plan.Scenario.Clocks.Rates = []float64{1, 1.5}
 			r.Plan.Scenario.Faults = []spec.Fault{{Kind: "clock-drift", Target: "s1", Rate: 2}}
 			r.handOver(8 * second)
 			r.contender(6 * second).checkEnded()
 		},
-		// The lock has another holder before the last one knows that its release succeeded.
+		// Another session acquires the lock while the previous holder still waits for the response to its release.
 		"release in flight": func(r *run) {
 			r.Plan.Scenario.Workload.LockDelay.Duration = 15 * second
 			c := r.client()
@@ -387,7 +388,7 @@ func dnsCanaries() map[string]func(*run) {
 			r.machines.ByAgent["a1"].Stopped = r.World.Now() - longAgo
 			r.services.dns.checkTimely("a1", web, now(r))
 		},
-		"DNS, of a service that is down": func(r *run) {
+		"DNS, service is down": func(r *run) {
 			m := r.machines.ByAgent["a1"]
 			m.WebUp = false
 			m.Changed[machine.Web] = r.World.Now() - longAgo

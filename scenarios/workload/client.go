@@ -28,7 +28,7 @@ type client struct {
 	*shared
 	number  int
 	name    string
-	nth     int           // of the clients that started together, from 1
+	nth     int           // position among the clients that started together, from 1
 	agents  []string      // the agents that it talks to
 	servers []*api.Client // one for each agent
 	rng     *rand.Rand
@@ -37,12 +37,12 @@ type client struct {
 	writes  int
 	indexes map[string]uint64 // the last X-Consul-Index, see checkMonotonic
 
-	wait         time.Duration // of its blocking queries; 0: it has none
-	lastResponse time.Duration // the time of their last response
+	wait         time.Duration // wait time of its blocking queries, or 0 if it sends none
+	lastResponse time.Duration // when a blocking query last returned
 }
 
-// start starts a client on each node, which runs until it is stopped. first is the number of the first one in
-// the histories (spec.Plan.ClientName), or 0 if they record no operations there.
+// start starts a client on each node, and returns nodes. first is the first client's number in the histories (see
+// spec.Plan.ClientName), or 0 if these clients record no operations.
 func (s *shared) start(nodes []*sim.Node, first int, run func(context.Context, *client)) []*sim.Node {
 	for i, n := range nodes {
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
@@ -62,8 +62,8 @@ func (s *shared) start(nodes []*sim.Node, first int, run func(context.Context, *
 	return nodes
 }
 
-// newClient returns a client that waits for a response for up to timeout. The number is that of the client in the
-// histories, or 0.
+// newClient returns a client that waits for a response for up to timeout. number identifies the client in
+// the histories, and is 0 if it records no operations.
 func (s *shared) newClient(number int, name string, n host.Network, timeout time.Duration) (*client, error) {
 	return s.newClientOf(s.Plan.Endpoints(), number, name, n, timeout)
 }
@@ -106,7 +106,7 @@ func (s *shared) newAPIClient(node, agent string, n host.Network, timeout, wait 
 	return api.NewClient(config)
 }
 
-// maxStaleTransport is a transport that adds max_stale to stale reads, which Consul's client does not support.
+// maxStaleTransport adds the max_stale parameter to stale reads, because Consul's client has no option for it.
 type maxStaleTransport struct {
 	http.RoundTripper
 	maxStale time.Duration
@@ -206,7 +206,7 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 		o.SeenAt = pair.ModifyIndex
 		c.seen[o.Key] = pair.ModifyIndex
 	}
-	if incarnation == c.World.Node(o.ServedBy).Starts() && !c.forwarded(o.Mode) && meta.LastContact < cutOff {
+	if incarnation == c.World.Node(o.ServedBy).Starts() && !c.forwarded(o.Mode) && meta.LastContact < neverContacted {
 		o.Life = incarnation
 	}
 	if o.Mode == "consistent" || o.Mode == "stale" && o.Life != 0 {
@@ -215,13 +215,13 @@ func (c *client) get(ctx context.Context, o *linearizability.Op) error {
 	return nil
 }
 
-// cutOff is the X-Consul-LastContact of a server that has had no contact since its start, or that
-// lost it again at once. The leader serves stale reads after a start, and the server's own state
-// may be older.
-const cutOff = 365 * 24 * time.Hour
+// neverContacted is a threshold for X-Consul-LastContact. A value this large comes from a server that has not heard
+// from a leader since it started, or only briefly. Until then it forwarded stale reads to the leader, so its own state
+// may be older than its earlier responses.
+const neverContacted = 365 * 24 * time.Hour
 
-// forwarded reports whether a server other than the contacted one may serve a read of a mode: the
-// leader, if the data are too old, or any server to which a client agent forwards it.
+// forwarded reports whether a server other than the contacted one may serve a read in this consistency mode:
+// the leader, if the data are older than max_stale, or whichever server a client agent picks.
 func (c *client) forwarded(mode string) bool {
 	w := c.Plan.Scenario.Workload
 	return mode == "stale" && w.MaxStale.Duration > 0 || mode != "consistent" && w.Via == "agents"

@@ -23,8 +23,8 @@ var contendersGroup = Group{
 
 const (
 	maxHold       = 8 * time.Second
-	writeEvery    = 100 * time.Millisecond // of a holder, to the resource
-	maxWriteDelay = 100 * time.Millisecond // at most, from the holder to the resource
+	writeEvery    = 100 * time.Millisecond // mean pause between a holder's writes to the resource
+	maxWriteDelay = 100 * time.Millisecond // upper bound on a write's latency
 )
 
 // contender is a client that competes for the lock.
@@ -33,10 +33,10 @@ type contender struct {
 	lock     *lock
 	session  string
 	creator  string           // the agent that created the session, whose node owns it
-	created  time.Duration    // the time of that request
-	renewed  time.Time        // by its own clock: the last request that confirmed the session
-	validFor time.Duration    // how long after that it assumes the session to be valid
-	machine  *machine.Machine // its sessions depend on this machine's health; nil: they have a TTL
+	created  time.Duration    // when the session's creation was requested
+	renewed  time.Time        // local time of the last request that confirmed the session
+	validFor time.Duration    // how long after renewed the contender trusts the session
+	machine  *machine.Machine // whose health checks its sessions depend on, or nil if they have a TTL
 }
 
 // compete is the program of a node that competes for the lock repeatedly.
@@ -78,8 +78,8 @@ func (l *lock) operate(number int, name string) sim.Program {
 	}
 }
 
-// newContender returns the contender with this index. If sessions depend on health checks, it is on the
-// machine of a client agent, through which it does everything.
+// newContender returns the i-th contender. If sessions depend on health checks, the contender belongs to the
+// machine of one client agent, and sends all its requests to that agent.
 func (l *lock) newContender(i, number int, name string, n host.Network) (*contender, error) {
 	k := &contender{lock: l, validFor: lockTTL}
 	agents := l.Plan.ServerNames()
@@ -140,7 +140,7 @@ func (k *contender) end(ctx context.Context) error {
 	return err
 }
 
-// create creates a session.
+// create creates a session with a TTL or with health checks, and returns its ID.
 func (k *contender) create(ctx context.Context) (string, error) {
 	options := (&api.WriteOptions{}).WithContext(ctx)
 	entry := &api.SessionEntry{LockDelay: k.Plan.Scenario.Workload.LockDelay.Duration}
@@ -165,7 +165,7 @@ func (k *contender) destroySession(ctx context.Context, session string) error {
 	})
 }
 
-// acquire tries to lock until it succeeds, and returns the token; 0 if the session ended.
+// acquire retries until it holds the lock, and returns the fencing token, or 0 if the session ended first.
 func (k *contender) acquire(ctx context.Context) (uint64, error) {
 	kv := k.servers[k.at].KV()
 	for k.renew(ctx) {
@@ -212,8 +212,8 @@ func (k *contender) read(ctx context.Context) (holder string, token uint64, err 
 	return holder, token, err
 }
 
-// renew renews the session in time, and reports whether the contender may still assume it to be valid: by its
-// own clock the last renewal is not too long ago. A session that depends on health checks is only read.
+// renew renews the session once a third of validFor has passed, and reports whether the last renewal is less than
+// validFor ago by the contender's clock. A session that depends on health checks is read instead of renewed.
 func (k *contender) renew(ctx context.Context) bool {
 	if time.Since(k.renewed) > k.validFor/3 {
 		requested := time.Now()
@@ -245,8 +245,8 @@ func (k *contender) renew(ctx context.Context) bool {
 	return ctx.Err() == nil && time.Since(k.renewed) < k.validFor
 }
 
-// recordAlive records that the session was alive at the time of a request, by the contender's clock and by
-// true time, and that its TTL restarted.
+// recordAlive records that a request found the session alive and restarted its TTL. requested is the time of the
+// request by the contender's clock, and at is the same moment in virtual time.
 func (k *contender) recordAlive(requested time.Time, at time.Duration) {
 	k.renewed = requested
 	if k.machine == nil {

@@ -26,14 +26,13 @@ import (
 const (
 	dnsPort      = 8600
 	resolveEvery = 2 * time.Second
-	resolveLimit = 2 * time.Second // for an answer
-	// maxResolvedAgents is the number of agents queried in a round, unless one in resolveShare is more.
+	resolveLimit = 2 * time.Second // timeout of one query
+	// A round queries maxResolvedAgents agents, or 1/resolveShare of all agents if that is more.
 	maxResolvedAgents = 12
 	resolveShare      = 20
 	// dnsLag is the time by which the responding server may be behind the leader without faults.
 	dnsLag = time.Second
-	// dnsSilence is the longest time without an answer without faults: an answer may
-	// be lost.
+	// dnsSilence is how long an agent may go without answering in a healthy cluster, since UDP packets can be lost.
 	dnsSilence = 20 * time.Second
 )
 
@@ -50,11 +49,11 @@ type answer struct {
 	resolution
 }
 
-// question is a name, and the service that it stands for.
+// question is a DNS name without the domain, and the service that it resolves to.
 type question struct{ name, service string }
 
-// questions returns the DNS questions about the services of a group of client agents: each separately, and by the
-// prepared query of its name.
+// questions returns the DNS questions about the services of a group of client agents: for each service, a
+// service lookup and a lookup of the prepared query of the same name.
 func questions(group int) []question {
 	web := machine.ServiceName(machine.Web, group)
 	job := machine.ServiceName(machine.Job, group)
@@ -186,8 +185,8 @@ func lookup(ctx context.Context, n host.Network, agent, name string, id uint16) 
 	return found, nil
 }
 
-// checkTimely reports, if the scenario has checks.bounds, an answer that lacks an instance which
-// has been up for longer than the detection takes, or has one that has been down for so long.
+// checkTimely reports an answer that omits an instance that has been up, or lists one that has been down, for longer
+// than the detection time. It applies only to scenarios with checks.bounds.
 func (s *resolver) checkTimely(agent string, q question, r resolution) {
 	if s.Plan.Scenario.Checks.Bounds == "" {
 		return
@@ -217,7 +216,7 @@ func (s *resolver) resolved() (bool, string) {
 	return true, ""
 }
 
-// resolvedIn is resolved for the agents of a group.
+// resolvedIn is like resolved, for the agents of one group.
 func (s *resolver) resolvedIn(group int) (bool, string) {
 	up := map[string][]string{}
 	for _, service := range []string{machine.Web, machine.Job} {
@@ -238,12 +237,11 @@ func (s *resolver) resolvedIn(group int) (bool, string) {
 	return true, ""
 }
 
-// commitDelay is the longest time until the monitor sees a commit, if the server that knew it first
-// is killed or paused.
+// commitDelay bounds how late the monitor sees a commit when the server that learned of it first is killed or paused.
 const commitDelay = 15 * time.Second
 
-// checkAge reports, if stale reads have a limit, DNS answers that are older: no entry committed between the oldest
-// allowed time and the answer produces those addresses.
+// checkAge reports DNS answers that are older than max_stale, if the scenario sets it. An answer is too old if no
+// committed state between the oldest allowed time and the answer has its addresses.
 func (s *resolver) checkAge(entries []raftsafety.Entry, seen cluster.Commits) error {
 	limit := s.Plan.Scenario.Workload.MaxStale.Duration
 	if limit == 0 || len(s.answers) == 0 || entries == nil {
@@ -268,7 +266,7 @@ func (s *resolver) checkAge(entries []raftsafety.Entry, seen cluster.Commits) er
 	return nil
 }
 
-// version is the addresses of a service from an index on.
+// version holds the addresses of a service, and the log index at which they took effect.
 type version struct {
 	index     uint64
 	addresses []string // sorted
@@ -290,7 +288,7 @@ func (v versions) had(found []string, minIndex, maxIndex uint64) bool {
 	return len(found) == 0
 }
 
-// serviceVersions returns the versions of services that entries lead to.
+// serviceVersions replays entries, and returns the successive versions of each service, by name.
 func serviceVersions(entries []raftsafety.Entry, services []string) (map[string]versions, error) {
 	all := map[string]versions{}
 	watched := map[string]watchSet{}
@@ -324,7 +322,7 @@ func serviceVersions(entries []raftsafety.Entry, services []string) (map[string]
 // watchSet holds the watch channels of data that were read. One of them closes when the data change.
 type watchSet = map[<-chan struct{}]struct{}
 
-// changed reports whether data of a set has changed since it was read.
+// changed reports whether any channel in ws is closed.
 func changed(ws watchSet) bool {
 	for c := range ws {
 		select {

@@ -23,7 +23,7 @@ func TestVersionsHad(t *testing.T) {
 		{"no address, after the last version", []string{}, 45, 50, true},
 	} {
 		if got := history.had(c.found, c.low, c.high); got != c.want {
-			t.Errorf("%s: had() = %t, want %t", c.name, got, c.want)
+			t.Errorf("%s: had(%v, %d, %d) = %t, want %t", c.name, c.found, c.low, c.high, got, c.want)
 		}
 	}
 }

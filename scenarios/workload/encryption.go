@@ -49,7 +49,7 @@ func describeEncryption(s spec.Scenario) string {
 }
 
 const (
-	rolloutLimit = 45 * time.Second // above serf's interval for reconnecting
+	rolloutLimit = 45 * time.Second // longer than serf's reconnect interval
 	rolloutPause = 3 * time.Second  // between two restarts while faults interfere
 	stopTimeout  = 10 * time.Second
 	lightLoss    = 0.1
@@ -90,6 +90,7 @@ func (e *encryption) Start() []*sim.Node {
 	return nil
 }
 
+// working reports whether the operator should continue, which it does until the fault phase ends.
 func (e *encryption) working() bool { return !e.machines.Calm && !e.Closed() }
 
 // rollOut takes all agents through the stages, and reports whether it finished.

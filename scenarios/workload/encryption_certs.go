@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	reloadOdds    = 12 // each second, an agent is reloaded with a probability of one in this
+	reloadOdds    = 12 // each second, an agent is reloaded with probability 1/reloadOdds
 	shortValidity = 8 * time.Second
 	probeInterval = 2 * time.Second
 	probeTimeout  = 2 * time.Second
@@ -44,7 +44,7 @@ func (e *encryption) rotateCertificates(name string) {
 			switch {
 			case rng.IntN(2) == 0:
 				e.reloadBadFile(name, a, rng)
-			case expiring && rng.IntN(2) == 0: // for peers with other clocks it is never valid
+			case expiring && rng.IntN(2) == 0: // peers with skewed clocks may never see it as valid
 				e.install(name, a, e.Secrets.IssueBetween(name, time.Now().Add(-time.Second), time.Now().Add(shortValidity)))
 			default:
 				e.install(name, a, e.Secrets.Issue(name))
@@ -56,14 +56,15 @@ func (e *encryption) rotateCertificates(name string) {
 	}
 }
 
-// inAgent calls f in the process of an agent, if that runs.
+// inAgent calls f in the process of an agent, or does nothing if the agent is down.
 func (e *encryption) inAgent(name string, f func(*agent.Agent)) {
 	if a := e.Agent(name); a != nil {
 		e.World.Node(name).Do(func() { f(a) })
 	}
 }
 
-// install reloads an agent with a certificate. That may fail because of the disk or the clock.
+// install reloads an agent with a certificate, and reports whether that succeeded. Disk and clock faults can make
+// it fail.
 func (e *encryption) install(name string, a *agent.Agent, pair pki.Pair) bool {
 	e.Secrets.Agents[name].Cert = pair
 	err := e.Secrets.Write(pair)
@@ -123,7 +124,8 @@ func presentedCertificate() string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: conn.ConnectionState().PeerCertificates[0].Raw}))
 }
 
-// validityProbe is a connection to a server with a certificate. All times are by the server's clock.
+// validityProbe records an attempt to connect to a server with a client certificate.
+// All times are by the server's clock.
 type validityProbe struct {
 	address             string
 	notBefore, notAfter time.Time

@@ -13,7 +13,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// keyCounts is the sum of the keyrings of all pools.
+// keyCounts counts, over all gossip pools, the keyrings in which each key is installed or primary.
 type keyCounts struct {
 	keyrings           int
 	installed, primary map[string]int
@@ -32,7 +32,7 @@ func countKeys(pools []*api.KeyringResponse) keyCounts {
 }
 
 // rotateKeys replaces the gossip key repeatedly. As docs/security.md prescribes, it takes the next step
-// only when the list shows the previous one on all agents.
+// only when the keyring list shows that the previous step has reached all agents.
 func (e *encryption) rotateKeys(ctx context.Context, c *client) {
 	all := len(e.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two keyrings
 	write := (&api.WriteOptions{RelayFactor: 1}).WithContext(ctx)

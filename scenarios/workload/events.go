@@ -33,8 +33,8 @@ const (
 	eventName  = "deploy"
 	sendEvery  = 2 * time.Second
 	listEvery  = 3 * time.Second
-	eventsKept = 256 // by an agent
-	lastEvents = 3   // sent in the healed cluster, and required on every agent
+	eventsKept = 256 // how many events an agent keeps
+	lastEvents = 3   // how many events, sent after the faults end, must reach every agent
 )
 
 // events is the workload of clients that send user events through agents, and of a listener that polls the agents'
@@ -44,10 +44,10 @@ type events struct {
 	senders  []*sim.Node
 	listener *sim.Node
 
-	settling     bool                       // events must reach every agent
-	last         []string                   // payloads of these events
-	received     map[string]map[string]bool // payloads by agent, of its current process
-	incarnations map[string]int             // the number of that process
+	settling     bool                       // the faults have ended, so new events must reach every agent
+	last         []string                   // payloads of the first lastEvents events sent while settling
+	received     map[string]map[string]bool // by agent: the payloads that it last listed
+	incarnations map[string]int             // by agent: the incarnation that listed them
 }
 
 func newEvents(s *shared) Workload {
@@ -83,7 +83,7 @@ func (e *events) Settle(r *verdict.Recovered) {
 // Report implements Workload.
 func (e *events) Report(*verdict.Result) { e.CheckRunning("listener") }
 
-// send is a program that sends events, each through any agent.
+// send is a program that sends events, each through a random agent.
 func (e *events) send(number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		members := e.Plan.MemberNames()

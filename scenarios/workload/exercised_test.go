@@ -21,7 +21,8 @@ import (
 // usage records for each request that the servers declare, and for each table of their store, whether a run used it.
 type usage map[string]bool
 
-// TestEachRequestAndTableIsExercised runs all workloads. Restorers need a run of their own.
+// TestEachRequestAndTableIsExercised checks that the workloads together call every RPC method and fill every table.
+// Restorers get a separate run, because a restore replaces the state that the other workloads rely on.
 func TestEachRequestAndTableIsExercised(t *testing.T) {
 	used := usage{}
 	for _, program := range []string{"usage", "usage with restores"} {

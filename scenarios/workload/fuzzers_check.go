@@ -118,7 +118,7 @@ func markRestores(log []apimodel.Entry, entries []raftsafety.Entry) error {
 			return err
 		}
 		if e.Restored = &command.Index; command.Index == consulSnapshotIndex {
-			e.Restored = new(uint64) // it has no object of the model
+			e.Restored = new(uint64) // Consul's snapshot has none of the model's objects, like the state at index 0
 		}
 		return nil
 	})
@@ -139,18 +139,19 @@ func (w *fuzzers) clocks() apimodel.Clocks {
 			c.Slowest, c.Fastest = min(c.Slowest, s.Rate), max(c.Fastest, s.Rate)
 		}
 	}
-	const rounding = 1e-4 // of a rate
+	const rounding = 1e-4 // allowance for the rounding of clock rates
 	c.Slowest, c.Fastest = c.Slowest-rounding, c.Fastest+rounding
 	c.Offset += time.Duration(max(1-c.Slowest, c.Fastest-1) * float64(w.World.Now()))
 	return c
 }
 
-// disturbances returns the periods of apimodel.History. Clock faults do not count: the guarantees hold despite them.
+// disturbances returns the Disturbed and Stalled periods of apimodel.History. Clock faults are left out, because the
+// guarantees must hold despite them.
 func (w *fuzzers) disturbances() (disturbed, stalled []apimodel.Span) {
 	s, faults, clocks := w.Plan.Scenario, w.faultLog(), w.clocks()
 	always := []apimodel.Span{{To: math.MaxInt64}}
 	if s.Agent.Encryption != "" {
-		return always, always // its workload restarts agents
+		return always, always // the encryption workload restarts agents
 	}
 	disturbed = []apimodel.Span{{To: faults.started()}}
 	if !hasWANBounds(s) || clocks.Slowest < 0.8 || clocks.Fastest > 1.25 || s.Workload.Groups[spec.Restorers] > 0 {

@@ -6,11 +6,11 @@ import "tribune/scenarios/internal/apimodel"
 // package apimodel.
 func fuzzerCanaries() map[string]func(*run) {
 	all := map[string]func(*run){}
-	for name, promise := range map[string]apimodel.Property{
+	for name, property := range map[string]apimodel.Property{
 		"reference model": apimodel.Responses, "wait of a blocking query": apimodel.Blocking,
 		"expiry": apimodel.Expiry, "response without faults": apimodel.Available,
 	} {
-		all[name] = func(r *run) { (&fuzzers{shared: r.shared}).violate(apimodel.Violation{Property: promise}) }
+		all[name] = func(r *run) { (&fuzzers{shared: r.shared}).violate(apimodel.Violation{Property: property}) }
 	}
 	return all
 }

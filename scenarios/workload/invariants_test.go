@@ -23,7 +23,8 @@ func TestDocsListEachInvariant(t *testing.T) {
 	}
 }
 
-// TestEachCheckIsDescribed finds the names of checks in the source: those of invariants are arguments of Violate.
+// TestEachCheckIsDescribed checks that docs/checks.md names every check. It finds the names in the source, as
+// arguments of Violate (for invariants) and of the functions that build verdicts.
 func TestEachCheckIsDescribed(t *testing.T) {
 	page := manual(t)
 	for _, functions := range [][]string{{"Violate"}, {"verdict", "problems", "object", "within"}} {
@@ -34,7 +35,7 @@ func TestEachCheckIsDescribed(t *testing.T) {
 		for _, name := range canary.Checks(calls) {
 			switch {
 			case functions[0] == "Violate" && workload.Meaning(name) == "":
-				t.Errorf("no workload, and no table in scenarios/verdict, has the invariant %q", name)
+				t.Errorf("Meaning(%q) is empty; describe the invariant in its workload or in scenarios/verdict", name)
 			case !strings.Contains(page, "`"+name+"`"):
 				t.Errorf("docs/checks.md lacks %q", name)
 			}

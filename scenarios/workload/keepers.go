@@ -53,7 +53,7 @@ func (k *keepers) Start() []*sim.Node {
 	})
 }
 
-// keeper has a key of its own, which it writes with one session only.
+// keeper owns one key, and writes it with a single session.
 type keeper struct {
 	*client
 	key     string
@@ -95,8 +95,8 @@ func (k *keeper) iterate(ctx context.Context) error {
 	return k.verify(ctx)
 }
 
-// verify compares the key with its session. A session that has ended never returns, so it is read last if the key is
-// missing, and first if the key exists.
+// verify compares the key with its session. It reads the session before and after the key: an ended session never comes
+// back, so a key must not exist if the first read finds no session, nor be missing if the second read finds one.
 func (k *keeper) verify(ctx context.Context) error {
 	before, err := k.alive(ctx)
 	if err != nil {

@@ -51,8 +51,8 @@ type lister struct {
 	*client
 	prefix  string
 	last    int               // number of the last key
-	keys    []string          // that exist, the oldest first
-	values  map[string]string // of these keys
+	keys    []string          // keys known to exist, oldest first
+	values  map[string]string // their values
 	deleted map[string]bool
 }
 
@@ -98,7 +98,8 @@ func (l *lister) list(ctx context.Context) {
 	}
 }
 
-// record records a request, and reports whether it succeeded. After an error the client continues with any agent.
+// record records a request, and reports whether it succeeded. After an error the client switches to a random agent,
+// unless workload.stick is set.
 func (l *lister) record(err error, what string) bool {
 	l.World.Recordf(trace.Op, l.name, l.agents[l.at], "%s, %v", what, err)
 	if err != nil && !l.Plan.Scenario.Workload.Stick {

@@ -112,10 +112,10 @@ const (
 // lock is one lock that clients compete for. It guards a resource outside the cluster.
 type lock struct {
 	*shared
-	destroy  chan string   // sessions for the operator
+	destroy  chan string   // sessions for the operator to destroy
 	holder   string        // the client that believes it holds the lock
 	acquired []acquisition // in the order of their return
-	free     time.Duration // since when the lock is free, by the leader's state; 0: it is held
+	free     time.Duration // when the lock became free in the leader's state, or 0 if it is held
 	resource resource
 
 	history   []linearizability.LockOp
@@ -223,8 +223,8 @@ func (l *lock) checkLockDelay(client string) {
 	}
 }
 
-// earliestEnd is a time before which a session cannot have ended: the time of the last request with a
-// response that proves it to be alive, or the end of its TTL, if nothing else can have ended it.
+// earliestEnd returns a lower bound on when a session ended: the start of the last request that found it alive, or
+// the expiry of its TTL if that is later and nothing else can have ended it.
 func (l *lock) earliestEnd(session string) (at time.Duration) {
 	for _, o := range l.history {
 		if o.Alive() == session {
@@ -243,9 +243,9 @@ func (l *lock) earliestEnd(session string) (at time.Duration) {
 // are lower than an earlier one.
 type resource struct {
 	token   uint64 // the highest so far
-	session string // of that token
+	session string // the session that holds that token
 	writes  int
-	late    []string // writes that arrived after one of a later holder
+	late    []string // writes that arrived after a later holder's write
 }
 
 // write records the arrival of a holder's write.

@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// plant injects canaries, each with workloads of its own.
+// plant returns a program that runs each canary of list on fresh workloads, and returns the violations by canary name.
 func plant(list func() map[string]func(*run)) func(*sim.World) map[string][]string {
 	return func(w *sim.World) map[string][]string {
 		s := spec.Defaults()
@@ -99,7 +99,7 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 	}
 	for name, violations := range found {
 		if len(violations) == 0 {
-			t.Errorf("the canary %q is accepted", name)
+			t.Errorf("canary %q: no violation reported, want at least one", name)
 		}
 	}
 }
@@ -134,14 +134,14 @@ func TestEachPartOfTheRecoveryRejectsItsCanary(t *testing.T) {
 	}
 	for name, reason := range found {
 		if reason == "" {
-			t.Errorf("the canary %q is accepted", name)
+			t.Errorf("canary %q: recovery check passed, want a failure", name)
 		}
 		part, _, _ := strings.Cut(name, ", ")
 		missing[part] = false
 	}
 	for part, isMissing := range missing {
 		if isMissing {
-			t.Errorf("there is no canary of %s", part)
+			t.Errorf("verdict.Recovered.%s has no canary; add one to recovery_test.go", part)
 		}
 	}
 }

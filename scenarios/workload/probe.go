@@ -13,8 +13,8 @@ import (
 	"tribune/sim"
 )
 
-// Probe writes to one server after the other until a write succeeds. The function that it returns
-// waits for that, within the limit of the scenario since the cluster was healed.
+// Probe starts a client that tries a write on each endpoint in turn until one succeeds. healed is when the faults
+// ended. The returned function waits for the success, until the scenario's recovery.write has passed since healed.
 func (s *shared) Probe(healed time.Duration) (wait func() verdict.Reached) {
 	s.healed = healed
 	wrote := make(chan time.Duration, 1)

@@ -35,17 +35,17 @@ var programsInvariants = []verdict.Invariant{
 
 const (
 	programService  = "program"
-	programTTL      = 10 * time.Second // of its check
-	programWait     = 30 * time.Second // of its blocking queries
+	programTTL      = 10 * time.Second // TTL of a program's check
+	programWait     = 30 * time.Second // wait time of its blocking queries
 	programHoldTime = time.Second      // mean time for which it holds a slot
 	programRestTime = 10 * time.Second // mean pause before it requests the next slot
-	// wakeLimit is the longest time for which a slot stays free while a program waits for it. The client
-	// pauses for 5 s when it sees a free lock that it could not get.
+	// wakeLimit is the longest time for which a slot stays free while a program waits for it. Consul's client
+	// pauses for 5 s when it fails to acquire a lock that appears free.
 	wakeLimit = 8 * time.Second
 	// programLimit is the time until all programs work in a healed cluster. After errors the client's watch
 	// plan pauses for up to 3 minutes.
 	programLimit = 4 * time.Minute
-	// programCheck is the time for which the programs are then checked.
+	// programCheck is how long the invariants are checked after all programs have recovered.
 	programCheck = 30 * time.Second
 )
 
@@ -66,7 +66,7 @@ type slots struct {
 	name  string
 	limit int
 	held  int
-	freed time.Duration // the last release, if a slot has been free since; 0: none is free
+	freed time.Duration // time of the last release, or 0 if all slots have been taken since
 	calm  bool          // the faults have ended, and every program has had a slot since
 }
 
@@ -155,14 +155,14 @@ func (w *programs) recordRelease(s *slots, program string, err error) {
 	w.World.Recordf(trace.Op, program, "", "%s: released, %d held: %v", s.name, s.held, err)
 }
 
-// program is one program.
+// program is one client of the programs workload.
 type program struct {
 	*programs
 	name     string
 	client   *api.Client
 	locked   time.Duration // the last time at which it got the lock
 	admitted time.Duration // likewise for a slot of the semaphore
-	found    []string      // the programs whose service is passing, by its watch plan
+	found    []string      // the programs whose service its watch plan reports as passing
 }
 
 func (p *program) run(ctx context.Context) error {
@@ -246,6 +246,6 @@ func (p *program) serve(ctx context.Context) {
 		}
 		sleep(ctx, programTTL/4)
 	}
-	err := unlessUnknown(agent.ServiceDeregister(p.name))
+	err := ignoreUnknownService(agent.ServiceDeregister(p.name))
 	p.World.Recordf(trace.Op, p.name, "", "service is deregistered: %v", err)
 }

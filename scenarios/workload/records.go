@@ -10,9 +10,9 @@ import (
 
 // record holds the changes that clients made at a client agent.
 type record struct {
-	registered map[string]*registration // by service ID, of registrars
+	registered map[string]*registration // the registrars' services, by ID
 	renamed    bool                     // another node may have taken the agent's name while gossip saw it as dead
-	forcedOut  bool                     // by force-leave
+	forcedOut  bool                     // an audit has removed the agent with force-leave
 	claims     map[string]bool          // IDs of nodes that may have the agent's name, or may still get it
 }
 
@@ -20,16 +20,16 @@ func newRecord() *record {
 	return &record{registered: map[string]*registration{}, claims: map[string]bool{}}
 }
 
-// differs returns a difference between an agent's services and checks and the changes of registrars; "" if there
-// is none.
-func (r *record) differs(ports map[string]int, held []api.HealthCheck) string {
+// differs compares an agent's services (ports, by service ID) and checks with what the registrars have requested.
+// It describes the first mismatch, or returns "".
+func (r *record) differs(ports map[string]int, checks []api.HealthCheck) string {
 	for _, id := range slices.Sorted(maps.Keys(r.registered)) {
 		known := r.registered[id]
 		if !known.allows(ports[id]) {
 			return fmt.Sprintf("%s has port %d, and port %d was acknowledged last (0: not registered)", id, ports[id],
 				known.port)
 		}
-		on := slices.ContainsFunc(held, func(c api.HealthCheck) bool { return c.CheckID == api.ServiceMaintenance+id })
+		on := slices.ContainsFunc(checks, func(c api.HealthCheck) bool { return c.CheckID == api.ServiceMaintenance+id })
 		if on != known.maintenance && !known.uncertain && len(known.pending) == 0 {
 			return fmt.Sprintf("the maintenance mode of %s is %t, and %t was acknowledged last", id, on, known.maintenance)
 		}
@@ -39,15 +39,15 @@ func (r *record) differs(ports map[string]int, held []api.HealthCheck) string {
 
 // registration is the state of a service as its registrar knows it.
 type registration struct {
-	port int // that was acknowledged last; 0: deregistered
-	// pending holds the ports of requests without a response: each may take effect, also much later
-	// and after a later request.
+	port int // the last acknowledged port, or 0 if the service is deregistered
+	// pending holds the ports of requests without a response: each may still take effect,
+	// even after a later request.
 	pending     []int
 	maintenance bool
 	uncertain   bool // a change of the maintenance mode had no response
 }
 
-// allows reports whether a service may have a port; 0: it does not exist.
+// allows reports whether the service may currently have this port. Port 0 stands for a service that is not registered.
 func (r *registration) allows(port int) bool {
 	return r == nil || r.port == port || slices.Contains(r.pending, port)
 }

@@ -38,10 +38,10 @@ var recoverersInvariants = []verdict.Invariant{
 
 const (
 	recoverEvery = 15 * time.Second
-	mergeTime    = 3 * time.Second // in which a leader would add a server that has joined
+	mergeTime    = 3 * time.Second // long enough for a leader to add a server that has joined
 )
 
-// recoverers is the workload of clients that simulate the loss of a majority. They work on copies and on
+// recoverers is the workload of clients that simulate the loss of a majority. They work on copies of the disks and on
 // their own loopback addresses, so the cluster and its other clients are not affected.
 type recoverers struct {
 	*shared
@@ -56,14 +56,15 @@ func newRecoverers(s *shared) Workload {
 // Start implements Workload.
 func (r *recoverers) Start() []*sim.Node {
 	return r.start(r.nodes, 0, func(ctx context.Context, c *client) {
-		c.repeatAnywhere(ctx, recoverEvery, recoverer{c}.rehearse)
+		c.repeatAnywhere(ctx, recoverEvery, recoverer{c}.splitAndRecover)
 	})
 }
 
 type recoverer struct{ *client }
 
-// rehearse splits the servers in two sets right after a write, recovers each set, and joins the recovered servers.
-func (r recoverer) rehearse(ctx context.Context) error {
+// splitAndRecover splits the servers in two sets right after a write, recovers each set, and joins the two
+// recovered servers.
+func (r recoverer) splitAndRecover(ctx context.Context) error {
 	key, err := r.putNewKey(ctx)
 	if err != nil {
 		return err

@@ -21,8 +21,8 @@ import (
 // three events.
 type healed struct{ *run }
 
-// recoveries injects one error after the other into a healed cluster. It returns the reason for which each error is
-// rejected, keyed by the canary's name. The key "nothing" holds any failure while no error is injected.
+// recoveries plants one canary after another in a healed cluster. It returns the failure that the recovery check
+// reports for each, by canary name. The key "nothing" holds any failure reported while no canary is planted.
 func recoveries(w *sim.World) map[string]string {
 	h := newHealed(w)
 	found := map[string]string{"nothing": h.missing()}
@@ -72,7 +72,7 @@ func newHealed(w *sim.World) *healed {
 	return &healed{r}
 }
 
-// missing waits for all parts of the recovery, and returns the reason of the first one that is not reached.
+// missing waits for each recovery condition in turn. It returns why the first unmet one fails, or "".
 func (h *healed) missing() string {
 	for _, reached := range []func() (bool, string){
 		h.leads, h.monitor.Equal, h.lock.reacquired, h.monitor.Members, h.services.settled, h.watches.settled,
@@ -88,7 +88,7 @@ func (h *healed) missing() string {
 
 func (h *healed) leads() (bool, string) { return h.Leader() != "", "no server leads" }
 
-// failureReason returns the reason if a condition is not reached now.
+// failureReason evaluates a condition once, and returns why it fails, or "" if it holds.
 func failureReason(reached func() (bool, string)) string {
 	ok, text := reached()
 	if ok {
@@ -118,7 +118,7 @@ func (h *healed) without(reached func() (bool, string)) func() string {
 	}
 }
 
-// canaries returns the errors to inject, by the part of the recovery that must reject each.
+// canaries returns the canaries by name. A name starts with the field of verdict.Recovered that must reject the canary.
 func (h *healed) canaries() map[string]func() string {
 	larger := h.Plan.Scenario
 	larger.Topology.Agents++
@@ -139,36 +139,36 @@ func (h *healed) canaries() map[string]func() string {
 			return failureReason(h.monitor.Equal)
 		},
 		"Converge, a server that is down": h.without(h.monitor.Equal),
-		"Lock, of long ago":               with(&h.lock.acquired[0].returned, 0, h.lock.reacquired),
+		"Lock, not acquired again":        with(&h.lock.acquired[0].returned, 0, h.lock.reacquired),
 		"Lock, without a holder":          with(&h.lock.acquired, nil, h.lock.reacquired),
 		"Programs, without the lock":      with(&h.programs.all[0].locked, 0, h.programs.settled),
 		"Programs, without a slot":        with(&h.programs.all[0].admitted, 0, h.programs.settled),
 		"Programs, without the services":  with(&h.programs.all[0].found, nil, h.programs.settled),
 		"Members":                         with(&h.Plan, spec.NewPlan(larger, 1), h.monitor.Members),
-		"Watches, of a key":               with(&h.watches.keys.all[0].value, "a", h.watches.settled),
-		"Watches, of a prefix":            with(&h.watches.prefixes.all[0].list, "p/a=1@5 ", h.watches.settled),
-		"Watches, of checks": with(&h.watches.health.all,
+		"Watches, outdated key":           with(&h.watches.keys.all[0].value, "a", h.watches.settled),
+		"Watches, outdated prefix":        with(&h.watches.prefixes.all[0].list, "p/a=1@5 ", h.watches.settled),
+		"Watches, outdated checks": with(&h.watches.health.all,
 			[]*healthWatcher{{client: h.client(), agent: "a1"}}, h.watches.settled),
 		"Events, missing on a server": with(&h.events.received,
 			map[string]map[string]bool{"s1": h.events.received["s1"]}, h.events.settled),
-		"Events, of which one is lost":   with(&h.events.last[2], "e4", h.events.settled),
-		"Events, which are not sent":     with(&h.events.last, []string{"e1", "e2"}, h.events.settled),
-		"Services, without a leader":     h.without(h.services.settled),
-		"Services, of which one is down": with(&h.machines.ByAgent["a1"].JobUp, false, h.services.settled),
+		"Events, one is lost":        with(&h.events.last[2], "e4", h.events.settled),
+		"Events, too few sent":       with(&h.events.last, []string{"e1", "e2"}, h.events.settled),
+		"Services, without a leader": h.without(h.services.settled),
+		"Services, one is down":      with(&h.machines.ByAgent["a1"].JobUp, false, h.services.settled),
 		"Services, never registered": with(registered, map[string]*registration{"d": {port: 7}},
 			h.services.settled),
 		"Services, in maintenance mode": with(registered, map[string]*registration{
 			machine.Web: {port: 80, maintenance: true},
 		}, h.services.settled),
 		"Services, DNS without an answer": with(&h.services.dns.last, nil, h.services.settled),
-		"Services, DNS with an error":     h.setLastResponse(func(r *resolution) { r.found = []string{"10.0.5.2"} }),
-		"Services, DNS of long ago":       h.setLastResponse(func(r *resolution) { r.sent -= dnsSilence + second }),
+		"Services, wrong DNS answer":      h.setLastResponse(func(r *resolution) { r.found = []string{"10.0.5.2"} }),
+		"Services, outdated DNS answer":   h.setLastResponse(func(r *resolution) { r.sent -= dnsSilence + second }),
 	}
 	maps.Copy(all, h.registrations())
 	return all
 }
 
-// registrations are errors in the catalog.
+// registrations returns canaries that write wrong entries to the catalog.
 func (h *healed) registrations() map[string]func() string {
 	registered := func(c *capi.CatalogRegistration) string {
 		h.send(func(k *capi.Client) error {
@@ -196,7 +196,7 @@ func (h *healed) registrations() map[string]func() string {
 			r.Check = &capi.AgentCheck{CheckID: "d", Name: "d"}
 			return registered(&r)
 		},
-		"Services, of an agent that seems dead": func() string {
+		"Services, critical serfHealth": func() string {
 			r := on
 			r.Check = &capi.AgentCheck{CheckID: api.SerfCheckID, Name: "d", Status: capi.HealthCritical}
 			return registered(&r)

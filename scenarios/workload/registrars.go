@@ -22,7 +22,7 @@ var registrarsGroup = Group{
 	Does: "register and deregister services with client agents, and use maintenance mode",
 }
 
-// dynamic is the name of the services of registrars.
+// dynamic is the service name that registrars use.
 const dynamic = "dyn"
 
 // registrar is a program that registers and deregisters services with agents.
@@ -79,7 +79,7 @@ func (s *shared) register(registrar string, round int, clients map[string]*api.C
 		known.set(round+1, err)
 	case 3, 4:
 		text = "deregistered"
-		err = unlessUnknown(agent.ServiceDeregister(id))
+		err = ignoreUnknownService(agent.ServiceDeregister(id))
 		known.set(0, err)
 	default:
 		on := known.port > 0 && !known.maintenance
@@ -87,15 +87,15 @@ func (s *shared) register(registrar string, round int, clients map[string]*api.C
 		if on {
 			err = agent.EnableServiceMaintenance(id, "")
 		} else {
-			err = unlessUnknown(agent.DisableServiceMaintenance(id))
+			err = ignoreUnknownService(agent.DisableServiceMaintenance(id))
 		}
 		known.maintain(on, err)
 	}
 	s.World.Recordf(trace.Op, registrar, a, "%s %s: %v", id, text, err)
 }
 
-// unlessUnknown returns err, or nil if it reports that the service does not exist.
-func unlessUnknown(err error) error {
+// ignoreUnknownService returns err, or nil if it reports that the service does not exist.
+func ignoreUnknownService(err error) error {
 	if err != nil && strings.Contains(err.Error(), "Unknown service ID") {
 		return nil
 	}

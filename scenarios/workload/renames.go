@@ -57,14 +57,14 @@ func (r *renames) Start() []*sim.Node {
 	})
 }
 
-// renamer has a node without an agent in the catalog, with a service, and renames it: by its ID it
-// stays the same node. No other client changes that node, but the name of a dead agent is free: another
-// renamer may take it from the node.
+// renamer registers an external node (one without an agent) with a service, and keeps renaming it; the node ID stays
+// the same. No other client changes that node. However, while the node has the name of a dead agent, another renamer
+// may take that name from it.
 type renamer struct {
 	*client
-	incarnation int    // number of earlier nodes: after an unknown outcome it takes another one
-	renames     int    // of the current node
-	nodeName    string // the node's name; "": it has none yet
+	incarnation int    // number of nodes abandoned so far; see abandonNode
+	renames     int    // how often the current node has been renamed
+	nodeName    string // the node's name, or "" before its first registration
 }
 
 func (k *renamer) id() string {
@@ -74,7 +74,8 @@ func (k *renamer) service() string {
 	return fmt.Sprintf("%s-%s-%d", externalNode, k.name, k.incarnation)
 }
 
-// iterate renames the node. One time in four it tries the name of a client agent, unless it has one.
+// iterate renames the node. One time in four it tries the name of a client agent, unless the node
+// already has such a name.
 func (k *renamer) iterate(ctx context.Context) {
 	if agents := k.Plan.AgentNames(); k.nodeName != "" && k.records[k.nodeName] == nil && k.rng.IntN(4) == 0 {
 		agent := agents[k.rng.IntN(len(agents))]
@@ -90,7 +91,7 @@ func (k *renamer) rename(ctx context.Context) {
 	k.renames++
 	name := fmt.Sprintf("%s-%d", k.service(), k.renames/2%3)
 	if k.renames%2 == 1 {
-		name = externalNode + strings.ToUpper(name[len(externalNode):]) // the same node
+		name = externalNode + strings.ToUpper(name[len(externalNode):]) // node names are case-insensitive
 	}
 	if err := k.register(ctx, name); err != nil || k.lostName() {
 		k.abandonNode()
@@ -102,7 +103,7 @@ func (k *renamer) rename(ctx context.Context) {
 
 // handleClaim handles the outcome of a request for the name of an agent, and reports a violation if it took the
 // name of a live agent. An agent that gossip saw as dead may lose its name, and gets it back when the node is
-// renamed again. After an unknown outcome it may lose it later.
+// renamed again. After an unknown outcome the request may still take the name later.
 func (k *renamer) handleClaim(agent string, err error) {
 	r := k.records[agent]
 	if err != nil && strings.Contains(err.Error(), "is reserved by node") {
@@ -123,7 +124,7 @@ func (k *renamer) handleClaim(agent string, err error) {
 }
 
 // lostName ends the node's claim to its last name, and reports whether another node may have taken that name from it.
-// The catalog then keeps the services of both under the name, as Consul does.
+// The catalog then keeps the services of both nodes under the name, as Consul does.
 func (k *renamer) lostName() bool {
 	r := k.records[k.nodeName]
 	if r == nil { // the name was not an agent's
@@ -154,7 +155,7 @@ func (k *renamer) abandonNode() {
 	k.at = k.rng.IntN(len(k.servers))
 }
 
-// register gives the node a name, with its service and its check; one time in three by a transaction.
+// register registers the node under name, with its service and check. Every third rename uses a transaction.
 func (k *renamer) register(ctx context.Context, name string) error {
 	send := k.registerDirectly
 	how := "at once"
@@ -178,7 +179,8 @@ func (k *renamer) registerDirectly(ctx context.Context, name string) error {
 	return err
 }
 
-// registerInTxn also deletes a service and a check without an ID, which do not exist.
+// registerInTxn is like registerDirectly, but uses a transaction. The transaction also deletes a service and a check
+// with an empty ID, which must have no effect.
 func (k *renamer) registerInTxn(ctx context.Context, name string) error {
 	done, response, _, err := k.servers[k.at].Txn().Txn(api.TxnOps{
 		{Node: &api.NodeTxnOp{Verb: api.NodeSet, Node: api.Node{ID: k.id(), Node: name, Address: renamedAddress}}},

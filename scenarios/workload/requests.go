@@ -9,8 +9,8 @@ import (
 	"tribune/scenarios/verdict"
 )
 
-// counted returns a transport that counts the requests of a node for its group, if it is in one. Most groups record no
-// history, so nothing else would show that their requests never succeed.
+// counted returns a transport that adds a node's requests to the counters of its client group, if any. Most groups
+// record no history, so nothing else would show that their requests never succeed.
 func (s *shared) counted(node string, transport http.RoundTripper) http.RoundTripper {
 	i := slices.IndexFunc(s.groups, func(g Group) bool { return g.Nodes == strings.TrimRight(node, "0123456789") })
 	if i < 0 {

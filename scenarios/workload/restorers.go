@@ -63,12 +63,12 @@ const (
 	restoreDrain = 90 * time.Second
 )
 
-// restorers is the workload of clients that restore snapshots. A restore undoes the writes of everybody
-// else, so a scenario has no other groups but fuzzers, and the clients of keys wait for EndRestores.
+// restorers is the workload of clients that restore snapshots. A restore undoes all other clients' writes,
+// so the only other group allowed in the scenario is fuzzers, and the KV clients wait for EndRestores.
 type restorers struct {
 	*shared
 	noResults
-	acknowledged map[uint64]int // restores, by the index of the snapshot
+	acknowledged map[uint64]int // number of acknowledged restores, by snapshot index
 }
 
 func newRestorers(s *shared) Workload {
@@ -87,8 +87,8 @@ func (w *restorers) Start() []*sim.Node {
 	return nil
 }
 
-// EndRestores stops the restorers in the healed cluster, and lets the clients of keys work on what they
-// have left. It returns the time that this took.
+// EndRestores stops the restorers in the healed cluster, and lets the KV clients start on the restored
+// state. It returns the time that this took.
 func (s *shared) EndRestores() time.Duration {
 	if len(s.restorers) == 0 {
 		return 0

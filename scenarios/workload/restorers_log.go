@@ -58,8 +58,8 @@ func (w *restorers) Report(r *verdict.Result) {
 // restoreLog checks a sequence of states.
 type restoreLog struct {
 	world    *sim.World
-	versions []stateVersion    // by index
-	restores map[uint64]int    // by the index of the snapshot
+	versions []stateVersion    // sorted by index
+	restores map[uint64]int    // number of applied restores, by snapshot index
 	given    map[string]uint64 // the highest LockIndex of each key
 }
 
@@ -72,7 +72,7 @@ func newRestoreLog(w *sim.World) *restoreLog {
 	return &restoreLog{w, []stateVersion{{0, &fsm.State{}}}, map[uint64]int{}, map[string]uint64{}}
 }
 
-// wrote checks the state after any command but the end of a restore.
+// wrote checks the state after a command that does not complete a restore.
 func (l *restoreLog) wrote(index uint64, state *fsm.State) {
 	for _, e := range unmodeled(state.KV.Entries, func(e *api.DirEntry) string { return e.Key }) {
 		if e.ModifyIndex != index || e.Session == "" { // restorers write a lock only to acquire it
@@ -89,7 +89,7 @@ func (l *restoreLog) wrote(index uint64, state *fsm.State) {
 	l.versions = append(l.versions, stateVersion{index, state})
 }
 
-// restored checks the state after a restore of the snapshot with the index saved.
+// restored checks the state after a restore. saved is the index at which the snapshot was taken.
 func (l *restoreLog) restored(index uint64, state *fsm.State, saved uint64) {
 	if highest := max(saved, l.versions[len(l.versions)-1].index); index <= highest {
 		l.world.Violate("indexes after a restore", "the indexes continue at %d, and %d was given out already", index, highest)

@@ -72,7 +72,7 @@ func (c *client) checkSaved(key, records string, err error) {
 	}
 }
 
-// repeatAnywhere is repeat, with a random agent for each iteration. It records the outcomes.
+// repeatAnywhere is like repeat, with a random agent for each iteration. It records the outcomes.
 func (c *client) repeatAnywhere(ctx context.Context, every time.Duration, iterate func(context.Context) error) {
 	c.repeat(ctx, every, func(ctx context.Context) {
 		c.at = c.rng.IntN(len(c.servers))

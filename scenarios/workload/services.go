@@ -205,8 +205,8 @@ func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 	}
 }
 
-// checkTimely reports a check that has differed from the true state of its service for longer than a
-// check and a sync take; of a dead agent, for longer than gossip takes to detect the death.
+// checkTimely reports a health check that has disagreed with the true state of its service for longer than a check
+// run and a sync take. It also reports a dead agent whose serfHealth passes for longer than gossip's detection time.
 func (s *services) checkTimely(m *machine.Machine, c api.HealthCheck, now time.Duration) {
 	passing := c.Status == api.HealthPassing
 	if c.CheckID == api.SerfCheckID {
@@ -257,7 +257,7 @@ func (s *services) settledWithAddresses() (bool, string) {
 			return false, fmt.Sprintf("the catalog lacks addresses of %s: %v", name, local)
 		}
 	}
-	return s.settled() // last, since it costs most
+	return s.settled() // last, because it is the most expensive
 }
 
 // Report implements Workload. It checks the age of all DNS answers.
@@ -270,7 +270,7 @@ func (s *services) Report(r *verdict.Result) {
 
 // settled reports whether the catalog and DNS agree with each agent, and with the true state.
 func (s *services) settled() (bool, string) {
-	if len(s.machines.Groups) > 1 { // the DNS of many agents settles last, and costs least
+	if len(s.machines.Groups) > 1 { // with many agents, check DNS first: it is cheap and settles last
 		if ok, reason := s.dns.resolved(); !ok {
 			return false, reason
 		}
@@ -278,7 +278,7 @@ func (s *services) settled() (bool, string) {
 	return s.agrees(slices.Concat(s.machines.Groups...), true)
 }
 
-// settledInGroups is settled for one group of agents after the other. With the last group, it also checks the
+// settledInGroups is like settled, but each call checks only the next group. With the last group, it also checks the
 // list of nodes, and DNS.
 func (s *services) settledInGroups() (bool, string) {
 	group := s.idlePolls % len(s.machines.Groups)
@@ -328,9 +328,9 @@ func (s *services) falsePositiveWindow() time.Duration {
 	return 8*machine.ProbeEvery + machine.MaxSuspicion(len(s.Plan.MemberNames()))
 }
 
-// maxRepairTime is the time for which the catalog may then be wrong: a late false positive lasts until
-// the leader exchanges its full state with another member (every 30 s), and a late registration of an
-// agent's last process until the agent's next full sync.
+// maxRepairTime is how long the catalog may stay wrong after falsePositiveWindow. A late false positive lasts until
+// the leader's next push/pull sync (every 30 s). A delayed registration from an agent's previous process lasts until
+// the agent's next full sync.
 const maxRepairTime = quiescentTime + 10*time.Second
 
 // checkQuiescent checks that a catalog that agrees with all agents does not change.
@@ -349,7 +349,7 @@ func (s *services) committed() uint64 {
 	if leader := s.LeadingAgent(); leader != nil {
 		return leader.Server().Raft().Status().Committed
 	}
-	return math.MaxUint64 // without a leader, later entries are not known
+	return math.MaxUint64 // without a leader the commit index is unknown
 }
 
 // checkNoWrites reports registrations of client agents in the raft log after an index at which the catalog
@@ -367,7 +367,7 @@ func (s *services) checkNoWrites(since uint64) {
 	})
 }
 
-// checkCommands is checkNoWrites for the commands at the indexes after since, up to end.
+// checkCommands does the work of checkNoWrites for the log indexes in (since, end]. at returns the command at an index.
 func (s *services) checkCommands(since, end uint64, at func(uint64) ([]byte, error)) {
 	n, example := 0, ""
 	for i := since + 1; i <= end; i++ {
@@ -396,7 +396,7 @@ func nodeOfCommand(command []byte) string {
 	return decoded.Node
 }
 
-// differs returns a difference between an agent, the catalog and the true state; "" if there is none.
+// differs describes the first mismatch between an agent, the catalog and the true state, or returns "".
 func (s *services) differs(m *machine.Machine, a *agent.Agent) string {
 	if !a.Local().InSync() {
 		return "it is not in sync"

@@ -55,9 +55,9 @@ func (l *lock) checkSessionEnd(m *machine.Machine, id string, now time.Duration)
 	}
 }
 
-// handOver is the longest time, apart from the lock-delay, until a contender takes a free lock: it must create a
+// handoverLimit is the longest time, apart from the lock-delay, until a contender takes a free lock: it must create a
 // session and acquire the lock.
-const handOver = 5 * time.Second
+const handoverLimit = 5 * time.Second
 
 // checkHandover reports a lock that stays free although a contender could hold it.
 func (l *lock) checkHandover(held bool, now time.Duration) {
@@ -67,9 +67,9 @@ func (l *lock) checkHandover(held bool, now time.Duration) {
 		l.free = 0
 	case l.free == 0:
 		l.free = now
-	case now-l.free > w.LockDelay.Duration+handOver:
+	case now-l.free > w.LockDelay.Duration+handoverLimit:
 		for i, name := range l.Plan.AgentNames() {
-			if i < w.Groups[spec.Contenders] && l.machines.ByAgent[name].Healthy(now, machine.Detection+handOver) {
+			if i < w.Groups[spec.Contenders] && l.machines.ByAgent[name].Healthy(now, machine.Detection+handoverLimit) {
 				l.World.Violate("lock handed on", "the lock has been free since %v, although %s could acquire it",
 					l.free, name)
 				l.free = now

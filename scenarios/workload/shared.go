@@ -36,18 +36,18 @@ type shared struct {
 	restorers []*sim.Node // empty once no restore can undo a write
 	importing bool        // an audit has yet to restore a snapshot
 
-	history      []linearizability.Op  // of keys, in the order of their return
+	history      []linearizability.Op  // KV operations, in the order in which they returned
 	failed       int                   // operations in the history that did not succeed
-	transactions []linearizability.Txn // of bank clients
+	transactions []linearizability.Txn // the bank clients' transactions
 	operations   int                   // number of operations that have an ID
-	healed       time.Duration         // the end of all faults
-	management   string                // the ACL secret with all rights; empty until it is known
+	healed       time.Duration         // when the fault phase ended, or 0 until then
+	management   string                // secret of the ACL management token; empty until it is known
 
 	groups   []Group
 	requests []verdict.Requests // by group
 
-	networks  int // of groups of clients
-	ungrouped int // nodes without a group
+	networks  int // number of subnets allocated to client groups
+	ungrouped int // number of nodes added by addNode
 }
 
 func newShared(c *cluster.Cluster, m *cluster.Monitor) *shared {

@@ -23,28 +23,28 @@ var tenantsGroup = Group{
 }
 
 const (
-	changePause = 700 * time.Millisecond // between the changes of a token
-	usePause    = 400 * time.Millisecond // between the requests of a user
+	changePause = 700 * time.Millisecond // mean pause between the changes of a token
+	usePause    = 400 * time.Millisecond // mean pause between the requests of a user
 	// A tenant has several users, so that one that waits for a dead agent does not hold up all requests.
 	usersPerTenant = 2
 )
 
-// tenants is the workload of access control.
+// tenants is the workload that tests ACLs.
 type tenants struct {
 	*shared
 	nodes []*sim.Node
 	all   []*tenant
 
-	bootstrapSecrets []string // one for each request
-	bootstrapped     []string // those whose request succeeded
+	bootstrapSecrets []string // the secret of each bootstrap request
+	bootstrapped     []string // the secrets of the requests that succeeded
 }
 
 // A tenant owns the keys and services that begin with its name. It changes one token at a time,
-// while its users send requests with all of them to any agent.
+// while its users send requests with any of its tokens to random agents.
 type tenant struct {
 	*client
 	group *tenants
-	// home is the index of a datacenter. Outside the first, the tenant's short-lived tokens are local.
+	// home is the index of the tenant's datacenter. In a secondary datacenter, its short-lived tokens are local tokens.
 	home int
 
 	basePolicy *api.ACLLink // all its tokens link to it
@@ -95,15 +95,15 @@ func (t *tenant) run(ctx context.Context) {
 	t.waitingFor = "the creation and deletion of a token"
 	for ctx.Err() == nil && (t.healed == 0 || len(t.issued) == 0) {
 		t.cycleToken(ctx, &users)
-		// No change is in flight now, so the model knows the index of each.
+		// No change is in flight now, so the model knows the index of every change.
 		t.checkUses()
 		if t.home == 0 && t.rng.IntN(4) == 0 {
-			_ = t.bootstrap(ctx) // it checks the outcome
+			_ = t.bootstrap(ctx) // bootstrap itself reports a second management token
 		}
 		t.pause(ctx, changePause)
 	}
 	t.visitAllAgents(ctx)
-	// While a token is valid, agents keep following the results that they have cached for it.
+	// While a token is valid, agents keep refreshing the results that they have cached for it, so delete it.
 	t.waitingFor = "the deletion of its last token"
 	t.revoke(ctx, &users, t.permanent)
 	t.waitingFor = ""
@@ -129,7 +129,7 @@ func (t *tenant) visitAllAgents(ctx context.Context) {
 }
 
 func (t *tenant) upToDate(ctx context.Context, at int) bool {
-	const limit = 20 // deleted tokens; bounds the time after a long run
+	const limit = 20 // try only this many of the latest deleted tokens, to bound the time after a long run
 	for _, k := range t.issued[max(len(t.issued)-limit, 0):] {
 		wasValid := k.home == 0 || k.home == spec.DatacenterOf(t.agents[at])
 		if wasValid && !t.use(ctx, k, at, agentHealthRequest, t.watched()).NotFound {
@@ -140,7 +140,7 @@ func (t *tenant) upToDate(ctx context.Context, at int) bool {
 	return len(decisions) == 1 && decisions[0].Allowed
 }
 
-// agentFor picks an agent that knows the tokens of a datacenter. Those of the first are global.
+// agentFor picks an agent that knows the tokens of a datacenter. The primary's tokens are global, so any agent does.
 func (t *tenant) agentFor(home int) int {
 	if home == 0 {
 		return t.rng.IntN(len(t.agents))

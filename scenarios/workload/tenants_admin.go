@@ -69,7 +69,7 @@ func (t *tenant) setUp(ctx context.Context) bool {
 		retryUntilSuccess(ctx, t.createPermanent)
 }
 
-// bootstrap requests the first management token. It returns nil if that exists by now.
+// bootstrap requests the first management token. It returns nil if that token exists afterwards, whoever created it.
 func (t *tenant) bootstrap(ctx context.Context) error {
 	w, at := t.group, t.agentIn(0)
 	// The secret is chosen here, so that the token can be found if the response is lost.
@@ -88,7 +88,7 @@ func (t *tenant) bootstrap(ctx context.Context) error {
 	return nil
 }
 
-// findManagement tries each secret that may have become the management token's.
+// findManagement finds the secret of the management token, by trying that of each bootstrap request.
 func (t *tenant) findManagement(ctx context.Context) error {
 	w, acl := t.group, t.servers[t.agentIn(0)].ACL()
 	for _, secret := range append([]string{w.management}, w.bootstrapSecrets...) {
@@ -156,8 +156,8 @@ func (t *tenant) createToken(ctx context.Context, at int, request *api.ACLToken,
 	return k, nil
 }
 
-// cycleToken takes a new token from its creation to its deletion. Requests that race with the changes
-// run in users.
+// cycleToken takes a new token from its creation to its deletion. It starts requests that race with the changes
+// as goroutines of the wait group users.
 func (t *tenant) cycleToken(ctx context.Context, users *sync.WaitGroup) {
 	if t.home > 0 {
 		if k, err := t.createToken(ctx, t.agentIn(t.home), &api.ACLToken{Local: true}, nil); err == nil {
@@ -172,7 +172,7 @@ func (t *tenant) cycleToken(ctx context.Context, users *sync.WaitGroup) {
 	if err != nil {
 		return
 	}
-	defer acl.PolicyDelete(policy.ID, t.asManager(ctx)) // only bounds the state, so it may fail
+	defer acl.PolicyDelete(policy.ID, t.asManager(ctx)) // cleanup only, so errors do not matter
 	request := &api.ACLToken{Policies: []*api.ACLLink{{ID: policy.ID}}}
 	if t.rng.IntN(2) == 0 {
 		role, _, err := acl.RoleCreate(&api.ACLRole{Name: policy.Name, Policies: request.Policies}, t.asManager(ctx))
@@ -207,7 +207,8 @@ func (t *tenant) changeRules(ctx context.Context, users *sync.WaitGroup, k *toke
 		at, rules := t.agentFor(0), t.randomRules(2)
 		for _, name := range t.names() {
 			users.Go(func() {
-				t.pause(ctx, t.Plan.Scenario.Disk.Sync.Duration+100*time.Microsecond) // to follow the change into the log
+				// Time the transaction so that it lands in the log right after the change.
+				t.pause(ctx, t.Plan.Scenario.Disk.Sync.Duration+100*time.Microsecond)
 				t.use(ctx, k, at, txnRequest, name)
 			})
 		}
@@ -242,7 +243,7 @@ func (t *tenant) revoke(ctx context.Context, users *sync.WaitGroup, k *token) {
 	v.Acknowledged = t.World.Now()
 	users.Go(func() { t.useToken(ctx, k) })
 	if t.rng.IntN(2) == 0 {
-		// Data that the query must not get. After an error the index is 0, which means unknown.
+		// Write data that the blocking query must not receive. After an error the index is 0, which means unknown.
 		q := (&api.QueryOptions{Token: t.management}).WithContext(ctx)
 		v.Index, _ = t.setKey(t.servers[t.agentIn(k.home)], t.watched(), q)
 	}
@@ -252,7 +253,7 @@ func (t *tenant) deleteToken(ctx context.Context, k *token) error {
 	at, call := t.agentFor(k.home), t.World.Now()
 	_, err := t.servers[at].ACL().TokenDelete(k.accessor, t.asManager(ctx))
 	t.World.Recordf(trace.Op, t.name, t.agents[at], "delete token %s: %v", k.accessor, err)
-	if err == nil || mentions(err, "Cannot find token") { // then an earlier attempt has succeeded
+	if err == nil || mentions(err, "Cannot find token") { // if it is gone, an earlier attempt succeeded
 		return nil
 	}
 	if ctx.Err() == nil {

@@ -45,8 +45,8 @@ var tenantsInvariants = []verdict.Invariant{
 // propagation is the time in which, without faults, a change reaches all servers of all datacenters.
 const propagation = 2 * time.Second
 
-// checkManagement checks that the listed management tokens, the known one and those of acknowledged
-// bootstraps are all the same.
+// checkManagement checks that there is only one management token: the listed tokens, w.management and the tokens
+// of all acknowledged bootstraps must have the same secret.
 func (w *tenants) checkManagement(listed []*api.ACLTokenListEntry) {
 	secrets := slices.Clone(w.bootstrapped)
 	if w.management != "" {
@@ -88,7 +88,7 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 	}
 	u.Horizon = faults.horizon(u)
 	if u.replicated() {
-		u.Index = 0 // of another log
+		u.Index = 0 // the index is from a different datacenter's log, so it cannot be compared
 	}
 	switch result, possible := u.token.Check(u.Response); result {
 	case aclmodel.WrongRights:
@@ -139,7 +139,7 @@ func (l faultLog) horizon(u tokenUse) time.Duration {
 
 func (l faultLog) extendsCache() bool { return l.scenario.Agent.ACLDownPolicy != "deny" }
 
-// restartsAgents reports whether the scenario has outages that are not in the log.
+// restartsAgents reports whether the scenario has outages that are not in the fault log.
 func (l faultLog) restartsAgents() bool {
 	e := l.scenario.Agent.Encryption
 	return e == spec.EncryptionRollout || e == spec.EncryptionExpiring
@@ -161,7 +161,7 @@ func (l faultLog) quiet(from, to time.Duration) bool {
 		})
 }
 
-// lastQuiet returns the end of the last quiet period that a fault has ended before a time, or 0.
+// lastQuiet returns the start of the last fault, not later than before, that ended a quiet period, or 0.
 func (l faultLog) lastQuiet(before time.Duration) (end time.Duration) {
 	for _, f := range l.faults {
 		if f.At <= before && l.quiet(f.At-1, f.At-1) {

@@ -22,7 +22,7 @@ const (
 	textDownPolicy = "primary-dc-down"
 )
 
-const tokenWait = 4 * time.Second // of a blocking query
+const tokenWait = 4 * time.Second // wait time of a blocking query
 
 // A tokenMode identifies which state decides a request.
 type tokenMode string
@@ -41,7 +41,7 @@ type tokenRequest struct {
 	resource  string
 	level     aclmodel.Level
 	mode      tokenMode // empty: a read in any consistency mode
-	needsData bool      // of the tenant, which only the first datacenter has
+	needsData bool      // needs the tenant's keys and services, which exist only in the primary datacenter
 	blocks    bool
 	// send sends the request. If the response is filtered, it sets the decisions.
 	send func(*tenant, *api.Client, *api.QueryOptions, *tokenUse) error

@@ -9,7 +9,8 @@ import (
 	"tribune/scenarios/internal/aclmodel"
 )
 
-// tokenUsed injects a response. The token may read the key "a" from 11 s until its deletion at 25 s,
+// tokenUsed returns a canary that checks the response filled in by respond.
+// The token may read the key "a" from 11 s until its deletion at 25 s,
 // and the link to dc2 is cut from 20 s to 30 s.
 func tokenUsed(agent string, mode tokenMode, call time.Duration, respond func(*tokenUse)) func(*run) {
 	return func(r *run) {

@@ -33,14 +33,14 @@ var viewersInvariants = []verdict.Invariant{{
 
 const (
 	viewEvery   = 4 * time.Second
-	viewTimeout = 10 * time.Second // of one iteration
-	liveLimit   = 2 * time.Minute  // for one iteration to succeed in the healed cluster
+	viewTimeout = 10 * time.Second // timeout of one iteration
+	liveLimit   = 2 * time.Minute  // time within which an iteration must succeed after the faults end
 )
 
 // viewers is the workload of clients that watch the web UI.
 //
 // A page may lag behind the catalog, so each write also puts a version into the output of all its
-// checks, one of which never passes. A page is compared only with the health of the same version.
+// checks, one of which never passes. A page is compared only with a health response of the same version.
 type viewers struct {
 	*shared
 	noResults

@@ -45,11 +45,11 @@ var wanInvariants = []verdict.Invariant{
 const (
 	localLimit    = time.Second
 	failFastLimit = 5 * time.Second
-	wanPause      = 300 * time.Millisecond // between the operations of a client
-	oncePrefix    = "once/"                // of keys that are written once
+	wanPause      = 300 * time.Millisecond // mean pause between the operations of a client
+	oncePrefix    = "once/"                // prefix of the keys that are written only once
 )
 
-// route leads from the datacenter of a client to the one whose keys it uses, by their indexes.
+// route holds the indexes of a client's datacenter and of the datacenter whose keys it uses.
 type route struct{ from, to int }
 
 func (r route) String() string {
@@ -62,8 +62,8 @@ type wan struct {
 	*shared
 	noResults
 	routes   []route
-	lastOK   map[route]time.Duration // call of the last successful operation
-	audited  map[int]time.Duration   // call of the last check of a datacenter's write-once keys
+	lastOK   map[route]time.Duration // start time of the last successful operation
+	audited  map[int]time.Duration   // start time of the last check of a datacenter's write-once keys
 	prepared map[int]time.Duration   // when a datacenter got its services and queries
 }
 
@@ -134,7 +134,7 @@ func datacenterOfKey(key string) string {
 	return ""
 }
 
-// step executes one operation on a route, through any agent.
+// step executes one operation on a route, through a random agent.
 func (w *wan) step(ctx context.Context, c *client, r route) {
 	c.at = c.rng.IntN(len(c.servers))
 	dc := spec.DatacenterName(r.to)
@@ -144,7 +144,7 @@ func (w *wan) step(ctx context.Context, c *client, r route) {
 		w.audit(ctx, c, r.to)
 		return
 	case n < 3 && r.from != r.to:
-		// Whatever the outcome, audit sees how often it was applied.
+		// The outcome does not matter: audit detects whether the write was applied twice.
 		options := (&api.QueryOptions{Datacenter: dc}).WithContext(ctx)
 		_, _, _, _ = c.servers[c.at].Txn().Txn(writeOnce(oncePrefix+c.value()), options)
 		return
@@ -162,8 +162,8 @@ func (w *wan) step(ctx context.Context, c *client, r route) {
 	}
 }
 
-// writeOnce returns a write that shows if it is applied twice. A plain one would not: setting the
-// same value again leaves a key's ModifyIndex alone.
+// writeOnce returns a transaction that changes the key's ModifyIndex if it is applied a second time. A plain PUT
+// would not, because setting the same value again leaves the index unchanged.
 func writeOnce(key string) api.TxnOps {
 	return api.TxnOps{
 		{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key, Value: []byte("first")}},

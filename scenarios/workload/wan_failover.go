@@ -18,7 +18,7 @@ import (
 // failoverNode is the external node that holds a datacenter's instances of all failover services.
 const failoverNode = externalNode + "failover"
 
-// failoverAddress returns the address of that node, by which a response shows its datacenter.
+// failoverAddress returns the address of failoverNode in a datacenter. It shows which datacenter served a query.
 func failoverAddress(dc int) string { return fmt.Sprint("192.0.2.", dc+1) }
 
 // failoverQuery is a prepared query in one datacenter, for a service of the same name that is
@@ -30,8 +30,8 @@ type failoverQuery struct {
 	rtt     []time.Duration // true round-trip times from home, by datacenter
 }
 
-// failoverQueries returns two queries for each datacenter. The service of one passes in all others,
-// and that of the second in all others but the nearest.
+// failoverQueries returns two queries for each datacenter. The first query's service passes in all other
+// datacenters, and the second query's in all others except the nearest.
 func failoverQueries(s spec.Scenario) (all []failoverQuery) {
 	cloud := s.Cloud()
 	for home, from := range s.Datacenters {
@@ -76,7 +76,7 @@ func (w *wan) resolveFailovers(ctx context.Context, c *client, n host.Network) {
 	})
 }
 
-// setUp registers the query's service in a datacenter, and in its home the query itself.
+// setUp registers the query's service in a datacenter. In the query's home, it also creates the query.
 func (q failoverQuery) setUp(ctx context.Context, agent *api.Client, dc int) error {
 	options := (&api.WriteOptions{}).WithContext(ctx)
 	status := api.HealthCritical

@@ -37,8 +37,8 @@ func (l faultLog) started() time.Duration {
 	return linkSettles * time.Duration(l.scenario.Agent.RaftMultiplier)
 }
 
-// linked returns the time by which requests between datacenters work. A fault or a lost message can delay their first
-// contact, which only the scenario's recovery.members bounds.
+// linked returns the time by which requests between datacenters work. A fault or a lost message can delay the
+// datacenters' first contact, and the only bound on that delay is the scenario's recovery.members.
 func (l faultLog) linked() time.Duration {
 	const firstProbe = 3 * time.Second
 	return max(l.started(), min(l.separated+firstProbe, l.scenario.Recovery.Members.Duration))
@@ -52,7 +52,7 @@ func (l faultLog) calm(dc int, call time.Duration) bool {
 	}
 	return hasWANBounds(l.scenario) && started && !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
 		inside := slices.ContainsFunc(f.Nodes, func(node string) bool { return spec.DatacenterOf(node) == dc })
-		everywhere := f.Kind == "loss" // if it has no target
+		everywhere := f.Kind == "loss" // packet loss without a target affects all datacenters
 		return !f.BetweenSites() && (inside || everywhere) && lastedUntil(f, call-l.scenario.Recovery.Write.Duration)
 	})
 }

@@ -10,8 +10,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// cutLink returns the log of a run in which the link between dc1 and dc2 was cut at 20 s. From dc1,
-// dc2 is nearer than dc3.
+// cutLink returns the fault log of a run in which the link between dc1 and dc2 is cut from 20 s to until, or for good
+// if until is 0. From dc1, dc2 is nearer than dc3.
 func cutLink(until time.Duration) faultLog {
 	s := spec.Defaults()
 	s.Datacenters = []spec.Datacenter{{Region: "us-east-1"}, {Region: "eu-west-1"}, {Region: "ap-south-1"}}

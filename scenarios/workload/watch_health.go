@@ -23,7 +23,7 @@ type healthWatcher struct {
 	agent    string
 	started  time.Duration
 	index    uint64
-	critical bool // the job's check, by the last response
+	critical bool // whether the job's check was critical in the last response
 	known    bool // there was a response
 }
 
@@ -90,7 +90,8 @@ func (h *healthWatcher) mismatch(now, since time.Duration) string {
 		h.critical, changed, m.JobUp)
 }
 
-// checkTimely reports watchers that did not see a change in time. Their first server may not respond.
+// checkTimely reports watchers that did not see a change in time. A watcher without any response gets one
+// client timeout of grace, since the first server that it tries may be unresponsive.
 func (w *healthWatchers) checkTimely(now time.Duration) {
 	for _, h := range w.all {
 		if !h.known && now-h.started <= w.clientTimeout(healthWait)+machine.Detection {

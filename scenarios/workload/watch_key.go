@@ -22,8 +22,8 @@ var watchersGroup = Group{
 type keyWatcher struct {
 	*client
 	key   string
-	index uint64 // to wait on
-	value string // of the last response; "": no entry
+	index uint64 // index for the next blocking query
+	value string // value in the last response, or "" if the key did not exist
 }
 
 // keyWatchers are the watchers of keys.
@@ -73,7 +73,7 @@ func (k *keyWatcher) iterate(ctx context.Context) error {
 	return nil
 }
 
-// observe compares a response with the last one: an index has one result.
+// observe compares a response with the last one: the same index must have the same value.
 func (k *keyWatcher) observe(index uint64, value string) {
 	k.World.Recordf(trace.Op, k.name, "", "watch %s: %q at %d", k.key, value, index)
 	if index == k.index && value != k.value {
@@ -86,7 +86,7 @@ func (k *keyWatcher) observe(index uint64, value string) {
 	k.value = value
 }
 
-// settled implements watchers. All writes are over by then, and all servers equal.
+// settled implements watchers. All writes are over by then, and all servers have the same state.
 func (w *keyWatchers) settled() (bool, string) {
 	for _, k := range w.all {
 		resp, err := cluster.Query(w.Cluster, (*server.Server).KVGet,

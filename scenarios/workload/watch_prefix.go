@@ -23,13 +23,13 @@ var prefixWatchersGroup = Group{
 // watchedPrefix is the prefix that prefix watchers watch: some of the keys.
 const watchedPrefix = "k1"
 
-// prefixWatcher watches all keys with a prefix. Every other one uses stale reads and stays with its server,
-// also while that restores a snapshot; the rest uses consistent reads from any server.
+// prefixWatcher watches all keys with a prefix. Half of these watchers use stale reads and stay with one server,
+// even while it installs a snapshot. The others use consistent reads from any server.
 type prefixWatcher struct {
 	*client
 	stale bool
-	where string // the source of comparable responses: "consistent", or one process; "": none
-	index uint64 // of the last response
+	where string // the last response's source; only responses from the same source are comparable
+	index uint64 // index of the last response
 	list  string // the last response
 }
 
@@ -62,7 +62,7 @@ func (w *prefixWatchers) clients() (all []*client) {
 	return all
 }
 
-// source returns the source of the next response.
+// source names what will serve the next response: "consistent", one process of a server, or "" if that is unknown.
 func (p *prefixWatcher) source() string {
 	switch {
 	case !p.stale:
@@ -89,11 +89,11 @@ func (p *prefixWatcher) iterate(ctx context.Context) error {
 		if !p.stale {
 			p.at = p.rng.IntN(len(p.servers))
 		}
-		p.where = "" // the process may be another one
+		p.where = "" // the server may have restarted
 		return err
 	}
 	p.lastResponse = p.World.Now()
-	if p.source() != where || meta.LastContact >= cutOff { // perhaps from another process, or from the leader
+	if p.source() != where || meta.LastContact >= neverContacted { // perhaps from another process, or from the leader
 		p.where = ""
 		return nil
 	}
@@ -111,8 +111,8 @@ func (p *prefixWatcher) iterate(ctx context.Context) error {
 	return nil
 }
 
-// observe compares a response with the last one: the index does not decrease, and an index has one result, since
-// the client that waits for the next index would not see a second one.
+// observe compares a response with the last one: the index must not decrease, and the same index must have the same
+// result, or a client that waits for a higher index would miss the change.
 func (p *prefixWatcher) observe(index uint64, list string) {
 	p.World.Recordf(trace.Op, p.name, "", "watch %s*: at %d %s", watchedPrefix, index, list)
 	switch {

@@ -106,7 +106,7 @@ func watchControls() map[string]func(*run) {
 			c := r.waiting()
 			r.watches.keys.all = []*keyWatcher{{client: c}}
 			go func() {
-				time.Sleep(r.clientTimeout(c.wait) + c.wait) // the query before has failed
+				time.Sleep(r.clientTimeout(c.wait) + c.wait) // the first query times out, and the second returns
 				c.lastResponse = r.World.Now()
 			}()
 			r.watches.checkQueriesEnd()
@@ -114,7 +114,7 @@ func watchControls() map[string]func(*run) {
 	}
 }
 
-// waiting is a client with blocking queries.
+// waiting returns a client that sends blocking queries.
 func (r *run) waiting() *client {
 	c := r.client()
 	c.wait = watchWait
@@ -128,7 +128,7 @@ func written(key string, kind linearizability.Kind, done bool) linearizability.O
 	return linearizability.Op{Key: key, Kind: kind, Outcome: linearizability.OK, Done: done}
 }
 
-// watchKey makes the watcher of a key with a value wait once.
+// watchKey sends one blocking query to server, from a watcher that last saw value for the key "x".
 func (r *run) watchKey(value string, server idleServer) {
 	k := &keyWatcher{client: r.waiting(), key: "x", index: 7, value: value}
 	k.servers = []*capi.Client{server.client(r, k.key, value)}
@@ -140,7 +140,7 @@ func (r *run) watchKey(value string, server idleServer) {
 	}
 }
 
-// watchPrefix makes the watcher of a prefix with one key wait once.
+// watchPrefix sends one blocking query to server, from a prefix watcher that last saw only the key "k1".
 func (r *run) watchPrefix(stale bool, server idleServer) {
 	p := &prefixWatcher{client: r.waiting(), stale: stale, index: 7, list: "k1=old@7 "}
 	p.agents = []string{"s3"}
@@ -163,7 +163,7 @@ type idleServer struct {
 	meanwhile  func()             // if not nil, is called when the query arrives
 }
 
-// client is a client of the server, which has a value for a key; "": no entry.
+// client returns a client of the server, in which key has the given value, or does not exist if value is "".
 func (s idleServer) client(r *run, key, value string) *capi.Client {
 	s.run = r
 	s.key = key

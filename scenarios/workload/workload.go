@@ -2,8 +2,8 @@
 // write its file, and add a line at the end of the table below. Scenario files, storms, explorations and shrinking
 // then include its clients.
 //
-// Break the agent once to see that the workload notices, and plant a violation of each invariant in canary_test.go.
-// `go test ./scenarios/...` prints the lines that the documentation then lacks. The files are:
+// Check that a new workload detects a deliberate bug in the agent, and add a canary for each of its invariants to
+// canary_test.go. `go test ./scenarios/...` prints the lines to add to the documentation. The files are:
 //
 //   - shared.go: the interface of a workload, and the state that all of them share; client.go: the
 //     client; records.go: the changes that clients made at client agents; requests.go: counts of requests.
@@ -20,7 +20,7 @@
 //   - events.go: user events.
 //   - viewers.go: the first page of the web UI.
 //   - programs.go: Lock, Semaphore, watch plans and TTL updates of Consul's client.
-//   - wan.go: requests between datacenters; wan_failover.go: prepared queries; wan_faults.go: what they may expect.
+//   - wan.go: requests between datacenters; wan_failover.go: prepared queries; wan_faults.go: timing guarantees.
 //   - encryption.go: the roll-out of encryption; encryption_keys.go and encryption_certs.go: rotation and reloads.
 //   - tenants.go: access control; tenants_admin.go changes tokens, tenants_requests.go uses them, and tenants_check.go
 //     checks the responses against package aclmodel.
@@ -44,7 +44,7 @@ import (
 // row is a workload in the table.
 type row struct {
 	new    func(*shared) Workload
-	groups []Group // of its clients, other than the readers and writers of keys
+	groups []Group // its client groups; the KV clients belong to none
 	// invariants are those that only this workload checks (World.Violate).
 	invariants []verdict.Invariant
 	// describe, if not nil, adds to the description of a scenario's groups.
@@ -82,7 +82,7 @@ func table() []row {
 
 // Group is a group of clients.
 type Group struct {
-	Key    string // in a scenario, such as prefix_watchers
+	Key    string // its key in a scenario, such as prefix_watchers
 	Nodes  string // name prefix of its clients
 	Least  int    // minimum number of clients in a storm
 	Most   int    // maximum number of clients in a storm
@@ -169,7 +169,7 @@ func (s *Set) Start() {
 // Operations returns the numbers of operations on keys so far, and of the failed ones.
 func (s *Set) Operations() (all, failed int) { return len(s.history), s.failed }
 
-// Calm ends the changes to services, at the end of the fault phase.
+// Calm marks the end of the fault phase: the simulated services stop going down and up.
 func (s *Set) Calm() {
 	s.machines.Calm = true
 	if s.Plan.Scenario.Workload.Sessions == spec.SessionsHealth {
