@@ -1,6 +1,6 @@
 about: >
   Servers restart one after the other while client agents query healthy services. No response may omit
-  one of them, so a restarted server responds only once it has caught up.
+  a healthy instance, so a restarted server must not respond from its own state before it has caught up.
 topology: {servers: 3, agents: 6, clients: 2}
 workload: {rate: 40, keys: 8}
 duration: 100s

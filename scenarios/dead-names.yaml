@@ -1,5 +1,5 @@
 about: >
-  A client agent is down for a while, and nodes without an agent take its name, also from each other.
+  A client agent is down for a while, and external nodes take its name, even from each other.
   The agent gets its name back, and no service is left under a name that its node has lost.
 topology: {servers: 3, agents: 2, clients: 1}
 workload: {rate: 5, renamers: 4}
