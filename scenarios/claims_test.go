@@ -10,8 +10,8 @@ import (
 	"tribune/evaluate/paper"
 )
 
-// TestLongClaims runs the quick version of each study of package evaluate with one seed. A library that makes gossip slower
-// or coordinates worse fails here.
+// TestLongClaims runs the quick version of each study of package evaluate with one seed. It catches a library
+// upgrade that makes gossip slower or coordinates less accurate.
 func TestLongClaims(t *testing.T) {
 	long(t)
 	for _, s := range evaluate.Studies() {
@@ -24,7 +24,8 @@ func TestLongClaims(t *testing.T) {
 			}
 			for _, c := range sections[0].Claims {
 				if c.Verdict() == paper.Differs {
-					t.Errorf("%s: published %s, here %s, accepted %s", c.Name(), c.Published, c.Measured(), c.Accepted())
+					t.Errorf("claim %s (published: %s): measured %s, want %s",
+						c.Name(), c.Published, c.Measured(), c.Accepted())
 				}
 			}
 			dir := t.TempDir()

@@ -10,7 +10,7 @@ import (
 )
 
 // This example kills the leader of three servers, and checks what their clients saw.
-// The package comment has the two lines that main needs first.
+// A program must first make the two calls in main that the package comment shows.
 func Example() {
 	s, err := scenarios.Parse("crash.yaml", []byte(`
 topology: {servers: 3}

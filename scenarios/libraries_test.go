@@ -51,7 +51,8 @@ func TestLibraryPatchesChangeNoRun(t *testing.T) {
 				fingerprints[i] = r.Fingerprint
 			}
 			if fingerprints[0] != fingerprints[1] {
-				t.Errorf("fingerprint %s with the patches, %s without", fingerprints[0], fingerprints[1])
+				t.Errorf("Run() with the patches: fingerprint = %s, want %s as without them",
+					fingerprints[0], fingerprints[1])
 			}
 		})
 	}

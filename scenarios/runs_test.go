@@ -39,14 +39,14 @@ func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
 	}
 	r := run(t, *s, 1, launch.Perturb{})
 	if len(r.Faults) != 2 || len(r.Leaders) != 2 {
-		t.Fatalf("faults %+v, terms %+v, want two each", r.Faults, r.Leaders)
+		t.Fatalf("Run(): faults = %+v, leaders = %+v, want two of each", r.Faults, r.Leaders)
 	}
 	if after := r.Leaders[1].At - r.Faults[1].At; after > 50*time.Millisecond {
 		t.Errorf("the monitor saw the leader after %v, want at most 50ms", after)
 	}
 }
 
-// TestEarlyRestartIsNoLeak checks that servers which were down early are not measured then.
+// TestEarlyRestartIsNoLeak checks that the leak check takes no initial levels from servers that are down.
 func TestEarlyRestartIsNoLeak(t *testing.T) {
 	t.Parallel()
 	s, err := format.Parse("early.yaml", []byte("duration: 20s\nfaults: [{kind: kill, target: all, at: 2s, for: 5s}]\n"))
@@ -115,7 +115,7 @@ func TestLongDisturbancesDoNotChangeARun(t *testing.T) {
 			"64 KB more environment":      {EnvBytes: 64 << 10},
 			"a ticker outside the bubble": {Ticker: time.Millisecond},
 			"ballast on the heap":         {Ballast: 8 << 20},
-			"twice the collections":       {ExtraGC: 1},
+			"twice as many GC cycles":     {ExtraGC: 1},
 		} {
 			if got := fingerprint(t, s, seed, p); got != want {
 				t.Errorf("seed %d, %v, %s: fingerprint = %s, want %s", seed, s.Schedule, name, got, want)

@@ -82,7 +82,7 @@ func TestLongFurtherSeeds(t *testing.T) {
 func passing(t *testing.T) map[string]spec.Scenario {
 	files, err := filepath.Glob("*.yaml")
 	if err != nil || len(files) == 0 {
-		t.Fatalf("no scenarios: %v", err)
+		t.Fatalf("Glob(*.yaml) = %v, %v; want the scenario files", files, err)
 	}
 	all := map[string]spec.Scenario{}
 	for _, file := range files {
@@ -131,7 +131,7 @@ func TestStaleReadsAreNotLinearizable(t *testing.T) {
 		o := r.History[slices.IndexFunc(r.History, func(o linearizability.Op) bool { return o.ID == a.Ops[0] })]
 		if a.Kind == linearizability.StaleRead {
 			stale++
-		} else if a.Kind != linearizability.LostWrite { // an unseen write before a stale read
+		} else if a.Kind != linearizability.LostWrite { // a stale read may be classified as a lost write
 			t.Errorf("anomaly = %+v, want a stale read or a lost write", a)
 		}
 		if o.Kind != linearizability.Get || o.Call != a.At {

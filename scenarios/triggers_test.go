@@ -33,7 +33,7 @@ func TestLongRecordingTriggersDoesNotChangeARun(t *testing.T) {
 		}
 		for _, trigger := range []string{"elected", "log-synced"} { // an event trigger and a disk trigger
 			if !slices.ContainsFunc(r.Passages, func(p nemesis.Hit) bool { return p.Point == trigger && p.Nth == 1 }) {
-				t.Errorf("%s, seed %d: no hit of %s: %v", kind, seed, trigger, r.Passages)
+				t.Errorf("%s, seed %d: Run() recorded no first hit of %s; hits = %v", kind, seed, trigger, r.Passages)
 			}
 		}
 	}

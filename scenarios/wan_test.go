@@ -26,6 +26,6 @@ func TestRemoteReadTakesOneRoundTrip(t *testing.T) {
 		}
 	}
 	if reads == 0 {
-		t.Error("no read from dc1 in dc2 succeeded")
+		t.Error("the history has no successful read from dc1 in dc2, want at least one")
 	}
 }

@@ -70,7 +70,7 @@ func Result[T any](ctx context.Context, program string) (result T, err error) {
 	return result, errors.Join(err, child.Wait())
 }
 
-// Call is a call in the code that reports a failed check.
+// Call is a call site that reports a failed check: the check's name, the format string, and the source position.
 type Call struct{ Check, Format, Where string }
 
 // Calls finds calls with the literal name of a check as their first argument, in all packages under the
@@ -140,8 +140,8 @@ func Checks(calls []Call) []string {
 	return slices.Compact(names)
 }
 
-// Missing lists the calls without a canary: no canary of the check leads to a violation with the text of the
-// call. The name of a canary is that of its check, optionally followed by a comma and a description.
+// Missing returns a message for each call that no canary reaches, that is, whose format matches no violation in
+// found. The name of a canary is that of its check, optionally followed by a comma and a description.
 func Missing(calls []Call, found map[string][]string) []string {
 	var missing []string
 	for _, c := range calls {

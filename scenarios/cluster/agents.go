@@ -47,7 +47,7 @@ func (c *Cluster) LeadingAgent() *agent.Agent { return c.agents[c.Leader()] }
 var errNoLeader = errors.New("no server leads")
 
 // Query returns the leader's response to a read request, such as (*server.Server).Nodes. The read runs in the
-// leader's process: on a goroutine of the world, the server would compare times of two different clocks.
+// leader's process, because outside it the server would compare its own timestamps with a different clock.
 func Query[Request, Response any](c *Cluster, read func(*server.Server, context.Context, Request) (Response, error),
 	r Request) (response Response, err error) {
 	if q, ok := any(&r).(interface{ AsQueryOptions() *api.QueryOptions }); ok {

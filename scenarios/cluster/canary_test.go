@@ -53,7 +53,7 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 		t.Error(missing)
 	}
 	if n := len(found["no panic, of an agent"]); n != 1 {
-		t.Errorf("the panic of an agent leads to %d violations, want 1", n)
+		t.Errorf("canary with a panicking agent: %d violations, want 1", n)
 	}
 }
 
@@ -67,7 +67,8 @@ func TestDetectionTime(t *testing.T) {
 	}
 }
 
-// deaths makes a member die, be detected, come back, and die again for too short a time.
+// deaths returns the detection statistics for a member whose death is detected after 4 s, and which then dies again
+// before it was seen alive. The second death must not count.
 func deaths(w *sim.World) verdict.Detection {
 	m := newMembers(idle(w))
 	s1 := &member{dead: true, died: w.Now()}
@@ -80,7 +81,7 @@ func deaths(w *sim.World) verdict.Detection {
 	return m.result()
 }
 
-// idle is a cluster of three servers that do not run.
+// idle returns a cluster of three servers that do not run.
 func idle(w *sim.World) *Cluster {
 	s := spec.Defaults()
 	s.Topology = spec.Topology{Servers: 3, Clients: 1}

@@ -25,7 +25,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Cluster is the agents of a run. Its methods are called by goroutines of the world.
+// Cluster holds the agents of a run. Its methods are called by the simulation's goroutines.
 type Cluster struct {
 	Plan    spec.Plan
 	World   *sim.World
@@ -37,8 +37,8 @@ type Cluster struct {
 	// Notify, if not nil, is called when the process of an agent starts or has ended.
 	Notify func(agent string, running bool)
 
-	agents    map[string]*agent.Agent         // running and started
-	configure map[string]func(*config.Config) // client agents
+	agents    map[string]*agent.Agent         // the running agents that have finished starting
+	configure map[string]func(*config.Config) // by client agent: completes its configuration
 	leave     map[string]func()               // makes the agent leave the cluster
 	down      map[string]int                  // number of faults that keep the process down
 	stop      chan struct{}                   // closed by Close
@@ -47,7 +47,7 @@ type Cluster struct {
 
 // Lock is a lock that clients of the run compete for.
 type Lock interface {
-	// Holder is the node of the client that believes that it holds the lock; "": none.
+	// Holder returns the node of the client that believes that it holds the lock, or "".
 	Holder() string
 	// DestroySession makes an operator destroy the session that holds the lock.
 	DestroySession()
@@ -74,7 +74,7 @@ func New(w *sim.World, p spec.Plan) *Cluster {
 	return c
 }
 
-// ClientNetworks is the first network of clients. Agents and their machines are in earlier ones.
+// ClientNetworks is the number of the first subnet for clients (see Address). Agents and their machines use lower ones.
 const ClientNetworks = 16
 
 // Address returns the address of host n, counted from 1, in network net.

@@ -11,7 +11,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// remoteNetwork holds the servers outside the first datacenter.
+// remoteNetwork is the number of the subnet for servers outside the first datacenter.
 const remoteNetwork = 1
 
 func (c *Cluster) addRemoteServers() {

@@ -17,7 +17,7 @@ var (
 	_ faults.Cluster  = (*Cluster)(nil)
 )
 
-// Who implements nemesis.Cluster. Log lines name servers by their raft ID or address.
+// Who implements nemesis.Cluster. It also resolves raft IDs and addresses, because log lines name servers by them.
 func (c *Cluster) Who(word string) string {
 	switch {
 	case word == faults.Leader:

@@ -13,7 +13,7 @@ import (
 	"tribune/sim"
 )
 
-// members compares the agents that run with the ones that gossip sees as alive, and measures the
+// members compares the running agents with those that gossip sees as alive, and measures the
 // time until a dead member is detected.
 type members struct {
 	cluster      *Cluster
@@ -27,9 +27,9 @@ type members struct {
 // member is the true state of an agent.
 type member struct {
 	node    *sim.Node
-	running bool          // at the last poll
-	dead    bool          // and no server has detected it yet
-	died    time.Duration // if it is dead
+	running bool          // it was running at the last poll
+	dead    bool          // it has died, and no server has detected that yet
+	died    time.Duration // time of death, if dead is set
 }
 
 func newMembers(c *Cluster) *members {
@@ -91,8 +91,8 @@ func (m *members) suspected(name string) bool {
 }
 
 // observe records the status that a live server gives a member. A member that left gracefully needs no
-// detection. One that is already marked as failed when it dies is still marked from an earlier death, and is not
-// measured.
+// detection. A member that is already marked as failed at the moment of its death is not measured, since that mark
+// is from an earlier death.
 func (m *members) observe(x *member, status int) {
 	if !x.dead || status == gossip.StatusAlive {
 		return

@@ -28,23 +28,23 @@ const CheckEvery = time.Second / 5
 // Monitor checks the invariants of a cluster from outside during the run.
 type Monitor struct {
 	cluster  *Cluster
-	servers  []string   // of one raft group
-	remote   []*Monitor // of the raft groups of further datacenters
+	servers  []string   // the servers of the monitored raft group
+	remote   []*Monitor // one for the raft group of each other datacenter
 	raft     *raftsafety.Monitor
 	leaders  []verdict.Leader
 	members  *members
-	replicas []*replicas // of each raft group
+	replicas []*replicas // one for each raft group
 	levels   *levels.Watch
 	commits  Commits
 	replica  *fsm.FSM // the state after all committed entries; nil before the replay
-	shrunk   bool     // the raft group is too small, which was reported
+	shrunk   bool     // checkQuorum has reported a violation
 
 	met       bool          // the servers of all datacenters have seen each other once
-	separated time.Duration // the last time before that
+	separated time.Duration // the last poll before met was set
 
 	leaderless []outage.Span
 	since      time.Duration // the start of the current period without a leader
-	hasLeader  bool          // there is a leader
+	hasLeader  bool          // there was a leader at the last poll
 }
 
 // NewMonitor returns the monitor of a cluster.
@@ -75,7 +75,7 @@ func (m *Monitor) StartLevels() {
 		}
 		return 0
 	}
-	// A server of another datacenter counts twice: probes have connections of their own.
+	// Remote servers count twice, because probes between datacenters use separate connections.
 	m.levels = levels.New(len(servers)+len(remote), kind, kindOf(m.cluster.World, levels.Agent, agents))
 	m.cluster.Every(time.Second, func() {
 		m.levels.Sample(m.cluster.World.Now(), len(m.cluster.Nemesis.Log()) > 0)
@@ -96,7 +96,7 @@ func (m *Monitor) Levels() (l levels.Levels) {
 	}
 }
 
-// kindOf returns the kind of agents on the nodes with these names.
+// kindOf returns a levels.Kind with the given name and nodes.
 func kindOf(w *sim.World, name string, nodes []string) levels.Kind {
 	k := levels.Kind{Name: name}
 	for _, n := range nodes {
@@ -129,8 +129,8 @@ func (m *Monitor) Members() (bool, string) {
 // Suspected reports whether a live member was falsely suspected to be dead, now or shortly before.
 func (m *Monitor) Suspected(name string) bool { return m.members.suspected(name) }
 
-// Suspect records that a live member is falsely suspected to be dead. The monitor itself only sees the members in
-// gossip.
+// Suspect records that a live member is falsely suspected to be dead. It is for evidence from the catalog, since the
+// monitor itself sees only the gossip state.
 func (m *Monitor) Suspect(name string) { m.members.suspectedAt[name] = m.cluster.World.Now() }
 
 // checkRaft compares the raft state of the servers with each other and with earlier states.
@@ -146,7 +146,7 @@ func (m *Monitor) checkRaft() {
 		nodes = append(nodes, a.Server().Raft())
 		seen = append(seen, c.observe(c.World.Node(name), a.Server().Advertise(), a.Server().Raft()))
 	}
-	// A leader has its votes before it leads, so votes are read after that.
+	// Read the votes after the roles: a server that was seen as leader had its votes by then.
 	open := seen[:0]
 	for i, n := range nodes {
 		v := n.Vote()
@@ -193,7 +193,7 @@ func (m *Monitor) checkCoordinate(name string, c *api.Coordinate) {
 	}
 }
 
-// extendTerm extends a leadership term.
+// extendTerm records that the observed server, if it leads, still does so in the same term.
 func (m *Monitor) extendTerm(o raftsafety.Observation) {
 	for i := len(m.leaders) - 1; i >= 0 && o.Leader; i-- {
 		if l := &m.leaders[i]; l.Server == o.Server && l.Term == o.Term {
@@ -220,7 +220,7 @@ func (c *Cluster) observe(node *sim.Node, address string, n *consensus.Node) raf
 		Address:   address,
 		Silent:    node.Disk().Stalled(),
 		Entry: func(i uint64) (raftsafety.Entry, bool) {
-			e, err := c.Entry(node.Name(), n, i) // an error: it was compacted meanwhile
+			e, err := c.Entry(node.Name(), n, i) // fails if the entry has been compacted since
 			return raftsafety.Entry{Term: e.Term, Command: e.Command, Group: e.Kind == "LogConfiguration",
 				Data: e.Data}, err == nil
 		},
@@ -334,9 +334,9 @@ func (m *Monitor) applied() (index uint64, digest string, err error) {
 	return index, digest, nil
 }
 
-// checkDeposed reports, if the scenario has checks.stable_leader, a leader that lost its leadership although no
-// fault of the scenario names it: a server that comes back after a partition must not disturb the
-// leader (Ongaro's thesis, section 9.6).
+// checkDeposed reports a leader that was deposed although no fault targets it: a server that returns after a
+// partition must not disturb the leader (Ongaro's thesis, section 9.6). It applies only to scenarios with
+// checks.stable_leader.
 func (m *Monitor) checkDeposed(next verdict.Leader) {
 	scenario := m.cluster.Plan.Scenario
 	if scenario.Checks.Reigns == "" || len(m.leaders) == 0 {

@@ -31,7 +31,8 @@ func (m *Monitor) Replay(r *verdict.Result) {
 	}
 }
 
-// replay returns an error if the monitor has not seen all committed entries.
+// replay does the work of Replay for one raft group. applied returns the servers' common index and digest. The result
+// is an error if the check was skipped because the monitor has not seen all committed entries.
 func (m *Monitor) replay(applied func() (index uint64, digest string, err error)) (gap error) {
 	done := m.cluster.Until(replayLimit, func() (bool, string) {
 		index, serverDigest, err := applied()

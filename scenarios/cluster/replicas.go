@@ -4,19 +4,19 @@ import (
 	"time"
 )
 
-// replicas compares the states of the servers of a raft group during the run. A comparison at its end misses every
-// difference that a later write has replaced.
+// replicas compares the states of the servers of a raft group during the run. Comparing only at the end would miss
+// every difference that a later write overwrites.
 type replicas struct {
 	cluster  *Cluster
 	servers  []string
-	interval time.Duration   // between two comparisons of a server; they cost as much as a snapshot
+	interval time.Duration   // minimum time between comparisons of a server; each costs as much as a snapshot
 	due      []time.Duration // by server: the time of its next comparison
 	compared []uint64        // by server: its index at its last comparison
-	busy     bool            // a difference is being confirmed, or was reported: all later ones may follow from it
+	busy     bool            // a difference is being confirmed or was reported; later ones may be its consequences
 
-	applied func(server string) uint64  // according to raft; 0: the server does not run, or is paused
+	applied func(server string) uint64  // raft's applied index, or 0 if the server is down or paused
 	digest  func(server string) string  // "" if unknown
-	capture func(server string) replica // may wait; the zero value: unknown
+	capture func(server string) replica // may block; returns the zero value if the state is unknown
 }
 
 // replica is the state of a server at one moment.
@@ -25,7 +25,7 @@ type replica struct {
 	digest  string
 }
 
-// catchingUp is the number of entries by which a server must be behind to be compared as soon as it has caught up.
+// catchingUp is a lag in log entries. A server that is this far behind is compared as soon as it has caught up.
 const catchingUp = 20
 
 func newReplicas(c *Cluster, servers []string) *replicas {
@@ -47,7 +47,8 @@ func newReplicas(c *Cluster, servers []string) *replicas {
 	}
 }
 
-// capture returns the state of a server with the index of the last entry in it. It waits while the state changes.
+// capture returns a server's state digest, and the index of the last entry applied to that state. It blocks while
+// an entry is being applied.
 func (c *Cluster) capture(server string) (state replica) {
 	a := c.agents[server]
 	if a == nil {
@@ -86,7 +87,7 @@ func (r *replicas) confirm(first, second string) {
 	}
 }
 
-// suspects compares each server that is due with another one at the same index of raft. It returns the first pair with
+// suspects compares each server that is due with one at the same raft applied index. It returns the first pair with
 // different states, or "".
 func (r *replicas) suspects() (first, second string) {
 	now := r.cluster.World.Now()

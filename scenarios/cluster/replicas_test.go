@@ -2,7 +2,7 @@ package cluster
 
 import "testing"
 
-// After a full disk raft starts again below the index of its state machine.
+// When raft restarts after a disk-full error, its applied index is behind the state machine's.
 func TestConfirmIgnoresStateAheadOfRaft(t *testing.T) {
 	states := map[string]replica{"s1": {7, "old"}, "s2": {9, "new"}}
 	r := replicas{busy: true, capture: func(server string) replica { return states[server] }}

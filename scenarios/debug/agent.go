@@ -16,7 +16,7 @@ import (
 	"tribune/sim/look"
 )
 
-// agents describes the agents to a session.
+// agents returns the debugger's triggers, columns and commands for Tribune agents.
 func agents() debugger.Program {
 	return debugger.Program{
 		Triggers: spec.Triggers(),

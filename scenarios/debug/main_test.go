@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// recorded is a run in which the leader is paused, and then a disk stalls.
+// recorded returns a run in which the leader is paused, and then a disk stalls.
 func recorded(t *testing.T) Recorded {
 	t.Helper()
 	s, err := format.Parse("short.yaml", []byte(`

@@ -24,7 +24,7 @@ import (
 // Recorded is a run with its complete trace.
 type Recorded struct {
 	report.Made
-	Binary string // the program for repeating it; "": this one
+	Binary string // the executable that replays the run, or "" for the current one
 	Result verdict.Result
 	Events []trace.Event
 }

@@ -27,7 +27,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// fakeRun is an invented run: three servers, with a leader that pauses.
+// fakeRun returns a hand-written run: three servers, with a leader that pauses.
 func fakeRun() Recorded {
 	at := func(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 	return Recorded{
@@ -163,7 +163,7 @@ func play(t *testing.T, s *debugger.Session, out *bytes.Buffer, golden string) s
 	return out.String()
 }
 
-// fingerprint is that of a run with these events.
+// fingerprint returns the fingerprint of a run with these events.
 func fingerprint(events []trace.Event) string {
 	r := trace.NewRecording(nil, 0)
 	for _, e := range events {

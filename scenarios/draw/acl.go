@@ -1,6 +1,7 @@
 package draw
 
-// acls generates the settings of access control, after the datacenters. They matter only with tenants.
+// acls generates the ACL settings, which matter only with tenants. It must run after datacenters, since
+// acl_bootstrap needs a single datacenter.
 func (d *generator) acls() {
 	a := &d.s.Agent
 	if r := d.stream("acls"); d.s.Storm {

@@ -29,7 +29,7 @@ func (d *generator) datacenters() {
 		d.s.Datacenters = append(d.s.Datacenters, dc)
 	}
 	if len(d.from.Explore.Network) == 0 {
-		d.bounds.Network = nil // the long distances are between the datacenters
+		d.bounds.Network = nil // keep the network inside a datacenter; the WAN links already add latency
 	}
 }
 

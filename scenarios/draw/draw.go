@@ -1,4 +1,4 @@
-// Package draw generates scenarios from a seed: storms, and scenarios near another one or within its bounds.
+// Package draw generates scenarios from a seed: storms, and variations of a given scenario.
 package draw
 
 import (
@@ -19,7 +19,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Plan generates everything in a run of a scenario that the seed decides. For a storm that is the scenario as well.
+// Plan generates everything in a run of a scenario that the seed decides. For a storm, that includes the scenario.
 func Plan(s spec.Scenario, seed uint64) spec.Plan {
 	if s.Storm {
 		s = storm(s, seed)
@@ -27,9 +27,10 @@ func Plan(s spec.Scenario, seed uint64) spec.Plan {
 	return spec.NewPlan(s, seed)
 }
 
-// Scenario generates a complete scenario near s from the seed: a storm, if s is one; otherwise within the
-// bounds in s.Explore, with defaults near the values of s. If the expected results of s depend on
-// its clients and faults (see [Sensitive]), only values with bounds in s.Explore are generated.
+// Scenario generates a complete variation of s from the seed. Values stay within the bounds in s.Explore. Missing
+// bounds default to wide ranges for a storm, and otherwise to ranges around the values of s.
+// If the expected results of s depend on its clients and faults (see [Sensitive]), only values with bounds in
+// s.Explore are generated.
 func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 	if s.Storm {
 		s = storm(s, seed)
@@ -165,6 +166,7 @@ func Sensitive(s spec.Scenario) bool {
 		c.Bounds != "" || c.Reigns != "" || c.Outage.Duration > 0 || c.Behind.Duration > 0
 }
 
+// limitedKind reports whether a cluster survives only a few faults of a kind.
 func limitedKind(kind string) bool {
 	return slices.ContainsFunc(faults.Kinds(), func(k faults.Kind) bool { return k.Name == kind && k.Delicate })
 }
@@ -180,7 +182,7 @@ func withDefaults(e, defaults spec.Explore) spec.Explore {
 	return e
 }
 
-// fill sets the lists of a struct that are empty.
+// fill copies each list that is empty in the struct set from defaults, also in nested structs.
 func fill(set, defaults reflect.Value) {
 	for i := range set.NumField() {
 		if set.Field(i).Kind() == reflect.Struct {
@@ -195,7 +197,7 @@ func fill(set, defaults reflect.Value) {
 // other values unchanged.
 type generator struct {
 	seed   uint64
-	from   spec.Scenario // the file
+	from   spec.Scenario // the input, as read from the file
 	s      spec.Scenario // the result
 	bounds spec.Explore
 }
@@ -333,7 +335,8 @@ func (d *generator) stormSettings() {
 		d.s.Workload.Sessions = spec.SessionsHealth
 	}
 	if r := d.stream("max stale"); r.IntN(2) == 0 {
-		d.s.Workload.MaxStale.Duration = nemesis.LogUniform(r, time.Second, 10*time.Second) // kept for stale reads
+		// d.all resets this unless it chooses stale reads.
+		d.s.Workload.MaxStale.Duration = nemesis.LogUniform(r, time.Second, 10*time.Second)
 	}
 }
 
@@ -377,9 +380,9 @@ func (d *generator) faults() {
 // candidate is a fault that may be selected.
 type candidate struct {
 	spec.Fault
-	position int     // in the order of kinds
+	position int     // index in the pool, which orders the selected faults
 	rank     float64 // if the number of faults is bounded, the lowest ranks are selected
-	selected bool    // if it is not bounded
+	selected bool    // decides the selection if the number of faults is not bounded
 }
 
 // pool generates candidates: one of each kind, or as many of each as the chosen number needs.
@@ -436,8 +439,8 @@ func (d *generator) candidate(m nemesis.Mix, kind, targets string, round int) []
 	return nil
 }
 
-// Mix describes the faults that are generated or varied for s, which was generated from the bounds of from. It has no
-// kinds if the faults must not change.
+// Mix describes the faults that may be generated or varied for s. The argument from is the scenario that s was
+// generated from; it supplies the bounds. The mix has no kinds if the faults must not change.
 func Mix(s, from spec.Scenario) nemesis.Mix {
 	m, e := nemesis.DefaultMix(), bounds(from)
 	m.Kinds = e.Kinds

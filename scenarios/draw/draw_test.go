@@ -58,7 +58,7 @@ func TestDefaultTimeForMembers(t *testing.T) {
 	}
 }
 
-// bounded is a scenario that sets every bound.
+// bounded returns a scenario that sets every bound.
 func bounded(t *testing.T) spec.Scenario {
 	t.Helper()
 	s, err := format.Parse("bounded.yaml", []byte(`
@@ -168,7 +168,7 @@ func TestRestorersRunAlone(t *testing.T) {
 
 func TestWithoutAgentsIsValid(t *testing.T) {
 	if err := format.Check(draw.WithoutAgents(load(t, "service-dies.yaml"))); err != nil {
-		t.Error(err)
+		t.Errorf("Check(WithoutAgents(service-dies.yaml)) = %v, want nil", err)
 	}
 }
 
@@ -182,7 +182,7 @@ explore: {contenders: [0, 0], tellers: [0, 0], reads: [stale]}
 		t.Fatal(err)
 	}
 	if err := format.Check(draw.Scenario(*s, 1)); err != nil {
-		t.Error(err)
+		t.Errorf("Check(Scenario(seed 1)) = %v, want nil", err)
 	}
 }
 
@@ -204,7 +204,7 @@ func TestGeneratedDefaultReadsNeedNotBeLinearizable(t *testing.T) {
 			t.Errorf("Scenario(%q): Checks.Linearizable = %q, want %q", c.text, got, c.want)
 		}
 		if err := format.Check(generated); err != nil {
-			t.Error(err)
+			t.Errorf("Check(Scenario(%q)) = %v, want nil", c.text, err)
 		}
 	}
 }
@@ -229,7 +229,8 @@ func TestRemovingABoundKeepsOtherValues(t *testing.T) {
 			blank(&a)
 			blank(&b)
 			if !reflect.DeepEqual(a, b) {
-				t.Fatalf("seed %d without %s:\n%s\nwith it\n%s", seed, bound, format.Write(b, ""), format.Write(a, ""))
+				t.Fatalf("Scenario(seed %d) without the bound %s =\n%s\nwant the other values unchanged from\n%s",
+					seed, bound, format.Write(b, ""), format.Write(a, ""))
 			}
 		}
 		if !differs {
@@ -260,8 +261,7 @@ func TestRemovedKindLeavesOtherFaults(t *testing.T) {
 	})
 }
 
-// TestSensitiveScenariosKeepTheirFaults: if a scenario expects an anomaly or a short outage, only the
-// parts named by its bounds are generated.
+// If a scenario expects an anomaly or a short outage, only the parts that have explicit bounds may vary.
 func TestSensitiveScenariosKeepTheirFaults(t *testing.T) {
 	for _, file := range []string{"stale-lease.yaml", "disk-stalled.yaml", "service-dies.yaml",
 		"returning-follower.yaml", "default-reads.yaml", "bit-rot.yaml", "renames.yaml"} {
@@ -270,13 +270,14 @@ func TestSensitiveScenariosKeepTheirFaults(t *testing.T) {
 		s.Seed = 5
 		s.Allow.MissedFaults = true // another seed may not fire a trigger
 		if !reflect.DeepEqual(generated, s) {
-			t.Errorf("Scenario() changed %s to\n%s", file, format.Write(generated, ""))
+			t.Errorf("Scenario(%s) =\n%swant it unchanged", file, format.Write(generated, ""))
 		}
 		s.Explore.Clients = []int{50, 50}
 		s.Explore.Faults = []int{4, 4}
 		if generated = draw.Scenario(s, 5); generated.Topology.Clients != 50 || len(generated.Faults) != 4 ||
 			generated.Topology.Servers != s.Topology.Servers {
-			t.Errorf("%s with 50 clients and 4 faults became\n%s", file, format.Write(generated, ""))
+			t.Errorf("Scenario(%s) with bounds =\n%swant 50 clients, 4 faults and unchanged servers",
+				file, format.Write(generated, ""))
 		}
 	}
 }

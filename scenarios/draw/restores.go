@@ -15,7 +15,7 @@ func (d *generator) restores() {
 		return
 	}
 	requested := d.from.Workload.Groups[spec.Restorers] > 0 || len(d.from.Explore.Groups[spec.Restorers]) > 0
-	// A storm with bounds or faults of its own relies on its other clients and agents.
+	// A storm with bounds or faults of its own needs the clients and agents that restorers would exclude.
 	generic := len(d.from.Faults)+len(d.from.Datacenters) == 0 && reflect.ValueOf(d.from.Explore).IsZero()
 	if !requested && (!generic || d.stream("restores").IntN(5) > 0) {
 		w.Groups = w.Groups.With(spec.Restorers, 0)

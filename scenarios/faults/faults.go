@@ -1,7 +1,7 @@
 // Package faults lists the faults and triggers that are specific to Tribune's agents. Package nemesis defines those
 // that apply to any cluster.
 //
-//   - faults.go: kinds of faults. A new kind is a new value in Kinds.
+//   - faults.go: kinds of faults. To add a kind, add an entry to Kinds.
 //   - triggers.go: events of an agent that can trigger a fault.
 package faults
 

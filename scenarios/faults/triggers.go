@@ -13,27 +13,29 @@ func Triggers() []nemesis.Trigger {
 	return slices.Concat(electionTriggers(), logTriggers(), snapshotTriggers(), memberTriggers())
 }
 
-func line(name, about, text string) nemesis.Trigger {
+func logLine(name, about, text string) nemesis.Trigger {
 	return nemesis.Trigger{Name: name, About: about, Event: nemesis.EventMatch{Kind: trace.Log, Text: text}}
 }
 
 func debugLine(name, about, text string) nemesis.Trigger {
-	p := line(name, about, text)
+	p := logLine(name, about, text)
 	p.Event.Debug = true
 	return p
 }
 
+// before returns a trigger that fires just before a disk operation on a matching file.
 func before(name, about, op, file string) nemesis.Trigger {
 	return nemesis.Trigger{Name: name, About: about, Disk: nemesis.DiskMatch{Op: op, File: file}}
 }
 
+// after returns a trigger that fires just after a disk operation on a matching file.
 func after(name, about, op, file string) nemesis.Trigger {
 	p := before(name, about, op, file)
 	p.Disk.After = true
 	return p
 }
 
-// Expressions for the peer in a log line of raft or serf.
+// Regular expressions that capture the peer in a log line of raft or serf.
 const (
 	byID     = `(?P<peer>[0-9a-f-]{36})`
 	byName   = `(?P<peer>[^\s.]+)(?: |$)` // names in the WAN pool have a dot
@@ -49,22 +51,22 @@ func electionTriggers() []nemesis.Trigger {
 		return p
 	}
 	return []nemesis.Trigger{
-		line("heartbeat-timeout", "misses the leader's heartbeats",
+		logLine("heartbeat-timeout", "misses the leader's heartbeats",
 			`^WARN heartbeat timeout reached, starting election`),
-		line("pre-vote-won", "wins a pre-vote and starts an election", `^INFO pre-vote successful`),
-		line("pre-vote-refused", "refuses a pre-vote, since there is a leader",
+		logLine("pre-vote-won", "wins a pre-vote and starts an election", `^INFO pre-vote successful`),
+		logLine("pre-vote-refused", "refuses a pre-vote, since there is a leader",
 			`^WARN rejecting pre-vote request since we have a leader .*`+byOrigin),
-		line("candidate", "becomes a candidate", `^INFO entering candidate state`),
+		logLine("candidate", "becomes a candidate", `^INFO entering candidate state`),
 		debugLine("vote-received", "receives a vote", `^DEBUG vote granted .*from=`+byID),
-		line("elected", "becomes the leader", `^INFO entering leader state`),
-		line("leader-ready", "is the leader, has applied all entries and starts its duties",
+		logLine("elected", "becomes the leader", `^INFO entering leader state`),
+		logLine("leader-ready", "is the leader, has applied all entries and starts its duties",
 			`^INFO cluster leadership acquired`),
-		line("quorum-lost", "is the leader, loses contact to a majority and steps down",
+		logLine("quorum-lost", "is the leader, loses contact to a majority and steps down",
 			`^WARN failed to contact quorum of nodes, stepping down`),
-		line("deposed", "loses its leadership", `^INFO cluster leadership lost`),
-		line("follower", "becomes a follower", `^INFO entering follower state`),
+		logLine("deposed", "loses its leadership", `^INFO cluster leadership lost`),
+		logLine("follower", "becomes a follower", `^INFO entering follower state`),
 		debugLine("leadership-transfer", "starts to transfer its leadership", `^DEBUG starting leadership transfer`),
-		line("bootstrapped", "creates the raft group", `^INFO made the first raft group`),
+		logLine("bootstrapped", "creates the raft group", `^INFO made the first raft group`),
 		changed(before("term-write", "is about to write a new term", "write", "meta.json.tmp"), term, ""),
 		changed(after("term-persisted", "has synced a new term", "syncdir", "wal"), term, "meta.json"),
 		changed(before("vote-write", "is about to write a new vote", "write", "meta.json.tmp"), vote, ""),
@@ -85,48 +87,48 @@ func logTriggers() []nemesis.Trigger {
 		after("log-synced", "has synced the raft log, without acknowledging it", "sync", "*.wal"),
 		after("segment-created", "has created a segment of the raft log", "create", "*.wal"),
 		before("segment-remove", "is about to remove a segment of the raft log", "remove", "*.wal"),
-		line("log-conflict", "is the leader and finds a conflict in a follower's log",
+		logLine("log-conflict", "is the leader and finds a conflict in a follower's log",
 			`^WARN appendEntries rejected, sending older logs .*`+byVoter),
-		line("log-truncated", "deletes log entries that the leader does not have", `^WARN clearing log suffix`),
-		line("log-compacting", "deletes log entries that a snapshot contains", `^INFO compacting logs`),
-		line("log-replaced", "replaces its whole log by a snapshot", `^INFO removing all old logs from log store`),
+		logLine("log-truncated", "deletes log entries that the leader does not have", `^WARN clearing log suffix`),
+		logLine("log-compacting", "deletes log entries that a snapshot contains", `^INFO compacting logs`),
+		logLine("log-replaced", "replaces its whole log by a snapshot", `^INFO removing all old logs from log store`),
 	}
 }
 
 func snapshotTriggers() []nemesis.Trigger {
 	return []nemesis.Trigger{
-		line("snapshot-begins", "starts to take a snapshot", `^INFO starting snapshot up to`),
+		logLine("snapshot-begins", "starts to take a snapshot", `^INFO starting snapshot up to`),
 		before("snapshot-write", "is about to write to a snapshot, its own or the leader's", "write", "*.writing"),
 		after("snapshot-written", "has synced a snapshot, its own or the leader's, without renaming it", "sync",
 			"*.writing"),
 		after("snapshot-renamed", "has renamed a snapshot, without syncing the directory", "rename", "*.snap"),
-		line("snapshot-taken", "has taken a snapshot", `^INFO snapshot complete up to`),
+		logLine("snapshot-taken", "has taken a snapshot", `^INFO snapshot complete up to`),
 		before("snapshot-remove", "is about to remove an old snapshot", "remove", "*.snap"),
-		line("snapshot-sent", "is the leader and starts to send a snapshot",
+		logLine("snapshot-sent", "is the leader and starts to send a snapshot",
 			`^INFO installing snapshot on .*peer=`+byID),
-		line("snapshot-received", "has received the leader's snapshot, without restoring it",
+		logLine("snapshot-received", "has received the leader's snapshot, without restoring it",
 			`^INFO copied to local snapshot`),
-		line("snapshot-installed", "has restored the leader's snapshot", `^INFO Installed remote snapshot`),
-		line("restored", "has started from its own snapshot", `^INFO restored from snapshot`),
+		logLine("snapshot-installed", "has restored the leader's snapshot", `^INFO Installed remote snapshot`),
+		logLine("restored", "has started from its own snapshot", `^INFO restored from snapshot`),
 	}
 }
 
 func memberTriggers() []nemesis.Trigger {
 	return []nemesis.Trigger{
-		line("member-joined", "learns that a member has joined", `^INFO serf: EventMemberJoin: `+byName),
-		line("member-suspected", "gets no response from a member and suspects it",
+		logLine("member-joined", "learns that a member has joined", `^INFO serf: EventMemberJoin: `+byName),
+		logLine("member-suspected", "gets no response from a member and suspects it",
 			`^INFO memberlist: Suspect `+byName+`has failed`),
-		line("member-failed", "declares a member failed", `^INFO serf: EventMemberFailed: `+byName),
-		line("member-left", "learns that a member has left", `^INFO serf: EventMemberLeave: `+byName),
-		line("suspicion-refuted", "refutes a suspicion against itself",
+		logLine("member-failed", "declares a member failed", `^INFO serf: EventMemberFailed: `+byName),
+		logLine("member-left", "learns that a member has left", `^INFO serf: EventMemberLeave: `+byName),
+		logLine("suspicion-refuted", "refutes a suspicion against itself",
 			`^WARN memberlist: Refuting a suspect message \(from: (?P<peer>[^).]+)\)`),
-		line("member-reconnect", "tries to reconnect to a failed member",
+		logLine("member-reconnect", "tries to reconnect to a failed member",
 			`^INFO serf: attempting reconnect to `+byName),
-		line("peer-added", "is the leader and starts to replicate to a server",
+		logLine("peer-added", "is the leader and starts to replicate to a server",
 			`^INFO added peer, starting replication .*peer=`+byID),
-		line("joined", "has joined the cluster", `^INFO Join cluster completed`),
-		line("session-expires", "is the leader and ends an expired session", `^INFO a session expires`),
-		line("check-changed", "detects a new status of a check", `^INFO check changed status`),
+		logLine("joined", "has joined the cluster", `^INFO Join cluster completed`),
+		logLine("session-expires", "is the leader and ends an expired session", `^INFO a session expires`),
+		logLine("check-changed", "detects a new status of a check", `^INFO check changed status`),
 		after("peers-written", "has written the addresses of the members, without syncing the directory", "rename",
 			"lan-peers.json"),
 		before("service-write", "is about to write a registered service to disk", "write", "/data/services/*"),

@@ -108,7 +108,7 @@ func (c *checker) check() {
 	c.allow()
 	c.explore()
 	if c.err != nil {
-		return // the topology names every node, so the numbers must be valid
+		return // FaultTopology lists every node, so it needs valid node counts
 	}
 	topology := s.FaultTopology()
 	for i, f := range s.Faults {
@@ -117,7 +117,7 @@ func (c *checker) check() {
 	c.branches(topology)
 }
 
-// name checks the name, which is a file name for explore and a word in commands.
+// name checks the scenario's name, which must be usable as a file name and as a command-line argument.
 func (c *checker) name() {
 	invalid := func(r rune) bool { return r == '/' || unicode.IsSpace(r) || unicode.IsControl(r) }
 	if name := c.scenario.Name; strings.HasPrefix(name, ".") || strings.ContainsFunc(name, invalid) {
@@ -152,7 +152,7 @@ func (c *checker) workload() {
 	c.probability("workload.twice", w.Twice)
 }
 
-// groups checks the groups of further clients.
+// groups checks the sizes and settings of the client groups.
 func (c *checker) groups() {
 	w := c.scenario.Workload
 	for _, g := range workload.Groups() {
@@ -184,8 +184,8 @@ func (c *checker) needsAgents(key, value string) {
 
 // Limits of durations, far above those of real runs.
 const (
-	maxDelay = time.Hour           // of a packet, a disk or an operation
-	maxPhase = 30 * 24 * time.Hour // of a phase of a run
+	maxDelay = time.Hour           // for packet latencies, disk latencies and client timeouts
+	maxPhase = 30 * 24 * time.Hour // for the fault phase and the recovery limits
 	maxSkew  = 100 * 365 * 24 * time.Hour
 )
 
@@ -340,7 +340,7 @@ func (c *checker) explore() {
 		}
 	}
 	if c.err != nil {
-		return // the topology names every node, so the numbers must be valid
+		return // FaultTopology lists every node, so it needs valid node counts
 	}
 	topology := c.scenario.FaultTopology()
 	for _, words := range []struct {
@@ -358,7 +358,7 @@ func (c *checker) explore() {
 	}
 }
 
-// Link in explore.targets is one link between two servers.
+// Link is the value of explore.targets that selects one link between two servers.
 const Link = "link"
 
 // targets returns the words that explore.targets may have.

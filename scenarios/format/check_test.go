@@ -8,7 +8,7 @@ import (
 	"tribune/scenarios/format"
 )
 
-// invalid is a text with an error.
+// invalid is a test case: a scenario text that Parse must reject with an error that contains want.
 type invalid struct{ name, text, want string }
 
 func TestErrorsNameTheLine(t *testing.T) {

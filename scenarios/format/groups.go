@@ -19,7 +19,8 @@ func allGroups[V any]() map[string]V {
 	return all
 }
 
-// resolveGroups moves the values that were read for one section of a file to the groups' own keys.
+// resolveGroups rekeys the values read from one section of a file by Group.Key. A file may name a group by its current
+// key (spec.FileKey) or by its older one (Group.Key), but not by both.
 func resolveGroups[V any](file, section string, values map[string]V, lines casefile.Lines) error {
 	for _, g := range workload.Groups() {
 		key := spec.FileKey(g.Key)
@@ -39,7 +40,7 @@ func resolveGroups[V any](file, section string, values map[string]V, lines casef
 	return nil
 }
 
-// withFileKeys returns a copy of values with the keys that files are written with.
+// withFileKeys returns a copy of values keyed by spec.FileKey, for writing.
 func withFileKeys[V any](values map[string]V) map[string]V {
 	if len(values) == 0 {
 		return nil

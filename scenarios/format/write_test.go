@@ -23,7 +23,7 @@ func load(t *testing.T, file string) spec.Scenario {
 func TestWriteAndParse(t *testing.T) {
 	files, err := filepath.Glob("../*.yaml")
 	if err != nil || len(files) == 0 {
-		t.Fatalf("no scenarios: %v", err)
+		t.Fatalf("Glob(../*.yaml) = %v, %v; want the scenario files", files, err)
 	}
 	for _, file := range files {
 		s := load(t, file)
@@ -40,7 +40,7 @@ func TestWriteAndParse(t *testing.T) {
 	for seed := range uint64(50) {
 		s := draw.Plan(storm, seed).Scenario
 		s.Storm = false
-		if seed%10 == 0 { // the defaults of another raft multiplier differ, so they must be written
+		if seed%10 == 0 { // the default lag depends on the raft multiplier, so Write must keep an explicit 600ms
 			s.Checks.Lag.Duration = 600 * time.Millisecond
 			s.Agent.RaftMultiplier = 1 + int(seed/10)
 		}

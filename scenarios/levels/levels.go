@@ -1,9 +1,11 @@
 // Package levels checks that the processes of a simulated world release their resources, as goleak does for
 // tests. A server keeps running, so its resources must return to a level instead of zero.
 //
-// Goroutines and TCP streams: their numbers at the end, without clients, are compared with those of a settled cluster
-// with active clients. Watch channels: at the end no query may wait for a change. Memory (memory.go): the part that
-// becomes free when the processes end.
+// It checks three things at the end of a run, after the clients have stopped:
+//
+//   - The numbers of goroutines and TCP streams are not much higher than early in the run, with active clients.
+//   - No blocking query still waits on a watch channel.
+//   - The memory that becomes free when the processes end is within a limit (memory.go).
 package levels
 
 import (
@@ -29,8 +31,8 @@ func (l Level) max(o Level) Level {
 type Kind struct {
 	Name  string
 	Nodes []*sim.Node
-	// Watched is the number of channels on which blocking queries wait at a node; nil if
-	// there are none.
+	// Watched returns the number of channels on which blocking queries wait at a node. It is nil for nodes that
+	// serve no such queries.
 	Watched func(*sim.Node) int
 }
 
@@ -55,14 +57,13 @@ const (
 	// connections. An early fault ends the period before To.
 	From, To = 3 * time.Second, 8 * time.Second
 	// Limit is the time within which resources must be released: idle connections between servers
-	// live for up to a minute, and blocking queries of clients that vanished for as
-	// long as their wait.
+	// live for up to a minute, and the blocking queries of vanished clients last until their wait time expires.
 	Limit = 90 * time.Second
-	// Goroutines and Streams are the allowed growth of a level, and PeerGoroutines and PeerStreams the
-	// additional growth for each server: a server that has been the leader keeps up to three idle streams to
-	// each other one (raft's pool), with a goroutine each, and a leader has a few for its background tasks; a client
-	// agent keeps a connection to each server that it has used, for which gRPC has six goroutines. A leak
-	// grows with each request, connection or fault, of which there are hundreds.
+	// Goroutines and Streams are the allowed growth of a level. PeerGoroutines and PeerStreams are added for each
+	// server in the cluster. The allowance covers legitimate growth: a former leader keeps up to three idle streams
+	// to each peer (raft's pool), with a goroutine each; a leader runs a few background goroutines; and a client
+	// agent keeps a gRPC connection, with six goroutines, to each server that it has used. A real leak exceeds the
+	// allowance, because it grows with each of hundreds of requests, connections or faults.
 	Goroutines, Streams, PeerGoroutines, PeerStreams = 12, 4, 6, 4
 	// ClientGoroutines and ClientStreams are the additional growth of a server for each client agent. Client
 	// agents change their server every few minutes, and keep their connections to the former ones.
@@ -81,9 +82,9 @@ func New(servers int, kinds ...Kind) *Watch {
 	return &Watch{kinds: kinds, servers: servers, start: map[string]Level{}}
 }
 
-// Sample records the levels at a time of the run, if the cluster has settled and no fault was injected yet, or
-// if it is the first call. A kind has not settled if one of its processes is down or was restarted. Call Sample about
-// once a second.
+// Sample raises the initial levels to the current ones. It does nothing outside the period from From to To, nor after
+// a fault has been injected, unless there is no sample yet. It skips a kind if one of its processes is down or was
+// restarted. Call Sample about once a second.
 func (w *Watch) Sample(now time.Duration, injected bool) {
 	if now < From || now > To || len(w.start) > 0 && injected {
 		return
@@ -137,7 +138,7 @@ func growth(kind string, servers, agents int) Level {
 
 // Higher describes a level that has grown by more than is allowed with these numbers of servers and client
 // agents, or a watch channel that is still in use. Nodes that were not measured at the start are only
-// checked for watch channels.
+// checked for watch channels. Higher returns "" if all levels are acceptable.
 func Higher(start, end map[string]Level, servers, agents int) string {
 	for _, kind := range []string{Server, Agent} {
 		s, seen := start[kind]

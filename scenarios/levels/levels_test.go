@@ -37,7 +37,7 @@ func TestAllowedGrowthOfLevels(t *testing.T) {
 			100},
 	} {
 		if reason := levels.Higher(start, c.end, 4, c.agents); (reason == "") != c.ok {
-			t.Errorf("%s: Higher() = %q, want empty: %t", c.name, reason, c.ok)
+			t.Errorf("%s: Higher() = %q, want acceptable (empty result) = %t", c.name, reason, c.ok)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestAllowedMemory(t *testing.T) {
 		held := map[string]uint64{levels.Server: c.server, levels.Agent: c.agent}
 		m := levels.Memory{State: state, Members: c.members, Held: held}
 		if reason := m.Above(); (reason == "") != c.fits {
-			t.Errorf("%s: Above() = %q, want empty: %t", c.name, reason, c.fits)
+			t.Errorf("%s: Above() = %q, want within the limits (empty result) = %t", c.name, reason, c.fits)
 		}
 	}
 }

@@ -6,14 +6,14 @@ import (
 )
 
 // Memory is the memory of processes at the end of a run, in bytes. Only small objects count
-// (sim.World.Live): buffers of connections are large, and connections are counted.
+// (sim.World.Live). The large ones are connection buffers, and Level.Streams already covers those.
 //
 // The memory of a process is the part that becomes free when the process ends. It is measured for all nodes
-// of a kind together: each garbage collection takes 1 to 2% of the run's real time.
+// of a kind together, because each garbage collection takes 1 to 2% of the run's real time.
 type Memory struct {
 	Held  map[string]uint64 `json:"held"`  // mean per process, by kind of node
 	State uint64            `json:"state"` // one copy of the replicated state
-	World uint64            `json:"world"` // the rest, without any process
+	World uint64            `json:"world"` // what remains after all agents have been killed
 	// Members is the number of agents in the cluster. Each agent knows all of them.
 	Members int `json:"members,omitempty"`
 }
@@ -25,8 +25,8 @@ const (
 	ServerMemory, AgentMemory = 1 << 20, 512 << 10
 	// MemberMemory is the additional limit for each member of the cluster.
 	MemberMemory = 1 << 10
-	// States is the number of copies of the state that a server may hold: a complete one, and
-	// parts as entries of the log and as messages.
+	// States is a server's allowance as a multiple of the state's size. Besides the state itself, a server holds
+	// parts of it in log entries and in messages.
 	States = 3
 )
 

@@ -41,14 +41,14 @@ type Machine struct {
 	Address string
 	WebUp   bool
 	JobUp   bool
-	Changed map[string]time.Duration // by service: the last time at which it went up or down
+	Changed map[string]time.Duration // by service: when it last went up or down; see also restartGrace
 	Stopped time.Duration            // the end of the agent's process; 0 while it runs
 
 	web        *sim.Node // the machine of the web server
 	webAddress string
 }
 
-// Set is the machines of all client agents.
+// Set holds the machines of all client agents.
 type Set struct {
 	ByAgent map[string]*Machine
 	Groups  [][]*Machine
@@ -131,7 +131,7 @@ func (m *Machine) serve(ctx context.Context, h host.Host, _ *slog.Logger) error 
 	return nil
 }
 
-// script returns the outcome of the check of the job.
+// script simulates the job's check script, and returns its exit code.
 func (m *Machine) script(ctx context.Context, c host.Command) (int, error) {
 	select {
 	case <-ctx.Done():
@@ -180,7 +180,7 @@ func (s *Set) changed(m *Machine, service string) {
 	s.cluster.World.Recordf(trace.Op, m.Agent, "", "%s is up: %t", service, m.Up(service))
 }
 
-// JobsUp starts all jobs: sessions that depend on them need one to hold the lock.
+// JobsUp starts all jobs. With health-based sessions, a contender can hold the lock only while its job is up.
 func (s *Set) JobsUp() {
 	for _, name := range s.cluster.Plan.AgentNames() {
 		if m := s.ByAgent[name]; !m.JobUp {
@@ -203,8 +203,8 @@ func (m *Machine) Healthy(now, since time.Duration) bool {
 	return m.Stopped == 0 && m.JobUp && now-m.Changed[Job] > since
 }
 
-// restartGrace is the time until the services of an agent that starts are in the catalog: it has to
-// find the servers.
+// restartGrace is the time that a starting agent gets to find the servers and sync its services. Restarted sets
+// Machine.Changed this far into the future.
 const restartGrace = 10 * time.Second
 
 // Restarted records that the process of an agent has started or ended.
@@ -221,7 +221,7 @@ func (s *Set) Restarted(agent string, running bool) {
 	}
 }
 
-// Addresses returns the machines of a group on which a service is up, sorted.
+// Addresses returns the sorted addresses of a group's machines on which the agent runs and a service is up.
 func (s *Set) Addresses(service string, group int) []string {
 	up := []string{}
 	for _, m := range s.Groups[group] {

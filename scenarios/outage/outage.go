@@ -1,10 +1,9 @@
-// Package outage measures how long a cluster was not available because of faults: from a fault until some
-// time after its end, the longest time without a leader, and the longest without a successful write. That is
-// the time to recover (Gray and Siewiorek, High-Availability Computer Systems, 1991), as a distribution over
+// Package outage measures how long faults made a cluster unavailable. For each injection, it finds the longest period
+// without a leader and the longest without a successful write that overlap the fault or begin shortly after it. The
+// result is the time to recover (Gray and Siewiorek, High-Availability Computer Systems, 1991), as a distribution over
 // the injections of each kind of fault.
 //
-// Faults that overlap have the same outage: it is measured from the clients' view, and not attributed to one
-// cause.
+// Overlapping faults share their outage: it is measured as clients see it, and not attributed to a single cause.
 package outage
 
 import (
@@ -20,7 +19,7 @@ import (
 // comes back may depose a leader.
 const After = 3 * time.Second
 
-// Span is a time from one moment to a later one, both since the run began.
+// Span is a time interval, measured from the start of the run.
 type Span struct{ From, To time.Duration }
 
 // Injection is a single injection of a fault.
@@ -29,14 +28,14 @@ type Injection struct {
 	Span
 }
 
-// Outage sums up the injections of one kind of fault.
+// Outage summarizes the injections of one kind of fault.
 type Outage struct {
 	Kind       string        `json:"kind"`
 	Leaderless spread.Spread `json:"leaderless"` // the longest time without a leader, by injection
 	Writeless  spread.Spread `json:"writeless"`  // the longest time without a successful write
 }
 
-// All is the kind of the Outage that sums up all injections.
+// All is the kind of the Outage that summarizes all injections.
 const All = "all"
 
 // Between splits the time from 0 to end at the given moments.

@@ -27,7 +27,8 @@ func TestOutageByKind(t *testing.T) {
 		{1, 5 * s, 8 * s}} {
 		o := got[i]
 		if o.Leaderless.Count != int(want.count) || o.Leaderless.Max != want.leader || o.Writeless.Max != want.write {
-			t.Errorf("%s: %+v, want %v without a leader and %v without a write", o.Kind, o, want.leader, want.write)
+			t.Errorf("ByKind()[%d] = %+v, want %d injections, at most %v without a leader and %v without a write",
+				i, o, int(want.count), want.leader, want.write)
 		}
 	}
 	if got := outage.ByKind(nil, leaderless, writes); got != nil {
@@ -74,7 +75,7 @@ func TestLongestOutage(t *testing.T) {
 			{From: 101, To: 120}}, []time.Duration{10, 100, 120}, 121, outage.Span{From: 101, To: 120}},
 	} {
 		if got := outage.Longest(c.attempts, c.successes, c.end); got != c.want {
-			t.Errorf("%s: Longest() = %v, want %v", name, got, c.want)
+			t.Errorf("%s: Longest(%v, %v, %v) = %v, want %v", name, c.attempts, c.successes, c.end, got, c.want)
 		}
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"tribune/sim/likelihood"
 )
 
-// Build returns the data of a page for a run and its trace. The commands on the page use the folder in which
-// the report will be.
+// Build returns the data of a page for a run and its trace. dir is the report's folder, which the commands on
+// the page refer to.
 func Build(r Run, dir string, from io.Reader) (page.Data, error) {
 	x := r.Result
 	p := page.Run{
@@ -59,8 +59,8 @@ func facts(run Run) page.Facts {
 	}
 }
 
-// settings returns the scenario file of the run. In it the seed decides only the times and targets of
-// faults. For a storm it is the generated scenario.
+// settings returns the run's scenario as YAML. For a storm it is the generated scenario, so the seed then decides
+// only the times and targets of faults.
 func settings(p spec.Plan) string {
 	s := p.Scenario
 	s.Storm = false

@@ -16,9 +16,9 @@ import (
 	"tribune/sim/trace"
 )
 
-// recovered returns the part of the result that the trace of a crashed run contains. It has no
+// resultFromTrace returns the part of the result that the trace of a crashed run contains. The result has no
 // fingerprint.
-func recovered(r Run, from io.Reader) (verdict.Result, error) {
+func resultFromTrace(r Run, from io.Reader) (verdict.Result, error) {
 	s := newTraceParser(r.Plan)
 	events := trace.NewReader(from)
 	for {
@@ -44,8 +44,8 @@ func recovered(r Run, from io.Reader) (verdict.Result, error) {
 	return s.result, nil
 }
 
-// The output of a crashed process is mostly the stacks of thousands of goroutines: the first shows the cause, and the
-// last ones are blocked.
+// How many lines of a crashed process's output a report shows. The output is mostly the stacks of thousands of
+// goroutines, and the first stack shows the cause.
 const (
 	firstLines = 400
 	lastLines  = 100
@@ -65,9 +65,9 @@ func headAndTail(text string) string {
 type traceParser struct {
 	plan        spec.Plan
 	result      verdict.Result
-	open        map[int]int    // by client: its unfinished operation
-	leaderTerms map[string]int // by server: its current term as the leader
-	terms       map[string]uint64
+	open        map[int]int       // by client: the index in result.History of its unfinished operation
+	leaderTerms map[string]int    // by current leader: its index in result.Leaders
+	terms       map[string]uint64 // by server: the term of the last election that it won
 
 	begins, returns *regexp.Regexp // match the trace lines of operations
 }

@@ -34,8 +34,8 @@ func describeCheck(check string) string {
 	}[check]
 }
 
-// Findings lists the errors of a verdict in words, with their time and the IDs of their operations. It returns nothing
-// if the verdict holds.
+// Findings describes the violations behind a verdict, with their time and the IDs of their operations. It returns
+// nothing if the verdict holds.
 func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 	var all []page.Finding
 	for _, a := range v.Anomalies {

@@ -20,7 +20,7 @@ import (
 const (
 	PageFile    = "report.html"
 	TextFile    = "report.txt"
-	OrderFile   = "order.json" // the order, for a replay
+	OrderFile   = "order.json" // the run's inputs (Made), for a replay
 	ResultFile  = "result.json"
 	TraceFile   = "trace.bin"
 	PictureFile = page.PictureFile // only if it is too large for the page
@@ -56,8 +56,8 @@ func NoReport(dir, name string) error {
 // ErrOtherVersion means that a report was written by another version of this program.
 var ErrOtherVersion = errors.New("it was made by another version of this program")
 
-// Read returns the order and the result, without the picture and the scheduler coverage. After a crash the result
-// has no fingerprint, and the data are from the trace.
+// Read returns the inputs and the result of a report's run. The result lacks Picture and the scheduler coverage. After
+// a crash it was reconstructed from the trace, and has no fingerprint.
 func Read(dir string) (Made, verdict.Result, error) {
 	var m Made
 	var r verdict.Result

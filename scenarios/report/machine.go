@@ -33,9 +33,9 @@ type Summary struct {
 	Happened    uint64         `json:"happened"`
 	Memory      uint64         `json:"memory"` // bytes
 	Fingerprint string         `json:"fingerprint"`
-	Report      string         `json:"report,omitempty"`     // folder
+	Report      string         `json:"report,omitempty"`     // the report's folder
 	Unreported  string         `json:"unreported,omitempty"` // the error if the report could not be written
-	Replay      string         `json:"replay"`               // command
+	Replay      string         `json:"replay"`               // the command that repeats the run
 }
 
 // Summarize returns the summary of a run. dir is the directory of its report, or "". err, if not nil, is
@@ -106,8 +106,8 @@ type (
 )
 
 // WriteJUnit writes runs as JUnit XML, with a testsuite for each scenario, and a testcase for each check
-// and seed. The real time of a run counts for its first check. The text of a failure ends with the command
-// that repeats the run.
+// and seed. A run's wall-clock time is attributed to its first testcase.
+// The text of a failure ends with the command that repeats the run.
 func WriteJUnit(to io.Writer, runs []Summary) error {
 	var all testSuites
 	suites := map[string]int{}
@@ -152,7 +152,7 @@ func WriteJUnit(to io.Writer, runs []Summary) error {
 
 func inSeconds(t time.Duration) string { return fmt.Sprintf("%.3f", t.Seconds()) }
 
-// cases are the testcases of a run.
+// cases returns the testcases of a run.
 func (r Summary) cases() []testCase {
 	name := func(check string) string { return fmt.Sprintf("%s, seed %d", check, r.Seed) }
 	replayHint := fmt.Sprintf("run it again: %s\n", r.Replay)

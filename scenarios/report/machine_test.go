@@ -13,7 +13,7 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// summaries are two runs: one with failed checks, and one without a result.
+// summaries returns two runs: one with failed checks, and one without a result.
 func summaries() []report.Summary {
 	r, _ := tiny()
 	broken := report.Run{File: "scenarios/other.yaml", Plan: draw.Plan(spec.Scenario{Name: "other"}, 1<<63)}

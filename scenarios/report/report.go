@@ -33,7 +33,7 @@ func Write(dir string, r Run, recording io.Reader) error {
 	}
 	defer func() { _ = events.Close() }() // read-only
 	if r.Died != nil {
-		if r.Result, err = recovered(r, events); err != nil {
+		if r.Result, err = resultFromTrace(r, events); err != nil {
 			return err
 		}
 		if _, err := events.Seek(0, io.SeekStart); err != nil {
@@ -79,8 +79,8 @@ func Write(dir string, r Run, recording io.Reader) error {
 	return errors.Join(errs...)
 }
 
-// writeTrace copies a trace. Of a torn trace it copies only the complete events: a crashed process may
-// have written a part of the last one.
+// writeTrace copies a trace. If torn is set, it copies only the complete events, since a crashed process may
+// have written only part of the last one.
 func writeTrace(to string, from io.Reader, torn bool) error {
 	out, err := os.Create(to)
 	if err != nil {

@@ -29,7 +29,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "update the golden files")
 
-// tinyHistory has a stale read.
+// tinyHistory returns a history with a stale read.
 func tinyHistory() []linearizability.Op {
 	const ms = time.Millisecond
 	history := []linearizability.Op{
@@ -52,7 +52,7 @@ func tinyHistory() []linearizability.Op {
 	return history
 }
 
-// tiny is a run of two seconds in which everything happens once.
+// tiny returns a two-second run and its trace, with an example of each thing that a report shows.
 func tiny() (report.Run, []trace.Event) {
 	s := spec.Scenario{Name: "tiny", About: "A run of <two> seconds."}
 	s.Topology.Servers, s.Topology.Clients = 2, 2
@@ -187,7 +187,7 @@ func TestHostileTextInThePage(t *testing.T) {
 	d := build(t, r, events)
 	document := string(html(t, d))
 	if strings.Contains(document, `alert("x")`) || strings.Contains(document, "<script>alert") {
-		t.Error("text of a run is in the page unescaped")
+		t.Errorf("the page contains the script of %q verbatim, want it escaped", hostile)
 	}
 	if got, want := strings.Count(document, "</script>"), 2; got != want {
 		t.Errorf("the page has %d closing script tags, want %d", got, want)
@@ -210,8 +210,8 @@ func TestHostileTextInThePage(t *testing.T) {
 	}
 }
 
-// long is a page of ten minutes with 30,000 operations, and more messages and log
-// lines than fit on a page.
+// long returns the page data of a ten-minute run with 30,000 operations, and with more messages and log lines than
+// fit on a page.
 func long() page.Data {
 	r, _ := tiny()
 	r.Result.Virtual = 10 * time.Minute
@@ -257,7 +257,7 @@ func long() page.Data {
 	_ = rec.Flush() // writing to a buffer cannot fail
 	d, err := report.Build(r, "runs/long-7", &b)
 	if err != nil {
-		panic(err) // it was recorded just now
+		panic(err) // cannot happen: the trace was recorded above
 	}
 	return d
 }
@@ -295,7 +295,7 @@ func TestPageOfALongRun(t *testing.T) {
 			errorLines++
 		}
 		if i > 0 && e[0] < d.Events.Rows[i-1][0] {
-			t.Fatal("events are not in the order of time")
+			t.Fatalf("event %d has time %v after %v, want ascending times", i, e[0], d.Events.Rows[i-1][0])
 		}
 	}
 	if errorLines != 30 {
@@ -303,7 +303,7 @@ func TestPageOfALongRun(t *testing.T) {
 	}
 	for i, w := range d.Sample.Windows {
 		if i > 0 && w.From < d.Sample.Windows[i-1].Until {
-			t.Errorf("windows overlap: %v, %v", d.Sample.Windows[i-1], w)
+			t.Errorf("Sample.Windows has %v followed by %v, want no overlap", d.Sample.Windows[i-1], w)
 		}
 	}
 }
@@ -338,11 +338,11 @@ func TestFolderWithoutAReportIsRefused(t *testing.T) {
 	dir := writeReport(t, r, recorded(t, events).Bytes())
 	if _, _, err := report.Read(filepath.Dir(dir)); err == nil ||
 		!strings.Contains(err.Error(), "use one of the reports in it: "+dir) {
-		t.Errorf("error for the parent of a report = %v, want it to name the report", err)
+		t.Errorf("Read(parent of a report) = %v, want an error that names the report", err)
 	}
 	if _, _, err := report.Read(t.TempDir()); err == nil ||
 		!strings.Contains(err.Error(), "is not the folder of a report: it has no") {
-		t.Errorf("error for an empty folder = %v, want \"not the folder of a report\"", err)
+		t.Errorf("Read(empty folder) = %v, want \"not the folder of a report\"", err)
 	}
 }
 
@@ -476,7 +476,7 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 		}
 		for _, want := range wants {
 			if !strings.Contains(string(text), want) {
-				t.Errorf("%s lacks %q", file, want)
+				t.Errorf("after Write() of a crashed run, %s lacks %q", file, want)
 			}
 		}
 		if lines := strings.Count(string(text), "more\n"); file == report.TextFile && lines > 500 {

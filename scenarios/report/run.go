@@ -12,18 +12,18 @@ import (
 // Made records how a run was executed, for a replay.
 type Made struct {
 	runner.Order
-	Mutant  string `json:",omitempty"` // the deliberate bug that the agents had; "": none
+	Mutant  string `json:",omitempty"` // the deliberate bug that the agents had, if any
 	Program string // the launch.Identity of the program that ran it
 }
 
-// Run is the run of a report.
+// Run holds everything that a report says about a run, except its trace.
 type Run struct {
 	Made
 	Plan   spec.Plan
 	Result verdict.Result
 	Took   time.Duration // real time
-	File   string        // of the scenario, to be named in commands
-	Flags  []string      // further flags of simctl run, for a repetition
+	File   string        // path of the scenario file, for the suggested commands
+	Flags  []string      // other flags that simctl run needs to repeat the run
 	// Died is the error of a run that ended without a result. The report then uses the trace alone.
 	Died *runner.Death
 	// Likelihood shows how likely the failure was over time; it may be empty.

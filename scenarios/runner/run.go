@@ -20,7 +20,7 @@ import (
 	"tribune/sim/runs"
 )
 
-// run is one run, in its own process. It is a system for package runs.
+// run is the state of one run, inside the child process. It implements runs.System.
 type run struct {
 	order   Order
 	plan    spec.Plan

@@ -1,5 +1,5 @@
-// Package runner runs scenarios: real agents in a simulated world, each run in a process of its own. The agents
-// are one system for package runs, which implements the phases of a run and manages its process.
+// Package runner runs scenarios: real agents in a simulated world, each run in a process of its own. It adapts
+// the agents to package runs, which implements the phases of a run and manages its process.
 //
 //   - runner.go: an order, and its result with the verdicts.
 //   - run.go: the agents and clients of a run, in its process.
@@ -38,9 +38,9 @@ type Progress struct {
 	At       time.Duration
 	Ops      int
 	Failed   int
-	Faults   int // active
+	Faults   int // number of active faults
 	Leader   string
-	Violated []string // invariants
+	Violated []string // names of the invariants violated so far
 	Missing  []string // conditions that the healed cluster did not reach in time
 }
 
@@ -55,7 +55,7 @@ const child = "scenario"
 // Children returns the table for launch.ChildMain of a program that runs scenarios.
 func Children() map[string]launch.Main { return map[string]launch.Main{child: runs.Child(plan)} }
 
-// run returns the order for package runs. The binary is the program that executes the run; "": this one.
+// run converts the order to a runs.Spec. binary is the executable for the run, or "" for the current one.
 func (o Order) run(binary string) runs.Spec {
 	return runs.Spec{
 		Name:    o.Scenario.Name,

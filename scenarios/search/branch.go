@@ -39,7 +39,8 @@ func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) s
 	return c
 }
 
-// withOrigin returns the subject with the file from which a case descends: one of Related, or else From.
+// withOrigin returns a copy of s whose From is the scenario that c descends from: the one in Related with the same
+// name, if there is one.
 func (s Subject) withOrigin(c spec.Scenario) Subject {
 	i := slices.IndexFunc(s.Related, func(r spec.Scenario) bool { return r.Name == c.Name })
 	if i >= 0 && c.Name != s.From.Name {
@@ -51,9 +52,9 @@ func (s Subject) withOrigin(c spec.Scenario) Subject {
 // Canary is the name of the shipped scenario that fails on purpose.
 const Canary = "canary"
 
-// Seeds reads the scenario files of a folder as cases with which an exploration can begin, and for Subject.Related.
-// It omits storms, and the canary. Files without a seed get the given one, which also
-// decides their order: a short exploration does not reach all of them.
+// Seeds reads the scenario files of a folder, for use as an exploration's initial cases and as Subject.Related. It
+// omits storms and the canary. Files without a seed get the given one. The seed also shuffles the result, since a
+// short exploration does not reach all files.
 func Seeds(folder fs.FS, seed uint64) ([]spec.Scenario, error) {
 	names, err := fs.Glob(folder, "*.yaml")
 	if err != nil {

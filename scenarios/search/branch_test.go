@@ -38,7 +38,7 @@ func TestBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
 		r, err := runner.Run(t.Context(), "", runner.Order{Scenario: *s, Seed: 1, Trace: true}, launch.Perturb{},
 			runner.Listener{Trace: &b})
 		if err != nil || !r.OK() {
-			t.Fatalf("run of %s: %v, verdicts %v", text, err, r.Verdicts)
+			t.Fatalf("Run(%s) = verdicts %v, error %v; want all checks to pass", text, r.Verdicts, err)
 		}
 		for _, f := range r.Faults {
 			if f.At >= 8*time.Second {
@@ -70,7 +70,7 @@ func TestBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
 				branchEvent, parentEvent, err, c.at)
 		}
 		if !strings.HasPrefix(faults, c.faults) {
-			t.Errorf("with %s the faults from 8s on are %q, want %q", c.branches, faults, c.faults)
+			t.Errorf("with %s the faults from 8s on are %q, want the prefix %q", c.branches, faults, c.faults)
 		}
 		parent = events
 	}
@@ -90,7 +90,8 @@ func TestBranchesAndVariationsOfStormsAndSeedsAreValid(t *testing.T) {
 	for i, c := range append(related, s.Fresh(1), s.Fresh(2), s.Fresh(3)) {
 		number := uint64(i)
 		if varied := s.Vary(number, c, s.Fresh(number)); varied.Name != c.Name || format.Check(varied) != nil {
-			t.Errorf("Vary of %s = %s: %v", c.Name, format.Write(varied, ""), format.Check(varied))
+			t.Errorf("Vary(%s) = %s\nCheck() = %v, want a valid scenario with the same name",
+				c.Name, format.Write(varied, ""), format.Check(varied))
 		}
 		for depth := range 2 {
 			parent, at := c, c.End()*time.Duration(1+depth)/3
@@ -107,6 +108,6 @@ func TestBranchesAndVariationsOfStormsAndSeedsAreValid(t *testing.T) {
 		}
 	}
 	if faults < len(related) {
-		t.Errorf("the branches of %d scenarios have %d faults, want more", len(related), faults)
+		t.Errorf("Branch() added %d faults in total, want at least %d", faults, len(related))
 	}
 }

@@ -1,4 +1,4 @@
 package search
 
-// SignatureOf is signatureOf.
+// SignatureOf exports signatureOf for tests.
 var SignatureOf = signatureOf

@@ -12,8 +12,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Likelihood estimates how likely the failure of a run was over time. It sets End and Fails of the options. The
-// binary is the program with the agents; "": this one. If the run does not fail, the error is ErrPasses.
+// Likelihood estimates how likely the failure of a run was over time. It overwrites o.End and o.Fails. binary is
+// the executable for the runs, or "" for the current one. If the run does not fail, the error is ErrPasses.
 func Likelihood(ctx context.Context, binary string, s spec.Scenario, seed uint64,
 	o likelihood.Options) (likelihood.Curve, error) {
 	s.Seed = seed

@@ -76,10 +76,10 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 	}
 	t.Logf("%d faults became %d in %d runs", len(kept.Faults), len(smallest.Faults), tries)
 	if !slices.ContainsFunc(smallest.Faults, func(f spec.Fault) bool { return f.Kind == "expel" }) {
-		t.Errorf("Shrink() removed the expel fault:\n%s", format.Write(smallest, ""))
+		t.Errorf("Shrink() =\n%swant it to keep the expel fault", format.Write(smallest, ""))
 	}
 	if smallest.Duration.Duration > kept.Duration.Duration || smallest.Workload.Rate > kept.Workload.Rate {
-		t.Errorf("the shrunk scenario is larger:\n%s", format.Write(smallest, ""))
+		t.Errorf("Shrink() =\n%swant no longer duration and no higher rate than before", format.Write(smallest, ""))
 	}
 	last := read(smallest, search.Describe(r))
 	rerun, err := runner.Run(ctx, "", runner.Order{Scenario: last, Seed: last.Seed}, launch.Perturb{},
@@ -107,7 +107,8 @@ func needsEachFault(t *testing.T, s spec.Scenario, signature []string) {
 			t.Fatal(err)
 		}
 		if slices.Equal(search.Signature(without), signature) {
-			t.Errorf("the scenario fails without the %s as well:\n%s", f.Kind, format.Write(s, ""))
+			t.Errorf("the shrunk scenario also fails without its %s fault, want every fault to be necessary:\n%s",
+				f.Kind, format.Write(s, ""))
 		}
 	}
 }

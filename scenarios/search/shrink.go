@@ -25,7 +25,7 @@ var ErrStopped = errors.New("it may not be minimal")
 
 // Shrinking configures the search for a smaller scenario.
 type Shrinking struct {
-	Binary   string // the program with the agents; "": this one
+	Binary   string // the executable for the runs, or "" for the current one
 	Parallel int
 	// Tried is called after each run; it may be nil.
 	Tried func(what string, fails bool)
@@ -93,8 +93,8 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 	return smallest, r, stopped
 }
 
-// untilInterrupted returns the context without its deadline. The first and the last run need it: without them
-// there would be no result.
+// untilInterrupted returns a context that ignores the deadline of ctx, but not its cancellation. Shrink uses it for
+// its first and last run, without which there would be no result.
 func untilInterrupted(ctx context.Context) (context.Context, context.CancelFunc) {
 	detached, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
@@ -197,7 +197,7 @@ func Describe(r verdict.Result) string {
 	for _, v := range r.Verdicts {
 		switch {
 		case v.OK:
-		case v.Got == "": // it is known from an earlier run
+		case v.Got == "": // Shrink's last run was cancelled, and Text holds the signature
 			fmt.Fprintln(&b, v.Text)
 		default:
 			fmt.Fprintf(&b, "%s is %s, expected %s: %s\n", v.Check, v.Got, v.Expected, v.Text)

@@ -28,7 +28,7 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	l.faults(nemesis.FewerKinds(s.Faults))
 	l.Shorter(minDuration, func(s *spec.Scenario) *time.Duration { return &s.Duration.Duration })
 	l.withoutGroups()
-	l.Seeds = largeStepSeeds // also for few faults: one may matter only for the timing
+	l.Seeds = largeStepSeeds // even with few faults: a fault may only shift the timing, as another seed can
 	l.faults(s.FaultTopology().Fewer(s.Faults, s.Seed, s.Duration.Duration))
 	l.Seeds = 1
 	l.fewerNodes()
@@ -41,13 +41,13 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 
 const (
 	largeStepSeeds = 5 // number of seeds for a large step
-	chaoticFaults  = 4 // number of faults that make a run chaotic
+	chaoticFaults  = 4 // with this many faults, any change reshuffles the run, so more seeds are tried
 )
 
-// minDuration is the shortest phase of faults that is tried: agents must have started.
+// minDuration is the shortest fault phase that shrinking tries. It leaves the agents time to start.
 const minDuration = 5 * time.Second
 
-// valid reports whether a scenario is valid. If not, it first removes the faults that do not fit.
+// valid removes the faults that are invalid in s, and reports whether the scenario is then valid.
 func valid(s *spec.Scenario) bool {
 	if format.Check(*s) == nil {
 		return true
@@ -78,8 +78,8 @@ func (l *list) faults(all []shrink.Candidate[[]spec.Fault]) {
 	}
 }
 
-// branches adds the scenario without branches, since other steps change a run from its beginning, and then with
-// smaller branches.
+// branches adds the scenario without branches, and then with smaller ones. Branches go first, because they depend on
+// the exact run before them, which any other step changes.
 func (l *list) branches() {
 	from := l.From
 	if len(from.Branches) == 0 {
@@ -97,7 +97,8 @@ func (l *list) branches() {
 	}
 }
 
-// withoutGroups removes whole groups of clients, with the expectations about them.
+// withoutGroups adds scenarios that each lack one whole part: datacenters, the client agents, a client group, an
+// audit, or the routing of clients through agents.
 func (l *list) withoutGroups() {
 	if n := len(l.From.Datacenters); n > 0 {
 		l.Add("one datacenter", func(s *spec.Scenario) { s.Datacenters = nil })

@@ -80,7 +80,8 @@ func anyScenario(t *rapid.T) spec.Scenario {
 	s.Seed = rapid.Uint64().Draw(t, "seed")
 	m := draw.Mix(s, s)
 	m.Targets = append(slices.Clone(m.Targets), s.FaultTopology().Servers...)
-	s.Faults = format.ValidFaults(s, nemesis.Random(sim.Stream(s.Seed, "faults"), s.Duration.Duration, m)) // expel takes no target
+	// Random also generates invalid faults, such as an expel with a target.
+	s.Faults = format.ValidFaults(s, nemesis.Random(sim.Stream(s.Seed, "faults"), s.Duration.Duration, m))
 	if w.Groups[spec.Contenders] > 0 {
 		s.Faults = append(s.Faults, spec.Fault{Kind: "expel"}, spec.Fault{Kind: "pause", Target: "holder"})
 	}
@@ -267,8 +268,8 @@ func TestEachPartOfAWorkloadCanBeRemovedAlone(t *testing.T) {
 	}
 }
 
-// With many faults, removing half of them is tried with several seeds, the case's own first, and removing one
-// with its own seed alone. With few faults, each removal is tried with several seeds.
+// With many faults, removing half of them is tried with several seeds, starting with the scenario's seed, while
+// removing a single fault is tried only with the scenario's seed. With few faults, each removal gets several seeds.
 func TestSeedsOfLargeSteps(t *testing.T) {
 	seeds := func(faults, left int) (all []uint64) {
 		s := plain(t)
@@ -284,12 +285,12 @@ func TestSeedsOfLargeSteps(t *testing.T) {
 		return all
 	}
 	if got, want := seeds(16, 8), []uint64{9, 1, 2, 3, 4, 9, 1, 2, 3, 4}; !slices.Equal(got, want) {
-		t.Errorf("half of 16 faults are tried with the seeds %v, want %v", got, want)
+		t.Errorf("Smaller(16 faults): seeds of candidates with 8 faults = %v, want %v", got, want)
 	}
 	if got, want := seeds(16, 15), slices.Repeat([]uint64{9}, 16); !slices.Equal(got, want) {
-		t.Errorf("15 of 16 faults are tried with the seeds %v, want %v", got, want)
+		t.Errorf("Smaller(16 faults): seeds of candidates with 15 faults = %v, want %v", got, want)
 	}
 	if got, want := seeds(3, 2), slices.Repeat([]uint64{9, 1, 2, 3, 4}, 3); !slices.Equal(got, want) {
-		t.Errorf("two of three faults are tried with the seeds %v, want %v", got, want)
+		t.Errorf("Smaller(3 faults): seeds of candidates with 2 faults = %v, want %v", got, want)
 	}
 }

@@ -20,11 +20,11 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Subject is a scenario file to explore. The cases of an exploration are scenarios without open choices: each
-// value is fixed.
+// Subject is a scenario file to explore. The cases of an exploration are fully generated scenarios: they are
+// not storms, and have no bounds left to choose from.
 type Subject struct {
 	From spec.Scenario
-	// Binary is the program with the agents; "": this one.
+	// Binary is the executable for the runs, or "" for the current one.
 	Binary string
 	// Judged, if not nil, is called with the result of each completed run. It may be called concurrently.
 	Judged func(spec.Scenario, verdict.Result)
@@ -39,18 +39,19 @@ var _ explore.Subject[spec.Scenario] = Subject{}
 
 // Fresh implements explore.Subject with draw.Scenario.
 func (s Subject) Fresh(number uint64) spec.Scenario {
-	s.From.Branches = nil // they belong to one run
+	s.From.Branches = nil // branches make sense only for the run that they were made for
 	return draw.Scenario(s.From, number)
 }
 
-// Vary implements explore.Subject: other faults, sometimes another part of the environment, or another seed.
+// Vary implements explore.Subject. It varies the faults of parent, and sometimes also replaces one part of the
+// scenario (see exchange) or the seed.
 func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario {
 	if s = s.withOrigin(parent); len(s.Related) > 0 && draw.Sensitive(s.From) {
 		return s.Fresh(number)
 	}
 	r := sim.Stream(number, "vary")
 	fresh := s.Fresh(number)
-	parent.Branches = nil // a variation differs from the beginning
+	parent.Branches = nil // a variation changes the run from its start, so the branches no longer apply
 	for range variations {
 		c := parent
 		if r.IntN(3) == 0 {
@@ -64,7 +65,7 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 			return c
 		}
 	}
-	// The parts of the other case are not valid here: it may have another number of servers.
+	// No variation was valid, for example because the numbers of servers differ. Change only the seed.
 	parent.Seed = number
 	return parent
 }
@@ -128,7 +129,7 @@ func (s Subject) faults(r *rand.Rand, c, other, fresh spec.Scenario) []spec.Faul
 	return slices.Concat(kept, varied)
 }
 
-// maxHits is the number of hits of a trigger by one node that count as states.
+// maxHits limits the recorded hits of each trigger on each node.
 const maxHits = 64
 
 // variations is the number of attempts to generate a valid variation.

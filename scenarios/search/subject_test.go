@@ -40,20 +40,20 @@ func checkWithinBounds(t *rapid.T, c, from spec.Scenario) {
 	}
 	for _, n := range numbers {
 		if b := n.bounds; len(b) == 2 && (n.n > b[1] || n.n < b[0] && !n.mayBeFewer) {
-			t.Fatalf("%d %s are not between %v:\n%s", n.n, n.what, b, format.Write(c, ""))
+			t.Fatalf("generated scenario has %d %s, want within %v:\n%s", n.n, n.what, b, format.Write(c, ""))
 		}
 	}
 	if len(e.Rate) == 2 && (w.Rate < e.Rate[0] || w.Rate > e.Rate[1]) {
-		t.Fatalf("a rate of %v is not between %v", w.Rate, e.Rate)
+		t.Fatalf("generated scenario has rate %v, want within %v", w.Rate, e.Rate)
 	}
 	for _, f := range c.Faults {
 		if len(e.Kinds) > 0 && !slices.Contains(e.Kinds, f.Kind) && !slices.Contains(from.Faults, f) {
-			t.Fatalf("a %s is none of %v", f.Kind, e.Kinds)
+			t.Fatalf("generated scenario has a fault of kind %s, want one of %v", f.Kind, e.Kinds)
 		}
 	}
 	if len(e.Network) > 0 && !slices.Contains(e.Network,
 		c.Network.Model) || len(e.Reads) > 0 && !slices.Contains(e.Reads, w.Reads) {
-		t.Fatalf("the network %s and the reads %s are not those of %+v", c.Network.Model, w.Reads, e)
+		t.Fatalf("generated scenario has network %s and reads %s, want values from %+v", c.Network.Model, w.Reads, e)
 	}
 	checkExpectations(t, c, from)
 }
@@ -110,11 +110,11 @@ func anyBounds(t *rapid.T) spec.Explore {
 	return e
 }
 
-// TestGeneratedAndVariedCasesAreWithinTheBounds holds for any file and any bounds.
+// TestGeneratedAndVariedCasesAreWithinTheBounds tries the shipped scenario files with random bounds.
 func TestGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 	files, err := filepath.Glob("../*.yaml")
 	if err != nil || len(files) == 0 {
-		t.Fatalf("no scenarios: %v", err)
+		t.Fatalf("Glob(../*.yaml) = %v, %v; want the scenario files", files, err)
 	}
 	var all []*spec.Scenario
 	for _, file := range files {
@@ -132,8 +132,8 @@ func TestGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 		if len(from.Workload.Audits) == 0 { // audits allow no bounds
 			from.Explore = anyBounds(t)
 		}
-		// The file's own faults of other kinds stay, so they are the minimum; and a fault without its
-		// target may be left out.
+		// Widen the bounds on the number of faults. The file's faults of other kinds are always kept, so the maximum
+		// must allow for them. A fault whose target does not exist is dropped, so no minimum can be guaranteed.
 		if pair := from.Explore.Faults; len(pair) == 2 {
 			from.Explore.Faults = []int{0, max(pair[1], len(from.Faults))}
 		}

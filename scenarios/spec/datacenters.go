@@ -16,8 +16,8 @@ const MaxDatacenters = 9
 // Datacenter is a datacenter of a scenario. They are named dc1, dc2 and so on. The first holds
 // everything that Topology and Workload describe; nodes of the others are named like dc2-s1.
 type Datacenter struct {
-	Region  string `yaml:"region" takes:"word" example:"us-east-1"` // of the AWS or the GCP matrix
-	Servers int    `yaml:"servers"`                                 // not for the first; 0: three
+	Region  string `yaml:"region" takes:"word" example:"us-east-1"` // an AWS or GCP region; see Clouds
+	Servers int    `yaml:"servers"`                                 // default 3; dc1 uses Topology.Servers
 }
 
 // DatacenterName returns the name of the datacenter with an index.
@@ -60,8 +60,8 @@ func (s Scenario) sites() (all []nemesis.Site) {
 
 const firstWANClient = 1000
 
-// WANClient returns the node, and its number in histories, of the client in one datacenter that
-// works on the keys of another, or of the same.
+// WANClient returns the node name and the history number of the client in datacenter from that uses the keys of
+// datacenter to. The two may be equal.
 func WANClient(from, to int) (node string, number int) {
 	return fmt.Sprintf("%s-c%d", DatacenterName(from), to+1), firstWANClient + from*MaxDatacenters + to
 }

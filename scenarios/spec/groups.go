@@ -2,15 +2,14 @@ package spec
 
 import "maps"
 
-// Sizes are the numbers of clients in the groups other than the readers and writers of keys. The workloads of a run
-// define the groups, each with a key such as prefix_watchers. A group without clients has no entry.
+// Sizes maps the key of a client group, such as prefix_watchers, to its number of clients. Package workload defines
+// the groups; the KV clients belong to none. A group without clients has no entry.
 type Sizes map[string]int
 
 // With returns a copy of s with n clients in group.
 func (s Sizes) With(group string, n int) Sizes { return with(s, group, n, n == 0) }
 
-// Bounds are the bounds from which these numbers are chosen: the minimum and the maximum. A group without bounds has no
-// entry.
+// Bounds maps the key of a client group to its minimum and maximum size. A group without bounds has no entry.
 type Bounds map[string][]int
 
 // With returns a copy of b with the given limits for group.
@@ -18,7 +17,8 @@ func (b Bounds) With(group string, limits []int) Bounds {
 	return with(b, group, limits, len(limits) == 0)
 }
 
-// with changes a copy, since scenarios share their maps. An empty map is nil, so that equal scenarios have equal maps.
+// with sets or removes an entry in a copy of m, since scenarios share their maps. It returns nil instead of an empty
+// map, so that equal scenarios are deeply equal.
 func with[M ~map[string]V, V any](m M, group string, v V, remove bool) M {
 	if m = maps.Clone(m); m == nil {
 		m = M{}
@@ -34,16 +34,16 @@ func with[M ~map[string]V, V any](m M, group string, v V, remove bool) M {
 
 // The groups that checks, faults and other clients depend on.
 const (
-	Contenders  = "contenders" // for a lock
-	Fuzzers     = "fuzzers"    // of the whole API
+	Contenders  = "contenders" // compete for a lock
+	Fuzzers     = "fuzzers"    // send random requests to the whole API
 	BankClients = "tellers"    // use transactions
-	Restorers   = "restorers"  // of snapshots; they exclude all other groups but fuzzers
-	Renamers    = "renamers"   // of nodes in the catalog
-	Viewers     = "viewers"    // of the web UI
+	Restorers   = "restorers"  // restore snapshots; they exclude all other groups but fuzzers
+	Renamers    = "renamers"   // rename nodes in the catalog
+	Viewers     = "viewers"    // watch the web UI
 )
 
-// FileKey returns the documented key of a group in scenario files. For two groups it differs from the
-// key in Sizes and Bounds, which programs and saved reports use, and which files may also use.
+// FileKey returns the documented key of a group in scenario files. Two groups have been renamed: Sizes, Bounds
+// and saved reports still use their old keys, and files may use either.
 func FileKey(group string) string {
 	switch group {
 	case BankClients:

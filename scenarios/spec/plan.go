@@ -26,7 +26,7 @@ type Plan struct {
 type ServerPlan struct {
 	Name string
 	Skew time.Duration
-	Rate float64 // of its clock
+	Rate float64 // speed of its clock relative to true time
 }
 
 // Clock returns the server's clock.

@@ -25,9 +25,9 @@ type Scenario struct {
 	Clocks      Clocks         `yaml:"clocks"`
 	Workload    Workload       `yaml:"workload"`
 	Plain       bool           `yaml:"plain"`    // clients use package net, as the agents do
-	Schedule    Schedule       `yaml:"schedule"` // of goroutines; no kind: shuffle, and in a storm drawn from the seed
+	Schedule    Schedule       `yaml:"schedule"` // goroutine order; default shuffle, or generated in a storm
 	Faults      []Fault        `yaml:"faults"`
-	Duration    Duration       `yaml:"duration" example:"60s"` // of the fault phase
+	Duration    Duration       `yaml:"duration" example:"60s"` // length of the fault phase
 	Branches    []Branch       `yaml:"branches" json:",omitempty"`
 	Explore     Explore        `yaml:"explore"` // bounds for `simctl explore` and storms
 	Recovery    Recovery       `yaml:"recovery"`
@@ -35,7 +35,7 @@ type Scenario struct {
 	Allow       exercise.Allow `yaml:"allow"`  // what a run need not exercise
 	Strict      bool           `yaml:"strict"` // warnings fail a run
 	Seeds       int            `yaml:"seeds"`  // number of seeds that the long tests run
-	Seed        uint64         `yaml:"seed"`   // the default of `simctl run`
+	Seed        uint64         `yaml:"seed"`   // default seed for `simctl run`
 }
 
 // Branch changes the random numbers and the faults of a run from a moment on.
@@ -44,7 +44,7 @@ type Branch = nemesis.Branch
 // Schedule is the order in which the goroutines of a node run.
 type Schedule = sim.Schedule
 
-// Features is a set of features that schedules showed.
+// Features is a set of hashed scheduling sequences; see [sim.Features].
 type Features = sim.Features
 
 // ParseSchedule reads a schedule as it is given on a command line, such as pct:3.
@@ -60,7 +60,7 @@ type Topology struct {
 // Explore holds the bounds from which `simctl explore` and storms generate scenarios. A pair is the minimum
 // and the maximum; if the minimum is 0, half of the scenarios have none. Package draw has the defaults.
 type Explore struct {
-	Servers []int `yaml:"servers" example:"[3, 7]"` // odd numbers, if there are any between
+	Servers []int `yaml:"servers" example:"[3, 7]"` // only odd numbers are chosen, if the range has any
 	Agents  []int `yaml:"agents" example:"[0, 4]"`
 	Clients []int `yaml:"clients" example:"[2, 10]"`
 
@@ -68,15 +68,15 @@ type Explore struct {
 
 	Rate   []float64 `yaml:"rate" example:"[10, 80]"`
 	Keys   []int     `yaml:"keys" example:"[1, 8]"`
-	Reads  []string  `yaml:"reads" takes:"word" example:"[consistent, default]"` // one of them
+	Reads  []string  `yaml:"reads" takes:"word" example:"[consistent, default]"` // read modes to choose from
 	Groups Bounds    `yaml:",inline"`
 
-	Network []string   `yaml:"network" takes:"word" example:"[lan, wan]"` // one of these models
-	Sync    []Duration `yaml:"sync" example:"[1ms, 20ms]"`                // median of an fsync
-	Skew    []Duration `yaml:"skew" example:"[1s, 10m]"`                  // of clocks; half of the scenarios have none
+	Network []string   `yaml:"network" takes:"word" example:"[lan, wan]"` // network models to choose from
+	Sync    []Duration `yaml:"sync" example:"[1ms, 20ms]"`                // median fsync latency
+	Skew    []Duration `yaml:"skew" example:"[1s, 10m]"`                  // clock skew; half of the scenarios have none
 
-	Faults []int    `yaml:"faults" example:"[0, 6]"`                    // their number
-	Kinds  []string `yaml:"kinds" takes:"word" example:"[kill, pause]"` // of faults
+	Faults []int    `yaml:"faults" example:"[0, 6]"`                    // number of faults
+	Kinds  []string `yaml:"kinds" takes:"word" example:"[kill, pause]"` // kinds of faults to choose from
 	// Targets are the targets of faults. A repeated word is chosen more often; "link" is a
 	// single link.
 	Targets []string `yaml:"targets" takes:"word" example:"[leader, random]"`
@@ -86,9 +86,9 @@ type Explore struct {
 // Network names a model of package netmodel, with changes to it.
 type Network struct {
 	Model     string   `yaml:"model" takes:"word" example:"lan"`
-	Latency   Duration `yaml:"latency"`            // median one way; 0: the model's
-	Loss      float64  `yaml:"loss" takes:"share"` // probability; 0: the model's
-	Bandwidth int64    `yaml:"bandwidth"`          // bits per second; 0: the model's
+	Latency   Duration `yaml:"latency"`            // median one-way latency; 0 keeps the model's
+	Loss      float64  `yaml:"loss" takes:"share"` // packet loss probability; 0 keeps the model's
+	Bandwidth int64    `yaml:"bandwidth"`          // bits per second; 0 keeps the model's
 }
 
 // Build returns the model.
@@ -115,7 +115,7 @@ func (n Network) Build() (netmodel.Model, error) {
 type Agent struct {
 	RaftMultiplier    int `yaml:"raft_multiplier"`
 	SnapshotThreshold int `yaml:"raft_snapshot_threshold"` // 0: the agent's default
-	TrailingLogs      int `yaml:"raft_trailing_logs"`      // likewise
+	TrailingLogs      int `yaml:"raft_trailing_logs"`      // 0: the agent's default
 	// JoinOnce gives only the first process of each agent the addresses to join.
 	JoinOnce bool `yaml:"join_once"`
 	// Encryption turns on gossip encryption and TLS; see EncryptionRotating. Empty: there is none.
@@ -127,8 +127,8 @@ type Agent struct {
 
 // Disk is the speed of the disks.
 type Disk struct {
-	Sync  Duration `yaml:"sync"`  // median of an fsync
-	Write Duration `yaml:"write"` // median of a write
+	Sync  Duration `yaml:"sync"`  // median fsync latency
+	Write Duration `yaml:"write"` // median write latency
 }
 
 // Build returns the options of a disk.
@@ -145,8 +145,8 @@ func (d Disk) Build() (o simdisk.Options) {
 // Clocks is the time at which a run starts, and the error of the servers' clocks.
 type Clocks struct {
 	Start string    `yaml:"start" example:"2038-01-19"`                 // see sim.ParseStart
-	Skew  Duration  `yaml:"skew"`                                       // each is off by up to this, either way
-	Rates []float64 `yaml:"rates" takes:"factor" example:"[0.8, 1.25]"` // minimum and maximum rate of each
+	Skew  Duration  `yaml:"skew"`                                       // maximum offset of a clock, in either direction
+	Rates []float64 `yaml:"rates" takes:"factor" example:"[0.8, 1.25]"` // minimum and maximum speed of a clock
 }
 
 // Workload is the work of the clients.
@@ -154,18 +154,19 @@ type Workload struct {
 	Rate  float64 `yaml:"rate"` // operations per second of all clients
 	Keys  int     `yaml:"keys"`
 	Reads string  `yaml:"reads" takes:"word"` // consistent, default or stale
-	// MaxStale is the age that stale reads, and the DNS of client agents, allow; 0: any.
+	// MaxStale limits the age of the data in stale reads and in the DNS answers of client agents. 0 sets no limit for
+	// reads, and leaves the agent's default for DNS.
 	MaxStale Duration       `yaml:"max_stale"`
 	Mix      map[string]int `yaml:"mix" example:"{get: 50, put: 50}"` // weights of get, put, cas, delete and delete-cas
 	// Twice is the probability that a write is immediately followed by another write of the same key.
 	Twice   float64  `yaml:"twice" takes:"share"`
 	Stick   bool     `yaml:"stick"`            // each client stays with one server
 	Via     string   `yaml:"via" takes:"word"` // servers or agents: where clients send requests
-	Timeout Duration `yaml:"timeout"`          // of an operation
+	Timeout Duration `yaml:"timeout"`          // client timeout for one operation
 
 	Groups    Sizes    `yaml:",inline"`
-	Sessions  string   `yaml:"sessions" takes:"word"` // of the contenders: ttl, or health of a client agent
-	LockDelay Duration `yaml:"lock_delay"`            // of their sessions
+	Sessions  string   `yaml:"sessions" takes:"word"` // what ends the contenders' sessions: ttl or health
+	LockDelay Duration `yaml:"lock_delay"`            // lock-delay of those sessions
 
 	Audits []string `yaml:"audits" takes:"word" example:"[members]" json:",omitempty"` // run one after the other
 }
@@ -173,13 +174,13 @@ type Workload struct {
 // The values of Workload.Sessions.
 const (
 	SessionsTTL    = "ttl"
-	SessionsHealth = "health" // of the agent on the client's machine, and of its job
+	SessionsHealth = "health" // a session ends when the client's agent or its job fails a health check
 )
 
 // Operations lists the kinds of operations that Workload.Mix can have.
 func Operations() []string { return []string{"get", "put", "cas", "delete", "delete-cas"} }
 
-// Fault is a fault as a file describes it, Duration a time with its unit.
+// Fault is a fault as a file describes it. Duration is a time.Duration that files write with a unit, such as 10s.
 type (
 	Fault    = nemesis.Fault
 	Duration = nemesis.Duration
@@ -208,8 +209,8 @@ type Checks struct {
 	Linearizable string `yaml:"linearizable" takes:"word"`
 	Sequential   string `yaml:"sequential" takes:"word"` // reads are monotonic
 	Staleness    string `yaml:"staleness" takes:"word"`  // reads are no older than their responses state
-	// Lag is the time by which a stale read may be older than its response states, and than its
-	// max_stale; 0: half a second times the raft multiplier, plus 0.1 s.
+	// Lag is how far the true age of a stale read may exceed the age that its response states, or its max_stale.
+	// See DefaultLag for the default.
 	Lag          Duration `yaml:"lag"`
 	Durable      string   `yaml:"durable" takes:"word"`      // no acknowledged write is lost
 	Leaks        string   `yaml:"leaks" takes:"word"`        // holds: processes release their resources

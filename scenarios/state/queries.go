@@ -77,8 +77,8 @@ func raft(s *server.Server) Raft {
 	return r
 }
 
-// tail reads the end of the log, from the last entry backwards. If the disk stops responding, the entries so
-// far remain.
+// tail reads the end of the log, from the last entry backwards. It responds first and then fills in the
+// response, so that the entries read so far are still shown if the disk stalls.
 func tail(s *server.Server, respond func(any)) {
 	l := &Log{Err: "the disk does not respond"}
 	respond(l)
@@ -99,7 +99,7 @@ func tail(s *server.Server, respond func(any)) {
 	l.Err = err
 }
 
-// catalog reads the server's own copy, which cannot fail.
+// catalog reads the server's local copy of the catalog. Local reads cannot fail, so it ignores errors.
 func catalog(s *server.Server) Catalog {
 	ctx, request := context.Background(), api.CatalogRequest{State: "any", QueryOptions: stale()}
 	nodes, _ := s.Nodes(ctx, request)

@@ -11,7 +11,7 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// explainLimit is the real time for the search for a small contradiction in the history of one key.
+// explainLimit bounds the wall-clock time spent searching one key's history for a small counterexample.
 const explainLimit = 10 * time.Second
 
 // Run is the name of the check of a run that ended without a result.
@@ -89,7 +89,7 @@ func (r *Result) recovery(expected string) {
 	r.verdict("recovery", expected, got, strings.Join(texts, ", "))
 }
 
-// leaks checks that processes hold no more resources at the end than at the start.
+// leaks checks that the processes' resources at the end are within the limits of package levels.
 func (r *Result) leaks(expected string) {
 	l := r.Figures.Levels
 	var problems, texts []string

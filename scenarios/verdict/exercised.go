@@ -22,7 +22,7 @@ const (
 
 // Requests counts the HTTP requests of a group of clients.
 type Requests struct {
-	Group            string // its key in a file
+	Group            string // the group's key in scenario files
 	Tried, Succeeded int
 	LastError        string
 }
@@ -71,8 +71,8 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 	r.verdict("exercised", spec.Holds, got, text)
 }
 
-// operations returns the operations of all histories. Few follow the fault phase, so the cluster counts as healthy for
-// a client if its previous operation was a write that succeeded.
+// operations returns the operations of all histories. Few operations run after the fault phase, so an
+// operation counts as sent to a healthy cluster if the same client's previous operation was a successful write.
 func (r *Result) operations() []exercise.Attempt {
 	var all []exercise.Attempt
 	wrote := map[int]bool{} // by client

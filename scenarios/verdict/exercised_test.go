@@ -52,6 +52,6 @@ func TestRelaxedSearchIsRecorded(t *testing.T) {
 	var r Result
 	r.object("locks", spec.Holds, "", linearizability.Result{Verdict: linearizability.Holds, Relaxed: []string{"lock"}}, nil)
 	if !slices.Equal(r.Weakened, []string{"locks"}) {
-		t.Errorf("weakened checks = %q, want locks", r.Weakened)
+		t.Errorf("after object() with a relaxed result, Weakened = %q, want [locks]", r.Weakened)
 	}
 }

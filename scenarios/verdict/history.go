@@ -70,7 +70,7 @@ func (r *Result) measure() {
 	for _, f := range r.Faults {
 		injections = append(injections, outage.Injection{Kind: f.Kind, Span: outage.Span{From: f.At, To: f.Until}})
 	}
-	end := time.Duration(0) // of the last operation: only checks come after it
+	end := time.Duration(0) // when the last operation returned; only checks run after that
 	for _, o := range r.History {
 		end = max(end, o.Return)
 	}

@@ -6,7 +6,7 @@ import (
 
 // Invariant is a property that a monitor or a client checks during the run.
 type Invariant struct {
-	Names  string // separated by commas, if several have one meaning
+	Names  string // one name, or several comma-separated names that share the description
 	Means  string
 	Source string
 }

@@ -37,10 +37,10 @@ type Result struct {
 	Verdicts     []Verdict
 	Faults       []Fault
 	Missed       []nemesis.Miss   `json:",omitempty"` // faults that were never injected
-	Requests     []Requests       `json:",omitempty"` // of the groups of clients
+	Requests     []Requests       `json:",omitempty"` // request counts by client group
 	Exercised    exercise.Summary `json:",omitzero"`
 	Passages     []nemesis.Hit    // hits of triggers, if the order requests them
-	Blocks       []explore.Moment `json:"-"` // when blocks of code ran, likewise
+	Blocks       []explore.Moment `json:"-"` // when blocks of code ran, if the order requests that
 	Leaders      []Leader         `json:"Reigns"`
 	Recovery     Recovered
 	Violations   []Violation
@@ -56,13 +56,13 @@ type Result struct {
 	ModelSkipped string `json:",omitempty"`
 }
 
-// Facts are the name and the extent of a run.
+// Facts holds the identity of a run and its basic statistics.
 type Facts struct {
 	Scenario    string
 	Seed        uint64
-	Fingerprint string // equal for runs that are equal
+	Fingerprint string // hash of all events of the run
 	Virtual     time.Duration
-	Events      uint64        // of the world's event queue
+	Events      uint64        // number of events that the simulation processed
 	Carried     uint64        // bytes that the network delivered
 	PeakMemory  uint64        // peak resident memory of the run's process, in bytes
 	Healed      time.Duration // the end of the fault phase
@@ -156,9 +156,9 @@ type Reached struct {
 
 // Locking is the history of a lock and of the resource that it guards.
 type Locking struct {
-	Writes int      // to the resource
-	Tokens int      // acquisitions
-	Late   []string // writes that arrived after one of a later holder
+	Writes int      // number of writes to the resource
+	Tokens int      // number of acquisitions
+	Late   []string // writes that arrived after a later holder's write
 
 	History []linearizability.LockOp
 }
@@ -172,7 +172,7 @@ type Detection struct {
 // Figures are the metrics of a run.
 type Figures struct {
 	Staleness  map[string]versions.Staleness // of KV reads, by consistency mode
-	Outages    []outage.Outage               // by kind of fault, all of them first
+	Outages    []outage.Outage               // the total first, then by kind of fault
 	Detection  Detection
 	Turns      sim.Turns // scheduler statistics: the interleavings that the run covered
 	Levels     levels.Levels

@@ -23,7 +23,7 @@ func (r *Result) verdict(check, expected, got, text string, anomalies ...lineari
 	r.Verdicts = append(r.Verdicts, Verdict{check, expected, got, expected == got, text, anomalies})
 }
 
-// within adds the verdict on a time that has a limit.
+// within adds a verdict that holds if got does not exceed limit.
 func (r *Result) within(check string, got, limit time.Duration, text string) {
 	verdict := spec.Holds
 	if got > limit {

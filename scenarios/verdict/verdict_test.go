@@ -22,7 +22,7 @@ const (
 	minute = time.Minute
 )
 
-// canaries are results that the verdict at the beginning of their name must reject.
+// canaries returns results that a check must reject, keyed by the check's name and an optional variant.
 func canaries() map[string]Result {
 	const ok = linearizability.OK
 	put := func(value string, call, ret time.Duration) linearizability.Op {
@@ -68,7 +68,7 @@ func canaries() map[string]Result {
 	}
 }
 
-// strict returns the usual checks with limits of outages and the age of reads.
+// strict returns the default checks, plus limits on outages and on the age of default reads.
 func strict(outage, behind time.Duration) spec.Checks {
 	c := spec.Defaults().Checks
 	c.Outage.Duration = outage
@@ -92,29 +92,29 @@ func TestEachVerdictRejectsItsCanary(t *testing.T) {
 		check, _, _ := strings.Cut(name, ", ")
 		i := slices.IndexFunc(r.Verdicts, func(v Verdict) bool { return v.Check == check })
 		if i < 0 || r.Verdicts[i].Got != spec.Violated {
-			t.Errorf("the canary %q is accepted: %+v", name, r.Verdicts)
+			t.Errorf("Check() of the canary %q: verdicts = %+v, want %s violated", name, r.Verdicts, check)
 		}
 		rejected[check] = true
 	}
 	for _, name := range names {
 		if !rejected[name] {
-			t.Errorf("%q has no canary", name)
+			t.Errorf("the check %q has no canary; add one to canaries()", name)
 		}
 	}
 	correct := passingRun()
 	correct.Check(strict(second, second))
 	correct.CheckExercised(spec.Defaults())
 	if len(correct.Verdicts) != len(names) {
-		t.Errorf("%d verdicts on a correct run, want %d", len(correct.Verdicts), len(names))
+		t.Errorf("Check() of a correct run added %d verdicts, want %d", len(correct.Verdicts), len(names))
 	}
 	for _, v := range correct.Verdicts {
 		if !v.OK {
-			t.Errorf("in a correct run %s is %s: %s", v.Check, v.Got, v.Text)
+			t.Errorf("Check() of a correct run: %s = %s (%s), want %s", v.Check, v.Got, v.Text, v.Expected)
 		}
 	}
 }
 
-// passingRun is a result with all parts and without errors.
+// passingRun returns a result to which every check applies, and which passes them all.
 func passingRun() Result {
 	op := linearizability.Op{Client: 1, Key: "x", Kind: linearizability.Put, Value: "a", Outcome: linearizability.OK,
 		Return: 1}
@@ -150,9 +150,9 @@ func TestTransactionsAreCheckedIfThereAreBankClients(t *testing.T) {
 		return slices.ContainsFunc(r.Verdicts, func(v Verdict) bool { return v.Check == "transactions" })
 	}
 	if checked(Result{}) {
-		t.Error("transactions are checked without bank clients")
+		t.Error("Check() with nil Transactions added a transactions verdict, want none")
 	}
 	if !checked(Result{Transactions: []linearizability.Txn{}}) {
-		t.Error("transactions are not checked if there are none in the history")
+		t.Error("Check() with empty, non-nil Transactions added no transactions verdict, want one")
 	}
 }
